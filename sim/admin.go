@@ -51,7 +51,7 @@ func (w *world) handleReply(now int64, r *request) {
 // the brokers in turn, because some may be down and a group may have no leader yet.
 type adminTask struct {
 	todo      []step.Request
-	done      func() bool // reports whether the task has taken effect; polled once todo is empty
+	done      func() bool // reports whether the task has taken effect; polled once all requests have succeeded
 	doneEvent run.Event   // sent to the run's state machine when the task is complete
 	exclude   *broker     // broker that must not receive the requests; may be nil
 

@@ -86,8 +86,8 @@ func (l tracedList) at(i int) traced {
 	return traced{}
 }
 
-// traceInterval runs the simulation and returns a description of each event from event
-// number from up to the next checkpoint (periodic sample of the trace hash).
+// traceInterval runs the simulation and describes the CheckpointEvery events that follow
+// the given event number.
 func traceInterval(o Options, from uint64, source *raftRandom) (tracedList, error) {
 	var list tracedList
 	o.Sink = nil

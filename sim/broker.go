@@ -38,14 +38,15 @@ type broker struct {
 	leaving      bool // the cluster has been asked to remove the broker
 	removed      bool // the removal is complete
 
-	// staleLeaderSince is the time, on this broker's clock, since which it has kept acting
-	// as leader although a newer leader was elected. It is 0 if that is not the case.
+	// staleLeaderSince is when this broker was first seen still leading although a newer
+	// leader was elected. It is on the broker's clock, and 0 if the broker is not a stale
+	// leader.
 	staleLeaderSince int64
 	// draining is true if the broker was asked to give up leadership.
 	draining bool
-	// unfitSince is the time, on this broker's clock, since which it has stayed leader
-	// although it was asked to step down or its disk hangs. It is 0 if that is not the
-	// case.
+	// unfitSince is when this broker was first seen still leading although it should step
+	// down, because it was asked to or its disk hangs. It is on the broker's clock, and 0
+	// otherwise.
 	unfitSince int64
 
 	core       *core.Core
@@ -117,9 +118,9 @@ const (
 )
 
 // defaultHeartbeatMS holds the possible heartbeat intervals for clients that do not request
-// one; the seed picks one. Both are shorter than the periods for which a scenario keeps
-// producers idle. The longer one exposes a broker that ignores a client's request for a
-// shorter interval.
+// one; the seed picks one. Both are short enough to fire while a scenario keeps producers
+// idle. The longer one exposes a broker that ignores a client's request for a shorter
+// interval.
 //
 //det:table never written
 var defaultHeartbeatMS = [...]int64{1000, 3000}
@@ -189,9 +190,9 @@ func (b *broker) due() (int64, bool) {
 	return b.clock.When(mono)
 }
 
-// step passes an event to the broker's state machine. Usually the event is processed at
-// once. Occasionally the broker pretends to be busy for up to busyFor, and then processes
-// all events that arrived meanwhile as one batch.
+// step passes an event to the broker's state machine, usually at once. Occasionally the
+// broker simulates being busy, and then processes the events that arrived meanwhile as one
+// batch.
 func (b *broker) step(now int64, ev step.Event) {
 	if b.core == nil {
 		return // the broker exited at this same instant
@@ -236,9 +237,9 @@ func (b *broker) stepCore(now int64, batch []step.Event) (alive bool) {
 	return true
 }
 
-// recoverPanic must be deferred around calls into the broker's state machine. It detaches
-// the broker's PRNG and turns a panic into a crash of the simulated process. That is a
-// failure of the system under test, not of the simulator, so the run continues.
+// recoverPanic turns a panic in the broker's state machine into a crash of the simulated
+// process, and the run continues. It also detaches the broker's PRNG from Raft. Defer it
+// around every call into the state machine.
 func (b *broker) recoverPanic(now int64) {
 	b.raftRand.stream = nil
 	why := recover()

@@ -24,23 +24,24 @@ func (b *broker) startNextChange(now int64) {
 	b.completeChangeAt(now + out.Latency)
 }
 
-// completeChangeAt schedules the completion of the disk change in progress.
+// completeChangeAt schedules the completion of the disk write, sync or file operation in
+// progress.
 func (b *broker) completeChangeAt(t int64) {
 	b.changeDoneAt = t
 	b.post(t, evDisk, b.change.Token)
 }
 
-// speedUp is called when a slow-disk fault heals. The rest of the disk change in progress
-// then runs at normal speed.
+// speedUp is called when a slow-disk fault heals. The rest of the disk operation in
+// progress then runs at normal speed.
 func (b *broker) speedUp(now, factor int64) {
 	if b.changing {
 		b.completeChangeAt(now + (b.changeDoneAt-now)/factor)
 	}
 }
 
-// pickNextChange returns the index of the queued disk operation to start next. Writes and
-// syncs keep their order, and so do file creations and removals, but the two groups are
-// interleaved at random.
+// pickNextChange returns the index of the queued disk operation to start next. There are
+// two queues, each in order: writes and syncs, and file creations and removals. It picks
+// between them at random.
 func (b *broker) pickNextChange() int {
 	writes := func(e step.Effect) bool { return e.Kind == step.FxWrite || e.Kind == step.FxSync }
 	other := slices.IndexFunc(b.changes, func(e step.Effect) bool { return writes(e) != writes(b.changes[0]) })
@@ -74,8 +75,8 @@ func startChange(d *disk.Disk, e *step.Effect) disk.Outcome {
 	return d.Remove(e.File)
 }
 
-// completeChange completes the disk change in progress, if it is due, and starts the next
-// one.
+// completeChange completes the disk write, sync or file operation in progress, if it is
+// due, and starts the next one.
 func (b *broker) completeChange(now int64) {
 	if !b.changing || now < b.changeDoneAt {
 		return

@@ -17,9 +17,9 @@ const (
 	minCall = 2 * microsecond
 	maxCall = 20 * microsecond
 
-	// adminGracePeriod is how long after an admin operation (such as emptying a topic) the
-	// simulator does not check that acknowledged messages are stored. The operation may
-	// have discarded a message at the instant it was stored.
+	// adminGracePeriod is how long after an admin operation the simulator skips its check
+	// that acknowledged messages are stored. An operation such as emptying a topic may
+	// discard a message as soon as it is stored.
 	adminGracePeriod = 5 * second
 )
 
@@ -53,15 +53,15 @@ type uplink struct {
 	unread []network.Notice // network events buffered while reading is paused
 }
 
-// boot reads the state file and resumes the workload where the previous incarnation
-// stopped.
+// boot reads the state file and resumes the workload where it stopped before the restart.
 func (c *client) boot(now int64) {
 	m, lacking, err := c.config.Resume(c.state, c.record.streams[c.stream].events())
 	if err != nil {
 		c.fail(fmt.Errorf("resume %s from its state file and history: %w", c.name, err))
 		return
 	}
-	// Write the history events that the previous process was killed before writing.
+	// The client may have been killed between writing its state file and its history. Add
+	// the missing history events.
 	for _, e := range lacking {
 		c.hashHistory(&e)
 		c.traceMoment(now, c.name, historyMoment(&e), "", 0)
@@ -149,8 +149,8 @@ func (c *client) stepNext(now int64) {
 }
 
 // executeNextEffect performs one action that the workload requested, such as a file write
-// or a send. The following action is scheduled as a separate event, so that a kill can
-// happen between the two.
+// or a send. Each action is a separate simulator event, so that a kill can happen between
+// two actions.
 func (c *client) executeNextEffect(now int64) {
 	if c.next < len(c.fx.List) {
 		e := &c.fx.List[c.next]

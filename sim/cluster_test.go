@@ -122,8 +122,8 @@ func TestEveryKindInACluster(t *testing.T) {
 	}
 }
 
-// A fault that targets "leader" hits the current leader and records its name. The next such
-// fault, two seconds later, hits a different broker.
+// A fault that targets "leader" is applied to the current leader and records its name. The
+// next such fault, two seconds later, finds a different leader.
 func TestFaultOnTheLeader(t *testing.T) {
 	p := cluster(t, 1, 3, func(int) faults.Fault { return on("leader", faults.Kill) })
 	result, _, err := runAndCheck(p, sim.Options{})

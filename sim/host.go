@@ -30,10 +30,9 @@ type host struct {
 	active        []faults.Fault // faults with a duration that are currently injected
 	lastAdminOp   int64          // time of the last admin operation; 0 if none
 
-	// drainsUnderFaults is true once a procedure such as a rolling restart has asked a
-	// broker to give up leadership while faults may be active. Such requests can be
-	// executed late, so the simulator no longer knows which brokers are barred from
-	// leading.
+	// drainsUnderFaults is true once a broker was asked to give up leadership while faults
+	// may be active, as in a rolling restart. The request can be executed late, so the
+	// simulator no longer knows which brokers may lead.
 	drainsUnderFaults bool
 
 	injections func(faults.Kind) (injection, bool) // looks up how to inject a kind of fault; normally injectionOf
@@ -41,7 +40,7 @@ type host struct {
 
 // Kinds of harness events. A and B are the two argument fields of schedule.Event.
 const (
-	evProbe      uint8 = iota + 1 // broker A answers a readiness probe, unless its process.epoch is no longer B
+	evProbe      uint8 = iota + 1 // broker A answers a readiness probe; B identifies its start, so that a restart cancels the probe
 	evReply                       // the reply to request A arrives
 	evAdminTask                   // poll admin task A
 	evStatistics                  // request statistics from the brokers
@@ -83,7 +82,7 @@ func (w *world) stepMachine() {
 	w.machineEvents = w.machineEvents[:0]
 }
 
-// execute performs one effect of the run's state machine.
+// execute carries out one command of the run's state machine.
 func (w *world) execute(now int64, e *run.Effect) {
 	p := w.process(e.Process)
 	switch e.Kind {
@@ -292,8 +291,8 @@ func (w *world) operate(now int64, d scenarios.Deed, again []string) {
 	w.startTask(now, adminTask{todo: append(todo, w.createRequests(again)...), done: func() bool { return true }, doneEvent: run.Event{Kind: run.Operated}})
 }
 
-// drainLeadership asks the cluster to keep b from leading or, if begin is false, to let it
-// lead again.
+// drainLeadership asks the cluster to keep b from leading, or to let it lead again if the
+// flag is false.
 func (w *world) drainLeadership(now int64, begin bool, b *broker) {
 	b.draining = begin
 	w.startTask(now, adminTask{

@@ -79,8 +79,8 @@ func (w *world) faultTookEffect(ref int, process, peer string) {
 	w.notifyMachine(run.Event{Kind: run.Touched, Ref: ref, Process: process, Peer: peer})
 }
 
-// effectCallback returns a function that records that a's fault has taken effect on its
-// target.
+// effectCallback returns a function that records that the given fault has taken effect on
+// its target.
 func (w *world) effectCallback(a action) func() {
 	return func() { w.faultTookEffect(a.fault.Ref, a.process.name, "") }
 }

@@ -74,8 +74,8 @@ func TestSlowCPU(t *testing.T) {
 	}
 }
 
-// Killing a slowed process discards its queued inputs, and its next incarnation is just as
-// slow.
+// Killing a process with a slowed CPU discards its queued inputs. After a restart it is
+// just as slow.
 func TestSlowCPUAffectsNextIncarnation(t *testing.T) {
 	w := booted(t, small(t))
 	b := w.brokers[0].process
@@ -138,7 +138,7 @@ func TestRefuse(t *testing.T) {
 	}
 }
 
-// A jam holds back all traffic and releases it when the fault ends.
+// A "jam" fault holds back all traffic and releases it when the fault ends.
 func TestJam(t *testing.T) {
 	w := booted(t, small(t))
 	w.run(w.now()+second, func() bool { return w.record.acks >= 10 })

@@ -153,7 +153,7 @@ func TestPause(t *testing.T) {
 	}
 }
 
-// Pending events of an exited process are not delivered to its next incarnation.
+// Pending events of an exited process are not delivered to it after a restart.
 func TestEventsDoNotOutliveTheirProcess(t *testing.T) {
 	w := booted(t, small(t))
 	b := w.brokers[0]

@@ -54,7 +54,7 @@ func example(k faults.Kind) faults.Fault {
 }
 
 // withFaults returns a shortened plan of the scenario "first-light". Its faults are
-// replaced with one every two seconds, each built by the function make.
+// replaced with one every two seconds, each built by the callback.
 func withFaults(t testing.TB, seed uint64, make func(i int) faults.Fault) scenarios.Plan {
 	p := plan(t, firstLight, seed)
 	p.Claims = nil

@@ -39,9 +39,8 @@ func (w *world) leaderOf(group uint32) (name string) {
 	return name
 }
 
-// replaced reports whether a broker replacement is complete: according to each Raft group's
-// leader, the new broker (spare) is a voter and the old broker (gone) is no longer a
-// member.
+// replaced reports whether a broker replacement is complete. Every Raft group's leader must
+// list the new broker as a voter and no longer list the old one.
 func (w *world) replaced(gone, spare *broker) bool {
 	for group := range w.groups() {
 		lead := w.process(w.leaderOf(group))

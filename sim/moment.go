@@ -8,9 +8,9 @@ import (
 	"pestle/history"
 )
 
-// Moment is one event inside a simulated run. Programs should rely on the field Code and
-// the other typed fields; the text in the field What is only for people. The type stays in
-// this package because the public reports.Run refers to it.
+// Moment is one event inside a simulated run. Programs should use its typed fields, such as
+// Code, and not parse its description. It must stay in this package because the public
+// reports.Run refers to it.
 type Moment struct {
 	Event uint64 // sequence number in the trace
 	T     int64  // virtual time, ns

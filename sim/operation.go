@@ -39,8 +39,8 @@ func (w *world) reconfigure(now int64, e *run.Effect) {
 	w.startTask(now, task)
 }
 
-// resized reports whether a membership change is complete: some remaining broker says that
-// the broker old has left and that the new broker, spare, has joined. Either may be nil.
+// resized reports whether a membership change is complete: a remaining broker confirms that
+// the old broker has left and the new one has joined. Either may be nil.
 func (w *world) resized(old, spare *broker) bool {
 	for _, b := range w.brokers {
 		if b == old || !b.ready || !b.core.TakesPart() {

@@ -19,9 +19,8 @@ func (w *world) recordPoints(now int64, p *process, points []step.Point) {
 	}
 }
 
-// waitedPoints returns which of the named points in the broker's code trigger a fault in
-// list. Only these are reported to the run's state machine, because a broker passes several
-// points for every event.
+// waitedPoints returns the named points in the broker's code that trigger one of the given
+// faults. Only these are reported, because a broker passes several points for every event.
 func waitedPoints(list []faults.Fault) (waited [step.PointCount]bool) {
 	for point := range waited {
 		name := step.Point(point).String()

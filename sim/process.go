@@ -40,13 +40,13 @@ type process struct {
 
 	onFaultEffect func() // called when the injected fault first takes effect; nil if none is pending
 
-	// trueClock is the clock as it would be without the clock fault. It is nil if there is
-	// no such fault or the process has already read a wrong time.
+	// trueClock is the clock as it would be without the active clock fault. It is used to
+	// detect the first wrong reading, and is nil after that or without such a fault.
 	trueClock   *skew.Clock
 	onWrongTime func() // called when the process first reads a wrong time
 
 	slow       int64  // CPU slowdown factor; 0 means that computing takes no virtual time
-	freeAt     int64  // virtual time at which the slowed CPU finishes the inbox
+	freeAt     int64  // virtual time at which the slowed CPU finishes all queued inputs
 	slowdownID uint64 // number of CPU slowdowns that have ended; used to ignore events left over from them
 
 	timerFor int64  // virtual time of the pending timer, or never
@@ -61,8 +61,8 @@ type input struct {
 	peerMessage []byte         // set if event.Kind is evPeerMessage
 }
 
-// node is the code that runs in a simulated process: a broker, a client, or the simulated
-// background users.
+// node is the code that runs in a simulated process: a broker, a workload client, or the
+// extra users that send random requests.
 type node interface {
 	boot(now int64)              // called when the process starts
 	handle(now int64, in *input) // called for each input
@@ -93,12 +93,12 @@ const (
 
 const never = int64(1<<63 - 1)
 
-// post schedules an event for the current incarnation of the process.
+// post schedules an event for the process. The event is dropped if the process exits first.
 func (p *process) post(at int64, kind uint8, a uint64) {
 	p.queue.Add(schedule.Event{At: at, To: actorOf(p.host), Kind: kind, Life: p.epoch, A: a})
 }
 
-// start starts a new incarnation, which boots after a short random delay.
+// start starts or restarts the process, which boots after a short random delay.
 func (p *process) start(now int64) {
 	p.epoch++
 	p.incarnations++
@@ -126,19 +126,18 @@ func (p *process) markFaultEffective() {
 	}
 }
 
-// kill forcibly ends the current incarnation. If power is true, its machine also loses
-// power.
+// kill kills the process. If the flag is set, its machine also loses power.
 func (p *process) kill(now int64, power bool) {
 	if p.running {
 		p.finish(now, power, run.Killed, "")
 	}
 }
 
-// end ends the current incarnation gracefully.
+// end ends the process gracefully.
 func (p *process) end(now int64, power bool) { p.finish(now, power, run.InOrder, "") }
 
-// finish ends the current incarnation. The kernel keeps the data that it has accepted,
-// unless power is true: then the machine loses power and peers are not notified.
+// finish ends the process. The kernel normally keeps the data that it has accepted. If the
+// flag is set, the machine loses power instead, and peers are not notified.
 func (p *process) finish(now int64, power bool, how run.End, words string) {
 	if how == run.Killed {
 		p.markFaultEffective()

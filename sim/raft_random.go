@@ -2,8 +2,8 @@ package sim
 
 import "pestle/history/random"
 
-// raftRandom is the source from which the Raft library draws election timeouts. While a
-// broker is being stepped, stream is the PRNG of that broker's current incarnation.
+// raftRandom is the source from which the Raft library draws election timeouts. It reads
+// from the PRNG of the broker that is currently executing.
 type raftRandom struct{ stream *random.Stream }
 
 // Read fills p with random bytes and never returns an error. It panics if no broker is

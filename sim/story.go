@@ -20,7 +20,7 @@ type pendingSync struct {
 }
 
 // transfer is the key that matches arriving data with the event that sent it. The zero
-// value stands for a producer's publish, whose connection is not known when it is sent.
+// value is used for a producer's publish, whose connection is not known yet.
 type transfer struct {
 	conn uint64
 

@@ -12,10 +12,10 @@ import (
 	"pestle/sim/tenant"
 )
 
-// Simulated background users act at once when a broker passes a named point in its code
-// (step.Point). firstCooldown is how long, in ns, a user then ignores that point. The
-// cooldown doubles each time, so users always react to rare points and only a few times to
-// frequent ones.
+// firstCooldown limits how often the extra simulated users (tenants) react to a point in
+// the broker's code. After reacting, a user ignores that point for this many ns. The
+// cooldown doubles each time, so that rare points always get a reaction and frequent ones
+// only a few.
 const firstCooldown = 50 * millisecond
 
 // tenants is the one process that runs all tenants, the simulated users who share the
@@ -25,10 +25,11 @@ type tenants struct {
 	*process
 	all       []*scheduledTenant
 	idle      bool
-	idleSince int64 // when the background users last became idle
+	idleSince int64 // when these users last stopped sending requests
 }
 
-// scheduledTenant is a simulated background user together with the schedule of its actions.
+// scheduledTenant is one extra simulated user that sends random requests, with the schedule
+// of its actions.
 type scheduledTenant struct {
 	*tenant.Tenant
 	next        int64                  // virtual time of this user's next action
@@ -36,8 +37,8 @@ type scheduledTenant struct {
 	cooldown    [step.PointCount]int64 // per named point in the broker's code, how long it is ignored after its next trigger
 }
 
-// addTenants adds the plan's simulated background users. They stay idle until the chaos
-// phase.
+// addTenants adds the extra simulated users, which send random requests beside the main
+// workload. They stay idle until fault injection starts.
 func (w *world) addTenants() {
 	t := &tenants{idle: true}
 	w.tenants = t
@@ -59,16 +60,18 @@ func (w *world) addTenants() {
 	}
 }
 
-// isHost reports whether h is the network host on which the simulated background users run.
+// isHost reports whether h is the network host of the extra users that run beside the main
+// workload.
 func (t *tenants) isHost(h network.Host) bool { return t.process != nil && t.host == h }
 
-// ownsTopic reports whether a topic belongs, or belonged, to a simulated background user.
+// ownsTopic reports whether a topic belongs, or belonged, to an extra simulated user rather
+// than to the main workload.
 func (t *tenants) ownsTopic(topic string) bool {
 	return slices.ContainsFunc(t.all, func(r *scheduledTenant) bool { return r.Had(topic) })
 }
 
-// enterPhase activates the simulated background users in the phases of the run in which
-// faults may be active, and makes them idle in the others.
+// enterPhase starts or stops the extra users that run beside the main workload. They are
+// active only in the phases of the run that have faults.
 func (t *tenants) enterPhase(now int64, what string) {
 	if t.process == nil {
 		return
@@ -92,13 +95,13 @@ func (t *tenants) enterPhase(now int64, what string) {
 	t.setTimer(now)
 }
 
-// settled reports whether the brokers have had time to process every request that the
-// simulated background users made before they became idle. The run's drain phase does not
-// wait for those requests.
+// settled reports whether the brokers have had time to process the last requests of the
+// extra simulated users. The run itself waits only for the main workload.
 func (t *tenants) settled(now int64) bool { return now >= t.idleSince+t.plan.Phases.Recovery }
 
-// reactToPoint is called when a broker passes a named point in its code. Each simulated
-// background user then acts immediately, unless it has recently reacted to the same point.
+// reactToPoint is called when a broker passes a named point in its code. Each extra
+// simulated user then sends a random request at once, unless it recently reacted to the
+// same point.
 func (t *tenants) reactToPoint(now int64, point step.Point) {
 	for _, r := range t.all {
 		if !t.idle && now >= r.ignoreUntil[point] {
@@ -169,8 +172,8 @@ func (t *tenants) Call(broker string, r step.Request) {
 	t.sendRequest(t.now(), t.world.process(broker), r)
 }
 
-// brokerClosedConn notifies the simulated background users that a broker is closing a
-// connection, if it is one of theirs.
+// brokerClosedConn is called when a broker closes a connection. If the connection belongs
+// to an extra simulated user, not to the main workload, it notifies that user.
 func (t *tenants) brokerClosedConn(b *broker, id network.ConnID, l *link) {
 	self := b.core.Meta.Member(b.number)
 	retired := self != nil && self.Retired // its ephemeral channels are deleted with it
@@ -182,15 +185,16 @@ func (t *tenants) brokerClosedConn(b *broker, id network.ConnID, l *link) {
 	}
 }
 
-// brokerExited notifies the simulated background users that a broker has exited.
+// brokerExited reports a broker's exit to the extra simulated users, which send random
+// requests beside the main workload.
 func (t *tenants) brokerExited(broker string) {
 	for _, r := range t.all {
 		r.Doubt(broker)
 	}
 }
 
-// observeTopics shows the simulated background users which topics a broker lists, so that
-// they can delete their leftover topics.
+// observeTopics shows a broker's list of topics to the extra users that run beside the main
+// workload, so that they can delete their leftover topics.
 func (t *tenants) observeTopics(broker string, s *step.Stats) {
 	for _, r := range t.all {
 		for i := 0; i < len(s.Topics) && !t.idle; i++ {
@@ -219,9 +223,9 @@ func (t *tenants) checkStored(now int64, r *scheduledTenant) {
 	}
 }
 
-// checkChannels checks that the simulated background users' acknowledged messages are
-// stored and that their abandoned ephemeral channels are gone. It does nothing while a
-// fault is active or their requests may still be in progress.
+// checkChannels checks the topics of the extra users that run beside the main workload.
+// Acknowledged messages must be stored, and abandoned ephemeral channels must be gone. It
+// does nothing while a fault is active or a request may be in progress.
 func (t *tenants) checkChannels(now int64) {
 	b := t.upToDateBroker()
 	if b == nil || len(t.active) > 0 || !t.settled(now) {

@@ -43,8 +43,8 @@ func (w *world) emit(now int64, who string, m Moment) {
 	w.observe(m)
 }
 
-// traceMoment traces an infrequent event. It hashes m.Code together with name and number,
-// which identify the event: for example, a fault's kind and number.
+// traceMoment adds an infrequent event to the trace hash. Only its code and the given name
+// and number are hashed, such as a fault's kind and number.
 func (w *world) traceMoment(now int64, who string, m Moment, name string, number uint64) {
 	w.trace.words(traceRare, uint64(now), number)
 	w.trace.text(who)

@@ -17,15 +17,16 @@ const (
 	// sampleEvery is the minimum number of events between two checks of the cluster's
 	// disks. The check is expensive because it runs a recovery on each disk.
 	sampleEvery = 2000
-	// The interval between disk checks grows with the stored data, so that large files do
-	// not dominate the run time. It is at least one event per samplePiece bytes, and is
-	// added once more for every sampleLarge bytes.
+	// Disk checks become rarer as the stored data grows, so that they do not dominate the
+	// run time. The interval is at least one event per samplePiece bytes, and is added once
+	// more for every sampleLarge bytes.
 	samplePiece, sampleLarge = 512, 2 << 20
 	// statisticsEvery is the interval at which each broker's statistics are requested, so
 	// that they are also checked while faults are active.
 	statisticsEvery = second
-	// statesEvery is the interval at which the states of brokers that have applied the same
-	// entries are compared. It is short enough to catch state lost in a restart.
+	// statesEvery is how often the brokers' states are compared. Brokers that have applied
+	// the same entries must agree. The interval is short enough to catch state lost in a
+	// restart.
 	statesEvery = 100 * millisecond
 	// maxStaleLeadership is how long, by its own clock, a broker may keep leading after
 	// another leader has been elected. It is twice the time within which a leader must hear
@@ -43,7 +44,7 @@ type watch struct {
 	stored     map[uint32]uint64 // per partition, the offset up to which stored messages have been recorded
 	violation  *invariant.Breach
 	earlyAck   bool // a publish was acknowledged before it was stored; the run continues to see if it is lost
-	disabled   bool // checks are off: the only replica may lose data through no fault of the broker
+	disabled   bool // checks are off, because there is only one broker and its disk may lose data
 }
 
 // over reports whether invariant checking has stopped.
@@ -105,10 +106,9 @@ func (b *broker) checkInvariants(now int64) {
 	}
 }
 
-// reportViolation records found, if it is not nil, in the history for the checker, and
-// reports whether it did. A violation ends the run, except for a premature acknowledgement:
-// the Raft logs are still consistent then, and a later fault may show that the message is
-// really lost.
+// reportViolation writes an invariant violation to the history, unless it is nil, and
+// reports whether it did. A violation ends the run, except for a premature acknowledgement.
+// That run continues to see whether the message is really lost.
 func (b *broker) reportViolation(now int64, found *invariant.Breach) bool {
 	return b.world.reportViolation(now, b.name, found)
 }
@@ -128,7 +128,8 @@ func (w *world) reportViolation(now int64, target string, found *invariant.Breac
 	return true
 }
 
-// checkLogTime compares the broker's log time with the timestamp of its last applied entry.
+// checkLogTime compares the broker's replicated clock, which schedules deferred messages,
+// with the timestamp of its last applied entry.
 func (b *broker) checkLogTime(group uint32) *invariant.Breach {
 	clock, stamp := b.core.LogTime(group)
 	if slices.Contains(b.fx.Points, step.PointSnapshotInstalled) { // a heartbeat may have advanced the clock right after the snapshot
@@ -137,7 +138,8 @@ func (b *broker) checkLogTime(group uint32) *invariant.Breach {
 	return b.watch.Time(b.number, group, clock, stamp)
 }
 
-// checkUnneededMessages checks that the broker stores no message that no channel needs.
+// checkUnneededMessages checks that every message that the broker stores is still needed by
+// some channel.
 func (b *broker) checkUnneededMessages(now int64) {
 	for group := uint32(1); group < groupsOf(b.core); group++ {
 		if topic, offset, found := b.core.Surplus(group); found {
@@ -160,9 +162,9 @@ func (w *world) checkDeletedTopics(now int64) {
 	}
 }
 
-// checkLostMessages checks that the broker has not given up on a damaged message that it
-// could repair from a peer: one that has applied at least as many entries and whose disk
-// has lost nothing.
+// checkLostMessages checks that the broker has not given up on a damaged message that a
+// peer could supply. A peer qualifies if it is at least as up to date and its disk has lost
+// nothing.
 func (b *broker) checkLostMessages(now int64) {
 	for group := uint32(1); group < groupsOf(b.core); group++ {
 		applied := b.core.View(group).Applied
@@ -203,10 +205,9 @@ func (b *broker) checkStatistics(now int64, s *step.Stats) {
 // allowance.
 const peerProgressDelay = 1_000_000_000
 
-// checkGracefulStop checks that a broker that shuts down gracefully has transferred its
-// leadership and has persisted every FIN received before the shutdown request. Later FINs
-// may be lost, because NSQ does not acknowledge them. The check is skipped if a fault or an
-// unavailable peer could have prevented a clean shutdown.
+// checkGracefulStop checks a broker that has shut down gracefully. It must have transferred
+// its leadership and persisted every FIN received before the shutdown request. The check is
+// skipped if a fault or an unavailable peer could have prevented that.
 func (b *broker) checkGracefulStop(now int64) {
 	if b.watch.over() || slices.ContainsFunc(b.world.active, func(f faults.Fault) bool { return f.Kind != faults.Stop }) ||
 		slices.ContainsFunc(b.brokers, func(o *broker) bool {
@@ -307,9 +308,9 @@ func (w *world) compareStates(now int64) {
 	w.scheduleHostEvent(now+statesEvery, evStates, 0, 0)
 }
 
-// updateStableLeaders tells the invariant checker which leader of each group, if any, has a
-// healthy majority: no fault affects the leader, the followers in that majority, or the
-// links between them.
+// updateStableLeaders passes each group's healthy leader, if any, to the invariant checker.
+// A leader is healthy if no fault affects it, a majority with it, or the links between
+// them.
 func (w *world) updateStableLeaders(now int64) {
 	w.watch.Now = now
 	for group := range w.groups() {
@@ -373,8 +374,8 @@ func (b *broker) checkStepDown(now int64) {
 	}
 }
 
-// durationOf returns how long the condition is has been true, by the broker's own clock. It
-// keeps the start time in *since.
+// durationOf returns for how long a condition has held, by the broker's own clock. The
+// caller passes the condition's current value, and a variable that keeps its start time.
 func (b *broker) durationOf(now int64, is bool, since *int64) int64 {
 	switch mono := b.clock.Mono(now); {
 	case !is:

@@ -53,15 +53,15 @@ func (b *broker) diskReliable() bool {
 	return b.config().Durability == step.Fsync && !b.mediaFaulted && b.plan.Target.Disk != target.DiskLying
 }
 
-// recoverDurable returns the core that the broker would recover from the durable content of
-// its disk, and the effects of that recovery.
+// recoverDurable runs the broker's recovery on the durable content of its disk. It returns
+// the recovered state machine and the I/O that recovery requests.
 func (b *broker) recoverDurable() (*core.Core, step.Effects, *invariant.Breach) {
 	return b.recoverFrom(b.disk.Durable())
 }
 
-// recoverFrom returns the core that the broker would recover from files, and the effects of
-// that recovery. If recovery skips part of the journal, it also checks that reading the
-// whole journal gives the same state.
+// recoverFrom runs the broker's recovery on the given files. It returns the recovered state
+// machine and the I/O that recovery requests. If recovery skips part of the journal, it
+// also checks that reading all of it gives the same state.
 func (b *broker) recoverFrom(files []disk.Kept) (image *core.Core, fx step.Effects, found *invariant.Breach) {
 	r := core.NewRecovery(b.config())
 	image, fx, found = b.recoverWith(files, r, r.Load)
@@ -79,8 +79,8 @@ func (b *broker) recoverFrom(files []disk.Kept) (image *core.Core, fx step.Effec
 	return image, fx, found
 }
 
-// compareRecoveries checks that image, from a normal recovery, has the same state as whole,
-// which was recovered by reading the entire journal.
+// compareRecoveries checks that a normal recovery gave the same state as one that read the
+// entire journal.
 func (b *broker) compareRecoveries(image, whole *core.Core, files []disk.Kept) *invariant.Breach {
 	read := func(at journal.Position, size int64) []byte {
 		for _, f := range files {
@@ -167,8 +167,8 @@ func (b *broker) checkPowerLossOutcomes(now int64) {
 	}
 }
 
-// recordDurableState checks the disk of a broker that has exited and records the state that
-// its next incarnation must recover.
+// recordDurableState checks the disk of a broker that has exited, and records the state
+// that it must recover when it restarts.
 func (b *broker) recordDurableState(now int64) {
 	w := b.watch
 	if w.over() {
@@ -230,8 +230,8 @@ func (b *broker) checkBodies(now int64) {
 	}
 }
 
-// checkTailRepaired checks that recovery has left no torn write on d. Otherwise new batches
-// would be written in front of its remains, which could be mistaken for their continuation.
+// checkTailRepaired checks that recovery has erased any torn write at the end of the
+// journal. Otherwise its remains could later be mistaken for part of a new batch.
 func (b *broker) checkTailRepaired(d *disk.Disk) *invariant.Breach {
 	_, fx, found := b.recoverFrom(d.Durable())
 	if found == nil && slices.Contains(fx.Points, step.PointRecoveryTornTail) {

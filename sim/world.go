@@ -156,10 +156,9 @@ func (w *world) process(name string) *process {
 	return nil
 }
 
-// networkProfile returns the fault-free behaviour of this run's network. Unless the plan
-// specifies it, it models a single data centre and varies slightly between runs. Round
-// trips stay below about 2 ms. Otherwise a consumer that takes one message at a time could
-// not keep up with the several hundred messages per second that scenarios publish.
+// networkProfile returns the fault-free behaviour of this run's network. By default it
+// models one data centre and varies slightly between runs. Round trips stay below about 2
+// ms, so that a consumer that takes one message at a time can keep up.
 func (w *world) networkProfile() network.Profile {
 	r := random.New(w.seed, "network")
 	p := network.Profile{
@@ -214,8 +213,8 @@ func (w *world) over() bool {
 	return w.stopped || w.failed != nil || w.runMachine.Over() || w.watch.violation != nil
 }
 
-// run processes events until the virtual time reaches the given limit or the function done,
-// which is called after each event, returns true. It reports whether done returned true.
+// run processes events until the given virtual time, or until the callback returns true
+// after an event. It reports whether the callback stopped it.
 func (w *world) run(until int64, done func() bool) bool {
 	limit := min(until, w.until.Time)
 	for !w.over() {

@@ -127,10 +127,9 @@ func matches(pattern, text string) bool {
 	return text == "" || strings.HasSuffix(pattern, "*")
 }
 
-// A kill can happen between any two steps of a client. If the history event of a publish
-// attempt triggers the kill, the message is never sent. Occasionally a kill falls between
-// the write to the state file and the write to the history, and the restarted client then
-// writes the missing history event.
+// A kill can happen between any two steps of a client. A kill right after a publish attempt
+// is recorded means that the message is never sent. A kill between the writes to the state
+// file and the history makes the restarted client add the missing event.
 func TestKillSeparatesSteps(t *testing.T) {
 	testsize.Slow(t)
 	unsent, replayed, kills := 0, 0, 0

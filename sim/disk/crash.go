@@ -66,7 +66,7 @@ func (d *Disk) interrupt() {
 	c.kind, c.file, c.was, c.head = nothing, nil, nil, nil
 }
 
-// undoEntry reverts the directory update of the change in progress.
+// undoEntry reverts the directory update of the disk operation in progress.
 func (d *Disk) undoEntry() {
 	d.names.set(d.inProgress.name, d.inProgress.was)
 	d.pending = d.pending[:len(d.pending)-1]

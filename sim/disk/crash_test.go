@@ -151,7 +151,7 @@ func TestPowerLossAfterMany(t *testing.T) {
 	})
 }
 
-// TestPowerLossReachesEverything checks that every disk state that a power-loss policy
+// TestPowerLossReachesEverything checks that every disk state that a model of power loss
 // allows actually occurs.
 func TestPowerLossReachesEverything(t *testing.T) {
 	tests := []struct {
@@ -315,9 +315,9 @@ func TestAgainstBytes(t *testing.T) {
 	})
 }
 
-// If a kill interrupts Create, the file may exist without a durable name. The next
-// incarnation must sync the directory before writing to the file, or a power loss could
-// discard acknowledged messages (as with seed 76 of the scenario "everything").
+// If a kill interrupts Create, the file may exist without a durable name. The restarted
+// process must sync the directory before writing to the file. Otherwise a power loss could
+// discard acknowledged messages (found by seed 76 of the scenario "everything").
 func TestNamesThatAreFoundAreMadeDurable(t *testing.T) {
 	kept := 0
 	for seed := range uint64(100) {

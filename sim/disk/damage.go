@@ -18,7 +18,7 @@ func (f *file) findDamage(sector int64) (int, bool) {
 	return slices.BinarySearchFunc(f.damage, sector, func(s damaged, sector int64) int { return cmp.Compare(s.sector, sector) })
 }
 
-// medium returns the sectors in e as they are on the medium, including damage.
+// medium returns the sectors in e as they are physically stored, including any corruption.
 func (f *file) medium(e extent) []byte {
 	p := make([]byte, e.size())
 	f.durable.read(e.off(), p)
@@ -26,8 +26,8 @@ func (f *file) medium(e extent) []byte {
 	return p
 }
 
-// overlay applies the file's damage to p, which holds the bytes at offset off. It reports
-// whether any damage overlaps p.
+// overlay copies the file's corrupted sectors over p, which holds the bytes at offset off.
+// It reports whether any of them overlaps p.
 func (f *file) overlay(off int64, p []byte) bool {
 	if len(f.damage) == 0 {
 		return false
@@ -47,7 +47,8 @@ func (f *file) overlay(off int64, p []byte) bool {
 	return hit
 }
 
-// corrupt records that the medium holds data, which must be whole sectors, at offset off.
+// corrupt records that the disk physically holds the given wrong data at offset off. The
+// data must be whole sectors.
 func (f *file) corrupt(off int64, data []byte, kind Kind) {
 	var clean [sectorSize]byte
 	for ; len(data) > 0; off, data = off+sectorSize, data[sectorSize:] {
@@ -67,8 +68,8 @@ func (f *file) corrupt(off int64, data []byte, kind Kind) {
 	}
 }
 
-// rewrite updates the damaged sectors after p has reached the medium at offset off. Damage
-// remains in the bytes that p does not cover.
+// rewrite updates the corrupted sectors after p was durably written at offset off. Bytes
+// that p does not cover stay corrupted.
 func (f *file) rewrite(off int64, p []byte) {
 	if len(f.damage) == 0 {
 		return

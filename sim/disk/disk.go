@@ -184,7 +184,7 @@ func (d *Disk) Complete() {
 	c.kind, c.file, c.was, c.head = nothing, nil, nil, nil
 }
 
-// fail marks the change in progress as failed and returns its Outcome.
+// fail marks the disk operation in progress as failed and returns its Outcome.
 func (d *Disk) fail(latency int64, format string, args ...any) Outcome {
 	d.inProgress.notDurable = true
 	return Outcome{Latency: latency, Failed: true, Text: fmt.Sprintf(format, args...)}
@@ -224,10 +224,9 @@ func (d *Disk) Remove(name uint64) Outcome {
 	return Outcome{Latency: took}
 }
 
-// Recycle reuses a fully durable file under a new name. It writes the header head at the
-// start of the file and renames the file, syncing file and directory after each step. It
-// fails if the old name does not exist or the new name already exists. The disk takes
-// ownership of head.
+// Recycle reuses a fully durable file under a new name. It writes the given header at the
+// start of the file and then renames it, syncing after each step. It fails if the old name
+// does not exist or the new name does. The disk takes ownership of the header.
 func (d *Disk) Recycle(from, to uint64, head []byte) Outcome {
 	if d.faultHits(Stuck) {
 		return Outcome{Stuck: true}
@@ -263,8 +262,8 @@ func (d *Disk) rename(name uint64, f *file) {
 	}
 }
 
-// setEntry points a name at f, or removes the name if f is nil, as part of the change in
-// progress.
+// setEntry points a name at f, or removes the name if f is nil, as part of the disk
+// operation in progress.
 func (d *Disk) setEntry(name uint64, f *file) {
 	c := &d.inProgress
 	c.file, c.was, c.notDurable = f, d.names.file(name), d.faultHits(Lying)

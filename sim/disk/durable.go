@@ -19,7 +19,7 @@ func (d *Disk) Durable() []Kept {
 }
 
 // Wipe removes all files, durable or not, as if the disk had been replaced. Injected faults
-// stay active. Wipe panics if a change is in progress; call Crash first.
+// stay active. Wipe panics if a disk operation is in progress; call Crash first.
 func (d *Disk) Wipe() {
 	if d.inProgress.kind != nothing {
 		panic("disk: Wipe called while a change is in progress: call Crash first")

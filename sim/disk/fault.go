@@ -17,7 +17,7 @@ const (
 	Slow                    // operations take Factor times as long
 	Stuck                   // no operation starts until the fault is healed
 	Lying                   // file and directory syncs succeed at once but make nothing durable
-	BitRot                  // Inject immediately flips Times stored bits
+	BitRot                  // stored bits are flipped as soon as the fault is injected
 	Misdirected             // synced data lands at another offset in the file; the intended offset keeps its old bytes
 	LostWrite               // synced data never reaches the medium; reads return the old bytes
 	kinds
@@ -54,7 +54,7 @@ func (k Kind) String() string {
 type Fault struct {
 	Kind     Kind
 	Permille int64 // share of eligible operations affected, 1 to 1000; 0 means all
-	Times    int64 // the fault ends after affecting this many operations; 0 means until healed (once for BitRot)
+	Times    int64 // number of operations to affect, or bits to flip; 0 means until healed, or one bit
 	Factor   int64 // latency multiplier for Slow, 2 to 10,000; 0 for other kinds
 
 	// Felt, if not nil, is called when the fault first takes effect.
@@ -118,8 +118,8 @@ func (f *fault) recordHit() {
 	}
 }
 
-// faultHits reports whether a fault of the given kind affects the current operation, and
-// counts the hit if so.
+// faultHits reports whether a fault of the given kind affects the current operation. If so,
+// it records that the fault took effect.
 func (d *Disk) faultHits(kind Kind) bool {
 	f := &d.faults[kind]
 	if !f.on || f.Permille != 0 && !d.faultRand.Permille(f.Permille) {

@@ -318,8 +318,8 @@ func TestShortWrite(t *testing.T) {
 	}
 }
 
-// TestChance checks that a fault takes effect at the rate given by Permille and no more
-// often than Times.
+// TestChance checks that a fault affects the configured share of operations, and no more
+// than its configured number.
 func TestChance(t *testing.T) {
 	for seed := range uint64(20) {
 		d := instant(seed)

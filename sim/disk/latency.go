@@ -66,10 +66,10 @@ func (d *Disk) draw(s Span) int64 {
 	return took
 }
 
-// exponential returns a roughly exponential random value between 0 and 43 times mean, using
-// only integer arithmetic. It approximates -log2 of a uniform number by interpolating
-// linearly between powers of two. That approximation averages 3/2, so the result is divided
-// by 3/2.
+// exponential returns a roughly exponential random value with the given mean, using only
+// integer arithmetic. It approximates -log2 of a uniform number by linear interpolation
+// between powers of two, and divides by that approximation's average, 3/2. The result is at
+// most 43 times the mean.
 func exponential(s *random.Stream, mean int64) int64 {
 	const one = 1 << 10
 	u := s.Uint64()

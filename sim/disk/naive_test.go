@@ -34,7 +34,7 @@ type state[T any] struct {
 	is        T
 }
 
-// at returns the value as it was just before operation number cut.
+// at returns the value as it was just before the operation with the given number.
 func (p *parts[T]) at(cut int) T {
 	is := p.durable
 	for _, s := range p.later {
@@ -120,9 +120,9 @@ func (m *naive) whyImpossible(d *Disk, how lot.Policy) string {
 	return why + " (and more with other numbers of operations kept)"
 }
 
-// whyImpossibleBetween is like whyImpossible, but each directory entry, file size and
-// sector may independently have the value that it had at any operation number from first to
-// last.
+// whyImpossibleBetween explains why a power loss cannot have left d in its current state,
+// or returns "". Each directory entry, file size and sector may keep its value from any
+// operation in the given range.
 func (m *naive) whyImpossibleBetween(d *Disk, how lot.Policy, first, last int) string {
 	for n := range uint64(4) {
 		content, there := d.Content(n)

@@ -49,7 +49,7 @@ func (d *Disk) persistOne(o *operation) {
 	o.file.rewrite(o.off, d.snapshot(o)[o.off%sectorSize:][:o.n])
 }
 
-// removePending removes the pending operations for which gone returns true.
+// removePending removes the unsynced operations that the predicate selects.
 func (d *Disk) removePending(gone func(*operation) bool) {
 	kept, end := 0, 0
 	for i := range d.pending {
@@ -117,8 +117,7 @@ func (d *Disk) dropDirty(f *file) {
 }
 
 // SyncDirectory makes all directory entries durable. A process calls it at startup, because
-// its previous incarnation may have exited after creating a file but before the file's name
-// was durable.
+// it may have been killed after creating a file but before the file's name was durable.
 func (d *Disk) SyncDirectory() {
 	if !d.faultHits(Lying) {
 		d.syncDirectory()

@@ -6,9 +6,9 @@ import (
 	"pestle/history/random"
 )
 
-// Rehearse returns a copy of the disk in a state that a power loss at this instant could
-// leave. The copy has no active faults, shares no memory with d, and uses the PRNG chance.
-// d is unchanged.
+// Rehearse returns a copy of the disk in a random state that a power loss at this instant
+// could leave. The copy has no active faults and shares no memory with d, which is
+// unchanged.
 func (d *Disk) Rehearse(chance *random.Stream) *Disk {
 	other := &Disk{
 		options: d.options, latency: chance, faultRand: chance, crash: chance, lastID: d.lastID,

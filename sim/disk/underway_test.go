@@ -189,7 +189,8 @@ func TestOneChangeAtATime(t *testing.T) {
 	}
 }
 
-// TestReadsBesideChanges checks that a change is visible to reads as soon as it is issued.
+// TestReadsBesideChanges checks that reads see a write or file operation as soon as it is
+// issued.
 func TestReadsBesideChanges(t *testing.T) {
 	play(t, instant(1), `
 		create 1 8

@@ -13,9 +13,9 @@ import (
 	"strings"
 )
 
-// Of returns the number of bytes reachable from root, following pointers to types that have
-// no package or whose package path starts with one of packages. It also returns the total
-// number of entries in maps of unnamed types.
+// Of returns the number of bytes reachable from root, and the total number of entries in
+// maps of unnamed types. It follows pointers only to types without a package or under one
+// of the given package paths.
 func Of(root any, packages ...string) (bytes int64, entries int) {
 	w := walk{packages: packages, known: map[reflect.Type]kind{}, seen: map[place]bool{}}
 	w.visit(reflect.ValueOf(root))
@@ -30,9 +30,9 @@ type walk struct {
 	entries  int
 }
 
-// place identifies the memory that a pointer, slice or map refers to, so that memory
-// reached twice is counted once. Memory that also lies inside a larger value is counted
-// again with that value, which keeps the total independent of the traversal order.
+// place identifies the memory that a pointer, slice or map refers to, so that it is counted
+// once. A pointer into a larger value is still counted separately, which keeps the total
+// independent of the traversal order.
 type place struct {
 	at   uintptr
 	len  int

@@ -170,7 +170,7 @@ func (g *group) broker(node uint64) *broker {
 	return &g.brokers[node-1]
 }
 
-// Begin records that a broker has recovered and started a new incarnation.
+// Begin records that a broker has started or restarted, and finished recovery.
 func (w *Watch) Begin(node uint64) {
 	for i := range w.groups {
 		g := &w.groups[i]
@@ -181,8 +181,8 @@ func (w *Watch) Begin(node uint64) {
 	}
 }
 
-// Forget records that a broker's disk may have lost data, so that its next incarnation is
-// not required to recover anything.
+// Forget records that a broker's disk may have lost data, so that it is not required to
+// recover anything after a restart.
 func (w *Watch) Forget(node uint64) {
 	for i := range w.groups {
 		w.groups[i].broker(node).durable = View{}
@@ -289,8 +289,8 @@ func (w *Watch) Outvoted(node uint64, number uint32) bool {
 	return b.alive && b.last.Leads && b.last.Term < g.newest
 }
 
-// Holds records sum, the hash of a broker's state at an applied index. It returns a
-// violation if a different hash was recorded for that index.
+// Holds records the hash of a broker's state at an applied index. It returns a violation if
+// a different hash was recorded for that index.
 func (w *Watch) Holds(node uint64, number uint32, applied, sum uint64) *Breach {
 	g := w.group(number)
 	known, held := g.states[applied]
@@ -302,8 +302,8 @@ func (w *Watch) Holds(node uint64, number uint32, applied, sum uint64) *Breach {
 	return nil
 }
 
-// Ended checks and records the durable state of a broker that has exited. The next
-// incarnation must recover all of it.
+// Ended checks and records the durable state of a broker that has exited. The broker must
+// recover all of it when it restarts.
 func (w *Watch) Ended(node uint64, number uint32, durable View) *Breach {
 	b := w.group(number).broker(node)
 	b.durable = durable

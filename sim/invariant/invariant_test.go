@@ -197,14 +197,14 @@ func TestInvariants(t *testing.T) {
 	}
 }
 
-// TestOutvoted checks that a leader counts as outvoted from the election of a later leader
+// TestOutvoted checks that a leader counts as stale from the election of a newer leader
 // until it steps down.
 func TestOutvoted(t *testing.T) {
 	w := invariant.New()
 	for _, step := range []struct {
 		node uint64
 		view view
-		want bool // whether broker 1 is outvoted after this step
+		want bool // whether broker 1 is a stale leader after this step
 	}{
 		{1, view{Leads: true, Term: 3}, false},
 		{2, view{Term: 4}, false},

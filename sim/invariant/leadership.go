@@ -26,8 +26,7 @@ func (w *Watch) Reigns(number uint32, node uint64) {
 }
 
 // stuckAfter is how long a lagging follower may make no progress, in ns. It leaves time for
-// a snapshot transfer to start: the leader repeats its notice that a snapshot is needed,
-// and the follower asks each peer for one.
+// a snapshot transfer to start.
 const stuckAfter = 5_000_000_000
 
 // lag tracks how far a follower is behind its leader in one group.
@@ -36,8 +35,8 @@ type lag struct {
 	since           int64
 }
 
-// Follows checks that a lagging follower makes progress. applied is the follower's applied
-// index, and leader is that of its leader, or 0 if it has no known, reachable leader.
+// Follows checks that a lagging follower makes progress. It takes the applied indexes of
+// the follower and of its leader. The leader's is 0 if no leader is known and reachable.
 func (w *Watch) Follows(node uint64, number uint32, applied, leader uint64) *Breach {
 	l := &w.group(number).broker(node).lag
 	if leader == 0 || applied >= l.wanted || applied > l.applied {
@@ -116,9 +115,9 @@ type groupSize struct {
 }
 
 // FewestVoters returns the smallest number of voters that the Raft group can have had when
-// it committed its latest applied entry. This can be an earlier size: a membership change
-// takes effect only when it is applied, so the old voters may have committed some entries
-// after it. initial is the size with which the group started.
+// it committed its latest applied entry. A membership change takes effect only when
+// applied, so an earlier size may still count. The last argument is the group's initial
+// size.
 func (w *Watch) FewestVoters(number uint32, initial int) int {
 	g, fewest := w.group(number), initial
 	for _, s := range g.sizes {

@@ -26,7 +26,7 @@ func TestSteadyLead(t *testing.T) {
 	for name, c := range map[string]struct {
 		reigns   int64 // time from which broker 1 can reach a majority
 		gives    int64 // time at which broker 1 transfers leadership to broker 2; 0 if never
-		at       int64 // time at which the broker in the field node reports its new Raft state
+		at       int64 // time at which the broker under test reports its new Raft state
 		node     uint64
 		shows    view // the Raft state that the broker reports
 		breaches string

@@ -76,8 +76,9 @@ func eachChannel(check func(*step.TopicStats, *step.ChannelStats, Credit) string
 	}
 }
 
-// indexesInOrder does not require Commit <= Last. Last is the end of the log that Raft has
-// handed to storage, and a healthy follower can learn of a commit before that happens.
+// indexesInOrder checks the order of a Raft group's log indexes. The commit index may
+// exceed the last stored index, because a follower can learn of a commit before it stores
+// the entry.
 func indexesInOrder(g *step.GroupStats) string {
 	switch {
 	case g.Applied > g.Commit:
@@ -95,8 +96,9 @@ func onlyCommittedCompacted(g *step.GroupStats) string {
 	return ""
 }
 
-// inFlightWithinCredit applies only to the topic's leader, because no other broker knows
-// which messages are in flight.
+// inFlightWithinCredit checks that no client has more messages in flight than its RDY count
+// allows. Only the topic's leader knows which messages are in flight, so other brokers are
+// skipped.
 func inFlightWithinCredit(t *step.TopicStats, ch *step.ChannelStats, credit Credit) string {
 	if !t.Leads {
 		return ""

@@ -75,8 +75,8 @@ type flow struct {
 	round     uint64    // incremented when arrivals are rescheduled; arrival events with an older value are ignored
 
 	unread     int    // bytes that have arrived but that the receiver has not read
-	merging    []byte // data that has arrived and will be delivered together with the next data
-	mergeSet   bool   // delivery of the data in the field merging is scheduled
+	merging    []byte // received data held back so that it is delivered together with the next data
+	mergeSet   bool   // delivery of the held-back data is scheduled
 	crediting  bool   // a window update is on its way to the sender
 	creditHeld bool   // the window update is waiting for a cut link to heal
 	unanswered bool   // a segment got no RST because the receiving host was down or not responding

@@ -64,8 +64,8 @@ func (d *Datagrams) Send(now int64, p Packet) {
 }
 
 // maxQueue is the longest time that a packet waits for a link with limited bandwidth, in
-// ns. A packet that would wait longer is dropped. Otherwise it could arrive long after its
-// sender lost power, with stale data from an earlier incarnation.
+// ns. A packet that would wait longer is dropped, so that it cannot arrive long after its
+// sender has restarted.
 const maxQueue = second
 
 func (d *Datagrams) send(now int64, l *link, p Packet) {

@@ -38,8 +38,8 @@ func (n *Network) Vanish(now int64, h Host) {
 	})
 }
 
-// Boot restarts a host after Vanish, with no connections. Peers that sent data while it was
-// down get a reset when they retransmit.
+// Boot restarts a host after a power loss, with no connections. Peers that sent data while
+// it was down get a reset when they retransmit.
 func (n *Network) Boot(now int64, h Host) {
 	n.host(h).vanished = false
 	n.eachDead(h, func(c *conn, e End) {

@@ -31,9 +31,9 @@ type Profile struct {
 const (
 	retransmitFirst = 200 * millisecond // minimum TCP retransmission timeout on Linux
 	maxRetransmits  = 3                 // maximum number of consecutive losses of one packet
-	// retransmitAfterCut is the longest delay between the healing of a cut and the
-	// retransmission of waiting data. Real TCP backs off for up to minutes, but clients in
-	// a run give up within seconds, so that would only make a healed network look broken.
+	// retransmitAfterCut is the longest delay before waiting data is retransmitted once a
+	// cut link heals. Real TCP backs off for up to minutes, which would make a healed
+	// network look broken to the test clients.
 	retransmitAfterCut = 400 * millisecond
 )
 

@@ -78,7 +78,7 @@ type host struct {
 // Kinds of network events. The event's field A is the connection ID; the meaning of its
 // field B depends on the kind.
 const (
-	evArrive  uint8 = iota + 1 // the next TCP segment arrives; B's lowest bit is the direction, and the rest is flow.round
+	evArrive  uint8 = iota + 1 // the next TCP segment arrives; B holds the direction (lowest bit) and a counter that detects stale events
 	evRead                     // deliver the data that was held back for coalescing in direction B
 	evCredit                   // a TCP window update lets direction B send more
 	evSyn                      // a SYN arrives

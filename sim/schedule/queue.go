@@ -89,8 +89,8 @@ func (q *Queue) Add(e Event) {
 	h[i] = e
 }
 
-// Take removes and returns the next event that is due at or before until. If there is none,
-// it advances the current time to until and returns false.
+// Take removes and returns the next event that is due by the given time. If there is none,
+// it advances the current time to that limit and returns false.
 func (q *Queue) Take(until int64) (Event, bool) {
 	if len(q.heap) == 0 || q.heap[0].At > until {
 		q.now = max(q.now, until)

@@ -12,7 +12,8 @@ import (
 	"pestle/history/random"
 )
 
-// Limits on the load that a tenant (a simulated background user) puts on a broker.
+// Limits on the load from one tenant: a simulated user that sends random requests, beside
+// the main test workload.
 const (
 	MostMessages = 48  // maximum number of messages published to one topic
 	LargestBody  = 300 // maximum message size, in bytes
@@ -151,8 +152,8 @@ func (t *Tenant) Rest() {
 }
 
 // Sees is called for each topic that a broker lists. If this simulated user has already
-// deleted that topic, Sees asks the broker to delete it again. The earlier deletion may
-// have been lost, or a late publish may have re-created the topic.
+// deleted the topic, it sends another delete request. A delete can get lost, and a late
+// publish can re-create a topic.
 func (t *Tenant) Sees(broker, topic string) {
 	if t.Had(topic) && topic != t.topic {
 		t.world.Call(broker, step.Request{Kind: step.ReqDelete, Topic: topic})
@@ -310,9 +311,8 @@ func (t *Tenant) answer(l *link, n nsq.Notice) {
 	}
 }
 
-// SentAway records that a broker is closing connection c. The argument caused is true if
-// the broker has a valid reason that a client cannot see, such as shutting down or losing
-// leadership.
+// SentAway records that a broker is closing connection c. The flag says whether the broker
+// has a valid reason that a client cannot see, such as shutting down or losing leadership.
 func (t *Tenant) SentAway(broker string, c Conn, caused bool) {
 	t.Doubt(broker)
 	if l := t.find(c); l != nil {
@@ -348,9 +348,9 @@ func (t *Tenant) Doubt(broker string) {
 	}
 }
 
-// Outlived checks that the topic's ephemeral channel was removed after its clients left;
-// call it some time after Rest has closed the connections. It returns a description of the
-// violation, or "". The function gone reports whether a broker has been replaced.
+// Outlived checks that the topic's ephemeral channel was removed after its clients left. It
+// returns a description of the violation, or "". The callback reports whether a broker has
+// been replaced. Call it some time after closing the connections with Rest.
 func (t *Tenant) Outlived(channels []step.ChannelStats, gone func(broker string) bool) (wrong string) {
 	if t.mode != transient || len(channels) == 0 || slices.ContainsFunc(t.joined, func(j join) bool { return j.doubt && !gone(j.broker) }) {
 		return ""
