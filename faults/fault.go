@@ -31,45 +31,45 @@ type Kind string
 
 // The fault kinds. Kinds returns a full description of each.
 const (
-	Kill  Kind = "kill"  // SIGKILL; the process is restarted after For
-	Stop  Kind = "stop"  // SIGTERM and wait for the exit; the process is restarted after For
-	Pause Kind = "pause" // SIGSTOP, SIGCONT after For
+	Kill  Kind = "kill"  // SIGKILL, followed by a restart
+	Stop  Kind = "stop"  // SIGTERM, followed by a restart once the process has exited
+	Pause Kind = "pause" // SIGSTOP, followed by SIGCONT
 
-	PowerLoss Kind = "power-loss" // the process's machine loses power; the process is restarted after For
+	PowerLoss Kind = "power-loss" // the machine loses power, and the process is restarted later
 
-	OutOfMemory Kind = "out-of-memory" // the kernel's OOM killer kills the process; it is restarted after For
+	OutOfMemory Kind = "out-of-memory" // the kernel's OOM killer kills the process, which is restarted later
 	CPUSlow     Kind = "cpu-slow"      // computation in the process takes Factor times as long
 
-	Wipe    Kind = "wipe"    // the broker is killed and loses its data; it is restarted after For
-	Replace Kind = "replace" // the broker is killed permanently; a new broker replaces it after For
+	Wipe    Kind = "wipe"    // the broker is killed, loses its data and is restarted later
+	Replace Kind = "replace" // the broker is killed permanently, and a new broker replaces it later
 
 	DiskFull       Kind = "disk-full"        // files cannot be created or extended
 	DiskSlow       Kind = "disk-slow"        // disk operations take Factor times as long
 	DiskStuck      Kind = "disk-stuck"       // disk operations hang
-	DiskReadError  Kind = "disk-read-error"  // Rate permille of reads fail
+	DiskReadError  Kind = "disk-read-error"  // a share of reads fail
 	DiskWriteShort Kind = "disk-write-short" // the next Count writes fail after a partial write
 	FsyncError     Kind = "fsync-error"      // the next Count syncs fail
 
 	BitRot           Kind = "bit-rot"           // Count stored bits are flipped
-	MisdirectedWrite Kind = "misdirected-write" // Rate permille of writes go to the wrong offset
-	LostWrite        Kind = "lost-write"        // Rate permille of writes are silently dropped
+	MisdirectedWrite Kind = "misdirected-write" // a share of writes go to the wrong offset
+	LostWrite        Kind = "lost-write"        // a share of writes are silently dropped
 
-	Partition Kind = "partition" // the network is partitioned according to Shape and Side
+	Partition Kind = "partition" // the network is partitioned; see Shape
 	Cut       Kind = "cut"       // all traffic between the target and Peer is blocked
 	Clog      Kind = "clog"      // the link to Peer carries BytesPerSecond at most
-	Jam       Kind = "jam"       // traffic to and from Peer is held, then delivered in a burst after For
+	Jam       Kind = "jam"       // traffic to and from a peer is held, then delivered in a burst
 	Latency   Kind = "latency"   // packets to and from Peer are delayed by Delay plus up to Jitter
-	Loss      Kind = "loss"      // Rate permille of packets to and from Peer are dropped
-	Reorder   Kind = "reorder"   // Rate permille of packets to and from Peer are delayed by Delay
-	Duplicate Kind = "duplicate" // Rate permille of packets to and from Peer arrive twice
-	Corrupt   Kind = "corrupt"   // one bit is flipped in Rate permille of packets to and from the broker Peer
+	Loss      Kind = "loss"      // a share of packets to and from a peer are dropped
+	Reorder   Kind = "reorder"   // a share of packets to and from a peer are delayed, so that others overtake them
+	Duplicate Kind = "duplicate" // a share of packets to and from a peer arrive twice
+	Corrupt   Kind = "corrupt"   // a bit is flipped in a share of the packets between brokers
 	Refuse    Kind = "refuse"    // connections to Peer are reset, and new connections are refused
 	Reset     Kind = "reset"     // the target's connections are reset at both ends
 	HalfOpen  Kind = "half-open" // the target's connections are reset at its own end only
 	Silence   Kind = "silence"   // all packets to and from the target are silently dropped
 
 	ClockJump   Kind = "clock-jump"   // the wall clock is off by Offset
-	ClockDrift  Kind = "clock-drift"  // the clocks run Drift ppm fast
+	ClockDrift  Kind = "clock-drift"  // the clocks run fast or slow
 	ClockFreeze Kind = "clock-freeze" // the broker's clocks stop
 
 	Upgrade        Kind = "upgrade"         // the brokers are restarted one at a time with the binary Fault.Program
@@ -111,8 +111,8 @@ type Fault struct {
 	Peer  string   `json:"peer,omitempty"`  // process or Raft role at the other end of the link; "" means all peers, if the kind allows
 
 	Program string `json:"program,omitempty"` // absolute path of the program that an upgrade starts; "" means the harness's own binary
-	First   string `json:"first,omitempty"`   // step before a procedure such as an upgrade stops or removes a broker: FirstDrain or ""
-	Then    string `json:"then,omitempty"`    // follow-up of a procedure such as an upgrade: ThenRollback, ThenFinalize, ThenReplace or ""
+	First   string `json:"first,omitempty"`   // what to do before an upgrade or similar procedure stops a broker: FirstDrain or ""
+	Then    string `json:"then,omitempty"`    // what to do after an upgrade or similar procedure: ThenRollback, ThenFinalize, ThenReplace or ""
 }
 
 // Anchor specifies when a fault is due: at a fixed time, or after an event. At is used only
@@ -134,8 +134,8 @@ type Event struct {
 	Delay    int64  `json:"delay,omitempty"`    // delay between the trigger and the fault, in ns
 }
 
-// AnyProcess, as the value of Event.Process, means that any broker may pass the named point
-// in its code. The counts of all brokers are added up.
+// AnyProcess, as the value of Event.Process, lets any broker trigger the fault by reaching
+// the named point in its code. The passes of all brokers are added up.
 const AnyProcess = "any"
 
 // Window is a time interval, in ns since the start of the chaos phase. No fault is active

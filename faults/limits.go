@@ -6,10 +6,9 @@ import "slices"
 // data, while the rest form a majority that holds every acknowledged message.
 func Expendable(brokers int) int { return (brokers - 1) / 2 }
 
-// Together reports whether faults of kinds a and b may be active on one process at the same
-// time. Bit rot and clock jumps can overlap with a kill, stop, power loss or out-of-memory
-// kill, because the damaged disk or wrong clock is still there when the process restarts.
-// No other faults share a target.
+// Together reports whether faults of kinds a and b may be active on one process at once.
+// Only bit rot and clock jumps may overlap another fault, and only a kill, stop, power loss
+// or out-of-memory kill. Their effect is still there when the process restarts.
 func Together(a, b Kind) bool {
 	if b == BitRot || b == ClockJump {
 		a, b = b, a

@@ -12,14 +12,13 @@ import (
 // restarted process come up and its clients reconnect.
 const Settle = second
 
-// Margin is the minimum time between the end of a fault and the next fault-free window, as
-// enforced at run time. Plans leave a longer gap (Settle), so a fault can start somewhat
-// late and still fit. If it is later than that, it is postponed until after the window.
+// Margin is the minimum time between the end of a fault and the next fault-free window. A
+// fault that starts too late to leave this gap is postponed until after the window. Plans
+// leave a longer gap (Settle), so that small delays do not matter.
 const Margin = 400 * millisecond
 
 // Clearance is the minimum time between the end of a fault-free window and the start of a
-// fault. The harness polls the clock, and without this gap a fault could start in the same
-// poll that ends the window, and so overlap it.
+// fault. Without it, both could happen in one poll of the clock and appear to overlap.
 const Clearance = 20 * millisecond
 
 // Never is the timestamp of an event that did not happen.
@@ -54,7 +53,7 @@ type Scheduler struct {
 	points   int // number of faults waiting for a broker to pass a named point in its code
 	cluster  Cluster
 	away     []string // brokers that are still unavailable although their fault has ended
-	reserved string   // broker that no fault may hit, because a procedure such as an upgrade is stopping or starting it
+	reserved string   // broker that gets no new faults, because a procedure such as an upgrade is restarting or stopping it
 
 	initialSize, size int // number of brokers at the start and now; both 0 until Resize is called
 }
@@ -80,7 +79,7 @@ type state uint8
 const (
 	waiting  state = iota // the fault's trigger has not fired
 	armed                 // the fault's due time is known
-	underway              // the fault has started, and no other fault may hit its target
+	underway              // the fault has started, and blocks other faults on its target
 	over                  // the fault has ended
 	dropped               // the fault was left out or no longer fits into the chaos phase
 )
@@ -195,8 +194,8 @@ func (s *Scheduler) Reserve(broker string) { s.reserved = broker }
 // take down a majority.
 func (s *Scheduler) Resize(initial, size int) { s.initialSize, s.size = initial, size }
 
-// Room returns the time by which active faults must end. That is the constant Margin before
-// the next fault-free window or the end of the chaos phase.
+// Room returns the time by which active faults must end: shortly (Margin) before the next
+// fault-free window or the end of the chaos phase.
 func (s *Scheduler) Room(now int64) int64 {
 	for _, w := range s.quiet {
 		if w.To > now {
@@ -402,9 +401,9 @@ func takesAway(f Fault) bool {
 	return spec.TakesAway && role == Broker
 }
 
-// earliestStart returns the first time at or after t at which f can start and still end,
-// with the safety gap Margin, before the next fault-free window. It also reports whether f
-// would then end, with the same gap, within the chaos phase.
+// earliestStart returns the first time, at or after t, at which f can start and still end
+// safely before the next fault-free window. It also reports whether f would then end safely
+// within the chaos phase.
 func (s *Scheduler) earliestStart(t int64, f Fault) (int64, bool) {
 	for _, w := range s.quiet {
 		if t < w.To+Clearance && t+f.For+Margin > w.From {

@@ -76,8 +76,8 @@ func TestScheduler(t *testing.T) {
 			name:   "one that would reach into a quiet window waits for its end",
 			faults: []Fault{at(9000, Kill, "broker-1", 600), at(9000, Kill, "producer-1", 601)},
 			steps: []step{
-				{9000, "due", "1"},                                               // just fits: start 9000 + duration 600 + Margin 400 reaches the fault-free window at 10000
-				{9000, "next", "15020"}, {15019, "due", ""}, {15020, "due", "2"}, // 20 ms (Clearance) after the quiet window
+				{9000, "due", "1"},                                               // just fits: the 600 ms fault and the 400 ms safety gap end as the fault-free window starts
+				{9000, "next", "15020"}, {15019, "due", ""}, {15020, "due", "2"}, // faults may start 20 ms after the fault-free window
 			},
 		},
 		{

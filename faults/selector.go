@@ -59,9 +59,9 @@ func TargetRole(target string) (role Role, ok bool) {
 	return RoleOf(target)
 }
 
-// MayMeet reports whether the targets a and b of two faults can be the same process: they
-// are equal, or one is a role such as "leader" and both denote brokers. Even "leader" and
-// "follower-1" can be the same, because the leader may change between the two faults.
+// MayMeet reports whether two fault targets can be the same process. A role such as
+// "leader" can be any broker. Even "leader" and "follower-1" can be the same, because the
+// leader may change between the two faults.
 func MayMeet(a, b string) bool {
 	if a == b {
 		return true

@@ -21,8 +21,8 @@ func TestSelectors(t *testing.T) {
 	}
 }
 
-// A fault target such as "leader" may be any broker over time (MayMeet). Two such targets
-// are known to differ at one time only if they refer to the same Raft group (Apart).
+// Over time, a fault target such as "leader" may be any broker (MayMeet). At one instant,
+// two different roles in the same Raft group are different brokers (Apart).
 func TestMayMeetAndApart(t *testing.T) {
 	for _, c := range []struct {
 		a, b            string

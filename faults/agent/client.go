@@ -40,9 +40,9 @@ type Client struct {
 	reported chan struct{}
 }
 
-// NewClient returns a Client that talks to an agent over stream until the stream ends.
-// Messages that answer no request, except the agent's initial report, are passed to the
-// callback, which must not block. If the callback is nil, they are discarded.
+// NewClient returns a Client that talks to an agent over stream until the stream ends. The
+// callback gets the agent's unsolicited messages, except its initial report. It may be nil
+// and must not block.
 func NewClient(stream io.ReadWriter, onUnsolicited func(Answer)) *Client {
 	c := &Client{
 		onUnsolicited: onUnsolicited, stream: stream, waiting: make(map[uint64]chan Answer),

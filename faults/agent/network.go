@@ -30,8 +30,8 @@ type Effect struct {
 	Evidence string      // one-line human-readable summary
 }
 
-// Can returns why the agents cannot inject f, or "" if they can. The target may be
-// unresolved, such as "leader", because all agents share one kernel.
+// Can returns why the agents cannot inject f, or "" if they can. All agents share one
+// kernel, so f may still name a role such as "leader" instead of a process.
 func (n Network) Can(f faults.Fault) (why string) {
 	request := requestOf(f, 0)
 	for _, need := range request.Needs() {

@@ -30,8 +30,8 @@ type Clock struct {
 	active map[faults.Kind]faults.Fault
 	felt   func(ref int)
 
-	// baseline is the clock as it would run without the latest fault. A reading that
-	// differs from it shows that the fault took effect, and baseline is then set to nil.
+	// baseline is the clock as it would run without the latest fault. It is set to nil once
+	// a reading differs from it, which shows that the fault took effect.
 	baseline  *skew.Clock
 	last      int   // number (Ref) of the latest fault
 	effective []int // numbers of the faults that have changed a reading

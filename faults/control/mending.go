@@ -12,10 +12,9 @@ import (
 	"strings"
 )
 
-// Mending is the path, within a data directory, of the file that lists faults to heal at
-// the broker's next start. Corrupted sectors outlive the broker process, and a stopped
-// broker cannot be asked to repair them. So the next process does that when it opens the
-// directory.
+// Mending is the path of the file that lists the disk faults to heal at the broker's next
+// start. It is relative to the data directory. The file is needed because a stopped broker
+// cannot be asked to repair its corrupted sectors.
 const Mending = ".chaos/mend"
 
 // maxMending is the maximum size, in bytes, of the file that lists the faults to heal at

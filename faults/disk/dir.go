@@ -276,8 +276,8 @@ func (d *Dir) adopt(name string) (uint64, error) {
 	return file, d.note(record{Adopt: &adopted{Name: name, File: file, Size: info.Size()}})
 }
 
-// Minimum durations of operations, which a disk-slow fault multiplies by its Factor. They
-// equal the averages in the simulation.
+// Minimum durations of disk operations, equal to the averages in the simulation. A
+// slow-disk fault multiplies them.
 const (
 	createTime = 6 * time.Millisecond
 	writeTime  = 10 * time.Microsecond

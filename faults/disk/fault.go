@@ -118,8 +118,8 @@ func (d *Disk) Faults() []Imposed {
 	return list
 }
 
-// shouldInject reports whether an active fault of this kind affects the current operation,
-// and if so counts the hit.
+// shouldInject reports whether an active fault of this kind affects the current operation.
+// If so, it records that the fault took effect.
 func (d *Disk) shouldInject(kind faults.Kind) bool {
 	f := d.faults[kind]
 	if f == nil || d.idle || f.Rate != 0 && !f.draw.Permille(f.Rate) {

@@ -9,8 +9,8 @@ import (
 	"os"
 )
 
-// rewriteAfter sets when the log of unsynced changes is compacted: once its size exceeds
-// twice its initial snapshot by this many bytes.
+// rewriteAfter is a threshold in bytes. The log of unsynced changes is compacted when it
+// exceeds twice the size of its initial snapshot plus this threshold.
 const rewriteAfter = 8 << 20
 
 // ledger is a log file that records which data is unsynced or corrupted, so that this

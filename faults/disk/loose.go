@@ -23,7 +23,7 @@ type Loose struct {
 
 	files     map[uint64]*held
 	onChange  func(file uint64)
-	notifying map[uint64]bool // files for which a notification that a fault changed their content is pending
+	notifying map[uint64]bool // files whose contents a fault has changed, and whose callback has not run yet
 }
 
 // held is an open real file. It stays open until it is unlinked and no caller uses it.
@@ -131,8 +131,8 @@ func (l *Loose) Change(room bool, do func() error) error {
 	return err
 }
 
-// Full reports whether a disk-full fault is active. A true result counts as a hit of that
-// fault.
+// Full reports whether a disk-full fault is active. If so, it records that the fault took
+// effect.
 func (l *Loose) Full() bool {
 	l.lock()
 	defer l.mu.Unlock()
@@ -147,8 +147,8 @@ func (l *Loose) Resized(number uint64, size int64) {
 }
 
 // Idle sets whether the disk is idle, meaning that no live process uses it. An idle disk
-// blocks no operations, so that a killed process can exit. Going idle also uses up the
-// faults that fail a fixed number of operations.
+// blocks no operations, so that a killed process can exit. Going idle also cancels the
+// remaining failures of faults such as "fail the next 3 syncs".
 func (l *Loose) Idle(idle bool) {
 	l.lock()
 	defer l.mu.Unlock()

@@ -17,9 +17,9 @@ type Loss struct {
 	Garbage int64 `json:"garbage"` // sectors that were left with garbage
 }
 
-// lose applies a randomly drawn power loss to the model: it makes the surviving operations
-// durable and discards the rest. The caller must then roll the real files and their names
-// back to the durable state, and call settle.
+// lose applies a random power loss to the disk model: some unsynced operations become
+// durable and the rest are discarded. The caller must then roll back the real files and
+// call the method settle.
 func (m *medium) lose(l lot.Lot) Loss {
 	var loss Loss
 	groups := m.groups()

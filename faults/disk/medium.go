@@ -39,9 +39,8 @@ type inode struct {
 	Damage      map[int64]*damage // corrupted sectors, by sector number
 }
 
-// damage describes a sector of the real file that a fault has corrupted. Only the real file
-// is corrupted, not the model's copies of the sector. Rolling the sector back after a power
-// loss therefore removes the damage.
+// damage describes a sector of the real file that a fault has corrupted. The in-memory
+// model keeps the correct content, so a rollback after a power loss removes the damage.
 type damage struct {
 	Clean []byte // the content to restore when the fault is healed
 	Ref   int
@@ -229,9 +228,8 @@ func (m *medium) write(w *written) {
 	m.addPending(o)
 }
 
-// overwrite applies a write to the saved correct content of a corrupted sector, so that
-// healing does not undo the write. The write has n bytes at offset off, relative to the
-// sector's start.
+// overwrite applies a write to the saved correct content of a corrupted sector. Otherwise
+// healing would undo the write. The offset is relative to the sector's start.
 func (d *damage) overwrite(after []byte, off, n int64) {
 	if lo, hi := max(off, 0), min(off+n, sectorSize); lo < hi {
 		copy(d.Clean[lo:hi], after[lo:hi])

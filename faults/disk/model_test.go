@@ -143,8 +143,8 @@ func (m *model) violation(left map[string][]byte, how lot.Policy) string {
 }
 
 // violationInRange returns why a power loss cannot have left these files, or "" if it can.
-// Each directory entry, file size and sector may independently keep any number of
-// operations in the given range.
+// The given range bounds how many operations may survive in each directory entry, file size
+// and sector.
 func (m *model) violationInRange(left map[string][]byte, how lot.Policy, first, last int) string {
 	for name := range left {
 		if m.names[name] == nil {

@@ -122,8 +122,8 @@ func (b *diskAndModel) failSync(name string) {
 	}
 }
 
-// seedOf searches upward from the given seed for one whose power loss uses the given
-// policy.
+// seedOf returns the first seed, at or above the given one, that makes a power loss use the
+// given policy.
 func seedOf(how lot.Policy, from uint64, pending int) uint64 {
 	for seed := from; ; seed++ {
 		if lot.Draw(random.New(seed, "power-loss"), pending).Policy == how {
@@ -440,8 +440,8 @@ func TestWriteBack(t *testing.T) {
 	}
 }
 
-// TestWrittenBackIsDurable checks that a power loss reverts only the pending writes of a
-// repeatedly rewritten sector, not those already written back.
+// TestWrittenBackIsDurable rewrites one sector until the simulated kernel writeback
+// persists the older writes. A power loss must revert only the newer ones.
 func TestWrittenBackIsDurable(t *testing.T) {
 	path := t.TempDir()
 	d := open(t, path)

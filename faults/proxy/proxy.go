@@ -159,8 +159,8 @@ func (p *Proxy) Lift(f faults.Fault) error {
 	return errors.Join(errs...)
 }
 
-// Met returns the links that f has affected, as (client, broker) pairs, and its total hit
-// counters.
+// Met returns the links that f has affected, as (client, broker) pairs. It also returns how
+// much traffic and how many connections f affected in total.
 func (p *Proxy) Met(f faults.Fault) (on [][2]string, all agent.Hits) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -29,7 +29,7 @@ type Part struct {
 	Ref         int
 	Does        agent.Op             // Block, Silence, Refuse, HalfOpen or Shape
 	Peers       []netip.Addr         // empty means all peers in the subnet; ignored by Silence
-	Connections []sockets.Connection // for HalfOpen, the connections whose packets are dropped; used instead of Peers
+	Connections []sockets.Connection // for a half-open fault, the connections whose packets are dropped; replaces Peers
 }
 
 // Table is Pestle's nftables table in the current network namespace. It is not safe for

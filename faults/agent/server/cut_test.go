@@ -80,7 +80,7 @@ func TestBlocksOverlap(t *testing.T) {
 	if err := arrives(ofB.local, patience); err != nil {
 		t.Errorf("one healed, from B: %v", err)
 	}
-	w.call(agent.Request{Op: agent.Block, Ref: 1, Peers: []netip.Addr{peerB}}) // the same Ref, so this replaces the fault that blocks peer A
+	w.call(agent.Request{Op: agent.Block, Ref: 1, Peers: []netip.Addr{peerB}}) // reusing fault number 1 replaces the fault that blocks peer A
 	if err := arrives(ofA.local, patience); err != nil {
 		t.Errorf("the ref injected again on B, from A: %v", err)
 	}

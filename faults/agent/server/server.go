@@ -115,8 +115,8 @@ func (s *server) inject(r agent.Request) (torn int, err error) {
 		}
 	}
 	before := s.parts
-	// Shaping that is being replaced stays untouched until the new rules are in place, so
-	// that it keeps its held packets and counters if the replacement fails.
+	// If this replaces a traffic-shaping fault, leave that fault alone until the new rules
+	// are in place. It then keeps its held packets and counters if they fail.
 	replacesShaping := slices.ContainsFunc(before, func(p rules.Part) bool { return p.Ref == r.Ref && p.Does == agent.Shape })
 	addsShaping := r.Op == agent.Shape && !replacesShaping
 	if addsShaping {
@@ -180,7 +180,7 @@ func (s *server) without(ref int) []rules.Part {
 	return slices.DeleteFunc(slices.Clone(s.parts), func(p rules.Part) bool { return p.Ref == ref })
 }
 
-// counters returns the hit counters of all active faults, sorted by Ref.
+// counters returns how much traffic each active fault has affected, sorted by fault number.
 func (s *server) counters() ([]agent.Hits, error) {
 	if len(s.parts) == 0 {
 		return nil, nil

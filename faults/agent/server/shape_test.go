@@ -259,8 +259,8 @@ func waitFor(t *testing.T, what string, is func() bool) {
 	}
 }
 
-// Injecting and healing other faults must not drop the packets that a jam fault is holding.
-// The kernel would drop queued packets if their nftables chain were deleted.
+// A jam fault holds packets until it is healed. Injecting and healing other faults must not
+// drop them, as the kernel would if their nftables chain were deleted.
 func TestJammedPacketsOutliveOtherFaults(t *testing.T) {
 	w := begin(t)
 	local, peer := w.datagrams(peerA)

@@ -4,7 +4,7 @@ import "net/netip"
 
 // packetHeld is a delayed packet that is waiting for its release time.
 type packetHeld struct {
-	at      int64  // release time, or the constant never while a jam fault holds the packet
+	at      int64  // release time; the maximum int64 if the packet is held until its fault is healed
 	number  uint64 // sequence number in order of arrival
 	arrived int64
 

@@ -9,7 +9,7 @@ import (
 // maxHeld is the maximum number of held packets per peer. Further packets are dropped.
 const maxHeld = 8192
 
-// never is the release time of a packet that a jam fault holds until it is healed.
+// never is the release time of a packet that is held until its fault is healed.
 const never = math.MaxInt64
 
 // slack is how much idle time a rate-limited link can make up for with a burst. Senders and

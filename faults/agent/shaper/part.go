@@ -10,7 +10,7 @@ import (
 	"pestle/faults/agent"
 )
 
-// drawsPerPacket is the fixed number of random values that decide draws for each packet.
+// drawsPerPacket is the fixed number of random values drawn for each packet.
 const drawsPerPacket = 6
 
 // part is one active traffic-shaping fault.
@@ -40,7 +40,7 @@ func newStream(seed uint64, peer netip.Addr) *rand.PCG {
 	return rand.NewPCG(seed, uint64(binary.BigEndian.Uint32(address[:])))
 }
 
-// decide draws the treatment of a peer's next packet from that peer's PRNG.
+// decide randomly chooses what happens to a peer's next packet, using that peer's PRNG.
 func (p *part) decide(stream *rand.PCG) treatment {
 	var draws [drawsPerPacket]uint64
 	for i := range draws {
@@ -66,7 +66,7 @@ func (p *part) decide(stream *rand.PCG) treatment {
 // hit maps a random draw to true with probability permille/1000.
 func hit(draw uint64, permille int) bool { return draw%1000 < uint64(permille) }
 
-// combine merges the treatments that two faults chose for the same packet.
+// combine merges the actions that two faults chose for the same packet.
 func (f treatment) combine(g treatment) treatment {
 	f.lost = f.lost || g.lost
 	f.twice = f.twice || g.twice
@@ -79,7 +79,8 @@ func (f treatment) combine(g treatment) treatment {
 	return f
 }
 
-// count adds one packet and its treatment to the fault's hit counters.
+// count adds one packet to the fault's traffic counters, including whether it was dropped
+// or altered.
 func (p *part) count(f treatment, bytes int) {
 	p.hits.Packets++
 	p.hits.Bytes += int64(bytes)

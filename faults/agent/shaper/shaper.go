@@ -61,7 +61,7 @@ func (s *Shaper) Lift(now int64, ref int) (agent.Hits, bool) {
 // Shaped reports whether any fault is active.
 func (s *Shaper) Shaped() bool { return len(s.parts) > 0 }
 
-// Hits returns the hit counters of all active faults, sorted by ref.
+// Hits returns how much traffic each active fault has affected, sorted by fault number.
 func (s *Shaper) Hits() []agent.Hits {
 	hits := make([]agent.Hits, len(s.parts))
 	for i, p := range s.parts {
@@ -124,7 +124,7 @@ func (s *Shaper) take(now int64, id uint32, h header, packet []byte, bytes int, 
 }
 
 // Next returns the release time of the next held packet. It returns false if no packet is
-// held or all are jammed.
+// held, or if all are held until their fault is healed.
 func (s *Shaper) Next() (int64, bool) {
 	if len(s.held) == 0 || s.held[0].at == never {
 		return 0, false
@@ -155,7 +155,7 @@ func (s *Shaper) link(now int64, peer netip.Addr) *link {
 	return l
 }
 
-// applyFaults combines the treatments and limits of all faults that cover the packet's
+// applyFaults combines the actions and limits of all faults that affect the packet's
 // sender, and updates their counters.
 func (s *Shaper) applyFaults(l *link, h header, bytes int) (treatment, linkLimits) {
 	var all treatment

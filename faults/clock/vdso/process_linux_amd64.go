@@ -54,7 +54,7 @@ type process struct {
 	start uint64 // address of the process's vDSO
 	image []byte // copy of the vDSO's contents
 	at    [len(functions)]uint64
-	room  uint64 // offset of the unused space at the end of the vDSO, where the block field is written
+	room  uint64 // offset of the unused space at the end of the vDSO, where the patch is written
 	block block
 }
 
@@ -138,9 +138,8 @@ func (p *process) patched() bool { return bytes.HasPrefix(p.image[p.at[0]:], p.h
 // felt reports whether the process has read a time that the latest patch altered.
 func (p *process) felt() bool { return p.block.Felt != 0 }
 
-// change runs the callback to modify the clock model r, and then patches the process so
-// that its clocks follow r. It reports whether the process read a time that the previous
-// patch altered.
+// change modifies the clock model r through the callback, and patches the process to follow
+// r. It reports whether the process had read an altered time since the previous patch.
 func (p *process) change(r *processClock, do func()) (felt bool, err error) {
 	err = p.whileStopped(func() error {
 		if err := p.load(); err != nil {

@@ -170,8 +170,8 @@ func (c *Clocks) Lift(ref, pid int) (felt bool, err error) {
 	return c.felt, err
 }
 
-// Evidence returns the note that faults.ndjson records for a healed clock fault, given
-// whether a process read an altered time.
+// Evidence returns the text that the fault log records for a healed clock fault. The
+// argument says whether a process read an altered time.
 func Evidence(felt bool) string {
 	if felt {
 		return "vDSO: the process read the skewed clock"

@@ -37,9 +37,9 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// clockChild is a child process that prints two times in µs on request: its wall clock and
-// its monotonic clock. A bash child cannot read the monotonic clock. It prints the wall
-// clock twice instead, the second time read in whole seconds through another vDSO function.
+// clockChild is a child process that prints its wall clock and monotonic clock on request,
+// in µs. Bash cannot read the monotonic clock, so it prints a second wall clock reading
+// instead. That reading has whole seconds and comes from another vDSO function.
 type clockChild struct {
 	pid   int
 	asked io.Writer

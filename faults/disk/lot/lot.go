@@ -72,9 +72,10 @@ func (l Lot) hash(part, owner, index uint64) uint64 {
 	return random.Mix(random.Mix(random.Mix(l.Key^part)^owner) ^ index)
 }
 
-// cut returns how many of the unsynced operations survive in one directory entry, file size
-// or sector. Under the Prefix policy the number is the same everywhere. Otherwise it is 0
-// with probability 1/4, all of them with probability 1/4, and else uniformly random.
+// cut returns how many unsynced operations survive in one directory entry, file size or
+// sector. Under the Prefix policy the number is the same everywhere. Otherwise none survive
+// in a quarter of the cases, all survive in another quarter, and the rest are uniformly
+// random.
 func (l Lot) cut(part, owner, index uint64) int {
 	if l.Policy == Prefix {
 		return l.First

@@ -2,9 +2,8 @@ package lot
 
 import "testing"
 
-// Even with many unsynced operations, a power loss must often hit the extremes. A quarter
-// of the directory entries, file sizes and sectors keep all their operations, and a quarter
-// keep none.
+// Even with many unsynced operations, a power loss must often keep all or none of them.
+// Each extreme should occur for a quarter of the directory entries, file sizes and sectors.
 func TestAllOrNoOperationsOftenSurvive(t *testing.T) {
 	all, none := 0, 0
 	for i := range uint64(4000) {
