@@ -84,10 +84,9 @@ func settingsOf(v form.Values) map[string][]string {
 	return all
 }
 
-// defaultProperties returns the seven properties that are checked by default, except those
-// that this workload cannot check. It omits "message-ordering" if every channel has several
-// consumers. It omits "consumer-progress" if every message is deferred or if consumers
-// start only after the chaos phase.
+// defaultProperties returns the seven core properties, minus those that this workload
+// cannot check. Message ordering needs a channel with a single consumer. Consumer progress
+// needs undeferred messages, and consumers that run during fault injection.
 func defaultProperties(v form.Values) []string {
 	ordered := false
 	for i := range v.Count("workload.channels") {

@@ -79,9 +79,9 @@ func TestInMemoryLogSize(t *testing.T) {
 	}
 }
 
-// TestSelectorsStayInThePlan checks that a plan keeps role-based targets such as "leader"
-// unresolved, since they are resolved when the fault starts. Expansion only turns
-// "follower" into a numbered one, such as "follower-2".
+// TestSelectorsStayInThePlan checks that a plan keeps fault targets such as "leader"
+// unresolved until the fault starts. Only "follower" changes: it gets a number, as in
+// "follower-2".
 func TestSelectorsStayInThePlan(t *testing.T) {
 	s := parseCluster(t, "3",
 		"kind: kill, target: leader, for: 100ms",
@@ -125,9 +125,9 @@ func TestSelectorsStayInThePlan(t *testing.T) {
 	}
 }
 
-// TestSidesOfACluster checks network partitions. One that targets a broker splits only the
-// brokers, into sides of the sizes that its shape requires. The sides list brokers by name
-// or by role, whichever the target uses. Other partitions split all processes.
+// TestSidesOfACluster checks which processes a network partition splits. A partition that
+// targets a broker splits only the brokers; any other splits all processes. The sides name
+// brokers as the target does, by name or by role.
 func TestSidesOfACluster(t *testing.T) {
 	for _, form := range faults.Shapes() {
 		for target, family := range map[string]string{"leader": "leader follower", "follower": "leader follower", "metadata-leader": "metadata-", "broker": "broker-", "broker-2": "broker-"} {
@@ -161,8 +161,8 @@ func TestSidesOfACluster(t *testing.T) {
 	}
 }
 
-// TestSeveralAtOnce checks that a fault on several brokers starts on all of them together,
-// with separate durations, and that a triggered fault waits for the first of them.
+// TestSeveralAtOnce checks a fault on several brokers. It starts on all of them together,
+// with separate durations. A fault that it triggers waits only for the first broker.
 func TestSeveralAtOnce(t *testing.T) {
 	s := parseCluster(t, "[3, 5]",
 		"name: all, kind: power-loss, target: brokers, for: 100ms..500ms",
@@ -209,8 +209,8 @@ func TestSeveralAtOnce(t *testing.T) {
 	}
 }
 
-// TestOnlyAMinorityLosesData checks that all data-loss faults of a run hit the same
-// minority of brokers. That minority includes any broker that such a fault targets by name.
+// TestOnlyAMinorityLosesData checks that all data-loss faults of a run target the same
+// minority of brokers. That minority includes any broker that such a fault names.
 func TestOnlyAMinorityLosesData(t *testing.T) {
 	for _, c := range []struct {
 		nodes string
@@ -238,8 +238,8 @@ func TestOnlyAMinorityLosesData(t *testing.T) {
 	}
 }
 
-// TestKillOverlapsTheBitRotThatTriggersIt checks that a kill triggered by bit rot hits the same broker while
-// its bits are still flipped.
+// TestKillOverlapsTheBitRotThatTriggersIt checks that a kill triggered by bit rot targets
+// the same broker while its bits are still flipped.
 func TestKillOverlapsTheBitRotThatTriggersIt(t *testing.T) {
 	s := parseCluster(t, "3", "name: rot, kind: bit-rot, target: broker, for: 2s..3s, count: 1", "kind: kill, target: broker, for: 100ms, after: {fault: rot, delay: 1s}")
 	for seed := uint64(1); seed <= 50; seed++ {

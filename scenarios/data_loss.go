@@ -36,9 +36,9 @@ func tooManyLost(lost, brokers int) string {
 	return fmt.Sprintf("%d of %d brokers may lose their data, but the cluster can survive that on at most %d", lost, brokers, faults.Expendable(brokers))
 }
 
-// maxBrokersLosingData returns how many brokers can lose their data in one run. It counts
-// each broker that a data-loss fault names, and each such fault on a role such as leader.
-// Faults on a random broker add one, unless some fault names a broker.
+// maxBrokersLosingData returns how many brokers can lose their data in one run. Each named
+// broker counts once, and so does each data-loss fault on a role such as "leader". Faults
+// on a random broker count as one in total, or as none if a broker is named.
 func (s Scenario) maxBrokersLosingData() int {
 	named, selected, drawn := s.dataLossTargets()
 	n := len(named) + selected
@@ -49,8 +49,8 @@ func (s Scenario) maxBrokersLosingData() int {
 }
 
 // dataLossTargets examines the scenario's faults that destroy a broker's data. It returns
-// the brokers that they name, how many times they can hit a role such as "leader", and
-// whether any of them picks a broker at random.
+// the brokers that they name, the number of faults on a role such as "leader", and whether
+// any picks a random broker.
 func (s Scenario) dataLossTargets() (named []string, selected int, drawn bool) {
 	for _, f := range s.faults {
 		if spec, _ := faults.Find(faults.Kind(f.kind)); !spec.Loses() {
@@ -66,16 +66,16 @@ func (s Scenario) dataLossTargets() (named []string, selected int, drawn bool) {
 				named = append(named, target)
 			}
 			if faults.IsSelector(target) {
-				break // count once: each fault hits only one of the candidate targets
+				break // count once: each fault picks only one of its possible targets
 			}
 		}
 	}
 	return named, selected, drawn
 }
 
-// targets returns the processes that the scenario's fault entry f can hit. All entries that
-// destroy the data of a random broker pick from the same minority of brokers, so that the
-// run never loses more copies than the cluster tolerates.
+// targets returns the processes that the scenario's fault entry f can target. All faults
+// that destroy a random broker's data pick from the same minority of brokers, so that a
+// majority keeps its data.
 func (s Scenario) targets(seed uint64, f faultLine) []string {
 	all := s.candidates(f.target)
 	spec, _ := faults.Find(faults.Kind(f.kind))

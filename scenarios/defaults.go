@@ -54,8 +54,8 @@ func (s Scenario) overrideAdvice(path string) string {
 	return fmt.Sprintf(" (this value is a default; set it in the scenario, or use --set %s=VALUE)", path)
 }
 
-// defaultAdvice returns the given advice text if the scenario omits the key at path, and ""
-// otherwise. It is for errors in which another key conflicts with this key's default.
+// defaultAdvice returns the given advice if the scenario omits the key at path, and ""
+// otherwise. It is for errors that a key's default value causes.
 func (s Scenario) defaultAdvice(path, advice string) string {
 	if s.hasKey(path) {
 		return ""

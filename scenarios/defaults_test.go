@@ -72,8 +72,8 @@ func TestDefaultFaultsWithConsumeAfterChaos(t *testing.T) {
 	}
 }
 
-// A fault that another fault triggers may hit the same broker once the triggering fault has
-// ended. It may hit another broker once the first broker is back.
+// One fault can trigger another. The second may target the same broker once the first fault
+// has ended, or another broker once the first broker is back.
 func TestOneAfterTheOther(t *testing.T) {
 	const first = "name: s\ntarget: {nodes: 3}\nfaults:\n  - {name: first, kind: stop, target: broker-1, for: 4s}\n"
 	for next, want := range map[string]bool{

@@ -20,7 +20,7 @@ type occurrence struct {
 	of      int      // Number of faults drawn from the same scenario entry.
 	key     []string // Key from which this fault's PRNG streams are derived.
 	fault   faults.Fault
-	also    []faults.Fault // Copies of the fault that hit other brokers at the same time.
+	also    []faults.Fault // Copies of the fault that target other brokers at the same time.
 	cause   *occurrence    // Fault that triggers this one, or nil.
 	effect  []*occurrence  // Faults that this one triggers.
 	dropped bool           // Whether the fault was dropped because no time slot was free.
@@ -39,9 +39,8 @@ func (o *occurrence) allowAway(brokers int) {
 	}
 }
 
-// draw makes every random choice about the faults except their start times, which
-// Scenario.place chooses. It skips the entries of the scenario's faults list that this seed
-// leaves out, and the entries that those would trigger.
+// draw makes every random choice about the faults except their start times. It skips the
+// scenario's fault entries that this seed does not use.
 func (s Scenario) draw(seed uint64) []*occurrence {
 	var all []*occurrence
 	for _, i := range s.selectLines(seed) {
@@ -80,8 +79,8 @@ func (s Scenario) draw(seed uint64) []*occurrence {
 			switch {
 			case faults.IsOperation(held.Kind) || faults.IsOperation(o.fault.Kind): // a procedure such as an upgrade may overlap other faults on its target
 			case !faults.Together(held.Kind, o.fault.Kind):
-				// Avoid the process that the triggering fault hits. If there is no other,
-				// validation has ensured that the triggering fault ends first.
+				// Avoid the target of the triggering fault. If no other process is
+				// possible, validation has ensured that the triggering fault ends first.
 				if others := without(targets, held.Target); len(others) > 0 {
 					targets = others
 				}
@@ -98,11 +97,12 @@ func (s Scenario) draw(seed uint64) []*occurrence {
 	return all
 }
 
-// selectLines returns the indexes of the entries of the scenario's faults list that this
-// seed uses. These are the unconditional entries, those picked according to their chance,
-// and those that either kind triggers. The key few.faults limits how many are picked by
-// chance, not counting entries with "when: last". Faults that an external cluster cannot
-// support are skipped.
+// selectLines returns the indexes of the scenario's fault entries that this seed uses. An
+// entry with a chance is picked at random, and a triggered entry needs its trigger to be
+// picked.
+//
+// The key few.faults limits the random picks, except for entries with "when: last". Faults
+// that an external cluster cannot support are skipped.
 func (s Scenario) selectLines(seed uint64) []int {
 	var sure, maybe, waiting []int
 	for i, line := range s.faults {
@@ -170,8 +170,8 @@ func (s Scenario) drawTarget(seed uint64, o *occurrence, candidates []string) {
 	f.Away = s.maxAway(*f, 1)
 }
 
-// drawSeveral draws the brokers that a fault hits at the same time, each with its own
-// duration.
+// drawSeveral picks the brokers for a fault that targets several at once, and a duration
+// for each.
 func (s Scenario) drawSeveral(seed uint64, o *occurrence, brokers []string) {
 	line := s.faults[o.line]
 	if line.target == mostBrokers {
@@ -190,9 +190,9 @@ func (s Scenario) drawSeveral(seed uint64, o *occurrence, brokers []string) {
 	}
 }
 
-// setTriggerProcess handles a fault that is triggered by a named point in the broker's
-// code: it sets which broker must reach that point. It prefers the broker that the scenario
-// names, then the fault's target if that is a single broker, then any broker.
+// setTriggerProcess chooses which broker triggers the fault by reaching a named point in
+// its code. The scenario may name one. Otherwise it is the fault's target if that is a
+// single broker, or else any broker.
 func (s Scenario) setTriggerProcess(o *occurrence) {
 	after := o.fault.Anchor.After
 	if after == nil || after.Point == "" {
@@ -224,7 +224,7 @@ func (s Scenario) among(shape faults.Shape, target string) faults.Role {
 }
 
 // maxAway returns how many brokers may be unavailable during f. The last argument is the
-// number of brokers that f hits at once. It returns 0 unless f takes down a broker of a
+// number of brokers that f targets at once. It returns 0 unless f takes down a broker of a
 // cluster.
 func (s Scenario) maxAway(f faults.Fault, together int) int {
 	spec, _ := faults.Find(f.Kind)
@@ -305,9 +305,8 @@ func (a afterLine) draw(seed uint64, key []string) *faults.Event {
 // author would not think of.
 const anyPoint = "any"
 
-// causeOf returns the fault that triggers o. If a scenario entry names another in
-// after.fault, its n-th fault waits for the n-th fault of that other entry. Validation
-// guarantees that this fault exists.
+// causeOf returns the fault that triggers o. If one scenario entry triggers another, their
+// faults are paired in order. Validation guarantees that the triggering fault exists.
 func (s Scenario) causeOf(o *occurrence, all []*occurrence) *occurrence {
 	name := s.faults[o.line].after.fault
 	for _, cause := range all {
@@ -318,10 +317,9 @@ func (s Scenario) causeOf(o *occurrence, all []*occurrence) *occurrence {
 	panic("scenarios: no fault is named " + name)
 }
 
-// drawKey returns the key from which the PRNG streams for entry i of the scenario's faults
-// list are derived. The key is the entry's name. Without a name, it is the kind, the
-// target, and the index among entries with that kind and target. Editing unrelated entries
-// therefore does not change it.
+// drawKey returns the key that seeds the PRNGs of the scenario's i-th fault entry. Editing
+// unrelated entries does not change the key. It is the entry's name or, without one, its
+// kind, its target and its index among similar entries.
 func (s Scenario) drawKey(i int) []string {
 	f := s.faults[i]
 	if f.name != "" {
@@ -351,7 +349,7 @@ func assignRefs(all []*occurrence) []faults.Fault {
 		ref := len(out) + 1
 		add(o)
 		for _, e := range o.effect {
-			e.fault.Anchor.After.Fault = ref // the copies in e.also share this pointer
+			e.fault.Anchor.After.Fault = ref // the fault's copies on other brokers share this pointer
 			add(e)
 		}
 	}

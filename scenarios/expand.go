@@ -54,7 +54,7 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 		return Plan{}, err
 	}
 	p.Faults = appendFaults(assignRefs(occurrences), p.Faults) // optional features may have added procedures such as rolling restarts
-	for i := range p.Faults {                                  // with idle periods for producers, any fault may have no effect, so none is required to
+	for i := range p.Faults {                                  // a fault may have no effect while the producers are idle, so make all faults optional
 		p.Faults[i].Maybe = p.Faults[i].Maybe || p.Phases.Silence > 0
 	}
 	for _, f := range p.Faults {

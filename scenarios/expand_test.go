@@ -70,10 +70,9 @@ func TestEverySeedKeepsTheRules(t *testing.T) {
 	}
 }
 
-// TestEveryFaultTakesEffect runs the built-in plans against a fake cluster with delays.
-// Every fault must take effect outside the fault-free windows and within its planned time.
-// Optional faults, and faults triggered by a point in the broker's code, may block each
-// other, so only most of those must take effect.
+// TestEveryFaultTakesEffect runs the built-in plans against a fake cluster. Every fault
+// must take effect on time and outside the fault-free windows. Optional faults and faults
+// triggered by the broker's code may block each other, so a few of those may be missed.
 func TestEveryFaultTakesEffect(t *testing.T) {
 	seeds := uint64(100)
 	if testing.Short() {
@@ -280,9 +279,9 @@ func TestFaultsThatDoNotFit(t *testing.T) {
 	}
 }
 
-// TestTriggersFollowTheirCause checks a scenario entry that names another in after.fault.
-// Its n-th fault waits for the n-th fault of the other entry, and never hits the same
-// process as that fault.
+// TestTriggersFollowTheirCause checks a scenario in which one fault entry triggers another
+// (after.fault). Their faults are paired in order, and the two faults of a pair target
+// different processes.
 func TestTriggersFollowTheirCause(t *testing.T) {
 	s, err := Parse("s.yaml", []byte(smallest+`faults:
   - {kind: kill, target: producer, times: 2, for: 100ms, after: {fault: freeze, delay: 50ms..200ms}}
@@ -329,9 +328,9 @@ func TestDefaults(t *testing.T) {
 	}
 }
 
-// TestDeferralsAndForgetting checks the shares of messages that producers defer and that
-// consumers leave unanswered. Both are drawn per process, the deferral length is drawn per
-// message, and all of them reach the client configurations.
+// TestDeferralsAndForgetting checks that the client configurations get the scenario's
+// settings for deferred and unanswered messages. The share of such messages is drawn per
+// process, and the delay per message.
 func TestDeferralsAndForgetting(t *testing.T) {
 	s := load(t, "swarm.yaml", "few.features=0")
 	shares, forget := map[int64]bool{}, map[int64]bool{}

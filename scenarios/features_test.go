@@ -111,8 +111,8 @@ func TestAdminOperationsNameExistingChannels(t *testing.T) {
 	}
 }
 
-// A producer without heartbeats does not notice a dead broker, so it must not also get the
-// long send timeout of the feature "patience", whichever feature is drawn first.
+// A producer without heartbeats does not notice a dead broker. So a plan must never also
+// give it a long send timeout (the scenario feature "patience").
 func TestNoHeartbeatsExcludesPatience(t *testing.T) {
 	s := load(t, "everything.yaml", "features={no-heartbeats: 100%, patience: 100%}", "few={features: 2}")
 	for seed := uint64(1); seed <= 10; seed++ {

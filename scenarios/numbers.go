@@ -16,9 +16,8 @@ import (
 // chooser picks one number out of a key's range.
 type chooser func(form.Key) func(form.Span) int64
 
-// fill sets the numeric fields of x, which is one section of the plan, such as "producer",
-// from the scenario's values. If the section's keys are inside a list, item is the index in
-// that list.
+// fill sets the numeric fields of x from the scenario. x is one section of the plan, such
+// as "producer". If that section comes from a YAML list, the item argument is its index.
 func fill(v form.Values, part string, item int, x any, choose chooser) {
 	numbers := map[string]int64{}
 	for _, k := range v.Keys {

@@ -23,8 +23,8 @@ const maxSpares = 16
 // procedures, such as restarting, adding or removing brokers.
 const runbooks = "runbooks"
 
-// largest returns the fault that this scenario entry describes, with every numeric
-// parameter at its maximum, so that it involves the most brokers. The target is left empty.
+// largest returns this scenario entry's fault with every numeric parameter at its maximum.
+// The target is left empty.
 func (f faultLine) largest() faults.Fault {
 	one := faults.Fault{Kind: faults.Kind(f.kind), Program: f.program, First: f.first, Then: f.then}
 	for _, p := range f.params {
@@ -95,8 +95,8 @@ func operationNeeds(f faults.Fault) (needs []faultNeed) {
 	return needs
 }
 
-// upgradesToItself reports whether f is an upgrade in a scenario whose upgrades all name
-// the binary that the brokers start with.
+// upgradesToItself reports whether f is an upgrade and no upgrade in the scenario changes
+// the binary.
 func (s Scenario) upgradesToItself(f faultLine) bool {
 	return faults.Kind(f.kind) == faults.Upgrade && !slices.ContainsFunc(s.faults, func(o faultLine) bool {
 		return faults.Kind(o.kind) == faults.Upgrade && o.program != s.Target.Program
@@ -111,7 +111,7 @@ func drawRunbook(r *random.Stream, p *Plan) {
 	size := int64(p.Target.Size())
 	at := r.Below(p.Phases.Chaos/4/millisecond+1) * millisecond
 	steps, finalizeAt := r.Between(2, 4), int64(-1)
-	if r.Permille(400) && p.Target.Program == "" { // start at the oldest feature level, unless the binary is another one that may lack levels
+	if r.Permille(400) && p.Target.Program == "" { // start at the oldest data format version; a custom binary may not support that
 		p.Target.Level, finalizeAt = oldestLevel, r.Below(2)
 	}
 	for n := range steps {

@@ -60,9 +60,9 @@ type Workload struct {
 	Backoff    int64  `json:"backoff"`      // Delay before the first retry; doubles with each retry.
 	Timeout    int64  `json:"timeout"`      // Timeout of one send, after which its outcome is unknown.
 	MsgTimeout int64  `json:"msg_timeout"`  // Message timeout that consumers request.
-	// ConsumeAfterChaos creates the channel and starts its consumers only in the drain
-	// phase. No message is then in flight, or moving from topic to channel, while faults
-	// are active. It allows only one channel.
+	// ConsumeAfterChaos creates the channel and starts its consumers only after all faults
+	// have ended. Faults then affect only messages stored in the topic. It allows only one
+	// channel.
 	ConsumeAfterChaos bool `json:"consume_after_chaos"`
 	// LateChannels creates each channel when its first consumer starts, instead of before
 	// the first message.
@@ -75,18 +75,18 @@ type Workload struct {
 	// Deeds are the admin operations: one at the start of chaos, and one after each quiet
 	// (fault-free) window.
 	Deeds []Deed `json:"deeds,omitempty"`
-	// Tenants is the number of simulated background users, each with its own topics. It
-	// applies only in simulation.
+	// Tenants is the number of extra simulated users that run random operations on their
+	// own topics, beside the checked workload. It applies only in simulation.
 	Tenants int `json:"tenants,omitempty"`
 
-	Neighbours target.Neighbours `json:"neighbours,omitzero"` // Background clients; not available in simulation.
+	Neighbours target.Neighbours `json:"neighbours,omitzero"` // Extra clients that add load on other topics; not available in simulation.
 }
 
 // Deed is an admin operation on the topic, a channel or a broker.
 type Deed struct {
 	Do string `json:"do"`
-	// Channel is a channel name, EveryChannel, or "" for the topic. For the operations
-	// Drain and Serve, which move leadership, it is a broker name.
+	// Channel is a channel name, EveryChannel, or "" for the topic. For operations that
+	// move leadership (Drain and Serve), it holds a broker name instead.
 	Channel string `json:"channel,omitempty"`
 	// Then is a further admin operation to run while the queue is still paused, just before
 	// it is resumed. It may be nil.
@@ -97,8 +97,8 @@ type Deed struct {
 // by one and then recreated.
 const EveryChannel = "*"
 
-// Undone returns the admin operation that reverses d: Serve (allow leadership again) for
-// Drain, and Unpause otherwise.
+// Undone returns the admin operation that reverses d. It lets a drained broker lead again,
+// or else unpauses the topic or channel.
 func (d Deed) Undone() Deed {
 	if d.Do == Drain {
 		return Deed{Do: Serve, Channel: d.Channel}
@@ -139,9 +139,9 @@ type Phases struct {
 	Quiet        []Quiet `json:"quiet"`          // Windows without faults, relative to the start of chaos.
 	Recovery     int64   `json:"recovery"`       // Time within which progress must resume in a quiet window.
 	DrainWithin  int64   `json:"drain_within"`   // Time limit for consuming the backlog after chaos.
-	// Silence is the length of the idle period at the end of each quiet (fault-free)
-	// window, in which producers send only one message, halfway through. The target is also
-	// left idle for this long after the drain.
+	// Silence is the length of an idle period at the end of each fault-free window.
+	// Producers send only one message in it, halfway through. The brokers are also left
+	// idle for this long after the drain.
 	Silence int64 `json:"silence,omitempty"`
 }
 

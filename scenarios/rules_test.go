@@ -115,9 +115,9 @@ func brokenRules(s Scenario, p Plan) []string {
 	return wrong
 }
 
-// countLine counts the faults of the plan that the given entry of the scenario's faults
-// list could have produced. If a fault matches both an entry with the trigger "point: any"
-// and an entry that names its trigger point, it is counted for neither.
+// countLine counts the planned faults that the given fault entry of the scenario could have
+// produced. It skips ambiguous faults, which match both an entry with "point: any" and an
+// entry that names their trigger.
 func countLine(s Scenario, p Plan, line faultLine) int {
 	n := 0
 	for _, f := range p.Faults {
@@ -129,8 +129,8 @@ func countLine(s Scenario, p Plan, line faultLine) int {
 	return n
 }
 
-// takesMany reports whether an entry of the scenario's faults list takes down more than a
-// minority of the brokers, or is triggered by an entry that takes down all followers.
+// takesMany reports whether a scenario's fault entry may leave a majority of the brokers
+// down, alone or together with the fault that triggers it.
 func (s Scenario) takesMany(l faultLine) bool {
 	return several(l.target) || l.after != nil && l.after.fault != "" && slices.ContainsFunc(s.faults, func(cause faultLine) bool {
 		return cause.name == l.after.fault && cause.target == "followers"

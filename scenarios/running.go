@@ -73,8 +73,8 @@ func externalRefusal(t Target, f faults.Fault) string {
 }
 
 // checkExternal rejects a scenario's fault that cannot be injected into an external
-// cluster. If the fault is optional and only lacks a user-supplied command (such as kill),
-// it is left out of the plans instead, and Scenario.Notes warns about that.
+// cluster. An optional fault that only lacks a user-supplied command, such as kill, is
+// skipped with a warning instead.
 func (s Scenario) checkExternal(f faultLine) error {
 	why := s.externalLineRefusal(f)
 	if why == "" || f.chance == 0 || s.isOptional(f) && s.withEveryCommand().externalLineRefusal(f) == "" {
@@ -139,10 +139,9 @@ func writeRunning(b *strings.Builder, t Target) {
 // topicMark separates a topic name from the suffix that makes it unique to one run.
 const topicMark = "-pestle-"
 
-// Apart returns the plan with the suffix run appended to its topic name. On an external
-// cluster, the topic then collides neither with existing topics nor with other runs. The
-// suffix must be short and unique. If the scenario uses target.address, the topic name is
-// unchanged.
+// Apart returns the plan with the given suffix appended to its topic name, so that the
+// topic is unique on an external cluster. The suffix must be short and unique. If the
+// scenario uses target.address, the topic name is unchanged.
 func (p Plan) Apart(run string) Plan {
 	if p.Target.Address != "" {
 		return p

@@ -44,7 +44,7 @@ type faultLine struct {
 	last   bool        // Whether the fault runs after all timed faults ("when: last").
 	after  *afterLine
 
-	program, first, then string // Keys that only operator procedures, such as upgrades, have; see faults.Fault.
+	program, first, then string // Options of operator procedures, such as upgrades; see faults.Fault.
 }
 
 // parameter is a numeric parameter of an entry in a scenario's faults list.
@@ -53,8 +53,9 @@ type parameter struct {
 	span form.Span
 }
 
-// afterLine is the trigger (the key "after") of an entry in a scenario's faults list.
-// Exactly one of the fields acks, attempts, fault and point is set.
+// afterLine is the trigger of a fault in a scenario, written under the key "after". It
+// waits for one of: a number of acks, a number of publish attempts, another fault, or a
+// point in the broker's code.
 type afterLine struct {
 	acks, attempts form.Span
 	fault          string // Name of the other fault entry to wait for.

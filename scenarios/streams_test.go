@@ -43,7 +43,7 @@ func TestStreamKeysArePinned(t *testing.T) {
 func TestRenamedFeatureDrawsTheSame(t *testing.T) {
 	s := mustParse(t, "features: {batches: 50%, edges: 50%}")
 	renamed := features()[0]
-	renamed.name = "edges" // another feature's name, to which the scenario gives the same chance
+	renamed.name = "edges" // the name of another feature that has the same chance in this scenario
 	drawn := 0
 	for seed := uint64(1); seed <= 10; seed++ {
 		a, b := expand(t, mustParse(t, "about: x"), seed), expand(t, mustParse(t, "about: x"), seed)

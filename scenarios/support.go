@@ -14,18 +14,17 @@ import (
 	"pestle/systems/target"
 )
 
-// This file checks scenarios and plans against the capabilities that package target
-// declares. A scenario is checked for everything that any seed could choose, so that an
-// error does not depend on the seed and can give a position in the file. A plan is checked
-// by its contents, which also covers plans that were stored or built by hand.
+// This file checks that the system under test supports a scenario or plan. A scenario is
+// checked for everything that any seed could choose, so that errors do not depend on the
+// seed. Plans are checked too, because they may be stored or built by hand.
 
 // ErrUnsupported means that a plan needs something that its system, its client or its
 // external cluster does not support.
 var ErrUnsupported = errors.New("the system under test does not support this plan")
 
 // variants returns one copy of the target for each cluster size and each value of a
-// setting. Each setting restricts capabilities independently, so not every combination is
-// needed.
+// setting. Combinations are not needed, because each setting limits the supported features
+// on its own.
 func (s Scenario) variants() (all []Target) {
 	for _, nodes := range s.nodes {
 		for nth := range s.choices() {
@@ -35,7 +34,8 @@ func (s Scenario) variants() (all []Target) {
 	return all
 }
 
-// refuses reports whether any seed can draw a target that lacks one of the capabilities.
+// refuses reports whether any seed can configure the system under test so that it lacks one
+// of the capabilities.
 func (s Scenario) refuses(needs ...target.Capability) (target.Refusal, bool) {
 	for _, t := range s.variants() {
 		if r, refused := t.Refuses(s.most.Client, needs...); refused {
@@ -45,7 +45,7 @@ func (s Scenario) refuses(needs ...target.Capability) (target.Refusal, bool) {
 	return target.Refusal{}, false
 }
 
-// supports reports whether the target of every seed has the capabilities.
+// supports reports whether the system under test has the capabilities with every seed.
 func (s Scenario) supports(needs ...target.Capability) bool {
 	_, refused := s.refuses(needs...)
 	return !refused
@@ -114,7 +114,8 @@ func (s Scenario) moreBrokers() string {
 	return "set target.nodes"
 }
 
-// faultNeed is a capability that the target must have because of one key of a fault.
+// faultNeed is a capability that a fault requires of the system under test, with the
+// scenario key that requires it.
 type faultNeed struct {
 	key, value string
 	capability target.Capability
@@ -186,10 +187,9 @@ func (s Scenario) lineSupported(f faultLine) error {
 	return nil
 }
 
-// tolerates reports whether a scenario's fault is accepted although a setting of the target
-// makes it ineffective. It is accepted in two cases: the scenario picks the setting at
-// random and another value supports the fault, or the setting comes from --set and the
-// fault from the file. Scenario.Notes warns about such faults.
+// tolerates reports whether to accept a fault that a broker setting makes ineffective. Such
+// a fault only gets a warning if the setting is random and another value supports the
+// fault. The same holds if the setting comes from --set and the fault from the file.
 func (s Scenario) tolerates(f faultLine, need faultNeed, r target.Refusal) bool {
 	if !bySetting(r) {
 		return false

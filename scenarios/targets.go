@@ -52,8 +52,9 @@ func selectors(t Target, metadata bool) []string {
 	return words
 }
 
-// brokersNamedLike lists all brokers in the same naming scheme as target: by name
-// (broker-1), by role for the topic (leader, follower-1), or by role in the metadata group.
+// brokersNamedLike lists all brokers in the naming scheme of the given fault target. The
+// schemes are names (broker-1), roles in the topic's Raft group (leader, follower-1) and
+// roles in the metadata group.
 func brokersNamedLike(t Target, target string) []string {
 	for _, metadata := range []bool{false, true} {
 		if words := selectors(t, metadata); slices.Contains(words, target) {
@@ -72,8 +73,8 @@ func (s Scenario) withNodes(nodes int64) Scenario {
 	return s
 }
 
-// withSettings returns the scenario with one value chosen for each target setting. nth
-// returns the index of the value in the setting's list.
+// withSettings returns the scenario with one value chosen for each setting of the system
+// under test. The callback picks the value's index.
 func (s Scenario) withSettings(nth func(setting string) int64) Scenario {
 	chosen := map[string]string{}
 	maps.Copy(chosen, s.Target.Settings) // start from the defaults
@@ -153,8 +154,8 @@ func (s Scenario) targetWords() []string {
 	return append(words, s.processes()...)
 }
 
-// checkFaultTargets checks that the target and peer of a scenario's fault match processes
-// that this kind of fault can hit.
+// checkFaultTargets checks that a fault's target and peer are processes to which this kind
+// of fault applies.
 func (s Scenario) checkFaultTargets(f faultLine, spec faults.Spec) error {
 	path := f.path + ".target"
 	if spec.Cluster && !clustered(s.Target) {
@@ -218,8 +219,8 @@ func distinctPeers(peers []string, target string) []string {
 	return slices.DeleteFunc(without(peers), func(peer string) bool { return !faults.Apart(peer, target) })
 }
 
-// checkProcess returns an error unless word, a fault's target or peer, matches processes
-// that run during the chaos phase.
+// checkProcess returns an error unless a fault's target or peer matches a process that runs
+// while faults are injected.
 func (s Scenario) checkProcess(path, word string) error {
 	if !clustered(s.Target) && slices.Contains(clusterWords(), word) || faults.IsSelector(word) && !clustered(s.Target) {
 		return s.contradiction(path, "is %s, but the target has one broker: %s", word, s.moreBrokers())

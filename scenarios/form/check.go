@@ -16,7 +16,7 @@ type value struct {
 	span  Span     // A number or range in base units (ns, permille, bytes), or a mapping's lines.
 	text  string   // A text, name or choice.
 	list  []string // A list of strings.
-	set   []int64  // The numbers of a OneOf.
+	set   []int64  // The numbers, for a key that takes numbers from a fixed set.
 	count int      // The length of a list of mappings.
 }
 
@@ -348,8 +348,8 @@ func (v Values) displayName(path string) string {
 	return path
 }
 
-// OrSemicolon returns suggestion, or ";" if it is empty, to separate two parts of an error
-// message.
+// OrSemicolon joins two parts of an error message. It returns the "did you mean" suggestion
+// if there is one, and ";" otherwise.
 func OrSemicolon(suggestion string) string {
 	if suggestion == "" {
 		return ";"

@@ -99,8 +99,9 @@ func (n *Node) At(name string) *Node {
 // Says reports whether n is a scalar with the text word. n may be nil.
 func (n *Node) Says(word string) bool { return n != nil && n.kind == scalar && n.text == word }
 
-// child returns the value of the key name. If last is true, it first sets the key to value.
-// Otherwise it creates an empty mapping if the key is missing.
+// child returns the value of the named key. If the key is the last element of an override's
+// path, child first sets it to the given value. Otherwise it creates an empty mapping if
+// the key is missing.
 func (n *Node) child(name, where string, last bool, value *Node) *Node {
 	for i := range n.keys {
 		if n.keys[i].name != name {

@@ -9,19 +9,18 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// repairBudget limits the total bytes that are parsed again after automatic fixes of YAML
-// syntax that the parser rejects. It allows about a hundred fixes in a typical file, and
-// none in a very large one.
+// repairBudget limits the bytes parsed again while automatically fixing YAML syntax. Each
+// fix parses the whole file, so a typical file gets about a hundred fixes and a very large
+// one gets none.
 const repairBudget = 256 << 10
 
 // shift records that an automatic syntax fix moved the text after a column, so that errors
 // can still give positions in the user's file.
 type shift struct{ line, column, by int }
 
-// repair rewrites the source at the position of a syntax error, if the text there is
-// unambiguous and most YAML parsers accept it. It reports whether it changed the source.
-// This cannot be done before parsing, because only the parser knows whether a position is
-// inside a string.
+// repair rewrites YAML that most parsers accept but ours rejects, and reports whether it
+// changed anything. It works at the position of a syntax error, because only the parser
+// knows whether text is inside a string.
 func (s *source) repair(err error) bool {
 	var problem *yaml.LoadError
 	if !errors.As(err, &problem) || problem.Mark.Line < 1 || problem.Mark.Line > len(s.lines) {

@@ -48,9 +48,9 @@ type Key struct {
 	Default  string   // Default value in file syntax, or "" for none.
 	About    string
 
-	// To names the field of the plan that this scenario key fills, as section.field, such
-	// as producer.pending. If it names two fields (min..max), the plan stores both ends of
-	// the key's range. Otherwise the plan stores one number drawn from the range.
+	// To names the plan field that this scenario key fills, such as producer.pending. That
+	// field gets one number drawn from the key's range. If To names two fields (min..max),
+	// they get the two ends of the range.
 	To   string
 	Fine bool // Whether a duration is drawn in microseconds even if its bounds are whole milliseconds.
 }

@@ -34,23 +34,21 @@ func (s *source) errorAt(line, column int, format string, args ...any) error {
 	return fmt.Errorf("%s: %s", s.place(max(line, 1), max(column, 1)), fmt.Sprintf(format, args...))
 }
 
-// punctuation holds the characters that checkPunctuation counts, besides the dash of a
-// list item and the last character of a document marker.
+// punctuation holds the characters that count towards a file's limit on YAML tokens. List
+// dashes and document markers count too.
 const punctuation = `,:?[]{}&*!|>"'#%`
 
-// checkPunctuation rejects a file with too many punctuation characters, to bound the YAML
-// parser's time and memory. Every token is next to such a character, so this limits the
-// number of tokens. The limit on values is not enough: it applies only after the parser has
-// built its whole tree, and 1 MiB has room for over a million tokens.
+// checkPunctuation rejects a file with too many punctuation characters. Every YAML token is
+// next to one, so this bounds the parser's time and memory. The limit on values would come
+// too late, after the parser has built its whole tree.
 func (s *source) checkPunctuation() error {
 	count, inComment := 0, false
 	for i, line := range s.lines {
 		if strings.HasPrefix(line, "%TAG") {
 			return s.errorAt(i+1, 1, "%%TAG directives are not supported; remove this line")
 		}
-		// A block of comment lines counts as one token. A line with a quote is an
-		// exception: it may only look like a comment, and really end a quoted string and
-		// have more tokens after it.
+		// A block of comment lines counts as one token. A line with a quote is counted in
+		// full, because it may really be the end of a multi-line string.
 		switch text := strings.TrimLeft(line, " \t"); {
 		case text == "":
 		case text[0] != '#' || strings.ContainsAny(text, `"'`):
@@ -75,9 +73,9 @@ func (s *source) checkPunctuation() error {
 	return nil
 }
 
-// placeholder is the private-use character that the parser sees instead of a character
-// that it would refuse, or count as a line break. Such a character is harmless in a
-// comment, and is reported when it turns up in a key or value.
+// placeholder is a private-use character that replaces characters which the YAML parser
+// would reject or treat as line breaks. It is harmless in a comment, and is reported as an
+// error in a key or value.
 const placeholder = '\U0010FFFD'
 
 // unreadable reports whether a character, decoded from size bytes, needs a placeholder.
