@@ -66,9 +66,9 @@ func (e *Emptiness) Observe(line history.Event) {
 	}
 }
 
-// Look processes one status poll and returns the channels that it newly proves empty. left
-// is the backlog of each channel. far is how many messages may remain because they are
-// deferred until long after the run.
+// Look processes one status poll and returns the channels that it newly proves empty. It
+// takes each channel's backlog, and the number of messages that may remain because they are
+// deferred until after the run.
 func (e *Emptiness) Look(left map[string]int64, far int64) (proven []string) {
 	for i := range e.channels {
 		c := &e.channels[i]

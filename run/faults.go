@@ -12,12 +12,12 @@ type action struct {
 	fault    faults.Fault
 	spec     faults.Spec
 	on       *process
-	since    int64  // when the host was asked to inject or heal the fault, on the clock of Machine.activeTime
-	began    int64  // when the fault was injected; the constant never before that
+	since    int64  // when the host was asked to inject or heal the fault, not counting machine stalls
+	began    int64  // when the fault was injected; unset (never) until then
 	healing  bool   // the host was asked to heal the fault
 	healed   bool   // the host has healed the fault
-	exitedAt int64  // when the fault's target process exited; the constant never before that
-	cut      int64  // when to interrupt the process's restart with another kill, or the constant never
+	exitedAt int64  // when the fault's target process exited; unset (never) until then
+	cut      int64  // when to kill the process again during its restart; unset (never) if it will not be
 	cuts     int64  // number of restarts interrupted so far
 	affected []link // processes and links on which the fault took effect
 	evidence string // evidence that the fault happened
@@ -72,9 +72,9 @@ func (m *Machine) advanceFaults() {
 	}
 }
 
-// members returns the names of the brokers that are members of the cluster or are being
-// added. If the plan adds brokers, those are listed first, so that faults on followers hit
-// them. A plan has no other way to target a broker that is added later.
+// members returns the names of the brokers that are in the cluster or joining it. Brokers
+// added during the run come first, so that faults on followers reach them. A plan has no
+// other way to target them.
 func (m *Machine) members() (names []string) {
 	for _, p := range m.processes {
 		if p.member || p.joining && !p.retired {

@@ -12,7 +12,7 @@ import (
 type lateChannel struct {
 	channel   string
 	after     int64 // delay between the start of the producers and of these consumers, in ns
-	at        int64 // when the consumers start; the constant never until the producers have started
+	at        int64 // when the consumers start; unset (never) until the producers have started
 	consumers []string
 }
 

@@ -34,8 +34,8 @@ func TestLateConsumers(t *testing.T) {
 	}
 }
 
-// With Phases.Silence set, producers are made idle for the last part of a fault-free
-// window, and the target is left idle after the drain phase.
+// A plan can ask for idle periods (Phases.Silence). Producers then stop sending for the
+// last part of a fault-free window, and the brokers are left idle after the drain.
 func TestSilence(t *testing.T) {
 	plan := planOf()
 	plan.Phases.Silence = 3 * second

@@ -19,8 +19,8 @@ type Config struct {
 	// environment, or "" if it can. The run skips such faults. If Cannot is nil, every
 	// fault is supported.
 	Cannot func(faults.Fault) string
-	// Blind is true if the environment cannot observe a broker passing a named point in its
-	// code, so that such points cannot trigger faults.
+	// Blind is true if the harness cannot see a broker reach a named point in its code.
+	// Such points then cannot trigger faults.
 	Blind bool
 }
 
@@ -37,7 +37,7 @@ type Machine struct {
 
 	stages    []stage
 	stage     int   // index of the current stage; len(stages) once the run is over
-	entered   int64 // when the current stage started, on the clock of Machine.activeTime
+	entered   int64 // when the current stage started, not counting machine stalls
 	phase     string
 	lastWrite int64 // when the harness wrote its last history line
 	processes []*process
@@ -53,7 +53,7 @@ type Machine struct {
 	skipped    []skippedFault // faults that cannot be injected in this environment
 	leftOut    []string
 	chaosBegan int64             // start of the chaos phase; moved forward to delay the rest of the plan
-	latest     int64             // highest value that planTime has returned
+	latest     int64             // latest time in the chaos phase reached so far
 	scheduler  *faults.Scheduler // nil until the chaos phase starts
 	actions    []*action
 	quiet      quiet
@@ -218,8 +218,8 @@ func (m *Machine) handleEvent(ev *Event) {
 	}
 }
 
-// Observe passes the machine a history line of any process as soon as the line is written.
-// It produces no commands for the host, but may make NextDeadline earlier.
+// Observe passes a history event of any process to the state machine as soon as it is
+// written. It issues no commands, but may make NextDeadline earlier.
 func (m *Machine) Observe(now int64, e history.Event) {
 	switch e.Ev {
 	case history.Ack:
@@ -269,8 +269,8 @@ func (m *Machine) reached(t int64) bool {
 	return false
 }
 
-// timedOut reports whether a timeout has expired. Its start, since, is a value of
-// Machine.activeTime, so stalls of the host machine do not count.
+// timedOut reports whether a timeout has expired. Stalls of the host machine do not count,
+// so the start time must come from Machine.activeTime.
 func (m *Machine) timedOut(since, within int64) bool { return m.reached(since + within + m.stalled) }
 
 func (m *Machine) do(e Effect) { m.fx.List = append(m.fx.List, e) }

@@ -152,9 +152,9 @@ func TestLongWindow(t *testing.T) {
 	}
 }
 
-// A producer that is being killed is not sent the command to go idle, even if a stall of
-// the host machine makes that command due. The producer may have exited, and the failed
-// write would end the run.
+// The harness must not ask a producer to go idle while killing it. The producer may have
+// exited, and the failed write would end the run. Here a stall of the host machine makes
+// both due at once.
 func TestKilledProducerIsNotSilenced(t *testing.T) {
 	for name, c := range map[string]struct {
 		faults []faults.Fault

@@ -31,8 +31,8 @@ func (m *Machine) countVoters() (n int) {
 	return n
 }
 
-// countLost returns the number of voters that may have lost their data, will not come back,
-// or are under a fault that may destroy their data. It does not count the given process.
+// countLost returns the number of voters, other than the given one, whose data is lost or
+// at risk. That includes voters that will not come back.
 func (m *Machine) countLost(except *process) (n int) {
 	for _, p := range m.processes {
 		losing := slices.ContainsFunc(m.actions, func(a *action) bool { return a.on == p && a.spec.Loses() })
@@ -43,15 +43,14 @@ func (m *Machine) countLost(except *process) (n int) {
 	return n
 }
 
-// mayLoseData reports whether a fault may destroy p's data without exceeding what the
-// cluster tolerates at its current size. If the size never changes, the plan has already
-// ensured that.
+// mayLoseData reports whether the cluster, at its current size, can afford to lose p's
+// data. For a cluster of fixed size, plan generation has already checked that.
 func (m *Machine) mayLoseData(p *process) bool {
 	return !m.resizes || p.voter && !p.leaving && m.countLost(p) < faults.Expendable(m.countVoters())
 }
 
 // mayRemove returns why p must not be removed from the cluster, or "" if it may. The second
-// argument is Fault.Then, which says whether a new broker will take p's place.
+// argument says whether a new broker will replace p.
 func (m *Machine) mayRemove(p *process, then string) faults.Reason {
 	remaining := m.countVoters() - 1
 	switch {

@@ -7,15 +7,15 @@ import (
 	"pestle/scenarios"
 )
 
-// operator performs the plan's admin operations on live queues: one at the start of chaos
-// and one after each quiet window. It acts only while no fault is active, because a request
-// to an unavailable broker could be executed at any later time. Before the next quiet
-// window, or at the end of chaos, it resumes a paused queue or lets a drained broker lead
-// again.
+// operator performs the plan's admin operations, such as pausing a channel. One runs when
+// fault injection starts, and one after each fault-free window. It acts only while no fault
+// is active, because an unavailable broker could execute a request at any later time.
+// Before the next window, or when fault injection ends, it resumes paused queues and lets
+// drained brokers lead again.
 type operator struct {
 	next   int             // index of the next admin operation in the plan
 	asked  *scenarios.Deed // the operation in flight, or nil
-	since  int64           // when the operation in flight was requested, on the clock of Machine.activeTime
+	since  int64           // when the operation in flight was requested, not counting machine stalls
 	paused *scenarios.Deed
 }
 

@@ -11,7 +11,7 @@ import (
 type quiet struct {
 	wanted         int64 // length in ns of the fault-free period that the workload is waiting for, or 0
 	until          int64 // end of the fault-free period that was granted to the workload
-	faultFreeSince int64 // when the last fault ended; the constant never while a fault is active
+	faultFreeSince int64 // when the last fault ended; unset (never) while a fault is active
 	open           bool  // the history has the start of a fault-free window but not yet its end
 	hushed         int   // number of planned fault-free windows in which the producers have been made idle
 
@@ -34,8 +34,8 @@ func (m *Machine) keepQuiet() {
 	case q.faultFreeSince == never:
 		q.faultFreeSince = m.now
 	}
-	// A fault-free window that the workload requested starts faults.Settle after the last
-	// fault, like those in the plan.
+	// A fault-free window that the workload requested starts after a recovery pause
+	// (faults.Settle), like those in the plan.
 	granted := q.wanted > 0 && q.faultFreeSince != never && m.reached(q.faultFreeSince+faults.Settle)
 	if granted {
 		q.until, q.wanted = max(q.until, m.now+q.wanted), 0
@@ -68,11 +68,10 @@ func (m *Machine) keepQuiet() {
 	}
 }
 
-// prolong extends a planned fault-free window by one second if it has expired with too
-// little progress: fewer messages than the warm-up requires. On a busy machine a restart
-// alone can outlast the window, which would leave no progress to check. The rest of the
-// plan is delayed equally. The total extension is limited to the boot time, which indicates
-// how busy the machine is.
+// prolong extends a planned fault-free window by one second if too few messages got through
+// in it. On a busy machine a restart alone can outlast the window. The rest of the plan is
+// delayed equally. The total extension is at most the boot time, which indicates how busy
+// the machine is.
 func (m *Machine) prolong(w faults.Window) {
 	q, floor := &m.quiet, m.plan.Phases.WarmUpAcks
 	serves := m.acks-q.acks >= floor && (m.consumes-q.consumes >= floor || m.plan.Workload.ConsumeAfterChaos)

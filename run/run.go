@@ -54,12 +54,12 @@ const (
 	tickEvery   = 200 * millisecond // an idle harness writes a heartbeat line to the history at this interval
 	surveyEvery = 50 * millisecond  // interval between polls of the backlog during the drain
 
-	// silenceOverrun is how long producers that were made idle in a fault-free window stay
-	// idle after it, so that the next faults hit an idle target.
+	// silenceOverrun is how long idle producers stay idle after a fault-free window, so
+	// that the next faults find the brokers idle.
 	silenceOverrun = second
 
-	// A fault that interrupts a restart kills the process between minCut and maxCut after
-	// its start.
+	// Some faults kill a process again while it restarts. These are the bounds on the time
+	// from its start to that kill.
 	minCut = millisecond
 	maxCut = 60 * millisecond
 
@@ -78,19 +78,19 @@ type EventKind uint8
 const (
 	Woke     EventKind = iota // time has passed; no other field is set
 	Ready                     // Process is ready; if Text is set, the broker responds but has excluded itself from the cluster for that reason
-	Exited                    // Process has exited; End is how, and Text has its exit status and log tail
+	Exited                    // Process has exited; the field End says how, and Text has its exit status and log tail
 	Touched                   // fault Ref took effect for the first time on Process, or on its link to Peer
 	Imposed                   // fault Ref was injected; Text is the evidence
 	Missed                    // fault Ref could not be injected because its target had just exited
 	Lifted                    // fault Ref was healed; Text is the evidence
-	Created                   // the topic and channels exist, or Text is the error; For is the time spent setting up background clients
+	Created                   // the topic and channels exist, or Text is the error; the field For is the setup time of background clients
 	Surveyed                  // a status poll of the target returned Survey
 	Joined                    // Process has joined the cluster, and the broker it replaces has left
 	Operated                  // the last admin operation (Effect.Deed) has completed
 	Asked                     // the workload requested a fault-free period; the field For is its length
 	Stood                     // the host machine was stalled; the field For is the duration
 
-	Accepted     // the cluster has accepted the change that a Reconfigure effect requested for fault Ref
+	Accepted     // the cluster has accepted the requested change, such as adding a broker
 	Reconfigured // the requested cluster change is complete or, if Text is set, unsupported for that reason
 )
 
@@ -100,7 +100,7 @@ type Event struct {
 	Process string
 	Peer    string
 	Ref     int
-	At      int64 // if Kind is Touched: the last time the fault was known to have had no effect, or 0 if unknown
+	At      int64 // in a report that a fault took effect: the last time it was known to have had none, or 0
 	For     int64
 	End     End
 	Text    string
@@ -122,10 +122,10 @@ const (
 // set.
 type EffectKind uint8
 
-// The kinds of effects. The events after "->" are the host's response.
+// The kinds of commands for the host. The events after "->" are the host's response.
 const (
 	Write   EffectKind = iota + 1 // append Line to the harness's history
-	Start                         // start a new incarnation of Process -> Ready or Exited
+	Start                         // start or restart Process -> Ready or Exited
 	Stop                          // ask Process to shut down gracefully -> Exited
 	Kill                          // kill Process -> Exited
 	Hush                          // make the producer Process idle until the time Until, except for one message halfway
@@ -139,10 +139,9 @@ const (
 	Grant                         // answer the workload's requests for a fault-free period: no fault starts before Until
 	Done                          // the run is over; Text is the error if the harness failed
 
-	// Reconfigure asks the cluster for Effect.Change, such as adding a broker, as a step of
-	// the operator procedure in Effect.Fault. Process is the member concerned and Peer the
-	// new broker; either may be "". The host responds with the events Accepted and then
-	// Reconfigured.
+	// Reconfigure asks the cluster for a change, such as adding a broker. Process is the
+	// member concerned and Peer the new broker; either may be "". The host responds with
+	// the events Accepted and then Reconfigured.
 	Reconfigure
 )
 

@@ -12,14 +12,14 @@ import (
 // process is the machine's view of one broker, producer or consumer.
 type process struct {
 	scenarios.Process
-	incarnations int   // number of incarnations started
-	running      bool  // the current incarnation has not exited
-	ready        bool  // the current incarnation is ready
+	incarnations int   // number of times that the process was started
+	running      bool  // the process has not exited since its latest start
+	ready        bool  // the process has become ready since its latest start
 	asked        bool  // the process is being stopped or killed on purpose
 	by           End   // how the process is expected to exit, if it is being stopped or killed on purpose
-	since        int64 // start of the current start or stop timeout, on the clock of Machine.activeTime; faults reset it
+	since        int64 // when the current start or stop timeout began, not counting machine stalls; faults reset it
 	restartAt    int64 // when the supervisor restarts the process, or never
-	failures     int   // consecutive incarnations that exited before becoming ready
+	failures     int   // consecutive starts that ended in an exit before the process was ready
 
 	// The remaining fields describe brokers.
 	member      bool   // in the cluster; false for a new broker that has not joined and for a replaced or wiped one
@@ -55,7 +55,7 @@ func (m *Machine) process(name string) *process {
 	return nil
 }
 
-// start starts a new incarnation of p.
+// start starts or restarts p.
 func (m *Machine) start(p *process) {
 	p.incarnations++
 	p.running, p.ready, p.asked, p.restartAt, p.since = true, false, false, never, m.activeTime()

@@ -159,7 +159,7 @@ func TestProducerDrainsAndQuits(t *testing.T) {
 	}
 }
 
-// A restarted producer continues its message counter, line numbers and incarnation number.
+// A restarted producer continues the numbering of its messages, history lines and restarts.
 func TestProducerResumes(t *testing.T) {
 	dir := t.TempDir()
 	for range 3 {

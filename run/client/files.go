@@ -21,8 +21,8 @@ type clientFiles struct {
 }
 
 // execute performs the workload's file writes and client calls in order, and reports
-// whether the workload has finished (FxDone). After an error the process must exit, because
-// no line may be written after a missing one.
+// whether the workload has finished. After an error the process must exit, so that its
+// files have no gaps.
 func (b *clientFiles) execute(effects []workload.Effect, c workload.Client) (done bool, err error) {
 	if err := supported(effects, c); err != nil {
 		return false, err
@@ -70,9 +70,9 @@ func (b *clientFiles) close() {
 	_ = b.history.Close()
 }
 
-// Reconcile appends to a stopped process's history the lines that its state file implies
-// but the history lacks. A process does this itself when it restarts. The harness calls
-// Reconcile at the end of a run for processes that did not restart.
+// Reconcile completes a stopped client's history from its state file. A kill can come
+// between the writes to the two files. A client does this itself when it restarts; the
+// harness calls Reconcile for those that did not.
 func Reconcile(plan scenarios.Plan, dir, name string) error {
 	config, err := plan.Client(name)
 	if err != nil {

@@ -72,10 +72,10 @@ type runner struct {
 	Options
 	system       systems.System
 	nodes        []systems.Node
-	incarnations map[string]int // number of incarnations started, by process name
+	incarnations map[string]int // number of times that each process was started, by name
 
-	probing  map[string]context.CancelFunc // cancels the readiness probes of each broker's current incarnation
-	stopping map[string]bool               // processes whose incarnation was sent SIGTERM
+	probing  map[string]context.CancelFunc // cancels the readiness probes of each running broker
+	stopping map[string]bool               // processes that were sent SIGTERM since their latest start
 	graceful []int                         // the system's additional exit codes of a graceful stop
 
 	machine   *run.Machine

@@ -135,8 +135,7 @@ func until(t *testing.T, l *runner, done func() bool) {
 	}
 }
 
-// lines returns the phase and fault events of the harness's own history, each formatted as
-// its fields What, Target and Edge.
+// lines returns the phase and fault events that the harness has recorded, as strings.
 func lines(t *testing.T, l *runner) (list []string) {
 	t.Helper()
 	events, err := stream.ReadFile(filepath.Join(l.Dir, "history", scenarios.Harness+".ndjson"))
@@ -181,8 +180,8 @@ func TestEvidence(t *testing.T) {
 	}
 }
 
-// The harness learns late that a fault took effect, and backdates that history line. Lines
-// that it wrote in the meantime must come after it in the file.
+// The harness learns late that a fault took effect, and backdates that history event.
+// Events that it recorded in the meantime must come after it in the file.
 func TestAConsequenceIsNotOlderThanItsCause(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "harness.ndjson")
 	d, err := newHistoryWriter(path)

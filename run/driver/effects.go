@@ -95,8 +95,8 @@ func (l *runner) members(not string) (list []systems.Node) {
 	return list
 }
 
-// start starts a new incarnation of a process. A broker is then probed for readiness; a
-// client reports readiness in its history.
+// start starts or restarts a process. A broker is then probed for readiness; a client
+// reports readiness in its history.
 func (l *runner) start(process string) {
 	l.incarnations[process]++
 	n := l.node(process)
@@ -155,8 +155,8 @@ func (l *runner) cannot(f faults.Fault) string {
 	return l.Host.Can(f)
 }
 
-// inject injects a fault. Later lines of the harness's history are buffered until it is
-// known whether the fault took effect before them.
+// inject injects a fault. The moment at which it takes effect is learned late, so the
+// harness buffers its later history events to keep them in order.
 func (l *runner) inject(f faults.Fault) {
 	l.activeFaults[f.Ref] = f
 	l.history.expect(f.Ref)
@@ -215,7 +215,7 @@ func (l *runner) releaseFault(ref int) {
 	l.history.settle(ref, math.MaxInt64)
 }
 
-// exited handles the exit of a process's incarnation.
+// exited handles the exit of a process.
 func (l *runner) exited(e Exit) {
 	if e.Err != nil {
 		l.check(fmt.Errorf("run %s: %w", e.Process, e.Err))
@@ -323,9 +323,9 @@ func (l *runner) operate(nodes []systems.Node, d scenarios.Deed, again []string)
 	}
 }
 
-// pollStatus polls the target's status. If the poll times out before any broker names the
-// leader, the next poll's timeout is doubled. Otherwise no fault would ever hit the leader
-// on a busy machine.
+// pollStatus polls the brokers' status. If the poll times out before any broker names the
+// leader, the next timeout is doubled. Otherwise, on a busy machine, faults aimed at the
+// leader could never start.
 func (l *runner) pollStatus(nodes []systems.Node, within time.Duration) {
 	ctx, cancel := context.WithTimeout(l.ctx, within)
 	defer cancel()

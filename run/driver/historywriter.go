@@ -9,14 +9,13 @@ import (
 	"pestle/scenarios"
 )
 
-// historyWriter writes the harness's own history stream in timestamp order. A fault's
-// effect is observed with a delay, and its line is backdated so that no consequence
-// precedes its cause. Later lines are therefore buffered until the fault's effects are
-// known.
+// historyWriter writes the harness's own history in timestamp order. The harness learns
+// late that a fault took effect, and backdates that event. Later events are buffered until
+// no backdated event can precede them.
 type historyWriter struct {
 	file    *stream.Writer
-	open    map[int]int64   // for each active fault's number, the time up to which it is known what the fault affected
-	settled []watermark     // pending updates to the field open, applied once the lines they depend on are queued
+	open    map[int]int64   // by fault number, the time up to which the fault's effects are known
+	settled []watermark     // updates to those times, held until the events about the faults are queued
 	waiting []history.Event // buffered lines, sorted by T
 }
 
@@ -60,9 +59,9 @@ func (d *historyWriter) settle(ref int, until int64) {
 	d.settled = append(d.settled, watermark{ref, until})
 }
 
-// applyWatermarks applies the times that the method settle has recorded, and writes the
-// buffered lines that this releases. Call it after the history lines about those faults
-// have been queued.
+// applyWatermarks advances the times up to which each fault's effects are known. It then
+// writes the buffered events that nothing can precede any more. Call it after queueing the
+// events about those faults.
 func (d *historyWriter) applyWatermarks() error {
 	for _, s := range d.settled {
 		if d.open[s.ref] = s.until; s.until == math.MaxInt64 {

@@ -25,7 +25,7 @@ type Host interface {
 	// Prepare and do not change when the broker restarts.
 	Address(broker int) systems.Endpoints
 
-	// Start starts a new incarnation of a stopped process. Its output is appended to
+	// Start starts or restarts a stopped process. Its output is appended to
 	// logs/<process>.log in the run directory. A failure to start is either returned or
 	// reported as an Exit with Err set.
 	Start(process string) error
@@ -43,8 +43,8 @@ type Host interface {
 	// Tell sends a control command to a workload process. line has no trailing newline.
 	Tell(process, line string) error
 
-	// Exits delivers one value for each started incarnation, after it has exited and all
-	// its output is in its log.
+	// Exits delivers one value each time a process exits, once all its output is in its
+	// log.
 	Exits() <-chan Exit
 
 	// LastWords returns the tail of a process's log and reports whether the log shows a
@@ -54,10 +54,10 @@ type Host interface {
 	// LoseData empties the data directory of a stopped broker.
 	LoseData(broker string) error
 
-	// Can returns "" if the host can inject f, and otherwise the reason as a clause, such
-	// as "the kernel has no nfqueue: …". It is called once for each planned fault, after
-	// Prepare, when the fault's target may still be a role such as "leader". It is not
-	// called for kill, stop, pause, wipe and replace, which every host supports.
+	// Can returns "" if the host can inject f, and otherwise the reason, such as "the
+	// kernel has no nfqueue: …". It is called once for each planned fault, after Prepare.
+	// The fault's target may still be a role such as "leader". Every host must support
+	// kill, stop, pause, wipe and replace, so Can is not called for them.
 	Can(f faults.Fault) (why string)
 
 	// Impose injects a fault other than kill, stop, pause, wipe or replace. The fault's
@@ -70,10 +70,9 @@ type Host interface {
 	// host removes the fault at that restart.
 	Impose(f faults.Fault)
 
-	// Lift heals a fault. The host first reports what the fault has affected so far. It
-	// then sends one Actuation that has either Edge set to Lifted or Err set. Lift is not
-	// called for instantaneous faults (Spec.MaxFor 0). It is not an error if the target has
-	// exited.
+	// Lift heals a fault. The host reports the fault's effects so far on the Actuations
+	// channel, and then that it was healed or an error. Lift is not called for
+	// instantaneous faults. It is not an error if the target has exited.
 	Lift(f faults.Fault)
 
 	// Actuations delivers the host's reports on injecting (Impose) and healing (Lift)
@@ -85,7 +84,7 @@ type Host interface {
 	Close() error
 }
 
-// Exit reports that an incarnation of a process has exited.
+// Exit reports that a process has exited.
 type Exit struct {
 	Process string
 	Life    int            // which start of the process this was, from 1; may be 0 if Err is set
@@ -110,8 +109,8 @@ const (
 type Actuation struct {
 	Ref      int
 	Edge     Edge
-	On       []Link // if Edge is Looked: the processes and links that the fault has affected
-	At       int64  // if Edge is Looked: CLOCK_MONOTONIC ns just before the check; anything not in On was unaffected until then
+	On       []Link // in a progress report (Looked): the processes and links that the fault has affected
+	At       int64  // in a progress report: CLOCK_MONOTONIC ns just before the check; unlisted links were unaffected until then
 	Evidence string // one human-readable line, such as a counter or an exit code
 	Err      error  // names the fault and why injecting or healing it failed; ends the run
 }

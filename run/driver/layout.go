@@ -78,7 +78,7 @@ func (l Layout) site(at Site) systems.Site {
 	return systems.Site{Program: at.Program, Dir: at.Dir, Nodes: l.nodes(at.Address), Flags: at.Flags}
 }
 
-// Command returns the command that starts process p. It is the same for every incarnation.
+// Command returns the command that starts process p. It is the same for every restart.
 func (l Layout) Command(p scenarios.Process, at Site) (systems.Command, error) {
 	site := l.site(at)
 	if p.Role == faults.Broker {

@@ -38,8 +38,9 @@ func LastWords(log string) (words string, crash bool) {
 				}
 			}
 		}
-		// Read further back while the tail contains goroutine stacks. They can be longer
-		// than any fixed tail, and a crash mistaken for an ordinary exit might not count as a violation.
+		// Read further back while the tail contains goroutine stacks, which can be
+		// arbitrarily long. Missing the panic message would make a crash look like an
+		// ordinary exit.
 		if length >= min(info.Size(), most) || !bytes.Contains(text, []byte("\ngoroutine ")) {
 			break
 		}

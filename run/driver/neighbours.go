@@ -13,8 +13,8 @@ import (
 	"pestle/systems/target"
 )
 
-// A problem that the brokers' background clients report is a violation if it persists for
-// complaintFor. It is rechecked every complaintEvery.
+// Background clients add load and run their own checks. A problem that they report is a
+// violation if it lasts for complaintFor. It is rechecked every complaintEvery.
 const complaintFor, complaintEvery = 20 * time.Second, 200 * time.Millisecond
 
 // setUpNeighbours starts the plan's background clients (workload.neighbours) and returns how long

@@ -17,8 +17,8 @@ const (
 	probePauseShare = 8
 )
 
-// probe notifies the state machine when a starting broker becomes ready. It gives up when
-// that incarnation of the broker exits.
+// probe notifies the state machine when a starting broker becomes ready. It gives up if the
+// broker exits first.
 func (l *runner) probe(n systems.Node) {
 	ctx, cancel := context.WithCancel(l.ctx)
 	l.probing[n.Name] = cancel

@@ -10,10 +10,9 @@ import (
 // meterEvery is the interval at which a broker's CPU wait time is sampled.
 const meterEvery = time.Second
 
-// watchStarvation records, until the run ends, each interval in which a broker was starved
-// of CPU: it waited for a CPU for at least half of the interval, and for longer than it
-// ran. This excludes a hung broker, which does not wait for a CPU, and one that spins on an
-// idle machine.
+// watchStarvation records the intervals in which a broker was starved of CPU, until the run
+// ends. A broker is starved if it waited for a CPU for half of the interval, and for longer
+// than it ran. A hung or spinning broker does not meet that test.
 func (l *runner) watchStarvation(broker string) {
 	var m proctree.Meter
 	for last := time.Now(); ; {

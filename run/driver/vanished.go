@@ -36,9 +36,8 @@ const (
 	maxQuotedLines, maxQuotedBytes = 3, 400
 )
 
-// confirmExists records a channel, or the topic if channel is "", as existing once a broker
-// lists it. Only topics and channels confirmed this way can later be reported as lost,
-// because an external broker may have had one of that name before the run.
+// confirmExists waits until a broker lists the channel, or the topic if channel is "". Only
+// what was confirmed this way can later be reported as lost.
 func (l *runner) confirmExists(inventory systems.Inventory, nodes []systems.Node, channel string) {
 	for try := range sightingTries {
 		evidence, err := l.missing(inventory, nodes[try%len(nodes)], channel)

@@ -14,9 +14,9 @@ import (
 	"pestle/faults/agent"
 )
 
-// bridge connects the network namespaces of a run's processes to each other, and to the
-// host machine at the gateway address. All namespaces are unnamed and the bridge device has
-// its own, so the kernel removes everything when the harness exits, even if it is killed.
+// bridge connects the network namespaces of a run's processes to each other and to the host
+// machine. The bridge device has its own namespace too. All namespaces are unnamed, so the
+// kernel removes them when the harness exits, even if it is killed.
 type bridge struct {
 	spawner *spawner
 	subnet  agent.Subnet
@@ -102,9 +102,9 @@ func (b *bridge) namespace() (netns.NsHandle, error) {
 	return ns, netns.Set(b.home)
 }
 
-// within calls do inside the process's network namespace, which any process started by do
-// inherits. It must run on the spawner's thread. If b is nil or the process has no
-// namespace, do runs in the host's network.
+// within runs the callback in the process's network namespace, so that a child started
+// there inherits it. It must run on the thread that starts all children. If b is nil or the
+// process has no namespace, the host's network is used.
 func (b *bridge) within(process string, do func() error) error {
 	if b != nil {
 		if ns, ok := b.pods[process]; ok {
@@ -116,8 +116,8 @@ func (b *bridge) within(process string, do func() error) error {
 
 func (b *bridge) in(ns netns.NsHandle, do func() error) error { return visit(ns, b.home, do) }
 
-// visit calls do inside namespace ns and then switches to namespace back. The calling
-// goroutine must be locked to its thread.
+// visit runs the callback in the first namespace and then switches to the second. The
+// calling goroutine must be locked to its thread.
 func visit(ns, back netns.NsHandle, do func() error) error {
 	if err := netns.Set(ns); err != nil {
 		return fmt.Errorf("enter a network namespace: %w", err)

@@ -13,7 +13,7 @@ import (
 	"pestle/systems"
 )
 
-// child is one process of the run, across all its incarnations.
+// child is one process of the run, across all its restarts.
 type child struct {
 	systems.Command // changes only when a broker is upgraded to another binary
 	name            string
@@ -25,7 +25,7 @@ type child struct {
 
 	process      *os.Process    // nil while the process is down
 	stdin        io.WriteCloser // carries control commands; EOF tells the child that the harness is gone
-	incarnations int            // number of incarnations started
+	incarnations int            // number of times that the process was started
 }
 
 // spawner starts all child processes from one locked OS thread. The kernel ties a child's
@@ -55,8 +55,8 @@ func (n *spawner) do(what func() error) error {
 	return <-done
 }
 
-// start starts a new incarnation of c, with its output appended to its log. The caller must
-// Wait for the returned command.
+// start starts or restarts c, with its output appended to its log. The caller must Wait for
+// the returned command.
 func (n *spawner) start(c *child, at *bridge) (*exec.Cmd, error) {
 	if c.process != nil {
 		return nil, fmt.Errorf("start %s: it is already running (pid %d)", c.name, c.process.Pid)

@@ -26,13 +26,13 @@ type volume struct {
 	dir string
 	mu  sync.Mutex // guards the FUSE mount in the field "over"
 
-	// image is the path of the file system image mounted at dir, which allows power-loss
-	// faults: data that the kernel has not written to the image when the broker is killed
-	// is lost. If image is "", the files are directly in the run directory.
+	// image is the path of the file system image mounted at the data directory, or "" if
+	// there is none. An image allows power-loss faults: data that the kernel has not yet
+	// written to it is discarded.
 	image string
 
-	// disk holds this broker's disk faults, which a FUSE file system mounted over dir
-	// applies. It is nil if no disk fault in the plan can hit the broker.
+	// disk holds this broker's disk faults, which a FUSE file system applies. It is nil if
+	// the plan has no disk fault for the broker.
 	disk *disk.Loose
 	over *mount.Mount
 }

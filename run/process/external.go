@@ -36,13 +36,13 @@ const (
 type externalBroker struct {
 	target.Node
 	number       int
-	incarnations int // number of Start calls; the first incarnation was already running before this run
+	incarnations int // number of Start calls; the first starts nothing, because the broker is already running
 }
 
 func (b *externalBroker) name() string { return scenarios.BrokerName(b.number) }
 
-// commandFor builds a user-supplied control command of the external broker b. command is
-// its key in the scenario, such as "start", and args is its command line.
+// commandFor builds a user-supplied command that controls the external broker b. It takes
+// the command's scenario key, such as "start", and its command line.
 func (h *Host) commandFor(b *externalBroker, command string, args []string) brokerCommand {
 	d := brokerCommand{Broker: b.name(), Key: fmt.Sprintf("target.running.%d.%s", b.number-1, command), Args: args, Log: h.logOf(b.name())}
 	if command == "start" {

@@ -133,8 +133,8 @@ func (o owned) host() *Host {
 	return h
 }
 
-// An external broker that is killed or paused when the run ends is restored. A broker that
-// no fault hit is left unchanged.
+// An external broker that is killed or paused when the run ends is restored. A broker
+// without faults is left unchanged.
 func TestExternalBrokersAreRestored(t *testing.T) {
 	for name, s := range map[string]syscall.Signal{"untouched": 0, "killed": syscall.SIGKILL, "stopped": syscall.SIGTERM, "paused": syscall.SIGSTOP} {
 		t.Run(name, func(t *testing.T) {

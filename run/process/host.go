@@ -58,7 +58,7 @@ type Host struct {
 	children map[string]*child
 	closing  bool
 	synced   bool           // the brokers' volumes have been synced, which happens once, when the first client starts
-	living   sync.WaitGroup // tracks the running incarnations of children
+	living   sync.WaitGroup // tracks the running child processes
 }
 
 // NewHost returns a Host for one run. program is the path of the Pestle binary, which
@@ -122,8 +122,8 @@ func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 	return nil
 }
 
-// makeVolumes creates a dedicated volume for each broker that a power-loss or disk fault
-// may hit.
+// makeVolumes creates a dedicated volume for each broker that may get a power-loss or disk
+// fault.
 func (h *Host) makeVolumes() {
 	loses := slices.ContainsFunc(h.layout.Plan.Faults, func(f faults.Fault) bool { return f.Kind == faults.PowerLoss })
 	h.volumes = map[string]*volume{}
@@ -211,7 +211,7 @@ func (h *Host) syncVolumes() {
 	}
 }
 
-// await waits for an incarnation to exit, cleans up and reports the exit.
+// await waits for a child process to exit, cleans up and reports the exit.
 func (h *Host) await(c *child, incarnation int, cmd *exec.Cmd) {
 	err := cmd.Wait()
 	var status *exec.ExitError

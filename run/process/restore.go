@@ -40,9 +40,9 @@ type brokerCommand struct {
 	Log     string   // file that receives the command's output
 }
 
-// run runs the command. A start command succeeds as soon as the broker listens, even if the
-// command is the broker process itself and keeps running, or failed because a supervisor
-// restarted the broker first.
+// run runs the command. A start command succeeds as soon as the broker listens. The command
+// itself may still be running, or may have failed because a supervisor restarted the broker
+// first.
 func (d brokerCommand) run(ctx context.Context) error {
 	ended, err := d.start()
 	if err != nil {
