@@ -38,7 +38,7 @@ type ClientConfig struct {
 	// The remaining fields apply only to consumers. Channel is empty for a producer.
 	Topic, Channel string
 	InFlight       int      // maximum unanswered deliveries per broker
-	Consumed       []string // positions of the messages received before the last restart, in the order received
+	Consumed       []string // broker-assigned IDs or offsets of the messages received before the last restart, in order
 	Once           bool     // at-most-once: finish each message before processing it, if the target supports that
 }
 

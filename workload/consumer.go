@@ -159,9 +159,9 @@ func (c *Consumer) deliver(now int64, d Delivery, fx *Effects) {
 	}
 }
 
-// chosen decides, with a probability of permille/1000, whether a delivery gets a special
-// treatment such as a requeue. The choice depends only on the seed, the treatment's name
-// (purpose), the message id and, for redeliveries, the attempt number.
+// chosen decides whether to apply a behaviour, such as a requeue, to a delivery. The
+// probability is in permille. The result depends only on the seed, the behaviour's name,
+// the message ID and, for redeliveries, the attempt number.
 func (c *Consumer) chosen(purpose, id string, attempts int, permille int64) bool {
 	if permille == 0 {
 		return false

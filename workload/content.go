@@ -40,9 +40,8 @@ func (cfg ProducerConfig) message(id ID) Message {
 	return Message{ID: id, Topic: cfg.Topic, Payload: Payload(cfg.Seed, id, lo, hi)}
 }
 
-// batchFillSize returns the payload size that makes the batch ending with this message
-// exactly as large as the broker allows. Only some batches are filled like this. It returns
-// 0 for all other messages.
+// batchFillSize returns the payload size for the last message of a batch that should
+// exactly reach the broker's size limit. It returns 0 for all other messages.
 func (cfg ProducerConfig) batchFillSize(id ID) int {
 	if cfg.Largest == 0 || cfg.BatchPermille == 0 {
 		return 0
@@ -85,10 +84,9 @@ func (cfg ProducerConfig) deferral(id ID, now int64) int64 {
 	return delay
 }
 
-// lastOfBatch returns the number of the last message in the given message's batch, or the
-// same number if the message is sent alone. Message numbers are divided into blocks of
-// BatchMax, and a batch always starts a block. Leaving messages out therefore does not move
-// batch boundaries.
+// lastOfBatch returns the number of the last message in the batch that starts with the
+// given message. For a message sent alone, that is its own number. Batches start at fixed
+// intervals of BatchMax, so skipping messages does not move them.
 func (cfg ProducerConfig) lastOfBatch(first uint64) uint64 {
 	if cfg.BatchPermille == 0 {
 		return first

@@ -11,11 +11,11 @@ type EventKind uint8
 const (
 	EvStart        EventKind = iota + 1 // the process has started
 	EvTimer                             // NextDeadline has passed
-	EvAck                               // producer: the target acknowledged attempt Try of message ID
-	EvFail                              // producer: attempt Try of ID was definitely rejected or never sent; Text says why
-	EvUnknown                           // producer: attempt Try of ID may or may not have been stored; Text says why
+	EvAck                               // producer: the broker acknowledged a publish attempt
+	EvFail                              // producer: a publish attempt was definitely rejected or never sent; Text says why
+	EvUnknown                           // producer: a publish attempt may or may not have been stored; Text says why
 	EvDelivery                          // consumer: a message arrived, in Delivery
-	EvAssigned                          // consumer: a partition was assigned to it, starting at Position; Try is the rebalance generation
+	EvAssigned                          // consumer: a partition was assigned, starting at Position; the field Try holds the rebalance generation
 	EvCommitted                         // consumer: the target committed Position, so all earlier messages of that partition are finished
 	EvConnected                         // connected to the broker named Target
 	EvDisconnected                      // the connection to the broker named Target was lost; Text says why
@@ -30,13 +30,13 @@ type Event struct {
 	ID       ID
 	Try      int
 	Delivery Delivery
-	Position string // position in the target, for EvAssigned, EvCommitted and, if the target reports it, EvAck
+	Position string // offset or broker-assigned ID, for EvAssigned, EvCommitted and, if the broker reports it, EvAck
 	Target   string
 	Text     string
 	Until    int64
 
-	// Answerable is set on an EvDisconnected if the client still expects the consumer to
-	// finish or requeue the deliveries from the lost connection.
+	// Answerable is set on a disconnect event if the consumer should still finish or
+	// requeue the deliveries from the lost connection.
 	Answerable bool
 }
 
@@ -44,7 +44,7 @@ type Event struct {
 type Delivery struct {
 	Token    uint64 // chosen by the driver; identifies the delivery in effects such as FxFinish
 	Target   string // name of the delivering broker, as in EvConnected; empty if unknown
-	Position string // the message's position in the target, such as its offset
+	Position string // the message's offset or broker-assigned ID
 	Attempts int    // the target's delivery count for this message, starting at 1
 	Held     int    // lower bound on unanswered deliveries on this connection, including this one; 0 if not tracked
 	Overrun  bool   // the unanswered deliveries provably exceed the client's RDY count
@@ -61,17 +61,17 @@ type EffectKind uint8
 const (
 	FxState   EffectKind = iota + 1 // append Line to the state file
 	FxHistory                       // append History to the history file
-	FxSend                          // publish Sends to Topic atomically, deferred by Delay; report each outcome by Deadline
-	FxMistake                       // send an invalid publish to Topic; Count selects which kind, from 0 to Mistakes-1
+	FxSend                          // publish the messages in Sends atomically, with any Delay; report each outcome by Deadline
+	FxMistake                       // send an invalid publish to Topic; Count selects which kind
 	FxAside                         // publish a small, untracked message to Topic
 	FxFinish                        // finish (acknowledge) the delivery identified by Token
 	FxRequeue                       // requeue the delivery identified by Token, for redelivery after Delay
 	FxTouch                         // reset the timeout of the delivery identified by Token (NSQ's TOUCH)
 	FxForget                        // never answer the delivery identified by Token, so that it times out
-	FxHangUp                        // close the connection of delivery Token without answering its deliveries, then reconnect
+	FxHangUp                        // close the delivery's connection without answering its messages, then reconnect
 	FxReady                         // allow Count deliveries in flight from each broker (NSQ's RDY)
 	FxPause                         // stop reading from the target until Deadline
-	FxLeave                         // unsubscribe but keep reading; resubscribe at Deadline, with the next RDY count requested
+	FxLeave                         // unsubscribe but keep reading the connection; resubscribe at Deadline
 	FxDone                          // the producer or consumer has stopped
 )
 
@@ -110,8 +110,8 @@ func (fx *Effects) Reset() { fx.List = fx.List[:0] }
 func (fx *Effects) add(e Effect) { fx.List = append(fx.List, e) }
 
 // tickAfter is the longest time, in ns, that a client goes without writing a history line.
-// Merging the histories waits for the slowest client, so an idle client must write a
-// heartbeat line well within 250 ms.
+// An idle client writes heartbeat lines, because merging the histories waits for the
+// slowest client.
 const tickAfter = 200_000_000
 
 // recorder emits a client's history events and tracks when its next idle heartbeat is due.

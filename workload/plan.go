@@ -19,9 +19,8 @@ type ProducerPlan struct {
 	DeferTogether int64 `json:"defer_together,omitempty"`
 	// FarPermille is how many messages per thousand are deferred beyond the end of the run.
 	FarPermille int64 `json:"far_permille,omitempty"`
-	// BatchPermille controls how often messages are batched. Of every thousand groups of
-	// BatchMax consecutive messages, this many start with a batch of 2 to BatchMax
-	// messages. Batches are never deferred.
+	// BatchPermille is the chance, in permille, that a batch is sent at each BatchMax-th
+	// message. A batch has 2 to BatchMax messages and is never deferred.
 	BatchPermille int64 `json:"batch_permille,omitempty"`
 	BatchMax      int64 `json:"batch_max,omitempty"`
 	// EdgePermille is how many payloads per thousand have an edge-case size: 0 bytes, 1
@@ -38,9 +37,9 @@ type ProducerPlan struct {
 	// MistakePermille is how many publishes per thousand are immediately followed, on the
 	// same connection, by an invalid publish that the target must reject.
 	MistakePermille int64 `json:"mistake_permille,omitempty"`
-	// Only, if set, restricts the producer to the listed message numbers, in ascending
-	// order. The remaining messages keep their numbers and send times. Nil sends all
-	// messages; an empty list sends only the end-of-run marker message.
+	// Only, if set, lists the message numbers that the producer sends, in ascending order.
+	// Those messages keep their usual send times. Nil means all messages; an empty list
+	// means only the end-of-run marker.
 	Only Ranges `json:"only,omitzero"`
 }
 

@@ -257,7 +257,7 @@ func (p *Producer) startNext(now int64, fx *Effects) {
 	if s := random.New(p.cfg.Seed, "mistake", batch[0].id.String()); p.phase == producing && s.Permille(p.cfg.MistakePermille) {
 		kinds := int64(Mistakes)
 		if p.cfg.Largest == 0 {
-			kinds-- // never test an oversized publish at NSQ's default limit, where it is slow to send
+			kinds-- // skip the oversized publish, which is slow to send at NSQ's default size limit
 		}
 		p.recorder.note(now, history.NoteMistake, history.Event{}, fx)
 		fx.add(Effect{Kind: FxMistake, Topic: p.cfg.Topic, Count: int(s.Below(kinds))})

@@ -21,10 +21,9 @@ func (c *Contradiction) Error() string {
 	return fmt.Sprintf("state line %d and history line %d: %s", c.StateLine, c.HistoryLine, c.Text)
 }
 
-// MissingFromProducer returns the events that a producer wrote to its state file but,
-// because it was killed, not to its history. The history writer fills in Seq, Src and T, so
-// a restored event can only appear later than it really happened. A *Contradiction error
-// indicates a bug in the harness.
+// MissingFromProducer rebuilds the history events that a killed producer recorded only in
+// its state file. The history writer timestamps them, so they appear later than they really
+// happened. A *Contradiction error indicates a bug in the harness.
 func MissingFromProducer(cfg ProducerConfig, state []ProducerLine, events []history.Event) ([]history.Event, error) {
 	tries := make(map[ID]int)
 	rebuild := func(l ProducerLine) history.Event {
@@ -55,8 +54,8 @@ func MissingFromProducer(cfg ProducerConfig, state []ProducerLine, events []hist
 }
 
 // lastUnanswered returns the latest attempt to send a message that did not definitely fail.
-// An ack restored from the state file is attributed to that attempt, since an ack can
-// arrive after a later attempt has failed.
+// The state file does not say which attempt was acked, so a restored ack is attributed to
+// this one.
 func lastUnanswered(events []history.Event, id string, tries int) int {
 	for try := tries; try > 1; try-- {
 		if !slices.ContainsFunc(events, func(e history.Event) bool { return e.ID == id && e.Try == try && e.Ev == history.Fail }) {

@@ -34,8 +34,8 @@ func (p *Producer) scheduleNext() {
 type silence struct{ from, until int64 }
 
 // adjustStart returns the send time for a message due at t. A send that falls within the
-// pause moves to its end. One producer, for which the bool argument is true, sends at the
-// pause's midpoint instead.
+// pause moves to its end. If the flag is set, this producer is the one that sends at the
+// pause's midpoint.
 func (s silence) adjustStart(t int64, alone bool) int64 {
 	middle := s.from + (s.until-s.from)/2
 	switch {
@@ -47,9 +47,8 @@ func (s silence) adjustStart(t int64, alone bool) int64 {
 	return s.until
 }
 
-// skipExcluded skips the messages that are not in the plan's Only list. Each skipped
-// message still takes up one send interval, so the others keep their numbers and send
-// times.
+// skipExcluded skips the messages that the plan excludes for this producer. Each still
+// takes up one send interval, so the others keep their numbers and send times.
 func (p *Producer) skipExcluded() {
 	next, ok := p.cfg.Only.following(p.highest)
 	if !ok {

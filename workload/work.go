@@ -62,10 +62,10 @@ func (w *work) hold(now, most int64, line history.Event, token uint64) {
 	w.held = append(w.held, heldDelivery{token: token, line: line, until: now + w.rng.Below(most+1)})
 }
 
-// holdWithTouches simulates slow processing. It holds a delivery for 1.5 to LongestWork
-// times the message timeout (lease), and touches it often enough to keep it alive. A
-// quarter of first deliveries are then never answered, as if the worker were stuck. It
-// returns the time at which the delivery is no longer in flight.
+// holdWithTouches simulates slow processing: it holds a delivery past the message timeout
+// and keeps it alive with TOUCH. A quarter of first deliveries are then never answered, as
+// if the worker were stuck. It returns the time at which the delivery is no longer in
+// flight.
 func (w *work) holdWithTouches(now, lease int64, first bool, line history.Event, token uint64) (until int64) {
 	k := heldDelivery{token: token, line: line, until: now + w.rng.Between(lease*3/2, LongestWork*lease), every: w.rng.Between(lease/4, lease*3/4)}
 	k.touch, k.abandon = now+k.every, w.rng.Below(4) == 0 && first
