@@ -74,11 +74,11 @@ type finishTracker struct {
 
 	// When the newest message delivered on this connection was first sent by its producer.
 	latest int64
-	// FINs are proven durable in batches, called rounds. The current round covers the FINs
-	// that the broker processed at least finishFlushBound before this time.
+	// FINs are proven durable in batches. The current batch has the FINs that the broker
+	// processed well before this time (by finishFlushBound).
 	round int64
-	// The current round of FINs is proven durable once a message published at or after this
-	// time is delivered.
+	// The current batch of FINs is known to be durable once a message published at or after
+	// this time is delivered.
 	roundAt int64
 
 	suspects []suspectRedelivery
@@ -159,9 +159,9 @@ func (p *ackFinality) prove(m *message, s *stream, broker int) {
 	p.proven++
 }
 
-// confirmSuspects runs when conn delivers a message that was published at the given time.
-// It reports as violations the earlier redeliveries on conn whose FIN was proven durable
-// before that time.
+// confirmSuspects rechecks the earlier redeliveries on conn when it delivers a message
+// published at the given time. A redelivery is a violation if its FIN was already durable
+// at that time.
 func (p *ackFinality) confirmSuspects(conn *connection, sent int64) {
 	kept := conn.suspects[:0]
 	for _, d := range conn.suspects {

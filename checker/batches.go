@@ -44,8 +44,8 @@ func (r *run) joinBatch(m *message, e *history.Event) {
 	}
 	q.last = m.counter
 	place := uint32(m.counter-q.first) + 1
-	// A send that was recovered from a killed client's state file has no checksum and no
-	// true time, so it cannot be grouped into a batch by time.
+	// Some sends are recovered from a killed client's state file and have no checksum.
+	// Their true time is unknown, so they cannot be grouped into batches by time.
 	byTime := r.cfg.BatchesByTime && len(m.tries) == 0 && e.Sum != "" && e.Defer == 0
 	if e.Batch == 0 && !byTime || len(m.tries) > 0 && m.inBatch != place {
 		place = 0
@@ -54,9 +54,9 @@ func (r *run) joinBatch(m *message, e *history.Event) {
 	r.batched = r.batched || place > 1
 }
 
-// answerBatch handles the outcome of a send in a history without batch numbers, where
-// messages sent at the same instant are assumed to be one batch. It takes m out of its
-// batch unless m is acked at the same instant as the message before it.
+// answerBatch handles the outcome of a send in a history without batch numbers. There,
+// messages count as one batch only if they were sent together and acked together. It
+// removes m from its batch if m was not acked with the previous message.
 func (r *run) answerBatch(m *message, how outcome, e *history.Event) {
 	if !r.cfg.BatchesByTime {
 		return
@@ -122,8 +122,8 @@ func (p *noDataLoss) tornBatches(found *findings) {
 	if !p.batched || p.lostLines > 0 {
 		return
 	}
-	// A channel is checked once nothing more can arrive on it. An ephemeral one may
-	// have been dropped in the middle of a batch.
+	// Check a channel only once nothing more can arrive on it. An ephemeral channel may
+	// have been deleted in the middle of a batch.
 	endedAt := make([]int64, len(p.streams))
 	for _, s := range p.streams {
 		if why, since, left := p.streamEnd(s); why != "" && (left == 0 || p.proven(s)) && !s.ephemeral {

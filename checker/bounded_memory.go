@@ -14,7 +14,7 @@ import "pestle/history"
 type boundedMemory struct {
 	*run
 	findings
-	first   []int        // Each broker's first sample in bytes, plus 1; 0 if there is none.
+	first   []int        // Each broker's first memory sample in bytes, plus 1; 0 if there is none.
 	above   []*Violation // Each broker's possible violation at its latest sample; nil if that sample was within the limits.
 	latest  int64        // Time of the latest sample of any broker.
 	points  int64

@@ -67,9 +67,8 @@ type propertyRow struct {
 	Entry
 }
 
-// properties returns the table of all properties, in the order of a verdict. Build a new
-// table for each verdict, because it caches the result of the no-data-loss check, which two
-// properties use.
+// properties returns the table of all properties, in the order in which a verdict lists
+// them. The table caches a result, so build a new one for each verdict.
 func (c *Checker) properties() []propertyRow {
 	var cached *rawResult
 	loss := func() rawResult {

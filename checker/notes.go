@@ -100,7 +100,7 @@ func (c *Checker) note(e *history.Event) error {
 		if by != nil {
 			by.credit = credit{known: true, count: int64(e.Size), since: e.T}
 			for _, s := range by.streams {
-				s.answered = e.T // The consumer may have had no capacity until now.
+				s.answered = e.T // The consumer may have been unable to take messages until now.
 			}
 			if e.Size == 0 {
 				by.extendUntil(resting, e.T+e.Defer)

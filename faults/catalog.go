@@ -55,10 +55,10 @@ type Spec struct {
 	Does     string   // one sentence on the fault's effect on its target
 	Imitates string   // the real-world failure that the fault models
 	Survives string   // the guarantees that must hold despite the fault
-	ForIs    string   // the meaning of Fault.For for this kind
+	ForIs    string   // what a fault's duration (Fault.For) means for this kind
 	MinFor   int64    // minimum Fault.For, in ns
 	MaxFor   int64    // maximum Fault.For, in ns; 0 if the fault is instantaneous
-	Params   []Param  // parameters that the kind accepts in addition to For
+	Params   []Param  // parameters that the kind accepts besides its duration
 	Worlds   []string // environments (sim, process, docker) in which the fault can be injected
 	Roles    []Role   // roles of the processes that the fault can target
 
@@ -70,8 +70,8 @@ type Spec struct {
 	TakesAway bool
 	// Cluster is true if the fault requires a cluster of several brokers.
 	Cluster bool
-	// Among restricts the fault to traffic between processes of this role, so the peer must
-	// have the role too. Empty means no restriction.
+	// Among restricts the fault to traffic between two processes of this role. Empty means
+	// no restriction.
 	Among Role
 }
 

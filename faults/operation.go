@@ -10,7 +10,8 @@ import (
 // out in several steps, such as a rolling upgrade. It has no fixed duration. Operations run
 // one at a time, in the order in which they became due, while other faults continue.
 
-// The values of Fault.First and Fault.Then.
+// Optional steps before (Fault.First) and after (Fault.Then) an operator procedure, such as
+// an upgrade.
 const (
 	FirstDrain   = "drain"    // move leadership away from each broker before stopping or removing it
 	ThenRollback = "rollback" // restart the upgraded brokers with their previous program
@@ -27,7 +28,9 @@ func IsOperation(k Kind) bool {
 	return k == Upgrade || k == RollingRestart || k == Add || k == Remove
 }
 
-// Choices returns the values that this kind accepts for the parameter "first" or "then".
+// Choices returns the values that this kind of fault accepts for a parameter. It covers the
+// parameters named "first" and "then", which add steps before and after an operator
+// procedure.
 func (s Spec) Choices(param string) []string {
 	switch _, takes := s.Param(param); {
 	case !takes:

@@ -6,9 +6,10 @@ type Point struct {
 	Name string
 	When string // one sentence on when the broker passes the point
 
-	// Recovery is true for a point that the broker passes only while it starts.
+	// Recovery is true for a code location that the broker passes only during startup.
 	//
-	// Deprecated: Faults treat such a point like any other. Its name begins with "recovery-".
+	// Deprecated: Faults treat such a point like any other. Its name begins with
+	// "recovery-".
 	Recovery bool
 }
 

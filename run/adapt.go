@@ -17,8 +17,8 @@ type skippedFault struct {
 }
 
 // adaptFaults adapts the plan's faults to the environment (simulation, processes or
-// Docker). It skips unsupported faults. A fault that is triggered by a named point in the
-// broker's code gets a fixed start time if such points cannot be observed here.
+// Docker). It skips unsupported faults. Some faults wait for the broker to reach a point in
+// its code; if that cannot be observed, they get a fixed start time.
 func (m *Machine) adaptFaults(c Config) {
 	m.planned = slices.Clone(c.Plan.Faults)
 	for i := range m.planned {
@@ -37,11 +37,10 @@ func (m *Machine) adaptFaults(c Config) {
 	}
 }
 
-// fallbackTime returns a start time for a fault whose trigger, a named point in the
-// broker's code, cannot be observed in this environment. The time is drawn from the plan's
-// seed and the fault's number, uniformly among the times that let the fault end before the
-// next fault-free window. If there is no such time, it returns 0, and the scheduler will
-// find no room for the fault.
+// fallbackTime returns a start time for a fault whose trigger cannot be observed in this
+// environment. It picks a random time, from the plan's seed, at which the fault ends before
+// the next fault-free window. If there is none it returns 0, and the scheduler drops the
+// fault.
 func fallbackTime(plan scenarios.Plan, f faults.Fault) int64 {
 	quiet := append(slices.Clone(plan.Phases.Quiet), faults.Window{From: plan.Phases.Chaos})
 	var open []faults.Window

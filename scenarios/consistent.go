@@ -94,9 +94,8 @@ func (s Scenario) checkWorkload() error {
 }
 
 // consumersKeepUp rejects a channel whose consumers are too slow to finish all messages
-// before the drain ends, which would make the run inconclusive. The estimate is lenient: it
-// discounts a quarter of the messages, because faults delay producers, and assumes that an
-// ack takes 10 ms.
+// before the run ends. The estimate is lenient. It assumes that faults prevent a quarter of
+// the publishes, and that an ack takes 10 ms.
 func (s Scenario) consumersKeepUp() error {
 	rate := min(s.file.Span("workload.producers.rate").Lo, 100*s.file.Span("workload.producers.pending").Lo)
 	sent := s.acksWithin(s.phases.Chaos, rate)

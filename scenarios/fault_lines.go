@@ -155,7 +155,7 @@ func (s Scenario) checkTrigger(f faultLine) error {
 	if a.acks.Hi > can {
 		return s.contradiction(at+".acks", "is up to %d, but a chaos phase of %s has at most %d acks", a.acks.Hi, form.FormatDuration(s.phases.Chaos), can)
 	}
-	// Each message may be attempted up to Tries times.
+	// Retries count as publish attempts too.
 	if can *= int64(s.most.Tries); a.attempts.Hi > can {
 		return s.contradiction(at+".attempts", "is up to %d, but a chaos phase of %s has at most %d attempts", a.attempts.Hi, form.FormatDuration(s.phases.Chaos), can)
 	}
@@ -190,10 +190,10 @@ func (s Scenario) checkCause(f faultLine) error {
 	return s.contradiction(at, "is %q, but no line has that name%s", f.after.fault, form.DidYouMean(f.after.fault, names))
 }
 
-// checkOverlap checks that f has a possible target if it starts while the fault that
-// triggers it (cause) is still active. The target of cause is not available, and cause may
-// already have taken down as many brokers as allowed. Kinds that may overlap, such as a
-// kill during bit rot, hit the same broker instead.
+// checkOverlap checks that f has a possible target while the fault that triggers it is
+// still active. That fault occupies its own target, and may have taken down as many brokers
+// as allowed. Kinds that may overlap, such as a kill during bit rot, share a target
+// instead.
 func (s Scenario) checkOverlap(f, cause faultLine) error {
 	if f.after.delay.Lo >= cause.length.Hi+faults.Settle {
 		return nil
@@ -227,8 +227,8 @@ func (s Scenario) tooManyAway(f, cause faultLine) bool {
 	return s.takesAway(f) && s.takesAway(cause) && faults.Expendable(s.Target.Size()) < 2 && cause.target != allFollowers
 }
 
-// heldAdvice returns the advice for this error: f targets a process on which the fault that
-// triggers f is still active.
+// heldAdvice returns the advice for a scenario in which f's target is still occupied by the
+// fault that triggers f.
 func (s Scenario) heldAdvice(f, cause faultLine) string {
 	spec, _ := faults.Find(faults.Kind(f.kind))
 	switch allHeld := !clustered(s.Target) || several(cause.target); {
@@ -240,8 +240,8 @@ func (s Scenario) heldAdvice(f, cause faultLine) string {
 	return "choose another target, or " + waitAdvice(cause)
 }
 
-// waitAdvice returns advice on how to delay a fault until cause, the fault that triggers
-// it, has ended.
+// waitAdvice returns advice on how to delay a triggered fault until its triggering fault
+// has ended.
 func waitAdvice(cause faultLine) string {
 	if cause.length.Hi+faults.Settle <= maxTimeout {
 		return "wait longer with after.delay"

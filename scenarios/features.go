@@ -160,8 +160,9 @@ func features() []feature {
 				if n == 0 && d.Do == Pause {
 					d.Do = Empty // do not start with a pause, so that consumers get messages early on
 				}
-				// Chain further operations to a pause. They recreate only channels, because
-				// recreating the topic would hide the results of earlier operations.
+				// Add operations to run while the queue is paused. They may recreate
+				// channels but not the topic, which would hide the results of earlier
+				// operations.
 				for then := &d.Then; d.Do == Pause && r.Below(3) > 0; then = &(*then).Then {
 					channel := pick(r, p.Workload.channels())
 					list := []Deed{{Do: Empty}, {Do: Empty, Channel: channel}, {Do: Renew, Channel: channel}, {Do: Renew, Channel: pick(r, []string{channel, EveryChannel})}}
@@ -264,8 +265,8 @@ func eachProducer(do func(*random.Stream, *Producer)) func(*random.Stream, *Plan
 	}
 }
 
-// eachConsumer returns a function that applies do to every consumer with several messages
-// in flight. It skips the others, where delaying one message would delay all.
+// eachConsumer returns a function that runs the callback for every consumer with several
+// messages in flight. It skips the others, where delaying one message would delay all.
 func eachConsumer(do func(*random.Stream, *Consumer)) func(*random.Stream, *Plan) {
 	return func(r *random.Stream, p *Plan) {
 		for i := range p.Workload.Consumers {
@@ -389,9 +390,9 @@ func (s Scenario) withFeatures(list []feature, seed uint64, p *Plan) {
 	p.Phases.DrainWithin = min(max(p.Phases.DrainWithin, need+p.Phases.Recovery), maxDrain)
 }
 
-// limitByFew shortens list to the length that the scenario allows under "few", as in
-// few.faults. It gives each item a random rank and keeps the lowest. An item's rank does
-// not depend on the others, so adding an item displaces at most one.
+// limitByFew randomly shortens list to the scenario's limit, such as few.faults. Each item
+// gets an independent random rank and the lowest are kept. Adding an item to the scenario
+// therefore displaces at most one other.
 func limitByFew[T any](s Scenario, seed uint64, what string, list []T, key func(T) []string) []T {
 	if !s.hasKey("few." + what) {
 		return list

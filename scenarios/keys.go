@@ -255,7 +255,7 @@ func faultParameterKeys() []form.Key {
 			switch {
 			case !takes:
 				continue
-			case k.Shape == form.Map: // still the zero value: this is the first kind with the parameter
+			case k.Shape == form.Map: // still the zero value, so no earlier fault kind has this parameter
 				k.Shape, k.Lo, k.Hi = shapeOf(p), p.Min, p.Max
 			default:
 				k.Lo, k.Hi = min(k.Lo, p.Min), max(k.Hi, p.Max)

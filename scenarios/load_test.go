@@ -221,7 +221,7 @@ func TestSettings(t *testing.T) {
 	const source = smallest + "faults:\n  - {kind: kill, target: broker, times: 2, for: 1s}\n"
 	for _, c := range []struct {
 		setting string
-		want    string // expected error; if empty, the function in the field check must return true
+		want    string // expected error; if empty, the case's check function must pass
 		check   func(Scenario) bool
 	}{
 		{setting: "target.durability=memory", check: func(s Scenario) bool { return s.Target.Durability == "memory" }},

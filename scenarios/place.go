@@ -11,12 +11,11 @@ import (
 )
 
 // placeTries is how many random start times are tried for a fault. To spread faults out,
-// each is assigned a slice of the chaos phase. The first half of the tries fall in that
-// slice, and the rest anywhere.
+// the first half of the tries stay in the fault's own part of the chaos phase.
 const placeTries = 64
 
-// hold is an interval during which a process is under a fault or recovering from it. In the
-// result of occurrence.holds, times are relative to the fault's start.
+// hold is an interval during which a process is under a fault or recovering from it. Until
+// the fault is scheduled, its times are relative to the fault's start.
 type hold struct {
 	kind   faults.Kind
 	target string
@@ -81,9 +80,9 @@ func (s Scenario) place(seed uint64, all []*occurrence, quiet []Quiet) ([]*occur
 
 // tooShortError returns the error for a fault that does not fit into the chaos phase.
 func (s Scenario) tooShortError(o *occurrence) error {
-	// Advise a longer phases.quiet.every if the fault does not fit between two fault-free
-	// windows, because a longer chaos phase alone does not widen those gaps. Only the first
-	// gap, and the last one if a window is omitted, can be longer than the others.
+	// If the fault does not fit between two fault-free windows, advise spacing the windows
+	// further apart. A longer chaos phase alone would not help. Only the first and last
+	// gaps can be longer than the others.
 	every := s.file.Number("phases.quiet.every")
 	if need := totalLength(o.holds()); need > every && len(s.phases.Quiet) > 0 {
 		return s.contradiction("phases.quiet.every", "is %s, but %s needs %s between quiet windows, including %s of settling time; make phases.quiet.every and phases.chaos longer, shorten the fault, or give its line when: last",
@@ -93,8 +92,8 @@ func (s Scenario) tooShortError(o *occurrence) error {
 		form.FormatDuration(s.phases.Chaos), s.describe(o), form.FormatDuration(totalLength(o.holds())), form.FormatDuration(faults.Settle))
 }
 
-// placeAll schedules each fault at the time that the function choose returns. It returns
-// the time intervals that the faults occupy, or the first fault that does not fit.
+// placeAll schedules each fault at the time that the callback picks. It returns the
+// intervals that the faults occupy, or the first fault that does not fit.
 func placeAll(timed []*occurrence, choose func(o *occurrence, taken []hold) (int64, bool)) (taken []hold, crowded *occurrence) {
 	for _, o := range timed {
 		at, ok := choose(o, taken)
@@ -192,7 +191,7 @@ func (h hold) overlaps(o hold) bool {
 	return h.during.From < o.during.To && o.during.From < h.during.To
 }
 
-// clashes reports whether two faults must not overlap, because they may hit the same
+// clashes reports whether two faults must not overlap, because they may target the same
 // process and their kinds cannot be combined.
 func (h hold) clashes(o hold) bool {
 	if faults.IsOperation(h.kind) || faults.IsOperation(o.kind) {
@@ -257,8 +256,8 @@ func nthStart(open []faults.Window, length, n int64) int64 {
 	panic("scenarios: a fault's start time is outside every period in which faults may start")
 }
 
-// isFree reports whether a fault that occupies the given intervals can start at the given
-// time without conflicting with a scheduled fault or taking down too many brokers.
+// isFree reports whether a fault can start at the given time. It must not conflict with a
+// scheduled fault or take down too many brokers.
 func isFree(at int64, holds, taken []hold) bool {
 	for i, h := range holds {
 		h = h.shifted(at)

@@ -32,9 +32,8 @@ const (
 	killMetadata  = "faults: [{kind: kill, target: metadata-leader, for: 1s}]"
 )
 
-// TestRefusals covers scenarios that are rejected because of more than the kind of system,
-// such as one of its settings. Package catalog already tests every system with every
-// feature and fault kind.
+// TestRefusals covers scenarios that are rejected because of how the system is configured.
+// Package catalog already tests each kind of system with every feature and fault.
 func TestRefusals(t *testing.T) {
 	for _, c := range []struct{ name, lines, setting, want string }{
 		{"a feature", "target: {kind: kafka}\nfeatures: {hang-ups: 30%}", "",
@@ -97,8 +96,8 @@ func TestCapabilitiesNameKeys(t *testing.T) {
 	}
 }
 
-// The features "backlog" and "stragglers" normally shrink the broker's journal files. On an
-// external broker they still work, without doing that.
+// The scenario features "backlog" and "stragglers" normally shrink the broker's journal
+// files. They must also work on an external broker, whose files cannot be configured.
 func TestBacklogOnARunningBroker(t *testing.T) {
 	if err := expand(t, mustParse(t, runningPestle+"features: {backlog: 100%, stragglers: 100%}"), 1).Validate(); err != nil {
 		t.Error(err)

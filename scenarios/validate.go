@@ -237,8 +237,8 @@ func validProducer(bounds form.Table, p Producer, n int) error {
 	)
 }
 
-// validOnly checks that the ranges of message numbers in a producer's Only list are
-// ascending, and neither overlapping nor adjacent.
+// validOnly checks the ranges of message numbers that a producer is restricted to. They
+// must be ascending, and neither overlapping nor adjacent.
 func validOnly(only [][2]uint64) error {
 	if len(only) > maxOnly {
 		return fmt.Errorf("the list of message numbers (key \"only\") has %d ranges; at most %d are allowed", len(only), maxOnly)

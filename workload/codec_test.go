@@ -182,8 +182,8 @@ func TestProducerState(t *testing.T) {
 	}
 }
 
-// A producer that is restricted to a list of message numbers (the Only field) must attempt
-// them in order. The only other message it may send is its end-of-run marker.
+// A plan can restrict a producer to a list of message numbers, which it must send in order.
+// The only other message it may send is its end-of-run marker.
 func TestProducerStateWithCountersLeftOut(t *testing.T) {
 	only := Ranges{{2, 3}, {7, 7}}
 	for _, c := range []struct {

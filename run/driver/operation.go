@@ -29,7 +29,8 @@ type Upgrader interface {
 	// OwnProgram returns the path of the Pestle binary that brokers run by default.
 	OwnProgram() string
 
-	// UseTarget makes the broker's later incarnations start as if the plan's target were t.
+	// UseTarget sets the binary and configuration with which the broker is restarted from
+	// now on.
 	UseTarget(broker string, t scenarios.Target) error
 }
 
@@ -76,7 +77,7 @@ func sameProgram(a, b string) bool {
 	return errX == nil && errY == nil && bytes.Equal(x, y)
 }
 
-// useProgram makes a broker's next incarnation run the given program.
+// useProgram makes a broker run the given program from its next start.
 func (l *runner) useProgram(broker, program string) error {
 	host, ok := l.Host.(Upgrader)
 	if !ok || !slices.ContainsFunc(l.Plan.Faults, func(f faults.Fault) bool { return f.Kind == faults.Upgrade }) {

@@ -3,8 +3,8 @@ package invariant
 // clock tracks a broker's log time in one Raft group. Log time is the replicated clock that
 // schedules deferred messages; it follows the timestamps of the log entries.
 type clock struct {
-	startIndex     uint64 // last log index at startup; until it has applied that entry, the broker keeps time by itself
-	followsEntries bool   // the broker is a follower past startIndex, so entry timestamps set its replicated clock
+	startIndex     uint64 // last log index at startup; until that entry is applied, the broker uses its own clock
+	followsEntries bool   // the broker is a follower that has replayed its log, so entry timestamps set its replicated clock
 	stamp          int64  // timestamp of the last applied entry
 }
 
@@ -22,9 +22,9 @@ func (k *clock) update(alive bool, before, v View) {
 	k.followsEntries = alive && before.Applied >= k.startIndex && !before.Leads && !v.Leads
 }
 
-// Time checks a broker's replicated clock, which schedules deferred messages, against
-// stamp, the latest timestamp among the entries that it has applied in the group. Call it
-// after Show, for the same event.
+// Time checks a broker's replicated clock, which schedules deferred messages. The last
+// argument is the latest timestamp among the entries that the broker has applied. Call Show
+// first to record the broker's Raft state.
 func (w *Watch) Time(node uint64, number uint32, clock, stamp int64) *Breach {
 	k, who := &w.group(number).broker(node).clock, place{node: node, group: number}
 	advanced := k.followsEntries && stamp > k.stamp
