@@ -968,6 +968,9 @@
   does: >-
     A node leaves the metadata group before the data groups. If it misses the entry that retires
     it and leads a data group, it keeps leading, and its removal never completes.
+  missed: >-
+    Rarely triggered: the node must miss that entry and still lead, and any later fault on it
+    ends the stall. A unit test in `broker/core` finds it.
 
 - name: upgrade-stays-on-one-node
   class: liveness
