@@ -89,7 +89,7 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 	v := view{
 		Look: page.NewLook(),
 		Run:  run, Outcome: outcome, Word: page.StatusWord(outcome), Glyph: page.Glyph(outcome), Headline: page.Clip(headline(run, verdict)),
-		Tiles:  tiles(x.Totals, events, rows),
+		Tiles:  tiles(x.Totals, events, rows, run.Faults),
 		Claims: verdict.Claims,
 		Groups: newFindings(plan, verdict, events, rows),
 		Faults: rows[:min(len(rows), maxFaultRows)], MoreFaults: max(0, len(rows)-maxFaultRows),
@@ -171,12 +171,16 @@ func statement(slug string) string {
 	return ""
 }
 
-func tiles(t Totals, events []history.Event, rows []fault) []tile {
-	hit := int64(0)
+// tiles returns the headline figures of a run. summary is nil if the run has no plan.
+func tiles(t Totals, events []history.Event, rows []fault, summary *FaultSummary) []tile {
+	hit, planned := int64(0), int64(len(rows))
 	for _, f := range rows {
 		if !f.Never() {
 			hit++
 		}
+	}
+	if summary != nil { // the rows also list the steps of a fault such as upgrade
+		hit, planned = summary.TookEffect, summary.Planned
 	}
 	counted := func(n int64, noun, suffix string) tile {
 		number, name, _ := strings.Cut(page.Counted(n, noun), " ")
@@ -187,7 +191,7 @@ func tiles(t Totals, events []history.Event, rows []fault) []tile {
 		counted(t.Consumes, "delivery", ""),
 		counted(t.Unknowns, "send", " with unknown outcome"),
 		counted(t.Fails, "send", " failed"),
-		{page.Number(hit) + " of " + page.Number(int64(len(rows))), "faults took effect"},
+		{page.Number(hit) + " of " + page.Number(planned), "faults took effect"},
 		counted(quietWindows(events), "quiet window", ""),
 	}
 }
