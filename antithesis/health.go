@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"pestle/broker/step"
 	"pestle/reports/sdk"
 	"pestle/sim/invariant"
 )
@@ -17,7 +16,7 @@ func statsAssertion(rule invariant.StatisticsRule) sdk.Assertion {
 
 // creditIn returns each client's limit of in-flight messages. That is maxReady, the highest
 // RDY of this workload's consumers, unless s shows a higher RDY for the client.
-func creditIn(s *step.Stats) invariant.Credit {
+func creditIn(s *invariant.Snapshot) invariant.Credit {
 	ready := map[string]int64{}
 	for _, t := range s.Topics {
 		for _, ch := range t.Channels {

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"net/url"
 
-	"pestle/broker/step"
+	"pestle/sim/invariant"
 )
 
 // statsResponse holds the fields of a broker's /stats response that the commands use.
@@ -47,23 +47,23 @@ type channelResponse struct {
 	} `json:"clients"`
 }
 
-// stats fetches one broker's /stats and converts it to the broker's own type, which package
+// stats fetches one broker's /stats and converts it to the type that package
 // invariant checks. Of a group's roles, only that of leader is kept.
-func (g *commandEnv) stats(ctx context.Context, broker string) (*step.Stats, error) {
+func (g *commandEnv) stats(ctx context.Context, broker string) (*invariant.Snapshot, error) {
 	var r statsResponse
 	if err := call(ctx, http.MethodGet, broker, "/stats", url.Values{"format": {"json"}, "include_mem": {"false"}}, &r); err != nil {
 		return nil, err
 	}
-	s := &step.Stats{Node: r.Node}
+	s := &invariant.Snapshot{Node: r.Node}
 	for _, in := range r.Groups {
-		group := step.GroupStats{Group: in.Group, Term: in.Term, First: in.First, Commit: in.Commit, Applied: in.Applied, Last: in.Last}
-		if in.Role == step.Leader.String() {
-			group.Role = step.Leader
+		group := invariant.GroupSnapshot{Group: in.Group, Term: in.Term, First: in.First, Commit: in.Commit, Applied: in.Applied, Last: in.Last}
+		if in.Role == invariant.LeaderRole.String() {
+			group.Role = invariant.LeaderRole
 		}
 		s.Groups = append(s.Groups, group)
 	}
 	for _, in := range r.Topics {
-		t := step.TopicStats{Name: in.Name, Group: in.Group, Leads: in.Leads, Depth: in.Depth, MessageCount: in.MessageCount}
+		t := invariant.TopicSnapshot{Name: in.Name, Group: in.Group, Leads: in.Leads, Depth: in.Depth, MessageCount: in.MessageCount}
 		for _, ch := range in.Channels {
 			t.Channels = append(t.Channels, ch.convert())
 		}
@@ -72,13 +72,13 @@ func (g *commandEnv) stats(ctx context.Context, broker string) (*step.Stats, err
 	return s, nil
 }
 
-func (r channelResponse) convert() step.ChannelStats {
-	ch := step.ChannelStats{
+func (r channelResponse) convert() invariant.ChannelSnapshot {
+	ch := invariant.ChannelSnapshot{
 		Name: r.Name, Depth: r.Depth, InFlight: r.InFlight, Deferred: r.Deferred,
 		MessageCount: r.MessageCount, FinishedBelow: r.FinishedBelow,
 	}
 	for _, c := range r.Clients {
-		ch.Clients = append(ch.Clients, step.ClientStats{
+		ch.Clients = append(ch.Clients, invariant.ClientSnapshot{
 			ClientID: c.ID, Ready: c.Ready, InFlight: c.InFlight,
 			MessageCount: c.MessageCount, FinishCount: c.FinishCount, RequeueCount: c.RequeueCount,
 		})
@@ -111,7 +111,7 @@ func (g *commandEnv) backlog(ctx context.Context) map[string]int64 {
 	return left
 }
 
-func termOf(s *step.Stats, group uint32) uint64 {
+func termOf(s *invariant.Snapshot, group uint32) uint64 {
 	for _, g := range s.Groups {
 		if g.Group == group {
 			return g.Term

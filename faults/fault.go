@@ -134,7 +134,7 @@ type Event struct {
 	Delay    int64  `json:"delay,omitempty"`    // delay between the trigger and the fault, in ns
 }
 
-// AnyProcess, as the value of Event.Process, lets any broker trigger the fault by reaching
+// AnyProcess is the value of Event.Process that lets any broker trigger the fault by reaching
 // the named point in its code. The passes of all brokers are added up.
 const AnyProcess = "any"
 

@@ -66,7 +66,7 @@ func TestUnknownSubcommandIsAUsageError(t *testing.T) {
 		}
 	})
 	for line, want := range map[string]string{
-		"campain":                           "did you mean campaign?",
+		"campaig":                           "did you mean campaign?",
 		"cluster statsu --json":             "did you mean status?",
 		"cluster --http 127.0.0.1:1 statsu": "did you mean status?",
 		"bench nonsense":                    "use one of: sim, publish",

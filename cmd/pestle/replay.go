@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -121,8 +120,11 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 		}
 		notes, mismatch := compareTraces(recorded, result.Run)
 		options.Notes = notes
-		if err := cmp.Or(printResult(cmd, result, f.json, options), mismatch); err != nil {
+		if err := printResult(cmd, result, f.json, options); err != nil {
 			return err
+		}
+		if mismatch != nil {
+			return mismatch
 		}
 		if result.Outcome == reports.Failed && recorded.World != campaign.WorldSim {
 			options.Next = "pestle check " + page.QuotedPath(result.Dir) + " --verbose"

@@ -117,7 +117,7 @@ func (r *salvageRun) run(cmd *cobra.Command, path string) error {
 	if err != nil {
 		return harness(fmt.Errorf("cannot salvage %s: %w", path, err))
 	}
-	defer r.source.Close()
+	defer func() { _ = r.source.Close() }() // the directory was only read
 	report := r.recover()
 	if r.json {
 		if err := json.NewEncoder(cmd.OutOrStdout()).Encode(report); err != nil {

@@ -6,6 +6,24 @@ import (
 	"pestle/broker/step"
 )
 
+// These are the types on which the rules work. A caller outside the simulator knows the
+// broker only by its HTTP API, and fills them from a /stats response.
+type (
+	// Snapshot is one broker's statistics at one instant.
+	Snapshot = step.Stats
+	// GroupSnapshot is the part of a Snapshot about one Raft group.
+	GroupSnapshot = step.GroupStats
+	// TopicSnapshot is the part of a Snapshot about one topic.
+	TopicSnapshot = step.TopicStats
+	// ChannelSnapshot is the part of a Snapshot about one channel.
+	ChannelSnapshot = step.ChannelStats
+	// ClientSnapshot is the part of a Snapshot about one consumer.
+	ClientSnapshot = step.ClientStats
+)
+
+// LeaderRole is the Role of a GroupSnapshot that comes from the group's leader.
+const LeaderRole = step.Leader
+
 // Credit returns the highest RDY count that the client with the given ID ever sends. The
 // highest count is the limit because messages stay in flight when a client lowers its RDY.
 type Credit = func(client string) int64

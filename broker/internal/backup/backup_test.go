@@ -91,8 +91,8 @@ func TestEveryDamageIsRefused(t *testing.T) {
 	}
 	list := records(t, data)
 	for i := range list[1:] {
-		refusal(t, slices.Delete(slices.Clone(data), int(list[i].offset), int(list[i+1].offset)))
-		refusal(t, encode(slices.Insert(slices.Clone(list), i, list[i])))
+		_ = refusal(t, slices.Delete(slices.Clone(data), int(list[i].offset), int(list[i+1].offset)))
+		_ = refusal(t, encode(slices.Insert(slices.Clone(list), i, list[i])))
 	}
 }
 

@@ -59,7 +59,7 @@ func Load(t testing.TB, release string, nodes int) *Recording {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer f.Close()
+	defer func() { _ = f.Close() }()
 	var r Recording
 	in, err := gzip.NewReader(f)
 	if err == nil {
