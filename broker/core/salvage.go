@@ -27,6 +27,9 @@ type Salvage struct {
 	damages   []string
 	doubts    int              // Number of damaged ranges so far whose content is unknown.
 	end       journal.Position // End of the last file that has data.
+	tail      []byte           // What follows end in its file.
+	last      uint64           // Number of the last file that was fed.
+	lastSize  int              // Size of that file in bytes.
 	newer     error            // Set if a record was written by a newer release.
 }
 
@@ -59,15 +62,17 @@ type SalvagedMessage struct {
 }
 
 // Feed processes the whole content of one journal file. The salts argument holds the salts
-// of the other files. It returns an error if the file was written by a newer release.
+// of the other files. The content must not change afterwards. Feed returns an error if the
+// file was written by a newer release.
 func (s *Salvage) Feed(file uint64, salts []uint64, data []byte) error {
+	s.last, s.lastSize = file, len(data)
 	remains := journal.Salvage(file, salts, data)
 	if remains.End == 0 {
 		s.end.File = cmp.Or(s.end.File, file) // A blank file is damage if a used one follows.
 		return nil
 	}
 	s.checkContinuity(file, remains.Follows)
-	s.end = journal.Position{File: file, Offset: remains.End}
+	s.end, s.tail = journal.Position{File: file, Offset: remains.End}, data[min(remains.End, int64(len(data))):]
 	if remains.BadHeader {
 		s.damages = append(s.damages, fmt.Sprintf("journal file %d has a damaged header", file))
 	}
@@ -99,6 +104,23 @@ func (s *Salvage) checkContinuity(file uint64, follows journal.Position) {
 		s.damages = append(s.damages, fmt.Sprintf("journal files %d to %d are missing or empty", s.end.File+1, file-1))
 	case s.end.File != 0 && s.end.Before(follows):
 		s.damages = append(s.damages, fmt.Sprintf("journal file %d is damaged between offsets %d and %d", s.end.File, s.end.Offset, follows.Offset))
+		s.anonymous = append(s.anonymous, state.FindMessages(s.tail[:max(0, min(follows.Offset-s.end.Offset, int64(len(s.tail))))], s.end)...)
+	default:
+		return
+	}
+	s.doubts++
+}
+
+// checkEnd reports damage if the files after the last used one show that newer data is gone.
+// A node prepares only one file ahead, and gives it its name only once it has its full size.
+func (s *Salvage) checkEnd() {
+	switch {
+	case s.end.Offset == 0:
+		s.damages = append(s.damages, "no journal file has any data")
+	case s.last > s.end.File+1:
+		s.damages = append(s.damages, fmt.Sprintf("journal files %d to %d are missing or empty", s.end.File+1, s.last-1))
+	case s.lastSize == 0:
+		s.damages = append(s.damages, fmt.Sprintf("journal file %d is empty", s.last))
 	default:
 		return
 	}
@@ -171,6 +193,7 @@ func (s *Salvage) fragment(r journal.Record, at journal.Position) {
 
 // Finish returns what was found. Entries that are not known to be committed count too.
 func (s *Salvage) Finish() Salvaged {
+	s.checkEnd()
 	found := Salvaged{Damages: s.damages, Uncertain: s.doubts > 0 && len(s.groups) < 2}
 	meta := s.group(0, 0)
 	meta.applyUpTo(index.End)

@@ -248,3 +248,49 @@ func TestSalvageOfTheOnlyFileWithoutItsHeader(t *testing.T) {
 		t.Error("nothing can be read, and nobody is told")
 	}
 }
+
+// Salvage reports the loss of the newest used file if anything in the directory reveals it.
+func TestSalvageWithoutTheNewestFile(t *testing.T) {
+	blank := func() *diskFile { return &diskFile{cached: make([]byte, 16<<10)} }
+	for name, damage := range map[string]func(r *rig, newest uint64){
+		"deleted":   func(r *rig, newest uint64) { delete(r.disk, newest) },
+		"zeroed":    func(r *rig, newest uint64) { r.disk[newest] = blank() },
+		"truncated": func(r *rig, newest uint64) { r.disk[newest].cached = nil; delete(r.disk, newest+1) },
+		"no data":   func(r *rig, _ uint64) { r.disk = map[uint64]*diskFile{1: blank()} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			r, _ := salvageCase(t, 2)
+			var newest uint64
+			for seq, f := range r.disk {
+				if journal.Salvage(seq, nil, f.cached).End > 0 {
+					newest = max(newest, seq)
+				}
+			}
+			r.disk[newest+1] = blank()
+			if _, found, warned := r.salvage(); warned {
+				t.Fatalf("an unused next file counts as damage: %q", found.Damages)
+			}
+			damage(r, newest)
+			if _, found, warned := r.salvage(); !warned || len(found.Damages) == 0 {
+				t.Errorf("the loss is not reported: %q", found.Damages)
+			}
+		})
+	}
+}
+
+// If no header is left in the last part of a file, only the next file shows that the part
+// was used. Its intact messages are still found.
+func TestSalvageOfAFileEndWithoutHeaders(t *testing.T) {
+	r, want := salvageCase(t, 2)
+	file := r.disk[1].cached
+	remains := journal.Salvage(1, nil, file)
+	var last journal.Part // The last record with several messages.
+	for _, part := range remains.Parts {
+		if bytes.Count(part.Payload, []byte("x>")) > 1 {
+			last = part
+		}
+	}
+	clear(file[last.From-journal.BatchHeaderSize : last.From+journal.RecordHeaderSize])
+	clear(file[last.To:])
+	checkSalvage(t, r, want, true, "without the last headers of file 1")
+}
