@@ -105,6 +105,9 @@ func (f *backupFlags) run(cmd *cobra.Command, path string) error {
 	if err := checkAddress(f.http); err != nil {
 		return fmt.Errorf("--http: %w", err)
 	}
+	if path == "" {
+		return errors.New("FILE is empty; give the name of a new file, or - for standard output")
+	}
 	var b *datadir.Backup
 	download := func(out io.Writer) (err error) {
 		b, err = f.download(cmd, out)

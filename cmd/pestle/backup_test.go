@@ -45,6 +45,7 @@ func TestBackupCommands(t *testing.T) {
 	}
 	t.Chdir(t.TempDir())
 	wantCommand(t, exitPass, "backed up to a: 2 messages, 1 topic", "broker", "backup", "a", "--http", node)
+	wantCommand(t, exitUsage, "FILE is empty", "broker", "backup", "", "--http", node)
 	wantCommand(t, exitHarness, "--force", "broker", "backup", "a", "--http", node)
 	wantCommand(t, exitPass, `"messages":2`, "broker", "backup", "a", "--http", node, "--force", "--json")
 	wantCommand(t, exitPass, "a is intact", "broker", "verify-backup", "a")

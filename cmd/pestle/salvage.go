@@ -101,6 +101,9 @@ func (r *salvageRun) run(cmd *cobra.Command, path string) error {
 	if r.unknownTopic != "" && !nsq.ValidName(r.unknownTopic) {
 		return fmt.Errorf("--unknown-topic %q is not a valid topic name", r.unknownTopic)
 	}
+	if strings.Contains(r.to, "://") {
+		return fmt.Errorf("--to %q is a URL; it must be host:port", r.to)
+	}
 	r.ctx, r.out, r.shown = cmd.Context(), cmd.OutOrStdout(), newDisplay(cmd.ErrOrStderr())
 	if r.json {
 		r.out = cmd.ErrOrStderr()

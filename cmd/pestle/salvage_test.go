@@ -122,6 +122,8 @@ func TestSalvageBringsBackWhatIsLeft(t *testing.T) {
 func TestSalvageFailsOnADirectoryThatItCannotRead(t *testing.T) {
 	dir := t.TempDir()
 	wantCommand(t, exitHarness, "no journal files", "broker", "salvage", dir)
+	wantCommand(t, exitHarness, "was the broker's --data-path", "broker", "salvage", filepath.Join(dir, "missing"))
+	wantCommand(t, exitUsage, "must be host:port", "broker", "salvage", dir, "--to", "http://127.0.0.1:4151")
 	header := journal.AppendFileHeader(nil, 1, 0)
 	header[8] = 9
 	binary.LittleEndian.PutUint32(header[32:], journal.Sum(header[:32]))

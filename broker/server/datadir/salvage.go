@@ -27,6 +27,9 @@ type Salvage struct {
 // OpenReadOnly is like OpenDir, but needs no permission to write. Its files cannot be
 // written, and its lock only excludes a running broker.
 func OpenReadOnly(path string) (FS, error) {
+	if _, err := os.Stat(path); err != nil {
+		return nil, fmt.Errorf("%w; give the directory that was the broker's --data-path", err)
+	}
 	if _, err := OpenDir(path); err != nil {
 		return nil, err
 	}
