@@ -33,7 +33,7 @@ func TestNumbersInABrowser(t *testing.T) {
 				return // for this run, only the absence of requests and errors matters
 			}
 			items := seen.Texts("li")
-			for _, want := range []string{page.Number(file.Totals.Acked) + " messages acked", page.Number(file.Totals.Consumes) + " deliveries"} {
+			for _, want := range []string{page.Counted(file.Totals.Acked, "message") + " acked", page.Counted(file.Totals.Consumes, "delivery")} {
 				if !slices.Contains(items, want) {
 					t.Errorf("no tile reads %q", want)
 				}

@@ -106,6 +106,12 @@ func TestEveryKindInACluster(t *testing.T) {
 				}
 				if damages := spec.Class == faults.OfMedia && !spec.Cluster; damages {
 					requireNoViolations(t, verdict)
+				} else if spec.Kind == faults.Reset && target != "leader" {
+					// A reset has no duration. On a follower it may find no message in flight,
+					// which makes the run inconclusive.
+					if verdict.Status == checker.Fail {
+						t.Errorf("%s: %s", target, failedProperties(verdict))
+					}
 				} else if why := failedProperties(verdict); why != "" {
 					t.Errorf("%s: %s: %s", target, verdict.Status, why)
 				}

@@ -99,7 +99,7 @@ func TestShrinkARunDirectory(t *testing.T) {
 			t.Fatal(err)
 		}
 		id := small.Symptom.Violation.ID
-		for _, want := range []string{"broker-1 acknowledged message " + id + ", and channel ", small.Smallest.Takes(), "producer-1 sends the message", row.link, " --message " + id} {
+		for _, want := range []string{"broker-1 acknowledged message " + id + ", but channel ", small.Smallest.Takes(), "producer-1 sends the message", row.link, " --message " + id} {
 			if !strings.Contains(string(text), want) {
 				t.Errorf("%q is missing in the report of %s", want, row.dir)
 			}

@@ -81,15 +81,15 @@ func TestACampaignInABrowser(t *testing.T) {
 			}
 		}
 	}
-	has("tonight is running: orders in sim", "1 done", "0 found so far", "No violation was ever found.")
+	has("tonight is running: orders in sim", "1 finished 1 passed", "No findings so far.")
 	write(t, records, identity+ran(t, 1, false)+ran(t, 2, true))
-	has("2 done", "1 found so far", "no-data-loss acked and lost in 1 of the runs producer-1-2 <b>is gone pestle run orders --world sim --seed 2", "new no-data-loss acked and lost 1 of 2")
+	has("2 finished 1 passed 1 failed", "1 finding so far", "no-data-loss acked and lost in 1 of the runs producer-1-2 <b>is gone pestle run orders --world sim --seed 2", "new no-data-loss acked and lost 1 of 2")
 	write(t, filepath.Join(folder, "tonight", reports.ReportName), "the report")
 	later := time.Now().Add(time.Second)
 	if err := os.Chtimes(filepath.Join(folder, "tonight", reports.ReportName), later, later); err != nil {
 		t.Fatal(err)
 	}
-	has("no campaign is running", "fail tonight orders in sim: 1 of 2 runs failed")
+	has("No campaign is running.", "fail tonight orders in sim: 1 of 2 runs failed")
 }
 
 // Output of the system under test must not execute in the browser, and no path may escape

@@ -1,28 +1,28 @@
 package pure
 
 import (
-	_ "context"       // want "ring 0 must not import context: deterministic \\(ring 0\\) code runs on one goroutine"
+	_ "context"       // want "ring 0 must not import context: deterministic (ring 0) code runs on one goroutine"
 	_ "crypto/rand"   // want "ring 0 must not import crypto/rand: draw from a history/random stream"
-	_ "hash/maphash"  // want "ring 0 must not import hash/maphash: it is neither on the allow-list"
+	_ "hash/maphash"  // want "ring 0 must not import hash/maphash: the package is not in ring 0 and not on the allow list"
 	_ "io/fs"         // want "ring 0 must not import io/fs: return an effect"
 	_ "log/slog"      // want "ring 0 must not import log/slog: return an effect"
 	_ "math/rand"     // want "ring 0 must not import math/rand: draw from a history/random stream"
 	_ "math/rand/v2"  // want "ring 0 must not import math/rand/v2: draw from a history/random stream"
 	_ "net/http"      // want "ring 0 must not import net/http: return an effect"
 	_ "os"            // want "ring 0 must not import os: return an effect"
-	_ "reflect"       // want "ring 0 must not import reflect: it is neither"
-	_ "runtime"       // want "ring 0 must not import runtime: it is neither"
-	_ "sync"          // want "ring 0 must not import sync: deterministic \\(ring 0\\) code runs on one goroutine"
-	_ "sync/atomic"   // want "ring 0 must not import sync/atomic: deterministic \\(ring 0\\) code runs on one goroutine"
-	_ "text/template" // want "ring 0 must not import text/template: it is neither"
-	_ "unique"        // want "ring 0 must not import unique: it is neither"
-	_ "weak"          // want "ring 0 must not import weak: it is neither"
+	_ "reflect"       // want "ring 0 must not import reflect: the package is not in ring 0"
+	_ "runtime"       // want "ring 0 must not import runtime: the package is not in ring 0"
+	_ "sync"          // want "ring 0 must not import sync: deterministic (ring 0) code runs on one goroutine"
+	_ "sync/atomic"   // want "ring 0 must not import sync/atomic: deterministic (ring 0) code runs on one goroutine"
+	_ "text/template" // want "ring 0 must not import text/template: the package is not in ring 0"
+	_ "unique"        // want "ring 0 must not import unique: the package is not in ring 0"
+	_ "weak"          // want "ring 0 must not import weak: the package is not in ring 0"
 
-	_ "driver" // want "ring 0 must not import driver: it is neither"
+	_ "driver" // want "ring 0 must not import driver: the package is not in ring 0"
 	"encoding/binary"
 	"io"
 	clock "time" // want "ring 0 must not import time: take the time as an argument"
-	u "unsafe"   // want "ring 0 must not import unsafe: it is neither"
+	u "unsafe"   // want "ring 0 must not import unsafe: the package is not in ring 0"
 )
 
 const timeout = 5 * clock.Second
