@@ -51,6 +51,8 @@ To measure what the harness detects, `+"`pestle selftest`"+` plants one bug at a
 
 The bugs on this page were known while the checks were written, so the first figure overstates what campaigns find in new code. For the second figure, a model that had read the broker but not the harness planted 20 bugs at commit 4a60afa, and the scenarios `+"`everything` and `swarm`"+` searched for them. That sample is small and leans towards subtle bugs.
 
+Both figures were measured on an earlier build, before the broker had feature level 2. Many of the patches that plant the bugs have since been adapted to changed code, and the measurement has not been repeated. The current build may find other bugs, or need other seeds.
+
 `+"`pestle selftest --record`"+` generates this page from `+"[record.json](../../campaign/selftest/record.json)"+` and the descriptions in [campaign/selftest/bugs](../../campaign/selftest/bugs). The record was last updated on %s (%s) by `+"`%s`"+`. An update replaces only the results of the bugs that it searched for, so other results are older and may have had a smaller CPU budget.
 `, found, len(harmful), 100*float64(found)/float64(max(1, len(harmful))), r.Date, r.Machine, r.Command)
 }
