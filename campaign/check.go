@@ -238,8 +238,8 @@ func (g *configInference) observe(e *history.Event) {
 // unpromisedByLogs lists the properties that no log-based broker (such as Kafka)
 // guarantees, each with the reason.
 var unpromisedByLogs = map[string]string{
-	checker.AckFinality:      "a log redelivers messages that were finished but whose offset was not committed",
-	checker.AttemptsTruthful: "a log does not count deliveries",
+	checker.AckFinality:      "a log-based target such as Kafka may redeliver processed messages whose offset was not committed",
+	checker.AttemptsTruthful: "a log-based target such as Kafka does not count delivery attempts",
 }
 
 // creationTime returns the assumed creation time of a channel or consumer first seen at t.

@@ -218,7 +218,7 @@ func environment(target string) reports.Environment {
 
 // ErrWorld means that the plan cannot run in the selected environment (simulator, processes
 // or Docker).
-var ErrWorld = errors.New("the plan cannot run in this world")
+var ErrWorld = errors.New("the plan cannot run with this --world")
 
 // ErrProgram means that the plan tests a deliberately planted bug that was not compiled
 // into this binary.

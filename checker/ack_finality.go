@@ -234,9 +234,9 @@ func (p *ackFinality) result() rawResult {
 	}}
 	switch {
 	case p.proven == 0:
-		j.missing = append(j.missing, "no finish (FIN) was proven to be durable")
+		j.missing = append(j.missing, "no finish (FIN) was proven to be durable, so redelivery after a finish could not be checked")
 	case p.downs > 0 && p.beforeFailover == 0:
-		j.missing = append(j.missing, "no finish (FIN) was proven to be durable before a broker exit or a failover")
+		j.missing = append(j.missing, "no finish (FIN) was proven to be durable before a broker exit or a failover, so the run cannot show that finishes survive one")
 	}
 	return j
 }

@@ -46,7 +46,7 @@ func (p *ackPositionOrder) acked(by *producer, place place, sent int64, e *histo
 		p.checked++
 		if last := acks[before-1]; last.highest >= place.offset {
 			p.add(newViolation(e, causeStoredOutOfOrder,
-				"%s, sent at %s, was acked with position %s, although position %s/%d had already been acked at %s",
+				"%s, sent at %s, was acked with partition/offset %s, although offset %s/%d had already been acked at %s",
 				e.ID, p.at(sent), place, place.name, last.highest, p.at(last.at)))
 		}
 	}
@@ -65,7 +65,7 @@ func (p *ackPositionOrder) result() rawResult {
 	case len(p.producers) == 0:
 		p.markUncheckable(&j, noPositions)
 	case p.checked == 0:
-		j.missing = append(j.missing, "no producer sent a message after it had received an ack")
+		j.missing = append(j.missing, "the order of offsets could not be checked, because no producer sent a message after it had received an ack")
 	}
 	return j
 }

@@ -100,7 +100,7 @@ func (p *administration) result() rawResult {
 	case p.now == 0:
 		j.missing = append(j.missing, emptyHistory)
 	default:
-		j.uncheckable = "no topic or channel was paused, emptied or deleted"
+		j.uncheckable = "there was no admin operation to check: no topic or channel was paused, emptied or deleted"
 	}
 	return j
 }

@@ -44,7 +44,7 @@ func (p *attemptsTruthful) consumed(m *message, d *delivery, s *stream, conn *co
 		return
 	}
 	violation := newViolation(e, causeAttemptsMiscounted,
-		"%s was delivered on %s at %s with attempts %d instead of %d, although there had been no fault since %s",
+		"%s was delivered on %s at %s with an attempts counter of %d instead of %d, although there had been no fault since %s",
 		e.ID, s, p.at(e.T), e.Attempts, least, p.at(since))
 	if d.consumes > 0 {
 		p.add(violation)
@@ -69,7 +69,7 @@ func (p *attemptsTruthful) result() rawResult {
 		"deliveries-exempt": p.exempt + p.pending.report(p.run, &j.findings),
 	}
 	if p.again == 0 {
-		j.missing = append(j.missing, "no message was redelivered during a period without faults")
+		j.missing = append(j.missing, "the attempts counter could not be checked, because no message was redelivered during a period without faults")
 	}
 	return j
 }

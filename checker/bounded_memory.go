@@ -71,7 +71,7 @@ func (p *boundedMemory) result() rawResult {
 	}
 	switch {
 	case p.points == 0:
-		j.missing = append(j.missing, "no broker reported its memory usage at two idle moments")
+		j.missing = append(j.missing, "memory growth could not be measured, because no broker reported its memory usage twice while idle")
 	case p.cfg.Memory <= 0:
 		j.missing = append(j.missing, "the run has no limit on memory growth to check against")
 	}

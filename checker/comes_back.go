@@ -138,7 +138,7 @@ func (p *comesBack) result() rawResult {
 		}
 	}
 	if p.ready == 0 {
-		j.missing = append(j.missing, "no broker was stopped by a fault and then became ready again")
+		j.missing = append(j.missing, "recovery could not be checked, because no broker was stopped by a fault and then became ready again")
 	}
 	return j
 }

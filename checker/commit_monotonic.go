@@ -66,7 +66,7 @@ func (p *commitMonotonic) checkOffset(s *stream, place place, e *history.Event, 
 	g := p.of(s, place.log)
 	if place.offset < g.committed {
 		p.add(newViolation(e, causeCommitWentBack,
-			"position %s %s at %s on %s, although %s/%d had already been committed", place, what, p.at(e.T), s, place.name, g.committed))
+			"offset %s %s at %s on %s, although offset %s/%d had already been committed", place, what, p.at(e.T), s, place.name, g.committed))
 		g.committed = place.offset
 		return
 	}
@@ -78,7 +78,7 @@ func (p *commitMonotonic) checkOffset(s *stream, place place, e *history.Event, 
 	g.committed = place.offset
 	if found {
 		p.add(newViolation(e, causeCommitAhead,
-			"position %s %s at %s on %s, although that channel never consumed %s/%d", place, what, p.at(e.T), s, place.name, missed))
+			"offset %s %s at %s on %s, although that channel never consumed offset %s/%d", place, what, p.at(e.T), s, place.name, missed))
 	}
 }
 
@@ -91,7 +91,7 @@ func (p *commitMonotonic) result() rawResult {
 	case p.committed == 0:
 		p.markUncheckable(&j, "no consumer committed an offset")
 	case p.resumed == 0:
-		j.missing = append(j.missing, "no consumer resumed from a committed offset")
+		j.missing = append(j.missing, "committed offsets could not be verified, because no consumer resumed from one")
 	}
 	return j
 }

@@ -251,9 +251,10 @@ func (p *consumerProgress) closeLate(s *stream) {
 	}
 }
 
-// closeWaiting checks the messages that were acked in the fault-free window but never
-// delivered on s. Their deadline starts when the backlogs of all partitions have ended,
-// because their own partition is unknown.
+// closeWaiting runs at the end of a fault-free period. It reports the messages that were
+// acked during that period and missed their deadline for delivery on channel s. The partition
+// of an undelivered message is unknown, so its deadline counts from its ack or from the last
+// delivery of an older backlog on any partition, whichever is later.
 func (p *consumerProgress) closeWaiting(s *stream) {
 	var backlog windowPartition
 	for i := range p.each[s.index].partitions {
@@ -333,7 +334,7 @@ func (p *consumerProgress) result() rawResult {
 		messages += w.messages
 		backlogs += w.backlogs
 		if w.existed && w.checkedWindows == 0 {
-			j.missing = append(j.missing, fmt.Sprintf("%s had neither a new message nor a backlog to deliver in any quiet window", s))
+			j.missing = append(j.missing, fmt.Sprintf("delivery on %s could not be checked, because it had neither a new message nor a backlog in any quiet window (fault-free period)", s))
 		}
 	}
 	j.exposure["messages-in-time"] = messages

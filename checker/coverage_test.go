@@ -55,7 +55,7 @@ func TestMissingExposureIsInconclusive(t *testing.T) {
 			[]string{"+ 287 p1 attempt 53 defer=1", "+ 288 p1 ack 53", "+ 289 o1 consume p1-53 @43", "+ 289 s1 consume p1-53 @43",
 				"+ 290 p1 attempt 55 defer=1", "+ 291 p1 ack 55", "+ 292 o1 consume p1-55 @45", "+ 292 s1 consume p1-55 @45"},
 			func(c *Config) { c.Ready["consumer-ordered-1"] = 2 }},
-		{"nothing was held back while its clock was right", NotEarly, "no deferred or requeued message with a delay was delivered without a fault affecting it",
+		{"nothing was held back while its clock was right", NotEarly, "no deferred or requeued message with a delay was delivered unaffected by faults",
 			[]string{"+ 155 h fault clock-jump broker-1 effective 9", "+ 161 h fault clock-jump broker-1 ended 9"}, nil},
 
 		{"warm-up short of its floor", run, "the warm-up reached only 4 of 5 acks",

@@ -15,7 +15,7 @@ func (c *Checker) consume(e *history.Event, malformed bool) error {
 	case err != nil:
 		return err
 	case e.Pos == "" && !malformed:
-		return fmt.Errorf("a consume event must have a position")
+		return fmt.Errorf("a consume event must have a position field (the message's offset or broker-assigned ID)")
 	case e.Attempts > 0 && e.Sum == "" && !malformed:
 		return fmt.Errorf("a consume event with an attempts field must have a checksum")
 	}
@@ -280,7 +280,7 @@ func (c *Checker) reader(e *history.Event) (*stream, *consumer, error) {
 		return nil, nil, fmt.Errorf("the plan has no channel %s/%s", e.Topic, e.Channel)
 	}
 	if e.Consumer != "" && e.Consumer != e.Src {
-		return nil, nil, fmt.Errorf("the event names a different consumer, %s", e.Consumer)
+		return nil, nil, fmt.Errorf("the event names the consumer %s, which is not the process that recorded it", e.Consumer)
 	}
 	if by := c.consumerByName[e.Src]; by != nil && slices.Contains(by.streams, s) {
 		return s, by, nil

@@ -164,7 +164,7 @@ func (p *deliveryGuarantee) result() rawResult {
 	// Duplicates are not required for a pass. It is enough that a fault or retry could have
 	// caused one.
 	if !p.cfg.AtMostOnce && p.atRisk == 0 && explained == 0 {
-		j.missing = append(j.missing, "nothing could have caused a duplicate: no consumed message was sent twice, delivered again or in flight during a fault")
+		j.missing = append(j.missing, "duplicates could not be checked, because nothing could have caused one: no consumed message was sent twice, delivered again or in flight during a fault")
 	}
 	return j
 }

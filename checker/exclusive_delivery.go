@@ -48,7 +48,7 @@ func (p *exclusiveDelivery) result() rawResult {
 	case p.given == 0:
 		p.markUncheckable(&j, "no consumer reported its partition assignment")
 	case p.moved == 0:
-		j.missing = append(j.missing, "no partition was reassigned to another consumer")
+		j.missing = append(j.missing, "overlapping assignments could not be checked, because no partition was reassigned to another consumer")
 	}
 	return j
 }

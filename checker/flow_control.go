@@ -102,7 +102,7 @@ func (p *flowControl) result() rawResult {
 	case p.counted == 0:
 		j.missing = append(j.missing, "no consumer reported how many messages it had in flight")
 	case p.full == 0 && len(p.cfg.Ready) > 0: // Without a plan, the RDY limits are unknown.
-		j.missing = append(j.missing, "no consumer ever had as many messages in flight as its RDY count allows")
+		j.missing = append(j.missing, "the RDY limit was never tested, because no consumer ever had as many messages in flight as its RDY count allows")
 	}
 	return j
 }

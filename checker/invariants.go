@@ -42,7 +42,7 @@ func (p *invariants) result() rawResult {
 	case p.now == 0:
 		j.missing = append(j.missing, emptyHistory)
 	default:
-		j.uncheckable = "the target's internal state is not inspected in this world"
+		j.uncheckable = "the target's internal state cannot be inspected in this kind of run (see --world)"
 	}
 	return j
 }
@@ -58,22 +58,22 @@ func DescribeInvariant(name string) string {
 		"durable-majority": "a committed entry was not on the disks of a majority",
 		"let-go":           "a broker kept messages that no channel needs any more",
 		"log-time":         "a broker's clock for delayed messages differed from the cluster's",
-		"neighbours":       "a guarantee to a background client of the brokers was violated",
-		"no-idling":        "a broker left a message undelivered or a finish unwritten although nothing blocked it",
+		"neighbours":       "the brokers broke a delivery or protocol guarantee to a client that runs beside the main workload",
+		"no-idling":        "a broker did not deliver a message or persist a finish (FIN) although nothing blocked it",
 		"no-way-back":      "a running broker lost state that the cluster had committed",
 		"one-leader":       "two brokers were leader of one group in the same term",
 		"order":            "a broker committed or applied entries that are not in its log",
 		"orderly-stop":     "a broker forgot finished messages during a graceful stop",
-		"quarantine":       "a broker quarantined itself although its disk had lost nothing",
+		"quarantine":       "a broker stopped taking part in its cluster (quarantined itself) although its disk had lost nothing",
 		"readable":         "a broker could not find a message on its disk",
 		"repair":           "a broker gave up on a damaged message although another broker has a copy",
-		"restart":          "a broker restarted without data that its disk had held",
+		"restart":          "a broker did not recover all the data that was on its disk when it restarted",
 		"same-entries":     "two brokers applied different entries at the same log index",
 		"same-state":       "two brokers reached different states from the same entries",
 		"statistics":       "a broker's statistics were inconsistent",
 		"steady-lead":      "a healthy leader was replaced",
 		"steps-down":       "a leader did not step down after it lost contact with the majority",
-		"tenants":          "a guarantee to a simulated background client of the brokers was violated",
+		"tenants":          "the brokers broke a delivery or protocol guarantee to a simulated client that runs beside the main workload",
 		"used-once":        "a broker that had lost its disk kept voting under the same node ID",
 		"valid-entries":    "a broker proposed a log entry that was malformed or finished a message twice",
 		"vote-kept":        "a broker did not persist its vote, so it could vote twice after a restart",

@@ -165,9 +165,9 @@ func (p *messageOrdering) result() rawResult {
 	}
 	switch {
 	case p.checked == 0:
-		j.missing = append(j.missing, "no message was delivered on a channel with a single consumer")
+		j.missing = append(j.missing, "order could not be checked, because no message was delivered on a channel with a single consumer")
 	case p.separated == 0:
-		j.missing = append(j.missing, "no fault took effect between two messages whose order was checked")
+		j.missing = append(j.missing, "order was not tested under faults: no fault took effect between two messages whose order was checked")
 	}
 	return j
 }

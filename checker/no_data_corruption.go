@@ -81,9 +81,9 @@ func (p *noDataCorruption) result() rawResult {
 	case p.checked == 0:
 		j.missing = append(j.missing, "no message was consumed with a checksum")
 	case p.cfg.MaxSize > 0 && p.small == 0:
-		j.missing = append(j.missing, "no message near the smallest size was consumed")
+		j.missing = append(j.missing, "small payloads were not checked: no message near the smallest size was consumed")
 	case p.cfg.MaxSize > 0 && p.large == 0:
-		j.missing = append(j.missing, "no message near the largest size was consumed")
+		j.missing = append(j.missing, "large payloads were not checked: no message near the largest size was consumed")
 	}
 	return j
 }

@@ -224,7 +224,7 @@ func (p *noDataLoss) result() rawResult {
 		}
 		exposure["acked-during-"+kind.name] = during[i]
 		if kind.effective > 0 && during[i] == 0 {
-			missing = append(missing, fmt.Sprintf("no acked message was in flight or stored during any %s fault", kind.name))
+			missing = append(missing, fmt.Sprintf("no acked message was in flight or stored during any %s fault, so that fault was not tested", kind.name))
 		}
 	}
 	p.addVanished(&found)

@@ -102,7 +102,7 @@ func (p *notEarly) result() rawResult {
 		"deliveries-exempt":   exempt,
 	}
 	if p.deferred+returned == 0 {
-		j.missing = append(j.missing, "no deferred or requeued message with a delay was delivered without a fault affecting it")
+		j.missing = append(j.missing, "early delivery could not be checked, because no deferred or requeued message with a delay was delivered unaffected by faults")
 	}
 	return j
 }

@@ -12,14 +12,14 @@ func (c *Checker) phase(e *history.Event) error {
 	switch e.What {
 	case history.PhaseQuiet:
 		if c.quiet.announced {
-			return fmt.Errorf("the previous quiet window has not ended")
+			return fmt.Errorf("a quiet window (fault-free period) starts before the previous one has ended")
 		}
 		c.quiet = quietWindow{announced: true}
 		c.openWindow()
 		return nil
 	case history.PhaseQuietEnd:
 		if !c.quiet.announced {
-			return fmt.Errorf("no quiet window has started")
+			return fmt.Errorf("a quiet window (fault-free period) ends, but none has started")
 		}
 		if c.quiet.open {
 			c.producing.closed()

@@ -57,10 +57,10 @@ func (p *pollMonotonic) consumed(by *consumer, place place, e *history.Event) {
 	p.read++
 	switch {
 	case place.offset < *next:
-		p.add(newViolation(e, causeReadBackwards, "%s read position %s at %s, although it had already advanced to %s/%d", e.Src, place, p.at(e.T), place.name, *next))
+		p.add(newViolation(e, causeReadBackwards, "%s read offset %s at %s, although it had already advanced to %s/%d", e.Src, place, p.at(e.T), place.name, *next))
 	case place.offset > *next:
 		p.skipped(gapInLog{place.log, *next, place.offset, newViolation(e, causeReadSkipped,
-			"%s jumped from position %s/%d to %s at %s and skipped a message", e.Src, place.name, *next, place, p.at(e.T))})
+			"%s jumped from offset %s/%d to %s at %s and skipped a message", e.Src, place.name, *next, place, p.at(e.T))})
 	}
 	*next = place.offset + 1
 }

@@ -40,7 +40,7 @@ func (p *positionConsistency) holds(place place, e *history.Event) {
 	known, other := place.seen(e.ID)
 	if other {
 		p.add(newViolation(e, causePositionConflict,
-			"%s was seen at position %s at %s, although that position had held a different message", e.ID, place, p.run.at(e.T)))
+			"%s was seen at offset %s at %s, although that offset had held a different message", e.ID, place, p.run.at(e.T)))
 	}
 	p.count(known)
 }
@@ -98,7 +98,7 @@ func (p *positionConsistency) result(dataLost bool) rawResult {
 	case p.known == 0:
 		p.markUncheckable(&j, noLog)
 	case p.compared == 0 && p.logs > 0:
-		j.missing = append(j.missing, "no position was seen twice")
+		j.missing = append(j.missing, "no offset was seen twice, so the run could not check that an offset always holds the same message")
 	}
 	return j
 }

@@ -60,7 +60,7 @@ func (p *punctual) result() rawResult {
 		"late-exempt":     p.exempt,
 	}}
 	if p.inTime+p.total == 0 {
-		j.missing = append(j.missing, "no delayed message was delivered during a period without faults or a backlog")
+		j.missing = append(j.missing, "late delivery could not be checked, because no delayed message was delivered during a period without faults or a backlog")
 	}
 	return j
 }

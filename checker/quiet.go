@@ -17,7 +17,7 @@ func (r *run) noWindow() string {
 	if r.cfg.Recovery <= 0 {
 		return "the run has no recovery bound (phases.recovery) to check against"
 	}
-	return "no quiet window was completed after a fault"
+	return "recovery could not be checked, because no quiet window (fault-free period) was completed after a fault"
 }
 
 // openWindow starts the liveness checks once the harness has announced a fault-free window

@@ -23,7 +23,7 @@ func (c *Checker) attempt(e *history.Event) error {
 	case e.Topic == "":
 		return fmt.Errorf("an attempt event must have a topic")
 	case e.Try != 0 && e.Try != tries+1:
-		return fmt.Errorf("try %d cannot follow try %d", e.Try, tries)
+		return fmt.Errorf("send attempts are out of sequence: try %d cannot follow try %d", e.Try, tries)
 	case c.cfg.MaxTries > 0 && tries == c.cfg.MaxTries:
 		return fmt.Errorf("this is try %d, but the plan allows only %d", tries+1, tries)
 	case m == nil:

@@ -149,7 +149,7 @@ func describeNote(e *history.Event) string {
 	case history.NoteKept:
 		return "found when the topic was read back, position " + e.Pos
 	case history.NoteReplayed:
-		return "the previous event was recovered from the state file of " + e.Src
+		return "the previous event was written to the history after a restart, from the state file of " + e.Src
 	case history.NoteMalformed:
 		return e.Src + " received a damaged body on channel " + e.Channel
 	}

@@ -192,8 +192,8 @@ func TestFaultRowsOfSelectors(t *testing.T) {
 	}
 	want := []string{
 		"1 | broker-3 | 2.000 s into the chaos phase, on the leader | 5.000 s",
-		"2 | follower-2 | after any broker reached the point vote-granted 1,200 times, on the follower-2 | never took effect",
-		"3 | broker-1 | after broker-1 reached the point ack 3 times plus 1.0 ms | never took effect",
+		"2 | follower-2 | after any broker reached the code point vote-granted 1,200 times, on the follower-2 | never took effect",
+		"3 | broker-1 | after broker-1 reached the code point ack 3 times plus 1.0 ms | never took effect",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)

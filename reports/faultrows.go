@@ -130,7 +130,7 @@ func describeAnchor(f faults.Fault) string {
 		if after.Process != faults.AnyProcess {
 			who = page.Clip(after.Process)
 		}
-		parts = append(parts, fmt.Sprintf("after %s reached the point %s %s", who, page.Clip(after.Point), page.Counted(after.Count, "time")))
+		parts = append(parts, fmt.Sprintf("after %s reached the code point %s %s", who, page.Clip(after.Point), page.Counted(after.Count, "time")))
 	}
 	if after.Delay > 0 {
 		parts = append(parts, "plus "+page.Span(after.Delay))

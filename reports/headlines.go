@@ -11,30 +11,30 @@ import (
 )
 
 // headlines maps a property's slug to a description of its violation for queue
-// users. "ID" is a placeholder for the message ID.
+// users. {id} is a placeholder for the message ID.
 var headlines = map[string]string{
-	checker.NoDataCorruption:    "Message ID was delivered with different content than was sent",
+	checker.NoDataCorruption:    "Message {id} was delivered with different content than was sent",
 	checker.NoPhantomMessages:   "A consumer received a message that no producer had sent",
-	checker.MessageOrdering:     "Message ID was delivered after a message that was sent later",
+	checker.MessageOrdering:     "Message {id} was delivered after a message that was sent later",
 	checker.ProducerProgress:    "Producers got no acknowledgements although the target should have been available",
 	checker.ConsumerProgress:    "Messages were not delivered although the target should have been available",
-	checker.DeliveryGuarantee:   "Message ID was delivered more often than any retry, requeue or fault can explain",
-	checker.AckFinality:         "Message ID was delivered again after its consumer had finished it",
+	checker.DeliveryGuarantee:   "Message {id} was delivered more often than any retry, requeue or fault can explain",
+	checker.AckFinality:         "Message {id} was delivered again after its consumer had finished it",
 	checker.Drain:               "Messages were left in the backlog although there was time to deliver them all",
 	checker.FlowControl:         "A consumer was sent more messages at once than its RDY count allows",
-	checker.NotEarly:            "Message ID was delivered before its delay had passed",
-	checker.Punctual:            "Message ID was delivered long after its delay had passed",
-	checker.AttemptsTruthful:    "The broker reported a wrong delivery count for message ID",
+	checker.NotEarly:            "Message {id} was delivered before its delay had passed",
+	checker.Punctual:            "Message {id} was delivered long after its delay had passed",
+	checker.AttemptsTruthful:    "The broker reported a wrong delivery count for message {id}",
 	checker.Administration:      "A channel delivered messages although it had been paused, emptied or deleted",
 	checker.Refusals:            "A send was refused or not answered, or a connection was closed, without a cause",
 	checker.BoundedMemory:       "A broker's memory usage grew although no message was queued or in flight",
 	checker.BoundedStorage:      "A broker's disk usage grew although most of its messages were finished",
-	checker.PositionConsistency: "Two different messages were seen at the same position",
-	checker.AckPositionOrder:    "Message ID got a lower offset than a message that was acknowledged before it was sent",
-	checker.PollMonotonic:       "A consumer moved backwards in a partition or skipped a message, at message ID",
+	checker.PositionConsistency: "Two different messages were seen at the same offset or broker-assigned ID",
+	checker.AckPositionOrder:    "Message {id} got a lower offset than a message that was acknowledged before it was sent",
+	checker.PollMonotonic:       "A consumer moved backwards in a partition or skipped a message, at message {id}",
 	checker.CommitMonotonic:     "A consumer group's committed offset moved backwards or skipped a message",
 	checker.ExclusiveDelivery:   "Two consumers of one group were assigned the same partition",
-	checker.WrongDestination:    "Message ID was consumed from a different partition than it was sent to",
+	checker.WrongDestination:    "Message {id} was consumed from a different partition than it was sent to",
 }
 
 // nouns holds a noun phrase for each fault kind whose name does not read well in a
@@ -58,7 +58,7 @@ func (t *storyBuilder) describeViolation(slug string, v checker.Violation) strin
 			words = "Channel " + v.Channel + " received part of a batch, but not message " + v.ID
 			return page.Clip(words) + "."
 		}
-		words = cmp.Or(t.acker, "The target") + " acknowledged message ID, but "
+		words = cmp.Or(t.acker, "The target") + " acknowledged message {id}, but "
 		if _, came := t.got[v.Channel]; v.Channel != "" && !came {
 			words += "channel " + v.Channel + " never received it"
 		} else {
@@ -67,6 +67,6 @@ func (t *storyBuilder) describeViolation(slug string, v checker.Violation) strin
 	case checker.Invariants:
 		words = page.UpperFirst(checker.DescribeInvariant(checker.IdentifyCause(slug, v.Code, v.Cause).Code))
 	}
-	words = strings.Replace(words, "essage ID", "essage "+v.ID, 1)
+	words = strings.Replace(words, "{id}", v.ID, 1)
 	return page.Clip(cmp.Or(words, v.Detail)) + "."
 }

@@ -9,9 +9,10 @@ import (
 	"pestle/broker/step"
 )
 
-// Operations wait here for the entries that create, open and delete topics and channels.
-// They are indexed by what they wait for, so that an entry costs the same however many
-// operations wait for something else.
+// A client request (an operation), such as a publish or a subscribe, may have to wait until
+// a Raft log entry that creates, opens or deletes its topic or channel has been applied.
+// This file indexes the waiting requests by topic and channel, so that applying an entry
+// does not have to scan the requests that wait for other entries.
 
 // topicWork tracks a topic's entries that are proposed but not applied yet, and the
 // operations that wait for them. It is deleted when nothing is pending.

@@ -324,11 +324,16 @@ func (c *Consensus) piecesDurable() {
 const burstBytes = 5 * pieceBytes / 2
 
 const (
-	pieceShare    = 8   // A snapshot chunk is at most 1/pieceShare of a journal file, unless it is a single larger message.
-	fetchTicks    = 12  // Ticks before an unanswered request is retried with another node.
-	roomTicks     = 400 // Ticks for which a snapshot chunk may wait for room in the journal.
-	fetchAsks     = 200 // Unanswered requests (one minute's worth) after which a snapshot's messages are accepted without bodies.
-	fetchAsksNext = 10  // Replaces fetchAsks once some messages of the snapshot have arrived.
+	pieceShare = 8   // A snapshot chunk is at most 1/pieceShare of a journal file, unless it is a single larger message.
+	fetchTicks = 12  // Ticks before an unanswered request is retried with another node.
+	roomTicks  = 400 // Ticks for which a snapshot chunk may wait for room in the journal.
+
+	// fetchAsks is how many requests for a snapshot chunk may go unanswered (about one
+	// minute) before this node also accepts a chunk in which message bodies are missing.
+	fetchAsks = 200
+	// fetchAsksNext is how many more unanswered requests each later chunk of the snapshot
+	// gets once fetchAsks has been reached, so that it does not wait another minute.
+	fetchAsksNext = 10
 )
 
 // fetchAgain retries a timed-out snapshot request with another node. It abandons the

@@ -319,7 +319,8 @@ func (c *Consensus) notifyRefused(p *proposal.Proposal, why string, fx *step.Eff
 	c.above.Refused(p.Kind, why, fx)
 }
 
-// Withdraw removes w from the waiters of its proposal; see proposal.List.Withdraw.
+// Withdraw stops the request w from waiting for the Raft log entry that was proposed for
+// it. It returns true if w's part of that entry is certain never to enter any node's log.
 func (c *Consensus) Withdraw(group uint32, w proposal.Waiter) (never bool) {
 	return c.Replica(group).Proposed.Withdraw(w, &c.Work)
 }

@@ -34,7 +34,7 @@ func (c *Core) flagConflict() (problem, remedy string) {
 	cfg := c.Config
 	if !cfg.DefaultGroups && cfg.DataGroups != c.Meta.Groups {
 		return fmt.Sprintf("--data-groups is %d, but the data directory was created with %d", cfg.DataGroups, c.Meta.Groups),
-			"The number is fixed: start without --data-groups, or move to a new cluster with pestle broker backup and pestle broker restore"
+			"The number of data groups cannot be changed: start without --data-groups, or move to a new cluster with pestle broker backup and pestle broker restore"
 	}
 	var stored []step.Member
 	var missing, unknown []uint64

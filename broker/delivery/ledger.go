@@ -15,9 +15,9 @@ const (
 	ledgerDelay      = 20 * step.Millisecond // delay from a channel's first unreplicated delivery, finish or requeue until it is proposed
 	ledgerMaxChanges = 32                    // number of unreplicated changes that are proposed without waiting for ledgerDelay
 
-	// fullDiskDelay applies while the journal is full. It is the minimum delay before
-	// delivery progress is proposed, and the interval at which a channel checks again
-	// whether its progress is worth the space.
+	// fullDiskDelay saves space while the disk is full. A channel then waits at least this
+	// long before it writes its deliveries, finishes and requeues to the Raft log. If they
+	// do not justify using the remaining space yet, it checks again at this interval.
 	fullDiskDelay = 1000 * step.Millisecond
 )
 

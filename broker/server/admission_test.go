@@ -61,7 +61,7 @@ func TestClientsAboveTheConnectionLimitAreRefused(t *testing.T) {
 	first.Publish("t", []byte("x"))
 	first.want(nsq.NoticePublished)
 
-	// Closed connections of both kinds make room again.
+	// Closing a TCP or an HTTP connection frees its slot under the connection limit.
 	waitForOne := func() {
 		for deadline := time.Now().Add(patience); b.admission.open.Load() != 1; time.Sleep(time.Millisecond) {
 			if time.Now().After(deadline) {

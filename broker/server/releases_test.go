@@ -102,7 +102,7 @@ func TestNSQDFilesNextToAJournalGiveAWarning(t *testing.T) {
 	if err := start(t, cfg).end(t); err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(log.String(), `level=WARN msg="the data directory also has files of nsqd`) {
+	if !strings.Contains(log.String(), `level=WARN msg="the data directory also contains files written by nsqd`) {
 		t.Errorf("the log has no warning:\n%s", &log)
 	}
 }

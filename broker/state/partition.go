@@ -27,7 +27,8 @@ type Keeper interface {
 	Forget(l *index.Index, lo, hi uint64)
 }
 
-// Nowhere is a Keeper that only updates the index. It is for code that has no journal files
+// Nowhere is a Keeper that stores no message bodies and only updates the in-memory message
+// index. Offline tools such as backup and salvage use it, because they have no journal files
 // or cache to manage.
 type Nowhere struct{}
 

@@ -14,11 +14,22 @@ import (
 // feature adds a tag and changes nothing else. An unknown tag is an error: skipping it
 // would lose state.
 const (
-	tagLevel      = 1 // the feature level
-	tagSettings   = 2 // one record for each Setting
-	tagPartitions = 3 // metadata only; each record has a topic's first partition, another of its partitions, and that one's group
-	tagChannels   = 4 // data groups only; each record has a partition, a channel, its epoch, its expired and dead-lettered totals, and its failure counts
-	tagProducers  = 5 // data groups only; each record has a partition and a producer's last publish: sequence, count, offset, timestamp
+	// tagLevel marks the section that holds the feature level (the data format version).
+	tagLevel = 1
+	// tagSettings marks the section that has one record for each Setting.
+	tagSettings = 2
+	// tagPartitions marks the section that lists the additional partitions of topics. Only
+	// the metadata Raft group has it. A record holds a topic's first partition, one more
+	// partition of that topic, and the Raft group that stores the latter.
+	tagPartitions = 3
+	// tagChannels marks the section with extra state per channel. Only the Raft groups that
+	// store messages have it. A record holds a partition, a channel, the channel's epoch,
+	// its totals of expired and dead-lettered messages, and its failure counts.
+	tagChannels = 4
+	// tagProducers marks the section with each producer's last publish to a partition. Only
+	// the Raft groups that store messages have it. A record holds the partition and that
+	// publish's sequence number, message count, offset and timestamp.
+	tagProducers = 5
 )
 
 // section is the encoded records of one tag.

@@ -454,10 +454,10 @@ func (w *Writer) Freed(batch uint64) {
 // yet. Creating that file may still fail.
 func (w *Writer) Short() bool { return w.next == nil && w.Room() < 2*w.reserve()+w.moveRoom() }
 
-// Fits reports whether size bytes received from another node may be written. While the next
-// file cannot be created, the write must leave part of the reserved space free. The
-// argument halves gives that part: 1 for half of the reserved space, 2 for all of it, and
-// so on.
+// Fits reports whether the journal has room for size bytes received from another node. It
+// always has, unless the next journal file cannot be created (for example, on a full disk).
+// In that case the write must leave halves/2 of the current file's emergency reserve free:
+// none of it for 0, half for 1, and for 2 all of it plus the room that compaction needs.
 func (w *Writer) Fits(size, halves int64) bool {
 	keep := halves * w.reserve() / 2
 	if halves >= 2 {

@@ -68,7 +68,7 @@ type Archive struct {
 // Open opens the archive in a folder, creating it if needed.
 func Open(folder string) (*Archive, error) {
 	if info, err := os.Stat(folder); err != nil || !info.IsDir() {
-		return nil, fmt.Errorf("open the history: there is no folder %s; pass the folder that contains your campaigns", folder)
+		return nil, fmt.Errorf("open the campaign history: there is no folder %s; pass the folder that contains your campaigns", folder)
 	}
 	path, err := filepath.Abs(filepath.Join(folder, Name))
 	if err != nil {

@@ -53,7 +53,7 @@ func TestOnlyRunsInWhichThePropertyHeldResolveAFinding(t *testing.T) {
 
 func TestTheBoundOnTheFailureRateCountsDistinctPassedRuns(t *testing.T) {
 	for want, records := range map[string][]result.Record{
-		"no findings, but no run passed either":                                          {{Outcome: reports.Inconclusive}, {Outcome: reports.HarnessError}},
+		"no failures were found, but no run passed either":                               {{Outcome: reports.Inconclusive}, {Outcome: reports.HarnessError}},
 		"no findings in 1 passing run: the failure rate is at most 95.0 % (95 % confid":  {{Outcome: reports.Passed}, {Outcome: reports.Inconclusive}},
 		"no findings in 100 passing runs: the failure rate is at most 2.95 % (95 % conf": slices.Repeat([]result.Record{{Outcome: reports.Passed}}, 100),
 	} {

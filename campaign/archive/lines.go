@@ -271,7 +271,7 @@ func (a *Archive) runs(l Line, campaign int64) ([]run, error) {
 		r.run.findings = currentFingerprints(r.met)
 		r.simulated, r.shrunk = l.World == scenarios.WorldSim, strings.HasSuffix(r.inputs, shrunkSuffix)
 		if err := json.Unmarshal([]byte(r.statuses), &r.notPassed); err != nil {
-			return nil, fmt.Errorf("read the history: a run of %s: %w", r.part.Dir, err)
+			return nil, fmt.Errorf("read a run of %s from the campaign history: %w", r.part.Dir, err)
 		}
 		runs = append(runs, r.run)
 	}

@@ -41,7 +41,7 @@ func Summary(w io.Writer, lines []Line) error {
 // its failure rate.
 func (l Line) withoutFindings() string {
 	if l.Distinct == 0 {
-		return "no findings, but no run passed either, so there is no evidence"
+		return "no failures were found, but no run passed either, so the failure rate cannot be estimated"
 	}
 	// Find the failure rate at which all these runs would pass with 5 % probability.
 	bound := 1 - math.Pow(0.05, 1/float64(l.Distinct))
@@ -66,9 +66,9 @@ func (f Finding) describe() string {
 	if f.State == New || f.State == Ongoing {
 		return text
 	}
-	text += fmt.Sprintf("; %s since, so the estimated chance that it is still present is %s", page.Counted(f.Clean, "clean run"), page.Share(f.Still))
+	text += fmt.Sprintf("; %s since then, so the estimated chance that the bug is still present is %s", page.Counted(f.Clean, "clean run"), page.Share(f.Still))
 	if f.More > 0 {
-		text += fmt.Sprintf("; it counts as resolved after %s", page.Counted(f.More, "more clean run"))
+		text += fmt.Sprintf("; the finding counts as resolved after %s", page.Counted(f.More, "more clean run"))
 	}
 	return text
 }

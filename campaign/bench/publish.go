@@ -27,10 +27,10 @@ type PublishConfig struct {
 	Load
 	WarmUp  time.Duration // unmeasured load sent to each broker first
 	Rounds  int           // measured rounds per broker
-	Program string        // pestle binary from which brokers are started
+	Program string        // path of the pestle binary that is run to start the brokers
 	Nodes   int           // number of brokers to start
-	Dir     string        // the brokers' data directory, whose disk is also timed
-	Brokers []Broker      // running brokers to measure instead; Dir may then be empty
+	Dir     string        // directory for the brokers' data; the benchmark also measures its disk's fsync latency
+	Brokers []Broker      // if set, these running brokers are measured and none is started; Dir is then optional
 }
 
 // Publish is the result of RunPublish. Durations are nanoseconds in JSON.

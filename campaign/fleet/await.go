@@ -40,7 +40,7 @@ func Await(ctx context.Context, shards []Expected, idle time.Duration, waiting f
 			size, changed = now, time.Now()
 		}
 		if time.Since(changed) >= idle {
-			return nil, fmt.Errorf("%w for %v: %d of %d did not finish, including %s", ErrStalled, idle, count, len(shards), pending[0].Dir)
+			return nil, fmt.Errorf("%w for %v: %d of %d shards did not finish, including %s", ErrStalled, idle, count, len(shards), pending[0].Dir)
 		}
 		select {
 		case <-ctx.Done():

@@ -72,7 +72,7 @@ func TestLostWorkers(t *testing.T) {
 		want    string
 	}{
 		{"panic:5", 0, "the worker process failed: it exited (exit status 2); panic: planted: the worker breaks down; the stack is in "},
-		{"exit:5", 0, "the worker process failed: it exited (exit status 7); the end of its log: planted: one line | and another"},
+		{"exit:5", 0, "the worker process failed: it exited (exit status 7); the worker's log ends with: planted: one line | and another"},
 		{"hang:5", 10 * time.Second, "the worker process failed: it did not respond within 10s and was killed"}, // long enough for healthy seeds on a busy machine
 	} {
 		o := options(t, tiny, 9)
@@ -102,7 +102,7 @@ func TestTimedOutWorkerCanCleanUp(t *testing.T) {
 	if a, err := w.ask(t.Context(), job{}, 200*time.Millisecond); !errors.Is(err, errLost) {
 		t.Errorf("answer %+v, error %v; want it to be lost", a, err)
 	}
-	if words := w.logTail(); words != "the end of its log: tidy" {
+	if words := w.logTail(); words != "the worker's log ends with: tidy" {
 		t.Errorf("it was killed at once; %s", words)
 	}
 }

@@ -115,7 +115,7 @@ func (f *fleet) shrinkOne(ctx context.Context, finding result.Finding, doing str
 		small, err := shrink.Run(ctx, shrink.RunOptions{
 			Run: filepath.Join(f.Dir, from), Out: out, Want: want, CPU: f.Shrink,
 			Progress: func(p shrink.Progress) {
-				f.show(doing, fmt.Sprintf("down to %s and %s after %s",
+				f.show(doing, fmt.Sprintf("shrunk the plan to %s and %s after %s",
 					page.Counted(int64(p.Best.Faults), "fault"), page.Counted(int64(p.Best.Messages), "message"), page.Counted(int64(p.Runs), "run")))
 			},
 		})

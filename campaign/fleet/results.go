@@ -58,20 +58,20 @@ func hashOf(data []byte) string {
 func (a Identity) differs(b Identity) string {
 	switch {
 	case a.Schema != b.Schema:
-		return fmt.Sprintf("its records have format version %d, but this build writes version %d", b.Schema, a.Schema)
+		return fmt.Sprintf("that campaign's records have format version %d, but this build writes version %d", b.Schema, a.Schema)
 	case a.Pestle != b.Pestle || a.Binary != b.Binary:
-		return fmt.Sprintf("it was run by a different build of Pestle (%s, %.12s; this one is %s, %.12s)", b.Pestle, b.Binary, a.Pestle, a.Binary)
+		return fmt.Sprintf("that campaign was run by a different build of Pestle (%s, %.12s; this one is %s, %.12s)", b.Pestle, b.Binary, a.Pestle, a.Binary)
 	case !slices.Equal(a.Settings, b.Settings):
-		return fmt.Sprintf("it had the settings %q, not %q", b.Settings, a.Settings)
+		return fmt.Sprintf("that campaign had the settings %q, not %q", b.Settings, a.Settings)
 	case len(a.Scenarios) != len(b.Scenarios):
-		return fmt.Sprintf("its number of scenarios was %d, not %d", len(b.Scenarios), len(a.Scenarios))
+		return fmt.Sprintf("the number of scenarios in that campaign was %d, not %d", len(b.Scenarios), len(a.Scenarios))
 	}
 	for i, s := range a.Scenarios {
 		switch had := b.Scenarios[i]; {
 		case had.Name != s.Name || had.World != s.World:
-			return fmt.Sprintf("it ran %s in the %s world, not %s in the %s world", had.Name, had.World, s.Name, s.World)
+			return fmt.Sprintf("that campaign ran %s with --world %s, not %s with --world %s", had.Name, had.World, s.Name, s.World)
 		case had.Text != s.Text:
-			return fmt.Sprintf("it ran a different version of the scenario file of %s", s.Name)
+			return fmt.Sprintf("that campaign ran a different version of the scenario file of %s", s.Name)
 		}
 	}
 	return ""

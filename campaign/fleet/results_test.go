@@ -140,10 +140,10 @@ func TestAnotherCampaign(t *testing.T) {
 		{"format version 1, but this build writes version 2", func(id *Identity) { id.Schema = 2 }},
 		{"a different build of Pestle (pestle 1, aaaa; this one is pestle 2, aaaa)", func(id *Identity) { id.Pestle = "pestle 2" }},
 		{"a different build of Pestle (pestle 1, aaaa; this one is pestle 1, bbbb)", func(id *Identity) { id.Binary = "bbbb" }},
-		{`it had the settings ["a=b"], not []`, func(id *Identity) { id.Settings = nil }},
-		{"its number of scenarios was 1, not 2", func(id *Identity) { id.Scenarios = append(id.Scenarios, sameScenario{}) }},
-		{"it ran tiny in the sim world, not small in the sim world", func(id *Identity) { id.Scenarios[0].Name = "small" }},
-		{"it ran tiny in the sim world, not tiny in the process world", func(id *Identity) { id.Scenarios[0].World = "process" }},
+		{`that campaign had the settings ["a=b"], not []`, func(id *Identity) { id.Settings = nil }},
+		{"the number of scenarios in that campaign was 1, not 2", func(id *Identity) { id.Scenarios = append(id.Scenarios, sameScenario{}) }},
+		{"that campaign ran tiny with --world sim, not small with --world sim", func(id *Identity) { id.Scenarios[0].Name = "small" }},
+		{"that campaign ran tiny with --world sim, not tiny with --world process", func(id *Identity) { id.Scenarios[0].World = "process" }},
 		{"a different version of the scenario file of tiny", func(id *Identity) { id.Scenarios[0].Text = "2222" }},
 	} {
 		id := sampleIdentity()

@@ -155,7 +155,7 @@ func (w *worker) logTail() string {
 	const most, lines = 64 << 10, 3
 	text, err := io.ReadAll(io.NewSectionReader(w.log, w.logOffset, most))
 	if err != nil {
-		return "its log cannot be read: " + err.Error()
+		return "the worker's log cannot be read: " + err.Error()
 	}
 	all := strings.Split(string(bytes.TrimSpace(text)), "\n")
 	for _, l := range all {
@@ -164,7 +164,7 @@ func (w *worker) logTail() string {
 		}
 	}
 	if words := strings.Join(all[max(0, len(all)-lines):], " | "); words != "" {
-		return "the end of its log: " + words
+		return "the worker's log ends with: " + words
 	}
 	return "its log is empty"
 }

@@ -50,7 +50,7 @@ func (g *evaluator) checkAllShards(s part) {
 	}
 	if len(missing) > 0 {
 		g.addResult(ruleComplete, reports.Inconclusive, "", s.Name+" in "+s.in.Dir, "run all shards, combine them with pestle merge, and run the gate on the result",
-			"this is shard %s, and no campaign has %s%s", s.in.Shard, strings.Join(missing, " or "), unfit)
+			"this campaign is only shard %s, and no campaign has %s%s", s.in.Shard, strings.Join(missing, " or "), unfit)
 	}
 }
 

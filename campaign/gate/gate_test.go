@@ -272,11 +272,11 @@ func TestPolicyMistakes(t *testing.T) {
 		{"another key", policy + "control: []\n", `gate.yaml:5:1: unknown key "control" in the policy; did you mean "controls"? allowed: max_age_days, targets, controls, allowed`},
 		{"no target", "max_age_days: 1\n", `gate.yaml:1:1: key "targets" is missing in the policy; write a list of mappings`},
 		{"a property that there is not", strings.Replace(policy, "message-ordering", "message-order", 1), `gate.yaml:4:32: targets.0.properties: unknown "message-order"; did you mean "message-ordering"?`},
-		{"a target twice", policy + "  - {kind: pestle, properties: [drain]}\n", `gate.yaml:5:12: targets.1.kind is pestle, which already has a target at gate.yaml:2:5; merge the two entries`},
+		{"a target twice", policy + "  - {kind: pestle, properties: [drain]}\n", `gate.yaml:5:12: targets.1.kind is pestle, but the policy already has a target of that kind at gate.yaml:2:5; merge the two entries`},
 		{"an exception without an end", strings.Replace(allowing("fixed", 1), "until: fixed", "", 1), `key "until" is missing in allowed.0; write a string`},
 		{"an end that is no day", allowing("31.1.2027", 1), `gate.yaml:10:12: allowed.0.until is "31.1.2027"; it must be a date such as 2027-01-31, or fixed`},
 		{"a finding by another name", strings.Replace(allowing("fixed", 1), result.Fingerprint(checker.NoDataLoss, lost), "no-loss", 1), `gate.yaml:6:14: allowed.0.finding is "no-loss"; it must be a finding's fingerprint of 8 hex digits`},
-		{"a finding twice", allowing("fixed", 1) + strings.TrimPrefix(fmt.Sprintf(exception, result.Fingerprint(checker.NoDataLoss, lost), "fixed", 1), "allowed:\n"), `gate.yaml:12:14: allowed.1.finding is already allowed in swarm at gate.yaml:6:5`},
+		{"a finding twice", allowing("fixed", 1) + strings.TrimPrefix(fmt.Sprintf(exception, result.Fingerprint(checker.NoDataLoss, lost), "fixed", 1), "allowed:\n"), `gate.yaml:12:14: allowed.1.finding names a finding that already has an exception for the scenario swarm, at gate.yaml:6:5`},
 	} {
 		_, err := Parse("gate.yaml", []byte(c.policy))
 		if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "\n") {

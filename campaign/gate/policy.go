@@ -94,7 +94,7 @@ func Keys() form.Table {
 		{Path: "targets[].properties", Shape: form.Choices, Lo: 1, Choices: slugs, Required: true, About: "properties that must be checked and must hold"},
 		{Path: "targets[].seeds", Shape: form.Number, Lo: 1, Hi: million, Default: "100", About: "minimum number of runs with a conclusive result for each of these properties"},
 		{Path: "targets[].acks", Shape: form.Number, Lo: 0, Hi: million * million, Default: "0", About: "minimum number of acknowledged messages, summed over all runs"},
-		{Path: "targets[].faults", Shape: form.List, Lo: 1, Hi: 100, About: "faults that must have taken effect"},
+		{Path: "targets[].faults", Shape: form.List, Lo: 1, Hi: 100, About: "kinds of fault that the runs must have injected successfully for the gate to pass"},
 		{Path: "targets[].faults[].kind", Shape: form.Choice, Choices: kinds, Required: true, About: "kind of fault"},
 		{Path: "targets[].faults[].times", Shape: form.Number, Lo: 1, Hi: million * million, Default: "1", About: "minimum number of times that the fault took effect, summed over all runs"},
 		{Path: "targets[].recovery", Shape: form.Duration, Lo: form.Millisecond, Hi: form.Hour, About: "maximum time, in any run, from the end of a fault to the next acknowledged send"},
@@ -108,7 +108,7 @@ func Keys() form.Table {
 		{Path: "allowed[].scenario", Shape: form.Slug, Required: true, About: "the scenario in which the finding is allowed"},
 		{Path: "allowed[].owner", Shape: form.Text, Hi: 100, Required: true, About: "who is responsible for the fix"},
 		{Path: "allowed[].reason", Shape: form.Text, Hi: 2000, Required: true, About: "why the fix can wait"},
-		{Path: "allowed[].until", Shape: form.Text, Hi: 100, Required: true, About: "the last day on which the exception is valid, such as 2027-01-31; the value fixed allows the finding until it stops occurring"},
+		{Path: "allowed[].until", Shape: form.Text, Hi: 100, Required: true, About: "the last day on which the exception is valid, such as 2027-01-31; or the word fixed, which keeps the exception until the finding stops occurring"},
 		{Path: "allowed[].one_in", Shape: form.Number, Lo: 1, Hi: million, Default: "1", About: "expected rate of the finding, as one in this many runs; the gate fails if the finding occurs significantly more often or has stopped occurring"},
 	}
 }
@@ -133,7 +133,7 @@ func Parse(file string, source []byte) (Policy, error) {
 		t := bindTarget(v, "targets."+strconv.Itoa(i))
 		for _, o := range p.Targets {
 			if o.Kind == t.Kind {
-				return p, v.Contradiction(fmt.Sprintf("targets.%d.kind", i), "is %s, which already has a target at %s; merge the two entries", t.Kind, o.At)
+				return p, v.Contradiction(fmt.Sprintf("targets.%d.kind", i), "is %s, but the policy already has a target of that kind at %s; merge the two entries", t.Kind, o.At)
 			}
 		}
 		p.Targets = append(p.Targets, t)
@@ -151,7 +151,7 @@ func Parse(file string, source []byte) (Policy, error) {
 		}
 		for _, o := range p.Allowed {
 			if o.Finding == e.Finding && o.Scenario == e.Scenario {
-				return p, v.Contradiction(fmt.Sprintf("allowed.%d.finding", i), "is already allowed in %s at %s", e.Scenario, o.At)
+				return p, v.Contradiction(fmt.Sprintf("allowed.%d.finding", i), "names a finding that already has an exception for the scenario %s, at %s", e.Scenario, o.At)
 			}
 		}
 		p.Allowed = append(p.Allowed, e)

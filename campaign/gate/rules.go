@@ -42,7 +42,7 @@ const (
 func Rules() []Rule {
 	return []Rule{
 		{ruleFinding, "No property may be violated, unless an exception allows the finding."},
-		{ruleControl, "A control (a configuration that is known to be unsafe) must fail."},
+		{ruleControl, "A control (a configuration that is known to be unsafe) is expected to fail, which proves that the tests can detect violations."},
 		{ruleEvaluated, "The campaigns must include runs for every requirement of the policy."},
 		{ruleNewRun, "A campaign's newest run must not be older than max_age_days."},
 		{ruleComplete, "A campaign must not be interrupted, and must have all its shards."},

@@ -380,7 +380,7 @@ func status(c *Campaign) (reports.Outcome, string) {
 	case runs.HarnessError > 0:
 		return reports.HarnessError, fmt.Sprintf("the harness failed in %d of %s: %s", runs.HarnessError, page.Counted(runs.Done, "run"), c.HarnessErrors[0].Example)
 	case runs.Inconclusive > 0:
-		reason := fmt.Sprintf("%d of %s had too little evidence", runs.Inconclusive, page.Counted(runs.Done, "run"))
+		reason := fmt.Sprintf("%d of %s had too little evidence to pass or fail", runs.Inconclusive, page.Counted(runs.Done, "run"))
 		if len(c.Inconclusive) > 0 {
 			reason += "; most often: " + c.Inconclusive[0].Example
 		}

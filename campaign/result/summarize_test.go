@@ -61,7 +61,7 @@ func TestStatus(t *testing.T) {
 		{"the time was up", passed, EndedBudget, 0, ""},
 		{"no run", nil, EndedBudget, 3, "no run finished"},
 		{"interrupted", passed, EndedInterrupted, 3, "interrupted after 3 of 10 runs"},
-		{"inconclusive", append(passed, vague), EndedDone, 3, "1 of 4 runs had too little evidence; most often: drain: not proven"},
+		{"inconclusive", append(passed, vague), EndedDone, 3, "1 of 4 runs had too little evidence to pass or fail; most often: drain: not proven"},
 		{"harness over inconclusive", append(passed, vague, broken), EndedDone, 2, "the harness failed in 1 of 5 runs: no disk"},
 		{"violation over harness", append(failed, vague, broken), EndedInterrupted, 1, "1 of 4 runs failed: no-data-loss in 1 run"},
 	} {

@@ -85,7 +85,7 @@ func ParseRegression(data []byte) (Regression, error) {
 		return Regression{}, fmt.Errorf("regression: %w", err)
 	}
 	if r.Property == "" || r.Cause == "" {
-		return Regression{}, fmt.Errorf("regression: property and cause are missing")
+		return Regression{}, fmt.Errorf("the regression file does not name the violated property and its cause")
 	}
 	if err := r.Plan.Validate(); err != nil {
 		return Regression{}, fmt.Errorf("regression: plan: %w", err)

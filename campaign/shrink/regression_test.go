@@ -53,7 +53,7 @@ func TestWrongRegressions(t *testing.T) {
 	for _, c := range []struct{ name, old, new, want string }{
 		{"schema", `{"schema":1`, `{"schema":2`, "regression: the file has schema version 2, but this release of Pestle reads version 1"},
 		{"unknown key", `"fixed":false`, `"fixd":true`, `regression: json: unknown field "fixd"`},
-		{"no cause", `"cause":"acked but gone",`, ``, "regression: property and cause are missing"},
+		{"no cause", `"cause":"acked but gone",`, ``, "the regression file does not name the violated property and its cause"},
 		{"plan", `"tries":4`, `"tries":0`, "regression: plan: workload: tries is 0; it must be in 1..100"},
 		{"two values", "}\n", "}\n{}", "regression: line 2, column 1: invalid character '{' after top-level value"},
 	} {

@@ -118,7 +118,7 @@ func (o RunOptions) write(ctx context.Context, r Result, search Options, lineage
 			break
 		}
 		if err := os.RemoveAll(o.Out); err != nil {
-			return done, fmt.Errorf("remove a run that did not fail: %w", err)
+			return done, fmt.Errorf("remove the directory of a run that did not fail: %w", err)
 		}
 	}
 	if _, same := findSymptom(done.Final.Verdict, r.Symptom.Fingerprint); !same {

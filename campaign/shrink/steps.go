@@ -49,7 +49,7 @@ func (s *search) order(round int) []step {
 	steps := []step{
 		{"removing everything after the violation", s.cutAfter},
 		{"shortening the drain phase", s.cutDrain},
-		{"removing the warm-up, claims and quiet windows", s.dropScaffolding},
+		{"removing the warm-up, coverage claims and fault-free windows", s.dropScaffolding},
 		{"replacing fault triggers with fixed times", s.replaceTriggers},
 		{"removing classes of faults", s.dropClasses},
 		{"removing clients", s.dropClients},

@@ -138,7 +138,7 @@ func (f *backupFlags) run(cmd *cobra.Command, path string) error {
 func (f *backupFlags) download(cmd *cobra.Command, out io.Writer) (*datadir.Backup, error) {
 	ctx, cancel := context.WithCancelCause(cmd.Context())
 	defer cancel(nil)
-	silence := time.AfterFunc(backupSilence, func() { cancel(fmt.Errorf("it sent nothing for %v", backupSilence)) })
+	silence := time.AfterFunc(backupSilence, func() { cancel(fmt.Errorf("the node sent nothing for %v", backupSilence)) })
 	defer silence.Stop()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, fmt.Sprintf("http://%s/backup?allow_unreadable=%t", f.http, f.lossy), http.NoBody)
 	if err != nil {
@@ -202,7 +202,7 @@ func writeNewFile(path string, force bool, write func(io.Writer) error) error {
 	switch info, err := os.Lstat(path); {
 	case err != nil:
 	case !info.Mode().IsRegular():
-		return errors.New("it is not a regular file; give the name of a new file, or - for standard output")
+		return errors.New("the path is not a regular file; give the name of a new file, or - for standard output")
 	case !force:
 		return exists
 	}

@@ -103,7 +103,7 @@ A usage error exits with 64.`,
 func (f *campaignFlags) defineRuns(flags *pflag.FlagSet) {
 	flags.Uint64Var(&f.seeds, "seeds", 0, "number of seeds to run for each scenario, at most "+page.Number(fleet.MaxSeeds))
 	flags.Uint64Var(&f.from, "from", 1, "first seed to run")
-	flags.StringVar(&f.world, "world", "", "where to run: sim, process or docker (default: the first world that each scenario lists)")
+	flags.StringVar(&f.world, "world", "", "where to run: sim, process or docker (default: the first one that each scenario lists)")
 	flags.StringArrayVar(&f.set, "set", nil, "override a scenario key, as path=value; may be repeated")
 }
 

@@ -143,7 +143,7 @@ func (c *memberChange) request(ctx context.Context, route string, values url.Val
 		case !errors.As(err, &refused):
 			return err
 		case refused.status == http.StatusNotFound && refused.message == "NOT_FOUND":
-			return &exitError{exitViolation, fmt.Errorf("%s runs a release without pestle cluster %s; upgrade the nodes first", c.node.http, route)}
+			return &exitError{exitViolation, fmt.Errorf("%s runs an older release that does not support pestle cluster %s; upgrade the nodes first", c.node.http, route)}
 		case refused.status != http.StatusServiceUnavailable || time.Since(started) >= min(c.timeout, changeRetryFor) || !pollPause(ctx):
 			return err
 		}
@@ -212,7 +212,7 @@ func pollPause(ctx context.Context) bool {
 
 func addProgress(st *server.ClusterStatus, id uint64) (text string, done bool, err error) {
 	if st.Quarantine != "" {
-		return "", false, fmt.Errorf("node %d is quarantined and cannot follow the change; choose another node with --http: %s", st.Node, st.Quarantine)
+		return "", false, fmt.Errorf("node %d is quarantined (it stopped taking part in its cluster) and cannot report the progress of the change; choose another node with --http: %s", st.Node, st.Quarantine)
 	}
 	if i := slices.IndexFunc(st.Joining, func(j server.JoiningStatus) bool { return j.Node == id }); i >= 0 {
 		return describeJoining(st, st.Joining[i]), false, nil
@@ -228,7 +228,7 @@ func removeProgress(st *server.ClusterStatus, id uint64) (text string, done bool
 	case slices.Contains(st.Removed, id):
 		return fmt.Sprintf("node %d is removed; stop it and delete its data directory", id), true, nil
 	case st.Quarantine != "":
-		return "", false, fmt.Errorf("node %d is quarantined and cannot follow the change; choose another node with --http: %s", st.Node, st.Quarantine)
+		return "", false, fmt.Errorf("node %d is quarantined (it stopped taking part in its cluster) and cannot report the progress of the change; choose another node with --http: %s", st.Node, st.Quarantine)
 	}
 	return describeLeaving(st, id), false, nil
 }
@@ -248,7 +248,7 @@ func describeJoining(st *server.ClusterStatus, j server.JoiningStatus) string {
 // describeLeaving returns one line on the progress of a node that is being removed.
 func describeLeaving(st *server.ClusterStatus, id uint64) string {
 	if len(st.Joining) > 0 {
-		return fmt.Sprintf("node %d is leaving once this is complete: %s", id, describeJoining(st, st.Joining[0]))
+		return fmt.Sprintf("node %d will be removed after another node has finished joining: %s", id, describeJoining(st, st.Joining[0]))
 	}
 	return fmt.Sprintf("node %d is leaving; keep it and the other nodes running", id)
 }

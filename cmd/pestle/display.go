@@ -80,7 +80,7 @@ func (d *display) notes(text string) {
 	lines := slices.Collect(strings.Lines(text))
 	if d.brief && len(lines) > maxNoteLines {
 		omitted := len(lines) - (maxNoteLines - 1)
-		lines = append(lines[:maxNoteLines-1], fmt.Sprintf("note: --verbose shows %d more lines of notes", omitted))
+		lines = append(lines[:maxNoteLines-1], fmt.Sprintf("note: %d more lines are hidden; --verbose shows them", omitted))
 	}
 	for _, line := range lines {
 		d.line("%s", strings.TrimSuffix(line, "\n"))

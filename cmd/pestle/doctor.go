@@ -99,11 +99,11 @@ func printDiagnosis(out io.Writer, d compose.Diagnosis, failed error) {
 	}
 	switch {
 	case failed != nil:
-		fmt.Fprintf(out, "the Docker world cannot run here: %v\n", failed)
+		fmt.Fprintf(out, "tests with --world docker cannot run here: %v\n", failed)
 	case missing > 0:
-		fmt.Fprintf(out, "\nThe Docker world runs here, but it cannot inject %d of the %d kinds of fault.\n", missing, len(d.Kinds))
+		fmt.Fprintf(out, "\nTests with --world docker run here, but cannot inject %d of the %d kinds of fault.\n", missing, len(d.Kinds))
 	default:
-		fmt.Fprintln(out, "\nThe Docker world runs here, with every kind of fault.")
+		fmt.Fprintln(out, "\nTests with --world docker run here, with every kind of fault.")
 	}
 }
 

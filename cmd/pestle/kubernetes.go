@@ -124,7 +124,7 @@ func (f campaignFlags) ship(m *kubernetes.Campaign, sources []fleet.Source) ([]s
 	var names []string
 	for _, s := range sources {
 		if s.World != campaign.WorldSim {
-			return nil, fmt.Errorf("%s would run in the %s world, but --kubernetes supports only simulation: add --world sim if the scenario supports it, or use --shard on your own machines", s.File, s.World)
+			return nil, fmt.Errorf("%s would run with --world %s, but --kubernetes supports only simulation: add --world sim if the scenario supports it, or use --shard on your own machines", s.File, s.World)
 		}
 		name := s.File
 		if info, err := os.Stat(s.File); err == nil && !info.IsDir() {
@@ -161,14 +161,14 @@ func (f campaignFlags) shipPolicy(m *kubernetes.Campaign, sources []fleet.Source
 }
 
 // checkPolicyMatches returns an error if the release policy does not match the scenarios,
-// so that the gate would fail whatever the results.
+// so that the release gate would fail regardless of the campaign's results.
 func (f campaignFlags) checkPolicyMatches(policy gate.Policy, sources []fleet.Source) error {
 	asked, err := fleet.Describe(fleet.Options{Scenarios: sources, Settings: f.set, From: f.from})
 	if err != nil {
 		return err
 	}
 	if err := policy.CheckScenarios(asked, f.set); err != nil {
-		return fmt.Errorf("the gate would fail whatever the results: %w", err)
+		return fmt.Errorf("the release gate would fail regardless of the campaign's results: %w", err)
 	}
 	return nil
 }

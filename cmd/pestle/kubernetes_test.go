@@ -155,7 +155,7 @@ func TestKubernetesPods(t *testing.T) {
 	const shardJob, gateJob = 1, 2
 	expectExit(t, container(shardJob, "0"), exitPass)
 	expectExit(t, container(shardJob, "1"), exitPass)
-	if _, said := expectExit(t, container(gateJob, "", "--wait=1ns"), exitInconclusive); !strings.Contains(said, "1 of 3 did not finish") {
+	if _, said := expectExit(t, container(gateJob, "", "--wait=1ns"), exitInconclusive); !strings.Contains(said, "1 of 3 shards did not finish") {
 		t.Errorf("it does not name the missing shard:\n%s", said)
 	}
 	expectExit(t, container(shardJob, "2"), exitPass)

@@ -52,7 +52,7 @@ func mergeAndGateCommand() *cobra.Command {
 	flags.IntVar(&f.kubernetes.shards, "shards", 0, "number of shards")
 	flags.DurationVar(&f.kubernetes.wait, "wait", defaultWait, "give up when no shard has made progress for this long")
 	flags.StringVar(&f.kubernetes.policy, "policy", "", "the gate's policy `file`")
-	flags.StringArrayVar(&controls, "control", nil, "`scenario` of a control (a run that must fail); repeat it for each control, in the policy's order")
+	flags.StringArrayVar(&controls, "control", nil, "`scenario` of a control (an unsafe configuration that is expected to fail); repeat it for each control, in the policy's order")
 	flags.StringVar(&f.out, "out", "", "the `directory` that holds shards/0, shards/1, …")
 	return cmd
 }
@@ -118,7 +118,7 @@ func (f campaignFlags) runControls(cmd *cobra.Command, controls []gate.Control, 
 		if err != nil {
 			return nil, err
 		}
-		newDisplay(cmd.ErrOrStderr()).line("running a control (an unsafe configuration), which must violate %s", k.Property)
+		newDisplay(cmd.ErrOrStderr()).line("running a control (an unsafe configuration), which is expected to violate %s", k.Property)
 		if _, err := control.execute(cmd, files[i:i+1], found); err != nil {
 			return nil, err
 		}

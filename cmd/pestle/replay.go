@@ -92,7 +92,7 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 		return err
 	}
 	if recorded.World != campaign.WorldSim && (f.until != "" || f.log != "" || f.message != "") {
-		return fmt.Errorf("--until, --log and --message need a simulated run, but %s ran in the %s world", run, recorded.World)
+		return fmt.Errorf("--until, --log and --message need a simulated run, but %s ran with --world %s", run, recorded.World)
 	}
 	o := campaign.Options{
 		World: recorded.World, Noise: recorded.Noise, Dir: f.out, Command: page.ReplayCommand(run), Until: until,

@@ -62,7 +62,7 @@ had a violation, otherwise 2 if any had a harness error, otherwise 3 or 0.`,
 		RunE: func(cmd *cobra.Command, args []string) error { return runSeeds(cmd, args[0], f) },
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.world, "world", "", "where to run: sim, process or docker (default: the scenario's first world)")
+	flags.StringVar(&f.world, "world", "", "where to run: sim, process or docker (default: the first one that the scenario lists)")
 	flags.StringVar(&f.seed, "seed", "1", "seed of the plan, or a range A..B to run in sequence")
 	flags.Uint64Var(&f.noise, "noise", 0, "scheduler seed, which decides latencies and the order of simultaneous events (sim only)")
 	flags.StringArrayVar(&f.set, "set", nil, "override a scenario key, as path=value; may be repeated")

@@ -70,10 +70,10 @@ func (f *file) checkDirectives() {
 		switch {
 		case d.name == ring0:
 			if !f.pure {
-				f.report(d.pos, "%s%s, but the table in cmd/detlint/purity/rings.go disagrees: correct one of them", directivePrefix, ring0)
+				f.report(d.pos, "the package is marked %s%s, but the table in cmd/detlint/purity/rings.go disagrees: correct one of them", directivePrefix, ring0)
 			}
 		case !f.pure:
-			f.report(d.pos, "%s%s has no effect outside ring 0: remove it", directivePrefix, d.name)
+			f.report(d.pos, "%s%s has no effect outside ring 0 (deterministic code): remove it", directivePrefix, d.name)
 		case d.name != orderFree && d.name != table && d.name != floatingOK:
 			f.report(d.pos, "unknown directive %s%s: it must be orderfree, table or float", directivePrefix, d.name)
 		case d.reason == "":

@@ -52,12 +52,12 @@ var raftImports = []string{
 // refusedNames maps the impure members of allowed packages to a suggested alternative.
 var refusedNames = map[string]string{
 	"encoding/binary.NativeEndian": "use an explicit byte order",
-	"fmt.Print":                    "return the text to the caller as an effect",
-	"fmt.Printf":                   "return the text to the caller as an effect",
-	"fmt.Println":                  "return the text to the caller as an effect",
-	"fmt.Scan":                     "take the bytes as input",
-	"fmt.Scanf":                    "take the bytes as input",
-	"fmt.Scanln":                   "take the bytes as input",
+	"fmt.Print":                    "return the text to the caller instead of printing it",
+	"fmt.Printf":                   "return the text to the caller instead of printing it",
+	"fmt.Println":                  "return the text to the caller instead of printing it",
+	"fmt.Scan":                     "have the caller pass the bytes in instead of reading standard input",
+	"fmt.Scanf":                    "have the caller pass the bytes in instead of reading standard input",
+	"fmt.Scanln":                   "have the caller pass the bytes in instead of reading standard input",
 	"io.Pipe":                      "it waits for another goroutine: use a bytes.Buffer",
 	"iter.Pull":                    "it runs a coroutine: range over the sequence",
 	"iter.Pull2":                   "it runs a coroutine: range over the sequence",
@@ -76,7 +76,7 @@ func (f *file) checkImports(parsed *ast.File) {
 		if _, ring0 := f.rings.find(path); ring0 || slices.Contains(allowedImports, path) || slices.Contains(raftImports, path) {
 			continue
 		}
-		f.report(spec.Pos(), "ring 0 must not import %s: %s", path, insteadOf(path))
+		f.report(spec.Pos(), "deterministic code in ring 0 must not import %s: %s", path, insteadOf(path))
 	}
 }
 
@@ -86,9 +86,9 @@ func insteadOf(path string) string {
 	case path == "time":
 		return "take the time as an argument, in int64 nanoseconds"
 	case strings.HasSuffix(path, "/rand") || path == "math/rand/v2":
-		return "draw from a history/random stream that the caller passes in"
+		return "use a seeded generator (package history/random) that the caller passes in"
 	case first == "os" || first == "net" || first == "io" || first == "syscall" || first == "log":
-		return "return an effect, so that the caller performs the operation"
+		return "return a description of the operation (an effect), so that the caller performs it"
 	case first == "sync" || path == "context":
 		return "deterministic (ring 0) code runs on one goroutine"
 	default:
@@ -108,7 +108,7 @@ func (f *file) checkUses() {
 		if row, ok := f.rings.find(obj.Pkg().Path()); ok {
 			declared := f.pass.Fset.Position(obj.Pos()).Filename
 			if obj.Pos().IsValid() && row.isDriver(declared) {
-				f.report(ident.Pos(), "%s is declared in a driver file: ring 0 must not use it", ident.Name)
+				f.report(ident.Pos(), "%s is declared in a driver file, which may do I/O: deterministic code in ring 0 must not use it", ident.Name)
 			}
 			continue
 		}
@@ -117,7 +117,7 @@ func (f *file) checkUses() {
 		}
 		name := obj.Pkg().Path() + "." + obj.Name()
 		if instead, refused := refusedNames[name]; refused {
-			f.report(ident.Pos(), "ring 0 must not use %s: %s", name, instead)
+			f.report(ident.Pos(), "deterministic code in ring 0 must not use %s: %s", name, instead)
 		}
 		if slices.Contains(mapOrderNames, name) && !f.isSorted(cursor) && !f.isExempt(orderFree, ident.Pos()) {
 			f.report(ident.Pos(), "%s follows the map's random order: put slices.Sorted around it, or say why order cannot matter with %sorderfree", name, directivePrefix)

@@ -52,7 +52,7 @@ func (f *file) checkFormat(format ast.Expr) {
 		return
 	}
 	if slices.Contains(verbs(constant.StringVal(value)), 'p') {
-		f.report(format.Pos(), "%%p in ring 0 prints an address: print an id")
+		f.report(format.Pos(), "%%p in ring 0 (deterministic code) prints an address: print an id")
 	}
 }
 

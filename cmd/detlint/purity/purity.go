@@ -106,7 +106,7 @@ func checkPackage(pass *analysis.Pass, rings Rings) {
 		f.checkDirectives()
 	}
 	if len(pass.OtherFiles) > 0 && inRing0 {
-		pass.Reportf(pass.Files[0].Package, "%s is not Go: ring 0 is written in Go only", filepath.Base(pass.OtherFiles[0]))
+		pass.Reportf(pass.Files[0].Package, "%s is not Go: deterministic (ring 0) packages may contain only Go files", filepath.Base(pass.OtherFiles[0]))
 	}
 }
 

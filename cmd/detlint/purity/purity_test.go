@@ -76,7 +76,7 @@ func TestAssembly(t *testing.T) {
 	if _, err := purity.New(checkedAsDriver).Run(pass); err != nil {
 		t.Fatal(err)
 	}
-	want := "sum_amd64.s is not Go: ring 0 is written in Go only"
+	want := "sum_amd64.s is not Go: deterministic (ring 0) packages may contain only Go files"
 	if !slices.Contains(found, want) {
 		t.Errorf("found %q, want %q", found, want)
 	}

@@ -12,22 +12,22 @@ func (f *file) checkSyntax() {
 	for cursor := range f.root.Preorder() {
 		switch node := cursor.Node().(type) {
 		case *ast.GoStmt:
-			f.report(node.Pos(), "go statement in ring 0: return an effect for the driver to execute")
+			f.report(node.Pos(), "go statement in ring 0 (deterministic code): return the work for the caller to execute")
 		case *ast.SelectStmt:
-			f.report(node.Pos(), "select in ring 0: take the choice as an event")
+			f.report(node.Pos(), "select in ring 0 (deterministic code): let the caller choose, and pass the choice in as an event")
 		case *ast.ChanType:
-			f.report(node.Pos(), "channel in ring 0: use a slice that the caller drains")
+			f.report(node.Pos(), "channel in ring 0 (deterministic code): use a slice that the caller drains")
 		case *ast.SendStmt:
-			f.report(node.Pos(), "channel send in ring 0: append to a slice that the caller drains")
+			f.report(node.Pos(), "channel send in ring 0 (deterministic code): append to a slice that the caller drains")
 		case *ast.UnaryExpr:
 			if node.Op == token.ARROW {
-				f.report(node.Pos(), "channel receive in ring 0: take the value as an event")
+				f.report(node.Pos(), "channel receive in ring 0 (deterministic code): have the caller pass the value in as an event")
 			}
 		case *ast.RangeStmt:
 			f.checkRange(node)
 		case *ast.FuncDecl:
 			if node.Recv == nil && node.Name.Name == "init" {
-				f.report(node.Pos(), "init function in ring 0: it runs in an implicit order; use a constructor or a table")
+				f.report(node.Pos(), "init function in ring 0 (deterministic code): it runs in an implicit order; use a constructor or a table")
 			}
 		case *ast.CallExpr:
 			f.checkBuiltin(node)
@@ -38,9 +38,9 @@ func (f *file) checkSyntax() {
 func (f *file) checkRange(loop *ast.RangeStmt) {
 	switch over := f.pass.TypesInfo.TypeOf(loop.X); {
 	case ranges[*types.Chan](over):
-		f.report(loop.Pos(), "range over a channel in ring 0: take the values as events")
+		f.report(loop.Pos(), "range over a channel in ring 0 (deterministic code): have the caller pass the values in as events")
 	case ranges[*types.Map](over) && !f.isExempt(orderFree, loop.Pos()):
-		f.report(loop.Pos(), "range over a map in ring 0: walk its sorted keys, or say why order cannot matter with %sorderfree", directivePrefix)
+		f.report(loop.Pos(), "range over a map in ring 0 (deterministic code): walk its sorted keys, or say why order cannot matter with %sorderfree", directivePrefix)
 	}
 }
 
@@ -82,7 +82,7 @@ func (f *file) checkBuiltin(call *ast.CallExpr) {
 		return
 	}
 	if name := builtin.Name(); name == "print" || name == "println" {
-		f.report(call.Pos(), "%s in ring 0 writes to standard error: return the text as an effect", name)
+		f.report(call.Pos(), "%s in ring 0 (deterministic code) writes to standard error: return the text to the caller", name)
 	}
 }
 
@@ -106,10 +106,10 @@ func (f *file) checkTypes() {
 		case basic.Info()&(types.IsFloat|types.IsComplex) != 0 && basic.Info()&types.IsUntyped == 0:
 			if line := f.line(expr.Pos()); line != reported && !f.isExempt(floatingOK, expr.Pos()) {
 				reported = line
-				f.report(expr.Pos(), "floating point in ring 0: use integers, or explain why it cannot affect behaviour with %sfloat", directivePrefix)
+				f.report(expr.Pos(), "floating point in ring 0 (deterministic code): use integers, or explain why it cannot affect behaviour with %sfloat", directivePrefix)
 			}
 		case basic.Kind() == types.Uintptr && isTypeName(expr, f.pass.TypesInfo):
-			f.report(expr.Pos(), "uintptr in ring 0: an address differs in each run")
+			f.report(expr.Pos(), "uintptr in ring 0 (deterministic code): an address differs in each run")
 		}
 	}
 }
@@ -129,7 +129,7 @@ func underlying(t types.Type) types.Type {
 
 func (f *file) checkKey(m *ast.MapType) {
 	if key := f.pass.TypesInfo.TypeOf(m.Key); holdsIdentity(key) {
-		f.report(m.Key.Pos(), "map key %s in ring 0 is or contains a pointer, channel or interface, which cannot be sorted: use an id",
+		f.report(m.Key.Pos(), "map key %s in ring 0 (deterministic code) is or contains a pointer, channel or interface, which cannot be sorted: use an id",
 			types.TypeString(key, types.RelativeTo(f.pass.Pkg)))
 	}
 }

@@ -19,7 +19,7 @@ func (f *file) checkVariables(parsed *ast.File) {
 			if allBlank(value.Names) || f.allSentinels(value) || f.isExempt(table, value.Pos()) {
 				continue
 			}
-			f.report(value.Pos(), "package-level variable %s in ring 0: make it a constant, a field or a parameter; mark a read-only table with %stable",
+			f.report(value.Pos(), "package-level variable %s in ring 0 (deterministic code): make it a constant, a field or a parameter; mark a read-only table with %stable",
 				value.Names[0].Name, directivePrefix)
 		}
 	}
@@ -112,7 +112,7 @@ func (f *file) checkWrite(expr ast.Expr, what string) {
 	if !guarded && !f.pure {
 		return
 	}
-	f.report(expr.Pos(), "%s the package-level variable %s: ring 0 must not have global state", what, v.Name())
+	f.report(expr.Pos(), "%s the package-level variable %s: deterministic code in ring 0 must not have global state", what, v.Name())
 }
 
 // rootVariable returns the package-level variable that expr refers to, in whole or in part.

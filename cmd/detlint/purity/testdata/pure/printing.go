@@ -44,12 +44,12 @@ func describe(p *printer, l *link, f func(), b *strings.Builder) string {
 	fmt.Fprint(b, u.Pointer(l))                         // want "a unsafe.Pointer prints as an address"
 	fmt.Fprint(b, map[string]func(){})                  // want "a map[string]func() prints as an address"
 	p.logf("100%% of %s, %[1]*[2]d%", "it", 1)
-	fmt.Println("hello") // want "must not use fmt.Println: return the text to the caller as an effect"
+	fmt.Println("hello") // want "must not use fmt.Println: return the text to the caller instead of printing it"
 	fmt.Print("hello")   // want "must not use fmt.Print: return"
 	fmt.Printf("hello")  // want "must not use fmt.Printf: return"
-	fmt.Scan(&p.lines)   // want "must not use fmt.Scan: take"
-	fmt.Scanf("%s", 1)   // want "must not use fmt.Scanf: take"
-	fmt.Scanln(&p.lines) // want "must not use fmt.Scanln: take"
+	fmt.Scan(&p.lines)   // want "must not use fmt.Scan: have the caller pass"
+	fmt.Scanf("%s", 1)   // want "must not use fmt.Scanf: have the caller pass"
+	fmt.Scanln(&p.lines) // want "must not use fmt.Scanln: have the caller pass"
 	if l == nil {
 		panic(l) // want "a *link prints as an address"
 	}

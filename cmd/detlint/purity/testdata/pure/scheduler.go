@@ -25,7 +25,7 @@ func rangeEither[T chan int | <-chan int](c T) { // want "channel in ring 0" "ch
 }
 
 func init() { // want "init function in ring 0"
-	println("hello") // want "println in ring 0 writes to standard error"
+	println("hello") // want "println in ring 0 (deterministic code) writes to standard error"
 }
 
 func coroutine(seq iter.Seq[int], pairs iter.Seq2[int, int]) {
