@@ -45,7 +45,7 @@ type actor struct {
 func (a *actor) release() { a.file.Close() }
 
 // errLocked means that another process is already running the producer or consumer.
-var errLocked = errors.New("another command is running this client")
+var errLocked = errors.New("another Antithesis test command is already running this producer or consumer")
 
 // workload returns the settings that all producers and consumers share. The timeouts assume
 // a broker on the same machine.
@@ -138,7 +138,7 @@ func (g *commandEnv) write(name string, w scenarios.Workload) error {
 	}
 	temp, err := os.CreateTemp(filepath.Join(g.State, "actors"), ".new-")
 	if err != nil {
-		return fmt.Errorf("create the file of client %s: %w", name, err)
+		return fmt.Errorf("create the file that describes client %s: %w", name, err)
 	}
 	_, err = temp.Write(content)
 	err = errors.Join(err, temp.Chmod(0o644), temp.Close())
@@ -146,7 +146,7 @@ func (g *commandEnv) write(name string, w scenarios.Workload) error {
 		err = os.Link(temp.Name(), g.path(name))
 	}
 	if err = errors.Join(err, os.Remove(temp.Name())); err != nil {
-		return fmt.Errorf("create the file of client %s: %w", name, err)
+		return fmt.Errorf("create the file that describes client %s: %w", name, err)
 	}
 	return nil
 }

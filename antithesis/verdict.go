@@ -92,13 +92,13 @@ func (g *commandEnv) config() (checker.Config, error) {
 	if err != nil {
 		return checker.Config{}, err
 	}
-	const unseen = "Antithesis does not report its faults, so no fault-free period is known"
+	const unseen = "progress cannot be checked: that needs a period without faults, and Antithesis does not report when it injects them"
 	c := checker.Config{
 		Order: checker.OrderPartition, MaxTries: workload().Tries, MsgTimeout: int64(msgTimeout),
 		Ready: map[string]int{},
 		Unpromised: map[string]string{
 			checker.ProducerProgress: unseen, checker.ConsumerProgress: unseen,
-			checker.AttemptsTruthful: "Antithesis does not report its faults, so any delivery may have been lost in transit",
+			checker.AttemptsTruthful: "delivery counts cannot be checked: Antithesis does not report its faults, so any delivery may have been lost in transit",
 		},
 		Required: []string{
 			checker.NoDataCorruption, checker.NoPhantomMessages, checker.NoDataLoss, checker.DeliveryGuarantee, checker.Drain,

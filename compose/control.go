@@ -114,7 +114,7 @@ func (p *pod) control() *control.Client {
 		case err != nil:
 			return 0, nil, err
 		case a.Reply == nil:
-			return 0, nil, errors.New("the network agent relayed no response from the broker's fault injection port")
+			return 0, nil, errors.New("the broker's fault injection port sent no response through the network agent (the sidecar that relays requests to it)")
 		}
 		return a.Reply.Status, []byte(a.Reply.Body), nil
 	})

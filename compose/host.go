@@ -104,7 +104,7 @@ func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 	}
 	if other := l.Plan.Target.Program; other != "" {
 		if err := program.Unfit(other, h.engine.Facts().Architecture); err != nil {
-			return fmt.Errorf("target.program cannot run in the containers: %w", err)
+			return fmt.Errorf("the binary named by target.program cannot run in the containers: %w", err)
 		}
 	}
 	if err := h.makeProject(ctx); err != nil {
@@ -129,10 +129,10 @@ func (h *Host) tidy(ctx context.Context) {
 	defer cancel()
 	swept, err := h.engine.Sweep(ctx)
 	for _, r := range swept {
-		h.options.Progress("removed the leftovers of an earlier run: " + r.Words())
+		h.options.Progress("removed the Docker objects left by an earlier run: " + r.Words())
 	}
 	if err != nil {
-		h.options.Progress("could not remove the leftovers of an earlier run: " + err.Error())
+		h.options.Progress("could not remove the Docker objects left by an earlier run: " + err.Error())
 	}
 }
 

@@ -51,7 +51,7 @@ func (h *Host) Can(f faults.Fault) string {
 }
 
 func unsupported(f faults.Fault) error {
-	return fmt.Errorf("the Docker world does not support %s faults", f.Kind)
+	return fmt.Errorf("--world docker does not support %s faults", f.Kind)
 }
 
 // Impose injects a fault in the background.

@@ -62,7 +62,7 @@ func (h *Host) prepareInstalled(ctx context.Context, site driver.Site) error {
 	}
 	for _, c := range companions {
 		if c.Of == "" {
-			return fmt.Errorf("%s needs the auxiliary process %s, which the Docker world does not start; use --world process", h.layout.Plan.Target.Kind, c.Name)
+			return fmt.Errorf("%s needs the auxiliary process %s, which --world docker does not start; use --world process", h.layout.Plan.Target.Kind, c.Name)
 		}
 	}
 	if os.Geteuid() != 0 {
@@ -104,5 +104,5 @@ func (h *Host) onlyOwn(f faults.Fault) string {
 	if scenarios.Own(h.layout.Plan.Target) {
 		return ""
 	}
-	return fmt.Sprintf("in the Docker world, %s faults work only with Pestle's own broker, not with %s; use --world process", f.Kind, h.layout.Plan.Target.Kind)
+	return fmt.Sprintf("with --world docker, %s faults work only with Pestle's own broker, not with %s; use --world process", f.Kind, h.layout.Plan.Target.Kind)
 }

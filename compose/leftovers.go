@@ -141,7 +141,7 @@ func (e *Engine) Clear(ctx context.Context, wanted func(Run) bool) ([]Run, error
 	for round := 0; ; round++ {
 		runs, err := e.Runs(ctx)
 		if err != nil {
-			return cleared, fmt.Errorf("list the Docker objects of runs: %w", err)
+			return cleared, fmt.Errorf("list the Docker objects that Pestle runs created: %w", err)
 		}
 		runs = slices.DeleteFunc(runs, func(r Run) bool { return !wanted(r) })
 		if len(runs) == 0 {

@@ -14,7 +14,7 @@ func add() Spec {
 		Worlds:   everyWorld(),
 		Roles:    brokersOnly(),
 		Params: []Param{
-			{Name: "count", Is: "the number of brokers, which are added or removed one at a time; the default is 1", Min: 1, Max: maxPerOperation, Optional: true},
+			{Name: "count", Is: "the number of brokers to add or remove, one at a time; the default is 1", Min: 1, Max: maxPerOperation, Optional: true},
 		},
 	}
 }

@@ -117,7 +117,7 @@ func (s Spec) check(f Fault) error {
 	case !ok:
 		return fmt.Errorf("target %q is not a process name such as broker-<n>, producer-<n> or consumer-<channel>-<n>", f.Target)
 	case !slices.Contains(s.Roles, role):
-		return fmt.Errorf("a %s does not apply to a %s", s.Kind, role)
+		return fmt.Errorf("a %s fault does not apply to a %s", s.Kind, role)
 	case f.Away < 0 || f.Away > 0 && !(s.TakesAway && role == Broker):
 		return fmt.Errorf("the limit on unavailable brokers (key \"away\") is %d; it must not be negative, and applies only to faults that take a broker down", f.Away)
 	}

@@ -7,7 +7,7 @@ func clockDrift() Spec {
 		Kind:     ClockDrift,
 		Class:    OfClock,
 		Does:     "the wall clock and the monotonic clock run fast or slow",
-		Imitates: "a warm oscillator, or a virtual machine that loses timer ticks",
+		Imitates: "a clock crystal that drifts with temperature, or a virtual machine that loses timer ticks",
 		Survives: "all properties hold; message timeouts and heartbeats drift by as much as the clock",
 		ForIs:    "the duration of the fault",
 		MinFor:   millisecond,

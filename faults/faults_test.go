@@ -63,11 +63,11 @@ func TestValidate(t *testing.T) {
 	}{
 		{"nothing", nil, nil, ""},
 		{"all forms", []Fault{kill(1), wait(2, Event{Acks: 1}), wait(3, Event{Attempts: 1, Delay: 1}), wait(4, Event{Fault: 5}), kill(5)}, windows(Window{1, 2}, Window{2, 3}), ""},
-		{"window upside down", nil, windows(Window{2, 2}), "quiet window 1 (2..2 ns) must come after the previous window and within the chaos phase of 60000000000 ns"},
-		{"windows overlap", nil, windows(Window{1, 5}, Window{4, 6}), "quiet window 2 (4..6 ns) must come after the previous window and within the chaos phase of 60000000000 ns"},
-		{"window beyond chaos", nil, windows(Window{1, minute + 1}), "quiet window 1 (1..60000000001 ns) must come after the previous window and within the chaos phase of 60000000000 ns"},
+		{"window upside down", nil, windows(Window{2, 2}), "quiet window 1 (a period without faults, 2..2 ns) must come after the previous window and within the chaos phase of 60000000000 ns"},
+		{"windows overlap", nil, windows(Window{1, 5}, Window{4, 6}), "quiet window 2 (a period without faults, 4..6 ns) must come after the previous window and within the chaos phase of 60000000000 ns"},
+		{"window beyond chaos", nil, windows(Window{1, minute + 1}), "quiet window 1 (a period without faults, 1..60000000001 ns) must come after the previous window and within the chaos phase of 60000000000 ns"},
 		{"too many", make([]Fault, MaxFaults+1), nil, "there are 1001 faults; a plan can have at most 1000"},
-		{"ref", []Fault{kill(2)}, nil, "fault 1 has ref 2; refs must count up from 1"},
+		{"ref", []Fault{kill(2)}, nil, "fault 1 of the plan has the number (key \"ref\") 2; refs must count up from 1"},
 		{"kind", []Fault{edit(kill(1), func(f *Fault) { f.Kind = "burn" })}, nil, `fault 1: unknown kind "burn"`},
 		{"target", []Fault{edit(kill(1), func(f *Fault) { f.Target = "broker" })}, nil, `fault 1: target "broker" is not a process name such as broker-<n>, producer-<n> or consumer-<channel>-<n>`},
 		{"too short", []Fault{edit(kill(1), func(f *Fault) { f.Kind, f.For = Pause, 1 })}, nil, "fault 1: the duration (key \"for\") is 1 ns; a pause fault allows 10000000..600000000000 ns"},
@@ -77,11 +77,11 @@ func TestValidate(t *testing.T) {
 		{"two triggers", []Fault{wait(1, Event{Acks: 1, Attempts: 1})}, nil, "fault 1: the trigger (key \"after\") needs exactly one of the keys acks, attempts, fault and point, with a value greater than 0"},
 		{"negative trigger", []Fault{wait(1, Event{Acks: -1})}, nil, "fault 1: the trigger (key \"after\") needs exactly one of the keys acks, attempts, fault and point, with a value greater than 0"},
 		{"delay", []Fault{wait(1, Event{Acks: 1, Delay: -1})}, nil, "fault 1: after.delay is -1 ns, outside the chaos phase of 60000000000 ns"},
-		{"time and trigger", []Fault{edit(wait(1, Event{Acks: 1}), func(f *Fault) { f.Anchor.At = 1 })}, nil, "fault 1: the keys \"at\" and \"after\" are both set"},
-		{"waits for itself", []Fault{wait(1, Event{Fault: 1})}, nil, "fault 1: after.fault 1 must refer to another fault of the plan"},
-		{"waits for nothing", []Fault{wait(1, Event{Fault: 2})}, nil, "fault 1: after.fault 2 must refer to another fault of the plan"},
-		{"count without point", []Fault{wait(1, Event{Acks: 1, Count: 1})}, nil, "fault 1: after.count and after.process apply only to after.point"},
-		{"unknown point", []Fault{wait(1, Event{Point: "journal-sink", Count: 1, Process: "broker-1"})}, nil, `fault 1: after.point is "journal-sink", which is not a known point`},
+		{"time and trigger", []Fault{edit(wait(1, Event{Acks: 1}), func(f *Fault) { f.Anchor.At = 1 })}, nil, "fault 1: the fault has both a start time (key \"at\") and a trigger (key \"after\"); set only one"},
+		{"waits for itself", []Fault{wait(1, Event{Fault: 1})}, nil, "fault 1: the trigger (key \"after.fault\") names fault 1, but it must refer to another fault of the plan"},
+		{"waits for nothing", []Fault{wait(1, Event{Fault: 2})}, nil, "fault 1: the trigger (key \"after.fault\") names fault 2, but it must refer to another fault of the plan"},
+		{"count without point", []Fault{wait(1, Event{Acks: 1, Count: 1})}, nil, "fault 1: the keys after.count and after.process apply only to a trigger that sets after.point"},
+		{"unknown point", []Fault{wait(1, Event{Point: "journal-sink", Count: 1, Process: "broker-1"})}, nil, `fault 1: after.point is "journal-sink", which is not a known point in the broker's code`},
 		{"point without count", []Fault{wait(1, Event{Point: "ack", Process: "broker-1"})}, nil, "fault 1: after.count is 0; it must be at least 1"},
 		{"point of a client", []Fault{wait(1, Event{Point: "ack", Count: 1, Process: "producer-1"})}, nil, `fault 1: after.process is "producer-1"; it must be a broker`},
 		{"selector", []Fault{edit(kill(1), func(f *Fault) { f.Target, f.Away = Leader, 1 })}, nil, ""},
@@ -98,10 +98,10 @@ func TestValidate(t *testing.T) {
 		{"among consumers", []Fault{edit(kill(1), func(f *Fault) { f.Kind, f.Shape, f.Among = Partition, Isolate, Consumer })}, nil, `fault 1: key "among" is "consumer", which is not valid for the shape isolate with the target broker-1; a partition splits either the brokers or all processes`},
 		{"a client on a brokers' side", []Fault{edit(kill(1), func(f *Fault) {
 			f.Kind, f.Shape, f.Among, f.Side = Partition, Halves, Broker, []string{"broker-1", "producer-1"}
-		})}, nil, "fault 1: side: producer-1 is not a broker, but the partition splits only brokers"},
+		})}, nil, "fault 1: side: producer-1 is not a broker, but this partition splits only brokers"},
 		{"point of anybody", []Fault{wait(1, Event{Point: "ack", Count: 1, Process: AnyProcess})}, nil, ""},
 		{"point", []Fault{wait(1, Event{Point: "ack", Count: 1, Process: "broker-1", Delay: 1})}, nil, ""},
-		{"chain", []Fault{kill(1), wait(2, Event{Fault: 1}), wait(3, Event{Fault: 2})}, nil, "fault 3: after.fault 2 waits for a fault itself; chains are not allowed"},
+		{"chain", []Fault{kill(1), wait(2, Event{Fault: 1}), wait(3, Event{Fault: 2})}, nil, "fault 3: this fault is triggered by fault 2, which is itself triggered by another fault; triggers cannot be chained"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			err := Validate(c.faults, c.quiet, minute)
@@ -144,14 +144,14 @@ func TestJournalLines(t *testing.T) {
 func TestWrongJournalLines(t *testing.T) {
 	const good = `{"ref":3,"kind":"kill","target":"broker-1","asked":1,"effective":2,"ended":30,"lateness":1}`
 	for _, c := range []struct{ name, line, want string }{
-		{"empty", "", "journal line: EOF"},
-		{"torn", good[:40], "journal line: unexpected EOF"},
-		{"two objects", good + good, "journal line: more than one object"},
-		{"unknown key", strings.Replace(good, "ref", "rev", 1), `journal line: json: unknown field "rev"`},
-		{"no ref", strings.Replace(good, `"ref":3,`, "", 1), "journal line of fault 0 (kill): a value is out of its range"},
-		{"unknown kind", strings.Replace(good, `"kill"`, `"burn"`, 1), "journal line of fault 3 (burn): a value is out of its range"},
-		{"negative lateness", strings.Replace(good, `"lateness":1`, `"lateness":-1`, 1), "journal line of fault 3 (kill): a value is out of its range"},
-		{"too long", good + strings.Repeat(" ", MaxEntry), "journal line has 4187 bytes; at most 4096 are allowed"},
+		{"empty", "", "read a line of the fault log: EOF"},
+		{"torn", good[:40], "read a line of the fault log: unexpected EOF"},
+		{"two objects", good + good, "a line of the fault log has more than one object"},
+		{"unknown key", strings.Replace(good, "ref", "rev", 1), `read a line of the fault log: json: unknown field "rev"`},
+		{"no ref", strings.Replace(good, `"ref":3,`, "", 1), "the fault log's line for fault 0 (kill) has a value that is out of its range"},
+		{"unknown kind", strings.Replace(good, `"kill"`, `"burn"`, 1), "the fault log's line for fault 3 (burn) has a value that is out of its range"},
+		{"negative lateness", strings.Replace(good, `"lateness":1`, `"lateness":-1`, 1), "the fault log's line for fault 3 (kill) has a value that is out of its range"},
+		{"too long", good + strings.Repeat(" ", MaxEntry), "a line of the fault log has 4187 bytes; at most 4096 are allowed"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			_, err := ParseEntry([]byte(c.line))

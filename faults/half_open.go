@@ -7,7 +7,7 @@ func halfOpen() Spec {
 	return Spec{
 		Kind:     HalfOpen,
 		Class:    OfNetwork,
-		Does:     "every connection of the target is reset, and its peers are not notified",
+		Does:     "every connection of the target is dropped on its side only, so its peers are left with half-open connections",
 		Imitates: "a peer that crashed and rebooted, or a firewall that drops packets",
 		Survives: "unanswered sends have an unknown outcome, and the broker releases the resources of dead connections",
 		ForIs:    "the time until the peers can notice the reset",

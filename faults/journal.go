@@ -61,19 +61,19 @@ func shorten(s string, n int) string {
 // what is wrong; the caller adds file and line number.
 func ParseEntry(line []byte) (Entry, error) {
 	if len(line) > MaxEntry {
-		return Entry{}, fmt.Errorf("journal line has %d bytes; at most %d are allowed", len(line), MaxEntry)
+		return Entry{}, fmt.Errorf("a line of the fault log has %d bytes; at most %d are allowed", len(line), MaxEntry)
 	}
 	e := Entry{Asked: Never, Effective: Never, Ended: Never}
 	d := json.NewDecoder(bytes.NewReader(line))
 	d.DisallowUnknownFields()
 	if err := d.Decode(&e); err != nil {
-		return Entry{}, fmt.Errorf("journal line: %w", err)
+		return Entry{}, fmt.Errorf("read a line of the fault log: %w", err)
 	}
 	if _, err := d.Token(); err != io.EOF {
-		return Entry{}, fmt.Errorf("journal line: more than one object")
+		return Entry{}, fmt.Errorf("a line of the fault log has more than one object")
 	}
 	if _, ok := Find(e.Kind); !ok || e.Ref < 1 || e.Asked < Never || e.Effective < Never || e.Ended < Never || e.Lateness < 0 {
-		return Entry{}, fmt.Errorf("journal line of fault %d (%s): a value is out of its range", e.Ref, e.Kind)
+		return Entry{}, fmt.Errorf("the fault log's line for fault %d (%s) has a value that is out of its range", e.Ref, e.Kind)
 	}
 	return e, nil
 }

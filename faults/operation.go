@@ -87,7 +87,7 @@ func (s Spec) OptionProblem(f Fault) (param, why string) {
 // drainFirst describes the fault parameter "first", with which a scenario asks to move
 // leadership off each broker before it is stopped or removed.
 func drainFirst() Param {
-	return Param{Name: "first", Unit: NoNumber, Is: "the value drain moves leadership away from each broker beforehand", Optional: true}
+	return Param{Name: "first", Unit: NoNumber, Is: "the preparatory step: with first: drain, leadership is moved away from each broker before it is stopped or removed", Optional: true}
 }
 
 // maxPerOperation is the largest Fault.Count, a number of brokers, that an operator

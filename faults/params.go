@@ -124,22 +124,22 @@ func (s Spec) checkShape(f Fault) error {
 		role, ok := TargetRole(name)
 		switch {
 		case !ok || slices.Contains(f.Side[:i], name):
-			return fmt.Errorf("side: %q is not a process name or is listed twice", name)
+			return fmt.Errorf("the partition's side lists %q, which is not a process name or is listed twice", name)
 		case f.Among != "" && role != f.Among:
-			return fmt.Errorf("side: %s is not a broker, but the partition splits only brokers", name)
+			return fmt.Errorf("side: %s is not a broker, but this partition splits only brokers", name)
 		}
 	}
 	switch contains := slices.Contains(f.Side, f.Target); {
 	case form.SideIs == "" && len(f.Side) > 0:
-		return fmt.Errorf("side: the shape %s does not take a list of processes", f.Shape)
+		return fmt.Errorf("side: the partition shape %s does not take a list of processes", f.Shape)
 	case form.SideIs != "" && len(f.Side) == 0:
 		return fmt.Errorf("side: shape %s needs %s", f.Shape, form.SideIs)
 	case f.Shape == Bridge && contains:
-		return fmt.Errorf("side: %s is the bridge and must not be on either side", f.Target)
+		return fmt.Errorf("side: %s is the bridge between the partition's two halves and must not be on either side", f.Target)
 	case f.Shape.splits() && !contains:
 		return fmt.Errorf("side: %s, the target, is missing", f.Target)
 	case f.Shape == Ring && f.Side[0] != f.Target:
-		return fmt.Errorf("side: the ring must begin with %s, the target", f.Target)
+		return fmt.Errorf("side: the ring must begin with %s, the target of the fault", f.Target)
 	}
 	return nil
 }

@@ -30,21 +30,21 @@ func TestParameters(t *testing.T) {
 		{"peer that is the target", Fault{Kind: Cut, Target: "broker-1", Peer: "broker-1", For: second}, `peer "broker-1" must name a process other than the target`},
 		{"broker's peer of what is among brokers", Fault{Kind: Corrupt, Target: "leader", Peer: "follower-1", For: second, Rate: 1}, ""},
 		{"client as the peer of what is among brokers", Fault{Kind: Corrupt, Target: "broker-1", Peer: "producer-1", For: second, Rate: 1}, `peer is "producer-1", but a corrupt fault applies only between brokers`},
-		{"client that refuses", Fault{Kind: Refuse, Target: "consumer-a-1", For: second}, "a refuse does not apply to a consumer"},
+		{"client that refuses", Fault{Kind: Refuse, Target: "consumer-a-1", For: second}, "a refuse fault does not apply to a consumer"},
 		{"reordered by nothing", Fault{Kind: Reorder, Target: "broker-1", For: second, Rate: 1}, "delay is 0; a reorder fault allows 1000..60000000000"},
 		{"no share of a processor", Fault{Kind: CPUSlow, Target: "producer-1", For: second, Factor: 101}, "factor is 101; a cpu-slow fault allows 2..100"},
-		{"client's disk", Fault{Kind: DiskFull, Target: "producer-1", For: second}, "a disk-full does not apply to a producer"},
+		{"client's disk", Fault{Kind: DiskFull, Target: "producer-1", For: second}, "a disk-full fault does not apply to a producer"},
 		{"length of what is over at once", Fault{Kind: Reset, Target: "broker-1", For: 1}, "the duration (key \"for\") is 1 ns; a reset fault allows 0..0 ns"},
 		{"over at once", Fault{Kind: Reset, Target: "producer-1"}, ""},
 
 		{"no shape", Fault{Kind: Partition, Target: "broker-1", For: second}, `unknown shape ""`},
 		{"isolated", Fault{Kind: Partition, Target: "broker-1", For: second, Shape: Isolate}, ""},
-		{"side of a shape without", Fault{Kind: Partition, Target: "broker-1", For: second, Shape: OneWay, Side: []string{"broker-1"}}, "side: the shape one-way does not take a list of processes"},
+		{"side of a shape without", Fault{Kind: Partition, Target: "broker-1", For: second, Shape: OneWay, Side: []string{"broker-1"}}, "side: the partition shape one-way does not take a list of processes"},
 		{"no side", Fault{Kind: Partition, Target: "broker-1", For: second, Shape: Bridge}, "side: shape bridge needs one half"},
-		{"twice on a side", Fault{Kind: Partition, Target: "broker-1", For: second, Shape: Halves, Side: []string{"broker-1", "broker-1"}}, `side: "broker-1" is not a process name or is listed twice`},
+		{"twice on a side", Fault{Kind: Partition, Target: "broker-1", For: second, Shape: Halves, Side: []string{"broker-1", "broker-1"}}, `the partition's side lists "broker-1", which is not a process name or is listed twice`},
 		{"half without its target", Fault{Kind: Partition, Target: "broker-1", For: second, Shape: Halves, Side: []string{"producer-1"}}, "side: broker-1, the target, is missing"},
-		{"bridge on a side", Fault{Kind: Partition, Target: "broker-1", For: second, Shape: Bridge, Side: []string{"producer-1", "broker-1"}}, "side: broker-1 is the bridge and must not be on either side"},
-		{"ring that begins elsewhere", Fault{Kind: Partition, Target: "broker-1", For: second, Shape: Ring, Side: []string{"producer-1", "broker-1"}}, "side: the ring must begin with broker-1, the target"},
+		{"bridge on a side", Fault{Kind: Partition, Target: "broker-1", For: second, Shape: Bridge, Side: []string{"producer-1", "broker-1"}}, "side: broker-1 is the bridge between the partition's two halves and must not be on either side"},
+		{"ring that begins elsewhere", Fault{Kind: Partition, Target: "broker-1", For: second, Shape: Ring, Side: []string{"producer-1", "broker-1"}}, "side: the ring must begin with broker-1, the target of the fault"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			c.fault.Ref = 1

@@ -17,7 +17,7 @@ func partition() Spec {
 		MaxFor:   10 * minute,
 		Params: []Param{
 			{Name: "shape", Unit: NoNumber, Is: "the way in which the processes are split"},
-			{Name: "side", Unit: NoNumber, Is: "the processes on one side, or their order in the ring, drawn at random", Optional: true},
+			{Name: "side", Unit: NoNumber, Is: "the processes on one side of the partition, or for a ring partition their order in the ring; chosen at random", Optional: true},
 			{Name: "among", Unit: NoNumber, Is: "which processes the partition splits; if the target is a broker of a cluster, it splits only the brokers", Optional: true},
 		},
 		Worlds: everyWorld(),

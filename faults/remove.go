@@ -14,9 +14,9 @@ func remove() Spec {
 		Worlds:   everyWorld(),
 		Roles:    brokersOnly(),
 		Params: []Param{
-			{Name: "count", Is: "the number of brokers, which are added or removed one at a time; the default is 1", Min: 1, Max: maxPerOperation, Optional: true},
+			{Name: "count", Is: "the number of brokers to add or remove, one at a time; the default is 1", Min: 1, Max: maxPerOperation, Optional: true},
 			drainFirst(),
-			{Name: "then", Unit: NoNumber, Is: "the value replace adds a new broker for each removed one", Optional: true},
+			{Name: "then", Unit: NoNumber, Is: "the next step: with then: replace, a new broker is added for each removed one", Optional: true},
 		},
 	}
 }

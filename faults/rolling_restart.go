@@ -7,7 +7,7 @@ func rollingRestart() Spec {
 	return Spec{
 		Kind:     RollingRestart,
 		Class:    OfOperation,
-		Does:     "the brokers are stopped gracefully and restarted, one at a time, each after all brokers have caught up",
+		Does:     "the brokers are stopped gracefully and restarted, one at a time; each restart waits until all brokers have caught up",
 		Imitates: "a configuration change, or patching every machine",
 		Survives: "no acknowledged message is lost, and each broker comes back and catches up",
 		ForIs:    "the time between each broker's exit and its restart",
@@ -17,7 +17,7 @@ func rollingRestart() Spec {
 		Params: []Param{
 			{Name: "count", Is: "the number of brokers to restart; the default is all", Min: 1, Max: maxPerOperation, Optional: true},
 			drainFirst(),
-			{Name: "then", Unit: NoNumber, Is: "the value finalize raises the cluster's feature level afterwards", Optional: true},
+			{Name: "then", Unit: NoNumber, Is: "the next step: with then: finalize, the cluster's feature level (data format version) is raised after the restarts", Optional: true},
 		},
 	}
 }

@@ -324,7 +324,7 @@ func (s *Scheduler) Missed(ref int, now int64, reason Reason) {
 func (s *Scheduler) underway(ref int, now int64) *item {
 	s.tick(now)
 	if ref < 1 || ref > len(s.items) || s.items[ref-1].state != underway {
-		panic(fmt.Sprintf("faults: report about fault %d, which is not in progress", ref))
+		panic(fmt.Sprintf("faults: the scheduler received a report about fault %d, which is not in progress", ref))
 	}
 	return &s.items[ref-1]
 }

@@ -329,9 +329,9 @@ func TestWrongReportsPanic(t *testing.T) {
 		do   func(*Scheduler)
 		want string
 	}{
-		{"effect before it was due", func(s *Scheduler) { s.Effective(1, 0) }, "faults: report about fault 1, which is not in progress"},
-		{"end of an unknown fault", func(s *Scheduler) { s.Ended(2, 0, "") }, "faults: report about fault 2, which is not in progress"},
-		{"end twice", func(s *Scheduler) { s.Due(second); s.Ended(1, second, ""); s.Ended(1, second, "") }, "faults: report about fault 1, which is not in progress"},
+		{"effect before it was due", func(s *Scheduler) { s.Effective(1, 0) }, "faults: the scheduler received a report about fault 1, which is not in progress"},
+		{"end of an unknown fault", func(s *Scheduler) { s.Ended(2, 0, "") }, "faults: the scheduler received a report about fault 2, which is not in progress"},
+		{"end twice", func(s *Scheduler) { s.Due(second); s.Ended(1, second, ""); s.Ended(1, second, "") }, "faults: the scheduler received a report about fault 1, which is not in progress"},
 		{"time going back", func(s *Scheduler) { s.Due(second); s.Due(0) }, "faults: time went back from 1000000000 to 0 ns"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

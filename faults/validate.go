@@ -17,13 +17,13 @@ func Validate(faults []Fault, quiet []Window, chaos int64) error {
 	end := int64(0)
 	for i, w := range quiet {
 		if w.From < end || w.To <= w.From || w.To > chaos {
-			return fmt.Errorf("quiet window %d (%d..%d ns) must come after the previous window and within the chaos phase of %d ns", i+1, w.From, w.To, chaos)
+			return fmt.Errorf("quiet window %d (a period without faults, %d..%d ns) must come after the previous window and within the chaos phase of %d ns", i+1, w.From, w.To, chaos)
 		}
 		end = w.To
 	}
 	for i, f := range faults {
 		if f.Ref != i+1 {
-			return fmt.Errorf("fault %d has ref %d; refs must count up from 1", i+1, f.Ref)
+			return fmt.Errorf("fault %d of the plan has the number (key \"ref\") %d; refs must count up from 1", i+1, f.Ref)
 		}
 		spec, ok := Find(f.Kind)
 		if !ok {
@@ -58,24 +58,24 @@ func (a Anchor) check(ref int, faults []Fault, chaos int64) error {
 	case set != 1 || e.Acks < 0 || e.Attempts < 0:
 		return fmt.Errorf("the trigger (key \"after\") needs exactly one of the keys acks, attempts, fault and point, with a value greater than 0")
 	case e.Point == "" && (e.Count != 0 || e.Process != ""):
-		return fmt.Errorf("after.count and after.process apply only to after.point")
+		return fmt.Errorf("the keys after.count and after.process apply only to a trigger that sets after.point")
 	case e.Point != "" && !isPoint:
-		return fmt.Errorf("after.point is %q, which is not a known point", e.Point)
+		return fmt.Errorf("after.point is %q, which is not a known point in the broker's code", e.Point)
 	case e.Point != "" && e.Count < 1:
 		return fmt.Errorf("after.count is %d; it must be at least 1", e.Count)
 	case e.Delay < 0 || e.Delay > chaos:
 		return fmt.Errorf("after.delay is %d ns, outside the chaos phase of %d ns", e.Delay, chaos)
 	case a.At != 0:
-		return fmt.Errorf("the keys \"at\" and \"after\" are both set")
+		return fmt.Errorf("the fault has both a start time (key \"at\") and a trigger (key \"after\"); set only one")
 	case e.Point != "" && e.Process != AnyProcess && roleOf(e.Process) != Broker:
 		return fmt.Errorf("after.process is %q; it must be a broker", e.Process)
 	case e.Fault == 0:
 		return nil
 	case e.Fault < 1 || e.Fault > len(faults) || e.Fault == ref:
-		return fmt.Errorf("after.fault %d must refer to another fault of the plan", e.Fault)
+		return fmt.Errorf("the trigger (key \"after.fault\") names fault %d, but it must refer to another fault of the plan", e.Fault)
 	}
 	if on := faults[e.Fault-1].Anchor.After; on != nil && on.Fault != 0 {
-		return fmt.Errorf("after.fault %d waits for a fault itself; chains are not allowed", e.Fault)
+		return fmt.Errorf("this fault is triggered by fault %d, which is itself triggered by another fault; triggers cannot be chained", e.Fault)
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ func (s *Sequence) Check(e *Event) error {
 		had = s.seqs[e.Src]
 	}
 	if e.Seq <= had {
-		return fmt.Errorf("seq %d of %.80q comes after its seq %d: seq must increase within each src", e.Seq, e.Src, had)
+		return fmt.Errorf("seq %d of %.80q comes after its seq %d: the sequence number (seq) must increase within each source (src)", e.Seq, e.Src, had)
 	}
 	s.last.T, s.last.Src, s.last.Seq, s.any = e.T, e.Src, e.Seq, true
 	return nil

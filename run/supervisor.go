@@ -152,7 +152,7 @@ func (m *Machine) ready(p *process, apart string) {
 // which violates an invariant.
 func (m *Machine) quarantined(p *process, why string) {
 	if p.member && !p.diskDamaged && !p.leaving {
-		m.note(history.NoteInvariant, p, "quarantine: "+p.Name+" quarantined itself although its disk lost no data: "+why)
+		m.note(history.NoteInvariant, p, "quarantine: "+p.Name+" quarantined itself (stopped taking part in its cluster) although its disk lost no data: "+why)
 	}
 	p.member = false
 }

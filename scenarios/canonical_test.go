@@ -98,7 +98,7 @@ func TestWrongPlans(t *testing.T) {
 		{"tries", `"tries":4`, `"tries":0`, "plan: workload: tries is 0; it must be in 1..100"},
 		{"at most once", `"at_most_once":false`, `"at_most_once":true`, "plan: workload: tries is 4; it must be 1 with at-most-once delivery"},
 		{"lease", `"msg_timeout":5000000000`, `"msg_timeout":5`, "plan: workload: msg_timeout is 5; it must be in 1000000000..900000000000"},
-		{"producer", `"name":"producer-2"`, `"name":"producer-1"`, `plan: workload: producer 2: name is "producer-1", not producer-2`},
+		{"producer", `"name":"producer-2"`, `"name":"producer-1"`, `plan: workload: producer 2: the producer's name is "producer-1"; it must be producer-2`},
 		{"sizes", `"min_size":100`, `"min_size":1100`, "plan: workload: producer 1: max_size is 1099; it must be in 1100..900000"},
 		{"interval", `"interval":12500000`, `"interval":0`, "plan: workload: producer 1: interval is 0; it must be in 100000..1000000000"},
 		{"consumer", `"name":"consumer-shared-2"`, `"name":"consumer-shared-1"`, "plan: workload: consumer 3: duplicate name consumer-shared-1"},
@@ -106,14 +106,14 @@ func TestWrongPlans(t *testing.T) {
 		{"channels after chaos", `"consume_after_chaos":false`, `"consume_after_chaos":true`, "plan: workload: consumer 2: shared is a second channel, but consume_after_chaos allows only one"},
 		{"ready count", `"in_flight":10`, `"in_flight":0`, "plan: workload: consumer 2: in_flight is 0; it must be in 1..2500"},
 		{"warm-up", `"warm_up_acks":200`, `"warm_up_acks":-1`, "plan: phases: warm_up_acks is -1; it must be in 0..1000000"},
-		{"drain", `"tries":4`, `"tries":100`, "plan: phases: drain_within is 15000000000 ns, which is shorter than the retries of one message may take"},
-		{"quiet window", `{"from":30000000000`, `{"from":10000000000`, "plan: quiet window 2 (10000000000..35000000000 ns) must come after the previous window and within the chaos phase of 40000000000 ns"},
-		{"fault ref", `"ref":2,`, `"ref":3,`, "plan: fault 2 has ref 3; refs must count up from 1"},
+		{"drain", `"tries":4`, `"tries":100`, "plan: phases: drain_within is 15000000000 ns, but the retries of one message may take longer"},
+		{"quiet window", `{"from":30000000000`, `{"from":10000000000`, "plan: quiet window 2 (a period without faults, 10000000000..35000000000 ns) must come after the previous window and within the chaos phase of 40000000000 ns"},
+		{"fault ref", `"ref":2,`, `"ref":3,`, "plan: fault 2 of the plan has the number (key \"ref\") 3; refs must count up from 1"},
 		{"fault kind", `"kind":"stop"`, `"kind":"burn"`, `plan: fault 4: unknown kind "burn"`},
 		{"fault target", `"target":"producer-1"`, `"target":"producer-9"`, "plan: fault 6: no process is named \"producer-9\"; there are broker-1, producer-1, producer-2, producer-3, consumer-ordered-1, consumer-shared-1, consumer-shared-2"},
 		{"property", `"no-data-loss"`, `"no-data-lost"`, `plan: properties: unknown name "no-data-lost"; did you mean "no-data-loss"?`},
 		{"claim", `"unknown-later-seen"`, `"duplicate-consumed"`, `plan: claims: duplicate-consumed is listed twice`},
-		{"running target", `"durability":"fsync","kind":"pestle"`, `"kind":"nsq","running":[{"address":"a:1","http":"a:2"}]`, "plan: fault 2: a kill, which requires target.running.0.kill and target.running.0.start (a command as a list of program and arguments)"},
+		{"running target", `"durability":"fsync","kind":"pestle"`, `"kind":"nsq","running":[{"address":"a:1","http":"a:2"}]`, "plan: fault 2: a kill, which requires target.running.0.kill and target.running.0.start; write each command as a list of the program and its arguments"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if !strings.Contains(good, c.old) {
@@ -173,7 +173,7 @@ func TestWrongPlansOfSim(t *testing.T) {
 		{"ring", `"side":["broker-1","producer-1",`, `"side":["broker-1",`, "plan: fault 2: the partition's side has 5 processes, but the shape ring needs 6"},
 		{"process", `"process":"broker-1"`, `"process":"broker-2"`, `plan: fault 3: no process is named "broker-2"; there are broker-1, producer-1, producer-2, consumer-ordered-1, consumer-shared-1, consumer-shared-2`},
 		{"medium", `"kind":"kill"`, `"kind":"lost-write","rate":5`, "plan: fault 3: the duration (key \"for\") is 0 ns; a lost-write fault allows 1000000..600000000000 ns"},
-		{"medium of one copy", `"for":0,"kind":"kill"`, `"for":1000000,"kind":"lost-write","rate":5`, "plan: faults: a single broker has the only copy of each message, so it cannot recover data that its disk loses; only no-data-corruption can be required"},
+		{"medium of one copy", `"for":0,"kind":"kill"`, `"for":1000000,"kind":"lost-write","rate":5`, "plan: faults: a single broker has the only copy of each message, so it cannot recover data that its disk loses; the plan can therefore require only the property no-data-corruption"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if !strings.Contains(good, c.old) {
@@ -201,15 +201,15 @@ func TestRunsIn(t *testing.T) {
 		{"first-light", light, WorldSim, ""},
 		{"first-light", light, WorldProcess, ""},
 		{"swarm", swarm, WorldSim, ""},
-		{"a slow processor", only(light, faults.CPUSlow), WorldProcess, "fault 1 of the plan: the process world cannot inject a cpu-slow fault"},
+		{"a slow processor", only(light, faults.CPUSlow), WorldProcess, "fault 1 of the plan: --world process cannot inject a cpu-slow fault"},
 		{"lost packets", only(light, faults.Loss), WorldProcess, ""},
 		{"… before a cluster that runs", change(only(light, faults.Loss), func(p *Plan) { p.Target.Running = []target.Node{{}} }), WorldProcess,
 			"fault 1 of the plan: the proxy for target.running works on connections, not packets, so it cannot inject a loss fault"},
 		{"swarm", swarm, WorldDocker, ""},
-		{"network", change(swarm, func(p *Plan) { p.Faults = nil }), WorldProcess, "target of the plan: the process world cannot change the baseline behaviour of the network"},
+		{"network", change(swarm, func(p *Plan) { p.Faults = nil }), WorldProcess, "target of the plan: the process world (real processes) cannot change how the network behaves when no fault is active"},
 		{"knobs", change(light, func(p *Plan) { p.Target.Knobs = &Knobs{FileSize: 1 << 20, Cache: 1 << 20} }), WorldProcess, ""},
-		{"another world", light, "moon", "fault 1 of the plan: the moon world cannot inject a " + string(light.Faults[0].Kind) + " fault"},
-		{"another world without faults", change(light, func(p *Plan) { p.Faults = nil }), "moon", `target of the plan: there is no world "moon"`},
+		{"another world", light, "moon", "fault 1 of the plan: --world moon cannot inject a " + string(light.Faults[0].Kind) + " fault"},
+		{"another world without faults", change(light, func(p *Plan) { p.Faults = nil }), "moon", `target of the plan: "moon" is not a valid value of --world`},
 	} {
 		t.Run(c.name+" in "+c.world, func(t *testing.T) {
 			got := ""

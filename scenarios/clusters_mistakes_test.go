@@ -40,19 +40,19 @@ func TestMistakesAboutClusters(t *testing.T) {
 		{"a client that brokers do not hear", "3", []string{"kind: corrupt, target: leader, peer: producer, rate: 1%, for: 1s"}, "8:43: faults.0.peer is producer, but a corrupt fault applies only between brokers"},
 		{"corruption of one", "1", []string{"kind: corrupt, target: broker, rate: 1%, for: 1s"}, "8:12: faults.0.kind is corrupt, which needs a cluster of several brokers: set target.nodes"},
 		{"a split of clients", "3", []string{"kind: partition, target: producer, shape: majority, for: 1s"}, "8:48: faults.0.shape is majority, which applies only to brokers, but the target is producer"},
-		{"a ring of three", "[5, 3]", []string{"kind: partition, target: leader, shape: ring, for: 1s"}, "8:46: faults.0.shape is ring, but a ring of 3 brokers cuts no link; it needs 4 brokers"},
+		{"a ring of three", "[5, 3]", []string{"kind: partition, target: leader, shape: ring, for: 1s"}, "8:46: faults.0.shape is ring, but in a ring of 3 brokers all are neighbours, so no link is cut; it needs 4 brokers"},
 
 		{"rot of two", "3", []string{"kind: bit-rot, target: broker-1, count: 1, for: 1s", "kind: wipe, target: broker-2, for: 1s"},
-			"8:12: faults.0.kind is bit-rot, and 2 of 3 brokers may lose their data, but the cluster can survive that on at most 1; set properties: [no-data-corruption], which a broker meets by refusing damaged data, or remove the line"},
+			"8:12: faults.0.kind is bit-rot, and 2 of 3 brokers may lose their data, but the cluster can survive that on at most 1; set properties: [no-data-corruption], which a broker satisfies by refusing damaged data, or remove this fault"},
 		{"a leader rots twice", "3", []string{"kind: bit-rot, target: leader, count: 1, times: 1..2, for: 1s"},
-			"8:12: faults.0.kind is bit-rot, and 2 of 3 brokers may lose their data, but the cluster can survive that on at most 1; set properties: [no-data-corruption], which a broker meets by refusing damaged data, or remove the line"},
+			"8:12: faults.0.kind is bit-rot, and 2 of 3 brokers may lose their data, but the cluster can survive that on at most 1; set properties: [no-data-corruption], which a broker satisfies by refusing damaged data, or remove this fault"},
 		{"a leader and one drawn", "[5, 3]", []string{"kind: lost-write, target: leader, rate: 1%, for: 1s", "kind: wipe, target: broker, for: 1s"},
-			"8:12: faults.0.kind is lost-write, and 2 of 3 brokers may lose their data, but the cluster can survive that on at most 1; set properties: [no-data-corruption], which a broker meets by refusing damaged data, or remove the line"},
+			"8:12: faults.0.kind is lost-write, and 2 of 3 brokers may lose their data, but the cluster can survive that on at most 1; set properties: [no-data-corruption], which a broker satisfies by refusing damaged data, or remove this fault"},
 		{"all wiped", "5", []string{"kind: wipe, target: brokers, for: 1s"},
-			"8:12: faults.0.kind is wipe, and 5 of 5 brokers may lose their data, but the cluster can survive that on at most 2; set properties: [no-data-corruption], which a broker meets by refusing damaged data, or remove the line"},
+			"8:12: faults.0.kind is wipe, and 5 of 5 brokers may lose their data, but the cluster can survive that on at most 2; set properties: [no-data-corruption], which a broker satisfies by refusing damaged data, or remove this fault"},
 
 		{"two away at once", "3", []string{"name: a, kind: pause, target: broker, for: 1s", "kind: kill, target: leader, for: 1s, after: {fault: a}"},
-			"9:58: faults.1.after.fault is a, and both fault lines take down one of the 3 brokers, but only a minority may be down at once; wait longer with after.delay, or replace both lines with one that has target: majority"},
+			"9:58: faults.1.after.fault is a, and both faults take down one of the 3 brokers, but only a minority may be down at once; wait longer with after.delay, or replace both faults with one that has target: majority"},
 		{"beside all", "3", []string{"name: a, kind: silence, target: leader, for: 1s", "name: b, kind: pause, target: brokers, for: 1s", "kind: reset, target: broker, after: {fault: b}"},
 			"10:27: faults.2.target is broker, but the fault b occupies that process for up to 2s; choose another target, or wait longer with after.delay"},
 
@@ -115,7 +115,7 @@ func TestWrongPlansOfClusters(t *testing.T) {
 			for _, target := range []string{"broker-2", "leader"} {
 				p.Faults = append(p.Faults, faults.Fault{Ref: len(p.Faults) + 1, Kind: faults.Wipe, Target: target})
 			}
-		}), "faults: 3 of 5 brokers may lose their data, but the cluster can survive that on at most 2; only no-data-corruption can be required"},
+		}), "faults: 3 of 5 brokers may lose their data, but the cluster can survive that on at most 2; the plan can therefore require only the property no-data-corruption"},
 	} {
 		if err := c.plan.Validate(); err == nil || !strings.HasSuffix(err.Error(), c.want) {
 			t.Errorf("%s: error\n got %v\nwant … %s", c.name, err, c.want)

@@ -33,7 +33,7 @@ func (s Scenario) hasKey(path string) bool {
 
 func (s Scenario) checkTarget() error {
 	if s.hasKey("target.address") && s.hasKey("target.running") {
-		return s.contradiction("target.address", "cannot be used with target.running; list every broker there")
+		return s.contradiction("target.address", "cannot be used with target.running; list every broker under target.running")
 	}
 	for _, t := range s.variants() {
 		if s.hasKey("target.knobs") {
@@ -74,7 +74,7 @@ func (s Scenario) checkWorkload() error {
 		return s.contradiction("workload.channels", "has %d channels, but workload.consume: after-chaos allows only one, because only the first channel that is created gets the topic's backlog", len(names))
 	}
 	if w.AtMostOnce && w.Tries != 1 {
-		return s.contradiction("workload.send.tries", "is %d, but at-most-once never sends a message twice; leave it out", w.Tries)
+		return s.contradiction("workload.send.tries", "is %d, but at-most-once never sends a message twice; remove this key", w.Tries)
 	}
 	p, rate := s.phases, s.file.Span("workload.producers.rate")
 	if can := s.acksWithin(p.WarmUpWithin, rate.Lo); p.WarmUpAcks > can {
@@ -111,7 +111,7 @@ func (s Scenario) consumersKeepUp() error {
 		lease := s.file.Span("workload.msg_timeout").Lo
 		done := min(lease, work) * 1000 / work * ((s.phases.Chaos + s.phases.DrainWithin) * 2 / work * s.file.Number(at+".consumers") * s.file.Span(at+".in_flight").Hi) / 1000
 		if done < sent*3/4 {
-			return s.contradiction(at+".work", "is %s, so that the consumers finish about %d messages until the drain ends, but about %d are sent; lower workload.producers.rate, or allow more consumers or in_flight", form.FormatDuration(work), done, sent)
+			return s.contradiction(at+".work", "is %s, so the consumers can finish only about %d messages by the end of the drain phase, but about %d are sent; lower workload.producers.rate, or allow more consumers or in_flight", form.FormatDuration(work), done, sent)
 		}
 	}
 	return nil
@@ -147,10 +147,10 @@ func (s Scenario) delayAdvice() string {
 		ways = append(ways, "workload.defer")
 	}
 	if s.supports(target.Requeue, target.RequeueDelay) {
-		ways = append(ways, "requeue and requeue_delay of a channel")
+		ways = append(ways, "a channel's requeue and requeue_delay keys")
 	}
 	if len(ways) == 0 {
-		return s.Target.Kind + " cannot delay messages; leave the property out"
+		return s.Target.Kind + " cannot delay messages; remove not-early from properties"
 	}
 	return "set " + strings.Join(ways, ", or ")
 }
@@ -178,7 +178,7 @@ func maxSendTime(tries int, timeout, backoff int64) int64 {
 func (s Scenario) checkPhases() error {
 	every, length := s.file.Number("phases.quiet.every"), s.file.Number("phases.quiet.for")
 	if length >= every {
-		return s.contradiction("phases.quiet.for", "is %s, but a window begins every %s; make it shorter%s", form.FormatDuration(length), form.FormatDuration(every), s.defaultAdvice("phases.quiet.every", ", or set phases.quiet.every to more than its default"))
+		return s.contradiction("phases.quiet.for", "is %s, but a quiet window (a period without faults) begins every %s; make it shorter%s", form.FormatDuration(length), form.FormatDuration(every), s.defaultAdvice("phases.quiet.every", ", or set phases.quiet.every to more than its default"))
 	}
 	if recovery := s.phases.Recovery; recovery >= length && len(s.phases.Quiet) > 0 {
 		return s.contradiction("phases.recovery", "is %s, but a quiet window lasts only %s, so progress could not be checked in it%s", form.FormatDuration(recovery), form.FormatDuration(length),
@@ -191,7 +191,7 @@ func (s Scenario) checkPhases() error {
 // claims ("sometimes" assertions) that it could never satisfy.
 func (s Scenario) checkRequirements() error {
 	if slices.Contains(s.properties, checker.NotEarly) && !s.delaysMessages() {
-		return s.contradiction("properties", "contain not-early, but no message is delayed: %s", s.delayAdvice())
+		return s.contradiction("properties", "include the not-early property, but no message is delayed: %s", s.delayAdvice())
 	}
 	progress := slices.Contains(s.properties, checker.ProducerProgress) || slices.Contains(s.properties, checker.ConsumerProgress)
 	if progress && len(s.phases.Quiet) == 0 {
@@ -204,20 +204,20 @@ func (s Scenario) checkRequirements() error {
 			form.FormatDuration(s.phases.Chaos), form.FormatDuration(every), form.FormatDuration(every+length), shorten)
 	}
 	if defersAll(s.file) && slices.Contains(s.properties, checker.ConsumerProgress) {
-		return s.contradiction("properties", "contain consumer-progress, but with workload.defer.share: 100%% no message waits for a consumer in a quiet window; leave it out")
+		return s.contradiction("properties", "include consumer-progress, which cannot be checked: with workload.defer.share: 100%% no message waits for a consumer in a quiet window (a period without faults); remove that property")
 	}
 	if s.most.ConsumeAfterChaos {
 		if slices.Contains(s.properties, checker.ConsumerProgress) {
-			return s.contradiction("properties", "contain consumer-progress, but with workload.consume: after-chaos nothing is consumed in a quiet window; list the other properties")
+			return s.contradiction("properties", "include consumer-progress, which cannot be checked: with workload.consume: after-chaos nothing is consumed in a quiet window (a period without faults); list only the other properties")
 		}
 		if slices.Contains(s.claims, checker.ClaimConsumerResumed) {
-			return s.contradiction("claims", "contain consumer-resumed-after-kill, but with workload.consume: after-chaos no consumer runs while faults are active")
+			return s.contradiction("claims", "include consumer-resumed-after-kill, which cannot occur: with workload.consume: after-chaos no consumer runs while faults are active")
 		}
 	}
 	if s.most.AtMostOnce {
 		for _, c := range []string{checker.ClaimRetriedFailedSend, checker.ClaimGaveUp} {
 			if slices.Contains(s.claims, c) {
-				return s.contradiction("claims", "contain %s, but with at-most-once nothing is sent twice", c)
+				return s.contradiction("claims", "include %s, which cannot occur: with at-most-once nothing is sent twice", c)
 			}
 		}
 	}

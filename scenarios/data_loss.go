@@ -21,7 +21,7 @@ func (s Scenario) checkDataLoss(f faultLine, spec faults.Spec) error {
 	if lost <= faults.Expendable(brokers) {
 		return nil
 	}
-	return s.contradiction(f.path+".kind", "is %s, and %s; set properties: [%s], which a broker meets by refusing damaged data, or remove the line", f.kind, tooManyLost(lost, brokers), checker.NoDataCorruption)
+	return s.contradiction(f.path+".kind", "is %s, and %s; set properties: [%s], which a broker satisfies by refusing damaged data, or remove this fault", f.kind, tooManyLost(lost, brokers), checker.NoDataCorruption)
 }
 
 // onlyCorruption reports whether no-data-corruption is the only required property.

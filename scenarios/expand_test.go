@@ -254,13 +254,13 @@ func TestTheShippedScenariosDoWhatTheyAreFor(t *testing.T) {
 func TestFaultsThatDoNotFit(t *testing.T) {
 	for _, c := range []struct{ name, lines, want string }{
 		{"one too long", "- {kind: kill, target: broker, for: 15s}",
-			"s.yaml:4:37: phases.quiet.every is 15s, but faults.0 (kill broker-1) needs 16s between quiet windows, including 1s of settling time; make phases.quiet.every and phases.chaos longer, shorten the fault, or give its line when: last"},
+			"s.yaml:4:37: phases.quiet.every is 15s, but faults.0 (kill broker-1) needs 16s between quiet windows, including 1s of settling time; make phases.quiet.every and phases.chaos longer, shorten the fault, or set when: last on the fault"},
 		{"as many as there is room for", "- {kind: kill, target: broker, times: 13, for: 1s}",
 			""},
 		{"one more", "- {kind: kill, target: broker, times: 14, for: 1s}",
 			"s.yaml:4:17: phases.chaos of 40s is too short: faults.0 (kill broker-1) needs 2s, including 1s of settling time, and does not fit between the quiet windows; make phases.chaos longer, or use fewer or shorter faults"},
 		{"with what waits for it", "- {name: a, kind: pause, target: broker, for: 1s}\n  - {kind: kill, target: producer, for: 10s, after: {fault: a, delay: 5s}}",
-			"s.yaml:4:37: phases.quiet.every is 15s, but faults.0 (pause broker-1) needs 16s between quiet windows, including 1s of settling time; make phases.quiet.every and phases.chaos longer, shorten the fault, or give its line when: last"},
+			"s.yaml:4:37: phases.quiet.every is 15s, but faults.0 (pause broker-1) needs 16s between quiet windows, including 1s of settling time; make phases.quiet.every and phases.chaos longer, shorten the fault, or set when: last on the fault"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s, err := Parse("s.yaml", []byte(smallest+"faults:\n  "+c.lines+"\n"), nil)

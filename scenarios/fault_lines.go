@@ -79,7 +79,7 @@ func (s Scenario) checkDuration(f faultLine, spec faults.Spec) error {
 	case spec.MaxFor == 0, spec.Class == faults.OfOperation && !given:
 		return nil
 	case !given:
-		return s.contradiction(path, "is missing; it is %s; allowed for a %s fault: %s", spec.ForIs, f.kind, forBounds(spec))
+		return s.contradiction(path, "is missing; set it to %s; allowed for a %s fault: %s", spec.ForIs, f.kind, forBounds(spec))
 	case f.length.Lo < spec.MinFor || f.length.Hi > spec.MaxFor:
 		return s.contradiction(path, "is %s; allowed for a %s fault: %s", form.FormatSpan(f.length, form.FormatDuration), f.kind, forBounds(spec))
 	}
@@ -105,7 +105,7 @@ func (s Scenario) checkParameters(f faultLine, spec faults.Spec) error {
 		case has && !takes:
 			return s.contradiction(path, "does not apply to a %s fault", f.kind)
 		case takes && !has && !p.Optional:
-			return s.contradiction(path, "is missing; it is %s; allowed for a %s fault: %s", p.Is, f.kind, paramBounds(p))
+			return s.contradiction(path, "is missing; set it to %s; allowed for a %s fault: %s", p.Is, f.kind, paramBounds(p))
 		case has && (got.Lo < p.Min || got.Hi > p.Max):
 			return s.contradiction(path, "is %s; allowed for a %s fault: %s", form.FormatSpan(got, shapeOf(p).Format()), f.kind, paramBounds(p))
 		}
@@ -117,7 +117,7 @@ func (s Scenario) checkParameters(f faultLine, spec faults.Spec) error {
 		case word.value != "" && !takes:
 			return s.contradiction(path, "does not apply to a %s fault", f.kind)
 		case word.value == "" && takes && !p.Optional:
-			return s.contradiction(path, "is required for a %s fault; it is %s", f.kind, p.Is)
+			return s.contradiction(path, "is required for a %s fault; set it to %s", f.kind, p.Is)
 		}
 	}
 	return nil
@@ -137,7 +137,7 @@ func (s Scenario) checkTrigger(f faultLine) error {
 		}
 	}
 	if f.last {
-		return s.contradiction(f.path+".when", "is last, but the line also has a trigger; remove either the \"when\" key or the \"after\" key")
+		return s.contradiction(f.path+".when", "is set to last, but the fault also has a trigger; remove either the \"when\" key or the \"after\" key")
 	}
 	if set != 1 {
 		return s.contradiction(at, "has %d of the keys acks, attempts, fault and point; write exactly one", set)
@@ -176,18 +176,18 @@ func (s Scenario) checkCause(f faultLine) error {
 		}
 		switch {
 		case cause.path == f.path:
-			return s.contradiction(at, "refers to the fault line that contains it; name another fault line")
+			return s.contradiction(at, "refers to its own fault, which cannot trigger itself; name another entry of faults")
 		case cause.after != nil && cause.after.fault != "":
-			return s.contradiction(at, "is %s, which itself waits for %s; triggers cannot be chained, so make this line wait for the same fault with a longer delay", cause.name, cause.after.fault)
+			return s.contradiction(at, "is %s, which itself waits for %s; triggers cannot be chained, so make this fault wait for the same fault with a longer delay", cause.name, cause.after.fault)
 		case f.times.Hi > cause.times.Lo:
-			return s.contradiction(f.path+".times", "is up to %d, but it is triggered by the fault line %s, whose \"times\" key can be as low as %d", f.times.Hi, cause.name, cause.times.Lo)
+			return s.contradiction(f.path+".times", "is up to %d, but each of these faults needs its own trigger from the fault named %s, whose \"times\" key can be as low as %d", f.times.Hi, cause.name, cause.times.Lo)
 		}
 		if faults.IsOperation(faults.Kind(f.kind)) || faults.IsOperation(faults.Kind(cause.kind)) {
 			return nil // a procedure such as an upgrade may overlap other faults on its target
 		}
 		return s.checkOverlap(f, cause)
 	}
-	return s.contradiction(at, "is %q, but no line has that name%s", f.after.fault, form.DidYouMean(f.after.fault, names))
+	return s.contradiction(at, "is %q, but no entry of faults has that name%s", f.after.fault, form.DidYouMean(f.after.fault, names))
 }
 
 // checkOverlap checks that f has a possible target while the fault that triggers it is
@@ -216,7 +216,7 @@ func (s Scenario) checkOverlap(f, cause faultLine) error {
 			return s.contradiction(f.path+".after.fault", "is %s, which keeps a broker down for up to %s, and a fault on several brokers cannot begin during that time; %s, or remove after.fault so that the two come at different times",
 				cause.name, form.FormatDuration(cause.length.Hi+faults.Settle), waitAdvice(cause))
 		}
-		return s.contradiction(f.path+".after.fault", "is %s, and both fault lines take down one of the %d brokers, but only a minority may be down at once; %s, or replace both lines with one that has target: %s", cause.name, n, waitAdvice(cause), mostBrokers)
+		return s.contradiction(f.path+".after.fault", "is %s, and both faults take down one of the %d brokers, but only a minority may be down at once; %s, or replace both faults with one that has target: %s", cause.name, n, waitAdvice(cause), mostBrokers)
 	}
 	return nil
 }

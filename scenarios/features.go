@@ -41,7 +41,7 @@ func features() []feature {
 		{name: "edges", stream: "edges", about: "Some payloads are empty, have one byte, or have the maximum size that the target accepts.", apply: eachProducer(func(r *random.Stream, p *Producer) {
 			p.EdgePermille = r.Between(2, 20)
 		})},
-		{name: "mistakes", stream: "mistakes", about: "Producers occasionally send an invalid publish, which must be refused, while earlier messages are waiting for a response.", apply: eachProducer(func(r *random.Stream, p *Producer) {
+		{name: "mistakes", stream: "mistakes", about: "Producers occasionally send an invalid publish while earlier messages are waiting for a response. The broker is expected to refuse it.", apply: eachProducer(func(r *random.Stream, p *Producer) {
 			p.Pending = max(p.Pending, int(r.Between(4, 16)))
 			p.MistakePermille = r.Between(10, 60)
 		})},
@@ -63,7 +63,7 @@ func features() []feature {
 		{name: "other-topics", stream: "other-topics", about: "Producers also publish to other topics, which have no consumers.", apply: eachProducer(func(r *random.Stream, x *Producer) {
 			x.AsidePermille = r.Between(10, 100)
 		})},
-		{name: "tenants", stream: "tenants", about: "Topics are spread over 1 to 4 Raft groups. In simulation, background clients also create, use, pause, empty and delete their own topics. They act during faults, and when a broker reaches a rarely executed point in its code.", apply: func(r *random.Stream, p *Plan) {
+		{name: "tenants", stream: "tenants", about: "Topics are spread over 1 to 4 Raft groups. In simulation, background clients also create, use, pause, empty and delete their own topics. These clients time their actions to coincide with faults, or with a broker reaching rarely executed code.", apply: func(r *random.Stream, p *Plan) {
 			if Own(p.Target) {
 				p.Workload.Tenants, knobs(p).Groups = int(r.Between(1, maxTenants)), r.Between(1, maxGroups)
 			}
@@ -74,13 +74,13 @@ func features() []feature {
 		{name: stalledUploads, stream: "stalled-uploads", about: "Between 100 and 200 connections repeatedly start to upload a batch of the maximum size, and stall before its last byte. Not available in simulation.", apply: func(r *random.Stream, p *Plan) {
 			p.Workload.Neighbours.Stalled = r.Between(maxStalled/2, maxStalled)
 		}},
-		{name: unreadBacklog, stream: "unread-backlog", about: "Before the run, another topic receives between a thousand and 6 million messages, which are never read and must be kept. Not available in simulation.", apply: func(r *random.Stream, p *Plan) {
+		{name: unreadBacklog, stream: "unread-backlog", about: "Before the run, another topic receives between a thousand and 6 million messages. No consumer reads them, and the broker is expected to keep them all. Not available in simulation.", apply: func(r *random.Stream, p *Plan) {
 			p.Workload.Neighbours.Backlog = maxBacklog >> (2 * r.Below(7))
 		}},
 		{name: "large-messages", stream: "large-messages", about: "Many messages are so large that a few of them fill a journal file or a client's output buffer.", apply: eachProducer(func(r *random.Stream, p *Producer) {
 			p.MaxSize = int(r.Between(8, 24) << 10)
 		})},
-		{name: "stragglers", stream: "stragglers", about: "Journal files are small, and a few messages stay in them for a long time while most are finished immediately.", apply: func(r *random.Stream, p *Plan) {
+		{name: "stragglers", stream: "stragglers", about: "Journal files are small, and most messages are finished immediately, but a few stay unfinished in old files for a long time.", apply: func(r *random.Stream, p *Plan) {
 			smallFiles(r, p)
 			eachProducer(func(r *random.Stream, p *Producer) {
 				p.DeferPermille = r.Between(5, 40)
@@ -117,7 +117,7 @@ func features() []feature {
 			c.LatePermille, c.Again = r.Between(50, 500), int(r.Between(1, 4))
 			c.ReadyEvery = r.Between(200, 2000) * millisecond
 		})},
-		{name: "again", stream: "again", needsInFlight: true, about: "Consumers also requeue or ignore messages that were redelivered.", apply: eachConsumer(func(r *random.Stream, c *Consumer) {
+		{name: "again", stream: "again", needsInFlight: true, about: "Consumers requeue or ignore redelivered messages too, not only first deliveries.", apply: eachConsumer(func(r *random.Stream, c *Consumer) {
 			c.Again = int(r.Between(2, 5))
 			c.RequeuePermille, c.ForgetPermille = r.Between(100, maxRequeuePermille), r.Between(5, 50)
 		})},
@@ -151,7 +151,7 @@ func features() []feature {
 			p.Workload.LateChannels = true
 			lateConsumers(r, p, 500, 6000)
 		}},
-		{name: operators, stream: "operators", about: "At the start of the chaos phase and after each quiet window, an operator picks a channel or the topic, even one with a backlog. The operator empties it, or deletes and recreates it. After the first time, the operator may instead pause it until the next quiet window or the end of the chaos phase. While paused, it may be emptied, recreated or paused again.", apply: func(r *random.Stream, p *Plan) {
+		{name: operators, stream: "operators", about: "A simulated operator empties, or deletes and recreates, a channel or the topic, even one with a backlog. This happens at the start of the chaos phase and after each quiet window (a period without faults). Except for the first time, the operator may instead pause the channel or topic until the next quiet window or the end of the chaos phase. A paused channel or topic may also be emptied, recreated or paused again.", apply: func(r *random.Stream, p *Plan) {
 			if p.Workload.ConsumeAfterChaos {
 				return // channels are created only after the chaos phase, so there is nothing to operate on
 			}
@@ -174,7 +174,7 @@ func features() []feature {
 				p.Workload.Deeds = append(p.Workload.Deeds, d)
 			}
 		}},
-		{name: maintenance, stream: "maintenance", about: "An operator moves all leadership away from one broker until the next quiet window, as before a restart, and then does the same with another broker. Only for clusters.", apply: func(r *random.Stream, p *Plan) {
+		{name: maintenance, stream: "maintenance", about: "An operator moves all leadership away from one broker until the next quiet window, as before a restart, and then does the same with another broker. A quiet window is a period without faults. Only for clusters.", apply: func(r *random.Stream, p *Plan) {
 			if !clustered(p.Target) || !Own(p.Target) {
 				return
 			}
@@ -182,7 +182,7 @@ func features() []feature {
 				p.Workload.Deeds = append(p.Workload.Deeds, Deed{Do: Drain, Channel: pick(r, brokersOf(p.Target))})
 			}
 		}},
-		{name: runbooks, stream: "runbooks", about: "An operator carries out two to four operations in a row while faults are injected: restarting, replacing, adding or removing brokers, with or without draining them first. Some clusters start at the oldest feature level, which the operator then raises.", apply: drawRunbook},
+		{name: runbooks, stream: "runbooks", about: "An operator carries out two to four operations in a row while faults are injected: restarting, replacing, adding or removing brokers, with or without draining them first. Some clusters start at the oldest feature level (data format version), which the operator then raises.", apply: drawRunbook},
 		{name: "ephemeral", stream: "ephemeral", needsInFlight: true, about: "One channel is ephemeral (#ephemeral in NSQ): it is deleted when its last consumer leaves. It has one or several consumers. Its consumers disconnect occasionally.", apply: func(r *random.Stream, p *Plan) {
 			list := p.Workload.Consumers
 			last := len(list) - 1

@@ -30,9 +30,9 @@ func scenarioKeys() []form.Key {
 	return []form.Key{
 		{Path: "name", Shape: form.Slug, Required: true, About: "The name of the scenario, which appears in runs and reports."},
 		{Path: "about", Shape: form.Text, Hi: 2000, About: "A description of what the scenario tests."},
-		{Path: "control", Shape: form.Text, Hi: 200, About: "For a scenario that reproduces a known bug: a setting that avoids the bug, written as for --set. With this setting, the scenario must pass."},
+		{Path: "control", Shape: form.Text, Hi: 200, About: "For a scenario that reproduces a known bug: a setting that avoids the bug, written as for --set. With this setting, the scenario is expected to pass."},
 		{Path: "general", Shape: form.Text, Hi: 200, About: "For a scenario that reproduces a known bug: a general-purpose scenario that finds the same bug in this target."},
-		{Path: "worlds", Shape: form.Choices, Lo: 1, Choices: worlds(), About: "The worlds in which the scenario can run, with the preferred one first. The default is every world that supports the scenario."},
+		{Path: "worlds", Shape: form.Choices, Lo: 1, Choices: worlds(), About: "The environments in which the scenario can run (the values of --world), with the preferred one first. The default is every environment that supports the scenario."},
 	}
 }
 
@@ -71,9 +71,9 @@ func targetKeys() []form.Key {
 	}
 	return slices.Concat(all, settings, []form.Key{
 		{Path: "target.flags", Shape: form.Flags, Hi: maxFlags, About: "Extra command-line flags for the brokers."},
-		{Path: "target.program", Shape: form.Text, Hi: maxPath, About: "The absolute path of another pestle binary, such as an older release, whose broker is tested. Only for kind pestle, and not in the sim world. In the docker world, the binary must be statically linked and built with -tags chaos."},
-		{Path: "target.level", Shape: form.Number, Lo: 1, Hi: target.MaxLevel, About: "The feature level at which the cluster starts. The default is the highest. A fault line with then: finalize raises the level, and so does the add fault. Only for kind pestle."},
-		{Path: "target.running", Shape: form.List, Lo: 1, Hi: target.MaxRunning, About: "The brokers of an existing cluster that Pestle does not start, beginning with broker-1. Only in the process world."},
+		{Path: "target.program", Shape: form.Text, Hi: maxPath, About: "The absolute path of another pestle binary, such as an older release, whose broker is tested. It applies only to target.kind: pestle, and cannot be used with --world sim. With --world docker, the binary must be statically linked and built with -tags chaos."},
+		{Path: "target.level", Shape: form.Number, Lo: 1, Hi: target.MaxLevel, About: "The feature level (data format version) at which the cluster starts. The default is the highest. The level is raised by a fault that sets then: finalize, and by a fault that adds a broker. It applies only to target.kind: pestle."},
+		{Path: "target.running", Shape: form.List, Lo: 1, Hi: target.MaxRunning, About: "The brokers of an existing cluster that Pestle does not start, beginning with broker-1. This key requires --world process."},
 		{Path: "target.running[].address", Shape: form.Address, Required: true, About: "The host:port that clients connect to, exactly as the cluster advertises it."},
 		{Path: "target.running[].http", Shape: form.Address, About: "The host:port of the broker's HTTP administration interface, for systems that have one."},
 		command("start", "starts the broker after a kill or stop, and is harmless if the broker is already running"),
@@ -81,11 +81,11 @@ func targetKeys() []form.Key {
 		command("stop", "stops the broker gracefully, like SIGTERM"),
 		command("pause", "suspends the broker, like SIGSTOP"),
 		command("resume", "resumes the suspended broker, like SIGCONT"),
-		{Path: "target.address", Shape: form.Address, About: "The TCP host:port of one nsqd that is already running. Only for kind nsq. This broker gets no faults, not even the default ones; use target.running to inject faults."},
-		{Path: "target.http", Shape: form.Address, About: "The HTTP host:port of the nsqd at target.address. Only for kind nsq."},
-		{Path: "target.disk", Shape: form.Choice, Choices: []string{"honest", target.DiskSlow, target.DiskLying}, Default: "honest", About: "How the brokers' disks behave; not in the process world. A slow disk takes 20 ms or more for each sync, like a spinning disk, so a power loss finds more unsynced data. A lying disk reports syncs that it did not perform, so a power loss must lose messages."},
-		{Path: "target.plant", Shape: form.Slug, About: "The planted bug that the binary must have been built with; see pestle selftest. Only for kind pestle."},
-		{Path: "target.knobs", Shape: form.Map, About: "Internal sizes of Pestle's broker, drawn for each seed. They affect timing, but never the broker's guarantees."},
+		{Path: "target.address", Shape: form.Address, About: "The TCP host:port of one nsqd that is already running. It applies only to target.kind: nsq. This broker gets no faults, not even the default ones; use target.running to inject faults."},
+		{Path: "target.http", Shape: form.Address, About: "The HTTP host:port of the nsqd at target.address. It applies only to target.kind: nsq."},
+		{Path: "target.disk", Shape: form.Choice, Choices: []string{"honest", target.DiskSlow, target.DiskLying}, Default: "honest", About: "How the brokers' disks behave. Slow and lying disks are not available with --world process. A slow disk takes 20 ms or more for each sync, like a spinning disk, so a power loss finds more unsynced data. A lying disk reports syncs that it did not perform, so a power loss is expected to lose messages."},
+		{Path: "target.plant", Shape: form.Slug, About: "The name of a deliberate bug that pestle selftest builds into the broker. The run requires a binary that was built with this bug. It applies only to target.kind: pestle."},
+		{Path: "target.knobs", Shape: form.Map, About: "The file, cache and log sizes of Pestle's broker, chosen at random for each seed. They affect timing, but never the broker's guarantees."},
 		{Path: "target.knobs.file_size", To: "knobs.file_size", Shape: form.Sizes, Lo: minFileSize, Hi: maxFileSize, Default: "16MiB", About: "The size of a journal file."},
 		{Path: "target.knobs.cache", To: "knobs.cache", Shape: form.Sizes, Lo: 1, Hi: maxCache, Default: "16MiB", About: "The size of the in-memory cache of message bodies. Other bodies are read back from the journal."},
 		{Path: "target.knobs.log", To: "knobs.log", Shape: form.Sizes, Lo: minLog, Hi: maxLog, About: "The size of the log that each Raft group keeps in memory for lagging followers. A follower that lags further gets a snapshot. The default is 8MiB."},
@@ -123,7 +123,7 @@ func distinct(list []string) (out []string) {
 
 func networkKeys() []form.Key {
 	return []form.Key{
-		{Path: "network", Shape: form.Map, About: "The behaviour of the network when no fault is active, drawn for each seed. Only in the sim world."},
+		{Path: "network", Shape: form.Map, About: "The behaviour of the network when no fault is active, chosen at random for each seed. This key requires --world sim."},
 		{Path: "network.latency", To: "network.latency", Fine: true, Shape: form.Durations, Lo: 0, Hi: maxLatency, Default: "100us", About: "The minimum one-way latency of a packet."},
 		{Path: "network.spread", To: "network.spread", Fine: true, Shape: form.Durations, Lo: 0, Hi: maxLatency, Default: "200us", About: "The average extra latency of a packet. Most packets get less, and a few get much more."},
 		{Path: "network.asymmetry", To: "network.asymmetry", Shape: form.Percents, Lo: 0, Hi: 1000, Default: "0%", About: "The chance that one direction of a link is slower than the others for the whole run."},
@@ -149,28 +149,28 @@ func workloadKeys() []form.Key {
 		{Path: "workload.topic", Shape: form.Name, Default: "orders", About: "The topic that all messages are published to."},
 		{Path: "workload.delivery", Shape: form.Choice, Choices: []string{"at-least-once", "at-most-once"}, Default: "at-least-once", About: "The delivery guarantee to test. With at-most-once, producers never resend a message, and consumers of a log commit each message before they process it."},
 		{Path: "workload.consume", Shape: form.Choice, Choices: []string{"always", "after-chaos"}, Default: "always", About: "When the consumers run. With after-chaos, the channel is created and its consumers start in the drain phase, so no message is in flight while faults are active."},
-		{Path: "workload.client", Shape: form.Choice, Choices: clients(), Default: ownClient, About: "The client that connects to the target. pestle is Pestle's own client, which records every event and reconnects immediately. go-nsq is the official NSQ client with its default settings. With http, producers publish over HTTP. The sim world supports only pestle."},
+		{Path: "workload.client", Shape: form.Choice, Choices: clients(), Default: ownClient, About: "The client that connects to the target. The value pestle selects Pestle's own client, which records every event and reconnects immediately. The value go-nsq selects the official NSQ client with its default settings. With http, producers publish over HTTP. With --world sim, only pestle is supported."},
 		{Path: "workload.producers", Shape: form.Map, About: "The producer processes."},
 		{Path: "workload.producers.count", Shape: form.Number, Lo: 1, Hi: maxProducers, Default: "1", About: "The number of producer processes."},
-		{Path: "workload.producers.rate", To: "producer.interval", Shape: form.Rates, Lo: 1, Hi: maxRate, Default: "50/s", About: "The number of messages that each producer sends per second, whether or not earlier messages were acknowledged. A range is drawn for each producer."},
-		{Path: "workload.producers.pending", To: "producer.pending", Shape: form.Numbers, Lo: 1, Hi: maxPending, Default: "1", About: "The maximum number of messages that a producer has waiting for an outcome. With 1, a producer sends in strict order. A range is drawn for each producer."},
-		{Path: "workload.payload", To: "producer.min_size..max_size", Shape: form.Sizes, Lo: 1, Hi: maxPayload, Default: "100..1099", About: "The size of a message in bytes, without its envelope. A range is drawn for each message."},
+		{Path: "workload.producers.rate", To: "producer.interval", Shape: form.Rates, Lo: 1, Hi: maxRate, Default: "50/s", About: "The number of messages that each producer sends per second, whether or not earlier messages were acknowledged. If you give a range, each producer gets a random value from it."},
+		{Path: "workload.producers.pending", To: "producer.pending", Shape: form.Numbers, Lo: 1, Hi: maxPending, Default: "1", About: "The maximum number of messages that a producer has waiting for an outcome. With 1, a producer sends in strict order. If you give a range, each producer gets a random value from it."},
+		{Path: "workload.payload", To: "producer.min_size..max_size", Shape: form.Sizes, Lo: 1, Hi: maxPayload, Default: "100..1099", About: "The size of a message in bytes, without the ID and checksum that Pestle adds. If you give a range, each message gets a random value from it."},
 		{Path: "workload.send", Shape: form.Map, About: "The timeout and retries of a send."},
 		{Path: "workload.send.timeout", To: "workload.timeout", Shape: form.Duration, Lo: minTimeout, Hi: maxTimeout, Default: "1s", About: "How long a producer waits for a response before it records the outcome of the send as unknown."},
 		{Path: "workload.send.tries", To: "workload.tries", Shape: form.Number, Lo: 1, Hi: maxTries, About: "The maximum number of times that one message is sent. The default is 4. With at-most-once it is always 1."},
 		{Path: "workload.send.backoff", To: "workload.backoff", Shape: form.Duration, Lo: minBackoff, Hi: maxBackoff, Default: "50ms", About: "The delay before the first retry. It doubles with each further retry."},
 		{Path: "workload.defer", Shape: form.Map, About: "Deferred publishes, which are messages that the target must hold back for a given time."},
-		{Path: "workload.defer.share", To: "producer.defer_permille", Shape: form.Percents, Lo: 0, Hi: 1000, Required: true, About: "The share of messages that are deferred. A range is drawn for each producer."},
-		{Path: "workload.defer.by", To: "producer.defer_min..defer_max", Shape: form.Durations, Lo: millisecond, Hi: maxDefer, Required: true, About: "How long a message is deferred, in whole milliseconds. A range is drawn for each message."},
+		{Path: "workload.defer.share", To: "producer.defer_permille", Shape: form.Percents, Lo: 0, Hi: 1000, Required: true, About: "The share of messages that are deferred. If you give a range, each producer gets a random value from it."},
+		{Path: "workload.defer.by", To: "producer.defer_min..defer_max", Shape: form.Durations, Lo: millisecond, Hi: maxDefer, Required: true, About: "How long a message is deferred, in whole milliseconds. If you give a range, each message gets a random value from it."},
 		{Path: "workload.channels", Shape: form.List, Lo: 1, Hi: maxChannels, About: "The channels of the topic, each of which receives every message. The default is one channel with a single consumer and one that two consumers share."},
 		{Path: "workload.channels[].name", Shape: form.Name, Required: true, About: "The name of the channel."},
 		{Path: "workload.channels[].consumers", Shape: form.Number, Lo: 1, Hi: maxConsumers, Default: "1", About: "The number of consumer processes that share the channel. Message order is checked only on channels with one consumer."},
-		{Path: "workload.channels[].in_flight", To: "consumer.in_flight", Shape: form.Numbers, Lo: 1, Hi: maxInFlight, Default: "1", About: "The maximum number of unfinished messages that a consumer holds (RDY in NSQ). A range is drawn for each consumer."},
-		{Path: "workload.channels[].work", To: "consumer.work_max", Shape: form.Durations, Lo: 0, Hi: maxWork, Default: "0s", About: "The maximum time that a consumer takes to process a message; each message takes a random time up to it. A range is drawn for each consumer."},
-		{Path: "workload.channels[].requeue", To: "consumer.requeue_permille", Shape: form.Percents, Lo: 0, Hi: maxRequeuePermille, Default: "0%", About: "The share of first deliveries that a consumer requeues. A range is drawn for each consumer."},
-		{Path: "workload.channels[].requeue_delay", To: "consumer.requeue_delay", Shape: form.Durations, Lo: 0, Hi: maxRequeueDelay, Default: "0s", About: "How long the target must hold a requeued message before it delivers it again. A range is drawn for each consumer."},
-		{Path: "workload.channels[].forget", To: "consumer.forget_permille", Shape: form.Percents, Lo: 0, Hi: maxRequeuePermille, Default: "0%", About: "The share of first deliveries that a consumer never responds to, so that they are redelivered when their lease expires. A consumer ignores one message at a time, and none if its in_flight is 1. A range is drawn for each consumer."},
-		{Path: "workload.msg_timeout", To: "workload.msg_timeout", Shape: form.Durations, Lo: minMsgTimeout, Hi: maxMsgTimeout, Default: "5s", About: "The lease of a delivery: a message that is not finished or requeued within this time is delivered again. A range is drawn for each seed."},
+		{Path: "workload.channels[].in_flight", To: "consumer.in_flight", Shape: form.Numbers, Lo: 1, Hi: maxInFlight, Default: "1", About: "The maximum number of unfinished messages that a consumer holds (RDY in NSQ). If you give a range, each consumer gets a random value from it."},
+		{Path: "workload.channels[].work", To: "consumer.work_max", Shape: form.Durations, Lo: 0, Hi: maxWork, Default: "0s", About: "The maximum time that a consumer takes to process a message; each message takes a random time up to it. If you give a range, each consumer gets a random value from it."},
+		{Path: "workload.channels[].requeue", To: "consumer.requeue_permille", Shape: form.Percents, Lo: 0, Hi: maxRequeuePermille, Default: "0%", About: "The share of first deliveries that a consumer requeues. If you give a range, each consumer gets a random value from it."},
+		{Path: "workload.channels[].requeue_delay", To: "consumer.requeue_delay", Shape: form.Durations, Lo: 0, Hi: maxRequeueDelay, Default: "0s", About: "How long the target must hold a requeued message before it delivers it again. If you give a range, each consumer gets a random value from it."},
+		{Path: "workload.channels[].forget", To: "consumer.forget_permille", Shape: form.Percents, Lo: 0, Hi: maxRequeuePermille, Default: "0%", About: "The share of first deliveries that a consumer never responds to, so that they are redelivered when their lease expires. A consumer ignores one message at a time, and none if its in_flight is 1. If you give a range, each consumer gets a random value from it."},
+		{Path: "workload.msg_timeout", To: "workload.msg_timeout", Shape: form.Durations, Lo: minMsgTimeout, Hi: maxMsgTimeout, Default: "5s", About: "The lease of a delivery: a message that is not finished or requeued within this time is delivered again. If you give a range, each seed gets a random value from it."},
 	}
 }
 
@@ -182,9 +182,9 @@ func phaseKeys() []form.Key {
 		{Path: "phases.warm_up.within", To: "phases.warm_up_within", Shape: form.Duration, Lo: minWarmUp, Hi: maxWarmUp, Default: "1m", About: "The time limit of the warm-up. If it is exceeded, the run is inconclusive."},
 		{Path: "phases.chaos", To: "phases.chaos", Shape: form.Duration, Lo: minChaos, Hi: maxChaos, Default: "1m", About: "The length of the chaos phase, in which faults are injected."},
 		{Path: "phases.quiet", Shape: form.Map, About: "The quiet windows: parts of the chaos phase without faults, in which the progress properties are checked."},
-		{Path: "phases.quiet.every", Shape: form.Duration, Lo: minQuiet, Hi: maxChaos, Default: "18s", About: "The time from the start of the chaos phase to the first quiet window, and between the starts of two windows."},
-		{Path: "phases.quiet.for", Shape: form.Duration, Lo: minQuiet, Hi: maxChaos, Default: "12s", About: "The length of a quiet window. A window that would end after the chaos phase is left out."},
-		{Path: "phases.recovery", To: "phases.recovery", Shape: form.Duration, Lo: minRecovery, Hi: maxRecovery, About: "The time within which a send must be acknowledged, and a message consumed, during a quiet window. The default is 8s, or two thirds of the window if that is shorter."},
+		{Path: "phases.quiet.every", Shape: form.Duration, Lo: minQuiet, Hi: maxChaos, Default: "18s", About: "The time from the start of the chaos phase to the first quiet window (a period without faults), and between the starts of consecutive windows."},
+		{Path: "phases.quiet.for", Shape: form.Duration, Lo: minQuiet, Hi: maxChaos, Default: "12s", About: "The length of a quiet window (a period without faults). A window that would end after the chaos phase is left out."},
+		{Path: "phases.recovery", To: "phases.recovery", Shape: form.Duration, Lo: minRecovery, Hi: maxRecovery, About: "The time limit of the progress checks: during a quiet window (a period without faults), the system is expected to acknowledge a send and deliver a message within this time. The default is 8s, or two thirds of the window if that is shorter."},
 		{Path: "phases.drain", To: "phases.drain_within", Shape: form.Duration, Lo: minDrain, Hi: maxDrain, Default: "1m", About: "The time limit for the backlog to reach zero after all faults are healed."},
 	}
 }
@@ -195,9 +195,9 @@ func featureKeys() []form.Key {
 		all = append(all, form.Key{Path: "features." + f.name, Shape: form.Percent, Lo: 0, Hi: 1000, About: f.about})
 	}
 	return append(all, []form.Key{
-		{Path: "few", Shape: form.Map, About: "Limits on the number of features and optional fault lines in one seed. Enabling a few at a time finds more bugs than enabling all at once."},
+		{Path: "few", Shape: form.Map, About: "Limits on how many features and optional faults one seed enables. Enabling a few at a time finds more bugs than enabling all at once."},
 		{Path: "few.features", Shape: form.Numbers, Lo: 0, Hi: maxFaultLines, About: "The maximum number of features in one seed. By default there is no limit."},
-		{Path: "few.faults", Shape: form.Numbers, Lo: 0, Hi: maxFaultLines, About: "The maximum number of optional fault lines (those with a chance below 100%) in one seed. By default there is no limit."},
+		{Path: "few.faults", Shape: form.Numbers, Lo: 0, Hi: maxFaultLines, About: "The maximum number of optional entries of faults (those with a chance below 100%) that one seed enables. By default there is no limit."},
 	}...)
 }
 
@@ -215,29 +215,29 @@ func faultKeys() []form.Key {
 		points = append(points, p.Name)
 	}
 	all := []form.Key{
-		{Path: "faults", Shape: form.List, Hi: maxFaultLines, About: "The faults to inject. Each item is a fault line, and draws its random values independently of the others. Without this key, brokers are paused and killed, and consumers are killed. Write [] for no faults."},
-		{Path: "faults[].name", Shape: form.Slug, About: "A name for this line, which another line can refer to in after.fault."},
+		{Path: "faults", Shape: form.List, Hi: maxFaultLines, About: "The faults to inject. Each entry of this list, called a fault line, gets its random values independently of the others. Without this key, brokers are paused and killed, and consumers are killed. Write [] for no faults."},
+		{Path: "faults[].name", Shape: form.Slug, About: "A name for this entry of the faults list, which another entry can refer to in after.fault."},
 		{Path: "faults[].kind", Shape: form.Choice, Choices: kinds, Required: true, About: "The kind of fault."},
 		{Path: "faults[].target", Shape: form.Text, Hi: 2 * maxName, Required: true, About: "The process that the fault hits. Give a process name such as broker-2, or a role (broker, producer, consumer or consumer-<channel>) to hit a random process with that role. In a cluster, a Raft role (leader, follower, follower-<n>, metadata-leader or metadata-follower) selects the broker that has it when the fault begins. The values followers, majority and brokers hit several brokers at once."},
-		{Path: "faults[].chance", Shape: form.Percent, Lo: 0, Hi: 1000, Default: "100%", About: "The chance that a seed's plan includes this line. If the chance is below 100%, a fault that does not fit into the chaos phase is left out instead of causing an error."},
-		{Path: "faults[].times", Shape: form.Numbers, Lo: 1, Hi: maxTimes, Default: "1", About: "The number of faults that this line produces."},
+		{Path: "faults[].chance", Shape: form.Percent, Lo: 0, Hi: 1000, Default: "100%", About: "The chance that a seed's plan includes this entry of the faults list. If the chance is below 100%, a fault that does not fit into the chaos phase is left out instead of causing an error."},
+		{Path: "faults[].times", Shape: form.Numbers, Lo: 1, Hi: maxTimes, Default: "1", About: "How many times this fault is injected."},
 		{Path: "faults[].for", Shape: form.Durations, Lo: 0, Hi: most, About: "The duration of the fault. Its exact meaning and its limits depend on the kind of fault."},
 	}
 	all = append(all, faultParameterKeys()...)
 	return append(all, []form.Key{
-		{Path: "faults[].when", Shape: form.Choice, Choices: []string{"last"}, About: "With the value last, the fault comes after all faults that have a fixed time, and extends the chaos phase. Use it for a fault that is too long to fit otherwise. Such a fault line does not count towards the limit few.faults."},
+		{Path: "faults[].when", Shape: form.Choice, Choices: []string{"last"}, About: "With the value last, the fault comes after all faults that have a fixed time, and extends the chaos phase. Use it for a fault that is too long to fit otherwise. Such a fault does not count towards the limit that the key few.faults sets."},
 		{Path: "faults[].shape", Shape: form.Choice, Choices: shapes, About: "How a partition splits the processes."},
 		{Path: "faults[].peer", Shape: form.Text, Hi: 2 * maxName, About: "The process at the other end of the affected link. It takes the same values as the fault's target key."},
 		{Path: "faults[].program", Shape: form.Text, Hi: faults.MaxProgram, About: "For the upgrade fault, the absolute path of the binary that the brokers are restarted with. The default is the binary that runs the scenario. Before the upgrade, the brokers run target.program."},
 		{Path: "faults[].first", Shape: form.Choice, Choices: []string{faults.FirstDrain}, About: "Only for the upgrade, rolling-restart and remove faults. With the value drain, leadership is moved away from each broker before it is stopped or removed."},
-		{Path: "faults[].then", Shape: form.Choice, Choices: []string{faults.ThenRollback, faults.ThenFinalize, faults.ThenReplace}, About: "The step that follows a cluster operation. After an upgrade, rollback returns to the previous binary. After an upgrade or rolling-restart, finalize raises the cluster's feature level. After a remove fault, replace adds a new broker for each removed one."},
+		{Path: "faults[].then", Shape: form.Choice, Choices: []string{faults.ThenRollback, faults.ThenFinalize, faults.ThenReplace}, About: "The step that follows a cluster operation. After an upgrade, rollback returns to the previous binary. After an upgrade or rolling-restart, finalize raises the cluster's feature level (data format version). After a remove fault, replace adds a new broker for each removed one."},
 		{Path: "faults[].after", Shape: form.Map, About: "A trigger that the fault waits for, instead of starting at a random time. Set exactly one of acks, attempts, fault and point."},
 		{Path: "faults[].after.acks", Shape: form.Numbers, Lo: 1, Hi: maxAfterCount, About: "The fault waits until this many messages have been acknowledged since the start of the chaos phase."},
 		{Path: "faults[].after.attempts", Shape: form.Numbers, Lo: 1, Hi: maxAfterCount, About: "The fault waits until this many sends have begun since the start of the chaos phase."},
-		{Path: "faults[].after.fault", Shape: form.Slug, About: "The name of another fault line. This fault waits until a fault of that line has taken effect. The faults of the two lines are paired in order: first with first, second with second, and so on."},
-		{Path: "faults[].after.point", Shape: form.Choice, Choices: append(points, anyPoint), About: "The fault waits until the broker passes this point in its code. With the value any, a random point is drawn for each fault. Outside the sim world, the fault starts at a random time instead."},
-		{Path: "faults[].after.count", Shape: form.Numbers, Lo: 1, Hi: maxAfterCount, Default: "1", About: "The number of times that the point must be passed since the start of the chaos phase. Only with after.point."},
-		{Path: "faults[].after.process", Shape: form.Text, Hi: maxName, About: "The broker that must pass the code point. The value any counts all brokers together. The default is the fault's target if that is a named or random broker, and otherwise any. Only with after.point."},
+		{Path: "faults[].after.fault", Shape: form.Slug, About: "The name of another entry of the faults list. This fault waits until that fault has taken effect. If they repeat, the first injection of this fault waits for the first of the other, the second for the second, and so on."},
+		{Path: "faults[].after.point", Shape: form.Choice, Choices: append(points, anyPoint), About: "The fault waits until the broker passes this point in its code. With the value any, a random point is drawn for each fault. Unless the run uses --world sim, the fault starts at a random time instead."},
+		{Path: "faults[].after.count", Shape: form.Numbers, Lo: 1, Hi: maxAfterCount, Default: "1", About: "The fault waits until the broker has passed the code point in after.point this many times since the start of the chaos phase. This key requires after.point."},
+		{Path: "faults[].after.process", Shape: form.Text, Hi: maxName, About: "The broker that triggers the fault by passing the code point in after.point. The value any counts all brokers together. The default is the fault's target if that is a named or random broker, and otherwise any. This key requires after.point."},
 		{Path: "faults[].after.delay", Shape: form.Durations, Lo: 0, Hi: maxTimeout, Default: "0s", About: "The delay between the trigger and the fault."},
 	}...)
 }
@@ -292,6 +292,6 @@ func shapeOf(p faults.Param) form.Shape {
 func requirementKeys() []form.Key {
 	return []form.Key{
 		{Path: "properties", Shape: form.Choices, Lo: 1, Choices: propertySlugs(), About: "The properties that are required for a run to pass. The default is the first seven allowed values. It omits message-ordering if every channel has several consumers, and consumer-progress if every message is deferred."},
-		{Path: "claims", Shape: form.Choices, Choices: checker.ClaimNames(), About: "Situations that must occur at least once, or the run is inconclusive. By default there are none."},
+		{Path: "claims", Shape: form.Choices, Choices: checker.ClaimNames(), About: "Situations that the run is meant to exercise. If one of them never occurs, the run is inconclusive. By default there are none."},
 	}
 }

@@ -74,7 +74,7 @@ func (s Scenario) lineNotes(f faultLine) (notes []string) {
 	}
 	for _, need := range f.needs(s.Target) {
 		if r, refused := s.refuses(need.capability); refused {
-			note("."+need.key, "is %s, so the line has no effect in runs with %s: %s", need.value, r.With, r.Why)
+			note("."+need.key, "is %s, so this fault has no effect in runs with %s: %s", need.value, r.With, r.Why)
 		}
 	}
 	if f.after != nil && f.after.point != "" && !Own(s.Target) {
@@ -90,7 +90,7 @@ func (s Scenario) withoutEffect(f feature) string {
 	case f.name == operators && s.most.ConsumeAfterChaos:
 		return "with workload.consume: after-chaos there is no channel during the chaos phase"
 	case f.needsInFlight && !slices.ContainsFunc(s.most.Consumers, func(c Consumer) bool { return c.InFlight > 1 }):
-		return "it applies to consumers whose in_flight is above 1, and there are none"
+		return "the feature applies only to consumers whose in_flight is above 1, and there are none"
 	}
 	return ""
 }

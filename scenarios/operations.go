@@ -53,7 +53,7 @@ func (s Scenario) checkOperation(f faultLine, spec faults.Spec) error {
 	case spec.Kind == faults.Remove && f.then == "" && !clustered(s.Target) && !grows:
 		return s.contradiction(f.path+".kind", "is remove, but the last broker cannot be removed: %s, or add brokers first", s.moreBrokers())
 	case spares > maxSpares && f.largest().Spares() > 0:
-		return s.contradiction(f.path, "and the other lines start up to %d new brokers; a run can start at most %d", spares, maxSpares)
+		return s.contradiction(f.path, "and the other faults together start as many as %d new brokers; a run can start at most %d", spares, maxSpares)
 	}
 	return nil
 }
@@ -61,7 +61,7 @@ func (s Scenario) checkOperation(f faultLine, spec faults.Spec) error {
 // checkSpares returns an error if the plan starts too many new brokers.
 func (p Plan) checkSpares() error {
 	if n := p.spares(); n > maxSpares && faults.Resizes(p.Faults) {
-		return fmt.Errorf("faults: they start %d new brokers; a run can start at most %d", n, maxSpares)
+		return fmt.Errorf("faults: together they start %d new brokers; a run can start at most %d", n, maxSpares)
 	}
 	return nil
 }

@@ -15,7 +15,7 @@ func TestMistakesInOperations(t *testing.T) {
 		"faults.0.then=replace":       "allowed for the fault upgrade: rollback, finalize",
 		"faults.0.target=majority":    "takes one broker at a time",
 		"faults.1.then=rollback":      "does not apply to the fault kill",
-		"worlds=[sim]":                "the sim world cannot inject",
+		"worlds=[sim]":                "--world sim cannot inject",
 
 		"faults=[{kind: add, target: broker, count: 5, times: 4}]": "a run can start at most 16",
 		"faults=[{kind: add, target: broker, when: last}]":         "continues after the chaos phase",

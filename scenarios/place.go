@@ -85,7 +85,7 @@ func (s Scenario) tooShortError(o *occurrence) error {
 	// gaps can be longer than the others.
 	every := s.file.Number("phases.quiet.every")
 	if need := totalLength(o.holds()); need > every && len(s.phases.Quiet) > 0 {
-		return s.contradiction("phases.quiet.every", "is %s, but %s needs %s between quiet windows, including %s of settling time; make phases.quiet.every and phases.chaos longer, shorten the fault, or give its line when: last",
+		return s.contradiction("phases.quiet.every", "is %s, but %s needs %s between quiet windows, including %s of settling time; make phases.quiet.every and phases.chaos longer, shorten the fault, or set when: last on the fault",
 			form.FormatDuration(every), s.describe(o), form.FormatDuration(need), form.FormatDuration(faults.Settle))
 	}
 	return s.contradiction("phases.chaos", "of %s is too short: %s needs %s, including %s of settling time, and does not fit between the quiet windows; make phases.chaos longer, or use fewer or shorter faults",

@@ -69,7 +69,7 @@ func externalRefusal(t Target, f faults.Fault) string {
 	if len(missing) == 0 {
 		return ""
 	}
-	return "which requires " + strings.Join(missing, " and ") + " (a command as a list of program and arguments)"
+	return "which requires " + strings.Join(missing, " and ") + "; write each command as a list of the program and its arguments"
 }
 
 // checkExternal rejects a scenario's fault that cannot be injected into an external

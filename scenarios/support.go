@@ -109,7 +109,7 @@ func (s Scenario) moreBrokers() string {
 	case slices.Max(kind.Nodes) == 1:
 		return kind.Name + " supports only one broker"
 	case len(s.Target.Running) > 0:
-		return "list the others under target.running"
+		return "list the other brokers under target.running"
 	}
 	return "set target.nodes"
 }

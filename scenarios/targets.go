@@ -255,7 +255,7 @@ func (s Scenario) checkShape(f faultLine) error {
 		case form.Brokers && among == "":
 			return s.contradiction(path, "is %s, which applies only to brokers, but the target is %s", f.shape, f.target)
 		case form.Shape == faults.Ring && among != "" && s.Target.Size() < fewestInRing:
-			return s.contradiction(path, "is %s, but a ring of %d brokers cuts no link; it needs %d brokers%s", f.shape, s.Target.Size(), fewestInRing, s.beyondKind(fewestInRing))
+			return s.contradiction(path, "is %s, but in a ring of %d brokers all are neighbours, so no link is cut; it needs %d brokers%s", f.shape, s.Target.Size(), fewestInRing, s.beyondKind(fewestInRing))
 		}
 	}
 	return nil

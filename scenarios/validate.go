@@ -35,7 +35,7 @@ func (p Plan) Validate() error {
 	}
 	need := maxSendTime(p.Workload.Tries, p.Workload.Timeout, p.Workload.Backoff)
 	if need > p.Phases.DrainWithin {
-		return fmt.Errorf("phases: drain_within is %d ns, which is shorter than the retries of one message may take", p.Phases.DrainWithin)
+		return fmt.Errorf("phases: drain_within is %d ns, but the retries of one message may take longer", p.Phases.DrainWithin)
 	}
 	if need += p.Workload.maxMessageDelay(); need > p.Phases.DrainWithin {
 		return fmt.Errorf("phases: drain_within is %d ns, but a message may need %d ns to be sent, deferred and requeued", p.Phases.DrainWithin, need)
@@ -58,7 +58,7 @@ func (p Plan) Validate() error {
 	}
 	brokers := p.Target.Size()
 	if lost := faults.Lost(p.Faults); lost > faults.Expendable(brokers) && !onlyCorruption(p.Properties) {
-		return fmt.Errorf("faults: %s; only %s can be required", tooManyLost(lost, brokers), checker.NoDataCorruption)
+		return fmt.Errorf("faults: %s; the plan can therefore require only the property %s", tooManyLost(lost, brokers), checker.NoDataCorruption)
 	}
 	if err := knownOnce("properties", p.Properties, propertySlugs()); err != nil {
 		return err
@@ -227,7 +227,7 @@ func (w Workload) maxMessageDelay() int64 {
 
 func validProducer(bounds form.Table, p Producer, n int) error {
 	if want := producerName(n); p.Name != want {
-		return fmt.Errorf("name is %q, not %s", p.Name, want)
+		return fmt.Errorf("the producer's name is %q; it must be %s", p.Name, want)
 	}
 	return firstError(
 		validOnly(p.Only),

@@ -37,7 +37,7 @@ func (p Plan) RunsIn(world string) error {
 		return fmt.Errorf("client of the plan: %w", err)
 	}
 	if err := neighboursRunIn(world, p.Target); err != nil && p.Workload.Neighbours != (target.Neighbours{}) {
-		return fmt.Errorf("neighbours of the plan: %w", err)
+		return fmt.Errorf("background clients (neighbours) of the plan: %w", err)
 	}
 	return p.Supported()
 }
@@ -63,7 +63,7 @@ func (s Scenario) checkWorlds() error {
 	named := s.file.List("worlds", nil)
 	for _, world := range named {
 		if path, err := s.checkWorld(world); err != nil {
-			return s.contradiction(path, "is not supported by this list of worlds: %v", err)
+			return s.contradiction(path, "is not supported by one of the environments that the key \"worlds\" lists: %v", err)
 		}
 	}
 	switch {
@@ -74,7 +74,7 @@ func (s Scenario) checkWorlds() error {
 	case len(s.Target.Running) > 0:
 		return s.RunsIn(WorldProcess)
 	}
-	return fmt.Errorf("%w; and no other world can run the scenario: %w", s.RunsIn(WorldProcess), s.RunsIn(WorldDocker))
+	return fmt.Errorf("%w; and no other value of --world can run the scenario: %w", s.RunsIn(WorldProcess), s.RunsIn(WorldDocker))
 }
 
 // checkWorld returns an error, and the key that causes it, if the given environment
@@ -84,7 +84,7 @@ func (s Scenario) checkWorld(world string) (path string, err error) {
 		return path, err
 	}
 	if world == WorldProcess && s.file.Number("features."+slowDisks) > 0 {
-		return "features." + slowDisks, fmt.Errorf("the process world uses this machine's disk and cannot make it slow")
+		return "features." + slowDisks, fmt.Errorf("the process world (real processes) uses this machine's disk and cannot make it slow")
 	}
 	for _, name := range []string{neighbours, stalledUploads, unreadBacklog} {
 		if err := neighboursRunIn(world, s.Target); err != nil && s.file.Number("features."+name) > 0 {
@@ -116,7 +116,7 @@ func (s Scenario) withWorlds() Scenario {
 
 func clientRunsIn(world, client string) error {
 	if world == WorldSim && client != "" {
-		return fmt.Errorf("the sim world has no real sockets, which %s needs", client)
+		return fmt.Errorf("the sim world (simulation) has no real sockets, which %s needs", client)
 	}
 	return nil
 }
@@ -124,7 +124,7 @@ func clientRunsIn(world, client string) error {
 func neighboursRunIn(world string, t Target) error {
 	switch {
 	case world == WorldSim:
-		return fmt.Errorf("the sim world does not support neighbours (real background clients); use features.tenants to simulate background clients")
+		return fmt.Errorf("the sim world (simulation) does not support neighbours (real background clients); use features.tenants to simulate background clients")
 	case !Own(t) || len(t.Running) > 0:
 		return fmt.Errorf("neighbours (background clients) require Pestle's own broker, started by the run")
 	}
@@ -135,7 +135,7 @@ func faultRunsIn(world string, t Target, kind faults.Kind) error {
 	spec, _ := faults.Find(kind) // the kind was validated earlier
 	switch {
 	case !spec.In(world):
-		return fmt.Errorf("the %s world cannot inject a %s fault", world, kind)
+		return fmt.Errorf("--world %s cannot inject a %s fault", world, kind)
 	case len(t.Running) > 0 && spec.Class == faults.OfNetwork && !spec.ByProxy():
 		return fmt.Errorf("the proxy for target.running works on connections, not packets, so it cannot inject a %s fault", kind)
 	}
@@ -149,7 +149,7 @@ func storageFailsIn(world string, t Target, kind faults.Kind) error {
 	spec, _ := faults.Find(kind) // the kind was validated earlier
 	onDisk := kind == faults.PowerLoss || (spec.Class == faults.OfDisk || spec.Class == faults.OfMedia) && !faults.BySignal(kind)
 	if world == WorldDocker && onDisk && !Own(t) {
-		return fmt.Errorf("the docker world injects a %s fault only into Pestle's own broker, not into %s; use the process world", kind, t.Kind)
+		return fmt.Errorf("--world docker injects a %s fault only into Pestle's own broker, not into %s; use --world process", kind, t.Kind)
 	}
 	return nil
 }
@@ -165,22 +165,22 @@ func Own(t Target) bool {
 func targetRunsIn(world string, t Target, network bool) (path string, err error) {
 	switch {
 	case !slices.Contains(worlds(), world):
-		return "worlds", fmt.Errorf("there is no world %q", world)
+		return "worlds", fmt.Errorf("%q is not a valid value of --world", world)
 	case world != WorldProcess && len(t.Running) > 0:
 		if t.Address != "" {
-			return "target.address", fmt.Errorf("the %s world cannot connect to an existing broker", world)
+			return "target.address", fmt.Errorf("--world %s cannot connect to an existing broker", world)
 		}
-		return "target.running", fmt.Errorf("the %s world cannot connect to an existing cluster", world)
+		return "target.running", fmt.Errorf("--world %s cannot connect to an existing cluster", world)
 	case world == WorldSim && !Own(t):
-		return "target.kind", fmt.Errorf("the sim world runs only Pestle's own broker, not %s", t.Kind)
+		return "target.kind", fmt.Errorf("the sim world (simulation) runs only Pestle's own broker, not %s", t.Kind)
 	case world == WorldSim && len(t.Flags) > 0:
-		return "target.flags", fmt.Errorf("the sim world starts no broker process, so it cannot pass flags to one")
+		return "target.flags", fmt.Errorf("the sim world (simulation) starts no broker process, so it cannot pass flags to one")
 	case world == WorldSim && t.Program != "":
-		return "target.program", fmt.Errorf("the sim world runs only the broker of this binary")
+		return "target.program", fmt.Errorf("the sim world (simulation) runs only the broker of this binary")
 	case world == WorldProcess && t.Disk != "":
-		return "target.disk", fmt.Errorf("the process world uses this machine's disk and cannot provide a %s disk", t.Disk)
+		return "target.disk", fmt.Errorf("the process world (real processes) uses this machine's disk and cannot provide a %s disk", t.Disk)
 	case world == WorldProcess && network:
-		return "network", fmt.Errorf("the process world cannot change the baseline behaviour of the network")
+		return "network", fmt.Errorf("the process world (real processes) cannot change how the network behaves when no fault is active")
 	}
 	return "", nil
 }

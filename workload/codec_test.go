@@ -160,10 +160,10 @@ func TestProducerState(t *testing.T) {
 		"an empty line":         {"producer-1-1, attempt\n\n", ProducerState{}, `line 2: expected <id>, …`},
 		"a long line":           {"producer-1-1, " + strings.Repeat("x", 300) + "\n", ProducerState{}, "line 1 has 315 bytes; the limit is 256"},
 		"another producer's":    {"producer-2-1, attempt\n", ProducerState{}, "line 1: producer-2-1 does not belong in the state file of producer-1"},
-		"ack of nothing":        {"producer-1-1, ack\n", ProducerState{}, "line 1: ack of producer-1-1, which was never attempted"},
+		"ack of nothing":        {"producer-1-1, ack\n", ProducerState{}, "line 1: message producer-1-1 is recorded as acknowledged, but was never attempted"},
 		"a counter left out":    {"producer-1-1, attempt\nproducer-1-3, attempt\n", ProducerState{}, "line 2: send attempt of producer-1-3 is out of sequence: the previous message number was 1"},
 		"acked twice":           {"producer-1-1, attempt\nproducer-1-1, ack\nproducer-1-1, ack\n", ProducerState{}, "line 3: second ack of producer-1-1"},
-		"tried after its ack":   {"producer-1-1, attempt\nproducer-1-1, ack\nproducer-1-1, attempt\n", ProducerState{}, "line 3: attempt of producer-1-1, which was already acknowledged"},
+		"tried after its ack":   {"producer-1-1, attempt\nproducer-1-1, ack\nproducer-1-1, attempt\n", ProducerState{}, "line 3: a send of producer-1-1 is recorded after the message was already acknowledged"},
 	} {
 		lines, err := ParseProducerLines([]byte(c.file))
 		var got ProducerState
@@ -227,7 +227,7 @@ func TestConsumerLines(t *testing.T) {
 		t.Errorf("written back as %q", back)
 	}
 	for _, bad := range []string{"producer-1-1, ", "producer-1-1, a b", "producer-1-1, a,b", "producer-1-1, é", "producer-1-1, " + strings.Repeat("0", 129)} {
-		if _, err := ParseConsumerLines([]byte(bad + "\n")); err == nil || !strings.HasPrefix(err.Error(), "line 1: expected a position after producer-1-1, ") {
+		if _, err := ParseConsumerLines([]byte(bad + "\n")); err == nil || !strings.HasPrefix(err.Error(), "line 1: expected an offset after producer-1-1, ") {
 			t.Errorf("%q: got %v", bad, err)
 		}
 	}

@@ -65,7 +65,7 @@ func NewConsumer(cfg ConsumerConfig, resume Resume) (*Consumer, error) {
 	case min(int64(cfg.Again), cfg.HangUpPermille, cfg.WorkPermille, cfg.WorkMax, cfg.TouchPermille, cfg.LatePermille, cfg.ReadyEvery, cfg.BreakEvery, cfg.DeafEvery, cfg.Reconnect) < 0 || cfg.DeafEvery > 0 && cfg.DeafFor < 1 || cfg.BreakEvery > 0 && cfg.BreakFor < 1:
 		return nil, fmt.Errorf("%s: again, hang_up_permille, work_permille, work_max, touch_permille, late_permille, ready_every, break_every, deaf_every and reconnect must not be negative; break_every requires break_for, and deaf_every requires deaf_for", cfg.Name)
 	case cfg.ForgetPermille+cfg.TouchPermille+cfg.LatePermille > 0 && (cfg.InFlight < 1 || cfg.MsgTimeout < 4):
-		return nil, fmt.Errorf("%s: in_flight is %d and msg_timeout is %d ns; both must be positive for a consumer that forgets, touches or answers late", cfg.Name, cfg.InFlight, cfg.MsgTimeout)
+		return nil, fmt.Errorf("%s: in_flight is %d and msg_timeout is %d ns; both must be positive for a consumer that ignores deliveries, extends their timeout (TOUCH) or responds late", cfg.Name, cfg.InFlight, cfg.MsgTimeout)
 	}
 	return &Consumer{cfg: cfg, resume: resume, work: newWork(cfg.ConsumerPlan, resume)}, nil
 }
@@ -114,7 +114,7 @@ func (c *Consumer) deliver(now int64, d Delivery, fx *Effects) {
 		line.ID = m.ID.String()
 	}
 	if err == nil && !validPosition(d.Position) {
-		err = fmt.Errorf("the target sent the position %.40q, which cannot be stored in a state file", d.Position)
+		err = fmt.Errorf("the broker sent the offset %.40q, which cannot be stored in a state file", d.Position)
 	}
 	if err == nil && d.Damage != "" {
 		err = errors.New(d.Damage)

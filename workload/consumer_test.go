@@ -156,7 +156,7 @@ func TestConsumer(t *testing.T) {
   history finish at 0000100000000009
   finish 4
 1003 deliver position
-  history malformed producer-1-7 at a, b attempts 1 the target sent the position "a, b", which cannot be stored in a state file
+  history malformed producer-1-7 at a, b attempts 1 the broker sent the offset "a, b", which cannot be stored in a state file
   history finish producer-1-7 at a, b
   finish 5
 `},

@@ -68,7 +68,7 @@ func ParseConsumerLines(file []byte) ([]ConsumerLine, error) {
 	var lines []ConsumerLine
 	err := eachStateLine(file, func(id ID, rest string) error {
 		if !validPosition(rest) {
-			return fmt.Errorf("expected a position after %s%s, not %.40q", id, stateSeparator, rest)
+			return fmt.Errorf("expected an offset after %s%s, not %.40q", id, stateSeparator, rest)
 		}
 		lines = append(lines, ConsumerLine{ID: id, Position: rest})
 		return nil
@@ -151,13 +151,13 @@ func (s *ProducerState) add(n int, only Ranges, l ProducerLine) error {
 		s.Acked.Add(c)
 	case open: // a retry
 	case c > s.Highest && l.Ack:
-		return fmt.Errorf("ack of %s, which was never attempted", l.ID)
+		return fmt.Errorf("message %s is recorded as acknowledged, but was never attempted", l.ID)
 	case c > s.Highest:
 		return fmt.Errorf("send attempt of %s is out of sequence: the previous message number was %d", l.ID, s.Highest)
 	case l.Ack:
 		return fmt.Errorf("second ack of %s", l.ID)
 	default:
-		return fmt.Errorf("attempt of %s, which was already acknowledged", l.ID)
+		return fmt.Errorf("a send of %s is recorded after the message was already acknowledged", l.ID)
 	}
 	return nil
 }

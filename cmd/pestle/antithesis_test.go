@@ -195,8 +195,8 @@ func TestStopFaultsByItsName(t *testing.T) {
 		{[]string{"soon"}, "", exitUsage, `stop-faults "soon": SECONDS must be a whole number from 1 to 3600`},
 		{[]string{"0"}, "", exitUsage, "must be a whole number"},
 		{nil, "", exitUsage, "missing argument SECONDS"},
-		{[]string{"5"}, "", exitHarness, "no Pestle run is active that could stop its faults: PESTLE_QUIET_DIR is not set"},
-		{[]string{"5"}, t.TempDir(), exitHarness, "is not the request directory of a run"},
+		{[]string{"5"}, "", exitHarness, "cannot stop faults: no Pestle run is active: PESTLE_QUIET_DIR is not set"},
+		{[]string{"5"}, t.TempDir(), exitHarness, "is not a run's directory for stop-faults requests"},
 	} {
 		cmd := exec.Command("stop-faults", c.args...)
 		cmd.Env = append(os.Environ(), "PESTLE_QUIET_DIR="+c.dir)

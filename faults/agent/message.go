@@ -184,13 +184,13 @@ func (r Request) Validate() error {
 	}
 	if r.Op == Shape {
 		if r.Shaping == nil {
-			return errors.New("shape: the shaping field is missing")
+			return errors.New("shape: the request is missing its shaping field")
 		}
 		return r.Shaping.validate()
 	}
 	if r.Op == Control {
 		if r.Relay == nil {
-			return errors.New("control: the relay field is missing")
+			return errors.New("control: the request is missing its relay field")
 		}
 		return r.Relay.validate()
 	}

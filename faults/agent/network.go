@@ -54,7 +54,7 @@ func (n Network) Can(f faults.Fault) (why string) {
 func (n Network) Impose(ctx context.Context, f faults.Fault, seed uint64) (Effect, error) {
 	orders := n.linkRequests(f, seed)
 	if len(orders) == 0 {
-		return Effect{}, errors.New("the fault affects no network link of this run")
+		return Effect{}, errors.New("cannot inject the network fault: it matches no link between the processes of this run")
 	}
 	answers, err := sendAll(ctx, orders)
 	if err != nil {

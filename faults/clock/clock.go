@@ -97,7 +97,7 @@ func Does(k faults.Kind) bool {
 }
 
 // ErrUnderWay means that another fault of the same kind is active and must be healed first.
-var ErrUnderWay = errors.New("is of the same kind and still active")
+var ErrUnderWay = errors.New("another fault of the same kind is still active")
 
 // Impose injects f, which must be a clock fault. Injecting the same fault again does
 // nothing. Impose returns ErrUnderWay if another fault of the same kind is active.
@@ -117,7 +117,7 @@ func (c *Clock) Impose(f faults.Fault) error {
 		if now.Ref == f.Ref {
 			return nil
 		}
-		return fmt.Errorf("inject %s (fault %d): fault %d %w; heal it first", f.Kind, f.Ref, now.Ref, ErrUnderWay)
+		return fmt.Errorf("inject %s (fault %d): %w; heal fault %d first", f.Kind, f.Ref, ErrUnderWay, now.Ref)
 	}
 	c.active[f.Kind] = f
 	right := *c.skewed

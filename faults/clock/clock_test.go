@@ -96,7 +96,7 @@ func TestRefusals(t *testing.T) {
 	}{
 		{faults.Fault{Ref: 2, Kind: faults.DiskFull}, "not a clock fault"},
 		{faults.Fault{Ref: 2, Kind: faults.ClockDrift, Drift: 200_000}, "drift is 200000; it must be between -100000 and 100000"},
-		{faults.Fault{Ref: 2, Kind: faults.ClockFreeze}, "fault 1 is of the same kind"},
+		{faults.Fault{Ref: 2, Kind: faults.ClockFreeze}, "another fault of the same kind is still active; heal fault 1 first"},
 	} {
 		if err := c.Impose(test.fault); err == nil || !strings.Contains(err.Error(), test.why) {
 			t.Errorf("%+v: %v, want %q", test.fault, err, test.why)

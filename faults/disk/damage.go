@@ -150,7 +150,7 @@ func (d *Disk) corrupt(list []corruption) error {
 func (d *Disk) overwrite(file uint64, sector int64, p []byte) error {
 	f, err := os.OpenFile(d.store.link(file), os.O_RDWR, 0)
 	if err != nil {
-		return fmt.Errorf("corrupt or restore a file: %w", err)
+		return fmt.Errorf("inject or undo the corruption of a file: %w", err)
 	}
 	size := d.m.Files[file].Size
 	_, err = f.WriteAt(p[:min(sectorSize, size-sector*sectorSize)], sector*sectorSize)

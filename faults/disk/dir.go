@@ -52,7 +52,7 @@ func Open(path string, o Options) (*Dir, error) {
 	d := &Dir{path: path}
 	d.Disk = Disk{options: o, store: d, unit: sectorSize, faults: map[faults.Kind]*fault{}, changed: make(chan struct{})}
 	if err := os.MkdirAll(d.hidden(""), 0o755); err != nil {
-		return nil, fmt.Errorf("create a directory for the fault file system: %w; the data directory must exist and be writable", err)
+		return nil, fmt.Errorf("create a directory for the fault-injecting file system: %w; the data directory must exist and be writable", err)
 	}
 	over, err := control.ToMend(path)
 	if err != nil {
@@ -271,7 +271,7 @@ func (d *Dir) adopt(name string) (uint64, error) {
 	}
 	file := d.m.LastID + 1
 	if err := os.Link(d.name(name), d.link(file)); err != nil {
-		return 0, fmt.Errorf("create a hard link to a file: %w; the fault file system needs hard links", err)
+		return 0, fmt.Errorf("create a hard link to a file: %w; the fault-injecting file system needs hard links", err)
 	}
 	return file, d.note(record{Adopt: &adopted{Name: name, File: file, Size: info.Size()}})
 }

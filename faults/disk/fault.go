@@ -36,7 +36,7 @@ func Does(k faults.Kind) bool {
 }
 
 // ErrUnderWay means that another fault of the same kind is active and must be healed first.
-var ErrUnderWay = errors.New("is of the same kind and still active")
+var ErrUnderWay = errors.New("another fault of the same kind is still active")
 
 // Impose injects the disk fault f. The seed determines all of its random choices. Injecting
 // the same fault again does nothing, and damage that it caused before a restart is left as
@@ -51,7 +51,7 @@ func (d *Disk) Impose(f faults.Fault, seed uint64) error {
 		if now.Ref == f.Ref {
 			return nil
 		}
-		return fmt.Errorf("inject %s (fault %d): fault %d %w; heal it first", f.Kind, f.Ref, now.Ref, ErrUnderWay)
+		return fmt.Errorf("inject %s (fault %d): %w; heal fault %d first", f.Kind, f.Ref, ErrUnderWay, now.Ref)
 	}
 	state := &fault{Fault: f, left: f.Count, draw: random.New(seed, string(f.Kind))}
 	d.faults[f.Kind] = state
@@ -72,7 +72,7 @@ func check(f faults.Fault) error {
 		return fmt.Errorf("inject %q: not a disk fault", f.Kind)
 	}
 	if f.Ref < 1 {
-		return fmt.Errorf("inject %s: ref is %d; faults are numbered from 1", f.Kind, f.Ref)
+		return fmt.Errorf("inject %s: the fault number (ref) is %d; faults are numbered from 1", f.Kind, f.Ref)
 	}
 	for _, p := range spec.Params {
 		if v := f.Value(p.Name); v < p.Min || v > p.Max {

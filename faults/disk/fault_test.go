@@ -414,7 +414,7 @@ func TestInvalidFaults(t *testing.T) {
 	}
 	r.impose(faults.Fault{Kind: faults.DiskFull})
 	r.impose(faults.Fault{Kind: faults.DiskFull}) // injecting the same fault twice is not an error
-	if err := r.d.Impose(faults.Fault{Ref: 2, Kind: faults.DiskFull}, 1); err == nil || !strings.Contains(err.Error(), "fault 1 is of the same kind") {
+	if err := r.d.Impose(faults.Fault{Ref: 2, Kind: faults.DiskFull}, 1); err == nil || !strings.Contains(err.Error(), "another fault of the same kind is still active; heal fault 1 first") {
 		t.Errorf("a second fault of a kind: %v", err)
 	}
 	if n, err := r.d.Lift(7); n != 0 || err != nil {

@@ -33,7 +33,7 @@ func readLedger(path string) (*medium, bool, error) {
 		return newMedium(), false, nil
 	}
 	if err != nil {
-		return nil, false, fmt.Errorf("read the fault file system's log of unsynced changes: %w", err)
+		return nil, false, fmt.Errorf("read the fault-injecting file system's log of unsynced changes: %w", err)
 	}
 	defer f.Close()
 	m, d := newMedium(), gob.NewDecoder(f)
@@ -50,7 +50,7 @@ func readLedger(path string) (*medium, bool, error) {
 func (l *ledger) rewrite(m *medium) error {
 	f, err := os.Create(l.path + ".new")
 	if err != nil {
-		return fmt.Errorf("create the fault file system's log of unsynced changes: %w", err)
+		return fmt.Errorf("create the fault-injecting file system's log of unsynced changes: %w", err)
 	}
 	if l.file != nil {
 		l.file.Close()
@@ -62,7 +62,7 @@ func (l *ledger) rewrite(m *medium) error {
 	}
 	l.compactAt = 2*l.size + rewriteAfter
 	if err := os.Rename(l.path+".new", l.path); err != nil {
-		return fmt.Errorf("create the fault file system's log of unsynced changes: %w", err)
+		return fmt.Errorf("create the fault-injecting file system's log of unsynced changes: %w", err)
 	}
 	return nil
 }
@@ -70,12 +70,12 @@ func (l *ledger) rewrite(m *medium) error {
 func (l *ledger) append(r *record) error {
 	l.buffer.Reset()
 	if err := l.encoder.Encode(r); err != nil {
-		return fmt.Errorf("encode a record for the fault file system's log of unsynced changes: %w", err)
+		return fmt.Errorf("encode a record for the fault-injecting file system's log of unsynced changes: %w", err)
 	}
 	n, err := l.file.Write(l.buffer.Bytes())
 	l.size += int64(n)
 	if err != nil {
-		return fmt.Errorf("write the fault file system's log of unsynced changes: %w", err)
+		return fmt.Errorf("write the fault-injecting file system's log of unsynced changes: %w", err)
 	}
 	return nil
 }

@@ -62,7 +62,7 @@ func (d *Dir) sweep() error {
 			continue
 		}
 		if err := os.Remove(d.hidden(e.Name())); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("clean up the directory of the fault file system: %w", err)
+			return fmt.Errorf("clean up the directory of the fault-injecting file system: %w", err)
 		}
 	}
 	return nil

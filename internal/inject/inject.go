@@ -62,7 +62,7 @@ func Lasts(k faults.Kind) bool {
 // OneShot provides the Sample and Heal methods of an Injector whose faults do not last.
 type OneShot struct{}
 
-var errOneShot = errors.New("this kind of fault is never sampled or healed")
+var errOneShot = errors.New("this kind of fault has no duration, so it cannot be checked for an effect later or healed")
 
 // Sample always fails.
 func (OneShot) Sample(context.Context, faults.Fault) (Effect, error) { return Effect{}, errOneShot }

@@ -278,7 +278,7 @@ func TestDamageNamesFileAndLine(t *testing.T) {
 	const attempt = `{"seq":2,"t":6,"src":"producer-1","ev":"attempt","id":"producer-1-1","try":1}` + "\n"
 	for name, c := range map[string]struct{ state, history, want string }{
 		"a damaged state line":   {"producer-1-1, attempt\nproducer-1-1\n", started, "STATE: line 2: expected <id>, …"},
-		"an impossible one":      {"producer-1-1, ack\n", started, "STATE: line 1: ack of producer-1-1, which was never attempted"},
+		"an impossible one":      {"producer-1-1, ack\n", started, "STATE: line 1: message producer-1-1 is recorded as acknowledged, but was never attempted"},
 		"a damaged history line": {"", started + "{}\n", `HISTORY:2: key "seq" is missing`},
 		"no state line":          {"", started + attempt, "HISTORY:2: attempt of producer-1-1 is missing from the state file"},
 		"contradicting lines": {"producer-1-1, attempt\nproducer-1-1, attempt\n",

@@ -41,7 +41,7 @@ func (l *runner) checkPrograms() error {
 			continue
 		}
 		if _, err := exec.LookPath(f.Program); err != nil {
-			return fmt.Errorf("the program of fault %d (%s): %w: %w", f.Ref, f.Kind, systems.ErrMissing, err)
+			return fmt.Errorf("find the binary that fault %d (%s) starts: %w: %w", f.Ref, f.Kind, systems.ErrMissing, err)
 		}
 	}
 	return nil
@@ -52,14 +52,14 @@ func (l *runner) checkPrograms() error {
 func (l *runner) cannotOperate(f faults.Fault) string {
 	_, reconfigurable := l.system.(systems.Reconfigurable)
 	if !reconfigurable && (f.Kind == faults.Add || f.Kind == faults.Remove || f.First != "" || f.Then == faults.ThenFinalize) {
-		return "the adapter of " + l.Plan.Target.Kind + " cannot change a running cluster"
+		return "Pestle's adapter for " + l.Plan.Target.Kind + " cannot change a running cluster"
 	}
 	if f.Kind != faults.Upgrade {
 		return ""
 	}
 	host, ok := l.Host.(Upgrader)
 	if !ok {
-		return "this world cannot start a broker with another binary"
+		return "the selected --world cannot start a broker with another binary"
 	}
 	first := cmp.Or(l.Plan.Target.Program, host.OwnProgram())
 	if !slices.ContainsFunc(l.Plan.Faults, func(o faults.Fault) bool {

@@ -108,7 +108,7 @@ func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 	}
 	if slices.ContainsFunc(l.Processes, func(p scenarios.Process) bool { return p.Role != faults.Broker }) {
 		if err := os.Symlink(h.program, site.Quiet); err != nil {
-			return fmt.Errorf("create the stop-faults command: %w", err)
+			return fmt.Errorf("create the command with which a user can stop the run's faults: %w", err)
 		}
 	}
 	h.makeVolumes()
@@ -231,7 +231,7 @@ func (h *Host) await(c *child, incarnation int, cmd *exec.Cmd) {
 	e := exitOf(c.name, incarnation, cmd.ProcessState, err)
 	if powerLost {
 		if err := h.spawner.cutPower(h.volumes[c.name]); err != nil {
-			e.Err = fmt.Errorf("simulate the power loss on its disk: %w", err)
+			e.Err = fmt.Errorf("simulate the power loss on the broker's disk: %w", err)
 		}
 	}
 	h.living.Done()
@@ -337,7 +337,7 @@ func (h *Host) Can(f faults.Fault) (why string) {
 	case f.Kind == faults.PowerLoss && h.powerLossErr != nil:
 		return "power-loss faults need a disk image for each broker, which requires root and loop devices: " + h.powerLossErr.Error()
 	case f.Kind != faults.PowerLoss && !disk.Does(f.Kind):
-		return fmt.Sprintf("the process world does not support %s faults", f.Kind)
+		return fmt.Sprintf("--world process does not support %s faults", f.Kind)
 	}
 	return ""
 }

@@ -99,7 +99,7 @@ func (h *Host) startAgent(process string) (*agent.Client, error) {
 		}
 		words, _ := driver.LastWords(log.Name())
 		select {
-		case h.exits <- driver.Exit{Process: process, Err: fmt.Errorf("its network agent exited unexpectedly (%s); its log ends: %s", cmd.ProcessState, words)}:
+		case h.exits <- driver.Exit{Process: process, Err: fmt.Errorf("the process's network agent exited unexpectedly (%s); its log ends: %s", cmd.ProcessState, words)}:
 		case <-h.ctx.Done():
 		}
 	})

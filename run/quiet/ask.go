@@ -18,7 +18,7 @@ import (
 const pollEvery = 10 * time.Millisecond
 
 // ErrNoHarness means that no running harness serves the request directory.
-var ErrNoHarness = errors.New("no Pestle run is active that could stop its faults")
+var ErrNoHarness = errors.New("cannot stop faults: no Pestle run is active")
 
 // ErrRefused means that the harness refused to stop faults.
 var ErrRefused = errors.New("the harness refused to stop the faults")
@@ -104,7 +104,7 @@ func removeIfExists(path string) error {
 func checkHarness(dir string) error {
 	file, err := os.Open(filepath.Join(dir, lockName))
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%w: %s is not the request directory of a run", ErrNoHarness, dir)
+		return fmt.Errorf("%w: %s is not a run's directory for stop-faults requests", ErrNoHarness, dir)
 	}
 	if err != nil {
 		return fmt.Errorf("check whether the harness is running: %w", err)

@@ -79,7 +79,7 @@ func (d *Desk) readRequest(name string) (Request, error) {
 		return r, err
 	}
 	if file.Schema != schema {
-		return r, fmt.Errorf("its schema version is %d, but this harness supports only %d", file.Schema, schema)
+		return r, fmt.Errorf("the request's schema version is %d, but this harness supports only %d", file.Schema, schema)
 	}
 	r.Seconds = file.Seconds
 	return r, checkSeconds(file.Seconds)

@@ -70,7 +70,7 @@ func decode(data []byte, into any) error {
 		return err
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return errors.New("more than one JSON value")
+		return errors.New("the file has more than one JSON value")
 	}
 	return nil
 }
@@ -88,14 +88,14 @@ func readSmall(path string) ([]byte, error) {
 		return nil, err
 	}
 	if !info.Mode().IsRegular() {
-		return nil, errors.New("it is not a regular file")
+		return nil, errors.New("the path is not a regular file")
 	}
 	data, err := io.ReadAll(io.LimitReader(file, maxFile+1))
 	if err != nil {
 		return nil, err
 	}
 	if len(data) > maxFile {
-		return nil, fmt.Errorf("it is longer than %d bytes", maxFile)
+		return nil, fmt.Errorf("the file is longer than %d bytes", maxFile)
 	}
 	return data, nil
 }

@@ -99,7 +99,7 @@ func TestADamagedRequest(t *testing.T) {
 		{"no number", `{"schema":1,"seconds":"ten"}`, "cannot unmarshal"},
 		{"zero", `{"schema":1,"seconds":0}`, "for 0 seconds: the duration must be between 1 and 3600"},
 		{"too many", `{"schema":1,"seconds":3601}`, "3601 seconds"},
-		{"another schema", `{"schema":2,"seconds":1}`, "its schema version is 2, but this harness supports only 1"},
+		{"another schema", `{"schema":2,"seconds":1}`, "the request's schema version is 2, but this harness supports only 1"},
 		{"an unknown key", `{"schema":1,"seconds":1,"kill":"all"}`, `unknown field "kill"`},
 		{"two values", `{"schema":1,"seconds":1}{}`, "more than one JSON value"},
 		{"too long", strings.Repeat(" ", maxFile+1), "longer than 4096 bytes"},

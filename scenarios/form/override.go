@@ -13,7 +13,7 @@ func Override(root *Node, path string, value *Node) error {
 	where, at := value.where, root
 	words := strings.Split(path, ".")
 	if len(words) > maxDepth {
-		return fmt.Errorf("%s: the path is longer than any key", where)
+		return fmt.Errorf("%s: the path is too long to name any key", where)
 	}
 	if strings.HasPrefix(path, extensionPrefix) {
 		return fmt.Errorf("%s: keys that start with %s are ignored, and aliases are already expanded; set the key that uses the value", where, extensionPrefix)
@@ -37,7 +37,7 @@ func Override(root *Node, path string, value *Node) error {
 			}
 			at = at.items[n]
 		default:
-			return fmt.Errorf("%s: %s is a value and has no key %q", where, done, word)
+			return fmt.Errorf("%s: %s is a single value, not a mapping, and has no key %q", where, done, word)
 		}
 	}
 	return nil

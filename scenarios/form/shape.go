@@ -175,7 +175,7 @@ func (k Key) Wanted() string {
 	case Offsets:
 		return "a duration in us, ms, s, m or h such as 300ms or -1.5s, or a range such as -2s..2s, " + k.Bounds()
 	case Rates:
-		return "whole messages per second such as 80/s or a range such as 20/s..80/s, " + k.Bounds()
+		return "a whole number of messages per second such as 80/s or a range such as 20/s..80/s, " + k.Bounds()
 	case Percent:
 		return "a percentage such as 1% or 0.5%, " + k.Bounds()
 	case Percents:

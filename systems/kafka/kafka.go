@@ -48,7 +48,7 @@ func New(t target.Target) *System { return &System{Target: t} }
 // the checker catches settings that lose messages.
 func (*System) Promises() systems.Promises {
 	return systems.Promises{Order: checker.OrderPartition, Not: map[string]string{
-		checker.AckFinality:      "an offset commit can be lost when the consumer that sent it fails",
+		checker.AckFinality:      "an offset commit can be lost when the consumer that sent it fails, so Kafka may redeliver a message that was already processed",
 		checker.AttemptsTruthful: "Kafka does not count deliveries",
 		checker.FlowControl:      "Kafka consumers fetch messages, so the broker enforces no in-flight limit",
 		checker.Refusals:         "Kafka rejects writes when too few replicas are in sync, which a slow machine can cause without any fault",

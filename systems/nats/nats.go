@@ -57,7 +57,7 @@ func (s System) Promises() systems.Promises {
 	not := map[string]string{
 		checker.AckFinality:      "NATS persists consumer acknowledgements asynchronously",
 		checker.Punctual:         "NATS redelivers a requeued message only at its next periodic check",
-		checker.AttemptsTruthful: "NATS also counts deliveries to pull requests that have already expired",
+		checker.AttemptsTruthful: "NATS's delivery count includes deliveries to expired pull (fetch) requests, which no consumer sees",
 		checker.FlowControl:      "NATS limits in-flight messages for each pull request, not for each connection",
 	}
 	if s.Size() > 1 { // a new leader does not mark messages that the old leader sent as redeliveries

@@ -36,7 +36,7 @@ const module = "github.com/nsqio/nsq"
 func (System) Promises() systems.Promises {
 	return systems.Promises{Order: checker.OrderNone, Not: map[string]string{
 		checker.MessageOrdering: "NSQ does not guarantee message order",
-		checker.AckFinality:     "NSQ does not persist finishes, so it may redeliver a message after any restart",
+		checker.AckFinality:     "NSQ does not persist consumer acknowledgements (FIN), so it may redeliver a message after any restart",
 		checker.NotEarly:        "NSQ drops a message's delay when nsqd restarts or its memory queue is full",
 		checker.Punctual:        "nsqd can take up to five seconds to start checking a new channel for due messages",
 	}}

@@ -243,7 +243,7 @@ func (s System) Kept(ctx context.Context, nodes []systems.Node, topic string, ea
 	leader := s.Survey(ctx, nodes, topic).Leader
 	i := slices.IndexFunc(nodes, func(n systems.Node) bool { return n.Name == leader })
 	if i < 0 {
-		return errors.New("the servers do not have exactly one primary")
+		return errors.New("expected exactly one primary among the Redis servers, but found none or several")
 	}
 	return withClient(nodes[i], func(c *redis.Client) error {
 		for from := "-"; ; {

@@ -90,7 +90,7 @@ func Capabilities() []CapabilitySpec {
 		{Replace, "replace a lost broker with a new one (the replace fault)", nil},
 		{Resize, "add brokers to a running cluster and remove them (the add and remove faults)", []string{"features.runbooks"}},
 		{Upgrade, "restart brokers with another binary (the upgrade fault)", nil},
-		{FeatureLevels, "start a cluster at an older feature level, and raise the level later (a fault with then: finalize)", []string{"target.level", "features.runbooks"}},
+		{FeatureLevels, "start a cluster at an older feature level (data format version), and raise the level later (a fault with then: finalize)", []string{"target.level", "features.runbooks"}},
 	}
 }
 
@@ -135,12 +135,12 @@ func (r Reasons) byKey() map[string]string {
 func thirdPartyLimits() Reasons {
 	return Reasons{
 		Ephemeral:     "Pestle tests ephemeral channels on its own broker only",
-		Maintenance:   "only Pestle's own broker can be asked to stop leading",
-		Tuning:        "it changes settings that only Pestle's own broker has",
+		Maintenance:   "only Pestle's own broker can be asked to hand over its leadership",
+		Tuning:        "the feature changes settings that only Pestle's own broker has",
 		OtherUsers:    "the background clients work only with Pestle's own broker",
-		Resize:        "Pestle adds and removes nodes only of its own broker",
+		Resize:        "Pestle can add and remove nodes only in a cluster of its own broker",
 		Upgrade:       "Pestle upgrades only its own broker",
-		FeatureLevels: "Pestle raises the feature level only of its own broker",
+		FeatureLevels: "Pestle can raise the feature level (data format version) only in a cluster of its own broker",
 	}
 }
 
@@ -199,7 +199,7 @@ func (t Target) Refuses(client string, needs ...Capability) (Refusal, bool) {
 // runningCannot returns the capabilities that every external cluster lacks.
 func runningCannot() Reasons {
 	return Reasons{}.
-		and("it needs brokers that Pestle starts itself", Tuning, OtherUsers, Wipe, Replace, Resize, Upgrade, FeatureLevels).
+		and("the feature needs brokers that Pestle starts itself", Tuning, OtherUsers, Wipe, Replace, Resize, Upgrade, FeatureLevels).
 		and("traffic between these brokers does not pass through Pestle's proxy", PeerLinks)
 }
 
@@ -209,7 +209,7 @@ func clientCannot(client string) Reasons {
 	switch client {
 	case goNSQ:
 		return Reasons{Forget: "go-nsq responds to every delivery"}.
-			and("go-nsq runs with its default behaviour", BadPublish, OtherTopics, NoHeartbeats, Unsubscribe, HangUp, StallReads)
+			and("Pestle uses the go-nsq client with its default behaviour and cannot change it", BadPublish, OtherTopics, NoHeartbeats, Unsubscribe, HangUp, StallReads)
 	case OverHTTP:
 		return Reasons{NoHeartbeats: "HTTP producers have no heartbeats"}
 	}

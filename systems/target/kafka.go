@@ -16,7 +16,7 @@ func kafka() Kind {
 				Name: "controller", About: "where the KRaft controller runs: in the brokers (brokers), or in a separate process that gets no faults (apart)", Choices: []string{"brokers", "apart"}, AtStart: true,
 				Cannot: map[string]Reasons{"apart": {MetadataLeader: "the controller is a separate process, which gets no faults"}},
 			},
-			{Name: "transactions", About: "whether producers use transactions and abort every tenth one; the value late-messages sends the aborted transaction's messages after the abort, the value late-ends repeats the abort during a later transaction, and the value late alternates between the two", Choices: []string{"no", "yes", "late", "late-messages", "late-ends"}},
+			{Name: "transactions", About: "whether producers use transactions and abort every tenth one. Three values also imitate delayed requests: late-messages sends the aborted transaction's messages after the abort, late-ends repeats the abort during a later transaction, and late alternates between the two", Choices: []string{"no", "yes", "late", "late-messages", "late-ends"}},
 			{Name: "partitions", About: "the number of partitions of the topic; order is checked within each", Least: 1, Most: 64},
 		},
 		Can: []Capability{Batch, Credit, LateSubscriber, LateChannel, Leader, MetadataLeader, PeerLinks},

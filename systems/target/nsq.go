@@ -25,7 +25,7 @@ func nsq() Kind {
 		Standalone: true,
 		Can:        append(nsqProtocol(), Wipe),
 		Cannot: thirdPartyLimits().
-			and("nsqd nodes are independent, so there are no leaders or followers; give the fault target: broker", Leader, MetadataLeader).
+			and("nsqd nodes are independent, so there are no leaders or followers; set the fault's target to broker", Leader, MetadataLeader).
 			and("nsqd nodes do not connect to each other; use a silence fault to cut a broker off from its clients", PeerLinks).
 			and("nsqd nodes are independent, so there is no cluster for a new node to join", Replace),
 	}

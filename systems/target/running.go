@@ -89,7 +89,7 @@ func (t Target) checkStandalone(k Kind) (key, why string) {
 	case t.HTTP == "":
 		return key, "also needs target.http, because Pestle reads the broker's backlog from its HTTP API"
 	case len(t.Running) > 1 || len(t.Running) == 1 && (t.Running[0].Address != t.Address || t.Running[0].HTTP != t.HTTP):
-		return key, "cannot be used with target.running; list every broker there"
+		return key, "cannot be used with target.running; list every broker under target.running"
 	}
 	return "", ""
 }

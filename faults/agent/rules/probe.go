@@ -59,7 +59,7 @@ func probe(rule ...expr.Any) error {
 	case errors.Is(err, unix.EPERM):
 		return fmt.Errorf("%w: this requires root, with CAP_NET_ADMIN in this network namespace", err)
 	case errors.Is(err, unix.ENOENT), errors.Is(err, unix.EOPNOTSUPP), errors.Is(err, unix.EPROTONOSUPPORT):
-		return fmt.Errorf("%w: the kernel was built without it", err)
+		return fmt.Errorf("%w: the kernel was built without this netfilter feature", err)
 	}
 	return err
 }

@@ -22,8 +22,8 @@ type Way string
 // The queueing mechanisms. NoQueue is the zero value.
 const (
 	NoQueue     Way = ""
-	NativeQueue Way = "native" // nftables' own expression, CONFIG_NFT_QUEUE
-	TargetQueue Way = "xt"     // iptables' target, CONFIG_NETFILTER_XT_TARGET_NFQUEUE and CONFIG_NFT_COMPAT
+	NativeQueue Way = "native" // uses the nftables queue expression, which requires CONFIG_NFT_QUEUE
+	TargetQueue Way = "xt"     // uses the iptables NFQUEUE target, which requires CONFIG_NETFILTER_XT_TARGET_NFQUEUE and CONFIG_NFT_COMPAT
 )
 
 // queueRevision is the revision of the NFQUEUE target that has the bypass flag.

@@ -76,7 +76,7 @@ func probeDiscipline(build func(netlink.QdiscAttrs) netlink.Qdisc) error {
 	case err == nil:
 		return netlink.QdiscDel(discipline)
 	case errors.Is(err, unix.ENOENT), errors.Is(err, unix.EOPNOTSUPP):
-		return fmt.Errorf("%w: the kernel was built without it, or its module is not loaded: modprobe sch_%s on the host", err, discipline.Type())
+		return fmt.Errorf("%w: the kernel was built without this queueing discipline, or its module is not loaded; run modprobe sch_%s on the host", err, discipline.Type())
 	case errors.Is(err, unix.EEXIST):
 		return fmt.Errorf("%w: the loopback device already has another queueing discipline", err)
 	}

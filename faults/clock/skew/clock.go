@@ -43,7 +43,7 @@ func New(t, wall int64) *Clock { return &Clock{since: t, wall: wall, rate: milli
 // elapsed returns how many ns the clock has advanced between its last change and t.
 func (c *Clock) elapsed(t int64) int64 {
 	if t < c.since {
-		panic(fmt.Sprintf("clock: read at %d ns, before its last change at %d ns", t, c.since))
+		panic(fmt.Sprintf("clock: the skewed clock was read at %d ns, before its last change at %d ns", t, c.since))
 	}
 	if c.frozen {
 		return 0

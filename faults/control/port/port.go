@@ -65,7 +65,7 @@ func (p *port) impose(w http.ResponseWriter, r *http.Request) {
 	}
 	f := ask.Fault
 	if f.Ref < 1 {
-		refuse(w, http.StatusBadRequest, fmt.Errorf("ref is %d; faults are numbered from 1", f.Ref))
+		refuse(w, http.StatusBadRequest, fmt.Errorf("the fault number (ref) is %d; faults are numbered from 1", f.Ref))
 		return
 	}
 	if p.refuseIfPowerLost(w) {

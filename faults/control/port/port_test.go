@@ -95,7 +95,7 @@ func TestRefusals(t *testing.T) {
 	}{
 		{"POST", "/impose", `{"fault":{"ref":1,"kind":"disk-slow","factor":3},"seed":1}`, 200, "{}"},
 		{"POST", "/impose", `{"fault":{"ref":1,"kind":"disk-slow","factor":3},"seed":1}`, 200, "{}"},
-		{"POST", "/impose", `{"fault":{"ref":2,"kind":"disk-slow","factor":3},"seed":1}`, 409, "heal it first"},
+		{"POST", "/impose", `{"fault":{"ref":2,"kind":"disk-slow","factor":3},"seed":1}`, 409, "heal fault 1 first"},
 		{"POST", "/impose", `{"fault":{"ref":2,"kind":"disk-stuck"},"sead":1}`, 400, "unknown field"},
 		{"POST", "/impose", `{"fault":{"ref":2,"kind":"partition"}}`, 400, "not a disk or clock fault"},
 		{"POST", "/impose", `{"fault":{"ref":2,"kind":"clock-drift","drift":1000000}}`, 400, "it must be between -100000 and 100000"},

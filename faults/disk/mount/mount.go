@@ -46,7 +46,7 @@ func Over(dir string, d *disk.Loose) (*Mount, error) {
 	}
 	m := &Mount{dir: dir, below: below, disk: d, known: map[uint64]*fs.Inode{}, directories: map[*directory]bool{}}
 	if err := m.serve(); err != nil {
-		return nil, errors.Join(fmt.Errorf("mount the fault file system on %s: %w", dir, err), below.Close())
+		return nil, errors.Join(fmt.Errorf("mount the fault-injecting file system on %s: %w", dir, err), below.Close())
 	}
 	d.OnSpoiled(m.invalidate)
 	return m, nil

@@ -9,7 +9,7 @@ import (
 	"pestle/faults/disk"
 )
 
-var errNotLinux = errors.New("the fault file system requires Linux")
+var errNotLinux = errors.New("the fault-injecting file system requires Linux")
 
 // Mount is a stub: fault-injecting mounts require Linux.
 type Mount struct{}
