@@ -95,13 +95,13 @@ func missedDetail(f faults.Fault, e faults.Entry, reason faults.Reason) string {
 func describeTrigger(after faults.Event) string {
 	switch {
 	case after.Point != "":
-		return "the fault's trigger waits for the code point " + after.Point
+		return "the fault waits for the code point " + after.Point
 	case after.Fault > 0:
-		return fmt.Sprintf("the fault's trigger waits for fault %d to take effect", after.Fault)
+		return fmt.Sprintf("the fault waits for fault %d to take effect", after.Fault)
 	case after.Acks > 0:
-		return "the fault's trigger waits for more acks"
+		return "the fault waits for more acks"
 	}
-	return "the fault's trigger waits for more send attempts"
+	return "the fault waits for more send attempts"
 }
 
 // Add adds counts, such as those of another run, to the summary.

@@ -171,7 +171,7 @@ func TestAdviceCanBeFollowed(t *testing.T) {
 		{"a ring", "target: {kind: nats, nodes: 3}\nfaults: [{kind: partition, shape: ring, target: broker, for: 1s}]", "use another shape", "target.nodes", []string{"faults.0.shape=bridge"}},
 		{"allowed targets", "target: {kind: nsq, nodes: 3}\nfaults: [{kind: kill, target: leadr, for: 1s}]", "majority", "leader", []string{"faults.0.target=majority"}},
 		{"not-early on a log", "target: {kind: kafka}\nproperties: [not-early]", "remove not-early from properties", "workload.defer", []string{"properties=[no-data-loss]"}},
-		{"not-early without deferrals", "target: {kind: nats}\nproperties: [not-early]", "set requeue and requeue_delay", "workload.defer",
+		{"not-early without deferrals", "target: {kind: nats}\nproperties: [not-early]", "set a channel's requeue and requeue_delay", "workload.defer",
 			[]string{"workload.channels.1.requeue=1%", "workload.channels.1.requeue_delay=1s"}},
 		{"a fault longer than any gap", "faults: [{kind: pause, target: broker, for: 40s}]", "when: last", "make chaos longer", []string{"faults.0.when=last"}},
 		{"a chaos shorter than two windows", "phases: {chaos: 10s}\nfaults: []", "phases.quiet.every and phases.quiet.for", "every shorter", []string{"phases.quiet={every: 5s, for: 3s}"}},
