@@ -63,12 +63,12 @@ func (r *Run) readNotes() {
 	r.Orderly = map[int]bool{}
 	for _, f := range r.Faults {
 		r.Orderly[f.Ref] = f.Note == "exit status 0"
-		r.Met.Doubled += counted(f.Note, "doubled")
-		r.Met.Damaged += counted(f.Note, "damaged")
+		r.Met.Doubled += counted(f.Note, "duplicated")
+		r.Met.Damaged += counted(f.Note, "corrupted")
 	}
 }
 
-var counters = regexp.MustCompile(`(\d+) (doubled|damaged)`)
+var counters = regexp.MustCompile(`(\d+) (duplicated|corrupted)`)
 
 // counted returns the number in front of the given word in a fault log note, or 0 if the
 // word does not occur.

@@ -15,21 +15,21 @@ func clusterRows() []Row {
 	return []Row{
 		{
 			Fault: faults.Fault{Kind: faults.Duplicate, Target: one, For: 1500 * millisecond, Rate: 500},
-			Says:  "packets come twice, and nobody notices",
+			Says:  "packets are duplicated, and clients are not affected",
 			Seen: func(r *Run, w Window) error {
 				if r.Met.Doubled == 0 {
-					return errors.New("no packet came twice")
+					return errors.New("no packet was duplicated")
 				}
 				return errors.Join(works(r, w.From, w.To, both()...), stayedConnected(r, w.Asked, w.Ended, both()...), notRestarted(r, w))
 			},
 		},
 		{
 			Fault: faults.Fault{Kind: faults.Corrupt, Target: one, For: 1500 * millisecond, Rate: 200},
-			Says:  "bits turn in what brokers send each other, and nothing damaged is delivered",
+			Says:  "bits are flipped in the packets between brokers, and no corrupted message is delivered",
 			Rest:  3 * second,
 			Seen: func(r *Run, w Window) error {
 				if r.Met.Damaged == 0 {
-					return errors.New("no bit has turned")
+					return errors.New("no packet was corrupted")
 				}
 				return errors.Join(intact(r), notRestarted(r, w), resumes(r, w, both()...))
 			},
