@@ -27,7 +27,7 @@ type Salvage struct {
 	damages   []string
 	doubts    int              // Number of damaged ranges so far whose content is unknown.
 	end       journal.Position // End of the last file that has data.
-	tail      []byte           // What follows end in its file.
+	tail      []byte           // Bytes of that file after its last valid batch.
 	last      uint64           // Number of the last file that was fed.
 	lastSize  int              // Size of that file in bytes.
 	newer     error            // Set if a record was written by a newer release.

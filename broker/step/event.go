@@ -202,7 +202,7 @@ type Request struct {
 	Address string
 	Undo    bool
 	Brief   bool  // For ReqStats, omit Topics and Producers, whose cost grows with the load.
-	Range   Range // What a backup request is about. ReqBarrier and ReqCheckpoint use only Range.Group.
+	Range   Range // The group and messages that a backup request reads. ReqBarrier and ReqCheckpoint use only Range.Group.
 	Lossy   bool  // ReqCopy returns zeros for an unreadable body instead of failing.
 }
 
