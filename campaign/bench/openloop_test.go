@@ -3,6 +3,7 @@ package bench
 import (
 	"bytes"
 	"context"
+	"io"
 	"net"
 	"strings"
 	"testing"
@@ -52,11 +53,21 @@ func converse(sock net.Conn, answer func(publish int) []byte) {
 		for ; publishes < bytes.Count(in, []byte("PUB topic\n")); publishes++ {
 			out := answer(publishes)
 			if out == nil {
+				hangUp(sock)
 				return
 			}
 			_, _ = sock.Write(out)
 		}
 	}
+}
+
+// hangUp ends the connection so that the client reads every response and then EOF. Closing a
+// socket that has unread input would reset the connection instead.
+func hangUp(sock net.Conn) {
+	if tcp, ok := sock.(*net.TCPConn); ok {
+		_ = tcp.CloseWrite() // a failure shows up as a missing EOF
+	}
+	_, _ = io.Copy(io.Discard, sock) // until the client closes its end
 }
 
 func frame(kind nsq.FrameType, text string) []byte { return nsq.AppendFrame(nil, kind, []byte(text)) }
@@ -85,7 +96,7 @@ func TestLatencyIncludesQueueingBehindASlowResponse(t *testing.T) {
 		t.Fatalf("%d answers, %v", got.answers.TotalCount(), err)
 	}
 	if least := time.Duration(got.answers.Min()); least < pause-load.For-time.Millisecond { // allow for the histogram's three-digit precision
-		t.Errorf("one of them is counted with %v, and none was answered within %v", least, pause-load.For)
+		t.Errorf("the smallest recorded latency is %v, although no response arrived within %v", least, pause-load.For)
 	}
 }
 
@@ -130,7 +141,7 @@ func TestFailedPublishesAreCountedWithAReason(t *testing.T) {
 				t.Errorf("%d acked, %d failed, %v; want %d of 20 acked", got.answers.TotalCount(), got.failed, err, test.acked)
 			}
 			if !strings.Contains(got.why, test.why) {
-				t.Errorf("it is told that %q, want %q", got.why, test.why)
+				t.Errorf("the reason is %q, want %q", got.why, test.why)
 			}
 		})
 	}
@@ -140,6 +151,6 @@ func TestALoadEndsWhenItIsCancelled(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	address := broker(t, func(int) []byte { cancel(); return frame(nsq.FrameResponse, "OK") })
 	if _, err := send(ctx, address, "topic", Load{Rate: 100, Size: 1, For: time.Hour, Connections: 1}); err == nil {
-		t.Error("it does not tell that it was cancelled")
+		t.Error("send returned no error after the context was cancelled")
 	}
 }
