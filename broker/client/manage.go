@@ -25,20 +25,24 @@ func (c *Clients) manage(now step.Time, r *step.Request, fx *step.Effects) {
 		fx.Reply(r.ID, "CHANNEL_NOT_FOUND", fmt.Sprintf("topic %s has no channel %s", r.Topic, r.Channel))
 		return
 	}
-	op := &operation{kind: opDelete, http: true, request: r.ID, end: state.Deletion{Partition: t.Partition, Channel: info.ID}}
-	p := proposal.Proposal{Kind: state.KindDelete, Payload: op.end.Encode(), Essential: true}
-	if r.Kind != step.ReqDelete {
-		op.kind = opManage
-		verb := uint8(state.ControlEmpty)
-		switch r.Kind {
-		case step.ReqPause:
-			verb = state.ControlPause
-		case step.ReqResume:
-			verb = state.ControlResume
-		}
-		p.Group, p.Kind, p.Payload = t.Group, state.KindControl, state.Control{Verb: verb, Partition: t.Partition, Channel: info.ID}.Encode()
+	if r.Kind == step.ReqDelete {
+		op := &operation{kind: opDelete, http: true, request: r.ID, end: state.Deletion{Partition: t.Partition, Channel: info.ID}}
+		c.startWithProposal(now, op, proposal.Proposal{Kind: state.KindDelete, Payload: op.end.Encode(), Essential: true}, fx)
+		return
 	}
-	c.startWithProposal(now, op, p, fx)
+	verb := uint8(state.ControlEmpty)
+	switch r.Kind {
+	case step.ReqPause:
+		verb = state.ControlPause
+	case step.ReqResume:
+		verb = state.ControlResume
+	}
+	var entries []proposal.Proposal
+	for _, x := range t.Placements {
+		e := state.Control{Verb: verb, Partition: x.Partition, Channel: info.ID}
+		entries = append(entries, proposal.Proposal{Group: x.Group, Kind: state.KindControl, Payload: e.Encode(), Essential: true})
+	}
+	c.proposeAll(now, entries, replyTo(r), fx)
 }
 
 // create handles an HTTP request to create a topic or channel. It proposes an entry even if

@@ -45,6 +45,16 @@ type operation struct {
 
 	http    bool // the operation came from an HTTP request
 	request step.RequestID
+	whole   *fanOut // the request that this operation is a part of, or nil
+}
+
+// respond sends the response to an operation that came from an HTTP request.
+func (op *operation) respond(code, text string, fx *step.Effects) {
+	if op.whole != nil {
+		op.whole.partDone(code, text, fx)
+		return
+	}
+	fx.Reply(op.request, code, text)
 }
 
 func (c *Clients) publish(now step.Time, cn *Conn, command nsq.Command, fx *step.Effects) {
@@ -187,7 +197,7 @@ func (c *Clients) advance(now step.Time, op *operation, fx *step.Effects) (over 
 	if p.Channel(info.ID) == nil {
 		return c.openOnPartition(op, t, p, info, fx)
 	}
-	ch := c.delivery.Channels[info.ID]
+	ch := c.delivery.Channel(p.ID, info.ID)
 	if ch.Leaving != 0 && ch.Leaving == info.JoinOf(c.Config.Node).Number {
 		return false // wait until this node's pending removal from the ephemeral channel is applied, then register again
 	}
@@ -227,7 +237,7 @@ func (c *Clients) mayPropose(op *operation, group uint32, size int, essential bo
 func (c *Clients) createTopic(op *operation, fx *step.Effects) (over bool) {
 	if op.kind == opCreateChannel {
 		c.Deadlines.Cancel(&op.timer)
-		fx.Reply(op.request, "TOPIC_NOT_FOUND", "there is no topic "+op.topic)
+		op.respond("TOPIC_NOT_FOUND", "there is no topic "+op.topic, fx)
 		return true
 	}
 	if c.Meta.Full() {
@@ -368,7 +378,7 @@ func (c *Clients) succeed(op *operation, fx *step.Effects) {
 	}
 	c.finish(op)
 	if op.http {
-		fx.Reply(op.request, "", "")
+		op.respond("", "", fx)
 		return
 	}
 	if cn := c.Conns[op.conn]; cn != nil && !cn.dead {
@@ -381,7 +391,7 @@ func (c *Clients) succeed(op *operation, fx *step.Effects) {
 func (c *Clients) deny(op *operation, code, why string, fx *step.Effects) {
 	if op.http {
 		c.finish(op)
-		fx.Reply(op.request, code, why)
+		op.respond(code, why, fx)
 		return
 	}
 	c.fail(op, code+" "+why, fx)
@@ -392,7 +402,7 @@ func (c *Clients) deny(op *operation, code, why string, fx *step.Effects) {
 func (c *Clients) fail(op *operation, why string, fx *step.Effects) {
 	c.finish(op)
 	if op.http {
-		fx.Reply(op.request, "EXITING", why)
+		op.respond("EXITING", why, fx)
 		return
 	}
 	cn := c.Conns[op.conn]

@@ -94,7 +94,7 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 		}
 	case state.KindChannelClose, state.KindMigrated:
 		c.clients.Ended(done.Ended, fx)
-		c.delivery.DropChannels(done.Closed, fx)
+		c.delivery.DropChannels(p, done.Closed, fx)
 		if p != nil {
 			c.clients.WorkOn(now, p.Topic, done.Ended.Channel, "", fx)
 		}

@@ -373,7 +373,7 @@ func TestAttemptsStopAtTheLargestNumber(t *testing.T) {
 	c := r.consumer("t", "ch", 1)
 	r.dial().publish("t", "a")
 	id := c.deliveries()[0].ID
-	r.core.delivery.Channels[1].Items[0].Attempts = state.MaxAttempts - 2 // Skip ahead instead of delivering the message that many times.
+	r.core.delivery.Channel(1, 1).Items[0].Attempts = state.MaxAttempts - 2 // Skip ahead instead of delivering the message that many times.
 	for _, want := range []uint16{state.MaxAttempts - 1, state.MaxAttempts, state.MaxAttempts} {
 		c.Requeue(id, 0)
 		if n := c.deliveries()[0]; n.Attempts != want {

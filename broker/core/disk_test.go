@@ -390,8 +390,8 @@ func TestMemoryIsGivenBack(t *testing.T) {
 	finishAll(c)
 	r.pass(second)
 	part := r.core.Groups[0].Partitions[0]
-	if r.core.writer.Cache.Size != 0 || part.Messages.Count() != 0 || len(r.core.delivery.Channels[1].Items) != 0 {
-		t.Errorf("kept: %d bytes, %d messages, %d items", r.core.writer.Cache.Size, part.Messages.Count(), len(r.core.delivery.Channels[1].Items))
+	if r.core.writer.Cache.Size != 0 || part.Messages.Count() != 0 || len(r.core.delivery.Channel(1, 1).Items) != 0 {
+		t.Errorf("kept: %d bytes, %d messages, %d items", r.core.writer.Cache.Size, part.Messages.Count(), len(r.core.delivery.Channel(1, 1).Items))
 	}
 	if ch := part.Channels[0]; ch.Attempts.Len() != 0 || ch.Due.Len() != 0 || len(ch.Finished.Spans()) != 1 {
 		t.Errorf("kept of the channel: %+v", ch)

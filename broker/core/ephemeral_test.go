@@ -121,7 +121,7 @@ func TestChannelGoesWhileBodiesAreRead(t *testing.T) {
 			t.Fatal("nothing is read: nothing was tested")
 		}
 	}
-	r.core.clients.ProposeClose(r.core.Meta.ByName["t"], r.core.delivery.Channels[1].State.ID)
+	r.core.clients.ProposeClose(r.core.Meta.ByName["t"], r.core.delivery.Channel(1, 1).State.ID)
 	reads := r.reads
 	r.reads = nil // Simulate a slow disk.
 	r.dial().publish("t", "d")

@@ -198,7 +198,7 @@ func (s *Salvage) Finish() Salvaged {
 	meta := s.group(0, 0)
 	meta.applyUpTo(index.End)
 	for _, t := range meta.meta.Topics {
-		for _, x := range t.Placements() {
+		for _, x := range t.Placements {
 			s.group(x.Group, 0)
 		}
 	}

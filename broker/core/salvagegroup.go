@@ -337,7 +337,7 @@ func (g *salvagedGroup) finish(id uint32, meta *state.Metadata) {
 	g.applyUpTo(index.End)
 	g.mergeCopies()
 	for _, t := range meta.Topics {
-		for _, x := range t.Placements() {
+		for _, x := range t.Placements {
 			if x.Group != id {
 				continue
 			}

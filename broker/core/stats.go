@@ -118,7 +118,7 @@ func (c *Core) topicStats(t *state.Topic, channelName string) step.TopicStats {
 	}
 	for _, shared := range p.Channels {
 		if t.Has(shared.ID) && (channelName == "" || channelName == shared.Name) {
-			s.Channels = append(s.Channels, c.delivery.Channels[shared.ID].Stats())
+			s.Channels = append(s.Channels, c.delivery.Channel(p.ID, shared.ID).Stats())
 		}
 	}
 	return s

@@ -54,7 +54,7 @@ type Channel struct {
 func (c *Delivery) OpenChannels(now step.Time, p *state.Partition) {
 	c.Work.Add(1 + len(p.Channels))
 	for _, shared := range p.Channels {
-		if c.Channels[shared.ID] == nil {
+		if c.Channel(p.ID, shared.ID) == nil {
 			c.OpenChannel(now, shared, p)
 		}
 	}
@@ -63,7 +63,7 @@ func (c *Delivery) OpenChannels(now step.Time, p *state.Partition) {
 // OpenChannel creates the node-local state for a channel that was just opened.
 func (c *Delivery) OpenChannel(now step.Time, shared *state.Channel, p *state.Partition) {
 	ch := &Channel{core: c, State: shared, part: p, group: c.GroupOf(p)}
-	c.Channels[shared.ID] = ch
+	c.Channels[ch.Key()] = ch
 	c.awaitClients(ch)
 	if c.consensus.Replica(ch.group).Leads {
 		c.startDelivery(ch)
@@ -108,14 +108,14 @@ func (c *Delivery) cancelDelivery(ch *Channel) {
 	c.Deadlines.Cancel(&ch.retry)
 	c.Deadlines.Cancel(&ch.resume)
 	c.Deadlines.Cancel(&ch.pending.timer)
-	delete(c.unwritten, ch.State.ID)
+	delete(c.unwritten, ch.Key())
 }
 
-// DropChannels discards the node-local state of channels that were closed.
-func (c *Delivery) DropChannels(closed []*state.Channel, fx *step.Effects) {
+// DropChannels discards the node-local state of channels that were closed on a partition.
+func (c *Delivery) DropChannels(p *state.Partition, closed []*state.Channel, fx *step.Effects) {
 	c.Work.Add(len(closed))
 	for _, shared := range closed {
-		c.dropChannel(c.Channels[shared.ID], fx)
+		c.dropChannel(c.Channel(p.ID, shared.ID), fx)
 	}
 }
 
@@ -126,7 +126,7 @@ func (c *Delivery) dropChannel(ch *Channel, fx *step.Effects) {
 	}
 	c.cancelDelivery(ch)
 	c.Deadlines.Cancel(&ch.empty)
-	delete(c.Channels, ch.State.ID)
+	delete(c.Channels, ch.Key())
 }
 
 // park schedules a message for delivery at the given time on the group's clock, instead of
@@ -388,7 +388,7 @@ func (ch *Channel) loadPageIfNeeded(m index.Message, fx *step.Effects) bool {
 	c, offset := ch.core, m.Offset
 	ch.locating = true
 	c.writer.LoadPage(m.Unread, fx, func(fx *step.Effects) {
-		if ch.locating = false; !ch.leads || c.Channels[ch.State.ID] != ch {
+		if ch.locating = false; !ch.leads || c.Channels[ch.Key()] != ch {
 			return
 		}
 		c.Wake(ch)
@@ -442,7 +442,7 @@ func (c *Delivery) Published(now step.Time, done state.Applied, o consensus.Outc
 	}
 	c.Work.Add(len(p.Channels))
 	for _, shared := range p.Channels {
-		ch := c.Channels[shared.ID]
+		ch := c.Channel(p.ID, shared.ID)
 		if !ch.leads {
 			continue
 		}
@@ -462,9 +462,9 @@ func (c *Delivery) Controlled(now step.Time, done state.Applied, o consensus.Out
 		panic("delivery: " + err.Error()) // unreachable: the same payload was just applied
 	}
 	if p := done.Partition; p != nil {
-		c.DropChannels(done.Closed, fx)
+		c.DropChannels(p, done.Closed, fx)
 		for _, shared := range c.targets(p, e.Channel) {
-			ch := c.Channels[shared.ID]
+			ch := c.Channel(p.ID, shared.ID)
 			if !ch.leads {
 				continue
 			}

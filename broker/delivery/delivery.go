@@ -17,13 +17,13 @@ type Delivery struct {
 	writer    *storage.Writer
 	consensus *consensus.Consensus
 
-	Channels  map[uint32]*Channel // node-local state of every channel, by channel ID
-	reads     map[uint64]*item    // deliveries whose body is being read from disk, by request ID
-	unwritten map[uint32]*Channel // channels with delivery progress that is not proposed yet, by channel ID
-	awake     []*Channel          // channels that Run must check for deliverable messages
-	unparked  []*Channel          // channels whose deferred messages this new leader has yet to schedule
-	parking   step.Deadline       // fires when the next batch of deferred messages should be scheduled
-	budget    int                 // how many more messages may be handled in the event loop step that began at budgetAt
+	Channels  map[Key]*Channel // node-local state of every channel on every partition
+	reads     map[uint64]*item // deliveries whose body is being read from disk, by request ID
+	unwritten map[Key]*Channel // channels with delivery progress that is not proposed yet
+	awake     []*Channel       // channels that Run must check for deliverable messages
+	unparked  []*Channel       // channels whose deferred messages this new leader has yet to schedule
+	parking   step.Deadline    // fires when the next batch of deferred messages should be scheduled
+	budget    int              // how many more messages may be handled in the event loop step that began at budgetAt
 	budgetAt  int64
 }
 
@@ -31,7 +31,7 @@ type Delivery struct {
 func New(loop *step.Loop, shared *state.Shared, writer *storage.Writer, consensus *consensus.Consensus) *Delivery {
 	return &Delivery{
 		Loop: loop, Shared: shared, writer: writer, consensus: consensus,
-		Channels: map[uint32]*Channel{}, reads: map[uint64]*item{}, unwritten: map[uint32]*Channel{},
+		Channels: map[Key]*Channel{}, reads: map[uint64]*item{}, unwritten: map[Key]*Channel{},
 		budget: stepBudget,
 	}
 }
@@ -40,7 +40,7 @@ func New(loop *step.Loop, shared *state.Shared, writer *storage.Writer, consensu
 func (c *Delivery) Gained(now step.Time, group uint32) {
 	for _, p := range c.Group(group).Partitions {
 		for _, shared := range p.Channels {
-			c.startDelivery(c.Channels[shared.ID])
+			c.startDelivery(c.Channel(p.ID, shared.ID))
 		}
 	}
 	c.parkSome(now)
@@ -51,7 +51,7 @@ func (c *Delivery) Lost(group uint32, fx *step.Effects) {
 	for _, p := range c.Group(group).Partitions {
 		c.Work.Add(1 + len(p.Channels))
 		for _, shared := range p.Channels {
-			c.stopDelivery(c.Channels[shared.ID], fx)
+			c.stopDelivery(c.Channel(p.ID, shared.ID), fx)
 		}
 	}
 }
@@ -66,11 +66,11 @@ func (c *Delivery) Replaced(group uint32, fx *step.Effects) {
 			continue
 		}
 		p := c.Group(group).Partition(ch.part.ID)
-		if p == nil || p.Channel(id) == nil {
+		if p == nil || p.Channel(ch.State.ID) == nil {
 			c.dropChannel(ch, fx)
 			continue
 		}
-		ch.part, ch.State = p, p.Channel(id)
+		ch.part, ch.State = p, p.Channel(ch.State.ID)
 	}
 }
 
@@ -94,7 +94,8 @@ func (c *Delivery) Finished() (done, written map[uint32]int64) {
 	//det:orderfree the loop only fills maps
 	for id, ch := range c.Channels {
 		if ch.leads {
-			done[id], written[id] = ch.done, ch.State.Finished.Count()
+			done[id.Channel()] += ch.done
+			written[id.Channel()] += ch.State.Finished.Count()
 		}
 	}
 	return done, written
@@ -106,7 +107,7 @@ func (c *Delivery) Idle() string {
 	for _, g := range c.Groups {
 		for _, p := range g.Partitions {
 			for _, shared := range p.Channels {
-				ch := c.Channels[shared.ID]
+				ch := c.Channel(p.ID, shared.ID)
 				if ch.leads && !shared.Paused && ch.isParked() && (ch.overdue(c.clock(ch).At(c.Now)) || !ch.isHeldUp() && slices.ContainsFunc(ch.consumers, (*Consumer).hasCredit) && ch.hasDeliverable()) {
 					return "a message of " + p.Topic + "/" + shared.Name + " that is overdue or could be delivered to a ready consumer"
 				}

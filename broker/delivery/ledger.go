@@ -83,7 +83,7 @@ func (c *Delivery) noteRequeued(now step.Time, it *item) {
 func (c *Delivery) noteChange(now step.Time, ch *Channel) {
 	ch.pending.changes++
 	if ch.pending.changes == 1 {
-		ch.pending.since, c.unwritten[ch.State.ID] = now.Mono, ch
+		ch.pending.since, c.unwritten[ch.Key()] = now.Mono, ch
 		c.Deadlines.Set(&ch.pending.timer, now.Mono+ledgerDelay, ledgerTimer{c, ch})
 	}
 	if ch.pending.changes >= ledgerMaxChanges || now.Mono >= ch.pending.since+ledgerDelay { // the delay can already be over if the changes were waiting for journal space
@@ -126,7 +126,7 @@ func (c *Delivery) proposeLedger(now step.Time, ch *Channel) {
 		e.Due = append(e.Due, state.DueTime{Offset: o, At: l.due[o]})
 	}
 	l.changes, l.finished = 0, state.Offsets{}
-	delete(c.unwritten, ch.State.ID)
+	delete(c.unwritten, ch.Key())
 	clear(l.attempts)
 	clear(l.due)
 	c.Deadlines.Cancel(&l.timer)
@@ -156,7 +156,7 @@ func (c *Delivery) LedgerCommitted(now step.Time, o consensus.Outcome) {
 	if err != nil {
 		panic("delivery: " + err.Error()) // unreachable: the same payload was just applied
 	}
-	ch := c.Channels[e.Channel]
+	ch := c.Channel(e.Partition, e.Channel)
 	if ch == nil || !ch.leads || o.Ticket == 0 || o.Ticket != ch.pending.proposed {
 		return // the channel was closed, or another leader proposed the entry
 	}

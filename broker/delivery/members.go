@@ -11,7 +11,7 @@ import "pestle/broker/step"
 func (c *Delivery) MembersChanged(now step.Time, group uint32) {
 	for _, p := range c.Group(group).Partitions {
 		for _, shared := range p.Channels {
-			if ch := c.Channels[shared.ID]; ch != nil && ch.leads && shared.Floor() < p.Next {
+			if ch := c.Channel(p.ID, shared.ID); ch != nil && ch.leads && shared.Floor() < p.Next {
 				c.noteChange(now, ch)
 				return
 			}

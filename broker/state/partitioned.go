@@ -71,7 +71,35 @@ func (m *Metadata) partitionsLeft() uint32 {
 	return MaxPartition - min(m.Partitions, MaxPartition)
 }
 
-// Owns reports whether the partition with the given ID is one of the topic's.
+// Owns reports whether the partition with the given ID is one of the topic's. A topic's
+// partitions have consecutive IDs.
 func (t *Topic) Owns(partition uint32) bool {
-	return t.Partition == partition || slices.ContainsFunc(t.Others, func(x Placement) bool { return x.Partition == partition })
+	return partition >= t.Partition && partition-t.Partition < uint32(t.Width())
 }
+
+// Width returns the number of the topic's partitions.
+func (t *Topic) Width() int { return 1 + len(t.Others) }
+
+// At returns the topic's partition with the given number. Users see these numbers, which
+// run from 0 to Width()-1, and not partition IDs.
+func (t *Topic) At(number int) Placement {
+	if number == 0 {
+		return Placement{t.Partition, t.Group}
+	}
+	return t.Others[number-1]
+}
+
+// NumberOf returns the number, within the topic, of the partition with the given ID.
+func (t *Topic) NumberOf(partition uint32) int { return int(partition - t.Partition) }
+
+// Placements yields the topic's partitions with their numbers.
+func (t *Topic) Placements(yield func(number int, x Placement) bool) {
+	for i := range t.Width() {
+		if !yield(i, t.At(i)) {
+			return
+		}
+	}
+}
+
+// PartitionAt returns the state of a partition, or nil if it is not open.
+func (s *Shared) PartitionAt(x Placement) *Partition { return s.Group(x.Group).Partition(x.Partition) }

@@ -21,7 +21,7 @@ func (s *Shared) Reconcile() error {
 	m.Settings.prune(m.hasOwner)
 	homes := map[uint32]uint32{} // data group by partition
 	for _, t := range m.Topics {
-		for _, x := range t.Placements() {
+		for _, x := range t.Placements {
 			if x.Group == 0 || x.Group > uint32(len(s.Groups)) || x.Partition == 0 || x.Partition > m.Partitions || homes[x.Partition] != 0 {
 				return fmt.Errorf("topic %q has the invalid partition %d in data group %d", t.Name, x.Partition, x.Group)
 			}
@@ -32,7 +32,7 @@ func (s *Shared) Reconcile() error {
 		g.Partitions = slices.DeleteFunc(g.Partitions, func(p *Partition) bool { return homes[p.ID] != uint32(i+1) })
 	}
 	for _, t := range m.Topics {
-		for _, x := range t.Placements() {
+		for _, x := range t.Placements {
 			if err := s.Group(x.Group).reconcile(x.Partition, t); err != nil {
 				return err
 			}
@@ -42,11 +42,6 @@ func (s *Shared) Reconcile() error {
 		g.Settings.prune(g.hasOwner)
 	}
 	return nil
-}
-
-// Placements returns all partitions of the topic.
-func (t *Topic) Placements() []Placement {
-	return append([]Placement{{t.Partition, t.Group}}, t.Others...)
 }
 
 // reconcile gives a partition of topic t the channels that the metadata lists.

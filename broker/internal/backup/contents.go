@@ -226,7 +226,7 @@ func (c *Contents) Summary() Summary {
 	}
 	for _, t := range c.shared.Meta.Topics {
 		topic := Topic{Name: t.Name, Channels: make([]Channel, len(t.Channels))}
-		for _, x := range t.Placements() {
+		for _, x := range t.Placements {
 			p := c.shared.Group(x.Group).Partition(x.Partition)
 			topic.Paused, topic.Messages = p.Paused, topic.Messages+p.Lacks()
 			for i, info := range t.Channels {
