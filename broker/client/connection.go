@@ -1,6 +1,8 @@
 package client
 
 import (
+	"cmp"
+
 	"pestle/broker/delivery"
 	"pestle/broker/nsq"
 	"pestle/broker/step"
@@ -84,7 +86,7 @@ func (c *Clients) Unparsed(id step.ConnID) (held, announced int64) {
 // serve executes the commands that have arrived on a connection.
 func (c *Clients) serve(now step.Time, cn *Conn, fx *step.Effects) {
 	c.touch(cn)
-	for !cn.dead && cn.Unsent < maxUnread {
+	for !cn.dead && cn.Unsent < int64(cmp.Or(c.Config.Thresholds.MaxUnread, maxUnread)) {
 		command, ok := cn.session.Next()
 		if !ok {
 			break
@@ -137,7 +139,7 @@ func (cn *Conn) notInFlight(code nsq.Code, verb string, id nsq.MessageID) {
 // Takes reports whether the connection can accept another message, given the number of
 // bytes that are already queued for it.
 func (cn *Conn) Takes(queued int64) bool {
-	return !cn.dead && cn.session.State() == nsq.StateSubscribed && !cn.session.Done() && queued+cn.Unsent < outputWindow
+	return !cn.dead && cn.session.State() == nsq.StateSubscribed && !cn.session.Done() && queued+cn.Unsent < int64(cmp.Or(cn.core.Config.Thresholds.OutputWindow, outputWindow))
 }
 
 // Message adds a message to the connection's output.

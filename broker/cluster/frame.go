@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
@@ -117,7 +118,7 @@ func (p *Peers) Flush(begun bool, fx *step.Effects) {
 			delete(p.introduceTo, to)
 		}
 		for items := p.out[to]; len(items) > 0; {
-			n := cutItems(items)
+			n := cutItems(items, cmp.Or(p.Config.Thresholds.FrameBytes, frameBytes))
 			from := len(fx.Frames)
 			fx.Frames = Frame{
 				Cluster: p.Identity.Cluster, From: p.Config.Node, Instance: p.Identity.Instance,
@@ -142,14 +143,14 @@ const maxRetainedItemBytes = 640 << 10
 const frameBytes = 4 << 20
 
 // cutItems returns how many leading bytes of the encoded items fit in the next frame.
-func cutItems(items []byte) (n int) {
-	if len(items) <= frameBytes {
+func cutItems(items []byte, limit int) (n int) {
+	if len(items) <= limit {
 		return len(items)
 	}
 	for n < len(items) {
 		size, width := binary.Uvarint(items[n+1:])
 		end := n + 1 + width + int(size)
-		if n > 0 && end > frameBytes {
+		if n > 0 && end > limit {
 			break
 		}
 		n = end

@@ -62,6 +62,7 @@ func (c *Consensus) Begin() {
 		return
 	}
 	c.Meta.Groups = c.Config.DataGroups
+	c.Meta.SkipIDs(c.Config.Origins.Partition, c.Config.Origins.Channel)
 	for _, m := range c.Config.Cluster {
 		c.Meta.AddMember(m.ID, m.Address)
 	}
@@ -73,8 +74,8 @@ func (c *Consensus) Begin() {
 	for id := range c.Config.DataGroups + 1 {
 		s := c.Replica(id)
 		s.Log.Conf = replica.Conf{Voters: voters}
-		s.Log.Reset(replica.FirstIndex, replica.FirstTerm)
-		s.Log.Hard = replica.Hard{Term: replica.FirstTerm, Commit: replica.FirstIndex}
-		s.Applied, s.appliedTerm = replica.FirstIndex, replica.FirstTerm
+		s.Log.Reset(c.firstIndex(), c.firstTerm())
+		s.Log.Hard = replica.Hard{Term: c.firstTerm(), Commit: c.firstIndex()}
+		s.Applied, s.appliedTerm = c.firstIndex(), c.firstTerm()
 	}
 }

@@ -1,6 +1,8 @@
 package consensus
 
 import (
+	"cmp"
+
 	"pestle/broker/cluster"
 	"pestle/broker/codec"
 	"pestle/broker/state"
@@ -20,7 +22,7 @@ type fetch struct {
 // them, and answerFetch sends the response.
 func (c *Consensus) receiveFetch(from uint64, group uint32, d *codec.Decoder, fx *step.Effects) error {
 	f := &fetch{Fetch: c.writer.NewFetch(group, d.Uint32()), to: from}
-	f.From, f.UpTo, f.Bytes, f.Most = d.Uint(), d.Uint(), min(d.Uint(), pieceBytes), pieceMessages
+	f.From, f.UpTo, f.Bytes, f.Most = d.Uint(), d.Uint(), min(d.Uint(), uint64(c.pieceBytes())), cmp.Or(c.Config.Thresholds.PieceMessages, pieceMessages)
 	f.Done = func(*step.Effects) { c.answerFetch(f) }
 	f.lossy = len(d.In) > 0
 	if d.Err != nil || group == 0 || group >= uint32(len(c.Replicas)) {

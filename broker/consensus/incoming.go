@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -121,7 +122,7 @@ func (c *Consensus) fetchNext(s *Replica) {
 	if partition, from, to := c.missing(s); from < to {
 		body := codec.AppendUint(codec.AppendUint(nil, uint64(s.ID)), uint64(partition))
 		body = codec.AppendUint(codec.AppendUint(body, from), to)
-		body = codec.AppendUint(body, uint64(min(pieceBytes, c.Config.FileSize/pieceShare)))
+		body = codec.AppendUint(body, uint64(min(int64(c.pieceBytes()), c.Config.FileSize/pieceShare)))
 		if a.lossy() {
 			body = append(body, 1)
 		}
@@ -311,7 +312,7 @@ func (c *Consensus) placePieces(fx *step.Effects) {
 func (c *Consensus) piecesDurable() {
 	for _, s := range c.Replicas {
 		if a := s.Incoming; a != nil && a.batch != 0 && c.writer.IsDurable(a.batch) {
-			if a.batch, a.busy = 0, a.busy+a.waited; a.sincePause >= burstBytes {
+			if a.batch, a.busy = 0, a.busy+a.waited; a.sincePause >= cmp.Or(c.Config.Thresholds.BurstBytes, burstBytes) {
 				a.sincePause, a.busy, a.pause = 0, 0, min(a.busy, fetchTicks)+1
 			}
 			c.fetchNext(s)

@@ -92,7 +92,7 @@ func (t tickTimer) Expire(now step.Time, fx *step.Effects) {
 		for _, m := range s.Group.Tick() {
 			c.sendRaft(s, m, fx)
 		}
-		if s.Applied == replica.FirstIndex && s.Lead == 0 && c.Ticks%firstTicks == 0 && c.preferred(s) == c.Config.Node {
+		if s.Applied == c.firstIndex() && s.Lead == 0 && c.Ticks%firstTicks == 0 && c.preferred(s) == c.Config.Node {
 			s.Group.Campaign() // No other node has run long enough to start an election.
 		}
 		c.resendForwards(s, fx)

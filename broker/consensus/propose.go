@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"cmp"
 	"slices"
 
 	"pestle/broker/journal"
@@ -70,7 +71,7 @@ func (c *Consensus) encode(p *proposal.Proposal) {
 func (c *Consensus) EntryFor(t *state.Topic, delay int64, size int) *proposal.Proposal {
 	o := &c.Replica(t.Group).Proposed
 	p := o.Gathering[t.Partition]
-	if p == nil || p.Delay != delay || int64(len(p.Payload)+size) > min(maxGathered, c.Config.FileSize/gatheredShare) {
+	if p == nil || p.Delay != delay || int64(len(p.Payload)+size) > min(int64(cmp.Or(c.Config.Thresholds.MaxGathered, maxGathered)), c.Config.FileSize/gatheredShare) {
 		p = c.Propose(proposal.Proposal{
 			Group: t.Group, Kind: state.KindPublish, Payload: state.PublishHead(c.LevelFor(t.Group), t.Partition, delay), Partition: t.Partition, Delay: delay,
 		})
@@ -197,7 +198,7 @@ func (c *Consensus) resendForwards(s *Replica, fx *step.Effects) {
 		return
 	}
 	o.Sent = 0
-	for size, i := 0, 0; i < len(o.All) && size < resendBytes; i++ {
+	for size, i := 0, 0; i < len(o.All) && size < cmp.Or(c.Config.Thresholds.ResendBytes, resendBytes); i++ {
 		if p := o.All[i]; p.Term == s.Serving && p.Seq != 0 && !p.Accepted {
 			size += len(p.Payload)
 			fx.Point(step.PointForwardedAgain)

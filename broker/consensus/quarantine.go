@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"pestle/broker/proposal"
-	"pestle/broker/replica"
 	"pestle/broker/step"
 )
 
@@ -26,7 +25,7 @@ func (c *Consensus) startGroups() {
 		}
 		c.join(s)
 		alone := len(s.Log.Conf.Voters) == 1 && s.Log.Conf.Voters[0] == c.Config.Node
-		if first := s.Applied == replica.FirstIndex && s.Log.Last() == replica.FirstIndex; alone || first && c.preferred(s) == c.Config.Node {
+		if first := s.Applied == c.firstIndex() && s.Log.Last() == c.firstIndex(); alone || first && c.preferred(s) == c.Config.Node {
 			s.Group.Campaign()
 		}
 	}
@@ -35,7 +34,7 @@ func (c *Consensus) startGroups() {
 // Begun reports whether this node has seen any activity in the cluster: a term or an
 // applied entry beyond the initial one.
 func (c *Consensus) Begun() bool {
-	return slices.ContainsFunc(c.Replicas, func(s *Replica) bool { return s.Log.Hard.Term > replica.FirstTerm || s.Applied > replica.FirstIndex })
+	return slices.ContainsFunc(c.Replicas, func(s *Replica) bool { return s.Log.Hard.Term > c.firstTerm() || s.Applied > c.firstIndex() })
 }
 
 // EnterQuarantine stops this node from taking part in the cluster, for the given reason.

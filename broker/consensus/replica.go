@@ -79,6 +79,7 @@ func (c *Consensus) Replica(id uint32) *Replica {
 func (c *Consensus) join(s *Replica) {
 	group, err := replica.New(replica.Config{
 		Node: c.Config.Node, Group: s.ID, Log: s.Log, Applied: s.Applied,
+		AppendBytes: c.Config.Thresholds.AppendBytes, MaxInflight: c.Config.Thresholds.MaxInflight, MaxUnanswered: c.Config.Thresholds.MaxUnanswered,
 		Private: func(kind uint8) bool { return kind == state.KindPublish || kind == state.KindLedger },
 	})
 	if err != nil {

@@ -105,7 +105,7 @@ func (c *Consensus) receiveAskState(from uint64, group uint32, d *codec.Decoder,
 		u.index, u.term, u.groupState, have = s.Applied, s.appliedTerm, c.stateOf(s), 0
 	}
 	piece := u.State[have:]
-	piece = piece[:min(len(piece), pieceBytes)]
+	piece = piece[:min(len(piece), c.pieceBytes())]
 	body := codec.AppendUint(codec.AppendUint(codec.AppendUint(nil, uint64(s.ID)), u.index), u.term)
 	body = binary.LittleEndian.AppendUint64(replica.AppendConf(body, u.conf), u.chain)
 	body = codec.AppendUint(codec.AppendUint(body, uint64(len(u.State))), have)

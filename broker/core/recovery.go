@@ -64,7 +64,7 @@ func NewRecovery(cfg step.Config) *Recovery {
 
 // reset discards everything read so far and starts again with an empty Core.
 func (r *Recovery) reset() {
-	loop := &step.Loop{Config: r.cfg}
+	loop := step.NewLoop(r.cfg)
 	shared := &state.Shared{Meta: state.NewMetadata()}
 	c := &Core{
 		Loop:   loop,

@@ -61,7 +61,7 @@ func (c *Core) LogTime(group uint32) (now, applied int64) {
 // updates it.
 func (c *Core) Stored(group uint32, next map[uint32]uint64, each func(sum uint32)) {
 	for _, p := range c.Group(group).Partitions {
-		for o := next[p.ID]; o < p.Next; o++ {
+		for o := max(next[p.ID], c.Config.Origins.Offset); o < p.Next; o++ {
 			if m, ok := p.Messages.At(o); ok && m.Unread == nil {
 				each(m.Sum)
 			}

@@ -17,6 +17,7 @@ const hotChunks = 4
 
 // Index looks up a partition's messages by offset. The zero value is an empty index.
 type Index struct {
+	Sizes    Sizes
 	segments segments
 	chunks   []*chunk // in-memory index entries, sorted by offset; only the last chunk may be empty
 	hot      []*chunk // decoded chunks, oldest first; may include chunks removed from the index
@@ -63,7 +64,7 @@ func (l *Index) open(c *chunk) {
 		c.packed = nil
 	}
 	l.hot = append(l.hot, c)
-	for range min(2, len(l.hot)-hotChunks) {
+	for range min(2, len(l.hot)-l.Sizes.hotChunks()) {
 		switch cold := l.hot[0]; {
 		case cold.bodies != nil: // the cache needs this chunk decoded, because it has cached bodies
 			l.hot = append(l.hot[1:], cold)
@@ -87,7 +88,7 @@ func (l *Index) At(offset uint64) (m Message, stored bool) {
 
 // Put stores m without its body, replacing any message at the same offset.
 func (l *Index) Put(m Message) {
-	l.segments.cut(m.Offset, m.Offset+1, nil)
+	l.segments.cut(m.Offset, m.Offset+1, nil, l.Sizes)
 	l.putSlot(m.Offset, slotOf(&m))
 }
 
@@ -121,7 +122,7 @@ func (l *Index) insert(i int, c *chunk) int {
 // cached bodies and no offsets in common with l.
 func (l *Index) Adopt(other *Index) {
 	for s := range other.segments.from(0) {
-		l.segments.add(s)
+		l.segments.add(s, l.Sizes)
 	}
 	var unpacked [chunkSize]slot
 	for _, c := range other.chunks {

@@ -43,8 +43,8 @@ func (x *Listing) Add(l *Index, key, file uint64) {
 	before := len(x.pending)
 	var row []Message // current run of messages with consecutive offsets
 	end := func() {
-		if s, ok := x.addPage(row); ok {
-			found.add(s)
+		if s, ok := x.addPage(row, l.Sizes); ok {
+			found.add(s, l.Sizes)
 			x.pending = append(x.pending, pendingSegment{s, l})
 		}
 		row = row[:0]
@@ -55,7 +55,7 @@ func (x *Listing) Add(l *Index, key, file uint64) {
 				continue
 			}
 			offset := c.base + uint64(i)
-			if n := len(row); n == maxSegment || n > 0 && row[n-1].Offset+1 != offset {
+			if n := len(row); n == l.Sizes.maxSegment() || n > 0 && row[n-1].Offset+1 != offset {
 				end()
 			}
 			row = append(row, slots[i].message(offset))
@@ -112,14 +112,14 @@ func (l *Index) chunksIn(file uint64, do func(*chunk, *[chunkSize]slot)) {
 // addPage encodes an index page for a run of consecutive messages, and returns the segment
 // that represents the run in memory. It returns false if the page would free fewer than
 // minSegment in-memory index entries.
-func (x *Listing) addPage(row []Message) (segment, bool) {
+func (x *Listing) addPage(row []Message, sizes Sizes) (segment, bool) {
 	count, bytes := uint64(0), uint64(0)
 	for i := range row {
 		if row[i].Due == 0 {
 			count, bytes = count+1, bytes+uint64(row[i].Size)
 		}
 	}
-	if count < minSegment {
+	if count < sizes.minSegment() {
 		return segment{}, false
 	}
 	var slots [chunkSize]slot
@@ -150,7 +150,7 @@ func appendChunk(dst []byte, slots *[chunkSize]slot) []byte {
 func (x *Listing) Placed(at [2]journal.Position) {
 	for _, s := range x.pending {
 		s.place(&at)
-		s.of.segments.add(s.segment)
+		s.of.segments.add(s.segment, s.of.Sizes)
 	}
 }
 
@@ -176,7 +176,7 @@ func ReadDirectory(in []byte, at [2]journal.Position, pages uint64, do func(key 
 			end, pages = lo+count, pages-size
 			p := &Page{Size: int64(size), sum: sum, mean: mean, base: lo - lo%chunkSize}
 			p.place(&at)
-			l.segments.add(segment{lo, end, p})
+			l.segments.add(segment{lo, end, p}, l.Sizes)
 		}
 		end = 0
 		for range d.Count(10) {

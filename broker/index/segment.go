@@ -59,7 +59,7 @@ func (ss segments) page(offset uint64) *Page {
 }
 
 // add inserts a segment, which must not overlap an existing one.
-func (ss *segments) add(s segment) {
+func (ss *segments) add(s segment, sizes Sizes) {
 	list := *ss
 	if len(list) == 0 {
 		*ss = segments{{s}}
@@ -69,15 +69,15 @@ func (ss *segments) add(s segment) {
 	if b == len(list) {
 		b, i = b-1, len(list[b-1])
 	}
-	if list[b] = slices.Insert(list[b], i, s); len(list[b]) > blockSegments {
-		const half = blockSegments / 2
+	if list[b] = slices.Insert(list[b], i, s); len(list[b]) > sizes.blockSegments() {
+		half := sizes.blockSegments() / 2
 		*ss = slices.Replace(list, b, b+1, slices.Clone(list[b][:half]), slices.Clone(list[b][half:]))
 	}
 }
 
 // cut removes the offsets in [lo, hi) from the segments and reports the removed messages to
 // u.
-func (ss *segments) cut(lo, hi uint64, u Usage) {
+func (ss *segments) cut(lo, hi uint64, u Usage, sizes Sizes) {
 	for b, i := ss.search(lo); b < len(*ss) && (*ss)[b][i].lo < hi; b, i = ss.search(lo) {
 		block := (*ss)[b]
 		s := block[i]
@@ -85,7 +85,7 @@ func (ss *segments) cut(lo, hi uint64, u Usage) {
 		switch {
 		case s.lo < lo:
 			if block[i].hi = lo; hi < s.hi {
-				ss.add(segment{hi, s.hi, s.Page})
+				ss.add(segment{hi, s.hi, s.Page}, sizes)
 			}
 		case hi < s.hi:
 			block[i].lo = hi

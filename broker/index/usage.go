@@ -72,7 +72,7 @@ func (l *Index) Forget(lo, hi uint64, cache *Cache, u Usage) {
 		}
 	}
 	l.dropEmpty(first, last)
-	l.segments.cut(lo, hi, u)
+	l.segments.cut(lo, hi, u, l.Sizes)
 }
 
 // Shed frees the in-memory index entries that are also stored in on-disk pages. The pages

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"fmt"
 
 	"go.etcd.io/raft/v3"
@@ -15,6 +16,10 @@ type Config struct {
 
 	// Applied is the index of the last entry that the caller has applied.
 	Applied uint64
+
+	// AppendBytes, MaxInflight and MaxUnanswered override the limits on replication if they
+	// are not 0. See step.Thresholds.
+	AppendBytes, MaxInflight, MaxUnanswered int
 
 	// Private reports whether only the proposing node waits for entries of the given kind.
 	// Other followers need not learn of their commit at once.
@@ -67,6 +72,7 @@ func New(cfg Config) (*Group, error) {
 	log := cfg.Log
 	log.Hard.Commit = min(max(log.Hard.Commit, cfg.Applied), log.Last())
 	g := &Group{cfg: cfg, applied: cfg.Applied, mayHaveWork: true}
+	appendBytes := uint64(cmp.Or(cfg.AppendBytes, maxMessage))
 	node, err := raft.NewRawNode(&raft.Config{
 		ID:                        cfg.Node,
 		ElectionTick:              ElectionTicks,
@@ -74,11 +80,11 @@ func New(cfg Config) (*Group, error) {
 		Storage:                   storage{log: log, applied: &g.applied},
 		Applied:                   cfg.Applied,
 		AsyncStorageWrites:        true,
-		MaxSizePerMsg:             maxMessage,
-		MaxCommittedSizePerReady:  maxMessage,
+		MaxSizePerMsg:             appendBytes,
+		MaxCommittedSizePerReady:  appendBytes,
 		MaxUncommittedEntriesSize: maxUncommitted,
-		MaxInflightBytes:          maxUnanswered,
-		MaxInflightMsgs:           maxInflight,
+		MaxInflightBytes:          max(appendBytes, uint64(cmp.Or(cfg.MaxUnanswered, maxUnanswered))),
+		MaxInflightMsgs:           cmp.Or(cfg.MaxInflight, maxInflight),
 		CheckQuorum:               true,
 		PreVote:                   true,
 		Logger:                    logger{},

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 	"sort"
@@ -14,6 +15,7 @@ import (
 type ByOffset[V any] struct {
 	blocks [][]offsetValue[V] // no block is empty
 	count  int
+	block  int // overrides blockValues if it is not 0
 }
 
 type offsetValue[V any] struct {
@@ -60,7 +62,7 @@ func (s *ByOffset[V]) Set(o uint64, value V) {
 		s.blocks[b][i].value = value
 		return
 	case b < len(s.blocks):
-	case b > 0 && len(s.blocks[b-1]) < blockValues:
+	case b > 0 && len(s.blocks[b-1]) < cmp.Or(s.block, blockValues):
 		b--
 		i = len(s.blocks[b])
 	default: // ascending offsets fill each block completely
@@ -69,7 +71,7 @@ func (s *ByOffset[V]) Set(o uint64, value V) {
 	s.count++
 	block := slices.Insert(s.blocks[b], i, offsetValue[V]{o, value})
 	s.blocks[b] = block
-	if half := len(block) / 2; len(block) > blockValues {
+	if half := len(block) / 2; len(block) > cmp.Or(s.block, blockValues) {
 		s.blocks[b] = slices.Clone(block[:half])
 		s.blocks = slices.Insert(s.blocks, b+1, slices.Clone(block[half:]))
 	}
@@ -99,7 +101,7 @@ func (s *ByOffset[V]) Delete(x Span) {
 }
 
 // Clear removes all values.
-func (s *ByOffset[V]) Clear() { *s = ByOffset[V]{} }
+func (s *ByOffset[V]) Clear() { *s = ByOffset[V]{block: s.block} }
 
 // From yields the offsets from o on with their values, in ascending order.
 func (s *ByOffset[V]) From(o uint64) iter.Seq2[uint64, V] {

@@ -127,7 +127,7 @@ func (g *Group) controlChannel(p *Partition, ch *Channel, verb uint8) {
 		ch.Paused = verb == ControlPause
 	case ControlEmpty:
 		from, finished := ch.Floor(), ch.Finished
-		ch.Start, ch.Watermark, ch.Finished = p.End(), p.End(), Offsets{}
+		ch.Start, ch.Watermark, ch.Finished = p.End(), p.End(), Offsets{block: ch.Finished.block}
 		g.releaseUnfinished(p, finished, from, p.End())
 		ch.Attempts.Clear()
 		ch.Due.Clear()

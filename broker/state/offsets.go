@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"slices"
 	"sort"
 )
@@ -15,14 +16,16 @@ type Span struct{ Lo, Hi uint64 }
 type Offsets struct {
 	blocks [][]Span // no block is empty
 	count  uint64
+	block  int // overrides blockSpans if it is not 0
 }
 
 // blockSpans is the maximum number of spans in a block.
 const blockSpans = 512
 
 // offsetsOf builds a set from spans and takes ownership of the slice.
-func offsetsOf(spans []Span) (s Offsets) {
-	for block := range slices.Chunk(spans, blockSpans) {
+func offsetsOf(spans []Span, blockSize int) Offsets {
+	s := Offsets{block: blockSize}
+	for block := range slices.Chunk(spans, cmp.Or(blockSize, blockSpans)) {
 		s.blocks = append(s.blocks, block)
 	}
 	for _, x := range spans {
@@ -112,7 +115,7 @@ func (s *Offsets) insert(b, i int, x Span) {
 	}
 	block := slices.Insert(s.blocks[b], i, x)
 	s.blocks[b] = block
-	if half := len(block) / 2; len(block) > blockSpans {
+	if half := len(block) / 2; len(block) > cmp.Or(s.block, blockSpans) {
 		s.blocks[b] = slices.Clone(block[:half])
 		s.blocks = slices.Insert(s.blocks, b+1, slices.Clone(block[half:]))
 	}

@@ -67,7 +67,7 @@ func TestOffsetsInAnyOrder(t *testing.T) {
 			t.Fatalf("of %d offsets %d is one: %t", i+1, other, set.contains(other))
 		}
 		if i == half {
-			set = offsetsOf(set.Spans())
+			set = offsetsOf(set.Spans(), 0)
 		}
 	}
 	if n := set.Count(); n != 2*half || len(set.Spans()) != 1 {

@@ -260,7 +260,9 @@ func (g *Group) openPartition(e PartitionOpen) *Partition {
 	if i < len(g.Partitions) && g.Partitions[i].ID == e.Partition {
 		return g.Partitions[i]
 	}
-	p := &Partition{ID: e.Partition, Topic: e.Topic, work: &g.work}
+	t := g.tuning()
+	p := &Partition{ID: e.Partition, Topic: e.Topic, Next: t.FirstOffset, KeepFrom: t.FirstOffset, work: &g.work}
+	p.Messages.Sizes = t.Index
 	g.Partitions = append(g.Partitions, nil)
 	copy(g.Partitions[i+1:], g.Partitions[i:])
 	g.Partitions[i] = p
@@ -276,6 +278,7 @@ func (g *Group) openChannel(e ChannelOpen) Applied {
 	if len(p.Channels) == 0 {
 		ch.Start = p.KeepFrom
 	}
+	ch.tune(g.tuning())
 	p.addChannel(ch)
 	return Applied{Partition: p, Opened: ch}
 }
@@ -436,13 +439,15 @@ func LoadGroup(in []byte, keep Keeper) (*Group, error) {
 	g := &Group{Keep: keep}
 	d, sections := openCheckpoint(in)
 	g.LogTime = d.Int()
+	t := g.tuning()
 	for range d.Count(8) {
 		p := &Partition{ID: d.Uint32(), Topic: d.Word(), Next: d.Uint(), Bytes: d.Int(), KeepFrom: d.Uint(), Paused: d.Uint() != 0, pausedAt: d.Uint(), work: &g.work}
+		p.Messages.Sizes = t.Index
 		if last := len(g.Partitions); last > 0 && g.Partitions[last-1].ID >= p.ID {
 			d.Fail(fmt.Errorf("partitions are out of order"))
 		}
 		for range d.Count(9) {
-			ch := decodeChannel(d)
+			ch := decodeChannel(d, t)
 			if p.Channel(ch.ID) != nil {
 				d.Fail(fmt.Errorf("partition %d lists channel %d twice", p.ID, ch.ID))
 			}
@@ -460,9 +465,10 @@ func LoadGroup(in []byte, keep Keeper) (*Group, error) {
 	return g, nil
 }
 
-func decodeChannel(d *codec.Decoder) *Channel {
+func decodeChannel(d *codec.Decoder, t Tuning) *Channel {
 	ch := &Channel{ID: d.Uint32(), Name: d.Word(), Paused: d.Uint() != 0, Start: d.Uint(), Watermark: d.Uint(), AsOf: d.Int()}
-	ch.Finished = offsetsOf(decodeSpans(d))
+	ch.tune(t)
+	ch.Finished = offsetsOf(decodeSpans(d), t.BlockSpans)
 	for _, x := range decodeAttempts(d) {
 		ch.Attempts.Set(x.Offset, x.Count)
 	}

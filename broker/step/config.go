@@ -60,6 +60,9 @@ type Config struct {
 	// MaxLevel makes the node behave like a release that supports no higher feature level,
 	// for tests of upgrades. Default: the highest level of this build.
 	MaxLevel uint8
+
+	Thresholds Thresholds // Internal thresholds, for simulation.
+	Origins    Origins    // Starting values of counters, for simulation.
 }
 
 const (

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -157,8 +158,8 @@ func (w *Writer) gather(fx *step.Effects) {
 	if v.file != oldest {
 		v.file, v.todo = oldest, w.messagesIn(oldest)
 	}
-	limit := min(max(v.traffic, min(minRound, w.Config.FileSize/4)), maxRound)
-	for ; len(v.todo) > 0 && v.size < limit && len(v.round) < moveMost; v.todo = v.todo[1:] {
+	limit := min(max(v.traffic, min(minRound, w.Config.FileSize/4)), int64(cmp.Or(w.Config.Thresholds.MaxRound, maxRound)))
+	for ; len(v.todo) > 0 && v.size < limit && len(v.round) < cmp.Or(w.Config.Thresholds.MoveMost, moveMost); v.todo = v.todo[1:] {
 		at := v.todo[0]
 		p := w.Group(at.group).Partition(at.partition)
 		if p == nil {
@@ -185,7 +186,7 @@ func (w *Writer) gather(fx *step.Effects) {
 	for rest := v.round; len(rest) > 0; {
 		n := 1
 		if rest[0].Content == nil {
-			n = adjacent(rest)
+			n = w.adjacent(rest)
 			w.readForMove(rest[:n], fx)
 		}
 		rest = rest[n:]
@@ -193,11 +194,11 @@ func (w *Writer) gather(fx *step.Effects) {
 }
 
 // adjacent returns how many of the first messages in list can share one read.
-func adjacent(list []moving) int {
+func (w *Writer) adjacent(list []moving) int {
 	n := 1
 	for ; n < len(list) && list[n].Content == nil; n++ {
 		gap := list[n].Where.Offset - endOf(&list[n-1].Copy)
-		if gap < 0 || gap > readGap || endOf(&list[n].Copy)-list[0].Where.Offset > moveBytes {
+		if gap < 0 || gap > w.readGap() || endOf(&list[n].Copy)-list[0].Where.Offset > w.moveBytes() {
 			break
 		}
 	}
@@ -353,7 +354,7 @@ func (w *Writer) stillInPlace(x *moving) bool {
 // Each record has messages of one partition. It is small compared with a file, so that it
 // wastes little room at a file's end and barely exceeds the file's limit on messages.
 func (w *Writer) encodeRound() (records []journal.Record, total int64) {
-	limit := min(moveBytes, w.Config.FileSize/16)
+	limit := min(w.moveBytes(), w.Config.FileSize/16)
 	var list []state.Copy
 	for rest := w.compaction.round; len(rest) > 0; rest = rest[len(list):] {
 		first, size := &rest[0], int64(0)

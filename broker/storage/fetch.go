@@ -122,7 +122,7 @@ func (w *Writer) readBodies(f *Fetch, fx *step.Effects) {
 		first, end := i, endOf(&f.Items[i])
 		for i+1 < len(f.Items) && w.needsRead(&f.Items[i+1]) {
 			next := &f.Items[i+1]
-			if gap := next.Where.Offset - end; next.Where.File != f.Items[first].Where.File || gap < 0 || gap > readGap {
+			if gap := next.Where.Offset - end; next.Where.File != f.Items[first].Where.File || gap < 0 || gap > w.readGap() {
 				break
 			}
 			end = endOf(next)

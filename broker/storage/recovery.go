@@ -48,7 +48,7 @@ func (w *Writer) Resume(now step.Time, tail journal.Tail, fx *step.Effects) {
 	}
 	if tail.End == (journal.Position{}) {
 		w.creating = w.Token()
-		w.pendingFile = &File{Seq: 1, Size: w.Config.FileSize}
+		w.pendingFile = &File{Seq: 1 + w.Config.Origins.File, Size: w.Config.FileSize}
 		fx.Add(step.Effect{Kind: step.FxCreate, File: w.pendingFile.Seq, N: w.pendingFile.Size, Token: w.creating})
 		return
 	}

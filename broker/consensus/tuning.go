@@ -1,0 +1,16 @@
+package consensus
+
+import (
+	"cmp"
+
+	"pestle/broker/replica"
+)
+
+// firstIndex returns the Raft index of a new group's initial state.
+func (c *Consensus) firstIndex() uint64 { return replica.FirstIndex + c.Config.Origins.Index }
+
+// firstTerm returns the Raft term of a new group's initial state.
+func (c *Consensus) firstTerm() uint64 { return replica.FirstTerm + c.Config.Origins.Term }
+
+// pieceBytes returns the maximum size of one piece of a snapshot.
+func (c *Consensus) pieceBytes() int { return cmp.Or(c.Config.Thresholds.PieceBytes, pieceBytes) }

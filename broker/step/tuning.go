@@ -1,0 +1,56 @@
+package step
+
+// Thresholds overrides the broker's internal block sizes, batch sizes, windows and quotas.
+// They affect speed and memory, but never a guarantee. Production uses the defaults, which
+// a zero field selects and which are the constants of the same name in the package that
+// uses the field. The simulator makes them tiny, so that a short run crosses them as often
+// as a busy broker does in days.
+type Thresholds struct {
+	BlockSpans    int // Spans of finished offsets in one block. At least 2.
+	BlockValues   int // Attempt counts or due times in one block. At least 2.
+	BlockSegments int // Index segments in one block. At least 2.
+	MinSegment    int // Fewest messages that get an on-disk index page.
+	MaxSegment    int // Most messages in an on-disk index page. At most the default.
+	HotChunks     int // Index chunks that stay decoded.
+
+	StepBudget       int // Messages that all channels together may handle in one step.
+	MinBatch         int // Messages that a channel may handle in a step beyond StepBudget.
+	LedgerMaxChanges int // Changes of a channel that are proposed without a delay.
+	OutputWindow     int // Unsent bytes at which a client gets no more messages.
+	MaxUnread        int // Unsent bytes at which a client's commands wait.
+
+	MaxGathered   int // Bytes of publishes that share one entry.
+	ResendBytes   int // Bytes of forwarded proposals that are resent at once.
+	AppendBytes   int // Bytes of entries in one Raft message, and applied at once.
+	MaxInflight   int // Unacknowledged Raft messages per follower.
+	MaxUnanswered int // Unacknowledged bytes per follower. It is raised to AppendBytes.
+	FrameBytes    int // Bytes of items in one frame between nodes.
+	PieceBytes    int // Bytes of state or messages in one piece of a snapshot.
+	PieceMessages int // Messages in one piece of a snapshot.
+	BurstBytes    int // Bytes of a snapshot that a node fetches between two pauses.
+
+	MaxRound  int // Bytes that one round of compaction moves.
+	MoveMost  int // Messages that one round of compaction moves.
+	MoveBytes int // Bytes in one read or record of compaction.
+	ReadGap   int // Largest gap in bytes between two bodies that share a read.
+}
+
+// Origins holds the values from which a new cluster's counters start. Production starts at
+// the lowest values, which zero fields select. The simulator starts just below a power of
+// two, so that a short run counts like a cluster that has run for years. All nodes of a
+// cluster must have the same Origins at every start.
+type Origins struct {
+	Offset    uint64 // Offset of each partition's first message.
+	Index     uint64 // Added to the first Raft index of each group.
+	Term      uint64 // Added to the first Raft term of each group.
+	File      uint64 // Added to the number of the first journal file.
+	Partition uint32 // Number of partition IDs that count as used.
+	Channel   uint32 // Number of channel IDs that count as used.
+	Ticks     uint64 // Value of Loop.Ticks at each start.
+	Token     uint64 // Number of values of Loop.Token that count as used at each start.
+}
+
+// NewLoop returns the Loop of a node that is starting, with its counters at their origins.
+func NewLoop(cfg Config) *Loop {
+	return &Loop{Config: cfg, Ticks: cfg.Origins.Ticks, lastToken: cfg.Origins.Token}
+}
