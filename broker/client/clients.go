@@ -28,6 +28,8 @@ type Clients struct {
 	resumed []*Conn                            // connections whose input may be unblocked, after a SUB completed or output was sent
 	early   []*step.Request                    // HTTP requests that arrived before recovery finished
 
+	awaitingCopies map[settingKey][]*settingRequest // requests whose setting has not reached every partition yet
+
 	arrivals   uint64 // number of operations that have had to wait for a topic
 	Unanswered int64  // approximate memory in bytes of the publishes that have no response yet
 }
@@ -37,6 +39,7 @@ func New(loop *step.Loop, shared *state.Shared, writer *storage.Writer, peers *c
 	return &Clients{
 		Loop: loop, Shared: shared, writer: writer, peers: peers, consensus: consensus, delivery: delivery,
 		Conns: map[step.ConnID]*Conn{}, Works: map[string]*topicWork{}, ending: map[uint32]map[uint32][]*operation{},
+		awaitingCopies: map[settingKey][]*settingRequest{},
 	}
 }
 

@@ -18,6 +18,7 @@ func (c above) Gained(now step.Time, s *consensus.Replica) {
 		return
 	}
 	c.delivery.Gained(now, s.ID)
+	c.clients.CopySettings(s.ID)
 }
 
 // Lost stops delivery for a data group that this node no longer leads.
@@ -32,6 +33,7 @@ func (c above) Lost(s *consensus.Replica, fx *step.Effects) {
 func (c above) Replaced(s *consensus.Replica, fx *step.Effects) {
 	if s.ID == 0 {
 		c.clients.WorkAnew(c.Now, fx)
+		c.clients.CopySettings(step.AllGroups)
 		return
 	}
 	c.delivery.Replaced(s.ID, fx)
@@ -62,6 +64,8 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 		case o.Kind == state.KindMembers || o.Kind == state.KindMembership:
 			c.clients.MembersChanged(s, o, fx)
 			return
+		case o.Kind == state.KindSetting:
+			c.clients.SettingApplied(now, 0, state.SettingOf(o.Payload), fx)
 		case o.Kind == state.KindLevel:
 			fx.Info("cluster feature level raised", step.Int("level", c.Meta.Level))
 		case o.Kind == state.KindChannelLeave && s.Leads:
@@ -83,12 +87,17 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 	case state.KindLedger:
 		fx.Point(step.PointLedgerWritten)
 		c.delivery.LedgerCommitted(now, o)
+	case state.KindSetting:
+		e := state.SettingOf(o.Payload)
+		c.delivery.SettingApplied(e)
+		c.clients.SettingApplied(now, o.Group, e, fx)
 	case state.KindControl:
 		c.delivery.Controlled(now, done, o, fx)
 		c.clients.Ended(done.Ended, fx)
 	case state.KindChannelOpen:
 		if ch := done.Opened; ch != nil {
 			c.delivery.OpenChannel(now, ch, p)
+			c.clients.CopySettingsTo(o.Group, p, ch.ID)
 			c.clients.DropStray(o.Group, p, ch)
 			c.clients.WorkOn(now, p.Topic, ch.ID, ch.Name, fx)
 		}
@@ -103,6 +112,7 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 		}
 	case state.KindPartitionOpen:
 		if p != nil {
+			c.clients.CopySettingsTo(o.Group, p, 0)
 			c.clients.DropStray(o.Group, p)
 			c.clients.WorkOn(now, p.Topic, 0, "", fx)
 		}
@@ -113,7 +123,7 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 // create one is refused. Their clients are expected to retry.
 func (c above) Refused(kind uint8, why string, fx *step.Effects) {
 	switch kind {
-	case state.KindPublish, state.KindMembers, state.KindMembership, state.KindDelete, state.KindControl:
+	case state.KindPublish, state.KindMembers, state.KindMembership, state.KindDelete, state.KindControl, state.KindSetting, state.KindDeadLetter:
 		return
 	}
 	c.clients.RefuseWaiting(why, fx)

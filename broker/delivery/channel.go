@@ -6,6 +6,7 @@ import (
 
 	"pestle/broker/consensus"
 	"pestle/broker/index"
+	"pestle/broker/internal/policy"
 	"pestle/broker/replica"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -45,6 +46,8 @@ type Channel struct {
 
 	pending ledgerPending
 
+	Policy policy.Policy // decoded from the replicated state; zero if the channel has none
+
 	requeues int64
 	timeouts int64
 }
@@ -64,6 +67,7 @@ func (c *Delivery) OpenChannels(now step.Time, p *state.Partition) {
 func (c *Delivery) OpenChannel(now step.Time, shared *state.Channel, p *state.Partition) {
 	ch := &Channel{core: c, State: shared, part: p, group: c.GroupOf(p)}
 	c.Channels[ch.Key()] = ch
+	ch.loadPolicy()
 	c.awaitClients(ch)
 	if c.consensus.Replica(ch.group).Leads {
 		c.startDelivery(ch)

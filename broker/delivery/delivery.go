@@ -71,6 +71,7 @@ func (c *Delivery) Replaced(group uint32, fx *step.Effects) {
 			continue
 		}
 		ch.part, ch.State = p, p.Channel(ch.State.ID)
+		ch.loadPolicy()
 	}
 }
 

@@ -4,15 +4,18 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/pprof"
 	"net/url"
 	"os"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"time"
 
+	"pestle/broker/internal/policy"
 	"pestle/broker/nsq"
 	"pestle/broker/step"
 )
@@ -69,16 +72,26 @@ func (s *Server) newHTTP() *http.Server {
 		{"POST", "/channel/empty", s.manageChannel(step.ReqEmpty)},
 		{"POST", "/channel/pause", s.manageChannel(step.ReqPause)},
 		{"POST", "/channel/unpause", s.manageChannel(step.ReqResume)},
+		{"GET", "/channel/policy", s.channelSetting(policy.Name)},
+		{"POST", "/channel/policy", s.channelSetting(policy.Name)},
+		{"DELETE", "/channel/policy", s.channelSetting(policy.Name)},
 	}
 	mux := http.NewServeMux()
+	routes := map[string]map[string]handler{} // by path and method
 	for _, e := range endpoints {
-		mux.HandleFunc(e.path, func(w http.ResponseWriter, r *http.Request) {
-			if r.Method != e.method {
-				w.Header().Set("Allow", e.method)
+		if routes[e.path] == nil {
+			routes[e.path] = map[string]handler{}
+		}
+		routes[e.path][e.method] = e.handle
+	}
+	for path, methods := range routes {
+		mux.HandleFunc(path, func(w http.ResponseWriter, r *http.Request) {
+			if methods[r.Method] == nil {
+				w.Header().Set("Allow", strings.Join(slices.Sorted(maps.Keys(methods)), ", "))
 				respond(w, nil, refuse(http.StatusMethodNotAllowed, "METHOD_NOT_ALLOWED"))
 				return
 			}
-			s.serve(w, r, e.handle)
+			s.serve(w, r, methods[r.Method])
 		})
 	}
 	mux.Handle("/backup", s.backupHandler())
@@ -177,7 +190,7 @@ func replyError(r step.Reply) error {
 	case strings.HasSuffix(r.Code, "_NOT_FOUND"), strings.HasPrefix(r.Code, "UNKNOWN_"):
 		return &httpError{http.StatusNotFound, r.Code, r.Text}
 	case strings.HasSuffix(r.Code, "_USED"), r.Code == "NODE_GONE", r.Code == "FEATURE_LEVEL_TOO_LOW", r.Code == "UPGRADE_BLOCKED",
-		r.Code == "MAJORITY_AT_RISK", r.Code == "LAST_NODE", r.Code == "NO_PEER_ADDRESS", r.Code == "NOT_A_MEMBER":
+		r.Code == "MAJORITY_AT_RISK", r.Code == "LAST_NODE", r.Code == "NO_PEER_ADDRESS", r.Code == "NOT_A_MEMBER", r.Code == "DEAD_LETTER_LOOP", r.Code == "CONFLICT":
 		return &httpError{http.StatusConflict, r.Code, r.Text}
 	case strings.HasSuffix(r.Code, "_TOO_BIG"):
 		return &httpError{http.StatusRequestEntityTooLarge, r.Code, r.Text}

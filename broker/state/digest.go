@@ -24,7 +24,7 @@ func (d *Digest) addString(s string) { d.Add(uint64(len(s)), uint64(journal.Sum(
 
 func (d *Digest) addSettings(all Settings) {
 	for _, x := range all {
-		d.Add(uint64(x.Partition), uint64(x.Channel), uint64(journal.Sum(x.Value)))
+		d.Add(uint64(x.Partition), uint64(x.Channel), uint64(journal.Sum(x.Value)), x.Revision)
 		d.addString(x.Name)
 	}
 }

@@ -64,7 +64,7 @@ func level2Entries() []struct {
 	}{
 		{KindLevel, LevelRaise{2}, "05 02"},
 		{KindTopicCreate, PartitionedCreate{"p", []uint32{1, 2}}, "05 0170 02 01 02"},
-		{KindSetting, Setting{1, 1, "n", []byte("v")}, "05 01 01 016e 0176"},
+		{KindSetting, Setting{1, 1, "n", []byte("v"), 3}, "05 01 01 016e 0176 03"},
 		{KindSeek, Seek{1, 1, 0, 300}, "05 01 01 00 ac02"},
 		{KindDeadLetter, DeadLetter{5, 1, 1, 0, 2, 2, stored, sum}, "05 0500000000000000 01 01 00 02 02 05 a4f6f2a9 f501016b76"},
 		{KindPublish, runsOf{{Run{}, plain("a")}, {Run{Delay: 300, Sequence: Sequence{"p", 1, 7}}, []Content{keyed("k", "v")}}},
@@ -250,7 +250,7 @@ func TestFullPartitionRefusesAPublish(t *testing.T) {
 
 func TestSettingsAreDeletedWithTheirOwner(t *testing.T) {
 	f := newFixture(t)
-	for _, e := range []Setting{{1, 2, "b", []byte("old")}, {1, 2, "b", []byte("2")}, {1, 0, "p", []byte("1")}, {1, 9, "none", []byte("x")}, {0, 0, "g", []byte("0")}} {
+	for _, e := range []Setting{{1, 2, "b", []byte("old"), 1}, {1, 2, "b", []byte("2"), 2}, {1, 2, "b", []byte("late"), 1}, {1, 0, "p", []byte("1"), 1}, {1, 9, "none", []byte("x"), 1}, {0, 0, "g", []byte("0"), 0}} {
 		f.do(KindSetting, e)
 	}
 	if len(f.Settings) != 3 || string(f.Settings.Get(1, 2, "b")) != "2" {
@@ -275,7 +275,7 @@ func TestMetadataAtLevel2(t *testing.T) {
 		encoder
 	}{
 		{KindLevel, LevelRaise{2}}, {KindTopicCreate, create}, {KindTopicCreate, PartitionedCreate{"no such group", []uint32{3}}},
-		{KindSetting, Setting{1, 0, "retention", []byte("24h")}},
+		{KindSetting, Setting{1, 0, "retention", []byte("24h"), 0}},
 	} {
 		if _, err := m.Apply(e.kind, e.Encode()); err != nil {
 			t.Fatal(err)

@@ -201,8 +201,10 @@ func (m *Metadata) Closed(t *Topic, id uint32) bool { return id <= m.channels &&
 func (m *Metadata) Apply(kind uint8, payload []byte) (string, error) {
 	m.Changed = Change{}
 	topic, err := m.apply(kind, payload)
-	if kind == KindDelete || kind == KindChannelLeave || kind == KindMembers || kind == KindMembership {
+	if kind == KindMembers || kind == KindMembership {
 		m.Settings.prune(m.hasOwner)
+	} else if t := m.Changed.Topic; t != nil {
+		m.Settings.pruneOne(t.Partition, m.Changed.Channel, m.hasOwner)
 	}
 	return topic, err
 }
@@ -274,9 +276,7 @@ func (m *Metadata) apply(kind uint8, payload []byte) (string, error) {
 		if err != nil {
 			return "", fmt.Errorf("setting entry: %w", err)
 		}
-		if m.hasOwner(e) {
-			m.Settings.set(e)
-		}
+		m.applySetting(e)
 		return "", nil
 	}
 	return "", fmt.Errorf("entry of kind %d does not belong in the metadata group", kind)

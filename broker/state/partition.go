@@ -181,8 +181,8 @@ func (g *Group) Apply(kind uint8, payload []byte, where journal.Position) (Appli
 	if level := LevelOf(payload); err == nil && level > Level1 {
 		g.Level = max(g.Level, level)
 	}
-	if kind == KindChannelClose || kind == KindControl {
-		g.Settings.prune(g.hasOwner)
+	if done.Ended.Partition != 0 {
+		g.Settings.pruneOne(done.Ended.Partition, done.Ended.Channel, g.HasOwner)
 	}
 	return done, err
 }
@@ -232,9 +232,7 @@ func (g *Group) apply(kind uint8, payload []byte, where journal.Position) (Appli
 		if err != nil {
 			return Applied{}, fmt.Errorf("setting entry: %w", err)
 		}
-		if g.hasOwner(e) {
-			g.Settings.set(e)
-		}
+		g.applySetting(e)
 		return Applied{Partition: g.Partition(e.Partition)}, nil
 	case KindDeadLetter:
 		e, err := decodeDeadLetter(payload)

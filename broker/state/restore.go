@@ -39,7 +39,7 @@ func (s *Shared) Reconcile() error {
 		}
 	}
 	for _, g := range s.Groups {
-		g.Settings.prune(g.hasOwner)
+		g.Settings.prune(g.HasOwner)
 	}
 	return nil
 }

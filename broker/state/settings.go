@@ -4,9 +4,12 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
+	"sort"
 
 	"pestle/broker/codec"
+	"pestle/broker/internal/policy"
 )
 
 // Setting is a named value that belongs to the cluster, a partition or a channel, such as a
@@ -14,13 +17,18 @@ import (
 // removes it if Value is empty; that entry needs feature level 2. The entry has no effect
 // if its owner does not exist, and a setting is deleted together with its owner.
 //
-// Every group has its own settings. A setting that affects how a data group's entries are
-// applied must be stored in that group, because no group reads another.
+// Every group has its own settings, because no group reads another. The metadata holds the
+// original of a topic's or channel's setting, and each partition holds a copy.
 type Setting struct {
 	Partition uint32 // 0 for the whole group; in the metadata, a topic's first partition
 	Channel   uint32 // 0 for the whole partition
 	Name      string
-	Value     []byte // opaque to this package
+	Value     []byte // opaque to this package, except for a channel's policy and redrive
+	// Revision counts the changes of an original; the metadata assigns it. A data group
+	// ignores a copy that is not newer than the one it has, so a late copy is harmless. A
+	// removed setting keeps its revision for that purpose. Revision is 0 for a setting that
+	// exists only in a data group.
+	Revision uint64
 }
 
 // Limits of a Setting, in bytes.
@@ -34,8 +42,11 @@ func (e Setting) Encode() []byte { return e.append([]byte{Version2}) }
 
 func (e Setting) append(dst []byte) []byte {
 	dst = codec.AppendUint(codec.AppendUint(dst, uint64(e.Partition)), uint64(e.Channel))
-	return codec.AppendBytes(codec.AppendWord(dst, e.Name), e.Value)
+	return codec.AppendUint(codec.AppendBytes(codec.AppendWord(dst, e.Name), e.Value), e.Revision)
 }
+
+// SettingOf returns the content of a KindSetting entry that has been applied.
+func SettingOf(payload []byte) Setting { return decodeSetting(newDecoder2(payload)) }
 
 func decodeSettingEntry(in []byte) (Setting, error) {
 	d := newDecoder2(in)
@@ -44,7 +55,7 @@ func decodeSettingEntry(in []byte) (Setting, error) {
 }
 
 func decodeSetting(d *codec.Decoder) Setting {
-	e := Setting{Partition: d.Uint32(), Channel: d.Uint32(), Name: d.Text(MaxSettingName), Value: bytes.Clone(d.Bytes())}
+	e := Setting{Partition: d.Uint32(), Channel: d.Uint32(), Name: d.Text(MaxSettingName), Value: bytes.Clone(d.Bytes()), Revision: d.Uint()}
 	if len(e.Value) > MaxSettingValue {
 		d.Fail(fmt.Errorf("setting %q has %d bytes, which exceeds the maximum of %d", e.Name, len(e.Value), MaxSettingValue))
 	}
@@ -58,20 +69,46 @@ func compareSettings(a, b Setting) int {
 // Settings holds the settings of one group, sorted by partition, channel and name.
 type Settings []Setting
 
+// Find returns a setting. Its Value is empty if it is not set.
+func (all Settings) Find(partition, channel uint32, name string) Setting {
+	x := Setting{Partition: partition, Channel: channel, Name: name}
+	if i, found := slices.BinarySearchFunc(all, x, compareSettings); found {
+		return all[i]
+	}
+	return x
+}
+
 // Get returns the value of a setting, or nil if it is not set.
 func (all Settings) Get(partition, channel uint32, name string) []byte {
-	if i, found := slices.BinarySearchFunc(all, Setting{partition, channel, name, nil}, compareSettings); found {
-		return all[i].Value
+	return all.Find(partition, channel, name).Value
+}
+
+// Of returns the settings of a channel, or those of the partition itself if channel is 0.
+func (all Settings) Of(partition, channel uint32) Settings {
+	lo, hi := all.between(partition, channel, channel)
+	return all[lo:hi]
+}
+
+// between returns the range of a partition's settings whose channels are from first to last.
+func (all Settings) between(partition, first, last uint32) (lo, hi int) {
+	compare := func(i int, channel uint32) int {
+		return cmp.Or(cmp.Compare(all[i].Partition, partition), cmp.Compare(all[i].Channel, channel))
 	}
-	return nil
+	return sort.Search(len(all), func(i int) bool { return compare(i, first) >= 0 }),
+		sort.Search(len(all), func(i int) bool { return compare(i, last) > 0 })
 }
 
 func (all *Settings) set(e Setting) {
-	i, found := slices.BinarySearchFunc(*all, e, compareSettings)
-	if found {
-		*all = slices.Delete(*all, i, i+1)
+	if len(e.Value) == 0 {
+		e.Value = nil
 	}
-	if len(e.Value) > 0 {
+	i, found := slices.BinarySearchFunc(*all, e, compareSettings)
+	switch keep := e.Value != nil || e.Revision > 0; {
+	case found && keep:
+		(*all)[i] = e
+	case found:
+		*all = slices.Delete(*all, i, i+1)
+	case keep:
 		*all = slices.Insert(*all, i, e)
 	}
 }
@@ -79,6 +116,33 @@ func (all *Settings) set(e Setting) {
 // prune removes the settings whose owner no longer exists.
 func (all *Settings) prune(hasOwner func(Setting) bool) {
 	*all = slices.DeleteFunc(*all, func(x Setting) bool { return !hasOwner(x) })
+}
+
+// pruneOne is like prune if at most the given channel, or its whole partition, was deleted.
+func (all *Settings) pruneOne(partition, channel uint32, hasOwner func(Setting) bool) {
+	first, last := channel, channel
+	if !hasOwner(Setting{Partition: partition}) {
+		first, last = 0, math.MaxUint32
+	} else if hasOwner(Setting{Partition: partition, Channel: channel}) {
+		return
+	}
+	lo, hi := all.between(partition, first, last)
+	*all = slices.Delete(*all, lo, hi)
+}
+
+// applySetting changes the original of a setting and gives it the next revision.
+func (m *Metadata) applySetting(e Setting) {
+	if m.hasOwner(e) && (e.Name != policy.Name || m.admitPolicy(e)) {
+		e.Revision = m.Settings.Find(e.Partition, e.Channel, e.Name).Revision + 1
+		m.Settings.set(e)
+	}
+}
+
+// applySetting changes a setting of a data group, unless the entry is an outdated copy.
+func (g *Group) applySetting(e Setting) {
+	if old := g.Settings.Find(e.Partition, e.Channel, e.Name).Revision; g.HasOwner(e) && (old == 0 || e.Revision > old) {
+		g.Settings.set(e)
+	}
 }
 
 func (m *Metadata) hasOwner(x Setting) bool {
@@ -89,7 +153,8 @@ func (m *Metadata) hasOwner(x Setting) bool {
 	return exists && (x.Channel == 0 || m.Topics[i].Has(x.Channel))
 }
 
-func (g *Group) hasOwner(x Setting) bool {
+// HasOwner reports whether the group has the partition or channel that a setting belongs to.
+func (g *Group) HasOwner(x Setting) bool {
 	if x.Partition == 0 {
 		return x.Channel == 0
 	}

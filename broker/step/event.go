@@ -204,6 +204,9 @@ type Request struct {
 	Brief   bool  // For ReqStats, omit Topics and Producers, whose cost grows with the load.
 	Range   Range // The group and messages that a backup request reads. ReqBarrier and ReqCheckpoint use only Range.Group.
 	Lossy   bool  // ReqCopy returns zeros for an unreadable body instead of failing.
+
+	Setting string // Name of the setting for ReqGet, ReqSet and ReqUnset.
+	Value   []byte // JSON value for ReqSet.
 }
 
 // Reply is the response to a Request.
@@ -215,6 +218,7 @@ type Reply struct {
 
 	Checkpoint *Checkpoint
 	Copies     *Copies
+	Value      []byte // JSON response to a request for a setting.
 }
 
 // StoredMessage is one message returned by ReqRead.

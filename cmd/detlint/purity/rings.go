@@ -27,6 +27,8 @@ var Pestle = Rings{
 	{Path: "pestle/broker/index"},
 	{Path: "pestle/broker/internal/journalv1"},
 	{Path: "pestle/broker/internal/newjournal"},
+	{Path: "pestle/broker/internal/policy"},
+	{Path: "pestle/broker/internal/setting"},
 	{Path: "pestle/broker/journal"},
 	{Path: "pestle/broker/nsq"},
 	{Path: "pestle/broker/proposal"},

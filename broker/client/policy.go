@@ -1,0 +1,32 @@
+package client
+
+import (
+	"fmt"
+	"strings"
+
+	"pestle/broker/internal/policy"
+)
+
+// parsePolicy converts the JSON form of a channel's policy to its stored form.
+func (c *Clients) parsePolicy(x settingTarget, body []byte) ([]byte, error) {
+	p, err := policy.Parse(x.topic.Name, body)
+	if err != nil {
+		return nil, err
+	}
+	if loop := c.Meta.DeadLetterLoop(x.topic, p.DeadLetterTopic); loop != nil {
+		return nil, settingError{"DEAD_LETTER_LOOP", fmt.Sprintf("dead letters would go round in a loop (%s); choose another dead_letter_topic", strings.Join(loop, " to "))}
+	}
+	return p.Encode(), nil
+}
+
+func showPolicy(x settingTarget, value []byte) any {
+	shown := struct {
+		Topic   string         `json:"topic"`
+		Channel string         `json:"channel"`
+		Policy  *policy.Policy `json:"policy"`
+	}{Topic: x.topic.Name, Channel: x.channel.Name}
+	if p := policy.Decode(value); p.IsSet() {
+		shown.Policy = &p
+	}
+	return shown
+}

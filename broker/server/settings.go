@@ -1,0 +1,47 @@
+package server
+
+import (
+	"encoding/json"
+	"net/http"
+
+	"pestle/broker/step"
+)
+
+// maxSettingBody is the maximum size of a setting's JSON, in bytes.
+const maxSettingBody = 16 << 10
+
+// channelSetting returns the handler that reads (GET), replaces (POST) or removes (DELETE) a
+// replicated setting of a channel.
+func (s *Server) channelSetting(setting string) handler { return s.setting(setting, true) }
+
+// topicSetting is like channelSetting for a setting of a topic.
+func (s *Server) topicSetting(setting string) handler { return s.setting(setting, false) }
+
+func (s *Server) setting(setting string, ofChannel bool) handler {
+	return func(r *http.Request) (any, error) {
+		values, err := parameters(r)
+		if err != nil {
+			return nil, err
+		}
+		req := step.Request{Kind: step.ReqGet, Setting: setting}
+		if req.Topic, err = name(values, "topic", "INVALID_ARG_TOPIC"); err != nil {
+			return nil, err
+		}
+		if ofChannel {
+			if req.Channel, err = name(values, "channel", "INVALID_ARG_CHANNEL"); err != nil {
+				return nil, err
+			}
+		}
+		switch r.Method {
+		case http.MethodDelete:
+			req.Kind = step.ReqUnset
+		case http.MethodPost:
+			req.Kind = step.ReqSet
+			if req.Value, err = s.readBody(r, maxSettingBody, "BODY_TOO_BIG"); err != nil {
+				return nil, err
+			}
+		}
+		reply, err := s.ask(r.Context(), req)
+		return json.RawMessage(reply.Value), err
+	}
+}
