@@ -14,13 +14,6 @@ import (
 )
 
 const (
-	// sampleEvery is the minimum number of events between two checks of the cluster's
-	// disks. The check is expensive because it runs a recovery on each disk.
-	sampleEvery = 2000
-	// Disk checks become rarer as the stored data grows, so that they do not dominate the
-	// run time. The interval is at least one event per samplePiece bytes, and is added once
-	// more for every sampleLarge bytes.
-	samplePiece, sampleLarge = 512, 2 << 20
 	// statisticsEvery is the interval at which each broker's statistics are requested, so
 	// that they are also checked while faults are active.
 	statisticsEvery = second
@@ -40,11 +33,11 @@ const (
 // watch holds the state of the invariant checks for one run.
 type watch struct {
 	*invariant.Watch
-	nextSample uint64            // trace event count at which the disks are next checked
-	stored     map[uint32]uint64 // per partition, the offset up to which stored messages have been recorded
-	violation  *invariant.Breach
-	earlyAck   bool // a publish was acknowledged before it was stored; the run continues to see if it is lost
-	disabled   bool // checks are off, because there is only one broker and its disk may lose data
+	disks     diskChecks
+	stored    map[uint32]uint64 // per partition, the offset up to which stored messages have been recorded
+	violation *invariant.Breach
+	earlyAck  bool // a publish was acknowledged before it was stored; the run continues to see if it is lost
+	disabled  bool // checks are off, because there is only one broker and its disk may lose data
 }
 
 // over reports whether invariant checking has stopped.
@@ -96,12 +89,8 @@ func (b *broker) checkInvariants(now int64) {
 		if group > 0 && w.Applied(group) > before {
 			b.core.Stored(group, w.stored, w.Stores)
 		}
-		if w.Applied(group) > before && b.trace.events >= w.nextSample {
-			stored := uint64(b.storedBytes())
-			w.nextSample = b.trace.events + max(sampleEvery, stored/samplePiece)*(1+stored/sampleLarge)
-			if b.reportViolation(now, b.world.checkDurableMajority(group)) {
-				return
-			}
+		if w.Applied(group) > before && b.reportViolation(now, b.world.sampleDurableMajority()) {
+			return
 		}
 	}
 }

@@ -18,39 +18,67 @@ import (
 // This file checks the cluster's disks: the state that a broker would recover from its
 // disk, now or after a power loss.
 
-// checkDurableMajority checks that every applied entry of a group is durable on a majority
-// of disks. It returns nil if any disk may have lost synced data.
-func (w *world) checkDurableMajority(group uint32) *invariant.Breach {
-	var views []invariant.View
+// Each check of a disk runs a recovery, so the frequent ones are sampled. Each kind may read
+// an initial number of bytes, and then recoveryPerEvent more for each event of the run. That
+// keeps it at a small share of the run's CPU time, however much data the brokers store.
+const (
+	recoveryPerEvent = 128
+	recoveryOverhead = 32 << 10 // cost of a recovery apart from its reads, in bytes
+	majorityInitial  = 2 << 20
+	restartInitial   = 16 << 20
+	majorityEvery    = 2000 // minimum number of events between two checks of all disks
+)
+
+// diskChecks holds the state of the checks that run a recovery.
+type diskChecks struct {
+	cost         uint64 // total cost of the recoveries so far, in bytes
+	majorityCost uint64 // the part of cost spent by sampleDurableMajority
+	restartCost  uint64 // the part of cost spent by checkRestartable
+	nextMajority uint64 // event count before which sampleDurableMajority does nothing
+}
+
+// sampleDurableMajority runs checkDurableMajority if its share of the run's time allows.
+func (w *world) sampleDurableMajority() *invariant.Breach {
+	c, events := &w.watch.disks, w.trace.events
+	if events < c.nextMajority || c.majorityCost > majorityInitial+events*recoveryPerEvent {
+		return nil
+	}
+	before := c.cost
+	found := w.checkDurableMajority()
+	c.majorityCost += c.cost - before
+	c.nextMajority = events + majorityEvery
+	return found
+}
+
+// checkDurableMajority checks that every applied entry of every group is durable on a
+// majority of disks. It returns nil if any disk may have lost synced data.
+func (w *world) checkDurableMajority() *invariant.Breach {
+	if slices.ContainsFunc(w.brokers, func(b *broker) bool { return !b.diskReliable() }) {
+		return nil
+	}
+	views := make([][]invariant.View, w.groups())
 	for _, b := range w.brokers {
-		if !b.diskReliable() {
-			return nil
-		}
 		r := core.NewRecovery(b.config())
 		image, _, found := b.recoverWith(b.disk.Durable(), r, r.Load)
 		if found != nil {
 			return found
 		}
-		if group < groupsOf(image) {
-			views = append(views, viewOf(image, group))
+		for group := range min(groupsOf(image), w.groups()) {
+			views[group] = append(views[group], viewOf(image, group))
 		}
 	}
-	return w.watch.Majority(group, views, w.watch.FewestVoters(group, w.plan.Target.Size()))
-}
-
-// storedBytes returns the total size of the broker's files.
-func (b *broker) storedBytes() (bytes int64) {
-	for _, name := range b.disk.Files() {
-		size, _ := b.disk.Size(name)
-		bytes += size
+	for group := range w.groups() {
+		if found := w.watch.Majority(group, views[group], w.watch.FewestVoters(group, w.plan.Target.Size())); found != nil {
+			return found
+		}
 	}
-	return bytes
+	return nil
 }
 
 // diskReliable reports whether the broker can rely on its disk: it runs with fsync, the
 // disk does not lie about syncs, and no media fault was injected.
 func (b *broker) diskReliable() bool {
-	return b.config().Durability == step.Fsync && !b.mediaFaulted && b.plan.Target.Disk != target.DiskLying
+	return b.plan.Target.Durability != "memory" && !b.mediaFaulted && b.plan.Target.Disk != target.DiskLying
 }
 
 // recoverDurable runs the broker's recovery on the durable content of its disk. It returns
@@ -105,7 +133,9 @@ func (b *broker) recoverWith(files []disk.Kept, r *core.Recovery, load func([]co
 	for _, f := range files {
 		list = append(list, core.File{Number: f.Name, Size: int64(len(f.Content))})
 	}
+	b.watch.disks.cost += recoveryOverhead
 	err := load(list, func(file uint64, size int64) ([]byte, error) {
+		b.watch.disks.cost += uint64(size)
 		i := slices.IndexFunc(files, func(f disk.Kept) bool { return f.Name == file })
 		return files[i].Content[:size], nil
 	})
@@ -190,11 +220,15 @@ func (b *broker) recordDurableState(now int64) {
 }
 
 // checkRestartable checks that the broker could restart from the data that is durable now.
+// It does nothing if these checks have used up their share of the run's time.
 func (b *broker) checkRestartable(now int64) {
-	if b.watch.over() || !b.diskReliable() {
+	c := &b.watch.disks
+	if b.watch.over() || c.restartCost > restartInitial+b.trace.events*recoveryPerEvent || !b.diskReliable() {
 		return
 	}
+	before := c.cost
 	image, _, found := b.recoverDurable()
+	c.restartCost += c.cost - before
 	if b.reportViolation(now, found) {
 		return
 	}

@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
-	"maps"
 	"slices"
 
 	"pestle/broker/codec"
@@ -107,7 +106,15 @@ func (p *Peers) Flush(begun bool, fx *step.Effects) {
 	if p.Quarantine != "" || p.freshIdentity && !p.writer.IsDurable(first) && !p.writer.Memory() {
 		clear(p.out)
 	}
-	for _, to := range slices.Sorted(maps.Keys(p.out)) {
+	due := make([]uint64, 0, 8) // Flush runs after every step, and most steps send to few nodes.
+	//det:orderfree the result is sorted
+	for to, items := range p.out {
+		if len(items) > 0 || p.introduceTo[to] {
+			due = append(due, to)
+		}
+	}
+	slices.Sort(due)
+	for _, to := range due {
 		address, others := p.addressesOf(to)
 		if address == "" || p.cannotRead(to) { // Drop the items so that they do not pile up. Important ones are resent.
 			delete(p.out, to)

@@ -20,7 +20,7 @@ type GroupView struct {
 	Applied  uint64
 	Last     uint64 // Index of the last entry put into the journal.
 	LastTerm uint64 // Term of the entry at Last.
-	Held     uint64 // On a leader, the last entry that it had when elected or has written since; otherwise 0.
+	Held     uint64 // On a new leader for which Leads is still false, the last entry that it had when elected or has written since; otherwise 0.
 	Chain    uint64 // Hash of all entries up to Applied. It is equal on nodes that applied the same entries.
 	Whole    bool   // The node stores every unfinished message. This can be false just after a snapshot.
 	Vote     uint64 // ID of the node that this node voted for in Term; 0 if none.
@@ -39,7 +39,9 @@ func (c *Core) View(group uint32) GroupView {
 	v.LastTerm, _ = s.Log.Term(v.Last)
 	if s.Group != nil {
 		st := s.Group.Status()
-		v.Held = s.Group.Held()
+		if st.Leader && !s.Leads {
+			v.Held = s.Group.Held()
+		}
 		v.Role, v.Term, v.Vote, v.Lead, v.Commit = roleOf(st.Leader, st.Elects, st.Learner), st.Term, st.Vote, st.Lead, st.Commit
 	}
 	v.Agreed, _ = s.Log.Term(v.Commit)

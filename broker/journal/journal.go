@@ -226,8 +226,11 @@ func sum(salt uint64, at Position, a, b []byte) uint32 {
 	binary.LittleEndian.PutUint64(where[:], salt)
 	binary.LittleEndian.PutUint64(where[8:], at.File)
 	binary.LittleEndian.PutUint64(where[16:], uint64(at.Offset))
-	table := castagnoli()
-	return crc32.Update(crc32.Update(crc32.Checksum(where[:], table), table, a), table, b)
+	table, crc := castagnoli(), ^uint32(0)
+	for _, x := range where { // passing the array to package crc32 would move it to the heap
+		crc = table[byte(crc)^x] ^ crc>>8
+	}
+	return crc32.Update(crc32.Update(^crc, table, a), table, b)
 }
 
 // castagnoli returns the CRC-32C table, which package crc32 builds only once.

@@ -23,7 +23,7 @@ type content struct {
 func scan(seq uint64, version uint32, data []byte) (content, error) {
 	var c content
 	body := data[min(FileHeaderSize, len(data)):]
-	c.used = bytes.Count(body, []byte{0}) < len(body)
+	c.used = len(body) > 0 && body[0] != 0 || bytes.Count(body, []byte{0}) < len(body)
 	salt, valid, err := readFileHeader(seq, version, data)
 	if !valid && err == nil && c.used {
 		err = fmt.Errorf("journal file %d is damaged at offset 0: the file has data but no valid header; %s", seq, remedy)

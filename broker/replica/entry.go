@@ -74,12 +74,18 @@ func ToRecord(group uint32, e *pb.Entry) journal.Record {
 
 // FromRecord is the inverse of ToRecord.
 func FromRecord(r journal.Record) *pb.Entry {
-	e := &pb.Entry{Index: new(r.Index), Term: new(r.Term), Type: pb.EntryNormal.Enum()}
+	all := &struct { // one allocation for the entry and the fields that it points to
+		entry       pb.Entry
+		index, term uint64
+		kind        pb.EntryType
+	}{index: r.Index, term: r.Term, kind: pb.EntryNormal}
+	e := &all.entry
+	e.Index, e.Term, e.Type = &all.index, &all.term, &all.kind
 	switch {
 	case r.Kind == KindConf:
 		e.Type, e.Data = pb.EntryConfChangeV2.Enum(), bytes.Clone(r.Payload) // Copy, because the journal's buffer is modified later.
 	case r.Kind != KindEmpty:
-		e.Data = append([]byte{r.Kind}, r.Payload...)
+		e.Data = bytes.Join([][]byte{{r.Kind}, r.Payload}, nil)
 	}
 	return e
 }
