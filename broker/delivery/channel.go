@@ -39,6 +39,7 @@ type Channel struct {
 	done         int64 // number of finished messages, including those whose finish is not replicated yet
 
 	consumers []*Consumer // in the order in which they subscribed
+	absent    Consumer    // holds the messages that stay in flight after their consumer has disconnected
 	turns     turnQueue   // the consumers that may be able to take a message, in round-robin order
 	awake     bool
 	Leaving   uint32        // number of this node's registration on an ephemeral channel, once it has proposed to remove it; otherwise 0
@@ -107,6 +108,7 @@ func (c *Delivery) stopDelivery(ch *Channel, fx *step.Effects) {
 }
 
 func (c *Delivery) cancelDelivery(ch *Channel) {
+	c.forgetAbandoned(ch)
 	ch.unparked = state.Span{}
 	c.Deadlines.Cancel(&ch.due)
 	c.Deadlines.Cancel(&ch.retry)
@@ -522,8 +524,8 @@ func (ch *Channel) Stats() step.ChannelStats {
 	s := step.ChannelStats{
 		Name:          ch.State.Name,
 		Paused:        ch.State.Paused,
-		InFlight:      ch.inFlight,
-		Deferred:      int64(len(ch.deferred)),
+		InFlight:      ch.inFlight - ch.absent.InFlight,
+		Deferred:      int64(len(ch.deferred)) + ch.absent.InFlight,
 		MessageCount:  all,
 		RequeueCount:  ch.requeues,
 		TimeoutCount:  ch.timeouts,

@@ -106,7 +106,7 @@ func (c *Delivery) SetReady(cn *Consumer, n int64) {
 	c.Resume(cn)
 }
 
-// Leave unsubscribes a consumer and requeues its in-flight messages.
+// Leave unsubscribes a consumer and gives up its in-flight messages; see abandon.
 func (c *Delivery) Leave(cn *Consumer, fx *step.Effects) {
 	if cn.Channel == nil {
 		return
@@ -117,7 +117,7 @@ func (c *Delivery) Leave(cn *Consumer, fx *step.Effects) {
 	ch := cn.Channel
 	c.TakeBackUnsent(cn, 0)
 	for cn.first != nil {
-		c.requeueInPlace(cn.first)
+		c.abandon(cn.first)
 	}
 	ch.removeConsumer(cn)
 	cn.Channel = nil

@@ -33,12 +33,13 @@ const (
 // flight, has returned from a consumer, or was deferred and is now due. A message that is
 // still waiting in the log or in the deferred heap has no item.
 type item struct {
-	ch       *Channel
-	offset   uint64
-	eligible int64  // when the message became deliverable, on the group's clock; earlier messages are delivered first
-	Attempts uint16 // number of deliveries so far; saturates at state.MaxAttempts
-	state    itemState
-	index    int // position in the ready heap
+	ch        *Channel
+	offset    uint64
+	eligible  int64  // when the message became deliverable, on the group's clock; earlier messages are delivered first
+	Attempts  uint16 // number of deliveries so far; saturates at state.MaxAttempts
+	state     itemState
+	abandoned bool // a consumer has disconnected while it held the message
+	index     int  // position in the ready heap
 
 	// A copy of the message's index entry, because its index page may be evicted at any
 	// time.

@@ -22,7 +22,7 @@ func (c *Delivery) Miscounted() string {
 
 func (ch *Channel) miscounted() string {
 	inFlight := int64(0)
-	for _, cn := range ch.consumers {
+	for _, cn := range append([]*Consumer{&ch.absent}, ch.consumers...) {
 		held, queued := int64(0), int64(0)
 		for it := cn.first; it != nil; it = it.next {
 			held++
