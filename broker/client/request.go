@@ -10,6 +10,10 @@ import (
 // Requested handles an HTTP request. A request that arrives during recovery is queued until
 // Start.
 func (c *Clients) Requested(now step.Time, r *step.Request, fx *step.Effects) {
+	if r.Kind.IsHistory() {
+		c.historyRequest(now, r, fx)
+		return
+	}
 	if r.Kind.IsSetting() {
 		c.requestSetting(now, r, fx)
 		return

@@ -82,6 +82,17 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 	switch o.Kind {
 	case state.KindPublish:
 		c.delivery.Published(now, done, o, fx)
+		if p != nil && p.Retention.DropOldest {
+			c.delivery.EnforceLimits(now, o.Group, p)
+		}
+	case state.KindTrim:
+		c.delivery.Trimmed(now, p, o.Ticket)
+	case state.KindSeek:
+		c.delivery.Sought(now, done)
+		o.Answer(fx)
+	case state.KindRemoval:
+		c.delivery.Removed(done)
+		o.Answer(fx)
 	case replica.KindConf:
 		c.delivery.MembersChanged(now, o.Group)
 	case state.KindLedger:
@@ -90,6 +101,7 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 	case state.KindSetting:
 		e := state.SettingOf(o.Payload)
 		c.delivery.SettingApplied(e)
+		c.delivery.EnforceLimits(now, o.Group, p)
 		c.clients.SettingApplied(now, o.Group, e, fx)
 	case state.KindControl:
 		c.delivery.Controlled(now, done, o, fx)
@@ -123,7 +135,8 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 // create one is refused. Their clients are expected to retry.
 func (c above) Refused(kind uint8, why string, fx *step.Effects) {
 	switch kind {
-	case state.KindPublish, state.KindMembers, state.KindMembership, state.KindDelete, state.KindControl, state.KindSetting, state.KindDeadLetter:
+	case state.KindPublish, state.KindMembers, state.KindMembership, state.KindDelete, state.KindControl, state.KindSetting, state.KindDeadLetter,
+		state.KindSeek, state.KindTrim, state.KindRemoval:
 		return
 	}
 	c.clients.RefuseWaiting(why, fx)

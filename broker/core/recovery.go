@@ -437,13 +437,7 @@ func (c *Core) checkWhole() error {
 		}
 		for _, p := range g.Partitions {
 			first := p.Messages.First(p.Next)
-			need := p.KeepFrom
-			for i, ch := range p.Channels {
-				if floor := ch.Floor(); i == 0 || floor < need {
-					need = floor
-				}
-			}
-			if need < first {
+			if need := p.NextNeeded(0); need < first {
 				return fmt.Errorf("unfinished messages %d to %d of topic %q are in no journal file: the oldest files are missing; restore the data directory from a copy", need, first-1, p.Topic)
 			}
 		}

@@ -46,6 +46,7 @@ type Channel struct {
 	empty     step.Deadline // fires to check whether an ephemeral channel still has clients on this node
 
 	pending ledgerPending
+	oldest  oldestMessage
 
 	Policy policy.Policy // decoded from the replicated state; zero if the channel has none
 
@@ -319,7 +320,7 @@ func (c *Delivery) Run(now step.Time, fx *step.Effects) {
 			if cn == nil {
 				break
 			}
-			it := ch.take(fx)
+			it := c.takeUnexpired(now, ch, fx)
 			if it == nil {
 				break
 			}

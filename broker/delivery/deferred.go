@@ -55,3 +55,17 @@ func (h *deferredHeap) pop() deferred {
 	}
 	return first
 }
+
+// remove removes the message with the given offset, if the heap has it. The search is
+// linear.
+func (h *deferredHeap) remove(offset uint64) {
+	list := *h
+	i := slices.IndexFunc(list, func(x deferred) bool { return x.offset() == offset })
+	if i < 0 {
+		return
+	}
+	for ; i > 0; i = (i - 1) / 2 { // shift its ancestors down, so that the top becomes a duplicate
+		list[i] = list[(i-1)/2]
+	}
+	h.pop()
+}

@@ -17,13 +17,14 @@ type Delivery struct {
 	writer    *storage.Writer
 	consensus *consensus.Consensus
 
-	Channels  map[Key]*Channel // node-local state of every channel on every partition
-	reads     map[uint64]*item // deliveries whose body is being read from disk, by request ID
-	unwritten map[Key]*Channel // channels with delivery progress that is not proposed yet
-	awake     []*Channel       // channels that Run must check for deliverable messages
-	unparked  []*Channel       // channels whose deferred messages this new leader has yet to schedule
-	parking   step.Deadline    // fires when the next batch of deferred messages should be scheduled
-	budget    int              // how many more messages may be handled in the event loop step that began at budgetAt
+	Channels  map[Key]*Channel    // node-local state of every channel on every partition
+	reads     map[uint64]*item    // deliveries whose body is being read from disk, by request ID
+	unwritten map[Key]*Channel    // channels with delivery progress that is not proposed yet
+	sweepers  map[uint32]*sweeper // enforce the retention limits of the partitions that this node leads, by partition ID
+	awake     []*Channel          // channels that Run must check for deliverable messages
+	unparked  []*Channel          // channels whose deferred messages this new leader has yet to schedule
+	parking   step.Deadline       // fires when the next batch of deferred messages should be scheduled
+	budget    int                 // how many more messages may be handled in the event loop step that began at budgetAt
 	budgetAt  int64
 }
 
@@ -31,7 +32,7 @@ type Delivery struct {
 func New(loop *step.Loop, shared *state.Shared, writer *storage.Writer, consensus *consensus.Consensus) *Delivery {
 	return &Delivery{
 		Loop: loop, Shared: shared, writer: writer, consensus: consensus,
-		Channels: map[Key]*Channel{}, reads: map[uint64]*item{}, unwritten: map[Key]*Channel{},
+		Channels: map[Key]*Channel{}, reads: map[uint64]*item{}, sweepers: map[uint32]*sweeper{}, unwritten: map[Key]*Channel{},
 		budget: stepBudget,
 	}
 }
@@ -39,6 +40,7 @@ func New(loop *step.Loop, shared *state.Shared, writer *storage.Writer, consensu
 // Gained starts delivery on a group's channels after this node became the group's leader.
 func (c *Delivery) Gained(now step.Time, group uint32) {
 	for _, p := range c.Group(group).Partitions {
+		c.EnforceLimits(now, group, p)
 		for _, shared := range p.Channels {
 			c.startDelivery(c.Channel(p.ID, shared.ID))
 		}

@@ -32,9 +32,12 @@ type ledgerPending struct {
 	proposed  uint64
 	watermark uint64
 	finished  state.Offsets
-	attempts  map[uint64]uint16
-	due       map[uint64]int64
-	timer     step.Deadline
+	expired   state.Offsets
+	// proposedDone holds the finished and the expired offsets of the uncommitted entry.
+	proposedDone [2][]state.Span
+	attempts     map[uint64]uint16
+	due          map[uint64]int64
+	timer        step.Deadline
 }
 
 func newLedgerPending(watermark uint64) ledgerPending {
@@ -70,9 +73,15 @@ func (c *Delivery) noteDelivery(now step.Time, it *item, due int64) {
 func (c *Delivery) noteFinished(now step.Time, it *item) {
 	l := &it.ch.pending
 	l.finished.Add(state.Span{Lo: it.offset, Hi: it.offset + 1})
-	delete(l.attempts, it.offset) // a finished message needs no attempt count or due time
-	delete(l.due, it.offset)
+	l.forget(it.offset)
 	c.noteChange(now, it.ch)
+}
+
+// forget drops the pending changes of a message that no longer needs them, because it is
+// finished.
+func (l *ledgerPending) forget(offset uint64) {
+	delete(l.attempts, offset)
+	delete(l.due, offset)
 }
 
 func (c *Delivery) noteRequeued(now step.Time, it *item) {
@@ -117,7 +126,7 @@ func (c *Delivery) proposeLedger(now step.Time, ch *Channel) {
 	e := state.Ledger{
 		Partition: ch.part.ID, Channel: ch.State.ID,
 		AsOf: c.clock(ch).At(now), Watermark: l.watermark, Finished: l.finished.Spans(),
-		Level: c.consensus.LevelFor(ch.group), Epoch: ch.State.Epoch,
+		Level: c.consensus.LevelFor(ch.group), Epoch: ch.State.Epoch, Expired: l.expired.Spans(),
 	}
 	for _, o := range slices.Sorted(maps.Keys(l.attempts)) {
 		e.Attempts = append(e.Attempts, state.Attempts{Offset: o, Count: l.attempts[o]})
@@ -125,7 +134,8 @@ func (c *Delivery) proposeLedger(now step.Time, ch *Channel) {
 	for _, o := range slices.Sorted(maps.Keys(l.due)) {
 		e.Due = append(e.Due, state.DueTime{Offset: o, At: l.due[o]})
 	}
-	l.changes, l.finished = 0, state.Offsets{}
+	l.changes, l.finished, l.expired = 0, state.Offsets{}, state.Offsets{}
+	l.proposedDone = [...][]state.Span{e.Finished, e.Expired}
 	delete(c.unwritten, ch.Key())
 	clear(l.attempts)
 	clear(l.due)
@@ -144,7 +154,7 @@ func (c *Delivery) worthJournalSpace(now step.Time, ch *Channel) bool {
 	if c.Stopping != step.Serving || c.consensus.Admits(ch.group, 0, false) != storage.Full {
 		return true
 	}
-	finished := ch.pending.finished.Count()
+	finished := ch.pending.finished.Count() + ch.pending.expired.Count()
 	left := int64(ch.part.End()-ch.State.Start) - ch.done
 	return finished > 0 && now.Mono-ch.pending.since >= fullDiskDelay && finished*c.consensus.ReserveParts(len(c.Channels)) >= finished+left
 }

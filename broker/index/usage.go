@@ -114,3 +114,25 @@ func (l *Index) dropEmpty(first, last int) {
 	clear(l.chunks[:last-kept])
 	l.chunks = l.chunks[last-kept:]
 }
+
+// BytesFrom returns the total size of the messages from an offset on, and the number of
+// segments and chunks that it visited. It estimates sizes in the same way as Usage.
+func (l *Index) BytesFrom(offset uint64) (total int64, visited int) {
+	u := Usage(func(_ uint64, _, bytes int64) { total += bytes })
+	for s := range l.segments.from(offset) {
+		u.segment(1, segment{max(s.lo, offset), s.hi, s.Page})
+		visited++
+	}
+	var unpacked [chunkSize]slot
+	first, _ := l.find(offset)
+	for _, c := range l.chunks[first:] {
+		slots := c.readSlots(&unpacked)
+		for i := range slots {
+			if o := c.base + uint64(i); o >= offset && slots[i].flag&slotUsed != 0 {
+				u.slot(1, &slots[i], l.segments.page(o))
+			}
+		}
+		visited++
+	}
+	return total, visited
+}

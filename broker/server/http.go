@@ -17,6 +17,7 @@ import (
 
 	"pestle/broker/internal/policy"
 	"pestle/broker/nsq"
+	"pestle/broker/state"
 	"pestle/broker/step"
 )
 
@@ -67,11 +68,18 @@ func (s *Server) newHTTP() *http.Server {
 		{"POST", "/topic/empty", s.manageTopic(step.ReqEmpty)},
 		{"POST", "/topic/pause", s.manageTopic(step.ReqPause)},
 		{"POST", "/topic/unpause", s.manageTopic(step.ReqResume)},
-		{"POST", "/channel/create", s.manageChannel(step.ReqCreateChannel)},
+		{"POST", "/channel/create", s.createChannel},
 		{"POST", "/channel/delete", s.manageChannel(step.ReqDelete)},
 		{"POST", "/channel/empty", s.manageChannel(step.ReqEmpty)},
 		{"POST", "/channel/pause", s.manageChannel(step.ReqPause)},
 		{"POST", "/channel/unpause", s.manageChannel(step.ReqResume)},
+		{"POST", "/channel/seek", s.seek},
+		{"GET", "/channel/peek", s.peek},
+		{"POST", "/message/cancel", s.removeMessage(step.ReqCancel)},
+		{"POST", "/message/delete", s.removeMessage(step.ReqDeleteMessage)},
+		{"GET", "/topic/retention", s.topicSetting(state.RetentionSetting)},
+		{"POST", "/topic/retention", s.topicSetting(state.RetentionSetting)},
+		{"DELETE", "/topic/retention", s.topicSetting(state.RetentionSetting)},
 		{"GET", "/channel/policy", s.channelSetting(policy.Name)},
 		{"POST", "/channel/policy", s.channelSetting(policy.Name)},
 		{"DELETE", "/channel/policy", s.channelSetting(policy.Name)},
@@ -190,7 +198,8 @@ func replyError(r step.Reply) error {
 	case strings.HasSuffix(r.Code, "_NOT_FOUND"), strings.HasPrefix(r.Code, "UNKNOWN_"):
 		return &httpError{http.StatusNotFound, r.Code, r.Text}
 	case strings.HasSuffix(r.Code, "_USED"), r.Code == "NODE_GONE", r.Code == "FEATURE_LEVEL_TOO_LOW", r.Code == "UPGRADE_BLOCKED",
-		r.Code == "MAJORITY_AT_RISK", r.Code == "LAST_NODE", r.Code == "NO_PEER_ADDRESS", r.Code == "NOT_A_MEMBER", r.Code == "DEAD_LETTER_LOOP", r.Code == "CONFLICT":
+		r.Code == "MAJORITY_AT_RISK", r.Code == "LAST_NODE", r.Code == "NO_PEER_ADDRESS", r.Code == "NOT_A_MEMBER", r.Code == "DEAD_LETTER_LOOP", r.Code == "CONFLICT",
+		r.Code == "MESSAGE_ALREADY_DUE", r.Code == "TOPIC_PAUSED":
 		return &httpError{http.StatusConflict, r.Code, r.Text}
 	case strings.HasSuffix(r.Code, "_TOO_BIG"):
 		return &httpError{http.StatusRequestEntityTooLarge, r.Code, r.Text}
@@ -296,23 +305,14 @@ func (s *Server) manageTopic(kind step.RequestKind) handler {
 	}
 }
 
-// manageChannel returns the handler for POST /channel/create, delete, empty, pause or
-// unpause.
+// manageChannel returns the handler for POST /channel/delete, empty, pause or unpause.
 func (s *Server) manageChannel(kind step.RequestKind) handler {
 	return func(r *http.Request) (any, error) {
-		values, err := parameters(r)
+		req, _, err := channelRequest(r, kind)
 		if err != nil {
 			return nil, err
 		}
-		topic, err := name(values, "topic", "INVALID_ARG_TOPIC")
-		if err != nil {
-			return nil, err
-		}
-		channel, err := name(values, "channel", "INVALID_ARG_CHANNEL")
-		if err != nil {
-			return nil, err
-		}
-		_, err = s.ask(r.Context(), step.Request{Kind: kind, Topic: topic, Channel: channel})
+		_, err = s.ask(r.Context(), req)
 		return nil, err
 	}
 }

@@ -135,7 +135,8 @@ func (g *Group) controlChannel(p *Partition, ch *Channel, verb uint8) {
 	}
 }
 
-// emptyPartition discards the messages that no channel has received yet.
+// emptyPartition discards the messages that no channel has received yet, and the retained
+// ones.
 func (g *Group) emptyPartition(p *Partition) {
 	if len(p.Channels) == 0 {
 		g.Keep.Forget(&p.Messages, p.KeepFrom, p.Next)
@@ -147,6 +148,7 @@ func (g *Group) emptyPartition(p *Partition) {
 		}
 		g.Keep.Forget(&p.Messages, from, p.Next)
 	}
+	g.discardHistory(p)
 	if p.Paused {
 		p.pausedAt = p.Next
 	}

@@ -81,6 +81,7 @@ func (g *Group) Sum(read index.Reader) uint64 {
 				d.Add(o, uint64(ch.Failures[o].Count), uint64(ch.Failures[o].First))
 			}
 		}
+		d.addHistory(p)
 		for _, x := range p.producers.sorted() {
 			d.addString(x.Producer)
 			d.Add(uint64(x.Epoch), x.First, x.count, x.offset, uint64(x.logTime))

@@ -321,7 +321,7 @@ const MaxAddress = 255
 // publish, in ns.
 func CheckForwarded(group uint32, kind uint8, payload []byte, longest int64) error {
 	switch kind {
-	case KindLedger, KindLevel, KindDeadLetter, KindSeek:
+	case KindLedger, KindLevel, KindDeadLetter, KindTrim:
 		return fmt.Errorf("entries of kind %d are not forwarded", kind)
 	}
 	return CheckEntry(group, kind, payload, longest)
@@ -376,6 +376,8 @@ func CheckEntry(group uint32, kind uint8, payload []byte, longest int64) error {
 		_, err = decodeDeadLetter(payload)
 	case KindSeek:
 		_, err = decodeSeek(payload)
+	case KindTrim, KindRemoval:
+		err = checkHistoryEntry(kind, payload)
 	default:
 		err = fmt.Errorf("entries of kind %d are not forwarded", kind)
 	}

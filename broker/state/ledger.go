@@ -99,7 +99,7 @@ func (g *Group) applyLedger(e Ledger) (Applied, error) {
 	if end := e.end(); end > p.Next {
 		return Applied{}, fmt.Errorf("ledger entry of channel %d, partition %d: offset %d does not exist; the next offset is %d", e.Channel, e.Partition, end-1, p.Next)
 	}
-	if stale := ch.stale(e); stale != "" && g.Anomaly == "" {
+	if stale := ch.stale(e); stale != "" && g.Anomaly == "" && ch.Removed == 0 { // a Removal can overtake a correct entry
 		g.Anomaly = fmt.Sprintf("ledger entry of channel %d, partition %d: %s", e.Channel, e.Partition, stale)
 	}
 	ch.Watermark, ch.AsOf = max(ch.Watermark, e.Watermark), max(ch.AsOf, e.AsOf)

@@ -104,6 +104,25 @@ func (s *Offsets) Add(x Span) {
 	}
 }
 
+// include is like Add, but x may be empty or overlap the set.
+func (s *Offsets) include(x Span) {
+	for lo := s.Next(x.Lo); lo < x.Hi; lo = s.Next(lo) {
+		s.Add(Span{lo, min(x.Hi, s.nextIn(lo, x.Hi))})
+	}
+}
+
+// from returns a new set with the offsets ≥ o.
+func (s *Offsets) from(o uint64) Offsets {
+	var spans []Span
+	for b, i := s.find(o); b < len(s.blocks); b, i = b+1, 0 {
+		spans = append(spans, s.blocks[b][i:]...)
+	}
+	if len(spans) > 0 {
+		spans[0].Lo = max(spans[0].Lo, o)
+	}
+	return offsetsOf(spans, s.block)
+}
+
 // insert puts x at index i of block b, and splits the block in half if it grows too long.
 func (s *Offsets) insert(b, i int, x Span) {
 	switch {

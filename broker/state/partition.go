@@ -67,6 +67,7 @@ type Partition struct {
 	Channels  []*Channel // in the order in which they were opened
 	Messages  index.Index
 	producers producers
+	History
 
 	// The remaining fields only speed up searches. They are not replicated.
 	byID       map[uint32]*Channel
@@ -94,6 +95,7 @@ type Channel struct {
 	Epoch    uint32              // number of times that the channel was repositioned by a Seek entry
 	Failures map[uint64]Failures // failures of unfinished messages, by offset
 	Expired  uint64              // number of finished messages that expired
+	Removed  uint64              // number of finished messages that were cancelled or deleted by ID
 	Dead     uint64              // number of finished messages that became dead letters
 
 	rank uint64 // increases with the channel's position in Partition.Channels; not replicated
@@ -171,6 +173,7 @@ type Applied struct {
 	Skipped   []Skipped  // idempotent publishes in the entry that were not stored
 	Opened    *Channel   // the channel that the entry opened, if any
 	Closed    []*Channel // the channels that the entry removed
+	Affected  []*Channel // the channels that the entry repositioned or removed a message from
 	Ended     Deletion   // the deletion that the entry completes, or zero
 }
 
@@ -233,6 +236,7 @@ func (g *Group) apply(kind uint8, payload []byte, where journal.Position) (Appli
 			return Applied{}, fmt.Errorf("setting entry: %w", err)
 		}
 		g.applySetting(e)
+		g.applyRetention(e)
 		return Applied{Partition: g.Partition(e.Partition)}, nil
 	case KindDeadLetter:
 		e, err := decodeDeadLetter(payload)
@@ -246,6 +250,8 @@ func (g *Group) apply(kind uint8, payload []byte, where journal.Position) (Appli
 			return Applied{}, fmt.Errorf("seek entry: %w", err)
 		}
 		return g.seek(e), nil
+	case KindTrim, KindRemoval:
+		return g.applyHistoryEntry(kind, payload)
 	}
 	return Applied{}, fmt.Errorf("entry of kind %d does not belong in a data group", kind)
 }
@@ -277,7 +283,12 @@ func (g *Group) openChannel(e ChannelOpen) Applied {
 		ch.Start = p.KeepFrom
 	}
 	ch.tune(g.tuning())
+	gaps := p.gaps.from(ch.Start)
+	for _, s := range gaps.Spans() {
+		ch.Finished.Add(s)
+	}
 	p.addChannel(ch)
+	p.dropOldGaps()
 	return Applied{Partition: p, Opened: ch}
 }
 
@@ -346,8 +357,8 @@ func (p *Partition) Unneeded(lo, hi uint64, do func(lo, hi uint64)) {
 // neededUpTo returns the end of a range of messages that some channel still needs. The
 // range starts at offset, whose message must be needed.
 func (p *Partition) neededUpTo(offset uint64) uint64 {
-	if len(p.Channels) == 0 {
-		return p.Next
+	if p.nextKept(offset) == offset {
+		return p.gaps.nextIn(offset, p.Next)
 	}
 	return p.needer(offset).Finished.nextIn(offset, p.Next)
 }
@@ -376,21 +387,19 @@ func (p *Partition) Lacks() int64 {
 	return int64(needed) - int64(p.Messages.Count())
 }
 
-// Needs reports whether an existing or future channel needs the message at offset.
+// Needs reports whether an existing or future channel needs the message at offset, or the
+// partition retains it.
 func (p *Partition) Needs(offset uint64) bool {
-	return p.needer(offset) != nil || len(p.Channels) == 0 && offset >= p.KeepFrom
+	return p.nextKept(offset) == offset || p.needer(offset) != nil
 }
 
 // NextNeeded returns the first offset ≥ from whose message is still needed, or p.Next if
 // there is none.
 func (p *Partition) NextNeeded(from uint64) uint64 {
-	if len(p.Channels) == 0 {
-		return min(max(from, p.KeepFrom), p.Next)
-	}
-	if p.needer(from) != nil {
+	first := min(p.nextKept(from), p.Next)
+	if first == from || p.needer(from) != nil {
 		return min(from, p.Next)
 	}
-	first := p.Next
 	for _, ch := range p.Channels {
 		first = min(first, ch.Finished.Next(max(from, ch.Start)))
 	}

@@ -66,7 +66,10 @@ func (g *Group) reconcile(partition uint32, t *Topic) error {
 
 // Check returns an error if the partition refers to offsets that it does not have.
 func (p *Partition) Check() error {
-	end := max(p.KeepFrom, p.pausedAt)
+	end := max(p.KeepFrom, p.pausedAt, p.RetainFrom)
+	if spans := p.gaps.Spans(); len(spans) > 0 {
+		end = max(end, spans[len(spans)-1].Hi)
+	}
 	for _, ch := range p.Channels {
 		end = max(end, ch.Start, ch.Watermark)
 		if spans := ch.Finished.Spans(); len(spans) > 0 {
@@ -81,8 +84,8 @@ func (p *Partition) Check() error {
 
 // Discard records that no channel needs the offsets in the ascending spans. They belong to
 // messages that were finished or discarded after the partition's checkpoint was taken for a
-// backup, and before they could be copied.
-func (p *Partition) Discard(spans []Span) {
+// backup, and before they could be copied. The level is the cluster's feature level.
+func (p *Partition) Discard(spans []Span, level Level) {
 	if len(spans) == 0 {
 		return
 	}
@@ -90,14 +93,16 @@ func (p *Partition) Discard(spans []Span) {
 	if p.Paused {
 		p.pausedAt = max(p.pausedAt, end) // the paused topic must have been resumed or emptied during the backup
 	}
-	if len(p.Channels) == 0 {
-		p.KeepFrom = max(p.KeepFrom, end) // without a channel, older messages are always discarded too
+	if len(p.Channels) == 0 && level < Level2 {
+		p.KeepFrom = max(p.KeepFrom, end) // without a channel, this level always discards the older messages too
 	}
+	for _, s := range spans {
+		p.gaps.include(Span{max(s.Lo, p.keptFrom()), s.Hi})
+	}
+	p.dropOldGaps()
 	for _, ch := range p.Channels {
 		for _, s := range spans {
-			for lo := ch.Finished.Next(max(s.Lo, ch.Start)); lo < s.Hi; lo = ch.Finished.Next(lo) {
-				ch.Finished.Add(Span{lo, min(s.Hi, ch.Finished.nextIn(lo, s.Hi))})
-			}
+			ch.Finished.include(Span{max(s.Lo, ch.Start), s.Hi})
 			ch.Attempts.Delete(s)
 			ch.Due.Delete(s)
 		}

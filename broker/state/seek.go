@@ -34,7 +34,7 @@ func (g *Group) seek(e Seek) Applied {
 	if ch == nil || ch.Epoch != e.Epoch {
 		return Applied{Partition: p}
 	}
-	floor, start := ch.Floor(), min(e.Offset, p.End())
+	floor, start := ch.Floor(), min(p.NextNeeded(min(e.Offset, p.Next)), p.End())
 	var discarded Offsets
 	p.Unneeded(start, p.Next, func(lo, hi uint64) { discarded.Add(Span{lo, hi}) })
 	ch.Epoch++
@@ -43,5 +43,5 @@ func (g *Group) seek(e Seek) Applied {
 	ch.Due.Clear()
 	clear(ch.Failures)
 	g.release(p, floor, start)
-	return Applied{Partition: p, From: start}
+	return Applied{Partition: p, From: start, Affected: []*Channel{ch}}
 }

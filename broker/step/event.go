@@ -203,7 +203,8 @@ type Request struct {
 	Undo    bool
 	Brief   bool  // For ReqStats, omit Topics and Producers, whose cost grows with the load.
 	Range   Range // The group and messages that a backup request reads. ReqBarrier and ReqCheckpoint use only Range.Group.
-	Lossy   bool  // ReqCopy returns zeros for an unreadable body instead of failing.
+	History HistoryRequest
+	Lossy   bool // ReqCopy returns zeros for an unreadable body instead of failing.
 
 	Setting string // Name of the setting for ReqGet, ReqSet and ReqUnset.
 	Value   []byte // JSON value for ReqSet.
@@ -218,6 +219,7 @@ type Reply struct {
 
 	Checkpoint *Checkpoint
 	Copies     *Copies
+	Page       *Page
 	Value      []byte // JSON response to a request for a setting.
 }
 

@@ -184,7 +184,12 @@ func (c *inspection) readMetadata(x record) (err error) {
 		return err
 	}
 	for p, seen := range c.copied {
-		p.Discard(seen.missing)
+		p.Discard(seen.missing, c.shared.Meta.Level)
+	}
+	for _, g := range c.shared.Groups {
+		if level := c.shared.Meta.Level; level > state.Level1 {
+			g.Level = level // only this level's checkpoint can hold what Discard has recorded
+		}
 	}
 	return nil
 }

@@ -1,0 +1,131 @@
+package delivery
+
+import (
+	"slices"
+
+	"pestle/broker/index"
+	"pestle/broker/state"
+	"pestle/broker/step"
+)
+
+// This file removes messages from a channel without delivering them. A message expires when
+// it is next in line and exceeds a limit of its topic. The leader records that in a delivery
+// progress entry, like a finish. A message that is in flight or not due yet never expires.
+
+// exceedsLimits reports whether an unfinished message must expire. It needs the time on the
+// group's clock, and the number of messages that wait in the channel, including this one.
+func exceedsLimits(p *state.Partition, m index.Message, now, waiting int64) bool {
+	r := p.Retention
+	since := max(m.LogTime, m.Due) // a delayed message starts to age when it is due
+	switch life := r.Lifetime(); {
+	case since > now:
+		return false
+	case life != 0 && now-since >= life:
+		return true
+	case r.DropOldest && r.MaxLength != 0 && waiting > r.MaxLength:
+		return true
+	}
+	return r.MaxBytes != 0 && !r.KeepUnfinished && m.Offset < p.RetainFrom && since <= p.TrimmedAt
+}
+
+// takeUnexpired is like Channel.take, but passes over the messages that must expire.
+func (c *Delivery) takeUnexpired(now step.Time, ch *Channel, fx *step.Effects) *item {
+	for done := 1; ; done++ {
+		it := ch.take(fx)
+		if it == nil || !c.expireIfOld(now, it) {
+			return it
+		}
+		if !c.mayContinue(ch, done) {
+			return nil
+		}
+	}
+}
+
+// expireIfOld makes the item that Channel.take returned expire if it exceeds a limit of its
+// topic, and reports whether it did.
+func (c *Delivery) expireIfOld(now step.Time, it *item) bool {
+	ch := it.ch
+	if ch.part.Retention == (state.Retention{}) {
+		return false
+	}
+	waiting := int64(ch.part.End()-ch.State.Start) - ch.done - ch.inFlight - int64(len(ch.deferred))
+	if !exceedsLimits(ch.part, it.message(), c.clock(ch).At(now), waiting) {
+		return false
+	}
+	c.expire(now, it)
+	return true
+}
+
+// expire gives up an item that is neither in flight nor in the ready heap.
+func (c *Delivery) expire(now step.Time, it *item) {
+	ch, l := it.ch, &it.ch.pending
+	delete(ch.Items, it.offset)
+	ch.done++
+	l.watermark = max(l.watermark, it.offset+1)
+	l.expired.Add(state.Span{Lo: it.offset, Hi: it.offset + 1})
+	l.forget(it.offset)
+	c.noteChange(now, ch)
+}
+
+// expireWaiting makes a channel's waiting messages expire although no consumer asks for
+// them. It returns false if it must be called again soon to continue.
+func (c *Delivery) expireWaiting(now step.Time, ch *Channel, fx *step.Effects) (complete bool) {
+	if c.Work++; ch.leads && ch.isParked() && !ch.isHeldUp() {
+		if it := c.takeUnexpired(now, ch, fx); it != nil {
+			c.makeReady(it)
+		}
+	}
+	return !ch.resume.IsSet() && !ch.locating
+}
+
+// isDone reports whether this leader has counted a message as finished or expired, although
+// the replicated state does not show that yet.
+func (l *ledgerPending) isDone(offset uint64) bool {
+	has := func(s state.Span) bool { return s.Lo <= offset && offset < s.Hi }
+	return l.finished.Next(offset) != offset || l.expired.Next(offset) != offset ||
+		l.proposed != 0 && (slices.ContainsFunc(l.proposedDone[0], has) || slices.ContainsFunc(l.proposedDone[1], has))
+}
+
+// Removed handles an applied state.Removal. It takes the message away from the channels
+// that this node delivers. A consumer that holds the message can no longer finish it.
+func (c *Delivery) Removed(done state.Applied) {
+	offset := done.From
+	for _, shared := range done.Affected {
+		ch := c.Channel(done.Partition.ID, shared.ID)
+		if c.Work++; !ch.leads || ch.pending.isDone(offset) {
+			continue
+		}
+		switch it := ch.Items[offset]; {
+		case it == nil:
+			c.Work.Add(len(ch.deferred) / comparisonsPerWork)
+			ch.deferred.remove(offset)
+			c.setDue(ch)
+		case it.state == itemReady:
+			ch.ready.Remove(it)
+		case it.framed:
+			c.endFlight(it)
+		default:
+			cn := it.holder
+			c.TakeBackUnsent(cn, 0)
+			ch.ready.Remove(it)
+		}
+		delete(ch.Items, offset)
+		ch.pending.forget(offset)
+		ch.done++
+		c.Wake(ch)
+	}
+}
+
+// comparisonsPerWork is the number of deferred messages whose search counts as one unit of
+// Work.
+const comparisonsPerWork = 256
+
+// Sought handles an applied state.Seek. Delivery starts again at the channel's new position.
+func (c *Delivery) Sought(now step.Time, done state.Applied) {
+	for _, shared := range done.Affected {
+		if ch := c.Channel(done.Partition.ID, shared.ID); ch.leads {
+			c.restartDelivery(now, ch)
+			c.Wake(ch)
+		}
+	}
+}

@@ -1,0 +1,175 @@
+package delivery
+
+import (
+	"pestle/broker/index"
+	"pestle/broker/proposal"
+	"pestle/broker/state"
+	"pestle/broker/step"
+)
+
+// sweepInterval is how often the leader enforces a partition's retention limits.
+const sweepInterval = 1000 * step.Millisecond
+
+// sweeper enforces the retention limits of one partition while this node leads its group.
+// It makes waiting messages expire, and proposes a state.Trim for the history that is too
+// old or too large. It ends itself once it has no job any more.
+type sweeper struct {
+	c                *Delivery
+	group, partition uint32
+	term             uint64 // the term in which this node leads
+	timer            step.Deadline
+	proposed         uint64 // proposal ID of the uncommitted Trim, or 0
+	more             bool   // the last scan stopped early, so the next one must follow at once
+	loading          bool   // an index page is being read
+
+	// oldest remembers the messages at which the two scans last stopped, so that an idle
+	// partition needs no disk read.
+	oldest [2]index.Message
+	// excess is the number of bytes by which the history exceeded MaxBytes when the
+	// partition was last measured. It is measured again when its offsets or limit change.
+	excess   int64
+	measured [3]uint64
+}
+
+// EnforceLimits makes the leader check the partition's retention limits soon, and from then
+// on regularly. It does nothing on other nodes and for a partition without limits.
+func (c *Delivery) EnforceLimits(now step.Time, group uint32, p *state.Partition) {
+	r := c.consensus.Replica(group)
+	if p == nil || !r.Leads || p.Retention == (state.Retention{}) {
+		return
+	}
+	s := c.sweepers[p.ID]
+	if s == nil || s.term != r.Serving {
+		if s != nil {
+			c.Deadlines.Cancel(&s.timer)
+		}
+		s = &sweeper{c: c, group: group, partition: p.ID, term: r.Serving}
+		c.sweepers[p.ID] = s
+	}
+	if at := now.Mono + ledgerDelay; !s.timer.IsSet() || s.timer.At > at {
+		c.Deadlines.Set(&s.timer, at, s)
+	}
+}
+
+// Trimmed handles an applied state.Trim with the given proposal ID.
+func (c *Delivery) Trimmed(now step.Time, p *state.Partition, ticket uint64) {
+	if p == nil {
+		return
+	}
+	if s := c.sweepers[p.ID]; s != nil && s.proposed != 0 && s.proposed == ticket {
+		if s.proposed = 0; s.more || p.Retention.MaxBytes != 0 { // the size limit has just made messages expire
+			c.Deadlines.Set(&s.timer, now.Mono+ledgerDelay, s)
+		}
+	}
+}
+
+// Expire enforces the limits once.
+func (s *sweeper) Expire(now step.Time, fx *step.Effects) {
+	c := s.c
+	r, p := c.consensus.Replica(s.group), c.Group(s.group).Partition(s.partition)
+	if p == nil || !r.Leads || r.Serving != s.term || p.Retention == (state.Retention{}) || c.Stopping != step.Serving {
+		delete(c.sweepers, s.partition)
+		return
+	}
+	complete := true
+	if limits := p.Retention; limits.Lifetime() != 0 || limits.DropOldest || limits.MaxBytes != 0 && !limits.KeepUnfinished {
+		for _, shared := range p.Channels {
+			complete = c.expireWaiting(now, c.Channel(p.ID, shared.ID), fx) && complete
+		}
+	}
+	if s.proposed == 0 && !s.loading {
+		s.trim(p, r.Clock.At(now), fx)
+	}
+	wait := int64(sweepInterval)
+	if !complete || s.more && s.proposed == 0 {
+		wait = step.Millisecond
+	}
+	c.Deadlines.Set(&s.timer, now.Mono+wait, s)
+}
+
+// trim proposes a Trim if the partition has history to discard, or has no channel and
+// messages that must expire. The argument now is the time on the group's clock.
+func (s *sweeper) trim(p *state.Partition, now int64, fx *step.Effects) {
+	limits := p.Retention
+	e := state.Trim{Partition: p.ID, Retention: limits, RetainFrom: p.RetainFrom, TrimmedAt: p.TrimmedAt, KeepFrom: p.KeepFrom}
+	s.more = false
+	if limits.Retains() {
+		excess := s.excessOf(p)
+		e.RetainFrom = s.scan(p, p.RetainFrom, &s.oldest[0], fx, func(m index.Message) bool {
+			if excess <= 0 && (limits.MaxAge == 0 || now-m.LogTime < limits.MaxAge) {
+				return false
+			}
+			excess, e.TrimmedAt = excess-int64(m.Size), m.LogTime
+			return true
+		})
+	}
+	if len(p.Channels) == 0 {
+		waiting := p.Length()
+		e.KeepFrom = s.scan(p, p.KeepFrom, &s.oldest[1], fx, func(m index.Message) bool {
+			waiting--
+			return exceedsLimits(p, m, now, waiting+1)
+		})
+	}
+	if e.RetainFrom > p.RetainFrom || e.KeepFrom > p.KeepFrom {
+		s.proposed = s.c.consensus.Propose(proposal.Proposal{Group: s.group, Kind: state.KindTrim, Payload: e.Encode(), Essential: true, InTerm: s.term}).Ticket
+	}
+}
+
+// excessOf returns by how many bytes the partition's history exceeds its size limit.
+func (s *sweeper) excessOf(p *state.Partition) int64 {
+	limit := p.Retention.MaxBytes
+	if limit == 0 {
+		return 0
+	}
+	if now := [...]uint64{p.RetainFrom, p.Next, uint64(limit)}; now != s.measured {
+		size, visited := p.Messages.BytesFrom(p.RetainFrom)
+		s.c.Work.Add(visited)
+		s.excess, s.measured = size-limit, now
+	}
+	return s.excess
+}
+
+// scan passes over the stored messages from an offset on for as long as discard returns
+// true, and returns the offset after the last of them. It sets s.more if it stops early,
+// because it has used up the step's budget or must read an index page.
+func (s *sweeper) scan(p *state.Partition, from uint64, oldest *index.Message, fx *step.Effects, discard func(index.Message) bool) uint64 {
+	c, done := s.c, 0
+	c.refill()
+	p.Messages.From(from, func(m index.Message) bool {
+		if m.Unread != nil && m.Offset == oldest.Offset && oldest.Size != 0 {
+			m = *oldest
+		}
+		switch c.Work++; {
+		case m.Offset >= p.End():
+			return false
+		case m.Unread != nil:
+			s.load(m.Unread, fx)
+			return false
+		case c.budget == 0 && done >= minBatch:
+			s.more = true
+			return false
+		case !discard(m):
+			*oldest = index.Message{Offset: m.Offset, LogTime: m.LogTime, Due: m.Due, Size: m.Size}
+			return false
+		}
+		from, done, c.budget = m.Offset+1, done+1, max(0, c.budget-1)
+		return true
+	})
+	return from
+}
+
+// load reads an index page, and repeats the sweep while the page is in memory. If the page
+// is unreadable, the next regular sweep tries again.
+func (s *sweeper) load(page *index.Page, fx *step.Effects) {
+	if s.loading {
+		return
+	}
+	s.loading = true
+	s.c.writer.LoadPage(page, fx, func(fx *step.Effects) {
+		if s.loading = false; page.IsLoaded() && s.c.sweepers[s.partition] == s {
+			s.c.Deadlines.Cancel(&s.timer)
+			s.more = true
+			s.Expire(s.c.Now, fx)
+		}
+	})
+}

@@ -1,0 +1,162 @@
+package server
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"pestle/broker/internal/policy"
+	"pestle/broker/state"
+	"pestle/broker/step"
+)
+
+// Limits of one GET /channel/peek. A response that reaches one of them says where to
+// continue.
+const (
+	defaultPeekCount = 10
+	maxPeekCount     = 1000
+	maxPeekBodies    = 8 << 20 // bytes
+	maxPeekPages     = 2048    // requests to the event loop
+)
+
+// peekJSON is the response to GET /channel/peek.
+type peekJSON struct {
+	Topic    string       `json:"topic"`
+	Channel  string       `json:"channel"`
+	Messages []peekedJSON `json:"messages"`
+	Next     string       `json:"next,omitempty"` // the value of "from" that continues the list; absent at its end
+	// Exact is false if this node does not lead all of the partitions that it examined. Only
+	// the leader can tell waiting messages from those in flight for certain.
+	Exact bool `json:"exact"`
+}
+
+type peekedJSON struct {
+	ID         string            `json:"id"`
+	Topic      string            `json:"topic"` // for a dead letter, the dead-letter topic
+	Partition  int               `json:"partition"`
+	Offset     uint64            `json:"offset"`
+	State      string            `json:"state"`
+	Attempts   uint16            `json:"attempts"`
+	Timestamp  int64             `json:"timestamp"` // publish time, in ns since the Unix epoch
+	Due        string            `json:"due,omitempty"`
+	Key        *string           `json:"key,omitempty"`
+	Headers    map[string]string `json:"headers,omitempty"`
+	Body       []byte            `json:"body"` // base64-encoded in the JSON
+	Unreadable bool              `json:"unreadable,omitempty"`
+}
+
+// peek handles GET /channel/peek, which lists a channel's messages without delivering them.
+func (s *Server) peek(r *http.Request) (any, error) {
+	req, values, err := channelRequest(r, step.ReqPeek)
+	if err != nil {
+		return nil, err
+	}
+	limit, err := numberParam(values, "limit", defaultPeekCount, 1, maxPeekCount)
+	if err != nil {
+		return nil, err
+	}
+	if req.History.Position, err = peekStart(values); err != nil {
+		return nil, err
+	}
+	out := &peekJSON{Topic: req.Topic, Channel: req.Channel, Messages: []peekedJSON{}, Exact: true}
+	states := []string{"", "waiting", "in_flight", "deferred"} // indexed by step.MessageState
+	switch want := strings.ReplaceAll(values.Get("state"), "-", "_"); {
+	case want == "dead":
+		if req.Topic, err = s.deadLetterTopic(r.Context(), req); err != nil || req.Topic == "" {
+			return out, err
+		}
+		req.Channel = ""
+	case slices.Contains(states, want):
+		req.History.State = step.MessageState(slices.Index(states, want))
+	default:
+		return nil, &httpError{http.StatusBadRequest, "INVALID_ARG_STATE", "state must be waiting, in_flight, deferred or dead"}
+	}
+	return out, s.collectPages(r.Context(), req, int(limit), out)
+}
+
+// peekStart returns the position in the parameter "from", which is a "next" of an earlier
+// response.
+func peekStart(values url.Values) (at step.Position, err error) {
+	if from := values.Get("from"); from != "" {
+		if _, err = fmt.Sscanf(from, "%d:%d", &at.Partition, &at.Value); err != nil || at.Partition < 0 || from != cursorOf(at) {
+			return at, &httpError{http.StatusBadRequest, "INVALID_ARG_FROM", `from must be the "next" of an earlier response, which has the form PARTITION:OFFSET`}
+		}
+	}
+	at.Kind = step.AtOffset
+	return at, nil
+}
+
+func cursorOf(at step.Position) string { return fmt.Sprintf("%d:%d", at.Partition, at.Value) }
+
+// deadLetterTopic returns the dead-letter topic of a request's channel, or "" if it has none.
+func (s *Server) deadLetterTopic(ctx context.Context, req step.Request) (string, error) {
+	reply, err := s.ask(ctx, step.Request{Kind: step.ReqGet, Setting: policy.Name, Topic: req.Topic, Channel: req.Channel})
+	if err != nil {
+		return "", err
+	}
+	var shown struct {
+		Policy struct {
+			Topic string `json:"dead_letter_topic"`
+		} `json:"policy"`
+	}
+	err = json.Unmarshal(reply.Value, &shown)
+	return shown.Policy.Topic, err
+}
+
+// collectPages adds up to limit messages to out. If req names no channel, its topic is a
+// dead-letter topic, and only the dead letters of out's channel are added.
+func (s *Server) collectPages(ctx context.Context, req step.Request, limit int, out *peekJSON) error {
+	size := 0
+	for range maxPeekPages {
+		req.History.Count = limit - len(out.Messages)
+		reply, err := s.ask(ctx, req)
+		if err != nil {
+			return err
+		}
+		page := reply.Page
+		for _, m := range page.Messages {
+			x := peekedOf(req.Topic, page.Partition, m)
+			if req.Channel == "" {
+				if x.State = "dead"; x.Headers["dead-letter-topic"] != out.Topic || x.Headers["dead-letter-channel"] != out.Channel {
+					continue
+				}
+			}
+			out.Messages, size = append(out.Messages, x), size+len(m.Stored)
+		}
+		out.Exact, out.Next = out.Exact && (page.Exact || req.Channel == ""), ""
+		if page.Next == nil {
+			break
+		}
+		req.History.Position, out.Next = *page.Next, cursorOf(*page.Next)
+		if len(out.Messages) == limit || size >= maxPeekBodies {
+			break
+		}
+	}
+	return nil
+}
+
+func peekedOf(topic string, partition int, m step.Peeked) peekedJSON {
+	content := state.Open(m.Stored, m.Sum)
+	x := peekedJSON{
+		ID: m.ID, Topic: topic, Partition: partition, Offset: m.Offset, State: m.State.String(),
+		Attempts: m.Attempts, Timestamp: m.LogTime, Body: content.Body, Unreadable: m.Stored == nil,
+	}
+	if m.Due != 0 {
+		x.Due = time.Unix(0, m.Due).UTC().Format(time.RFC3339Nano)
+	}
+	if content.Key != nil {
+		x.Key = new(string(content.Key))
+	}
+	for _, h := range content.Headers {
+		if x.Headers == nil {
+			x.Headers = map[string]string{}
+		}
+		x.Headers[string(h.Name)] = string(h.Value)
+	}
+	return x
+}

@@ -1,0 +1,89 @@
+package step
+
+// The requests that reposition a channel, and that show or remove single messages. Their
+// arguments are in Request.History.
+const (
+	// ReqSeek repositions Channel of Topic.
+	ReqSeek RequestKind = iota + 128
+	// ReqPeek returns a page of the unfinished messages of Channel in Reply.Page, or of
+	// all stored messages of Topic if Channel is empty. It changes nothing, and needs no
+	// majority.
+	ReqPeek
+	// ReqCancel removes a delayed message of Topic that is not due yet.
+	ReqCancel
+	// ReqDeleteMessage removes a stored message of Topic, whatever its state.
+	ReqDeleteMessage
+)
+
+// IsHistory reports whether the request is one of those in this file.
+func (k RequestKind) IsHistory() bool { return k >= ReqSeek && k <= ReqDeleteMessage }
+
+// HistoryRequest holds the arguments of the requests in this file.
+type HistoryRequest struct {
+	// Position is where ReqSeek moves the channel, where ReqPeek starts, or the message that
+	// is to be removed.
+	Position Position
+	State    MessageState // For ReqPeek, the only state to list, or 0 for all.
+	Count    int          // For ReqPeek, the maximum number of messages.
+	DryRun   bool         // For ReqSeek, only check the feature level, the position and the channel, in this order.
+}
+
+// Position is a place in a topic.
+type Position struct {
+	Kind PositionKind
+	// Value is a time in ns since the Unix epoch, an age in ns, an offset, or the number that
+	// a message ID encodes.
+	Value uint64
+	// Partition is the number of the only partition that is meant, if OnePartition is set.
+	Partition    int
+	OnePartition bool
+}
+
+// PositionKind says how a Position is given.
+type PositionKind uint8
+
+// The kinds of positions.
+const (
+	AtEarliest PositionKind = iota // The oldest stored message.
+	AtLatest                       // After the newest message.
+	AtTime                         // The first message that was published at or after a time.
+	AtAge                          // Like AtTime, for a time that is counted back from now.
+	AtOffset                       // An offset in one partition.
+	AtMessage                      // The message with an ID, which also selects the partition.
+)
+
+// MessageState is the state of an unfinished message on a channel.
+type MessageState uint8
+
+// The states of a message.
+const (
+	MessageWaiting  MessageState = iota + 1 // It can be delivered now.
+	MessageInFlight                         // A consumer holds it.
+	MessageDeferred                         // It is delayed or requeued, and not due yet.
+)
+
+// String returns the state's name in the HTTP interface.
+func (s MessageState) String() string {
+	return [...]string{"finished", "waiting", "in_flight", "deferred"}[s]
+}
+
+// Page is the result of ReqPeek: messages of one partition, in offset order. It can be empty
+// although more messages follow, because a request examines only so many.
+type Page struct {
+	Messages  []Peeked
+	Partition int
+	Exact     bool      // This node leads the partition; see delivery.Channel.StandingOf.
+	Next      *Position // Where the next page starts, or nil after the last one.
+}
+
+// Peeked is one message of a Page.
+type Peeked struct {
+	ID       string
+	Offset   uint64
+	State    MessageState
+	Attempts uint16
+	LogTime  int64  // Time of the publish, in ns since the Unix epoch.
+	Due      int64  // When a deferred message is due, or 0.
+	Stored   []byte // The message as state.Open decodes it; nil if it is unreadable.
+	Sum      uint32
+}
