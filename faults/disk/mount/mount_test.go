@@ -56,6 +56,19 @@ func must(t *testing.T, err error) {
 	}
 }
 
+// storeInMapping copies text to mapped memory of the file system under test. The kernel does
+// the copy, in a system call. A page fault in Go code would deadlock with a garbage
+// collection, which waits for that code while it stops the FUSE server in this process.
+func storeInMapping(t *testing.T, mapped []byte, text string) {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "text")
+	must(t, os.WriteFile(path, []byte(text), 0o600))
+	f, err := os.Open(path)
+	must(t, err)
+	_, err = f.ReadAt(mapped[:len(text)], 0)
+	must(t, errors.Join(err, f.Close()))
+}
+
 // Without faults, file operations work normally and reach the real files.
 func TestFileOperationsWorkWithoutFaults(t *testing.T) {
 	_, _, dir := over(t)
@@ -72,7 +85,7 @@ func TestFileOperationsWorkWithoutFaults(t *testing.T) {
 	must(t, unix.Fallocate(int(f.Fd()), 0, 0, 8192))
 	seen, err := unix.Mmap(int(f.Fd()), 0, 8192, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
 	must(t, err)
-	copy(seen[5:], " there")
+	storeInMapping(t, seen[5:], " there")
 	must(t, unix.Msync(seen, unix.MS_SYNC))
 	must(t, unix.Munmap(seen))
 	must(t, os.Remove(in("x/b"))) // the file is still open and has another hard link
