@@ -27,6 +27,9 @@ func (c *Clients) manage(now step.Time, r *step.Request, fx *step.Effects) {
 	}
 	if r.Kind == step.ReqDelete {
 		op := &operation{kind: opDelete, http: true, request: r.ID, end: state.Deletion{Partition: t.Partition, Channel: info.ID}}
+		for _, x := range t.Placements {
+			op.rest = append(op.rest, x)
+		}
 		c.startWithProposal(now, op, proposal.Proposal{Kind: state.KindDelete, Payload: op.end.Encode(), Essential: true}, fx)
 		return
 	}
@@ -49,8 +52,12 @@ func (c *Clients) manage(now step.Time, r *step.Request, fx *step.Effects) {
 // the topic or channel seems to exist, because this node may not have seen its deletion
 // yet.
 func (c *Clients) create(now step.Time, r *step.Request, fx *step.Effects) {
-	op := &operation{kind: opCreateTopic, topic: r.Topic, channel: r.Channel, http: true, request: r.ID}
-	p := proposal.Proposal{Kind: state.KindTopicCreate, Payload: state.TopicCreate{Name: r.Topic}.Encode()}
+	op := &operation{kind: opCreateTopic, topic: r.Topic, channel: r.Channel, partitions: r.Partitions, http: true, request: r.ID}
+	if r.Partitions > 1 && c.Meta.Level < state.Level2 {
+		c.begin(now, op, fx) // waits for the feature level, or fails
+		return
+	}
+	p := c.topicCreateProposal(r.Topic, r.Partitions)
 	if r.Kind == step.ReqCreateChannel {
 		op.kind, p = opCreateChannel, c.channelCreateProposal(r.Topic, r.Channel)
 	}
@@ -78,12 +85,35 @@ func (c *Clients) Deleted(payload []byte) {
 	if err != nil {
 		panic("client: " + err.Error()) // unreachable: the same payload was just applied
 	}
-	t := c.Meta.TopicOf(e.Partition)
-	if t == nil { // the topic was deleted, directly or with its last channel if it is ephemeral
+	switch t, deleted := c.Meta.TopicOf(e.Partition), c.Meta.Changed.Topic; {
+	case t != nil:
+		c.ProposeClose(t, e.Channel)
+	case deleted != nil: // the topic was deleted, directly or with its last channel if it is ephemeral
+		c.dropTopic(deleted)
+	default: // an earlier entry deleted the topic
 		c.proposeDrop(c.Meta.GroupOf(e.Partition), e.Partition)
-		return
 	}
-	c.ProposeClose(t, e.Channel)
+}
+
+// dropTopic proposes to drop all partitions of a deleted topic.
+func (c *Clients) dropTopic(t *state.Topic) {
+	c.Work.Add(len(t.Others))
+	for _, x := range t.Placements {
+		c.proposeDrop(x.Group, x.Partition)
+	}
+}
+
+// ProposeClose proposes to close a channel on all partitions of its topic.
+func (c *Clients) ProposeClose(t *state.Topic, id uint32) {
+	c.Work.Add(len(t.Others))
+	for _, x := range t.Placements {
+		c.proposeCloseOn(x, id)
+	}
+}
+
+func (c *Clients) proposeCloseOn(x state.Placement, channel uint32) {
+	e := state.ChannelClose{Partition: x.Partition, Channel: channel}
+	c.consensus.Propose(proposal.Proposal{Group: x.Group, Kind: state.KindChannelClose, Payload: e.Encode(), Essential: true})
 }
 
 func (c *Clients) proposeDrop(group, partition uint32) {
@@ -102,10 +132,10 @@ func (c *Clients) DropStray(group uint32, p *state.Partition, channels ...*state
 	case !c.consensus.Replicas[0].Leads:
 	case c.Meta.Dropped(p):
 		c.proposeDrop(group, p.ID)
-	case t != nil:
+	case t != nil && t.Owns(p.ID):
 		for _, shared := range channels {
 			if c.Meta.Closed(t, shared.ID) {
-				c.ProposeClose(t, shared.ID)
+				c.proposeCloseOn(state.Placement{Partition: p.ID, Group: group}, shared.ID)
 			}
 		}
 	}
@@ -128,7 +158,7 @@ func (c *Clients) ChannelLeft(x state.Change) {
 	switch t := x.Topic; {
 	case t == nil: // the channel was deleted earlier
 	case c.Meta.ByName[t.Name] == nil:
-		c.proposeDrop(t.Group, t.Partition)
+		c.dropTopic(t)
 	case !t.Has(x.Channel):
 		c.ProposeClose(t, x.Channel)
 	}

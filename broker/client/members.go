@@ -231,8 +231,16 @@ func (c *Clients) readStored(r *step.Request, fx *step.Effects) {
 		fx.Reply(r.ID, "TOPIC_NOT_FOUND", "there is no topic "+r.Topic)
 		return
 	}
+	number := 0
+	if r.Partition != nil {
+		number = *r.Partition
+	}
+	if number < 0 || number >= t.Width() {
+		fx.Reply(r.ID, CodePartitionNotFound, noPartition(t.Name, number, t.Width()))
+		return
+	}
 	f := &storage.Fetch{
-		Group: t.Group, Partition: t.Partition, From: r.Offset, UpTo: index.End,
+		Group: t.At(number).Group, Partition: t.At(number).Partition, From: r.Offset, UpTo: index.End,
 		Most: min(max(r.Count, 1), maxRead), Bytes: maxReadBytes, Intact: true,
 	}
 	f.Done = func(fx *step.Effects) { answerRead(r.ID, f, fx) }
@@ -248,7 +256,8 @@ func answerRead(id step.RequestID, f *storage.Fetch, fx *step.Effects) {
 	reply := &step.Reply{Read: []step.StoredMessage{}}
 	for _, x := range f.Items {
 		if x.Content != nil {
-			reply.Read = append(reply.Read, step.StoredMessage{Offset: x.Offset, Log: x.LogTime, Body: state.BodyOf(x.Content, x.Sum)})
+			m := state.Open(x.Content, x.Sum)
+			reply.Read = append(reply.Read, step.StoredMessage{Offset: x.Offset, Log: x.LogTime, Body: m.Body, Key: m.Key, Headers: m.Headers})
 		}
 	}
 	fx.Add(step.Effect{Kind: step.FxReply, Request: id, Reply: reply})

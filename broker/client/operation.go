@@ -35,9 +35,16 @@ type operation struct {
 	deferMS int64 // delivery delay of a deferred publish, in ms
 	size    int64 // approximate memory of a publish, counted in Clients.Unanswered until the response
 	end     state.Deletion
+	rest    []state.Placement // for a deletion, the partitions that may not have applied it yet
 	timer   step.Deadline
 	arrival uint64 // sequence number that orders the operations that wait for a topic
 	proposal.Share
+
+	extension  *nsq.Extension // key, headers and idempotency key of a publish; nil if it has none
+	partition  *int           // number of the partition that a publish names, or nil
+	number     int            // number of the partition to which a publish was proposed
+	partitions int            // number of partitions that the topic must have; 0 for any
+	progress   *openProgress  // nil until the operation needs all partitions of its topic
 
 	conn step.ConnID // connection that sent the command, unless http is set
 	slot nsq.Slot
@@ -61,7 +68,7 @@ func (c *Clients) publish(now step.Time, cn *Conn, command nsq.Command, fx *step
 	cn.published += int64(len(command.Bodies))
 	c.begin(now, &operation{
 		kind: opPublish, topic: command.Topic, bodies: command.Bodies, deferMS: command.DeferMS,
-		conn: cn.id, slot: command.Slot, verb: command.Verb,
+		extension: command.Extension, partition: command.Partition, conn: cn.id, slot: command.Slot, verb: command.Verb,
 	}, fx)
 }
 
@@ -82,8 +89,12 @@ func (c *Clients) begin(now step.Time, op *operation, fx *step.Effects) {
 	if op.kind == opPublish {
 		op.size = publishOverhead
 	}
+	if op.extension.IsZero() {
+		op.extension = nil
+	}
+	overhead := bodyOverhead + int64(envelopeSize(op.extension))
 	for _, body := range op.bodies {
-		op.size += int64(len(body)) + bodyOverhead
+		op.size += int64(len(body)) + overhead
 	}
 	c.Work.Add(len(op.bodies))
 	c.Unanswered += op.size
@@ -151,6 +162,8 @@ func (op *operation) Committed(fx *step.Effects) {
 	switch c := op.core; op.kind {
 	case opDelete:
 		c.awaitEnd(op, fx)
+	case opPublish:
+		c.published(op, fx)
 	case opCreateTopic, opCreateChannel:
 		c.advanceOrWait(c.Now, op, fx)
 	default:
@@ -174,19 +187,23 @@ func (op *operation) GiveUp(fx *step.Effects) {
 // creates the topic, unless that entry is already pending.
 func (c *Clients) advance(now step.Time, op *operation, fx *step.Effects) (over bool) {
 	c.Work++
+	if c.Meta.Level < state.Level2 && op.feature() != "" {
+		return c.awaitLevel(op, fx)
+	}
 	t := c.Meta.ByName[op.topic]
-	if t == nil {
+	switch {
+	case t == nil:
 		return c.createTopic(op, fx)
-	}
-	p := c.PartitionOf(t)
-	if p == nil {
-		return c.openPartition(op, t, fx)
-	}
-	switch op.kind {
-	case opPublish:
-		c.proposePublish(op, t, fx)
+	case op.kind == opPublish:
+		return c.advancePublish(op, t, fx)
+	case op.partitions != 0 && op.partitions != t.PublishWidth():
+		c.deny(op, CodePartitionMismatch, mismatchText(t, op.partitions), fx)
 		return true
-	case opCreateTopic:
+	}
+	if open, over := c.openEverywhere(op, t, state.ChannelInfo{}, fx); !open {
+		return over
+	}
+	if op.kind == opCreateTopic {
 		c.succeed(op, fx)
 		return true
 	}
@@ -194,10 +211,10 @@ func (c *Clients) advance(now step.Time, op *operation, fx *step.Effects) (over 
 	if !joined {
 		return c.createChannel(op, t, fx)
 	}
-	if p.Channel(info.ID) == nil {
-		return c.openOnPartition(op, t, p, info, fx)
+	if open, over := c.openEverywhere(op, t, info, fx); !open {
+		return over
 	}
-	ch := c.delivery.Channel(p.ID, info.ID)
+	ch := c.delivery.Channel(t.Partition, info.ID)
 	if ch.Leaving != 0 && ch.Leaving == info.JoinOf(c.Config.Node).Number {
 		return false // wait until this node's pending removal from the ephemeral channel is applied, then register again
 	}
@@ -240,7 +257,7 @@ func (c *Clients) createTopic(op *operation, fx *step.Effects) (over bool) {
 		op.respond("TOPIC_NOT_FOUND", "there is no topic "+op.topic, fx)
 		return true
 	}
-	if c.Meta.Full() {
+	if !c.Meta.HasRoomFor(max(1, op.partitions)) {
 		why := "no partition id is left for another topic"
 		if advice := c.levelAdvice(state.Level2, "creating more topics"); advice != "" {
 			why += ": " + advice
@@ -249,17 +266,8 @@ func (c *Clients) createTopic(op *operation, fx *step.Effects) (over bool) {
 		return true
 	}
 	if w := c.work(op.topic); !w.creating {
-		e := state.TopicCreate{Name: op.topic}
-		w.creating = c.proposeFor(op, proposal.Proposal{Kind: state.KindTopicCreate, Payload: e.Encode()}, fx)
+		w.creating = c.proposeFor(op, c.topicCreateProposal(op.topic, op.partitions), fx)
 		return !w.creating
-	}
-	return false
-}
-
-func (c *Clients) openPartition(op *operation, t *state.Topic, fx *step.Effects) (over bool) {
-	if w := c.work(t.Name); !w.opening {
-		w.opening = c.proposeFor(op, partitionOpenProposal(t), fx)
-		return !w.opening
 	}
 	return false
 }
@@ -276,58 +284,9 @@ func (c *Clients) createChannel(op *operation, t *state.Topic, fx *step.Effects)
 	return false
 }
 
-// openOnPartition proposes to open a channel on its partition. It first proposes any older
-// channels that are not open yet, for example because the disk was full. The first channel
-// opened receives the stored backlog, so the order must follow the metadata.
-func (c *Clients) openOnPartition(op *operation, t *state.Topic, p *state.Partition, info state.ChannelInfo, fx *step.Effects) (over bool) {
-	w := c.work(t.Name)
-	for _, other := range t.ChannelsAfter(max(w.openedUpTo, p.OpenedUpTo(t))) {
-		if c.Work++; other.ID > info.ID {
-			break
-		}
-		if p.Channel(other.ID) == nil && !w.opened[other.ID] {
-			if !c.proposeFor(op, channelOpenProposal(t, other), fx) {
-				return true
-			}
-			w.opened[other.ID] = true
-		}
-		w.openedUpTo = other.ID
-	}
-	return false
-}
-
 func (c *Clients) channelCreateProposal(topic, name string) proposal.Proposal {
 	e := state.ChannelCreate{Topic: topic, Name: name, Node: c.Config.Node, Life: c.Config.Salt}
 	return proposal.Proposal{Kind: state.KindChannelCreate, Payload: e.Encode()}
-}
-
-func partitionOpenProposal(t *state.Topic) proposal.Proposal {
-	return proposal.Proposal{Group: t.Group, Kind: state.KindPartitionOpen, Payload: state.PartitionOpen{Partition: t.Partition, Topic: t.Name}.Encode()}
-}
-
-func channelOpenProposal(t *state.Topic, info state.ChannelInfo) proposal.Proposal {
-	e := state.ChannelOpen{Partition: t.Partition, Channel: info.ID, Name: info.Name}
-	return proposal.Proposal{Group: t.Group, Kind: state.KindChannelOpen, Payload: e.Encode()}
-}
-
-// Reopen reconciles the partitions with the metadata. It proposes the opens and closes that
-// are missing because another node stopped before it could propose them.
-func (c *Clients) Reopen() {
-	c.dropStrays()
-	for _, t := range c.Meta.Topics {
-		c.Work.Add(1 + len(t.Channels))
-		p := c.PartitionOf(t)
-		if p == nil {
-			c.work(t.Name).opening = true
-			c.consensus.Propose(partitionOpenProposal(t))
-		}
-		for _, info := range t.Channels {
-			if p == nil || p.Channel(info.ID) == nil {
-				c.work(t.Name).opened[info.ID] = true
-				c.consensus.Propose(channelOpenProposal(t, info))
-			}
-		}
-	}
 }
 
 // attach completes a SUB by adding the connection to the channel's consumers.
@@ -342,25 +301,6 @@ func (c *Clients) attach(op *operation, ch *delivery.Channel) {
 	cn.session.Subscribed(op.slot)
 	c.touch(cn)
 	c.resumed = append(c.resumed, cn)
-}
-
-// ProposeClose proposes to close a channel on its partition.
-func (c *Clients) ProposeClose(t *state.Topic, id uint32) {
-	e := state.ChannelClose{Partition: t.Partition, Channel: id}
-	c.consensus.Propose(proposal.Proposal{Group: t.Group, Kind: state.KindChannelClose, Payload: e.Encode(), Essential: true})
-}
-
-// proposePublish adds an operation's messages to the partition's pending publish entry.
-func (c *Clients) proposePublish(op *operation, t *state.Topic, fx *step.Effects) {
-	size := state.RunHead
-	for _, body := range op.bodies {
-		size += state.MessageHead + len(body)
-	}
-	if !c.mayPropose(op, t.Group, size, false, fx) {
-		return
-	}
-	c.consensus.EntryFor(t, step.Nanos(op.deferMS), size).Add(op, op.bodies)
-	op.bodies = nil
 }
 
 // refuse fails an operation because the journal is full.
@@ -387,7 +327,8 @@ func (c *Clients) succeed(op *operation, fx *step.Effects) {
 	}
 }
 
-// deny fails an operation with the given error code because there is no quorum.
+// deny fails an operation with the given error code. A TCP client finds the code at the
+// start of the error text.
 func (c *Clients) deny(op *operation, code, why string, fx *step.Effects) {
 	if op.http {
 		c.finish(op)

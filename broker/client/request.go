@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"pestle/broker/nsq"
+	"pestle/broker/state"
 	"pestle/broker/step"
 )
 
@@ -43,7 +44,8 @@ func (c *Clients) Requested(now step.Time, r *step.Request, fx *step.Effects) {
 		return
 	}
 	c.begin(now, &operation{
-		kind: opPublish, topic: r.Topic, bodies: r.Bodies, deferMS: r.DeferMS, http: true, request: r.ID,
+		kind: opPublish, topic: r.Topic, bodies: r.Bodies, deferMS: r.DeferMS, extension: r.Extension, partition: r.Partition,
+		http: true, request: r.ID,
 	}, fx)
 }
 
@@ -55,6 +57,9 @@ func (c *Clients) checkRequest(r *step.Request) (code, text string) {
 	}
 	if (r.Kind == step.ReqCreateChannel || r.Channel != "") && !nsq.ValidName(r.Channel) {
 		return "INVALID_ARG_CHANNEL", fmt.Sprintf("channel name %q is not valid", r.Channel)
+	}
+	if r.Partitions < 0 || r.Partitions > state.MaxTopicPartitions {
+		return "INVALID_PARTITIONS", fmt.Sprintf("a topic has 1 to %d partitions, not %d", state.MaxTopicPartitions, r.Partitions)
 	}
 	if r.Kind != step.ReqPublish {
 		return "", ""
@@ -73,7 +78,7 @@ func (c *Clients) checkRequest(r *step.Request) (code, text string) {
 			return "MSG_TOO_BIG", fmt.Sprintf("a message has %d bytes, which is more than %d", len(body), c.Config.Limits.MaxMessageSize)
 		}
 	}
-	return "", ""
+	return c.checkExtension(r)
 }
 
 // StopText is the error message for requests that are refused because the broker is

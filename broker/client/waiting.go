@@ -20,27 +20,41 @@ type topicWork struct {
 	// waiting holds the waiting operations by channel name, or under "" if they concern no
 	// channel. Each list is in arrival order and is not empty.
 	waiting map[string][]*operation
-	// The topic and its partition as they were when all waiting operations were last
-	// retried. Either is nil if it did not exist.
+	// The topic and its first partition as they were when all waiting operations were
+	// last retried. Either is nil if it did not exist.
 	topic *state.Topic
 	part  *state.Partition
 
-	creating   bool
-	opening    bool
-	channels   map[string]bool // names of the channels with a pending ChannelCreate
-	opened     map[uint32]bool // IDs of the channels with a pending ChannelOpen
-	openedUpTo uint32          // every channel up to this ID is open or has a pending ChannelOpen
+	awaitsLevel bool // some operation waits for feature level 2
+	creating    bool
+	channels    map[string]bool          // names of the channels with a pending ChannelCreate
+	opens       map[uint32]*pendingOpens // by partition ID; only partitions that have any
+}
+
+// pendingOpens tracks the entries that are proposed to open one partition and its channels.
+type pendingOpens struct {
+	at        state.Placement
+	partition bool            // a PartitionOpen is pending
+	channels  map[uint32]bool // IDs of the channels with a pending ChannelOpen
+	upTo      uint32          // every channel up to this ID is open or has a pending ChannelOpen
+}
+
+// opensOn returns the pending opens of a partition, for a caller that is about to add one.
+func (w *topicWork) opensOn(x state.Placement) *pendingOpens {
+	if w.opens[x.Partition] == nil {
+		w.opens[x.Partition] = &pendingOpens{at: x, channels: map[uint32]bool{}}
+	}
+	return w.opens[x.Partition]
 }
 
 func (w *topicWork) idle() bool {
-	return len(w.waiting) == 0 && !w.creating && !w.opening && len(w.channels) == 0 && len(w.opened) == 0
+	return len(w.waiting) == 0 && !w.creating && len(w.channels) == 0 && len(w.opens) == 0
 }
 
 // forgetOpens forgets all pending proposals except the creation of the topic.
 func (w *topicWork) forgetOpens() {
-	w.opening, w.openedUpTo = false, 0
 	clear(w.channels)
-	clear(w.opened)
+	clear(w.opens)
 }
 
 // takeAll removes and returns the waiting operations, in arrival order.
@@ -57,14 +71,14 @@ func (w *topicWork) takeAll() (all []*operation) {
 func (c *Clients) work(topic string) *topicWork {
 	w := c.Works[topic]
 	if w == nil {
-		w = &topicWork{waiting: map[string][]*operation{}, channels: map[string]bool{}, opened: map[uint32]bool{}}
+		w = &topicWork{waiting: map[string][]*operation{}, channels: map[string]bool{}, opens: map[uint32]*pendingOpens{}}
 		w.topic, w.part = c.lookUp(topic)
 		c.Works[topic] = w
 	}
 	return w
 }
 
-// lookUp returns a topic and its partition. Either is nil if it does not exist.
+// lookUp returns a topic and its first partition. Either is nil if it does not exist.
 func (c *Clients) lookUp(topic string) (*state.Topic, *state.Partition) {
 	if t := c.Meta.ByName[topic]; t != nil {
 		return t, c.PartitionOf(t)
@@ -115,12 +129,22 @@ func (c *Clients) takeWaiting(topic string) []*operation {
 	return w.takeAll()
 }
 
-// WorkOn retries waiting operations after an entry for a topic was applied, or a snapshot
-// replaced its partition. If the entry concerns a channel, the arguments include the
-// channel's ID or name. If the topic or its partition was created or deleted, all of the
-// topic's operations are retried; otherwise only those of the channel are. Operations that
-// wait for the same entry proceed in arrival order, ahead of any later operation.
+// WorkOn retries waiting operations after a metadata entry for a topic was applied. If the
+// entry concerns a channel, the arguments include the channel's ID or name. If the topic or
+// a partition was created or deleted, all of the topic's operations are retried; otherwise
+// only those of the channel are. Operations that wait for the same entry proceed in arrival
+// order, ahead of any later operation.
 func (c *Clients) WorkOn(now step.Time, topic string, id uint32, name string, fx *step.Effects) {
+	c.workOn(now, topic, 0, id, name, fx)
+}
+
+// WorkOnPartition is like WorkOn for an entry that was applied to a partition, or a snapshot
+// that replaced it.
+func (c *Clients) WorkOnPartition(now step.Time, p *state.Partition, id uint32, name string, fx *step.Effects) {
+	c.workOn(now, p.Topic, p.ID, id, name, fx)
+}
+
+func (c *Clients) workOn(now step.Time, topic string, partition, id uint32, name string, fx *step.Effects) {
 	w := c.Works[topic]
 	if w == nil {
 		return
@@ -130,12 +154,15 @@ func (c *Clients) WorkOn(now step.Time, topic string, id uint32, name string, fx
 		c.noteTopic(w, t, p)
 		c.retry(now, w, w.takeAll(), fx)
 	case t != nil && id != 0:
-		w.noteOpened(id)
+		c.noteOpened(w, partition, id)
 		c.noteCreated(w, name)
 		if list := w.waiting[name]; name != "" {
 			delete(w.waiting, name)
 			c.retry(now, w, list, fx)
 		}
+	case t != nil && partition != t.Partition && t.Owns(partition):
+		c.noteOpened(w, partition, 0)
+		c.retry(now, w, w.takeAll(), fx)
 	}
 	if w.idle() {
 		delete(c.Works, topic)
@@ -150,6 +177,19 @@ func (c *Clients) WorkAnew(now step.Time, fx *step.Effects) {
 		w := c.work(name)
 		if c.retry(now, w, list, fx); w.idle() {
 			delete(c.Works, name)
+		}
+	}
+}
+
+// LevelRaised retries the operations that were waiting for a higher feature level.
+func (c *Clients) LevelRaised(now step.Time, fx *step.Effects) {
+	c.Work.Add(len(c.Works))
+	for _, name := range slices.Sorted(maps.Keys(c.Works)) {
+		if w := c.Works[name]; w.awaitsLevel {
+			w.awaitsLevel = false
+			if c.retry(now, w, w.takeAll(), fx); w.idle() {
+				delete(c.Works, name)
+			}
 		}
 	}
 }
@@ -171,16 +211,12 @@ func (c *Clients) noteTopic(w *topicWork, t *state.Topic, p *state.Partition) {
 	}
 	w.topic, w.part = t, p
 	w.creating = w.creating && t == nil && !c.Meta.Full()
-	w.opening = w.opening && p == nil
-	c.Work.Add(len(w.channels) + len(w.opened))
+	c.Work.Add(len(w.channels))
 	//det:orderfree the loop only deletes keys
 	for name := range w.channels {
 		c.noteCreated(w, name)
 	}
-	//det:orderfree the loop only deletes keys
-	for id := range w.opened {
-		w.noteOpened(id)
-	}
+	c.noteOpened(w, 0, 0)
 }
 
 // noteCreated forgets a channel's pending ChannelCreate if it has taken effect.
@@ -190,22 +226,54 @@ func (c *Clients) noteCreated(w *topicWork, name string) {
 	}
 }
 
-// noteOpened forgets a channel's pending ChannelOpen if the channel is open or deleted.
-func (w *topicWork) noteOpened(id uint32) {
-	if w.part != nil && w.part.Channel(id) != nil || !w.topic.Has(id) {
-		delete(w.opened, id)
+// noteOpened forgets the pending opens of a channel on a partition, given their IDs, if the
+// channel is open or deleted. An ID of 0 stands for all partitions or all channels.
+func (c *Clients) noteOpened(w *topicWork, partition, channel uint32) {
+	if partition == 0 {
+		//det:orderfree the loop only deletes keys
+		for id := range w.opens {
+			c.noteOpened(w, id, channel)
+		}
+		return
+	}
+	x := w.opens[partition]
+	if x == nil {
+		return
+	}
+	p := c.PartitionAt(x.at)
+	forget := func(id uint32) {
+		if c.Work++; p != nil && p.Channel(id) != nil || !w.topic.Has(id) {
+			delete(x.channels, id)
+		}
+	}
+	if channel != 0 {
+		forget(channel)
+	} else {
+		//det:orderfree the loop only deletes keys
+		for id := range x.channels {
+			forget(id)
+		}
+	}
+	if x.partition = x.partition && p == nil; !x.partition && len(x.channels) == 0 {
+		delete(w.opens, partition)
 	}
 }
 
-// awaitEnd responds to a delete request once the deletion has been applied to the partition
-// too. Waiting for that ensures that the deletion cannot discard messages published after
-// the response.
+// awaitEnd responds to a delete request once the deletion has been applied to all
+// partitions too. Waiting for that ensures that the deletion cannot discard messages
+// published after the response.
 func (c *Clients) awaitEnd(op *operation, fx *step.Effects) {
-	e := op.end
-	if c.Work++; c.Group(c.Meta.GroupOf(e.Partition)).Ended(e) {
+	for ; len(op.rest) > 0; op.rest = op.rest[1:] {
+		op.end.Partition = op.rest[0].Partition
+		if c.Work++; !c.Group(op.rest[0].Group).Ended(op.end) {
+			break
+		}
+	}
+	if len(op.rest) == 0 {
 		c.succeed(op, fx)
 		return
 	}
+	e := op.end
 	if c.ending[e.Partition] == nil {
 		c.ending[e.Partition] = map[uint32][]*operation{}
 	}

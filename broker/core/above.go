@@ -2,6 +2,7 @@ package core
 
 import (
 	"pestle/broker/consensus"
+	"pestle/broker/proposal"
 	"pestle/broker/replica"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -46,7 +47,7 @@ func (c above) Replaced(s *consensus.Replica, fx *step.Effects) {
 	// same name may come earlier in the list.
 	for _, p := range c.Group(s.ID).Partitions {
 		c.clients.DropStray(s.ID, p, p.Channels...)
-		c.clients.WorkOn(c.Now, p.Topic, 0, "", fx)
+		c.clients.WorkOnPartition(c.Now, p, 0, "", fx)
 	}
 }
 
@@ -68,6 +69,7 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 			c.clients.SettingApplied(now, 0, state.SettingOf(o.Payload), fx)
 		case o.Kind == state.KindLevel:
 			fx.Info("cluster feature level raised", step.Int("level", c.Meta.Level))
+			c.clients.LevelRaised(now, fx)
 		case o.Kind == state.KindChannelLeave && s.Leads:
 			c.clients.ChannelLeft(c.Meta.Changed)
 		case o.Kind == state.KindDelete && s.Leads:
@@ -75,12 +77,16 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 		}
 		o.Answer(fx)
 		c.clients.WorkOn(now, o.Topic, c.Meta.Changed.Channel, c.Meta.Changed.Name, fx)
+		if s.Leads && (o.Kind == state.KindTopicCreate || o.Kind == state.KindChannelCreate) {
+			c.clients.Created(o.Topic, c.Meta.Changed.Channel)
+		}
 		return
 	}
 	done := o.Done
 	p := done.Partition
 	switch o.Kind {
 	case state.KindPublish:
+		proposal.Settle(o.Waiting, done)
 		c.delivery.Published(now, done, o, fx)
 		if p != nil && p.Retention.DropOldest {
 			c.delivery.EnforceLimits(now, o.Group, p)
@@ -111,22 +117,22 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 			c.delivery.OpenChannel(now, ch, p)
 			c.clients.CopySettingsTo(o.Group, p, ch.ID)
 			c.clients.DropStray(o.Group, p, ch)
-			c.clients.WorkOn(now, p.Topic, ch.ID, ch.Name, fx)
+			c.clients.WorkOnPartition(now, p, ch.ID, ch.Name, fx)
 		}
 	case state.KindChannelClose, state.KindMigrated:
 		c.clients.Ended(done.Ended, fx)
 		c.delivery.DropChannels(p, done.Closed, fx)
 		if p != nil {
-			c.clients.WorkOn(now, p.Topic, done.Ended.Channel, "", fx)
+			c.clients.WorkOnPartition(now, p, done.Ended.Channel, "", fx)
 		}
 		for _, ch := range done.Closed {
-			c.clients.WorkOn(now, p.Topic, ch.ID, ch.Name, fx)
+			c.clients.WorkOnPartition(now, p, ch.ID, ch.Name, fx)
 		}
 	case state.KindPartitionOpen:
 		if p != nil {
 			c.clients.CopySettingsTo(o.Group, p, 0)
 			c.clients.DropStray(o.Group, p)
-			c.clients.WorkOn(now, p.Topic, 0, "", fx)
+			c.clients.WorkOnPartition(now, p, 0, "", fx)
 		}
 	}
 }

@@ -108,8 +108,14 @@ func (c *Core) Bodies(group uint32, read index.Reader) (list []Body) {
 
 // Sums returns the checksums of a topic's stored messages.
 func (c *Core) Sums(topic string, read index.Reader) (list []uint32) {
-	if t := c.Meta.ByName[topic]; t != nil && c.PartitionOf(t) != nil {
-		c.PartitionOf(t).Messages.Inspect(read, func(m index.Message) { list = append(list, m.Sum) })
+	t := c.Meta.ByName[topic]
+	if t == nil {
+		return nil
+	}
+	for _, x := range t.Placements {
+		if p := c.PartitionAt(x); p != nil {
+			p.Messages.Inspect(read, func(m index.Message) { list = append(list, m.Sum) })
+		}
 	}
 	return list
 }
@@ -132,7 +138,7 @@ func (c *Core) Surplus(group uint32) (topic string, offset uint64, found bool) {
 func (c *Core) Stray() string {
 	for _, g := range c.Groups {
 		for _, p := range g.Partitions {
-			if t := c.Meta.ByName[p.Topic]; t == nil || t.Partition != p.ID {
+			if t := c.Meta.ByName[p.Topic]; t == nil || !t.Owns(p.ID) {
 				return p.Topic
 			}
 		}

@@ -29,7 +29,7 @@ const (
 type Command struct {
 	Kind    CommandKind
 	Slot    Slot
-	Verb    string // "PUB", "MPUB" or "DPUB"; selects the error code on failure
+	Verb    string // "PUB", "MPUB", "DPUB" or "PUB_EXT"; selects the error code on failure
 	Topic   string
 	Channel string
 	Bodies  [][]byte
@@ -39,6 +39,9 @@ type Command struct {
 	DelayMS int64 // REQ delay, clamped to Limits.MaxRequeueMS
 
 	Identity *Identity
+
+	Extension *Extension // key and headers of a PUB_EXT; otherwise nil
+	Partition *int       // number of the partition that a PUB_EXT names; otherwise nil
 }
 
 // PublishFailed returns the error code for a failed CmdPub with the given verb.
@@ -92,6 +95,8 @@ func (s *Session) parse(in []byte) (Command, int, *refusal) {
 		c, block, refused = s.parsePub("DPUB", words[1:], rest)
 	case "MPUB":
 		c, block, refused = s.parseMpub(words[1:], rest)
+	case "PUB_EXT":
+		c, block, refused = s.parsePubExt(words[1:], rest)
 	case "IDENTIFY":
 		c, block, refused = s.parseIdentify(rest)
 	case "AUTH":
@@ -249,7 +254,8 @@ func (s *Session) topicOf(name []byte) string {
 	return s.topic
 }
 
-// parsePub parses a PUB or DPUB. It returns the number of bytes consumed from rest, or 0 if
+// parsePub parses a PUB or DPUB, or the topic and data of a PUB_EXT.
+// It returns the number of bytes consumed from rest, or 0 if
 // the body is incomplete.
 func (s *Session) parsePub(verb string, params [][]byte, rest []byte) (Command, int, *refusal) {
 	c := Command{Kind: CmdPub, Verb: verb}

@@ -26,6 +26,9 @@ const (
 	CodeAuthError      Code = "E_AUTH_ERROR"      // the server could not build the AUTH response
 )
 
+// CodeBadJSONHeader rejects a PUB_EXT whose JSON object is invalid. It comes from youzan/nsq.
+const CodeBadJSONHeader Code = "E_INVALID_JSON_HEADER"
+
 // Fatal reports whether the server closes the connection after sending this code. Only a
 // failed FIN, REQ or TOUCH is not fatal.
 func (c Code) Fatal() bool {

@@ -17,6 +17,8 @@ type Identity struct {
 	OutputBufferSize      int64 // in bytes; -1 disables buffering
 	OutputBufferTimeoutMS int64 // -1 disables the timeout
 
+	Extended bool // the client receives the keys and headers of messages
+
 	negotiate bool // respond to IDENTIFY with Negotiated as JSON instead of OK
 }
 
@@ -38,6 +40,7 @@ type Negotiated struct {
 	OutputBufferTimeout int64  `json:"output_buffer_timeout"`
 	TopologyRegion      string `json:"topology_region"`
 	TopologyZone        string `json:"topology_zone"`
+	Extended            bool   `json:"extend_support,omitempty"` // present only if the client asked for it
 }
 
 // deflateLevel is the value that nsqd reports for both deflate_level and max_deflate_level
@@ -58,6 +61,7 @@ type identifyRequest struct {
 	Snappy              bool   `json:"snappy"`
 	SampleRate          int64  `json:"sample_rate"`
 	MsgTimeout          int64  `json:"msg_timeout"`
+	ExtendSupport       bool   `json:"extend_support"`
 }
 
 // anonymous returns a client's identity before IDENTIFY: default settings, and the host
@@ -108,7 +112,7 @@ func explain(err error) string {
 // negotiate validates an IDENTIFY request and returns the resulting identity, with defaults
 // filled in. An empty client ID or hostname keeps its previous value.
 func (r identifyRequest) negotiate(limits Limits, was Identity) (*Identity, *refusal) {
-	id := &Identity{ClientID: was.ClientID, Hostname: was.Hostname, UserAgent: r.UserAgent, negotiate: r.FeatureNegotiation}
+	id := &Identity{ClientID: was.ClientID, Hostname: was.Hostname, UserAgent: r.UserAgent, Extended: r.ExtendSupport, negotiate: r.FeatureNegotiation}
 	if r.ClientID != "" {
 		id.ClientID = r.ClientID
 	}
@@ -166,6 +170,7 @@ func (id *Identity) response(limits Limits) string {
 		MaxDeflateLevel:     deflateLevel,
 		OutputBufferSize:    id.OutputBufferSize,
 		OutputBufferTimeout: id.OutputBufferTimeoutMS,
+		Extended:            id.Extended,
 	})
 	if err != nil {
 		panic(fmt.Sprintf("nsq: encode the IDENTIFY response: %v", err)) // cannot happen: the struct holds only numbers, strings and bools

@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"slices"
 
+	"pestle/broker/nsq"
 	"pestle/broker/state"
 	"pestle/broker/step"
 )
@@ -33,6 +34,9 @@ type Proposal struct {
 	Abandoned bool   // The proposal has no waiters left and is not resubmitted in a new term.
 
 	removed int // Number of bytes cut from the payload because publishes were withdrawn.
+
+	runs, removedRuns         int    // Number of publishes that were added, and of those that were cut from the payload.
+	messages, removedMessages uint64 // The same for their messages.
 }
 
 // Waiter receives the result of a proposal. Implementations embed a Share.
@@ -50,25 +54,67 @@ type Share struct {
 	Entry *Proposal // The waiter's most recent proposal, or nil.
 	from  int       // For a publish, where the waiter's messages start in the payload; subtract Entry.removed for the current position.
 	upTo  int       // For a publish, where the waiter's messages end in the payload; subtract Entry.removed for the current position.
+
+	run    int    // For a publish, the number of publishes before it in the entry; subtract Entry.removedRuns.
+	before uint64 // For a publish, the number of messages before it in the entry; subtract Entry.removedMessages.
+
+	// The result of a publish, set by Settle. For a duplicate, Offset and Count describe the
+	// publish that was stored earlier.
+	Skipped       state.SkipReason // Why the messages were not stored; 0 if they were.
+	Offset, Count uint64
 }
 
 // Part returns s, so that a type that embeds a Share implements this method of Waiter.
 func (s *Share) Part() *Share { return s }
 
 // Add appends message bodies to a publish proposal and registers w as their waiter.
-func (p *Proposal) Add(w Waiter, bodies [][]byte) {
+func (p *Proposal) Add(w Waiter, bodies [][]byte) { p.AddExtended(w, bodies, nil) }
+
+// AddExtended is like Add for a publish that may have a key, headers or an idempotency key.
+// Unless x is nil, the proposal must have the format of feature level 2.
+func (p *Proposal) AddExtended(w Waiter, bodies [][]byte, x *nsq.Extension) {
 	head := len(p.Data) - len(p.Payload)
 	s := w.Part()
-	s.Entry, s.from = p, len(p.Payload)+p.removed
+	s.Entry, s.from, s.Count = p, len(p.Payload)+p.removed, uint64(len(bodies))
+	s.run, s.before = p.runs, p.messages
+	p.runs++
+	p.messages += s.Count
 	if state.LevelOf(p.Payload) >= state.Level2 {
-		p.Data = state.Run{Delay: p.Delay, Count: uint64(len(bodies))}.Append(p.Data)
+		run := state.Run{Delay: p.Delay, Count: s.Count}
+		if x != nil && x.IdempotencyKey != "" {
+			run.Sequence = state.KeySequence(x.IdempotencyKey)
+		}
+		p.Data = run.Append(p.Data)
 	}
 	for _, body := range bodies {
-		p.Data = state.AppendMessage(p.Data, body)
+		if x == nil {
+			p.Data = state.AppendMessage(p.Data, body)
+			continue
+		}
+		stored, sum := state.Content{Key: x.Key, Headers: x.Headers, Body: body}.Seal()
+		p.Data = state.AppendStored(p.Data, stored, sum)
 	}
 	p.Payload = p.Data[head:]
 	s.upTo = len(p.Payload) + p.removed
 	p.Waiting = append(p.Waiting, w)
+}
+
+// Settle tells each waiter of an applied publish entry what became of its own messages, by
+// setting the result in its Share. The waiters must be in the order in which they were added.
+func Settle(waiting []Waiter, done state.Applied) {
+	skipped, missing := done.Skipped, uint64(0)
+	for _, w := range waiting {
+		s := w.Part()
+		run := s.run - s.Entry.removedRuns
+		for ; len(skipped) > 0 && skipped[0].Run < run; skipped = skipped[1:] {
+			missing += skipped[0].Count
+		}
+		if len(skipped) > 0 && skipped[0].Run == run {
+			s.Skipped, s.Offset, s.Count = skipped[0].Reason, skipped[0].Offset, skipped[0].Stored
+		} else {
+			s.Offset = done.From + s.before - s.Entry.removedMessages - missing
+		}
+	}
 }
 
 // Hold sets p.Data to data and p.Payload to its last size bytes.
@@ -86,10 +132,14 @@ func (p *Proposal) removeShare(s *Share, earlier []Waiter) {
 	copy(p.Data[size:], p.Data[:head+s.from-p.removed])
 	p.Hold(p.Data[size:], len(p.Payload)-size)
 	p.removed += size
+	p.removedRuns++
+	p.removedMessages += s.Count
 	for _, w := range earlier {
 		other := w.Part()
 		other.from += size
 		other.upTo += size
+		other.run++
+		other.before += s.Count
 	}
 }
 

@@ -197,7 +197,7 @@ func replyError(r step.Reply) error {
 		return nil
 	case strings.HasSuffix(r.Code, "_NOT_FOUND"), strings.HasPrefix(r.Code, "UNKNOWN_"):
 		return &httpError{http.StatusNotFound, r.Code, r.Text}
-	case strings.HasSuffix(r.Code, "_USED"), r.Code == "NODE_GONE", r.Code == "FEATURE_LEVEL_TOO_LOW", r.Code == "UPGRADE_BLOCKED",
+	case strings.HasSuffix(r.Code, "_USED"), strings.HasSuffix(r.Code, "_MISMATCH"), r.Code == "NODE_GONE", r.Code == "FEATURE_LEVEL_TOO_LOW", r.Code == "UPGRADE_BLOCKED",
 		r.Code == "MAJORITY_AT_RISK", r.Code == "LAST_NODE", r.Code == "NO_PEER_ADDRESS", r.Code == "NOT_A_MEMBER", r.Code == "DEAD_LETTER_LOOP", r.Code == "CONFLICT",
 		r.Code == "MESSAGE_ALREADY_DUE", r.Code == "TOPIC_PAUSED":
 		return &httpError{http.StatusConflict, r.Code, r.Text}
@@ -300,7 +300,13 @@ func (s *Server) manageTopic(kind step.RequestKind) handler {
 		if err != nil {
 			return nil, err
 		}
-		_, err = s.ask(r.Context(), step.Request{Kind: kind, Topic: topic})
+		req := step.Request{Kind: kind, Topic: topic}
+		if kind == step.ReqCreateTopic {
+			if req.Partitions, err = partitionCount(values); err != nil {
+				return nil, err
+			}
+		}
+		_, err = s.ask(r.Context(), req)
 		return nil, err
 	}
 }

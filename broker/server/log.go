@@ -2,8 +2,10 @@ package server
 
 import (
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -18,17 +20,21 @@ const maxLogCount = 64
 // logJSON is the response to GET /log. It lists, in offset order, stored messages that at
 // least one channel has not finished.
 type logJSON struct {
-	Topic    string          `json:"topic"`
-	Messages []logRecordJSON `json:"messages"`
+	Topic     string          `json:"topic"`
+	Partition int             `json:"partition,omitempty"`
+	Messages  []logRecordJSON `json:"messages"`
 }
 
 type logRecordJSON struct {
 	Offset    uint64 `json:"offset"`
 	Timestamp int64  `json:"timestamp"` // publish time, in ns since the Unix epoch
 	Body      []byte `json:"body"`      // base64-encoded in the JSON
+
+	Key     *string           `json:"key,omitempty"`
+	Headers map[string]string `json:"headers,omitempty"`
 }
 
-// log handles GET /log?topic=&offset=&count=, which returns committed messages starting at
+// log handles GET /log?topic=&partition=&offset=&count=, which returns committed messages starting at
 // offset. It works on any node and does not consume messages from any channel.
 func (s *Server) log(r *http.Request) (any, error) {
 	values, err := parameters(r)
@@ -47,13 +53,20 @@ func (s *Server) log(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	reply, err := s.ask(r.Context(), step.Request{Kind: step.ReqRead, Topic: topic, Offset: offset, Count: int(count)})
+	partition, err := partitionParam(values)
+	if err != nil {
+		return nil, err
+	}
+	reply, err := s.ask(r.Context(), step.Request{Kind: step.ReqRead, Topic: topic, Partition: partition, Offset: offset, Count: int(count)})
 	if err != nil {
 		return nil, err
 	}
 	out := logJSON{Topic: topic, Messages: make([]logRecordJSON, 0, len(reply.Read))}
+	if partition != nil {
+		out.Partition = *partition
+	}
 	for _, m := range reply.Read {
-		out.Messages = append(out.Messages, logRecordJSON{Offset: m.Offset, Timestamp: m.Log, Body: m.Body})
+		out.Messages = append(out.Messages, logRecordJSON{Offset: m.Offset, Timestamp: m.Log, Body: m.Body, Key: describeKey(m.Key), Headers: describeHeaders(m.Headers)})
 	}
 	if values.Get("format") == "text" {
 		return out.text(), nil
@@ -65,7 +78,14 @@ func (s *Server) log(r *http.Request) (any, error) {
 func (l *logJSON) text() string {
 	var b strings.Builder
 	for _, m := range l.Messages {
-		fmt.Fprintf(&b, "%d\t%s\t%q\n", m.Offset, time.Unix(0, m.Timestamp).UTC().Format(time.RFC3339Nano), m.Body)
+		fmt.Fprintf(&b, "%d\t%s\t%q", m.Offset, time.Unix(0, m.Timestamp).UTC().Format(time.RFC3339Nano), m.Body)
+		if m.Key != nil {
+			fmt.Fprintf(&b, "\tkey=%q", *m.Key)
+		}
+		for _, name := range slices.Sorted(maps.Keys(m.Headers)) {
+			fmt.Fprintf(&b, "\t%q:%q", name, m.Headers[name])
+		}
+		b.WriteByte('\n')
 	}
 	return b.String()
 }

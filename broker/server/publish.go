@@ -76,12 +76,23 @@ func (s *Server) publishAll(r *http.Request, split func(url.Values) ([][]byte, e
 	if err != nil {
 		return nil, err
 	}
-	if len(bodies) > 0 {
-		_, err = s.ask(r.Context(), step.Request{
-			Kind: step.ReqPublish, Topic: topic, Bodies: bodies, DeferMS: deferral,
-		})
+	req := step.Request{Kind: step.ReqPublish, Topic: topic, Bodies: bodies, DeferMS: deferral}
+	if req.Partition, err = partitionParam(values); err != nil {
+		return nil, err
 	}
-	return "OK", err
+	if req.Extension, err = extensionOf(r, values); err != nil {
+		return nil, err
+	}
+	var reply step.Reply
+	if len(bodies) > 0 {
+		if reply, err = s.ask(r.Context(), req); err != nil {
+			return nil, err
+		}
+	}
+	if values.Get("format") == "json" {
+		return describeReceipt(reply.Stored, r.URL.Path == "/mpub"), nil
+	}
+	return "OK", nil
 }
 
 // deferral returns the "defer" query parameter in milliseconds, or 0 if it is absent.

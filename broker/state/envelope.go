@@ -7,6 +7,7 @@ import (
 	"pestle/broker/codec"
 	"pestle/broker/index"
 	"pestle/broker/journal"
+	"pestle/broker/nsq"
 )
 
 // Content is a message as its producer sent it.
@@ -23,8 +24,8 @@ type Content struct {
 	Body    []byte // nil if the message has no value, as a Kafka tombstone has none
 }
 
-// Header is one header of a message. A name may occur more than once.
-type Header struct{ Name, Value []byte }
+// Header is one header of a message. The format allows a name to occur more than once.
+type Header = nsq.Header
 
 // The flags of an envelope, the stored form of a message that has more than a body. Each
 // flag but the last says that an optional field is present.
@@ -95,7 +96,7 @@ func decodeEnvelope(stored []byte) (c Content, err error) {
 	}
 	if flags&hasHeaders != 0 {
 		for range d.Count(2) {
-			c.Headers = append(c.Headers, Header{d.Bytes(), d.Bytes()})
+			c.Headers = append(c.Headers, Header{Name: d.Bytes(), Value: d.Bytes()})
 		}
 	}
 	if flags&hasTime != 0 {

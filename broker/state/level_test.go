@@ -195,7 +195,7 @@ func TestDeadLetterMovesAMessageOnce(t *testing.T) {
 	f := newFixture(t)
 	f.do(KindLedger, Ledger{Level: Level2, Partition: 1, Channel: 1, Watermark: 3, Failures: []Failures{{2, 5, 1}}, Expired: []Span{{0, 1}}})
 	e := DeadLetter{LogTime: 9, Partition: 1, Channel: 1, Offset: 2, Target: 3}
-	e.Stored, e.Sum = Content{Headers: []Header{{[]byte("origin"), []byte("t")}}, Body: []byte("2")}.Seal()
+	e.Stored, e.Sum = Content{Headers: []Header{{Name: []byte("origin"), Value: []byte("t")}}, Body: []byte("2")}.Seal()
 	f.do(KindDeadLetter, e)
 	f.wantWaiting(1, "1234") // Nothing changed, because the dead-letter partition does not exist.
 	e.Target = 2
@@ -215,17 +215,17 @@ func TestIdempotentRunsAreStoredOnce(t *testing.T) {
 		return runOf{Run{Sequence: Sequence{"p", epoch, first}}, plain(bodies...)}
 	}
 	done := f.do(KindPublish, runsOf{run(1, 0, "a", "b"), run(1, 0, "a", "b"), run(1, 3, "d"), run(1, 2, "c"), run(2, 0, "e"), run(1, 3, "d")})
-	want := []Skipped{{1, Duplicate, 5}, {2, OutOfOrder, 0}, {5, Fenced, 0}}
+	want := []Skipped{{1, 2, Duplicate, 5, 2}, {2, 1, OutOfOrder, 0, 0}, {5, 1, Fenced, 0, 0}}
 	if diff := cmp.Diff(want, done.Skipped); diff != "" || done.Partition.Next != 9 {
 		t.Errorf("next offset %d, want 9; skipped (-want +got):\n%s", done.Partition.Next, diff)
 	}
 	var many runsOf
-	for i := range maxProducers {
+	for i := range MaxProducers + producerStride {
 		many = append(many, runOf{Run{Sequence: Sequence{Producer: fmt.Sprint(i)}}, plain("x")})
 	}
 	f.do(KindPublish, many)
 	done = f.do(KindPublish, runsOf{run(2, 0, "e"), many[len(many)-1]})
-	if n := len(done.Partition.producers); n > maxProducers || len(done.Skipped) != 1 || done.Skipped[0].Run != 1 {
+	if n := len(done.Partition.producers); n > MaxProducers || len(done.Skipped) != 1 || done.Skipped[0].Run != 1 {
 		t.Errorf("%d producers are remembered, and skipped are %+v; want only the recent one skipped", n, done.Skipped)
 	}
 }
@@ -321,7 +321,7 @@ func FuzzEnvelope(f *testing.F) {
 			c.Key = append([]byte{}, key...)
 		}
 		for range fields >> 6 {
-			c.Headers = append(c.Headers, Header{append([]byte{}, key...), c.Body})
+			c.Headers = append(c.Headers, Header{Name: append([]byte{}, key...), Value: c.Body})
 		}
 		if fields&2 != 0 {
 			c.Body = nil

@@ -109,6 +109,7 @@ type Topic struct {
 	Others     []Placement       // the topic's other partitions; always empty at feature level 1
 	Channels   []ChannelInfo     // sorted by ID
 	channelIDs map[string]uint32 // by channel name
+	turn       uint32            // number of the partition for this node's next publish without a key; not replicated
 }
 
 // ChannelInfo is one channel of a topic.

@@ -2,8 +2,8 @@ package state
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"fmt"
-	"maps"
 	"slices"
 
 	"pestle/broker/codec"
@@ -21,10 +21,25 @@ type Sequence struct {
 const (
 	// MaxProducerName is the maximum length of Sequence.Producer, in bytes.
 	MaxProducerName = 255
-	// maxProducers is the number of producers that a partition remembers. It bounds the
-	// checkpoint. When it is exceeded, the half that published longest ago is forgotten.
-	maxProducers = 8192
+	// KeySequenceSize is the encoded size of the result of KeySequence, in bytes.
+	KeySequenceSize = 1 + keyDigestSize + 1 + 1
+	keyDigestSize   = 16
+
+	// MaxProducers is the number of producers, and so of idempotency keys, that the
+	// partitions of a data group remember together. It bounds the checkpoint. When it is
+	// exceeded, the partition that has the most forgets the half that published longest ago.
+	MaxProducers = 32768
+	// producerStride is the number of producers that a partition gains between two checks of
+	// MaxProducers, each of which visits all partitions of the group.
+	producerStride = 64
 )
+
+// KeySequence returns the Sequence of a publish with an idempotency key. It holds a digest
+// of the key, so that long keys do not enlarge the checkpoint.
+func KeySequence(key string) Sequence {
+	digest := sha256.Sum256([]byte(key))
+	return Sequence{Producer: string(digest[:keyDigestSize])}
+}
 
 func (s Sequence) append(dst []byte) []byte {
 	return codec.AppendUint(codec.AppendUint(codec.AppendWord(dst, s.Producer), uint64(s.Epoch)), s.First)
@@ -41,9 +56,12 @@ func decodeSequence(d *codec.Decoder) Sequence {
 // Skipped describes an idempotent publish that was committed but whose messages were not
 // stored.
 type Skipped struct {
-	Run    int // position of the publish command within its log entry, from 0
+	Run    int    // position of the publish command within its log entry, from 0
+	Count  uint64 // number of messages in the publish command
 	Reason SkipReason
-	Offset uint64 // for a Duplicate, the offset at which the producer's latest publish was stored
+	// For a Duplicate, the offset at which the producer's latest publish was stored, and the
+	// number of its messages.
+	Offset, Stored uint64
 }
 
 // SkipReason says why an idempotent publish was not stored.
@@ -69,26 +87,45 @@ type latestRun struct {
 type producers map[string]latestRun
 
 // admit decides whether an idempotent publish is new. If so, it records that the publish is
-// stored at offset.
-func (all *producers) admit(r Run, offset uint64, logTime int64) (skipped Skipped, isNew bool) {
+// stored at the end of the partition.
+func (g *Group) admit(p *Partition, r Run, logTime int64) (skipped Skipped, isNew bool) {
 	s := r.Sequence
-	last, known := (*all)[s.Producer]
+	last, known := p.producers[s.Producer]
 	next := last.First + last.count
 	switch {
 	case !known || s.Epoch > last.Epoch:
 	case s.Epoch < last.Epoch:
 		return Skipped{Reason: Fenced}, false
-	case s.First+r.Count <= next:
-		return Skipped{Reason: Duplicate, Offset: last.offset}, false
+	case s.First+r.Count <= next || s.First == 0: // a repeated idempotency key may come with more messages
+		return Skipped{Reason: Duplicate, Offset: last.offset, Stored: last.count}, false
 	case s.First != next:
 		return Skipped{Reason: OutOfOrder}, false
 	}
-	if all.put(latestRun{s, r.Count, offset, logTime}); len(*all) > maxProducers {
-		for _, old := range all.sorted()[:maxProducers/2] {
-			delete(*all, old.Producer)
-		}
+	if p.producers.put(latestRun{s, r.Count, p.Next, logTime}); !known && len(p.producers)%producerStride == 0 {
+		g.limitProducers()
 	}
 	return Skipped{}, true
+}
+
+// limitProducers enforces MaxProducers. It takes from the partition that has the most, so
+// that a busy topic does not displace the keys of a quiet one.
+func (g *Group) limitProducers() {
+	g.work.Add(len(g.Partitions))
+	total, most := 0, g.Partitions[0]
+	for _, p := range g.Partitions {
+		if total += len(p.producers); len(p.producers) > len(most.producers) {
+			most = p
+		}
+	}
+	if total <= MaxProducers {
+		return
+	}
+	list := most.producers.sorted()
+	g.work.Add(len(list) / valuesPerWork)
+	most.producers = nil // a new map, because a map keeps its memory when keys are deleted
+	for _, x := range list[len(list)/2:] {
+		most.producers.put(x)
+	}
 }
 
 func (all *producers) put(x latestRun) {
@@ -101,9 +138,15 @@ func (all *producers) put(x latestRun) {
 // sorted returns each producer's latest publish, oldest first.
 func (all producers) sorted() []latestRun {
 	list := make([]latestRun, 0, len(all))
-	for _, name := range slices.Sorted(maps.Keys(all)) {
-		list = append(list, all[name])
+	//det:orderfree the result is sorted
+	for _, x := range all {
+		list = append(list, x)
 	}
-	slices.SortStableFunc(list, func(a, b latestRun) int { return cmp.Compare(a.offset, b.offset) })
+	slices.SortFunc(list, func(a, b latestRun) int {
+		if a.offset != b.offset {
+			return cmp.Compare(a.offset, b.offset)
+		}
+		return cmp.Compare(a.Producer, b.Producer)
+	})
 	return list
 }

@@ -251,8 +251,8 @@ func (g *Group) publish(e publish, where journal.Position) Applied {
 		isNew := true
 		if r.Sequence.Producer != "" {
 			var skipped Skipped
-			if skipped, isNew = p.producers.admit(r, p.Next, e.LogTime); !isNew {
-				skipped.Run = i
+			if skipped, isNew = g.admit(p, r, e.LogTime); !isNew {
+				skipped.Run, skipped.Count = i, r.Count
 				done.Skipped = append(done.Skipped, skipped)
 			}
 		}

@@ -1,5 +1,7 @@
 package step
 
+import "pestle/broker/nsq"
+
 // Time holds the two clock readings that accompany every event, in nanoseconds.
 type Time struct {
 	// Mono never decreases while the node runs. It drives leases, heartbeats and other
@@ -206,6 +208,10 @@ type Request struct {
 	History HistoryRequest
 	Lossy   bool // ReqCopy returns zeros for an unreadable body instead of failing.
 
+	Partitions int            // For ReqCreateTopic, the number of partitions; 0 accepts an existing topic with any number.
+	Partition  *int           // Number of one partition of Topic; nil if the request names none.
+	Extension  *nsq.Extension // For ReqPublish, the key, headers and idempotency key; nil if there are none.
+
 	Setting string // Name of the setting for ReqGet, ReqSet and ReqUnset.
 	Value   []byte // JSON value for ReqSet.
 }
@@ -217,6 +223,8 @@ type Reply struct {
 	Stats *Stats
 	Read  []StoredMessage // Result of ReqRead, in offset order, without messages that every channel has finished.
 
+	Stored Receipt // Result of ReqPublish.
+
 	Checkpoint *Checkpoint
 	Copies     *Copies
 	Page       *Page
@@ -225,9 +233,11 @@ type Reply struct {
 
 // StoredMessage is one message returned by ReqRead.
 type StoredMessage struct {
-	Offset uint64
-	Log    int64 // Time of the publish on the group's replicated clock (log time), in ns.
-	Body   []byte
+	Offset  uint64
+	Log     int64 // Time of the publish on the group's replicated clock (log time), in ns.
+	Body    []byte
+	Key     []byte // nil if the message has no key.
+	Headers []nsq.Header
 }
 
 // QuorumState is a node's view of the health of one Raft group.

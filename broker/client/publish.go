@@ -1,0 +1,147 @@
+package client
+
+import (
+	"fmt"
+
+	"pestle/broker/nsq"
+	"pestle/broker/proposal"
+	"pestle/broker/state"
+	"pestle/broker/step"
+)
+
+// CodePartitionNotFound is the error code of a request for a partition that its topic does
+// not have.
+const CodePartitionNotFound = "PARTITION_NOT_FOUND"
+
+// advancePublish proposes a publish to its partition once that partition is open. It
+// reports whether the operation is done waiting.
+func (c *Clients) advancePublish(op *operation, t *state.Topic, fx *step.Effects) (over bool) {
+	number, ok := op.route(t)
+	if !ok {
+		c.deny(op, CodePartitionNotFound, noPartition(t.Name, number, t.PublishWidth()), fx)
+		return true
+	}
+	x := t.At(number)
+	if c.PartitionAt(x) == nil {
+		return c.openPartition(op, t, x, fx)
+	}
+	op.number = number
+	c.proposePublish(op, x, fx)
+	return true
+}
+
+// route returns the number of the partition that receives a publish, and whether the topic
+// has it. Without a message key, the idempotency key decides: a retry must reach the
+// partition that remembers the first attempt.
+func (op *operation) route(t *state.Topic) (number int, ok bool) {
+	switch x := op.extension; {
+	case op.partition != nil:
+		return *op.partition, *op.partition >= 0 && *op.partition < t.PublishWidth()
+	case x == nil:
+		return t.Route(nil), true
+	case x.Key == nil && x.IdempotencyKey != "":
+		return t.Route([]byte(x.IdempotencyKey)), true
+	default:
+		return t.Route(x.Key), true
+	}
+}
+
+// noPartition explains that a topic with the given number of partitions lacks one.
+func noPartition(topic string, number, width int) string {
+	if width == 1 {
+		return fmt.Sprintf("topic %s has no partition %d; its only partition is 0", topic, number)
+	}
+	return fmt.Sprintf("topic %s has no partition %d; its partitions are 0 to %d", topic, number, width-1)
+}
+
+// proposePublish adds an operation's messages to the partition's pending publish entry.
+func (c *Clients) proposePublish(op *operation, to state.Placement, fx *step.Effects) {
+	size, overhead := state.RunHead, state.MessageHead
+	if x := op.extension; x != nil {
+		size += state.KeySequenceSize
+		overhead += envelopeSize(x)
+	}
+	for _, body := range op.bodies {
+		size += overhead + len(body)
+	}
+	if !c.mayPropose(op, to.Group, size, false, fx) {
+		return
+	}
+	c.consensus.EntryFor(to, step.Nanos(op.deferMS), size).AddExtended(op, op.bodies, op.extension)
+	op.bodies, op.extension = nil, nil
+}
+
+// envelopeSize returns the number of bytes that a key and headers add to each stored
+// message. The extension may be nil.
+func envelopeSize(x *nsq.Extension) int {
+	if x == nil {
+		return 0
+	}
+	stored, _ := state.Content{Key: x.Key, Headers: x.Headers, Body: []byte{}}.Seal()
+	return len(stored)
+}
+
+// checkExtension validates the key, headers and idempotency key of an HTTP publish. The key
+// and the headers are stored with each message, so they count toward the size limits.
+func (c *Clients) checkExtension(r *step.Request) (code, text string) {
+	if r.Extension == nil {
+		return "", ""
+	}
+	if code, text := r.Extension.Check(); code != "" {
+		return code, text
+	}
+	extra, total, limits := int64(envelopeSize(r.Extension)), int64(0), c.Config.Limits
+	for _, body := range r.Bodies {
+		size := extra + int64(len(body))
+		if total += size; size > limits.MaxMessageSize {
+			return "MSG_TOO_BIG", fmt.Sprintf("a message has %d bytes with its key and headers, which is more than %d", size, limits.MaxMessageSize)
+		}
+	}
+	if extra > 0 && len(r.Bodies) > 1 && total > limits.MaxBodySize {
+		return "BODY_TOO_BIG", fmt.Sprintf("the messages have %d bytes with the key and headers of each, which is more than %d; send fewer at once", total, limits.MaxBodySize)
+	}
+	return "", ""
+}
+
+// published responds to a publish whose entry has been applied.
+func (c *Clients) published(op *operation, fx *step.Effects) {
+	if !op.http {
+		c.succeed(op, fx)
+		return
+	}
+	fx.Point(step.PointAck)
+	c.finish(op)
+	fx.Add(step.Effect{Kind: step.FxReply, Request: op.request, Reply: &step.Reply{Stored: receipt(op.number, &op.Share)}})
+}
+
+func receipt(number int, s *proposal.Share) step.Receipt {
+	return step.Receipt{
+		Partition: number, Offset: s.Offset, Count: s.Count, Duplicate: s.Skipped != 0,
+		First: state.PositionOf(s.Entry.Partition, s.Offset),
+	}
+}
+
+// feature names the part of an operation that needs feature level 2, or returns "".
+func (op *operation) feature() string {
+	switch x := op.extension; {
+	case x != nil && x.IdempotencyKey != "":
+		return "an idempotency key"
+	case x != nil:
+		return "a message with a key or headers"
+	case op.partitions > 1:
+		return "a topic with several partitions"
+	}
+	return ""
+}
+
+// awaitLevel handles an operation that needs a higher feature level than the metadata has.
+// The operation waits if the level is about to rise, as it does in a new cluster, and fails
+// otherwise. awaitLevel reports whether the operation is done waiting.
+func (c *Clients) awaitLevel(op *operation, fx *step.Effects) (over bool) {
+	if id := c.peers.Identity; id.Born && id.Level < state.Level2 {
+		c.deny(op, CodeLevelTooLow, c.levelAdvice(state.Level2, op.feature()), fx)
+		return true
+	}
+	c.work(op.topic).awaitsLevel = true
+	return false
+}

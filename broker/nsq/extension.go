@@ -1,0 +1,257 @@
+package nsq
+
+import (
+	"bytes"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"unicode"
+	"unicode/utf8"
+)
+
+// This file implements message keys and headers in the wire format of youzan/nsq. PUB_EXT
+// publishes them, and a consumer that sets extend_support in IDENTIFY receives them:
+//
+//	PUB_EXT topic [partition] \n · size, 4 bytes · header length, 2 bytes · JSON object · body
+//	message   timestamp · attempts · ID · version, 1 byte · [header length, 2 bytes · JSON object] · body
+
+// Header is one header of a message.
+type Header struct{ Name, Value []byte }
+
+// Extension is what a publish may carry in addition to its bodies.
+type Extension struct {
+	Key            []byte // nil if the messages have no key; an empty key is a key
+	Headers        []Header
+	IdempotencyKey string // a publish that repeats a recent key stores nothing; "" for none
+}
+
+// Limits of an Extension. Sizes are in bytes.
+const (
+	MaxKey            = 1024
+	MaxIdempotencyKey = 255
+	MaxHeaders        = 64
+	MaxHeaderName     = 255
+	MaxHeaderBytes    = 8 << 10 // all names and values of a message together
+)
+
+// The names in the JSON object that are not headers.
+const (
+	KeyField            = "##key"
+	IdempotencyKeyField = "##idempotency_key"
+)
+
+// The version byte of a message that is sent to a consumer with extend_support.
+const (
+	noExtension   = 0
+	jsonExtension = 4
+)
+
+// maxJSONHeader is the largest JSON object whose length fits into two bytes.
+const maxJSONHeader = 1<<16 - 1
+
+// IsZero reports whether the extension adds nothing to a plain publish. It may be nil.
+func (x *Extension) IsZero() bool {
+	return x == nil || x.Key == nil && len(x.Headers) == 0 && x.IdempotencyKey == ""
+}
+
+// Check returns an HTTP error code and a message if the extension exceeds a limit, or
+// cannot be represented in JSON. Otherwise it returns empty strings.
+func (x *Extension) Check() (code, text string) {
+	switch {
+	case len(x.Key) > MaxKey:
+		return "INVALID_KEY", fmt.Sprintf("the key has %d bytes; the limit is %d", len(x.Key), MaxKey)
+	case !utf8.Valid(x.Key):
+		return "INVALID_KEY", "the key is not valid UTF-8; encode a binary key, for example in hex"
+	case len(x.IdempotencyKey) > MaxIdempotencyKey:
+		return "INVALID_IDEMPOTENCY_KEY", fmt.Sprintf("the idempotency key has %d bytes; the limit is %d", len(x.IdempotencyKey), MaxIdempotencyKey)
+	}
+	if err := checkHeaders(x.Headers); err != nil {
+		return "INVALID_HEADER", err.Error()
+	}
+	return "", ""
+}
+
+func checkHeaders(list []Header) error {
+	if len(list) > MaxHeaders {
+		return fmt.Errorf("the message has more than %d headers", MaxHeaders)
+	}
+	size := 0
+	for i, h := range list {
+		switch {
+		case len(h.Name) == 0 || len(h.Name) > MaxHeaderName:
+			return fmt.Errorf("the name of header %d has %d bytes; it must have 1 to %d", i+1, len(h.Name), MaxHeaderName)
+		case !utf8.Valid(h.Name) || bytes.ContainsFunc(h.Name, unicode.IsControl):
+			return fmt.Errorf("header name %q must be UTF-8 without control characters", h.Name)
+		case string(h.Name) == KeyField || string(h.Name) == IdempotencyKeyField:
+			return fmt.Errorf("header name %q is reserved", h.Name)
+		case !utf8.Valid(h.Value):
+			return fmt.Errorf("the value of header %q is not valid UTF-8; encode binary data, for example in base64", h.Name)
+		}
+		for _, earlier := range list[:i] {
+			if bytes.Equal(earlier.Name, h.Name) {
+				return fmt.Errorf("header %q is given twice", h.Name)
+			}
+		}
+		size += len(h.Name) + len(h.Value)
+	}
+	if size > MaxHeaderBytes {
+		return fmt.Errorf("the headers have %d bytes; the limit is %d", size, MaxHeaderBytes)
+	}
+	return nil
+}
+
+// ParseExtension parses and checks the JSON object of a PUB_EXT. Empty input is an empty
+// object. A number or a boolean becomes the text with which it is written.
+func ParseExtension(in []byte) (*Extension, error) {
+	x := &Extension{}
+	if len(in) == 0 {
+		return x, nil
+	}
+	if !utf8.Valid(in) {
+		return nil, errors.New("the JSON header is not valid UTF-8")
+	}
+	d := json.NewDecoder(bytes.NewReader(in))
+	d.UseNumber()
+	if first, _ := d.Token(); first != json.Delim('{') || !json.Valid(in) {
+		return nil, errors.New("the JSON header is not one JSON object")
+	}
+	for d.More() && len(x.Headers) <= MaxHeaders {
+		name, _ := d.Token() // the input is valid JSON
+		value, _ := d.Token()
+		if _, nested := value.(json.Delim); nested || value == nil {
+			return nil, fmt.Errorf("the value of %.64q must be a string, a number or a boolean", name)
+		}
+		if err := x.set(fmt.Sprint(name), fmt.Sprint(value)); err != nil {
+			return nil, err
+		}
+	}
+	if _, text := x.Check(); text != "" {
+		return nil, errors.New(text)
+	}
+	return x, nil
+}
+
+// set stores one member of the JSON object.
+func (x *Extension) set(name, value string) error {
+	switch {
+	case name == KeyField && x.Key != nil, name == IdempotencyKeyField && x.IdempotencyKey != "":
+		return fmt.Errorf("%s is given twice", name)
+	case name == KeyField:
+		x.Key = append([]byte{}, value...)
+	case name == IdempotencyKeyField && value == "":
+		return fmt.Errorf("%s is empty", name)
+	case name == IdempotencyKeyField:
+		x.IdempotencyKey = value
+	default:
+		x.Headers = append(x.Headers, Header{[]byte(name), []byte(value)})
+	}
+	return nil
+}
+
+// AppendJSON appends the extension's JSON object to dst. An extension that passes Check
+// always fits into a frame. Of a larger one, the headers that do not fit are left out.
+func (x *Extension) AppendJSON(dst []byte) []byte {
+	start := len(dst)
+	dst = append(dst, '{')
+	add := func(name, value []byte) {
+		before := len(dst)
+		if before > start+1 {
+			dst = append(dst, ',')
+		}
+		if dst = appendJSONString(append(appendJSONString(dst, name), ':'), value); len(dst)-start >= maxJSONHeader {
+			dst = dst[:before]
+		}
+	}
+	if x.Key != nil {
+		add([]byte(KeyField), x.Key)
+	}
+	if x.IdempotencyKey != "" {
+		add([]byte(IdempotencyKeyField), []byte(x.IdempotencyKey))
+	}
+	for _, h := range x.Headers {
+		add(h.Name, h.Value)
+	}
+	return append(dst, '}')
+}
+
+// appendJSONString appends UTF-8 text as a JSON string. It escapes only what JSON requires.
+func appendJSONString(dst, text []byte) []byte {
+	dst = append(dst, '"')
+	for _, b := range text {
+		switch {
+		case b == '"' || b == '\\':
+			dst = append(dst, '\\', b)
+		case b < ' ':
+			dst = fmt.Appendf(dst, `\u%04x`, b)
+		default:
+			dst = append(dst, b)
+		}
+	}
+	return append(dst, '"')
+}
+
+// AppendExtended appends the body of a message frame for a consumer with extend_support.
+func AppendExtended(dst []byte, x *Extension, body []byte) []byte {
+	if x.IsZero() {
+		return append(append(dst, noExtension), body...)
+	}
+	dst = append(dst, jsonExtension, 0, 0)
+	start := len(dst)
+	dst = x.AppendJSON(dst)
+	binary.BigEndian.PutUint16(dst[start-2:], uint16(len(dst)-start))
+	return append(dst, body...)
+}
+
+// SplitExtended is the inverse of AppendExtended, for clients. It returns the JSON object,
+// which is empty if the message has no key or headers, and the body.
+func SplitExtended(in []byte) (object, body []byte, err error) {
+	switch {
+	case len(in) == 0:
+		return nil, nil, io.ErrUnexpectedEOF
+	case in[0] == noExtension:
+		return nil, in[1:], nil
+	case in[0] != jsonExtension:
+		return nil, nil, fmt.Errorf("the message has the unknown extension version %d", in[0])
+	}
+	return splitJSONHeader(in[1:])
+}
+
+// splitJSONHeader splits the input into its length-prefixed JSON object and the rest.
+func splitJSONHeader(in []byte) (object, body []byte, err error) {
+	if len(in) < 2 || len(in)-2 < int(binary.BigEndian.Uint16(in)) {
+		return nil, nil, errors.New("the message ends within its JSON header")
+	}
+	end := 2 + int(binary.BigEndian.Uint16(in))
+	return in[2:end], in[end:], nil
+}
+
+// parsePubExt parses a PUB_EXT. It returns the number of bytes consumed from rest, or 0 if
+// the body is incomplete.
+func (s *Session) parsePubExt(params [][]byte, rest []byte) (Command, int, *refusal) {
+	c, n, refused := s.parsePub("PUB_EXT", params, rest)
+	if n == 0 {
+		return c, 0, refused
+	}
+	if len(params) > 1 {
+		partition, ok := number(params[1])
+		if !ok || partition >= 1<<31 {
+			return c, 0, refuse(CodeInvalid, "PUB_EXT partition %.64q is not a partition number", params[1])
+		}
+		c.Partition = new(int)
+		*c.Partition = int(partition)
+	}
+	object, body, err := splitJSONHeader(c.Bodies[0])
+	if err == nil {
+		c.Extension, err = ParseExtension(object)
+	}
+	switch {
+	case err != nil:
+		return c, 0, refuse(CodeBadJSONHeader, "PUB_EXT %v", err)
+	case len(body) == 0:
+		return c, 0, refuse(CodeBadMessage, "PUB_EXT message has no body after its JSON header")
+	}
+	c.Bodies[0] = body
+	return c, n, nil
+}
