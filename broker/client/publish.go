@@ -13,6 +13,9 @@ import (
 // not have.
 const CodePartitionNotFound = "PARTITION_NOT_FOUND"
 
+// CodeTopicFull is the error code of a publish that would exceed its topic's maximum length.
+const CodeTopicFull = "TOPIC_FULL"
+
 // advancePublish proposes a publish to its partition once that partition is open. It
 // reports whether the operation is done waiting.
 func (c *Clients) advancePublish(op *operation, t *state.Topic, fx *step.Effects) (over bool) {
@@ -105,6 +108,10 @@ func (c *Clients) checkExtension(r *step.Request) (code, text string) {
 
 // published responds to a publish whose entry has been applied.
 func (c *Clients) published(op *operation, fx *step.Effects) {
+	if op.Skipped == state.TooLong {
+		c.deny(op, CodeTopicFull, "topic "+op.topic+" has reached its max_length: nothing was stored; try again when its consumers have caught up", fx)
+		return
+	}
 	if !op.http {
 		c.succeed(op, fx)
 		return
@@ -128,6 +135,8 @@ func (op *operation) feature() string {
 		return "an idempotency key"
 	case x != nil:
 		return "a message with a key or headers"
+	case op.deferMS > op.core.Config.Limits.MaxDeferMS:
+		return "a delay above --max-req-timeout"
 	case op.partitions > 1:
 		return "a topic with several partitions"
 	}

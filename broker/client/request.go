@@ -64,7 +64,7 @@ func (c *Clients) checkRequest(r *step.Request) (code, text string) {
 	if r.Kind != step.ReqPublish {
 		return "", ""
 	}
-	if r.DeferMS < 0 || r.DeferMS > c.Config.Limits.MaxDeferMS {
+	if r.DeferMS < 0 || r.DeferMS > c.Config.Limits.MaxDeferMS && !r.LongDelay {
 		return "INVALID_DEFER", fmt.Sprintf("defer %d ms is not in 0..%d", r.DeferMS, c.Config.Limits.MaxDeferMS)
 	}
 	if len(r.Bodies) == 0 {

@@ -61,7 +61,11 @@ func (c *Consensus) checkForwarded(s *Replica, p *proposal.Proposal) error {
 		payload = slices.Clone(payload)
 		state.Stamp(p.Kind, payload, at)
 	}
-	return state.CheckForwarded(p.Group, p.Kind, payload, step.Nanos(c.Config.Limits.MaxDeferMS))
+	longest := step.Nanos(c.Config.Limits.MaxDeferMS)
+	if state.LevelOf(payload) >= state.Level2 {
+		longest = step.MaxDuration // At this level, a publish over HTTP may exceed the limit of NSQ's delays.
+	}
+	return state.CheckForwarded(p.Group, p.Kind, payload, longest)
 }
 
 // refuseMalformed validates one of this node's own proposals after its timestamp has been

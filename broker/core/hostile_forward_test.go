@@ -184,7 +184,7 @@ func TestMuchIsForwardedAgain(t *testing.T) {
 // The leader refuses an invalid forwarded publish, and later publishes are not blocked by
 // it.
 func TestAnInvalidForwardIsRefused(t *testing.T) {
-	c := newCluster(t, 3, step.Config{})
+	c := newCluster(t, 3, step.Config{InitialLevel: 1}) // Only this level limits the delay of a forwarded publish.
 	c.publish(1, "OK", "first")
 	from := c.other(c.leader(1))
 	c.nodes[from].core.Config.Limits.MaxDeferMS *= 2 // As during a rolling configuration change.
@@ -201,7 +201,7 @@ func TestAnInvalidForwardIsRefused(t *testing.T) {
 // If the leader's refusal is lost, the resent publish is refused again, even if later
 // publishes were accepted.
 func TestALostRefusalIsRepeated(t *testing.T) {
-	c := newCluster(t, 3, step.Config{})
+	c := newCluster(t, 3, step.Config{InitialLevel: 1}) // Only this level limits the delay of a forwarded publish.
 	c.publish(1, "OK", "first")
 	lead := c.leader(1)
 	from := c.other(lead)

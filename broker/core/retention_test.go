@@ -368,3 +368,48 @@ func TestHistoryOperationsInRandomOrder(t *testing.T) {
 		c.wantConsistent()
 	}
 }
+
+func TestMaximumLengthRefusesWhatDoesNotFit(t *testing.T) {
+	c := retaining(t, 3, step.Config{}, `{"max_length": 3}`)
+	once := publishing(0, "a")
+	once.Extension = &nsq.Extension{IdempotencyKey: "once"}
+	c.must(1, once)
+	c.wantCode(publishing(0, "x", "y", "z"), "TOPIC_FULL")
+	c.must(2, publishing(0, "b", "c"))
+	c.must(3, once)
+	c.publish(c.other(c.topicLeader()), "E_PUB_FAILED TOPIC_FULL", "x")
+	once.Extension, once.Bodies = &nsq.Extension{IdempotencyKey: "later"}, [][]byte{[]byte("d")}
+	c.wantCode(once, "TOPIC_FULL")
+	c.wantConsumed("a", "b", "c")
+	c.must(1, once)
+	c.wantConsumed("d")
+}
+
+func TestMessageExpiresByItsOwnTimeToLive(t *testing.T) {
+	for _, cfg := range []step.Config{{}, paged()} {
+		c := newCluster(t, 1, cfg)
+		for _, ttl := range []string{"1s", "1h", "2s"} {
+			q := publishing(0, ttl)
+			q.Extension = &nsq.Extension{Headers: []nsq.Header{{Name: []byte(nsq.TTLHeader), Value: []byte(ttl)}}}
+			c.must(1, q)
+		}
+		c.pass(3 * second)
+		if c.wantConsumed("1h"); c.expired() != 2 {
+			t.Errorf("%d messages expired, want 2", c.expired())
+		}
+	}
+}
+
+func TestLongDelayIsForwardedAndNeverEarly(t *testing.T) {
+	c := newCluster(t, 3, step.Config{})
+	c.createChannel("t", "ch")
+	const month = 30 * 24 * 3600 * 1000
+	q := publishing(month, "later")
+	c.wantCode(q, "INVALID_DEFER")
+	q.LongDelay = true
+	c.must(c.other(c.topicLeader()), q)
+	c.wantConsumed()
+	if list := c.peekAll(1, "ch", step.MessageDeferred); len(list) != 1 || list[0].Due-list[0].LogTime != month*step.Millisecond {
+		t.Errorf("the deferred messages are %+v", list)
+	}
+}

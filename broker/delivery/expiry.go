@@ -56,6 +56,22 @@ func (c *Delivery) expireIfOld(now step.Time, it *item) bool {
 	return true
 }
 
+// expireInOutbox makes the messages expire that are about to be sent to a consumer although
+// their own time to live has ended. That is in a header, so it is known only once the
+// message has been read.
+func (c *Delivery) expireInOutbox(now step.Time, cn *Consumer) {
+	for i := 0; i < len(cn.outbox) && cn.outbox[i].body != nil; {
+		it := cn.outbox[i]
+		if ttl := state.TimeToLive(it.body, it.sum); ttl == 0 || c.clock(it.ch).At(now)-max(it.logTime, it.message().Due) < ttl {
+			i++
+			continue
+		}
+		c.undeliver(it)
+		c.expire(now, it)
+		c.mayContinue(it.ch, minBatch) // suspends the channel if the step's budget is used up
+	}
+}
+
 // expire gives up an item that is neither in flight nor in the ready heap.
 func (c *Delivery) expire(now step.Time, it *item) {
 	ch, l := it.ch, &it.ch.pending

@@ -118,6 +118,7 @@ func (c *Delivery) readBody(it *item, fx *step.Effects) {
 // leases. To preserve the order, it stops at the first message whose body is still being
 // read.
 func (c *Delivery) flushOutbox(now step.Time, cn *Consumer, fx *step.Effects) {
+	c.expireInOutbox(now, cn)
 	n := 0
 	for _, it := range cn.outbox {
 		if it.body == nil {

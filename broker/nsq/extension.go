@@ -9,6 +9,8 @@ import (
 	"io"
 	"unicode"
 	"unicode/utf8"
+
+	"pestle/broker/internal/setting"
 )
 
 // This file implements message keys and headers in the wire format of youzan/nsq. PUB_EXT
@@ -41,6 +43,10 @@ const (
 	KeyField            = "##key"
 	IdempotencyKeyField = "##idempotency_key"
 )
+
+// TTLHeader is the name of the header that makes a message expire. Its value is a duration
+// such as "30s".
+const TTLHeader = "##ttl"
 
 // The version byte of a message that is sent to a consumer with extend_support.
 const (
@@ -86,6 +92,8 @@ func checkHeaders(list []Header) error {
 			return fmt.Errorf("header name %q must be UTF-8 without control characters", h.Name)
 		case string(h.Name) == KeyField || string(h.Name) == IdempotencyKeyField:
 			return fmt.Errorf("header name %q is reserved", h.Name)
+		case string(h.Name) == TTLHeader && !isLifetime(h.Value):
+			return fmt.Errorf("the time to live must be a positive duration such as 30s or 2h, not %.40q", h.Value)
 		case !utf8.Valid(h.Value):
 			return fmt.Errorf("the value of header %q is not valid UTF-8; encode binary data, for example in base64", h.Name)
 		}
@@ -100,6 +108,11 @@ func checkHeaders(list []Header) error {
 		return fmt.Errorf("the headers have %d bytes; the limit is %d", size, MaxHeaderBytes)
 	}
 	return nil
+}
+
+func isLifetime(text []byte) bool {
+	ttl, valid := setting.ParseDuration(string(text))
+	return valid && ttl > 0
 }
 
 // ParseExtension parses and checks the JSON object of a PUB_EXT. Empty input is an empty

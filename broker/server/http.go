@@ -201,6 +201,8 @@ func replyError(r step.Reply) error {
 		r.Code == "MAJORITY_AT_RISK", r.Code == "LAST_NODE", r.Code == "NO_PEER_ADDRESS", r.Code == "NOT_A_MEMBER", r.Code == "DEAD_LETTER_LOOP", r.Code == "CONFLICT",
 		r.Code == "MESSAGE_ALREADY_DUE", r.Code == "TOPIC_PAUSED":
 		return &httpError{http.StatusConflict, r.Code, r.Text}
+	case r.Code == "TOPIC_FULL":
+		return &httpError{http.StatusTooManyRequests, r.Code, r.Text}
 	case strings.HasSuffix(r.Code, "_TOO_BIG"):
 		return &httpError{http.StatusRequestEntityTooLarge, r.Code, r.Text}
 	case strings.HasPrefix(r.Code, "INVALID_"), strings.HasPrefix(r.Code, "MISSING_"), r.Code == "MSG_EMPTY":

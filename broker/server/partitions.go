@@ -53,6 +53,9 @@ func extensionOf(r *http.Request, values url.Values) (*nsq.Extension, error) {
 		}
 		x.Headers = append(x.Headers, nsq.Header{Name: []byte(name), Value: []byte(value)})
 	}
+	for _, ttl := range values["ttl"] {
+		x.Headers = append(x.Headers, nsq.Header{Name: []byte(nsq.TTLHeader), Value: []byte(ttl)})
+	}
 	switch keys := r.Header["Idempotency-Key"]; {
 	case len(keys) > 1 || len(keys) == 1 && keys[0] == "":
 		return nil, &httpError{http.StatusBadRequest, "INVALID_IDEMPOTENCY_KEY", "send one Idempotency-Key header that is not empty"}

@@ -144,19 +144,11 @@ func peekedOf(topic string, partition int, m step.Peeked) peekedJSON {
 	content := state.Open(m.Stored, m.Sum)
 	x := peekedJSON{
 		ID: m.ID, Topic: topic, Partition: partition, Offset: m.Offset, State: m.State.String(),
-		Attempts: m.Attempts, Timestamp: m.LogTime, Body: content.Body, Unreadable: m.Stored == nil,
+		Attempts: m.Attempts, Timestamp: m.LogTime, Key: describeKey(content.Key), Headers: describeHeaders(content.Headers),
+		Body: content.Body, Unreadable: m.Stored == nil,
 	}
 	if m.Due != 0 {
 		x.Due = time.Unix(0, m.Due).UTC().Format(time.RFC3339Nano)
-	}
-	if content.Key != nil {
-		x.Key = new(string(content.Key))
-	}
-	for _, h := range content.Headers {
-		if x.Headers == nil {
-			x.Headers = map[string]string{}
-		}
-		x.Headers[string(h.Name)] = string(h.Value)
 	}
 	return x
 }

@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"strconv"
 
 	"pestle/broker/step"
 )
@@ -68,15 +67,15 @@ func (s *Server) publishAll(r *http.Request, split func(url.Values) ([][]byte, e
 	if err != nil {
 		return nil, err
 	}
-	deferral, err := s.deferral(values)
-	if err != nil {
+	req := step.Request{Kind: step.ReqPublish, Topic: topic}
+	if err = s.deferral(values, &req); err != nil {
 		return nil, err
 	}
 	bodies, err := split(values)
 	if err != nil {
 		return nil, err
 	}
-	req := step.Request{Kind: step.ReqPublish, Topic: topic, Bodies: bodies, DeferMS: deferral}
+	req.Bodies = bodies
 	if req.Partition, err = partitionParam(values); err != nil {
 		return nil, err
 	}
@@ -93,18 +92,6 @@ func (s *Server) publishAll(r *http.Request, split func(url.Values) ([][]byte, e
 		return describeReceipt(reply.Stored, r.URL.Path == "/mpub"), nil
 	}
 	return "OK", nil
-}
-
-// deferral returns the "defer" query parameter in milliseconds, or 0 if it is absent.
-func (s *Server) deferral(values url.Values) (int64, error) {
-	if !values.Has("defer") {
-		return 0, nil
-	}
-	ms, err := strconv.ParseInt(values.Get("defer"), 10, 64)
-	if err != nil || ms < 0 || ms > s.limits.MaxDeferMS {
-		return 0, refuse(http.StatusBadRequest, "INVALID_DEFER")
-	}
-	return ms, nil
 }
 
 // splitLines returns each non-empty line of body as a message.

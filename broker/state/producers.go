@@ -53,7 +53,7 @@ func decodeSequence(d *codec.Decoder) Sequence {
 	return s
 }
 
-// Skipped describes an idempotent publish that was committed but whose messages were not
+// Skipped describes a publish that was committed but whose messages were not
 // stored.
 type Skipped struct {
 	Run    int    // position of the publish command within its log entry, from 0
@@ -64,7 +64,7 @@ type Skipped struct {
 	Offset, Stored uint64
 }
 
-// SkipReason says why an idempotent publish was not stored.
+// SkipReason says why a publish was not stored.
 type SkipReason uint8
 
 // The values of SkipReason.
@@ -72,6 +72,7 @@ const (
 	Duplicate  SkipReason = iota + 1 // the messages were stored before
 	Fenced                           // the producer has published with a higher epoch
 	OutOfOrder                       // earlier messages of the producer are missing
+	TooLong                          // the partition would exceed Retention.MaxLength
 )
 
 // latestRun describes the last publish command of a producer that a partition has stored.

@@ -246,10 +246,13 @@ func (g *Group) publish(e publish, where journal.Position) Applied {
 	if done.Full = p.Next+e.count > MaxOffset; done.Full {
 		return done
 	}
+	limit := p.Next + p.room()
 	for d, i := e.runs(), 0; len(d.In) > 0; i++ {
 		r := e.nextRun(&d)
-		isNew := true
-		if r.Sequence.Producer != "" {
+		isNew := p.Next+r.Count <= limit
+		if !isNew && p.producers[r.Sequence.Producer].count == 0 { // a duplicate is reported as one even if the partition is full
+			done.Skipped = append(done.Skipped, Skipped{Run: i, Count: r.Count, Reason: TooLong})
+		} else if r.Sequence.Producer != "" {
 			var skipped Skipped
 			if skipped, isNew = g.admit(p, r, e.LogTime); !isNew {
 				skipped.Run, skipped.Count = i, r.Count

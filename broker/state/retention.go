@@ -4,6 +4,9 @@ import (
 	"fmt"
 
 	"pestle/broker/codec"
+	"pestle/broker/index"
+	"pestle/broker/internal/setting"
+	"pestle/broker/nsq"
 )
 
 // Retention limits how long a partition keeps its messages, and how many. A zero field sets
@@ -57,6 +60,21 @@ func (r Retention) append(dst []byte) []byte {
 
 func decodeRetention(d *codec.Decoder) Retention {
 	return Retention{MaxAge: d.Int(), MaxBytes: d.Int(), KeepUnfinished: d.Uint() != 0, TTL: d.Int(), MaxLength: d.Int(), DropOldest: d.Uint() != 0}
+}
+
+// TimeToLive returns the lifetime, in ns, that a stored message sets for itself in the header
+// nsq.TTLHeader, or 0 if it sets none.
+func TimeToLive(stored []byte, sum uint32) int64 {
+	if len(stored) == 0 || stored[0] != index.EnvelopeMagic {
+		return 0
+	}
+	for _, h := range Open(stored, sum).Headers {
+		if string(h.Name) == nsq.TTLHeader {
+			ttl, _ := setting.ParseDuration(string(h.Value)) // the publish has checked it
+			return ttl
+		}
+	}
+	return 0
 }
 
 // History is the part of a partition's state that decides which messages are kept although
@@ -116,8 +134,8 @@ func (p *Partition) Length() (n int64) {
 	return n
 }
 
-// Room returns how many more messages the partition accepts.
-func (p *Partition) Room() uint64 {
+// room returns how many more messages the partition accepts.
+func (p *Partition) room() uint64 {
 	if r := p.Retention; r.MaxLength != 0 && !r.DropOldest {
 		return uint64(max(0, r.MaxLength-p.Length()))
 	}

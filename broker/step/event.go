@@ -190,23 +190,24 @@ const AllGroups = 1<<32 - 1
 
 // Request is a call that does not arrive on an NSQ connection, such as an HTTP call.
 type Request struct {
-	ID      RequestID
-	Kind    RequestKind
-	Topic   string
-	Channel string
-	Bodies  [][]byte
-	DeferMS int64
-	Offset  uint64 // Offset of the first message to read.
-	Count   int    // Maximum number of messages to read.
-	Group   uint32
-	Node    uint64
-	NewNode uint64
-	Address string
-	Undo    bool
-	Brief   bool  // For ReqStats, omit Topics and Producers, whose cost grows with the load.
-	Range   Range // The group and messages that a backup request reads. ReqBarrier and ReqCheckpoint use only Range.Group.
-	History HistoryRequest
-	Lossy   bool // ReqCopy returns zeros for an unreadable body instead of failing.
+	ID        RequestID
+	Kind      RequestKind
+	Topic     string
+	Channel   string
+	Bodies    [][]byte
+	DeferMS   int64
+	Offset    uint64 // Offset of the first message to read.
+	Count     int    // Maximum number of messages to read.
+	Group     uint32
+	Node      uint64
+	NewNode   uint64
+	Address   string
+	Undo      bool
+	Brief     bool  // For ReqStats, omit Topics and Producers, whose cost grows with the load.
+	Range     Range // The group and messages that a backup request reads. ReqBarrier and ReqCheckpoint use only Range.Group.
+	History   HistoryRequest
+	LongDelay bool // DeferMS may exceed Limits.MaxDeferMS.
+	Lossy     bool // ReqCopy returns zeros for an unreadable body instead of failing.
 
 	Partitions int            // For ReqCreateTopic, the number of partitions; 0 accepts an existing topic with any number.
 	Partition  *int           // Number of one partition of Topic; nil if the request names none.
