@@ -82,6 +82,7 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 		}
 		return
 	}
+	c.witnessApplied(s, &o)
 	done := o.Done
 	p := done.Partition
 	switch o.Kind {

@@ -84,6 +84,7 @@ func (it *item) message() index.Message {
 // deliver marks an item as in flight to a consumer, and sends it as soon as its body is in
 // memory.
 func (c *Delivery) deliver(now step.Time, it *item, cn *Consumer, fx *step.Effects) {
+	c.witness(step.FactAssigned, it, cn, 0)
 	ch, m := it.ch, it.message()
 	if it.Attempts < state.MaxAttempts {
 		it.Attempts++
@@ -133,6 +134,7 @@ func (c *Delivery) flushOutbox(now step.Time, cn *Consumer, fx *step.Effects) {
 		cn.queued -= it.queued
 		cn.Framed += it.queued
 		cn.Delivered++
+		c.witness(step.FactSent, it, cn, 0)
 		it.framed, it.body, it.started = true, nil, now.Mono
 		c.Deadlines.After(&it.lease, now, cn.Client.Timeout(), it)
 		n++
@@ -311,6 +313,7 @@ func (c *Delivery) Finish(now step.Time, cn *Consumer, id nsq.MessageID) bool {
 	delete(it.ch.Items, it.offset)
 	it.ch.done++
 	cn.Finished++
+	c.witness(step.FactFinished, it, cn, 0)
 	c.noteFinished(now, it)
 	return true
 }
@@ -329,6 +332,7 @@ func (c *Delivery) Requeue(now step.Time, cn *Consumer, id nsq.MessageID, delayM
 	it.eligible = at + min(step.Nanos(delayMS), math.MaxInt64-at)
 	it.ch.requeues++
 	cn.Requeued++
+	c.witness(step.FactRequeued, it, cn, step.Nanos(delayMS))
 	c.enqueue(now, it.ch, it.offset, it.eligible, it.Attempts)
 	c.noteRequeued(now, it)
 	return true

@@ -11,6 +11,7 @@ type Loop struct {
 	Stopping   Phase
 	Quarantine string // Why the node is quarantined (excluded from Raft); empty if it is not.
 	Exited     bool
+	Witness    func(Fact) // Observes the node for the simulator; nil in a real server.
 
 	lastToken uint64
 }
