@@ -9,6 +9,7 @@ const (
 	FactAssigned                     // The leader chose the consumer Client for the message at Offset.
 	FactSent                         // The leader passed the message to its consumer, with the count Attempts.
 	FactRequeued                     // The leader accepted a request to deliver the message again after Delay.
+	FactAdopted                      // A new leader learned that a consumer still holds the message, with the count Attempts.
 	FactFinished                     // The leader accepted a FIN for the message.
 )
 
