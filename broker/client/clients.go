@@ -30,6 +30,8 @@ type Clients struct {
 
 	awaitingCopies map[settingKey][]*settingRequest // requests whose setting has not reached every partition yet
 
+	buried map[uint32]state.Tombstone // the tombstone that was last proposed to each group
+
 	arrivals   uint64 // number of operations that have had to wait for a topic
 	Unanswered int64  // approximate memory in bytes of the publishes that have no response yet
 }

@@ -40,12 +40,12 @@ func (c *Clients) manage(now step.Time, r *step.Request, fx *step.Effects) {
 	case step.ReqResume:
 		verb = state.ControlResume
 	}
-	var entries []proposal.Proposal
-	for _, x := range t.Placements {
-		e := state.Control{Verb: verb, Partition: x.Partition, Channel: info.ID}
-		entries = append(entries, proposal.Proposal{Group: x.Group, Kind: state.KindControl, Payload: e.Encode(), Essential: true})
+	if t.Width() > 1 {
+		c.controlAll(now, r, verb, fx)
+		return
 	}
-	c.proposeAll(now, entries, replyTo(r), fx)
+	e := state.Control{Verb: verb, Partition: t.Partition, Channel: info.ID}
+	c.proposeAll(now, []proposal.Proposal{{Group: t.Group, Kind: state.KindControl, Payload: e.Encode(), Essential: true}}, replyTo(r), fx)
 }
 
 // create handles an HTTP request to create a topic or channel. It proposes an entry even if
@@ -98,6 +98,7 @@ func (c *Clients) Deleted(payload []byte) {
 // dropTopic proposes to drop all partitions of a deleted topic.
 func (c *Clients) dropTopic(t *state.Topic) {
 	c.Work.Add(len(t.Others))
+	c.buryAll(t, 0)
 	for _, x := range t.Placements {
 		c.proposeDrop(x.Group, x.Partition)
 	}
@@ -106,6 +107,7 @@ func (c *Clients) dropTopic(t *state.Topic) {
 // ProposeClose proposes to close a channel on all partitions of its topic.
 func (c *Clients) ProposeClose(t *state.Topic, id uint32) {
 	c.Work.Add(len(t.Others))
+	c.buryAll(t, id)
 	for _, x := range t.Placements {
 		c.proposeCloseOn(x, id)
 	}
@@ -131,10 +133,14 @@ func (c *Clients) DropStray(group uint32, p *state.Partition, channels ...*state
 	switch {
 	case !c.consensus.Replicas[0].Leads:
 	case c.Meta.Dropped(p):
+		c.buryStray(group, p)
 		c.proposeDrop(group, p.ID)
 	case t != nil && t.Owns(p.ID):
 		for _, shared := range channels {
 			if c.Meta.Closed(t, shared.ID) {
+				if e := t.Tombstone(shared.ID); e.First < e.Last && c.buried[group] != e {
+					c.bury(group, e)
+				}
 				c.proposeCloseOn(state.Placement{Partition: p.ID, Group: group}, shared.ID)
 			}
 		}

@@ -107,7 +107,9 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 		c.delivery.LedgerCommitted(now, o)
 	case state.KindSetting:
 		e := state.SettingOf(o.Payload)
-		c.delivery.SettingApplied(e)
+		if c.delivery.SettingApplied(e); done.Control.Verb != 0 {
+			c.delivery.Controlled(now, done, consensus.Outcome{Payload: done.Control.Encode()}, fx)
+		}
 		c.delivery.EnforceLimits(now, o.Group, p)
 		c.clients.SettingApplied(now, o.Group, e, fx)
 	case state.KindControl:

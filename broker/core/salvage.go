@@ -46,10 +46,11 @@ type Salvaged struct {
 // SalvagedTopic is the surviving data of a topic.
 type SalvagedTopic struct {
 	Name           string
+	Partitions     int      // Number of partitions; 0 if there is only one, or the metadata is lost.
 	Channels       []string // Names of the channels, excluding ephemeral ones.
 	Paused         bool
 	PausedChannels []string
-	Messages       []SalvagedMessage // Messages that are not known to be finished by every channel, in order.
+	Messages       []SalvagedMessage // Messages that are not known to be finished by every channel, in order within each partition.
 	Missing        int64             // Lower bound on the unfinished messages that were not found.
 }
 
@@ -59,6 +60,8 @@ type SalvagedMessage struct {
 	Where journal.Position
 	Size  int64
 	Sum   uint32 // Checksum of the stored bytes; see index.Intact.
+
+	Partition int // Number of the message's partition within its topic.
 }
 
 // Feed processes the whole content of one journal file. The salts argument holds the salts
@@ -203,6 +206,7 @@ func (s *Salvage) Finish() Salvaged {
 		}
 	}
 	missing := false
+	wide := map[*state.Topic]int{} // Position in found.Topics of each topic that has several partitions.
 	for _, id := range slices.Sorted(maps.Keys(s.groups))[1:] {
 		g := s.groups[id]
 		g.finish(id, meta.meta)
@@ -210,10 +214,17 @@ func (s *Salvage) Finish() Salvaged {
 		for _, p := range g.state.Partitions {
 			t, uncertain := g.topic(p, meta.meta)
 			missing, found.Uncertain = missing || t.Missing > 0, found.Uncertain || uncertain
-			if t.Name != unknownTopic {
-				found.Topics = append(found.Topics, t)
-			} else {
+			switch known := meta.meta.TopicOf(p.ID); {
+			case t.Name == unknownTopic:
 				found.Unknown = append(found.Unknown, t.Messages...)
+			case known == nil || known.Width() == 1:
+				found.Topics = append(found.Topics, t)
+			default:
+				if _, listed := wide[known]; !listed {
+					wide[known] = len(found.Topics)
+					found.Topics = append(found.Topics, SalvagedTopic{Name: t.Name, Partitions: known.PublishWidth()})
+				}
+				found.Topics[wide[known]].addPartition(known.NumberOf(p.ID), t)
 			}
 		}
 	}
@@ -224,6 +235,28 @@ func (s *Salvage) Finish() Salvaged {
 	}
 	slices.SortStableFunc(found.Topics, func(a, b SalvagedTopic) int { return cmp.Compare(a.Name, b.Name) })
 	return found
+}
+
+// addPartition adds what was salvaged of one partition to its topic. A channel that exists or
+// is paused on any partition counts as such.
+func (t *SalvagedTopic) addPartition(number int, part SalvagedTopic) {
+	union := func(list, more []string) []string {
+		if slices.Equal(list, more) {
+			return list
+		}
+		for _, name := range more {
+			if !slices.Contains(list, name) {
+				list = append(list, name)
+			}
+		}
+		return list
+	}
+	t.Channels, t.PausedChannels = union(t.Channels, part.Channels), union(t.PausedChannels, part.PausedChannels)
+	t.Paused, t.Missing = t.Paused || part.Paused, t.Missing+part.Missing
+	for _, m := range part.Messages {
+		m.Partition = number % t.Partitions // A dead-letter topic can have partitions that publishes do not reach.
+		t.Messages = append(t.Messages, m)
+	}
 }
 
 // salvagedMessage describes m, with its remaining delay measured from the given time on its

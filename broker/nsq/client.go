@@ -15,6 +15,8 @@ type ClientConfig struct {
 
 	HeartbeatMS  int64 // heartbeat interval; 0 uses the server's default; -1 disables heartbeats, and the server then refuses SUB
 	MsgTimeoutMS int64 // message timeout (lease); 0 uses the server's default
+
+	Extended bool // ask for the keys and headers of messages
 }
 
 // NoticeKind is the type of a Notice. It determines which fields are set.
@@ -46,8 +48,9 @@ type Notice struct {
 	Timestamp int64 // ns since the Unix epoch
 	Attempts  uint16
 	Body      []byte
-	Held      int  // how many messages are certainly in flight to this client, including this one
-	Overrun   bool // Held exceeds the highest RDY count sent, or the message came after CLOSE_WAIT
+	Extension *Extension // key and headers; nil unless the server has confirmed ClientConfig.Extended
+	Held      int        // how many messages are certainly in flight to this client, including this one
+	Overrun   bool       // Held exceeds the highest RDY count sent, or the message came after CLOSE_WAIT
 }
 
 // maxFrame is the largest frame, in bytes, that the client accepts: the largest block under
@@ -82,8 +85,9 @@ type Client struct {
 	answeredIDs map[MessageID]struct{} // messages finished or requeued on this connection
 	counting    bool                   // in-flight messages can be counted, because the message timeout is at least one heartbeat interval
 
-	ended  bool // a fatal error frame arrived, so any further frame is a violation
-	broken bool
+	extended bool // message frames have a key and headers
+	ended    bool // a fatal error frame arrived, so any further frame is a violation
+	broken   bool
 }
 
 // expectation is a sent command that is waiting for its response.
@@ -109,6 +113,8 @@ type identify struct {
 	Snappy              bool   `json:"snappy"`
 	TLS                 bool   `json:"tls_v1"`
 	UserAgent           string `json:"user_agent"`
+
+	ExtendSupport bool `json:"extend_support,omitempty"` // go-nsq does not have it
 }
 
 // NewClient returns a Client for a new connection, with Magic and IDENTIFY already queued
@@ -123,6 +129,7 @@ func NewClient(cfg ClientConfig) *Client {
 		FeatureNegotiation: true,
 		HeartbeatInterval:  cfg.HeartbeatMS,
 		MsgTimeout:         cfg.MsgTimeoutMS,
+		ExtendSupport:      cfg.Extended,
 
 		// go-nsq's defaults; this client has no setting for them.
 		DeflateLevel:        deflateLevel,
@@ -161,6 +168,15 @@ func (c *Client) Ready(count int64) {
 func (c *Client) Publish(topic string, body []byte) (ticket uint64) {
 	c.line("PUB", topic)
 	c.block(body)
+	return c.expectPublished()
+}
+
+// PublishExtended sends PUB_EXT, which publishes a message with a key, headers or an
+// idempotency key. It returns the ID that identifies the response.
+func (c *Client) PublishExtended(topic string, x *Extension, body []byte) (ticket uint64) {
+	object := x.AppendJSON(nil)
+	c.line("PUB_EXT", topic)
+	c.block(append(append(binary.BigEndian.AppendUint16(nil, uint16(len(object))), object...), body...))
 	return c.expectPublished()
 }
 
@@ -323,6 +339,7 @@ func (c *Client) readNegotiated(body string) Notice {
 	if n := notice.Negotiated; n.TLS || n.Deflate || n.Snappy {
 		return c.markBroken("the IDENTIFY response enables TLS or compression, which the client did not request")
 	}
+	c.extended = notice.Negotiated.Extended
 	return notice
 }
 
@@ -353,6 +370,12 @@ func (c *Client) readMessage(data []byte) Notice {
 		Attempts:  binary.BigEndian.Uint16(data[8:]),
 		ID:        MessageID(data[10:messageHeader]),
 		Body:      bytes.Clone(data[messageHeader:]),
+	}
+	if c.extended {
+		var err error
+		if notice.Extension, notice.Body, err = splitExtended(notice.Body); err != nil {
+			return c.markBroken(fmt.Sprintf("message %q has an invalid key or headers: %v", notice.ID, err))
+		}
 	}
 	if notice.Attempts == 0 {
 		return c.markBroken(fmt.Sprintf("message %q has 0 attempts; the first delivery is 1", notice.ID))

@@ -88,8 +88,8 @@ func checkHeaders(list []Header) error {
 		switch {
 		case len(h.Name) == 0 || len(h.Name) > MaxHeaderName:
 			return fmt.Errorf("the name of header %d has %d bytes; it must have 1 to %d", i+1, len(h.Name), MaxHeaderName)
-		case !utf8.Valid(h.Name) || bytes.ContainsFunc(h.Name, unicode.IsControl):
-			return fmt.Errorf("header name %q must be UTF-8 without control characters", h.Name)
+		case !utf8.Valid(h.Name) || bytes.ContainsFunc(h.Name, unicode.IsControl) || bytes.ContainsRune(h.Name, ':'):
+			return fmt.Errorf("header name %q must be UTF-8 without colons and control characters", h.Name)
 		case string(h.Name) == KeyField || string(h.Name) == IdempotencyKeyField:
 			return fmt.Errorf("header name %q is reserved", h.Name)
 		case string(h.Name) == TTLHeader && !isLifetime(h.Value):
@@ -118,6 +118,17 @@ func isLifetime(text []byte) bool {
 // ParseExtension parses and checks the JSON object of a PUB_EXT. Empty input is an empty
 // object. A number or a boolean becomes the text with which it is written.
 func ParseExtension(in []byte) (*Extension, error) {
+	x, err := decodeExtension(in)
+	if err != nil {
+		return nil, err
+	}
+	if _, text := x.Check(); text != "" {
+		return nil, errors.New(text)
+	}
+	return x, nil
+}
+
+func decodeExtension(in []byte) (*Extension, error) {
 	x := &Extension{}
 	if len(in) == 0 {
 		return x, nil
@@ -130,7 +141,7 @@ func ParseExtension(in []byte) (*Extension, error) {
 	if first, _ := d.Token(); first != json.Delim('{') || !json.Valid(in) {
 		return nil, errors.New("the JSON header is not one JSON object")
 	}
-	for d.More() && len(x.Headers) <= MaxHeaders {
+	for d.More() {
 		name, _ := d.Token() // the input is valid JSON
 		value, _ := d.Token()
 		if _, nested := value.(json.Delim); nested || value == nil {
@@ -139,9 +150,6 @@ func ParseExtension(in []byte) (*Extension, error) {
 		if err := x.set(fmt.Sprint(name), fmt.Sprint(value)); err != nil {
 			return nil, err
 		}
-	}
-	if _, text := x.Check(); text != "" {
-		return nil, errors.New(text)
 	}
 	return x, nil
 }
@@ -217,18 +225,22 @@ func AppendExtended(dst []byte, x *Extension, body []byte) []byte {
 	return append(dst, body...)
 }
 
-// SplitExtended is the inverse of AppendExtended, for clients. It returns the JSON object,
-// which is empty if the message has no key or headers, and the body.
-func SplitExtended(in []byte) (object, body []byte, err error) {
+// splitExtended is the inverse of AppendExtended. It does not check the limits, because the
+// broker adds headers to dead letters.
+func splitExtended(in []byte) (x *Extension, body []byte, err error) {
 	switch {
 	case len(in) == 0:
 		return nil, nil, io.ErrUnexpectedEOF
 	case in[0] == noExtension:
-		return nil, in[1:], nil
+		return &Extension{}, in[1:], nil
 	case in[0] != jsonExtension:
-		return nil, nil, fmt.Errorf("the message has the unknown extension version %d", in[0])
+		return nil, nil, fmt.Errorf("extension version %d is unknown", in[0])
 	}
-	return splitJSONHeader(in[1:])
+	object, body, err := splitJSONHeader(in[1:])
+	if err == nil {
+		x, err = decodeExtension(object)
+	}
+	return x, body, err
 }
 
 // splitJSONHeader splits the input into its length-prefixed JSON object and the rest.

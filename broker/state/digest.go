@@ -90,6 +90,9 @@ func (g *Group) Sum(read index.Reader) uint64 {
 			d.Add(m.Offset, uint64(m.LogTime), uint64(m.Due), uint64(m.Size), uint64(m.Sum))
 		})
 	}
+	for _, x := range g.endedRanges {
+		d.Add(uint64(x.First), uint64(x.Last), uint64(x.Channel))
+	}
 	for _, x := range g.ended {
 		d.Add(uint64(x.partition), uint64(x.channel))
 	}

@@ -370,6 +370,8 @@ func CheckEntry(group uint32, kind uint8, payload []byte, longest int64) error {
 		_, err = DecodeLedger(payload)
 	case KindLevel:
 		_, err = decodeLevelRaise(payload)
+	case KindTombstone:
+		_, err = decodeTombstoneEntry(payload)
 	case KindSetting:
 		_, err = decodeSettingEntry(payload)
 	case KindDeadLetter:

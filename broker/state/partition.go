@@ -40,10 +40,11 @@ func (Nowhere) Forget(l *index.Index, lo, hi uint64) { l.Forget(lo, hi, nil, nil
 
 // Group is the replicated state of one group of partitions.
 type Group struct {
-	LogTime    int64        // highest timestamp of any applied entry, in ns
-	Partitions []*Partition // sorted by ID
-	ended      []channelKey // most recently deleted partitions and channels, so that late entries cannot reopen them
-	Settings   Settings
+	LogTime     int64        // highest timestamp of any applied entry, in ns
+	Partitions  []*Partition // sorted by ID
+	ended       []channelKey // most recently deleted partitions and channels, so that late entries cannot reopen them
+	endedRanges []Tombstone  // the same for topics with several partitions
+	Settings    Settings
 	// Level is the highest feature level (format version) of any applied entry, or 0 as
 	// long as that is level 1. It selects the format of the checkpoint.
 	Level Level
@@ -175,6 +176,7 @@ type Applied struct {
 	Closed    []*Channel // the channels that the entry removed
 	Affected  []*Channel // the channels that the entry repositioned or removed a message from
 	Ended     Deletion   // the deletion that the entry completes, or zero
+	Control   Control    // what the copy of a setting has done to the partition, or zero
 }
 
 // Apply applies one entry, given the position of its payload in the journal. An entry for a
@@ -235,9 +237,11 @@ func (g *Group) apply(kind uint8, payload []byte, where journal.Position) (Appli
 		if err != nil {
 			return Applied{}, fmt.Errorf("setting entry: %w", err)
 		}
-		g.applySetting(e)
+		done := g.setting(e)
 		g.applyRetention(e)
-		return Applied{Partition: g.Partition(e.Partition)}, nil
+		return done, nil
+	case KindTombstone:
+		return Applied{}, g.applyTombstone(payload)
 	case KindDeadLetter:
 		e, err := decodeDeadLetter(payload)
 		if err != nil {

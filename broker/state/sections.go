@@ -150,10 +150,14 @@ func (g *Group) sections() []section {
 			producers = appendUints(x.append(codec.AppendUint(producers, uint64(p.ID))), x.count, x.offset, uint64(x.logTime))
 		}
 	}
-	return []section{{tagChannels, channels}, {tagProducers, producers}, g.historySection()}
+	return []section{{tagChannels, channels}, {tagProducers, producers}, g.tombstoneSection(), g.historySection()}
 }
 
 func (g *Group) loadRecord(tag uint64, d *codec.Decoder) (known bool) {
+	if tag == tagTombstones {
+		g.endedRanges = append(g.endedRanges, decodeTombstone(d))
+		return true
+	}
 	if tag == tagHistory {
 		g.loadHistory(d)
 		return true

@@ -20,12 +20,17 @@ func (g *Group) markEnded(x channelKey) {
 	}
 }
 
-// Ended reports whether this group has applied the given deletion of a topic or channel.
+// Ended reports whether this group has applied the given deletion of a topic or channel. A
+// tombstone alone does not show that, because a Tombstone entry precedes the removal.
 func (g *Group) Ended(e Deletion) bool {
-	return g.hasEnded(channelKey{e.Partition, 0}) || g.hasEnded(channelKey{e.Partition, e.Channel})
+	p := g.Partition(e.Partition)
+	return p == nil && g.hasEnded(channelKey{e.Partition, 0}) ||
+		e.Channel != 0 && (p == nil || p.Channel(e.Channel) == nil) && g.hasEnded(channelKey{e.Partition, e.Channel})
 }
 
-func (g *Group) hasEnded(x channelKey) bool { return slices.Contains(g.ended, x) }
+func (g *Group) hasEnded(x channelKey) bool {
+	return slices.ContainsFunc(g.endedRanges, func(e Tombstone) bool { return e.Covers(x.partition, x.channel) }) || slices.Contains(g.ended, x)
+}
 
 // Overtaken guards against reopening a deleted partition or channel. If the entry opens one
 // that the metadata has deleted, Overtaken returns the entry that drops or closes it

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -16,9 +17,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pestle/broker/client"
 	"pestle/broker/core"
 	"pestle/broker/nsq"
 	"pestle/broker/server/datadir"
+	"pestle/broker/state"
 	"pestle/internal/direct"
 	"pestle/reports/page"
 )
@@ -46,11 +49,12 @@ type salvageReport struct {
 
 // salvagedTopic counts the unfinished messages of one topic.
 type salvagedTopic struct {
-	Name      string   `json:"name"`
-	Channels  []string `json:"channels"`
-	Messages  int      `json:"messages"`        // messages that the journal has or refers to
-	Recovered int      `json:"recovered"`       // those whose body could be read and, with --to, was published
-	Error     string   `json:"error,omitempty"` // why publishing stopped
+	Name       string   `json:"name"`
+	Partitions int      `json:"partitions,omitempty"` // absent for a topic with one partition
+	Channels   []string `json:"channels"`
+	Messages   int      `json:"messages"`        // messages that the journal has or refers to
+	Recovered  int      `json:"recovered"`       // those whose body could be read and, with --to, was published
+	Error      string   `json:"error,omitempty"` // why publishing stopped
 }
 
 // salvageRun is one run of `pestle broker salvage`.
@@ -159,7 +163,7 @@ func (r *salvageRun) recover() salvageReport {
 	missing, failed := int64(0), 0
 	var failure error
 	for _, t := range topics {
-		topic := salvagedTopic{Name: t.Name, Channels: append([]string{}, t.Channels...), Messages: len(t.Messages) + int(t.Missing)}
+		topic := salvagedTopic{Name: t.Name, Partitions: t.Partitions, Channels: append([]string{}, t.Channels...), Messages: len(t.Messages) + int(t.Missing)}
 		err := failure
 		if refused := (*refusal)(nil); failure == nil || errors.As(failure, &refused) { // a refusal may concern only one topic
 			topic.Recovered, err = r.recoverTopic(t)
@@ -192,16 +196,17 @@ func (r *salvageRun) recover() salvageReport {
 // recoverTopic returns how many of a topic's messages are still readable. With --to, it
 // publishes them and counts only those that were acknowledged.
 func (r *salvageRun) recoverTopic(t core.SalvagedTopic) (recovered int, err error) {
-	if err := r.createTopic(t); err != nil {
+	if err := r.createTopic(&t); err != nil {
 		return 0, err
 	}
-	batch, count, delayMS := make([]byte, 4), 0, int64(0) // the first 4 bytes are for the count
+	batch, count := make([]byte, 4), 0 // the first 4 bytes are for the count
+	var shared url.Values              // the parameters of all messages in the batch
 	flush := func() error {
 		if count == 0 {
 			return nil
 		}
 		binary.BigEndian.PutUint32(batch, uint32(count))
-		err := r.post("/mpub", url.Values{"topic": {t.Name}, "binary": {"true"}, "defer": {fmt.Sprint(delayMS)}}, batch)
+		err := r.post("/mpub", shared, batch)
 		if err == nil {
 			recovered += count
 		}
@@ -211,28 +216,58 @@ func (r *salvageRun) recoverTopic(t core.SalvagedTopic) (recovered int, err erro
 	for _, m := range t.Messages {
 		r.done++
 		r.progress(r.done, r.total)
-		body, err := r.source.Body(m)
+		content, err := r.source.Content(m)
 		if err != nil {
 			if r.damaged++; r.damaged <= maxDamagedLines {
 				r.line("%v", err)
 			}
 			continue
 		}
-		ms := (time.Duration(m.Delay) + time.Millisecond - 1).Milliseconds() // rounded up, so that no message is early
-		if ms != delayMS || len(batch)+len(body) > salvageBatch {
+		body, query := content.Body, publishQuery(t, m, content)
+		overhead := 0
+		if content.Key != nil || len(content.Headers) > 0 {
+			overhead = count * (int(m.Size) - len(body)) // the broker stores the key and headers with each message
+		}
+		if !maps.EqualFunc(query, shared, slices.Equal) || len(batch)+len(body)+overhead > salvageBatch {
 			if err := flush(); err != nil {
 				return recovered, err
 			}
 		}
-		batch, count, delayMS = append(binary.BigEndian.AppendUint32(batch, uint32(len(body))), body...), count+1, ms
+		batch, count, shared = append(binary.BigEndian.AppendUint32(batch, uint32(len(body))), body...), count+1, query
 	}
 	err = flush()
 	return recovered, err
 }
 
-// createTopic creates a topic and its channels, and pauses those that were paused.
-func (r *salvageRun) createTopic(t core.SalvagedTopic) error {
-	err := r.post("/topic/create", url.Values{"topic": {t.Name}}, nil)
+// publishQuery returns the parameters of the POST /mpub that publishes a salvaged message
+// with its remaining delay, partition, key and headers.
+func publishQuery(t core.SalvagedTopic, m core.SalvagedMessage, content state.Content) url.Values {
+	ms := (time.Duration(m.Delay) + time.Millisecond - 1).Milliseconds() // rounded up, so that no message is early
+	query := url.Values{"topic": {t.Name}, "binary": {"true"}, "defer": {fmt.Sprint(ms)}}
+	if t.Partitions > 1 {
+		query.Set("partition", fmt.Sprint(m.Partition))
+	}
+	if content.Key != nil {
+		query.Set("key", string(content.Key))
+	}
+	for _, h := range content.Headers {
+		query.Add("header", string(h.Name)+":"+string(h.Value))
+	}
+	return query
+}
+
+// createTopic creates a topic and its channels, and pauses those that were paused. If the
+// topic exists with another number of partitions, it clears t.Partitions.
+func (r *salvageRun) createTopic(t *core.SalvagedTopic) error {
+	query := url.Values{"topic": {t.Name}}
+	if t.Partitions > 1 {
+		query.Set("partitions", fmt.Sprint(t.Partitions))
+	}
+	err := r.post("/topic/create", query, nil)
+	if err != nil && strings.Contains(err.Error(), client.CodePartitionMismatch) {
+		r.line("topic %s had %d partitions, but exists at %s with another count; its messages are spread by their keys", t.Name, t.Partitions, r.to)
+		t.Partitions, err = 0, nil
+	}
 	for _, channel := range t.Channels {
 		query := url.Values{"topic": {t.Name}, "channel": {channel}}
 		if err == nil {

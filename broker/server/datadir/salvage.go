@@ -145,11 +145,17 @@ func (s *Salvage) content(n uint64) []byte {
 
 // Body reads the body of m. It returns an error if the body is damaged.
 func (s *Salvage) Body(m core.SalvagedMessage) ([]byte, error) {
+	content, err := s.Content(m)
+	return content.Body, err
+}
+
+// Content is like Body, but also returns the message's key and headers.
+func (s *Salvage) Content(m core.SalvagedMessage) (state.Content, error) {
 	stored, err := s.disk.ReadAt(m.Where.File, m.Where.Offset, m.Size)
 	if err == nil && !index.Intact(stored, m.Sum) {
 		err = fmt.Errorf("a message of %d bytes is damaged at offset %d of journal file %s", m.Size, m.Where.Offset, FileName(m.Where.File))
 	}
-	return state.BodyOf(stored, m.Sum), err
+	return state.Open(stored, m.Sum), err
 }
 
 // Close closes the journal files and unlocks the directory.

@@ -1,0 +1,56 @@
+package client
+
+import (
+	"slices"
+
+	"pestle/broker/proposal"
+	"pestle/broker/state"
+	"pestle/broker/step"
+)
+
+// controlAll pauses, resumes or empties a topic with several partitions, or one of its
+// channels. It commits the request as a setting, which the leaders copy to every partition
+// whatever happens to this node.
+func (c *Clients) controlAll(now step.Time, r *step.Request, verb uint8, fx *step.Effects) {
+	name, value := c.Meta.ControlSetting(verb)
+	x := &settingRequest{
+		clients: c,
+		request: &step.Request{ID: r.ID, Kind: step.ReqSet, Topic: r.Topic, Channel: r.Channel, Setting: name},
+		kind: settingKind{
+			parse: func(settingTarget, []byte) ([]byte, error) { return value, nil },
+			show:  func(settingTarget, []byte) any { return nil },
+		},
+	}
+	x.propose(now, fx)
+}
+
+// buryAll proposes one tombstone, to each group concerned, for a deleted topic with several
+// partitions or for its deleted channel with the given ID.
+func (c *Clients) buryAll(t *state.Topic, channel uint32) {
+	if t.PublishWidth() == 1 {
+		return
+	}
+	var groups []uint32
+	for _, x := range t.Placements {
+		if !slices.Contains(groups, x.Group) {
+			groups = append(groups, x.Group)
+			c.bury(x.Group, t.Tombstone(channel))
+		}
+	}
+}
+
+// buryStray does what buryAll does, for a partition of a deleted topic that is only noticed
+// later. It proposes nothing unless the group has further partitions with that topic's name.
+func (c *Clients) buryStray(group uint32, p *state.Partition) {
+	if c.Meta.Level >= state.Level2 && !c.buried[group].Covers(p.ID, 0) && c.Group(group).HasSibling(p) {
+		c.bury(group, c.Meta.DeletedAround(p.ID))
+	}
+}
+
+func (c *Clients) bury(group uint32, e state.Tombstone) {
+	if c.buried == nil {
+		c.buried = map[uint32]state.Tombstone{}
+	}
+	c.buried[group] = e
+	c.consensus.Propose(proposal.Proposal{Group: group, Kind: state.KindTombstone, Payload: e.Encode(), Essential: true})
+}

@@ -1,0 +1,142 @@
+package state
+
+import (
+	"fmt"
+	"slices"
+
+	"pestle/broker/codec"
+)
+
+// This file holds what a data group needs for topics with several partitions: pausing and
+// emptying that survive a crash between two partitions, and one tombstone for all partitions.
+
+// The names of the settings that pause, resume or empty all partitions of a topic or channel.
+// A partition acts once on each revision, when it receives the copy.
+const (
+	SettingPaused  = "paused"
+	SettingEmptied = "emptied"
+)
+
+// ControlSetting returns the name and value of the setting that applies a Control verb to
+// every partition that exists now.
+func (m *Metadata) ControlSetting(verb uint8) (name string, value []byte) {
+	if verb == ControlEmpty {
+		return SettingEmptied, codec.AppendUint([]byte{verb}, uint64(m.Partitions))
+	}
+	return SettingPaused, []byte{verb}
+}
+
+// controlOf returns the Control that a partition's copy of a setting stands for, if any.
+func controlOf(e Setting) (x Control, ok bool) {
+	d := codec.Decoder{In: e.Value}
+	x = Control{Verb: d.Byte(), Partition: e.Partition, Channel: e.Channel}
+	switch e.Name {
+	case SettingPaused:
+		return x, x.Verb == ControlPause || x.Verb == ControlResume
+	case SettingEmptied: // a dead-letter topic can gain a partition later, which must not be emptied
+		return x, x.Verb == ControlEmpty && e.Partition <= d.Uint32()
+	}
+	return x, false
+}
+
+// setting applies a Setting entry to a data group.
+func (g *Group) setting(e Setting) Applied {
+	before := g.Settings.Find(e.Partition, e.Channel, e.Name).Revision
+	g.applySetting(e)
+	if x, ok := controlOf(e); ok && g.Settings.Find(e.Partition, e.Channel, e.Name).Revision > before {
+		done := g.control(x)
+		done.Control = x
+		return done
+	}
+	return Applied{Partition: g.Partition(e.Partition)}
+}
+
+// KindTombstone is the kind of a Tombstone entry.
+const KindTombstone = 18
+
+// tagTombstones marks the checkpoint section of a data group that has one record for each
+// Tombstone.
+const tagTombstones = 6
+
+// Tombstone is the entry that records the deletion of a topic, or of one of its channels,
+// for a range of partition IDs at once. It precedes the entries that drop the partitions or
+// close the channel on them, which would otherwise displace all of the group's other
+// tombstones. It needs feature level 2.
+type Tombstone struct {
+	First, Last uint32 // the partitions' IDs, inclusive
+	Channel     uint32 // 0 if the partitions themselves are deleted
+}
+
+// Encode returns the payload of the entry.
+func (e Tombstone) Encode() []byte { return e.append([]byte{Version2}) }
+
+func (e Tombstone) append(dst []byte) []byte {
+	return appendUints(dst, uint64(e.First), uint64(e.Last), uint64(e.Channel))
+}
+
+func decodeTombstone(d *codec.Decoder) Tombstone {
+	e := Tombstone{d.Uint32(), d.Uint32(), d.Uint32()}
+	if d.Err == nil && e.First > e.Last {
+		d.Fail(fmt.Errorf("the range of partitions from %d to %d is empty", e.First, e.Last))
+	}
+	return e
+}
+
+func decodeTombstoneEntry(in []byte) (Tombstone, error) {
+	d := newDecoder2(in)
+	e := decodeTombstone(d)
+	return e, d.End()
+}
+
+// Covers reports whether the tombstone applies to a channel of a partition, or to the
+// partition itself if channel is 0.
+func (e Tombstone) Covers(partition, channel uint32) bool {
+	return e.Channel == channel && e.First <= partition && partition <= e.Last
+}
+
+func (g *Group) applyTombstone(payload []byte) error {
+	e, err := decodeTombstoneEntry(payload)
+	if err != nil {
+		return fmt.Errorf("tombstone entry: %w", err)
+	}
+	if !slices.Contains(g.endedRanges, e) {
+		g.endedRanges = append(g.endedRanges, e)
+		g.endedRanges = slices.Delete(g.endedRanges, 0, max(0, len(g.endedRanges)-maxEnded))
+	}
+	return nil
+}
+
+func (g *Group) tombstoneSection() section {
+	s := section{tag: tagTombstones}
+	for _, x := range g.endedRanges {
+		s.data = x.append(s.data)
+	}
+	return s
+}
+
+// Tombstone returns the entry that records the deletion of the topic, or of its channel with
+// the given ID.
+func (t *Topic) Tombstone(channel uint32) Tombstone {
+	return Tombstone{t.Partition, t.At(t.PublishWidth() - 1).Partition, channel}
+}
+
+// DeletedAround returns a Tombstone for a partition whose topic has been deleted. The
+// metadata no longer knows that topic's other partitions, so the range includes all deleted
+// partitions that could have been among them.
+func (m *Metadata) DeletedAround(partition uint32) Tombstone {
+	e := Tombstone{First: partition, Last: partition}
+	for e.First > 1 && partition-e.First < MaxTopicPartitions && m.TopicOf(e.First-1) == nil {
+		e.First--
+	}
+	for e.Last < m.Partitions && e.Last-partition < MaxTopicPartitions && m.TopicOf(e.Last+1) == nil {
+		e.Last++
+	}
+	m.work.Add(int(e.Last - e.First))
+	return e
+}
+
+// HasSibling reports whether the partition that follows p in the group has the same topic.
+func (g *Group) HasSibling(p *Partition) bool {
+	i := searchPartition(g.Partitions, p.ID) + 1
+	return i < len(g.Partitions) && g.Partitions[i].Topic == p.Topic
+}
