@@ -282,7 +282,7 @@ func shuffle(r *random.Stream, list []string) {
 	}
 }
 
-func pick(r *random.Stream, list []string) string { return list[r.Below(int64(len(list)))] }
+func pick[T any](r *random.Stream, list []T) T { return list[r.Below(int64(len(list)))] }
 
 func (a afterLine) draw(seed uint64, key []string) *faults.Event {
 	e := &faults.Event{Delay: duration(stream(seed, key, "delay"), a.delay)}

@@ -22,6 +22,7 @@ type feature struct {
 	stream string
 
 	needsInFlight bool // Whether the feature affects only consumers with more than one message in flight.
+	uncounted     bool // Whether the feature is exempt from few.features.
 
 	about string
 	apply func(r *random.Stream, p *Plan)
@@ -34,7 +35,7 @@ func (f feature) key() []string { return []string{"feature", f.stream} }
 // enable. Each is a key under "features" in a scenario. One that only some systems support
 // is also listed in target.Capabilities.
 func features() []feature {
-	return []feature{
+	return append([]feature{
 		{name: "batches", stream: "batches", about: "Producers publish batches of 2 to 100 messages (MPUB).", apply: eachProducer(func(r *random.Stream, p *Producer) {
 			p.BatchPermille, p.BatchMax = r.Between(300, 800), r.Between(2, 100)
 		})},
@@ -213,7 +214,7 @@ func features() []feature {
 		{name: "slow-reconnects", stream: "slow-reconnects", needsInFlight: true, about: "Consumers wait for a while before they reconnect.", apply: eachConsumer(func(r *random.Stream, c *Consumer) {
 			c.Reconnect = r.Between(200, 1500) * millisecond
 		})},
-	}
+	}, simulationFeatures()...)
 }
 
 // The maximum numbers of simulated background users and of Raft groups for topics in a
@@ -346,13 +347,17 @@ const messageOverhead = 256
 // withFeatures applies to the plan those optional behaviours in list that the seed selects.
 // It extends the drain phase to cover the delays that they add.
 func (s Scenario) withFeatures(list []feature, seed uint64, p *Plan) {
-	var on []feature
+	var on, uncounted []feature
 	for _, f := range list {
-		if stream(seed, f.key(), "chance").Permille(s.file.Number("features." + f.name)) {
+		switch {
+		case !stream(seed, f.key(), "chance").Permille(s.file.Number("features." + f.name)):
+		case f.uncounted:
+			uncounted = append(uncounted, f)
+		default:
 			on = append(on, f)
 		}
 	}
-	on = limitByFew(s, seed, "features", on, feature.key)
+	on = append(limitByFew(s, seed, "features", on, feature.key), uncounted...)
 	if slices.ContainsFunc(on, func(f feature) bool { return f.name == noHeartbeats }) {
 		// Without heartbeats, a producer with a long timeout would keep waiting for a dead
 		// broker.

@@ -55,7 +55,10 @@ func TestFew(t *testing.T) {
 				maybe++
 			}
 		}
-		if len(p.Features) > 2 || maybe > 3 || !slices.Contains(s.selectLines(seed), 0) {
+		counted := slices.DeleteFunc(p.Features, func(name string) bool {
+			return slices.ContainsFunc(simulationFeatures(), func(f feature) bool { return f.name == name })
+		})
+		if len(counted) > 2 || maybe > 3 || !slices.Contains(s.selectLines(seed), 0) {
 			t.Fatalf("seed %d has %v and %d lines that are left to chance", seed, p.Features, maybe)
 		}
 		most = max(most, maybe)

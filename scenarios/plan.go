@@ -26,6 +26,8 @@ type Plan struct {
 	Phases   Phases         `json:"phases"`
 	Faults   []faults.Fault `json:"faults"` // Sorted by Ref.
 
+	Simulation Simulation `json:"simulation,omitzero"` // Ignored outside simulation.
+
 	Properties []string `json:"properties"` // Names of the properties that must hold.
 	Claims     []string `json:"claims"`     // Names of the situations that the run must reach at least once.
 }

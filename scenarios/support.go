@@ -256,6 +256,7 @@ func (p Plan) workloadNeeds() (needs []planNeed) {
 	}
 	w := p.Workload
 	need("target.knobs", p.Target.Knobs != nil, target.Tuning)
+	need("simulation", p.Simulation.isSet(), target.Tuning)
 	need("target.disk", p.Target.Disk != "", target.Tuning)
 	need("target.level", p.Target.Level != 0, target.FeatureLevels)
 	need("workload.tenants", w.Tenants > 0, target.Tuning)

@@ -74,6 +74,7 @@ func (p Plan) writeParts(b *strings.Builder) {
 	}
 	fmt.Fprintf(b, "target    %s\n", what)
 	writeRunning(b, t)
+	p.Simulation.describe(b)
 	if n := p.Network; n != nil {
 		fmt.Fprintf(b, "network   latency %s plus %s on average; %s of the links are slower by up to %s\n", form.FormatDuration(n.Latency), form.FormatDuration(n.Spread), form.FormatPercent(n.Asymmetry), form.FormatDuration(n.SlowerBy))
 	}

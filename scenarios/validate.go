@@ -43,6 +43,9 @@ func (p Plan) Validate() error {
 	if err := faults.Validate(p.Faults, p.Phases.Quiet, p.Phases.Chaos); err != nil {
 		return err
 	}
+	if err := p.Simulation.validate(); err != nil {
+		return fmt.Errorf("simulation: %w", err)
+	}
 	if p.Network != nil {
 		if err := inBounds(bounds, "network", p.Network); err != nil {
 			return fmt.Errorf("network: %w", err)

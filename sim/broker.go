@@ -95,6 +95,7 @@ func (b *broker) config() step.Config {
 		FileSize: defaultFileSize, CacheBytes: defaultCache,
 		DataGroups: b.groups() - 1, Node: b.number, Cluster: b.members(), Join: b.joins(),
 		InitialLevel: uint8(b.plan.Target.Level),
+		Thresholds:   b.tuning.thresholds, Origins: b.tuning.origins,
 	}
 	cfg.Limits = nsq.DefaultLimits()
 	cfg.Limits.HeartbeatMS = defaultHeartbeatMS[b.plan.Seed%2]
@@ -108,6 +109,7 @@ func (b *broker) config() step.Config {
 	if b.plan.Target.Durability == "memory" {
 		cfg.Durability = step.Memory
 	}
+	b.epilogue.configure(&cfg)
 	return cfg
 }
 
@@ -133,7 +135,7 @@ func (b *broker) boot(now int64) {
 	b.changes, b.changing, b.stuck, b.reads, b.free = nil, false, false, nil, nil
 	b.stopping, b.batch = false, nil
 	b.raftStream = random.New(b.seed, "consensus", b.name, strconv.Itoa(b.incarnations))
-	b.clock.Restart(now)
+	b.restartClock(now)
 	b.net.Listen(b.host)
 	cfg := b.config()
 	cfg.Salt = b.rng.Uint64()

@@ -51,6 +51,7 @@ const (
 func (w *world) runToEnd() {
 	w.begin()
 	w.run(never, func() bool { return false })
+	w.runEpilogue()
 	w.note(history.Event{Ev: history.Phase, What: history.PhaseEnd})
 }
 
@@ -91,6 +92,9 @@ func (w *world) execute(now int64, e *run.Effect) {
 		w.note(e.Line)
 		if e.Line.Ev == history.Phase {
 			w.tenants.enterPhase(now, e.Line.What)
+		}
+		if e.Line.Ev == history.Phase && e.Line.What == history.PhaseVerify {
+			w.lastMembers = w.survivors()
 		}
 		if e.Line.Ev == history.Phase && (e.Line.What == history.PhaseQuietEnd || e.Line.What == history.PhaseVerify) {
 			w.recordMemory()

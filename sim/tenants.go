@@ -64,10 +64,10 @@ func (w *world) addTenants() {
 // workload.
 func (t *tenants) isHost(h network.Host) bool { return t.process != nil && t.host == h }
 
-// ownsTopic reports whether a topic belongs, or belonged, to an extra simulated user rather
-// than to the main workload.
+// ownsTopic reports whether a topic belongs, or belonged, to an extra simulated user or the
+// epilogue rather than to the main workload.
 func (t *tenants) ownsTopic(topic string) bool {
-	return slices.ContainsFunc(t.all, func(r *scheduledTenant) bool { return r.Had(topic) })
+	return isProbeTopic(topic) || slices.ContainsFunc(t.all, func(r *scheduledTenant) bool { return r.Had(topic) })
 }
 
 // enterPhase starts or stops the extra users that run beside the main workload. They are

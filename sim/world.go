@@ -29,8 +29,8 @@ const (
 
 func actorOf(h network.Host) schedule.Actor { return firstProcess + schedule.Actor(h) }
 
-// epoch is the wall-clock time at the start of every run, in ns since the Unix epoch. It is
-// fixed so that runs are reproducible.
+// epoch is the wall-clock time at the start of a run whose plan sets no other, in ns since
+// the Unix epoch.
 const epoch = 1_750_000_000 * second
 
 // world holds the state of one simulated run.
@@ -55,6 +55,10 @@ type world struct {
 	brokers   []*broker
 	tenants   *tenants
 	input     input // the input being delivered; reused to avoid allocations
+
+	tuning      tuning
+	lastMembers []*broker // the brokers that were healthy members at the end of the workload
+	epilogue    *epilogue // nil until the epilogue begins
 
 	host
 	watch   *watch
@@ -81,6 +85,7 @@ func newWorld(o Options, source *raftRandom) (*world, error) {
 		plan: o.Plan, seed: random.Mix(o.Plan.Seed ^ random.Mix(o.Noise)), until: o.Until, observe: observer(o),
 		statistics: o.Statistics, frames: o.frames, footprint: o.footprint, raftRand: source, trace: newTrace(),
 	}
+	w.tuning = tuningOf(w.plan.Simulation)
 	if w.until.Time == 0 {
 		w.until.Time = never
 	}
@@ -114,7 +119,7 @@ func newWorld(o Options, source *raftRandom) (*world, error) {
 func (w *world) add(name string, role faults.Role, stream int) *process {
 	p := &process{
 		world: w, name: name, role: role, host: network.Host(len(w.processes)), stream: stream,
-		clock: skew.New(0, epoch), timerFor: never,
+		clock: skew.New(0, w.tuning.wall), timerFor: never,
 	}
 	w.processes = append(w.processes, p)
 	return p
@@ -202,15 +207,18 @@ func (w *world) fail(err error) {
 	}
 }
 
-// over reports whether the run has ended.
-func (w *world) over() bool {
+// over reports whether the workload's phases have ended.
+func (w *world) over() bool { return w.halted() || w.runMachine.Over() }
+
+// halted reports whether the run has failed or reached Options.Until.
+func (w *world) halted() bool {
 	if w.record.failed != nil {
 		w.fail(w.record.failed)
 	}
 	if w.trace.events >= w.until.Steps {
 		w.stopped = true
 	}
-	return w.stopped || w.failed != nil || w.runMachine.Over() || w.watch.violation != nil
+	return w.stopped || w.failed != nil || w.watch.violation != nil
 }
 
 // run processes events until the given virtual time, or until the callback returns true

@@ -75,7 +75,7 @@ func (r *Recovery) reset() {
 	c.consensus = consensus.New(loop, shared, c.writer, c.peers, above{c})
 	c.delivery = delivery.New(loop, shared, c.writer, c.consensus)
 	c.clients = client.New(loop, shared, c.writer, c.peers, c.consensus, c.delivery)
-	*r = Recovery{cfg: r.cfg, c: c, found: map[storage.Key]*index.Index{}}
+	*r = Recovery{cfg: r.cfg, c: c, reader: journal.Reader{Origin: r.cfg.Origins.File}, found: map[storage.Key]*index.Index{}}
 }
 
 // validateConfig returns an error if cfg is invalid.

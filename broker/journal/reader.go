@@ -7,6 +7,8 @@ import "fmt"
 type Reader struct {
 	// Old makes the Reader accept files of OldVersion instead of Version.
 	Old bool
+	// Origin is the number before that of a journal's first file. It is 0 outside simulation.
+	Origin uint64
 
 	first, last uint64 // sequence numbers of the first and last file fed, or 0
 	filled      uint64 // sequence number of the last file that has a batch, or 0
@@ -120,7 +122,7 @@ func (r *Reader) Finish() (Tail, error) {
 	for seq := empty; r.last != 0 && seq <= r.last; seq++ {
 		t.Empty = append(t.Empty, seq)
 	}
-	if r.filled == 0 && r.first > 1 {
+	if r.filled == 0 && r.first > r.Origin+1 {
 		return Tail{}, fmt.Errorf("the journal files before file %d are missing, and that file is empty; %s", r.first, remedy)
 	}
 	if r.filled == 0 {

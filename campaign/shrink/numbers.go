@@ -18,6 +18,7 @@ func (s *search) simplifyNumbers(ctx context.Context) {
 			p.Workload.Producers[i].Largest = 0 // with its size limit back at the default, the broker would accept messages meant to be too large
 		}
 	})
+	s.simplifySimulation(ctx)
 	s.simplifyWorkload(ctx)
 	for i := range s.best.plan.Faults {
 		s.simplifyFault(ctx, i)

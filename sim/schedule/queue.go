@@ -129,3 +129,13 @@ func (q *Queue) siftDown(e Event) {
 	}
 	h[i] = e
 }
+
+// Has reports whether any event is pending for an actor.
+func (q *Queue) Has(to Actor) bool {
+	for i := range q.heap {
+		if q.heap[i].To == to {
+			return true
+		}
+	}
+	return false
+}

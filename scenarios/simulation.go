@@ -1,0 +1,241 @@
+//det:ring0
+
+package scenarios
+
+import (
+	"fmt"
+	"maps"
+	"math/bits"
+	"slices"
+	"strings"
+
+	"pestle/history/random"
+	"pestle/scenarios/form"
+)
+
+// Simulation holds the settings of a plan that only the simulator applies. Real brokers have
+// no flags for them.
+type Simulation struct {
+	// Thresholds overrides internal thresholds of the broker, by name. See ThresholdNames.
+	Thresholds map[string]int64 `json:"thresholds,omitempty"`
+	// Origins holds the starting values of clocks, in ns, and of counters, by name. See
+	// OriginNames.
+	Origins map[string]int64 `json:"origins,omitempty"`
+
+	// The remaining fields select the checks of the epilogue, which follows the workload.
+
+	// Limits checks requests at and just beyond each documented limit.
+	Limits bool `json:"limits,omitempty"`
+	// LongWaits is the longest delay, in ns, that the brokers allow while the simulator
+	// skips idle time and checks long delays and timeouts. 0 omits that check.
+	LongWaits int64 `json:"long_waits,omitempty"`
+	// WrongStarts starts a broker with wrong flags or a wrong data directory.
+	WrongStarts bool `json:"wrong_starts,omitempty"`
+}
+
+const (
+	day  = 24 * hour
+	year = 365 * day
+
+	maxLongWaits = 5 * year
+)
+
+// setting describes one entry of Simulation.Thresholds or Simulation.Origins. Its name is
+// also the key of its random stream.
+type setting struct {
+	name        string
+	least, most int64
+}
+
+// thresholds lists the broker's thresholds with the ranges from which a seed draws them. The
+// lower ends are the smallest values with which a broker still keeps up with a workload.
+func thresholds() []setting {
+	return []setting{
+		{"block_spans", 2, 8},
+		{"block_values", 2, 8},
+		{"block_segments", 2, 4},
+		{"min_segment", 1, 4},
+		{"max_segment", 4, 32},
+		{"hot_chunks", 1, 2},
+		{"step_budget", 1, 16},
+		{"min_batch", 1, 4},
+		{"ledger_max_changes", 1, 8},
+		{"output_window", 256, 8 << 10},
+		{"max_unread", 16 << 10, 64 << 10},
+		{"max_gathered", 64, 2 << 10},
+		{"resend_bytes", 1 << 10, 16 << 10},
+		{"append_bytes", 256, 16 << 10},
+		{"max_inflight", 4, 16},
+		{"max_unanswered", 32 << 10, 128 << 10},
+		{"frame_bytes", 256, 8 << 10},
+		{"piece_bytes", 512, 8 << 10},
+		{"piece_messages", 4, 32},
+		{"burst_bytes", 4 << 10, 64 << 10},
+		{"max_round", 2 << 10, 32 << 10},
+		{"move_most", 2, 16},
+		{"move_bytes", 256, 4 << 10},
+		{"read_gap", 1, 512},
+	}
+}
+
+// origin is a clock or counter that may start just below a boundary, so that a run crosses
+// the boundary.
+type origin struct {
+	name       string
+	boundaries []int64
+	within     int64 // The largest distance below the boundary: roughly what a run adds.
+}
+
+// origins lists the clocks and counters whose starting values a seed can draw. The
+// boundaries are where a narrower integer overflows or an encoding grows.
+func origins() []origin {
+	const ms31, ms32 = millisecond << 31, millisecond << 32
+	return []origin{
+		{"uptime", []int64{microsecond << 31, microsecond << 32, second << 16, day, ms31, ms31, ms32, ms32, 1 << 53, year, second << 31}, 10 * second},
+		// The clock of each Raft group starts from the wall clock.
+		{"wall_clock", []int64{day, ms31, ms32, 815 * ms31, 408 * ms32, second << 31, second << 32, 1 << 61, 1 << 62}, 30 * second},
+		{"offset", []int64{1 << 14, 1 << 16, 1 << 24, 1 << 31, 1 << 32, 1 << 32, 1 << 40, 1 << 43}, 400},
+		{"index", []int64{1 << 14, 1 << 16, 1 << 31, 1 << 32, 1 << 32, 1 << 48}, 600},
+		{"term", []int64{1 << 7, 1 << 8, 1 << 16, 1 << 31, 1 << 32}, 6},
+		{"file", []int64{1 << 7, 1 << 8, 1 << 16, 1e6, 1 << 24, 1 << 31, 1 << 32}, 8},
+		{"partition_id", []int64{1 << 7, 1 << 8, 1 << 16, 1 << 20, 1 << 31}, 3},
+		{"channel_id", []int64{1 << 7, 1 << 8, 1 << 16, 1 << 31}, 4},
+		{"ticks", []int64{1 << 15, 1 << 16, 1 << 31, 1 << 32}, 400},
+		{"token", []int64{1 << 16, 1 << 31, 1 << 32}, 400},
+	}
+}
+
+// level1Partitions is the number of partition IDs that feature level 1 has.
+const level1Partitions = 1 << 20
+
+// ThresholdNames returns the keys that Simulation.Thresholds may have.
+func ThresholdNames() []string { return settingNames(thresholds()) }
+
+// OriginNames returns the keys that Simulation.Origins may have.
+func OriginNames() []string { return settingNames(originRanges()) }
+
+func originRanges() (list []setting) {
+	for _, o := range origins() {
+		list = append(list, setting{o.name, 1, slices.Max(o.boundaries)})
+	}
+	return list
+}
+
+func settingNames(list []setting) (names []string) {
+	for _, s := range list {
+		names = append(names, s.name)
+	}
+	return names
+}
+
+// simulationFeatures lists the features that fill Plan.Simulation. They leave the faults and
+// the workload alone, so they do not count towards few.features.
+func simulationFeatures() []feature {
+	list := []feature{
+		{name: "tiny-thresholds", stream: "tiny-thresholds", about: "The broker's internal block sizes, batch sizes, windows and quotas are tiny, so that a short run crosses them.", apply: drawThresholds},
+		{name: "old-cluster", stream: "old-cluster", about: "Clocks, offsets, Raft indexes and terms, IDs and file numbers start just below a boundary such as 2^32, as in a cluster that has run for years.", apply: drawOrigins},
+		{name: "limits", stream: "limits", about: "After the workload, a client sends requests exactly at each documented limit, which must succeed, and just beyond it, which must be refused.", apply: func(_ *random.Stream, p *Plan) {
+			p.Simulation.Limits = true
+		}},
+		{name: "long-waits", stream: "long-waits", about: "After the workload, hours to years of idle time are skipped, with restarts in between. Long delays, message timeouts and heartbeats must end on time.", apply: func(r *random.Stream, p *Plan) {
+			p.Simulation.LongWaits = pick(r, []int64{hour, hour, day, 30 * day, year, maxLongWaits})
+		}},
+		{name: "wrong-starts", stream: "wrong-starts", about: "After the workload, a broker is started with contradicting flags, or with another node's or an empty data directory. It must stay out of the cluster, and work again when it is started correctly.", apply: func(_ *random.Stream, p *Plan) {
+			p.Simulation.WrongStarts = true
+		}},
+	}
+	for i := range list {
+		list[i].about += " It applies only in simulation, and does not count towards few.features."
+		list[i].uncounted = true
+	}
+	return list
+}
+
+// drawThresholds makes most thresholds tiny. The others keep their defaults, because a tiny
+// threshold can keep a run from reaching another one.
+func drawThresholds(r *random.Stream, p *Plan) {
+	seed := r.Uint64()
+	p.Simulation.Thresholds = map[string]int64{}
+	for _, s := range thresholds() {
+		if r := random.New(seed, s.name); r.Permille(700) {
+			// Each power of two is about equally likely.
+			limit := s.least << r.Between(1, int64(bits.Len64(uint64(s.most/s.least))))
+			p.Simulation.Thresholds[s.name] = r.Between(s.least, min(limit, s.most))
+		}
+	}
+}
+
+// drawOrigins starts most clocks and counters just below one of their boundaries.
+func drawOrigins(r *random.Stream, p *Plan) {
+	seed := r.Uint64()
+	p.Simulation.Origins = map[string]int64{}
+	for _, o := range origins() {
+		r := random.New(seed, o.name)
+		boundary := pick(r, o.boundaries)
+		if o.name == "partition_id" && p.Target.Level == 1 {
+			boundary = min(boundary, level1Partitions/2)
+		}
+		if r.Permille(800) {
+			p.Simulation.Origins[o.name] = boundary - r.Between(1, o.within)
+		}
+	}
+}
+
+// HasEpilogue reports whether any check of the epilogue is selected.
+func (s Simulation) HasEpilogue() bool { return s.Limits || s.LongWaits > 0 || s.WrongStarts }
+
+func (s Simulation) isSet() bool { return len(s.Thresholds)+len(s.Origins) > 0 || s.HasEpilogue() }
+
+// validate returns an error for the first setting that is unknown or out of range.
+func (s Simulation) validate() error {
+	if s.LongWaits != 0 {
+		if err := inRange("long_waits", s.LongWaits, hour, maxLongWaits); err != nil {
+			return err
+		}
+	}
+	return firstError(validSettings("thresholds", s.Thresholds, thresholds()), validSettings("origins", s.Origins, originRanges()))
+}
+
+func validSettings(what string, values map[string]int64, known []setting) error {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		i := slices.IndexFunc(known, func(s setting) bool { return s.name == name })
+		if i < 0 {
+			return fmt.Errorf("%s has the unknown key %q; the keys are %s", what, name, strings.Join(settingNames(known), ", "))
+		}
+		if err := inRange(what+"."+name, values[name], known[i].least, known[i].most); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// describe writes the settings as lines of a timetable.
+func (s Simulation) describe(b *strings.Builder) {
+	writeSettings(b, "tiny", s.Thresholds)
+	writeSettings(b, "origins", s.Origins)
+	var checks []string
+	if s.WrongStarts {
+		checks = append(checks, "wrong starts")
+	}
+	if s.Limits {
+		checks = append(checks, "limits")
+	}
+	if s.LongWaits > 0 {
+		checks = append(checks, "waits of up to "+form.FormatDuration(s.LongWaits))
+	}
+	if len(checks) > 0 {
+		fmt.Fprintf(b, "epilogue  %s\n", strings.Join(checks, ", "))
+	}
+}
+
+func writeSettings(b *strings.Builder, label string, values map[string]int64) {
+	const perLine = 4
+	for names := range slices.Chunk(slices.Sorted(maps.Keys(values)), perLine) {
+		fmt.Fprintf(b, "%-9s", label)
+		for _, name := range names {
+			fmt.Fprintf(b, " %s=%d", name, values[name])
+		}
+		b.WriteByte('\n')
+		label = ""
+	}
+}

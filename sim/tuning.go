@@ -1,0 +1,47 @@
+package sim
+
+import (
+	"pestle/broker/step"
+	"pestle/scenarios"
+)
+
+// tuning holds the thresholds and origins that a plan sets.
+type tuning struct {
+	thresholds step.Thresholds
+	origins    step.Origins
+	uptime     int64 // reading of a broker's monotonic clock at each start, in ns
+	wall       int64 // wall-clock time at the start of the run, in ns since the Unix epoch
+}
+
+func tuningOf(s scenarios.Simulation) tuning {
+	t := func(name string) int { return int(s.Thresholds[name]) }
+	o := func(name string) uint64 { return uint64(s.Origins[name]) }
+	wall := s.Origins["wall_clock"]
+	if wall == 0 {
+		wall = epoch
+	}
+	return tuning{
+		thresholds: step.Thresholds{
+			BlockSpans: t("block_spans"), BlockValues: t("block_values"), BlockSegments: t("block_segments"),
+			MinSegment: t("min_segment"), MaxSegment: t("max_segment"), HotChunks: t("hot_chunks"),
+			StepBudget: t("step_budget"), MinBatch: t("min_batch"), LedgerMaxChanges: t("ledger_max_changes"),
+			OutputWindow: t("output_window"), MaxUnread: t("max_unread"),
+			MaxGathered: t("max_gathered"), ResendBytes: t("resend_bytes"), AppendBytes: t("append_bytes"),
+			MaxInflight: t("max_inflight"), MaxUnanswered: t("max_unanswered"), FrameBytes: t("frame_bytes"),
+			PieceBytes: t("piece_bytes"), PieceMessages: t("piece_messages"), BurstBytes: t("burst_bytes"),
+			MaxRound: t("max_round"), MoveMost: t("move_most"), MoveBytes: t("move_bytes"), ReadGap: t("read_gap"),
+		},
+		origins: step.Origins{
+			Offset: o("offset"), Index: o("index"), Term: o("term"), File: o("file"),
+			Partition: uint32(o("partition_id")), Channel: uint32(o("channel_id")), Ticks: o("ticks"), Token: o("token"),
+		},
+		uptime: s.Origins["uptime"], wall: wall,
+	}
+}
+
+// restartClock sets the broker's monotonic clock to its origin.
+func (b *broker) restartClock(now int64) {
+	b.clock.Restart(now)
+	b.clock.Skip(now, b.tuning.uptime)
+	b.clock.Jump(now, -b.tuning.uptime)
+}
