@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+	dto "github.com/prometheus/client_model/go"
 
 	"pestle/broker/step"
 )
@@ -16,29 +17,18 @@ import (
 func (s *Server) metricsHandler() http.Handler {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(
-		collector{s}, s.disk.Times.Write, s.disk.Times.Sync, s.segments.vec,
+		s.disk.Times.Write, s.disk.Times.Sync, s.segments.vec,
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 	)
-	return promhttp.HandlerFor(registry, promhttp.HandlerOpts{})
+	return promhttp.HandlerFor(prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
+		others, err := registry.Gather()
+		return gather(others, collector{s}.collect), err
+	}), promhttp.HandlerOpts{})
 }
 
-// collector is a Prometheus collector that takes one snapshot of the core's statistics per
+// collector takes one snapshot of the core's statistics per
 // scrape, so that the values are consistent with each other.
 type collector struct{ server *Server }
-
-// family holds a metric's descriptor and value type.
-type family struct {
-	desc *prometheus.Desc
-	kind prometheus.ValueType
-}
-
-func gauge(name, help string, labels ...string) family {
-	return family{prometheus.NewDesc("pestle_"+name, help, labels, nil), prometheus.GaugeValue}
-}
-
-func counter(name, help string, labels ...string) family {
-	return family{prometheus.NewDesc("pestle_"+name+"_total", help, labels, nil), prometheus.CounterValue}
-}
 
 // The metrics of a node. Counters kept in replicated state survive restarts. The others
 // reset when the process restarts or the leader changes.
@@ -85,13 +75,8 @@ var (
 	peerConnects       = counter("peer_connects", "Connections established to the peer.", "peer")
 )
 
-// Describe sends no descriptors, because the set of metrics varies between scrapes. The
-// registry then validates each scrape instead.
-func (collector) Describe(chan<- *prometheus.Desc) {}
-
-// Collect sends the metrics for one scrape to out.
-func (c collector) Collect(out chan<- prometheus.Metric) {
-	m := metrics(out)
+// collect adds the broker's own metrics to a scrape.
+func (c collector) collect(m metrics) {
 	st, trouble := c.server.fetchStats(context.Background())
 	m.flag(answered, trouble == "")
 	m.put(connections, float64(c.server.clients.Load()))
@@ -126,14 +111,7 @@ func (c collector) peers(m metrics) {
 	}
 }
 
-// metrics is the channel that receives the metrics of one scrape.
-type metrics chan<- prometheus.Metric
-
-func (m metrics) put(f family, value float64, labels ...string) {
-	m <- prometheus.MustNewConstMetric(f.desc, f.kind, value, labels...)
-}
-
-func (m metrics) flag(f family, set bool, labels ...string) {
+func (m metrics) flag(f *family, set bool, labels ...string) {
 	value := 0.0
 	if set {
 		value = 1
