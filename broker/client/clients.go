@@ -32,6 +32,11 @@ type Clients struct {
 
 	buried map[uint32]state.Tombstone // the tombstone that was last proposed to each group
 
+	// Finishing is set once the grace period of a stop has begun. Consumers get no more
+	// messages.
+	Finishing bool
+	holders   []*Conn // connections that may still have messages to finish in the grace period
+
 	arrivals   uint64 // number of operations that have had to wait for a topic
 	Unanswered int64  // approximate memory in bytes of the publishes that have no response yet
 }

@@ -139,7 +139,7 @@ func (cn *Conn) notInFlight(code nsq.Code, verb string, id nsq.MessageID) {
 // Takes reports whether the connection can accept another message, given the number of
 // bytes that are already queued for it.
 func (cn *Conn) Takes(queued int64) bool {
-	return !cn.dead && cn.session.State() == nsq.StateSubscribed && !cn.session.Done() && queued+cn.Unsent < int64(cmp.Or(cn.core.Config.Thresholds.OutputWindow, outputWindow))
+	return !cn.dead && !cn.core.Finishing && cn.session.State() == nsq.StateSubscribed && !cn.session.Done() && queued+cn.Unsent < int64(cmp.Or(cn.core.Config.Thresholds.OutputWindow, outputWindow))
 }
 
 // Message adds a message to the connection's output.

@@ -343,7 +343,7 @@ func (c *Clients) deny(op *operation, code, why string, fx *step.Effects) {
 func (c *Clients) fail(op *operation, why string, fx *step.Effects) {
 	c.finish(op)
 	if op.http {
-		op.respond("EXITING", why, fx)
+		op.respond(failureCode(why), why, fx)
 		return
 	}
 	cn := c.Conns[op.conn]

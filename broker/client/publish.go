@@ -67,7 +67,7 @@ func (c *Clients) proposePublish(op *operation, to state.Placement, fx *step.Eff
 	for _, body := range op.bodies {
 		size += overhead + len(body)
 	}
-	if !c.mayPropose(op, to.Group, size, false, fx) {
+	if c.refuseLarge(op, size, fx) || !c.mayPropose(op, to.Group, size, false, fx) {
 		return
 	}
 	c.consensus.EntryFor(to, step.Nanos(op.deferMS), size).AddExtended(op, op.bodies, op.extension)

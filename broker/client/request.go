@@ -3,6 +3,7 @@ package client
 import (
 	"fmt"
 
+	"pestle/broker/consensus"
 	"pestle/broker/nsq"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -84,3 +85,14 @@ func (c *Clients) checkRequest(r *step.Request) (code, text string) {
 // StopText is the error message for requests that are refused because the broker is
 // shutting down.
 const StopText = "the broker is stopping"
+
+// failureCode returns the HTTP error code for a request that failed for the given reason.
+func failureCode(why string) string {
+	switch {
+	case why == StopText:
+		return "EXITING"
+	case consensus.IsFullText(why):
+		return "DISK_FULL"
+	}
+	return "REFUSED"
+}

@@ -25,6 +25,7 @@ func (c *Consensus) receiveFetch(from uint64, group uint32, d *codec.Decoder, fx
 	f.From, f.UpTo, f.Bytes, f.Most = d.Uint(), d.Uint(), min(d.Uint(), uint64(c.pieceBytes())), cmp.Or(c.Config.Thresholds.PieceMessages, pieceMessages)
 	f.Done = func(*step.Effects) { c.answerFetch(f) }
 	f.lossy = len(d.In) > 0
+	f.Placeholders = f.lossy && c.Meta.Level >= state.Level2 // A node of the previous release could not repair them.
 	if d.Err != nil || group == 0 || group >= uint32(len(c.Replicas)) {
 		return d.Err
 	}

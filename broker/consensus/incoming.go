@@ -23,7 +23,8 @@ import (
 // The node requests one chunk ("piece") at a time, and requests the next when the last is
 // durable. Chunks are small because publishes queue up after them. After a few chunks the
 // node pauses for as long as they took, which leaves most of the network, disk and CPU
-// capacity to clients.
+// capacity to clients. Partitions that lack only a few messages are requested together, so
+// that they share a round trip and a sync.
 type incoming struct {
 	needed *pb.Message // The MsgSnap that announced the snapshot.
 	source uint64      // ID of the node from which messages are requested.
@@ -36,13 +37,14 @@ type incoming struct {
 	parts []*state.Partition // Partitions of the received state.
 	at    int                // Index into a.parts of the first partition that may still lack messages.
 
-	Fetched    map[uint32]*fetchedPart // Messages fetched so far, by partition ID.
-	piece      *piece                  // Received snapshot chunk that is not in the journal yet, or nil.
-	batch      uint64                  // Journal batch that holds the last snapshot chunk; 0 once it is durable.
-	sincePause int                     // Bytes of messages received since the transfer last paused.
-	busy       int                     // Ticks spent fetching since the transfer last paused.
-	pause      int                     // Ticks left until the paused transfer resumes.
-	record     *journal.Record         // Journal record of the complete snapshot; nil until the snapshot is passed to Raft.
+	Fetched    map[uint32]*fetchedPart     // Messages fetched so far, by partition ID.
+	requested  map[uint32]*state.Partition // Partitions whose messages were requested and have not arrived, by ID.
+	pieces     []piece                     // Received snapshot chunks that are not in the journal yet.
+	batch      uint64                      // Journal batch that holds the last snapshot chunk; 0 once it is durable.
+	sincePause int                         // Bytes of messages received since the transfer last paused.
+	busy       int                         // Ticks spent fetching since the transfer last paused.
+	pause      int                         // Ticks left until the paused transfer resumes.
+	record     *journal.Record             // Journal record of the complete snapshot; nil until the snapshot is passed to Raft.
 }
 
 // fetchedPart holds the messages fetched so far for one partition.
@@ -73,7 +75,7 @@ func (c *Consensus) snapshotNeeded(s *Replica, m *pb.Message, fx *step.Effects) 
 		if a.record == nil && a.needed.GetTerm() != m.GetTerm() {
 			// Fetch the snapshot's state again. The new term's leader may not have the
 			// partly fetched one, even if it is the same node after a restart.
-			a.index, a.size, a.State = 0, 0, nil
+			a.requested, a.index, a.size, a.State = nil, 0, 0, nil
 		}
 		a.needed = m
 		return
@@ -116,21 +118,49 @@ func (a *incoming) complete() bool { return a.index != 0 && uint64(len(a.State))
 func (c *Consensus) fetchNext(s *Replica) {
 	a := s.Incoming
 	a.waited = 0
-	if a.piece != nil || a.batch != 0 || a.pause > 0 || a.record != nil {
+	if a.storing() || a.pause > 0 || a.record != nil {
 		return
 	}
-	if partition, from, to := c.missing(s); from < to {
-		body := codec.AppendUint(codec.AppendUint(nil, uint64(s.ID)), uint64(partition))
-		body = codec.AppendUint(codec.AppendUint(body, from), to)
-		body = codec.AppendUint(body, uint64(min(int64(c.pieceBytes()), c.Config.FileSize/pieceShare)))
+	if _, from, to := c.missing(s); from < to {
+		c.requestMessages(s)
+		return
+	}
+	a.requested = nil
+	c.peers.Send(a.needed.GetFrom(), cluster.AskState, codec.AppendUint(codec.AppendUint(codec.AppendUint(nil, uint64(s.ID)), a.index), uint64(len(a.State))))
+}
+
+// requestMessages requests the next chunk of the first partition that lacks messages, and the
+// missing messages of as many of the following partitions as are expected to fit in a chunk.
+func (c *Consensus) requestMessages(s *Replica) {
+	a := s.Incoming
+	a.requested = map[uint32]*state.Partition{}
+	room := uint64(min(int64(c.pieceBytes()), c.Config.FileSize/pieceShare))
+	for i, p := range a.parts[a.at:min(a.at+piecePartitions, len(a.parts))] {
+		c.Work++
+		from := c.nextMissing(s, p)
+		if from >= p.Next {
+			continue
+		}
+		mean := uint64(p.Bytes)/p.Next + state.CopyOverhead
+		expected, limit := min(p.Next-from, pieceBytes)*mean, room
+		if i > 0 {
+			if limit = 2 * expected; expected > room || a.lossy() {
+				return
+			}
+		}
+		body := codec.AppendUint(codec.AppendUint(nil, uint64(s.ID)), uint64(p.ID))
+		body = codec.AppendUint(codec.AppendUint(codec.AppendUint(body, from), p.Next), limit)
 		if a.lossy() {
 			body = append(body, 1)
 		}
 		c.peers.Send(a.source, cluster.Fetch, body)
-		return
+		a.requested[p.ID] = p
+		room -= min(room, expected)
 	}
-	c.peers.Send(a.needed.GetFrom(), cluster.AskState, codec.AppendUint(codec.AppendUint(codec.AppendUint(nil, uint64(s.ID)), a.index), uint64(len(a.State))))
 }
+
+// storing reports whether received messages have yet to become durable.
+func (a *incoming) storing() bool { return len(a.pieces) > 0 || a.batch != 0 }
 
 // lossy reports whether the node should accept a snapshot's messages without their bodies.
 // It does so after many failed requests, which suggest that no peer can read the bodies;
@@ -180,7 +210,7 @@ func (c *Consensus) receiveState(from uint64, group uint32, d *codec.Decoder, fx
 	}
 	switch {
 	case index == a.index && a.complete() && at == a.size:
-		if _, from, to := c.missing(s); from < to || a.piece != nil || a.batch != 0 {
+		if _, from, to := c.missing(s); from < to || a.storing() {
 			return nil // The response is stale.
 		}
 		record := a.groupState.record(state.RecordSnapshot, group, a.index, a.term)
@@ -189,7 +219,7 @@ func (c *Consensus) receiveState(from uint64, group uint32, d *codec.Decoder, fx
 		return nil
 	case index == a.index && at == uint64(len(a.State)):
 	case at == 0:
-		g.whole = a.whole
+		g.whole, a.requested = a.whole, nil
 		a.index, a.term, a.size = index, term, size
 		a.groupState, a.parts, a.at = g, nil, 0
 	default:
@@ -252,60 +282,72 @@ func (c *Consensus) receiveMessages(group uint32, d *codec.Decoder, fx *step.Eff
 		}
 		return nil
 	}
-	if a.piece != nil || a.batch != 0 || a.record != nil {
-		return nil
-	}
-	if wants, next, to := c.missing(s); wants != partition || next != from || upTo <= from || upTo > to {
+	p := a.requested[partition]
+	if p == nil || a.record != nil || c.nextMissing(s, p) != from || upTo <= from || upTo > p.Next {
 		return nil // The response is stale.
 	}
+	delete(a.requested, partition)
 	a.whole = max(a.whole, whole)
 	a.asked = min(a.asked, fetchAsks-fetchAsksNext)
-	a.piece = &piece{partition: partition, upTo: upTo}
+	x := piece{partition: partition, upTo: upTo}
 	if len(list) > 0 {
-		a.piece.payload = d.In
+		x.payload = d.In
 	}
+	a.pieces = append(a.pieces, x)
 	return nil
 }
 
 // placePieces writes the received snapshot chunks to the journal.
 func (c *Consensus) placePieces(fx *step.Effects) {
 	for _, s := range c.Replicas {
-		if s.Incoming == nil || s.Incoming.piece == nil {
-			continue
+		for s.Incoming != nil && len(s.Incoming.pieces) > 0 && c.placePiece(s, fx) {
+			c.fetchIfComplete(s)
 		}
-		a, w := s.Incoming, c.writer
-		x := a.piece
-		if !w.Fits(journal.RecordSize(len(x.payload)), 1) {
-			w.WantsFile = true
-			continue
-		}
-		f := a.Fetched[x.partition]
-		if f == nil {
-			f = &fetchedPart{}
-			a.Fetched[x.partition] = f
-		}
-		if x.payload != nil {
-			where, ok := w.Put(journal.Record{Group: s.ID, Kind: state.RecordMessages, Payload: x.payload})
-			if !ok {
-				w.WantsFile = true
-				continue
-			}
-			_, c.copies, _ = state.DecodeCopies(x.payload, where, c.copies) // The payload was validated on arrival.
-			for _, m := range c.copies {
-				f.Log.Put(m.Message)
-				w.Pin(m.Message)
-			}
-			clear(c.copies)
-			c.copies = c.copies[:0]
-			fx.Point(step.PointBodiesFetched)
-			s.placed = w.Batch
-			if !w.Memory() {
-				a.batch = w.Batch
-			}
-		}
-		f.next, a.piece, a.sincePause = x.upTo, nil, a.sincePause+len(x.payload)
+	}
+}
+
+// fetchIfComplete calls fetchNext unless responses to the last requests are outstanding.
+func (c *Consensus) fetchIfComplete(s *Replica) {
+	if len(s.Incoming.requested) == 0 {
 		c.fetchNext(s)
 	}
+}
+
+// placePiece writes a group's oldest received chunk to the journal. It returns false if the
+// chunk has to wait for the next file.
+func (c *Consensus) placePiece(s *Replica, fx *step.Effects) bool {
+	a, w := s.Incoming, c.writer
+	x := a.pieces[0]
+	if !w.Fits(journal.RecordSize(len(x.payload)), 1) {
+		w.WantsFile = true
+		return false
+	}
+	f := a.Fetched[x.partition]
+	if f == nil {
+		f = &fetchedPart{}
+		a.Fetched[x.partition] = f
+	}
+	if x.payload != nil {
+		where, ok := w.Put(journal.Record{Group: s.ID, Kind: state.RecordMessages, Payload: x.payload})
+		if !ok {
+			w.WantsFile = true
+			return false
+		}
+		_, c.copies, _ = state.DecodeCopies(x.payload, where, c.copies) // The payload was validated on arrival.
+		for _, m := range c.copies {
+			f.Log.Put(m.Message)
+			w.Pin(m.Message)
+		}
+		clear(c.copies)
+		c.copies = c.copies[:0]
+		fx.Point(step.PointBodiesFetched)
+		s.placed = w.Batch
+		if !w.Memory() {
+			a.batch = w.Batch
+		}
+	}
+	f.next, a.pieces, a.sincePause = x.upTo, a.pieces[1:], a.sincePause+len(x.payload)
+	return true
 }
 
 // piecesDurable continues each snapshot transfer whose last chunk has become durable.
@@ -315,7 +357,8 @@ func (c *Consensus) piecesDurable() {
 			if a.batch, a.busy = 0, a.busy+a.waited; a.sincePause >= cmp.Or(c.Config.Thresholds.BurstBytes, burstBytes) {
 				a.sincePause, a.busy, a.pause = 0, 0, min(a.busy, fetchTicks)+1
 			}
-			c.fetchNext(s)
+			a.waited = 0
+			c.fetchIfComplete(s)
 		}
 	}
 }
@@ -325,9 +368,10 @@ func (c *Consensus) piecesDurable() {
 const burstBytes = 5 * pieceBytes / 2
 
 const (
-	pieceShare = 8   // A snapshot chunk is at most 1/pieceShare of a journal file, unless it is a single larger message.
-	fetchTicks = 12  // Ticks before an unanswered request is retried with another node.
-	roomTicks  = 400 // Ticks for which a snapshot chunk may wait for room in the journal.
+	pieceShare      = 8   // A snapshot chunk is at most 1/pieceShare of a journal file, unless it is a single larger message.
+	piecePartitions = 256 // Maximum number of partitions whose messages are requested at once.
+	fetchTicks      = 12  // Ticks before an unanswered request is retried with another node.
+	roomTicks       = 400 // Ticks for which a snapshot chunk may wait for room in the journal.
 
 	// fetchAsks is how many requests for a snapshot chunk may go unanswered (about one
 	// minute) before this node also accepts a chunk in which message bodies are missing.
@@ -354,11 +398,11 @@ func (c *Consensus) fetchAgain(s *Replica, fx *step.Effects) {
 		}
 		return
 	}
-	if a.piece != nil && a.waited >= roomTicks { // Start over: a newer snapshot may not need the chunk that does not fit.
-		a.piece, a.index, a.size, a.State = nil, 0, 0, nil
+	if len(a.pieces) > 0 && a.waited >= roomTicks { // Start over: a newer snapshot may not need the chunk that does not fit.
+		a.pieces, a.requested, a.index, a.size, a.State = nil, nil, 0, 0, nil
 		c.fetchNext(s)
 	}
-	if a.waited < fetchTicks || a.piece != nil || a.batch != 0 {
+	if a.waited < fetchTicks || a.storing() {
 		return
 	}
 	fx.Point(step.PointFetchedAgain)

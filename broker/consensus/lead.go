@@ -108,6 +108,14 @@ func (t tickTimer) Expire(now step.Time, fx *step.Effects) {
 	}
 }
 
+// TickIfDue runs the tick now if it is due, ahead of deadlines that passed earlier.
+func (c *Consensus) TickIfDue(now step.Time, fx *step.Effects) {
+	if c.ticker.IsSet() && c.ticker.At <= now.Mono {
+		c.Deadlines.Cancel(&c.ticker)
+		tickTimer{c}.Expire(now, fx)
+	}
+}
+
 // SetTick schedules the next tick if the node has peers.
 func (c *Consensus) SetTick(now step.Time) {
 	if c.peers.Exist() {

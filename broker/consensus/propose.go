@@ -3,6 +3,7 @@ package consensus
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"pestle/broker/journal"
 	"pestle/broker/proposal"
@@ -102,6 +103,9 @@ func (c *Consensus) Admits(group uint32, size int, essential bool) storage.Admis
 	case len(c.peers.Short) > 0 && 2*(1+c.peers.Others(s.Log.Conf.Voters, c.peers.Short)) <= len(s.Log.Conf.Voters):
 		return storage.Wait // Keep the nearly full followers' remaining space for entries that free messages.
 	}
+	if large := c.writer.AdmitsLarge(journal.RecordSize(size)); large != storage.Admitted {
+		return large
+	}
 	return c.writer.Admits(c.queued + c.handed + journal.RecordSize(size))
 }
 
@@ -121,10 +125,19 @@ func (c *Consensus) quorumNeedsFullNode(s *Replica) bool {
 // FullText explains to a client why a publish was refused for lack of disk space.
 func (c *Consensus) FullText() string {
 	if c.writer.Why == "" {
-		return "the journals of other nodes are full, and without them there is no majority"
+		return othersFullText
 	}
-	return "the journal is full and its next file cannot be made: " + c.writer.Why
+	return fullText + c.writer.Why
 }
+
+const (
+	fullText       = "the journal is full and its next file cannot be made: "
+	othersFullText = "the journals of other nodes are full, and without them there is no majority"
+)
+
+// IsFullText reports whether the reason for a refusal came from FullText, on this node or on
+// the leader.
+func IsFullText(why string) bool { return why == othersFullText || strings.HasPrefix(why, fullText) }
 
 // HandInAll submits the queued proposals of every group to the group's leader.
 func (c *Consensus) HandInAll(fx *step.Effects) {
@@ -200,6 +213,10 @@ func (c *Consensus) resendForwards(s *Replica, fx *step.Effects) {
 	o.Sent = 0
 	for size, i := 0, 0; i < len(o.All) && size < cmp.Or(c.Config.Thresholds.ResendBytes, resendBytes); i++ {
 		if p := o.All[i]; p.Term == s.Serving && p.Seq != 0 && !p.Accepted {
+			if p.InTransit > 0 {
+				p.InTransit--
+				return
+			}
 			size += len(p.Payload)
 			fx.Point(step.PointForwardedAgain)
 			c.sendForward(s, p)

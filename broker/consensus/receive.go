@@ -13,6 +13,7 @@ import (
 	"pestle/broker/replica"
 	"pestle/broker/state"
 	"pestle/broker/step"
+	"pestle/broker/storage"
 )
 
 // Receive handles a frame from another node.
@@ -145,6 +146,9 @@ func (c *Consensus) sendRaft(s *Replica, m *pb.Message, fx *step.Effects) {
 	for _, e := range m.GetEntries() {
 		size += len(e.GetData()) + 32
 	}
+	if size > storage.LargeRecord && c.repeatsLargeAppend(s, m) {
+		return
+	}
 	c.peers.Compose(m.GetTo(), cluster.Raft, size, func(dst []byte) []byte {
 		return replica.AppendMessage(codec.AppendInt(codec.AppendUint(dst, uint64(s.ID)), ns), m)
 	})
@@ -235,6 +239,9 @@ func (c *Consensus) hasRoomFor(s *Replica, m *pb.Message) bool {
 const needTicks = 20
 
 func (c *Consensus) sendForward(s *Replica, p *proposal.Proposal) {
+	if len(p.Payload) > storage.LargeRecord {
+		p.InTransit = largeForwardRounds
+	}
 	c.peers.Compose(s.Lead, cluster.Forward, 64+len(p.Payload), func(dst []byte) []byte {
 		dst = codec.AppendUint(codec.AppendUint(codec.AppendUint(dst, uint64(s.ID)), p.Term), p.Seq)
 		dst = binary.LittleEndian.AppendUint64(codec.AppendUint(dst, s.Proposed.Known), c.Config.Salt)

@@ -86,7 +86,7 @@ func (c *Consensus) finishRepair(s *Replica, partition uint32, x state.Copy, fx 
 		if r.partition != partition || r.offset != x.Offset || !stored {
 			continue
 		}
-		if m.Unread != nil { // The message's metadata is unreadable too, so take it from the fetched copy.
+		if m.Unread != nil || m.IsPlaceholder() { // The message's metadata is unreadable too, so take it from the fetched copy.
 			m.LogTime, m.Size, m.Sum, m.Unread = x.LogTime, x.Size, x.Sum, nil
 		}
 		if !m.Matches(x.Content) {

@@ -41,6 +41,7 @@ type Replica struct {
 	Incoming        *incoming                  // Snapshot that is being fetched, or nil.
 	laggards        map[uint64]*laggard        // Followers that catch up from a snapshot, by node ID.
 	repairs         []*repair
+	largeSent       map[uint64]largeAppend // The last append of a large entry to each follower, by node ID.
 	Quorum          quorumStatus
 	probe           proposal.Probe
 	appendArrivedAt int64 // Monotonic time at which the oldest unacknowledged entries arrived; 0 if there are none.

@@ -90,3 +90,18 @@ func (c *rigs) elect(id uint64) {
 		c.settle()
 	}
 }
+
+// A node without peers or connections notices that the wall clock was set forward, so that
+// after a crash it does not count the jump as downtime.
+func TestIdleNodeNoticesAClockJump(t *testing.T) {
+	r := newRig(t, step.Config{})
+	p := r.dial()
+	p.DeferredPublish("t", 3_000_000, []byte("late"))
+	p.want("OK")
+	p.hangUp()
+	r.pass(10 * second)
+	r.now.Wall += 3600 * second
+	r.pass(12 * second)
+	r.restart()
+	r.consumer("t", "ch", 1).want()
+}

@@ -23,10 +23,14 @@ type Core struct {
 
 	// The remaining fields are local to this node and do not survive a restart.
 	statsRequests []*step.Request // Statistics requests to answer after the current batch of events.
+	statsLater    step.Deadline   // Set while statistics requests wait for the next step.
+	timerWork     state.Work      // Work that expired deadlines have done since the last Settle.
+	timersBehind  bool            // Deadlines that have passed may be waiting for the next step.
 
-	stopDeadline step.Deadline // Limits how long a graceful stop waits.
-	stopTimedOut bool          // Set once stopDeadline has passed.
-	startWall    int64
+	graceDeadline step.Deadline // Set while consumers may finish their messages before a graceful stop.
+	stopDeadline  step.Deadline // Limits how long a graceful stop waits.
+	stopTimedOut  bool          // Set once stopDeadline has passed.
+	startWall     int64
 }
 
 // Ready reports whether recovery is complete and clients are served.

@@ -121,7 +121,7 @@ func TestDiskFull(t *testing.T) {
 	if h := r.request(step.Request{Kind: step.ReqStats}).Stats.Health; !strings.Contains(h, "no space left") {
 		t.Errorf("health is %q", h)
 	}
-	if reply := r.request(step.Request{Kind: step.ReqPublish, Topic: "t", Bodies: [][]byte{[]byte(strings.Repeat("x", 100))}}); reply.Code != "EXITING" {
+	if reply := r.request(step.Request{Kind: step.ReqPublish, Topic: "t", Bodies: [][]byte{[]byte(strings.Repeat("x", 100))}}); reply.Code != "DISK_FULL" {
 		t.Errorf("over HTTP: %+v", reply)
 	}
 	second := r.consumer("t", "ch", 0) // Subscribing to an existing channel needs no disk space.

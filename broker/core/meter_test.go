@@ -12,10 +12,10 @@ import (
 // with a meter skips the consistency checks that visit every channel or client after each
 // event.
 type meter struct {
-	work, largest int64 // Units of work (see Core.TakeWork) in total, and for the most expensive event.
-	entries       int64 // Entries applied, on all nodes together.
-	bytes         int64 // Bytes allocated. The runtime reports them with a lag of a few pages.
-	elapsed       time.Duration
+	work, largest    int64         // Units of work (see Core.TakeWork) in total, and for the most expensive event.
+	entries          int64         // Entries applied, on all nodes together.
+	bytes            int64         // Bytes allocated. The runtime reports them with a lag of a few pages.
+	elapsed, longest time.Duration // For the log only.
 
 	sample [1]metrics.Sample
 }
@@ -31,7 +31,8 @@ func (m *meter) allocated() int64 {
 func (m *meter) measure(r *rig, do func()) {
 	bytes, began := m.allocated(), time.Now()
 	do()
-	m.elapsed += time.Since(began)
+	took := time.Since(began)
+	m.elapsed, m.longest = m.elapsed+took, max(m.longest, took)
 	m.bytes += m.allocated() - bytes
 	work := r.core.TakeWork()
 	m.work, m.largest = m.work+work, max(m.largest, work)

@@ -12,7 +12,7 @@ import (
 	"pestle/internal/testsize"
 )
 
-var scaleFactor = flag.Int("scale", 1, "multiply the sizes in TestScale by this factor, for profiling")
+var scaleFactor = flag.Int("scale", 1, "multiply the sizes in TestScale by this factor; 10 is the large table")
 
 // scaleRun measures how costs grow with one kind of load, such as the number of channels.
 // It takes a three-node cluster with a load of size n through a series of situations, and
@@ -26,7 +26,9 @@ type scaleRun struct {
 }
 
 func newScaleRun(t *testing.T, n int) *scaleRun {
-	s := &scaleRun{rigs: newCluster(t, 3, step.Config{FileSize: int64(min(4**scaleFactor, 16)) << 20, DataGroups: 1}), n: n, meter: &meter{}}
+	limits := nsq.DefaultLimits()
+	limits.MaxMessageSize = 8 << 20
+	s := &scaleRun{rigs: newCluster(t, 3, step.Config{Limits: limits, FileSize: int64(min(4**scaleFactor, 16)) << 20, DataGroups: 1}), n: n, meter: &meter{}}
 	for _, r := range s.nodes {
 		r.meter, r.unlisted = s.meter, true
 	}
@@ -51,9 +53,9 @@ func (s *scaleRun) limitStep(work int64) {
 	}
 }
 
-// spreadWork is the most work allowed for one event, in a job that handles 10,000 messages
-// at a time.
-const spreadWork = 11_000
+// spreadWork is the most work allowed for one event, in a job that is spread over steps. A
+// step can take the budgets of several jobs, such as timers and deliveries.
+const spreadWork = 25_000
 
 // lead returns the node that leads the data group.
 func (s *scaleRun) lead() *rig { return s.nodes[s.leader(1)] }
@@ -142,7 +144,20 @@ func (s *scaleRun) fill(count int, deferMS int64) {
 // observe measures the cost of collecting statistics: in full, as for /stats and /metrics,
 // and briefly, as for /ping.
 func (s *scaleRun) observe() {
-	s.cell("stats", func() { s.askOne(step.Request{Kind: step.ReqStats}) })
+	s.cell("stats and metrics", func() { s.askOne(step.Request{Kind: step.ReqStats}) })
+	once := s.meter.largest
+	s.cell("20 stats at once", func() {
+		r := s.lead()
+		r.fx.Reset()
+		s.meter.measure(r, func() {
+			for range 20 {
+				r.core.Take(r.now, step.Event{Kind: step.EvRequest, Request: &step.Request{Kind: step.ReqStats}}, &r.fx)
+			}
+			r.core.Settle(r.now, &r.fx)
+		})
+		r.collect()
+	})
+	s.limitStep(jobWork + once + 100)
 	s.cell("ping", func() { s.askOne(step.Request{Kind: step.ReqStats, Brief: true}) })
 	s.limitStep(20)
 }
@@ -178,7 +193,7 @@ func (s *scaleRun) restart() {
 				}
 			})
 		}
-		s.meter.largest = 0 // Exclude reading the journal, which happens before the node serves anyone.
+		s.meter.largest, s.meter.longest = 0, 0 // Exclude reading the journal, which happens before the node serves anyone.
 		s.pass(5 * second)
 	})
 }
@@ -256,6 +271,7 @@ func scaleNames(names func(i int) (topic, channel string), topics func(n int) in
 			s.pass(5 * second)
 			s.expect(s.n, nsq.NoticeRefused, clients...)
 		})
+		s.limitStep(spreadWork)
 	}
 }
 
@@ -271,7 +287,9 @@ func scaleChannels(suffix string) func(*scaleRun) {
 // finished a later one.
 func scaleHeldChannels(s *scaleRun) {
 	name := func(i int) string { return fmt.Sprint("ch", i, nsq.EphemeralSuffix) }
-	clients := s.subscribe(s.lead(), s.n, 1, func(i int) (string, string) { return "t", name(i) })
+	var clients []*connection
+	subscribe := func() { clients = s.subscribe(s.lead(), s.n, 1, func(i int) (string, string) { return "t", name(i) }) }
+	s.cell("created", subscribe)
 	s.cell("finished", func() {
 		s.fill(1, 20_000)
 		s.fill(1, 0)
@@ -285,6 +303,12 @@ func scaleHeldChannels(s *scaleRun) {
 	if topic, offset, found := s.lead().core.Surplus(1); found {
 		s.t.Errorf("message %d of topic %s is still stored", offset, topic)
 	}
+	subscribe()
+	s.fill(1, 20_000)
+	s.observe()
+	s.disrupt()
+	s.cell("timed out", func() { s.pass(20 * second) })
+	s.limitStep(spreadWork)
 }
 
 func oneChannel(int) (topic, channel string) { return "t", "ch" }
@@ -301,6 +325,7 @@ func scaleConnections(s *scaleRun) {
 	s.cell("disconnected", func() { s.hangUp(clients) })
 	clients = s.subscribe(s.lead(), s.n, 1, oneChannel)
 	s.cell("timed out", func() { s.pass(61 * second) })
+	s.limitStep(spreadWork)
 	if !clients[0].gone {
 		s.t.Fatal("a silent client is still connected")
 	}
@@ -313,20 +338,29 @@ func (s *scaleRun) holders() []*connection {
 	return s.subscribe(s.lead(), (s.n+499)/500, 500, oneChannel)
 }
 
+// outwait keeps the clients connected until the messages that they hold have timed out.
+func (s *scaleRun) outwait(clients []*connection) {
+	for range 3 {
+		s.answer(clients, func(*connection, nsq.MessageID) {})
+		s.pass(20 * second)
+		for _, c := range clients {
+			c.Ready(500) // A command keeps the connection open.
+		}
+	}
+}
+
 func scaleInFlight(s *scaleRun) {
-	clients := s.holders()
-	s.cell("delivered", func() { s.fill(s.n, 0) })
+	// The messages come first. Otherwise each batch would be spread over all consumers, whose
+	// number grows with s.n, and the larger run would make more socket writes for each message.
+	var clients []*connection
+	s.cell("created", func() {
+		s.fill(s.n, 0)
+		clients = s.holders()
+	})
 	s.expect(s.n, nsq.NoticeDelivered, clients...)
 	s.observe()
-	s.cell("timed out", func() {
-		for range 3 {
-			s.answer(clients, func(*connection, nsq.MessageID) {})
-			s.pass(20 * second)
-			for _, c := range clients {
-				c.Ready(500) // A command keeps the connection open.
-			}
-		}
-	})
+	s.cell("timed out", func() { s.outwait(clients) })
+	s.limitStep(spreadWork)
 	s.expect(s.n, nsq.NoticeDelivered, clients...)
 	s.cell("disconnected", func() { s.hangUp(clients) })
 	s.holders()
@@ -354,7 +388,7 @@ func scaleDelayed(delay func(s *scaleRun)) func(*scaleRun) {
 		})
 		s.limitStep(spreadWork)
 		s.beginFile()
-		s.cell("due", func() { s.pass(20 * second) })
+		s.cell("timed out", func() { s.pass(20 * second) })
 		s.limitStep(spreadWork)
 		if got := s.lead().stats("t", "ch"); got.Depth != int64(s.n) {
 			s.t.Fatalf("%+v, want a depth of %d", got, s.n)
@@ -384,7 +418,7 @@ func scalePipelined(publish func(c *connection, topic string, i int)) func(*scal
 			return c
 		}
 		var c *connection
-		s.cell("new topic", func() { c = pipeline(s.lead(), "t") })
+		s.cell("created", func() { c = pipeline(s.lead(), "t") })
 		s.expect(s.n, nsq.NoticePublished, c)
 		s.cell("forwarded", func() { c = pipeline(s.nodes[s.other(s.leader(1))], "t") })
 		s.expect(s.n, nsq.NoticePublished, c)
@@ -393,6 +427,33 @@ func scalePipelined(publish func(c *connection, topic string, i int)) func(*scal
 			c = pipeline(s.lead(), "t")
 		})
 		s.expect(s.n, nsq.NoticePublished, c)
+		// While the leader is cut off, its pipeline stays pending.
+		pending := func() *connection {
+			r := s.lead()
+			s.cut = func(from, to uint64) bool { return from == r.cfg.Node }
+			c := pipeline(r, "t")
+			if s.settle(); r.core.Unanswered() == 0 {
+				s.t.Fatal("no publish is waiting")
+			}
+			return c
+		}
+		c = pending()
+		s.observe()
+		s.cell("leader change", func() {
+			s.pass(2 * second)
+			s.cut = nil
+			s.pass(second)
+		})
+		s.expect(s.n, nsq.NoticePublished, c)
+		c = pending()
+		s.cell("disconnected", func() {
+			s.hangUp([]*connection{c})
+			s.cut = nil
+			s.pass(second)
+		})
+		pending()
+		s.cut = nil
+		s.restart()
 		r := s.isolate()
 		s.cell("timed out", func() {
 			pipeline(r, "t")
@@ -400,26 +461,38 @@ func scalePipelined(publish func(c *connection, topic string, i int)) func(*scal
 			if s.settle(); r.core.Unanswered() == 0 {
 				s.t.Fatal("no publish is waiting")
 			}
-			if s.pass(5 * second); r.core.Unanswered() != 0 {
+			if s.pass(5*second + step.Millisecond); r.core.Unanswered() != 0 {
 				s.t.Fatalf("%d bytes are still unanswered", r.core.Unanswered())
 			}
 		})
+		s.limitStep(spreadWork)
 	}
 }
 
 func scaleMessageSize(s *scaleRun) {
 	clients := s.subscribe(s.lead(), 1, 1, oneChannel)
-	s.cell("delivered", func() {
-		s.askOne(step.Request{Kind: step.ReqPublish, Topic: "t", Bodies: [][]byte{bytes.Repeat([]byte("m"), min(s.n, 1<<20))}})
+	s.cell("created", func() {
+		p := s.lead().dial()
+		p.Publish("t", bytes.Repeat([]byte("m"), s.n))
+		p.send()
 	})
 	s.expect(1, nsq.NoticeDelivered, clients...)
 	s.observe()
+	s.cell("timed out", func() { s.outwait(clients) })
+	s.expect(1, nsq.NoticeDelivered, clients...)
 	s.disrupt()
 	s.cell("finished", func() {
 		clients = s.subscribe(s.lead(), 1, 1, oneChannel)
 		s.expect(1, nsq.NoticeDelivered, clients...)
 		s.answer(clients, finishMessage)
 	})
+}
+
+// scaleSituations lists the situations in which every kind of load must be measured, each
+// with its alternative names. Package server measures the rendering of the statistics.
+var scaleSituations = [][]string{
+	{"created"}, {"finished", "disconnected", "emptied", "deleted"}, {"timed out"},
+	{"restart"}, {"leader change"}, {"stats and metrics"}, {"ping"},
 }
 
 // Ten times the load costs at most 15 times as much, for every kind of load and in every
@@ -451,6 +524,11 @@ func TestScale(t *testing.T) {
 			dimension.run(small)
 			large := newScaleRun(t, 10*small.n)
 			dimension.run(large)
+			for _, names := range scaleSituations {
+				if !slices.ContainsFunc(small.names, func(name string) bool { return slices.Contains(names, name) }) {
+					t.Errorf("the table has no cell for %q", names)
+				}
+			}
 			for i, name := range small.names {
 				compareCosts(t, name, small.costs[i], large.costs[i])
 			}
@@ -461,18 +539,19 @@ func TestScale(t *testing.T) {
 // compareCosts checks how the cost of one situation grows: a is the cost with a load of N,
 // and b with 10 N.
 func compareCosts(t *testing.T, situation string, a, b meter) {
-	t.Logf("%-21s work %7d %8d  largest step %6d %7d  entries %5d %6d  KiB %6d %7d  ms %4d %5d", situation,
-		a.work, b.work, a.largest, b.largest, a.entries, b.entries, a.bytes>>10, b.bytes>>10, a.elapsed.Milliseconds(), b.elapsed.Milliseconds())
+	t.Logf("%-21s work %7d %8d  largest step %6d %7d  entries %5d %6d  KiB %6d %7d  ms %4d %5d  longest step ms %4d", situation,
+		a.work, b.work, a.largest, b.largest, a.entries, b.entries, a.bytes>>10, b.bytes>>10, a.elapsed.Milliseconds(), b.elapsed.Milliseconds(), b.longest.Milliseconds())
 	for _, x := range []struct {
-		what        string
-		a, b, noise int64
+		what string
+		a, b int64
+		tiny int64 // The ratio is not checked up to this cost at 10 N, whatever N is.
 	}{
 		{"work", a.work, b.work, 0},
-		{"work in the largest step", a.largest, b.largest, 1000}, // Raft's flow control decides how many entries share a step.
-		{"entries", a.entries, b.entries, 15},                    // An election adds a few.
-		{"allocated bytes", a.bytes, b.bytes, 2 << 20},           // Buffers grow, and the runtime counts, in jumps.
+		{"work in the largest step", a.largest, b.largest, jobWork}, // Raft's flow control decides how many entries share a step.
+		{"entries", a.entries, b.entries, 15},                       // An election adds a few.
+		{"allocated bytes", a.bytes, b.bytes, 2 << 20},              // Buffers grow, and the runtime counts, in jumps.
 	} {
-		if x.b > 15*x.a+x.noise {
+		if x.b > max(15*x.a, x.tiny) {
 			t.Errorf("%s: %s: %d at N and %d at 10 N, which is more than 15 times as much", situation, x.what, x.a, x.b)
 		}
 	}

@@ -14,7 +14,7 @@ func (c *Core) health() string {
 	if !c.Recovered {
 		return "recovering: the journal is not durable yet"
 	}
-	if c.Stopping != step.Serving {
+	if c.Stopping != step.Serving || c.clients.Finishing {
 		return client.StopText
 	}
 	if c.Quarantine != "" {
@@ -35,7 +35,7 @@ func (c *Core) health() string {
 		return fmt.Sprintf("the disk has been unresponsive for %d ms; publishes are waiting for it", hangs/step.Millisecond)
 	}
 	if c.writer.Why != "" {
-		return "publishes will be refused once the current journal file is full, because the next file cannot be created: " + c.writer.Why
+		return "the disk is full: publishes are refused or soon will be, because the next file cannot be created: " + c.writer.Why
 	}
 	return "OK"
 }
@@ -122,20 +122,4 @@ func (c *Core) topicStats(t *state.Topic, channelName string) step.TopicStats {
 		}
 	}
 	return s
-}
-
-// answerStatsRequests responds to the pending ReqStats requests. It runs at the end of a
-// step, when the state is consistent.
-func (c *Core) answerStatsRequests(fx *step.Effects) {
-	for _, r := range c.statsRequests {
-		reply := &step.Reply{}
-		if r.Brief {
-			reply.Stats = c.briefStats()
-		} else {
-			reply.Stats = c.stats(r.Topic, r.Channel)
-		}
-		fx.Add(step.Effect{Kind: step.FxReply, Request: r.ID, Reply: reply})
-	}
-	clear(c.statsRequests)
-	c.statsRequests = c.statsRequests[:0]
 }

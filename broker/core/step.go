@@ -14,7 +14,7 @@ func (c *Core) Step(now step.Time, ev step.Event, fx *step.Effects) {
 
 // Take processes one event of a batch. After the last event, the caller must call Settle
 // with the same time, before it performs any of the I/O in fx. Expired deadlines run before
-// the event.
+// the event, unless there are too many for one step.
 func (c *Core) Take(now step.Time, ev step.Event, fx *step.Effects) {
 	if c.Exited || c.Stopping == step.Stopped {
 		return
@@ -23,14 +23,7 @@ func (c *Core) Take(now step.Time, ev step.Event, fx *step.Effects) {
 	if c.Recovered {
 		c.writer.WatchClock(now)
 	}
-	for {
-		d, due := c.Deadlines.Passed(now.Mono)
-		if !due {
-			break
-		}
-		c.Work++
-		d.What.Expire(now, fx)
-	}
+	c.expire(now, fx)
 	c.Work++
 	c.handle(now, ev, fx)
 }
@@ -66,7 +59,7 @@ func (c *Core) handle(now step.Time, ev step.Event, fx *step.Effects) {
 	case step.EvReached:
 		c.peers.Reached(ev.Node, ev.Text)
 	case step.EvStop:
-		c.stop(now, fx)
+		c.beginGrace(now, step.Nanos(int64(ev.N)), fx)
 	default:
 		panic(fmt.Sprintf("core: unknown event kind %d", ev.Kind))
 	}
@@ -80,6 +73,9 @@ func (c *Core) Settle(now step.Time, fx *step.Effects) {
 		return
 	}
 	c.Now = now
+	c.timersBehind, c.timerWork = c.timerWork >= jobWork, 0
+	c.delivery.BeginStep()
+	c.endGraceEarly(now, fx)
 	for c.Recovered {
 		moved := c.consensus.Run(now, fx)
 		if c.Exited {
@@ -100,6 +96,9 @@ func (c *Core) Settle(now step.Time, fx *step.Effects) {
 		}
 	}
 	c.writer.Cache.Trim()
+	if c.Recovered && !c.peers.Exist() { // A node with peers wakes up on every tick.
+		c.writer.KeepWatchingClock(now)
+	}
 	c.answerStatsRequests(fx)
 	c.advanceStop(now, fx)
 	c.clients.FlushAll(now, fx)
@@ -124,11 +123,12 @@ func (c *Core) synced(now step.Time, ev step.Event, fx *step.Effects) {
 	c.consensus.Birth(fx)
 }
 
-// stop starts a graceful stop. The node first transfers its leadership to other nodes.
+// stop continues a graceful stop after its grace period. The node first transfers its leadership to other nodes.
 func (c *Core) stop(now step.Time, fx *step.Effects) {
 	if c.Stopping != step.Serving {
 		return
 	}
+	c.Deadlines.Cancel(&c.graceDeadline)
 	c.Stopping = step.Draining
 	c.clients.Stop(fx)
 	c.Deadlines.Set(&c.stopDeadline, now.Mono+stopTimeout, stopTimer{c})

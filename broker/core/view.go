@@ -150,7 +150,7 @@ func (c *Core) Stray() string {
 // "". After a step the result must be "", because each step runs until there is no more
 // progress.
 func (c *Core) Idle() string {
-	if !c.Recovered || c.Stopping != step.Serving || c.Quarantine != "" || c.Exited {
+	if !c.Recovered || c.Stopping != step.Serving || c.Quarantine != "" || c.Exited || c.timersBehind {
 		return ""
 	}
 	return c.delivery.Idle()

@@ -312,12 +312,20 @@ func (c *Delivery) Wake(ch *Channel) {
 // ready consumers.
 func (c *Delivery) Run(now step.Time, fx *step.Effects) {
 	for i := 0; i < len(c.awake); i++ { // the loop body may append to c.awake
+		if !c.spend() {
+			c.postponeFrom(i)
+			return
+		}
 		ch := c.awake[i]
 		ch.awake = false
 		c.Work++
 		for c.Stopping == step.Serving && ch.leads && !ch.State.Paused && !ch.isHeldUp() && ch.isParked() {
 			cn := c.nextConsumer(ch)
 			if cn == nil {
+				break
+			}
+			if !c.spend() {
+				c.Wake(ch) // continue after the other channels
 				break
 			}
 			it := c.takeUnexpired(now, ch, fx)
@@ -381,6 +389,9 @@ func (ch *Channel) take(fx *step.Effects) *item {
 		return nil
 	}
 	it := &item{ch: ch, offset: m.Offset, eligible: m.LogTime, Attempts: ch.deliveredBefore(m.Offset)}
+	if m.IsPlaceholder() {
+		it.eligible = 0 // its timestamp may be too late, and it must keep its place while it is repaired
+	}
 	ch.Items[m.Offset] = it
 	ch.cursor++
 	return it

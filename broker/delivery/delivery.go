@@ -25,6 +25,7 @@ type Delivery struct {
 	unparked  []*Channel          // channels whose deferred messages this new leader has yet to schedule
 	parking   step.Deadline       // fires when the next batch of deferred messages should be scheduled
 	budget    int                 // how many more messages may be handled in the event loop step that began at budgetAt
+	pace      pace
 	budgetAt  int64
 }
 
@@ -111,7 +112,7 @@ func (c *Delivery) Idle() string {
 		for _, p := range g.Partitions {
 			for _, shared := range p.Channels {
 				ch := c.Channel(p.ID, shared.ID)
-				if ch.leads && !shared.Paused && ch.isParked() && (ch.overdue(c.clock(ch).At(c.Now)) || !ch.isHeldUp() && slices.ContainsFunc(ch.consumers, (*Consumer).hasCredit) && ch.hasDeliverable()) {
+				if ch.leads && !shared.Paused && ch.isParked() && (ch.overdue(c.clock(ch).At(c.Now)) || !ch.isHeldUp() && !(ch.awake && c.pace.later.IsSet()) && slices.ContainsFunc(ch.consumers, (*Consumer).hasCredit) && ch.hasDeliverable()) {
 					return "a message of " + p.Topic + "/" + shared.Name + " that is overdue or could be delivered to a ready consumer"
 				}
 				if ch.locating && !c.writer.Reading() {

@@ -29,6 +29,16 @@ func (m *Message) Matches(body []byte) bool {
 	return uint64(len(body)) == uint64(m.Size) && Intact(body, m.Sum)
 }
 
+// Placeholder returns an entry that stands for a message of which only the offset is known.
+// No body matches it, so a leader fetches the message from another node when it is due. Its
+// timestamp must not be earlier than the real one.
+func Placeholder(offset uint64, logTime int64) Message {
+	return Message{Offset: offset, LogTime: logTime, Sum: 1}
+}
+
+// IsPlaceholder reports whether m came from Placeholder. A real message is never empty.
+func (m *Message) IsPlaceholder() bool { return m.Size == 0 && m.Unread == nil }
+
 func slotOf(m *Message) slot {
 	s := slot{log: m.LogTime, due: m.Due, file: m.Where.File, at: uint64(m.Where.Offset), size: m.Size, sum: m.Sum, flag: slotUsed}
 	if m.Corrupt {

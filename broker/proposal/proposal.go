@@ -31,6 +31,7 @@ type Proposal struct {
 	Term      uint64 // Term of the leader to which the proposal was submitted; 0 if not yet submitted.
 	Seq       uint64 // Sequence number under which it was forwarded, from 1; 0 if this node was the leader.
 	Accepted  bool   // The leader has acknowledged the forwarded proposal.
+	InTransit int    // Rounds of resending to skip, because a large proposal takes longer to arrive.
 	Abandoned bool   // The proposal has no waiters left and is not resubmitted in a new term.
 
 	removed int // Number of bytes cut from the payload because publishes were withdrawn.

@@ -12,7 +12,8 @@ import (
 
 const (
 	// maxInput limits the total bytes held in memory for partly received commands and HTTP
-	// bodies, and for HTTP bodies whose publish is not yet answered.
+	// bodies, and for HTTP bodies whose publish is not yet answered. If a single request may
+	// exceed a quarter of it, the limit is four such requests.
 	maxInput = 64 << 20
 
 	// smallInput is the size, in bytes, up to which a command or HTTP body does not count

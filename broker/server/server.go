@@ -35,12 +35,16 @@ type Config struct {
 	// limit is derived from the process's limit on open files.
 	MaxConnections int
 
+	// StopGrace is the longest time for which a graceful stop lets consumers finish the
+	// messages that they hold. It may be 0.
+	StopGrace time.Duration
+
 	FS    datadir.FS
 	Clock Clock
 	Log   *slog.Logger
 }
 
-// stopTimeout is the time limit for a graceful stop.
+// stopTimeout is the time limit for a graceful stop, in addition to Config.StopGrace.
 const stopTimeout = 10 * time.Second
 
 // acceptPause is the delay after a failed accept, which usually means that the process is
@@ -94,12 +98,16 @@ func Open(cfg Config) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("data directory: %w", err)
 	}
+	largest := max(cfg.Core.Limits.MaxMessageSize, cfg.Core.Limits.MaxBodySize)
+	if cfg.Core.Tick == 0 {
+		cfg.Core.Tick = tickFor(largest)
+	}
 	mail := queue.New[message]()
 	s := &Server{
 		cfg: cfg, limits: cfg.Core.Limits, lock: lock, admission: admission,
 		mail: mail, disk: datadir.New(cfg.FS, diskCallback(mail)), segments: newSegmentTimes(),
 		ready: make(chan struct{}), ended: make(chan struct{}), aborted: make(chan struct{}),
-		started: time.Now(), input: newBudget(maxInput),
+		started: time.Now(), input: newBudget(max(maxInput, 4*largest)),
 	}
 	if s.limits == (nsq.Limits{}) {
 		s.limits = nsq.DefaultLimits()
@@ -309,14 +317,14 @@ func (s *Server) accept(ctx context.Context) {
 // stop asks the core for a graceful stop and waits for it.
 func (s *Server) stop(over <-chan error) error {
 	s.tcp.Close()
-	s.mail.Put(message{event: step.Event{Kind: step.EvStop}})
-	limit := time.NewTimer(stopTimeout)
+	s.mail.Put(message{event: step.Event{Kind: step.EvStop, N: int(s.cfg.StopGrace.Milliseconds())}})
+	limit := time.NewTimer(s.cfg.StopGrace + stopTimeout)
 	defer limit.Stop()
 	select {
 	case err := <-over:
 		return err
 	case <-limit.C:
-		return &ExitError{Reason: fmt.Sprintf("the graceful stop did not complete within %v because the disk is not responding", stopTimeout)}
+		return &ExitError{Reason: fmt.Sprintf("the graceful stop did not complete within %v because the disk is not responding", s.cfg.StopGrace+stopTimeout)}
 	}
 }
 

@@ -111,3 +111,9 @@ func (s *Deadlines) Next() (int64, bool) {
 	}
 	return s.heap.Top().At, true
 }
+
+// Wake is the callback of a deadline that only needs to cause another step.
+type Wake struct{}
+
+// Expire does nothing.
+func (Wake) Expire(Time, *Effects) {}

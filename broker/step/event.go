@@ -39,7 +39,7 @@ const (
 	EvRead                         // The disk read with this Token returned Data or failed. The caller may reuse Data after Step.
 	EvRequest                      // Request arrived.
 	EvTold                         // A frame, in Data, arrived from another node. Frames may be lost, delayed, duplicated or reordered.
-	EvStop                         // A graceful stop was requested. No new connections follow.
+	EvStop                         // A graceful stop was requested, with N ms for consumers to finish their messages. No new connections follow.
 	EvReached                      // A connection to the peer Node succeeded at the address in Text. Reporting this is optional.
 )
 

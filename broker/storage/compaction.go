@@ -45,7 +45,7 @@ const (
 // needsCompaction reports whether the journal has many files and consists mostly of
 // garbage.
 func (w *Writer) needsCompaction() bool {
-	size := int64(len(w.Files)-1) * w.Config.FileSize
+	size := w.finishedSize()
 	if w.diskFull() {
 		// Moving only some of the messages would use up the room and free nothing.
 		oldest := w.Files[0]
@@ -305,6 +305,9 @@ func (w *Writer) writeRound() {
 		return
 	}
 	v.round = slices.DeleteFunc(v.round, func(x moving) bool { return !w.stillInPlace(&x) })
+	if w.awaitsLargeMove() {
+		return
+	}
 	records, size := w.encodeRound()
 	keep := w.reserve()
 	if w.diskFull() && int64(len(v.round)) == w.Files[0].Live {

@@ -17,6 +17,9 @@ type Fetch struct {
 	Most       int    // maximum number of messages
 	Bytes      uint64 // maximum total size of the bodies, unless a single body is larger
 	Intact     bool   // omit messages that are known to be corrupt
+	// Placeholders replaces the messages of an unreadable index page, at which the fetch would
+	// otherwise stop, with placeholders; see index.Placeholder.
+	Placeholders bool
 
 	Items []state.Copy           // the result; Content is nil if a body could not be read
 	Done  func(fx *step.Effects) // called when all reads have completed or failed
@@ -93,6 +96,9 @@ func (w *Writer) collect(f *Fetch, from uint64, tried *index.Page, fx *step.Effe
 			switch n := len(f.Items); {
 			case m.Offset >= f.UpTo:
 			case m.Corrupt && f.Intact:
+				return true
+			case n < f.Most && f.Placeholders && m.Unread != nil && m.Unread == tried:
+				f.Items = append(f.Items, state.Copy{Message: index.Placeholder(m.Offset, w.Group(f.Group).LogTime), Content: []byte{}})
 				return true
 			case n == f.Most, n > 0 && f.size+uint64(m.Size) > f.Bytes, m.Unread != nil && m.Unread == tried:
 				f.UpTo = m.Offset

@@ -32,7 +32,7 @@ func (w *Writer) Await(fx *step.Effects) {
 // Create requests the next journal file, unless it exists, is being created or is waiting
 // for a retry.
 func (w *Writer) Create(fx *step.Effects) {
-	if w.next != nil || w.creating != 0 || w.retry.IsSet() {
+	if w.dropSmallFiles(fx); w.next != nil || w.creating != 0 || w.retry.IsSet() {
 		return
 	}
 	if w.recyclable != nil {
@@ -40,7 +40,7 @@ func (w *Writer) Create(fx *step.Effects) {
 		return
 	}
 	w.creating = w.Token()
-	w.pendingFile = &File{Seq: w.Current().Seq + 1, Size: w.nextSize()}
+	w.pendingFile = &File{Seq: w.Current().Seq + 1, Size: w.nextSize() + w.expected.size()}
 	fx.Add(step.Effect{Kind: step.FxCreate, File: w.pendingFile.Seq, N: w.pendingFile.Size, Token: w.creating})
 }
 
@@ -79,8 +79,9 @@ func (w *Writer) Created(now step.Time, ev step.Event, fx *step.Effects) {
 	}
 	w.resumeCompaction(ev.Failed)
 	if ev.Failed {
+		w.expected = expectedRecords{} // a file of the usual size may still fit
 		if w.Why == "" {
-			fx.Error("cannot create the next journal file; publishes will be refused once the current file is full", step.String("error", ev.Text))
+			fx.Error("cannot create the next journal file; publishes are refused once they would use the space reserved for recovery", step.String("error", ev.Text))
 		}
 		w.Why = ev.Text
 		w.Deadlines.Set(&w.retry, now.Mono+createRetry, createTimer{w})

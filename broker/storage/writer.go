@@ -10,15 +10,16 @@ import (
 )
 
 const (
-	idleMark     = 50 * step.Millisecond   // idle time before an empty batch (a mark) is written to declare the last batch durable
-	idleSync     = 1000 * step.Millisecond // idle time before the empty batch that ends the journal is synced
-	clockStep    = 1000 * step.Millisecond // smallest wall clock jump that WatchClock records in the journal
-	memoryGather = 1 << 20                 // bytes buffered before a write with Memory durability
-	maxReserve   = 256 << 10               // most bytes of a file that are reserved for recording delivery progress when the disk is full
-	reserveShare = 8                       // the space reserved for a full disk is at most 1/reserveShare of a file
-	smallEntry   = 192                     // typical bytes written to record delivery progress once, including batch headers
-	logBacklog   = 16                      // natural logarithm of the largest backlog (9 million messages) that ReserveParts allows for
-	sealSize     = 2 * journal.MarkSize    // bytes reserved at the end of a file for two empty batches: one when idle, one to end the file
+	idleMark     = 50 * step.Millisecond     // idle time before an empty batch (a mark) is written to declare the last batch durable
+	idleSync     = 1000 * step.Millisecond   // idle time before the empty batch that ends the journal is synced
+	clockStep    = 1000 * step.Millisecond   // smallest wall clock jump that WatchClock records in the journal
+	clockWatch   = 10_000 * step.Millisecond // longest time for which a jump of the wall clock goes unnoticed
+	memoryGather = 1 << 20                   // bytes buffered before a write with Memory durability
+	maxReserve   = 256 << 10                 // most bytes of a file that are reserved for recording delivery progress when the disk is full
+	reserveShare = 8                         // the space reserved for a full disk is at most 1/reserveShare of a file
+	smallEntry   = 192                       // typical bytes written to record delivery progress once, including batch headers
+	logBacklog   = 16                        // natural logarithm of the largest backlog (9 million messages) that ReserveParts allows for
+	sealSize     = 2 * journal.MarkSize      // bytes reserved at the end of a file for two empty batches: one when idle, one to end the file
 )
 
 // File is one file of this node's journal.
@@ -58,6 +59,8 @@ type Writer struct {
 	next         *File  // file that has been created but not written to yet
 	creating     uint64 // ID of the outstanding request to create or recycle a file, or 0
 	pendingFile  *File  // file that is being created or recycled
+	expected     expectedRecords
+	oversize     oversize
 	retry        step.Deadline
 	blockedSince int64 // monotonic time since when records have been waiting for the next file, or 0
 
@@ -70,6 +73,7 @@ type Writer struct {
 	marked       bool   // the last batch written is a mark, a batch without records
 	sealing      bool   // the current file is full and its final batch has been written
 	idle         step.Deadline
+	clockCheck   step.Deadline // fires when an idle node should look at the wall clock
 	gathered     step.Deadline // fires when publishes should stop waiting for the sync; see Gathers
 
 	checkpointLen int64 // size in bytes of the checkpoint at the start of the current file
@@ -168,11 +172,12 @@ func (w *Writer) ReserveParts(sources int) int64 {
 // Put adds a record to the next batch and returns the position of its payload. It returns
 // false if the current file has no room. A file that holds only its checkpoint grows to fit
 // a record of any size. Any file grows for a RecordMessages larger than half a file,
-// because such a record can arrive at any time.
+// because such a record can arrive at any time, unless it exceeds LargeRecord.
 func (w *Writer) Put(r journal.Record) (journal.Position, bool) {
 	size := journal.RecordSize(len(r.Payload))
-	grows := w.fresh() || r.Kind == state.RecordMessages && 2*size > w.Config.FileSize
+	grows := w.fresh() || r.Kind == state.RecordMessages && 2*size > w.Config.FileSize && size <= LargeRecord
 	if w.sealing || size > w.Room() && !grows {
+		w.expect(size)
 		return journal.Position{}, false
 	}
 	if w.openLen == 0 {
@@ -270,19 +275,13 @@ func (w *Writer) Gathers() bool {
 	if w.syncing == 0 || left <= 0 {
 		return false
 	}
-	w.Deadlines.Set(&w.gathered, w.Now.Mono+left, gatherTimer{})
+	w.Deadlines.Set(&w.gathered, w.Now.Mono+left, step.Wake{})
 	return true
 }
 
 // gatherFor is the longest time that publishes wait for a sync in progress. It is a few
 // times the sync latency of a good disk.
 const gatherFor = step.Millisecond
-
-// gatherTimer fires when publishes should stop waiting for a sync. Its Expire does nothing,
-// because waking the event loop is enough.
-type gatherTimer struct{}
-
-func (gatherTimer) Expire(step.Time, *step.Effects) {}
 
 // Synced handles the completion of a sync. If the sync failed, the node exits.
 func (w *Writer) Synced(now step.Time, ev step.Event, fx *step.Effects) {
@@ -338,10 +337,21 @@ func (w *Writer) WatchClock(now step.Time) {
 	w.Deadlines.Set(&w.idle, now.Mono, idleTimer{w})
 }
 
+// KeepWatchingClock makes sure that WatchClock is called within clockWatch, if the node
+// stores messages, any of which may be deferred. A node without peers or connections would
+// otherwise sleep until the next one is due.
+func (w *Writer) KeepWatchingClock(now step.Time) {
+	if w.Needed == 0 {
+		w.Deadlines.Cancel(&w.clockCheck)
+	} else if !w.clockCheck.IsSet() {
+		w.Deadlines.Set(&w.clockCheck, now.Mono+clockWatch, step.Wake{})
+	}
+}
+
 // seal ends the current file with an empty batch and syncs it. If the next file does not
 // exist yet, seal requests it instead.
 func (w *Writer) seal(now step.Time, fx *step.Effects) {
-	if w.next == nil {
+	if w.dropSmallFiles(fx); w.next == nil {
 		w.Await(fx)
 		return
 	}
@@ -361,7 +371,7 @@ func (w *Writer) Turn(fx *step.Effects) (turned bool) {
 	}
 	w.finishMoves(fx) // first, so that the index in the next file has the messages' current positions
 	w.enter(w.next, fx)
-	w.next, w.sealing, w.WantsFile = nil, false, false
+	w.next, w.sealing, w.WantsFile, w.expected = nil, false, false, expectedRecords{}
 	fx.Point(step.PointFileRotated)
 	return true
 }

@@ -26,6 +26,7 @@ type brokerFlags struct {
 	plant                      string
 	dieWithStdin               bool
 	maxConnections             int
+	stopGrace                  time.Duration
 
 	clusterFlags
 	sizeFlags
@@ -130,10 +131,11 @@ func (f *brokerFlags) define(flags *pflag.FlagSet) {
 	flags.DurationVar(&f.maxMsgTimeout, "max-msg-timeout", ms(d.MaxMsgTimeoutMS), "maximum message timeout that a consumer can request or reach with TOUCH")
 	flags.DurationVar(&f.maxReqTimeout, "max-req-timeout", ms(d.MaxRequeueMS), "maximum delay of a requeue or a deferred publish")
 	flags.DurationVar(&f.maxHeartbeat, "max-heartbeat-interval", ms(d.MaxHeartbeatMS), "maximum heartbeat interval that a client can request")
-	flags.Int64Var(&f.maxMsgSize, "max-msg-size", d.MaxMessageSize, "maximum size of a message in bytes")
-	flags.Int64Var(&f.maxBodySize, "max-body-size", d.MaxBodySize, "maximum size of a command body in bytes")
+	flags.Int64Var(&f.maxMsgSize, "max-msg-size", d.MaxMessageSize, "maximum size of a message in bytes, up to 64 MiB; above 8 MiB, failover takes longer")
+	flags.Int64Var(&f.maxBodySize, "max-body-size", d.MaxBodySize, "maximum size of a command body in bytes, up to 64 MiB; above 8 MiB, failover takes longer")
 	flags.Int64Var(&f.maxReady, "max-rdy-count", d.MaxReady, "maximum RDY count of a consumer")
 	flags.IntVar(&f.maxConnections, "max-connections", 0, "maximum `number` of client connections, TCP and HTTP together (default: the limit on open files minus 96)")
+	flags.DurationVar(&f.stopGrace, "stop-grace-period", 5*time.Second, "longest time after SIGTERM for consumers to finish the messages that they hold; 0 disconnects them at once")
 	flags.StringVar(&f.logLevel, "log-level", "info", "minimum `level` to log: debug, info, warn, error or fatal")
 	flags.StringVar(&f.plant, "plant", "", "`name` of the planted bug that this binary must have been built with")
 	f.clusterFlags.define(flags)
@@ -216,6 +218,9 @@ func (f *brokerFlags) config() (step.Config, slog.Level, error) {
 		*d.to = d.from.Milliseconds()
 	}
 	l.MaxDeferMS = l.MaxRequeueMS
+	if f.stopGrace < 0 || f.stopGrace > time.Hour {
+		return cfg, 0, fmt.Errorf("--stop-grace-period is %v; it must be 0 to 1h", f.stopGrace)
+	}
 	if f.maxConnections < 0 {
 		return cfg, 0, fmt.Errorf("--max-connections is %d; it must be positive, or 0 for the default", f.maxConnections)
 	}
@@ -225,8 +230,8 @@ func (f *brokerFlags) config() (step.Config, slog.Level, error) {
 		min, max int64
 		to       *int64
 	}{
-		{"max-msg-size", f.maxMsgSize, 1, maxBrokerBody, &l.MaxMessageSize},
-		{"max-body-size", f.maxBodySize, 1, maxBrokerBody, &l.MaxBodySize},
+		{"max-msg-size", f.maxMsgSize, 1, server.MaxBody, &l.MaxMessageSize},
+		{"max-body-size", f.maxBodySize, 1, server.MaxBody, &l.MaxBodySize},
 		{"max-rdy-count", f.maxReady, 0, 1 << 20, &l.MaxReady},
 	} {
 		if n.from < n.min || n.from > n.max {
@@ -247,14 +252,8 @@ func (f *brokerFlags) config() (step.Config, slog.Level, error) {
 	return cfg, level, nil
 }
 
-const (
-	// nsqdVersion is the release of nsqd whose behaviour clients may expect.
-	nsqdVersion = "1.3.0"
-
-	// maxBrokerBody is the largest body size, in bytes, that still fits into a journal file
-	// together with its headers.
-	maxBrokerBody = 8 << 20
-)
+// nsqdVersion is the release of nsqd whose behaviour clients may expect.
+const nsqdVersion = "1.3.0"
 
 func (f *brokerFlags) run(cmd *cobra.Command) error {
 	cfg, level, err := f.config()
@@ -280,7 +279,7 @@ func (f *brokerFlags) run(cmd *cobra.Command) error {
 	cfg.Release = brokerRelease()
 	s, err := server.Open(server.Config{
 		Core: cfg, TCPAddress: f.tcp, HTTPAddress: f.http, PeerAddress: f.peer, BroadcastAddress: f.broadcast,
-		MaxConnections: f.maxConnections, FS: dir, Clock: clock, Log: log,
+		MaxConnections: f.maxConnections, StopGrace: f.stopGrace, FS: dir, Clock: clock, Log: log,
 	})
 	if err != nil {
 		return &exitError{exitHarness, err}

@@ -17,9 +17,10 @@ const (
 	headerSize = 4 + sumSize
 	sumSize    = 4
 
-	// MaxFrame is the maximum frame size in bytes. It is far larger than the largest
-	// message plus overhead, yet small enough to hold in memory.
-	MaxFrame = 64 << 20
+	// MaxFrame is the maximum frame size in bytes. It allows for the largest publish, of 64
+	// MiB, and the headers of its messages. Nodes that support only feature level 1 accept 64
+	// MiB, but that level has no publishes above 8 MiB.
+	MaxFrame = 96 << 20
 
 	// maxPrealloc is the most memory, in bytes, that is allocated on the basis of a frame's
 	// declared length before any of its data has arrived.

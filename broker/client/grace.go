@@ -1,0 +1,28 @@
+package client
+
+import (
+	"maps"
+	"slices"
+)
+
+// BeginGrace stops all deliveries to this node's consumers, and returns how many of them hold
+// messages.
+func (c *Clients) BeginGrace() (holders int) {
+	c.Finishing = true
+	c.Work.Add(len(c.Conns))
+	for _, id := range slices.Sorted(maps.Keys(c.Conns)) {
+		cn := c.Conns[id]
+		if c.delivery.TakeBackUnsent(&cn.Consumer, 0); cn.InFlight > 0 {
+			c.holders = append(c.holders, cn)
+		}
+	}
+	return len(c.holders)
+}
+
+// Holding reports whether a consumer still holds a message that it had at BeginGrace.
+func (c *Clients) Holding() bool {
+	for len(c.holders) > 0 && (c.holders[0].dead || c.holders[0].InFlight == 0) {
+		c.holders = c.holders[1:]
+	}
+	return len(c.holders) > 0
+}
