@@ -32,14 +32,20 @@ func (c *Clients) backupRequest(now step.Time, r *step.Request, fx *step.Effects
 	case r.Kind == step.ReqBarrier:
 		c.startWithProposal(now, &operation{kind: opManage, http: true, request: r.ID}, barrier(group), fx)
 	case r.Kind == step.ReqCheckpoint:
-		fx.Add(step.Effect{Kind: step.FxReply, Request: r.ID, Reply: &step.Reply{Checkpoint: c.checkpoint(now, group)}})
+		x := c.checkpoint(now, group)
+		if group == 0 {
+			c.endWatches(func(w *backupMoves) bool { return w.backup == r.Backup })
+		} else if r.Backup != 0 {
+			c.watchMoves(r.Backup, group, x.Ranges)
+		}
+		fx.Add(step.Effect{Kind: step.FxReply, Request: r.ID, Reply: &step.Reply{Checkpoint: x}})
 	default:
 		f := &storage.Fetch{
 			Group: group, Partition: r.Range.Partition, From: r.Range.From, UpTo: r.Range.UpTo,
 			Most: maxCopyMessages, Bytes: maxCopyBytes,
 		}
 		f.Done = func(fx *step.Effects) {
-			fx.Add(step.Effect{Kind: step.FxReply, Request: r.ID, Reply: c.copied(f, r.Lossy)})
+			fx.Add(step.Effect{Kind: step.FxReply, Request: r.ID, Reply: c.copied(f, r)})
 		}
 		c.writer.Fetch(f, fx)
 	}
@@ -58,7 +64,7 @@ func barrier(group uint32) proposal.Proposal {
 // checkpoint returns the current state of a group.
 func (c *Clients) checkpoint(now step.Time, group uint32) *step.Checkpoint {
 	if group == 0 {
-		return &step.Checkpoint{State: c.Meta.Checkpoint(), Wall: now.Wall, Groups: c.Meta.Groups, Node: c.Config.Node}
+		return &step.Checkpoint{State: c.Meta.Checkpoint(), Wall: now.Wall, Groups: c.Meta.Groups, Node: c.Config.Node, Backup: c.Token()}
 	}
 	g := c.Group(group)
 	x := &step.Checkpoint{State: g.Checkpoint(), Wall: now.Wall, LogTime: max(g.LogTime, c.consensus.Replica(group).Clock.At(now))}
@@ -72,7 +78,14 @@ func (c *Clients) checkpoint(now step.Time, group uint32) *step.Checkpoint {
 
 // copied returns the response to a ReqCopy whose reads have completed. It fails rather than
 // leave out a message that a channel still needs.
-func (c *Clients) copied(f *storage.Fetch, lossy bool) *step.Reply {
+func (c *Clients) copied(f *storage.Fetch, r *step.Request) *step.Reply {
+	lossy, moves := r.Lossy, c.movesFor(r)
+	if moves == nil && r.Backup != 0 {
+		return &step.Reply{Code: step.CodeMovesMissed, Text: "the backup was idle for too long, or the node has restarted; try again"}
+	}
+	if moves != nil && moves.broken != "" {
+		return &step.Reply{Code: step.CodeMovesMissed, Text: moves.broken}
+	}
 	p := c.Group(f.Group).Partition(f.Partition)
 	if p == nil { // the topic was deleted
 		return &step.Reply{Copies: &step.Copies{UpTo: state.MaxOffset}}
@@ -90,7 +103,7 @@ func (c *Clients) copied(f *storage.Fetch, lossy bool) *step.Reply {
 		}
 		items, size, next = append(items, x), size+len(x.Content)+state.CopyOverhead, x.Offset+1
 	}
-	upTo := p.NextNeeded(next)
+	items, upTo := moves.merge(f.Partition, items, f.From, p.NextNeeded(next))
 	switch {
 	case upTo > f.From:
 		encoded := state.AppendCopies(make([]byte, 0, size+state.CopyOverhead), f.Partition, items)

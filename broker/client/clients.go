@@ -28,6 +28,7 @@ type Clients struct {
 	resumed []*Conn                            // connections whose input may be unblocked, after a SUB completed or output was sent
 	early   []*step.Request                    // HTTP requests that arrived before recovery finished
 
+	backups        []*backupMoves                   // the moved messages that running backups need
 	awaitingCopies map[settingKey][]*settingRequest // requests whose setting has not reached every partition yet
 
 	buried map[uint32]state.Tombstone // the tombstone that was last proposed to each group

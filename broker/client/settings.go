@@ -45,6 +45,8 @@ func (c *Clients) settingKindOf(name string) (kind settingKind, exists bool) {
 	switch name {
 	case policy.Name:
 		return settingKind{"a channel policy", "INVALID_POLICY", c.parsePolicy, showPolicy}, true
+	case policy.RedriveName:
+		return settingKind{"a redrive", "INVALID_REDRIVE", c.parseRedrive, c.showRedrive}, true
 	case state.RetentionSetting:
 		return settingKind{"retention", "INVALID_RETENTION", parseRetention, showRetention}, true
 	default:

@@ -197,15 +197,15 @@ func (c *Consensus) installSnapshot(s *Replica, snap *pb.Snapshot, fx *step.Effe
 }
 
 // abandonUncertainProposals gives up on submitted proposals that must not be applied twice,
-// because the node cannot tell whether the snapshot includes them. These are publishes, and
-// creations of topics and channels, which may have been deleted since. Their waiters are
-// told that the outcome is unknown, and may retry.
+// because the node cannot tell whether the snapshot includes them. These are publishes,
+// settings, and creations of topics and channels, which may have been deleted since. Their
+// waiters are told that the outcome is unknown, and may retry.
 //
 // A forwarded proposal that the leader has not acknowledged keeps its sequence number.
 // Otherwise the leader would accept no later proposal.
 func (c *Consensus) abandonUncertainProposals(s *Replica, fx *step.Effects) {
 	for _, p := range slices.Clone(s.Proposed.All) {
-		once := p.Kind == state.KindPublish || p.Kind == state.KindTopicCreate || p.Kind == state.KindChannelCreate
+		once := p.Kind == state.KindPublish || p.Kind == state.KindTopicCreate || p.Kind == state.KindChannelCreate || p.Kind == state.KindSetting
 		if p.Term == 0 || !once {
 			continue
 		}

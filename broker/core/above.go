@@ -39,6 +39,7 @@ func (c above) Replaced(s *consensus.Replica, fx *step.Effects) {
 	}
 	c.delivery.Replaced(s.ID, fx)
 	c.clients.EndedAnew(fx)
+	c.clients.MovesUnknown(s.ID)
 	for _, p := range c.Group(s.ID).Partitions {
 		c.delivery.OpenChannels(c.Now, p)
 	}
@@ -110,8 +111,17 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 		if c.delivery.SettingApplied(e); done.Control.Verb != 0 {
 			c.delivery.Controlled(now, done, consensus.Outcome{Payload: done.Control.Encode()}, fx)
 		}
+		o.Answer(fx)
 		c.delivery.EnforceLimits(now, o.Group, p)
 		c.clients.SettingApplied(now, o.Group, e, fx)
+	case state.KindDeadLetter:
+		c.clients.Moved(o.Group, done.Moved)
+		c.delivery.DeadLettered(done, fx)
+		o.Answer(fx)
+	case state.KindRedrive:
+		c.clients.Moved(o.Group, done.Moved)
+		c.delivery.Redriven(o.Group, done)
+		o.Answer(fx)
 	case state.KindControl:
 		c.delivery.Controlled(now, done, o, fx)
 		c.clients.Ended(done.Ended, fx)
@@ -145,7 +155,7 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 func (c above) Refused(kind uint8, why string, fx *step.Effects) {
 	switch kind {
 	case state.KindPublish, state.KindMembers, state.KindMembership, state.KindDelete, state.KindControl, state.KindSetting, state.KindDeadLetter,
-		state.KindSeek, state.KindTrim, state.KindRemoval:
+		state.KindRedrive, state.KindDeadLetterTopic, state.KindSeek, state.KindTrim, state.KindRemoval:
 		return
 	}
 	c.clients.RefuseWaiting(why, fx)

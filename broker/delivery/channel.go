@@ -6,7 +6,6 @@ import (
 
 	"pestle/broker/consensus"
 	"pestle/broker/index"
-	"pestle/broker/internal/policy"
 	"pestle/broker/replica"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -48,7 +47,7 @@ type Channel struct {
 	pending ledgerPending
 	oldest  oldestMessage
 
-	Policy policy.Policy // decoded from the replicated state; zero if the channel has none
+	policyState
 
 	requeues int64
 	timeouts int64
@@ -90,6 +89,7 @@ func (c *Delivery) startDelivery(ch *Channel) {
 	ch.requeuedFrom = ch.cursor
 	ch.unparked = state.Span{Lo: ch.cursor, Hi: ch.part.End()}
 	c.unparked = append(c.unparked, ch)
+	c.startRedrive(ch)
 }
 
 // stopDelivery discards a channel's delivery state when this node loses leadership. The
@@ -110,6 +110,8 @@ func (c *Delivery) stopDelivery(ch *Channel, fx *step.Effects) {
 
 func (c *Delivery) cancelDelivery(ch *Channel) {
 	c.forgetAbandoned(ch)
+	c.stopMoves(ch)
+	c.stopRedrive(ch)
 	ch.unparked = state.Span{}
 	c.Deadlines.Cancel(&ch.due)
 	c.Deadlines.Cancel(&ch.retry)
@@ -256,8 +258,11 @@ func (ch *Channel) deliveredBefore(offset uint64) uint16 {
 }
 
 // enqueue adds a message to the deferred heap if it is not eligible yet, and otherwise to
-// the ready heap.
+// the ready heap. A message that has used up its attempts goes to neither.
 func (c *Delivery) enqueue(now step.Time, ch *Channel, offset uint64, eligible int64, attempts uint16) {
+	if c.giveUp(ch, offset, attempts) {
+		return
+	}
 	if eligible > c.clock(ch).At(now) {
 		ch.deferred.push(newDeferred(eligible, offset, attempts))
 		c.setDue(ch)
@@ -427,6 +432,9 @@ func (ch *Channel) outOfLogOrder(m index.Message) bool {
 // atCursor advances the cursor to the next message that is delivered in log order, and
 // returns that message. It returns false if there is none, or if the search was interrupted.
 func (ch *Channel) atCursor() (index.Message, bool) {
+	if ch.retryingTooMany() {
+		return index.Message{}, false
+	}
 	for skipped := 0; ; skipped++ {
 		// Skip finished messages a span at a time. A new leader starts at the first
 		// unfinished message, and millions after it may be finished. Checking each of them
@@ -538,7 +546,8 @@ func (ch *Channel) Stats() step.ChannelStats {
 		Paused:        ch.State.Paused,
 		InFlight:      ch.inFlight - ch.absent.InFlight,
 		Deferred:      int64(len(ch.deferred)) + ch.absent.InFlight,
-		MessageCount:  all,
+		MessageCount:  all - int64(ch.State.Bypassed),
+		PolicyStats:   ch.policyStats(),
 		RequeueCount:  ch.requeues,
 		TimeoutCount:  ch.timeouts,
 		FinishedBelow: int64(ch.State.Floor()),
@@ -567,7 +576,7 @@ func (ch *Channel) hasDeliverable() bool {
 	if ch.ready.Len() > 0 && !ch.ready.Top().message().Corrupt {
 		return true
 	}
-	for o := ch.cursor; o < ch.part.End(); o++ {
+	for o := ch.cursor; o < ch.part.End() && !ch.retryingTooMany(); o++ {
 		if m, stored := ch.part.Messages.At(o); stored && !m.Corrupt && !ch.outOfLogOrder(m) && ch.State.Unfinished(o) {
 			return true
 		}

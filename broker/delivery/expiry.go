@@ -116,6 +116,7 @@ func (c *Delivery) Removed(done state.Applied) {
 			c.Work.Add(len(ch.deferred) / comparisonsPerWork)
 			ch.deferred.remove(offset)
 			c.setDue(ch)
+		case it.state == itemDying:
 		case it.state == itemReady:
 			ch.ready.Remove(it)
 		case it.framed:

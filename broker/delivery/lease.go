@@ -27,6 +27,7 @@ type itemState uint8
 const (
 	itemReady itemState = iota
 	itemInFlight
+	itemDying // the message has used up its attempts and waits to become a dead letter
 )
 
 // item tracks a message that the channel's cursor no longer covers: the message is in
@@ -130,7 +131,7 @@ func (c *Delivery) flushOutbox(now step.Time, cn *Consumer, fx *step.Effects) {
 		} else {
 			fx.Point(step.PointRedelivery)
 		}
-		cn.Client.Message(it.logTime, it.Attempts, it.id(), state.BodyOf(it.body, it.sum))
+		cn.Client.Message(it.logTime, it.reportedAttempts(), it.id(), state.BodyOf(it.body, it.sum))
 		cn.queued -= it.queued
 		cn.Framed += it.queued
 		cn.Delivered++
@@ -272,13 +273,17 @@ func (c *Delivery) makeReady(it *item) {
 	c.Wake(it.ch)
 }
 
-// Expire requeues the message when its lease expires. The previous holder can still finish
-// the message until it is delivered to another consumer.
+// Expire requeues the message when its lease expires. On a channel without a policy, the
+// previous holder can still finish the message until it is delivered to another consumer.
 func (it *item) Expire(now step.Time, fx *step.Effects) {
 	c := it.ch.core
 	fx.Point(step.PointLeaseExpired)
 	c.endFlight(it)
 	it.ch.timeouts++
+	if it.ch.Policy.IsSet() {
+		c.retryIn(now, it, c.countFailure(now, it, failedTimeout, 0))
+		return
+	}
 	it.eligible = c.clock(it.ch).At(now)
 	c.makeReady(it)
 }
@@ -318,24 +323,31 @@ func (c *Delivery) Finish(now step.Time, cn *Consumer, id nsq.MessageID) bool {
 	return true
 }
 
-// Requeue handles REQ: it schedules a message for redelivery in delayMS milliseconds. It
-// reports whether the message was in flight to the consumer.
+// Requeue handles REQ: it schedules a message for redelivery in delayMS milliseconds, or
+// as the channel's policy says. It reports whether the message was in flight to the consumer.
 func (c *Delivery) Requeue(now step.Time, cn *Consumer, id nsq.MessageID, delayMS int64) bool {
 	it := c.heldBy(cn, id)
 	if it == nil || it.state != itemInFlight {
 		return false
 	}
 	c.endFlight(it)
+	it.ch.requeues++
+	cn.Requeued++
+	delay := c.countFailure(now, it, failedRequeued, step.Nanos(delayMS))
+	c.witness(step.FactRequeued, it, cn, delay)
+	c.retryIn(now, it, delay)
+	return true
+}
+
+// retryIn schedules a message that has returned from its consumer for redelivery after a
+// delay, in ns.
+func (c *Delivery) retryIn(now step.Time, it *item, delay int64) {
 	it.holder = nil
 	delete(it.ch.Items, it.offset)
 	at := c.clock(it.ch).At(now)
-	it.eligible = at + min(step.Nanos(delayMS), math.MaxInt64-at)
-	it.ch.requeues++
-	cn.Requeued++
-	c.witness(step.FactRequeued, it, cn, step.Nanos(delayMS))
+	it.eligible = at + min(delay, math.MaxInt64-at)
 	c.enqueue(now, it.ch, it.offset, it.eligible, it.Attempts)
 	c.noteRequeued(now, it)
-	return true
 }
 
 // Extend handles TOUCH: it restarts the lease with the consumer's timeout, but limits the

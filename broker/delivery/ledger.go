@@ -37,6 +37,7 @@ type ledgerPending struct {
 	proposedDone [2][]state.Span
 	attempts     map[uint64]uint16
 	due          map[uint64]int64
+	failures     failures
 	timer        step.Deadline
 }
 
@@ -82,6 +83,7 @@ func (c *Delivery) noteFinished(now step.Time, it *item) {
 func (l *ledgerPending) forget(offset uint64) {
 	delete(l.attempts, offset)
 	delete(l.due, offset)
+	l.failures.forget(offset)
 }
 
 func (c *Delivery) noteRequeued(now step.Time, it *item) {
@@ -126,7 +128,7 @@ func (c *Delivery) proposeLedger(now step.Time, ch *Channel) {
 	e := state.Ledger{
 		Partition: ch.part.ID, Channel: ch.State.ID,
 		AsOf: c.clock(ch).At(now), Watermark: l.watermark, Finished: l.finished.Spans(),
-		Level: c.consensus.LevelFor(ch.group), Epoch: ch.State.Epoch, Expired: l.expired.Spans(),
+		Level: c.consensus.LevelFor(ch.group), Epoch: ch.State.Epoch, Expired: l.expired.Spans(), Failures: l.failures.takeChanged(),
 	}
 	for _, o := range slices.Sorted(maps.Keys(l.attempts)) {
 		e.Attempts = append(e.Attempts, state.Attempts{Offset: o, Count: l.attempts[o]})

@@ -2,19 +2,54 @@ package delivery
 
 import (
 	"pestle/broker/internal/policy"
+	"pestle/broker/proposal"
 	"pestle/broker/state"
+	"pestle/broker/step"
 )
+
+// policyState is the part of a Channel that carries out its policy.
+type policyState struct {
+	Policy      policy.Policy // decoded from the replicated state; zero if the channel has none
+	maxRetrying int64         // this partition's share of Policy.MaxRetrying
+	redriver    *redriver     // nil unless this node leads the channel and a redrive is running
+	mover       *mover        // nil until a message is dying
+
+	providing *proposal.Proposal // the last entry that was proposed to provide the dead-letter topic
+	pausing   *proposal.Proposal // the last entry that was proposed to pause the channel
+	deaths    []int64            // on the topic's first partition, the times of the channel's recent dead letters
+}
 
 // SettingApplied updates the node-local state after a setting of a partition, or of one of
 // its channels, has changed.
 func (c *Delivery) SettingApplied(e state.Setting) {
-	if ch := c.Channel(e.Partition, e.Channel); ch != nil && e.Name == policy.Name {
-		ch.loadPolicy()
-		c.Wake(ch)
+	ch := c.Channel(e.Partition, e.Channel)
+	if ch != nil && e.Name == policy.RedriveName {
+		c.startRedrive(ch)
+	}
+	if ch == nil || e.Name != policy.Name {
+		return
+	}
+	ch.loadPolicy()
+	ch.deaths = nil
+	c.Wake(ch)
+	if ch.leads && ch.Policy.DeadLetterTopic != "" && c.deadLetterTarget(ch) == nil {
+		c.provideTarget(ch)
 	}
 }
 
 // loadPolicy decodes the channel's policy from the replicated state.
 func (ch *Channel) loadPolicy() {
 	ch.Policy = policy.Decode(ch.core.Group(ch.group).Settings.Get(ch.part.ID, ch.State.ID, policy.Name))
+	ch.maxRetrying = ch.Policy.MaxRetrying
+	if t := ch.core.Meta.TopicOf(ch.part.ID); t != nil {
+		ch.maxRetrying = max(1, ch.maxRetrying/int64(t.Width()))
+	}
+}
+
+func (ch *Channel) policyStats() step.PolicyStats {
+	s := step.PolicyStats{DeadLetters: int64(ch.State.Dead), Redriven: int64(ch.State.Redriven), Retrying: ch.retrying()}
+	if p := ch.Policy; p.IsSet() {
+		s.Policy = &p
+	}
+	return s
 }

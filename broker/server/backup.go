@@ -86,7 +86,8 @@ func (s *Server) askPatiently(ctx context.Context, req step.Request) (step.Reply
 	for {
 		reply, err := s.ask(ctx, req)
 		switch {
-		case err == nil, reply.Code == "", reply.Code == "EXITING", reply.Code == step.CodeQuarantined, reply.Code == step.CodeUnreadable:
+		case err == nil, reply.Code == "", reply.Code == "EXITING", reply.Code == step.CodeQuarantined, reply.Code == step.CodeUnreadable,
+			reply.Code == step.CodeMovesMissed:
 			return reply, err
 		case time.Now().Before(deadline):
 		case req.Kind == step.ReqBarrier:

@@ -2,8 +2,13 @@ package server
 
 import (
 	"encoding/json"
+	"fmt"
+	"io"
 	"net/http"
+	"strconv"
+	"strings"
 
+	"pestle/broker/internal/policy"
 	"pestle/broker/step"
 )
 
@@ -44,4 +49,17 @@ func (s *Server) setting(setting string, ofChannel bool) handler {
 		reply, err := s.ask(r.Context(), req)
 		return json.RawMessage(reply.Value), err
 	}
+}
+
+// redrive handles /channel/redrive. The query parameter rate is short for a body that has only
+// that key.
+func (s *Server) redrive(r *http.Request) (any, error) {
+	if query := r.URL.Query(); query.Has("rate") && r.Method == http.MethodPost {
+		rate, err := strconv.ParseInt(query.Get("rate"), 10, 64)
+		if err != nil || r.ContentLength != 0 {
+			return nil, &httpError{http.StatusBadRequest, "INVALID_REDRIVE", "give the rate as a whole number of messages per second, either in the query or in the body"}
+		}
+		r.Body = io.NopCloser(strings.NewReader(fmt.Sprintf(`{"rate": %d}`, rate)))
+	}
+	return s.channelSetting(policy.RedriveName)(r)
 }

@@ -131,7 +131,8 @@ func (g *Group) controlChannel(p *Partition, ch *Channel, verb uint8) {
 		g.releaseUnfinished(p, finished, from, p.End())
 		ch.Attempts.Clear()
 		ch.Due.Clear()
-		clear(ch.Failures)
+		ch.Failures.Clear()
+		ch.Bypassed = 0
 	}
 }
 

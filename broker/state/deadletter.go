@@ -1,9 +1,11 @@
 package state
 
 import (
+	"bytes"
 	"encoding/binary"
 
 	"pestle/broker/codec"
+	"pestle/broker/index"
 	"pestle/broker/journal"
 )
 
@@ -19,6 +21,7 @@ type DeadLetter struct {
 	Partition, Channel uint32
 	Epoch              uint32
 	Offset             uint64
+	Published          int64  // the message's timestamp
 	Target             uint32 // ID of the partition that receives the copy
 	// Stored is the encoded dead-letter message and Sum is its checksum; see Content.Seal.
 	// Its headers say where the message came from, why it was given up and how often it
@@ -30,7 +33,7 @@ type DeadLetter struct {
 // Encode returns the payload of the entry.
 func (e DeadLetter) Encode() []byte {
 	dst := binary.LittleEndian.AppendUint64([]byte{Version2}, uint64(e.LogTime))
-	for _, n := range [...]uint64{uint64(e.Partition), uint64(e.Channel), uint64(e.Epoch), e.Offset, uint64(e.Target)} {
+	for _, n := range [...]uint64{uint64(e.Partition), uint64(e.Channel), uint64(e.Epoch), e.Offset, uint64(e.Published), uint64(e.Target)} {
 		dst = codec.AppendUint(dst, n)
 	}
 	return AppendStored(dst, e.Stored, e.Sum)
@@ -38,13 +41,44 @@ func (e DeadLetter) Encode() []byte {
 
 func decodeDeadLetter(in []byte) (DeadLetter, error) {
 	d := newDecoder2(in)
-	e := DeadLetter{LogTime: int64(d.Fixed64()), Partition: d.Uint32(), Channel: d.Uint32(), Epoch: d.Uint32(), Offset: decodeOffset(d, 0), Target: d.Uint32()}
-	copied := publish{level: Level2, entry: in}
+	e := DeadLetter{LogTime: int64(d.Fixed64()), Partition: d.Uint32(), Channel: d.Uint32(), Epoch: d.Uint32(), Offset: decodeOffset(d, 0), Published: d.Int(), Target: d.Uint32()}
+	e.Stored, e.Sum = decodeMoved(d, in, e.LogTime)
+	return e, d.End()
+}
+
+// decodeMoved reads and checks the message at the end of a dead-letter or redrive entry.
+func decodeMoved(d *codec.Decoder, entry []byte, logTime int64) (stored []byte, sum uint32) {
+	copied := publish{level: Level2, entry: entry}
 	m := copied.next(d)
 	copied.checkEnvelope(d, m)
-	checkTimestamp(d, e.LogTime)
-	e.Stored, e.Sum = m.Body, m.Sum
-	return e, d.End()
+	checkTimestamp(d, logTime)
+	return m.Body, m.Sum
+}
+
+// Move describes a message that became a dead letter or was redriven. It refers to the
+// entry's payload.
+type Move struct {
+	Partition uint32 // the partition that the message came from
+	Channel   uint32 // the channel that gave the message up, or that gets it back
+	Offset    uint64
+
+	published int64
+	redriven  bool
+	death     []Header // the headers that a redrive took off
+	stored    []byte   // the message after the move
+	sum       uint32
+}
+
+// Original returns a copy of the message as it was before the move.
+func (m *Move) Original() Copy {
+	c := Open(m.stored, m.sum)
+	if m.redriven {
+		c = c.Wrap(m.death)
+	} else {
+		c, _ = c.Unwrap()
+	}
+	stored, sum := c.Seal()
+	return Copy{index.Message{Offset: m.Offset, LogTime: m.published, Size: uint32(len(stored)), Sum: sum}, bytes.Clone(stored)}
 }
 
 // deadLetter applies a dead-letter entry, given the size and the journal position of its
@@ -62,6 +96,7 @@ func (g *Group) deadLetter(e DeadLetter, size int, where journal.Position) Appli
 	}
 	ch.Dead++
 	done := Applied{Partition: target, From: target.Next}
+	done.Moved = &Move{Partition: p.ID, Channel: ch.ID, Offset: e.Offset, published: e.Published, stored: e.Stored, sum: e.Sum}
 	g.store(target, published{Body: e.Stored, Sum: e.Sum, At: size - len(e.Stored)}, e.LogTime, where)
 	return done
 }

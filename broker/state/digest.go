@@ -1,9 +1,6 @@
 package state
 
 import (
-	"maps"
-	"slices"
-
 	"pestle/broker/codec"
 	"pestle/broker/index"
 	"pestle/broker/journal"
@@ -40,7 +37,7 @@ func (m *Metadata) Sum() uint64 {
 	}
 	for _, t := range m.Topics {
 		d.addString(t.Name)
-		d.Add(uint64(t.Partition), uint64(t.Group), uint64(len(t.Channels)))
+		d.Add(uint64(t.Partition), uint64(t.Group)|uint64(t.Added)<<32, uint64(len(t.Channels)))
 		for _, x := range t.Others {
 			d.Add(uint64(x.Partition), uint64(x.Group))
 		}
@@ -76,9 +73,9 @@ func (g *Group) Sum(read index.Reader) uint64 {
 			for o, at := range ch.Due.From(0) {
 				d.Add(o, uint64(at))
 			}
-			d.Add(uint64(ch.Epoch), ch.Expired, ch.Dead)
-			for _, o := range slices.Sorted(maps.Keys(ch.Failures)) {
-				d.Add(o, uint64(ch.Failures[o].Count), uint64(ch.Failures[o].First))
+			d.Add(uint64(ch.Epoch), ch.Expired, ch.Dead, ch.Redriven|ch.Bypassed<<32)
+			for o, x := range ch.Failures.From(0) {
+				d.Add(o, uint64(x.Count), uint64(x.First))
 			}
 		}
 		d.addHistory(p)

@@ -281,7 +281,7 @@ const (
 	RecordPages      = 38 // pages of the on-disk message index, with the exact position of each message
 )
 
-// Stamp sets the timestamp of an encoded publish or dead-letter entry to the time at which
+// Stamp sets the timestamp of an encoded entry that stores messages to the time at which
 // the leader accepted it. Other kinds of entries are left unchanged.
 func Stamp(kind uint8, payload []byte, log int64) {
 	if StoresMessages(kind) && len(payload) >= publishBody {
@@ -290,7 +290,9 @@ func Stamp(kind uint8, payload []byte, log int64) {
 }
 
 // StoresMessages reports whether entries of the given kind add messages to a partition.
-func StoresMessages(kind uint8) bool { return kind == KindPublish || kind == KindDeadLetter }
+func StoresMessages(kind uint8) bool {
+	return kind == KindPublish || kind == KindDeadLetter || kind == KindRedrive
+}
 
 // IsStamped reports whether records of the given kind carry a timestamp from their Raft
 // group's clock.
@@ -301,7 +303,7 @@ func IsStamped(kind uint8) bool {
 // StampOf returns an entry's timestamp, or 0 if it has none.
 func StampOf(kind uint8, payload []byte) int64 {
 	switch kind {
-	case KindPublish, KindDeadLetter:
+	case KindPublish, KindDeadLetter, KindRedrive:
 		if len(payload) >= publishBody {
 			return int64(binary.LittleEndian.Uint64(payload[1:]))
 		}
@@ -321,7 +323,7 @@ const MaxAddress = 255
 // publish, in ns.
 func CheckForwarded(group uint32, kind uint8, payload []byte, longest int64) error {
 	switch kind {
-	case KindLedger, KindLevel, KindDeadLetter, KindTrim:
+	case KindLedger, KindLevel, KindDeadLetter, KindRedrive, KindTrim:
 		return fmt.Errorf("entries of kind %d are not forwarded", kind)
 	}
 	return CheckEntry(group, kind, payload, longest)
@@ -376,6 +378,10 @@ func CheckEntry(group uint32, kind uint8, payload []byte, longest int64) error {
 		_, err = decodeSettingEntry(payload)
 	case KindDeadLetter:
 		_, err = decodeDeadLetter(payload)
+	case KindDeadLetterTopic:
+		_, err = decodeDeadLetterTopic(payload)
+	case KindRedrive:
+		_, err = decodeRedrive(payload)
 	case KindSeek:
 		_, err = decodeSeek(payload)
 	case KindTrim, KindRemoval:
@@ -391,5 +397,5 @@ func CheckEntry(group uint32, kind uint8, payload []byte, longest int64) error {
 
 // isMetadataKind reports whether entries of the given kind belong only in group 0.
 func isMetadataKind(kind uint8) bool {
-	return kind <= KindChannelLeave || kind == KindMembers || kind == KindMembership || kind == KindDelete || kind == KindLevel
+	return kind <= KindChannelLeave || kind == KindMembers || kind == KindMembership || kind == KindDelete || kind == KindLevel || kind == KindDeadLetterTopic
 }

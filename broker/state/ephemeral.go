@@ -58,4 +58,7 @@ func (m *Metadata) removeTopic(t *Topic) {
 	i, _ := m.findTopic(t.Partition)
 	m.Topics = RemoveAt(m.Topics, i)
 	delete(m.ByName, t.Name)
+	for _, x := range t.addedPartitions() {
+		delete(m.addedTo, x.Partition)
+	}
 }

@@ -103,7 +103,7 @@ func (g *Group) applyLedger(e Ledger) (Applied, error) {
 		g.Anomaly = fmt.Sprintf("ledger entry of channel %d, partition %d: %s", e.Channel, e.Partition, stale)
 	}
 	ch.Watermark, ch.AsOf = max(ch.Watermark, e.Watermark), max(ch.AsOf, e.AsOf)
-	g.work.Add(len(e.Attempts) + len(e.Due) + len(e.Finished))
+	g.work.Add(len(e.Attempts) + len(e.Due) + len(e.Failures) + len(e.Finished))
 	for _, x := range e.Attempts {
 		if ch.Unfinished(x.Offset) {
 			ch.Attempts.Set(x.Offset, x.Count)
@@ -116,7 +116,7 @@ func (g *Group) applyLedger(e Ledger) (Applied, error) {
 	}
 	for _, x := range e.Failures {
 		if ch.Unfinished(x.Offset) {
-			ch.setFailures(x)
+			ch.Failures.Set(x.Offset, x)
 		}
 	}
 	for _, s := range e.Finished {
@@ -148,13 +148,6 @@ func (e Ledger) end() uint64 {
 	return end
 }
 
-func (ch *Channel) setFailures(x Failures) {
-	if ch.Failures == nil {
-		ch.Failures = map[uint64]Failures{}
-	}
-	ch.Failures[x.Offset] = x
-}
-
 // finish marks the unfinished offsets in s as finished, and returns their number.
 func (g *Group) finish(p *Partition, ch *Channel, s Span) (n uint64) {
 	for lo := ch.Finished.Next(max(s.Lo, ch.Start)); lo < s.Hi; lo = ch.Finished.Next(lo) {
@@ -162,9 +155,7 @@ func (g *Group) finish(p *Partition, ch *Channel, s Span) (n uint64) {
 		ch.Finished.Add(Span{lo, hi})
 		ch.Attempts.Delete(Span{lo, hi})
 		ch.Due.Delete(Span{lo, hi})
-		for o := lo; o < hi && len(ch.Failures) > 0; o++ {
-			delete(ch.Failures, o)
-		}
+		ch.Failures.Delete(Span{lo, hi})
 		g.release(p, lo, hi)
 		if n += hi - lo; hi == s.Hi {
 			break

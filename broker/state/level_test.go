@@ -66,7 +66,9 @@ func level2Entries() []struct {
 		{KindTopicCreate, PartitionedCreate{"p", []uint32{1, 2}}, "05 0170 02 01 02"},
 		{KindSetting, Setting{1, 1, "n", []byte("v"), 3}, "05 01 01 016e 0176 03"},
 		{KindSeek, Seek{1, 1, 0, 300}, "05 01 01 00 ac02"},
-		{KindDeadLetter, DeadLetter{5, 1, 1, 0, 2, 2, stored, sum}, "05 0500000000000000 01 01 00 02 02 05 a4f6f2a9 f501016b76"},
+		{KindDeadLetter, DeadLetter{5, 1, 1, 0, 2, 3, 2, stored, sum}, "05 0500000000000000 01 01 00 02 03 02 05 a4f6f2a9 f501016b76"},
+		{KindRedrive, Redrive{5, 2, 0, 3, []Header{{Name: []byte("n"), Value: []byte("v")}}, 1, 1, stored, sum}, "05 0500000000000000 02 00 03 01 01 01 016e 0176 05 a4f6f2a9 f501016b76"},
+		{KindDeadLetterTopic, DeadLetterTopic{1, 2}, "05 01 02"},
 		{KindPublish, runsOf{{Run{}, plain("a")}, {Run{Delay: 300, Sequence: Sequence{"p", 1, 7}}, []Content{keyed("k", "v")}}},
 			"05 0500000000000000 01  00 01 01 3043d0c1 61  03 ac02 0170 01 07 01 05 a4f6f2a9 f501016b76"},
 		{KindLedger, Ledger{Level: Level2, Partition: 1, Channel: 1, AsOf: 9, Watermark: 3, Failures: []Failures{{1, 2, 8}}, Expired: []Span{{2, 3}}},
@@ -204,7 +206,7 @@ func TestDeadLetterMovesAMessageOnce(t *testing.T) {
 	f.wantWaiting(1, "134")
 	ch, dead := f.Partition(1).Channel(1), f.Partition(2)
 	m, _ := dead.Messages.At(0)
-	if dead.Next != 1 || dead.Bytes != 1 || !m.Matches(e.Encode()[m.Where.Offset:]) || ch.Dead != 1 || ch.Expired != 1 || len(ch.Failures) != 0 {
+	if dead.Next != 1 || dead.Bytes != 1 || !m.Matches(e.Encode()[m.Where.Offset:]) || ch.Dead != 1 || ch.Expired != 1 || ch.Failures.Len() != 0 {
 		t.Errorf("channel %+v, target %+v, message %+v", ch, dead, m)
 	}
 }

@@ -18,6 +18,7 @@ type Metadata struct {
 	channels   uint32   // last ID allocated to a channel or to a node's registration on an ephemeral one; IDs start at 1
 	Topics     []*Topic // sorted by Partition
 	ByName     map[string]*Topic
+	addedTo    map[uint32]*Topic // the topics of the partitions that were added for dead letters, by partition ID
 	Settings   Settings
 	// Changed describes the entry that was applied last. It is not replicated.
 	Changed Change
@@ -107,6 +108,7 @@ type Topic struct {
 	Partition  uint32            // ID of the first partition, which also identifies the topic
 	Group      uint32            // ID of the data group that holds the first partition
 	Others     []Placement       // the topic's other partitions; always empty at feature level 1
+	Added      int               // number of partitions at the end of Others that were added for dead letters
 	Channels   []ChannelInfo     // sorted by ID
 	channelIDs map[string]uint32 // by channel name
 	turn       uint32            // number of the partition for this node's next publish without a key; not replicated
@@ -173,10 +175,10 @@ func (m *Metadata) TopicOf(partition uint32) *Topic {
 	switch {
 	case first:
 		return m.Topics[i]
-	case i > 0 && m.Topics[i-1].Owns(partition): // a topic's partitions have consecutive IDs
+	case i > 0 && m.Topics[i-1].Owns(partition): // a topic's partitions have consecutive IDs, unless they were added later
 		return m.Topics[i-1]
 	}
-	return nil
+	return m.addedTo[partition]
 }
 
 // Has reports whether the topic has a channel with the given ID.
@@ -272,6 +274,8 @@ func (m *Metadata) apply(kind uint8, payload []byte) (string, error) {
 		}
 		m.Level = max(m.Level, e.Level)
 		return "", nil
+	case KindDeadLetterTopic:
+		return m.applyDeadLetterTopic(payload)
 	case KindSetting:
 		e, err := decodeSettingEntry(payload)
 		if err != nil {

@@ -93,11 +93,13 @@ type Channel struct {
 	Due ByOffset[int64]
 
 	// The remaining fields stay zero at feature level 1.
-	Epoch    uint32              // number of times that the channel was repositioned by a Seek entry
-	Failures map[uint64]Failures // failures of unfinished messages, by offset
-	Expired  uint64              // number of finished messages that expired
-	Removed  uint64              // number of finished messages that were cancelled or deleted by ID
-	Dead     uint64              // number of finished messages that became dead letters
+	Epoch    uint32             // number of times that the channel was repositioned by a Seek entry
+	Failures ByOffset[Failures] // failures of unfinished messages, by offset
+	Expired  uint64             // number of finished messages that expired
+	Removed  uint64             // number of finished messages that were cancelled or deleted by ID
+	Dead     uint64             // number of finished messages that became dead letters
+	Redriven uint64             // number of dead letters that have returned
+	Bypassed uint64             // number of finished offsets from Start on whose messages were redriven for another channel
 
 	rank uint64 // increases with the channel's position in Partition.Channels; not replicated
 }
@@ -175,6 +177,7 @@ type Applied struct {
 	Opened    *Channel   // the channel that the entry opened, if any
 	Closed    []*Channel // the channels that the entry removed
 	Affected  []*Channel // the channels that the entry repositioned or removed a message from
+	Moved     *Move      // the message that a dead-letter or redrive entry took from its place, if any
 	Ended     Deletion   // the deletion that the entry completes, or zero
 	Control   Control    // what the copy of a setting has done to the partition, or zero
 }
@@ -248,6 +251,8 @@ func (g *Group) apply(kind uint8, payload []byte, where journal.Position) (Appli
 			return Applied{}, fmt.Errorf("dead-letter entry: %w", err)
 		}
 		return g.deadLetter(e, len(payload), where), nil
+	case KindRedrive:
+		return g.redrive(payload, where)
 	case KindSeek:
 		e, err := decodeSeek(payload)
 		if err != nil {

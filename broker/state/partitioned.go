@@ -71,10 +71,9 @@ func (m *Metadata) partitionsLeft() uint32 {
 	return MaxPartition - min(m.Partitions, MaxPartition)
 }
 
-// Owns reports whether the partition with the given ID is one of the topic's. A topic's
-// partitions have consecutive IDs.
+// Owns reports whether the partition with the given ID is one of the topic's.
 func (t *Topic) Owns(partition uint32) bool {
-	return partition >= t.Partition && partition-t.Partition < uint32(t.Width())
+	return t.NumberOf(partition) >= 0
 }
 
 // Width returns the number of the topic's partitions.
@@ -89,8 +88,18 @@ func (t *Topic) At(number int) Placement {
 	return t.Others[number-1]
 }
 
-// NumberOf returns the number, within the topic, of the partition with the given ID.
-func (t *Topic) NumberOf(partition uint32) int { return int(partition - t.Partition) }
+// NumberOf returns the number, within the topic, of the partition with the given ID, or -1
+// if the topic has no such partition. The partitions that the topic was created with have
+// consecutive IDs.
+func (t *Topic) NumberOf(partition uint32) int {
+	if partition >= t.Partition && partition-t.Partition < uint32(t.PublishWidth()) {
+		return int(partition - t.Partition)
+	}
+	if i := slices.IndexFunc(t.addedPartitions(), func(x Placement) bool { return x.Partition == partition }); i >= 0 {
+		return t.PublishWidth() + i
+	}
+	return -1
+}
 
 // Placements yields the topic's partitions with their numbers.
 func (t *Topic) Placements(yield func(number int, x Placement) bool) {

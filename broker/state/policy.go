@@ -1,8 +1,10 @@
 package state
 
 import (
+	"fmt"
 	"slices"
 
+	"pestle/broker/codec"
 	"pestle/broker/internal/policy"
 )
 
@@ -35,9 +37,144 @@ func (m *Metadata) DeadLetterLoop(t *Topic, name string) []string {
 	return nil
 }
 
-// admitPolicy reports whether the entry that sets a channel's policy takes effect. The node
-// that proposed it has looked for loops too, but two concurrent entries can form one.
+// admitPolicy reports whether the entry that sets a channel's policy takes effect, and if so
+// provides its dead-letter topic. The node that proposed the entry has looked for loops too,
+// but two concurrent entries can form one.
 func (m *Metadata) admitPolicy(e Setting) bool {
 	t, name := m.TopicOf(e.Partition), policy.Decode(e.Value).DeadLetterTopic
-	return t == nil || name == "" || m.DeadLetterLoop(t, name) == nil
+	if t == nil || name == "" {
+		return true
+	}
+	if m.DeadLetterLoop(t, name) != nil {
+		return false
+	}
+	m.provideDeadLetterTopic(t, name)
+	return true
+}
+
+// KindDeadLetterTopic is the kind of a DeadLetterTopic entry.
+const KindDeadLetterTopic = 20
+
+// DeadLetterTopic is the metadata entry that provides the dead-letter topic of a channel's
+// policy again. That is necessary if the topic was deleted, or the channel's own topic has
+// gained a partition. The entry needs feature level 2.
+type DeadLetterTopic struct{ Partition, Channel uint32 }
+
+// Encode returns the payload of the entry.
+func (e DeadLetterTopic) Encode() []byte {
+	return appendUints([]byte{Version2}, uint64(e.Partition), uint64(e.Channel))
+}
+
+func decodeDeadLetterTopic(in []byte) (DeadLetterTopic, error) {
+	d := newDecoder2(in)
+	e := DeadLetterTopic{d.Uint32(), d.Uint32()}
+	return e, d.End()
+}
+
+// applyDeadLetterTopic applies a DeadLetterTopic entry and returns the name of the topic.
+func (m *Metadata) applyDeadLetterTopic(payload []byte) (string, error) {
+	e, err := decodeDeadLetterTopic(payload)
+	if err != nil {
+		return "", fmt.Errorf("dead-letter-topic entry: %w", err)
+	}
+	t := m.TopicOf(e.Partition)
+	if t == nil {
+		return "", nil
+	}
+	name := policy.Decode(m.Settings.Get(t.Partition, e.Channel, policy.Name)).DeadLetterTopic
+	if name != "" {
+		m.provideDeadLetterTopic(t, name)
+	}
+	return name, nil
+}
+
+// provideDeadLetterTopic creates the named topic if necessary, and adds a partition to it in
+// each group of the source in which it has none. A message can move atomically only within a
+// group.
+func (m *Metadata) provideDeadLetterTopic(source *Topic, name string) {
+	m.createPartitioned(PartitionedCreate{name, []uint32{source.Group}})
+	t := m.ByName[name]
+	if t == nil {
+		return // no partition ID is left
+	}
+	var covered [MaxGroups + 1]bool
+	for _, x := range t.Placements {
+		covered[x.Group] = true
+	}
+	m.work.Add(t.Width() + source.Width())
+	for _, x := range source.Placements {
+		for !covered[x.Group] && !m.Full() {
+			if m.Partitions++; !t.sharesMessageIDs(m.Partitions) {
+				m.addPartition(t, Placement{m.Partitions, x.Group})
+				covered[x.Group] = true
+			}
+		}
+	}
+}
+
+// sharesMessageIDs reports whether the messages of a partition with the given ID would have
+// the same IDs as those of one of the topic's partitions.
+func (t *Topic) sharesMessageIDs(partition uint32) bool {
+	_, exists := t.NumberOfMessage(uint64(partition) << 44)
+	return exists
+}
+
+func (m *Metadata) addPartition(t *Topic, x Placement) {
+	if m.addedTo == nil {
+		m.addedTo = map[uint32]*Topic{}
+	}
+	t.Others, t.Added, m.addedTo[x.Partition] = append(t.Others, x), t.Added+1, t
+}
+
+// PublishWidth returns the number of partitions that the topic was created with. Publishes
+// go only to these, so that a key's partition never changes. The others were added for dead
+// letters.
+func (t *Topic) PublishWidth() int { return t.Width() - t.Added }
+
+// addedPartitions returns the partitions that were added for dead letters.
+func (t *Topic) addedPartitions() []Placement { return t.Others[len(t.Others)-t.Added:] }
+
+// NumberOfMessage returns the number of the partition that holds the message with the given
+// ID, and whether the topic has such a partition.
+func (t *Topic) NumberOfMessage(id uint64) (number int, exists bool) {
+	low := uint32(id >> 44)
+	if n := int((low - t.Partition) & MaxPartition); n < t.PublishWidth() {
+		return n, true
+	}
+	i := slices.IndexFunc(t.addedPartitions(), func(x Placement) bool { return x.Partition&MaxPartition == low })
+	return t.PublishWidth() + i, i >= 0
+}
+
+// FirstIn returns the topic's first partition in a group, and whether it has one there. That
+// partition receives the group's dead letters.
+func (t *Topic) FirstIn(group uint32) (Placement, bool) {
+	for _, x := range t.Placements {
+		if x.Group == group {
+			return x, true
+		}
+	}
+	return Placement{}, false
+}
+
+// tagAddedPartitions marks the section of the metadata's checkpoint that lists the partitions
+// that were added for dead letters. Its records are like those of tagPartitions.
+const tagAddedPartitions = 8
+
+func (m *Metadata) addedPartitionsSection() section {
+	var dst []byte
+	for _, t := range m.Topics {
+		for _, x := range t.addedPartitions() {
+			dst = appendUints(dst, uint64(t.Partition), uint64(x.Partition), uint64(x.Group))
+		}
+	}
+	return section{tagAddedPartitions, dst}
+}
+
+func (m *Metadata) loadAddedPartition(d *codec.Decoder) {
+	first, x := d.Uint32(), Placement{d.Uint32(), d.Uint32()}
+	if i, exists := m.findTopic(first); exists && x.Group <= MaxGroups {
+		m.addPartition(m.Topics[i], x)
+	} else {
+		d.Fail(fmt.Errorf("no topic starts with partition %d, or there is no data group %d", first, x.Group))
+	}
 }

@@ -2,7 +2,6 @@ package state
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 )
 
@@ -105,11 +104,7 @@ func (p *Partition) Discard(spans []Span, level Level) {
 			ch.Finished.include(Span{max(s.Lo, ch.Start), s.Hi})
 			ch.Attempts.Delete(s)
 			ch.Due.Delete(s)
-		}
-		for _, offset := range slices.Sorted(maps.Keys(ch.Failures)) {
-			if !ch.Unfinished(offset) {
-				delete(ch.Failures, offset)
-			}
+			ch.Failures.Delete(s)
 		}
 	}
 }

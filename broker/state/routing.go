@@ -52,6 +52,3 @@ func (m *Metadata) HasRoomFor(n int) bool { return uint32(n) <= m.partitionsLeft
 // PositionOf returns the number from which a message's ID is made: the low 20 bits of its
 // partition's ID, and 44 bits of offset.
 func PositionOf(partition uint32, offset uint64) uint64 { return uint64(partition)<<44 | offset }
-
-// PublishWidth returns the number of partitions over which publishes are spread.
-func (t *Topic) PublishWidth() int { return t.Width() }

@@ -55,6 +55,16 @@ func Additions(kind uint8, payload []byte, where journal.Position) (partition ui
 			}
 			return e.Partition, list
 		}
+	case KindDeadLetter:
+		if e, err := decodeDeadLetter(payload); err == nil {
+			add(published{Body: e.Stored, Sum: e.Sum, At: len(payload) - len(e.Stored)}, e.LogTime)
+			return e.Target, list
+		}
+	case KindRedrive:
+		if e, err := decodeRedrive(payload); err == nil {
+			add(published{Body: e.Stored, Sum: e.Sum, At: len(payload) - len(e.Stored)}, e.LogTime)
+			return e.Target, list
+		}
 	case KindChannelOpen:
 		if e, err := decodeChannelOpen(payload); err == nil {
 			return e.Partition, nil

@@ -2,7 +2,6 @@ package state
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"pestle/broker/codec"
@@ -24,7 +23,7 @@ const (
 	tagPartitions = 3
 	// tagChannels marks the section with extra state per channel. Only the Raft groups that
 	// store messages have it. A record holds a partition, a channel, the channel's epoch,
-	// its totals of expired and dead-lettered messages, and its failure counts.
+	// its totals of expired, dead, redriven and bypassed messages, and its failure counts.
 	tagChannels = 4
 	// tagProducers marks the section with each producer's last publish to a partition. Only
 	// the Raft groups that store messages have it. A record holds the partition and that
@@ -113,14 +112,18 @@ func appendUints(dst []byte, list ...uint64) []byte {
 func (m *Metadata) sections() []section {
 	var partitions []byte
 	for _, t := range m.Topics {
-		for _, x := range t.Others {
+		for _, x := range t.Others[:t.PublishWidth()-1] {
 			partitions = appendUints(partitions, uint64(t.Partition), uint64(x.Partition), uint64(x.Group))
 		}
 	}
-	return []section{{tagPartitions, partitions}}
+	return []section{{tagPartitions, partitions}, m.addedPartitionsSection()}
 }
 
 func (m *Metadata) loadRecord(tag uint64, d *codec.Decoder) (known bool) {
+	if tag == tagAddedPartitions {
+		m.loadAddedPartition(d)
+		return true
+	}
 	if tag != tagPartitions {
 		return false
 	}
@@ -137,14 +140,14 @@ func (g *Group) sections() []section {
 	var channels, producers []byte
 	for _, p := range g.Partitions {
 		for _, ch := range p.Channels {
-			if ch.Epoch == 0 && ch.Expired == 0 && ch.Dead == 0 && len(ch.Failures) == 0 {
+			if ch.Epoch == 0 && ch.Expired == 0 && ch.Dead == 0 && ch.Redriven == 0 && ch.Bypassed == 0 && ch.Failures.Len() == 0 {
 				continue
 			}
-			var failures []Failures
-			for _, o := range slices.Sorted(maps.Keys(ch.Failures)) {
-				failures = append(failures, ch.Failures[o])
-			}
-			channels = appendFailures(appendUints(channels, uint64(p.ID), uint64(ch.ID), uint64(ch.Epoch), ch.Expired, ch.Dead), failures)
+			g.work.Add(ch.Failures.Len() / valuesPerWork)
+			channels = appendUints(channels, uint64(p.ID), uint64(ch.ID), uint64(ch.Epoch), ch.Expired, ch.Dead, ch.Redriven, ch.Bypassed)
+			channels = ch.Failures.encode(channels, 11, func(dst []byte, x Failures) []byte {
+				return codec.AppendInt(codec.AppendUint(dst, uint64(x.Count)), x.First)
+			})
 		}
 		for _, x := range p.producers.sorted() {
 			producers = appendUints(x.append(codec.AppendUint(producers, uint64(p.ID))), x.count, x.offset, uint64(x.logTime))
@@ -181,9 +184,9 @@ func (g *Group) loadRecord(tag uint64, d *codec.Decoder) (known bool) {
 		d.Fail(fmt.Errorf("channel %d does not exist", id))
 		return true
 	}
-	ch.Epoch, ch.Expired, ch.Dead = d.Uint32(), d.Uint(), d.Uint()
+	ch.Epoch, ch.Expired, ch.Dead, ch.Redriven, ch.Bypassed = d.Uint32(), d.Uint(), d.Uint(), d.Uint(), d.Uint()
 	for _, x := range decodeFailures(d) {
-		ch.setFailures(x)
+		ch.Failures.Set(x.Offset, x)
 	}
 	return true
 }

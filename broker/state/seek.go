@@ -41,7 +41,8 @@ func (g *Group) seek(e Seek) Applied {
 	ch.Start, ch.Watermark, ch.Finished = start, start, discarded
 	ch.Attempts.Clear()
 	ch.Due.Clear()
-	clear(ch.Failures)
+	ch.Failures.Clear()
+	ch.Bypassed = 0
 	g.release(p, floor, start)
 	return Applied{Partition: p, From: start, Affected: []*Channel{ch}}
 }

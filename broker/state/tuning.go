@@ -24,6 +24,7 @@ func (g *Group) tuning() Tuning {
 // tune sets the block sizes of the channel's sets.
 func (ch *Channel) tune(t Tuning) {
 	ch.Finished.block, ch.Attempts.block, ch.Due.block = t.BlockSpans, t.BlockValues, t.BlockValues
+	ch.Failures.block = t.BlockValues
 }
 
 // SkipIDs marks the given numbers of partition and channel IDs as used. It must be called

@@ -1,7 +1,7 @@
 package step
 
-// The requests that together take a backup. They write only no-op log entries, and the node
-// keeps no state between them.
+// The requests that together take a backup. They write only no-op log entries. Between them,
+// the node keeps only the messages that are moved to or from a dead-letter topic.
 const (
 	// ReqBarrier succeeds once this node has applied every entry that a group had committed
 	// when the request arrived. It needs a majority.
@@ -15,6 +15,7 @@ const (
 // The error codes of the backup requests that are not worth a retry.
 const (
 	CodeQuarantined = "QUARANTINED"
+	CodeMovesMissed = "MOVED_MESSAGES_MISSED"
 	CodeUnreadable  = "MESSAGE_UNREADABLE"
 )
 
@@ -33,6 +34,7 @@ type Checkpoint struct {
 
 	// The remaining fields are set only for the metadata group.
 	Groups uint32 // Number of data groups.
+	Backup uint64 // A new value for Request.Backup. Asking for the metadata with that value ends the backup.
 	Node   uint64 // ID of the node that responded.
 }
 

@@ -215,6 +215,7 @@ type Request struct {
 
 	Setting string // Name of the setting for ReqGet, ReqSet and ReqUnset.
 	Value   []byte // JSON value for ReqSet.
+	Backup  uint64 // Identifies the backup that a ReqCheckpoint or ReqCopy belongs to; see Checkpoint.Backup.
 }
 
 // Reply is the response to a Request.
@@ -366,6 +367,7 @@ type ChannelStats struct {
 	TimeoutCount  int64
 	FinishedBelow int64 // Ack floor: every offset below this one is finished.
 	Clients       []ClientStats
+	PolicyStats
 }
 
 // ClientStats describes one connection.

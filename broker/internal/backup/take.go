@@ -26,6 +26,11 @@ func Take(ask Ask, origin Origin, out io.Writer) error {
 	if err != nil {
 		return err
 	}
+	askNode := ask
+	ask = func(r step.Request) (step.Reply, error) {
+		r.Backup = meta.Backup
+		return askNode(r)
+	}
 	var groups []*step.Checkpoint
 	for id := range meta.Groups {
 		g, err := checkpoint(ask, id+1)

@@ -1,0 +1,88 @@
+package policy
+
+import (
+	"bytes"
+	"errors"
+
+	"pestle/broker/codec"
+	"pestle/broker/internal/setting"
+	"pestle/broker/nsq"
+)
+
+// The names of the channel settings that describe a redrive. Users set the first. The second
+// exists only in data groups, and is written by their leaders.
+const (
+	RedriveName  = "redrive"
+	ProgressName = "redrive.progress"
+)
+
+// Redrive is a request to return a channel's dead letters to it. The zero value stands for
+// none.
+type Redrive struct {
+	From string // the topic that holds the dead letters
+	Rate int64  // messages per second, over all partitions
+}
+
+// The default and the highest rate of a redrive, in messages per second.
+const (
+	defaultRate = 100
+	maxRate     = 1_000_000
+)
+
+// ParseRedrive reads the JSON form of a redrive, which may be empty. The first argument is
+// the dead-letter topic of the channel's policy, if it has one.
+func ParseRedrive(deadLetterTopic string, body []byte) (Redrive, error) {
+	r := Redrive{From: deadLetterTopic, Rate: defaultRate}
+	if len(bytes.TrimSpace(body)) > 0 {
+		_, err := setting.Read(body, setting.Int("rate", &r.Rate, 1, maxRate), setting.String("from", &r.From, "a topic name", nsq.ValidName))
+		if err != nil {
+			return Redrive{}, err
+		}
+	}
+	if r.From == "" {
+		return Redrive{}, errors.New(`the channel has no dead-letter topic; name the topic that holds its dead letters with "from"`)
+	}
+	return r, nil
+}
+
+// Encode returns the binary form of the redrive.
+func (r Redrive) Encode() []byte { return codec.AppendWord(codec.AppendInt(nil, r.Rate), r.From) }
+
+// DecodeRedrive reads the output of Redrive.Encode. It returns the zero value for anything
+// else.
+func DecodeRedrive(value []byte) Redrive {
+	d := codec.Decoder{In: value}
+	if r := (Redrive{Rate: d.Int(), From: d.Word()}); d.End() == nil && r.Rate > 0 {
+		return r
+	}
+	return Redrive{}
+}
+
+// Progress is the state of a redrive on one partition.
+type Progress struct {
+	Revision uint64 // revision of the redrive's setting
+	// The redrive takes the dead letters below the offset End of the partition Source. Later
+	// ones are left alone, because a message that still fails would come back forever.
+	Source uint32
+	End    uint64
+	Base   uint64 // the channel's total of redriven messages at the start
+	Done   bool
+}
+
+// Encode returns the binary form of the progress.
+func (p Progress) Encode() (dst []byte) {
+	for _, n := range [...]uint64{p.Revision, uint64(p.Source), p.End, p.Base, codec.Bit(p.Done)} {
+		dst = codec.AppendUint(dst, n)
+	}
+	return dst
+}
+
+// DecodeProgress reads the output of Progress.Encode. It returns the zero value for anything
+// else.
+func DecodeProgress(value []byte) Progress {
+	d := codec.Decoder{In: value}
+	if p := (Progress{d.Uint(), d.Uint32(), d.Uint(), d.Uint(), d.Uint() != 0}); d.End() == nil {
+		return p
+	}
+	return Progress{}
+}

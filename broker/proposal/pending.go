@@ -1,0 +1,7 @@
+package proposal
+
+// Has reports whether the proposal with the given ID (Proposal.Ticket) is still pending.
+func (o *List) Has(ticket uint64) bool {
+	_, found := o.find(ticket)
+	return found
+}

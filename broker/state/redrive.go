@@ -1,0 +1,86 @@
+package state
+
+import (
+	"encoding/binary"
+	"fmt"
+
+	"pestle/broker/codec"
+	"pestle/broker/journal"
+)
+
+// KindRedrive is the kind of a Redrive entry.
+const KindRedrive = 21
+
+// Redrive is the log entry that moves a dead letter back to the channel that gave it up. It
+// atomically removes the dead letter from its partition and appends the original message to
+// the channel's partition, where the other channels treat it as finished. It needs feature
+// level 2.
+//
+// It has no effect if the dead letter or the channel is gone, or if the channel's partition
+// is paused or has no room.
+type Redrive struct {
+	LogTime         int64 // timestamp, which the leader fills in
+	Partition       uint32
+	Offset          uint64
+	Published       int64    // the dead letter's timestamp
+	Death           []Header // the headers that were taken off the dead letter
+	Target, Channel uint32   // IDs of the partition and the channel that receive the message
+	Stored          []byte   // the encoded message; see Content.Seal
+	Sum             uint32
+}
+
+// Encode returns the payload of the entry.
+func (e Redrive) Encode() []byte {
+	dst := binary.LittleEndian.AppendUint64([]byte{Version2}, uint64(e.LogTime))
+	dst = appendUints(dst, uint64(e.Partition), e.Offset, uint64(e.Published), uint64(e.Target), uint64(e.Channel), uint64(len(e.Death)))
+	for _, h := range e.Death {
+		dst = codec.AppendBytes(codec.AppendBytes(dst, h.Name), h.Value)
+	}
+	return AppendStored(dst, e.Stored, e.Sum)
+}
+
+func decodeRedrive(in []byte) (Redrive, error) {
+	d := newDecoder2(in)
+	e := Redrive{LogTime: int64(d.Fixed64()), Partition: d.Uint32(), Offset: decodeOffset(d, 0), Published: d.Int(), Target: d.Uint32(), Channel: d.Uint32()}
+	for range d.Count(2) {
+		e.Death = append(e.Death, Header{Name: d.Bytes(), Value: d.Bytes()})
+	}
+	e.Stored, e.Sum = decodeMoved(d, in, e.LogTime)
+	return e, d.End()
+}
+
+// redrive applies a Redrive entry. The result's Partition is the one that received the
+// message, and Affected lists the channels that lost the dead letter.
+func (g *Group) redrive(payload []byte, where journal.Position) (Applied, error) {
+	e, err := decodeRedrive(payload)
+	if err != nil {
+		return Applied{}, fmt.Errorf("redrive entry: %w", err)
+	}
+	g.LogTime = max(g.LogTime, e.LogTime)
+	p, target := g.Partition(e.Partition), g.Partition(e.Target)
+	if p == nil || target == nil || p == target || e.Offset >= p.End() || !p.Needs(e.Offset) || !target.TakesRedrive() || target.Channel(e.Channel) == nil {
+		return Applied{}, nil
+	}
+	done := Applied{
+		Partition: target, From: target.Next, Affected: g.removeMessage(p, e.Offset),
+		Moved: &Move{Partition: p.ID, Channel: e.Channel, Offset: e.Offset, published: e.Published, redriven: true, death: e.Death, stored: e.Stored, sum: e.Sum},
+	}
+	g.store(target, published{Body: e.Stored, Sum: e.Sum, At: len(payload) - len(e.Stored)}, e.LogTime, where)
+	s := Span{done.From, target.Next}
+	if target.nextKept(s.Lo) == s.Lo {
+		target.gaps.Add(s) // a replay has the original, and must not deliver the copy as well
+	}
+	g.work.Add(len(target.Channels))
+	for _, ch := range target.Channels {
+		if ch.ID == e.Channel {
+			ch.Redriven++
+		} else {
+			ch.Finished.Add(s)
+			ch.Bypassed++
+		}
+	}
+	return done, nil
+}
+
+// TakesRedrive reports whether a dead letter can return to the partition now.
+func (p *Partition) TakesRedrive() bool { return !p.Paused && p.Next < MaxOffset && p.room() > 0 }
