@@ -44,6 +44,11 @@ const finishFlushBound = 20_000_000
 //     the proof. That broker is a later leader and had the finish whenever it sent the
 //     redelivery.
 //
+// Where any broker delivers, one connection outlives several leaders. A finish then gets no
+// proof if the leader changed while it was being proven, or if a fault may have kept it from
+// the leader. A redelivery may also come from the previous leader if the proof closely
+// followed an election.
+//
 // A clock fault on the broker stretches finishFlushBound, so counting restarts when the
 // fault ends.
 //
@@ -61,6 +66,8 @@ type ackFinality struct {
 	beforeFailover int64
 	// Number of exits of brokers that had delivered messages.
 	downs int64
+	// Time of the latest election that beforeFailover takes into account.
+	electedAt int64
 }
 
 // finishTracker tracks the FINs sent on one connection until later deliveries prove that
@@ -107,6 +114,9 @@ func (p *ackFinality) consumed(m *message, d *delivery, s *stream, conn *connect
 	if !conn.hasDelivered && p.anyDelivered(func(i int) bool { return !maybeSameBroker(i, conn.broker) }) {
 		p.beforeFailover = p.proven // Another broker has taken over.
 	}
+	if n := len(p.leadership.elections); n > 0 && p.electedAt != p.leadership.elections[n-1] {
+		p.electedAt, p.beforeFailover = p.leadership.elections[n-1], p.proven
+	}
 	p.delivers = grown(p.delivers, conn.broker)
 	p.delivers[conn.broker] = true
 	original := m.positions[0] == d.position
@@ -144,7 +154,8 @@ func (p *ackFinality) checkRedelivery(m *message, d *delivery, s *stream, conn *
 	switch {
 	case d.certainty == durable, conn.newest >= a.final, conn.broker == a.finalBy && conn.openedAt >= a.final:
 		p.add(violation)
-	case !maybeSameBroker(conn.broker, a.finalBy) && len(conn.suspects) < MaxViolations:
+	case p.leadership.electedBetween(a.final-staleLeadership, a.final):
+	case (p.leadership.electedSince(a.final) || !p.leadership.relays() && !maybeSameBroker(conn.broker, a.finalBy)) && len(conn.suspects) < MaxViolations:
 		conn.suspects = append(conn.suspects, suspectRedelivery{since: a.final, violation: violation})
 	}
 }
@@ -190,7 +201,7 @@ func (p *ackFinality) finished(s *stream, by *consumer, conn *connection, e *his
 // committed too.
 func (p *ackFinality) proveEarlierFinishes(conn *connection, sent int64) {
 	a := &conn.finishTracker
-	if p.disruptions.since(conn.broker, sent-finishFlushBound, badClock) {
+	if p.sourceDisrupted(conn.broker, sent-finishFlushBound, badClock) {
 		return
 	}
 	a.latest = max(a.latest, sent)
@@ -201,12 +212,22 @@ func (p *ackFinality) proveEarlierFinishes(conn *connection, sent int64) {
 	for _, f := range a.served {
 		if f.servedAt+finishFlushBound > a.round {
 			kept = append(kept, f)
-		} else {
+		} else if p.reachedLeader(f, conn) {
 			p.prove(f.id.producer.open[f.id.counter], f.stream, conn.broker)
 		}
 	}
 	a.served = kept
 	a.round, a.roundAt = a.latest, p.now
+}
+
+// reachedLeader reports whether the leader that delivered a message must have received its
+// FIN, and must have sent the later deliveries too.
+func (p *ackFinality) reachedLeader(f finish, conn *connection) bool {
+	l := &p.leadership
+	if l.electedSince(max(f.attempted, f.servedAt-staleLeadership)) {
+		return false
+	}
+	return !l.relayedBy(conn.broker) || !p.sourceDisrupted(conn.broker, max(f.attempted, f.servedAt-failoverLag), networkFault|stalled|badClock)
 }
 
 // wentDown records that a broker exited, because of a fault or on its own.

@@ -71,7 +71,7 @@ func (p *administration) consumed(m *message, s *stream, by *consumer, conn *con
 func (p *administration) sentAfter(since int64, by *consumer, conn *connection, e *history.Event) bool {
 	before := since - failoverLag
 	return e.T > since+noticeLag && !by.since(before, networkFault|stalled) && !by.links.since(conn.broker, before, networkFault) &&
-		!p.disruptions.since(conn.broker, before, networkFault|stalled) && !p.disruptions.since(anyBroker, p.origin, dataDamaged)
+		!p.sourceDisrupted(conn.broker, before, networkFault|stalled) && !p.disruptions.since(anyBroker, p.origin, dataDamaged)
 }
 
 // checkExpired reports the deliveries on paused channels that no resume explains. It waits

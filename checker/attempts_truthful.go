@@ -46,7 +46,7 @@ func (p *attemptsTruthful) consumed(m *message, d *delivery, s *stream, conn *co
 	violation := newViolation(e, causeAttemptsMiscounted,
 		"%s was delivered on %s at %s with an attempts counter of %d instead of %d, although there had been no fault since %s",
 		e.ID, s, p.at(e.T), e.Attempts, least, p.at(since))
-	if d.consumes > 0 {
+	if d.consumes > 0 && !p.electionsAreLate() {
 		p.add(violation)
 		return
 	}
@@ -54,7 +54,7 @@ func (p *attemptsTruthful) consumed(m *message, d *delivery, s *stream, conn *co
 	for _, by := range s.consumers {
 		ways = append(ways, deliveryPath{by, anyBroker, since})
 	}
-	p.pending.add(e.T+noticeLag, ways, lost, violation)
+	p.addUnexplained(&p.pending, ways, violation)
 }
 
 // checkExpired reports the wrong attempt counts that no disconnect explains. It waits a

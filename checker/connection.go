@@ -1,8 +1,9 @@
 package checker
 
-// connection is a consumer's newest connection to one broker. Only a leader delivers, and
-// it closes its consumers' connections when it loses leadership. All deliveries on one
-// connection therefore come from one leadership period.
+// connection is a consumer's newest connection to one broker. Unless the history records
+// elections (see leadership), only a leader delivers, and it closes its consumers'
+// connections when it loses leadership. All deliveries on one connection then come from one
+// leadership period.
 type connection struct {
 	broker   int   // Number of the broker.
 	openedAt int64 // Time when the connection was established; 0 if unknown.
@@ -17,8 +18,8 @@ type connection struct {
 	finishTracker
 }
 
-// steadySince reports whether the connection's broker is known to have been leader
-// continuously since t.
+// steadySince reports whether the connection has been delivering since t. Without recorded
+// elections, its broker has then been the leader all that time.
 func (c *connection) steadySince(t int64) bool { return c.hasDelivered && c.firstDeliveryAt <= t }
 
 // delivered records that m arrived on the connection. Call it after the delivery has been

@@ -18,13 +18,13 @@ const maxPositions = 64
 //
 //   - The consumer requeued the message.
 //   - The lease expired before the finish. Each touch renews the lease.
-//   - The consumer, the delivering broker or their link was disrupted after the delivery,
-//     so the finish may have been lost or not yet durable.
+//   - The consumer, the delivering broker, their link or the leader was disrupted after the
+//     delivery, or the leader changed, so the finish may have been lost or not yet durable.
 //   - The partition was reassigned. commit-monotonic checks the new starting offset.
 //   - Another broker or connection delivers a copy that it had sent earlier, and one of the
 //     two paths was disrupted.
 //
-// A fault on a follower explains nothing. If the target promises ackFinality, no cause
+// A fault on any other broker explains nothing. If the target promises ackFinality, no cause
 // justifies a redelivery after a settled finish. A cause may be recorded up to noticeLag
 // after the redelivery, or up to failoverLag if the previous delivery came from another
 // broker.
@@ -135,7 +135,7 @@ func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *co
 	case !p.cfg.Exact && p.disruptions.since(d.broker, max(m.firstAttempt(), d.deliveredAt-noticeLag), badClock): // The message timeout started before the delivery arrived, so a slightly earlier clock fault can explain it.
 		p.explained++
 	case d.broker == conn.broker:
-		p.pending.add(e.T+noticeLag, ways, lost, violation)
+		p.addUnexplained(&p.pending, ways, violation)
 	default:
 		p.failover.add(e.T+failoverLag, ways, lost, violation)
 	}

@@ -165,11 +165,11 @@ type deliveryPath struct {
 	since  int64
 }
 
-// pathDisrupted reports whether any of the given disruptions affected the broker, link or
-// consumer of any of the paths.
+// pathDisrupted reports whether any of the given disruptions affected the broker, its
+// leader, the link or the consumer of any of the paths.
 func (r *run) pathDisrupted(ways []deliveryPath, of disruption) bool {
 	for _, w := range ways {
-		if w.by.since(w.since, of) || w.by.links.since(w.broker, w.since, of) || r.disruptions.since(w.broker, w.since, of) {
+		if w.by.since(w.since, of) || w.by.links.since(w.broker, w.since, of) || r.sourceDisrupted(w.broker, w.since, of) {
 			return true
 		}
 	}
@@ -215,11 +215,11 @@ func (d pendingViolations) report(r *run, found *findings) (excused int64) {
 }
 
 // streamDisrupted reports whether any consumer of the channel s, its link or a broker was
-// disrupted at or after time t. If the broker of conn has been leader since t, other
-// brokers are ignored.
+// disrupted at or after time t. If the broker of conn has been leader since t, and no
+// other broker can have had the channel's messages, other brokers are ignored.
 func (r *run) streamDisrupted(s *stream, conn *connection, t int64, of disruption) bool {
 	leader := anyBroker
-	if conn.steadySince(t) {
+	if conn.steadySince(t) && !r.leadership.relays() {
 		leader = conn.broker
 	}
 	for _, by := range s.consumers {
@@ -227,7 +227,7 @@ func (r *run) streamDisrupted(s *stream, conn *connection, t int64, of disruptio
 			return true
 		}
 	}
-	return r.disruptions.since(leader, t, of)
+	return r.sourceDisrupted(leader, t, of)
 }
 
 // leaseOver reports whether a message received at time t may have timed out by the given

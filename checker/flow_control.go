@@ -10,8 +10,8 @@ import (
 //
 // At each delivery the client counts the unanswered messages on that connection whose
 // leases cannot have expired. The server learns of responses later, so its count can only
-// be higher. Each connection has the full RDY, because only the partition's leader
-// delivers. The client records an overrun note when the count exceeds RDY. Clients that do
+// be higher. Each connection has the full RDY, as the protocol counts it per
+// connection. The client records an overrun note when the count exceeds RDY. Clients that do
 // not count provide no coverage.
 //
 // A client cannot know when a lowered RDY reaches the server. Without a disruption, the new

@@ -16,6 +16,8 @@ import "pestle/history"
 //   - A requeued message, because it was consumed before.
 //   - A message that was reopened after compaction, because too little is known about it.
 //   - A deferred message, and any message that overtakes one.
+//   - Where any broker delivers: a message that a fault held up on one connection for about
+//     a second, and that was overtaken on another connection of the same consumer.
 //
 // Messages in flight when a connection closes also keep their order. On the next connection
 // to the same broker, each must arrive before all messages sent after its ack. This is
@@ -48,6 +50,7 @@ type suspect struct {
 type partitionOrder struct {
 	latest    messageID // Of the messages delivered so far, the one that was published last.
 	attempted int64     // Time when the message in latest was first published.
+	broker    int       // Broker that delivered it.
 	delivered int64     // Time when the message in latest was first delivered.
 
 	firstAcked int64 // Earliest ack time of any delivered message; 0 if none.
@@ -65,7 +68,7 @@ func (p *messageOrdering) firstConsume(m *message, s *stream, conn *connection, 
 	o := p.orderOf(s, p.partition(s, e.Pos))
 	p.checked++
 	p.separate(o, m)
-	if m.acked > 0 && m.ackedAt < o.attempted {
+	if m.acked > 0 && m.ackedAt < o.attempted && !p.heldUp(m, s, conn, o) {
 		violation := newViolation(e, causeDeliveredOutOfOrder,
 			"%s, acked at %s, was first delivered on %s at %s, but %s, sent later at %s, had already been delivered at %s",
 			e.ID, p.at(m.ackedAt), s, p.at(e.T), o.latest, p.at(o.attempted), p.at(o.delivered))
@@ -76,11 +79,22 @@ func (p *messageOrdering) firstConsume(m *message, s *stream, conn *connection, 
 		}
 	}
 	if begun := m.firstUnrefusedTry(); begun > o.attempted {
-		o.latest, o.attempted, o.delivered = m.messageID, begun, e.T
+		o.latest, o.attempted, o.broker, o.delivered = m.messageID, begun, conn.broker, e.T
 	}
 	if m.fullyAckedBefore(e.T) && (o.firstAcked == 0 || m.ackedAt < o.firstAcked) {
 		o.firstAcked = m.ackedAt
 	}
+}
+
+// stalledConnection is the shortest time for which a leader waits for a consumer's answer
+// before it uses another of its connections, in nanoseconds.
+const stalledConnection = 900_000_000
+
+// heldUp reports whether a fault may have delayed m on conn for so long that the leader
+// sent the later messages over another connection.
+func (p *messageOrdering) heldUp(m *message, s *stream, conn *connection, o *partitionOrder) bool {
+	return p.leadership.relays() && o.broker != conn.broker && o.delivered >= m.firstAttempt()+stalledConnection &&
+		p.pathDisrupted([]deliveryPath{{s.consumers[0], conn.broker, o.delivered - stalledConnection}}, stalled|networkFault|badClock)
 }
 
 // slowPacket is the longest time that a connection close takes to reach the peer without a
@@ -93,7 +107,7 @@ func (p *messageOrdering) checkRedelivery(m *message, d *delivery, s *stream, by
 	if p.cfg.Order == OrderNone || m.deferral > 0 || d.consumes != 1 || d.attempts != 1 || d.requeuedAt > 0 ||
 		d.by != by || d.broker != conn.broker || conn.openedAt <= d.deliveredAt || p.leaseOver(d.leased, e.T) ||
 		len(s.partitions) > 1 || // Order holds per partition, but conn.newest covers all partitions.
-		p.disruptions.since(conn.broker, d.deliveredAt-noticeLag, anyDisruption) ||
+		p.sourceDisrupted(conn.broker, d.deliveredAt-noticeLag, anyDisruption) ||
 		e.T < conn.openedAt+slowPacket { // The broker may have seen the new connection before the old one closed.
 		return
 	}

@@ -58,8 +58,8 @@ func (p *notEarly) afterDeferral(m *message, s *stream, conn *connection, e *his
 // The message was published at the given time and delivered on conn.
 func (p *notEarly) clocksKept(conn *connection, sent int64) bool {
 	switch {
-	case conn.steadySince(sent):
-		return !p.disruptions.since(conn.broker, sent, badClock)
+	case conn.steadySince(sent) && !p.leadership.electedSince(sent) && !p.electionsAreLate():
+		return !p.sourceDisrupted(conn.broker, sent, badClock)
 	case len(p.run.brokers) > 1:
 		return !p.disruptions.since(anyBroker, p.origin, badClock)
 	}
@@ -79,7 +79,7 @@ func (p *notEarly) afterRequeue(d *delivery, s *stream, conn *connection, e *his
 		p.exempt++
 	default:
 		p.returned++
-		p.pending.add(e.T+noticeLag, ways, lost, newViolation(e, causeRequeuedEarly,
+		p.addUnexplained(&p.pending, ways, newViolation(e, causeRequeuedEarly,
 			"%s, requeued at %s with a delay of %s, was redelivered on %s at %s, before it was due at %s",
 			e.ID, p.at(d.requeuedAt), duration(d.due-d.requeuedAt), s, p.at(e.T), p.at(d.due)))
 	}

@@ -82,6 +82,8 @@ func (c *Checker) note(e *history.Event) error {
 		}
 	case history.NoteChanging, history.NoteAdded, history.NoteRemoved:
 		return c.membership(e)
+	case history.NoteLeads:
+		c.recordLeader(e)
 	case history.NoteStarved:
 		c.starved.add(e.T-e.Defer, e.T)
 	case history.NoteSettled:

@@ -30,6 +30,7 @@ type run struct {
 	voters          int     // Size of the cluster according to the latest membership note; 0 if there was none.
 	disruptions     records // Disruptions of each broker.
 	anywhere        record  // All disruptions combined: of brokers, consumers and their links.
+	leadership      leadership
 	faults          faultLog
 	stalls          stallDetector
 	starved         starvation

@@ -151,7 +151,7 @@ func parseScriptLine(words []string, tries map[string]int) (history.Event, error
 		e.Ref, err = strconv.Atoi(args[3])
 	case "started":
 		e.Try, err = strconv.Atoi(args[0])
-	case "exited", "crashed", "absent", "restarted", "ready", "starved", "memory", "storage", "changing", "added", "removed":
+	case "exited", "crashed", "absent", "restarted", "ready", "starved", "memory", "storage", "changing", "added", "removed", "leads":
 		e.Target = args[0]
 	case "watched", "settled":
 	case "invariant":

@@ -129,6 +129,7 @@ const (
 	NoteResumed      = "resumed"      // Topic, or its Channel, was unpaused
 	NoteRelieved     = "relieved"     // an operator barred Target from leadership
 	NoteServes       = "serves"       // an operator allowed Target to lead again
+	NoteLeads        = "leads"        // Target leads group Size, which holds the workload's topic, in a new term; written if any broker delivers
 	NoteChanging     = "changing"     // the broker Target is about to join or leave the cluster, which has at least Size voters meanwhile
 	NoteAdded        = "added"        // Target has joined the cluster, which now has Size voters
 	NoteRemoved      = "removed"      // Target has left the cluster and has stopped; Size voters remain

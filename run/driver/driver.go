@@ -166,6 +166,7 @@ func (l *runner) prepare(ctx context.Context) error {
 		if err := l.checkExternal(ctx, l.nodes[i]); err != nil {
 			return err
 		}
+		go l.watchLeadership(l.nodes[i])
 	}
 	l.machine = run.New(run.Config{Plan: l.Plan, Seed: l.Plan.Seed, Cannot: l.cannot, Blind: true})
 	l.inbox = newInbox(l.Dir, scenarios.Streams(l.Plan), l.Sink)

@@ -108,6 +108,7 @@ func (l *runner) start(process string) {
 		l.probe(n)
 		if l.incarnations[process] == 1 {
 			go l.watchStarvation(process)
+			go l.watchLeadership(n)
 		}
 	}
 }

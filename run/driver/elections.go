@@ -1,0 +1,42 @@
+package driver
+
+import (
+	"context"
+	"time"
+
+	"pestle/history"
+	"pestle/systems"
+)
+
+const (
+	leadershipEvery   = 500 * time.Millisecond // interval at which a broker is asked what it leads
+	leadershipTimeout = 2 * time.Second
+)
+
+// watchLeadership records each term in which a broker leads a group of the workload's topic,
+// until the run ends. The checker needs that if a leader change closes no connection.
+func (l *runner) watchLeadership(n systems.Node) {
+	system, ok := l.system.(systems.Relaying)
+	if !ok || len(l.nodes) == 1 {
+		return
+	}
+	noted := map[systems.Leadership]bool{}
+	for {
+		select {
+		case <-time.After(leadershipEvery):
+		case <-l.ctx.Done():
+			return
+		}
+		ctx, cancel := context.WithTimeout(l.ctx, leadershipTimeout)
+		led := system.Leads(ctx, n, l.Plan.Workload.Topic)
+		cancel()
+		for _, x := range led {
+			if !noted[x] {
+				noted[x] = true
+				l.post(func() {
+					l.check(l.history.note(history.Event{Ev: history.Note, What: history.NoteLeads, Target: n.Name, Size: int(x.Group)}))
+				})
+			}
+		}
+	}
+}
