@@ -7,6 +7,7 @@ import (
 	"pestle/broker/cluster"
 	"pestle/broker/consensus"
 	"pestle/broker/delivery"
+	"pestle/broker/internal/relay"
 	"pestle/broker/state"
 	"pestle/broker/step"
 	"pestle/broker/storage"
@@ -20,6 +21,7 @@ type Clients struct {
 	peers     *cluster.Peers
 	consensus *consensus.Consensus
 	delivery  *delivery.Delivery
+	relay     *relay.Relay
 
 	Conns   map[step.ConnID]*Conn
 	Works   map[string]*topicWork              // pending proposals and the operations waiting for them, by topic name
@@ -43,9 +45,9 @@ type Clients struct {
 }
 
 // New returns a Clients with no connections.
-func New(loop *step.Loop, shared *state.Shared, writer *storage.Writer, peers *cluster.Peers, consensus *consensus.Consensus, delivery *delivery.Delivery) *Clients {
+func New(loop *step.Loop, shared *state.Shared, writer *storage.Writer, peers *cluster.Peers, consensus *consensus.Consensus, delivery *delivery.Delivery, relay *relay.Relay) *Clients {
 	return &Clients{
-		Loop: loop, Shared: shared, writer: writer, peers: peers, consensus: consensus, delivery: delivery,
+		Loop: loop, Shared: shared, writer: writer, peers: peers, consensus: consensus, delivery: delivery, relay: relay,
 		Conns: map[step.ConnID]*Conn{}, Works: map[string]*topicWork{}, ending: map[uint32]map[uint32][]*operation{},
 		awaitingCopies: map[settingKey][]*settingRequest{},
 	}
@@ -55,6 +57,7 @@ func New(loop *step.Loop, shared *state.Shared, writer *storage.Writer, peers *c
 // node starts to shut down, after which new operations fail too.
 func (c *Clients) Stop(fx *step.Effects) {
 	fx.Info("stopping: refusing publishes and closing connections", step.Int("connections", len(c.Conns)))
+	c.relay.Stop()
 	for _, name := range slices.Sorted(maps.Keys(c.Works)) {
 		for _, op := range c.takeWaiting(name) {
 			c.fail(op, StopText, fx)

@@ -4,7 +4,9 @@ import (
 	"cmp"
 
 	"pestle/broker/delivery"
+	"pestle/broker/internal/relay"
 	"pestle/broker/nsq"
+	"pestle/broker/state"
 	"pestle/broker/step"
 )
 
@@ -27,6 +29,7 @@ type Conn struct {
 	dead    bool // the broker is closing the connection, and ignores further input
 
 	delivery.Consumer
+	sub    relay.Subscription
 	Unsent int64 // bytes of output that the network has not accepted yet
 
 	heard    int64 // monotonic time of the last input
@@ -110,21 +113,21 @@ func (c *Clients) command(now step.Time, cn *Conn, command nsq.Command, fx *step
 	case nsq.CmdPub:
 		c.publish(now, cn, command, fx)
 	case nsq.CmdRdy:
-		c.delivery.SetReady(&cn.Consumer, command.Count)
+		c.relay.SetReady(&cn.sub, command.Count)
 	case nsq.CmdFin:
-		if !c.delivery.Finish(now, &cn.Consumer, command.ID) {
+		if !c.relay.Finish(now, &cn.sub, command.ID) {
 			cn.notInFlight(nsq.CodeFinFailed, "FIN", command.ID)
 		}
 	case nsq.CmdReq:
-		if !c.delivery.Requeue(now, &cn.Consumer, command.ID, command.DelayMS) {
+		if !c.relay.Requeue(now, &cn.sub, command.ID, command.DelayMS) {
 			cn.notInFlight(nsq.CodeReqFailed, "REQ", command.ID)
 		}
 	case nsq.CmdTouch:
-		if !c.delivery.Extend(now, &cn.Consumer, command.ID) {
+		if !c.relay.Extend(now, &cn.sub, command.ID) {
 			cn.notInFlight(nsq.CodeTouchFailed, "TOUCH", command.ID)
 		}
 	case nsq.CmdCls:
-		c.delivery.TakeBackUnsent(&cn.Consumer, 0)
+		c.relay.StartClose(&cn.sub)
 		cn.session.Reply(command.Slot, nsq.CloseWait)
 	case nsq.CmdNop:
 	}
@@ -143,8 +146,8 @@ func (cn *Conn) Takes(queued int64) bool {
 }
 
 // Message adds a message to the connection's output.
-func (cn *Conn) Message(log int64, attempts uint16, id nsq.MessageID, body []byte) {
-	cn.session.Message(log, attempts, id, body)
+func (cn *Conn) Message(log int64, attempts uint16, id nsq.MessageID, stored []byte, sum uint32) {
+	cn.session.Message(log, attempts, id, state.BodyOf(stored, sum))
 	cn.core.touch(cn)
 }
 
@@ -217,7 +220,7 @@ func (c *Clients) hangUp(cn *Conn, fx *step.Effects) {
 	cn.dead = true
 	fx.Add(step.Effect{Kind: step.FxClose, Conn: cn.id})
 	c.Deadlines.Cancel(&cn.timer)
-	c.delivery.Leave(&cn.Consumer, fx)
+	c.relay.Leave(&cn.sub, fx)
 }
 
 // Sent records that the network has accepted output from a connection, which may unblock
@@ -232,7 +235,7 @@ func (c *Clients) Sent(now step.Time, ev step.Event) {
 		panic("client: the driver reported more bytes sent than were queued")
 	}
 	cn.progress = now.Mono
-	c.delivery.Resume(&cn.Consumer)
+	c.relay.Resume(&cn.sub)
 	c.resumed = append(c.resumed, cn)
 }
 
@@ -246,7 +249,7 @@ func (c *Clients) Closed(ev step.Event, fx *step.Effects) {
 		cn.dead = true
 		ch := cn.Channel
 		c.Deadlines.Cancel(&cn.timer)
-		if c.delivery.Leave(&cn.Consumer, fx); ch != nil {
+		if c.relay.Leave(&cn.sub, fx); ch != nil {
 			c.delivery.LeaveEmpty(ch) // the client disconnected by itself, so do not wait for it to return
 		}
 	}
@@ -316,7 +319,7 @@ func (cn *Conn) Stats() step.ClientStats {
 	s := step.ClientStats{
 		ClientID: id.ClientID, Hostname: id.Hostname, UserAgent: id.UserAgent, RemoteAddress: cn.remote,
 		State: int(cn.session.State()),
-		Ready: cn.Ready, InFlight: cn.InFlight,
+		Ready: cn.sub.Ready(), InFlight: cn.InFlight + cn.sub.Relayed(),
 		MessageCount: cn.Delivered, FinishCount: cn.Finished, RequeueCount: cn.Requeued,
 		ConnectedWall: cn.connected,
 	}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 
 	"pestle/broker/consensus"
-	"pestle/broker/delivery"
 	"pestle/broker/nsq"
 	"pestle/broker/proposal"
 	"pestle/broker/state"
@@ -219,7 +218,7 @@ func (c *Clients) advance(now step.Time, op *operation, fx *step.Effects) (over 
 		return false // wait until this node's pending removal from the ephemeral channel is applied, then register again
 	}
 	if op.kind == opSubscribe {
-		c.attach(op, ch)
+		c.attach(op, t, ch, fx)
 	} else {
 		c.succeed(op, fx)
 	}
@@ -287,20 +286,6 @@ func (c *Clients) createChannel(op *operation, t *state.Topic, fx *step.Effects)
 func (c *Clients) channelCreateProposal(topic, name string) proposal.Proposal {
 	e := state.ChannelCreate{Topic: topic, Name: name, Node: c.Config.Node, Life: c.Config.Salt}
 	return proposal.Proposal{Kind: state.KindChannelCreate, Payload: e.Encode()}
-}
-
-// attach completes a SUB by adding the connection to the channel's consumers.
-func (c *Clients) attach(op *operation, ch *delivery.Channel) {
-	c.Deadlines.Cancel(&op.timer)
-	cn := c.Conns[op.conn]
-	if cn == nil || cn.dead {
-		c.delivery.LeaveEmpty(ch)
-		return
-	}
-	ch.Join(&cn.Consumer)
-	cn.session.Subscribed(op.slot)
-	c.touch(cn)
-	c.resumed = append(c.resumed, cn)
 }
 
 // refuse fails an operation because the journal is full.

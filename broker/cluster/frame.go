@@ -72,6 +72,9 @@ const (
 	// are: group · index · term · members · hash of the applied entries, 8 bytes · total
 	// size of the state · offset of this chunk · bytes.
 	GroupState = 12
+	// Relay carries a segment of a session between a consumer's node and a group's leader,
+	// from feature level 2 on: group · segment (see package relay).
+	Relay = 13
 )
 
 // Send queues one item for a node. Flush sends it at the end of the step.

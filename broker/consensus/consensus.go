@@ -47,6 +47,8 @@ type Above interface {
 	// StoodDown is called when the node is quarantined, that is, permanently excluded from
 	// all Raft groups.
 	StoodDown(fx *step.Effects)
+	// Relayed is called with the body of a cluster.Relay item, after its group.
+	Relayed(now step.Time, from uint64, group uint32, body []byte, fx *step.Effects) error
 }
 
 // New returns the Consensus of a node that is in no group yet.

@@ -19,12 +19,14 @@ func (c above) Gained(now step.Time, s *consensus.Replica) {
 		return
 	}
 	c.delivery.Gained(now, s.ID)
+	c.relay.Gained(now, s.ID)
 	c.clients.CopySettings(s.ID)
 }
 
 // Lost stops delivery for a data group that this node no longer leads.
 func (c above) Lost(s *consensus.Replica, fx *step.Effects) {
 	if s.ID != 0 {
+		c.relay.Lost(s.ID, fx)
 		c.delivery.Lost(s.ID, fx)
 	}
 }
@@ -42,6 +44,7 @@ func (c above) Replaced(s *consensus.Replica, fx *step.Effects) {
 	c.clients.MovesUnknown(s.ID)
 	for _, p := range c.Group(s.ID).Partitions {
 		c.delivery.OpenChannels(c.Now, p)
+		c.relay.Opened(c.Now, p, p.Channels...)
 	}
 	// Resume waiting operations only after all channels are open. An operation uses the
 	// newest partition with its topic's name, and the partition of a deleted topic with the
@@ -128,6 +131,7 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 	case state.KindChannelOpen:
 		if ch := done.Opened; ch != nil {
 			c.delivery.OpenChannel(now, ch, p)
+			c.relay.Opened(now, p, ch)
 			c.clients.CopySettingsTo(o.Group, p, ch.ID)
 			c.clients.DropStray(o.Group, p, ch)
 			c.clients.WorkOnPartition(now, p, ch.ID, ch.Name, fx)
@@ -159,6 +163,11 @@ func (c above) Refused(kind uint8, why string, fx *step.Effects) {
 		return
 	}
 	c.clients.RefuseWaiting(why, fx)
+}
+
+// Relayed passes an item from another node to the relay.
+func (c above) Relayed(now step.Time, from uint64, group uint32, body []byte, fx *step.Effects) error {
+	return c.relay.Receive(now, from, group, body, fx)
 }
 
 // StoodDown fails all client requests that wait for a topic, because the node is now

@@ -271,7 +271,7 @@ func TestTheLeadGoesAndReturnsWhileAPageIsRead(t *testing.T) {
 	r.talk()
 	slow := r.reads
 	r.reads, c.cut = nil, func(from, to uint64) bool { return from == leader || to == leader }
-	c.pass(3 * second)
+	c.pass(5 * second) // The node disconnects the consumer.
 	if len(slow) != 1 || r.core.View(1).Leads {
 		t.Fatalf("%d reads are under way, and the node leads: %t", len(slow), r.core.View(1).Leads)
 	}

@@ -62,7 +62,7 @@ func TestLeaderCutOff(t *testing.T) {
 	c.cut = func(from, to uint64) bool { return from == lead || to == lead }
 	p := c.nodes[lead].dial()
 	p.Publish("t", []byte("lost"))
-	c.pass(2 * second)
+	c.pass(4 * second)
 	if !cl.gone {
 		t.Error("the consumer of a leader that is cut off stays")
 	}

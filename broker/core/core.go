@@ -5,6 +5,7 @@ import (
 	"pestle/broker/cluster"
 	"pestle/broker/consensus"
 	"pestle/broker/delivery"
+	"pestle/broker/internal/relay"
 	"pestle/broker/state"
 	"pestle/broker/step"
 	"pestle/broker/storage"
@@ -19,6 +20,7 @@ type Core struct {
 	peers     *cluster.Peers
 	consensus *consensus.Consensus
 	delivery  *delivery.Delivery
+	relay     *relay.Relay
 	clients   *client.Clients
 
 	// The remaining fields are local to this node and do not survive a restart.

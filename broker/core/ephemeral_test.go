@@ -43,7 +43,7 @@ func TestEphemeralChannelOfACluster(t *testing.T) {
 		c.pass(2 * second)
 		c.wantChannels("with a client at one node", 1)
 	}
-	elsewhere := c.ephemeralAt(c.other(lead), 1)
+	elsewhere := c.ephemeralAt(c.other(lead), 0)
 	consumer.Ready(1)
 	if got := fmt.Sprint(c.finishAll(consumer)); got != "[a b c]" {
 		t.Errorf("the client got %s", got)
@@ -58,10 +58,11 @@ func TestEphemeralChannelOfACluster(t *testing.T) {
 	c.same()
 }
 
-// When a leader change disconnects the clients of an ephemeral channel, the channel is kept
-// until they reconnect, with the messages published in the meantime.
+// When the broker disconnects the clients of an ephemeral channel, as a leader change does at
+// feature level 1, the channel is kept until they reconnect, with the messages published in
+// the meantime.
 func TestEphemeralChannelWaitsForItsClients(t *testing.T) {
-	c := newCluster(t, 3, step.Config{})
+	c := newCluster(t, 3, step.Config{InitialLevel: 1})
 	c.publish(1, "OK", "a")
 	lead := c.leader(1)
 	consumer := c.ephemeralAt(lead, 1)

@@ -21,7 +21,9 @@ func newPolicyRig(t *testing.T, nodes int, cfg step.Config, body string) policyR
 	return c
 }
 
-func (c policyRig) groupOf(topic string) uint32 { return c.nodes[c.other()].core.Meta.ByName[topic].Group }
+func (c policyRig) groupOf(topic string) uint32 {
+	return c.nodes[c.other()].core.Meta.ByName[topic].Group
+}
 
 // lead returns the ID of the node that leads the first partition of topic t.
 func (c policyRig) lead() uint64 { return c.leader(c.groupOf("t")) }

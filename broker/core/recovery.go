@@ -13,6 +13,7 @@ import (
 	"pestle/broker/consensus"
 	"pestle/broker/delivery"
 	"pestle/broker/index"
+	"pestle/broker/internal/relay"
 	"pestle/broker/journal"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -74,7 +75,8 @@ func (r *Recovery) reset() {
 	c.peers = cluster.New(loop, shared, c.writer)
 	c.consensus = consensus.New(loop, shared, c.writer, c.peers, above{c})
 	c.delivery = delivery.New(loop, shared, c.writer, c.consensus)
-	c.clients = client.New(loop, shared, c.writer, c.peers, c.consensus, c.delivery)
+	c.relay = relay.New(loop, shared, c.peers, c.consensus, c.delivery)
+	c.clients = client.New(loop, shared, c.writer, c.peers, c.consensus, c.delivery, c.relay)
 	*r = Recovery{cfg: r.cfg, c: c, reader: journal.Reader{Origin: r.cfg.Origins.File}, found: map[storage.Key]*index.Index{}}
 }
 

@@ -82,7 +82,7 @@ func (c *Core) Settle(now step.Time, fx *step.Effects) {
 			return
 		}
 		c.clients.ServeResumed(now, fx)
-		c.delivery.Run(now, fx)
+		c.deliver(now, fx)
 		if c.Stopping == step.Draining {
 			c.delivery.ProposeAllLedgers(now)
 		}
@@ -102,7 +102,16 @@ func (c *Core) Settle(now step.Time, fx *step.Effects) {
 	c.answerStatsRequests(fx)
 	c.advanceStop(now, fx)
 	c.clients.FlushAll(now, fx)
+	c.relay.Flush()
 	c.peers.Flush(c.consensus.Begun(), fx)
+}
+
+// deliver passes messages to consumers and credit to leaders until neither has more to do.
+func (c *Core) deliver(now step.Time, fx *step.Effects) {
+	c.relay.Run(now, fx)
+	for c.delivery.Run(now, fx); c.relay.Exchange(now, fx); {
+		c.delivery.Run(now, fx)
+	}
 }
 
 func (c *Core) created(now step.Time, ev step.Event, fx *step.Effects) {
@@ -155,7 +164,7 @@ func (c *Core) advanceStop(now step.Time, fx *step.Effects) {
 	if !c.Recovered || c.writer.Syncing() {
 		return
 	}
-	if c.Stopping == step.Draining && c.writer.Idle() && (c.stopTimedOut || c.consensus.Idle()) {
+	if c.Stopping == step.Draining && c.writer.Idle() && (c.stopTimedOut || c.consensus.Idle() && c.relay.Reported()) {
 		c.Deadlines.Cancel(&c.stopDeadline)
 		c.writer.Close(now, fx)
 		c.Stopping = step.Closing

@@ -34,12 +34,17 @@ type Channel struct {
 	due          step.Deadline    // fires when the first deferred message is due
 	retry        step.Deadline    // set after a failed read; delivery is suspended until it fires
 	locating     bool             // delivery is suspended while the next message's index page is read
+	suspended    bool             // delivery is suspended until the other nodes have told a new leader what their consumers hold
+	adopted      state.Offsets    // offsets that Adopt took ahead of the cursor
 	inFlight     int64
 	done         int64 // number of finished messages, including those whose finish is not replicated yet
 
-	consumers []*Consumer // in the order in which they subscribed
-	absent    Consumer    // holds the messages that stay in flight after their consumer has disconnected
-	turns     turnQueue   // the consumers that may be able to take a message, in round-robin order
+	consumers []*Consumer          // in the order in which they subscribed
+	absent    Consumer             // holds the messages that stay in flight after their consumer has disconnected
+	turns     turnQueue            // the consumers that may be able to take a message, in round-robin order
+	relayed   int                  // number of consumers whose messages are relayed
+	siblings  map[uint64]*siblings // the consumers by Consumer.Name
+	hunger    hunger
 	awake     bool
 	Leaving   uint32        // number of this node's registration on an ephemeral channel, once it has proposed to remove it; otherwise 0
 	empty     step.Deadline // fires to check whether an ephemeral channel still has clients on this node
@@ -86,21 +91,25 @@ func (c *Delivery) startDelivery(ch *Channel) {
 	ch.cursor, ch.recovered = shared.Floor(), shared.Watermark
 	ch.Items, ch.done = map[uint64]*item{}, shared.Finished.Count()
 	ch.pending = newLedgerPending(shared.Watermark)
-	ch.requeuedFrom = ch.cursor
+	ch.requeuedFrom, ch.adopted = ch.cursor, state.Offsets{}
 	ch.unparked = state.Span{Lo: ch.cursor, Hi: ch.part.End()}
 	c.unparked = append(c.unparked, ch)
 	c.startRedrive(ch)
 }
 
 // stopDelivery discards a channel's delivery state when this node loses leadership. The
-// next leader will redeliver the messages in flight. The consumers are disconnected, so
-// that none believes it has finished a message when this node can no longer record that.
+// next leader will redeliver the messages in flight. Consumers that the relay has not taken
+// over are disconnected, so that none believes it has finished a message when this node can
+// no longer record that.
 func (c *Delivery) stopDelivery(ch *Channel, fx *step.Effects) {
 	if ch == nil || !ch.leads {
 		return
 	}
 	ch.leads = false
 	for _, cn := range slices.Clone(ch.consumers) {
+		if cn.Passive {
+			continue
+		}
 		fx.Point(step.PointConsumerSentAway)
 		cn.Client.HangUp(fx)
 	}
@@ -116,6 +125,8 @@ func (c *Delivery) cancelDelivery(ch *Channel) {
 	c.Deadlines.Cancel(&ch.due)
 	c.Deadlines.Cancel(&ch.retry)
 	c.Deadlines.Cancel(&ch.resume)
+	c.Deadlines.Cancel(&ch.hunger.timer)
+	ch.hunger.resting = false
 	c.Deadlines.Cancel(&ch.pending.timer)
 	delete(c.unwritten, ch.Key())
 }
@@ -341,6 +352,7 @@ func (c *Delivery) Run(now step.Time, fx *step.Effects) {
 			ch.turns.add(cn)
 			c.deliver(now, it, cn, fx)
 		}
+		c.askForCredit(ch)
 	}
 	clear(c.awake)
 	c.awake = c.awake[:0]
@@ -348,7 +360,9 @@ func (c *Delivery) Run(now step.Time, fx *step.Effects) {
 
 // isHeldUp reports whether delivery is suspended: for a disk read, for a message body from
 // another node, or until the next event loop step.
-func (ch *Channel) isHeldUp() bool { return ch.retry.IsSet() || ch.resume.IsSet() || ch.locating }
+func (ch *Channel) isHeldUp() bool {
+	return ch.retry.IsSet() || ch.resume.IsSet() || ch.locating || ch.suspended
+}
 
 // isParked reports whether all of the channel's deferred messages have been scheduled since
 // this node became the leader.
@@ -359,10 +373,15 @@ func (ch *Channel) isParked() bool { return ch.unparked == state.Span{} }
 // Resume puts them back.
 func (c *Delivery) nextConsumer(ch *Channel) *Consumer {
 	for cn := ch.turns.first; cn != nil; cn = ch.turns.first {
-		if c.Work++; cn.hasCredit() {
+		switch c.Work++; {
+		case !cn.hasCredit():
+			ch.turns.remove(cn)
+			ch.outOfCredit(cn)
+		case !c.admits(ch, cn):
+			c.setAside(ch, cn)
+		default:
 			return cn
 		}
-		ch.turns.remove(cn)
 	}
 	return nil
 }
@@ -426,7 +445,7 @@ func (ch *Channel) loadPageIfNeeded(m index.Message, fx *step.Effects) bool {
 // outOfLogOrder reports whether a message is scheduled separately from the cursor, because
 // it is deferred, requeued, in flight or in the ready heap.
 func (ch *Channel) outOfLogOrder(m index.Message) bool {
-	return m.Due != 0 || ch.State.Due.Has(m.Offset) || ch.Items[m.Offset] != nil
+	return m.Due != 0 || ch.State.Due.Has(m.Offset) || ch.Items[m.Offset] != nil || ch.wasAdopted(m.Offset)
 }
 
 // atCursor advances the cursor to the next message that is delivered in log order, and
@@ -528,6 +547,9 @@ func (c *Delivery) restartDelivery(now step.Time, ch *Channel) {
 		for cn.first != nil {
 			c.endFlight(cn.first)
 		}
+		if cn.Relay != nil {
+			cn.Relay.Dropped()
+		}
 	}
 	c.cancelDelivery(ch)
 	ch.ready, ch.deferred = step.Heap[*item]{}, nil
@@ -556,10 +578,7 @@ func (ch *Channel) Stats() step.ChannelStats {
 	if s.Depth < 0 {
 		panic("delivery: a channel has more in-flight, deferred and finished messages than it received")
 	}
-	ch.core.Work.Add(1 + len(ch.consumers))
-	for _, cn := range ch.consumers {
-		s.Clients = append(s.Clients, cn.Client.Stats())
-	}
+	ch.addClients(&s)
 	return s
 }
 

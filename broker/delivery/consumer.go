@@ -2,6 +2,7 @@ package delivery
 
 import (
 	"cmp"
+	"container/list"
 	"slices"
 
 	"pestle/broker/nsq"
@@ -11,7 +12,16 @@ import (
 
 // Consumer is the state of one client's subscription to a channel.
 type Consumer struct {
-	Client   Client
+	Client Client
+	Member
+	Name  uint64 // hash of the client's identity, which its connections to all nodes share; 0 if unknown
+	Relay Relay  // nil unless the messages are relayed
+	// Shares means that the consumer's credit may be at other partitions of the topic.
+	Shares bool
+	// Passive marks a connection's own Consumer while its messages are relayed. It takes no
+	// messages, and only represents the client in statistics and on an ephemeral channel.
+	Passive bool
+
 	Channel  *Channel // subscribed channel, or nil
 	Ready    int64    // the client's RDY count: the most messages it accepts in flight
 	InFlight int64
@@ -27,6 +37,14 @@ type Consumer struct {
 
 	rank          uint64    // increases with the consumer's position in Channel.consumers
 	ahead, behind *Consumer // links in the channel's round-robin queue of consumers
+
+	siblings *siblings // the channel's consumers with the same Name
+	sibling  int       // position in siblings.members
+	aside    bool      // the consumer is in siblings.aside
+	caughtUp bool      // the latest message is no longer in flight, so the earlier ones have arrived
+
+	hunger *list.Element // position in one of the lists of Channel.hunger, or nil
+	asked  bool          // the list is hunger.asked
 }
 
 // Client is the connection of a consumer.
@@ -34,8 +52,9 @@ type Client interface {
 	// Takes reports whether the connection can accept another message, given the number of
 	// bytes that are already queued for it.
 	Takes(queued int64) bool
-	// Message sends a message to the client.
-	Message(log int64, attempts uint16, id nsq.MessageID, body []byte)
+	// Message sends a message to the client, given its stored bytes and their checksum; see
+	// state.Open.
+	Message(log int64, attempts uint16, id nsq.MessageID, stored []byte, sum uint32)
 	// Timeout returns the time that the client has to finish a message, in ns.
 	Timeout() int64
 	// HangUp closes the connection.
@@ -57,7 +76,10 @@ func (cn *Consumer) hold(it *item) {
 	} else {
 		cn.first = it
 	}
-	cn.last = it
+	cn.last, cn.caughtUp = it, false
+	if cn.siblings != nil {
+		cn.siblings.served(cn)
+	}
 }
 
 func (cn *Consumer) release(it *item) {
@@ -69,7 +91,7 @@ func (cn *Consumer) release(it *item) {
 	if it.next != nil {
 		it.next.prev = it.prev
 	} else {
-		cn.last = it.prev
+		cn.last, cn.caughtUp = it.prev, cn.caughtUp || it.framed
 	}
 	it.next, it.prev = nil, nil
 }
@@ -81,18 +103,30 @@ func (ch *Channel) Join(cn *Consumer) {
 		cn.rank = ch.consumers[n-1].rank + 1
 	}
 	ch.consumers = append(ch.consumers, cn)
+	ch.addSibling(cn)
+	if cn.Relay != nil {
+		ch.relayed++
+	}
 }
 
 func (ch *Channel) removeConsumer(cn *Consumer) {
 	i, _ := slices.BinarySearchFunc(ch.consumers, cn.rank, func(x *Consumer, rank uint64) int { return cmp.Compare(x.rank, rank) })
 	ch.consumers = state.RemoveAt(ch.consumers, i)
+	ch.removeSibling(cn)
+	ch.sate(cn)
 	ch.turns.remove(cn)
+	if cn.Relay != nil {
+		ch.relayed--
+	}
 }
 
 // Resume must be called whenever a consumer may have become able to take another message.
 // It adds the consumer to the round-robin queue and wakes its channel.
 func (c *Delivery) Resume(cn *Consumer) {
 	if ch := cn.Channel; ch != nil {
+		if f := cn.siblings; f != nil && len(f.aside) > 0 {
+			f.recall()
+		}
 		ch.turns.add(cn)
 		c.Wake(ch)
 	}
@@ -122,5 +156,7 @@ func (c *Delivery) Leave(cn *Consumer, fx *step.Effects) {
 	ch.removeConsumer(cn)
 	cn.Channel = nil
 	c.Wake(ch)
-	c.awaitClients(ch)
+	if cn.Relay == nil {
+		c.awaitClients(ch)
+	}
 }

@@ -27,6 +27,8 @@ type Delivery struct {
 	budget    int                 // how many more messages may be handled in the event loop step that began at budgetAt
 	pace      pace
 	budgetAt  int64
+
+	Nodes int // number of voters that this node is in contact with, including itself
 }
 
 // New returns a Delivery with no channels.
@@ -112,7 +114,7 @@ func (c *Delivery) Idle() string {
 		for _, p := range g.Partitions {
 			for _, shared := range p.Channels {
 				ch := c.Channel(p.ID, shared.ID)
-				if ch.leads && !shared.Paused && ch.isParked() && (ch.overdue(c.clock(ch).At(c.Now)) || !ch.isHeldUp() && !(ch.awake && c.pace.later.IsSet()) && slices.ContainsFunc(ch.consumers, (*Consumer).hasCredit) && ch.hasDeliverable()) {
+				if ch.leads && !shared.Paused && ch.isParked() && (ch.overdue(c.clock(ch).At(c.Now)) || !ch.isHeldUp() && !(ch.awake && c.pace.later.IsSet()) && slices.ContainsFunc(ch.consumers, (*Consumer).awaitsMessage) && ch.hasDeliverable()) {
 					return "a message of " + p.Topic + "/" + shared.Name + " that is overdue or could be delivered to a ready consumer"
 				}
 				if ch.locating && !c.writer.Reading() {

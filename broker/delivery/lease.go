@@ -131,7 +131,7 @@ func (c *Delivery) flushOutbox(now step.Time, cn *Consumer, fx *step.Effects) {
 		} else {
 			fx.Point(step.PointRedelivery)
 		}
-		cn.Client.Message(it.logTime, it.reportedAttempts(), it.id(), state.BodyOf(it.body, it.sum))
+		cn.Client.Message(it.logTime, it.reportedAttempts(), it.id(), it.body, it.sum)
 		cn.queued -= it.queued
 		cn.Framed += it.queued
 		cn.Delivered++

@@ -1,0 +1,45 @@
+package client
+
+import (
+	"pestle/broker/consensus"
+	"pestle/broker/delivery"
+	"pestle/broker/journal"
+	"pestle/broker/nsq"
+	"pestle/broker/state"
+	"pestle/broker/step"
+)
+
+// attach completes a SUB. The channel ch is the one on the topic's first partition.
+func (c *Clients) attach(op *operation, t *state.Topic, ch *delivery.Channel, fx *step.Effects) {
+	c.Deadlines.Cancel(&op.timer)
+	cn := c.Conns[op.conn]
+	if cn == nil || cn.dead {
+		c.delivery.LeaveEmpty(ch)
+		return
+	}
+	if why := c.relay.Refusal(); why != "" {
+		c.deny(op, consensus.CodeReadOnly, why, fx)
+		return
+	}
+	cn.Member, cn.Name = delivery.Member{Node: c.Config.Node, Conn: uint64(cn.id)}, nameOf(cn.session.Identity())
+	cn.session.Subscribed(op.slot)
+	c.relay.Subscribe(&cn.sub, cn, &cn.Consumer, t, ch)
+	c.touch(cn)
+	c.resumed = append(c.resumed, cn)
+}
+
+// nameOf returns a number other than 0 that is equal for all connections of one client.
+func nameOf(id *nsq.Identity) uint64 {
+	return uint64(journal.Sum([]byte(id.ClientID)))<<32 | uint64(journal.Sum([]byte(id.Hostname+"\n"+id.UserAgent))) | 1
+}
+
+// Open reports whether the client is subscribed and still wants messages.
+func (cn *Conn) Open() bool {
+	return !cn.dead && cn.session.State() == nsq.StateSubscribed && !cn.session.Done()
+}
+
+// FinishFailed sends the error for a FIN that the partition's leader has refused.
+func (cn *Conn) FinishFailed(id nsq.MessageID) {
+	cn.notInFlight(nsq.CodeFinFailed, "FIN", id)
+	cn.core.touch(cn)
+}

@@ -1,0 +1,191 @@
+package relay
+
+import (
+	"container/list"
+
+	"pestle/broker/delivery"
+	"pestle/broker/nsq"
+	"pestle/broker/step"
+)
+
+// lease is a relayed message that a consumer has received and not answered.
+type lease struct {
+	delivery.Claim
+	relay   *Relay
+	tap     *tap
+	place   *list.Element // in tap.held
+	started int64         // monotonic time of the delivery
+	timer   step.Deadline
+}
+
+// answer is a requeue or a timeout.
+type answer struct {
+	delivery.Claim
+	timedOut bool
+	due      int64 // monotonic time at which a requeued message is due
+}
+
+// delayMS returns the remaining delay of a requeue, rounded up.
+func (x answer) delayMS(now step.Time) int64 {
+	return (max(0, x.due-now.Mono) + step.Millisecond - 1) / step.Millisecond
+}
+
+func (x answer) record(now step.Time, t *tap) *record {
+	if x.timedOut {
+		return &record{verb: verbTimeOut, tap: t.id, claim: x.Claim}
+	}
+	return &record{verb: verbRequeue, tap: t.id, claim: x.Claim, timeout: x.delayMS(now)}
+}
+
+// arrived passes a relayed message to the client, unless its credit was revoked.
+func (r *Relay) arrived(now step.Time, t *tap, x *record) {
+	s := t.sub
+	if x.round != t.round {
+		return
+	}
+	if t.lent == 0 || s.Relayed() >= r.wanted(s) { // the client has just lowered its RDY count or sent CLS
+		r.revokeNow(t)
+		return
+	}
+	size := int64(len(x.stored)) + int64(nsq.MessageFrame)
+	t.received, t.receivedBytes = t.received+1, t.receivedBytes+size
+	r.setLent(t, t.lent-1)
+	r.review(t)
+	l := r.hold(t, x.claim, now.Mono)
+	r.Deadlines.After(&l.timer, now, s.client.Timeout(), l)
+	s.client.Message(x.logTime, x.reported, t.ch.ID(x.claim.Offset), x.stored, x.sum)
+	s.own.Framed += size
+	s.own.Delivered++
+}
+
+// hold records that the consumer has a message, in place of any earlier delivery of it. The
+// caller sets the timer.
+func (r *Relay) hold(t *tap, x delivery.Claim, started int64) *lease {
+	s, position := t.sub, positionOf(t.ch, x.Offset)
+	if earlier := s.leases[position]; earlier != nil {
+		r.release(earlier)
+	}
+	if s.leases == nil {
+		s.leases = map[uint64]*lease{}
+	}
+	l := &lease{Claim: x, relay: r, tap: t, started: started}
+	s.leases[position], l.place = l, t.held.PushBack(l)
+	return l
+}
+
+// release ends a lease, which frees its credit.
+func (r *Relay) release(l *lease) {
+	t := l.tap
+	r.Work++
+	r.Deadlines.Cancel(&l.timer)
+	t.held.Remove(l.place)
+	delete(t.sub.leases, positionOf(t.ch, l.Offset))
+	t.sub.freedAt = t
+	r.change(t.sub)
+}
+
+// Expire returns the message to its leader when the lease has run out.
+func (l *lease) Expire(now step.Time, _ *step.Effects) {
+	l.relay.giveBack(now, l, answer{Claim: l.Claim, timedOut: true})
+}
+
+// giveBack ends a lease with a requeue or a timeout.
+func (r *Relay) giveBack(now step.Time, l *lease, x answer) {
+	r.release(l)
+	switch t := l.tap; {
+	case t.sub.direct():
+		r.answerDirectly(now, t, x)
+	case t.open:
+		t.group.stream.write(x.record(now, t))
+	default:
+		t.owed = append(t.owed, x)
+	}
+}
+
+// answerDirectly applies a requeue or timeout of a message that an earlier leader delivered.
+func (r *Relay) answerDirectly(now step.Time, t *tap, x answer) {
+	own := t.sub.own
+	if r.delivery.Adopt(now, own, delivery.Lease{Claim: x.Claim, Started: now.Mono, Until: now.Mono}) && !x.timedOut {
+		r.delivery.Requeue(now, own, t.ch.ID(x.Offset), x.delayMS(now))
+		own.Requeued-- // Relay.Requeue has counted it
+	}
+}
+
+// leaseOf returns the lease of a message that the subscription holds, or nil.
+func (s *Subscription) leaseOf(id nsq.MessageID) *lease {
+	if position, ok := id.Position(); ok {
+		return s.leases[position]
+	}
+	return nil
+}
+
+// maxLateBacklog is the number of unacknowledged bytes in a session at which a FIN for a
+// message that is not in flight fails without asking the leader.
+const maxLateBacklog = 1 << 20
+
+// Finish handles FIN, and reports false if the consumer does not hold the message. Only the
+// leader knows whether a FIN after a timeout still counts, so Client.FinishFailed may be
+// called later instead.
+func (r *Relay) Finish(now step.Time, s *Subscription, id nsq.MessageID) bool {
+	if s.own == nil {
+		return false
+	}
+	if s.direct() && r.delivery.Finish(now, s.own, id) {
+		return true
+	}
+	l := s.leaseOf(id)
+	if l == nil {
+		return r.finishLate(s, id)
+	}
+	t := l.tap
+	r.release(l)
+	s.own.Finished++
+	r.remember(t.group, t.ch, l.Epoch, l.Offset)
+	if s.direct() {
+		r.delivery.FinishClaimed(now, t.ch, l.Epoch, spanOf(l.Offset, 1))
+	} else if t.open {
+		t.group.stream.write(&record{verb: verbFinish, tap: t.id, claim: l.Claim})
+	}
+	return true
+}
+
+func (r *Relay) finishLate(s *Subscription, id nsq.MessageID) bool {
+	position, ok := id.Position()
+	t := s.tapOf(position)
+	if !ok || t == nil || !t.open || len(t.group.stream.out) >= maxLateBacklog {
+		return false
+	}
+	t.group.stream.write(&record{verb: verbFinishLate, tap: t.id, claim: delivery.Claim{Offset: position & offsetMask}})
+	return true
+}
+
+// Requeue handles REQ, and reports whether the message was in flight to the consumer.
+func (r *Relay) Requeue(now step.Time, s *Subscription, id nsq.MessageID, delayMS int64) bool {
+	if s.own == nil {
+		return false
+	}
+	if s.direct() && r.delivery.Requeue(now, s.own, id, delayMS) {
+		return true
+	}
+	l := s.leaseOf(id)
+	if l != nil {
+		s.own.Requeued++
+		r.giveBack(now, l, answer{Claim: l.Claim, due: now.Mono + step.Nanos(delayMS)})
+	}
+	return l != nil
+}
+
+// Extend handles TOUCH, and reports whether the message was in flight to the consumer.
+func (r *Relay) Extend(now step.Time, s *Subscription, id nsq.MessageID) bool {
+	if s.own == nil {
+		return false
+	}
+	if s.direct() && r.delivery.Extend(now, s.own, id) {
+		return true
+	}
+	l := s.leaseOf(id)
+	if l != nil {
+		r.Deadlines.Set(&l.timer, min(now.Mono+s.client.Timeout(), l.started+step.Nanos(r.Config.Limits.MaxMsgTimeoutMS)), l)
+	}
+	return l != nil
+}
