@@ -1,9 +1,6 @@
 package core
 
-import (
-	"pestle/broker/state"
-	"pestle/broker/step"
-)
+import "pestle/broker/step"
 
 // jobWork is the work after which one step runs no more timers, and again the work after
 // which it answers no more statistics requests. The rest follows in later steps, between
@@ -27,28 +24,61 @@ func (c *Core) expire(now step.Time, fx *step.Effects) {
 	c.consensus.TickIfDue(now, fx)
 }
 
-// answerStatsRequests responds to the pending ReqStats requests. It runs at the end of a
-// step, when the state is consistent. Each response is made in one step, so that its numbers
-// agree with each other. Brief requests never wait for full ones.
+// statsJob is a ReqStats request that has no response yet.
+type statsJob struct {
+	*step.Request
+	stats *step.Stats // What has been collected so far; nil before the job starts.
+	rest  []string    // Names of the topics that remain to be added to stats.
+}
+
+// manyTopics is the number of topics above which their statistics are collected over several
+// steps. Up to it, all numbers of a response are from the same moment.
+const manyTopics = 1000
+
+// answerStatsRequests works on the pending ReqStats requests, in order. It runs at the end of
+// a step, when the state is consistent. Brief requests never wait for full ones, and a node
+// that is stopping leaves nothing for later.
 func (c *Core) answerStatsRequests(fx *step.Effects) {
-	var work state.Work
+	begin := c.Work
+	spent := func() bool { return c.Work-begin >= jobWork && c.Stopping == step.Serving }
 	waiting := c.statsRequests[:0]
-	for _, r := range c.statsRequests {
-		reply, before := &step.Reply{}, c.Work
-		switch {
-		case r.Brief:
-			reply.Stats = c.briefStats()
-		case work >= jobWork && c.Stopping == step.Serving:
-			waiting = append(waiting, r)
+	for _, job := range c.statsRequests {
+		if !c.collectStats(&job, spent) {
+			waiting = append(waiting, job)
 			continue
-		default:
-			reply.Stats = c.stats(r.Topic, r.Channel)
 		}
-		work += c.Work - before
-		fx.Add(step.Effect{Kind: step.FxReply, Request: r.ID, Reply: reply})
+		fx.Add(step.Effect{Kind: step.FxReply, Request: job.ID, Reply: &step.Reply{Stats: job.stats}})
 	}
 	clear(c.statsRequests[len(waiting):])
 	if c.statsRequests = waiting; len(waiting) > 0 {
 		c.Deadlines.Set(&c.statsLater, c.Now.Mono+1, step.Wake{})
 	}
+}
+
+// collectStats continues a job until the step's budget is spent, and reports whether the job
+// is complete. The numbers of one topic are always from the same moment.
+func (c *Core) collectStats(job *statsJob, spent func() bool) bool {
+	switch {
+	case job.Brief:
+		job.stats = c.briefStats()
+	case job.stats != nil:
+	case spent():
+		return false
+	case job.Topic != "" || len(c.Meta.Topics) <= manyTopics || !c.Recovered:
+		job.stats = c.stats(job.Topic, job.Channel)
+	default:
+		const noTopic = " " // No topic has this name.
+		job.stats, job.rest = c.stats(noTopic, ""), make([]string, len(c.Meta.Topics))
+		job.stats.Topics = make([]step.TopicStats, 0, len(job.rest))
+		for i, t := range c.Meta.Topics {
+			job.rest[i] = t.Name
+		}
+	}
+	for ; len(job.rest) > 0 && !spent(); job.rest = job.rest[1:] {
+		c.Work++
+		if t := c.Meta.ByName[job.rest[0]]; t != nil {
+			job.stats.Topics = append(job.stats.Topics, c.topicStats(t, job.Channel))
+		}
+	}
+	return len(job.rest) == 0
 }

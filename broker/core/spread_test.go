@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"pestle/broker/nsq"
+	"pestle/broker/state"
 	"pestle/broker/step"
 )
 
@@ -67,5 +68,49 @@ func TestSimultaneousSubscriptionsOpenInOrder(t *testing.T) {
 	}
 	if len(r.core.clients.Works) != 0 {
 		t.Errorf("work is still pending: %+v", r.core.clients.Works["t"])
+	}
+}
+
+// The statistics of many topics are collected over several steps. A health check does not wait
+// for them, and a topic that is deleted meanwhile is left out.
+func TestStatisticsOfManyTopicsTakeSeveralSteps(t *testing.T) {
+	const n = jobWork/2 + 100
+	r := newRig(t, step.Config{FileSize: 1 << 20})
+	r.meter = &meter{}
+	for i := range n {
+		r.arrived = append(r.arrived, step.Event{Kind: step.EvRequest, Request: &step.Request{Kind: step.ReqCreateTopic, Topic: fmt.Sprintf("t%05d", i)}})
+	}
+	r.pass(second)
+	full := step.Request{Kind: step.ReqStats, ID: 1 << 40}
+	r.step(step.Event{Kind: step.EvRequest, Request: &full})
+	if r.replies[full.ID] != nil {
+		t.Fatal("the statistics were collected in one step")
+	}
+	if _, err := r.core.Meta.Apply(state.KindDelete, state.Deletion{Partition: r.core.Meta.Topics[n-1].Partition}.Encode()); err != nil {
+		t.Fatal(err)
+	}
+	if r.request(step.Request{Kind: step.ReqStats, Brief: true}) == nil {
+		t.Error("the health check has no response")
+	}
+	if r.pass(step.Millisecond); r.replies[full.ID] == nil || len(r.replies[full.ID].Stats.Topics) != n-1 {
+		t.Errorf("the response is missing or does not have %d topics", n-1)
+	}
+}
+
+// A leader sends its heartbeats on time while a large number of timers expire.
+func TestTickOvertakesABacklogOfTimers(t *testing.T) {
+	c := newCluster(t, 3, step.Config{})
+	r := c.nodes[1]
+	timers := make([]step.Deadline, 3*jobWork)
+	for i := range timers {
+		r.core.Deadlines.Set(&timers[i], r.now.Mono, step.Wake{})
+	}
+	ticks := r.core.Ticks
+	r.elapse(r.core.Config.Tick)
+	if r.step(step.Event{Kind: step.EvTimer}); r.core.Ticks != ticks+1 || !timers[len(timers)-1].IsSet() {
+		t.Errorf("%d ticks ran, and the last timer is pending: %t", r.core.Ticks-ticks, timers[len(timers)-1].IsSet())
+	}
+	if r.pass(0); timers[len(timers)-1].IsSet() {
+		t.Error("the last timer never runs")
 	}
 }

@@ -50,7 +50,7 @@ func (c *Core) handle(now step.Time, ev step.Event, fx *step.Effects) {
 		c.delivery.BodyRead(now, ev, fx)
 	case step.EvRequest:
 		if ev.Request.Kind == step.ReqStats {
-			c.statsRequests = append(c.statsRequests, ev.Request)
+			c.statsRequests = append(c.statsRequests, statsJob{Request: ev.Request})
 			return
 		}
 		c.clients.Requested(now, ev.Request, fx)
