@@ -23,11 +23,12 @@ func tuningOf(s scenarios.Simulation) tuning {
 	return tuning{
 		thresholds: step.Thresholds{
 			BlockSpans: t("block_spans"), BlockValues: t("block_values"), BlockSegments: t("block_segments"),
-			MinSegment: t("min_segment"), MaxSegment: t("max_segment"), HotChunks: t("hot_chunks"),
+			MinSegment: t("min_segment"), MaxSegment: t("max_segment"), HotChunks: t("hot_chunks"), MaxEnded: t("max_ended"),
 			StepBudget: t("step_budget"), MinBatch: t("min_batch"), LedgerMaxChanges: t("ledger_max_changes"),
 			OutputWindow: t("output_window"), MaxUnread: t("max_unread"),
 			MaxGathered: t("max_gathered"), ResendBytes: t("resend_bytes"), AppendBytes: t("append_bytes"),
 			MaxInflight: t("max_inflight"), MaxUnanswered: t("max_unanswered"), FrameBytes: t("frame_bytes"),
+			MaxUncommitted: t("max_uncommitted"), CatchUpBytes: t("catch_up_bytes"), RetainedItemBytes: t("retained_item_bytes"),
 			PieceBytes: t("piece_bytes"), PieceMessages: t("piece_messages"), BurstBytes: t("burst_bytes"),
 			MaxRound: t("max_round"), MoveMost: t("move_most"), MoveBytes: t("move_bytes"), ReadGap: t("read_gap"),
 		},

@@ -139,7 +139,7 @@ func (p *Peers) Flush(begun bool, fx *step.Effects) {
 			items = items[n:]
 		}
 		p.out[to] = p.out[to][:0] // The frames hold copies of the items.
-		if cap(p.out[to]) > maxRetainedItemBytes {
+		if cap(p.out[to]) > cmp.Or(p.Config.Thresholds.RetainedItemBytes, maxRetainedItemBytes) {
 			delete(p.out, to)
 		}
 	}

@@ -81,7 +81,8 @@ func (c *Consensus) join(s *Replica) {
 	group, err := replica.New(replica.Config{
 		Node: c.Config.Node, Group: s.ID, Log: s.Log, Applied: s.Applied,
 		AppendBytes: c.Config.Thresholds.AppendBytes, MaxInflight: c.Config.Thresholds.MaxInflight, MaxUnanswered: c.Config.Thresholds.MaxUnanswered,
-		Private: func(kind uint8) bool { return kind == state.KindPublish || kind == state.KindLedger },
+		MaxUncommitted: c.Config.Thresholds.MaxUncommitted,
+		Private:        func(kind uint8) bool { return kind == state.KindPublish || kind == state.KindLedger },
 	})
 	if err != nil {
 		panic("consensus: " + err.Error()) // The configuration is built here, so an error is a bug.
@@ -166,7 +167,7 @@ func (c *Consensus) trimLimit(s *Replica) uint64 {
 	for _, p := range s.Group.Peers() {
 		has, within := p.Match, int64(0)
 		if u := s.laggards[p.Node]; u != nil {
-			has, within = max(has, u.index), c.Config.LogBytes+catchUpBytes
+			has, within = max(has, u.index), c.Config.LogBytes+c.catchUpBytes()
 		}
 		if c.peers.Active(p.Node) && (has+closeBehind >= s.Applied || s.Log.Size() <= within) {
 			upTo = min(upTo, has)

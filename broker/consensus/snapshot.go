@@ -100,7 +100,7 @@ func (c *Consensus) receiveAskState(from uint64, group uint32, d *codec.Decoder,
 	if u.index == 0 || u.index != index || have > uint64(len(u.State)) || complete && u.index < base {
 		if complete && u.index == index && index != 0 {
 			fx.Info("log outgrew its limit while a follower caught up; sending a newer snapshot",
-				step.Int("group", s.ID), step.Int("peer", from), step.Int("index", index), step.Int("limit_bytes", c.Config.LogBytes+catchUpBytes))
+				step.Int("group", s.ID), step.Int("peer", from), step.Int("index", index), step.Int("limit_bytes", c.Config.LogBytes+c.catchUpBytes()))
 		}
 		u.index, u.term, u.groupState, have = s.Applied, s.appliedTerm, c.stateOf(s), 0
 	}

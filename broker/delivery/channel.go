@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -209,7 +210,7 @@ const stepBudget = 10_000
 // refill resets the limit on messages handled per event loop step, if a new step has begun.
 func (c *Delivery) refill() {
 	if c.budgetAt != c.Now.Mono {
-		c.budgetAt, c.budget = c.Now.Mono, stepBudget
+		c.budgetAt, c.budget = c.Now.Mono, cmp.Or(c.Config.Thresholds.StepBudget, stepBudget)
 	}
 }
 
@@ -222,7 +223,7 @@ const minBatch = 16
 // the next step, because the message that is next to deliver may not have been reached.
 func (c *Delivery) mayContinue(ch *Channel, done int) bool {
 	c.Work++
-	if c.refill(); c.budget > 0 || done < minBatch {
+	if c.refill(); c.budget > 0 || done < c.minBatch() {
 		c.budget = max(0, c.budget-1)
 		return true
 	}

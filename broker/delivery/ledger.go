@@ -97,7 +97,7 @@ func (c *Delivery) noteChange(now step.Time, ch *Channel) {
 		ch.pending.since, c.unwritten[ch.Key()] = now.Mono, ch
 		c.Deadlines.Set(&ch.pending.timer, now.Mono+ledgerDelay, ledgerTimer{c, ch})
 	}
-	if ch.pending.changes >= ledgerMaxChanges || now.Mono >= ch.pending.since+ledgerDelay { // the delay can already be over if the changes were waiting for journal space
+	if ch.pending.changes >= c.ledgerMaxChanges() || now.Mono >= ch.pending.since+ledgerDelay { // the delay can already be over if the changes were waiting for journal space
 		c.proposeLedger(now, ch)
 	}
 }
@@ -173,7 +173,7 @@ func (c *Delivery) LedgerCommitted(now step.Time, o consensus.Outcome) {
 		return // the channel was closed, or another leader proposed the entry
 	}
 	ch.pending.proposed = 0
-	if ch.pending.changes >= ledgerMaxChanges || ch.pending.changes > 0 && !ch.pending.timer.IsSet() {
+	if ch.pending.changes >= c.ledgerMaxChanges() || ch.pending.changes > 0 && !ch.pending.timer.IsSet() {
 		c.proposeLedger(now, ch)
 	}
 }

@@ -145,7 +145,7 @@ func (s *sweeper) scan(p *state.Partition, from uint64, oldest *index.Message, f
 		case m.Unread != nil:
 			s.load(m.Unread, fx)
 			return false
-		case c.budget == 0 && done >= minBatch:
+		case c.budget == 0 && done >= c.minBatch():
 			s.more = true
 			return false
 		case !discard(m):

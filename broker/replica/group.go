@@ -17,9 +17,9 @@ type Config struct {
 	// Applied is the index of the last entry that the caller has applied.
 	Applied uint64
 
-	// AppendBytes, MaxInflight and MaxUnanswered override the limits on replication if they
-	// are not 0. See step.Thresholds.
-	AppendBytes, MaxInflight, MaxUnanswered int
+	// The following fields override the limits on replication if they are not 0. See
+	// step.Thresholds.
+	AppendBytes, MaxInflight, MaxUnanswered, MaxUncommitted int
 
 	// Private reports whether only the proposing node waits for entries of the given kind.
 	// Other followers need not learn of their commit at once.
@@ -82,7 +82,7 @@ func New(cfg Config) (*Group, error) {
 		AsyncStorageWrites:        true,
 		MaxSizePerMsg:             appendBytes,
 		MaxCommittedSizePerReady:  appendBytes,
-		MaxUncommittedEntriesSize: maxUncommitted,
+		MaxUncommittedEntriesSize: uint64(cmp.Or(cfg.MaxUncommitted, maxUncommitted)),
 		MaxInflightBytes:          max(appendBytes, uint64(cmp.Or(cfg.MaxUnanswered, maxUnanswered))),
 		MaxInflightMsgs:           cmp.Or(cfg.MaxInflight, maxInflight),
 		CheckQuorum:               true,

@@ -1,6 +1,9 @@
 package state
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // channelKey identifies a channel of a partition, or the partition itself if channel is 0.
 type channelKey struct{ partition, channel uint32 }
@@ -16,7 +19,7 @@ const maxEnded = 256
 func (g *Group) markEnded(x channelKey) {
 	if !g.hasEnded(x) {
 		g.ended = append(g.ended, x)
-		g.ended = slices.Delete(g.ended, 0, max(0, len(g.ended)-maxEnded))
+		g.ended = slices.Delete(g.ended, 0, max(0, len(g.ended)-cmp.Or(g.tuning().MaxEnded, maxEnded)))
 	}
 }
 

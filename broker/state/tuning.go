@@ -7,6 +7,7 @@ import "pestle/broker/index"
 type Tuning struct {
 	BlockSpans  int // maximum number of spans in a block of a channel's finished offsets
 	BlockValues int // maximum number of a channel's attempt counts or due times in a block
+	MaxEnded    int // number of deletions that a group remembers; must be equal on all nodes
 	Index       index.Sizes
 	FirstOffset uint64 // offset of a new partition's first message; must be equal on all nodes
 }

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -101,7 +102,7 @@ func (g *Group) applyTombstone(payload []byte) error {
 	}
 	if !slices.Contains(g.endedRanges, e) {
 		g.endedRanges = append(g.endedRanges, e)
-		g.endedRanges = slices.Delete(g.endedRanges, 0, max(0, len(g.endedRanges)-maxEnded))
+		g.endedRanges = slices.Delete(g.endedRanges, 0, max(0, len(g.endedRanges)-cmp.Or(g.tuning().MaxEnded, maxEnded)))
 	}
 	return nil
 }

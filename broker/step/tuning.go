@@ -12,6 +12,7 @@ type Thresholds struct {
 	MinSegment    int // Fewest messages that get an on-disk index page.
 	MaxSegment    int // Most messages in an on-disk index page. At most the default.
 	HotChunks     int // Index chunks that stay decoded.
+	MaxEnded      int // Deletions that a group remembers. It must be equal on all nodes.
 
 	StepBudget       int // Messages that all channels together may handle in one step.
 	MinBatch         int // Messages that a channel may handle in a step beyond StepBudget.
@@ -19,15 +20,18 @@ type Thresholds struct {
 	OutputWindow     int // Unsent bytes at which a client gets no more messages.
 	MaxUnread        int // Unsent bytes at which a client's commands wait.
 
-	MaxGathered   int // Bytes of publishes that share one entry.
-	ResendBytes   int // Bytes of forwarded proposals that are resent at once.
-	AppendBytes   int // Bytes of entries in one Raft message, and applied at once.
-	MaxInflight   int // Unacknowledged Raft messages per follower.
-	MaxUnanswered int // Unacknowledged bytes per follower. It is raised to AppendBytes.
-	FrameBytes    int // Bytes of items in one frame between nodes.
-	PieceBytes    int // Bytes of state or messages in one piece of a snapshot.
-	PieceMessages int // Messages in one piece of a snapshot.
-	BurstBytes    int // Bytes of a snapshot that a node fetches between two pauses.
+	MaxGathered       int // Bytes of publishes that share one entry.
+	ResendBytes       int // Bytes of forwarded proposals that are resent at once.
+	AppendBytes       int // Bytes of entries in one Raft message, and applied at once.
+	MaxInflight       int // Unacknowledged Raft messages per follower.
+	MaxUnanswered     int // Unacknowledged bytes per follower. It is raised to AppendBytes.
+	MaxUncommitted    int // Bytes of uncommitted entries at which a leader refuses proposals.
+	CatchUpBytes      int // Bytes of entries that a leader keeps beyond LogBytes for a follower that catches up.
+	RetainedItemBytes int // Largest buffer for the items to one node that is reused.
+	FrameBytes        int // Bytes of items in one frame between nodes.
+	PieceBytes        int // Bytes of state or messages in one piece of a snapshot.
+	PieceMessages     int // Messages in one piece of a snapshot.
+	BurstBytes        int // Bytes of a snapshot that a node fetches between two pauses.
 
 	MaxRound  int // Bytes that one round of compaction moves.
 	MoveMost  int // Messages that one round of compaction moves.
