@@ -513,6 +513,7 @@ func TestScale(t *testing.T) {
 		{"in flight", 2000, scaleInFlight},
 		{"deferred", 5000, scaleDelayed(deferAll)},
 		{"requeued", 5000, scaleDelayed(requeueAll)},
+		{"retained", 2500, scaleRetained},
 		{"pipelined", 2000, scalePipelined(func(c *connection, topic string, _ int) { c.Publish(topic, []byte("m")) })},
 		{"pipelined with delays", 500, scalePipelined(func(c *connection, topic string, i int) {
 			c.DeferredPublish(topic, int64(1+i), []byte("m"))

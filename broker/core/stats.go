@@ -105,7 +105,7 @@ func (c *Core) stats(topicName, channelName string) *step.Stats {
 }
 
 func (c *Core) topicStats(t *state.Topic, channelName string) step.TopicStats {
-	s := step.TopicStats{Name: t.Name, Group: t.Group, Leads: c.consensus.Replica(t.Group).Leads}
+	s := step.TopicStats{Name: t.Name, PartitionCount: t.PublishWidth(), Group: t.Group, Leads: c.consensus.Replica(t.Group).Leads}
 	p := c.PartitionOf(t)
 	if p == nil {
 		return s

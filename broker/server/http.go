@@ -76,6 +76,7 @@ func (s *Server) newHTTP() *http.Server {
 		{"GET", "/channel/redrive", s.redrive},
 		{"POST", "/channel/redrive", s.redrive},
 		{"DELETE", "/channel/redrive", s.redrive},
+		{"POST", "/topic/apply", s.apply},
 		{"POST", "/channel/seek", s.seek},
 		{"GET", "/channel/peek", s.peek},
 		{"POST", "/message/cancel", s.removeMessage(step.ReqCancel)},

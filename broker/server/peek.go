@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -67,10 +66,10 @@ func (s *Server) peek(r *http.Request) (any, error) {
 	states := []string{"", "waiting", "in_flight", "deferred"} // indexed by step.MessageState
 	switch want := strings.ReplaceAll(values.Get("state"), "-", "_"); {
 	case want == "dead":
-		if req.Topic, err = s.deadLetterTopic(r.Context(), req); err != nil || req.Topic == "" {
+		current, err := s.readSetting(r.Context(), step.Request{Topic: req.Topic, Channel: req.Channel, Setting: policy.Name})
+		if req.Topic, req.Channel = deadLetterTopicIn(current), ""; req.Topic == "" {
 			return out, err
 		}
-		req.Channel = ""
 	case slices.Contains(states, want):
 		req.History.State = step.MessageState(slices.Index(states, want))
 	default:
@@ -92,21 +91,6 @@ func peekStart(values url.Values) (at step.Position, err error) {
 }
 
 func cursorOf(at step.Position) string { return fmt.Sprintf("%d:%d", at.Partition, at.Value) }
-
-// deadLetterTopic returns the dead-letter topic of a request's channel, or "" if it has none.
-func (s *Server) deadLetterTopic(ctx context.Context, req step.Request) (string, error) {
-	reply, err := s.ask(ctx, step.Request{Kind: step.ReqGet, Setting: policy.Name, Topic: req.Topic, Channel: req.Channel})
-	if err != nil {
-		return "", err
-	}
-	var shown struct {
-		Policy struct {
-			Topic string `json:"dead_letter_topic"`
-		} `json:"policy"`
-	}
-	err = json.Unmarshal(reply.Value, &shown)
-	return shown.Policy.Topic, err
-}
 
 // collectPages adds up to limit messages to out. If req names no channel, its topic is a
 // dead-letter topic, and only the dead letters of out's channel are added.

@@ -344,14 +344,15 @@ type Joining struct {
 // received: all stored messages if the topic has no channel, or else those published since
 // the topic was paused.
 type TopicStats struct {
-	Name         string
-	Group        uint32 // Raft group that holds the topic's partition.
-	Paused       bool
-	Leads        bool // This node leads Group. Only the leader knows the channels' InFlight and Deferred.
-	Channels     []ChannelStats
-	Depth        int64
-	MessageCount int64 // Messages published since the topic was created, across restarts.
-	MessageBytes int64
+	Name           string
+	Group          uint32 // Raft group that holds the topic's partition.
+	Paused         bool
+	Leads          bool // This node leads Group. Only the leader knows the channels' InFlight and Deferred.
+	Channels       []ChannelStats
+	Depth          int64
+	MessageCount   int64 // Messages published since the topic was created, across restarts.
+	MessageBytes   int64
+	PartitionCount int // Partitions that receive publishes.
 }
 
 // ChannelStats holds the counters of one channel. As in NSQ, Depth excludes messages that

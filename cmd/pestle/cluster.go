@@ -1,11 +1,14 @@
 package main
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -239,15 +242,33 @@ func (n *clusterNode) post(ctx context.Context, change string, values url.Values
 // call sends an HTTP request to the node and returns the response body. A failed or
 // rejected request returns an error with an exit code.
 func (n *clusterNode) call(ctx context.Context, method, path string) ([]byte, error) {
+	return n.send(ctx, nodeRequest{method: method, path: path})
+}
+
+// nodeRequest is an HTTP request to a node.
+type nodeRequest struct {
+	method, path string
+	query        url.Values
+	header       http.Header
+	body         []byte
+	timeout      time.Duration // the default is clusterTimeout
+}
+
+// send is like call for a request that may have a body.
+func (n *clusterNode) send(ctx context.Context, r nodeRequest) ([]byte, error) {
 	if err := checkAddress(n.http); err != nil {
 		return nil, fmt.Errorf("--http: %w", err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, clusterTimeout)
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(r.timeout, clusterTimeout))
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, method, "http://"+n.http+path, http.NoBody)
+	if len(r.query) > 0 {
+		r.path += "?" + r.query.Encode()
+	}
+	req, err := http.NewRequestWithContext(ctx, r.method, "http://"+n.http+r.path, bytes.NewReader(r.body))
 	if err != nil {
 		return nil, fmt.Errorf("--http %q: %w", n.http, err)
 	}
+	maps.Copy(req.Header, r.header)
 	resp, err := direct.Client(0).Do(req)
 	if err != nil {
 		return nil, harness(fmt.Errorf("cannot reach the node; choose another one with --http: %w", err))

@@ -18,7 +18,7 @@ type commandGroup struct {
 var commandGroups = []commandGroup{
 	{"test", "Test a message queue:", []string{"run", "init", "plan", "check", "replay", "shrink", "systems", "doctor", "down"}},
 	{"campaigns", "Run campaigns and gate releases:", []string{"campaign", "gate", "merge", "history", "serve"}},
-	{"broker", "Operate Pestle's broker:", []string{"broker", "cluster"}},
+	{"broker", "Operate Pestle's broker:", []string{"broker", "cluster", "topic", "channel", "message"}},
 	{"maintainers", "For maintainers:", []string{"bench", "selftest", "track-record", "antithesis"}},
 	{"other", "Other commands:", []string{"version", "completion", "help"}},
 }

@@ -90,7 +90,8 @@ Exit codes: 0 pass, 1 violation, 2 harness error, 3 inconclusive, 64 usage error
 	}
 	root.AddCommand(runCommand(), initCommand(), replayCommand(), shrinkCommand(), checkCommand(), planCommand(),
 		campaignCommand(), campaignWorkerCommand(), mergeCommand(), mergeAndGateCommand(), gateCommand(), historyCommand(), serveCommand(),
-		brokerCommand(), clusterCommand(), workloadCommand(), stopFaultsCommand(), antithesisCommand(), agentCommand(), hogCommand(), payDebtsCommand(),
+		brokerCommand(), clusterCommand(), topicCommand(), channelCommand(), messageCommand(),
+		workloadCommand(), stopFaultsCommand(), antithesisCommand(), agentCommand(), hogCommand(), payDebtsCommand(),
 		doctorCommand(), linuxOnly(downCommand()), benchCommand(), selftestCommand(), systemsCommand(), linuxOnly(trackRecordCommand()), versionCommand())
 	addVersionFlag(root)
 	addHelpCommand(root)

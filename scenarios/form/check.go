@@ -220,6 +220,9 @@ func checkScalar(n *Node, path string, k Key) (value, error) {
 		}
 		return value{span: s}, nil
 	}
+	if k.Shape == Literal {
+		return value{text: n.text}, nil
+	}
 	if n.number {
 		return value{}, fmt.Errorf("%s: %s is %.64s, which YAML reads as a number or boolean; write it in quotes", n.where, path, n.text)
 	}

@@ -34,6 +34,7 @@ const (
 	Percents                // percentage or range of percentages
 	Millionths              // signed parts per million, or a range of them
 	OneOf                   // one of Key.Set, or a list of distinct ones
+	Literal                 // any single value, as it is written; the table's owner checks it
 )
 
 // Key describes one key of a file. The key table is the single source for the loader, the
@@ -142,6 +143,8 @@ func (k Key) Wanted() string {
 		return "a mapping of keys"
 	case List:
 		return "a list of mappings"
+	case Literal:
+		return "a single value"
 	case Text:
 		return "a string of at most " + FormatInt(k.Hi) + " bytes"
 	case Name:

@@ -29,6 +29,7 @@ var Pestle = Rings{
 	{Path: "pestle/broker/internal/newjournal"},
 	{Path: "pestle/broker/internal/policy"},
 	{Path: "pestle/broker/internal/relay"},
+	{Path: "pestle/broker/internal/retention"},
 	{Path: "pestle/broker/internal/setting"},
 	{Path: "pestle/broker/journal"},
 	{Path: "pestle/broker/nsq"},

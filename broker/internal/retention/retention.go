@@ -1,0 +1,73 @@
+// Package retention converts a topic's retention limits from and to the JSON with which users
+// set them.
+//
+//det:ring0
+package retention
+
+import (
+	"errors"
+	"math"
+	"slices"
+
+	"pestle/broker/internal/setting"
+	"pestle/broker/state"
+	"pestle/broker/step"
+)
+
+// The values of the key when_full.
+const (
+	whenFullRefuse = "refuse"
+	whenFullDrop   = "drop_oldest"
+)
+
+// Parse reads and checks the JSON form of retention limits.
+func Parse(body []byte) (state.Retention, error) {
+	var r state.Retention
+	whenFull := setting.Field{Key: "when_full", Want: `"` + whenFullRefuse + `" or "` + whenFullDrop + `"`, Set: func(value []byte) bool {
+		r.DropOldest = string(value) == `"`+whenFullDrop+`"`
+		return r.DropOldest || string(value) == `"`+whenFullRefuse+`"`
+	}}
+	keys, err := setting.Read(body,
+		setting.Duration("max_age", &r.MaxAge, 0, step.MaxDuration), setting.Int("max_bytes", &r.MaxBytes, 0, math.MaxInt64),
+		setting.Bool("keep_unfinished", &r.KeepUnfinished), setting.Duration("ttl", &r.TTL, 0, step.MaxDuration),
+		setting.Int("max_length", &r.MaxLength, 0, state.MaxOffset), whenFull)
+	switch {
+	case err != nil:
+		return r, err
+	case r.KeepUnfinished && !r.Retains():
+		return r, errors.New("keep_unfinished needs max_age or max_bytes; without them, unfinished messages are kept anyway")
+	case r.MaxLength == 0 && slices.Contains(keys, "when_full"):
+		return r, errors.New("when_full needs max_length")
+	}
+	return r, nil
+}
+
+// JSON is the external form of a state.Retention. It omits the limits that are not set.
+type JSON struct {
+	MaxAge         string `json:"max_age,omitempty"`
+	MaxBytes       int64  `json:"max_bytes,omitempty"`
+	KeepUnfinished bool   `json:"keep_unfinished,omitempty"`
+	TTL            string `json:"ttl,omitempty"`
+	MaxLength      int64  `json:"max_length,omitempty"`
+	WhenFull       string `json:"when_full,omitempty"`
+}
+
+// Show returns the JSON form of retention limits, or nil if there are none.
+func Show(r state.Retention) *JSON {
+	if r == (state.Retention{}) {
+		return nil
+	}
+	out := &JSON{MaxBytes: r.MaxBytes, KeepUnfinished: r.KeepUnfinished, MaxLength: r.MaxLength}
+	if r.MaxAge != 0 {
+		out.MaxAge = setting.FormatDuration(r.MaxAge)
+	}
+	if r.TTL != 0 {
+		out.TTL = setting.FormatDuration(r.TTL)
+	}
+	if r.DropOldest {
+		out.WhenFull = whenFullDrop
+	} else if r.MaxLength != 0 {
+		out.WhenFull = whenFullRefuse
+	}
+	return out
+}
