@@ -321,7 +321,7 @@ func (cn *Conn) Stats() step.ClientStats {
 		State: int(cn.session.State()),
 		Ready: cn.sub.Ready(), InFlight: cn.InFlight + cn.sub.Relayed(),
 		MessageCount: cn.Delivered, FinishCount: cn.Finished, RequeueCount: cn.Requeued,
-		ConnectedWall: cn.connected,
+		ConnectedWall: cn.connected, Conn: cn.id,
 	}
 	if cn.Channel == nil {
 		s.State = int(nsq.StateInit)

@@ -225,3 +225,32 @@ func TestNewClusterAcceptsPartitionsAtOnce(t *testing.T) {
 	}
 	c.must(1, step.Request{Kind: step.ReqCreateTopic, Topic: "t", Partitions: 2})
 }
+
+func TestRestoreKeepsPartitionsKeysAndHeaders(t *testing.T) {
+	c := newWideCluster(t, 4)
+	x := &nsq.Extension{Key: []byte("k"), IdempotencyKey: "once", Headers: []nsq.Header{{Name: []byte("a"), Value: []byte("b")}}}
+	want := c.store(1, x, "m")
+	to := c.restored(c.backup(2, nil))
+	read := to.call(1, step.Request{Kind: step.ReqRead, Topic: "t", Partition: &want.Partition}).Read
+	if len(read) != 1 || fmt.Sprintf("%s %s %s", read[0].Key, read[0].Headers, read[0].Body) != "k [{a b}] m" {
+		t.Errorf("the restored partition has %+v", read)
+	}
+	want.Duplicate = true
+	if got := to.store(1, x, "m"); got != want {
+		t.Errorf("a retry after the restore is answered with %+v, want %+v", got, want)
+	}
+}
+
+func TestStatisticsAddUpThePartitions(t *testing.T) {
+	c := newWideCluster(t, 3)
+	for range 4 {
+		c.store(1, nil, "m")
+	}
+	s := c.call(1, step.Request{Kind: step.ReqStats}).Stats.Topics[0]
+	if s.PartitionCount != 3 || s.MessageCount != 4 || len(s.Channels) != 1 || s.Channels[0].Depth != 4 || len(s.Partitions) != 3 {
+		t.Fatalf("statistics: %+v", s)
+	}
+	if p := s.Partitions[0]; p.Channels[0].Depth != 2 || p.Leader != c.leader(p.Group) {
+		t.Errorf("partition 0: %+v", p)
+	}
+}

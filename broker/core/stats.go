@@ -104,9 +104,10 @@ func (c *Core) stats(topicName, channelName string) *step.Stats {
 	return s
 }
 
-func (c *Core) topicStats(t *state.Topic, channelName string) step.TopicStats {
-	s := step.TopicStats{Name: t.Name, PartitionCount: t.PublishWidth(), Group: t.Group, Leads: c.consensus.Replica(t.Group).Leads}
-	p := c.PartitionOf(t)
+// partitionStats returns the statistics of one partition of a topic.
+func (c *Core) partitionStats(t *state.Topic, x state.Placement, channelName string) step.TopicStats {
+	s := step.TopicStats{Name: t.Name, PartitionCount: t.PublishWidth(), Group: x.Group, Leads: c.consensus.Replica(x.Group).Leads}
+	p := c.PartitionAt(x)
 	if p == nil {
 		return s
 	}

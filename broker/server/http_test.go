@@ -207,7 +207,7 @@ func TestStatsOfClients(t *testing.T) {
 	}
 	got.ConnectTime, got.RemoteAddress = 0, ""
 	want := clientJSON{
-		ClientID: "test", Version: "V2", State: 3, ReadyCount: 7, InFlightCount: 1, MessageCount: 1,
+		ClientID: "test", Connection: 1, Version: "V2", State: 3, ReadyCount: 7, InFlightCount: 1, MessageCount: 1,
 		Hostname: got.Hostname, UserAgent: got.UserAgent,
 	}
 	if got != want {

@@ -45,7 +45,7 @@ var (
 	topicMessages = counter("topic_messages", "Messages published since the topic was created.", "topic")
 	topicBytes    = counter("topic_bytes", "Total body size of the messages published since the topic was created.", "topic")
 	topicDepth    = gauge("topic_depth", "Messages waiting in the topic that no channel has received yet.", "topic")
-	topicLeads    = gauge("topic_leads", "1 if this node is the leader of the topic's group and delivers its messages.", "topic")
+	topicLeads    = gauge("topic_leads", "1 if this node is the leader of the topic's first partition.", "topic")
 
 	channelDepth    = gauge("channel_depth", "Messages waiting for delivery, excluding in-flight and deferred messages.", "topic", "channel")
 	channelMessages = counter("channel_messages", "Messages that the channel has received.", "topic", "channel")
@@ -124,6 +124,7 @@ func (m metrics) topic(t *step.TopicStats) {
 	m.put(topicBytes, float64(t.MessageBytes), t.Name)
 	m.put(topicDepth, float64(t.Depth), t.Name)
 	m.flag(topicLeads, t.Leads, t.Name)
+	m.partitions(t)
 	for i := range t.Channels {
 		m.channel(t, &t.Channels[i])
 	}
@@ -136,7 +137,7 @@ func (m metrics) channel(t *step.TopicStats, ch *step.ChannelStats) {
 	m.put(channelRequeues, float64(ch.RequeueCount), t.Name, ch.Name)
 	m.put(channelTimeouts, float64(ch.TimeoutCount), t.Name, ch.Name)
 	m.put(channelClients, float64(len(ch.Clients)), t.Name, ch.Name)
-	if t.Leads {
+	if leadsAny(t) {
 		m.put(channelInFlight, float64(ch.InFlight), t.Name, ch.Name)
 		m.put(channelDeferred, float64(ch.Deferred), t.Name, ch.Name)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -110,4 +111,107 @@ func describeHeaders(list []nsq.Header) map[string]string {
 		out[string(h.Name)] = string(h.Value)
 	}
 	return out
+}
+
+// partitionJSON describes one partition in GET /stats.
+type partitionJSON struct {
+	Number       int                    `json:"partition"`
+	Group        uint32                 `json:"group"`
+	Leader       uint64                 `json:"leader"` // 0 if none is known
+	Leads        bool                   `json:"leads"`
+	Depth        int64                  `json:"depth"`
+	MessageCount int64                  `json:"message_count"`
+	MessageBytes int64                  `json:"message_bytes"`
+	Channels     []partitionChannelJSON `json:"channels"`
+}
+
+// partitionChannelJSON describes a channel on one partition.
+type partitionChannelJSON struct {
+	Name          string     `json:"channel_name"`
+	Depth         int64      `json:"depth"`
+	InFlight      int64      `json:"in_flight_count"`
+	Deferred      int64      `json:"deferred_count"`
+	FinishedBelow int64      `json:"finished_below"`
+	Paused        bool       `json:"paused"`
+	Owner         *ownerJSON `json:"owner,omitempty"`
+}
+
+// ownerJSON identifies the consumer that owns a partition on an ordered channel. That node's
+// statistics list a client with the same connection number.
+type ownerJSON struct {
+	Node       uint64      `json:"node"`
+	Connection step.ConnID `json:"connection"`
+}
+
+func describeOwner(o *step.Owner) *ownerJSON {
+	if o == nil || o.Node == 0 {
+		return nil
+	}
+	return &ownerJSON{o.Node, o.Conn}
+}
+
+func describePartitions(list []step.PartitionStats) (out []partitionJSON) {
+	for number, p := range list {
+		x := partitionJSON{number, p.Group, p.Leader, p.Leads, p.Depth, p.MessageCount, p.MessageBytes, []partitionChannelJSON{}}
+		for _, ch := range p.Channels {
+			x.Channels = append(x.Channels, partitionChannelJSON{ch.Name, ch.Depth, ch.InFlight, ch.Deferred, ch.FinishedBelow, ch.Paused, describeOwner(ch.Owner)})
+		}
+		out = append(out, x)
+	}
+	return out
+}
+
+// partitionsText writes the section of the text statistics that lists the partitions of the
+// topics that have several. Without such a topic, it writes nothing.
+func (st *statsJSON) partitionsText(b *strings.Builder) {
+	title := "\nPartitions:\n"
+	for _, t := range st.Topics {
+		for _, p := range t.Partitions {
+			fmt.Fprintf(b, "%s   %s/%-4d group: %-3d leader: %-3d depth: %-5d msgs: %d\n", title, t.Name, p.Number, p.Group, p.Leader, p.Depth, p.MessageCount)
+			title = ""
+			for _, ch := range p.Channels {
+				fmt.Fprintf(b, "      %-25s depth: %-5d inflt: %-4d def: %-4d", ch.Name, ch.Depth, ch.InFlight, ch.Deferred)
+				if ch.Owner != nil {
+					fmt.Fprintf(b, " owner: connection %d of node %d", ch.Owner.Connection, ch.Owner.Node)
+				}
+				b.WriteByte('\n')
+			}
+		}
+	}
+}
+
+// The metrics of partitions.
+var (
+	topicPartitions   = gauge("topic_partitions", "Number of partitions over which the topic's publishes are spread.", "topic")
+	partitionMessages = counter("partition_messages", "Messages published to the partition. Reported only for topics with several partitions.", "topic", "partition")
+	partitionLeader   = gauge("partition_leader", "ID of the partition's leader, or 0 if none is known. Reported only for topics with several partitions.", "topic", "partition")
+	partitionBacklog  = gauge("partition_unfinished", "Messages of the partition that the channel has not finished. Reported only for topics with several partitions.", "topic", "channel", "partition")
+	partitionOwner    = gauge("partition_owner_node", "ID of the node whose consumer owns the partition, or 0 if it has no owner. Reported only for ordered channels.", "topic", "channel", "partition")
+)
+
+func (m metrics) partitions(t *step.TopicStats) {
+	m.put(topicPartitions, float64(t.PartitionCount), t.Name)
+	m.owners(t, "0")
+	for i := range t.Partitions {
+		p, number := &t.Partitions[i], strconv.Itoa(i)
+		m.put(partitionMessages, float64(p.MessageCount), t.Name, number)
+		m.put(partitionLeader, float64(p.Leader), t.Name, number)
+		m.owners(&p.TopicStats, number)
+		for _, ch := range p.Channels {
+			m.put(partitionBacklog, float64(ch.Depth+ch.InFlight+ch.Deferred), t.Name, ch.Name, number)
+		}
+	}
+}
+
+func (m metrics) owners(p *step.TopicStats, number string) {
+	for _, ch := range p.Channels {
+		if ch.Owner != nil {
+			m.put(partitionOwner, float64(ch.Owner.Node), p.Name, ch.Name, number)
+		}
+	}
+}
+
+// leadsAny reports whether this node leads at least one partition of a topic.
+func leadsAny(t *step.TopicStats) bool {
+	return t.Leads || slices.ContainsFunc(t.Partitions, func(p step.PartitionStats) bool { return p.Leads })
 }

@@ -38,6 +38,9 @@ type topicJSON struct {
 	Latency      latencyJSON   `json:"e2e_processing_latency"`
 	Group        uint32        `json:"group"`
 	Leads        bool          `json:"leads"` // this node is the group's leader; only the leader knows in-flight and deferred counts
+
+	PartitionCount int             `json:"partition_count"`
+	Partitions     []partitionJSON `json:"partitions,omitempty"` // absent if there is only one
 }
 
 type channelJSON struct {
@@ -54,6 +57,8 @@ type channelJSON struct {
 	Paused        bool         `json:"paused"`
 	Latency       latencyJSON  `json:"e2e_processing_latency"`
 	FinishedBelow int64        `json:"finished_below"` // every offset below this one is finished; not an NSQ key
+
+	Owner *ownerJSON `json:"owner,omitempty"` // only on an ordered channel of a topic with one partition
 }
 
 type latencyJSON struct {
@@ -85,6 +90,8 @@ type clientJSON struct {
 	TLSVersion                    string `json:"tls_version"`
 	TLSNegotiatedProtocol         string `json:"tls_negotiated_protocol"`
 	TLSNegotiatedProtocolIsMutual bool   `json:"tls_negotiated_protocol_is_mutual"`
+
+	Connection step.ConnID `json:"connection"` // not an NSQ key
 }
 
 type memoryJSON struct {
@@ -145,12 +152,13 @@ func describeTopic(t step.TopicStats, clients bool) topicJSON {
 		Name: t.Name, Channels: make([]channelJSON, 0, len(t.Channels)),
 		Depth: t.Depth, MessageCount: t.MessageCount, MessageBytes: t.MessageBytes,
 		Paused: t.Paused, Group: t.Group, Leads: t.Leads,
+		PartitionCount: t.PartitionCount, Partitions: describePartitions(t.Partitions),
 	}
 	for _, c := range t.Channels {
 		channel := channelJSON{
 			Name: c.Name, Depth: c.Depth, InFlight: c.InFlight, Deferred: c.Deferred,
 			MessageCount: c.MessageCount, RequeueCount: c.RequeueCount, TimeoutCount: c.TimeoutCount,
-			Paused: c.Paused, ClientCount: len(c.Clients), FinishedBelow: c.FinishedBelow,
+			Paused: c.Paused, ClientCount: len(c.Clients), FinishedBelow: c.FinishedBelow, Owner: describeOwner(c.Owner),
 		}
 		if clients {
 			channel.Clients = append([]clientJSON{}, describeClients(c.Clients)...)
@@ -167,7 +175,7 @@ func describeClients(clients []step.ClientStats) []clientJSON {
 			ClientID: c.ClientID, Hostname: c.Hostname, Version: "V2", RemoteAddress: c.RemoteAddress,
 			State: c.State, ReadyCount: c.Ready, InFlightCount: c.InFlight,
 			MessageCount: c.MessageCount, FinishCount: c.FinishCount, RequeueCount: c.RequeueCount,
-			ConnectTime: c.ConnectedWall / int64(time.Second), UserAgent: c.UserAgent,
+			ConnectTime: c.ConnectedWall / int64(time.Second), UserAgent: c.UserAgent, Connection: c.Conn,
 		})
 	}
 	return out

@@ -50,6 +50,7 @@ func (st *statsJSON) text(now time.Time) string {
 // clusterText writes the cluster sections, which nsqd does not have. They come after all of
 // nsqd's sections.
 func (st *statsJSON) clusterText(b *strings.Builder) {
+	st.partitionsText(b)
 	b.WriteString(heading("Groups", len(st.Groups)))
 	for _, g := range st.Groups {
 		fmt.Fprintf(b, "   [%-15s] %-9s %-9s term: %-5d leader: %-3d first: %-8d commit: %-8d applied: %-8d last: %-8d\n",

@@ -344,15 +344,17 @@ type Joining struct {
 // received: all stored messages if the topic has no channel, or else those published since
 // the topic was paused.
 type TopicStats struct {
-	Name           string
-	Group          uint32 // Raft group that holds the topic's partition.
-	Paused         bool
-	Leads          bool // This node leads Group. Only the leader knows the channels' InFlight and Deferred.
-	Channels       []ChannelStats
-	Depth          int64
-	MessageCount   int64 // Messages published since the topic was created, across restarts.
-	MessageBytes   int64
-	PartitionCount int // Partitions that receive publishes.
+	Name         string
+	Group        uint32 // Raft group that holds the topic's first partition.
+	Paused       bool
+	Leads        bool // This node leads Group. Only the leader knows the channels' InFlight and Deferred.
+	Channels     []ChannelStats
+	Depth        int64
+	MessageCount int64 // Messages published since the topic was created, across restarts.
+	MessageBytes int64
+
+	PartitionCount int              // Number of partitions over which publishes are spread.
+	Partitions     []PartitionStats // By number; empty if there is only one. The counters above are their sums.
 }
 
 // ChannelStats holds the counters of one channel. As in NSQ, Depth excludes messages that
@@ -369,6 +371,7 @@ type ChannelStats struct {
 	FinishedBelow int64 // Ack floor: every offset below this one is finished.
 	Clients       []ClientStats
 	PolicyStats
+	Owner *Owner // Set only for one partition of an ordered channel.
 }
 
 // ClientStats describes one connection.
@@ -377,5 +380,6 @@ type ClientStats struct {
 	State                                        int // NSQ's numbers: 0 init, 3 subscribed, 4 closing
 	Ready, InFlight                              int64
 	MessageCount, FinishCount, RequeueCount      int64
+	Conn                                         ConnID // Identifies the connection on its node.
 	ConnectedWall                                int64
 }

@@ -13,3 +13,37 @@ type Receipt struct {
 
 // ID returns the ID of the publish's i-th message.
 func (r Receipt) ID(i uint64) nsq.MessageID { return nsq.ID(r.First + i) }
+
+// PartitionStats holds the counters of one partition of a topic that has several. Its
+// channels list no clients.
+type PartitionStats struct {
+	TopicStats
+	Leader uint64 // ID of the node that leads the partition's group; 0 if none is known.
+}
+
+// Owner is the connection that receives a partition's messages on an ordered channel.
+type Owner struct {
+	Node uint64 // ID of the node that holds the connection; 0 if the partition has no owner.
+	Conn ConnID // See ClientStats.Conn.
+}
+
+// Add adds the counters of one partition to those of its topic, except for the channels.
+func (s *TopicStats) Add(part *TopicStats) {
+	s.Paused = s.Paused || part.Paused
+	s.Depth += part.Depth
+	s.MessageCount += part.MessageCount
+	s.MessageBytes += part.MessageBytes
+}
+
+// Add adds the counters of a channel on one partition to the channel's totals.
+func (s *ChannelStats) Add(part *ChannelStats) {
+	s.Paused = s.Paused || part.Paused
+	s.Depth += part.Depth
+	s.InFlight += part.InFlight
+	s.Deferred += part.Deferred
+	s.MessageCount += part.MessageCount
+	s.RequeueCount += part.RequeueCount
+	s.TimeoutCount += part.TimeoutCount
+	s.FinishedBelow += part.FinishedBelow
+	s.PolicyStats.Add(part.PolicyStats)
+}

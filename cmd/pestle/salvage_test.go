@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -131,4 +132,46 @@ func TestSalvageFailsOnADirectoryThatItCannotRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantCommand(t, exitHarness, "format version 9", "broker", "salvage", dir)
+}
+
+func TestSalvageKeepsPartitionsKeysAndHeaders(t *testing.T) {
+	old := t.TempDir()
+	to, stop, err := serveIn(t, old)
+	if err != nil {
+		t.Fatal(err)
+	}
+	post := func(path string, query map[string][]string) {
+		t.Helper()
+		query["topic"] = []string{"orders"}
+		if err := salvagePost(t.Context(), to, path, query, []byte("one\ntwo")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	stored := func() (all string) {
+		for partition := range 3 {
+			resp, err := http.Get(fmt.Sprintf("http://%s/log?topic=orders&count=64&partition=%d", to, partition))
+			if err != nil {
+				t.Fatal(err)
+			}
+			body, _ := io.ReadAll(resp.Body)
+			_ = resp.Body.Close()
+			all += regexp.MustCompile(`"timestamp":\d+`).ReplaceAllString(string(body), "")
+		}
+		return all
+	}
+	post("/topic/create", map[string][]string{"partitions": {"3"}})
+	for i := range 4 {
+		post("/mpub", map[string][]string{"key": {fmt.Sprint(i)}, "header": {"a:b:c", "d:"}})
+		post("/mpub", map[string][]string{"partition": {"2"}})
+	}
+	want := stored()
+	stop()
+	if to, stop, err = serveIn(t, t.TempDir()); err != nil {
+		t.Fatal(err)
+	}
+	defer stop()
+	wantCommand(t, 0, "16 of 16 messages were published", "broker", "salvage", old, "--to", to)
+	if got := stored(); got != want || !strings.Contains(got, `"headers":{"a":"b:c","d":""}`) {
+		t.Errorf("the new broker has\n%s\nwant\n%s", got, want)
+	}
 }
