@@ -210,11 +210,10 @@ type Summary struct {
 
 // Topic describes one topic of a backup.
 type Topic struct {
-	Name       string    `json:"name"`
-	Partitions int       `json:"partitions,omitempty"` // absent for a topic with one partition
-	Paused     bool      `json:"paused"`
-	Messages   int64     `json:"messages"`
-	Channels   []Channel `json:"channels"`
+	Name     string    `json:"name"`
+	Paused   bool      `json:"paused"`
+	Messages int64     `json:"messages"`
+	Channels []Channel `json:"channels"`
 }
 
 // Channel describes one channel of a backup.
@@ -232,9 +231,6 @@ func (c *Contents) Summary() Summary {
 	}
 	for _, t := range c.shared.Meta.Topics {
 		topic := Topic{Name: t.Name, Channels: make([]Channel, len(t.Channels))}
-		if t.Width() > 1 {
-			topic.Partitions = t.Width()
-		}
 		for _, x := range t.Placements {
 			p := c.shared.Group(x.Group).Partition(x.Partition)
 			topic.Paused, topic.Messages = p.Paused, topic.Messages+p.Lacks()
