@@ -154,3 +154,13 @@ func (c *Clients) awaitLevel(op *operation, fx *step.Effects) (over bool) {
 	c.work(op.topic).awaitsLevel = true
 	return false
 }
+
+// payload returns what follows the ID in a message frame for this connection, given the
+// message's stored bytes and their checksum.
+func (cn *Conn) payload(stored []byte, sum uint32) []byte {
+	if !cn.session.Identity().Extended {
+		return state.BodyOf(stored, sum)
+	}
+	m := state.Open(stored, sum)
+	return nsq.AppendExtended(nil, &nsq.Extension{Key: m.Key, Headers: m.Headers}, m.Body)
+}

@@ -233,7 +233,7 @@ func (c *Clients) copySetting(e state.Setting, to state.Placement) {
 	c.Work++
 	s, g := c.consensus.Replica(to.Group), c.Group(to.Group)
 	e.Partition = to.Partition
-	if s.Leads && g.HasOwner(e) && g.Settings.Find(e.Partition, e.Channel, e.Name).Revision < e.Revision {
+	if s.Leads && e.Name != state.SettingOwners && g.HasOwner(e) && g.Settings.Find(e.Partition, e.Channel, e.Name).Revision < e.Revision {
 		c.consensus.Propose(proposal.Proposal{Group: to.Group, Kind: state.KindSetting, Payload: e.Encode(), Essential: true, InTerm: s.Serving})
 	}
 }

@@ -46,6 +46,7 @@ type Channel struct {
 	relayed   int                  // number of consumers whose messages are relayed
 	siblings  map[uint64]*siblings // the consumers by Consumer.Name
 	hunger    hunger
+	order     order
 	awake     bool
 	Leaving   uint32        // number of this node's registration on an ephemeral channel, once it has proposed to remove it; otherwise 0
 	empty     step.Deadline // fires to check whether an ephemeral channel still has clients on this node
@@ -121,6 +122,7 @@ func (c *Delivery) stopDelivery(ch *Channel, fx *step.Effects) {
 func (c *Delivery) cancelDelivery(ch *Channel) {
 	c.forgetAbandoned(ch)
 	c.stopMoves(ch)
+	c.forgetOrder(ch)
 	c.stopRedrive(ch)
 	ch.unparked = state.Span{}
 	c.Deadlines.Cancel(&ch.due)
@@ -277,6 +279,7 @@ func (c *Delivery) enqueue(now step.Time, ch *Channel, offset uint64, eligible i
 	}
 	if eligible > c.clock(ch).At(now) {
 		ch.deferred.push(newDeferred(eligible, offset, attempts))
+		ch.noteRetry(offset, attempts)
 		c.setDue(ch)
 		return
 	}
@@ -334,6 +337,7 @@ func (c *Delivery) Run(now step.Time, fx *step.Effects) {
 			return
 		}
 		ch := c.awake[i]
+		c.settleOwner(ch)
 		ch.awake = false
 		c.Work++
 		for c.Stopping == step.Serving && ch.leads && !ch.State.Paused && !ch.isHeldUp() && ch.isParked() {
@@ -570,6 +574,7 @@ func (ch *Channel) Stats() step.ChannelStats {
 		InFlight:      ch.inFlight - ch.absent.InFlight,
 		Deferred:      int64(len(ch.deferred)) + ch.absent.InFlight,
 		MessageCount:  all - int64(ch.State.Bypassed),
+		Owner:         ch.ownerStats(),
 		PolicyStats:   ch.policyStats(),
 		RequeueCount:  ch.requeues,
 		TimeoutCount:  ch.timeouts,

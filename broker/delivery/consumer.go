@@ -45,6 +45,8 @@ type Consumer struct {
 
 	hunger *list.Element // position in one of the lists of Channel.hunger, or nil
 	asked  bool          // the list is hunger.asked
+
+	graceUntil int64 // while Ready is 0, the monotonic time until which it may own partitions
 }
 
 // Client is the connection of a consumer.
@@ -104,6 +106,7 @@ func (ch *Channel) Join(cn *Consumer) {
 	}
 	ch.consumers = append(ch.consumers, cn)
 	ch.addSibling(cn)
+	ch.core.consumerChanged(ch, cn)
 	if cn.Relay != nil {
 		ch.relayed++
 	}
@@ -135,7 +138,9 @@ func (c *Delivery) Resume(cn *Consumer) {
 // SetReady sets the consumer's RDY count, the maximum number of messages that it accepts in
 // flight.
 func (c *Delivery) SetReady(cn *Consumer, n int64) {
+	was := cn.Ready
 	cn.Ready = n
+	c.readyChanged(cn, was)
 	c.TakeBackUnsent(cn, n)
 	c.Resume(cn)
 }
@@ -155,6 +160,7 @@ func (c *Delivery) Leave(cn *Consumer, fx *step.Effects) {
 	}
 	ch.removeConsumer(cn)
 	cn.Channel = nil
+	c.consumerChanged(ch, cn)
 	c.Wake(ch)
 	if cn.Relay == nil {
 		c.awaitClients(ch)

@@ -269,6 +269,7 @@ func (c *Delivery) requeueInPlace(it *item) {
 
 func (c *Delivery) makeReady(it *item) {
 	it.state = itemReady
+	it.keepOrder()
 	it.ch.ready.Push(it)
 	c.Wake(it.ch)
 }

@@ -139,6 +139,9 @@ func (f *siblings) watch() {
 // admits reports whether a consumer may receive the channel's next message, if it has
 // credit.
 func (c *Delivery) admits(ch *Channel, cn *Consumer) bool {
+	if ch.Policy.Ordered {
+		return ch.owns(cn)
+	}
 	f, now := cn.siblings, c.Now.Mono
 	if f == nil || f.nodes < 2 || f.doubled && now >= f.since+siblingOverlap {
 		return true

@@ -46,8 +46,8 @@ func TestHTTPPageListsEveryMetric(t *testing.T) {
 	rows := map[string]string{}
 	for _, n := range nodes {
 		// A node responds after it has applied the change, so its scrape then has the channel.
-		for _, path := range []string{"topic/create?topic=t&partitions=2", "pub?topic=t", "channel/create?topic=t&channel=c"} {
-			if status, body := n.ask("POST", path, "m"); status != 200 {
+		for _, path := range []string{"topic/create?topic=t&partitions=2", "pub?topic=t", "channel/create?topic=t&channel=c", "channel/policy?topic=t&channel=c"} {
+			if status, body := n.ask("POST", path, `{"ordered": true}`); status != 200 {
 				t.Fatalf("%s: %d %s", path, status, body)
 			}
 		}

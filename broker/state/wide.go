@@ -18,6 +18,10 @@ const (
 	SettingEmptied = "emptied"
 )
 
+// SettingOwners is the name of the setting that assigns the partitions of an ordered channel
+// to consumers. It exists only in the metadata.
+const SettingOwners = "owners"
+
 // ControlSetting returns the name and value of the setting that applies a Control verb to
 // every partition that exists now.
 func (m *Metadata) ControlSetting(verb uint8) (name string, value []byte) {
