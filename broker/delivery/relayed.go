@@ -115,6 +115,7 @@ func (c *Delivery) Adopt(now step.Time, cn *Consumer, x Lease) bool {
 	cn.InFlight++
 	cn.hold(it)
 	c.Deadlines.Set(&it.lease, x.Until, it)
+	c.witness(step.FactAdopted, it, cn, 0)
 	c.noteDelivery(now, it, m.Due)
 	return true
 }
@@ -162,6 +163,7 @@ func (c *Delivery) TakeBack(cn *Consumer, id nsq.MessageID) {
 	if it := c.heldBy(cn, id); it != nil && it.state == itemInFlight {
 		it.framed, it.queued = false, 0
 		c.undeliver(it)
+		c.witness(step.FactTakenBack, it, cn, 0)
 		c.makeReady(it)
 	}
 }

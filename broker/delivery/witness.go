@@ -1,6 +1,10 @@
 package delivery
 
-import "pestle/broker/step"
+import (
+	"strconv"
+
+	"pestle/broker/step"
+)
 
 // witness reports what just happened to an item to the node's witness, if there is one.
 // Only FactRequeued has a delay, in ns.
@@ -11,7 +15,7 @@ func (c *Delivery) witness(kind step.FactKind, it *item, cn *Consumer, delay int
 	f := c.consensus.Replicas[it.ch.group].Fact(kind, c.Now)
 	f.Partition, f.Channel, f.Offset, f.Attempts, f.Delay = it.ch.part.ID, it.ch.State.ID, it.offset, it.Attempts, delay
 	if kind == step.FactAssigned {
-		f.Client = cn.Client.Stats().ClientID
+		f.Client = cn.clientName()
 	}
 	c.Witness(f)
 }
@@ -25,9 +29,18 @@ func (c *Delivery) ReadyClients(list []string, partition, channel uint32, limit 
 		return list
 	}
 	for _, cn := range ch.consumers[:min(limit, len(ch.consumers))] {
-		if cn.hasCredit() {
-			list = append(list, cn.Client.Stats().ClientID)
+		if cn.hasCredit() && c.admits(ch, cn) {
+			list = append(list, cn.clientName())
 		}
 	}
 	return list
+}
+
+// clientName returns a name that all connections of one client share. For a connection at
+// another node, the leader knows only the hash of the client's identity.
+func (cn *Consumer) clientName() string {
+	if cn.Name != 0 {
+		return "#" + strconv.FormatUint(cn.Name, 16)
+	}
+	return cn.Client.Stats().ClientID
 }

@@ -5,12 +5,13 @@ type FactKind uint8
 
 // The facts that a node reports to Loop.Witness.
 const (
-	FactApplied  FactKind = iota + 1 // The node applied an entry of a data group.
-	FactAssigned                     // The leader chose the consumer Client for the message at Offset.
-	FactSent                         // The leader passed the message to its consumer, with the count Attempts.
-	FactRequeued                     // The leader accepted a request to deliver the message again after Delay.
-	FactAdopted                      // A new leader learned that a consumer still holds the message, with the count Attempts.
-	FactFinished                     // The leader accepted a FIN for the message.
+	FactApplied   FactKind = iota + 1 // The node applied an entry of a data group.
+	FactAssigned                      // The leader chose the consumer Client for the message at Offset.
+	FactSent                          // The leader passed the message to its consumer, with the count Attempts.
+	FactRequeued                      // The leader accepted a request to deliver the message again after Delay.
+	FactAdopted                       // A new leader learned that a consumer still holds the message, with the count Attempts.
+	FactTakenBack                     // A sent message never reached its consumer, so its count went back to Attempts.
+	FactFinished                      // The leader accepted a FIN for the message.
 )
 
 // Fact is something that a node has just done to a message or a channel. The simulator
