@@ -15,6 +15,9 @@ func TestAPauseDuringWhichTheBrokerAcksIsContradicted(t *testing.T) {
 		"it acks, and the pause ends": {[]string{
 			pause, "+ 7500 p1 attempt 90", "+ 7501 p1 ack 90", "+ 8600 h fault pause broker-1 ended 9",
 		}, []int{9}},
+		"it delivers while it is cut off from another broker": {[]string{
+			"+ 6400 h fault cut broker-1 effective 9 peer=broker-2", "+ 7500 p1 attempt 90", "+ 7501 p1 ack 90", "+ 7502 s1 consume p1-90 @90 target=broker-1",
+		}, nil},
 		"it acks, and the pause never ends": {[]string{pause, "+ 7500 p1 attempt 90", "+ 7501 p1 ack 90"}, []int{9}},
 	} {
 		check := New(testConfig())

@@ -200,6 +200,7 @@ func (c *Checker) recordResponse(e *history.Event) error {
 	case e.Ev == history.Finish:
 		c.finish(m, d, s, by, e)
 	case d.by != by: // Another consumer holds the message now.
+	case e.Ev == history.Touch && !maybeSameBroker(c.brokers.of(e.Target), d.broker): // The touch is for an older delivery.
 	case e.Ev == history.Touch:
 		s.worksUntil = e.T + c.lease()
 		if e.T < d.leased+c.lease()*9/10 { // A touch in the last tenth of the message timeout may reach the broker too late.

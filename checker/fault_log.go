@@ -134,7 +134,7 @@ func (c *Checker) beginFault(f *fault) {
 	kind.acked = c.loss.acked
 	for _, r := range f.on {
 		r.begin(f.disruption)
-		if f.silences() {
+		if f.silences() && (f.peer == "" || c.isClient(f.target) || c.isClient(f.peer)) { // Two brokers that cannot reach each other may still serve clients.
 			r.silent = f
 		}
 	}

@@ -68,6 +68,9 @@ var oddities = []struct {
 	{"a leader hands over, and the first delivery of the next one is read before its own", []string{ // found by seed 8100583 of scenario "everything"
 		"+ 6000 o1 connected broker-2", "+ 6100 p1 attempt 70", "+ 6101 p1 ack 70", "+ 6102 s1 consume p1-70 @50",
 		"+ 6110 o1 consume p1-70 @50 attempts=2 target=broker-2", "+ 6130 o1 consume p1-70 @50", "+ 6131 o1 disconnected"}},
+	{"a touch goes to a broker that did not make the latest delivery", append([]string{
+		"+ 6000 s1 connected broker-2", "- 6103 s1 consume p1-70 @50", "+ 6103 s1 consume p1-70 @50 target=broker-1",
+		"+ 9000 s1 touch p1-70 @50 target=broker-2", "- 6120 s2 consume p1-70 @50 attempts=2", "+ 11200 s2 consume p1-70 @50 attempts=2"}, again...)},
 	{"a touch comes too late", append([]string{
 		"+ 6104 s1 touch p1-70 @50", "+ 10900 s1 touch p1-70 @50", "- 6120 s2 consume p1-70 @50 attempts=2", "+ 11200 s2 consume p1-70 @50 attempts=2"}, again...)},
 	{"a consumer's disconnect explains a duplicate", append([]string{"+ 6110 s1 disconnected"}, again...)},
