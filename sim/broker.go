@@ -14,6 +14,7 @@ import (
 	"pestle/history/random"
 	"pestle/run"
 	"pestle/sim/disk"
+	"pestle/sim/internal/simdir"
 	"pestle/sim/network"
 )
 
@@ -58,15 +59,7 @@ type broker struct {
 	ready      bool
 	readySince int64 // when the broker last became ready
 
-	changes      []step.Effect // disk writes, syncs and file operations that wait for the one in progress
-	changing     bool          // an operation that modifies the disk is in progress
-	changeDoneAt int64         // when the disk modification in progress completes
-	change       step.Effect
-	outcome      disk.Outcome
-	stuck        bool // the next disk modification could not start because the disk hangs
-
-	reads []read   // disk reads in progress; an index is reused once its read completes
-	free  []uint64 // unused indexes in reads
+	dir simdir.Dir // the data directory code of the current incarnation; nil before the first start
 
 	stopping bool
 	finished map[uint32]int64 // number of finished messages per channel when shutdown was requested
@@ -81,13 +74,6 @@ type link struct {
 	writing  bool     // a write is scheduled
 	closing  bool     // the core has closed the connection
 	reported bool     // the core has been notified that the connection is closed
-}
-
-// read is a disk read in progress.
-type read struct {
-	effect  step.Effect
-	outcome disk.Outcome
-	stuck   bool // the read could not start because the disk is stuck
 }
 
 func (b *broker) config() step.Config {
@@ -132,14 +118,13 @@ var defaultHeartbeatMS = [...]int64{1000, 3000}
 func (b *broker) boot(now int64) {
 	b.core, b.fx = nil, step.Effects{}
 	b.conns, b.early, b.ready = map[network.ConnID]*link{}, nil, false
-	b.changes, b.changing, b.stuck, b.reads, b.free = nil, false, false, nil, nil
 	b.stopping, b.batch = false, nil
 	b.raftStream = random.New(b.seed, "consensus", b.name, strconv.Itoa(b.incarnations))
 	b.restartClock(now)
 	b.net.Listen(b.host)
 	cfg := b.config()
 	cfg.Salt = b.rng.Uint64()
-	b.disk.SyncDirectory()
+	b.mountDataDir(now)
 	if !b.recoverCore(now, core.NewRecovery(cfg)) {
 		return
 	}
@@ -151,17 +136,7 @@ func (b *broker) boot(now int64) {
 // recoverCore rebuilds the core from the disk and reports whether that succeeded.
 func (b *broker) recoverCore(now int64, r *core.Recovery) bool {
 	defer b.recoverPanic(now)
-	var files []core.File
-	for _, file := range b.disk.Files() {
-		size, _ := b.disk.Size(file)
-		files = append(files, core.File{Number: file, Size: size})
-	}
-	err := r.Load(files, func(file uint64, size int64) ([]byte, error) {
-		content, _ := b.disk.Content(file)
-		b.trace.bytes(content[:size])
-		b.traceMoment(now, b.name, Moment{Code: history.MomentFileRecovered, What: fmt.Sprintf("recover %d %d bytes", file, size)}, "", file)
-		return content[:size], nil
-	})
+	err := b.dir.Load(r)
 	if err == nil {
 		b.raftRand.stream = b.raftStream
 		b.core, err = r.Finish(b.time(now), &b.fx)
@@ -234,6 +209,9 @@ func (b *broker) stepCore(now int64, batch []step.Event) (alive bool) {
 	at := b.time(now)
 	for i := range batch {
 		b.core.Take(at, batch[i], &b.fx)
+		if batch[i].Kind == step.EvRead {
+			b.dir.Release(batch[i].Data)
+		}
 	}
 	b.core.Settle(at, &b.fx)
 	return true
@@ -278,9 +256,7 @@ func (b *broker) handle(now int64, in *input) {
 	case evBatch:
 		b.processBatch(now)
 	case evDisk:
-		b.completeChange(now)
-	case evRead:
-		b.readDone(now, in.event.A)
+		b.advanceDisk(now, simdir.Worker(in.event.A))
 	case evWrite:
 		b.write(now, network.ConnID(in.event.A))
 	case evHangUp:
@@ -298,16 +274,13 @@ func (b *broker) executeEffects(now int64) {
 	for i := range b.fx.List {
 		e := &b.fx.List[i]
 		b.traceEffect(now, b.process, e)
-		if changesDisk(e.Kind) {
-			b.changes = append(b.changes, *e)
-		}
 		switch e.Kind {
 		case step.FxSend:
 			b.send(now, network.ConnID(e.Conn), e.Data)
 		case step.FxClose:
 			b.close(now, network.ConnID(e.Conn))
-		case step.FxRead:
-			b.startRead(now, *e)
+		case step.FxCreate, step.FxRecycle, step.FxWrite, step.FxSync, step.FxRemove, step.FxRead:
+			b.dir.Submit(*e)
 		case step.FxTell:
 			b.sendToPeer(now, e)
 		case step.FxReply:
@@ -325,8 +298,8 @@ func (b *broker) executeEffects(now int64) {
 	}
 	clear(b.fx.List)
 	b.fx.Reset()
-	b.startNextChange(now)
-	if !b.ready && b.core.Ready() {
+	b.startDisk(now)
+	if b.core != nil && !b.ready && b.core.Ready() {
 		b.ready, b.readySince = true, now
 		if !b.watch.over() && b.diskReliable() {
 			b.reportViolation(now, b.checkTailRepaired(b.disk))
@@ -389,6 +362,9 @@ func (b *broker) gone(now int64, power bool) {
 	if power {
 		how = disk.PowerLoss
 		b.checkPowerLossOutcomes(now)
+	}
+	if b.dir != nil {
+		b.dir.Close()
 	}
 	b.disk.Crash(how)
 	b.core, b.ready = nil, false

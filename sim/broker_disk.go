@@ -1,54 +1,84 @@
 package sim
 
 import (
-	"slices"
+	"fmt"
+	"strconv"
 
 	"pestle/broker/step"
+	"pestle/history"
+	"pestle/history/random"
 	"pestle/sim/disk"
+	"pestle/sim/internal/simdir"
 )
 
-// startNextChange starts the next queued operation that modifies the disk, unless one is in
-// progress.
-func (b *broker) startNextChange(now int64) {
-	if b.changing || b.stuck || len(b.changes) == 0 {
-		return
-	}
-	turn := b.pickNextChange()
-	e := b.changes[turn]
-	out := startChange(b.disk, &e)
-	if b.stuck = out.Stuck; out.Stuck {
-		return
-	}
-	b.changes = slices.Delete(b.changes, turn, turn+1)
-	b.changing, b.change, b.outcome = true, e, out
-	b.completeChangeAt(now + out.Latency)
+// mountDataDir starts the real data directory code on the broker's simulated disk.
+func (b *broker) mountDataDir(now int64) {
+	b.dir = b.mount(simdir.Config{
+		Disk: b.disk, FileSize: b.config().FileSize,
+		Rand: random.New(b.seed, "datadir", b.name, strconv.Itoa(b.incarnations)),
+		Wake: func(at int64, w simdir.Worker) { b.post(at, evDisk, uint64(w)) },
+		Loaded: func(file uint64, content []byte) {
+			b.trace.bytes(content)
+			b.traceMoment(now, b.name, Moment{Code: history.MomentFileRecovered, What: fmt.Sprintf("recover %d %d bytes", file, len(content))}, "", file)
+		},
+	})
 }
 
-// completeChangeAt schedules the completion of the disk write, sync or file operation in
-// progress.
-func (b *broker) completeChangeAt(t int64) {
-	b.changeDoneAt = t
-	b.post(t, evDisk, b.change.Token)
+// advanceDisk resumes a disk worker and passes its results to the broker's state machine.
+func (b *broker) advanceDisk(now int64, w simdir.Worker) {
+	var results []simdir.Result
+	func() {
+		defer b.recoverPanic(now)
+		results = b.dir.Advance(now, w)
+	}()
+	if !b.watch.over() {
+		b.reportViolation(now, b.dir.Violation())
+	}
+	for i := 0; i < len(results) && b.core != nil; i++ {
+		b.completeDiskEffect(now, &results[i])
+	}
 }
 
-// speedUp is called when a slow-disk fault heals. The rest of the disk operation in
-// progress then runs at normal speed.
+// completeDiskEffect handles the result of one disk effect.
+func (b *broker) completeDiskEffect(now int64, r *simdir.Result) {
+	out := disk.Outcome{Failed: r.Event.Failed, Text: r.Event.Text}
+	if r.Fatal != nil {
+		out.Failed, out.Text = true, r.Fatal.Error()
+	}
+	if changesDisk(r.Effect.Kind) {
+		b.traceDisk(now, b.process, &r.Effect, &out)
+	}
+	if r.Effect.Kind == step.FxRecycle || r.Effect.Kind == step.FxRemove { // the file's old content is gone
+		b.checkRestartable(now)
+	}
+	switch {
+	case r.Fatal != nil:
+		b.exit(now, out.Text)
+	case r.Event.Kind != 0:
+		b.step(now, r.Event)
+	}
+}
+
+// startDisk lets the idle disk workers begin their queued effects.
+func (b *broker) startDisk(now int64) {
+	defer b.recoverPanic(now)
+	b.dir.Start(now)
+}
+
+// speedUp is called when a slow-disk fault heals. The rest of each system call in progress
+// then runs at normal speed.
 func (b *broker) speedUp(now, factor int64) {
-	if b.changing {
-		b.completeChangeAt(now + (b.changeDoneAt-now)/factor)
+	if b.core != nil {
+		b.dir.SpeedUp(now, factor)
 	}
 }
 
-// pickNextChange returns the index of the queued disk operation to start next. There are
-// two queues, each in order: writes and syncs, and file creations and removals. It picks
-// between them at random.
-func (b *broker) pickNextChange() int {
-	writes := func(e step.Effect) bool { return e.Kind == step.FxWrite || e.Kind == step.FxSync }
-	other := slices.IndexFunc(b.changes, func(e step.Effect) bool { return writes(e) != writes(b.changes[0]) })
-	if other > 0 && b.rng.Permille(500) {
-		return other
+// retryStuck retries the system calls that could not start while the disk was stuck.
+func (b *broker) retryStuck(now int64) {
+	if b.core != nil {
+		defer b.recoverPanic(now)
+		b.dir.Retry(now)
 	}
-	return 0
 }
 
 // changesDisk reports whether effects of kind k modify the disk.
@@ -60,7 +90,8 @@ func changesDisk(k step.EffectKind) bool {
 	return false
 }
 
-// startChange starts the disk operation that the effect e requests.
+// startChange starts the operation that the effect e requests on a copy of a disk, which
+// no broker runs on.
 func startChange(d *disk.Disk, e *step.Effect) disk.Outcome {
 	switch e.Kind {
 	case step.FxCreate:
@@ -73,78 +104,4 @@ func startChange(d *disk.Disk, e *step.Effect) disk.Outcome {
 		return d.Sync(e.File)
 	}
 	return d.Remove(e.File)
-}
-
-// completeChange completes the disk write, sync or file operation in progress, if it is
-// due, and starts the next one.
-func (b *broker) completeChange(now int64) {
-	if !b.changing || now < b.changeDoneAt {
-		return
-	}
-	b.disk.Complete()
-	b.changing = false
-	e, out := b.change, b.outcome
-	b.traceDisk(now, b.process, &e, &out)
-	if e.Kind == step.FxRecycle || e.Kind == step.FxRemove { // the file's old content is gone
-		b.checkRestartable(now)
-	}
-	answer := step.Event{Token: e.Token, Failed: out.Failed, Text: out.Text}
-	switch e.Kind {
-	case step.FxCreate, step.FxRecycle:
-		answer.Kind = step.EvCreated
-	case step.FxSync:
-		answer.Kind = step.EvSynced
-	default:
-		// This failure cannot be reported to the broker's state machine, and continuing on
-		// such a disk is unsafe.
-		if out.Failed {
-			b.exit(now, out.Text)
-			return
-		}
-		b.startNextChange(now)
-		return
-	}
-	b.step(now, answer) // also starts the next queued disk operation, unless the process exits
-}
-
-// startRead starts a disk read, which runs concurrently with other disk operations.
-func (b *broker) startRead(now int64, e step.Effect) {
-	slot := uint64(len(b.reads))
-	if last := len(b.free) - 1; last >= 0 {
-		slot, b.free = b.free[last], b.free[:last]
-	} else {
-		b.reads = append(b.reads, read{})
-	}
-	b.reads[slot] = read{effect: e}
-	b.tryRead(now, slot)
-}
-
-func (b *broker) tryRead(now int64, slot uint64) {
-	r := &b.reads[slot]
-	r.outcome = b.disk.Read(r.effect.File, r.effect.Offset, r.effect.N)
-	if r.stuck = r.outcome.Stuck; !r.stuck {
-		b.post(now+r.outcome.Latency, evRead, slot)
-	}
-}
-
-func (b *broker) readDone(now int64, slot uint64) {
-	r := b.reads[slot]
-	b.reads[slot] = read{}
-	b.free = append(b.free, slot)
-	b.step(now, step.Event{Kind: step.EvRead, Token: r.effect.Token,
-		Data: r.outcome.Data, Failed: r.outcome.Failed, Text: r.outcome.Text})
-}
-
-// retryStuck retries the operations that could not start while the disk was stuck.
-func (b *broker) retryStuck(now int64) {
-	if b.core == nil {
-		return
-	}
-	b.stuck = false
-	b.startNextChange(now)
-	for slot := range b.reads {
-		if b.reads[slot].stuck {
-			b.tryRead(now, uint64(slot))
-		}
-	}
 }

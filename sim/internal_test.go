@@ -11,6 +11,7 @@ import (
 	"pestle/scenarios"
 	"pestle/sim/chance"
 	"pestle/sim/disk"
+	"pestle/sim/internal/simdir"
 	"pestle/sim/invariant"
 	"pestle/sim/network"
 )
@@ -41,7 +42,9 @@ func booted(t *testing.T, p scenarios.Plan) *world {
 		t.Fatal(err)
 	}
 	t.Cleanup(done)
-	w, err := newWorld(Options{Plan: p}, &source)
+	var mounts simdir.Mounts
+	t.Cleanup(mounts.Close)
+	w, err := newWorld(Options{Plan: p, mount: mounts.Mount}, &source)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -158,8 +161,8 @@ func TestEventsDoNotOutliveTheirProcess(t *testing.T) {
 	w := booted(t, small(t))
 	b := w.brokers[0]
 	b.disk.Inject(disk.Fault{Kind: disk.Slow, Factor: 5000})
-	w.run(w.now()+second, func() bool { return b.changing })
-	if !b.changing {
+	w.run(w.now()+second, func() bool { return b.dir.Busy(simdir.Writer) })
+	if !b.dir.Busy(simdir.Writer) {
 		t.Fatal("no change of the disk was begun")
 	}
 	b.end(w.now(), false)
@@ -184,13 +187,15 @@ func TestStuckDisk(t *testing.T) {
 	if w.record.acks > acks+8 || b.disk.Bites(disk.Stuck) != 1 {
 		t.Errorf("%d acks and %d bites with a stuck disk", w.record.acks-acks, b.disk.Bites(disk.Stuck))
 	}
-	b.startRead(w.now(), step.Effect{Kind: step.FxRead, File: 1, N: 8})
+	if !b.dir.SyncHangs() {
+		t.Error("no sync is waiting for the stuck disk")
+	}
 	for _, p := range w.processes[1:] {
 		p.end(w.now(), false) // stop the clients so that nothing else wakes the broker
 	}
 	w.run(w.now()+10*second, func() bool { return false })
 	how.end(w, w.now(), a)
-	if !b.changing || b.stuck || b.reads[0].stuck {
+	if !b.dir.Busy(simdir.Writer) || b.dir.SyncHangs() {
 		t.Error("the disk does not go on once it is healed")
 	}
 }

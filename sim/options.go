@@ -6,6 +6,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/scenarios"
+	"pestle/sim/internal/simdir"
 	"pestle/sim/network"
 )
 
@@ -31,6 +32,7 @@ type Options struct {
 	// may be nil.
 	Statistics func(now int64, broker string, s *step.Stats)
 
+	mount     func(simdir.Config) simdir.Dir              // starts the real data directory code on a simulated disk
 	frames    func() string                               // returns the broker's call stack; may be nil
 	footprint func(*core.Core) (bytes int64, entries int) // measures a broker's memory use; may be nil
 }

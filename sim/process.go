@@ -80,8 +80,7 @@ const (
 	evTerminate // a graceful shutdown is requested
 	evAbort     // a broker's graceful shutdown has timed out
 	evBatch     // a broker processes the events that arrived while it was busy
-	evDisk      // a broker's write, sync or file operation completes
-	evRead      // the disk read at index A of broker.reads completes
+	evDisk      // a system call of the disk worker A completes
 	evWrite     // a broker passes the output of connection A to the kernel
 	evHangUp    // a broker stops waiting for connection A to flush and closes it
 	evRequest   // harness request number A arrives

@@ -8,6 +8,7 @@ import (
 	"pestle/broker/core"
 	"pestle/sim/chance"
 	"pestle/sim/footprint"
+	"pestle/sim/internal/simdir"
 )
 
 // This file is exempt from the package's determinism lint: it redirects crypto/rand for the
@@ -23,6 +24,9 @@ func Run(o Options) (Result, error) {
 		return Result{}, err
 	}
 	defer done()
+	var mounts simdir.Mounts
+	defer mounts.Close()
+	o.mount = mounts.Mount
 	o.frames, o.footprint = frames, func(c *core.Core) (int64, int) { return footprint.Of(c, "pestle/broker/", "go.etcd.io/raft/") }
 	return simulate(o, &source)
 }
@@ -53,5 +57,8 @@ func Bisect(a, b Options) (Divergence, error) {
 		return Divergence{}, err
 	}
 	defer done()
+	var mounts simdir.Mounts
+	defer mounts.Close()
+	a.mount, b.mount = mounts.Mount, mounts.Mount
 	return bisect(a, b, &source)
 }

@@ -380,7 +380,7 @@ func (b *broker) durationOf(now int64, is bool, since *int64) int64 {
 // isUnfit reports whether the broker should give up leadership: it is draining or has a
 // sync stuck on its disk, and the rest of the cluster is healthy.
 func (b *broker) isUnfit() bool {
-	hangs := b.stuck && slices.ContainsFunc(b.changes, func(e step.Effect) bool { return e.Kind == step.FxSync })
+	hangs := b.dir.SyncHangs()
 	return (hangs || b.draining) && !b.drainsUnderFaults && b.ready && b.hasPeers(0) &&
 		!slices.ContainsFunc(b.active, func(f faults.Fault) bool { return f.Kind != faults.DiskStuck || f.Target != b.name }) &&
 		!slices.ContainsFunc(b.brokers, func(o *broker) bool { return o.inCluster() && (!o.ready || !o.core.TakesPart()) })

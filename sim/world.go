@@ -12,6 +12,7 @@ import (
 	"pestle/run"
 	"pestle/scenarios"
 	"pestle/sim/disk"
+	"pestle/sim/internal/simdir"
 	"pestle/sim/invariant"
 	"pestle/sim/network"
 	"pestle/sim/schedule"
@@ -41,6 +42,7 @@ type world struct {
 	observe func(Moment) // callback for each trace event; nil if there is no observer
 
 	statistics func(int64, string, *step.Stats)
+	mount      func(simdir.Config) simdir.Dir              // starts the real data directory code on a simulated disk
 	frames     func() string                               // returns the broker's call stack; may be nil
 	footprint  func(*core.Core) (bytes int64, entries int) // measures a broker's memory use; may be nil
 
@@ -83,7 +85,7 @@ func simulate(o Options, source *raftRandom) (Result, error) {
 func newWorld(o Options, source *raftRandom) (*world, error) {
 	w := &world{
 		plan: o.Plan, seed: random.Mix(o.Plan.Seed ^ random.Mix(o.Noise)), until: o.Until, observe: observer(o),
-		statistics: o.Statistics, frames: o.frames, footprint: o.footprint, raftRand: source, trace: newTrace(),
+		statistics: o.Statistics, mount: o.mount, frames: o.frames, footprint: o.footprint, raftRand: source, trace: newTrace(),
 	}
 	w.tuning = tuningOf(w.plan.Simulation)
 	if w.until.Time == 0 {

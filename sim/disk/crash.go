@@ -96,7 +96,7 @@ func (d *Disk) losePower(l lot.Lot) Loss {
 		kept, whole := 0, 1
 		if o.entry {
 			if i < l.Name(o.name) {
-				d.durable.set(o.name, o.file)
+				d.durable.move(o.name, o.file)
 				kept = 1
 			}
 		} else {

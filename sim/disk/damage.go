@@ -150,7 +150,7 @@ func (d *Disk) pickMissedWrites(f *file) []missed {
 func (d *Disk) runs(f *file) []extent {
 	var all []extent
 	for i := range d.pending {
-		if o := &d.pending[i]; !o.entry && o.file == f {
+		if o := &d.pending[i]; !o.entry && o.file == f && o.n > 0 {
 			all = append(all, o.sectors())
 		}
 	}

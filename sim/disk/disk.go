@@ -31,6 +31,9 @@
 //	recycle  the file has its old name and content; or no name, with a pending
 //	         directory entry; or its new name and header
 //
+// A simulated broker does not use these compound operations. Its real data directory code
+// makes the single system calls in inode.go, such as Link, Rename and BeginSync.
+//
 // Reads may be issued at any time. A stuck Outcome means that the operation has not
 // started: do not call Complete, and repeat the call after the fault is healed.
 //
@@ -347,11 +350,7 @@ func (d *Disk) Read(name uint64, off, n int64) Outcome {
 
 // Files returns the numbers of the existing files in ascending order.
 func (d *Disk) Files() []uint64 {
-	numbers := make([]uint64, len(d.names))
-	for i, e := range d.names {
-		numbers[i] = e.name
-	}
-	return numbers
+	return d.Names()[:len(d.names.finished())]
 }
 
 // Size returns the length of a file in bytes, or false if the file does not exist.
@@ -377,9 +376,16 @@ func (d *Disk) Content(name uint64) ([]byte, bool) {
 // pending writes. The caller must have checked the range.
 func (d *Disk) view(f *file, off, n int64) []byte {
 	p := make([]byte, n)
+	d.fillView(f, off, p)
+	return p
+}
+
+// fillView is like view, but fills p.
+func (d *Disk) fillView(f *file, off int64, p []byte) {
+	n := int64(len(p))
 	f.written.read(off, p)
 	if !f.overlay(off, p) {
-		return p
+		return
 	}
 	for i := range d.pending {
 		if o := &d.pending[i]; o.file == f && !o.entry {
@@ -389,7 +395,6 @@ func (d *Disk) view(f *file, off, n int64) []byte {
 			}
 		}
 	}
-	return p
 }
 
 // directory lists the files of a disk in ascending order of number.
@@ -431,6 +436,18 @@ func (l *directory) set(name uint64, f *file) {
 	case f != nil:
 		*l = slices.Insert(*l, i, entry{name, f})
 	}
+}
+
+// move is like set, but also removes any other name of f.
+func (l *directory) move(name uint64, f *file) {
+	*l = slices.DeleteFunc(*l, func(e entry) bool { return e.file == f })
+	l.set(name, f)
+}
+
+// finished returns the entries whose names do not have the Unfinished bit.
+func (l directory) finished() directory {
+	i, _ := l.find(Unfinished)
+	return l[:i]
 }
 
 // holds reports whether any entry refers to f.

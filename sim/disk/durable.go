@@ -10,8 +10,8 @@ type Kept struct {
 // directory entry, in ascending order, with their durable bytes. A power loss may also keep
 // some pending data. Media damage is not included.
 func (d *Disk) Durable() []Kept {
-	list := make([]Kept, len(d.durable))
-	for i, e := range d.durable {
+	list := make([]Kept, len(d.durable.finished()))
+	for i, e := range d.durable.finished() {
 		list[i] = Kept{e.name, make([]byte, e.file.durableSize)}
 		e.file.durable.read(0, list[i].Content)
 	}

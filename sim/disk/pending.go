@@ -9,7 +9,7 @@ type operation struct {
 	name  uint64 // for a directory entry, the file number
 	file  *file  // the file written, or the entry's new target (nil for a removal)
 	off   int64  // byte offset of the write
-	n     int64  // length of the write; always positive
+	n     int64  // length of the write; 0 if the file only grows
 	size  int64  // file size after the write
 	at    int    // offset in Disk.snapshots of the sectors' content after this write
 }
@@ -41,7 +41,7 @@ func (d *Disk) writeBack(first int) {
 // persistOne makes one operation durable.
 func (d *Disk) persistOne(o *operation) {
 	if o.entry {
-		d.durable.set(o.name, o.file)
+		d.durable.move(o.name, o.file)
 		return
 	}
 	o.file.durable.write(o.sectors().off(), d.snapshot(o))

@@ -23,6 +23,8 @@
 //	no-idling          an idle broker leaves no message queued that a consumer is ready for
 //	let-go             a message that no channel needs is not stored
 //	readable           a message that is not in memory is durable where the broker would read it
+//	disk-syncs         a file operation that is reported as complete is durable, and no disk error is ignored
+//	descriptors        no descriptor is leaked, and no deleted or unfinished file keeps disk space
 //	steps-down         a leader that cannot reach a majority steps down soon
 //	steady-lead        a leader that can reach a majority stays leader, unless it transfers leadership
 //	catches-up         a follower that can reach the leader catches up
@@ -61,6 +63,8 @@ const (
 	UsedOnce        = "used-once"
 	NoIdling        = "no-idling"
 	LetGo           = "let-go"
+	DiskSyncs       = "disk-syncs"
+	Descriptors     = "descriptors"
 	Readable        = "readable"
 	StepsDown       = "steps-down"
 	SteadyLead      = "steady-lead"

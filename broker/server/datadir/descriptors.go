@@ -24,17 +24,25 @@ const (
 // used journal files, and treats a lack of descriptors as a delay instead of a disk failure.
 type descriptors struct {
 	FS
+	maxOpen int
 
-	mu   sync.Mutex
-	open []*journalFile  // least recently used first
-	stop <-chan struct{} // ends the wait for a free descriptor; if nil, there is no wait
+	mu    sync.Mutex
+	open  []*journalFile // least recently used first
+	pause func() bool    // waits for a free descriptor and reports whether to try again; if nil, there is no wait
 }
 
 // waitUntil makes operations wait for a free descriptor until stop is closed.
 func (d *descriptors) waitUntil(stop <-chan struct{}) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.stop = stop
+	d.pause = func() bool {
+		select {
+		case <-time.After(descriptorPause):
+			return true
+		case <-stop:
+			return false
+		}
+	}
 }
 
 // retry repeats op while it fails because the process or the machine has no free
@@ -46,17 +54,9 @@ func (d *descriptors) retry(op func() error) error {
 			return err
 		}
 		d.mu.Lock()
-		freed, stop := d.closeIdle(), d.stop
+		freed, pause := d.closeIdle(), d.pause
 		d.mu.Unlock()
-		if freed {
-			continue
-		}
-		if stop == nil {
-			return err
-		}
-		select {
-		case <-time.After(descriptorPause):
-		case <-stop:
+		if !freed && (pause == nil || !pause()) {
 			return err
 		}
 	}
@@ -98,7 +98,7 @@ func (d *descriptors) unlist(j *journalFile) {
 // touch makes j the most recently used open file. The caller holds d.mu.
 func (d *descriptors) touch(j *journalFile) {
 	d.unlist(j)
-	for len(d.open) >= maxOpenFiles {
+	for len(d.open) >= d.maxOpen {
 		if !d.closeIdle() {
 			break
 		}

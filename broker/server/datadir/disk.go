@@ -65,6 +65,7 @@ const largeSync = 32 << 10
 type Disk struct {
 	fs     FS
 	report func(...Done)
+	tuning Tuning
 	Times  Times
 
 	Changes *queue.Queue[step.Effect] // queued writes and syncs
@@ -88,10 +89,15 @@ type Done struct {
 }
 
 // New returns a Disk on fs that passes the results of effects to the report callback.
-func New(fs FS, report func(...Done)) *Disk {
-	limited := &descriptors{FS: fs}
+func New(fs FS, report func(...Done)) *Disk { return NewTuned(fs, report, Tuning{}) }
+
+// NewTuned is like New, but overrides internal thresholds.
+func NewTuned(fs FS, report func(...Done), tuning Tuning) *Disk {
+	tuning = tuning.withDefaults()
+	limited := &descriptors{FS: fs, maxOpen: tuning.OpenFiles, pause: tuning.Pause}
 	return &Disk{
-		fs: limited, descriptors: limited, report: report, Times: newDiskTimes(), files: map[uint64]*journalFile{},
+		tuning: tuning,
+		fs:     limited, descriptors: limited, report: report, Times: newDiskTimes(), files: map[uint64]*journalFile{},
 		Changes: queue.New[step.Effect](), Making: queue.New[step.Effect](), Reads: queue.New[step.Effect](),
 	}
 }
@@ -130,32 +136,39 @@ func (d *Disk) Close() error {
 
 // Change executes the effects of one queue in order until stop is closed. It returns early
 // after a failed sync or a fatal error, since further writes to such a disk could do more
-// damage. A completed write is reported together with the next result in its batch, so that
-// the event loop wakes only once for both.
+// damage.
 func (d *Disk) Change(effects *queue.Queue[step.Effect], stop <-chan struct{}) {
 	d.descriptors.waitUntil(stop)
 	var batch []step.Effect
-	var news []Done
 	for {
 		select {
 		case <-effects.Wake:
 		case <-stop:
 			return
 		}
-		batch = effects.Take(batch)
-		for i := range batch {
-			m := d.execute(&batch[i])
-			news = append(news, m)
-			if m.Event.Kind != 0 || m.Fault != nil || i == len(batch)-1 {
-				d.report(news...)
-				clear(news)
-				news = news[:0]
-			}
-			if m.Fault != nil || m.Event.Kind == step.EvSynced && m.Event.Failed {
-				return
-			}
+		if batch = effects.Take(batch); !d.ExecuteChanges(batch) {
+			return
 		}
 	}
+}
+
+// ExecuteChanges executes a batch of effects other than reads, in order. It stops and
+// returns false after a failed sync or a fatal error. A completed write is reported together
+// with the next result in its batch, so that the event loop wakes only once for both.
+func (d *Disk) ExecuteChanges(batch []step.Effect) bool {
+	news := make([]Done, 0, min(len(batch), 2))
+	for i := range batch {
+		m := d.execute(&batch[i])
+		news = append(news, m)
+		if m.Event.Kind != 0 || m.Fault != nil || i == len(batch)-1 {
+			d.report(news...)
+			news = news[:0]
+		}
+		if m.Fault != nil || m.Event.Kind == step.EvSynced && m.Event.Failed {
+			return false
+		}
+	}
+	return true
 }
 
 func (d *Disk) execute(e *step.Effect) Done {
@@ -190,7 +203,7 @@ func (d *Disk) Create(n uint64, size int64) error {
 	if err != nil {
 		return fmt.Errorf("create journal file: %w", err)
 	}
-	if err = fill(f, size, d.recentSyncsLarge()); err == nil {
+	if err = d.fill(f, size, d.recentSyncsLarge()); err == nil {
 		err = d.fs.Rename(name+newSuffix, name)
 	}
 	if err == nil {
@@ -207,20 +220,22 @@ func (d *Disk) Create(n uint64, size int64) error {
 }
 
 // recentSyncsLarge reports whether the syncs since the previous call averaged more than
-// largeSync bytes. It resets the counters.
-func (d *Disk) recentSyncsLarge() bool { return d.written.Swap(0) > largeSync*max(1, d.syncs.Swap(0)) }
+// Tuning.LargeSync bytes. It resets the counters.
+func (d *Disk) recentSyncsLarge() bool {
+	return d.written.Swap(0) > d.tuning.LargeSync*max(1, d.syncs.Swap(0))
+}
 
 // fill durably extends an empty file to size bytes of zeros. If stream is true, it
 // preallocates the space instead of writing zeros, where the file system supports that.
-func fill(f File, size int64, stream bool) error {
+func (d *Disk) fill(f File, size int64, stream bool) error {
 	if r, ok := f.(Reserver); ok && stream {
 		if err := r.Reserve(size); !errors.Is(err, errors.ErrUnsupported) {
 			return errors.Join(err, f.Sync())
 		}
 	}
-	block := make([]byte, min(size, zeroBlock))
-	for at := int64(0); at < size; at += zeroBlock {
-		if _, err := f.WriteAt(block[:min(size-at, zeroBlock)], at); err != nil {
+	block := make([]byte, min(size, d.tuning.ZeroBlock))
+	for at := int64(0); at < size; at += int64(len(block)) {
+		if _, err := f.WriteAt(block[:min(size-at, int64(len(block)))], at); err != nil {
 			return err
 		}
 		if err := f.Sync(); err != nil {
@@ -308,10 +323,15 @@ func (d *Disk) Read(stop <-chan struct{}) {
 			return
 		}
 		batch = d.Reads.Take(batch)
-		for i := range batch {
-			data, err := d.ReadAt(batch[i].File, batch[i].Offset, batch[i].N)
-			d.report(newDone(step.EvRead, &batch[i], data, err))
-		}
+		d.ExecuteReads(batch)
+	}
+}
+
+// ExecuteReads executes a batch of reads in order and reports their results.
+func (d *Disk) ExecuteReads(batch []step.Effect) {
+	for i := range batch {
+		data, err := d.ReadAt(batch[i].File, batch[i].Offset, batch[i].N)
+		d.report(newDone(step.EvRead, &batch[i], data, err))
 	}
 }
 
