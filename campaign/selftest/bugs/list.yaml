@@ -17,6 +17,30 @@
     An entry counts as committed before its batch is synced. The most recently acknowledged
     messages are lost in a power loss.
 
+- name: directory-not-synced
+  class: durability
+  does: >-
+    The data directory is not synced after a journal file is created. A power loss can remove the
+    file, with the acknowledged messages in it.
+
+- name: recycled-header-not-synced
+  class: durability
+  does: >-
+    A recycled journal file gets its new name before its new header is synced. After a power loss
+    the broker refuses to start.
+
+- name: removed-file-stays-open
+  class: memory
+  does: >-
+    A journal file is not closed when it is removed. The deleted file keeps its descriptor and its
+    disk space.
+
+- name: evicted-file-stays-open
+  class: memory
+  does: >-
+    A journal file that leaves the cache of open files is not closed. The broker runs out of
+    descriptors when its journal is large.
+
 - name: fsync-error-ignored
   class: durability
   does: >-
