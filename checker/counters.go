@@ -89,6 +89,7 @@ func Counters() []Counter {
 		{BoundedStorage, "max-excess-bytes", "bytes beyond what was needed, at most", "peak excess disk usage", "peak excess disk usage"},
 		{BoundedStorage, "storage-samples", "looks at the files of a broker", "disk usage samples", "disk usage sample"},
 		{ComesBack, "brokers-recovered", "brokers ready again after a fault had ended them", "broker recoveries after a fault", "broker recovery after a fault"},
+		{Invariants, "brokers-measured", "brokers measured from outside", "brokers checked for leaked descriptors and disk space", "broker checked for leaked descriptors and disk space"},
 		{Invariants, "clusters-watched", "clusters watched from inside", "clusters checked internally", "cluster checked internally"},
 		{Invariants, "neighbour-checks", "looks at what its neighbours were promised", "checks by background clients", "check by background clients"},
 	}

@@ -16,14 +16,18 @@ import (
 type invariants struct {
 	*run
 	findings
-	watched int64
-	asked   int64 // Number of checks by background clients.
+	watched  int64
+	measured int64 // Number of brokers whose descriptors and disk use were measured from outside.
+	asked    int64 // Number of checks by background clients.
 }
 
 func (p *invariants) watch(e *history.Event) {
-	if e.Text == history.InvariantNeighbours {
+	switch e.Text {
+	case history.InvariantNeighbours:
 		p.asked++
-	} else {
+	case history.WatchedResources:
+		p.measured++
+	default:
 		p.watched++
 	}
 }
@@ -36,6 +40,8 @@ func (p *invariants) broken(e *history.Event) {
 func (p *invariants) result() rawResult {
 	j := rawResult{findings: p.clone(), exposure: counts{"clusters-watched": p.watched}}
 	switch {
+	case p.measured > 0:
+		j.exposure = counts{"neighbour-checks": p.asked, "brokers-measured": p.measured}
 	case p.asked > 0:
 		j.exposure = counts{"neighbour-checks": p.asked}
 	case p.watched > 0:

@@ -81,6 +81,10 @@ const (
 // the background clients that share its brokers with the main workload.
 const InvariantNeighbours = "neighbours"
 
+// WatchedResources is the Text of a NoteWatched that records a measurement of a broker's
+// descriptors and disk use from outside.
+const WatchedResources = "resources"
+
 // Values of Event.Edge, which mark the start and end of a fault. See the package comment.
 const (
 	EdgeEffective = "effective" // the fault first took effect on one process or link

@@ -107,7 +107,7 @@ func (s Scenario) selectLines(seed uint64) []int {
 	var sure, maybe, waiting []int
 	for i, line := range s.faults {
 		switch {
-		case !stream(seed, s.drawKey(i), "chance").Permille(line.chance), s.externalLineRefusal(line) != "":
+		case !stream(seed, s.drawKey(i), "chance").Permille(line.chance), s.externalLineRefusal(line) != "", s.omitsLine(line):
 		case line.after != nil && line.after.fault != "":
 			waiting = append(waiting, i)
 		case line.chance < 1000 && !line.last:

@@ -5,7 +5,7 @@
 # killed while a link is cut and a disk is slow.
 name: everything
 about: Every fault that a cluster must survive; each seed has its own mix.
-worlds: [sim, docker]
+worlds: [sim, process, docker]
 target:
   kind: pestle
   nodes: [3, 5]
@@ -72,6 +72,15 @@ features:
   tenants: 40%
   ephemeral: 20%
 few: {features: 1..4, faults: 2..12}
+
+# Features that need real sockets and descriptors. They apply only with --world process.
+process:
+  resource-checks: 100%
+  blocked-readers: 60%
+  broken-links: 40%
+  long-partitions: 20%
+  idle-crowd: 30%
+  crash-loops: 30%
 
 faults:
   # Every seed has these faults, so that it has retries and a recovery.

@@ -350,7 +350,7 @@ func (s Scenario) withFeatures(list []feature, seed uint64, p *Plan) {
 	var on, uncounted []feature
 	for _, f := range list {
 		switch {
-		case !stream(seed, f.key(), "chance").Permille(s.file.Number("features." + f.name)):
+		case !stream(seed, f.key(), "chance").Permille(s.file.Number("features." + f.name)), s.omitsFeature(f.name):
 		case f.uncounted:
 			uncounted = append(uncounted, f)
 		default:

@@ -194,6 +194,7 @@ func featureKeys() []form.Key {
 	for _, f := range features() {
 		all = append(all, form.Key{Path: "features." + f.name, Shape: form.Percent, Lo: 0, Hi: 1000, About: f.about})
 	}
+	all = append(all, processKeys()...)
 	return append(all, []form.Key{
 		{Path: "few", Shape: form.Map, About: "Limits on how many features and optional faults one seed enables. Enabling a few at a time finds more bugs than enabling all at once."},
 		{Path: "few.features", Shape: form.Numbers, Lo: 0, Hi: maxFaultLines, About: "The maximum number of features in one seed. By default there is no limit."},

@@ -28,6 +28,14 @@ type Plan struct {
 
 	Simulation Simulation `json:"simulation,omitzero"` // Ignored outside simulation.
 
+	// Omitted lists the parts of the scenario that the plan leaves out because its world
+	// cannot provide them. It is for display only.
+	Omitted []string `json:"omitted,omitempty"`
+	// OpenFiles is each broker's limit on open files, or 0 for the machine's limit.
+	OpenFiles int64 `json:"open_files,omitempty"`
+	// CheckResources makes the harness measure the brokers' descriptors and disk use.
+	CheckResources bool `json:"check_resources,omitempty"`
+
 	Properties []string `json:"properties"` // Names of the properties that must hold.
 	Claims     []string `json:"claims"`     // Names of the situations that the run must reach at least once.
 }

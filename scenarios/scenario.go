@@ -17,6 +17,7 @@ type Scenario struct {
 	Worlds  []string // Environments (sim, process, docker) in which the scenario can run, the preferred one first.
 	Target  Target
 
+	world      string              // The world that In selected, or "" for the first of Worlds.
 	nodes      []int64             // Possible cluster sizes; each seed draws one.
 	settings   map[string][]string // Possible values of each target setting; each seed draws one.
 	phases     Phases

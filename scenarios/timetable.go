@@ -105,6 +105,9 @@ func (p Plan) writeParts(b *strings.Builder) {
 	if len(p.Features) > 0 {
 		fmt.Fprintf(b, "features  %s\n", strings.Join(p.Features, ", "))
 	}
+	if len(p.Omitted) > 0 {
+		fmt.Fprintf(b, "left out  %s\n", strings.Join(p.Omitted, ", "))
+	}
 	if n := w.Neighbours; n.Backlog+n.Stalled > 0 {
 		fmt.Fprintf(b, "          other users: %d unread messages, %d stalled uploads\n", n.Backlog, n.Stalled)
 	}

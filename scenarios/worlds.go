@@ -39,6 +39,9 @@ func (p Plan) RunsIn(world string) error {
 	if err := neighboursRunIn(world, p.Target); err != nil && p.Workload.Neighbours != (target.Neighbours{}) {
 		return fmt.Errorf("background clients (neighbours) of the plan: %w", err)
 	}
+	if err := p.processFeaturesRunIn(world); err != nil {
+		return err
+	}
 	return p.Supported()
 }
 
@@ -62,6 +65,9 @@ func (s Scenario) RunsIn(world string) error {
 func (s Scenario) checkWorlds() error {
 	named := s.file.List("worlds", nil)
 	for _, world := range named {
+		if world == WorldSim && s.adaptsTo(WorldProcess) && (s.Target.Program != "" || len(s.Target.Flags) > 0) {
+			continue // a real binary or its flags were chosen, so the scenario is meant for the other worlds
+		}
 		if path, err := s.checkWorld(world); err != nil {
 			return s.contradiction(path, "is not supported by one of the environments that the key \"worlds\" lists: %v", err)
 		}
@@ -80,10 +86,14 @@ func (s Scenario) checkWorlds() error {
 // checkWorld returns an error, and the key that causes it, if the given environment
 // (simulation, processes or Docker) cannot run the scenario.
 func (s Scenario) checkWorld(world string) (path string, err error) {
-	if path, err := targetRunsIn(world, s.Target, s.hasKey("network")); err != nil {
+	adapts := s.adaptsTo(world)
+	if path, err := targetRunsIn(world, s.Target, s.hasKey("network") && !adapts); err != nil {
 		return path, err
 	}
-	if world == WorldProcess && s.file.Number("features."+slowDisks) > 0 {
+	if adapts && neighboursRunIn(world, s.Target) != nil {
+		return processKey, fmt.Errorf("its features require Pestle's own broker, started by the run")
+	}
+	if world == WorldProcess && !adapts && s.file.Number("features."+slowDisks) > 0 {
 		return "features." + slowDisks, fmt.Errorf("the process world (real processes) uses this machine's disk and cannot make it slow")
 	}
 	for _, name := range []string{neighbours, stalledUploads, unreadBacklog} {
@@ -95,7 +105,7 @@ func (s Scenario) checkWorld(world string) (path string, err error) {
 		return "workload.client", err
 	}
 	for _, f := range s.faults {
-		if err := faultRunsIn(world, s.Target, faults.Kind(f.kind)); err != nil {
+		if err := faultRunsIn(world, s.Target, faults.Kind(f.kind)); err != nil && !adapts {
 			return f.path, err
 		}
 	}

@@ -26,3 +26,10 @@ type Neighbours interface {
 	// replaced during the run.
 	Complaints(ctx context.Context, nodes, replaced []Node) []string
 }
+
+// Surging is implemented by Neighbours whose load comes in bursts between quiet windows.
+type Surging interface {
+	// Surge starts a burst without waiting for it. The burst ends at the latest when ctx is
+	// done.
+	Surge(ctx context.Context, nodes []Node)
+}

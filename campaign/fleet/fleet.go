@@ -194,7 +194,7 @@ func (f *fleet) addScenario(s Source) error {
 	if err != nil {
 		return err
 	}
-	plan, err := scenarios.Expand(scenario, f.From)
+	plan, err := scenarios.Expand(scenario.In(s.World), f.From)
 	if err != nil {
 		return err
 	}

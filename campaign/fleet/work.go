@@ -68,7 +68,7 @@ func (b *jobRunner) prepare() error {
 		if err != nil {
 			return err
 		}
-		b.parsed = append(b.parsed, s)
+		b.parsed = append(b.parsed, s.In(source.World))
 		if source.World == campaign.WorldSim {
 			// A simulation uses one goroutine. A parallel garbage collector would take CPU
 			// time from other workers.

@@ -106,6 +106,9 @@ func (s *search) simplifyWorkload(ctx context.Context) {
 	s.edit(ctx, func(p *scenarios.Plan) { p.Workload.Neighbours.Backlog = 0 })
 	s.edit(ctx, func(p *scenarios.Plan) { p.Workload.Neighbours.Stalled = 0 })
 	s.edit(ctx, func(p *scenarios.Plan) { p.Workload.Neighbours.Regular = false })
+	s.edit(ctx, func(p *scenarios.Plan) { p.Workload.Neighbours.BulkSize = 0 })
+	s.edit(ctx, func(p *scenarios.Plan) { p.Workload.Neighbours.Idle, p.OpenFiles = 0, 0 })
+	s.edit(ctx, func(p *scenarios.Plan) { p.Workload.Neighbours.CrashLoop = false })
 	s.edit(ctx, func(p *scenarios.Plan) { p.Workload.LateChannels = false })
 	s.edit(ctx, func(p *scenarios.Plan) { p.Phases.Silence = 0 })
 	for _, n := range []int{1, 2, 3, 5, 10} {

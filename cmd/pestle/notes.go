@@ -37,7 +37,7 @@ func writeNote(out io.Writer, note string) error {
 // scenario, the error gives the scenario line and the reason.
 func selectWorldAndPrintNotes(out io.Writer, asked string, s scenarios.Scenario) (world string, err error) {
 	if world, err = chooseWorld(asked, s.Worlds); err == nil {
-		return world, writeNotes(out, s)
+		return world, writeNotes(out, s.In(world))
 	}
 	known := asked == scenarios.WorldSim || asked == scenarios.WorldProcess || asked == scenarios.WorldDocker
 	if reason := s.RunsIn(asked); known && reason != nil {

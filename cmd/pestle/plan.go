@@ -13,6 +13,7 @@ func planCommand() *cobra.Command {
 		seed   uint64
 		set    []string
 		asJSON bool
+		world  string
 	)
 	cmd := &cobra.Command{
 		Use:   "plan SCENARIO --seed N",
@@ -32,6 +33,10 @@ run's plan.json, and the summary is written to standard error.`,
 			if err != nil {
 				return err
 			}
+			if world, err = chooseWorld(world, scenario.Worlds); err != nil {
+				return err
+			}
+			scenario = scenario.In(world)
 			plan, err := scenarios.Expand(scenario, seed)
 			if err != nil {
 				return err
@@ -49,11 +54,12 @@ run's plan.json, and the summary is written to standard error.`,
 			if err := writeNotes(summary, scenario); err != nil {
 				return err
 			}
-			return printCoverageGaps(summary, plan, scenario.Worlds[0])
+			return printCoverageGaps(summary, plan, world)
 		},
 	}
 	flags := cmd.Flags()
 	flags.Uint64Var(&seed, "seed", 1, "seed from which to generate the plan")
+	flags.StringVar(&world, "world", "", "where the plan will run: sim, process or docker (default: the first one that the scenario lists)")
 	flags.StringArrayVar(&set, "set", nil, "override a key of the scenario, as path=value; may be repeated")
 	flags.BoolVar(&asJSON, "json", false, "print the full plan as JSON on standard output")
 	return cmd

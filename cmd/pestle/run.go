@@ -98,7 +98,7 @@ func runSeeds(cmd *cobra.Command, name string, f runFlags) error {
 	var failovers []reports.Failover
 	var planned reports.FaultSummary
 	for seed := first; ; seed++ {
-		plan, err := scenarios.Expand(scenario, seed)
+		plan, err := scenarios.Expand(scenario.In(world), seed)
 		if err != nil {
 			return err
 		}

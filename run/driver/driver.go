@@ -86,6 +86,7 @@ type runner struct {
 
 	neighboursOnce sync.Once
 	neighbours     systems.Neighbours // background clients that use their own topics; nil until they have been set up
+	endPhase       context.CancelFunc // ends the background work of the current phase or quiet window; nil before the first
 	replaced       []systems.Node
 	sighted        []string         // sorted names of the channels that a broker has reported; "" is the topic
 	logMarks       map[string]int64 // size of each broker's log file when the topic or a channel was first seen to exist

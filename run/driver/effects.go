@@ -26,6 +26,10 @@ func (l *runner) execute(e *run.Effect) {
 		if verify {
 			l.readBack()
 			l.checkNeighbours()
+			l.checkResources()
+		}
+		if e.Line.Ev == history.Phase {
+			l.phaseChanged(e.Line.What)
 		}
 		if e.Line.Ev == history.Note && e.Line.What == history.NoteAbsent {
 			words, _ := l.Host.LastWords(e.Line.Target)

@@ -21,6 +21,7 @@ type child struct {
 	log             string // path of the log file
 	companion       bool   // an auxiliary process of the system under test, not listed in the plan
 	losingPower     bool   // a power loss is being injected
+	openFiles       int64  // limit on open files, or 0 for the harness's own limit
 	clocks          vdso.Clocks
 
 	process      *os.Process    // nil while the process is down
@@ -66,7 +67,8 @@ func (n *spawner) start(c *child, at *bridge) (*exec.Cmd, error) {
 		return nil, fmt.Errorf("start %s: open its log: %w", c.name, err)
 	}
 	defer log.Close()
-	cmd := exec.Command(c.Args[0], c.Args[1:]...)
+	args := limited(c.Args, c.openFiles)
+	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.Env = append(os.Environ(), c.Env...)
 	// Use a new session, so that Ctrl-C reaches only the harness, which then stops its
@@ -79,6 +81,9 @@ func (n *spawner) start(c *child, at *bridge) (*exec.Cmd, error) {
 	}
 	if err := n.do(func() error { return at.within(c.pod, cmd.Start) }); err != nil {
 		return nil, fmt.Errorf("start %s: %w", c.name, err)
+	}
+	if c.openFiles > 0 {
+		awaitExec(cmd.Process.Pid)
 	}
 	c.process, c.stdin = cmd.Process, stdin
 	c.incarnations++

@@ -98,7 +98,9 @@ func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 		if err != nil {
 			return err
 		}
-		h.add(p.Name, command)
+		if c := h.add(p.Name, command); p.Role == faults.Broker {
+			c.openFiles = l.Plan.OpenFiles
+		}
 	}
 	var companions []systems.Companion
 	if len(h.external) == 0 {

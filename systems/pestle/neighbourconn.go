@@ -31,7 +31,12 @@ type syncConn struct {
 // withSocket dials a node and runs the callback with the connection, or does nothing if the
 // dial fails. The connection closes when the callback returns or ctx is done.
 func withSocket(ctx context.Context, node systems.Node, use func(net.Conn)) {
-	socket, err := dialer.DialContext(ctx, "tcp", node.TCP)
+	withDialedSocket(ctx, &dialer, node, use)
+}
+
+// withDialedSocket is like withSocket, but uses the given dialer.
+func withDialedSocket(ctx context.Context, d *net.Dialer, node systems.Node, use func(net.Conn)) {
+	socket, err := d.DialContext(ctx, "tcp", node.TCP)
 	if err != nil {
 		return
 	}
@@ -50,19 +55,25 @@ func withNSQConn(ctx context.Context, node systems.Node, use func(*syncConn)) {
 // await flushes the buffered commands and reads until a response of the given kind arrives.
 // It returns false if the broker sends an error or the connection closes first.
 func (c *syncConn) await(kind wire.NoticeKind) bool {
+	_, ok := c.next(kind)
+	return ok
+}
+
+// next is like await, but also returns the response.
+func (c *syncConn) next(kind wire.NoticeKind) (wire.Notice, bool) {
 	block := make([]byte, 1<<10)
 	for {
 		for n, more := c.Next(); more; n, more = c.Next() {
 			if n.Kind == kind || n.Kind == wire.NoticeRefused || n.Kind == wire.NoticeBroken {
-				return n.Kind == kind
+				return n, n.Kind == kind
 			}
 		}
 		if _, err := c.socket.Write(c.TakeOutput()); err != nil {
-			return false
+			return wire.Notice{}, false
 		}
 		read, err := c.socket.Read(block)
 		if err != nil {
-			return false
+			return wire.Notice{}, false
 		}
 		c.Feed(block[:read])
 	}

@@ -41,6 +41,8 @@ type neighbours struct {
 	target.Neighbours
 	nodes     []systems.Node
 	listeners []*listener
+	bulk      *bulk  // nil unless the stream of large messages has started
+	crashed   string // the complaint of the crash-looping consumer, or ""
 }
 
 // listener holds an ephemeral channel open at one node without consuming from it. It never
@@ -58,6 +60,9 @@ func (s System) Settle(ctx context.Context, nodes []systems.Node, who target.Nei
 	n := &neighbours{System: s, Neighbours: who, nodes: nodes}
 	if who.Backlog > 0 {
 		n.fill(ctx)
+	}
+	if who.CrashLoop {
+		n.crashed = n.crashLoop(ctx)
 	}
 	if who.Regular {
 		for _, node := range nodes {
@@ -129,6 +134,13 @@ func (n *neighbours) Disturb(ctx context.Context) {
 	for _, l := range n.listeners {
 		go publishDeferred(ctx, l.node)
 	}
+	if n.BulkSize > 0 {
+		ready := int64(bulkReady)
+		if n.Knobs != nil && n.Knobs.Ready > 0 {
+			ready = min(ready, n.Knobs.Ready)
+		}
+		n.bulk = startBulk(ctx, n.nodes, n.BulkSize, ready)
+	}
 	if n.Stalled > 0 {
 		upload := n.truncatedUpload()
 		for range n.Stalled {
@@ -170,6 +182,12 @@ func (n *neighbours) Complaints(ctx context.Context, nodes, replaced []systems.N
 		}
 	}
 	list := n.complaints(left[backlogTopic][unread], left[listenerTopic], replaced)
+	if n.crashed != "" {
+		list = append(list, n.crashed)
+	}
+	if n.bulk != nil {
+		list = append(list, n.bulk.complaints(nodes, n.Durability != "memory")...)
+	}
 	for _, l := range n.listeners {
 		if l.subscribed.Load() && !acceptsPublish(ctx, l.node) {
 			list = append(list, l.node.Name+" serves subscribers but does not acknowledge a publish to topic "+deferralTopic)

@@ -26,8 +26,10 @@ type System struct {
 }
 
 var (
-	_ systems.System = System{}
-	_ systems.Shared = System{}
+	_ systems.System  = System{}
+	_ systems.Shared  = System{}
+	_ systems.Storing = System{}
+	_ systems.Surging = (*neighbours)(nil)
 )
 
 // New returns the system for Pestle's broker, configured by t.

@@ -100,6 +100,10 @@ type Neighbours struct {
 	// Regular adds two clients per broker: one keeps an ephemeral channel, and one defers
 	// messages by hours.
 	Regular bool `json:"regular,omitempty"`
+
+	BulkSize  int64 `json:"bulk_size,omitempty"`  // Bytes of each message of a stream whose consumers block their sockets; 0 means no such stream.
+	Idle      int64 `json:"idle,omitempty"`       // Idle connections that arrive at each broker between quiet windows.
+	CrashLoop bool  `json:"crash_loop,omitempty"` // Whether a consumer crashes repeatedly before the run.
 }
 
 // Kind describes one system under test, such as Kafka. Its descriptions are phrases for
