@@ -105,3 +105,6 @@ func startChange(d *disk.Disk, e *step.Effect) disk.Outcome {
 	}
 	return d.Remove(e.File)
 }
+
+// changesDiskNow reports whether a write, sync or file operation is in progress.
+func (b *broker) changesDiskNow() bool { return b.dir.Busy(simdir.Writer) || b.dir.Busy(simdir.Maker) }
