@@ -216,6 +216,8 @@ func (c *Clients) SettingApplied(now step.Time, group uint32, e state.Setting, f
 	t := c.Meta.TopicOf(e.Partition)
 	switch {
 	case t == nil:
+	case group == 0 && e.Name == state.SettingOwners:
+		c.delivery.OwnersChanged(t, e.Channel)
 	case group == 0:
 		for _, at := range t.Placements {
 			c.copySetting(c.Meta.Settings.Find(e.Partition, e.Channel, e.Name), at)

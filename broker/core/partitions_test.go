@@ -254,3 +254,33 @@ func TestStatisticsAddUpThePartitions(t *testing.T) {
 		t.Errorf("partition 0: %+v", p)
 	}
 }
+
+func TestEphemeralChannelOfAWideTopicLastsAsLongAsItsClient(t *testing.T) {
+	r := newRig(t, step.Config{})
+	r.request(step.Request{Kind: step.ReqCreateTopic, Topic: "t", Partitions: 3})
+	cl := r.consumer("t", "ch#ephemeral", 1)
+	for range 15 {
+		r.pass(10 * second)
+	}
+	if cl.gone || len(r.core.delivery.Channels) != 3 {
+		t.Fatalf("the client was disconnected: %t; the channel is open on %d partitions", cl.gone, len(r.core.delivery.Channels))
+	}
+	cl.hangUp()
+	if r.pass(second); len(r.core.delivery.Channels) != 0 {
+		t.Errorf("the channel is still open on %d partitions", len(r.core.delivery.Channels))
+	}
+}
+
+func TestLevel1RefusesPartitionsAndKeys(t *testing.T) {
+	c := newCluster(t, 3, step.Config{Level: state.Level1})
+	for _, q := range []step.Request{
+		{Kind: step.ReqCreateTopic, Topic: "t", Partitions: 2},
+		{Kind: step.ReqPublish, Topic: "t", Bodies: [][]byte{{1}}, Extension: keyed("k")},
+		{Kind: step.ReqPublish, Topic: "t", Bodies: [][]byte{{1}}, Extension: &nsq.Extension{IdempotencyKey: "k"}},
+	} {
+		if reply := c.call(2, q); reply.Code != "FEATURE_LEVEL_TOO_LOW" {
+			t.Errorf("%+v is answered with %+v", q, reply)
+		}
+	}
+	c.must(2, step.Request{Kind: step.ReqCreateTopic, Topic: "t", Partitions: 1})
+}

@@ -32,7 +32,7 @@ func (c *Delivery) Joined(t *state.Topic, name string) (info state.ChannelInfo, 
 // no consumers here. The channel is deleted when no node is registered.
 func (c *Delivery) LeaveEmpty(ch *Channel) {
 	t := c.Meta.ByName[ch.part.Topic]
-	if t == nil || len(ch.consumers) > ch.relayed {
+	if t == nil || t.Partition != ch.part.ID || len(ch.consumers) > ch.relayed { // connections join the first partition
 		return
 	}
 	info, _ := t.Channel(ch.State.Name)

@@ -97,7 +97,7 @@ func (c *Delivery) consumerChanged(ch *Channel, cn *Consumer) {
 	if cn == o.owner && (cn.Channel != ch || cn.Passive) {
 		o.owner, o.stale = nil, true
 	}
-	if o.owner == nil || cn == o.owner || cn.Member == o.assigned {
+	if cn == o.owner || cn.Member == o.assigned || o.owner == nil && !o.timer.IsSet() && c.mayOwn(cn) {
 		o.stale = true
 	}
 	c.planRebalance(ch, c.Now.Mono+rebalanceDelay)
@@ -116,14 +116,10 @@ func (c *Delivery) readyChanged(cn *Consumer, was int64) {
 }
 
 // OwnersChanged handles a new assignment of a channel's partitions in the metadata.
-func (c *Delivery) OwnersChanged(e state.Setting) {
-	t := c.Meta.TopicOf(e.Partition)
-	if t == nil || e.Name != state.SettingOwners {
-		return
-	}
+func (c *Delivery) OwnersChanged(t *state.Topic, channel uint32) {
 	c.Work.Add(t.Width())
 	for _, x := range t.Placements {
-		c.Wake(c.Channel(x.Partition, e.Channel))
+		c.Wake(c.Channel(x.Partition, channel))
 	}
 }
 
@@ -191,7 +187,7 @@ func (c *Delivery) chooseOwner(ch *Channel) {
 		o.owner, o.orphaned = able[i], 0
 	case slices.Contains(able, o.owner):
 	case len(able) == 0:
-		o.owner = nil
+		o.owner, o.orphaned = nil, 0
 	default:
 		if o.orphaned == 0 {
 			o.orphaned = now
@@ -199,7 +195,7 @@ func (c *Delivery) chooseOwner(ch *Channel) {
 		if o.owner = nil; now < o.orphaned+orphanWait && o.assigned != (Member{}) {
 			c.Deadlines.Set(&o.timer, o.orphaned+orphanWait, ownerTimer{ch})
 		} else {
-			o.owner = able[0]
+			o.owner, o.orphaned = able[0], 0
 		}
 	}
 	if o.owner != nil && o.owner.Ready == 0 {
