@@ -272,7 +272,7 @@ func TestEphemeralChannelOfAWideTopicLastsAsLongAsItsClient(t *testing.T) {
 }
 
 func TestLevel1RefusesPartitionsAndKeys(t *testing.T) {
-	c := newCluster(t, 3, step.Config{Level: state.Level1})
+	c := newCluster(t, 3, step.Config{InitialLevel: 1})
 	for _, q := range []step.Request{
 		{Kind: step.ReqCreateTopic, Topic: "t", Partitions: 2},
 		{Kind: step.ReqPublish, Topic: "t", Bodies: [][]byte{{1}}, Extension: keyed("k")},

@@ -22,10 +22,10 @@ func (c *Delivery) witness(kind step.FactKind, it *item, cn *Consumer, delay int
 
 // ReadyClients appends to list the client name of each of a channel's consumers that could
 // take a message now. It looks at no more than limit consumers, and appends nothing unless
-// this node delivers the channel.
+// this node delivers the channel and its consumers take turns.
 func (c *Delivery) ReadyClients(list []string, partition, channel uint32, limit int) []string {
 	ch := c.Channel(partition, channel)
-	if ch == nil || !ch.leads || c.Stopping != step.Serving {
+	if ch == nil || !ch.leads || ch.Policy.Ordered || c.Stopping != step.Serving {
 		return list
 	}
 	for _, cn := range ch.consumers[:min(limit, len(ch.consumers))] {
