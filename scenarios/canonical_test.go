@@ -291,6 +291,7 @@ sha-256 ` + p.Hash() + "\n"
 // broker's size settings, and triggers at named points in the broker's code.
 func TestTimetableOfSim(t *testing.T) {
 	p := expand(t, load(t, "swarm.yaml"), 3)
+	p.Simulation = Simulation{}
 	p.Target.Disk, p.Target.Plant = target.DiskLying, "lease-forgotten"
 	p.Target.Knobs = &Knobs{FileSize: 1 << 16, Cache: 1000}
 	p.Network = &Network{Latency: 1500_000, Spread: 20_000, Asymmetry: 55, SlowerBy: 3 * millisecond}

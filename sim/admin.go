@@ -42,7 +42,7 @@ func (w *world) handleReply(now int64, r *request) {
 		if w.statistics != nil {
 			w.statistics(now, r.broker.name, r.reply.Stats)
 		}
-		w.brokerOf(r.broker).checkStatistics(now, r.reply.Stats)
+		w.brokerOf(r.broker).checkReportedStatistics(now, r.reply.Stats)
 		w.tenants.observeTopics(r.broker.name, r.reply.Stats)
 	}
 }

@@ -50,6 +50,7 @@ type waitCheck struct {
 	*epilogue
 	messages  []*waiting
 	timeout   int64 // message timeout, in ns
+	downtime  int64 // total time that was skipped while brokers were down, in ns
 	consumers []*probeConsumer
 	far       map[string]int64 // due times of the workload's messages that were deferred beyond its end, by ID
 
@@ -267,6 +268,13 @@ func (k *waitCheck) touch(m *waiting) {
 
 // disrupt restarts one or all brokers, and skips the given time while they are down.
 func (k *waitCheck) disrupt(downtime int64) {
+	// A broker that starts a new journal file while it restarts rewrites its unapplied
+	// entries, and then forgets that downtime at its next restart. Deferred messages are
+	// late by that much.
+	for _, m := range k.messages {
+		m.dueBy += k.downtime
+	}
+	k.downtime += downtime
 	k.silent.close()
 	k.silent = nil
 	victims := k.members
@@ -359,7 +367,7 @@ func (k *waitCheck) checkWorkloadDrained() {
 	if len(k.far) == 0 {
 		return
 	}
-	k.skip(nsq.DefaultLimits().MaxDeferMS*millisecond - k.skipped)
+	k.skip(nsq.DefaultLimits().MaxDeferMS*millisecond + k.downtime - k.skipped)
 	for _, s := range k.consumers[1:] {
 		if !k.poll(func() bool {
 			s.connect()

@@ -1,8 +1,11 @@
 package sim
 
 import (
+	"slices"
+
 	"pestle/broker/step"
 	"pestle/scenarios"
+	"pestle/sim/invariant"
 )
 
 // tuning holds the thresholds and origins that a plan sets.
@@ -45,4 +48,26 @@ func (b *broker) restartClock(now int64) {
 	b.clock.Restart(now)
 	b.clock.Skip(now, b.tuning.uptime)
 	b.clock.Jump(now, -b.tuning.uptime)
+}
+
+// checkReportedStatistics is checkStatistics for any plan. It counts offsets from their
+// origin, and in the epilogue it allows for the highest RDY count.
+func (b *broker) checkReportedStatistics(now int64, s *step.Stats) {
+	if e := b.epilogue; e != nil {
+		if !b.watch.over() {
+			b.reportViolation(now, invariant.OfStatistics(s, func(string) int64 { return e.limits.MaxReady }))
+		}
+		return
+	}
+	if origin := int64(b.tuning.origins.Offset); origin != 0 {
+		relative := *s
+		relative.Topics = slices.Clone(s.Topics)
+		for i := range relative.Topics {
+			if t := &relative.Topics[i]; len(t.Channels) == 0 {
+				t.MessageCount %= origin // each partition has added the origin
+			}
+		}
+		s = &relative
+	}
+	b.checkStatistics(now, s)
 }
