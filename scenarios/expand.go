@@ -60,6 +60,9 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 	for _, f := range p.Faults {
 		p.Phases.Chaos = max(p.Phases.Chaos, f.Anchor.At+f.For+faults.Settle) // extend the chaos phase to cover faults with "when: last"
 	}
+	if !s.adapted() {
+		p.addBurstOutage()
+	}
 	s.adaptToProcesses(seed, &p)
 	if err := p.Supported(); err != nil {
 		return Plan{}, fmt.Errorf("%s: seed %d: %w", s.file.Where[""], seed, err)

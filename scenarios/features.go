@@ -214,6 +214,7 @@ func features() []feature {
 		{name: "slow-reconnects", stream: "slow-reconnects", needsInFlight: true, about: "Consumers wait for a while before they reconnect.", apply: eachConsumer(func(r *random.Stream, c *Consumer) {
 			c.Reconnect = r.Between(200, 1500) * millisecond
 		})},
+		burstsFeature(),
 	}, simulationFeatures()...)
 }
 

@@ -88,6 +88,9 @@ type Workload struct {
 	// Tenants is the number of extra simulated users that run random operations on their
 	// own topics, beside the checked workload. It applies only in simulation.
 	Tenants int `json:"tenants,omitempty"`
+	// Bursts is the number of simultaneous subscriptions in a burst of requests on a separate
+	// topic. The other kinds of burst are multiples of it. It applies only in simulation.
+	Bursts int64 `json:"bursts,omitempty"`
 
 	Neighbours target.Neighbours `json:"neighbours,omitzero"` // Extra clients that add load on other topics; not available in simulation.
 }

@@ -260,6 +260,7 @@ func (p Plan) workloadNeeds() (needs []planNeed) {
 	need("target.disk", p.Target.Disk != "", target.Tuning)
 	need("target.level", p.Target.Level != 0, target.FeatureLevels)
 	need("workload.tenants", w.Tenants > 0, target.Tuning)
+	need("workload.bursts", w.Bursts > 0, target.Tuning)
 	need("workload.neighbours", w.Neighbours != target.Neighbours{}, target.OtherUsers)
 	need("workload.consume_after_chaos", w.ConsumeAfterChaos, target.LateSubscriber)
 	need("workload.late_channels", w.LateChannels, target.LateChannel)

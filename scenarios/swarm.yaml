@@ -64,6 +64,7 @@ features:
   no-heartbeats: 10%
   other-topics: 15%
   tenants: 40%
+  bursts: 20%
   ephemeral: 20%
 few: {features: 1..4, faults: 2..10}
 

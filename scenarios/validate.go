@@ -173,6 +173,7 @@ func (w Workload) validate(bounds form.Table) error {
 	err := firstError(
 		inBounds(bounds, "workload", w),
 		inRange("tenants", int64(w.Tenants), 0, maxTenants),
+		inRange("bursts", w.Bursts, 0, maxBursts),
 		inRange("backlog of the neighbours", w.Neighbours.Backlog, 0, maxBacklog),
 		inRange("stalled uploads", w.Neighbours.Stalled, 0, maxStalled),
 		inRange("number of producers", int64(len(w.Producers)), 1, maxProducers),

@@ -92,6 +92,7 @@ func (w *world) execute(now int64, e *run.Effect) {
 		w.note(e.Line)
 		if e.Line.Ev == history.Phase {
 			w.tenants.enterPhase(now, e.Line.What)
+			w.enterBurstPhase(now, e.Line.What)
 		}
 		if e.Line.Ev == history.Phase && e.Line.What == history.PhaseVerify {
 			w.lastMembers = w.survivors()
@@ -106,7 +107,9 @@ func (w *world) execute(now int64, e *run.Effect) {
 	case run.Start:
 		p.start(now)
 	case run.Stop:
-		p.post(now, evTerminate, 0)
+		if !w.delaysStop(now, p) {
+			p.post(now, evTerminate, 0)
+		}
 	case run.Kill:
 		p.kill(now, false)
 	case run.Hush:
@@ -227,7 +230,7 @@ func (b *broker) lags() bool {
 // recordMemory writes each broker's memory use to the history, provided that no messages
 // are queued or in flight.
 func (w *world) recordMemory() {
-	if w.footprint == nil {
+	if w.footprint == nil || w.watch.bursts.occupyBrokers() {
 		return
 	}
 	//det:orderfree any non-empty channel gives the same result

@@ -65,6 +65,7 @@ func bit(set bool) uint64 {
 
 func (w *world) traceEvent(now int64, p *process, ev *step.Event) {
 	w.steps++
+	w.brokerOf(p).meterEvent(ev)
 	w.trace.words(traceCoreEvent|uint64(p.host)<<8|uint64(ev.Kind)<<40|bit(ev.Failed)<<48, uint64(now), uint64(ev.Conn), ev.Token^uint64(ev.N)<<32)
 	if len(ev.Data) > 0 {
 		w.trace.bytes(ev.Data)

@@ -33,6 +33,9 @@ const (
 // watch holds the state of the invariant checks for one run.
 type watch struct {
 	*invariant.Watch
+	meters    []stepMeter // indexed by network host
+	teardown  teardown
+	bursts    *bursts // nil if the plan has none
 	disks     diskChecks
 	stored    map[uint32]uint64 // per partition, the offset up to which stored messages have been recorded
 	violation *invariant.Breach
@@ -50,6 +53,9 @@ func (b *broker) checkInvariants(now int64) {
 		return
 	}
 	w.Now = now
+	if b.checkWork(now); w.over() {
+		return
+	}
 	if slices.Contains(b.fx.Points, step.PointTimeoutNow) {
 		w.HandsOver(b.number)
 	}
@@ -144,7 +150,7 @@ func (b *broker) checkUnneededMessages(now int64) {
 func (w *world) checkDeletedTopics(now int64) {
 	for _, b := range w.brokers {
 		if !w.watch.over() && b.ready && b.core.TakesPart() {
-			if topic := b.core.Stray(); topic != "" && (!w.tenants.ownsTopic(topic) || w.tenants.settled(now)) {
+			if topic := b.core.Stray(); topic != "" && !isBurstTopic(topic) && (!w.tenants.ownsTopic(topic) || w.tenants.settled(now)) {
 				b.reportViolation(now, &invariant.Breach{Name: invariant.LetGo, Detail: b.name + " still holds data of the deleted topic " + topic})
 			}
 		}
@@ -179,7 +185,10 @@ func (b *broker) checkStatistics(now int64, s *step.Stats) {
 		b.reportViolation(now, &invariant.Breach{Name: invariant.Quarantine, Detail: b.name + " quarantined itself although its disk has lost no data: " + strings.TrimSpace(s.Quarantine)})
 		return
 	}
-	for _, t := range s.Topics { // only the topics of the workload and the tenants have consumers
+	for _, t := range s.Topics { // only the topics of the workload, the tenants and the bursts have consumers
+		if isBurstTopic(t.Name) {
+			continue
+		}
 		if t.Name != b.plan.Workload.Topic && !b.tenants.ownsTopic(t.Name) && t.Depth != t.MessageCount {
 			b.reportViolation(now, &invariant.Breach{Name: invariant.Statistics, Detail: fmt.Sprintf(
 				"%s reports depth %d for topic %s, but the topic has no channel and its message count is %d", b.name, t.Depth, t.Name, t.MessageCount)})
@@ -253,6 +262,9 @@ func (w *world) maxReady(client string) int64 {
 			return int64(c.InFlight)
 		}
 	}
+	if client == burstClient {
+		return burstReady
+	}
 	return tenant.MostReady
 }
 
@@ -264,9 +276,10 @@ func (w *world) requestStatistics(now int64) {
 			if !w.watch.over() {
 				b.checkUnneededMessages(now)
 			}
-			if wrong := b.core.Miscounted(); wrong != "" && !w.watch.over() {
-				b.reportViolation(now, &invariant.Breach{Name: invariant.Statistics, Detail: b.name + " has a wrong counter in " + wrong})
-			}
+			b.recount(now)
+			b.recountOutput(now)
+			b.discardWork()
+			w.watch.bursts.deleteOldTopics(now, b)
 			if !w.watch.over() {
 				b.checkLostMessages(now)
 			}
@@ -294,6 +307,7 @@ func (w *world) compareStates(now int64) {
 			}
 		}
 	}
+	w.tearDown(now)
 	w.scheduleHostEvent(now+statesEvery, evStates, 0, 0)
 }
 

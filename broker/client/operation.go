@@ -118,11 +118,14 @@ func (c *Clients) finish(op *operation) {
 
 // advanceOrWait advances an operation, and queues it on its topic if it has to wait.
 func (c *Clients) advanceOrWait(now step.Time, op *operation, fx *step.Effects) {
+	known := c.Works[op.topic] != nil
 	if !c.advance(now, op, fx) {
 		for i, body := range op.bodies {
 			op.bodies[i] = bytes.Clone(body) // the body still points into the session's input buffer
 		}
 		c.wait(op)
+	} else if w := c.Works[op.topic]; !known && w != nil && w.idle() {
+		delete(c.Works, op.topic) // the operation was refused before anything was proposed
 	}
 }
 

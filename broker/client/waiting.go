@@ -97,7 +97,9 @@ func (c *Clients) wait(op *operation) {
 // stopWaiting removes an operation that has timed out from the list in which it waits, if any.
 func (c *Clients) stopWaiting(op *operation) {
 	if w := c.Works[op.topic]; w != nil {
-		removeOperation(w.waiting, op.channel, op, &c.Work)
+		if removeOperation(w.waiting, op.channel, op, &c.Work); w.idle() {
+			delete(c.Works, op.topic)
+		}
 	}
 	if byChannel := c.ending[op.end.Partition]; byChannel != nil {
 		if removeOperation(byChannel, op.end.Channel, op, &c.Work); len(byChannel) == 0 {

@@ -63,7 +63,7 @@ func (c above) Repaired(s *consensus.Replica) {
 // Applied performs the local side effects of a committed entry, such as responding to
 // clients and starting deliveries.
 func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome, fx *step.Effects) {
-	c.Work.Add(1 + len(o.Waiting))
+	c.countApplied(&o)
 	if o.Group == 0 {
 		switch {
 		case o.Kind == state.KindMembers || o.Kind == state.KindMembership:

@@ -1,8 +1,6 @@
 package core
 
 import (
-	"cmp"
-
 	"pestle/broker/index"
 	"pestle/broker/journal"
 	"pestle/broker/step"
@@ -154,12 +152,6 @@ func (c *Core) Idle() string {
 		return ""
 	}
 	return c.delivery.Idle()
-}
-
-// Miscounted describes a delivery or file counter that disagrees with the stored messages,
-// or returns "". It visits every waiting message.
-func (c *Core) Miscounted() string {
-	return cmp.Or(c.delivery.Miscounted(), c.writer.Miscounted(c.consensus.Indexes))
 }
 
 func roleOf(leader, elects, learner bool) step.Role {

@@ -13,6 +13,8 @@ type Shared struct {
 	// Work counts the loop iterations and events of the packages that use this state, as a
 	// deterministic measure of CPU cost.
 	Work Work
+	// AppliedSize measures the entries that have caused that work.
+	AppliedSize AppliedSize
 }
 
 // Group returns the data group with the given ID, creating it if necessary.

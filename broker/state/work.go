@@ -39,3 +39,10 @@ func RemoveAt[T any](list []T, i int) []T {
 	clear(list[:1])
 	return list[1:]
 }
+
+// AppliedSize measures applied entries, which are input to a step just as its events are.
+type AppliedSize struct {
+	Entries int64
+	Units   int64 // Size of the entries, multiplied by the number of channels that each affects.
+	Sweeps  int64 // Entries that may visit all of the node's objects and messages, such as a deletion.
+}

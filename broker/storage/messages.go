@@ -3,7 +3,6 @@ package storage
 import (
 	"bytes"
 	"fmt"
-	"iter"
 
 	"pestle/broker/index"
 	"pestle/broker/state"
@@ -69,27 +68,4 @@ func (w *Writer) Use(file uint64, messages, bytes int64) {
 	f.bytes += bytes
 	f.noted = false
 	w.Needed += bytes + messages*indexCost
-}
-
-// Miscounted checks the Writer's counters. Each file's live count must equal its messages
-// in the indexes plus those being moved into it, and compaction must not wait for more
-// reads than are outstanding. It describes the first mismatch, or returns "" if there is
-// none.
-func (w *Writer) Miscounted(indexes iter.Seq2[Key, *index.Index]) string {
-	if w.compaction.reads > len(w.reads) {
-		return fmt.Sprintf("compaction waits for %d reads, but only %d are outstanding", w.compaction.reads, len(w.reads))
-	}
-	in := map[uint64]int64{}
-	for _, l := range indexes {
-		l.Tally(func(file uint64, messages, _ int64) { in[file] += messages })
-	}
-	for _, x := range w.compaction.written {
-		in[x.Where.File]++
-	}
-	for _, f := range w.Files {
-		if f.Live != in[f.Seq] {
-			return fmt.Sprintf("journal file %d: its live message count is %d, but the indexes have %d", f.Seq, f.Live, in[f.Seq])
-		}
-	}
-	return ""
 }

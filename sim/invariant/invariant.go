@@ -22,6 +22,8 @@
 //	used-once          a broker whose disk was wiped never participates under its old ID
 //	no-idling          an idle broker leaves no message queued that a consumer is ready for
 //	let-go             a message that no channel needs is not stored
+//	no-leaks           running totals equal a recount, and a broker without clients and topics holds nothing
+//	bounded-work       the work of a step is linear in its input, and large jobs are spread over steps
 //	readable           a message that is not in memory is durable where the broker would read it
 //	disk-syncs         a file operation that is reported as complete is durable, and no disk error is ignored
 //	descriptors        no descriptor is leaked, and no deleted or unfinished file keeps disk space

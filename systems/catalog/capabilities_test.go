@@ -109,7 +109,7 @@ var featureProbes = map[string]probe{
 
 	"no-heartbeats": mutes,
 	"near-limits":   takesKnobs, "tenants": takesKnobs, "small-files": takesKnobs, "uneven-nodes": takesKnobs, "slow-disks": takesKnobs,
-	"tiny-thresholds": takesKnobs, "old-cluster": takesKnobs, "limits": takesKnobs, "long-waits": takesKnobs, "wrong-starts": takesKnobs,
+	"tiny-thresholds": takesKnobs, "old-cluster": takesKnobs, "limits": takesKnobs, "long-waits": takesKnobs, "wrong-starts": takesKnobs, "bursts": takesKnobs,
 	"neighbours": implements[systems.Shared], "stalled-uploads": implements[systems.Shared], "unread-backlog": implements[systems.Shared],
 	"operators":   implements[systems.Operated],
 	"maintenance": drains,

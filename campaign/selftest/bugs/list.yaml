@@ -1001,3 +1001,39 @@
   does: >-
     Only the node that receives the request prepares for a new feature level. The level of a
     cluster never rises, although every node supports it.
+
+- name: channel-entry-retries-all
+  class: liveness
+  does: >-
+    Each applied entry about a channel retries the waiting requests of all channels of its topic.
+    A few hundred simultaneous subscriptions stall the broker.
+
+- name: requeued-scheduled-at-once
+  class: liveness
+  does: >-
+    A new leader schedules all requeued messages in one step. With a million of them it misses its
+    heartbeats, and so does its successor.
+
+- name: timeout-scans-all-waiters
+  class: liveness
+  does: >-
+    Each request that times out while it waits for its topic scans all other waiting requests.
+    Giving up 100,000 pipelined publishes takes many seconds.
+
+- name: size-hint-kept
+  class: memory
+  does: >-
+    Every new publish entry gets a buffer of the size of the last submitted one. Small pipelined
+    publishes after a large message take hundreds of times their size.
+
+- name: timed-out-publishes-stay-counted
+  class: memory
+  does: >-
+    A publish that times out counts against the limit on unanswered publishes forever. After
+    enough outages, the broker stops reading from producers.
+
+- name: moved-bytes-counted-twice
+  class: memory
+  does: >-
+    Each message that compaction moves adds its size to the live bytes of the journal for good.
+    Compaction starts later and later, and the journal grows.

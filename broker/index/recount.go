@@ -1,0 +1,40 @@
+package index
+
+import (
+	"fmt"
+	"iter"
+)
+
+// Miscounted checks the cache's totals against the bodies that the given indexes hold, which
+// must be all indexes that use the cache. It describes the first mismatch, or returns "" if
+// there is none.
+func (c *Cache) Miscounted(indexes iter.Seq[*Index]) string {
+	size, live := int64(0), 0
+	for l := range indexes {
+		for _, in := range l.chunks {
+			kept := 0
+			for i := 0; in.bodies != nil && i < chunkSize; i++ {
+				if in.bodies[i] != nil {
+					kept++
+				}
+				if (cached{in, i}).evictable() {
+					size, live = size+int64(len(in.bodies[i])), live+1
+				}
+			}
+			if kept != int(in.kept) || kept == 0 && in.bodies != nil {
+				return fmt.Sprintf("the index chunk at offset %d has %d bodies, but its counter says %d", in.base, kept, in.kept)
+			}
+		}
+	}
+	if size != c.Size || live != c.live || len(c.queue) < live {
+		return fmt.Sprintf("the cache holds %d bodies of %d bytes, but its counters say %d and %d, and %d are queued for eviction", live, size, c.live, c.Size, len(c.queue))
+	}
+	pageBytes := int64(0)
+	for _, p := range c.pages {
+		pageBytes += p.Size + pageCost
+	}
+	if pageBytes != c.pageBytes || len(c.pages) > 1 && pageBytes > c.Limit/pageShare {
+		return fmt.Sprintf("the cached index pages take %d bytes, but the counter says %d and the limit is %d", pageBytes, c.pageBytes, c.Limit/pageShare)
+	}
+	return ""
+}
