@@ -435,3 +435,16 @@ func TestBackupKeepsMessagesThatMoveMeanwhile(t *testing.T) {
 	restored.wantStored("t", "dies", "new", "redriven")
 	restored.check()
 }
+
+func TestSalvageKeepsPoliciesAndDeadLetters(t *testing.T) {
+	c := newPolicyRig(t, 1, step.Config{}, `{"max_attempts": 1, "dead_letter_topic": "dead"}`)
+	c.kills("a")
+	c.kill(1)
+	_, found, _ := c.disks[1].salvage()
+	if len(found.Policies) != 1 || found.Policies[0].Channel != "ch" || !strings.Contains(string(found.Policies[0].JSON), `"dead_letter_topic":"dead"`) {
+		t.Errorf("policies: %q", found.Policies)
+	}
+	if len(found.Topics) != 2 || found.Topics[0].Name != "dead" || len(found.Topics[0].Messages) != 1 || len(found.Topics[1].Messages) != 0 {
+		t.Errorf("topics: %+v", found.Topics)
+	}
+}

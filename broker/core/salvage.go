@@ -35,9 +35,10 @@ type Salvage struct {
 
 // Salvaged is the result of a Salvage.
 type Salvaged struct {
-	Topics  []SalvagedTopic
-	Unknown []SalvagedMessage // Intact messages whose topic is not known. Some may be finished.
-	Damages []string          // One line of description for each damaged range.
+	Topics   []SalvagedTopic
+	Policies []SalvagedPolicy
+	Unknown  []SalvagedMessage // Intact messages whose topic is not known. Some may be finished.
+	Damages  []string          // One line of description for each damaged range.
 	// Uncertain means that the damage may have destroyed messages that nothing else in the
 	// journal refers to, so that they cannot be counted.
 	Uncertain bool
@@ -233,6 +234,7 @@ func (s *Salvage) Finish() Salvaged {
 			found.Unknown = append(found.Unknown, salvagedMessage(m, 0))
 		}
 	}
+	found.Policies = s.policies(meta.meta, slices.Sorted(maps.Keys(s.groups))[1:])
 	slices.SortStableFunc(found.Topics, func(a, b SalvagedTopic) int { return cmp.Compare(a.Name, b.Name) })
 	return found
 }

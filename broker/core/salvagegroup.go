@@ -7,6 +7,7 @@ import (
 
 	"pestle/broker/consensus"
 	"pestle/broker/index"
+	"pestle/broker/internal/policy"
 	"pestle/broker/journal"
 	"pestle/broker/replica"
 	"pestle/broker/state"
@@ -131,6 +132,9 @@ func (g *salvagedGroup) applyInGap(e replica.Entry) {
 	if e.Kind == state.KindControl {
 		x, err := state.DecodeControl(e.Payload)
 		safe = err == nil && x.Verb != state.ControlEmpty
+	}
+	if e.Kind == state.KindSetting {
+		safe = state.SettingOf(e.Payload).Name == policy.Name
 	}
 	if safe {
 		_, _ = g.state.Apply(e.Kind, e.Payload, e.Where) // An invalid entry has no effect.

@@ -514,6 +514,9 @@ func TestScale(t *testing.T) {
 		{"deferred", 5000, scaleDelayed(deferAll)},
 		{"requeued", 5000, scaleDelayed(requeueAll)},
 		{"retained", 2500, scaleRetained},
+		{"in backoff", 1200, scaleDelayed(backOffAll)},
+		{"dead letters", 150, scaleDeadLetters},
+		{"channels with a policy", 30, scalePolicies},
 		{"pipelined", 2000, scalePipelined(func(c *connection, topic string, _ int) { c.Publish(topic, []byte("m")) })},
 		{"pipelined with delays", 500, scalePipelined(func(c *connection, topic string, i int) {
 			c.DeferredPublish(topic, int64(1+i), []byte("m"))

@@ -184,6 +184,8 @@ func (r *salvageRun) recover() salvageReport {
 			report.LeftBehind = append(report.LeftBehind, fmt.Sprintf(format, args...))
 		}
 	}
+	lacking, why := r.recoverPolicies(report.Topics)
+	leftBehind(lacking > 0, "the policies of %s could not be set (%v)", page.Counted(lacking, "channel"), why)
 	lost := missing + int64(r.damaged)
 	leftBehind(failed > 0, "%s could not be recovered in full (%v)", page.Counted(int64(failed), "topic"), failure)
 	leftBehind(lost > 0, "the topics lack %s", page.Counted(lost, "unfinished message"))
@@ -191,6 +193,28 @@ func (r *salvageRun) recover() salvageReport {
 	leftBehind(s.Uncertain, "the damaged parts may have held messages that cannot be counted")
 	report.Complete = len(report.LeftBehind) == 0
 	return report
+}
+
+// recoverPolicies sets the policies of the channels that were recovered, and returns how many
+// could not be set and the last error. It runs after all topics exist, because a policy
+// would create its dead-letter topic.
+func (r *salvageRun) recoverPolicies(topics []salvagedTopic) (failed int64, last error) {
+	recovered := map[[2]string]bool{}
+	for _, t := range topics {
+		for _, channel := range t.Channels {
+			recovered[[2]string{t.Name, channel}] = t.Error == ""
+		}
+	}
+	for _, p := range r.source.Policies {
+		if !recovered[[2]string{p.Topic, p.Channel}] {
+			continue
+		}
+		r.line("topic %s, channel %s: policy %s", p.Topic, p.Channel, p.JSON)
+		if err := r.post("/channel/policy", url.Values{"topic": {p.Topic}, "channel": {p.Channel}}, p.JSON); err != nil {
+			failed, last = failed+1, err
+		}
+	}
+	return failed, last
 }
 
 // recoverTopic returns how many of a topic's messages are still readable. With --to, it
