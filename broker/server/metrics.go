@@ -137,6 +137,7 @@ func (m metrics) channel(t *step.TopicStats, ch *step.ChannelStats) {
 	m.put(channelRequeues, float64(ch.RequeueCount), t.Name, ch.Name)
 	m.put(channelTimeouts, float64(ch.TimeoutCount), t.Name, ch.Name)
 	m.put(channelClients, float64(len(ch.Clients)), t.Name, ch.Name)
+	m.policy(t.Name, ch)
 	if leadsAny(t) {
 		m.put(channelInFlight, float64(ch.InFlight), t.Name, ch.Name)
 		m.put(channelDeferred, float64(ch.Deferred), t.Name, ch.Name)

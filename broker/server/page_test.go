@@ -51,6 +51,9 @@ func TestHTTPPageListsEveryMetric(t *testing.T) {
 				t.Fatalf("%s: %d %s", path, status, body)
 			}
 		}
+		if status, body := n.ask("POST", "channel/policy?topic=t&channel=c", "{}"); status != 200 {
+			t.Fatalf("policy: %d %s", status, body)
+		}
 		_, scrape := n.ask("GET", "metrics", "")
 		maps.Copy(rows, metricRows(scrape))
 	}

@@ -58,6 +58,8 @@ type channelJSON struct {
 	Latency       latencyJSON  `json:"e2e_processing_latency"`
 	FinishedBelow int64        `json:"finished_below"` // every offset below this one is finished; not an NSQ key
 
+	policyJSON
+
 	Owner *ownerJSON `json:"owner,omitempty"` // only on an ordered channel of a topic with one partition
 }
 
@@ -160,6 +162,7 @@ func describeTopic(t step.TopicStats, clients bool) topicJSON {
 			MessageCount: c.MessageCount, RequeueCount: c.RequeueCount, TimeoutCount: c.TimeoutCount,
 			Paused: c.Paused, ClientCount: len(c.Clients), FinishedBelow: c.FinishedBelow, Owner: describeOwner(c.Owner),
 		}
+		channel.policyJSON = describePolicy(c.PolicyStats)
 		if clients {
 			channel.Clients = append([]clientJSON{}, describeClients(c.Clients)...)
 		}

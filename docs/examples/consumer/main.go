@@ -34,7 +34,7 @@ func consume(nodes []string) error {
 	if err != nil {
 		return err
 	}
-	consumer.SetLoggerLevel(nsq.LogLevelMax)
+	consumer.SetLoggerLevel(nsq.LogLevelWarning)
 	consumer.AddHandler(nsq.HandlerFunc(handle))
 	if err := consumer.ConnectToNSQDs(nodes); err != nil {
 		return err
