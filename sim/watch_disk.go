@@ -35,6 +35,10 @@ type diskChecks struct {
 	majorityCost uint64 // the part of cost spent by sampleDurableMajority
 	restartCost  uint64 // the part of cost spent by checkRestartable
 	nextMajority uint64 // event count before which sampleDurableMajority does nothing
+
+	// Reused buffers for the content of a disk. There are two because checkTailRepaired runs
+	// while the result of another recovery is in use.
+	content, repaired []byte
 }
 
 // sampleDurableMajority runs checkDurableMajority if its share of the run's time allows.
@@ -59,7 +63,7 @@ func (w *world) checkDurableMajority() *invariant.Breach {
 	views := make([][]invariant.View, w.groups())
 	for _, b := range w.brokers {
 		r := core.NewRecovery(b.config())
-		image, _, found := b.recoverWith(b.disk.Durable(), r, r.Load)
+		image, _, found := b.recoverWith(b.disk.DurableInto(&w.watch.disks.content), r, r.Load)
 		if found != nil {
 			return found
 		}
@@ -84,7 +88,7 @@ func (b *broker) diskReliable() bool {
 // recoverDurable runs the broker's recovery on the durable content of its disk. It returns
 // the recovered state machine and the I/O that recovery requests.
 func (b *broker) recoverDurable() (*core.Core, step.Effects, *invariant.Breach) {
-	return b.recoverFrom(b.disk.Durable())
+	return b.recoverFrom(b.disk.DurableInto(&b.watch.disks.content))
 }
 
 // recoverFrom runs the broker's recovery on the given files. It returns the recovered state
@@ -167,7 +171,7 @@ func (b *broker) checkPowerLossOutcomes(now int64) {
 		d := b.disk
 		for range 2 {
 			d = d.Rehearse(chance)
-			image, fx, found := b.recoverFrom(d.Durable())
+			image, fx, found := b.recoverFrom(d.DurableInto(&b.watch.disks.content))
 			if b.reportViolation(now, found) {
 				return
 			}
@@ -267,7 +271,7 @@ func (b *broker) checkBodies(now int64) {
 // checkTailRepaired checks that recovery has erased any torn write at the end of the
 // journal. Otherwise its remains could later be mistaken for part of a new batch.
 func (b *broker) checkTailRepaired(d *disk.Disk) *invariant.Breach {
-	_, fx, found := b.recoverFrom(d.Durable())
+	_, fx, found := b.recoverFrom(d.DurableInto(&b.watch.disks.repaired))
 	if found == nil && slices.Contains(fx.Points, step.PointRecoveryTornTail) {
 		return &invariant.Breach{Name: invariant.Restart, Detail: b.name + " left part of a torn write in its journal after recovery; it could be mistaken for the continuation of later writes"}
 	}
