@@ -35,6 +35,7 @@ type Options struct {
 	mount     func(simdir.Config) simdir.Dir              // starts the real data directory code on a simulated disk
 	frames    func() string                               // returns the broker's call stack; may be nil
 	footprint func(*core.Core) (bytes int64, entries int) // measures a broker's memory use; may be nil
+	remains   func(core any) string                       // searches a broker for leftovers; may be nil
 }
 
 // Limit is a point at which a run stops. A zero field means no limit.

@@ -27,6 +27,7 @@ func Run(o Options) (Result, error) {
 	var mounts simdir.Mounts
 	defer mounts.Close()
 	o.mount = mounts.Mount
+	o.remains = footprint.Remains
 	o.frames, o.footprint = frames, func(c *core.Core) (int64, int) { return footprint.Of(c, "pestle/broker/", "go.etcd.io/raft/") }
 	return simulate(o, &source)
 }

@@ -33,7 +33,8 @@ const (
 // watch holds the state of the invariant checks for one run.
 type watch struct {
 	*invariant.Watch
-	meters    []stepMeter // indexed by network host
+	remains   func(core any) string // searches a broker for leftovers; may be nil
+	meters    []stepMeter           // indexed by network host
 	teardown  teardown
 	bursts    *bursts // nil if the plan has none
 	disks     diskChecks

@@ -8,7 +8,6 @@ import (
 	"pestle/broker/step"
 	"pestle/history"
 	"pestle/history/random"
-	"pestle/sim/footprint"
 	"pestle/sim/invariant"
 	"pestle/sim/network"
 )
@@ -114,7 +113,10 @@ func (b *broker) leftover() string {
 	if files, owned := len(b.disk.Files()), b.core.OwnedFiles(); files > owned && b.diskReliable() {
 		return fmt.Sprintf("its disk has %d journal files, of which it knows only %d", files, owned)
 	}
-	if path := footprint.Remains(b.core); path != "" {
+	if b.watch.remains == nil {
+		return ""
+	}
+	if path := b.watch.remains(b.core); path != "" {
 		return "it still holds data about one in " + path
 	}
 	return ""
