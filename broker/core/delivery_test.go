@@ -575,6 +575,7 @@ func TestStatsAreOneSnapshot(t *testing.T) {
 	// Message "a" is finished, "b" is deferred, "c" and "d" are in flight, and "e" is
 	// queued.
 	want := step.ChannelStats{Name: "ch", Depth: 1, InFlight: 2, Deferred: 1, MessageCount: 5, RequeueCount: 1, FinishedBelow: 1}
+	want.OldestAge = second
 	if fmt.Sprint(s) != fmt.Sprint(want) {
 		t.Errorf("got  %+v\nwant %+v", s, want)
 	}

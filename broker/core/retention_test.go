@@ -413,3 +413,21 @@ func TestLongDelayIsForwardedAndNeverEarly(t *testing.T) {
 		t.Errorf("the deferred messages are %+v", list)
 	}
 }
+
+func TestStatsShowTheAgeAndSizeOfABacklogThatIsOnlyOnDisk(t *testing.T) {
+	c := newCluster(t, 1, paged())
+	c.createChannel("t", "ch")
+	for i := range 12 {
+		c.must(1, publishing(0, numbered(50*i, 50)...))
+		c.pass(second)
+	}
+	c.restartAll()
+	stats := c.call(1, step.Request{Kind: step.ReqStats}).Stats
+	topic := stats.Topics[0]
+	if age := topic.Channels[0].OldestAge; age < 12*second || age > 16*second {
+		t.Errorf("the oldest message is %d ms old, want 12 to 16 s", age/step.Millisecond)
+	}
+	if topic.StoredBytes != 600*100 || stats.NeededBytes < topic.StoredBytes || stats.JournalBytes < topic.StoredBytes {
+		t.Errorf("the topic has %d bytes, and the journal needs %d of %d", topic.StoredBytes, stats.NeededBytes, stats.JournalBytes)
+	}
+}

@@ -1,6 +1,9 @@
 package core
 
-import "pestle/broker/step"
+import (
+	"pestle/broker/state"
+	"pestle/broker/step"
+)
 
 // jobWork is the work after which one step runs no more timers, and again the work after
 // which it answers no more statistics requests. The rest follows in later steps, between
@@ -29,6 +32,9 @@ type statsJob struct {
 	*step.Request
 	stats *step.Stats // What has been collected so far; nil before the job starts.
 	rest  []string    // Names of the topics that remain to be added to stats.
+	// readUntil is the monotonic time until which the job waits for the timestamps of the
+	// oldest messages, or 0 if it has not asked for them yet.
+	readUntil int64
 }
 
 // manyTopics is the number of topics above which their statistics are collected over several
@@ -41,18 +47,43 @@ const manyTopics = 1000
 func (c *Core) answerStatsRequests(fx *step.Effects) {
 	begin := c.Work
 	spent := func() bool { return c.Work-begin >= jobWork && c.Stopping == step.Serving }
-	waiting := c.statsRequests[:0]
+	waiting, wake := c.statsRequests[:0], c.Now.Mono+oldestPatience
 	for _, job := range c.statsRequests {
+		if c.awaitsOldest(&job, fx) {
+			waiting, wake = append(waiting, job), min(wake, job.readUntil)
+			continue
+		}
 		if !c.collectStats(&job, spent) {
-			waiting = append(waiting, job)
+			waiting, wake = append(waiting, job), c.Now.Mono+1
 			continue
 		}
 		fx.Add(step.Effect{Kind: step.FxReply, Request: job.ID, Reply: &step.Reply{Stats: job.stats}})
 	}
 	clear(c.statsRequests[len(waiting):])
 	if c.statsRequests = waiting; len(waiting) > 0 {
-		c.Deadlines.Set(&c.statsLater, c.Now.Mono+1, step.Wake{})
+		c.Deadlines.Set(&c.statsLater, wake, step.Wake{})
 	}
+}
+
+// oldestPatience is how long statistics wait for the disk. They must also be available while
+// the disk hangs.
+const oldestPatience = 100 * step.Millisecond
+
+// awaitsOldest reports whether a job has to wait for the timestamps of the channels' oldest
+// messages. Its first call for a job starts to read them.
+func (c *Core) awaitsOldest(job *statsJob, fx *step.Effects) bool {
+	if job.Brief || job.stats != nil || !c.Recovered || c.Stopping != step.Serving {
+		return false
+	}
+	if job.readUntil == 0 {
+		job.readUntil = c.Now.Mono + oldestPatience
+		if t := c.Meta.ByName[job.Topic]; t != nil {
+			c.delivery.ReadOldest([]*state.Topic{t}, fx)
+		} else if job.Topic == "" {
+			c.delivery.ReadOldest(c.Meta.Topics, fx)
+		}
+	}
+	return c.delivery.OldestReads > 0 && c.Now.Mono < job.readUntil
 }
 
 // collectStats continues a job until the step's budget is spent, and reports whether the job

@@ -101,8 +101,15 @@ func (c *Core) stats(topicName, channelName string) *step.Stats {
 		s.Topics = append(s.Topics, c.topicStats(t, channelName))
 	}
 	s.Producers = c.clients.Producers()
+	s.NeededBytes = c.writer.Needed
+	for _, f := range c.writer.Files {
+		s.JournalBytes += f.Size
+	}
 	return s
 }
+
+// chunksPerWork is the number of index chunks whose measuring counts as one unit of Work.
+const chunksPerWork = 8
 
 // partitionStats returns the statistics of one partition of a topic.
 func (c *Core) partitionStats(t *state.Topic, x state.Placement, channelName string) step.TopicStats {
@@ -115,11 +122,17 @@ func (c *Core) partitionStats(t *state.Topic, x state.Placement, channelName str
 	s.MessageBytes, s.Paused = p.Bytes, p.Paused
 	s.Depth = int64(p.Next - p.End())
 	if len(p.Channels) == 0 {
-		s.Depth = int64(p.Next - p.KeepFrom)
+		s.Depth = p.Length()
 	}
+	stored, visited := p.Messages.BytesFrom(0)
+	s.StoredBytes, s.Expired = stored, int64(p.Unclaimed)
+	c.Work.Add(visited / chunksPerWork)
 	for _, shared := range p.Channels {
 		if t.Has(shared.ID) && (channelName == "" || channelName == shared.Name) {
-			s.Channels = append(s.Channels, c.delivery.Channel(p.ID, shared.ID).Stats())
+			ch := c.delivery.Channel(p.ID, shared.ID)
+			stats := ch.Stats()
+			stats.HistoryStats = ch.HistoryStats()
+			s.Channels = append(s.Channels, stats)
 		}
 	}
 	return s

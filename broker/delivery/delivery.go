@@ -21,12 +21,14 @@ type Delivery struct {
 	reads     map[uint64]*item    // deliveries whose body is being read from disk, by request ID
 	unwritten map[Key]*Channel    // channels with delivery progress that is not proposed yet
 	sweepers  map[uint32]*sweeper // enforce the retention limits of the partitions that this node leads, by partition ID
-	awake     []*Channel          // channels that Run must check for deliverable messages
-	unparked  []*Channel          // channels whose deferred messages this new leader has yet to schedule
-	parking   step.Deadline       // fires when the next batch of deferred messages should be scheduled
-	budget    int                 // how many more messages may be handled in the event loop step that began at budgetAt
-	pace      pace
-	budgetAt  int64
+	// OldestReads is the number of index pages that ReadOldest is reading.
+	OldestReads int
+	awake       []*Channel    // channels that Run must check for deliverable messages
+	unparked    []*Channel    // channels whose deferred messages this new leader has yet to schedule
+	parking     step.Deadline // fires when the next batch of deferred messages should be scheduled
+	budget      int           // how many more messages may be handled in the event loop step that began at budgetAt
+	pace        pace
+	budgetAt    int64
 
 	Nodes int // number of voters that this node is in contact with, including itself
 }

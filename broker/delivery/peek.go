@@ -46,38 +46,3 @@ func (ch *Channel) StandingOf(m index.Message) Standing {
 	}
 	return s
 }
-
-// OldestAge returns the age, in ns, of the channel's oldest unfinished message, or 0 if it
-// has none. If the message's index page is not in memory, it starts to read the page for the
-// next call, and uses the timestamp of the oldest message that it last knew.
-func (ch *Channel) OldestAge(fx *step.Effects) int64 {
-	floor := ch.State.Floor()
-	m, stored := ch.part.Messages.At(floor)
-	if !stored || floor >= ch.part.End() {
-		return 0
-	}
-	switch o := &ch.oldest; {
-	case m.Unread == nil:
-		o.offset, o.logTime = floor, m.LogTime
-	case o.loading:
-	case o.offset != floor || o.logTime == 0:
-		o.loading = true
-		ch.core.writer.LoadPage(m.Unread, fx, func(*step.Effects) {
-			o.loading = false
-			if m, _ := ch.part.Messages.At(floor); m.LogTime != 0 {
-				o.offset, o.logTime = floor, m.LogTime
-			}
-		})
-	}
-	if ch.oldest.logTime == 0 {
-		return 0
-	}
-	return max(0, ch.core.clock(ch).At(ch.core.Now)-ch.oldest.logTime)
-}
-
-// oldestMessage caches the timestamp of a channel's oldest unfinished message.
-type oldestMessage struct {
-	offset  uint64
-	logTime int64
-	loading bool // the message's index page is being read
-}

@@ -38,6 +38,9 @@ var (
 	quarantined = gauge("quarantined", "1 if this node is quarantined: it no longer participates in the cluster and must be replaced.")
 	members     = gauge("cluster_members", "Nodes in the cluster, including learners.")
 
+	journalBytes = gauge("journal_bytes", "Size of this node's journal files.")
+	neededBytes  = gauge("journal_needed_bytes", "Approximate part of the journal that stored messages take.")
+
 	connectionsAllowed = gauge("connection_limit", "Limit on client connections, TCP and HTTP together.")
 	connectionsCounted = gauge("connection_limit_used", "Open TCP and HTTP connections that count against the limit.")
 	connectionsRefused = counter("connections_refused", "Clients refused at the connection limit.", "protocol")
@@ -45,6 +48,8 @@ var (
 	topicMessages = counter("topic_messages", "Messages published since the topic was created.", "topic")
 	topicBytes    = counter("topic_bytes", "Total body size of the messages published since the topic was created.", "topic")
 	topicDepth    = gauge("topic_depth", "Messages waiting in the topic that no channel has received yet.", "topic")
+	topicStored   = gauge("topic_stored_bytes", "Approximate size of the topic's stored messages, finished or not.", "topic")
+	topicExpired  = counter("topic_expired", "Messages that expired while the topic had no channel.", "topic")
 	topicLeads    = gauge("topic_leads", "1 if this node is the leader of the topic's first partition.", "topic")
 
 	channelDepth    = gauge("channel_depth", "Messages waiting for delivery, excluding in-flight and deferred messages.", "topic", "channel")
@@ -54,6 +59,8 @@ var (
 	channelDeferred = gauge("channel_deferred", "Deferred messages that are not due yet. Reported only by the leader.", "topic", "channel")
 	channelRequeues = counter("channel_requeues", "Messages requeued by consumers.", "topic", "channel")
 	channelTimeouts = counter("channel_timeouts", "Deliveries that timed out before the consumer finished or requeued the message.", "topic", "channel")
+	channelExpired  = counter("channel_expired", "Unfinished messages that were given up because of a retention limit or a time to live.", "topic", "channel")
+	channelOldest   = gauge("channel_oldest_message_age_seconds", "Time since the channel's oldest unfinished message was published, even if that message is deferred; 0 if there is none.", "topic", "channel")
 	channelClients  = gauge("channel_clients", "Consumers connected to this node.", "topic", "channel")
 
 	groupRole    = gauge("group_role", "This node's Raft role in the group: 0 follower, 1 candidate, 2 leader, 3 learner.", "group")
@@ -91,6 +98,8 @@ func (c collector) collect(m metrics) {
 	}
 	m.flag(quarantined, st.Quarantine != "")
 	m.put(members, float64(len(st.Cluster)))
+	m.put(journalBytes, float64(st.JournalBytes))
+	m.put(neededBytes, float64(st.NeededBytes))
 	for i := range st.Topics {
 		m.topic(&st.Topics[i])
 	}
@@ -123,6 +132,8 @@ func (m metrics) topic(t *step.TopicStats) {
 	m.put(topicMessages, float64(t.MessageCount), t.Name)
 	m.put(topicBytes, float64(t.MessageBytes), t.Name)
 	m.put(topicDepth, float64(t.Depth), t.Name)
+	m.put(topicStored, float64(t.StoredBytes), t.Name)
+	m.put(topicExpired, float64(t.Expired), t.Name)
 	m.flag(topicLeads, t.Leads, t.Name)
 	m.partitions(t)
 	for i := range t.Channels {
@@ -136,6 +147,8 @@ func (m metrics) channel(t *step.TopicStats, ch *step.ChannelStats) {
 	m.put(channelFinished, float64(ch.FinishedBelow), t.Name, ch.Name)
 	m.put(channelRequeues, float64(ch.RequeueCount), t.Name, ch.Name)
 	m.put(channelTimeouts, float64(ch.TimeoutCount), t.Name, ch.Name)
+	m.put(channelExpired, float64(ch.Expired), t.Name, ch.Name)
+	m.put(channelOldest, float64(ch.OldestAge)/1e9, t.Name, ch.Name)
 	m.put(channelClients, float64(len(ch.Clients)), t.Name, ch.Name)
 	m.policy(t.Name, ch)
 	if leadsAny(t) {

@@ -25,6 +25,9 @@ type statsJSON struct {
 	Node       uint64        `json:"node"`
 	Quarantine string        `json:"quarantine,omitempty"` // why this node has stopped participating; empty if it has not
 	Groups     []GroupStatus `json:"groups"`
+
+	JournalBytes int64 `json:"journal_bytes"`        // size of this node's journal files
+	NeededBytes  int64 `json:"journal_needed_bytes"` // the part of them that stored messages take
 }
 
 type topicJSON struct {
@@ -41,6 +44,8 @@ type topicJSON struct {
 
 	PartitionCount int             `json:"partition_count"`
 	Partitions     []partitionJSON `json:"partitions,omitempty"` // absent if there is only one
+	StoredBytes    int64           `json:"stored_bytes"`
+	Expired        int64           `json:"expired_count"` // while the topic had no channel
 }
 
 type channelJSON struct {
@@ -57,6 +62,9 @@ type channelJSON struct {
 	Paused        bool         `json:"paused"`
 	Latency       latencyJSON  `json:"e2e_processing_latency"`
 	FinishedBelow int64        `json:"finished_below"` // every offset below this one is finished; not an NSQ key
+	Expired       int64        `json:"expired_count"`
+	Removed       int64        `json:"removed_count"` // cancelled or deleted by ID
+	OldestAge     int64        `json:"oldest_message_age_ms"`
 
 	policyJSON
 
@@ -136,6 +144,7 @@ func (s *Server) describe(st *step.Stats, filter string, clients bool) statsJSON
 	out := statsJSON{
 		Version: s.limits.Version, Health: st.Health, StartTime: s.started.Unix(),
 		Node: st.Node, Quarantine: st.Quarantine, Groups: describeGroups(st.Groups),
+		JournalBytes: st.JournalBytes, NeededBytes: st.NeededBytes,
 	}
 	if len(st.Topics) > 0 || filter == "" {
 		out.Topics = make([]topicJSON, 0, len(st.Topics))
@@ -155,9 +164,11 @@ func describeTopic(t step.TopicStats, clients bool) topicJSON {
 		Depth: t.Depth, MessageCount: t.MessageCount, MessageBytes: t.MessageBytes,
 		Paused: t.Paused, Group: t.Group, Leads: t.Leads,
 		PartitionCount: t.PartitionCount, Partitions: describePartitions(t.Partitions),
+		StoredBytes: t.StoredBytes, Expired: t.Expired,
 	}
 	for _, c := range t.Channels {
 		channel := channelJSON{
+			Expired: c.Expired, Removed: c.Removed, OldestAge: c.OldestAge / step.Millisecond,
 			Name: c.Name, Depth: c.Depth, InFlight: c.InFlight, Deferred: c.Deferred,
 			MessageCount: c.MessageCount, RequeueCount: c.RequeueCount, TimeoutCount: c.TimeoutCount,
 			Paused: c.Paused, ClientCount: len(c.Clients), FinishedBelow: c.FinishedBelow, Owner: describeOwner(c.Owner),

@@ -316,20 +316,22 @@ type PeerStats struct {
 
 // Stats is one consistent snapshot of the node.
 type Stats struct {
-	Health     string // "OK", or the reason why publishes are refused or soon may be.
-	StartWall  int64  // Start time of the node, in ns since the Unix epoch.
-	Node       uint64
-	Cluster    []Member     // Members of the cluster according to the metadata.
-	Releases   []Release    // Software of each member, in the order of Cluster.
-	Level      uint8        // The cluster's feature level.
-	Draining   []uint64     // IDs of the drained nodes, which should not lead.
-	Joining    []Joining    // Members that do not vote in every group yet.
-	Leaving    []uint64     // IDs of the removed or replaced nodes that a group still needs.
-	Removed    []uint64     // IDs of the nodes whose removal is complete.
-	Groups     []GroupStats // Indexed by group ID.
-	Quarantine string       // Why the node is permanently excluded from Raft and how to replace it; empty if it is not.
-	Topics     []TopicStats
-	Producers  []ClientStats
+	JournalBytes int64  // Size of the journal's files.
+	NeededBytes  int64  // Approximate part of JournalBytes that stored messages take.
+	Health       string // "OK", or the reason why publishes are refused or soon may be.
+	StartWall    int64  // Start time of the node, in ns since the Unix epoch.
+	Node         uint64
+	Cluster      []Member     // Members of the cluster according to the metadata.
+	Releases     []Release    // Software of each member, in the order of Cluster.
+	Level        uint8        // The cluster's feature level.
+	Draining     []uint64     // IDs of the drained nodes, which should not lead.
+	Joining      []Joining    // Members that do not vote in every group yet.
+	Leaving      []uint64     // IDs of the removed or replaced nodes that a group still needs.
+	Removed      []uint64     // IDs of the nodes whose removal is complete.
+	Groups       []GroupStats // Indexed by group ID.
+	Quarantine   string       // Why the node is permanently excluded from Raft and how to replace it; empty if it is not.
+	Topics       []TopicStats
+	Producers    []ClientStats
 }
 
 // Joining is the progress of a node that is being added.
@@ -352,6 +354,8 @@ type TopicStats struct {
 	Depth        int64
 	MessageCount int64 // Messages published since the topic was created, across restarts.
 	MessageBytes int64
+	StoredBytes  int64 // Approximate size of the stored messages, finished or not.
+	Expired      int64 // Messages that expired while the topic had no channel.
 
 	PartitionCount int              // Number of partitions over which publishes are spread.
 	Partitions     []PartitionStats // By number; empty if there is only one. The counters above are their sums.
@@ -371,6 +375,7 @@ type ChannelStats struct {
 	FinishedBelow int64 // Ack floor: every offset below this one is finished.
 	Clients       []ClientStats
 	PolicyStats
+	HistoryStats
 	Owner *Owner // Set only for one partition of an ordered channel.
 }
 

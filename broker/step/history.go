@@ -87,3 +87,15 @@ type Peeked struct {
 	Stored   []byte // The message as state.Open decodes it; nil if it is unreadable.
 	Sum      uint32
 }
+
+// HistoryStats holds the counters of a channel that concern the age of its messages.
+type HistoryStats struct {
+	Expired   int64 // Messages that were given up because of a retention limit or a time to live.
+	Removed   int64 // Unfinished messages that were cancelled or deleted by ID.
+	OldestAge int64 // Time since the oldest unfinished message was published, in ns; 0 if there is none.
+}
+
+// Add adds the counters of another partition.
+func (s *HistoryStats) Add(other HistoryStats) {
+	s.Expired, s.Removed, s.OldestAge = s.Expired+other.Expired, s.Removed+other.Removed, max(s.OldestAge, other.OldestAge)
+}

@@ -33,6 +33,8 @@ func (s *TopicStats) Add(part *TopicStats) {
 	s.Depth += part.Depth
 	s.MessageCount += part.MessageCount
 	s.MessageBytes += part.MessageBytes
+	s.StoredBytes += part.StoredBytes
+	s.Expired += part.Expired
 }
 
 // Add adds the counters of a channel on one partition to the channel's totals.
@@ -46,4 +48,5 @@ func (s *ChannelStats) Add(part *ChannelStats) {
 	s.TimeoutCount += part.TimeoutCount
 	s.FinishedBelow += part.FinishedBelow
 	s.PolicyStats.Add(part.PolicyStats)
+	s.HistoryStats.Add(part.HistoryStats)
 }
