@@ -448,3 +448,20 @@ func TestSalvageKeepsPoliciesAndDeadLetters(t *testing.T) {
 		t.Errorf("topics: %+v", found.Topics)
 	}
 }
+
+func TestDeadLetterOutlivesTheMessagesTTL(t *testing.T) {
+	c := newPolicyRig(t, 1, step.Config{}, `{"max_attempts": 1}`)
+	c.must(1, step.Request{Kind: step.ReqPublish, Topic: "t", Bodies: [][]byte{[]byte("a")},
+		Extension: &nsq.Extension{Headers: []nsq.Header{{Name: []byte(nsq.TTLHeader), Value: []byte("5s")}}}})
+	c.kills("b")
+	c.pass(10 * second)
+	if got := c.subscribe("t.dead", "ch", 10).deliveries(); len(got) != 2 {
+		t.Errorf("%d dead letters are delivered, want 2", len(got))
+	}
+	c.must(1, redrive(step.ReqSet, ""))
+	c.pass(second)
+	if list := c.stored("t"); len(list) != 2 || headersOf(list[0])[nsq.TTLHeader] != "5s" {
+		t.Errorf("the redriven messages are %+v", list)
+	}
+	c.check()
+}

@@ -50,6 +50,9 @@ func (ch *Channel) miscounted() string {
 	if inFlight != ch.inFlight {
 		return fmt.Sprintf("%d messages are in flight, but the counter says %d", inFlight, ch.inFlight)
 	}
+	if wrong := ch.miscountedFailures(); wrong != "" {
+		return wrong
+	}
 	// Every unfinished message must be in exactly one place: in ch.Items, in the deferred
 	// heap, or in the part of the partition that the channel has not read yet. A corrupt
 	// message is in none of them.

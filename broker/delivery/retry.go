@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
@@ -48,9 +49,12 @@ func (f *failures) set(offset uint64, x failure) {
 
 // forget removes a message that the channel no longer needs.
 func (f *failures) forget(offset uint64) {
-	if len(f.all) > 0 {
-		delete(f.all, offset)
-		delete(f.changed, offset)
+	if f.all == nil {
+		return
+	}
+	delete(f.changed, offset)
+	if delete(f.all, offset); len(f.all) == 0 {
+		*f = failures{} // maps do not shrink
 	}
 }
 
@@ -128,4 +132,21 @@ func (it *item) reportedAttempts() uint16 {
 		return uint16(most)
 	}
 	return it.Attempts
+}
+
+// miscountedFailures describes how the leader's record of failed messages differs from the
+// replicated state, or returns "" if it does not.
+func (ch *Channel) miscountedFailures() string {
+	l := &ch.pending
+	for _, o := range slices.Sorted(maps.Keys(l.failures.all)) {
+		if !ch.State.Unfinished(o) || l.isDone(o) {
+			return fmt.Sprintf("message %d is finished, but counts as retrying", o)
+		}
+	}
+	for o, x := range ch.State.Failures.From(0) {
+		if ch.isParked() && !l.isDone(o) && l.failures.all[o].count < x.Count {
+			return fmt.Sprintf("message %d has failed %d times, but the leader counts %d", o, x.Count, l.failures.all[o].count)
+		}
+	}
+	return ""
 }

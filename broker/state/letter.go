@@ -11,10 +11,12 @@ import (
 
 // A dead letter is the original message plus headers that describe its death. If the message
 // has such headers already, because it is consumed from a dead-letter topic, they are renamed
-// from dead-letter-X to dead-letter-previous-X. A redrive undoes both.
+// from dead-letter-X to dead-letter-previous-X. The header with the message's TTL is renamed
+// too, or the dead letter would expire. A redrive undoes all of that.
 const (
 	letterPrefix   = "dead-letter-"
 	previousPrefix = letterPrefix + "previous-"
+	suspendedTTL   = letterPrefix + "ttl"
 )
 
 // Origin identifies the message that a dead letter was, and the channel that gave it up.
@@ -65,6 +67,8 @@ func (c Content) Wrap(death []Header) Content {
 	for i, h := range c.Headers[:len(c.Headers)-len(death)] {
 		if rest, found := bytes.CutPrefix(h.Name, []byte(letterPrefix)); found {
 			c.Headers[i].Name = append([]byte(previousPrefix), rest...)
+		} else if string(h.Name) == nsq.TTLHeader {
+			c.Headers[i].Name = []byte(suspendedTTL)
 		}
 	}
 	return c
@@ -77,6 +81,8 @@ func (c Content) Unwrap() (original Content, death []Header) {
 	for _, h := range c.Headers {
 		if rest, found := bytes.CutPrefix(h.Name, []byte(previousPrefix)); found {
 			h.Name = append([]byte(letterPrefix), rest...)
+		} else if string(h.Name) == suspendedTTL {
+			h.Name = []byte(nsq.TTLHeader)
 		} else if bytes.HasPrefix(h.Name, []byte(letterPrefix)) {
 			death = append(death, h)
 			continue
