@@ -83,10 +83,11 @@ func appendEpisode(p *Plan, list ...faults.Fault) {
 	p.Phases.Chaos = at + list[0].For + faults.Settle
 }
 
-// appendQuiet extends the chaos phase by a quiet window in which progress can be judged.
+// appendQuiet extends the chaos phase by a quiet window. The window is long, because the
+// deadline of a send that starts late in the recovery time must still fall inside it.
 func appendQuiet(p *Plan) {
 	from := p.Phases.Chaos
-	p.Phases.Chaos += 2*p.Phases.Recovery + p.Phases.Silence
+	p.Phases.Chaos += 4*p.Phases.Recovery + p.Phases.Silence
 	p.Phases.Quiet = append(slices.Clone(p.Phases.Quiet), Quiet{From: from, To: p.Phases.Chaos})
 }
 
