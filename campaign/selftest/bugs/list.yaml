@@ -951,6 +951,24 @@
     Waiting messages with finished ones between them are indexed as one contiguous range. Their
     journal file is miscounted, so it is removed while some still wait, or the broker crashes.
 
+- name: deliveries-count-as-failures
+  class: delivery
+  does: >-
+    A channel's policy counts every delivery as a failure. After a failover or a disconnect, a
+    message becomes a dead letter before it has used up its attempts.
+
+- name: failures-forgotten-at-failover
+  class: delivery
+  does: >-
+    A new leader ignores the replicated failure counts. A message's backoff starts again, and it
+    gets more attempts than the policy allows.
+
+- name: redrive-reaches-every-channel
+  class: delivery
+  does: >-
+    A redrive delivers a dead letter to all channels of its topic, including those that finished
+    the original.
+
 - name: catch-up-skips-first-of-page
   class: replication
   does: >-
