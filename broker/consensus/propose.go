@@ -211,16 +211,30 @@ func (c *Consensus) resendForwards(s *Replica, fx *step.Effects) {
 		return
 	}
 	o.Sent = 0
-	for size, i := 0, 0; i < len(o.All) && size < cmp.Or(c.Config.Thresholds.ResendBytes, resendBytes); i++ {
-		if p := o.All[i]; p.Term == s.Serving && p.Seq != 0 && !p.Accepted {
-			if p.InTransit > 0 {
-				p.InTransit--
-				return
-			}
-			size += len(p.Payload)
-			fx.Point(step.PointForwardedAgain)
-			c.sendForward(s, p)
+	c.resendBatch(s, fx)
+}
+
+// resendBatch resends the oldest forwarded proposals that the leader has not acknowledged. If
+// there are more, the response to the last one triggers the next batch. The leader drops every
+// proposal that follows a lost one, so a busy follower would otherwise never catch up.
+func (c *Consensus) resendBatch(s *Replica, fx *step.Effects) {
+	o := &s.Proposed
+	size, last := 0, uint64(0)
+	o.ResendAfter = 0
+	for _, p := range o.All {
+		switch {
+		case p.Term != s.Serving || p.Seq == 0 || p.Accepted:
+			continue
+		case size >= cmp.Or(c.Config.Thresholds.ResendBytes, resendBytes):
+			o.ResendAfter = last
+			return
+		case p.InTransit > 0:
+			p.InTransit--
+			return
 		}
+		size, last = size+len(p.Payload), p.Seq
+		fx.Point(step.PointForwardedAgain)
+		c.sendForward(s, p)
 	}
 }
 
@@ -322,6 +336,10 @@ func (c *Consensus) handleForwardResponse(s *Replica, term, seq uint64, why stri
 			break
 		}
 		o.Known++
+	}
+	if seq == o.ResendAfter && s.Serving == term {
+		o.Sent = 0
+		c.resendBatch(s, fx)
 	}
 }
 

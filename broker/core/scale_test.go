@@ -560,3 +560,21 @@ func compareCosts(t *testing.T, situation string, a, b meter) {
 		}
 	}
 }
+
+// Salvage carries the index of a backlog from one journal file to the next without copying it.
+func TestSalvageGrowsLinearly(t *testing.T) {
+	testsize.Slow(t)
+	allocated := func(messages int) int64 {
+		r := newRig(t, paged())
+		publishBacklog(r, r.settle, messages)
+		var m meter
+		before := m.allocated()
+		if left, _, _ := r.salvage(); len(left["t"]) != messages {
+			t.Fatalf("%d of %d messages were salvaged", len(left["t"]), messages)
+		}
+		return m.allocated() - before
+	}
+	if a, b := allocated(1000), allocated(10_000); b > 15*a {
+		t.Errorf("salvage allocates %d KiB for 1,000 messages and %d KiB for 10,000", a>>10, b>>10)
+	}
+}

@@ -114,3 +114,21 @@ func TestTickOvertakesABacklogOfTimers(t *testing.T) {
 		t.Error("the last timer never runs")
 	}
 }
+
+// After one lost forward, a follower resends its whole backlog at the pace of the leader's
+// responses, not one batch for each timeout.
+func TestForwardsCatchUpAfterALoss(t *testing.T) {
+	c := newCluster(t, 3, step.Config{Thresholds: step.Thresholds{ResendBytes: 1}})
+	c.publish(1, "OK", "a")
+	at := c.other(c.leader(1))
+	p := c.nodes[at].dial()
+	const n = 50
+	for i := range n {
+		c.cut = func(from, _ uint64) bool { return i == 0 && from == at }
+		p.Publish("t", []byte("m"))
+		c.settle()
+	}
+	if c.pass(second / 2); countNotices(nsq.NoticePublished, p) != n {
+		t.Errorf("%d of %d publishes are acknowledged", countNotices(nsq.NoticePublished, p), n)
+	}
+}

@@ -151,6 +151,8 @@ type List struct {
 	LastSeq uint64      // Sequence number of the last proposal forwarded in the current term.
 	Known   uint64      // The leader has responded to all forwarded proposals up to this sequence number.
 	Sent    int         // Ticks since unacknowledged proposals were last resent.
+	// ResendAfter is the sequence number whose response triggers the next batch of resends, or 0.
+	ResendAfter uint64
 
 	Gathering map[uint32]*Proposal // By partition, the unsubmitted proposal into which further publishes are batched.
 	Usual     int                  // Size hint for the next publish proposal: the payload size of the last one, or 0 once the hint is used.
@@ -189,7 +191,7 @@ func (o *List) Close(p *Proposal) {
 // NewTerm resets the list so that all proposals are resubmitted to the leader of a new
 // term. It drops proposals that are abandoned or valid only in another term.
 func (o *List) NewTerm(term uint64) {
-	o.Handed, o.LastSeq, o.Known, o.Sent = 0, 0, 0, 0
+	o.Handed, o.LastSeq, o.Known, o.Sent, o.ResendAfter = 0, 0, 0, 0, 0
 	o.All = slices.DeleteFunc(o.All, func(p *Proposal) bool {
 		return p.Abandoned || p.InTerm != 0 && p.InTerm != term
 	})
