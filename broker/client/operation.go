@@ -275,6 +275,10 @@ func (c *Clients) createTopic(op *operation, fx *step.Effects) (over bool) {
 }
 
 func (c *Clients) createChannel(op *operation, t *state.Topic, fx *step.Effects) (over bool) {
+	if c.Meta.ChannelsFull() {
+		c.fail(op, "no channel id is left; move to a new cluster", fx)
+		return true
+	}
 	w := c.work(t.Name)
 	if w.channels[op.channel] {
 		return false

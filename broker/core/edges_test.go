@@ -88,3 +88,12 @@ func refuseChannelOpen(r *rig, name string) {
 		}
 	}
 }
+
+// When the IDs for channels run out, new channels are refused and existing ones continue.
+func TestChannelIDsDoNotWrap(t *testing.T) {
+	r := newRig(t, step.Config{Origins: step.Origins{Channel: 1<<32 - 4}})
+	last := r.consumer("t", "last", 1)
+	r.consumer("t", "more", 1).want("E_SUB_FAILED no channel id is left; move to a new cluster")
+	r.dial().publish("t", "a")
+	last.want("a/1")
+}

@@ -3,6 +3,7 @@ package state
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
 	"pestle/broker/codec"
@@ -126,6 +127,10 @@ func NewMetadata() *Metadata { return &Metadata{Level: Level1, ByName: map[strin
 
 // Full reports whether all partition IDs are used up.
 func (m *Metadata) Full() bool { return m.partitionsLeft() == 0 }
+
+// ChannelsFull reports whether the IDs for channels have run out. An ephemeral channel takes
+// one for itself and one for each node that joins it.
+func (m *Metadata) ChannelsFull() bool { return m.channels >= math.MaxUint32-2 }
 
 // Channel returns the topic's channel with the given name, and whether it exists.
 func (t *Topic) Channel(name string) (ChannelInfo, bool) {
@@ -310,6 +315,9 @@ func (m *Metadata) createChannel(e ChannelCreate) {
 	}
 	if x := m.Member(e.Node); x != nil && x.Retired {
 		return // a removed node would keep the ephemeral channel alive forever
+	}
+	if m.ChannelsFull() {
+		return // the counter must not wrap, because channels are ordered by ID
 	}
 	i, exists := t.findName(e.Name)
 	if !exists {
