@@ -23,9 +23,10 @@ type Consensus struct {
 	handed   int64 // Bytes of the entries just proposed to Raft that have not reached c.queue yet.
 
 	ticker       step.Deadline
-	resumedAt    int64        // Monotonic time at which the node last resumed after a long pause. Messages received just after it may be stale.
-	awaitingFile []forward    // Forwarded proposals that wait for the next journal file, at most one per sender and group.
-	copies       []state.Copy // Scratch buffer for decoding fetched messages.
+	applyLater   step.Deadline // Set while a group's Raft output waits for the next step.
+	resumedAt    int64         // Monotonic time at which the node last resumed after a long pause. Messages received just after it may be stale.
+	awaitingFile []forward     // Forwarded proposals that wait for the next journal file, at most one per sender and group.
+	copies       []state.Copy  // Scratch buffer for decoding fetched messages.
 }
 
 // Above is the set of callbacks through which a Consensus notifies the layer above it.

@@ -51,6 +51,7 @@ type Replica struct {
 
 	placed         uint64 // Journal batch that holds this group's last record.
 	recordedCommit uint64 // Commit index last recorded in the journal.
+	appliedNow     int    // Entries applied in the current step.
 	settled        int    // Consecutive ticks for which the preferred leader has been ready to take over.
 	past           uint64 // The applied index as sampled one to two seconds ago. A follower below it is lagging.
 	recent         uint64 // The latest sample of the applied index, taken every lagTicks.
@@ -113,7 +114,7 @@ func (c *Consensus) Run(now step.Time, fx *step.Effects) (moved bool) {
 		if c.Quarantine != "" {
 			return false
 		}
-		for s.Group != nil {
+		for s.Group != nil && !s.resting() {
 			w, ok := s.Group.Next()
 			if !ok {
 				break
@@ -137,6 +138,7 @@ func (c *Consensus) Run(now step.Time, fx *step.Effects) (moved bool) {
 				}
 			}
 			s.Group.Applied(w)
+			c.countApplied(s, len(w.Committed))
 			if s.Log.Trim(c.Config.LogBytes, c.trimLimit(s)) {
 				fx.Point(step.PointLogTrimmed)
 			}
@@ -147,7 +149,9 @@ func (c *Consensus) Run(now step.Time, fx *step.Effects) (moved bool) {
 			return moved
 		}
 	}
-	c.handed = 0
+	if !slices.ContainsFunc(c.Replicas, (*Replica).resting) {
+		c.handed = 0
+	}
 	return moved
 }
 
@@ -455,7 +459,7 @@ func (c *Consensus) recordCommits() {
 // Pending reports whether any group has Raft output for Run to process.
 func (c *Consensus) Pending() bool {
 	for _, s := range c.Replicas {
-		if c.Quarantine == "" && s.Group != nil && s.Group.Pending() {
+		if c.Quarantine == "" && s.Group != nil && !s.resting() && s.Group.Pending() {
 			return true
 		}
 	}

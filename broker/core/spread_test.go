@@ -97,6 +97,29 @@ func TestStatisticsOfManyTopicsTakeSeveralSteps(t *testing.T) {
 	}
 }
 
+// Entries that commit together are applied over several steps.
+func TestManyEntriesAreAppliedInSeveralSteps(t *testing.T) {
+	const n = 12_000
+	r := newRig(t, step.Config{FileSize: 4 << 20})
+	p := r.dial()
+	p.publish("t", "a")
+	r.meter, r.hung = &meter{}, true
+	for i := range n {
+		p.DeferredPublish("t", int64(1+i), []byte("m")) // Each delay needs an entry of its own.
+	}
+	p.send()
+	r.pass(10 * step.Millisecond)
+	r.hung = false
+	for before := appliedEntries(r.core); r.work(); before = appliedEntries(r.core) {
+		if applied := appliedEntries(r.core) - before; applied > n/2 {
+			t.Fatalf("%d entries were applied in one step", applied)
+		}
+	}
+	if r.pass(step.Millisecond); countNotices(nsq.NoticePublished, p) != n {
+		t.Errorf("%d of %d publishes are acknowledged", countNotices(nsq.NoticePublished, p), n)
+	}
+}
+
 // A leader sends its heartbeats on time while a large number of timers expire.
 func TestTickOvertakesABacklogOfTimers(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})

@@ -74,6 +74,7 @@ func (c *Core) Settle(now step.Time, fx *step.Effects) {
 	}
 	c.Now = now
 	c.timersBehind, c.timerWork = c.timerWork >= jobWork, 0
+	c.consensus.BeginStep()
 	c.delivery.BeginStep()
 	c.endGraceEarly(now, fx)
 	for c.Recovered {

@@ -148,7 +148,7 @@ func (c *Core) Stray() string {
 // "". After a step the result must be "", because each step runs until there is no more
 // progress.
 func (c *Core) Idle() string {
-	if !c.Recovered || c.Stopping != step.Serving || c.Quarantine != "" || c.Exited || c.timersBehind {
+	if !c.Recovered || c.Stopping != step.Serving || c.Quarantine != "" || c.Exited || c.timersBehind || c.consensus.Resting() {
 		return ""
 	}
 	return c.delivery.Idle()

@@ -39,6 +39,10 @@ const (
 	maxUncommitted = 64 << 20
 )
 
+// maxApplied is the maximum bytes of committed entries in one Work, unless a single entry is
+// larger. It lets the caller pause after a few thousand small entries.
+const maxApplied = 128 << 10
+
 // Group is one node's copy of a replicated log.
 type Group struct {
 	cfg         Config
@@ -81,7 +85,7 @@ func New(cfg Config) (*Group, error) {
 		Applied:                   cfg.Applied,
 		AsyncStorageWrites:        true,
 		MaxSizePerMsg:             appendBytes,
-		MaxCommittedSizePerReady:  appendBytes,
+		MaxCommittedSizePerReady:  min(appendBytes, maxApplied),
 		MaxUncommittedEntriesSize: uint64(cmp.Or(cfg.MaxUncommitted, maxUncommitted)),
 		MaxInflightBytes:          max(appendBytes, uint64(cmp.Or(cfg.MaxUnanswered, maxUnanswered))),
 		MaxInflightMsgs:           cmp.Or(cfg.MaxInflight, maxInflight),
