@@ -31,6 +31,7 @@ func newScaleRun(t *testing.T, n int) *scaleRun {
 	s := &scaleRun{rigs: newCluster(t, 3, step.Config{Limits: limits, FileSize: int64(min(4**scaleFactor, 16)) << 20, DataGroups: 1}), n: n, meter: &meter{}}
 	for _, r := range s.nodes {
 		r.meter, r.unlisted = s.meter, true
+		r.fx.List = slices.Grow(r.fx.List, min(2*n, 50_000)) // The list is reused, so its growth belongs to no cell.
 	}
 	return s
 }
@@ -551,9 +552,9 @@ func compareCosts(t *testing.T, situation string, a, b meter) {
 		tiny int64 // The ratio is not checked up to this cost at 10 N, whatever N is.
 	}{
 		{"work", a.work, b.work, 0},
-		{"work in the largest step", a.largest, b.largest, jobWork}, // Raft's flow control decides how many entries share a step.
-		{"entries", a.entries, b.entries, 15},                       // An election adds a few.
-		{"allocated bytes", a.bytes, b.bytes, 2 << 20},              // Buffers grow, and the runtime counts, in jumps.
+		{"work in the largest step", a.largest, b.largest, spreadWork}, // Flow control decides how much of a spread job shares a step.
+		{"entries", a.entries, b.entries, 15},                          // An election adds a few.
+		{"allocated bytes", a.bytes, b.bytes, 2 << 20},                 // Buffers grow, and the runtime counts, in jumps.
 	} {
 		if x.b > max(15*x.a, x.tiny) {
 			t.Errorf("%s: %s: %d at N and %d at 10 N, which is more than 15 times as much", situation, x.what, x.a, x.b)

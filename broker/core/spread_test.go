@@ -155,3 +155,26 @@ func TestForwardsCatchUpAfterALoss(t *testing.T) {
 		t.Errorf("%d of %d publishes are acknowledged", countNotices(nsq.NoticePublished, p), n)
 	}
 }
+
+// While a channel's progress cannot be committed, it delivers only a bounded number of
+// messages, and continues afterwards.
+func TestUncommittedProgressPausesDelivery(t *testing.T) {
+	const n = 12_000
+	r := newRig(t, step.Config{FileSize: 4 << 20})
+	c := r.consumer("t", "ch", 0)
+	r.request(step.Request{Kind: step.ReqPublish, Topic: "t", Bodies: slices.Repeat([][]byte{[]byte("m")}, n)})
+	finished := 0
+	r.watch = func(c *connection, m nsq.Notice) {
+		c.Finish(m.ID)
+		finished++
+	}
+	r.hung = true
+	c.Ready(500)
+	if r.pass(step.Millisecond); finished == n {
+		t.Error("all messages were delivered although the disk hangs")
+	}
+	r.hung = false
+	if r.pass(step.Millisecond); finished != n {
+		t.Errorf("%d of %d messages were delivered", finished, n)
+	}
+}

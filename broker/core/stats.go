@@ -127,6 +127,9 @@ func (c *Core) partitionStats(t *state.Topic, x state.Placement, channelName str
 	stored, visited := p.Messages.BytesFrom(0)
 	s.StoredBytes, s.Expired = stored, int64(p.Unclaimed)
 	c.Work.Add(visited / chunksPerWork)
+	if channelName == "" {
+		s.Channels = slices.Grow(s.Channels, len(p.Channels))
+	}
 	for _, shared := range p.Channels {
 		if t.Has(shared.ID) && (channelName == "" || channelName == shared.Name) {
 			ch := c.delivery.Channel(p.ID, shared.ID)

@@ -366,7 +366,7 @@ func (c *Delivery) Run(now step.Time, fx *step.Effects) {
 // isHeldUp reports whether delivery is suspended: for a disk read, for a message body from
 // another node, or until the next event loop step.
 func (ch *Channel) isHeldUp() bool {
-	return ch.retry.IsSet() || ch.resume.IsSet() || ch.locating || ch.suspended
+	return ch.retry.IsSet() || ch.resume.IsSet() || ch.locating || ch.suspended || ch.pending.isFull()
 }
 
 // isParked reports whether all of the channel's deferred messages have been scheduled since

@@ -41,6 +41,13 @@ type ledgerPending struct {
 	timer        step.Deadline
 }
 
+// maxPendingChanges is the number of changes waiting for an uncommitted entry at which a
+// channel stops delivering. It bounds the next entry, which every node applies in one step.
+const maxPendingChanges = 20_000
+
+// isFull reports whether delivery must wait until the outstanding entry is committed.
+func (l *ledgerPending) isFull() bool { return l.proposed != 0 && l.changes >= maxPendingChanges }
+
 func newLedgerPending(watermark uint64) ledgerPending {
 	return ledgerPending{watermark: watermark, attempts: map[uint64]uint16{}, due: map[uint64]int64{}}
 }
@@ -171,6 +178,9 @@ func (c *Delivery) LedgerCommitted(now step.Time, o consensus.Outcome) {
 	ch := c.Channel(e.Partition, e.Channel)
 	if ch == nil || !ch.leads || o.Ticket == 0 || o.Ticket != ch.pending.proposed {
 		return // the channel was closed, or another leader proposed the entry
+	}
+	if ch.pending.isFull() {
+		c.Wake(ch)
 	}
 	ch.pending.proposed = 0
 	if ch.pending.changes >= c.ledgerMaxChanges() || ch.pending.changes > 0 && !ch.pending.timer.IsSet() {

@@ -63,9 +63,11 @@ func (ch *Channel) addClients(s *step.ChannelStats) {
 	for _, cn := range ch.consumers {
 		if cn.Relay != nil {
 			continue
-		} else {
-			s.Clients = append(s.Clients, cn.Client.Stats())
 		}
+		if s.Clients == nil {
+			s.Clients = make([]step.ClientStats, 0, len(ch.consumers))
+		}
+		s.Clients = append(s.Clients, cn.Client.Stats())
 	}
 }
 
