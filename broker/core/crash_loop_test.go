@@ -20,8 +20,8 @@ func crashTwice(r *rig) {
 func TestCrashLoopDoesNotUseUpAttempts(t *testing.T) {
 	r := newRig(t, step.Config{})
 	crashTwice(r)
-	if s := r.stats("t", "ch"); s.Deferred != 1 || s.Depth != 1 {
-		t.Errorf("%d messages are deferred and %d wait, want 1 and 1", s.Deferred, s.Depth)
+	if s := r.stats("t", "ch"); s.InFlight != 1 || s.Depth != 1 {
+		t.Errorf("%d messages are in flight and %d wait, want 1 and 1", s.InFlight, s.Depth)
 	}
 	if wrong := r.core.delivery.Miscounted(); wrong != "" {
 		t.Error(wrong)
@@ -44,8 +44,8 @@ func TestAbandonedMessageEndsWithItsChannel(t *testing.T) {
 		c := r.consumer("t", "ch", 2)
 		r.pass(61 * second)
 		c.want()
-		if s := r.stats("t", "ch"); s.Deferred != 0 || s.TimeoutCount != 0 {
-			t.Errorf("request %d: %d messages are deferred and %d timed out, want none", kind, s.Deferred, s.TimeoutCount)
+		if s := r.stats("t", "ch"); s.InFlight != 0 || s.TimeoutCount != 0 {
+			t.Errorf("request %d: %d messages are in flight and %d timed out, want none", kind, s.InFlight, s.TimeoutCount)
 		}
 	}
 }

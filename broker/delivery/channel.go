@@ -571,8 +571,9 @@ func (ch *Channel) Stats() step.ChannelStats {
 	s := step.ChannelStats{
 		Name:          ch.State.Name,
 		Paused:        ch.State.Paused,
-		InFlight:      ch.inFlight - ch.absent.InFlight,
-		Deferred:      int64(len(ch.deferred)) + ch.absent.InFlight,
+		InFlight:      ch.inFlight,
+		Abandoned:     ch.absent.InFlight,
+		Deferred:      int64(len(ch.deferred)),
 		MessageCount:  all - int64(ch.State.Bypassed),
 		Owner:         ch.ownerStats(),
 		PolicyStats:   ch.policyStats(),

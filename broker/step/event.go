@@ -368,6 +368,7 @@ type ChannelStats struct {
 	Paused        bool
 	Depth         int64
 	InFlight      int64
+	Abandoned     int64 // Messages in flight whose consumer has disconnected.
 	Deferred      int64
 	MessageCount  int64 // Messages received since the channel was created or emptied.
 	RequeueCount  int64

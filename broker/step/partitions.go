@@ -42,6 +42,7 @@ func (s *ChannelStats) Add(part *ChannelStats) {
 	s.Paused = s.Paused || part.Paused
 	s.Depth += part.Depth
 	s.InFlight += part.InFlight
+	s.Abandoned += part.Abandoned
 	s.Deferred += part.Deferred
 	s.MessageCount += part.MessageCount
 	s.RequeueCount += part.RequeueCount

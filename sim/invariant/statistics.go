@@ -129,7 +129,7 @@ func inFlightWithinCredit(t *step.TopicStats, ch *step.ChannelStats, credit Cred
 			return fmt.Sprintf("client %s has %d in flight, but its highest RDY is %d", c.ClientID, c.InFlight, limit)
 		}
 	}
-	if sum != ch.InFlight {
+	if sum+ch.Abandoned != ch.InFlight {
 		return fmt.Sprintf("the clients' in-flight counts add up to %d, which differs from the channel's count", sum)
 	}
 	return ""
