@@ -51,6 +51,7 @@ type SalvagedTopic struct {
 	Channels       []string // Names of the channels, excluding ephemeral ones.
 	Paused         bool
 	PausedChannels []string
+	Retention      []byte            // The body for POST /topic/retention; nil if the topic has no limits.
 	Messages       []SalvagedMessage // Messages that are not known to be finished by every channel, in order within each partition.
 	Missing        int64             // Lower bound on the unfinished messages that were not found.
 }
@@ -208,9 +209,11 @@ func (s *Salvage) Finish() Salvaged {
 	}
 	missing := false
 	wide := map[*state.Topic]int{} // Position in found.Topics of each topic that has several partitions.
+	limits := newSalvagedLimits(meta.meta)
 	for _, id := range slices.Sorted(maps.Keys(s.groups))[1:] {
 		g := s.groups[id]
 		g.finish(id, meta.meta)
+		limits.takeFrom(g.state)
 		found.Uncertain = found.Uncertain || g.gap || g.settled < s.doubts
 		for _, p := range g.state.Partitions {
 			t, uncertain := g.topic(p, meta.meta)
@@ -233,6 +236,9 @@ func (s *Salvage) Finish() Salvaged {
 		for _, m := range s.anonymous {
 			found.Unknown = append(found.Unknown, salvagedMessage(m, 0))
 		}
+	}
+	for i, t := range found.Topics {
+		found.Topics[i].Retention = limits.of(t.Name)
 	}
 	found.Policies = s.policies(meta.meta, slices.Sorted(maps.Keys(s.groups))[1:])
 	slices.SortStableFunc(found.Topics, func(a, b SalvagedTopic) int { return cmp.Compare(a.Name, b.Name) })

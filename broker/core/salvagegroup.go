@@ -134,7 +134,8 @@ func (g *salvagedGroup) applyInGap(e replica.Entry) {
 		safe = err == nil && x.Verb != state.ControlEmpty
 	}
 	if e.Kind == state.KindSetting {
-		safe = state.SettingOf(e.Payload).Name == policy.Name
+		name := state.SettingOf(e.Payload).Name
+		safe = name == policy.Name || name == state.RetentionSetting
 	}
 	if safe {
 		_, _ = g.state.Apply(e.Kind, e.Payload, e.Where) // An invalid entry has no effect.

@@ -106,7 +106,7 @@ func (r *redriver) begin() {
 	progress := policy.Progress{Revision: r.revision, Base: ch.State.Redriven}
 	if from := c.Meta.ByName[r.job.From]; from != nil {
 		if at, exists := from.FirstIn(ch.group); exists && c.PartitionAt(at) != nil {
-			progress.Source, progress.End = at.Partition, c.PartitionAt(at).End()
+			progress.Source, progress.End = at.Partition, c.PartitionAt(at).Next
 		}
 	}
 	r.record(progress)
@@ -187,13 +187,14 @@ func (ch *Channel) isOrigin(t *state.Topic, o state.Origin) bool {
 // proposeFound proposes as many of the scanned dead letters as the rate allows.
 func (r *redriver) proposeFound(now step.Time, source *state.Partition) {
 	ch, c := r.ch, r.ch.core
-	if !ch.part.TakesRedrive() || c.consensus.Admits(ch.group, int(r.found[0].Size), false) == storage.Full {
+	visible := func() bool { return r.found[0].Offset < source.End() } // false if it was stored while its topic was paused
+	if !visible() || !ch.part.TakesRedrive() || c.consensus.Admits(ch.group, int(r.found[0].Size), false) == storage.Full {
 		r.continueIn(moveRetry)
 		return
 	}
 	interval := r.interval()
 	r.nextAt = max(r.nextAt, now.Mono-redriveBurst)
-	for ; len(r.found) > 0 && r.nextAt <= now.Mono; r.found, r.nextAt = r.found[1:], r.nextAt+interval {
+	for ; len(r.found) > 0 && visible() && r.nextAt <= now.Mono; r.found, r.nextAt = r.found[1:], r.nextAt+interval {
 		x := r.found[0]
 		original, death := state.Open(x.Content, x.Sum).Unwrap()
 		e := state.Redrive{Partition: source.ID, Offset: x.Offset, Published: x.LogTime, Death: death, Target: ch.part.ID, Channel: ch.State.ID}

@@ -156,7 +156,7 @@ func (g *Group) changeRetention(p *Partition, r Retention) {
 		return
 	}
 	if r.Retains() && !before.Retains() {
-		from := p.NextNeeded(0)
+		from := min(p.NextNeeded(0), p.keptFrom()) // a topic without channels can start with a gap
 		var gaps Offsets
 		p.Unneeded(from, p.Next, func(lo, hi uint64) { gaps.Add(Span{lo, hi}) })
 		p.RetainFrom, p.gaps = from, gaps

@@ -37,6 +37,15 @@ func (g *Group) seek(e Seek) Applied {
 	floor, start := ch.Floor(), min(p.NextNeeded(min(e.Offset, p.Next)), p.End())
 	var discarded Offsets
 	p.Unneeded(start, p.Next, func(lo, hi uint64) { discarded.Add(Span{lo, hi}) })
+	// A gap that is still stored is a redriven message, which only its own channel receives.
+	gaps := p.gaps.from(start)
+	for _, s := range gaps.Spans() {
+		g.work.Add(1)
+		discarded.include(Span{s.Lo, min(s.Hi, ch.Start)})
+		for lo := ch.Finished.nextIn(s.Lo, s.Hi); lo < s.Hi; lo = ch.Finished.nextIn(ch.Finished.Next(lo), s.Hi) {
+			discarded.include(Span{lo, min(s.Hi, ch.Finished.Next(lo))})
+		}
+	}
 	ch.Epoch++
 	ch.Start, ch.Watermark, ch.Finished = start, start, discarded
 	ch.Attempts.Clear()
