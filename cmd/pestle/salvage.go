@@ -230,7 +230,7 @@ func (r *salvageRun) recoverTopic(t core.SalvagedTopic) (recovered int, err erro
 			return nil
 		}
 		binary.BigEndian.PutUint32(batch, uint32(count))
-		err := r.post("/mpub", shared, batch)
+		err := r.publish(shared, batch)
 		if err == nil {
 			recovered += count
 		}
@@ -259,8 +259,24 @@ func (r *salvageRun) recoverTopic(t core.SalvagedTopic) (recovered int, err erro
 		}
 		batch, count, shared = append(binary.BigEndian.AppendUint32(batch, uint32(len(body))), body...), count+1, query
 	}
-	err = flush()
+	if err = flush(); err == nil && t.Retention != nil { // last, because max_length could refuse messages
+		r.line("topic %s: retention %s", t.Name, t.Retention)
+		err = r.post("/topic/retention", url.Values{"topic": {t.Name}}, t.Retention)
+	}
 	return recovered, err
+}
+
+// publish publishes a batch of messages. It prefers the parameter "defer", which every release
+// knows, and uses "delay" for a delay that exceeds the broker's --max-req-timeout.
+func (r *salvageRun) publish(query url.Values, batch []byte) error {
+	err := r.post("/mpub", query, batch)
+	if err == nil || !strings.Contains(err.Error(), "INVALID_DEFER") {
+		return err
+	}
+	long := maps.Clone(query)
+	long.Del("defer")
+	long.Set("delay", query.Get("defer")+"ms")
+	return r.post("/mpub", long, batch)
 }
 
 // publishQuery returns the parameters of the POST /mpub that publishes a salvaged message

@@ -175,3 +175,22 @@ func TestSalvageKeepsPartitionsKeysAndHeaders(t *testing.T) {
 		t.Errorf("the new broker has\n%s\nwant\n%s", got, want)
 	}
 }
+
+func TestSalvageKeepsLongDelaysAndRetention(t *testing.T) {
+	old := t.TempDir()
+	to, stop, err := serveIn(t, old)
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantCommand(t, exitPass, "", "message", "publish", "orders", "later", "--delay", "30d", "--http", to)
+	wantCommand(t, exitPass, "", "channel", "create", "orders", "billing", "--http", to)
+	wantCommand(t, exitPass, "", "topic", "retention", "orders", "--max-age", "1h", "--http", to)
+	stop()
+	if to, stop, err = serveIn(t, t.TempDir()); err != nil {
+		t.Fatal(err)
+	}
+	defer stop()
+	wantCommand(t, exitPass, "1 of 1 messages were published", "broker", "salvage", old, "--to", to)
+	wantCommand(t, exitPass, `"later"`, "message", "peek", "orders", "billing", "--state", "deferred", "--http", to)
+	wantCommand(t, exitPass, "max_age=1h", "topic", "retention", "orders", "--http", to)
+}
