@@ -36,7 +36,8 @@ func TestTopicChannelAndMessageCommands(t *testing.T) {
 	run(exitViolation, "ttl must be a duration", "topic retention orders --ttl soon")
 	run(exitPass, `"channel":"billing"`, "channel create orders billing --json")
 	run(exitPass, "max_attempts=0", "channel policy orders billing --ordered")
-	run(exitPass, "dead_letter_topic=orders.dead", "channel policy orders billing --max-attempts 3")
+	run(exitPass, "dead_letter_topic=orders.dead\n  honor_requeue_delay=false\n  max_reported_attempts=5", "channel policy orders billing --max-attempts 3")
+	run(exitPass, "max_attempts=0\n  backoff=1s", "channel policy orders billing --max-attempts 0")
 	run(exitPass, "no messages", "message peek orders billing --state dead")
 	run(exitPass, "orders/billing has no policy", "channel policy orders billing --remove")
 

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"strconv"
 	"strings"
@@ -60,7 +61,23 @@ var policySetting = queueSetting{name: "policy", path: "/channel/policy", keys: 
 	{"pause_after_dead", settingNumber, "pause the channel after this `number` of dead letters in --pause-window"},
 	{"pause_window", settingText, "`duration` in which --pause-after-dead counts (default 1m)"},
 	{"ordered", settingBool, "deliver each partition in order to one consumer"},
-}}
+}, needs: map[string]string{"dead_letter_topic": "max_attempts", "pause_after_dead": "max_attempts"}}
+
+// nsqRetries holds the values with which a policy that only asks for order leaves retries as
+// they are in NSQ. They would defeat a limit on attempts that is added later.
+var nsqRetries = map[string]string{"max_attempts": "0", "backoff": `"0s"`, "honor_requeue_delay": "true", "max_reported_attempts": "0"}
+
+// withoutNSQRetries returns the values without those of nsqRetries, if they include all of them.
+func (values settingValues) withoutNSQRetries() settingValues {
+	rest := maps.Clone(values)
+	for key, value := range nsqRetries {
+		if string(values[key]) != value {
+			return values
+		}
+		delete(rest, key)
+	}
+	return rest
+}
 
 func (k settingKey) flag() string { return strings.ReplaceAll(k.name, "_", "-") }
 
@@ -155,6 +172,9 @@ func (s queueSetting) command(node *clusterNode, cmd *cobra.Command) *cobra.Comm
 // their meaning, so that the broker chooses them again.
 func (s queueSetting) withFlags(cmd *cobra.Command, current settingValues) (values settingValues, changed bool) {
 	values = settingValues{}
+	if limit := cmd.Flags().Lookup("max-attempts"); limit != nil && limit.Changed && limit.Value.String() != "0" {
+		current = current.withoutNSQRetries()
+	}
 	for _, k := range s.keys {
 		if f := cmd.Flags().Lookup(k.flag()); f.Changed {
 			values[k.name], changed = k.encode(f.Value.String()), true
