@@ -72,6 +72,12 @@ features:
   tenants: 40%
   bursts: 20%
   ephemeral: 20%
+  # These apply only in simulation, and do not count towards few.features.
+  tiny-thresholds: 50%
+  old-cluster: 50%
+  limits: 20%
+  long-waits: 35%
+  wrong-starts: 10%
 few: {features: 1..4, faults: 2..12}
 
 # Features that need real sockets and descriptors. They apply only with --world process.
