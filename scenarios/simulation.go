@@ -99,7 +99,7 @@ func origins() []origin {
 		// The clock of each Raft group starts from the wall clock.
 		{"wall_clock", []int64{day, ms31, ms32, 815 * ms31, 408 * ms32, second << 31, second << 32, 1 << 61, 1 << 62}, 30 * second},
 		{"offset", []int64{1 << 14, 1 << 16, 1 << 24, 1 << 31, 1 << 32, 1 << 32, 1 << 40, 1 << 43}, 400},
-		{"index", []int64{1 << 14, 1 << 16}, 600},
+		{"index", []int64{1 << 14, 1 << 16, 1 << 31, 1 << 32, 1 << 32, 1 << 48}, 600},
 		{"term", []int64{1 << 7, 1 << 8, 1 << 16, 1 << 31, 1 << 32}, 6},
 		{"file", []int64{1 << 7, 1 << 8, 1 << 16, 1e6, 1 << 24, 1 << 31, 1 << 32}, 8},
 		{"partition_id", []int64{1 << 7, 1 << 8, 1 << 16, 1 << 20, 1 << 31}, 3},

@@ -119,7 +119,7 @@ type Watch struct {
 // group holds the observations of one Raft group.
 type group struct {
 	leaders map[uint64]uint64 // leader of each term
-	chains  []uint64          // hash of the applied entries at each index; 0 if not yet observed
+	chains  map[uint64]uint64 // hash of the applied entries at each index that was observed
 	states  map[uint64]state  // state observed at each applied index
 	applied uint64            // highest applied index on any broker
 	newest  uint64            // highest term that had a leader
@@ -276,8 +276,8 @@ func checkOrder(who place, v View) *Breach {
 // checkApplied checks that the hash of the entries applied up to v.Applied matches earlier
 // observations.
 func (g *group) checkApplied(who place, v View) *Breach {
-	for uint64(len(g.chains)) <= v.Applied {
-		g.chains = append(g.chains, 0)
+	if g.chains == nil {
+		g.chains = map[uint64]uint64{}
 	}
 	if known := g.chains[v.Applied]; known != 0 && known != v.Chain {
 		return violation(SameEntries, "%s: the entries applied up to index %d have hash %016x, but another broker or an earlier incarnation had %016x", who, v.Applied, v.Chain, known)
