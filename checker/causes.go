@@ -144,7 +144,9 @@ func Causes() []Cause {
 		{Invariants, "durable-majority", "6896ab8f", nil, "durable-majority"},
 		{Invariants, "fair-share", "644c0297", nil, "fair-share"},
 		{Invariants, "let-go", "bcf0df50", nil, "let-go"},
+		{Invariants, "limits", "203b4493", nil, "limits"},
 		{Invariants, "log-time", "33de1220", nil, "log-time"},
+		{Invariants, "long-waits", "afc66557", nil, "long-waits"},
 		{Invariants, "neighbours", "cb49e69d", nil, "neighbours"},
 		{Invariants, "no-idling", "1c49b660", nil, "no-idling"},
 		{Invariants, "no-way-back", "cde0d812", nil, "no-way-back"},
@@ -167,6 +169,7 @@ func Causes() []Cause {
 		{Invariants, "valid-entries", "f7201090", nil, "valid-entries"},
 		{Invariants, "vote-kept", "13c23e02", nil, "vote-kept"},
 		{Invariants, "vote-with-data", "8e2fd34c", nil, "vote-with-data"},
+		{Invariants, "wrong-start", "d5ce8bbe", nil, "wrong-start"},
 	}
 }
 

@@ -69,7 +69,9 @@ func DescribeInvariant(name string) string {
 		"durable-majority": "a committed entry was not on the disks of a majority",
 		"fair-share":       "a client or channel that had credit got no messages while others were served",
 		"let-go":           "a broker kept messages that no channel needs any more",
+		"limits":           "a broker refused a request within its limits, or accepted one beyond them",
 		"log-time":         "a broker's clock for delayed messages differed from the cluster's",
+		"long-waits":       "a long delay, message timeout or heartbeat interval ended early or late",
 		"neighbours":       "the brokers broke a delivery or protocol guarantee to a client that runs beside the main workload",
 		"no-idling":        "a broker did not deliver a message or persist a finish (FIN) although nothing blocked it",
 		"no-way-back":      "a running broker lost state that the cluster had committed",
@@ -92,5 +94,6 @@ func DescribeInvariant(name string) string {
 		"valid-entries":    "a broker proposed a log entry that was malformed or finished a message twice",
 		"vote-kept":        "a broker did not persist its vote, so it could vote twice after a restart",
 		"vote-with-data":   "a new broker became a voter before it had the data",
+		"wrong-start":      "a broker did not refuse wrong flags, or was harmed by a start with them",
 	}[name]
 }

@@ -1014,6 +1014,40 @@
     Rarely triggered: the node must miss that entry and still lead, and any later fault on it
     ends the stall. A unit test in `broker/core` finds it.
 
+- name: block-split-drops-a-span
+  class: delivery
+  does: >-
+    When a block of a channel's finished offsets is split, one span is dropped. In a channel with
+    hundreds of gaps, finished messages count as unfinished again.
+
+- name: finished-offsets-have-32-bits
+  class: delivery
+  does: >-
+    A search in a channel's finished offsets compares only 32 bits. The broker crashes or stalls
+    when a partition passes four billion messages.
+
+- name: group-clock-counts-32-bit-uptime
+  class: clock
+  does: >-
+    A group's clock uses the uptime in 32 bits of milliseconds. After 49.7 days it jumps back, and
+    deferred messages are late by that much.
+
+- name: long-delay-wraps
+  class: clock
+  does: >-
+    Delays and timeouts are kept in 32 bits of milliseconds. Those above 49.7 days end early.
+
+- name: longest-name-refused
+  class: protocol
+  does: >-
+    A topic or channel name of exactly 64 characters is refused.
+
+- name: other-data-groups-accepted
+  class: replication
+  does: >-
+    A node starts although --data-groups is higher than the number in its data directory. The
+    operator believes that the cluster has more groups.
+
 - name: upgrade-stays-on-one-node
   class: liveness
   does: >-
