@@ -26,6 +26,9 @@ func (c *Delivery) Miscounted() string {
 			return ch.part.Topic + "/" + ch.State.Name + ": " + wrong
 		}
 	}
+	if c.OldestReads < 0 || c.OldestReads > 0 && !c.writer.Reading() {
+		return fmt.Sprintf("statistics wait for %d index pages, but none is being read", c.OldestReads)
+	}
 	return c.miscountedTables()
 }
 
