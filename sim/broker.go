@@ -129,6 +129,7 @@ func (b *broker) boot(now int64) {
 		return
 	}
 	b.watch.Begin(b.number)
+	b.checkPromises(now)
 	b.checkInvariants(now)
 	b.executeEffects(now)
 }
@@ -196,6 +197,7 @@ func (b *broker) processBatch(now int64) {
 	batch := b.batch
 	b.batch = nil
 	if b.stepCore(now, batch) {
+		b.checkPromises(now)
 		b.checkInvariants(now)
 		b.executeEffects(now)
 	}

@@ -157,7 +157,10 @@ func (w *world) note(e history.Event) {
 
 // observed passes each history event of any process to the run's state machine as soon as
 // it is written.
-func (w *world) observed(now int64, e history.Event) { w.runMachine.Observe(now, e) }
+func (w *world) observed(now int64, e history.Event) {
+	w.runMachine.Observe(now, e)
+	w.checkShares(now, &e)
+}
 
 // handleHostEvent handles a scheduled harness event.
 func (w *world) handleHostEvent(now int64, kind uint8, a, b uint64) {

@@ -63,10 +63,12 @@ type world struct {
 	epilogue    *epilogue // nil until the epilogue begins
 
 	host
-	watch   *watch
-	points  [step.PointCount]int64 // number of times each named point in the broker's code was reached
-	failed  error                  // first harness error
-	stopped bool                   // the run reached Options.Until
+	watch    *watch
+	promises promises
+	shares   shares
+	points   [step.PointCount]int64 // number of times each named point in the broker's code was reached
+	failed   error                  // first harness error
+	stopped  bool                   // the run reached Options.Until
 }
 
 func simulate(o Options, source *raftRandom) (Result, error) {

@@ -209,6 +209,30 @@
     file. They reset after a restart or failover, so no client gives up on a message that
     crashes its consumer.
 
+- name: second-requeue-keeps-first-due-time
+  class: delivery
+  does: >-
+    Every node keeps the due time of a message's first requeue and ignores later ones. After a
+    restart or failover, a message that was requeued twice is delivered early.
+
+- name: second-attempt-not-replicated
+  class: delivery
+  does: >-
+    The leader replicates attempt counts only from 3 on. After a restart or failover, a message
+    that was delivered twice is delivered as attempt 2 again.
+
+- name: requeue-delay-doubled-at-failover
+  class: delivery
+  does: >-
+    A new leader adds the remaining delay of a requeued message to its due time. After a restart
+    or failover, requeued messages are late.
+
+- name: first-consumer-takes-all
+  class: delivery
+  does: >-
+    A consumer keeps its turn after a delivery. While it has credit, the other consumers of the
+    channel get nothing.
+
 - name: requeue-delay-forgotten-at-restart
   class: delivery
   does: >-

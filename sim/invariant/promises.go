@@ -1,0 +1,11 @@
+package invariant
+
+// Names of the invariants that the reference model of durable promises checks; see package
+// sim/internal/promise.
+const (
+	DueTime     = "due-time"
+	Attempts    = "attempts"
+	StaysDone   = "stays-done"
+	StaysPaused = "stays-paused"
+	FairShare   = "fair-share"
+)
