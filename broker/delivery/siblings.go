@@ -169,6 +169,9 @@ func (c *Delivery) setAside(ch *Channel, cn *Consumer) {
 	ch.turns.remove(cn)
 	ch.sate(cn)
 	if f := cn.siblings; f != nil && f.nodes > 1 && !cn.aside {
+		if cn == f.holder {
+			f.recall() // the holder yields, so the siblings that waited for it must get their turn
+		}
 		cn.aside, f.aside = true, append(f.aside, cn)
 		f.watch()
 	}
