@@ -162,7 +162,15 @@ func (r *salvageRun) recover() salvageReport {
 	r.progress = r.shown.counting("recovering", "messages")
 	missing, failed := int64(0), 0
 	var failure error
-	for _, t := range topics {
+	topics, firstLate := r.inRecoveryOrder(topics)
+	var lacking int64
+	var why error
+	setPolicies := func(of []salvagedTopic) {
+		if n, err := r.recoverPolicies(of); n > 0 {
+			lacking, why = lacking+n, err
+		}
+	}
+	for i, t := range topics {
 		topic := salvagedTopic{Name: t.Name, Partitions: t.Partitions, Channels: append([]string{}, t.Channels...), Messages: len(t.Messages) + int(t.Missing)}
 		err := failure
 		if refused := (*refusal)(nil); failure == nil || errors.As(failure, &refused) { // a refusal may concern only one topic
@@ -178,13 +186,16 @@ func (r *salvageRun) recover() salvageReport {
 		}
 		r.line("topic %s, channels %v: %d of %d messages %s", t.Name, t.Channels, topic.Recovered, topic.Messages, outcome)
 		report.Topics, missing = append(report.Topics, topic), missing+t.Missing
+		if i+1 == firstLate {
+			setPolicies(report.Topics)
+		}
 	}
+	setPolicies(report.Topics[firstLate:])
 	leftBehind := func(is bool, format string, args ...any) {
 		if is {
 			report.LeftBehind = append(report.LeftBehind, fmt.Sprintf(format, args...))
 		}
 	}
-	lacking, why := r.recoverPolicies(report.Topics)
 	leftBehind(lacking > 0, "the policies of %s could not be set (%v)", page.Counted(lacking, "channel"), why)
 	lost := missing + int64(r.damaged)
 	leftBehind(failed > 0, "%s could not be recovered in full (%v)", page.Counted(int64(failed), "topic"), failure)
@@ -195,9 +206,32 @@ func (r *salvageRun) recover() salvageReport {
 	return report
 }
 
+// inRecoveryOrder moves the dead-letter topics that have one partition to the end, and returns
+// the index of the first one. They are left for the policies to create, which puts them in the
+// Raft group of their source, where a redrive looks for dead letters.
+func (r *salvageRun) inRecoveryOrder(topics []core.SalvagedTopic) (ordered []core.SalvagedTopic, firstLate int) {
+	receivesDead := map[string]bool{}
+	for _, p := range r.source.Policies {
+		var target struct {
+			Name string `json:"dead_letter_topic"`
+		}
+		if json.Unmarshal(p.JSON, &target) == nil {
+			receivesDead[target.Name] = true
+		}
+	}
+	var late []core.SalvagedTopic
+	for _, t := range topics {
+		if receivesDead[t.Name] && t.Partitions <= 1 {
+			late = append(late, t)
+		} else {
+			ordered = append(ordered, t)
+		}
+	}
+	return append(ordered, late...), len(ordered)
+}
+
 // recoverPolicies sets the policies of the channels that were recovered, and returns how many
-// could not be set and the last error. It runs after all topics exist, because a policy
-// would create its dead-letter topic.
+// could not be set and the last error.
 func (r *salvageRun) recoverPolicies(topics []salvagedTopic) (failed int64, last error) {
 	recovered := map[[2]string]bool{}
 	for _, t := range topics {
@@ -267,16 +301,25 @@ func (r *salvageRun) recoverTopic(t core.SalvagedTopic) (recovered int, err erro
 }
 
 // publish publishes a batch of messages. It prefers the parameter "defer", which every release
-// knows, and uses "delay" for a delay that exceeds the broker's --max-req-timeout.
+// knows, and uses "delay" for a delay that exceeds the broker's --max-req-timeout. A dead letter
+// that has more headers than a publish may have loses those that describe its origin.
 func (r *salvageRun) publish(query url.Values, batch []byte) error {
 	err := r.post("/mpub", query, batch)
-	if err == nil || !strings.Contains(err.Error(), "INVALID_DEFER") {
+	if err == nil {
+		return nil
+	}
+	retry := maps.Clone(query)
+	retry["header"] = slices.DeleteFunc(slices.Clone(query["header"]), func(h string) bool { return strings.HasPrefix(h, "dead-letter-") })
+	switch {
+	case strings.Contains(err.Error(), "INVALID_DEFER") && query.Has("defer"):
+		retry["header"], retry["delay"] = query["header"], []string{query.Get("defer") + "ms"}
+		retry.Del("defer")
+	case strings.Contains(err.Error(), "INVALID_HEADER") && len(retry["header"]) < len(query["header"]):
+		r.line("topic %s: a dead letter exceeds the limits on headers, so it is published without its dead-letter headers", query.Get("topic"))
+	default:
 		return err
 	}
-	long := maps.Clone(query)
-	long.Del("defer")
-	long.Set("delay", query.Get("defer")+"ms")
-	return r.post("/mpub", long, batch)
+	return r.publish(retry, batch)
 }
 
 // publishQuery returns the parameters of the POST /mpub that publishes a salvaged message

@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
+	"encoding/json"
 	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -193,4 +195,54 @@ func TestSalvageKeepsLongDelaysAndRetention(t *testing.T) {
 	wantCommand(t, exitPass, "1 of 1 messages were published", "broker", "salvage", old, "--to", to)
 	wantCommand(t, exitPass, `"later"`, "message", "peek", "orders", "billing", "--state", "deferred", "--http", to)
 	wantCommand(t, exitPass, "max_age=1h", "topic", "retention", "orders", "--http", to)
+}
+
+func TestSalvagedDeadLettersCanBeRedriven(t *testing.T) {
+	old := t.TempDir()
+	to, stop, err := serveIn(t, old)
+	if err != nil {
+		t.Fatal(err)
+	}
+	run := func(line string) string {
+		t.Helper()
+		return wantCommand(t, exitPass, "", append(strings.Fields(line), "--http", to)...)
+	}
+	run("topic create orders")
+	run("channel create orders billing")
+	run("channel policy orders billing --dead-letter-topic dead")
+	run("message publish dead poison --header dead-letter-topic:orders --header dead-letter-channel:billing")
+	stop()
+	if to, stop, err = serveIn(t, t.TempDir()); err != nil {
+		t.Fatal(err)
+	}
+	defer stop()
+	wantCommand(t, exitPass, "topic dead, channels []: 1 of 1 messages", "broker", "salvage", old, "--to", to)
+	resp, err := http.Get("http://" + to + "/stats?format=json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	var stats struct{ Topics []struct{ Group, Depth int } }
+	if err := json.NewDecoder(resp.Body).Decode(&stats); err != nil {
+		t.Fatal(err)
+	}
+	if list := stats.Topics; len(list) != 2 || list[0].Group != list[1].Group || list[0].Depth+list[1].Depth != 1 {
+		t.Errorf("a redrive needs the dead letter in the group of its source, but the topics are %+v", list)
+	}
+}
+
+func TestSalvageDropsTheHeadersThatADeadLetterHasTooMany(t *testing.T) {
+	to, stop, err := serveIn(t, t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer stop()
+	query := url.Values{"topic": {"dead"}, "header": {"dead-letter-topic:orders"}}
+	for i := range 64 {
+		query.Add("header", fmt.Sprintf("h%d:v", i))
+	}
+	r := salvageRun{to: to, ctx: t.Context(), out: io.Discard, shown: newDisplay(io.Discard)}
+	if err := r.publish(query, []byte("poison")); err != nil {
+		t.Error(err)
+	}
 }
