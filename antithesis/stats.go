@@ -34,6 +34,7 @@ type channelResponse struct {
 	Name          string `json:"channel_name"`
 	Depth         int64  `json:"depth"`
 	InFlight      int64  `json:"in_flight_count"`
+	Relayed       int64  `json:"relayed_count"`
 	Deferred      int64  `json:"deferred_count"`
 	MessageCount  int64  `json:"message_count"`
 	FinishedBelow int64  `json:"finished_below"`
@@ -41,6 +42,7 @@ type channelResponse struct {
 		ID           string `json:"client_id"`
 		Ready        int64  `json:"ready_count"`
 		InFlight     int64  `json:"in_flight_count"`
+		Relayed      int64  `json:"relayed_count"`
 		MessageCount int64  `json:"message_count"`
 		FinishCount  int64  `json:"finish_count"`
 		RequeueCount int64  `json:"requeue_count"`
@@ -74,12 +76,12 @@ func (g *commandEnv) stats(ctx context.Context, broker string) (*invariant.Snaps
 
 func (r channelResponse) convert() invariant.ChannelSnapshot {
 	ch := invariant.ChannelSnapshot{
-		Name: r.Name, Depth: r.Depth, InFlight: r.InFlight, Deferred: r.Deferred,
+		Name: r.Name, Depth: r.Depth, InFlight: r.InFlight, Relayed: r.Relayed, Deferred: r.Deferred,
 		MessageCount: r.MessageCount, FinishedBelow: r.FinishedBelow,
 	}
 	for _, c := range r.Clients {
 		ch.Clients = append(ch.Clients, invariant.ClientSnapshot{
-			ClientID: c.ID, Ready: c.Ready, InFlight: c.InFlight,
+			ClientID: c.ID, Ready: c.Ready, InFlight: c.InFlight, Relayed: c.Relayed,
 			MessageCount: c.MessageCount, FinishCount: c.FinishCount, RequeueCount: c.RequeueCount,
 		})
 	}

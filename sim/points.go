@@ -12,6 +12,9 @@ import (
 func (w *world) recordPoints(now int64, p *process, points []step.Point) {
 	for _, point := range points {
 		w.points[point]++
+		if point == step.PointLeadGained || point == step.PointDelivery { // a topic's first leader is elected before the topic exists
+			w.brokerOf(p).noteLeadership()
+		}
 		w.tenants.reactToPoint(now, point)
 		if w.waited[point] {
 			w.runMachine.Point(now, p.name, point.String())

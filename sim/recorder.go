@@ -17,6 +17,7 @@ type recorder struct {
 	next    history.Event // event passed to the sink; a field so that it is not allocated each time
 
 	acks, consumes int64
+	terms          map[uint32]uint64 // per Raft group, the latest term whose leader is in the history
 }
 
 // stream is the history of one process. It is stored in chunks to avoid copying as it

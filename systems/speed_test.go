@@ -57,15 +57,19 @@ type peer interface {
 type load struct {
 	name                     string
 	producers, window, takes int
+	atFollower               bool // the consumers connect to a node that does not lead the topic
 }
 
 var loads = []load{
-	{"end-to-end", 4, 256, 4}, // runs first, while the queue is still empty
-	{"1-waiting", 1, 1, 0},
-	{"16-waiting", 16, 1, 0},
-	{"64-waiting", 64, 1, 0},
-	{"pipelined", 4, 256, 0},
+	{"end-to-end", 4, 256, 4, false}, // runs first, while the queue is still empty
+	{"1-waiting", 1, 1, 0, false},
+	{"16-waiting", 16, 1, 0, false},
+	{"64-waiting", 64, 1, 0, false},
+	{"pipelined", 4, 256, 0, false},
 }
+
+// followerLoads need a cluster of their own, because the other loads leave a backlog.
+var followerLoads = []load{{"at-follower", 4, 256, 4, true}}
 
 const (
 	loadFor = 3 * time.Second
@@ -87,14 +91,20 @@ func beside(b *testing.B, nodes int, other side) {
 	}
 	sides := []side{{"pestle", nil, openPestle}, other}
 	found := map[string][]figures{}
+	series := [][]load{loads}
+	if nodes > 1 {
+		series = append(series, followerLoads)
+	}
 	for b.Loop() {
 		for _, s := range sides {
-			for name, f := range measure(b, s, nodes, program) {
-				found[s.kind+" "+name] = append(found[s.kind+" "+name], f)
+			for _, list := range series {
+				for name, f := range measure(b, s, nodes, program, list) {
+					found[s.kind+" "+name] = append(found[s.kind+" "+name], f)
+				}
 			}
 		}
 	}
-	for _, l := range loads {
+	for _, l := range slices.Concat(series...) {
 		var rate, cpu []float64
 		line := l.name
 		for _, s := range sides {
@@ -119,7 +129,7 @@ func median(all []figures, of func(figures) float64) float64 {
 }
 
 // measure starts a system and runs each load against its leader.
-func measure(b *testing.B, s side, nodes int, program string) map[string]figures {
+func measure(b *testing.B, s side, nodes int, program string, loads []load) map[string]figures {
 	system, err := catalog.Open(target.Target{Kind: s.kind, Nodes: nodes, Settings: s.settings}.Complete())
 	if err != nil {
 		b.Fatal(err)
@@ -167,7 +177,11 @@ func measure(b *testing.B, s side, nodes int, program string) map[string]figures
 	found := map[string]figures{}
 	for _, l := range loads {
 		before, began := cpuTime(b, pids), time.Now()
-		done := run(b, l, s, leader)
+		consumeAt := leader
+		if l.atFollower {
+			consumeAt = at.Nodes[slices.IndexFunc(at.Nodes, func(n systems.Node) bool { return n.TCP != leader })].TCP
+		}
+		done := run(b, l, s, leader, consumeAt)
 		rate := float64(done) / time.Since(began).Seconds()
 		found[l.name] = figures{rate, (cpuTime(b, pids) - before).Seconds() * 1e6 / float64(done)}
 	}
@@ -210,11 +224,11 @@ func pause(ctx context.Context, b *testing.B, why string) {
 
 // run applies a load to a broker and returns the number of messages acknowledged or, if the
 // load has consumers, finished.
-func run(b *testing.B, l load, s side, address string) int64 {
+func run(b *testing.B, l load, s side, publishAt, consumeAt string) int64 {
 	var sent, taken atomic.Int64
 	var wait sync.WaitGroup
 	over := time.Now().Add(loadFor)
-	open := func() peer {
+	open := func(address string) peer {
 		p, err := s.open(address)
 		if err != nil {
 			b.Fatal(err)
@@ -222,7 +236,7 @@ func run(b *testing.B, l load, s side, address string) int64 {
 		return p
 	}
 	for range l.producers {
-		p := open()
+		p := open(publishAt)
 		wait.Go(func() {
 			defer p.close()
 			for waiting := 0; time.Now().Before(over); {
@@ -242,7 +256,7 @@ func run(b *testing.B, l load, s side, address string) int64 {
 		})
 	}
 	for range l.takes {
-		p := open()
+		p := open(consumeAt)
 		stop := time.AfterFunc(time.Until(over), p.close) // unblocks a consumer that is waiting for messages
 		wait.Go(func() {
 			defer stop.Stop()

@@ -40,6 +40,7 @@ type ClientConfig struct {
 	InFlight       int      // maximum unanswered deliveries per broker
 	Consumed       []string // broker-assigned IDs or offsets of the messages received before the last restart, in order
 	Once           bool     // at-most-once: finish each message before processing it, if the target supports that
+	OneBroker      bool     // subscribe at one broker at a time, if the client supports that
 }
 
 // Broker is one node of the system under test.

@@ -6,7 +6,6 @@ import (
 	"pestle/broker/delivery"
 	"pestle/broker/internal/relay"
 	"pestle/broker/nsq"
-	"pestle/broker/state"
 	"pestle/broker/step"
 )
 
@@ -142,12 +141,12 @@ func (cn *Conn) notInFlight(code nsq.Code, verb string, id nsq.MessageID) {
 // Takes reports whether the connection can accept another message, given the number of
 // bytes that are already queued for it.
 func (cn *Conn) Takes(queued int64) bool {
-	return !cn.dead && !cn.core.Finishing && cn.session.State() == nsq.StateSubscribed && !cn.session.Done() && queued+cn.Unsent < int64(cmp.Or(cn.core.Config.Thresholds.OutputWindow, outputWindow))
+	return cn.Open() && queued+cn.Unsent < int64(cmp.Or(cn.core.Config.Thresholds.OutputWindow, outputWindow))
 }
 
 // Message adds a message to the connection's output.
 func (cn *Conn) Message(log int64, attempts uint16, id nsq.MessageID, stored []byte, sum uint32) {
-	cn.session.Message(log, attempts, id, state.BodyOf(stored, sum))
+	cn.session.Message(log, attempts, id, cn.payload(stored, sum))
 	cn.core.touch(cn)
 }
 
@@ -319,7 +318,7 @@ func (cn *Conn) Stats() step.ClientStats {
 	s := step.ClientStats{
 		ClientID: id.ClientID, Hostname: id.Hostname, UserAgent: id.UserAgent, RemoteAddress: cn.remote,
 		State: int(cn.session.State()),
-		Ready: cn.sub.Ready(), InFlight: cn.InFlight + cn.sub.Relayed(),
+		Ready: cn.sub.Ready(), InFlight: cn.held(), Relayed: cn.sub.Relayed(),
 		MessageCount: cn.Delivered, FinishCount: cn.Finished, RequeueCount: cn.Requeued,
 		ConnectedWall: cn.connected, Conn: cn.id,
 	}

@@ -12,7 +12,7 @@ func (c *Clients) BeginGrace() (holders int) {
 	c.Work.Add(len(c.Conns))
 	for _, id := range slices.Sorted(maps.Keys(c.Conns)) {
 		cn := c.Conns[id]
-		if c.delivery.TakeBackUnsent(&cn.Consumer, 0); cn.InFlight > 0 {
+		if c.relay.StartClose(&cn.sub); cn.held() > 0 {
 			c.holders = append(c.holders, cn)
 		}
 	}
@@ -21,7 +21,7 @@ func (c *Clients) BeginGrace() (holders int) {
 
 // Holding reports whether a consumer still holds a message that it had at BeginGrace.
 func (c *Clients) Holding() bool {
-	for len(c.holders) > 0 && (c.holders[0].dead || c.holders[0].InFlight == 0) {
+	for len(c.holders) > 0 && (c.holders[0].dead || c.holders[0].held() == 0) {
 		c.holders = c.holders[1:]
 	}
 	return len(c.holders) > 0

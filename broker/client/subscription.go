@@ -35,8 +35,11 @@ func nameOf(id *nsq.Identity) uint64 {
 
 // Open reports whether the client is subscribed and still wants messages.
 func (cn *Conn) Open() bool {
-	return !cn.dead && cn.session.State() == nsq.StateSubscribed && !cn.session.Done()
+	return !cn.dead && !cn.core.Finishing && cn.session.State() == nsq.StateSubscribed && !cn.session.Done()
 }
+
+// held returns the number of messages in flight to the client.
+func (cn *Conn) held() int64 { return cn.InFlight + cn.sub.Relayed() }
 
 // FinishFailed sends the error for a FIN that the partition's leader has refused.
 func (cn *Conn) FinishFailed(id nsq.MessageID) {

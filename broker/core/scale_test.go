@@ -511,6 +511,8 @@ func TestScale(t *testing.T) {
 		{"ephemeral channels", 100, scaleChannels(nsq.EphemeralSuffix)},
 		{"channels with a deferred message", 100, scaleHeldChannels},
 		{"connections", 200, scaleConnections},
+		{"connections at a follower", 100, scaleRelayed(1)},
+		{"connections at a follower to four partitions", 20, scaleRelayed(4)},
 		{"in flight", 2000, scaleInFlight},
 		{"deferred", 5000, scaleDelayed(deferAll)},
 		{"requeued", 5000, scaleDelayed(requeueAll)},

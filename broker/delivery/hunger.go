@@ -57,7 +57,7 @@ func (ch *Channel) sate(cn *Consumer) {
 // credit if messages still wait, and otherwise withdraws its requests.
 func (c *Delivery) askForCredit(ch *Channel) {
 	h := &ch.hunger
-	if h.unasked.Len()+h.asked.Len() == 0 || ch.locating || ch.resume.IsSet() {
+	if h.unasked.Len()+h.asked.Len() == 0 || ch.awake || ch.locating || ch.resume.IsSet() {
 		return
 	}
 	waiting := c.Stopping == step.Serving && ch.leads && !ch.State.Paused && !ch.isHeldUp() && ch.isParked() &&

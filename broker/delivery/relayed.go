@@ -62,6 +62,7 @@ func (ch *Channel) addClients(s *step.ChannelStats) {
 	ch.core.Work.Add(1 + len(ch.consumers))
 	for _, cn := range ch.consumers {
 		if cn.Relay != nil {
+			s.Relayed += cn.InFlight
 			continue
 		}
 		if s.Clients == nil {

@@ -68,7 +68,8 @@ type channelJSON struct {
 
 	policyJSON
 
-	Owner *ownerJSON `json:"owner,omitempty"` // only on an ordered channel of a topic with one partition
+	Relayed int64      `json:"relayed_count"`   // part of in_flight_count that went through the relay
+	Owner   *ownerJSON `json:"owner,omitempty"` // only on an ordered channel of a topic with one partition
 }
 
 type latencyJSON struct {
@@ -101,7 +102,8 @@ type clientJSON struct {
 	TLSNegotiatedProtocol         string `json:"tls_negotiated_protocol"`
 	TLSNegotiatedProtocolIsMutual bool   `json:"tls_negotiated_protocol_is_mutual"`
 
-	Connection step.ConnID `json:"connection"` // not an NSQ key
+	Relayed    int64       `json:"relayed_count"` // part of in_flight_count that came through the relay
+	Connection step.ConnID `json:"connection"`    // not an NSQ key
 }
 
 type memoryJSON struct {
@@ -171,7 +173,7 @@ func describeTopic(t step.TopicStats, clients bool) topicJSON {
 			Expired: c.Expired, Removed: c.Removed, OldestAge: c.OldestAge / step.Millisecond,
 			Name: c.Name, Depth: c.Depth, InFlight: c.InFlight, Deferred: c.Deferred,
 			MessageCount: c.MessageCount, RequeueCount: c.RequeueCount, TimeoutCount: c.TimeoutCount,
-			Paused: c.Paused, ClientCount: len(c.Clients), FinishedBelow: c.FinishedBelow, Owner: describeOwner(c.Owner),
+			Paused: c.Paused, ClientCount: len(c.Clients), FinishedBelow: c.FinishedBelow, Owner: describeOwner(c.Owner), Relayed: c.Relayed,
 		}
 		channel.policyJSON = describePolicy(c.PolicyStats)
 		if clients {
@@ -189,7 +191,7 @@ func describeClients(clients []step.ClientStats) []clientJSON {
 			ClientID: c.ClientID, Hostname: c.Hostname, Version: "V2", RemoteAddress: c.RemoteAddress,
 			State: c.State, ReadyCount: c.Ready, InFlightCount: c.InFlight,
 			MessageCount: c.MessageCount, FinishCount: c.FinishCount, RequeueCount: c.RequeueCount,
-			ConnectTime: c.ConnectedWall / int64(time.Second), UserAgent: c.UserAgent, Connection: c.Conn,
+			ConnectTime: c.ConnectedWall / int64(time.Second), UserAgent: c.UserAgent, Connection: c.Conn, Relayed: c.Relayed,
 		})
 	}
 	return out

@@ -375,6 +375,7 @@ type ChannelStats struct {
 	TimeoutCount  int64
 	FinishedBelow int64 // Ack floor: every offset below this one is finished.
 	Clients       []ClientStats
+	Relayed       int64 // The part of InFlight that was sent through the relay.
 	PolicyStats
 	HistoryStats
 	Owner *Owner // Set only for one partition of an ordered channel.
@@ -388,4 +389,5 @@ type ClientStats struct {
 	MessageCount, FinishCount, RequeueCount      int64
 	Conn                                         ConnID // Identifies the connection on its node.
 	ConnectedWall                                int64
+	Relayed                                      int64 // The part of InFlight that came through the relay.
 }

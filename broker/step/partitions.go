@@ -43,6 +43,7 @@ func (s *ChannelStats) Add(part *ChannelStats) {
 	s.Depth += part.Depth
 	s.InFlight += part.InFlight
 	s.Abandoned += part.Abandoned
+	s.Relayed += part.Relayed
 	s.Deferred += part.Deferred
 	s.MessageCount += part.MessageCount
 	s.RequeueCount += part.RequeueCount

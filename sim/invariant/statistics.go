@@ -115,21 +115,18 @@ func onlyCommittedCompacted(g *step.GroupStats) string {
 }
 
 // inFlightWithinCredit checks that no client has more messages in flight than its RDY count
-// allows. Only the topic's leader knows which messages are in flight, so other brokers are
-// skipped.
+// allows. At the topic's leader, the messages that did not pass through the relay must also
+// add up to the channel's count.
 func inFlightWithinCredit(t *step.TopicStats, ch *step.ChannelStats, credit Credit) string {
-	if !t.Leads {
-		return ""
-	}
 	sum := int64(0)
 	for i := range ch.Clients {
 		c := &ch.Clients[i]
-		sum += c.InFlight
+		sum += c.InFlight - c.Relayed
 		if limit := credit(c.ClientID); c.InFlight > limit {
 			return fmt.Sprintf("client %s has %d in flight, but its highest RDY is %d", c.ClientID, c.InFlight, limit)
 		}
 	}
-	if sum+ch.Abandoned != ch.InFlight {
+	if t.Leads && sum+ch.Abandoned != ch.InFlight-ch.Relayed {
 		return fmt.Sprintf("the clients' in-flight counts add up to %d, which differs from the channel's count", sum)
 	}
 	return ""

@@ -62,9 +62,7 @@ func (r *Relay) group(id uint32) *group {
 }
 
 // enabled reports whether all nodes understand the relay's items.
-func (r *Relay) enabled() bool { return switchedOn && r.Meta.Level >= state.Level2 }
-
-const switchedOn = false
+func (r *Relay) enabled() bool { return r.Meta.Level >= state.Level2 }
 
 // window returns the most bytes that a stream may have unacknowledged.
 func (r *Relay) window() int {
@@ -237,10 +235,10 @@ func (r *Relay) Refusal() string {
 }
 
 // Reported reports whether every reachable leader has all that this node's consumers have
-// answered. A graceful stop waits for that.
+// answered. A graceful stop waits for that, also through a short election.
 func (r *Relay) Reported() bool {
-	return !r.enabled() || r.Quarantine != "" || !slices.ContainsFunc(r.groups, func(g *group) bool {
+	return !r.enabled() || !r.peers.Exist() || r.Quarantine != "" || !slices.ContainsFunc(r.groups, func(g *group) bool {
 		lead := r.consensus.Replica(g.id).Lead
-		return lead != r.Config.Node && r.peers.Active(lead) && (g.lead == 0 || len(g.stream.out) > 0) && g.stuck < reportTicks
+		return lead != r.Config.Node && (lead == 0 || r.peers.Active(lead)) && (g.lead == 0 || len(g.stream.out) > 0) && g.stuck < reportTicks
 	})
 }

@@ -226,7 +226,7 @@ func (r *Relay) SetReady(s *Subscription, n int64) {
 	}
 }
 
-// StartClose handles CLS, after which the client gets no more messages.
+// StartClose must be called when the client is to get no more messages, as after CLS.
 func (r *Relay) StartClose(s *Subscription) {
 	if s.own != nil {
 		r.delivery.TakeBackUnsent(s.own, 0)

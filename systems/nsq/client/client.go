@@ -15,7 +15,8 @@
 //		// FxDial, FxWrite, FxClose …; FxReport carries an event for the workload
 //	}
 //
-// A consumer subscribes at every broker, and the broker that leads the partition delivers.
+// A consumer subscribes at every broker. With ClientConfig.OneBroker it subscribes at only
+// one, and moves to the next when that connection fails.
 // A producer publishes over one connection at a time. If that connection fails or a send
 // times out, the producer moves to the next broker. After a timeout it keeps the old
 // connection open for late responses.
@@ -85,6 +86,7 @@ type Client struct {
 	token uint64  // sequence number given to the latest delivery
 
 	current *link   // link that a producer currently publishes over; nil for a consumer
+	only    *link   // the one link that a consumer subscribes over; nil if it uses all
 	sends   []*send // sends that await the broker's response, oldest first
 
 	stopping bool
@@ -106,6 +108,8 @@ func New(cfg workload.ClientConfig) *Client {
 	}
 	if cfg.Channel == "" {
 		c.current = c.links[0]
+	} else if cfg.OneBroker {
+		c.only = c.links[0]
 	}
 	return c
 }

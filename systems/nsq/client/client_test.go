@@ -443,3 +443,18 @@ func TestOutcome(t *testing.T) {
 		}
 	}
 }
+
+func TestConsumerAtOneBrokerMovesOnWhenItFails(t *testing.T) {
+	cfg := consumer(3)
+	cfg.OneBroker = true
+	transcript(t, cfg, `
+0 start
+  dial 1
+1 down 1 refused
+  close 1
+  dial 2
+2 up 2
+  write 2 IDENTIFY
+100 timer
+`)
+}

@@ -71,6 +71,9 @@ func (l *link) lose(now int64, reason string, fx *Effects) {
 	if l.current != nil {
 		l.abandon(now, l, fx)
 	}
+	if l.only == l {
+		l.only = l.links[(l.number+1)%len(l.links)]
+	}
 }
 
 // close closes the connection deliberately, without counting a failure.
@@ -80,7 +83,7 @@ func (l *link) close(now int64, reason string, fx *Effects) {
 }
 
 // wanted reports whether the client needs a connection to this broker.
-func (l *link) wanted() bool { return l.current == nil || l.current == l }
+func (l *link) wanted() bool { return l.current == l || l.current == nil && (l.only == nil || l.only == l) }
 
 // expire handles the link's deadline, if it has passed: it ends a backoff, resumes reading,
 // or drops the connection.

@@ -1,0 +1,68 @@
+package relay
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// Miscounted checks every subscription's account of its credit against a recount. It
+// describes the first mismatch, or returns "" if there is none.
+func (r *Relay) Miscounted() string {
+	taps := 0
+	for _, id := range slices.Sorted(maps.Keys(r.audiences)) {
+		for e := r.audiences[id].Front(); e != nil; e = e.Next() {
+			s := e.Value.(*Subscription)
+			if wrong := s.miscounted(); wrong != "" {
+				return fmt.Sprintf("the subscription of connection %d: %s", s.own.Conn, wrong)
+			}
+			taps += len(s.taps)
+		}
+	}
+	for _, g := range r.groups {
+		taps -= len(g.taps)
+	}
+	if taps != 0 {
+		return fmt.Sprintf("the subscriptions have %d more partitions than the groups know of", taps)
+	}
+	return ""
+}
+
+func (s *Subscription) miscounted() string {
+	lent, spare, held, hungry := int64(0), int64(0), 0, 0
+	for _, t := range s.taps {
+		if lent, held = lent+t.lent, held+t.held.Len(); t.hungry {
+			hungry++
+		} else {
+			spare += t.lent
+		}
+	}
+	switch {
+	case lent != s.lent || spare != s.spare || hungry != len(s.hungry):
+		return fmt.Sprintf("%d credits are lent and %d are spare, but the counters say %d and %d", lent, spare, s.lent, s.spare)
+	case held != len(s.leases):
+		return fmt.Sprintf("its partitions have %d messages in flight, but it has %d leases", held, len(s.leases))
+	case lent > 0 && lent+s.Relayed()+s.own.InFlight > s.ready:
+		return fmt.Sprintf("%d credits are lent and %d messages in flight, but the RDY count is %d", lent, held, s.ready)
+	}
+	return ""
+}
+
+// Leftover describes something that is still held for a consumer, or returns "". It must
+// return "" soon after the cluster has no clients and no topics.
+func (r *Relay) Leftover() string {
+	if len(r.audiences) > 0 {
+		return fmt.Sprintf("subscriptions to %d channels", len(r.audiences))
+	}
+	for _, g := range r.groups {
+		if len(g.taps)+len(g.finished) > 0 {
+			return fmt.Sprintf("%d subscriptions and the finishes of %d channels in group %d", len(g.taps), len(g.finished), g.id)
+		}
+		for _, x := range g.guests {
+			if len(x.proxies) > 0 {
+				return fmt.Sprintf("%d consumers of node %d in group %d", len(x.proxies), x.node, g.id)
+			}
+		}
+	}
+	return ""
+}
