@@ -78,7 +78,7 @@ func (c *Checker) properties() []propertyRow {
 		}
 		return *cached
 	}
-	return []propertyRow{
+	return append([]propertyRow{
 		{&c.corruption.run, c.corruption.result, Entry{
 			Slug: NoDataCorruption, Class: Safety,
 			Statement:  "a message is delivered with exactly the content that was sent",
@@ -229,5 +229,5 @@ func (c *Checker) properties() []propertyRow {
 			Needs:      "the run must be simulated, or use real processes with background clients (neighbours)",
 			Exemptions: "no fault justifies a violation, unless the invariant itself makes an exception",
 		}},
-	}
+	}, c.side.properties()...)
 }

@@ -82,7 +82,7 @@ type Cause struct {
 // description, not its code. To add a cause, append it to those of its property with the
 // fingerprint HashCause(property, code).
 func Causes() []Cause {
-	return []Cause{
+	return append([]Cause{
 		{NoDataCorruption, causeBodyDamaged, "40139a84", nil, "message body does not match its own checksum"},
 		{NoDataCorruption, causeChecksumMismatch, "8a989978", nil, "checksum or size differs from what was sent"},
 		{NoPhantomMessages, causeUnknownDamagedBody, "6efd34f6", nil, "damaged message body that matches no sent message"},
@@ -172,7 +172,7 @@ func Causes() []Cause {
 		{Invariants, "vote-kept", "13c23e02", nil, "vote-kept"},
 		{Invariants, "vote-with-data", "8e2fd34c", nil, "vote-with-data"},
 		{Invariants, "wrong-start", "d5ce8bbe", nil, "wrong-start"},
-	}
+	}, sideCauses()...)
 }
 
 // HashCause returns the first 8 hex digits of the SHA-256 of a property's slug,

@@ -74,6 +74,7 @@ type Checker struct {
 	storage     boundedStorage
 	recoveries  comesBack
 	invariants  invariants
+	side        sideTopics
 	claims      claims
 }
 
@@ -83,6 +84,7 @@ func New(cfg Config) *Checker {
 	c.run = newRun(&c.cfg)
 	c.early.byID = make(map[string][]int)
 	c.phantoms.early = &c.early
+	c.side.replay.unrest = &c.side.unrest
 	c.loss = noDataLoss{drain: &c.drain, recoveries: &c.recoveries, ordering: &c.ordering, during: make([]int64, len(c.faults.kinds))}
 	c.producing.each = make([]windowSends, len(c.producers))
 	c.consuming.each = make([]windowStream, len(c.streams))
@@ -174,8 +176,14 @@ func (c *Checker) checkEvent(e *history.Event) error {
 	case history.Phase:
 		return c.phase(e)
 	case history.Fault:
+		if !c.isClient(e.Target) && !c.isClient(e.Peer) || e.Edge == history.EdgeEnded {
+			c.side.unrest.fault(e)
+		}
 		return c.fault(e)
 	case history.Note:
+		if isSideNote(e.What) {
+			return c.side.note(e)
+		}
 		return c.note(e)
 	}
 	return fmt.Errorf("unknown event type")

@@ -202,7 +202,7 @@ func wanted(p Property, slug string) Status {
 	switch {
 	case p.Slug == slug:
 		return Fail
-	case slices.Contains(ofLogs, p.Slug), p.Slug == Administration && p.Exposure["pauses"]+p.Exposure["channels emptied or deleted"] == 0:
+	case slices.Contains(ofLogs, p.Slug), slices.Contains(ofSideTopics, p.Slug), p.Slug == Administration && p.Exposure["pauses"]+p.Exposure["channels emptied or deleted"] == 0:
 		return NotApplicable
 	}
 	return Pass
@@ -298,10 +298,10 @@ func readHistory(t *testing.T, path string) []history.Event {
 func TestEmptyHistoryProvesNothing(t *testing.T) {
 	v := verdictOf(t, testConfig(), nil)
 	for _, p := range v.Properties {
-		if p.Status != Inconclusive || p.Reason == "" || len(p.Exposure) == 0 {
+		if p.Status != Inconclusive || p.Reason == "" || len(p.Counters) == 0 {
 			t.Errorf("%s: %s (%s), exposure %v; want inconclusive with reason and exposure", p.Slug, p.Status, p.Reason, p.Exposure)
 		}
-		for name, n := range p.Exposure {
+		for name, n := range p.Counters {
 			if n != 0 {
 				t.Errorf("%s: %s is %d", p.Slug, name, n)
 			}

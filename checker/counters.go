@@ -29,7 +29,7 @@ func (c Counter) InBytes() bool { return strings.HasSuffix(c.Code, "-bytes") }
 // Counters returns every coverage counter, in the order of the catalog. Within a property,
 // the most informative counter comes first.
 func Counters() []Counter {
-	return []Counter{
+	return append([]Counter{
 		{NoDataCorruption, "messages-checked", "messages checked", "messages checked", "message checked"},
 		{NoDataCorruption, "messages-without-checksum", "messages without a checksum", "messages without a checksum", "message without a checksum"},
 		{NoDataCorruption, "smallest-messages", "messages of the least sizes", "near the minimum size", "near the minimum size"},
@@ -92,7 +92,7 @@ func Counters() []Counter {
 		{Invariants, "brokers-measured", "brokers measured from outside", "brokers checked for leaked descriptors and disk space", "broker checked for leaked descriptors and disk space"},
 		{Invariants, "clusters-watched", "clusters watched from inside", "clusters checked internally", "cluster checked internally"},
 		{Invariants, "neighbour-checks", "looks at what its neighbours were promised", "checks by background clients", "check by background clients"},
-	}
+	}, sideCounters()...)
 }
 
 // Count is the value of one counter in one run.

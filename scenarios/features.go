@@ -215,7 +215,7 @@ func features() []feature {
 			c.Reconnect = r.Between(200, 1500) * millisecond
 		})},
 		burstsFeature(),
-	}, simulationFeatures()...)
+	}, append(simulationFeatures(), sideTopicFeatures()...)...)
 }
 
 // The maximum numbers of simulated background users and of Raft groups for topics in a

@@ -259,6 +259,7 @@ func (p Plan) workloadNeeds() (needs []planNeed) {
 	need("simulation", p.Simulation.isSet(), target.Tuning)
 	need("target.disk", p.Target.Disk != "", target.Tuning)
 	need("target.level", p.Target.Level != 0, target.FeatureLevels)
+	need("workload.side_topics", len(w.SideTopics) > 0, target.Tuning)
 	need("workload.tenants", w.Tenants > 0, target.Tuning)
 	need("workload.bursts", w.Bursts > 0, target.Tuning)
 	need("workload.neighbours", w.Neighbours != target.Neighbours{}, target.OtherUsers)

@@ -172,6 +172,7 @@ func (w Workload) validate(bounds form.Table) error {
 	}
 	err := firstError(
 		inBounds(bounds, "workload", w),
+		checkSideTopics(w.SideTopics),
 		inRange("tenants", int64(w.Tenants), 0, maxTenants),
 		inRange("bursts", w.Bursts, 0, maxBursts),
 		inRange("backlog of the neighbours", w.Neighbours.Backlog, 0, maxBacklog),

@@ -38,6 +38,7 @@ func (w *world) replied(now int64, id step.RequestID, reply *step.Reply) {
 // handleReply handles the arrival of the reply to r.
 func (w *world) handleReply(now int64, r *request) {
 	r.reply = r.sentReply
+	w.tenants.side.answered(r)
 	if r.reply.Stats != nil {
 		if w.statistics != nil {
 			w.statistics(now, r.broker.name, r.reply.Stats)

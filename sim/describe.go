@@ -49,11 +49,12 @@ func describeEvent(ev *step.Event) string {
 }
 
 func requestName(k step.RequestKind) string {
-	return [...]string{
+	return map[step.RequestKind]string{
 		step.ReqPublish: "publish", step.ReqCreateTopic: "create", step.ReqCreateChannel: "create", step.ReqDelete: "delete",
 		step.ReqEmpty: "empty", step.ReqPause: "pause", step.ReqResume: "unpause", step.ReqStats: "stats", step.ReqRead: "read",
 		step.ReqTransfer: "transfer", step.ReqDrain: "drain", step.ReqReplace: "replace",
-		step.ReqAdd: "add", step.ReqRemove: "remove",
+		step.ReqAdd: "add", step.ReqRemove: "remove", step.ReqUpgrade: "upgrade", step.ReqSet: "set", step.ReqSeek: "seek",
+		step.ReqCancel: "cancel", step.ReqDeleteMessage: "delete message",
 	}[k]
 }
 

@@ -128,7 +128,11 @@ func (w *world) execute(now int64, e *run.Effect) {
 	case run.Operate:
 		w.operate(now, e.Deed, e.Channels)
 	case run.Look:
-		w.notifyMachine(run.Event{Kind: run.Surveyed, Survey: w.pollStatus()})
+		survey := w.pollStatus()
+		if w.tenants.side.holdsDrain() {
+			survey.Left = nil // unknown, so that the drain phase goes on
+		}
+		w.notifyMachine(run.Event{Kind: run.Surveyed, Survey: survey})
 	case run.Replace:
 		w.replace(now, w.brokerOf(w.process(e.Peer)), w.brokerOf(p))
 	case run.Reconfigure:
@@ -233,6 +237,9 @@ func (b *broker) lags() bool {
 // recordMemory writes each broker's memory use to the history, provided that no messages
 // are queued or in flight.
 func (w *world) recordMemory() {
+	if w.tenants.side != nil {
+		return // side topics are never idle
+	}
 	if w.footprint == nil || w.watch.bursts.occupyBrokers() {
 		return
 	}
@@ -253,6 +260,9 @@ func (w *world) recordMemory() {
 // recordStorage writes the total size of each broker's files to the history. Old files are
 // only cleaned up while new ones are written, so an idle period would not change the sizes.
 func (w *world) recordStorage() {
+	if w.tenants.side != nil {
+		return // the checker does not know how much the side topics store
+	}
 	for _, b := range w.brokers {
 		size := int64(0)
 		for _, file := range b.disk.Files() {

@@ -9,6 +9,7 @@ import (
 	"pestle/broker/step"
 	"pestle/faults"
 	"pestle/history"
+	"pestle/sim/internal/sidetopic"
 	"pestle/sim/invariant"
 	"pestle/sim/tenant"
 )
@@ -265,6 +266,9 @@ func (w *world) maxReady(client string) int64 {
 	}
 	if client == burstClient {
 		return burstReady
+	}
+	if sidetopic.Owns(client) {
+		return sidetopic.MostReady
 	}
 	return tenant.MostReady
 }

@@ -98,6 +98,11 @@ func (s *search) simplifyWorkload(ctx context.Context) {
 			}
 		})
 	}
+	for _, kind := range slices.Clone(s.best.plan.Workload.SideTopics) {
+		s.edit(ctx, func(p *scenarios.Plan) {
+			p.Workload.SideTopics = slices.DeleteFunc(slices.Clone(p.Workload.SideTopics), func(k string) bool { return k == kind })
+		})
+	}
 	for _, n := range []int{0, 1} {
 		if s.best.plan.Workload.Tenants > n {
 			s.edit(ctx, func(p *scenarios.Plan) { p.Workload.Tenants = n })

@@ -107,8 +107,9 @@ var featureProbes = map[string]probe{
 	"work": always, "touches": always, "late-answers": always, "again": always, "credit": always, "breaks": always,
 	"hang-ups": always, "slow-readers": always, "absent-consumers": always, "backlog": always, "slow-reconnects": always,
 
-	"no-heartbeats": mutes,
-	"near-limits":   takesKnobs, "tenants": takesKnobs, "small-files": takesKnobs, "uneven-nodes": takesKnobs, "slow-disks": takesKnobs,
+	"no-heartbeats":   mutes,
+	"poison-messages": takesKnobs, "mass-requeue": takesKnobs, "redrive": takesKnobs, "rebalance": takesKnobs, "replay": takesKnobs, "expiry": takesKnobs, "side-topics": takesKnobs,
+	"near-limits": takesKnobs, "tenants": takesKnobs, "small-files": takesKnobs, "uneven-nodes": takesKnobs, "slow-disks": takesKnobs,
 	"tiny-thresholds": takesKnobs, "old-cluster": takesKnobs, "limits": takesKnobs, "long-waits": takesKnobs, "wrong-starts": takesKnobs, "bursts": takesKnobs,
 	"neighbours": implements[systems.Shared], "stalled-uploads": implements[systems.Shared], "unread-backlog": implements[systems.Shared],
 	"operators":   implements[systems.Operated],

@@ -233,6 +233,47 @@
     A consumer keeps its turn after a delivery. While it has credit, the other consumers of the
     channel get nothing.
 
+- name: backoff-grows-one-failure-late
+  class: delivery
+  does: >-
+    The wait after a message's second failure is the same as after its first, so retries come
+    earlier than the policy says.
+
+- name: retry-is-overtaken-on-ordered-channel
+  class: delivery
+  does: >-
+    An ordered channel goes on while a requeued message waits, so later messages with the same key
+    overtake it.
+
+- name: new-channel-gets-retained-messages
+  class: delivery
+  does: >-
+    A new channel of a topic with retention starts at the oldest retained message, and delivers
+    messages that were published before it existed.
+
+- name: retention-ends-at-half-its-age
+  class: durability
+  does: >-
+    Finished messages are discarded after half of the retention period, and are missing from a
+    replay.
+
+- name: cancelled-message-is-replayed
+  class: delivery
+  does: >-
+    A cancelled or deleted message stays in a topic's retained history, and a replay delivers it.
+
+- name: ordered-partition-changes-owner
+  class: delivery
+  does: >-
+    The consumers of an ordered channel take turns at a partition's messages, so the partition has
+    no lasting owner.
+
+- name: redriven-message-stays-dead
+  class: delivery
+  does: >-
+    A redrive copies a dead letter back to its channel, but leaves it in the dead-letter topic.
+    The message is then both finished and dead.
+
 - name: requeue-delay-forgotten-at-restart
   class: delivery
   does: >-
@@ -986,12 +1027,6 @@
   does: >-
     A new leader ignores the replicated failure counts. A message's backoff starts again, and it
     gets more attempts than the policy allows.
-
-- name: redrive-reaches-every-channel
-  class: delivery
-  does: >-
-    A redrive delivers a dead letter to all channels of its topic, including those that finished
-    the original.
 
 - name: catch-up-skips-first-of-page
   class: replication

@@ -50,6 +50,7 @@ var Pestle = Rings{
 	{Path: "pestle/sim/disk"},
 	{Path: "pestle/faults/disk/lot"},
 	{Path: "pestle/sim/internal/promise"},
+	{Path: "pestle/sim/internal/sidetopic"},
 	{Path: "pestle/sim/internal/simdir", Drivers: []string{"rules.go", "syscalls.go", "workers.go"}}, // these run broker/server/datadir in coroutines
 	{Path: "pestle/sim/invariant"},
 	{Path: "pestle/sim/network"},

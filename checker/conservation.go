@@ -1,0 +1,92 @@
+package checker
+
+import (
+	"slices"
+
+	"pestle/history"
+)
+
+// settleWithin is how long a side topic may take to work off its messages once publishing
+// and faults have stopped, in ns.
+const settleWithin = 10_000_000_000
+
+// conservation checks, for each channel of a side topic, that
+//
+//	acknowledged = finished + waiting + dead + expired
+//
+// with each message counted once. The target reports only how many messages wait or have
+// expired, so those two are compared by number.
+type conservation struct {
+	*run
+	findings
+	used                  bool
+	channels, messages    int64
+	deadLetters, redriven int64
+	expired               int64
+}
+
+// consumed checks that a delivery does not reveal a second copy of a message. Publishes are
+// idempotent, so only the redrive of an unfinished message may give it a new position.
+func (p *conservation) consumed(ch *sideChannel, d *sideDelivery, e *history.Event, u *unrest) {
+	if p.used = true; slices.Contains(d.positions, e.Pos) {
+		return
+	}
+	switch d.positions = append(d.positions, e.Pos); {
+	case len(d.positions) == 1:
+	case !ch.redriven:
+		p.add(newViolation(e, causeStoredTwice, "%s was delivered on %s from the positions %s and %s, although its publish was idempotent and the channel had no redrive", e.ID, ch, d.pos, e.Pos))
+	case d.finished && u.committed(d.finishedFrom, d.finishedAt) && e.T > d.finishedAt+commitWithin:
+		p.add(newViolation(e, causeStoredTwice, "%s was finished on %s at %s, but a redrive delivered another copy from position %s", e.ID, ch, p.at(d.finishedAt), e.Pos))
+	default:
+		p.redriven++
+	}
+}
+
+func (p *conservation) dead(ch *sideChannel, m *sideMessage, e *history.Event, u *unrest) {
+	d := ch.delivery(m)
+	switch {
+	case d.dead:
+		p.add(newViolation(e, causeCountedTwice, "the dead-letter topic holds %s from %s twice", e.ID, ch))
+	case d.finished && u.committed(d.finishedFrom, d.finishedAt):
+		p.add(newViolation(e, causeCountedTwice, "%s was finished on %s at %s, but is also a dead letter", e.ID, ch, p.at(d.finishedAt)))
+	}
+	d.dead = true
+	p.deadLetters++
+}
+
+// counted checks the final count of a channel. It returns the lost messages that only other
+// channels delivered, which are for multicastCompleteness to report.
+func (p *conservation) counted(ch *sideChannel, e *history.Event) (missed []*sideMessage) {
+	p.channels++
+	p.expired += int64(e.Held)
+	var open []*sideMessage
+	accounted := 0
+	for _, m := range ch.topic.messages {
+		if d := ch.deliveries[m]; ch.owes(m) && (d == nil || !d.finished && !d.dead) {
+			open = append(open, m)
+		} else if ch.owes(m) {
+			accounted++
+		}
+	}
+	p.messages += int64(accounted + len(open))
+	if e.Size > 0 && e.Defer >= settleWithin {
+		p.add(newViolation(e, causeNeverSettled, "%s still had %s %s after the last publish and fault", ch, count(int64(e.Size), "unfinished message", "unfinished messages"), duration(e.Defer)))
+	}
+	for _, m := range open[:max(0, len(open)-e.Size-e.Held)] {
+		if ch.deliveries[m] == nil && m.deliveredSomewhere {
+			missed = append(missed, m)
+			continue
+		}
+		v := newViolation(e, causeUnaccounted, "%s was acked at %s, but is neither finished nor dead on %s; there are %d such messages, and the target counts %d as waiting and %d as expired",
+			m.id, p.at(m.ackedAt), ch, len(open), e.Size, e.Held)
+		v.ID = m.id
+		p.add(v)
+	}
+	return missed
+}
+
+func (p *conservation) result() rawResult {
+	return p.sideResult(&p.findings, counts{
+		"messages-accounted": p.messages, "channels-counted": p.channels, "dead-letters": p.deadLetters, "messages-redriven": p.redriven, "messages-expired": p.expired,
+	}, p.used, p.messages, "side topic", "the messages of the side topics were not counted at the end of the run")
+}

@@ -1,0 +1,82 @@
+package checker
+
+import "pestle/history"
+
+// oneOwner checks that each partition of an ordered channel has one consumer at a time.
+//
+// A partition moves to another consumer only after a consumer has joined or left, and only
+// once the previous owner has answered all its messages. While the brokers are disturbed,
+// a consumer may still hold a message that the target has already taken back.
+type oneOwner struct {
+	*run
+	findings
+	used                      bool
+	deliveries, moves, exempt int64
+}
+
+// ownership is what the consumers have seen of one partition.
+type ownership struct {
+	consumer   string           // the consumer of the latest delivery
+	consumedAt int64            // time of that delivery
+	held       map[string]int64 // times of that consumer's unanswered deliveries, by position
+}
+
+func (p *oneOwner) consumed(ch *sideChannel, e *history.Event, u *unrest) {
+	if ch.settings[history.SettingOrdered] == 0 {
+		return
+	}
+	p.used = true
+	o := ch.partitions[sidePartition(e.Pos)]
+	switch {
+	case o == nil:
+		o = &ownership{held: map[string]int64{}}
+		ch.partitions[sidePartition(e.Pos)] = o
+	case u.any.touches(o.consumedAt, e.T):
+		p.exempt++
+	case o.consumer == e.Consumer:
+		p.deliveries++
+	default:
+		p.deliveries++
+		p.moves++
+		p.checkMove(ch, o, e)
+	}
+	if o.consumer != e.Consumer {
+		clear(o.held)
+	}
+	o.consumer, o.consumedAt, o.held[e.Pos] = e.Consumer, e.T, e.T
+}
+
+func (p *oneOwner) checkMove(ch *sideChannel, o *ownership, e *history.Event) {
+	latest := int64(0)
+	//det:orderfree the loop takes a maximum
+	for _, at := range o.held {
+		latest = max(latest, at)
+	}
+	switch partition := sidePartition(e.Pos); {
+	case latest != 0 && e.T-latest < ch.settings[history.SettingMsgTimeout]/2:
+		p.add(newViolation(e, causeTwoOwners, "%s received %s from partition %s of %s at %s, while %s still held a message of that partition", e.Consumer, e.ID, partition, ch, p.at(e.T), o.consumer))
+	case ch.changedAt+unrestLingers < o.consumedAt:
+		p.add(newViolation(e, causeOwnerChanged, "partition %s of %s moved from %s to %s at %s, although no consumer had joined or left since %s", partition, ch, o.consumer, e.Consumer, p.at(e.T), p.at(ch.changedAt)))
+	}
+}
+
+func (p *oneOwner) answered(ch *sideChannel, e *history.Event) {
+	if o := ch.partitions[sidePartition(e.Pos)]; o != nil && o.consumer == e.Consumer {
+		delete(o.held, e.Pos)
+	}
+}
+
+// left forgets the messages that a consumer held on its previous connection.
+func (p *oneOwner) left(ch *sideChannel, e *history.Event) {
+	//det:orderfree the partitions are independent
+	for _, o := range ch.partitions {
+		if o.consumer == e.Consumer {
+			clear(o.held)
+		}
+	}
+}
+
+func (p *oneOwner) result() rawResult {
+	return p.sideResult(&p.findings, counts{"deliveries-checked": p.deliveries, "partitions-moved": p.moves, "deliveries-exempt": p.exempt},
+		p.used, p.deliveries, "ordered channel", "no partition of an ordered channel delivered two messages unaffected by faults")
+}

@@ -1,0 +1,47 @@
+package checker
+
+import "pestle/history"
+
+// orderByKey checks that all messages with one key are in one partition, and that an ordered
+// channel delivers them in the order in which they were published.
+//
+// A message may be delivered again at any time, so only first deliveries are compared. If
+// the consumers take one message at a time, the earlier message must also be finished.
+type orderByKey struct {
+	*run
+	findings
+	used  bool
+	pairs int64
+}
+
+// consumed checks a delivery. Call it before d is updated with this delivery.
+func (p *orderByKey) consumed(ch *sideChannel, m *sideMessage, d *sideDelivery, e *history.Event) {
+	if m.key == nil || d.consumedAt != 0 {
+		return
+	}
+	switch partition := sidePartition(e.Pos); m.key.partition {
+	case "":
+		m.key.partition = partition
+	case partition:
+	default:
+		p.add(newViolation(e, causeKeySplit, "%s with the key %s is in partition %s of %s, but another message with that key is in partition %s", e.ID, m.key.name, partition, ch.topic.name, m.key.partition))
+		return
+	}
+	if ch.settings[history.SettingOrdered] == 0 {
+		return
+	}
+	if p.used = true; m.after == nil || !ch.owes(m.after) {
+		return
+	}
+	p.pairs++
+	switch before := ch.deliveries[m.after]; {
+	case before == nil:
+		p.add(newViolation(e, causeKeyOutOfOrder, "%s was delivered on %s at %s before %s, which has the same key and was acked before it was sent", e.ID, ch, p.at(e.T), m.after.id))
+	case !before.finished && ch.settings[history.SettingInFlight] == 1 && ch.settings[history.SettingMaxAttempts] == 0:
+		p.add(newViolation(e, causeKeyOutOfOrder, "%s was delivered on %s at %s while %s, an earlier message with the same key, was waiting for its retry", e.ID, ch, p.at(e.T), m.after.id))
+	}
+}
+
+func (p *orderByKey) result() rawResult {
+	return p.sideResult(&p.findings, counts{"pairs-checked": p.pairs}, p.used, p.pairs, "ordered channel", "no ordered channel delivered two messages with the same key")
+}

@@ -1,0 +1,81 @@
+package checker
+
+import "pestle/history"
+
+// lastTimeoutWithin is how long after a message's last known delivery further deliveries
+// may time out without reaching a consumer, in ns.
+const lastTimeoutWithin = 10_000_000_000
+
+// retrySpacing checks a channel's retry policy: the wait after each failure, and the number
+// of failures after which a message becomes a dead letter.
+//
+// The target may forget a failure that it has not committed when a leader changes. A failure
+// therefore counts only if the brokers were undisturbed from the delivery until a second
+// after the failure. From then on, no fault but a wrong clock excuses an early retry.
+type retrySpacing struct {
+	*run
+	findings
+	used                         bool
+	retries, exempt, deadLetters int64
+}
+
+// consumed checks a delivery. Call it before d is updated with this delivery.
+func (p *retrySpacing) consumed(ch *sideChannel, d *sideDelivery, e *history.Event, u *unrest) {
+	most := ch.settings[history.SettingMaxAttempts]
+	if most == 0 && ch.settings[history.SettingBackoff] == 0 {
+		return
+	}
+	p.used = true
+	if e.Pos != d.pos {
+		d.counted = 0
+		return
+	}
+	if d.failedAt == 0 {
+		return
+	}
+	failedAt := d.failedAt
+	if d.ignored {
+		failedAt += ch.settings[history.SettingMsgTimeout]
+	}
+	if !u.committed(d.consumedAt, failedAt) || ch.changedAt >= d.consumedAt {
+		p.exempt++
+		return
+	}
+	d.counted++
+	p.retries++
+	switch wait := ch.backoff(d.counted); {
+	case most > 0 && d.counted >= most:
+		p.add(newViolation(e, causeRetriedTooOften, "%s was delivered on %s at %s after it had failed %d times, although max_attempts is %d", e.ID, ch, p.at(e.T), d.counted, most))
+	case !u.wrongClock && e.T+dueGrain < d.failedAt+wait:
+		p.add(newViolation(e, causeRetriedEarly, "%s was delivered on %s at %s, only %s after its failure number %d, although the backoff is at least %s", e.ID, ch, p.at(e.T), duration(e.T-d.failedAt), d.counted, duration(wait)))
+	}
+}
+
+// backoff returns the least wait after a message's nth failure, in ns.
+func (ch *sideChannel) backoff(n int64) int64 {
+	wait, longest, factor := ch.settings[history.SettingBackoff], ch.settings[history.SettingMaxBackoff], max(1, ch.settings[history.SettingMultiplier])
+	for ; n > 1 && factor > 1 && wait > 0; n-- {
+		if wait > longest/factor {
+			return longest
+		}
+		wait *= factor
+	}
+	return wait
+}
+
+// dead checks that a dead letter had used up its attempts. A crash or failover is no failure.
+func (p *retrySpacing) dead(ch *sideChannel, m *sideMessage, e *history.Event, u *unrest) {
+	d, until := ch.delivery(m), e.T
+	if d.consumedAt != 0 {
+		until = d.consumedAt + lastTimeoutWithin
+	}
+	p.deadLetters++
+	if most := ch.settings[history.SettingMaxAttempts]; (most == 0 || d.failures < most) && !u.stalls.touches(m.sentAt, until) {
+		p.add(newViolation(e, causeDeadTooSoon, "%s became a dead letter of %s after %s, although max_attempts is %d", e.ID, ch, count(d.failures, "failure", "failures"), most))
+	}
+}
+
+func (p *retrySpacing) result() rawResult {
+	return p.sideResult(&p.findings, counts{"retries-checked": p.retries, "dead-letters": p.deadLetters, "retries-exempt": p.exempt},
+		p.used, p.retries, "channel with a retry policy", "no failed message was delivered again unaffected by faults")
+}

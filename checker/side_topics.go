@@ -1,0 +1,272 @@
+package checker
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"pestle/history"
+)
+
+// sideTopics tracks the messages of the side topics (see history.NoteSideChannel), and
+// passes their events to the properties that judge them. It keeps every message until the
+// end of the run.
+type sideTopics struct {
+	topics map[string]*sideTopic
+	unrest unrest
+
+	conservation conservation
+	spacing      retrySpacing
+	keyOrder     orderByKey
+	owners       oneOwner
+	multicast    multicastCompleteness
+	replay       replayCompleteness
+	gone         staysGone
+}
+
+type sideTopic struct {
+	name     string
+	channels map[string]*sideChannel
+	byID     map[string]*sideMessage
+	messages []*sideMessage // in the order in which they were sent
+	keys     map[string]*sideKey
+}
+
+// sideMessage is what all channels share about a message. Its times are 0 until the event
+// has happened.
+type sideMessage struct {
+	id                 string
+	key                *sideKey     // nil if the message has no key
+	after              *sideMessage // the last message with the same key that was acked before this one was sent
+	sentAt, ackedAt    int64
+	removing           bool // a request to remove the message was sent
+	removedAt          int64
+	deliveredSomewhere bool
+}
+
+type sideKey struct {
+	name      string
+	lastAcked *sideMessage
+	partition string // "" until a message with the key is delivered
+}
+
+type sideChannel struct {
+	topic                  *sideTopic
+	name                   string
+	settings               map[string]int64
+	requestedAt, createdAt int64
+	first                  bool // the topic had no channel before, so this one also gets the earlier messages
+	deliveries             map[*sideMessage]*sideDelivery
+
+	changedAt  int64 // when a consumer last joined or left
+	partitions map[string]*ownership
+	redriven   bool
+
+	seekingAt, soughtAt int64
+	retention           int64
+}
+
+func (ch *sideChannel) String() string { return ch.topic.name + "/" + ch.name }
+
+// owes reports whether the channel must account for a message.
+func (ch *sideChannel) owes(m *sideMessage) bool {
+	return m.ackedAt != 0 && !m.removing && (ch.first || m.sentAt >= ch.createdAt)
+}
+
+// sideDelivery is the state of one message on one channel.
+type sideDelivery struct {
+	pos        string // position of the latest delivery; a redrive changes it
+	positions  []string
+	consumedAt int64 // time of the latest delivery
+	failedAt   int64 // when a consumer failed the latest delivery, or 0
+	ignored    bool  // that failure is a timeout
+	failures   int64 // failures of all copies, including those that the target may have missed
+	counted    int64 // failures at pos that the target has certainly counted
+	finished   bool
+	// finishedFrom and finishedAt are the times of the delivery and the FIN of the last finish.
+	finishedFrom, finishedAt int64
+	dead                     bool
+}
+
+func (ch *sideChannel) delivery(m *sideMessage) *sideDelivery {
+	d := ch.deliveries[m]
+	if d == nil {
+		d = &sideDelivery{}
+		ch.deliveries[m] = d
+	}
+	return d
+}
+
+func isSideNote(what string) bool {
+	return strings.HasPrefix(what, "side-") || what == history.NoteLeaderChanged
+}
+
+// note handles a note about a side topic.
+func (s *sideTopics) note(e *history.Event) error {
+	switch e.What {
+	case history.NoteLeaderChanged:
+		s.unrest.any.instant(e.T, e.T)
+		return nil
+	case history.NoteSideChannel:
+		return s.addChannel(e)
+	}
+	t := s.topics[e.Topic]
+	if t == nil {
+		return fmt.Errorf("the side topic %q has no channel yet", e.Topic)
+	}
+	m := t.byID[e.ID]
+	switch e.What {
+	case history.NoteSideSent:
+		if m != nil {
+			return fmt.Errorf("the message was already sent")
+		}
+		t.send(e)
+		return nil
+	case history.NoteSideAcked, history.NoteSideRemoving, history.NoteSideRemoved:
+		if m == nil {
+			return fmt.Errorf("the message was never sent")
+		}
+		m.record(e)
+		s.gone.record(e)
+		return nil
+	}
+	ch := t.channels[e.Channel]
+	if ch == nil {
+		return fmt.Errorf("the side topic %s has no channel %q", t.name, e.Channel)
+	}
+	s.channelNote(ch, m, e)
+	return nil
+}
+
+func (s *sideTopics) addChannel(e *history.Event) error {
+	ch := &sideChannel{
+		name: e.Channel, settings: map[string]int64{}, requestedAt: e.T - e.Defer, createdAt: e.T,
+		deliveries: map[*sideMessage]*sideDelivery{}, partitions: map[string]*ownership{},
+	}
+	for pair := range strings.FieldsSeq(e.Text) {
+		name, text, _ := strings.Cut(pair, "=")
+		value, err := strconv.ParseInt(text, 10, 64)
+		if err != nil || value < 0 {
+			return fmt.Errorf("the setting %q must have the form name=number", pair)
+		}
+		ch.settings[name] = value
+	}
+	if s.topics == nil {
+		s.topics = map[string]*sideTopic{}
+	}
+	if ch.first = s.topics[e.Topic] == nil; ch.first {
+		s.topics[e.Topic] = &sideTopic{name: e.Topic, channels: map[string]*sideChannel{}, byID: map[string]*sideMessage{}, keys: map[string]*sideKey{}}
+	}
+	ch.topic = s.topics[e.Topic]
+	ch.topic.channels[e.Channel] = ch
+	return nil
+}
+
+func (t *sideTopic) send(e *history.Event) {
+	m := &sideMessage{id: e.ID, sentAt: e.T}
+	if e.Text != "" {
+		if t.keys[e.Text] == nil {
+			t.keys[e.Text] = &sideKey{name: e.Text}
+		}
+		m.key = t.keys[e.Text]
+		m.after = m.key.lastAcked
+	}
+	t.byID[e.ID], t.messages = m, append(t.messages, m)
+}
+
+func (m *sideMessage) record(e *history.Event) {
+	switch e.What {
+	case history.NoteSideAcked:
+		if m.ackedAt = e.T; m.key != nil {
+			m.key.lastAcked = m
+		}
+	case history.NoteSideRemoving:
+		m.removing = true
+	case history.NoteSideRemoved:
+		m.removing, m.removedAt = true, e.T
+	}
+}
+
+// channelNote handles a note about a channel. The message is nil if the note names none, or
+// one that was never sent.
+func (s *sideTopics) channelNote(ch *sideChannel, m *sideMessage, e *history.Event) {
+	switch e.What {
+	case history.NoteSideJoined, history.NoteSideLeft:
+		ch.changedAt = e.T
+		s.owners.left(ch, e)
+	case history.NoteSideRedrive:
+		ch.redriven = true
+	case history.NoteSideSeeking:
+		if s.replay.used = true; ch.seekingAt == 0 {
+			ch.seekingAt = e.T
+		}
+	case history.NoteSideSought:
+		if ch.soughtAt == 0 && ch.seekingAt != 0 {
+			ch.soughtAt, ch.retention = e.T, e.Defer
+		}
+	case history.NoteSideCounted:
+		missed := s.conservation.counted(ch, e)
+		s.multicast.counted(ch, missed, e)
+		s.replay.counted(ch, e)
+	case history.NoteSideConsumed, history.NoteSideDead:
+		switch {
+		case m == nil:
+			s.conservation.add(newViolation(e, causeSidePhantom, "%s holds the message %q, which was never sent to its topic", ch, e.ID))
+		case e.What == history.NoteSideDead:
+			s.conservation.dead(ch, m, e, &s.unrest)
+			s.spacing.dead(ch, m, e, &s.unrest)
+		default:
+			s.consumed(ch, m, e)
+		}
+	case history.NoteSideFinished, history.NoteSideRequeued, history.NoteSideIgnored:
+		if d := ch.deliveries[m]; d != nil {
+			s.owners.answered(ch, e)
+			d.answered(e)
+		}
+	}
+}
+
+func (s *sideTopics) consumed(ch *sideChannel, m *sideMessage, e *history.Event) {
+	d := ch.delivery(m)
+	s.conservation.consumed(ch, d, e, &s.unrest)
+	s.spacing.consumed(ch, d, e, &s.unrest)
+	s.keyOrder.consumed(ch, m, d, e)
+	s.owners.consumed(ch, e, &s.unrest)
+	s.multicast.consumed(ch, m, d, e)
+	s.gone.consumed(ch, m, e, &s.unrest)
+	m.deliveredSomewhere = true
+	d.pos, d.consumedAt, d.failedAt = e.Pos, e.T, 0
+}
+
+func (d *sideDelivery) answered(e *history.Event) {
+	if e.What == history.NoteSideFinished {
+		d.finished, d.finishedFrom, d.finishedAt = true, d.consumedAt, e.T
+		return
+	}
+	if d.failures++; e.Pos == d.pos {
+		d.failedAt, d.ignored = e.T, e.What == history.NoteSideIgnored
+	}
+}
+
+// sidePartition returns the partition of a position on a side topic.
+func sidePartition(pos string) string {
+	partition, _, _ := strings.Cut(pos, ":")
+	return partition
+}
+
+// sideResult returns the result of a property of side topics. The property is checked if
+// there is evidence. Otherwise it is inconclusive if the run used the feature that the
+// property is about, and not applicable if the run did not.
+func (r *run) sideResult(f *findings, exposure counts, used bool, evidence int64, feature, missing string) rawResult {
+	j := rawResult{findings: f.clone(), exposure: exposure}
+	switch {
+	case evidence > 0 || f.total > 0:
+	case r.now == 0:
+		j.missing = append(j.missing, emptyHistory)
+	case used:
+		j.missing = append(j.missing, missing)
+	default:
+		j.uncheckable = "the run has no " + feature
+	}
+	return j
+}
