@@ -66,6 +66,9 @@ func (c *Delivery) askForCredit(ch *Channel) {
 		h.resting = true
 		c.Deadlines.Set(&h.timer, c.Now.Mono+askAgain, hungerTimer{c, ch})
 	}
+	if !waiting && c.readsForAsked(h) {
+		return
+	}
 	if !waiting || h.resting {
 		for h.extra = 0; h.asked.Len() > 0; c.Work++ {
 			cn := h.asked.Front().Value.(*Consumer)
@@ -89,6 +92,19 @@ func (c *Delivery) askForCredit(ch *Channel) {
 	if h.unasked.Len() > 0 && !h.timer.IsSet() {
 		c.Deadlines.Set(&h.timer, c.Now.Mono+askAgain, hungerTimer{c, ch})
 	}
+}
+
+// readsForAsked reports whether the body of a message is being read for a consumer that was
+// asked for credit. The request must stand until the message is sent. Otherwise another
+// partition would reclaim the credit, which cancels the read, and two partitions could take
+// the credit from each other forever.
+func (c *Delivery) readsForAsked(h *hunger) bool {
+	for x := h.asked.Front(); x != nil; x = x.Next() {
+		if c.Work++; len(x.Value.(*Consumer).outbox) > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // hungerTimer fires when a channel may ask more consumers for credit.
