@@ -1148,3 +1148,24 @@
   does: >-
     Each message that compaction moves adds its size to the live bytes of the journal for good.
     Compaction starts later and later, and the journal grows.
+
+- name: requeued-message-overtaken
+  class: delivery
+  does: >-
+    On an ordered channel, a message that is requeued for the first time does not hold up its
+    partition. Later messages with the same key are finished before it.
+
+- name: new-owner-does-not-wait
+  class: delivery
+  does: >-
+    After a rebalance, the new owner of a partition receives messages while the former one still
+    holds one. Two consumers process messages with the same key at once.
+
+- name: retry-goes-to-another-partition
+  class: protocol
+  does: >-
+    A publish that has an idempotency key but no message key goes to the partitions in turn. A
+    retry reaches a partition that does not know the key, and the message is stored twice.
+  missed: >-
+    Not checked: no simulated producer sends idempotency keys. A unit test in `broker/core`
+    finds it.
