@@ -35,7 +35,7 @@ func (c *Clients) Miscounted() string {
 			return fmt.Sprintf("the closed connection %d is still subscribed or has messages in flight", id)
 		case !cn.dead && !cn.timer.IsSet():
 			return fmt.Sprintf("connection %d has no timer, so it would never time out", id)
-		case !cn.dead && cn.Framed != 0:
+		case !cn.dead && cn.Framed != 0 && cn.published == 0: // messages wait in the session while an earlier publish has no response
 			return fmt.Sprintf("connection %d counts %d bytes of output that it does not have", id, cn.Framed)
 		}
 	}

@@ -18,6 +18,7 @@ var allowedImports = []string{
 	"bytes",
 	"cmp",
 	"container/heap",
+	"container/list",
 	"crypto/sha256",
 	"encoding/binary",
 	"encoding/hex",
