@@ -78,6 +78,7 @@ features:
   limits: 20%
   long-waits: 35%
   wrong-starts: 10%
+  one-broker: 40%
 few: {features: 1..4, faults: 2..12}
 
 # Features that need real sockets and descriptors. They apply only with --world process.

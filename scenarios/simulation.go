@@ -22,6 +22,10 @@ type Simulation struct {
 	// OriginNames.
 	Origins map[string]int64 `json:"origins,omitempty"`
 
+	// OneBroker makes each consumer subscribe at one broker at a time, usually a follower.
+	// It has no effect in a cluster that starts at feature level 1.
+	OneBroker bool `json:"one_broker,omitempty"`
+
 	// The remaining fields select the checks of the epilogue, which follows the workload.
 
 	// Limits checks requests at and just beyond each documented limit.
@@ -147,6 +151,9 @@ func simulationFeatures() []feature {
 		{name: "wrong-starts", stream: "wrong-starts", about: "After the workload, a broker is started with contradicting flags, or with another node's or an empty data directory. It must stay out of the cluster, and work again when it is started correctly.", apply: func(_ *random.Stream, p *Plan) {
 			p.Simulation.WrongStarts = true
 		}},
+		{name: "one-broker", stream: "one-broker", about: "Each consumer subscribes at one broker, usually a follower, and moves to the next only when that connection fails.", apply: func(_ *random.Stream, p *Plan) {
+			p.Simulation.OneBroker = true
+		}},
 	}
 	for i := range list {
 		list[i].about += " It applies only in simulation, and does not count towards few.features."
@@ -188,7 +195,7 @@ func drawOrigins(r *random.Stream, p *Plan) {
 // HasEpilogue reports whether any check of the epilogue is selected.
 func (s Simulation) HasEpilogue() bool { return s.Limits || s.LongWaits > 0 || s.WrongStarts }
 
-func (s Simulation) isSet() bool { return len(s.Thresholds)+len(s.Origins) > 0 || s.HasEpilogue() }
+func (s Simulation) isSet() bool { return len(s.Thresholds)+len(s.Origins) > 0 || s.OneBroker || s.HasEpilogue() }
 
 // validate returns an error for the first setting that is unknown or out of range.
 func (s Simulation) validate() error {
@@ -217,6 +224,9 @@ func validSettings(what string, values map[string]int64, known []setting) error 
 func (s Simulation) describe(b *strings.Builder) {
 	writeSettings(b, "tiny", s.Thresholds)
 	writeSettings(b, "origins", s.Origins)
+	if s.OneBroker {
+		b.WriteString("consumers subscribe at one broker at a time\n")
+	}
 	var checks []string
 	if s.WrongStarts {
 		checks = append(checks, "wrong starts")

@@ -72,6 +72,7 @@ features:
   limits: 20%
   long-waits: 35%
   wrong-starts: 10%
+  one-broker: 40%
 few: {features: 1..4, faults: 2..10}
 
 faults:

@@ -74,7 +74,9 @@ func (c *client) boot(now int64) {
 		c.links = append(c.links, uplink{broker: b})
 		brokers = append(brokers, workload.Broker{Name: b.name})
 	}
-	c.machine, c.nsq = m, nsq.New(c.config.ClientConfig(brokers))
+	config := c.config.ClientConfig(brokers)
+	config.OneBroker = c.plan.Simulation.OneBroker && c.plan.Target.Level != 1 // at level 1 only the leader delivers
+	c.machine, c.nsq = m, nsq.New(config)
 	c.stepNSQ(now, nsq.Event{Kind: nsq.EvStart})
 	c.report(now, workload.Event{Kind: workload.EvStart})
 }

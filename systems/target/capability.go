@@ -81,7 +81,7 @@ func Capabilities() []CapabilitySpec {
 		{Ephemeral, "delete a channel when its last consumer leaves", []string{"features.ephemeral"}},
 		{Operate, "pause, empty and delete topics and channels", []string{"features.operators"}},
 		{Maintenance, "move all leadership away from a broker", []string{"features.maintenance"}},
-		{Tuning, "start brokers with non-default limits, file sizes, numbers of Raft groups and disks", []string{"features.near-limits", "features.tenants", "features.poison-messages", "features.mass-requeue", "features.redrive", "features.rebalance", "features.replay", "features.expiry", "features.side-topics", "features.small-files", "features.uneven-nodes", "features.slow-disks", "features.tiny-thresholds", "features.old-cluster", "features.limits", "features.long-waits", "features.wrong-starts", "features.bursts"}},
+		{Tuning, "start brokers with non-default limits, file sizes, numbers of Raft groups and disks", []string{"features.near-limits", "features.tenants", "features.poison-messages", "features.mass-requeue", "features.redrive", "features.rebalance", "features.replay", "features.expiry", "features.side-topics", "features.small-files", "features.uneven-nodes", "features.slow-disks", "features.tiny-thresholds", "features.old-cluster", "features.limits", "features.long-waits", "features.wrong-starts", "features.one-broker", "features.bursts"}},
 		{OtherUsers, "add background load from other clients of the brokers", []string{"features.neighbours", "features.stalled-uploads", "features.unread-backlog"}},
 		{Leader, "find the topic's leader, for the fault targets leader, follower and followers", nil},
 		{MetadataLeader, "find the metadata leader, for the fault targets metadata-leader and metadata-follower", nil},

@@ -304,6 +304,17 @@
     A topic's first channel receives only messages published after its creation. Messages
     acknowledged before the first consumer arrived are never delivered.
 
+- name: relayed-requeue-loses-its-delay
+  class: delivery
+  does: >-
+    A message that a consumer at a follower requeues with a delay is redelivered at once.
+
+- name: held-messages-forgotten-with-the-leader
+  class: delivery
+  does: >-
+    After a leader change, a follower forgets the messages that its consumers hold. They get
+    more messages than their RDY allows, and their FINs fail.
+
 - name: consumer-kept-after-lead-lost
   class: delivery
   does: >-
