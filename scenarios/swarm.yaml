@@ -64,6 +64,7 @@ features:
   no-heartbeats: 10%
   other-topics: 15%
   tenants: 40%
+  side-topics: 25%
   bursts: 20%
   ephemeral: 20%
   # These apply only in simulation, and do not count towards few.features.
