@@ -3,6 +3,7 @@ package consensus
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"pestle/broker/journal"
 )
@@ -26,7 +27,7 @@ func (c *Consensus) Miscounted() string {
 			queued += journal.RecordSize(len(e.GetData()))
 		}
 	}
-	if queued != c.queued || c.handed != 0 {
+	if queued != c.queued || c.handed != 0 && !slices.ContainsFunc(c.Replicas, (*Replica).resting) { // Run leaves a resting group's output to the next step.
 		return fmt.Sprintf("entries of %d bytes wait for the journal, but the counters say %d and %d more", queued, c.queued, c.handed)
 	}
 	for _, s := range c.Replicas {
