@@ -62,7 +62,11 @@ func (m *mixer) fail(format string, args ...any) {
 func (m *mixer) consumerOf(name [2]string) *mixedConsumer {
 	if m.consumers[name] == nil {
 		m.try(step.Request{Kind: step.ReqCreateTopic, Topic: name[0]})
-		m.consumers[name] = &mixedConsumer{connection: m.subscribe(name[0], name[1], 4)}
+		cn := m.nodes[uint64(1+m.dice.IntN(len(m.nodes)))].dial()
+		cn.Subscribe(name[0], name[1])
+		cn.Ready(4)
+		m.pass(100 * step.Millisecond)
+		m.consumers[name] = &mixedConsumer{connection: cn}
 	}
 	return m.consumers[name]
 }
@@ -133,6 +137,7 @@ func (m *mixer) removeOne(topic string) {
 	x := page.Messages[m.dice.IntN(len(page.Messages))]
 	q := removal(step.ReqDeleteMessage, x.ID)
 	if q.Topic = topic; m.try(q) {
+		m.pass(50 * step.Millisecond) // a delivery that was on its way still arrives
 		m.receive()
 		m.removed[x.ID] = true
 		delete(m.owed, string(state.BodyOf(x.Stored, x.Sum)))
@@ -184,6 +189,9 @@ func (m *mixer) operate() {
 		m.disconnect(name)
 	case n < 58:
 		m.interrupt(m.dice.IntN(4))
+	case n < 59 && len(m.nodes) > 1:
+		m.try(step.Request{Kind: step.ReqTransfer, Group: step.AllGroups, Node: uint64(1 + m.dice.IntN(len(m.nodes)))})
+		m.pass(200 * step.Millisecond)
 	default:
 		m.pass(m.dice.Int64N(second))
 	}
@@ -194,7 +202,7 @@ func (m *mixer) interrupt(how int) {
 	m.history = append(m.history, fmt.Sprint("interruption ", how))
 	m.disconnect(mixedChannels...)
 	switch {
-	case how == 0:
+	case how == 0 && len(m.nodes) == 1:
 		m.rigs = m.restored(m.backup(m.other(), nil))
 	case how == 1 && !m.lossless:
 		m.try(step.Request{Kind: step.ReqDelete, Topic: "dead"})
@@ -270,8 +278,8 @@ func mix(t *testing.T, seed uint64, nodes, partitions int) {
 }
 
 func TestDeliveryFeaturesInRandomCombinations(t *testing.T) {
-	for seed := range uint64(4) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { mix(t, seed, 1, 1) })
+	for seed, size := range []struct{ nodes, partitions int }{{1, 1}, {3, 3}, {1, 3}, {3, 1}, {1, 1}} {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { mix(t, uint64(seed), size.nodes, size.partitions) })
 	}
 }
 
