@@ -34,6 +34,7 @@ type siblings struct {
 	core    *Delivery
 	members []*Consumer
 	nodes   int   // number of nodes that the members are connected to; 0 if they belong to several processes
+	reach   int   // Delivery.Nodes, updated only while no member is aside, because it decides who is admitted
 	doubled bool  // two members are connected to one node
 	since   int64 // monotonic time since which doubled is true
 
@@ -112,7 +113,7 @@ func (f *siblings) recall() {
 		}
 	}
 	clear(f.aside)
-	f.aside = f.aside[:0]
+	f.aside, f.reach = f.aside[:0], f.core.Nodes
 }
 
 // Expire reconsiders the members that were set aside.
@@ -126,6 +127,8 @@ func (f *siblings) served(cn *Consumer) {
 	}
 	if f.holder, f.lastAt = cn, now; len(f.aside) > 0 {
 		f.watch()
+	} else {
+		f.reach = f.core.Nodes
 	}
 }
 
@@ -146,7 +149,7 @@ func (c *Delivery) admits(ch *Channel, cn *Consumer) bool {
 	if f == nil || f.nodes < 2 || f.doubled && now >= f.since+siblingOverlap {
 		return true
 	}
-	h, everywhere := f.holder, f.nodes >= c.Nodes && !f.doubled
+	h, everywhere := f.holder, f.nodes >= f.reach && !f.doubled
 	yields := h != nil && !everywhere && now >= f.turnAt+siblingTurn &&
 		slices.ContainsFunc(f.members, func(x *Consumer) bool { return x.Node != h.Node && x.hasCredit() })
 	switch {
