@@ -687,7 +687,7 @@
   effect: harmless
   does: >-
     A leader sends entries in messages of at most 16 KiB instead of 1 MiB, and a snapshot in
-    chunks of 16 messages instead of 4,096.
+    chunks of 16 messages instead of 512.
 
 - name: consumers-served-backwards
   class: delivery
