@@ -1107,11 +1107,6 @@
   does: >-
     Delays and timeouts are kept in 32 bits of milliseconds. Those above 49.7 days end early.
 
-- name: longest-name-refused
-  class: protocol
-  does: >-
-    A topic or channel name of exactly 64 characters is refused.
-
 - name: other-data-groups-accepted
   class: replication
   does: >-
