@@ -23,6 +23,7 @@ func (r Record) page(list []bugs.Bug) string {
 	var unmeasured []bugs.Bug
 	for _, b := range list {
 		switch i := slices.IndexFunc(r.Results, func(x Result) bool { return x.Bug == b.Name }); {
+		case r.Blind.has(b.Name):
 		case i < 0:
 			unmeasured = append(unmeasured, b)
 		case b.Effect == bugs.Harmless:
@@ -33,7 +34,7 @@ func (r Record) page(list []bugs.Bug) string {
 			harmful = append(harmful, measured{b, r.Results[i]})
 		}
 	}
-	return r.introduction(harmful) + classTable(harmful) + reproduceSection + missedSection(harmful) + foundSection(harmful) +
+	return r.introduction(harmful) + classTable(harmful) + reproduceSection + r.Blind.section(list) + missedSection(harmful) + foundSection(harmful) +
 		unrepeatableSection(unrepeatable) + harmlessSection(harmless) + ablationTable(r.Ablations) + unmeasuredSection(unmeasured)
 }
 
@@ -47,14 +48,12 @@ To measure what the harness detects, `+"`pestle selftest`"+` plants one bug at a
 | bugs | found |
 |---|---|
 | Known while the checks were written | %d of %d (%.0f %%) |
-| Planted blind | 4 of 20 (20 %%) within 100 s of CPU time each, and 7 of 20 (35 %%) within about 600 s |
+| [Planted blind](#planted-blind) | %s |
 
-The bugs on this page were known while the checks were written, so the first figure overstates what campaigns find in new code. For the second figure, a model that had read the broker but not the harness planted 20 bugs at commit 4a60afa, and the scenarios `+"`everything` and `swarm`"+` searched for them. That sample is small and leans towards subtle bugs.
-
-Both figures were measured on an earlier build, before the broker had feature level 2. Many of the patches that plant the bugs have since been adapted to changed code, and the measurement has not been repeated. The current build may find other bugs, or need other seeds.
+The first figure is for bugs that were known while the checks were written, so it overstates what campaigns find in new code. Most of its results are from an earlier build, before the broker had feature level 2, and many of the patches have since been adapted to changed code. The second figure is the better estimate, but its sample is small.
 
 `+"`pestle selftest --record`"+` generates this page from `+"[record.json](../../campaign/selftest/record.json)"+` and the descriptions in [campaign/selftest/bugs](../../campaign/selftest/bugs). The record was last updated on %s (%s) by `+"`%s`"+`. An update replaces only the results of the bugs that it searched for, so other results are older and may have had a smaller CPU budget.
-`, found, len(harmful), 100*float64(found)/float64(max(1, len(harmful))), r.Date, r.Machine, r.Command)
+`, found, len(harmful), 100*float64(found)/float64(max(1, len(harmful))), r.Blind.summary(), r.Date, r.Machine, r.Command)
 }
 
 // classTable returns a Markdown table that counts the harmful planted bugs by class, such

@@ -49,3 +49,16 @@ func TestPageShowsOnlyWhatWasMeasured(t *testing.T) {
 		t.Errorf("a bug without a result must be listed and not counted:\n%s", one)
 	}
 }
+
+func TestBlindResultsAreCountedApartAndWithinTheirBudget(t *testing.T) {
+	list := []bugs.Bug{{Name: "known"}, {Name: "quick"}, {Name: "late"}}
+	text := Record{
+		Results: []Result{{Bug: "known", Found: true}, {Bug: "late", Found: true}},
+		Blind:   Blind{CPU: 100e9, Results: []Result{{Bug: "quick", Found: true, CPU: 5e9}, {Bug: "late", Found: true, CPU: 101e9}}},
+	}.page(list)
+	for _, want := range []string{"1 of 1 (100 %)", "1 of 2 (50 %) within 100 s", "too late to count"} {
+		if !strings.Contains(text, want) || strings.Contains(text, "Not measured yet") {
+			t.Errorf("the page lacks %q, or lists a blind bug as not measured:\n%s", want, text)
+		}
+	}
+}

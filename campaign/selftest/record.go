@@ -17,6 +17,7 @@ type Record struct {
 	Results []Result `json:"results"` // in the order of bugs.All
 
 	Ablations []Ablation `json:"ablations,omitempty"`
+	Blind     Blind      `json:"blind,omitzero"`
 }
 
 // Paths, in the source tree, of the record and of the page generated from it.

@@ -1,0 +1,62 @@
+package selftest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"pestle/campaign/selftest/bugs"
+	"pestle/reports/page"
+)
+
+// Blind holds the results for bugs whose author had not seen the harness. They were
+// measured once, before anybody adapted the harness to them, so Record.Keep never replaces
+// them.
+type Blind struct {
+	Date    string   `json:"date"`
+	CPU     int64    `json:"cpu"` // CPU time budget for each bug, in ns
+	Results []Result `json:"results"`
+}
+
+func (b Blind) has(name string) bool {
+	return slices.ContainsFunc(b.Results, func(r Result) bool { return r.Bug == name })
+}
+
+// foundInTime reports whether a search found its bug within the budget. A search checks its
+// budget only between campaigns, so it can find a bug later than that.
+func (b Blind) foundInTime(r Result) bool { return r.Found && r.CPU <= b.CPU }
+
+// summary returns the blind detection rate for the page's first table.
+func (b Blind) summary() string {
+	if len(b.Results) == 0 {
+		return "not measured"
+	}
+	found := 0
+	for _, r := range b.Results {
+		if b.foundInTime(r) {
+			found++
+		}
+	}
+	return fmt.Sprintf("%d of %d (%.0f %%) within %.0f s of CPU time each", found, len(b.Results), 100*float64(found)/float64(len(b.Results)), time.Duration(b.CPU).Seconds())
+}
+
+func (b Blind) section(list []bugs.Bug) string {
+	var rows strings.Builder
+	for _, r := range b.Results {
+		does := ""
+		if i := slices.IndexFunc(list, func(x bugs.Bug) bool { return x.Name == r.Bug }); i >= 0 {
+			does = list[i].Does
+		}
+		outcome := "missed in " + page.Counted(r.Runs, "run")
+		if r.Found {
+			outcome = fmt.Sprintf("`%s` at seed %d of `%s`", r.Property, r.Seed, r.Scenario)
+		}
+		if r.Found && !b.foundInTime(r) {
+			outcome = "too late to count: " + outcome
+		}
+		fmt.Fprintf(&rows, "| `%s` | %s | %s | %s |\n", r.Bug, does, outcome, r.cpuTime())
+	}
+	return section("Planted blind", "A model that had read only the broker and its manual wrote these bugs, and they were frozen before any run. "+
+		"The scenarios `everything` and `swarm` searched for them once, in simulation, on "+b.Date+".\n\n| bug | effect | result | CPU time |\n|---|---|---|---|\n", rows.String())
+}
