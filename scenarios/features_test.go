@@ -56,7 +56,7 @@ func TestFew(t *testing.T) {
 			}
 		}
 		counted := slices.DeleteFunc(p.Features, func(name string) bool {
-			return slices.ContainsFunc(simulationFeatures(), func(f feature) bool { return f.name == name })
+			return slices.ContainsFunc(features(), func(f feature) bool { return f.name == name && f.uncounted })
 		})
 		if len(counted) > 2 || maybe > 3 || !slices.Contains(s.selectLines(seed), 0) {
 			t.Fatalf("seed %d has %v and %d lines that are left to chance", seed, p.Features, maybe)

@@ -105,7 +105,8 @@ func brokenRules(s Scenario, p Plan) []string {
 	}
 	for _, f := range p.Faults {
 		ofRunbook := faults.IsOperation(f.Kind) && slices.Contains(p.Features, runbooks)
-		if !ofRunbook && !slices.ContainsFunc(s.faults, func(l faultLine) bool { return fits(s, f, l) }) {
+		ofBursts := p.Workload.Bursts > 0 && f.Kind == faults.Partition && f.For == burstOutage
+		if !ofRunbook && !ofBursts && !slices.ContainsFunc(s.faults, func(l faultLine) bool { return fits(s, f, l) }) {
 			bad("fault %d is of no line", f.Ref)
 		}
 	}

@@ -195,7 +195,9 @@ func drawOrigins(r *random.Stream, p *Plan) {
 // HasEpilogue reports whether any check of the epilogue is selected.
 func (s Simulation) HasEpilogue() bool { return s.Limits || s.LongWaits > 0 || s.WrongStarts }
 
-func (s Simulation) isSet() bool { return len(s.Thresholds)+len(s.Origins) > 0 || s.OneBroker || s.HasEpilogue() }
+func (s Simulation) isSet() bool {
+	return len(s.Thresholds)+len(s.Origins) > 0 || s.OneBroker || s.HasEpilogue()
+}
 
 // validate returns an error for the first setting that is unknown or out of range.
 func (s Simulation) validate() error {

@@ -208,7 +208,7 @@ func (s *Salvage) Finish() Salvaged {
 		}
 	}
 	missing := false
-	wide := map[*state.Topic]int{} // Position in found.Topics of each topic that has several partitions.
+	wide := map[string]int{} // Position in found.Topics of each topic that has several partitions, by name.
 	limits := newSalvagedLimits(meta.meta)
 	for _, id := range slices.Sorted(maps.Keys(s.groups))[1:] {
 		g := s.groups[id]
@@ -224,11 +224,11 @@ func (s *Salvage) Finish() Salvaged {
 			case known == nil || known.Width() == 1:
 				found.Topics = append(found.Topics, t)
 			default:
-				if _, listed := wide[known]; !listed {
-					wide[known] = len(found.Topics)
+				if _, listed := wide[known.Name]; !listed {
+					wide[known.Name] = len(found.Topics)
 					found.Topics = append(found.Topics, SalvagedTopic{Name: t.Name, Partitions: known.PublishWidth()})
 				}
-				found.Topics[wide[known]].addPartition(known.NumberOf(p.ID), t)
+				found.Topics[wide[known.Name]].addPartition(known.NumberOf(p.ID), t)
 			}
 		}
 	}

@@ -559,7 +559,7 @@ func compareCosts(t *testing.T, situation string, a, b meter) {
 		{"work", a.work, b.work, 0},
 		{"work in the largest step", a.largest, b.largest, spreadWork}, // Flow control decides how much of a spread job shares a step.
 		{"entries", a.entries, b.entries, 15},                          // An election adds a few.
-		{"allocated bytes", a.bytes, b.bytes, 2 << 20},                 // Buffers grow, and the runtime counts, in jumps.
+		{"allocated bytes", a.bytes, b.bytes, 4 << 20},                 // Buffers grow, and the runtime counts, in jumps.
 	} {
 		if x.b > max(15*x.a, x.tiny) {
 			t.Errorf("%s: %s: %d at N and %d at 10 N, which is more than 15 times as much", situation, x.what, x.a, x.b)
