@@ -28,6 +28,7 @@ func TestCheckOfAHistoryWithoutAPlan(t *testing.T) {
 		return p.Status == checker.NotApplicable && p.Slug != checker.Administration // the clean history never pauses a topic or channel
 	})
 	saved, err := filepath.Glob("../checker/testdata/*.ndjson")
+	saved = slices.DeleteFunc(saved, func(path string) bool { return failsOnlyItsSideProperty(t, path) })
 	if err != nil || len(saved) != 1+len(judged) {
 		t.Fatalf("saved histories %v (%v), want a clean one and one for each property of a queue", saved, err)
 	}
@@ -278,4 +279,28 @@ func TestCheckKeepsTheSkippedFaults(t *testing.T) {
 	if result.Run.Failovers != nil {
 		t.Errorf("failovers %v are measured in containers", result.Run.Failovers)
 	}
+}
+
+// failsOnlyItsSideProperty reports whether a saved history is named after a property of
+// side topics. If so, it checks that exactly that property fails. Such a history has no
+// ordinary workload, so the other properties are inconclusive.
+func failsOnlyItsSideProperty(t *testing.T, path string) bool {
+	t.Helper()
+	name := strings.TrimSuffix(filepath.Base(path), ".ndjson")
+	if !slices.Contains([]string{
+		checker.Conservation, checker.RetrySpacing, checker.OrderByKey, checker.OneOwner,
+		checker.MulticastCompleteness, checker.ReplayCompleteness, checker.StaysGone,
+	}, name) {
+		return false
+	}
+	result, err := Check(path)
+	if err != nil {
+		t.Fatalf("%s: %v", name, err)
+	}
+	for _, p := range result.Verdict.Properties {
+		if (p.Status == checker.Fail) != (p.Slug == name) {
+			t.Errorf("%s: %s is %s: %s", name, p.Slug, p.Status, p.Reason)
+		}
+	}
+	return true
 }

@@ -35,6 +35,14 @@ var headlines = map[string]string{
 	checker.CommitMonotonic:     "A consumer group's committed offset moved backwards or skipped a message",
 	checker.ExclusiveDelivery:   "Two consumers of one group were assigned the same partition",
 	checker.WrongDestination:    "Message {id} was consumed from a different partition than it was sent to",
+
+	checker.Conservation:          "A message of a side topic was not accounted for exactly once",
+	checker.RetrySpacing:          "A failed message was not retried as its channel's policy requires",
+	checker.OrderByKey:            "Messages with one key were not delivered in order",
+	checker.OneOwner:              "A partition of an ordered channel did not stay with one consumer",
+	checker.MulticastCompleteness: "A message did not reach exactly the channels that existed when it was published",
+	checker.ReplayCompleteness:    "A replay left out a message that the topic retains",
+	checker.StaysGone:             "A cancelled or deleted message was delivered",
 }
 
 // nouns holds a noun phrase for each fault kind whose name does not read well in a

@@ -39,11 +39,11 @@ func (s *Subscription) miscounted() string {
 	}
 	switch {
 	case lent != s.lent || spare != s.spare || hungry != len(s.hungry):
-		return fmt.Sprintf("%d credits are lent and %d are spare, but the counters say %d and %d", lent, spare, s.lent, s.spare)
+		return fmt.Sprintf("%d credits are at leaders and %d are spare, but the counters say %d and %d", lent, spare, s.lent, s.spare)
 	case held != len(s.leases):
 		return fmt.Sprintf("its partitions have %d messages in flight, but it has %d leases", held, len(s.leases))
 	case lent > 0 && lent+s.Relayed()+s.own.InFlight > s.ready:
-		return fmt.Sprintf("%d credits are lent and %d messages in flight, but the RDY count is %d", lent, held, s.ready)
+		return fmt.Sprintf("%d credits are at leaders and %d messages in flight, but the RDY count is %d", lent, held, s.ready)
 	}
 	return ""
 }
