@@ -29,7 +29,7 @@ func TestSimulationFeaturesChangeNothingElse(t *testing.T) {
 func TestInvalidSimulation(t *testing.T) {
 	p := expand(t, load(t, "swarm.yaml"), 1)
 	for want, s := range map[string]Simulation{
-		`thresholds has the unknown key "blocks"; the keys are block_spans, `: {Thresholds: map[string]int64{"blocks": 2}},
+		`thresholds has the unknown key "blocks"; the keys are block_spans,`: {Thresholds: map[string]int64{"blocks": 2}},
 		"thresholds.block_spans": {Thresholds: map[string]int64{"block_spans": 1}},
 		"origins.offset":         {Origins: map[string]int64{"offset": -1}},
 		"long_waits":             {LongWaits: second},

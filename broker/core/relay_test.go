@@ -247,7 +247,7 @@ func TestRelayedChannelAdministration(t *testing.T) {
 }
 
 func TestRelayStartsWhenTheLevelIsRaised(t *testing.T) {
-	c := newRelayRigs(t, step.Config{InitialLevel: uint8(state.Level1)}, 1)
+	c := newRelayRigs(t, step.Config{InitialLevel: state.Level1}, 1)
 	near, far := c.client(c.lead, "a", 1), c.client(c.follower, "b", 1)
 	c.fill(3)
 	ids := c.receive(near, "0/1")
