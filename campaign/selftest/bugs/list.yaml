@@ -1175,3 +1175,92 @@
   missed: >-
     Not checked: no simulated producer sends idempotency keys. A unit test in `broker/core`
     finds it.
+
+- name: former-leader-stores-publish-twice-after-snapshot
+  class: replication
+  does: >-
+    A former leader that catches up from a snapshot keeps the pending publishes that it had put
+    into its own log, and submits them to the new leader. Those that the snapshot already
+    includes are stored twice.
+- name: vote-sent-before-it-is-durable
+  class: replication
+  does: >-
+    A node grants a vote before its term and vote are on disk. If it crashes in between, it can
+    vote again in the same term, so a group can get two leaders and lose acknowledged messages.
+- name: restart-forgets-membership-from-snapshot
+  class: replication
+  does: >-
+    A node that learned of a membership change from a snapshot returns to the earlier membership
+    if it restarts while the snapshot is still in its journal. It then counts majorities among
+    the wrong nodes, or among none if it had just joined.
+- name: journal-file-removed-before-finishes-are-durable
+  class: durability
+  does: >-
+    When the highest-numbered group is idle, the oldest journal file is removed or recycled
+    before the other groups' commit indexes are durable. After a crash at that moment, the
+    recovered state needs messages whose file is gone.
+- name: unsynced-tail-not-rewritten-at-restart
+  class: durability
+  does: >-
+    Recovery rewrites the last batch only if a torn write follows it. After a failed sync and a
+    restart, that batch is readable but not on disk, so a later power loss leaves a hole before
+    acknowledged messages.
+- name: delayed-messages-stuck-after-restart
+  class: durability
+  does: >-
+    When a restart loads an older journal file's index, a chunk of 64 offsets counts as having
+    delayed messages only if its last offset is delayed. Delayed messages in the other chunks
+    are never scheduled or delivered.
+- name: message-finished-during-compaction-pins-disk
+  class: durability
+  does: >-
+    If a message is finished while its compacted copy waits for a sync, the copy counts as live
+    forever. That journal file and all later ones are kept, so the disk fills until the node
+    restarts.
+- name: adopted-messages-skipped-after-delivery-restarts
+  class: delivery
+  does: >-
+    A channel keeps the set of in-flight messages that it took over at a failover when its
+    delivery starts afresh. If the node loses and regains leadership while they are unfinished,
+    or the channel is rewound past them, those messages are skipped and stay undelivered.
+- name: consumer-starves-after-cancelled-deliveries
+  class: delivery
+  does: >-
+    A delivery that is cancelled before it is sent, for example by a lower RDY count during a
+    disk read, still counts against the consumer's output window. Once such bytes fill the
+    window, the consumer stays connected but gets no more messages.
+- name: slow-reader-disconnected-despite-progress
+  class: protocol
+  does: >-
+    A client counts as reading only when its output drains completely. A consumer that reads
+    steadily but has unsent output for a whole heartbeat interval is disconnected, and its
+    messages are delivered again.
+- name: newest-idempotency-keys-forgotten
+  class: protocol
+  does: >-
+    When a group exceeds its limit of 32,768 idempotency keys, it forgets the newest half of a
+    partition's keys instead of the oldest. A prompt retry of a recent publish is then stored
+    twice.
+- name: peer-queue-shrinks-after-broken-writes
+  class: replication
+  does: >-
+    When a write to a peer fails, the unsent bytes keep their share of the send queue forever.
+    After enough connections have broken under load, the node drops the frames for that peer
+    although it is reachable, and replication to it stalls.
+- name: recycled-journal-file-lost-at-power-failure
+  class: durability
+  does: >-
+    The directory is not synced after a recycled journal file gets its final name. After a power
+    loss the file can have its temporary name again, and startup deletes it with the
+    acknowledged messages in it.
+- name: ordered-channel-overtakes-retry-after-failover
+  class: delivery
+  does: >-
+    After a failover or restart, an ordered channel does not wait for a message whose requeue
+    delay is still running. Later messages of the partition are delivered before it.
+- name: delayed-message-with-own-ttl-expires-early
+  class: delivery
+  does: >-
+    A message's own time to live counts from its publish instead of its due time. A delayed
+    message whose delay exceeds its time to live expires the moment it is due, and is never
+    delivered.
