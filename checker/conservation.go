@@ -62,7 +62,7 @@ func (p *conservation) counted(ch *sideChannel, e *history.Event) (missed []*sid
 	var open []*sideMessage
 	accounted := 0
 	for _, m := range ch.topic.messages {
-		if d := ch.deliveries[m]; ch.owes(m) && (d == nil || !d.finished && !d.dead) {
+		if d := ch.deliveries[m.id]; ch.owes(m) && (d == nil || !d.finished && !d.dead) {
 			open = append(open, m)
 		} else if ch.owes(m) {
 			accounted++
@@ -73,7 +73,7 @@ func (p *conservation) counted(ch *sideChannel, e *history.Event) (missed []*sid
 		p.add(newViolation(e, causeNeverSettled, "%s still had %s %s after the last publish and fault", ch, count(int64(e.Size), "unfinished message", "unfinished messages"), duration(e.Defer)))
 	}
 	for _, m := range open[:max(0, len(open)-e.Size-e.Held)] {
-		if ch.deliveries[m] == nil && m.deliveredSomewhere {
+		if ch.deliveries[m.id] == nil && m.deliveredSomewhere {
 			missed = append(missed, m)
 			continue
 		}

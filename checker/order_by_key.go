@@ -34,7 +34,7 @@ func (p *orderByKey) consumed(ch *sideChannel, m *sideMessage, d *sideDelivery, 
 		return
 	}
 	p.pairs++
-	switch before := ch.deliveries[m.after]; {
+	switch before := ch.deliveries[m.after.id]; {
 	case before == nil:
 		p.add(newViolation(e, causeKeyOutOfOrder, "%s was delivered on %s at %s before %s, which has the same key and was acked before it was sent", e.ID, ch, p.at(e.T), m.after.id))
 	case !before.finished && ch.settings[history.SettingInFlight] == 1 && ch.settings[history.SettingMaxAttempts] == 0:

@@ -22,7 +22,7 @@ func (p *replayCompleteness) counted(ch *sideChannel, e *history.Event) {
 		return
 	}
 	for _, m := range ch.topic.messages {
-		switch d := ch.deliveries[m]; {
+		switch d := ch.deliveries[m.id]; {
 		case m.ackedAt == 0 || m.ackedAt >= ch.seekingAt || m.removing:
 		case d != nil && d.consumedAt >= ch.seekingAt:
 			p.replayed++

@@ -55,8 +55,8 @@ type sideChannel struct {
 	name                   string
 	settings               map[string]int64
 	requestedAt, createdAt int64
-	first                  bool // the topic had no channel before, so this one also gets the earlier messages
-	deliveries             map[*sideMessage]*sideDelivery
+	first                  bool                     // the topic had no channel before, so this one also gets the earlier messages
+	deliveries             map[string]*sideDelivery // by message ID
 
 	changedAt  int64 // when a consumer last joined or left
 	partitions map[string]*ownership
@@ -89,10 +89,10 @@ type sideDelivery struct {
 }
 
 func (ch *sideChannel) delivery(m *sideMessage) *sideDelivery {
-	d := ch.deliveries[m]
+	d := ch.deliveries[m.id]
 	if d == nil {
 		d = &sideDelivery{}
-		ch.deliveries[m] = d
+		ch.deliveries[m.id] = d
 	}
 	return d
 }
@@ -141,7 +141,7 @@ func (s *sideTopics) note(e *history.Event) error {
 func (s *sideTopics) addChannel(e *history.Event) error {
 	ch := &sideChannel{
 		name: e.Channel, settings: map[string]int64{}, requestedAt: e.T - e.Defer, createdAt: e.T,
-		deliveries: map[*sideMessage]*sideDelivery{}, partitions: map[string]*ownership{},
+		deliveries: map[string]*sideDelivery{}, partitions: map[string]*ownership{},
 	}
 	for pair := range strings.FieldsSeq(e.Text) {
 		name, text, _ := strings.Cut(pair, "=")
@@ -219,7 +219,7 @@ func (s *sideTopics) channelNote(ch *sideChannel, m *sideMessage, e *history.Eve
 			s.consumed(ch, m, e)
 		}
 	case history.NoteSideFinished, history.NoteSideRequeued, history.NoteSideIgnored:
-		if d := ch.deliveries[m]; d != nil {
+		if d := ch.deliveries[m.id]; d != nil {
 			s.owners.answered(ch, e)
 			d.answered(e)
 		}
