@@ -211,6 +211,7 @@ func (c *Consensus) resendForwards(s *Replica, fx *step.Effects) {
 		return
 	}
 	o.Sent = 0
+	o.DropAbandoned()
 	c.resendBatch(s, fx)
 }
 

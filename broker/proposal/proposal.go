@@ -197,6 +197,14 @@ func (o *List) NewTerm(term uint64) {
 	})
 }
 
+// DropAbandoned removes the abandoned proposals that the leader has accepted. Their entries
+// may have reached this node in a snapshot, and are then never applied here.
+func (o *List) DropAbandoned() {
+	before := len(o.All)
+	o.All = slices.DeleteFunc(o.All, func(p *Proposal) bool { return p.Abandoned && p.Accepted })
+	o.Handed -= before - len(o.All)
+}
+
 // Withdraw removes w from the waiters of its proposal. It reports whether w's part of the
 // proposal is certain never to enter a log. A proposal that other waiters share, such as
 // the creation of a topic, stays in the list.
