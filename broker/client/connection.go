@@ -337,3 +337,6 @@ func (c *Clients) ServeResumed(now step.Time, fx *step.Effects) {
 	clear(c.resumed)
 	c.resumed = c.resumed[:0]
 }
+
+// Writing reports whether the connection has output that the network has not accepted yet.
+func (cn *Conn) Writing() bool { return cn.Unsent > 0 }

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"pestle/broker/journal"
-	"pestle/broker/proposal"
 )
 
 // These fields are not totals. Times: Consensus.resumedAt, Replica.appendArrivedAt,
@@ -39,11 +38,6 @@ func (c *Consensus) Miscounted() string {
 	return ""
 }
 
-// mustEnd reports whether a proposal must soon leave its list. The exception is an accepted
-// one that nobody waits for. A snapshot may have passed over its entry, so it stays until it
-// can be repeated in the next term.
-func mustEnd(p *proposal.Proposal) bool { return !p.Accepted || p.Abandoned || len(p.Waiting) > 0 }
-
 // Leftover describes something that the groups still hold, or returns "". It must return ""
 // soon after the cluster has no clients and no topics.
 func (c *Consensus) Leftover() string {
@@ -52,7 +46,7 @@ func (c *Consensus) Leftover() string {
 	}
 	for _, s := range c.Replicas {
 		switch {
-		case slices.ContainsFunc(s.Proposed.All, mustEnd):
+		case len(s.Proposed.All) > 0:
 			return fmt.Sprintf("group %d has %d pending proposals, the first of kind %d", s.ID, len(s.Proposed.All), s.Proposed.All[0].Kind)
 		case s.Incoming != nil:
 			return fmt.Sprintf("group %d is fetching a snapshot", s.ID)

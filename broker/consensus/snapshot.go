@@ -12,6 +12,7 @@ import (
 	"pestle/broker/codec"
 	"pestle/broker/index"
 	"pestle/broker/journal"
+	"pestle/broker/proposal"
 	"pestle/broker/replica"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -206,7 +207,11 @@ func (c *Consensus) installSnapshot(s *Replica, snap *pb.Snapshot, fx *step.Effe
 func (c *Consensus) abandonUncertainProposals(s *Replica, fx *step.Effects) {
 	for _, p := range slices.Clone(s.Proposed.All) {
 		once := p.Kind == state.KindPublish || p.Kind == state.KindTopicCreate || p.Kind == state.KindChannelCreate || p.Kind == state.KindSetting
-		if p.Term == 0 || !once {
+		if p.Term == 0 {
+			continue
+		}
+		if !once {
+			c.repeatIfUnwatched(s, p)
 			continue
 		}
 		if p.Abandoned = true; p.Term != s.lastServing || p.Seq == 0 || p.Accepted {
@@ -217,4 +222,15 @@ func (c *Consensus) abandonUncertainProposals(s *Replica, fx *step.Effects) {
 		}
 		p.Waiting = nil
 	}
+}
+
+// repeatIfUnwatched replaces a forwarded proposal that nobody waits for with a new copy. If
+// a snapshot includes the original, this node never applies it, and no timeout would remove
+// it. Such proposals open and close partitions and channels, so repeating them is harmless.
+func (c *Consensus) repeatIfUnwatched(s *Replica, p *proposal.Proposal) {
+	if len(p.Waiting) > 0 || p.Abandoned || p.Seq == 0 || p.Term != s.lastServing || s.ID == 0 && p.Kind != state.KindChannelLeave {
+		return
+	}
+	p.Abandoned = true
+	c.Propose(proposal.Proposal{Group: p.Group, Kind: p.Kind, Payload: p.Payload, Essential: p.Essential})
 }

@@ -81,6 +81,9 @@ func (c *Delivery) noteDelivery(now step.Time, it *item, due int64) {
 func (c *Delivery) noteFinished(now step.Time, it *item) {
 	l := &it.ch.pending
 	l.finished.Add(state.Span{Lo: it.offset, Hi: it.offset + 1})
+	if it.ch.retryingTooMany() {
+		c.Wake(it.ch) // the channel may be allowed to deliver new messages again
+	}
 	l.forget(it.offset)
 	c.noteChange(now, it.ch)
 }

@@ -173,7 +173,11 @@ func (c *Delivery) setAside(ch *Channel, cn *Consumer) {
 	ch.sate(cn)
 	if f := cn.siblings; f != nil && f.nodes > 1 && !cn.aside {
 		if cn == f.holder {
-			f.recall() // the holder yields, so the siblings that waited for it must get their turn
+			f.recall()            // the holder yields, so the siblings that waited for it must get their turn
+			if c.admits(ch, cn) { // the recall has noticed a change in the number of nodes
+				c.Resume(cn)
+				return
+			}
 		}
 		cn.aside, f.aside = true, append(f.aside, cn)
 		f.watch()
@@ -182,6 +186,12 @@ func (c *Delivery) setAside(ch *Channel, cn *Consumer) {
 
 // awaitsMessage reports whether a consumer would have received a deliverable message by
 // now. A sibling that was set aside waits for a timer or for another sibling.
+//
+// A consumer whose output is being written may wait for the end of that write. A message can
+// take fewer bytes on the wire than were reserved for it, which frees room without a wake-up.
 func (cn *Consumer) awaitsMessage() bool {
+	if w, ok := cn.Client.(interface{ Writing() bool }); ok && w.Writing() && !cn.Channel.turns.has(cn) {
+		return false
+	}
 	return cn.hasCredit() && !cn.aside && cn.Channel.core.admits(cn.Channel, cn)
 }
