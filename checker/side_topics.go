@@ -219,7 +219,7 @@ func (s *sideTopics) channelNote(ch *sideChannel, m *sideMessage, e *history.Eve
 			s.consumed(ch, m, e)
 		}
 	case history.NoteSideFinished, history.NoteSideRequeued, history.NoteSideIgnored:
-		if d := ch.deliveries[m.id]; d != nil {
+		if d := ch.deliveries[e.ID]; d != nil {
 			s.owners.answered(ch, e)
 			d.answered(e)
 		}
