@@ -43,6 +43,11 @@ type guest struct {
 
 	proxies map[uint64]*proxy // by tap ID
 	stalled []*proxy          // proxies that wait for room in the stream
+
+	// early is a subscription to a channel that this leader does not know yet. It and the
+	// records after it wait until the entry earlyUntil is applied.
+	early      *record
+	earlyUntil uint64
 }
 
 // awaitReports suspends a new leader's deliveries until the active nodes have reported.
@@ -82,7 +87,7 @@ func (x *guest) close(fx *step.Effects) {
 	for _, id := range slices.Sorted(maps.Keys(x.proxies)) {
 		x.proxies[id].leave(true, fx)
 	}
-	x.session, x.stream, x.stalled, x.silent = sessionID{}, stream{}, nil, 0
+	x.session, x.stream, x.stalled, x.silent, x.early = sessionID{}, stream{}, nil, 0, nil
 }
 
 // tickHost does a leader's periodic work for one group.
@@ -137,6 +142,14 @@ func (r *Relay) receiveAsLeader(now step.Time, from uint64, g *group, s segment,
 	x.silent = 0
 	x.stream.acknowledge(s.ack)
 	x.stream.accept(s.at, s.data)
+	replica := r.consensus.Replica(g.id)
+	if rec := x.early; rec != nil {
+		if replica.Applied < x.earlyUntil && r.delivery.Channels[rec.key] == nil {
+			return nil // the next segment, at the latest a ping, tries again
+		}
+		x.early = nil
+		r.handleAsLeader(now, g, x, rec, fx)
+	}
 	for body, ok := x.stream.next(); ok; body, ok = x.stream.next() {
 		rec, err := decodeRecord(body)
 		if err != nil {
@@ -144,6 +157,11 @@ func (r *Relay) receiveAsLeader(now step.Time, from uint64, g *group, s segment,
 			return err
 		}
 		r.Work++
+		// A home can apply the entry that opens a channel before a leader with a slow disk does.
+		if rec.verb == verbSubscribe && r.delivery.Channels[rec.key] == nil && replica.Applied < replica.Log.Last() {
+			x.early, x.earlyUntil = new(rec), replica.Log.Last()
+			return nil
+		}
 		r.handleAsLeader(now, g, x, &rec, fx)
 	}
 	return nil
