@@ -48,7 +48,7 @@ To measure what the harness detects, `+"`pestle selftest`"+` plants one bug at a
 | bugs | found |
 |---|---|
 | Known while the checks were written | %d of %d (%.0f %%) |
-| [Planted blind](#planted-blind) | %s |
+| Planted blind | %s |
 
 The first figure is for bugs that were known while the checks were written, so it overstates what campaigns find in new code. Most of its results are from an earlier build, before the broker had feature level 2, and many of the patches have since been adapted to changed code. The second figure is the better estimate, but its sample is small.
 
