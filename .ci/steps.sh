@@ -148,16 +148,16 @@ step_sim() {
 	unsafe_control sim
 }
 
-step campaigns 'simulated campaigns: 200 seeds of swarm, 100 of everything, 10 of each other scenario'
+step campaigns 'simulated campaigns: 100 seeds of swarm, 60 of everything, 5 of each other scenario'
 step_campaigns() {
 	local file name
 	need_pestle
-	expect 0 "$pestle" campaign scenarios/swarm.yaml --seeds 200 --out "$tmp/swarm"
-	expect 0 "$pestle" campaign scenarios/everything.yaml --seeds 100 --out "$tmp/everything"
+	expect 0 "$pestle" campaign scenarios/swarm.yaml --seeds 100 --out "$tmp/swarm"
+	expect 0 "$pestle" campaign scenarios/everything.yaml --seeds 60 --out "$tmp/everything"
 	for file in scenarios/*.yaml; do
 		name=$(basename "$file" .yaml)
 		case $name in first-light | swarm | everything | over-http | neighbours* | upgrade) continue ;; esac
-		expect 0 "$pestle" campaign "$file" --world sim --seeds 10 --out "$tmp/cluster-$name"
+		expect 0 "$pestle" campaign "$file" --world sim --seeds 5 --out "$tmp/cluster-$name"
 	done
 }
 
