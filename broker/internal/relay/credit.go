@@ -33,7 +33,7 @@ type loan struct {
 	round         int64 // number of revocations
 	received      int64 // messages received in this round
 	receivedBytes int64
-	told          allowance // what the leader was last sent
+	told          allowance // the allowance that was last sent to the leader
 	hungry        bool
 	reviewed      bool // the tap is in loans.review
 	clogged       bool // the tap is in loans.clogged

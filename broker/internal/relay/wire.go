@@ -96,7 +96,7 @@ type record struct {
 	count    int64 // messages that the leader may send beyond those
 	bytes    int64 // the leader may send a message while it has sent fewer bytes in this round
 
-	reported uint16 // the attempt count that the client is told
+	reported uint16 // the attempt count that the client receives
 	logTime  int64
 	sum      uint32
 	stored   []byte
