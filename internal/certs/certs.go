@@ -1,5 +1,6 @@
 // Package certs creates the X.509 certificates of a cluster, and defines how a certificate
-// names a node. It works on PEM bytes in memory and opens no connections.
+// names a node. Its Store loads certificates from files, and reloads them while the process
+// runs. The package opens no connections.
 //
 //	ca, err := certs.NewAuthority("trial", time.Now().AddDate(10, 0, 0))
 //	node, err := ca.Issue(certs.Request{Name: "node-1", Node: 1, Hosts: []string{"10.0.0.1"}})
