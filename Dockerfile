@@ -44,7 +44,7 @@ RUN go mod download
 COPY . .
 # The build context has no .git: --build-arg COMMIT=$(git rev-parse HEAD) names the commit.
 ARG COMMIT
-RUN CGO_ENABLED=0 go build -trimpath -ldflags "-X pestle/campaign.stampedCommit=$COMMIT" -o /pestle ./cmd/pestle
+RUN CGO_ENABLED=0 go build -trimpath -ldflags "-X pestle/internal/buildinfo.stampedCommit=$COMMIT" -o /pestle ./cmd/pestle
 
 FROM scratch AS compiled
 COPY --chown=65532:65532 compose/image/data/ /data/

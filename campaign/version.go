@@ -1,23 +1,6 @@
 package campaign
 
-import (
-	"cmp"
-	"fmt"
-	"regexp"
-	"runtime"
-	"runtime/debug"
-	"strings"
-
-	"pestle/campaign/selftest/bugs"
-)
-
-// sourceVersion is the version of this source tree. CHANGELOG.md lists what it
-// contains, and .ci/release reads this line.
-const sourceVersion = "0.1.0-dev"
-
-// .ci/release sets these with the linker's -X flag. They take precedence over
-// what the go command records, which is nothing under -buildvcs=false.
-var stampedVersion, stampedCommit, stampedModified string
+import "pestle/internal/buildinfo"
 
 // release is the version of the running build.
 var release = ThisBuild().Version
@@ -34,51 +17,8 @@ type Build struct {
 }
 
 // ThisBuild describes the running build.
-func ThisBuild() Build {
-	info, _ := debug.ReadBuildInfo() // nil if there is none
-	b := recordedBuild(info)
-	b.Version = cmp.Or(stampedVersion, b.Version)
-	if stampedCommit != "" {
-		b.Commit, b.Modified = stampedCommit, stampedModified == "true"
-	}
-	b.Bug, b.Go, b.OS, b.Arch = bugs.Built(), runtime.Version(), runtime.GOOS, runtime.GOARCH
-	return b
-}
-
-// releaseTag matches a tag such as v1.2.3 or v1.2.3-rc.1, but not the
-// pseudo-version that the go command makes up for an untagged commit.
-var releaseTag = regexp.MustCompile(`^v\d+\.\d+\.\d+(-[0-9A-Za-z.]+)?$`)
-
-// recordedBuild returns the version and commit that the go command recorded.
-func recordedBuild(info *debug.BuildInfo) Build {
-	b := Build{Version: sourceVersion}
-	if info == nil || info.Main.Path != "pestle" {
-		return b // a program that imports Pestle records its own commit, not Pestle's
-	}
-	if releaseTag.MatchString(info.Main.Version) {
-		b.Version = strings.TrimPrefix(info.Main.Version, "v")
-	}
-	for _, setting := range info.Settings {
-		switch setting.Key {
-		case "vcs.revision":
-			b.Commit = setting.Value
-		case "vcs.modified":
-			b.Modified = setting.Value == "true"
-		}
-	}
-	return b
-}
+func ThisBuild() Build { return Build(buildinfo.This()) }
 
 // Version returns one line that names the build: version, commit (if the build
 // recorded it), Go release and platform.
-func Version() string {
-	b := ThisBuild()
-	commit := "unknown commit"
-	if b.Commit != "" {
-		commit = "commit " + b.Commit
-	}
-	if b.Bug != "" {
-		commit += ", with the bug " + b.Bug
-	}
-	return fmt.Sprintf("pestle %s (%s, %s %s/%s)", b.Version, commit, b.Go, b.OS, b.Arch)
-}
+func Version() string { return buildinfo.This().Line("pestle") }

@@ -22,7 +22,7 @@ It requires Linux, root, CAP_NET_ADMIN and CAP_NET_RAW.`,
 		Example: `  echo '{"id":1,"op":"probe"}' | pestle agent --subnet 172.29.0.0/24 --gateway 172.29.0.1`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := server.Serve(cmd.Context(), cmd.InOrStdin(), cmd.OutOrStdout(), options); err != nil {
-				return &exitError{exitHarness, err}
+				return &exitError{Code: exitHarness, Err: err}
 			}
 			return nil
 		},

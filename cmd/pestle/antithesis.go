@@ -59,9 +59,9 @@ func withAntithesisSettings(run func(context.Context, antithesis.Settings) error
 		settings.Release = campaign.Environment().Pestle
 		switch err := run(cmd.Context(), settings); {
 		case errors.Is(err, antithesis.ErrViolation):
-			return &exitError{exitViolation, err}
+			return &exitError{Code: exitViolation, Err: err}
 		case err != nil:
-			return &exitError{exitHarness, err}
+			return &exitError{Code: exitHarness, Err: err}
 		}
 		return nil
 	}

@@ -18,6 +18,7 @@ import (
 	"pestle/campaign/archive"
 	"pestle/campaign/fleet"
 	"pestle/campaign/result"
+	"pestle/cmd/internal/cli"
 	"pestle/reports/page"
 	"pestle/scenarios"
 )
@@ -173,7 +174,7 @@ func (f campaignFlags) execute(cmd *cobra.Command, args []string, sources []flee
 			show.line("fail: %s: %s\n      %s", v.Property, v.Cause, command)
 		},
 	})
-	show.done()
+	show.Done()
 	if errors.Is(err, fleet.ErrInUse) || errors.Is(err, fleet.ErrScenarios) {
 		return c, err
 	}
@@ -311,7 +312,7 @@ func printCampaign(cmd *cobra.Command, f campaignFlags, c result.Campaign) error
 	if f.verbose {
 		summary = result.VerboseSummary
 	}
-	if err := summary(people, f.out, c, isTerminal(people)); err != nil {
+	if err := summary(people, f.out, c, cli.IsTerminal(people)); err != nil {
 		return harness(err)
 	}
 	if f.json {

@@ -3,6 +3,8 @@ package main
 import (
 	"strings"
 	"testing"
+
+	"pestle/cmd/internal/cli"
 )
 
 // withoutJSON lists the commands that have no result to print as JSON, with the reason.
@@ -31,7 +33,7 @@ func TestEveryVisibleCommandIsDocumented(t *testing.T) {
 			t.Errorf("%s has no example that runs it", path)
 		}
 		exempt := withoutJSON[path] != "" || withoutJSON[cmd.Parent().CommandPath()+" *"] != ""
-		if !exempt && cmd.Annotations[helpOnly] == "" && cmd.Flag("json") == nil {
+		if !exempt && cmd.Annotations[cli.HelpOnly] == "" && cmd.Flag("json") == nil {
 			t.Errorf("%s has no --json; add the flag, or list the command in withoutJSON", path)
 		}
 	}

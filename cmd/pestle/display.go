@@ -9,6 +9,7 @@ import (
 
 	"pestle/campaign/fleet"
 	"pestle/campaign/shrink"
+	"pestle/cmd/internal/cli"
 	"pestle/reports/page"
 	"pestle/run/driver"
 )
@@ -16,12 +17,9 @@ import (
 // display shows progress. On a terminal it redraws a single line in place; on other outputs
 // it prints a new line periodically.
 type display struct {
-	out      io.Writer
-	terminal bool
-	shown    time.Time
-	phase    string
-	acks     int64 // ack count at the last update, used to compute the rate
-	dirty    bool  // the terminal shows a progress line with no newline yet
+	*cli.Progress
+	phase string
+	acks  int64 // ack count at the last update, used to compute the rate
 
 	brief    bool // leave as few lines as possible, so that a passing run fits on one screen
 	lines    int  // number of permanent lines printed
@@ -29,14 +27,8 @@ type display struct {
 	reported int  // number of progress lines that a brief display has printed for this run
 }
 
-// Intervals between progress updates, on a terminal and on other outputs.
-const (
-	terminalInterval = 250 * time.Millisecond
-	plainInterval    = 5 * time.Second
-)
-
 func newDisplay(out io.Writer) *display {
-	return &display{out: out, terminal: isTerminal(out)}
+	return &display{Progress: cli.NewProgress(out)}
 }
 
 // Limits on what a single run prints before its summary, unless --verbose is set.
@@ -52,14 +44,13 @@ const (
 // newRunDisplay returns the display for a single run.
 func newRunDisplay(out io.Writer, verbose bool) *display {
 	d := newDisplay(out)
-	d.brief = !verbose
+	d.brief, d.Erase = !verbose, !verbose
 	return d
 }
 
 // line prints a permanent line below the current progress line.
 func (d *display) line(format string, args ...any) {
-	d.done()
-	fmt.Fprintf(d.out, format+"\n", args...)
+	d.Line(format, args...)
 	d.lines++
 }
 
@@ -67,8 +58,8 @@ func (d *display) line(format string, args ...any) {
 // terminal, and prints at most maxStatusLines of them on other outputs.
 func (d *display) status(text string) {
 	switch {
-	case d.brief && d.terminal:
-		d.redraw(text)
+	case d.brief && d.Terminal:
+		d.Redraw(text)
 	case !d.brief || d.statuses < maxStatusLines:
 		d.statuses++
 		d.line("%s", text)
@@ -89,7 +80,7 @@ func (d *display) notes(text string) {
 
 // progress shows a run's progress. Updates within one phase are rate-limited.
 func (d *display) progress(p driver.Progress) {
-	if d.brief && !d.terminal {
+	if d.brief && !d.Terminal {
 		if p.Elapsed < briefDelay { // a new run of the same command starts over
 			d.reported = 0
 		} else if p.Elapsed >= briefDelay+time.Duration(d.reported)*briefInterval {
@@ -99,33 +90,33 @@ func (d *display) progress(p driver.Progress) {
 		return
 	}
 	now := time.Now()
-	since := now.Sub(d.shown)
-	if since < d.interval() && p.Phase == d.phase {
+	since := now.Sub(d.Shown)
+	if since < d.Interval() && p.Phase == d.phase {
 		return
 	}
 	rate := int64(0)
-	if since > 0 && !d.shown.IsZero() {
+	if since > 0 && !d.Shown.IsZero() {
 		rate = (p.Acks - d.acks) * int64(time.Second) / int64(since)
 	}
 	text := fmt.Sprintf("%-8s %3.0f/%.0f s  %d acks (%d/s), %d deliveries, faults %d/%d",
 		p.Phase, p.Elapsed.Seconds(), p.Total.Seconds(), p.Acks, rate, p.Consumes, p.Faults, p.Planned)
-	d.redraw(text)
-	d.shown, d.phase, d.acks = now, p.Phase, p.Acks
+	d.Redraw(text)
+	d.Shown, d.phase, d.acks = now, p.Phase, p.Acks
 }
 
 // campaign shows a campaign's progress. Updates are rate-limited.
 func (d *display) campaign(p fleet.Progress) {
 	now := time.Now()
-	if now.Sub(d.shown) < d.interval() && p.Doing == d.phase {
+	if now.Sub(d.Shown) < d.Interval() && p.Doing == d.phase {
 		return
 	}
-	d.shown, d.phase = now, p.Doing
+	d.Shown, d.phase = now, p.Doing
 	if p.Doing != "" {
 		text := p.Doing
 		if p.Detail != "" {
 			text += ": " + p.Detail
 		}
-		d.redraw(text)
+		d.Redraw(text)
 		return
 	}
 	text := fmt.Sprintf("%d/%d runs", p.Done, p.Total)
@@ -134,47 +125,16 @@ func (d *display) campaign(p fleet.Progress) {
 		left := perRun * time.Duration(p.Total-p.Done)
 		text += fmt.Sprintf("  %.1f/s, %v left", 1/perRun.Seconds(), left.Round(time.Second))
 	}
-	d.redraw(fmt.Sprintf("%s  %d failed, %s", text, p.Failed, page.Counted(int64(p.Fingerprints), "finding")))
+	d.Redraw(fmt.Sprintf("%s  %d failed, %s", text, p.Failed, page.Counted(int64(p.Fingerprints), "finding")))
 }
 
 // search shows the progress of shrinking a failing run. Updates are rate-limited.
 func (d *display) search(p shrink.Progress) {
 	now := time.Now()
-	if now.Sub(d.shown) < d.interval() && (d.terminal || d.brief || p.Step == d.phase) {
+	if now.Sub(d.Shown) < d.Interval() && (d.Terminal || d.brief || p.Step == d.phase) {
 		return
 	}
-	d.shown, d.phase = now, p.Step
-	d.redraw(fmt.Sprintf("smallest so far: %s, %s (%s, %.1f s CPU); step: %s", page.Counted(int64(p.Best.Faults), "fault"),
+	d.Shown, d.phase = now, p.Step
+	d.Redraw(fmt.Sprintf("smallest so far: %s, %s (%s, %.1f s CPU); step: %s", page.Counted(int64(p.Best.Faults), "fault"),
 		page.Counted(int64(p.Best.Messages), "message"), page.Counted(int64(p.Runs), "run"), p.CPU.Seconds(), p.Step))
-}
-
-// interval returns the minimum time between two progress updates.
-func (d *display) interval() time.Duration {
-	if d.terminal {
-		return terminalInterval
-	}
-	return plainInterval
-}
-
-// redraw replaces the progress line with text on a terminal, and prints text as a new line
-// otherwise.
-func (d *display) redraw(text string) {
-	if !d.terminal {
-		fmt.Fprintln(d.out, text)
-		return
-	}
-	fmt.Fprintf(d.out, "\r\x1b[K%s", text)
-	d.dirty = true
-}
-
-// done ends the current progress line with a newline, so that later output does not
-// overwrite it. A brief display erases the line instead.
-func (d *display) done() {
-	switch {
-	case d.dirty && d.brief:
-		fmt.Fprint(d.out, "\r\x1b[K")
-	case d.dirty:
-		fmt.Fprintln(d.out)
-	}
-	d.dirty = false
 }

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"pestle/cmd/internal/cli"
 )
 
 // executeLine runs pestle in this process and returns its exit code and all its output.
@@ -17,7 +19,7 @@ func executeLine(t *testing.T, args ...string) (int, string) {
 	root := rootCommand()
 	root.SetOut(&out)
 	root.SetErr(&out)
-	return execute(t.Context(), root, args), out.String()
+	return cli.Execute(t.Context(), root, args), out.String()
 }
 
 // visibleCommands returns the commands that help texts list, parents first.
@@ -49,7 +51,7 @@ func TestRootHelpListsCoreCommandsFirstAndHidesInternalOnes(t *testing.T) {
 }
 
 func TestUnknownSubcommandIsAUsageError(t *testing.T) {
-	walkCommands(rootCommand(), func(parent *cobra.Command) {
+	cli.Walk(rootCommand(), func(parent *cobra.Command) {
 		if !parent.HasSubCommands() {
 			return
 		}

@@ -18,6 +18,7 @@ import (
 
 	"pestle/campaign/fleet"
 	"pestle/campaign/result"
+	"pestle/cmd/internal/cli"
 )
 
 // awkwardFile has a name that Kubernetes would expand and YAML would misread.
@@ -188,7 +189,7 @@ func TestKubernetesUsage(t *testing.T) {
 		root := rootCommand()
 		root.SetOut(&stdout)
 		root.SetErr(&stderr)
-		code := execute(t.Context(), root, strings.Fields("campaign first-light --seeds=4 "+flags))
+		code := cli.Execute(t.Context(), root, strings.Fields("campaign first-light --seeds=4 "+flags))
 		if code != exitUsage || stdout.Len() > 0 || !strings.Contains(stderr.String(), want) {
 			t.Errorf("%s: exit code %d, %d bytes of output, %q; want %q", flags, code, stdout.Len(), &stderr, want)
 		}

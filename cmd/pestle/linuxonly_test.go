@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/cmd/internal/cli"
 	"pestle/internal/platform"
 )
 
@@ -16,7 +17,7 @@ func executeInProcess(t *testing.T, args ...string) (code int, output string) {
 	root := rootCommand()
 	root.SetOut(&out)
 	root.SetErr(&out)
-	code = execute(t.Context(), root, args)
+	code = cli.Execute(t.Context(), root, args)
 	return code, out.String()
 }
 

@@ -7,70 +7,26 @@
 package main
 
 import (
-	"context"
-	"errors"
-	"fmt"
 	"os"
-	"os/signal"
-	"syscall"
 
 	"github.com/spf13/cobra"
+
+	"pestle/cmd/internal/brokercmd"
+	"pestle/cmd/internal/cli"
 )
 
-// Exit codes shared by all commands.
+// Short names for the exit codes, which nearly every command uses.
 const (
-	exitPass         = 0
-	exitViolation    = 1
-	exitHarness      = 2
-	exitInconclusive = 3
-	exitUsage        = 64
+	exitPass         = cli.ExitPass
+	exitViolation    = cli.ExitViolation
+	exitHarness      = cli.ExitHarness
+	exitInconclusive = cli.ExitInconclusive
+	exitUsage        = cli.ExitUsage
 )
 
-// exitError makes the process exit with Code. Err is nil if the problem has already been
-// printed.
-type exitError struct {
-	Code int
-	Err  error
-}
+type exitError = cli.ExitError
 
-func (e *exitError) Error() string {
-	if e.Err == nil {
-		return fmt.Sprintf("exit code %d", e.Code)
-	}
-	return e.Err.Error()
-}
-
-func (e *exitError) Unwrap() error { return e.Err }
-
-func main() {
-	// The first Ctrl-C starts a graceful shutdown; the second exits immediately.
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop)
-	os.Exit(execute(ctx, rootCommand(), arguments(os.Args)))
-}
-
-// execute runs the command and returns its exit code. Any error other than an exitError
-// counts as a usage error.
-func execute(ctx context.Context, root *cobra.Command, args []string) int {
-	root.SetArgs(args)
-	err := checkSubcommand(root, args)
-	if err == nil {
-		err = root.ExecuteContext(ctx)
-	}
-	if err == nil {
-		return exitPass
-	}
-	code := exitUsage
-	var coded *exitError
-	if errors.As(err, &coded) {
-		code = coded.Code
-		if coded.Err == nil {
-			return code
-		}
-	}
-	fmt.Fprintf(root.ErrOrStderr(), "pestle: %v\n", err)
-	return code
-}
+func main() { cli.Main(rootCommand(), arguments(os.Args)) }
 
 func rootCommand() *cobra.Command {
 	root := &cobra.Command{
@@ -90,14 +46,14 @@ Exit codes: 0 pass, 1 violation, 2 harness error, 3 inconclusive, 64 usage error
 	}
 	root.AddCommand(runCommand(), initCommand(), replayCommand(), shrinkCommand(), checkCommand(), planCommand(),
 		campaignCommand(), campaignWorkerCommand(), mergeCommand(), mergeAndGateCommand(), gateCommand(), historyCommand(), serveCommand(),
-		brokerCommand(), clusterCommand(), topicCommand(), channelCommand(), messageCommand(),
 		workloadCommand(), stopFaultsCommand(), antithesisCommand(), agentCommand(), hogCommand(), payDebtsCommand(),
 		doctorCommand(), linuxOnly(downCommand()), benchCommand(), selftestCommand(), systemsCommand(), linuxOnly(trackRecordCommand()), versionCommand())
+	root.AddCommand(brokercmd.Commands()...)
 	addVersionFlag(root)
-	addHelpCommand(root)
-	addCompletionCommand(root)
+	cli.AddHelpCommand(root)
+	cli.AddCompletionCommand(root)
 	groupCommands(root)
-	explainUsageErrors(root)
-	registerCompletions(root)
+	cli.ExplainUsageErrors(root)
+	cli.RegisterCompletions(root, argumentCompletion, flagCompletion)
 	return root
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/cmd/internal/cli"
 	"pestle/scenarios"
 )
 
@@ -29,7 +30,7 @@ func plan(t *testing.T, args ...string) (stdout, stderr string, code int) {
 	root := rootCommand()
 	root.SetOut(&out)
 	root.SetErr(&errs)
-	code = execute(t.Context(), root, append([]string{"plan"}, args...))
+	code = cli.Execute(t.Context(), root, append([]string{"plan"}, args...))
 	return out.String(), errs.String(), code
 }
 

@@ -9,6 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"pestle/cmd/internal/cli"
 )
 
 var updateReference = flag.Bool("update", false, "rewrite docs/reference/cli.md from the commands")
@@ -71,7 +73,7 @@ func writeCommandReference(page *strings.Builder, cmd *cobra.Command) {
 		level = "##"
 	}
 	usage := cmd.Parent().CommandPath() + " " + cmd.Use
-	if cmd.Annotations[helpOnly] != "" {
+	if cmd.Annotations[cli.HelpOnly] != "" {
 		usage += " COMMAND"
 	}
 	text := strings.TrimSpace("Usage: " + usage + "\n\n" + strings.TrimSpace(cmd.Long))

@@ -108,7 +108,7 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 		}
 		show := newRunDisplay(cmd.ErrOrStderr(), f.verbose)
 		if o.Observe != nil {
-			show.terminal = false // a line that is redrawn in place would garble the printed events
+			show.Terminal = false // a line that is redrawn in place would garble the printed events
 		}
 		result, err := executePlan(cmd.Context(), show, plan, o)
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/cmd/internal/cli"
 	"pestle/reports"
 )
 
@@ -44,7 +45,7 @@ func outputOf(t *testing.T, want int, args ...string) string {
 	root := rootCommand()
 	root.SetOut(&out)
 	root.SetErr(&out)
-	if code := execute(t.Context(), root, args); code != want {
+	if code := cli.Execute(t.Context(), root, args); code != want {
 		t.Fatalf("pestle %s: exit code %d, want %d\n%s", strings.Join(args, " "), code, want, &out)
 	}
 	return out.String()

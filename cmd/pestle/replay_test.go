@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"pestle/cmd/internal/cli"
 	"pestle/scenarios"
 )
 
@@ -24,7 +25,7 @@ func TestSkippedReplaysDoNotPass(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if code := execute(ctx, rootCommand(), []string{"replay", run}); code != exitInconclusive {
+	if code := cli.Execute(ctx, rootCommand(), []string{"replay", run}); code != exitInconclusive {
 		t.Errorf("exit code %d, want %d", code, exitInconclusive)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -12,7 +11,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"pestle/campaign"
 	"pestle/campaign/shrink"
@@ -221,7 +219,7 @@ func executePlan(ctx context.Context, show *display, plan scenarios.Plan, o camp
 	}
 	// Announce the run, except for a simulation whose output goes to a log: it ends too
 	// soon for that to be useful.
-	if o.World != campaign.WorldSim || show.terminal || !show.brief {
+	if o.World != campaign.WorldSim || show.Terminal || !show.brief {
 		show.status(fmt.Sprintf("running %s, seed %d, plan %s, world %s", plan.Scenario, plan.Seed, plan.ShortHash(), o.World))
 	}
 	o.Progress, o.Line = show.progress, show.status
@@ -229,7 +227,7 @@ func executePlan(ctx context.Context, show *display, plan scenarios.Plan, o camp
 		tuneSimulationGC()
 	}
 	result, err := campaign.Run(ctx, plan, o)
-	show.done()
+	show.Done()
 	if errors.Is(err, campaign.ErrInUse) || errors.Is(err, campaign.ErrWorld) || errors.Is(err, campaign.ErrProgram) || errors.Is(err, scenarios.ErrUnsupported) {
 		return result, err
 	}
@@ -255,7 +253,7 @@ func shrinkFailure(ctx context.Context, show *display, plan scenarios.Plan, resu
 	small, err := shrink.Run(ctx, shrink.RunOptions{
 		Run: result.Dir, Out: filepath.Join(result.Dir, smallestName), World: campaign.WorldSim, CPU: cpu, Progress: show.search,
 	})
-	show.done()
+	show.Done()
 	switch {
 	case errors.Is(err, shrink.ErrNoFailure):
 		show.line("this plan does not fail in simulation: the cause is rare or is not simulated")
@@ -281,9 +279,4 @@ func outcomeError(o reports.Outcome) error {
 		return &exitError{Code: code}
 	}
 	return nil
-}
-
-func isTerminal(w io.Writer) bool {
-	file, ok := w.(*os.File)
-	return ok && term.IsTerminal(int(file.Fd()))
 }

@@ -87,7 +87,7 @@ func shrinkRun(cmd *cobra.Command, run string, f shrinkFlags) error {
 		Run: run, Out: f.out, Program: program, CPU: f.cpu, Progress: show.search,
 		Accept: shrink.Acceptance{Runs: f.times, Hits: f.accept},
 	})
-	show.done()
+	show.Done()
 	switch {
 	case errors.Is(err, shrink.ErrNoFailure):
 		return &exitError{Code: exitInconclusive, Err: err}

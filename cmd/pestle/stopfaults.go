@@ -40,7 +40,7 @@ faults; 64 usage error.`,
 				if errors.Is(err, quiet.ErrNoHarness) {
 					err = fmt.Errorf("stop-faults: %w; this command works only in a process that the harness started for a run", err)
 				}
-				return &exitError{exitHarness, err}
+				return &exitError{Code: exitHarness, Err: err}
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "faults stopped for %d s: every fault has ended and every process is ready\n", seconds)
 			return nil

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pestle/campaign"
+	"pestle/cmd/internal/cli"
 	"pestle/reports"
 )
 
@@ -32,7 +33,7 @@ func (f outputFlags) summaryOptions(cmd *cobra.Command, printed int) reports.Sum
 		printed++
 	}
 	return reports.SummaryOptions{
-		Color: isTerminal(summaryOut(cmd, f.json)), Verbose: f.verbose, MaxLines: max(1, maxPassLines-printed),
+		Color: cli.IsTerminal(summaryOut(cmd, f.json)), Verbose: f.verbose, MaxLines: max(1, maxPassLines-printed),
 	}
 }
 

@@ -33,15 +33,15 @@ func clientCommand(use, short string) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var err error
 			if options.Plan, err = scenarios.ReadPlan(plan); err != nil {
-				return &exitError{exitHarness, err}
+				return &exitError{Code: exitHarness, Err: err}
 			}
 			system, err := catalog.Open(options.Plan.Target)
 			if err != nil {
-				return &exitError{exitHarness, err}
+				return &exitError{Code: exitHarness, Err: err}
 			}
 			options.Connect, options.Control = system.Connect, cmd.InOrStdin()
 			if err = client.Run(cmd.Context(), options); err != nil {
-				return &exitError{exitHarness, err}
+				return &exitError{Code: exitHarness, Err: err}
 			}
 			return nil
 		},

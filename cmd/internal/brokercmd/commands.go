@@ -1,0 +1,26 @@
+// Package brokercmd holds the commands that run and operate Pestle's broker. The pestle and
+// pestled programs both register them. The package must not import the harness, so that
+// pestled stays small.
+package brokercmd
+
+import "github.com/spf13/cobra"
+
+// Commands returns the top-level commands, in the order in which the help lists them.
+func Commands() []*cobra.Command {
+	return []*cobra.Command{
+		brokerCommand(),
+		clusterCommand(),
+		topicCommand(),
+		channelCommand(),
+		messageCommand(),
+	}
+}
+
+// Names returns the names of the top-level commands, in the order of Commands.
+func Names() []string {
+	var names []string
+	for _, cmd := range Commands() {
+		names = append(names, cmd.Name())
+	}
+	return names
+}
