@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"pestle/broker/codec"
 	"pestle/broker/state"
@@ -54,6 +53,7 @@ func (l Levels) version() byte {
 // release is what a node has last heard about a peer's software.
 type release struct {
 	Levels
+	advertisement
 	version   string
 	described bool   // The peer has sent its version.
 	begun     bool   // The peer knows that the cluster has started.
@@ -68,6 +68,7 @@ type levelState struct {
 	preparedSoFar state.Level        // The level to report as prepared while prepareBatch is not yet durable.
 	announced     Levels             // This node's levels in its last announcement.
 	announcedAt   uint64             // Tick of the last announcement.
+	own           advertisement
 }
 
 const (
@@ -221,15 +222,15 @@ func (p *Peers) announce() {
 }
 
 // sendVersion sends this node's software version in a Hello. If ask is set, the receiver
-// responds with its own version. The body is the ask flag (1 byte) and the length-prefixed
-// version.
+// responds with its own version. The body is the ask flag (1 byte), the length-prefixed
+// version and, if the node has one, its advertisement.
 func (p *Peers) sendVersion(to uint64, ask bool) {
 	version := p.Config.Release[:min(len(p.Config.Release), maxVersion)]
-	p.Send(to, Hello, codec.AppendWord([]byte{byte(codec.Bit(ask))}, version))
+	p.Send(to, Hello, p.own.appendTo(codec.AppendWord([]byte{byte(codec.Bit(ask))}, version)))
 }
 
-// ReadVersion records the software version that a peer sent in the body of a Hello. It
-// ignores any further fields, which later releases may add.
+// ReadVersion records the software version and the client addresses that a peer sent in the
+// body of a Hello. It ignores any further fields, which later releases may add.
 func (p *Peers) ReadVersion(from uint64, body []byte) {
 	d := codec.Decoder{In: body}
 	ask, version := d.Byte() != 0, d.Text(maxVersion)
@@ -237,12 +238,7 @@ func (p *Peers) ReadVersion(from uint64, body []byte) {
 	if d.Err != nil || !heard {
 		return
 	}
-	r.described, r.version = true, strings.Map(func(c rune) rune {
-		if c < ' ' || c > '~' {
-			return '?' // The version is printed on terminals.
-		}
-		return c
-	}, version)
+	r.described, r.version, r.advertisement = true, printable(version), decodeAdvertisement(d.In)
 	if p.releases[from] = r; ask {
 		p.sendVersion(from, false)
 	}
@@ -260,7 +256,8 @@ func (p *Peers) Reachable(node uint64) bool {
 func (p *Peers) ReleaseOf(node uint64) step.Release {
 	r, heard := p.releases[node]
 	if node == p.Config.Node {
-		r, heard = release{Levels: p.levels(), version: p.Config.Release}, true
+		r, heard = release{Levels: p.levels(), version: p.Config.Release, advertisement: p.own}, true
+		r.serving = r.serving && p.Identity.Born && p.Quarantine == ""
 	}
 	if !heard {
 		return step.Release{Node: node}
@@ -268,6 +265,7 @@ func (p *Peers) ReleaseOf(node uint64) step.Release {
 	return step.Release{
 		Node: node, Version: r.version, Reachable: p.Reachable(node),
 		Supported: max(r.Supported, state.Level1), Prepared: max(r.Prepared, state.Level1),
+		Advertised: r.Advertised, Serving: r.serving && !r.warned && p.Reachable(node),
 	}
 }
 

@@ -9,6 +9,7 @@ func (c *Core) beginGrace(now step.Time, grace int64, fx *step.Effects) {
 	if c.Stopping != step.Serving || c.clients.Finishing {
 		return
 	}
+	c.peers.Withdraw()
 	if grace > 0 {
 		if holders := c.clients.BeginGrace(); holders > 0 {
 			fx.Info("stopping: waiting for consumers to finish their messages", step.Int("consumers", holders), step.Int("grace_ms", grace/step.Millisecond))

@@ -47,6 +47,11 @@ type MemberStatus struct {
 	Version        string `json:"version"`         // also empty for release 4a60afa, which announces none
 	SupportedLevel int    `json:"supported_level"` // highest feature level of the member's release
 	PreparedLevel  int    `json:"prepared_level"`  // feature level that a release needs to open the member's data
+
+	TCPAddress   string `json:"tcp_address,omitempty"` // host:port for clients; release 4a60afa announces none
+	HTTPAddress  string `json:"http_address,omitempty"`
+	HTTPSAddress string `json:"https_address,omitempty"`
+	Serving      bool   `json:"serving,omitempty"` // the member is alive and takes new clients
 }
 
 // GroupStatus is the queried node's view of one Raft group. First, Commit, Applied and Last

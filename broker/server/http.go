@@ -5,11 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"maps"
-	"net"
 	"net/http"
 	"net/http/pprof"
 	"net/url"
-	"os"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -51,8 +49,13 @@ func (s *Server) newHTTP() *http.Server {
 	}{
 		{"GET", "/ping", s.ping},
 		{"GET", "/healthz", s.healthz},
-		{"GET", "/info", s.info},
-		{"GET", "/stats", s.stats},
+		{"GET", "/info", s.watched(s.info)},
+		{"GET", "/stats", s.watched(s.stats)},
+		{"GET", "/lookup", s.lookup},
+		{"GET", "/topics", s.topics},
+		{"GET", "/channels", s.channels},
+		{"GET", "/nodes", s.nodes},
+		{"POST", "/topic/tombstone", s.tombstone},
 		{"GET", "/log", s.log},
 		{"GET", "/cluster", s.cluster},
 		{"POST", "/cluster/transfer", s.transfer},
@@ -64,12 +67,12 @@ func (s *Server) newHTTP() *http.Server {
 		{"POST", "/pub", s.publish},
 		{"POST", "/mpub", s.multiPublish},
 		{"POST", "/topic/create", s.manageTopic(step.ReqCreateTopic)},
-		{"POST", "/topic/delete", s.manageTopic(step.ReqDelete)},
+		{"POST", "/topic/delete", s.clusterWide(s.manageTopic(step.ReqDelete))},
 		{"POST", "/topic/empty", s.manageTopic(step.ReqEmpty)},
 		{"POST", "/topic/pause", s.manageTopic(step.ReqPause)},
 		{"POST", "/topic/unpause", s.manageTopic(step.ReqResume)},
 		{"POST", "/channel/create", s.createChannel},
-		{"POST", "/channel/delete", s.manageChannel(step.ReqDelete)},
+		{"POST", "/channel/delete", s.clusterWide(s.manageChannel(step.ReqDelete))},
 		{"POST", "/channel/empty", s.manageChannel(step.ReqEmpty)},
 		{"POST", "/channel/pause", s.manageChannel(step.ReqPause)},
 		{"POST", "/channel/unpause", s.manageChannel(step.ReqResume)},
@@ -238,17 +241,10 @@ type info struct {
 const maxDeflateLevel = 6
 
 func (s *Server) info(*http.Request) (any, error) {
-	hostname, err := os.Hostname()
-	if err != nil {
-		return nil, err
-	}
-	broadcast := s.cfg.BroadcastAddress
-	if broadcast == "" {
-		broadcast = hostname
-	}
+	a := s.advertised
 	return info{
-		Version: s.limits.Version, BroadcastAddress: broadcast, Hostname: hostname,
-		HTTPPort: s.HTTPAddr().(*net.TCPAddr).Port, TCPPort: s.TCPAddr().(*net.TCPAddr).Port,
+		Version: s.limits.Version, BroadcastAddress: a.Host, Hostname: a.Hostname,
+		HTTPPort: int(a.HTTPPort), TCPPort: int(a.TCPPort),
 		StartTime:              s.started.Unix(),
 		MaxHeartbeatInterval:   s.limits.MaxHeartbeatMS * int64(time.Millisecond),
 		MaxOutputBufferSize:    s.limits.MaxOutputBufferSize,

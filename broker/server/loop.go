@@ -48,6 +48,8 @@ type message struct {
 	frame   *peer.Frame // for input from a peer: the received frame
 	answer  chan<- step.Reply
 
+	call func(*core.Core, step.Time, *step.Effects) // runs on the event loop; must not block
+
 	written []byte // buffer of a completed disk write
 	fault   error  // fatal disk error
 }
@@ -194,6 +196,9 @@ func (l *loop) untilDeadline() (time.Duration, bool) {
 func (l *loop) handleMessage(now step.Time, m *message) error {
 	if m.fault != nil {
 		return &ExitError{Reason: m.fault.Error()}
+	}
+	if m.call != nil {
+		m.call(l.core, now, &l.fx)
 	}
 	l.queued -= len(m.written)
 	if n := cap(m.written); n > cap(l.fx.Spare) && n <= maxReusedWrite {

@@ -29,7 +29,10 @@ type Config struct {
 	TCPAddress       string // host:port for NSQ clients; port 0 picks a free port
 	HTTPAddress      string // host:port for HTTP; port 0 picks a free port
 	PeerAddress      string // host:port for other cluster nodes; if empty, none can connect
-	BroadcastAddress string // name of this machine in /info; defaults to the host name
+	BroadcastAddress string // host that clients are told to connect to; defaults to the host name, or to a loopback TCPAddress
+
+	// The ports that clients are told to connect to. If 0, they are those of the listeners.
+	BroadcastTCPPort, BroadcastHTTPPort uint16
 
 	// MaxConnections limits the client connections, TCP and HTTP together. If it is 0, the
 	// limit is derived from the process's limit on open files.
@@ -63,6 +66,10 @@ type Server struct {
 	peers        *peer.Transport
 	oldPeers     oldPeers
 	admission    *admission
+
+	advertised step.Advertised
+	catchUp    catchUp
+	nsqadmin   nsqadminWatch
 
 	mail        *queue.Queue[message]
 	disk        *datadir.Disk
@@ -113,6 +120,9 @@ func Open(cfg Config) (*Server, error) {
 		s.limits = nsq.DefaultLimits()
 	}
 	if err := s.listenAll(); err != nil {
+		return nil, errors.Join(err, s.closeListeners(), lock.Close())
+	}
+	if err := s.advertise(); err != nil {
 		return nil, errors.Join(err, s.closeListeners(), lock.Close())
 	}
 	s.peers = peer.New(peer.Config{Node: cfg.Core.Node, Listener: s.peerListener, Deliver: s.deliverFrame, Reached: s.reachedPeer, Log: cfg.Log})
@@ -249,7 +259,9 @@ func (s *Server) recover(ctx context.Context) (*loop, error) {
 		conns: map[step.ConnID]*conn{}, replies: map[step.RequestID]chan<- step.Reply{},
 	}
 	var err error
-	l.core, err = r.Finish(s.cfg.Clock.Now(), &l.fx)
+	if l.core, err = r.Finish(s.cfg.Clock.Now(), &l.fx); err == nil {
+		l.core.Advertise(s.advertised)
+	}
 	return l, err
 }
 

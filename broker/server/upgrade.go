@@ -13,13 +13,16 @@ func (s *Server) upgrade(r *http.Request) (any, error) {
 	return s.change(r, func(url.Values) (step.Request, error) { return step.Request{Kind: step.ReqUpgrade}, nil })
 }
 
-// describeReleases adds the feature level and the members' versions to a status.
+// describeReleases adds the feature level, and the members' versions and client addresses, to
+// a status.
 func (c *ClusterStatus) describeReleases(st *step.Stats) {
 	c.Level = int(st.Level)
 	for _, r := range st.Releases {
 		for i := range c.Members {
 			if m := &c.Members[i]; m.ID == r.Node {
 				m.Version, m.SupportedLevel, m.PreparedLevel = r.Version, int(r.Supported), int(r.Prepared)
+				a := r.Advertised
+				m.TCPAddress, m.HTTPAddress, m.HTTPSAddress, m.Serving = addressAt(a, a.TCPPort), addressAt(a, a.HTTPPort), addressAt(a, a.HTTPSPort), r.Serving
 			}
 		}
 	}

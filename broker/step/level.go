@@ -8,4 +8,7 @@ type Release struct {
 	Supported uint8  // Highest feature level that the node supports.
 	Prepared  uint8  // Lowest feature level that a release must support to open the node's data directory.
 	Reachable bool   // The node has been heard within the last few seconds.
+
+	Advertised Advertised // Where clients reach the node.
+	Serving    bool       // The node is reachable, has advertised its addresses and takes new clients.
 }
