@@ -153,7 +153,7 @@ func TestClientReadsTheAnswerToIdentify(t *testing.T) {
 	for _, row := range []struct{ body, want string }{
 		{negotiated, `identified by "v", RDY up to 2500`},
 		{OK, `broken: response "OK" to IDENTIFY is not the expected JSON: invalid character 'O' looking for beginning of value`},
-		{`{"max_rdy_count":"many"}`, `broken: response "{\"max_rdy_count\":\"many\"}" to IDENTIFY is not the expected JSON: max_rdy_count cannot be string`},
+		{`{"max_rdy_count":"many"}`, `broken: response "{\"max_rdy_count\":\"many\"}" to IDENTIFY is not the expected JSON: max_rdy_count cannot be a JSON string`},
 		{`null`, "broken: the IDENTIFY response has an invalid maximum RDY count of 0"},
 		{`{"max_rdy_count":1,"tls_v1":true}`, "broken: the IDENTIFY response enables TLS or compression, which the client did not request"},
 		{`{"max_rdy_count":1,"snappy":true}`, "broken: the IDENTIFY response enables TLS or compression, which the client did not request"},

@@ -56,7 +56,7 @@ func PublishFailed(verb string) Code {
 }
 
 // refusal is a fatal protocol error. If code is empty, the connection closes without an
-// error frame.
+// error frame. Where nsqd has the same error, the text is nsqd's, because clients match on it.
 type refusal struct {
 	code Code
 	text string
@@ -155,11 +155,14 @@ func (s *Session) parseLine(verb []byte, params [][]byte) (Command, *refusal) {
 }
 
 func wrongState(verb string) *refusal {
-	return refuse(CodeInvalid, "%s is not possible in this state", verb)
+	return refuse(CodeInvalid, "cannot %s in current state", verb)
 }
 
 func tooFewParams(verb string) *refusal {
-	return refuse(CodeInvalid, "%s lacks a parameter", verb)
+	if verb == "FIN" || verb == "REQ" || verb == "TOUCH" {
+		return refuse(CodeInvalid, "%s insufficient number of params", verb)
+	}
+	return refuse(CodeInvalid, "%s insufficient number of parameters", verb)
 }
 
 func (s *Session) parseSub(params [][]byte) (Command, *refusal) {
@@ -167,7 +170,7 @@ func (s *Session) parseSub(params [][]byte) (Command, *refusal) {
 		return Command{}, wrongState("SUB")
 	}
 	if s.identity.HeartbeatMS <= 0 {
-		return Command{}, refuse(CodeInvalid, "SUB needs heartbeats, which IDENTIFY turned off")
+		return Command{}, refuse(CodeInvalid, "cannot SUB with heartbeats disabled")
 	}
 	if len(params) < 2 {
 		return Command{}, tooFewParams("SUB")
@@ -195,10 +198,10 @@ func (s *Session) parseRdy(params [][]byte) (Command, *refusal) {
 		count, ok = number(params[0])
 	}
 	if !ok {
-		return Command{}, refuse(CodeInvalid, "RDY count %q is not a number", params[0])
+		return Command{}, refuse(CodeInvalid, "RDY could not parse count %s", params[0])
 	}
 	if count > s.limits.MaxReady {
-		return Command{}, refuse(CodeInvalid, "RDY count %d is not in 0..%d", count, s.limits.MaxReady)
+		return Command{}, refuse(CodeInvalid, "RDY count %d out of range 0-%d", count, s.limits.MaxReady)
 	}
 	return Command{Kind: CmdRdy, Count: count}, nil
 }
@@ -214,16 +217,16 @@ func (s *Session) parseTouch(params [][]byte) (Command, *refusal) {
 }
 
 func (s *Session) parseReq(params [][]byte) (Command, *refusal) {
+	if s.state != StateInit && len(params) < 2 {
+		return Command{}, tooFewParams("REQ")
+	}
 	id, refused := s.parseMessageID("REQ", params)
 	if refused != nil {
 		return Command{}, refused
 	}
-	if len(params) < 2 {
-		return Command{}, tooFewParams("REQ")
-	}
 	delay, ok := number(params[1])
 	if !ok {
-		return Command{}, refuse(CodeInvalid, "REQ delay %q is not a number", params[1])
+		return Command{}, refuse(CodeInvalid, "REQ could not parse timeout %s", params[1])
 	}
 	return Command{Kind: CmdReq, ID: id, DelayMS: min(delay, s.limits.MaxRequeueMS)}, nil
 }
@@ -237,7 +240,7 @@ func (s *Session) parseMessageID(verb string, params [][]byte) (MessageID, *refu
 		return MessageID{}, tooFewParams(verb)
 	}
 	if len(params[0]) != idSize {
-		return MessageID{}, refuse(CodeInvalid, "%s message id %q has not %d bytes", verb, params[0], idSize)
+		return MessageID{}, refuse(CodeInvalid, "invalid message ID")
 	}
 	return MessageID(params[0]), nil
 }
@@ -268,13 +271,13 @@ func (s *Session) parsePub(verb string, params [][]byte, rest []byte) (Command, 
 	if verb == "DPUB" {
 		var ok bool
 		if c.DeferMS, ok = number(params[1]); !ok {
-			return c, 0, refuse(CodeInvalid, "DPUB delay %q is not a number", params[1])
+			return c, 0, refuse(CodeInvalid, "DPUB could not parse timeout %s", params[1])
 		}
 		if c.DeferMS > s.limits.MaxDeferMS {
-			return c, 0, refuse(CodeInvalid, "DPUB delay %d is not in 0..%d", c.DeferMS, s.limits.MaxDeferMS)
+			return c, 0, refuse(CodeInvalid, "DPUB timeout %d out of range 0-%d", c.DeferMS, s.limits.MaxDeferMS)
 		}
 	}
-	body, n, refused := block(verb+" message", rest, CodeBadMessage, s.limits.MaxMessageSize)
+	body, n, refused := block(verb, rest, CodeBadMessage, s.limits.MaxMessageSize)
 	if n > 0 {
 		c.Bodies = [][]byte{body}
 	}
@@ -314,7 +317,7 @@ func (s *Session) unpack(in []byte) ([][]byte, int, *refusal) {
 	most := s.limits.MaxBodySize
 	if len(in) >= 4 {
 		if size := int64(int32(binary.BigEndian.Uint32(in))); size <= 0 || size > most {
-			return nil, 0, badSize(CodeBadBody, "MPUB body", size, most)
+			return nil, 0, badSize(CodeBadBody, "MPUB", size, most)
 		}
 	}
 	if len(in) < head {
@@ -322,7 +325,7 @@ func (s *Session) unpack(in []byte) ([][]byte, int, *refusal) {
 	}
 	count := int64(int32(binary.BigEndian.Uint32(in[4:])))
 	if room := (most - 4) / 5; count <= 0 || count > room {
-		return nil, 0, refuse(CodeBadBody, "MPUB message count %d is not in 1..%d", count, room)
+		return nil, 0, refuse(CodeBadBody, "MPUB invalid message count %d", count)
 	}
 	read := &s.batch
 	for read.bytes = max(read.bytes, head); read.messages < count; read.messages++ {
@@ -331,11 +334,14 @@ func (s *Session) unpack(in []byte) ([][]byte, int, *refusal) {
 			return nil, 0, nil
 		}
 		size := int64(int32(binary.BigEndian.Uint32(rest)))
-		if size <= 0 || size > s.limits.MaxMessageSize {
-			return nil, 0, badSize(CodeBadMessage, fmt.Sprintf("MPUB message %d", read.messages+1), size, s.limits.MaxMessageSize)
+		if size <= 0 {
+			return nil, 0, refuse(CodeBadMessage, "MPUB invalid message(%d) body size %d", read.messages, size)
+		}
+		if size > s.limits.MaxMessageSize {
+			return nil, 0, badSize(CodeBadMessage, "MPUB", size, s.limits.MaxMessageSize)
 		}
 		if int64(read.bytes)+size > most {
-			return nil, 0, refuse(CodeBadBody, "MPUB messages take more than %d bytes", most)
+			return nil, 0, badSize(CodeBadBody, "MPUB", int64(read.bytes)+size, most)
 		}
 		if int64(len(rest)-4) < size {
 			return nil, 0, nil
@@ -360,11 +366,11 @@ func (s *Session) parseAuth(params [][]byte, rest []byte) (int, *refusal) {
 		return 0, wrongState("AUTH")
 	}
 	if len(params) > 0 {
-		return 0, refuse(CodeInvalid, "AUTH takes no parameter")
+		return 0, refuse(CodeInvalid, "AUTH invalid number of parameters")
 	}
-	_, n, refused := block("AUTH body", rest, CodeBadBody, s.limits.MaxBodySize)
+	_, n, refused := block("AUTH", rest, CodeBadBody, s.limits.MaxBodySize)
 	if n > 0 {
-		return 0, refuse(CodeAuthDisabled, "AUTH is not asked for by this server")
+		return 0, refuse(CodeAuthDisabled, "AUTH disabled")
 	}
 	return 0, refused
 }
@@ -372,13 +378,13 @@ func (s *Session) parseAuth(params [][]byte, rest []byte) (int, *refusal) {
 // block parses the size-prefixed block at the start of the input. It returns the content
 // and the number of bytes consumed, or 0 if the block is incomplete. A size below 1 or
 // above the limit is rejected without waiting for the content.
-func block(what string, in []byte, code Code, most int64) ([]byte, int, *refusal) {
+func block(verb string, in []byte, code Code, most int64) ([]byte, int, *refusal) {
 	if len(in) < 4 {
 		return nil, 0, nil
 	}
 	size := int64(int32(binary.BigEndian.Uint32(in)))
 	if size <= 0 || size > most {
-		return nil, 0, badSize(code, what, size, most)
+		return nil, 0, badSize(code, verb, size, most)
 	}
 	if int64(len(in)-4) < size {
 		return nil, 0, nil
@@ -386,8 +392,18 @@ func block(what string, in []byte, code Code, most int64) ([]byte, int, *refusal
 	return in[4 : 4+size], int(4 + size), nil
 }
 
-func badSize(code Code, what string, size, most int64) *refusal {
-	return refuse(code, "%s size %d is not in 1..%d", what, size, most)
+// badSize returns the error for a size outside 1..most: that of a message if code is
+// CodeBadMessage, and otherwise that of a command's body.
+func badSize(code Code, verb string, size, most int64) *refusal {
+	switch {
+	case code == CodeBadMessage && size > most:
+		return refuse(code, "%s message too big %d > %d", verb, size, most)
+	case code == CodeBadMessage:
+		return refuse(code, "%s invalid message body size %d", verb, size)
+	case size > most:
+		return refuse(code, "%s body too big %d > %d", verb, size, most)
+	}
+	return refuse(code, "%s invalid body size %d", verb, size)
 }
 
 // number parses an unsigned decimal number. On overflow it returns math.MaxInt64, which

@@ -19,6 +19,9 @@ type Identity struct {
 
 	Extended bool // the client receives the keys and headers of messages
 
+	SampleRate                   int64  // percentage of the messages that the client receives; 0 means all
+	TopologyRegion, TopologyZone string // only shown in the statistics
+
 	negotiate bool // respond to IDENTIFY with Negotiated as JSON instead of OK
 }
 
@@ -62,6 +65,8 @@ type identifyRequest struct {
 	SampleRate          int64  `json:"sample_rate"`
 	MsgTimeout          int64  `json:"msg_timeout"`
 	ExtendSupport       bool   `json:"extend_support"`
+	TopologyRegion      string `json:"topology_region"`
+	TopologyZone        string `json:"topology_zone"`
 }
 
 // anonymous returns a client's identity before IDENTIFY: default settings, and the host
@@ -87,13 +92,13 @@ func (s *Session) parseIdentify(rest []byte) (Command, int, *refusal) {
 	if s.state != StateInit {
 		return Command{}, 0, wrongState("IDENTIFY")
 	}
-	body, n, refused := block("IDENTIFY body", rest, CodeBadBody, s.limits.MaxBodySize)
+	body, n, refused := block("IDENTIFY", rest, CodeBadBody, s.limits.MaxBodySize)
 	if n == 0 {
 		return Command{}, 0, refused
 	}
 	var asked identifyRequest
 	if err := json.Unmarshal(body, &asked); err != nil {
-		return Command{}, 0, refuse(CodeBadBody, "IDENTIFY body is not the JSON expected: %s", explain(err))
+		return Command{}, 0, refuse(CodeBadBody, "IDENTIFY failed to decode JSON body: %s", explain(err))
 	}
 	identity, refused := asked.negotiate(s.limits, *s.identity)
 	return Command{Kind: CmdIdentify, Identity: identity}, n, refused
@@ -104,7 +109,7 @@ func (s *Session) parseIdentify(rest []byte) (Command, int, *refusal) {
 func explain(err error) string {
 	var mismatch *json.UnmarshalTypeError
 	if errors.As(err, &mismatch) {
-		return fmt.Sprintf("%s cannot be %s", cmp.Or(mismatch.Field, "the whole"), mismatch.Value)
+		return fmt.Sprintf("%s cannot be a JSON %s", cmp.Or(mismatch.Field, "the body"), mismatch.Value)
 	}
 	return err.Error()
 }
@@ -143,8 +148,9 @@ func (r identifyRequest) negotiate(limits Limits, was Identity) (*Identity, *ref
 	if r.SampleRate < 0 || r.SampleRate > 99 {
 		return nil, invalidField("sample rate", r.SampleRate)
 	}
+	id.SampleRate, id.TopologyRegion, id.TopologyZone = r.SampleRate, r.TopologyRegion, r.TopologyZone
 	if r.FeatureNegotiation && r.Deflate && r.Snappy {
-		return nil, refuse(CodeIdentifyFailed, "deflate and snappy exclude each other: ask for one")
+		return nil, refuse(CodeIdentifyFailed, "cannot enable both deflate and snappy compression")
 	}
 	return id, nil
 }
@@ -155,8 +161,8 @@ func invalidField(name string, asked int64) *refusal {
 	return refuse(CodeBadBody, "IDENTIFY %s (%d) is invalid", name, asked)
 }
 
-// response returns the body of the IDENTIFY response. It always reports TLS, compression
-// and sampling as off, whatever the client requested.
+// response returns the body of the IDENTIFY response. It always reports TLS and compression
+// as off, whatever the client requested.
 func (id *Identity) response(limits Limits) string {
 	if !id.negotiate {
 		return OK
@@ -166,6 +172,7 @@ func (id *Identity) response(limits Limits) string {
 		Version:             limits.Version,
 		MaxMsgTimeout:       limits.MaxMsgTimeoutMS,
 		MsgTimeout:          id.MsgTimeoutMS,
+		SampleRate:          id.SampleRate,
 		DeflateLevel:        deflateLevel,
 		MaxDeflateLevel:     deflateLevel,
 		OutputBufferSize:    id.OutputBufferSize,

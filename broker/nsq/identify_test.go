@@ -26,12 +26,12 @@ func TestIdentify(t *testing.T) {
 		{"feature negotiation", `{"feature_negotiation":true,"msg_timeout":5000}`,
 			[]string{`identify 10.0.0.7 10.0.0.7 "" heartbeat 30000 timeout 5000 buffer 16384/250`,
 				`> {"max_rdy_count":10,"version":"pestle-test","max_msg_timeout":900000,"msg_timeout":5000,"tls_v1":false,"deflate":false,"deflate_level":6,"max_deflate_level":6,"snappy":false,"sample_rate":0,"auth_required":false,"output_buffer_size":16384,"output_buffer_timeout":250,"topology_region":"","topology_zone":""}`}},
-		{"TLS, compression and sampling are not offered", `{"feature_negotiation":true,"tls_v1":true,"snappy":true,"sample_rate":50}`,
+		{"TLS and compression are not offered", `{"feature_negotiation":true,"tls_v1":true,"snappy":true}`,
 			[]string{nobody,
 				`> {"max_rdy_count":10,"version":"pestle-test","max_msg_timeout":900000,"msg_timeout":60000,"tls_v1":false,"deflate":false,"deflate_level":6,"max_deflate_level":6,"snappy":false,"sample_rate":0,"auth_required":false,"output_buffer_size":16384,"output_buffer_timeout":250,"topology_region":"","topology_zone":""}`}},
 
 		{"both compressions", `{"feature_negotiation":true,"deflate":true,"snappy":true}`,
-			[]string{"! E_IDENTIFY_FAILED deflate and snappy exclude each other: ask for one", "hang up"}},
+			[]string{"! E_IDENTIFY_FAILED cannot enable both deflate and snappy compression", "hang up"}},
 		{"the string that go-nsq's own tests compare", `{"heartbeat_interval":100}`,
 			[]string{"! E_BAD_BODY IDENTIFY heartbeat interval (100) is invalid", "hang up"}},
 		{"heartbeat too long", `{"heartbeat_interval":60001}`,
@@ -57,13 +57,13 @@ func TestIdentify(t *testing.T) {
 		{"sample rate negative", `{"sample_rate":-1}`,
 			[]string{"! E_BAD_BODY IDENTIFY sample rate (-1) is invalid", "hang up"}},
 		{"no JSON", `hello`,
-			[]string{"! E_BAD_BODY IDENTIFY body is not the JSON expected: invalid character 'h' looking for beginning of value", "hang up"}},
+			[]string{"! E_BAD_BODY IDENTIFY failed to decode JSON body: invalid character 'h' looking for beginning of value", "hang up"}},
 		{"a field of another type", `{"heartbeat_interval":"30s"}`,
-			[]string{"! E_BAD_BODY IDENTIFY body is not the JSON expected: heartbeat_interval cannot be string", "hang up"}},
+			[]string{"! E_BAD_BODY IDENTIFY failed to decode JSON body: heartbeat_interval cannot be a JSON string", "hang up"}},
 		{"a fraction", `{"msg_timeout":1500.5}`,
-			[]string{"! E_BAD_BODY IDENTIFY body is not the JSON expected: msg_timeout cannot be number 1500.5", "hang up"}},
+			[]string{"! E_BAD_BODY IDENTIFY failed to decode JSON body: msg_timeout cannot be a JSON number 1500.5", "hang up"}},
 		{"no object", `[]`,
-			[]string{"! E_BAD_BODY IDENTIFY body is not the JSON expected: the whole cannot be array", "hang up"}},
+			[]string{"! E_BAD_BODY IDENTIFY failed to decode JSON body: the body cannot be a JSON array", "hang up"}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			limits := smallLimits()
@@ -88,10 +88,10 @@ func TestIdentifyInEachState(t *testing.T) {
 		{"a second one before SUB is accepted", anna + "IDENTIFY\n" + sized(`{"heartbeat_interval":-1}`),
 			append(annaSaid, `identify anna h1 "" heartbeat -1 timeout 60000 buffer 16384/250`, "> OK")},
 		{"publishing before it is legal", "PUB t\n" + sized("a") + anna, append([]string{`pub t ["a"] after 0 ms`, "> OK"}, annaSaid...)},
-		{"after SUB", sub + anna, append(subbed, "! E_INVALID IDENTIFY is not possible in this state", "hang up")},
-		{"without a body", "IDENTIFY\n" + size(0), []string{"! E_BAD_BODY IDENTIFY body size 0 is not in 1..64", "hang up"}},
-		{"with a negative size", "IDENTIFY\n" + size(-1), []string{"! E_BAD_BODY IDENTIFY body size -1 is not in 1..64", "hang up"}},
-		{"too large", "IDENTIFY\n" + size(65), []string{"! E_BAD_BODY IDENTIFY body size 65 is not in 1..64", "hang up"}},
+		{"after SUB", sub + anna, append(subbed, "! E_INVALID cannot IDENTIFY in current state", "hang up")},
+		{"without a body", "IDENTIFY\n" + size(0), []string{"! E_BAD_BODY IDENTIFY invalid body size 0", "hang up"}},
+		{"with a negative size", "IDENTIFY\n" + size(-1), []string{"! E_BAD_BODY IDENTIFY invalid body size -1", "hang up"}},
+		{"too large", "IDENTIFY\n" + size(65), []string{"! E_BAD_BODY IDENTIFY body too big 65 > 64", "hang up"}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			tr := newTranscript(smallLimits())

@@ -65,7 +65,7 @@ func TestAnErrorDoesNotOvertakeAnEarlierOK(t *testing.T) {
 		t.Fatalf("%d commands, done %v; want the first PUB and a connection that waits for its OK", len(c), s.Done())
 	}
 	s.Reply(c[0].Slot, OK)
-	wantOut(t, s, "> OK", "! E_INVALID RDY is not possible in this state")
+	wantOut(t, s, "> OK", "! E_INVALID cannot RDY in current state")
 	if !s.Done() {
 		t.Error("the connection does not end with the error")
 	}
