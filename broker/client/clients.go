@@ -23,12 +23,13 @@ type Clients struct {
 	delivery  *delivery.Delivery
 	relay     *relay.Relay
 
-	Conns   map[step.ConnID]*Conn
-	Works   map[string]*topicWork              // pending proposals and the operations waiting for them, by topic name
-	ending  map[uint32]map[uint32][]*operation // delete requests that are applied to the metadata but not yet to the partition, by partition and channel
-	touched []*Conn                            // connections that may have output to flush
-	resumed []*Conn                            // connections whose input may be unblocked, after a SUB completed or output was sent
-	early   []*step.Request                    // HTTP requests that arrived before recovery finished
+	Conns    map[step.ConnID]*Conn
+	Works    map[string]*topicWork              // pending proposals and the operations waiting for them, by topic name
+	ending   map[uint32]map[uint32][]*operation // delete requests that are applied to the metadata but not yet to the partition, by partition and channel
+	touched  []*Conn                            // connections that may have output to flush
+	resumed  []*Conn                            // connections whose input may be unblocked, after a SUB completed or output was sent
+	samplers []*Conn                            // connections that have skipped messages for FinishSkipped
+	early    []*step.Request                    // HTTP requests that arrived before recovery finished
 
 	backups        []*backupMoves                   // the moved messages that running backups need
 	awaitingCopies map[settingKey][]*settingRequest // requests whose setting has not reached every partition yet
@@ -106,12 +107,11 @@ func (c *Clients) Start(now step.Time, fx *step.Effects) {
 	}
 }
 
-// Producers returns the statistics of the connections that have published and are not
-// subscribed.
+// Producers returns the statistics of the connections that have published.
 func (c *Clients) Producers() (list []step.ClientStats) {
 	c.Work.Add(len(c.Conns))
 	for _, id := range slices.Sorted(maps.Keys(c.Conns)) {
-		if cn := c.Conns[id]; cn.published > 0 && cn.Channel == nil {
+		if cn := c.Conns[id]; cn.published > 0 {
 			list = append(list, cn.Stats())
 		}
 	}

@@ -38,6 +38,8 @@ type Conn struct {
 
 	connected int64 // wall time when the connection was opened
 	published int64
+	pubCounts step.PubCounts
+	skipped   []skippedMessage // messages outside the client's sample that are not finished yet
 }
 
 // Opened registers a new connection and starts its heartbeat timer.
@@ -144,8 +146,11 @@ func (cn *Conn) Takes(queued int64) bool {
 	return cn.Open() && queued+cn.Unsent < int64(cmp.Or(cn.core.Config.Thresholds.OutputWindow, outputWindow))
 }
 
-// Message adds a message to the connection's output.
+// Message adds a message to the connection's output, unless it is outside the client's sample.
 func (cn *Conn) Message(log int64, attempts uint16, id nsq.MessageID, stored []byte, sum uint32) {
+	if cn.skips(id, len(stored)) {
+		return
+	}
 	cn.session.Message(log, attempts, id, cn.payload(stored, sum))
 	cn.core.touch(cn)
 }
@@ -320,7 +325,8 @@ func (cn *Conn) Stats() step.ClientStats {
 		State: int(cn.session.State()),
 		Ready: cn.sub.Ready(), InFlight: cn.held(), Relayed: cn.sub.Relayed(),
 		MessageCount: cn.Delivered, FinishCount: cn.Finished, RequeueCount: cn.Requeued,
-		ConnectedWall: cn.connected, Conn: cn.id,
+		ConnectedWall: cn.connected, Conn: cn.id, Published: cn.publishedByTopic(),
+		SampleRate: id.SampleRate, TopologyZone: id.TopologyZone, TopologyRegion: id.TopologyRegion,
 	}
 	if cn.Channel == nil {
 		s.State = int(nsq.StateInit)

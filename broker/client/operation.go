@@ -64,7 +64,7 @@ func (op *operation) respond(code, text string, fx *step.Effects) {
 }
 
 func (c *Clients) publish(now step.Time, cn *Conn, command nsq.Command, fx *step.Effects) {
-	cn.published += int64(len(command.Bodies))
+	cn.countPublish(command.Topic, int64(len(command.Bodies)))
 	c.begin(now, &operation{
 		kind: opPublish, topic: command.Topic, bodies: command.Bodies, deferMS: command.DeferMS,
 		extension: command.Extension, partition: command.Partition, conn: cn.id, slot: command.Slot, verb: command.Verb,

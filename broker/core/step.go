@@ -84,6 +84,7 @@ func (c *Core) Settle(now step.Time, fx *step.Effects) {
 		}
 		c.clients.ServeResumed(now, fx)
 		c.deliver(now, fx)
+		moved = c.clients.FinishSkipped(now) || moved
 		if c.Stopping == step.Draining {
 			c.delivery.ProposeAllLedgers(now)
 		}

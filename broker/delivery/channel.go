@@ -58,6 +58,7 @@ type Channel struct {
 
 	requeues int64
 	timeouts int64
+	latency  latencyWindow
 }
 
 // OpenChannels creates the node-local state for each of the partition's channels that lacks
@@ -577,6 +578,7 @@ func (ch *Channel) Stats() step.ChannelStats {
 		MessageCount:  all - int64(ch.State.Bypassed),
 		Owner:         ch.ownerStats(),
 		PolicyStats:   ch.policyStats(),
+		Latency:       ch.recentLatencies(),
 		RequeueCount:  ch.requeues,
 		TimeoutCount:  ch.timeouts,
 		FinishedBelow: int64(ch.State.Floor()),

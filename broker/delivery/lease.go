@@ -321,6 +321,7 @@ func (c *Delivery) Finish(now step.Time, cn *Consumer, id nsq.MessageID) bool {
 	cn.Finished++
 	c.witness(step.FactFinished, it, cn, 0)
 	c.noteFinished(now, it)
+	c.noteLatency(now, it)
 	return true
 }
 

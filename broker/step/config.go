@@ -61,6 +61,10 @@ type Config struct {
 	// for tests of upgrades. Default: the highest level of this build.
 	MaxLevel uint8
 
+	// LatencyWindow is the period, in ns, over which each channel keeps the times from publish
+	// to FIN for ChannelStats.Latency. Default: they are not measured.
+	LatencyWindow int64
+
 	Thresholds Thresholds // Internal thresholds, for simulation.
 	Origins    Origins    // Starting values of counters, for simulation.
 }

@@ -379,15 +379,6 @@ type ChannelStats struct {
 	PolicyStats
 	HistoryStats
 	Owner *Owner // Set only for one partition of an ordered channel.
-}
 
-// ClientStats describes one connection.
-type ClientStats struct {
-	ClientID, Hostname, UserAgent, RemoteAddress string
-	State                                        int // NSQ's numbers: 0 init, 3 subscribed, 4 closing
-	Ready, InFlight                              int64
-	MessageCount, FinishCount, RequeueCount      int64
-	Conn                                         ConnID // Identifies the connection on its node.
-	ConnectedWall                                int64
-	Relayed                                      int64 // The part of InFlight that came through the relay.
+	Latency *Latencies // Times from publish to FIN at this leader; nil if there are none. See Config.LatencyWindow.
 }

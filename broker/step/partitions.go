@@ -51,4 +51,5 @@ func (s *ChannelStats) Add(part *ChannelStats) {
 	s.FinishedBelow += part.FinishedBelow
 	s.PolicyStats.Add(part.PolicyStats)
 	s.HistoryStats.Add(part.HistoryStats)
+	s.Latency = s.Latency.Plus(part.Latency)
 }
