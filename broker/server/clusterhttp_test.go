@@ -234,7 +234,7 @@ func TestClusterStatsFollowNSQFields(t *testing.T) {
 	if err := json.Unmarshal([]byte(body), &got); err != nil {
 		t.Fatal(err)
 	}
-	if got.Node != 2 || got.Quarantine != "why" || got.Topics[0].Group != 1 || !got.Topics[0].Leads || got.Topics[1].Leads {
+	if got.Node != 2 || got.Quarantine != "why" || got.Topics[1].Group != 1 || !got.Topics[1].Leads || got.Topics[0].Leads {
 		t.Errorf("got %+v", got)
 	}
 	if diff := cmp.Diff(describeGroups(st.Groups), got.Groups); diff != "" {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"reflect"
 	"regexp"
 	"strings"
 	"testing"
@@ -210,7 +211,7 @@ func TestStatsOfClients(t *testing.T) {
 		ClientID: "test", Connection: 1, Version: "V2", State: 3, ReadyCount: 7, InFlightCount: 1, MessageCount: 1,
 		Hostname: got.Hostname, UserAgent: got.UserAgent,
 	}
-	if got != want {
+	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
 }

@@ -32,7 +32,7 @@ func (s *Server) readBody(r *http.Request, limit int64, tooBig string) ([]byte, 
 }
 
 // publish handles POST /pub, which publishes one message. It validates the request in the
-// same order as nsqd.
+// same order as nsqd. Like nsqd, it stores the body as it is, whatever its Content-Encoding.
 func (s *Server) publish(r *http.Request) (any, error) {
 	body, err := s.readBody(r, s.limits.MaxMessageSize, "MSG_TOO_BIG")
 	if err != nil {
@@ -46,6 +46,9 @@ func (s *Server) publish(r *http.Request) (any, error) {
 
 // multiPublish handles POST /mpub, which publishes all messages in the body atomically.
 func (s *Server) multiPublish(r *http.Request) (any, error) {
+	if err := decodeBody(r, s.limits.MaxBodySize); err != nil {
+		return nil, err
+	}
 	body, err := s.readBody(r, s.limits.MaxBodySize, "BODY_TOO_BIG")
 	if err != nil {
 		return nil, err
@@ -113,10 +116,10 @@ func (s *Server) splitLines(body []byte) ([][]byte, error) {
 // after the last message.
 func (s *Server) splitBinary(body []byte) ([][]byte, error) {
 	count, rest, err := takeInt32(body)
-	if err != nil || count <= 0 || int64(count) > int64(len(rest))/5 {
+	if err != nil || count <= 0 || int64(count) > (s.limits.MaxBodySize-4)/5 {
 		return nil, refuse(http.StatusRequestEntityTooLarge, "BAD_BODY")
 	}
-	bodies := make([][]byte, 0, count)
+	bodies := make([][]byte, 0, min(int(count), len(rest)/5))
 	for range count {
 		var size int32
 		size, rest, err = takeInt32(rest)

@@ -42,6 +42,8 @@ type Config struct {
 	// messages that they hold. It may be 0.
 	StopGrace time.Duration
 
+	Stats StatsConfig // optional
+
 	FS    datadir.FS
 	Clock Clock
 	Log   *slog.Logger
@@ -109,6 +111,7 @@ func Open(cfg Config) (*Server, error) {
 	if cfg.Core.Tick == 0 {
 		cfg.Core.Tick = tickFor(largest)
 	}
+	cfg.Core.LatencyWindow = cfg.Stats.latencyWindow()
 	mail := queue.New[message]()
 	s := &Server{
 		cfg: cfg, limits: cfg.Core.Limits, lock: lock, admission: admission,
@@ -204,6 +207,7 @@ func (s *Server) Run(ctx context.Context) error {
 	over := make(chan error, 1)
 	go func() { over <- l.run() }()
 	s.conns.Go(func() { s.accept(ctx) })
+	s.conns.Go(s.pushToStatsd)
 	s.peers.Serve()
 
 	select {

@@ -1,19 +1,19 @@
 package server
 
 import (
+	"math"
 	"net/http"
 	"runtime"
 	"slices"
+	"strings"
 	"time"
 
 	"pestle/broker/step"
 )
 
 // statsJSON is the response to GET /stats. It has NSQ's keys in NSQ's order, so that
-// nsqadmin and existing scripts can read it. Keys for features that this broker lacks
-// (sampling, compression, separate disk and memory queues) have zero values. Keys that NSQ
-// lacks come last.
-
+// nsqadmin and existing scripts can read it. backend_depth is always 0, because there are no
+// separate queues in memory and on disk. Keys that NSQ lacks come last.
 type statsJSON struct {
 	Version   string       `json:"version"`
 	Health    string       `json:"health"`
@@ -73,28 +73,45 @@ type channelJSON struct {
 }
 
 type latencyJSON struct {
-	Count       int        `json:"count"`
-	Percentiles []struct{} `json:"percentiles"` // always null: this broker does not measure them
+	Count       int64            `json:"count"`
+	Percentiles []percentileJSON `json:"percentiles"` // null unless percentiles are configured
+}
+
+type percentileJSON struct {
+	Quantile float64 `json:"quantile"`
+	Value    int64   `json:"value"` // in ns
+}
+
+// statsView selects what a response to GET /stats contains.
+type statsView struct {
+	topic, channel string // if set, only this topic, and only the topics with this channel
+	clients        bool
+	quantiles      []float64 // see StatsConfig.Percentiles
 }
 
 type clientJSON struct {
-	ClientID       string `json:"client_id"`
-	Hostname       string `json:"hostname"`
-	Version        string `json:"version"`
-	RemoteAddress  string `json:"remote_address"`
-	State          int    `json:"state"`
-	ReadyCount     int64  `json:"ready_count"`
-	InFlightCount  int64  `json:"in_flight_count"`
-	MessageCount   int64  `json:"message_count"`
-	FinishCount    int64  `json:"finish_count"`
-	RequeueCount   int64  `json:"requeue_count"`
-	ConnectTime    int64  `json:"connect_ts"` // seconds since the Unix epoch
-	SampleRate     int    `json:"sample_rate"`
-	Deflate        bool   `json:"deflate"`
-	Snappy         bool   `json:"snappy"`
-	UserAgent      string `json:"user_agent"`
-	TopologyZone   string `json:"topology_zone"`
-	TopologyRegion string `json:"topology_region"`
+	ClientID        string `json:"client_id"`
+	Hostname        string `json:"hostname"`
+	Version         string `json:"version"`
+	RemoteAddress   string `json:"remote_address"`
+	State           int    `json:"state"`
+	ReadyCount      int64  `json:"ready_count"`
+	InFlightCount   int64  `json:"in_flight_count"`
+	MessageCount    int64  `json:"message_count"`
+	FinishCount     int64  `json:"finish_count"`
+	RequeueCount    int64  `json:"requeue_count"`
+	ConnectTime     int64  `json:"connect_ts"` // seconds since the Unix epoch
+	SampleRate      int64  `json:"sample_rate"`
+	Deflate         bool   `json:"deflate"`
+	Snappy          bool   `json:"snappy"`
+	UserAgent       string `json:"user_agent"`
+	Authed          bool   `json:"authed,omitempty"`
+	AuthIdentity    string `json:"auth_identity,omitempty"`
+	AuthIdentityURL string `json:"auth_identity_url,omitempty"`
+	TopologyZone    string `json:"topology_zone"`
+	TopologyRegion  string `json:"topology_region"`
+
+	PubCounts []pubCountJSON `json:"pub_counts,omitempty"`
 
 	TLS                           bool   `json:"tls"`
 	TLSCipherSuite                string `json:"tls_cipher_suite"`
@@ -104,6 +121,11 @@ type clientJSON struct {
 
 	Relayed    int64       `json:"relayed_count"` // part of in_flight_count that came through the relay
 	Connection step.ConnID `json:"connection"`    // not an NSQ key
+}
+
+type pubCountJSON struct {
+	Topic string `json:"topic"`
+	Count int64  `json:"count"`
 }
 
 type memoryJSON struct {
@@ -124,14 +146,19 @@ func (s *Server) stats(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	topic := values.Get("topic")
-	reply, err := s.ask(r.Context(), step.Request{
-		Kind: step.ReqStats, Topic: topic, Channel: values.Get("channel"),
-	})
+	scope, err := s.statsScope(values.Get("scope"), r.Header.Get("Accept"))
 	if err != nil {
 		return nil, err
 	}
-	out := s.describe(reply.Stats, topic, flag(values, "include_clients", true, true))
+	view := statsView{values.Get("topic"), values.Get("channel"), flag(values, "include_clients", true, true), s.cfg.Stats.Percentiles}
+	reply, err := s.ask(r.Context(), step.Request{Kind: step.ReqStats, Topic: view.topic, Channel: view.channel})
+	if err != nil {
+		return nil, err
+	}
+	if scope == ScopeNode {
+		keepOwnShare(reply.Stats)
+	}
+	out := s.describe(reply.Stats, view)
 	if flag(values, "include_mem", true, true) {
 		out.Memory = readMemory()
 	}
@@ -142,25 +169,28 @@ func (s *Server) stats(r *http.Request) (any, error) {
 }
 
 // describe converts the core's statistics to NSQ's format.
-func (s *Server) describe(st *step.Stats, filter string, clients bool) statsJSON {
+func (s *Server) describe(st *step.Stats, view statsView) statsJSON {
 	out := statsJSON{
 		Version: s.limits.Version, Health: st.Health, StartTime: s.started.Unix(),
 		Node: st.Node, Quarantine: st.Quarantine, Groups: describeGroups(st.Groups),
 		JournalBytes: st.JournalBytes, NeededBytes: st.NeededBytes,
 	}
-	if len(st.Topics) > 0 || filter == "" {
+	if len(st.Topics) > 0 || view.topic == "" {
 		out.Topics = make([]topicJSON, 0, len(st.Topics))
 	}
 	for _, t := range st.Topics {
-		out.Topics = append(out.Topics, describeTopic(t, clients))
+		if view.channel == "" || len(t.Channels) > 0 {
+			out.Topics = append(out.Topics, view.describeTopic(t))
+		}
 	}
-	if clients {
-		out.Producers = describeClients(st.Producers)
+	slices.SortFunc(out.Topics, func(a, b topicJSON) int { return strings.Compare(a.Name, b.Name) })
+	if view.clients {
+		out.Producers = view.describeClients(st.Producers)
 	}
 	return out
 }
 
-func describeTopic(t step.TopicStats, clients bool) topicJSON {
+func (v statsView) describeTopic(t step.TopicStats) topicJSON {
 	out := topicJSON{
 		Name: t.Name, Channels: make([]channelJSON, 0, len(t.Channels)),
 		Depth: t.Depth, MessageCount: t.MessageCount, MessageBytes: t.MessageBytes,
@@ -168,23 +198,49 @@ func describeTopic(t step.TopicStats, clients bool) topicJSON {
 		PartitionCount: t.PartitionCount, Partitions: describePartitions(t.Partitions),
 		StoredBytes: t.StoredBytes, Expired: t.Expired,
 	}
+	var latencies *step.Latencies
 	for _, c := range t.Channels {
+		latencies = latencies.Plus(c.Latency)
 		channel := channelJSON{
+			Latency: v.describeLatencies(c.Latency),
 			Expired: c.Expired, Removed: c.Removed, OldestAge: c.OldestAge / step.Millisecond,
 			Name: c.Name, Depth: c.Depth, InFlight: c.InFlight, Deferred: c.Deferred,
 			MessageCount: c.MessageCount, RequeueCount: c.RequeueCount, TimeoutCount: c.TimeoutCount,
 			Paused: c.Paused, ClientCount: len(c.Clients), FinishedBelow: c.FinishedBelow, Owner: describeOwner(c.Owner), Relayed: c.Relayed,
 		}
 		channel.policyJSON = describePolicy(c.PolicyStats)
-		if clients {
-			channel.Clients = append([]clientJSON{}, describeClients(c.Clients)...)
+		if v.clients {
+			channel.Clients = append([]clientJSON{}, v.describeClients(c.Clients)...)
 		}
 		out.Channels = append(out.Channels, channel)
+	}
+	slices.SortFunc(out.Channels, func(a, b channelJSON) int { return strings.Compare(a.Name, b.Name) })
+	out.Latency = v.describeLatencies(latencies)
+	return out
+}
+
+// describeLatencies returns the configured percentiles, by the nearest-rank method.
+func (v statsView) describeLatencies(h *step.Latencies) latencyJSON {
+	out := latencyJSON{Count: h.Count()}
+	for _, q := range v.quantiles {
+		out.Percentiles = append(out.Percentiles, percentileJSON{q, h.Nth(int64(math.Ceil(q * float64(h.Count()))))})
 	}
 	return out
 }
 
-func describeClients(clients []step.ClientStats) []clientJSON {
+func (v statsView) describePubCounts(counts *step.PubCounts) (out []pubCountJSON) {
+	if counts == nil {
+		return nil
+	}
+	for _, p := range *counts {
+		if v.topic == "" || v.topic == p.Topic {
+			out = append(out, pubCountJSON(p))
+		}
+	}
+	return out
+}
+
+func (v statsView) describeClients(clients []step.ClientStats) []clientJSON {
 	var out []clientJSON
 	for _, c := range clients {
 		out = append(out, clientJSON{
@@ -192,6 +248,9 @@ func describeClients(clients []step.ClientStats) []clientJSON {
 			State: c.State, ReadyCount: c.Ready, InFlightCount: c.InFlight,
 			MessageCount: c.MessageCount, FinishCount: c.FinishCount, RequeueCount: c.RequeueCount,
 			ConnectTime: c.ConnectedWall / int64(time.Second), UserAgent: c.UserAgent, Connection: c.Conn, Relayed: c.Relayed,
+			SampleRate: c.SampleRate, TopologyZone: c.TopologyZone, TopologyRegion: c.TopologyRegion, PubCounts: v.describePubCounts(c.Published),
+			Deflate: c.Deflate, Snappy: c.Snappy, TLS: c.TLS, TLSVersion: c.TLSVersion, TLSCipherSuite: c.TLSCipherSuite,
+			Authed: c.Authed, AuthIdentity: c.AuthIdentity, AuthIdentityURL: c.AuthIdentityURL,
 		})
 	}
 	return out

@@ -2,9 +2,11 @@ package server
 
 import (
 	"fmt"
+	"net"
 	"runtime"
 	"strings"
 	"time"
+	"unicode"
 )
 
 // text formats the statistics for a terminal. It uses nsqd's layout, which existing scripts
@@ -18,33 +20,43 @@ func (st *statsJSON) text(now time.Time) string {
 	fmt.Fprintf(&b, "\nHealth: %s\n", st.Health)
 	if m := st.Memory; m != nil {
 		b.WriteString("\nMemory:\n")
-		for _, row := range []struct {
-			name  string
-			value uint64
-		}{
-			{"heap_objects", m.HeapObjects},
-			{"heap_idle_bytes", m.HeapIdleBytes},
-			{"heap_in_use_bytes", m.HeapInUseBytes},
-			{"heap_released_bytes", m.HeapReleasedBytes},
-			{"gc_pause_usec_100", m.GCPauseUsec100},
-			{"gc_pause_usec_99", m.GCPauseUsec99},
-			{"gc_pause_usec_95", m.GCPauseUsec95},
-			{"next_gc_bytes", m.NextGCBytes},
-			{"gc_total_runs", uint64(m.GCTotalRuns)},
-		} {
+		for _, row := range m.rows() {
 			fmt.Fprintf(&b, "   %-25s\t%d\n", row.name, row.value)
 		}
 	}
 	b.WriteString(heading("Topics", len(st.Topics)))
-	for _, t := range st.Topics {
+	for i, t := range st.Topics {
+		if i > 0 {
+			b.WriteByte('\n')
+		}
 		t.text(&b, now)
 	}
 	b.WriteString(heading("Producers", len(st.Producers)))
 	for _, c := range st.Producers {
-		c.text(&b, now)
+		fmt.Fprintf(&b, "   %s\n", c.text(now))
 	}
 	st.clusterText(&b)
 	return b.String()
+}
+
+// memoryRow is one number of the memory statistics, under its JSON key.
+type memoryRow struct {
+	name  string
+	value uint64
+}
+
+func (m *memoryJSON) rows() []memoryRow {
+	return []memoryRow{
+		{"heap_objects", m.HeapObjects},
+		{"heap_idle_bytes", m.HeapIdleBytes},
+		{"heap_in_use_bytes", m.HeapInUseBytes},
+		{"heap_released_bytes", m.HeapReleasedBytes},
+		{"gc_pause_usec_100", m.GCPauseUsec100},
+		{"gc_pause_usec_99", m.GCPauseUsec99},
+		{"gc_pause_usec_95", m.GCPauseUsec95},
+		{"next_gc_bytes", m.NextGCBytes},
+		{"gc_total_runs", uint64(m.GCTotalRuns)},
+	}
 }
 
 // clusterText writes the cluster sections, which nsqd does not have. They come after all of
@@ -77,19 +89,56 @@ func pauseMark(paused bool) string {
 }
 
 func (t *topicJSON) text(b *strings.Builder, now time.Time) {
-	fmt.Fprintf(b, "%s [%-15s] depth: %-5d be-depth: %-5d msgs: %-8d e2e%%: \n",
-		pauseMark(t.Paused), t.Name, t.Depth, t.BackendDepth, t.MessageCount)
+	fmt.Fprintf(b, "%s [%-15s] depth: %-5d be-depth: %-5d msgs: %-8d e2e%%: %s\n",
+		pauseMark(t.Paused), t.Name, t.Depth, t.BackendDepth, t.MessageCount, t.Latency.text())
 	for _, c := range t.Channels {
-		fmt.Fprintf(b, "   %s [%-25s] depth: %-5d be-depth: %-5d inflt: %-4d def: %-4d re-q: %-5d timeout: %-5d msgs: %-8d e2e%%: \n",
-			pauseMark(c.Paused), c.Name, c.Depth, c.BackendDepth, c.InFlight, c.Deferred, c.RequeueCount, c.TimeoutCount, c.MessageCount)
+		fmt.Fprintf(b, "   %s [%-25s] depth: %-5d be-depth: %-5d inflt: %-4d def: %-4d re-q: %-5d timeout: %-5d msgs: %-8d e2e%%: %s\n",
+			pauseMark(c.Paused), c.Name, c.Depth, c.BackendDepth, c.InFlight, c.Deferred, c.RequeueCount, c.TimeoutCount, c.MessageCount, c.Latency.text())
 		for _, client := range c.Clients {
-			client.text(b, now)
+			fmt.Fprintf(b, "        %s\n", client.text(now))
 		}
 	}
 }
 
-func (c *clientJSON) text(b *strings.Builder, now time.Time) {
-	fmt.Fprintf(b, "        [%s %-21s] state: %d inflt: %-4d rdy: %-4d fin: %-8d re-q: %-8d msgs: %-8d connected: %s\n",
-		c.Version, c.ClientID, c.State, c.InFlightCount, c.ReadyCount, c.FinishCount, c.RequeueCount, c.MessageCount,
-		now.Sub(time.Unix(c.ConnectTime, 0)).Truncate(time.Second))
+func (l latencyJSON) text() string {
+	var values []string
+	for _, p := range l.Percentiles {
+		value, unit := float64(p.Value), "ns"
+		for _, larger := range []string{"us", "ms", "s"} {
+			if value > 1000 {
+				value, unit = value/1000, larger
+			}
+		}
+		values = append(values, fmt.Sprintf("%.1f%s", value, unit))
+	}
+	return strings.Join(values, ", ")
+}
+
+// text describes a client as a producer if it has published, and otherwise as a consumer.
+func (c *clientJSON) text(now time.Time) string {
+	_, port, _ := net.SplitHostPort(c.RemoteAddress)
+	name := fmt.Sprintf("[%s %-21s]", c.Version, printable(c.Hostname+":"+port+" "+c.UserAgent))
+	connected := now.Sub(time.Unix(c.ConnectTime, 0)).Truncate(time.Second)
+	if len(c.PubCounts) == 0 {
+		return fmt.Sprintf("%s state: %d inflt: %-4d rdy: %-4d fin: %-8d re-q: %-8d msgs: %-8d connected: %s",
+			name, c.State, c.InFlightCount, c.ReadyCount, c.FinishCount, c.RequeueCount, c.MessageCount, connected)
+	}
+	var total int64
+	var topics []string
+	for _, p := range c.PubCounts {
+		total += p.Count
+		topics = append(topics, fmt.Sprintf("%s=%d", p.Topic, p.Count))
+	}
+	return fmt.Sprintf("%s msgs: %-8d topics: %s connected: %s", name, total, strings.Join(topics, ","), connected)
+}
+
+// printable replaces the control characters in a name that a client has chosen, so that the
+// name cannot add lines or terminal commands to the output.
+func printable(name string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) {
+			return unicode.ReplacementChar
+		}
+		return r
+	}, name)
 }
