@@ -74,7 +74,10 @@ func (s *Server) apply(r *http.Request) (any, error) {
 	if err := d.Decode(&wanted); err != nil || d.More() {
 		return nil, &httpError{http.StatusBadRequest, "INVALID_TOPICS", fmt.Sprintf(`the body must be one JSON object with the key "topics": %v`, err)}
 	}
-	plan := &applyPlan{s: s, ctx: r.Context(), prune: flag(values, "prune", false, false)}
+	if err := s.checkWanted(r.Context(), wanted.Topics); err != nil {
+		return nil, err
+	}
+	plan := &applyPlan{s: s, ctx: unrestricted(r.Context()), prune: flag(values, "prune", false, false)}
 	if err := plan.compare(wanted.Topics); err != nil {
 		return nil, err
 	}

@@ -53,6 +53,9 @@ func (s *Server) serveBackup(w http.ResponseWriter, r *http.Request) {
 	var refused error // the error of the internal request that made the backup fail
 	err := backup.Take(func(req step.Request) (step.Reply, error) {
 		var reply step.Reply
+		if refused = s.checkStillAllowed(r.Context()); refused != nil {
+			return reply, withDetail(refused)
+		}
 		if reply, refused = s.askPatiently(r.Context(), req); refused != nil {
 			return reply, withDetail(refused)
 		}

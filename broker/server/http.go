@@ -4,12 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"maps"
 	"net/http"
 	"net/http/pprof"
 	"net/url"
 	"runtime/debug"
-	"slices"
 	"strings"
 	"time"
 
@@ -17,6 +15,7 @@ import (
 	"pestle/broker/nsq"
 	"pestle/broker/state"
 	"pestle/broker/step"
+	"pestle/internal/access"
 )
 
 const (
@@ -43,84 +42,78 @@ func refuse(status int, code string) *httpError { return &httpError{Status: stat
 type handler func(*http.Request) (any, error)
 
 func (s *Server) newHTTP() *http.Server {
-	endpoints := []struct {
-		method, path string
-		handle       handler
-	}{
-		{"GET", "/ping", s.ping},
-		{"GET", "/healthz", s.healthz},
-		{"GET", "/info", s.watched(s.info)},
-		{"GET", "/stats", s.watched(s.stats)},
-		{"GET", "/lookup", s.lookup},
-		{"GET", "/topics", s.topics},
-		{"GET", "/channels", s.channels},
-		{"GET", "/nodes", s.nodes},
-		{"POST", "/topic/tombstone", s.tombstone},
-		{"GET", "/log", s.log},
-		{"GET", "/cluster", s.cluster},
-		{"POST", "/cluster/transfer", s.transfer},
-		{"POST", "/cluster/drain", s.drain},
-		{"POST", "/cluster/replace", s.replace},
-		{"POST", "/cluster/add", s.add},
-		{"POST", "/cluster/remove", s.remove},
-		{"POST", "/cluster/upgrade", s.upgrade},
-		{"POST", "/pub", s.publish},
-		{"POST", "/mpub", s.multiPublish},
-		{"POST", "/topic/create", s.manageTopic(step.ReqCreateTopic)},
-		{"POST", "/topic/delete", s.clusterWide(s.manageTopic(step.ReqDelete))},
-		{"POST", "/topic/empty", s.manageTopic(step.ReqEmpty)},
-		{"POST", "/topic/pause", s.manageTopic(step.ReqPause)},
-		{"POST", "/topic/unpause", s.manageTopic(step.ReqResume)},
-		{"POST", "/channel/create", s.createChannel},
-		{"POST", "/channel/delete", s.clusterWide(s.manageChannel(step.ReqDelete))},
-		{"POST", "/channel/empty", s.manageChannel(step.ReqEmpty)},
-		{"POST", "/channel/pause", s.manageChannel(step.ReqPause)},
-		{"POST", "/channel/unpause", s.manageChannel(step.ReqResume)},
-		{"GET", "/channel/redrive", s.redrive},
-		{"POST", "/channel/redrive", s.redrive},
-		{"DELETE", "/channel/redrive", s.redrive},
-		{"POST", "/topic/apply", s.apply},
-		{"POST", "/channel/seek", s.seek},
-		{"GET", "/channel/peek", s.peek},
-		{"POST", "/message/cancel", s.removeMessage(step.ReqCancel)},
-		{"POST", "/message/delete", s.removeMessage(step.ReqDeleteMessage)},
-		{"GET", "/topic/retention", s.topicSetting(state.RetentionSetting)},
-		{"POST", "/topic/retention", s.topicSetting(state.RetentionSetting)},
-		{"DELETE", "/topic/retention", s.topicSetting(state.RetentionSetting)},
-		{"GET", "/channel/policy", s.channelSetting(policy.Name)},
-		{"POST", "/channel/policy", s.channelSetting(policy.Name)},
-		{"DELETE", "/channel/policy", s.channelSetting(policy.Name)},
-	}
-	mux := http.NewServeMux()
-	routes := map[string]map[string]handler{} // by path and method
-	for _, e := range endpoints {
-		if routes[e.path] == nil {
-			routes[e.path] = map[string]handler{}
-		}
-		routes[e.path][e.method] = e.handle
-	}
-	for path, methods := range routes {
-		mux.HandleFunc(path, func(w http.ResponseWriter, r *http.Request) {
-			if methods[r.Method] == nil {
-				w.Header().Set("Allow", strings.Join(slices.Sorted(maps.Keys(methods)), ", "))
-				respond(w, nil, refuse(http.StatusMethodNotAllowed, "METHOD_NOT_ALLOWED"))
-				return
-			}
-			s.serve(w, r, methods[r.Method])
-		})
-	}
-	mux.Handle("/backup", s.backupHandler())
-	mux.Handle("/metrics", s.metricsHandler())
-	mux.HandleFunc("/debug/pprof/", pprof.Index)
-	mux.HandleFunc("/debug/pprof/profile", pprof.Profile)
-	mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
-	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, nil, refuse(http.StatusNotFound, "NOT_FOUND"))
-	})
 	return &http.Server{
-		Handler:           mux,
+		Handler:           s.routes(),
 		ReadHeaderTimeout: headerTimeout, ReadTimeout: bodyTimeout, IdleTimeout: idleTimeout,
 	}
+}
+
+// routes returns the handler of the HTTP API. Each route says what its client must be
+// allowed to do.
+func (s *Server) routes() *router {
+	endpoints := []struct {
+		method, path string
+		need         rule
+		handle       handler
+	}{
+		{"GET", "/ping", public, s.ping},
+		{"GET", "/healthz", public, s.healthz},
+		{"GET", "/info", public, s.watched(s.info)},
+		{"GET", "/whoami", identified, s.whoami},
+		{"GET", "/stats", onAny(access.Read | access.Metrics), s.watched(s.stats)},
+		{"GET", "/lookup", onTopic(access.Lookup), s.lookup},
+		{"GET", "/topics", onAny(access.Lookup), s.topics},
+		{"GET", "/channels", onTopic(access.Lookup), s.channels},
+		{"GET", "/nodes", onAny(access.Lookup), s.nodes},
+		{"POST", "/topic/tombstone", onTopic(access.Admin), s.tombstone},
+		{"GET", "/log", onTopic(access.Read), s.log},
+		{"GET", "/cluster", onAny(access.Read | access.Metrics), s.cluster},
+		{"POST", "/cluster/transfer", onAll(access.Admin), s.transfer},
+		{"POST", "/cluster/drain", onAll(access.Admin), s.drain},
+		{"POST", "/cluster/replace", onAll(access.Admin), s.replace},
+		{"POST", "/cluster/add", onAll(access.Admin), s.add},
+		{"POST", "/cluster/remove", onAll(access.Admin), s.remove},
+		{"POST", "/cluster/upgrade", onAll(access.Admin), s.upgrade},
+		{"POST", "/pub", onTopic(access.Publish), s.publish},
+		{"POST", "/mpub", onTopic(access.Publish), s.multiPublish},
+		{"POST", "/topic/create", onTopic(access.Admin), s.manageTopic(step.ReqCreateTopic)},
+		{"POST", "/topic/delete", onTopic(access.Admin), s.clusterWide(s.manageTopic(step.ReqDelete))},
+		{"POST", "/topic/empty", onTopic(access.Admin), s.manageTopic(step.ReqEmpty)},
+		{"POST", "/topic/pause", onTopic(access.Admin), s.manageTopic(step.ReqPause)},
+		{"POST", "/topic/unpause", onTopic(access.Admin), s.manageTopic(step.ReqResume)},
+		{"POST", "/channel/create", onChannel(access.Admin), s.createChannel},
+		{"POST", "/channel/delete", onChannel(access.Admin), s.clusterWide(s.manageChannel(step.ReqDelete))},
+		{"POST", "/channel/empty", onChannel(access.Admin), s.manageChannel(step.ReqEmpty)},
+		{"POST", "/channel/pause", onChannel(access.Admin), s.manageChannel(step.ReqPause)},
+		{"POST", "/channel/unpause", onChannel(access.Admin), s.manageChannel(step.ReqResume)},
+		{"GET", "/channel/redrive", onChannel(access.Read), s.redrive},
+		{"POST", "/channel/redrive", onChannel(access.Admin), s.redrive},
+		{"DELETE", "/channel/redrive", onChannel(access.Admin), s.redrive},
+		{"POST", "/topic/apply", onAny(access.Admin), s.apply},
+		{"POST", "/channel/seek", onChannel(access.Admin), s.seek},
+		{"GET", "/channel/peek", onChannel(access.Read), s.peek},
+		{"POST", "/message/cancel", onTopic(access.Admin), s.removeMessage(step.ReqCancel)},
+		{"POST", "/message/delete", onTopic(access.Admin), s.removeMessage(step.ReqDeleteMessage)},
+		{"GET", "/topic/retention", onTopic(access.Read), s.topicSetting(state.RetentionSetting)},
+		{"POST", "/topic/retention", onTopic(access.Admin), s.topicSetting(state.RetentionSetting)},
+		{"DELETE", "/topic/retention", onTopic(access.Admin), s.topicSetting(state.RetentionSetting)},
+		{"GET", "/channel/policy", onChannel(access.Read), s.channelSetting(policy.Name)},
+		{"POST", "/channel/policy", onChannel(access.Admin), s.channelSetting(policy.Name)},
+		{"DELETE", "/channel/policy", onChannel(access.Admin), s.channelSetting(policy.Name)},
+	}
+	mux := s.newRouter()
+	for _, e := range endpoints {
+		mux.handleMethod(e.method, e.path, e.need, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.serve(w, r, e.handle) }))
+	}
+	mux.handle("/backup", onAll(access.Admin), s.backupHandler())
+	mux.handle("/metrics", onAll(access.Metrics), s.metricsHandler())
+	mux.handle("/debug/pprof/", onAll(access.Admin), http.HandlerFunc(pprof.Index))
+	mux.handle("/debug/pprof/profile", onAll(access.Admin), http.HandlerFunc(pprof.Profile))
+	mux.handle("/debug/pprof/trace", onAll(access.Admin), http.HandlerFunc(pprof.Trace))
+	mux.handle("/", public, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		respond(w, nil, refuse(http.StatusNotFound, "NOT_FOUND"))
+	}))
+	return mux
 }
 
 // serve handles one request. It recovers from a panic and fails only that request, which is
@@ -165,14 +158,17 @@ func respond(w http.ResponseWriter, data any, err error) {
 			panic("server: encode an HTTP response: " + err.Error()) // cannot happen: responses hold only numbers, strings and bools
 		}
 	}
+	if status == http.StatusUnauthorized {
+		w.Header().Set("WWW-Authenticate", `Bearer realm="pestle"`)
+	}
 	w.Header().Set("Content-Type", kind)
 	w.Header().Set("X-NSQ-Content-Type", "nsq; version=1.0")
 	w.WriteHeader(status)
 	_, _ = w.Write(body) // fails only if the client has disconnected
 }
 
-// ask submits a request to the event loop and waits for the reply.
-func (s *Server) ask(ctx context.Context, req step.Request) (step.Reply, error) {
+// submit passes a request to the event loop and waits for the reply. Handlers call ask instead.
+func (s *Server) submit(ctx context.Context, req step.Request) (step.Reply, error) {
 	select {
 	case <-s.ready:
 	default:

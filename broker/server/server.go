@@ -20,6 +20,7 @@ import (
 	"pestle/broker/server/peer"
 	"pestle/broker/server/queue"
 	"pestle/broker/step"
+	"pestle/internal/access"
 )
 
 // Config configures a Server. Every field is required unless its comment says otherwise.
@@ -33,6 +34,10 @@ type Config struct {
 
 	// The ports that clients are told to connect to. If 0, they are those of the listeners.
 	BroadcastTCPPort, BroadcastHTTPPort uint16
+
+	// Access identifies clients and holds their permissions. If it is nil, every client may
+	// do everything.
+	Access *access.Guard
 
 	// MaxConnections limits the client connections, TCP and HTTP together. If it is 0, the
 	// limit is derived from the process's limit on open files.
@@ -84,6 +89,7 @@ type Server struct {
 
 	started  time.Time
 	clients  atomic.Int64 // number of open client connections
+	refusals access.RefusalLog
 	input    *budget
 	requests atomic.Uint64 // last RequestID assigned
 }
@@ -209,6 +215,7 @@ func (s *Server) Run(ctx context.Context) error {
 	s.conns.Go(func() { s.accept(ctx) })
 	s.conns.Go(s.pushToStatsd)
 	s.peers.Serve()
+	go s.cfg.Access.Watch(s.ended)
 
 	select {
 	case err = <-over:
