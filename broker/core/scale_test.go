@@ -496,7 +496,7 @@ var scaleSituations = [][]string{
 	{"restart"}, {"leader change"}, {"stats and metrics"}, {"ping"},
 }
 
-// Ten times the load costs at most 15 times as much, for every kind of load and in every
+// Ten times the load takes at most 15 times the work and entries, for every kind of load and in every
 // situation. Run go test -v to print the costs.
 func TestScale(t *testing.T) {
 	testsize.Slow(t)
@@ -554,18 +554,25 @@ func compareCosts(t *testing.T, situation string, a, b meter) {
 	for _, x := range []struct {
 		what string
 		a, b int64
+		most int64 // The largest allowed ratio.
 		tiny int64 // The ratio is not checked up to this cost at 10 N, whatever N is.
 	}{
-		{"work", a.work, b.work, 0},
-		{"work in the largest step", a.largest, b.largest, spreadWork}, // Flow control decides how much of a spread job shares a step.
-		{"entries", a.entries, b.entries, 15},                          // An election adds a few.
-		{"allocated bytes", a.bytes, b.bytes, 4 << 20},                 // Buffers grow, and the runtime counts, in jumps.
+		{"work", a.work, b.work, 15, 0},
+		{"work in the largest step", a.largest, b.largest, 15, spreadWork}, // Flow control decides how much of a spread job shares a step.
+		{"entries", a.entries, b.entries, 15, 15},                          // An election adds a few.
+		{"allocated bytes", a.bytes, b.bytes, allocationRatio, 8 << 20},
 	} {
-		if x.b > max(15*x.a, x.tiny) {
-			t.Errorf("%s: %s: %d at N and %d at 10 N, which is more than 15 times as much", situation, x.what, x.a, x.b)
+		if x.b > max(x.most*x.a, x.tiny) {
+			t.Errorf("%s: %s: %d at N and %d at 10 N, which is more than %d times as much", situation, x.what, x.a, x.b, x.most)
 		}
 	}
 }
+
+// allocationRatio is the limit on the growth of allocated bytes for ten times the load.
+// Unlike the other costs they differ from run to run, because the runtime counts them a
+// span at a time. Linear code reaches a ratio of 15, since append grows a large slice in
+// smaller steps than a small one. Quadratic code approaches 100.
+const allocationRatio = 25
 
 // Salvage carries the index of a backlog from one journal file to the next without copying it.
 func TestSalvageGrowsLinearly(t *testing.T) {
@@ -580,7 +587,7 @@ func TestSalvageGrowsLinearly(t *testing.T) {
 		}
 		return m.allocated() - before
 	}
-	if a, b := allocated(1000), allocated(10_000); b > 15*a {
+	if a, b := allocated(1000), allocated(10_000); b > allocationRatio*a {
 		t.Errorf("salvage allocates %d KiB for 1,000 messages and %d KiB for 10,000", a>>10, b>>10)
 	}
 }
