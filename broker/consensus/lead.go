@@ -85,6 +85,7 @@ func (t tickTimer) Expire(now step.Time, fx *step.Effects) {
 		c.leave("", fx)
 		return
 	}
+	c.RetryHeld(now, fx)
 	for _, s := range c.Replicas {
 		if s.Group == nil {
 			continue

@@ -313,8 +313,9 @@ func (c *Consensus) holdUntilNextFile(f forward) {
 	c.awaitingFile = append(slices.DeleteFunc(c.awaitingFile, same), f)
 }
 
-// FileCreated retries the forwarded proposals that were waiting for a new journal file.
-func (c *Consensus) FileCreated(now step.Time, fx *step.Effects) {
+// RetryHeld retries the forwarded proposals that wait for a new journal file. It also runs
+// on every tick, because the file may be a follower's.
+func (c *Consensus) RetryHeld(now step.Time, fx *step.Effects) {
 	kept := c.awaitingFile
 	c.awaitingFile = nil
 	for _, f := range kept {

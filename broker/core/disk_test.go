@@ -252,6 +252,29 @@ func TestDisksOfFollowersFullUnderLoad(t *testing.T) {
 	c.publish(lead, "OK", "again")
 }
 
+// A forwarded publish that waits for the followers' next files does not stay at the leader
+// once they exist, although the leader creates no file of its own.
+func TestForwardedPublishWaitsForFilesOfFollowers(t *testing.T) {
+	c := newCluster(t, 3, step.Config{FileSize: 32 << 10})
+	c.publish(1, "OK", "first")
+	lead := c.leader(1)
+	for id, r := range c.nodes {
+		r.slow = id != lead
+	}
+	held := func() bool { return strings.Contains(c.nodes[lead].core.consensus.Leftover(), "1 forwarded") }
+	p := c.nodes[c.other(lead)].dial()
+	c.until("the leader holds a publish", func() bool {
+		p.Publish("t", []byte(strings.Repeat("x", 1000)))
+		return held()
+	})
+	for _, r := range c.nodes {
+		r.slow = false
+	}
+	if c.pass(second); held() {
+		t.Error("the leader still holds the publish")
+	}
+}
+
 // A follower that has declined publishes for lack of space accepts them when another node
 // fails, because nothing could be committed without it.
 func TestFollowerWithAFullDiskIsNeeded(t *testing.T) {

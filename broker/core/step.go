@@ -118,7 +118,7 @@ func (c *Core) deliver(now step.Time, fx *step.Effects) {
 
 func (c *Core) created(now step.Time, ev step.Event, fx *step.Effects) {
 	c.writer.Created(now, ev, fx)
-	c.consensus.FileCreated(now, fx)
+	c.consensus.RetryHeld(now, fx)
 }
 
 func (c *Core) synced(now step.Time, ev step.Event, fx *step.Effects) {
