@@ -230,6 +230,19 @@ func TestCutOffNodeDisconnectsItsConsumers(t *testing.T) {
 	}
 }
 
+// A removed node can no longer report that its consumers left, so the leader must not wait
+// for that.
+func TestMessagesOfARemovedNodeAreRequeuedAtOnce(t *testing.T) {
+	c := newRelayRigs(t, step.Config{}, 1)
+	cl := c.client(c.follower, "a", 1)
+	c.fill(1)
+	c.receive(cl, "0/1")
+	other := c.client(c.third, "b", 1)
+	c.change(c.lead, removeRequest(c.follower))
+	c.pass(100 * step.Millisecond)
+	c.receive(other, "0/2")
+}
+
 func TestRelayedChannelAdministration(t *testing.T) {
 	c := newRelayRigs(t, step.Config{}, 1)
 	cl := c.client(c.follower, "a", 1)

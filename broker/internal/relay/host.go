@@ -99,12 +99,21 @@ func (r *Relay) tickHost(g *group, fx *step.Effects) {
 		x.stream.tick()
 		x.silent++
 		gone := x.silent >= silenceTicks && x.node != r.Config.Node
+		if r.wasRemoved(x.node) { // It has disconnected its consumers, and can no longer report that.
+			x.close(fx)
+		}
 		if len(x.proxies) > 0 && (gone || x.stream.stuck >= silenceTicks) {
 			fx.Warn("lost contact with the node of some consumers; requeueing their messages", step.Int("group", g.id), step.Int("peer", x.node))
 			x.close(fx)
 		}
 		return gone && !r.consensus.Replica(g.id).Log.Conf.Has(x.node)
 	})
+}
+
+// wasRemoved reports whether the removal of another node from the cluster is complete.
+func (r *Relay) wasRemoved(node uint64) bool {
+	m := r.Meta.Member(node)
+	return node != r.Config.Node && m != nil && m.Retired && !r.consensus.Replica(0).Log.Conf.Has(node)
 }
 
 // guestFor returns the guest of a session, which it opens if it is new. It returns nil if
