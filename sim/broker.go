@@ -34,6 +34,7 @@ type broker struct {
 	*process
 	number       uint64 // node ID
 	disk         *disk.Disk
+	unlisted     bool // some incarnation omitted a journal file's index, so a restart may have to read the whole journal
 	mediaFaulted bool // a fault that corrupts or loses stored data has been injected into the disk
 	wiped        bool // the broker's disk has been wiped
 	leaving      bool // the cluster has been asked to remove the broker
@@ -125,7 +126,9 @@ func (b *broker) boot(now int64) {
 	cfg := b.config()
 	cfg.Salt = b.rng.Uint64()
 	b.mountDataDir(now)
-	if !b.recoverCore(now, core.NewRecovery(cfg)) {
+	recovery := core.NewRecovery(cfg)
+	recovery.OnStore = b.watch.Stores
+	if !b.recoverCore(now, recovery) {
 		return
 	}
 	b.watch.Begin(b.number)

@@ -39,7 +39,6 @@ type watch struct {
 	teardown  teardown
 	bursts    *bursts // nil if the plan has none
 	disks     diskChecks
-	stored    map[uint32]uint64 // per partition, the offset up to which stored messages have been recorded
 	violation *invariant.Breach
 	earlyAck  bool // a publish was acknowledged before it was stored; the run continues to see if it is lost
 	disabled  bool // checks are off, because there is only one broker and its disk may lose data
@@ -55,6 +54,7 @@ func (b *broker) checkInvariants(now int64) {
 		return
 	}
 	w.Now = now
+	b.unlisted = b.unlisted || b.core.OmittedListing()
 	if b.checkWork(now); w.over() {
 		return
 	}
@@ -93,9 +93,6 @@ func (b *broker) checkInvariants(now int64) {
 		}
 		if group > 0 && b.reportViolation(now, b.checkLogTime(group)) {
 			return
-		}
-		if group > 0 && w.Applied(group) > before {
-			b.core.Stored(group, w.stored, w.Stores)
 		}
 		if w.Applied(group) > before && b.reportViolation(now, b.world.sampleDurableMajority()) {
 			return

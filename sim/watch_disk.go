@@ -97,7 +97,7 @@ func (b *broker) recoverDurable() (*core.Core, step.Effects, *invariant.Breach) 
 func (b *broker) recoverFrom(files []disk.Kept) (image *core.Core, fx step.Effects, found *invariant.Breach) {
 	r := core.NewRecovery(b.config())
 	image, fx, found = b.recoverWith(files, r, r.Load)
-	if why := r.Unlisted(); found == nil && why != "" {
+	if why := r.Unlisted(); found == nil && why != "" && !b.unlisted {
 		found = &invariant.Breach{Name: invariant.Restart, Detail: b.name + " read its whole journal at startup unnecessarily: " + why}
 	}
 	if found != nil || !r.Partly() {

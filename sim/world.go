@@ -102,7 +102,7 @@ func newWorld(o Options, source *raftRandom) (*world, error) {
 		w.faultTookEffect(ref, w.processes[from].name, w.processes[to].name)
 	}
 	w.datagrams = network.NewDatagrams(w.net, datagramActor, w.datagramProfile())
-	w.watch = &watch{Watch: invariant.New(), remains: o.remains, stored: map[uint32]uint64{}}
+	w.watch = &watch{Watch: invariant.New(), remains: o.remains}
 	stream := 1 // next history stream; stream 0 belongs to the harness
 	for _, p := range scenarios.Cast(w.plan) {
 		if p.Role == faults.Broker {

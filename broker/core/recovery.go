@@ -33,6 +33,10 @@ import (
 // starts with the node's complete state and a listing of the messages in the previous file.
 // If this shortcut fails for any reason, the whole journal is read instead.
 type Recovery struct {
+	// OnStore, if not nil, is called with the checksum of every message that the node stores
+	// after recovery. It lets a simulator see a message that is released in the same step.
+	OnStore func(sum uint32)
+
 	cfg    step.Config
 	c      *Core
 	reader journal.Reader
@@ -77,7 +81,7 @@ func (r *Recovery) reset() {
 	c.delivery = delivery.New(loop, shared, c.writer, c.consensus)
 	c.relay = relay.New(loop, shared, c.peers, c.consensus, c.delivery)
 	c.clients = client.New(loop, shared, c.writer, c.peers, c.consensus, c.delivery, c.relay)
-	*r = Recovery{cfg: r.cfg, c: c, reader: journal.Reader{Origin: r.cfg.Origins.File}, found: map[storage.Key]*index.Index{}}
+	*r = Recovery{OnStore: r.OnStore, cfg: r.cfg, c: c, reader: journal.Reader{Origin: r.cfg.Origins.File}, found: map[storage.Key]*index.Index{}}
 }
 
 // validateConfig returns an error if cfg is invalid.
@@ -395,6 +399,7 @@ func (r *Recovery) Finish(now step.Time, fx *step.Effects) (*Core, error) {
 		return nil, err
 	}
 	c.Now, c.startWall = now, now.Wall
+	c.writer.OnStore = r.OnStore
 	if r.unlisted != "" {
 		fx.Warn("fast recovery failed, so the whole journal was read", step.String("reason", r.unlisted))
 	}

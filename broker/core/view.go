@@ -56,19 +56,9 @@ func (c *Core) LogTime(group uint32) (now, applied int64) {
 	return c.consensus.Replicas[group].Clock.At(c.Now), c.Group(group).LogTime
 }
 
-// Stored passes to the callback the checksum of every message that a data group has stored
-// since the previous call. The map holds the next offset of each partition, and Stored
-// updates it.
-func (c *Core) Stored(group uint32, next map[uint32]uint64, each func(sum uint32)) {
-	for _, p := range c.Group(group).Partitions {
-		for o := max(next[p.ID], c.Config.Origins.Offset); o < p.Next; o++ {
-			if m, ok := p.Messages.At(o); ok && m.Unread == nil {
-				each(m.Sum)
-			}
-		}
-		next[p.ID] = p.Next
-	}
-}
+// OmittedListing reports whether this incarnation has started a journal file without an
+// index of the previous file's messages, because that index was too large.
+func (c *Core) OmittedListing() bool { return c.writer.OmittedListing }
 
 // State returns a hash of a group's replicated state, independent of the journal layout.
 // The hash is equal on nodes that have applied the same entries and lack no messages

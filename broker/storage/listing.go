@@ -51,6 +51,7 @@ func (w *Writer) PutListing(indexes iter.Seq2[Key, *index.Index]) {
 		x.Pages = append(x.Pages, make([]byte, min(diskBlock, w.Config.FileSize/32))...)
 	}
 	if int64(len(x.Directory)+2*len(x.Pages)) > listingQuarters*w.Config.FileSize/4 {
+		w.OmittedListing = true
 		return
 	}
 	payload := codec.AppendUint([]byte{state.Version}, uint64(len(w.Groups)))

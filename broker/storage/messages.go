@@ -17,6 +17,9 @@ const maxCachedDelay = 10_000 * step.Millisecond
 // file, and caches the body unless delivery is far in the future.
 func (w *Writer) Keep(l *index.Index, m index.Message, body []byte) {
 	w.Pin(m)
+	if w.OnStore != nil {
+		w.OnStore(m.Sum)
+	}
 	if m.Due > m.LogTime+maxCachedDelay && m.Where.Before(w.durable) {
 		return // the body is read from the journal when the message is due
 	}

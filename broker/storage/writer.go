@@ -51,6 +51,9 @@ type Writer struct {
 	// bodies or the node's identity, is waiting for the next file.
 	WantsFile bool
 
+	OmittedListing bool             // a listing was too large to be written; see listingQuarters
+	OnStore        func(sum uint32) // if not nil, is called with the checksum of every newly stored message
+
 	open    []journal.Record
 	openLen int64 // size in bytes of the batch that is collecting records, header included
 	urgent  bool  // the unwritten batch has the node's identity, which must be synced even with Memory durability
