@@ -29,6 +29,10 @@
 // connection with a corrupt frame length is closed too, because the later frame boundaries
 // cannot be found.
 //
+// With Config.TLS, the same bytes travel inside TLS 1.3, and the listener tells the two kinds
+// of connection apart by their first byte. Both sides present a certificate that names their
+// cluster and node ID; see package pestle/internal/certs. Host names play no part.
+//
 // Sending never blocks. If a peer is unreachable or stalled, or its queue is full, frames
 // for it are dropped and counted. A connection on which the other machine acknowledges
 // nothing for four seconds is closed, so that a healed partition ends without waiting for

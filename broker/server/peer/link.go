@@ -9,6 +9,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 
 	"pestle/broker/server/socket"
@@ -38,14 +39,16 @@ const (
 
 // link sends frames to one peer, and reconnects when the connection breaks.
 type link struct {
-	node    uint64
-	address string
-	self    uint64
-	limits  limits
-	log     *slog.Logger
-	counts  *counters
-	ctx     context.Context // cancelled when the link closes
-	cancel  context.CancelFunc
+	node     uint64
+	address  string
+	self     uint64
+	limits   limits
+	log      *slog.Logger
+	counts   *counters
+	tls      *TLS
+	refusals *refusals
+	ctx      context.Context // cancelled when the link closes
+	cancel   context.CancelFunc
 
 	reached func(node uint64, address string) // see Config.Reached
 	working string                            // address of the last successful connection; used only by the writer goroutine
@@ -63,6 +66,7 @@ type link struct {
 	suspended bool          // waiting to reconnect; new frames are dropped
 	writing   bool          // the writer goroutine has unsent frames
 	inline    socket.Writer // non-blocking writer for the current connection
+	state     Protection    // of the current connection
 	wake      chan struct{}
 }
 
@@ -71,8 +75,8 @@ func newLink(t *Transport, node uint64, address string) *link {
 	ctx, cancel := context.WithCancel(t.ctx)
 	return &link{
 		node: node, address: address, self: t.cfg.Node, limits: t.limits, reached: t.cfg.Reached,
-		log: t.cfg.Log.With("peer", node, "address", address), counts: t.count(node),
-		ctx: ctx, cancel: cancel, wake: make(chan struct{}, 1),
+		log: t.cfg.Log.With("peer", node, "address", address), counts: t.count(node), tls: t.cfg.TLS, refusals: &t.refusals,
+		ctx: ctx, cancel: cancel, state: Down, wake: make(chan struct{}, 1),
 		lookup: net.DefaultResolver.LookupHost, names: map[string]*hostName{}, reachable: make(chan struct{}, 1),
 	}
 }
@@ -114,7 +118,7 @@ func (l *link) run() {
 		}
 		sock, err := l.open()
 		if err == nil {
-			l.log.Info("connected to peer", "via", l.working)
+			l.log.Info("connected to peer", "via", l.working, "link", string(protectionOf(sock)))
 			warned = false
 			l.flush() // send the frames that were queued before and while connecting
 			began := time.Now()
@@ -167,20 +171,47 @@ func (l *link) open() (net.Conn, error) {
 
 // dial connects to the peer at one address and completes the handshake.
 func (l *link) dial(address string) (net.Conn, error) {
-	sock, err := l.connect(address)
+	raw, err := l.connect(address)
 	if err != nil {
 		return nil, err
 	}
-	if err := l.handshake(sock); err != nil {
-		sock.Close()
+	defer context.AfterFunc(l.ctx, func() { raw.Close() })()
+	sock, err := l.secure(raw, address)
+	if err == nil {
+		err = l.handshake(sock)
+	}
+	if err != nil {
+		raw.Close()
+		if why := asRefusal(err); why != nil {
+			l.refusals.report(l.log, address, why)
+		}
 		return nil, err
 	}
 	l.counts.connects.Add(1)
 	return sock, nil
 }
 
+// secure starts TLS on sock if this node dials with TLS. It never falls back to plaintext,
+// because anyone on the network could provoke that.
+func (l *link) secure(sock net.Conn, address string) (net.Conn, error) {
+	if mode := l.tls.Mode(); mode != Dial && mode != Require {
+		return sock, nil
+	}
+	if err := sock.SetDeadline(time.Now().Add(l.limits.open)); err != nil {
+		return nil, err
+	}
+	c, err := l.tls.client(sock, address, l.node)
+	switch {
+	case errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET):
+		return nil, fmt.Errorf("the peer closed the connection in the TLS handshake, so it may lack --peer-tls-cert; use --peer-tls-mode accept until every node has a certificate: %w", err)
+	case err != nil:
+		return nil, fmt.Errorf("TLS handshake: %w", err)
+	}
+	return c, nil
+}
+
+// handshake introduces this node, and waits for the peer to accept it.
 func (l *link) handshake(sock net.Conn) error {
-	defer context.AfterFunc(l.ctx, func() { sock.Close() })()
 	if err := sock.SetDeadline(time.Now().Add(l.limits.open)); err != nil {
 		return err
 	}
@@ -215,8 +246,9 @@ func (l *link) sendFrames(sock net.Conn) error {
 		sock.Close()
 		gone <- err
 	})
-	l.setWriter(socket.NewWriter(sock))
-	defer l.setWriter(socket.Writer{})
+	defer watchCertificate(sock, l.limits.verify, l.log)()
+	l.setConnection(sock)
+	defer l.setConnection(nil)
 	var spare []byte
 	for {
 		closing := false
@@ -225,7 +257,7 @@ func (l *link) sendFrames(sock net.Conn) error {
 		case err := <-gone:
 			return err
 		case <-l.reachable:
-			if abandon(sock) {
+			if abandon(rawSocket(sock)) {
 				return errors.New("the connection has stalled, although the peer has reconnected")
 			}
 		case <-l.ctx.Done():
@@ -261,11 +293,21 @@ func (l *link) writeNow() (all bool) {
 	return true
 }
 
-// setWriter sets the connection that writeNow writes to.
-func (l *link) setWriter(w socket.Writer) {
+// setConnection records the link's current connection, or nil if it has none. writeNow
+// bypasses TLS, so it gets only a plaintext connection to write to.
+func (l *link) setConnection(sock net.Conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.inline, l.writing = w, false
+	l.inline, l.writing, l.state = socket.Writer{}, false, protectionOf(sock)
+	if l.state == Unprotected {
+		l.inline = socket.NewWriter(sock)
+	}
+}
+
+func (l *link) protection() Protection {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.state
 }
 
 // take removes the queued frames for the writer goroutine. It also returns how many of

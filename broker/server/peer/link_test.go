@@ -126,7 +126,7 @@ func TestAWelcomedConnectionMayBeSilentForAnyTime(t *testing.T) {
 	one.mu.Unlock()
 	introduced := make(chan error)
 	go func() { introduced <- l.handshake(a) }()
-	if from, err := two.readHandshake(b); from != 1 || err != nil {
+	if _, from, err := two.readHandshake(b); from != 1 || err != nil {
 		t.Fatalf("greeted node %d, %v", from, err)
 	}
 	if err := sendWelcome(b); err != nil {

@@ -2,9 +2,11 @@ package peer
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"slices"
 	"sync/atomic"
@@ -68,46 +70,90 @@ func (t *Transport) accept() {
 }
 
 // receive serves one incoming connection until it closes.
-func (t *Transport) receive(sock net.Conn) {
-	defer context.AfterFunc(t.ctx, func() { sock.Close() })()
-	defer sock.Close()
-	log := t.cfg.Log.With("from", sock.RemoteAddr().String())
-	from, err := t.readHandshake(sock)
-	t.handshakes.Leave(sock)
+func (t *Transport) receive(raw net.Conn) {
+	defer context.AfterFunc(t.ctx, func() { raw.Close() })()
+	defer raw.Close()
+	address := raw.RemoteAddr().String()
+	log := t.cfg.Log.With("from", address)
+	sock, from, err := t.readHandshake(raw)
+	t.handshakes.Leave(raw)
 	if err != nil {
-		if t.ctx.Err() == nil {
+		if why := asRefusal(err); why != nil {
+			t.refusals.report(log, address, why)
+		} else if t.ctx.Err() == nil {
+			t.refusals.count(BadHandshake)
 			log.Warn("rejected a connection to the peer address", "reason", err)
 		}
 		return
 	}
-	log.Info("peer connected", "peer", from)
+	log.Info("peer connected", "peer", from, "link", string(protectionOf(sock)))
+	defer watchCertificate(sock, t.limits.verify, log)()
 	in := &input{sock: sock, opened: time.Now()}
 	defer t.supersede(from, in)() // register first: once the handshake is accepted, the peer may open a newer connection
 	t.peerConnected(from)
-	if err := socket.DetectDeadPeer(sock, t.limits.dead); err != nil {
+	if err := socket.DetectDeadPeer(raw, t.limits.dead); err != nil {
 		log.Warn("cannot set the timeout of a peer connection", "error", err)
 	}
 	if err = sendWelcome(sock); err == nil {
 		err = t.deliver(from, in)
 	}
-	if t.ctx.Err() == nil {
+	if why := asRefusal(err); why != nil {
+		t.refusals.report(log, address, why)
+	} else if t.ctx.Err() == nil {
 		log.Info("peer disconnected", "peer", from, "reason", err)
 	}
 }
 
-// readHandshake reads and validates the handshake, and returns the sender's node ID.
-func (t *Transport) readHandshake(sock net.Conn) (from uint64, err error) {
-	if err := sock.SetDeadline(time.Now().Add(helloTimeout)); err != nil {
-		return 0, err
+// readHandshake reads and validates the handshakes of an incoming connection. It returns the
+// connection to read frames from, and the sender's node ID.
+func (t *Transport) readHandshake(raw net.Conn) (sock net.Conn, from uint64, err error) {
+	if err := raw.SetDeadline(time.Now().Add(helloTimeout)); err != nil {
+		return nil, 0, err
 	}
-	h, err := readHello(sock)
+	first := make([]byte, 1)
+	if _, err := io.ReadFull(raw, first); err != nil {
+		return nil, 0, fmt.Errorf("incomplete handshake (0 of %d bytes): %w", helloSize, err)
+	}
+	var h hello
+	if first[0] == recordHandshake {
+		sock, h, err = t.readTLSHello(raw)
+	} else {
+		sock = raw
+		h, err = t.readPlaintextHello(io.MultiReader(bytes.NewReader(first), raw))
+	}
 	if err != nil {
-		return 0, err
+		return nil, 0, err
 	}
 	if h.to != t.cfg.Node {
-		return 0, fmt.Errorf("node %d expected node %d at this address, but this is node %d: check the addresses in --cluster", h.from, h.to, t.cfg.Node)
+		return nil, 0, fmt.Errorf("node %d expected node %d at this address, but this is node %d: check the addresses in --cluster", h.from, h.to, t.cfg.Node)
 	}
-	return h.from, nil
+	return sock, h.from, nil
+}
+
+// readPlaintextHello reads the handshake of a connection without TLS.
+func (t *Transport) readPlaintextHello(r io.Reader) (hello, error) {
+	h, err := readHello(r)
+	if err == nil && t.cfg.TLS.Mode() == Require {
+		err = refuse(Plaintext, "a peer that claims to be node %d connected without TLS, which this node requires: start it with a certificate and --peer-tls-mode dial or require", h.from)
+	}
+	return h, err
+}
+
+// readTLSHello authenticates a connection that has sent the first byte of a TLS handshake.
+func (t *Transport) readTLSHello(raw net.Conn) (net.Conn, hello, error) {
+	if t.cfg.TLS == nil {
+		return nil, hello{}, refuse(TLSOff, "the other side uses TLS, but this node has no --peer-tls-cert; run the other nodes with --peer-tls-mode accept until every node has a certificate")
+	}
+	t.handshakes.Busy(raw)
+	c, err := t.cfg.TLS.server(raw)
+	if err != nil {
+		return nil, hello{}, fmt.Errorf("TLS handshake: %w", err)
+	}
+	h, err := readHello(c)
+	if err == nil {
+		err = t.cfg.TLS.bind(c, h.from)
+	}
+	return c, h, err
 }
 
 // sendWelcome accepts a handshake and clears the connection's deadline.
@@ -161,12 +207,18 @@ func (t *Transport) deliver(from uint64, in *input) error {
 	t.mu.Lock()
 	counts := t.count(from)
 	t.mu.Unlock()
+	checkSender := t.cfg.Sender != nil && protectionOf(in.sock) == Protected
 	w := newWindow(t.limits.window)
 	r := bufio.NewReaderSize(in.sock, readSize)
 	for {
 		data, err := readFrame(r, t.limits.frame)
 		if err != nil {
 			return err
+		}
+		if checkSender {
+			if sender := t.cfg.Sender(data); sender != 0 && sender != from {
+				return refuse(WrongNode, "node %d sent a frame in the name of node %d", from, sender)
+			}
 		}
 		in.lastFrame.Store(max(1, int64(time.Since(in.opened))))
 		counts.receivedFrames.Add(1)

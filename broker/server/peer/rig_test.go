@@ -27,6 +27,16 @@ type node struct {
 // start runs a node on loopback. An empty address picks a free port.
 func start(t *testing.T, id uint64, address string, set func(*limits)) *node {
 	t.Helper()
+	return startWith(t, id, address, func(n *node) {
+		if set != nil {
+			set(&n.limits)
+		}
+	})
+}
+
+// startWith is like start, but lets the caller change the whole node before it serves.
+func startWith(t *testing.T, id uint64, address string, set func(*node)) *node {
+	t.Helper()
 	if address == "" {
 		address = "127.0.0.1:0"
 	}
@@ -37,9 +47,7 @@ func start(t *testing.T, id uint64, address string, set func(*limits)) *node {
 	n := &node{id: id, address: l.Addr().String(), arrived: make(chan *Frame, 1<<16), log: &logBuffer{}}
 	n.Transport = New(Config{Node: id, Listener: l, Deliver: n.deliver, Log: slog.New(slog.NewTextHandler(n.log, nil))})
 	n.limits.open = patience
-	if set != nil {
-		set(&n.limits)
-	}
+	set(n)
 	n.Serve()
 	t.Cleanup(n.Close)
 	return n

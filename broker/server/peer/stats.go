@@ -2,6 +2,7 @@ package peer
 
 import (
 	"cmp"
+	"net"
 	"slices"
 	"sync/atomic"
 )
@@ -24,6 +25,42 @@ func (t *Transport) count(node uint64) *counters {
 	return c
 }
 
+// Protection is the state of one direction of the link between two nodes.
+type Protection string
+
+// The values of Protection.
+const (
+	Down        Protection = "down"      // there is no connection
+	Unprotected Protection = "plaintext" // the connection is neither encrypted nor authenticated
+	Protected   Protection = "tls"       // the connection uses mutual TLS
+)
+
+// protectionOf returns the state of a connection, which may be nil.
+func protectionOf(sock net.Conn) Protection {
+	switch sock.(type) {
+	case nil:
+		return Down
+	case *secured:
+		return Protected
+	}
+	return Unprotected
+}
+
+// protection returns the state of the links to and from a node. One plaintext connection
+// makes the incoming link unprotected. The caller holds t.mu.
+func (t *Transport) protection(node uint64) (outgoing, incoming Protection) {
+	outgoing, incoming = Down, Down
+	if l := t.links[node]; l != nil {
+		outgoing = l.protection()
+	}
+	for _, in := range t.inputs[node] {
+		if incoming != Unprotected {
+			incoming = protectionOf(in.sock)
+		}
+	}
+	return outgoing, incoming
+}
+
 // Stats counts the traffic to and from one peer since startup. Byte counts include frame
 // headers.
 type Stats struct {
@@ -31,7 +68,8 @@ type Stats struct {
 	SentFrames, SentBytes         uint64 // written to the socket
 	DroppedFrames                 uint64 // outgoing frames that were discarded
 	ReceivedFrames, ReceivedBytes uint64
-	Connects                      uint64 // outgoing connections established to the peer
+	Connects                      uint64     // outgoing connections established to the peer
+	Outgoing, Incoming            Protection // current state of the two directions
 }
 
 // Stats returns the traffic counters of every peer seen so far, sorted by node ID.
@@ -40,8 +78,9 @@ func (t *Transport) Stats() []Stats {
 	defer t.mu.Unlock()
 	out := make([]Stats, 0, len(t.counts))
 	for node, c := range t.counts {
+		outgoing, incoming := t.protection(node)
 		out = append(out, Stats{
-			Node:       node,
+			Node: node, Outgoing: outgoing, Incoming: incoming,
 			SentFrames: c.sentFrames.Load(), SentBytes: c.sentBytes.Load(),
 			DroppedFrames:  c.droppedFrames.Load(),
 			ReceivedFrames: c.receivedFrames.Load(), ReceivedBytes: c.receivedBytes.Load(),

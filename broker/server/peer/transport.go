@@ -20,7 +20,12 @@ type Config struct {
 	// Reached is called after each successful handshake with a peer that this node dialled.
 	// It must not block, and may be nil.
 	Reached func(node uint64, address string)
-	Log     *slog.Logger
+	// Sender returns the node ID that a frame's content gives as its sender, or 0 if it gives
+	// none. A TLS connection is closed if that ID is not the authenticated one. Sender may be
+	// nil.
+	Sender func(data []byte) uint64
+	TLS    *TLS // credentials for mutual TLS; nil for plaintext only
+	Log    *slog.Logger
 }
 
 // limits holds a transport's size and time limits. Tests override them.
@@ -28,13 +33,17 @@ type limits struct {
 	frame  int           // maximum frame size, in bytes
 	queue  int           // maximum unsent bytes per peer; a larger frame is always dropped
 	window int           // maximum bytes per connection that are delivered but not yet released
-	open   time.Duration // timeout for dialling, and again for the handshake
+	open   time.Duration // timeout for dialling, again for the TLS handshake, and again for the peer handshake
 	dead   time.Duration // time without a TCP acknowledgement after which a connection is closed
 	active time.Duration // time for which a frame shows that a connection is in use; members send one every second
+	verify time.Duration // interval at which the certificates of open connections are verified again
 }
 
 func defaultLimits() limits {
-	return limits{frame: MaxFrame, queue: MaxFrame + headerSize, window: 16 << 20, open: 500 * time.Millisecond, dead: 4 * time.Second, active: 1500 * time.Millisecond}
+	return limits{
+		frame: MaxFrame, queue: MaxFrame + headerSize, window: 16 << 20,
+		open: 500 * time.Millisecond, dead: 4 * time.Second, active: 1500 * time.Millisecond, verify: 5 * time.Second,
+	}
 }
 
 // Transport manages all of one node's connections to and from its peers.
@@ -46,6 +55,7 @@ type Transport struct {
 	workers sync.WaitGroup
 
 	handshakes socket.Lobby // incoming connections that have not identified themselves yet
+	refusals   refusals
 
 	toFlush []*link // links with frames queued since the last Flush; used only by Tell and Flush
 

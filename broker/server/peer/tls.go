@@ -1,0 +1,211 @@
+package peer
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"log/slog"
+	"net"
+	"sync"
+	"time"
+)
+
+// Mode says how far a node has come in turning on TLS between peers. Nodes in adjacent
+// modes can talk to each other, so a cluster moves through the modes by rolling restarts.
+type Mode string
+
+// The modes, in the order in which a running cluster passes through them.
+const (
+	Off     Mode = "off"     // the node has no certificate
+	Accept  Mode = "accept"  // the node accepts TLS and plaintext, and dials in plaintext
+	Dial    Mode = "dial"    // the node accepts TLS and plaintext, and dials with TLS
+	Require Mode = "require" // the node accepts and dials only TLS
+)
+
+// recordHandshake is the first byte of every TLS connection. A plaintext connection starts
+// with the letter P.
+const recordHandshake = 0x16
+
+// Source returns a node's certificate and the authorities that it trusts. It is called for
+// every handshake, and must return the same pointers until one of them is renewed.
+type Source func() (*tls.Certificate, *x509.CertPool)
+
+// TLS holds a node's credentials for mutual TLS. A nil *TLS stands for the mode Off.
+type TLS struct {
+	mode   Mode
+	node   uint64
+	source Source
+	log    *slog.Logger
+	now    func() time.Time
+
+	mu       sync.Mutex
+	inUse    credentials
+	rejected credentials // the latest renewal that was logged as unusable
+}
+
+// NewTLS returns the credentials of a node, or an error if its peers would refuse them. The
+// mode must not be Off.
+func NewTLS(mode Mode, node uint64, source Source, log *slog.Logger) (*TLS, error) {
+	if mode != Accept && mode != Dial && mode != Require {
+		return nil, fmt.Errorf("invalid mode %q: it must be %s, %s or %s", mode, Accept, Dial, Require)
+	}
+	s := &TLS{mode: mode, node: node, source: source, log: log, now: time.Now}
+	cert, roots := source()
+	var err error
+	if s.inUse, err = ownCredentials(node, cert, roots, s.now()); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// Mode returns the node's mode.
+func (s *TLS) Mode() Mode {
+	if s == nil {
+		return Off
+	}
+	return s.mode
+}
+
+// Expires returns the time at which the first certificate in the node's chain, including
+// its authority's, expires. It returns the zero time in the mode Off.
+func (s *TLS) Expires() time.Time {
+	if s == nil {
+		return time.Time{}
+	}
+	return s.current().expires
+}
+
+// current returns the newest usable credentials. A renewal that the peers would refuse is
+// ignored, so that a wrong file cannot cut the node off.
+func (s *TLS) current() credentials {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	cert, roots := s.source()
+	if cert == s.inUse.cert && roots == s.inUse.roots {
+		return s.inUse
+	}
+	renewed, err := ownCredentials(s.node, cert, roots, s.now())
+	switch {
+	case err == nil:
+		s.inUse = renewed
+		s.log.Info("using the renewed peer certificate files", "expires", renewed.expires)
+	case cert != s.rejected.cert || roots != s.rejected.roots:
+		s.rejected = credentials{cert: cert, roots: roots}
+		s.log.Error("the renewed peer certificate files are unusable; keeping the previous ones", "error", err)
+	}
+	return s.inUse
+}
+
+// config returns the settings that both ends of a connection share.
+func (s *TLS) config(check func([]*x509.Certificate) error) *tls.Config {
+	return &tls.Config{
+		MinVersion:             tls.VersionTLS13,
+		SessionTicketsDisabled: true, // every connection presents a certificate
+		GetCertificate:         func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return s.current().cert, nil },
+		GetClientCertificate:   func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return s.current().cert, nil },
+
+		// A peer is identified by its node ID, because its address may change. So check
+		// replaces the standard verification, which is based on host names.
+		InsecureSkipVerify: true,
+		ClientAuth:         tls.RequestClientCert,
+		VerifyConnection:   func(state tls.ConnectionState) error { return check(state.PeerCertificates) },
+	}
+}
+
+// client runs the TLS handshake with the given node, which this node has dialled at address.
+func (s *TLS) client(sock net.Conn, address string, node uint64) (*secured, error) {
+	check := func(chain []*x509.Certificate) error {
+		return s.current().verifyNode(chain, x509.ExtKeyUsageServerAuth, node, s.now())
+	}
+	cfg := s.config(check)
+	cfg.ServerName, _, _ = net.SplitHostPort(address) // only for proxies that route by this name
+	c := &secured{Conn: tls.Client(sock, cfg), raw: sock, check: check}
+	return c, c.Handshake()
+}
+
+// server runs the TLS handshake on an incoming connection whose first byte has been read.
+// Any node of the cluster passes it; the caller must then call bind.
+func (s *TLS) server(sock net.Conn) (*secured, error) {
+	cfg := s.config(func(chain []*x509.Certificate) error {
+		_, err := s.current().verify(chain, x509.ExtKeyUsageClientAuth, s.now())
+		return err
+	})
+	c := &secured{Conn: tls.Server(&afterFirstByte{Conn: sock}, cfg), raw: sock}
+	return c, c.Handshake()
+}
+
+// bind checks that the certificate of an incoming connection belongs to the given node.
+func (s *TLS) bind(c *secured, node uint64) error {
+	c.check = func(chain []*x509.Certificate) error {
+		return s.current().verifyNode(chain, x509.ExtKeyUsageClientAuth, node, s.now())
+	}
+	return c.verify()
+}
+
+// secured is a TLS connection to or from a peer.
+type secured struct {
+	*tls.Conn
+	raw   net.Conn
+	check func([]*x509.Certificate) error
+}
+
+// verify checks the peer's certificate against the current time and authorities.
+func (c *secured) verify() error { return c.check(c.ConnectionState().PeerCertificates) }
+
+// Close closes the socket without TLS's closing message, whose write could block. Frames
+// carry their length, so the peer notices a truncated one anyway.
+func (c *secured) Close() error { return c.raw.Close() }
+
+// rawSocket returns the TCP connection under sock.
+func rawSocket(sock net.Conn) net.Conn {
+	if c, ok := sock.(*secured); ok {
+		return c.raw
+	}
+	return sock
+}
+
+// afterFirstByte is a connection whose first byte, recordHandshake, is put back.
+type afterFirstByte struct {
+	net.Conn
+	restored bool
+}
+
+func (c *afterFirstByte) Read(p []byte) (int, error) {
+	if c.restored || len(p) == 0 {
+		return c.Conn.Read(p)
+	}
+	p[0], c.restored = recordHandshake, true
+	return 1, nil
+}
+
+// watchCertificate closes sock once its peer's certificate has expired or its authority is
+// no longer trusted. Links last for months, so a check at the handshake alone would let
+// such a peer stay. The returned function ends the watch.
+func watchCertificate(sock net.Conn, every time.Duration, log *slog.Logger) (stop func()) {
+	c, ok := sock.(*secured)
+	if !ok {
+		return func() {}
+	}
+	done := make(chan struct{})
+	var watch sync.WaitGroup
+	watch.Go(func() {
+		tick := time.NewTicker(every)
+		defer tick.Stop()
+		for {
+			select {
+			case <-done:
+				return
+			case <-tick.C:
+			}
+			if err := c.verify(); err != nil {
+				log.Info("closing a peer connection so that the peer presents its current certificate", "reason", err)
+				_ = c.Close() // the connection's own goroutine reports the end
+				return
+			}
+		}
+	})
+	return func() {
+		close(done)
+		watch.Wait()
+	}
+}
