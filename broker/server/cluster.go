@@ -26,6 +26,8 @@ type ClusterStatus struct {
 	Joining []JoiningStatus `json:"joining,omitempty"` // members that do not vote in every group yet
 	Leaving []uint64        `json:"leaving,omitempty"` // removed or replaced nodes that a group still needs
 	Removed []uint64        `json:"removed,omitempty"` // nodes whose removal is complete
+
+	PeerTLS *PeerTLSStatus `json:"peer_tls,omitempty"` // nil if the node has no peer address
 }
 
 // JoiningStatus is the progress of a node that is being added.
@@ -151,7 +153,9 @@ func (s *Server) cluster(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return describeCluster(reply.Stats), nil
+	status := describeCluster(reply.Stats)
+	status.PeerTLS = s.describePeerTLS(status.Members)
+	return status, nil
 }
 
 // transfer handles POST /cluster/transfer?group=&node=, which transfers the leadership of

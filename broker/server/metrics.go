@@ -20,6 +20,9 @@ func (s *Server) metricsHandler() http.Handler {
 		s.disk.Times.Write, s.disk.Times.Sync, s.segments.vec,
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 	)
+	if s.cfg.PeerTLS != nil {
+		registry.MustRegister(s.cfg.PeerTLS.Certificates)
+	}
 	return promhttp.HandlerFor(prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
 		others, err := registry.Gather()
 		return gather(others, collector{s}.collect), err
@@ -93,6 +96,7 @@ func (c collector) collect(m metrics) {
 	m.put(connectionsRefused, float64(a.tcp.refused.Load()), "tcp")
 	m.put(connectionsRefused, float64(a.http.refused.Load()), "http")
 	c.peers(m)
+	c.peerTLS(m)
 	if trouble != "" {
 		return
 	}

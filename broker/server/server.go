@@ -39,6 +39,9 @@ type Config struct {
 	// do everything.
 	Access *access.Guard
 
+	// PeerTLS makes the nodes authenticate each other. If it is nil, they use plaintext.
+	PeerTLS *peer.TLS
+
 	// MaxConnections limits the client connections, TCP and HTTP together. If it is 0, the
 	// limit is derived from the process's limit on open files.
 	MaxConnections int
@@ -134,7 +137,7 @@ func Open(cfg Config) (*Server, error) {
 	if err := s.advertise(); err != nil {
 		return nil, errors.Join(err, s.closeListeners(), lock.Close())
 	}
-	s.peers = peer.New(peer.Config{Node: cfg.Core.Node, Listener: s.peerListener, Deliver: s.deliverFrame, Reached: s.reachedPeer, Log: cfg.Log})
+	s.peers = s.newTransport()
 	s.http = s.newHTTP()
 	admission.guard(s.http)
 	return s, nil

@@ -21,6 +21,7 @@ const pollEvery = 2 * time.Second
 // prometheus.Collector.
 type Store struct {
 	files Files
+	check func(*Bundle) error // may be nil
 	log   *slog.Logger
 
 	current atomic.Pointer[Bundle]
@@ -36,17 +37,26 @@ type Store struct {
 // Open loads the files. The argument use says what they protect, such as "client" or
 // "peer", and appears in log lines and metrics.
 func Open(use string, files Files, log *slog.Logger) (*Store, error) {
+	return OpenChecked(use, files, log, nil)
+}
+
+// OpenChecked is like Open, but the files also count as unusable, now and at every reload,
+// if check returns an error for their content.
+func OpenChecked(use string, files Files, log *slog.Logger, check func(*Bundle) error) (*Store, error) {
 	data, err := files.read()
 	if err != nil {
 		return nil, err
 	}
 	bundle, err := files.parse(data)
+	if err == nil && check != nil {
+		err = check(bundle)
+	}
 	if err != nil {
 		return nil, err
 	}
 	labels := prometheus.Labels{"use": use}
 	s := &Store{
-		files: files, log: log.With("use", use), loaded: data,
+		files: files, check: check, log: log.With("use", use), loaded: data,
 		expiryMetric: prometheus.NewDesc("pestle_tls_certificate_expiry_timestamp_seconds",
 			"Unix time at which the certificate in use, or the last of the trusted authorities, expires.", []string{"kind"}, labels),
 		failedMetric: prometheus.NewDesc("pestle_tls_reload_failed",
@@ -93,6 +103,9 @@ func (s *Store) reload(requested bool) error {
 	var bundle *Bundle
 	if err == nil {
 		bundle, err = s.files.parse(data)
+	}
+	if err == nil && s.check != nil {
+		err = s.check(bundle)
 	}
 	s.failed.Store(err != nil)
 	if err != nil {

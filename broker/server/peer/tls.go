@@ -8,6 +8,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"pestle/internal/certs"
 )
 
 // Mode says how far a node has come in turning on TLS between peers. Nodes in adjacent
@@ -26,33 +28,30 @@ const (
 // with the letter P.
 const recordHandshake = 0x16
 
-// Source returns a node's certificate and the authorities that it trusts. It is called for
-// every handshake, and must return the same pointers until one of them is renewed.
-type Source func() (*tls.Certificate, *x509.CertPool)
-
 // TLS holds a node's credentials for mutual TLS. A nil *TLS stands for the mode Off.
 type TLS struct {
-	mode   Mode
-	node   uint64
-	source Source
-	log    *slog.Logger
-	now    func() time.Time
+	// Certificates holds the node's files. The caller makes it watch them, and exports its
+	// metrics.
+	Certificates *certs.Store
 
-	mu       sync.Mutex
-	inUse    credentials
-	rejected credentials // the latest renewal that was logged as unusable
+	mode Mode
+	node uint64
+	now  func() time.Time
 }
 
-// NewTLS returns the credentials of a node, or an error if its peers would refuse them. The
-// mode must not be Off.
-func NewTLS(mode Mode, node uint64, source Source, log *slog.Logger) (*TLS, error) {
-	if mode != Accept && mode != Dial && mode != Require {
-		return nil, fmt.Errorf("invalid mode %q: it must be %s, %s or %s", mode, Accept, Dial, Require)
-	}
-	s := &TLS{mode: mode, node: node, source: source, log: log, now: time.Now}
-	cert, roots := source()
+// OpenTLS loads the credentials of a node for a mode other than Off. It returns an error if
+// the node's peers would refuse them. A renewal that they would refuse is ignored, so that a
+// wrong file cannot cut the node off.
+func OpenTLS(mode Mode, node uint64, files certs.Files, log *slog.Logger) (*TLS, error) {
+	s := &TLS{mode: mode, node: node, now: time.Now}
 	var err error
-	if s.inUse, err = ownCredentials(node, cert, roots, s.now()); err != nil {
+	s.Certificates, err = certs.OpenChecked("peer", files, log, func(b *certs.Bundle) error {
+		if err := checkOwn(node, b, s.now()); err != nil {
+			return fmt.Errorf("%s: %w", files.Cert, err)
+		}
+		return nil
+	})
+	if err != nil {
 		return nil, err
 	}
 	return s, nil
@@ -66,43 +65,18 @@ func (s *TLS) Mode() Mode {
 	return s.mode
 }
 
-// Expires returns the time at which the first certificate in the node's chain, including
-// its authority's, expires. It returns the zero time in the mode Off.
-func (s *TLS) Expires() time.Time {
-	if s == nil {
-		return time.Time{}
-	}
-	return s.current().expires
-}
-
-// current returns the newest usable credentials. A renewal that the peers would refuse is
-// ignored, so that a wrong file cannot cut the node off.
-func (s *TLS) current() credentials {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	cert, roots := s.source()
-	if cert == s.inUse.cert && roots == s.inUse.roots {
-		return s.inUse
-	}
-	renewed, err := ownCredentials(s.node, cert, roots, s.now())
-	switch {
-	case err == nil:
-		s.inUse = renewed
-		s.log.Info("using the renewed peer certificate files", "expires", renewed.expires)
-	case cert != s.rejected.cert || roots != s.rejected.roots:
-		s.rejected = credentials{cert: cert, roots: roots}
-		s.log.Error("the renewed peer certificate files are unusable; keeping the previous ones", "error", err)
-	}
-	return s.inUse
-}
+// current returns what peers are verified against at present.
+func (s *TLS) current() trust { return trustOf(s.node, s.Certificates.Current()) }
 
 // config returns the settings that both ends of a connection share.
 func (s *TLS) config(check func([]*x509.Certificate) error) *tls.Config {
 	return &tls.Config{
 		MinVersion:             tls.VersionTLS13,
 		SessionTicketsDisabled: true, // every connection presents a certificate
-		GetCertificate:         func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return s.current().cert, nil },
-		GetClientCertificate:   func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return s.current().cert, nil },
+		GetCertificate:         func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return s.Certificates.Current().Certificate, nil },
+		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+			return s.Certificates.Current().Certificate, nil
+		},
 
 		// A peer is identified by its node ID, because its address may change. So check
 		// replaces the standard verification, which is based on host names.
@@ -127,8 +101,7 @@ func (s *TLS) client(sock net.Conn, address string, node uint64) (*secured, erro
 // Any node of the cluster passes it; the caller must then call bind.
 func (s *TLS) server(sock net.Conn) (*secured, error) {
 	cfg := s.config(func(chain []*x509.Certificate) error {
-		_, err := s.current().verify(chain, x509.ExtKeyUsageClientAuth, s.now())
-		return err
+		return s.current().verify(chain, x509.ExtKeyUsageClientAuth, s.now())
 	})
 	c := &secured{Conn: tls.Server(&afterFirstByte{Conn: sock}, cfg), raw: sock}
 	return c, c.Handshake()

@@ -3,13 +3,13 @@ package peer
 import (
 	"bytes"
 	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"io"
 	"log/slog"
 	"net"
+	"os"
+	"path/filepath"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -18,42 +18,42 @@ import (
 	"pestle/internal/certs/certtest"
 )
 
-// files stands in for a node's certificate files, which a test can renew.
-type files struct {
-	mu    sync.Mutex
-	cert  *tls.Certificate
-	roots *x509.CertPool
-}
-
-func filesOf(id certtest.Identity, trusted ...*certtest.CA) *files {
-	f := &files{}
-	f.renew(id, trusted...)
+// filesOf writes the files of a node that trusts the given authorities.
+func filesOf(t *testing.T, id certtest.Identity, trusted ...*certtest.CA) certs.Files {
+	dir := t.TempDir()
+	f := certs.Files{Cert: filepath.Join(dir, "node.crt"), Key: filepath.Join(dir, "node.key"), CA: filepath.Join(dir, "ca.crt")}
+	overwrite(t, f, id, trusted...)
 	return f
 }
 
-func (f *files) renew(id certtest.Identity, trusted ...*certtest.CA) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.cert, f.roots = &id.TLS, x509.NewCertPool()
+func overwrite(t *testing.T, f certs.Files, id certtest.Identity, trusted ...*certtest.CA) {
+	certtest.Identity{CertFile: f.Cert, KeyFile: f.Key}.Replace(t, id)
+	var bundle []byte
 	for _, ca := range trusted {
-		f.roots.AddCert(ca.Certificate)
+		bundle = append(bundle, ca.Cert...)
+	}
+	if err := os.WriteFile(f.CA, bundle, 0o600); err != nil {
+		t.Fatal(err)
 	}
 }
 
-func (f *files) source() (*tls.Certificate, *x509.CertPool) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.cert, f.roots
+// renew replaces the node's files and reloads them.
+func (n *node) renew(t *testing.T, f certs.Files, id certtest.Identity, trusted ...*certtest.CA) {
+	t.Helper()
+	overwrite(t, f, id, trusted...)
+	if err := n.cfg.TLS.Certificates.Reload(); err != nil {
+		t.Fatal(err)
+	}
 }
 
 // startTLS runs a node in the given mode, and verifies its open connections very often.
-func startTLS(t *testing.T, id uint64, mode Mode, f *files, set ...func(*node)) *node {
+func startTLS(t *testing.T, id uint64, mode Mode, f certs.Files, set ...func(*node)) *node {
 	t.Helper()
 	return startWith(t, id, "", func(n *node) {
 		n.limits.verify = 5 * time.Millisecond
 		if mode != Off {
 			var err error
-			if n.cfg.TLS, err = NewTLS(mode, id, f.source, n.cfg.Log); err != nil {
+			if n.cfg.TLS, err = OpenTLS(mode, id, f, n.cfg.Log); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -92,7 +92,7 @@ func TestModesOfARollingRestartReachEachOther(t *testing.T) {
 		{Dial, Require, Protected}, {Require, Dial, Protected}, {Require, Require, Protected},
 	} {
 		t.Run(fmt.Sprint(c.from, " to ", c.to), func(t *testing.T) {
-			a, b := startTLS(t, 1, c.from, filesOf(ca.Node(1), ca)), startTLS(t, 2, c.to, filesOf(ca.Node(2), ca))
+			a, b := startTLS(t, 1, c.from, filesOf(t, ca.Node(1), ca)), startTLS(t, 2, c.to, filesOf(t, ca.Node(2), ca))
 			large := strings.Repeat("x", maxWrite+1)
 			a.tell(b, "first", "", large)
 			b.want(t, 1, "first", "", large)
@@ -114,7 +114,7 @@ func TestSkippedModesAreRefusedWithAdvice(t *testing.T) {
 		{Accept, Require, Plaintext, "--peer-tls-mode dial or require"},
 		{Dial, Off, TLSOff, "--peer-tls-mode accept"},
 	} {
-		a, b := startTLS(t, 1, c.from, filesOf(ca.Node(1), ca)), startTLS(t, 2, c.to, filesOf(ca.Node(2), ca))
+		a, b := startTLS(t, 1, c.from, filesOf(t, ca.Node(1), ca)), startTLS(t, 2, c.to, filesOf(t, ca.Node(2), ca))
 		b.wantRefusal(t, c.reason, c.text, func() { a.tell(b, "frame") })
 		waitFor(t, "a second attempt", func() bool { a.tell(b, "frame"); return b.Refusals()[c.reason] > 1 })
 		if lines := strings.Count(b.log.String(), c.text); len(b.arrived) > 0 || lines != 1 {
@@ -149,7 +149,7 @@ func TestIncomingConnectionNeedsTheCertificateOfItsNode(t *testing.T) {
 	for name, c := range cases {
 		for _, mode := range []Mode{Accept, Require} {
 			t.Run(fmt.Sprint(name, " in mode ", mode), func(t *testing.T) {
-				b := startTLS(t, 2, mode, filesOf(ca.Node(2), ca))
+				b := startTLS(t, 2, mode, filesOf(t, ca.Node(2), ca))
 				sock := tls.Client(dial(t, b), ca.ClientConfig(c.id))
 				_, _ = sock.Write(appendFrame(hello{from: 1, to: 2}.bytes(), []byte("entry"))) // the node may already have closed
 				if answer, _ := io.ReadAll(sock); len(answer) > 0 {
@@ -173,7 +173,7 @@ func TestNothingIsSentToAListenerWithTheWrongCertificate(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer l.Close()
-			a := startTLS(t, 2, Dial, filesOf(ca.Node(2), ca))
+			a := startTLS(t, 2, Dial, filesOf(t, ca.Node(2), ca))
 			a.Tell(1, l.Addr().String(), []byte("entry"))
 			a.Flush(true)
 			sock, err := l.Accept()
@@ -191,7 +191,7 @@ func TestNothingIsSentToAListenerWithTheWrongCertificate(t *testing.T) {
 
 func TestBothSidesExplainARefusedCluster(t *testing.T) {
 	ours, theirs := certtest.NewCA(t, "trial"), certtest.NewCA(t, "staging")
-	a, b := startTLS(t, 1, Require, filesOf(theirs.Node(1), theirs)), startTLS(t, 2, Require, filesOf(ours.Node(2), ours))
+	a, b := startTLS(t, 1, Require, filesOf(t, theirs.Node(1), theirs)), startTLS(t, 2, Require, filesOf(t, ours.Node(2), ours))
 	a.wantRefusal(t, Untrusted, "pestle://trial/node/2", func() { a.tell(b, "frame") })
 	b.wantRefusal(t, OwnCertificate, "another cluster", func() { a.tell(b, "frame") })
 }
@@ -199,17 +199,17 @@ func TestBothSidesExplainARefusedCluster(t *testing.T) {
 func TestUnusableOwnCertificateIsRefusedAtStart(t *testing.T) {
 	ca := certtest.NewCA(t, "trial")
 	for name, c := range strangers(t, ca) {
-		_, err := NewTLS(Require, 1, filesOf(c.id, ca).source, slog.Default())
+		_, err := OpenTLS(Require, 1, filesOf(t, c.id, ca), slog.New(slog.DiscardHandler))
 		if (err == nil) != (c.reason == OtherCluster) { // a node's own certificate defines its cluster
-			t.Errorf("%s: NewTLS returned %v", name, err)
+			t.Errorf("%s: OpenTLS returned %v", name, err)
 		}
 	}
 }
 
 func TestFrameInAnotherNodesNameEndsTheConnection(t *testing.T) {
 	ca := certtest.NewCA(t, "trial")
-	a := startTLS(t, 1, Require, filesOf(ca.Node(1), ca))
-	b := startTLS(t, 2, Require, filesOf(ca.Node(2), ca), func(n *node) {
+	a := startTLS(t, 1, Require, filesOf(t, ca.Node(1), ca))
+	b := startTLS(t, 2, Require, filesOf(t, ca.Node(2), ca), func(n *node) {
 		n.cfg.Sender = func(data []byte) uint64 { return uint64(data[0] - '0') }
 	})
 	a.tell(b, "1 is the sender", "3 is the sender")
@@ -243,8 +243,8 @@ func TestBytesOnTheWire(t *testing.T) {
 	plain := appendFrame(appendFrame(hello{from: 1, to: 2}.bytes(), []byte("first secret")), []byte("second secret"))
 	for _, mode := range []Mode{Off, Accept, Dial, Require} {
 		wire := &logBuffer{}
-		a := startTLS(t, 1, mode, filesOf(ca.Node(1), ca))
-		b := startTLS(t, 2, Accept, filesOf(ca.Node(2), ca), func(n *node) { n.cfg.Listener = recorded{n.cfg.Listener, wire} })
+		a := startTLS(t, 1, mode, filesOf(t, ca.Node(1), ca))
+		b := startTLS(t, 2, Accept, filesOf(t, ca.Node(2), ca), func(n *node) { n.cfg.Listener = recorded{n.cfg.Listener, wire} })
 		for _, frame := range []string{"first secret", "second secret"} { // the second one may bypass the writer goroutine
 			a.tell(b, frame)
 			b.want(t, 1, frame)
@@ -262,17 +262,17 @@ func TestBytesOnTheWire(t *testing.T) {
 
 func TestAuthorityIsReplacedWithoutARestart(t *testing.T) {
 	old, next := certtest.NewCA(t, "trial"), certtest.NewCA(t, "trial")
-	fa, fb := filesOf(old.Node(1), old), filesOf(old.Node(2), old)
+	fa, fb := filesOf(t, old.Node(1), old), filesOf(t, old.Node(2), old)
 	a, b := startTLS(t, 1, Require, fa), startTLS(t, 2, Require, fb)
-	left := startTLS(t, 3, Require, filesOf(old.Node(3), old, next))
+	left := startTLS(t, 3, Require, filesOf(t, old.Node(3), old, next))
 	a.connect(t, b)
 	left.tell(b, "before")
 	b.skipTo(t, "before")
 
-	fa.renew(old.Node(1), old, next)
-	fb.renew(next.Node(2), old, next)
-	fa.renew(next.Node(1), next)
-	fb.renew(next.Node(2), next)
+	a.renew(t, fa, old.Node(1), old, next)
+	b.renew(t, fb, next.Node(2), old, next)
+	a.renew(t, fa, next.Node(1), next)
+	b.renew(t, fb, next.Node(2), next)
 	waitFor(t, "a connection with the new certificates", func() bool { a.tell(b, "probe"); return a.stats(2).Connects > 1 })
 	b.wantRefusal(t, Untrusted, "pestle://trial/node/3", func() { left.tell(b, "probe") })
 }
@@ -280,9 +280,9 @@ func TestAuthorityIsReplacedWithoutARestart(t *testing.T) {
 func TestOpenConnectionEndsWhenItsCertificateExpires(t *testing.T) {
 	ca := certtest.NewCA(t, "trial")
 	var days atomic.Int64
-	fa := filesOf(ca.Issue(certs.Request{Name: "node-1", Node: 1, NotAfter: time.Now().AddDate(0, 0, 1)}), ca)
+	fa := filesOf(t, ca.Issue(certs.Request{Name: "node-1", Node: 1, NotAfter: time.Now().AddDate(0, 0, 1)}), ca)
 	a := startTLS(t, 1, Require, fa)
-	b := startTLS(t, 2, Require, filesOf(ca.Node(2), ca), func(n *node) {
+	b := startTLS(t, 2, Require, filesOf(t, ca.Node(2), ca), func(n *node) {
 		n.cfg.TLS.now = func() time.Time { return time.Now().AddDate(0, 0, int(days.Load())) }
 	})
 	a.connect(t, b)
@@ -290,20 +290,17 @@ func TestOpenConnectionEndsWhenItsCertificateExpires(t *testing.T) {
 	b.wantRefusal(t, Expired, "expired at", func() { a.tell(b, "probe") })
 	a.wantRefusal(t, OwnCertificate, "refused this node's certificate", func() { a.tell(b, "probe") })
 
-	fa.renew(ca.Node(1), ca)
+	a.renew(t, fa, ca.Node(1), ca)
 	waitFor(t, "a connection with the renewed certificate", func() bool { a.tell(b, "probe"); return a.stats(2).Connects > 1 })
-	if got := a.cfg.TLS.Expires(); !got.Equal(ca.Certificate.NotAfter) {
-		t.Errorf("the node reports the expiry %v, want %v", got, ca.Certificate.NotAfter)
-	}
 }
 
 func TestWrongRenewalIsIgnored(t *testing.T) {
 	ca := certtest.NewCA(t, "trial")
-	fa := filesOf(ca.Node(1), ca)
-	a, b := startTLS(t, 1, Require, fa), startTLS(t, 2, Require, filesOf(ca.Node(2), ca))
-	fa.renew(ca.Node(3), ca)
-	a.connect(t, b)
-	if lines := strings.Count(a.log.String(), "keeping the previous ones"); lines != 1 {
-		t.Errorf("the wrong file was logged %d times:\n%s", lines, a.log)
+	fa := filesOf(t, ca.Node(1), ca)
+	a, b := startTLS(t, 1, Require, fa), startTLS(t, 2, Require, filesOf(t, ca.Node(2), ca))
+	overwrite(t, fa, ca.Node(3), ca)
+	if err := a.cfg.TLS.Certificates.Reload(); err == nil || !strings.Contains(err.Error(), "is not for node 1") {
+		t.Errorf("the reload returned %v", err)
 	}
+	a.connect(t, b)
 }
