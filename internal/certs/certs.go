@@ -90,21 +90,26 @@ type Request struct {
 	NotAfter  time.Time // defaults to the authority's expiry, and is limited to it
 }
 
+// Expiry returns the time at which a certificate that is issued for r expires.
+func (a *Authority) Expiry(r Request) time.Time {
+	if r.NotAfter.IsZero() || r.NotAfter.After(a.Certificate.NotAfter) {
+		return a.Certificate.NotAfter
+	}
+	return r.NotAfter
+}
+
 // Issue creates a key and a certificate for it.
 func (a *Authority) Issue(r Request) (Pair, error) {
 	if r.Name == "" {
 		return Pair{}, errors.New("a certificate needs a name")
 	}
 	template := &x509.Certificate{
-		Subject: pkix.Name{CommonName: r.Name}, NotBefore: r.NotBefore, NotAfter: r.NotAfter,
+		Subject: pkix.Name{CommonName: r.Name}, NotBefore: r.NotBefore, NotAfter: a.Expiry(r),
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 		BasicConstraintsValid: true,
 	}
 	if r.NotBefore.IsZero() {
 		template.NotBefore = time.Now().Add(-backdate)
-	}
-	if r.NotAfter.IsZero() || r.NotAfter.After(a.Certificate.NotAfter) {
-		template.NotAfter = a.Certificate.NotAfter
 	}
 	if r.Node != 0 || len(r.Hosts) > 0 {
 		template.ExtKeyUsage = append(template.ExtKeyUsage, x509.ExtKeyUsageServerAuth)

@@ -31,7 +31,8 @@ type brokerFlags struct {
 
 	clusterFlags
 	sizeFlags
-	chaos chaosFlags
+	chaos   chaosFlags
+	peerTLS peerTLSFlags
 
 	msgTimeout, maxMsgTimeout, maxReqTimeout, maxHeartbeat time.Duration
 	maxMsgSize, maxBodySize, maxReady                      int64
@@ -72,8 +73,9 @@ With --cluster, the broker is one node of a cluster, and a message is
 acknowledged once a majority of the nodes have it on disk. A cluster of three
 tolerates the loss of one node, and a cluster of five the loss of two. Producers
 can publish to any node; consumers should connect to all nodes. The nodes
-communicate through their peer addresses, which must not be reachable from
-untrusted networks. See pestle cluster --help to inspect or change a cluster.
+communicate through their peer addresses. Protect those with --peer-tls-cert (see
+pestle certs create --help), or keep them away from untrusted networks. See
+pestle cluster --help to inspect or change a cluster.
 
 A data directory of an earlier release is migrated at startup if necessary. The
 directory of a newer release, or of nsqd, is refused and left unchanged.
@@ -140,6 +142,7 @@ func (f *brokerFlags) define(flags *pflag.FlagSet) {
 	flags.StringVar(&f.logLevel, "log-level", "info", "minimum `level` to log: debug, info, warn, error or fatal")
 	flags.StringVar(&f.plant, "plant", "", "`name` of the planted bug that this binary must have been built with")
 	f.clusterFlags.define(flags)
+	f.peerTLS.define(flags)
 	f.chaos.define(flags)
 	f.sizeFlags.define(flags)
 	flags.BoolVar(&f.dieWithStdin, "die-with-stdin", false, "exit immediately when the pipe on standard input is closed")
@@ -273,13 +276,17 @@ func (f *brokerFlags) run(cmd *cobra.Command) error {
 	if f.dieWithStdin {
 		exitOnPipeClose(os.Stdin, log)
 	}
+	peerTLS, err := f.peerTLS.open(cmd.Context(), cfg.Node, log)
+	if err != nil {
+		return err
+	}
 	dir, clock, err := f.chaos.machine(f.data, log)
 	if err != nil {
 		return &cli.ExitError{Code: cli.ExitHarness, Err: err}
 	}
 	cfg.Release = brokerRelease()
 	s, err := server.Open(server.Config{
-		Core: cfg, TCPAddress: f.tcp, HTTPAddress: f.http, PeerAddress: f.peer, BroadcastAddress: f.broadcast,
+		Core: cfg, TCPAddress: f.tcp, HTTPAddress: f.http, PeerAddress: f.peer, PeerTLS: peerTLS, BroadcastAddress: f.broadcast,
 		MaxConnections: f.maxConnections, StopGrace: f.stopGrace, FS: dir, Clock: clock, Log: log,
 	})
 	if err != nil {

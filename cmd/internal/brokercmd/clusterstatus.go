@@ -61,6 +61,7 @@ func printStatus(out io.Writer, st *server.ClusterStatus) {
 	}
 	_ = table.Flush()
 	fmt.Fprintln(out)
+	printLinks(out, st)
 	for _, j := range st.Joining {
 		fmt.Fprintln(out, describeJoining(st, j))
 	}

@@ -10,6 +10,7 @@ func Commands() []*cobra.Command {
 	return []*cobra.Command{
 		brokerCommand(),
 		clusterCommand(),
+		certsCommand(),
 		topicCommand(),
 		channelCommand(),
 		messageCommand(),
