@@ -41,6 +41,9 @@ type Clients struct {
 	Finishing bool
 	holders   []*Conn // connections that may still have messages to finish in the grace period
 
+	declinedTLS       int64 // number of clients that asked for TLS and did not get it
+	declinedTLSLogged int64 // monotonic time of the last warning about them
+
 	arrivals   uint64 // number of operations that have had to wait for a topic
 	Unanswered int64  // approximate memory in bytes of the publishes that have no response yet
 }

@@ -108,6 +108,7 @@ func (c *Clients) serve(now step.Time, cn *Conn, fx *step.Effects) {
 func (c *Clients) command(now step.Time, cn *Conn, command nsq.Command, fx *step.Effects) {
 	switch command.Kind {
 	case nsq.CmdIdentify:
+		c.warnIfTLSDeclined(now, cn, fx)
 		c.startHeartbeat(now, cn)
 	case nsq.CmdSub:
 		c.subscribe(now, cn, command, fx)
@@ -208,7 +209,11 @@ func (c *Clients) flush(now step.Time, cn *Conn, fx *step.Effects) {
 		}
 		cn.Framed = 0
 		cn.Unsent += int64(len(out))
-		fx.Add(step.Effect{Kind: step.FxSend, Conn: cn.id, Data: out})
+		if upgrade, ok := cn.session.TakeUpgrade(); ok {
+			fx.Add(step.Effect{Kind: step.FxUpgrade, Conn: cn.id, Data: out, Upgrade: upgrade})
+		} else {
+			fx.Add(step.Effect{Kind: step.FxSend, Conn: cn.id, Data: out})
+		}
 	}
 	if cn.session.Done() {
 		c.hangUp(cn, fx)
@@ -328,6 +333,8 @@ func (cn *Conn) Stats() step.ClientStats {
 		ConnectedWall: cn.connected, Conn: cn.id, Published: cn.publishedByTopic(),
 		SampleRate: id.SampleRate, TopologyZone: id.TopologyZone, TopologyRegion: id.TopologyRegion,
 	}
+	t := cn.session.Transport()
+	s.TLS, s.TLSVersion, s.TLSCipherSuite, s.Snappy, s.Deflate = t.TLS, t.TLSVersion, t.CipherSuite, t.Snappy, t.Deflate
 	if cn.Channel == nil {
 		s.State = int(nsq.StateInit)
 		s.MessageCount = cn.published

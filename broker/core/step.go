@@ -36,6 +36,8 @@ func (c *Core) handle(now step.Time, ev step.Event, fx *step.Effects) {
 		c.clients.Received(now, ev, fx)
 	case step.EvSent:
 		c.clients.Sent(now, ev)
+	case step.EvUpgraded:
+		c.clients.Upgraded(now, ev)
 	case step.EvRefused:
 		c.clients.RefuseInput(ev)
 	case step.EvClosed:

@@ -132,7 +132,7 @@ func NewClient(cfg ClientConfig) *Client {
 		ExtendSupport:      cfg.Extended,
 
 		// go-nsq's defaults; this client has no setting for them.
-		DeflateLevel:        deflateLevel,
+		DeflateLevel:        defaultDeflateLevel,
 		OutputBufferSize:    16 << 10,
 		OutputBufferTimeout: 250,
 	})

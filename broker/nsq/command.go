@@ -84,6 +84,9 @@ func (s *Session) parse(in []byte) (Command, int, *refusal) {
 	}
 	var room [maxWords][]byte
 	words := split(room[:0], bytes.TrimSuffix(in[:end], []byte("\r")))
+	if s.limits.TLSRequired && !s.transport.TLS && string(words[0]) != "IDENTIFY" {
+		return Command{}, 0, refuse(CodeInvalid, "cannot %s in current state (TLS required)", words[0][:min(len(words[0]), maxEcho)])
+	}
 	line, rest := end+1, in[end+1:]
 	var c Command
 	var block int

@@ -22,7 +22,11 @@ type Identity struct {
 	SampleRate                   int64  // percentage of the messages that the client receives; 0 means all
 	TopologyRegion, TopologyZone string // only shown in the statistics
 
-	negotiate bool // respond to IDENTIFY with Negotiated as JSON instead of OK
+	DeclinedTLS bool // the client asked for TLS, and does not get it
+
+	negotiate    bool // respond to IDENTIFY with Negotiated as JSON instead of OK
+	upgrade      Upgrade
+	deflateLevel int64
 }
 
 // Negotiated is the response to an IDENTIFY that sets feature_negotiation. Times are in
@@ -46,10 +50,6 @@ type Negotiated struct {
 	Extended            bool   `json:"extend_support,omitempty"` // present only if the client asked for it
 }
 
-// deflateLevel is the value that nsqd reports for both deflate_level and max_deflate_level
-// while compression is off.
-const deflateLevel = 6
-
 // identifyRequest holds the IDENTIFY fields that this server reads. Other fields are
 // ignored.
 type identifyRequest struct {
@@ -61,6 +61,8 @@ type identifyRequest struct {
 	OutputBufferTimeout int64  `json:"output_buffer_timeout"`
 	FeatureNegotiation  bool   `json:"feature_negotiation"`
 	Deflate             bool   `json:"deflate"`
+	DeflateLevel        int64  `json:"deflate_level"`
+	TLS                 bool   `json:"tls_v1"`
 	Snappy              bool   `json:"snappy"`
 	SampleRate          int64  `json:"sample_rate"`
 	MsgTimeout          int64  `json:"msg_timeout"`
@@ -101,6 +103,9 @@ func (s *Session) parseIdentify(rest []byte) (Command, int, *refusal) {
 		return Command{}, 0, refuse(CodeBadBody, "IDENTIFY failed to decode JSON body: %s", explain(err))
 	}
 	identity, refused := asked.negotiate(s.limits, *s.identity)
+	if refused == nil {
+		refused = s.agreeOnUpgrade(identity, asked, n < len(rest))
+	}
 	return Command{Kind: CmdIdentify, Identity: identity}, n, refused
 }
 
@@ -161,8 +166,7 @@ func invalidField(name string, asked int64) *refusal {
 	return refuse(CodeBadBody, "IDENTIFY %s (%d) is invalid", name, asked)
 }
 
-// response returns the body of the IDENTIFY response. It always reports TLS and compression
-// as off, whatever the client requested.
+// response returns the body of the IDENTIFY response.
 func (id *Identity) response(limits Limits) string {
 	if !id.negotiate {
 		return OK
@@ -173,8 +177,11 @@ func (id *Identity) response(limits Limits) string {
 		MaxMsgTimeout:       limits.MaxMsgTimeoutMS,
 		MsgTimeout:          id.MsgTimeoutMS,
 		SampleRate:          id.SampleRate,
-		DeflateLevel:        deflateLevel,
-		MaxDeflateLevel:     deflateLevel,
+		TLS:                 id.upgrade.TLS,
+		Snappy:              id.upgrade.Snappy,
+		Deflate:             id.upgrade.DeflateLevel > 0,
+		DeflateLevel:        id.deflateLevel,
+		MaxDeflateLevel:     limits.DeflateLimit(),
 		OutputBufferSize:    id.OutputBufferSize,
 		OutputBufferTimeout: id.OutputBufferTimeoutMS,
 		Extended:            id.Extended,

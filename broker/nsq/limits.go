@@ -1,7 +1,8 @@
 package nsq
 
 // Limits holds the limits and defaults of a Session. Sizes are in bytes, and fields ending
-// in MS are in milliseconds. Every field must be set; DefaultLimits returns NSQ's values.
+// in MS are in milliseconds. Every size and time must be set; DefaultLimits returns NSQ's
+// values.
 type Limits struct {
 	MaxMessageSize int64 // maximum size of one message body
 	MaxBodySize    int64 // maximum body size of IDENTIFY, AUTH or MPUB
@@ -21,6 +22,12 @@ type Limits struct {
 	MaxOutputBufferTimeoutMS int64
 
 	Version string // server version reported in the IDENTIFY response
+
+	// The layers that a client may add with IDENTIFY. The caller of Session must implement
+	// those that it turns on; see Session.TakeUpgrade.
+	TLS, Snappy, Deflate bool
+	MaxDeflateLevel      int64 // 1 to 9; 0 means 6
+	TLSRequired          bool  // a client without TLS may send only IDENTIFY
 }
 
 // Minimum values of IDENTIFY fields. They are constants in NSQ too.
@@ -31,7 +38,7 @@ const (
 	minOutputBufferTimeoutMS = 25
 )
 
-// DefaultLimits returns NSQ's defaults, without a Version.
+// DefaultLimits returns NSQ's defaults, without a Version, TLS or compression.
 func DefaultLimits() Limits {
 	return Limits{
 		MaxMessageSize:           1 << 20,

@@ -44,6 +44,10 @@ type Session struct {
 	batch     batchProgress
 	topic     string // topic of the last publish, cached to avoid validating it again
 
+	transport Transport
+	upgrade   Upgrade // layers that IDENTIFY has added but that are not in place yet
+	switching bool    // the caller is adding those layers, so nothing may be sent
+
 	announced int // declared size of the incomplete command in the inbox; 0 if unknown
 
 	responses []answer // responses not yet sent, in command order
@@ -67,7 +71,11 @@ func NewSession(limits Limits, remote string) *Session {
 
 // Feed buffers a copy of the received bytes p. Next parses them.
 func (s *Session) Feed(p []byte) {
-	if !s.stopped {
+	switch {
+	case s.stopped, len(p) == 0:
+	case s.upgrading():
+		s.refuse(*inputBeforeUpgrade())
+	default:
 		s.in.add(p)
 	}
 }
@@ -140,7 +148,7 @@ func (s *Session) readMagic() bool {
 func (s *Session) apply(c *Command) {
 	switch c.Kind {
 	case CmdIdentify:
-		s.identity = c.Identity
+		s.identity, s.upgrade = c.Identity, c.Identity.upgrade
 		s.Reply(s.reserveSlot(), c.Identity.response(s.limits))
 	case CmdSub:
 		c.Slot = s.reserveSlot()
@@ -249,7 +257,9 @@ func (s *Session) send(a answer) {
 	if s.ended {
 		return
 	}
-	s.out = append(s.out, a.frame...)
+	if !s.switching {
+		s.out = append(s.out, a.frame...)
+	}
 	if a.last {
 		s.ended = true
 		s.responses = nil
@@ -274,7 +284,7 @@ func (s *Session) Message(timestamp int64, attempts uint16, id MessageID, body [
 
 // Heartbeat sends a heartbeat, which the client must answer to stay connected.
 func (s *Session) Heartbeat() {
-	if !s.ended {
+	if !s.ended && !s.upgrading() {
 		s.out = AppendFrame(s.out, FrameResponse, []byte(heartbeat))
 	}
 }

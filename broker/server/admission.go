@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"crypto/tls"
 	"fmt"
 	"io"
 	"log/slog"
@@ -119,7 +120,7 @@ func (a *admission) refuseTCP(sock net.Conn) {
 	_, _ = io.Copy(io.Discard, sock)
 }
 
-// httpListener applies the connection limit to the HTTP port.
+// httpListener applies the connection limit to the HTTP or HTTPS port.
 type httpListener struct {
 	*net.TCPListener
 	admission *admission
@@ -159,7 +160,12 @@ type connKey struct{}
 // operator needs that request to monitor or repair the node.
 func (a *admission) guard(server *http.Server) {
 	next := server.Handler
-	server.ConnContext = func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) }
+	server.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
+		if secure, ok := c.(*tls.Conn); ok {
+			c = secure.NetConn()
+		}
+		return context.WithValue(ctx, connKey{}, c)
+	}
 	server.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if c, ok := r.Context().Value(connKey{}).(*httpConn); ok && c.extra {
 			w.Header().Set("Connection", "close")

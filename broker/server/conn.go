@@ -1,9 +1,11 @@
 package server
 
 import (
+	"io"
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"pestle/broker/server/datadir"
@@ -44,9 +46,14 @@ type conn struct {
 	held      int64 // bytes received but not yet parsed; the event loop sets it before Release
 	announced int64 // declared size of the incomplete command; the loop sets it before Release
 
-	consumed  chan struct{} // signalled each time the event loop has processed a block of input
-	gone      chan struct{} // closed once the reader has exited and the socket is closed
-	lifecycle lifecycle
+	security *security
+	upgrade  atomic.Pointer[pendingUpgrade] // set by the event loop, and taken by the reader goroutine
+	layers   atomic.Pointer[layers]         // nil while the connection is plain TCP
+
+	writerGone chan struct{} // closed once the writer has exited
+	consumed   chan struct{} // signalled each time the event loop has processed a block of input
+	gone       chan struct{} // closed once the reader has exited and the socket is closed
+	lifecycle  lifecycle
 
 	closing bool // the broker has decided to close the connection; accessed only by the event loop
 
@@ -58,6 +65,8 @@ type conn struct {
 	since   time.Time // when the oldest unsent byte was queued
 	writing bool      // the writer goroutine has unsent output
 	last    bool      // close the connection after sending the queued output
+
+	drained chan struct{} // if set, the writer goroutine closes it once it has sent all output
 }
 
 // lifecycle signals the event loop's shutdown to the connection goroutines.
@@ -70,6 +79,7 @@ func newConn(id step.ConnID, sock net.Conn, mail *queue.Queue[message], segments
 	c := &conn{
 		id: id, sock: sock, mail: mail, segments: segments, lifecycle: life,
 		inline: socket.NewWriter(sock), consumed: make(chan struct{}, 1), gone: make(chan struct{}), wake: make(chan struct{}, 1),
+		writerGone: make(chan struct{}),
 	}
 	c.input = input.share(c.dropSlow)
 	return c
@@ -86,14 +96,19 @@ func (c *conn) read() {
 	defer close(c.gone)
 	defer c.sock.Close()
 	defer c.input.end()
-	block := make([]byte, minRead)
+	block, source := make([]byte, minRead), io.Reader(c.sock)
 	for {
 		c.input.reserve(c.held, c.announced)
-		n, err := c.sock.Read(block)
+		n, err := source.Read(block)
+		if c.upgrade.Load() != nil {
+			source, err = c.performUpgrade(block[:n])
+			n = 0
+		}
 		if c.input.recordRead(n) && n > 0 {
 			c.forward(block[:n])
 		}
 		if err != nil {
+			c.refuseIfCorrupt(err)
 			c.post(step.Event{Kind: step.EvClosed})
 			return
 		}
@@ -128,6 +143,7 @@ func (c *conn) Release() { c.consumed <- struct{}{} }
 // write is the writer goroutine. It sends the queued output in chunks of at most maxWrite
 // bytes, and reports each chunk to the event loop.
 func (c *conn) write() {
+	defer close(c.writerGone)
 	var spare []byte
 	for {
 		select {
@@ -140,7 +156,7 @@ func (c *conn) write() {
 		}
 		out, since, last := c.take(spare)
 		for piece := range slices.Chunk(out, maxWrite) {
-			n, err := c.sock.Write(piece)
+			n, err := c.destination().Write(piece)
 			if n > 0 {
 				c.post(step.Event{Kind: step.EvSent, N: n})
 			}
@@ -166,6 +182,7 @@ func (c *conn) write() {
 // passed.
 func (c *conn) hangUp() {
 	c.post(step.Event{Kind: step.EvClosed})
+	c.closeLayers()
 	half, ok := c.sock.(interface{ CloseWrite() error }) // implemented by TCP connections
 	if !ok || half.CloseWrite() != nil || c.sock.SetReadDeadline(time.Now().Add(hangUpGrace)) != nil {
 		c.sock.Close()
@@ -185,6 +202,10 @@ func (c *conn) markWritten() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.writing = false
+	if c.drained != nil && len(c.out) == 0 {
+		close(c.drained)
+		c.drained = nil
+	}
 }
 
 // send queues data, which was produced at the given time. The data is sent by the next

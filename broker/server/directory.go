@@ -43,6 +43,7 @@ func (s *Server) advertise() error {
 	s.advertised = step.Advertised{
 		Host: host[:min(len(host), step.MaxHost)], Hostname: hostname[:min(len(hostname), step.MaxHost)],
 		TCPPort: cmp.Or(s.cfg.BroadcastTCPPort, uint16(tcp.Port)), HTTPPort: cmp.Or(s.cfg.BroadcastHTTPPort, uint16(web.Port)),
+		HTTPSPort: uint16(s.httpsPort()),
 	}
 	return nil
 }

@@ -230,11 +230,8 @@ type info struct {
 	MaxDeflateLevel        int    `json:"max_deflate_level"`
 	TopologyZone           string `json:"topology_zone"`
 	TopologyRegion         string `json:"topology_region"`
+	HTTPSPort              int    `json:"https_port,omitempty"` // not in NSQ
 }
-
-// maxDeflateLevel is the value that nsqd reports in /info. This broker does not support
-// deflate.
-const maxDeflateLevel = 6
 
 func (s *Server) info(*http.Request) (any, error) {
 	a := s.advertised
@@ -245,7 +242,8 @@ func (s *Server) info(*http.Request) (any, error) {
 		MaxHeartbeatInterval:   s.limits.MaxHeartbeatMS * int64(time.Millisecond),
 		MaxOutputBufferSize:    s.limits.MaxOutputBufferSize,
 		MaxOutputBufferTimeout: s.limits.MaxOutputBufferTimeoutMS * int64(time.Millisecond),
-		MaxDeflateLevel:        maxDeflateLevel,
+		MaxDeflateLevel:        int(s.limits.DeflateLimit()),
+		HTTPSPort:              s.httpsPort(),
 	}, nil
 }
 

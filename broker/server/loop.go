@@ -299,6 +299,10 @@ func (l *loop) applyEffects(now step.Time) (done bool, err error) {
 		switch e.Kind {
 		case step.FxSend:
 			l.send(e.Conn, e.Data)
+		case step.FxUpgrade:
+			if c := l.conns[e.Conn]; c != nil {
+				c.beginUpgrade(e.Upgrade, e.Data, l.batchStart)
+			}
 		case step.FxClose:
 			l.close(e.Conn)
 		case step.FxSync:

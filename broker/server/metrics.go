@@ -23,6 +23,9 @@ func (s *Server) metricsHandler() http.Handler {
 	if s.cfg.PeerTLS != nil {
 		registry.MustRegister(s.cfg.PeerTLS.Certificates)
 	}
+	if store := s.cfg.TLS.Certificates; store != nil {
+		registry.MustRegister(store)
+	}
 	return promhttp.HandlerFor(prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
 		others, err := registry.Gather()
 		return gather(others, collector{s}.collect), err
@@ -91,6 +94,7 @@ func (c collector) collect(m metrics) {
 	m.flag(answered, trouble == "")
 	m.put(connections, float64(c.server.clients.Load()))
 	a := c.server.admission
+	c.server.security.collect(m)
 	m.put(connectionsAllowed, float64(a.limit))
 	m.put(connectionsCounted, float64(a.open.Load()))
 	m.put(connectionsRefused, float64(a.tcp.refused.Load()), "tcp")

@@ -51,6 +51,7 @@ type Config struct {
 	StopGrace time.Duration
 
 	Stats StatsConfig // optional
+	TLS   TLSConfig   // optional
 
 	FS    datadir.FS
 	Clock Clock
@@ -71,6 +72,8 @@ type Server struct {
 	lock         io.Closer
 	tcp          net.Listener
 	web          net.Listener
+	secureWeb    net.Listener // nil without HTTPS
+	security     *security
 	peerListener net.Listener // nil if Config.PeerAddress is empty
 	http         *http.Server
 	peers        *peer.Transport
@@ -104,6 +107,10 @@ func Open(cfg Config) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
+	security, err := newSecurity(cfg)
+	if err != nil {
+		return nil, err
+	}
 	nsqdFiles, err := datadir.Check(cfg.FS)
 	if err != nil {
 		return nil, err
@@ -123,7 +130,7 @@ func Open(cfg Config) (*Server, error) {
 	cfg.Core.LatencyWindow = cfg.Stats.latencyWindow()
 	mail := queue.New[message]()
 	s := &Server{
-		cfg: cfg, limits: cfg.Core.Limits, lock: lock, admission: admission,
+		cfg: cfg, limits: cfg.Core.Limits, lock: lock, admission: admission, security: security,
 		mail: mail, disk: datadir.New(cfg.FS, diskCallback(mail)), segments: newSegmentTimes(),
 		ready: make(chan struct{}), ended: make(chan struct{}), aborted: make(chan struct{}),
 		started: time.Now(), input: newBudget(max(maxInput, 4*largest)),
@@ -131,6 +138,8 @@ func Open(cfg Config) (*Server, error) {
 	if s.limits == (nsq.Limits{}) {
 		s.limits = nsq.DefaultLimits()
 	}
+	s.limits.TLS = security.config != nil
+	s.cfg.Core.Limits = s.limits
 	if err := s.listenAll(); err != nil {
 		return nil, errors.Join(err, s.closeListeners(), lock.Close())
 	}
@@ -139,6 +148,7 @@ func Open(cfg Config) (*Server, error) {
 	}
 	s.peers = s.newTransport()
 	s.http = s.newHTTP()
+	s.secureHTTP()
 	admission.guard(s.http)
 	return s, nil
 }
@@ -150,6 +160,11 @@ func (s *Server) listenAll() (err error) {
 	if s.web, err = listen("--http-address", s.cfg.HTTPAddress); err != nil {
 		return err
 	}
+	if s.cfg.TLS.HTTPSAddress != "" {
+		if s.secureWeb, err = listen("--https-address", s.cfg.TLS.HTTPSAddress); err != nil {
+			return err
+		}
+	}
 	if s.cfg.PeerAddress != "" {
 		s.peerListener, err = listen("--peer-address", s.cfg.PeerAddress)
 	}
@@ -157,7 +172,7 @@ func (s *Server) listenAll() (err error) {
 }
 
 func (s *Server) closeListeners() (failed error) {
-	for _, l := range []net.Listener{s.tcp, s.web, s.peerListener} {
+	for _, l := range []net.Listener{s.tcp, s.web, s.secureWeb, s.peerListener} {
 		if l != nil {
 			failed = errors.Join(failed, l.Close())
 		}
@@ -201,6 +216,7 @@ func (s *Server) Ready() <-chan struct{} { return s.ready }
 // failure to start.
 func (s *Server) Run(ctx context.Context) error {
 	go s.serveHTTP()
+	defer s.startTLS()()
 	l, err := s.recover(ctx)
 	if err != nil {
 		if errors.Is(err, context.Canceled) {
@@ -329,6 +345,7 @@ func (s *Server) accept(ctx context.Context) {
 			continue
 		}
 		c := newConn(id, sock, s.mail, s.segments, lifecycle{s.ended, s.aborted}, s.input)
+		c.security = s.security
 		c.post(step.Event{Kind: step.EvOpened, Text: sock.RemoteAddr().String()})
 		s.clients.Add(1)
 		s.conns.Go(func() {

@@ -28,19 +28,20 @@ type EventKind uint8
 // The events that the driver (the real server or the simulator) reports to the broker's
 // state machine.
 const (
-	EvOpened  EventKind = iota + 1 // Conn was accepted. Text is the remote address.
-	EvData                         // The client on Conn sent Data. The caller may reuse Data after Step.
-	EvSent                         // The network accepted N more bytes of the output for Conn.
-	EvRefused                      // No more input is read from Conn. Text is the reason to send to the client.
-	EvClosed                       // Conn was closed by the client, by an error or by an FxClose.
-	EvTimer                        // The time returned by NextDeadline has passed.
-	EvCreated                      // The request with this Token to create or recycle a journal file completed. If creation failed, Text is the reason.
-	EvSynced                       // The sync with this Token completed or failed. On success, every earlier write to the file is durable.
-	EvRead                         // The disk read with this Token returned Data or failed. The caller may reuse Data after Step.
-	EvRequest                      // Request arrived.
-	EvTold                         // A frame, in Data, arrived from another node. Frames may be lost, delayed, duplicated or reordered.
-	EvStop                         // A graceful stop was requested, with N ms for consumers to finish their messages. No new connections follow.
-	EvReached                      // A connection to the peer Node succeeded at the address in Text. Reporting this is optional.
+	EvOpened   EventKind = iota + 1 // Conn was accepted. Text is the remote address.
+	EvData                          // The client on Conn sent Data. The caller may reuse Data after Step.
+	EvSent                          // The network accepted N more bytes of the output for Conn.
+	EvRefused                       // No more input is read from Conn. Text is the reason to send to the client.
+	EvClosed                        // Conn was closed by the client, by an error or by an FxClose.
+	EvTimer                         // The time returned by NextDeadline has passed.
+	EvCreated                       // The request with this Token to create or recycle a journal file completed. If creation failed, Text is the reason.
+	EvSynced                        // The sync with this Token completed or failed. On success, every earlier write to the file is durable.
+	EvRead                          // The disk read with this Token returned Data or failed. The caller may reuse Data after Step.
+	EvRequest                       // Request arrived.
+	EvTold                          // A frame, in Data, arrived from another node. Frames may be lost, delayed, duplicated or reordered.
+	EvStop                          // A graceful stop was requested, with N ms for consumers to finish their messages. No new connections follow.
+	EvReached                       // A connection to the peer Node succeeded at the address in Text. Reporting this is optional.
+	EvUpgraded                      // The FxUpgrade of Conn is complete, and resulted in Transport. A failure is reported as EvClosed.
 )
 
 // Event is one input of the broker's state machine.
@@ -54,6 +55,8 @@ type Event struct {
 	Text    string
 	Request *Request
 	Node    uint64
+
+	Transport *nsq.Transport
 }
 
 // Member is one node of a cluster.
@@ -90,6 +93,10 @@ const (
 	FxLog     // Log the message Text with Attrs at severity Level.
 	FxExit    // Exit now with a non-zero status, without further writes or acknowledgements. Text is the reason.
 	FxStopped // The graceful stop is complete.
+	// FxUpgrade is an FxSend after which the driver adds the layers in Upgrade to Conn, sends
+	// an OK frame inside each, and reports EvUpgraded. Those frames do not count in EvSent.
+	// It occurs only if Config.Limits offers TLS or compression.
+	FxUpgrade
 )
 
 // Level is the severity of a log line.
@@ -105,6 +112,7 @@ const (
 // Effect is one I/O request of the broker's state machine, such as a write or a send.
 type Effect struct {
 	Kind    EffectKind
+	Upgrade nsq.Upgrade
 	Conn    ConnID
 	Token   uint64
 	File    uint64 // Sequence number of the journal file.

@@ -6,16 +6,24 @@
 package direct
 
 import (
+	"crypto/tls"
 	"net"
 	"net/http"
 	"time"
 )
 
-// transport has the limits of Go's default transport.
-var transport = &http.Transport{
-	DialContext:     (&net.Dialer{Timeout: 30 * time.Second}).DialContext,
-	MaxIdleConns:    100,
-	IdleConnTimeout: 90 * time.Second,
+var transport = Transport(nil)
+
+// Transport returns a new connection pool with the limits of Go's default transport. It uses
+// cfg, which may be nil, for HTTPS.
+func Transport(cfg *tls.Config) *http.Transport {
+	return &http.Transport{
+		DialContext:         (&net.Dialer{Timeout: 30 * time.Second}).DialContext,
+		TLSClientConfig:     cfg,
+		TLSHandshakeTimeout: 10 * time.Second,
+		MaxIdleConns:        100,
+		IdleConnTimeout:     90 * time.Second,
+	}
 }
 
 // Client returns an HTTP client with the given request timeout. With a timeout of 0, only

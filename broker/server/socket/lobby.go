@@ -28,7 +28,7 @@ type guest struct {
 }
 
 // Enter adds sock. If the lobby is full, Enter may block briefly, and closes the oldest
-// connection, preferring one that is not busy. Only one goroutine may call Enter.
+// connection, preferring one that is not busy.
 func (l *Lobby) Enter(sock net.Conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -16,7 +16,6 @@ import (
 
 	"pestle/broker/server/datadir"
 	"pestle/cmd/internal/cli"
-	"pestle/internal/direct"
 	"pestle/reports/page"
 )
 
@@ -59,6 +58,7 @@ func (r backupReport) print(out io.Writer, asJSON bool, headline string) error {
 // backupFlags holds the flags of `pestle broker backup`.
 type backupFlags struct {
 	http               string
+	client             clientFlags
 	force, lossy, json bool
 }
 
@@ -84,6 +84,7 @@ cannot be reached, or FILE cannot be written; 64 usage error.`,
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, args[0]) },
 	}
 	cmd.Flags().StringVar(&f.http, "http", "127.0.0.1:4151", "`host:port` of a node's HTTP address")
+	f.client.define(cmd.Flags())
 	cmd.Flags().BoolVar(&f.force, "force", false, "replace FILE if it exists, once the new backup is complete")
 	cmd.Flags().BoolVar(&f.lossy, "allow-unreadable", false, "complete the backup even if the node cannot read some message bodies from its disk")
 	cmd.Flags().BoolVar(&f.json, "json", false, "print a description of the backup as one JSON object")
@@ -91,7 +92,7 @@ cannot be reached, or FILE cannot be written; 64 usage error.`,
 }
 
 func (f *backupFlags) run(cmd *cobra.Command, path string) error {
-	if err := checkAddress(f.http); err != nil {
+	if err := checkAddress(hostPort(f.http)); err != nil {
 		return fmt.Errorf("--http: %w", err)
 	}
 	if path == "" {
@@ -129,11 +130,15 @@ func (f *backupFlags) download(cmd *cobra.Command, out io.Writer) (*datadir.Back
 	defer cancel(nil)
 	silence := time.AfterFunc(backupSilence, func() { cancel(fmt.Errorf("the node sent nothing for %v", backupSilence)) })
 	defer silence.Stop()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, fmt.Sprintf("http://%s/backup?allow_unreadable=%t", f.http, f.lossy), http.NoBody)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, fmt.Sprintf("%s/backup?allow_unreadable=%t", baseURL(f.http), f.lossy), http.NoBody)
 	if err != nil {
 		return nil, &cli.ExitError{Code: cli.ExitUsage, Err: fmt.Errorf("--http %q: %w", f.http, err)}
 	}
-	resp, err := direct.Client(0).Do(req)
+	client, err := f.client.httpClient(0)
+	if err != nil {
+		return nil, &cli.ExitError{Code: cli.ExitUsage, Err: err}
+	}
+	resp, err := client.Do(req)
 	if err != nil {
 		return nil, cli.Failure(fmt.Errorf("cannot reach the node; choose another one with --http: %w", err))
 	}

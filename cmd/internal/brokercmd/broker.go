@@ -31,8 +31,9 @@ type brokerFlags struct {
 
 	clusterFlags
 	sizeFlags
-	chaos   chaosFlags
-	peerTLS peerTLSFlags
+	chaos     chaosFlags
+	peerTLS   peerTLSFlags
+	transport transportFlags
 
 	msgTimeout, maxMsgTimeout, maxReqTimeout, maxHeartbeat time.Duration
 	maxMsgSize, maxBodySize, maxReady                      int64
@@ -53,8 +54,7 @@ var ignoredBrokerFlags = []struct {
 // securityFlags are nsqd's TLS and authentication flags. This broker supports neither, so
 // it rejects them: ignoring them would make an unprotected broker look safe.
 var securityFlags = []string{
-	"tls-cert", "tls-key", "tls-root-ca-file", "tls-required", "tls-client-auth-policy", "tls-min-version",
-	"https-address", "auth-http-address", "auth-http-request-method",
+	"auth-http-address", "auth-http-request-method",
 }
 
 func brokerCommand() *cobra.Command {
@@ -144,6 +144,7 @@ func (f *brokerFlags) define(flags *pflag.FlagSet) {
 	f.clusterFlags.define(flags)
 	f.peerTLS.define(flags)
 	f.chaos.define(flags)
+	f.transport.define(flags)
 	f.sizeFlags.define(flags)
 	flags.BoolVar(&f.dieWithStdin, "die-with-stdin", false, "exit immediately when the pipe on standard input is closed")
 	flags.Lookup("plant").Hidden = true
@@ -222,6 +223,9 @@ func (f *brokerFlags) config() (step.Config, slog.Level, error) {
 		*d.to = d.from.Milliseconds()
 	}
 	l.MaxDeferMS = l.MaxRequeueMS
+	if err := f.transport.set(l); err != nil {
+		return cfg, 0, err
+	}
 	if f.stopGrace < 0 || f.stopGrace > time.Hour {
 		return cfg, 0, fmt.Errorf("--stop-grace-period is %v; it must be 0 to 1h", f.stopGrace)
 	}
@@ -280,6 +284,10 @@ func (f *brokerFlags) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
+	clientTLS, err := f.transport.open(cmd.Flags(), log)
+	if err != nil {
+		return cli.Failure(err)
+	}
 	dir, clock, err := f.chaos.machine(f.data, log)
 	if err != nil {
 		return &cli.ExitError{Code: cli.ExitHarness, Err: err}
@@ -287,6 +295,7 @@ func (f *brokerFlags) run(cmd *cobra.Command) error {
 	cfg.Release = brokerRelease()
 	s, err := server.Open(server.Config{
 		Core: cfg, TCPAddress: f.tcp, HTTPAddress: f.http, PeerAddress: f.peer, PeerTLS: peerTLS, BroadcastAddress: f.broadcast,
+		TLS:            clientTLS,
 		MaxConnections: f.maxConnections, StopGrace: f.stopGrace, FS: dir, Clock: clock, Log: log,
 	})
 	if err != nil {
@@ -314,6 +323,9 @@ func listeningLine(s *server.Server) string {
 	line := fmt.Sprintf("listening tcp=%s http=%s", s.TCPAddr(), s.HTTPAddr())
 	if peer := s.PeerAddr(); peer != nil {
 		line += fmt.Sprintf(" peer=%s", peer)
+	}
+	if https := s.HTTPSAddr(); https != nil {
+		line += fmt.Sprintf(" https=%s", https)
 	}
 	return line
 }

@@ -18,7 +18,6 @@ import (
 
 	"pestle/broker/server"
 	"pestle/cmd/internal/cli"
-	"pestle/internal/direct"
 	"pestle/reports/page"
 )
 
@@ -46,6 +45,7 @@ still in progress after --timeout; 64 usage error.`,
 		Args: cobra.NoArgs,
 	}
 	cmd.PersistentFlags().StringVar(&node.http, "http", "127.0.0.1:4151", "`host:port` of a node's HTTP address")
+	node.client.define(cmd.PersistentFlags())
 	cmd.AddCommand(clusterStatusCommand(&node), clusterTransferCommand(&node), clusterDrainCommand(&node), clusterReplaceCommand(&node))
 	cmd.AddCommand(clusterUpgradeCommand(&node))
 	cmd.AddCommand(clusterAddCommand(&node), clusterRemoveCommand(&node))
@@ -178,8 +178,9 @@ func (r replacement) values(old uint64) (url.Values, error) {
 
 // clusterNode is an HTTP client for the node that the cluster commands talk to.
 type clusterNode struct {
-	http string
-	json bool // print the result of a change as JSON
+	http   string
+	client clientFlags
+	json   bool // print the result of a change as JSON
 }
 
 func (n *clusterNode) defineJSON(cmd *cobra.Command) {
@@ -233,7 +234,9 @@ func (n *clusterNode) fetchStatus(ctx context.Context) (*server.ClusterStatus, [
 
 // status returns the `pestle cluster status` command line with which the user can check
 // whether a change has completed.
-func (n *clusterNode) status() string { return "pestle cluster status --http " + page.Quoted(n.http) }
+func (n *clusterNode) status() string {
+	return "pestle cluster status --http " + page.Quoted(n.http) + n.client.tlsArguments()
+}
 
 func (n *clusterNode) post(ctx context.Context, change string, values url.Values) error {
 	_, err := n.call(ctx, http.MethodPost, "/cluster/"+change+"?"+values.Encode())
@@ -257,20 +260,24 @@ type nodeRequest struct {
 
 // send is like call for a request that may have a body.
 func (n *clusterNode) send(ctx context.Context, r nodeRequest) ([]byte, error) {
-	if err := checkAddress(n.http); err != nil {
+	if err := checkAddress(hostPort(n.http)); err != nil {
 		return nil, fmt.Errorf("--http: %w", err)
+	}
+	client, err := n.client.httpClient(0)
+	if err != nil {
+		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(r.timeout, clusterTimeout))
 	defer cancel()
 	if len(r.query) > 0 {
 		r.path += "?" + r.query.Encode()
 	}
-	req, err := http.NewRequestWithContext(ctx, r.method, "http://"+n.http+r.path, bytes.NewReader(r.body))
+	req, err := http.NewRequestWithContext(ctx, r.method, baseURL(n.http)+r.path, bytes.NewReader(r.body))
 	if err != nil {
 		return nil, fmt.Errorf("--http %q: %w", n.http, err)
 	}
 	maps.Copy(req.Header, r.header)
-	resp, err := direct.Client(0).Do(req)
+	resp, err := client.Do(req)
 	if err != nil {
 		return nil, cli.Failure(fmt.Errorf("cannot reach the node; choose another one with --http: %w", err))
 	}

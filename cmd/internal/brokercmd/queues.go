@@ -30,6 +30,7 @@ func queueCommand(cmd *cobra.Command, node *clusterNode, subcommands ...*cobra.C
 	cmd.Long += queueExitCodes
 	cmd.Args = cobra.NoArgs
 	cmd.PersistentFlags().StringVar(&node.http, "http", "127.0.0.1:4151", "`host:port` of a node's HTTP address")
+	node.client.define(cmd.PersistentFlags())
 	for _, sub := range subcommands {
 		node.defineJSON(sub)
 	}

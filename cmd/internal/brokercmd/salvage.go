@@ -23,7 +23,6 @@ import (
 	"pestle/broker/server/datadir"
 	"pestle/broker/state"
 	"pestle/cmd/internal/cli"
-	"pestle/internal/direct"
 	"pestle/reports/page"
 )
 
@@ -62,7 +61,9 @@ type salvagedTopic struct {
 type salvageRun struct {
 	to, unknownTopic string
 	json             bool
+	connection       clientFlags
 
+	client      *http.Client
 	ctx         context.Context
 	source      *datadir.Salvage
 	out         io.Writer // for lines of text
@@ -97,6 +98,7 @@ Exit codes: 0 every unfinished message was read (and published, with --to);
 		RunE: func(cmd *cobra.Command, args []string) error { return r.run(cmd, args[0]) },
 	}
 	cmd.Flags().StringVar(&r.to, "to", "", "HTTP address (`host:port`) of the broker to publish the messages to")
+	r.connection.define(cmd.Flags())
 	cmd.Flags().StringVar(&r.unknownTopic, "unknown-topic", "", "`topic` for intact messages whose original topic is unknown because of the damage")
 	cmd.Flags().BoolVar(&r.json, "json", false, "print the damage and the message counts as one JSON object")
 	return cmd
@@ -109,6 +111,11 @@ func (r *salvageRun) run(cmd *cobra.Command, path string) error {
 	if strings.Contains(r.to, "://") {
 		return fmt.Errorf("--to %q is a URL; it must be host:port", r.to)
 	}
+	client, err := r.connection.httpClient(salvageTimeout)
+	if err != nil {
+		return err
+	}
+	r.client = client
 	r.ctx, r.out, r.shown = cmd.Context(), cmd.OutOrStdout(), cli.NewProgress(cmd.ErrOrStderr())
 	if r.json {
 		r.out = cmd.ErrOrStderr()
@@ -372,16 +379,16 @@ func (r *salvageRun) post(path string, query url.Values, body []byte) error {
 	if r.to == "" {
 		return context.Cause(r.ctx)
 	}
-	return salvagePost(r.ctx, r.to, path, query, body)
+	return salvagePost(r.ctx, r.client, r.to, path, query, body)
 }
 
 // salvagePost sends a request to a broker. If the broker rejects it, the error is a *refusal.
-func salvagePost(ctx context.Context, to, path string, query url.Values, body []byte) error {
+func salvagePost(ctx context.Context, client *http.Client, to, path string, query url.Values, body []byte) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+to+path+"?"+query.Encode(), bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
-	resp, err := direct.Client(salvageTimeout).Do(req)
+	resp, err := client.Do(req)
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,163 @@
+package server
+
+import (
+	"bytes"
+	"crypto/tls"
+	"errors"
+	"io"
+	"net"
+	"strings"
+	"time"
+
+	"pestle/broker/nsq"
+	"pestle/broker/server/internal/compress"
+	"pestle/broker/server/socket"
+	"pestle/broker/step"
+	"pestle/internal/certs"
+)
+
+// A connection starts as plain TCP, and IDENTIFY may add TLS, compression or both:
+//
+//  1. The event loop queues the response to IDENTIFY, and interrupts the reader goroutine.
+//  2. The writer goroutine sends the queued plain output.
+//  3. The reader goroutine adds the layers, sends their OK frames, and reports EvUpgraded.
+//
+// The core produces no output from the first step until EvUpgraded.
+
+// layers is a connection after an upgrade.
+type layers struct {
+	io.Reader
+	io.Writer
+	tls *tls.Conn // nil with compression alone
+}
+
+// pendingUpgrade is an upgrade that the reader goroutine has yet to perform.
+type pendingUpgrade struct {
+	nsq.Upgrade
+	drained chan struct{} // closed once all plain output has been sent
+}
+
+// beginUpgrade queues the last plain output, which was produced at the given time, and makes
+// the reader goroutine add the layers.
+func (c *conn) beginUpgrade(upgrade nsq.Upgrade, data []byte, given time.Time) {
+	pending := &pendingUpgrade{upgrade, make(chan struct{})}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.out) == 0 {
+		c.since = given
+	}
+	c.out, c.drained = append(c.out, data...), pending.drained
+	c.inline = socket.Writer{} // it would bypass the layers
+	c.upgrade.Store(pending)
+	if c.sock.SetReadDeadline(time.Now()) != nil {
+		c.sock.Close()
+	}
+	c.flush()
+}
+
+// performUpgrade runs on the reader goroutine, and returns the connection's new source of
+// input. The argument early holds the bytes that were read after beginUpgrade, which belong
+// to the new layer.
+func (c *conn) performUpgrade(early []byte) (io.Reader, error) {
+	pending := c.upgrade.Swap(nil)
+	if err := c.setDeadlineUnlessClosing(time.Now().Add(c.security.handshakeTimeout)); err != nil {
+		return nil, err
+	}
+	select {
+	case <-pending.drained:
+	case <-c.writerGone:
+		return nil, net.ErrClosed
+	}
+	l := &layers{Reader: io.MultiReader(bytes.NewReader(bytes.Clone(early)), c.sock), Writer: c.sock}
+	transport := nsq.Transport{Snappy: pending.Snappy, Deflate: pending.DeflateLevel > 0}
+	if pending.TLS {
+		if err := c.addTLS(l, &transport); err != nil {
+			return nil, err
+		}
+	}
+	if err := l.addCompression(pending.Upgrade); err != nil {
+		return nil, err
+	}
+	c.layers.Store(l)
+	if err := c.setDeadlineUnlessClosing(time.Time{}); err != nil {
+		return nil, err
+	}
+	c.post(step.Event{Kind: step.EvUpgraded, Transport: &transport})
+	return l.Reader, nil
+}
+
+// setDeadlineUnlessClosing sets the socket's deadline, but never replaces those with which
+// finish and hangUp limit the life of a closing connection.
+func (c *conn) setDeadlineUnlessClosing(deadline time.Time) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.last {
+		return net.ErrClosed
+	}
+	return c.sock.SetDeadline(deadline)
+}
+
+// redirected is a connection whose input comes from another reader.
+type redirected struct {
+	net.Conn
+	input io.Reader
+}
+
+func (r redirected) Read(p []byte) (int, error) { return r.input.Read(p) }
+
+// addTLS performs the handshake, and records its result in transport.
+func (c *conn) addTLS(l *layers, transport *nsq.Transport) error {
+	l.tls = tls.Server(redirected{c.sock, l.Reader}, c.security.config)
+	if err := l.tls.Handshake(); err != nil {
+		c.security.handshakeFailed(&c.security.tcp, c.sock.RemoteAddr().String(), err.Error())
+		return err
+	}
+	l.Reader, l.Writer = l.tls, l.tls
+	state := l.tls.ConnectionState()
+	transport.TLS, transport.CommonName = true, certs.VerifiedName(&state)
+	transport.TLSVersion = strings.ReplaceAll(tls.VersionName(state.Version), " ", "") // as nsqd writes it
+	transport.CipherSuite = tls.CipherSuiteName(state.CipherSuite)
+	return l.sendOK()
+}
+
+// addCompression adds the compression that the upgrade names, if any.
+func (l *layers) addCompression(upgrade nsq.Upgrade) error {
+	switch {
+	case upgrade.Snappy:
+		l.Reader, l.Writer = compress.NewSnappyReader(l.Reader), compress.NewSnappyWriter(l.Writer)
+	case upgrade.DeflateLevel > 0:
+		l.Reader, l.Writer = compress.NewDeflateReader(l.Reader), compress.NewDeflateWriter(l.Writer, int(upgrade.DeflateLevel))
+	default:
+		return nil
+	}
+	return l.sendOK()
+}
+
+func (l *layers) sendOK() error {
+	_, err := l.Write(nsq.AppendFrame(nil, nsq.FrameResponse, []byte(nsq.OK)))
+	return err
+}
+
+// destination returns where the writer goroutine must send its output.
+func (c *conn) destination() io.Writer {
+	if l := c.layers.Load(); l != nil {
+		return l.Writer
+	}
+	return c.sock
+}
+
+// closeLayers tells a TLS client that the output is complete.
+func (c *conn) closeLayers() {
+	if l := c.layers.Load(); l != nil && l.tls != nil {
+		_ = l.tls.CloseWrite() // the socket is closed next in any case
+	}
+}
+
+// refuseIfCorrupt runs on the reader goroutine after a read error. If the client's compressed
+// stream is at fault, it has the core tell the client, and waits for the connection to end.
+func (c *conn) refuseIfCorrupt(err error) {
+	if errors.Is(err, compress.ErrCorrupt) {
+		c.post(step.Event{Kind: step.EvRefused, Text: err.Error()})
+		_, _ = io.Copy(io.Discard, c.sock) // ends when the client or hangUp closes the connection
+	}
+}
