@@ -34,6 +34,7 @@ type brokerFlags struct {
 	chaos     chaosFlags
 	peerTLS   peerTLSFlags
 	transport transportFlags
+	stats     statsFlags
 
 	msgTimeout, maxMsgTimeout, maxReqTimeout, maxHeartbeat time.Duration
 	maxMsgSize, maxBodySize, maxReady                      int64
@@ -146,6 +147,7 @@ func (f *brokerFlags) define(flags *pflag.FlagSet) {
 	f.chaos.define(flags)
 	f.transport.define(flags)
 	f.sizeFlags.define(flags)
+	f.stats.define(flags)
 	flags.BoolVar(&f.dieWithStdin, "die-with-stdin", false, "exit immediately when the pipe on standard input is closed")
 	flags.Lookup("plant").Hidden = true
 	flags.Lookup("die-with-stdin").Hidden = true
@@ -268,6 +270,10 @@ func (f *brokerFlags) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
+	stats, err := f.stats.config()
+	if err != nil {
+		return err
+	}
 	log := slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), &slog.HandlerOptions{Level: level}))
 	for _, ignored := range ignoredBrokerFlags {
 		if cmd.Flags().Changed(ignored.name) && !ignored.silent {
@@ -297,6 +303,7 @@ func (f *brokerFlags) run(cmd *cobra.Command) error {
 		Core: cfg, TCPAddress: f.tcp, HTTPAddress: f.http, PeerAddress: f.peer, PeerTLS: peerTLS, BroadcastAddress: f.broadcast,
 		TLS:            clientTLS,
 		MaxConnections: f.maxConnections, StopGrace: f.stopGrace, FS: dir, Clock: clock, Log: log,
+		Stats: stats,
 	})
 	if err != nil {
 		return &cli.ExitError{Code: cli.ExitHarness, Err: err}
