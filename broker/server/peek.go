@@ -62,6 +62,15 @@ func (s *Server) peek(r *http.Request) (any, error) {
 	if req.History.Position, err = peekStart(values); err != nil {
 		return nil, err
 	}
+	if req.Partition, err = partitionParam(values); err != nil {
+		return nil, err
+	}
+	if only := req.Partition; only != nil {
+		if values.Get("from") != "" && req.History.Position.Partition != *only {
+			return nil, &httpError{http.StatusBadRequest, "INVALID_ARG_FROM", fmt.Sprintf("from continues a list in partition %d, but partition is %d", req.History.Position.Partition, *only)}
+		}
+		req.History.Position.Partition = *only
+	}
 	out := &peekJSON{Topic: req.Topic, Channel: req.Channel, Messages: []peekedJSON{}, Exact: true}
 	states := []string{"", "waiting", "in_flight", "deferred"} // indexed by step.MessageState
 	switch want := strings.ReplaceAll(values.Get("state"), "-", "_"); {
@@ -113,7 +122,7 @@ func (s *Server) collectPages(ctx context.Context, req step.Request, limit int, 
 			out.Messages, size = append(out.Messages, x), size+len(m.Stored)
 		}
 		out.Exact, out.Next = out.Exact && (page.Exact || req.Channel == ""), ""
-		if page.Next == nil {
+		if page.Next == nil || req.Partition != nil && page.Next.Partition != *req.Partition {
 			break
 		}
 		req.History.Position, out.Next = *page.Next, cursorOf(*page.Next)

@@ -152,7 +152,7 @@ func messagePeekCommand(node *clusterNode) *cobra.Command {
 		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var peeked peekedMessages
-			r := nodeRequest{method: http.MethodGet, path: "/channel/peek", query: addFlags(queueNames(args...), cmd, "state", "limit", "from")}
+			r := nodeRequest{method: http.MethodGet, path: "/channel/peek", query: addFlags(queueNames(args...), cmd, "state", "limit", "from", "partition")}
 			body, err := node.decode(cmd.Context(), r, &peeked)
 			if err != nil {
 				return err
@@ -163,5 +163,6 @@ func messagePeekCommand(node *clusterNode) *cobra.Command {
 	cmd.Flags().String("state", "", "list only the messages in this `state`: waiting, in_flight, deferred or dead")
 	cmd.Flags().Int("limit", 10, "most `messages` to list, up to 1000")
 	cmd.Flags().String("from", "", "`position` at which to continue an earlier list")
+	cmd.Flags().Int("partition", 0, "`number` of the only partition to list (default: all)")
 	return cmd
 }
