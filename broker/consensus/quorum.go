@@ -87,7 +87,7 @@ func (c *Consensus) Refusal(group uint32) (why string, refused bool) {
 		return "this node is in quarantine: " + c.Quarantine, true
 	}
 	if c.Replica(group).Quorum.State == step.ReadOnly {
-		return "no majority of the nodes answers: nothing was written, try again", true
+		return "this node cannot reach a majority of the cluster; nothing was written, so try again", true
 	}
 	return "", false
 }

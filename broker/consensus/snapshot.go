@@ -218,7 +218,7 @@ func (c *Consensus) abandonUncertainProposals(s *Replica, fx *step.Effects) {
 			s.Proposed.Remove(p.Ticket)
 		}
 		for _, w := range p.Waiting {
-			w.Unknown("this node was behind and cannot tell: it may have been written", fx)
+			w.Unknown("this node fell behind the cluster and does not know the outcome; the request may have been written", fx)
 		}
 		p.Waiting = nil
 	}

@@ -27,7 +27,7 @@ const (
 )
 
 // tooSlow is the error text sent to a client that is dropped for being slow.
-const tooSlow = "the rest came too slowly while others waited for memory: nothing was written, try again"
+const tooSlow = "the request arrived too slowly while other clients were waiting for memory; nothing was written, so try again"
 
 // budget divides maxInput bytes of memory among all clients.
 //

@@ -88,8 +88,8 @@ func TestUnfinishedInputSharesOneBudget(t *testing.T) {
 	if answer := <-published; answer != "OK" {
 		t.Errorf("a large message among idle ones: %s", answer)
 	}
-	frame := make([]byte, 8+len("E_INVALID the rest came too slowly"))
-	if _, err := io.ReadFull(bufio.NewReader(socks[0]), frame); err != nil || !strings.HasSuffix(string(frame), "E_INVALID the rest came too slowly") {
+	frame := make([]byte, 8+len("E_INVALID the request arrived too slowly"))
+	if _, err := io.ReadFull(bufio.NewReader(socks[0]), frame); err != nil || !strings.HasSuffix(string(frame), "E_INVALID the request arrived too slowly") {
 		t.Errorf("who was idle first reads %q, %v", frame, err)
 	}
 }
