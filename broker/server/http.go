@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
-	"net/http/pprof"
 	"net/url"
 	"runtime/debug"
 	"strings"
@@ -107,9 +106,7 @@ func (s *Server) routes() *router {
 	}
 	mux.handle("/backup", onAll(access.Admin), s.backupHandler())
 	mux.handle("/metrics", onAll(access.Metrics), s.metricsHandler())
-	mux.handle("/debug/pprof/", onAll(access.Admin), http.HandlerFunc(pprof.Index))
-	mux.handle("/debug/pprof/profile", onAll(access.Admin), http.HandlerFunc(pprof.Profile))
-	mux.handle("/debug/pprof/trace", onAll(access.Admin), http.HandlerFunc(pprof.Trace))
+	s.addDebugRoutes(mux)
 	mux.handle("/", public, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		respond(w, nil, refuse(http.StatusNotFound, "NOT_FOUND"))
 	}))

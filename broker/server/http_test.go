@@ -45,6 +45,11 @@ func TestHTTP(t *testing.T) {
 		{"GET", "/pub?topic=t", "", 405, `\{"message":"METHOD_NOT_ALLOWED"\}`},
 
 		{"POST", "/pub?topic=t", "m", 200, `OK`},
+		{"POST", "/topic/create/?topic=t", "", 200, ``}, // after a redirect
+		{"POST", "/debug/freememory", "", 200, ``},
+		{"PUT", "/debug/setblockrate?rate=0", "", 200, ``},
+		{"PUT", "/debug/setblockrate", "", 400, `\{"message":"INVALID_ARG_RATE".*`},
+		{"GET", "/debug/pprof/symbol", "", 200, "num_symbols: 1\n"},
 		{"POST", "/pub?topic=t&defer=1000", "m", 200, `OK`},
 		{"POST", "/pub?topic=t&defer=0", "m", 200, `OK`},
 		{"POST", "/pub?topic=t", long[1:], 200, `OK`},

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -104,7 +105,18 @@ func (s *Server) newRouter() *router {
 	return &router{server: s, rules: map[string]rule{}, methods: map[string]methods{}}
 }
 
-func (m *router) ServeHTTP(w http.ResponseWriter, r *http.Request) { m.mux.ServeHTTP(w, r) }
+// ServeHTTP passes a request to its route. Like nsqd, it redirects a request whose path is
+// that of a route followed by a slash.
+func (m *router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if path, slash := strings.CutSuffix(r.URL.Path, "/"); slash && m.methods[path][r.Method] != nil {
+		if _, pattern := m.mux.Handler(r); pattern == "/" {
+			w.Header().Set("Location", (&url.URL{Path: path, RawQuery: r.URL.RawQuery}).String())
+			w.WriteHeader(http.StatusTemporaryRedirect)
+			return
+		}
+	}
+	m.mux.ServeHTTP(w, r)
+}
 
 // handle adds a route for all methods. A path that ends in a slash includes all paths below it.
 func (m *router) handle(path string, need rule, next http.Handler) {

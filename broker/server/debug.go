@@ -1,0 +1,41 @@
+package server
+
+import (
+	"net/http"
+	"net/http/pprof"
+	"runtime"
+	"runtime/debug"
+	"strconv"
+
+	"pestle/internal/access"
+)
+
+// addDebugRoutes adds nsqd's routes below /debug.
+func (s *Server) addDebugRoutes(mux *router) {
+	admin := onAll(access.Admin)
+	mux.handle("/debug/pprof/", admin, http.HandlerFunc(pprof.Index))
+	mux.handle("/debug/pprof/cmdline", admin, http.HandlerFunc(pprof.Cmdline))
+	mux.handle("/debug/pprof/profile", admin, http.HandlerFunc(pprof.Profile))
+	mux.handle("/debug/pprof/symbol", admin, http.HandlerFunc(pprof.Symbol))
+	mux.handle("/debug/pprof/trace", admin, http.HandlerFunc(pprof.Trace))
+	mux.handleMethod("POST", "/debug/freememory", admin, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.serve(w, r, freeMemory) }))
+	mux.handleMethod("PUT", "/debug/setblockrate", admin, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.serve(w, r, setBlockRate) }))
+}
+
+// freeMemory handles POST /debug/freememory, which returns unused memory to the operating
+// system.
+func freeMemory(*http.Request) (any, error) {
+	debug.FreeOSMemory()
+	return nil, nil
+}
+
+// setBlockRate handles PUT /debug/setblockrate, which sets the sampling rate of
+// /debug/pprof/block.
+func setBlockRate(r *http.Request) (any, error) {
+	rate, err := strconv.Atoi(r.URL.Query().Get("rate"))
+	if err != nil {
+		return nil, &httpError{http.StatusBadRequest, "INVALID_ARG_RATE", "rate must be a number of nanoseconds; 0 turns the block profile off"}
+	}
+	runtime.SetBlockProfileRate(rate)
+	return nil, nil
+}
