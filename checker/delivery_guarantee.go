@@ -23,6 +23,8 @@ const maxPositions = 64
 //   - The partition was reassigned. commit-monotonic checks the new starting offset.
 //   - Another broker or connection delivers a copy that it had sent earlier, and one of the
 //     two paths was disrupted.
+//   - The finished delivery came from a former leader just after a disruption, and the lease
+//     of the new leader's own, unanswered delivery expired.
 //
 // A fault on any other broker explains nothing. If the target promises ackFinality, no cause
 // justifies a redelivery after a settled finish. A cause may be recorded up to noticeLag
@@ -131,6 +133,8 @@ func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *co
 	case d.by == &p.unknownConsumer && p.anywhere.since(d.deliveredAt, anyDisruption): // The checker kept only a summary of this old message, so its previous consumer is unknown.
 		p.explained++
 	case s.assignedAt > d.deliveredAt, d.requeuedAt > 0, d.requeuedLate, p.leaseOver(d.leased, held), p.pathDisrupted(ways, causesRedelivery):
+		p.explained++
+	case d.rivalLease > 0 && p.leaseOver(d.rivalLease, e.T):
 		p.explained++
 	case !p.cfg.Exact && p.disruptions.since(d.broker, max(m.firstAttempt(), d.deliveredAt-noticeLag), badClock): // The message timeout started before the delivery arrived, so a slightly earlier clock fault can explain it.
 		p.explained++

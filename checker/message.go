@@ -89,6 +89,7 @@ type delivery struct {
 	broker         int
 	deliveredAt    int64
 	leased         int64     // Time from which the message timeout counts.
+	rivalLease     int64     // Like leased, for an unanswered delivery that another broker may still be timing; 0 if there is none.
 	finished       int64     // Time of the finish; 0 if not finished.
 	requeuedAt     int64     // Time of the requeue; 0 if not requeued.
 	due            int64     // Earliest time for a redelivery after the requeue; 0 if there is no limit.
