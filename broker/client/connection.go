@@ -24,6 +24,7 @@ type Conn struct {
 	id      step.ConnID
 	remote  string
 	session *nsq.Session
+	access  *connAccess // nil without access control
 	touched bool
 	dead    bool // the broker is closing the connection, and ignores further input
 
@@ -97,7 +98,9 @@ func (c *Clients) serve(now step.Time, cn *Conn, fx *step.Effects) {
 		}
 		c.Work++
 		cn.heard = now.Mono
-		c.command(now, cn, command, fx)
+		if cn.access == nil || cn.permits(command, fx) {
+			c.command(now, cn, command, fx)
+		}
 	}
 	if !cn.dead && cn.session.Full() {
 		cn.logClosing("the client keeps sending while its SUB is pending or its responses are unread", fx)
@@ -110,6 +113,8 @@ func (c *Clients) command(now step.Time, cn *Conn, command nsq.Command, fx *step
 	case nsq.CmdIdentify:
 		c.warnIfTLSDeclined(now, cn, fx)
 		c.startHeartbeat(now, cn)
+	case nsq.CmdAuth:
+		cn.authenticate(command, fx)
 	case nsq.CmdSub:
 		c.subscribe(now, cn, command, fx)
 	case nsq.CmdPub:
@@ -332,6 +337,9 @@ func (cn *Conn) Stats() step.ClientStats {
 		MessageCount: cn.Delivered, FinishCount: cn.Finished, RequeueCount: cn.Requeued,
 		ConnectedWall: cn.connected, Conn: cn.id, Published: cn.publishedByTopic(),
 		SampleRate: id.SampleRate, TopologyZone: id.TopologyZone, TopologyRegion: id.TopologyRegion,
+	}
+	if a := cn.access; a != nil {
+		s.Authed, s.AuthIdentity, s.AuthIdentityURL = a.Identified, a.Identity, a.IdentityURL
 	}
 	t := cn.session.Transport()
 	s.TLS, s.TLSVersion, s.TLSCipherSuite, s.Snappy, s.Deflate = t.TLS, t.TLSVersion, t.CipherSuite, t.Snappy, t.Deflate

@@ -22,6 +22,7 @@ const (
 	CmdTouch                           // sets ID
 	CmdCls                             // sets Slot; respond with CloseWait once no more messages will be sent
 	CmdNop                             // only shows that the client is alive, as every command does
+	CmdAuth                            // sets Bodies, whose one element is the secret; respond with Authenticated or Deny
 )
 
 // Command is a valid command from a client. Bodies points into the session's buffer and is
@@ -103,7 +104,7 @@ func (s *Session) parse(in []byte) (Command, int, *refusal) {
 	case "IDENTIFY":
 		c, block, refused = s.parseIdentify(rest)
 	case "AUTH":
-		block, refused = s.parseAuth(words[1:], rest)
+		c, block, refused = s.parseAuth(words[1:], rest)
 	default:
 		c, refused = s.parseLine(words[0], words[1:])
 		if refused != nil {
@@ -360,22 +361,6 @@ func (s *Session) unpack(in []byte) ([][]byte, int, *refusal) {
 		in = in[end:]
 	}
 	return bodies, n, nil
-}
-
-// parseAuth always rejects AUTH, because this server does not use authentication. It makes
-// its checks in the same order as nsqd.
-func (s *Session) parseAuth(params [][]byte, rest []byte) (int, *refusal) {
-	if s.state != StateInit {
-		return 0, wrongState("AUTH")
-	}
-	if len(params) > 0 {
-		return 0, refuse(CodeInvalid, "AUTH invalid number of parameters")
-	}
-	_, n, refused := block("AUTH", rest, CodeBadBody, s.limits.MaxBodySize)
-	if n > 0 {
-		return 0, refuse(CodeAuthDisabled, "AUTH disabled")
-	}
-	return 0, refused
 }
 
 // block parses the size-prefixed block at the start of the input. It returns the content

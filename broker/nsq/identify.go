@@ -167,7 +167,7 @@ func invalidField(name string, asked int64) *refusal {
 }
 
 // response returns the body of the IDENTIFY response.
-func (id *Identity) response(limits Limits) string {
+func (id *Identity) response(limits Limits, authRequired bool) string {
 	if !id.negotiate {
 		return OK
 	}
@@ -182,6 +182,7 @@ func (id *Identity) response(limits Limits) string {
 		Deflate:             id.upgrade.DeflateLevel > 0,
 		DeflateLevel:        id.deflateLevel,
 		MaxDeflateLevel:     limits.DeflateLimit(),
+		AuthRequired:        authRequired,
 		OutputBufferSize:    id.OutputBufferSize,
 		OutputBufferTimeout: id.OutputBufferTimeoutMS,
 		Extended:            id.Extended,

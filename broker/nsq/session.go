@@ -44,6 +44,8 @@ type Session struct {
 	batch     batchProgress
 	topic     string // topic of the last publish, cached to avoid validating it again
 
+	auth authState
+
 	transport Transport
 	upgrade   Upgrade // layers that IDENTIFY has added but that are not in place yet
 	switching bool    // the caller is adding those layers, so nothing may be sent
@@ -122,9 +124,9 @@ func (s *Session) Next() (Command, bool) {
 	return Command{}, false
 }
 
-// Blocked reports whether parsing is paused until a SUB is answered.
+// Blocked reports whether parsing is paused until a SUB or AUTH is answered.
 func (s *Session) Blocked() bool {
-	return s.sub != 0 && !s.responses[s.sub-s.first].given
+	return s.auth.pending != 0 || s.sub != 0 && !s.responses[s.sub-s.first].given
 }
 
 // readMagic consumes and checks the protocol magic. It returns false if more bytes are
@@ -149,7 +151,9 @@ func (s *Session) apply(c *Command) {
 	switch c.Kind {
 	case CmdIdentify:
 		s.identity, s.upgrade = c.Identity, c.Identity.upgrade
-		s.Reply(s.reserveSlot(), c.Identity.response(s.limits))
+		s.Reply(s.reserveSlot(), c.Identity.response(s.limits, s.auth.announced))
+	case CmdAuth:
+		s.auth.pending = s.reserveSlot()
 	case CmdSub:
 		c.Slot = s.reserveSlot()
 		s.sub = c.Slot

@@ -46,6 +46,7 @@ type conn struct {
 	held      int64 // bytes received but not yet parsed; the event loop sets it before Release
 	announced int64 // declared size of the incomplete command; the loop sets it before Release
 
+	access   *connAccess // nil without access control
 	security *security
 	upgrade  atomic.Pointer[pendingUpgrade] // set by the event loop, and taken by the reader goroutine
 	layers   atomic.Pointer[layers]         // nil while the connection is plain TCP

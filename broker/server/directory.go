@@ -15,6 +15,7 @@ import (
 
 	"pestle/broker/core"
 	"pestle/broker/step"
+	"pestle/internal/access"
 	"pestle/internal/lookupd"
 )
 
@@ -77,7 +78,9 @@ func inspect[T any](ctx context.Context, s *Server, read func(*core.Core) T) (re
 
 // directory returns the serving nodes and one topic, or all topics if the name is empty.
 func (s *Server) directory(ctx context.Context, topic string) (step.Directory, error) {
-	return inspect(ctx, s, func(c *core.Core) step.Directory { return c.Directory(topic) })
+	d, err := inspect(ctx, s, func(c *core.Core) step.Directory { return c.Directory(topic) })
+	d.Topics = visibleTopics(d.Topics, access.From(ctx))
+	return d, err
 }
 
 const (

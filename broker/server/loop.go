@@ -322,6 +322,8 @@ func (l *loop) applyEffects(now step.Time) (done bool, err error) {
 			if !l.oldPeers.has(e.Node, now.Mono) {
 				l.peers.Tell(e.Node, e.Text, e.Data, e.Others...)
 			}
+		case step.FxAuthenticate, step.FxDenied:
+			l.accessEffect(e)
 		case step.FxReply:
 			l.reply(e.Request, *e.Reply)
 		case step.FxLog:

@@ -109,3 +109,12 @@ func visibleStats(st step.Stats, who *access.Identity, p access.Permission) *ste
 	}
 	return &st
 }
+
+// visibleTopics returns the topics and channels that a client may look up.
+func visibleTopics(topics []step.ListedTopic, who *access.Identity) []step.ListedTopic {
+	topics = slices.DeleteFunc(topics, func(t step.ListedTopic) bool { return !who.Sees(access.Lookup, t.Name) })
+	for i, t := range topics {
+		topics[i].Channels = slices.DeleteFunc(t.Channels, func(ch step.ListedChannel) bool { return !who.May(access.Lookup, t.Name, ch.Name) })
+	}
+	return topics
+}

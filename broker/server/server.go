@@ -215,6 +215,7 @@ func (s *Server) Ready() <-chan struct{} { return s.ready }
 // once: the sockets are closed, but the directory stays locked. Any other error is a
 // failure to start.
 func (s *Server) Run(ctx context.Context) error {
+	s.warnOfOpenPorts(ctx)
 	go s.serveHTTP()
 	defer s.startTLS()()
 	l, err := s.recover(ctx)
@@ -347,6 +348,7 @@ func (s *Server) accept(ctx context.Context) {
 		c := newConn(id, sock, s.mail, s.segments, lifecycle{s.ended, s.aborted}, s.input)
 		c.security = s.security
 		c.post(step.Event{Kind: step.EvOpened, Text: sock.RemoteAddr().String()})
+		s.guardConn(c)
 		s.clients.Add(1)
 		s.conns.Go(func() {
 			c.read()

@@ -83,6 +83,9 @@ func (c *conn) performUpgrade(early []byte) (io.Reader, error) {
 		return nil, err
 	}
 	c.post(step.Event{Kind: step.EvUpgraded, Transport: &transport})
+	if pending.TLS {
+		c.access.secured(l.tls.ConnectionState())
+	}
 	return l.Reader, nil
 }
 

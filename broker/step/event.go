@@ -97,6 +97,9 @@ const (
 	// an OK frame inside each, and reports EvUpgraded. Those frames do not count in EvSent.
 	// It occurs only if Config.Limits offers TLS or compression.
 	FxUpgrade
+	// The remaining effects occur only on a connection that has an Access.
+	FxAuthenticate // The client on Conn sent the secret in Data. Answer with an Access.
+	FxDenied       // The client on Conn was refused the command in Text.
 )
 
 // Level is the severity of a log line.

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"pestle/internal/certs"
 	"pestle/internal/textfile"
 )
 
@@ -60,8 +61,7 @@ func (c Credentials) CommonName() (name string, expires time.Time) {
 	if c.TLS == nil || len(c.TLS.VerifiedChains) == 0 {
 		return "", expires
 	}
-	leaf := c.TLS.VerifiedChains[0][0]
-	return leaf.Subject.CommonName, leaf.NotAfter
+	return certs.VerifiedName(c.TLS), c.TLS.VerifiedChains[0][0].NotAfter
 }
 
 // Guard identifies clients by the current access file and the AUTH hook. It is safe for
@@ -246,6 +246,3 @@ func expired(expires, now time.Time) bool { return !expires.IsZero() && !now.Bef
 func (e *Entry) identity(common []Grant, expires time.Time) *Identity {
 	return &Identity{Kind: e.Kind, Name: e.Name, Grants: slices.Concat(e.Grants, common), Expires: expires}
 }
-
-// HasHook reports whether secrets that are not tokens go to an AUTH hook.
-func (g *Guard) HasHook() bool { return g.hook != nil }

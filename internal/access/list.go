@@ -17,8 +17,10 @@ const (
 	// maxFileSize is the size limit of an access file, in bytes. It fits about 30,000 tokens.
 	maxFileSize = 4 << 20
 	// maxName is the longest name of a token or certificate, in characters.
-	maxName = 64
+	maxName = 255
 )
+
+var errEmpty = errors.New("the file is empty; add a token with pestle token create")
 
 // Entry is one line of an access file.
 type Entry struct {
@@ -88,7 +90,7 @@ func ParseList(data []byte) (*List, error) {
 		return nil, err
 	}
 	if strings.TrimSpace(string(text)) == "" {
-		return nil, errors.New("the file is empty; add a token with pestle token create")
+		return nil, errEmpty
 	}
 	l := &List{lines: strings.Split(strings.TrimSuffix(string(text), "\n"), "\n"), byLabel: map[string]*Entry{}, byHash: map[Hash]*Entry{}}
 	for i, line := range l.lines {
@@ -132,8 +134,9 @@ func parseEntry(line string) (*Entry, error) {
 		if len(words) == 0 {
 			return nil, fmt.Errorf("the %s has no name", e.Kind)
 		}
-		if e.Name, words = words[0], words[1:]; !validName(e.Kind, e.Name) {
-			return nil, invalidName(e.Kind, e.Name)
+		e.Name, words = words[0], words[1:]
+		if err := CheckName(e.Kind, e.Name); err != nil {
+			return nil, err
 		}
 	default:
 		return nil, fmt.Errorf("an entry starts with token, certificate or anonymous, not %s; a comment starts with #", quote(string(e.Kind)))
@@ -202,13 +205,13 @@ func splitWords(line string) (words []string, err error) {
 	}
 }
 
-func validName(kind Kind, name string) bool {
-	return name != "" && utf8.ValidString(name) && utf8.RuneCountInString(name) <= maxName && !containsToken(name) &&
-		!strings.ContainsFunc(name, func(c rune) bool { return !unicode.IsPrint(c) || kind == Token && !nameRune(c) && c != '@' })
-}
-
-func invalidName(kind Kind, name string) error {
-	if kind == Certificate {
+// CheckName returns an error if a token or certificate cannot have the given name.
+func CheckName(kind Kind, name string) error {
+	invalid := func(c rune) bool { return !unicode.IsPrint(c) || kind == Token && !nameRune(c) && c != '@' }
+	switch {
+	case name != "" && utf8.ValidString(name) && utf8.RuneCountInString(name) <= maxName && !containsToken(name) && !strings.ContainsFunc(name, invalid):
+		return nil
+	case kind == Certificate:
 		return fmt.Errorf("the certificate's common name %s must have 1 to %d printable characters in UTF-8", quote(name), maxName)
 	}
 	return fmt.Errorf("the token's name %s must have 1 to %d letters, digits, dots, hyphens, underscores or @", quote(name), maxName)

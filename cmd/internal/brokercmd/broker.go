@@ -35,6 +35,7 @@ type brokerFlags struct {
 	peerTLS   peerTLSFlags
 	transport transportFlags
 	stats     statsFlags
+	access    accessFlags
 
 	msgTimeout, maxMsgTimeout, maxReqTimeout, maxHeartbeat time.Duration
 	maxMsgSize, maxBodySize, maxReady                      int64
@@ -50,12 +51,6 @@ var ignoredBrokerFlags = []struct {
 	{name: "sync-every", kind: "count"},
 	{name: "worker-id", kind: "number", silent: true},
 	{name: "verbose", silent: true},
-}
-
-// securityFlags are nsqd's TLS and authentication flags. This broker supports neither, so
-// it rejects them: ignoring them would make an unprotected broker look safe.
-var securityFlags = []string{
-	"auth-http-address", "auth-http-request-method",
 }
 
 func brokerCommand() *cobra.Command {
@@ -146,6 +141,7 @@ func (f *brokerFlags) define(flags *pflag.FlagSet) {
 	f.peerTLS.define(flags)
 	f.chaos.define(flags)
 	f.transport.define(flags)
+	f.access.define(flags)
 	f.sizeFlags.define(flags)
 	f.stats.define(flags)
 	flags.BoolVar(&f.dieWithStdin, "die-with-stdin", false, "exit immediately when the pipe on standard input is closed")
@@ -158,21 +154,7 @@ func (f *brokerFlags) define(flags *pflag.FlagSet) {
 			flags.String(ignored.name, "", "the `"+ignored.kind+"` is ignored; accepted for compatibility with nsqd")
 		}
 	}
-	for _, name := range securityFlags {
-		flags.Var(unsupportedFlag{}, name, "nsqd security flag; rejected because this broker does not support it")
-		flags.Lookup(name).NoOptDefVal = "true" // accept the flag without a value, as nsqd does for some
-		flags.Lookup(name).Hidden = true
-	}
 	flags.BoolP("help", "h", false, "help for broker")
-}
-
-// unsupportedFlag is a pflag.Value that rejects every value.
-type unsupportedFlag struct{}
-
-func (unsupportedFlag) String() string { return "" }
-func (unsupportedFlag) Type() string   { return "value" }
-func (unsupportedFlag) Set(string) error {
-	return errors.New("this broker does not support TLS or authentication: remove the flag and restrict network access to the broker's ports")
 }
 
 // normalizeDashes rewrites nsqd-style -name and -name=value arguments to the two-dash form
@@ -294,6 +276,10 @@ func (f *brokerFlags) run(cmd *cobra.Command) error {
 	if err != nil {
 		return cli.Failure(err)
 	}
+	guard, err := f.access.open(f.transport.files.CA, log)
+	if err != nil {
+		return cli.Failure(err)
+	}
 	dir, clock, err := f.chaos.machine(f.data, log)
 	if err != nil {
 		return &cli.ExitError{Code: cli.ExitHarness, Err: err}
@@ -301,7 +287,7 @@ func (f *brokerFlags) run(cmd *cobra.Command) error {
 	cfg.Release = brokerRelease()
 	s, err := server.Open(server.Config{
 		Core: cfg, TCPAddress: f.tcp, HTTPAddress: f.http, PeerAddress: f.peer, PeerTLS: peerTLS, BroadcastAddress: f.broadcast,
-		TLS:            clientTLS,
+		TLS: clientTLS, Access: guard,
 		MaxConnections: f.maxConnections, StopGrace: f.stopGrace, FS: dir, Clock: clock, Log: log,
 		Stats: stats,
 	})

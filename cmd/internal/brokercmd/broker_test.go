@@ -76,7 +76,6 @@ func TestBrokerRefusesWrongValues(t *testing.T) {
 		{"--tls-client-auth-policy=verify", "it must be require-verify, require or verify-if-given"},
 		{"--tls-min-version=1.2", "it must be tls1.2 or tls1.3"},
 		{"--max-deflate-level=10", "it must be 1 to 9"},
-		{"--auth-http-address=auth:80", "this broker does not support TLS or authentication"},
 		{"--plant=none-such", `--plant: unknown planted bug "none-such"; the bugs are ack-before-fsync, `},
 		{"--plant=lease-forgotten", "--plant: this binary does not contain the planted bug lease-forgotten; build one that does with `pestle selftest build lease-forgotten -o "},
 	} {

@@ -17,6 +17,8 @@ import (
 
 // clientFlags holds the flags that say how a command connects to a broker.
 type clientFlags struct {
+	tokenFlags
+
 	tls, skipVerify bool
 	files           certs.Files
 	serverName      string
@@ -25,6 +27,7 @@ type clientFlags struct {
 }
 
 func (c *clientFlags) define(flags *pflag.FlagSet) {
+	c.tokenFlags.define(flags)
 	flags.BoolVar(&c.tls, "tls", false, "connect with TLS; implied by the other --tls flags")
 	flags.StringVar(&c.files.CA, "tls-root-ca-file", "", "PEM `file` of the authority that signed the broker's certificate (default: the system's authorities)")
 	flags.StringVar(&c.files.Cert, "tls-cert", "", "PEM `file` of the client certificate to present")
@@ -79,7 +82,11 @@ func (c *clientFlags) httpClient(timeout time.Duration) (*http.Client, error) {
 		if err != nil {
 			return nil, err
 		}
-		c.transport = &httpsTransport{next: direct.Transport(cfg), always: cfg != nil}
+		token, err := c.secret()
+		if err != nil {
+			return nil, err
+		}
+		c.transport = bearerTransport{&httpsTransport{next: direct.Transport(cfg), always: cfg != nil}, token}
 	}
 	return &http.Client{Transport: c.transport, Timeout: timeout}, nil
 }

@@ -235,7 +235,7 @@ func (n *clusterNode) fetchStatus(ctx context.Context) (*server.ClusterStatus, [
 // status returns the `pestle cluster status` command line with which the user can check
 // whether a change has completed.
 func (n *clusterNode) status() string {
-	return "pestle cluster status --http " + page.Quoted(n.http) + n.client.tlsArguments()
+	return "pestle cluster status --http " + page.Quoted(n.http) + n.client.tlsArguments() + n.client.tokenArguments()
 }
 
 func (n *clusterNode) post(ctx context.Context, change string, values url.Values) error {

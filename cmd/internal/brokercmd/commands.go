@@ -14,6 +14,7 @@ func Commands() []*cobra.Command {
 		topicCommand(),
 		channelCommand(),
 		messageCommand(),
+		tokenCommand(),
 	}
 }
 

@@ -1,0 +1,148 @@
+package server
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+	"sync/atomic"
+	"time"
+
+	"pestle/broker/core"
+	"pestle/broker/nsq"
+	"pestle/broker/step"
+	"pestle/internal/access"
+)
+
+// The least and the longest pause before the AUTH hook is asked again about an open
+// connection, after it has failed.
+const (
+	minHookRetry = time.Second
+	maxHookRetry = 16 * time.Second
+)
+
+// connAccess keeps the core informed of what the client on one connection may do. It
+// identifies the client again when its credentials expire or the access file changes.
+type connAccess struct {
+	server *Server
+	conn   *conn
+	remote string
+
+	secret    chan string // receives the secret of the connection's one AUTH
+	handshake chan tls.ConnectionState
+	reported  chan struct{} // signals that the core will know of the handshake before any later input
+	who       atomic.Pointer[access.Identity]
+
+	// The remaining fields belong to the goroutine that runs watch.
+	credentials access.Credentials
+	changed     <-chan struct{}
+	expiry      *time.Timer
+	retry       time.Duration
+}
+
+// guardConn restricts a new connection, if the broker has access control. It must be called
+// after EvOpened is posted and before the connection is read.
+func (s *Server) guardConn(c *conn) {
+	if s.cfg.Access == nil {
+		return
+	}
+	a := &connAccess{
+		server: s, conn: c, remote: c.sock.RemoteAddr().String(), expiry: time.NewTimer(never),
+		secret: make(chan string, 1), handshake: make(chan tls.ConnectionState), reported: make(chan struct{}, 1),
+	}
+	a.who.Store(&access.Identity{Kind: access.Anonymous})
+	a.credentials.NSQ = true
+	a.credentials.RemoteIP, _, _ = net.SplitHostPort(a.remote)
+	c.access = a
+	a.identify(s.cfg.Access.Identify, false) // without a secret, this does not call the hook
+	go a.watch()
+}
+
+// watch runs until the connection has ended.
+func (a *connAccess) watch() {
+	defer a.expiry.Stop()
+	guard := a.server.cfg.Access
+	for {
+		select {
+		case a.credentials.Secret = <-a.secret:
+			a.identify(guard.Identify, true)
+		case state := <-a.handshake:
+			a.credentials.TLS = &state
+			a.identify(guard.Identify, false)
+			a.reported <- struct{}{}
+		case <-a.changed:
+			a.identify(guard.Recheck, false)
+		case <-a.expiry.C:
+			a.identify(guard.Recheck, false)
+		case <-a.conn.gone:
+			return
+		}
+	}
+}
+
+// secured passes on the result of a TLS handshake. The reader goroutine calls it before it
+// forwards any decrypted input. It does nothing on a nil connAccess.
+func (a *connAccess) secured(state tls.ConnectionState) {
+	if a != nil {
+		a.handshake <- state
+		<-a.reported
+	}
+}
+
+// identify finds the client's current rights, and sends them to the core.
+func (a *connAccess) identify(find func(context.Context, access.Credentials) (*access.Identity, error), answersAuth bool) {
+	guard := a.server.cfg.Access
+	a.changed = guard.Changed() // before find, so that no change is missed
+	a.expiry.Stop()
+	who, err := find(context.Background(), a.credentials)
+	var out step.Access
+	if err != nil {
+		out.Code, out.Text = authError(err)
+		a.server.refusals.Add(a.server.cfg.Log, time.Now(), a.name(answersAuth), a.remote, "AUTH", err.Error())
+	}
+	switch {
+	case err == nil:
+		if a.retry = 0; !who.Expires.IsZero() {
+			a.expiry.Reset(time.Until(who.Expires))
+		}
+	case errors.Is(err, access.ErrHookFailed) && a.who.Load().Kind == access.FromHook: // as in nsqd, an outage of the hook does not stop consumers
+		who, a.retry = a.who.Load(), min(max(2*a.retry, minHookRetry), maxHookRetry)
+		a.expiry.Reset(a.retry)
+	}
+	if who != nil {
+		a.who.Store(who)
+		out.Rights, out.AnswersAuth = who, answersAuth
+		out.AskForAuth = who.Kind != access.Anonymous || !who.MayAny(access.Publish|access.Subscribe)
+		out.Identified, out.Identity, out.IdentityURL, out.Permissions = who.Kind != access.Anonymous, who.Name, who.URL, who.Count()
+	}
+	a.server.mail.Put(message{call: func(c *core.Core, _ step.Time, fx *step.Effects) { c.SetAccess(a.conn.id, out, fx) }})
+}
+
+// name returns the client's name for the log line about invalid credentials.
+func (a *connAccess) name(newCredentials bool) string {
+	if newCredentials {
+		return "unknown"
+	}
+	return a.who.Load().String()
+}
+
+// authError returns nsqd's error for invalid credentials. The details are only in the log.
+func authError(err error) (nsq.Code, string) {
+	if errors.Is(err, access.ErrUnknown) {
+		return nsq.CodeUnauthorized, "AUTH no authorizations found"
+	}
+	return nsq.CodeAuthFailed, "AUTH failed"
+}
+
+// accessEffect performs an FxAuthenticate or FxDenied.
+func (l *loop) accessEffect(e *step.Effect) {
+	c := l.conns[e.Conn]
+	switch {
+	case c == nil:
+	case e.Kind == step.FxAuthenticate:
+		c.access.secret <- string(e.Data) // never blocks: a connection has at most one AUTH
+	default:
+		s := c.access.server
+		s.refusals.Add(s.cfg.Log, time.Now(), c.access.who.Load().String(), c.access.remote, e.Text, "the client has no grant for this")
+	}
+}

@@ -1,0 +1,29 @@
+package step
+
+import "pestle/broker/nsq"
+
+// Rights says what a client may do. Its answers never change, and its methods do no I/O.
+type Rights interface {
+	MayPublish(topic string) bool
+	MaySubscribe(topic, channel string) bool
+}
+
+// Access is the driver's latest finding about the client on a connection. A connection for
+// which the driver reports none may do everything.
+type Access struct {
+	// Rights is nil if the client's credentials are not valid, which ends the connection.
+	Rights Rights
+	// Code and Text are the error for invalid credentials. If Rights is set too, the
+	// credentials could not be checked again: a subscription continues, but the next SUB or
+	// publish gets this error.
+	Code nsq.Code
+	Text string
+
+	AskForAuth  bool // The response to IDENTIFY says that AUTH is required.
+	AnswersAuth bool // This is the answer to an FxAuthenticate.
+
+	Identified  bool // The client is not anonymous.
+	Identity    string
+	IdentityURL string
+	Permissions int // Number of the client's grants.
+}
