@@ -150,7 +150,7 @@ step_sim() {
 
 step campaigns 'simulated campaigns: 100 seeds of swarm, 60 of everything, 5 of each other scenario'
 step_campaigns() {
-	local file name
+	local file name run_limit=1200 # in the background, these runs get little CPU time
 	need_pestle
 	expect 0 "$pestle" campaign scenarios/swarm.yaml --seeds 100 --out "$tmp/swarm"
 	expect 0 "$pestle" campaign scenarios/everything.yaml --seeds 60 --out "$tmp/everything"
