@@ -138,7 +138,7 @@ func (r identifyRequest) negotiate(limits Limits, was Identity) (*Identity, *ref
 	}{
 		{"heartbeat interval", r.HeartbeatInterval, minHeartbeatMS, limits.MaxHeartbeatMS, limits.HeartbeatMS, true, &id.HeartbeatMS},
 		{"output buffer size", r.OutputBufferSize, minOutputBufferSize, limits.MaxOutputBufferSize, limits.OutputBufferSize, true, &id.OutputBufferSize},
-		{"output buffer timeout", r.OutputBufferTimeout, minOutputBufferTimeoutMS, limits.MaxOutputBufferTimeoutMS, limits.OutputBufferTimeoutMS, true, &id.OutputBufferTimeoutMS},
+		{"output buffer timeout", r.OutputBufferTimeout, cmp.Or(limits.MinOutputBufferTimeoutMS, minOutputBufferTimeoutMS), limits.MaxOutputBufferTimeoutMS, limits.OutputBufferTimeoutMS, true, &id.OutputBufferTimeoutMS},
 		{"msg timeout", r.MsgTimeout, minMsgTimeoutMS, limits.MaxMsgTimeoutMS, limits.MsgTimeoutMS, false, &id.MsgTimeoutMS},
 	} {
 		switch {

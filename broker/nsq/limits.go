@@ -19,6 +19,7 @@ type Limits struct {
 	OutputBufferSize         int64 // default, for clients that do not set it in IDENTIFY
 	MaxOutputBufferSize      int64
 	OutputBufferTimeoutMS    int64 // default, for clients that do not set it in IDENTIFY
+	MinOutputBufferTimeoutMS int64 // 0 selects the default
 	MaxOutputBufferTimeoutMS int64
 
 	Version string // server version reported in the IDENTIFY response

@@ -23,7 +23,7 @@ import (
 // and a few Pestle-specific ones.
 type brokerFlags struct {
 	tcp, http, broadcast, data string
-	durability, logLevel       string
+	durability                 string
 	plant                      string
 	dieWithStdin               bool
 	maxConnections             int
@@ -31,6 +31,9 @@ type brokerFlags struct {
 
 	clusterFlags
 	sizeFlags
+	log       logFlags
+	nsqd      nsqdFlags
+	settings  settingsFlags
 	chaos     chaosFlags
 	peerTLS   peerTLSFlags
 	transport transportFlags
@@ -39,18 +42,6 @@ type brokerFlags struct {
 
 	msgTimeout, maxMsgTimeout, maxReqTimeout, maxHeartbeat time.Duration
 	maxMsgSize, maxBodySize, maxReady                      int64
-}
-
-// ignoredBrokerFlags are accepted so that nsqd's command lines and clients'
-// test suites work, and have no effect.
-var ignoredBrokerFlags = []struct {
-	name, kind string
-	silent     bool // no warning is logged, because nsqd ignores this flag too
-}{
-	{name: "mem-queue-size", kind: "count"},
-	{name: "sync-every", kind: "count"},
-	{name: "worker-id", kind: "number", silent: true},
-	{name: "verbose", silent: true},
 }
 
 func brokerCommand() *cobra.Command {
@@ -62,7 +53,10 @@ func brokerCommand() *cobra.Command {
 to disk, so acknowledged messages survive a crash.
 
 Flags have the same names and syntax as in nsqd: one or two dashes, and the value
-after = or as the next argument. When the broker is ready, it prints:
+after = or as the next argument. Each flag can also be set by a variable such
+as PESTLE_MAX_RDY_COUNT, or by a key such as max_rdy_count in the --config file.
+The flags of nsqd that are not listed below are accepted and have no effect.
+When the broker is ready, it prints:
   listening tcp=127.0.0.1:4150 http=127.0.0.1:4151
 
 With --cluster, the broker is one node of a cluster, and a message is
@@ -77,13 +71,14 @@ A data directory of an earlier release is migrated at startup if necessary. The
 directory of a newer release, or of nsqd, is refused and left unchanged.
 
 SIGTERM or Ctrl-C stops the broker gracefully. A second signal stops it
-immediately.
+immediately. SIGHUP reloads the certificates, and the log level in the file.
 
 Exit codes: 0 stopped gracefully; 1 stopped to protect the data, for example
 after a failed sync; 2 could not start; 64 usage error.`,
 		Example: `  pestle broker --data-path /var/lib/pestle
   pestle broker -data-path=/tmp/data -tcp-address 127.0.0.1:0 -http-address 127.0.0.1:0
   pestle broker --data-path /tmp/data --durability memory   # loses acknowledged messages in a crash
+  pestle broker --config /etc/nsqd.cfg --print-config       # check a file and show the result
 
   # three nodes on one machine
   mkdir -p /tmp/n1 /tmp/n2 /tmp/n3
@@ -113,7 +108,7 @@ after a failed sync; 2 could not start; 64 usage error.`,
 		if err := cobra.NoArgs(cmd, cmd.Flags().Args()); err != nil {
 			return err
 		}
-		return f.run(cmd)
+		return f.start(cmd)
 	}
 	return cmd
 }
@@ -135,7 +130,7 @@ func (f *brokerFlags) define(flags *pflag.FlagSet) {
 	flags.Int64Var(&f.maxReady, "max-rdy-count", d.MaxReady, "maximum RDY count of a consumer")
 	flags.IntVar(&f.maxConnections, "max-connections", 0, "maximum `number` of client connections, TCP and HTTP together (default: the limit on open files minus 96)")
 	flags.DurationVar(&f.stopGrace, "stop-grace-period", 5*time.Second, "longest time after SIGTERM for consumers to finish the messages that they hold; 0 disconnects them at once")
-	flags.StringVar(&f.logLevel, "log-level", "info", "minimum `level` to log: debug, info, warn, error or fatal")
+	f.log.define(flags)
 	flags.StringVar(&f.plant, "plant", "", "`name` of the planted bug that this binary must have been built with")
 	f.clusterFlags.define(flags)
 	f.peerTLS.define(flags)
@@ -147,14 +142,9 @@ func (f *brokerFlags) define(flags *pflag.FlagSet) {
 	flags.BoolVar(&f.dieWithStdin, "die-with-stdin", false, "exit immediately when the pipe on standard input is closed")
 	flags.Lookup("plant").Hidden = true
 	flags.Lookup("die-with-stdin").Hidden = true
-	for _, ignored := range ignoredBrokerFlags {
-		if ignored.kind == "" {
-			flags.Bool(ignored.name, false, "ignored; accepted for compatibility with nsqd")
-		} else {
-			flags.String(ignored.name, "", "the `"+ignored.kind+"` is ignored; accepted for compatibility with nsqd")
-		}
-	}
+	f.nsqd.define(flags)
 	flags.BoolP("help", "h", false, "help for broker")
+	f.settings.define(flags)
 }
 
 // normalizeDashes rewrites nsqd-style -name and -name=value arguments to the two-dash form
@@ -169,6 +159,9 @@ func normalizeDashes(flags *pflag.FlagSet, args []string) []string {
 		name, _, _ := strings.Cut(strings.TrimPrefix(arg, "-"), "=")
 		if strings.HasPrefix(arg, "-") && flags.Lookup(name) != nil {
 			arg = "-" + arg
+		}
+		if arg == "--worker-id" && (i+1 == len(args) || strings.HasPrefix(args[i+1], "-")) {
+			arg += "=true" // nsqd 1.3.0 takes it without a value, and earlier releases with one
 		}
 		out = append(out, arg)
 	}
@@ -231,36 +224,21 @@ func (f *brokerFlags) config() (step.Config, slog.Level, error) {
 		}
 		*n.to = n.from
 	}
-	if err := errors.Join(f.clusterFlags.set(&cfg), f.sizeFlags.set(&cfg)); err != nil {
+	if err := errors.Join(f.log.check(), f.nsqd.set(l), checkListenAddress("--tcp-address", f.tcp), checkListenAddress("--http-address", f.http),
+		f.clusterFlags.set(&cfg), f.sizeFlags.set(&cfg)); err != nil {
 		return cfg, 0, err
 	}
-	level, known := map[string]slog.Level{
-		"debug": slog.LevelDebug, "info": slog.LevelInfo, "warn": slog.LevelWarn,
-		"error": slog.LevelError, "fatal": slog.LevelError,
-	}[f.logLevel]
-	if !known {
-		return cfg, 0, fmt.Errorf("--log-level is %q; it must be debug, info, warn, error or fatal", f.logLevel)
-	}
-	return cfg, level, nil
+	return cfg, f.log.level.Level(), nil
 }
 
 // nsqdVersion is the release of nsqd whose behaviour clients may expect.
 const nsqdVersion = "1.3.0"
 
-func (f *brokerFlags) run(cmd *cobra.Command) error {
-	cfg, level, err := f.config()
-	if err != nil {
-		return err
-	}
+// run opens the data directory and serves until the command's context is done.
+func (f *brokerFlags) run(cmd *cobra.Command, cfg step.Config, log *slog.Logger) error {
 	stats, err := f.stats.config()
 	if err != nil {
 		return err
-	}
-	log := slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), &slog.HandlerOptions{Level: level}))
-	for _, ignored := range ignoredBrokerFlags {
-		if cmd.Flags().Changed(ignored.name) && !ignored.silent {
-			log.Warn("flag has no effect", "flag", "--"+ignored.name)
-		}
 	}
 	if n := len(cfg.Cluster); n%2 == 0 && n > 0 && !cfg.Join {
 		log.Warn("a cluster with an even number of nodes tolerates no more failures than one with one node fewer; use 1, 3 or 5 nodes", "nodes", n)
