@@ -26,6 +26,7 @@ func bind(v form.Values) Scenario {
 			Flags:      v.List("target.flags", nil),
 			Program:    v.Text("target.program"),
 			Level:      int(v.Number("target.level")),
+			TLS:        v.Text("target.tls") == "on",
 			Plant:      v.Text("target.plant"),
 			Address:    v.Text("target.address"),
 			HTTP:       v.Text("target.http"),

@@ -60,6 +60,9 @@ func (p Plan) writeParts(b *strings.Builder) {
 	if t.Program != "" {
 		what += ", binary " + t.Program
 	}
+	if t.TLS {
+		what += ", TLS on every link"
+	}
 	if t.Level > 0 {
 		what += fmt.Sprintf(", feature level %d", t.Level)
 	}

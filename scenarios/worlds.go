@@ -68,6 +68,9 @@ func (s Scenario) checkWorlds() error {
 		if world == WorldSim && s.adaptsTo(WorldProcess) && (s.Target.Program != "" || len(s.Target.Flags) > 0) {
 			continue // a real binary or its flags were chosen, so the scenario is meant for the other worlds
 		}
+		if world != WorldProcess && s.Target.TLS {
+			continue // only real processes use TLS, so the other worlds are dropped
+		}
 		if path, err := s.checkWorld(world); err != nil {
 			return s.contradiction(path, "is not supported by one of the environments that the key \"worlds\" lists: %v", err)
 		}
@@ -181,6 +184,8 @@ func targetRunsIn(world string, t Target, network bool) (path string, err error)
 			return "target.address", fmt.Errorf("--world %s cannot connect to an existing broker", world)
 		}
 		return "target.running", fmt.Errorf("--world %s cannot connect to an existing cluster", world)
+	case world != WorldProcess && t.TLS:
+		return "target.tls", fmt.Errorf("--world %s does not support TLS; use --world process", world)
 	case world == WorldSim && !Own(t):
 		return "target.kind", fmt.Errorf("the sim world (simulation) runs only Pestle's own broker, not %s", t.Kind)
 	case world == WorldSim && len(t.Flags) > 0:

@@ -146,6 +146,8 @@ type Node struct {
 	Number int  // node number, starting at 1
 	Spare  bool // the node is a spare that will replace another node
 	Endpoints
+
+	Certificates string // see CertificateDir; "" if the node is reached without TLS
 }
 
 // Endpoints are the addresses, host:port, of one node.

@@ -28,6 +28,8 @@ type ClientConfig struct {
 	Brokers   []Broker // at least one; a producer connects to the first one initially
 	Reconnect int64    // minimum delay before reconnecting; 0 uses the client's default
 
+	Certificates string // directory with the run's TLS certificates; "" to connect in plaintext
+
 	// The next three fields apply only to producers.
 	Channels []string // the topic's channels, for systems where the producer sends a copy to each
 	Largest  int64    // the target's message size limit, in bytes; 0 means NSQ's default

@@ -34,8 +34,8 @@ func startModes(t *testing.T, modes ...peer.Mode) (nodes []*broker) {
 		}
 		nodes, members = append(nodes, &broker{Server: s, over: make(chan error, 1)}), append(members, step.Member{ID: cfg.Core.Node, Address: s.PeerAddr().String()})
 	}
-	ctx, cancel := context.WithCancel(context.Background())
 	for _, b := range nodes {
+		ctx, cancel := context.WithCancel(context.Background())
 		b.cfg.Core.Cluster, b.stop = members, cancel
 		go func() { b.over <- b.Run(ctx) }()
 		t.Cleanup(func() { _ = b.end(t) }) // how the node stops is not under test

@@ -43,6 +43,7 @@ import (
 
 	"pestle/history/stream"
 	"pestle/scenarios"
+	"pestle/systems"
 	"pestle/workload"
 )
 
@@ -80,6 +81,7 @@ func Run(ctx context.Context, o Options) error {
 	defer files.close()
 	box := newMailbox()
 	wants := config.ClientConfig(brokers)
+	wants.Certificates = systems.CertificateDir(o.Plan.Target, o.Dir)
 	if wants.Channel != "" {
 		lines, err := workload.ParseConsumerLines(files.past)
 		if err != nil {

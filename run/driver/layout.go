@@ -55,7 +55,10 @@ func (l Layout) makeDirs() error {
 func (l Layout) nodes(address func(int) systems.Endpoints) (list []systems.Node) {
 	for _, p := range l.Processes {
 		if p.Role == faults.Broker {
-			list = append(list, systems.Node{Name: p.Name, Number: p.Number, Spare: p.Spare, Endpoints: address(p.Number)})
+			list = append(list, systems.Node{
+				Name: p.Name, Number: p.Number, Spare: p.Spare, Endpoints: address(p.Number),
+				Certificates: systems.CertificateDir(l.Plan.Target, l.Dir),
+			})
 		}
 	}
 	return list

@@ -47,5 +47,5 @@ func (p *publisher) extra(e workload.Effect) {
 	ctx, cancel := context.WithTimeout(context.Background(), extraTimeout)
 	defer cancel()
 	to := p.brokers[int(p.turn.Load())%len(p.brokers)]
-	_ = call(ctx, to.Address, "/pub", query, bytes.NewReader(body))
+	_ = p.call(ctx, to.Address, "/pub", query, bytes.NewReader(body))
 }

@@ -18,6 +18,7 @@ import (
 
 	"pestle/internal/direct"
 	"pestle/systems/adapter"
+	"pestle/systems/internal/secure"
 	"pestle/systems/target"
 	"pestle/workload"
 )
@@ -27,10 +28,11 @@ import (
 // leaves an upload hanging or streams an oversized body.
 type publisher struct {
 	*adapter.Links
-	brokers []workload.Broker
-	largest int64 // the brokers' message size limit in bytes; 0 if unknown
-	turn    atomic.Int64
-	calls   atomic.Int64
+	brokers      []workload.Broker
+	certificates string // see workload.ClientConfig
+	largest      int64  // the brokers' message size limit in bytes; 0 if unknown
+	turn         atomic.Int64
+	calls        atomic.Int64
 
 	mu   sync.Mutex
 	hung []net.Conn
@@ -43,7 +45,7 @@ const (
 )
 
 func openPublisher(config workload.ClientConfig, report func(workload.Event)) workload.Client {
-	p := &publisher{Links: adapter.NewLinks(report), brokers: config.Brokers, largest: config.Largest}
+	p := &publisher{Links: adapter.NewLinks(report), brokers: config.Brokers, certificates: config.Certificates, largest: config.Largest}
 	return adapter.Implementing(httpProducer{adapter.NewProducer(report, p.publish), p}, target.Defer, target.Batch, target.BadPublish, target.OtherTopics)
 }
 
@@ -55,7 +57,7 @@ func (p *publisher) publish(ctx context.Context, e workload.Effect) ([]string, e
 	} else if n%oversizedEvery == 0 && p.largest > 0 {
 		p.sendOversized(ctx, to.Address, e.Topic)
 	}
-	err := post(ctx, to.Address, e)
+	err := p.post(ctx, to.Address, e)
 	if err == nil {
 		p.Up(to.Name)
 	} else if p.turn.CompareAndSwap(turn, turn+1) {
@@ -72,9 +74,14 @@ func (p *publisher) hang(ctx context.Context, address, topic string) {
 	if err != nil || len(p.hung) >= maxHung {
 		return
 	}
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", host)
+	socket, err := new(net.Dialer).DialContext(ctx, "tcp", host)
 	if err != nil {
 		return // the real publish that follows reports the failure
+	}
+	conn, err := secure.Start(ctx, socket, p.certificates)
+	if err != nil {
+		socket.Close()
+		return
 	}
 	fmt.Fprintf(conn, "POST /pub?topic=%s HTTP/1.1\r\nHost: %s\r\nContent-Length: 100\r\n\r\nso far", topic, host)
 	p.hung = append(p.hung, conn)
@@ -83,8 +90,8 @@ func (p *publisher) hang(ctx context.Context, address, topic string) {
 // sendOversized uploads a message that is one byte too large, without a Content-Length. If
 // the broker stores any of it, the checker sees a delivery that was never published.
 func (p *publisher) sendOversized(ctx context.Context, address, topic string) {
-	body := io.MultiReader(bytes.NewReader(make([]byte, p.largest+1))) // MultiReader hides the length from net/http
-	_ = call(ctx, address, "/pub", url.Values{"topic": {topic}}, body) // the real publish that follows reports any broker failure
+	body := io.MultiReader(bytes.NewReader(make([]byte, p.largest+1)))   // MultiReader hides the length from net/http
+	_ = p.call(ctx, address, "/pub", url.Values{"topic": {topic}}, body) // the real publish that follows reports any broker failure
 }
 
 // httpOf returns a broker's HTTP address, which is always the port after its TCP address.
@@ -101,7 +108,7 @@ func httpOf(address string) (string, error) {
 
 // post publishes a send over HTTP. address is the broker's TCP address, from which the HTTP
 // address is derived.
-func post(ctx context.Context, address string, e workload.Effect) error {
+func (p *publisher) post(ctx context.Context, address string, e workload.Effect) error {
 	path, query, body := "/pub", url.Values{"topic": {e.Topic}}, e.Sends[0].Body
 	if e.Delay > 0 {
 		query.Set("defer", strconv.FormatInt(e.Delay/1e6, 10))
@@ -113,10 +120,10 @@ func post(ctx context.Context, address string, e workload.Effect) error {
 			query.Set("binary", "true")
 		}
 	}
-	return call(ctx, address, path, query, bytes.NewReader(body))
+	return p.call(ctx, address, path, query, bytes.NewReader(body))
 }
 
-func call(ctx context.Context, address, path string, query url.Values, body io.Reader) error {
+func (p *publisher) call(ctx context.Context, address, path string, query url.Values, body io.Reader) error {
 	host, err := httpOf(address)
 	if err != nil {
 		return err
@@ -126,7 +133,7 @@ func call(ctx context.Context, address, path string, query url.Values, body io.R
 	if err != nil {
 		return err
 	}
-	answer, err := direct.Client(0).Do(request)
+	answer, err := secure.Do(direct.Client(0), request, p.certificates)
 	if dial, ok := errors.AsType[*net.OpError](err); ok && dial.Op == "dial" {
 		return adapter.Refused(err)
 	}

@@ -18,6 +18,7 @@ func (n *neighbours) Surge(ctx context.Context, nodes []systems.Node) {
 		return
 	}
 	for _, node := range nodes {
+		node.Certificates = "" // an idle connection sends nothing, not even a request for TLS
 		go func() {
 			ctx, cancel := context.WithTimeout(ctx, crowdFor)
 			defer cancel()

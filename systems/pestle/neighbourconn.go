@@ -8,6 +8,7 @@ import (
 
 	wire "pestle/broker/nsq"
 	"pestle/systems"
+	"pestle/systems/internal/secure"
 )
 
 // heartbeatMS is the background clients' heartbeat interval. It is longer than any fault,
@@ -42,7 +43,9 @@ func withDialedSocket(ctx context.Context, d *net.Dialer, node systems.Node, use
 	}
 	defer socket.Close()
 	defer context.AfterFunc(ctx, func() { _ = socket.Close() })()
-	use(socket)
+	if conn, err := secure.UpgradeNSQ(ctx, socket, node.Certificates); err == nil {
+		use(conn)
+	}
 }
 
 // withNSQConn is like withSocket, but wraps the connection in an NSQ protocol client.

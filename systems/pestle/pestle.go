@@ -45,11 +45,8 @@ func (s System) Promises() systems.Promises {
 // Command implements systems.System.
 func (s System) Command(n systems.Node, at systems.Site) (systems.Command, error) {
 	t := s.Target
-	args := []string{
-		cmp.Or(t.Program, at.Program), "broker",
-		"--tcp-address=" + n.TCP, "--http-address=" + n.HTTP,
-		"--data-path=" + at.Data(n), "--durability=" + t.Durability,
-	}
+	args := append([]string{cmp.Or(t.Program, at.Program), "broker"}, s.listenFlags(n, at)...)
+	args = append(args, "--data-path="+at.Data(n), "--durability="+t.Durability)
 	if grows := len(at.Nodes) > 1 && at.Nodes[1].Spare; t.Nodes > 1 || grows {
 		args = append(args, "--node-id="+strconv.Itoa(n.Number), "--peer-address="+n.Peer, "--cluster="+cluster(n, at))
 	}

@@ -40,6 +40,8 @@ func (t Target) checkRunning(k Kind) (key, why string) {
 		return "target.disk", notExternal
 	case t.Plant != "":
 		return "target.plant", notExternal
+	case t.TLS:
+		return "target.tls", notExternal
 	case t.Knobs != nil:
 		return "target.knobs", notExternal
 	}

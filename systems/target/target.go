@@ -36,6 +36,7 @@ type Target struct {
 	Level   int    `json:"level,omitempty"`   // Feature level (data format version) at which the cluster starts; 0 means the highest.
 	Disk    string `json:"disk,omitempty"`    // DiskSlow, DiskLying, or "" for a normal disk.
 	Plant   string `json:"plant,omitempty"`   // ID of a bug to enable on purpose, to test the harness; "" for none.
+	TLS     bool   `json:"tls,omitempty"`     // Whether peers, NSQ clients and HTTP all use mutual TLS.
 	Knobs   *Knobs `json:"knobs,omitempty"`   // Tunable sizes; nil means the broker's defaults.
 }
 
@@ -245,6 +246,8 @@ func (t Target) Contradiction() (key, why string) {
 		return "target.disk", fmt.Sprintf("is %q; it must be %s or %s", t.Disk, DiskSlow, DiskLying)
 	case t.Plant != "" && !k.Own:
 		return "target.plant", "applies only to Pestle's own broker"
+	case t.TLS && !k.Own:
+		return "target.tls", "applies only to Pestle's own broker"
 	case t.Knobs != nil && !k.Own:
 		return "target.knobs", "applies only to Pestle's own broker"
 	case t.Version != "" && !k.Versions:

@@ -233,6 +233,7 @@ func (c createdCerts) print(out io.Writer) {
 		fmt.Fprintf(out, "\nBroker flags of node %d (%s):\n  %s \\\n  %s\n", cert.Node, strings.Join(cert.Hosts, ", "), shellWords(cert.PeerFlags), shellWords(cert.Flags))
 	}
 	fmt.Fprintln(out, "\nCopy ca.crt and its own two files to each machine. Keep ca.key to yourself: it is needed only to add certificates.")
+	fmt.Fprintln(out, "Nodes that share a machine also need different values of --https-address.")
 }
 
 func shellWords(args []string) string {

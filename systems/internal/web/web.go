@@ -15,6 +15,7 @@ import (
 
 	"pestle/internal/direct"
 	"pestle/systems"
+	"pestle/systems/internal/secure"
 )
 
 // callTimeout limits one HTTP call, so that a paused or dead node cannot stall the run.
@@ -66,7 +67,7 @@ func call(ctx context.Context, method string, n systems.Node, path string, query
 	if err != nil {
 		return fmt.Errorf("%s: %w", call, err)
 	}
-	answer, err := client.Do(request)
+	answer, err := secure.Do(client, request, n.Certificates)
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"pestle/history/stream"
+	"pestle/systems/internal/secure"
 	"pestle/workload"
 )
 
@@ -42,11 +43,17 @@ type conn struct {
 	link    int
 	dial    context.Context
 	cancel  context.CancelFunc // cancels the dial
-	sock    *net.TCPConn       // nil while dialing
+	sock    halfCloser         // nil while dialing
 	changed *sync.Cond         // signals changes to the fields below
 	out     []byte             // output that waits for the writer goroutine
 	held    bool               // the client has paused reading
 	closed  bool               // the client has asked to close the connection
+}
+
+// halfCloser is a TCP connection, with or without TLS.
+type halfCloser interface {
+	net.Conn
+	CloseWrite() error
 }
 
 // Open starts a client that passes its events to the report callback, which must not block.
@@ -138,21 +145,26 @@ func (s *Sockets) read(c *conn) {
 		return
 	}
 	defer made.Close()
-	if !s.connected(c, made.(*net.TCPConn)) {
+	sock, err := secure.UpgradeNSQ(c.dial, made, s.cfg.Certificates)
+	if err != nil {
+		s.dispatch(c, Event{Kind: EvClosed, Text: reason(err)})
+		return
+	}
+	if !s.connected(c, sock.(halfCloser)) {
 		return
 	}
 	go s.write(c)
 	block := make([]byte, maxRead)
 	for err == nil {
 		var n int
-		if n, err = made.Read(block); n > 0 {
+		if n, err = sock.Read(block); n > 0 {
 			s.dispatch(c, Event{Kind: EvData, Data: block[:n]})
 		}
 	}
 	s.dispatch(c, Event{Kind: EvClosed, Text: reason(err)})
 }
 
-func (s *Sockets) connected(c *conn, sock *net.TCPConn) bool {
+func (s *Sockets) connected(c *conn, sock halfCloser) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !c.closed {

@@ -15,6 +15,7 @@ import (
 	"github.com/nsqio/go-nsq"
 
 	"pestle/systems/adapter"
+	"pestle/systems/internal/secure"
 	"pestle/workload"
 )
 
@@ -24,6 +25,11 @@ import (
 func Open(config workload.ClientConfig, lookupd string, report func(workload.Event)) (workload.Client, error) {
 	settings := nsq.NewConfig()
 	settings.ClientID = config.Name
+	var err error
+	if settings.TlsConfig, err = secure.Config(config.Certificates); err != nil {
+		return nil, err
+	}
+	settings.TlsV1 = settings.TlsConfig != nil
 	l := links{Links: adapter.NewLinks(report), brokers: config.Brokers, report: report}
 	if config.Channel != "" {
 		return openConsumer(config, lookupd, settings, &l)
