@@ -56,6 +56,8 @@ type Session struct {
 	first     Slot     // sequence number of responses[0]
 	ended     bool     // the connection's final frame is in the output buffer
 	out       []byte
+
+	lastOutput int // size of the latest output that the caller took
 }
 
 // answer is a pending response in a session's queue.
@@ -198,8 +200,17 @@ func (s *Session) stop() {
 // Reply sends a response frame, such as OK or CloseWait, for the command that has the given
 // Command.Slot.
 func (s *Session) Reply(slot Slot, body string) {
-	s.setResponse(slot, answer{frame: AppendFrame(nil, FrameResponse, []byte(body))})
+	frame := okFrame[:]
+	if body != OK {
+		frame = AppendFrame(nil, FrameResponse, []byte(body))
+	}
+	s.setResponse(slot, answer{frame: frame})
 }
+
+// okFrame is the response to every publish, encoded once.
+//
+//det:table never written
+var okFrame = [...]byte{0, 0, 0, 6, 0, 0, 0, byte(FrameResponse), 'O', 'K'}
 
 // Subscribed answers the SUB that has the given Command.Slot with OK. Messages may then be
 // sent, and parsing resumes.
@@ -262,6 +273,7 @@ func (s *Session) send(a answer) {
 		return
 	}
 	if !s.switching {
+		s.startOutput()
 		s.out = append(s.out, a.frame...)
 	}
 	if a.last {
@@ -282,6 +294,8 @@ func (s *Session) Message(timestamp int64, attempts uint16, id MessageID, body [
 	out := &s.out
 	if s.sub != 0 {
 		out = &s.responses[s.sub-s.first].frame
+	} else {
+		s.startOutput()
 	}
 	*out = AppendMessage(*out, timestamp, attempts, id, body)
 }
@@ -297,8 +311,20 @@ func (s *Session) Heartbeat() {
 // slice.
 func (s *Session) TakeOutput() []byte {
 	out := s.out
+	if len(out) > 0 {
+		s.lastOutput = len(out)
+	}
 	s.out = nil
 	return out
+}
+
+// startOutput allocates an empty output buffer with the size of the previous one, up to a
+// limit. Growing it frame by frame would copy a busy connection's output several times.
+func (s *Session) startOutput() {
+	const limit = 64 << 10
+	if s.out == nil {
+		s.out = make([]byte, 0, min(s.lastOutput, limit))
+	}
 }
 
 // Pending returns the number of unsent responses, including those that are ready but wait
