@@ -4,11 +4,6 @@ package compat
 // explains each to users.
 var exceptions = []exception{
 	{"65b9c6a", []string{
-		"flag pestle broker --tls-cert type",
-		"flag pestle broker --tls-key type",
-		"flag pestle broker --tls-root-ca-file type",
-	}, "They had no effect and are now refused. They return with TLS itself."},
-	{"65b9c6a", []string{
 		"scenario-key .worlds default",
 		"scenario-key .target.knobs.cache default",
 		"scenario-key .phases.warm_up.within default",

@@ -32,7 +32,10 @@ var clientAuthPolicies = map[string]tls.ClientAuthType{
 }
 
 // tlsVersions has nsqd's values of --tls-min-version. Those before TLS 1.2 map to 0.
-var tlsVersions = map[string]uint16{"ssl3.0": 0, "tls1.0": 0, "tls1.1": 0, "tls1.2": tls.VersionTLS12, "tls1.3": tls.VersionTLS13}
+var tlsVersions = map[string]uint16{
+	"ssl3.0": 0, "tls1.0": 0, "tls1.1": 0,
+	"": tls.VersionTLS12, "tls1.2": tls.VersionTLS12, "tls1.3": tls.VersionTLS13,
+}
 
 func (f *transportFlags) define(flags *pflag.FlagSet) {
 	flags.StringVar(&f.files.Cert, "tls-cert", "", "PEM `file` of the certificate for clients and HTTPS; reloaded when it changes and on SIGHUP")

@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 )
 
 // maxPortNotice is how many bytes of a response are searched for the HTTPS port.
@@ -41,16 +42,24 @@ func (t *httpsTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	}
 	if t.always || req.URL.Scheme == "https" {
 		resp, err := t.sendSecurely(req, req.URL.Host)
-		if !errors.As(err, new(tls.RecordHeaderError)) {
+		// A plain port answers a handshake with an HTTP error, which a reset may overtake.
+		plain := errors.As(err, new(tls.RecordHeaderError))
+		if !plain && !errors.Is(err, syscall.ECONNRESET) {
 			return resp, err
 		}
-		port := t.askForPort(req.Context(), req.URL.Host)
-		if port == 0 {
-			return nil, fmt.Errorf("%s does not speak TLS and names no HTTPS port; give the broker's --https-address, or start it with --tls-cert and --tls-key", req.URL.Host)
+		if port := t.askForPort(req.Context(), req.URL.Host); port > 0 {
+			return t.repeat(req, port)
 		}
-		return t.repeat(req, port)
+		if plain {
+			err = fmt.Errorf("%s does not speak TLS and names no HTTPS port; give the broker's --https-address, or start it with --tls-cert and --tls-key", req.URL.Host)
+		}
+		return nil, err
 	}
 	resp, err := t.next.RoundTrip(req)
+	if err == nil && resp.StatusCode == http.StatusBadRequest && resp.ProtoMinor == 0 && resp.Header.Get("Content-Type") == "" {
+		resp.Body.Close() // this bare response is how Go's HTTPS server answers plain text
+		return nil, fmt.Errorf("%s is an HTTPS port; add --tls or --tls-root-ca-file", req.URL.Host)
+	}
 	if err != nil || resp.StatusCode != http.StatusForbidden {
 		return resp, err
 	}
