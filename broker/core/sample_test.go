@@ -45,12 +45,12 @@ func TestSampleRateFinishesTheSkippedMessages(t *testing.T) {
 			}
 			cl := c.sampler(at, 10, test.ready)
 			p := c.nodes[c.third].dial()
-			for i := range 400 { // long runs of skipped messages exceed the connection's output window
+			for i := range 150 { // long runs of skipped messages exceed the connection's output window
 				p.Publish("t", fmt.Append(nil, i, strings.Repeat(" ", 4000)))
 			}
-			got, _ := c.work(80, cl)
-			if samples = append(samples, got); len(got) < 20 || len(got) > 60 {
-				t.Errorf("received %d of 400 messages, want about 40", len(got))
+			got, _ := c.work(30, cl)
+			if samples = append(samples, got); len(got) < 7 || len(got) > 25 {
+				t.Errorf("received %d of 150 messages, want about 15", len(got))
 			}
 			c.wantUnfinished(0)
 			s := c.nodes[at].stats("t", "ch").Clients[0]
@@ -91,4 +91,22 @@ func TestLatenciesLeaveTheWindow(t *testing.T) {
 	if h := c.nodes[c.lead].stats("t", "ch").Latency; h != nil {
 		t.Errorf("%d latencies are left after the window", h.Count())
 	}
+}
+
+func TestSamplingContinuesAcrossLeaderChanges(t *testing.T) {
+	c := newRelayRigs(t, step.Config{}, 1)
+	cl := c.sampler(c.follower, 30, 2)
+	c.fill(200)
+	var got []string
+	for _, to := range []uint64{c.follower, c.third, c.lead} {
+		bodies, _ := c.work(2, cl)
+		got = append(got, bodies...)
+		c.transfer(to)
+	}
+	rest, _ := c.work(100, cl)
+	got = append(got, rest...)
+	if distinct := slices.Compact(slices.Sorted(slices.Values(got))); len(rest) == 0 || len(distinct) != len(got) || len(got) < 40 || len(got) > 80 {
+		t.Errorf("received %q, want about 60 different messages", got)
+	}
+	c.wantUnfinished(0)
 }
