@@ -48,7 +48,7 @@ func TestSampleRateFinishesTheSkippedMessages(t *testing.T) {
 			for i := range 150 { // long runs of skipped messages exceed the connection's output window
 				p.Publish("t", fmt.Append(nil, i, strings.Repeat(" ", 4000)))
 			}
-			got, _ := c.work(30, cl)
+			got, _ := c.work(60, cl)
 			if samples = append(samples, got); len(got) < 7 || len(got) > 25 {
 				t.Errorf("received %d of 150 messages, want about 15", len(got))
 			}
