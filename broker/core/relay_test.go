@@ -243,6 +243,24 @@ func TestMessagesOfARemovedNodeAreRequeuedAtOnce(t *testing.T) {
 	c.receive(other, "0/2")
 }
 
+// The followers commit and apply a new channel before a leader with a slow disk does, so a
+// subscription can reach the leader before the channel exists there.
+func TestSubscriptionArrivesBeforeItsChannel(t *testing.T) {
+	c := newRelayRigs(t, step.Config{}, 1)
+	c.transfer(c.other(c.leader(0)))
+	lead := c.nodes[c.leader(1)]
+	lead.hung = true
+	cl := c.nodes[c.leader(0)].dial()
+	cl.Subscribe("t", "new")
+	cl.Ready(1)
+	c.pass(200 * step.Millisecond)
+	lead.hung = false
+	c.pass(second)
+	cl.notices = nil
+	c.fill(1)
+	c.receive(cl, "0/1")
+}
+
 func TestRelayedChannelAdministration(t *testing.T) {
 	c := newRelayRigs(t, step.Config{}, 1)
 	cl := c.client(c.follower, "a", 1)
