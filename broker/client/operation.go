@@ -254,8 +254,8 @@ func (c *Clients) mayPropose(op *operation, group uint32, size int, essential bo
 }
 
 func (c *Clients) createTopic(op *operation, fx *step.Effects) (over bool) {
-	if op.kind == opCreateChannel {
-		c.Deadlines.Cancel(&op.timer)
+	if op.kind == opCreateChannel || op.kind == opPublish && op.channel != "" {
+		c.finish(op)
 		op.respond("TOPIC_NOT_FOUND", "there is no topic "+op.topic, fx)
 		return true
 	}

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"encoding/binary"
 	"fmt"
 
 	"pestle/broker/nsq"
@@ -28,9 +29,21 @@ func (c *Clients) advancePublish(op *operation, t *state.Topic, fx *step.Effects
 	if c.PartitionAt(x) == nil {
 		return c.openPartition(op, t, x, fx)
 	}
+	var only state.ChannelInfo
+	if op.channel != "" {
+		if only, ok = t.Channel(op.channel); !ok {
+			c.denyNoChannel(op, fx)
+			return true
+		}
+	}
 	op.number = number
-	c.proposePublish(op, x, fx)
+	c.proposePublish(op, x, only.ID, fx)
 	return true
+}
+
+// denyNoChannel fails a publish to one channel that does not exist.
+func (c *Clients) denyNoChannel(op *operation, fx *step.Effects) {
+	c.deny(op, "CHANNEL_NOT_FOUND", "topic "+op.topic+" has no channel "+op.channel+": nothing was stored", fx)
 }
 
 // route returns the number of the partition that receives a publish, and whether the topic
@@ -58,8 +71,12 @@ func noPartition(topic string, number, width int) string {
 }
 
 // proposePublish adds an operation's messages to the partition's pending publish entry.
-func (c *Clients) proposePublish(op *operation, to state.Placement, fx *step.Effects) {
+// Unless channel is 0, only the channel with that ID receives them.
+func (c *Clients) proposePublish(op *operation, to state.Placement, channel uint32, fx *step.Effects) {
 	size, overhead := state.RunHead, state.MessageHead
+	if channel != 0 {
+		size += binary.MaxVarintLen32
+	}
 	if x := op.extension; x != nil {
 		size += state.KeySequenceSize
 		overhead += envelopeSize(x)
@@ -70,7 +87,7 @@ func (c *Clients) proposePublish(op *operation, to state.Placement, fx *step.Eff
 	if c.refuseLarge(op, size, fx) || !c.mayPropose(op, to.Group, size, false, fx) {
 		return
 	}
-	c.consensus.EntryFor(to, step.Nanos(op.deferMS), size).AddExtended(op, op.bodies, op.extension)
+	c.consensus.EntryFor(to, step.Nanos(op.deferMS), size).AddForChannel(op, op.bodies, op.extension, channel)
 	op.bodies, op.extension = nil, nil
 }
 
@@ -108,7 +125,14 @@ func (c *Clients) checkExtension(r *step.Request) (code, text string) {
 
 // published responds to a publish whose entry has been applied.
 func (c *Clients) published(op *operation, fx *step.Effects) {
-	if op.Skipped == state.TooLong {
+	switch op.Skipped {
+	case state.NoChannel:
+		c.denyNoChannel(op, fx)
+		return
+	case state.TopicPaused:
+		c.deny(op, "TOPIC_PAUSED", "topic "+op.topic+" is paused, so its channels take no messages: nothing was stored; unpause the topic", fx)
+		return
+	case state.TooLong:
 		c.deny(op, CodeTopicFull, "topic "+op.topic+" has reached its max_length: nothing was stored; try again when its consumers have caught up", fx)
 		return
 	}
@@ -137,6 +161,8 @@ func (op *operation) feature() string {
 		return "a message with a key or headers"
 	case op.deferMS > op.core.Config.Limits.MaxDeferMS:
 		return "a delay above --max-req-timeout"
+	case op.kind == opPublish && op.channel != "":
+		return "a publish to one channel"
 	case op.partitions > 1:
 		return "a topic with several partitions"
 	}

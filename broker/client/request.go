@@ -45,7 +45,7 @@ func (c *Clients) Requested(now step.Time, r *step.Request, fx *step.Effects) {
 		return
 	}
 	c.begin(now, &operation{
-		kind: opPublish, topic: r.Topic, bodies: r.Bodies, deferMS: r.DeferMS, extension: r.Extension, partition: r.Partition,
+		kind: opPublish, topic: r.Topic, channel: r.Channel, bodies: r.Bodies, deferMS: r.DeferMS, extension: r.Extension, partition: r.Partition,
 		http: true, request: r.ID,
 	}, fx)
 }
@@ -67,6 +67,9 @@ func (c *Clients) checkRequest(r *step.Request) (code, text string) {
 	}
 	if r.DeferMS < 0 || r.DeferMS > c.Config.Limits.MaxDeferMS && !r.LongDelay {
 		return "INVALID_DEFER", fmt.Sprintf("defer %d ms is not in 0..%d", r.DeferMS, c.Config.Limits.MaxDeferMS)
+	}
+	if r.Channel != "" && r.DeferMS != 0 {
+		return "INVALID_DEFER", "a publish to one channel cannot have a delay"
 	}
 	if len(r.Bodies) == 0 {
 		return "MSG_EMPTY", "there is no message"

@@ -497,6 +497,12 @@ func (c *Delivery) Published(now step.Time, done state.Applied, o consensus.Outc
 		if !ch.leads {
 			continue
 		}
+		c.Work.Add(len(done.Reserved))
+		for _, r := range done.Reserved {
+			if r.Channel != shared.ID {
+				ch.done += int64(r.Count)
+			}
+		}
 		if done.Deferred {
 			c.parkFrom(now, ch, done.From)
 		}

@@ -74,6 +74,12 @@ func (p *Proposal) Add(w Waiter, bodies [][]byte) { p.AddExtended(w, bodies, nil
 // AddExtended is like Add for a publish that may have a key, headers or an idempotency key.
 // Unless x is nil, the proposal must have the format of feature level 2.
 func (p *Proposal) AddExtended(w Waiter, bodies [][]byte, x *nsq.Extension) {
+	p.AddForChannel(w, bodies, x, 0)
+}
+
+// AddForChannel is like AddExtended for a publish that only the channel with the given ID
+// receives, which needs feature level 2. An ID of 0 stands for all channels.
+func (p *Proposal) AddForChannel(w Waiter, bodies [][]byte, x *nsq.Extension, channel uint32) {
 	head := len(p.Data) - len(p.Payload)
 	s := w.Part()
 	s.Entry, s.from, s.Count = p, len(p.Payload)+p.removed, uint64(len(bodies))
@@ -81,7 +87,7 @@ func (p *Proposal) AddExtended(w Waiter, bodies [][]byte, x *nsq.Extension) {
 	p.runs++
 	p.messages += s.Count
 	if state.LevelOf(p.Payload) >= state.Level2 {
-		run := state.Run{Delay: p.Delay, Count: s.Count}
+		run := state.Run{Delay: p.Delay, Count: s.Count, Channel: channel}
 		if x != nil && x.IdempotencyKey != "" {
 			run.Sequence = state.KeySequence(x.IdempotencyKey)
 		}

@@ -44,7 +44,8 @@ func (s *Server) publish(r *http.Request) (any, error) {
 	return s.publishAll(r, func(url.Values) ([][]byte, error) { return [][]byte{body}, nil })
 }
 
-// multiPublish handles POST /mpub, which publishes all messages in the body atomically.
+// multiPublish handles POST /mpub, which publishes all messages in the body atomically,
+// and POST /channel/publish, which does the same for one channel.
 func (s *Server) multiPublish(r *http.Request) (any, error) {
 	if err := decodeBody(r, s.limits.MaxBodySize); err != nil {
 		return nil, err
@@ -85,6 +86,11 @@ func (s *Server) publishAll(r *http.Request, split func(url.Values) ([][]byte, e
 	if req.Extension, err = extensionOf(r, values); err != nil {
 		return nil, err
 	}
+	if r.URL.Path == "/channel/publish" {
+		if req.Channel, err = name(values, "channel", "INVALID_ARG_CHANNEL"); err != nil {
+			return nil, err
+		}
+	}
 	var reply step.Reply
 	if len(bodies) > 0 {
 		if reply, err = s.ask(r.Context(), req); err != nil {
@@ -92,7 +98,7 @@ func (s *Server) publishAll(r *http.Request, split func(url.Values) ([][]byte, e
 		}
 	}
 	if values.Get("format") == "json" {
-		return describeReceipt(reply.Stored, r.URL.Path == "/mpub"), nil
+		return describeReceipt(reply.Stored, r.URL.Path != "/pub"), nil
 	}
 	return "OK", nil
 }

@@ -99,7 +99,7 @@ type Channel struct {
 	Removed  uint64             // number of finished messages that were cancelled or deleted by ID
 	Dead     uint64             // number of finished messages that became dead letters
 	Redriven uint64             // number of dead letters that have returned
-	Bypassed uint64             // number of finished offsets from Start on whose messages were redriven for another channel
+	Bypassed uint64             // number of finished offsets from Start on whose messages were published or redriven for another channel
 
 	rank uint64 // increases with the channel's position in Partition.Channels; not replicated
 }
@@ -174,6 +174,7 @@ type Applied struct {
 	Deferred  bool       // some messages of the publish have a delay
 	Full      bool       // the publish stored nothing, because the partition has run out of offsets
 	Skipped   []Skipped  // idempotent publishes in the entry that were not stored
+	Reserved  []Reserved // publishes in the entry that only one channel receives
 	Opened    *Channel   // the channel that the entry opened, if any
 	Closed    []*Channel // the channels that the entry removed
 	Affected  []*Channel // the channels that the entry repositioned or removed a message from
@@ -306,6 +307,11 @@ func (g *Group) closeChannel(e ChannelClose) Applied {
 	p := g.Partition(e.Partition)
 	done := Applied{Partition: p, Ended: Deletion(e)}
 	if p == nil || p.Channel(e.Channel) == nil {
+		return done
+	}
+	if ch := p.Channel(e.Channel); g.returnsBacklog(p, ch) {
+		g.closeAndReturn(p, ch)
+		done.Closed = []*Channel{ch}
 		return done
 	}
 	ch := p.Channel(e.Channel)

@@ -69,10 +69,12 @@ type SkipReason uint8
 
 // The values of SkipReason.
 const (
-	Duplicate  SkipReason = iota + 1 // the messages were stored before
-	Fenced                           // the producer has published with a higher epoch
-	OutOfOrder                       // earlier messages of the producer are missing
-	TooLong                          // the partition would exceed Retention.MaxLength
+	Duplicate   SkipReason = iota + 1 // the messages were stored before
+	Fenced                            // the producer has published with a higher epoch
+	OutOfOrder                        // earlier messages of the producer are missing
+	TooLong                           // the partition would exceed Retention.MaxLength
+	NoChannel                         // the publish is for one channel, which the partition does not have
+	TopicPaused                       // the publish is for one channel, and the partition is paused
 )
 
 // latestRun describes the last publish command of a producer that a partition has stored.

@@ -16,7 +16,7 @@ import (
 //
 //	level 1   version · log time · partition · delay · message…
 //	level 2   version · log time · partition · run…
-//	run       flags · [delay] · [producer · epoch · first sequence number] · count · message…
+//	run       flags · [delay] · [producer · epoch · first sequence number] · [channel] · count · message…
 //	message   length · checksum, 4 bytes · stored bytes (see Content)
 //
 // A run holds the messages of one command, which are stored all or not at all. A level 1
@@ -41,6 +41,7 @@ type Run struct {
 	Delay    int64 // time from the entry's timestamp until delivery, in ns; 0 means no delay
 	Count    uint64
 	Sequence Sequence // zero unless the publish is idempotent
+	Channel  uint32   // ID of the only channel that receives the messages, or 0 for all
 }
 
 // The flags in the header of a publish command (a Run). Each says that an optional field is
@@ -48,6 +49,7 @@ type Run struct {
 const (
 	hasDelay = 1 << iota
 	hasSequence
+	hasChannel
 	runFlags = 1<<iota - 1
 )
 
@@ -89,7 +91,7 @@ const (
 	// body in a publish entry.
 	MessageHead = binary.MaxVarintLen32 + 4
 	// RunHead is the maximum size in bytes of the header of a publish command (a Run) that
-	// is not idempotent.
+	// is not idempotent and names no channel.
 	RunHead = 1 + binary.MaxVarintLen64 + binary.MaxVarintLen32
 )
 
@@ -97,12 +99,15 @@ const (
 // 2. Exactly r.Count messages must follow.
 func (r Run) Append(dst []byte) []byte {
 	idempotent := r.Sequence.Producer != ""
-	dst = codec.AppendUint(dst, codec.Bit(r.Delay != 0)*hasDelay|codec.Bit(idempotent)*hasSequence)
+	dst = codec.AppendUint(dst, codec.Bit(r.Delay != 0)*hasDelay|codec.Bit(idempotent)*hasSequence|codec.Bit(r.Channel != 0)*hasChannel)
 	if r.Delay != 0 {
 		dst = codec.AppendInt(dst, r.Delay)
 	}
 	if idempotent {
 		dst = r.Sequence.append(dst)
+	}
+	if r.Channel != 0 {
+		dst = codec.AppendUint(dst, uint64(r.Channel))
 	}
 	return codec.AppendUint(dst, r.Count)
 }
@@ -216,6 +221,11 @@ func (e *publish) nextRun(rest *codec.Decoder) Run {
 	if flags&hasSequence != 0 {
 		r.Sequence = decodeSequence(rest)
 	}
+	if flags&hasChannel != 0 {
+		if r.Channel = rest.Uint32(); r.Channel == 0 || r.Delay != 0 {
+			rest.Fail(fmt.Errorf("a run for one channel has a delay, or names no channel"))
+		}
+	}
 	if r.Count = uint64(rest.Count(1 + 4)); r.Count == 0 {
 		rest.Fail(fmt.Errorf("a run has no messages"))
 	}
@@ -249,9 +259,10 @@ func (g *Group) publish(e publish, where journal.Position) Applied {
 	limit := p.Next + p.room()
 	for d, i := e.runs(), 0; len(d.In) > 0; i++ {
 		r := e.nextRun(&d)
-		isNew := p.Next+r.Count <= limit
+		reason, from := p.refusal(r, limit), p.Next
+		isNew := reason == 0
 		if !isNew && p.producers[r.Sequence.Producer].count == 0 { // a duplicate is reported as one even if the partition is full
-			done.Skipped = append(done.Skipped, Skipped{Run: i, Count: r.Count, Reason: TooLong})
+			done.Skipped = append(done.Skipped, Skipped{Run: i, Count: r.Count, Reason: reason})
 		} else if r.Sequence.Producer != "" {
 			var skipped Skipped
 			if skipped, isNew = g.admit(p, r, e.LogTime); !isNew {
@@ -265,8 +276,48 @@ func (g *Group) publish(e publish, where journal.Position) Applied {
 				g.store(p, x, e.LogTime, where)
 			}
 		}
+		if isNew && r.Channel != 0 {
+			g.reserve(p, r.Channel, Span{from, p.Next})
+			done.Reserved = append(done.Reserved, Reserved{r.Channel, r.Count})
+		}
 	}
 	return done
+}
+
+// refusal returns why the partition cannot store a run without passing the offset limit, or
+// 0 if it can.
+func (p *Partition) refusal(r Run, limit uint64) SkipReason {
+	switch {
+	case r.Channel != 0 && p.Channel(r.Channel) == nil:
+		return NoChannel
+	case r.Channel != 0 && p.Paused:
+		return TopicPaused
+	case p.Next+r.Count > limit:
+		return TooLong
+	}
+	return 0
+}
+
+// Reserved describes messages that a publish has stored for one channel only.
+type Reserved struct {
+	Channel uint32
+	Count   uint64
+}
+
+// reserve makes the messages that were just stored at the offsets s belong to one channel.
+// The other channels treat them as finished, and the partition does not retain them for a
+// replay.
+func (g *Group) reserve(p *Partition, channel uint32, s Span) {
+	if p.nextKept(s.Lo) == s.Lo {
+		p.gaps.Add(s)
+	}
+	g.work.Add(len(p.Channels))
+	for _, ch := range p.Channels {
+		if ch.ID != channel {
+			ch.Finished.Add(s)
+			ch.Bypassed += s.Hi - s.Lo
+		}
+	}
 }
 
 // store appends a message to a partition, given the journal position of the message's

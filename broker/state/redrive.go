@@ -66,19 +66,8 @@ func (g *Group) redrive(payload []byte, where journal.Position) (Applied, error)
 		Moved: &Move{Partition: p.ID, Channel: e.Channel, Offset: e.Offset, published: e.Published, redriven: true, death: e.Death, stored: e.Stored, sum: e.Sum},
 	}
 	g.store(target, published{Body: e.Stored, Sum: e.Sum, At: len(payload) - len(e.Stored)}, e.LogTime, where)
-	s := Span{done.From, target.Next}
-	if target.nextKept(s.Lo) == s.Lo {
-		target.gaps.Add(s) // a replay has the original, and must not deliver the copy as well
-	}
-	g.work.Add(len(target.Channels))
-	for _, ch := range target.Channels {
-		if ch.ID == e.Channel {
-			ch.Redriven++
-		} else {
-			ch.Finished.Add(s)
-			ch.Bypassed++
-		}
-	}
+	g.reserve(target, e.Channel, Span{done.From, target.Next})
+	target.Channel(e.Channel).Redriven++
 	return done, nil
 }
 

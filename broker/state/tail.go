@@ -1,0 +1,30 @@
+package state
+
+import "strings"
+
+// TailPrefix starts the name of the ephemeral channel that pestle tail creates.
+//
+// The first channel of a topic takes over its backlog, and deleting the last one discards
+// what it has not finished. Looking at one message would therefore lose all others. From
+// feature level 2, such a channel instead leaves its unfinished messages to the next one.
+const TailPrefix = "pestle-tail-"
+
+// returnsBacklog reports whether closing a channel returns its messages to the partition.
+func (g *Group) returnsBacklog(p *Partition, ch *Channel) bool {
+	return g.Level > Level1 && len(p.Channels) == 1 && strings.HasPrefix(ch.Name, TailPrefix) && IsEphemeral(ch.Name)
+}
+
+// closeAndReturn removes a partition's only channel, and keeps its unfinished messages for
+// the next channel.
+func (g *Group) closeAndReturn(p *Partition, ch *Channel) {
+	from := min(ch.Floor(), p.End())
+	var discarded []Span
+	p.Unneeded(from, p.Next, func(lo, hi uint64) { discarded = append(discarded, Span{lo, hi}) })
+	g.work.Add(len(discarded))
+	for _, s := range discarded {
+		p.gaps.include(s)
+	}
+	p.removeChannel(ch)
+	p.KeepFrom = from
+	g.release(p, from, p.Next) // messages that were published for this channel only
+}
