@@ -117,7 +117,7 @@ func Open(cfg Config) (*Server, error) {
 	}
 	if len(nsqdFiles) > 0 {
 		cfg.Log.Warn("the data directory also contains files written by nsqd; this broker will not deliver the messages in them",
-			"file", nsqdFiles[0], "files", len(nsqdFiles), "advice", "move them to a directory of their own, start nsqd there, and transfer the messages with nsq_to_nsq")
+			"file", nsqdFiles[0], "files", len(nsqdFiles), "advice", "move them to a directory of their own, and copy their messages with pestle import-nsq DIR")
 	}
 	lock, err := cfg.FS.Lock()
 	if err != nil {

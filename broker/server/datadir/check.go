@@ -27,7 +27,7 @@ func Check(fs FS) (nsqdFiles []string, err error) {
 	}
 	nsqdFiles = slices.DeleteFunc(names, func(name string) bool { return !isNSQDFile(name) })
 	if len(nsqdFiles) > 0 && len(files) == 0 {
-		return nil, fmt.Errorf("the data directory belongs to nsqd (it has %s), and Pestle cannot read nsqd's files; nothing was changed: give Pestle an empty directory with --data-path, and move the remaining messages from a running nsqd with nsq_to_nsq", nsqdFiles[0])
+		return nil, fmt.Errorf("the data directory belongs to nsqd (it has %s), and the broker cannot run on nsqd's files; nothing was changed: start the broker on an empty directory with --data-path, then copy the topics and messages with pestle import-nsq DIR", nsqdFiles[0])
 	}
 	return nsqdFiles, nil
 }

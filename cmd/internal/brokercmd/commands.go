@@ -15,6 +15,11 @@ func Commands() []*cobra.Command {
 		channelCommand(),
 		messageCommand(),
 		tokenCommand(),
+		pubCommand(),
+		tailCommand(),
+		toFileCommand(),
+		statCommand(),
+		importNSQCommand(),
 	}
 }
 

@@ -125,6 +125,22 @@ func (x appliedChange) String() string {
 	return text
 }
 
+// readTopicsFile reads a file, or standard input if the path is "-". It also returns the name
+// that error messages use.
+func readTopicsFile(cmd *cobra.Command, path string) (name string, source []byte, err error) {
+	if path != "-" {
+		source, err = form.ReadBounded(path, maxTopicsFile)
+		return path, source, err
+	}
+	name = "standard input"
+	if source, err = io.ReadAll(io.LimitReader(cmd.InOrStdin(), maxTopicsFile+1)); err != nil {
+		return name, nil, fmt.Errorf("read %s: %w", name, err)
+	} else if len(source) > maxTopicsFile {
+		return name, nil, fmt.Errorf("%s has more than %d bytes", name, maxTopicsFile)
+	}
+	return name, source, nil
+}
+
 func topicApplyCommand(node *clusterNode) *cobra.Command {
 	var dryRun bool
 	cmd := &cobra.Command{
@@ -132,7 +148,8 @@ func topicApplyCommand(node *clusterNode) *cobra.Command {
 		Short: "Create and configure the topics and channels in a YAML file",
 		Long: `Create the topics and channels in a YAML file, and set their retention and
 policies. The whole file is checked before anything changes. No topic or channel
-is ever deleted. If the command is interrupted, run it again.
+is ever deleted. If the command is interrupted, run it again. With - as FILE, it
+reads standard input.
 
   topics:
     - name: orders
@@ -146,14 +163,15 @@ is ever deleted. If the command is interrupted, run it again.
 The keys of retention and policy are the flags of pestle topic retention and
 pestle channel policy, with underscores. A key that is left out gets its default.`,
 		Example: `  pestle topic apply topics.yaml --dry-run
-  pestle topic apply topics.yaml --http 127.0.0.1:4151`,
+  pestle topic apply topics.yaml --http 127.0.0.1:4151
+  pestle topic apply - < topics.yaml`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			source, err := form.ReadBounded(args[0], maxTopicsFile)
+			name, source, err := readTopicsFile(cmd, args[0])
 			if err != nil {
 				return err
 			}
-			file, err := form.Read(args[0], source, topicsFileKeys(), "topics file")
+			file, err := form.Read(name, source, topicsFileKeys(), "topics file")
 			if err != nil {
 				return err
 			}

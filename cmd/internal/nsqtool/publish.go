@@ -1,0 +1,269 @@
+package nsqtool
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	gonsq "github.com/nsqio/go-nsq"
+)
+
+// Limits of one MPUB. A larger message is sent alone.
+const (
+	batchMessages = 1000
+	batchBytes    = 256 << 10
+)
+
+// Publisher publishes the lines of a stream, in order.
+type Publisher struct {
+	Client
+	Source    Source
+	Topic     string
+	Delimiter byte
+	Rate      int64         // messages a second; 0 for no limit
+	Failover  bool          // publish to one broker that works, instead of to all
+	RetryFor  time.Duration // how long to repeat a publish that failed for a temporary reason
+
+	Progress func(acknowledged int64) // is called after each batch; may be nil
+
+	destinations []*destination
+}
+
+// destination receives one copy of each message, at any of its addresses.
+type destination struct {
+	addresses []string // the first is in use
+	conn      *conn    // nil if it is not connected
+	single    bool     // the server has refused a batch for its size
+}
+
+// line is a message and its position in the input.
+type line struct {
+	number int64
+	body   []byte
+}
+
+// Run publishes until the input or the context ends, and returns the number of messages that
+// were acknowledged. It stops with an error at the first message that was not.
+func (p *Publisher) Run(ctx context.Context, in io.Reader) (acknowledged int64, err error) {
+	defer func() {
+		for _, d := range p.destinations {
+			d.disconnect()
+		}
+	}()
+	if err := p.connect(ctx); err != nil {
+		return 0, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	batches := make(chan []line)
+	var readErr error
+	go func() {
+		defer close(batches)
+		readErr = p.read(ctx, in, batches)
+	}()
+	for next, last := time.Now(), int64(0); ; {
+		select {
+		case <-ctx.Done():
+			return acknowledged, fmt.Errorf("interrupted; nothing after line %d was published", last)
+		case batch, open := <-batches:
+			if !open {
+				return acknowledged, readErr
+			}
+			if p.Rate > 0 {
+				if !sleep(ctx, time.Until(next)) {
+					continue
+				}
+				if time.Since(next) > retryInterval/10 {
+					next = time.Now() // a pause in the input earns no burst
+				}
+				next = next.Add(time.Duration(len(batch)) * time.Second / time.Duration(p.Rate))
+			}
+			n, err := p.publish(ctx, batch)
+			if acknowledged += int64(n); err != nil {
+				return acknowledged, fmt.Errorf("line %d and the rest of the input were not acknowledged: %w", batch[n].number, err)
+			}
+			if last = batch[n-1].number; p.Progress != nil {
+				p.Progress(acknowledged)
+			}
+		}
+	}
+}
+
+// sleep waits for some time, and reports whether the context is still active.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+	return ctx.Err() == nil
+}
+
+// connect connects to every destination, so that a wrong address fails before any input is read.
+func (p *Publisher) connect(ctx context.Context) error {
+	addresses, err := p.Source.brokers(ctx, p.Topic, false)
+	if err == nil && len(addresses) == 0 {
+		addresses, err = p.Source.brokers(ctx, "", false) // the topic is new
+	}
+	if err != nil {
+		return err
+	} else if len(addresses) == 0 {
+		return errors.New("the directory lists no broker")
+	}
+	p.destinations = []*destination{{addresses: addresses}}
+	if !p.Failover {
+		p.destinations = nil
+		for _, address := range addresses {
+			p.destinations = append(p.destinations, &destination{addresses: []string{address}})
+		}
+	}
+	nodes := 0
+	for _, d := range p.destinations {
+		if err := p.reconnect(ctx, d); err != nil {
+			return err
+		}
+		if d.conn.isPestle() {
+			nodes++
+		}
+	}
+	if nodes > 1 {
+		p.Log.Warn("each address receives a copy of every message; if they are nodes of one cluster, use --mode failover")
+	}
+	return nil
+}
+
+// reconnect tries each address of a destination once, unless it is connected.
+func (p *Publisher) reconnect(ctx context.Context, d *destination) error {
+	var errs []error
+	for d.conn == nil && len(errs) < len(d.addresses) {
+		var err error
+		if d.conn, err = p.dial(ctx, d.addresses[0], -1, nil); err != nil {
+			errs = append(errs, err)
+			d.disconnect()
+		}
+	}
+	if d.conn != nil {
+		return nil
+	}
+	return errors.Join(errs...)
+}
+
+// disconnect closes the connection, and moves on to the next address.
+func (d *destination) disconnect() {
+	if d.conn != nil {
+		d.conn.close()
+	}
+	d.conn, d.addresses = nil, append(d.addresses[1:], d.addresses[0])
+}
+
+// read splits the input into batches. A batch ends when no further line is available without
+// waiting. Empty lines are skipped.
+func (p *Publisher) read(ctx context.Context, in io.Reader, batches chan<- []line) error {
+	most := int64(batchMessages)
+	if p.Rate > 0 {
+		most = min(most, 1+p.Rate/100)
+	}
+	reader := bufio.NewReaderSize(in, batchBytes)
+	var batch []line
+	for number, size := int64(1), 0; ; number++ {
+		body, err := readLine(reader, p.Delimiter)
+		if len(body) > 0 {
+			batch, size = append(batch, line{number, body}), size+len(body)
+		}
+		buffered, _ := reader.Peek(reader.Buffered()) // this never reads
+		if next := bytes.IndexByte(buffered, p.Delimiter); len(batch) > 0 && (err != nil || next < 0 || size+next > batchBytes || int64(len(batch)) >= most) {
+			select {
+			case batches <- batch:
+				batch, size = nil, 0
+			case <-ctx.Done():
+				return fmt.Errorf("interrupted; line %d and the rest of the input were not published", batch[0].number)
+			}
+		}
+		if errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return fmt.Errorf("line %d and the rest of the input were not published: %w", number, err)
+		}
+	}
+}
+
+// readLine returns the bytes before the next delimiter or the end of the input.
+func readLine(reader *bufio.Reader, delimiter byte) (body []byte, err error) {
+	for err = bufio.ErrBufferFull; errors.Is(err, bufio.ErrBufferFull); {
+		var part []byte
+		if part, err = reader.ReadSlice(delimiter); err == nil {
+			part = part[:len(part)-1]
+		}
+		if body = append(body, part...); len(body) > MaxMessage {
+			return nil, &Refusal{"the line is longer than 64 MiB; check --delimiter"}
+		}
+	}
+	if err != nil && !errors.Is(err, io.EOF) {
+		return nil, err
+	}
+	return body, err
+}
+
+// publish sends a batch to all destinations, and returns how many of its first messages all
+// have acknowledged. After a failure, the remaining destinations get only those.
+func (p *Publisher) publish(ctx context.Context, batch []line) (int, error) {
+	var failure error
+	for _, d := range p.destinations {
+		if n, err := p.publishTo(ctx, d, batch); err != nil {
+			batch, failure = batch[:n], err
+		}
+	}
+	return len(batch), failure
+}
+
+func (p *Publisher) publishTo(ctx context.Context, d *destination, batch []line) (done int, err error) {
+	var failingSince time.Time
+	for done < len(batch) {
+		part := batch[done:]
+		if d.single {
+			part = part[:1]
+		}
+		if err = p.reconnect(ctx, d); err == nil {
+			err = p.send(d, part)
+		}
+		switch {
+		case err == nil:
+			done, failingSince = done+len(part), time.Time{}
+		case len(part) > 1 && (strings.Contains(err.Error(), "E_BAD_MESSAGE") || strings.Contains(err.Error(), "E_BAD_BODY")):
+			d.single = true // nothing was stored; find the message that is too large
+		case !isTemporary(err) || p.RetryFor == 0:
+			return done, err
+		case failingSince.IsZero():
+			failingSince = time.Now()
+			p.Log.Warn("a publish failed; repeating it may store its messages twice", "line", part[0].number, "messages", len(part), "error", err)
+		case time.Since(failingSince) >= p.RetryFor || !sleep(ctx, retryInterval/4):
+			return done, err
+		}
+	}
+	return done, nil
+}
+
+// send publishes messages atomically, and disconnects if that fails.
+func (p *Publisher) send(d *destination, lines []line) error {
+	command := gonsq.Publish(p.Topic, lines[0].body)
+	if len(lines) > 1 {
+		bodies := make([][]byte, len(lines))
+		for i, l := range lines {
+			bodies[i] = l.body
+		}
+		command, _ = gonsq.MultiPublish(p.Topic, bodies) // it only writes to memory
+	}
+	response, err := d.conn.call(command)
+	if err == nil && string(response) != "OK" {
+		err = fmt.Errorf("the response was %.64q instead of OK", response)
+	}
+	if err != nil {
+		err = fmt.Errorf("%s: %w", d.conn.address, err)
+		d.disconnect()
+	}
+	return err
+}
