@@ -1,6 +1,7 @@
 package brokercmd
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -63,6 +64,9 @@ func (f *toolFlags) command(cmd *cobra.Command, protocol string, run func(*cobra
 		if wantHelp, _ := flags.GetBool("help"); wantHelp || errors.Is(err, pflag.ErrHelp) {
 			return cmd.Help()
 		} else if err != nil {
+			if unknown := (*pflag.NotExistError)(nil); errors.As(err, &unknown) && len(unknown.GetSpecifiedShortnames()) > 1 {
+				err = cmp.Or(flags.Parse([]string{"--" + unknown.GetSpecifiedShortnames()}), err) // report the word, not its first letter
+			}
 			return cmd.FlagErrorFunc()(cmd, err)
 		}
 		if flags.NArg() > 0 {
@@ -120,7 +124,14 @@ func (f *toolFlags) config(tool string) (*gonsq.Config, error) {
 	} else if secure != nil {
 		cfg.TlsV1, cfg.TlsConfig = true, secure
 	}
-	// TOKEN
+	token, err := f.client.secret()
+	if err != nil {
+		return nil, err
+	}
+	if cfg.AuthSecret != "" && token == "" {
+		f.client.token = cfg.AuthSecret // go-nsq sends that option to the directories too
+	}
+	cfg.AuthSecret = cmp.Or(cfg.AuthSecret, token)
 	return cfg, cfg.Validate()
 }
 

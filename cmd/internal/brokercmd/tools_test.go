@@ -95,6 +95,18 @@ func TestToolsPassEachMessageOnce(t *testing.T) {
 	b.run("tail -nsqd-tcp-address TCP -topic t -channel c -n 1 -json", "", 0, `"body_base64":"/w=="`)
 }
 
+func TestTailLeavesTheBacklogThatItDidNotPrint(t *testing.T) {
+	b := startToolBroker(t)
+	b.run("pub -nsqd-tcp-address TCP -topic t", "1\n2\n", 0, "")
+	b.run("tail -nsqd-tcp-address TCP -topic t -n 1 -print-topic", "", 0, "t | 1\n")
+	for deleted := false; !deleted; {
+		_, out := executeLine(t, "channel", "list", "t", "--http", b.http)
+		deleted = !strings.Contains(out, "#ephemeral")
+	}
+	b.run("pub -nsqd-tcp-address TCP -topic t", "3\n4\n", 0, "")
+	b.run("tail -nsqd-tcp-address TCP -topic t -channel c -n 2", "", 0, "2\n") // on a slow machine, 1 comes again
+}
+
 func TestToFileFinishesNothingThatItCouldNotWrite(t *testing.T) {
 	b, dir := startToolBroker(t), t.TempDir()
 	b.run("pub -nsqd-tcp-address TCP -topic t", "1\n", 0, "published 1 message")
@@ -112,6 +124,7 @@ func TestToolErrors(t *testing.T) {
 	b.run("stat -nsqd-http-address HTTP -topic t -channel none", "", 1, "no broker has the channel none")
 	for line, want := range map[string]string{
 		"tail":                          "--topic is required",
+		"tail -topci t":                 "--topci",
 		"tail t":                        `unexpected argument "t"`,
 		"tail -topic a/b":               `--topic is "a/b"`,
 		"tail -topic t -consumer-opt x": `the option "x"`,

@@ -82,7 +82,7 @@ func Open(path string) (*Dir, error) {
 	var dir *Dir
 	switch err = syscall.Flock(int(lock.Fd()), syscall.LOCK_SH|syscall.LOCK_NB); {
 	case errors.Is(err, syscall.EWOULDBLOCK):
-		err = errors.New("a running nsqd or broker has locked the directory; stop nsqd with SIGTERM, which also writes the messages in its memory to disk")
+		err = errors.New("a running nsqd has locked the directory; stop it with SIGTERM, which also writes the messages in its memory to disk")
 	case err == nil:
 		dir, err = load(os.DirFS(path))
 	}

@@ -128,11 +128,8 @@ func (c *conn) handshake(cfg *gonsq.Config, heartbeat time.Duration) error {
 		return err
 	}
 	c.in = bufio.NewReaderSize(c.in, 64<<10)
-	if !c.server.AuthRequired {
-		return nil
-	}
-	if cfg.AuthSecret == "" {
-		return nil // a client certificate or an anonymous grant may be enough
+	if !c.server.AuthRequired || cfg.AuthSecret == "" {
+		return nil // without a token, a client certificate or an anonymous grant may be enough
 	}
 	auth, _ := gonsq.Auth(cfg.AuthSecret) // it never fails
 	_, err = c.call(auth)
@@ -217,8 +214,8 @@ func (c *conn) call(commands ...*gonsq.Command) ([]byte, error) {
 
 // refusalOf returns the error for an error frame.
 func refusalOf(data []byte) error {
-	text := strings.Trim(fmt.Sprintf("%+.500q", data), `"`)
-	text = strings.ReplaceAll(text, `\"`, `"`)
+	quoted := fmt.Sprintf("%+.500q", data) // the text may have control characters
+	text := strings.ReplaceAll(quoted[1:len(quoted)-1], `\"`, `"`)
 	switch {
 	case strings.HasPrefix(text, "E_AUTH_FIRST"):
 		text += "; give a token with --token-file or PESTLE_TOKEN"

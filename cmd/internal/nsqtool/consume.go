@@ -8,11 +8,16 @@ import (
 	"time"
 
 	gonsq "github.com/nsqio/go-nsq"
+
+	"pestle/broker/state"
 )
 
 const (
 	// closeTimeout is how long a consumer that stops waits for the servers' confirmations.
 	closeTimeout = 10 * time.Second
+	// settleTime is how long a tail leaves Pestle to record its last finishes. The broker
+	// would otherwise delete the channel first, and could return printed messages to the topic.
+	settleTime = 150 * time.Millisecond
 	// tickInterval is the time between two calls of Sink.Tick.
 	tickInterval = 250 * time.Millisecond
 	// eventBuffer is the number of received messages that may wait for the sink.
@@ -70,6 +75,9 @@ func (c *Consumer) Run(ctx context.Context, sink Sink) (int64, error) {
 	cancel(nil)
 	if err == nil {
 		err = r.finish()
+	}
+	if r.finished > 0 && strings.HasPrefix(c.Channel, state.TailPrefix) {
+		r.settle()
 	}
 	r.stop(events)
 	return r.finished, errors.Join(err, startErr)
@@ -173,6 +181,14 @@ func (sub *subscription) sendOrClose(commands ...*gonsq.Command) {
 	if sub.send(commands...) != nil {
 		sub.close()
 	}
+}
+
+// settle stops the deliveries, and waits for the finishes to be recorded.
+func (r *consumption) settle() {
+	for sub := range r.subscriptions {
+		sub.sendOrClose(gonsq.Ready(0))
+	}
+	time.Sleep(settleTime)
 }
 
 // stop closes all subscriptions. It waits for the responses to CLS, which show that the
