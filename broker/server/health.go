@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"pestle/broker/step"
+	"pestle/internal/access"
 )
 
 // statsTimeout is how long /ping, /healthz and /metrics wait for the event loop to provide
@@ -66,6 +67,9 @@ func (s *Server) healthz(r *http.Request) (any, error) {
 	st, trouble := s.fetchHealth(r.Context())
 	if trouble == "" {
 		trouble = strings.Join(describeCluster(st).Troubles(), "\n")
+	}
+	if trouble == "" && s.cfg.Access.Broken() {
+		trouble = access.ErrBrokenList.Error()
 	}
 	if trouble != "" {
 		return plainError{http.StatusServiceUnavailable, trouble + "\n"}, nil

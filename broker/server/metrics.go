@@ -51,6 +51,8 @@ var (
 	connectionsCounted = gauge("connection_limit_used", "Open TCP and HTTP connections that count against the limit.")
 	connectionsRefused = counter("connections_refused", "Clients refused at the connection limit.", "protocol")
 
+	accessRefused = counter("access_refused", "Requests and commands refused for their credentials, permissions or origin.")
+
 	topicMessages = counter("topic_messages", "Messages published since the topic was created.", "topic")
 	topicBytes    = counter("topic_bytes", "Total body size of the messages published since the topic was created.", "topic")
 	topicDepth    = gauge("topic_depth", "Messages waiting in the topic that no channel has received yet.", "topic")
@@ -99,6 +101,7 @@ func (c collector) collect(m metrics) {
 	m.put(connectionsCounted, float64(a.open.Load()))
 	m.put(connectionsRefused, float64(a.tcp.refused.Load()), "tcp")
 	m.put(connectionsRefused, float64(a.http.refused.Load()), "http")
+	m.put(accessRefused, float64(c.server.refusals.Total()))
 	c.peers(m)
 	c.peerTLS(m)
 	if trouble != "" {

@@ -170,6 +170,16 @@ func (g *Guard) Changed() <-chan struct{} {
 	return g.changed
 }
 
+// Broken reports whether the access file is unusable. It is false for a nil Guard.
+func (g *Guard) Broken() bool {
+	if g == nil {
+		return false
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.broken != nil
+}
+
 // Identify returns the identity of a new client or request. It first checks whether the
 // access file has changed, so that an edit applies at once.
 func (g *Guard) Identify(ctx context.Context, c Credentials) (*Identity, error) {
