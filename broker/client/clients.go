@@ -36,6 +36,8 @@ type Clients struct {
 
 	buried map[uint32]state.Tombstone // the tombstone that was last proposed to each group
 
+	newTopics
+
 	// Finishing is set once the grace period of a stop has begun. Consumers get no more
 	// messages.
 	Finishing bool

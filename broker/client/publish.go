@@ -20,6 +20,9 @@ const CodeTopicFull = "TOPIC_FULL"
 // advancePublish proposes a publish to its partition once that partition is open. It
 // reports whether the operation is done waiting.
 func (c *Clients) advancePublish(op *operation, t *state.Topic, fx *step.Effects) (over bool) {
+	if c.isHeld(t.Name) {
+		return false
+	}
 	number, ok := op.route(t)
 	if !ok {
 		c.deny(op, CodePartitionNotFound, noPartition(t.Name, number, t.PublishWidth()), fx)

@@ -18,6 +18,10 @@ import (
 // They are not replicated: they matter only while the node is alive, and it repeats them in
 // every announcement.
 
+// listedTicks is the silence after which a peer no longer counts as serving. It is measured
+// with the clock, in units of Config.Tick, because a busy node's ticks come late.
+const listedTicks = 100
+
 // advertisement is what a node says about its service to clients.
 type advertisement struct {
 	step.Advertised

@@ -58,6 +58,7 @@ type release struct {
 	described bool   // The peer has sent its version.
 	begun     bool   // The peer knows that the cluster has started.
 	heard     uint64 // Tick of the peer's last frame.
+	heardAt   int64  // Monotonic time of that frame.
 	warned    bool   // It has been logged that the peer is incompatible.
 }
 
@@ -155,6 +156,7 @@ func (p *Peers) acceptLevels(f Frame, fx *step.Effects) bool {
 		r = release{} // The peer was restarted with another release.
 	}
 	r.Levels, r.begun, r.heard = f.Levels, f.Begun, p.Ticks
+	r.heardAt = p.Now.Mono
 	problem, advice := p.incompatibility(f.From, r.Levels)
 	if problem != "" && !r.warned {
 		fx.Error("ignoring a peer because of its feature level", step.Int("peer", f.From), step.String("reason", problem), step.Advice(advice))
@@ -265,7 +267,7 @@ func (p *Peers) ReleaseOf(node uint64) step.Release {
 	return step.Release{
 		Node: node, Version: r.version, Reachable: p.Reachable(node),
 		Supported: max(r.Supported, state.Level1), Prepared: max(r.Prepared, state.Level1),
-		Advertised: r.Advertised, Serving: r.serving && !r.warned && p.Reachable(node),
+		Advertised: r.Advertised, Serving: r.serving && !r.warned && (node == p.Config.Node || p.Now.Mono-r.heardAt < listedTicks*p.Config.Tick),
 	}
 }
 

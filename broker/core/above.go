@@ -65,6 +65,7 @@ func (c above) Repaired(s *consensus.Replica) {
 func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome, fx *step.Effects) {
 	c.countApplied(&o)
 	if o.Group == 0 {
+		c.clients.NoteMetadata(now, o.Kind, o.Topic, fx)
 		switch {
 		case o.Kind == state.KindMembers || o.Kind == state.KindMembership:
 			c.clients.MembersChanged(s, o, fx)

@@ -56,3 +56,21 @@ func (c *Core) Directory(topic string) (d step.Directory) {
 	}
 	return d
 }
+
+// HoldNewTopics sets whether the publishes to a new topic wait until the driver has created
+// its channels; see TakeNewTopics.
+func (c *Core) HoldNewTopics(on bool) { c.clients.HoldNewTopics(on) }
+
+// TakeNewTopics returns the new topics whose channels the driver should create now. Their
+// publishes wait for ReleaseTopic, for three seconds at most.
+func (c *Core) TakeNewTopics() []string { return c.clients.TakeNewTopics() }
+
+// ReleaseTopic lets the publishes to a new topic proceed. Like Take, it must be followed by
+// Settle.
+func (c *Core) ReleaseTopic(now step.Time, topic string, fx *step.Effects) {
+	if c.Exited || c.Stopping == step.Stopped {
+		return
+	}
+	c.Now = now
+	c.clients.ReleaseTopic(now, topic, fx)
+}

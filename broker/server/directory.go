@@ -179,13 +179,13 @@ func (s *Server) channels(r *http.Request) (any, error) {
 // topics handles GET /topics.
 func (s *Server) topics(r *http.Request) (any, error) {
 	d, err := s.directory(r.Context(), "")
-	return lookupd.Topics{Topics: topicNames(d)}, err
+	return lookupd.Topics{Topics: topicNames(r, d)}, err
 }
 
 // nodes handles GET /nodes.
 func (s *Server) nodes(r *http.Request) (any, error) {
 	d, err := s.directory(r.Context(), "")
-	topics := topicNames(d)
+	topics := topicNames(r, d)
 	out := lookupd.Nodes{Producers: []lookupd.Node{}}
 	for _, n := range d.Nodes {
 		out.Producers = append(out.Producers, lookupd.Node{Producer: s.producer(n.Node, n.Advertised), Topics: topics, Tombstones: make([]bool, len(topics))})
@@ -202,10 +202,14 @@ func (s *Server) producer(node uint64, a step.Advertised) lookupd.Producer {
 	}
 }
 
-func topicNames(d step.Directory) []string {
+// topicNames returns the names of the topics that the client of r may look up.
+func topicNames(r *http.Request, d step.Directory) []string {
+	who := access.From(r.Context())
 	names := make([]string, 0, len(d.Topics))
 	for _, t := range d.Topics {
-		names = append(names, t.Name)
+		if who.Sees(access.Lookup, t.Name) {
+			names = append(names, t.Name)
+		}
 	}
 	slices.Sort(names)
 	return names

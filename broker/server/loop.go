@@ -87,6 +87,8 @@ type loop struct {
 	oldPeers *oldPeers
 	ready    chan struct{} // closed once the core is ready to serve clients
 
+	registration *registration
+
 	segments   *segmentTimes
 	batchStart time.Time // start of the current batch; latency of its output is measured from here
 
@@ -160,6 +162,7 @@ func (l *loop) turn(batch []message) (done bool, err error) {
 	}
 	l.flooded = l.core.Unanswered() > maxUnanswered
 	l.resumeReaders()
+	l.registration.observe(l.core)
 	return false, nil
 }
 

@@ -119,6 +119,7 @@ func (s *Server) clusterWide(next handler) handler {
 		if r.URL.Path == "/topic/delete" && s.nsqadmin.isTombstone(topic, s.cfg.Clock.Now().Mono, func() { time.Sleep(deletionQuiet) }) {
 			s.cfg.Log.Warn("refused to delete a topic, because the request looks like nsqadmin's tombstone for one host", "topic", topic, "from", r.RemoteAddr,
 				"advice", "to delete the topic on all nodes, run pestle topic delete")
+			s.registration.EndTombstone(topic) // while the leader is hidden, nsqadmin would show a depth of 0
 			return s.tombstone(r)
 		}
 		data, err := next(r)

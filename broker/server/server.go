@@ -35,6 +35,8 @@ type Config struct {
 	// The ports that clients are told to connect to. If 0, they are those of the listeners.
 	BroadcastTCPPort, BroadcastHTTPPort uint16
 
+	LookupdAddresses []string // TCP addresses of the nsqlookupd daemons to register with; may be empty
+
 	// Access identifies clients and holds their permissions. If it is nil, every client may
 	// do everything.
 	Access *access.Guard
@@ -83,6 +85,8 @@ type Server struct {
 	advertised step.Advertised
 	catchUp    catchUp
 	nsqadmin   nsqadminWatch
+
+	registration *registration
 
 	mail        *queue.Queue[message]
 	disk        *datadir.Disk
@@ -143,7 +147,7 @@ func Open(cfg Config) (*Server, error) {
 	if err := s.listenAll(); err != nil {
 		return nil, errors.Join(err, s.closeListeners(), lock.Close())
 	}
-	if err := s.advertise(); err != nil {
+	if err := errors.Join(s.advertise(), s.prepareRegistration()); err != nil {
 		return nil, errors.Join(err, s.closeListeners(), lock.Close())
 	}
 	s.peers = s.newTransport()
@@ -216,6 +220,7 @@ func (s *Server) Ready() <-chan struct{} { return s.ready }
 // failure to start.
 func (s *Server) Run(ctx context.Context) error {
 	s.warnOfOpenPorts(ctx)
+	defer s.registration.start(ctx)()
 	go s.serveHTTP()
 	defer s.startTLS()()
 	l, err := s.recover(ctx)
@@ -292,6 +297,7 @@ func (s *Server) recover(ctx context.Context) (*loop, error) {
 	var err error
 	if l.core, err = r.Finish(s.cfg.Clock.Now(), &l.fx); err == nil {
 		l.core.Advertise(s.advertised)
+		l.registration = s.registration
 	}
 	return l, err
 }

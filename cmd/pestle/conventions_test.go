@@ -13,6 +13,7 @@ var withoutJSON = map[string]string{
 	"pestle antithesis *":   "the Antithesis platform reads its assertions from a file",
 	"pestle completion *":   "it prints a shell script",
 	"pestle broker":         "it is a server",
+	"pestle lookupd":        "it is a server",
 	"pestle serve":          "it is a server",
 	"pestle help":           "it prints help",
 	"pestle selftest build": "it writes a binary and prints nothing",

@@ -34,6 +34,7 @@ type brokerFlags struct {
 	log       logFlags
 	nsqd      nsqdFlags
 	settings  settingsFlags
+	discovery discoveryFlags
 	chaos     chaosFlags
 	peerTLS   peerTLSFlags
 	transport transportFlags
@@ -118,7 +119,7 @@ func (f *brokerFlags) define(flags *pflag.FlagSet) {
 	ms := func(n int64) time.Duration { return time.Duration(n) * time.Millisecond }
 	flags.StringVar(&f.tcp, "tcp-address", "0.0.0.0:4150", "`host:port` to listen on for NSQ clients; port 0 picks a free port")
 	flags.StringVar(&f.http, "http-address", "0.0.0.0:4151", "`host:port` to listen on for HTTP; port 0 picks a free port")
-	flags.StringVar(&f.broadcast, "broadcast-address", "", "host `name` that is advertised to clients (default: this machine's host name)")
+	flags.StringVar(&f.broadcast, "broadcast-address", "", "host `name` that is advertised to clients (default: this machine's host name, or the IP of a loopback --tcp-address)")
 	flags.StringVar(&f.data, "data-path", ".", "existing `directory` in which the broker stores its data")
 	flags.StringVar(&f.durability, "durability", "fsync", "acknowledgement `mode`: fsync (after the message is on disk) or memory (immediately; a crash can lose messages)")
 	flags.DurationVar(&f.msgTimeout, "msg-timeout", ms(d.MsgTimeoutMS), "default time that a consumer has to finish a message before it is redelivered")
@@ -132,6 +133,7 @@ func (f *brokerFlags) define(flags *pflag.FlagSet) {
 	flags.DurationVar(&f.stopGrace, "stop-grace-period", 5*time.Second, "longest time after SIGTERM for consumers to finish the messages that they hold; 0 disconnects them at once")
 	f.log.define(flags)
 	flags.StringVar(&f.plant, "plant", "", "`name` of the planted bug that this binary must have been built with")
+	f.discovery.define(flags)
 	f.clusterFlags.define(flags)
 	f.peerTLS.define(flags)
 	f.chaos.define(flags)
@@ -225,7 +227,7 @@ func (f *brokerFlags) config() (step.Config, slog.Level, error) {
 		*n.to = n.from
 	}
 	if err := errors.Join(f.log.check(), f.nsqd.set(l), checkListenAddress("--tcp-address", f.tcp), checkListenAddress("--http-address", f.http),
-		f.clusterFlags.set(&cfg), f.sizeFlags.set(&cfg)); err != nil {
+		f.discovery.check(), f.clusterFlags.set(&cfg), f.sizeFlags.set(&cfg)); err != nil {
 		return cfg, 0, err
 	}
 	return cfg, f.log.level.Level(), nil
@@ -265,6 +267,7 @@ func (f *brokerFlags) run(cmd *cobra.Command, cfg step.Config, log *slog.Logger)
 	cfg.Release = brokerRelease()
 	s, err := server.Open(server.Config{
 		Core: cfg, TCPAddress: f.tcp, HTTPAddress: f.http, PeerAddress: f.peer, PeerTLS: peerTLS, BroadcastAddress: f.broadcast,
+		BroadcastTCPPort: f.discovery.tcpPort, BroadcastHTTPPort: f.discovery.httpPort, LookupdAddresses: f.discovery.lookupds,
 		TLS: clientTLS, Access: guard,
 		MaxConnections: f.maxConnections, StopGrace: f.stopGrace, FS: dir, Clock: clock, Log: log,
 		Stats: stats,

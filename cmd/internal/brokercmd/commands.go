@@ -10,6 +10,7 @@ func Commands() []*cobra.Command {
 	return []*cobra.Command{
 		brokerCommand(),
 		clusterCommand(),
+		lookupdCommand(),
 		certsCommand(),
 		topicCommand(),
 		channelCommand(),
