@@ -1,0 +1,170 @@
+# Three nodes of Pestle's broker. Before you apply this file, set the image and create the
+# Secret pestle-tls; docs/broker/deployment.md has the commands.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: pestle
+  labels: {app.kubernetes.io/name: pestle}
+# Each pod has its own file. A node's ID is not derived from the pod's name, because a pod
+# that has lost its volume needs a new ID.
+data:
+  pestle-0.toml: |
+    id = 1
+    cluster = "1=pestle-0.pestle-nodes:4160,2=pestle-1.pestle-nodes:4160,3=pestle-2.pestle-nodes:4160"
+    peer_tls_cert = "/tls/node-1.crt"
+    peer_tls_key = "/tls/node-1.key"
+    tls_cert = "/tls/node-1.crt"
+    tls_key = "/tls/node-1.key"
+  pestle-1.toml: |
+    id = 2
+    cluster = "1=pestle-0.pestle-nodes:4160,2=pestle-1.pestle-nodes:4160,3=pestle-2.pestle-nodes:4160"
+    peer_tls_cert = "/tls/node-2.crt"
+    peer_tls_key = "/tls/node-2.key"
+    tls_cert = "/tls/node-2.crt"
+    tls_key = "/tls/node-2.key"
+  pestle-2.toml: |
+    id = 3
+    cluster = "1=pestle-0.pestle-nodes:4160,2=pestle-1.pestle-nodes:4160,3=pestle-2.pestle-nodes:4160"
+    peer_tls_cert = "/tls/node-3.crt"
+    peer_tls_key = "/tls/node-3.key"
+    tls_cert = "/tls/node-3.crt"
+    tls_key = "/tls/node-3.key"
+---
+# Gives each pod a name, for the other nodes and for consumers that use discovery.
+apiVersion: v1
+kind: Service
+metadata:
+  name: pestle-nodes
+  labels: {app.kubernetes.io/name: pestle}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true # no node is ready until the nodes have found each other
+  selector: {app.kubernetes.io/name: pestle}
+  ports:
+    - {name: tcp, port: 4150}
+    - {name: http, port: 4151}
+    - {name: https, port: 4152}
+    - {name: peer, port: 4160}
+---
+# Leads clients to a node that is ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: pestle
+  labels: {app.kubernetes.io/name: pestle}
+spec:
+  selector: {app.kubernetes.io/name: pestle}
+  ports:
+    - {name: tcp, port: 4150}
+    - {name: http, port: 4151}
+    - {name: https, port: 4152}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: pestle
+  labels: {app.kubernetes.io/name: pestle}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app.kubernetes.io/name: pestle}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: pestle
+  labels: {app.kubernetes.io/name: pestle}
+spec:
+  serviceName: pestle-nodes
+  replicas: 3 # changing this number does not change the cluster's members
+  podManagementPolicy: Parallel # a new cluster starts only when all three nodes run
+  minReadySeconds: 15 # lets a restarted node catch up before an update stops the next one
+  selector:
+    matchLabels: {app.kubernetes.io/name: pestle}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: pestle}
+      annotations:
+        prometheus.io/scrape: "true"
+        prometheus.io/port: "4151"
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false # they would set PESTLE_* variables, which the broker reads as settings
+      terminationGracePeriodSeconds: 30
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      affinity:
+        podAntiAffinity:
+          # Only preferred, so that a trial on one machine works. Two pods on one machine fail together.
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: {app.kubernetes.io/name: pestle}
+      containers:
+        - name: pestled
+          image: pestle:0.1.0-dev
+          command: [/pestled]
+          args:
+            - broker
+            - --config=/config/$(POD_NAME).toml
+            - --data-path=/data
+            - --broadcast-address=$(POD_NAME).pestle-nodes.$(POD_NAMESPACE).svc
+            - --peer-address=0.0.0.0:4160
+            - --peer-tls-ca-file=/tls/ca.crt
+            - --tls-root-ca-file=/tls/ca.crt
+            - --log-format=json
+            # Clients may use TLS, but need not. To admit only clients with a certificate, add:
+            # - --tls-required=true
+            # - --tls-client-auth-policy=require-verify
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: POD_NAMESPACE
+              valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+          ports:
+            - {name: tcp, containerPort: 4150}
+            - {name: http, containerPort: 4151}
+            - {name: https, containerPort: 4152}
+            - {name: peer, containerPort: 4160}
+          readinessProbe: # /healthz needs neither TLS nor a token
+            httpGet: {path: /healthz, port: http}
+            periodSeconds: 2
+            timeoutSeconds: 3
+            failureThreshold: 3
+          # /healthz and /ping also fail during recovery and without a majority. A restart
+          # helps in neither case, so this probe checks only the port.
+          livenessProbe:
+            tcpSocket: {port: http}
+            initialDelaySeconds: 10
+            periodSeconds: 10
+            timeoutSeconds: 3
+            failureThreshold: 6
+          resources:
+            requests: {cpu: 500m, memory: 512Mi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: config, mountPath: /config, readOnly: true}
+            - {name: tls, mountPath: /tls, readOnly: true} # no subPath, which would never receive renewals
+      volumes:
+        - name: config
+          configMap: {name: pestle}
+        - name: tls
+          secret: {secretName: pestle-tls, defaultMode: 288} # 0440
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 20Gi}

@@ -1,0 +1,129 @@
+# Alert rules for Pestle's broker. They expect one job per cluster and namespace, whose name
+# starts with "pestle". The annotation "runbook" names a page in Pestle's source tree.
+#
+#   promtool test rules alerts_test.yaml
+groups:
+  - name: pestle-nodes
+    rules:
+      - alert: PestleNodeDown
+        expr: up{job=~"pestle.*"} == 0 or pestle_stats_answered == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: Node {{ $labels.instance }} does not respond.
+          runbook: docs/broker/runbooks.md#a-node-is-down-or-the-leader-was-killed
+      - alert: PestleNoNodes
+        expr: absent(up{job=~"pestle.*"} == 1)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Prometheus reaches no Pestle node.
+          runbook: docs/broker/runbooks.md#a-node-is-down-or-the-leader-was-killed
+      - alert: PestleNodeQuarantined
+        expr: pestle_quarantined == 1
+        labels: {severity: critical}
+        annotations:
+          summary: Node {{ $labels.instance }} is quarantined and must be replaced.
+          runbook: docs/broker/runbooks.md#quarantine
+      - alert: PestleSlowDisk
+        expr: histogram_quantile(0.99, rate(pestle_journal_sync_seconds_bucket[5m])) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: More than 1 % of the syncs on {{ $labels.instance }} take over 100 ms.
+          runbook: docs/broker/runbooks.md#the-disk-hangs
+      - alert: PestleConnectionLimitNear
+        expr: pestle_connection_limit_used / pestle_connection_limit > 0.9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Node {{ $labels.instance }} uses over 90 % of its client connections.
+          runbook: docs/broker/limits.md#connections-and-file-descriptors
+  - name: pestle-replication
+    rules:
+      - alert: PestleGroupUnavailable
+        expr: min by (namespace, job, group) (pestle_group_state) >= 2
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: Group {{ $labels.group }} has no working leader, so publishes to its topics are refused.
+          runbook: docs/broker/runbooks.md#read-only
+      - alert: PestleQuorumDegraded
+        expr: max by (namespace, job, group) (pestle_group_state == 1)
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: Group {{ $labels.group }} is missing a replica.
+          runbook: docs/broker/runbooks.md#quorum-degraded
+      - alert: PestleFollowerLagging
+        expr: max by (namespace, job, group, peer) (pestle_group_peer_lag) > 10000
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Node {{ $labels.peer }} is over 10,000 entries behind in group {{ $labels.group }}.
+          runbook: docs/broker/runbooks.md#quorum-degraded
+      - alert: PestleFrequentElections
+        expr: max by (namespace, job, group) (delta(pestle_group_term[30m])) > 10
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Group {{ $labels.group }} had more than 10 elections in 30 minutes.
+          runbook: docs/broker/operating.md#alerts
+  - name: pestle-channels
+    rules:
+      - alert: PestleChannelStalled
+        expr: |
+          max by (namespace, job, topic, channel) (pestle_channel_depth) > 0
+          and max by (namespace, job, topic, channel) (pestle_channel_oldest_message_age_seconds) > 3600
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Channel {{ $labels.topic }}/{{ $labels.channel }} has a backlog, and a message that is over an hour old.
+          runbook: docs/broker/operating.md#alerts
+      - alert: PestleDeadLetters
+        expr: max by (namespace, job, topic, channel) (increase(pestle_channel_dead_letters_total[15m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Channel {{ $labels.topic }}/{{ $labels.channel }} has moved messages to its dead-letter topic.
+          runbook: docs/broker/retries.md
+      - alert: PestleMessagesExpired
+        expr: max by (namespace, job, topic, channel) (increase(pestle_channel_expired_total[15m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Messages of channel {{ $labels.topic }}/{{ $labels.channel }} expired before they were finished.
+          runbook: docs/broker/retention.md
+  - name: pestle-tls
+    rules:
+      - alert: PestleCertificateExpiresSoon
+        expr: pestle_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: The {{ $labels.use }} {{ $labels.kind }} of {{ $labels.instance }} expires within 14 days.
+          runbook: docs/broker/peer-tls.md#renew-certificates
+      - alert: PestleCertificateExpiresNow
+        expr: pestle_tls_certificate_expiry_timestamp_seconds - time() < 86400
+        labels: {severity: critical}
+        annotations:
+          summary: The {{ $labels.use }} {{ $labels.kind }} of {{ $labels.instance }} expires within a day, or has expired.
+          runbook: docs/broker/peer-tls.md#renew-certificates
+      - alert: PestleCertificateReloadFailed
+        expr: pestle_tls_reload_failed == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Node {{ $labels.instance }} cannot use its new {{ $labels.use }} certificate files.
+          runbook: docs/broker/peer-tls.md#renew-certificates
+      - alert: PestlePeerRefused
+        expr: increase(pestle_peer_connections_refused_total{reason!="handshake"}[5m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Peer authentication fails on {{ $labels.instance }} with the reason {{ $labels.reason }}.
+          runbook: docs/broker/peer-tls.md#refused-connections
+      - alert: PestlePeerTLSIncomplete
+        expr: pestle_peer_tls_required == 0 and on (job, instance) pestle_tls_reload_failed{use="peer"}
+        for: 1d
+        labels: {severity: warning}
+        annotations:
+          summary: Node {{ $labels.instance }} has a peer certificate, but still accepts peers without one.
+          runbook: docs/broker/peer-tls.md#turn-tls-on-in-a-running-cluster
