@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
@@ -44,10 +45,15 @@ type TLS struct {
 // wrong file cannot cut the node off.
 func OpenTLS(mode Mode, node uint64, files certs.Files, log *slog.Logger) (*TLS, error) {
 	s := &TLS{mode: mode, node: node, now: time.Now}
+	var cluster string // of the first certificate; the store never runs two checks at once
 	var err error
 	s.Certificates, err = certs.OpenChecked("peer", files, log, func(b *certs.Bundle) error {
 		if err := checkOwn(node, b, s.now()); err != nil {
 			return fmt.Errorf("%s: %w", files.Cert, err)
+		}
+		named := trustOf(node, b).cluster
+		if cluster = cmp.Or(cluster, named); named != cluster {
+			return fmt.Errorf("%s is for the cluster %q, but this node runs in the cluster %q", files.Cert, named, cluster)
 		}
 		return nil
 	})

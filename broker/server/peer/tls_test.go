@@ -298,9 +298,11 @@ func TestWrongRenewalIsIgnored(t *testing.T) {
 	ca := certtest.NewCA(t, "trial")
 	fa := filesOf(t, ca.Node(1), ca)
 	a, b := startTLS(t, 1, Require, fa), startTLS(t, 2, Require, filesOf(t, ca.Node(2), ca))
-	overwrite(t, fa, ca.Node(3), ca)
-	if err := a.cfg.TLS.Certificates.Reload(); err == nil || !strings.Contains(err.Error(), "is not for node 1") {
-		t.Errorf("the reload returned %v", err)
+	for name, c := range strangers(t, ca) {
+		overwrite(t, fa, c.id, ca)
+		if err := a.cfg.TLS.Certificates.Reload(); err == nil {
+			t.Errorf("%s: the certificate was accepted", name)
+		}
 	}
 	a.connect(t, b)
 }
