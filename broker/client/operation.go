@@ -137,7 +137,7 @@ const operationTimeout = 5000 * step.Millisecond
 func (op *operation) Expire(_ step.Time, fx *step.Effects) {
 	c := op.core
 	c.stopWaiting(op)
-	c.giveUp(op, "no leader was found in time", "no majority of the nodes had it on disk in time", fx)
+	c.giveUp(op, "no leader was found in time", "a majority of the nodes did not confirm the write in time", fx)
 }
 
 // giveUp fails an operation that can wait no longer. It takes two error texts: the first
@@ -146,10 +146,10 @@ func (op *operation) Expire(_ step.Time, fx *step.Effects) {
 func (c *Clients) giveUp(op *operation, refused, unknown string, fx *step.Effects) {
 	if op.waitsForTopic() || c.consensus.Withdraw(op.Entry.Group, op) {
 		fx.Point(step.PointRefusedReadOnly)
-		c.deny(op, consensus.CodeReadOnly, refused+": nothing was written, try again", fx)
+		c.deny(op, consensus.CodeReadOnly, refused+"; nothing was written, so try again", fx)
 		return
 	}
-	op.Unknown(unknown+": it may have been written, or be written yet", fx)
+	op.Unknown(unknown+"; the request may have been written, or may be written later", fx)
 }
 
 // waitsForTopic reports whether the operation's own entry has not been proposed yet.
@@ -181,7 +181,7 @@ func (op *operation) Unknown(why string, fx *step.Effects) {
 }
 
 func (op *operation) GiveUp(fx *step.Effects) {
-	op.core.giveUp(op, "this node is in quarantine", "this node is in quarantine and cannot tell", fx)
+	op.core.giveUp(op, "this node is in quarantine", "this node is in quarantine and does not know the outcome", fx)
 }
 
 // advance performs the next step of an operation, and reports whether the operation is done

@@ -66,17 +66,17 @@ func (c *Clients) checkRequest(r *step.Request) (code, text string) {
 		return "", ""
 	}
 	if r.DeferMS < 0 || r.DeferMS > c.Config.Limits.MaxDeferMS && !r.LongDelay {
-		return "INVALID_DEFER", fmt.Sprintf("defer %d ms is not in 0..%d", r.DeferMS, c.Config.Limits.MaxDeferMS)
+		return "INVALID_DEFER", fmt.Sprintf("the delay is %d ms; it must be 0 to %d", r.DeferMS, c.Config.Limits.MaxDeferMS)
 	}
 	if r.Channel != "" && r.DeferMS != 0 {
 		return "INVALID_DEFER", "a publish to one channel cannot have a delay"
 	}
 	if len(r.Bodies) == 0 {
-		return "MSG_EMPTY", "there is no message"
+		return "MSG_EMPTY", "the request contains no message"
 	}
 	for _, body := range r.Bodies {
 		if len(body) == 0 {
-			return "MSG_EMPTY", "a message has no bytes"
+			return "MSG_EMPTY", "a message is empty"
 		}
 		if int64(len(body)) > c.Config.Limits.MaxMessageSize {
 			return "MSG_TOO_BIG", fmt.Sprintf("a message has %d bytes, which is more than %d", len(body), c.Config.Limits.MaxMessageSize)

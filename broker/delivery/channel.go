@@ -481,7 +481,7 @@ func (c *Delivery) Published(now step.Time, done state.Applied, o consensus.Outc
 	p := done.Partition
 	if p == nil {
 		for _, w := range o.Waiting {
-			w.Failed("the topic was deleted meanwhile", fx)
+			w.Failed("the topic was deleted during the publish", fx)
 		}
 		return
 	}
