@@ -1,7 +1,6 @@
 package server
 
 import (
-	"io"
 	"net"
 	"slices"
 	"sync"
@@ -97,19 +96,17 @@ func (c *conn) read() {
 	defer close(c.gone)
 	defer c.sock.Close()
 	defer c.input.end()
-	block, source := make([]byte, minRead), io.Reader(c.sock)
+	block := make([]byte, minRead)
 	for {
 		c.input.reserve(c.held, c.announced)
-		n, err := source.Read(block)
+		n, err := c.sock.Read(block)
 		if c.upgrade.Load() != nil {
-			source, err = c.performUpgrade(block[:n])
-			n = 0
+			n, err = 0, c.readUpgraded(block[:n])
 		}
 		if c.input.recordRead(n) && n > 0 {
 			c.forward(block[:n])
 		}
 		if err != nil {
-			c.refuseIfCorrupt(err)
 			c.post(step.Event{Kind: step.EvClosed})
 			return
 		}

@@ -55,10 +55,59 @@ func (c *conn) beginUpgrade(upgrade nsq.Upgrade, data []byte, given time.Time) {
 	c.flush()
 }
 
-// performUpgrade runs on the reader goroutine, and returns the connection's new source of
-// input. The argument early holds the bytes that were read after beginUpgrade, which belong
-// to the new layer.
-func (c *conn) performUpgrade(early []byte) (io.Reader, error) {
+// wire is the input below the layers.
+type wire struct {
+	io.Reader
+	beforeRead func() // called before each read, which may block
+}
+
+func (w *wire) Read(p []byte) (int, error) {
+	w.beforeRead()
+	return w.Reader.Read(p)
+}
+
+// readUpgraded adds the layers, and then does the work of read until the input ends with the
+// returned error. The argument early holds the bytes that were read after beginUpgrade, which
+// belong to the new layer.
+//
+// A layer returns one record or chunk for each read, and go-nsq sends each word of a command
+// as a Snappy chunk of its own. So the event loop gets the decoded input only when the block
+// is full or the layers need more from the socket.
+func (c *conn) readUpgraded(early []byte) error {
+	raw := &wire{io.MultiReader(bytes.NewReader(early), c.sock), func() {}}
+	source, err := c.performUpgrade(raw)
+	if err != nil {
+		return err
+	}
+	block := make([]byte, minRead)
+	var start, end int // block[start:end] is decoded, but not forwarded yet
+	pass := func() {
+		if start < end {
+			if c.input.recordRead(end - start) {
+				c.forward(block[start:end])
+			}
+			start = end
+			c.input.reserve(c.held, c.announced)
+		}
+	}
+	raw.beforeRead = pass
+	for err == nil {
+		var n int
+		n, err = source.Read(block[end:])
+		if end += n; end == len(block) || err != nil {
+			large := end-start > len(block)/2
+			pass()
+			if start, end = 0, 0; large && len(block) < maxRead {
+				block = make([]byte, 4*len(block))
+			}
+		}
+	}
+	c.refuseIfCorrupt(err)
+	return err
+}
+
+// performUpgrade adds the pending layers on top of raw, and returns the topmost.
+func (c *conn) performUpgrade(raw io.Reader) (io.Reader, error) {
 	pending := c.upgrade.Swap(nil)
 	if err := c.setDeadlineUnlessClosing(time.Now().Add(c.security.handshakeTimeout)); err != nil {
 		return nil, err
@@ -68,7 +117,7 @@ func (c *conn) performUpgrade(early []byte) (io.Reader, error) {
 	case <-c.writerGone:
 		return nil, net.ErrClosed
 	}
-	l := &layers{Reader: io.MultiReader(bytes.NewReader(bytes.Clone(early)), c.sock), Writer: c.sock}
+	l := &layers{Reader: raw, Writer: c.sock}
 	transport := nsq.Transport{Snappy: pending.Snappy, Deflate: pending.DeflateLevel > 0}
 	if pending.TLS {
 		if err := c.addTLS(l, &transport); err != nil {
@@ -156,8 +205,8 @@ func (c *conn) closeLayers() {
 	}
 }
 
-// refuseIfCorrupt runs on the reader goroutine after a read error. If the client's compressed
-// stream is at fault, it has the core tell the client, and waits for the connection to end.
+// refuseIfCorrupt handles a read error. If the client's compressed stream is at fault, it has
+// the core send an error frame, and waits for the connection to end.
 func (c *conn) refuseIfCorrupt(err error) {
 	if errors.Is(err, compress.ErrCorrupt) {
 		c.post(step.Event{Kind: step.EvRefused, Text: err.Error()})

@@ -370,3 +370,28 @@ func TestPlainOutputPrecedesTheNewLayer(t *testing.T) {
 	}
 	(&layered{t: t, r: snappy.NewReader(far)}).want(nsq.OK)
 }
+
+func TestChunksThatArriveTogetherAreOneEvent(t *testing.T) {
+	c, far := upgradingConn(t, nsq.Upgrade{Snappy: true}, []byte("x"), time.Hour)
+	var chunks bytes.Buffer
+	w := snappy.NewBufferedWriter(&chunks)
+	client := &layered{t: t, w: w, flush: w.Flush}
+	for _, word := range []string{"RDY", " ", "1", "\n", "NOP\n"} {
+		client.send(word)
+	}
+	if _, err := far.Write(chunks.Bytes()[:chunks.Len()-1]); err != nil { // the last chunk stays incomplete
+		t.Fatal(err)
+	}
+	for range c.mail.Wake {
+		for _, m := range c.mail.Take(nil) {
+			if m.event.Kind != step.EvData {
+				continue
+			}
+			if string(m.event.Data) != "RDY 1\n" {
+				t.Errorf("the first event has %q", m.event.Data)
+			}
+			c.Release()
+			return
+		}
+	}
+}
