@@ -117,7 +117,10 @@ func (t *httpsTransport) sendSecurely(req *http.Request, address string) (*http.
 	req = req.Clone(req.Context())
 	req.URL.Scheme, req.URL.Host, req.Host = "https", address, ""
 	resp, err := t.next.RoundTrip(req)
-	return resp, explainTLS(err)
+	if err != nil {
+		return nil, fmt.Errorf("over HTTPS to %s: %w", address, explainTLS(err))
+	}
+	return resp, nil
 }
 
 // explainTLS adds advice to the error of a failed handshake. It returns other errors as they
