@@ -3,6 +3,11 @@ package compat
 // exceptions lists the accepted incompatibilities with earlier releases. docs/upgrading.md
 // explains each to users.
 var exceptions = []exception{
+	{"4a60afa", []string{
+		"flag pestle broker --tls-*",
+		"flag pestle broker --https-address *",
+		"flag pestle broker --auth-http-*",
+	}, "These flags refused every value, and now work as in nsqd."},
 	{"65b9c6a", []string{
 		"scenario-key .worlds default",
 		"scenario-key .target.knobs.cache default",
