@@ -162,7 +162,7 @@ func TestCorruptionIsToldFromDisconnection(t *testing.T) {
 func FuzzReaders(f *testing.F) {
 	for _, format := range formats(6) {
 		var wire bytes.Buffer
-		write(f, format.writer(&wire), bytes.Repeat(order(1), 500))
+		write(f, format.writer(&wire), []byte("NOP\nNOP\nNOP\nNOP\nNOP\nNOP\nNOP\nNOP\nNOP\nNOP\n"))
 		f.Add(wire.Bytes())
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
@@ -176,7 +176,7 @@ func FuzzReaders(f *testing.F) {
 }
 
 func FuzzWriters(f *testing.F) {
-	f.Add(bytes.Repeat(order(1), 30), uint16(200), uint8(5))
+	f.Add(order(1), uint16(200), uint8(5))
 	f.Fuzz(func(t *testing.T, data []byte, size uint16, level uint8) {
 		for _, format := range formats(1 + int(level%9)) {
 			var wire bytes.Buffer
