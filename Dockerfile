@@ -1,13 +1,14 @@
-# Pestle's images. Each holds one static program and no shell.
+# Pestle's images. Each holds the static programs /pestle and /pestled, and no shell.
 #
 #   target              contents
-#   prebuilt            the broker and every other command, from a program that you built
+#   prebuilt            the broker and every other command, from programs that you built
 #   source              the same, compiled in a container (the default)
 #   prebuilt-workload   adds the Antithesis test template; see docs/guides/antithesis.md
 #   source-workload
 #
 # With Go on this machine (this needs no registry):
 #   CGO_ENABLED=0 GOOS=linux GOARCH=amd64 go build -o bin/pestle-linux-amd64 ./cmd/pestle
+#   CGO_ENABLED=0 GOOS=linux GOARCH=amd64 go build -o bin/linux-amd64/ ./cmd/pestled   # optional
 #   docker build --target prebuilt -t pestle:dev .
 #
 # Without Go:
@@ -24,6 +25,8 @@ ARG TARGETARCH
 COPY --chown=65532:65532 compose/image/data/ /data/
 COPY --chown=65532:65532 compose/image/data/ /tmp/
 COPY bin/pestle-linux-${TARGETARCH:-amd64} /pestle
+# The wildcard makes pestled optional.
+COPY LICENSE bin/linux-${TARGETARCH:-amd64}*/pestled /
 USER 65532:65532
 VOLUME /data
 EXPOSE 4150 4151 4160
@@ -44,12 +47,12 @@ RUN go mod download
 COPY . .
 # The build context has no .git: --build-arg COMMIT=$(git rev-parse HEAD) names the commit.
 ARG COMMIT
-RUN CGO_ENABLED=0 go build -trimpath -ldflags "-X pestle/internal/buildinfo.stampedCommit=$COMMIT" -o /pestle ./cmd/pestle
+RUN CGO_ENABLED=0 go build -trimpath -ldflags "-X pestle/internal/buildinfo.stampedCommit=$COMMIT" -o /out/ ./cmd/pestle ./cmd/pestled
 
 FROM scratch AS compiled
 COPY --chown=65532:65532 compose/image/data/ /data/
 COPY --chown=65532:65532 compose/image/data/ /tmp/
-COPY --from=build /pestle /pestle
+COPY --from=build /out/pestle /out/pestled /src/LICENSE /
 USER 65532:65532
 VOLUME /data
 EXPOSE 4150 4151 4160
