@@ -82,6 +82,7 @@ func startCluster(ctx context.Context, program, dir string, count int) (*cluster
 
 func startNode(program string, args []string) (*node, error) {
 	n := &node{cmd: exec.Command(program, args...), over: make(chan struct{})}
+	n.cmd.Env = append(os.Environ(), "PESTLE_IGNORE_ENVIRONMENT=1") // the user's variables must not configure this broker
 	n.cmd.Stderr = &n.log
 	n.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C reaches only the benchmark, which then stops the broker
 	var err error
