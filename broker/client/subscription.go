@@ -1,6 +1,8 @@
 package client
 
 import (
+	"fmt"
+
 	"pestle/broker/consensus"
 	"pestle/broker/delivery"
 	"pestle/broker/journal"
@@ -19,6 +21,10 @@ func (c *Clients) attach(op *operation, t *state.Topic, ch *delivery.Channel, fx
 	}
 	if why := c.relay.Refusal(); why != "" {
 		c.deny(op, consensus.CodeReadOnly, why, fx)
+		return
+	}
+	if limit := c.Config.Limits.MaxChannelConsumers; limit > 0 && c.relay.Subscribers(ch) >= limit {
+		c.fail(op, fmt.Sprintf("SUB failed consumers for %s:%s exceeds limit of %d", op.topic, op.channel, limit), fx) // nsqd's text
 		return
 	}
 	cn.Member, cn.Name = delivery.Member{Node: c.Config.Node, Conn: uint64(cn.id)}, nameOf(cn.session.Identity())

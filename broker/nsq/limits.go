@@ -10,6 +10,8 @@ type Limits struct {
 	MaxDeferMS     int64 // maximum DPUB delay; longer delays are rejected
 	MaxRequeueMS   int64 // maximum REQ delay; longer delays are clamped
 
+	MaxChannelConsumers int // maximum number of consumers of one channel on one node; 0 means no limit
+
 	MsgTimeoutMS    int64 // default message timeout (lease)
 	MaxMsgTimeoutMS int64 // longest lease that a client may request or reach with TOUCH
 

@@ -352,14 +352,14 @@ func TestAUTHAnswersAsNSQD(t *testing.T) {
 	const welcome = `{"identity":"app","identity_url":"","permission_count":2}`
 	for commands, frames := range map[string][]string{
 		sized("PUB new", "x"): {"E_AUTH_FIRST AUTH required before PUB"},
-		"SUB new c\n":            {"E_AUTH_FIRST AUTH required before SUB"},
+		"SUB new c\n":         {"E_AUTH_FIRST AUTH required before SUB"},
 
-		authAs("nobody") + sized("PUB t", "x"):                                          {"E_UNAUTHORIZED AUTH no authorizations found"},
-		authAs("app") + authAs("root"):                                                     {welcome, "E_INVALID AUTH already set"},
-		authAs("app") + "SUB t new\n":                                                      {welcome, `E_UNAUTHORIZED AUTH failed for SUB on "t" "new"`},
-		authAs("app") + "SUB t c\n" + authAs("root"):                                       {welcome, "OK", "E_INVALID cannot AUTH in current state"},
-		authAs("app") + sized("DPUB new 5", "x"):                                        {welcome, `E_UNAUTHORIZED AUTH failed for DPUB on "new" ""`},
-		authAs("app") + sized("PUB_EXT new", "\x00\x00x"):                               {welcome, "E_UNAUTHORIZED AUTH failed for PUB_EXT"},
+		authAs("nobody") + sized("PUB t", "x"):                                       {"E_UNAUTHORIZED AUTH no authorizations found"},
+		authAs("app") + authAs("root"):                                               {welcome, "E_INVALID AUTH already set"},
+		authAs("app") + "SUB t new\n":                                                {welcome, `E_UNAUTHORIZED AUTH failed for SUB on "t" "new"`},
+		authAs("app") + "SUB t c\n" + authAs("root"):                                 {welcome, "OK", "E_INVALID cannot AUTH in current state"},
+		authAs("app") + sized("DPUB new 5", "x"):                                     {welcome, `E_UNAUTHORIZED AUTH failed for DPUB on "new" ""`},
+		authAs("app") + sized("PUB_EXT new", "\x00\x00x"):                            {welcome, "E_UNAUTHORIZED AUTH failed for PUB_EXT"},
 		authAs("app") + sized("PUB t", "x") + sized("MPUB new", mpubBody(1, "body")): {welcome, "OK", "E_UNAUTHORIZED AUTH failed for MPUB"},
 	} {
 		dialWire(t, g.TCPAddr()).want(t, commands, append(frames, "closed")...)

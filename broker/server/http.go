@@ -42,7 +42,7 @@ type handler func(*http.Request) (any, error)
 
 func (s *Server) newHTTP() *http.Server {
 	return &http.Server{
-		Handler:           s.routes(),
+		Handler:           s.logRequests(s.routes()),
 		ReadHeaderTimeout: headerTimeout, ReadTimeout: bodyTimeout, IdleTimeout: idleTimeout,
 	}
 }
@@ -73,6 +73,8 @@ func (s *Server) routes() *router {
 		{"POST", "/cluster/add", onAll(access.Admin), s.add},
 		{"POST", "/cluster/remove", onAll(access.Admin), s.remove},
 		{"POST", "/cluster/upgrade", onAll(access.Admin), s.upgrade},
+		{"GET", "/config/", onAll(access.Admin), s.config},
+		{"PUT", "/config/", onAll(access.Admin), s.config},
 		{"POST", "/pub", onTopic(access.Publish), s.publish},
 		{"POST", "/mpub", onTopic(access.Publish), s.multiPublish},
 		{"POST", "/channel/publish", onChannel(access.Publish), s.multiPublish},

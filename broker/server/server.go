@@ -55,6 +55,10 @@ type Config struct {
 	Stats StatsConfig // optional
 	TLS   TLSConfig   // optional
 
+	// Options holds the settings that /config/NAME serves, by name. It may be nil. The server
+	// adds nsqlookupd_tcp_addresses.
+	Options map[string]Option
+
 	FS    datadir.FS
 	Clock Clock
 	Log   *slog.Logger
@@ -357,7 +361,9 @@ func (s *Server) accept(ctx context.Context) {
 		s.guardConn(c)
 		s.clients.Add(1)
 		s.conns.Go(func() {
+			s.cfg.Log.Debug("client connected", "remote", sock.RemoteAddr())
 			c.read()
+			s.cfg.Log.Debug("client disconnected", "remote", sock.RemoteAddr())
 			s.clients.Add(-1)
 			s.admission.release()
 		})

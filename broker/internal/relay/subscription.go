@@ -80,6 +80,14 @@ func (r *Relay) Subscribe(s *Subscription, client Client, own *delivery.Consumer
 	}
 }
 
+// Subscribers returns the number of this node's clients that are subscribed to a channel.
+func (r *Relay) Subscribers(ch *delivery.Channel) int {
+	if audience := r.audiences[ch.State.ID]; audience != nil {
+		return audience.Len()
+	}
+	return 0
+}
+
 // Opened adds a partition to the existing subscriptions of channels that were just opened
 // on it. That happens when a topic gains a partition.
 func (r *Relay) Opened(now step.Time, p *state.Partition, channels ...*state.Channel) {

@@ -41,6 +41,8 @@ type brokerFlags struct {
 	stats     statsFlags
 	access    accessFlags
 
+	statistics server.StatsConfig // set by config
+
 	msgTimeout, maxMsgTimeout, maxReqTimeout, maxHeartbeat time.Duration
 	maxMsgSize, maxBodySize, maxReady                      int64
 }
@@ -101,7 +103,7 @@ after a failed sync; 2 could not start; 64 usage error.`,
 			if errors.Is(err, pflag.ErrHelp) {
 				return cmd.Help()
 			}
-			return fmt.Errorf("%w; see pestle broker --help", err)
+			return fmt.Errorf("%w; see %s --help", explainUnknownFlag(cmd.Flags(), args, err), cmd.CommandPath())
 		}
 		if wantHelp, _ := cmd.Flags().GetBool("help"); wantHelp {
 			return cmd.Help()
@@ -170,8 +172,8 @@ func normalizeDashes(flags *pflag.FlagSet, args []string) []string {
 	return out
 }
 
-// config validates the flags and returns the broker configuration and the log level.
-func (f *brokerFlags) config() (step.Config, slog.Level, error) {
+// config validates the flags and returns the broker configuration.
+func (f *brokerFlags) config() (step.Config, error) {
 	cfg := step.Config{Limits: nsq.DefaultLimits()}
 	l := &cfg.Limits
 	l.Version = nsqdVersion
@@ -181,10 +183,10 @@ func (f *brokerFlags) config() (step.Config, slog.Level, error) {
 	case "memory":
 		cfg.Durability = step.Memory
 	default:
-		return cfg, 0, fmt.Errorf("--durability is %q; it must be fsync or memory", f.durability)
+		return cfg, fmt.Errorf("--durability is %q; it must be fsync or memory", f.durability)
 	}
 	if err := bugs.Check(f.plant); err != nil {
-		return cfg, 0, fmt.Errorf("--plant: %w", err)
+		return cfg, fmt.Errorf("--plant: %w", err)
 	}
 	for _, d := range []struct {
 		flag string
@@ -197,19 +199,19 @@ func (f *brokerFlags) config() (step.Config, slog.Level, error) {
 		{"max-heartbeat-interval", f.maxHeartbeat, &l.MaxHeartbeatMS},
 	} {
 		if d.from < time.Millisecond {
-			return cfg, 0, fmt.Errorf("--%s is %v; it must be at least 1ms", d.flag, d.from)
+			return cfg, fmt.Errorf("--%s is %v; it must be at least 1ms", d.flag, d.from)
 		}
 		*d.to = d.from.Milliseconds()
 	}
 	l.MaxDeferMS = l.MaxRequeueMS
 	if err := f.transport.set(l); err != nil {
-		return cfg, 0, err
+		return cfg, err
 	}
 	if f.stopGrace < 0 || f.stopGrace > time.Hour {
-		return cfg, 0, fmt.Errorf("--stop-grace-period is %v; it must be 0 to 1h", f.stopGrace)
+		return cfg, fmt.Errorf("--stop-grace-period is %v; it must be 0 to 1h", f.stopGrace)
 	}
 	if f.maxConnections < 0 {
-		return cfg, 0, fmt.Errorf("--max-connections is %d; it must be positive, or 0 for the default", f.maxConnections)
+		return cfg, fmt.Errorf("--max-connections is %d; it must be positive, or 0 for the default", f.maxConnections)
 	}
 	for _, n := range []struct {
 		flag     string
@@ -222,15 +224,17 @@ func (f *brokerFlags) config() (step.Config, slog.Level, error) {
 		{"max-rdy-count", f.maxReady, 0, 1 << 20, &l.MaxReady},
 	} {
 		if n.from < n.min || n.from > n.max {
-			return cfg, 0, fmt.Errorf("--%s is %d; it must be %d to %d", n.flag, n.from, n.min, n.max)
+			return cfg, fmt.Errorf("--%s is %d; it must be %d to %d", n.flag, n.from, n.min, n.max)
 		}
 		*n.to = n.from
 	}
 	if err := errors.Join(f.log.check(), f.nsqd.set(l), checkListenAddress("--tcp-address", f.tcp), checkListenAddress("--http-address", f.http),
 		f.discovery.check(), f.clusterFlags.set(&cfg), f.sizeFlags.set(&cfg)); err != nil {
-		return cfg, 0, err
+		return cfg, err
 	}
-	return cfg, f.log.level.Level(), nil
+	var err error
+	f.statistics, err = f.stats.config()
+	return cfg, err
 }
 
 // nsqdVersion is the release of nsqd whose behaviour clients may expect.
@@ -238,10 +242,6 @@ const nsqdVersion = "1.3.0"
 
 // run opens the data directory and serves until the command's context is done.
 func (f *brokerFlags) run(cmd *cobra.Command, cfg step.Config, log *slog.Logger) error {
-	stats, err := f.stats.config()
-	if err != nil {
-		return err
-	}
 	if n := len(cfg.Cluster); n%2 == 0 && n > 0 && !cfg.Join {
 		log.Warn("a cluster with an even number of nodes tolerates no more failures than one with one node fewer; use 1, 3 or 5 nodes", "nodes", n)
 	}
@@ -270,7 +270,7 @@ func (f *brokerFlags) run(cmd *cobra.Command, cfg step.Config, log *slog.Logger)
 		BroadcastTCPPort: f.discovery.tcpPort, BroadcastHTTPPort: f.discovery.httpPort, LookupdAddresses: f.discovery.lookupds,
 		TLS: clientTLS, Access: guard,
 		MaxConnections: f.maxConnections, StopGrace: f.stopGrace, FS: dir, Clock: clock, Log: log,
-		Stats: stats,
+		Stats: f.statistics, Options: f.options(cmd.Flags()),
 	})
 	if err != nil {
 		return &cli.ExitError{Code: cli.ExitHarness, Err: err}

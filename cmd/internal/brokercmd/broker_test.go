@@ -42,7 +42,7 @@ func TestBrokerFlagsBecomeLimits(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cfg, _, err := f.config()
+	cfg, err := f.config()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,7 +81,7 @@ func TestBrokerRefusesWrongValues(t *testing.T) {
 	} {
 		f, _, err := parseBroker(test.arg)
 		if err == nil {
-			_, _, err = f.config()
+			_, err = f.config()
 		}
 		if err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%s: error %v, want %q", test.arg, err, test.want)

@@ -31,7 +31,7 @@ func TestBrokerFlagsMakeACluster(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			cfg, _, err := f.config()
+			cfg, err := f.config()
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -70,7 +70,7 @@ func TestBrokerRefusesWrongClusters(t *testing.T) {
 	} {
 		f, _, err := parseBroker(strings.Fields(test.args)...)
 		if err == nil {
-			_, _, err = f.config()
+			_, err = f.config()
 		}
 		if err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%s: error %v, want %q", test.args, err, test.want)

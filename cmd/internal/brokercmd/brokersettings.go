@@ -14,6 +14,7 @@ import (
 
 	"pestle/cmd/internal/cli"
 	"pestle/cmd/internal/settings"
+	"pestle/internal/access"
 	"pestle/internal/buildinfo"
 )
 
@@ -34,10 +35,9 @@ func (f *settingsFlags) define(flags *pflag.FlagSet) {
 	flags.BoolVar(&f.print, "print-config", false, "check the settings, print them as a configuration file, and exit")
 	flags.BoolVar(&f.version, "version", false, "print the version and exit")
 	settings.CommandLineOnly(flags, "print-config", "version", "help", "plant", "die-with-stdin")
+	settings.SetType(flags, "e2e-processing-latency-percentile", "float64Slice")
 	for name, key := range nsqdKeys {
-		if flags.Lookup(name) != nil {
-			settings.SetKey(flags, name, key)
-		}
+		settings.SetKey(flags, name, key)
 	}
 }
 
@@ -52,7 +52,7 @@ func (f *brokerFlags) start(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	cfg, _, err := f.config()
+	cfg, err := f.config()
 	if err != nil {
 		return loaded.Explain(err)
 	}
@@ -83,7 +83,7 @@ func (f *brokerFlags) start(cmd *cobra.Command) error {
 func (f *logFlags) report(log *slog.Logger, err error) error {
 	coded := &cli.ExitError{Code: cli.ExitUsage, Err: err}
 	errors.As(err, &coded)
-	if f.format != "json" || coded.Err == nil {
+	if !f.isJSON() || coded.Err == nil {
 		return err
 	}
 	log.Error("exiting after an error", "error", err.Error())
@@ -112,7 +112,7 @@ func (f *brokerFlags) reload(loaded *settings.Settings, log *slog.Logger) {
 		log.Error("the configuration file was not reloaded; the settings are unchanged", "error", err)
 		return
 	}
-	log.Info("reloaded the configuration file", "log_level", level)
+	access.Audit(log, "operator", "SIGHUP", "reload the configuration file", "ok", "log_level", level)
 	if changed != nil {
 		log.Warn("some changes in the configuration file take effect only after a restart", "keys", changed)
 	}

@@ -49,16 +49,18 @@ func (f *logFlags) define(flags *pflag.FlagSet) {
 
 // check validates the flags and sets the level.
 func (f *logFlags) check() error {
-	if f.format != "text" && f.format != "json" {
+	if !strings.EqualFold(f.format, "text") && !f.isJSON() {
 		return fmt.Errorf("--log-format is %.80q; it must be text or json", f.format)
 	}
 	return f.level.set(f.levelName)
 }
 
+func (f *logFlags) isJSON() bool { return strings.EqualFold(f.format, "json") }
+
 // logger returns a logger that writes to w and follows later changes of the level.
 func (f *logFlags) logger(w io.Writer) *slog.Logger {
 	options := &slog.HandlerOptions{Level: &f.level}
-	if f.format != "json" {
+	if !f.isJSON() {
 		return slog.New(slog.NewTextHandler(w, options))
 	}
 	options.ReplaceAttr = readableJSON

@@ -1,8 +1,10 @@
 package brokercmd
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"time"
 
@@ -10,6 +12,7 @@ import (
 
 	"pestle/broker/nsq"
 	"pestle/cmd/internal/cli"
+	"pestle/scenarios/form"
 )
 
 // ineffectiveFlags are the flags of nsqd that this broker accepts but does not need.
@@ -43,6 +46,7 @@ func (v *ineffectiveValue) Set(text string) error {
 
 // nsqdFlags holds the flags that exist only for nsqd's command lines and files.
 type nsqdFlags struct {
+	maxConsumers                                    int
 	maxBuffer                                       int64
 	bufferTimeout, minTimeout, maxTimeout, maxDefer time.Duration
 }
@@ -50,6 +54,7 @@ type nsqdFlags struct {
 func (f *nsqdFlags) define(flags *pflag.FlagSet) {
 	d := nsq.DefaultLimits()
 	ms := func(n int64) time.Duration { return time.Duration(n) * time.Millisecond }
+	flags.IntVar(&f.maxConsumers, "max-channel-consumers", 0, "maximum `number` of consumers of one channel on this node (default: no limit)")
 	flags.Int64Var(&f.maxBuffer, "max-output-buffer-size", d.MaxOutputBufferSize, "maximum output buffer size in `bytes` that a client can request")
 	flags.DurationVar(&f.bufferTimeout, "output-buffer-timeout", ms(d.OutputBufferTimeoutMS), "output buffer timeout that is reported to a client that requests none; messages are always sent at once")
 	flags.DurationVar(&f.minTimeout, "min-output-buffer-timeout", 25*time.Millisecond, "minimum output buffer timeout that a client can request")
@@ -67,6 +72,8 @@ func (f *nsqdFlags) define(flags *pflag.FlagSet) {
 // set validates the flags and copies them into the limits.
 func (f *nsqdFlags) set(l *nsq.Limits) error {
 	switch {
+	case f.maxConsumers < 0:
+		return fmt.Errorf("--max-channel-consumers is %d; it must be positive, or 0 for no limit", f.maxConsumers)
 	case f.maxBuffer < 64:
 		return fmt.Errorf("--max-output-buffer-size is %d; it must be at least 64", f.maxBuffer)
 	case f.bufferTimeout < 0:
@@ -76,12 +83,36 @@ func (f *nsqdFlags) set(l *nsq.Limits) error {
 	case f.maxDefer != 0 && f.maxDefer < time.Millisecond:
 		return fmt.Errorf("--max-defer-timeout is %v; it must be at least 1ms, or 0 for the default", f.maxDefer)
 	}
+	l.MaxChannelConsumers = f.maxConsumers
 	l.MaxOutputBufferSize, l.OutputBufferTimeoutMS = f.maxBuffer, f.bufferTimeout.Milliseconds()
 	l.MinOutputBufferTimeoutMS, l.MaxOutputBufferTimeoutMS = max(1, f.minTimeout.Milliseconds()), f.maxTimeout.Milliseconds()
 	if f.maxDefer != 0 {
 		l.MaxDeferMS = f.maxDefer.Milliseconds()
 	}
 	return nil
+}
+
+// explainUnknownFlag rewrites the error for an unknown flag, which pflag reads as a group of
+// one-letter flags if it has one dash, and suggests the nearest name.
+func explainUnknownFlag(flags *pflag.FlagSet, args []string, err error) error {
+	var unknown *pflag.NotExistError
+	if !errors.As(err, &unknown) {
+		return err
+	}
+	name := unknown.GetSpecifiedName()
+	if rest := unknown.GetSpecifiedShortnames(); rest != "" {
+		name, _, _ = strings.Cut(rest, "=")
+		if slices.Contains(args, "-h"+rest) {
+			name = "h" + name // pflag took the first letter for -h
+		}
+	}
+	var names []string
+	flags.VisitAll(func(flag *pflag.Flag) { names = append(names, "--"+flag.Name) })
+	name = fmt.Sprintf("--%.80s", name)
+	if suggestion := strings.TrimPrefix(form.DidYouMean(name, names), "; "); suggestion != "" {
+		return fmt.Errorf("unknown flag: %s (%s)", name, suggestion)
+	}
+	return fmt.Errorf("unknown flag: %s", name)
 }
 
 // checkListenAddress refuses the two forms of a listen address that only nsqd supports.

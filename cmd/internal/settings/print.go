@@ -37,13 +37,17 @@ func (s *Settings) Print(w io.Writer) error {
 // Value returns the value of a flag as a bool, an int64, a float64, a time.Duration, a string
 // or a slice of these. Passwords are replaced.
 func Value(flag *pflag.Flag) any {
+	kind := flag.Value.Type()
+	if given := flag.Annotations[valueType]; given != nil {
+		kind = given[0]
+	}
 	list, ok := flag.Value.(pflag.SliceValue)
 	if !ok {
-		return typed(flag.Value.Type(), flag.Value.String())
+		return typed(kind, flag.Value.String())
 	}
 	var items []any
 	for _, item := range list.GetSlice() {
-		items = append(items, typed(flag.Value.Type(), item))
+		items = append(items, typed(kind, item))
 	}
 	return items
 }

@@ -26,6 +26,7 @@ const CommandLine = "the command line"
 const (
 	commandLineOnly = "settings.commandLineOnly"
 	fileKey         = "settings.key"
+	valueType       = "settings.type"
 )
 
 // CommandLineOnly prevents the named flags from being set by the environment or a file.
@@ -38,6 +39,10 @@ func CommandLineOnly(flags *pflag.FlagSet, names ...string) {
 // SetKey gives a flag a key in the file that differs from its name. The name, with
 // underscores, is still accepted.
 func SetKey(flags *pflag.FlagSet, name, key string) { annotate(flags, name, fileKey, key) }
+
+// SetType makes Value and Print treat a flag that holds text as one of another pflag type,
+// such as float64Slice.
+func SetType(flags *pflag.FlagSet, name, kind string) { annotate(flags, name, valueType, kind) }
 
 func annotate(flags *pflag.FlagSet, name, annotation, value string) {
 	if err := flags.SetAnnotation(name, annotation, []string{value}); err != nil {
