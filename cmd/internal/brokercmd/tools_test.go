@@ -4,17 +4,24 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
+
+	gonsq "github.com/nsqio/go-nsq"
 
 	"pestle/broker/server"
 	"pestle/broker/server/datadir"
 	"pestle/broker/step"
 	"pestle/cmd/internal/cli"
+	"pestle/cmd/internal/nsqtool"
 )
 
 // toolBroker is a broker that the tools are tested against.
@@ -115,6 +122,26 @@ func TestToFileFinishesNothingThatItCouldNotWrite(t *testing.T) {
 	}
 	b.run("to-file -nsqd-tcp-address TCP -topic t -channel c -filename-format taken -output-dir "+dir, "", 2, "is a directory")
 	b.wantTail("c", "1")
+}
+
+// unsyncedSink accepts messages, but cannot make them safe.
+type unsyncedSink struct{ nsqtool.Printer }
+
+func (*unsyncedSink) Flush() error { return syscall.EIO }
+
+func TestNoMessageIsFinishedAfterAFailedSync(t *testing.T) {
+	b := startToolBroker(t)
+	b.run("pub -nsqd-tcp-address TCP -topic t", "1\n", 0, "")
+	c := nsqtool.Consumer{
+		Client: nsqtool.Client{Config: gonsq.NewConfig(), Log: slog.New(slog.DiscardHandler)},
+		Source: nsqtool.Source{Addresses: []string{b.tcp}}, Topics: []string{"t"}, Channel: "c", MaxInFlight: 10,
+	}
+	c.Config.DialTimeout = time.Minute
+	if count, err := c.Run(t.Context(), &unsyncedSink{nsqtool.Printer{Out: io.Discard}}); count != 0 || !errors.Is(err, syscall.EIO) {
+		t.Fatalf("finished %d messages, with error %v", count, err)
+	}
+	b.run("pub -nsqd-tcp-address TCP -topic t", "2\n3\n", 0, "")
+	b.run("tail -nsqd-tcp-address TCP -topic t -channel c -n 3", "", 0, "1\n")
 }
 
 func TestToolErrors(t *testing.T) {
