@@ -381,6 +381,10 @@ func TestAChangedListAppliesToOpenConnections(t *testing.T) {
 	}
 	anonymous := dialWire(t, g.TCPAddr())
 	anonymous.want(t, sized("IDENTIFY", `{"feature_negotiation": true}`)+"SUB t c\n", `"auth_required":false`, "OK")
+	dialWire(t, g.TCPAddr()).want(t, "SUB other c\n", "E_AUTH_FIRST", "closed")
+	if !strings.Contains(g.log.String(), "NSQ clients do not send their token") {
+		t.Errorf("the log does not explain the refusal:\n%s", &g.log)
+	}
 	g.want("root", "POST /pub?topic=t", "in flight", "200")
 	consumers["revoked"].want(t, "RDY 1\n", "in flight")
 

@@ -111,11 +111,16 @@ func (a *connAccess) identify(find func(context.Context, access.Credentials) (*a
 	}
 	if who != nil {
 		a.who.Store(who)
-		out.Rights, out.AnswersAuth = who, answersAuth
-		out.AskForAuth = who.Kind != access.Anonymous || !who.MayAny(access.Publish|access.Subscribe)
+		out.Rights, out.AnswersAuth, out.AskForAuth = who, answersAuth, asksForAuth(who)
 		out.Identified, out.Identity, out.IdentityURL, out.Permissions = who.Kind != access.Anonymous, who.Name, who.URL, who.Count()
 	}
 	a.server.mail.Put(message{call: func(c *core.Core, _ step.Time, fx *step.Effects) { c.SetAccess(a.conn.id, out, fx) }})
+}
+
+// asksForAuth reports whether the broker says that it requires AUTH. NSQ's clients then refuse
+// to connect without a secret, and otherwise do not send theirs.
+func asksForAuth(who *access.Identity) bool {
+	return who.Kind != access.Anonymous || !who.MayAny(access.Publish|access.Subscribe)
 }
 
 // name returns the client's name for the log line about invalid credentials.
@@ -142,7 +147,10 @@ func (l *loop) accessEffect(e *step.Effect) {
 	case e.Kind == step.FxAuthenticate:
 		c.access.secret <- string(e.Data) // never blocks: a connection has at most one AUTH
 	default:
-		s := c.access.server
-		s.refusals.Add(s.cfg.Log, time.Now(), c.access.who.Load().String(), c.access.remote, e.Text, "the client has no grant for this")
+		s, who, reason := c.access.server, c.access.who.Load(), "the client has no grant for this"
+		if !asksForAuth(who) {
+			reason += "; NSQ clients do not send their token while the access file lets anonymous clients publish or subscribe"
+		}
+		s.refusals.Add(s.cfg.Log, time.Now(), who.String(), c.access.remote, e.Text, reason)
 	}
 }

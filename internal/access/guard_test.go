@@ -211,7 +211,7 @@ func TestHookErrorsHideSecrets(t *testing.T) {
 		address := "http://user:hunter2@" + serveHook(t, c.handle) + "/check?key=hunter2"
 		g, _ := newGuard(t, "", HookConfig{Addresses: []string{address}})
 		_, err := g.Identify(t.Context(), Credentials{Secret: "hunter2"})
-		if !errors.Is(err, c.want) || strings.Contains(err.Error()+RedactURL(address), "hunter2") {
+		if !errors.Is(err, c.want) || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)
 		}
 	}

@@ -94,18 +94,7 @@ func parseEndpoint(address string) (*url.URL, error) {
 	return u, nil
 }
 
-// RedactURL returns the address of a hook without its user, password and query.
-func RedactURL(address string) string {
-	if !strings.ContainsAny(address, "@?") {
-		return address
-	}
-	u, err := parseEndpoint(address)
-	if err != nil {
-		return "(not shown)"
-	}
-	return redact(u)
-}
-
+// redact returns a hook's URL without its user, password and query.
 func redact(u *url.URL) string { return u.Scheme + "://" + u.Host + u.EscapedPath() }
 
 // identify returns the hook's answer for a client, from the cache if its TTL has not passed.
