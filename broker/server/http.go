@@ -77,7 +77,7 @@ func (s *Server) routes() *router {
 		{"PUT", "/config/", onAll(access.Admin), s.config},
 		{"POST", "/pub", onTopic(access.Publish), s.publish},
 		{"POST", "/mpub", onTopic(access.Publish), s.multiPublish},
-		{"POST", "/channel/publish", onChannel(access.Publish), s.multiPublish},
+		{"POST", "/channel/publish", onTopic(access.Publish), s.multiPublish},
 		{"POST", "/topic/create", onTopic(access.Admin), s.manageTopic(step.ReqCreateTopic)},
 		{"POST", "/topic/delete", onTopic(access.Admin), s.clusterWide(s.manageTopic(step.ReqDelete))},
 		{"POST", "/topic/empty", onTopic(access.Admin), s.manageTopic(step.ReqEmpty)},
