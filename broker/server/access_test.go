@@ -141,11 +141,11 @@ func (g *guarded) want(name, request, body, want string) {
 	}
 }
 
-// wire is a raw NSQ connection.
-type wire struct{ net.Conn }
+// rawClient is a raw NSQ connection.
+type rawClient struct{ net.Conn }
 
-func dialWire(t *testing.T, addr net.Addr) wire {
-	w := wire{dialRaw(t, addr)}
+func dialRawClient(t *testing.T, addr net.Addr) rawClient {
+	w := rawClient{dialRaw(t, addr)}
 	_, _ = io.WriteString(w, nsq.Magic) // the next read shows a failure
 	return w
 }
@@ -157,7 +157,7 @@ func sized(line, body string) string {
 func authAs(name string) string { return sized("AUTH", secretOf(name)) }
 
 // say sends commands, and returns the content of the next frame, or "closed".
-func (w wire) say(commands string) string {
+func (w rawClient) say(commands string) string {
 	_, _ = io.WriteString(w, commands) // the read shows a failure
 	for {
 		_, data, err := gonsq.ReadUnpackedResponse(w)
@@ -171,7 +171,7 @@ func (w wire) say(commands string) string {
 	}
 }
 
-func (w wire) want(t *testing.T, commands string, frames ...string) {
+func (w rawClient) want(t *testing.T, commands string, frames ...string) {
 	t.Helper()
 	for _, want := range frames {
 		if got := w.say(commands); !strings.Contains(got, want) {
@@ -242,10 +242,10 @@ func TestAccessTable(t *testing.T) {
 
 // overTLS returns the first refusal on the way to a command, or else the command's response.
 func (g *guarded) overTLS(cfg *tls.Config, token, command string) string {
-	w := dialWire(g.t, g.TCPAddr())
+	w := dialRawClient(g.t, g.TCPAddr())
 	defer w.Close()
 	w.want(g.t, sized("IDENTIFY", `{"feature_negotiation": true, "tls_v1": true}`), `"auth_required":true`)
-	w = wire{tls.Client(w.Conn, cfg)}
+	w = rawClient{tls.Client(w.Conn, cfg)}
 	if got := w.say(""); got != "OK" {
 		return got
 	}
@@ -315,7 +315,7 @@ func TestListsShowOnlyWhatTheClientMaySee(t *testing.T) {
 	g := startGuarded(t, nil, "one=read:mine/visible publish:written", "consumer=subscribe:mine/visible")
 	g.want("root", "POST /topic/apply", `{"topics": [{"name": "hidden"}, {"name": "written"},
 		{"name": "mine", "partitions": 2, "channels": [{"name": "visible"}, {"name": "hidden"}]}]}`, "200")
-	dialWire(t, g.TCPAddr()).want(t, authAs("root")+sized("PUB hidden", "x"), "root", "OK")
+	dialRawClient(t, g.TCPAddr()).want(t, authAs("root")+sized("PUB hidden", "x"), "root", "OK")
 	for _, request := range []string{"one /stats", "one /stats?format=json", "consumer /lookup?topic=mine", "consumer /channels?topic=mine", "consumer /topics", "consumer /nodes"} {
 		name, path, _ := strings.Cut(request, " ")
 		got := g.as(name, "GET "+path, "")
@@ -362,7 +362,7 @@ func TestAUTHAnswersAsNSQD(t *testing.T) {
 		authAs("app") + sized("PUB_EXT new", "\x00\x00x"):                            {welcome, "E_UNAUTHORIZED AUTH failed for PUB_EXT"},
 		authAs("app") + sized("PUB t", "x") + sized("MPUB new", mpubBody(1, "body")): {welcome, "OK", "E_UNAUTHORIZED AUTH failed for MPUB"},
 	} {
-		dialWire(t, g.TCPAddr()).want(t, commands, append(frames, "closed")...)
+		dialRawClient(t, g.TCPAddr()).want(t, commands, append(frames, "closed")...)
 	}
 	if got := g.as("root", "GET /stats", ""); strings.Contains(got, "new") {
 		t.Errorf("a refused command created a topic or channel: %s", got)
@@ -374,14 +374,14 @@ func TestAUTHAnswersAsNSQD(t *testing.T) {
 
 func TestAChangedListAppliesToOpenConnections(t *testing.T) {
 	g := startGuarded(t, nil, "revoked=subscribe:t", "narrowed=subscribe:t", "kept=subscribe:t", "anonymous subscribe:t")
-	consumers := map[string]wire{}
+	consumers := map[string]rawClient{}
 	for _, name := range []string{"revoked", "narrowed", "kept"} {
-		consumers[name] = dialWire(t, g.TCPAddr())
+		consumers[name] = dialRawClient(t, g.TCPAddr())
 		consumers[name].want(t, authAs(name)+"SUB t c\n", name, "OK")
 	}
-	anonymous := dialWire(t, g.TCPAddr())
+	anonymous := dialRawClient(t, g.TCPAddr())
 	anonymous.want(t, sized("IDENTIFY", `{"feature_negotiation": true}`)+"SUB t c\n", `"auth_required":false`, "OK")
-	dialWire(t, g.TCPAddr()).want(t, "SUB other c\n", "E_AUTH_FIRST", "closed")
+	dialRawClient(t, g.TCPAddr()).want(t, "SUB other c\n", "E_AUTH_FIRST", "closed")
 	if !strings.Contains(g.log.String(), "NSQ clients do not send their token") {
 		t.Errorf("the log does not explain the refusal:\n%s", &g.log)
 	}
@@ -400,7 +400,7 @@ func TestAChangedListAppliesToOpenConnections(t *testing.T) {
 	g.want("root", "GET /stats", "", `503 {"message":"ACCESS_FILE_BROKEN"`)
 	g.want("", "GET /ping", "", "200")
 	g.want("", "GET /healthz", "", "503 the access file")
-	dialWire(t, g.TCPAddr()).want(t, authAs("root"), "E_AUTH_FAILED", "closed")
+	dialRawClient(t, g.TCPAddr()).want(t, authAs("root"), "E_AUTH_FAILED", "closed")
 	for range 5 {
 		g.cfg.Access.Poll()
 	}
@@ -424,7 +424,7 @@ func TestTheHookIsAskedAgainAfterItsTTL(t *testing.T) {
 	}))
 	defer hook.Close()
 	g := startGuarded(t, func(_ *Config, rules *access.Config) { rules.Hook.Addresses = []string{hook.URL} })
-	revoked, outage := dialWire(t, g.TCPAddr()), dialWire(t, g.TCPAddr())
+	revoked, outage := dialRawClient(t, g.TCPAddr()), dialRawClient(t, g.TCPAddr())
 	revoked.want(t, authAs("revoked")+"SUB t c\n", `"identity":"bob"`, "OK")
 	outage.want(t, authAs("outage")+"SUB t c\n", `"identity":"bob"`, "OK")
 	expired.Store(true)
