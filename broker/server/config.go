@@ -20,22 +20,30 @@ type Option struct {
 // maxOptionSize is the largest body of a PUT /config/NAME, in bytes.
 const maxOptionSize = 64 << 10
 
-// option returns the option with the given name.
+// option returns the option with the given name. The server itself supplies those whose
+// values it determines, in place of any in Config.Options.
 func (s *Server) option(name string) (option Option, known bool) {
-	if name != "nsqlookupd_tcp_addresses" {
-		option, known = s.cfg.Options[name]
-		return option, known
+	constant := func(value any) Option { return Option{Get: func() any { return value }} }
+	switch name {
+	case "broadcast_address":
+		return constant(s.advertised.Host), true
+	case "broadcast_tcp_port":
+		return constant(s.advertised.TCPPort), true
+	case "broadcast_http_port":
+		return constant(s.advertised.HTTPPort), true
+	case "nsqlookupd_tcp_addresses":
+		return Option{Get: func() any { return append([]string{}, s.LookupdAddresses()...) }, Set: s.putLookupdAddresses}, true
 	}
-	return Option{
-		Get: func() any { return append([]string{}, s.LookupdAddresses()...) },
-		Set: func(value []byte) error {
-			var addresses []string
-			if json.Unmarshal(value, &addresses) != nil {
-				return errors.New(`the value must be a JSON list of addresses, such as ["lookup-1:4160"]`)
-			}
-			return s.SetLookupdAddresses(addresses)
-		},
-	}, true
+	option, known = s.cfg.Options[name]
+	return option, known
+}
+
+func (s *Server) putLookupdAddresses(value []byte) error {
+	var addresses []string
+	if json.Unmarshal(value, &addresses) != nil {
+		return errors.New(`the value must be a JSON list of addresses, such as ["lookup-1:4160"]`)
+	}
+	return s.SetLookupdAddresses(addresses)
 }
 
 // config handles GET and PUT /config/NAME. A change affects only this node, and lasts until

@@ -2,7 +2,6 @@ package brokercmd
 
 import (
 	"crypto/tls"
-	"os"
 
 	"github.com/spf13/pflag"
 
@@ -37,10 +36,6 @@ func nsqdValue(flag *pflag.Flag) any {
 			return tls.VersionTLS13
 		}
 		return tls.VersionTLS12
-	case "broadcast-address":
-		if host, err := os.Hostname(); err == nil && text == "" {
-			return host
-		}
 	}
 	return settings.Value(flag)
 }

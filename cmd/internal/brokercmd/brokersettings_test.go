@@ -132,6 +132,8 @@ func TestConfigEndpoint(t *testing.T) {
 		{"GET", "msg_timeout", "", "200 60000000000"},
 		{"GET", "snappy", "", "200 true"},
 		{"GET", "broadcast_address", "", "200 queue-1"},
+		{"GET", "broadcast_tcp_port", "", "200 " + strings.TrimPrefix(b.tcp, "127.0.0.1:")},
+		{"GET", "auth_http_addresses", "", "200 []"},
 		{"GET", "mem_queue_size", "", "200 10000"},
 		{"GET", "tls_required", "", "200 0"},
 		{"GET", "e2e_processing_latency_percentiles", "", "200 [0.99]"},

@@ -52,7 +52,7 @@ Exit codes: 0 stopped by SIGTERM or Ctrl-C; 2 could not start; 64 usage error.`,
 		if wantHelp, _ := cmd.Flags().GetBool("help"); wantHelp || errors.Is(err, pflag.ErrHelp) {
 			return cmd.Help()
 		} else if err != nil {
-			return fmt.Errorf("%w; see %s --help", err, cmd.CommandPath())
+			return fmt.Errorf("%w; see %s --help", explainUnknownFlag(cmd.Flags(), args, err), cmd.CommandPath())
 		}
 		if err := cobra.NoArgs(cmd, cmd.Flags().Args()); err != nil {
 			return err

@@ -12,6 +12,7 @@ import (
 
 	"pestle/broker/nsq"
 	"pestle/cmd/internal/cli"
+	"pestle/cmd/internal/settings"
 	"pestle/scenarios/form"
 )
 
@@ -34,16 +35,6 @@ var ineffectiveFlags = []struct {
 	{"verbose", "bool", "false", ""},
 }
 
-// ineffectiveValue is a pflag.Value that accepts any text.
-type ineffectiveValue struct{ kind, text string }
-
-func (v *ineffectiveValue) String() string { return v.text }
-func (v *ineffectiveValue) Type() string   { return v.kind }
-func (v *ineffectiveValue) Set(text string) error {
-	v.text = text
-	return nil
-}
-
 // nsqdFlags holds the flags that exist only for nsqd's command lines and files.
 type nsqdFlags struct {
 	maxConsumers                                    int
@@ -61,11 +52,16 @@ func (f *nsqdFlags) define(flags *pflag.FlagSet) {
 	flags.DurationVar(&f.maxTimeout, "max-output-buffer-timeout", ms(d.MaxOutputBufferTimeoutMS), "maximum output buffer timeout that a client can request")
 	flags.DurationVar(&f.maxDefer, "max-defer-timeout", 0, "maximum delay of a deferred publish (default: --max-req-timeout)")
 	for _, ineffective := range ineffectiveFlags {
-		flag := flags.VarPF(&ineffectiveValue{ineffective.kind, ineffective.value}, ineffective.name, "", "accepted for compatibility with nsqd; has no effect")
-		flag.Hidden = true
+		const usage = "accepted for compatibility with nsqd; has no effect"
 		if ineffective.kind == "bool" {
-			flag.NoOptDefVal = "true"
+			flags.Bool(ineffective.name, false, usage)
+		} else {
+			// Any text is accepted. The type and nsqd's default are only for /config.
+			flags.String(ineffective.name, ineffective.value, usage)
+			flags.Lookup(ineffective.name).DefValue = ""
+			settings.SetType(flags, ineffective.name, ineffective.kind)
 		}
+		flags.Lookup(ineffective.name).Hidden = true
 	}
 }
 

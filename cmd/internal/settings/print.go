@@ -45,7 +45,7 @@ func Value(flag *pflag.Flag) any {
 	if !ok {
 		return typed(kind, flag.Value.String())
 	}
-	var items []any
+	items := []any{}
 	for _, item := range list.GetSlice() {
 		items = append(items, typed(kind, item))
 	}
