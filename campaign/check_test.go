@@ -282,14 +282,14 @@ func TestCheckKeepsTheSkippedFaults(t *testing.T) {
 }
 
 // failsOnlyItsSideProperty reports whether a saved history is named after a property of
-// side topics. If so, it checks that exactly that property fails. Such a history has no
+// side topics or discovery. If so, it checks that exactly that property fails. Such a history has no
 // ordinary workload, so the other properties are inconclusive.
 func failsOnlyItsSideProperty(t *testing.T, path string) bool {
 	t.Helper()
 	name := strings.TrimSuffix(filepath.Base(path), ".ndjson")
 	if !slices.Contains([]string{
 		checker.Conservation, checker.RetrySpacing, checker.OrderByKey, checker.OneOwner,
-		checker.MulticastCompleteness, checker.ReplayCompleteness, checker.StaysGone,
+		checker.MulticastCompleteness, checker.ReplayCompleteness, checker.StaysGone, checker.Join, checker.DirectoryTruth,
 	}, name) {
 		return false
 	}

@@ -229,5 +229,5 @@ func (c *Checker) properties() []propertyRow {
 			Needs:      "the run must be simulated, or use real processes with background clients (neighbours)",
 			Exemptions: "no fault justifies a violation, unless the invariant itself makes an exception",
 		}},
-	}, c.side.properties()...)
+	}, append(c.side.properties(), c.directories.properties()...)...)
 }

@@ -75,6 +75,7 @@ type Checker struct {
 	recoveries  comesBack
 	invariants  invariants
 	side        sideTopics
+	directories directories
 	claims      claims
 }
 
@@ -160,6 +161,9 @@ func (c *Checker) checkEvent(e *history.Event) error {
 	c.admin.checkExpired()
 	c.refusals.checkExpired()
 	c.settle()
+	if err := c.directories.observe(e); err != nil {
+		return err
+	}
 	switch e.Ev {
 	case history.Attempt:
 		return c.attempt(e)

@@ -63,7 +63,7 @@ func (x *Extract) keeps(e *history.Event) bool {
 	if e.ID != "" {
 		return x.keptIDs[e.ID]
 	}
-	return e.What != history.NoteTick && e.What != history.NoteCommitted && e.What != history.NoteStarved
+	return e.What != history.NoteTick && e.What != history.NoteCommitted && e.What != history.NoteStarved && e.What != history.NoteListed
 }
 
 func (x *Extract) count(e *history.Event) {

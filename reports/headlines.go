@@ -43,6 +43,8 @@ var headlines = map[string]string{
 	checker.MulticastCompleteness: "A message did not reach exactly the channels that existed when it was published",
 	checker.ReplayCompleteness:    "A replay left out a message that the topic retains",
 	checker.StaysGone:             "A cancelled or deleted message was delivered",
+	checker.Join:                  "A broker was not discovered",
+	checker.DirectoryTruth:        "A directory listed the wrong brokers",
 }
 
 // nouns holds a noun phrase for each fault kind whose name does not read well in a

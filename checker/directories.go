@@ -1,0 +1,305 @@
+package checker
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"pestle/faults"
+	"pestle/history"
+)
+
+// Names (slugs) of the properties of discovery. A verdict lists them last.
+const (
+	Join           = "join"
+	DirectoryTruth = "directory-truth"
+)
+
+// Codes of the causes of their violations.
+const (
+	causeNeverListed   = "broker-not-listed"
+	causeNeverReached  = "broker-not-reached"
+	causeDeadListed    = "dead-broker-listed"
+	causeLiveDropped   = "live-broker-dropped"
+	causeUnknownListed = "unknown-address-listed"
+)
+
+// confirmAfter is how long a directory's answers must stay wrong, in ns. The harness records
+// the start and the end of a fault a little late, so a single answer proves nothing.
+const confirmAfter = noticeLag
+
+// directories follows what the directories list and which brokers are up, for the properties
+// join and directory-truth.
+type directories struct {
+	join  join
+	truth directoryTruth
+
+	all     []*directory
+	brokers []*listedBroker // In order of first mention.
+	over    bool            // The harness may stop the brokers now, and does not record that.
+}
+
+// directory is one source of broker lists.
+type directory struct {
+	name                        string
+	since                       int64 // Time from which it was watched.
+	join, exited, silent, reach int64 // See history.BoundJoin and the following.
+	entries                     []listing
+	strange                     bool // It has listed an address that no broker has.
+}
+
+// listing is the state of one broker in one directory. It has the broker's index.
+type listing struct {
+	listedAt   int64 // Time of the latest answer that had the broker; 0 if none.
+	wrongSince int64 // Time of the first of the current series of wrong answers; 0 if the last one was right.
+	reported   bool  // That series has been reported.
+	counted    int64 // The broker's changedAt when its arrival or departure was last counted as checked.
+}
+
+// listedBroker is what the history says about one broker.
+type listedBroker struct {
+	name      string
+	member    bool
+	state     presence
+	changedAt int64 // Time when the state or the membership last changed.
+	reached   bool  // A consumer has connected since the broker last exited, or that has been reported as missing.
+}
+
+type presence uint8
+
+const (
+	brokerUp       presence = iota
+	brokerStarting          // It may be listed or not.
+	brokerExited
+	brokerUnpowered // Its connections were not closed.
+	brokerFrozen
+)
+
+func (s *directories) broker(name string) *listedBroker {
+	i := slices.IndexFunc(s.brokers, func(b *listedBroker) bool { return b.name == name })
+	if i < 0 {
+		i, s.brokers = len(s.brokers), append(s.brokers, &listedBroker{name: strings.Clone(name)})
+	}
+	return s.brokers[i]
+}
+
+func isBrokerName(name string) bool {
+	role, ok := faults.RoleOf(name)
+	return ok && role == faults.Broker
+}
+
+// observe handles any event. It records those that change a broker's state, and checks the
+// directories' answers.
+func (s *directories) observe(e *history.Event) error {
+	switch {
+	case e.Ev == history.Phase && e.What == history.PhaseVerify:
+		s.over = true
+	case s.over || e.Ev != history.Note && e.Ev != history.Fault:
+	case e.Ev == history.Note && e.What == history.NoteDirectory:
+		return s.declare(e)
+	case e.Ev == history.Note && e.What == history.NoteListed:
+		return s.check(e)
+	case e.Peer != "" || !isBrokerName(e.Target):
+	case e.Ev == history.Fault:
+		s.broker(e.Target).fault(e)
+	case e.What == history.NoteConnected:
+		if s.join.consumerByName[e.Src] != nil {
+			s.broker(e.Target).reached = true
+		}
+	default:
+		s.broker(e.Target).note(e)
+	}
+	return nil
+}
+
+func (b *listedBroker) become(state presence, now int64) {
+	if state == brokerExited || state == brokerUnpowered {
+		b.reached = false
+	}
+	b.state, b.changedAt = state, now
+}
+
+func (b *listedBroker) fault(e *history.Event) {
+	switch kind, effective := faults.Kind(e.What), e.Edge == history.EdgeEffective; {
+	case effective && kind == faults.PowerLoss:
+		b.become(brokerUnpowered, e.T)
+	case effective && ends(e.What):
+		b.become(brokerExited, e.T)
+	case effective && kind == faults.Pause && b.state == brokerUp:
+		b.become(brokerFrozen, e.T)
+	case !effective && kind == faults.Pause && b.state == brokerFrozen:
+		b.become(brokerUp, e.T)
+	}
+}
+
+func (b *listedBroker) note(e *history.Event) {
+	switch e.What {
+	case history.NoteExited, history.NoteCrashed:
+		b.become(brokerExited, e.T)
+	case history.NoteRestarted:
+		b.become(brokerStarting, e.T)
+	case history.NoteReady:
+		if b.state != brokerFrozen {
+			b.become(brokerUp, e.T)
+		}
+	case history.NoteMember, history.NoteAdded:
+		b.member, b.changedAt = true, e.T
+	case history.NoteChanging:
+		b.member = false
+	case history.NoteRemoved:
+		b.member = false
+		b.become(brokerExited, e.T)
+	}
+}
+
+func (s *directories) named(name string) *directory {
+	if i := slices.IndexFunc(s.all, func(d *directory) bool { return d.name == name }); i >= 0 {
+		return s.all[i]
+	}
+	return nil
+}
+
+// declare handles a NoteDirectory.
+func (s *directories) declare(e *history.Event) error {
+	if e.Target == "" || s.named(e.Target) != nil {
+		return fmt.Errorf("a directory must have a name, and be declared once")
+	}
+	d := &directory{name: strings.Clone(e.Target), since: e.T}
+	bounds := map[string]*int64{history.BoundJoin: &d.join, history.BoundExited: &d.exited, history.BoundSilent: &d.silent, history.BoundReach: &d.reach}
+	for pair := range strings.FieldsSeq(e.Text) {
+		name, text, _ := strings.Cut(pair, "=")
+		value, err := strconv.ParseInt(text, 10, 56) // sums of bounds and times must not overflow
+		if bounds[name] == nil || err != nil || value < 0 {
+			return fmt.Errorf("%.40q is not a bound of a directory, such as join=1000000000", pair)
+		}
+		*bounds[name] = value
+	}
+	s.all = append(s.all, d)
+	return nil
+}
+
+// answer is one directory's answer about one broker.
+type answer struct {
+	*listing
+	from   *directory
+	about  *listedBroker
+	asked  int64 // Time when the query was sent.
+	listed bool
+}
+
+// check handles a NoteListed.
+func (s *directories) check(e *history.Event) error {
+	d := s.named(e.Target)
+	if d == nil {
+		return fmt.Errorf("%.40q was not declared as a directory", e.Target)
+	}
+	names := strings.Fields(e.Text)
+	s.truth.checkAddresses(d, names, e)
+	for i, b := range s.brokers {
+		d.entries = grown(d.entries, i)
+		a := answer{&d.entries[i], d, b, e.T - e.Defer, slices.Contains(names, b.name)}
+		missing := !a.listed && s.mustList(a)
+		wrong := missing || a.listed && s.truth.isStale(a)
+		switch {
+		case !wrong:
+			a.wrongSince, a.reported = 0, false
+			s.count(a)
+		case a.wrongSince == 0:
+			a.wrongSince = e.T
+		case a.reported || a.asked-a.wrongSince < confirmAfter:
+		case !missing:
+			a.reported = true
+			s.truth.reportStale(a)
+		case a.listedAt > max(b.changedAt, s.lastDisruption(a)):
+			a.reported = true
+			s.truth.reportDropped(a)
+		default:
+			a.reported = true
+			s.join.reportUnlisted(a)
+		}
+		if a.listed {
+			a.listedAt = e.T
+			s.join.checkReached(a)
+		}
+	}
+	return nil
+}
+
+// mustList reports whether the broker and the directory have both been well for long enough
+// that the answer must have the broker. Damaged data may exclude a broker for good.
+func (s *directories) mustList(a answer) bool {
+	r, from := s.join.run, a.asked-a.from.join
+	for _, name := range []string{a.about.name, a.from.name} {
+		if !isBrokerName(name) {
+			continue
+		}
+		b, number := s.broker(name), r.brokers.of(name)
+		if !b.member || b.state != brokerUp || b.changedAt > from || r.disruptions.since(number, from, anyDisruption) || r.disruptions.since(number, r.origin, dataDamaged|badDisk) {
+			return false
+		}
+	}
+	return a.from.join > 0 && a.from.since <= from
+}
+
+// lastDisruption returns the time when the last disruption of an answer's broker or directory
+// ended.
+func (s *directories) lastDisruption(a answer) int64 {
+	r := s.join.run
+	return records{r.disruptions.of(r.brokers.of(a.about.name)), r.disruptions.of(r.brokers.of(a.from.name))}.over()
+}
+
+// count counts a correct answer as evidence.
+func (s *directories) count(a answer) {
+	if a.listed && s.mustList(a) {
+		s.truth.listings++
+	}
+	switch b := a.about; {
+	case a.counted == b.changedAt || a.asked < b.changedAt:
+	case a.listed && b.state == brokerUp && b.member:
+		a.counted = b.changedAt
+		s.join.listed++
+	case !a.listed && b.state >= brokerExited && a.listedAt > 0:
+		a.counted = b.changedAt
+		s.truth.departures++
+	}
+}
+
+// noDirectory is why the properties of discovery do not apply to a run without it.
+const noDirectory = "the consumers do not discover their brokers"
+
+// properties returns the catalog's rows for the properties of discovery.
+func (s *directories) properties() []propertyRow {
+	return []propertyRow{
+		{&s.join.run, func() rawResult { return s.join.result(len(s.all) > 0) }, Entry{
+			Slug: Join, Class: Liveness,
+			Statement:  "a broker that starts, resumes or joins the cluster is soon listed by every directory, and consumers then connect to it",
+			Needs:      "consumers must discover their brokers, and a directory must list a broker",
+			Exemptions: "the time allowed starts when the last fault on the broker or the directory ends; a broker whose disk failed or whose data was damaged may stay unlisted; connections are checked only if the system promises them",
+		}},
+		{&s.truth.run, func() rawResult { return s.truth.result(len(s.all) > 0) }, Entry{
+			Slug: DirectoryTruth, Class: Safety,
+			Statement:  "a directory stops listing a dead or frozen broker within its stated bound, never drops a live one, and lists no other address",
+			Needs:      "a directory must keep listing a live broker, and stop listing one that exited or froze",
+			Exemptions: "an answer must stay wrong for a second; the bound starts anew after a fault on the directory, or a network fault on the broker",
+		}},
+	}
+}
+
+func directoryCauses() []Cause {
+	return []Cause{
+		{Join, causeNeverListed, "f3012130", nil, "ready broker missing from a directory"},
+		{Join, causeNeverReached, "ff20d2b6", nil, "no consumer connected to a listed broker"},
+		{DirectoryTruth, causeDeadListed, "fc84b8ec", nil, "dead or frozen broker still listed after the bound"},
+		{DirectoryTruth, causeLiveDropped, "5ce8a208", nil, "live broker dropped from a directory without a fault"},
+		{DirectoryTruth, causeUnknownListed, "eb122982", nil, "directory listed an address that no broker has"},
+	}
+}
+
+func directoryCounters() []Counter {
+	return []Counter{
+		{Join, "arrivals-listed", "", "arrivals of a broker in a directory", "arrival of a broker in a directory"},
+		{DirectoryTruth, "listings-checked", "", "listings of a live broker checked", "listing of a live broker checked"},
+		{DirectoryTruth, "departures-checked", "", "departures of a broker from a directory", "departure of a broker from a directory"},
+	}
+}

@@ -1,0 +1,82 @@
+package checker
+
+import (
+	"fmt"
+
+	"pestle/history"
+)
+
+// directoryTruth checks that a directory lists the brokers that are up, and no others. A
+// broker that has exited or is frozen leaves the list within the directory's bound. A broker
+// that was listed stays listed until a fault affects it or the directory.
+type directoryTruth struct {
+	*run
+	findings
+	listings   int64 // Number of times that a directory listed a broker that it had to list.
+	departures int64 // Number of times that a directory dropped a broker that had gone.
+}
+
+// checkAddresses checks that an answer has only the addresses of brokers.
+func (p *directoryTruth) checkAddresses(d *directory, names []string, e *history.Event) {
+	for _, name := range names {
+		if !d.strange && !isBrokerName(name) {
+			d.strange = true
+			p.add(newViolation(e, causeUnknownListed, "%s listed %.100s at %s, which is not the address of any broker", d.name, name, p.at(e.T)))
+		}
+	}
+}
+
+// bound returns how long a directory may list a broker that is down, or 0 if it promises no
+// limit or the broker is not down.
+func (a answer) bound() int64 {
+	switch a.about.state {
+	case brokerExited:
+		return a.from.exited
+	case brokerUnpowered, brokerFrozen:
+		return a.from.silent
+	}
+	return 0
+}
+
+// isStale reports whether the broker has been down for too long to be in the answer. A
+// directory that was disturbed, or may have received delayed packets, starts to count anew.
+func (p *directoryTruth) isStale(a answer) bool {
+	from := a.asked - a.bound()
+	if a.bound() == 0 || a.about.changedAt > from || p.disruptions.of(anyBroker).since(from, stalled) ||
+		p.disruptions.since(p.brokers.of(a.about.name), a.about.changedAt, networkFault) {
+		return false
+	}
+	return !isBrokerName(a.from.name) || !p.disruptions.since(p.brokers.of(a.from.name), from, anyDisruption)
+}
+
+func (p *directoryTruth) reportStale(a answer) {
+	what := "down"
+	if a.about.state == brokerFrozen {
+		what = "frozen"
+	}
+	p.addMissedDeadline(&p.findings, Violation{
+		T: p.now, Code: causeDeadListed,
+		Detail: fmt.Sprintf("%s has been %s since %s, but %s still listed it at %s; it promises to stop within %s",
+			a.about.name, what, p.at(a.about.changedAt), a.from.name, p.at(p.now), duration(a.bound())),
+	})
+}
+
+func (p *directoryTruth) reportDropped(a answer) {
+	p.addMissedDeadline(&p.findings, Violation{
+		T: p.now, Code: causeLiveDropped,
+		Detail: fmt.Sprintf("%s listed %s at %s, but not from %s to %s, and no fault explains it", a.from.name, a.about.name, p.at(a.listedAt), p.at(a.wrongSince), p.at(p.now)),
+	})
+}
+
+func (p *directoryTruth) result(watched bool) rawResult {
+	j := rawResult{findings: p.clone(), exposure: counts{"listings-checked": p.listings, "departures-checked": p.departures}}
+	switch {
+	case !watched:
+		p.markUncheckable(&j, noDirectory)
+	case p.listings == 0:
+		j.missing = []string{"no broker was listed for long enough without a fault"}
+	case p.departures == 0:
+		j.missing = []string{"no broker was down for long enough to leave a directory"}
+	}
+	return j
+}
