@@ -81,6 +81,9 @@ func workloadOf(v form.Values, seed uint64, choose func(of ...string) chooser) W
 	if client := v.Text("workload.client"); client != ownClient {
 		w.Client = client
 	}
+	if discovery := v.Text("workload.discovery"); discovery != noDiscovery {
+		w.Discovery = discovery
+	}
 	fill(v, "workload", 0, &w, choose("workload"))
 	switch {
 	case v.Has("workload.send.tries"):

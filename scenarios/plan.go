@@ -79,7 +79,10 @@ type Workload struct {
 	LateChannels bool `json:"late_channels,omitempty"`
 	// Client names the client library to use, from target.Kind.Clients, or is "" for
 	// Pestle's own client.
-	Client    string     `json:"client,omitempty"`
+	Client string `json:"client,omitempty"`
+	// Discovery says where consumers look up their brokers, from target.Kind.Discovery, or is
+	// "" if they are given the address of every broker.
+	Discovery string     `json:"discovery,omitempty"`
 	Producers []Producer `json:"producers"`
 	Consumers []Consumer `json:"consumers"`
 	// Deeds are the admin operations: one at the start of chaos, and one after each quiet

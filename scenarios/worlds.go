@@ -36,6 +36,9 @@ func (p Plan) RunsIn(world string) error {
 	if err := clientRunsIn(world, p.Workload.Client); err != nil {
 		return fmt.Errorf("client of the plan: %w", err)
 	}
+	if err := discoveryRunsIn(world, p.Target, p.Workload.Discovery); err != nil {
+		return fmt.Errorf("discovery of the plan: %w", err)
+	}
 	if err := neighboursRunIn(world, p.Target); err != nil && p.Workload.Neighbours != (target.Neighbours{}) {
 		return fmt.Errorf("background clients (neighbours) of the plan: %w", err)
 	}
@@ -68,8 +71,8 @@ func (s Scenario) checkWorlds() error {
 		if world == WorldSim && s.adaptsTo(WorldProcess) && (s.Target.Program != "" || len(s.Target.Flags) > 0) {
 			continue // a real binary or its flags were chosen, so the scenario is meant for the other worlds
 		}
-		if world != WorldProcess && s.Target.TLS {
-			continue // only real processes use TLS, so the other worlds are dropped
+		if world != WorldProcess && (s.Target.TLS || s.most.Discovery != "") {
+			continue // only real processes use TLS and discovery, so the other worlds are dropped
 		}
 		if path, err := s.checkWorld(world); err != nil {
 			return s.contradiction(path, "is not supported by one of the environments that the key \"worlds\" lists: %v", err)
@@ -106,6 +109,9 @@ func (s Scenario) checkWorld(world string) (path string, err error) {
 	}
 	if err := clientRunsIn(world, s.most.Client); err != nil {
 		return "workload.client", err
+	}
+	if err := discoveryRunsIn(world, s.Target, s.most.Discovery); err != nil {
+		return "workload.discovery", err
 	}
 	for _, f := range s.faults {
 		if err := faultRunsIn(world, s.Target, faults.Kind(f.kind)); err != nil && !adapts {

@@ -164,6 +164,8 @@ type Site struct {
 	Dir     string   // run directory; each node's files are under data/<name>
 	Nodes   []Node   // all nodes of the run, ordered by number
 	Flags   []string // flags for Pestle's own broker, in addition to the plan's flags
+
+	Discovery string // how consumers find the brokers, as in the plan; "" if they are given all addresses
 }
 
 // Data returns a node's data directory. The directory exists, and is empty at the start of

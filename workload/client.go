@@ -42,6 +42,7 @@ type ClientConfig struct {
 	InFlight       int      // maximum unanswered deliveries per broker
 	Consumed       []string // broker-assigned IDs or offsets of the messages received before the last restart, in order
 	Once           bool     // at-most-once: finish each message before processing it, if the target supports that
+	Discovery      string   // how to find the brokers, as in the plan; "" connects to all of Brokers
 	OneBroker      bool     // subscribe at one broker at a time, if the client supports that
 }
 

@@ -36,6 +36,9 @@ func (l *runner) execute(e *run.Effect) {
 			e.Line.Text += "; its log ends: " + words
 		}
 		l.check(l.history.note(e.Line))
+		if e.Line.Ev == history.Phase && e.Line.What == history.PhaseWarmUp {
+			l.watchDirectories()
+		}
 		if verify {
 			l.noteVanished()
 		}
@@ -349,6 +352,7 @@ func (l *runner) replace(others []systems.Node, old, spare systems.Node) {
 	if l.system.Replace(l.ctx, others, old, spare) == nil { // on failure, the state machine times out waiting for the join
 		l.post(func() {
 			l.replaced = append(l.replaced, old)
+			l.noteMember(spare)
 			l.enqueue(run.Event{Kind: run.Joined, Process: spare.Name})
 		})
 	}

@@ -78,7 +78,7 @@ func (l Layout) Prepare(ctx context.Context, at Site) ([]systems.Companion, erro
 }
 
 func (l Layout) site(at Site) systems.Site {
-	return systems.Site{Program: at.Program, Dir: at.Dir, Nodes: l.nodes(at.Address), Flags: at.Flags}
+	return systems.Site{Program: at.Program, Dir: at.Dir, Nodes: l.nodes(at.Address), Flags: at.Flags, Discovery: l.Plan.Workload.Discovery}
 }
 
 // Command returns the command that starts process p. It is the same for every restart.

@@ -1,6 +1,8 @@
 package nsq
 
 import (
+	"strings"
+
 	"pestle/systems/nsq/client"
 	"pestle/systems/nsq/gonsq"
 	"pestle/systems/target"
@@ -9,15 +11,21 @@ import (
 
 // Connect implements systems.System.
 func (s System) Connect(name string, config workload.ClientConfig, report func(workload.Event)) (workload.Client, error) {
+	if name == "go-nsq" && s.discovers() {
+		config.Discovery = target.LookupdDiscovery
+	}
+	directories, err := directoriesOf(config)
 	switch {
+	case err != nil:
+		return nil, err
 	case name == "go-nsq":
-		lookupd := ""
-		if s.discovers() {
-			_, lookupd = lookupdOf(config.Brokers[0].Address)
-		}
-		return gonsq.Open(config, lookupd, report)
+		return gonsq.Open(config, strings.Join(directories, ","), report)
 	case name == target.OverHTTP && config.Channel == "":
 		return openPublisher(config, report), nil
 	}
-	return client.Open(config, report), nil
+	c := client.Open(config, report)
+	if directories == nil {
+		return c, nil
+	}
+	return discover(c, directories, config.Topic, c.Listed), nil
 }

@@ -19,16 +19,26 @@ func lookupdOf(first string) (tcp, http string) {
 
 // Companions implements systems.System.
 func (s System) Companions(at systems.Site) ([]systems.Companion, error) {
-	if !s.discovers() {
+	if !s.discovers() && at.Discovery == "" {
 		return nil, nil
 	}
 	program, err := systems.Program(s.Target, "nsqlookupd")
 	if err != nil {
 		return nil, err
 	}
+	flags, err := LookupdFlags(at)
+	return []systems.Companion{{Name: "nsqlookupd", Command: systems.Command{Args: append([]string{program}, flags...)}}}, err
+}
+
+// LookupdFlags returns the flags of a run's nsqlookupd.
+func LookupdFlags(at systems.Site) ([]string, error) {
 	tcp, http := lookupdOf(at.Nodes[0].TCP)
 	host, _, err := net.SplitHostPort(tcp)
-	return []systems.Companion{{Name: "nsqlookupd", Command: systems.Command{Args: []string{
-		program, "--tcp-address=" + tcp, "--http-address=" + http, "--broadcast-address=" + host,
-	}}}}, err
+	return []string{"--tcp-address=" + tcp, "--http-address=" + http, "--broadcast-address=" + host}, err
+}
+
+// RegisterFlag returns the flag with which a broker registers with the run's nsqlookupd.
+func RegisterFlag(at systems.Site) string {
+	tcp, _ := lookupdOf(at.Nodes[0].TCP)
+	return "--lookupd-tcp-address=" + tcp
 }

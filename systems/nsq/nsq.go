@@ -66,9 +66,8 @@ func (s System) Command(n systems.Node, at systems.Site) (systems.Command, error
 		nsqd, "--tcp-address=" + n.TCP, "--http-address=" + n.HTTP, "--broadcast-address=" + host, "--data-path=" + at.Data(n),
 		"--node-id=" + strconv.Itoa(n.Number), // nsqd embeds the node ID in message IDs
 	}
-	if s.discovers() {
-		tcp, _ := lookupdOf(at.Nodes[0].TCP)
-		args = append(args, "--lookupd-tcp-address="+tcp)
+	if s.discovers() || at.Discovery != "" {
+		args = append(args, RegisterFlag(at))
 	}
 	return systems.Command{Args: append(args, s.Flags...)}, nil
 }

@@ -50,6 +50,7 @@ func (s System) Command(n systems.Node, at systems.Site) (systems.Command, error
 	if grows := len(at.Nodes) > 1 && at.Nodes[1].Spare; t.Nodes > 1 || grows {
 		args = append(args, "--node-id="+strconv.Itoa(n.Number), "--peer-address="+n.Peer, "--cluster="+cluster(n, at))
 	}
+	args = append(args, discoveryFlags(n, at)...)
 	if n.Spare {
 		args = append(args, "--join")
 	}

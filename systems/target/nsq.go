@@ -17,6 +17,7 @@ func nsq() Kind {
 		Installation: "`pestle systems install` builds any release of NSQ from source (the newest by default), so it requires Go. If no release is installed, Pestle uses the `nsqd` and `nsqlookupd` on `PATH`.",
 		Nodes:        []int{1, 3},
 		Clients:      []string{goNSQ, OverHTTP},
+		Discovery:    []string{LookupdDiscovery},
 		HTTP:         true,
 		Versions:     true,
 		Settings: []Setting{

@@ -8,6 +8,7 @@ func pestle() Kind {
 		Model:        "A replicated, durable broker that speaks the NSQ protocol. `target.durability` is `fsync` by default; with `memory`, the broker acknowledges messages that are not on disk yet.",
 		Installation: "The broker is part of the `pestle` binary. To test another release, set `target.program` to the absolute path of its binary.",
 		Nodes:        []int{1, 3, 5},
+		Discovery:    []string{BuiltInDiscovery, LookupdDiscovery},
 		HTTP:         true,
 		Durability:   []string{"fsync", "memory"},
 		Clients:      []string{goNSQ, OverHTTP},

@@ -125,6 +125,7 @@ type Kind struct {
 	Durability []string  // Durability modes, if any; the first is the safe default.
 	Settings   []Setting // Options specific to this system.
 	Clients    []string  // Clients available in addition to Pestle's own.
+	Discovery  []string  // Ways in which consumers can discover the brokers, such as LookupdDiscovery.
 	HTTP       bool      // Whether brokers have a separate admin address.
 	Versions   bool      // Whether a scenario can choose a release.
 

@@ -16,7 +16,8 @@
 //	}
 //
 // A consumer subscribes at every broker. With ClientConfig.OneBroker it subscribes at only
-// one, and moves to the next when that connection fails.
+// one, and moves to the next when that connection fails. With ClientConfig.Discovery, it
+// connects to a broker only after a directory has listed it, and again after each failure.
 // A producer publishes over one connection at a time. If that connection fails or a send
 // times out, the producer moves to the next broker. After a timeout it keeps the old
 // connection open for late responses.
@@ -39,6 +40,7 @@ const (
 	EvData                           // Data was read from Link; the client does not retain the slice
 	EvClosed                         // Link failed to connect or was closed; Text gives the reason
 	EvStop                           // stop gracefully, and report the stop to the workload once no deliveries are outstanding
+	EvListed                         // a directory has listed the broker of Link
 )
 
 // Event is an input to a Client, such as received data or an expired timer.
@@ -129,6 +131,8 @@ func (c *Client) Step(now int64, e Event, fx *Effects) {
 		l.lose(now, e.Text, fx)
 	case EvStop:
 		c.stop(now, fx)
+	case EvListed:
+		l.listed = true
 	}
 	c.connect(now, fx)
 	c.endWhenAnswered(now, fx)

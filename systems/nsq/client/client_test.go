@@ -458,3 +458,18 @@ func TestConsumerAtOneBrokerMovesOnWhenItFails(t *testing.T) {
 100 timer
 `)
 }
+
+func TestDiscoveringConsumerConnectsOnlyToListedBrokers(t *testing.T) {
+	cfg := consumer(3)
+	cfg.Discovery = "lookupd"
+	transcript(t, cfg, `
+0 start
+1 listed 2
+  dial 2
+2 down 2 refused
+  close 2
+1000 timer
+1001 listed 2
+  dial 2
+`)
+}

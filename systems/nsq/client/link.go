@@ -47,6 +47,8 @@ type link struct {
 	resubscribeAt int64                    // time at which to resubscribe after the workload asked to unsubscribe; 0 if it did not
 	connected     bool                     // this connection was reported to the workload as established
 
+	listed bool // a directory has listed the broker since the last connection ended
+
 	failures int    // number of consecutive failed connections
 	denials  int    // number of consecutive rejections of IDENTIFY or SUB
 	retryAt  int64  // time at which the Backoff state ends
@@ -102,6 +104,7 @@ func (l *link) reportConnected(fx *Effects) {
 
 // hangUp closes the connection and resets the link's per-connection state.
 func (l *link) hangUp(fx *Effects) {
+	l.listed = false
 	fx.add(Effect{Kind: FxClose, Link: l.number})
 	if l.connected {
 		fx.report(workload.Event{Kind: workload.EvDisconnected, Target: l.name(), Text: l.reason})

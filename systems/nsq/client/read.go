@@ -84,7 +84,7 @@ func (l *link) close(now int64, reason string, fx *Effects) {
 
 // wanted reports whether the client needs a connection to this broker.
 func (l *link) wanted() bool {
-	return l.current == l || l.current == nil && (l.only == nil || l.only == l)
+	return l.current == l || l.current == nil && (l.only == nil || l.only == l) && (l.listed || l.cfg.Discovery == "")
 }
 
 // expire handles the link's deadline, if it has passed: it ends a backoff, resumes reading,

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -74,6 +75,15 @@ func (s *Sockets) Carry(e workload.Effect) {
 
 // Stop implements workload.Client. It starts a graceful stop.
 func (s *Sockets) Stop() { s.step(Event{Kind: EvStop}) }
+
+// Listed passes on the broker addresses that a directory has listed. Unknown ones are ignored.
+func (s *Sockets) Listed(addresses []string) {
+	for link, b := range s.cfg.Brokers {
+		if slices.Contains(addresses, b.Address) {
+			s.step(Event{Kind: EvListed, Link: link})
+		}
+	}
+}
 
 func (s *Sockets) step(e Event) {
 	s.mu.Lock()

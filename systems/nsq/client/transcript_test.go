@@ -70,7 +70,7 @@ func transcript(t *testing.T, cfg workload.ClientConfig, script string) {
 
 func play(t *testing.T, c *Client, now int64, words []string, fx *Effects) {
 	t.Helper()
-	e := Event{Kind: map[string]EventKind{"start": EvStart, "timer": EvTimer, "up": EvConnected, "read": EvData, "down": EvClosed, "stop": EvStop}[words[0]]}
+	e := Event{Kind: map[string]EventKind{"start": EvStart, "timer": EvTimer, "up": EvConnected, "read": EvData, "down": EvClosed, "stop": EvStop, "listed": EvListed}[words[0]]}
 	switch {
 	case e.Kind == 0 && words[0] == "took":
 		c.Sent(now, number(t, words[1])-1, number(t, words[2]))

@@ -2,6 +2,7 @@ package gonsq
 
 import (
 	"errors"
+	"strings"
 	"sync"
 	"time"
 
@@ -49,7 +50,7 @@ func openConsumer(config workload.ClientConfig, lookupd string, settings *nsq.Co
 	made.AddHandler(c)
 	client := adapter.Implementing(c, target.Requeue, target.RequeueDelay, target.Touch, target.Credit)
 	if lookupd != "" {
-		return client, made.ConnectToNSQLookupd(lookupd)
+		return client, made.ConnectToNSQLookupds(strings.Split(lookupd, ","))
 	}
 	for _, b := range config.Brokers {
 		go c.connect(b.Address)

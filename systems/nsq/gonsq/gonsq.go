@@ -20,8 +20,8 @@ import (
 )
 
 // Open returns a producer or consumer client. If lookupd is not "", a consumer discovers
-// brokers through the nsqlookupd at that HTTP address. The report callback is called from
-// several goroutines and must not block.
+// brokers through the directories at those comma-separated HTTP addresses. The report
+// callback is called from several goroutines and must not block.
 func Open(config workload.ClientConfig, lookupd string, report func(workload.Event)) (workload.Client, error) {
 	settings := nsq.NewConfig()
 	settings.ClientID = config.Name
