@@ -142,15 +142,17 @@ func TestDiscoveryOdditiesPass(t *testing.T) {
 	}
 }
 
-func TestDirectoryTruthIsInconclusiveWithoutProof(t *testing.T) {
-	for name, s := range map[string]script{
-		"no broker goes down": discoveryClean[:strings.Index(string(discoveryClean), "5000  effective")],
-		"a broker is starved": discoveryClean.edit(t, append(answers("15000", "16500", "1 2 3", "1 2"), "+ 16400 starved 3")...),
+func TestDiscoveryIsInconclusiveWithoutProof(t *testing.T) {
+	for _, tc := range []struct {
+		name, slug string
+		script
+	}{
+		{"no broker goes down", DirectoryTruth, discoveryClean[:strings.Index(string(discoveryClean), "5000  effective")]},
+		{"a starved broker is dropped", DirectoryTruth, discoveryClean.edit(t, append(answers("15000", "16500", "1 2 3", "1 2"), "+ 16400 starved 3")...)},
+		{"a starved broker is listed late", Join, discoveryClean.edit(t, append(answers("12200", "13500", "1 2 3", "1 3"), "+ 13400 starved 2")...)},
 	} {
-		for _, p := range verdictOf(t, testConfig(), discoveryEvents(t, s)).Properties {
-			if p.Slug == DirectoryTruth && p.Status != Inconclusive {
-				t.Errorf("%s: %s is %s", name, p.Slug, p.Status)
-			}
+		if p := verdictOf(t, testConfig(), discoveryEvents(t, tc.script)).property(t, tc.slug); p.Status != Inconclusive {
+			t.Errorf("%s: %s is %s", tc.name, p.Slug, p.Status)
 		}
 	}
 }
