@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -149,12 +150,12 @@ func (c *Checker) recordDelivery(m *message, d *delivery, by *consumer, broker i
 	// before it had read all deliveries.
 	d.requeuedLate = d.staleRequeueBy == by || d.requeuedAt > 0 && (c.leaseOver(d.leased, d.requeuedAt) || int32(e.Attempts) < d.attempts)
 	d.late = broker != d.broker || int32(e.Attempts) < d.attempts
-	unanswered, earlierLease := d.consumes > 1 && d.finished == 0 && d.requeuedAt == 0, d.leased
-	d.leased, d.rivalLease = came, 0
+	earlierDue := cmp.Or(d.due, c.leaseEnd(d.leased))
+	d.leased, d.rivalDue = came, 0
 	if c.pathDisrupted([]deliveryPath{{by, broker, came - noticeLag}}, causesRedelivery) { // A fault or lost connection may have delayed the delivery, so its message timeout may have started earlier.
 		d.leased = sent
-		if unanswered && broker != d.broker && int32(e.Attempts) <= d.attempts { // This broker may be a former leader that does not know of the earlier delivery.
-			d.rivalLease = earlierLease
+		if d.consumes > 1 && d.finished == 0 && broker != d.broker && int32(e.Attempts) <= d.attempts { // This broker may be a former leader that does not know of the earlier delivery.
+			d.rivalDue = earlierDue
 		}
 	}
 	d.by, d.broker, d.deliveredAt, d.attempts = by, broker, came, int32(e.Attempts)

@@ -23,8 +23,8 @@ const maxPositions = 64
 //   - The partition was reassigned. commit-monotonic checks the new starting offset.
 //   - Another broker or connection delivers a copy that it had sent earlier, and one of the
 //     two paths was disrupted.
-//   - The finished delivery came from a former leader just after a disruption, and the lease
-//     of the new leader's own, unanswered delivery expired.
+//   - The finished delivery came from a former leader just after a disruption, and the new
+//     leader's own delivery was requeued or timed out.
 //
 // A fault on any other broker explains nothing. If the target promises ackFinality, no cause
 // justifies a redelivery after a settled finish. A cause may be recorded up to noticeLag
@@ -134,7 +134,7 @@ func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *co
 		p.explained++
 	case s.assignedAt > d.deliveredAt, d.requeuedAt > 0, d.requeuedLate, p.leaseOver(d.leased, held), p.pathDisrupted(ways, causesRedelivery):
 		p.explained++
-	case d.rivalLease > 0 && p.leaseOver(d.rivalLease, e.T):
+	case d.rivalIsDue(e.T):
 		p.explained++
 	case !p.cfg.Exact && p.disruptions.since(d.broker, max(m.firstAttempt(), d.deliveredAt-noticeLag), badClock): // The message timeout started before the delivery arrived, so a slightly earlier clock fault can explain it.
 		p.explained++

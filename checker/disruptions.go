@@ -233,11 +233,14 @@ func (r *run) streamDisrupted(s *stream, conn *connection, t int64, of disruptio
 // leaseOver reports whether a message received at time t may have timed out by the given
 // end time. The broker starts the timeout when it sends the message, which is earlier than
 // t. With real processes, up to a quarter of the timeout is allowed for that difference.
-func (r *run) leaseOver(t, end int64) bool {
+func (r *run) leaseOver(t, end int64) bool { return end >= r.leaseEnd(t) }
+
+// leaseEnd returns the earliest time for which leaseOver is true.
+func (r *run) leaseEnd(t int64) int64 {
 	if !r.cfg.Exact {
 		t -= min(noticeLag, r.lease()/4)
 	}
-	return end >= t+r.lease()*9/10
+	return t + r.lease()*9/10
 }
 
 // lease returns the message timeout. If the plan has none, it returns one second, the

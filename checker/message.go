@@ -89,7 +89,7 @@ type delivery struct {
 	broker         int
 	deliveredAt    int64
 	leased         int64     // Time from which the message timeout counts.
-	rivalLease     int64     // Like leased, for an unanswered delivery that another broker may still be timing; 0 if there is none.
+	rivalDue       int64     // Time from which an earlier, unfinished delivery of another broker may come back; 0 if there is none.
 	finished       int64     // Time of the finish; 0 if not finished.
 	requeuedAt     int64     // Time of the requeue; 0 if not requeued.
 	due            int64     // Earliest time for a redelivery after the requeue; 0 if there is no limit.
@@ -99,6 +99,10 @@ type delivery struct {
 	late           bool // The delivery may have been sent before the previous one but read after it.
 	requeuedLate   bool // The previous delivery was requeued late, which may cause one more redelivery.
 }
+
+// rivalIsDue reports whether another broker may deliver the message again at time t, because
+// the latest delivery came from a former leader.
+func (d *delivery) rivalIsDue(t int64) bool { return d.rivalDue > 0 && t+dueGrain >= d.rivalDue }
 
 // maxConsumers is the number of consumers that delivery.seenBy can track.
 const maxConsumers = 64

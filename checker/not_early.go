@@ -75,6 +75,8 @@ func (p *notEarly) afterRequeue(d *delivery, s *stream, conn *connection, e *his
 		p.exempt++
 	case d.requeuedLate: // A REQ for an older delivery may have arrived late and requeued the message without this delay.
 		p.exempt++
+	case d.rivalIsDue(e.T): // The REQ went to a former leader.
+		p.exempt++
 	case !maybeSameBroker(d.broker, conn.broker), p.leaseOver(d.leased, d.requeuedAt), p.pathDisrupted(ways, causesRedelivery):
 		p.exempt++
 	default:

@@ -373,19 +373,28 @@ func TestLateFinishAppliesAfterARequeue(t *testing.T) {
 	}
 }
 
-// A paused leader resumes and delivers a message that the new leader has in flight. The
-// finish of that delivery does not end the new leader's lease.
-func TestFinishAtAFormerLeader(t *testing.T) {
-	for redelivered, want := range map[string]int64{"9000": 0, "8000": 1} {
-		cfg := testConfig()
-		cfg.Exact, cfg.MsgTimeout = true, 3e9
-		v := verdictOf(t, cfg, clean.edit(t, "+ 5500 p1 attempt 70", "+ 5501 p1 ack 70", "+ 5502 o1 consume p1-70 @50",
-			"+ 5600 h fault pause broker-1 effective 9", "+ 6500 h fault pause broker-1 ended 9",
-			"+ 6000 s1 consume p1-70 @50 target=broker-2", "+ 6000 s1 forgot p1-70 @50 target=broker-2",
-			"+ 6502 s2 consume p1-70 @50 target=broker-1", "+ 7000 s2 connected target=broker-2",
-			"+ "+redelivered+" s2 consume p1-70 @50 attempts=2 target=broker-2").events(t))
-		if p := v.property(t, DeliveryGuarantee); p.Total != want {
-			t.Errorf("redelivered at %s ms: %s", redelivered, explain(v))
+// A paused leader resumes and delivers a message that the new leader has delivered too. The
+// answer to the former leader does not change when the new leader delivers it again.
+func TestAnswerAtAFormerLeader(t *testing.T) {
+	for _, c := range []struct {
+		atNew, atFormer, property string
+		due                       int
+	}{
+		{"forgot p1-70 @50", "finish p1-70 @50", DeliveryGuarantee, 9000},
+		{"requeue p1-70 @50 defer=2000", "finish p1-70 @50", DeliveryGuarantee, 8000},
+		{"requeue p1-70 @50 defer=2000", "requeue p1-70 @50 defer=2500", NotEarly, 8000},
+	} {
+		for at, want := range map[int]int64{c.due: 0, c.due - 500: 1} {
+			cfg := testConfig()
+			cfg.Exact, cfg.MsgTimeout = true, 3e9
+			v := verdictOf(t, cfg, clean.edit(t, "+ 5500 p1 attempt 70", "+ 5501 p1 ack 70", "+ 5502 o1 consume p1-70 @50",
+				"+ 5600 h fault pause broker-1 effective 9", "+ 6500 h fault pause broker-1 ended 9",
+				"+ 6000 s1 consume p1-70 @50 target=broker-2", "+ 6000 s1 "+c.atNew+" target=broker-2",
+				"+ 6502 s2 consume p1-70 @50 target=broker-1", "+ 6502 s2 "+c.atFormer+" target=broker-1", "+ 7000 s1 connected target=broker-1",
+				fmt.Sprintf("+ %d s1 consume p1-70 @50 attempts=2 target=broker-1", at)).events(t))
+			if p := v.property(t, c.property); p.Total != want {
+				t.Errorf("%+v, delivered again at %d ms: %s", c, at, explain(v))
+			}
 		}
 	}
 }

@@ -279,9 +279,12 @@ func (n *naive) explained(i int) bool {
 	if first, back := n.before(came); back != nil && back.Ev == history.Requeue && (n.leaseOver(first, back.T) || last.Attempts > 0 && last.Attempts < n.events[first].Attempts) {
 		return true // The broker applied the requeue to the previous delivery or to a later one.
 	}
-	if first, back := n.before(came); first >= 0 && (back == nil || back.Ev != history.Requeue && back.Ev != history.Finish) &&
-		n.events[first].Target != last.Target && last.Attempts <= n.events[first].Attempts && n.wrong(came, last.T-1e9, last, "any") && n.leaseOver(first, e.T) {
-		return true // The previous delivery came from a former leader.
+	if first, back := n.before(came); first >= 0 && (back == nil || back.Ev != history.Finish) &&
+		n.events[first].Target != last.Target && last.Attempts <= n.events[first].Attempts && n.wrong(came, last.T-1e9, last, "any") {
+		// The previous delivery may have come from a former leader.
+		if requeued := back != nil && back.Ev == history.Requeue; requeued && e.T+dueGrain >= back.T+back.Defer || !requeued && n.leaseOver(first, e.T+dueGrain) {
+			return true
+		}
 	}
 	return answer != nil && answer.Ev == history.Requeue || n.leaseOver(came, end) ||
 		n.wrong(i, since, last, "any") || n.wrong(later, since, last, "lost") ||
