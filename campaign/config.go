@@ -39,8 +39,13 @@ const moreResident = 320 << 20
 // mostEntries returns the maximum number of entries (topics, channels, clients and peers)
 // that an idle broker may hold in all its lookup tables.
 func mostEntries(plan scenarios.Plan) int {
-	load := plan.Workload
-	return 32 + 4*(plan.Target.Size()+len(load.Producers)+len(load.Consumers)) + load.Tenants*tenant.MostMessages
+	load, nodes := plan.Workload, plan.Target.Size()
+	for _, f := range plan.Faults {
+		if f.Kind == faults.Add || f.Kind == faults.Replace {
+			nodes++ // A broker also remembers former peers, so that it can refuse their IDs.
+		}
+	}
+	return 32 + 4*(nodes+len(load.Producers)+len(load.Consumers)) + load.Tenants*tenant.MostMessages
 }
 
 // moreStorage returns how many bytes of disk a broker may use beyond its live data. Some
