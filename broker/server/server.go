@@ -59,6 +59,9 @@ type Config struct {
 	// adds nsqlookupd_tcp_addresses.
 	Options map[string]Option
 
+	// AdminUI, if it is not nil, returns the handler of AdminUIPath. It is given the HTTP API.
+	AdminUI func(api http.Handler) http.Handler
+
 	FS    datadir.FS
 	Clock Clock
 	Log   *slog.Logger
@@ -156,6 +159,7 @@ func Open(cfg Config) (*Server, error) {
 	}
 	s.peers = s.newTransport()
 	s.http = s.newHTTP()
+	s.addAdminUI()
 	s.secureHTTP()
 	admission.guard(s.http)
 	return s, nil

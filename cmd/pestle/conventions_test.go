@@ -12,6 +12,7 @@ import (
 var withoutJSON = map[string]string{
 	"pestle antithesis *":   "the Antithesis platform reads its assertions from a file",
 	"pestle completion *":   "it prints a shell script",
+	"pestle admin":          "it is a server",
 	"pestle broker":         "it is a server",
 	"pestle lookupd":        "it is a server",
 	"pestle serve":          "it is a server",

@@ -40,6 +40,7 @@ type brokerFlags struct {
 	transport transportFlags
 	stats     statsFlags
 	access    accessFlags
+	ui        uiFlags
 
 	statistics server.StatsConfig // set by config
 
@@ -141,6 +142,7 @@ func (f *brokerFlags) define(flags *pflag.FlagSet) {
 	f.chaos.define(flags)
 	f.transport.define(flags)
 	f.access.define(flags)
+	f.ui.define(flags)
 	f.sizeFlags.define(flags)
 	f.stats.define(flags)
 	flags.BoolVar(&f.dieWithStdin, "die-with-stdin", false, "exit immediately when the pipe on standard input is closed")
@@ -229,7 +231,7 @@ func (f *brokerFlags) config() (step.Config, error) {
 		*n.to = n.from
 	}
 	if err := errors.Join(f.log.check(), f.nsqd.set(l), checkListenAddress("--tcp-address", f.tcp), checkListenAddress("--http-address", f.http),
-		f.discovery.check(), f.clusterFlags.set(&cfg), f.sizeFlags.set(&cfg)); err != nil {
+		f.discovery.check(), f.ui.check(), f.clusterFlags.set(&cfg), f.sizeFlags.set(&cfg)); err != nil {
 		return cfg, err
 	}
 	var err error
@@ -268,7 +270,7 @@ func (f *brokerFlags) run(cmd *cobra.Command, cfg step.Config, log *slog.Logger)
 	s, err := server.Open(server.Config{
 		Core: cfg, TCPAddress: f.tcp, HTTPAddress: f.http, PeerAddress: f.peer, PeerTLS: peerTLS, BroadcastAddress: f.broadcast,
 		BroadcastTCPPort: f.discovery.tcpPort, BroadcastHTTPPort: f.discovery.httpPort, LookupdAddresses: f.discovery.lookupds,
-		TLS: clientTLS, Access: guard,
+		TLS: clientTLS, Access: guard, AdminUI: f.ui.open(clientTLS, guard != nil),
 		MaxConnections: f.maxConnections, StopGrace: f.stopGrace, FS: dir, Clock: clock, Log: log,
 		Stats: f.statistics, Options: f.options(cmd.Flags()),
 	})

@@ -10,6 +10,7 @@ func Commands() []*cobra.Command {
 	return []*cobra.Command{
 		brokerCommand(),
 		clusterCommand(),
+		adminCommand(),
 		lookupdCommand(),
 		certsCommand(),
 		topicCommand(),

@@ -1,0 +1,250 @@
+package adminui
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// fleet is every broker that the UI knows of. An nsqd counts as a cluster of one node.
+type fleet struct {
+	clusters []*cluster
+	lost     []*node  // configured brokers that do not answer, and belong to no known cluster
+	warnings []string // about directories
+}
+
+type cluster struct {
+	status *clusterStatus // nil for an nsqd
+	nodes  []*node
+	entry  *node // a node that has just answered; it receives the cluster's changes
+}
+
+type node struct {
+	key     string // identifies the node in the UI; normally its advertised HTTP address
+	member  member // zero for an nsqd
+	address string // where it is asked
+	located bool   // address is known
+	stats   *nodeStats
+	err     error // why it has not answered
+}
+
+func (n *node) name() string {
+	if n.member.ID == 0 {
+		return n.key
+	}
+	return "node " + strconv.FormatUint(n.member.ID, 10)
+}
+
+// answer is the response of a host to GET /cluster. Status and err are nil for an nsqd.
+type answer struct {
+	address string
+	status  *clusterStatus
+	err     error
+}
+
+// seeds returns the addresses at which the search for brokers starts.
+func (v *visit) seeds() (addresses []string, failures []error) {
+	if v.cfg.Local != nil {
+		return []string{local}, nil
+	}
+	addresses = slices.Clone(v.cfg.Brokers)
+	for _, d := range inParallel(v.cfg.Lookupds, v.readDirectory) {
+		if d.err != nil {
+			failures = append(failures, fmt.Errorf("the directory %s: %w", d.address, d.err))
+		}
+		for _, p := range d.producers {
+			addresses = append(addresses, p.address())
+		}
+	}
+	slices.Sort(addresses)
+	return slices.Compact(addresses), failures
+}
+
+func (v *visit) probe(address string) answer {
+	timeout := v.cfg.Timeout
+	if v.recall(address).silent {
+		timeout = min(timeout, suspectTimeout)
+	}
+	a := answer{address: address, status: &clusterStatus{}}
+	a.err = v.getWithin(timeout, address, "/cluster", nil, a.status)
+	silent := a.err != nil && statusOf(a.err) == 0 && address != local
+	v.remember(address, func(m *memory) { m.silent = silent })
+	switch {
+	case statusOf(a.err) == http.StatusNotFound:
+		a.status, a.err = nil, nil
+	case a.err == nil && !slices.ContainsFunc(a.status.Members, func(m member) bool { return m.ID == a.status.Node }):
+		a.err = errors.New(cmp.Or(a.status.Health, "it is not a member of a cluster")) // it is joining, or was removed
+		if address == local {
+			a.status.Members, a.err = append(a.status.Members, member{ID: a.status.Node}), nil
+		}
+	}
+	return a
+}
+
+// findBrokers asks the seeds for their clusters. It fails if no broker can be asked.
+func (v *visit) findBrokers() (*fleet, error) {
+	seeds, failures := v.seeds()
+	f := &fleet{}
+	for _, err := range failures {
+		f.warnings = append(f.warnings, "Cannot read "+err.Error())
+	}
+	answers := inParallel(seeds, v.probe)
+	for _, a := range answers {
+		v.add(f, a)
+	}
+	for _, a := range answers {
+		if a.err == nil {
+			continue
+		}
+		// The other nodes of its cluster can stand in for a seed that is down.
+		if known := v.recall(a.address); f.node(known.key) == nil {
+			for _, sibling := range inParallel(known.siblings, v.probe) {
+				v.add(f, sibling)
+			}
+		}
+		if !f.accountsFor(a.address, v.recall(a.address).key) {
+			f.lost = append(f.lost, &node{key: a.address, address: a.address, err: a.err})
+		}
+		failures = append(failures, fmt.Errorf("%s: %w", cmp.Or(a.address, "this node"), a.err))
+	}
+	if len(f.clusters) > 0 || len(failures) == 0 {
+		return f, nil
+	}
+	if at := slices.IndexFunc(failures, denied); at >= 0 {
+		return nil, failures[at]
+	}
+	return nil, fmt.Errorf("no broker answers: %s", failures[0].Error())
+}
+
+// add adds the host that gave an answer, and the other members of its cluster.
+func (v *visit) add(f *fleet, a answer) {
+	if a.err != nil {
+		return
+	}
+	if a.status == nil {
+		n := &node{key: a.address, address: a.address, located: true}
+		f.clusters = append(f.clusters, &cluster{nodes: []*node{n}, entry: n})
+		return
+	}
+	at := slices.IndexFunc(f.clusters, func(c *cluster) bool { return c.status != nil && c.status.sameCluster(a.status) })
+	if at < 0 {
+		at, f.clusters = len(f.clusters), append(f.clusters, &cluster{status: a.status})
+	}
+	c := f.clusters[at]
+	var siblings []string
+	var self *node
+	for _, m := range a.status.Members {
+		n := c.node(m.ID)
+		if n == nil {
+			n = &node{key: "node-" + strconv.FormatUint(m.ID, 10), member: m}
+			c.nodes = append(c.nodes, n)
+		}
+		if !n.located && m.HTTPAddress != "" {
+			n.key, n.member, n.address, n.located = m.HTTPAddress, m, withSchemeOf(a.address, m.HTTPAddress), true
+		}
+		if m.ID == a.status.Node {
+			self, n.member, n.address, n.located = n, m, a.address, true
+			n.key = cmp.Or(m.HTTPAddress, a.address, n.key)
+		} else if n.located {
+			siblings = append(siblings, n.address)
+		}
+	}
+	if c.entry == nil || a.status.fitterThan(c.status) {
+		c.status, c.entry = a.status, self
+	}
+	v.remember(a.address, func(m *memory) { m.key, m.siblings = self.key, siblings })
+}
+
+// withSchemeOf makes an address use HTTPS if the seed that named it does, so that a token is
+// not sent in plain text.
+func withSchemeOf(seed, address string) string {
+	if strings.HasPrefix(seed, "https://") {
+		return "https://" + address
+	}
+	return address
+}
+
+// accountsFor reports whether a seed that does not answer is a member of a known cluster. The
+// seed may spell the host differently from the member, so the port decides.
+func (f *fleet) accountsFor(address, key string) bool {
+	if key != "" {
+		return f.node(key) != nil
+	}
+	port := func(address string) string {
+		_, port, _ := net.SplitHostPort(strings.TrimPrefix(strings.TrimPrefix(address, "http://"), "https://"))
+		return port
+	}
+	return slices.ContainsFunc(f.nodes(), func(n *node) bool {
+		return n.key == address || n.member.ID != 0 && !n.member.Serving && (!n.located || port(n.address) == port(address))
+	})
+}
+
+func (f *fleet) nodes() (all []*node) {
+	for _, c := range f.clusters {
+		all = append(all, c.nodes...)
+	}
+	return all
+}
+
+// node returns the node with a key, or nil.
+func (f *fleet) node(key string) *node {
+	return find(f.nodes(), func(n *node) bool { return n.key == key })
+}
+
+// node returns the member with an ID, or nil.
+func (c *cluster) node(id uint64) *node {
+	return find(c.nodes, func(n *node) bool { return n.member.ID == id })
+}
+
+// find returns the first item that matches, or nil.
+func find[T any](items []*T, matches func(*T) bool) *T {
+	if at := slices.IndexFunc(items, matches); at >= 0 {
+		return items[at]
+	}
+	return nil
+}
+
+// survey finds the brokers and fetches their statistics. query returns the parameters of
+// GET /stats for a node.
+func (v *visit) survey(query func(*node) url.Values) (*fleet, error) {
+	f, err := v.findBrokers()
+	if err != nil {
+		return nil, err
+	}
+	inParallel(f.nodes(), func(n *node) *node {
+		n.stats, n.err = v.fetchStats(n, query(n))
+		return n
+	})
+	// Only the answer of the node that serves the UI is sure to be meant for this visitor.
+	for _, c := range f.clusters {
+		if n := c.entry; n.err != nil && (n.address == local || len(f.clusters) == 1 && denied(n.err)) {
+			return nil, n.err
+		}
+	}
+	return f, nil
+}
+
+func (v *visit) fetchStats(n *node, query url.Values) (*nodeStats, error) {
+	if !n.located {
+		return nil, errors.New("it has not announced its HTTP address")
+	}
+	timeout := v.cfg.Timeout
+	if n.member.ID != 0 && !n.member.Serving && n.address != local {
+		timeout = min(timeout, suspectTimeout)
+	}
+	query.Set("format", "json")
+	stats := &nodeStats{}
+	if err := v.getWithin(timeout, n.address, "/stats", query, stats); err != nil {
+		return nil, err
+	}
+	if stats.Node != n.member.ID {
+		return nil, fmt.Errorf("another broker answers at %s; correct the node's --broadcast-address", n.address)
+	}
+	return stats, nil
+}

@@ -1,0 +1,214 @@
+// Every change that the UI can make. Each function opens a dialog, which says what will happen.
+
+import { broker } from "./api.js";
+import { ask } from "./dialog.js";
+import { plural } from "./format.js";
+import { link } from "./route.js";
+
+const nameField = (name, label, required) => ({
+  name, label, required, maxlength: 64, pattern: "[.a-zA-Z0-9_\\-]+(#ephemeral)?",
+  hint: "Up to 64 letters, digits, dots, hyphens and underscores.",
+});
+
+// A target is {topic} or {topic, channel}.
+const kindOf = (target) => (target.channel ? "channel" : "topic");
+const nameOf = (target) => (target.channel ? `channel ${target.channel} of ${target.topic}` : `topic ${target.topic}`);
+
+// post sends a change, and returns done, the text that confirms it.
+const post = (path, parameters, done, body) => broker("POST", path, parameters, body).then(() => done);
+
+export const createTopic = () => ask({
+  title: "Create a topic", confirm: "Create",
+  fields: [
+    nameField("topic", "Topic", true),
+    { name: "partitions", label: "Partitions", type: "number", min: 1, max: 1024, placeholder: "1", hint: "The number cannot be changed later." },
+    { ...nameField("channel", "First channel", false), hint: "Optional." },
+  ],
+  async run({ topic, partitions, channel }) {
+    await broker("POST", "/topic/create", { topic, partitions });
+    if (channel) await broker("POST", "/channel/create", { topic, channel });
+    location.hash = link(["topics", topic]);
+    return `Created topic ${topic}.`;
+  },
+});
+
+export const createChannel = (topic) => ask({
+  title: `Create a channel of ${topic}`, confirm: "Create",
+  fields: [
+    nameField("channel", "Channel", true),
+    { name: "start", label: "Start", options: [["", "With new messages"], ["earliest", "With the oldest stored message"]], hint: "A topic's first channel also receives the messages that wait in the topic." },
+  ],
+  run: ({ channel, start }) => post("/channel/create", { topic, channel, start }, `Created channel ${channel}.`),
+});
+
+export const pause = (target) => ask({
+  title: `Pause ${nameOf(target)}?`, confirm: "Pause",
+  text: target.channel ? "The channel stops delivering and keeps its messages. Messages in flight can still be finished."
+    : "The topic keeps accepting messages, but holds them back from its channels.",
+  run: () => post(`/${kindOf(target)}/pause`, target, `Paused ${nameOf(target)}.`),
+});
+
+export const resume = (target) => ask({
+  title: `Resume ${nameOf(target)}?`, confirm: "Resume",
+  text: target.channel ? "The channel delivers messages again." : "The topic passes its messages to its channels again.",
+  run: () => post(`/${kindOf(target)}/unpause`, target, `Resumed ${nameOf(target)}.`),
+});
+
+export const emptyQueue = (target, messages) => ask({
+  title: `Empty ${nameOf(target)}?`, confirm: "Empty", danger: true,
+  text: target.channel ? `This discards all waiting, deferred and in-flight messages of the channel on every node, now ${plural(messages, "message")}. It cannot be undone.`
+    : `This discards the messages that have not reached a channel, now ${plural(messages, "message")}, and those that are retained for replay, on every node. The channels keep theirs. It cannot be undone.`,
+  run: () => post(`/${kindOf(target)}/empty`, target, `Emptied ${nameOf(target)}.`),
+});
+
+// remove deletes a topic or channel, and then goes to the given address.
+export const remove = (target, messages, next) => ask({
+  title: `Delete ${nameOf(target)}?`, confirm: "Delete", danger: true,
+  text: `This deletes the ${target.channel ? "channel, its policy" : "topic, its channels"} and ${plural(messages, "unfinished message")} on every node, and disconnects its consumers. It cannot be undone. Clients that still use the name create it again.`,
+  async run() {
+    const done = await post(`/${kindOf(target)}/delete`, target, `Deleted ${nameOf(target)}.`);
+    location.hash = next;
+    return done;
+  },
+});
+
+export const unregister = (target) => ask({
+  title: `Remove the registration of ${nameOf(target)}?`, confirm: "Remove", danger: true,
+  text: "The directories forget the name. Nothing is deleted on any broker.",
+  run: () => post("/registration/delete", target, `Removed the registration of ${nameOf(target)}.`),
+});
+
+export const tombstone = (topic, node) => ask({
+  title: `Tombstone ${topic} on ${node.name}?`, confirm: "Tombstone", danger: true,
+  text: node.pestle ? "For a while, discovery stops sending this topic's consumers to the node. No message is deleted."
+    : "For a while, discovery stops sending this topic's consumers to this nsqd. The topic is deleted there, with all its messages. It cannot be undone.",
+  run: () => post("/topic/tombstone", { topic, via: node.key }, `Tombstoned ${topic} on ${node.name}.`),
+});
+
+// The remaining targets also have "via", the node that receives the request.
+
+export const publish = (target, pestle) => ask({
+  title: `Publish to ${target.topic}`, confirm: "Publish",
+  fields: [
+    { name: "body", label: "Body", type: "textarea", required: true },
+    pestle && { name: "key", label: "Key", hint: "Optional. Messages with the same key go to the same partition." },
+    pestle && { name: "delay", label: "Delay", hint: "Optional, such as 90s, 2h or 30d." },
+  ],
+  async run({ body, key, delay }) {
+    const receipt = await broker("POST", "/pub", { ...target, key, delay, format: "json" }, body);
+    return receipt?.id ? `Published message ${receipt.id}.` : "Published the message.";
+  },
+});
+
+export const seek = (target, partitions) => ask({
+  title: `Replay or skip in ${target.channel}?`, confirm: "Move the channel", danger: true,
+  text: "The channel delivers every stored message from the position on, even those that it has finished. It skips all earlier messages, even unfinished ones.",
+  fields: [
+    { name: "to", label: "Position", required: true, hint: "earliest, latest, an age such as -1h, a time such as 2026-01-31T09:00:00Z, an offset or a message ID." },
+    partitions > 1 && { name: "partition", label: "Partition", type: "number", min: 0, max: partitions - 1, hint: "Leave it empty to move all partitions." },
+  ],
+  run: (values) => post("/channel/seek", { ...target, ...values }, `Moved ${nameOf(target)} to ${values.to}.`),
+});
+
+export const deleteMessage = (target, id, after) => ask({
+  title: `Delete message ${id}?`, confirm: "Delete", danger: true,
+  text: `This removes the message from all channels of ${target.topic}. It cannot be undone.`,
+  run: () => post("/message/delete", { ...target, id }, `Deleted message ${id}.`).finally(after),
+});
+
+export const redrive = (target, from, after) => ask({
+  title: `Redrive the dead letters of ${target.channel}?`, confirm: "Redrive",
+  text: "The channel's dead letters leave the dead-letter topic and return to this channel only, with no failures counted.",
+  fields: [
+    { name: "rate", label: "Messages per second", type: "number", min: 1, max: 1000000, value: 100, required: true },
+    { ...nameField("from", "Dead-letter topic", true), value: from, hint: null },
+  ],
+  run: (values) => post("/channel/redrive", target, "Started the redrive.", JSON.stringify({ ...values, rate: Number(values.rate) })).finally(after),
+});
+
+const unset = (path, target, done) => broker("DELETE", path, target).then(() => done);
+
+export const stopRedrive = (target) => ask({
+  title: "Stop the redrive?", confirm: "Stop", text: "The dead letters that have not returned yet stay in their topic.",
+  run: () => unset("/channel/redrive", target, "Stopped the redrive."),
+});
+
+const whole = { type: "number", min: 0 };
+const fraction = { type: "number", min: 0, step: "any" };
+
+// The keys of a policy. Each placeholder is the key's default.
+export const policyFields = [
+  { name: "max_attempts", label: "Attempts", ...whole, placeholder: "5", hint: "Failures before a message is a dead letter. 0 retries forever." },
+  { name: "dead_letter_topic", label: "Dead-letter topic", hint: "By default, the topic's name plus .dead." },
+  { name: "backoff", label: "First delay", placeholder: "1s", hint: "The delay after the first failure." },
+  { name: "max_backoff", label: "Longest delay", placeholder: "30s", hint: "It includes the jitter." },
+  { name: "backoff_multiplier", label: "Delay multiplier", ...fraction, placeholder: "2", hint: "Each failure lengthens the delay by this factor." },
+  { name: "jitter", label: "Jitter", ...fraction, placeholder: "0.2", hint: "A delay grows by up to this fraction." },
+  { name: "pause_after_dead", label: "Pause after dead letters", ...whole, placeholder: "0", hint: "This many within the window pause the channel. 0 never does." },
+  { name: "pause_window", label: "Pause window", placeholder: "1m", hint: "The time over which dead letters are counted." },
+  { name: "max_retrying", label: "Most failed messages", ...whole, placeholder: "100000", hint: "At this many, only retries are delivered." },
+  { name: "max_reported_attempts", label: "Highest attempt reported", ...whole, placeholder: "5", hint: "The highest count that consumers see. 0 sets no limit." },
+  { name: "honor_requeue_delay", label: "Honor requeue delays", type: "checkbox", hint: "A consumer may ask for a longer delay." },
+  { name: "ordered", label: "Ordered", type: "checkbox", hint: "One consumer and one message at a time in each partition. Alone, it leaves retries as in NSQ." },
+];
+
+export const retentionFields = [
+  { name: "max_age", label: "Keep for", hint: "Such as 24h or 7d. Finished messages can be replayed for this long." },
+  { name: "max_bytes", label: "Keep bytes", ...whole, hint: "The same for the newest messages that fit in this size." },
+  { name: "ttl", label: "Time to live", hint: "A message that is unfinished at this age expires." },
+  { name: "max_length", label: "Most unfinished messages", ...whole, hint: "The limit for each channel." },
+  { name: "when_full", label: "When full", options: [["", "Refuse new messages"], ["drop_oldest", "Drop the oldest"]] },
+  { name: "keep_unfinished", label: "Keep unfinished messages", type: "checkbox", hint: "Without it, a channel that falls behind the age or size loses messages." },
+];
+
+// settingJSON returns the fields that are filled in, as the broker's JSON.
+function settingJSON(fields, values) {
+  const filled = fields.filter((f) => values[f.name] !== "" && values[f.name] !== false);
+  return JSON.stringify(Object.fromEntries(filled.map((f) => [f.name, f.type === "number" ? Number(values[f.name]) : values[f.name]])));
+}
+
+export const editPolicy = (target, policy) => ask({
+  title: `Policy of ${target.channel}`, confirm: "Save", text: "An empty field gets its default.",
+  fields: policyFields.map((f) => ({ ...f, value: policy?.[f.name] })),
+  run: (values) => post("/channel/policy", target, "Saved the policy.", settingJSON(policyFields, values)),
+});
+
+export const removePolicy = (target) => ask({
+  title: `Remove the policy of ${target.channel}?`, confirm: "Remove", danger: true,
+  text: "Consumers choose each delay again, messages are retried without limit, and the channel is not ordered. Existing dead letters stay in their topic.",
+  run: () => unset("/channel/policy", target, "Removed the policy."),
+});
+
+// isLimit reports whether a value of the retention setting differs from the default.
+export const isLimit = (value) => Boolean(value) && value !== "0s" && value !== "refuse";
+
+export const editRetention = (target, retention) => ask({
+  title: `Retention of ${target.topic}`, confirm: "Save", danger: true,
+  text: "Each limit applies to each partition, and an empty field sets no limit. Messages beyond the limits are discarded at once, which cannot be undone.",
+  fields: retentionFields.map((f) => ({ ...f, value: isLimit(retention?.[f.name]) ? retention[f.name] : "" })),
+  run: (values) => post("/topic/retention", target, "Saved the retention limits.", settingJSON(retentionFields, values)),
+});
+
+export const removeRetention = (target) => ask({
+  title: `Remove the retention limits of ${target.topic}?`, confirm: "Remove", danger: true,
+  text: "The finished messages that are retained for replay are discarded, which cannot be undone. Unfinished messages no longer expire.",
+  run: () => unset("/topic/retention", target, "Removed the retention limits."),
+});
+
+export const drain = (node, via) => ask({
+  title: `Drain ${node.name}?`, confirm: "Drain",
+  text: "The node hands its groups to other nodes, and leads none until you end the drain. It keeps replicating and serving clients.",
+  run: () => post("/cluster/drain", { node: node.id, via }, `Draining ${node.name}.`),
+});
+
+export const endDrain = (node, via) => ask({
+  title: `End the drain of ${node.name}?`, confirm: "End the drain", text: "The node may lead groups again.",
+  run: () => post("/cluster/drain", { node: node.id, undo: true, via }, `Ended the drain of ${node.name}.`),
+});
+
+export const transfer = (group, candidates, via) => ask({
+  title: `Transfer the leadership of group ${group}?`, confirm: "Transfer",
+  text: "Publishes to the group wait for a moment while the leader changes.",
+  fields: [{ name: "node", label: "New leader", options: candidates.map((n) => [n.id, n.name]) }],
+  run: ({ node }) => post("/cluster/transfer", { group, node, via }, `Transferred group ${group} to node ${node}.`),
+});

@@ -1,0 +1,105 @@
+// The page of one channel.
+
+import * as actions from "./actions.js";
+import { broker } from "./api.js";
+import { h } from "./dom.js";
+import { duration, number, plural } from "./format.js";
+import { forgetMessages, loadPeek, peekedMessages } from "./messages.js";
+import { adjust, link } from "./route.js";
+import { channelBadges, copiesNotice, leaderColumn, missingPage, pauseButton, settingFacts, unfinished, unfinishedCounts } from "./topic.js";
+import {
+  action, clientName, clientTable, consumerCounts, counts, empty, faint, heading, inexactNotice, latencyColumn, nodeLink, notice, pagedTable, sample, section, tabs,
+  tiles, topicLink, trafficCharts,
+} from "./widgets.js";
+
+function owner(view, channel, p) {
+  if (!p.owner) return faint("none");
+  const client = channel.clients.find((c) => c.node === p.owner && c.connection === p.connection);
+  return [client ? clientName(client) : `connection ${p.connection}`, " on ", nodeLink(view, p.owner)];
+}
+
+const overview = (view, topic, channel) => [
+  trafficCharts(`channel ${topic.name} ${channel.name}`, "Received"),
+  section("Consumers", null, channel.clients.length === 0 ? empty("No consumer is connected.")
+    : clientTable(view, "consumers", channel.clients, [{ label: "Node", cell: (c) => nodeLink(view, c.node) }, ...consumerCounts])),
+  topic.pestle && section(channel.policy?.ordered ? "Partitions and owners" : "Partitions", null, pagedTable("partitions", [
+    { label: "Partition", cell: (p) => `Partition ${p.number}` }, leaderColumn(view),
+    channel.policy?.ordered && { label: "Owner", wide: true, cell: (p) => owner(view, channel, p) }, ...unfinishedCounts,
+  ], topic.partitions.filter((p) => Object.hasOwn(p.channels, channel.name)).map((p) => ({ ...p, ...p.channels[channel.name] })), (p) => p.number)),
+  section("Nodes", null, pagedTable("hosts", [
+    { label: "Node", cell: (x) => nodeLink(view, x.node) }, ...unfinishedCounts,
+    ...counts(["Requeued", "requeued"], ["Timed out", "timed_out"], ["Consumers", "consumers"]), latencyColumn(channel.hosts),
+  ], channel.hosts, (x) => x.node)),
+];
+
+const states = [["", "All unfinished"], ["waiting", "Waiting"], ["in_flight", "In flight"]];
+
+const stateChoice = (state) => h("select", { name: "state", "aria-label": "State", value: state ?? "", onchange: (e) => adjust({ state: e.target.value, from: null }) },
+  states.map(([value, label]) => h("option", { value }, label)));
+
+function deadLetters(view, target, channel, data) {
+  const { redrive } = data, running = redrive?.state === "running";
+  const source = channel.policy?.dead_letter_topic;
+  return [
+    redrive && notice(running ? null : "good", running ? `A redrive is running at ${number(redrive.rate)} a second. It has returned ` : "The last redrive returned ",
+      plural(redrive.moved, "message"), " from ", topicLink(redrive.from), "."),
+    peekedMessages(view, target, data, {
+      title: "Dead letters", none: source ? ["There are no dead letters of this channel in ", topicLink(source), "."] : "The channel has no dead-letter topic. Its policy can give it one.",
+      controls: running ? action(view, "Stop redrive", () => actions.stopRedrive(target), "danger")
+        : action(view, "Redrive", () => actions.redrive(target, source, forgetMessages), "primary"),
+    }),
+  ];
+}
+
+const policy = (view, target, channel) => section("Retries, dead letters and order", [
+  action(view, channel.policy ? "Edit policy" : "Set policy", () => actions.editPolicy(target, channel.policy)),
+  channel.policy && action(view, "Remove policy", () => actions.removePolicy(target), "danger"),
+], channel.policy ? settingFacts(actions.policyFields, channel.policy)
+  : empty("The channel has no policy. As in NSQ, consumers choose each delay, and a message is retried without limit."));
+
+export const channelPage = (topicName, name, { tab, state, from }) => ({
+  title: `${topicName} / ${name}`,
+  parameters: { topic: topicName },
+  async load({ topic, ...view }) {
+    const channel = topic?.channels.find((c) => c.name === name);
+    if (!channel) return null;
+    sample(view, `channel ${topicName} ${name}`, channel);
+    if (!topic.pestle) return null;
+    if (tab === "messages") return loadPeek(topic, name, state, from);
+    if (tab === "deferred") return loadPeek(topic, name, "deferred", from);
+    if (tab !== "dead") return null;
+    const { redrive } = await broker("GET", "/channel/redrive", { topic: topicName, channel: name, via: topic.via }).catch(() => ({})); // the list shows the failure
+    return { redrive, ...await loadPeek(topic, name, "dead", from, channel.redriven) };
+  },
+  draw(view, data) {
+    const { topic } = view, channel = topic?.channels.find((c) => c.name === name);
+    const trail = [["Topics", link(["topics"])], [topicName, link(["topics", topicName])]];
+    if (!channel) return missingPage(trail, name, "channel");
+    const target = { topic: topicName, channel: name }, routed = { ...target, via: topic.via };
+    return [
+      heading({
+        trail, title: name, badges: channelBadges(channel),
+        actions: [
+          pauseButton(view, target, channel.paused), topic.pestle && action(view, "Seek", () => actions.seek(routed, topic.partitions.length)),
+          action(view, "Empty", () => actions.emptyQueue(target, unfinished(channel)), "danger"),
+          action(view, "Delete", () => actions.remove(target, unfinished(channel), link(["topics", topicName])), "danger")],
+      }),
+      inexactNotice(topic), copiesNotice(view, topic),
+      topic.paused && notice("warn", "The topic is paused, so the channel receives no new messages."),
+      tiles(
+        ["Waiting", number(channel.depth), channel.depth > 0 && channel.oldest_age_ms > 0 && `oldest: ${duration(channel.oldest_age_ms)}`],
+        ["In flight", number(channel.in_flight), plural(channel.consumers, "consumer")],
+        ["Deferred", number(channel.deferred), channel.retrying > 0 && `${number(channel.retrying)} being retried`],
+        ["Received", number(channel.message_count), channel.expired > 0 && `${number(channel.expired)} expired`],
+        ["Requeued", number(channel.requeued), `${number(channel.timed_out)} timed out`],
+        ["Dead letters", number(channel.dead_letters), `so far, ${number(channel.redriven)} redriven`]),
+      topic.pestle ? tabs(["topics", topicName, name], tab, [
+        [undefined, "Overview", () => overview(view, topic, channel)],
+        ["messages", "Peek", () => peekedMessages(view, routed, data, { title: "Unfinished messages", none: "There are no such messages.", controls: stateChoice(state) })],
+        ["deferred", "Deferred", () => peekedMessages(view, routed, data, { title: "Deferred messages", none: "No message is deferred." })],
+        ["dead", "Dead letters", () => deadLetters(view, routed, channel, data)],
+        ["policy", "Policy", () => policy(view, routed, channel)],
+      ]) : overview(view, topic, channel),
+    ];
+  },
+});

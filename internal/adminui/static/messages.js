@@ -1,0 +1,97 @@
+// Lists of messages. A list is read once and then stays as it is, so that a message does not
+// vanish while someone reads it.
+
+import { deleteMessage } from "./actions.js";
+import { broker } from "./api.js";
+import { h } from "./dom.js";
+import { asText, bytes, clock, duration, fromBase64, hexDump, moment, number } from "./format.js";
+import { adjust, redraw, reload, withParameters } from "./route.js";
+import { action, badge, button, empty, facts, faint, notice, section } from "./widgets.js";
+
+const listSize = 20;
+const previewCharacters = 1000;
+const previewBytes = 128;
+
+let kept = null; // the list that is shown
+
+export const forgetMessages = () => { kept = null; };
+addEventListener("hashchange", forgetMessages);
+
+// keep returns the list that is shown, unless it was read for another version of the data.
+async function keep(version, read) {
+  const key = `${location.hash} ${version}`;
+  if (kept?.key === key) return kept;
+  try {
+    const list = await read();
+    const messages = list.messages.map((m) => {
+      const data = fromBase64(m.body);
+      return { ...m, data, text: asText(data) };
+    });
+    kept = { ...list, key, messages, readAt: Date.now() };
+    return kept;
+  } catch (failure) {
+    return { failure };
+  }
+}
+
+// loadPeek reads a channel's messages, from the leader of the first partition in the list.
+export const loadPeek = (topic, channel, state, from, version) => keep(version, async () => {
+  const first = topic.partitions[Number.parseInt(from ?? "0", 10)];
+  const via = first?.exact ? first.leader : topic.via;
+  return { from, ...await broker("GET", "/channel/peek", { topic: topic.name, channel, state, from, limit: listSize, via }) };
+});
+
+export const loadStored = (topic, partition = "0", from = undefined) => keep(0, async () => {
+  const { messages } = await broker("GET", "/log", { topic: topic.name, partition, offset: from, count: listSize, via: topic.via });
+  return { from, partition, messages, next: messages.length > 0 && String(messages.at(-1).offset + 1) };
+});
+
+function body(m) {
+  if (m.unreadable) return notice("bad", "This node cannot read the message from its disk.");
+  const long = m.text === null ? m.data.length > previewBytes : m.text.length > previewCharacters;
+  const all = m.expanded || !long;
+  const shown = m.text === null ? hexDump(all ? m.data : m.data.subarray(0, previewBytes), innerWidth < 760 ? 8 : 16) : all ? m.text : `${m.text.slice(0, previewCharacters)}…`;
+  return [
+    h("pre", { class: m.text === null && "binary" }, shown),
+    long && button(m.expanded ? "Show less" : `Show all ${bytes(m.data.length)}`, () => { m.expanded = !m.expanded; redraw(); }),
+  ];
+}
+
+function due(m, now) {
+  const at = Date.parse(m.due);
+  return ["Due", [moment(at), " ", h("b", {}, at > now ? `in ${duration(at - now)}` : "now")]];
+}
+
+const stateTones = { in_flight: "good", deferred: "warn", dead: "bad" };
+
+const message = (m, now, control) => h("li.card.message", { key: m.id ?? m.offset },
+  h("div.title", {}, h("code", {}, m.id ?? `offset ${m.offset}`), m.state && badge(m.state.replace("_", " "), stateTones[m.state]), m.text === null && badge("binary")),
+  facts([
+    m.due && due(m, now), [m.state === "dead" ? "Given up" : "Published", moment(m.timestamp / 1e6)],
+    m.id && ["Partition and offset", `${m.partition}:${m.offset}`], m.attempts > 0 && ["Attempts", number(m.attempts)],
+    ["Size", bytes(m.data.length)], m.key !== undefined && ["Key", m.key],
+    m.state === "dead" && ["Last failure", m.headers["dead-letter-reason"]], m.state === "dead" && ["Failures", m.headers["dead-letter-failures"]]]),
+  body(m),
+  m.headers && h("details", {}, h("summary", {}, `Headers (${Object.keys(m.headers).length})`), facts(Object.entries(m.headers))),
+  control && h("div.control", {}, control));
+
+function messageList(list, { title, none, controls }, draw) {
+  const again = button("Read again", () => { forgetMessages(); reload(); });
+  if (list.failure) return section(title, [controls, again], notice("bad", list.failure.message));
+  return section(title, [controls, again],
+    h("p.caption", {}, faint(`In offset order, as of ${clock(list.readAt)}. Reading consumes nothing.`),
+      list.exact === false && faint(" The states on partitions that the answering node does not lead may be slightly out of date.")),
+    list.messages.length > 0 ? h("ol.messages", {}, list.messages.map(draw)) : empty(list.next ? "There are none so far. Go on with Next." : list.from ? "There are no more." : none),
+    (list.from || list.next) && h("nav.pager", { "aria-label": "Pages" },
+      list.from && h("a.button", { href: withParameters({ from: null }) }, "First"),
+      list.next && h("a.button", { key: "next", href: withParameters({ from: list.next }) }, "Next")));
+}
+
+export const peekedMessages = (view, { via }, list, texts) => messageList(list, texts,
+  (m) => message(m, view.time, action(view, "Delete message", () => deleteMessage({ topic: m.topic, via }, m.id, forgetMessages), "danger")));
+
+export const storedMessages = (topic, list) => messageList(list, {
+  title: "Stored messages", none: "The partition stores no messages.",
+  controls: topic.partitions.length > 1 && h("select", { name: "partition", "aria-label": "Partition", value: list.partition, onchange: (e) => adjust({ partition: e.target.value, from: null }) },
+    topic.partitions.map((p) => h("option", { value: String(p.number) }, `Partition ${p.number}`))),
+}, (m) => message(m));
