@@ -41,8 +41,8 @@ const moreResident = 320 << 20
 func mostEntries(plan scenarios.Plan) int {
 	load, nodes := plan.Workload, plan.Target.Size()
 	for _, f := range plan.Faults {
-		if f.Kind == faults.Add || f.Kind == faults.Replace {
-			nodes++ // A broker also remembers former peers, so that it can refuse their IDs.
+		if f.Kind == faults.Add || f.Kind == faults.Replace || f.Then == faults.ThenReplace {
+			nodes += max(1, int(f.Count)) // A broker also remembers former peers, so that it can refuse their IDs.
 		}
 	}
 	return 32 + 4*(nodes+len(load.Producers)+len(load.Consumers)) + load.Tenants*tenant.MostMessages

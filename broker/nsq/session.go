@@ -1,6 +1,9 @@
 package nsq
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // State is the protocol state of a connection. The values match those in NSQ's /stats.
 type State int
@@ -57,7 +60,8 @@ type Session struct {
 	ended     bool     // the connection's final frame is in the output buffer
 	out       []byte
 
-	lastOutput int // size of the latest output that the caller took
+	okFrame    []byte // the response to every publish, encoded once
+	lastOutput int    // size of the latest output that the caller took
 }
 
 // answer is a pending response in a session's queue.
@@ -200,17 +204,15 @@ func (s *Session) stop() {
 // Reply sends a response frame, such as OK or CloseWait, for the command that has the given
 // Command.Slot.
 func (s *Session) Reply(slot Slot, body string) {
-	frame := okFrame[:]
 	if body != OK {
-		frame = AppendFrame(nil, FrameResponse, []byte(body))
+		s.setResponse(slot, answer{frame: AppendFrame(nil, FrameResponse, []byte(body))})
+		return
 	}
-	s.setResponse(slot, answer{frame: frame})
+	if s.okFrame == nil {
+		s.okFrame = slices.Clip(AppendFrame(nil, FrameResponse, []byte(OK)))
+	}
+	s.setResponse(slot, answer{frame: s.okFrame})
 }
-
-// okFrame is the response to every publish, encoded once.
-//
-//det:table never written
-var okFrame = [...]byte{0, 0, 0, 6, 0, 0, 0, byte(FrameResponse), 'O', 'K'}
 
 // Subscribed answers the SUB that has the given Command.Slot with OK. Messages may then be
 // sent, and parsing resumes.
