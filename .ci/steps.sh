@@ -117,8 +117,35 @@ step go-nsq "the go-nsq client's own test suite against the broker"
 step_go_nsq() {
 	need_root
 	need_pestle
-	need_programs ip:iproute2
+	need_programs ip:iproute2 curl:curl
 	.ci/go-nsq-suite "$pestle"
+}
+
+step clients 'pynsq and nsqjs discover three nodes, publish, consume and requeue, also with TLS'
+step_clients() {
+	need_root
+	need_pestle
+	need_programs node:nodejs npm:npm curl:curl ip:iproute2
+	python3 -c 'import ensurepip' 2>/dev/null || install_packages python3-venv
+	.ci/stock-clients "$pestle"
+}
+
+step nsq "NSQ's own programs work with a cluster, and nsqd's data is imported whole"
+step_nsq() {
+	need_root
+	need_pestle
+	need_programs curl:curl ip:iproute2 jq:jq
+	need_nsq
+	.ci/nsq-discovery "$pestle"
+	.ci/nsq-tools "$pestle"
+}
+
+step deploy 'the systemd unit, the Kubernetes manifest and the alert rules are valid and start a broker'
+step_deploy() {
+	need_root
+	need_go
+	go build -o "$tmp/pestled" ./cmd/pestled
+	.ci/check-deploy "$tmp/pestled"
 }
 
 step selftest 'planted bugs are found, and a harmless change raises no alarm'
@@ -156,7 +183,7 @@ step_campaigns() {
 	expect 0 "$pestle" campaign scenarios/everything.yaml --seeds 60 --out "$tmp/everything"
 	for file in scenarios/*.yaml; do
 		name=$(basename "$file" .yaml)
-		case $name in first-light | swarm | everything | over-http | neighbours* | upgrade) continue ;; esac
+		case $name in first-light | swarm | everything | over-http | discovery | neighbours* | upgrade) continue ;; esac
 		expect 0 "$pestle" campaign "$file" --world sim --seeds 5 --out "$tmp/cluster-$name"
 	done
 }

@@ -4,6 +4,7 @@
 
 golangci_version=2.13.1
 kubernetes_version=1.34.3
+nsq_version=1.3.0
 cache=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/pestle-ci
 engine_pid= # of the Docker engine, if the gate started it
 
@@ -81,6 +82,22 @@ need_kubernetes() {
 	rm -rf "$dir"
 	micromamba create -q -y -p "$dir" -c conda-forge "kubernetes-server=$kubernetes_version" "kubernetes-client=$kubernetes_version" etcd ||
 		missing_tool "could not install Kubernetes $kubernetes_version from conda-forge"
+}
+
+# need_nsq builds NSQ's own programs, and exports their folder as NSQ_BIN.
+need_nsq() {
+	local source
+	export NSQ_BIN=$cache/nsq-$nsq_version
+	if [[ -x $NSQ_BIN/nsqd ]]; then return 0; fi
+	need_go
+	need_programs jq:jq
+	# NSQ's go.mod has a replace directive, so it must be built as the main module.
+	source=$(go mod download -C "$tmp" -json "github.com/nsqio/nsq@v$nsq_version" | jq -r .Dir) ||
+		missing_tool "could not download NSQ $nsq_version"
+	go build -C "$source" -buildvcs=false -o "$tmp/nsq/" ./apps/{nsqd,nsqlookupd,nsqadmin,nsq_tail,nsq_to_nsq} ||
+		missing_tool "could not build NSQ $nsq_version"
+	mkdir -p "$cache"
+	mv "$tmp/nsq" "$NSQ_BIN"
 }
 
 # need_docker_engine starts an engine from Debian's packages when none answers. Its files
