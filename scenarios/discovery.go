@@ -27,7 +27,7 @@ func discoveryRunsIn(world string, t Target, discovery string) error {
 	case len(t.Running) > 0:
 		return fmt.Errorf("consumers that discover the brokers of a running cluster would bypass the proxy that injects faults")
 	case t.TLS:
-		return fmt.Errorf("NSQ's clients look up brokers without TLS, so discovery cannot be used with target.tls")
+		return fmt.Errorf("the harness looks up brokers without TLS, so discovery cannot be used with target.tls")
 	}
 	return nil
 }

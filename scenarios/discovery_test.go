@@ -7,7 +7,7 @@ import (
 )
 
 func TestDiscoveryNeedsRealProcessesAndADirectory(t *testing.T) {
-	s, err := Load("leader-kill", []string{"workload.discovery=lookupd"})
+	s, err := Load("power-loss-one", []string{"workload.discovery=lookupd"})
 	if err != nil || !slices.Equal(s.Worlds, []string{WorldProcess}) {
 		t.Fatalf("the worlds are %v, and the error is %v", s.Worlds, err)
 	}

@@ -129,7 +129,10 @@ func (s Scenario) withWorlds() Scenario {
 	if slices.ContainsFunc(s.faults, func(f faultLine) bool { return !faults.BySignal(faults.Kind(f.kind)) }) {
 		order = []string{WorldSim, WorldProcess, WorldDocker}
 	}
-	s.Worlds = slices.DeleteFunc(slices.Clone(s.file.List("worlds", order)), func(world string) bool { return s.RunsIn(world) != nil })
+	if s.most.Discovery == "" {
+		order = s.file.List("worlds", order)
+	}
+	s.Worlds = slices.DeleteFunc(slices.Clone(order), func(world string) bool { return s.RunsIn(world) != nil })
 	return s
 }
 

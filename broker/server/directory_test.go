@@ -13,6 +13,7 @@ import (
 
 	"pestle/broker/step"
 	"pestle/internal/lookupd"
+	"pestle/internal/testsize"
 )
 
 // callAsNSQ makes a request as nsqadmin and go-nsq do.
@@ -125,6 +126,7 @@ func TestDirectoryHasTheShapesOfNsqlookupd(t *testing.T) {
 }
 
 func TestClusterIsItsOwnDirectory(t *testing.T) {
+	testsize.Slow(t)
 	t.Parallel()
 	nodes := startThree(t)
 	exists := func(topic string) bool {
