@@ -44,7 +44,7 @@ step_lint() {
 	fi
 	go vet -tags docs ./...
 	golangci-lint run ./...
-	shellcheck --external-sources .ci/*
+	find .ci -maxdepth 1 -type f -exec shellcheck --external-sources {} +
 }
 
 step purity 'detlint: ring 0 has no clock, goroutine, I/O or map order'
