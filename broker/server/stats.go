@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"pestle/broker/step"
+	"pestle/internal/lookupd"
 )
 
 // statsJSON is the response to GET /stats. It has NSQ's keys in NSQ's order, so that
@@ -146,7 +147,7 @@ func (s *Server) stats(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	scope, err := s.statsScope(values.Get("scope"), r.Header.Get("Accept"))
+	scope, err := s.statsScope(values.Get("scope"), lookupd.AcceptsV1(r))
 	if err != nil {
 		return nil, err
 	}

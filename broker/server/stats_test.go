@@ -95,18 +95,19 @@ func TestNodeScopeCountsEachPartitionOnce(t *testing.T) {
 
 func TestScopeOfARequest(t *testing.T) {
 	for _, test := range []struct {
-		configured, parameter, accept string
-		want                          StatsScope
+		configured, parameter string
+		nsqTool               bool
+		want                  StatsScope
 	}{
-		{"", "", "*/*", ScopeCluster},
-		{"", "", nsqToolAccept, ScopeNode},
-		{"", "cluster", nsqToolAccept, ScopeCluster},
-		{"cluster", "", nsqToolAccept, ScopeCluster},
-		{"cluster", "node", "", ScopeNode},
-		{"", "all", "", ""},
+		{"", "", false, ScopeCluster},
+		{"", "", true, ScopeNode},
+		{"", "cluster", true, ScopeCluster},
+		{"cluster", "", true, ScopeCluster},
+		{"cluster", "node", false, ScopeNode},
+		{"", "all", false, ""},
 	} {
 		s := &Server{cfg: Config{Stats: StatsConfig{Scope: StatsScope(test.configured)}}}
-		if got, err := s.statsScope(test.parameter, test.accept); got != test.want || (err != nil) != (test.want == "") {
+		if got, err := s.statsScope(test.parameter, test.nsqTool); got != test.want || (err != nil) != (test.want == "") {
 			t.Errorf("%+v: got %q, %v", test, got, err)
 		}
 	}

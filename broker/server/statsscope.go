@@ -3,7 +3,6 @@ package server
 import (
 	"cmp"
 	"net/http"
-	"strings"
 	"time"
 
 	"pestle/broker/step"
@@ -41,17 +40,15 @@ const (
 	ScopeNode    StatsScope = "node"    // those in the partitions that the node leads, so the nodes add up
 )
 
-// nsqToolAccept is the Accept header that nsqadmin and nsq_stat send.
-const nsqToolAccept = "application/vnd.nsq; version=1.0"
-
-// statsScope returns the scope of a request, given its scope parameter and its Accept header.
-func (s *Server) statsScope(parameter, accept string) (StatsScope, error) {
+// statsScope returns the scope of a request, given its scope parameter and whether it has
+// the Accept header of nsqadmin and nsq_stat.
+func (s *Server) statsScope(parameter string, nsqTool bool) (StatsScope, error) {
 	switch scope := cmp.Or(StatsScope(parameter), s.cfg.Stats.Scope); {
 	case scope == ScopeCluster, scope == ScopeNode:
 		return scope, nil
 	case scope != "":
 		return "", &httpError{http.StatusBadRequest, "INVALID_ARG_SCOPE", "scope must be cluster or node"}
-	case strings.Contains(accept, nsqToolAccept):
+	case nsqTool:
 		return ScopeNode, nil
 	}
 	return ScopeCluster, nil
