@@ -91,6 +91,7 @@ func deadLettersAndRedrive(b *browser, node *broker, ui string) {
 
 	cfg := gonsq.NewConfig()
 	cfg.ClientID, cfg.AuthSecret, cfg.MaxInFlight, cfg.OutputBufferSize = "<u>worker</u>", adminToken, 10, -1
+	cfg.DialTimeout, cfg.WriteTimeout = patience, patience
 	consumer, err := gonsq.NewConsumer("orders", "billing", cfg)
 	must(b.t, err)
 	consumer.SetLogger(log.New(&node.log, "go-nsq ", 0), gonsq.LogLevelInfo)

@@ -13,6 +13,9 @@ import (
 // pageSize is the number of topics in one response.
 const pageSize = 50
 
+// noTopic is an invalid name, with which GET /stats lists no topics.
+const noTopic = "*"
+
 // view is the response to GET api/view, from which every page is drawn.
 type view struct {
 	Time     int64         `json:"time"`    // in ms since the Unix epoch
@@ -100,7 +103,7 @@ func statsQuery(topic, nodeKey string) func(*node) url.Values {
 	return func(n *node) url.Values {
 		query := url.Values{
 			"scope":           {"cluster"},
-			"include_clients": {strconv.FormatBool(topic != "" || n.key == nodeKey)},
+			"include_clients": {strconv.FormatBool(topic != "" && topic != noTopic || n.key == nodeKey)},
 			"include_mem":     {strconv.FormatBool(n.key == nodeKey)},
 		}
 		if topic != "" {
@@ -110,11 +113,14 @@ func statsQuery(topic, nodeKey string) func(*node) url.Values {
 	}
 }
 
-// view handles GET api/view. The parameter "topic" or "node" asks for details, and "q", "only",
-// "sort" and "offset" select the rows.
+// view handles GET api/view. The parameter "topic" or "node" asks for details, and "brief" for
+// no topics at all. "q", "only", "sort" and "offset" select the rows.
 func (v *visit) view() (any, error) {
 	query := v.request.URL.Query()
 	out := &view{Time: time.Now().UnixMilli(), ReadOnly: v.readOnly(), Lookupds: len(v.cfg.Lookupds) > 0, Exact: true}
+	if query.Has("brief") {
+		query.Set("topic", noTopic)
+	}
 	f, err := v.survey(statsQuery(query.Get("topic"), query.Get("node")))
 	if err != nil {
 		return nil, err

@@ -109,7 +109,7 @@ func (f *transportFlags) open(flags *pflag.FlagSet, log *slog.Logger) (server.TL
 	if cfg.ClientAuth == tls.RequireAnyClientCert {
 		log.Warn("--tls-client-auth-policy=require accepts any certificate, even a self-signed one; use require-verify to authenticate clients")
 	} else if cfg.ClientAuth == tls.NoClientCert && f.files.CA != "" {
-		log.Warn("--tls-root-ca-file has no effect without --tls-client-auth-policy: clients are not asked for a certificate")
+		log.Warn("clients are not asked for a certificate, because --tls-root-ca-file is given without --tls-client-auth-policy")
 	}
 	var err error
 	if cfg.Certificates, err = certs.Open("client", f.files, log); err != nil {

@@ -68,7 +68,7 @@ func TestTLSFlagsMeanWhatTheyMeanInNSQ(t *testing.T) {
 		{"CERT --tls-client-auth-policy=require", true, true, "accepts any certificate"},
 		{"CERT --tls-min-version=tls1.0", false, false, "before TLS 1.2 are not accepted"},
 		{"CERT --tls-min-version=", false, false, ""},
-		{"CERT CA", false, false, "no effect without --tls-client-auth-policy"},
+		{"CERT CA", false, false, "not asked for a certificate"},
 		{"--https-address=:1", false, false, "no effect without --tls-cert"},
 		{"CERT --tls-client-auth-policy=require-verify", false, false, "needs --tls-root-ca-file"},
 		{"CERT --tls-required --https-address=", false, false, "no HTTP request could be served"},

@@ -30,6 +30,7 @@ export async function request(method, path, parameters = {}, body = undefined) {
   const data = response.headers.get("Content-Type")?.includes("json") ? JSON.parse(text) : null;
   if (response.ok) return data;
   const code = data?.message ?? `HTTP ${response.status}`;
+  if (response.status === 401) throw Object.assign(new Error("Sign in with a token that allows this."), { status: 401, code });
   const message = data?.detail ? `${data.detail[0].toUpperCase()}${data.detail.slice(1)} (${code})` : `The request failed with ${code}.`;
   throw Object.assign(new Error(message), { status: response.status, code });
 }

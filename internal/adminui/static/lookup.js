@@ -57,6 +57,7 @@ function directories(view, { directories: list, inactive, inactive_count: total,
 
 export const lookupPage = () => ({
   title: "Lookup",
+  parameters: { brief: true },
   load: (view) => view.lookupds && request("GET", "lookup"),
   draw: (view, data) => [
     heading({ title: "Lookup", actions: action(view, "Create topic", createTopic, "primary") }),

@@ -58,6 +58,7 @@ async function refresh() {
     failure = error;
     if (before !== page.path || error.status === 401) shown = null;
   }
+  document.body.classList.remove("navigating");
   draw();
   if (before && shown && before !== page.path) {
     scrollTo(0, 0);
@@ -135,7 +136,10 @@ function draw() {
   if (needsToken && !asksAlready) document.getElementById("field-token").focus();
 }
 
-addEventListener("hashchange", refresh);
+addEventListener("hashchange", () => {
+  document.body.classList.add("navigating");
+  refresh();
+});
 addEventListener("pestle-reload", refresh);
 addEventListener("pestle-redraw", draw);
 document.addEventListener("visibilitychange", () => live && !document.hidden && refresh());

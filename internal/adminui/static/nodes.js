@@ -149,6 +149,7 @@ function clusterSection(view, cluster, index) {
 
 export const quorumPage = () => ({
   title: "Quorum",
+  parameters: { brief: true },
   draw: (view) => [
     heading({ title: "Quorum and lag" }),
     view.clusters.length === 0 ? empty("No Pestle cluster answers. An nsqd does not replicate its messages.") : [
