@@ -1,11 +1,14 @@
 package server
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/pprof"
+	"os"
 	"runtime"
 	"runtime/debug"
 	"strconv"
+	"strings"
 
 	"pestle/internal/access"
 )
@@ -14,12 +17,23 @@ import (
 func (s *Server) addDebugRoutes(mux *router) {
 	admin := onAll(access.Admin)
 	mux.handle("/debug/pprof/", admin, http.HandlerFunc(pprof.Index))
-	mux.handle("/debug/pprof/cmdline", admin, http.HandlerFunc(pprof.Cmdline))
+	mux.handle("/debug/pprof/cmdline", admin, http.HandlerFunc(commandLine))
 	mux.handle("/debug/pprof/profile", admin, http.HandlerFunc(pprof.Profile))
 	mux.handle("/debug/pprof/symbol", admin, http.HandlerFunc(pprof.Symbol))
 	mux.handle("/debug/pprof/trace", admin, http.HandlerFunc(pprof.Trace))
 	mux.handleMethod("POST", "/debug/freememory", admin, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.serve(w, r, freeMemory) }))
 	mux.handleMethod("PUT", "/debug/setblockrate", admin, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.serve(w, r, setBlockRate) }))
+}
+
+// commandLine handles GET /debug/pprof/cmdline like pprof.Cmdline, but hides secrets.
+func commandLine(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	var args []string
+	for _, arg := range os.Args {
+		args = append(args, access.HideSecrets(arg))
+	}
+	fmt.Fprint(w, strings.Join(args, "\x00"))
 }
 
 // freeMemory handles POST /debug/freememory, which returns unused memory to the operating

@@ -3,6 +3,7 @@ package access
 import (
 	"context"
 	"log/slog"
+	"regexp"
 	"sync"
 	"time"
 )
@@ -18,6 +19,13 @@ func Audit(log *slog.Logger, who, from, action, result string, details ...any) {
 
 // HideTokens replaces everything in text that has the form of a token.
 func HideTokens(text string) string { return tokenForm.ReplaceAllLiteralString(text, "REDACTED") }
+
+// HideSecrets is like HideTokens, and also replaces the password of every URL in text.
+func HideSecrets(text string) string {
+	return urlPassword.ReplaceAllString(HideTokens(text), "${1}xxxxx@")
+}
+
+var urlPassword = regexp.MustCompile(`(://[^\s/@:"]*:)[^\s/@"]+@`)
 
 // A RefusalLog writes at most refusalBurst lines in each refusalWindow.
 const (

@@ -114,7 +114,10 @@ func (f *toolFlags) config(tool string) (*gonsq.Config, error) {
 	cfg.ClientID = fmt.Sprintf("%s-%d", cfg.ClientID, os.Getpid()) // a cluster tells clients apart by this
 	for _, option := range f.options {
 		if err := (&gonsq.ConfigFlag{Config: cfg}).Set(option); err != nil {
-			key, _, _ := strings.Cut(option, ",") // the value may be a secret
+			key, _, hasValue := strings.Cut(option, ",") // the value may be a secret
+			if name, _, found := strings.Cut(key, "="); found && !hasValue {
+				return nil, fmt.Errorf("the option %q needs a comma before its value, not an equals sign", name)
+			}
 			return nil, fmt.Errorf("the option %q: %w", key, err)
 		}
 	}

@@ -11,6 +11,8 @@ import (
 	"syscall"
 
 	"github.com/spf13/cobra"
+
+	"pestle/internal/access"
 )
 
 // Exit codes shared by all commands.
@@ -68,6 +70,6 @@ func Execute(ctx context.Context, root *cobra.Command, args []string) int {
 			return code
 		}
 	}
-	fmt.Fprintf(root.ErrOrStderr(), "%s: %v\n", root.Name(), err)
+	fmt.Fprintf(root.ErrOrStderr(), "%s: %s\n", root.Name(), access.HideSecrets(err.Error())) // errors quote arguments
 	return code
 }
