@@ -40,8 +40,8 @@ func (p *join) checkReached(a answer) {
 
 // connectedSince reports whether the consumer is connected, and its channel has had a
 // connection since t or earlier.
-func (c *consumer) connectedSince(t int64) bool {
-	return c.connected > 0 && slices.ContainsFunc(c.streams, func(s *stream) bool { return s.firstReader > 0 && s.firstReader <= t })
+func (by *consumer) connectedSince(t int64) bool {
+	return by.connected > 0 && slices.ContainsFunc(by.streams, func(s *stream) bool { return s.firstReader > 0 && s.firstReader <= t })
 }
 
 func (p *join) result(watched bool) rawResult {

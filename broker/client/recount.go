@@ -8,8 +8,10 @@ import (
 	"pestle/broker/step"
 )
 
-// These fields are not totals. Times: Conn.heard, Conn.progress, Conn.beat, Conn.connected.
-// A statistic that only grows: Conn.published. Used only during a stop: Clients.holders.
+// These fields are not totals. Times: Conn.heard, Conn.progress, Conn.beat, Conn.connected,
+// Clients.declinedTLSLogged. Statistics that only grow: Conn.published, Clients.declinedTLS.
+// Used only during a stop: Clients.holders. Emptied in every step: Clients.samplers,
+// Conn.skipped.
 
 // Miscounted checks the running totals and timers of the connections and operations against
 // a recount. It describes the first mismatch, or returns "" if there is none. Call it between

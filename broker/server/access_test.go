@@ -261,7 +261,7 @@ func (g *guarded) overTLS(cfg *tls.Config, token, command string) string {
 func (g *guarded) asPeer(cfg *tls.Config) string {
 	hello := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64([]byte("PESTLEP\x01"), 2), 1)
 	sock := tls.Client(dialRaw(g.t, g.PeerAddr()), cfg)
-	defer sock.Close()
+	defer func() { _ = sock.Close() }()
 	_, _ = sock.Write(binary.BigEndian.AppendUint32(hello, crc32.Checksum(hello, crc32.MakeTable(crc32.Castagnoli)))) // the read shows a failure
 	if _, err := sock.Read(make([]byte, 1)); err != nil {
 		return "closed"

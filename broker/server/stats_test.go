@@ -142,7 +142,7 @@ func TestStatsdExport(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer daemon.Close()
+	defer func() { _ = daemon.Close() }()
 	if err := daemon.SetDeadline(time.Now().Add(patience)); err != nil {
 		t.Fatal(err)
 	}

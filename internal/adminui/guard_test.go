@@ -116,11 +116,11 @@ func TestTheUIOfANode(t *testing.T) {
 		{closed, "/admin/api/view", "Host", "queues.example", 401},
 		{closed, "/admin/api/topics", "Accept", "*/*", 401},
 	} {
-		if resp := get(c.broker, c.path, c.header, c.value); resp.StatusCode != c.status {
+		if resp := get(c.broker, c.path, c.header, c.value); resp.StatusCode != c.status { //nolint:bodyclose // get closes the body
 			t.Errorf("GET %s with %s: %s gives %s, want %d", c.path, c.header, c.value, resp.Status, c.status)
 		}
 	}
-	if policy := get(open, "/admin/", "Accept", "text/html").Header.Get("Content-Security-Policy"); !strings.HasPrefix(policy, "default-src 'none'") || strings.Contains(policy, "unsafe") {
+	if policy := get(open, "/admin/", "Accept", "text/html").Header.Get("Content-Security-Policy"); !strings.HasPrefix(policy, "default-src 'none'") || strings.Contains(policy, "unsafe") { //nolint:bodyclose // get closes the body
 		t.Errorf("the content security policy is %q", policy)
 	}
 }

@@ -67,7 +67,7 @@ func TestAdminServesWithTheFlagsOfNSQAdmin(t *testing.T) {
 	root.SetErr(&log)
 	code := make(chan int, 1)
 	go func() {
-		defer printed.Close()
+		defer func() { _ = printed.Close() }()
 		code <- cli.Execute(ctx, root, []string{
 			"admin", "-http-address=127.0.0.1:0", "-nsqd-http-address", address, "-base-path=/queues/", "-admin-user", "ops", "-proxy-graphite",
 			"-http-client-request-timeout=2m", "-http-client-connect-timeout=2m",

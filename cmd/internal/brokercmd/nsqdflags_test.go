@@ -94,6 +94,6 @@ func TestEveryNSQDFlagIsDocumented(t *testing.T) {
 }
 
 func TestMisspeltFlagGetsASuggestion(t *testing.T) {
-	wantCommand(t, cli.ExitUsage, `unknown flag: --tcp-adress (did you mean "--tcp-address"?)`, "broker", "-tcp-adress", ":1")
-	wantCommand(t, cli.ExitUsage, `unknown flag: --http-adress (did you mean "--http-address"?)`, "broker", "-http-adress=:1")
+	wantCommand(t, cli.ExitUsage, `unknown flag: --tcp-adress (did you mean "--tcp-address"?)`, "broker", "-tcp-adress", ":1") //nolint:misspell // the typo is the input
+	wantCommand(t, cli.ExitUsage, `unknown flag: --http-adress (did you mean "--http-address"?)`, "broker", "-http-adress=:1") //nolint:misspell // the typo is the input
 }

@@ -90,7 +90,7 @@ func (b toolBroker) wantTail(channel string, bodies ...string) {
 func TestToolsPassEachMessageOnce(t *testing.T) {
 	b, dir := startToolBroker(t), t.TempDir()
 	b.run("topic apply - --http HTTP", "topics: [{name: t, channels: [{name: c}]}]", 0, "made 2 changes")
-	b.run("topic apply - --http HTTP", "topics: [{nmae: t}]", 64, "standard input:1:")
+	b.run("topic apply - --http HTTP", "topics: [{nmae: t}]", 64, "standard input:1:") //nolint:misspell // the typo is the input
 	b.run("pub -nsqd-tcp-address TCP -topic=t -json", "1\n\n2\n3\n4\n5\n\xff", 0, `"messages":6`)
 	b.run("stat -nsqd-http-address HTTP -nsqd-http-address http://"+b.http+" -topic t -channel c -count 1 -interval 1ms", "", 0, "|       6       0       6 ")
 	b.wantTail("c", "1", "2")

@@ -143,7 +143,7 @@ func (q *Queue) readFile(f dataFile, each func(Record) error) ([]Problem, error)
 	if err != nil {
 		return []Problem{{f.name, q.start(f), err.Error()}}, nil
 	}
-	defer file.Close()
+	defer func() { _ = file.Close() }()                                // the file is only read
 	s := scanner{name: f.name, file: file.(io.ReaderAt), size: f.size} // the files of the operating system and of fstest can do that
 	err = s.scan(q.start(f), each)
 	return s.problems, err
@@ -178,9 +178,10 @@ func (q *Queue) missingData() (problems []Problem) {
 		reportUpTo(f.number - 1)
 		next = f.number + 1
 		var least int64
-		if f.number == write.file {
+		switch f.number {
+		case write.file:
 			least = write.offset
-		} else if f.number == read.file {
+		case read.file:
 			least = read.offset
 		}
 		if f.size < least {

@@ -104,7 +104,7 @@ func (s *scanner) next(raw []byte) ([]byte, error) {
 	// while the supposed body contains the start of one.
 	following, _ := s.header() // the next call reports an error
 	if _, fault := recordSize(following, s.size-s.at); fault != "" && s.at < s.size {
-		both := append(raw, following...) //nolint:gocritic // raw must keep its length
+		both := append(raw, following...) // raw must keep its length
 		for i := int64(headerBytes); i < size; i++ {
 			if _, fault := recordSize(both[i:], s.size-start-i); fault == "" {
 				s.seek(start + i)

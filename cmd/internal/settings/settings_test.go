@@ -186,7 +186,7 @@ func TestReread(t *testing.T) {
 	for file, want := range map[string]string{
 		"log_level = 'debug'\nlevel = 1\nsnappy = false\nmax_rdy_count = 2": "debug [] <nil>",
 		"level = 2": "info [level snappy] <nil>",
-		"levle = 2": ` [] a.cfg:1: unknown key "levle"; did you mean "level"?`,
+		"levle = 2": ` [] a.cfg:1: unknown key "levle"; did you mean "level"?`, //nolint:misspell // the typo is the input
 	} {
 		writeFile(t, file)
 		value, keys, err := s.Reread("log-level")
