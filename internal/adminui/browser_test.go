@@ -17,6 +17,9 @@ import (
 // brokers' API. The first part uses the UI of a node with an access list, and the second a
 // separate UI in front of three nodes.
 func TestEveryActionInABrowser(t *testing.T) {
+	if !testing.Short() && ranIsolated(t) {
+		return
+	}
 	b := startBrowser(t)
 	node := startBroker(t, "anonymous lookup:public")
 	ui := "http://" + node.address() + "/admin/#/"
