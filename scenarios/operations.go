@@ -88,7 +88,7 @@ func operationNeeds(f faults.Fault) (needs []faultNeed) {
 	}
 	switch f.Then {
 	case faults.ThenFinalize:
-		needs = append(needs, faultNeed{"then", f.Then, target.FeatureLevels})
+		needs = append(needs, faultNeed{"then", f.Then, target.FinishUpgrade})
 	case faults.ThenReplace:
 		needs = append(needs, faultNeed{"then", f.Then, target.Replace})
 	}

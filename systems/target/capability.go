@@ -45,6 +45,12 @@ const (
 	Resize         Capability = "resize"
 	Upgrade        Capability = "upgrade"
 	FeatureLevels  Capability = "feature-levels"
+
+	FinishUpgrade    Capability = "finish-upgrade"
+	TopicAdmin       Capability = "topic-admin"
+	Reassign         Capability = "reassign"
+	ReassignInternal Capability = "reassign-internal"
+	SetReplicas      Capability = "set-replicas"
 )
 
 // CapabilitySpec describes a capability.
@@ -89,8 +95,13 @@ func Capabilities() []CapabilitySpec {
 		{Wipe, "restart a broker with an empty data directory (the wipe fault)", nil},
 		{Replace, "replace a lost broker with a new one (the replace fault)", nil},
 		{Resize, "add brokers to a running cluster and remove them (the add and remove faults)", []string{"features.runbooks"}},
-		{Upgrade, "restart brokers with another binary (the upgrade fault)", nil},
-		{FeatureLevels, "start a cluster at an older feature level (data format version), and raise the level later (a fault with then: finalize)", []string{"target.level", "features.runbooks"}},
+		{Upgrade, "restart brokers with another binary or release (the upgrade fault)", nil},
+		{FeatureLevels, "start a cluster at an older feature level (data format version), and raise the level later", []string{"target.level", "features.runbooks"}},
+		{FinishUpgrade, "finish an upgrade by raising the cluster's feature level or metadata version, or by enabling its feature flags (a fault with then: finalize)", nil},
+		{TopicAdmin, "create, delete and re-create topics beside the workload (the topics fault)", nil},
+		{Reassign, "move the topic's replicas or leaders to other brokers (the reassign fault)", nil},
+		{ReassignInternal, "move the replicas of the system's internal topics (the reassign fault with topic: internal)", nil},
+		{SetReplicas, "change the topic's number of replicas (the set-replicas fault)", nil},
 	}
 }
 
@@ -131,16 +142,23 @@ func (r Reasons) byKey() map[string]string {
 	return keys
 }
 
-// thirdPartyLimits returns the capabilities that only Pestle's own broker supports.
+// thirdPartyLimits returns the capabilities that a third-party system lacks unless its Kind
+// lists them in Can.
 func thirdPartyLimits() Reasons {
 	return Reasons{
 		Ephemeral:     "Pestle tests ephemeral channels on its own broker only",
 		Maintenance:   "only Pestle's own broker can be asked to hand over its leadership",
 		Tuning:        "the feature changes settings that only Pestle's own broker has",
 		OtherUsers:    "the background clients work only with Pestle's own broker",
-		Resize:        "Pestle can add and remove nodes only in a cluster of its own broker",
-		Upgrade:       "Pestle upgrades only its own broker",
-		FeatureLevels: "Pestle can raise the feature level (data format version) only in a cluster of its own broker",
+		Resize:        "Pestle does not implement adding and removing nodes for this system",
+		Upgrade:       "Pestle does not implement upgrades for this system",
+		FeatureLevels: "Pestle can choose the feature level (data format version) only for a cluster of its own broker",
+
+		FinishUpgrade:    "Pestle knows no step that finishes an upgrade of this system",
+		TopicAdmin:       "Pestle does not implement creating and deleting other topics for this system",
+		Reassign:         "Pestle does not implement moving replicas for this system",
+		ReassignInternal: "Pestle does not implement moving internal topics for this system",
+		SetReplicas:      "Pestle does not implement changing the number of replicas for this system",
 	}
 }
 
@@ -199,7 +217,7 @@ func (t Target) Refuses(client string, needs ...Capability) (Refusal, bool) {
 // runningCannot returns the capabilities that every external cluster lacks.
 func runningCannot() Reasons {
 	return Reasons{}.
-		and("the feature needs brokers that Pestle starts itself", Tuning, OtherUsers, Wipe, Replace, Resize, Upgrade, FeatureLevels).
+		and("the feature needs brokers that Pestle starts itself", Tuning, OtherUsers, Wipe, Replace, Resize, Upgrade, FeatureLevels, FinishUpgrade).
 		and("traffic between these brokers does not pass through Pestle's proxy", PeerLinks)
 }
 

@@ -12,7 +12,7 @@ const (
 	ReplaceNode Change = "replace"  // Put a new, running node in the place of another (Replace).
 	DrainNode   Change = "drain"    // Move all leadership away from a node (Maintenance).
 	UndrainNode Change = "undrain"  // Let a node be leader again after DrainNode (Maintenance).
-	Finalize    Change = "finalize" // Raise the cluster's data format version to the highest (FeatureLevels).
+	Finalize    Change = "finalize" // Finish an upgrade, such as by raising the data format version (FinishUpgrade).
 )
 
 // MaxLevel is the highest feature level (cluster-wide data format version) of Pestle's own

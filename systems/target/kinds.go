@@ -34,6 +34,9 @@ func allKinds() []Kind {
 // deriveLacks translates the unsupported capabilities (Cannot) into the scenario keys that
 // they rule out (Lacks), for the system and for each of its settings.
 func (k *Kind) deriveLacks() {
+	for _, c := range k.Can {
+		delete(k.Cannot, c) // Can overrides the limits that third-party systems have by default
+	}
 	k.Lacks = k.Cannot.byKey()
 	for i := range k.Settings {
 		s := &k.Settings[i]

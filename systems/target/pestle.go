@@ -12,6 +12,7 @@ func pestle() Kind {
 		HTTP:         true,
 		Durability:   []string{"fsync", "memory"},
 		Clients:      []string{goNSQ, OverHTTP},
-		Can:          append(nsqProtocol(), Ephemeral, Maintenance, Tuning, OtherUsers, Leader, MetadataLeader, PeerLinks, Wipe, Replace, Resize, Upgrade, FeatureLevels),
+		Can:          append(nsqProtocol(), Ephemeral, Maintenance, Tuning, OtherUsers, Leader, MetadataLeader, PeerLinks, Wipe, Replace, Resize, Upgrade, FeatureLevels, FinishUpgrade, TopicAdmin),
+		Cannot:       Reasons{}.and("every broker holds a replica of every topic", Reassign, ReassignInternal, SetReplicas),
 	}
 }

@@ -129,6 +129,9 @@ type Kind struct {
 	HTTP       bool      // Whether brokers have a separate admin address.
 	Versions   bool      // Whether a scenario can choose a release.
 
+	// Actions lists the system's own administrative actions, for the fault "admin".
+	Actions []Action
+
 	// Standalone reports whether a scenario can point to one already running broker of this
 	// kind with the keys target.address and target.http.
 	Standalone bool
