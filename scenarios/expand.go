@@ -39,6 +39,7 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 		Properties: s.properties,
 		Claims:     s.claims,
 	}
+	s = s.withOneChannel(seed, &p)
 	if s.hasKey("network") {
 		p.Network = &Network{}
 		fill(s.file, "network", 0, p.Network, draw("network"))

@@ -28,7 +28,7 @@ func (s Scenario) Notes() (notes []string) {
 			notes = append(notes, s.contradiction(path, "has no effect: %s", why).Error())
 		}
 	}
-	return append(notes, s.omissionNotes()...)
+	return slices.Concat(notes, s.oneChannelNotes(), s.omissionNotes())
 }
 
 // defaultFaultsNote returns a note that lists the default faults that apply to the target.

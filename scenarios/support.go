@@ -217,6 +217,9 @@ func (p Plan) unsupported() string {
 	if why := clientRefusal(t, client); why != "" {
 		return fmt.Sprintf("the client is %s, %s", client, why)
 	}
+	if r, one := t.OneChannel(); one && len(p.Workload.channels()) > 1 {
+		return fmt.Sprintf("several channels cannot be used with %s: %s", r.With, r.Why)
+	}
 	for _, need := range p.workloadNeeds() {
 		if r, refused := t.Refuses(client, need.capability); refused {
 			return fmt.Sprintf("%s cannot be used with %s: %s", need.field, r.With, r.Why)

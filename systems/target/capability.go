@@ -180,7 +180,7 @@ const oneBroker = "Pestle runs this system with one broker only"
 
 // Refusal explains why a target lacks a capability.
 type Refusal struct {
-	Key  string // Scenario key responsible: target.kind, target.running, workload.client or a setting.
+	Key  string // Scenario key responsible: target.kind, target.nodes, target.running, workload.client or a setting.
 	With string // The value of the responsible key, for messages, such as "kafka" or "target.settings.retention interest".
 	Why  string // The reason, as a clause for an error message.
 }
@@ -209,6 +209,20 @@ func (t Target) Refuses(client string, needs ...Capability) (Refusal, bool) {
 		}
 		if why := clientCannot(client)[c]; why != "" {
 			return byClient(client, why), true
+		}
+		if why := k.CannotAlone[c]; why != "" && t.Size() == 1 {
+			return byOneNode(why), true
+		}
+	}
+	return Refusal{}, false
+}
+
+// OneChannel reports whether a setting limits the target's topic to one channel, and why.
+func (t Target) OneChannel() (Refusal, bool) {
+	k, _ := Find(t.Kind) // an unknown kind has no settings
+	for _, s := range k.Settings {
+		if value := t.Settings[s.Name]; s.OneChannel[value] != "" {
+			return bySetting(s, value, s.OneChannel[value]), true
 		}
 	}
 	return Refusal{}, false
@@ -255,8 +269,13 @@ func (k Kind) Limits(c Capability) (limits []Refusal) {
 			limits = append(limits, byClient(client, why))
 		}
 	}
+	if why := k.CannotAlone[c]; why != "" {
+		limits = append(limits, byOneNode(why))
+	}
 	return limits
 }
+
+func byOneNode(why string) Refusal { return Refusal{"target.nodes", "target.nodes 1", why} }
 
 func bySetting(s Setting, choice, why string) Refusal {
 	key := "target.settings." + s.Name

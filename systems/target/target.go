@@ -141,6 +141,10 @@ type Kind struct {
 	Can    []Capability
 	Cannot Reasons
 
+	// CannotAlone lists the capabilities in Can that the system lacks if a run starts with
+	// one broker.
+	CannotAlone Reasons
+
 	// Lacks maps each scenario key that the system does not support, such as
 	// workload.defer, to the reason. It is derived from the field Cannot.
 	Lacks map[string]string
@@ -157,6 +161,14 @@ type Setting struct {
 	// Optional reports that plans of earlier releases do not have the setting. The adapter
 	// treats a missing value as the default.
 	Optional bool
+
+	// Unlisted reports that a plan has the setting only if the scenario sets it, so that
+	// adding the setting changes no existing plan. It implies Optional.
+	Unlisted bool
+
+	// OneChannel lists the values with which a topic can have only one channel, each with
+	// the reason.
+	OneChannel map[string]string
 
 	// Cannot lists, for each value of the setting, the capabilities that the system loses
 	// with that value.
@@ -219,7 +231,7 @@ func (t Target) Complete() Target {
 	if len(k.Settings) > 0 {
 		all := map[string]string{}
 		for _, s := range k.Settings {
-			if !s.AtStart || len(t.Running) == 0 {
+			if !s.Unlisted && (!s.AtStart || len(t.Running) == 0) {
 				all[s.Name] = s.byDefault()
 			}
 		}
@@ -300,7 +312,7 @@ func (t Target) checkSettings(k Kind) (key, why string) {
 			if given {
 				return "target.settings." + s.Name, "applies only to brokers that Pestle starts; configure those in " + t.runningKey() + " yourself"
 			}
-		case s.takes(value), s.Optional && !given:
+		case s.takes(value), (s.Optional || s.Unlisted) && !given:
 		case len(s.Choices) > 0:
 			return "target.settings." + s.Name, fmt.Sprintf("is %q; for %s it must be %s", value, k.Name, alternatives(s.Choices))
 		default:
