@@ -153,7 +153,7 @@ func (p *noDataLoss) checkBatch(batch []member, endedAt []int64, found *findings
 		// An unacked batch may still be arriving, and a fault that destroys stored
 		// data may take a part of any batch.
 		unsure := !first.acked && s.lastDeliveredAt > ended || p.disruptions.since(anyBroker, first.sent, dataDamaged)
-		if ended <= first.sent || s.discardedAt > first.sent || unsure {
+		if ended <= first.sent || s.discardedAt > first.sent || unsure || p.mayHaveExpired(first.topic, first.sent, ended) {
 			continue
 		}
 		var got, missed *member

@@ -101,7 +101,7 @@ func (c *Checker) properties() []propertyRow {
 			Slug: NoDataLoss, Class: Safety,
 			Statement:  "on every channel, each acked message is delivered until it is finished, or is still stored; a channel gets all of an atomic batch or none of it",
 			Needs:      "the run must fully drain every channel, and have an acked message in flight or stored during each kind of fault in the plan",
-			Exemptions: "no fault justifies a lost message; a message may be missing only if an admin operation discarded it, or if its ephemeral channel had no consumer at the time",
+			Exemptions: "no fault justifies a lost message; a message may be missing only if an admin operation discarded it, if it expired under the topic's configured retention, or if its ephemeral channel had no consumer at the time",
 		}},
 		{&c.producing.run, c.producing.result, Entry{
 			Slug: ProducerProgress, Class: Liveness,

@@ -8,7 +8,8 @@ import "pestle/history"
 // The target confirms each commit (a committed note) and gives a consumer its starting
 // offset (an assigned note). Neither offset may be below an earlier commit, or so far past
 // the last consumed message that it skips a known message. In at-most-once mode a message
-// is committed before it is handled, so the last message may be skipped.
+// is committed before it is handled, so the last message may be skipped. So may a message
+// that has expired under the topic's retention.
 type commitMonotonic struct {
 	*run
 	findings
@@ -42,6 +43,7 @@ func (p *commitMonotonic) of(s *stream, l *log) *groupProgress {
 
 func (p *commitMonotonic) consumed(s *stream, place place) {
 	g := p.of(s, place.log)
+	p.recordSkippedOffsets(s, g.consumed, place)
 	g.consumed = max(g.consumed, place.offset+1)
 }
 
@@ -74,7 +76,7 @@ func (p *commitMonotonic) checkOffset(s *stream, place place, e *history.Event, 
 	if p.cfg.AtMostOnce && end > 0 {
 		end--
 	}
-	missed, found := place.firstIn(max(g.consumed, g.committed), end)
+	missed, found := p.firstRetainedIn(place.log, max(g.consumed, g.committed), end, e.T)
 	g.committed = place.offset
 	if found {
 		p.add(newViolation(e, causeCommitAhead,

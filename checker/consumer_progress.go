@@ -269,7 +269,7 @@ func (p *consumerProgress) closeWaiting(s *stream) {
 		if a := &m.arrivals[s.slot]; a.consumed || a.notExpected {
 			continue
 		}
-		if due := backlog.due(m.ackedAt, p.within(s)); due <= p.now {
+		if due := backlog.due(m.ackedAt, p.within(s)); due <= p.now && !p.expired(m, s, due) {
 			p.addMissedDeadline(&p.findings, p.overdue(m.messageID, s, "", m.ackedAt, due, "was not consumed before the window ended"))
 		}
 	}

@@ -40,6 +40,7 @@ func (c *Checker) consume(e *history.Event, malformed bool) error {
 	default:
 		if isLog {
 			c.destination.consumed(m, place, e)
+			place.recordSendTime(m)
 		} else if !malformed && m.topic == s.topic {
 			c.positions.outsideLog(m, e)
 		}
@@ -90,6 +91,7 @@ func (c *Checker) arrive(m *message, s *stream, by *consumer, e *history.Event) 
 	c.consuming.consumed(m, s, e, first)
 	if first {
 		c.ordering.firstConsume(m, s, conn, e)
+		c.recordCatchUp(m, s)
 	}
 	if allowed || len(m.positions) < maxPositions {
 		d := m.delivery(position, s.index)

@@ -13,6 +13,8 @@ type log struct {
 	name  string
 	index int                           // Index among the logs of all topics.
 	holds map[uint64]*[blockSize]uint32 // Hash of the message ID at each offset, in blocks of blockSize; 0 if unknown.
+
+	sentAt map[uint64]*[blockSize]int64 // When the message at each offset was first sent; recorded only if the topic has retention.
 }
 
 // place is one offset in one partition.
@@ -61,10 +63,13 @@ func (p place) seen(id string) (known, other bool) {
 	return occupy(&b[p.offset%blockSize], id)
 }
 
+// idPrint returns the hash by which a position remembers a message ID.
+func idPrint(id string) uint32 { return max(contested+1, uint32(fingerprint(id))) }
+
 // occupy stores the hash of a message ID in the entry for one offset or broker-assigned ID.
 // It reports whether the entry already had a message, and whether that was a different one.
 func occupy(here *uint32, id string) (known, other bool) {
-	print := max(contested+1, uint32(fingerprint(id)))
+	print := idPrint(id)
 	switch *here {
 	case 0:
 		*here = print

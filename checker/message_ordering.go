@@ -74,7 +74,7 @@ func (p *messageOrdering) firstConsume(m *message, s *stream, conn *connection, 
 			e.ID, p.at(m.ackedAt), s, p.at(e.T), o.latest, p.at(o.attempted), p.at(o.delivered))
 		if m.fullyAckedBefore(o.attempted) {
 			p.add(violation)
-		} else {
+		} else if !p.mayHaveExpired(m.topic, sent, o.delivered) { // Otherwise the acked copy may have expired.
 			p.suspects = append(p.suspects, suspect{m, s, violation})
 		}
 	}

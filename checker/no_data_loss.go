@@ -36,19 +36,22 @@ import (
 // read-back fails, the statistics alone cannot prove a loss, and the consumers alone cannot
 // rule one out.
 //
+// A message that the topic's retention discarded is expired, not lost; see retention.go.
+//
 // A corrupted delivery still counts as a delivery: it violates no-data-corruption instead.
 //
 // A channel must also get all of an atomic batch or none of it; see batches.go.
 type noDataLoss struct {
 	*run
 	findings
-	drain      *drain
-	recoveries *comesBack
-	ordering   *messageOrdering
-	acked      int64
-	stored     int64
-	kept       int64   // Number of messages read back after the drain.
-	during     []int64 // Number of acked messages in flight or stored during each fault kind.
+	drain       *drain
+	recoveries  *comesBack
+	ordering    *messageOrdering
+	acked       int64
+	stored      int64
+	kept        int64   // Number of messages read back after the drain.
+	expiredRead int64   // Number of consumed messages that had expired when the topic was read back.
+	during      []int64 // Number of acked messages in flight or stored during each fault kind.
 
 	vanishings vanishings
 }
@@ -156,21 +159,25 @@ func (p *producer) sentinelSeen(s *stream) bool {
 // channel finished but that the topic does not hold. Unfinished messages are checked
 // separately, per channel.
 func (p *noDataLoss) readBack(t *topic, now int64) {
-	t.read = true
-	gone := func(id messageID) {
+	t.read, t.readAt = true, now
+	gone := func(id messageID, sent int64) {
+		if p.mayHaveExpired(t, sent, now) {
+			p.expiredRead++
+			return
+		}
 		p.add(Violation{ID: id.String(), T: now, Code: causeMissingOnReadBack,
 			Detail: fmt.Sprintf("%s was acked and consumed, but was missing when topic %s was read back to its end at %s", id, t.name, p.at(now))})
 	}
 	for _, by := range p.producers {
 		for _, counter := range slices.Sorted(maps.Keys(by.open)) {
 			if m := by.open[counter]; m.topic == t && m.acked > 0 && m.missing == 0 && !m.foundInReadBack {
-				gone(m.messageID)
+				gone(m.messageID, m.firstAttempt())
 			}
 		}
 		for _, number := range slices.Sorted(maps.Keys(by.compacted)) {
 			for i, facts := range by.compacted[number] {
 				if int(facts.topic)-1 == t.index && !facts.kept {
-					gone(messageID{by, number*blockSize + uint64(i)})
+					gone(messageID{by, number*blockSize + uint64(i)}, p.origin+int64(facts.sent)*sentUnit)
 				}
 			}
 		}
@@ -197,9 +204,9 @@ func (p *noDataLoss) result() rawResult {
 	if p.acked == 0 {
 		missing = append(missing, "no message was acked")
 	}
-	var drained int64
+	var drained, expiredUnread int64
 	for _, s := range p.streams {
-		p.lost(s, &found)
+		expiredUnread += p.lost(s, &found)
 		if s.slot == 0 && s.topic.unread != "" {
 			missing = append(missing, s.topic.unread)
 		}
@@ -214,6 +221,9 @@ func (p *noDataLoss) result() rawResult {
 		p.tornBatches(&found)
 	}
 	exposure["channels-proven-drained"] = drained
+	if slices.ContainsFunc(p.topics, func(t *topic) bool { return t.expiry != nil }) {
+		exposure["messages-expired-unread"], exposure["messages-expired"] = expiredUnread, p.expiredRead
+	}
 	if len(p.streams) == 0 {
 		missing = append(missing, "the plan has no channel")
 	}
@@ -231,17 +241,22 @@ func (p *noDataLoss) result() rawResult {
 	return rawResult{findings: found, exposure: exposure, missing: missing}
 }
 
-// lost adds a violation to the list for each message that channel s has definitely lost.
-func (p *noDataLoss) lost(s *stream, found *findings) {
+// lost adds a violation to the list for each message that channel s has definitely lost. It
+// returns the number of messages that expired before the channel finished them.
+func (p *noDataLoss) lost(s *stream, found *findings) (expired int64) {
 	why, since, left := p.streamEnd(s)
 	if why == "" {
-		return
+		return 0
 	}
 	var absent []*message
 	for m := p.waiting.first; m != nil; m = m.next {
 		if m.topic == s.topic && m.ackedAt < since {
 			a := &m.arrivals[s.slot]
-			if unsure := a.consumed && p.lostLines > 0; a.expected() && a.stored <= since && !unsure {
+			switch unsure := a.consumed && p.lostLines > 0; {
+			case !a.expected() || a.stored > since || unsure:
+			case p.expired(m, s, max(since, s.topic.readAt)):
+				expired++
+			default:
 				absent = append(absent, m)
 			}
 		}
@@ -261,6 +276,7 @@ func (p *noDataLoss) lost(s *stream, found *findings) {
 		found.add(Violation{ID: m.String(), Channel: s.channel, T: since, Code: code, Detail: fmt.Sprintf("%s, sent at %s and acked at %s, %s and was not found stored there; %s at %s",
 			m, p.at(m.firstAttempt()), p.at(m.ackedAt), what, why, p.at(since))})
 	}
+	return expired
 }
 
 // due returns the latest time at which m becomes ready for delivery or redelivery on s.

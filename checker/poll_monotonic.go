@@ -7,7 +7,7 @@ import "pestle/history"
 //
 // The check covers each assignment until the next one or until the process exits. A gap is
 // a violation only once it is known to contain a message, because a log may have empty
-// offsets and messages that were never acked.
+// offsets and messages that were never acked. Expired messages may be skipped.
 type pollMonotonic struct {
 	*run
 	findings
@@ -68,7 +68,7 @@ func (p *pollMonotonic) consumed(by *consumer, place place, e *history.Event) {
 // skipped reports a gap that is known to contain a message. Otherwise it keeps the gap for
 // a recheck, because a later ack may reveal a message in it.
 func (p *pollMonotonic) skipped(g gapInLog) {
-	if _, found := g.log.firstIn(g.from, g.to); found {
+	if _, found := p.firstRetainedIn(g.log, g.from, g.to, g.violation.T); found {
 		p.add(g.violation)
 		return
 	}
@@ -81,7 +81,7 @@ func (p *pollMonotonic) skipped(g gapInLog) {
 func (p *pollMonotonic) result() rawResult {
 	j := rawResult{findings: p.clone(), exposure: counts{"messages-read": p.read}}
 	for _, g := range p.gaps {
-		if _, found := g.log.firstIn(g.from, g.to); found {
+		if _, found := p.firstRetainedIn(g.log, g.from, g.to, g.violation.T); found {
 			j.findings.add(g.violation)
 		}
 	}

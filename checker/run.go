@@ -57,6 +57,9 @@ type topic struct {
 	pausedAt int64  // Start time of the current pause, plus 1; 0 if not paused.
 	read     bool   // At the end of the run, the topic's stored messages were read completely.
 	unread   string // Why reading the topic's stored messages failed; empty if it succeeded or was not attempted.
+
+	readAt int64   // Time when the topic had been read completely; 0 if it was not.
+	expiry *expiry // State of the topic's retention; nil if it discards nothing.
 }
 
 // stream is one channel of one topic.
@@ -91,6 +94,7 @@ type stream struct {
 	lastDeliveredAt int64 // Time of the latest delivery.
 	newest          int64 // Latest time at which any delivered message was first sent.
 	ending          drainEvidence
+	skips           skips
 
 	answered   int64 // Time when a consumer last became able to take a message, for example by a finish or requeue.
 	worksUntil int64 // The consumer may be too busy for more messages until this time: one message timeout after its latest TOUCH.

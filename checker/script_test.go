@@ -142,7 +142,7 @@ func parseScriptLine(words []string, tries map[string]int) (history.Event, error
 		e.Topic, e.Channel, e.Pos = testTopic, strings.Split(e.Src, "-")[1], position(args[0])
 	case "kept":
 		e.Topic, e.ID, e.Pos = testTopic, longID(args[0]), position(args[1])
-	case "read-back", "unreadable":
+	case "read-back", "unreadable", "retention":
 		e.Topic = testTopic
 	case "phase":
 		e.Ev, e.What = history.Phase, args[0]

@@ -41,6 +41,7 @@ func (c *Checker) attempt(e *history.Event) error {
 	c.joinBatch(m, e)
 	m.tries = append(m.tries, try{at: e.T})
 	m.topic.sent = e.T
+	m.topic.expiry.attempted(m, e.T)
 	p.openTries++
 	p.sentinel = 0 // A new send means that the producer's last message is not known yet.
 	c.producing.attempted(m)
@@ -130,11 +131,15 @@ func (c *Checker) recordOutcome(e *history.Event, how outcome) error {
 	}
 	t.outcome = how
 	c.producing.answered(m, how)
+	if how != unknown {
+		m.topic.expiry.settled(m, e.T)
+	}
 	switch how {
 	case acked:
 		c.acked(m, t)
 		if place, isLog := c.placeOf(m.topic, e.Pos); isLog {
 			c.positions.holds(place, e)
+			place.recordSendTime(m)
 			c.ackOrder.acked(p, place, m.firstUnrefusedTry(), e) // A target that deduplicates may ack with the offset of an earlier send.
 			c.destination.acked(m, place, e)
 		} else if e.Pos != "" {

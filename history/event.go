@@ -121,6 +121,7 @@ const (
 	NoteInvariant    = "invariant"    // Target violated an invariant; Text is "name: details"
 	NoteBacklog      = "backlog"      // Channel of Topic was not empty when the drain timed out; Text starts with the number of remaining messages, if known
 	NoteStored       = "stored"       // message ID was listed as still stored for Channel
+	NoteRetention    = "retention"    // Topic may discard messages older than Defer ns, or beyond its newest Size bytes or Held messages; 0 means no such limit
 	NoteKept         = "kept"         // message ID was found at Pos when Topic was reread at the end of the run
 	NoteReadBack     = "read-back"    // Topic was reread to its end; one NoteKept event lists each of its messages
 	NoteUnreadable   = "unreadable"   // Topic could not be reread to its end after the run; Text says why

@@ -111,6 +111,10 @@ type Promises struct {
 	// stored message) to two messages, even after a crash. Kafka-style positions
 	// ("<partition>/<offset>") are checked for this regardless.
 	UniquePositions bool
+
+	// Retention holds the limits beyond which the workload's topic may discard messages.
+	// The zero value says that it discards none that a channel still needs.
+	Retention checker.Retention
 }
 
 // Command is a command line, plus the variables ("NAME=value") to add to the host's

@@ -172,7 +172,10 @@ func (l *runner) prepare(ctx context.Context) error {
 	l.machine = run.New(run.Config{Plan: l.Plan, Seed: l.Plan.Seed, Cannot: l.cannot, Blind: true})
 	l.inbox = newInbox(l.Dir, scenarios.Streams(l.Plan), l.Sink)
 	l.history, err = newHistoryWriter(rundir.History(l.Dir, scenarios.Harness))
-	return err
+	if err != nil {
+		return err
+	}
+	return l.declareRetention()
 }
 
 // use sets the system under test.

@@ -4,12 +4,24 @@ import (
 	"context"
 	"time"
 
+	"pestle/checker"
 	"pestle/history"
 	"pestle/systems"
 )
 
 // Reading a topic back gets up to readBackTries attempts, within a total of readBackWithin.
 const readBackWithin, readBackTries = time.Minute, 3
+
+// declareRetention records the retention of the workload's topic, if it has one. It is in
+// the history, and not derived from the plan, so that a saved run is always checked against
+// the limits that were known when it ran.
+func (l *runner) declareRetention() error {
+	retention := l.system.Promises().Retention
+	if retention == (checker.Retention{}) {
+		return nil
+	}
+	return l.history.note(retention.Event(l.Plan.Workload.Topic))
+}
 
 // readBack records the messages that the topic still holds, or that it could not be read.
 // It applies only to systems that retain consumed messages. It blocks the run, which is

@@ -11,6 +11,7 @@ import (
 
 	"github.com/segmentio/kafka-go"
 
+	"pestle/checker"
 	"pestle/history"
 	"pestle/systems"
 )
@@ -176,6 +177,9 @@ func (s *System) groupLag(ctx context.Context, nodes []systems.Node, topic strin
 	var numbers []int
 	for i := range s.partitions() {
 		ends, numbers = append(ends, kafka.LastOffsetOf(i)), append(numbers, i)
+		if s.retention() != (checker.Retention{}) {
+			ends = append(ends, kafka.FirstOffsetOf(i)) // expired messages are no backlog
+		}
 	}
 	log, err := s.client.ListOffsets(ctx, &kafka.ListOffsetsRequest{Topics: map[string][]kafka.OffsetRequest{topic: ends}})
 	if err != nil {
@@ -201,7 +205,7 @@ func (s *System) groupLag(ctx context.Context, nodes []systems.Node, topic strin
 			if end.Error != nil || i < 0 || committed.Topics[topic][i].Error != nil {
 				return nil
 			}
-			left[channel] += max(0, end.LastOffset-max(0, committed.Topics[topic][i].CommittedOffset))
+			left[channel] += max(0, end.LastOffset-max(0, end.FirstOffset, committed.Topics[topic][i].CommittedOffset))
 		}
 	}
 	return left
