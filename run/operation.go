@@ -209,7 +209,7 @@ func (m *Machine) planResize(o *operation) {
 		return
 	}
 	if f.Kind == faults.Add {
-		if kind, _ := target.Find(m.plan.Target.Kind); len(kind.Nodes) > 0 && m.countVoters() >= slices.Max(kind.Nodes) {
+		if kind, _ := m.plan.Target.Describe(); len(kind.Nodes) > 0 && m.countVoters() >= slices.Max(kind.Nodes) {
 			o.reason = faults.ReasonClusterSize
 			return
 		}

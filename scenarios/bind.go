@@ -12,8 +12,9 @@ import (
 	"pestle/systems/target"
 )
 
-// bind builds a Scenario from the validated values of a scenario file.
-func bind(v form.Values) Scenario {
+// bind builds a Scenario from the validated values of a scenario file. system is the content
+// of the file that target.file names, or nil.
+func bind(v form.Values, system *target.Description) Scenario {
 	s := Scenario{
 		Name:    v.Text("name"),
 		About:   v.Text("about"),
@@ -35,6 +36,10 @@ func bind(v form.Values) Scenario {
 		properties: v.List("properties", defaultProperties(v)),
 		claims:     v.List("claims", nil),
 		file:       v,
+	}
+	if system != nil {
+		s.Target.Kind, s.Target.Description = target.FilePrefix+system.Name, system
+		s.nodes = []int64{int64(system.Nodes[0])}
 	}
 	s.settings = settingsOf(v)
 	s = s.withSettings(func(string) int64 { return 0 })

@@ -5,8 +5,6 @@ package scenarios
 import (
 	"fmt"
 	"slices"
-
-	"pestle/systems/target"
 )
 
 // noDiscovery is the value of workload.discovery with which consumers are given the address of
@@ -16,7 +14,7 @@ const noDiscovery = "none"
 // discoveryRunsIn returns an error unless consumers can discover the target's brokers in the
 // given way and world.
 func discoveryRunsIn(world string, t Target, discovery string) error {
-	kind, err := target.Find(t.Kind)
+	kind, err := t.Describe()
 	switch {
 	case discovery == "" || err != nil:
 		return nil

@@ -62,6 +62,7 @@ func targetKeys() []form.Key {
 	all := []form.Key{
 		{Path: "target", Shape: form.Map, About: "The system under test."},
 		{Path: "target.kind", Shape: form.Choice, Choices: kinds, Default: kinds[0], About: "The kind of system to test (" + strings.Join(abouts, "; ") + ")."},
+		{Path: "target.file", Shape: form.Text, Hi: maxPath, About: "The path of a system file, which describes a system that Pestle has no adapter for. A relative path starts at the scenario's directory. It replaces target.kind, declares its own target.settings, and requires --world process."},
 		{Path: "target.version", Shape: form.Text, Hi: maxVersion, About: "The release to test, such as 4.0.0, for the systems that pestle systems install can download. The default is the newest installed release."},
 		{Path: "target.nodes", Shape: form.OneOf, Set: slices.Compact(sizes), Default: "1", About: "The number of brokers, which are named broker-1, broker-2 and so on. From a list, each seed picks one number."},
 		{Path: "target.durability", Shape: form.Choice, Choices: distinct(durabilities), About: "Where the broker stores a message before it acknowledges it. The default is the safe choice (" + strings.Join(can, "; ") + ")."},

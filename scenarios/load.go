@@ -148,6 +148,12 @@ func Draft(system, name string) ([]byte, error) {
 
 // Parse is like Load for a scenario in memory. Errors use file as its name.
 func Parse(file string, source []byte, settings []string) (Scenario, error) {
+	return ParseWithSystem(file, source, settings, nil)
+}
+
+// ParseWithSystem is like Parse, but uses the given description instead of reading the file
+// that target.file names. With nil it reads that file.
+func ParseWithSystem(file string, source []byte, settings []string, system *target.Description) (Scenario, error) {
 	root, err := form.Parse(source, form.In(file))
 	if err != nil {
 		return Scenario{}, err
@@ -169,11 +175,14 @@ func Parse(file string, source []byte, settings []string) (Scenario, error) {
 	if err != nil {
 		return Scenario{}, err
 	}
-	v, err := form.Check(keys(), root, "scenario")
+	if system, err = describedSystem(file, root, system); err != nil {
+		return Scenario{}, err
+	}
+	v, err := form.Check(keysFor(system), root, "scenario")
 	if err != nil {
 		return Scenario{}, err
 	}
-	s := bind(v)
+	s := bind(v, system)
 	return s, s.checkConsistency()
 }
 
@@ -244,4 +253,58 @@ func WritePlan(path string, p Plan) error {
 		return fmt.Errorf("write plan: %w", err)
 	}
 	return nil
+}
+
+// LoadSystem reads and validates a system file, which describes a system that has no built-in
+// adapter. An error gives the position in the file.
+func LoadSystem(file string) (*target.Description, error) {
+	source, err := form.ReadBounded(file, maxSystemFile)
+	if err != nil {
+		return nil, fmt.Errorf("read the system file: %w", err)
+	}
+	return parseSystem(file, source)
+}
+
+func parseSystem(file string, source []byte) (*target.Description, error) {
+	root, err := form.Parse(source, form.In(file))
+	if err != nil {
+		return nil, err
+	}
+	if root.At("start") == nil && (root.At("target") != nil || root.At("workload") != nil) {
+		return nil, fmt.Errorf("%s is a scenario, not a system file; name the file that has the keys start and client", file)
+	}
+	dir, err := filepath.Abs(filepath.Dir(file))
+	if err != nil {
+		return nil, fmt.Errorf("find the directory of %s: %w", file, err)
+	}
+	return bindSystem(root, dir)
+}
+
+// describedSystem loads the system file that a scenario names in target.file, unless the
+// caller already has its description. It returns nil if the scenario names none. A relative
+// path starts at the scenario's directory, or at the working directory if --set gave it.
+func describedSystem(scenario string, root *form.Node, loaded *target.Description) (*target.Description, error) {
+	named := root.At("target").At("file")
+	file, ok := named.Scalar()
+	if !ok || file == "" {
+		return nil, nil // form.Check reports a value of the wrong shape
+	}
+	bySet := func(n *form.Node) bool { return strings.HasPrefix(n.Where(), "--set target") }
+	// With --set target.file, a scenario for a built-in system can be tried on another one.
+	if kind := root.At("target").At("kind"); kind != nil && (bySet(kind) || !bySet(named)) {
+		return nil, fmt.Errorf("%s: target.kind cannot be used with target.file, which describes the system; remove one of them", kind.Where())
+	}
+	if loaded != nil {
+		return loaded, nil
+	}
+	if !filepath.IsAbs(file) && !bySet(named) {
+		file = filepath.Join(filepath.Dir(scenario), file)
+	}
+	source, err := form.ReadBounded(file, maxSystemFile)
+	if err != nil && bySet(named) {
+		return nil, fmt.Errorf("%s: %w", named.Where(), err)
+	} else if err != nil {
+		return nil, fmt.Errorf("%s: target.file: %w; a relative path starts at the scenario's directory", named.Where(), err)
+	}
+	return parseSystem(file, source)
 }

@@ -122,7 +122,7 @@ func mappingSchema(pattern string) object {
 			required = append(required, name)
 		}
 	}
-	out := object{{"type", "object"}, {"additionalProperties", false}}
+	out := object{{"type", "object"}, {"additionalProperties", pattern == "target.settings"}} // a system file declares its own settings
 	if pattern == "" {
 		out = append(out, field{"patternProperties", object{{"^x-", object{{"description", "Keys that start with x- are ignored. Use them to define YAML anchors."}}}}})
 	}

@@ -74,7 +74,7 @@ func (s Scenario) workloadSupported() error {
 
 // clientRefusal returns why a client cannot be used with the target, or "" if it can.
 func clientRefusal(t Target, client string) string {
-	kind, err := target.Find(t.Kind)
+	kind, err := t.Describe()
 	if err != nil || client == "" || slices.Contains(kind.Clients, client) {
 		return ""
 	}
@@ -104,7 +104,7 @@ func switchOff(path string) string {
 // moreBrokers returns advice on how to configure a cluster, or says that the system cannot
 // have one.
 func (s Scenario) moreBrokers() string {
-	kind, _ := target.Find(s.Target.Kind) // cannot fail: the kind was validated when the file was loaded
+	kind, _ := s.Target.Describe() // cannot fail: the kind was validated when the file was loaded
 	switch {
 	case slices.Max(kind.Nodes) == 1:
 		return kind.Name + " supports only one broker"

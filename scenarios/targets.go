@@ -10,7 +10,6 @@ import (
 
 	"pestle/faults"
 	"pestle/scenarios/form"
-	"pestle/systems/target"
 )
 
 // Fault targets that refer to a group of processes rather than to one by name.
@@ -268,7 +267,7 @@ const fewestInRing = 4
 // beyondKind returns text to append to an error if the system does not support that many
 // brokers, and "" otherwise.
 func (s Scenario) beyondKind(brokers int) string {
-	if kind, err := target.Find(s.Target.Kind); err == nil && slices.Max(kind.Nodes) < brokers {
+	if kind, err := s.Target.Describe(); err == nil && slices.Max(kind.Nodes) < brokers {
 		return fmt.Sprintf(", and %s supports at most %d; use another shape", kind.Name, slices.Max(kind.Nodes))
 	}
 	return ""

@@ -133,6 +133,9 @@ func majority(brokers int) int { return brokers/2 + 1 }
 func (p Plan) Processes() []string { return append(brokersOf(p.Target), p.Workload.processes()...) }
 
 func validTarget(t Target, bounds form.Table) error {
+	if err := validDescription(t); err != nil {
+		return err
+	}
 	if key, why := t.Contradiction(); key != "" {
 		return fmt.Errorf("%s %s", strings.TrimPrefix(key, "target."), why)
 	}

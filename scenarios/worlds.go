@@ -83,7 +83,7 @@ func (s Scenario) checkWorlds() error {
 		return nil
 	case len(named) > 0:
 		return s.RunsIn(named[0])
-	case len(s.Target.Running) > 0:
+	case len(s.Target.Running) > 0, s.Target.Description != nil:
 		return s.RunsIn(WorldProcess)
 	}
 	return fmt.Errorf("%w; and no other value of --world can run the scenario: %w", s.RunsIn(WorldProcess), s.RunsIn(WorldDocker))
@@ -178,7 +178,7 @@ func storageFailsIn(world string, t Target, kind faults.Kind) error {
 
 // Own reports whether the target is Pestle's own broker.
 func Own(t Target) bool {
-	kind, err := target.Find(t.Kind)
+	kind, err := t.Describe()
 	return err == nil && kind.Own
 }
 
@@ -193,6 +193,8 @@ func targetRunsIn(world string, t Target, network bool) (path string, err error)
 			return "target.address", fmt.Errorf("--world %s cannot connect to an existing broker", world)
 		}
 		return "target.running", fmt.Errorf("--world %s cannot connect to an existing cluster", world)
+	case world != WorldProcess && t.Description != nil:
+		return "target.file", fmt.Errorf("--world %s cannot run a system that is described in a file; use --world process", world)
 	case world != WorldProcess && t.TLS:
 		return "target.tls", fmt.Errorf("--world %s does not support TLS; use --world process", world)
 	case world == WorldSim && !Own(t):

@@ -151,7 +151,7 @@ func newFleet(o Options) (*fleet, error) {
 func (o Options) identity() (Identity, error) {
 	id := Identity{Schema: recordSchema, Pestle: campaign.Version(), Settings: append([]string{}, o.Settings...)}
 	for _, s := range o.Scenarios {
-		id.Scenarios = append(id.Scenarios, sameScenario{Name: s.Name, World: s.World, Text: hashOf([]byte(s.Text)), File: s.File})
+		id.Scenarios = append(id.Scenarios, sameScenario{Name: s.Name, World: s.World, Text: s.hash(), File: s.File})
 	}
 	binary, err := os.ReadFile(o.Worker[0])
 	if err != nil {
@@ -190,7 +190,7 @@ func (f *fleet) addScenarios() error {
 // addScenario validates a scenario by generating the plan for its first seed. It records
 // what all seeds share: the system under test, the required properties and the timeout.
 func (f *fleet) addScenario(s Source) error {
-	scenario, err := scenarios.Parse(s.File, []byte(s.Text), f.Settings)
+	scenario, err := scenarios.ParseWithSystem(s.File, []byte(s.Text), f.Settings, s.System)
 	if err != nil {
 		return err
 	}

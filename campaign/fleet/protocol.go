@@ -10,6 +10,7 @@ import (
 
 	"pestle/campaign"
 	"pestle/campaign/result"
+	"pestle/systems/target"
 )
 
 // Source is one scenario of a campaign.
@@ -18,6 +19,22 @@ type Source struct {
 	File  string `json:"file"`  // scenario file, as named on the command line
 	Text  string `json:"text"`  // content of the file, copied so that later edits cannot affect the campaign
 	World string `json:"world"` // where the scenario runs, such as sim or process
+
+	// System is the content of the scenario's system file (target.file), or nil. Like Text,
+	// it is copied so that later edits cannot affect the campaign.
+	System *target.Description `json:"system,omitempty"`
+}
+
+// hash identifies the content of the scenario and of its system file. It ignores where the
+// system file is, so that shards from different machines can be merged.
+func (s Source) hash() string {
+	if s.System == nil {
+		return hashOf([]byte(s.Text))
+	}
+	system := *s.System
+	system.Dir = ""
+	encoded, _ := json.Marshal(system) // cannot fail: it has only strings, numbers and lists
+	return hashOf(append([]byte(s.Text), encoded...))
 }
 
 // setup is the first message to a worker. It holds the data that all jobs share.

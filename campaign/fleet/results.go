@@ -71,7 +71,7 @@ func (a Identity) differs(b Identity) string {
 		case had.Name != s.Name || had.World != s.World:
 			return fmt.Sprintf("that campaign ran %s with --world %s, not %s with --world %s", had.Name, had.World, s.Name, s.World)
 		case had.Text != s.Text:
-			return fmt.Sprintf("that campaign ran a different version of the scenario file of %s", s.Name)
+			return fmt.Sprintf("that campaign ran a different version of the scenario file of %s, or of a file that it names", s.Name)
 		}
 	}
 	return ""

@@ -64,7 +64,7 @@ type jobRunner struct {
 
 func (b *jobRunner) prepare() error {
 	for _, source := range b.Scenarios {
-		s, err := scenarios.Parse(source.File, []byte(source.Text), b.Settings)
+		s, err := scenarios.ParseWithSystem(source.File, []byte(source.Text), b.Settings, source.System)
 		if err != nil {
 			return err
 		}

@@ -90,7 +90,7 @@ func Keys() form.Table {
 	return form.Table{
 		{Path: "max_age_days", Shape: form.Number, Lo: 0, Hi: 366, Default: "1", About: "maximum age of each campaign's newest run, in days"},
 		{Path: "targets", Shape: form.List, Lo: 1, Hi: 100, Required: true, About: "the requirements for each kind of system under test"},
-		{Path: "targets[].kind", Shape: form.Choice, Choices: systems, Required: true, About: "the system under test; matches target.kind in the scenarios"},
+		{Path: "targets[].kind", Shape: form.Choice, Choices: systems, Prefix: target.FilePrefix, Required: true, About: "the system under test; matches target.kind in the scenarios. For a system in a file, write file:NAME with the name from that file"},
 		{Path: "targets[].properties", Shape: form.Choices, Lo: 1, Choices: slugs, Required: true, About: "properties that must be checked and must hold"},
 		{Path: "targets[].seeds", Shape: form.Number, Lo: 1, Hi: million, Default: "100", About: "minimum number of runs with a conclusive result for each of these properties"},
 		{Path: "targets[].acks", Shape: form.Number, Lo: 0, Hi: million * million, Default: "0", About: "minimum number of acknowledged messages, summed over all runs"},

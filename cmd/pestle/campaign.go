@@ -259,7 +259,7 @@ func (f campaignFlags) sources(notes io.Writer, args []string) ([]fleet.Source, 
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
-		list = append(list, fleet.Source{Name: s.Name, File: file, Text: string(text), World: world})
+		list = append(list, fleet.Source{Name: s.Name, File: file, Text: string(text), World: world, System: s.Target.Description})
 	}
 	return list, nil
 }

@@ -84,7 +84,9 @@ func (f campaignFlags) merge(cmd *cobra.Command, parts *fleet.Parts) (result.Cam
 		// The scenario text is needed only to rerun a failing seed whose run directory was
 		// not kept. The merge still works if the file is missing or has changed.
 		_, text, _ := scenarios.Read(s.File)
-		sources, files = append(sources, fleet.Source{Name: s.Name, File: s.File, Text: string(text), World: s.World}), append(files, s.File)
+		parsed, _ := scenarios.Parse(s.File, text, first.Settings)
+		sources = append(sources, fleet.Source{Name: s.Name, File: s.File, Text: string(text), World: s.World, System: parsed.Target.Description})
+		files = append(files, s.File)
 		if strings.Contains(first.Command, " --world "+s.World) {
 			f.world = s.World
 		}

@@ -90,6 +90,9 @@ func (v Values) unknownKeyError(e entry, path, pattern string) error {
 	case hint == "" && path == "" && e.value.hasAnchor:
 		hint = fmt.Sprintf("; to define anchors under a key of your own, start its name with %q;", extensionPrefix)
 	}
+	if len(allowed) == 0 {
+		allowed = []string{"none"}
+	}
 	return fmt.Errorf("%s: unknown key %s in %s%s allowed: %s", e.where, quote(e.name), v.displayName(path), OrSemicolon(hint), strings.Join(allowed, ", "))
 }
 
@@ -97,6 +100,9 @@ func (v Values) unknownKeyError(e entry, path, pattern string) error {
 func (v Values) checkKey(n *Node, path string, k Key) error {
 	v.Where[path] = n.where
 	switch k.Shape {
+	case Any:
+		v.of[path] = value{}
+		return nil
 	case Map:
 		if n.kind != mapping {
 			return wrongShapeError(n, path, k)
@@ -119,7 +125,7 @@ func (v Values) checkKey(n *Node, path string, k Key) error {
 		return nil
 	case Drawn:
 		if n.kind == scalar {
-			got, err := checkScalar(n, path, Key{Path: k.Path, Shape: Choice, Choices: k.Choices})
+			got, err := checkScalar(n, path, Key{Path: k.Path, Shape: Choice, Choices: k.Choices, Verbatim: k.Verbatim})
 			v.of[path] = value{list: []string{got.text}}
 			return err
 		}
@@ -158,7 +164,7 @@ func checkStrings(n *Node, path string, k Key) ([]string, error) {
 	var list []string
 	for _, item := range n.items {
 		switch {
-		case item.kind != scalar || item.number && k.Shape != Command:
+		case item.kind != scalar || item.number && k.Shape != Command && !k.Verbatim:
 			return nil, wrongShapeError(item, path, k)
 		case k.Shape == Choices && !slices.Contains(k.Choices, item.text):
 			return nil, fmt.Errorf("%s: %s: unknown %s%s allowed: %s", item.where, path, quote(item.text), OrSemicolon(DidYouMean(item.text, k.Choices)), strings.Join(k.Choices, ", "))
@@ -223,7 +229,7 @@ func checkScalar(n *Node, path string, k Key) (value, error) {
 	if k.Shape == Literal {
 		return value{text: n.text}, nil
 	}
-	if n.number {
+	if n.number && !k.Verbatim {
 		return value{}, fmt.Errorf("%s: %s is %.64s, which YAML reads as a number or boolean; write it in quotes", n.where, path, n.text)
 	}
 	ok := true
@@ -237,7 +243,9 @@ func checkScalar(n *Node, path string, k Key) (value, error) {
 	case Address:
 		ok = ValidAddress(n.text)
 	case Choice:
-		if !slices.Contains(k.Choices, n.text) {
+		if slug, prefixed := strings.CutPrefix(n.text, k.Prefix); k.Prefix != "" && prefixed {
+			ok = ValidSlug(slug)
+		} else if !slices.Contains(k.Choices, n.text) {
 			return value{}, fmt.Errorf("%s: %s is %s%s allowed: %s", n.where, path, quote(n.text), OrSemicolon(DidYouMean(n.text, k.Choices)), strings.Join(k.Choices, ", "))
 		}
 	}

@@ -35,6 +35,7 @@ const (
 	Millionths              // signed parts per million, or a range of them
 	OneOf                   // one of Key.Set, or a list of distinct ones
 	Literal                 // any single value, as it is written; the table's owner checks it
+	Any                     // any value, including a list or a mapping; the table's owner reads it from the Node
 )
 
 // Key describes one key of a file. The key table is the single source for the loader, the
@@ -54,6 +55,10 @@ type Key struct {
 	// they get the two ends of the range.
 	To   string
 	Fine bool // Whether a duration is drawn in microseconds even if its bounds are whole milliseconds.
+
+	Form     string // For the shape Any, a phrase that describes the allowed values.
+	Prefix   string // For the shape Choice, a prefix that makes any slug after it an allowed value.
+	Verbatim bool   // Whether a choice that YAML reads as a number or boolean needs no quotes.
 }
 
 // Table lists all keys of a file format. A mapping comes before its own keys.
@@ -145,6 +150,8 @@ func (k Key) Wanted() string {
 		return "a list of mappings"
 	case Literal:
 		return "a single value"
+	case Any:
+		return k.Form
 	case Text:
 		return "a string of at most " + FormatInt(k.Hi) + " bytes"
 	case Name:
@@ -154,7 +161,7 @@ func (k Key) Wanted() string {
 	case Choice:
 		return "one of " + strings.Join(k.Choices, ", ")
 	case OneOf:
-		return "one of " + JoinNumbers(k.Set) + " or a list of them such as [" + JoinNumbers(k.Set[1:]) + "]"
+		return "one of " + JoinNumbers(k.Set) + " or a list of them such as [" + JoinNumbers(k.Set[min(1, len(k.Set)-1):]) + "]"
 	case Drawn:
 		return "one of " + strings.Join(k.Choices, ", ") + " or a list of them"
 	case Choices:

@@ -188,7 +188,7 @@ type Refusal struct {
 // Refuses reports whether the target lacks one of the capabilities, and why. client is the
 // workload's client; "" is Pestle's own. A setting that the target leaves out has its default.
 func (t Target) Refuses(client string, needs ...Capability) (Refusal, bool) {
-	k, err := Find(t.Kind)
+	k, err := t.Describe()
 	if err != nil {
 		return Refusal{"target.kind", t.Kind, err.Error()}, len(needs) > 0
 	}

@@ -4,7 +4,7 @@
 // exist, their settings and their capabilities. It holds only data. The code that runs each
 // system is in a sibling package.
 //
-//	kind, err := target.Find("nsq")
+//	kind, err := t.Describe()
 //	key, why := t.Contradiction() // target.disk, "applies only to …"
 package target
 
@@ -25,6 +25,10 @@ type Target struct {
 	Settings   map[string]string `json:"settings,omitempty"`   // Value of each of Kind.Settings, by name.
 	Running    []Node            `json:"running,omitempty"`    // External brokers, which Pestle must not start itself.
 	Flags      []string          `json:"flags,omitempty"`      // Extra flags for the target's binary.
+
+	// Description is the content of the system file (the scenario key target.file), or nil for
+	// a built-in system. With it, Kind is FilePrefix and the description's name.
+	Description *Description `json:"description,omitempty"`
 
 	// Address and HTTP name a single external broker that gets no faults. Target.Complete
 	// makes that broker the only element of the field Running.
@@ -195,7 +199,8 @@ func (s Setting) takes(value string) bool {
 	return err == nil && strconv.FormatInt(n, 10) == value && s.Least <= n && n <= s.Most
 }
 
-// Find returns a kind by its name.
+// Find returns a built-in kind by its name. For the kind of a Target, which may be described
+// in a file, use Target.Describe.
 func Find(name string) (Kind, error) {
 	for _, k := range kinds {
 		if k.Name == name {
@@ -218,7 +223,7 @@ func (t Target) Copies() int { return min(t.Size(), 3) }
 
 // Complete returns the target with defaults filled in.
 func (t Target) Complete() Target {
-	k, err := Find(t.Kind)
+	k, err := t.Describe()
 	if err != nil {
 		return t
 	}
@@ -244,7 +249,7 @@ func (t Target) Complete() Target {
 // Contradiction validates a target whose defaults are filled in. It returns the first
 // scenario key that conflicts with the others and the reason, or two empty strings.
 func (t Target) Contradiction() (key, why string) {
-	k, err := Find(t.Kind)
+	k, err := t.Describe()
 	if err != nil {
 		return "target.kind", "is invalid: " + err.Error()
 	}
