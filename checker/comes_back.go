@@ -116,7 +116,7 @@ func (p *comesBack) failed(broker int, e *history.Event) {
 	case e.What == history.NoteAbsent:
 		code, what, excuse = causeBrokerAbsent, "was absent", anyDisruption&^(gone|lost)
 	}
-	if p.disruptions.since(broker, since, excuse) {
+	if p.disruptions.since(broker, since, excuse) || p.couldNotStart(broker, e) {
 		return
 	}
 	v := Violation{
@@ -128,6 +128,16 @@ func (p *comesBack) failed(broker int, e *history.Event) {
 	} else {
 		p.add(v)
 	}
+}
+
+// couldNotStart reports whether the event e ends an attempt to start a broker while its
+// disk or network had a fault. A system that promises availability must not crash even then.
+func (p *comesBack) couldNotStart(broker int, e *history.Event) bool {
+	if !p.isDown(broker) || p.brokers[broker].since == 0 || e.What == history.NoteAbsent || p.cfg.Available {
+		return false
+	}
+	record := p.disruptions.of(broker)
+	return record.since(p.brokers[broker].since, badDisk) || record.since(e.T-failoverLag, networkFault)
 }
 
 func (p *comesBack) result() rawResult {

@@ -96,6 +96,14 @@ type Fault struct {
 	// limit. Zero means no limit.
 	Away int `json:"away,omitempty"`
 
+	// Group names the fault group that this fault belongs to, or is "". Such a fault is
+	// never dropped for lack of time, because the run stops the plan's clock for it.
+	Group string `json:"group,omitempty"`
+
+	// Overlap lets the fault start while its target has other faults, if their kinds allow
+	// it (see Stacks).
+	Overlap bool `json:"overlap,omitempty"`
+
 	Rate           int64 `json:"rate,omitempty"`             // share of operations or packets affected, in permille
 	Count          int64 `json:"count,omitempty"`            // number of operations to fail, bits to flip or brokers to change
 	Delay          int64 `json:"delay,omitempty"`            // delay added to each affected packet, in ns
@@ -132,6 +140,10 @@ type Event struct {
 	Count    int64  `json:"count,omitempty"`    // number of times that the named point must be passed; 0 if Point is empty
 	Process  string `json:"process,omitempty"`  // broker that must pass the named point, or AnyProcess; "" if Point is empty
 	Delay    int64  `json:"delay,omitempty"`    // delay between the trigger and the fault, in ns
+
+	// SameRoles resolves roles such as "leader" as they were when the triggering fault
+	// started. It applies only to the trigger Fault.
+	SameRoles bool `json:"same_roles,omitempty"`
 }
 
 // AnyProcess is the value of Event.Process that lets any broker trigger the fault by reaching

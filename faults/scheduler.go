@@ -70,8 +70,9 @@ type item struct {
 	asked      int64
 	effective  int64
 	ended      int64
-	note       string // text for Entry.Note
-	reason     Reason // why the fault did not take effect, if state does not imply it
+	note       string  // text for Entry.Note
+	reason     Reason  // why the fault did not take effect, if state does not imply it
+	roles      Cluster // the leaders when the fault started
 }
 
 type state uint8
@@ -217,7 +218,7 @@ func (s *Scheduler) Due(now int64) []Fault {
 			s.cluster = Cluster{}
 			return out
 		}
-		it.state, it.asked = underway, now
+		it.state, it.asked, it.roles = underway, now, s.cluster
 		it.fault, _ = Resolve(it.fault, s.cluster)
 		out = append(out, it.fault)
 	}
@@ -303,6 +304,9 @@ func (s *Scheduler) Effective(ref int, now int64) {
 		w := &s.items[i]
 		if w.state == waiting && w.fault.Anchor.After.Fault == ref {
 			w.state, w.due = armed, now+w.fault.Anchor.After.Delay
+			if f, ok := Resolve(w.fault, it.roles); ok && w.fault.Anchor.After.SameRoles {
+				w.fault = f
+			}
 		}
 	}
 }
@@ -344,11 +348,16 @@ func (s *Scheduler) busy(f Fault) bool {
 	}
 	for i := range s.items {
 		o := &s.items[i]
-		if o.state == underway && o.fault.Target == f.Target && !Together(o.fault.Kind, f.Kind) && !IsOperation(o.fault.Kind) {
+		if o.state == underway && o.fault.Target == f.Target && !mayJoin(f, o.fault) && !IsOperation(o.fault.Kind) {
 			return true
 		}
 	}
 	return f.Target == s.reserved || s.tooManyAway(f)
+}
+
+// mayJoin reports whether f may start while its target has the given active fault.
+func mayJoin(f, active Fault) bool {
+	return Together(active.Kind, f.Kind) || f.Overlap && Stacks(active.Kind, f.Kind)
 }
 
 // operationAhead reports whether the given operator procedure, such as an upgrade, must
@@ -405,6 +414,9 @@ func takesAway(f Fault) bool {
 // safely before the next fault-free window. It also reports whether f would then end safely
 // within the chaos phase.
 func (s *Scheduler) earliestStart(t int64, f Fault) (int64, bool) {
+	if f.Group != "" {
+		return t, true
+	}
 	for _, w := range s.quiet {
 		if t < w.To+Clearance && t+f.For+Margin > w.From {
 			t = w.To + Clearance

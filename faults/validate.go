@@ -69,6 +69,8 @@ func (a Anchor) check(ref int, faults []Fault, chaos int64) error {
 		return fmt.Errorf("the fault has both a start time (key \"at\") and a trigger (key \"after\"); set only one")
 	case e.Point != "" && e.Process != AnyProcess && roleOf(e.Process) != Broker:
 		return fmt.Errorf("after.process is %q; it must be a broker", e.Process)
+	case e.Fault == 0 && e.SameRoles:
+		return fmt.Errorf("the key after.same_roles applies only to a trigger that sets after.fault")
 	case e.Fault == 0:
 		return nil
 	case e.Fault < 1 || e.Fault > len(faults) || e.Fault == ref:

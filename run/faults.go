@@ -33,12 +33,14 @@ func (m *Machine) beginChaos() {
 	for _, l := range m.skipped {
 		m.scheduler.LeaveOut(l.ref, l.why)
 	}
+	m.planWaits()
 }
 
 // planTime returns the time since the start of the chaos phase, as the plan's fault times
-// count it. This clock pauses while a fault-free window is being extended.
+// count it. This clock pauses while a fault-free window is being extended, and at
+// the plan's wait points.
 func (m *Machine) planTime(now int64) int64 {
-	m.latest = max(m.latest, now-m.chaosBegan)
+	m.latest = max(m.latest, min(now-m.chaosBegan, m.waits.limit()))
 	return m.latest
 }
 
@@ -103,6 +105,9 @@ func (m *Machine) inject(f faults.Fault) {
 	p := m.process(f.Target)
 	a := &action{fault: f, on: p, since: m.activeTime(), began: never, exitedAt: never, cut: never}
 	a.spec, _ = faults.Find(f.Kind) // a plan contains only known fault kinds
+	if f.Overlap && a.spec.Ends && !p.running && p.restartAt != never {
+		m.start(p) // the fault that f overlaps made the process exit, and f must not miss it
+	}
 	if p.incarnations == 0 || p.retired || !p.running && (a.spec.Ends || f.Kind == faults.Pause) {
 		m.scheduler.Missed(f.Ref, m.planTime(m.now), faults.ReasonTargetAbsent)
 		return
@@ -159,6 +164,7 @@ func (m *Machine) advanceFault(a *action) (over bool) {
 		return false
 	}
 	if len(a.affected) > 0 {
+		m.allowForBackoff(a)
 		m.recordFault(a, history.EdgeEnded, link{process: a.on.Name}, 0)
 	}
 	if !m.isStep(a) {

@@ -57,6 +57,7 @@ type Machine struct {
 	scheduler  *faults.Scheduler // nil until the chaos phase starts
 	actions    []*action
 	quiet      quiet
+	waits      waits
 	operator   operator
 
 	operation    *operation // the operator procedure in progress, such as an upgrade, or nil
@@ -324,6 +325,7 @@ func (m *Machine) advance() {
 		m.supervise(p)
 	}
 	m.startDueConsumers()
+	m.holdPlan()
 	m.holdBackQuiet()
 	m.operate()
 	m.advanceFaults()

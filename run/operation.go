@@ -140,7 +140,7 @@ func (m *Machine) mayStep(o *operation) bool {
 	}
 	t := m.planTime(m.now)
 	for _, w := range m.plan.Phases.Quiet {
-		if t+o.fault.For+faults.Margin > w.From && t < w.To+faults.Clearance {
+		if t+o.fault.For+faults.Margin > w.From && t < w.To+faults.Clearance && !m.waits.before(w) {
 			m.reached(m.chaosBegan + w.To + faults.Clearance)
 			return false
 		}

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"slices"
 	"strconv"
 
 	"pestle/faults"
@@ -20,6 +21,7 @@ type process struct {
 	since        int64 // when the current start or stop timeout began, not counting machine stalls; faults reset it
 	restartAt    int64 // when the supervisor restarts the process, or never
 	failures     int   // consecutive starts that ended in an exit before the process was ready
+	hindered     bool  // the latest start came while another fault was active on the process
 
 	// The remaining fields describe brokers.
 	member      bool   // in the cluster; false for a new broker that has not joined and for a replaced or wiped one
@@ -63,6 +65,7 @@ func (m *Machine) start(p *process) {
 		m.note(history.NoteRestarted, p, "")
 	}
 	p.runs = p.program
+	p.hindered = slices.ContainsFunc(m.actions, func(a *action) bool { return a.on == p && !a.spec.Ends })
 	m.do(Effect{Kind: Start, Process: p.Name, Program: p.program})
 }
 
@@ -161,7 +164,7 @@ func (m *Machine) quarantined(p *process, why string) {
 // requested kind, is recorded as a failure of the process.
 func (m *Machine) exited(p *process, how End, words string) {
 	asAsked := p.asked && p.by == how
-	if !p.ready {
+	if !p.ready && !p.hindered && !asAsked {
 		p.failures++
 	}
 	p.running, p.ready, p.asked = false, false, false
@@ -213,6 +216,9 @@ func (m *Machine) lostQuorum(p *process) bool {
 func (m *Machine) supervise(p *process) {
 	if p.running && !p.ready && !p.asked && len(m.actions) > 0 {
 		p.since = m.activeTime() // the readiness timeout runs only while no fault is active
+	}
+	if p.asked && p.by == InOrder && m.obstructed(p) {
+		p.since = m.activeTime()
 	}
 	switch {
 	case !p.running:

@@ -71,6 +71,7 @@ func bind(v form.Values, system *target.Description) Scenario {
 	for i := range v.Count("faults") {
 		s.faults = append(s.faults, bindFault(v, "faults."+strconv.Itoa(i)))
 	}
+	s.inheritFromCauses()
 	return s.withWorlds()
 }
 
@@ -137,6 +138,9 @@ func bindFault(v form.Values, at string) faultLine {
 		peer:   v.Text(at + ".peer"),
 		last:   v.Text(at+".when") != "",
 
+		group:   v.Text(at + ".group"),
+		overlap: v.Text(at+".overlap") == "on",
+
 		program: v.Text(at + ".program"),
 		first:   v.Text(at + ".first"),
 		then:    v.Text(at + ".then"),
@@ -158,6 +162,7 @@ func bindFault(v form.Values, at string) faultLine {
 			count:    v.Span(at + ".after.count"),
 			process:  v.Text(at + ".after.process"),
 			delay:    v.Span(at + ".after.delay"),
+			repeat:   v.Span(at + ".after.repeat"),
 		}
 	}
 	return f

@@ -51,10 +51,8 @@ func TestMistakesAboutClusters(t *testing.T) {
 		{"all wiped", "5", []string{"kind: wipe, target: brokers, for: 1s"},
 			"8:12: faults.0.kind is wipe, and 5 of 5 brokers may lose their data, but the cluster can survive that on at most 2; set properties: [no-data-corruption], which a broker satisfies by refusing damaged data, or remove this fault"},
 
-		{"two away at once", "3", []string{"name: a, kind: pause, target: broker, for: 1s", "kind: kill, target: leader, for: 1s, after: {fault: a}"},
-			"9:58: faults.1.after.fault is a, and both faults take down one of the 3 brokers, but only a minority may be down at once; wait longer with after.delay, or replace both faults with one that has target: majority"},
-		{"beside all", "3", []string{"name: a, kind: silence, target: leader, for: 1s", "name: b, kind: pause, target: brokers, for: 1s", "kind: reset, target: broker, after: {fault: b}"},
-			"10:27: faults.2.target is broker, but the fault b occupies that process for up to 2s; choose another target, or wait longer with after.delay"},
+		{"beside all", "3", []string{"name: a, kind: silence, target: leader, for: 1s", "name: b, kind: pause, target: brokers, for: 1s", "kind: kill, target: broker, for: 1s, after: {fault: b}"},
+			"10:26: faults.2.target is broker, but the fault b occupies that process for up to 2s, and a kill fault cannot overlap a pause fault; choose another target, or wait longer with after.delay"},
 
 		{"passer without point", "3", []string{"kind: reset, target: broker, after: {acks: 1, process: any}"}, "8:61: faults.0.after.process applies only to after.point"},
 		{"unknown passer", "3", []string{"kind: reset, target: broker, after: {point: ack, process: broker-4}"}, `8:64: faults.0.after.process is "broker-4"; did you mean "broker-1"? allowed: broker-1, broker-2, broker-3, any`},

@@ -73,12 +73,12 @@ func TestDefaultFaultsWithConsumeAfterChaos(t *testing.T) {
 }
 
 // One fault can trigger another. The second may target the same broker once the first fault
-// has ended, or another broker once the first broker is back.
+// has ended, or another broker at any time.
 func TestOneAfterTheOther(t *testing.T) {
 	const first = "name: s\ntarget: {nodes: 3}\nfaults:\n  - {name: first, kind: stop, target: broker-1, for: 4s}\n"
 	for next, want := range map[string]bool{
 		"{kind: stop, target: broker-2, for: 4s, after: {fault: first, delay: 5s}}":     true,
-		"{kind: stop, target: broker-2, for: 4s, after: {fault: first, delay: 4900ms}}": false,
+		"{kind: stop, target: broker-2, for: 4s, after: {fault: first, delay: 4900ms}}": true,
 		"{kind: kill, target: broker-1, for: 1s, after: {fault: first, delay: 5s}}":     true,
 		"{kind: kill, target: broker-1, for: 1s, after: {fault: first, delay: 1s}}":     false,
 	} {

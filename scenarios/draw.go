@@ -23,6 +23,7 @@ type occurrence struct {
 	also    []faults.Fault // Copies of the fault that target other brokers at the same time.
 	cause   *occurrence    // Fault that triggers this one, or nil.
 	effect  []*occurrence  // Faults that this one triggers.
+	follows *occurrence    // Fault that this one repeats (after.repeat), or nil.
 	dropped bool           // Whether the fault was dropped because no time slot was free.
 }
 
@@ -48,11 +49,14 @@ func (s Scenario) draw(seed uint64) []*occurrence {
 		times := between(stream(seed, key, "times"), line.times)
 		for nth := range int(times) {
 			o := &occurrence{line: i, nth: nth, of: int(times), key: slices.Concat(key, []string{strconv.Itoa(nth)})}
-			o.fault.Kind, o.fault.Maybe = faults.Kind(line.kind), s.isOptional(line)
-			o.fault.For = duration(stream(seed, o.key, "for"), line.length)
-			line.drawParameters(seed, o)
-			all = append(all, o)
+			all = append(append(all, o), s.repeats(seed, o)...)
 		}
+	}
+	for _, o := range all {
+		line := s.faults[o.line]
+		o.fault.Kind, o.fault.Maybe, o.fault.Group = faults.Kind(line.kind), s.isOptional(line), line.group
+		o.fault.For = duration(stream(seed, o.key, "for"), line.length)
+		line.drawParameters(seed, o)
 	}
 	// Targets and triggers need a second pass, because a fault may be triggered by one that
 	// comes later in the scenario.
@@ -80,7 +84,8 @@ func (s Scenario) draw(seed uint64) []*occurrence {
 			case faults.IsOperation(held.Kind) || faults.IsOperation(o.fault.Kind): // a procedure such as an upgrade may overlap other faults on its target
 			case !faults.Together(held.Kind, o.fault.Kind):
 				// Avoid the target of the triggering fault. If no other process is
-				// possible, validation has ensured that the triggering fault ends first.
+				// possible, validation has ensured that the two can overlap or that
+				// the triggering fault ends first.
 				if others := without(targets, held.Target); len(others) > 0 {
 					targets = others
 				}
@@ -88,7 +93,12 @@ func (s Scenario) draw(seed uint64) []*occurrence {
 				targets = []string{held.Target}
 			}
 		}
+		if word := s.faults[o.line].relative; word != "" {
+			targets = s.relativeTargets(word, o.cause.fault.Target)
+		}
 		s.drawTarget(seed, o, targets)
+		o.delayRepeat()
+		s.markOverlap(o)
 		if s.faults[o.cause.line].target == allFollowers && o.fault.Away > 0 { // this fault takes down the last remaining broker
 			o.allowAway(s.Target.Size())
 			o.cause.allowAway(s.Target.Size())
@@ -101,16 +111,18 @@ func (s Scenario) draw(seed uint64) []*occurrence {
 // entry with a chance is picked at random, and a triggered entry needs its trigger to be
 // picked.
 //
-// The key few.faults limits the random picks, except for entries with "when: last". Faults
-// that an external cluster cannot support are skipped.
+// The key few.faults limits the random picks, except for entries with "when: last" or a
+// group. Faults that an external cluster cannot support are skipped.
 func (s Scenario) selectLines(seed uint64) []int {
 	var sure, maybe, waiting []int
+	groups := s.drawGroups(seed)
 	for i, line := range s.faults {
 		switch {
 		case !stream(seed, s.drawKey(i), "chance").Permille(line.chance), s.externalLineRefusal(line) != "", s.omitsLine(line):
+		case line.group != "" && !slices.Contains(groups, line.group):
 		case line.after != nil && line.after.fault != "":
 			waiting = append(waiting, i)
-		case line.chance < 1000 && !line.last:
+		case line.chance < 1000 && !line.last && line.group == "":
 			maybe = append(maybe, i)
 		default:
 			sure = append(sure, i)
@@ -156,7 +168,7 @@ func (f faultLine) drawParameters(seed uint64, o *occurrence) {
 // drawTarget draws the fault's target and the fields that depend on it.
 func (s Scenario) drawTarget(seed uint64, o *occurrence, candidates []string) {
 	f, line := &o.fault, s.faults[o.line]
-	if several(line.target) {
+	if several(line.target) || line.relative == otherBrokers {
 		s.drawSeveral(seed, o, candidates)
 		return
 	}

@@ -50,7 +50,10 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 	}
 	s.withFeatures(features(), seed, &p)
 	s.phases = p.Phases
-	occurrences, err := s.place(seed, s.draw(seed), p.Phases.Quiet)
+	p.Groups = s.drawGroups(seed)
+	occurrences := s.draw(seed)
+	s.placeGroups(occurrences, &p)
+	occurrences, err := s.place(seed, occurrences, p.Phases.Chaos)
 	if err != nil {
 		return Plan{}, err
 	}

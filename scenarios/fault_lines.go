@@ -25,8 +25,11 @@ func (s Scenario) checkFaultLines() error {
 	total := int64(0)
 	for _, f := range s.faults {
 		each := int64(1)
-		if several(f.target) {
+		if several(f.target) || f.relative == otherBrokers {
 			each = int64(s.Target.Size())
+		}
+		if f.after != nil {
+			each *= f.after.repeat.Hi
 		}
 		total += each * f.times.Hi
 	}
@@ -45,6 +48,8 @@ func (s Scenario) checkFaultLine(i int, f faultLine) error {
 	spec, _ := faults.Find(faults.Kind(f.kind)) // cannot fail: the kind was validated when the file was loaded
 	// First report the errors that no change to the fault's parameters could fix.
 	err := firstError(
+		s.checkRelative(f),
+		s.checkGroupLine(f),
 		s.checkExternal(f),
 		s.lineSupported(f),
 		s.checkDuration(f, spec),
@@ -188,75 +193,6 @@ func (s Scenario) checkCause(f faultLine) error {
 		return s.checkOverlap(f, cause)
 	}
 	return s.contradiction(at, "is %q, but no entry of faults has that name%s", f.after.fault, form.DidYouMean(f.after.fault, names))
-}
-
-// checkOverlap checks that f has a possible target while the fault that triggers it is
-// still active. That fault occupies its own target, and may have taken down as many brokers
-// as allowed. Kinds that may overlap, such as a kill during bit rot, share a target
-// instead.
-func (s Scenario) checkOverlap(f, cause faultLine) error {
-	if f.after.delay.Lo >= cause.length.Hi+faults.Settle {
-		return nil
-	}
-	held := s.candidates(cause.target)
-	if faults.Together(faults.Kind(f.kind), faults.Kind(cause.kind)) && len(without(held, s.candidates(f.target)...)) == 0 {
-		return nil
-	}
-	for _, target := range held {
-		others := without(s.candidates(f.target), target)
-		if several(cause.target) && slices.Contains(brokersOf(s.Target), target) {
-			others = without(s.candidates(f.target), brokersOf(s.Target)...)
-		}
-		if len(others) == 0 {
-			return s.contradiction(f.path+".target", "is %s, but the fault %s occupies that process for up to %s; %s", f.target, cause.name, form.FormatDuration(cause.length.Hi+faults.Settle), s.heldAdvice(f, cause))
-		}
-	}
-	if n := s.Target.Size(); s.tooManyAway(f, cause) {
-		if several(f.target) {
-			return s.contradiction(f.path+".after.fault", "is %s, which keeps a broker down for up to %s, and a fault on several brokers cannot begin during that time; %s, or remove after.fault so that the two come at different times",
-				cause.name, form.FormatDuration(cause.length.Hi+faults.Settle), waitAdvice(cause))
-		}
-		return s.contradiction(f.path+".after.fault", "is %s, and both faults take down one of the %d brokers, but only a minority may be down at once; %s, or replace both faults with one that has target: %s", cause.name, n, waitAdvice(cause), mostBrokers)
-	}
-	return nil
-}
-
-// tooManyAway reports whether f and the fault that triggers it would together make more
-// brokers unavailable than the cluster tolerates.
-func (s Scenario) tooManyAway(f, cause faultLine) bool {
-	return s.takesAway(f) && s.takesAway(cause) && faults.Expendable(s.Target.Size()) < 2 && cause.target != allFollowers
-}
-
-// heldAdvice returns the advice for a scenario in which f's target is still occupied by the
-// fault that triggers f.
-func (s Scenario) heldAdvice(f, cause faultLine) string {
-	spec, _ := faults.Find(faults.Kind(f.kind))
-	switch allHeld := !clustered(s.Target) || several(cause.target); {
-	case allHeld && len(spec.Roles) == 1: // this kind of fault can only target brokers, and none is free
-		return waitAdvice(cause)
-	case !allHeld && s.tooManyAway(f, cause): // a fault on another broker would make too many unavailable
-		return waitAdvice(cause)
-	}
-	return "choose another target, or " + waitAdvice(cause)
-}
-
-// waitAdvice returns advice on how to delay a triggered fault until its triggering fault
-// has ended.
-func waitAdvice(cause faultLine) string {
-	if cause.length.Hi+faults.Settle <= maxTimeout {
-		return "wait longer with after.delay"
-	}
-	return "shorten " + cause.name + " to " + form.FormatDuration(maxTimeout-faults.Settle) + " and set after.delay to " + form.FormatDuration(maxTimeout) + ", which is the longest delay"
-}
-
-// takesAway reports whether an entry of the scenario's faults list makes brokers of a
-// cluster unavailable.
-func (s Scenario) takesAway(f faultLine) bool {
-	spec, _ := faults.Find(faults.Kind(f.kind))
-	return clustered(s.Target) && spec.TakesAway && slices.ContainsFunc(s.candidates(f.target), func(target string) bool {
-		role, _ := faults.TargetRole(target)
-		return role == faults.Broker
-	})
 }
 
 // checkTriggerProcess validates the key after.process, which names the broker that triggers

@@ -202,6 +202,8 @@ func featureKeys() []form.Key {
 		{Path: "few", Shape: form.Map, About: "Limits on how many features and optional faults one seed enables. Enabling a few at a time finds more bugs than enabling all at once."},
 		{Path: "few.features", Shape: form.Numbers, Lo: 0, Hi: maxFaultLines, About: "The maximum number of features in one seed. By default there is no limit."},
 		{Path: "few.faults", Shape: form.Numbers, Lo: 0, Hi: maxFaultLines, About: "The maximum number of optional entries of faults (those with a chance below 100%) that one seed enables. By default there is no limit."},
+		{Path: "few.groups", Shape: form.Number, Lo: 1, Hi: maxFaultLines, About: "The number of fault groups that one seed runs. Consecutive seeds take turns, so that they soon cover all groups. By default every seed runs every group."},
+		{Path: "groups", Shape: form.Slugs, Hi: maxFaultLines, About: "The fault groups that every seed runs, instead of those that it would draw. Write [] for none. This key is meant for --set."},
 	}...)
 }
 
@@ -221,8 +223,9 @@ func faultKeys() []form.Key {
 	all := []form.Key{
 		{Path: "faults", Shape: form.List, Hi: maxFaultLines, About: "The faults to inject. Each entry of this list, called a fault line, gets its random values independently of the others. Without this key, brokers are paused and killed, and consumers are killed. Write [] for no faults."},
 		{Path: "faults[].name", Shape: form.Slug, About: "A name for this entry of the faults list, which another entry can refer to in after.fault."},
+		{Path: "faults[].group", Shape: form.Slug, About: "The fault group that this entry belongs to; see few.groups. A group runs after the faults that have no group, and extends the chaos phase. Its entries run in the order of the file, each once the previous one has ended and all brokers are ready. A quiet window follows if a progress property is required. An entry that sets after.fault belongs to the group of its trigger."},
 		{Path: "faults[].kind", Shape: form.Choice, Choices: kinds, Required: true, About: "The kind of fault."},
-		{Path: "faults[].target", Shape: form.Text, Hi: 2 * maxName, Required: true, About: "The process that the fault hits. Give a process name such as broker-2, or a role (broker, producer, consumer or consumer-<channel>) to hit a random process with that role. In a cluster, a Raft role (leader, follower, follower-<n>, metadata-leader or metadata-follower) selects the broker that has it when the fault begins. The values followers, majority and brokers hit several brokers at once."},
+		{Path: "faults[].target", Shape: form.Text, Hi: 2 * maxName, Required: true, About: "The process that the fault hits. Give a process name such as broker-2, or a role (broker, producer, consumer or consumer-<channel>) to hit a random process with that role. In a cluster, a Raft role (leader, follower, follower-<n>, metadata-leader or metadata-follower) selects the broker that has it when the fault begins. The values followers, majority and brokers hit several brokers at once. With after.fault, the value same is the process that the triggering fault hit, other is one of the other brokers, and others is all of them."},
 		{Path: "faults[].chance", Shape: form.Percent, Lo: 0, Hi: 1000, Default: "100%", About: "The chance that a seed's plan includes this entry of the faults list. If the chance is below 100%, a fault that does not fit into the chaos phase is left out instead of causing an error."},
 		{Path: "faults[].times", Shape: form.Numbers, Lo: 1, Hi: maxTimes, Default: "1", About: "How many times this fault is injected."},
 		{Path: "faults[].for", Shape: form.Durations, Lo: 0, Hi: most, About: "The duration of the fault. Its exact meaning and its limits depend on the kind of fault."},
@@ -230,6 +233,7 @@ func faultKeys() []form.Key {
 	all = append(all, faultParameterKeys()...)
 	return append(all, []form.Key{
 		{Path: "faults[].when", Shape: form.Choice, Choices: []string{"last"}, About: "With the value last, the fault comes after all faults that have a fixed time, and extends the chaos phase. Use it for a fault that is too long to fit otherwise. Such a fault does not count towards the limit that the key few.faults sets."},
+		{Path: "faults[].overlap", Shape: form.Choice, Choices: []string{"off", "on"}, Default: "off", About: "Whether a fault that sets after.fault starts even if its target has another fault or too many brokers are away. It is implied by the targets same, other and others, and for a fault that is due while its trigger would otherwise block it."},
 		{Path: "faults[].shape", Shape: form.Choice, Choices: shapes, About: "How a partition splits the processes."},
 		{Path: "faults[].peer", Shape: form.Text, Hi: 2 * maxName, About: "The process at the other end of the affected link. It takes the same values as the fault's target key."},
 		{Path: "faults[].program", Shape: form.Text, Hi: faults.MaxProgram, About: "For the upgrade fault, the absolute path of the binary that the brokers are restarted with. The default is the binary that runs the scenario. Before the upgrade, the brokers run target.program."},
@@ -242,6 +246,7 @@ func faultKeys() []form.Key {
 		{Path: "faults[].after.point", Shape: form.Choice, Choices: append(points, anyPoint), About: "The fault waits until the broker passes this point in its code. With the value any, a random point is drawn for each fault. Unless the run uses --world sim, the fault starts at a random time instead."},
 		{Path: "faults[].after.count", Shape: form.Numbers, Lo: 1, Hi: maxAfterCount, Default: "1", About: "The fault waits until the broker has passed the code point in after.point this many times since the start of the chaos phase. This key requires after.point."},
 		{Path: "faults[].after.process", Shape: form.Text, Hi: maxName, About: "The broker that triggers the fault by passing the code point in after.point. The value any counts all brokers together. The default is the fault's target if that is a named or random broker, and otherwise any. This key requires after.point."},
+		{Path: "faults[].after.repeat", Shape: form.Numbers, Lo: 1, Hi: maxRepeat, Default: "1", About: "How many times the fault is injected for each trigger. Each repetition comes after.delay after the planned end of the previous one. This key requires after.fault."},
 		{Path: "faults[].after.delay", Shape: form.Durations, Lo: 0, Hi: maxTimeout, Default: "0s", About: "The delay between the trigger and the fault."},
 	}...)
 }

@@ -25,7 +25,7 @@ func with(n int, line string) string {
 }
 
 func TestMistakesInAFile(t *testing.T) {
-	const top = "name, about, control, general, worlds, target, network, workload, phases, features, process, few, faults, properties, claims"
+	const top = "name, about, control, general, worlds, target, network, workload, phases, features, process, few, groups, faults, properties, claims"
 	for _, c := range []struct{ name, source, want string }{
 		// Unknown, duplicate and missing keys.
 		{"key", smallest + "fault: []\n", `5:1: unknown key "fault" in the scenario; did you mean "faults"? allowed: ` + top},
@@ -171,7 +171,7 @@ func TestContradictionsInAFile(t *testing.T) {
 		{"trigger itself", fault("{name: a, kind: kill, target: producer, for: 1s, after: {fault: a}}"), `6:69: faults.0.after.fault refers to its own fault, which cannot trigger itself; name another entry of faults`},
 		{"trigger chain", fault(freeze, "{name: a, kind: kill, target: producer, for: 1s, after: {fault: freeze}}", "{kind: kill, target: consumer, for: 1s, after: {fault: a}}"), `8:60: faults.2.after.fault is a, which itself waits for freeze; triggers cannot be chained, so make this fault wait for the same fault with a longer delay`},
 		{"trigger too rare", fault(freeze, "{kind: kill, target: producer, times: 1..2, for: 1s, after: {fault: freeze}}"), `7:43: faults.1.times is up to 2, but each of these faults needs its own trigger from the fault named freeze, whose "times" key can be as low as 1`},
-		{"trigger on the same target", fault(freeze, "{kind: kill, target: broker-1, for: 1s, after: {fault: freeze}}"), `7:26: faults.1.target is broker-1, but the fault freeze occupies that process for up to 2s; choose another target, or wait longer with after.delay`},
+		{"trigger on the same target", fault(freeze, "{kind: kill, target: broker-1, for: 1s, after: {fault: freeze}}"), `7:26: faults.1.target is broker-1, but the fault freeze occupies that process for up to 2s, and a kill fault cannot overlap a pause fault; choose another target, or wait longer with after.delay`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			_, err := Parse("s.yaml", []byte(c.source), nil)
@@ -233,7 +233,7 @@ func TestSettings(t *testing.T) {
 		{setting: "claims=[duplicate-consumed]", check: func(s Scenario) bool { return len(s.claims) == 1 }},
 
 		{setting: "target.durability=memroy", want: `target.durability is "memroy"; did you mean "memory"? allowed: fsync, memory`},
-		{setting: "traget.durability=memory", want: `unknown key "traget" in the scenario; did you mean "target"? allowed: name, about, control, general, worlds, target, network, workload, phases, features, process, few, faults, properties, claims`},
+		{setting: "traget.durability=memory", want: `unknown key "traget" in the scenario; did you mean "target"? allowed: name, about, control, general, worlds, target, network, workload, phases, features, process, few, groups, faults, properties, claims`},
 		{setting: "target.durabilty=memory", want: `unknown key "durabilty" in target; did you mean "durability"? allowed: kind, file, version, nodes, durability, settings, flags, program, level, tls, running, address, http, disk, plant, knobs`},
 		{setting: "phases.recovery=6s", want: `phases.recovery is 6s, but a quiet window lasts only 5s, so progress could not be checked in it`},
 		{setting: "faults.1.times=3", want: `faults is a list of length 1; the index "1" must be in 0..0`},

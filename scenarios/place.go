@@ -20,7 +20,8 @@ type hold struct {
 	kind   faults.Kind
 	target string
 	during faults.Window
-	away   int // Limit on unavailable brokers, from Fault.Away; 0 means no limit.
+	away   int  // Limit on unavailable brokers, from Fault.Away; 0 means no limit.
+	joins  bool // Whether the fault is meant to overlap its trigger (Fault.Overlap).
 }
 
 // place chooses start times for the faults that have no trigger, and returns the faults
@@ -33,16 +34,17 @@ type hold struct {
 // with a chance below 100% are placed last, and dropped if they do not fit; assignRefs then
 // also drops the faults that they would trigger.
 //
-// Faults with "when: last" run one after another at the end of the chaos phase.
-func (s Scenario) place(seed uint64, all []*occurrence, quiet []Quiet) ([]*occurrence, error) {
-	open := faultWindows(quiet, s.phases.Chaos)
+// Faults with "when: last" run one after another from the given end of the chaos phase,
+// which includes the fault groups. Their faults already have start times.
+func (s Scenario) place(seed uint64, all []*occurrence, end int64) ([]*occurrence, error) {
+	open := faultWindows(s.phases.Quiet, s.phases.Chaos)
 	spread := func(o *occurrence, taken []hold) (int64, bool) { return o.drawStart(seed, open, taken) }
 	packed := func(o *occurrence, taken []hold) (int64, bool) { return firstFree(open, o.holds(), taken) }
 
 	var sure, maybe []*occurrence
-	end := s.phases.Chaos
 	for _, o := range longestFirst(all) {
 		switch line := s.faults[o.line]; {
+		case line.group != "":
 		case line.last:
 			o.scheduleAt(end+faults.Clearance, nil)
 			end += faults.Clearance + totalLength(o.holds())
@@ -176,7 +178,7 @@ func (o *occurrence) holds() []hold {
 // holdOf returns the time interval that f occupies, including recovery, if it starts at the
 // given time.
 func holdOf(f faults.Fault, from int64) hold {
-	return hold{f.Kind, f.Target, faults.Window{From: from, To: from + f.For + faults.Settle}, f.Away}
+	return hold{f.Kind, f.Target, faults.Window{From: from, To: from + f.For + faults.Settle}, f.Away, f.Overlap}
 }
 
 // shifted returns the interval moved later by the given number of nanoseconds.
@@ -263,7 +265,7 @@ func isFree(at int64, holds, taken []hold) bool {
 		h = h.shifted(at)
 		away, most := 0, h.away
 		for j, o := range holds {
-			if o = o.shifted(at); o.away > 0 && (i == j || h.target != o.target && h.overlaps(o)) {
+			if o = o.shifted(at); o.away > 0 && (i == j || h.target != o.target && h.overlaps(o) && !h.joins && !o.joins) {
 				away++
 			}
 		}

@@ -17,6 +17,8 @@ type Plan struct {
 	// Features names the optional behaviours, such as batching, that the seed enabled. It
 	// is for display only: their settings are stored in the other fields.
 	Features []string `json:"features,omitempty"`
+	// Groups names the fault groups that the seed drew, in the order in which they run.
+	Groups []string `json:"groups,omitempty"`
 
 	Target Target `json:"target"`
 	// Network describes the simulated network. If it is nil, the simulator chooses one.

@@ -45,6 +45,10 @@ type faultLine struct {
 	last   bool        // Whether the fault runs after all timed faults ("when: last").
 	after  *afterLine
 
+	group    string // Name of the fault group, or "".
+	relative string // A target such as "same", or "". The field target then holds the target of the trigger.
+	overlap  bool   // Whether the file asks for the fault to overlap its trigger.
+
 	program, first, then string // Options of operator procedures, such as upgrades; see faults.Fault.
 }
 
@@ -64,6 +68,7 @@ type afterLine struct {
 	count          form.Span // How many times the named point in the broker's code must be reached.
 	process        string    // Broker that must reach the named point in its code, or "" for the default.
 	delay          form.Span
+	repeat         form.Span // Number of faults for each trigger.
 }
 
 // processes lists the names of the processes the scenario starts: brokers first,

@@ -159,6 +159,9 @@ func valueSchema(k form.Key) object {
 		return text("^[a-z][a-z0-9-]{0,63}$")
 	case form.Choice:
 		return object{{"enum", k.Choices}}
+	case form.Slugs:
+		name := text("^[a-z][a-z0-9-]{0,63}$")
+		return object{{"anyOf", []object{name, {{"type", "array"}, {"maxItems", k.Hi}, {"items", name}}}}}
 	case form.Drawn:
 		return object{{"anyOf", []object{{{"enum", k.Choices}}, {{"type", "array"}, {"minItems", 1}, {"uniqueItems", true}, {"items", object{{"enum", k.Choices}}}}}}}
 	case form.Choices:

@@ -150,19 +150,16 @@ func TestWorldThatIsNotOffered(t *testing.T) {
 // scenario that produces a plan.
 func TestAdviceCanBeFollowed(t *testing.T) {
 	const (
-		first    = "target: {nodes: 3}\nphases: {chaos: 10m, quiet: {every: 4m, for: 10s}}\nfaults:\n  - {name: first, kind: stop, target: broker-1, for: 22s}\n"
-		majority = first + "  - {kind: stop, target: majority, for: 25s, after: {fault: first, delay: 15s}}"
+		first = "target: {nodes: 3}\nphases: {chaos: 10m, quiet: {every: 4m, for: 10s}}\nfaults:\n  - {name: first, kind: stop, target: broker-1, for: 22s}\n"
+		again = first + "  - {kind: stop, target: broker-1, for: 25s, after: {fault: first, delay: 15s}}"
 	)
 	for _, c := range []struct {
 		name, lines, advice, never string
 		followed                   []string
 	}{
-		{"a majority after a stop", majority, "wait longer with after.delay", "target: majority", []string{"faults.1.after.delay=23s"}},
-		{"… or without it", majority, "remove after.fault", "target: majority", []string{"faults.1={kind: stop, target: majority, for: 25s}"}},
-		{"a delay beyond its limit", strings.Replace(majority, "22s", "90s", 1), "shorten first to 59s and set after.delay to 1m", "wait longer", []string{"faults.0.for=59s", "faults.1.after.delay=1m"}},
-		{"no other broker", "faults: [{name: a, kind: pause, target: broker, for: 1s}, {kind: disk-full, target: broker, for: 1s, after: {fault: a}}]",
+		{"a delay beyond its limit", strings.Replace(again, "22s", "90s", 1), "shorten first to 59s and set after.delay to 1m", "wait longer", []string{"faults.0.for=59s", "faults.1.after.delay=1m"}},
+		{"no other broker", "faults: [{name: a, kind: pause, target: broker, for: 1s}, {kind: disk-stuck, target: broker, for: 1s, after: {fault: a}}]",
 			"wait longer with after.delay", "name another", []string{"faults.1.after.delay=2s"}},
-		{"another broker is one too many", first + "  - {kind: kill, target: broker-1, for: 1s, after: {fault: first}}", "wait longer with after.delay", "name another", []string{"faults.1.after.delay=23s"}},
 		{"a required peer", "target: {nodes: 3}\nfaults: [{kind: cut, target: leader, peer: brokers, for: 1s}]", "such as producer", "leave it out", []string{"faults.0.peer=producer"}},
 		{"a system without a cluster", "target: {kind: beanstalkd}\nfaults: [{kind: kill, target: brokers, for: 1s}]", "beanstalkd supports only one broker", "target.nodes", []string{"faults.0.target=broker"}},
 		{"one running broker", runningRedis + "faults: [{kind: silence, target: leader, for: 1s}]", "list the other brokers under target.running", "target.nodes",

@@ -108,6 +108,9 @@ func (p Plan) writeParts(b *strings.Builder) {
 	if len(p.Features) > 0 {
 		fmt.Fprintf(b, "features  %s\n", strings.Join(p.Features, ", "))
 	}
+	if len(p.Groups) > 0 {
+		fmt.Fprintf(b, "groups    %s\n", strings.Join(p.Groups, ", "))
+	}
 	if len(p.Omitted) > 0 {
 		fmt.Fprintf(b, "left out  %s\n", strings.Join(p.Omitted, ", "))
 	}
@@ -183,6 +186,14 @@ func details(f faults.Fault) string {
 	}
 	if f.Anchor.After != nil {
 		parts = append(parts, trigger(f.Anchor.After))
+		if f.Anchor.After.SameRoles {
+			parts = append(parts, "with the roles of that time")
+		}
+	} else if f.Group != "" {
+		parts = append(parts, "group "+f.Group)
+	}
+	if f.Overlap {
+		parts = append(parts, "overlapping")
 	}
 	return strings.Join(parts, ", ")
 }

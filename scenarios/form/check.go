@@ -123,6 +123,13 @@ func (v Values) checkKey(n *Node, path string, k Key) error {
 		}
 		v.of[path] = value{count: len(n.items)}
 		return nil
+	case Slugs:
+		if n.kind == scalar {
+			n = &Node{kind: sequence, where: n.where, items: []*Node{n}}
+		}
+		list, err := checkStrings(n, path, k)
+		v.of[path] = value{list: list}
+		return err
 	case Drawn:
 		if n.kind == scalar {
 			got, err := checkScalar(n, path, Key{Path: k.Path, Shape: Choice, Choices: k.Choices, Verbatim: k.Verbatim})
@@ -170,7 +177,7 @@ func checkStrings(n *Node, path string, k Key) ([]string, error) {
 			return nil, fmt.Errorf("%s: %s: unknown %s%s allowed: %s", item.where, path, quote(item.text), OrSemicolon(DidYouMean(item.text, k.Choices)), strings.Join(k.Choices, ", "))
 		case k.Shape == Choices && slices.Contains(list, item.text):
 			return nil, fmt.Errorf("%s: %s: %q is listed twice", item.where, path, item.text)
-		case k.Shape == Flags && !ValidFlag(item.text), k.Shape == Command && !ValidWord(item.text):
+		case k.Shape == Slugs && !ValidSlug(item.text), k.Shape == Flags && !ValidFlag(item.text), k.Shape == Command && !ValidWord(item.text):
 			return nil, wrongShapeError(item, path, k)
 		}
 		list = append(list, item.text)

@@ -36,6 +36,7 @@ const (
 	OneOf                   // one of Key.Set, or a list of distinct ones
 	Literal                 // any single value, as it is written; the table's owner checks it
 	Any                     // any value, including a list or a mapping; the table's owner reads it from the Node
+	Slugs                   // a Slug, or a list of up to Key.Hi of them
 )
 
 // Key describes one key of a file. The key table is the single source for the loader, the
@@ -131,7 +132,7 @@ func (s Shape) Format() func(int64) string {
 // if the type has no limit of its own.
 func (s Shape) longest() int {
 	switch s {
-	case Name, Slug:
+	case Name, Slug, Slugs:
 		return MaxName
 	case Flags:
 		return MaxFlag
@@ -158,6 +159,8 @@ func (k Key) Wanted() string {
 		return "1 to 64 letters, digits, '.', '_' and '-'"
 	case Slug:
 		return "1 to 64 characters from a-z, 0-9 and '-', beginning with a letter"
+	case Slugs:
+		return "a name or a list of names, each 1 to 64 characters from a-z, 0-9 and '-'"
 	case Choice:
 		return "one of " + strings.Join(k.Choices, ", ")
 	case OneOf:

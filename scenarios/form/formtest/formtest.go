@@ -89,6 +89,8 @@ func Briefly(k form.Key) string {
 		return fmt.Sprintf("list of %d..%d mappings, see below", k.Lo, k.Hi)
 	case form.Choice:
 		return "`" + strings.Join(k.Choices, "`, `") + "`"
+	case form.Slugs:
+		return "name, or list of names"
 	case form.Drawn:
 		return "`" + strings.Join(k.Choices, "`, `") + "`, or a list of them"
 	case form.Choices:

@@ -1,0 +1,29 @@
+package checker
+
+import "testing"
+
+// A broker that cannot start under a disk or network fault is judged only after the heal.
+func TestAFailedStartUnderAFault(t *testing.T) {
+	for name, row := range map[string]struct {
+		kind      string
+		edits     []string
+		available bool
+		want      int64
+	}{
+		"it crashes on a full disk":        {kind: "disk-full", edits: []string{"+ 2000 h crashed broker-1"}},
+		"it notices the full disk late":    {kind: "disk-full", edits: []string{"+ 9000 h exited broker-1"}},
+		"it gives up in a partition":       {kind: "silence", edits: []string{"+ 2000 h exited broker-1"}},
+		"an available target crashes":      {kind: "disk-full", edits: []string{"+ 2000 h crashed broker-1"}, available: true, want: 1},
+		"it crashes again after the heal":  {kind: "disk-full", edits: []string{"+ 2000 h crashed broker-1", "+ 3100 h restarted broker-1", "+ 3500 h crashed broker-1"}, want: 1},
+		"it crashes after it became ready": {kind: "disk-full", edits: []string{"+ 1500 h ready broker-1", "+ 2000 h crashed broker-1"}, want: 1},
+	} {
+		cfg := testConfig()
+		cfg.Available = row.available
+		v := verdictOf(t, cfg, script("0 h phase boot").edit(t, append(row.edits,
+			"+ 50 h fault "+row.kind+" broker-1 effective 1", "+ 3000 h fault "+row.kind+" broker-1 ended 1",
+			"+ 100 h fault kill broker-1 effective 2", "+ 1000 h restarted broker-1", "+ 1004 h fault kill broker-1 ended 2")...).events(t))
+		if p := v.property(t, ComesBack); p.Total != row.want {
+			t.Errorf("%s: %v", name, p.Violations)
+		}
+	}
+}
