@@ -331,6 +331,7 @@ func checkHistory(dir string, run reports.Run, plan scenarios.Plan, config check
 		found.Invalid, run.HarnessError = invalid, invalid.Error()
 	}
 	run.Failovers = failovers(run.World, tally)
+	found.Warnings = append(found.Warnings, addEvidence(dir, &run, plan, tally)...)
 	found.Result = newResult(dir, run, verdict, tally)
 	return found, nil
 }

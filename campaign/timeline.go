@@ -7,7 +7,6 @@ import (
 
 	"pestle/checker"
 	"pestle/history"
-	"pestle/internal/rundir"
 	"pestle/reports"
 	"pestle/scenarios"
 	"pestle/sim"
@@ -58,25 +57,10 @@ func mergeStories(stories []*sim.Story) []sim.Moment {
 
 // Retell rewrites a run's HTML report to include its minimal reproduction.
 func Retell(dir string, smallest reports.Smallest) error {
-	plan, err := scenarios.ReadPlan(rundir.Plan(dir))
+	saved, err := OpenSaved(dir)
 	if err != nil {
 		return err
 	}
-	run, _, err := loadRun(dir, plan)
-	if err != nil {
-		return err
-	}
-	saved, err := reports.ReadVerdict(dir)
-	if err != nil {
-		return err
-	}
-	if run.FaultLog, err = readFaults(dir); err != nil {
-		return err
-	}
-	extract, err := extractHistory(dir, plan, saved.Verdict())
-	if err != nil {
-		return err
-	}
-	run.Failovers, run.Faults, run.Smallest = saved.Failovers, saved.FaultSummary, &smallest
-	return reports.WriteHTML(dir, run, plan, saved.Verdict(), extract)
+	saved.Run.Smallest = &smallest
+	return saved.WriteHTML(dir)
 }

@@ -38,6 +38,7 @@
 //	properties     slug, class, required, status, reason, exposure, counters, violations_total, violations; see docs/reference/codes.md
 //	claims         name, count, reached
 //	timeline       the steps that led to a violation: see TimelineEvent; absent without one
+//	broker_logs    warnings and errors in the brokers' logs: see BrokerLogs; absent without any
 //	environment    go, os, arch, cpus, pestle, target, build
 //
 // # report.html

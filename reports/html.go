@@ -56,6 +56,7 @@ type view struct {
 	Timeline      *timeline // nil when the history is empty
 	Picture       *picture  // nil when there is no violation
 	Groups        []group
+	Logs          *logsView // nil when the brokers logged no warning or error
 	Faults        []fault
 	MoreFaults    int
 	Facts         []fact
@@ -95,6 +96,7 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 		Faults: rows[:min(len(rows), maxFaultRows)], MoreFaults: max(0, len(rows)-maxFaultRows),
 		Facts: facts(run, plan),
 		Files: files,
+		Logs:  newLogsView(run.BrokerLogs),
 	}
 	v.Caveat = page.Clip(run.caveat(verdict))
 	if outcome == string(Passed) {
@@ -110,6 +112,7 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 	}
 	if len(events) > 0 {
 		t := newTimeline(x, rows, found)
+		t.logLanes(newScale(events), run.BrokerLogs)
 		v.Timeline = &t
 	}
 	if run.Smallest != nil {

@@ -137,6 +137,7 @@ func NewStory(run Run, verdict checker.Verdict, events []history.Event) (s Story
 	if v.Vanished() {
 		what = t.vanished(v, events)
 	}
+	t.addLogSteps(run)
 	t.steps = slices.DeleteFunc(t.steps, func(s Step) bool { return s.T > v.T })
 	slices.SortStableFunc(t.steps, func(a, b Step) int { return cmp.Compare(a.T, b.T) })
 	s = Story{What: what, IDs: t.ids, Left: max(0, len(t.steps)-maxSteps)}

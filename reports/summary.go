@@ -67,6 +67,7 @@ type summary struct {
 
 	dense       bool // omit blank lines and the count of the properties that are not shown
 	shortMissed bool // list the faults that did not take effect by reason code only
+	shortLogs   bool // reduce the brokers' logs to one line
 	grouped     int  // number of trailing properties that are printed as one list instead of one row each
 }
 
@@ -75,10 +76,14 @@ func (s *summary) shorten() bool {
 	switch {
 	case !s.dense:
 		s.dense = true
+	case !s.shortLogs && (s.run.BrokerLogs == nil || describeLogCounts(s.run.BrokerLogs, true) == ""):
+		s.shortLogs = true // only crashes and serious entries matter more than the table of properties
 	case !s.shortMissed:
 		s.shortMissed = true
 	case s.grouped < len(s.shownProperties()):
 		s.grouped++
+	case !s.shortLogs:
+		s.shortLogs = true
 	default:
 		return false
 	}
@@ -87,7 +92,7 @@ func (s *summary) shorten() bool {
 
 func (s *summary) render() string {
 	var sections []string
-	for _, section := range []string{s.header(), s.properties(), s.violations(), s.timeline(), s.footer()} {
+	for _, section := range []string{s.header(), s.properties(), s.violations(), s.logs(), s.timeline(), s.footer()} {
 		if section != "" {
 			sections = append(sections, section)
 		}

@@ -35,6 +35,7 @@ type timeline struct {
 	Quiet  []band // windows without faults
 	Charts []chart
 	Lanes  []lane // one lane per fault target
+	Logs   []lane // one lane per log that has warnings or errors
 	Proven []mark // times at which violations were detected
 	Ticks  []mark
 	Kinds  []key // legend of the fault kinds drawn

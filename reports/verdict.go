@@ -50,6 +50,7 @@ type VerdictFile struct {
 	Properties   []checker.Property `json:"properties"`
 	Claims       []checker.Claim    `json:"claims"`
 	Timeline     []TimelineEvent    `json:"timeline,omitempty"`
+	BrokerLogs   *BrokerLogs        `json:"broker_logs,omitempty"`
 	Environment  Environment        `json:"environment"`
 }
 
@@ -85,6 +86,7 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 		Properties:   make([]checker.Property, len(verdict.Properties)),
 		Claims:       append([]checker.Claim{}, verdict.Claims...),
 		Timeline:     run.Timeline,
+		BrokerLogs:   run.BrokerLogs,
 		Environment:  run.Environment,
 	}
 	if outcome != Failed {

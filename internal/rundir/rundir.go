@@ -10,6 +10,8 @@ const (
 	FaultsName  = "faults.ndjson" // the outcome of each planned fault
 	VerdictName = "verdict.json"  // the verdict, for programs
 	ReportName  = "report.html"   // the verdict, for people
+
+	LogTimesName = "log-times.ndjson" // when the brokers' logs grew
 )
 
 // Subdirectories of a run directory.

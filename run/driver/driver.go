@@ -118,6 +118,7 @@ func Run(ctx context.Context, o Options) (Outcome, error) {
 		}
 		return Outcome{Interrupted: interrupted}, errors.Join(err, l.Host.Close(), l.closeDesk())
 	}
+	defer l.recordLogGrowth()()
 	l.enqueue(run.Event{})
 	for last := time.Now(); !l.over && l.failed == nil && ctx.Err() == nil; {
 		l.runCycle()

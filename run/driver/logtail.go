@@ -2,11 +2,25 @@ package driver
 
 import (
 	"bytes"
+	"context"
 	"io"
 	"os"
 	"slices"
 	"strings"
+
+	"pestle/internal/evidence"
 )
+
+// recordLogGrowth records when the brokers write their logs, until stop is called.
+func (l *runner) recordLogGrowth() (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		_ = evidence.RecordGrowth(ctx, l.Dir) // without the record, reports use the logs' own time stamps
+	}()
+	return func() { cancel(); <-done }
+}
 
 // LastWords returns the last lines of a log file, for use in a message. If the log shows
 // that a Go program crashed, it returns the line with the cause instead, and crash is true.

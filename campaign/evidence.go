@@ -1,0 +1,63 @@
+package campaign
+
+import (
+	"time"
+
+	"pestle/faults"
+	"pestle/history"
+	"pestle/history/stream"
+	"pestle/internal/evidence"
+	"pestle/internal/rundir"
+	"pestle/reports"
+	"pestle/scenarios"
+	"pestle/systems"
+	"pestle/systems/catalog"
+)
+
+// addEvidence adds to run what the brokers' logs say. The verdict does not depend on it, so
+// it returns a warning for what it cannot read.
+func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *reports.Tally) (warnings []string) {
+	if dir == "" {
+		return nil
+	}
+	about := evidence.Run{Dir: dir, Origin: tally.Origin, End: tally.Origin, Restarts: map[string][]int64{}}
+	if system, err := catalog.Open(plan.Target); err == nil { // otherwise the general patterns apply
+		if classifier, ok := system.(systems.LogClassifier); ok {
+			about.Patterns = classifier.LogPatterns()
+		}
+	}
+	var chaos int64 // the fault journal counts from the start of this phase
+	if saved, err := stream.OpenFile(rundir.History(dir, scenarios.Harness)); err == nil {
+		_ = saved.Walk(func(e *history.Event) error { // the checker reports a damaged history
+			about.End = max(about.End, e.T)
+			if e.Ev == history.Phase && e.What == history.PhaseChaos && chaos == 0 {
+				chaos = e.T
+			}
+			if e.Ev == history.Note && e.What == history.NoteRestarted {
+				about.Restarts[e.Target] = append(about.Restarts[e.Target], e.T)
+			}
+			return nil
+		})
+	}
+	if started, err := time.Parse(time.RFC3339, run.Started); err == nil {
+		about.Ended = started.UnixNano() + int64(time.Second/2) + run.Elapsed // Started is rounded down to a second
+	}
+	journal := run.FaultLog
+	if journal == nil {
+		journal, _ = readFaults(dir) // savedFaultSummary reports a damaged journal
+	}
+	for _, e := range journal {
+		if e.Kind == faults.ClockJump && e.Effective != faults.Never && e.Ref >= 1 && e.Ref <= len(plan.Faults) {
+			jump := evidence.Jump{Process: e.Target, From: chaos + e.Effective, To: chaos + e.Ended, Offset: plan.Faults[e.Ref-1].Offset}
+			if e.Ended == faults.Never {
+				jump.To = about.End
+			}
+			about.Jumps = append(about.Jumps, jump)
+		}
+	}
+	var err error
+	if run.BrokerLogs, err = evidence.ReadLogs(about); err != nil {
+		warnings = append(warnings, oneLine(err))
+	}
+	return warnings
+}

@@ -1,0 +1,217 @@
+package reports
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"pestle/internal/evidence"
+	"pestle/internal/rundir"
+	"pestle/reports/page"
+	"pestle/scenarios"
+)
+
+// BrokerLogs summarises the warnings and errors in the logs of the system under test.
+// docs/reference/reports.md describes its fields.
+type BrokerLogs = evidence.Logs
+
+// Numbers of log groups that are shown outside the page's table.
+const (
+	passLogGroups    = 2 // in the summary of a passing run
+	summaryLogGroups = 4 // in the summary of any other run
+	storyLogGroups   = 5 // in the failure timeline
+)
+
+// describeLogCounts returns a phrase such as "1 crash, 326 serious entries, 2 errors". If
+// alarming is set, it counts only crashes and serious entries.
+func describeLogCounts(logs *BrokerLogs, alarming bool) string {
+	var parts []string
+	for _, kind := range []struct {
+		severity evidence.Severity
+		noun     string
+	}{
+		{evidence.Crash, "crash report"}, {evidence.Serious, "serious entry"}, {evidence.Error, "error"},
+		{evidence.Warning, "warning"}, {evidence.Expected, "expected entry"},
+	} {
+		if n := logs.Counts[kind.severity]; n > 0 && (!alarming || kind.severity.Alarming()) {
+			parts = append(parts, page.Counted(n, kind.noun))
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+// DescribeLogGroup says who logged a group of entries, how often and when, such as
+// "broker-1, 326 times from 3.100 s to 41.250 s".
+func DescribeLogGroup(g evidence.Group) string {
+	var names []string
+	for _, s := range g.Sources {
+		names = append(names, s.Process)
+	}
+	slices.Sort(names)
+	if g.Count == 1 {
+		return strings.Join(names, ", ") + ", at " + page.Clock(g.First)
+	}
+	return fmt.Sprintf("%s, %s from %s to %s", strings.Join(names, ", "), page.Counted(g.Count, "time"), page.Clock(g.First), page.Clock(g.Last))
+}
+
+// logLine returns a group's text on one line. It adds the second line, which often names
+// the cause.
+func logLine(g evidence.Group) string {
+	text := g.Text
+	if len(g.Trace) > 0 {
+		text += " | " + g.Trace[0]
+	}
+	return page.Printable(strings.Join(strings.Fields(text), " "))
+}
+
+// elide shortens text to at most width characters by removing its middle, because log lines
+// tend to end with the cause.
+func elide(text string, width int) string {
+	if utf8.RuneCountInString(text) <= width {
+		return text
+	}
+	runes := []rune(text)
+	return string(runes[:width/2]) + "…" + string(runes[len(runes)-(width-width/2-1):])
+}
+
+// logs returns the most important entries of the brokers' logs. A passing run omits
+// warnings. A simulated run has its own timeline, and shows none.
+func (s *summary) logs() string {
+	logs := s.run.BrokerLogs
+	if logs == nil || s.run.World == scenarios.WorldSim && !s.Verbose {
+		return ""
+	}
+	passed := s.run.Outcome(s.verdict) == Passed
+	limit := summaryLogGroups
+	if passed {
+		limit = passLogGroups
+	}
+	var shown []evidence.Group
+	for _, g := range logs.Groups {
+		if s.Verbose || len(shown) < limit && g.Severity != evidence.Expected && (!passed || g.Severity != evidence.Warning) {
+			shown = append(shown, g)
+		}
+	}
+	if len(shown) == 0 {
+		return ""
+	}
+	if s.shortLogs {
+		return labelled("logs", elide(string(shown[0].Severity)+", "+page.Counted(shown[0].Count, "time")+": "+logLine(shown[0]), SummaryWidth-labelWidth))
+	}
+	var b strings.Builder
+	b.WriteString(paragraph("Broker logs (not part of the verdict): " + describeLogCounts(logs, false)))
+	for _, g := range shown {
+		fmt.Fprintf(&b, "  - %s (%s):\n    %s\n", g.Severity, page.Printable(DescribeLogGroup(g)), Wrap(elide(logLine(g), 2*SummaryWidth-20), 4))
+	}
+	return b.String()
+}
+
+// addLogSteps adds the first occurrence of the most important log entries to the failure
+// timeline, unless it quotes the logs already.
+func (t *storyBuilder) addLogSteps(run Run) {
+	if run.BrokerLogs == nil || run.World == scenarios.WorldSim {
+		return
+	}
+	if slices.ContainsFunc(t.steps, func(s Step) bool { return s.Code == StepLogged }) {
+		return
+	}
+	added := 0
+	for _, g := range run.BrokerLogs.Groups {
+		if at := t.origin + g.First; g.Severity.Alarming() && at <= t.proven && added < storyLogGroups {
+			added++
+			t.add(at, StepLogged, g.Sources[0].Process, "", "%s logged: %s", g.Sources[0].Process, elide(logLine(g), 300))
+		}
+	}
+}
+
+// logsView is the page's section about the brokers' logs.
+type logsView struct {
+	Counts   string
+	Alarming string // counts of the crashes and serious entries; "" if there are none
+	Rows     []logRow
+	Expected []logRow
+	Notes    []string
+}
+
+// logRow is one group of log entries.
+type logRow struct {
+	Anchor, Severity, Count, When, Text, Trace string
+	Sources                                    []logSource
+}
+
+type logSource struct{ Name, Path, Where string }
+
+func logAnchor(index int) string { return "log-" + strconv.Itoa(index+1) }
+
+func newLogsView(logs *BrokerLogs) *logsView {
+	if logs == nil {
+		return nil
+	}
+	v := &logsView{Counts: describeLogCounts(logs, false), Alarming: describeLogCounts(logs, true)}
+	for i, g := range logs.Groups {
+		row := logRow{Anchor: logAnchor(i), Severity: string(g.Severity), Count: page.Number(g.Count), When: page.Clock(g.First), Text: page.Clip(page.Printable(g.Text))}
+		if g.Last != g.First {
+			row.When += " to " + page.Clock(g.Last)
+		}
+		for _, line := range g.Trace {
+			row.Trace += page.Clip(page.Printable(strings.ReplaceAll(line, "\t", "    "))) + "\n"
+		}
+		for _, s := range g.Sources {
+			source := logSource{Name: s.Process, Path: path.Join(rundir.LogsDir, s.Process+".log")}
+			if s.Line > 0 {
+				source.Where = "line " + strconv.Itoa(s.Line)
+			}
+			row.Sources = append(row.Sources, source)
+		}
+		if g.Severity == evidence.Expected {
+			v.Expected = append(v.Expected, row)
+		} else {
+			v.Rows = append(v.Rows, row)
+		}
+	}
+	if logs.Omitted > 0 {
+		v.Notes = append(v.Notes, "The tables omit "+page.Counted(logs.Omitted, "entry")+" of lower rank.")
+	}
+	if logs.SkippedBytes > 0 {
+		v.Notes = append(v.Notes, formatBytes(logs.SkippedBytes)+" in the middle of very large logs were not read.")
+	}
+	if logs.Approximate {
+		v.Notes = append(v.Notes, "This run did not record when its logs were written, so the times come from the logs' own time stamps and are approximate.")
+	}
+	return v
+}
+
+// logLanes adds a row to the timeline chart for each log that has warnings or errors. Where
+// entries coincide, it draws the most important one.
+func (t *timeline) logLanes(s scale, logs *BrokerLogs) {
+	if logs == nil {
+		return
+	}
+	const cells = 200
+	marks := map[string][]mark{}
+	taken := map[string]bool{}
+	for i, g := range logs.Groups {
+		for _, source := range g.Sources {
+			for _, at := range source.Times {
+				cell := fmt.Sprint(source.Process, " ", at/(s.length()/cells+1))
+				if taken[cell] {
+					continue
+				}
+				taken[cell] = true
+				marks[source.Process] = append(marks[source.Process], mark{
+					X: s.percent(at), Class: string(g.Severity), Href: "#" + logAnchor(i),
+					Title: fmt.Sprintf("%s at %s: %s", g.Severity, page.Clock(at), elide(logLine(g), 160)),
+				})
+			}
+		}
+	}
+	for name, list := range marks {
+		slices.Reverse(list) // draw the most important marks last, on top
+		t.Logs = append(t.Logs, lane{Name: page.Clip(name), Marks: list})
+	}
+	slices.SortFunc(t.Logs, func(a, b lane) int { return strings.Compare(a.Name, b.Name) })
+	t.Logs = t.Logs[:min(len(t.Logs), maxLanes)]
+}
