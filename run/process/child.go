@@ -1,6 +1,7 @@
 package process
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -20,12 +21,16 @@ type child struct {
 	pod             string // name of the process whose network namespace this one uses
 	log             string // path of the log file
 	companion       bool   // an auxiliary process of the system under test, not listed in the plan
+	workload        bool   // a producer or consumer
 	losingPower     bool   // a power loss is being injected
 	openFiles       int64  // limit on open files, or 0 for the harness's own limit
 	clocks          vdso.Clocks
 
 	process      *os.Process    // nil while the process is down
 	stdin        io.WriteCloser // carries control commands; EOF tells the child that the harness is gone
+	tether       io.Closer      // kills the process group when it is closed or the harness dies
+	stopping     bool           // the process group has been sent SIGTERM
+	killed       bool           // the process group has been sent SIGKILL
 	incarnations int            // number of times that the process was started
 }
 
@@ -82,6 +87,11 @@ func (n *spawner) start(c *child, at *bridge) (*exec.Cmd, error) {
 	if err := n.do(func() error { return at.within(c.pod, cmd.Start) }); err != nil {
 		return nil, fmt.Errorf("start %s: %w", c.name, err)
 	}
+	if c.tether, err = platform.TetherGroup(cmd.Process.Pid); err != nil {
+		_, _ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL), cmd.Wait()
+		return nil, fmt.Errorf("start %s: %w", c.name, err)
+	}
+	c.stopping, c.killed = false, false
 	if c.openFiles > 0 {
 		awaitExec(cmd.Process.Pid)
 	}
@@ -98,15 +108,29 @@ func (c *child) gone() {
 	c.process, c.stdin = nil, nil
 }
 
-// signal sends sig to the child's process. It returns os.ErrProcessDone if the process has
-// exited.
+// signal sends sig to the child's process group, so that it also reaches a broker that a
+// script started, and a workload's client program. It returns os.ErrProcessDone if the
+// group has exited.
+//
+// A workload process alone gets SIGTERM. It still needs its client program to finish the
+// open deliveries, and then stops the program itself.
 func (c *child) signal(sig syscall.Signal) error {
 	if c.process == nil {
 		return fmt.Errorf("send %v to %s: %w", sig, c.name, os.ErrProcessDone)
 	}
-	if err := c.process.Signal(sig); err != nil {
+	receiver := -c.process.Pid
+	if c.workload && sig == syscall.SIGTERM {
+		receiver = c.process.Pid
+	}
+	err := syscall.Kill(receiver, sig)
+	if errors.Is(err, syscall.ESRCH) {
+		err = os.ErrProcessDone
+	}
+	if err != nil {
 		return fmt.Errorf("send %v to %s (pid %d): %w", sig, c.name, c.process.Pid, err)
 	}
+	c.stopping = c.stopping || receiver < 0 && sig == syscall.SIGTERM
+	c.killed = c.killed || sig == syscall.SIGKILL
 	return nil
 }
 

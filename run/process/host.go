@@ -100,6 +100,8 @@ func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 		}
 		if c := h.add(p.Name, command); p.Role == faults.Broker {
 			c.openFiles = l.Plan.OpenFiles
+		} else {
+			c.workload = true
 		}
 	}
 	var companions []systems.Companion
@@ -220,17 +222,17 @@ func (h *Host) await(c *child, incarnation int, cmd *exec.Cmd) {
 	if errors.As(err, &status) {
 		err = nil // ProcessState has the exit status
 	}
-	// Kill the whole process group, as a supervisor would. Leftover children would keep the
-	// broker's disk busy and outlive the run.
-	_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
+	killedLater := h.endGroup(c, cmd)
 	h.mu.Lock()
 	c.gone()
 	closing, powerLost := h.closing, c.losingPower && !h.closing
 	c.losingPower = false
 	h.mu.Unlock()
-	h.volumes[c.name].idle(true)
 	h.reportDiskEffects(c.name)
 	e := exitOf(c.name, incarnation, cmd.ProcessState, err)
+	if killedLater {
+		e.Code, e.Signal, e.How = -1, syscall.SIGKILL, "signal: killed"
+	}
 	if powerLost {
 		if err := h.spawner.cutPower(h.volumes[c.name]); err != nil {
 			e.Err = fmt.Errorf("simulate the power loss on the broker's disk: %w", err)
@@ -244,6 +246,35 @@ func (h *Host) await(c *child, incarnation int, cmd *exec.Cmd) {
 		e.Err = fmt.Errorf("the auxiliary process %s exited unexpectedly: %s; see %s", c.name, e.How, c.log)
 	}
 	h.exits <- e
+}
+
+// endGroup ends the rest of a child's process group after its leader has exited, as a
+// supervisor would. Leftover processes would keep the broker's ports and disk busy.
+//
+// A script that does not exec its broker dies from SIGTERM at once, so the broker is first
+// given time for its graceful shutdown. endGroup reports whether a kill cut that short.
+func (h *Host) endGroup(c *child, leader *exec.Cmd) (killedLater bool) {
+	const pollEvery = 5 * time.Millisecond
+	group := leader.Process.Pid
+	signals := func() (stopping, killed bool) {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		return c.stopping, c.killed
+	}
+	if stopping, _ := signals(); stopping && (leader.ProcessState == nil || !leader.ProcessState.Success()) {
+		for alive := true; alive && !killedLater; {
+			if alive = groupAlive(group); alive {
+				time.Sleep(pollEvery)
+			}
+			_, killedLater = signals()
+		}
+	}
+	_ = c.tether.Close() // kills the group, and cannot fail
+	h.volumes[c.name].idle(true)
+	for began := time.Now(); groupAlive(group) && time.Since(began) < goneWithin/2; {
+		time.Sleep(pollEvery)
+	}
+	return killedLater
 }
 
 // exitOf converts a process's final state to a driver.Exit.
