@@ -129,7 +129,7 @@ func (c *Checker) properties() []propertyRow {
 		}},
 		{&c.drain.run, c.drain.result, Entry{
 			Slug: Drain, Class: Liveness,
-			Statement:  "after the producers stop, the backlog reaches zero before the drain phase ends",
+			Statement:  "after the producers stop, the backlog reaches zero before the drain phase ends, and a work queue then stores no message",
 			Needs:      "a completed drain phase",
 			Exemptions: "no fault justifies a violation; the result is inconclusive if the consumers were busy throughout, or the machine was stalled for half of the phase",
 		}},

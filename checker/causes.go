@@ -32,6 +32,8 @@ const (
 	causeMoreCopiesThanTries       = "more-copies-than-tries"
 	causeRedeliveredAfterFinish    = "redelivered-after-finish"
 	causeBacklogNotDrained         = "backlog-not-drained"
+	causeFinishedMessageKept       = "finished-message-kept"
+	causeMessageStuck              = "message-stuck"
 	causeRDYExceeded               = "rdy-exceeded"
 	causeDeferredEarly             = "deferred-early"
 	causeRequeuedEarly             = "requeued-early"
@@ -106,6 +108,8 @@ func Causes() []Cause {
 		{DeliveryGuarantee, causeMoreCopiesThanTries, "5359cb9a", nil, "message stored more often than it was sent"},
 		{AckFinality, causeRedeliveredAfterFinish, "69eeb86f", nil, "message redelivered after it was durably finished"},
 		{Drain, causeBacklogNotDrained, "1840f358", nil, "backlog not empty at the end of the drain phase"},
+		{Drain, causeFinishedMessageKept, "5b0a626f", nil, "a work queue still stores a message that every channel finished"},
+		{Drain, causeMessageStuck, "94e7cd4a", nil, "a work queue stores a message that it does not deliver"},
 		{FlowControl, causeRDYExceeded, "280b61ee", nil, "more messages in flight to a consumer than its RDY count allows"},
 		{NotEarly, causeDeferredEarly, "d54bb238", nil, "deferred message delivered before it was due"},
 		{NotEarly, causeRequeuedEarly, "72e4a2ad", nil, "requeued message delivered before its delay had passed"},

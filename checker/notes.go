@@ -140,6 +140,8 @@ func (c *Checker) note(e *history.Event) error {
 		c.recordReadBack(e)
 	case history.NoteReadBack:
 		c.loss.readBack(c.topicNamed(e.Topic), e.T)
+	case history.NoteLeftOver:
+		c.leftOver(e)
 	case history.NoteLogged:
 		c.loss.vanishings.logged(e)
 	case history.NoteVanished:

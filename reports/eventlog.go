@@ -146,6 +146,8 @@ func describeNote(e *history.Event) string {
 		return "the last message of " + e.Src
 	case history.NoteStored:
 		return "still stored for channel " + e.Channel
+	case history.NoteLeftOver:
+		return "still in the work queue after the drain, position " + e.Pos
 	case history.NoteKept:
 		return "found when the topic was read back, position " + e.Pos
 	case history.NoteReplayed:

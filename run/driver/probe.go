@@ -26,6 +26,8 @@ func (l *runner) probe(n systems.Node) {
 		if ready, apart := l.awaitReady(ctx, n); ready {
 			l.post(func() {
 				if ctx.Err() == nil {
+					cancel()
+					delete(l.probing, n.Name)
 					l.enqueue(run.Event{Kind: run.Ready, Process: n.Name, Text: apart})
 				}
 			})

@@ -24,9 +24,10 @@ func (l *runner) declareRetention() error {
 }
 
 // readBack records the messages that the topic still holds, or that it could not be read.
-// It applies only to systems that retain consumed messages. It blocks the run, which is
-// harmless because the producers have finished.
+// It applies only to work queues and to systems that retain consumed messages. It blocks the
+// run, which is harmless because the producers have finished.
 func (l *runner) readBack() {
+	l.noteLeftovers()
 	keeper, keeps := l.system.(systems.Keeper)
 	if !keeps {
 		return
