@@ -133,7 +133,7 @@ func loadRun(dir string, plan scenarios.Plan) (run reports.Run, untested string,
 	run.Settings, run.Shrunk = old.Settings, old.Shrunk
 	run.World, run.Noise, run.TraceHash = old.World, old.Noise, old.TraceHash
 	run.Environment, run.Partial, run.HarnessError = old.Environment, old.Partial, old.HarnessError
-	run.LeftOut, run.Timeline = old.LeftOut, old.Timeline
+	run.LeftOut, run.Timeline, run.Client = old.LeftOut, old.Timeline, old.Client
 	// Origin is the time of the first event, so 0 means that the run never started.
 	// Simulated runs are the exception: they always start, and their clock begins at 0.
 	if old.Status == reports.Inconclusive && old.Origin == 0 && old.World != WorldSim {
@@ -308,7 +308,7 @@ func checkHistory(dir string, run reports.Run, plan scenarios.Plan, config check
 	if err != nil {
 		return Inspection{}, err
 	}
-	verdict := check.Verdict()
+	verdict := trustedVerdict(run, check.Verdict())
 	run.Faults, found.Warnings = savedFaultSummary(dir, plan, tally, check)
 	for _, place := range saved.Torn() {
 		warning := fmt.Sprintf("%s: the last line is cut off and was not checked", place)

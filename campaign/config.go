@@ -106,6 +106,10 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 	if load.Client != "" {
 		c.Unpromised[checker.FlowControl] = load.Client + " does not report how many messages it has in flight"
 	}
+	if load.Program != nil {
+		c.Unpromised[checker.FlowControl] = "a client program does not report how many messages it has in flight"
+		c.Unpromised[checker.Punctual] = "Pestle cannot see how long a message waits inside a client program"
+	}
 	if load.ConsumeAfterChaos {
 		c.Unpromised[checker.ConsumerProgress] = "the plan starts the consumers only in the drain phase"
 	}

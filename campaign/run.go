@@ -118,11 +118,12 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 	default:
 		err = fmt.Errorf("unknown world %q; it must be %s, %s or %s", o.World, WorldSim, WorldProcess, WorldDocker)
 	}
+	run.Client, err = clientProgramOf(o.Dir, err)
 	run.Elapsed = int64(time.Since(began))
 	run.Environment = environment(how.target)
 	run.Partial, run.LeftOut, run.FaultLog, run.TraceHash = how.interrupted, how.leftOut, how.faults, how.traceHash
 	run.Faults = reports.NewFaultSummary(plan.Faults, how.faults, check.ContradictedFaults())
-	return conclude(o, run, plan, check.Verdict(), err)
+	return conclude(o, run, plan, trustedVerdict(run, check.Verdict()), err)
 }
 
 // conclude writes the verdict and reports of a finished run. err is the harness failure, if

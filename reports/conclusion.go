@@ -18,9 +18,15 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 		return ""
 	case Failed:
 		text, next = failureCause(run, verdict), nextAfterFailure(dir, run, verdict)
+		if run.Client != nil {
+			text += labelled("hint", clientAdvice)
+		}
 	case HarnessError:
 		// The error text is not line-wrapped, because it may contain a path or a command.
 		text, next = verbatim("cause", run.HarnessError), "pestle doctor"
+		if run.Client.broken() {
+			text, next = brokenClientCause(run.HarnessError), run.Command
+		}
 	case Inconclusive:
 		label := "cause"
 		for _, reason := range run.inconclusiveReasons(verdict) {

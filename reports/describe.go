@@ -63,7 +63,7 @@ const (
 func headline(run Run, v checker.Verdict) string {
 	switch run.Outcome(v) {
 	case HarnessError:
-		return harnessErrorHeadline + ": " + run.HarnessError
+		return run.errorHeadline() + ": " + run.HarnessError
 	case Failed:
 		return page.UpperFirst(run.Reason(v)) + "."
 	case Inconclusive:

@@ -211,6 +211,7 @@ func facts(run Run, plan scenarios.Plan) []fact {
 		{"trace hash", run.TraceHash},
 		{"world", run.World},
 		{"target", describeTarget(plan, env)},
+		{"client", run.Client.describe()},
 		{"producers", describeProducers(plan)},
 		{"consumers", describeConsumers(plan)},
 		{"first ack after", FailoverWords(run.Failovers)},

@@ -28,6 +28,7 @@ type Run struct {
 	Shrunk   bool     // the plan was changed by shrinking
 
 	Environment Environment
+	Client      *ClientProgram  // the user's client program; nil if the run had none
 	FaultLog    []faults.Entry  // entries of faults.ndjson, in any order; the source of delays and notes
 	Faults      *FaultSummary   // outcome of the planned faults; nil for a history without a plan
 	Failovers   []Failover      // see Tally.Failovers
@@ -99,7 +100,7 @@ func (r Run) Reason(v checker.Verdict) string {
 	case HarnessError:
 		return r.HarnessError
 	case Failed:
-		why := describeFailures(v)
+		why := describeFailures(v) + r.Client.suspicion()
 		if r.HarnessError != "" {
 			why += "; after that, Pestle itself failed: " + r.HarnessError
 		}

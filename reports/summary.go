@@ -119,7 +119,7 @@ func (s *summary) header() string {
 	outcome := string(run.Outcome(s.verdict))
 	word := strings.ToUpper(page.StatusWord(outcome))
 	sentence := headline(run, s.verdict)
-	if short, ok := map[Outcome]string{Inconclusive: inconclusiveHeadline, HarnessError: harnessErrorHeadline}[Outcome(outcome)]; ok {
+	if short, ok := map[Outcome]string{Inconclusive: inconclusiveHeadline, HarnessError: run.errorHeadline()}[Outcome(outcome)]; ok {
 		sentence = short + "." // omit the reason, which can be long and is printed at the end of the summary
 	}
 	fmt.Fprintf(&b, "%s  %s\n", s.paint(outcome, word), Wrap(page.Printable(sentence), len(word)+2))
@@ -132,6 +132,9 @@ func (s *summary) header() string {
 		identity += page.Span(run.Elapsed)
 	}
 	b.WriteString(paragraph(identity))
+	if run.Client != nil && run.Outcome(s.verdict) != Failed { // the reason for a failure names it
+		b.WriteString(paragraph("client " + run.Client.describe()))
+	}
 	if run.Faults != nil {
 		b.WriteString(run.Faults.text(s.shortMissed))
 	}

@@ -52,6 +52,7 @@ type VerdictFile struct {
 	Timeline     []TimelineEvent    `json:"timeline,omitempty"`
 	BrokerLogs   *BrokerLogs        `json:"broker_logs,omitempty"`
 	Environment  Environment        `json:"environment"`
+	Client       *ClientProgram     `json:"client,omitempty"`
 }
 
 // NewVerdictFile builds the content of verdict.json.
@@ -88,6 +89,7 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 		Timeline:     run.Timeline,
 		BrokerLogs:   run.BrokerLogs,
 		Environment:  run.Environment,
+		Client:       run.Client,
 	}
 	if outcome != Failed {
 		file.Timeline = nil // rechecking a saved run can change its outcome

@@ -1,6 +1,8 @@
 package run
 
 import (
+	"slices"
+
 	"pestle/faults"
 	"pestle/history"
 )
@@ -29,7 +31,7 @@ func (q *quiet) wants(now int64) bool { return q.wanted > 0 || now < q.until }
 func (m *Machine) keepQuiet() {
 	q := &m.quiet
 	switch {
-	case len(m.actions) > 0 || m.stepping():
+	case len(m.actions) > 0 || m.stepping() || m.clientStarting():
 		q.faultFreeSince = never
 	case q.faultFreeSince == never:
 		q.faultFreeSince = m.now
@@ -44,6 +46,9 @@ func (m *Machine) keepQuiet() {
 	for i, w := range m.plan.Phases.Quiet {
 		if m.scheduler == nil || !m.reached(m.chaosBegan+w.From) {
 			continue
+		}
+		if m.phase == history.PhaseChaos && !q.open && m.now < m.chaosBegan+w.To && m.clientStarting() {
+			m.chaosBegan = m.now - w.From // delay the rest of the plan, so that the window keeps its length
 		}
 		if q.planned == i+1 && m.reached(m.chaosBegan+w.To) {
 			q.planned = 0
@@ -66,6 +71,15 @@ func (m *Machine) keepQuiet() {
 	if granted {
 		m.do(Effect{Kind: Grant, Until: q.until})
 	}
+}
+
+// clientStarting reports whether a producer or consumer is waiting for the user's client
+// program after a restart. The fault is not over until then, because the time that a runtime
+// such as a JVM needs to start must not count against the target.
+func (m *Machine) clientStarting() bool {
+	return m.plan.HasClientProgram() && slices.ContainsFunc(m.processes, func(p *process) bool {
+		return p.Role != faults.Broker && p.incarnations > 1 && p.running && !p.ready
+	})
 }
 
 // prolong extends a planned fault-free window by one second if too few messages got through

@@ -54,9 +54,10 @@ func orEmpty[T any](list []T) []T {
 }
 
 // Hash returns the hex SHA-256 of the plan's canonical encoding, as sha256sum prints it for
-// plan.json. It ignores the per-run topic suffix that Plan.Apart adds.
+// plan.json. It ignores the per-run topic suffix that Plan.Apart adds, and the directory of a
+// client program.
 func (p Plan) Hash() string {
-	sum := sha256.Sum256(p.withoutRunSuffix().Canonical())
+	sum := sha256.Sum256(p.withoutRunSuffix().withoutClientDir().Canonical())
 	return hex.EncodeToString(sum[:])
 }
 

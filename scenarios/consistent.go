@@ -88,7 +88,10 @@ func (s Scenario) checkWorkload() error {
 	if need += w.maxMessageDelay(); p.DrainWithin < need {
 		return s.contradiction("phases.drain", "is %s, but the last messages may need %s to be sent and to wait for their deferral, requeue_delay or msg_timeout; make it longer", form.FormatDuration(p.DrainWithin), form.FormatDuration(need))
 	}
-	if w.Client != "" && w.Client != target.OverHTTP && slices.ContainsFunc(features(), func(f feature) bool { return !s.switchedOff("features." + f.name) }) {
+	if w.Client == target.ByCommand && w.Discovery != "" {
+		return s.contradiction("workload.discovery", "cannot be used with workload.client.command: a client program is given the address of every broker")
+	}
+	if w.Client != "" && w.Client != target.OverHTTP && w.Client != target.ByCommand && slices.ContainsFunc(features(), func(f feature) bool { return !s.switchedOff("features." + f.name) }) {
 		return s.contradiction("features", "cannot be used with workload.client: %s, whose behaviour Pestle cannot change", w.Client)
 	}
 	return firstError(s.checkOneChannel(), s.checkMessageDelays(), s.consumersKeepUp())

@@ -68,6 +68,7 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 		p.addBurstOutage()
 	}
 	s.adaptToProcesses(seed, &p)
+	p.Workload.Program, p.Omitted = s.program, append(p.Omitted, s.clientOmissions()...)
 	if err := p.Supported(); err != nil {
 		return Plan{}, fmt.Errorf("%s: seed %d: %w", s.file.Where[""], seed, err)
 	}

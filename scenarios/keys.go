@@ -16,6 +16,7 @@ import (
 // result.
 func keys() form.Table {
 	all := append(topKeys(), workloadKeys()...)
+	all = append(all, clientProgramKeys()...)
 	all = append(all, phaseKeys()...)
 	all = append(all, featureKeys()...)
 	all = append(all, faultKeys()...)
@@ -152,7 +153,7 @@ func workloadKeys() []form.Key {
 		{Path: "workload.delivery", Shape: form.Choice, Choices: []string{"at-least-once", "at-most-once"}, Default: "at-least-once", About: "The delivery guarantee to test. With at-most-once, producers never resend a message, and consumers of a log commit each message before they process it."},
 		{Path: "workload.consume", Shape: form.Choice, Choices: []string{"always", "after-chaos"}, Default: "always", About: "When the consumers run. With after-chaos, the channel is created and its consumers start in the drain phase, so no message is in flight while faults are active."},
 		{Path: "workload.discovery", Shape: form.Choice, Choices: []string{noDiscovery, target.BuiltInDiscovery, target.LookupdDiscovery}, Default: noDiscovery, About: "How consumers find the brokers. With none, they are given every address. With built-in, they ask Pestle's brokers. With lookupd, they ask a daemon that the run starts: pestle lookupd, or nsqlookupd for the target nsq. Discovery needs --world process, and enables the properties join and directory-truth."},
-		{Path: "workload.client", Shape: form.Choice, Choices: clients(), Default: ownClient, About: "The client that connects to the target. The value pestle selects Pestle's own client, which records every event and reconnects immediately. The value go-nsq selects the official NSQ client with its default settings. With http, producers publish over HTTP. With --world sim, only pestle is supported."},
+		{Path: "workload.client", Shape: form.Choice, Choices: clients(), Mapping: target.ByCommand, Default: ownClient, About: "The client that connects to the target. The value pestle selects Pestle's own client, which records every event and reconnects immediately. The value go-nsq selects the official NSQ client with its default settings. With http, producers publish over HTTP. A mapping with the key command runs your own client program, and needs --world process. With --world sim, only pestle is supported."},
 		{Path: "workload.producers", Shape: form.Map, About: "The producer processes."},
 		{Path: "workload.producers.count", Shape: form.Number, Lo: 1, Hi: maxProducers, Default: "1", About: "The number of producer processes."},
 		{Path: "workload.producers.rate", To: "producer.interval", Shape: form.Rates, Lo: 1, Hi: maxRate, Default: "50/s", About: "The number of messages that each producer sends per second, whether or not earlier messages were acknowledged. If you give a range, each producer gets a random value from it."},

@@ -183,7 +183,27 @@ func ParseWithSystem(file string, source []byte, settings []string, system *targ
 		return Scenario{}, err
 	}
 	s := bind(v, system)
+	if s.program, err = clientProgramIn(file, s, root); err != nil {
+		return Scenario{}, err
+	}
 	return s, s.checkConsistency()
+}
+
+// clientProgramIn returns the scenario's client program, or nil. The program runs in the
+// directory of the file, or in the working directory if --set gave the command.
+func clientProgramIn(file string, s Scenario, root *form.Node) (*ClientProgram, error) {
+	program, err := bindClientProgram(s.file, root)
+	if program == nil || err != nil {
+		return nil, err
+	}
+	dir := filepath.Dir(file)
+	if s.fromCommandLine(clientCommandKey) {
+		dir = "."
+	}
+	if program.Dir, err = filepath.Abs(dir); err != nil {
+		return nil, fmt.Errorf("find the directory of the client program: %w", err)
+	}
+	return program, nil
 }
 
 // set applies one --set override, written path=value, which replaces or adds a value.

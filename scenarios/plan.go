@@ -79,9 +79,10 @@ type Workload struct {
 	// LateChannels creates each channel when its first consumer starts, instead of before
 	// the first message.
 	LateChannels bool `json:"late_channels,omitempty"`
-	// Client names the client library to use, from target.Kind.Clients, or is "" for
-	// Pestle's own client.
-	Client string `json:"client,omitempty"`
+	// Client names the client library to use, from target.Kind.Clients. It is "" for
+	// Pestle's own client, and target.ByCommand for the user's Program.
+	Client  string         `json:"client,omitempty"`
+	Program *ClientProgram `json:"program,omitempty"`
 	// Discovery says where consumers look up their brokers, from target.Kind.Discovery, or is
 	// "" if they are given the address of every broker.
 	Discovery string     `json:"discovery,omitempty"`

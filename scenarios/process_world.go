@@ -10,6 +10,7 @@ import (
 	"pestle/faults"
 	"pestle/history/random"
 	"pestle/scenarios/form"
+	"pestle/systems/target"
 )
 
 // This file handles the scenario key "process". It adds features that need real sockets
@@ -123,8 +124,10 @@ func (s Scenario) omitsLine(f faultLine) bool {
 	return s.adapted() && faultRunsIn(WorldProcess, s.Target, faults.Kind(f.kind)) != nil
 }
 
-// omitsFeature reports whether the scenario's world leaves out a key under "features".
-func (s Scenario) omitsFeature(name string) bool { return name == slowDisks && s.adapted() }
+// omitsFeature reports whether the scenario's world or client program leaves out a key under "features".
+func (s Scenario) omitsFeature(name string) bool {
+	return name == slowDisks && s.adapted() || s.most.Client == target.ByCommand && s.beyondClientProgram("features."+name)
+}
 
 // omissions lists the parts of the scenario that its world leaves out.
 func (s Scenario) omissions() (list []string) {

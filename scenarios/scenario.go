@@ -26,6 +26,7 @@ type Scenario struct {
 	faults     []faultLine
 	properties []string
 	claims     []string
+	program    *ClientProgram // The user's client program, or nil.
 
 	file form.Values // The file's values and their positions.
 }

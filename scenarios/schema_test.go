@@ -157,7 +157,12 @@ func valueSchema(k form.Key) object {
 		return text("^[A-Za-z0-9._-]{1,64}$")
 	case form.Slug:
 		return text("^[a-z][a-z0-9-]{0,63}$")
+	case form.Any:
+		return object{{"type", "object"}, {"additionalProperties", object{{"type", []string{"string", "number", "boolean"}}}}}
 	case form.Choice:
+		if k.Mapping != "" {
+			return object{{"anyOf", []object{{{"enum", k.Choices}}, mappingSchema(k.Path)}}}
+		}
 		return object{{"enum", k.Choices}}
 	case form.Slugs:
 		name := text("^[a-z][a-z0-9-]{0,63}$")

@@ -59,7 +59,7 @@ func (s Scenario) workloadSupported() error {
 	}
 	for _, path := range slices.Sorted(maps.Keys(s.file.Where)) {
 		needs := target.Needs(form.Pattern(path))
-		if len(needs) == 0 || s.switchedOff(path) {
+		if len(needs) == 0 || s.switchedOff(path) || s.beyondClientProgram(path) {
 			continue
 		}
 		if r, refused := s.refuses(needs...); refused {
@@ -75,7 +75,7 @@ func (s Scenario) workloadSupported() error {
 // clientRefusal returns why a client cannot be used with the target, or "" if it can.
 func clientRefusal(t Target, client string) string {
 	kind, err := t.Describe()
-	if err != nil || client == "" || slices.Contains(kind.Clients, client) {
+	if err != nil || client == "" || client == target.ByCommand || slices.Contains(kind.Clients, client) {
 		return ""
 	}
 	return "which does not support " + kind.Name

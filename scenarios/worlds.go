@@ -71,8 +71,8 @@ func (s Scenario) checkWorlds() error {
 		if world == WorldSim && s.adaptsTo(WorldProcess) && (s.Target.Program != "" || len(s.Target.Flags) > 0) {
 			continue // a real binary or its flags were chosen, so the scenario is meant for the other worlds
 		}
-		if world != WorldProcess && (s.Target.TLS || s.most.Discovery != "") {
-			continue // only real processes use TLS and discovery, so the other worlds are dropped
+		if world != WorldProcess && (s.Target.TLS || s.most.Discovery != "" || s.most.Client == target.ByCommand) {
+			continue // only real processes use TLS, discovery and client programs, so the other worlds are dropped
 		}
 		if path, err := s.checkWorld(world); err != nil {
 			return s.contradiction(path, "is not supported by one of the environments that the key \"worlds\" lists: %v", err)
@@ -129,7 +129,7 @@ func (s Scenario) withWorlds() Scenario {
 	if slices.ContainsFunc(s.faults, func(f faultLine) bool { return !faults.BySignal(faults.Kind(f.kind)) }) {
 		order = []string{WorldSim, WorldProcess, WorldDocker}
 	}
-	if s.most.Discovery == "" {
+	if s.most.Discovery == "" && !s.fromCommandLine(clientCommandKey) {
 		order = s.file.List("worlds", order)
 	}
 	s.Worlds = slices.DeleteFunc(slices.Clone(order), func(world string) bool { return s.RunsIn(world) != nil })
@@ -137,6 +137,9 @@ func (s Scenario) withWorlds() Scenario {
 }
 
 func clientRunsIn(world, client string) error {
+	if client == target.ByCommand {
+		return clientProgramRunsIn(world)
+	}
 	if world == WorldSim && client != "" {
 		return fmt.Errorf("the sim world (simulation) has no real sockets, which %s needs", client)
 	}

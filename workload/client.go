@@ -37,7 +37,7 @@ type ClientConfig struct {
 
 	MsgTimeout int64 // message timeout; set by the consumer, or by the producer in systems where each message carries its own
 
-	// The remaining fields apply only to consumers. Channel is empty for a producer.
+	// The remaining fields apply only to consumers. Channel is empty for a producer, and so may Topic be.
 	Topic, Channel string
 	InFlight       int      // maximum unanswered deliveries per broker
 	Consumed       []string // broker-assigned IDs or offsets of the messages received before the last restart, in order

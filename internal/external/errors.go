@@ -26,15 +26,26 @@ func (e *CallError) Error() string { return e.Text }
 // ProtocolError means that a program broke the protocol or could not be started. It says
 // nothing about the system under test.
 type ProtocolError struct {
-	Command []string
-	Problem string   // what the program did, as a clause
-	Line    string   // the offending line, shortened; "" if the problem is not in a line
-	Stderr  []string // the last lines of the program's standard error
+	Command []string `json:"command"`
+	Problem string   `json:"problem"`          // what the program did, as a clause
+	Line    string   `json:"line,omitempty"`   // the offending line, shortened; "" if the problem is not in a line
+	Stderr  []string `json:"stderr,omitempty"` // the last lines of the program's standard error
+
+	Unstarted bool `json:"unstarted,omitempty"` // the program could not be started, and Problem says why
+}
+
+// NotStarted returns the error of a program that cannot be started.
+func NotStarted(command []string, why error) *ProtocolError {
+	return &ProtocolError{Command: command, Problem: why.Error(), Unstarted: true}
 }
 
 func (e *ProtocolError) Error() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "the client program `%s` broke the protocol: %s", CommandLine(e.Command), e.Problem)
+	what := "broke the protocol"
+	if e.Unstarted {
+		what = "could not be started"
+	}
+	fmt.Fprintf(&b, "the client program `%s` %s: %s", CommandLine(e.Command), what, e.Problem)
 	if e.Line != "" {
 		b.WriteString("\n  the line: " + e.Line)
 	}

@@ -59,7 +59,7 @@ type call struct {
 func Start(ctx context.Context, program Program, hello Request, onEvent func(Answer)) (*Pipe, error) {
 	process, err := startProcess(program)
 	if err != nil {
-		return nil, &ProtocolError{Command: program.Command, Problem: "it could not be started: " + err.Error()}
+		return nil, NotStarted(program.Command, err)
 	}
 	p := &Pipe{
 		program: program, process: process, onEvent: onEvent, open: map[int64]*call{},
@@ -282,7 +282,13 @@ func (p *Pipe) measureSilence() (problem string) {
 	if limit := cmp.Or(p.program.HelloWithin, DefaultHelloWithin); !p.greeted && p.silent >= limit {
 		return fmt.Sprintf("it did not answer hello within %v; end each answer with a newline and flush standard output", limit)
 	}
-	if limit := cmp.Or(p.program.SilentWithin, DefaultSilentWithin); p.greeted && p.silent >= limit && len(p.open) > 0 {
+	return p.describeSilence(cmp.Or(p.program.SilentWithin, DefaultSilentWithin))
+}
+
+// describeSilence describes the problem if the program has answered nothing for the given
+// time. The caller holds p.mu.
+func (p *Pipe) describeSilence(limit time.Duration) (problem string) {
+	if p.greeted && p.silent >= limit && len(p.open) > 0 {
 		id := slices.Max(slices.Collect(maps.Keys(p.open)))
 		return fmt.Sprintf("it answered nothing for %v, and request %d (%s) is open; give every call to the broker a timeout, and answer with an error when it expires", limit, id, p.open[id].op)
 	}
@@ -326,6 +332,13 @@ func (p *Pipe) Err() error {
 // not exit gets SIGTERM and then SIGKILL. Close returns the same error as Err.
 func (p *Pipe) Close() error {
 	p.closer.Do(func() {
+		// A program that hangs near the end of a run must not look like a broker that hangs.
+		p.mu.Lock()
+		problem := p.describeSilence(cmp.Or(p.program.SilentWithin, DefaultSilentWithin) / 2)
+		p.mu.Unlock()
+		if problem != "" {
+			_ = p.Fail(Answer{}, problem)
+		}
 		p.mu.Lock()
 		failing := p.ending
 		p.ending = true

@@ -33,7 +33,7 @@ type Program struct {
 // The default time limits of a Program. Time during which the caller is paused does not
 // count.
 const (
-	DefaultHelloWithin  = 30 * time.Second
+	DefaultHelloWithin  = time.Minute
 	DefaultSilentWithin = 30 * time.Second
 )
 

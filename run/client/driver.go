@@ -42,6 +42,7 @@ import (
 	"time"
 
 	"pestle/history/stream"
+	"pestle/internal/external"
 	"pestle/scenarios"
 	"pestle/systems"
 	"pestle/workload"
@@ -92,11 +93,19 @@ func Run(ctx context.Context, o Options) error {
 			wants.Consumed = append(wants.Consumed, l.Position)
 		}
 	}
-	c, err := o.Connect(o.Plan.Workload.Client, wants, box.put)
+	wants.Topic = o.Plan.Workload.Topic
+	c, err := o.connect(ctx, wants, box.put)
+	if err != nil && errors.Is(err, ctx.Err()) {
+		return nil // stopped while its client program was starting
+	}
 	if err != nil {
 		return fmt.Errorf("%s: create the client: %w", o.Name, err)
 	}
-	return run(ctx, m, c, files, box, o.Control)
+	work := func() error { return run(ctx, m, c, files, box, o.Control) }
+	if program, ok := c.(*external.Client); ok {
+		return o.superviseProgram(program, work)
+	}
+	return work()
 }
 
 // brokers returns the addresses as broker-1, broker-2 and so on. The list is rotated for
@@ -130,6 +139,11 @@ func (o Options) brokers() ([]workload.Broker, error) {
 func run(ctx context.Context, m workload.Machine, c workload.Client, b *clientFiles, box *mailbox, control io.Reader) error {
 	commands, problems := readCommands(control)
 	ended := ctx.Done()
+	var failed <-chan struct{}
+	program, isProgram := c.(*external.Client)
+	if isProgram {
+		failed = program.Failed()
+	}
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	var fx workload.Effects
@@ -170,6 +184,8 @@ func run(ctx context.Context, m workload.Machine, c workload.Client, b *clientFi
 			}
 		case err := <-problems:
 			return err
+		case <-failed:
+			return program.Err()
 		case <-ended:
 			ended = nil
 			c.Stop()

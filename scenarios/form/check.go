@@ -99,6 +99,10 @@ func (v Values) unknownKeyError(e entry, path, pattern string) error {
 // checkKey validates the value of one key and stores it.
 func (v Values) checkKey(n *Node, path string, k Key) error {
 	v.Where[path] = n.where
+	if k.Mapping != "" && n.kind == mapping {
+		v.of[path] = value{text: k.Mapping}
+		return v.checkMapping(n, path, k.Path)
+	}
 	switch k.Shape {
 	case Any:
 		v.of[path] = value{}
@@ -252,6 +256,8 @@ func checkScalar(n *Node, path string, k Key) (value, error) {
 	case Choice:
 		if slug, prefixed := strings.CutPrefix(n.text, k.Prefix); k.Prefix != "" && prefixed {
 			ok = ValidSlug(slug)
+		} else if k.Mapping != "" && !slices.Contains(k.Choices, n.text) {
+			return value{}, fmt.Errorf("%s: %s is %s%s allowed: %s, or a mapping with the key %s", n.where, path, quote(n.text), OrSemicolon(DidYouMean(n.text, k.Choices)), strings.Join(k.Choices, ", "), k.Mapping)
 		} else if !slices.Contains(k.Choices, n.text) {
 			return value{}, fmt.Errorf("%s: %s is %s%s allowed: %s", n.where, path, quote(n.text), OrSemicolon(DidYouMean(n.text, k.Choices)), strings.Join(k.Choices, ", "))
 		}

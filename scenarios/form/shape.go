@@ -58,6 +58,7 @@ type Key struct {
 	Fine bool // Whether a duration is drawn in microseconds even if its bounds are whole milliseconds.
 
 	Form     string // For the shape Any, a phrase that describes the allowed values.
+	Mapping  string // For the shape Choice, the required key of a mapping that is also allowed, or "". Such a mapping reads as this word.
 	Prefix   string // For the shape Choice, a prefix that makes any slug after it an allowed value.
 	Verbatim bool   // Whether a choice that YAML reads as a number or boolean needs no quotes.
 }
@@ -162,6 +163,9 @@ func (k Key) Wanted() string {
 	case Slugs:
 		return "a name or a list of names, each 1 to 64 characters from a-z, 0-9 and '-'"
 	case Choice:
+		if k.Mapping != "" {
+			return "one of " + strings.Join(k.Choices, ", ") + ", or a mapping with the key " + k.Mapping
+		}
 		return "one of " + strings.Join(k.Choices, ", ")
 	case OneOf:
 		return "one of " + JoinNumbers(k.Set) + " or a list of them such as [" + JoinNumbers(k.Set[min(1, len(k.Set)-1):]) + "]"

@@ -235,13 +235,20 @@ func runningCannot() Reasons {
 		and("traffic between these brokers does not pass through Pestle's proxy", PeerLinks)
 }
 
-// clientCannot returns the capabilities that a client from Kind.Clients lacks with any
+// ByCommand is the client of a workload that runs the user's own program. It works with every
 // system.
+const ByCommand = "command"
+
+// clientCannot returns the capabilities that a client from Kind.Clients, or ByCommand, lacks
+// with any system.
 func clientCannot(client string) Reasons {
 	switch client {
 	case goNSQ:
 		return Reasons{Forget: "go-nsq responds to every delivery"}.
 			and("Pestle uses the go-nsq client with its default behaviour and cannot change it", BadPublish, OtherTopics, NoHeartbeats, Unsubscribe, HangUp, StallReads)
+	case ByCommand:
+		return Reasons{Ephemeral: "a client program cannot be asked to close its connection"}.
+			and("the protocol of client programs has no request for it", BadPublish, OtherTopics, NoHeartbeats, Unsubscribe, HangUp, StallReads)
 	case OverHTTP:
 		return Reasons{NoHeartbeats: "HTTP producers have no heartbeats"}
 	}

@@ -52,11 +52,11 @@ func Tables(table form.Table) []byte {
 	b.WriteString("\n### Top level\n")
 	writeKeys(&b, table, "")
 	for _, k := range table {
-		switch k.Shape {
-		case form.Map:
+		switch {
+		case k.Shape == form.Map, k.Mapping != "":
 			fmt.Fprintf(&b, "\n### `%s`\n", k.Path)
 			writeKeys(&b, table, k.Path)
-		case form.List:
+		case k.Shape == form.List:
 			fmt.Fprintf(&b, "\n### `%s`: each item\n", k.Path)
 			writeKeys(&b, table, k.Path+"[]")
 		}
@@ -88,6 +88,9 @@ func Briefly(k form.Key) string {
 	case form.List:
 		return fmt.Sprintf("list of %d..%d mappings, see below", k.Lo, k.Hi)
 	case form.Choice:
+		if k.Mapping != "" {
+			return "`" + strings.Join(k.Choices, "`, `") + "`, or a mapping, see below"
+		}
 		return "`" + strings.Join(k.Choices, "`, `") + "`"
 	case form.Slugs:
 		return "name, or list of names"

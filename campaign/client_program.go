@@ -1,0 +1,48 @@
+package campaign
+
+import (
+	"slices"
+	"strings"
+
+	"pestle/checker"
+	"pestle/internal/external"
+	"pestle/reports"
+)
+
+// clientProgramOf describes the client program of the finished run in dir, or returns nil if
+// the run had none. err is the run's harness error. If a workload process exited because of
+// its program, the error that is returned is that program's protocol error instead.
+func clientProgramOf(dir string, err error) (*reports.ClientProgram, error) {
+	found := external.ReadStatus(dir)
+	if own, broken := external.StatusOf(err); broken {
+		found.Err = err
+		if len(found.Commands) == 0 {
+			found.Commands = []string{external.CommandLine(own.Command)}
+		}
+	}
+	if len(found.Commands) == 0 {
+		return nil, err
+	}
+	if found.Err != nil {
+		err = found.Err
+	}
+	return &reports.ClientProgram{
+		Command: strings.Join(found.Commands, " and "), Version: strings.Join(found.Versions, " and "), Broken: found.Err != nil,
+	}, err
+}
+
+// trustedVerdict returns the verdict without its violations if the run's client program broke
+// the protocol. Nothing that such a program reported is evidence against the target.
+func trustedVerdict(run reports.Run, v checker.Verdict) checker.Verdict {
+	if run.Client == nil || !run.Client.Broken {
+		return v
+	}
+	const reason = "not judged, because the client program failed"
+	v.Status, v.Reason, v.Properties = checker.Inconclusive, reason, slices.Clone(v.Properties)
+	for i := range v.Properties {
+		if p := &v.Properties[i]; p.Status != checker.NotApplicable {
+			p.Status, p.Reason, p.Violations, p.Total = checker.Inconclusive, reason, nil, 0
+		}
+	}
+	return v
+}

@@ -1,0 +1,161 @@
+//det:ring0
+
+package scenarios
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"pestle/scenarios/form"
+	"pestle/systems/target"
+)
+
+// This file handles the mapping form of the scenario key workload.client, which names the
+// user's own client program.
+
+// ClientProgram is a program that makes the producers' and consumers' calls to the target.
+// docs/reference/client-protocol.md defines what it reads and writes.
+type ClientProgram struct {
+	Command  []string          `json:"command"`            // The program and its arguments, with placeholders.
+	Dir      string            `json:"dir"`                // Absolute path of its working directory. Plan.Hash ignores it.
+	Env      map[string]string `json:"env,omitempty"`      // Variables that are added to its environment.
+	Settings map[string]string `json:"settings,omitempty"` // Values that it gets in hello, in addition to the target's settings.
+
+	StartWithin int64 `json:"start_within"` // Time that it has to answer hello.
+}
+
+const (
+	clientKey        = "workload.client"
+	clientCommandKey = clientKey + ".command"
+
+	maxClientWords  = 256
+	maxClientValues = 256
+	// maxClientStart is less than the time that the harness gives a process to become ready.
+	maxClientStart = 100 * second
+)
+
+func clientProgramKeys() []form.Key {
+	const mapping = "a mapping of names to single values"
+	return []form.Key{
+		{Path: clientCommandKey, Shape: form.Command, Lo: 1, Hi: maxClientWords, Required: true, About: "Your client program and its arguments. No shell reads them. The program runs in the directory of the scenario file, or in the current directory if --set gives the command. Pestle replaces {here} with that directory, {role} with producer or consumer, and {release} with the directory of the target's installed release."},
+		{Path: clientKey + ".env", Shape: form.Any, Form: mapping, About: "Variables that are added to the program's environment. The values can have the same placeholders as the command. They are stored in the plan, so leave secrets in your own environment, which the program inherits."},
+		{Path: clientKey + ".settings", Shape: form.Any, Form: mapping, About: "Values that the program gets as strings in its hello request, together with target.settings."},
+		{Path: clientKey + ".start_within", Shape: form.Duration, Lo: second, Hi: maxClientStart, Default: "1m", About: "The time that the program has to answer hello."},
+	}
+}
+
+// bindClientProgram returns the client program of a scenario, without its directory, or nil
+// if the scenario has none.
+func bindClientProgram(v form.Values, root *form.Node) (*ClientProgram, error) {
+	if v.Text(clientKey) != target.ByCommand {
+		return nil, nil
+	}
+	r, client := &systemReader{Values: v}, root.At("workload").At("client")
+	p := &ClientProgram{
+		Command: v.List(clientCommandKey, nil), StartWithin: v.Number(clientKey + ".start_within"),
+		Env: r.texts(clientKey+".env", client.At("env")), Settings: r.texts(clientKey+".settings", client.At("settings")),
+	}
+	if key, why := p.contradiction(); key != "" {
+		r.fail(form.Join(clientKey, key), "%s", why)
+	}
+	return p, r.err
+}
+
+// contradiction returns the first invalid key of the program, and a clause that says why.
+func (p *ClientProgram) contradiction() (key, why string) {
+	switch {
+	case len(p.Command) == 0 || len(p.Command) > maxClientWords || slices.ContainsFunc(p.Command, func(word string) bool { return !form.ValidWord(word) }):
+		return "command", fmt.Sprintf("must have 1 to %d items of 1 to %d bytes", maxClientWords, form.MaxWord)
+	case p.StartWithin < second || p.StartWithin > maxClientStart:
+		return "start_within", "must be from 1s to " + form.FormatDuration(maxClientStart)
+	case len(p.Env) > maxClientValues:
+		return "env", fmt.Sprintf("has %d variables; at most %d are allowed", len(p.Env), maxClientValues)
+	case len(p.Settings) > maxClientValues:
+		return "settings", fmt.Sprintf("has %d values; at most %d are allowed", len(p.Settings), maxClientValues)
+	}
+	for _, name := range slices.Sorted(maps.Keys(p.Env)) {
+		if name == "" || strings.ContainsAny(name, "=\x00") || strings.Contains(p.Env[name], "\x00") {
+			return "env", fmt.Sprintf("has the variable %.64q; a name cannot contain =, and neither a name nor a value can contain a zero byte", name)
+		}
+	}
+	return "", ""
+}
+
+// validateClientProgram checks the client program of a plan.
+func (w Workload) validateClientProgram() error {
+	if (w.Client == target.ByCommand) != (w.Program != nil) {
+		return fmt.Errorf("program must be given if client is %q, and only then", target.ByCommand)
+	}
+	if w.Program == nil {
+		return nil
+	}
+	if key, why := w.Program.contradiction(); key != "" {
+		return fmt.Errorf("program.%s %s", key, why)
+	}
+	if !strings.HasPrefix(w.Program.Dir, "/") {
+		return fmt.Errorf("program.dir is %.200q; it must be an absolute path", w.Program.Dir)
+	}
+	return nil
+}
+
+// withoutClientDir returns the plan without the client program's directory, so that the same
+// scenario has the same plan hash in every checkout.
+func (p Plan) withoutClientDir() Plan {
+	if p.Workload.Program != nil {
+		program := *p.Workload.Program
+		program.Dir, p.Workload.Program = "", &program
+	}
+	return p
+}
+
+// HasClientProgram reports whether the plan's producers and consumers use a program of the
+// user's: from workload.client.command, or from the system file.
+func (p Plan) HasClientProgram() bool {
+	return p.Workload.Program != nil || p.Target.Description != nil
+}
+
+// clientProgramRunsIn returns an error if a client program cannot run in the given world.
+func clientProgramRunsIn(world string) error {
+	switch world {
+	case WorldSim:
+		return fmt.Errorf("the sim world (simulation) starts no processes, so it cannot run your client program; use --world process")
+	case WorldDocker:
+		return fmt.Errorf("the containers of --world docker do not have your client program; use --world process")
+	}
+	return nil
+}
+
+// beyondClientProgram reports whether a feature is left out because the client protocol has
+// no request for it. That happens only if --set gave the program and the file the feature, so
+// that a program can be tried on any built-in scenario.
+func (s Scenario) beyondClientProgram(path string) bool {
+	if s.most.Client != target.ByCommand || !s.fromCommandLine(clientCommandKey) || s.fromCommandLine(path) || !strings.HasPrefix(path, "features.") {
+		return false
+	}
+	r, refused := s.refuses(target.Needs(path)...)
+	return refused && r.Key == clientKey && !s.switchedOff(path)
+}
+
+// clientOmissions lists the features that are left out because of the client program.
+func (s Scenario) clientOmissions() (list []string) {
+	if s.most.Client != target.ByCommand {
+		return nil
+	}
+	for _, f := range features() {
+		if path := "features." + f.name; s.beyondClientProgram(path) {
+			list = append(list, path)
+		}
+	}
+	return list
+}
+
+// clientNotes returns a note on the features that are left out because of the client program.
+func (s Scenario) clientNotes() []string {
+	list := s.clientOmissions()
+	if len(list) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("a client program cannot provide these parts of scenario %s, so its plans leave them out: %s", s.Name, strings.Join(list, ", "))}
+}
