@@ -80,7 +80,6 @@ func TestStoredPlanNeedsAWholeClientProgram(t *testing.T) {
 // Any system's general scenario accepts a program from the command line.
 func TestClientProgramOnTheCommandLine(t *testing.T) {
 	here, _ := os.Getwd()
-	omitted := 0
 	for _, system := range []string{"activemq", "beanstalkd-safe", "kafka", "nats", "nsq", "rabbitmq", "rabbitmq-stream-safe", "redis"} {
 		s, err := Load(filepath.Join("targets", system), []string{"workload.client.command=[./client]"})
 		if err != nil {
@@ -90,11 +89,19 @@ func TestClientProgramOnTheCommandLine(t *testing.T) {
 		if err := plan.RunsIn(WorldProcess); err != nil || plan.Workload.Program.Dir != here {
 			t.Errorf("%s: %v, in %s", system, err, plan.Workload.Program.Dir)
 		}
-		if slices.Contains(plan.Omitted, "features.hang-ups") && strings.Contains(strings.Join(s.Notes(), ""), "features.hang-ups") {
-			omitted++
-		}
 	}
-	if omitted == 0 {
-		t.Error("no scenario said that it leaves out features.hang-ups")
+}
+
+func TestFeaturesBeyondTheProtocolAreLeftOutWithANote(t *testing.T) {
+	s, err := Parse("s.yaml", []byte("name: own\nfeatures: {hang-ups: 100%, batches: 100%}\n"), []string{"workload.client.command=[./client]"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	plan := expand(t, s, 1)
+	if !slices.Equal(plan.Omitted, []string{"features.hang-ups"}) || !slices.Equal(plan.Features, []string{"batches"}) {
+		t.Errorf("the plan has %v and leaves out %v", plan.Features, plan.Omitted)
+	}
+	if notes := strings.Join(s.Notes(), "\n"); !strings.Contains(notes, "leave them out: features.hang-ups") {
+		t.Errorf("the notes do not name the feature:\n%s", notes)
 	}
 }

@@ -217,6 +217,12 @@ func set(root *form.Node, setting string) error {
 	if err != nil {
 		return err
 	}
+	// A client program replaces a client that the file names with a word.
+	if _, named := root.At("workload").At("client").Scalar(); named && strings.HasPrefix(path, clientKey+".") {
+		if err := set(root, clientKey+"={}"); err != nil {
+			return err
+		}
+	}
 	return form.Override(root, path, value)
 }
 
