@@ -109,7 +109,11 @@ func (n *Node) readAddresses(ctx context.Context) error {
 
 // startBroker creates the broker's container in the agent's namespaces, and starts it.
 func (n *Node) startBroker(ctx context.Context, image string) (err error) {
-	opts := []testcontainers.ContainerCustomizer{testcontainers.WithCmd(n.brokerArguments()...)}
+	opts := []testcontainers.ContainerCustomizer{
+		testcontainers.WithCmd(n.brokerArguments()...),
+		// Releases without discovery ignore these variables, but would refuse the flags.
+		testcontainers.WithEnv(map[string]string{"PESTLE_BROADCAST_TCP_PORT": n.tcpPort, "PESTLE_BROADCAST_HTTP_PORT": n.httpPort}),
+	}
 	if n.cluster.tls != nil {
 		opts = append(opts, n.cluster.tls.containerOptions()...)
 	}
@@ -130,10 +134,7 @@ func (n *Node) startBroker(ctx context.Context, image string) (err error) {
 
 func (n *Node) brokerArguments() []string {
 	c := n.cluster
-	args := []string{
-		"broker", "--data-path=" + dataPath, "--node-id=" + strconv.Itoa(n.id),
-		"--broadcast-address=" + c.engine.host, "--broadcast-tcp-port=" + n.tcpPort, "--broadcast-http-port=" + n.httpPort,
-	}
+	args := []string{"broker", "--data-path=" + dataPath, "--node-id=" + strconv.Itoa(n.id), "--broadcast-address=" + c.engine.host}
 	if len(c.nodes) > 1 {
 		members := c.addresses(func(m *Node) string { return fmt.Sprintf("%d=%s", m.id, net.JoinHostPort(m.ip.String(), peerPort)) })
 		args = append(args, "--cluster="+strings.Join(members, ","))
