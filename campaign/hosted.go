@@ -13,7 +13,7 @@ import (
 // runHosted runs the plan with real processes or containers.
 func runHosted(ctx context.Context, plan scenarios.Plan, o Options, check *checker.Checker) (worldResult, error) {
 	outcome, err := driver.Run(ctx, driver.Options{
-		Plan: plan, Dir: o.Dir, Host: hostOf(o), Progress: o.Progress, Sink: check.Observe,
+		Plan: plan, Dir: o.Dir, Host: hostOf(o), Progress: o.Progress, Sink: check.Observe, SideTopics: plan.SideTopicsIn(o.World),
 	})
 	return worldResult{
 		target: outcome.TargetVersion, faults: outcome.Faults,

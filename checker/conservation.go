@@ -56,7 +56,7 @@ func (p *conservation) dead(ch *sideChannel, m *sideMessage, e *history.Event, u
 
 // counted checks the final count of a channel. It returns the lost messages that only other
 // channels delivered, which are for multicastCompleteness to report.
-func (p *conservation) counted(ch *sideChannel, e *history.Event) (missed []*sideMessage) {
+func (p *conservation) counted(ch *sideChannel, e *history.Event, u *unrest) (missed []*sideMessage) {
 	p.channels++
 	p.expired += int64(e.Held)
 	var open []*sideMessage
@@ -69,7 +69,11 @@ func (p *conservation) counted(ch *sideChannel, e *history.Event) (missed []*sid
 		}
 	}
 	p.messages += int64(accounted + len(open))
-	if e.Size > 0 && e.Defer >= settleWithin {
+	switch {
+	case e.Size == 0 || e.Defer < settleWithin:
+	case u.slow.touches(e.T-settleWithin, e.T):
+		p.doubt = ch.String() + " still had unfinished messages at the end, but the brokers or the harness were running slowly; use a less loaded machine"
+	default:
 		p.add(newViolation(e, causeNeverSettled, "%s still had %s %s after the last publish and fault", ch, count(int64(e.Size), "unfinished message", "unfinished messages"), duration(e.Defer)))
 	}
 	for _, m := range open[:max(0, len(open)-e.Size-e.Held)] {

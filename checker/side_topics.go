@@ -107,6 +107,9 @@ func (s *sideTopics) note(e *history.Event) error {
 	case history.NoteLeaderChanged:
 		s.unrest.any.instant(e.T, e.T)
 		return nil
+	case history.NoteSideSlow:
+		s.unrest.slowAt(e.T)
+		return nil
 	case history.NoteSideChannel:
 		return s.addChannel(e)
 	}
@@ -205,7 +208,7 @@ func (s *sideTopics) channelNote(ch *sideChannel, m *sideMessage, e *history.Eve
 			ch.soughtAt, ch.retention = e.T, e.Defer
 		}
 	case history.NoteSideCounted:
-		missed := s.conservation.counted(ch, e)
+		missed := s.conservation.counted(ch, e, &s.unrest)
 		s.multicast.counted(ch, missed, e)
 		s.replay.counted(ch, e)
 	case history.NoteSideConsumed, history.NoteSideDead:

@@ -147,6 +147,7 @@ func TestSideOdditiesPass(t *testing.T) {
 		"a dead letter is redriven":                 {"- 30000 dead retry m1", "+ 8000 redrive retry", "+ 8100 done retry m1 c 1:7"},
 		"a failover forgets a failure":              {"+ 6400 leader-changed", "+ 6410 consumed retry m1 c 1:0", "+ 6411 requeued retry m1 c 1:0"},
 		"a failover repeats older messages":         {"+ 9000 leader-changed", "+ 9010 done order m1 b 1:0", "+ 9020 done order m2 b 1:1"},
+		"a slow broker counts a timeout":            {"- 5531 requeued retry m1 c 1:0", "+ 6600 slow", "+ 7600 slow", "+ 8600 slow"},
 		"a paused broker counts a timeout":          {"- 5531 requeued retry m1 c 1:0", "+ 6600 effective pause", "+ 9100 ended pause"},
 		"a partition moves when its owner leaves":   {"- 5110 done order m2 a 1:1", "+ 5105 left order - a", "+ 5110 done order m2 b 1:1"},
 		"a channel is created during a publish":     {"+ 5990 sent m4", "+ 6001 acked m4", "+ 6010 done retry m4 c 1:3", "+ 6011 done order m4 a 1:3", "+ 6012 done late m4 d 1:3", "+ 7012 done late m4 d 1:3"},

@@ -21,7 +21,8 @@ type unrest struct {
 	// stalls has the faults under which a broker keeps running but may be slow or cut off,
 	// so that leases expire and a deposed leader goes on delivering.
 	stalls     periods
-	wrongClock bool // a clock fault has hit some broker
+	slow       periods // real brokers or the harness were slow, with or without a fault
+	wrongClock bool    // a clock fault has hit some broker
 }
 
 // periods is a union of time intervals, some of which may be open.
@@ -76,6 +77,13 @@ func (u *unrest) fault(e *history.Event) {
 	if spec, _ := faults.Find(kind); spec.Class == faults.OfClock {
 		u.wrongClock = true
 	}
+}
+
+// slowAt records that a broker or the harness was slow, which has the effects of a stall.
+func (u *unrest) slowAt(t int64) {
+	u.any.instant(t, t)
+	u.stalls.instant(t, t)
+	u.slow.instant(t, t)
 }
 
 // committed reports whether the brokers have certainly committed the answer to a delivery,

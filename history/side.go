@@ -2,7 +2,7 @@ package history
 
 // Values of Event.What in the notes about side topics. A side topic has its own producer,
 // consumers and operator, and uses broker features that the main workload does not, such
-// as keys, retry policies and replay. Every note but NoteLeaderChanged has a Topic. A
+// as keys, retry policies and replay. Every note but the last two has a Topic. A
 // message ID is unique within its topic, and a Pos has the form "partition:offset". The
 // comments refer to the fields of Event.
 const (
@@ -23,6 +23,7 @@ const (
 	NoteSideDead      = "side-dead"      // at the end of the run, the dead-letter topic holds a copy of ID from Channel
 	NoteSideCounted   = "side-counted"   // Defer ns after the last publish and fault, Channel has Size unfinished and Held expired messages; its NoteSideDead events come first
 	NoteLeaderChanged = "leader-changed" // some broker gained or lost the leadership of a group
+	NoteSideSlow      = "side-slow"      // a broker or the harness is running too slowly for the checks that depend on time
 )
 
 // Names of the channel settings in the text of a NoteSideChannel. A setting that is absent

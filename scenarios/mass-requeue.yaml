@@ -3,7 +3,7 @@
 # for a new leader that forgets their due times, or some of the messages.
 name: mass-requeue
 about: Bursts of messages all fail and wait in backoff while brokers fail.
-worlds: [sim]
+worlds: [sim, process]
 target:
   kind: pestle
   nodes: 3
@@ -26,6 +26,9 @@ phases:
 
 features:
   mass-requeue: 100%
+
+process:
+  resource-checks: 100%
 
 faults:
   - {kind: kill, target: broker, times: 2, for: 100ms..800ms}

@@ -95,7 +95,7 @@ type Workload struct {
 	// own topics, beside the checked workload. It applies only in simulation.
 	Tenants int `json:"tenants,omitempty"`
 	// SideTopics lists the kinds of extra topics that use partitions, retry policies and
-	// retention; see the function SideTopics. It applies only in simulation.
+	// retention; see the function SideTopics. Plan.SideTopicsIn says where they run.
 	SideTopics []string `json:"side_topics,omitempty"`
 	// Bursts is the number of simultaneous subscriptions in a burst of requests on a separate
 	// topic. The other kinds of burst are multiples of it. It applies only in simulation.

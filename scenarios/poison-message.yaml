@@ -4,7 +4,7 @@
 # failover turns into dead letters, and for dead letters that are lost or doubled.
 name: poison-message
 about: Failing messages go through backoff to a dead-letter topic while brokers crash.
-worlds: [sim]
+worlds: [sim, process]
 target:
   kind: pestle
   nodes: 3
@@ -27,6 +27,9 @@ phases:
 
 features:
   poison-messages: 100%
+
+process:
+  resource-checks: 100%
 
 faults:
   - {kind: kill, target: broker, times: 2, for: 100ms..800ms}

@@ -3,7 +3,7 @@
 # partitions with two owners, and for messages that overtake others with their key.
 name: rebalance
 about: The partitions of an ordered channel move between consumers while brokers fail.
-worlds: [sim]
+worlds: [sim, process]
 target:
   kind: pestle
   nodes: 3
@@ -26,6 +26,9 @@ phases:
 
 features:
   rebalance: 100%
+
+process:
+  resource-checks: 100%
 
 faults:
   - {kind: kill, target: broker, times: 2, for: 100ms..800ms}

@@ -3,7 +3,7 @@
 # messages that end up in both places or in neither, or that reach other channels.
 name: redrive
 about: Dead letters are moved back to their channel while brokers fail.
-worlds: [sim]
+worlds: [sim, process]
 target:
   kind: pestle
   nodes: 3
@@ -26,6 +26,9 @@ phases:
 
 features:
   redrive: 100%
+
+process:
+  resource-checks: 100%
 
 faults:
   - {kind: kill, target: broker, times: 2, for: 100ms..800ms}

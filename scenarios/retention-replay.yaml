@@ -4,7 +4,7 @@
 # deleted ones that return. Some seeds also have a topic whose messages expire.
 name: retention-replay
 about: A channel replays its topic while retention trims it and brokers fail.
-worlds: [sim]
+worlds: [sim, process]
 target:
   kind: pestle
   nodes: 3
@@ -28,6 +28,9 @@ phases:
 features:
   replay: 100%
   expiry: 50%
+
+process:
+  resource-checks: 100%
 
 faults:
   - {kind: kill, target: broker, times: 2, for: 100ms..800ms}

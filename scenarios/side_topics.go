@@ -25,19 +25,28 @@ func SideTopics() []string {
 	return []string{SidePoison, SideMassRequeue, SideRedrive, SideRebalance, SideReplay, SideExpiry}
 }
 
+// SideTopicsIn returns the kinds of side topics that the plan runs in the given world. The
+// process world runs only those that the scenario names as features, and not those that the
+// feature side-topics chose at random.
+func (p Plan) SideTopicsIn(world string) []string {
+	return slices.DeleteFunc(slices.Clone(p.Workload.SideTopics), func(kind string) bool {
+		return world != WorldSim && (world != WorldProcess || !slices.Contains(p.Features, kind))
+	})
+}
+
 // sideTopicFeatures returns the features that add side topics.
 func sideTopicFeatures() []feature {
 	one := func(kind, about string) feature {
-		return feature{name: kind, stream: kind, about: "In simulation, " + about, apply: func(r *random.Stream, p *Plan) { addSideTopics(r, p, kind) }}
+		return feature{name: kind, stream: kind, about: about + " It applies in simulation and with --world process.", apply: func(r *random.Stream, p *Plan) { addSideTopics(r, p, kind) }}
 	}
 	return []feature{
-		one(SidePoison, "a side topic has a channel with a retry policy. Its consumers fail some messages a few times and others always, so that they become dead letters."),
-		one(SideMassRequeue, "a side topic gets bursts of up to 300 messages, all of which fail once or twice and wait in backoff together."),
-		one(SideRedrive, "a side topic is used as with poison-messages, and an operator moves its dead letters back every few seconds."),
-		one(SideRebalance, "a side topic has 2 to 6 partitions, messages with keys, and an ordered channel whose three consumers come and go."),
-		one(SideReplay, "a side topic retains finished messages for a few seconds, and an operator moves a channel back to the earliest one. Delayed messages are cancelled or deleted."),
-		one(SideExpiry, "a side topic has a TTL, and a consumer that is sometimes away. Delayed messages are cancelled or deleted."),
-		{name: "side-topics", stream: "side-topics", about: "One or two of the features poison-messages, mass-requeue, redrive, rebalance, replay and expiry, chosen at random.", apply: func(r *random.Stream, p *Plan) {
+		one(SidePoison, "A side topic has a channel with a retry policy. Its consumers fail some messages a few times and others always, so that they become dead letters."),
+		one(SideMassRequeue, "A side topic gets bursts of up to 300 messages, all of which fail once or twice and wait in backoff together."),
+		one(SideRedrive, "A side topic is used as with poison-messages, and an operator moves its dead letters back every few seconds."),
+		one(SideRebalance, "A side topic has 2 to 6 partitions, messages with keys, and an ordered channel whose three consumers come and go."),
+		one(SideReplay, "A side topic retains finished messages for a few seconds, and an operator moves a channel back to the earliest one. Delayed messages are cancelled or deleted."),
+		one(SideExpiry, "A side topic has a TTL, and a consumer that is sometimes away. Delayed messages are cancelled or deleted."),
+		{name: "side-topics", stream: "side-topics", about: "One or two of the features poison-messages, mass-requeue, redrive, rebalance, replay and expiry, chosen at random. It applies only in simulation.", apply: func(r *random.Stream, p *Plan) {
 			kinds := SideTopics()
 			shuffle(r, kinds)
 			addSideTopics(r, p, kinds[:r.Between(1, 2)]...)

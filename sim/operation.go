@@ -76,8 +76,3 @@ func (w *world) finalized() bool {
 
 // inCluster reports whether the broker has been started and has not been removed.
 func (b *broker) inCluster() bool { return b.incarnations > 0 && !b.removed }
-
-// hasPeers reports whether the broker knows another voter of a group.
-func (b *broker) hasPeers(group uint32) bool {
-	return slices.ContainsFunc(b.core.Voters(group), func(node uint64) bool { return node != b.number })
-}

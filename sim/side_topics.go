@@ -3,10 +3,11 @@ package sim
 import (
 	"slices"
 
+	"pestle/broker/nsq"
 	"pestle/broker/step"
 	"pestle/history"
 	"pestle/history/random"
-	"pestle/sim/internal/sidetopic"
+	"pestle/internal/sidetopic"
 	"pestle/sim/network"
 	"pestle/sim/tenant"
 )
@@ -17,6 +18,8 @@ const (
 	sideSettleLimit = 15 * second
 	// sideSettleReserve is the part of the drain phase that they always leave.
 	sideSettleReserve = 2 * second
+	// sideReadAtOnce is the number of messages that a side topic asks for in one read.
+	sideReadAtOnce = 1000
 )
 
 // sideTopics runs the workload of package sidetopic in the tenants' process, so faults do
@@ -74,11 +77,11 @@ func (s *sideTopics) handle(now int64, in *input) {
 	for _, t := range s.topics {
 		switch n.Kind {
 		case network.Connected:
-			t.Connected(tenant.Conn(n.Conn))
+			t.Connected(sidetopic.Conn(n.Conn))
 		case network.Data:
-			s.reportProblem(now, s.processes[n.Peer].name, t.Received(tenant.Conn(n.Conn), n.Data))
+			s.reportProblem(now, s.processes[n.Peer].name, t.Received(sidetopic.Conn(n.Conn), n.Data))
 		case network.Closed, network.Refused:
-			t.Closed(tenant.Conn(n.Conn))
+			t.Closed(sidetopic.Conn(n.Conn))
 		}
 	}
 }
@@ -102,18 +105,56 @@ func (s *sideTopics) After(delay int64, do func()) {
 	s.post(s.now()+delay, evEffect, uint64(len(s.timers)-1))
 }
 
-func (s *sideTopics) Ask(broker string, r step.Request, answered func(*step.Reply)) {
-	s.waiting[s.sendRequest(s.now(), s.world.process(broker), r)] = answered
+func (s *sideTopics) Dial(broker string) sidetopic.Conn {
+	return sidetopic.Conn(s.tenants.Dial(broker))
+}
+
+func (s *sideTopics) Send(c sidetopic.Conn, data []byte) { s.tenants.Send(tenant.Conn(c), data) }
+
+func (s *sideTopics) Close(c sidetopic.Conn) { s.tenants.Close(tenant.Conn(c)) }
+
+func (s *sideTopics) Ask(broker string, r sidetopic.Request, answered func(*sidetopic.Reply)) {
+	s.waiting[s.sendRequest(s.now(), s.world.process(broker), coreRequest(r))] = func(reply *step.Reply) {
+		if reply == nil || reply.Code != "" {
+			answered(nil)
+			return
+		}
+		out := sidetopic.Reply{First: reply.Stored.First}
+		for _, m := range reply.Read {
+			out.Read = append(out.Read, sidetopic.Message{Offset: m.Offset, Body: m.Body})
+		}
+		answered(&out)
+	}
+}
+
+// coreRequest converts a side topic's request as the broker's HTTP server would.
+func coreRequest(r sidetopic.Request) step.Request {
+	out := step.Request{Topic: r.Topic, Channel: r.Channel}
+	switch r.Kind {
+	case sidetopic.CreateTopic:
+		out.Kind, out.Partitions = step.ReqCreateTopic, r.Partitions
+	case sidetopic.CreateChannel:
+		out.Kind = step.ReqCreateChannel
+	case sidetopic.Set:
+		out.Kind, out.Setting, out.Value = step.ReqSet, r.Setting, []byte(r.Value)
+	case sidetopic.Publish:
+		out.Kind, out.Bodies, out.DeferMS = step.ReqPublish, r.Bodies, r.DeferMS
+		out.Extension = &nsq.Extension{Key: []byte(r.Key), IdempotencyKey: r.IdempotencyKey}
+	case sidetopic.Cancel:
+		out.Kind, out.History.Position = step.ReqCancel, step.Position{Kind: step.AtMessage, Value: r.Message}
+	case sidetopic.DeleteMessage:
+		out.Kind, out.History.Position = step.ReqDeleteMessage, step.Position{Kind: step.AtMessage, Value: r.Message}
+	case sidetopic.Seek:
+		out.Kind = step.ReqSeek
+	case sidetopic.Read:
+		out.Kind, out.Partition, out.Offset, out.Count = step.ReqRead, &r.Partition, r.Offset, sideReadAtOnce
+	}
+	return out
 }
 
 func (s *sideTopics) Note(e history.Event) { s.world.note(e) }
 
-func (s *sideTopics) MaxReady() int64 {
-	if k := s.plan.Target.Knobs; k != nil && k.Largest > 0 {
-		return k.Ready
-	}
-	return sidetopic.MostReady
-}
+func (s *sideTopics) MaxReady() int64 { return sidetopic.MaxReady(s.plan) }
 
 func (s *sideTopics) Reference() string {
 	for _, b := range s.brokers {
@@ -128,7 +169,16 @@ func (s *sideTopics) Reference() string {
 	return ""
 }
 
-func (s *sideTopics) Tally(name, topic string) (x sidetopic.Tally) {
+func (s *sideTopics) Tally(broker string, topics []string, then func([]sidetopic.Tally)) {
+	var list []sidetopic.Tally
+	for _, topic := range topics {
+		list = append(list, s.tally(broker, topic))
+	}
+	then(list)
+}
+
+// tally counts the messages of a topic in a broker's replicated state.
+func (s *sideTopics) tally(name, topic string) (x sidetopic.Tally) {
 	b := s.brokerOf(s.world.process(name))
 	if !b.ready || b.core.Meta.ByName[topic] == nil {
 		return x

@@ -7,7 +7,7 @@ import (
 	"pestle/broker/step"
 	"pestle/history"
 	"pestle/history/random"
-	"pestle/sim/internal/sidetopic"
+	"pestle/internal/sidetopic"
 	"pestle/sim/invariant"
 	"pestle/sim/network"
 	"pestle/sim/tenant"

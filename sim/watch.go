@@ -9,7 +9,7 @@ import (
 	"pestle/broker/step"
 	"pestle/faults"
 	"pestle/history"
-	"pestle/sim/internal/sidetopic"
+	"pestle/internal/sidetopic"
 	"pestle/sim/invariant"
 	"pestle/sim/tenant"
 )
@@ -213,7 +213,7 @@ func (b *broker) checkGracefulStop(now int64) {
 		return
 	}
 	for group := uint32(0); group < groupsOf(b.core); group++ {
-		if b.core.View(group).Leads && b.hasPeers(group) {
+		if b.core.View(group).Leads && b.hasSuccessor(group) {
 			b.reportViolation(now, &invariant.Breach{Name: invariant.OrderlyStop, Detail: fmt.Sprintf(
 				"%s shut down gracefully without transferring leadership of group %d, although its peers are healthy", b.name, group)})
 			return
@@ -227,6 +227,15 @@ func (b *broker) checkGracefulStop(now int64) {
 			return
 		}
 	}
+}
+
+// hasSuccessor reports whether another voter of a group may lead it. A drained broker may
+// not, and neither may one that has lost its data.
+func (b *broker) hasSuccessor(group uint32) bool {
+	return slices.ContainsFunc(b.brokers, func(o *broker) bool {
+		m := b.core.Meta.Member(o.number)
+		return o != b && o.ready && o.core.TakesPart() && m != nil && !m.Draining && !m.Retired && slices.Contains(b.core.Voters(group), o.number)
+	})
 }
 
 // checkClients checks that every client listed in s has an open connection. It must be
@@ -397,7 +406,7 @@ func (b *broker) durationOf(now int64, is bool, since *int64) int64 {
 // sync stuck on its disk, and the rest of the cluster is healthy.
 func (b *broker) isUnfit() bool {
 	hangs := b.dir.SyncHangs()
-	return (hangs || b.draining) && !b.drainsUnderFaults && b.ready && b.hasPeers(0) &&
+	return (hangs || b.draining) && !b.drainsUnderFaults && b.ready && b.hasSuccessor(0) &&
 		!slices.ContainsFunc(b.active, func(f faults.Fault) bool { return f.Kind != faults.DiskStuck || f.Target != b.name }) &&
 		!slices.ContainsFunc(b.brokers, func(o *broker) bool { return o.inCluster() && (!o.ready || !o.core.TakesPart()) })
 }

@@ -297,10 +297,17 @@ func cpuTime(b *testing.B, pids []int) (all time.Duration) {
 }
 
 func free(b *testing.B) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		b.Fatal(err)
+	for lastPort < 32767 {
+		lastPort++
+		if l, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", lastPort)); err == nil {
+			defer l.Close()
+			return l.Addr().String()
+		}
 	}
-	defer l.Close()
-	return l.Addr().String()
+	b.Fatal("no port is free")
+	return ""
 }
+
+// lastPort is the last port that free has tried. The ports lie below the range from which the
+// kernel assigns them, so that no outgoing connection takes one before a server listens on it.
+var lastPort = 24000

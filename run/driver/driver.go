@@ -23,6 +23,7 @@ import (
 	"pestle/internal/rundir"
 	"pestle/run"
 	"pestle/run/client"
+	"pestle/run/internal/side"
 	"pestle/run/quiet"
 	"pestle/scenarios"
 	"pestle/systems"
@@ -46,6 +47,10 @@ type Options struct {
 	Host     Host                       // runs the processes; Run closes it
 	Sink     func(*history.Event) error // receives every event in merged order; an error ends the run
 	Progress func(Progress)             // called on every iteration of the main loop; may be nil
+
+	// SideTopics lists the kinds of side topics to run; see scenarios.Plan.SideTopicsIn. The
+	// brokers' client ports must be reachable from this process.
+	SideTopics []string
 }
 
 // Progress is a snapshot of a run's phase, counters and elapsed time.
@@ -87,6 +92,7 @@ type runner struct {
 	neighboursOnce sync.Once
 	neighbours     systems.Neighbours // background clients that use their own topics; nil until they have been set up
 	endPhase       context.CancelFunc // ends the background work of the current phase or quiet window; nil before the first
+	side           *side.Runner       // nil if the run has no side topics
 	replaced       []systems.Node
 	sighted        []string         // sorted names of the channels that a broker has reported; "" is the topic
 	logMarks       map[string]int64 // size of each broker's log file when the topic or a channel was first seen to exist
@@ -170,6 +176,7 @@ func (l *runner) prepare(ctx context.Context) error {
 		}
 		go l.watchLeadership(l.nodes[i])
 	}
+	l.prepareSideTopics()
 	l.machine = run.New(run.Config{Plan: l.Plan, Seed: l.Plan.Seed, Cannot: l.cannot, Blind: true})
 	l.inbox = newInbox(l.Dir, scenarios.Streams(l.Plan), l.Sink)
 	l.history, err = newHistoryWriter(rundir.History(l.Dir, scenarios.Harness))
@@ -221,6 +228,7 @@ func (l *runner) runCycle() {
 	for len(l.pending) > 0 && !l.over && l.failed == nil {
 		ev := l.pending[0]
 		l.pending = l.pending[1:]
+		l.trackSideBrokers(ev)
 		l.fx.Reset()
 		l.machine.Step(stream.Now(), ev, &l.fx)
 		for i := range l.fx.List {

@@ -24,12 +24,14 @@ func (l *runner) execute(e *run.Effect) {
 	case run.Write:
 		verify := e.Line.Ev == history.Phase && e.Line.What == history.PhaseVerify
 		if verify {
+			l.finishSideTopics()
 			l.readBack()
 			l.checkNeighbours()
 			l.checkResources()
 		}
 		if e.Line.Ev == history.Phase {
 			l.phaseChanged(e.Line.What)
+			l.advanceSideTopics(e.Line.What)
 		}
 		if e.Line.Ev == history.Note && e.Line.What == history.NoteAbsent {
 			words, _ := l.Host.LastWords(e.Line.Target)

@@ -42,6 +42,7 @@ var Pestle = Rings{
 	{Path: "pestle/checker"},
 	{Path: "pestle/faults"},
 	{Path: "pestle/history"},
+	{Path: "pestle/internal/sidetopic"},
 	{Path: "pestle/run"},
 	{Path: "pestle/scenarios", Drivers: []string{"load.go"}},
 	{Path: "pestle/scenarios/form", Drivers: []string{"expand.go", "repair.go", "source.go", "yaml.go"}},
@@ -50,7 +51,6 @@ var Pestle = Rings{
 	{Path: "pestle/sim/disk"},
 	{Path: "pestle/faults/disk/lot"},
 	{Path: "pestle/sim/internal/promise"},
-	{Path: "pestle/sim/internal/sidetopic"},
 	{Path: "pestle/sim/internal/simdir", Drivers: []string{"rules.go", "syscalls.go", "workers.go"}}, // these run broker/server/datadir in coroutines
 	{Path: "pestle/sim/invariant"},
 	{Path: "pestle/sim/network"},

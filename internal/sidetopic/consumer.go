@@ -5,9 +5,7 @@ import (
 	"slices"
 
 	"pestle/broker/nsq"
-	"pestle/broker/state"
 	"pestle/history"
-	"pestle/sim/tenant"
 )
 
 const (
@@ -15,6 +13,9 @@ const (
 	// silenceLimit is how long a consumer waits for any data before it gives up a connection.
 	silenceLimit = 5 * heartbeat / 2
 	longestWork  = 40 * millisecond
+
+	// offsetsPerPartition splits a message ID, whose low 44 bits are the offset.
+	offsetsPerPartition = 1 << 44
 )
 
 // consumer has at most one connection, to a random broker.
@@ -23,7 +24,7 @@ type consumer struct {
 	channel channel
 	name    string
 
-	conn      tenant.Conn // 0 while there is no connection
+	conn      Conn // 0 while there is no connection
 	client    *nsq.Client
 	connected bool
 	heardAt   int64
@@ -98,7 +99,7 @@ func (c *consumer) flush() {
 	}
 }
 
-func (t *Topic) consumerOn(conn tenant.Conn) *consumer {
+func (t *Topic) consumerOn(conn Conn) *consumer {
 	if i := slices.IndexFunc(t.consumers, func(c *consumer) bool { return c.conn == conn }); i >= 0 {
 		return t.consumers[i]
 	}
@@ -107,7 +108,7 @@ func (t *Topic) consumerOn(conn tenant.Conn) *consumer {
 
 // Connected sends the output that was waiting for a connection. Like Received and Closed, it
 // ignores connections that are not the topic's.
-func (t *Topic) Connected(conn tenant.Conn) {
+func (t *Topic) Connected(conn Conn) {
 	if c := t.consumerOn(conn); c != nil {
 		c.connected = true
 		c.flush()
@@ -115,7 +116,7 @@ func (t *Topic) Connected(conn tenant.Conn) {
 }
 
 // Closed makes the consumer of a closed or refused connection reconnect.
-func (t *Topic) Closed(conn tenant.Conn) {
+func (t *Topic) Closed(conn Conn) {
 	if c := t.consumerOn(conn); c != nil {
 		c.disconnect(t.draws.Between(20*millisecond, 300*millisecond))
 	}
@@ -123,7 +124,7 @@ func (t *Topic) Closed(conn tenant.Conn) {
 
 // Received handles data from a broker. It returns a description of any violation of the
 // protocol, or "".
-func (t *Topic) Received(conn tenant.Conn, data []byte) (wrong string) {
+func (t *Topic) Received(conn Conn, data []byte) (wrong string) {
 	c := t.consumerOn(conn)
 	if c == nil {
 		return ""
@@ -148,7 +149,7 @@ func (c *consumer) handle(n nsq.Notice) {
 	position, _ := n.ID.Position()
 	e := history.Event{
 		What: history.NoteSideConsumed, ID: string(n.Body), Attempts: int(n.Attempts),
-		Pos: fmt.Sprintf("%d:%d", position/state.MaxOffset, position%state.MaxOffset),
+		Pos: fmt.Sprintf("%d:%d", position/offsetsPerPartition, position%offsetsPerPartition),
 	}
 	c.record(e)
 	c.after(c.draws.Below(longestWork), func() {

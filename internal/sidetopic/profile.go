@@ -3,7 +3,6 @@ package sidetopic
 import (
 	"fmt"
 
-	"pestle/broker/step"
 	"pestle/history"
 	"pestle/scenarios"
 )
@@ -115,7 +114,7 @@ func (t *Topic) redriveLater() {
 // given time.
 func (t *Topic) replay(age int64) {
 	t.note(history.Event{What: history.NoteSideSeeking, Channel: replaying})
-	t.request(step.Request{Kind: step.ReqSeek, Topic: t.name, Channel: replaying}, func(*step.Reply) {
+	t.request(Request{Kind: Seek, Topic: t.name, Channel: replaying}, func(*Reply) {
 		t.note(history.Event{What: history.NoteSideSought, Channel: replaying, Defer: age})
 	})
 }

@@ -1,10 +1,11 @@
-// Package sidetopic is the simulated workload for the broker features that the main workload
+// Package sidetopic is the workload for the broker features that the main workload
 // does not use: partitions, keys, idempotent publishes, ordered channels, retry policies,
 // dead letters, redrive, retention, replay, expiry and cancellation.
 //
 // A side topic has its own producers, consumers and operator. They use any broker, and keep
 // going during faults. They judge nothing themselves: they write notes to the history (see
-// history.NoteSideChannel), which package checker judges.
+// history.NoteSideChannel), which package checker judges. The simulator and the driver of
+// real processes each provide a World.
 //
 //	t := sidetopic.New(scenarios.SidePoison, draws, world)
 //	t.Start()
@@ -18,14 +19,13 @@ package sidetopic
 import (
 	"strings"
 
-	"pestle/broker/step"
 	"pestle/history"
 	"pestle/history/random"
-	"pestle/sim/tenant"
+	"pestle/scenarios"
 )
 
 const (
-	millisecond = int64(step.Millisecond)
+	millisecond = int64(1_000_000)
 	second      = 1000 * millisecond
 
 	prefix = "side-"
@@ -34,21 +34,6 @@ const (
 	// requestTimeout is how long a request waits for its response before it is repeated.
 	requestTimeout = second
 )
-
-// World is a side topic's access to the brokers and the simulation. Times are in ns.
-type World interface {
-	tenant.World
-	Now() int64
-	After(delay int64, do func())
-	// Ask sends a request. The callback runs when the response arrives, which may be never.
-	Ask(broker string, r step.Request, answered func(*step.Reply))
-	Note(e history.Event)
-	MaxReady() int64 // returns the highest RDY count that the brokers allow
-	// Reference returns a broker that has all committed data, or "" if there is none now.
-	Reference() string
-	// Tally counts the messages of a topic in a broker's replicated state.
-	Tally(broker, topic string) Tally
-}
 
 // Owns reports whether a topic or client name belongs to a side topic.
 func Owns(name string) bool { return strings.HasPrefix(name, prefix) }
@@ -82,7 +67,7 @@ func New(kind string, draws *random.Stream, w World) *Topic {
 
 // Start creates the topic, and then starts its clients.
 func (t *Topic) Start() {
-	t.request(step.Request{Kind: step.ReqCreateTopic, Topic: t.name, Partitions: t.partitions}, func(*step.Reply) {
+	t.request(Request{Kind: CreateTopic, Topic: t.name, Partitions: t.partitions}, func(*Reply) {
 		t.set("", "retention", t.retention, func() { t.createChannels(t.channels) })
 	})
 }
@@ -106,7 +91,7 @@ func (t *Topic) createChannels(list []channel) {
 func (t *Topic) createChannel(ch channel, then func()) {
 	since := t.world.Now()
 	ch.inFlight = min(ch.inFlight, t.world.MaxReady())
-	t.request(step.Request{Kind: step.ReqCreateChannel, Topic: t.name, Channel: ch.name}, func(*step.Reply) {
+	t.request(Request{Kind: CreateChannel, Topic: t.name, Channel: ch.name}, func(*Reply) {
 		t.set(ch.name, "policy", ch.policy(), func() {
 			t.created = append(t.created, ch.name)
 			t.note(history.Event{What: history.NoteSideChannel, Channel: ch.name, Defer: t.world.Now() - since, Text: ch.settings()})
@@ -124,13 +109,13 @@ func (t *Topic) set(channel, name, value string, then func()) {
 		then()
 		return
 	}
-	t.request(step.Request{Kind: step.ReqSet, Topic: t.name, Channel: channel, Setting: name, Value: []byte(value)}, func(*step.Reply) { then() })
+	t.request(Request{Kind: Set, Topic: t.name, Channel: channel, Setting: name, Value: value}, func(*Reply) { then() })
 }
 
 // request sends a request to random brokers until it succeeds.
-func (t *Topic) request(r step.Request, succeeded func(*step.Reply)) {
+func (t *Topic) request(r Request, succeeded func(*Reply)) {
 	t.pending++
-	t.ask(t.anyBroker(), r, func(reply *step.Reply) {
+	t.ask(t.anyBroker(), r, func(reply *Reply) {
 		if reply == nil {
 			t.world.After(t.draws.Between(50*millisecond, 400*millisecond), func() {
 				t.pending--
@@ -144,12 +129,9 @@ func (t *Topic) request(r step.Request, succeeded func(*step.Reply)) {
 }
 
 // ask sends a request once. The callback gets nil if the request fails or times out.
-func (t *Topic) ask(broker string, r step.Request, answered func(*step.Reply)) {
+func (t *Topic) ask(broker string, r Request, answered func(*Reply)) {
 	open := true
-	end := func(reply *step.Reply) {
-		if reply != nil && reply.Code != "" {
-			reply = nil
-		}
+	end := func(reply *Reply) {
 		if open && !t.done {
 			open = false
 			answered(reply)
@@ -182,4 +164,12 @@ func (t *Topic) later(delay int64, do func()) {
 func (t *Topic) note(e history.Event) {
 	e.Ev, e.Topic = history.Note, t.name
 	t.world.Note(e)
+}
+
+// MaxReady returns the highest RDY count that the brokers of a plan allow a side topic.
+func MaxReady(p scenarios.Plan) int64 {
+	if k := p.Target.Knobs; k != nil && k.Largest > 0 {
+		return k.Ready
+	}
+	return MostReady
 }

@@ -3,14 +3,10 @@ package sidetopic
 import (
 	"slices"
 
-	"pestle/broker/step"
 	"pestle/history"
 )
 
-const (
-	countEvery = 200 * millisecond
-	readAtOnce = 1000
-)
+const countEvery = 200 * millisecond
 
 // Tally counts the messages of a topic over all its partitions. It is zero if the topic does
 // not exist.
@@ -26,7 +22,8 @@ type ChannelTally struct {
 	Unfinished, Expired int
 }
 
-func (x Tally) equal(y Tally) bool {
+// Equal reports whether two tallies have the same counts.
+func (x Tally) Equal(y Tally) bool {
 	return x.Partitions == y.Partitions && x.Stored == y.Stored && slices.Equal(x.Channels, y.Channels)
 }
 
@@ -69,29 +66,41 @@ func (t *Topic) count() {
 		again()
 		return
 	}
-	deadTopic := t.name + ".dead"
-	live, dead := t.world.Tally(broker, t.name), t.world.Tally(broker, deadTopic)
-	if !overdue && slices.ContainsFunc(live.Channels, func(ch ChannelTally) bool { return ch.Unfinished > 0 }) {
-		again()
-		return
-	}
-	t.readAll(broker, deadTopic, dead.Partitions, 0, nil, func(letters []string, complete bool) {
-		if !complete || !live.equal(t.world.Tally(broker, t.name)) || !dead.equal(t.world.Tally(broker, deadTopic)) {
+	topics := []string{t.name, t.name + ".dead"}
+	t.world.Tally(broker, topics, func(before []Tally) {
+		if before == nil || !overdue && slices.ContainsFunc(before[0].Channels, func(ch ChannelTally) bool { return ch.Unfinished > 0 }) {
 			again()
 			return
 		}
-		for _, id := range letters {
-			t.note(history.Event{What: history.NoteSideDead, Channel: retrying, ID: id})
-		}
-		for _, name := range t.created {
-			e := history.Event{What: history.NoteSideCounted, Channel: name, Defer: t.world.Now() - t.activeAt}
-			if i := slices.IndexFunc(live.Channels, func(ch ChannelTally) bool { return ch.Name == name }); i >= 0 {
-				e.Size, e.Held = live.Channels[i].Unfinished, live.Channels[i].Expired
+		t.readAll(broker, topics[1], before[1].Partitions, 0, nil, func(letters []string, complete bool) {
+			if !complete {
+				again()
+				return
 			}
-			t.note(e)
-		}
-		t.finish()
+			t.world.Tally(broker, topics, func(after []Tally) {
+				if !slices.EqualFunc(before, after, Tally.Equal) {
+					again()
+					return
+				}
+				t.report(before[0], letters)
+				t.finish()
+			})
+		})
 	})
+}
+
+// report writes the dead letters and each channel's final count to the history.
+func (t *Topic) report(live Tally, letters []string) {
+	for _, id := range letters {
+		t.note(history.Event{What: history.NoteSideDead, Channel: retrying, ID: id})
+	}
+	for _, name := range t.created {
+		e := history.Event{What: history.NoteSideCounted, Channel: name, Defer: t.world.Now() - t.activeAt}
+		if i := slices.IndexFunc(live.Channels, func(ch ChannelTally) bool { return ch.Name == name }); i >= 0 {
+			e.Size, e.Held = live.Channels[i].Unfinished, live.Channels[i].Expired
+		}
+		t.note(e)
+	}
 }
 
 // readAll appends the bodies in a topic's partitions to a list, last partition first. The
@@ -102,7 +111,7 @@ func (t *Topic) readAll(broker, topic string, remaining int, from uint64, bodies
 		return
 	}
 	number := remaining - 1
-	t.ask(broker, step.Request{Kind: step.ReqRead, Topic: topic, Partition: &number, Offset: from, Count: readAtOnce}, func(reply *step.Reply) {
+	t.ask(broker, Request{Kind: Read, Topic: topic, Partition: number, Offset: from}, func(reply *Reply) {
 		switch {
 		case reply == nil:
 			then(nil, false)

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strconv"
 
-	"pestle/broker/nsq"
-	"pestle/broker/step"
 	"pestle/history"
 )
 
@@ -15,7 +13,7 @@ const keysPerLane = 2
 // repeats a publish with the same idempotency key until it succeeds.
 func (t *Topic) produce(lane int) {
 	key := fmt.Sprintf("key-%d-%d", lane, t.draws.Below(keysPerLane))
-	r := step.Request{Kind: step.ReqPublish, Topic: t.name}
+	r := Request{Kind: Publish, Topic: t.name}
 	if t.cancels && t.draws.Permille(200) {
 		r.DeferMS = t.draws.Between(1000, 4000)
 	}
@@ -27,14 +25,14 @@ func (t *Topic) produce(lane int) {
 		}
 		t.note(history.Event{What: history.NoteSideSent, ID: id, Text: key, Defer: r.DeferMS * millisecond})
 	}
-	r.Extension = &nsq.Extension{Key: []byte(key), IdempotencyKey: string(r.Bodies[0])}
+	r.Key, r.IdempotencyKey = key, string(r.Bodies[0])
 	due := t.world.Now() + r.DeferMS*millisecond
-	t.request(r, func(reply *step.Reply) {
+	t.request(r, func(reply *Reply) {
 		for _, id := range r.Bodies {
 			t.note(history.Event{What: history.NoteSideAcked, ID: string(id)})
 		}
 		if r.DeferMS > 0 && t.draws.Permille(700) {
-			t.later(t.draws.Below(r.DeferMS*millisecond/2), func() { t.remove(string(r.Bodies[0]), reply.Stored.First, due) })
+			t.later(t.draws.Below(r.DeferMS*millisecond/2), func() { t.remove(string(r.Bodies[0]), reply.First, due) })
 		}
 		t.later(t.draws.Below(t.interval), func() { t.produce(lane) })
 	})
@@ -43,12 +41,12 @@ func (t *Topic) produce(lane int) {
 // remove tries once to cancel or delete a delayed message that is not due before the given
 // time.
 func (t *Topic) remove(id string, position uint64, due int64) {
-	r := step.Request{Kind: step.ReqCancel, Topic: t.name, History: step.HistoryRequest{Position: step.Position{Kind: step.AtMessage, Value: position}}}
+	r := Request{Kind: Cancel, Topic: t.name, Message: position}
 	if t.draws.Permille(500) {
-		r.Kind = step.ReqDeleteMessage
+		r.Kind = DeleteMessage
 	}
 	t.note(history.Event{What: history.NoteSideRemoving, ID: id})
-	t.ask(t.anyBroker(), r, func(reply *step.Reply) {
+	t.ask(t.anyBroker(), r, func(reply *Reply) {
 		if reply != nil && t.world.Now() < due {
 			t.note(history.Event{What: history.NoteSideRemoved, ID: id})
 		}

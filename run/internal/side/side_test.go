@@ -1,0 +1,67 @@
+package side
+
+import (
+	"testing"
+
+	"pestle/history"
+	"pestle/internal/sidetopic"
+)
+
+// cluster returns the statistics of three brokers with one group and one channel. The
+// slices hold each broker's applied index and the depth of its channel.
+func cluster(leader uint64, applied []uint64, depth []int) map[string]stats {
+	all := map[string]stats{}
+	for i, name := range []string{"a", "b", "c"} {
+		g := groupStats{Group: 1, Role: "follower", Term: leader, Applied: applied[i], Last: applied[i]}
+		if uint64(i+1) == leader {
+			g.Role = "leader"
+		}
+		all[name] = stats{Node: uint64(i + 1), Groups: []groupStats{g}, Topics: []topicStats{
+			{Name: "t", Partitions: 1, Messages: 9, Channels: []channelStats{{Name: "c", Depth: depth[i], Deferred: 1}}},
+		}}
+	}
+	return all
+}
+
+func TestCountIsUsedOnlyIfAllBrokersAgreeAndOneLeads(t *testing.T) {
+	applied, topics := []uint64{5, 5, 5}, []string{"t"}
+	want := sidetopic.Tally{Partitions: 1, Stored: 9, Channels: []sidetopic.ChannelTally{{Name: "c", Unfinished: 3}}}
+	if got := agreedTally(cluster(1, applied, []int{2, 2, 2}), "b", topics); len(got) != 1 || !got[0].Equal(want) {
+		t.Errorf("the agreed count is %+v, want %+v", got, want)
+	}
+	if got := agreedTally(cluster(1, applied, []int{1, 2, 2}), "b", topics); got != nil {
+		t.Errorf("a count that the leader does not share is used: %+v", got)
+	}
+	if got := agreedTally(cluster(0, applied, []int{2, 2, 2}), "b", topics); got != nil {
+		t.Errorf("a count without a leader is used: %+v", got)
+	}
+}
+
+func TestMonitorReportsDisturbances(t *testing.T) {
+	depth := []int{0, 0, 0}
+	for name, tc := range map[string]struct {
+		leader  uint64
+		applied []uint64
+		every   int64 // interval of the polls
+		want    string
+	}{
+		"nothing happens":    {1, []uint64{9, 9, 9}, pollEvery, ""},
+		"the leader changes": {2, []uint64{9, 9, 9}, pollEvery, history.NoteLeaderChanged},
+		"a follower lags":    {1, []uint64{9, 9, 5}, pollEvery, history.NoteSideSlow},
+		"the polls are late": {1, []uint64{9, 9, 9}, 2 * slowAfter, history.NoteSideSlow},
+	} {
+		var m monitor
+		notes := m.observe(cluster(1, []uint64{5, 5, 5}, depth), 0, 0)
+		for i := int64(1); i <= 8; i++ {
+			notes = append(notes, m.observe(cluster(tc.leader, tc.applied, depth), i*tc.every, i*tc.every)...)
+		}
+		if len(notes) == 0 && tc.want != "" {
+			t.Errorf("%s: no note, want %s", name, tc.want)
+		}
+		for _, e := range notes {
+			if e.What != tc.want {
+				t.Errorf("%s: note %s, want %q", name, e.What, tc.want)
+			}
+		}
+	}
+}
