@@ -207,6 +207,31 @@ func TestAnswersOutliveAKilledLeader(t *testing.T) {
 	c.wantUnfinished(2)
 }
 
+// A new leader needs many steps to schedule a large number of requeued messages. A message
+// that is requeued during that time must not be scheduled twice.
+func TestRequeueWhileANewLeaderSchedulesIsDeliveredOnce(t *testing.T) {
+	const waiting = 400
+	c := newRelayRigs(t, step.Config{Thresholds: step.Thresholds{StepBudget: 1}}, 1)
+	cl := c.client(c.follower, "a", waiting+1)
+	bodies := c.fill(waiting + 1)
+	ids := c.receive(cl, strings.Join(bodies, "/1 ")+"/1")
+	for _, id := range ids[:waiting] {
+		cl.Requeue(id, 60_000)
+	}
+	c.pass(second)
+	c.kill(c.lead)
+	for i := range 2 * waiting { // Each step takes 5 ms.
+		if i == 3*waiting/4 { // The election is over, but the scheduling is not.
+			cl.Requeue(ids[waiting], 10_000)
+		}
+		c.now.Mono, c.now.Wall = c.now.Mono+5*step.Millisecond, c.now.Wall+5*step.Millisecond
+		c.pass(0)
+	}
+	c.pass(10 * second)
+	c.receive(cl, fmt.Sprint(waiting, "/2"))
+	c.wantUnfinished(waiting + 1)
+}
+
 func TestCutOffNodeDisconnectsItsConsumers(t *testing.T) {
 	for name, cut := range map[string]func(home, from, to uint64) bool{
 		"both ways": func(home, from, to uint64) bool { return from == home || to == home },

@@ -36,7 +36,7 @@ type Channel struct {
 	retry        step.Deadline    // set after a failed read; delivery is suspended until it fires
 	locating     bool             // delivery is suspended while the next message's index page is read
 	suspended    bool             // delivery is suspended until the other nodes have told a new leader what their consumers hold
-	adopted      state.Offsets    // offsets that Adopt took ahead of the cursor
+	adopted      state.Offsets    // offsets that Adopt took ahead of the cursor or of parkRequeued
 	inFlight     int64
 	done         int64 // number of finished messages, including those whose finish is not replicated yet
 
@@ -188,8 +188,8 @@ func (c *Delivery) parkIn(now step.Time, ch *Channel, in *state.Span, most int) 
 
 // parkRequeued schedules the next messages that have a due time in the replicated state.
 // The last argument limits their number, and the result is the unused part of that limit.
-// The due times do not change between calls, because the channel delivers nothing until all
-// are scheduled.
+// The channel delivers nothing until all are scheduled, so only adopted messages can get a
+// due time between calls. Those are skipped, because their requeue has scheduled them.
 func (c *Delivery) parkRequeued(now step.Time, ch *Channel, most int) int {
 	if ch.isParked() {
 		return most // nothing to schedule: delivery was stopped, or the channel was queued twice
@@ -198,7 +198,9 @@ func (c *Delivery) parkRequeued(now step.Time, ch *Channel, most int) int {
 		if most == 0 {
 			break
 		}
-		c.park(now, ch, o, at)
+		if !ch.wasAdopted(o) {
+			c.park(now, ch, o, at)
+		}
 		ch.requeuedFrom = o + 1
 		c.Work++
 		most--

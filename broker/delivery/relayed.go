@@ -95,7 +95,7 @@ func (c *Delivery) Adopt(now step.Time, cn *Consumer, x Lease) bool {
 		return false
 	}
 	m, stored := ch.part.Messages.At(x.Offset)
-	it := ch.Items[x.Offset]
+	it, ahead := ch.Items[x.Offset], !ch.isParked()
 	switch {
 	case !stored || m.Corrupt:
 		return false
@@ -109,6 +109,9 @@ func (c *Delivery) Adopt(now step.Time, cn *Consumer, x Lease) bool {
 	default:
 		it = &item{ch: ch, offset: x.Offset, eligible: m.LogTime}
 		ch.Items[x.Offset] = it
+		ahead = true
+	}
+	if ahead && !ch.wasAdopted(x.Offset) {
 		ch.adopted.Add(state.Span{Lo: x.Offset, Hi: x.Offset + 1})
 	}
 	it.message()
@@ -123,7 +126,8 @@ func (c *Delivery) Adopt(now step.Time, cn *Consumer, x Lease) bool {
 	return true
 }
 
-// wasAdopted reports whether Adopt took a message before the cursor had reached it.
+// wasAdopted reports whether Adopt took a message before the cursor had reached it, or while
+// the deferred messages were still being scheduled.
 func (ch *Channel) wasAdopted(offset uint64) bool {
 	return ch.adopted.Count() > 0 && ch.adopted.Next(offset) != offset
 }
