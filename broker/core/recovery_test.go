@@ -327,3 +327,20 @@ func TestListThatLacksAMessage(t *testing.T) {
 		t.Error("message 20 is gone, and nobody misses it")
 	}
 }
+
+// Removing a file needs a record in the current one, which may be full to the last bytes.
+func TestIdleNodeRemovesOldFilesHoweverFullTheCurrentOneIs(t *testing.T) {
+	for size := 1; size < 4<<10; size += 16 {
+		r := newRig(t, step.Config{FileSize: 4 << 10})
+		p := r.dial()
+		for r.core.writer.Current().Seq < 4 {
+			p.publish("t", strings.Repeat("x", 500))
+		}
+		p.publish("t", strings.Repeat("x", size))
+		r.request(step.Request{Kind: step.ReqDelete, Topic: "t"})
+		r.pass(5 * second)
+		if left := r.core.writer.Leftover(); left != "" {
+			t.Fatalf("after a last message of %d bytes, %s", size, left)
+		}
+	}
+}

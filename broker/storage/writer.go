@@ -446,9 +446,15 @@ func (w *Writer) Syncing() bool { return w.syncing != 0 }
 // Freeable reports whether the caller should now record the groups' commit indexes, so that
 // the oldest file can be removed. That is the case if the oldest file has no live messages
 // and the current file has room for those records, which take size bytes. The caller must
-// then call Freed with their batch.
+// then call Freed with their batch. If only the room is lacking, the Writer switches to the
+// next file, because an idle node would otherwise keep the old ones.
 func (w *Writer) Freeable(size int64) bool {
-	return len(w.Files) > 1 && w.Files[0].Live == 0 && !w.Files[0].noted && !w.sealing && w.Room() >= size
+	if len(w.Files) == 1 || w.Files[0].Live > 0 || w.Files[0].noted || w.sealing {
+		return false
+	}
+	fits := w.Room() >= size
+	w.WantsFile = w.WantsFile || !fits && w.next != nil
+	return fits
 }
 
 // Freed records the batch that must be durable before the oldest file is removed. It does
