@@ -125,6 +125,10 @@ func (t *Topic) Tombstone(channel uint32) Tombstone {
 	return Tombstone{t.Partition, t.At(t.PublishWidth() - 1).Partition, channel}
 }
 
+// lookupsPerWork is the number of partition IDs that DeletedAround tries per unit of work. Its
+// search has a fixed limit, so it does not grow with the load.
+const lookupsPerWork = 64
+
 // DeletedAround returns a Tombstone for a partition whose topic has been deleted. The
 // metadata no longer knows that topic's other partitions, so the range includes all deleted
 // partitions that could have been among them.
@@ -136,7 +140,7 @@ func (m *Metadata) DeletedAround(partition uint32) Tombstone {
 	for e.Last < m.Partitions && e.Last-partition < MaxTopicPartitions && m.TopicOf(e.Last+1) == nil {
 		e.Last++
 	}
-	m.work.Add(int(e.Last - e.First))
+	m.work.Add(int(e.Last-e.First) / lookupsPerWork)
 	return e
 }
 
