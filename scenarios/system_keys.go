@@ -16,6 +16,9 @@ const (
 	maxSystemNodes   = 9
 	maxSystemWords   = 256 // words of one command
 	maxSystemEntries = 64  // settings, choices of one setting, variables, files
+
+	// The maximum is below the two minutes after which a run gives up on any broker.
+	minStartWithin, maxStartWithin = 100 * millisecond, 110 * second
 )
 
 // systemKeys returns the table of the keys of a system file. Each setting has its own keys,
@@ -42,6 +45,7 @@ func systemKeys(settings []string) form.Table {
 		{Path: "prepare", Shape: form.Any, Form: command, About: "A command that runs once for each node before its first start, for example to format `{data}`. It must exit with 0 within two minutes."},
 		{Path: "env", Shape: form.Any, Form: "a mapping of variable names to values", About: "Environment variables that are added for `start` and `prepare`."},
 		{Path: "files", Shape: form.Any, Form: "a mapping of file names to contents", About: "Files that are written for each node into the directory `{files}`, before `prepare` runs."},
+		{Path: "start_within", Shape: form.Duration, Lo: minStartWithin, Hi: maxStartWithin, Default: "1m", About: "How long a node may take to become ready at its first start. After that, the run ends with an error."},
 		{Path: "stop_codes", Shape: form.Any, Form: "a list of exit codes", About: "The exit codes, besides 0 and 143, with which a node ends after a graceful stop by SIGTERM."},
 		{Path: "can", Shape: form.Choices, Choices: can, About: "The capabilities of the system and its client. A scenario that needs another one is refused."},
 		{Path: "settings", Shape: form.Map, About: "The options that a scenario can choose in `target.settings`. Each is also a placeholder."},
@@ -62,6 +66,7 @@ func systemKeys(settings []string) form.Table {
 		{Path: "promises.order", Shape: form.Choice, Choices: orders(), Default: string(checker.OrderNone), About: "The order of first deliveries. With `partition`, a channel with one consumer gets each producer's messages in publish order. With `undisturbed`, messages in transit to a consumer that disconnects are exempt."},
 		flag("promises.available", "false", "Whether the system serves clients while a minority of its nodes is down."),
 		flag("promises.punctual", "false", "Whether leases and delays end on time, to the millisecond."),
+		flag("promises.counts_attempts", "false", "Whether every delivery has an exact count in `attempts`."),
 		flag("promises.atomic_batches", "false", "Whether a channel receives all messages of one send or none."),
 		flag("promises.unique_positions", "false", "Whether a position is never reused, even after a crash."),
 		{Path: "promises.not", Shape: form.Any, Form: "a mapping of property names to reasons", About: "The properties that the system does not guarantee. They are not checked, and the report gives the reason."},

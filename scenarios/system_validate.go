@@ -56,6 +56,7 @@ func isControl(c rune) bool { return c < ' ' || c >= 0x7f && c <= 0x9f }
 func systemContradiction(d *target.Description) (key, why string) {
 	c := systemChecker{Description: d}
 	c.require(form.ValidSlug(d.Name), "name", "must be 1 to 64 characters from a-z, 0-9 and -")
+	c.require(d.StartWithin >= minStartWithin && d.StartWithin <= maxStartWithin, "start_within", "is out of range")
 	c.require(d.Dir != "", "dir", "is missing")
 	c.require(len(d.Nodes) > 0 && slices.IsSorted(d.Nodes) && d.Nodes[0] >= 1 && slices.Max(d.Nodes) <= maxSystemNodes, "nodes", "must list sizes from 1 to %d in ascending order", maxSystemNodes)
 	c.require(max(len(d.Settings), len(d.Env), len(d.Files)) <= maxSystemEntries, "name", "belongs to a system with more than %d settings, variables or files", maxSystemEntries)

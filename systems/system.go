@@ -119,7 +119,10 @@ type Promises struct {
 
 // Command is a command line, plus the variables ("NAME=value") to add to the host's
 // environment.
-type Command struct{ Args, Env []string }
+type Command struct {
+	Args, Env []string
+	Dir       string // working directory with real processes; "" is the harness's
+}
 
 // Companion is an auxiliary process that runs alongside the nodes, such as nsqlookupd. Its
 // log file is named after it.

@@ -18,10 +18,10 @@ import (
 func systemsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "systems",
-		Short:   "List and install the systems that Pestle can test",
-		Example: "  pestle systems list\n  pestle systems capabilities kafka\n  pestle systems install nats",
+		Short:   "List, install and check the systems that Pestle can test",
+		Example: "  pestle systems list\n  pestle systems capabilities kafka\n  pestle systems install nats\n  pestle systems check system.yaml",
 	}
-	cmd.AddCommand(systemsListCommand(), systemsCapabilitiesCommand(), linuxOnly(systemsInstallCommand()))
+	cmd.AddCommand(systemsListCommand(), systemsCapabilitiesCommand(), linuxOnly(systemsInstallCommand()), linuxOnly(systemsCheckCommand()))
 	return cmd
 }
 

@@ -2,6 +2,7 @@ package process
 
 import (
 	"fmt"
+	"os"
 
 	"pestle/systems"
 )
@@ -21,6 +22,10 @@ const (
 func loopback(pid int) string {
 	return fmt.Sprintf("127.%d.%d.%d", 64+pid>>16&63, pid>>8&255, pid&255)
 }
+
+// LocalEndpoints returns the addresses that broker n (from 1) has in a run of this process
+// without network faults.
+func LocalEndpoints(n int) systems.Endpoints { return endpointsOf(loopback(os.Getpid()), n) }
 
 // endpointsOf returns the addresses of broker n (from 1) on the given host.
 func endpointsOf(host string, n int) systems.Endpoints {

@@ -74,8 +74,8 @@ func (n *spawner) start(c *child, at *bridge) (*exec.Cmd, error) {
 	defer log.Close()
 	args := limited(c.Args, c.openFiles)
 	cmd := exec.Command(args[0], args[1:]...)
-	cmd.Stdout, cmd.Stderr = log, log
-	cmd.Env = append(os.Environ(), c.Env...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = c.Dir, log, log
+	cmd.Env = append(cmd.Environ(), c.Env...)
 	// Use a new session, so that Ctrl-C reaches only the harness, which then stops its
 	// children gracefully. With autogroup scheduling, its own session also keeps the
 	// child from being starved of CPU by a parallel build.

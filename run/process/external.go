@@ -190,9 +190,16 @@ func (h *Host) pause(b *externalBroker) error {
 	if err != nil {
 		return err
 	}
+	node := systems.Node{Name: b.name(), Number: b.number, Endpoints: h.Address(b.number)}
+	if scripted, ok := system.(systems.Scripted); ok {
+		if _, err := scripted.StartAdmin(h.ctx, []systems.Node{node}, h.layout.Plan.Workload.Topic, nil); err != nil {
+			return err
+		}
+		defer func() { h.background.Go(scripted.StopAdmin) }() // it may still be waiting for the paused broker
+	}
 	for end := time.Now().Add(effectTimeout); time.Now().Before(end); time.Sleep(pollEvery) {
 		ctx, cancel := context.WithTimeout(context.Background(), askWithin)
-		answers, _ := system.Ready(ctx, systems.Node{Name: b.name(), Number: b.number, Endpoints: h.Address(b.number)})
+		answers, _ := system.Ready(ctx, node)
 		cancel()
 		if !answers {
 			return nil

@@ -18,6 +18,7 @@ import (
 	"pestle/faults/disk"
 	"pestle/faults/proxy"
 	"pestle/internal/inject"
+	"pestle/internal/processgroup"
 	"pestle/internal/rundir"
 	"pestle/run/client"
 	"pestle/run/driver"
@@ -267,7 +268,7 @@ func (h *Host) endGroup(c *child, leader *exec.Cmd) (killedLater bool) {
 	}
 	if stopping, _ := signals(); stopping && (leader.ProcessState == nil || !leader.ProcessState.Success()) {
 		for alive := true; alive && !killedLater; {
-			if alive = groupAlive(group); alive {
+			if alive = processgroup.Alive(group); alive {
 				time.Sleep(pollEvery)
 			}
 			_, killedLater = signals()
@@ -275,7 +276,7 @@ func (h *Host) endGroup(c *child, leader *exec.Cmd) (killedLater bool) {
 	}
 	_ = c.tether.Close() // kills the group, and cannot fail
 	h.volumes[c.name].idle(true)
-	for began := time.Now(); groupAlive(group) && time.Since(began) < goneWithin/2; {
+	for began := time.Now(); processgroup.Alive(group) && time.Since(began) < goneWithin/2; {
 		time.Sleep(pollEvery)
 	}
 	return killedLater
@@ -313,7 +314,7 @@ func (h *Host) Signal(process string, s syscall.Signal) error {
 	if err != nil || s != syscall.SIGSTOP {
 		return err
 	}
-	return awaitStopped(pid)
+	return processgroup.AwaitStopped(pid)
 }
 
 // Pid implements driver.Host. It returns 0 for an external broker.

@@ -29,6 +29,8 @@ type Description struct {
 	Peers    PeerList           `json:"peers"`
 	Settings []DescribedSetting `json:"settings,omitempty"`
 
+	StartWithin int64 `json:"start_within"` // Timeout of a node's first start, in nanoseconds.
+
 	// StopCodes are the additional exit codes of a node that stopped gracefully.
 	StopCodes []int `json:"stop_codes,omitempty"`
 
@@ -61,6 +63,7 @@ type DescribedPromises struct {
 	Order           string            `json:"order"`
 	Available       bool              `json:"available,omitempty"`
 	Punctual        bool              `json:"punctual,omitempty"`
+	CountsAttempts  bool              `json:"counts_attempts,omitempty"`
 	AtomicBatches   bool              `json:"atomic_batches,omitempty"`
 	UniquePositions bool              `json:"unique_positions,omitempty"`
 	Not             map[string]string `json:"not,omitempty"` // Reasons, by the name of a property that is not guaranteed.

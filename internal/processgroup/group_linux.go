@@ -1,4 +1,4 @@
-package process
+package processgroup
 
 import (
 	"errors"
@@ -29,11 +29,11 @@ func groupStates(group int) (states []string) {
 	return states
 }
 
-// groupAlive reports whether a process group still has a process.
-func groupAlive(group int) bool { return len(groupStates(group)) > 0 }
+// Alive reports whether a process group still has a process.
+func Alive(group int) bool { return len(groupStates(group)) > 0 }
 
-// awaitStopped waits until the kernel reports that every process of a group is stopped.
-func awaitStopped(group int) error {
+// AwaitStopped waits until the kernel reports that every process of a group is stopped.
+func AwaitStopped(group int) error {
 	const within = 5 * time.Second
 	for began := time.Now(); time.Since(began) < within; time.Sleep(time.Millisecond) {
 		states := groupStates(group)

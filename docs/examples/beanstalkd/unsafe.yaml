@@ -1,0 +1,47 @@
+# yaml-language-server: $schema=../../../scenarios/schema.json
+name: beanstalkd-file-unsafe
+about: beanstalkd with its default settings, without a binlog. It must lose acknowledged messages.
+worlds: [process]
+target:
+  file: system.yaml
+  settings: {binlog: none}
+
+workload:
+  topic: orders
+  delivery: at-least-once
+  # Each message needs four sequential syncs: a put and a delete in each tube.
+  producers: {count: 2, rate: 3/s, pending: 4}
+  payload: 100..1099
+  send: {timeout: 1s, tries: 4, backoff: 50ms}
+  channels:
+    - {name: single, consumers: 1, in_flight: 10}
+    - {name: shared, consumers: 2, in_flight: 10, requeue: 5%, forget: 2%}
+  msg_timeout: 3s
+
+phases:
+  warm_up: {acks: 20, within: 10s}
+  chaos: 40s
+  quiet: {every: 15s, for: 8s}
+  # A message that is in transit when its consumer is killed is redelivered only
+  # after its lease expires.
+  recovery: 5s
+  drain: 1m
+
+faults:
+  # Kill a consumer so that its channel builds a backlog, and then take the server
+  # down or cut its power.
+  - {name: absence, kind: kill, target: consumer-single, times: 2, for: 1s..1200ms}
+  - {kind: kill, target: broker, times: 2, for: 200ms..400ms, after: {fault: absence, delay: 700ms..900ms}}
+  - {name: another, kind: stop, target: consumer-single, times: 2, for: 1s..1200ms}
+  - {kind: power-loss, target: broker, times: 2, for: 200ms..400ms, after: {fault: another, delay: 700ms..900ms}}
+  - {kind: pause, target: broker, for: 1100ms..1400ms}
+  - {kind: kill, target: producer, times: 2, for: 100ms..500ms}
+
+properties:
+  - no-data-corruption
+  - no-phantom-messages
+  - message-ordering
+  - no-data-loss
+  - producer-progress
+  - consumer-progress
+  - delivery-guarantee
