@@ -81,6 +81,12 @@ func newHook(cfg HookConfig) (*hook, error) {
 	return h, nil
 }
 
+// Check validates the configuration without contacting a server.
+func (cfg HookConfig) Check() error {
+	_, err := newHook(cfg)
+	return err
+}
+
 // parseEndpoint parses the address of a hook. The error does not quote the address, which
 // may contain a password.
 func parseEndpoint(address string) (*url.URL, error) {

@@ -21,7 +21,6 @@ import (
 	"pestle/cmd/internal/cli"
 	"pestle/cmd/internal/settings"
 	"pestle/internal/adminui"
-	"pestle/internal/buildinfo"
 	"pestle/internal/certs"
 	"pestle/internal/direct"
 )
@@ -179,8 +178,7 @@ func (f *adminFlags) config() (adminui.Config, error) {
 // or prints what was asked for.
 func (f *adminFlags) start(cmd *cobra.Command) error {
 	if f.settings.version {
-		_, err := fmt.Fprintf(cmd.OutOrStdout(), "%s, compatible with nsqadmin v%s\n", buildinfo.This().Line(cmd.Root().Name()), nsqdVersion)
-		return err
+		return printVersion(cmd, "nsqadmin")
 	}
 	loaded, err := settings.Load(cmd.Flags(), os.Environ())
 	if err != nil {

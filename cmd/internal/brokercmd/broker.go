@@ -109,6 +109,9 @@ after a failed sync; 2 could not start; 64 usage error.`,
 		if wantHelp, _ := cmd.Flags().GetBool("help"); wantHelp {
 			return cmd.Help()
 		}
+		if err := checkSwitchValues(cmd.Flags(), args); err != nil {
+			return err
+		}
 		if err := cobra.NoArgs(cmd, cmd.Flags().Args()); err != nil {
 			return err
 		}
@@ -151,6 +154,21 @@ func (f *brokerFlags) define(flags *pflag.FlagSet) {
 	f.nsqd.define(flags)
 	flags.BoolP("help", "h", false, "help for broker")
 	f.settings.define(flags)
+}
+
+// checkSwitchValues refuses a value that follows a flag such as --tls-required as a separate
+// argument. nsqd would ignore that value and every flag after it.
+func checkSwitchValues(flags *pflag.FlagSet, args []string) error {
+	if flags.NArg() == 0 {
+		return nil
+	}
+	for i := 1; i < len(args); i++ {
+		flag := flags.Lookup(strings.TrimLeft(args[i-1], "-"))
+		if args[i] == flags.Arg(0) && strings.HasPrefix(args[i-1], "-") && flag != nil && flag.NoOptDefVal != "" {
+			return fmt.Errorf("--%s takes a value only after an equals sign; write --%s=%s", flag.Name, flag.Name, args[i])
+		}
+	}
+	return nil
 }
 
 // normalizeDashes rewrites nsqd-style -name and -name=value arguments to the two-dash form
@@ -231,7 +249,7 @@ func (f *brokerFlags) config() (step.Config, error) {
 		*n.to = n.from
 	}
 	if err := errors.Join(f.log.check(), f.nsqd.set(l), checkListenAddress("--tcp-address", f.tcp), checkListenAddress("--http-address", f.http),
-		f.discovery.check(), f.ui.check(), f.clusterFlags.set(&cfg), f.sizeFlags.set(&cfg)); err != nil {
+		f.discovery.check(), f.ui.check(), f.peerTLS.check(), f.access.Hook.Check(), f.clusterFlags.set(&cfg), f.sizeFlags.set(&cfg)); err != nil {
 		return cfg, err
 	}
 	var err error

@@ -1,6 +1,7 @@
 package brokercmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,22 +28,25 @@ func (f *peerTLSFlags) define(flags *pflag.FlagSet) {
 	flags.StringVar(&f.mode, "peer-tls-mode", "", "`mode` of TLS between nodes: accept, dial or require; a running cluster goes through them in that order (default require)")
 }
 
-// open loads the certificates of a node, and reloads them until ctx ends. It returns nil if
-// no flag was given.
-func (f *peerTLSFlags) open(ctx context.Context, node uint64, log *slog.Logger) (*peer.TLS, error) {
-	mode := peer.Mode(f.mode)
+// check validates the flags without reading the files.
+func (f *peerTLSFlags) check() error {
 	switch {
-	case mode == "" && f.files == (certs.Files{}):
+	case *f == peerTLSFlags{}:
+	case !slices.Contains([]peer.Mode{"", peer.Accept, peer.Dial, peer.Require}, peer.Mode(f.mode)):
+		return fmt.Errorf("--peer-tls-mode is %q; it must be accept, dial or require; to turn TLS off, remove the --peer-tls flags", f.mode)
+	case f.files.Cert == "" || f.files.Key == "" || f.files.CA == "":
+		return errors.New("TLS between nodes needs all of --peer-tls-cert, --peer-tls-key and --peer-tls-ca-file; pestle certs create makes these files")
+	}
+	return nil
+}
+
+// open loads the certificates of a node, and reloads them until ctx ends. It returns nil if
+// no flag was given. The flags must have passed check.
+func (f *peerTLSFlags) open(ctx context.Context, node uint64, log *slog.Logger) (*peer.TLS, error) {
+	if f.files.Cert == "" {
 		return nil, nil
-	case mode == "":
-		mode = peer.Require
-	case !slices.Contains([]peer.Mode{peer.Accept, peer.Dial, peer.Require}, mode):
-		return nil, fmt.Errorf("--peer-tls-mode is %q; it must be accept, dial or require; to turn TLS off, remove the --peer-tls flags", f.mode)
 	}
-	if f.files.Cert == "" || f.files.Key == "" || f.files.CA == "" {
-		return nil, errors.New("TLS between nodes needs all of --peer-tls-cert, --peer-tls-key and --peer-tls-ca-file; pestle certs create makes these files")
-	}
-	credentials, err := peer.OpenTLS(mode, node, f.files, log)
+	credentials, err := peer.OpenTLS(cmp.Or(peer.Mode(f.mode), peer.Require), node, f.files, log)
 	if err != nil {
 		return nil, cli.Failure(fmt.Errorf("TLS between nodes: %w", err))
 	}

@@ -41,12 +41,17 @@ func (f *settingsFlags) define(flags *pflag.FlagSet) {
 	}
 }
 
+// printVersion prints this program's version, and that of the NSQ program that it replaces.
+func printVersion(cmd *cobra.Command, replaced string) error {
+	_, err := fmt.Fprintf(cmd.OutOrStdout(), "%s, compatible with %s v%s\n", buildinfo.This().Line(cmd.Root().Name()), replaced, nsqdVersion)
+	return err
+}
+
 // start completes the parsed flags from the environment and the file, and then runs the
 // broker or prints what was asked for.
 func (f *brokerFlags) start(cmd *cobra.Command) error {
 	if f.settings.version {
-		_, err := fmt.Fprintf(cmd.OutOrStdout(), "%s, compatible with nsqd v%s\n", buildinfo.This().Line(cmd.Root().Name()), nsqdVersion)
-		return err
+		return printVersion(cmd, "nsqd")
 	}
 	loaded, err := settings.Load(cmd.Flags(), os.Environ())
 	if err != nil {

@@ -194,6 +194,19 @@ func TestInvalidSettingNamesItsOrigin(t *testing.T) {
 	wantCommand(t, cli.ExitHarness, "Unix sockets are not supported; give host:port, such as a port on 127.0.0.1 (--tcp-address comes from PESTLE_TCP_ADDRESS)", "broker", "--print-config")
 }
 
+func TestPrintConfigRefusesWhatAStartWould(t *testing.T) {
+	for flags, want := range map[string]string{
+		"--auth-http-address ftp://auth":  "--auth-http-address number 1 must be",
+		"--auth-http-request-method put":  "must be get or post",
+		"--peer-tls-mode off":             "it must be accept, dial or require",
+		"--peer-tls-cert node.pem":        "needs all of",
+		"--tls-required tcp-https":        "write --tls-required=tcp-https",
+		"-snappy false -max-rdy-count 10": "write --snappy=false",
+	} {
+		wantCommand(t, cli.ExitUsage, want, append([]string{"broker", "--print-config"}, strings.Fields(flags)...)...)
+	}
+}
+
 func TestReloadChangesOnlyTheLogLevel(t *testing.T) {
 	path := configFile(t, "log_level = 'error'\n")
 	f, flags, _ := parseBroker("--config", path)

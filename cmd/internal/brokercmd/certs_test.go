@@ -51,6 +51,9 @@ func openPeerTLS(t *testing.T, args ...string) (*peer.TLS, error) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if err := f.peerTLS.check(); err != nil {
+		return nil, err
+	}
 	return f.peerTLS.open(t.Context(), f.node, slog.New(slog.DiscardHandler))
 }
 

@@ -22,6 +22,7 @@ type clientFlags struct {
 	tls, skipVerify bool
 	files           certs.Files
 	serverName      string
+	tlsOptions      *tls.Config // from go-nsq's options, which apply if no TLS flag was given
 
 	transport http.RoundTripper // created on first use, so that requests share connections
 }
@@ -36,10 +37,10 @@ func (c *clientFlags) define(flags *pflag.FlagSet) {
 	flags.BoolVar(&c.skipVerify, "tls-insecure-skip-verify", false, "accept any certificate, including that of an impostor")
 }
 
-// tlsConfig returns the TLS configuration, or nil if no TLS flag was given.
+// tlsConfig returns the TLS configuration, or nil if TLS was not asked for.
 func (c *clientFlags) tlsConfig() (*tls.Config, error) {
 	if c.tlsArguments() == "" {
-		return nil, nil
+		return c.tlsOptions, nil
 	}
 	if (c.files.Cert == "") != (c.files.Key == "") {
 		return nil, errors.New("--tls-cert and --tls-key must be given together")

@@ -3,6 +3,7 @@ package brokercmd
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -121,6 +122,9 @@ func (f *toolFlags) config(tool string) (*gonsq.Config, error) {
 			return nil, fmt.Errorf("the option %q: %w", key, err)
 		}
 	}
+	if cfg.TlsV1 {
+		f.client.tlsOptions = cmp.Or(cfg.TlsConfig, &tls.Config{MinVersion: tls.VersionTLS12})
+	}
 	secure, err := f.client.tlsConfig()
 	if err != nil {
 		return nil, err
@@ -162,7 +166,7 @@ func (f *toolFlags) source() (source nsqtool.Source, err error) {
 		}
 	}
 	source = nsqtool.Source{Addresses: f.addresses, Lookupds: f.lookupds}
-	if source.Get, err = f.getter(); err != nil || f.client.tlsArguments() == "" {
+	if source.Get, err = f.getter(); err != nil || f.client.tlsArguments() == "" && f.client.tlsOptions == nil {
 		return source, err
 	}
 	// nsqlookupd has no HTTPS, even if its brokers have TLS. It is asked in plain text, but

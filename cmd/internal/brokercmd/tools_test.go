@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -198,4 +200,26 @@ func TestImportNSQ(t *testing.T) {
 	b.run("pub -nsqd-tcp-address TCP -topic t", "new", 0, "")
 	b.wantTail("a", "same", "same", "both", "new")
 	b.wantTail("b", "b1", "both", "new")
+}
+
+func TestTLSOptionsOfGoNSQApplyToTheDirectories(t *testing.T) {
+	directory := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, `{"topics": ["orders"]}`)
+	}))
+	defer directory.Close()
+	f := toolFlags{
+		lookupds: []string{directory.URL}, options: []string{"tls_v1", "tls_insecure_skip_verify"},
+		connectTimeout: time.Minute, requestTimeout: time.Minute,
+	}
+	if _, err := f.config("tail"); err != nil {
+		t.Fatal(err)
+	}
+	source, err := f.source()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var listing struct{ Topics []string }
+	if err := source.Get(t.Context(), directory.URL, "/topics", &listing); err != nil || len(listing.Topics) != 1 {
+		t.Errorf("the directory's listing is %v, with the error %v", listing, err)
+	}
 }
