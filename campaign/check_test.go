@@ -290,6 +290,7 @@ func failsOnlyItsSideProperty(t *testing.T, path string) bool {
 	if !slices.Contains([]string{
 		checker.Conservation, checker.RetrySpacing, checker.OrderByKey, checker.OneOwner,
 		checker.MulticastCompleteness, checker.ReplayCompleteness, checker.StaysGone, checker.Join, checker.DirectoryTruth,
+		checker.AdminCalls,
 	}, name) {
 		return false
 	}

@@ -1,5 +1,7 @@
 package checker
 
+import "slices"
+
 // Names (slugs) of the properties, in the order in which a verdict lists them. The first
 // seven are the core properties. Each property is checked in the file named after it.
 const (
@@ -229,5 +231,5 @@ func (c *Checker) properties() []propertyRow {
 			Needs:      "the run must be simulated, or use real processes with background clients (neighbours)",
 			Exemptions: "no fault justifies a violation, unless the invariant itself makes an exception",
 		}},
-	}, append(c.side.properties(), c.directories.properties()...)...)
+	}, slices.Concat(c.side.properties(), c.directories.properties(), c.calls.properties())...)
 }

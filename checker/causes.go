@@ -176,7 +176,7 @@ func Causes() []Cause {
 		{Invariants, "vote-kept", "13c23e02", nil, "vote-kept"},
 		{Invariants, "vote-with-data", "8e2fd34c", nil, "vote-with-data"},
 		{Invariants, "wrong-start", "d5ce8bbe", nil, "wrong-start"},
-	}, append(sideCauses(), directoryCauses()...)...)
+	}, slices.Concat(sideCauses(), directoryCauses(), adminCauses())...)
 }
 
 // HashCause returns the first 8 hex digits of the SHA-256 of a property's slug,

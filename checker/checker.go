@@ -76,6 +76,7 @@ type Checker struct {
 	invariants  invariants
 	side        sideTopics
 	directories directories
+	calls       adminCalls
 	claims      claims
 }
 
@@ -188,6 +189,9 @@ func (c *Checker) checkEvent(e *history.Event) error {
 		if isSideNote(e.What) {
 			return c.side.note(e)
 		}
+		if err := c.adminNote(e); err != nil {
+			return err
+		}
 		return c.note(e)
 	}
 	return fmt.Errorf("unknown event type")
@@ -219,6 +223,7 @@ func (c *Checker) runWideProblems() []string {
 			count(c.early.met, "delivery", "deliveries")))
 	}
 	list = append(list, c.faults.kindsWithoutEffect(c.now)...)
+	list = append(list, c.calls.failedCommands...)
 	switch floor := c.cfg.WarmUpFloor; {
 	case floor == 0:
 	case !c.chaos:

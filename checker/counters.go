@@ -94,7 +94,7 @@ func Counters() []Counter {
 		{Invariants, "brokers-measured", "brokers measured from outside", "brokers checked for leaked descriptors and disk space", "broker checked for leaked descriptors and disk space"},
 		{Invariants, "clusters-watched", "clusters watched from inside", "clusters checked internally", "cluster checked internally"},
 		{Invariants, "neighbour-checks", "looks at what its neighbours were promised", "checks by background clients", "check by background clients"},
-	}, append(sideCounters(), directoryCounters()...)...)
+	}, slices.Concat(sideCounters(), directoryCounters(), adminCounters())...)
 }
 
 // Count is the value of one counter in one run.

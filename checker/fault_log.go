@@ -60,6 +60,7 @@ func (k *faultKind) activeSince(since int64) bool { return k.active > 0 || k.las
 
 // fault records that a fault took effect or ended.
 func (c *Checker) fault(e *history.Event) error {
+	c.calls.observeFault(e)
 	list, had := c.faults.byRef[e.Ref]
 	switch {
 	case e.What == "" || e.Target == "":
@@ -105,6 +106,8 @@ func (c *Checker) affectedRecords(f *fault) []*record {
 	}
 	p, by := c.producerByName[target], c.consumerByName[target]
 	switch {
+	case faults.Kind(f.kind) == faults.Command: // The user's program may affect any broker.
+		return []*record{&c.anywhere, c.disruptions.of(anyBroker)}
 	case c.isClient(target) && c.isClient(peer): // Clients do not communicate with each other.
 		return nil
 	case by != nil && peer != "":
@@ -199,7 +202,7 @@ func (c *Checker) mustBeAvailable() bool {
 			idle++
 		}
 	}
-	return c.cfg.Available && 2*idle < c.clusterSize()
+	return c.cfg.Available && !c.calls.suspendsAvailability() && 2*idle < c.clusterSize()
 }
 
 // silences reports whether the fault should stop all traffic from its process or link.

@@ -35,7 +35,7 @@ func TestStarvationExemptsOnlyMissedDeadlines(t *testing.T) {
 		})
 	}
 	for _, entry := range Catalog() {
-		if entry.Class == Liveness && !doubted[entry.Slug] && entry.Slug != Join { // see TestDiscoveryIsInconclusiveWithoutProof
+		if entry.Class == Liveness && !doubted[entry.Slug] && entry.Slug != Join && entry.Slug != AdminCalls { // see TestDiscoveryIsInconclusiveWithoutProof and TestStarvedAdminCall
 			t.Errorf("nothing was late by %s", entry.Slug)
 		}
 	}

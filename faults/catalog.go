@@ -86,6 +86,7 @@ var kinds = []Spec{
 	refuse(), reset(), halfOpen(), silence(),
 	clockJump(), clockDrift(), clockFreeze(),
 	upgrade(), rollingRestart(), add(), remove(),
+	topics(), reassign(), setReplicas(), admin(), command(),
 }
 
 // Kinds returns the catalog.
@@ -128,10 +129,10 @@ func (s Spec) check(f Fault) error {
 // "process" or "docker".
 func (s Spec) In(world string) bool { return slices.Contains(s.Worlds, world) }
 
-// BySignal reports whether signals are enough to inject faults of kind k. Such faults
-// require no privileges.
+// BySignal reports whether signals, administrative calls or the user's programs are enough to
+// inject faults of kind k. Such faults require no privileges.
 func BySignal(k Kind) bool {
-	return slices.Contains([]Kind{Kill, Stop, Pause, Wipe, Replace}, k) || IsOperation(k)
+	return slices.Contains([]Kind{Kill, Stop, Pause, Wipe, Replace, Command}, k) || IsOperation(k)
 }
 
 // ByProxy reports whether a proxy between clients and brokers can inject this kind of

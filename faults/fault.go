@@ -76,6 +76,13 @@ const (
 	RollingRestart Kind = "rolling-restart" // the brokers are restarted one at a time
 	Add            Kind = "add"             // Count new brokers are added to the cluster
 	Remove         Kind = "remove"          // Count brokers are removed from the cluster
+
+	Topics      Kind = "topics"       // Count side topics are created, deleted or re-created; see Fault.Action
+	Reassign    Kind = "reassign"     // a topic's replicas or leaders are moved to other brokers
+	SetReplicas Kind = "set-replicas" // the workload's topic gets Count replicas
+	Admin       Kind = "admin"        // the system's own administrative action Fault.Action is carried out
+
+	Command Kind = "command" // the user's program Fault.Run is executed
 )
 
 // Fault is one planned failure. Times are in nanoseconds. Each kind of fault uses only some
@@ -121,6 +128,17 @@ type Fault struct {
 	Program string `json:"program,omitempty"` // absolute path of the program that an upgrade starts; "" means the harness's own binary
 	First   string `json:"first,omitempty"`   // what to do before an upgrade or similar procedure stops a broker: FirstDrain or ""
 	Then    string `json:"then,omitempty"`    // what to do after an upgrade or similar procedure: ThenRollback, ThenFinalize, ThenReplace or ""
+	Version string `json:"version,omitempty"` // release of a third-party system that an upgrade starts; "" means the newest installed
+
+	Action   string `json:"action,omitempty"` // for Topics, a value such as ActionCreate; for Admin, the name of the system's action
+	Argument string `json:"value,omitempty"`  // argument of the system's action
+	Names    string `json:"names,omitempty"`  // for Topics: NamesReused, NamesColliding or ""
+	Topic    string `json:"topic,omitempty"`  // for Reassign: TopicWorkload, TopicInternal or ""
+
+	Run     []string `json:"run,omitempty"`     // program and arguments of a Command
+	Heal    []string `json:"heal,omitempty"`    // program and arguments that end a Command; may be empty
+	Timeout int64    `json:"timeout,omitempty"` // time limit of each of those programs, in ns; see CommandTimeout
+	Down    bool     `json:"down,omitempty"`    // the Command ends the process of its target
 }
 
 // Anchor specifies when a fault is due: at a fixed time, or after an event. At is used only

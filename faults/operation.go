@@ -25,12 +25,11 @@ const MaxProgram = 4096
 // IsOperation reports whether k is an operator procedure of several steps, such as an
 // upgrade, rather than a failure.
 func IsOperation(k Kind) bool {
-	return k == Upgrade || k == RollingRestart || k == Add || k == Remove
+	return k == Upgrade || k == RollingRestart || k == Add || k == Remove || IsAdmin(k)
 }
 
-// Choices returns the values that this kind of fault accepts for a parameter. It covers the
-// parameters named "first" and "then", which add steps before and after an operator
-// procedure.
+// Choices returns the values that this kind of fault accepts for a parameter. It returns
+// nil for a parameter that is not a choice of words.
 func (s Spec) Choices(param string) []string {
 	switch _, takes := s.Param(param); {
 	case !takes:
@@ -42,6 +41,14 @@ func (s Spec) Choices(param string) []string {
 		return []string{ThenFinalize}
 	case param == "then" && s.Kind == Remove:
 		return []string{ThenReplace}
+	case param == "then" && s.Kind == SetReplicas:
+		return []string{ThenRollback}
+	case param == "action" && s.Kind == Topics:
+		return []string{ActionCreate, ActionDelete, ActionRecreate}
+	case param == "names":
+		return []string{NamesReused, NamesColliding}
+	case param == "topic":
+		return []string{TopicWorkload, TopicInternal}
 	}
 	return nil
 }
@@ -62,26 +69,39 @@ func Resizes(list []Fault) bool {
 	return slices.ContainsFunc(list, func(f Fault) bool { return f.Kind == Add || f.Kind == Remove })
 }
 
-// OptionProblem validates the parameters "program", "first" and "then" for this kind of
-// fault. It returns the name of an invalid one and the reason as a clause, or two empty
+// Options returns the name and value of each parameter of an operation that is a word or a
+// path. The value is "" if f does not set the parameter.
+func (f Fault) Options() [][2]string {
+	return [][2]string{
+		{"program", f.Program}, {"version", f.Version}, {"action", f.Action}, {"value", f.Argument},
+		{"names", f.Names}, {"topic", f.Topic}, {"first", f.First}, {"then", f.Then},
+	}
+}
+
+// OptionProblem validates the parameters of an operation or command that are not numbers.
+// It returns the name of an invalid one and the reason as a clause, or two empty
 // strings.
 func (s Spec) OptionProblem(f Fault) (param, why string) {
-	for _, option := range [][2]string{{"program", f.Program}, {"first", f.First}, {"then", f.Then}} {
+	for _, option := range f.Options() {
 		name, value := option[0], option[1]
-		switch _, takes := s.Param(name); {
+		switch p, takes := s.Param(name); {
+		case value == "" && takes && !p.Optional:
+			return name, "is missing; set it to " + p.Is
 		case value == "":
 		case !takes:
 			return name, fmt.Sprintf("does not apply to the fault %s", s.Kind)
-		case name != "program" && !slices.Contains(s.Choices(name), value):
+		case s.Choices(name) != nil && !slices.Contains(s.Choices(name), value):
 			return name, fmt.Sprintf("is %q; allowed for the fault %s: %s", value, s.Kind, strings.Join(s.Choices(name), ", "))
 		case name == "program" && (value[0] != '/' || len(value) > MaxProgram):
 			return name, fmt.Sprintf("is %.200q; it must be an absolute path of at most %d bytes", value, MaxProgram)
+		case name != "program" && len(value) > MaxWord:
+			return name, fmt.Sprintf("has %d bytes; at most %d are allowed", len(value), MaxWord)
 		}
 	}
 	if s.Kind == Upgrade && f.Then == ThenFinalize && f.Count > 0 {
 		return "then", "is finalize, which needs the new binary on every broker; remove the count key"
 	}
-	return "", ""
+	return s.commandProblem(f)
 }
 
 // drainFirst describes the fault parameter "first", with which a scenario asks to move

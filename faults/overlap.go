@@ -13,6 +13,9 @@ func Stacks(a, b Kind) bool {
 // layerOf returns the class of a fault kind, and whether such a fault is independent of the
 // faults of other classes on the same process.
 func layerOf(k Kind) (Class, bool) {
+	if k == Command { // the user's program may act on a broker in any state
+		return Class(Command), true
+	}
 	switch spec, _ := Find(k); spec.Class {
 	case OfProcess:
 		return OfProcess, k == Kill || k == Stop || k == PowerLoss || k == Pause

@@ -51,13 +51,15 @@ func (f *Fault) number(name string) *int64 {
 		return &f.Factor
 	case "bytes_per_second":
 		return &f.BytesPerSecond
+	case "timeout":
+		return &f.Timeout
 	}
 	panic("faults: no numeric parameter is named " + name)
 }
 
 // Numbers lists the names of the numeric parameters.
 func Numbers() []string {
-	return []string{"rate", "count", "delay", "jitter", "offset", "drift", "factor", "bytes_per_second"}
+	return []string{"rate", "count", "delay", "jitter", "offset", "drift", "factor", "bytes_per_second", "timeout"}
 }
 
 // Param returns the named parameter and whether this kind accepts it.

@@ -20,6 +20,7 @@ const (
 	ReasonUnsupported       Reason = "unsupported"
 	ReasonChaosNotStarted   Reason = "chaos-not-started"
 	ReasonClusterSize       Reason = "cluster-size"
+	ReasonRefused           Reason = "refused"
 	ReasonUnknown           Reason = "unknown"
 )
 
@@ -48,6 +49,8 @@ func (r Reason) Sentence() string {
 		return "it cannot be injected in this world"
 	case ReasonClusterSize:
 		return "the cluster already had its smallest or largest size"
+	case ReasonRefused:
+		return "the system refused the operation"
 	case ReasonChaosNotStarted:
 		return "the run ended before the chaos phase began"
 	}

@@ -256,10 +256,10 @@ func faultMoments(list []fault, from, to int64) []moment {
 	return log
 }
 
-// worldMoments returns event log lines for the phase changes and unexpected process exits
-// during the interval.
+// worldMoments returns event log lines for the phase changes, administrative calls and
+// unexpected process exits during the interval.
 func worldMoments(events []history.Event, from, to int64) []moment {
-	var log []moment
+	log := adminMoments(events, from, to)
 	for i := range events {
 		e := &events[i]
 		if e.T < from || e.T > to {

@@ -44,6 +44,7 @@ var headlines = map[string]string{
 	checker.ReplayCompleteness:    "A replay left out a message that the topic retains",
 	checker.StaysGone:             "A cancelled or deleted message was delivered",
 	checker.Join:                  "A broker was not discovered",
+	checker.AdminCalls:            "An administrative operation did not work",
 	checker.DirectoryTruth:        "A directory listed the wrong brokers",
 }
 

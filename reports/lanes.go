@@ -12,7 +12,7 @@ import (
 )
 
 // lanes adds a row to the timeline chart for each process that was hit by a fault or exited
-// unexpectedly.
+// unexpectedly, and one for the administrative calls.
 func (t *timeline) lanes(s scale, events []history.Event, list []fault) {
 	byTarget := map[string][]mark{}
 	t.Kinds = kindsOf(events, list)
@@ -53,6 +53,9 @@ func (t *timeline) lanes(s scale, events []history.Event, list []fault) {
 			})
 		}
 	}
+	for _, c := range adminCalls(events) {
+		add(adminLane+"s", c.mark(s, look(adminLane)))
+	}
 	targets := make([]string, 0, len(byTarget))
 	for target := range byTarget {
 		targets = append(targets, target)
@@ -87,6 +90,9 @@ func kindsOf(events []history.Event, list []fault) (kinds []key) {
 	}
 	if slices.ContainsFunc(events, func(e history.Event) bool { return e.Ev == history.Note && e.What == history.NoteExited }) {
 		add(exit)
+	}
+	if len(adminCalls(events)) > 0 {
+		add(adminLane)
 	}
 	slices.SortFunc(kinds, func(a, b key) int { return cmp.Compare(a.kind, b.kind) })
 	for i := range kinds {

@@ -124,7 +124,7 @@ func (m *Machine) beginDrain() {
 func (m *Machine) pollStatus() {
 	if !m.polling {
 		m.polling, m.nextPoll = true, m.now+surveyEvery
-		m.do(Effect{Kind: Look})
+		m.do(Effect{Kind: Look, Replicas: m.operation != nil && m.operation.catchingUp})
 	}
 }
 

@@ -112,7 +112,7 @@ func (m *Machine) inject(f faults.Fault) {
 		m.scheduler.Missed(f.Ref, m.planTime(m.now), faults.ReasonTargetAbsent)
 		return
 	}
-	if a.spec.Loses() && !m.mayLoseData(p) {
+	if a.spec.Loses() && !m.mayLoseData(p) || m.tooFewReplicas(a) {
 		m.scheduler.Missed(f.Ref, m.planTime(m.now), faults.ReasonTooManyAway)
 		return
 	}
@@ -152,7 +152,11 @@ func (m *Machine) advanceFault(a *action) (over bool) {
 			return false
 		}
 	case a.began == never || a.healing && !a.healed:
-		if m.timedOut(a.since, actWithin) {
+		within := actWithin
+		if a.fault.Kind == faults.Command {
+			within += a.fault.CommandTimeout()
+		}
+		if m.timedOut(a.since, within) {
 			m.fail("timed out injecting or healing the " + string(a.fault.Kind) + " fault on " + a.on.Name)
 		}
 		return false
@@ -162,6 +166,9 @@ func (m *Machine) advanceFault(a *action) (over bool) {
 			m.do(Effect{Kind: Lift, Fault: a.fault})
 		}
 		return false
+	}
+	if a.fault.Kind == faults.Command {
+		m.commandEnded(a)
 	}
 	if len(a.affected) > 0 {
 		m.allowForBackoff(a)

@@ -22,6 +22,8 @@ type Config struct {
 	// Blind is true if the harness cannot see a broker reach a named point in its code.
 	// Such points then cannot trigger faults.
 	Blind bool
+	// Administers is true if the host supports the effects Administer and Abandon.
+	Administers bool
 }
 
 // Machine is the state machine of one run.
@@ -59,6 +61,8 @@ type Machine struct {
 	quiet      quiet
 	waits      waits
 	operator   operator
+	admin      administration
+	commands   commands
 
 	operation    *operation // the operator procedure in progress, such as an upgrade, or nil
 	stops        int        // number of broker stops made by operator procedures such as rolling restarts
@@ -76,7 +80,8 @@ type Machine struct {
 // New returns the Machine for a run. The first call of Step starts the run.
 func New(c Config) *Machine {
 	m := &Machine{plan: c.Plan, rng: random.New(c.Seed, "supervisor"), processes: newProcesses(c.Plan), late: lateChannelsOf(c.Plan), quiet: quiet{faultFreeSince: never}}
-	m.resizes, m.spareProgram = faults.Resizes(c.Plan.Faults), c.Plan.Target.Program
+	m.resizes, m.spareProgram = faults.Resizes(c.Plan.Faults), firstRelease(c.Plan.Target)
+	m.admin = administration{enabled: c.Administers, replicas: c.Plan.Target.Copies()}
 	m.adaptFaults(c)
 	m.stages = m.timetable()
 	m.stage = -1
@@ -115,6 +120,7 @@ func (m *Machine) timetable() []stage {
 		{phase: history.PhaseHeal, skip: cold, done: func() bool {
 			return len(m.actions) == 0 && m.operation == nil && m.operatorIdle() && served() && reading() && sending()
 		}},
+		m.finalAudit(),
 		{phase: history.PhaseDrain, skip: func() bool { return !late }, enter: consumers, done: reading},
 		{phase: history.PhaseDrain, enter: m.beginDrain, done: m.drained, timeout: p.DrainWithin, onTimeout: m.drainTimedOut},
 		{skip: func() bool { return p.Silence == 0 }, done: func() bool { return false }, timeout: p.Silence},
@@ -197,6 +203,7 @@ func (m *Machine) handleEvent(ev *Event) {
 		if p := m.process(ev.Process); p.replaces != "" {
 			m.process(p.replaces).voter = false
 			p.replaces, p.member, p.voter = "", true, true
+			m.requestAudit()
 		}
 	case Created:
 		m.boot -= ev.For
@@ -204,7 +211,7 @@ func (m *Machine) handleEvent(ev *Event) {
 			m.fail(ev.Text)
 		}
 		m.lateChannelCreated()
-	case Accepted, Reconfigured:
+	case Accepted, Reconfigured, Declined, Progressed:
 		m.handleChangeEvent(ev)
 	case Operated:
 		m.operated()
@@ -330,6 +337,7 @@ func (m *Machine) advance() {
 	m.operate()
 	m.advanceFaults()
 	m.advanceOperation()
+	m.advanceAudit()
 	m.keepQuiet()
 }
 

@@ -1,12 +1,14 @@
 package run
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/scenarios"
 	"pestle/systems/target"
 )
 
@@ -32,6 +34,8 @@ const (
 	// caught up. The first poll may have been sent too early, and each poll measures lag
 	// against the poll before it.
 	catchUpPolls = 3
+	// mostVoters is the size beyond which no broker is added to a cluster.
+	mostVoters = 5
 )
 
 // operation is the state of the operator procedure in progress, such as a rolling restart.
@@ -45,6 +49,9 @@ type operation struct {
 	visited  []*process // brokers for which steps were planned, in order
 	undo     []step     // the restarts that roll an upgrade back
 	closing  bool       // the final steps (Fault.Then), such as raising the feature level, have been planned
+
+	catchingUp bool  // the procedure is waiting for the brokers to catch up
+	waitEnd    int64 // when the current step ends, if it only waits
 
 	effective bool
 	done      []string      // descriptions of the completed steps, for the run's fault log
@@ -60,6 +67,7 @@ type step struct {
 	retire  bool          // stop the broker permanently
 	program string        // for a restart, the program to start
 	asked   bool          // the change has been requested
+	task    Task          // the administrative calls, if change is runTask
 }
 
 // beginOperation starts an operator procedure, such as an upgrade, whose start time has
@@ -67,12 +75,11 @@ type step struct {
 func (m *Machine) beginOperation(f faults.Fault) {
 	m.operation = &operation{fault: f, since: m.activeTime()}
 	if f.Kind == faults.Upgrade && f.Count == 0 && f.Then != faults.ThenRollback {
-		m.spareProgram = f.Program
+		m.spareProgram = release(f)
 	}
 	m.deadline = m.now
 }
 
-// rolling restart, is in progress.
 // beginOverdueOperation starts, in the heal phase, an operation that was still waiting for an
 // earlier one when the chaos phase ended. It reports whether there was one.
 func (m *Machine) beginOverdueOperation() bool {
@@ -86,6 +93,8 @@ func (m *Machine) beginOverdueOperation() bool {
 	return ok
 }
 
+// stepping reports whether a step of an operator procedure, such as a rolling restart, is in
+// progress.
 func (m *Machine) stepping() bool { return m.operation != nil && m.operation.started }
 
 // reservedBroker returns the name of the broker that an operator procedure is currently
@@ -149,10 +158,11 @@ func (m *Machine) mayStep(o *operation) bool {
 }
 
 // holdBackQuiet postpones the rest of the plan if a fault-free window is due while a step
-// of an operator procedure is still in progress. The window then keeps its full length.
+// of an operator procedure is still in progress, or see delaysQuiet. The window then keeps its
+// full length.
 func (m *Machine) holdBackQuiet() {
 	for _, w := range m.plan.Phases.Quiet {
-		if t := m.now - m.chaosBegan; m.stepping() && t >= w.From && t < w.To {
+		if t := m.now - m.chaosBegan; t >= w.From && t < w.To && (m.stepping() || m.delaysQuiet()) {
 			m.chaosBegan = m.now + holdBack - w.From
 		}
 	}
@@ -166,10 +176,18 @@ func (m *Machine) planSteps(o *operation) bool {
 		m.planResize(o)
 		return true
 	}
-	if !m.caughtUp(o) {
+	if faults.IsAdmin(f.Kind) {
+		m.planAdmin(o)
+		return true
+	}
+	if o.catchingUp = true; !m.caughtUp(o) {
 		return o.reason != ""
 	}
-	p := m.nextBroker(o, func(p *process) bool { return !p.lost() && (f.Kind != faults.Upgrade || p.program != f.Program) })
+	o.catchingUp = false
+	// An upgrade to the newest release of another system restarts every broker, so that one
+	// scenario works from any release.
+	everyBroker := f.Kind != faults.Upgrade || f.Version == "" && !scenarios.Own(m.plan.Target)
+	p := m.nextBroker(o, func(p *process) bool { return !p.lost() && (everyBroker || p.program != release(f)) })
 	switch last := len(o.undo) - 1; {
 	case p != nil && (f.Count == 0 || len(o.visited) < int(f.Count)):
 		restart := step{on: p, program: p.program}
@@ -177,7 +195,7 @@ func (m *Machine) planSteps(o *operation) bool {
 			o.undo = append(o.undo, restart)
 		}
 		if f.Kind == faults.Upgrade {
-			restart.program = f.Program
+			restart.program = release(f)
 		}
 		o.planRestart(restart)
 	case last >= 0:
@@ -209,7 +227,7 @@ func (m *Machine) planResize(o *operation) {
 		return
 	}
 	if f.Kind == faults.Add {
-		if kind, _ := m.plan.Target.Describe(); len(kind.Nodes) > 0 && m.countVoters() >= slices.Max(kind.Nodes) {
+		if m.countVoters() >= mostVoters {
 			o.reason = faults.ReasonClusterSize
 			return
 		}
@@ -222,7 +240,9 @@ func (m *Machine) planResize(o *operation) {
 		return
 	}
 	p := m.nextBroker(o, func(*process) bool { return true })
-	if p == nil {
+	named := m.process(f.Target)
+	neverAdded := !faults.IsSelector(f.Target) && (named == nil || named.Spare && named.incarnations == 0)
+	if p == nil || neverAdded {
 		o.reason = faults.ReasonTargetAbsent
 		return
 	}
@@ -287,6 +307,8 @@ func (m *Machine) abandon(o *operation, p *process, what string) {
 // step is no longer possible. It reports false if the step has to wait.
 func (m *Machine) startStep(o *operation, s *step) bool {
 	switch {
+	case s.change == runTask, s.change == waitFor:
+		return m.startTaskStep(o, s)
 	case s.retire:
 		if m.underFault(s.on) {
 			return false
@@ -338,6 +360,8 @@ func (m *Machine) isStep(a *action) bool { return a.fault.Ref > len(m.planned) }
 // advanceStep advances the step in progress and reports whether it has ended.
 func (m *Machine) advanceStep(o *operation, s *step) (ended bool) {
 	switch {
+	case s.change == runTask, s.change == waitFor:
+		return m.advanceTaskStep(o, s)
 	case s.change != "":
 		return m.advanceChange(o, s)
 	case s.retire:
@@ -354,7 +378,7 @@ func (m *Machine) advanceStep(o *operation, s *step) (ended bool) {
 	what := s.on.Name + " restarted"
 	if o.fault.Kind == faults.Upgrade {
 		what = s.on.Name + " upgraded"
-		if s.program != o.fault.Program {
+		if s.program != release(o.fault) {
 			what = s.on.Name + " rolled back"
 		}
 	}
@@ -380,8 +404,14 @@ func (m *Machine) advanceChange(o *operation, s *step) (ended bool) {
 		return false // keep waiting; Machine.supervise enforces the start timeout
 	case !s.asked:
 		s.asked, o.since = true, m.activeTime()
+		m.beginCalls()
 		m.do(Effect{Kind: Reconfigure, Fault: o.fault, Change: s.change, Process: s.on.name(), Peer: s.spare.name()})
 		return false
+	case m.recordsChanges():
+		if !m.callTimedOut() {
+			return false
+		}
+		o.reason = m.abandonCall()
 	case !m.timedOut(o.since, m.changeTimeout()):
 		return false
 	default:
@@ -434,15 +464,26 @@ func (m *Machine) recordChange(o *operation, s *step) {
 // handleChangeEvent processes the host's report that a cluster change was accepted or
 // completed. Reports for a procedure that has already ended are ignored.
 func (m *Machine) handleChangeEvent(ev *Event) {
+	if ev.Kind == Progressed {
+		m.admin.since = m.activeTime()
+		return
+	}
+	if ev.Ref == auditRef && ev.Kind != Accepted {
+		m.admin.auditing = false
+	}
 	o := m.operation
 	if !m.stepping() || o.fault.Ref != ev.Ref {
 		return
 	}
 	switch s := &o.steps[0]; {
+	case ev.Kind == Declined:
+		m.changeRefused(o, s)
 	case ev.Kind == Reconfigured && ev.Text != "":
 		m.cannotContinue(o, ev.Text)
 	case ev.Kind == Reconfigured:
 		o.complete = true
+	case s.change == runTask:
+		m.operationTookEffect(o, cmp.Or(m.process(o.fault.Target), m.blamed(s)))
 	case s.spare != nil || s.change == target.RemoveNode:
 		m.operationTookEffect(o, m.blamed(s))
 	}
@@ -484,6 +525,7 @@ func (m *Machine) endOperation(o *operation) {
 	if o.reason != "" {
 		o.done = append(o.done, "ended early")
 	}
+	m.requestAudit()
 	m.recordOperation(o, history.EdgeEnded)
 	m.scheduler.Ended(o.fault.Ref, m.planTime(m.now), strings.Join(o.done, ", "))
 }

@@ -92,6 +92,8 @@ const (
 
 	Accepted     // the cluster has accepted the requested change, such as adding a broker
 	Reconfigured // the requested cluster change is complete or, if Text is set, unsupported for that reason
+	Declined     // the system refused the requested cluster change or task, for a reason that it documents
+	Progressed   // one call of the task in progress has succeeded
 )
 
 // Event is an observation that a host passes to Machine.Step.
@@ -143,6 +145,12 @@ const (
 	// member concerned and Peer the new broker; either may be "". The host responds with
 	// the events Accepted and then Reconfigured.
 	Reconfigure
+
+	// Administer starts Task for Fault, and ends any earlier task. The host responds with
+	// Accepted and Progressed for each call, and then with Reconfigured or Declined.
+	Administer
+	// Abandon ends the task or cluster change in progress. The host does not respond.
+	Abandon
 )
 
 // Effect is a command that the machine gives to its host.
@@ -155,7 +163,10 @@ type Effect struct {
 	Deed     scenarios.Deed
 	Line     history.Event // history line to write; a zero T means now
 	Change   target.Change
-	Program  string // when starting a broker, the binary to run; "" means the harness's own
+	Program  string // when starting a broker, Pestle's binary or another system's version; "" means the default
+	Task     Task
+	Waited   int64 // for Abandon, the time without faults in which the call failed to succeed; 0 if the call is not judged
+	Replicas bool  // for Look, also report the brokers whose replicas of the topic lag
 	Until    int64
 	Text     string
 }

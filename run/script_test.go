@@ -17,7 +17,7 @@ import (
 //
 //	ready broker-1            exited broker-1 killed|stopped|ended|crashed
 //	touched 1 broker-1 [x]    imposed 1, missed 1, lifted 1
-//	created, operated, joined broker-4, accepted 1, reconfigured 1
+//	created, operated, joined broker-4, accepted 1, reconfigured 1, declined 1
 //	survey broker-2 0 [x]     the leader, the backlog, a lagging broker
 //	acks 3, began consumer-1, sentinel, consumed     history lines
 //	asked 5, stood 9          in seconds
@@ -102,8 +102,8 @@ func eventOf(text string, now int64) (ev Event, lines []history.Event) {
 		ev = Event{Kind: Touched, Ref: n, Process: words[2], Peer: words[3]}
 	case "imposed", "missed", "lifted":
 		ev = Event{Kind: map[string]EventKind{"imposed": Imposed, "missed": Missed, "lifted": Lifted}[words[0]], Ref: n}
-	case "accepted", "reconfigured":
-		ev = Event{Kind: map[string]EventKind{"accepted": Accepted, "reconfigured": Reconfigured}[words[0]], Ref: n}
+	case "accepted", "reconfigured", "declined":
+		ev = Event{Kind: map[string]EventKind{"accepted": Accepted, "reconfigured": Reconfigured, "declined": Declined}[words[0]], Ref: n}
 	case "created", "operated":
 		ev = Event{Kind: map[string]EventKind{"created": Created, "operated": Operated}[words[0]]}
 	case "joined":
@@ -152,6 +152,14 @@ func words(e *Effect) string {
 		return "replace " + e.Peer + " by " + e.Process
 	case Reconfigure:
 		return string(e.Change) + " " + e.Process + e.Peer
+	case Administer:
+		names := map[TaskKind]string{
+			TaskAudit: "audit", TaskCreateTopics: "create topics", TaskDeleteTopics: "delete topics",
+			TaskAction: fmt.Sprintf("%s to %d", e.Task.Action, e.Task.Replicas),
+		}
+		return fmt.Sprintf("%s, asking %d of %d", names[e.Task.Kind], len(e.Task.Available), len(e.Task.Brokers))
+	case Abandon:
+		return fmt.Sprintf("give up after %d s", e.Waited/second)
 	case Start:
 		return strings.TrimSpace("start " + e.Process + " " + e.Program)
 	case Hush:

@@ -32,8 +32,10 @@ type process struct {
 	voter       bool   // counts towards the cluster's majority, even if it has lost its data
 	joining     bool   // the broker is being added to the cluster
 	leaving     bool   // the cluster has been asked to remove the broker
-	program     string // binary that the broker runs at its next start; "" means the harness's own
-	runs        string // binary that the broker is running now
+	program     string // binary or version that the broker runs at its next start; see Effect.Program
+	runs        string // binary or version that the broker is running now
+
+	mayExitUntil int64 // until when a command fault that has ended may still make the broker exit
 }
 
 func newProcesses(plan scenarios.Plan) []*process {
@@ -42,7 +44,7 @@ func newProcesses(plan scenarios.Plan) []*process {
 		initial := p.Role == faults.Broker && !p.Spare
 		list = append(list, &process{
 			Process: p, restartAt: never,
-			member: initial, voter: initial, program: plan.Target.Program, diskDamaged: plan.Target.Disk == target.DiskLying,
+			member: initial, voter: initial, program: firstRelease(plan.Target), diskDamaged: plan.Target.Disk == target.DiskLying,
 		})
 	}
 	return list
@@ -167,7 +169,11 @@ func (m *Machine) exited(p *process, how End, words string) {
 	if !p.ready && !p.hindered && !asAsked {
 		p.failures++
 	}
+	unasked := !p.asked
 	p.running, p.ready, p.asked = false, false, false
+	if unasked && m.exitIsExplained(p, how, words) {
+		return
+	}
 	if !asAsked {
 		what := history.NoteExited
 		if how == Killed || how == Crashed {
@@ -199,8 +205,8 @@ func (m *Machine) leaveOut(p *process, why string) {
 }
 
 // lostQuorum reports whether a third-party broker is being stopped at the end of the run
-// after its cluster has lost its majority. Some systems cannot shut down gracefully without
-// a majority.
+// after its cluster has lost its majority, or after it was removed from the cluster. Some
+// systems cannot shut down gracefully without a majority.
 func (m *Machine) lostQuorum(p *process) bool {
 	here := 0
 	for _, other := range m.processes {
@@ -208,7 +214,7 @@ func (m *Machine) lostQuorum(p *process) bool {
 			here++
 		}
 	}
-	return p.retired && !scenarios.Own(m.plan.Target) && 2*here <= m.plan.Target.Size()
+	return p.retired && !scenarios.Own(m.plan.Target) && (p.leaving || 2*here <= max(m.plan.Target.Size(), m.countVoters()))
 }
 
 // supervise restarts p when that is due, and enforces the timeouts for becoming ready,

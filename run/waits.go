@@ -102,7 +102,7 @@ func (m *Machine) mustWait(point waitPoint) bool {
 	w := &m.waits
 	busy := m.now < w.backoffUntil || slices.ContainsFunc(m.actions, func(a *action) bool { return m.causesBackoff(a.fault) })
 	if point.idle {
-		busy = busy || len(m.actions) > 0 || m.operation != nil || !m.settled(faults.Broker)
+		busy = busy || len(m.actions) > 0 || m.operation != nil || m.admin.auditing || !m.settled(faults.Broker)
 	}
 	if busy || !w.stopped {
 		w.busyAt = m.activeTime()

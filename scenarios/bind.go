@@ -145,6 +145,10 @@ func bindFault(v form.Values, at string) faultLine {
 		first:   v.Text(at + ".first"),
 		then:    v.Text(at + ".then"),
 	}
+	f.admin = bindAdminOptions(v, at)
+	if !v.Has(at+".target") && targetIsOptional(faults.Kind(f.kind)) {
+		f.target = anyBroker
+	}
 	if faults.IsOperation(faults.Kind(f.kind)) && f.target == allBrokers {
 		f.target = anyBroker // a procedure such as a rolling restart visits the brokers in turn, starting with any
 	}

@@ -163,6 +163,7 @@ func (f faultLine) drawParameters(seed uint64, o *occurrence) {
 	}
 	o.fault.Shape = faults.Shape(f.shape)
 	o.fault.Program, o.fault.First, o.fault.Then = f.program, f.first, f.then
+	f.admin.set(&o.fault)
 }
 
 // drawTarget draws the fault's target and the fields that depend on it.
@@ -171,6 +172,9 @@ func (s Scenario) drawTarget(seed uint64, o *occurrence, candidates []string) {
 	if several(line.target) || line.relative == otherBrokers {
 		s.drawSeveral(seed, o, candidates)
 		return
+	}
+	if s.namesAddedBroker(line) {
+		candidates = []string{line.target}
 	}
 	f.Target = pick(stream(seed, o.key, "target"), candidates)
 	if line.peer != "" {

@@ -56,7 +56,7 @@ func TestSwarmCoversAllFaults(t *testing.T) {
 		}
 	}
 	for _, spec := range faults.Kinds() {
-		if had := kinds[spec.Kind] >= 50; had == (spec.Loses() || spec.Cluster || spec.Class == faults.OfOperation) {
+		if had := kinds[spec.Kind] >= 50; had == (spec.Loses() || spec.Cluster || spec.Class == faults.OfOperation || !spec.In(WorldSim)) {
 			t.Errorf("%s comes %d times in 1000 seeds", spec.Kind, kinds[spec.Kind])
 		}
 	}

@@ -90,10 +90,12 @@ func paramValue(p faults.Param) string {
 		value = "see the [shapes](#shapes-of-a-partition)"
 	case p.Name == "program":
 		value = "a path"
-	case p.Name == "first", p.Name == "then":
-		value = "a word"
+	case p.Name == "run", p.Name == "heal":
+		value = "a list of words"
 	case p.Name == "peer":
 		value = "written like `target`"
+	case p.Unit == faults.NoNumber:
+		value = "a word"
 	default:
 		value = formtest.Briefly(form.Key{Shape: shapeOf(p), Lo: p.Min, Hi: p.Max})
 	}

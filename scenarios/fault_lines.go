@@ -46,6 +46,9 @@ func (s Scenario) checkFaultLines() error {
 
 func (s Scenario) checkFaultLine(i int, f faultLine) error {
 	spec, _ := faults.Find(faults.Kind(f.kind)) // cannot fail: the kind was validated when the file was loaded
+	if f.target == "" {
+		return s.contradiction(f.path+".target", "is missing; set it to the process that the %s fault hits, such as broker, leader or consumer", f.kind)
+	}
 	// First report the errors that no change to the fault's parameters could fix.
 	err := firstError(
 		s.checkRelative(f),
@@ -81,7 +84,7 @@ func (s Scenario) checkDuration(f faultLine, spec faults.Spec) error {
 	switch {
 	case spec.MaxFor == 0 && given:
 		return s.contradiction(path, "does not apply to a %s fault, which has no duration", f.kind)
-	case spec.MaxFor == 0, spec.Class == faults.OfOperation && !given:
+	case spec.MaxFor == 0, targetIsOptional(spec.Kind) && !given:
 		return nil
 	case !given:
 		return s.contradiction(path, "is missing; set it to %s; allowed for a %s fault: %s", spec.ForIs, f.kind, forBounds(spec))

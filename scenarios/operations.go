@@ -27,6 +27,7 @@ const runbooks = "runbooks"
 // The target is left empty.
 func (f faultLine) largest() faults.Fault {
 	one := faults.Fault{Kind: faults.Kind(f.kind), Program: f.program, First: f.first, Then: f.then}
+	f.admin.set(&one)
 	for _, p := range f.params {
 		one.Set(p.name, p.span.Hi)
 	}
@@ -44,6 +45,9 @@ func (s Scenario) checkOperation(f faultLine, spec faults.Spec) error {
 		spares += line.largest().Spares() * int(line.times.Hi)
 		grows = grows || faults.Kind(line.kind) == faults.Add
 	}
+	if key, why := adminProblem(s.Target, s.most.channels(), f.largest(), grows); key != "" && f.chance > 0 {
+		return s.contradiction(f.path+"."+key, "%s", why)
+	}
 	switch {
 	case spec.Class != faults.OfOperation:
 	case several(f.target):
@@ -56,6 +60,26 @@ func (s Scenario) checkOperation(f faultLine, spec faults.Spec) error {
 		return s.contradiction(f.path, "and the other faults together start as many as %d new brokers; a run can start at most %d", spares, maxSpares)
 	}
 	return nil
+}
+
+// namesAddedBroker reports whether f is an operation whose target is a broker that another
+// fault may add.
+func (s Scenario) namesAddedBroker(f faultLine) bool {
+	spares := 0
+	for _, line := range s.faults {
+		spares += line.largest().Spares() * int(line.times.Hi)
+	}
+	return faults.IsOperation(faults.Kind(f.kind)) && isSpare(s.Target, f.target, min(spares, maxSpares))
+}
+
+// isSpare reports whether name is that of one of the first brokers after the initial ones.
+func isSpare(t Target, name string, spares int) bool {
+	for n := range spares {
+		if name == BrokerName(t.Size()+n+1) {
+			return true
+		}
+	}
+	return false
 }
 
 // checkSpares returns an error if the plan starts too many new brokers.
@@ -77,6 +101,7 @@ func (p Plan) spares() (n int) {
 // operationNeeds lists the capabilities that an operator procedure, such as an upgrade,
 // requires of the system under test.
 func operationNeeds(f faults.Fault) (needs []faultNeed) {
+	needs = adminNeeds(f)
 	switch f.Kind {
 	case faults.Upgrade:
 		needs = append(needs, faultNeed{"kind", string(f.Kind), target.Upgrade})
@@ -96,9 +121,9 @@ func operationNeeds(f faults.Fault) (needs []faultNeed) {
 }
 
 // upgradesToItself reports whether f is an upgrade and no upgrade in the scenario changes
-// the binary.
+// the binary of Pestle's own broker.
 func (s Scenario) upgradesToItself(f faultLine) bool {
-	return faults.Kind(f.kind) == faults.Upgrade && !slices.ContainsFunc(s.faults, func(o faultLine) bool {
+	return Own(s.Target) && faults.Kind(f.kind) == faults.Upgrade && !slices.ContainsFunc(s.faults, func(o faultLine) bool {
 		return faults.Kind(o.kind) == faults.Upgrade && o.program != s.Target.Program
 	})
 }

@@ -55,7 +55,7 @@ func externalRefusal(t Target, f faults.Fault) string {
 	switch {
 	case form.Brokers, role == faults.Broker && peer == faults.Broker:
 		return "which affects traffic between brokers, and with target.running that traffic does not pass through Pestle's proxy"
-	case role != faults.Broker || spec.ByProxy():
+	case role != faults.Broker || spec.ByProxy() || faults.IsAdmin(f.Kind) || f.Kind == faults.Command:
 		return ""
 	case commandsFor(f.Kind) == nil || f.Count > 0:
 		return "which Pestle cannot inject into the brokers of target.running"

@@ -51,6 +51,8 @@ type faultLine struct {
 	overlap  bool   // Whether the file asks for the fault to overlap its trigger.
 
 	program, first, then string // Options of operator procedures, such as upgrades; see faults.Fault.
+
+	admin adminOptions
 }
 
 // parameter is a numeric parameter of an entry in a scenario's faults list.

@@ -170,7 +170,7 @@ func isBroker(word string) bool {
 
 // needs lists the capabilities that the scenario's fault entry requires of target t.
 func (f faultLine) needs(t Target) []faultNeed {
-	return faultNeeds(t, faults.Fault{Kind: faults.Kind(f.kind), Target: f.target, Peer: f.peer, Shape: faults.Shape(f.shape), First: f.first, Then: f.then})
+	return faultNeeds(t, faults.Fault{Kind: faults.Kind(f.kind), Target: f.target, Peer: f.peer, Shape: faults.Shape(f.shape), First: f.first, Then: f.then, Topic: f.admin.topic})
 }
 
 // lineSupported returns an error if the target does not support an item of the faults list
@@ -237,7 +237,7 @@ func (p Plan) unsupported() string {
 			}
 		}
 	}
-	return ""
+	return p.adminRefusal()
 }
 
 // planNeed is a capability that the target must have because of a field of the plan.

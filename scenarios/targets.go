@@ -160,6 +160,9 @@ func (s Scenario) checkFaultTargets(f faultLine, spec faults.Spec) error {
 	if spec.Cluster && !clustered(s.Target) {
 		return s.contradiction(f.path+".kind", "is %s, which needs a cluster of several brokers: %s", f.kind, s.moreBrokers())
 	}
+	if s.namesAddedBroker(f) {
+		return nil
+	}
 	if err := s.checkProcess(path, f.target); err != nil {
 		return err
 	}

@@ -179,11 +179,12 @@ func details(f faults.Fault) string {
 		}
 		parts = append(parts, param.Name+" "+shapeOf(param).Format()(f.Value(param.Name)))
 	}
-	for _, option := range [][2]string{{"program", f.Program}, {"first", f.First}, {"then", f.Then}} {
+	for _, option := range f.Options() {
 		if option[1] != "" {
 			parts = append(parts, option[0]+" "+option[1])
 		}
 	}
+	parts = append(parts, commandDetails(f)...)
 	if f.Anchor.After != nil {
 		parts = append(parts, trigger(f.Anchor.After))
 		if f.Anchor.After.SameRoles {

@@ -77,6 +77,9 @@ func (p Plan) checkFault(f faults.Fault) error {
 		processes = append(processes, selectors(p.Target, false)...)
 		processes = append(processes, selectors(p.Target, true)...)
 	}
+	if faults.IsOperation(f.Kind) && isSpare(p.Target, f.Target, maxSpares) { // the fault that adds it may be optional
+		processes = append(processes, f.Target)
+	}
 	named := append([]string{f.Target}, f.Side...)
 	if f.Peer != "" {
 		named = append(named, f.Peer)

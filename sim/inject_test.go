@@ -166,7 +166,7 @@ func TestNoEvidenceWithoutEffect(t *testing.T) {
 	p.Phases.WarmUpAcks = 1
 	ending := 0
 	for n, spec := range faults.Kinds() {
-		if spec.Class == faults.OfOperation {
+		if spec.Class == faults.OfOperation || !spec.In("sim") {
 			continue // an operator procedure, such as an upgrade, is not injected; these kinds come last
 		}
 		f := faults.Fault{Ref: n + 1, Kind: spec.Kind, Target: "broker-9", For: min(spec.MaxFor, gap), Anchor: faults.Anchor{At: int64(n) * gap}}

@@ -85,6 +85,13 @@ type Lag struct {
 	Detail string // a clause for the report, such as "partition 0 is not in the in-sync set"
 }
 
+// UpgradeLimiter is a System that cannot be upgraded directly between any two releases. An
+// upgrade that names no version goes to the newest installed release that it allows.
+type UpgradeLimiter interface {
+	// CanUpgrade reports whether the system supports a rolling upgrade between two releases.
+	CanUpgrade(from, to string) bool
+}
+
 // ClusterAware is a System that needs to know more about the run than its methods' arguments
 // say, for example to run a command-line tool of the release that a node is running.
 type ClusterAware interface {

@@ -17,6 +17,13 @@ type declaration struct {
 	Name         string               `json:"name"`
 	Clients      []string             `json:"clients"` // client libraries available in addition to Pestle's own
 	Capabilities []declaredCapability `json:"capabilities"`
+	Actions      []declaredAction     `json:"actions,omitempty"` // values of the key action in an admin fault
+}
+
+type declaredAction struct {
+	Name  string `json:"name"`
+	About string `json:"about"`
+	Value string `json:"value,omitempty"` // meaning of the fault's key value, if the action takes one
 }
 
 type declaredCapability struct {
@@ -84,6 +91,9 @@ func declarations(names []string) (list []declaration, err error) {
 			}
 			d.Capabilities = append(d.Capabilities, one)
 		}
+		for _, a := range k.Actions {
+			d.Actions = append(d.Actions, declaredAction{a.Name, a.About, a.Value})
+		}
 		list = append(list, d)
 	}
 	return list, nil
@@ -97,7 +107,7 @@ func writeDeclarations(out io.Writer, list []declaration) error {
 		}
 		fmt.Fprintf(&b, "%s (clients: %s)\n", d.Name, strings.Join(append([]string{"pestle"}, d.Clients...), ", "))
 		row := func(answer string, name target.Capability, text string) {
-			fmt.Fprintf(&b, "  %-3s  %-15s  %s\n", answer, name, text)
+			fmt.Fprintf(&b, "  %-3s  %-17s  %s\n", answer, name, text)
 		}
 		for _, c := range d.Capabilities {
 			if !c.Supported {
@@ -110,6 +120,14 @@ func writeDeclarations(out io.Writer, list []declaration) error {
 			row("yes", c.Name, c.About)
 			for _, limit := range c.NotWith {
 				row("", "", "not with "+limit.With+": "+limit.Reason)
+			}
+		}
+		if len(d.Actions) > 0 {
+			b.WriteString("  actions of the admin fault:\n")
+		}
+		for _, a := range d.Actions {
+			if row("", target.Capability(a.Name), a.About); a.Value != "" {
+				row("", "", "value: "+a.Value)
 			}
 		}
 	}

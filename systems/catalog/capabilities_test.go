@@ -57,6 +57,15 @@ func implements[I any](s subject) bool {
 	return ok
 }
 
+// administers returns a probe for an action of systems.Administrator. Only a real broker
+// could confirm which actions an adapter has, so the probe also reads the declaration.
+func administers(c target.Capability) probe {
+	return func(s subject) bool {
+		_, refused := s.target.Refuses(s.client, c)
+		return implements[systems.Administrator](s) && !refused
+	}
+}
+
 // mutes reports whether producers can turn heartbeats off. Only Pestle's own NSQ client can.
 func mutes(s subject) bool {
 	_, ok := s.producer.(*client.Sockets)
@@ -140,6 +149,12 @@ var faultProbes = map[faults.Kind]struct {
 	faults.ClockJump: {"for: 1s, offset: 1s", always}, faults.ClockDrift: {"for: 1s, drift: 100ppm", always}, faults.ClockFreeze: {"for: 1s", always},
 
 	faults.Replace: {"for: 1s", replaces},
+
+	faults.Command:     {"run: [echo]", always},
+	faults.Topics:      {"count: 1", implements[systems.TopicAdmin]},
+	faults.Reassign:    {"topic: workload", administers(target.Reassign)},
+	faults.SetReplicas: {"count: 1", administers(target.SetReplicas)},
+	faults.Admin:       {"action: no-such-action", only()},
 
 	faults.RollingRestart: {"for: 1s", always}, faults.Upgrade: {"for: 1s", only("pestle")},
 	faults.Add: {"count: 1", implements[systems.Reconfigurable]}, faults.Remove: {"count: 1", implements[systems.Reconfigurable]},

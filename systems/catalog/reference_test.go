@@ -82,7 +82,17 @@ func writeSystem(t *testing.T, page *strings.Builder, k target.Kind) {
 		fmt.Fprintf(page, "\n**Built-in scenarios:** %s.\n", codeList(builtIn))
 	}
 	writeSettings(page, k)
+	writeActions(page, k)
 	writeGuarantees(t, page, k)
+}
+
+func writeActions(page *strings.Builder, k target.Kind) {
+	if len(k.Actions) > 0 {
+		page.WriteString("\n| action of the [`admin`](faults.md#admin) fault | effect | `value` |\n|---|---|---|\n")
+	}
+	for _, a := range k.Actions {
+		fmt.Fprintf(page, "| `%s` | %s | %s |\n", a.Name, a.About, a.Value)
+	}
 }
 
 func writeSettings(page *strings.Builder, k target.Kind) {

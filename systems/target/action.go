@@ -24,7 +24,7 @@ type Action struct {
 
 	// RecreatesChannel reports whether the action deletes one channel of the workload and
 	// creates it again. The key "value" names the channel, and defaults to the first. The
-	// checker then allows that channel to lose or repeat the messages published before.
+	// new channel must start at the end of the topic. It need not deliver earlier messages.
 	RecreatesChannel bool
 }
 

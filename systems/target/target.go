@@ -214,6 +214,9 @@ func Find(name string) (Kind, error) {
 // name.
 const versionLetters = "0123456789.-abcdefghijklmnopqrstuvwxyz"
 
+// ValidVersion reports whether a version has only the characters that versions may have.
+func ValidVersion(version string) bool { return strings.Trim(version, versionLetters) == "" }
+
 // Size returns the initial number of brokers, which is at least 1.
 func (t Target) Size() int { return max(1, t.Nodes) }
 
@@ -273,7 +276,7 @@ func (t Target) Contradiction() (key, why string) {
 		return "target.knobs", "applies only to Pestle's own broker"
 	case t.Version != "" && !k.Versions:
 		return "target.version", "does not apply to " + k.Name
-	case strings.Trim(t.Version, versionLetters) != "":
+	case t.Version != "" && !ValidVersion(t.Version):
 		return "target.version", fmt.Sprintf("is %q; it must be a version such as 4.0.0", t.Version)
 	case len(t.Running) > 0:
 		if key, why := t.checkRunning(k); key != "" {

@@ -1,0 +1,294 @@
+package checker
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"pestle/faults"
+	"pestle/history"
+)
+
+// AdminCalls is the name (slug) of the property that judges administrative calls.
+const AdminCalls = "admin-calls"
+
+// Codes of the causes of its violations.
+const (
+	causeCallFailed       = "call-failed"
+	causeCallHadNoEffect  = "call-had-no-effect"
+	causeReplicaBehind    = "replica-never-caught-up"
+	causeTopicReturned    = "deleted-topic-returned"
+	causeTopicMissing     = "created-topic-missing"
+	causeForeignMessage   = "foreign-message-in-topic"
+	causeTopicLostMessage = "new-topic-lost-message"
+)
+
+// adminCalls checks that administrative calls succeed and take effect on a healthy cluster,
+// that replicas catch up afterwards, and that a side topic has exactly its own messages.
+//
+// The harness repeats a call until it succeeds. An attempt that got no answer may still be
+// executed much later, for example by a broker that was paused. Whatever such a late attempt
+// could explain is not judged, for that topic and for the rest of the run.
+type adminCalls struct {
+	*run
+	findings
+	open      *adminCall // The call in progress; the harness makes one at a time.
+	side      map[string]*administeredTopic
+	lastFault int64 // Time when a fault last took effect or ended.
+	reduced   bool  // The workload's topic has too few replicas to stay available.
+
+	succeeded, refused, caughtUp, read int64
+	failedCommands                     []string
+}
+
+// adminCall is a call that has no outcome yet.
+type adminCall struct {
+	name     string
+	began    int64
+	replicas int
+	accepted bool
+}
+
+// disturbs reports whether the call may move leaders or close the workload's connections.
+// Calls on side topics, and checks, must not affect the workload.
+func (c *adminCall) disturbs() bool {
+	return c != nil && !slices.Contains([]string{
+		history.CallCreateTopic, history.CallDeleteTopic, history.CallPublish, history.CallRead,
+		history.CallCheckExists, history.CallCheckDeleted, history.CallCatchUp,
+	}, c.name)
+}
+
+// administeredTopic is the expected state of a side topic.
+type administeredTopic struct {
+	own       map[string]bool // Messages sent since the topic was last deleted.
+	unread    map[string]bool // Those of them that were acked and have not been read.
+	deletedAt int64           // Time of the latest deletion; 0 if there was none.
+
+	// An attempt of each of these calls may still be executed.
+	lateCreate, lateDelete, latePublish bool
+}
+
+func (p *adminCalls) topic(name string) *administeredTopic {
+	if p.side == nil {
+		p.side = map[string]*administeredTopic{}
+	}
+	if p.side[name] == nil {
+		p.side[strings.Clone(name)] = &administeredTopic{own: map[string]bool{}, unread: map[string]bool{}}
+	}
+	return p.side[name]
+}
+
+// fullReplicas is the smallest number of replicas that survives the loss of one.
+const fullReplicas = 3
+
+// suspendsAvailability reports whether an administrative call has suspended the promise that
+// the target stays available while a minority of its brokers is down.
+func (p *adminCalls) suspendsAvailability() bool { return p.reduced || p.open.disturbs() }
+
+// adminNote handles a note about an administrative call or a command fault. It ignores other
+// notes.
+func (c *Checker) adminNote(e *history.Event) error {
+	p := &c.calls
+	switch e.What {
+	case history.NoteAdminCall:
+		if p.open != nil {
+			return fmt.Errorf("the administrative call %s has no outcome yet", p.open.name)
+		}
+		p.open = &adminCall{name: strings.Clone(e.Text), began: e.T, replicas: e.Size}
+		p.reduced = p.reduced || e.Size > 0 && e.Size < fullReplicas
+		if p.open.disturbs() {
+			c.anywhere.begin(stalled)
+			c.disruptions.of(anyBroker).begin(stalled)
+			c.faults.active++ // Progress is not required during the call.
+			c.quiet.cancel()
+			c.producing.availableSince = 0
+			c.faultsChanged()
+		}
+	case history.NoteAdminAccepted, history.NoteAdminDone, history.NoteAdminRefused, history.NoteAdminFailed, history.NoteAdminAbandoned:
+		if p.open == nil {
+			return fmt.Errorf("no administrative call is in progress")
+		}
+		if e.What == history.NoteAdminAccepted {
+			p.open.accepted = true
+			return nil
+		}
+		c.endAdminCall(e)
+	case history.NoteAdminSent:
+		p.topic(e.Topic).own[strings.Clone(e.Text)] = true
+	case history.NoteAdminStored:
+		p.topic(e.Topic).unread[strings.Clone(e.Text)] = true
+	case history.NoteAdminFound:
+		p.checkFound(e)
+	case history.NoteCommandFailed:
+		if len(p.failedCommands) < maxLost {
+			p.failedCommands = append(p.failedCommands, fmt.Sprintf("the command of fault %d did not work: %s", e.Ref, e.Text))
+		}
+	case history.NoteTakenDown:
+		broker := c.brokers.of(e.Target)
+		c.recordExit(e.Target)
+		c.recoveries.recordDown(broker, e.Target)
+		c.finality.wentDown(broker)
+		c.faultsChanged()
+	}
+	return nil
+}
+
+// endAdminCall handles the outcome of the call in progress.
+func (c *Checker) endAdminCall(e *history.Event) {
+	p := &c.calls
+	call := p.open
+	if p.open = nil; call.disturbs() {
+		c.faults.active--
+	}
+	switch e.What {
+	case history.NoteAdminDone:
+		p.recordSuccess(call, e)
+	case history.NoteAdminRefused:
+		p.refused++
+	case history.NoteAdminFailed:
+		p.checkFailure(call, e)
+	}
+	if call.disturbs() {
+		for _, r := range []*record{&c.anywhere, c.disruptions.of(anyBroker)} {
+			r.end(stalled, c.now, false)
+			r.recordInstant(lost, c.now)
+		}
+		c.faultsChanged()
+		return
+	}
+	answered := e.What == history.NoteAdminDone && e.Held == 0 &&
+		(e.Attempts <= 1 || !p.disruptions.since(anyBroker, call.began, stalled|networkFault|badDisk))
+	if t := p.topic(e.Topic); !answered && e.What != history.NoteAdminRefused {
+		t.lateCreate = t.lateCreate || call.name == history.CallCreateTopic
+		t.lateDelete = t.lateDelete || call.name == history.CallDeleteTopic
+		t.latePublish = t.latePublish || call.name == history.CallPublish
+	}
+}
+
+func (p *adminCalls) recordSuccess(call *adminCall, e *history.Event) {
+	switch t := p.topic(e.Topic); call.name {
+	case history.CallCatchUp:
+		p.caughtUp++
+	case history.CallCheckExists, history.CallCheckDeleted, history.CallPublish:
+	case history.CallRead:
+		p.checkComplete(t, e)
+	case history.CallDeleteTopic:
+		p.succeeded++
+		t.deletedAt = e.T
+		clear(t.own)
+		clear(t.unread)
+	default:
+		p.succeeded++
+		p.reduced = p.reduced && call.replicas < fullReplicas
+	}
+}
+
+// checkFound checks a message that was read from a side topic.
+func (p *adminCalls) checkFound(e *history.Event) {
+	p.read++
+	t := p.topic(e.Topic)
+	delete(t.unread, e.Text)
+	if t.own[e.Text] || t.latePublish {
+		return
+	}
+	why := "it was never sent to that topic"
+	if t.deletedAt > 0 {
+		why = "it was not sent after the topic was deleted at " + p.at(t.deletedAt)
+	}
+	p.add(newViolation(e, causeForeignMessage, "%.80q was read from the side topic %s at %s, but %s", e.Text, e.Topic, p.at(e.T), why))
+}
+
+// checkComplete checks, after a side topic was read to its end, that no acked message is
+// missing.
+func (p *adminCalls) checkComplete(t *administeredTopic, e *history.Event) {
+	missing := slices.Sorted(maps.Keys(t.unread))
+	clear(t.unread)
+	_, mayLose := p.cfg.Unpromised[NoDataLoss]
+	if len(missing) == 0 || mayLose || t.lateDelete || p.clusterSize() < fullReplicas && p.disruptions.since(anyBroker, p.origin, dataDamaged) {
+		return
+	}
+	p.add(newViolation(e, causeTopicLostMessage, "the side topic %s was read to its end at %s, and lacked %s, such as %s",
+		e.Topic, p.at(e.T), count(len(missing), "acked message", "acked messages"), missing[0]))
+}
+
+// checkFailure checks a call that the harness gave up on.
+func (p *adminCalls) checkFailure(call *adminCall, e *history.Event) {
+	// After a network fault, TCP's backoff may use up to half of the time.
+	if p.faults.active > 0 || p.lastFault > e.T-e.Defer+noticeLag || p.disruptions.since(anyBroker, e.T-e.Defer/2, networkFault) {
+		return
+	}
+	t := p.topic(e.Topic)
+	code, what := causeCallFailed, "the call "+call.name+" had not succeeded"
+	switch {
+	case call.name == history.CallCheckDeleted && (t.lateCreate || t.latePublish): // some systems create a topic on publish
+		return
+	case call.name == history.CallCheckDeleted:
+		code, what = causeTopicReturned, "the deleted topic was not gone from every broker"
+	case t.lateDelete && call.name != history.CallDeleteTopic:
+		return
+	case call.name == history.CallCheckExists:
+		code, what = causeTopicMissing, "the created topic was not on every broker"
+	case call.name == history.CallCatchUp:
+		code, what = causeReplicaBehind, "the replicas had not caught up"
+	case call.accepted:
+		code, what = causeCallHadNoEffect, "the call "+call.name+" had been accepted but had not taken effect"
+	}
+	if e.Topic != "" {
+		what = e.Topic + ": " + what
+	}
+	_, why, _ := strings.Cut(e.Text, ": ")
+	p.addMissedDeadline(&p.findings, newViolation(e, code, "%s at %s, after %s without a fault: %s", what, p.at(e.T), duration(e.Defer), why))
+}
+
+// observeFault records the time of a fault's start or end.
+func (p *adminCalls) observeFault(e *history.Event) {
+	if !faults.IsOperation(faults.Kind(e.What)) {
+		p.lastFault = e.T
+	}
+}
+
+func (p *adminCalls) result() rawResult {
+	j := rawResult{findings: p.clone(), exposure: counts{
+		"calls-succeeded": p.succeeded, "calls-refused": p.refused, "catch-ups-checked": p.caughtUp, "side-messages-read": p.read,
+	}}
+	switch {
+	case p.succeeded+p.caughtUp+p.total > 0 || p.doubt != "":
+	case p.now == 0:
+		j.missing = append(j.missing, emptyHistory)
+	default:
+		j.uncheckable = "no administrative call was completed"
+	}
+	return j
+}
+
+// properties returns the catalog's row for the property.
+func (p *adminCalls) properties() []propertyRow {
+	return []propertyRow{{&p.run, p.result, Entry{
+		Slug: AdminCalls, Class: Liveness,
+		Statement:  "an administrative call succeeds and takes effect within 60 seconds without a fault, every replica then catches up within the same time, a deleted topic stays deleted, and a new topic has exactly its own messages",
+		Needs:      "the run must complete an administrative call, or check that the replicas caught up after an operation",
+		Exemptions: "the time starts again after each fault; a refusal that the system documents is allowed; calls are not judged after a broker has lost its data, nor is anything that an unanswered attempt, executed late, could explain",
+	}}}
+}
+
+func adminCauses() []Cause {
+	return []Cause{
+		{AdminCalls, causeCallFailed, "2e048877", nil, "administrative call failed on a healthy cluster"},
+		{AdminCalls, causeCallHadNoEffect, "04306097", nil, "accepted administrative call never took effect"},
+		{AdminCalls, causeReplicaBehind, "1486972f", nil, "replica did not catch up after an operation"},
+		{AdminCalls, causeTopicReturned, "4c4d8f48", nil, "deleted topic still exists on a broker"},
+		{AdminCalls, causeTopicMissing, "3c2f4ff7", nil, "created topic is missing on a broker"},
+		{AdminCalls, causeForeignMessage, "60882c27", nil, "topic has a message of a deleted or different topic"},
+		{AdminCalls, causeTopicLostMessage, "993302fa", nil, "new topic lost an acked message"},
+	}
+}
+
+func adminCounters() []Counter {
+	return []Counter{
+		{AdminCalls, "calls-succeeded", "", "administrative calls that took effect", "administrative call that took effect"},
+		{AdminCalls, "calls-refused", "", "calls refused for a documented reason", "call refused for a documented reason"},
+		{AdminCalls, "catch-ups-checked", "", "checks that all replicas caught up", "check that all replicas caught up"},
+		{AdminCalls, "side-messages-read", "", "messages read from side topics", "message read from a side topic"},
+	}
+}
