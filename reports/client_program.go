@@ -32,6 +32,9 @@ func (r Run) errorHeadline() string {
 	if r.Client.broken() {
 		return brokenClientHeadline
 	}
+	if r.setupFailed() {
+		return setupHeadline
+	}
 	return harnessErrorHeadline
 }
 

@@ -26,6 +26,8 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 		text, next = verbatim("cause", run.HarnessError), "pestle doctor"
 		if run.Client.broken() {
 			text, next = brokenClientCause(run.HarnessError), run.Command
+		} else if run.setupFailed() {
+			text, next = brokenClientCause(run.HarnessError)+labelled("hint", setupAdvice), run.Command
 		}
 	case Inconclusive:
 		label := "cause"

@@ -158,6 +158,9 @@ func ParseWithSystem(file string, source []byte, settings []string, system *targ
 	if err != nil {
 		return Scenario{}, err
 	}
+	if root.At("start") != nil && root.At("client") != nil {
+		return Scenario{}, fmt.Errorf("%s is a system file, not a scenario; test it with pestle systems check, or name it in a scenario's target.file", file)
+	}
 	// Apply the --set overrides of the target first, because the defaults depend on them.
 	// Apply the other overrides last, so that they can replace the defaults.
 	ofTarget := func(setting string) bool { return strings.HasPrefix(setting, "target") }

@@ -13,10 +13,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pestle/internal/described"
 	"pestle/internal/systemcheck"
 	"pestle/run/process"
 	"pestle/scenarios"
-	"pestle/systems"
 	"pestle/systems/target"
 )
 
@@ -142,7 +142,7 @@ func checkSystem(cmd *cobra.Command, file string, o systemcheck.Options, keep, a
 		result.Outcome, exit = "interrupted", &exitError{Code: exitInconclusive, Err: errors.New("the check was interrupted")}
 	case err != nil:
 		result.Outcome, result.Error, exit = "error", err.Error(), harness(fmt.Errorf("%s: %w", file, err))
-		keep = keep || !errors.Is(err, systems.ErrMissing)
+		keep = keep || !errors.Is(err, described.ErrNoProgram)
 	case report.Count(systemcheck.Wrong) > 0:
 		result.Outcome, exit, keep = "fail", &exitError{Code: exitViolation}, true
 	}

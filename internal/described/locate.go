@@ -13,13 +13,16 @@ import (
 	"pestle/systems/target"
 )
 
+// ErrNoProgram means that a program which the system file names cannot be found or executed.
+var ErrNoProgram = errors.New(target.SetupFailure)
+
 // locate finds the program of the command that the system file has under key. A path starts
 // at the file's directory. A bare name is looked up on PATH, and then in the releases that
-// "pestle systems install" has installed. The error wraps systems.ErrMissing.
+// "pestle systems install" has installed. The error wraps ErrNoProgram.
 func (s *System) locate(key string, words []string) (systems.Command, error) {
 	c, program := systems.Command{Args: words, Dir: s.file.Dir}, words[0]
 	missing := func(format string, args ...any) (systems.Command, error) {
-		return c, missingError(fmt.Sprintf("%s of %s: %s", key, s.target.Kind, fmt.Sprintf(format, args...)))
+		return c, fmt.Errorf("%w: %s: %s", ErrNoProgram, key, fmt.Sprintf(format, args...))
 	}
 	if info, err := os.Stat(c.Dir); err != nil || !info.IsDir() {
 		return missing("the system file's directory %s, in which its commands run, does not exist; put the files back there, or run the scenario again", c.Dir)
@@ -85,9 +88,3 @@ func installedProgram(program string) (path string, env []string) {
 	}
 	return "", nil
 }
-
-// missingError is a systems.ErrMissing with its own text.
-type missingError string
-
-func (e missingError) Error() string { return string(e) }
-func (missingError) Unwrap() error   { return systems.ErrMissing }

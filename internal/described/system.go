@@ -56,7 +56,7 @@ func New(t target.Target) *System {
 // Promises implements systems.System.
 func (s *System) Promises() systems.Promises {
 	p := s.file.Promises
-	not := map[string]string{}
+	not := map[string]string{checker.FlowControl: "a client program does not report how many messages it has in flight"}
 	if !p.Punctual {
 		not[checker.Punctual] = "the system file does not set promises.punctual"
 	}
@@ -135,7 +135,7 @@ func (s *System) runPrepare(ctx context.Context, n systems.Node, at systems.Site
 	log := filepath.Join(at.Dir, "logs", n.Name+".prepare.log")
 	p, err := Start(c, log)
 	if err != nil {
-		return fmt.Errorf("run the prepare command of %s: %w", n.Name, err)
+		return fmt.Errorf("%s: run the prepare command of %s: %w", target.SetupFailure, n.Name, err)
 	}
 	defer p.Kill()
 	_ = p.stdin.Close() // the command must not wait for input
@@ -151,7 +151,7 @@ func (s *System) runPrepare(ctx context.Context, n systems.Node, at systems.Site
 		}
 		problem = "failed (" + p.State().String() + ")"
 	}
-	return fmt.Errorf("the prepare command of %s %s; correct prepare in the system file\n  the command: %s%s", n.Name, problem, external.CommandLine(c.Args), LogEnd(log))
+	return fmt.Errorf("%s: the prepare command of %s %s\n  the command: %s%s", target.SetupFailure, n.Name, problem, external.CommandLine(c.Args), LogEnd(log))
 }
 
 // Client returns the client program, and the options with which it is started.

@@ -85,7 +85,7 @@ func TestProgramLookup(t *testing.T) {
 		"bin/server":    "does not exist",
 	} {
 		s, at := describe(t, "start: ["+program+"]")
-		if _, err := s.Command(at.Nodes[0], at); !errors.Is(err, systems.ErrMissing) || !strings.Contains(err.Error(), want) {
+		if _, err := s.Command(at.Nodes[0], at); !errors.Is(err, ErrNoProgram) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %s", program, err, want)
 		}
 	}
@@ -106,7 +106,7 @@ func TestTimingAndCountsAreNotPromisedByDefault(t *testing.T) {
 		t.Errorf("the default promises are %+v", p)
 	}
 	s, _ = describe(t, "start: [sh]\npromises: {punctual: true, counts_attempts: true, order: partition}")
-	if p := s.Promises(); p.Order != checker.OrderPartition || len(p.Not) > 0 {
+	if p := s.Promises(); p.Order != checker.OrderPartition || p.Not[checker.Punctual]+p.Not[checker.AttemptsTruthful] != "" {
 		t.Errorf("the declared promises are %+v", p)
 	}
 }

@@ -158,7 +158,7 @@ type checker struct {
 
 // Run checks a system, and ends all of its processes before it returns. Wrong answers are in
 // the report. An error means that the check could not be completed; it wraps
-// systems.ErrMissing if a program is not installed.
+// described.ErrNoProgram if a program is not installed.
 func Run(ctx context.Context, o Options) (Report, error) {
 	o.Unit = cmp.Or(o.Unit, time.Second)
 	c := &checker{Options: o, ctx: ctx, system: described.New(o.Target), can: o.Target.Description.Kind().Can, nodes: map[string]*described.Process{}}

@@ -92,7 +92,7 @@ func (c *checker) firstStart() error {
 	if err := c.expectNotReady("has not been started"); err != nil {
 		return err
 	}
-	if err := c.system.Prepare(c.ctx, c.site); errors.Is(err, systems.ErrMissing) {
+	if err := c.system.Prepare(c.ctx, c.site); errors.Is(err, described.ErrNoProgram) {
 		return err
 	} else if err != nil {
 		return &finding{request: "prepare", expected: "exit status 0", got: err.Error(), advice: "Correct prepare or files in the system file."}

@@ -11,6 +11,10 @@ import (
 // The prefix keeps such a system apart from the built-in ones in reports and gate policies.
 const FilePrefix = "file:"
 
+// SetupFailure is part of every error that a mistake in a system file causes during a run.
+// Reports look for it in the stored text of the error, to tell it from a failure of Pestle.
+const SetupFailure = "the system file does not work"
+
 // Description is the content of a system file (the scenario key target.file): how to start a
 // system that has no built-in adapter, and how to start its client. Commands, variables and
 // files may contain placeholders such as {port}; see docs/reference/system-file.md.
