@@ -75,6 +75,7 @@ type Outcome struct {
 // runner holds the state of one call of Run.
 type runner struct {
 	Options
+	administration
 	system       systems.System
 	nodes        []systems.Node
 	incarnations map[string]int // number of times that each process was started, by name
@@ -159,7 +160,7 @@ func (l *runner) prepare(ctx context.Context) error {
 	if err := systems.CheckVersion(system, l.Plan.Target.Version); err != nil {
 		return fmt.Errorf("target.version: %w", err)
 	}
-	if err := l.checkPrograms(); err != nil {
+	if err := l.checkPrograms(system); err != nil {
 		return err
 	}
 	l.use(system)
@@ -170,6 +171,7 @@ func (l *runner) prepare(ctx context.Context) error {
 		return err
 	}
 	l.nodes = layout.nodes(l.Host.Address)
+	l.shareCluster()
 	for i := range l.Plan.Target.Running {
 		if err := l.checkExternal(ctx, l.nodes[i]); err != nil {
 			return err
@@ -177,7 +179,7 @@ func (l *runner) prepare(ctx context.Context) error {
 		go l.watchLeadership(l.nodes[i])
 	}
 	l.prepareSideTopics()
-	l.machine = run.New(run.Config{Plan: l.Plan, Seed: l.Plan.Seed, Cannot: l.cannot, Blind: true})
+	l.machine = run.New(run.Config{Plan: l.Plan, Seed: l.Plan.Seed, Cannot: l.cannot, Blind: true, Administers: true})
 	l.inbox = newInbox(l.Dir, scenarios.Streams(l.Plan), l.Sink)
 	l.history, err = newHistoryWriter(rundir.History(l.Dir, scenarios.Harness))
 	if err != nil {
@@ -326,7 +328,7 @@ func (l *runner) closeDesk() error {
 // errors so that nothing is left behind. Once the clients have exited, it completes their
 // histories from their state files.
 func (l *runner) shutDown() error {
-	errs := []error{l.Host.Close()}
+	errs := []error{l.healCommands(), l.Host.Close()}
 	for _, name := range scenarios.Streams(l.Plan) {
 		if l.incarnations[name] > 0 {
 			errs = append(errs, client.Reconcile(l.Plan, l.Dir, name))

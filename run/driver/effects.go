@@ -60,9 +60,12 @@ func (l *runner) execute(e *run.Effect) {
 	case run.Impose:
 		l.inject(e.Fault)
 	case run.Lift:
-		if e.Fault.Kind == faults.Pause {
+		switch e.Fault.Kind {
+		case faults.Pause:
 			l.signalFault(e.Fault, syscall.SIGCONT, Lifted)
-		} else {
+		case faults.Command:
+			l.healCommand(e.Fault)
+		default:
 			l.Host.Lift(e.Fault)
 		}
 	case run.Create:
@@ -70,11 +73,19 @@ func (l *runner) execute(e *run.Effect) {
 	case run.Operate:
 		go l.operate(l.members(""), e.Deed, e.Channels)
 	case run.Look:
-		go l.pollStatus(l.members(""), surveyWithin<<l.timeouts)
+		if _, reports := l.system.(systems.CatchUpReporter); reports && e.Replicas {
+			go l.pollReplicas(l.cluster.Members())
+		} else {
+			go l.pollStatus(l.members(""), surveyWithin<<l.timeouts)
+		}
 	case run.Replace:
 		go l.replace(l.members(e.Process), l.node(e.Peer), l.node(e.Process))
 	case run.Reconfigure:
-		go l.reconfigure(l.members(""), e.Fault.Ref, systems.Change{Kind: e.Change, Node: l.node(e.Process), New: l.node(e.Peer)})
+		l.requestChange(e.Fault.Ref, systems.Change{Kind: e.Change, Node: l.node(e.Process), New: l.node(e.Peer)})
+	case run.Administer:
+		l.administer(e.Fault, e.Task)
+	case run.Abandon:
+		l.abandonTask(e.Waited)
 	case run.Grant:
 		l.grant(e.Until)
 	case run.Done:
@@ -95,9 +106,10 @@ func (l *runner) node(name string) systems.Node {
 }
 
 // members returns the brokers that have been started, except the one with the given name.
+// Brokers that have left the cluster of a third-party system are omitted too.
 func (l *runner) members(not string) (list []systems.Node) {
 	for _, n := range l.nodes {
-		if l.incarnations[n.Name] > 0 && n.Name != not {
+		if l.incarnations[n.Name] > 0 && n.Name != not && (!slices.Contains(l.replaced, n) || scenarios.Own(l.Plan.Target)) {
 			list = append(list, n)
 		}
 	}
@@ -162,6 +174,9 @@ func (l *runner) cannot(f faults.Fault) string {
 	if faults.IsOperation(f.Kind) {
 		return l.cannotOperate(f)
 	}
+	if f.Kind == faults.Command {
+		return l.cannotRunCommands()
+	}
 	return l.Host.Can(f)
 }
 
@@ -172,6 +187,8 @@ func (l *runner) inject(f faults.Fault) {
 	l.history.expect(f.Ref)
 	if s, own := signalOf(f.Kind); own {
 		l.signalFault(f, s, Imposed)
+	} else if f.Kind == faults.Command {
+		l.runCommand(f)
 	} else {
 		l.Host.Impose(f)
 	}
@@ -353,7 +370,7 @@ func (l *runner) pollStatus(nodes []systems.Node, within time.Duration) {
 func (l *runner) replace(others []systems.Node, old, spare systems.Node) {
 	if l.system.Replace(l.ctx, others, old, spare) == nil { // on failure, the state machine times out waiting for the join
 		l.post(func() {
-			l.replaced = append(l.replaced, old)
+			l.retire(old)
 			l.noteMember(spare)
 			l.enqueue(run.Event{Kind: run.Joined, Process: spare.Name})
 		})

@@ -15,6 +15,7 @@ import (
 	"pestle/run"
 	"pestle/scenarios"
 	"pestle/systems"
+	"pestle/systems/catalog"
 	"pestle/systems/target"
 )
 
@@ -34,9 +35,13 @@ type Upgrader interface {
 	UseTarget(broker string, t scenarios.Target) error
 }
 
-// checkPrograms returns an error if the plan upgrades to a program that cannot be executed.
-func (l *runner) checkPrograms() error {
+// checkPrograms returns an error if one of the plan's faults needs a program that cannot be
+// executed, or a release that is not installed.
+func (l *runner) checkPrograms(system systems.System) error {
 	for _, f := range l.Plan.Faults {
+		if err := l.checkRelease(system, f.Version); err != nil {
+			return fmt.Errorf("find the release that fault %d (%s) starts: %w", f.Ref, f.Kind, err)
+		}
 		if f.Program == "" {
 			continue
 		}
@@ -44,12 +49,31 @@ func (l *runner) checkPrograms() error {
 			return fmt.Errorf("find the binary that fault %d (%s) starts: %w: %w", f.Ref, f.Kind, systems.ErrMissing, err)
 		}
 	}
+	return l.checkCommands()
+}
+
+// checkRelease returns an error if the brokers cannot be upgraded to a version.
+func (l *runner) checkRelease(system systems.System, version string) error {
+	if version == "" {
+		return nil
+	}
+	if err := systems.CheckVersion(system, version); err != nil {
+		return err
+	}
+	t := l.Plan.Target
+	if _, ok := systems.Installed(t.Kind, version); !ok {
+		t.Version = version
+		return systems.Missing(t)
+	}
 	return nil
 }
 
 // cannotOperate returns why f, an operator procedure such as an upgrade, cannot be carried
 // out, or "" if it can.
 func (l *runner) cannotOperate(f faults.Fault) string {
+	if faults.IsAdmin(f.Kind) {
+		return l.cannotAdminister(f)
+	}
 	_, reconfigurable := l.system.(systems.Reconfigurable)
 	if !reconfigurable && (f.Kind == faults.Add || f.Kind == faults.Remove || f.First != "" || f.Then == faults.ThenFinalize) {
 		return "Pestle's adapter for " + l.Plan.Target.Kind + " cannot change a running cluster"
@@ -61,6 +85,9 @@ func (l *runner) cannotOperate(f faults.Fault) string {
 	if !ok {
 		return "the selected --world cannot start a broker with another binary"
 	}
+	if !scenarios.Own(l.Plan.Target) {
+		return l.cannotChangeRelease(f)
+	}
 	first := cmp.Or(l.Plan.Target.Program, host.OwnProgram())
 	if !slices.ContainsFunc(l.Plan.Faults, func(o faults.Fault) bool {
 		return o.Kind == faults.Upgrade && !sameProgram(first, cmp.Or(o.Program, host.OwnProgram()))
@@ -70,6 +97,20 @@ func (l *runner) cannotOperate(f faults.Fault) string {
 	return ""
 }
 
+// cannotChangeRelease returns why an upgrade of a third-party system to a named release would
+// test nothing, or "" if the brokers run another release at some time.
+func (l *runner) cannotChangeRelease(f faults.Fault) string {
+	t := l.Plan.Target
+	first, _ := systems.Installed(t.Kind, t.Version)
+	if f.Version == "" || slices.ContainsFunc(l.Plan.Faults, func(o faults.Fault) bool {
+		dir, _ := systems.Installed(t.Kind, o.Version)
+		return o.Kind == faults.Upgrade && dir != first
+	}) {
+		return ""
+	}
+	return "the brokers already run release " + f.Version + "; start them with another release by setting target.version"
+}
+
 // sameProgram reports whether two files have the same content.
 func sameProgram(a, b string) bool {
 	x, errX := os.ReadFile(a)
@@ -77,19 +118,47 @@ func sameProgram(a, b string) bool {
 	return errX == nil && errY == nil && bytes.Equal(x, y)
 }
 
-// useProgram makes a broker run the given program from its next start.
+// newestRelease returns the version that an upgrade starts if it names none. "" stands for the
+// newest installed release.
+func (l *runner) newestRelease() string {
+	t := l.Plan.Target
+	limiter, limited := l.system.(systems.UpgradeLimiter)
+	if !limited || t.Version == "" {
+		return ""
+	}
+	for _, version := range slices.Backward(systems.Versions(t.Kind)) {
+		if version == t.Version || limiter.CanUpgrade(t.Version, version) {
+			return version
+		}
+	}
+	return t.Version
+}
+
+// useProgram makes a broker run the given binary of Pestle, or the given version of another
+// system, from its next start.
 func (l *runner) useProgram(broker, program string) error {
+	t := l.Plan.Target
+	if scenarios.Own(t) {
+		t.Program = program
+	} else {
+		t.Version = cmp.Or(program, l.newestRelease())
+	}
+	l.cluster.started(broker, t.Version)
 	host, ok := l.Host.(Upgrader)
 	if !ok || !slices.ContainsFunc(l.Plan.Faults, func(f faults.Fault) bool { return f.Kind == faults.Upgrade }) {
 		return nil
 	}
-	t := l.Plan.Target
-	t.Program = program
+	if system, err := catalog.Open(t); err == nil { // the plan's target has been opened before
+		if stopper, ok := system.(systems.GracefulStopper); ok { // the codes depend on the release
+			l.graceful = slices.Compact(slices.Sorted(slices.Values(append(l.graceful, stopper.GracefulExitCodes()...))))
+		}
+	}
 	return host.UseTarget(broker, t)
 }
 
-// reconfigure asks each node in turn for a cluster change, such as adding a broker, until
-// one accepts it. It then waits until the change is complete. If that never happens, the
+// reconfigure asks each node of Pestle's own broker in turn for a cluster change, such as
+// adding a broker, until one accepts it.
+// It then waits until the change is complete. If that never happens, the
 // run's state machine times out.
 func (l *runner) reconfigure(nodes []systems.Node, ref int, c systems.Change) {
 	system := l.system.(systems.Reconfigurable) // checked by cannotOperate
@@ -98,7 +167,7 @@ func (l *runner) reconfigure(nodes []systems.Node, ref int, c systems.Change) {
 		if accepted && system.ChangeComplete(l.ctx, nodes, c) {
 			l.post(func() {
 				if c.Kind == target.RemoveNode || c.Kind == target.ReplaceNode {
-					l.replaced = append(l.replaced, c.Node)
+					l.retire(c.Node)
 				}
 				l.enqueue(run.Event{Kind: run.Reconfigured, Ref: ref})
 			})

@@ -1,0 +1,230 @@
+package driver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"pestle/faults"
+	"pestle/history"
+	"pestle/internal/platform"
+	"pestle/internal/rundir"
+)
+
+// quotedOutput is the number of bytes, from the end of a program's output, that the history
+// and the fault log quote.
+const quotedOutput = 400
+
+// CommandStarter is a Host that can run the user's programs. Faults of the kind "command"
+// need it.
+type CommandStarter interface {
+	// StartCommand starts cmd so that it sees the brokers' files and can reach their
+	// addresses. It must be safe for concurrent use.
+	StartCommand(cmd *exec.Cmd) error
+}
+
+// userCommand is an active command fault. One goroutine at a time uses it.
+type userCommand struct {
+	fault  faults.Fault
+	groups []io.Closer // closing one kills the process group of a program
+	idle   chan struct{}
+	healed bool // the heal command has been started
+}
+
+// checkCommands returns an error if a command fault names a program that cannot be executed.
+func (l *runner) checkCommands() error {
+	for _, f := range l.Plan.Faults {
+		for _, words := range [][]string{f.Run, f.Heal} {
+			if len(words) == 0 || strings.Contains(words[0], "{") { // a placeholder has no value yet
+				continue
+			}
+			if _, err := exec.LookPath(words[0]); err != nil {
+				return fmt.Errorf("find the program of fault %d (command): %w; name a program on PATH, or give its path, absolute or from the current directory", f.Ref, err)
+			}
+		}
+	}
+	return nil
+}
+
+// cannotRunCommands returns why the host cannot run a command fault, or "" if it can.
+func (l *runner) cannotRunCommands() string {
+	if _, ok := l.Host.(CommandStarter); !ok {
+		return "the selected --world cannot run your programs"
+	}
+	return ""
+}
+
+// runCommand starts a command fault. If its program fails, the fault is still healed, and the
+// history has a note that keeps the run from passing.
+func (l *runner) runCommand(f faults.Fault) {
+	c := &userCommand{fault: f, idle: make(chan struct{})}
+	if l.commands == nil {
+		l.commands = map[int]*userCommand{}
+	}
+	l.commands[f.Ref] = c
+	l.handleActuation(Actuation{Ref: f.Ref, On: []Link{{Process: f.Target}}, At: math.MaxInt64})
+	go func(idle chan struct{}) {
+		text, err := l.runProgram(l.ctx, c, f.Run)
+		close(idle)
+		l.post(func() {
+			l.noteCommand(f, text, err)
+			l.handleActuation(Actuation{Ref: f.Ref, Edge: Imposed, Evidence: text})
+		})
+	}(c.idle)
+}
+
+// healCommand ends a command fault. A heal command that fails ends the run, because the fault
+// may still be active.
+func (l *runner) healCommand(f faults.Fault) {
+	c := l.commands[f.Ref]
+	c.idle = make(chan struct{})
+	go func(idle chan struct{}) {
+		text, err := l.heal(c)
+		close(idle)
+		l.post(func() {
+			if delete(l.commands, f.Ref); text != "" {
+				l.noteCommand(f, text, err)
+			}
+			l.handleActuation(Actuation{Ref: f.Ref, Edge: Lifted, Err: err})
+		})
+	}(c.idle)
+}
+
+// heal runs the heal command, once, and then kills what the fault's programs left running. An
+// interruption of the run does not cut the heal command short.
+func (l *runner) heal(c *userCommand) (text string, err error) {
+	if f := c.fault; len(f.Heal) > 0 && !c.healed {
+		c.healed = true
+		if text, err = l.runProgram(context.Background(), c, f.Heal); err != nil {
+			err = fmt.Errorf("the heal command of fault %d failed, so the fault may still be active: %s; see %s", f.Ref, text, l.commandLog(f))
+		}
+	}
+	for _, group := range c.groups {
+		_ = group.Close() // never fails
+	}
+	return text, err
+}
+
+// healCommands heals the command faults that are still active when the run ends.
+func (l *runner) healCommands() error {
+	var errs []error
+	for _, c := range l.commands {
+		<-c.idle
+		_, err := l.heal(c)
+		errs = append(errs, err)
+	}
+	return errors.Join(errs...)
+}
+
+func (l *runner) noteCommand(f faults.Fault, text string, err error) {
+	what := history.NoteCommand
+	if err != nil {
+		what = history.NoteCommandFailed
+	}
+	l.check(l.history.note(history.Event{Ev: history.Note, What: what, Target: f.Target, Ref: f.Ref, Text: text}))
+}
+
+func (l *runner) commandLog(f faults.Fault) string {
+	return rundir.Log(l.Dir, "command-"+strconv.Itoa(f.Ref))
+}
+
+// runProgram runs one program of a command fault. It returns a description with the command
+// line, the exit status and the end of the output.
+func (l *runner) runProgram(ctx context.Context, c *userCommand, words []string) (text string, err error) {
+	args, env := l.expandCommand(ctx, c.fault, words)
+	line := strings.Join(args, " ")
+	log, err := os.OpenFile(l.commandLog(c.fault), os.O_CREATE|os.O_APPEND|os.O_RDWR, 0o644)
+	if err != nil {
+		return err.Error(), err
+	}
+	defer log.Close()
+	if _, err := fmt.Fprintf(log, "running %q\n", args); err != nil {
+		return err.Error(), err
+	}
+	from, _ := log.Seek(0, io.SeekEnd) // if this fails, the quoted output only starts earlier
+
+	cmd := exec.Command(args[0], args[1:]...)
+	cmd.Stdout, cmd.Stderr, cmd.Env = log, log, append(os.Environ(), env...)
+	cmd.SysProcAttr = platform.KillWithParent(&syscall.SysProcAttr{Setsid: true})
+	status := "succeeded"
+	if err = l.awaitProgram(ctx, c, cmd); err != nil {
+		status = "failed (" + err.Error() + ")"
+	}
+	text = fmt.Sprintf("%.200s %s", line, status)
+	if output := lastOutput(log, from); output != "" {
+		text += ": " + output
+	}
+	return text, err
+}
+
+// awaitProgram starts a program and waits for it. It kills the program's process group if the
+// time limit passes or ctx is done.
+func (l *runner) awaitProgram(ctx context.Context, c *userCommand, cmd *exec.Cmd) error {
+	if err := l.Host.(CommandStarter).StartCommand(cmd); err != nil { // checked by cannotRunCommands
+		return err
+	}
+	group, err := platform.TetherGroup(cmd.Process.Pid)
+	if err != nil {
+		return errors.Join(err, cmd.Process.Kill(), cmd.Wait())
+	}
+	c.groups = append(c.groups, group)
+	limit := time.Duration(c.fault.CommandTimeout())
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("still running after its timeout of %v", limit))
+	defer cancel()
+	spare := context.AfterFunc(ctx, func() { _ = group.Close() })
+	err = cmd.Wait()
+	if !spare() {
+		return context.Cause(ctx)
+	}
+	return err
+}
+
+// lastOutput returns the end of what was written to log after an offset, on one line.
+func lastOutput(log *os.File, from int64) string {
+	end, _ := log.Seek(0, io.SeekEnd) // if the log cannot be read, nothing is quoted
+	from = min(end, max(from, end-quotedOutput))
+	tail := make([]byte, end-from)
+	n, _ := log.ReadAt(tail, from)
+	return strings.Join(strings.Fields(strings.ToValidUTF8(string(tail[:n]), "")), " ")
+}
+
+// expandCommand replaces the placeholders in a command's words. It also returns their values
+// as environment variables: {data_dir} is PESTLE_FAULT_DATA_DIR.
+func (l *runner) expandCommand(ctx context.Context, f faults.Fault, words []string) (args, env []string) {
+	n := l.node(f.Target)
+	var addresses []string
+	for _, member := range l.cluster.Members() {
+		addresses = append(addresses, member.TCP)
+	}
+	// An empty pid makes kill(1) fail, whereas 0 would signal the program's own group.
+	pid, dataDir := "", ""
+	if id := l.Host.Pid(ctx, f.Target); id > 0 {
+		pid = strconv.Itoa(id)
+	}
+	if len(l.Plan.Target.Running) == 0 {
+		dataDir = filepath.Clean(rundir.Data(l.Dir, f.Target))
+	}
+	var pairs []string
+	for _, v := range [][2]string{
+		{"node", n.Name}, {"number", strconv.Itoa(n.Number)}, {"address", n.TCP}, {"http", n.HTTP},
+		{"addresses", strings.Join(addresses, ",")}, {"pid", pid}, {"data_dir", dataDir},
+		{"topic", l.Plan.Workload.Topic}, {"run_dir", l.Dir},
+	} {
+		pairs = append(pairs, "{"+v[0]+"}", v[1])
+		env = append(env, "PESTLE_FAULT_"+strings.ToUpper(v[0])+"="+v[1])
+	}
+	replacer := strings.NewReplacer(pairs...)
+	for _, word := range words {
+		args = append(args, replacer.Replace(word))
+	}
+	return args, env
+}
