@@ -77,6 +77,7 @@ type runner struct {
 	Options
 	administration
 	system       systems.System
+	scripted     *scriptedRun // nil unless a file describes the system
 	nodes        []systems.Node
 	incarnations map[string]int // number of times that each process was started, by name
 
@@ -118,6 +119,7 @@ func Run(ctx context.Context, o Options) (Outcome, error) {
 	inside, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	l := &runner{Options: o, incarnations: map[string]int{}, callbacks: make(chan func(), 64), ctx: inside, activeFaults: map[int]faults.Fault{}, began: time.Now()}
+	defer func() { l.scripted.stop() }()
 	if err := l.prepare(ctx); err != nil {
 		interrupted := ctx.Err() != nil && errors.Is(err, ctx.Err())
 		if interrupted {
@@ -171,6 +173,9 @@ func (l *runner) prepare(ctx context.Context) error {
 		return err
 	}
 	l.nodes = layout.nodes(l.Host.Address)
+	if err := l.startScripted(ctx); err != nil {
+		return err
+	}
 	l.shareCluster()
 	for i := range l.Plan.Target.Running {
 		if err := l.checkExternal(ctx, l.nodes[i]); err != nil {
@@ -222,6 +227,7 @@ func (l *runner) checkExternal(ctx context.Context, n systems.Node) error {
 // and executes the effects.
 func (l *runner) runCycle() {
 	l.collectReports()
+	l.check(l.checkScripted())
 	l.check(l.inbox.read(l.observe))
 	l.pollQuietRequests()
 	if len(l.pending) == 0 && stream.Now() >= l.machine.NextDeadline() {

@@ -4,6 +4,7 @@ package catalog
 import (
 	"fmt"
 
+	"pestle/internal/described"
 	"pestle/systems"
 	"pestle/systems/artemis"
 	"pestle/systems/beanstalkd"
@@ -18,6 +19,9 @@ import (
 
 // Open returns the adapter for the target's kind of system.
 func Open(t target.Target) (systems.System, error) {
+	if t.Description != nil {
+		return described.New(t), nil
+	}
 	switch t.Kind {
 	case "pestle":
 		return pestle.New(t), nil
