@@ -410,8 +410,10 @@ func TestUnavailableReaperIsExplained(t *testing.T) {
 }
 
 func TestMissingEngineIsOneClearError(t *testing.T) {
-	if _, err := os.Stat("/var/run/docker.sock"); err == nil {
-		t.Skip("Testcontainers would fall back to this machine's engine")
+	for _, socket := range []string{"/var/run/docker.sock", fmt.Sprintf("/run/user/%d/docker.sock", os.Getuid())} {
+		if _, err := os.Stat(socket); err == nil {
+			t.Skipf("Testcontainers would fall back to the engine at %s", socket)
+		}
 	}
 	dir := t.TempDir()
 	cmd := child(t, "pestle:dev")

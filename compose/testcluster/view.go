@@ -23,9 +23,10 @@ type nodeView struct {
 
 // stats has the fields of a broker's response to GET /stats that this package needs.
 type stats struct {
-	Health string       `json:"health"`
-	Groups []groupStats `json:"groups"`
-	Topics []topicStats `json:"topics"`
+	Health     string       `json:"health"`
+	Quarantine string       `json:"quarantine"` // why the node no longer takes part; empty if it does
+	Groups     []groupStats `json:"groups"`
+	Topics     []topicStats `json:"topics"`
 }
 
 // groupStats is a node's view of one Raft group. Applied and Last are indexes in its log.
@@ -182,6 +183,9 @@ func (v clusterView) topicLeader(name string, seen positions) (*Node, error) {
 func (v clusterView) healthy(seen positions) error {
 	if err := v.firstFault(); err != nil {
 		return final{err}
+	}
+	if n, ok := find(v.nodes, func(n nodeView) bool { return n.stats.Quarantine != "" }); ok {
+		return final{fmt.Errorf("%s is quarantined: %s", n.node, n.stats.Quarantine)}
 	}
 	for _, n := range v.nodes {
 		if n.err != nil {

@@ -76,6 +76,7 @@ func TestWaitsTrustOnlyCurrentLeaders(t *testing.T) {
 		{"a follower does not answer", func(s *scene) { s.down(3, running); s.nodes[2].err = errors.New("no answer") },
 			"node 1", "wait: no answer", "yes"},
 		{"a follower's disk is full", func(s *scene) { s.nodes[2].stats.Health = "disk full" }, "node 1", "wait: node 3 reports: disk full", "yes"},
+		{"a follower has lost data", func(s *scene) { s.nodes[2].stats.Quarantine = "lost" }, "node 1", "fail: node 3 is quarantined: lost", "yes"},
 		{"two nodes are down", func(s *scene) { s.down(2, paused); s.down(3, stopped) },
 			"fail: no node can reach a majority, because node 2 is paused", "fail", "fail: no node can reach a majority"},
 		{"a message is in flight", func(s *scene) { s.billing(1).InFlight = 1 }, "node 1", "yes", "wait"},

@@ -37,8 +37,8 @@ func (c *Cluster) Leader(ctx context.Context, topic string) (leader *Node, err e
 }
 
 // WaitHealthy waits until every node follows the same leaders, has applied everything that was
-// stored before the call, and is listed for discovery. It fails at once if a node is paused or
-// not running, or if a Cut is not healed.
+// stored before the call, and is listed for discovery. It fails at once if a node is paused,
+// not running or quarantined, or if a Cut is not healed.
 func (c *Cluster) WaitHealthy(ctx context.Context) error {
 	seen := positions{}
 	err := c.pollViews(ctx, "", func(v clusterView) error { return v.healthy(seen) })
