@@ -14,8 +14,8 @@ import (
 	"pestle/systems/catalog"
 )
 
-// addEvidence adds to run what the brokers' logs say. The verdict does not depend on it, so
-// it returns a warning for what it cannot read.
+// addEvidence adds to run what the brokers logged and said about their state. The verdict
+// does not depend on it, so it returns a warning for what it cannot read.
 func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *reports.Tally) (warnings []string) {
 	if dir == "" {
 		return nil
@@ -32,6 +32,9 @@ func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *repor
 			about.End = max(about.End, e.T)
 			if e.Ev == history.Phase && e.What == history.PhaseChaos && chaos == 0 {
 				chaos = e.T
+			}
+			if e.Ev == history.Phase && e.What == history.PhaseVerify {
+				about.Teardown = e.T
 			}
 			if e.Ev == history.Note && e.What == history.NoteRestarted {
 				about.Restarts[e.Target] = append(about.Restarts[e.Target], e.T)
@@ -56,6 +59,14 @@ func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *repor
 		}
 	}
 	var err error
+	if run.BrokerState, err = evidence.ReadState(dir, tally.Origin); err != nil {
+		warnings = append(warnings, oneLine(err))
+	}
+	if state := run.BrokerState; state != nil && about.Teardown > 0 {
+		for _, s := range state.Snapshots { // the last one is taken just before the teardown
+			about.Teardown = max(about.Teardown, state.Origin+s.T)
+		}
+	}
 	if run.BrokerLogs, err = evidence.ReadLogs(about); err != nil {
 		warnings = append(warnings, oneLine(err))
 	}

@@ -6,6 +6,7 @@ import (
 	"path"
 	"path/filepath"
 
+	"pestle/internal/rundir"
 	"pestle/reports/page"
 )
 
@@ -27,6 +28,7 @@ func listFiles(dir string) ([]file, error) {
 		{Path: VerdictName, What: "the verdict as JSON"},
 		{Path: "plan.json", What: "the plan of the run"},
 		{Path: "faults.ndjson", What: "the times and outcome of each fault"},
+		{Path: rundir.BrokerStateName, What: "the brokers' answers about their own state"},
 	} {
 		info, err := os.Stat(filepath.Join(dir, f.Path))
 		if os.IsNotExist(err) {

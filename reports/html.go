@@ -56,7 +56,8 @@ type view struct {
 	Timeline      *timeline // nil when the history is empty
 	Picture       *picture  // nil when there is no violation
 	Groups        []group
-	Logs          *logsView // nil when the brokers logged no warning or error
+	State         *stateView // nil when the brokers were not asked
+	Logs          *logsView  // nil when the brokers logged no warning or error
 	Faults        []fault
 	MoreFaults    int
 	Facts         []fact
@@ -97,6 +98,7 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 		Facts: facts(run, plan),
 		Files: files,
 		Logs:  newLogsView(run.BrokerLogs),
+		State: newStateView(run, verdict),
 	}
 	v.Caveat = page.Clip(run.caveat(verdict))
 	if outcome == string(Passed) {

@@ -36,7 +36,8 @@ type Run struct {
 	Timeline    []TimelineEvent // steps that led to this run's violation; empty if there was none
 	Smallest    *Smallest       // minimal reproduction of the failure; nil if none is known
 
-	BrokerLogs *BrokerLogs // warnings and errors in the brokers' logs; nil if there are none
+	BrokerLogs  *BrokerLogs  // warnings and errors in the brokers' logs; nil if there are none
+	BrokerState *BrokerState // what the brokers said about their own state; nil if they were not asked
 
 	HarnessError string // error of the harness itself; empty if there was none
 	Partial      bool   // the run was interrupted, so it cannot pass

@@ -92,7 +92,7 @@ func (s *summary) shorten() bool {
 
 func (s *summary) render() string {
 	var sections []string
-	for _, section := range []string{s.header(), s.properties(), s.violations(), s.logs(), s.timeline(), s.footer()} {
+	for _, section := range []string{s.header(), s.properties(), s.violations(), s.brokerState(), s.logs(), s.timeline(), s.footer()} {
 		if section != "" {
 			sections = append(sections, section)
 		}

@@ -51,6 +51,7 @@ type VerdictFile struct {
 	Claims       []checker.Claim    `json:"claims"`
 	Timeline     []TimelineEvent    `json:"timeline,omitempty"`
 	BrokerLogs   *BrokerLogs        `json:"broker_logs,omitempty"`
+	BrokerState  *BrokerState       `json:"broker_state,omitempty"`
 	Environment  Environment        `json:"environment"`
 	Client       *ClientProgram     `json:"client,omitempty"`
 }
@@ -88,6 +89,7 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 		Claims:       append([]checker.Claim{}, verdict.Claims...),
 		Timeline:     run.Timeline,
 		BrokerLogs:   run.BrokerLogs,
+		BrokerState:  run.BrokerState,
 		Environment:  run.Environment,
 		Client:       run.Client,
 	}

@@ -1,6 +1,7 @@
 package systems
 
 import (
+	"context"
 	"fmt"
 	"regexp"
 )
@@ -48,4 +49,55 @@ func (p LogPatterns) Check() error {
 		}
 	}
 	return nil
+}
+
+// Inspector is a System whose nodes can describe their own state. The harness asks every node
+// at the end of a run, when progress stops, and when a node does not come back. For any other
+// system it records what Ready and Survey return.
+type Inspector interface {
+	// Inspect asks one node, and must change nothing. If only some queries fail, it returns
+	// the other answers together with the error.
+	Inspect(ctx context.Context, n Node, of Inspection) (View, error)
+}
+
+// Inspection says what to ask a node about.
+type Inspection struct {
+	Topic    string
+	Channels []string
+	// Compare is true if the faults are over and the producers have stopped. Only then are
+	// View.Replicas used, so only then is it worth reading a replica's content.
+	Compare bool
+}
+
+// View is one node's own account of a topic.
+type View struct {
+	Summary  []string       // short lines for reports, the most important first
+	Raw      map[string]any // the node's answers, keyed by query and stored as JSON; no credentials
+	Replicas []Replica      // the copies that the node holds
+}
+
+// Addf adds a line to the summary.
+func (v *View) Addf(format string, args ...any) {
+	v.Summary = append(v.Summary, fmt.Sprintf(format, args...))
+}
+
+// Keep stores the answer to a query.
+func (v *View) Keep(query string, answer any) {
+	if v.Raw == nil {
+		v.Raw = map[string]any{}
+	}
+	v.Raw[query] = answer
+}
+
+// Replica is one node's copy of something that the system replicates. Position and Content
+// are phrases for reports, and the harness compares them as text.
+type Replica struct {
+	Of       string // what is replicated, in the same words on every node, such as "partition 0"
+	Current  bool   // the system considers this copy up to date; other copies are not compared
+	Position string // how far the copy has come, such as "last sequence 120"
+	Content  string // what it holds at that position, such as "118 messages"; "" if unknown
+
+	// Exact says that the system promises equal Content at equal Positions, so that a lasting
+	// difference fails the run. Any other lasting difference is only reported.
+	Exact bool
 }

@@ -40,6 +40,10 @@ type Run struct {
 	Origin, End int64 // times of the first and the last event
 	Patterns    systems.LogPatterns
 
+	// Teardown is when the harness began to stop all brokers at once, or 0 if it is not known.
+	// The errors that this causes are expected.
+	Teardown int64
+
 	// The remaining fields place the lines of a run that has no log-times.ndjson.
 	Ended    int64              // wall time of End, in ns since the Unix epoch
 	Restarts map[string][]int64 // times at which each process was restarted
@@ -66,6 +70,12 @@ type Group struct {
 	First    int64    `json:"first"`
 	Last     int64    `json:"last"`
 	Sources  []Source `json:"sources"` // ordered by First
+}
+
+// repeats returns the highest count of any one process. What each broker logs once is as rare
+// as what one broker logs once.
+func (g *Group) repeats() int64 {
+	return slices.MaxFunc(g.Sources, func(a, b Source) int { return cmp.Compare(a.Count, b.Count) }).Count
 }
 
 // Source is the part of a Group that one process logged.
@@ -173,6 +183,9 @@ func (d *digest) add(e *entry, times *clock) {
 	if severity == "" {
 		return
 	}
+	if d.run.Teardown > 0 && d.run.Origin+t > d.run.Teardown && severity != Crash && !seriousWords.MatchString(e.text) {
+		severity = Expected
+	}
 	d.Counts[severity]++
 	d.Approximate = d.Approximate || len(times.samples) == 0 && e.kind != stampVirtual
 	key = string(severity) + key
@@ -214,7 +227,7 @@ func (d *digest) result() *Logs {
 		all = append(all, g)
 	}
 	slices.SortFunc(all, func(a, b *Group) int {
-		return cmp.Or(cmp.Compare(a.Severity.rank(), b.Severity.rank()), cmp.Compare(a.Count, b.Count), cmp.Compare(a.First, b.First),
+		return cmp.Or(cmp.Compare(a.Severity.rank(), b.Severity.rank()), cmp.Compare(a.repeats(), b.repeats()), cmp.Compare(a.First, b.First),
 			cmp.Compare(a.Text, b.Text), slices.Compare(a.Trace, b.Trace), cmp.Compare(a.Sources[0].Process, b.Sources[0].Process))
 	})
 	d.Groups = []Group{}

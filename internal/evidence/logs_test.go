@@ -109,12 +109,12 @@ func TestLogFormats(t *testing.T) {
 
 func TestRareEntriesComeFirstAndBrokersShareAGroup(t *testing.T) {
 	run := newRun(t, map[string]string{
-		"logs/broker-1.log":       "2026/05/04 12:00:05 ERROR often 1\n2026/05/04 12:00:06 ERROR once\n",
+		"logs/broker-1.log":       "2026/05/04 12:00:05 ERROR often 1\n2026/05/04 12:00:05 ERROR often 3\n2026/05/04 12:00:06 ERROR once\n",
 		"logs/sentinel.log":       "2026/05/04 12:00:02 ERROR often 2\n",
 		"logs/producer-1.log":     "ERROR of a client\n",
 		"logs/broker-1.agent.log": "ERROR of the harness\n",
 	})
-	expect(t, outline(t, run), "error x1 6s..6s +0 ERROR once", "error x2 2s..5s +0 ERROR often 2")
+	expect(t, outline(t, run), "error x1 6s..6s +0 ERROR once", "error x3 2s..5s +0 ERROR often 2")
 }
 
 func TestPatternsOfTheSystem(t *testing.T) {
@@ -218,4 +218,40 @@ func FuzzLog(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestErrorsOfTheTeardownAreExpected(t *testing.T) {
+	run := newRun(t, map[string]string{"logs/broker-1.log": "2026/05/04 12:01:20 ERROR no quorum\n2026/05/04 12:01:31 ERROR no quorum\n2026/05/04 12:01:32 WARN corrupt file\npanic: closed\n"})
+	run.Teardown = origin + 90*second
+	expect(t, outline(t, run), "crash x1 1m32s..1m32s +0 panic: closed", "serious x1 1m32s..1m32s +0 WARN corrupt file",
+		"error x1 1m20s..1m20s +0 ERROR no quorum", "expected x1 1m31s..1m31s +0 ERROR no quorum")
+}
+
+func TestExcerptKeepsWhatMatters(t *testing.T) {
+	var log strings.Builder
+	var times string
+	for i := 1; i <= 20_000; i++ {
+		if i == 5000 {
+			log.WriteString("WARN corrupt block\n")
+			continue
+		}
+		if fmt.Fprintf(&log, "INFO line %d\n", i); i == 12_000 {
+			times = fmt.Sprintf(`{"t":%d,"log":"broker-1","size":%d}`, origin, log.Len())
+		}
+	}
+	run := newRun(t, map[string]string{"logs/broker-1.log": log.String(), rundir.LogTimesName: times})
+	logs, err := ReadLogs(run)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const limit = 40_000
+	text, whole, err := Excerpt(run.Dir, "broker-1", logs, origin+1, limit)
+	if err != nil || whole || len(text) > limit {
+		t.Fatalf("got %d bytes, whole %v, error %v", len(text), whole, err)
+	}
+	for line, want := range map[string]bool{"1: INFO line 1\n": true, "\n5000: WARN corrupt block\n": true, "line 12000\n": true, "line 20000\n": true, "line 9000\n": false} {
+		if strings.Contains(string(text), line) != want {
+			t.Errorf("the excerpt contains %q: %v", line, !want)
+		}
+	}
 }

@@ -11,7 +11,8 @@ const (
 	VerdictName = "verdict.json"  // the verdict, for programs
 	ReportName  = "report.html"   // the verdict, for people
 
-	LogTimesName = "log-times.ndjson" // when the brokers' logs grew
+	LogTimesName    = "log-times.ndjson"  // when the brokers' logs grew
+	BrokerStateName = "broker-state.json" // what the brokers said about their own state
 )
 
 // Subdirectories of a run directory.

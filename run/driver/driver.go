@@ -100,6 +100,7 @@ type runner struct {
 	logMarks       map[string]int64 // size of each broker's log file when the topic or a channel was first seen to exist
 
 	inbox           *inbox
+	inspections     inspections
 	history         *historyWriter
 	desk            *quiet.Desk
 	asked           []quiet.Request
@@ -290,7 +291,10 @@ func (l *runner) post(do func()) {
 	}
 }
 
-func (l *runner) observe(e history.Event) { l.machine.Observe(stream.Now(), e) }
+func (l *runner) observe(e history.Event) {
+	l.machine.Observe(stream.Now(), e)
+	l.inspectIfStuck(e)
+}
 
 // check records the first harness error, which ends the run.
 func (l *runner) check(err error) {

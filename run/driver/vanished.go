@@ -73,20 +73,30 @@ func (l *runner) markLogs(nodes []systems.Node) {
 func (l *runner) logOf(n systems.Node) string { return rundir.Log(l.Dir, n.Name) }
 
 // noteVanished records, after the drain, the topic or channels that no longer exist,
-// preceded by the log lines that may explain the loss. It blocks the run.
+// preceded by the log lines that may explain the loss. Then it records the brokers' own
+// view. It blocks the run.
 func (l *runner) noteVanished() {
+	defer l.inspectAtEnd()
 	inventory, ok := l.system.(systems.Inventory)
 	if !ok {
 		return
 	}
-	nodes, found := l.members(""), make(chan []history.Event)
-	go func() { found <- l.vanished(inventory, nodes) }()
+	var notes []history.Event
+	nodes := l.members("")
+	l.whileTicking(func() { notes = l.vanished(inventory, nodes) })
+	for _, e := range notes {
+		l.check(l.history.note(e))
+	}
+}
+
+// whileTicking runs work in the background, and writes heartbeats to the history until it
+// returns.
+func (l *runner) whileTicking(work func()) {
+	done := make(chan struct{})
+	go func() { defer close(done); work() }()
 	for {
 		select {
-		case notes := <-found:
-			for _, e := range notes {
-				l.check(l.history.note(e))
-			}
+		case <-done:
 			return
 		case <-time.After(tickEvery):
 			l.check(l.history.note(history.Event{Ev: history.Note, What: history.NoteTick}))

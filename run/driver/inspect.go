@@ -1,0 +1,200 @@
+package driver
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"pestle/faults"
+	"pestle/history"
+	"pestle/history/stream"
+	"pestle/internal/evidence"
+	"pestle/systems"
+)
+
+const (
+	inspectWithin = 15 * time.Second // timeout for one node's account of its state
+	maxSnapshots  = 6                // snapshots before the one at the end of the run
+
+	// Replicas differ if they do so unchanged in this many further comparisons.
+	compareRounds, comparePause = 5, 2 * time.Second
+)
+
+// stallWatch detects that acks or deliveries have stopped while no fault is active.
+type stallWatch struct {
+	watching  bool
+	lastAck   int64
+	delivered map[string]int64 // time of each channel's latest delivery
+}
+
+// observe returns a phrase such as "when acks had stopped" for the first event of a quiet
+// window at which there has been no progress for longer than patience, and otherwise "".
+func (w *stallWatch) observe(e history.Event, channels []string, patience int64) (reason string) {
+	switch {
+	case e.Ev == history.Phase:
+		w.watching = e.What == history.PhaseWarmUp || e.What == history.PhaseQuiet
+		w.lastAck, w.delivered = e.T, map[string]int64{}
+		for _, channel := range channels {
+			w.delivered[channel] = e.T
+		}
+	case !w.watching:
+	case e.Ev == history.Ack:
+		w.lastAck = e.T
+	case e.Ev == history.Consume:
+		w.delivered[e.Channel] = e.T
+	case e.T-w.lastAck > patience:
+		reason = "when acks had stopped"
+	default:
+		for _, channel := range channels {
+			if e.T-w.delivered[channel] > patience {
+				reason = "when deliveries on channel " + channel + " had stopped"
+			}
+		}
+	}
+	w.watching = w.watching && reason == ""
+	return reason
+}
+
+// inspections holds what the brokers have said about their own state.
+type inspections struct {
+	stalls   stallWatch
+	channels []string
+	started  int // number of snapshots requested so far
+	state    evidence.State
+}
+
+func (l *runner) inspection(compare bool) systems.Inspection {
+	if l.inspections.channels == nil {
+		for _, c := range l.Plan.Workload.Consumers {
+			if !slices.Contains(l.inspections.channels, c.Channel) {
+				l.inspections.channels = append(l.inspections.channels, c.Channel)
+			}
+		}
+	}
+	return systems.Inspection{Topic: l.Plan.Workload.Topic, Channels: l.inspections.channels, Compare: compare}
+}
+
+// inspectIfStuck asks the brokers for their state, in the background, if an event shows that
+// the run makes no progress or that a broker did not come back.
+func (l *runner) inspectIfStuck(e history.Event) {
+	of := l.inspection(false)
+	reason := l.inspections.stalls.observe(e, of.Channels, max(l.Plan.Phases.Recovery, int64(time.Second)))
+	if e.Ev == history.Note && e.What == history.NoteAbsent {
+		reason = "when " + e.Target + " had not come back"
+	}
+	if reason == "" || l.inspections.started == maxSnapshots || l.ctx.Err() != nil {
+		return
+	}
+	l.inspections.started++
+	nodes := l.cluster.Members()
+	go func() {
+		snapshot := l.snapshot(nodes, of, reason)
+		l.post(func() { l.saveSnapshot(snapshot) })
+	}()
+}
+
+func (l *runner) saveSnapshot(s evidence.Snapshot) {
+	l.inspections.state.Snapshots = append(l.inspections.state.Snapshots, s)
+	l.check(evidence.WriteState(l.Dir, l.inspections.state))
+}
+
+// snapshot asks all nodes at once.
+func (l *runner) snapshot(nodes []systems.Node, of systems.Inspection, reason string) evidence.Snapshot {
+	ctx, cancel := context.WithTimeout(l.ctx, inspectWithin)
+	defer cancel()
+	s := evidence.Snapshot{T: stream.Now(), Reason: reason, Nodes: make([]evidence.NodeView, len(nodes))}
+	var all sync.WaitGroup
+	for i, n := range nodes {
+		all.Go(func() {
+			view, err := inspect(ctx, l.system, n, of)
+			s.Nodes[i] = evidence.NewNodeView(n.Name, view, err)
+		})
+	}
+	all.Wait()
+	return s
+}
+
+// inspect returns a node's view. A system that is not an Inspector gets its usual status poll.
+func inspect(ctx context.Context, system systems.System, n systems.Node, of systems.Inspection) (v systems.View, err error) {
+	if inspector, ok := system.(systems.Inspector); ok {
+		return inspector.Inspect(ctx, n, of)
+	}
+	if ready, apart := system.Ready(ctx, n); apart != "" {
+		v.Addf("not part of the cluster: %s", apart)
+	} else if !ready {
+		v.Addf("not ready")
+	}
+	left := system.Survey(ctx, []systems.Node{n}, of.Topic).Left
+	if len(left) == 0 {
+		v.Addf("reports no backlog figures")
+	}
+	for _, channel := range slices.Sorted(maps.Keys(left)) {
+		v.Addf("channel %s: unfinished messages %d", channel, left[channel])
+	}
+	return v, nil
+}
+
+// inspectAtEnd records the brokers' state after the drain, and compares their replicas. A
+// difference that the system promises not to have violates the invariant same-state. It blocks
+// the run.
+func (l *runner) inspectAtEnd() {
+	var final evidence.Snapshot
+	var compared []string
+	var differences []evidence.Difference
+	nodes, of := l.cluster.Members(), l.inspection(true)
+	l.whileTicking(func() {
+		final, compared, differences = compareReplicas(
+			func() evidence.Snapshot { return l.snapshot(nodes, of, "at the end of the run") },
+			func() bool { return l.sleep(comparePause) })
+	})
+	excused := slices.ContainsFunc(l.Plan.Faults, mayDamageData)
+	for i := range differences {
+		d := &differences[i]
+		if d.Promised = d.Promised && !excused; d.Promised {
+			l.check(l.history.note(history.Event{Ev: history.Note, What: history.NoteInvariant, Target: oddOne(d.Copies), Text: "same-state: " + d.String()}))
+		}
+	}
+	l.inspections.state.Compared, l.inspections.state.Differences = compared, differences
+	l.saveSnapshot(final)
+}
+
+// compareReplicas takes snapshots until the replicas agree or their differences have lasted.
+// pause waits between two snapshots, and returns false if the run has ended.
+func compareReplicas(take func() evidence.Snapshot, pause func() bool) (last evidence.Snapshot, compared []string, lasting []evidence.Difference) {
+	for round := 0; round == 0 || len(lasting) > 0 && round <= compareRounds; round++ {
+		if round > 0 && !pause() {
+			return last, nil, nil
+		}
+		last = take()
+		names, now := evidence.Compare(last.Nodes)
+		if round == 0 {
+			lasting = now
+		} else {
+			lasting = evidence.Lasting(lasting, now)
+		}
+		// Replicas that are still changing have neither agreed nor differed.
+		compared = slices.DeleteFunc(names, func(name string) bool {
+			named := func(d evidence.Difference) bool { return d.Of == name }
+			return slices.ContainsFunc(now, named) && !slices.ContainsFunc(lasting, named)
+		})
+	}
+	return last, compared, lasting
+}
+
+// mayDamageData reports whether a fault can change what a replica has stored without the
+// system's knowledge. Few systems promise to notice and repair that.
+func mayDamageData(f faults.Fault) bool {
+	spec, _ := faults.Find(f.Kind)
+	return spec.Class == faults.OfMedia || spec.Class == faults.OfDisk || f.Kind == faults.PowerLoss || f.Kind == faults.Corrupt || f.Kind == faults.Command
+}
+
+// oddOne returns the broker whose content the fewest others share.
+func oddOne(copies []evidence.Copy) string {
+	shared := map[string]int{}
+	for _, c := range copies {
+		shared[c.Content]++
+	}
+	return slices.MinFunc(copies, func(a, b evidence.Copy) int { return shared[a.Content] - shared[b.Content] }).Process
+}
