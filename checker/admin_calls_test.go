@@ -139,6 +139,16 @@ func TestStarvedAdminCall(t *testing.T) {
 	}
 }
 
+// A call can be over before any message is sent. That must not make no-data-loss inconclusive.
+func TestABriefCallNeedsNoMessageInFlight(t *testing.T) {
+	cfg := testConfig()
+	cfg.FaultKinds = append(cfg.FaultKinds, "admin")
+	v := verdictOf(t, cfg, clean.edit(t, "+ 1 h fault admin broker-1 effective 90", "+ 2 h fault admin broker-1 ended 90").events(t))
+	if p := v.property(t, NoDataLoss); p.Status != Pass || p.Count("acked-during-admin") != 0 {
+		t.Errorf("got %+v", p)
+	}
+}
+
 func TestAFailedCommandIsNoViolationAndNoPass(t *testing.T) {
 	v, _ := adminVerdict(t, number([]history.Event{{T: 1, Src: "harness", Ev: history.Note, What: history.NoteCommandFailed, Ref: 3, Text: "false failed (exit status 1)"}}))
 	if v.Status != Inconclusive || !strings.Contains(v.Reason, "the command of fault 3 did not work: false failed") {

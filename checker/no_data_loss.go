@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"pestle/faults"
 	"pestle/history"
 )
 
@@ -233,7 +234,9 @@ func (p *noDataLoss) result() rawResult {
 			during[i] = max(during[i], kind.acked) // A Kafka-style topic also retains consumed messages, so the fault put those at risk too.
 		}
 		exposure["acked-during-"+kind.name] = during[i]
-		if kind.effective > 0 && during[i] == 0 {
+		// A call or a command may take only milliseconds, and its effects outlast it.
+		brief := faults.IsAdmin(faults.Kind(kind.name)) || faults.Kind(kind.name) == faults.Command
+		if kind.effective > 0 && during[i] == 0 && !brief {
 			missing = append(missing, fmt.Sprintf("no acked message was in flight or stored during any %s fault, so that fault was not tested", kind.name))
 		}
 	}

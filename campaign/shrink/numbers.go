@@ -137,7 +137,8 @@ func (s *search) simplifyFault(ctx context.Context, i int) {
 	}
 	s.number(ctx, i, smaller(spec.MinFor), func(f *faults.Fault) *int64 { return &f.For })
 	for _, param := range spec.Params {
-		if param.Unit == faults.NoNumber {
+		// A shorter timeout or fewer replicas would make another fault, not a simpler one.
+		if param.Unit == faults.NoNumber || spec.Kind == faults.Command || spec.Kind == faults.SetReplicas {
 			continue
 		}
 		least := max(param.Min, 0)
