@@ -151,7 +151,7 @@ func newFixture(b *testing.B, brokers int) *fixture {
 		b.Fatalf("build it: %v\n%s", err, out)
 	}
 	var err error
-	f.cluster, err = startCluster(b.Context(), f.program, f.dir, brokers)
+	f.cluster, err = startCluster(b.Context(), f.program, f.dir, brokers, false)
 	f.check(err)
 	b.Cleanup(func() {
 		for i := range f.nodes {
@@ -170,9 +170,9 @@ func (f *fixture) check(err error) {
 
 // createTopic creates a topic with one channel and returns the index of its leader.
 func (f *fixture) createTopic(topic string) int {
-	leader, err := leaderOf(f.Context(), f.brokers, topic)
+	leader, err := plain.leaderOf(f.Context(), f.brokers, topic)
 	f.check(err)
-	_, err = call(f.Context(), http.MethodPost, f.brokers[leader].HTTP, "channel/create?channel=ch&topic="+topic)
+	_, err = plain.call(f.Context(), http.MethodPost, f.brokers[leader].HTTP, "channel/create?channel=ch&topic="+topic)
 	f.check(err)
 	return leader
 }
@@ -311,7 +311,7 @@ func (f *fixture) resident(broker int) (now, most float64) {
 }
 
 func (f *fixture) status(broker int) (status server.ClusterStatus) {
-	answer, err := call(f.Context(), http.MethodGet, f.brokers[broker].HTTP, "cluster")
+	answer, err := plain.call(f.Context(), http.MethodGet, f.brokers[broker].HTTP, "cluster")
 	f.check(err)
 	f.check(json.Unmarshal(answer, &status))
 	return status
@@ -334,7 +334,7 @@ func (f *fixture) replace(leader, lost int) {
 	f.check(err)
 	f.nodes = append(f.nodes, n)
 	f.brokers = append(f.brokers, Broker{TCP: address(3, 4150), HTTP: address(3, 4151)})
-	_, err = call(f.Context(), http.MethodPost, f.brokers[leader].HTTP,
+	_, err = plain.call(f.Context(), http.MethodPost, f.brokers[leader].HTTP,
 		fmt.Sprintf("cluster/replace?node=%d&new=4&address=%s", lost+1, address(3, 4152)))
 	f.check(err)
 }

@@ -3,25 +3,23 @@ package bench
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
-
-	"pestle/internal/direct"
 )
 
 const (
 	bootWithin = 20 * time.Second // time for every broker to learn each group's leader
 	stopWithin = 15 * time.Second
-	callWithin = 2 * time.Second
 	askEvery   = 20 * time.Millisecond
 )
 
@@ -35,6 +33,7 @@ type Broker struct {
 type cluster struct {
 	brokers []Broker
 	nodes   []*node
+	caFile  string // authority that signed the brokers' certificates; "" without TLS
 }
 
 type node struct {
@@ -52,9 +51,18 @@ func address(broker, port int) string {
 }
 
 // startCluster starts count brokers from the binary program, with their data under dir.
-func startCluster(ctx context.Context, program, dir string, count int) (*cluster, error) {
+// If secure is true, the nodes use TLS with each other and require it of NSQ clients.
+func startCluster(ctx context.Context, program, dir string, count int, secure bool) (*cluster, error) {
 	var members []string
 	c := &cluster{}
+	if secure {
+		certs := filepath.Join(dir, "certs")
+		host, _, _ := net.SplitHostPort(address(0, 0)) // the address is well formed
+		if out, err := exec.CommandContext(ctx, program, "certs", "create", certs, "--nodes", strconv.Itoa(count), "--host", host).CombinedOutput(); err != nil {
+			return nil, fmt.Errorf("create certificates: %w: %.2000s", err, out)
+		}
+		c.caFile = filepath.Join(certs, "ca.crt")
+	}
 	for i := range count {
 		c.brokers = append(c.brokers, Broker{TCP: address(i, 4150), HTTP: address(i, 4151)})
 		members = append(members, fmt.Sprintf("%d=%s", i+1, address(i, 4152)))
@@ -68,7 +76,7 @@ func startCluster(ctx context.Context, program, dir string, count int) (*cluster
 		if count > 1 {
 			args = append(args, fmt.Sprintf("--node-id=%d", i+1), "--cluster="+strings.Join(members, ","))
 		}
-		n, err := startNode(program, args)
+		n, err := startNode(program, append(args, c.tlsFlags(i)...))
 		if err != nil {
 			return nil, errors.Join(err, c.stop())
 		}
@@ -78,6 +86,19 @@ func startCluster(ctx context.Context, program, dir string, count int) (*cluster
 		return nil, errors.Join(err, c.stop())
 	}
 	return c, nil
+}
+
+// tlsFlags returns the TLS flags of the broker with the given zero-based index.
+func (c *cluster) tlsFlags(broker int) []string {
+	if c.caFile == "" {
+		return nil
+	}
+	stem := filepath.Join(filepath.Dir(c.caFile), fmt.Sprintf("node-%d", broker+1))
+	flags := []string{"--tls-cert=" + stem + ".crt", "--tls-key=" + stem + ".key", "--tls-required=tcp-https", "--https-address=" + address(broker, 4153)}
+	if len(c.brokers) > 1 {
+		flags = append(flags, "--peer-tls-cert="+stem+".crt", "--peer-tls-key="+stem+".key", "--peer-tls-ca-file="+c.caFile)
+	}
+	return flags
 }
 
 func startNode(program string, args []string) (*node, error) {
@@ -105,7 +126,7 @@ func (c *cluster) ready(ctx context.Context) error {
 	defer cancel()
 	for i, b := range c.brokers {
 		for {
-			_, err := call(ctx, http.MethodGet, b.HTTP, "healthz")
+			_, err := plain.call(ctx, http.MethodGet, b.HTTP, "healthz")
 			if err == nil {
 				break
 			}
@@ -145,63 +166,4 @@ func (c *cluster) awaitExit(timeout time.Duration) (failed error) {
 		n.stdin.Close()
 	}
 	return failed
-}
-
-// leaderOf returns the index of the broker that leads the topic, creating the topic if
-// necessary.
-func leaderOf(ctx context.Context, brokers []Broker, topic string) (int, error) {
-	if _, err := call(ctx, http.MethodPost, brokers[0].HTTP, "topic/create?topic="+topic); err != nil {
-		return 0, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, bootWithin)
-	defer cancel()
-	for {
-		for i, b := range brokers {
-			leads, err := leads(ctx, b, topic)
-			if err != nil || leads {
-				return i, err
-			}
-		}
-		select {
-		case <-time.After(askEvery):
-		case <-ctx.Done():
-			return 0, fmt.Errorf("topic %s has no leader after %v", topic, bootWithin)
-		}
-	}
-}
-
-func leads(ctx context.Context, b Broker, topic string) (bool, error) {
-	answer, err := call(ctx, http.MethodGet, b.HTTP, "stats?format=json&topic="+topic)
-	if err != nil {
-		return false, err
-	}
-	var stats struct {
-		Topics []struct {
-			Leads bool `json:"leads"`
-		} `json:"topics"`
-	}
-	if err := json.Unmarshal(answer, &stats); err != nil {
-		return false, fmt.Errorf("parse /stats of %s: %w", b.HTTP, err)
-	}
-	return len(stats.Topics) == 1 && stats.Topics[0].Leads, nil
-}
-
-// call sends one HTTP request and returns the response body.
-func call(ctx context.Context, method, address, path string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, callWithin)
-	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, method, "http://"+address+"/"+path, http.NoBody)
-	if err != nil {
-		return nil, err
-	}
-	answer, err := direct.Client(0).Do(request)
-	if err != nil {
-		return nil, err
-	}
-	defer answer.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(answer.Body, 16<<20))
-	if err == nil && answer.StatusCode != http.StatusOK {
-		err = fmt.Errorf("%s %s: %s: %.200s", method, request.URL, answer.Status, body)
-	}
-	return body, err
 }

@@ -84,8 +84,8 @@ type publishing struct {
 func RunPublish(ctx context.Context, cfg PublishConfig, done func(Place, Round)) (out Publish, err error) {
 	p := &publishing{PublishConfig: cfg, disk: newHistogram()}
 	if len(cfg.Brokers) == 0 {
-		c, err := startCluster(ctx, cfg.Program, cfg.Dir, cfg.Nodes)
-		if err != nil {
+		var c *cluster
+		if c, err = startCluster(ctx, cfg.Program, cfg.Dir, cfg.Nodes, false); err != nil {
 			return out, err
 		}
 		defer func() { err = errors.Join(err, c.stop()) }()
@@ -112,7 +112,7 @@ func RunPublish(ctx context.Context, cfg PublishConfig, done func(Place, Round))
 
 // chooseBrokers selects the leader and one follower to publish to, and warms both up.
 func (p *publishing) chooseBrokers(ctx context.Context) error {
-	leader, err := leaderOf(ctx, p.Brokers, publishTopic)
+	leader, err := plain.leaderOf(ctx, p.Brokers, publishTopic)
 	if err != nil {
 		return err
 	}
@@ -160,7 +160,7 @@ func (p *publishing) round(ctx context.Context, at *Place) (round Round, err err
 		Late: time.Duration(sent.late.ValueAtPercentile(99)),
 	}
 	at.Rounds = append(at.Rounds, round)
-	if still, err := leads(ctx, p.leader, publishTopic); err != nil || !still {
+	if still, err := plain.leads(ctx, p.leader, publishTopic); err != nil || !still {
 		return round, errors.Join(err, fmt.Errorf("broker %s lost its leadership during the measurement, because of a failure or an overloaded machine; measure again", p.leader.TCP))
 	}
 	return round, nil

@@ -1,16 +1,11 @@
 package bench
 
 import (
-	"bytes"
 	"context"
-	"fmt"
 	"math"
-	"net/http"
 	"time"
 
 	dto "github.com/prometheus/client_model/go"
-	"github.com/prometheus/common/expfmt"
-	"github.com/prometheus/common/model"
 )
 
 const segmentMetric = "pestle_publish_segment_seconds"
@@ -49,21 +44,12 @@ type histogram struct {
 
 // segmentsOf reads a broker's latency histograms, keyed by the stage of a publish.
 func segmentsOf(ctx context.Context, b Broker) (map[string]histogram, error) {
-	text, err := call(ctx, http.MethodGet, b.HTTP, "metrics")
+	families, err := plain.metricsOf(ctx, b, segmentMetric)
 	if err != nil {
 		return nil, err
 	}
-	parser := expfmt.NewTextParser(model.UTF8Validation)
-	families, err := parser.TextToMetricFamilies(bytes.NewReader(text))
-	if err != nil {
-		return nil, fmt.Errorf("read /metrics of %s: %w", b.HTTP, err)
-	}
-	family := families[segmentMetric]
-	if family == nil {
-		return nil, fmt.Errorf("/metrics of %s lacks the metric %s", b.HTTP, segmentMetric)
-	}
 	out := map[string]histogram{}
-	for _, m := range family.GetMetric() {
+	for _, m := range families[segmentMetric].GetMetric() {
 		out[m.GetLabel()[0].GetValue()] = histogramOf(m.GetHistogram())
 	}
 	return out, nil

@@ -17,11 +17,23 @@ func benchCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "bench",
 		Short:   "Benchmark the simulator and the broker",
-		Example: "  pestle bench sim\n  pestle bench publish --nodes 1",
+		Example: "  pestle bench broker\n  pestle bench sim\n  pestle bench publish --nodes 1",
 		Args:    cobra.NoArgs,
 	}
-	cmd.AddCommand(benchSimCommand(), benchPublishCommand())
+	cmd.AddCommand(benchSimCommand(), benchPublishCommand(), benchBrokerCommand())
 	return cmd
+}
+
+// prepareBench sets *program to this binary, and replaces *dir with a new directory inside
+// it. The returned function removes that directory.
+func prepareBench(program, dir *string) (remove func(), err error) {
+	if *program, err = os.Executable(); err != nil {
+		return nil, fmt.Errorf("find Pestle's own binary: %w", err)
+	}
+	if *dir, err = os.MkdirTemp(*dir, "pestle-bench-"); err != nil {
+		return nil, fmt.Errorf("create the data directory: %w", err)
+	}
+	return func() { _ = os.RemoveAll(*dir) }, nil // best-effort cleanup of the temporary directory
 }
 
 func benchSimCommand() *cobra.Command {

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"os"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -60,7 +59,7 @@ func (f *publishFlags) run(cmd *cobra.Command) error {
 		return err
 	}
 	if len(f.config.Brokers) == 0 {
-		remove, err := f.prepareLocalBrokers()
+		remove, err := prepareBench(&f.config.Program, &f.config.Dir)
 		if err != nil {
 			return harness(err)
 		}
@@ -105,20 +104,6 @@ func (f *publishFlags) check() error {
 		c.Brokers = append(c.Brokers, bench.Broker{TCP: f.tcp[i], HTTP: f.http[i]})
 	}
 	return nil
-}
-
-// prepareLocalBrokers sets the binary and creates the data directory for brokers that the
-// benchmark starts itself. The returned function removes the directory.
-func (f *publishFlags) prepareLocalBrokers() (remove func(), err error) {
-	c := &f.config
-	if c.Program, err = os.Executable(); err != nil {
-		return nil, fmt.Errorf("find Pestle's own binary: %w", err)
-	}
-	if c.Dir, err = os.MkdirTemp(c.Dir, "pestle-bench-"); err != nil {
-		return nil, fmt.Errorf("create the data directory: %w", err)
-	}
-	dir := c.Dir
-	return func() { _ = os.RemoveAll(dir) }, nil // best-effort cleanup of the temporary directory
 }
 
 func placeName(at bench.Place) string {

@@ -71,7 +71,7 @@ func TestUnknownSubcommandIsAUsageError(t *testing.T) {
 		"campaig":                           "did you mean campaign?",
 		"cluster statsu --json":             "did you mean status?",
 		"cluster --http 127.0.0.1:1 statsu": "did you mean status?",
-		"bench nonsense":                    "use one of: sim, publish",
+		"bench nonsense":                    "use one of: sim, publish, broker",
 		"version nonsense":                  `unexpected argument "nonsense"`,
 		"gate --policy gate.yaml":           "missing argument CAMPAIGN",
 	} {

@@ -34,6 +34,7 @@ func TestLinuxOnlyFeaturesAreRefused(t *testing.T) {
 		"systems install nats":                           exitUsage,
 		"track-record":                                   exitUsage,
 		"bench publish":                                  exitUsage,
+		"bench broker":                                   exitUsage,
 		"down":                                           exitUsage,
 		"doctor":                                         exitInconclusive,
 	} {
