@@ -17,7 +17,7 @@ func cluster(leader uint64, applied []uint64, depth []int) map[string]stats {
 			g.Role = "leader"
 		}
 		all[name] = stats{Node: uint64(i + 1), Groups: []groupStats{g}, Topics: []topicStats{
-			{Name: "t", Partitions: 1, Messages: 9, Channels: []channelStats{{Name: "c", Depth: depth[i], Deferred: 1}}},
+			{Name: "t", Partitions: make([]struct{}, 2), Messages: 9, Channels: []channelStats{{Name: "c", Depth: depth[i], Deferred: 1}}},
 		}}
 	}
 	return all
@@ -25,7 +25,7 @@ func cluster(leader uint64, applied []uint64, depth []int) map[string]stats {
 
 func TestCountIsUsedOnlyIfAllBrokersAgreeAndOneLeads(t *testing.T) {
 	applied, topics := []uint64{5, 5, 5}, []string{"t"}
-	want := sidetopic.Tally{Partitions: 1, Stored: 9, Channels: []sidetopic.ChannelTally{{Name: "c", Unfinished: 3}}}
+	want := sidetopic.Tally{Partitions: 2, Stored: 9, Channels: []sidetopic.ChannelTally{{Name: "c", Unfinished: 3}}}
 	if got := agreedTally(cluster(1, applied, []int{2, 2, 2}), "b", topics); len(got) != 1 || !got[0].Equal(want) {
 		t.Errorf("the agreed count is %+v, want %+v", got, want)
 	}

@@ -30,7 +30,7 @@ func (g groupStats) leads() bool { return g.Role == "leader" }
 
 type topicStats struct {
 	Name       string         `json:"topic_name"`
-	Partitions int            `json:"partition_count"`
+	Partitions []struct{}     `json:"partitions"` // absent if there is one; unlike partition_count, it includes those added for dead letters
 	Messages   uint64         `json:"message_count"`
 	Channels   []channelStats `json:"channels"`
 }
@@ -113,7 +113,7 @@ func (s stats) tally(topics []string) []sidetopic.Tally {
 	list := make([]sidetopic.Tally, len(topics))
 	for _, t := range s.Topics {
 		if i := slices.Index(topics, t.Name); i >= 0 {
-			list[i] = sidetopic.Tally{Partitions: t.Partitions, Stored: t.Messages}
+			list[i] = sidetopic.Tally{Partitions: max(1, len(t.Partitions)), Stored: t.Messages}
 			for _, ch := range t.Channels {
 				list[i].Channels = append(list[i].Channels, sidetopic.ChannelTally{Name: ch.Name, Unfinished: ch.Depth + ch.InFlight + ch.Deferred, Expired: ch.Expired})
 			}
