@@ -1,8 +1,10 @@
 package systemcheck
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"sync"
 	"syscall"
 	"time"
 
@@ -98,9 +100,66 @@ func (c *checker) pause() error {
 	if err := r.expectRecovery("were paused"); err != nil || !refused {
 		return err
 	}
-	isRefused := func(d delivery) bool { return d.message == m }
+	if err := r.expectNeverDelivered(m); err != nil {
+		return err
+	}
+	// That refusal was true, perhaps only because the client timed out in a request that
+	// precedes the publish. Pause the nodes in the middle of a send, to reach the publish.
+	var suspects []*message
+	for round := range pauseRounds {
+		m, err := t.pauseWhileSending(time.Duration(round) * pauseStep)
+		if err != nil {
+			return err
+		}
+		if m != nil {
+			suspects = append(suspects, m)
+		}
+	}
+	if err := r.expectRecovery("were paused"); err != nil {
+		return err
+	}
+	return r.expectNeverDelivered(suspects...)
+}
+
+// The number of pauses in the middle of a send, and how much later each begins than the last.
+const (
+	pauseRounds = 12
+	pauseStep   = 700 * time.Microsecond
+)
+
+// pauseWhileSending sends messages without a break, and pauses the nodes the given time after
+// the first answer. It returns the message whose send was then refused, if there is one.
+func (t *topic) pauseWhileSending(after time.Duration) (refused *message, err error) {
+	const mostSends = 50
+	answered, done := make(chan struct{}), make(chan error, 1)
+	go func() {
+		var err error
+		for n := 0; n < mostSends && err == nil; n++ {
+			m := t.newMessage(usualSize)
+			if err = t.trySend(0, t.Unit/4, m); isRefusal(err) {
+				refused = m
+			}
+			if n == 0 {
+				close(answered)
+			}
+		}
+		if isErrorAnswer(err) {
+			err = nil
+		}
+		done <- err
+	}()
+	<-answered
+	time.Sleep(after)
+	wait := sync.OnceValue(func() error { return <-done })
+	err = cmp.Or(t.whilePaused(wait), wait())
+	return refused, err
+}
+
+// expectNeverDelivered fetches for a while, and checks that no refused message has come.
+func (r *consumer) expectNeverDelivered(refused ...*message) error {
+	isRefused := func(d delivery) bool { return slices.Contains(refused, d.message) }
 	for began := time.Now(); !slices.ContainsFunc(r.fetched, isRefused); time.Sleep(pollEvery) {
-		if err := r.fetch(1); err != nil || time.Since(began) > c.Unit && !slices.ContainsFunc(r.fetched, isRefused) {
+		if err := r.fetch(1); err != nil || time.Since(began) > r.Unit && !slices.ContainsFunc(r.fetched, isRefused) {
 			return err
 		}
 	}
@@ -113,6 +172,8 @@ func (c *checker) whilePaused(do func() error) error {
 	for _, p := range c.nodes {
 		p.Signal(syscall.SIGSTOP)
 		defer p.Signal(syscall.SIGCONT)
+	}
+	for _, p := range c.nodes {
 		if err := processgroup.AwaitStopped(p.Group()); err != nil {
 			return err
 		}
