@@ -1,6 +1,6 @@
 // Package systemcheck tests a system file and its client program. It starts the nodes, sends
 // each request of the client protocol, and compares the answers with what must be true. It
-// finds the mistakes that would give a wrong verdict in a run. It does not judge the broker.
+// finds the mistakes that would give a wrong verdict in a run. It does not test the broker.
 //
 //	report, err := systemcheck.Run(ctx, systemcheck.Options{Target: t, Dir: dir, Address: address, …})
 //	for _, step := range report.Steps {
