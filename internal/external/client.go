@@ -92,7 +92,10 @@ func helloOf(o Options, config workload.ClientConfig) Request {
 func reportEvent(a Answer, report func(workload.Event)) {
 	switch a.Event {
 	case EventAssigned:
-		report(workload.Event{Kind: workload.EvAssigned, Position: a.Position, Try: a.Round})
+		// Without a round, use one that no other consumer has, or a partition that moves would
+		// seem to have two owners.
+		round := cmp.Or(a.Round, int(stream.Now()/int64(time.Microsecond)))
+		report(workload.Event{Kind: workload.EvAssigned, Position: a.Position, Try: round})
 	case EventCommitted:
 		report(workload.Event{Kind: workload.EvCommitted, Position: a.Position})
 	}
@@ -141,7 +144,7 @@ func (c *Client) publish(ctx context.Context, e workload.Effect) ([]string, erro
 			r.Bodies, r.Keys = append(r.Bodies, one.Body), append(r.Keys, one.ID.String())
 		}
 		return r
-	})
+	}, nil)
 	if answer, ok := errors.AsType[*CallError](err); ok && answer.Refused || errors.Is(err, ErrNotSent) {
 		return nil, adapter.Refused(err)
 	}
@@ -150,24 +153,28 @@ func (c *Client) publish(ctx context.Context, e workload.Effect) ([]string, erro
 
 func milliseconds(ns int64) *int64 { return new(time.Duration(ns).Milliseconds()) }
 
-// consume implements adapter.Read. It never abandons a fetch while the consumer runs, because
-// the messages in a late answer would look lost.
+// consume implements adapter.Read. A fetch has no timeout, because the program's silence
+// is limited instead.
 func (c *Client) consume(ctx context.Context, consumer *adapter.Consumer, to workload.Broker) error {
 	if _, err := c.Call(ctx, Request{Op: OpOpen, Broker: new(brokerNode(to))}); err != nil {
 		return err
 	}
 	consumer.Up(to.Name)
-	for room := consumer.Room(); room > 0; room = consumer.Room() {
-		began := time.Now()
-		a, err := c.Call(ctx, Request{Op: OpFetch, Most: room, WaitMS: fetchWait.Milliseconds()})
-		if err != nil && ctx.Err() == nil {
-			return err
-		}
+	// Deliveries and events must reach the history in the order in which they were written.
+	deliver := func(a Answer) error {
 		for _, d := range a.Deliveries {
 			if d.Attempts == 0 && c.options.CountsAttempts {
-				return c.Fail(a, `a delivery has no "attempts"; this system counts deliveries, and Pestle checks the count`)
+				return errors.New(`a delivery has no "attempts"; this system counts deliveries, and Pestle checks the count`)
 			}
 			consumer.Deliver(workload.Delivery{Target: d.Broker, Position: d.Position, Attempts: c.attemptsOf(d), Body: d.Body}, c.responder(d))
+		}
+		return nil
+	}
+	for room := consumer.Room(); room > 0; room = consumer.Room() {
+		began := time.Now()
+		a, err := c.call(ctx, ctx, func() Request { return Request{Op: OpFetch, Most: room, WaitMS: fetchWait.Milliseconds()} }, deliver)
+		if err != nil && ctx.Err() == nil {
+			return err
 		}
 		if len(a.Deliveries) == 0 { // do not spin if the program ignores wait_ms
 			time.Sleep(fetchWait/5 - time.Since(began))

@@ -50,6 +50,7 @@ type Pipe struct {
 // call is a request that waits for its answer.
 type call struct {
 	expectation
+	take   func(Answer) error // see Pipe.call; may be nil
 	answer chan Answer
 }
 
@@ -103,12 +104,13 @@ func (p *Pipe) Can(word string) bool { return slices.Contains(p.hello.Can, word)
 // the program has broken the protocol. It wraps ErrNotSent if ctx was done before the request
 // was written. An answer that arrives after ctx is done is dropped.
 func (p *Pipe) Call(ctx context.Context, r Request) (Answer, error) {
-	return p.call(ctx, ctx, func() Request { return r })
+	return p.call(ctx, ctx, func() Request { return r }, nil)
 }
 
 // call is like Call, but gives up an unwritten request when queued is done. It builds the
-// request when its turn has come.
-func (p *Pipe) call(ctx, queued context.Context, build func() Request) (Answer, error) {
+// request when its turn has come. take, if not nil, gets the answer before any later line is
+// read, even after ctx is done; its error breaks the protocol.
+func (p *Pipe) call(ctx, queued context.Context, build func() Request, take func(Answer) error) (Answer, error) {
 	select {
 	case p.places <- struct{}{}:
 		defer func() { <-p.places }()
@@ -123,7 +125,7 @@ func (p *Pipe) call(ctx, queued context.Context, build func() Request) (Answer, 
 		return Answer{}, fmt.Errorf("%w: %w", ErrNotSent, err)
 	}
 	r := build()
-	c := p.begin(&r)
+	c := p.begin(&r, take)
 	defer p.endWait()
 	line, err := json.Marshal(r)
 	if err != nil {
@@ -155,13 +157,13 @@ func (p *Pipe) call(ctx, queued context.Context, build func() Request) (Answer, 
 }
 
 // begin gives a request its ID and registers it as open.
-func (p *Pipe) begin(r *Request) *call {
+func (p *Pipe) begin(r *Request, take func(Answer) error) *call {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.lastID++
 	p.waiting++
 	r.ID = p.lastID
-	c := &call{expectation{r.Op, max(len(r.Bodies), r.Most)}, make(chan Answer, 1)}
+	c := &call{expectation{r.Op, max(len(r.Bodies), r.Most)}, take, make(chan Answer, 1)}
 	p.open[r.ID] = c
 	return c
 }
@@ -188,23 +190,19 @@ func (p *Pipe) write() {
 // read handles the program's output until it ends or breaks the protocol.
 func (p *Pipe) read() {
 	defer close(p.drained)
-	lines := bufio.NewScanner(p.process.stdout)
-	var start []byte // the start of a line that is too long
-	lines.Buffer(nil, MaxLine+1)
-	lines.Split(func(data []byte, atEOF bool) (int, []byte, error) {
-		if len(data) > MaxLine {
-			start = data[:maxQuoted]
+	output := bufio.NewReaderSize(p.process.stdout, 64<<10)
+	for {
+		line, err := readLine(output)
+		if errors.Is(err, bufio.ErrTooLong) {
+			_ = p.Fail(Answer{line: excerpt(line) + " …"}, fmt.Sprintf("it wrote a line of more than %d MiB", MaxLine>>20))
 		}
-		if atEOF && bytes.IndexByte(data, '\n') < 0 { // the program ended in the middle of a line
-			return len(data), nil, nil
+		if err != nil {
+			return
 		}
-		return bufio.ScanLines(data, atEOF)
-	})
-	for lines.Scan() {
-		if len(bytes.TrimSpace(lines.Bytes())) == 0 {
+		if len(line) == 0 {
 			continue
 		}
-		a, err := parse(lines.Bytes())
+		a, err := parse(line)
 		if err == nil {
 			err = p.dispatch(a)
 		}
@@ -213,8 +211,21 @@ func (p *Pipe) read() {
 			return
 		}
 	}
-	if errors.Is(lines.Err(), bufio.ErrTooLong) {
-		_ = p.Fail(Answer{line: excerpt(start) + " …"}, fmt.Sprintf("it wrote a line of more than %d MiB", MaxLine>>20))
+}
+
+// readLine returns the next complete line, without the space around it. If the line is longer
+// than MaxLine, readLine returns its start and bufio.ErrTooLong.
+func readLine(r *bufio.Reader) ([]byte, error) {
+	var parts [][]byte
+	for size := 0; ; {
+		part, err := r.ReadSlice('\n')
+		parts = append(parts, bytes.Clone(part))
+		switch size += len(part); {
+		case size > MaxLine:
+			return parts[0][:min(len(parts[0]), maxQuoted)], bufio.ErrTooLong
+		case !errors.Is(err, bufio.ErrBufferFull):
+			return bytes.TrimSpace(bytes.Join(parts, nil)), err
+		}
 	}
 }
 
@@ -226,22 +237,33 @@ func (p *Pipe) dispatch(a Answer) error {
 		}
 		return nil
 	}
+	c, err := p.end(*a.ID)
+	if err == nil {
+		err = c.check(a, p.brokers)
+	}
+	if err == nil && c.take != nil {
+		err = c.take(a)
+	}
+	if err == nil {
+		c.answer <- a
+	}
+	return err
+}
+
+// end removes an answered request from the open ones, and returns it.
+func (p *Pipe) end(id int64) (*call, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	c, id := p.open[*a.ID], *a.ID
+	c := p.open[id]
 	switch {
 	case c == nil && id >= 1 && id <= p.lastID:
-		return fmt.Errorf("it answered request %d twice", id)
+		return nil, fmt.Errorf("it answered request %d twice", id)
 	case c == nil:
-		return fmt.Errorf("it answered request %d, which Pestle never sent", id)
-	}
-	if err := c.check(a, p.brokers); err != nil {
-		return err
+		return nil, fmt.Errorf("it answered request %d, which Pestle never sent", id)
 	}
 	delete(p.open, id)
 	p.silent, p.greeted = 0, true
-	c.answer <- a
-	return nil
+	return c, nil
 }
 
 // watch reports a program that exits or stays silent.
