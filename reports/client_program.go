@@ -48,9 +48,9 @@ func brokenClientCause(problem string) (text string) {
 	return text
 }
 
-// suspicion returns the clause that is added to the reason for a violation, or "" if c is
+// Suspicion returns the clause that is added to the reason for a violation, or "" if c is
 // nil.
-func (c *ClientProgram) suspicion() string {
+func (c *ClientProgram) Suspicion() string {
 	if c == nil {
 		return ""
 	}

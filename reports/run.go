@@ -101,7 +101,7 @@ func (r Run) Reason(v checker.Verdict) string {
 	case HarnessError:
 		return r.HarnessError
 	case Failed:
-		why := describeFailures(v) + r.Client.suspicion()
+		why := describeFailures(v) + r.Client.Suspicion()
 		if r.HarnessError != "" {
 			why += "; after that, Pestle itself failed: " + r.HarnessError
 		}

@@ -105,6 +105,9 @@ func (p Plan) writeParts(b *strings.Builder) {
 		}
 		b.WriteByte('\n')
 	}
+	if w.Program != nil {
+		fmt.Fprintf(b, "client    %q in %q\n", strings.Join(w.Program.Command, " "), w.Program.Dir)
+	}
 	if len(p.Features) > 0 {
 		fmt.Fprintf(b, "features  %s\n", strings.Join(p.Features, ", "))
 	}

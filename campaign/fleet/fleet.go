@@ -211,6 +211,9 @@ func (f *fleet) addScenario(s Source) error {
 	within := f.within
 	if within == 0 {
 		within = runTimeout(plan.Phases)
+		if program := plan.Workload.Program; program != nil { // the run waits for its first starts, and for restarts before each quiet window
+			within += time.Duration(program.StartWithin) * time.Duration(3+len(plan.Phases.Quiet))
+		}
 	}
 	f.bounds = append(f.bounds, within)
 	return nil

@@ -14,6 +14,7 @@ import (
 	"pestle/checker"
 	"pestle/history"
 	"pestle/systems"
+	"pestle/workload"
 )
 
 // readMetadata returns one node's view of the brokers and of the partitions of the given
@@ -223,13 +224,22 @@ func (s *System) Kept(ctx context.Context, nodes []systems.Node, topic string, e
 			return fmt.Errorf("read back partition %d of %s: %w", i, topic, err)
 		}
 		err = readAll(ctx, conn, func(at int64) ([]kafka.Message, int64, error) { return s.fetcher(nil)(ctx, conn, topic, i, at) },
-			func(m kafka.Message) { each(string(m.Key), position(i, m.Offset)) })
+			func(m kafka.Message) { each(idOf(m), position(i, m.Offset)) })
 		conn.Close()
 		if err != nil {
 			return fmt.Errorf("read back partition %d of %s: %w", i, topic, err)
 		}
 	}
 	return nil
+}
+
+// idOf returns the ID of a stored message. Pestle's own client makes it the key. A client
+// program stores the whole message as the value, with any key.
+func idOf(m kafka.Message) string {
+	if whole, _, _ := workload.Decode(m.Topic, "", m.Value); whole.ID != (workload.ID{}) {
+		return whole.ID.String()
+	}
+	return string(m.Key)
 }
 
 // readAll reads a partition from its first message to its last.
