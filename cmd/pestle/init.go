@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	ownclient "pestle/docs/examples/own-client"
 	"pestle/scenarios"
 	"pestle/systems/target"
 )
@@ -19,6 +20,7 @@ func initCommand() *cobra.Command {
 		systems += fmt.Sprintf("  %-16s %s\n", k.Name, k.About)
 	}
 	var asJSON bool
+	var language string
 	cmd := &cobra.Command{
 		Use:   "init SYSTEM",
 		Short: "Create a commented starter scenario for a system",
@@ -26,27 +28,32 @@ func initCommand() *cobra.Command {
 system should pass, with comments that explain what you can change. An existing
 file is never overwritten.
 
+With --client, it creates an example client program and the scenario
+own-client.yaml, as a start for testing your own client. The Python example uses
+Pestle's broker, and the Java example uses Kafka.
+
 Systems:
 ` + systems,
 		Example: `  pestle init pestle
-  pestle run pestle.yaml`,
-		Args: cobra.ExactArgs(1),
+  pestle run pestle.yaml
+  pestle init --client python`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("client") {
+				return cobra.MaximumNArgs(1)(cmd, args)
+			}
+			return cobra.ExactArgs(1)(cmd, args)
+		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("client") {
+				return initClient(cmd, language, args, asJSON)
+			}
 			text, err := scenarios.Draft(args[0], args[0])
 			if err != nil {
 				return err
 			}
 			name := args[0] + ".yaml"
-			file, err := os.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
-			if errors.Is(err, fs.ErrExist) {
-				return fmt.Errorf("%s already exists; remove it, or run init in another directory", name)
-			}
-			if err != nil {
-				return harness(fmt.Errorf("write the scenario: %w", err))
-			}
-			_, err = file.Write(text)
-			if err := errors.Join(err, file.Close()); err != nil {
-				return harness(fmt.Errorf("write the scenario: %w", err))
+			if err := createFile(name, text); err != nil {
+				return err
 			}
 			if asJSON {
 				return json.NewEncoder(cmd.OutOrStdout()).Encode(map[string]string{"file": name})
@@ -56,5 +63,64 @@ Systems:
 		},
 	}
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the name of the created file as one JSON object")
+	cmd.Flags().StringVar(&language, "client", "", "create an example client program in this `language`: python or java")
 	return cmd
+}
+
+// initClient writes an example client program and its scenario. args may name its system.
+func initClient(cmd *cobra.Command, language string, args []string, asJSON bool) error {
+	example, known := map[string]struct{ program, system string }{
+		"python": {"client.py", "pestle"},
+		"java":   {"Client.java", "kafka"},
+	}[language]
+	if !known {
+		return fmt.Errorf("--client %q: there are examples in python and java; a program in any other language can follow them", language)
+	}
+	if len(args) > 0 && args[0] != example.system {
+		return fmt.Errorf("the %s example is written for the system %s; leave out %s, and then adapt the program and the scenario", language, example.system, args[0])
+	}
+	names := []string{example.program, ownclient.Scenario}
+	for _, name := range names {
+		if _, err := os.Lstat(name); err == nil {
+			return existsError(name)
+		}
+	}
+	for _, name := range names {
+		text, err := ownclient.Files.ReadFile(language + "/" + name)
+		if err != nil {
+			return harness(err)
+		}
+		if err := createFile(name, text); err != nil {
+			return err
+		}
+	}
+	if asJSON {
+		return json.NewEncoder(cmd.OutOrStdout()).Encode(map[string]string{"file": ownclient.Scenario, "client": example.program})
+	}
+	fmt.Fprintf(cmd.OutOrStdout(), "Created %s and %s. To run them:\n", example.program, ownclient.Scenario)
+	if example.system != "pestle" {
+		fmt.Fprintf(cmd.OutOrStdout(), "  pestle systems install %s\n", example.system)
+	}
+	fmt.Fprintf(cmd.OutOrStdout(), "  pestle run %s\n", ownclient.Scenario)
+	return nil
+}
+
+// createFile writes a file that must not exist yet.
+func createFile(name string, text []byte) error {
+	file, err := os.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
+	if errors.Is(err, fs.ErrExist) {
+		return existsError(name)
+	}
+	if err == nil {
+		_, err = file.Write(text)
+		err = errors.Join(err, file.Close())
+	}
+	if err != nil {
+		return harness(fmt.Errorf("write %s: %w", name, err))
+	}
+	return nil
+}
+
+func existsError(name string) error {
+	return fmt.Errorf("%s already exists; remove it, or run init in another directory", name)
 }

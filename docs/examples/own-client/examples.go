@@ -1,0 +1,13 @@
+// Package ownclient holds the example client programs that pestle init --client writes. Each
+// subdirectory is a language, with a program and a scenario that runs it.
+package ownclient
+
+import "embed"
+
+// Scenario is the name of the scenario file of each example.
+const Scenario = "own-client.yaml"
+
+// Files holds the examples.
+//
+//go:embed python/client.py python/own-client.yaml java/Client.java java/own-client.yaml
+var Files embed.FS
