@@ -37,7 +37,7 @@ func trustedVerdict(run reports.Run, v checker.Verdict) checker.Verdict {
 	if run.Client == nil || !run.Client.Broken {
 		return v
 	}
-	const reason = "not judged, because the client program failed"
+	const reason = "not checked, because the client program failed"
 	v.Status, v.Reason, v.Properties = checker.Inconclusive, reason, slices.Clone(v.Properties)
 	for i := range v.Properties {
 		if p := &v.Properties[i]; p.Status != checker.NotApplicable {

@@ -27,7 +27,7 @@ type Options struct {
 
 	// Can lists capabilities that the program has even if it does not list them in hello.
 	Can []target.Capability
-	// CountsAttempts is true if the checker judges the system's delivery counts. Every
+	// CountsAttempts is true if the checker checks the system's delivery counts. Every
 	// delivery must then have one.
 	CountsAttempts bool
 }
