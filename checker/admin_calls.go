@@ -10,7 +10,7 @@ import (
 	"pestle/history"
 )
 
-// AdminCalls is the name (slug) of the property that judges administrative calls.
+// AdminCalls is the name (slug) of the property that checks administrative calls.
 const AdminCalls = "admin-calls"
 
 // Codes of the causes of its violations.
@@ -29,7 +29,7 @@ const (
 //
 // The harness repeats a call until it succeeds. An attempt that got no answer may still be
 // executed much later, for example by a broker that was paused. Whatever such a late attempt
-// could explain is not judged, for that topic and for the rest of the run.
+// could explain is not checked, for that topic and for the rest of the run.
 type adminCalls struct {
 	*run
 	findings
@@ -268,7 +268,7 @@ func (p *adminCalls) properties() []propertyRow {
 		Slug: AdminCalls, Class: Liveness,
 		Statement:  "an administrative call succeeds and takes effect within 60 seconds without a fault, every replica then catches up within the same time, a deleted topic stays deleted, and a new topic has exactly its own messages",
 		Needs:      "the run must complete an administrative call, or check that the replicas caught up after an operation",
-		Exemptions: "the time starts again after each fault; a refusal that the system documents is allowed; calls are not judged after a broker has lost its data, nor is anything that an unanswered attempt, executed late, could explain",
+		Exemptions: "the time starts again after each fault; a refusal that the system documents is allowed; calls are not checked after a broker has lost its data, nor is anything that an unanswered attempt, executed late, could explain",
 	}}}
 }
 

@@ -45,7 +45,7 @@ func adminCalls(events []history.Event) (calls []adminCall) {
 			outcome = "did not succeed in time: " + details
 		case history.NoteAdminAbandoned:
 			if !isRoutine(name) {
-				outcome = "was given up without being judged: " + details
+				outcome = "was given up without being checked: " + details
 			}
 		}
 		if outcome != "" {

@@ -89,7 +89,7 @@ func TestPlanContainsTheSystemFile(t *testing.T) {
 
 func TestSystemFileErrors(t *testing.T) {
 	for _, c := range []struct{ from, to, want string }{
-		{"start:", "strat:", `system.yaml:2:1: unknown key "strat" in the system file; did you mean "start"?`},
+		{"start:", "starts:", `system.yaml:2:1: unknown key "starts" in the system file; did you mean "start"?`},
 		{"client: [python3, client.py]\n", "", `key "client" is missing`},
 		{`"{port}"`, `"{prot}"`, `system.yaml:2:17: start.1 has the unknown placeholder {prot}; did you mean "port"?`},
 		{`"{port}"`, `{port}`, `system.yaml:2:18: start.1 is a mapping, because YAML reads braces that way; put a placeholder in quotes, as in "{port}"`},

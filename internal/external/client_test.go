@@ -120,7 +120,7 @@ func TestAdmin(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer a.Close()
+	defer func() { _ = a.Close() }()
 	if r, err := a.Ready(t.Context(), nodes[0]); err != nil || r != (Readiness{Ready: true, Version: "1.12"}) {
 		t.Errorf("ready: %+v, %v", r, err)
 	}

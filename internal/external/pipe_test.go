@@ -129,7 +129,7 @@ func TestLateAnswerIsDropped(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer p.Close()
+	defer func() { _ = p.Close() }()
 	first, giveUp := context.WithCancel(t.Context())
 	abandoned := make(chan error)
 	go func() {

@@ -130,7 +130,7 @@ func (s *System) memberStatus(ctx context.Context, n systems.Node, q inspectedQu
 	if err != nil {
 		return nil, err
 	}
-	name := strings.ReplaceAll(strings.Trim(fmt.Sprint([]byte(q.Name)), "[]"), " ", ",") // bytes need no quoting
+	name := strings.ReplaceAll(strings.Trim(fmt.Sprintf("%d", []byte(q.Name)), "[]"), " ", ",") // bytes need no quoting
 	program := fmt.Sprintf(`Text = fun(X) when is_binary(X); is_atom(X) -> io_lib:format("~s", [X]); (X) -> io_lib:format("~w", [X]) end,
 lists:flatten([[[[Text(K), "=", Text(V), "|"] || {K, V} <- Row], ";"] || Row <- rabbit_%s_queue:status(<<"/">>, <<%s>>)]).
 `, q.Type, name)
