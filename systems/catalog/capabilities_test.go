@@ -57,12 +57,13 @@ func implements[I any](s subject) bool {
 	return ok
 }
 
-// administers returns a probe for an action of systems.Administrator. Only a real broker
-// could confirm which actions an adapter has, so the probe also reads the declaration.
-func administers(c target.Capability) probe {
+// declares returns a probe for a capability that needs the interface I. One interface can
+// serve several capabilities, and an adapter can inherit it from another adapter. Only a real
+// broker could confirm what works, so the probe also reads the declaration.
+func declares[I any](c target.Capability) probe {
 	return func(s subject) bool {
 		_, refused := s.target.Refuses(s.client, c)
-		return implements[systems.Administrator](s) && !refused
+		return implements[I](s) && !refused
 	}
 }
 
@@ -123,7 +124,7 @@ var featureProbes = map[string]probe{
 	"neighbours": implements[systems.Shared], "stalled-uploads": implements[systems.Shared], "unread-backlog": implements[systems.Shared],
 	"operators":   implements[systems.Operated],
 	"maintenance": drains,
-	"runbooks":    implements[systems.Reconfigurable],
+	"runbooks":    drains,
 
 	// These results are hard-coded, because only a real broker could confirm them.
 	"ephemeral":     only("pestle"),
@@ -151,13 +152,13 @@ var faultProbes = map[faults.Kind]struct {
 	faults.Replace: {"for: 1s", replaces},
 
 	faults.Command:     {"run: [echo]", always},
-	faults.Topics:      {"count: 1", implements[systems.TopicAdmin]},
-	faults.Reassign:    {"topic: workload", administers(target.Reassign)},
-	faults.SetReplicas: {"count: 1", administers(target.SetReplicas)},
+	faults.Topics:      {"count: 1", declares[systems.TopicAdmin](target.TopicAdmin)},
+	faults.Reassign:    {"topic: workload", declares[systems.Administrator](target.Reassign)},
+	faults.SetReplicas: {"count: 1", declares[systems.Administrator](target.SetReplicas)},
 	faults.Admin:       {"action: no-such-action", only()},
 
-	faults.RollingRestart: {"for: 1s", always}, faults.Upgrade: {"for: 1s", only("pestle")},
-	faults.Add: {"count: 1", implements[systems.Reconfigurable]}, faults.Remove: {"count: 1", implements[systems.Reconfigurable]},
+	faults.RollingRestart: {"for: 1s", always}, faults.Upgrade: {"for: 1s", declares[systems.System](target.Upgrade)},
+	faults.Add: {"count: 1", declares[systems.Reconfigurable](target.Resize)}, faults.Remove: {"count: 1", declares[systems.Reconfigurable](target.Resize)},
 
 	// These results are hard-coded, because only real brokers could confirm them. NSQ
 	// brokers do not talk to each other, and Kafka does not start on an unformatted

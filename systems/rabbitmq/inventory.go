@@ -21,10 +21,13 @@ const marker = "pestle-original"
 
 // Missing implements systems.Inventory. The management API also lists queues whose nodes
 // are down.
-func (*System) Missing(ctx context.Context, n systems.Node, topic, channel string) (evidence string, err error) {
+func (s *System) Missing(ctx context.Context, n systems.Node, topic, channel string) (evidence string, err error) {
 	kind, name := "exchange", topic
 	if channel != "" {
 		kind, name = "queue", queueOf(topic, channel)
+	}
+	if _, ok := s.recreated.Load(name); ok {
+		return "", errors.ErrUnsupported // the queue was deleted on purpose
 	}
 	var list []struct {
 		Name      string         `json:"name"`

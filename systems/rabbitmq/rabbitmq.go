@@ -16,8 +16,10 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rabbitmq/amqp091-go"
@@ -41,8 +43,17 @@ const emptyWindow, externalEmptyWindow = 3 * time.Second, 12 * time.Second
 type System struct {
 	target.Target
 
-	mu    sync.Mutex
-	empty map[string]span // period during which each queue was reported as empty, by queue name
+	cluster systems.Cluster // nil in client processes
+	// call evaluates an Erlang expression on a node. Tests replace it.
+	call func(ctx context.Context, n systems.Node, expression string) ([]byte, error)
+
+	replicas  atomic.Int64 // the workload's replica count after the latest action that gave one, or 0
+	shrunk    atomic.Bool  // a node has been removed from the cluster
+	recreated sync.Map     // names of the queues that an action has deleted and declared again
+
+	mu      sync.Mutex
+	empty   map[string]span       // period during which each queue was reported as empty, by queue name
+	changes map[string]chan error // outcomes of the changes in progress, by Erlang expression
 }
 
 // span is a period during which a queue was continuously observed to be empty.
@@ -54,7 +65,11 @@ var (
 )
 
 // New returns the RabbitMQ system for t.
-func New(t target.Target) *System { return &System{Target: t, empty: map[string]span{}} }
+func New(t target.Target) *System {
+	s := &System{Target: t, empty: map[string]span{}, changes: map[string]chan error{}}
+	s.call = s.callNode
+	return s
+}
 
 // Promises implements systems.System.
 func (s *System) Promises() systems.Promises {
@@ -194,15 +209,15 @@ func prepare(at systems.Site, plugins string, listeners func(systems.Node) strin
 	home := homeOf(at)
 	errs := []error{
 		os.MkdirAll(home, 0o755),
-		os.WriteFile(filepath.Join(home, ".erlang.cookie"), []byte("PESTLE"), 0o400),
+		os.WriteFile(filepath.Join(home, ".erlang.cookie"), []byte(cookie), 0o400),
 		os.WriteFile(filepath.Join(home, "plugins"), fmt.Appendf(nil, "[%s].\n", plugins), 0o644),
 	}
 	for _, n := range at.Nodes {
 		host, port, err := net.SplitHostPort(n.HTTP)
 		text := listeners(n) + fmt.Sprintf("management.tcp.ip = %s\nmanagement.tcp.port = %s\ncollect_statistics_interval = 500\nloopback_users = none\n", host, port)
-		if len(at.Nodes) > 1 {
+		if peers := peersOf(n, at); len(peers) > 1 {
 			text += "cluster_formation.peer_discovery_backend = classic_config\n"
-			for i, other := range at.Nodes {
+			for i, other := range peers {
 				text += fmt.Sprintf("cluster_formation.classic_config.nodes.%d = %s\n", i+1, nameOf(other))
 			}
 		}
@@ -212,6 +227,12 @@ func prepare(at systems.Site, plugins string, listeners func(systems.Node) strin
 		return fmt.Errorf("configure RabbitMQ: %w", err)
 	}
 	return nil
+}
+
+// peersOf returns the nodes among which n looks for its cluster at its first start: the
+// initial nodes and, for a spare, the spares up to itself.
+func peersOf(n systems.Node, at systems.Site) []systems.Node {
+	return slices.DeleteFunc(slices.Clone(at.Nodes), func(other systems.Node) bool { return other.Spare && other.Number > n.Number })
 }
 
 // nameOf returns a node's Erlang node name.
@@ -244,7 +265,7 @@ func (s *System) Command(n systems.Node, at systems.Site) (c systems.Command, er
 		return c, err
 	}
 	data, args := at.Data(n), append([]string{script}, s.Flags...)
-	if n.Number > 1 && joinsOneByOne.MatchString(script) {
+	if n.Number > 1 && !n.Spare && joinsOneByOne.MatchString(script) {
 		args = startAfter(at.Nodes[n.Number-2], filepath.Join(homeOf(at), n.Name+".begun"), args)
 	}
 	return systems.Command{Args: args, Env: append(environment(root, n, at),
@@ -278,7 +299,14 @@ func (s *System) allRunning(ctx context.Context, n systems.Node) bool {
 	var all []struct {
 		Running bool `json:"running"`
 	}
-	if getAPI(ctx, n, "/api/nodes", &all) != nil || len(all) < s.Size() {
+	least := s.Size()
+	if n.Spare {
+		least = max(least, 2)
+	}
+	if s.shrunk.Load() {
+		least = min(2, len(s.cluster.Members()))
+	}
+	if getAPI(ctx, n, "/api/nodes", &all) != nil || len(all) < least {
 		return false
 	}
 	for _, one := range all {
@@ -318,6 +346,11 @@ func (*System) Version(ctx context.Context, n systems.Node) string {
 
 // Create implements systems.System.
 func (s *System) Create(ctx context.Context, n systems.Node, topic, channel string) error {
+	if s.mirrored() && channel == "" {
+		if err := s.mirrorQueues(ctx, n); err != nil {
+			return err
+		}
+	}
 	return s.withChannel(ctx, n, func(c *amqp091.Channel) error { return s.declare(c, topic, channel, true) })
 }
 
@@ -329,16 +362,24 @@ func (s *System) declare(c *amqp091.Channel, topic, channel string, original boo
 	if original {
 		how[marker] = true
 	}
-	if err := c.ExchangeDeclare(topic, amqp091.ExchangeFanout, true, false, false, false, how); err != nil || channel == "" {
+	if channel == "" {
+		return s.declareQueue(c, topic, "", how)
+	}
+	return s.declareQueue(c, topic, queueOf(topic, channel), how)
+}
+
+// declareQueue creates an exchange and, if queue is not "", a queue bound to it.
+func (s *System) declareQueue(c *amqp091.Channel, topic, queue string, how amqp091.Table) error {
+	if err := c.ExchangeDeclare(topic, amqp091.ExchangeFanout, true, false, false, false, how); err != nil || queue == "" {
 		return err
 	}
 	if s.quorum() {
 		how["x-queue-type"], how["x-quorum-initial-group-size"] = "quorum", s.Copies()
 	}
-	if _, err := c.QueueDeclare(queueOf(topic, channel), true, false, false, false, how); err != nil {
+	if _, err := c.QueueDeclare(queue, true, false, false, false, how); err != nil {
 		return err
 	}
-	return c.QueueBind(queueOf(topic, channel), "", topic, false, nil)
+	return c.QueueBind(queue, "", topic, false, nil)
 }
 
 func queueOf(topic, channel string) string { return topic + "." + channel }
@@ -382,8 +423,7 @@ func (s *System) Survey(ctx context.Context, nodes []systems.Node, topic string)
 // matches.
 func (s *System) nodeName(ctx context.Context, nodes []systems.Node, erlang string) string {
 	if len(s.Running) == 0 {
-		name, _, _ := strings.Cut(erlang, "@")
-		return name
+		return brokerOf(erlang)
 	}
 	for _, n := range nodes {
 		var about struct {

@@ -5,16 +5,25 @@ package target
 func rabbitmq() Kind {
 	return Kind{
 		Name: "rabbitmq", About: "RabbitMQ",
-		Model:        "RabbitMQ queues, reached over AMQP 0-9-1. A topic is a fanout exchange, and a channel is a queue bound to it.",
+		Model: "RabbitMQ queues, reached over AMQP 0-9-1. A topic is a fanout exchange, and a channel is a queue bound to it. " +
+			"Pestle changes replicas and nodes only with quorum queues. A new node joins through peer discovery, and gets replicas only of the queues that have too few. Before a node is removed, its replicas move to other nodes if there are enough. " +
+			"An upgrade that names no version goes to the newest installed release that RabbitMQ can reach in one step, and `then: finalize` enables all stable feature flags. " +
+			"These operations call the functions behind RabbitMQ's command-line tools through `erl_call`, so they need Erlang 23 or later and nodes that the run starts.",
 		Installation: "By default, `pestle systems install` unpacks the RabbitMQ and Erlang packages from apt. Other releases come from conda-forge, which requires micromamba, mamba or conda. If no release is installed, Pestle uses the RabbitMQ in `/usr/lib/rabbitmq`.",
 		Nodes:        []int{1, 3},
 		HTTP:         true,
 		Versions:     true,
 		Settings: []Setting{
-			{Name: "queues", About: "the type of the queues", Choices: []string{"quorum", "classic"}},
+			{Name: "queues", About: "the type of the queues (mirrored means classic queues with a mirror on every node, before RabbitMQ 4.0)", Choices: []string{"quorum", "classic", "mirrored"}},
 			{Name: "messages", About: "whether messages survive a restart of the node", Choices: []string{"persistent", "transient"}},
 		},
-		Can: []Capability{Requeue, Leader, MetadataLeader, PeerLinks, Wipe},
+		Can: []Capability{Requeue, Leader, MetadataLeader, PeerLinks, Wipe, TopicAdmin, Reassign, SetReplicas, Resize, Upgrade, FinishUpgrade},
+		Actions: []Action{
+			{Name: "rebalance", About: "spreads the leaders of all queues evenly over the nodes", Cluster: true},
+			{Name: "maintenance", About: "puts the target into maintenance mode for 3 s, which closes its client connections and moves its leaders", Cluster: true},
+			{Name: "enable-feature-flags", About: "enables one feature flag, or all stable ones", Value: "the name of the flag, such as khepri_db"},
+			{Name: "recreate-queue", About: "deletes the queue of a channel and declares it again", Value: "the name of the channel", RecreatesChannel: true},
+		},
 		Cannot: clientLibraryLimits().
 			and("a queue cannot delay the delivery of a message", Defer).
 			and("this system has no atomic batch publish", Batch).
@@ -36,7 +45,7 @@ func rabbitmqStream() Kind {
 		Nodes:        []int{1, 3},
 		HTTP:         true,
 		Versions:     true,
-		Can:          []Capability{Credit, LateChannel, Leader, MetadataLeader, PeerLinks, Wipe},
+		Can:          []Capability{Credit, LateChannel, Leader, MetadataLeader, PeerLinks, Wipe, Upgrade, FinishUpgrade},
 		Cannot: clientLibraryLimits().
 			and("a log cannot delay the delivery of a message", Defer).
 			and("a consumer of a log cannot requeue a message", Requeue, RequeueDelay).
