@@ -1,9 +1,10 @@
 # yaml-language-server: $schema=../schema.json
 # The faults that three nodes must survive with quorum queues, which sync a message
 # before they confirm it. This is a general scenario, not written for a specific
-# bug.
+# bug. Each seed runs the ungrouped faults and three of the nine groups, so seeds 1
+# to 3 cover all groups.
 name: rabbitmq
-about: Three RabbitMQ nodes under kills, stops, pauses, partitions, power losses, slow disks and clock faults, one at a time and all at once.
+about: Three RabbitMQ nodes under crashes, partitions, disk and clock faults, queue and replica changes, resizing and upgrades.
 worlds: [process]
 target: {kind: rabbitmq, nodes: 3}
 
@@ -18,13 +19,14 @@ workload:
 
 phases:
   warm_up: {acks: 50, within: 2m}
-  chaos: 140s
+  chaos: 60s
   # A node takes 10 to 20 seconds to start, and longer on a busy machine.
   quiet: {every: 90s, for: 45s}
   recovery: 35s
   drain: 2m
 
 features: {work: 50%}
+few: {groups: 3}
 
 faults:
   # These come last, because the cluster is down for a long time after all nodes
@@ -49,6 +51,49 @@ faults:
   - {kind: reset, target: consumer, chance: 50%, times: 1..3}
   - {kind: kill, target: consumer, times: 1..3, for: 100ms..2s}
   - {kind: kill, target: producer, times: 1..2, for: 100ms..1s}
+  # Operations in the middle of the other faults.
+  - {kind: topics, action: recreate, chance: 70%, count: 1..2}
+  - {kind: reassign, target: leader, chance: 50%}
+  - {kind: admin, action: rebalance, chance: 50%}
+
+  # Queues are deleted and declared again while a node is down.
+  - {group: redeclare, kind: topics, action: create, names: colliding}
+  - {group: redeclare, name: absent, kind: stop, target: broker, for: 8s..15s}
+  - {kind: topics, action: recreate, names: colliding, after: {fault: absent, delay: 2s..4s}}
+
+  # Replicas leave and return, and the leader dies meanwhile.
+  - {group: replicas, kind: set-replicas, target: leader, count: 1..2, for: 1s..3s, then: rollback}
+  - {group: replicas, name: shrink, kind: set-replicas, target: broker, count: 2, for: 1s, then: rollback}
+  - {kind: kill, target: leader, for: 100ms..2s, after: {fault: shrink, delay: 0ms..2s}}
+
+  # A fourth node takes over the leader's replicas, and another node leaves.
+  - {group: resize, kind: add, target: broker}
+  - {group: resize, kind: reassign, target: leader}
+  - {group: resize, kind: remove, target: leader}
+
+  # To the newest installed release that the cluster can reach in one step.
+  - {group: upgrade, kind: upgrade, target: broker, for: 100ms..1s, then: finalize}
+  - {group: upgrade, kind: kill, target: consumer, for: 100ms}
+
+  - {group: maintenance, kind: admin, action: maintenance, target: leader}
+  - {group: maintenance, kind: admin, action: recreate-queue, value: shared}
+  - {group: maintenance, name: cut-off, kind: partition, target: leader, shape: minority, for: 15s..20s}
+  - {kind: kill, target: same, for: 100ms..2s, after: {fault: cut-off, delay: 3s..10s}}
+
+  - {group: full-disk, name: full, kind: disk-full, target: broker, for: 10s..15s}
+  - {kind: kill, target: same, for: 100ms..1s, after: {fault: full, delay: 100ms..3s}}
+
+  # The old leader returns while the other nodes are down.
+  - {group: old-leader, name: old, kind: kill, target: leader, for: 10s}
+  - {kind: kill, target: others, for: 12s..18s, after: {fault: old, delay: 7s..9s}}
+
+  # Kills that come before the nodes have recovered.
+  - {group: crash-loop, name: crash, kind: kill, target: leader, for: 100ms}
+  - {kind: kill, target: same, for: 100ms, after: {fault: crash, delay: 2s..9s, repeat: 2..3}}
+  - {kind: kill, target: other, for: 100ms, after: {fault: crash, delay: 2s..9s, repeat: 1..2}}
+
+  # Erlang gives up a connection between nodes after 45 to 75 seconds.
+  - {group: long-partition, kind: partition, target: leader, shape: minority, for: 80s..90s}
 
 properties:
   - no-data-corruption
