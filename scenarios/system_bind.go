@@ -52,6 +52,13 @@ func bindSystem(root *form.Node, dir string) (*target.Description, error) {
 			Not:             r.texts("promises.not", promises.At("not")),
 		},
 	}
+	phrases := func(name string) []string {
+		if n := root.At("log").At(name); n != nil {
+			return append([]string(nil), r.words("log."+name, n)...) // nil if empty, as in a stored plan
+		}
+		return nil
+	}
+	d.Log = target.DescribedLog{Ignore: phrases("ignore"), Serious: phrases("serious"), Expected: phrases("expected"), Error: phrases("error")}
 	if v.Has("nodes") {
 		d.Nodes = nil
 		for _, n := range slices.Sorted(slices.Values(v.Set("nodes"))) {

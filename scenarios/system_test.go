@@ -107,6 +107,8 @@ func TestSystemFileErrors(t *testing.T) {
 		{"name: beans", "name: beans\nenv: {A: 1, A: 2}", "env.A appears twice"},
 		{"name: beans", "name: beans\ncan: [reque]", `did you mean "requeue"?`},
 		{"name: beans", "name: beans\ncan: [wipe]", "a single node has no other copy"},
+		{"name: beans", "name: beans\nlog: {serious: ['']}", `log.serious has the value ""`},
+		{"name: beans", "name: beans\nlog: {serius: [x]}", `did you mean "serious"?`},
 		{"name: beans", "name: beans\nstop_codes: [x]", "must be an exit code"},
 		{"name: beans", "name: beans\npromises: {available: maybe}", "write true or false"},
 		{"name: beans", "name: beans\npromises: {not: {puntual: x}}", `did you mean "punctual"?`},

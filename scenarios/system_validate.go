@@ -66,6 +66,10 @@ func systemContradiction(d *target.Description) (key, why string) {
 	c.checkSettings()
 	c.checkTemplates()
 	c.checkPromises()
+	c.checkPhrases("log.ignore", d.Log.Ignore)
+	c.checkPhrases("log.serious", d.Log.Serious)
+	c.checkPhrases("log.expected", d.Log.Expected)
+	c.checkPhrases("log.error", d.Log.Error)
 	return c.key, c.why
 }
 
@@ -78,6 +82,13 @@ type systemChecker struct {
 func (c *systemChecker) require(ok bool, key, format string, args ...any) {
 	if !ok && c.key == "" {
 		c.key, c.why = key, fmt.Sprintf(format, args...)
+	}
+}
+
+func (c *systemChecker) checkPhrases(path string, phrases []string) {
+	c.require(len(phrases) <= maxSystemEntries, path, "has %d phrases; at most %d are allowed", len(phrases), maxSystemEntries)
+	for _, phrase := range phrases {
+		c.require(choiceRefusal(phrase) == "", path, "%s", choiceRefusal(phrase))
 	}
 }
 

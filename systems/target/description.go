@@ -40,6 +40,17 @@ type Description struct {
 
 	Can      []Capability      `json:"can,omitempty"` // A subset of Describable.
 	Promises DescribedPromises `json:"promises"`
+
+	Log DescribedLog `json:"log,omitzero"`
+}
+
+// DescribedLog holds phrases that rank the entries of a described system's log, without regard
+// to case; see systems.LogPatterns.
+type DescribedLog struct {
+	Ignore   []string `json:"ignore,omitempty"`
+	Serious  []string `json:"serious,omitempty"`
+	Expected []string `json:"expected,omitempty"`
+	Error    []string `json:"error,omitempty"`
 }
 
 // PeerList says how the placeholder {peers} lists the nodes of a cluster.
