@@ -98,6 +98,15 @@ func findSource(dir string, v reports.VerdictFile, path string, shrunk bool) (st
 	return "", v, false
 }
 
+// ScenarioIn returns the scenario that a command printed by Pestle runs, or "" if it is not a
+// `pestle run` command.
+func ScenarioIn(command string) string {
+	if words := shellWords(command); len(words) > 2 && words[1] == "run" {
+		return words[2]
+	}
+	return ""
+}
+
 // settingsIn returns the --set arguments of a command; it is never nil.
 func settingsIn(words []string) []string {
 	settings := []string{}

@@ -1,0 +1,260 @@
+package pack
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"pestle/campaign"
+	"pestle/campaign/fleet"
+	"pestle/campaign/rate"
+	"pestle/campaign/result"
+	"pestle/checker"
+	"pestle/internal/evidence"
+	"pestle/reports"
+	"pestle/reports/page"
+	"pestle/scenarios"
+)
+
+// finding is a run together with what is to be reported about it.
+type finding struct {
+	campaign.Saved
+	cause     checker.Cause     // zero if the run violated no property
+	violation checker.Violation // the run's first violation with that cause
+	campaign  string            // directory of the campaign that the run belongs to; "" if none
+	others    []string          // the campaign's other findings, each as fingerprint and property
+}
+
+// Sample says how often the finding occurred in some runs.
+type Sample struct {
+	Scenario     string    `json:"scenario"`
+	Versions     []string  `json:"versions"` // of the system under test
+	Settings     []string  `json:"settings"` // the --set arguments
+	Rate         rate.Rate `json:"rate"`     // runs with the finding, out of those with a verdict
+	Passed       int64     `json:"passed"`   // runs without the finding that passed
+	OtherFailure int64     `json:"other_failure"`
+	Inconclusive int64     `json:"inconclusive"`
+}
+
+func (s *Sample) add(outcome reports.Outcome, version string, found bool) {
+	if outcome == reports.HarnessError {
+		return
+	}
+	if version != "" && !slices.Contains(s.Versions, version) {
+		s.Versions = append(s.Versions, version)
+	}
+	k := s.Rate.K
+	switch {
+	case found:
+		k++
+	case outcome == reports.Passed:
+		s.Passed++
+	case outcome == reports.Failed:
+		s.OtherFailure++
+	default:
+		s.Inconclusive++
+	}
+	s.Rate = rate.Of(k, s.Rate.N+1)
+}
+
+func isCampaign(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, fleet.ResultsName))
+	return err == nil
+}
+
+func notADirectory(dir string) error {
+	return fmt.Errorf("%s is neither a run nor a campaign; name a directory that pestle run or pestle campaign wrote", dir)
+}
+
+// openFinding finds the run to pack. fingerprint may be "" for the main finding.
+func openFinding(dir, fingerprint string) (f finding, err error) {
+	switch {
+	case isCampaign(dir):
+		f.campaign = dir
+		if dir, fingerprint, err = f.chooseRun(fingerprint); err != nil {
+			return f, err
+		}
+	case !campaign.IsRunDir(dir):
+		return f, notADirectory(dir)
+	}
+	if f.Saved, err = campaign.OpenSaved(dir); err != nil {
+		return f, err
+	}
+	if parent := filepath.Join(dir, "..", ".."); f.campaign == "" && isCampaign(parent) {
+		f.campaign = parent
+	}
+	if slug, v, failed := reports.Subject(f.Verdict); failed && fingerprint == "" {
+		fingerprint = checker.IdentifyCause(slug, v.Code, v.Cause).Fingerprint
+	}
+	if fingerprint == "" {
+		if !f.remarkable() {
+			return f, fmt.Errorf("the run in %s has nothing to report: no violation, no serious log entry and no difference between replicas", dir)
+		}
+		return f, nil
+	}
+	var known []string
+	for _, p := range f.Verdict.Properties {
+		for _, v := range p.Violations {
+			cause := checker.IdentifyCause(p.Slug, v.Code, v.Cause)
+			if cause.Fingerprint == fingerprint || slices.Contains(cause.Aliases, fingerprint) {
+				f.cause, f.violation = cause, v
+				return f, nil
+			}
+			if name := cause.Fingerprint + " (" + p.Slug + ")"; !slices.Contains(known, name) {
+				known = append(known, name)
+			}
+		}
+	}
+	return f, fmt.Errorf("the run in %s has no finding %s; it has: %s", dir, fingerprint, orNone(known))
+}
+
+func orNone(list []string) string {
+	if len(list) == 0 {
+		return "none"
+	}
+	return strings.Join(list, ", ")
+}
+
+// chooseRun returns the directory of a run that shows a finding of the campaign, and that
+// finding's fingerprint.
+func (f *finding) chooseRun(fingerprint string) (dir, chosen string, err error) {
+	c, err := fleet.Read(f.campaign)
+	if err != nil {
+		return "", "", err
+	}
+	var found *result.Finding
+	for i, one := range c.Findings {
+		if found == nil && (fingerprint == "" || one.Fingerprint == fingerprint) {
+			found = &c.Findings[i]
+		} else {
+			f.others = append(f.others, one.Fingerprint+" ("+one.Property+")")
+		}
+	}
+	switch {
+	case len(c.Findings) == 0:
+		return "", "", fmt.Errorf("the campaign in %s has no finding; to use it as a control, pass it to --control", f.campaign)
+	case found == nil:
+		return "", "", fmt.Errorf("the campaign in %s has no finding %s; it has: %s", f.campaign, fingerprint, orNone(f.others))
+	}
+	for _, example := range []result.Example{found.First, found.Shortest} {
+		if dir = filepath.Join(f.campaign, example.Dir); example.Dir != "" && filepath.IsLocal(example.Dir) && campaign.IsRunDir(dir) {
+			return dir, found.Fingerprint, nil
+		}
+	}
+	return "", "", fmt.Errorf("the campaign in %s has kept no run of the finding %s; make one with: %s", f.campaign, found.Fingerprint, page.Printable(found.First.Command))
+}
+
+// remarkable reports whether a run without a violation shows something worth reporting.
+func (f finding) remarkable() bool { return len(f.alarming()) > 0 || len(f.differences()) > 0 }
+
+func (f finding) alarming() (groups []evidence.Group) {
+	if f.Run.BrokerLogs == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(f.Run.BrokerLogs.Groups), func(g evidence.Group) bool { return !g.Severity.Alarming() })
+}
+
+func (f finding) differences() []evidence.Difference {
+	if f.Run.BrokerState == nil {
+		return nil
+	}
+	return f.Run.BrokerState.Differences
+}
+
+func (f finding) violated() bool { return f.cause.Fingerprint != "" }
+
+// shownBy reports whether another run has the same finding. If the finding is not a violation,
+// any evidence of the same sort counts.
+func (f finding) shownBy(run campaign.Saved) bool {
+	if other := (finding{Saved: run}); !f.violated() {
+		return len(f.alarming()) > 0 && len(other.alarming()) > 0 || len(f.differences()) > 0 && len(other.differences()) > 0
+	}
+	for _, p := range run.Verdict.Properties {
+		for _, v := range p.Violations {
+			if checker.IdentifyCause(p.Slug, v.Code, v.Cause).Fingerprint == f.cause.Fingerprint {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// errNotCounted means that a campaign cannot say how often a finding occurred.
+var errNotCounted = errors.New("a campaign counts only violations, and this finding is not one; use a single run as the control")
+
+// sample counts the finding in a run or campaign. Of a campaign with several scenarios, it
+// counts the runs of the finding's scenario.
+func (f finding) sample(dir string) (*Sample, error) {
+	s := &Sample{Versions: []string{}, Settings: []string{}, Rate: rate.Of(0, 0)}
+	if !isCampaign(dir) {
+		if !campaign.IsRunDir(dir) {
+			return nil, notADirectory(dir)
+		}
+		run, err := campaign.OpenSaved(dir)
+		if err != nil {
+			return nil, err
+		}
+		s.Scenario, s.Settings = run.Run.Scenario, append(s.Settings, campaign.LineageOf(dir, run.File).Settings...)
+		s.add(run.Outcome, run.Run.Environment.Target, f.shownBy(run))
+		return s, nil
+	}
+	if !f.violated() {
+		return nil, errNotCounted
+	}
+	c, err := fleet.Read(dir)
+	if err != nil {
+		return nil, err
+	}
+	_, records, err := fleet.Records(dir)
+	if err != nil {
+		return nil, err
+	}
+	if s.Scenario, s.Settings = f.Run.Scenario, append(s.Settings, c.Settings...); len(c.Scenarios) == 1 {
+		s.Scenario = c.Scenarios[0].Name
+	}
+	for _, r := range records {
+		if r.Scenario == s.Scenario {
+			s.add(r.Outcome, r.Version, slices.ContainsFunc(r.Violations, func(v result.Violation) bool {
+				return checker.IdentifyCause(v.Property, v.Code, v.Cause).Fingerprint == f.cause.Fingerprint
+			}))
+		}
+	}
+	return s, nil
+}
+
+// scenario returns the name and text of the scenario from which the run's plan was made. A run
+// does not store it, so it tries the names that the run and its campaign recorded, and accepts
+// one only if it still gives the same plan. named is the user's choice, or "".
+func (f finding) scenario(named string, settings []string) (name string, source []byte, err error) {
+	candidates := []string{named}
+	if named == "" {
+		candidates = []string{campaign.ScenarioIn(f.Run.Command), f.Run.Scenario, "targets/" + f.Run.Scenario, f.Run.Scenario + ".yaml"}
+		if c, err := fleet.Read(f.campaign); f.campaign != "" && err == nil {
+			for _, s := range c.Scenarios {
+				candidates = append(candidates, s.File)
+			}
+		}
+	}
+	for _, name := range candidates {
+		var file string
+		var parsed scenarios.Scenario
+		var plan scenarios.Plan
+		if file, source, err = scenarios.Read(name); err != nil {
+			continue
+		}
+		if parsed, err = scenarios.Parse(file, source, settings); err != nil {
+			continue
+		}
+		if plan, err = scenarios.Expand(parsed.In(f.Run.World), f.Run.Seed); err != nil {
+			continue
+		}
+		if plan.Hash() == f.Run.PlanHash {
+			return name, source, nil
+		}
+		err = fmt.Errorf("with seed %d it gives another plan than the run used", f.Run.Seed)
+	}
+	return "", nil, err
+}

@@ -1,0 +1,349 @@
+// Package pack writes one finding into an archive that can be attached to a bug report.
+//
+// The archive has one directory, which `pestle replay` accepts. It holds a README.md to paste
+// into the issue, the scenario, the plan, the report, the brokers' own view, their logs and
+// their configuration. Pack copies only files that it knows by name, so data directories and
+// keys are never included, and it redacts every file.
+//
+//	result, err := pack.Write(pack.Options{Dir: "campaigns/nats", Control: "campaigns/fixed"})
+//	fmt.Println(result.Archive)
+package pack
+
+import (
+	"archive/tar"
+	"bytes"
+	"cmp"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"pestle/campaign"
+	"pestle/internal/evidence"
+	"pestle/internal/rundir"
+	"pestle/reports"
+	"pestle/reports/document"
+)
+
+// Limits in bytes, before compression. They keep an archive under GitHub's limit of 25 MB for
+// an attachment.
+const (
+	maxTotal  = 23 << 20 // all files, of which reserved is kept for the report and the README
+	reserved  = 3 << 20
+	maxLogs   = 8 << 20 // all logs
+	maxLog    = 2 << 20 // one log
+	maxConfig = 64 << 10
+)
+
+const (
+	readmeName   = "README.md"
+	scenarioName = "scenario.yaml"
+)
+
+// Options says what to pack.
+type Options struct {
+	Dir      string // a run or a campaign
+	Finding  string // fingerprint of the finding; "" for the main one
+	Control  string // a run or campaign that should not show the finding; may be ""
+	Scenario string // the scenario of the run; "" to look for it
+	Out      string // path of the archive; "" for a name in the current directory
+}
+
+// Result describes an archive. It is the output of `pestle pack --json`.
+type Result struct {
+	Archive     string   `json:"archive"`
+	Bytes       int64    `json:"bytes"`
+	Run         string   `json:"run"` // directory of the run that was packed
+	Title       string   `json:"title"`
+	Property    string   `json:"property,omitempty"` // absent if the finding is not a violation
+	Fingerprint string   `json:"fingerprint,omitempty"`
+	Rate        *Sample  `json:"rate"`    // nil if it was not measured
+	Control     *Sample  `json:"control"` // nil if there is none
+	Files       []string `json:"files"`
+	Omitted     []string `json:"omitted"`  // what the archive lacks or has only in part, as sentences
+	Warnings    []string `json:"warnings"` // what the user should know before sending it, as sentences
+	Next        []string `json:"next"`     // commands that measure what is missing
+	Readme      string   `json:"readme"`
+}
+
+// ErrWrite marks a failure to write the archive, as opposed to a problem with the input.
+var ErrWrite = errors.New("cannot write the archive")
+
+// packer assembles one archive.
+type packer struct {
+	Result
+	finding  finding
+	settings []string // the run's --set arguments
+	scenario string   // the scenario's name on this machine; "" if it was not found
+	name     string   // of the directory in the archive
+	redactor redactor
+	files    map[string][]byte // by path in that directory
+	size     int
+}
+
+// Write packs a finding. It does not replace an existing file.
+func Write(o Options) (Result, error) {
+	f, err := openFinding(o.Dir, o.Finding)
+	if err != nil {
+		return Result{}, err
+	}
+	p := &packer{finding: f, settings: campaign.LineageOf(f.Dir, f.File).Settings, files: map[string][]byte{}}
+	p.name = unsafeInName.ReplaceAllString(fmt.Sprintf("finding-%.60s-%d", f.Run.Scenario, f.Run.Seed), "-")
+	p.Result = Result{
+		Archive: cmp.Or(o.Out, p.name+".tar.gz"), Run: f.Dir, Property: f.cause.Property, Fingerprint: f.cause.Fingerprint,
+		Omitted: []string{}, Warnings: append([]string{}, f.Warnings...), Next: []string{},
+	}
+	if _, err := os.Lstat(p.Archive); err == nil {
+		return Result{}, fmt.Errorf("%s exists already; remove it, or name another file with --out", p.Archive)
+	}
+	for _, step := range []func(Options) error{p.measure, p.addRunFiles, p.addScenario, p.addLogs, p.addHistory, p.addReport} {
+		if err := step(o); err != nil {
+			return Result{}, err
+		}
+	}
+	p.advise()
+	p.Title = p.redactor.text(p.title())
+	p.Readme = p.redactor.text(p.readme())
+	p.add(readmeName, []byte(p.Readme))
+	p.Files = slices.Sorted(maps.Keys(p.files))
+	if err := p.writeArchive(); err != nil {
+		return Result{}, fmt.Errorf("%w %s: %w", ErrWrite, p.Archive, err)
+	}
+	return p.Result, nil
+}
+
+var unsafeInName = regexp.MustCompile(`[^A-Za-z0-9._-]+`)
+
+func (p *packer) add(name string, content []byte) {
+	p.files[name] = content
+	p.size += len(content)
+}
+
+// room returns the number of bytes that the run's files may still take.
+func (p *packer) room() int64 { return int64(maxTotal - reserved - p.size) }
+
+func (p *packer) omit(format string, args ...any) {
+	p.Omitted = append(p.Omitted, fmt.Sprintf(format, args...))
+}
+
+// read returns a file of the run. It returns nil if there is no such regular file, or if the
+// file is larger than limit. It follows no symbolic link, which could lead to any file.
+func (p *packer) read(name string, limit int64) ([]byte, error) {
+	root, err := os.OpenRoot(p.finding.Dir)
+	if err != nil {
+		return nil, err
+	}
+	defer root.Close()
+	info, err := root.Lstat(name)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, nil
+	case err != nil:
+		return nil, fmt.Errorf("read the run in %s: %w", p.finding.Dir, err)
+	case !info.Mode().IsRegular():
+		p.omit("%s is left out, because it is not a regular file.", name)
+		return nil, nil
+	case info.Size() > min(limit, p.room()):
+		p.omit("%s is left out, because it is too large.", name)
+		return nil, nil
+	}
+	return root.ReadFile(name)
+}
+
+// measure counts the finding in the run's campaign and in the control.
+func (p *packer) measure(o Options) (err error) {
+	if f := p.finding; f.campaign != "" && f.violated() {
+		if p.Rate, err = f.sample(f.campaign); err != nil {
+			p.Warnings = append(p.Warnings, "The rate is unknown: "+err.Error()+".")
+		} else if p.Rate.Rate.K == 0 || p.Rate.Rate.N < 2 {
+			p.Rate = nil // one run gives no rate, and a campaign does not count every violation
+		}
+	}
+	if o.Control == "" {
+		return nil
+	}
+	if p.Control, err = p.finding.sample(o.Control); err != nil {
+		return fmt.Errorf("--control: %w", err)
+	}
+	if p.Control.Rate.N == 0 {
+		return fmt.Errorf("--control: %s has no run of the scenario %s that reached a verdict", o.Control, p.finding.Run.Scenario)
+	}
+	return nil
+}
+
+// addRunFiles adds the plan, the verdict, the faults, the brokers' view and their configuration.
+func (p *packer) addRunFiles(Options) error {
+	f := &p.finding
+	plan, err := document.Line(f.Plan)
+	if err != nil {
+		return err
+	}
+	p.redactor.learn(plan)
+	if logs := f.Run.BrokerLogs; logs != nil { // before reports shorten the lines, which could split a key from its secret
+		for i := range logs.Groups {
+			g := &logs.Groups[i]
+			lines := strings.Split(p.redactor.text(strings.Join(append([]string{g.Text}, g.Trace...), "\n")), "\n")
+			g.Text, g.Trace = lines[0], lines[1:]
+		}
+	}
+	verdict, err := document.Encode(f.File, "  ")
+	if err != nil {
+		return err
+	}
+	p.add(rundir.VerdictName, p.redactor.json(verdict))
+	for _, name := range []string{rundir.PlanName, rundir.FaultsName, rundir.BrokerStateName} {
+		data, err := p.read(name, maxTotal/4)
+		if err != nil {
+			return err
+		}
+		if data != nil {
+			p.add(name, p.redactor.json(data))
+		}
+		if name == rundir.PlanName && !bytes.Equal(data, p.files[name]) {
+			p.omit("Secrets in the plan are replaced by %s. Put in your own values before you reproduce the run.", hidden)
+		}
+	}
+	for _, pattern := range []string{"*.conf", "*.properties", "rabbitmq/*.conf"} {
+		names, _ := fs.Glob(os.DirFS(f.Dir), pattern) // the pattern is valid
+		for _, name := range names {
+			data, err := p.read(name, maxConfig)
+			if err != nil {
+				return err
+			}
+			if len(data) > 0 {
+				p.add(path.Join("config", name), []byte(p.redactor.text(string(data))))
+			}
+		}
+	}
+	return nil
+}
+
+func (p *packer) addScenario(o Options) error {
+	name, source, err := p.finding.scenario(o.Scenario, p.settings)
+	switch {
+	case err == nil:
+		p.scenario = name
+		p.add(scenarioName, []byte(p.redactor.text(string(source))))
+	case o.Scenario != "":
+		return fmt.Errorf("--scenario %s: %w", o.Scenario, err)
+	case p.finding.Run.Shrunk:
+		p.omit("There is no scenario file, because the plan was shrunk. The plan is enough to reproduce the run.")
+	default:
+		p.omit("The scenario file was not found, or has changed. The plan is enough to reproduce the run.")
+		p.Warnings = append(p.Warnings, "To include the scenario, name its file with --scenario.")
+	}
+	return nil
+}
+
+func (p *packer) addLogs(Options) error {
+	f := p.finding
+	names := evidence.SystemLogs(f.Dir)
+	if info, err := os.Lstat(filepath.Join(f.Dir, rundir.LogsDir)); err != nil || !info.IsDir() || len(names) == 0 {
+		p.omit("The run has no logs of the brokers.")
+		return nil
+	}
+	limit := min(maxLog, int(min(maxLogs, p.room()))/len(names))
+	for _, name := range names {
+		text, whole, err := evidence.Excerpt(f.Dir, name, f.Run.BrokerLogs, f.violation.T, limit)
+		if err != nil {
+			return err
+		}
+		file := path.Join(rundir.LogsDir, name+".log")
+		if !whole {
+			p.omit("%s is an excerpt with line numbers: its start, its end, and the lines around its errors and the violation.", file)
+		}
+		if len(text) > 0 {
+			p.add(file, []byte(p.redactor.text(string(text))))
+		}
+	}
+	return nil
+}
+
+// addHistory adds the whole history if it fits, because `pestle check` needs all of it.
+func (p *packer) addHistory(Options) error {
+	names, _ := fs.Glob(os.DirFS(p.finding.Dir), rundir.HistoryDir+"/*.ndjson") // the pattern is valid
+	var total int64
+	for _, name := range names {
+		if info, err := os.Lstat(filepath.Join(p.finding.Dir, name)); err == nil {
+			total += info.Size()
+		}
+	}
+	if total > p.room() {
+		p.omit("The history is left out, because it has %d MiB. The report shows the events of the affected messages.", total>>20)
+		return nil
+	}
+	for _, name := range names {
+		data, err := p.read(name, maxTotal)
+		if err != nil {
+			return err
+		}
+		if data != nil {
+			p.add(name, p.redactor.jsonLines(data))
+		}
+	}
+	return nil
+}
+
+// addReport adds the page. For real processes it writes a new one, which shows the logs even
+// if an earlier release made the run, and links only to files that the archive has.
+func (p *packer) addReport(Options) error {
+	dir := p.finding.Dir
+	if p.finding.Run.World != campaign.WorldSim {
+		var err error
+		if dir, err = os.MkdirTemp("", "pestle-pack-"); err != nil {
+			return fmt.Errorf("%w: %w", ErrWrite, err)
+		}
+		defer os.RemoveAll(dir)
+		for name, content := range p.files {
+			err = errors.Join(err, os.MkdirAll(filepath.Join(dir, path.Dir(name)), 0o700), os.WriteFile(filepath.Join(dir, name), content, 0o600))
+		}
+		if err = errors.Join(err, p.finding.WriteHTML(dir)); err != nil {
+			return fmt.Errorf("%w: %w", ErrWrite, err)
+		}
+	}
+	file := filepath.Join(dir, reports.ReportName)
+	if info, err := os.Lstat(file); err != nil || !info.Mode().IsRegular() || info.Size() > int64(maxTotal-p.size) {
+		p.omit("%s is left out, because it is missing or too large.", reports.ReportName)
+		return nil
+	}
+	content, err := os.ReadFile(file)
+	p.add(reports.ReportName, p.redactor.html(content))
+	return err
+}
+
+// writeArchive gives the same bytes for the same run, so it dates the files by the run's start.
+func (p *packer) writeArchive() error {
+	started, _ := time.Parse(time.RFC3339, p.finding.Run.Started) // the zero time is a valid date
+	var buf bytes.Buffer
+	compressed := gzip.NewWriter(&buf)
+	archive := tar.NewWriter(compressed)
+	for _, name := range p.Files {
+		if err := archive.WriteHeader(&tar.Header{Name: path.Join(p.name, name), Mode: 0o644, Size: int64(len(p.files[name])), ModTime: started}); err != nil {
+			return err
+		}
+		if _, err := archive.Write(p.files[name]); err != nil {
+			return err
+		}
+	}
+	if err := errors.Join(archive.Close(), compressed.Close()); err != nil {
+		return err
+	}
+	p.Bytes = int64(buf.Len())
+	file, err := os.OpenFile(p.Archive, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	if err != nil {
+		return err
+	}
+	_, err = buf.WriteTo(file)
+	if err = errors.Join(err, file.Close()); err != nil {
+		return errors.Join(err, os.Remove(p.Archive))
+	}
+	return nil
+}

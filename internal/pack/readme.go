@@ -1,0 +1,333 @@
+package pack
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"pestle/campaign"
+	"pestle/checker"
+	"pestle/internal/evidence"
+	"pestle/reports"
+	"pestle/reports/page"
+)
+
+// Limits that keep the README short enough for an issue.
+const (
+	readmeGroups     = 6
+	readmeTraceLines = 8
+	readmeViewLines  = 10
+	readmeSteps      = 15
+	suggestedSeeds   = 10
+)
+
+var releaseNumber = regexp.MustCompile(`^\d+(\.\d+)+[\w.-]*$`)
+
+// release returns the version of a third-party system that `pestle systems install` can
+// provide, or "".
+func (p *packer) release() string {
+	t := p.finding.Plan.Target
+	if version := cmp.Or(t.Version, p.finding.Run.Environment.Target); t.Kind != "pestle" && t.Description == nil && len(t.Running) == 0 && releaseNumber.MatchString(version) {
+		return version
+	}
+	return ""
+}
+
+// system names the system under test with its version.
+func (p *packer) system() string {
+	return strings.TrimSpace(p.finding.Plan.Target.Kind + " " + p.finding.Run.Environment.Target)
+}
+
+func (p *packer) title() string {
+	f := p.finding
+	switch {
+	case f.violated():
+		return page.Printable(p.system() + ": " + f.cause.Text)
+	case len(f.differences()) > 0:
+		return page.Printable(p.system() + ": the replicas of " + f.differences()[0].Of + " differ")
+	}
+	return page.Printable(p.system() + ": serious entries in the brokers' logs")
+}
+
+// flags returns the arguments that select the run's world and settings, with the given version.
+func (p *packer) flags(version string) string {
+	text := " --world " + page.Quoted(p.finding.Run.World)
+	for _, setting := range p.settings {
+		if version == "" || !strings.HasPrefix(setting, "target.version=") {
+			text += " --set " + page.Quoted(setting)
+		}
+	}
+	if version != "" {
+		text += " --set " + page.Quoted("target.version="+version)
+	}
+	return text
+}
+
+// rateCommand returns the command that measures the rate. scenario and run name the scenario
+// file and the run directory; scenario is "" if there is none.
+func (p *packer) rateCommand(scenario, run string) string {
+	switch {
+	case scenario == "":
+		return fmt.Sprintf("pestle replay %s --times %d", page.QuotedPath(run), suggestedSeeds)
+	case !p.finding.violated():
+		return fmt.Sprintf("pestle run %s --seed 1..%d%s", page.Quoted(scenario), suggestedSeeds, p.flags(p.release()))
+	}
+	return fmt.Sprintf("pestle campaign %s --seeds %d%s --out finding", page.Quoted(scenario), suggestedSeeds, p.flags(p.release()))
+}
+
+// controlCommand returns the command that runs a control, with a placeholder for what differs.
+func (p *packer) controlCommand(scenario string) string {
+	flags := p.flags("") + " --set KEY=VALUE"
+	if p.release() != "" {
+		flags = p.flags("OTHER_VERSION")
+	}
+	if scenario = page.Quoted(cmp.Or(scenario, "SCENARIO")); !p.finding.violated() {
+		return fmt.Sprintf("pestle run %s --seed %d%s --out control", scenario, p.finding.Run.Seed, flags)
+	}
+	return fmt.Sprintf("pestle campaign %s --seeds %d%s --out control", scenario, suggestedSeeds, flags)
+}
+
+// advise tells the user what would make the report more convincing.
+func (p *packer) advise() {
+	f := p.finding
+	again := cmp.Or(f.campaign, f.Dir)
+	if p.Rate == nil {
+		if p.Next = append(p.Next, p.rateCommand(p.scenario, f.Dir)); p.scenario != "" && f.violated() {
+			again = "finding"
+		}
+	}
+	if p.Control == nil {
+		p.Next = append(p.Next, p.controlCommand(p.scenario), "pestle pack "+page.QuotedPath(again)+" --control control --out "+p.name+"-2.tar.gz")
+	} else if flaw := p.controlFlaw(); flaw != "" {
+		p.Warnings = append(p.Warnings, flaw)
+	}
+	if len(f.others) > 0 {
+		p.Warnings = append(p.Warnings, "The campaign has other findings, which --finding selects: "+strings.Join(f.others, ", ")+".")
+	}
+}
+
+// controlFlaw says why the control does not support the finding. It is "" if it does.
+func (p *packer) controlFlaw() string {
+	switch c := p.Control; {
+	case c.Rate.K > 0:
+		return "The control shows the finding too, so it does not isolate the cause."
+	case c.Passed == 0:
+		return "No run of the control passed, so it is weak evidence."
+	}
+	return ""
+}
+
+// String describes the sample, such as "3 of 10, 30.0 % (…); 6 passed, 1 inconclusive".
+func (s *Sample) String() string {
+	var rest []string
+	for _, part := range []struct {
+		count int64
+		text  string
+	}{{s.Passed, "passed"}, {s.OtherFailure, "failed in another way"}, {s.Inconclusive, "inconclusive"}} {
+		if part.count > 0 {
+			rest = append(rest, fmt.Sprint(part.count, " ", part.text))
+		}
+	}
+	return strings.TrimSuffix("seen in "+s.Rate.String()+"; "+strings.Join(rest, ", "), "; ")
+}
+
+// markdown builds a README. Text from the run goes through paragraph or code, so that it cannot
+// form markup, links or mentions.
+type markdown struct{ strings.Builder }
+
+func (m *markdown) heading(title string) { m.WriteString("\n## " + title + "\n") }
+
+func (m *markdown) paragraph(text string) {
+	m.WriteString("\n" + page.MarkdownCell(page.Clip(text)) + "\n")
+}
+
+func (m *markdown) code(language string, lines ...string) {
+	text, fence := strings.TrimRight(strings.Join(lines, "\n"), "\n"), "```"
+	for strings.Contains(text, fence) {
+		fence += "`"
+	}
+	m.WriteString("\n" + fence + language + "\n" + text + "\n" + fence + "\n")
+}
+
+func (p *packer) readme() string {
+	var m markdown
+	m.WriteString("# " + page.MarkdownCell(page.Clip(p.Title)) + "\n")
+	for _, section := range []func(*markdown){p.describeFinding, p.describeSetup, p.describeRate, p.describeEvidence, p.describeReproduction, p.describeFiles} {
+		section(&m)
+	}
+	return m.String()
+}
+
+func (p *packer) describeFinding(m *markdown) {
+	f := p.finding
+	m.paragraph("Pestle, a test harness for message queues, ran producers and consumers against " + p.system() + " while it injected faults, and checked what they recorded.")
+	if !f.violated() {
+		m.paragraph("No property was violated (the run's result is " + string(f.Outcome) + "). This report is about the evidence from the brokers below.")
+		return
+	}
+	m.heading("What was violated")
+	var others []string
+	for _, property := range f.Verdict.Properties {
+		if property.Slug != f.cause.Property && property.Total > 0 {
+			others = append(others, property.Slug)
+		}
+		for _, entry := range checker.Catalog() {
+			if entry.Slug == property.Slug && entry.Slug == f.cause.Property {
+				m.paragraph(fmt.Sprintf("The property %s requires that %s. The run has %s, such as:", entry.Slug, entry.Statement, page.Counted(property.Total, "violation")))
+			}
+		}
+	}
+	m.WriteString("\n> " + page.MarkdownCell(page.Clip(p.redactor.text(f.violation.Detail))) + "\n")
+	if len(others) > 0 {
+		m.paragraph("The run also violated: " + strings.Join(others, ", ") + ".")
+	}
+	if _, main, _ := reports.Subject(f.Verdict); main == f.violation && len(f.Run.Timeline) > 1 {
+		steps := f.Run.Timeline[:len(f.Run.Timeline)-1] // the last step is the violation
+		var lines []string
+		if more := len(steps) - readmeSteps; more > 0 {
+			lines, steps = []string{"(report.html has " + page.Counted(int64(more), "earlier step") + ")"}, steps[more:]
+		}
+		for _, step := range steps {
+			lines = append(lines, fmt.Sprintf("%10s  %s", page.Clock(step.T), page.Printable(step.Text)))
+		}
+		m.code("text", lines...)
+	}
+}
+
+func (p *packer) describeSetup(m *markdown) {
+	f := p.finding
+	t, env := f.Plan.Target, f.Run.Environment
+	var settings, faults []string
+	for _, key := range slices.Sorted(maps.Keys(t.Settings)) {
+		settings = append(settings, key+"="+t.Settings[key])
+	}
+	if t.Durability != "" {
+		settings = append(settings, "durability="+t.Durability)
+	}
+	for _, kind := range slices.Sorted(maps.Keys(f.File.Faults)) {
+		faults = append(faults, fmt.Sprintf("%s × %d", kind, f.File.Faults[kind]))
+	}
+	m.heading("Setup")
+	m.WriteString("\n| | |\n|---|---|\n")
+	for _, row := range [][2]string{
+		{"System", p.system() + ", " + page.Counted(int64(t.Size()), "node")},
+		{"Settings", strings.Join(settings, ", ")},
+		{"Flags", strings.Join(t.Flags, " ")},
+		{"Scenario", fmt.Sprintf("%s, seed %d, world %s", f.Run.Scenario, f.Run.Seed, f.Run.World)},
+		{"Overrides", strings.Join(p.settings, ", ")},
+		{"Clients", fmt.Sprintf("%s and %s; %s acknowledged", page.Counted(int64(len(f.Plan.Workload.Producers)), "producer"),
+			page.Counted(int64(len(f.Plan.Workload.Consumers)), "consumer"), page.Counted(f.File.Totals.Acked, "message"))},
+		{"Faults that took effect", orNone(faults)},
+		{"Harness", fmt.Sprintf("Pestle %s on %s/%s with %s", env.Pestle, env.OS, env.Arch, page.Counted(int64(env.CPUs), "CPU"))},
+	} {
+		if row[1] != "" { // redact first: escaping could hide a secret's key
+			fmt.Fprintf(m, "| %s | %s |\n", row[0], page.MarkdownCell(page.Clip(p.redactor.text(row[1]))))
+		}
+	}
+}
+
+// packedScenario returns the scenario's name in the archive, or "" if it has none.
+func (p *packer) packedScenario() string {
+	if p.scenario == "" {
+		return ""
+	}
+	return scenarioName
+}
+
+func (p *packer) describeRate(m *markdown) {
+	m.heading("Rate and control")
+	if p.Rate != nil {
+		m.paragraph("Rate over the scenario's seeds: " + p.Rate.String() + ".")
+	} else {
+		m.paragraph("The rate was not measured: this report rests on one run. To measure it:")
+		m.code("sh", p.rateCommand(p.packedScenario(), "."))
+	}
+	c := p.Control
+	if c == nil {
+		m.paragraph("No control was run, so nothing here shows that another version or setting avoids the finding. To run one:")
+		m.code("sh", p.controlCommand(p.packedScenario()))
+		return
+	}
+	m.paragraph(p.redactor.text(fmt.Sprintf("Control (scenario %s; version %s; overrides: %s): %s. %s",
+		c.Scenario, cmp.Or(strings.Join(c.Versions, ", "), "not recorded"), orNone(c.Settings), c, p.controlFlaw())))
+}
+
+func (p *packer) describeEvidence(m *markdown) {
+	f := p.finding
+	if view := reports.DescribeBrokerState(f.Run, f.Verdict, readmeViewLines); view != "" {
+		m.heading("The brokers' state")
+		for _, d := range f.differences() {
+			m.paragraph(page.UpperFirst(d.String()) + ".")
+		}
+		m.code("text", view)
+	}
+	if f.Run.BrokerLogs == nil {
+		return
+	}
+	var lines []string
+	groups := f.Run.BrokerLogs.Groups
+	for _, g := range groups[:min(len(groups), readmeGroups)] {
+		if g.Severity == evidence.Expected {
+			break
+		}
+		lines = append(lines, page.Printable("# "+string(g.Severity)+": "+reports.DescribeLogGroup(g)))
+		for _, line := range append([]string{g.Text}, g.Trace[:min(len(g.Trace), readmeTraceLines)]...) {
+			lines = append(lines, page.Clip(page.Printable(strings.ReplaceAll(line, "\t", "    "))))
+		}
+	}
+	if len(lines) > 0 {
+		m.heading("The brokers' logs")
+		m.code("text", lines...)
+	}
+}
+
+func (p *packer) describeReproduction(m *markdown) {
+	f := p.finding
+	m.heading("To reproduce")
+	lines := []string{"tar xzf " + page.QuotedPath(filepath.Base(p.Archive)) + " && cd " + p.name}
+	if release := p.release(); release != "" {
+		lines = append(lines, "pestle systems install "+page.Quoted(f.Plan.Target.Kind+"@"+release))
+	}
+	if p.scenario == "" {
+		lines = append(lines, "pestle replay .")
+	} else {
+		command := fmt.Sprintf("pestle run %s --seed %d%s", scenarioName, f.Run.Seed, p.flags(p.release()))
+		if f.Run.Noise != 0 {
+			command += fmt.Sprint(" --noise ", f.Run.Noise)
+		}
+		lines = append(lines, command)
+	}
+	m.code("sh", lines...)
+	if f.Run.World != campaign.WorldSim {
+		m.paragraph("The faults repeat, but the timing of real processes does not, so it can take several runs. Network, disk and power faults need root.")
+	}
+}
+
+func (p *packer) describeFiles(m *markdown) {
+	m.heading("Files")
+	m.WriteString("\n")
+	for _, file := range [][2]string{
+		{reports.ReportName, "the timeline, the violations and the logs; start here"},
+		{scenarioName, "the scenario"},
+		{"plan.json", "the exact workload and faults of this seed"},
+		{"faults.ndjson", "when each fault took effect"},
+		{"broker-state.json", "the brokers' own answers about their state"},
+		{"config/", "the brokers' configuration"},
+		{"logs/", "the brokers' logs"},
+		{"history/", "every send, acknowledgement and delivery"},
+	} {
+		for name := range p.files {
+			if strings.HasPrefix(name, file[0]) {
+				fmt.Fprintf(m, "- `%s`: %s\n", file[0], file[1])
+				break
+			}
+		}
+	}
+	for _, sentence := range p.Omitted {
+		m.paragraph(sentence)
+	}
+}
