@@ -2,7 +2,6 @@ package kafka
 
 import (
 	"context"
-	"encoding/base64"
 	"fmt"
 	"os"
 	"os/exec"
@@ -11,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/google/uuid"
 	"golang.org/x/sync/errgroup"
 
 	"pestle/systems"
@@ -52,8 +50,7 @@ func (s *System) java(class string, args ...string) ([]string, error) {
 
 // Prepare implements systems.System.
 func (s *System) Prepare(ctx context.Context, at systems.Site) error {
-	id := uuid.New()
-	cluster := base64.RawURLEncoding.EncodeToString(id[:])
+	cluster, voters := newID(), initialVoters(at)
 	var all errgroup.Group
 	for _, n := range slices.Concat(at.Nodes, s.controllers(at)) {
 		file := propertiesOf(n, at)
@@ -63,6 +60,11 @@ func (s *System) Prepare(ctx context.Context, at systems.Site) error {
 		format, err := s.java("kafka.tools.StorageTool", "format", "--cluster-id="+cluster, "--config", file) // use "=": the cluster ID may start with a dash
 		if err != nil {
 			return err
+		}
+		if dynamic := s.dynamicQuorum(at); dynamic && n.Spare {
+			format = append(format, "--no-initial-controllers")
+		} else if dynamic {
+			format = append(format, "--initial-controllers", voters)
 		}
 		all.Go(func() error {
 			if output, err := exec.CommandContext(ctx, format[0], format[1:]...).CombinedOutput(); err != nil {
@@ -111,14 +113,21 @@ func (s *System) Command(n systems.Node, at systems.Site) (systems.Command, erro
 // short, so that a one-minute run sees several leader changes. The other values follow the
 // usual recommendations for operators.
 func (s *System) properties(n systems.Node, at systems.Site) string {
-	voters := s.controllers(at)
-	controls := len(voters) == 0 || n.TCP == ""
+	voters, dynamic := s.controllers(at), s.dynamicQuorum(at)
+	controls := n.TCP == "" || dynamic || len(voters) == 0 && !n.Spare
 	if len(voters) == 0 {
-		voters = at.Nodes
+		voters = founders(at)
 	}
 	var quorum, roles, listeners []string
 	for _, v := range voters {
 		quorum = append(quorum, fmt.Sprintf("%d@%s", v.Number, v.Peer))
+	}
+	quorumKey := "controller.quorum.voters"
+	if dynamic {
+		quorumKey, quorum = "controller.quorum.bootstrap.servers", nil
+		for _, v := range at.Nodes {
+			quorum = append(quorum, v.Peer)
+		}
 	}
 	if n.TCP != "" {
 		roles, listeners = append(roles, "broker"), append(listeners, "PLAINTEXT://"+n.TCP)
@@ -126,12 +135,12 @@ func (s *System) properties(n systems.Node, at systems.Site) string {
 	if controls {
 		roles, listeners = append(roles, "controller"), append(listeners, "CONTROLLER://"+n.Peer)
 	}
-	copies := len(at.Nodes)
+	copies := len(founders(at))
 	var text strings.Builder
 	for _, p := range [][2]any{
 		{"process.roles", strings.Join(roles, ",")},
 		{"node.id", n.Number},
-		{"controller.quorum.voters", strings.Join(quorum, ",")},
+		{quorumKey, strings.Join(quorum, ",")},
 		{"controller.listener.names", "CONTROLLER"},
 		{"listeners", strings.Join(listeners, ",")},
 		{"inter.broker.listener.name", "PLAINTEXT"},

@@ -16,6 +16,7 @@ import (
 	"fmt"
 	"strconv"
 	"sync"
+	"sync/atomic"
 
 	"github.com/segmentio/kafka-go"
 
@@ -31,8 +32,16 @@ type System struct {
 	systems.Alone
 	target.Target
 
-	mu     sync.Mutex
-	client *kafka.Client
+	cluster systems.Cluster // nil outside a run
+
+	mu         sync.Mutex
+	client     *kafka.Client
+	registered []int32 // IDs of the removed brokers that the controller still knows
+
+	turn        atomic.Int32 // counts the calls of describeAny
+	requested   sync.Map     // the goal of each administrative action and change; see remembered
+	deleted     sync.Map     // the set of the IDs of deleted side topics
+	externalIDs sync.Map     // the broker ID of each external broker, by address
 }
 
 var (
@@ -99,9 +108,4 @@ func (s *System) partitions() int {
 		panic(fmt.Sprintf("kafka: the target's defaults were not filled in with Target.Complete: %v", err))
 	}
 	return n
-}
-
-// Replace implements systems.System.
-func (*System) Replace(context.Context, []systems.Node, systems.Node, systems.Node) error {
-	return fmt.Errorf("%w: the voters of the KRaft quorum are fixed", systems.ErrRefused)
 }

@@ -17,13 +17,18 @@ const maxResponse = 16 << 20
 // roundTrip sends a request over a new connection and returns the response. It is for
 // requests that kafka-go does not support.
 func (r route) roundTrip(ctx context.Context, address string, request kmsg.Request) (kmsg.Response, error) {
+	return r.roundTripWithin(ctx, requestTimeout, address, request)
+}
+
+// roundTripWithin is roundTrip with another timeout.
+func (r route) roundTripWithin(ctx context.Context, timeout time.Duration, address string, request kmsg.Request) (kmsg.Response, error) {
 	conn, err := r.dial(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
-	if err := conn.SetDeadline(time.Now().Add(requestTimeout)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(timeout)); err != nil {
 		return nil, err
 	}
 	if _, err := conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, request, 1)); err != nil {
@@ -52,15 +57,20 @@ func (r route) roundTrip(ctx context.Context, address string, request kmsg.Reque
 	return answer, answer.ReadFrom(reader.Src)
 }
 
-// controller asks a node for the ID of the metadata quorum's leader. It returns 0 if the
-// leader is unknown.
-func controller(ctx context.Context, address string) int {
+// describeQuorum returns the request for the state of the metadata quorum.
+func describeQuorum() *kmsg.DescribeQuorumRequest {
 	request := kmsg.NewPtrDescribeQuorumRequest()
 	topic := kmsg.NewDescribeQuorumRequestTopic()
 	topic.Topic = "__cluster_metadata"
 	topic.Partitions = []kmsg.DescribeQuorumRequestTopicPartition{kmsg.NewDescribeQuorumRequestTopicPartition()}
 	request.Topics = []kmsg.DescribeQuorumRequestTopic{topic}
-	answer, err := route(nil).roundTrip(ctx, address, request)
+	return request
+}
+
+// controller asks a node for the ID of the metadata quorum's leader. It returns 0 if the
+// leader is unknown.
+func controller(ctx context.Context, address string) int {
+	answer, err := route(nil).roundTrip(ctx, address, describeQuorum())
 	if err != nil {
 		return 0
 	}

@@ -14,19 +14,29 @@ func kafka() Kind {
 			{Name: "positions", About: "where a consumer resumes: at its group's committed offset (group) or at the offset in its own state file (reader); the value early also resumes at the committed offset, but commits each offset before processing the message", Choices: []string{"group", "reader", "early"}},
 			{
 				Name: "controller", About: "where the KRaft controller runs: in the brokers (brokers), or in a separate process that gets no faults (apart)", Choices: []string{"brokers", "apart"}, AtStart: true,
-				Cannot: map[string]Reasons{"apart": {MetadataLeader: "the controller is a separate process, which gets no faults"}},
+				Cannot: map[string]Reasons{"apart": {
+					MetadataLeader: "the controller is a separate process, which gets no faults",
+					FinishUpgrade:  "the controller is a separate process, which stays on its release",
+				}},
 			},
 			{Name: "transactions", About: "whether producers use transactions and abort every tenth one. Three values also imitate delayed requests: late-messages sends the aborted transaction's messages after the abort, late-ends repeats the abort during a later transaction, and late alternates between the two", Choices: []string{"no", "yes", "late", "late-messages", "late-ends"}},
 			{Name: "partitions", About: "the number of partitions of the topic; order is checked within each", Least: 1, Most: 64},
+			{Name: "side_reader", About: "where the topics fault starts to read its topics: at their first message (start), or at the committed offsets of a consumer group that keeps its name when a topic is re-created (group)", Choices: []string{"start", "group"}, Unlisted: true},
 		},
-		Can: []Capability{Batch, Credit, LateSubscriber, LateChannel, Leader, MetadataLeader, PeerLinks},
+		Actions: []Action{
+			{Name: "preferred-election", About: "makes the first replica of each partition its leader, in the workload's topic and the internal topics", Cluster: true},
+			{Name: "add-partition", About: "adds a partition to the workload's topic; the consumer groups share it out, but the producers do not use it"},
+		},
+		Can: []Capability{
+			Batch, Credit, LateSubscriber, LateChannel, Leader, MetadataLeader, PeerLinks,
+			TopicAdmin, Reassign, ReassignInternal, SetReplicas, Resize, Replace, Upgrade, FinishUpgrade,
+		},
 		Cannot: clientLibraryLimits().
 			and("a log cannot delay the delivery of a message", Defer).
 			and("a consumer of a log cannot requeue a message", Requeue, RequeueDelay).
 			and("deliveries have no timeout", Lease, Touch).
 			and("deliveries have no timeout, so an uncommitted message is redelivered only after its consumer leaves the group", Forget).
 			and("a log cannot be paused or emptied", Operate).
-			and("Pestle formats a broker's data directory once per run, and Kafka does not start on an empty one", Wipe).
-			and("the voters of the KRaft quorum are fixed when the cluster is formatted", Replace),
+			and("Pestle formats a broker's data directory once per run, and Kafka does not start on an empty one", Wipe),
 	}
 }
