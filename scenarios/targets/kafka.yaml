@@ -1,11 +1,16 @@
 # yaml-language-server: $schema=../schema.json
 # The faults that three brokers must survive in the recommended configuration, with
 # every message on at least two of them. This is a general scenario, not written for
-# a specific bug.
+# a specific bug. Each seed runs the faults that have no group, and two of the groups.
 name: kafka
-about: Three Kafka brokers under kills, stops, pauses, partitions, power losses and slow disks.
+about: Three Kafka brokers under crashes, partitions, disk faults, topic changes, reassignments, upgrades and resizing.
 worlds: [process]
-target: {kind: kafka, nodes: 3, settings: {partitions: 3, controller: [brokers, apart]}}
+target:
+  kind: kafka
+  nodes: 3
+  settings: {partitions: 3, controller: [brokers, apart]}
+  # Frequent metadata snapshots make a restarted broker load one, as it would in an old cluster.
+  flags: [--override=metadata.log.max.record.bytes.between.snapshots=4096]
 
 workload:
   topic: orders
@@ -18,39 +23,89 @@ workload:
 
 phases:
   warm_up: {acks: 100, within: 1m}
-  chaos: 4m
-  quiet: {every: 90s, for: 30s}
+  chaos: 2m
+  quiet: {every: 10m, for: 30s}
   recovery: 15s
   drain: 1m
 
+few: {groups: 2}
+
 faults:
-  - {kind: kill, target: leader, times: 2..3, for: 100ms..5s}
-  - {kind: kill, target: metadata-leader, times: 1..2, for: 100ms..5s}
-  - {kind: kill, target: broker, times: 1..2, for: 100ms..5s}
-  - {kind: stop, target: broker, times: 1..2, for: 100ms..5s}
+  - {kind: kill, target: leader, times: 1..2, for: 100ms..5s}
+  - {kind: kill, target: metadata-leader, for: 100ms..5s}
   # The session timeout is three seconds, so some paused leaders are replaced.
-  - {kind: pause, target: leader, times: 2, for: 1s..8s}
-  - {kind: pause, target: follower, times: 1..2, for: 1s..8s}
+  - {kind: pause, target: leader, for: 1s..8s}
+  - {kind: pause, target: follower, chance: 50%, for: 1s..8s}
   # One broker at a time, because the others keep its unsynced data only in memory.
-  - {kind: power-loss, target: broker, times: 1..2, for: 100ms..2s}
+  - {kind: power-loss, target: broker, for: 100ms..2s}
   # The last in-sync replica goes down, and is the first to return.
   - {name: alone, kind: pause, target: followers, for: 8s..14s}
   - {kind: power-loss, target: leader, for: 100ms..2s, after: {fault: alone, delay: 5s..7s}}
-  - {kind: disk-slow, target: broker, chance: 50%, for: 1s..4s, factor: 2..10}
-  - {kind: disk-stuck, target: broker, chance: 50%, for: 100ms..2s}
+  # Other topics are re-created while a broker is down.
+  - {kind: topics, action: create, after: {acks: 101}}
+  - {name: away, kind: stop, target: broker, for: 8s..12s}
+  - {kind: topics, after: {fault: away, delay: 1s..2s}}
+  - {kind: topics, names: colliding, after: {fault: away, delay: 3s..4s}}
+  - {kind: disk-slow, target: broker, chance: 40%, for: 1s..4s, factor: 2..10}
+  - {kind: disk-stuck, target: broker, chance: 40%, for: 100ms..2s}
   # Network faults between brokers. Clients still reach every broker.
   - {kind: partition, target: leader, shape: minority, for: 2s..10s}
-  - {kind: partition, target: metadata-leader, shape: minority, chance: 40%, for: 2s..10s}
-  - {kind: partition, target: follower, shape: bridge, chance: 40%, for: 2s..10s}
-  - {kind: partition, target: leader, shape: one-way, chance: 40%, for: 2s..10s}
+  - {kind: partition, target: metadata-leader, shape: minority, chance: 30%, for: 2s..10s}
+  - {kind: partition, target: follower, shape: bridge, chance: 30%, for: 2s..10s}
+  - {kind: partition, target: leader, shape: one-way, chance: 30%, for: 2s..10s}
   # Network faults between all processes.
-  - {kind: silence, target: broker, chance: 40%, for: 2s..10s}
-  - {kind: silence, target: consumer-shared, chance: 50%, for: 2s..10s}
-  - {kind: loss, target: broker, chance: 40%, for: 1s..5s, rate: 5%..40%}
-  - {kind: latency, target: leader, chance: 40%, for: 1s..5s, delay: 20ms..400ms, jitter: 0ms..200ms}
+  - {kind: silence, target: broker, chance: 30%, for: 2s..10s}
+  - {kind: silence, target: consumer-shared, chance: 40%, for: 2s..10s}
+  - {kind: loss, target: broker, chance: 30%, for: 1s..5s, rate: 5%..40%}
+  - {kind: latency, target: leader, chance: 30%, for: 1s..5s, delay: 20ms..400ms, jitter: 0ms..200ms}
   - {kind: reset, target: broker, chance: 50%, times: 1..3}
   - {kind: kill, target: consumer-shared, times: 2, for: 100ms..2s}
   - {kind: kill, target: producer, times: 2, for: 100ms..2s}
+
+  # Names are reused on a healthy cluster. Then a broker misses the deletion of some topics
+  # and the re-creation of others.
+  - {group: topics, kind: topics, count: 2}
+  - {group: topics, kind: topics, names: colliding, times: 2}
+  - {group: topics, name: missing, kind: kill, target: broker, for: 12s..15s}
+  - {kind: topics, count: 2, after: {fault: missing, delay: 100ms..4s}}
+  - {kind: topics, action: delete, names: colliding, after: {fault: missing, delay: 5s}}
+  - {group: topics, kind: topics, action: create, names: colliding}
+
+  # With fewer replicas than brokers, a reassignment moves data. A broker is down while it
+  # loses its replicas, and gets them back afterwards.
+  - {group: replicas, kind: set-replicas, count: 2}
+  - {group: replicas, kind: reassign, target: leader}
+  - {group: replicas, name: moved, kind: kill, target: leader, for: 6s..10s}
+  - {kind: reassign, target: same, after: {fault: moved, delay: 100ms..4s}}
+  - {group: replicas, kind: set-replicas, count: 1, chance: 50%}
+  - {group: replicas, name: grow, kind: set-replicas, count: 3}
+  - {kind: kill, target: metadata-leader, chance: 50%, for: 100ms..2s, after: {fault: grow, delay: 0ms..500ms}}
+  - {group: replicas, kind: reassign, topic: internal}
+  - {group: replicas, kind: admin, action: add-partition}
+  - {group: replicas, kind: admin, action: preferred-election}
+
+  # A broker is killed again before it has recovered, and one restarts on a full disk.
+  - {group: restarts, name: crash, kind: kill, target: leader, for: 100ms}
+  - {kind: kill, target: same, for: 100ms, after: {fault: crash, delay: 2s..8s, repeat: 2..3}}
+  - {kind: kill, target: other, chance: 50%, for: 100ms, after: {fault: crash, delay: 1s..8s}}
+  - {group: restarts, name: full, kind: disk-full, target: leader, for: 12s..18s}
+  - {kind: kill, target: same, for: 100ms..1s, after: {fault: full, delay: 0ms..500ms}}
+
+  # This outlasts replica.lag.time.max.ms and request.timeout.ms (30 s each), and the minute
+  # for which a broker retries its requests to the controller.
+  - {group: long-partition, name: cut-off, kind: partition, target: leader, shape: minority, for: 60s..90s}
+  - {kind: topics, chance: 50%, after: {fault: cut-off, delay: 10s..30s}}
+
+  # The brokers move to the newest installed release. If they run it already, this is a
+  # rolling restart.
+  - {group: upgrade, kind: upgrade, target: broker, for: 100ms..1s}
+  - {group: upgrade, kind: reassign, target: leader}
+  - {group: upgrade, kind: rolling-restart, target: broker, count: 1, for: 100ms, then: finalize}
+
+  - {group: resize, kind: add, target: broker}
+  - {group: resize, kind: reassign, topic: internal}
+  - {group: resize, kind: remove, target: leader}
+  - {group: resize, kind: topics}
 
 properties:
   - no-data-corruption
