@@ -2,10 +2,20 @@
 
 package target
 
+// kafkaModel says how Pestle's terms and operations map to Kafka.
+const kafkaModel = "Apache Kafka 3.3 or later in KRaft mode. A channel is a consumer group.\n\n" +
+	"- **Retention.** The checker knows the limits that `target.flags` sets with `--override=log.retention.ms=…` (or `minutes`, `hours`, `bytes`). " +
+	"A message that is gone after it passed a limit counts as expired, not as lost. The checker does not know the retention of a cluster in `target.running`.\n" +
+	"- **`reassign`** moves the replicas off its target, and then elects the preferred leaders. If every broker has a replica, only leadership moves.\n" +
+	"- **`set-replicas`** also sets `min.insync.replicas` to a majority of the new count.\n" +
+	"- **`add`, `remove` and `replace`** move the replicas of all topics. From Kafka 3.9 on, a run that starts further brokers has a dynamic controller quorum, whose voters change with the brokers. " +
+	"Any other run has a static quorum: a new node is only a broker, and a removed one remains a voter that is down. Such a cluster survives no further failure of a voter, unless it has `controller: apart`.\n" +
+	"- **`then: finalize`** raises `metadata.version`, and the features for consumer groups, transactions and eligible leader replicas, to the highest level that all brokers support."
+
 func kafka() Kind {
 	return Kind{
 		Name: "kafka", About: "Apache Kafka",
-		Model:        "Apache Kafka in KRaft mode. A channel is a consumer group.",
+		Model:        kafkaModel,
 		Installation: "`pestle systems install` downloads a release from Maven Central (4.4.0 by default), so it requires `mvn`. Kafka 4 runs on Java 17 or later. If no release is installed, Pestle uses the Kafka in `KAFKA_HOME`.",
 		Nodes:        []int{1, 3},
 		Versions:     true,
