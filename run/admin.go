@@ -268,6 +268,7 @@ func (m *Machine) advanceAudit() {
 		m.do(Effect{Kind: Abandon})
 	case m.callTimedOut():
 		m.abandonCall()
+		m.madeProgress()
 		a.auditing, a.failed, m.deadline = false, true, m.now
 	}
 }

@@ -167,6 +167,7 @@ func (m *Machine) advanceFault(a *action) (over bool) {
 		}
 		return false
 	}
+	m.madeProgress()
 	if a.fault.Kind == faults.Command {
 		m.commandEnded(a)
 	}
@@ -229,6 +230,9 @@ func (m *Machine) handleFaultEvent(ev *Event) {
 // process.
 func (m *Machine) giveUp(a *action, why faults.Reason) {
 	a.on.asked = false
+	if a.exitedAt != never && !a.on.running && !a.on.retired { // it exited by itself, and the fault was going to restart it
+		a.on.restartAt = m.now + minRestart
+	}
 	m.actions = slices.DeleteFunc(m.actions, func(other *action) bool { return other == a })
 	if !m.isStep(a) {
 		m.scheduler.Missed(a.fault.Ref, m.planTime(m.now), why)

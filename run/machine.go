@@ -63,6 +63,7 @@ type Machine struct {
 	operator   operator
 	admin      administration
 	commands   commands
+	watchdog   watchdog
 
 	operation    *operation // the operator procedure in progress, such as an upgrade, or nil
 	stops        int        // number of broker stops made by operator procedures such as rolling restarts
@@ -83,6 +84,7 @@ func New(c Config) *Machine {
 	m.resizes, m.spareProgram = faults.Resizes(c.Plan.Faults), firstRelease(c.Plan.Target)
 	m.admin = administration{enabled: c.Administers, replicas: c.Plan.Target.Copies()}
 	m.adaptFaults(c)
+	m.watchdog.longest = longestFault(m.planned)
 	m.stages = m.timetable()
 	m.stage = -1
 	return m
@@ -152,6 +154,7 @@ func (m *Machine) Step(now int64, ev Event, fx *Effects) {
 		}
 		m.nextStage()
 	}
+	m.endIfStuck()
 	if !m.Over() && m.now >= m.lastWrite+tickEvery {
 		m.record(history.Event{Ev: history.Note, What: history.NoteTick})
 	}
@@ -169,6 +172,7 @@ func (m *Machine) nextStage() {
 		if s.skip != nil && s.skip() {
 			continue
 		}
+		m.madeProgress()
 		if m.entered = m.activeTime(); s.phase != "" && s.phase != m.phase {
 			m.closeWindow()
 			m.enter(s.phase)
@@ -218,7 +222,7 @@ func (m *Machine) handleEvent(ev *Event) {
 	case Surveyed:
 		m.handleStatus(ev.Survey)
 	case Asked:
-		m.quiet.wanted = max(m.quiet.wanted, ev.For)
+		m.quiet.wanted, m.watchdog.longest = max(m.quiet.wanted, ev.For), max(m.watchdog.longest, ev.For)
 	case Stood:
 		m.stalled += ev.For
 	case Touched, Imposed, Missed, Lifted:
@@ -345,12 +349,13 @@ func (m *Machine) advance() {
 type Progress struct {
 	Phase          string
 	Acks, Consumes int64
-	Faults         int // number of faults that took effect
+	Faults         int    // number of faults that took effect
+	Waiting        string // what the run is waiting for, as in "broker-1 to become ready"; "" unless it has waited a while
 }
 
 // Progress returns the run's current phase and counters.
 func (m *Machine) Progress() Progress {
-	return Progress{Phase: m.phase, Acks: m.acks, Consumes: m.consumes, Faults: m.effective}
+	return Progress{Phase: m.phase, Acks: m.acks, Consumes: m.consumes, Faults: m.effective, Waiting: m.waiting()}
 }
 
 // WarmedUp reports whether the run reached the number of acks that the plan requires for
@@ -366,5 +371,6 @@ func (m *Machine) Faults() []faults.Entry {
 	return m.scheduler.Entries()
 }
 
-// LeftOut returns the distinct reasons why planned faults were skipped, each as a clause.
+// LeftOut returns the distinct reasons why planned faults were skipped or the run was cut
+// short, each as a clause.
 func (m *Machine) LeftOut() []string { return m.leftOut }

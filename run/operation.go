@@ -119,6 +119,7 @@ func (m *Machine) advanceOperation() {
 			if !m.advanceStep(o, &o.steps[0]) {
 				return
 			}
+			m.madeProgress()
 			o.steps, o.started, o.complete, o.since = o.steps[1:], false, false, m.activeTime()
 			o.polls, m.deadline = 0, m.now // have Step called again at once, because a fault may be waiting for this broker
 		case o.reason != "" || len(o.steps) == 0 && o.closing:
@@ -466,6 +467,7 @@ func (m *Machine) recordChange(o *operation, s *step) {
 func (m *Machine) handleChangeEvent(ev *Event) {
 	if ev.Kind == Progressed {
 		m.admin.since = m.activeTime()
+		m.madeProgress()
 		return
 	}
 	if ev.Ref == auditRef && ev.Kind != Accepted {
@@ -514,6 +516,7 @@ func (m *Machine) recordOperation(o *operation, edge string) {
 
 // endOperation records the outcome of an operator procedure, such as an upgrade.
 func (m *Machine) endOperation(o *operation) {
+	m.madeProgress()
 	m.operation, m.deadline = nil, m.now // have Step called again at once, because the next procedure may be due
 	if !o.effective {
 		if o.reason == "" {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -85,7 +86,7 @@ func (d *display) progress(p driver.Progress) {
 			d.reported = 0
 		} else if p.Elapsed >= briefDelay+time.Duration(d.reported)*briefInterval {
 			d.reported++
-			d.line("%s phase, %.0f s elapsed of at most %.0f s; --verbose shows continuous progress", p.Phase, p.Elapsed.Seconds(), p.Total.Seconds())
+			d.line("%s phase, %.0f s elapsed; %s", p.Phase, p.Elapsed.Seconds(), cmp.Or(waitingFor(p), "--verbose shows continuous progress"))
 		}
 		return
 	}
@@ -98,10 +99,27 @@ func (d *display) progress(p driver.Progress) {
 	if since > 0 && !d.Shown.IsZero() {
 		rate = (p.Acks - d.acks) * int64(time.Second) / int64(since)
 	}
-	text := fmt.Sprintf("%-8s %3.0f/%.0f s  %d acks (%d/s), %d deliveries, faults %d/%d",
-		p.Phase, p.Elapsed.Seconds(), p.Total.Seconds(), p.Acks, rate, p.Consumes, p.Faults, p.Planned)
+	elapsed := fmt.Sprintf("%3.0f", p.Elapsed.Seconds())
+	if p.Elapsed <= p.Total { // the time that a run waits for its brokers is not in the total
+		elapsed += fmt.Sprintf("/%.0f", p.Total.Seconds())
+	}
+	text := fmt.Sprintf("%-8s %s s  %d acks (%d/s), %d deliveries, faults %d/%d", p.Phase, elapsed, p.Acks, rate, p.Consumes, p.Faults, p.Planned)
+	switch {
+	case p.Waiting != "" && d.Terminal: // a line that wraps cannot be redrawn
+		text = fmt.Sprintf("%-8s %s s  %.58s", p.Phase, elapsed, waitingFor(p))
+	case p.Waiting != "":
+		text += "; " + waitingFor(p)
+	}
 	d.Redraw(text)
 	d.Shown, d.phase, d.acks = now, p.Phase, p.Acks
+}
+
+// waitingFor says what holds up a run, or returns "" if nothing does.
+func waitingFor(p driver.Progress) string {
+	if p.Waiting == "" {
+		return ""
+	}
+	return "waiting for " + p.Waiting
 }
 
 // campaign shows a campaign's progress. Updates are rate-limited.

@@ -42,3 +42,15 @@ func TestALongRunKeepsReportingProgress(t *testing.T) {
 		t.Errorf("got %d lines, want those of minutes 1, 4, 7 and 10:\n%s", lines, &out)
 	}
 }
+
+func TestProgressOfARunThatOutlastsItsPlan(t *testing.T) {
+	p := driver.Progress{Elapsed: 600 * time.Second, Total: 470 * time.Second}
+	p.Phase, p.Waiting = "chaos", "broker-3 to become ready"
+	for _, verbose := range []bool{false, true} {
+		var out strings.Builder
+		newRunDisplay(&out, verbose).progress(p)
+		if got := out.String(); strings.Contains(got, "470") || !strings.Contains(got, "600 s") || !strings.Contains(got, "waiting for broker-3 to become ready") {
+			t.Errorf("with verbose %v, the line is %q", verbose, got)
+		}
+	}
+}

@@ -56,7 +56,7 @@ type Options struct {
 // Progress is a snapshot of a run's phase, counters and elapsed time.
 type Progress struct {
 	run.Progress
-	Elapsed, Total time.Duration // Total is the longest duration that the plan's phases allow
+	Elapsed, Total time.Duration // Total is the sum of the plan's phases; a run that waits for its brokers can exceed it
 	Planned        int           // number of faults in the plan
 }
 

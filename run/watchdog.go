@@ -1,0 +1,111 @@
+package run
+
+import (
+	"fmt"
+	"strings"
+
+	"pestle/faults"
+	"pestle/history"
+)
+
+// This file makes sure that every run ends. Most waits have a timeout of their own, which
+// gives a more specific result. The watchdog covers the others, and waits that restart each
+// other's timeouts.
+
+const (
+	// stuckWithin is how long a run may make no progress, on top of its longest fault. It
+	// exceeds the time that a broker may take to become ready and then to catch up.
+	stuckWithin = 5 * minute
+	// mentionAfter is how long a run must have made no progress before Progress says why.
+	mentionAfter = 10 * second
+)
+
+// watchdog tracks when a run last made progress. A run makes progress when it enters a stage,
+// when the plan's clock reaches a new second, and when a fault, a step of an operation or an
+// administrative call ends. Each of these happens a limited number of times.
+type watchdog struct {
+	since    int64 // time of the last progress, on the clock of Machine.activeTime
+	planTime int64 // the plan's clock at its last progress
+	longest  int64 // the longest time for which one fault or requested fault-free period can last
+}
+
+// longestFault returns the longest time for which one of the faults can be active.
+func longestFault(list []faults.Fault) (longest int64) {
+	for _, f := range list {
+		length := maxFaultStretch * f.For
+		if f.Kind == faults.Command {
+			length += 2 * f.CommandTimeout()
+		}
+		longest = max(longest, length)
+	}
+	return longest
+}
+
+// madeProgress restarts the watchdog's timeout.
+func (m *Machine) madeProgress() { m.watchdog.since = m.activeTime() }
+
+// endIfStuck ends a run that has made no progress for too long. The run cannot pass then,
+// but the violations that it has found still count.
+func (m *Machine) endIfStuck() {
+	w := &m.watchdog
+	if t := m.now - m.chaosBegan; m.phase == history.PhaseChaos && t >= w.planTime+second {
+		w.planTime = t
+		m.madeProgress()
+	}
+	if m.Over() || m.stages[m.stage].timeout > 0 || !m.timedOut(w.since, stuckWithin+w.longest) {
+		return
+	}
+	m.leftOut = append(m.leftOut, fmt.Sprintf("the run was ended in the %s phase, after it had waited %d s for %s", m.phase, (m.activeTime()-w.since)/second, m.awaited()))
+	if m.admin.enabled {
+		m.do(Effect{Kind: Abandon})
+	}
+	m.closeWindow()
+	m.stage = len(m.stages)
+	m.do(Effect{Kind: Done})
+}
+
+// waiting returns what a run that is making no progress waits for, or else "".
+func (m *Machine) waiting() string {
+	if m.stage < 0 || m.Over() || m.stages[m.stage].timeout > 0 || m.activeTime() < m.watchdog.since+mentionAfter {
+		return ""
+	}
+	return m.awaited()
+}
+
+// awaited lists everything that has begun and has not finished.
+func (m *Machine) awaited() string {
+	var list []string
+	for _, a := range m.actions {
+		list = append(list, fmt.Sprintf("the %s fault on %s to end", a.fault.Kind, a.on.Name))
+	}
+	if o := m.operation; o != nil {
+		list = append(list, fmt.Sprintf("fault %d (%s) to finish", o.fault.Ref, o.fault.Kind))
+	}
+	if m.admin.auditing {
+		list = append(list, "the brokers to agree on the topics and catch up")
+	}
+	if !m.operatorIdle() {
+		list = append(list, "an admin operation on "+m.plan.Workload.Topic+" to finish")
+	}
+	for _, p := range m.processes {
+		switch {
+		case p.running && p.asked:
+			list = append(list, p.Name+" to exit")
+		case p.incarnations == 0 || p.retired || m.terminatingFault(p) != nil:
+		case !p.ready:
+			list = append(list, p.Name+" to become ready")
+		case p.replaces != "":
+			list = append(list, p.Name+" to replace "+p.replaces)
+		}
+	}
+	if m.now < m.waits.backoffUntil {
+		list = append(list, "TCP to retransmit after a long outage")
+	}
+	if m.quiet.wants(m.now) {
+		list = append(list, "the fault-free period that the workload requested to end")
+	}
+	if len(list) == 0 {
+		return "the next fault to find its target"
+	}
+	return strings.Join(list, ", and ")
+}
