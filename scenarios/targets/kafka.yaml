@@ -63,13 +63,14 @@ faults:
   - {kind: kill, target: producer, times: 2, for: 100ms..2s}
 
   # Names are reused on a healthy cluster. Then a broker misses the deletion of some topics
-  # and the re-creation of others.
+  # and the re-creation of others, and one crashes while it creates their directories.
   - {group: topics, kind: topics, count: 2}
   - {group: topics, kind: topics, names: colliding, times: 2}
   - {group: topics, name: missing, kind: kill, target: broker, for: 12s..15s}
   - {kind: topics, count: 2, after: {fault: missing, delay: 100ms..4s}}
   - {kind: topics, action: delete, names: colliding, after: {fault: missing, delay: 5s}}
-  - {group: topics, kind: topics, action: create, names: colliding}
+  - {group: topics, name: fresh, kind: topics, action: create, names: colliding, count: 2}
+  - {kind: power-loss, target: broker, for: 100ms..1s, after: {fault: fresh, delay: 0ms..1s}}
 
   # With fewer replicas than brokers, a reassignment moves data. A broker is down while it
   # loses its replicas, and gets them back afterwards.
