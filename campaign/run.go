@@ -119,6 +119,10 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 		err = fmt.Errorf("unknown world %q; it must be %s, %s or %s", o.World, WorldSim, WorldProcess, WorldDocker)
 	}
 	run.Client, err = clientProgramOf(o.Dir, err)
+	if run.Client != nil && err == nil && !how.interrupted {
+		err = unusableClient(o.Dir, plan, check.Verdict())
+		run.Client.Broken = err != nil
+	}
 	run.Elapsed = int64(time.Since(began))
 	run.Environment = environment(how.target)
 	run.Partial, run.LeftOut, run.FaultLog, run.TraceHash = how.interrupted, how.leftOut, how.faults, how.traceHash

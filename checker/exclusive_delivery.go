@@ -7,13 +7,15 @@ import "pestle/history"
 //
 // The target numbers its assignment rounds. Assigning a partition to two consumers in the
 // same round is a violation, unless the first consumer was disrupted in between: a target
-// that has forgotten a channel restarts its round numbers.
+// that has forgotten a channel restarts its round numbers. Rounds start at 1; an assignment
+// without one cannot be compared.
 type exclusiveDelivery struct {
 	*run
 	findings
 	owners map[groupLog]owner
 	given  int64
 	moved  int64 // Number of partitions reassigned to another consumer.
+	blind  int64 // Number of reassignments for which a round is unknown.
 }
 
 type owner struct {
@@ -33,6 +35,10 @@ func (p *exclusiveDelivery) begins(s *stream, by *consumer, place place, e *hist
 		return
 	}
 	p.moved++
+	if had.round == 0 || e.Try == 0 {
+		p.blind++
+		return
+	}
 	if had.round == e.Try && !had.by.since(had.since, anyDisruption) && !had.by.links.since(anyBroker, had.since, anyDisruption) {
 		p.add(newViolation(e, causePartitionShared,
 			"%s was assigned partition %s of %s at %s in rebalance round %d, although another consumer had been assigned it in the same round at %s", e.Src, place.name, s, p.at(e.T), e.Try, p.at(had.since)))
@@ -49,6 +55,8 @@ func (p *exclusiveDelivery) result() rawResult {
 		p.markUncheckable(&j, "no consumer reported its partition assignment")
 	case p.moved == 0:
 		j.missing = append(j.missing, "overlapping assignments could not be checked, because no partition was reassigned to another consumer")
+	case p.moved == p.blind:
+		j.missing = append(j.missing, "overlapping assignments could not be checked, because the consumers did not report the rounds of their assignments")
 	}
 	return j
 }

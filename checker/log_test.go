@@ -250,3 +250,14 @@ func TestLegalAnomaliesOfALog(t *testing.T) {
 		})
 	}
 }
+
+// A client library may not expose the group's generation.
+func TestAssignmentsWithoutARoundAreNotCompared(t *testing.T) {
+	v := verdictOf(t, logConfig(), cleanLog.edit(t, "- 20  s1 assigned @0/0 try=1", "+ 20 s1 assigned @0/0", "- 21  s2 assigned @1/0 try=1", "+ 21 s2 assigned @1/0",
+		"- 300 s2 assigned @0/3 try=2", "+ 300 s2 assigned @0/3", "- 301 s2 assigned @1/1 try=2", "+ 301 s2 assigned @1/1", "+ 22 s2 assigned @0/0", "+ 23 s1 assigned @0/0").events(t))
+	for _, p := range v.Properties {
+		if p.Slug == ExclusiveDelivery && p.Status != Inconclusive {
+			t.Errorf("exclusive-delivery is %s, want inconclusive", p.Status)
+		}
+	}
+}

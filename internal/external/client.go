@@ -39,6 +39,8 @@ type Client struct {
 	inner   workload.Client
 	options Options
 
+	lastError string // the latest error that consumeAndLog has logged
+
 	mu       sync.Mutex
 	attempts map[string]int // deliveries of each unfinished position, if the program does not count them
 }
@@ -64,7 +66,7 @@ func Connect(ctx context.Context, program Program, o Options, config workload.Cl
 			_ = c.Close() // lets the program report its last commits; the caller gets the error from its own Close
 		}
 		report(e)
-	}, c.consume)
+	}, c.consumeAndLog)
 	return c, nil
 }
 
@@ -92,10 +94,8 @@ func helloOf(o Options, config workload.ClientConfig) Request {
 func reportEvent(a Answer, report func(workload.Event)) {
 	switch a.Event {
 	case EventAssigned:
-		// Without a round, use one that no other consumer has, or a partition that moves would
-		// seem to have two owners.
-		round := cmp.Or(a.Round, int(stream.Now()/int64(time.Microsecond)))
-		report(workload.Event{Kind: workload.EvAssigned, Position: a.Position, Try: round})
+		// The history has 0 for an unknown round. Kafka's libraries use -1.
+		report(workload.Event{Kind: workload.EvAssigned, Position: a.Position, Try: max(a.Round, 0)})
 	case EventCommitted:
 		report(workload.Event{Kind: workload.EvCommitted, Position: a.Position})
 	}
@@ -153,8 +153,19 @@ func (c *Client) publish(ctx context.Context, e workload.Effect) ([]string, erro
 
 func milliseconds(ns int64) *int64 { return new(time.Duration(ns).Milliseconds()) }
 
-// consume implements adapter.Read. A fetch has no timeout, because the program's silence
-// is limited instead.
+// consumeAndLog implements adapter.Read. It logs the program's errors, because the history has
+// none for a consumer that never connects.
+func (c *Client) consumeAndLog(ctx context.Context, consumer *adapter.Consumer, to workload.Broker) error {
+	err := c.consume(ctx, consumer, to)
+	if answer, ok := errors.AsType[*CallError](err); ok && answer.Text != c.lastError {
+		c.lastError = answer.Text
+		c.process.stderr.note("pestle: the client program cannot read from " + to.Name + ": " + answer.Text)
+	}
+	return err
+}
+
+// consume reads from one broker until the connection is lost. A fetch has no timeout, because
+// the program's silence is limited instead.
 func (c *Client) consume(ctx context.Context, consumer *adapter.Consumer, to workload.Broker) error {
 	if _, err := c.Call(ctx, Request{Op: OpOpen, Broker: new(brokerNode(to))}); err != nil {
 		return err

@@ -80,9 +80,14 @@ func TestOnlyARefusalIsADefiniteFailure(t *testing.T) {
 func TestConsumerReopensAndAnswers(t *testing.T) {
 	const delivery = `,"deliveries":[{"handle":[1,"a"],"body":"UFNUTA==","position":"7"}]`
 	program, requests := replying(t, `,"protocol":1,"can":["requeue"]`, ``, `,"error":"lost"`, ``, delivery, ``, delivery)
+	var log strings.Builder
+	program.Stderr = &log
 	c, next := connect(t, program, Options{}, workload.ClientConfig{Name: "consumer-a-1", Channel: "a", InFlight: 1})
 	next(workload.EvConnected)
 	next(workload.EvDisconnected)
+	if !strings.Contains(log.String(), "cannot read from broker-1: lost") {
+		t.Errorf("the log is %q", log.String())
+	}
 	next(workload.EvConnected)
 	first := next(workload.EvDelivery).Delivery
 	c.Carry(workload.Effect{Kind: workload.FxRequeue, Token: first.Token, Delay: int64(50 * time.Millisecond)})
@@ -110,6 +115,17 @@ func TestMissingDeliveryCountIsNotBlamedOnTheBroker(t *testing.T) {
 	c, _ := connect(t, program, Options{CountsAttempts: true}, workload.ClientConfig{Channel: "a", InFlight: 1})
 	<-c.Failed()
 	wantBroken(t, c.Err(), `no "attempts"`)
+}
+
+// The history stores a round as a number from 0 to 2^31-1, where 0 means unknown.
+func TestUnknownRoundIsRecordedAsZero(t *testing.T) {
+	for given, want := range map[int]int{0: 0, -1: 0, 3: 3} {
+		got := -1
+		reportEvent(Answer{Event: EventAssigned, Position: "0/4", Round: given}, func(e workload.Event) { got = e.Try })
+		if got != want {
+			t.Errorf("round %d is recorded as %d, want %d", given, got, want)
+		}
+	}
 }
 
 func TestAdmin(t *testing.T) {

@@ -91,6 +91,15 @@ func (t *tail) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
+// note writes a line of Pestle's own to the log.
+func (t *tail) note(line string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.log != nil {
+		_, _ = io.WriteString(t.log, line+"\n") // as in Write
+	}
+}
+
 func (t *tail) lines() (lines []string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

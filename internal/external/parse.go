@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"reflect"
 	"regexp"
 	"slices"
@@ -20,6 +21,9 @@ const (
 
 	// maxQuoted is how many bytes of a line an error message quotes.
 	maxQuoted = 400
+
+	// maxCount is the largest round or delivery count that a history can hold.
+	maxCount = math.MaxInt32
 )
 
 var (
@@ -35,6 +39,9 @@ func parse(line []byte) (Answer, error) {
 		return a, errors.New("it wrote a line that is not a JSON object; write logs to standard error")
 	}
 	if err := json.Unmarshal(line, &a); err != nil {
+		if bytes.Equal(bytes.TrimSpace(line), []byte("{")) {
+			return a, errors.New("it spread a JSON object over several lines; write each answer on one line")
+		}
 		return a, explainJSON(err)
 	}
 	switch {
@@ -42,6 +49,8 @@ func parse(line []byte) (Answer, error) {
 		return a, errors.New(`it wrote a line with neither "id" nor "event"; write logs to standard error`)
 	case a.ID == nil && isLogEvent(a.Event) && !logPosition.MatchString(a.Position):
 		return a, fmt.Errorf(`the "position" of the event %s is %.40q; it must be PARTITION/OFFSET, such as "2/40"`, a.Event, a.Position)
+	case a.Round > maxCount:
+		return a, fmt.Errorf(`an event has "round": %d; it may be at most %d`, a.Round, maxCount)
 	case a.Refused && a.Error == nil:
 		return a, errors.New(`an answer has "refused" but no "error"`)
 	}
@@ -133,6 +142,11 @@ func checkPosition(position string) error {
 	if !validPosition.MatchString(position) {
 		return fmt.Errorf("the position %.40q is not valid; a position is 1 to 128 characters from 0-9, A-Z, a-z and /._:-", position)
 	}
+	// The checker would take the text before the slash for a partition, and compare the order
+	// of messages only within it.
+	if strings.Contains(position, "/") && !logPosition.MatchString(position) {
+		return fmt.Errorf(`the position %.40q has a "/", so it must be PARTITION/OFFSET, such as "2/40"; if the system is not a log, use another character`, position)
+	}
 	return nil
 }
 
@@ -144,6 +158,8 @@ func (d Delivery) check(brokers []string) error {
 		return errors.New(`a delivery has no "body"`)
 	case d.Attempts < 0:
 		return fmt.Errorf(`a delivery has "attempts": %d; the first delivery is attempt 1`, d.Attempts)
+	case d.Attempts > maxCount:
+		return fmt.Errorf(`a delivery has "attempts": %d; it may be at most %d`, d.Attempts, maxCount)
 	case d.Broker != "" && !slices.Contains(brokers, d.Broker):
 		return fmt.Errorf(`a delivery has "broker": %.40q; use a name from hello (%s), or leave the field out`, d.Broker, strings.Join(brokers, ", "))
 	}

@@ -42,6 +42,7 @@ type Pipe struct {
 	open    map[int64]*call // unanswered requests, including those that nobody waits for any more
 	silent  time.Duration   // how long the program has written nothing while a caller was waiting
 	waiting int             // number of callers that wait for the program
+	newest  int64           // the highest ID that has been answered
 	greeted bool            // the program has answered hello
 	ending  bool            // the program is being ended, so its exit is expected
 	err     error
@@ -52,6 +53,8 @@ type call struct {
 	expectation
 	take   func(Answer) error // see Pipe.call; may be nil
 	answer chan Answer
+
+	skipped time.Duration // how long a response to a delivery has been open after a later request was answered
 }
 
 // Start starts a program and waits for its answer to the hello request, which must have its
@@ -163,7 +166,7 @@ func (p *Pipe) begin(r *Request, take func(Answer) error) *call {
 	p.lastID++
 	p.waiting++
 	r.ID = p.lastID
-	c := &call{expectation{r.Op, max(len(r.Bodies), r.Most)}, take, make(chan Answer, 1)}
+	c := &call{expectation{r.Op, max(len(r.Bodies), r.Most)}, take, make(chan Answer, 1), 0}
 	p.open[r.ID] = c
 	return c
 }
@@ -199,6 +202,7 @@ func (p *Pipe) read() {
 		if err != nil {
 			return
 		}
+		line = bytes.TrimPrefix(line, []byte("\ufeff")) // .NET starts UTF-8 output with a byte order mark
 		if len(line) == 0 {
 			continue
 		}
@@ -262,7 +266,7 @@ func (p *Pipe) end(id int64) (*call, error) {
 		return nil, fmt.Errorf("it answered request %d, which Pestle never sent", id)
 	}
 	delete(p.open, id)
-	p.silent, p.greeted = 0, true
+	p.silent, p.greeted, p.newest = 0, true, max(p.newest, id)
 	return c, nil
 }
 
@@ -301,6 +305,13 @@ func (p *Pipe) measureSilence() (problem string) {
 	if p.waiting > 0 {
 		p.silent += watchEvery
 	}
+	// The history records a response to a delivery when it is requested. If the program dropped
+	// one, the target would be blamed for the redelivery.
+	for id, c := range p.open {
+		if id < p.newest && (c.op == OpFinish || c.op == OpRequeue || c.op == OpTouch) {
+			c.skipped += watchEvery
+		}
+	}
 	if limit := cmp.Or(p.program.HelloWithin, DefaultHelloWithin); !p.greeted && p.silent >= limit {
 		return fmt.Sprintf("it did not answer hello within %v; end each answer with a newline and flush standard output", limit)
 	}
@@ -308,8 +319,13 @@ func (p *Pipe) measureSilence() (problem string) {
 }
 
 // describeSilence describes the problem if the program has answered nothing for the given
-// time. The caller holds p.mu.
+// time, or has skipped a request for that long. The caller holds p.mu.
 func (p *Pipe) describeSilence(limit time.Duration) (problem string) {
+	for id, c := range p.open {
+		if c.skipped >= limit {
+			return fmt.Sprintf("it did not answer request %d (%s) for %v, although it answered later ones; answer every request, with an error if it fails", id, c.op, limit)
+		}
+	}
 	if p.greeted && p.silent >= limit && len(p.open) > 0 {
 		id := slices.Max(slices.Collect(maps.Keys(p.open)))
 		return fmt.Sprintf("it answered nothing for %v, and request %d (%s) is open; give every call to the broker a timeout, and answer with an error when it expires", limit, id, p.open[id].op)

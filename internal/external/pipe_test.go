@@ -55,6 +55,7 @@ func TestBadLinesBreakTheProtocol(t *testing.T) {
 	}{
 		{send, `connected to the broker`, "not a JSON object"},
 		{send, `{"id":2`, "not valid JSON"},
+		{send, `{`, "several lines"},
 		{send, `{"id":2}{"id":3}`, "not valid JSON"},
 		{send, `{"level":"info"}`, `neither "id" nor "event"`},
 		{send, `{"id":"2"}`, `"id" has a JSON string where the protocol has a whole number`},
@@ -73,6 +74,9 @@ func TestBadLinesBreakTheProtocol(t *testing.T) {
 		{fetch, `{"id":2,"deliveries":[{},{}]}`, `2 deliveries, but "most" was 1`},
 		{fetch, `{"id":2,"error":"x","deliveries":[{}]}`, `both "error" and "deliveries"`},
 		{fetch, `{"event":"committed","position":"40"}`, "PARTITION/OFFSET"},
+		{fetch, `{"event":"assigned","position":"0/4","round":2147483648}`, "at most 2147483647"},
+		{fetch, `{"id":2,"deliveries":[{"handle":1,"body":"","position":"1","attempts":2147483648}]}`, "at most 2147483647"},
+		{fetch, `{"id":2,"deliveries":[{"handle":1,"body":"","position":"ab/cd"}]}`, "PARTITION/OFFSET"},
 		{Request{Op: OpReady}, `{"id":2}`, `no field "ready"`},
 	} {
 		p := start(t, script(greet+`echo last words >&2; echo '`+c.line+`'; read r`))
@@ -105,6 +109,23 @@ func TestSilenceBreaksTheProtocol(t *testing.T) {
 	wantBroken(t, err, "request 2 (fetch) is open")
 }
 
+func TestSkippedFinishBreaksTheProtocol(t *testing.T) {
+	p := start(t, script(greet+`read r; echo '{"id":3}'; read r`))
+	p.begin(&Request{Op: OpFinish}, nil)
+	p.endWait()
+	p.lines <- []byte("{}\n")
+	if _, err := p.Call(t.Context(), Request{Op: OpFetch}); err != nil {
+		t.Fatal(err)
+	}
+	problem := ""
+	for waited := time.Duration(0); waited < p.program.SilentWithin && problem == ""; waited += watchEvery {
+		problem = p.measureSilence()
+	}
+	if !strings.Contains(problem, "did not answer request 2 (finish)") {
+		t.Errorf("the problem is %q", problem)
+	}
+}
+
 func TestEndlessLineBreaksTheProtocol(t *testing.T) {
 	testsize.Slow(t)
 	_, err := start(t, script(greet+`printf '{"id"'; exec cat /dev/zero`)).Call(t.Context(), Request{Op: OpFetch})
@@ -112,7 +133,7 @@ func TestEndlessLineBreaksTheProtocol(t *testing.T) {
 }
 
 func TestHarmlessOutputIsAccepted(t *testing.T) {
-	p := start(t, script(greet+`printf '\n{"event":"later"}\n {"id":2,"error":null,"positions":null,"more":[1]}\r\n'; read r`))
+	p := start(t, script(greet+`printf '\n\357\273\277{"event":"later"}\n {"id":2,"error":null,"positions":null,"more":[1]}\r\n'; read r`))
 	if _, err := p.Call(t.Context(), Request{Op: OpSend, Bodies: [][]byte{{1}}}); err != nil || p.Version() != "v7" {
 		t.Errorf("error %v, version %q", err, p.Version())
 	}
