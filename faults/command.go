@@ -57,9 +57,35 @@ func (s Spec) commandProblem(f Fault) (param, why string) {
 		case len(c.words) > MaxArguments || c.words[0] == "" || slices.ContainsFunc(c.words, func(w string) bool { return strings.Contains(w, "\x00") }):
 			return c.name, fmt.Sprintf("must be a program and its arguments: at most %d words, without NUL characters", MaxArguments)
 		}
+		if why := mistakenPlaceholder(c.words); why != "" {
+			return c.name, why
+		}
 	}
 	if _, takes := s.Param("down"); f.Down && !takes {
 		return "down", notHere
 	}
 	return "", ""
+}
+
+// mistakenPlaceholder returns a clause about a word that seems to mean a placeholder but is none,
+// or "". The program would get the braces, and might succeed without having any effect. Other
+// names in braces are allowed, because awk and jq use them.
+func mistakenPlaceholder(words []string) string {
+	for _, meant := range [][]string{
+		{"{data_dir}", "{data}", "{datadir}", "{data-dir}", "{dir}"},
+		{"{run_dir}", "{rundir}", "{run-dir}"},
+		{"{address}", "{addr}", "{host}", "{port}"},
+		{"{addresses}", "{brokers}", "{peers}"},
+		{"{node}", "{broker}", "{target}"},
+		{"{pid}", "{PID}"},
+	} {
+		for _, wrong := range meant[1:] {
+			for _, word := range words {
+				if strings.Count(word, wrong) > strings.Count(word, "$"+wrong) {
+					return fmt.Sprintf("has %s, which is not a placeholder of a command; did you mean %s? If the program needs this text, put it in a script", wrong, meant[0])
+				}
+			}
+		}
+	}
+	return ""
 }

@@ -7,7 +7,7 @@ import "strings"
 type ClientProgram struct {
 	Command string `json:"command"`           // command line
 	Version string `json:"version,omitempty"` // from the program's answer to hello
-	Broken  bool   `json:"broken,omitempty"`  // the program could not be started or broke the protocol
+	Broken  bool   `json:"broken,omitempty"`  // the program could not be started, broke the protocol or never worked
 }
 
 // brokenClientHeadline replaces harnessErrorHeadline if the client program is at fault.
@@ -35,6 +35,9 @@ func (r Run) errorHeadline() string {
 	if r.setupFailed() {
 		return setupHeadline
 	}
+	if r.commandFailed() {
+		return commandHeadline
+	}
 	return harnessErrorHeadline
 }
 
@@ -58,4 +61,4 @@ func (c *ClientProgram) Suspicion() string {
 }
 
 // clientAdvice tells the user how to find out whether the client program caused a violation.
-const clientAdvice = "The client program may be at fault. Check that it acknowledges a send only after the broker has, and that it says refused only if the message cannot have been stored. If the system has a built-in client, run the same seed with --set workload.client=pestle as a control."
+const clientAdvice = "The client program may be at fault. Check that it acknowledges a send only after the broker has, and that it says refused only if the message cannot have been stored. If the system has a built-in client, run the same seed with --set workload.client=pestle as a control. For a system file, run pestle systems check."

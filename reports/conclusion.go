@@ -28,6 +28,8 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 			text, next = brokenClientCause(run.HarnessError), run.Command
 		} else if run.setupFailed() {
 			text, next = brokenClientCause(run.HarnessError)+labelled("hint", setupAdvice), run.Command
+		} else if run.commandFailed() {
+			next = run.Command
 		}
 	case Inconclusive:
 		label := "cause"
@@ -39,6 +41,8 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 			next = run.Command
 		case len(run.LeftOut) > 0:
 			next = "pestle doctor"
+		case aboutCommand.MatchString(verdict.Reason):
+			text, next = text+labelled("hint", commandAdvice), run.Command
 		case dir != "":
 			text += labelled("hint", cmp.Or(o.Hint, "Try other seeds, a longer phases.chaos or more faults."))
 			next = "pestle check " + page.QuotedPath(dir) + " --verbose"

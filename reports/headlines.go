@@ -53,6 +53,8 @@ var headlines = map[string]string{
 var nouns = map[faults.Kind]string{
 	faults.Replace: "replacement", faults.OutOfMemory: "out-of-memory kill", faults.CPUSlow: "CPU slowdown",
 	faults.RollingRestart: "rolling restart", faults.Add: "addition of a broker", faults.Remove: "removal of a broker",
+	faults.Topics: "change of other topics", faults.Reassign: "reassignment of replicas",
+	faults.SetReplicas: "change of the replica count", faults.Admin: "administrative action",
 	faults.DiskFull: "full disk", faults.DiskSlow: "slow disk", faults.DiskStuck: "stuck disk", faults.DiskReadError: "disk read error",
 	faults.DiskWriteShort: "short write", faults.FsyncError: "fsync error",
 	faults.Latency: "network latency", faults.Loss: "packet loss", faults.Reorder: "packet reordering",

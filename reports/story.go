@@ -401,6 +401,10 @@ func (f *effectiveFault) name() string {
 			}
 			return true
 		})
+		if kind := faults.Kind(f.kind); faults.IsAdmin(kind) || kind == faults.Add || kind == faults.Remove || kind == faults.Command {
+			parts = append(parts, "("+hub+")") // the broker takes part, but is not the object of the noun
+			continue
+		}
 		if len(ends) == 0 {
 			parts = append(parts, "of "+hub)
 			continue

@@ -40,6 +40,8 @@ faults:
 func TestAdministrativeFaultsAreRefused(t *testing.T) {
 	for lines, want := range map[string]string{
 		"faults: [{kind: command}]":                                    "faults.0.run is missing",
+		"faults: [{kind: command, run: [kill, {pid}]}]":                `put the item in quotes, as in "{pid}"`,
+		"faults: [{kind: command, run: [rm, '{data}/x']}]":             "did you mean {data_dir}?",
 		"faults: [{kind: kill, for: 1s}]":                              "faults.0.target is missing",
 		"faults: [{kind: kill, target: broker, for: 1s, run: [ls]}]":   "faults.0.run does not apply to the fault kill",
 		"faults: [{kind: topics, down: on}]":                           "faults.0.down does not apply to the fault topics",

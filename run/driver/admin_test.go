@@ -189,8 +189,8 @@ func TestCommands(t *testing.T) {
 		err   string
 	}{
 		"arguments are not passed to a shell": {
-			fault: faults.Fault{Run: []string{"echo", "{node}:{pid}", "$HOME;{other}"}, Heal: []string{"printenv", "PESTLE_FAULT_TOPIC"}},
-			notes: []string{"command succeeded: broker-2:4242 $HOME;{other}", "command succeeded: orders"},
+			fault: faults.Fault{Run: []string{"echo", "{node}:{pid}", "$HOME;${pid};{other}"}, Heal: []string{"printenv", "PESTLE_FAULT_TOPIC"}},
+			notes: []string{"command succeeded: broker-2:4242 $HOME;${pid};{other}", "command succeeded: orders"},
 		},
 		"a program fails, and is healed": {
 			fault: faults.Fault{Run: []string{"sh", "-c", "echo broken >&2; exit 3"}, Heal: []string{"true"}},

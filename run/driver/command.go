@@ -219,7 +219,8 @@ func (l *runner) expandCommand(ctx context.Context, f faults.Fault, words []stri
 		{"addresses", strings.Join(addresses, ",")}, {"pid", pid}, {"data_dir", dataDir},
 		{"topic", l.Plan.Workload.Topic}, {"run_dir", l.Dir},
 	} {
-		pairs = append(pairs, "{"+v[0]+"}", v[1])
+		variable := "${" + v[0] + "}" // belongs to a shell script
+		pairs = append(pairs, variable, variable, "{"+v[0]+"}", v[1])
 		env = append(env, "PESTLE_FAULT_"+strings.ToUpper(v[0])+"="+v[1])
 	}
 	replacer := strings.NewReplacer(pairs...)

@@ -174,7 +174,9 @@ func checkStrings(n *Node, path string, k Key) ([]string, error) {
 	}
 	var list []string
 	for _, item := range n.items {
-		switch {
+		switch entries, _ := item.Entries(); {
+		case k.Shape == Command && len(entries) == 1:
+			return nil, fmt.Errorf("%s: %s has a mapping, because YAML reads braces and a colon that way; put the item in quotes, as in %.70q", item.where, path, "{"+entries[0].Name+"}")
 		case item.kind != scalar || item.number && k.Shape != Command && !k.Verbatim:
 			return nil, wrongShapeError(item, path, k)
 		case k.Shape == Choices && !slices.Contains(k.Choices, item.text):
