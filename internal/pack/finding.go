@@ -237,6 +237,7 @@ func (f finding) scenario(named string, settings []string) (name string, source 
 				candidates = append(candidates, s.File)
 			}
 		}
+		candidates = append(candidates, besideAncestors(f.Dir, candidates)...)
 	}
 	for _, name := range candidates {
 		var file string
@@ -257,4 +258,20 @@ func (f finding) scenario(named string, settings []string) (name string, source 
 		err = fmt.Errorf("with seed %d it gives another plan than the run used", f.Run.Seed)
 	}
 	return "", nil, err
+}
+
+// besideAncestors returns the files that the relative names refer to from the directories above
+// dir. The run was probably started in one of them.
+func besideAncestors(dir string, names []string) (files []string) {
+	dir, err := filepath.Abs(dir)
+	for err == nil && dir != filepath.Dir(dir) {
+		dir = filepath.Dir(dir)
+		for _, name := range names {
+			file := filepath.Join(dir, name)
+			if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() && !filepath.IsAbs(name) {
+				files = append(files, file)
+			}
+		}
+	}
+	return files
 }

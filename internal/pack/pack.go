@@ -227,6 +227,9 @@ func (p *packer) addRunFiles(Options) error {
 }
 
 func (p *packer) addScenario(o Options) error {
+	if p.finding.Run.Client != nil {
+		p.omit("The run's client program, and its system file if it has one, are not in the archive. They are needed to reproduce the run.")
+	}
 	name, source, err := p.finding.scenario(o.Scenario, p.settings)
 	switch {
 	case err == nil:

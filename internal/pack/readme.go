@@ -45,12 +45,14 @@ func (p *packer) system() string {
 func (p *packer) title() string {
 	f := p.finding
 	switch {
+	case f.violated() && f.cause.Property == checker.Invariants: // the cause is only the invariant's name
+		return page.Printable(p.system() + ": " + cmp.Or(checker.DescribeInvariant(f.cause.Code), f.cause.Text))
 	case f.violated():
 		return page.Printable(p.system() + ": " + f.cause.Text)
 	case len(f.differences()) > 0:
 		return page.Printable(p.system() + ": the replicas of " + f.differences()[0].Of + " differ")
 	}
-	return page.Printable(p.system() + ": serious entries in the brokers' logs")
+	return page.Printable(fmt.Sprintf("%s logs: %.100s", p.system(), f.alarming()[0].Text))
 }
 
 // flags returns the arguments that select the run's world and settings, with the given version.
@@ -156,7 +158,7 @@ func (m *markdown) code(language string, lines ...string) {
 func (p *packer) readme() string {
 	var m markdown
 	m.WriteString("# " + page.MarkdownCell(page.Clip(p.Title)) + "\n")
-	for _, section := range []func(*markdown){p.describeFinding, p.describeSetup, p.describeRate, p.describeEvidence, p.describeReproduction, p.describeFiles} {
+	for _, section := range []func(*markdown){p.describeFinding, p.describeSetup, p.describeFaults, p.describeRate, p.describeEvidence, p.describeReproduction, p.describeFiles} {
 		section(&m)
 	}
 	return m.String()
@@ -211,6 +213,10 @@ func (p *packer) describeSetup(m *markdown) {
 	for _, kind := range slices.Sorted(maps.Keys(f.File.Faults)) {
 		faults = append(faults, fmt.Sprintf("%s × %d", kind, f.File.Faults[kind]))
 	}
+	client := "built into Pestle"
+	if c := f.Run.Client; c != nil {
+		client = strings.TrimSuffix(c.Command+"; "+c.Version, "; ")
+	}
 	m.heading("Setup")
 	m.WriteString("\n| | |\n|---|---|\n")
 	for _, row := range [][2]string{
@@ -221,6 +227,7 @@ func (p *packer) describeSetup(m *markdown) {
 		{"Overrides", strings.Join(p.settings, ", ")},
 		{"Clients", fmt.Sprintf("%s and %s; %s acknowledged", page.Counted(int64(len(f.Plan.Workload.Producers)), "producer"),
 			page.Counted(int64(len(f.Plan.Workload.Consumers)), "consumer"), page.Counted(f.File.Totals.Acked, "message"))},
+		{"Client program", client},
 		{"Faults that took effect", orNone(faults)},
 		{"Harness", fmt.Sprintf("Pestle %s on %s/%s with %s", env.Pestle, env.OS, env.Arch, page.Counted(int64(env.CPUs), "CPU"))},
 	} {
@@ -248,8 +255,10 @@ func (p *packer) describeRate(m *markdown) {
 	}
 	c := p.Control
 	if c == nil {
-		m.paragraph("No control was run, so nothing here shows that another version or setting avoids the finding. To run one:")
-		m.code("sh", p.controlCommand(p.packedScenario()))
+		m.paragraph("No control was run, so nothing here shows that another version or setting avoids the finding.")
+		if p.scenario != "" {
+			m.code("sh", p.controlCommand(scenarioName))
+		}
 		return
 	}
 	m.paragraph(p.redactor.text(fmt.Sprintf("Control (scenario %s; version %s; overrides: %s): %s. %s",
@@ -290,7 +299,15 @@ func (p *packer) describeReproduction(m *markdown) {
 	m.heading("To reproduce")
 	lines := []string{"tar xzf " + page.QuotedPath(filepath.Base(p.Archive)) + " && cd " + p.name}
 	if release := p.release(); release != "" {
-		lines = append(lines, "pestle systems install "+page.Quoted(f.Plan.Target.Kind+"@"+release))
+		releases := []string{release}
+		for _, fault := range f.Plan.Faults {
+			if fault.Version != "" && !slices.Contains(releases, fault.Version) { // of an upgrade
+				releases = append(releases, fault.Version)
+			}
+		}
+		for _, release := range releases {
+			lines = append(lines, "pestle systems install "+page.Quoted(f.Plan.Target.Kind+"@"+release))
+		}
 	}
 	if p.scenario == "" {
 		lines = append(lines, "pestle replay .")

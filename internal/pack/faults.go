@@ -1,0 +1,76 @@
+package pack
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"pestle/history"
+	"pestle/history/stream"
+	"pestle/reports/page"
+)
+
+// readmeFaults is the number of faults that the README lists.
+const readmeFaults = 20
+
+// injected is a fault that took effect. Its times are ns since the run's first event.
+type injected struct {
+	ref      int
+	kind     string
+	from, to int64    // to is 0 if the fault never ended
+	on       []string // processes and links
+}
+
+// faultsOf reads the faults from the history of the run in dir. faults.ndjson would not do,
+// because its times are not on the clock of the violations and the logs.
+func faultsOf(dir string) (list []injected, err error) {
+	start := int64(-1)
+	err = stream.Walk(dir, func(e *history.Event) error {
+		if start < 0 {
+			start = e.T
+		}
+		if e.Ev != history.Fault {
+			return nil
+		}
+		i := slices.IndexFunc(list, func(f injected) bool { return f.ref == e.Ref && f.kind == e.What })
+		if i < 0 {
+			i, list = len(list), append(list, injected{ref: e.Ref, kind: e.What, from: e.T - start})
+		}
+		switch f, on := &list[i], strings.TrimSuffix(e.Target+" - "+e.Peer, " - "); {
+		case e.Edge == history.EdgeEnded:
+			f.to = e.T - start
+		case !slices.Contains(f.on, on):
+			f.on = append(f.on, on)
+		}
+		return nil
+	})
+	return list, err
+}
+
+// describeFaults lists the faults as steps that a maintainer can repeat by hand. Of a long list,
+// it keeps the last ones before the violation.
+func (p *packer) describeFaults(m *markdown) {
+	f := p.finding
+	all, err := faultsOf(f.Dir)
+	if err != nil || len(all) == 0 { // the setup still counts them
+		return
+	}
+	end := len(all)
+	for f.violated() && end > readmeFaults && all[end-1].from > f.violation.T {
+		end--
+	}
+	shown := all[max(0, end-readmeFaults):end]
+	var lines []string
+	for _, one := range shown {
+		to := "the end"
+		if one.to != 0 {
+			to = page.Clock(one.to)
+		}
+		lines = append(lines, page.Printable(fmt.Sprintf("%10s to %10s  %s: %s", page.Clock(one.from), to, one.kind, strings.Join(one.on, ", "))))
+	}
+	if more := len(all) - len(shown); more > 0 {
+		lines = append(lines, "(report.html has "+page.Counted(int64(more), "other fault")+")")
+	}
+	m.heading("Faults")
+	m.code("text", lines...)
+}
