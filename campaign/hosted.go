@@ -2,6 +2,7 @@ package campaign
 
 import (
 	"context"
+	"path/filepath"
 
 	"pestle/checker"
 	"pestle/compose"
@@ -12,8 +13,12 @@ import (
 
 // runHosted runs the plan with real processes or containers.
 func runHosted(ctx context.Context, plan scenarios.Plan, o Options, check *checker.Checker) (worldResult, error) {
+	dir, err := filepath.Abs(o.Dir) // the user's programs run in other working directories
+	if err != nil {
+		return worldResult{}, err
+	}
 	outcome, err := driver.Run(ctx, driver.Options{
-		Plan: plan, Dir: o.Dir, Host: hostOf(o), Progress: o.Progress, Sink: check.Observe, SideTopics: plan.SideTopicsIn(o.World),
+		Plan: plan, Dir: dir, Host: hostOf(o), Progress: o.Progress, Sink: check.Observe, SideTopics: plan.SideTopicsIn(o.World),
 	})
 	return worldResult{
 		target: outcome.TargetVersion, faults: outcome.Faults,

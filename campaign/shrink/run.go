@@ -121,6 +121,9 @@ func (o RunOptions) write(ctx context.Context, r Result, search Options, lineage
 			return done, fmt.Errorf("remove the directory of a run that did not fail: %w", err)
 		}
 	}
+	if problem := done.Final.Run.HarnessError; problem != "" {
+		return done, fmt.Errorf("run the minimal plan again: %s", problem)
+	}
 	if _, same := findSymptom(done.Final.Verdict, r.Symptom.Fingerprint); !same {
 		return done, fmt.Errorf("the minimal plan did not fail when it was run again (output directory %s, up to %d attempts)", o.Out, search.Accept.Runs)
 	}
