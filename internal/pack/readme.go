@@ -39,7 +39,11 @@ func (p *packer) release() string {
 
 // system names the system under test with its version.
 func (p *packer) system() string {
-	return strings.TrimSpace(p.finding.Plan.Target.Kind + " " + p.finding.Run.Environment.Target)
+	name, version := strings.TrimPrefix(p.finding.Plan.Target.Kind, "file:"), p.finding.Run.Environment.Target
+	if version == "" || strings.HasPrefix(version, "unknown") {
+		return name
+	}
+	return name + " " + version
 }
 
 func (p *packer) title() string {
