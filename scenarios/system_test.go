@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/internal/testsize"
 	"pestle/scenarios/form/formtest"
 	"pestle/systems/target"
 )
@@ -178,6 +179,7 @@ func TestDocumentedInSystemFileReference(t *testing.T) {
 // FuzzSystemFile checks that an accepted system file gives a plan that can be stored and read
 // again, and that an error is one bounded line.
 func FuzzSystemFile(f *testing.F) {
+	testsize.LimitMinimizing(f)
 	f.Add([]byte(smallSystem))
 	f.Add([]byte(fullSystem))
 	f.Fuzz(func(t *testing.T, source []byte) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"pestle/internal/rundir"
+	"pestle/internal/testsize"
 	"pestle/systems"
 )
 
@@ -199,6 +200,7 @@ func TestTheMiddleOfAHugeLogIsSkipped(t *testing.T) {
 }
 
 func FuzzLog(f *testing.F) {
+	testsize.LimitMinimizing(f)
 	for _, c := range formats {
 		f.Add(c.log, `{"t":5,"wall":7}`+"\n"+`{"t":9,"log":"a","size":30}`)
 	}

@@ -193,6 +193,7 @@ func TestCloseEndsTheChildrenOfAProgram(t *testing.T) {
 // FuzzParse checks that no line causes a panic, that a quoted line is short and safe to
 // print, and that an accepted answer holds only what the workload can store.
 func FuzzParse(f *testing.F) {
+	testsize.LimitMinimizing(f)
 	f.Add([]byte(`{"id":7,"positions":["0/913"]}`))
 	f.Add([]byte(`{"id":7,"error":"timeout","refused":true}`))
 	f.Add([]byte(`{"id":2,"deliveries":[{"handle":[1,"a"],"body":"UFNUTA==","position":"1","attempts":2,"broker":"broker-1"}]}`))
