@@ -53,10 +53,10 @@ func brokenRules(s Scenario, p Plan) []string {
 			}
 			meet := a.Target == b.Target || faults.MayMeet(a.Target, b.Target) && !related(a.Fault, b.Fault)
 			lasts := func(k faults.Kind) bool { return k == faults.BitRot || k == faults.ClockJump }
-			if meet && !lasts(a.Kind) && !lasts(b.Kind) {
+			if meet && !lasts(a.Kind) && !lasts(b.Kind) && !a.Overlap && !b.Overlap {
 				bad("faults %d and %d are both on %s", a.Ref, b.Ref, a.Target)
 			}
-			if b.Away > 0 && b.from <= a.from && !slices.Contains(away, b.Target) {
+			if b.Away > 0 && !b.Overlap && b.from <= a.from && !slices.Contains(away, b.Target) {
 				away = append(away, b.Target)
 			}
 		}
@@ -77,7 +77,7 @@ func brokenRules(s Scenario, p Plan) []string {
 		if spec, _ := faults.Find(f.Kind); (f.Away > 0) != (most > 0 && spec.TakesAway && role == faults.Broker) {
 			bad("fault %d, a %s of %s, lets %d be away", f.Ref, f.Kind, f.Target, f.Away)
 		}
-		if f.Away > most && !slices.ContainsFunc(s.faults, func(l faultLine) bool { return l.kind == string(f.Kind) && s.takesMany(l) }) {
+		if f.Away > most && !f.Overlap && !slices.ContainsFunc(s.faults, func(l faultLine) bool { return l.kind == string(f.Kind) && s.takesMany(l) }) {
 			bad("fault %d lets %d brokers be away", f.Ref, f.Away)
 		}
 	}
@@ -86,21 +86,17 @@ func brokenRules(s Scenario, p Plan) []string {
 	}
 	sure := len(s.faults) > 0
 	for _, line := range s.faults {
-		least := line.times.Lo
-		if s.isOptional(line) {
-			least, sure = 0, false
+		sure = sure && !s.isOptional(line) && line.group == ""
+		least, limit, each := expectedFaults(s, p, line)
+		for _, other := range s.faults { // in a long scenario, a fault may fit two lines
+			alike := len(p.Groups) > 0 && other.path != line.path && other.kind == line.kind && other.group == line.group
+			if alike && slices.ContainsFunc(p.Faults, func(f faults.Fault) bool { return fits(s, f, line) && fits(s, f, other) }) {
+				_, more, _ := expectedFaults(s, p, other)
+				limit, each = limit+more, 1
+			}
 		}
-		each := int64(1)
-		switch line.target {
-		case "brokers":
-			each = int64(p.Target.Size())
-		case "followers":
-			each = int64(p.Target.Size() - 1)
-		case "majority":
-			each = int64(p.Target.Size()/2 + 1)
-		}
-		if n := int64(countLine(s, p, line)); n < each*least || n > each*line.times.Hi || n%each != 0 {
-			bad("%s happens %d times, not %d..%d", line.path, n, each*least, each*line.times.Hi)
+		if n := int64(countLine(s, p, line)); n < least || n > limit || n%each != 0 {
+			bad("%s happens %d times, not %d..%d", line.path, n, least, limit)
 		}
 	}
 	for _, f := range p.Faults {
@@ -142,11 +138,11 @@ func (s Scenario) takesMany(l faultLine) bool {
 // f.
 func fits(s Scenario, f faults.Fault, l faultLine) bool {
 	in := func(v int64, of form.Span) bool { return v >= of.Lo && v <= of.Hi }
-	if string(f.Kind) != l.kind || string(f.Shape) != l.shape || !in(f.For, l.length) ||
-		!slices.Contains(s.candidates(l.target), f.Target) || (l.peer == "") != (f.Peer == "") || f.Peer != "" && !slices.Contains(s.candidates(l.peer), f.Peer) {
+	if string(f.Kind) != l.kind || f.Group != l.group || l.admin.action != "" && f.Action != l.admin.action || string(f.Shape) != l.shape || !in(f.For, l.length) ||
+		l.relative == "" && !slices.Contains(s.candidates(l.target), f.Target) || (l.peer == "") != (f.Peer == "") || f.Peer != "" && !slices.Contains(s.candidates(l.peer), f.Peer) {
 		return false
 	}
-	if f.Away > 0 && s.takesMany(l) != (f.Away > faults.Expendable(s.Target.Size())) || l.target == "brokers" && f.Away != s.Target.Size() {
+	if f.Away > 0 && !f.Overlap && s.takesMany(l) != (f.Away > faults.Expendable(s.Target.Size())) || l.target == "brokers" && f.Away != s.Target.Size() {
 		return false
 	}
 	asked := map[string]form.Span{} // a parameter that the scenario omits must be 0
@@ -162,6 +158,30 @@ func fits(s Scenario, f faults.Fault, l faultLine) bool {
 	if after == nil || l.after == nil {
 		return after == nil && l.after == nil
 	}
-	return (after.Fault > 0) == (l.after.fault != "") && in(after.Delay, l.after.delay) &&
+	return (after.Fault > 0) == (l.after.fault != "") && (in(after.Delay, l.after.delay) || l.after.repeat.Hi > 1 && after.Delay > l.after.delay.Lo) &&
 		(after.Point == l.after.point || l.after.point == anyPoint && after.Point != "") && (after.Point == "" || in(after.Count, l.after.count))
+}
+
+// expectedFaults returns how many faults of a plan may come from a line, and how many come
+// from one occurrence of it.
+func expectedFaults(s Scenario, p Plan, line faultLine) (least, most, each int64) {
+	size := int64(p.Target.Size())
+	switch each = 1; {
+	case line.group != "" && !slices.Contains(p.Groups, line.group):
+		return 0, 0, 1
+	case line.relative == otherBrokers, line.relative == "" && line.target == "followers":
+		each = size - 1
+	case line.target == "brokers":
+		each = size
+	case line.target == "majority":
+		each = size/2 + 1
+	}
+	least, most = each*line.times.Lo, each*line.times.Hi
+	if line.after != nil {
+		least, most = least*max(1, line.after.repeat.Lo), most*max(1, line.after.repeat.Hi)
+	}
+	if s.isOptional(line) {
+		least = 0
+	}
+	return least, most, each
 }
