@@ -46,8 +46,11 @@ func TestRefusals(t *testing.T) {
 		{"a client of another system", "target: {kind: redis}\nworkload: {client: http}", "", "s.yaml:3:20: workload.client is http, which does not support redis"},
 		{"maintenance without a cluster", "features: {maintenance: 1%}", "", "s.yaml:2:25: features.maintenance needs other brokers to take over leadership, but the target has only one broker: set target.nodes"},
 		{"sizes of a running broker", runningPestle + "features: {small-files: 1%}", "", "s.yaml:3:25: features.small-files cannot be used with target.running"},
-		{"a fault in a mix", "target: {kind: nats, nodes: 3}\nfew: {faults: 0..1}\nfaults: [{kind: replace, target: broker, for: 1s, chance: 1%}]", "",
-			"s.yaml:4:17: faults.0.kind is replace, which cannot be used with nats: Pestle does not implement replacing a NATS server"},
+		{"a fault in a mix", "target: {kind: nsq, nodes: 3}\nfew: {faults: 0..1}\nfaults: [{kind: replace, target: broker, for: 1s, chance: 1%}]", "",
+			"s.yaml:4:17: faults.0.kind is replace, which cannot be used with nsq"},
+		{"growing a standalone server", "target: {kind: nats}\nfaults: [{kind: add, target: broker}]", "", "s.yaml:3:17: faults.0.kind is add, which cannot be used with target.nodes 1: a standalone server"},
+		{"two channels of a work queue", "target: {kind: nats, settings: {retention: workqueue}}\nworkload: {channels: [{name: a}, {name: b}]}", "",
+			"workload.channels has 2 channels, which cannot be used with target.settings.retention workqueue"},
 		{"a selector", "target: {kind: nsq, nodes: 3}\nfaults: [{kind: kill, target: followers, for: 1s}]", "", "s.yaml:3:31: faults.0.target is followers, which cannot be used with nsq"},
 		{"a link between brokers", "target: {kind: nsq, nodes: 3}\nfaults: [{kind: cut, target: broker-1, peer: broker-2, for: 1s}]", "", "s.yaml:3:46: faults.0.peer is broker-2, which cannot be used with nsq"},
 		{"a selector and a setting", "target: {kind: kafka, nodes: 3, settings: {controller: apart}}\n" + killMetadata, "",
@@ -108,7 +111,7 @@ func TestBacklogOnARunningBroker(t *testing.T) {
 func TestUnsupportedPlanIsReadButNotRun(t *testing.T) {
 	good := expand(t, mustParse(t, "target: {kind: nats, nodes: 3}\nfaults: [{kind: kill, target: broker-1, for: 1s}]"), 1)
 	for want, change := range map[string]func(*Plan){
-		"the kind replace of fault 1 cannot be used with nats":            func(p *Plan) { p.Faults[0].Kind = faults.Replace },
+		"the first drain of fault 1 cannot be used with nats":             func(p *Plan) { p.Faults[0].Kind, p.Faults[0].First, p.Faults[0].Away = faults.RollingRestart, faults.FirstDrain, 0 },
 		"hang_up_permille of consumer-ordered-1 cannot be used with nats": func(p *Plan) { p.Workload.Consumers[0].HangUpPermille = 10 },
 		"the client is go-nsq, which does not support nats":               func(p *Plan) { p.Workload.Client = "go-nsq" },
 	} {
@@ -164,7 +167,7 @@ func TestAdviceCanBeFollowed(t *testing.T) {
 		{"a system without a cluster", "target: {kind: beanstalkd}\nfaults: [{kind: kill, target: brokers, for: 1s}]", "beanstalkd supports only one broker", "target.nodes", []string{"faults.0.target=broker"}},
 		{"one running broker", runningRedis + "faults: [{kind: silence, target: leader, for: 1s}]", "list the other brokers under target.running", "target.nodes",
 			[]string{`target.running=[{address: "a:1"}, {address: "b:1"}]`}},
-		{"more nodes would not help", "target: {kind: nats}\nfaults: [{kind: replace, target: broker, for: 1s}]", "does not implement replacing", "target.nodes", []string{"faults=[]"}},
+		{"more nodes would not help", "target: {kind: nsq}\nfaults: [{kind: replace, target: broker, for: 1s}]", "cannot be used with nsq", "target.nodes", []string{"faults=[]"}},
 		{"a ring", "target: {kind: nats, nodes: 3}\nfaults: [{kind: partition, shape: ring, target: broker, for: 1s}]", "use another shape", "target.nodes", []string{"faults.0.shape=bridge"}},
 		{"allowed targets", "target: {kind: nsq, nodes: 3}\nfaults: [{kind: kill, target: leadr, for: 1s}]", "majority", "leader", []string{"faults.0.target=majority"}},
 		{"not-early on a log", "target: {kind: kafka}\nproperties: [not-early]", "remove not-early from properties", "workload.defer", []string{"properties=[no-data-loss]"}},

@@ -84,7 +84,7 @@ func (s Scenario) withSettings(nth func(setting string) int64) Scenario {
 	if len(chosen) > 0 {
 		s.Target.Settings = chosen
 	}
-	return s
+	return s.withKillsForPowerLosses()
 }
 
 // candidates returns the processes from which a fault's target or peer is picked. The

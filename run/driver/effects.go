@@ -198,6 +198,9 @@ func (l *runner) inject(f faults.Fault) {
 // taken effect when Host.Signal returns, and a terminating signal when the process exits.
 func (l *runner) signalFault(f faults.Fault, s syscall.Signal, edge Edge) {
 	l.noteSignal(f.Target, s)
+	if s == syscall.SIGTERM {
+		s = l.stopSignal(f.Target)
+	}
 	go func() {
 		a := Actuation{Ref: f.Ref, Edge: edge, Err: l.Host.Signal(f.Target, s)}
 		l.post(func() {

@@ -95,6 +95,9 @@ func publish(ctx context.Context, js jetstream.JetStream, e workload.Effect) ([]
 	if err != nil {
 		return nil, outcome(err)
 	}
+	if ack.Sequence == 0 { // releases before 2.11 name no sequence for a duplicate of a message that they are still replicating
+		return nil, nil
+	}
 	return []string{positionOf(ack.Sequence)}, nil
 }
 
@@ -156,7 +159,7 @@ func fetch(c *adapter.Consumer, from jetstream.Consumer, most int) error {
 			return err
 		}
 		c.Deliver(workload.Delivery{
-			Position: positionOf(about.Sequence.Stream), Attempts: int(about.NumDelivered), Body: m.Data(),
+			Position: positionIn(m.Headers(), about.Sequence.Stream), Attempts: int(about.NumDelivered), Body: m.Data(),
 		}, func(ctx context.Context, e workload.Effect) error { return answer(ctx, m, e) })
 	}
 	return batch.Error()

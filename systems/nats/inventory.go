@@ -7,7 +7,6 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"pestle/systems"
-	"pestle/workload"
 )
 
 var _ systems.Inventory = System{}
@@ -15,15 +14,11 @@ var _ systems.Inventory = System{}
 // Missing implements systems.Inventory. In a cluster only a leader answers "not found". A
 // stream whose servers are down, or a cluster without a leader, gives another error or none.
 func (System) Missing(ctx context.Context, n systems.Node, topic, channel string) (evidence string, err error) {
-	conn, err := connect("harness", []workload.Broker{{Name: n.Name, Address: n.TCP}}, nil)
+	js, err := dial(n)
 	if err != nil {
 		return "", err
 	}
-	defer conn.Close()
-	js, err := jetstream.New(conn)
-	if err != nil {
-		return "", err
-	}
+	defer js.Conn().Close()
 	if channel == "" {
 		_, err = js.Stream(ctx, topic)
 	} else {

@@ -19,3 +19,8 @@ func TestCluster(t *testing.T) {
 func TestInterestRetention(t *testing.T) {
 	systemtest.Run(t, New(target.Target{Kind: "nats", Settings: map[string]string{"retention": "interest"}}.Complete()), 1, workload.FxRequeue)
 }
+
+func TestWorkQueueWithASource(t *testing.T) {
+	settings := map[string]string{"retention": "workqueue", "source": "limits"}
+	systemtest.Run(t, New(target.Target{Kind: "nats", Settings: settings}.Complete()), 1, workload.FxRequeue)
+}

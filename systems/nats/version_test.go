@@ -62,3 +62,13 @@ func TestResolvedVersionDecides(t *testing.T) {
 		}
 	}
 }
+
+func TestUpgradeSkipsNoMinorRelease(t *testing.T) {
+	for pair, want := range map[[2]string]bool{
+		{"2.10.6", "2.10.7"}: true, {"2.9.25", "2.10.29"}: true, {"2.12.5", "2.14.0"}: true, {"2.10.20", "2.12.0"}: false, {"2.12.5", "2.15.4"}: false,
+	} {
+		if got := (System{}).CanUpgrade(pair[0], pair[1]); got != want {
+			t.Errorf("from %s to %s: %t, want %t", pair[0], pair[1], got, want)
+		}
+	}
+}

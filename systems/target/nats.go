@@ -3,27 +3,54 @@
 package target
 
 func nats() Kind {
+	const oneConsumer = "a work queue allows only one durable consumer for a subject"
 	return Kind{
 		Name: "nats", About: "NATS with JetStream",
 		Model:        "NATS with JetStream. A topic is a stream, and a channel is a durable pull consumer.",
-		Installation: "`pestle systems install` builds any release of NATS from source (the newest by default), so it requires Go. If no release is installed, Pestle uses the `nats-server` on `PATH`. For releases before 2.10, set `sync_interval: 2m` under `target.settings`.",
+		Installation: "`pestle systems install` builds any release of NATS from source (the newest by default), so it requires Go. If no release is installed, Pestle uses the `nats-server` on `PATH`. For releases before 2.10, set `sync_interval` under `target.settings` to `2m` or `best`; `targets/nats` already does.",
 		Nodes:        []int{1, 3},
 		HTTP:         true,
 		Versions:     true,
 		Settings: []Setting{
-			{Name: "sync_interval", About: "how often a server syncs its files to disk", Choices: []string{"always", "2m"}, AtStart: true},
+			{
+				Name: "sync_interval", About: "how often a server syncs its files to disk; best means always from 2.10 on, and 2m with kills in place of power losses for an older target.version", Choices: []string{"always", "2m", "best"}, AtStart: true,
+				SyncsSince: map[string]string{"best": "2.10"},
+			},
 			{Name: "storage", About: "where the stream stores its messages", Choices: []string{"file", "memory"}},
 			{Name: "replicas", About: "whether the stream is replicated to three servers (all) or stored on only one (one)", Choices: []string{"all", "one"}},
 			{
-				Name: "retention", About: "whether the stream retains every message (limits), or only those that some consumer has not acknowledged (interest)", Choices: []string{"limits", "interest"},
-				Cannot: map[string]Reasons{"interest": Reasons{}.and("with interest retention, a stream does not retain messages for consumers that are created later", LateSubscriber, LateChannel)},
+				Name: "retention", About: "whether the stream retains every message (limits), only those that some consumer has not acknowledged (interest), or each message until its one consumer acknowledges it (workqueue)", Choices: []string{"limits", "interest", "workqueue"},
+				Cannot: map[string]Reasons{
+					"interest":  Reasons{}.and("with interest retention, a stream does not retain messages for consumers that are created later", LateSubscriber, LateChannel),
+					"workqueue": {LateChannel: oneConsumer},
+				},
+				OneChannel: map[string]string{"workqueue": oneConsumer},
 			},
+			{Name: "source", About: "whether producers publish to the stream itself (none), or to a second stream with the given retention, from which the stream sources its messages", Choices: []string{"none", "limits", "workqueue"}, Unlisted: true},
+			{Name: "max_age_seconds", About: "the age at which the stream discards a message; 0 means never", Most: 86400, Unlisted: true},
+			{Name: "max_messages", About: "how many messages the stream holds before it discards the oldest; 0 means no limit", Most: 1_000_000_000, Unlisted: true},
+			{Name: "ping_interval", About: "how often a server pings its clients and routes; it closes a connection after two unanswered pings", Choices: []string{"2m", "10s"}, AtStart: true, Unlisted: true},
+			{Name: "shutdown", About: "how a stop, a rolling restart or an upgrade ends a server: with SIGTERM, or in lame duck mode", Choices: []string{"sigterm", "lame-duck"}, AtStart: true, Unlisted: true},
 		},
-		Can: []Capability{Lease, Requeue, RequeueDelay, Forget, Touch, Credit, LateSubscriber, LateChannel, Leader, MetadataLeader, PeerLinks, Wipe},
+		Actions: []Action{
+			{Name: "step-down", About: "make the stream's leader step down", Cluster: true},
+			{Name: "consumer-step-down", About: "make the leader of every durable consumer step down", Cluster: true},
+			{Name: "meta-step-down", About: "make the metadata leader step down", Cluster: true},
+			{Name: "peer-remove", About: "take the target's replica out of the stream, so that NATS builds a new one on a server that has none", Cluster: true},
+			{Name: "update-stream", About: "update the configuration of the stream to which the producers publish", Value: "a JSON object with the fields to change; by default the description changes"},
+			{Name: "update-consumer", About: "update the configuration of every durable consumer", Value: "a JSON object with the fields to change; by default the description changes"},
+			{Name: "extra-consumer", About: "create another durable consumer of the stream, take a message, and delete the consumer"},
+		},
+		Can: []Capability{
+			Lease, Requeue, RequeueDelay, Forget, Touch, Credit, LateSubscriber, LateChannel, Leader, MetadataLeader, PeerLinks, Wipe,
+			Replace, Resize, Upgrade, TopicAdmin, Reassign, SetReplicas,
+		},
 		Cannot: clientLibraryLimits().
 			and("a stream cannot delay the delivery of a message", Defer).
 			and("Pestle's client for this system publishes one message at a time", Batch).
 			and("Pestle does not implement pausing and emptying a stream", Operate).
-			and("Pestle does not implement replacing a NATS server", Replace),
+			and("NATS has no internal streams", ReassignInternal).
+			and("an upgrade of NATS has no final step", FinishUpgrade),
+		CannotAlone: Reasons{}.and("a standalone server cannot become part of a cluster and keep its streams; start with target.nodes 3 and target.settings.replicas one", Replace, Resize, Reassign, SetReplicas),
 	}
 }

@@ -170,6 +170,11 @@ type Setting struct {
 	// adding the setting changes no existing plan. It implies Optional.
 	Unlisted bool
 
+	// SyncsSince lists the values that make a broker sync its writes only from some release
+	// on, each with that release. With an older release, plans have kills in place of power
+	// losses.
+	SyncsSince map[string]string
+
 	// OneChannel lists the values with which a topic can have only one channel, each with
 	// the reason.
 	OneChannel map[string]string

@@ -21,7 +21,10 @@ import (
 // callTimeout limits one HTTP call, so that a paused or dead node cannot stall the run.
 const callTimeout = time.Second
 
-var client = direct.Client(callTimeout)
+// patientTimeout limits a call whose response is worth a longer wait.
+const patientTimeout = 5 * time.Second
+
+var quick, patient = direct.Client(callTimeout), direct.Client(patientTimeout)
 
 // StatusError is an HTTP response with a status other than 200 OK.
 type StatusError struct {
@@ -43,15 +46,20 @@ func (e *StatusError) Unwrap() error {
 // Get sends a GET request to a node and decodes the JSON response into out, unless out is
 // nil. It returns a StatusError if the status is not 200 OK.
 func Get(ctx context.Context, n systems.Node, path string, query map[string]string, out any) error {
-	return call(ctx, http.MethodGet, n, path, query, out)
+	return call(ctx, quick, http.MethodGet, n, path, query, out)
+}
+
+// GetPatiently is Get for a caller that must not mistake a busy node for an absent one.
+func GetPatiently(ctx context.Context, n systems.Node, path string, query map[string]string, out any) error {
+	return call(ctx, patient, http.MethodGet, n, path, query, out)
 }
 
 // Post sends a POST request to a node and discards the response body.
 func Post(ctx context.Context, n systems.Node, path string, query map[string]string) error {
-	return call(ctx, http.MethodPost, n, path, query, nil)
+	return call(ctx, quick, http.MethodPost, n, path, query, nil)
 }
 
-func call(ctx context.Context, method string, n systems.Node, path string, query map[string]string, out any) error {
+func call(ctx context.Context, client *http.Client, method string, n systems.Node, path string, query map[string]string, out any) error {
 	const maxAnswer = 16 << 20
 	values := url.Values{}
 	for key, value := range query {

@@ -1,0 +1,64 @@
+package nats
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"pestle/systems"
+)
+
+// The user of the system account, which requests that concern the whole cluster need. The
+// servers listen only on the run's own addresses. Other clients connect without a user.
+const systemUser, systemPassword = "pestle", "pestle"
+
+func configOf(n systems.Node, at systems.Site) string { return filepath.Join(at.Dir, n.Name+".conf") }
+
+// Prepare implements systems.System. It writes a configuration file for each server.
+func (s System) Prepare(ctx context.Context, at systems.Site) error {
+	setting, version := s.Settings["sync_interval"], s.resolvedVersion(ctx)
+	canSync := !systems.Before(version, "2.10")
+	if setting == "always" && !canSync {
+		return fmt.Errorf("NATS %s does not support sync_interval: always, which needs 2.10 or later; set target.settings.sync_interval=2m", version)
+	}
+	for _, n := range at.Nodes {
+		if err := os.WriteFile(configOf(n, at), []byte(s.config(n, at, canSync && setting != "2m")), 0o644); err != nil {
+			return fmt.Errorf("configure %s: %w", n.Name, err)
+		}
+	}
+	return nil
+}
+
+// config returns the text of a server's configuration file.
+func (s System) config(n systems.Node, at systems.Site, syncAlways bool) string {
+	sync := ""
+	if syncAlways {
+		sync = ", sync_interval: always"
+	}
+	text := fmt.Sprintf("server_name: %s\nlisten: %q\nhttp: %q\njetstream { store_dir: %q%s }\n", n.Name, n.TCP, n.HTTP, at.Data(n), sync)
+	text += "max_payload: 2MB\n"                                    // fits the workload's largest message (1 MiB) plus its header
+	text += "lame_duck_grace_period: 1s\nlame_duck_duration: 30s\n" // an upper bound: a server closes at least one client per second
+	if interval := s.Settings["ping_interval"]; interval != "" {
+		text += fmt.Sprintf("ping_interval: %q\n", interval)
+	}
+	if len(at.Nodes) > 1 {
+		text += fmt.Sprintf("cluster { name: pestle, listen: %q, routes: [%s] }\n", n.Peer, strings.Join(routes(n, at), ", "))
+		text += fmt.Sprintf("accounts { $SYS { users: [{user: %q, password: %q}] } }\n", systemUser, systemPassword)
+	}
+	return text
+}
+
+// routes returns the servers that n dials. A new cluster takes the number of routes as its
+// size, so the initial servers must not list the spare ones. A spare server lists all
+// servers, because the initial ones may be gone when it starts. It learns the cluster's size
+// from the leader.
+func routes(n systems.Node, at systems.Site) (list []string) {
+	for _, other := range at.Nodes {
+		if n.Spare || !other.Spare {
+			list = append(list, "nats://"+other.Peer)
+		}
+	}
+	return list
+}

@@ -1,0 +1,107 @@
+package nats
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"pestle/checker"
+	"pestle/systems"
+)
+
+// Create implements systems.System.
+func (s System) Create(ctx context.Context, n systems.Node, topic, channel string) error {
+	js, err := dial(n)
+	if err != nil {
+		return err
+	}
+	defer js.Conn().Close()
+	if channel != "" {
+		_, err = js.CreateOrUpdateConsumer(ctx, topic, consumerConfig(channel, 0))
+	} else {
+		for _, config := range s.streams(topic) {
+			if _, err = js.CreateOrUpdateStream(ctx, config); err != nil {
+				break
+			}
+		}
+	}
+	if failure, ok := errors.AsType[*jetstream.APIError](err); ok && failure.Code == http.StatusBadRequest && failure.ErrorCode != noPeers {
+		return fmt.Errorf("%w: create %s %s: %w", systems.ErrRefused, topic, channel, err)
+	}
+	return err
+}
+
+// streams returns the streams of the workload's topic. Producers publish to the first, and
+// consumers read the last.
+func (s System) streams(topic string) []jetstream.StreamConfig {
+	read := s.plainStream(topic)
+	limits := s.limits()
+	read.Retention, read.MaxAge, read.MaxMsgs = s.retention(), time.Duration(limits.Age), limits.Messages
+	if !s.sourced() {
+		return []jetstream.StreamConfig{read}
+	}
+	source := s.plainStream(topic)
+	source.Name, source.Retention = sourceOf(topic), retentionNamed(s.Settings["source"])
+	read.Subjects, read.Sources = nil, []*jetstream.StreamSource{{Name: source.Name}}
+	return []jetstream.StreamConfig{source, read}
+}
+
+// plainStream returns a stream that retains all messages of the subject with its own name.
+func (s System) plainStream(name string) jetstream.StreamConfig {
+	config := jetstream.StreamConfig{Name: name, Subjects: []string{name}, Replicas: 1}
+	if s.Settings["storage"] == "memory" {
+		config.Storage = jetstream.MemoryStorage
+	}
+	if s.Settings["replicas"] == "all" {
+		config.Replicas = s.Copies()
+	}
+	return config
+}
+
+// limits returns the limits beyond which the topic's stream discards its oldest messages.
+func (s System) limits() checker.Retention {
+	number := func(setting string) int64 {
+		n, _ := strconv.ParseInt(s.Settings[setting], 10, 64) // a missing setting means no limit
+		return n
+	}
+	return checker.Retention{Age: number("max_age_seconds") * int64(time.Second), Messages: number("max_messages")}
+}
+
+func (s System) retention() jetstream.RetentionPolicy { return retentionNamed(s.Settings["retention"]) }
+
+func retentionNamed(name string) jetstream.RetentionPolicy {
+	switch name {
+	case "interest":
+		return jetstream.InterestPolicy
+	case "workqueue":
+		return jetstream.WorkQueuePolicy
+	}
+	return jetstream.LimitsPolicy
+}
+
+// sourced reports whether the topic's stream copies its messages from a second stream.
+func (s System) sourced() bool { return s.Settings["source"] != "" && s.Settings["source"] != "none" }
+
+// sourceOf returns the name of the stream from which a topic's stream copies its messages.
+func sourceOf(topic string) string { return topic + "-source" }
+
+// positionOf formats a stream sequence number as a position in a single-partition log.
+func positionOf(sequence uint64) string { return "0/" + strconv.FormatUint(sequence, 10) }
+
+// positionIn returns the position that a message's producer was told. A message that was
+// copied from a source has it in a header, after the name of the source.
+func positionIn(header nats.Header, sequence uint64) string {
+	if fields := strings.Fields(header.Get("Nats-Stream-Source")); len(fields) > 1 {
+		if original, err := strconv.ParseUint(fields[1], 10, 64); err == nil {
+			return positionOf(original)
+		}
+	}
+	return positionOf(sequence)
+}
