@@ -1,10 +1,22 @@
 # yaml-language-server: $schema=../schema.json
-# The faults that three servers must survive if they sync their writes. This is a
-# general scenario, not written for a specific bug.
+# The faults and operations that three servers must survive. This is a general
+# scenario, not written for a specific bug. Every seed runs the faults without a
+# group, and then two of the six groups, so seeds 1 to 3 cover all of them.
+#
+# With retention workqueue, a seed can violate drain on NATS 2.15.4, which keeps
+# acknowledged messages after a power loss. See docs/results/findings.md.
 name: nats
-about: Three NATS servers under kills, stops, pauses, partitions, power losses and clock faults, one at a time and all at once.
+about: Three NATS servers under kills, power losses, partitions, full disks and clock faults, while streams are changed and servers are replaced.
 worlds: [process]
-target: {kind: nats, nodes: 3, settings: {retention: [limits, interest]}}
+target:
+  kind: nats
+  nodes: 3
+  settings:
+    sync_interval: best
+    retention: [limits, interest, workqueue]
+    shutdown: [sigterm, lame-duck]
+    # Routes time out after 20 to 30 s, so a long partition need not last minutes.
+    ping_interval: 10s
 
 workload:
   topic: orders
@@ -15,14 +27,15 @@ workload:
   # Clients that are waiting for a killed server get no error, only a timeout.
   send: {timeout: 2s, tries: 4, backoff: 50ms}
   channels:
-    - {name: single, consumers: 1, in_flight: 3..20}
-    - {name: shared, consumers: 3, in_flight: 4..20, requeue: 0%..10%, requeue_delay: 0ms..300ms, forget: 0%..2%}
+    # Some messages are always unfinished, so a queue is never empty when a fault comes.
+    - {name: single, consumers: 1, in_flight: 10..30, work: 200ms..300ms}
+    - {name: shared, consumers: 3, in_flight: 4..20, requeue: 5%..10%, requeue_delay: 1s..4s, forget: 0%..2%}
   msg_timeout: 2s..5s
 
 phases:
   warm_up: {acks: 50, within: 30s}
-  chaos: 130s
-  quiet: {every: 100s, for: 28s}
+  chaos: 45s
+  quiet: {every: 1h, for: 26s}
   # NATS servers wait 4 to 9 seconds before they elect a new leader, and after a
   # partition the kernel takes a few more seconds to retransmit.
   recovery: 20s
@@ -30,40 +43,97 @@ phases:
 
 features: {work: 50%, touches: 30%, absent-consumers: 30%, large-messages: 20%}
 
+few: {groups: 2}
+
 faults:
   - {kind: kill, target: brokers, times: 1..2, for: 100ms..2s}
-  - {kind: power-loss, target: brokers, times: 1..2, for: 100ms..2s}
-  - {kind: kill, target: leader, times: 1..2, for: 100ms..5s}
-  - {kind: power-loss, target: broker, chance: 50%, for: 100ms..5s}
-  - {kind: stop, target: broker, chance: 50%, times: 1..2, for: 100ms..2s}
-  - {kind: pause, target: leader, chance: 50%, times: 1..2, for: 500ms..8s}
-  # There is no disk-full fault, because after one a NATS server stores nothing
-  # until it is restarted.
+  - {kind: power-loss, target: brokers, for: 100ms..2s}
+  - {kind: kill, target: leader, for: 100ms..3s}
+  - {kind: power-loss, target: broker, for: 100ms..3s}
+  - {kind: stop, target: broker, chance: 50%, for: 100ms..2s}
+  - {kind: pause, target: leader, chance: 50%, for: 500ms..6s}
   - {kind: disk-slow, target: broker, chance: 25%, for: 1s..4s, factor: 2..10}
   - {kind: disk-stuck, target: broker, chance: 25%, for: 100ms..400ms}
-  - {kind: clock-jump, target: broker, times: 1..2, for: 1s..6s, offset: -24h..24h}
+  - {kind: clock-jump, target: broker, for: 1s..6s, offset: -24h..24h}
   - {kind: clock-drift, target: broker, chance: 50%, for: 1s..6s, drift: -100000ppm..100000ppm}
+  - {kind: reset, target: broker, chance: 50%, times: 1..3}
+  - {kind: kill, target: consumer, times: 1..3, for: 100ms..2s}
+  - {kind: stop, target: consumer, times: 1..2, for: 100ms..2s}
+  - {kind: kill, target: producer, times: 1..2, for: 100ms..1s}
+
+  # Routine administration, between the faults above.
+  - {kind: topics, action: create, count: 2}
+  - {kind: admin, action: update-stream, chance: 70%}
+  - {kind: admin, action: update-consumer, chance: 50%}
+  - {kind: admin, action: extra-consumer, chance: 50%}
+  - {kind: admin, action: step-down, chance: 50%}
+  - {kind: admin, action: consumer-step-down, chance: 50%}
+  - {kind: admin, action: meta-step-down, chance: 50%}
+
+  # Streams are deleted and made again, also while a server is down. A graceful
+  # stop makes a server compact its metadata log.
+  - {group: streams, kind: topics, action: recreate, count: 2}
+  - {group: streams, name: away, kind: kill, target: broker, for: 6s..8s}
+  - {kind: topics, action: recreate, count: 2, after: {fault: away, delay: 1s}}
+  - {group: streams, name: stopped, kind: stop, target: metadata-follower, for: 4s..6s}
+  - {kind: topics, action: recreate, names: colliding, count: 2, after: {fault: stopped, delay: 500ms}}
+  - {group: streams, kind: admin, action: update-stream}
+  - {group: streams, kind: stop, target: brokers, for: 100ms..1s}
+
+  # The stream shrinks, moves and grows, and must then survive the loss of its leader.
+  - {group: replicas, kind: set-replicas, count: 1}
+  - {group: replicas, kind: reassign, target: leader}
+  - {group: replicas, kind: set-replicas, count: 3}
+  - {group: replicas, name: failover, kind: kill, target: leader, for: 6s..8s}
+  - {kind: set-replicas, count: 2, for: 1s..3s, then: rollback, chance: 60%, after: {fault: failover, delay: 0s..5s}}
+  # One update changes the subjects together with the number of replicas. The
+  # second must restore the subject of workload.topic.
+  - {group: replicas, kind: admin, action: update-stream, value: '{"num_replicas": 1, "subjects": ["orders-other"]}'}
+  - {group: replicas, kind: admin, action: update-stream, value: '{"num_replicas": 3, "subjects": ["orders-other", "orders"]}'}
+  - {group: replicas, kind: set-replicas, count: 1, for: 0s..2s, then: rollback}
+  # A kill in place of this stop can destroy the stream; see docs/results/findings.md.
+  - {group: replicas, kind: stop, target: brokers, for: 100ms..1s}
+
+  # Servers come and go, until none of the first three may be left.
+  - {group: servers, kind: add}
+  - {group: servers, kind: reassign, target: leader, chance: 60%}
+  - {group: servers, kind: admin, action: peer-remove, target: follower, chance: 60%}
+  - {group: servers, kind: remove, target: broker}
+  - {group: servers, kind: remove, target: broker, then: replace, count: 1..3}
+  - {group: servers, kind: kill, target: leader, for: 100ms..2s}
 
   # Network faults between servers. Clients still reach every server.
-  - {kind: partition, target: leader, shape: minority, for: 3s..12s}
-  - {kind: partition, target: metadata-leader, shape: minority, chance: 30%, for: 3s..12s}
-  - {kind: partition, target: follower, shape: bridge, chance: 30%, for: 3s..12s}
-  - {kind: partition, target: leader, shape: one-way, chance: 30%, for: 3s..12s}
-  - {name: apart, kind: partition, target: follower, shape: minority, chance: 40%, for: 5s..12s}
+  - {group: network, kind: partition, target: leader, shape: minority, for: 3s..12s}
+  - {group: network, kind: partition, target: metadata-leader, shape: minority, chance: 40%, for: 3s..10s}
+  - {group: network, kind: partition, target: follower, shape: bridge, chance: 40%, for: 3s..10s}
+  - {group: network, kind: partition, target: leader, shape: one-way, chance: 40%, for: 3s..10s}
+  - {group: network, name: apart, kind: partition, target: follower, shape: minority, chance: 60%, for: 5s..10s}
   - {kind: kill, target: leader, for: 100ms..3s, after: {fault: apart, delay: 1s..4s}}
-  - {kind: loss, target: broker, chance: 40%, for: 1s..5s, rate: 5%..40%}
-  - {kind: latency, target: leader, chance: 40%, for: 1s..5s, delay: 20ms..400ms, jitter: 0ms..200ms}
-  - {kind: reset, target: broker, chance: 50%, times: 1..3}
+  - {group: network, kind: loss, target: broker, chance: 50%, for: 1s..4s, rate: 5%..40%}
+  - {group: network, kind: latency, target: leader, chance: 50%, for: 1s..4s, delay: 20ms..400ms, jitter: 0ms..200ms}
 
-  # Stop all traffic, let the consumers catch up, and then cut the power.
-  - {name: lull, kind: stop, target: producer-1, for: 7s..8s}
+  # A partition outlasts the routes, and the stream is updated meanwhile. Later, all
+  # traffic stops, the consumers catch up, and the power is cut.
+  - {group: outages, name: long, kind: partition, target: leader, shape: minority, for: 35s..40s}
+  - {kind: admin, action: update-stream, after: {fault: long, delay: 15s..25s}}
+  - {group: outages, name: lull, kind: stop, target: producer-1, for: 7s..8s}
   - {kind: stop, target: producer-2, for: 7s..8s, after: {fault: lull}}
   - {kind: stop, target: producer-3, for: 7s..8s, after: {fault: lull}}
   - {kind: power-loss, target: brokers, for: 100ms..1s, after: {fault: lull, delay: 5s..6s}}
 
-  - {kind: kill, target: consumer, times: 1..3, for: 100ms..2s}
-  - {kind: stop, target: consumer, times: 1..3, for: 100ms..2s}
-  - {kind: kill, target: producer, times: 1..2, for: 100ms..1s}
+  # Restarts that come faster than recovery, and one on a full disk. A server whose
+  # disk was full stores nothing until it is restarted once more.
+  - {group: restarts, kind: rolling-restart, for: 0s..1s}
+  - {group: restarts, name: crash, kind: kill, target: leader, for: 100ms}
+  - {kind: kill, target: same, for: 100ms, after: {fault: crash, delay: 200ms..3s, repeat: 3}}
+  - {group: restarts, name: first, kind: kill, target: leader, for: 100ms..1s}
+  - {kind: power-loss, target: other, for: 100ms..1s, after: {fault: first, delay: 1s..4s}}
+  - {group: restarts, name: full, kind: disk-full, target: broker, for: 6s}
+  - {kind: kill, target: same, for: 100ms..1s, after: {fault: full, delay: 2s..3s}}
+  - {kind: kill, target: same, for: 100ms, after: {fault: full, delay: 8s}}
+  # The servers move to the newest installed release that may follow theirs. That
+  # comes last, so that all other faults meet the release under test.
+  - {group: restarts, kind: upgrade, for: 0s..1s, chance: 50%}
 
 properties:
   - no-data-corruption
