@@ -187,7 +187,7 @@ func (c *Checker) properties() []propertyRow {
 			Slug: Punctual, Class: Liveness,
 			Statement:  "a deferred, requeued or timed-out message is delivered soon after it is due",
 			Needs:      "the run must deliver a delayed message while there is no fault and no backlog",
-			Exemptions: "a message may be late if there is a backlog, or if any fault hit a broker, the channel's consumers or their links since shortly before its delay started",
+			Exemptions: "a message may be late if there is a backlog, or if any fault hit a broker, the channel's consumers or their links since shortly before its delay started; a large message has a quarter of a second more for each 64 KiB",
 		}},
 		{&c.attempts.run, c.attempts.result, Entry{
 			Slug: AttemptsTruthful, Class: Safety,

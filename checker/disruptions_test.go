@@ -31,3 +31,21 @@ func TestNoDisruptionBeforeTimeZero(t *testing.T) {
 		t.Error(explain(v))
 	}
 }
+
+// A consumer records a delivery when its last byte arrives, which takes time for a large
+// message.
+func TestLargeMessageHasTimeForItsTransfer(t *testing.T) {
+	const late script = `
+		0    h  phase boot
+		10   o1 connected
+		100  p1 attempt 1 defer=100
+		101  p1 ack 1
+		1500 o1 consume p1-1 @1`
+	for size, want := range map[int]int64{100: 1, 128 << 10: 1, 1 << 20: 0} {
+		events := late.events(t)
+		events[len(events)-1].Size = size
+		if v := verdictOf(t, testConfig(), events); int64(v.property(t, Punctual).Total) != want {
+			t.Errorf("%d bytes: want %d violations, got\n%s", size, want, explain(v))
+		}
+	}
+}

@@ -6,6 +6,13 @@ import "pestle/history"
 // ns. It allows for a timer and a wake-up, but not for waiting until the next heartbeat.
 const punctualWithin = 500_000_000
 
+// A large message has transferTime more for each transferSize bytes, because the consumer
+// records a delivery only when the last byte has arrived.
+const (
+	transferTime = 250_000_000
+	transferSize = 64 << 10
+)
+
 // punctual checks that a delayed message is delivered soon after it is due.
 //
 // It covers deferred messages, messages requeued with a delay, and messages whose lease
@@ -43,7 +50,7 @@ func (p *punctual) consumed(m *message, d *delivery, s *stream, conn *connection
 	turn := s.newest > due || e.T-max(s.lastDeliveredAt, s.answered, s.worksUntil) > bound/2
 	switch {
 	case bound <= 0 || p.cfg.MsgTimeout == 0 && d.requeuedAt == 0 && !first:
-	case e.T <= due+bound:
+	case e.T <= due+bound+int64(e.Size)/transferSize*transferTime:
 		p.inTime++
 	case !turn || p.streamDisrupted(s, conn, held-failoverLag, anyDisruption):
 		p.exempt++
