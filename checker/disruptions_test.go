@@ -1,7 +1,10 @@
 package checker
 
 import (
+	"slices"
 	"testing"
+
+	"pestle/history"
 )
 
 // A broker may keep working during a graceful stop. That does not mean that the stop fault
@@ -43,7 +46,7 @@ func TestLargeMessageHasTimeForItsTransfer(t *testing.T) {
 		1500 o1 consume p1-1 @1`
 	for size, want := range map[int]int64{100: 1, 128 << 10: 1, 1 << 20: 0} {
 		events := late.events(t)
-		events[len(events)-1].Size = size
+		events[slices.IndexFunc(events, func(e history.Event) bool { return e.Ev == history.Consume })].Size = size
 		if v := verdictOf(t, testConfig(), events); int64(v.property(t, Punctual).Total) != want {
 			t.Errorf("%d bytes: want %d violations, got\n%s", size, want, explain(v))
 		}

@@ -131,7 +131,9 @@ func (m *Model) assigned(now int64, n Node, ch *channel, f step.Fact) *invariant
 	case !again && ch.newest > 0 && overtaken > lateAfter && n.Intact() && !ch.partition.managed:
 		return breach(invariant.DueTime, "%s is delivered late: it had to wait for a message that was due %s after it", ch.describe(f.Offset), span(overtaken))
 	}
-	ch.newest = max(ch.newest, min(due.clock, f.Clock))
+	if !again { // a message that a new leader has adopted does not wait for its turn
+		ch.newest = max(ch.newest, min(due.clock, f.Clock))
+	}
 	return nil
 }
 
