@@ -32,10 +32,11 @@ step_build() {
 	"$pestle" version
 }
 
-step lint 'gofmt, go vet, golangci-lint and shellcheck'
+step lint 'gofmt, go vet, golangci-lint and shellcheck; ruff and mypy for Python'
 step_lint() {
 	local files
 	need_golangci_lint
+	need_python_checkers
 	need_programs shellcheck:shellcheck
 	files=$(gofmt -l .)
 	if [[ -n $files ]]; then
@@ -45,6 +46,10 @@ step_lint() {
 	go vet -tags docs ./...
 	golangci-lint run ./...
 	find .ci -maxdepth 1 -type f -exec shellcheck --external-sources {} +
+	find . -name '*.py' -not -path './.git/*' -exec ruff check --no-cache {} +
+	# One file at a time, because several have the same module name.
+	find . -name '*.py' -not -path './.git/*' -not -path '*/testdata/*' -print0 |
+		xargs -0 -n 1 mypy --strict --cache-dir "$tmp/mypy"
 }
 
 step purity 'detlint: ring 0 has no clock, goroutine, I/O or map order'
@@ -201,6 +206,14 @@ step_process() {
 	unsafe_control process
 }
 
+step system-file 'beanstalkd, described in a file with a Python client, gets the right verdicts'
+step_system_file() {
+	need_root
+	need_pestle
+	need_programs python3:python3
+	.ci/system-file "$pestle"
+}
+
 # install_system NAME installs a third-party broker. A broker that cannot be installed does
 # not fail the gate, because no change to Pestle can fix a registry; the summary names it.
 install_system() {
@@ -210,7 +223,7 @@ install_system() {
 	return 1
 }
 
-step docker 'the Docker world: all faults, three unsafe brokers that must fail, and Redis'
+step docker 'the Docker world: all faults, three unsafe brokers that must fail, Redis, and Testcontainers'
 step_docker() {
 	need_pestle
 	need_docker_engine
@@ -224,6 +237,7 @@ step_docker() {
 	if install_system redis; then
 		expect 0 "$pestle" run targets/redis-safe --world docker --out "$tmp/docker-redis"
 	fi
+	.ci/testcontainers "$pestle"
 	"$pestle" down
 }
 

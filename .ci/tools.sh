@@ -59,17 +59,29 @@ need_golangci_lint() {
 	fi
 }
 
+# need_python_programs PROGRAM==VERSION... installs PyPI packages that are named after their
+# programs, and puts those programs on PATH.
+need_python_programs() {
+	local package dir
+	for package in "$@"; do
+		dir=$cache/${package/==/-}
+		PATH=$dir/bin:$PATH
+		if [[ -x $dir/bin/${package%==*} ]]; then continue; fi
+		python3 -c 'import ensurepip' 2>/dev/null || install_packages python3-venv
+		python3 -m venv "$dir/python"
+		"$dir/python/bin/pip" install --quiet "$package" || missing_tool "could not install the Python package $package"
+		mkdir -p "$dir/bin"
+		ln -sf "../python/bin/${package%==*}" "$dir/bin/"
+	done
+}
+
 # The tests check the pipelines in the docs against the schemas of GitHub, GitLab and Kubernetes.
 need_schema_checkers() {
-	local dir=$cache/schema-checkers
-	PATH=$dir/bin:$PATH
-	if command -v check-jsonschema >/dev/null && command -v kubernetes-validate >/dev/null; then return 0; fi
-	python3 -c 'import ensurepip' 2>/dev/null || install_packages python3-venv
-	python3 -m venv "$dir/python"
-	"$dir/python/bin/pip" install --quiet check-jsonschema==0.40.0 kubernetes-validate==1.37.0 ||
-		missing_tool 'could not install the Python packages check-jsonschema and kubernetes-validate'
-	mkdir -p "$dir/bin"
-	ln -sf ../python/bin/check-jsonschema ../python/bin/kubernetes-validate "$dir/bin/"
+	need_python_programs check-jsonschema==0.40.0 kubernetes-validate==1.37.0
+}
+
+need_python_checkers() {
+	need_python_programs ruff==0.17.8 mypy==2.5.0
 }
 
 # need_kubernetes installs etcd, the API server, the controller manager and kubectl,
