@@ -11,43 +11,43 @@ import (
 
 	natsgo "github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"pestle/broker/nsq"
 )
 
-var payload = bytes.Repeat([]byte("x"), 200)
-
-// pestlePeer speaks the NSQ protocol.
-type pestlePeer struct {
+// nsqPeer speaks the NSQ protocol.
+type nsqPeer struct {
+	payload []byte
 	sock    net.Conn
 	session *nsq.Client
 	block   []byte
 	taking  bool
 }
 
-func openPestle(address string) (peer, error) {
+func openNSQ(address string, payload []byte) (peer, error) {
 	sock, err := net.Dial("tcp", address)
 	if err != nil {
 		return nil, err
 	}
-	return &pestlePeer{sock: sock, session: nsq.NewClient(nsq.ClientConfig{}), block: make([]byte, 256<<10)}, nil
+	return &nsqPeer{payload: payload, sock: sock, session: nsq.NewClient(nsq.ClientConfig{}), block: make([]byte, 256<<10)}, nil
 }
 
-func (p *pestlePeer) write() error {
+func (p *nsqPeer) write() error {
 	_, err := p.sock.Write(p.session.TakeOutput())
 	return err
 }
 
-func (p *pestlePeer) send(messages int) error {
+func (p *nsqPeer) send(messages int) error {
 	for range messages {
-		p.session.Publish("t", payload)
+		p.session.Publish("t", p.payload)
 	}
 	return p.write()
 }
 
-func (p *pestlePeer) acked() (int, error) { return p.count(nsq.NoticePublished) }
+func (p *nsqPeer) acked() (int, error) { return p.count(nsq.NoticePublished) }
 
-func (p *pestlePeer) take() (int, error) {
+func (p *nsqPeer) take() (int, error) {
 	if !p.taking {
 		p.taking = true
 		p.session.Subscribe("t", "ch")
@@ -65,7 +65,7 @@ func (p *pestlePeer) take() (int, error) {
 
 // count reads until the broker has sent at least one frame of the given kind, and returns
 // how many arrived.
-func (p *pestlePeer) count(kind nsq.NoticeKind) (n int, err error) {
+func (p *nsqPeer) count(kind nsq.NoticeKind) (n int, err error) {
 	for n == 0 {
 		read, err := p.sock.Read(p.block)
 		if err != nil {
@@ -87,28 +87,29 @@ func (p *pestlePeer) count(kind nsq.NoticeKind) (n int, err error) {
 	return n, nil
 }
 
-func (p *pestlePeer) close() { p.sock.Close() }
+func (p *nsqPeer) close() { p.sock.Close() }
 
 // natsPeer is a benchmark peer that uses the official NATS client.
 type natsPeer struct {
+	payload  []byte
 	conn     *natsgo.Conn
 	js       jetstream.JetStream
 	waiting  []jetstream.PubAckFuture
 	messages jetstream.MessagesContext
 }
 
-func openNATS(address string) (peer, error) {
+func openNATS(address string, payload []byte) (peer, error) {
 	conn, err := natsgo.Connect("nats://"+address, natsgo.DontRandomize(), natsgo.IgnoreDiscoveredServers())
 	if err != nil {
 		return nil, err
 	}
 	js, err := jetstream.New(conn)
-	return &natsPeer{conn: conn, js: js}, err
+	return &natsPeer{payload: payload, conn: conn, js: js}, err
 }
 
 func (p *natsPeer) send(messages int) error {
 	for range messages {
-		future, err := p.js.PublishAsync("t", payload)
+		future, err := p.js.PublishAsync("t", p.payload)
 		if err != nil {
 			return err
 		}
@@ -157,18 +158,19 @@ func (p *natsPeer) close() { p.conn.Close() }
 
 // redisPeer speaks Redis' protocol.
 type redisPeer struct {
-	sock net.Conn
-	in   *bufio.Reader
-	out  []byte
-	name string
+	payload []byte
+	sock    net.Conn
+	in      *bufio.Reader
+	out     []byte
+	name    string
 }
 
-func openRedis(address string) (peer, error) {
+func openRedis(address string, payload []byte) (peer, error) {
 	sock, err := net.Dial("tcp", address)
 	if err != nil {
 		return nil, err
 	}
-	return &redisPeer{sock: sock, in: bufio.NewReaderSize(sock, 256<<10), name: sock.LocalAddr().String()}, nil
+	return &redisPeer{payload: payload, sock: sock, in: bufio.NewReaderSize(sock, 256<<10), name: sock.LocalAddr().String()}, nil
 }
 
 func (p *redisPeer) command(words ...[]byte) {
@@ -187,7 +189,7 @@ func (p *redisPeer) write() error {
 
 func (p *redisPeer) send(messages int) error {
 	for range messages {
-		p.command([]byte("XADD"), []byte("t"), []byte("*"), []byte("b"), payload)
+		p.command([]byte("XADD"), []byte("t"), []byte("*"), []byte("b"), p.payload)
 	}
 	return p.write()
 }
@@ -254,3 +256,45 @@ func (p *redisPeer) take() (int, error) {
 }
 
 func (p *redisPeer) close() { p.sock.Close() }
+
+// kafkaPeer uses franz-go with acks=all. As a consumer, it reads the one partition from its end
+// and commits no offsets, which favors Kafka.
+type kafkaPeer struct {
+	payload []byte
+	client  *kgo.Client
+	acks    chan error
+	taking  bool
+}
+
+func openKafka(address string, payload []byte) (peer, error) {
+	client, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.DefaultProduceTopic("t"), kgo.RequiredAcks(kgo.AllISRAcks()),
+		kgo.ProducerLinger(0), kgo.ProducerBatchCompression(kgo.NoCompression()))
+	const largestWindow = 256
+	return &kafkaPeer{payload: payload, client: client, acks: make(chan error, largestWindow)}, err
+}
+
+func (p *kafkaPeer) send(messages int) error {
+	for range messages {
+		p.client.Produce(context.Background(), &kgo.Record{Value: p.payload}, func(_ *kgo.Record, err error) { p.acks <- err })
+	}
+	return nil
+}
+
+func (p *kafkaPeer) acked() (n int, err error) {
+	for err == nil && (n == 0 || len(p.acks) > 0) {
+		err = <-p.acks
+		n++
+	}
+	return n, err
+}
+
+func (p *kafkaPeer) take() (int, error) {
+	if !p.taking {
+		p.taking = true
+		p.client.AddConsumePartitions(map[string]map[int32]kgo.Offset{"t": {0: kgo.NewOffset().AtEnd()}})
+	}
+	fetches := p.client.PollFetches(context.Background())
+	return fetches.NumRecords(), fetches.Err()
+}
+
+func (p *kafkaPeer) close() { p.client.Close() }

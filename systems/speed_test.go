@@ -3,6 +3,7 @@ package systems_test
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"fmt"
 	"net"
 	"os"
@@ -23,26 +24,45 @@ import (
 	"pestle/systems/target"
 )
 
-// BenchmarkBesideNATS and BenchmarkBesideRedis compare Pestle's broker with another broker
-// that also syncs before it acknowledges. The clients batch their writes as much as they
-// can.
+// These benchmarks compare Pestle's broker with other brokers that are configured to sync every
+// message. The clients batch their writes as much as they can. Each iteration is one round, in
+// which the systems take turns.
 //
 //	go test -run - -bench BesideNATS -benchtime 5x -timeout 1h ./systems
-//	go test -run - -bench BesideRedis -benchtime 5x -timeout 1h ./systems
-func BenchmarkBesideNATS(b *testing.B) {
-	beside(b, 3, side{"nats", map[string]string{"sync_interval": "always", "storage": "file", "replicas": "all"}, openNATS})
+//	go test -run - -bench BesideAll -benchtime 5x -timeout 2h ./systems
+func BenchmarkBesideNATS(b *testing.B)  { beside(b, 3, smallMessage, natsSide) }
+func BenchmarkBesideRedis(b *testing.B) { beside(b, 1, smallMessage, redisSide) }
+
+func BenchmarkBesideAll(b *testing.B) {
+	for _, size := range []int{smallMessage, largeMessage} {
+		b.Run(fmt.Sprintf("three-nodes/%dB", size), func(b *testing.B) { beside(b, 3, size, natsSide, kafkaSide) })
+		b.Run(fmt.Sprintf("one-node/%dB", size), func(b *testing.B) { beside(b, 1, size, redisSide, nsqSide) })
+	}
 }
 
-func BenchmarkBesideRedis(b *testing.B) {
-	beside(b, 1, side{"redis", map[string]string{"appendonly": "yes", "appendfsync": "always"}, openRedis})
-}
+const smallMessage, largeMessage = 200, 16 << 10 // bytes
 
-// side is one of the two systems that a benchmark compares.
+// side is one of the systems that a benchmark compares.
 type side struct {
 	kind     string
 	settings map[string]string
-	open     func(address string) (peer, error)
+	flags    []string
+	open     func(address string, payload []byte) (peer, error)
+
+	jvm         bool // it needs a warm-up, and other JVM flags than the harness uses
+	oneConsumer bool // a partition is read by only one consumer, which always connects to the leader
 }
+
+var (
+	pestleSide = side{kind: "pestle", open: openNSQ}
+	nsqSide    = side{kind: "nsq", flags: []string{"--mem-queue-size=0", "--sync-every=1"}, open: openNSQ}
+	natsSide   = side{kind: "nats", settings: map[string]string{"sync_interval": "always", "storage": "file", "replicas": "all"}, open: openNATS}
+	redisSide  = side{kind: "redis", settings: map[string]string{"appendonly": "yes", "appendfsync": "always"}, open: openRedis}
+	kafkaSide  = side{
+		kind: "kafka", settings: map[string]string{"partitions": "1"}, flags: []string{"--override=log.flush.interval.messages=1"},
+		open: openKafka, jvm: true, oneConsumer: true,
+	}
+)
 
 // peer is a benchmark client's connection. It uses topic "t" and channel "ch".
 type peer interface {
@@ -71,9 +91,14 @@ var loads = []load{
 // followerLoads need a cluster of their own, because the other loads leave a backlog.
 var followerLoads = []load{{"at-follower", 4, 256, 4, true}}
 
+// warmUp lets a JVM compile the code that the loads use.
+var warmUp = []load{loads[0], loads[2], loads[3], loads[0]}
+
 const (
 	loadFor = 3 * time.Second
-	warmFor = 500 * time.Millisecond
+
+	// maxLoadBytes ends a load early, which bounds the disk space and memory that it takes.
+	maxLoadBytes = 512 << 20
 )
 
 // figures holds the results of one load.
@@ -82,40 +107,53 @@ type figures struct {
 	cpu  float64 // server CPU time per message, in µs
 }
 
-// beside measures Pestle's broker and another system alternately for b.N rounds. It reports
-// the medians and the ratio of Pestle's to the other's.
-func beside(b *testing.B, nodes int, other side) {
+// beside measures Pestle's broker and the other systems in turn for b.N rounds. It prints the
+// medians, and reports the ratios of Pestle's to the others'.
+func beside(b *testing.B, nodes, size int, others ...side) {
 	program := filepath.Join(b.TempDir(), "pestle")
 	if out, err := exec.Command("go", "build", "-o", program, "pestle/cmd/pestle").CombinedOutput(); err != nil {
-		b.Fatalf("build it: %v\n%s", err, out)
+		b.Fatalf("build pestle: %v\n%s", err, out)
 	}
-	sides := []side{{"pestle", nil, openPestle}, other}
-	found := map[string][]figures{}
+	sides := append([]side{pestleSide}, others...)
 	series := [][]load{loads}
-	if nodes > 1 {
+	if nodes > 1 && size == smallMessage {
 		series = append(series, followerLoads)
 	}
-	for b.Loop() {
+	type key struct{ kind, load string }
+	found := map[key][]figures{}
+	for round := 1; b.Loop(); round++ {
 		for _, s := range sides {
+			fmt.Printf("round %d: %s\n", round, s.kind)
 			for _, list := range series {
-				for name, f := range measure(b, s, nodes, program, list) {
-					found[s.kind+" "+name] = append(found[s.kind+" "+name], f)
+				if s.oneConsumer && list[0].atFollower {
+					continue
+				}
+				for name, f := range measure(b, s, nodes, size, program, list) {
+					found[key{s.kind, name}] = append(found[key{s.kind, name}], f)
 				}
 			}
 		}
 	}
 	for _, l := range slices.Concat(series...) {
-		var rate, cpu []float64
-		line := l.name
-		for _, s := range sides {
-			all := found[s.kind+" "+l.name]
-			rate = append(rate, median(all, func(f figures) float64 { return f.rate }))
-			cpu = append(cpu, median(all, func(f figures) float64 { return f.cpu }))
-			line += fmt.Sprintf("; %s %.0f/s with %.1f µs of processor each, rounds %.0f", s.kind, rate[len(rate)-1], cpu[len(cpu)-1], all)
+		var ours figures
+		for i, s := range sides {
+			all := found[key{s.kind, l.name}]
+			if len(all) == 0 {
+				continue
+			}
+			m := figures{median(all, func(f figures) float64 { return f.rate }), median(all, func(f figures) float64 { return f.cpu })}
+			fmt.Printf("%-12s %-7s %7.0f/s, %6.1f µs of CPU time each; rounds %.0f\n", l.name, s.kind, m.rate, m.cpu, all)
+			if i == 0 {
+				ours = m
+				continue
+			}
+			name := l.name
+			if len(others) > 1 {
+				name += "-" + s.kind
+			}
+			b.ReportMetric(ours.rate/m.rate, name+"-rate")
+			b.ReportMetric(ours.cpu/m.cpu, name+"-cpu")
 		}
-		b.Log(line)
-		b.ReportMetric(rate[0]/rate[1], l.name+"-rate")
-		b.ReportMetric(cpu[0]/cpu[1], l.name+"-cpu")
 	}
 }
 
@@ -129,12 +167,18 @@ func median(all []figures, of func(figures) float64) float64 {
 }
 
 // measure starts a system and runs each load against its leader.
-func measure(b *testing.B, s side, nodes int, program string, loads []load) map[string]figures {
-	system, err := catalog.Open(target.Target{Kind: s.kind, Nodes: nodes, Settings: s.settings}.Complete())
+func measure(b *testing.B, s side, nodes, size int, program string, loads []load) map[string]figures {
+	system, err := catalog.Open(target.Target{Kind: s.kind, Nodes: nodes, Settings: s.settings, Flags: s.flags}.Complete())
 	if err != nil {
 		b.Fatal(err)
 	}
 	dir := b.TempDir()
+	defer func() { // the next system must not share the disk with this one's files
+		if err := os.RemoveAll(dir); err != nil {
+			b.Error(err)
+		}
+		syscall.Sync()
+	}()
 	at := systems.Site{Program: program, Dir: dir}
 	for i := range nodes {
 		n := systems.Node{Name: fmt.Sprint("b", i+1), Number: i + 1}
@@ -156,6 +200,9 @@ func measure(b *testing.B, s side, nodes int, program string, loads []load) map[
 		if err != nil {
 			b.Fatal(err)
 		}
+		if s.jvm {
+			command.Args = withServerFlags(command.Args)
+		}
 		server := exec.Command(command.Args[0], command.Args[1:]...)
 		server.Env = append(os.Environ(), command.Env...)
 		server.SysProcAttr = platform.KillWithParent(&syscall.SysProcAttr{})
@@ -174,6 +221,13 @@ func measure(b *testing.B, s side, nodes int, program string, loads []load) map[
 		}()
 	}
 	leader := lead(ctx, b, system, at.Nodes)
+	payload := make([]byte, size)
+	_, _ = rand.Read(payload) // never fails; random bytes cannot be compressed
+	if s.jvm {
+		for _, l := range warmUp {
+			run(b, l, s, payload[:smallMessage], leader, leader)
+		}
+	}
 	found := map[string]figures{}
 	for _, l := range loads {
 		before, began := cpuTime(b, pids), time.Now()
@@ -181,11 +235,20 @@ func measure(b *testing.B, s side, nodes int, program string, loads []load) map[
 		if l.atFollower {
 			consumeAt = at.Nodes[slices.IndexFunc(at.Nodes, func(n systems.Node) bool { return n.TCP != leader })].TCP
 		}
-		done := run(b, l, s, leader, consumeAt)
+		done := run(b, l, s, payload, leader, consumeAt)
 		rate := float64(done) / time.Since(began).Seconds()
 		found[l.name] = figures{rate, (cpuTime(b, pids) - before).Seconds() * 1e6 / float64(done)}
 	}
 	return found
+}
+
+// withServerFlags replaces the JVM flags with which the harness favors a fast start by the heap
+// size and the compiler that Kafka's own start script uses.
+func withServerFlags(args []string) []string {
+	args = slices.DeleteFunc(args, func(a string) bool {
+		return strings.HasPrefix(a, "-Xm") || strings.HasPrefix(a, "-XX:TieredStopAtLevel") || a == "-XX:+UseSerialGC"
+	})
+	return slices.Insert(args, 1, "-Xms1g", "-Xmx1g", "-XX:+UseG1GC")
 }
 
 // lead waits until all nodes are ready, creates the topic, and returns the topic's leader.
@@ -195,12 +258,12 @@ func lead(ctx context.Context, b *testing.B, system systems.System, nodes []syst
 			if ready, _ := system.Ready(ctx, n); ready {
 				break
 			}
-			pause(ctx, b, "it is not ready")
+			pause(ctx, b, "a node is not ready")
 		}
 	}
 	for _, channel := range []string{"", "ch"} {
 		for system.Create(ctx, nodes[0], "t", channel) != nil {
-			pause(ctx, b, "the topic cannot be made")
+			pause(ctx, b, "the topic cannot be created")
 		}
 	}
 	for {
@@ -210,7 +273,7 @@ func lead(ctx context.Context, b *testing.B, system systems.System, nodes []syst
 				return n.TCP
 			}
 		}
-		pause(ctx, b, "nobody leads")
+		pause(ctx, b, "the topic has no leader")
 	}
 }
 
@@ -224,12 +287,16 @@ func pause(ctx context.Context, b *testing.B, why string) {
 
 // run applies a load to a broker and returns the number of messages acknowledged or, if the
 // load has consumers, finished.
-func run(b *testing.B, l load, s side, publishAt, consumeAt string) int64 {
+func run(b *testing.B, l load, s side, payload []byte, publishAt, consumeAt string) int64 {
 	var sent, taken atomic.Int64
 	var wait sync.WaitGroup
-	over := time.Now().Add(loadFor)
+	ctx, end := context.WithTimeout(b.Context(), loadFor)
+	defer end()
+	if s.oneConsumer {
+		l.takes = min(l.takes, 1)
+	}
 	open := func(address string) peer {
-		p, err := s.open(address)
+		p, err := s.open(address, payload)
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -239,7 +306,7 @@ func run(b *testing.B, l load, s side, publishAt, consumeAt string) int64 {
 		p := open(publishAt)
 		wait.Go(func() {
 			defer p.close()
-			for waiting := 0; time.Now().Before(over); {
+			for waiting := 0; ctx.Err() == nil; {
 				err := p.send(l.window - waiting)
 				waiting = l.window
 				n := 0
@@ -251,18 +318,19 @@ func run(b *testing.B, l load, s side, publishAt, consumeAt string) int64 {
 					return
 				}
 				waiting -= n
-				sent.Add(int64(n))
+				if sent.Add(int64(n))*int64(len(payload)) >= maxLoadBytes {
+					end()
+				}
 			}
 		})
 	}
 	for range l.takes {
 		p := open(consumeAt)
-		stop := time.AfterFunc(time.Until(over), p.close) // unblocks a consumer that is waiting for messages
+		context.AfterFunc(ctx, p.close) // unblocks a consumer that is waiting for messages
 		wait.Go(func() {
-			defer stop.Stop()
 			for {
 				n, err := p.take()
-				if time.Now().After(over) {
+				if ctx.Err() != nil {
 					return
 				}
 				if err != nil {
