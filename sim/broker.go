@@ -211,6 +211,7 @@ func (b *broker) processBatch(now int64) {
 func (b *broker) stepCore(now int64, batch []step.Event) (alive bool) {
 	defer b.recoverPanic(now)
 	b.raftRand.stream = b.raftStream
+	b.discardWork()
 	at := b.time(now)
 	for i := range batch {
 		b.core.Take(at, batch[i], &b.fx)

@@ -289,7 +289,6 @@ func (w *world) requestStatistics(now int64) {
 			}
 			b.recount(now)
 			b.recountOutput(now)
-			b.discardWork()
 			w.watch.bursts.deleteOldTopics(now, b)
 			if !w.watch.over() {
 				b.checkLostMessages(now)

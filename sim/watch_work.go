@@ -36,7 +36,6 @@ func (w *watch) meterOf(p *process) *stepMeter {
 
 // meterEvent counts an event of the broker's next step.
 func (b *broker) meterEvent(e *step.Event) {
-	b.discardWork()
 	m := b.watch.meterOf(b.process)
 	if m.events++; m.events == 1 {
 		m.first = *e
