@@ -206,7 +206,8 @@ func (m *Machine) leaveOut(p *process, why string) {
 
 // lostQuorum reports whether a third-party broker is being stopped at the end of the run
 // after its cluster has lost its majority, or after it was removed from the cluster. Some
-// systems cannot shut down gracefully without a majority.
+// systems cannot shut down gracefully without a majority. After a resize, any exit may have
+// ended the majority, because a system need not give a new broker a vote.
 func (m *Machine) lostQuorum(p *process) bool {
 	here := 0
 	for _, other := range m.processes {
@@ -214,7 +215,8 @@ func (m *Machine) lostQuorum(p *process) bool {
 			here++
 		}
 	}
-	return p.retired && !scenarios.Own(m.plan.Target) && (p.leaving || 2*here <= max(m.plan.Target.Size(), m.countVoters()))
+	minority := 2*here <= max(m.plan.Target.Size(), m.countVoters()) || m.resizes && here < m.countVoters()
+	return p.retired && !scenarios.Own(m.plan.Target) && (p.leaving || minority)
 }
 
 // supervise restarts p when that is due, and enforces the timeouts for becoming ready,
