@@ -57,8 +57,12 @@ func (s *System) finalized(ctx context.Context) bool {
 }
 
 // featuresToRaise returns the features that some member has at a lower level than all
-// members support, with that supported level.
+// members support, with that supported level. There are none with a separate controller,
+// which is not upgraded and would refuse the levels of a newer release.
 func (s *System) featuresToRaise(ctx context.Context) (list []featureLevel, err error) {
+	if s.Settings["controller"] == "apart" {
+		return nil, nil
+	}
 	var answers []*kmsg.ApiVersionsResponse
 	for _, n := range s.cluster.Members() {
 		answer, err := apiVersions(ctx, n)
