@@ -21,6 +21,8 @@ func TestEachSystemRanksItsLogLines(t *testing.T) {
 		{"nats", `[5] 2026/05/04 12:00:00.1 [WRN] Healthcheck failed: "JetStream is not current"`, ""},
 		{"kafka", "5123 [log-recovery] WARN kafka.log.LogLoader - Found a corrupted index file", evidence.Serious},
 		{"kafka", "5123 [raft-io] WARN org.apache.kafka.clients.NetworkClient - Connection to node 2 could not be established.", evidence.Expected},
+		{"kafka", "5123 [handler-4] ERROR kafka.server.ControllerApis - Unexpected error handling request RequestHeader(apiKey=BROKER_HEARTBEAT)\norg.apache.kafka.common.errors.NotControllerException: No controller appears to be active.", evidence.Expected},
+		{"kafka", "5123 [loader] ERROR kafka.server.BrokerMetadataPublisher - Unexpected error while applying a delta", evidence.Serious},
 		{"rabbitmq", "2026-05-04 12:00:00.1+00:00 [error] <0.9.0>   crasher:", evidence.Serious},
 		{"rabbitmq-stream", "2026-05-04 12:00:00.1+00:00 [warning] <0.9.0> closing AMQP connection <0.9.0>", evidence.Expected},
 		{"redis", "5:M 04 May 2026 12:00:00.100 # Server initialized", ""},

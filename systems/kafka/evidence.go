@@ -23,7 +23,8 @@ func (*System) LogPatterns() systems.LogPatterns {
 		Ignore: []string{`^SLF4J`, `log4j`, `^WARNING: .*(Unsafe|restricted method|native access)`},
 		Serious: []string{
 			`found a corrupted`, `found invalid messages`, `CorruptRecord`, `stray`, `non-monotonic`, `unclean leader election`, `below high watermark`, `OffsetsOutOfOrder`,
-			`UnexpectedAppendOffset`, `fatal (fault|error|exception)`, `unexpected error`, `uncaught exception`, `all log dirs .* have failed`, `halting`,
+			`UnexpectedAppendOffset`, `fatal (fault|error|exception)`, `uncaught exception`, `all log dirs .* have failed`, `halting`,
+			`unexpected error($|[^ ]| [^h])`, // not "unexpected error handling request", which every election causes
 		},
 		Expected: []string{
 			`could not be established`, `disconnected`, `connection to .* failed`, `error connecting to node`, `error in response for fetch`, `error sending fetch request`,
