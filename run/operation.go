@@ -261,7 +261,11 @@ func (m *Machine) planResize(o *operation) {
 // if possible, and otherwise the lowest-numbered one. It skips voters that were already
 // handled or that the given filter rejects, and returns nil if none is left.
 func (m *Machine) nextBroker(o *operation, suits func(*process) bool) *process {
-	for _, p := range slices.Concat([]*process{m.process(o.fault.Target)}, m.processes) {
+	preferred := m.process(o.fault.Target)
+	if o.fault.Then == faults.ThenReplace && len(o.visited) > 0 { // the target is now the first new broker
+		preferred = nil
+	}
+	for _, p := range slices.Concat([]*process{preferred}, m.processes) {
 		if p != nil && p.voter && !p.retired && !slices.Contains(o.visited, p) && suits(p) {
 			return p
 		}

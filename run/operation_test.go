@@ -120,3 +120,14 @@ func TestOperations(t *testing.T) {
 		})
 	}
 }
+
+// A replacement takes effect on the new broker, which must not be the next to be replaced.
+func TestReplacingSeveralBrokersTakesTheOldOnes(t *testing.T) {
+	f := operationAt(1000, faults.Remove, "broker-2", 3, faults.ThenReplace)
+	m := booted(t, planOf(f))
+	f.Target, m.process("broker-4").voter = "broker-4", true
+	o := &operation{fault: f, visited: []*process{m.process("broker-2")}}
+	if next := m.nextBroker(o, func(*process) bool { return true }); next.Name != "broker-1" {
+		t.Errorf("%s is replaced after broker-2, want broker-1", next.Name)
+	}
+}
