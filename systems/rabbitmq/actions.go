@@ -85,7 +85,7 @@ func (s *System) enableFlags(ctx context.Context, n systems.Node, name string) e
 // it first.
 func (s *System) recreateQueue(ctx context.Context, n systems.Node, a systems.Action) error {
 	channel := a.Channels[0]
-	s.recreated.Store(queueOf(a.Topic, channel), true)
+	s.deleted.Store(queueOf(a.Topic, channel), true)
 	return s.withChannel(ctx, n, func(c *amqp091.Channel) error {
 		if _, err := c.QueueDelete(queueOf(a.Topic, channel), false, false, false); err != nil {
 			return err

@@ -139,6 +139,15 @@ func TestLagging(t *testing.T) {
 	}
 }
 
+func TestLaggingNamesTheBugOfReusedNames(t *testing.T) {
+	s, c := newFakeCluster(3)
+	c.queue.Replicas[1].Error = "{error,noproc}"
+	s.deleted.Store("orders.a", true)
+	if got, err := s.Lagging(t.Context(), c.nodes, "orders"); err != nil || len(got) != 1 || !strings.Contains(got[0].Detail, "issues/12366") {
+		t.Errorf("got %v, %v", got, err)
+	}
+}
+
 func TestARetryWaitsForTheChangeInProgress(t *testing.T) {
 	s, c := newFakeCluster(3)
 	var calls atomic.Int64

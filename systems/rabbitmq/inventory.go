@@ -26,7 +26,7 @@ func (s *System) Missing(ctx context.Context, n systems.Node, topic, channel str
 	if channel != "" {
 		kind, name = "queue", queueOf(topic, channel)
 	}
-	if _, ok := s.recreated.Load(name); ok {
+	if _, ok := s.deleted.Load(name); ok {
 		return "", errors.ErrUnsupported // the queue was deleted on purpose
 	}
 	var list []struct {

@@ -47,9 +47,9 @@ type System struct {
 	// call evaluates an Erlang expression on a node. Tests replace it.
 	call func(ctx context.Context, n systems.Node, expression string) ([]byte, error)
 
-	replicas  atomic.Int64 // the workload's replica count after the latest action that gave one, or 0
-	shrunk    atomic.Bool  // a node has been removed from the cluster
-	recreated sync.Map     // names of the queues that an action has deleted and declared again
+	replicas atomic.Int64 // the workload's replica count after the latest action that gave one, or 0
+	shrunk   atomic.Bool  // a node has been removed from the cluster
+	deleted  sync.Map     // names of the queues that a fault has deleted
 
 	mu      sync.Mutex
 	empty   map[string]span       // period during which each queue was reported as empty, by queue name

@@ -106,6 +106,9 @@ func (s *System) queuesOf(topic string) (queues []string) {
 	return queues
 }
 
+// staleReplicaHint points to the likely cause when a queue with a reused name has a broken replica.
+const staleReplicaHint = " (the queue was deleted and declared again; if a node was down then, see https://github.com/rabbitmq/rabbitmq-server/issues/12366)"
+
 // Lagging implements systems.CatchUpReporter.
 func (s *System) Lagging(ctx context.Context, members []systems.Node, topic string) (list []systems.Lag, err error) {
 	if s.cluster == nil {
@@ -126,7 +129,11 @@ func (s *System) Lagging(ctx context.Context, members []systems.Node, topic stri
 		case err != nil:
 			return nil, err
 		}
-		list = append(list, g.lagging(queue)...)
+		lags := g.lagging(queue)
+		if _, reused := s.deleted.Load(queue); reused && len(lags) > 0 {
+			lags[len(lags)-1].Detail += staleReplicaHint
+		}
+		list = append(list, lags...)
 	}
 	return list, nil
 }

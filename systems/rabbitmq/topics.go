@@ -25,6 +25,7 @@ func (s *System) CreateTopic(ctx context.Context, n systems.Node, topic string) 
 
 // DeleteTopic implements systems.TopicAdmin.
 func (s *System) DeleteTopic(ctx context.Context, n systems.Node, topic string) error {
+	s.deleted.Store(topic, true)
 	return s.withChannel(ctx, n, func(c *amqp091.Channel) error {
 		if _, err := c.QueueDelete(topic, false, false, false); err != nil {
 			return err
