@@ -1,6 +1,8 @@
 # yaml-language-server: $schema=../schema.json
 # The faults that a broker must survive if it syncs durable messages before it
 # acknowledges them. This is a general scenario, not written for a specific bug.
+# Each seed runs the ungrouped faults and one of the groups, so seeds 1 to 3 cover
+# all groups.
 name: activemq
 about: One ActiveMQ Artemis broker under kills, stops, pauses, power losses, and clock, disk and network faults.
 worlds: [process]
@@ -17,13 +19,14 @@ workload:
 
 phases:
   warm_up: {acks: 50, within: 1m}
-  chaos: 140s
+  chaos: 100s
   # A broker takes 3 to 7 seconds to start, and longer on a busy machine.
   quiet: {every: 90s, for: 40s}
   recovery: 30s
   drain: 2m
 
 features: {work: 50%}
+few: {groups: 1}
 
 faults:
   - {kind: kill, target: broker, for: 100ms..2s}
@@ -43,6 +46,17 @@ faults:
   - {kind: reset, target: broker, times: 3..4}
   - {kind: kill, target: consumer, times: 1..3, for: 100ms..2s}
   - {kind: kill, target: producer, times: 1..2, for: 100ms..1s}
+
+  # Kills that come before the broker has loaded its journal, or just after.
+  - {group: crash-loop, name: crash, kind: kill, target: broker, for: 100ms}
+  - {kind: kill, target: same, for: 100ms, after: {fault: crash, delay: 1s..6s, repeat: 3..5}}
+
+  # A restart on a full disk.
+  - {group: full-disk, name: full, kind: disk-full, target: broker, for: 10s..15s}
+  - {kind: kill, target: same, for: 100ms..1s, after: {fault: full, delay: 100ms..3s}}
+
+  # The broker closes a connection that has been silent for 60 seconds.
+  - {group: long-partition, kind: silence, target: broker, for: 65s..75s}
 
 properties:
   - no-data-corruption

@@ -1,7 +1,8 @@
 # yaml-language-server: $schema=../schema.json
 # The faults that NSQ must survive with its default settings. There are no kills,
 # because a kill loses the messages in memory (see nsq-unsafe). This is a general
-# scenario, not written for a specific bug.
+# scenario, not written for a specific bug. Each seed runs the ungrouped faults and
+# one of the groups, so seeds 1 to 3 cover all groups.
 name: nsq
 about: Three nsqd are stopped gracefully and paused, with nsqlookupd and go-nsq consumers with default settings.
 worlds: [process]
@@ -20,12 +21,14 @@ workload:
 
 phases:
   warm_up: {acks: 50, within: 15s}
-  chaos: 170s
+  chaos: 60s
   # A consumer polls nsqlookupd for restarted brokers once a minute, plus up to 18
   # seconds of jitter.
   quiet: {every: 86s, for: 84s}
   recovery: 80s
   drain: 2m
+
+few: {groups: 1}
 
 faults:
   - {kind: stop, target: broker, times: 2..4, for: 100ms..2s}
@@ -33,6 +36,19 @@ faults:
   - {kind: stop, target: consumer, times: 1..2, for: 100ms..2s}
   - {kind: kill, target: consumer, times: 1..2, for: 100ms..2s}
   - {kind: kill, target: producer, for: 100ms..1s}
+
+  # Restarts that come before the consumers have reconnected.
+  - {group: restart-loop, name: first, kind: stop, target: broker, for: 100ms}
+  - {kind: stop, target: same, for: 100ms, after: {fault: first, delay: 500ms..3s, repeat: 3..5}}
+  - {kind: kill, target: consumer, for: 100ms, after: {fault: first, delay: 500ms..3s, repeat: 2..4}}
+
+  # A broker must save its messages on a slow disk, while another one is paused.
+  - {group: slow-disk, name: slow, kind: disk-slow, target: broker, for: 6s..10s, factor: 5..20}
+  - {kind: stop, target: same, for: 100ms..1s, after: {fault: slow, delay: 1s..2s}}
+  - {kind: pause, target: other, for: 2s..6s, after: {fault: slow, delay: 500ms..2s}}
+
+  # A broker closes a connection after two missed heartbeats, which take 60 seconds.
+  - {group: long-partition, kind: silence, target: broker, for: 65s..75s}
 
 properties:
   - no-data-corruption

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 # The faults that a server must survive if it syncs its writes before it responds.
-# This is a general scenario, not written for a specific bug.
+# This is a general scenario, not written for a specific bug. Each seed runs the
+# ungrouped faults and one of the groups, so seeds 1 to 3 cover all groups.
 name: redis
 about: One Redis server under kills, stops, pauses, power losses, and clock, disk and network faults.
 worlds: [process]
@@ -24,6 +25,7 @@ phases:
   drain: 1m
 
 features: {work: 50%, touches: 30%}
+few: {groups: 1}
 
 faults:
   - {kind: power-loss, target: broker, times: 3..6, for: 100ms..1s}
@@ -46,6 +48,20 @@ faults:
   - {kind: kill, target: consumer, times: 2..4, for: 100ms..2s}
   - {kind: stop, target: consumer, times: 1..3, for: 100ms..2s}
   - {kind: kill, target: producer, times: 1..2, for: 100ms..1s}
+
+  # Kills that come before the server has loaded its data, or just after.
+  - {group: crash-loop, name: crash, kind: kill, target: broker, for: 10ms..100ms}
+  - {kind: kill, target: same, for: 10ms..100ms, after: {fault: crash, delay: 100ms..400ms, repeat: 4..8}}
+
+  # Restarts on a full disk, and on a slow one.
+  - {group: bad-disk, name: full, kind: disk-full, target: broker, for: 4s..6s}
+  - {kind: kill, target: same, for: 100ms..500ms, after: {fault: full, delay: 0ms..1s}}
+  - {group: bad-disk, name: slow, kind: disk-slow, target: broker, for: 4s..6s, factor: 5..20}
+  - {kind: power-loss, target: same, for: 100ms..500ms, after: {fault: slow, delay: 500ms..2s}}
+
+  # Longer than a lease and than the clients' timeouts. The server restarts meanwhile.
+  - {group: long-partition, name: cut-off, kind: silence, target: broker, for: 20s..25s}
+  - {kind: kill, target: same, chance: 50%, for: 100ms..1s, after: {fault: cut-off, delay: 5s..15s}}
 
 properties:
   - no-data-corruption
