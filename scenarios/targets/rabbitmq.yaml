@@ -19,10 +19,10 @@ workload:
 
 phases:
   warm_up: {acks: 50, within: 2m}
-  chaos: 60s
-  # A node takes 10 to 20 seconds to start, and longer on a busy machine.
-  quiet: {every: 90s, for: 45s}
-  recovery: 35s
+  chaos: 45s
+  # The quiet window after a group opens when all nodes are ready.
+  quiet: {every: 90s, for: 28s}
+  recovery: 25s
   drain: 2m
 
 features: {work: 50%}
@@ -51,12 +51,13 @@ faults:
   - {kind: reset, target: consumer, chance: 50%, times: 1..3}
   - {kind: kill, target: consumer, times: 1..3, for: 100ms..2s}
   - {kind: kill, target: producer, times: 1..2, for: 100ms..1s}
-  # Operations in the middle of the other faults.
-  - {kind: topics, action: recreate, chance: 70%, count: 1..2}
+  # Operations in the middle of the other faults. Queues are not declared here, because
+  # a kill during a declaration can leave a queue that never elects a leader.
   - {kind: reassign, target: leader, chance: 50%}
   - {kind: admin, action: rebalance, chance: 50%}
 
-  # Queues are deleted and declared again while a node is down.
+  # Queues are deleted and declared again while a node is down. RabbitMQ 4.2.5 fails
+  # this group: see known-bugs/rabbitmq-12366.
   - {group: redeclare, kind: topics, action: create, names: colliding}
   - {group: redeclare, name: absent, kind: stop, target: broker, for: 8s..15s}
   - {kind: topics, action: recreate, names: colliding, after: {fault: absent, delay: 2s..4s}}
@@ -76,6 +77,7 @@ faults:
   - {group: upgrade, kind: kill, target: consumer, for: 100ms}
 
   - {group: maintenance, kind: admin, action: maintenance, target: leader}
+  - {group: maintenance, kind: topics, action: recreate, count: 1..2}
   - {group: maintenance, kind: admin, action: recreate-queue, value: shared}
   - {group: maintenance, name: cut-off, kind: partition, target: leader, shape: minority, for: 15s..20s}
   - {kind: kill, target: same, for: 100ms..2s, after: {fault: cut-off, delay: 3s..10s}}
@@ -83,8 +85,9 @@ faults:
   - {group: full-disk, name: full, kind: disk-full, target: broker, for: 10s..15s}
   - {kind: kill, target: same, for: 100ms..1s, after: {fault: full, delay: 100ms..3s}}
 
-  # The old leader returns while the other nodes are down.
+  # The old leader returns while the other nodes are down. It has missed a declaration.
   - {group: old-leader, name: old, kind: kill, target: leader, for: 10s}
+  - {kind: topics, action: create, count: 3, after: {fault: old, delay: 1s}}
   - {kind: kill, target: others, for: 12s..18s, after: {fault: old, delay: 7s..9s}}
 
   # Kills that come before the nodes have recovered.
