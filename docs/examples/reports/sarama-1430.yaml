@@ -1,6 +1,7 @@
 # https://github.com/IBM/sarama/issues/1430
 # An idempotent producer of sarama 1.23 uses up sequence numbers for messages that fail while
 # the broker is down. The broker then rejects every later message as out of order.
+# This scenario has not reproduced the bug so far: the producer recovers, and the run passes.
 name: sarama-1430
 about: An idempotent sarama producer cannot send again after its broker was down.
 worlds: [process]

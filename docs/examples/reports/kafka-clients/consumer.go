@@ -38,8 +38,12 @@ type consumer struct {
 	unfinished int
 }
 
-// newConsumer returns a consumer that uses the library in the setting "library".
+// newConsumer returns a consumer that uses the library in the setting "library". With the
+// setting rejoin: false, a consumer that is restarted stays out of the group.
 func newConsumer(hello request) *consumer {
+	if hello.Settings["rejoin"] == "false" && len(hello.Consumed) > 0 {
+		return &consumer{library: retired{}}
+	}
 	if hello.Settings["library"] == "kafka-go" {
 		return &consumer{library: newKafkaGo(hello)}
 	}
@@ -69,6 +73,18 @@ func (c *consumer) handle(r request) {
 	}
 	write(answer)
 }
+
+// retired is a consumer that has left its group for good.
+type retired struct{}
+
+func (retired) poll(ctx context.Context, _ int) []record {
+	<-ctx.Done()
+	return nil
+}
+
+func (retired) commit(context.Context) error { return nil }
+
+func (retired) close() {}
 
 type franzGo struct {
 	client *kgo.Client

@@ -23,6 +23,7 @@ type request struct {
 	Brokers  []struct{ Address string }
 	Topic    string
 	Channel  string
+	Consumed []string
 	Settings map[string]string
 	Bodies   [][]byte
 	Keys     []string
