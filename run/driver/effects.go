@@ -38,6 +38,9 @@ func (l *runner) execute(e *run.Effect) {
 			e.Line.Text += "; its log ends: " + words
 		}
 		l.check(l.history.note(e.Line))
+		if e.Line.Ev == history.Note && e.Line.What == history.NoteAbsent {
+			l.inspectAbsent(e.Line.Target)
+		}
 		if e.Line.Ev == history.Phase && e.Line.What == history.PhaseWarmUp {
 			l.watchDirectories()
 		}

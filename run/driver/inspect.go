@@ -18,6 +18,9 @@ const (
 	inspectWithin = 15 * time.Second // timeout for one node's account of its state
 	maxSnapshots  = 6                // snapshots before the one at the end of the run
 
+	inspectAbsentWithin = 5 * time.Second  // the same timeout while the run waits for the answers
+	absentTogether      = 30 * time.Second // brokers that are given up within this time share a snapshot
+
 	// Replicas differ if they do so unchanged in this many further comparisons.
 	compareRounds, comparePause = 5, 2 * time.Second
 )
@@ -63,6 +66,8 @@ type inspections struct {
 	channels []string
 	started  int // number of snapshots requested so far
 	state    evidence.State
+
+	absentUntil int64 // until then, the latest snapshot of inspectAbsent stands for further brokers
 }
 
 func (l *runner) inspection(compare bool) systems.Inspection {
@@ -77,22 +82,32 @@ func (l *runner) inspection(compare bool) systems.Inspection {
 }
 
 // inspectIfStuck asks the brokers for their state, in the background, if an event shows that
-// the run makes no progress or that a broker did not come back.
+// the run makes no progress.
 func (l *runner) inspectIfStuck(e history.Event) {
 	of := l.inspection(false)
 	reason := l.inspections.stalls.observe(e, of.Channels, max(l.Plan.Phases.Recovery, int64(time.Second)))
-	if e.Ev == history.Note && e.What == history.NoteAbsent {
-		reason = "when " + e.Target + " had not come back"
-	}
 	if reason == "" || l.inspections.started == maxSnapshots || l.ctx.Err() != nil {
 		return
 	}
 	l.inspections.started++
 	nodes := l.cluster.Members()
 	go func() {
-		snapshot := l.snapshot(nodes, of, reason)
+		snapshot := l.snapshot(l.ctx, nodes, of, reason)
 		l.post(func() { l.saveSnapshot(snapshot) })
 	}()
+}
+
+// inspectAbsent asks the brokers for their state when one has not come back. It blocks, because
+// the run may kill that broker next. Brokers that are given up together share one snapshot.
+func (l *runner) inspectAbsent(broker string) {
+	if l.inspections.started == maxSnapshots || l.ctx.Err() != nil || stream.Now() < l.inspections.absentUntil {
+		return
+	}
+	l.inspections.started++
+	ctx, cancel := context.WithTimeout(l.ctx, inspectAbsentWithin)
+	defer cancel()
+	l.saveSnapshot(l.snapshot(ctx, l.cluster.Members(), l.inspection(false), "when "+broker+" had not come back"))
+	l.inspections.absentUntil = stream.Now() + int64(absentTogether)
 }
 
 func (l *runner) saveSnapshot(s evidence.Snapshot) {
@@ -101,8 +116,8 @@ func (l *runner) saveSnapshot(s evidence.Snapshot) {
 }
 
 // snapshot asks all nodes at once.
-func (l *runner) snapshot(nodes []systems.Node, of systems.Inspection, reason string) evidence.Snapshot {
-	ctx, cancel := context.WithTimeout(l.ctx, inspectWithin)
+func (l *runner) snapshot(ctx context.Context, nodes []systems.Node, of systems.Inspection, reason string) evidence.Snapshot {
+	ctx, cancel := context.WithTimeout(ctx, inspectWithin)
 	defer cancel()
 	s := evidence.Snapshot{T: stream.Now(), Reason: reason, Nodes: make([]evidence.NodeView, len(nodes))}
 	var all sync.WaitGroup
@@ -146,7 +161,7 @@ func (l *runner) inspectAtEnd() {
 	nodes, of := l.cluster.Members(), l.inspection(true)
 	l.whileTicking(func() {
 		final, compared, differences = compareReplicas(
-			func() evidence.Snapshot { return l.snapshot(nodes, of, "at the end of the run") },
+			func() evidence.Snapshot { return l.snapshot(l.ctx, nodes, of, "at the end of the run") },
 			func() bool { return l.sleep(comparePause) })
 	})
 	excused := slices.ContainsFunc(l.Plan.Faults, mayDamageData)

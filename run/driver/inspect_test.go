@@ -1,12 +1,14 @@
 package driver
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
 
 	"pestle/history"
 	"pestle/internal/evidence"
+	"pestle/run"
 	"pestle/systems"
 )
 
@@ -65,5 +67,26 @@ func TestStallIsReportedOncePerQuietWindow(t *testing.T) {
 	}
 	if got, want := strings.Join(got, "; "), "111 when acks had stopped; 212 when deliveries on channel b had stopped"; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+type stuckSystem struct{ systems.System }
+
+func (stuckSystem) Inspect(context.Context, systems.Node, systems.Inspection) (v systems.View, err error) {
+	v.Addf("no leader")
+	return v, nil
+}
+
+type silentHost struct{ Host }
+
+func (silentHost) LastWords(string) (string, bool) { return "", false }
+
+// The effect after the note may kill the broker.
+func TestAbsentBrokerIsInspectedBeforeTheNextEffect(t *testing.T) {
+	l, end := recording(t, stuckSystem{}, silentHost{})
+	defer end()
+	l.execute(&run.Effect{Kind: run.Write, Line: history.Event{Ev: history.Note, What: history.NoteAbsent, Target: "broker-1"}})
+	if got := l.inspections.state.Snapshots; len(got) != 1 || fmt.Sprint(got[0].Nodes[0].Summary) != "[no leader]" {
+		t.Errorf("the snapshots are %+v", got)
 	}
 }
