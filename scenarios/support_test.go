@@ -111,7 +111,9 @@ func TestBacklogOnARunningBroker(t *testing.T) {
 func TestUnsupportedPlanIsReadButNotRun(t *testing.T) {
 	good := expand(t, mustParse(t, "target: {kind: nats, nodes: 3}\nfaults: [{kind: kill, target: broker-1, for: 1s}]"), 1)
 	for want, change := range map[string]func(*Plan){
-		"the first drain of fault 1 cannot be used with nats":             func(p *Plan) { p.Faults[0].Kind, p.Faults[0].First, p.Faults[0].Away = faults.RollingRestart, faults.FirstDrain, 0 },
+		"the first drain of fault 1 cannot be used with nats": func(p *Plan) {
+			p.Faults[0].Kind, p.Faults[0].First, p.Faults[0].Away = faults.RollingRestart, faults.FirstDrain, 0
+		},
 		"hang_up_permille of consumer-ordered-1 cannot be used with nats": func(p *Plan) { p.Workload.Consumers[0].HangUpPermille = 10 },
 		"the client is go-nsq, which does not support nats":               func(p *Plan) { p.Workload.Client = "go-nsq" },
 	} {
