@@ -61,7 +61,7 @@ func (c clusterStatus) lagging(before clusterStatus, name string, members int) (
 		switch replica, ok := server.stream(name); {
 		case !ok:
 			lags = append(lags, systems.Lag{Node: server.node.Name, Detail: "it has no replica of stream " + name})
-		case replica.State.Last < earlier.State.Last:
+		case replica.State.Last+before.inTransit(earlier) < earlier.State.Last:
 			lags = append(lags, sequenceLag(server, replica, earlier))
 		}
 	}
@@ -80,6 +80,17 @@ func (c clusterStatus) lagging(before clusterStatus, name string, members int) (
 		lags = append(lags, consumers[consumer].Group.lagging("consumer "+consumer, 1)...)
 	}
 	return lags, nil
+}
+
+// inTransit returns how many of the leader's messages a follower may still lack. While
+// producers publish, a follower with a slower disk is always a few messages behind.
+func (c clusterStatus) inTransit(led streamStatus) uint64 {
+	for _, server := range c {
+		if server.node.Name == led.Group.Leader && !server.Now.IsZero() && server.Now.Sub(led.State.LastTime).Abs() < maxSilence {
+			return maxLag
+		}
+	}
+	return 0
 }
 
 func sequenceLag(server serverStatus, replica, leader streamStatus) systems.Lag {

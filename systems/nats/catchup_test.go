@@ -15,7 +15,7 @@ import (
 func serving(t *testing.T, streams ...string) (nodes []systems.Node) {
 	for i, list := range streams {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			fmt.Fprintf(w, `{"meta_cluster":{"leader":"broker-1"},"account_details":[{"stream_detail":[%s]}]}`, list)
+			fmt.Fprintf(w, `{"now":"2026-01-01T00:01:00Z","meta_cluster":{"leader":"broker-1"},"account_details":[{"stream_detail":[%s]}]}`, list)
 		}))
 		t.Cleanup(server.Close)
 		nodes = append(nodes, systems.Node{Name: fmt.Sprintf("broker-%d", i+1), Endpoints: systems.Endpoints{Call: server.Listener.Addr().String()}})
@@ -46,6 +46,21 @@ func TestLagging(t *testing.T) {
 		lags, err := System{Target: target.Target{Kind: "nats", Nodes: 3}}.Lagging(t.Context(), nodes, "orders")
 		if err != nil || len(lags) != min(1, len(c.want)) || len(lags) > 0 && !strings.Contains(lags[0].Detail, c.want) {
 			t.Errorf("%s: Lagging returns %v, %v; want %q", name, lags, err, c.want)
+		}
+	}
+}
+
+func TestAFollowerMayTrailOnlyWhileProducersPublish(t *testing.T) {
+	const peers = `{"name":"broker-2","current":true},{"name":"broker-3","current":true}`
+	for _, c := range []struct {
+		published  string
+		last, lags int
+	}{{"00:00:59", 495, 0}, {"00:00:59", 400, 1}, {"00:00:30", 495, 1}} {
+		leader := strings.Replace(replicaAt("orders", 500, peers), `"last_seq"`, `"last_ts":"2026-01-01T`+c.published+`Z","last_seq"`, 1)
+		nodes := serving(t, leader, replicaAt("orders", 500, ""), replicaAt("orders", c.last, ""))
+		lags, err := System{Target: target.Target{Kind: "nats", Nodes: 3}}.Lagging(t.Context(), nodes, "orders")
+		if err != nil || len(lags) != c.lags {
+			t.Errorf("%+v: Lagging returns %v, %v", c, lags, err)
 		}
 	}
 }

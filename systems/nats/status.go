@@ -16,6 +16,7 @@ import (
 type serverStatus struct {
 	node systems.Node
 
+	Now      time.Time `json:"now"`
 	Meta     raftGroup `json:"meta_cluster"`
 	Accounts []struct {
 		Streams []streamStatus `json:"stream_detail"`
@@ -30,7 +31,8 @@ type streamStatus struct {
 		Replicas int `json:"num_replicas"`
 	} `json:"config"`
 	State struct {
-		Last uint64 `json:"last_seq"`
+		Last     uint64    `json:"last_seq"`
+		LastTime time.Time `json:"last_ts"`
 	} `json:"state"`
 	Consumers []consumerStatus `json:"consumer_detail"`
 }
