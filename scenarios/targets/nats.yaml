@@ -3,10 +3,11 @@
 # scenario, not written for a specific bug. Every seed runs the faults without a
 # group, and then two of the six groups, so seeds 1 to 3 cover all of them.
 #
-# With retention workqueue, a seed can violate drain on NATS 2.15.4, which keeps
-# acknowledged messages after a power loss. See docs/results/findings.md.
+# A seed can fail on NATS 2.15.4 because of two open bugs: a former leader does not
+# catch up, and a work queue keeps acknowledged messages after a power loss. See
+# docs/results/findings.md for their symptoms.
 name: nats
-about: Three NATS servers under kills, power losses, partitions, full disks and clock faults, while streams are changed and servers are replaced.
+about: Three NATS servers under kills, power losses, partitions, full disks and clock faults, while streams are changed and servers are replaced. docs/results/findings.md describes the open bugs that it can hit.
 worlds: [process]
 target:
   kind: nats
@@ -21,8 +22,9 @@ target:
 workload:
   topic: orders
   # A server that is catching up syncs each message, which is about 30 per second on
-  # a busy machine. Under a higher load it would never catch up.
-  producers: {count: 3, rate: 4/s..10/s, pending: 1..16}
+  # a busy machine, and fewer if it will get a full disk. Under a higher load it would
+  # never catch up.
+  producers: {count: 3, rate: 3/s..6/s, pending: 1..16}
   payload: 100..1099
   # Clients that are waiting for a killed server get no error, only a timeout.
   send: {timeout: 2s, tries: 4, backoff: 50ms}
@@ -45,6 +47,9 @@ features: {work: 50%, touches: 30%, absent-consumers: 30%, large-messages: 20%}
 
 few: {groups: 2}
 
+# There is no disk-slow or disk-stuck; targets/nats-alone has the former. They put a
+# server on a FUSE file system for the whole run. On a busy machine that server then
+# syncs too slowly to catch up, and every operation that waits for it times out.
 faults:
   - {kind: kill, target: brokers, times: 1..2, for: 100ms..2s}
   - {kind: power-loss, target: brokers, for: 100ms..2s}
@@ -52,8 +57,6 @@ faults:
   - {kind: power-loss, target: broker, for: 100ms..3s}
   - {kind: stop, target: broker, chance: 50%, for: 100ms..2s}
   - {kind: pause, target: leader, chance: 50%, for: 500ms..6s}
-  - {kind: disk-slow, target: broker, chance: 25%, for: 1s..4s, factor: 2..10}
-  - {kind: disk-stuck, target: broker, chance: 25%, for: 100ms..400ms}
   - {kind: clock-jump, target: broker, for: 1s..6s, offset: -24h..24h}
   - {kind: clock-drift, target: broker, chance: 50%, for: 1s..6s, drift: -100000ppm..100000ppm}
   - {kind: reset, target: broker, chance: 50%, times: 1..3}
@@ -99,7 +102,7 @@ faults:
   - {group: servers, kind: reassign, target: leader, chance: 60%}
   - {group: servers, kind: admin, action: peer-remove, target: follower, chance: 60%}
   - {group: servers, kind: remove, target: broker}
-  - {group: servers, kind: remove, target: broker, then: replace, count: 1..3}
+  - {group: servers, kind: remove, target: metadata-leader, then: replace, count: 1..3}
   - {group: servers, kind: kill, target: leader, for: 100ms..2s}
 
   # Network faults between servers. Clients still reach every server.
@@ -113,8 +116,9 @@ faults:
   - {group: network, kind: latency, target: leader, chance: 50%, for: 1s..4s, delay: 20ms..400ms, jitter: 0ms..200ms}
 
   # A partition outlasts the routes, and the stream is updated meanwhile. Later, all
-  # traffic stops, the consumers catch up, and the power is cut.
-  - {group: outages, name: long, kind: partition, target: leader, shape: minority, for: 35s..40s}
+  # traffic stops, the consumers catch up, and the power is cut. The partition spares
+  # the leader, which NATS 2.15.4 can take over a minute to bring back.
+  - {group: outages, name: long, kind: partition, target: follower, shape: minority, for: 35s..40s}
   - {kind: admin, action: update-stream, after: {fault: long, delay: 15s..25s}}
   - {group: outages, name: lull, kind: stop, target: producer-1, for: 7s..8s}
   - {kind: stop, target: producer-2, for: 7s..8s, after: {fault: lull}}
