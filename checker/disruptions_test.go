@@ -47,7 +47,7 @@ func TestLargeMessageHasTimeForItsTransfer(t *testing.T) {
 	for size, want := range map[int]int64{100: 1, 128 << 10: 1, 1 << 20: 0} {
 		events := late.events(t)
 		events[slices.IndexFunc(events, func(e history.Event) bool { return e.Ev == history.Consume })].Size = size
-		if v := verdictOf(t, testConfig(), events); int64(v.property(t, Punctual).Total) != want {
+		if v := verdictOf(t, testConfig(), events); v.property(t, Punctual).Total != want {
 			t.Errorf("%d bytes: want %d violations, got\n%s", size, want, explain(v))
 		}
 	}

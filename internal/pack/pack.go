@@ -141,7 +141,7 @@ func (p *packer) read(name string, limit int64) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer root.Close()
+	defer func() { _ = root.Close() }()
 	info, err := root.Lstat(name)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -304,7 +304,7 @@ func (p *packer) addReport(Options) error {
 		if dir, err = os.MkdirTemp("", "pestle-pack-"); err != nil {
 			return fmt.Errorf("%w: %w", ErrWrite, err)
 		}
-		defer os.RemoveAll(dir)
+		defer func() { _ = os.RemoveAll(dir) }()
 		for name, content := range p.files {
 			err = errors.Join(err, os.MkdirAll(filepath.Join(dir, path.Dir(name)), 0o700), os.WriteFile(filepath.Join(dir, name), content, 0o600))
 		}

@@ -182,7 +182,7 @@ func (p *packer) describeFinding(m *markdown) {
 			others = append(others, property.Slug)
 		}
 		for _, entry := range checker.Catalog() {
-			if entry.Slug == property.Slug && entry.Slug == f.cause.Property {
+			if property.Slug == f.cause.Property && entry.Slug == property.Slug {
 				m.paragraph(fmt.Sprintf("The property %s requires that %s. The run has %s, such as:", entry.Slug, entry.Statement, page.Counted(property.Total, "violation")))
 			}
 		}
