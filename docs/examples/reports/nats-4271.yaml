@@ -1,8 +1,10 @@
 # yaml-language-server: $schema=../../../scenarios/schema.json
 # https://github.com/nats-io/nats-server/issues/4271
-# Each server in turn is replaced by one with a new name.
+# Each server in turn is replaced by one with a new name. The metadata leader goes
+# first, because 2.10.20 does not move its replicas to another server.
 name: nats-4271
 about: A NATS stream and its consumer stop working after all servers were replaced.
+control: target.version=2.15.4
 worlds: [process]
 target: {kind: nats, version: 2.10.20, nodes: 3}
 
@@ -22,6 +24,6 @@ phases:
   drain: 30s
 
 faults:
-  - {group: replace, kind: remove, target: broker-1, then: replace, count: 3}
+  - {group: replace, kind: remove, target: metadata-leader, then: replace, count: 3}
 
 properties: [no-data-loss, producer-progress, consumer-progress, drain]
