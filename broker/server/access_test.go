@@ -429,7 +429,7 @@ func TestTheHookIsAskedAgainAfterItsTTL(t *testing.T) {
 	outage.want(t, authAs("outage")+"SUB t c\n", `"identity":"bob"`, "OK")
 	expired.Store(true)
 	revoked.want(t, "", "E_AUTH_FAILED AUTH failed", "closed")
-	poll(t, "a second attempt after the outage", func() bool { return outages.Load() > 1 })
+	pollUntil(t, "a second attempt after the outage", func() bool { return outages.Load() > 1 })
 
 	cfg := quietNSQ()
 	cfg.AuthSecret = secretOf("producer")

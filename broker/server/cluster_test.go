@@ -31,14 +31,11 @@ func TestPeerMessagesArriveInOrder(t *testing.T) {
 		t.Fatalf("got %v, %v", done, err)
 	}
 	var told []message
-	for len(told) < 2 {
-		select {
-		case <-there.mail.Wake:
-			told = append(told, there.mail.Take(nil)...)
-		case <-time.After(patience):
-			t.Fatalf("%d frames arrived, want 2", len(told))
-		}
-	}
+	pollUntil(t, "both frames have arrived", func() bool {
+		receiver := &loop{mail: there.mail, poller: there.poller, core: here.core, clock: cfg.Clock, eager: true}
+		told = append(told, receiver.nextBatch(nil, nil)...)
+		return len(told) >= 2
+	})
 	for i, want := range []string{"one", "two"} {
 		if ev := told[i].event; ev.Kind != step.EvTold || string(ev.Data) != want || told[i].frame == nil {
 			t.Errorf("event %d is %+v, want EvTold with %q and its frame", i, ev, want)

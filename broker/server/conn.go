@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"pestle/broker/server/datadir"
+	"pestle/broker/server/internal/poll"
 	"pestle/broker/server/queue"
 	"pestle/broker/server/socket"
 	"pestle/broker/step"
@@ -42,8 +43,8 @@ type conn struct {
 
 	segments  *segmentTimes
 	input     *share
-	held      int64 // bytes received but not yet parsed; the event loop sets it before Release
-	announced int64 // declared size of the incomplete command; the loop sets it before Release
+	held      atomic.Int64 // bytes received but not yet parsed
+	announced atomic.Int64 // declared size of the incomplete command
 
 	access   *connAccess // nil without access control
 	security *security
@@ -98,7 +99,10 @@ func (c *conn) read() {
 	defer c.input.end()
 	block := make([]byte, minRead)
 	for {
-		c.input.reserve(c.held, c.announced)
+		if c.reserve(); !c.input.counts {
+			poll.Lend(c.sock, c.forwardPolled)
+			c.reserve()
+		}
 		n, err := c.sock.Read(block)
 		if c.upgrade.Load() != nil {
 			n, err = 0, c.readUpgraded(block[:n])
@@ -114,6 +118,22 @@ func (c *conn) read() {
 			block = make([]byte, 4*n)
 		}
 	}
+}
+
+// setUnparsed records the size of the incomplete command. The event loop calls it before it lets
+// the reader goroutine continue.
+func (c *conn) setUnparsed(held, announced int64) {
+	c.announced.Store(announced)
+	c.held.Store(held)
+}
+
+// reserve waits until the memory budget has room for the incomplete command.
+func (c *conn) reserve() { c.input.reserve(c.held.Load(), c.announced.Load()) }
+
+// forwardPolled queues input that the event loop has read itself.
+func (c *conn) forwardPolled(data []byte) int {
+	c.mail.Put(message{event: step.Event{Kind: step.EvData, Conn: c.id, Data: data}, conn: c, arrived: time.Now(), polled: true})
+	return len(data)
 }
 
 // dropSlow closes a connection whose client is sending a command too slowly.

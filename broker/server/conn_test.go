@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"io"
+	"slices"
 	"testing"
 	"time"
 
@@ -93,14 +94,13 @@ func TestNothingOvertakesTheWriter(t *testing.T) {
 	}
 }
 
-// While events are waiting, the event loop leaves all socket writes to the writer
-// goroutine.
-func TestABusyLoopWritesNothingItself(t *testing.T) {
+// A batch with output for very many connections must not hold up the event loop.
+func TestWriterGoroutinesServeTheConnectionsBeyondTheLimit(t *testing.T) {
 	sock, _ := socketPair(t)
 	c := newConn(1, sock, queue.New[message](), newSegmentTimes(), lifecycle{}, newBudget(1))
-	l := &loop{toFlush: []*conn{c}}
+	l := &loop{toFlush: append(slices.Repeat([]*conn{{}}, maxInlineWrites), c)}
 	c.send([]byte("abc"), time.Now())
-	l.flush(step.Time{}, false)
+	l.flush(step.Time{})
 	if len(c.out) != 3 || len(c.wake) != 1 {
 		t.Errorf("the loop left %d bytes, the writer was woken %d times; want 3 and 1", len(c.out), len(c.wake))
 	}

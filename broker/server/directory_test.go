@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"pestle/broker/step"
 	"pestle/internal/lookupd"
@@ -36,20 +35,10 @@ func callAsNSQ(t testing.TB, method, url string) (int, string) {
 	return resp.StatusCode, string(data)
 }
 
-// poll waits until done reports true.
-func poll(t testing.TB, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(patience); !done(); time.Sleep(2 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting until %s", what)
-		}
-	}
-}
-
 // mustPost repeats a request until it succeeds, since an election may make it fail.
 func (b *broker) mustPost(t testing.TB, path string) {
 	t.Helper()
-	poll(t, "POST "+path+" succeeds", func() bool { status, _ := b.call(t, "POST", path, "x"); return status == http.StatusOK })
+	pollUntil(t, "POST "+path+" succeeds", func() bool { status, _ := b.call(t, "POST", path, "x"); return status == http.StatusOK })
 }
 
 // listed returns the IDs of the nodes in the response to GET /nodes.
@@ -85,7 +74,7 @@ func startThree(t *testing.T) (nodes []*broker) {
 		}
 	})
 	for _, b := range nodes {
-		poll(t, "all nodes are listed", func() bool { return slices.Equal(b.listed(t), []uint64{1, 2, 3}) })
+		pollUntil(t, "all nodes are listed", func() bool { return slices.Equal(b.listed(t), []uint64{1, 2, 3}) })
 	}
 	return nodes
 }
@@ -136,7 +125,7 @@ func TestClusterIsItsOwnDirectory(t *testing.T) {
 	nodes[0].mustPost(t, "/topic/create?topic=t")
 
 	for _, b := range nodes {
-		poll(t, "a lookup returns all nodes", func() bool {
+		pollUntil(t, "a lookup returns all nodes", func() bool {
 			var got lookupd.Lookup
 			_, body := b.call(t, "GET", "/lookup?topic=t", "")
 			return json.Unmarshal([]byte(body), &got) == nil && len(got.Producers) == 3 && !slices.ContainsFunc(got.Producers, func(p lookupd.Producer) bool {
@@ -153,15 +142,15 @@ func TestClusterIsItsOwnDirectory(t *testing.T) {
 	}
 	// nsqadmin's deletion of a topic, which it repeats at each node.
 	for _, b := range nodes {
-		poll(t, "nsqadmin deletes the topic", func() bool {
+		pollUntil(t, "nsqadmin deletes the topic", func() bool {
 			status, _ := callAsNSQ(t, "POST", b.url("/topic/delete?topic=t"))
 			return status == http.StatusOK
 		})
 	}
-	poll(t, "the topic is gone", func() bool { return !exists("t") })
+	pollUntil(t, "the topic is gone", func() bool { return !exists("t") })
 
 	nodes[2].stop()
-	poll(t, "the stopped node leaves the list", func() bool { return slices.Equal(nodes[0].listed(t), []uint64{1, 2}) })
+	pollUntil(t, "the stopped node leaves the list", func() bool { return slices.Equal(nodes[0].listed(t), []uint64{1, 2}) })
 }
 
 func TestTombstonesAreToldFromDeletions(t *testing.T) {

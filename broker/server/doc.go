@@ -9,12 +9,10 @@
 //	go func() { <-s.Ready(); fmt.Println("serving", s.TCPAddr()) }()
 //	err = s.Run(ctx) // cancelling ctx stops the server gracefully
 //
-// Only one goroutine, the event loop, steps the core. All events reach the loop through one
-// mailbox, which it drains a batch at a time. Effects are executed after the whole batch,
-// so many frames for one connection share one write, and many publishes share one sync. The
-// loop never delays to collect a larger batch. When the mailbox is empty and only a few
-// connections have a little output, the loop writes that output itself, without blocking,
-// which is cheaper than waking the writer goroutines.
+// Only one goroutine at a time, the event loop, steps the core. All events reach the loop
+// through one mailbox, which it drains a batch at a time. Effects are executed after the
+// whole batch, so many frames for one connection share one write, and many publishes share
+// one sync. The loop never delays to collect a larger batch.
 //
 //	reader  ──EvData──▶ ┌──────┐ ──FxSend──▶ writer     two goroutines per connection
 //	writer  ──EvSent──▶ │ loop │ ──FxSync──▶ disk       one goroutine, in the order issued
@@ -22,10 +20,18 @@
 //	HTTP  ─EvRequest──▶ │      │ ──FxReply─▶ HTTP
 //	peers ───EvTold───▶ └──────┘ ──FxTell──▶ peers      see package peer
 //
-// Every queue is bounded at its source. A reader has one block of input outstanding, and a
-// peer has one window of frames. The disk goroutines only respond to the core's requests.
-// The core stops sending to a connection that does not read. While the disk is backlogged,
-// readers are paused (see loop.diskBacklogged).
+// Waking one of these goroutines costs more than the work on a small message, so the loop takes
+// three shortcuts. Each has the goroutine as its fallback:
+//
+//   - On Linux it reads plain TCP connections itself (see package poll).
+//   - It writes small outputs itself, without blocking (see loop.flush).
+//   - While the disk is fast, it writes and syncs small batches itself (see changes). If such a
+//     sync is stuck, another goroutine continues as the loop (see standby).
+//
+// Every queue is bounded at its source. A reader has at most two blocks of input
+// outstanding, and a peer has one window of frames. The disk goroutines only respond to the
+// core's requests. The core stops sending to a connection that does not read. While the disk
+// is backlogged, readers are paused (see loop.diskBacklogged).
 //
 // This package makes no decisions about messages, and never touches files in the data
 // directory that are not the broker's own.

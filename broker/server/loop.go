@@ -6,6 +6,7 @@ import (
 
 	"pestle/broker/core"
 	"pestle/broker/server/datadir"
+	"pestle/broker/server/internal/poll"
 	"pestle/broker/server/peer"
 	"pestle/broker/server/queue"
 	"pestle/broker/step"
@@ -17,10 +18,10 @@ const (
 	// not critical: it must keep a disk busy (a few megabytes) and fit in memory.
 	maxUnsynced = 64 << 20
 
-	// maxInlineWrites is the largest number of connections that an idle event loop writes
-	// to directly, which is cheaper than waking their writer goroutines. For more
-	// connections the writer goroutines are faster, since they run in parallel.
-	maxInlineWrites = 4
+	// maxInlineWrites is the largest number of connections that the event loop writes to
+	// after one batch. That is cheaper than waking their writer goroutines, but it delays the
+	// next batch by about 10 µs for each connection.
+	maxInlineWrites = 256
 
 	// maxUnanswered limits the bytes of unanswered publishes that the core holds, for
 	// example while there is no leader. Above it, clients are paused.
@@ -45,6 +46,7 @@ type message struct {
 	event   step.Event  // Kind is 0 if the message carries no event
 	conn    *conn       // client connection that the event came from, if any
 	arrived time.Time   // for client input: when the data was read from the socket
+	polled  bool        // for client input: the loop has read it itself, so no reader waits for it
 	frame   *peer.Frame // for input from a peer: the received frame
 	answer  chan<- step.Reply
 
@@ -75,14 +77,16 @@ type ExitError struct{ Reason string }
 func (e *ExitError) Error() string { return e.Reason }
 
 // loop is the event loop. It feeds events to the broker's state machine (the core) and
-// performs the I/O that the core requests. Only the goroutine that calls run may access its
-// fields.
+// performs the I/O that the core requests. Only the goroutine that currently runs serve may
+// access its fields.
 type loop struct {
 	core     *core.Core
 	clock    Clock
 	log      *slog.Logger
 	mail     *queue.Queue[message]
+	poller   *poll.Poller // nil if the reader goroutines read all input
 	disk     *datadir.Disk
+	standby  standby
 	peers    *peer.Transport
 	oldPeers *oldPeers
 	ready    chan struct{} // closed once the core is ready to serve clients
@@ -100,6 +104,7 @@ type loop struct {
 
 	stopping bool // a graceful stop was requested; new connections are closed
 
+	changes  changes
 	syncing  bool     // a journal sync is in progress
 	creating int      // number of journal files that are being created or recycled
 	unsynced int      // bytes of input since the last journal sync started
@@ -117,6 +122,17 @@ type reader interface{ Release() }
 // run processes events until the broker stops. It returns nil after a graceful stop, and an
 // *ExitError after a fatal error such as a failed disk write.
 func (l *loop) run() error {
+	defer l.poller.Close()
+	over := make(chan error, 1)
+	l.standby.takeOver = func() { l.serve(over) }
+	l.standby.schedule = func(check func()) { time.AfterFunc(standbyEvery, check) }
+	go l.serve(over)
+	return <-over
+}
+
+// serve is the event loop's goroutine. It either sends the result of run to over, or is
+// replaced by another goroutine while it waits for the disk.
+func (l *loop) serve(over chan<- error) {
 	timer := time.NewTimer(never)
 	defer timer.Stop()
 	var batch []message
@@ -124,11 +140,16 @@ func (l *loop) run() error {
 		for rest := batch; ; {
 			n := turnLength(rest)
 			if done, err := l.turn(rest[:n]); done || err != nil {
-				return err
+				over <- err
+				return
 			}
 			if rest = rest[n:]; len(rest) == 0 {
 				break
 			}
+			l.changes.handOver(l.disk)
+		}
+		if !l.startChanges() {
+			return
 		}
 		batch = l.nextBatch(timer, batch)
 	}
@@ -166,34 +187,32 @@ func (l *loop) turn(batch []message) (done bool, err error) {
 	return false, nil
 }
 
-// nextBatch waits for new messages or for the core's next deadline. At a deadline it
-// returns an empty batch.
+// nextBatch waits for new messages, for input on the polled sockets, or for the core's next
+// deadline. The batch may be empty.
 func (l *loop) nextBatch(timer *time.Timer, spare []message) (batch []message) {
+	wait := l.untilDeadline()
 	if l.eager {
-		l.eager = false
-		return l.mail.Take(spare)
+		l.eager, wait = false, 0
 	}
-	if wait, wanted := l.untilDeadline(); wanted {
+	if l.poller != nil {
+		l.poller.Wait(wait, l.mail.Empty)
+	} else if wait > 0 {
 		timer.Reset(wait)
-	} else {
-		timer.Stop()
+		select {
+		case <-l.mail.Wake:
+		case <-timer.C:
+		}
 	}
-	select {
-	case <-l.mail.Wake:
-		return l.mail.Take(spare)
-	case <-timer.C:
-		clear(spare)
-		return spare[:0]
-	}
+	return l.mail.Take(spare)
 }
 
-// untilDeadline returns the time until the core's next deadline, or false if there is none.
-func (l *loop) untilDeadline() (time.Duration, bool) {
+// untilDeadline returns the time until the core's next deadline.
+func (l *loop) untilDeadline() time.Duration {
 	due, ok := l.core.NextDeadline()
 	if !ok {
-		return 0, false
+		return never
 	}
-	return max(0, time.Duration(due-l.clock.Now().Mono)), true
+	return max(0, time.Duration(due-l.clock.Now().Mono))
 }
 
 func (l *loop) handleMessage(now step.Time, m *message) error {
@@ -202,6 +221,9 @@ func (l *loop) handleMessage(now step.Time, m *message) error {
 	}
 	if m.call != nil {
 		m.call(l.core, now, &l.fx)
+	}
+	if m.written != nil || m.event.Kind == step.EvSynced {
+		l.changes.finished(m.event)
 	}
 	l.queued -= len(m.written)
 	if n := cap(m.written); n > cap(l.fx.Spare) && n <= maxReusedWrite {
@@ -220,7 +242,11 @@ func (l *loop) handleMessage(now step.Time, m *message) error {
 	case step.EvStop:
 		l.stopping = true
 	case step.EvData:
-		defer l.releaseOrPause(m.conn)
+		if m.polled {
+			defer l.recallIfNeeded(m.conn)
+		} else {
+			defer l.releaseOrPause(m.conn)
+		}
 	case step.EvTold:
 		defer l.releaseOrPause(m.frame)
 	case step.EvSynced:
@@ -237,7 +263,7 @@ func (l *loop) handleMessage(now step.Time, m *message) error {
 	}
 	l.core.Take(now, m.event, &l.fx)
 	if m.event.Kind == step.EvData {
-		m.conn.held, m.conn.announced = l.core.Unparsed(m.event.Conn)
+		m.conn.setUnparsed(l.core.Unparsed(m.event.Conn))
 		l.flooded = l.core.Unanswered() > maxUnanswered
 		datadir.Took(l.segments.decode, m.arrived)
 	}
@@ -266,6 +292,14 @@ func (l *loop) releaseOrPause(r reader) {
 		l.waiting = append(l.waiting, r)
 	default:
 		r.Release()
+	}
+}
+
+// recallIfNeeded returns a polled connection to its reader goroutine if backpressure applies,
+// or if its incomplete command needs memory from the budget. Only that goroutine can wait.
+func (l *loop) recallIfNeeded(c *conn) {
+	if l.diskBacklogged() || l.flooded || c.held.Load() > smallInput {
+		poll.Recall(c.sock)
 	}
 }
 
@@ -310,10 +344,10 @@ func (l *loop) applyEffects(now step.Time) (done bool, err error) {
 			l.close(e.Conn)
 		case step.FxSync:
 			l.syncing, l.unsynced = true, 0
-			l.disk.Changes.Put(*e)
+			l.changes.add(e)
 		case step.FxWrite:
 			l.queued += len(e.Data)
-			l.disk.Changes.Put(*e)
+			l.changes.add(e)
 		case step.FxCreate, step.FxRecycle:
 			l.creating++
 			l.disk.Making.Put(*e)
@@ -340,20 +374,22 @@ func (l *loop) applyEffects(now step.Time) (done bool, err error) {
 	l.segments.observeSpans(l.fx.Spans) // record latencies first: an acknowledged client may scrape them
 	clear(l.fx.List)                    // let the message bodies be garbage collected
 	l.fx.Reset()
-	idle := l.mail.Empty()
-	l.flush(now, idle) // write to clients first, because they are waiting for responses
-	l.peers.Flush(idle)
+	if done || !l.changes.suitsLoop(l.disk) {
+		l.changes.handOver(l.disk) // the disk works while the loop writes to the sockets
+	}
+	l.flush(now) // write to clients first, because they are waiting for responses
+	l.peers.Flush(l.mail.Empty())
 	clear(l.toFlush)
 	l.toFlush = l.toFlush[:0]
 	l.noteReady()
 	return done, nil
 }
 
-// flush sends this batch's output to the clients. If idle is true (no events are waiting),
-// the event loop may write the output itself.
-func (l *loop) flush(now step.Time, idle bool) {
-	for _, c := range l.toFlush {
-		if !idle || len(l.toFlush) > maxInlineWrites {
+// flush sends this batch's output to the clients. The event loop writes to the first
+// connections itself, and leaves the others to their writer goroutines.
+func (l *loop) flush(now step.Time) {
+	for i, c := range l.toFlush {
+		if i >= maxInlineWrites {
 			c.flush()
 		} else if n := c.writeNow(); n > 0 {
 			l.core.Take(now, step.Event{Kind: step.EvSent, Conn: c.id, N: n}, &l.fx)

@@ -67,7 +67,7 @@ func (l *load) counts() (acked, missing int) {
 }
 
 // pollUntil waits until done returns true.
-func pollUntil(t *testing.T, what string, done func() bool) {
+func pollUntil(t testing.TB, what string, done func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(patience); !done(); time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(deadline) {

@@ -44,7 +44,7 @@ func (s *Server) newTransport() *peer.Transport {
 	}
 	return peer.New(peer.Config{
 		Node: cfg.Core.Node, Listener: s.peerListener, Deliver: s.deliverFrame, Reached: s.reachedPeer,
-		Sender: cluster.SenderOf, TLS: cfg.PeerTLS, Log: cfg.Log,
+		Sender: cluster.SenderOf, Poller: s.poller, TLS: cfg.PeerTLS, Log: cfg.Log,
 	})
 }
 

@@ -31,7 +31,7 @@ func startLookupd(t *testing.T) (tcp, url string) {
 
 func waitForText(t *testing.T, url, text string) {
 	t.Helper()
-	poll(t, url+" has "+text, func() bool { _, body := callAsNSQ(t, "GET", url); return strings.Contains(body, text) })
+	pollUntil(t, url+" has "+text, func() bool { _, body := callAsNSQ(t, "GET", url); return strings.Contains(body, text) })
 }
 
 func TestBrokerRegistersWithLookupd(t *testing.T) {

@@ -17,6 +17,7 @@ import (
 	"pestle/broker/core"
 	"pestle/broker/nsq"
 	"pestle/broker/server/datadir"
+	"pestle/broker/server/internal/poll"
 	"pestle/broker/server/peer"
 	"pestle/broker/server/queue"
 	"pestle/broker/step"
@@ -96,6 +97,7 @@ type Server struct {
 	registration *registration
 
 	mail        *queue.Queue[message]
+	poller      *poll.Poller // nil on the portable path
 	disk        *datadir.Disk
 	segments    *segmentTimes
 	ready       chan struct{}
@@ -156,6 +158,9 @@ func Open(cfg Config) (*Server, error) {
 	}
 	if err := errors.Join(s.advertise(), s.prepareRegistration()); err != nil {
 		return nil, errors.Join(err, s.closeListeners(), lock.Close())
+	}
+	if s.poller = poll.New(); s.poller != nil {
+		mail.Notify = s.poller.Interrupt
 	}
 	s.peers = s.newTransport()
 	s.http = s.newHTTP()
@@ -238,6 +243,7 @@ func (s *Server) Run(ctx context.Context) error {
 			err = nil
 		}
 		s.peers.Close()
+		s.poller.Close()
 		return errors.Join(err, s.http.Close(), s.tcp.Close(), s.disk.Close(), s.lock.Close())
 	}
 	s.diskWorkers.Go(func() { s.disk.Change(s.disk.Changes, s.ended) })
@@ -299,7 +305,7 @@ func (s *Server) recover(ctx context.Context) (*loop, error) {
 		return nil, err
 	}
 	l := &loop{
-		clock: s.cfg.Clock, log: s.cfg.Log, mail: s.mail, disk: s.disk, peers: s.peers, oldPeers: &s.oldPeers, ready: s.ready, segments: s.segments,
+		clock: s.cfg.Clock, log: s.cfg.Log, mail: s.mail, poller: s.poller, disk: s.disk, peers: s.peers, oldPeers: &s.oldPeers, ready: s.ready, segments: s.segments,
 		conns: map[step.ConnID]*conn{}, replies: map[step.RequestID]chan<- step.Reply{},
 	}
 	var err error
@@ -359,7 +365,7 @@ func (s *Server) accept(ctx context.Context) {
 			s.conns.Go(func() { s.admission.refuseTCP(sock) })
 			continue
 		}
-		c := newConn(id, sock, s.mail, s.segments, lifecycle{s.ended, s.aborted}, s.input)
+		c := newConn(id, s.poller.Adopt(sock), s.mail, s.segments, lifecycle{s.ended, s.aborted}, s.input)
 		c.security = s.security
 		c.post(step.Event{Kind: step.EvOpened, Text: sock.RemoteAddr().String()})
 		s.guardConn(c)

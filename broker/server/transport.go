@@ -87,7 +87,7 @@ func (c *conn) readUpgraded(early []byte) error {
 				c.forward(block[start:end])
 			}
 			start = end
-			c.input.reserve(c.held, c.announced)
+			c.reserve()
 		}
 	}
 	raw.beforeRead = pass

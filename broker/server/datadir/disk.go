@@ -78,6 +78,7 @@ type Disk struct {
 	files map[uint64]*journalFile // all journal files, by sequence number
 	spare []byte                  // buffer to reuse for the next read
 
+	recentSync     atomic.Int64 // moving average of the sync time, in ns
 	written, syncs atomic.Int64 // journal bytes written and syncs since a file was last created or recycled
 }
 
@@ -281,7 +282,7 @@ func (d *Disk) Write(n uint64, at int64, data []byte) error {
 	if f == nil {
 		return fmt.Errorf("write journal file %s: it does not exist", FileName(n))
 	}
-	defer Took(d.Times.Write, time.Now())
+	defer d.recordWrite(time.Now())
 	d.written.Add(int64(len(data)))
 	if _, err := f.WriteAt(data, at); err != nil {
 		return fmt.Errorf("write %d bytes at offset %d of journal file %s: %w", len(data), at, FileName(n), err)
@@ -294,13 +295,32 @@ func (d *Disk) sync(n uint64) error {
 	if f == nil {
 		return fmt.Errorf("sync journal file %s: it does not exist", FileName(n))
 	}
-	defer Took(d.Times.Sync, time.Now())
+	defer d.recordSync(time.Now())
 	d.syncs.Add(1)
 	if err := f.Sync(); err != nil {
 		return fmt.Errorf("sync journal file %s: %w", FileName(n), err)
 	}
 	return nil
 }
+
+// recentSyncs is roughly the number of syncs that RecentSyncTime averages.
+const recentSyncs = 8
+
+func (d *Disk) recordWrite(start time.Time) {
+	took := time.Since(start)
+	d.Times.Write.Observe(took.Seconds())
+	d.recentSync.Add(int64(took) / recentSyncs)
+}
+
+func (d *Disk) recordSync(start time.Time) {
+	took := time.Since(start)
+	d.Times.Sync.Observe(took.Seconds())
+	d.recentSync.Add((int64(took) - d.recentSync.Load()) / recentSyncs)
+}
+
+// RecentSyncTime returns the average duration of the last few syncs of the journal, including
+// the writes before each.
+func (d *Disk) RecentSyncTime() time.Duration { return time.Duration(d.recentSync.Load()) }
 
 func (d *Disk) remove(n uint64) error {
 	var failed error

@@ -98,6 +98,19 @@ func readFrame(r io.Reader, limit int) ([]byte, error) {
 	return frame, err
 }
 
+// firstFrame returns the content of the frame at the start of b, or false unless b begins with
+// a complete and valid frame of at most limit bytes.
+func firstFrame(b []byte, limit int) ([]byte, bool) {
+	if len(b) < headerSize || !hasValidSum(b[:headerSize]) {
+		return nil, false
+	}
+	size := int64(binary.BigEndian.Uint32(b))
+	if size > int64(min(limit, len(b)-headerSize)) {
+		return nil, false
+	}
+	return b[headerSize:][:size], true
+}
+
 // readExactly reads size bytes, growing the buffer only as data arrives.
 func readExactly(r io.Reader, size int) ([]byte, error) {
 	out := make([]byte, 0, min(size, maxPrealloc))

@@ -101,6 +101,9 @@ func FuzzReadFrame(f *testing.F) {
 		var read []byte
 		for {
 			frame, err := readFrame(r, limit)
+			if first, ok := firstFrame(stream[len(read):], limit); ok != (err == nil) || !bytes.Equal(first, frame) {
+				t.Fatalf("firstFrame returns %x, %v, but readFrame %x, %v", first, ok, frame, err)
+			}
 			if err != nil {
 				break
 			}

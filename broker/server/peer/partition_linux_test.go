@@ -1,7 +1,7 @@
 package peer
 
 import (
-	"net"
+	"syscall"
 	"testing"
 	"time"
 
@@ -14,7 +14,7 @@ func (n *node) dropPackets(t *testing.T, from uint64) {
 	t.Helper()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	raw, err := n.inputs[from][len(n.inputs[from])-1].sock.(*net.TCPConn).SyscallConn()
+	raw, err := n.inputs[from][len(n.inputs[from])-1].sock.(syscall.Conn).SyscallConn()
 	if err != nil {
 		t.Fatal(err)
 	}

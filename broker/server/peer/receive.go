@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"pestle/broker/server/internal/poll"
 	"pestle/broker/server/socket"
 )
 
@@ -64,6 +65,7 @@ func (t *Transport) accept() {
 				return
 			}
 		}
+		sock = t.cfg.Poller.Adopt(sock)
 		t.handshakes.Enter(sock)
 		t.workers.Go(func() { t.receive(sock) })
 	}
@@ -210,7 +212,26 @@ func (t *Transport) deliver(from uint64, in *input) error {
 	checkSender := t.cfg.Sender != nil && protectionOf(in.sock) == Protected
 	w := newWindow(t.limits.window)
 	r := bufio.NewReaderSize(in.sock, readSize)
+	pass := func(data []byte) {
+		in.lastFrame.Store(max(1, int64(time.Since(in.opened))))
+		counts.receivedFrames.Add(1)
+		counts.receivedBytes.Add(uint64(headerSize + len(data)))
+		t.cfg.Deliver(&Frame{From: from, Data: data, window: w})
+	}
+	passPolled := func(input []byte) (used int) { // leaves incomplete and invalid frames to the loop below
+		for {
+			data, ok := firstFrame(input[used:], t.limits.frame)
+			if !ok || !w.tryAcquire(len(data)) {
+				return used
+			}
+			used += headerSize + len(data)
+			pass(bytes.Clone(data))
+		}
+	}
 	for {
+		if r.Buffered() == 0 {
+			poll.Lend(in.sock, passPolled)
+		}
 		data, err := readFrame(r, t.limits.frame)
 		if err != nil {
 			return err
@@ -220,12 +241,9 @@ func (t *Transport) deliver(from uint64, in *input) error {
 				return refuse(WrongNode, "node %d sent a frame in the name of node %d", from, sender)
 			}
 		}
-		in.lastFrame.Store(max(1, int64(time.Since(in.opened))))
-		counts.receivedFrames.Add(1)
-		counts.receivedBytes.Add(uint64(headerSize + len(data)))
 		if !w.acquire(len(data), t.ctx.Done()) {
 			return context.Cause(t.ctx)
 		}
-		t.cfg.Deliver(&Frame{From: from, Data: data, window: w})
+		pass(data)
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"pestle/broker/server/internal/poll"
 )
 
 // patience is the timeout for events that must happen. It only keeps a failing test from
@@ -47,10 +49,35 @@ func startWith(t *testing.T, id uint64, address string, set func(*node)) *node {
 	n := &node{id: id, address: l.Addr().String(), arrived: make(chan *Frame, 1<<16), log: &logBuffer{}}
 	n.Transport = New(Config{Node: id, Listener: l, Deliver: n.deliver, Log: slog.New(slog.NewTextHandler(n.log, nil))})
 	n.limits.open = patience
+	if id%2 == 0 { // the tests then cover both ways of reading
+		n.cfg.Poller = startPoller(t)
+	}
 	set(n)
 	n.Serve()
 	t.Cleanup(n.Close)
 	return n
+}
+
+// startPoller returns a poller that reads its sockets until the end of the test.
+func startPoller(t *testing.T) *poll.Poller {
+	p := poll.New()
+	if p == nil {
+		return nil
+	}
+	var over atomic.Bool
+	var polling sync.WaitGroup
+	polling.Go(func() {
+		for !over.Load() {
+			p.Wait(patience, func() bool { return !over.Load() })
+		}
+	})
+	t.Cleanup(func() {
+		over.Store(true)
+		p.Interrupt()
+		polling.Wait()
+		p.Close()
+	})
+	return p
 }
 
 func (n *node) deliver(f *Frame) {

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"pestle/broker/server/internal/poll"
 	"pestle/broker/server/socket"
 )
 
@@ -24,7 +25,8 @@ type Config struct {
 	// none. A TLS connection is closed if that ID is not the authenticated one. Sender may be
 	// nil.
 	Sender func(data []byte) uint64
-	TLS    *TLS // credentials for mutual TLS; nil for plaintext only
+	TLS    *TLS         // credentials for mutual TLS; nil for plaintext only
+	Poller *poll.Poller // reads the plaintext connections, and then calls Deliver; may be nil
 	Log    *slog.Logger
 }
 

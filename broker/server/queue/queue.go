@@ -9,6 +9,10 @@ type Queue[T any] struct {
 	mu    sync.Mutex
 	items []T
 	Wake  chan struct{} // receives a token after Put, to wake the consumer
+
+	// Notify, if it is not nil, is called after Put to wake a consumer that does not wait for
+	// Wake. It must be set before the first Put.
+	Notify func()
 }
 
 // New returns an empty queue.
@@ -22,6 +26,9 @@ func (q *Queue[T]) Put(items ...T) {
 	select {
 	case q.Wake <- struct{}{}:
 	default:
+	}
+	if q.Notify != nil {
+		q.Notify()
 	}
 }
 

@@ -7,12 +7,18 @@ import (
 	"time"
 )
 
+// tcpConn is a *net.TCPConn, or a type that embeds one.
+type tcpConn interface {
+	syscall.Conn
+	SetKeepAliveConfig(net.KeepAliveConfig) error
+}
+
 // DetectDeadPeer makes a TCP connection fail once the other machine has acknowledged
 // nothing for about the given time, whether or not there is data to send. By default the
 // kernel retransmits for many minutes, at intervals that grow to two minutes. It does
 // nothing for other kinds of connection.
 func DetectDeadPeer(sock net.Conn, after time.Duration) error {
-	tcp, ok := sock.(*net.TCPConn)
+	tcp, ok := sock.(tcpConn)
 	if !ok {
 		return nil
 	}
@@ -27,7 +33,7 @@ func DetectDeadPeer(sock net.Conn, after time.Duration) error {
 // Retransmitting reports whether a TCP connection is waiting to resend data that the other
 // machine has not acknowledged in time.
 func Retransmitting(sock net.Conn) (waiting bool) {
-	tcp, ok := sock.(*net.TCPConn)
+	tcp, ok := sock.(tcpConn)
 	return ok && control(tcp, func(fd int) (err error) {
 		waiting, err = retransmitting(fd)
 		return err

@@ -1,0 +1,20 @@
+//go:build !linux
+
+package poll
+
+import (
+	"errors"
+	"time"
+)
+
+// readySet exists only on Linux. Elsewhere New returns nil, so its methods are never called.
+type readySet struct{}
+
+func newReadySet() (*readySet, error)   { return nil, errors.ErrUnsupported }
+func (*readySet) close()                {}
+func (*readySet) add(int) error         { return errors.ErrUnsupported }
+func (*readySet) remove(int)            {}
+func (*readySet) setDeadline(time.Time) {}
+func (*readySet) wait(bool)             {}
+func (*readySet) next() (int, bool)     { return 0, false }
+func readNow(int, []byte) (int, error)  { return 0, errors.ErrUnsupported }
