@@ -21,6 +21,11 @@ const (
 	minRead = 4 << 10
 	maxRead = 64 << 10
 
+	// A client that fills a whole read is streaming, until a read has fewer than streamRead
+	// bytes. The event loop does not poll such a client: it would never wait, and so keep the
+	// CPU from the goroutines that read the journal and write to consumers.
+	streamRead = 16 << 10
+
 	// maxWrite is the size limit of one socket write, in bytes. Small writes let the broker
 	// see that a slow client is making progress, well within a heartbeat interval.
 	maxWrite = 64 << 10
@@ -98,8 +103,8 @@ func (c *conn) read() {
 	defer c.sock.Close()
 	defer c.input.end()
 	block := make([]byte, minRead)
-	for {
-		if c.reserve(); !c.input.counts {
+	for streaming := false; ; {
+		if c.reserve(); !c.input.counts && !streaming {
 			poll.Lend(c.sock, c.forwardPolled)
 			c.reserve()
 		}
@@ -114,6 +119,7 @@ func (c *conn) read() {
 			c.post(step.Event{Kind: step.EvClosed})
 			return
 		}
+		streaming = n >= streamRead
 		if n == len(block) && n < maxRead {
 			block = make([]byte, 4*n)
 		}
@@ -130,8 +136,12 @@ func (c *conn) setUnparsed(held, announced int64) {
 // reserve waits until the memory budget has room for the incomplete command.
 func (c *conn) reserve() { c.input.reserve(c.held.Load(), c.announced.Load()) }
 
-// forwardPolled queues input that the event loop has read itself.
+// forwardPolled queues input that the event loop has read itself. It leaves a stream to
+// the reader goroutine.
 func (c *conn) forwardPolled(data []byte) int {
+	if len(data) == poll.ReadSize {
+		return 0
+	}
 	c.mail.Put(message{event: step.Event{Kind: step.EvData, Conn: c.id, Data: data}, conn: c, arrived: time.Now(), polled: true})
 	return len(data)
 }

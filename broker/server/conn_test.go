@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"pestle/broker/server/internal/poll"
 	"pestle/broker/server/queue"
 	"pestle/broker/step"
 )
@@ -103,5 +104,16 @@ func TestWriterGoroutinesServeTheConnectionsBeyondTheLimit(t *testing.T) {
 	l.flush(step.Time{})
 	if len(c.out) != 3 || len(c.wake) != 1 {
 		t.Errorf("the loop left %d bytes, the writer was woken %d times; want 3 and 1", len(c.out), len(c.wake))
+	}
+}
+
+func TestStreamsAreLeftToTheReaderGoroutine(t *testing.T) {
+	sock, _ := socketPair(t)
+	c := newConn(1, sock, queue.New[message](), newSegmentTimes(), lifecycle{}, newBudget(1))
+	if n := c.forwardPolled(make([]byte, poll.ReadSize)); n != 0 || !c.mail.Empty() {
+		t.Errorf("the event loop took %d bytes of a full read", n)
+	}
+	if n := c.forwardPolled(make([]byte, 200)); n != 200 || c.mail.Empty() {
+		t.Errorf("the event loop took %d bytes of 200", n)
 	}
 }

@@ -20,8 +20,8 @@ const (
 	// sockets that are left over come first in the next call.
 	bufferSize = 1 << 20
 
-	// readSize limits the bytes that one call of Wait reads from one socket.
-	readSize = 64 << 10
+	// ReadSize limits the bytes that one call of Wait reads from one socket.
+	ReadSize = 64 << 10
 )
 
 // Poller reads the sockets that are lent to it. A nil Poller accepts no sockets.
@@ -73,12 +73,12 @@ func (p *Poller) Wait(limit time.Duration, idle func() bool) {
 	}
 	p.set.wait(block)
 	p.waiting.Store(false)
-	for free := p.buffer; len(free) >= readSize; {
+	for free := p.buffer; len(free) >= ReadSize; {
 		fd, ok := p.set.next()
 		if !ok {
 			return
 		}
-		free = free[p.read(fd, free[:readSize:readSize]):]
+		free = free[p.read(fd, free[:ReadSize:ReadSize]):]
 	}
 }
 

@@ -161,7 +161,7 @@ func TestReadersTakeOverWhenThePollerCloses(t *testing.T) {
 // stay intact until the next Wait.
 func TestBusySocketsTakeTurns(t *testing.T) {
 	p := newPoller(t)
-	const sockets = 3 * bufferSize / readSize
+	const sockets = 3 * bufferSize / ReadSize
 	served, blocks := map[byte]bool{}, map[byte][]byte{}
 	var senders []net.Conn
 	for i := range byte(sockets) {
@@ -174,7 +174,7 @@ func TestBusySocketsTakeTurns(t *testing.T) {
 			t.Fatalf("only %d of %d sockets were read", len(served), sockets)
 		}
 		for i, far := range senders { // sockets that were read always have more
-			if _, err := far.Write(bytes.Repeat([]byte{byte(i)}, max(readSize*(1-round), len(blocks[byte(i)])))); err != nil {
+			if _, err := far.Write(bytes.Repeat([]byte{byte(i)}, max(ReadSize*(1-round), len(blocks[byte(i)])))); err != nil {
 				t.Fatal(err)
 			}
 		}
