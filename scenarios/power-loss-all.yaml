@@ -4,7 +4,7 @@
 # different times, and the first may lack entries that the last one has.
 name: power-loss-all
 about: All brokers lose power at once, and restart one by one.
-worlds: [sim, docker]
+worlds: [sim, process, docker]
 target:
   kind: pestle
   nodes: [3, 5]

@@ -4,7 +4,7 @@
 # wait for its sync.
 name: power-loss-alone
 about: One broker on a slow disk loses power repeatedly.
-worlds: [sim, docker]
+worlds: [sim, process, docker]
 target: {kind: pestle, disk: slow}
 
 workload:

@@ -4,7 +4,7 @@
 # it promised the others.
 name: power-loss-one
 about: One broker at a time loses power.
-worlds: [sim, docker]
+worlds: [sim, process, docker]
 target:
   kind: pestle
   nodes: 3
