@@ -157,11 +157,12 @@ func TestReadersTakeOverWhenThePollerCloses(t *testing.T) {
 	}
 }
 
-// The sockets have more input than one Wait reads. Each must get its turn, and its input must
-// stay intact until the next Wait.
+// The buffer has room for two reads, and every socket always has input. Each must get its turn,
+// and its input must stay intact until the next Wait.
 func TestBusySocketsTakeTurns(t *testing.T) {
 	p := newPoller(t)
-	const sockets = 3 * bufferSize / ReadSize
+	p.buffer = p.buffer[:ReadSize+1]
+	const sockets = 8
 	served, blocks := map[byte]bool{}, map[byte][]byte{}
 	var senders []net.Conn
 	for i := range byte(sockets) {
@@ -170,24 +171,23 @@ func TestBusySocketsTakeTurns(t *testing.T) {
 		senders = append(senders, far)
 	}
 	for round := 0; len(served) < sockets; round++ {
-		if round > sockets {
+		if round > 100*sockets {
 			t.Fatalf("only %d of %d sockets were read", len(served), sockets)
 		}
-		for i, far := range senders { // sockets that were read always have more
-			if _, err := far.Write(bytes.Repeat([]byte{byte(i)}, max(ReadSize*(1-round), len(blocks[byte(i)])))); err != nil {
+		for i, far := range senders {
+			if round > 0 && blocks[byte(i)] == nil {
+				continue // its last byte is still unread
+			}
+			if _, err := far.Write([]byte{byte(i)}); err != nil {
 				t.Fatal(err)
 			}
 		}
 		clear(blocks)
 		p.Wait(forever, idle)
-		total := 0
 		for i, data := range blocks {
-			if served[i], total = true, total+len(data); bytes.Count(data, []byte{i}) != len(data) {
-				t.Fatalf("the input of socket %d was overwritten", i)
+			if served[i] = true; len(blocks) > 2 || !bytes.Equal(data, []byte{i}) {
+				t.Fatalf("one Wait read %v", blocks)
 			}
-		}
-		if total > bufferSize {
-			t.Fatalf("one Wait read %d bytes", total)
 		}
 	}
 }
