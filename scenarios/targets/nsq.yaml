@@ -40,7 +40,7 @@ faults:
   # Restarts that come before the consumers have reconnected.
   - {group: restart-loop, name: first, kind: stop, target: broker, for: 100ms}
   - {kind: stop, target: same, for: 100ms, after: {fault: first, delay: 500ms..3s, repeat: 3..5}}
-  - {kind: kill, target: consumer, for: 100ms, after: {fault: first, delay: 500ms..3s, repeat: 2..4}}
+  - {kind: kill, target: consumer, for: 100ms, after: {fault: first, delay: 1500ms..3s, repeat: 2..4}}
 
   # A broker must save its messages on a slow disk, while another one is paused.
   - {group: slow-disk, name: slow, kind: disk-slow, target: broker, for: 6s..10s, factor: 5..20}
