@@ -69,17 +69,14 @@ Systems:
 
 // initClient writes an example client program and its scenario. args may name its system.
 func initClient(cmd *cobra.Command, language string, args []string, asJSON bool) error {
-	example, known := map[string]struct{ program, system string }{
-		"python": {"client.py", "pestle"},
-		"java":   {"Client.java", "kafka"},
-	}[language]
+	example, known := ownclient.ByLanguage[language]
 	if !known {
 		return fmt.Errorf("--client %q: there are examples in python and java; a program in any other language can follow them", language)
 	}
-	if len(args) > 0 && args[0] != example.system {
-		return fmt.Errorf("the %s example is written for the system %s; leave out %s, and then adapt the program and the scenario", language, example.system, args[0])
+	if len(args) > 0 && args[0] != example.System {
+		return fmt.Errorf("the %s example is written for the system %s; leave out %s, and then adapt the program and the scenario", language, example.System, args[0])
 	}
-	names := []string{example.program, ownclient.Scenario}
+	names := []string{example.Program, ownclient.Scenario}
 	for _, name := range names {
 		if _, err := os.Lstat(name); err == nil {
 			return existsError(name)
@@ -95,11 +92,11 @@ func initClient(cmd *cobra.Command, language string, args []string, asJSON bool)
 		}
 	}
 	if asJSON {
-		return json.NewEncoder(cmd.OutOrStdout()).Encode(map[string]string{"file": ownclient.Scenario, "client": example.program})
+		return json.NewEncoder(cmd.OutOrStdout()).Encode(map[string]string{"file": ownclient.Scenario, "client": example.Program})
 	}
-	fmt.Fprintf(cmd.OutOrStdout(), "Created %s and %s. To run them:\n", example.program, ownclient.Scenario)
-	if example.system != "pestle" {
-		fmt.Fprintf(cmd.OutOrStdout(), "  pestle systems install %s\n", example.system)
+	fmt.Fprintf(cmd.OutOrStdout(), "Created %s and %s. To run them:\n", example.Program, ownclient.Scenario)
+	if example.System != "pestle" {
+		fmt.Fprintf(cmd.OutOrStdout(), "  pestle systems install %s\n", example.System)
 	}
 	fmt.Fprintf(cmd.OutOrStdout(), "  pestle run %s\n", ownclient.Scenario)
 	return nil

@@ -7,6 +7,15 @@ import "embed"
 // Scenario is the name of the scenario file of each example.
 const Scenario = "own-client.yaml"
 
+// Example names a client program's file, and the system that it is written for.
+type Example struct{ Program, System string }
+
+// ByLanguage lists the examples by the name of their subdirectory.
+var ByLanguage = map[string]Example{
+	"python": {"client.py", "pestle"},
+	"java":   {"Client.java", "kafka"},
+}
+
 // Files holds the examples.
 //
 //go:embed python/client.py python/own-client.yaml java/Client.java java/own-client.yaml
