@@ -4,7 +4,7 @@
 # wait for its sync.
 name: power-loss-alone
 about: One broker on a slow disk loses power repeatedly.
-worlds: [sim, process, docker]
+worlds: [sim, docker]
 target: {kind: pestle, disk: slow}
 
 workload:
