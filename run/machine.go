@@ -350,7 +350,7 @@ type Progress struct {
 	Phase          string
 	Acks, Consumes int64
 	Faults         int    // number of faults that took effect
-	Waiting        string // what the run is waiting for, as in "broker-1 to become ready"; "" unless it has waited a while
+	Waiting        string // description of a long wait, such as "broker-1 to become ready"; "" if there is none
 }
 
 // Progress returns the run's current phase and counters.

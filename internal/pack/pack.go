@@ -68,8 +68,8 @@ type Result struct {
 	Rate        *Sample  `json:"rate"`    // nil if it was not measured
 	Control     *Sample  `json:"control"` // nil if there is none
 	Files       []string `json:"files"`
-	Omitted     []string `json:"omitted"`  // what the archive lacks or has only in part, as sentences
-	Warnings    []string `json:"warnings"` // what the user should know before sending it, as sentences
+	Omitted     []string `json:"omitted"`  // messages that name the files that were left out or shortened
+	Warnings    []string `json:"warnings"` // warnings to read before sending the archive
 	Next        []string `json:"next"`     // commands that measure what is missing
 	Readme      string   `json:"readme"`
 }
