@@ -14,6 +14,9 @@ const (
 	starveTime     = second
 	// faultLingers is how long after the last fault a consumer may still be affected.
 	faultLingers = 2 * second
+	// creditTravels is how long after a consumer's event the others may still receive messages
+	// that the broker sent before it learned of that consumer's credit.
+	creditTravels = 100 * millisecond
 )
 
 // shares checks from the outside that the workload's consumers share their channels. Unlike
@@ -30,7 +33,7 @@ type share struct {
 	heard      map[string]int64
 	unanswered int
 	noCredit   bool  // its RDY count is 0
-	busyUntil  int64 // until then it may not read, or a forgotten message may use up its credit
+	busyUntil  int64 // until then it may not read, or the broker may not know of any credit
 	passed     int   // deliveries to others since its own last event
 	since      int64 // time of the first of them
 }
@@ -59,14 +62,11 @@ func (w *world) checkShares(now int64, e *history.Event) {
 		if x == own || c.Channel != e.Channel {
 			continue
 		}
-		if x.noCredit || x.unanswered > 0 || now < x.busyUntil || s.faultAt > 0 && now < s.faultAt+faultLingers || x.heard[e.Target] <= s.faultAt || !w.process(c.Name).running {
+		if s.faultAt > 0 && now < s.faultAt+faultLingers || x.heard[e.Target] <= s.faultAt || !w.process(c.Name).running {
 			x.passed = 0
 			continue
 		}
-		if x.passed++; x.passed == 1 {
-			x.since = now
-		}
-		if x.passed >= starveMessages && now-x.since >= starveTime {
+		if x.passOver(now) {
 			w.reportViolation(now, e.Target, &invariant.Breach{Name: invariant.FairShare, Detail: fmt.Sprintf(
 				"%s is connected and idle, but for %d ms all %d messages of channel %s went to other consumers", c.Name, (now-x.since)/millisecond, x.passed, c.Channel)})
 			return
@@ -74,8 +74,20 @@ func (w *world) checkShares(now int64, e *history.Event) {
 	}
 }
 
+// passOver records a delivery to another consumer, and reports whether this one starves.
+func (x *share) passOver(now int64) bool {
+	if x.noCredit || x.unanswered > 0 || now < x.busyUntil {
+		x.passed = 0
+		return false
+	}
+	if x.passed++; x.passed == 1 {
+		x.since = now
+	}
+	return x.passed >= starveMessages && now-x.since >= starveTime
+}
+
 func (x *share) follow(e *history.Event, msgTimeout int64) {
-	x.passed = 0
+	x.passed, x.busyUntil = 0, max(x.busyUntil, e.T+creditTravels)
 	switch {
 	case e.Ev == history.Consume:
 		x.unanswered, x.heard[e.Target] = x.unanswered+1, e.T

@@ -234,7 +234,7 @@ func (d *Disk) fill(f File, size int64, stream bool) error {
 			return errors.Join(err, f.Sync())
 		}
 	}
-	block := make([]byte, min(size, d.tuning.ZeroBlock))
+	block := make([]byte, d.tuning.zeroBlockFor(size))
 	for at := int64(0); at < size; at += int64(len(block)) {
 		if _, err := f.WriteAt(block[:min(size-at, int64(len(block)))], at); err != nil {
 			return err

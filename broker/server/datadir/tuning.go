@@ -20,3 +20,11 @@ func (t Tuning) withDefaults() Tuning {
 	t.LargeSync = cmp.Or(t.LargeSync, largeSync)
 	return t
 }
+
+// zeroBlockFor returns how many bytes of a new file of the given size are zeroed at a time. A
+// small ZeroBlock is meant for small files. It would make the file for a large message take
+// hundreds of syncs, which it never does with the default.
+func (t Tuning) zeroBlockFor(size int64) int64 {
+	const mostSmallBlocks = 8
+	return min(size, max(t.ZeroBlock, min(size/mostSmallBlocks, zeroBlock)))
+}
