@@ -34,7 +34,8 @@ func runHosted(ctx context.Context, host driver.Host, plan scenarios.Plan, o Opt
 		return worldResult{}, err
 	}
 	outcome, err := driver.Run(ctx, driver.Options{
-		Plan: plan, Dir: dir, Host: host, Progress: o.Progress, Sink: check.Observe, Overdue: check.Overdue, SideTopics: plan.SideTopicsIn(o.World),
+		Plan: plan, Dir: dir, Host: host, Progress: o.Progress, Sink: check.Observe, Overdue: check.Overdue, Broken: check.Broken,
+		SideTopics: plan.SideTopicsIn(o.World),
 	})
 	return worldResult{
 		target: outcome.TargetVersion, faults: outcome.Faults,

@@ -196,6 +196,12 @@ func (c *Checker) Overdue(broker string) bool {
 	return slices.ContainsFunc(c.recoveries.brokers, func(b brokerRecovery) bool { return b.name == broker && b.overdue != nil })
 }
 
+// Broken reports whether the events so far prove that a broker did not come back, or that an
+// administrative call failed. A harness can then stop waiting for further operations.
+func (c *Checker) Broken() bool {
+	return slices.ContainsFunc(c.recoveries.list, func(v Violation) bool { return v.Code == causeBrokerAbsent }) || c.calls.total > 0
+}
+
 // late returns the description of a broker's missed deadline.
 func (p *comesBack) late(b brokerRecovery) func(due int64, outcome string) Violation {
 	return func(due int64, outcome string) Violation {

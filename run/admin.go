@@ -207,9 +207,9 @@ func (m *Machine) callTimedOut() bool {
 		a.since = m.activeTime()
 	}
 	if a.degraded = cmp.Or(a.degraded, m.withoutData()); a.degraded != "" {
-		return m.timedOut(a.since, changeWithin/2)
+		return m.timedOut(a.since, m.patience(changeWithin/2))
 	}
-	return m.timedOut(a.since, changeWithin)
+	return m.timedOut(a.since, m.patience(changeWithin))
 }
 
 // withoutData returns a broker whose loss of data may keep a call from succeeding, or "". A
@@ -227,6 +227,11 @@ func (m *Machine) withoutData() string {
 // The call counts against the system unless a broker has lost its data. Even then, a majority
 // that has kept its data must agree on which topics exist.
 func (m *Machine) abandonCall() faults.Reason {
+	if m.broken {
+		m.noteShortWait()
+		m.do(Effect{Kind: Abandon})
+		return faults.ReasonNoEffect
+	}
 	if a := &m.admin; a.degraded != "" {
 		e := Effect{Kind: Abandon, Process: a.degraded}
 		if 2*len(a.witnesses) > m.countVoters() && !slices.ContainsFunc(a.witnesses, func(name string) bool { return m.process(name).lost() }) {

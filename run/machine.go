@@ -67,6 +67,7 @@ type Machine struct {
 	admin      administration
 	commands   commands
 	watchdog   watchdog
+	broken     bool // the host has reported the event Broken
 
 	application application
 
@@ -236,6 +237,8 @@ func (m *Machine) handleEvent(ev *Event) {
 		m.quiet.wanted, m.watchdog.longest = max(m.quiet.wanted, ev.For), max(m.watchdog.longest, ev.For)
 	case Overdue:
 		m.process(ev.Process).overdue = true
+	case Broken:
+		m.broken = true
 	case EffectsSettled:
 		m.application.settled = true
 	case Stood:

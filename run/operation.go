@@ -294,16 +294,20 @@ func (m *Machine) caughtUp(o *operation) bool {
 // procedure, counting only time without faults.
 func (m *Machine) changeTimeout() int64 {
 	if m.countLost(nil) > 0 {
-		return degradedWithin
+		return m.patience(degradedWithin)
 	}
-	return changeWithin
+	return m.patience(changeWithin)
 }
 
 // abandon ends an operator procedure whose step has timed out. If no broker has lost its
 // data, the timeout is reported as a failure of the broker p.
 func (m *Machine) abandon(o *operation, p *process, what string) {
-	if o.reason = faults.ReasonTooManyAway; m.countLost(nil) == 0 {
-		o.reason = faults.ReasonNoEffect
+	switch o.reason = faults.ReasonNoEffect; {
+	case m.countLost(nil) > 0:
+		o.reason = faults.ReasonTooManyAway
+	case m.broken:
+		m.noteShortWait()
+	default:
 		m.note(history.NoteAbsent, p, what)
 	}
 }

@@ -99,6 +99,8 @@ const (
 	Overdue // the starting broker Process is certain to have missed its deadline, so the run need not wait for it
 
 	EffectsSettled // the application under test has finished its work
+
+	Broken // the run has failed, because a broker did not come back or an administrative call did not succeed
 )
 
 // Event is an observation that a host passes to Machine.Step.

@@ -51,6 +51,9 @@ type Options struct {
 	// Overdue reports whether the events so far prove that a restarted broker has missed its
 	// deadline to be ready. The run then stops waiting for that broker. It may be nil.
 	Overdue func(broker string) bool
+	// Broken reports whether the events so far prove that the cluster is broken; see run.Broken.
+	// It may be nil, and is used only together with Overdue.
+	Broken func() bool
 
 	// SideTopics lists the kinds of side topics to run; see scenarios.Plan.SideTopicsIn. The
 	// brokers' client ports must be reachable from this process.
@@ -67,6 +70,7 @@ type Progress struct {
 	run.Progress
 	Elapsed, Total time.Duration // Total is the sum of the plan's phases; a run that waits for its brokers can exceed it
 	Planned        int           // number of faults in the plan
+	Starved        time.Duration // time for which brokers have waited for a CPU, summed over the brokers
 }
 
 // Outcome holds the results of a run that are not in its history.
@@ -93,6 +97,7 @@ type runner struct {
 	probing  map[string]context.CancelFunc // cancels the readiness probes of each running broker
 	stopping map[string]bool               // processes that were sent SIGTERM since their latest start
 	late     lateness
+	starved  time.Duration
 	graceful []int // the system's additional exit codes of a graceful stop
 
 	machine   *run.Machine
@@ -264,7 +269,7 @@ func (l *runner) reportProgress() {
 	if l.Progress != nil {
 		p := l.Plan.Phases
 		l.Progress(Progress{
-			Progress: l.machine.Progress(), Elapsed: time.Since(l.began), Planned: len(l.Plan.Faults),
+			Progress: l.machine.Progress(), Elapsed: time.Since(l.began), Planned: len(l.Plan.Faults), Starved: l.starved,
 			Total: time.Duration(p.WarmUpWithin + p.Chaos + p.DrainWithin),
 		})
 	}
@@ -315,6 +320,9 @@ func (l *runner) post(do func()) {
 func (l *runner) observe(e history.Event) {
 	l.machine.Observe(stream.Now(), e)
 	l.inspectIfStuck(e)
+	if e.What == history.NoteStarved {
+		l.starved += time.Duration(e.Defer)
+	}
 	if l.app != nil && e.Ev == history.Ack {
 		l.app.ledger.Acked(e.ID)
 	}

@@ -25,6 +25,9 @@ func (l *runner) giveUpOverdue(now time.Time) {
 	if l.Overdue == nil || now.Sub(l.late.askedAt) < overdueEvery {
 		return
 	}
+	if l.Broken != nil && l.Broken() {
+		l.enqueue(run.Event{Kind: run.Broken})
+	}
 	before := l.late.since
 	l.late = lateness{askedAt: now, since: map[string]time.Time{}}
 	for _, n := range l.nodes {
