@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"pestle/campaign"
@@ -31,6 +32,7 @@ type Options struct {
 	Shard        *result.Shard                      // the shard that these seeds form; nil if not sharded
 	Parts        *Parts                             // if Merged is set, the campaigns that were copied into Dir
 	Parallel     int                                // number of workers, at least 1
+	Adapt        bool                               // use more workers than Parallel if the runs are isolated real processes, and their cost allows it
 	Budget       time.Duration                      // time limit, after which unfinished runs are abandoned; 0 means none
 	UntilFinding bool                               // stop at the first failing run
 	Merged       bool                               // run no seeds; only summarize the records that Merge copied into Dir
@@ -54,6 +56,7 @@ type Progress struct {
 	Done, Total  int64         // finished and planned runs, including those before a resume
 	Now          int64         // runs finished since the campaign was started or resumed
 	Elapsed      time.Duration // time since the campaign was started or resumed
+	Running      int           // runs in progress if the campaign adapts their number, or else 0
 	Failed       int64
 	Fingerprints int           // distinct failures (property and cause) seen so far
 	Findings     int           // findings into which the failed runs are grouped so far
@@ -100,6 +103,9 @@ type fleet struct {
 	asked   []result.Asked
 	bounds  []time.Duration // timeout of one run, indexed by scenario
 	results *resultsFile
+
+	capacity *capacity  // nil if the number of concurrent runs is fixed
+	taking   sync.Mutex // makes workers request their seats in the order of the jobs
 
 	// recordsOnly means that no run can be repeated. It is set when merging campaigns
 	// without the binary or the scenario files that produced them.
@@ -220,15 +226,15 @@ func (f *fleet) addScenario(s Source) error {
 	within := f.within
 	if within == 0 {
 		within = runTimeout(plan.Phases)
-		if program := plan.Workload.Program; program != nil { // the run waits for its first starts, and for restarts before each quiet window
-			within += time.Duration(program.StartWithin) * time.Duration(3+len(plan.Phases.Quiet))
+		if worlds.Has(s.World, worlds.Emulated) {
+			within += time.Hour // a guest's speed depends on the host's load, and package vm detects one that hangs
 		}
 	}
 	f.bounds = append(f.bounds, within)
 	return nil
 }
 
-// runTimeout returns how long a worker may take for one run: the maximum length of the
+// runTimeout returns how long a worker may be silent during one run: the maximum length of the
 // plan's phases, plus a margin. Simulated runs are far faster, even when repeated.
 func runTimeout(p scenarios.Phases) time.Duration {
 	const beside = 2 * time.Minute // for startup, faults that heal late and graceful shutdown
@@ -263,17 +269,24 @@ func (f *fleet) runSeeds(ctx context.Context) error {
 		return err
 	}
 	f.pace.perRun = outlook.Duration / time.Duration(max(outlook.Runs, 1))
+	f.pace.oneRun = f.pace.perRun
 	if f.Starting != nil {
 		f.Starting(outlook)
 	}
-	err = f.runJobs(limited, f.Parallel, f.jobs, func(_ job, r result.Record) (bool, error) {
+	workers := f.Parallel
+	if outlook.Adapts {
+		f.capacity = machineCapacity()
+		workers = f.capacity.most
+		defer f.capacity.update(func() { f.Parallel = max(1, f.capacity.peak) })
+	}
+	err = f.runJobs(limited, workers, f.jobs, func(_ job, r result.Record) (bool, error) {
 		r.At = time.Now().Unix()
 		if err := f.results.add(r); err != nil {
 			return false, err
 		}
 		f.addRecord(r)
 		f.progress.Now++
-		f.pace.last = time.Since(f.began)
+		f.pace.last, f.pace.oneRun = time.Since(f.began), time.Duration(r.Worked)
 		f.pace.perRun = f.pace.last / time.Duration(f.progress.Now)
 		f.progress.PerRun = f.pace.perRun
 		return !f.UntilFinding || r.Outcome != reports.Failed, nil
@@ -375,7 +388,11 @@ func (f *fleet) show(doing, detail string) {
 		return
 	}
 	p := &f.progress
-	if p.Left = f.pace.left(p.Total-p.Done, p.Elapsed); f.Budget > 0 {
+	p.Running, p.Left = f.capacity.active(), f.pace.left(p.Total-p.Done, p.Elapsed)
+	if p.Running > 1 {
+		p.Left = min(p.Left, f.pace.oneRun*time.Duration(p.Total-p.Done)/time.Duration(p.Running))
+	}
+	if f.Budget > 0 {
 		p.Left = min(p.Left, max(0, f.Budget-p.Elapsed))
 	}
 	if p.Failed >= f.regroupAt { // grouping reads every record, so a large campaign does it less often

@@ -99,7 +99,7 @@ func TestTimedOutWorkerCanCleanUp(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer w.close()
-	if a, err := w.ask(t.Context(), job{}, 200*time.Millisecond); !errors.Is(err, errLost) {
+	if a, err := w.ask(t.Context(), job{}, 200*time.Millisecond, nil); !errors.Is(err, errLost) {
 		t.Errorf("answer %+v, error %v; want it to be lost", a, err)
 	}
 	if words := w.logTail(); words != "the worker's log ends with: tidy" {

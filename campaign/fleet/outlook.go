@@ -18,6 +18,9 @@ type Outlook struct {
 	// Duration is the expected time of these runs, whatever the budget. It is 0 if all
 	// scenarios are simulated, because their speed depends only on the machine.
 	Duration time.Duration
+	// Adapts is true if the number of concurrent runs will follow their measured cost. Duration is
+	// then the time for one run after another.
+	Adapts bool
 }
 
 // sampledPlans is the number of seeds of each scenario whose plans are checked before the first
@@ -28,9 +31,29 @@ const sampledPlans = 20
 // for starting, warming up, draining and stopping.
 const runOverhead = 10 * time.Second
 
+// emulatedSlowdown is about how many times longer a run takes in an emulated machine.
+const emulatedSlowdown = 3
+
+// sharedState names what two runs of a plan might share, or returns "" if Pestle isolates them.
+func sharedState(plan scenarios.Plan) string {
+	switch {
+	case len(plan.Target.Running) > 0:
+		return "the existing cluster"
+	case plan.Workload.Application != nil:
+		return "the application's store"
+	case plan.Target.Description != nil:
+		return "ports or files that the system file names"
+	case slices.ContainsFunc(plan.Faults, func(f faults.Fault) bool { return f.Kind == faults.Command }):
+		return "whatever the commands of faults change"
+	}
+	return ""
+}
+
 // preflight checks that this machine can run the seeds that have no result yet.
 func (f *fleet) preflight() (Outlook, error) {
 	o := Outlook{Runs: f.progress.Total - f.progress.Done}
+	// Only the processes of the process world are descendants of a worker, which measures them.
+	o.Adapts = f.Adapt && o.Runs > 1 && !slices.ContainsFunc(f.Scenarios, func(s Source) bool { return s.World != worlds.Process })
 	for _, s := range f.Scenarios {
 		if worlds.IsSimulated(s.World) {
 			continue
@@ -67,10 +90,18 @@ func (f *fleet) preflight() (Outlook, error) {
 		if err != nil {
 			return o, err
 		}
+		if shared := sharedState(sample); o.Adapts && shared != "" {
+			o.Adapts = false
+			notes = append(notes, "runs could share "+shared+", so they run one at a time. If they do not, set --parallel.")
+		}
 		for _, note := range notes {
 			o.Notes = append(o.Notes, fmt.Sprintf("in %s, %s", s.Name, note))
 		}
-		o.Duration += (time.Duration(chaos/sampled) + runOverhead) * time.Duration((open+int64(f.Parallel)-1)/int64(f.Parallel))
+		oneRun := time.Duration(chaos/sampled) + runOverhead
+		if worlds.Has(s.World, worlds.Emulated) {
+			oneRun *= emulatedSlowdown
+		}
+		o.Duration += oneRun * time.Duration((open+int64(f.Parallel)-1)/int64(f.Parallel))
 	}
 	return o, nil
 }
@@ -78,6 +109,7 @@ func (f *fleet) preflight() (Outlook, error) {
 // pace estimates the time that a campaign still needs.
 type pace struct {
 	perRun time.Duration // average time between two finished runs; 0 if unknown
+	oneRun time.Duration // how long a run takes; used only if the campaign adapts
 	last   time.Duration // when the latest run finished, since the start of the campaign
 }
 

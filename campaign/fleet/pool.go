@@ -94,7 +94,11 @@ func (f *fleet) driveWorker(ctx context.Context, number int, jobs <-chan job, do
 			w.close()
 		}
 	}()
-	for j := range jobs {
+	for {
+		j, s := f.nextJob(jobs)
+		if s == nil || !s.await(ctx) {
+			return
+		}
 		if w == nil {
 			var err error
 			if w, err = start(ctx, f.Worker, log, f.setup); err != nil {
@@ -105,7 +109,7 @@ func (f *fleet) driveWorker(ctx context.Context, number int, jobs <-chan job, do
 			}
 		}
 		began := time.Now()
-		a, err := w.ask(ctx, j, f.bounds[j.Scenario])
+		a, err := f.runOn(ctx, w, j, s)
 		t := jobResult{job: j}
 		switch {
 		case ctx.Err() != nil:
@@ -126,4 +130,28 @@ func (f *fleet) driveWorker(ctx context.Context, number int, jobs <-chan job, do
 		}
 		done <- t
 	}
+}
+
+// nextJob takes a job and requests a seat for it. The seat is nil if no job is left.
+func (f *fleet) nextJob(jobs <-chan job) (job, *seat) {
+	f.taking.Lock()
+	defer f.taking.Unlock()
+	j, ok := <-jobs
+	if !ok {
+		return j, nil
+	}
+	return j, f.capacity.request(j.Scenario, false)
+}
+
+// runOn has a worker do a job, and releases the job's seat. An inconclusive run that other runs
+// may have starved is repeated alone. A failed run never is, because it is a finding.
+func (f *fleet) runOn(ctx context.Context, w *worker, j job, s *seat) (response, error) {
+	a, err := w.ask(ctx, j, f.bounds[j.Scenario], func(p pulse) { f.capacity.observe(s, p) })
+	if disturbed := f.capacity.release(s); !disturbed || a.Record == nil || a.Record.Outcome != reports.Inconclusive {
+		return a, err
+	}
+	if s = f.capacity.request(j.Scenario, true); !s.await(ctx) {
+		return response{}, ctx.Err()
+	}
+	return f.runOn(ctx, w, j, s)
 }

@@ -66,6 +66,7 @@ type response struct {
 	Ready  bool           `json:"ready,omitempty"`
 	Record *result.Record `json:"record,omitempty"`
 	Error  string         `json:"error,omitempty"`
+	Pulse  *pulse         `json:"pulse,omitempty"` // if set, the run continues and another response follows
 }
 
 // maxLine is the maximum length of a protocol line, in bytes. Scenarios and records have

@@ -16,6 +16,7 @@ import (
 	"pestle/internal/platform"
 	"pestle/internal/worlds"
 	"pestle/reports"
+	"pestle/run/driver"
 	"pestle/run/vm"
 	"pestle/scenarios"
 )
@@ -30,7 +31,7 @@ func Work(ctx context.Context, in io.Reader, out io.Writer, program string) erro
 	if err := readLine(lines, &s); err != nil {
 		return fmt.Errorf("campaign worker: read the scenarios: %w; workers are started by pestle campaign", err)
 	}
-	b := jobRunner{setup: s, program: program}
+	b := jobRunner{setup: s, program: program, out: out}
 	if err := b.prepare(); err != nil {
 		return send(out, response{Error: err.Error()})
 	}
@@ -62,6 +63,7 @@ type jobRunner struct {
 	setup
 	program string
 	parsed  []scenarios.Scenario
+	out     io.Writer // takes the pulses of a run
 }
 
 func (b *jobRunner) prepare() error {
@@ -108,7 +110,7 @@ func (b *jobRunner) run(ctx context.Context, j job) (result.Record, error) {
 // keep reruns a simulation to write its run directory, and checks that the trace is
 // unchanged.
 func (b *jobRunner) keep(ctx context.Context, plan scenarios.Plan, j job) (result.Record, error) {
-	carried, err := b.inDir(ctx, plan, j, campaign.WorldSim)
+	carried, err := b.inDir(ctx, plan, j, campaign.WorldSim, nil)
 	if err != nil {
 		return result.Record{}, err
 	}
@@ -123,20 +125,22 @@ func (b *jobRunner) keep(ctx context.Context, plan scenarios.Plan, j job) (resul
 
 // inDir runs a plan in the job's run directory, first removing any leftovers from an
 // unfinished attempt.
-func (b *jobRunner) inDir(ctx context.Context, plan scenarios.Plan, j job, world string) (campaign.Result, error) {
+func (b *jobRunner) inDir(ctx context.Context, plan scenarios.Plan, j job, world string, progress func(driver.Progress)) (campaign.Result, error) {
 	dir := filepath.Join(b.Dir, j.Keep)
 	if err := os.RemoveAll(dir); err != nil {
 		return campaign.Result{}, fmt.Errorf("remove the files of an unfinished run: %w", err)
 	}
 	return campaign.Run(ctx, plan, campaign.Options{
-		World: world, Dir: dir, Command: j.Command, Program: b.program,
+		World: world, Dir: dir, Command: j.Command, Program: b.program, Progress: progress,
 		Lineage: campaign.Lineage{Settings: append([]string{}, b.Settings...)},
 	})
 }
 
 // runReal runs a plan with real processes or containers.
 func (b *jobRunner) runReal(ctx context.Context, plan scenarios.Plan, j job) (result.Record, error) {
-	carried, err := b.inDir(ctx, plan, j, b.Scenarios[j.Scenario].World)
+	progress, stop := sendPulses(b.out)
+	defer stop()
+	carried, err := b.inDir(ctx, plan, j, b.Scenarios[j.Scenario].World, progress)
 	if err != nil {
 		return result.Record{}, err
 	}
@@ -159,20 +163,20 @@ func (b *jobRunner) runReal(ctx context.Context, plan scenarios.Plan, j job) (re
 	}
 	if carried.Run.VM != nil && r.Outcome == reports.Failed {
 		r.Repeated = true
-		r.Diverged, err = b.diverges(ctx, plan, carried)
+		r.Diverged, err = b.diverges(ctx, plan, carried, progress)
 	}
 	return r, err
 }
 
 // diverges replays a run of the vm world, and reports whether the history differs. The run's
 // violation is real either way.
-func (b *jobRunner) diverges(ctx context.Context, plan scenarios.Plan, first campaign.Result) (bool, error) {
+func (b *jobRunner) diverges(ctx context.Context, plan scenarios.Plan, first campaign.Result, progress func(driver.Progress)) (bool, error) {
 	dir, err := os.MkdirTemp("", "pestle-repeat-")
 	if err != nil {
 		return false, fmt.Errorf("create a directory to repeat a failing run: %w", err)
 	}
-	defer func() { _ = os.RemoveAll(dir) }()                                                         // best effort: it is a temporary directory
-	again, _ := vm.Run(ctx, vm.Options{Plan: plan, Dir: dir, Program: b.program, Replay: first.Dir}) // a replay that fails in another way has another history
+	defer func() { _ = os.RemoveAll(dir) }()                                                                             // best effort: it is a temporary directory
+	again, _ := vm.Run(ctx, vm.Options{Plan: plan, Dir: dir, Program: b.program, Replay: first.Dir, Progress: progress}) // a replay that fails in another way has another history
 	if ctx.Err() != nil {
 		return false, fmt.Errorf("interrupted: %w", ctx.Err())
 	}

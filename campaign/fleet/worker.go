@@ -67,7 +67,7 @@ func start(ctx context.Context, command []string, logPath string, s setup) (*wor
 		return nil, fmt.Errorf("start a campaign worker: %w", err)
 	}
 	w.lines = bufio.NewReader(stdout)
-	a, err := w.ask(ctx, s, startWithin)
+	a, err := w.ask(ctx, s, startWithin, func(pulse) {})
 	switch {
 	case err != nil:
 		w.stop()
@@ -86,8 +86,9 @@ func start(ctx context.Context, command []string, logPath string, s setup) (*wor
 var errLost = errors.New("the worker process failed")
 
 // ask sends a request to the worker and waits for the response. It returns errLost if the
-// worker dies or times out, and the context's error if ctx is done.
-func (w *worker) ask(ctx context.Context, question any, within time.Duration) (response, error) {
+// worker dies or times out, and the context's error if ctx is done. Each pulse restarts
+// the timeout: how long a run takes depends on the machine, and the run ends itself if it is stuck.
+func (w *worker) ask(ctx context.Context, question any, within time.Duration, onPulse func(pulse)) (response, error) {
 	if info, err := w.log.Stat(); err == nil {
 		w.logOffset = info.Size()
 	}
@@ -97,8 +98,13 @@ func (w *worker) ask(ctx context.Context, question any, within time.Duration) (r
 	defer context.AfterFunc(ctx, w.terminate)()
 	var a response
 	err := send(w.stdin, question)
-	if err == nil {
-		err = readLine(w.lines, &a)
+	for err == nil {
+		a = response{}
+		if err = readLine(w.lines, &a); a.Pulse == nil {
+			break
+		}
+		timer.Reset(within)
+		onPulse(*a.Pulse)
 	}
 	switch {
 	case ctx.Err() != nil && err != nil:

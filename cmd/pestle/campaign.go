@@ -71,7 +71,12 @@ and names the faults that need root. It prints its expected duration; a simulate
 campaign measures that on its first runs.
 
 To resume an interrupted or killed campaign, run the same command with the same
---out. The process and docker worlds do one run at a time unless you set --parallel.
+--out.
+
+In the process world, the first run measures its CPU time and memory, and as many
+others start as fit. Fewer run at once after a broker has waited for a CPU. Runs
+in the docker world, and those with an application, a system file, an existing
+cluster or a command fault, go one at a time. --parallel fixes the number.
 
 --shard 2/4 runs the second quarter of the seeds; combine the four shards with
 pestle merge. --kubernetes N runs nothing and prints a manifest with two Jobs: one
@@ -91,7 +96,7 @@ interrupted, 0 all runs passed. A usage error exits with 64.`,
 	flags := cmd.Flags()
 	f.defineRuns(flags)
 	f.kubernetes.define(flags)
-	flags.IntVar(&f.parallel, "parallel", 0, "number of concurrent runs (default: in sim and vm, one per available CPU; otherwise 1)")
+	flags.IntVar(&f.parallel, "parallel", 0, "number of concurrent runs (default: in sim and vm, one per available CPU; in process, as many as fit; otherwise 1)")
 	flags.IntVar(&f.interruptedCode, "interrupted-code", 0, "exit with this `code` when interrupted, so that a scheduler can distinguish an interruption from a verdict")
 	flags.DurationVar(&f.budget, "budget", 0, "stop after this time, such as 30m, and report the finished runs")
 	flags.BoolVar(&f.untilFinding, "until-finding", false, "stop at the first failing run")
@@ -175,7 +180,7 @@ func (f campaignFlags) execute(cmd *cobra.Command, args []string, sources []flee
 	var unmeasured int64 // number of simulated runs whose duration is still to be announced
 	c, err := fleet.Run(cmd.Context(), fleet.Options{
 		Scenarios: sources, Settings: f.set, From: f.from, Seeds: f.seeds,
-		Parallel: workers, Budget: f.budget, UntilFinding: f.untilFinding, Shard: f.part, Merged: f.parts != nil, Parts: f.parts,
+		Parallel: workers, Adapt: f.parallel == 0, Budget: f.budget, UntilFinding: f.untilFinding, Shard: f.part, Merged: f.parts != nil, Parts: f.parts,
 		Shrink: shrinkFor, Dir: f.out, Worker: worker, Command: f.resumeCommand(args),
 		Reproduce: func(s fleet.Source, seed uint64) string {
 			return reproduce(s.File, seed, runFlags{world: s.World, set: f.set})
@@ -185,7 +190,9 @@ func (f campaignFlags) execute(cmd *cobra.Command, args []string, sources []flee
 			for _, note := range o.Notes {
 				show.line("note: %s", reports.Wrap(note, len("note: ")))
 			}
-			if o.Duration > 0 {
+			if o.Adapts {
+				show.line("%s, or less if several runs fit on this machine", expectedDuration(o.Runs, o.Duration, f.budget))
+			} else if o.Duration > 0 {
 				show.line("%s", expectedDuration(o.Runs, o.Duration, f.budget))
 			} else {
 				unmeasured = o.Runs
@@ -300,7 +307,7 @@ func (f campaignFlags) workers(sources []fleet.Source) int {
 	}
 	for _, s := range sources {
 		if !worlds.Repeats(s.World) {
-			return 1 // parallel runs of real processes would disturb each other's timing
+			return 1 // until their cost is known; see fleet.Options.Adapt
 		}
 	}
 	return runtime.GOMAXPROCS(0) // unlike NumCPU, it respects a container's CPU limit

@@ -143,6 +143,9 @@ func (d *display) campaign(p fleet.Progress) {
 // campaignProgress returns the progress line of a campaign that is running seeds.
 func campaignProgress(p fleet.Progress) string {
 	var pace []string
+	if p.Running > 1 {
+		pace = append(pace, fmt.Sprintf("%d at once", p.Running))
+	}
 	switch {
 	case p.PerRun > time.Second:
 		pace = append(pace, format.Span(int64(p.PerRun))+" per run")

@@ -45,6 +45,19 @@ func Resident(pid int) (bytes int) {
 	return bytes
 }
 
+// CPUTime returns the CPU time that a process and its descendants have used, including the
+// descendants that have exited.
+func CPUTime(pid int) (used time.Duration) {
+	const tick = 10 * time.Millisecond // the unit of /proc/PID/stat
+	for _, pid := range Of(pid) {
+		if p, err := procfs.NewProc(pid); err == nil { // an error means that the process has just exited
+			stat, _ := p.Stat()
+			used += time.Duration(int(stat.UTime+stat.STime)+stat.CUTime+stat.CSTime) * tick
+		}
+	}
+	return used
+}
+
 // Meter measures the CPU time that a process tree gets and waits for. The zero value is
 // ready to use.
 type Meter struct {

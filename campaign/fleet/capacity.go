@@ -1,0 +1,180 @@
+package fleet
+
+import (
+	"context"
+	"os"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/prometheus/procfs"
+)
+
+const (
+	// usableShare is the part of the machine's CPUs and free memory that runs may fill on average.
+	// The rest is for restarts and other peaks.
+	usableShare = 0.6
+	runsPerCPU  = 4
+	mostRuns    = 64 // each run may need one of the 256 subnets
+	// starvedAfter is how long a run's brokers may wait for a CPU before the campaign runs fewer seeds at once.
+	starvedAfter = 2 * time.Second
+)
+
+// capacity decides how many runs of real processes share the machine. The first run of a scenario
+// starts alone, and others follow while their measured cost fits. A nil capacity admits every run.
+type capacity struct {
+	usable cost
+	most   int // upper bound of limit
+
+	mu      sync.Mutex
+	limit   int          // most runs at once; starvation halves it, and a clean run adds one
+	costs   map[int]cost // cost of the latest finished run, by scenario
+	running []*seat
+	waiting []*seat // in order of arrival
+	peak    int
+}
+
+// seat is one run's share of the machine.
+type seat struct {
+	pulse
+	admitted chan struct{} // closed when the run may start
+	scenario int
+	alone    bool // no other run may overlap this one
+	shared   bool // another run has overlapped this one
+	counted  bool // the limit was lowered during this run, so its starvation is no news
+}
+
+func newCapacity(usable cost, most int) *capacity {
+	return &capacity{usable: usable, most: most, limit: most, costs: map[int]cost{}}
+}
+
+// machineCapacity returns the capacity of this machine or container.
+func machineCapacity() *capacity {
+	cpus := runtime.GOMAXPROCS(0)
+	return newCapacity(cost{Cores: usableShare * float64(cpus), Memory: int64(usableShare * float64(freeMemory()))}, min(runsPerCPU*cpus, mostRuns))
+}
+
+// freeMemory returns the bytes that new processes can get, or 0 if that is unknown.
+func freeMemory() int64 {
+	fs, err := procfs.NewDefaultFS()
+	if err != nil {
+		return 0
+	}
+	info, err := fs.Meminfo()
+	if err != nil || info.MemAvailableBytes == nil {
+		return 0
+	}
+	free := int64(*info.MemAvailableBytes)
+	for _, file := range []string{"/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"} {
+		text, _ := os.ReadFile(file) // only a container has a limit here
+		if limit, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); err == nil {
+			free = min(free, limit)
+		}
+	}
+	return free
+}
+
+// costOf returns the highest current estimate for a run of a scenario, or false if there is none.
+func (c *capacity) costOf(scenario int) (cost, bool) {
+	most := c.costs[scenario]
+	for _, s := range c.running {
+		if s.scenario == scenario {
+			most = cost{max(most.Cores, s.Cost.Cores), max(most.Memory, s.Cost.Memory)}
+		}
+	}
+	return most, most != cost{}
+}
+
+// fits reports whether a run may start now.
+func (c *capacity) fits(next *seat) bool {
+	if len(c.running) == 0 {
+		return true
+	}
+	var sum cost
+	booting := 0
+	for _, s := range append([]*seat{next}, c.running...) {
+		one, known := c.costOf(s.scenario)
+		if !known || s.alone {
+			return false
+		}
+		if sum = (cost{sum.Cores + one.Cores, sum.Memory + one.Memory}); !s.Booted {
+			booting++
+		}
+	}
+	// A boot needs a whole core, and a slow one would loosen the run's deadlines.
+	return len(c.running) < c.limit && booting <= max(1, int(c.usable.Cores)) && sum.Cores <= c.usable.Cores && sum.Memory <= c.usable.Memory
+}
+
+// update changes the state, and admits the waiting runs that fit afterwards.
+func (c *capacity) update(change func()) {
+	if c == nil {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	change()
+	for len(c.waiting) > 0 && c.fits(c.waiting[0]) {
+		close(c.waiting[0].admitted)
+		c.running, c.waiting = append(c.running, c.waiting[0]), c.waiting[1:]
+		c.peak = max(c.peak, len(c.running))
+		for _, s := range c.running {
+			s.shared = len(c.running) > 1
+		}
+	}
+}
+
+// request queues a run, which may start once its seat is admitted.
+func (c *capacity) request(scenario int, alone bool) *seat {
+	s := &seat{scenario: scenario, alone: alone, admitted: make(chan struct{})}
+	if c == nil {
+		close(s.admitted)
+	}
+	c.update(func() { c.waiting = append(c.waiting, s) })
+	return s
+}
+
+// await waits until the run may start, and reports false if ctx is done first.
+func (s *seat) await(ctx context.Context) bool {
+	select {
+	case <-s.admitted:
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}
+
+// observe records a pulse of an admitted run.
+func (c *capacity) observe(s *seat, p pulse) {
+	c.update(func() {
+		if s.pulse = p; s.Starved < starvedAfter || s.counted {
+			return
+		}
+		c.limit = max(1, len(c.running)/2)
+		for _, other := range c.running {
+			other.counted = true
+		}
+	})
+}
+
+// release ends an admitted run, and reports whether other runs may have starved it.
+func (c *capacity) release(s *seat) (disturbed bool) {
+	c.update(func() {
+		c.running = slices.DeleteFunc(c.running, func(other *seat) bool { return other == s })
+		if s.Cost != (cost{}) {
+			c.costs[s.scenario] = s.Cost
+		}
+		if !s.counted {
+			c.limit = min(c.limit+1, c.most)
+		}
+		disturbed = s.shared && s.Starved > 0
+	})
+	return disturbed
+}
+
+// active returns the number of runs in progress, or 0 for a nil capacity.
+func (c *capacity) active() (runs int) {
+	c.update(func() { runs = len(c.running) })
+	return runs
+}
