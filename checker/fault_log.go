@@ -111,7 +111,7 @@ func (c *Checker) fault(e *history.Event) error {
 func causeOfFault(name string) excuseCause {
 	kind := faults.Kind(name)
 	switch kind {
-	case faults.Kill, faults.OutOfMemory, faults.PowerLoss, faults.Wipe, faults.Replace:
+	case faults.Kill, faults.OutOfMemory, faults.PowerLoss, faults.Wipe, faults.FileDamage, faults.Replace:
 		return killed
 	case faults.Stop:
 		return stopped

@@ -83,9 +83,9 @@ type Spec struct {
 var kinds = []Spec{
 	kill(), stop(), pause(), powerLoss(), outOfMemory(), cpuSlow(), wipe(), replace(),
 	diskFull(), diskSlow(), diskStuck(), diskReadError(), diskWriteShort(), fsyncError(),
-	bitRot(), misdirectedWrite(), lostWrite(),
+	bitRot(), misdirectedWrite(), lostWrite(), fileDamage(),
 	partition(), cut(), clog(), jam(), latency(), loss(), reorder(), duplicate(), corrupt(),
-	refuse(), reset(), halfOpen(), silence(),
+	refuse(), reset(), halfOpen(), silence(), cutConnection(),
 	clockJump(), clockDrift(), clockFreeze(),
 	upgrade(), rollingRestart(), add(), remove(),
 	topics(), reassign(), setReplicas(), admin(), command(),

@@ -53,6 +53,7 @@ const (
 	BitRot           Kind = "bit-rot"           // Count stored bits are flipped
 	MisdirectedWrite Kind = "misdirected-write" // a share of writes go to the wrong offset
 	LostWrite        Kind = "lost-write"        // a share of writes are silently dropped
+	FileDamage       Kind = "file-damage"       // the broker is killed, its Files are damaged permanently, and it is restarted later
 
 	Partition Kind = "partition" // the network is partitioned; see Shape
 	Cut       Kind = "cut"       // all traffic between the target and Peer is blocked
@@ -67,6 +68,8 @@ const (
 	Reset     Kind = "reset"     // the target's connections are reset at both ends
 	HalfOpen  Kind = "half-open" // the target's connections are reset at its own end only
 	Silence   Kind = "silence"   // all packets to and from the target are silently dropped
+
+	CutConnection Kind = "cut-connection" // packets of the open connections are dropped, while new connections work
 
 	ClockJump   Kind = "clock-jump"   // the wall clock is off by Offset
 	ClockDrift  Kind = "clock-drift"  // the clocks run fast or slow
@@ -134,10 +137,13 @@ type Fault struct {
 	Then    string `json:"then,omitempty"`    // what to do after an upgrade or similar procedure: ThenRollback, ThenFinalize, ThenReplace or ""
 	Version string `json:"version,omitempty"` // release of a third-party system that an upgrade starts; "" means the newest installed
 
-	Action   string `json:"action,omitempty"` // for Topics, a value such as ActionCreate; for Admin, the name of the system's action
+	Action   string `json:"action,omitempty"` // for Topics and FileDamage, a value such as ActionCreate; for Admin, the name of the system's action
 	Argument string `json:"value,omitempty"`  // argument of the system's action
 	Names    string `json:"names,omitempty"`  // for Topics: NamesReused, NamesColliding or ""
 	Topic    string `json:"topic,omitempty"`  // for Reassign: TopicWorkload, TopicInternal or ""
+
+	Files string `json:"files,omitempty"` // for FileDamage: patterns, separated by |, for the end of a path; "" means every file
+	Model string `json:"model,omitempty"` // for PowerLoss: ModelPOSIX or ""
 
 	Run     []string `json:"run,omitempty"`     // program and arguments of a Command
 	Heal    []string `json:"heal,omitempty"`    // program and arguments that end a Command; may be empty

@@ -45,6 +45,10 @@ func (s Spec) Choices(param string) []string {
 		return []string{ThenRollback}
 	case param == "action" && s.Kind == Topics:
 		return []string{ActionCreate, ActionDelete, ActionRecreate}
+	case param == "action" && s.Kind == FileDamage:
+		return []string{ActionFlip, ActionZero, ActionTruncate, ActionDelete}
+	case param == "model":
+		return []string{ModelPOSIX}
 	case param == "names":
 		return []string{NamesReused, NamesColliding}
 	case param == "topic":
@@ -69,12 +73,13 @@ func Resizes(list []Fault) bool {
 	return slices.ContainsFunc(list, func(f Fault) bool { return f.Kind == Add || f.Kind == Remove })
 }
 
-// Options returns the name and value of each parameter of an operation that is a word or a
-// path. The value is "" if f does not set the parameter.
+// Options returns the name and value of each parameter that is a word or a path.
+// The value is "" if f does not set the parameter.
 func (f Fault) Options() [][2]string {
 	return [][2]string{
 		{"program", f.Program}, {"version", f.Version}, {"action", f.Action}, {"value", f.Argument},
 		{"names", f.Names}, {"topic", f.Topic}, {"first", f.First}, {"then", f.Then},
+		{"files", f.Files}, {"model", f.Model},
 	}
 }
 
@@ -96,6 +101,8 @@ func (s Spec) OptionProblem(f Fault) (param, why string) {
 			return name, fmt.Sprintf("is %.200q; it must be an absolute path of at most %d bytes", value, MaxProgram)
 		case name != "program" && len(value) > MaxWord:
 			return name, fmt.Sprintf("has %d bytes; at most %d are allowed", len(value), MaxWord)
+		case name == "files" && !validFiles(value):
+			return name, fmt.Sprintf("is %q; it must be a pattern for the end of a path in the data directory, such as msgs/*.blk, or several separated by |", value)
 		}
 	}
 	if s.Kind == Upgrade && f.Then == ThenFinalize && f.Count > 0 {

@@ -33,6 +33,7 @@ var nouns = map[faults.Kind]string{
 	faults.Latency: "network latency", faults.Loss: "packet loss", faults.Reorder: "packet reordering",
 	faults.Duplicate: "packet duplication", faults.Corrupt: "packet corruption",
 	faults.Refuse: "connection refusal", faults.Reset: "connection reset", faults.HalfOpen: "half-open connection",
+	faults.CutConnection: "cut of open connections",
 }
 
 // describeViolation returns one sentence that says what went wrong.

@@ -145,7 +145,7 @@ func (m *Machine) advanceFault(a *action) (over bool) {
 			return false
 		}
 		m.startSuccessor(a)
-		if a.cuts < a.fault.Count && !m.quiet.wants(m.now) {
+		if a.cuts < a.fault.Count && a.fault.Kind != faults.FileDamage && !m.quiet.wants(m.now) {
 			a.cuts++
 			a.exitedAt, a.cut = never, m.now+m.rng.Between(minCut, maxCut)
 			m.reached(a.cut)
@@ -222,7 +222,11 @@ func (m *Machine) handleFaultEvent(ev *Event) {
 	case Lifted:
 		a.healed = true
 	case Missed:
-		m.giveUp(a, faults.ReasonTargetAbsent)
+		if ev.Text != "" { // the target is running, and the text says why the fault cannot affect it
+			m.giveUp(a, faults.ReasonNoEffect)
+		} else {
+			m.giveUp(a, faults.ReasonTargetAbsent)
+		}
 	}
 }
 

@@ -13,16 +13,18 @@ import (
 )
 
 // This file handles the keys of the administrative faults (faults.IsAdmin), of the fault
-// "command", and of upgrades by version.
+// "command", of upgrades by version, and the other parameters that are words.
 
 // adminKeys returns the keys of those faults.
 func adminKeys() []form.Key {
 	return []form.Key{
 		{Path: "faults[].version", Shape: form.Text, Hi: maxVersion, About: "For the upgrade fault on a system that pestle systems install can download, the release that the brokers are restarted with. The default is the newest installed release. Before the upgrade, the brokers run target.version."},
-		{Path: "faults[].action", Shape: form.Slug, About: "For the topics fault: create, delete or recreate (the default). For the admin fault: the name of one of the system's actions, which pestle systems capabilities lists."},
+		{Path: "faults[].action", Shape: form.Slug, About: "For the topics fault: create, delete or recreate (the default). For the admin fault: the name of one of the system's actions, which pestle systems capabilities lists. For the file-damage fault: flip (the default), zero, truncate or delete."},
 		{Path: "faults[].value", Shape: form.Text, Hi: faults.MaxWord, About: "For the admin fault, the argument of an action that takes one."},
 		{Path: "faults[].names", Shape: form.Choice, Choices: []string{faults.NamesReused, faults.NamesColliding}, About: "For the topics fault, whether a re-created topic gets the old one's name (reused, the default) or a name that the system may confuse with it (colliding)."},
 		{Path: "faults[].topic", Shape: form.Choice, Choices: []string{faults.TopicWorkload, faults.TopicInternal}, About: "For the reassign fault, whether the workload's topic (the default) or the system's internal topics are moved."},
+		{Path: "faults[].files", Shape: form.Text, Hi: faults.MaxWord, About: "For the file-damage fault, a pattern for the end of a path in the broker's data directory, such as msgs/*.blk. A vertical bar separates alternatives. The default is every file."},
+		{Path: "faults[].model", Shape: form.Choice, Choices: []string{faults.ModelPOSIX}, About: "For the power-loss fault with --world process. With posix, the fault also tears unsynced writes, and undoes creations, renames and removals whose directory was not synced. The broker then runs on a slower FUSE file system."},
 		{Path: "faults[].run", Shape: form.Command, Lo: 1, Hi: faults.MaxArguments, About: "For the command fault, the program to run and its arguments. They are not passed to a shell. Placeholders such as {node} and {pid} are replaced."},
 		{Path: "faults[].heal", Shape: form.Command, Lo: 1, Hi: faults.MaxArguments, About: "For the command fault, the program and arguments that end the fault. It is written like the key run."},
 		{Path: "faults[].down", Shape: form.Choice, Choices: []string{"off", "on"}, About: "For the command fault, whether the program ends the broker's process. With on, that exit is expected, and Pestle restarts the broker when the fault ends. The default is off."},
@@ -32,6 +34,7 @@ func adminKeys() []form.Key {
 // adminOptions holds the values of adminKeys in one entry of a scenario's faults list.
 type adminOptions struct {
 	version, action, value, names, topic string
+	files, model                         string
 	run, heal                            []string
 	down                                 bool
 }
@@ -39,7 +42,7 @@ type adminOptions struct {
 func bindAdminOptions(v form.Values, at string) adminOptions {
 	return adminOptions{
 		version: v.Text(at + ".version"), action: v.Text(at + ".action"), value: v.Text(at + ".value"),
-		names: v.Text(at + ".names"), topic: v.Text(at + ".topic"),
+		names: v.Text(at + ".names"), topic: v.Text(at + ".topic"), files: v.Text(at + ".files"), model: v.Text(at + ".model"),
 		run: v.List(at+".run", nil), heal: v.List(at+".heal", nil), down: v.Text(at+".down") == "on",
 	}
 }
@@ -47,6 +50,7 @@ func bindAdminOptions(v form.Values, at string) adminOptions {
 // set copies the options to f.
 func (o adminOptions) set(f *faults.Fault) {
 	f.Version, f.Action, f.Argument, f.Names, f.Topic = o.version, o.action, o.value, o.names, o.topic
+	f.Files, f.Model = o.files, o.model
 	f.Run, f.Heal, f.Down = slices.Clone(o.run), slices.Clone(o.heal), o.down
 }
 

@@ -144,6 +144,7 @@ func bindFault(v form.Values, at string) faultLine {
 		peer:   v.Text(at + ".peer"),
 		last:   v.Text(at+".when") != "",
 
+		with:      v.Text(at + ".with"),
 		otherwise: v.Text(at + ".otherwise"),
 
 		group:   v.Text(at + ".group"),

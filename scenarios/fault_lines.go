@@ -54,6 +54,7 @@ func (s Scenario) checkFaultLine(i int, f faultLine) error {
 		s.checkRelative(f),
 		s.checkGroupLine(f),
 		s.checkFallback(f),
+		s.checkCondition(f),
 		s.checkExternal(f),
 		s.lineSupported(f),
 		s.checkDuration(f, spec),

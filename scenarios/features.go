@@ -81,6 +81,10 @@ func features() []feature {
 		{name: "large-messages", stream: "large-messages", about: "Many messages are so large that a few of them fill a journal file or a client's output buffer.", apply: eachProducer(func(r *random.Stream, p *Producer) {
 			p.MaxSize = int(r.Between(8, 24) << 10)
 		})},
+		{name: "huge-messages", stream: "huge-messages", about: "The first producer's largest messages have between 64 and 878 KiB, the more the lower its rate is. They fill several storage files of a system with default sizes.", apply: func(r *random.Stream, p *Plan) {
+			x, bytesPerSecond := &p.Workload.Producers[0], r.Between(200, 400)<<10
+			x.MaxSize = max(x.MaxSize, 64<<10, int(min(maxPayload, 2*bytesPerSecond*x.Interval/second)))
+		}},
 		{name: "stragglers", stream: "stragglers", about: "Journal files are small, and most messages are finished immediately, but a few stay unfinished in old files for a long time.", apply: func(r *random.Stream, p *Plan) {
 			smallFiles(r, p)
 			eachProducer(func(r *random.Stream, p *Producer) {

@@ -137,7 +137,7 @@ func (s Scenario) withFallbacks() Scenario {
 	s.faults, s.knownOmissions = slices.Clone(s.faults), append(slices.Clone(s.knownOmissions), o)
 	for i, f := range s.faults {
 		if f.canFallBack() {
-			s.faults[i].kind, s.faults[i].otherwise = f.otherwise, ""
+			s.faults[i].kind, s.faults[i].otherwise, s.faults[i].admin.model = f.otherwise, "", ""
 		}
 	}
 	return s

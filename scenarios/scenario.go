@@ -50,6 +50,7 @@ type faultLine struct {
 	last   bool        // Whether the fault runs after all timed faults ("when: last").
 	after  *afterLine
 
+	with      string // The condition on a setting, as SETTING=VALUE, or "".
 	otherwise string // The kind of fault that replaces a power loss where none is possible, or "".
 
 	group    string // Name of the fault group, or "".

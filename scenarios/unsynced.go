@@ -22,7 +22,7 @@ func (s Scenario) withKillsForPowerLosses() Scenario {
 	s.faults = slices.Clone(s.faults)
 	for i, f := range s.faults {
 		if isPowerLoss(f) {
-			s.faults[i].kind = string(faults.Kill)
+			s.faults[i].kind, s.faults[i].admin.model = string(faults.Kill), ""
 		}
 	}
 	return s

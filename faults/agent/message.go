@@ -17,6 +17,7 @@ const (
 	Silence  Op = "silence"   // drop all incoming and outgoing packets, except on the loopback device
 	Refuse   Op = "refuse"    // reset connections with Peers at both ends, and refuse new ones in both directions
 	HalfOpen Op = "half-open" // reset connections with Peers locally, and hide that from the peers until healed
+	Cut      Op = "cut"       // drop the packets of the connections with Peers that are open now; see Request.Count
 	Shape    Op = "shape"     // delay, drop, duplicate or corrupt packets from Peers; see Shaping
 
 	Reset Op = "reset" // reset connections with Peers at both ends; instantaneous, so it needs no healing
@@ -44,6 +45,9 @@ type Request struct {
 	Op    Op           `json:"op"`
 	Ref   int          `json:"ref,omitempty"`   // identifies the fault, starting at 1; 0 if Op concerns no fault
 	Peers []netip.Addr `json:"peers,omitempty"` // IPv4 addresses; empty means the whole subnet except the gateway and the agent's own address
+
+	Count int    `json:"count,omitempty"` // how many connections a Cut affects; 0 means all
+	Seed  uint64 `json:"seed,omitempty"`  // chooses those connections
 
 	Shaping *Shaping `json:"shaping,omitempty"` // parameters of a Shape request
 	Relay   *Relay   `json:"relay,omitempty"`   // the HTTP request to forward if Op is Control
@@ -130,7 +134,7 @@ type Ability struct {
 // check them before sending it.
 func (r Request) Needs() []string {
 	switch r.Op {
-	case Block, Silence:
+	case Block, Silence, Cut:
 		return []string{NFT}
 	case Refuse:
 		return []string{NFT, Rejects, Destroy}
@@ -157,7 +161,7 @@ type Reply struct {
 // healed.
 func (o Op) Imposes() bool {
 	switch o {
-	case Block, Silence, Refuse, HalfOpen, Shape:
+	case Block, Silence, Refuse, HalfOpen, Cut, Shape:
 		return true
 	}
 	return false
@@ -166,7 +170,7 @@ func (o Op) Imposes() bool {
 // Validate returns an error if r is malformed.
 func (r Request) Validate() error {
 	switch r.Op {
-	case Block, Silence, Refuse, HalfOpen, Shape, Lift:
+	case Block, Silence, Refuse, HalfOpen, Cut, Shape, Lift:
 		if r.Ref < 1 {
 			return fmt.Errorf("%s: ref is %d; it must be a fault number of at least 1", r.Op, r.Ref)
 		}

@@ -131,6 +131,8 @@ func requestOf(f faults.Fault, seed uint64) Request {
 		return Request{Op: Reset}
 	case faults.HalfOpen:
 		return Request{Op: HalfOpen}
+	case faults.CutConnection:
+		return Request{Op: Cut, Count: int(f.Count), Seed: seed}
 	case faults.Refuse:
 		return Request{Op: Refuse}
 	}

@@ -10,6 +10,8 @@ import (
 	"syscall"
 
 	"pestle/faults"
+	"pestle/faults/disk/lot"
+	"pestle/history/random"
 )
 
 // Loose is a Disk that manages file contents but not names. It backs a FUSE file system
@@ -17,7 +19,7 @@ import (
 // system.
 //
 // Its state lives only in memory. The real file system decides what a power loss destroys,
-// except for data whose sync failed; see Rewind.
+// except for data whose sync failed (see Rewind), or unless LoseWrites is called.
 type Loose struct {
 	Disk
 
@@ -166,6 +168,24 @@ func (l *Loose) Synced() {
 	l.lock()
 	defer l.mu.Unlock()
 	l.m.persist(func(*operation) bool { return true })
+}
+
+// LoseWrites keeps, drops or tears each unsynced write in the real files, as chosen by seed. No
+// process may be using the files.
+func (l *Loose) LoseWrites(seed uint64) (Loss, error) {
+	l.lock()
+	defer l.mu.Unlock()
+	loss := l.m.lose(lot.Draw(random.New(seed, "power-loss"), len(l.m.Pending)))
+	for _, file := range l.m.survivors() {
+		if len(l.m.Files[file].Base) == 0 {
+			continue
+		}
+		if err := l.rollBackFile(file); err != nil {
+			return loss, fmt.Errorf("roll a file back after a power loss: %w", err)
+		}
+	}
+	l.m.settle()
+	return loss, nil
 }
 
 // Rewind reverts the writes whose sync failed in all files under dir, and treats all other

@@ -68,9 +68,9 @@ func (d *Dir) rollBack() error {
 	return nil
 }
 
-func (d *Dir) rollBackFile(file uint64) error {
+func (d *Disk) rollBackFile(file uint64) error {
 	node := d.m.Files[file]
-	f, err := os.OpenFile(d.link(file), os.O_RDWR, 0)
+	f, err := os.OpenFile(d.store.link(file), os.O_RDWR, 0)
 	if err != nil {
 		return err
 	}

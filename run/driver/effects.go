@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"pestle/faults"
+	"pestle/faults/disk"
 	"pestle/history"
 	"pestle/run"
 	"pestle/scenarios"
@@ -237,6 +238,9 @@ func (l *runner) handleActuation(a Actuation) {
 	case errors.Is(a.Err, os.ErrProcessDone) && a.Edge == Imposed:
 		l.releaseFault(a.Ref)
 		l.enqueue(run.Event{Kind: run.Missed, Ref: a.Ref})
+	case errors.Is(a.Err, disk.ErrNoFile):
+		l.releaseFault(a.Ref)
+		l.enqueue(run.Event{Kind: run.Missed, Ref: a.Ref, Text: a.Err.Error()})
 	case a.Err != nil && !errors.Is(a.Err, os.ErrProcessDone):
 		l.check(a.Err)
 	case a.Edge == Looked:

@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"syscall"
 
+	"pestle/faults"
 	"pestle/faults/clock/vdso"
 	"pestle/internal/platform"
 	"pestle/internal/processgroup"
@@ -19,12 +20,12 @@ import (
 type child struct {
 	systems.Command // changes only when a broker is upgraded to another binary
 	name            string
-	pod             string // name of the process whose network namespace this one uses
-	log             string // path of the log file
-	companion       bool   // an auxiliary process of the system under test, not listed in the plan
-	workload        bool   // a producer or consumer
-	losingPower     bool   // a power loss is being injected
-	openFiles       int64  // limit on open files, or 0 for the harness's own limit
+	pod             string        // name of the process whose network namespace this one uses
+	log             string        // path of the log file
+	companion       bool          // an auxiliary process of the system under test, not listed in the plan
+	workload        bool          // a producer or consumer
+	crashedBy       *faults.Fault // the fault that has killed the process and has yet to change its files, or nil
+	openFiles       int64         // limit on open files, or 0 for the harness's own limit
 	clocks          vdso.Clocks
 
 	process      *os.Process        // nil while the process is down

@@ -36,6 +36,8 @@ type volume struct {
 	// the plan has no disk fault for the broker.
 	disk *disk.Loose
 	over *mount.Mount
+
+	posix bool // the broker may get a power loss with faults.ModelPOSIX
 }
 
 // makeImage mounts a new file system image over a broker's data directory, with the same
@@ -73,7 +75,9 @@ func (n *spawner) makeImage(v *volume) error {
 // cover mounts the fault-injecting file system over a broker's data directory.
 func (n *spawner) cover(v *volume) error {
 	return n.do(func() (err error) {
-		v.over, err = mount.Over(v.dir, v.disk)
+		if v.over, err = mount.Over(v.dir, v.disk); err == nil && v.posix {
+			v.over.TrackNames()
+		}
 		return err
 	})
 }
@@ -89,13 +93,25 @@ func (n *spawner) uncover(v *volume) error {
 }
 
 // cutPower simulates a power loss by discarding the volume's unsynced data. The broker must
-// have just been killed.
-func (n *spawner) cutPower(v *volume) error {
+// have just been killed. It returns a description of what was lost, if that is known.
+func (n *spawner) cutPower(v *volume, f faults.Fault, seed uint64) (lost string, err error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if err := n.uncover(v); err != nil {
-		return err
+	if over := v.over; f.Model == faults.ModelPOSIX {
+		v.over = nil
+		err = n.do(func() (err error) { lost, err = over.CutPower(seed); return err })
 	}
+	if err := errors.Join(err, n.uncover(v)); err != nil {
+		return "", err
+	}
+	if err := n.remount(v); err != nil {
+		return "", err
+	}
+	return lost, n.coverAgain(v)
+}
+
+// remount mounts a volume's image again, without the data that the kernel had not written.
+func (n *spawner) remount(v *volume) error {
 	if err := n.do(func() error { return shutDown(v.dir) }); err != nil {
 		return err
 	}
@@ -106,8 +122,13 @@ func (n *spawner) cutPower(v *volume) error {
 	if err != nil {
 		return err
 	}
-	if err := n.run("mount", "-o", "loop", v.image, v.dir); err != nil || v.disk == nil {
-		return err
+	return n.run("mount", "-o", "loop", v.image, v.dir)
+}
+
+// coverAgain mounts the fault-injecting file system, if the volume has one, as after a reboot.
+func (n *spawner) coverAgain(v *volume) error {
+	if v.disk == nil {
+		return nil
 	}
 	if err := n.do(func() error { return v.disk.Rewind(v.dir) }); err != nil {
 		return err

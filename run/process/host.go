@@ -132,9 +132,12 @@ func (h *Host) makeVolumes() {
 	loses := slices.ContainsFunc(h.layout.Plan.Faults, func(f faults.Fault) bool { return f.Kind == faults.PowerLoss })
 	h.volumes = map[string]*volume{}
 	for _, p := range h.layout.Processes {
-		fails := slices.ContainsFunc(h.layout.Plan.Faults, func(f faults.Fault) bool {
-			return disk.Does(f.Kind) && (f.Target == p.Name || faults.IsSelector(f.Target))
-		})
+		var fails, posix bool
+		for _, f := range h.layout.Plan.Faults {
+			if f.Target == p.Name || faults.IsSelector(f.Target) {
+				fails, posix = fails || needsFUSE(f), posix || f.Model == faults.ModelPOSIX
+			}
+		}
 		if p.Role != faults.Broker || h.external[p.Name] != nil || !loses && !fails {
 			continue
 		}
@@ -144,7 +147,7 @@ func (h *Host) makeVolumes() {
 				return
 			}
 		}
-		v := &volume{dir: h.dataDir(p.Name)}
+		v := &volume{dir: h.dataDir(p.Name), posix: posix}
 		h.volumes[p.Name] = v
 		if loses && h.powerLossErr == nil {
 			h.powerLossErr = h.spawner.makeImage(v)
@@ -157,6 +160,9 @@ func (h *Host) makeVolumes() {
 		}
 	}
 }
+
+// needsFUSE reports whether f needs the fault-injecting file system.
+func needsFUSE(f faults.Fault) bool { return disk.Does(f.Kind) || f.Model == faults.ModelPOSIX }
 
 func (h *Host) add(name string, command systems.Command) *child {
 	c := &child{name: name, pod: name, Command: command, log: h.logOf(name)}
@@ -225,8 +231,8 @@ func (h *Host) await(c *child, incarnation int, cmd *exec.Cmd) {
 	killedLater := h.endTree(c, cmd)
 	h.mu.Lock()
 	c.gone()
-	closing, powerLost, stopping := h.closing, c.losingPower && !h.closing, c.stopping
-	c.losingPower = false
+	closing, crashedBy, stopping := h.closing, c.crashedBy, c.stopping
+	c.crashedBy = nil
 	h.mu.Unlock()
 	h.reportDiskEffects(c.name)
 	e := exitOf(c.name, incarnation, cmd.ProcessState, err)
@@ -235,9 +241,11 @@ func (h *Host) await(c *child, incarnation int, cmd *exec.Cmd) {
 	} else if stopping && e.Signal != 0 && e.Signal == c.StopSignal {
 		e.Signal = syscall.SIGTERM // the driver knows a graceful stop by this signal
 	}
-	if powerLost {
-		if err := h.spawner.cutPower(h.volumes[c.name]); err != nil {
-			e.Err = fmt.Errorf("simulate the power loss on the broker's disk: %w", err)
+	if crashedBy != nil && !closing {
+		if changes, err := h.changeFiles(*crashedBy); err != nil {
+			e.Err = fmt.Errorf("apply the %s fault to the broker's disk: %w", crashedBy.Kind, err)
+		} else if changes != "" {
+			e.How += "; " + changes
 		}
 	}
 	h.living.Done()
@@ -355,30 +363,23 @@ func (h *Host) Can(f faults.Fault) (why string) {
 		if err := vdso.Can(); err != nil {
 			return err.Error()
 		}
-	case disk.Does(f.Kind) && h.diskFaultErr != nil:
+	case needsFUSE(f) && h.diskFaultErr != nil:
 		return "disk faults need a FUSE mount for each broker, which requires root and /dev/fuse (modprobe fuse): " + h.diskFaultErr.Error()
 	case f.Kind == faults.PowerLoss && h.powerLossErr != nil:
 		return "power-loss faults need a disk image for each broker, which requires root and loop devices: " + h.powerLossErr.Error()
-	case f.Kind != faults.PowerLoss && !disk.Does(f.Kind):
+	case f.Kind != faults.PowerLoss && f.Kind != faults.FileDamage && !disk.Does(f.Kind):
 		return fmt.Sprintf("--world process does not support %s faults", f.Kind)
 	}
 	return ""
 }
 
-// Impose implements driver.Host. For a power loss, the broker's unsynced data is discarded
-// before its exit is reported.
+// Impose implements driver.Host.
 func (h *Host) Impose(f faults.Fault) {
-	if f.Kind != faults.PowerLoss {
-		h.background.Go(func() { h.dispatcher.Inject(h.injector(f), f, h.layout.Plan.SeedOf(f)) })
+	if f.Kind == faults.PowerLoss || f.Kind == faults.FileDamage {
+		h.crash(f)
 		return
 	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	c := h.children[f.Target]
-	err := c.signal(syscall.SIGKILL)
-	c.losingPower = err == nil
-	h.volumes[f.Target].idle(true)
-	h.dispatcher.Report(driver.Actuation{Ref: f.Ref, Edge: driver.Imposed, Err: err})
+	h.background.Go(func() { h.dispatcher.Inject(h.injector(f), f, h.layout.Plan.SeedOf(f)) })
 }
 
 // Lift implements driver.Host.

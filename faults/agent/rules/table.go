@@ -27,9 +27,9 @@ const (
 // Part describes the firewall rules that one fault needs.
 type Part struct {
 	Ref         int
-	Does        agent.Op             // Block, Silence, Refuse, HalfOpen or Shape
+	Does        agent.Op             // Block, Silence, Refuse, HalfOpen, Cut or Shape
 	Peers       []netip.Addr         // empty means all peers in the subnet; ignored by Silence
-	Connections []sockets.Connection // for a half-open fault, the connections whose packets are dropped; replaces Peers
+	Connections []sockets.Connection // for HalfOpen and Cut, the connections whose packets are dropped; replaces Peers
 }
 
 // Table is Pestle's nftables table in the current network namespace. It is not safe for
@@ -105,7 +105,7 @@ func (t *Table) Set(parts []Part) error {
 		if !has(t.parts, p.Ref) {
 			t.conn.AddObj(t.counter(p.Ref))
 		}
-		if p.Does == agent.HalfOpen && len(p.Connections) > 0 {
+		if len(p.Connections) > 0 {
 			set, err := t.addConnectionSet(p)
 			if err != nil {
 				return err
@@ -162,7 +162,7 @@ func (t *Table) addRules(parts []Part, sets map[int]*nftables.Set) {
 	}
 	drop := []expr.Any{&expr.Verdict{Kind: expr.VerdictDrop}}
 	for _, p := range parts {
-		if p.Does == agent.Silence || p.Does == agent.Block || p.Does == agent.HalfOpen {
+		if p.Does == agent.Silence || p.Does == agent.Block || p.Does == agent.HalfOpen || p.Does == agent.Cut {
 			t.addPart(p, sets[p.Ref], drop, drop)
 		}
 	}
@@ -190,7 +190,7 @@ func (t *Table) addPart(p Part, set *nftables.Set, in, out []expr.Any) {
 		for _, from := range t.network.matches(p.Peers, sourceAt) {
 			t.rule(t.in, from, in)
 		}
-	case agent.HalfOpen:
+	case agent.HalfOpen, agent.Cut:
 		if set != nil {
 			t.rule(t.in, inConnections(set.Name, set.ID, sourceAt, sourcePortAt, targetPortAt), in)
 			t.rule(t.out, inConnections(set.Name, set.ID, destinationAt, targetPortAt, sourcePortAt), out)

@@ -14,6 +14,7 @@ import (
 	"pestle/faults/agent"
 	"pestle/faults/agent/rules"
 	"pestle/faults/agent/sockets"
+	"pestle/history/random"
 )
 
 // server holds the active faults of one network namespace. It is used by a single
@@ -109,9 +110,13 @@ func (s *server) execute(r agent.Request, a *agent.Answer) (err error) {
 // reset. It replaces an active fault with the same Ref, which stays active on an error.
 func (s *server) inject(r agent.Request) (torn int, err error) {
 	part := rules.Part{Ref: r.Ref, Does: r.Op, Peers: r.Peers}
-	if r.Op == agent.HalfOpen {
+	if r.Op == agent.HalfOpen || r.Op == agent.Cut {
 		if part.Connections, err = s.connections(r.Peers); err != nil {
 			return 0, err
+		}
+		for draw := random.New(r.Seed); r.Count > 0 && len(part.Connections) > r.Count; {
+			spared := int(draw.Below(int64(len(part.Connections))))
+			part.Connections = slices.Delete(part.Connections, spared, spared+1)
 		}
 	}
 	before := s.parts

@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 
 	"pestle/faults"
 	"pestle/faults/disk"
+	"pestle/history/random"
 )
 
 // device is the kernel's FUSE device.
@@ -30,6 +32,7 @@ type Mount struct {
 	below  *os.File // the real directory underneath the mount
 	disk   *disk.Loose
 	server *fuse.Server
+	names  atomic.Pointer[nameLog] // nil before TrackNames
 
 	mu          sync.Mutex
 	known       map[uint64]*fs.Inode // files that have been opened, by inode number
@@ -53,7 +56,7 @@ func Over(dir string, d *disk.Loose) (*Mount, error) {
 }
 
 func (m *Mount) serve() error {
-	root, err := fs.NewLoopbackRoot(fmt.Sprintf("/proc/self/fd/%d", m.below.Fd()))
+	root, err := fs.NewLoopbackRoot(m.Real())
 	if err != nil {
 		return err
 	}
@@ -79,12 +82,19 @@ func (m *Mount) serve() error {
 	return nil
 }
 
+// Real returns a path by which the calling process reaches the files underneath the mount.
+func (m *Mount) Real() string { return fmt.Sprintf("/proc/self/fd/%d", m.below.Fd()) }
+
+// TrackNames starts to record the changes of directories, so that CutPower can undo them.
+func (m *Mount) TrackNames() { m.names.Store(&nameLog{}) }
+
 // Sync makes all files under the mount durable.
 func (m *Mount) Sync() error {
 	if err := unix.Syncfs(int(m.below.Fd())); err != nil {
 		return fmt.Errorf("sync the files of %s: %w", m.dir, err)
 	}
 	m.disk.Synced()
+	m.names.Load().syncAll()
 	return nil
 }
 
@@ -115,7 +125,32 @@ func (m *Mount) invalidate(file uint64) {
 
 // Close unmounts the file system in the calling thread's mount namespace. Processes that
 // still use it get errors.
-func (m *Mount) Close() error {
+func (m *Mount) Close() error { return m.closeAfter(func() error { return nil }) }
+
+// CutPower is like Close, and leaves the real files in a state that POSIX allows after a power
+// loss, as chosen by seed. It returns a description of what was lost.
+func (m *Mount) CutPower(seed uint64) (lost string, err error) {
+	err = m.closeAfter(func() error {
+		writes, err := m.disk.LoseWrites(seed)
+		if err != nil {
+			return err
+		}
+		lost = fmt.Sprintf("unsynced writes: %d kept, %d torn, %d dropped", writes.Kept, writes.Torn, writes.Dropped)
+		if log := m.names.Load(); log != nil && len(log.changes) > 0 {
+			undone, err := log.undoAfter(int(random.New(seed, "names").Below(int64(len(log.changes)))))
+			if err != nil {
+				return err
+			}
+			const listed = 8
+			lost += fmt.Sprintf("; unsynced directory changes: %d of %d undone, beginning with %q", len(undone), len(log.changes), undone[:min(listed, len(undone))])
+		}
+		return m.Sync()
+	})
+	return lost, err
+}
+
+// closeAfter unmounts the file system, and runs last before it closes the real files.
+func (m *Mount) closeAfter(last func() error) error {
 	m.disk.Idle(true)
 	if err := syscall.Unmount(m.dir, syscall.MNT_FORCE|syscall.MNT_DETACH); err != nil {
 		return fmt.Errorf("unmount %s: %w", m.dir, err)
@@ -124,6 +159,8 @@ func (m *Mount) Close() error {
 	for d := range m.directories { // the server has stopped, so the kernel will not release these
 		d.Releasedir(context.Background(), 0)
 	}
+	err := last()
+	m.names.Load().syncAll()
 	m.disk.Detach()
-	return m.below.Close()
+	return errors.Join(err, m.below.Close())
 }

@@ -25,3 +25,12 @@ func (*Mount) Impose(faults.Fault, uint64) error { return errNotLinux }
 
 // Close returns an error, because it needs Linux.
 func (*Mount) Close() error { return errNotLinux }
+
+// Real returns "", because it needs Linux.
+func (*Mount) Real() string { return "" }
+
+// TrackNames does nothing, because it needs Linux.
+func (*Mount) TrackNames() {}
+
+// CutPower returns an error, because it needs Linux.
+func (*Mount) CutPower(uint64) (string, error) { return "", errNotLinux }

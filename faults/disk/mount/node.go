@@ -47,39 +47,47 @@ func (n *node) change(room bool, do func() syscall.Errno) syscall.Errno {
 	}))
 }
 
+// changeName is like change, for an operation that a power loss may undo; see nameLog.record.
+func (n *node) changeName(room bool, from, to string, do func() syscall.Errno) syscall.Errno {
+	return n.change(room, func() syscall.Errno { return n.m.names.Load().record(from, to, do) })
+}
+
+// child returns the real path of a name in the directory n.
+func (n *node) child(name string) string { return filepath.Join(n.path(), name) }
+
 // path returns the path of the real file that n represents.
 func (n *node) path() string { return filepath.Join(n.RootData.Path, n.Path(n.Root())) }
 
 func (n *node) Mkdir(ctx context.Context, name string, mode uint32, out *fuse.EntryOut) (child *fs.Inode, e syscall.Errno) {
-	e = n.change(true, func() (e syscall.Errno) { child, e = n.LoopbackNode.Mkdir(ctx, name, mode, out); return e })
+	e = n.changeName(true, "", n.child(name), func() (e syscall.Errno) { child, e = n.LoopbackNode.Mkdir(ctx, name, mode, out); return e })
 	return child, e
 }
 
 func (n *node) Mknod(ctx context.Context, name string, mode, device uint32, out *fuse.EntryOut) (child *fs.Inode, e syscall.Errno) {
-	e = n.change(true, func() (e syscall.Errno) { child, e = n.LoopbackNode.Mknod(ctx, name, mode, device, out); return e })
+	e = n.changeName(true, "", n.child(name), func() (e syscall.Errno) { child, e = n.LoopbackNode.Mknod(ctx, name, mode, device, out); return e })
 	return child, e
 }
 
 func (n *node) Symlink(ctx context.Context, to, name string, out *fuse.EntryOut) (child *fs.Inode, e syscall.Errno) {
-	e = n.change(true, func() (e syscall.Errno) { child, e = n.LoopbackNode.Symlink(ctx, to, name, out); return e })
+	e = n.changeName(true, "", n.child(name), func() (e syscall.Errno) { child, e = n.LoopbackNode.Symlink(ctx, to, name, out); return e })
 	return child, e
 }
 
 func (n *node) Link(ctx context.Context, to fs.InodeEmbedder, name string, out *fuse.EntryOut) (child *fs.Inode, e syscall.Errno) {
-	e = n.change(true, func() (e syscall.Errno) { child, e = n.LoopbackNode.Link(ctx, to, name, out); return e })
+	e = n.changeName(true, "", n.child(name), func() (e syscall.Errno) { child, e = n.LoopbackNode.Link(ctx, to, name, out); return e })
 	return child, e
 }
 
 func (n *node) Rename(ctx context.Context, name string, parent fs.InodeEmbedder, other string, flags uint32) syscall.Errno {
-	return n.change(false, func() syscall.Errno { return n.LoopbackNode.Rename(ctx, name, parent, other, flags) })
+	return n.changeName(false, n.child(name), parent.(*node).child(other), func() syscall.Errno { return n.LoopbackNode.Rename(ctx, name, parent, other, flags) })
 }
 
 func (n *node) Unlink(ctx context.Context, name string) syscall.Errno {
-	return n.change(false, func() syscall.Errno { return n.LoopbackNode.Unlink(ctx, name) })
+	return n.changeName(false, "", n.child(name), func() syscall.Errno { return n.LoopbackNode.Unlink(ctx, name) })
 }
 
 func (n *node) Rmdir(ctx context.Context, name string) syscall.Errno {
-	return n.change(false, func() syscall.Errno { return n.LoopbackNode.Rmdir(ctx, name) })
+	return n.changeName(false, "", n.child(name), func() syscall.Errno { return n.LoopbackNode.Rmdir(ctx, name) })
 }
 
 // Tmpfile returns EOPNOTSUPP: support for O_TMPFILE is optional.
@@ -109,7 +117,7 @@ func (n *node) Setattr(ctx context.Context, f fs.FileHandle, in *fuse.SetAttrIn,
 }
 
 func (n *node) Create(ctx context.Context, name string, flags, mode uint32, out *fuse.EntryOut) (child *fs.Inode, f fs.FileHandle, _ uint32, e syscall.Errno) {
-	e = n.change(true, func() (e syscall.Errno) {
+	e = n.changeName(true, "", n.child(name), func() (e syscall.Errno) {
 		child, f, _, e = n.LoopbackNode.Create(ctx, name, flags, mode, out)
 		return e
 	})
@@ -119,7 +127,7 @@ func (n *node) Create(ctx context.Context, name string, flags, mode uint32, out 
 	if e != 0 {
 		return nil, nil, 0, e
 	}
-	f, e = n.m.open(filepath.Join(n.path(), name), flags, child)
+	f, e = n.m.open(n.child(name), flags, child)
 	return child, f, 0, e
 }
 
@@ -140,19 +148,29 @@ type listing interface {
 // it.
 type directory struct {
 	listing
-	m *Mount
+	m     *Mount
+	inode uint64 // number of the real directory
 }
 
 func (n *node) OpendirHandle(ctx context.Context, flags uint32) (fs.FileHandle, uint32, syscall.Errno) {
+	var stat syscall.Stat_t
+	if err := syscall.Stat(n.path(), &stat); err != nil {
+		return nil, 0, errno(err)
+	}
 	real, fuseFlags, e := n.LoopbackNode.OpendirHandle(ctx, flags)
 	if e != 0 {
 		return nil, 0, e
 	}
-	d := &directory{real.(listing), n.m}
+	d := &directory{real.(listing), n.m, stat.Ino}
 	n.m.mu.Lock()
 	defer n.m.mu.Unlock()
 	n.m.directories[d] = true
 	return d, fuseFlags, 0
+}
+
+func (d *directory) Fsyncdir(ctx context.Context, flags uint32) syscall.Errno {
+	d.m.names.Load().syncDirectory(d.inode)
+	return d.listing.Fsyncdir(ctx, flags)
 }
 
 func (d *directory) Releasedir(ctx context.Context, flags uint32) {
