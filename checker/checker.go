@@ -79,6 +79,8 @@ type Checker struct {
 	directories directories
 	calls       adminCalls
 	application application
+	values      lastValue
+	confirmed   confirmedFinish
 	claims      claims
 }
 

@@ -106,6 +106,7 @@ func (c *Checker) arrive(m *message, s *stream, by *consumer, e *history.Event) 
 			c.notEarly.consumed(m, d, s, conn, e, first)
 			c.punctual.consumed(m, d, s, conn, e, first)
 			c.finality.consumed(m, d, s, conn, e)
+			c.confirmed.consumed(s, e)
 		}
 		done = live && d.staleFinishBy == by
 		c.recordDelivery(m, d, by, conn.broker, e)

@@ -129,6 +129,15 @@ func (c *Checker) note(e *history.Event) error {
 			c.flow.overrun(by, e)
 		}
 		return err
+	case history.NoteFinishConfirmed:
+		s, _, err := c.reader(e)
+		if err == nil {
+			c.confirmed.recordConfirmation(s, e)
+		}
+		return err
+	case history.NoteKeyPut, history.NoteKeyDelete, history.NoteKeyAcked, history.NoteKeyRefused,
+		history.NoteKeyFound, history.NoteKeysRead, history.NoteKeysStuck, history.NoteKeysUnreadable:
+		return c.values.note(e)
 	case history.NoteMalformed:
 		return c.consume(e, true)
 	case history.NoteGaveUp:

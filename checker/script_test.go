@@ -128,7 +128,7 @@ func parseScriptLine(words []string, tries map[string]int) (history.Event, error
 		if words[2] != "gave-up" && words[2] != "sentinel" {
 			e.Ev, e.What = history.Kind(words[2]), ""
 		}
-	case "consume", "finish", "requeue", "touch", "malformed", "forgot", "hung-up", "overrun":
+	case "consume", "finish", "requeue", "touch", "malformed", "forgot", "hung-up", "overrun", "finish-confirmed":
 		e.Topic, e.Channel, e.Consumer = testTopic, strings.Split(e.Src, "-")[1], e.Src
 		e.ID, e.Pos = longID(args[0]), position(args[1])
 		if slices.Contains([]string{"consume", "finish", "requeue", "touch"}, words[2]) {
@@ -155,6 +155,7 @@ func parseScriptLine(words []string, tries map[string]int) (history.Event, error
 		e.Target = args[0]
 	case "watched", "settled":
 	case "app", "app-started", "app-starved", "app-effect", "app-effect-gone", "app-read", "app-final", "app-unreadable":
+	case "key-put", "key-delete", "key-acked", "key-refused", "key-unknown", "key-found", "keys-read", "keys-stuck", "keys-unreadable":
 	case "invariant":
 		e.Target, e.Text = args[0], args[1]+": as seen"
 	case "drained", "backlog", "created", "emptied", "deleted", "paused", "resumed":

@@ -151,7 +151,7 @@ func TestHits(t *testing.T) {
 // TestLimits checks which faults can destroy a broker's data, and how many brokers may be
 // lost or down.
 func TestLimits(t *testing.T) {
-	loses := []Kind{BitRot, MisdirectedWrite, LostWrite, Wipe, Replace}
+	loses := []Kind{BitRot, MisdirectedWrite, LostWrite, FileDamage, Wipe, Replace}
 	for _, s := range Kinds() {
 		if s.Loses() != slices.Contains(loses, s.Kind) {
 			t.Errorf("%s loses a copy: %v", s.Kind, s.Loses())

@@ -98,6 +98,10 @@ func IsAbort(text string) bool {
 // recognized the idempotency key of an earlier send.
 const AckDuplicate = "duplicate"
 
+// NoteFinishConfirmed is the Event.What of a consumer's note that the target has confirmed the
+// finish of message ID at Pos on Channel, and promises that the finish is durable.
+const NoteFinishConfirmed = "finish-confirmed"
+
 // Values of Event.Edge, which mark the start and end of a fault. See the package comment.
 const (
 	EdgeEffective = "effective" // the fault first took effect on one process or link
@@ -176,6 +180,7 @@ type Event struct {
 	Size     int    `json:"size,omitempty"`     // payload size in bytes
 	Sum      string `json:"sum,omitempty"`      // SHA-256 of the message's id, topic, key and payload, in hex
 	// Defer is the delivery delay, in ns, of an attempt or requeue event; 0 means none.
+	// In a consume event, it is the time since the client asked for the message; 0 means unknown.
 	// Some notes use it for other durations; see the Note… constants.
 	Defer int64 `json:"defer,omitempty"`
 	// Batch numbers the multi-message request (MPUB) that an attempt belongs to, from 1 for

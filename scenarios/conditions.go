@@ -12,10 +12,12 @@ import (
 
 // This file handles the key faults[].with, which ties a fault line to the values of a setting.
 
-// condition returns the setting that the line depends on, and the values that enable the line.
-func (f faultLine) condition() (setting string, values []string) {
+// condition returns the setting that the line depends on, and the values that enable the line
+// or, if the condition is negated, disable it.
+func (f faultLine) condition() (setting string, values []string, negated bool) {
 	setting, list, _ := strings.Cut(f.with, "=")
-	return setting, strings.Split(list, "|")
+	setting, negated = strings.CutSuffix(setting, "!")
+	return setting, strings.Split(list, "|"), negated
 }
 
 // choicesOf returns the values of one of the target's settings, the default first.
@@ -32,12 +34,12 @@ func (s Scenario) meetsCondition(f faultLine) bool {
 	if f.with == "" {
 		return true
 	}
-	setting, values := f.condition()
+	setting, values, negated := f.condition()
 	value := s.Target.Settings[setting]
 	if choices := s.choicesOf(setting); value == "" && len(choices) > 0 {
 		value = choices[0]
 	}
-	return slices.Contains(values, value)
+	return slices.Contains(values, value) != negated
 }
 
 // checkCondition rejects a condition with an unknown setting or value.
@@ -45,7 +47,7 @@ func (s Scenario) checkCondition(f faultLine) error {
 	if f.with == "" {
 		return nil
 	}
-	setting, values := f.condition()
+	setting, values, _ := f.condition()
 	choices := s.choicesOf(setting)
 	if len(choices) == 0 {
 		return s.contradiction(f.path+".with", "is %q; write SETTING=VALUE, with a key of target.settings that has a choice of values for %s", f.with, s.Target.Kind)

@@ -88,6 +88,7 @@ func workloadOf(v form.Values, seed uint64, choose func(of ...string) chooser) W
 		Idempotent:        v.Text("workload.delivery") == "idempotent",
 		ConsumeAfterChaos: v.Text("workload.consume") == "after-chaos",
 		Application:       applicationOf(v),
+		Values:            valuesOf(v, choose("values")),
 	}
 	if client := v.Text("workload.client"); client != ownClient {
 		w.Client = client

@@ -17,6 +17,7 @@ import (
 // result.
 func keys() form.Table {
 	all := append(topKeys(), workloadKeys()...)
+	all = append(all, valueKeys()...)
 	all = append(all, clientProgramKeys()...)
 	all = append(all, applicationKeys()...)
 	all = append(all, phaseKeys()...)
@@ -231,7 +232,7 @@ func faultKeys() []form.Key {
 		{Path: "faults[].kind", Shape: form.Choice, Choices: kinds, Required: true, About: "The kind of fault."},
 		{Path: "faults[].target", Shape: form.Text, Hi: 2 * maxName, About: "The process that the fault hits. It is required, except for operations and command, where the default is broker. Give a process name such as broker-2, or a role (broker, producer, consumer, consumer-<channel> or application) to hit a random process with that role. In a cluster, a Raft role (leader, follower, follower-<n>, metadata-leader or metadata-follower) selects the broker that has it when the fault begins. The values followers, majority and brokers hit several brokers at once. With after.fault, the value same is the process that the triggering fault hit, other is one of the other brokers, and others is all of them."},
 		{Path: "faults[].chance", Shape: form.Percent, Lo: 0, Hi: 1000, Default: "100%", About: "The chance that a seed's plan includes this entry of the faults list. If the chance is below 100%, a fault that does not fit into the chaos phase is left out instead of causing an error."},
-		{Path: "faults[].with", Shape: form.Text, Hi: faults.MaxWord, About: "A condition on a key of target.settings, such as sync_interval=always. Only the plans with that value include this entry of the faults list. A vertical bar separates several values."},
+		{Path: "faults[].with", Shape: form.Text, Hi: faults.MaxWord, About: "A condition on a key of target.settings, such as sync_interval=always or sync_interval!=2m. Only the plans that meet it include this entry of the faults list. A vertical bar separates several values."},
 		{Path: "faults[].times", Shape: form.Numbers, Lo: 1, Hi: maxTimes, Default: "1", About: "How many times this fault is injected."},
 		{Path: "faults[].for", Shape: form.Durations, Lo: 0, Hi: most, About: "The duration of the fault. Its exact meaning and its limits depend on the kind of fault."},
 	}

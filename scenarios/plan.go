@@ -107,6 +107,7 @@ type Workload struct {
 	// topic. The other kinds of burst are multiples of it. It applies only in simulation.
 	Bursts int64 `json:"bursts,omitempty"`
 
+	Values     Values            `json:"values,omitzero"`     // Keys that are overwritten and deleted.
 	Neighbours target.Neighbours `json:"neighbours,omitzero"` // Extra clients that add load on other topics; not available in simulation.
 }
 

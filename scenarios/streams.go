@@ -36,4 +36,7 @@ var keyStreams = map[string]string{
 	"workload.channels[].requeue_delay": "requeue_delay",
 	"workload.channels[].forget":        "forget",
 	"workload.msg_timeout":              "msg_timeout",
+	"workload.values.keys":              "keys",
+	"workload.values.rate":              "rate",
+	"workload.values.deletes":           "deletes",
 }

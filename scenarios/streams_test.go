@@ -11,7 +11,7 @@ import (
 // of existing seeds. These lists may grow, but no name in them may change.
 const (
 	pinnedFeatureStreams = `batches edges mistakes near-limits no-heartbeats other-topics tenants neighbours
-		stalled-uploads unread-backlog large-messages stragglers long-deferrals far-deferrals silence patience work
+		stalled-uploads unread-backlog large-messages huge-messages stragglers long-deferrals far-deferrals silence patience work
 		touches late-answers again credit breaks hang-ups slow-readers absent-consumers backlog late-channels operators
 		maintenance runbooks ephemeral small-files uneven-nodes slow-disks slow-reconnects
 		bursts tiny-thresholds tiny-capacities old-cluster limits long-waits wrong-starts one-broker
@@ -20,7 +20,8 @@ const (
 		network.spread=spread network.asymmetry=asymmetry network.slower_by=slower_by producer.interval=rate
 		producer.pending=pending workload.timeout=timeout workload.tries=tries workload.backoff=backoff
 		producer.defer_permille=share consumer.in_flight=in_flight consumer.work_max=work consumer.requeue_permille=requeue
-		consumer.requeue_delay=requeue_delay consumer.forget_permille=forget workload.msg_timeout=msg_timeout`
+		consumer.requeue_delay=requeue_delay consumer.forget_permille=forget workload.msg_timeout=msg_timeout
+		values.keys=keys values.interval=rate values.delete_permille=deletes`
 )
 
 func TestStreamKeysArePinned(t *testing.T) {

@@ -181,6 +181,7 @@ func (w Workload) validate(bounds form.Table) error {
 		inBounds(bounds, "workload", w),
 		w.validateClientProgram(),
 		w.validateApplication(),
+		w.Values.validate(bounds),
 		checkSideTopics(w.SideTopics),
 		inRange("tenants", int64(w.Tenants), 0, maxTenants),
 		inRange("bursts", w.Bursts, 0, maxBursts),

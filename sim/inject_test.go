@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"testing"
 
 	"pestle/faults"
@@ -165,8 +166,8 @@ func TestNoEvidenceWithoutEffect(t *testing.T) {
 	p.Target.Nodes = 9
 	p.Phases.WarmUpAcks = 1
 	ending := 0
-	for n, spec := range faults.Kinds() {
-		if spec.Class == faults.OfOperation || !spec.In("sim") {
+	for n, spec := range slices.DeleteFunc(faults.Kinds(), func(s faults.Spec) bool { return !s.In("sim") }) {
+		if spec.Class == faults.OfOperation {
 			continue // an operator procedure, such as an upgrade, is not injected; these kinds come last
 		}
 		f := faults.Fault{Ref: n + 1, Kind: spec.Kind, Target: "broker-9", For: min(spec.MaxFor, gap), Anchor: faults.Anchor{At: int64(n) * gap}}

@@ -86,6 +86,10 @@ func (c *Consumer) Step(now int64, e Event, fx *Effects) {
 		c.recorder.note(now, history.NoteAssigned, history.Event{Topic: c.cfg.Topic, Channel: c.cfg.Channel, Pos: e.Position, Try: e.Try}, fx)
 	case EvCommitted:
 		c.recorder.note(now, history.NoteCommitted, history.Event{Topic: c.cfg.Topic, Channel: c.cfg.Channel, Pos: e.Position}, fx)
+	case EvConfirmed:
+		if m, _, err := Decode(c.cfg.Topic, "", e.Delivery.Body); err == nil {
+			c.recorder.note(now, history.NoteFinishConfirmed, history.Event{ID: m.ID.String(), Topic: c.cfg.Topic, Channel: c.cfg.Channel, Pos: e.Delivery.Position}, fx)
+		}
 	case EvConnected:
 		c.recorder.note(now, history.NoteConnected, history.Event{Target: e.Target, Channel: c.cfg.Channel}, fx)
 	case EvDisconnected:
@@ -121,6 +125,9 @@ func (c *Consumer) deliver(now int64, d Delivery, fx *Effects) {
 	}
 	seen := line
 	seen.Attempts, seen.Size, seen.Held = d.Attempts, len(m.Payload), d.Held
+	if d.AskedAt > 0 {
+		seen.Defer = max(0, now-d.AskedAt)
+	}
 	if d.Overrun {
 		over := line
 		over.Text = fmt.Sprintf("%d deliveries without an answer", d.Held)

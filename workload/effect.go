@@ -22,6 +22,7 @@ const (
 	EvSilence                           // producer: send no new messages before Event.Until, except one halfway through
 	EvDrain                             // the run is ending: send no more regular messages; a producer then sends its end-of-run marker
 	EvStop                              // stop gracefully
+	EvConfirmed                         // consumer: the target confirmed the finish of Delivery as durable
 )
 
 // Event is an input to a Producer or Consumer.
@@ -53,6 +54,7 @@ type Delivery struct {
 	Overrun  bool   // the unanswered deliveries provably exceed the client's RDY count
 	Body     []byte // raw message; the consumer does not retain it
 	Damage   string // a problem that the client found in the message's metadata; empty if none
+	AskedAt  int64  // a time, on the history's clock, before the client sent the request that returned the message; 0 if unknown
 }
 
 // EffectKind is the type of an Effect. It determines which fields are set.

@@ -207,7 +207,7 @@ func TestNotExercised(t *testing.T) {
 	records[0].Claims = []string{checker.ClaimGaveUp}
 	n := Summarize(about(1), records).NotExercised
 	kinds := strings.Join(n.FaultKinds, " ")
-	if strings.Contains(kinds, "kill") || !strings.Contains(kinds, "reset") || len(n.FaultKinds) != len(faults.Kinds())-7 { // the sim world has no upgrade, command or administrative faults
+	if strings.Contains(kinds, "kill") || !strings.Contains(kinds, "reset") || len(n.FaultKinds) != len(faults.Kinds())-9 { // the sim world has no upgrade, command, file-damage, cut-connection or administrative faults
 		t.Errorf("kinds: %s", kinds)
 	}
 	if fmt.Sprint(n.Planned) != "[reset]" {

@@ -111,6 +111,8 @@ type runner struct {
 	endPhase       context.CancelFunc // ends the background work of the current phase or quiet window; nil before the first
 	side           *realworld.Runner  // nil if the run has no side topics
 	app            *application       // nil if the run has no application under test
+	storeOnce      sync.Once          // creates the store of workload.values
+	values         valueWriters
 	replaced       []systems.Node
 	sighted        []string         // sorted names of the channels that a broker has reported; "" is the topic
 	logMarks       map[string]int64 // size of each broker's log file when the topic or a channel was first seen to exist

@@ -28,6 +28,7 @@ func (l *runner) execute(e *run.Effect) {
 			l.verifying = true
 			l.finishEffects()
 			l.finishSideTopics()
+			l.readValues()
 			l.readBack()
 			l.checkNeighbours()
 			l.checkResources()
@@ -35,6 +36,7 @@ func (l *runner) execute(e *run.Effect) {
 		if e.Line.Ev == history.Phase {
 			l.phaseChanged(e.Line.What)
 			l.advanceSideTopics(e.Line.What)
+			l.advanceValues(e.Line.What)
 		}
 		if e.Line.Ev == history.Note && e.Line.What == history.NoteAbsent {
 			words, _ := l.Host.LastWords(e.Line.Target)
@@ -349,6 +351,9 @@ func (l *runner) create(nodes []systems.Node, channels []string) {
 		if inventory, ok := l.system.(systems.Inventory); ok {
 			go l.confirmExists(inventory, nodes, channel)
 		}
+	}
+	if w, planned := l.valueWorkload(); planned {
+		l.storeOnce.Do(func() { _ = w.Create(l.ctx) }) // it fails only when the run is over
 	}
 	created := run.Event{Kind: run.Created}
 	l.neighboursOnce.Do(func() { created.For = l.setUpNeighbours(nodes) })

@@ -123,6 +123,12 @@ func (c *Consumer) Deliver(d workload.Delivery, answer Answer) {
 	c.report(workload.Event{Kind: workload.EvDelivery, Delivery: d})
 }
 
+// Confirm reports that the system has confirmed the finish of a delivery, and promises not to
+// deliver it again even after a crash. The promise is checked for deliveries that have AskedAt.
+func (c *Consumer) Confirm(d workload.Delivery) {
+	c.report(workload.Event{Kind: workload.EvConfirmed, Delivery: d})
+}
+
 // Settled returns a channel that is closed after Stop, once every delivery has been
 // responded to or the stop timeout has expired.
 func (c *Consumer) Settled() <-chan struct{} { return c.settled }

@@ -121,8 +121,8 @@ func withConn(ctx context.Context, n systems.Node, do func(*beanstalk.Conn) erro
 }
 
 // Connect implements systems.System.
-func (System) Connect(_ string, config workload.ClientConfig, report func(workload.Event)) (workload.Client, error) {
-	return open(config, report), nil
+func (s System) Connect(_ string, config workload.ClientConfig, report func(workload.Event)) (workload.Client, error) {
+	return s.open(config, report), nil
 }
 
 // Create implements systems.System. It only checks that the server responds, because

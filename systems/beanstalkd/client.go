@@ -13,6 +13,7 @@ import (
 
 	"github.com/beanstalkd/go-beanstalk"
 
+	"pestle/history/stream"
 	"pestle/systems/adapter"
 	"pestle/systems/target"
 	"pestle/workload"
@@ -82,9 +83,9 @@ type producer struct {
 	line adapter.Line[*link]
 }
 
-func open(config workload.ClientConfig, report func(workload.Event)) workload.Client {
+func (s System) open(config workload.ClientConfig, report func(workload.Event)) workload.Client {
 	if config.Channel != "" {
-		return adapter.Implementing(adapter.NewConsumer(config, report, read), target.Requeue, target.RequeueDelay, target.Forget, target.Touch, target.Credit)
+		return adapter.Implementing(adapter.NewConsumer(config, report, s.read), target.Requeue, target.RequeueDelay, target.Forget, target.Touch, target.Credit)
 	}
 	p := &producer{ClientConfig: config}
 	p.line = adapter.Line[*link]{Links: adapter.NewLinks(report), Brokers: config.Brokers,
@@ -124,14 +125,14 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) ([]string, er
 }
 
 // read implements adapter.Read. It reserves jobs one at a time.
-func read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
+func (s System) read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
 	l, err := dial(ctx, to.Address)
 	if err != nil {
 		return err
 	}
 	defer l.Close()
 	for c.Room() > 0 {
-		err := l.reserve(c)
+		err := l.reserve(c, s.Settings["binlog"] == "always")
 		if err != nil && !isServerResponse(err) {
 			return err
 		}
@@ -147,8 +148,10 @@ func read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
 	return nil
 }
 
-// reserve reserves the next job and delivers it to the workload.
-func (l *link) reserve(c *adapter.Consumer) error {
+// reserve reserves the next job and delivers it to the workload. synced says that the server syncs
+// a deletion before it answers.
+func (l *link) reserve(c *adapter.Consumer, synced bool) error {
+	asked := stream.Now()
 	// Do not cancel this call when the consumer stops: a job reserved by an abandoned call
 	// would be unavailable until its reservation timed out.
 	ctx, cancel := context.WithTimeout(context.Background(), responseTimeout)
@@ -167,8 +170,14 @@ func (l *link) reserve(c *adapter.Consumer) error {
 			return err
 		}
 		name, body, _ := bytes.Cut(job, []byte("\n"))
-		c.Deliver(workload.Delivery{Position: string(name), Attempts: attempts, Body: body},
-			func(ctx context.Context, e workload.Effect) error { return l.answer(ctx, id, e) })
+		d := workload.Delivery{Position: string(name), Attempts: attempts, Body: body, AskedAt: asked}
+		c.Deliver(d, func(ctx context.Context, e workload.Effect) error {
+			err := l.answer(ctx, id, e)
+			if err == nil && e.Kind == workload.FxFinish && synced {
+				c.Confirm(d)
+			}
+			return err
+		})
 		return nil
 	})
 }

@@ -25,7 +25,7 @@ func TestOutcomes(t *testing.T) {
 	} {
 		t.Run(answers, func(t *testing.T) {
 			events := make(chan workload.Event, 10)
-			p := open(workload.ClientConfig{
+			p := System{}.open(workload.ClientConfig{
 				Name: "producer-1", Brokers: []workload.Broker{{Name: "broker-1", Address: serve(t, answers)}}, Channels: []string{"single", "shared"},
 			}, func(e workload.Event) { events <- e })
 			p.Carry(workload.Effect{Kind: workload.FxSend, Topic: "orders", Deadline: stream.Now() + int64(time.Minute), Sends: []workload.Send{{Try: 1, Body: []byte("m")}}})

@@ -112,7 +112,7 @@ func hasCluster(s subject) bool { return s.target.Nodes > 1 }
 // featureProbes maps each scenario feature to a function that reports whether a system
 // supports it, apart from the client actions that it needs.
 var featureProbes = map[string]probe{
-	"batches": always, "edges": always, "mistakes": always, "other-topics": always, "large-messages": always,
+	"batches": always, "edges": always, "mistakes": always, "other-topics": always, "large-messages": always, "huge-messages": always,
 	"stragglers": always, "long-deferrals": always, "far-deferrals": always, "silence": always, "patience": always,
 	"work": always, "touches": always, "late-answers": always, "again": always, "credit": always, "breaks": always,
 	"hang-ups": always, "slow-readers": always, "absent-consumers": always, "backlog": always, "slow-reconnects": always,
@@ -146,7 +146,7 @@ var faultProbes = map[faults.Kind]struct {
 	faults.Cut: {"for: 1s, peer: producer", always}, faults.Clog: {"for: 1s, bytes_per_second: 1KiB", always}, faults.Jam: {"for: 1s", always},
 	faults.Latency: {"for: 1s, delay: 10ms", always}, faults.Loss: {"for: 1s, rate: 5%", always}, faults.Reorder: {"for: 1s, rate: 5%, delay: 10ms", always},
 	faults.Duplicate: {"for: 1s, rate: 5%", always}, faults.Refuse: {"for: 1s", always}, faults.Reset: {"times: 1", always},
-	faults.HalfOpen: {"for: 1s", always}, faults.Silence: {"for: 1s", always},
+	faults.HalfOpen: {"for: 1s", always}, faults.Silence: {"for: 1s", always}, faults.CutConnection: {"for: 1s", always}, faults.FileDamage: {"for: 1s", always},
 	faults.ClockJump: {"for: 1s, offset: 1s", always}, faults.ClockDrift: {"for: 1s, drift: 100ppm", always}, faults.ClockFreeze: {"for: 1s", always},
 
 	faults.Replace: {"for: 1s", replaces},

@@ -10,6 +10,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"pestle/history/stream"
 	"pestle/systems/adapter"
 	"pestle/systems/target"
 	"pestle/workload"
@@ -36,9 +37,9 @@ var notStored = []jetstream.ErrorCode{
 	10109, // the stream is sealed
 }
 
-func open(config workload.ClientConfig, report func(workload.Event)) (workload.Client, error) {
+func (s System) open(config workload.ClientConfig, report func(workload.Event)) (workload.Client, error) {
 	if config.Channel != "" {
-		return adapter.Implementing(adapter.NewConsumer(config, report, read), target.Requeue, target.RequeueDelay, target.Forget, target.Touch, target.Credit), nil
+		return adapter.Implementing(adapter.NewConsumer(config, report, s.read), target.Requeue, target.RequeueDelay, target.Forget, target.Touch, target.Credit), nil
 	}
 	conn, err := connect(config.Name, config.Brokers, adapter.NewLinks(report))
 	if err != nil {
@@ -95,10 +96,13 @@ func publish(ctx context.Context, js jetstream.JetStream, e workload.Effect) ([]
 	if err != nil {
 		return nil, outcome(err)
 	}
-	if ack.Sequence == 0 { // releases before 2.11 name no sequence for a duplicate of a message that they are still replicating
-		return nil, nil
+	if ack.Duplicate {
+		err = adapter.ErrDuplicate
 	}
-	return []string{positionOf(ack.Sequence)}, nil
+	if ack.Sequence == 0 { // releases before 2.11 name no sequence for a duplicate of a message that they are still replicating
+		return nil, err
+	}
+	return []string{positionOf(ack.Sequence)}, err
 }
 
 // outcome marks the errors after which the message is surely not stored. After any other
@@ -122,7 +126,7 @@ func consumerConfig(channel string, lease time.Duration) jetstream.ConsumerConfi
 
 // read implements adapter.Read. Each fetch asks for as many messages as the consumer's
 // in-flight limit still allows.
-func read(ctx context.Context, c *adapter.Consumer, _ workload.Broker) error {
+func (s System) read(ctx context.Context, c *adapter.Consumer, _ workload.Broker) error {
 	conn, err := connect(c.Name, c.Brokers, c.Links)
 	if err != nil {
 		return err
@@ -137,7 +141,7 @@ func read(ctx context.Context, c *adapter.Consumer, _ workload.Broker) error {
 		return err
 	}
 	for room := c.Room(); room > 0; room = c.Room() {
-		if err := fetch(c, consumer, room); err != nil {
+		if err := s.fetch(c, consumer, room); err != nil {
 			time.Sleep(retryDelay)
 		}
 	}
@@ -148,7 +152,8 @@ func read(ctx context.Context, c *adapter.Consumer, _ workload.Broker) error {
 // fetch requests a batch of messages and delivers them. It waits until the server ends the
 // request, or one second past the request's expiry. Returning earlier would cause messages
 // in transit to be redelivered later, out of order.
-func fetch(c *adapter.Consumer, from jetstream.Consumer, most int) error {
+func (s System) fetch(c *adapter.Consumer, from jetstream.Consumer, most int) error {
+	asked := stream.Now()
 	batch, err := from.Fetch(most, jetstream.FetchMaxWait(fetchWait))
 	if err != nil {
 		return err
@@ -158,9 +163,14 @@ func fetch(c *adapter.Consumer, from jetstream.Consumer, most int) error {
 		if err != nil {
 			return err
 		}
-		c.Deliver(workload.Delivery{
-			Position: positionIn(m.Headers(), about.Sequence.Stream), Attempts: int(about.NumDelivered), Body: m.Data(),
-		}, func(ctx context.Context, e workload.Effect) error { return answer(ctx, m, e) })
+		d := workload.Delivery{Position: positionIn(m.Headers(), about.Sequence.Stream), Attempts: int(about.NumDelivered), Body: m.Data(), AskedAt: asked}
+		c.Deliver(d, func(ctx context.Context, e workload.Effect) error {
+			err := answer(ctx, m, e)
+			if err == nil && e.Kind == workload.FxFinish && s.Settings["double_ack"] == "final" {
+				c.Confirm(d)
+			}
+			return err
+		})
 	}
 	return batch.Error()
 }

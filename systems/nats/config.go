@@ -24,7 +24,7 @@ func (s System) Prepare(ctx context.Context, at systems.Site) error {
 		return fmt.Errorf("NATS %s does not support sync_interval: always, which needs 2.10 or later; set target.settings.sync_interval=2m", version)
 	}
 	for _, n := range at.Nodes {
-		if err := os.WriteFile(configOf(n, at), []byte(s.config(n, at, canSync && setting != "2m")), 0o644); err != nil {
+		if err := os.WriteFile(configOf(n, at), []byte(s.config(n, at, canSync && setting != "2m" && setting != "default")), 0o644); err != nil {
 			return fmt.Errorf("configure %s: %w", n.Name, err)
 		}
 	}

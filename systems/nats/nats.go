@@ -138,5 +138,5 @@ func getVarz(ctx context.Context, n systems.Node) (about server, err error) {
 
 // Connect implements systems.System.
 func (s System) Connect(_ string, config workload.ClientConfig, report func(workload.Event)) (workload.Client, error) {
-	return open(config, report)
+	return s.open(config, report)
 }

@@ -85,10 +85,12 @@ func (s *System) enableFlags(ctx context.Context, n systems.Node, name string) e
 // it first.
 func (s *System) recreateQueue(ctx context.Context, n systems.Node, a systems.Action) error {
 	channel := a.Channels[0]
-	s.deleted.Store(queueOf(a.Topic, channel), true)
 	return s.withChannel(ctx, n, func(c *amqp091.Channel) error {
-		if _, err := c.QueueDelete(queueOf(a.Topic, channel), false, false, false); err != nil {
-			return err
+		for _, queue := range s.channelQueues(a.Topic, channel) {
+			s.deleted.Store(queue, true)
+			if _, err := c.QueueDelete(queue, false, false, false); err != nil {
+				return err
+			}
 		}
 		return s.declare(c, a.Topic, channel, true)
 	})

@@ -156,8 +156,8 @@ func (s *System) read(ctx context.Context, c *adapter.Consumer, to workload.Brok
 			if !more {
 				return whyEnded(lost)
 			}
-			c.Deliver(workload.Delivery{Position: d.MessageId, Attempts: attempts(d), Body: d.Body},
-				func(_ context.Context, e workload.Effect) error { return answer(d, e) })
+			c.Deliver(workload.Delivery{Position: d.MessageId, Attempts: attempts(d) + rejections(d), Body: d.Body},
+				func(_ context.Context, e workload.Effect) error { return s.answer(d, e) })
 		case <-ctx.Done():
 			<-c.Settled()
 			return nil
@@ -194,12 +194,12 @@ func attempts(d amqp091.Delivery) int {
 	return 1
 }
 
-func answer(d amqp091.Delivery, e workload.Effect) error {
+func (s *System) answer(d amqp091.Delivery, e workload.Effect) error {
 	switch e.Kind {
 	case workload.FxFinish:
 		return d.Ack(false)
 	case workload.FxRequeue:
-		return d.Nack(false, true)
+		return d.Nack(false, !s.forwards())
 	}
 	return nil // a touch does nothing: RabbitMQ has no message timeout to extend
 }

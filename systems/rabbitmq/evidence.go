@@ -53,7 +53,7 @@ func (s *System) Inspect(ctx context.Context, n systems.Node, of systems.Inspect
 	var errs []error
 	for _, raw := range list {
 		var q inspectedQueue
-		if json.Unmarshal(raw, &q) != nil || q.Name != of.Topic && !strings.HasPrefix(q.Name, queueOf(of.Topic, "")) {
+		if json.Unmarshal(raw, &q) != nil || q.Name != of.Topic && !strings.HasPrefix(strings.TrimPrefix(q.Name, delayQueueOf("")), queueOf(of.Topic, "")) {
 			continue
 		}
 		v.Keep("/api/queues "+q.Name, raw)

@@ -12,6 +12,7 @@ import (
 	"hash/fnv"
 	"io"
 	"io/fs"
+	"maps"
 	"net"
 	"os"
 	"path/filepath"
@@ -80,6 +81,12 @@ func (s *System) Promises() systems.Promises {
 		p.Not[checker.AttemptsTruthful] = "a classic queue reports only whether a message was delivered before, not how often"
 	} else if s.Size() > 1 {
 		p.Not[checker.AttemptsTruthful] = "a quorum queue also counts deliveries to consumers whose node has failed"
+	}
+	if s.forwards() {
+		p.Order = checker.OrderNone
+		p.Not[checker.DeliveryGuarantee] = "a queue forwards a dead letter again if the confirmation is late, which needs no fault"
+		p.Not[checker.AttemptsTruthful] = "each queue that a dead letter passes counts its deliveries anew"
+		p.Not[checker.Punctual] = "a rejected message waits in a delay queue"
 	}
 	return p
 }
@@ -273,7 +280,7 @@ func (s *System) Command(n systems.Node, at systems.Site) (c systems.Command, er
 		"RABBITMQ_NODENAME="+nameOf(n), "RABBITMQ_USE_LONGNAME=true", "RABBITMQ_DIST_PORT="+distribution(n),
 		"RABBITMQ_CONFIG_FILE="+configOf(n, at), "RABBITMQ_ENABLED_PLUGINS_FILE="+filepath.Join(homeOf(at), "plugins"),
 		"ERL_CRASH_DUMP="+filepath.Join(data, "erl_crash.dump"), "RABBITMQ_MNESIA_BASE="+data, "RABBITMQ_LOG_BASE="+data, "RABBITMQ_LOGS=-", "RABBITMQ_PID_FILE="+filepath.Join(data, "pid"),
-		"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=-rabbit quorum_tick_interval 500 stream_sac_disconnected_timeout 3000 -kernel inet_dist_use_interface {"+strings.ReplaceAll(hostOf(n), ".", ",")+"}",
+		"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=-rabbit quorum_tick_interval 500 stream_sac_disconnected_timeout 3000"+forwardingArgs+" -kernel inet_dist_use_interface {"+strings.ReplaceAll(hostOf(n), ".", ",")+"}",
 	)}, nil
 }
 
@@ -362,20 +369,31 @@ func (s *System) declare(c *amqp091.Channel, topic, channel string, original boo
 	if original {
 		how[marker] = true
 	}
-	if channel == "" {
-		return s.declareQueue(c, topic, "", how)
-	}
-	return s.declareQueue(c, topic, queueOf(topic, channel), how)
-}
-
-// declareQueue creates an exchange and, if queue is not "", a queue bound to it.
-func (s *System) declareQueue(c *amqp091.Channel, topic, queue string, how amqp091.Table) error {
-	if err := c.ExchangeDeclare(topic, amqp091.ExchangeFanout, true, false, false, false, how); err != nil || queue == "" {
+	if err := declareExchange(c, topic, how); err != nil || channel == "" {
 		return err
 	}
+	if s.forwards() {
+		return s.declareForwarding(c, topic, queueOf(topic, channel), how)
+	}
+	return declareBound(c, topic, queueOf(topic, channel), s.queueArguments(how))
+}
+
+func declareExchange(c *amqp091.Channel, topic string, how amqp091.Table) error {
+	return c.ExchangeDeclare(topic, amqp091.ExchangeFanout, true, false, false, false, how)
+}
+
+// queueArguments returns the given arguments together with those for the type of the queues.
+func (s *System) queueArguments(more amqp091.Table) amqp091.Table {
+	how := amqp091.Table{}
 	if s.quorum() {
 		how["x-queue-type"], how["x-quorum-initial-group-size"] = "quorum", s.Copies()
 	}
+	maps.Copy(how, more)
+	return how
+}
+
+// declareBound creates a queue, and binds it to a topic's exchange.
+func declareBound(c *amqp091.Channel, topic, queue string, how amqp091.Table) error {
 	if _, err := c.QueueDeclare(queue, true, false, false, false, how); err != nil {
 		return err
 	}
@@ -398,7 +416,10 @@ func (s *System) Survey(ctx context.Context, nodes []systems.Node, topic string)
 			continue
 		}
 		found.Left = map[string]int64{}
-		leader := ""
+		leader, depths := "", map[string]*int64{}
+		for _, q := range queues {
+			depths[q.Name] = q.Left
+		}
 		for _, q := range queues {
 			channel, ok := strings.CutPrefix(q.Name, queueOf(topic, ""))
 			if !ok {
@@ -408,8 +429,8 @@ func (s *System) Survey(ctx context.Context, nodes []systems.Node, topic string)
 				q.Leader = q.Node
 			}
 			leader = q.Leader
-			if q.Left != nil && s.trustDepth(q.Name, *q.Left) {
-				found.Left[channel] = *q.Left
+			if left, known := totalDepth(depths, s.channelQueues(topic, channel)); known && s.trustDepth(q.Name, left) {
+				found.Left[channel] = left
 			}
 		}
 		found.Leader = s.nodeName(ctx, nodes, leader)
@@ -417,6 +438,17 @@ func (s *System) Survey(ctx context.Context, nodes []systems.Node, topic string)
 		return found // one response is enough: every node lists all queues
 	}
 	return found
+}
+
+// totalDepth adds up the depths of some queues, and reports whether all of them are known.
+func totalDepth(depths map[string]*int64, queues []string) (total int64, known bool) {
+	for _, queue := range queues {
+		if depths[queue] == nil {
+			return 0, false
+		}
+		total += *depths[queue]
+	}
+	return total, true
 }
 
 // nodeName maps an Erlang node name to Pestle's name for that node, or to "" if none

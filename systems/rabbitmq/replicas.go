@@ -101,7 +101,7 @@ func (s *System) queuesOf(topic string) (queues []string) {
 		return []string{topic}
 	}
 	for _, channel := range channels {
-		queues = append(queues, queueOf(topic, channel))
+		queues = append(queues, s.channelQueues(topic, channel)...)
 	}
 	return queues
 }

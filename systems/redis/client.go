@@ -9,6 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"pestle/history/stream"
 	"pestle/systems/adapter"
 	"pestle/systems/target"
 	"pestle/workload"
@@ -34,17 +35,18 @@ type server struct {
 	*redis.Client
 	*adapter.Links
 	workload.Broker
+	acks acknowledgements
 }
 
-func open(config workload.ClientConfig, report func(workload.Event), copies int) workload.Client {
+func open(config workload.ClientConfig, report func(workload.Event), acks acknowledgements) workload.Client {
 	if config.Channel != "" {
-		return adapter.Implementing(adapter.NewConsumer(config, report, read), target.Forget, target.Touch, target.Credit)
+		return adapter.Implementing(adapter.NewConsumer(config, report, acks.read), target.Forget, target.Touch, target.Credit)
 	}
-	p := &producer{copies: copies}
+	p := &producer{}
 	links := adapter.NewLinks(report)
 	for _, to := range config.Brokers {
 		patient := connect(config.Name, to.Address).WithTimeout(sendTimeout)
-		p.servers = append(p.servers, server{patient, links, to})
+		p.servers = append(p.servers, server{patient, links, to, acks})
 	}
 	return adapter.Implementing(adapter.NewProducer(report, p.publish), target.Batch)
 }
@@ -54,14 +56,13 @@ func open(config workload.ClientConfig, report func(workload.Event), copies int)
 type producer struct {
 	servers []server
 	turn    atomic.Int64 // index of the presumed primary, modulo len(servers)
-	copies  int          // number of replicas that must acknowledge each send
 }
 
 func (p *producer) publish(ctx context.Context, e workload.Effect) (positions []string, err error) {
 	for range p.servers {
 		turn := p.turn.Load()
 		s := p.servers[int(turn)%len(p.servers)]
-		positions, err = s.publish(ctx, e, p.copies)
+		positions, err = s.publish(ctx, e)
 		if err == nil {
 			return positions, nil
 		}
@@ -73,12 +74,9 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) (positions []
 	return nil, adapter.Refused(err)
 }
 
-// errNoCopy means that the primary stored a message but too few replicas acknowledged it.
-var errNoCopy = errors.New("not all replicas acknowledged the write")
-
 // publish appends one entry to the stream, or several in a transaction. It does not
 // recreate a stream that has vanished.
-func (s server) publish(ctx context.Context, e workload.Effect, copies int) ([]string, error) {
+func (s server) publish(ctx context.Context, e workload.Effect) ([]string, error) {
 	var added []*redis.StringCmd
 	add := func(to redis.Cmdable) error {
 		for _, one := range e.Sends {
@@ -97,10 +95,8 @@ func (s server) publish(ctx context.Context, e workload.Effect, copies int) ([]s
 	if s.reportLink(err); err != nil {
 		return nil, err
 	}
-	if copies > 0 {
-		if have, err := conn.Wait(ctx, copies, responseTimeout).Result(); err != nil || int(have) < copies {
-			return nil, errNoCopy
-		}
+	if err := s.acks.await(ctx, conn); err != nil {
+		return nil, err
 	}
 	var positions []string
 	for _, one := range added {
@@ -129,8 +125,8 @@ func refused(err error) bool {
 
 // read implements adapter.Read. It reads new entries, and periodically takes over the
 // group's pending entries whose message timeout has expired.
-func read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
-	s := server{connect(c.Name, to.Address), c.Links, to}
+func (a acknowledgements) read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
+	s := server{connect(c.Name, to.Address), c.Links, to, a}
 	defer s.Close()
 	if err := createGroup(ctx, s.Client, c.Topic, c.Channel); err != nil {
 		return err
@@ -145,6 +141,7 @@ func read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
 			}
 			continue
 		}
+		asked := stream.Now()
 		// Do not cancel this call with ctx: entries in an abandoned response would be
 		// unavailable until their message timeout expired.
 		streams, err := s.XReadGroup(context.Background(), &redis.XReadGroupArgs{
@@ -154,9 +151,9 @@ func read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
 			return err
 		}
 		s.Up(s.Name)
-		for _, stream := range streams {
-			for _, entry := range stream.Messages {
-				s.deliver(c, entry, 1)
+		for _, one := range streams {
+			for _, entry := range one.Messages {
+				s.deliver(c, entry, 1, asked)
 			}
 		}
 	}
@@ -167,6 +164,7 @@ func read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
 // claim takes over and delivers the pending entries whose lease has expired.
 func (s server) claim(c *adapter.Consumer, most int, lease time.Duration) error {
 	ctx := context.Background()
+	asked := stream.Now()
 	entries, _, err := s.XAutoClaim(ctx, &redis.XAutoClaimArgs{
 		Stream: c.Topic, Group: c.Channel, Consumer: c.Name, MinIdle: lease, Start: "0", Count: int64(most),
 	}).Result()
@@ -179,7 +177,7 @@ func (s server) claim(c *adapter.Consumer, most int, lease time.Duration) error 
 			return err
 		}
 		if len(state) == 1 {
-			s.deliver(c, entry, int(state[0].RetryCount))
+			s.deliver(c, entry, int(state[0].RetryCount), asked)
 		}
 	}
 	return nil
@@ -192,11 +190,16 @@ func bodyOf(entry redis.XMessage) []byte {
 	return []byte(body)
 }
 
-func (s server) deliver(c *adapter.Consumer, entry redis.XMessage, attempts int) {
-	c.Deliver(workload.Delivery{Position: entry.ID, Attempts: attempts, Body: bodyOf(entry)}, func(ctx context.Context, e workload.Effect) error {
+func (s server) deliver(c *adapter.Consumer, entry redis.XMessage, attempts int, asked int64) {
+	d := workload.Delivery{Position: entry.ID, Attempts: attempts, Body: bodyOf(entry), AskedAt: asked}
+	c.Deliver(d, func(ctx context.Context, e workload.Effect) error {
 		if e.Kind == workload.FxTouch { // XCLAIM resets the entry's idle time, which restarts its message timeout
 			return s.XClaimJustID(ctx, &redis.XClaimArgs{Stream: c.Topic, Group: c.Channel, Consumer: c.Name, Messages: []string{entry.ID}}).Err()
 		}
-		return s.XAck(ctx, c.Topic, c.Channel, entry.ID).Err()
+		removed, err := s.XAck(ctx, c.Topic, c.Channel, entry.ID).Result()
+		if removed == 1 && s.acks.finalXAck {
+			c.Confirm(d)
+		}
+		return err
 	})
 }

@@ -100,6 +100,7 @@ func (s System) Command(n systems.Node, at systems.Site) (systems.Command, error
 	if err != nil {
 		return c, err
 	}
+	policy := s.syncPolicy(c)
 	if len(at.Nodes) > 1 {
 		c.Args = append(c.Args, configOf(n, at))
 	}
@@ -107,7 +108,7 @@ func (s System) Command(n systems.Node, at systems.Site) (systems.Command, error
 	c.Args = append(c.Args,
 		"--bind", host, "--port", port, "--replica-announce-ip", host, "--repl-diskless-sync-delay", "0",
 		"--protected-mode", "no", "--dir", at.Data(n),
-		"--appendonly", s.Settings["appendonly"], "--appendfsync", s.Settings["appendfsync"])
+		"--appendonly", s.Settings["appendonly"], "--appendfsync", policy)
 	if s.Settings["appendonly"] == "yes" { // without an AOF, keep snapshots: they are the only persistence, even on a graceful stop
 		c.Args = append(c.Args, "--save", "")
 	}
@@ -162,11 +163,7 @@ func connect(name, address string) *redis.Client {
 
 // Connect implements systems.System.
 func (s System) Connect(_ string, config workload.ClientConfig, report func(workload.Event)) (workload.Client, error) {
-	copies := 0
-	if s.Settings["acks"] == "all" {
-		copies = s.Size() - 1
-	}
-	return open(config, report, copies), nil
+	return open(config, report, s.acknowledgements()), nil
 }
 
 // Create implements systems.System. Redis creates a stream only together with a group or an

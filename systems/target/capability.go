@@ -51,6 +51,7 @@ const (
 	Reassign         Capability = "reassign"
 	ReassignInternal Capability = "reassign-internal"
 	SetReplicas      Capability = "set-replicas"
+	Values           Capability = "values"
 )
 
 // CapabilitySpec describes a capability.
@@ -102,6 +103,7 @@ func Capabilities() []CapabilitySpec {
 		{Reassign, "move the topic's replicas or leaders to other brokers (the reassign fault)", nil},
 		{ReassignInternal, "move the replicas of the system's internal topics (the reassign fault with topic: internal)", nil},
 		{SetReplicas, "change the topic's number of replicas (the set-replicas fault)", nil},
+		{Values, "keep the last value of keys that are overwritten and deleted", []string{"workload.values.keys"}},
 	}
 }
 
@@ -159,6 +161,7 @@ func thirdPartyLimits() Reasons {
 		Reassign:         "Pestle does not implement moving replicas for this system",
 		ReassignInternal: "Pestle does not implement moving internal topics for this system",
 		SetReplicas:      "Pestle does not implement changing the number of replicas for this system",
+		Values:           "Pestle does not implement overwriting and deleting keys for this system",
 	}
 }
 
@@ -231,7 +234,7 @@ func (t Target) OneChannel() (Refusal, bool) {
 // runningCannot returns the capabilities that every external cluster lacks.
 func runningCannot() Reasons {
 	return Reasons{}.
-		and("the feature needs brokers that Pestle starts itself", Tuning, OtherUsers, Wipe, Replace, Resize, Upgrade, FeatureLevels, FinishUpgrade).
+		and("the feature needs brokers that Pestle starts itself", Tuning, OtherUsers, Wipe, Replace, Resize, Upgrade, FeatureLevels, FinishUpgrade, Values).
 		and("traffic between these brokers does not pass through Pestle's proxy", PeerLinks)
 }
 

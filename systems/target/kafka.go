@@ -39,7 +39,7 @@ func kafka() Kind {
 		},
 		Can: []Capability{
 			Batch, Credit, LateSubscriber, LateChannel, Leader, MetadataLeader, PeerLinks,
-			TopicAdmin, Reassign, ReassignInternal, SetReplicas, Resize, Replace, Upgrade, FinishUpgrade,
+			TopicAdmin, Reassign, ReassignInternal, SetReplicas, Resize, Replace, Upgrade, FinishUpgrade, Values,
 		},
 		Cannot: clientLibraryLimits().
 			and("a log cannot delay the delivery of a message", Defer).

@@ -13,7 +13,7 @@ func nats() Kind {
 		Versions:     true,
 		Settings: []Setting{
 			{
-				Name: "sync_interval", About: "how often a server syncs its files to disk; best means always from 2.10 on, and 2m with kills in place of power losses for an older target.version", Choices: []string{"always", "2m", "best"}, AtStart: true,
+				Name: "sync_interval", About: "how often a server syncs its files to disk; best means always from 2.10 on, and 2m with kills in place of power losses for an older target.version; default is the same as 2m, but targets/nats then cuts the power of only one server", Choices: []string{"always", "2m", "best", "default"}, AtStart: true,
 				SyncsSince: map[string]string{"best": "2.10"},
 			},
 			{Name: "storage", About: "where the stream stores its messages", Choices: []string{"file", "memory"}},
@@ -29,6 +29,7 @@ func nats() Kind {
 			{Name: "source", About: "whether producers publish to the stream itself (none), or to a second stream with the given retention, from which the stream sources its messages", Choices: []string{"none", "limits", "workqueue"}, Unlisted: true},
 			{Name: "max_age_seconds", About: "the age at which the stream discards a message; 0 means never", Most: 86400, Unlisted: true},
 			{Name: "max_messages", About: "how many messages the stream holds before it discards the oldest; 0 means no limit", Most: 1_000_000_000, Unlisted: true},
+			{Name: "double_ack", About: "whether the server's answer to a consumer's acknowledgement means only that it arrived (received), or that the message must never be delivered again (final)", Choices: []string{"received", "final"}, Unlisted: true},
 			{Name: "ping_interval", About: "how often a server pings its clients and routes; it closes a connection after two unanswered pings", Choices: []string{"2m", "10s"}, AtStart: true, Unlisted: true},
 			{Name: "shutdown", About: "how a stop, a rolling restart or an upgrade ends a server: with SIGTERM, or in lame duck mode", Choices: []string{"sigterm", "lame-duck"}, AtStart: true, Unlisted: true},
 		},
@@ -43,7 +44,7 @@ func nats() Kind {
 		},
 		Can: []Capability{
 			Lease, Requeue, RequeueDelay, Forget, Touch, Credit, LateSubscriber, LateChannel, Leader, MetadataLeader, PeerLinks, Wipe,
-			Replace, Resize, Upgrade, TopicAdmin, Reassign, SetReplicas,
+			Replace, Resize, Upgrade, TopicAdmin, Reassign, SetReplicas, Values,
 		},
 		Cannot: clientLibraryLimits().
 			and("a stream cannot delay the delivery of a message", Defer).

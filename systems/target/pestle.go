@@ -16,6 +16,6 @@ func pestle() Kind {
 		Durability:   []string{"fsync", "memory"},
 		Clients:      []string{goNSQ, OverHTTP, GoLibrary},
 		Can:          append(nsqProtocol(), Ephemeral, Maintenance, Tuning, OtherUsers, Leader, MetadataLeader, PeerLinks, Wipe, Replace, Resize, Upgrade, FeatureLevels, FinishUpgrade, TopicAdmin),
-		Cannot:       Reasons{}.and("every broker holds a replica of every topic", Reassign, ReassignInternal, SetReplicas),
+		Cannot:       Reasons{Values: "the broker does not compact topics by key"}.and("every broker holds a replica of every topic", Reassign, ReassignInternal, SetReplicas),
 	}
 }

@@ -244,6 +244,25 @@ func TestHalfOpenResetsOnlyTheLocalEnd(t *testing.T) {
 	}
 }
 
+func TestCutDelaysOnlyOpenConnections(t *testing.T) {
+	w := begin(t)
+	c := w.connect(peerA)
+	w.call(agent.Request{Op: agent.Cut, Ref: 1, Count: 1})
+	if err := passes(c.peer, c.local, never); !timesOut(err) {
+		t.Errorf("the open connection: %v", err)
+	}
+	fresh := w.connect(peerA)
+	if err := passes(fresh.peer, fresh.local, patience); err != nil {
+		t.Errorf("a new connection meanwhile: %v", err)
+	}
+	if hits := w.lift(1); hits.Torn != 0 || hits.Packets == 0 {
+		t.Errorf("hits %+v", hits)
+	}
+	if err := arrives(c.local, patience); err != nil {
+		t.Errorf("the data that was sent during the fault: %v", err)
+	}
+}
+
 func TestHealingRemovesAllRules(t *testing.T) {
 	w := begin(t)
 	w.connect(peerA)

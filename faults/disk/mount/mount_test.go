@@ -39,7 +39,11 @@ func over(t *testing.T) (*Mount, *disk.Loose, string) {
 		t.Skipf("mounting a file system requires root and %s: %v", device, err)
 	}
 	must(t, err)
-	t.Cleanup(func() { must(t, m.Close()) })
+	t.Cleanup(func() {
+		if _, err := m.below.Stat(); err == nil { // the test has not closed it
+			must(t, m.Close())
+		}
+	})
 	// Poll once so that the kernel learns that this file system does not support polling.
 	// Otherwise Go's poller could deadlock waiting for the FUSE server in this process.
 	fd, err := unix.Open(filepath.Join(dir, "a"), unix.O_RDONLY, 0)
