@@ -77,11 +77,15 @@ func freeMemory() int64 {
 	return free
 }
 
-// costOf returns the highest current estimate for a run of a scenario, or false if there is none.
-func (c *capacity) costOf(scenario int) (cost, bool) {
-	most := c.costs[scenario]
+// costOf returns a run's measured cost, or else the highest one of its scenario's recent runs. It
+// returns false if there is none.
+func (c *capacity) costOf(run *seat) (cost, bool) {
+	if run.Cost != (cost{}) {
+		return run.Cost, true
+	}
+	most := c.costs[run.scenario]
 	for _, s := range c.running {
-		if s.scenario == scenario {
+		if s.scenario == run.scenario {
 			most = cost{max(most.Cores, s.Cost.Cores), max(most.Memory, s.Cost.Memory)}
 		}
 	}
@@ -96,7 +100,7 @@ func (c *capacity) fits(next *seat) bool {
 	var sum cost
 	booting := 0
 	for _, s := range append([]*seat{next}, c.running...) {
-		one, known := c.costOf(s.scenario)
+		one, known := c.costOf(s)
 		if !known || s.alone {
 			return false
 		}
