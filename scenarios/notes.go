@@ -28,7 +28,7 @@ func (s Scenario) Notes() (notes []string) {
 			notes = append(notes, s.contradiction(path, "has no effect: %s", why).Error())
 		}
 	}
-	return slices.Concat(notes, s.oneChannelNotes(), s.unsyncedNotes(), s.omissionNotes(), s.clientNotes())
+	return slices.Concat(notes, s.oneChannelNotes(), s.unsyncedNotes(), s.omissionNotes(), s.clientNotes(), s.emulationNotes())
 }
 
 // defaultFaultsNote returns a note that lists the default faults that apply to the target.

@@ -15,12 +15,13 @@ import (
 	"syscall"
 
 	"pestle/campaign/result"
+	"pestle/internal/rundir"
 	"pestle/internal/textfile"
 )
 
 // ResultsName is the name of the file in a campaign's directory that holds one record per
 // run.
-const ResultsName = "results.ndjson"
+const ResultsName = rundir.CampaignResultsName
 
 // ErrInUse means that the output directory holds another campaign or unrelated files.
 var ErrInUse = errors.New("choose a different directory with --out, or remove it")

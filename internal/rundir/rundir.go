@@ -41,3 +41,6 @@ func Log(dir, process string) string { return filepath.Join(dir, LogsDir, proces
 
 // Data returns the path of a broker's data directory.
 func Data(dir, broker string) string { return filepath.Join(dir, DataDir, broker) }
+
+// CampaignResultsName is the file in a campaign's directory that has the result of each run.
+const CampaignResultsName = "results.ndjson"

@@ -134,13 +134,19 @@ func (s *source) isUnrelated(at, name string) bool {
 		return !slices.Contains(s.versions, name)
 	}
 	dir := filepath.Join(s.hostPath(at), name)
-	if name == "runs" {
-		if entries, _ := os.ReadDir(dir); len(entries) > 0 {
-			dir = filepath.Join(dir, entries[0].Name())
-		}
+	if name == "runs" || name == "campaigns" {
+		entries, _ := os.ReadDir(dir) // a directory that cannot be read stays visible
+		return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return holdsResults(filepath.Join(dir, e.Name())) })
 	}
-	_, err := os.Stat(rundir.Plan(dir))
-	return err == nil
+	return holdsResults(dir)
+}
+
+// holdsResults reports whether dir is the directory of a run or of a campaign.
+func holdsResults(dir string) bool {
+	return slices.ContainsFunc([]string{rundir.PlanName, rundir.CampaignResultsName}, func(name string) bool {
+		_, err := os.Stat(filepath.Join(dir, name))
+		return err == nil
+	})
 }
 
 // Read implements hostfs.Source.

@@ -114,6 +114,7 @@ func TestWhatTheGuestSeesOfTheHost(t *testing.T) {
 	for _, path := range []string{
 		filepath.Join(releases, "nats/2.0.0/nats-server"), filepath.Join(releases, "nats/2.1.0/nats-server"), filepath.Join(project, "client.py"),
 		filepath.Join(project, "lib/a.py"), filepath.Join(project, "runs/first/plan.json"), filepath.Join(project, "out/plan.json"),
+		filepath.Join(project, "runs/a.log"), filepath.Join(project, "campaigns/tonight/results.ndjson"),
 	} {
 		write(t, path, "text")
 	}

@@ -16,6 +16,7 @@ func kafka() Kind {
 	return Kind{
 		Name: "kafka", About: "Apache Kafka",
 		Model:        kafkaModel,
+		EmulatedCost: "one broker took 120 CPU seconds to start and serve for five seconds",
 		Installation: "`pestle systems install` downloads a release from Maven Central (4.4.0 by default), so it requires `mvn`. Kafka 4 runs on Java 17 or later. If no release is installed, Pestle uses the Kafka in `KAFKA_HOME`.",
 		Nodes:        []int{1, 3},
 		Versions:     true,

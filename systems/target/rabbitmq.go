@@ -9,6 +9,7 @@ func rabbitmq() Kind {
 			"Pestle changes replicas and nodes only with quorum queues. A new node joins through peer discovery, and gets replicas only of the queues that have too few. Before a node is removed, its replicas move to other nodes if there are enough. " +
 			"An upgrade that names no version goes to the newest installed release that RabbitMQ can reach in one step, and `then: finalize` enables all stable feature flags. " +
 			"These operations call the functions behind RabbitMQ's command-line tools through `erl_call`, so they need Erlang 23 or later and nodes that the run starts.",
+		EmulatedCost: rabbitMQEmulatedCost,
 		Installation: "By default, `pestle systems install` unpacks the RabbitMQ and Erlang packages from apt. Other releases come from conda-forge, which requires micromamba, mamba or conda. If no release is installed, Pestle uses the RabbitMQ in `/usr/lib/rabbitmq`.",
 		Nodes:        []int{1, 3},
 		HTTP:         true,
@@ -42,6 +43,7 @@ func rabbitmqStream() Kind {
 	return Kind{
 		Name: "rabbitmq-stream", About: "RabbitMQ streams",
 		Model:        "RabbitMQ streams, reached over the stream protocol. A topic is a stream, and a channel is a consumer group with a single active consumer.",
+		EmulatedCost: rabbitMQEmulatedCost,
 		Installation: "RabbitMQ 3.11 or later is required (4.2.5 by default). Releases come from the same sources as those of `rabbitmq`, but are installed separately.",
 		Nodes:        []int{1, 3},
 		HTTP:         true,
@@ -58,3 +60,5 @@ func rabbitmqStream() Kind {
 			and("Pestle does not implement replacing a RabbitMQ node", Replace),
 	}
 }
+
+const rabbitMQEmulatedCost = "one node took 200 CPU seconds to start and serve a queue for five seconds"

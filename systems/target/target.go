@@ -120,6 +120,10 @@ type Kind struct {
 	// releases come from. Both are Markdown sentences for docs/reference/systems.md.
 	Model, Installation string
 
+	// EmulatedCost is a clause with the measured cost of a system that is slow in an emulated
+	// machine, or else "".
+	EmulatedCost string
+
 	// Own reports whether this is Pestle's own broker. Only that broker runs in simulation
 	// and supports faults at named points in its code, size settings, deliberate bugs and a
 	// choice of disk.
