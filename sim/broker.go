@@ -35,11 +35,12 @@ type broker struct {
 	*process
 	number       uint64 // node ID
 	disk         *disk.Disk
-	unlisted     bool // some incarnation omitted a journal file's index, so a restart may have to read the whole journal
-	mediaFaulted bool // a fault that corrupts or loses stored data has been injected into the disk
-	wiped        bool // the broker's disk has been wiped
-	leaving      bool // the cluster has been asked to remove the broker
-	removed      bool // the removal is complete
+	mirror       disk.Mirror // durable content of the disk, for the checks that run a recovery
+	unlisted     bool        // some incarnation omitted a journal file's index, so a restart may have to read the whole journal
+	mediaFaulted bool        // a fault that corrupts or loses stored data has been injected into the disk
+	wiped        bool        // the broker's disk has been wiped
+	leaving      bool        // the cluster has been asked to remove the broker
+	removed      bool        // the removal is complete
 
 	// staleLeaderSince is when this broker was first seen still leading although a newer
 	// leader was elected. It is on the broker's clock, and 0 if the broker is not a stale
@@ -203,6 +204,8 @@ func (b *broker) processBatch(now int64) {
 	batch := b.batch
 	b.batch = nil
 	if b.stepCore(now, batch) {
+		clear(batch)
+		b.batch = batch[:0]
 		b.checkPromises(now)
 		b.checkInvariants(now)
 		b.executeEffects(now)
@@ -311,7 +314,7 @@ func (b *broker) executeEffects(now int64) {
 	if b.core != nil && !b.ready && b.core.Ready() {
 		b.ready, b.readySince = true, now
 		if !b.watch.over() && b.diskReliable() {
-			b.reportViolation(now, b.checkTailRepaired(b.disk))
+			b.reportViolation(now, b.checkTailRepaired(b.disk, &b.mirror))
 		}
 		b.scheduleReadyProbe(now, b.process)
 		for i := range b.early {

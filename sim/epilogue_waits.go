@@ -340,7 +340,7 @@ func (k *waitCheck) subscribeToWorkload() {
 	}
 	k.far = map[string]int64{}
 	for i := range k.record.streams {
-		for _, line := range k.record.streams[i].events() {
+		for line := range k.record.streams[i].all {
 			if line.Ev == history.Attempt && line.Defer >= workload.Far {
 				k.far[line.ID] = cmp.Or(k.far[line.ID], line.T+line.Defer)
 			}

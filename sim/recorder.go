@@ -42,6 +42,17 @@ func (s *stream) add(e history.Event) {
 
 func (s *stream) events() []history.Event { return slices.Concat(s.chunks...) }
 
+// all iterates over the events without copying them.
+func (s *stream) all(yield func(*history.Event) bool) {
+	for _, chunk := range s.chunks {
+		for i := range chunk {
+			if !yield(&chunk[i]) {
+				return
+			}
+		}
+	}
+}
+
 func newRecorder(names []string, sink func(*history.Event) error) *recorder {
 	r := &recorder{merger: history.NewMerger(names...), sink: sink}
 	for _, name := range names {

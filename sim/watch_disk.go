@@ -36,9 +36,25 @@ type diskChecks struct {
 	restartCost  uint64 // the part of cost spent by checkRestartable
 	nextMajority uint64 // event count before which sampleDurableMajority does nothing
 
-	// Reused buffers for the content of a disk. There are two because checkTailRepaired runs
-	// while the result of another recovery is in use.
-	content, repaired []byte
+	// repaired is the mirror for checkTailRepaired while the broker's own mirror is in use.
+	repaired disk.Mirror
+	latest   recovered
+}
+
+// recovered is the result of a recovery. Most outcomes of a power loss leave the same bytes on
+// the disk, so they can share it.
+type recovered struct {
+	from  recoveryInput
+	image *core.Core
+	fx    step.Effects
+	found *invariant.Breach
+}
+
+// recoveryInput identifies everything that a recovery depends on.
+type recoveryInput struct {
+	broker  *broker
+	event   uint64 // number of traced events; stands for the broker's configuration
+	version uint64 // of the broker's mirror
 }
 
 // sampleDurableMajority runs checkDurableMajority if its share of the run's time allows.
@@ -63,7 +79,8 @@ func (w *world) checkDurableMajority() *invariant.Breach {
 	views := make([][]invariant.View, w.groups())
 	for _, b := range w.brokers {
 		r := core.NewRecovery(b.config())
-		image, _, found := b.recoverWith(b.disk.DurableInto(&w.watch.disks.content), r, r.Load)
+		b.mirror.Update(b.disk)
+		image, _, found := b.recoverWith(b.mirror.Files, r, r.Load)
 		if found != nil {
 			return found
 		}
@@ -85,10 +102,17 @@ func (b *broker) diskReliable() bool {
 	return b.plan.Target.Durability != "memory" && !b.mediaFaulted && b.plan.Target.Disk != target.DiskLying
 }
 
-// recoverDurable runs the broker's recovery on the durable content of its disk. It returns
-// the recovered state machine and the I/O that recovery requests.
-func (b *broker) recoverDurable() (*core.Core, step.Effects, *invariant.Breach) {
-	return b.recoverFrom(b.disk.DurableInto(&b.watch.disks.content))
+// recoverDurable runs the broker's recovery on the durable content of d, which is its disk or
+// a rehearsal of it. It returns the recovered state machine and the I/O that recovery requests.
+// The caller must not change them.
+func (b *broker) recoverDurable(d *disk.Disk) (*core.Core, step.Effects, *invariant.Breach) {
+	b.mirror.Update(d)
+	r := &b.watch.disks.latest
+	if from := (recoveryInput{b, b.trace.events, b.mirror.Version}); r.from != from {
+		r.image, r.fx, r.found = b.recoverFrom(b.mirror.Files)
+		r.from = from
+	}
+	return r.image, r.fx, r.found
 }
 
 // recoverFrom runs the broker's recovery on the given files. It returns the recovered state
@@ -171,7 +195,7 @@ func (b *broker) checkPowerLossOutcomes(now int64) {
 		d := b.disk
 		for range 2 {
 			d = d.Rehearse(chance)
-			image, fx, found := b.recoverFrom(d.DurableInto(&b.watch.disks.content))
+			image, fx, found := b.recoverDurable(d)
 			if b.reportViolation(now, found) {
 				return
 			}
@@ -180,14 +204,14 @@ func (b *broker) checkPowerLossOutcomes(now int64) {
 					return
 				}
 			}
-			changes := slices.DeleteFunc(fx.List, func(e step.Effect) bool { return !changesDisk(e.Kind) })
+			changes := slices.DeleteFunc(slices.Clone(fx.List), func(e step.Effect) bool { return !changesDisk(e.Kind) })
 			if slices.Contains(fx.Points, step.PointRecoveryTornTail) {
 				repaired := d.Rehearse(chance) // nothing is pending, so this is an exact copy
 				for i := range changes {
 					startChange(repaired, &changes[i])
 					repaired.Complete()
 				}
-				if b.reportViolation(now, b.checkTailRepaired(repaired)) {
+				if b.reportViolation(now, b.checkTailRepaired(repaired, &b.watch.disks.repaired)) {
 					return
 				}
 			}
@@ -212,7 +236,7 @@ func (b *broker) recordDurableState(now int64) {
 	if !b.diskReliable() {
 		return
 	}
-	image, _, found := b.recoverDurable()
+	image, _, found := b.recoverDurable(b.disk)
 	if b.reportViolation(now, found) {
 		return
 	}
@@ -231,7 +255,7 @@ func (b *broker) checkRestartable(now int64) {
 		return
 	}
 	before := c.cost
-	image, _, found := b.recoverDurable()
+	image, _, found := b.recoverDurable(b.disk)
 	c.restartCost += c.cost - before
 	if b.reportViolation(now, found) {
 		return
@@ -270,8 +294,9 @@ func (b *broker) checkBodies(now int64) {
 
 // checkTailRepaired checks that recovery has erased any torn write at the end of the
 // journal. Otherwise its remains could later be mistaken for part of a new batch.
-func (b *broker) checkTailRepaired(d *disk.Disk) *invariant.Breach {
-	_, fx, found := b.recoverFrom(d.DurableInto(&b.watch.disks.repaired))
+func (b *broker) checkTailRepaired(d *disk.Disk, mirror *disk.Mirror) *invariant.Breach {
+	mirror.Update(d)
+	_, fx, found := b.recoverFrom(mirror.Files)
 	if found == nil && slices.Contains(fx.Points, step.PointRecoveryTornTail) {
 		return &invariant.Breach{Name: invariant.Restart, Detail: b.name + " left part of a torn write in its journal after recovery; it could be mistaken for the continuation of later writes"}
 	}

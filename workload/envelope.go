@@ -28,18 +28,22 @@ type Message struct {
 type Sum [sha256.Size]byte
 
 // String returns the checksum in lower-case hex, the format used in the history.
-func (s Sum) String() string { return hex.EncodeToString(s[:]) }
+func (s Sum) String() string {
+	var text [2 * sha256.Size]byte
+	hex.Encode(text[:], s[:])
+	return string(text[:])
+}
 
 // Sum returns m's checksum.
 func (m Message) Sum() Sum {
 	h := sha256.New()
 	var length [4]byte
-	for _, part := range [...][]byte{[]byte(m.ID.String()), []byte(m.Topic), []byte(m.Key), m.Payload} {
+	for _, part := range [...][]byte{m.ID.appendTo(make([]byte, 0, usualIDSize)), []byte(m.Topic), []byte(m.Key), m.Payload} {
 		binary.BigEndian.PutUint32(length[:], uint32(len(part)))
 		h.Write(length[:])
 		h.Write(part)
 	}
-	return Sum(h.Sum(nil))
+	return Sum(h.Sum(make([]byte, 0, sha256.Size)))
 }
 
 // Encode returns the message body to publish (a header and the payload) and m's checksum.

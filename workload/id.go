@@ -19,7 +19,15 @@ type ID struct {
 
 // String returns the id as "producer-<n>-<counter>".
 func (id ID) String() string {
-	return producerPrefix + strconv.Itoa(id.Producer) + "-" + strconv.FormatUint(id.Counter, 10)
+	return string(id.appendTo(make([]byte, 0, usualIDSize)))
+}
+
+// usualIDSize is a buffer size, in bytes, that nearly all ids fit in.
+const usualIDSize = 32
+
+func (id ID) appendTo(dst []byte) []byte {
+	dst = strconv.AppendInt(append(dst, producerPrefix...), int64(id.Producer), 10)
+	return strconv.AppendUint(append(dst, '-'), id.Counter, 10)
 }
 
 // Compare orders ids by producer and then by counter. It returns -1, 0 or 1.

@@ -14,17 +14,25 @@ const edgeSizeOneIn = 8
 // The result depends only on the arguments.
 func Payload(seed uint64, id ID, minSize, maxSize int) []byte {
 	s := random.New(seed, "payload", strconv.Itoa(id.Producer), strconv.FormatUint(id.Counter, 10))
-	payload := make([]byte, payloadSize(s, int64(minSize), int64(maxSize)))
-	const first, count = ' ', '~' - ' ' + 1
-	var draw uint64
-	for i := range payload {
-		if i%9 == 0 { // 95^9 < 2^64, so one random number yields nine characters
-			draw = s.Uint64()
-		}
-		payload[i] = first + byte(draw%count)
-		draw /= count
+	size := payloadSize(s, int64(minSize), int64(maxSize))
+	const perDraw, cube = 9, printable * printable * printable // 95^9 < 2^64, so one random number yields nine characters
+	payload := make([]byte, size+perDraw-1)
+	for rest := payload; len(rest) >= perDraw; rest = rest[perDraw:] {
+		draw := s.Uint64() // split first, so that the divisions do not wait for each other
+		rest[0], rest[1], rest[2] = characters(uint32(draw % cube))
+		rest[3], rest[4], rest[5] = characters(uint32(draw / cube % cube))
+		rest[6], rest[7], rest[8] = characters(uint32(draw / (cube * cube) % cube))
 	}
-	return payload
+	return payload[:size:size]
+}
+
+// printable is the number of printable ASCII characters.
+const printable = '~' - ' ' + 1
+
+// characters returns the three digits of n in base 95, lowest first, as printable characters.
+func characters(n uint32) (a, b, c byte) {
+	middle, high := n/printable, n/(printable*printable)
+	return ' ' + byte(n-middle*printable), ' ' + byte(middle-high*printable), ' ' + byte(high)
 }
 
 // payloadSize picks a random size from lo to hi. It sometimes picks a boundary size: an end

@@ -255,10 +255,13 @@ func (p *Producer) startNext(now int64, fx *Effects) {
 	}
 	p.open = append(p.open, batch...)
 	p.send(now, batch, fx)
-	if s := random.New(p.cfg.Seed, "aside", batch[0].id.String()); p.phase == producing && s.Permille(p.cfg.AsidePermille) {
+	if p.phase != producing || p.cfg.AsidePermille == 0 && p.cfg.MistakePermille == 0 {
+		return
+	}
+	if s := random.New(p.cfg.Seed, "aside", batch[0].id.String()); s.Permille(p.cfg.AsidePermille) {
 		fx.add(Effect{Kind: FxAside, Topic: [...]string{"a", p.cfg.Topic + "-2", strings.Repeat("z", longestName)}[s.Below(3)]})
 	}
-	if s := random.New(p.cfg.Seed, "mistake", batch[0].id.String()); p.phase == producing && s.Permille(p.cfg.MistakePermille) {
+	if s := random.New(p.cfg.Seed, "mistake", batch[0].id.String()); s.Permille(p.cfg.MistakePermille) {
 		kinds := int64(Mistakes)
 		if p.cfg.Largest == 0 {
 			kinds-- // skip the oversized publish, which is slow to send at NSQ's default size limit

@@ -43,7 +43,7 @@ type ConsumerLine struct {
 func (l ConsumerLine) AppendTo(dst []byte) []byte { return appendStateLine(dst, l.ID, l.Position) }
 
 func appendStateLine(dst []byte, id ID, rest string) []byte {
-	dst = append(dst, id.String()...)
+	dst = id.appendTo(slices.Grow(dst, usualIDSize+len(rest)))
 	dst = append(dst, stateSeparator...)
 	dst = append(dst, rest...)
 	return append(dst, '\n')

@@ -60,6 +60,10 @@ func (d *Decoder) Byte() byte {
 
 // Uint reads a uvarint.
 func (d *Decoder) Uint() uint64 {
+	if in := d.In; len(in) > 0 && in[0] < 0x80 { // most numbers have one byte
+		d.In = in[1:]
+		return uint64(in[0])
+	}
 	x, n := binary.Uvarint(d.In)
 	if n <= 0 {
 		d.Fail(ErrShort)

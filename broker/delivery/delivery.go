@@ -31,6 +31,7 @@ type Delivery struct {
 	budget      int           // how many more messages may be handled in the event loop step that began at budgetAt
 	pace        pace
 	budgetAt    int64
+	inFlight    int64 // sum of Channel.inFlight
 
 	Nodes int // number of voters that this node is in contact with, including itself
 }
@@ -111,6 +112,18 @@ func (c *Delivery) Finished() (done, written map[uint32]int64) {
 	return done, written
 }
 
+// neglects reports whether a channel has a message that is overdue, or that a ready consumer
+// could receive. The simulator asks after every step, so an empty channel is ruled out first.
+func (c *Delivery) neglects(ch *Channel) bool {
+	if len(ch.deferred) > 0 && ch.overdue(c.clock(ch).At(c.Now)) {
+		return true
+	}
+	if ch.ready.Len() == 0 && ch.cursor >= ch.part.End() || ch.isHeldUp() || ch.awake && c.pace.later.IsSet() {
+		return false
+	}
+	return slices.ContainsFunc(ch.consumers, (*Consumer).awaitsMessage) && ch.hasDeliverable()
+}
+
 // Idle detects lost wake-ups. It describes work that a channel has pending although no
 // timer or outstanding request will trigger it, or returns "" if there is none.
 func (c *Delivery) Idle() string {
@@ -118,7 +131,7 @@ func (c *Delivery) Idle() string {
 		for _, p := range g.Partitions {
 			for _, shared := range p.Channels {
 				ch := c.Channel(p.ID, shared.ID)
-				if ch.leads && !shared.Paused && ch.isParked() && (ch.overdue(c.clock(ch).At(c.Now)) || !ch.isHeldUp() && !(ch.awake && c.pace.later.IsSet()) && slices.ContainsFunc(ch.consumers, (*Consumer).awaitsMessage) && ch.hasDeliverable()) {
+				if ch.leads && !shared.Paused && ch.isParked() && c.neglects(ch) {
 					return "a message of " + p.Topic + "/" + shared.Name + " that is overdue or could be delivered to a ready consumer"
 				}
 				if ch.locating && !c.writer.Reading() {

@@ -96,6 +96,7 @@ func (c *Delivery) deliver(now step.Time, it *item, cn *Consumer, fx *step.Effec
 	}
 	it.state, it.holder, it.framed = itemInFlight, cn, false
 	it.alone, it.excused = it.isSuspect() && cn.InFlight == 0, false
+	c.inFlight++
 	ch.inFlight++
 	cn.InFlight++
 	if cn.InFlight > cn.Ready {
@@ -214,6 +215,7 @@ func (c *Delivery) endFlight(it *item) {
 	it.holder.release(it)
 	it.holder.InFlight--
 	it.ch.inFlight--
+	c.inFlight--
 	c.Deadlines.Cancel(&it.lease)
 	c.Resume(it.holder)
 	c.Work++

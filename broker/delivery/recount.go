@@ -16,8 +16,10 @@ import (
 // every unfinished message. It describes the first mismatch, or returns "" if there is
 // none.
 func (c *Delivery) Miscounted() string {
+	inFlight := int64(0)
 	for _, id := range slices.Sorted(maps.Keys(c.Channels)) {
 		ch := c.Channels[id]
+		inFlight += ch.inFlight
 		wrong := ch.miscountedProgress()
 		if wrong == "" && ch.leads {
 			wrong = ch.miscounted()
@@ -25,6 +27,9 @@ func (c *Delivery) Miscounted() string {
 		if wrong != "" {
 			return ch.part.Topic + "/" + ch.State.Name + ": " + wrong
 		}
+	}
+	if inFlight != c.inFlight {
+		return fmt.Sprintf("%d messages are in flight on all channels, but the counter says %d", inFlight, c.inFlight)
 	}
 	if c.OldestReads < 0 || c.OldestReads > 0 && !c.writer.Reading() {
 		return fmt.Sprintf("statistics wait for %d index pages, but none is being read", c.OldestReads)
@@ -148,13 +153,7 @@ func (c *Delivery) Leftover() string {
 }
 
 // InFlight returns the number of messages in flight on all channels.
-func (c *Delivery) InFlight() (n int64) {
-	//det:orderfree the loop only adds
-	for _, ch := range c.Channels {
-		n += ch.inFlight
-	}
-	return n
-}
+func (c *Delivery) InFlight() int64 { return c.inFlight }
 
 // StepQuota returns the number of messages that all channels together may handle in one
 // step, and the number that each channel may handle beyond that.

@@ -118,6 +118,7 @@ func (c *Delivery) Adopt(now step.Time, cn *Consumer, x Lease) bool {
 	it.Attempts = max(it.Attempts, x.Attempts, 1)
 	it.state, it.holder, it.framed, it.started = itemInFlight, cn, true, x.Started
 	ch.inFlight++
+	c.inFlight++
 	cn.InFlight++
 	cn.hold(it)
 	c.Deadlines.Set(&it.lease, x.Until, it)

@@ -40,7 +40,8 @@ func (c *Delivery) ReadyClients(list []string, partition, channel uint32, limit 
 // another node, the leader knows only the hash of the client's identity.
 func (cn *Consumer) clientName() string {
 	if cn.Name != 0 {
-		return "#" + strconv.FormatUint(cn.Name, 16)
+		name := [17]byte{'#'}
+		return string(strconv.AppendUint(name[:1], cn.Name, 16))
 	}
 	return cn.Client.Stats().ClientID
 }

@@ -16,6 +16,10 @@ type Cache struct {
 
 	pages     []*Page // loaded index pages, oldest first
 	pageBytes int64
+
+	// spare is an empty table of bodies. If consumers keep up, each message would otherwise
+	// allocate one.
+	spare *[chunkSize][]byte
 }
 
 const (
@@ -70,6 +74,9 @@ func (c *chunk) keep(at uint64, body []byte) {
 // because they cannot be read back.
 func (c *Cache) Add(l *Index, offset uint64, body []byte, durable journal.Position) {
 	in, _ := l.slotAt(offset)
+	if in.bodies == nil {
+		in.bodies, c.spare = c.spare, nil
+	}
 	in.keep(offset, body)
 	c.queue = append(c.queue, cached{in, int(offset % chunkSize)})
 	c.Size += int64(len(body))
@@ -115,6 +122,6 @@ func (c *Cache) evict(x cached) {
 	x.chunk.slot[x.slot].flag &^= slotPinned
 	x.bodies[x.slot] = nil
 	if x.kept--; x.kept == 0 {
-		x.bodies = nil
+		c.spare, x.bodies = x.bodies, nil
 	}
 }

@@ -186,7 +186,7 @@ func (l *Index) Inspect(read Reader, do func(Message)) {
 	l.Each(func(m Message) {
 		if p := m.Unread; p != nil {
 			if p != last {
-				if last, in = p, p.parse(read(p.At[1], p.Size)); in != nil {
+				if last, in = p, nil; p.matches(read(p.At[1], p.Size)) {
 					in = p.parse(read(p.At[0], p.Size))
 				}
 			}

@@ -94,18 +94,21 @@ func (x *Listing) Add(l *Index, key, file uint64) {
 // copy of those messages' index entries. The copies have the corrupt flag cleared, because
 // the read error may have been transient.
 func (l *Index) chunksIn(file uint64, do func(*chunk, *[chunkSize]slot)) {
-	var slots [chunkSize]slot
+	var slots *[chunkSize]slot // allocated late, because most indexes have nothing in the file
 	for _, c := range l.chunks {
 		if c.used == 0 || c.oldest > file || c.newest < file {
 			continue
 		}
-		slots = *c.readSlots(&slots)
+		if slots == nil {
+			slots = new([chunkSize]slot)
+		}
+		*slots = *c.readSlots(slots)
 		for i := range slots {
 			if slots[i].flag &= slotUsed; slots[i].file != file {
 				slots[i] = slot{}
 			}
 		}
-		do(c, &slots)
+		do(c, slots)
 	}
 }
 

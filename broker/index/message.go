@@ -88,10 +88,15 @@ type pageSlots struct {
 	slots  [chunkSize]slot
 }
 
+// matches reports whether data has the page's size and checksum.
+func (p *Page) matches(data []byte) bool {
+	return int64(len(data)) == p.Size && journal.Sum(data) == p.sum
+}
+
 // parse copies data and splits it into the page's chunks. It returns nil if data does not
 // match the page's size and checksum.
 func (p *Page) parse(data []byte) *pageSlots {
-	if int64(len(data)) != p.Size || journal.Sum(data) != p.sum {
+	if !p.matches(data) {
 		return nil
 	}
 	in := &pageSlots{open: -1}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"math"
+	"slices"
 )
 
 // content is the result of scanning one journal file.
@@ -32,6 +33,7 @@ func scan(seq uint64, version uint32, data []byte) (content, error) {
 		return c, err
 	}
 	c.salt, c.end = salt, FileHeaderSize
+	c.batches = slices.Grow(c.batches, estimateBatches(body))
 	for {
 		b, n := cutBatch(salt, Position{seq, c.end}, data)
 		if n == 0 {
@@ -163,6 +165,16 @@ func Head(seq uint64, data []byte) (b Batch, next int64) {
 		at += n
 	}
 	return b, 0
+}
+
+// estimateBatches counts the batches after a file's header by their lengths, without verifying
+// any checksum.
+func estimateBatches(body []byte) (n int) {
+	for ; len(body) >= BatchHeaderSize && string(body[:4]) == batchMagic; n++ {
+		length := max(BatchHeaderSize, int64(binary.LittleEndian.Uint32(body[4:])))
+		body = body[min(length, int64(len(body))):]
+	}
+	return n
 }
 
 // cutBatch returns the batch at a position and its length, 0 when there is no

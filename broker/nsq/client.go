@@ -505,6 +505,10 @@ func (c *Client) expectPublished() uint64 {
 }
 
 func (c *Client) line(words ...string) {
+	if c.out == nil {
+		const usualLine = 32 // bytes; saves growing the buffer word by word
+		c.out = make([]byte, 0, usualLine)
+	}
 	for i, word := range words {
 		if i > 0 {
 			c.out = append(c.out, ' ')

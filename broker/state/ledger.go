@@ -55,7 +55,8 @@ func (e Ledger) Encode() []byte {
 
 // DecodeLedger decodes a delivery progress entry in the format of any feature level.
 func DecodeLedger(in []byte) (Ledger, error) {
-	d, level := newEntryDecoder(in)
+	d := &codec.Decoder{In: in}
+	level := readEntryLevel(d)
 	e := Ledger{Level: level, Partition: d.Uint32(), Channel: d.Uint32(), AsOf: d.Int(), Watermark: d.Uint()}
 	e.Finished = decodeSpans(d)
 	e.Attempts = decodeAttempts(d)

@@ -73,10 +73,12 @@ func NewLevelDecoder(in []byte) (*codec.Decoder, Level) {
 	return decoderOf(in, VersionOf(level)), level
 }
 
-// newEntryDecoder is NewLevelDecoder for a payload that starts with entryVersion.
-func newEntryDecoder(in []byte) (*codec.Decoder, Level) {
-	level := LevelOf(in)
-	return decoderOf(in, entryVersion(level)), level
+// readEntryLevel consumes the version byte of a payload that starts with entryVersion, and
+// returns the level of its format. The caller creates d, so that it need not be on the heap.
+func readEntryLevel(d *codec.Decoder) Level {
+	level := LevelOf(d.In)
+	readVersion(d, entryVersion(level))
+	return level
 }
 
 // entryVersion returns the version byte of the publishes, ledger entries, seeks and redrives of
@@ -99,6 +101,12 @@ func VersionOf(level Level) byte {
 
 func decoderOf(in []byte, version byte) *codec.Decoder {
 	d := &codec.Decoder{In: in}
+	readVersion(d, version)
+	return d
+}
+
+// readVersion consumes the version byte, and fails d unless it is the expected one.
+func readVersion(d *codec.Decoder, version byte) {
 	switch v := d.Byte(); {
 	case d.Err != nil || v == version:
 	case v > max(version, Version2):
@@ -106,7 +114,6 @@ func decoderOf(in []byte, version byte) *codec.Decoder {
 	default:
 		d.Fail(fmt.Errorf("format version %d is not supported; expected version %d", v, version))
 	}
-	return d
 }
 
 // DecodeLevel reads a feature level of 2 or more. A level above the given maximum fails

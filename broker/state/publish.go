@@ -134,7 +134,8 @@ func AppendStored(dst, stored []byte, sum uint32) []byte {
 // DecodePublish decodes a publish entry in the format of any feature level. It does not
 // copy the bodies: the result refers to the input.
 func DecodePublish(in []byte) (publish, error) {
-	d, level := newEntryDecoder(in)
+	d := &codec.Decoder{In: in}
+	level := readEntryLevel(d)
 	e := publish{LogTime: int64(d.Fixed64()), Partition: d.Uint32(), level: level, entry: in}
 	if level == Level1 {
 		e.delay = d.Int()

@@ -3,6 +3,7 @@ package state
 import (
 	"encoding/binary"
 
+	"pestle/broker/codec"
 	"pestle/broker/index"
 	"pestle/broker/journal"
 )
@@ -30,7 +31,8 @@ func FindMessages(data []byte, at journal.Position) (list []index.Message) {
 // PublishTarget decodes only the start of a publish entry: its partition and the due time of
 // its first message. It returns false if they are invalid.
 func PublishTarget(in []byte) (partition uint32, due int64, ok bool) {
-	d, level := newEntryDecoder(in)
+	d := &codec.Decoder{In: in}
+	level := readEntryLevel(d)
 	e := publish{LogTime: int64(d.Fixed64()), Partition: d.Uint32()}
 	if level == Level1 || d.Uint()&hasDelay != 0 {
 		e.delay = d.Int()

@@ -48,7 +48,10 @@ func (f *file) shrink() {
 
 // image is the content of a file, stored in pages. Nil pages, pages past the last one, and
 // the part of the last page past the end of the file all read as zeros.
-type image struct{ pages []*page }
+type image struct {
+	pages []*page
+	owned []bool // for each page: nothing else refers to it, so it may be changed in place
+}
 
 type page [pageSize]byte
 
@@ -71,15 +74,31 @@ func (m *image) write(off int64, p []byte) {
 	for len(p) > 0 {
 		i, at := off/pageSize, off%pageSize
 		n := min(int64(len(p)), pageSize-at)
-		if missing := i + 1 - int64(len(m.pages)); missing > 0 {
-			m.pages = append(m.pages, make([]*page, missing)...)
-		}
-		if m.pages[i] == nil {
-			m.pages[i] = new(page)
-		}
-		copy(m.pages[i][at:], p[:n])
+		copy(m.writable(i)[at:], p[:n])
 		p, off = p[n:], off+n
 	}
+}
+
+// writable returns page i, after allocating it or copying it if necessary.
+func (m *image) writable(i int64) *page {
+	if missing := i + 1 - int64(len(m.pages)); missing > 0 {
+		m.pages, m.owned = append(m.pages, make([]*page, missing)...), append(m.owned, make([]bool, missing)...)
+	}
+	if !m.owned[i] {
+		own := new(page)
+		if m.pages[i] != nil {
+			*own = *m.pages[i]
+		}
+		m.pages[i], m.owned[i] = own, true
+	}
+	return m.pages[i]
+}
+
+// share returns the pages, whose content never changes from now on. The slice itself is valid
+// until the next write.
+func (m *image) share() []*page {
+	clear(m.owned)
+	return m.pages
 }
 
 // truncate zeroes all bytes from offset size on.
@@ -89,8 +108,8 @@ func (m *image) truncate(size int64) {
 		whole = int64(len(m.pages))
 	}
 	clear(m.pages[whole:])
-	m.pages = m.pages[:whole]
+	m.pages, m.owned = m.pages[:whole], m.owned[:whole]
 	if last := size / pageSize; last < whole && m.pages[last] != nil {
-		clear(m.pages[last][size%pageSize:])
+		clear(m.writable(last)[size%pageSize:])
 	}
 }

@@ -7,8 +7,8 @@ import (
 )
 
 // Rehearse returns a copy of the disk in a random state that a power loss at this instant
-// could leave. The copy has no active faults and shares no memory with d, which is
-// unchanged.
+// could leave. The copy has no active faults, and changes to either disk do not affect
+// the other.
 func (d *Disk) Rehearse(chance *random.Stream) *Disk {
 	other := &Disk{
 		options: d.options, latency: chance, faultRand: chance, crash: chance, lastID: d.lastID,
@@ -49,12 +49,5 @@ func (f *file) clone() *file {
 }
 
 func (m *image) clone() image {
-	c := image{pages: slices.Clone(m.pages)}
-	for i, p := range c.pages {
-		if p != nil {
-			own := *p
-			c.pages[i] = &own
-		}
-	}
-	return c
+	return image{pages: slices.Clone(m.share()), owned: make([]bool, len(m.pages))}
 }
