@@ -160,6 +160,7 @@ func (r *Relay) tickLink(g *group, fx *step.Effects) {
 	if len(g.stream.out) > 0 {
 		g.idle = 0
 	} else if g.idle++; g.idle >= pingTicks && len(g.taps) > 0 && g.lead != 0 && g.lead != r.Config.Node {
+		g.idle = 0 // the acknowledgement may empty the stream before the next tick
 		g.stream.write(&record{verb: verbPing})
 	}
 	if g.lead != 0 && g.stream.sent == g.stream.acked || !r.enabled() {
