@@ -85,6 +85,18 @@ func (c *Consensus) snapshotNeeded(s *Replica, m *pb.Message, fx *step.Effects) 
 	c.fetchNext(s)
 }
 
+// confirmSnapshotAgain repeats the response to a snapshot if a heartbeat shows that the leader
+// lacks it, because it was lost or this node restarted before sending it. Raft responds only once,
+// and the leader would send no entries until snapshotTicks have passed. The response is safe with
+// any leader of the current term, because the log's base is committed and durable.
+func (c *Consensus) confirmSnapshotAgain(s *Replica, heartbeat *pb.Message, fx *step.Effects) {
+	base, _ := s.Log.Base()
+	if heartbeat.GetCommit() >= base || base != s.Log.Last() || base <= c.firstIndex() || s.Incoming != nil || c.hasUnsynced(s) || heartbeat.GetTerm() != s.Group.Status().Term {
+		return
+	}
+	c.sendRaft(s, &pb.Message{Type: pb.MsgAppResp.Enum(), From: heartbeat.To, To: heartbeat.From, Term: heartbeat.Term, Index: new(base)}, fx)
+}
+
 // Installing reports whether a snapshot of the group is being written to the journal and is
 // not durable yet.
 func (c *Consensus) Installing(s *Replica) bool {

@@ -210,6 +210,9 @@ func (c *Consensus) receiveRaft(from uint64, group uint32, ns int64, body []byte
 		s.Clock.Hear(c.Now, max(ns, c.Group(group).LogTime)) // The heartbeat may have been delayed.
 		s.Clock.Keep(m.GetTerm())
 	}
+	if m.GetType() == pb.MsgHeartbeat {
+		c.confirmSnapshotAgain(s, m, fx)
+	}
 	return nil
 }
 
