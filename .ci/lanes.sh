@@ -5,7 +5,7 @@
 
 whole_gate() {
 	run_steps build
-	start_lane spare lint sim campaigns selftest race darwin
+	start_lane spare lint sim campaigns explore selftest race darwin
 	run_steps test
 	start_lane side compat docs kubernetes go-nsq clients python nsq deploy process system-file application discovery known-bug
 	run_steps release docker integration

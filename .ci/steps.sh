@@ -171,6 +171,12 @@ step_deploy() {
 	.ci/check-deploy "$tmp/pestled"
 }
 
+step explore 'every schedule of every scene with up to one deviation passes'
+step_explore() {
+	need_pestle
+	"$pestle" explore --bound 1 --out "$tmp/explore"
+}
+
 step selftest 'planted bugs are found, and a harmless change raises no alarm'
 step_selftest() {
 	need_pestle

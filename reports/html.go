@@ -23,7 +23,12 @@ const ReportName = rundir.ReportName
 //go:embed run.html.tmpl
 var runText string
 
-var runPage = page.ParseLazily("run", runText)
+// storyText defines the templates that the pages of a run and of a schedule share.
+//
+//go:embed story.html.tmpl
+var storyText string
+
+var runPage = page.ParseLazily("run", storyText+runText)
 
 // WriteHTML atomically writes report.html into the run directory. Call it last, because the
 // page lists the other files in the directory.

@@ -36,7 +36,7 @@ func (r Record) page(list []bugs.Bug) string {
 		}
 	}
 	return r.introduction(harmful) + classTable(harmful) + reproduceSection + r.Blind.section(list) + missedSection(harmful) + foundSection(harmful) +
-		unrepeatableSection(unrepeatable) + harmlessSection(harmless) + ablationTable(r.Ablations) + unmeasuredSection(unmeasured)
+		unrepeatableSection(unrepeatable) + harmlessSection(harmless) + ablationTable(r.Ablations) + r.exploredSection() + unmeasuredSection(unmeasured)
 }
 
 // introduction states the detection rate, its limits, and how it was measured.

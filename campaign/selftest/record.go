@@ -18,6 +18,7 @@ type Record struct {
 
 	Ablations []Ablation `json:"ablations,omitempty"`
 	Blind     Blind      `json:"blind,omitzero"`
+	Explored  []Result   `json:"explored,omitempty"` // results of exhaustive searches, by name
 }
 
 // Paths, in the source tree, of the record and of the page generated from it.

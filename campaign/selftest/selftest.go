@@ -10,6 +10,7 @@
 package selftest
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -35,6 +36,7 @@ type Options struct {
 	UnitTests bool          // also run the broker's unit tests against each bug
 	Known     []Result      // earlier results; if not nil, try only a few seeds, starting where each bug was found
 	Line      func(string)  // called with a summary line after each bug
+	Bound     int           // if positive, search exhaustively up to this many deviations instead of running campaigns
 }
 
 // Result is the outcome of the search for one bug.
@@ -52,10 +54,19 @@ type Result struct {
 	Error  string `json:"error,omitempty"`  // text of the first harness error
 
 	UnitTests string `json:"unit_tests,omitempty"` // "find it" if unit tests catch the bug, "pass" if not, "" if not run
+
+	// These are set for an exhaustive search, whose Runs are schedules.
+	Schedule string `json:"schedule,omitempty"` // the first schedule that detected the bug
+	Bound    int    `json:"bound,omitempty"`    // its number of deviations, or else the bound of the search
 }
 
 // Run searches for each bug, skipping those that already have a result in o.Dir.
 func Run(ctx context.Context, o Options) ([]Result, error) {
+	search := o.search
+	if o.Bound > 0 {
+		o.Dir = filepath.Join(o.Dir, fmt.Sprintf("explore-%d", o.Bound))
+		search = o.explore
+	}
 	if err := os.MkdirAll(o.Dir, 0o755); err != nil {
 		return nil, fmt.Errorf("create the results directory: %w", err)
 	}
@@ -65,7 +76,7 @@ func Run(ctx context.Context, o Options) ([]Result, error) {
 		var r Result
 		err := read(path, &r)
 		if errors.Is(err, os.ErrNotExist) {
-			if r, err = o.search(ctx, bug); err == nil {
+			if r, err = search(ctx, bug); err == nil {
 				err = write(path, r)
 			}
 		}
@@ -100,7 +111,9 @@ func write(path string, v any) error {
 
 func (r Result) summary() string {
 	text := "missed"
-	if r.Found {
+	if r.Schedule != "" {
+		text = fmt.Sprintf("found by %s (%s), schedule %s", r.Property, r.Cause, r.Schedule)
+	} else if r.Found {
 		text = fmt.Sprintf("found by %s, %s seed %d", r.Property, r.Scenario, r.Seed)
 	}
 	text += fmt.Sprintf(", %s, %s", format.Counted(r.Runs, "run"), r.cpuTime())
@@ -124,7 +137,8 @@ func Worse(results, kept []Result) (list []string, err error) {
 		was := slices.ContainsFunc(kept, func(k Result) bool { return k.Bug == r.Bug && k.Found })
 		switch {
 		case bug.Effect == bugs.Harmless && r.Found:
-			list = append(list, fmt.Sprintf("false positive: the change %s is harmless, but %s fails at seed %d of %s: %s", r.Bug, r.Property, r.Seed, r.Scenario, r.Cause))
+			where := cmp.Or(r.Schedule, fmt.Sprintf("seed %d of %s", r.Seed, r.Scenario))
+			list = append(list, fmt.Sprintf("false positive: the change %s is harmless, but %s fails at %s: %s", r.Bug, r.Property, where, r.Cause))
 		case bug.Effect != bugs.Harmless && was && !r.Found:
 			list = append(list, r.Bug+" is no longer found")
 		}

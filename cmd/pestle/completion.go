@@ -13,6 +13,7 @@ import (
 	"pestle/internal/cli"
 	"pestle/internal/worlds"
 	"pestle/scenarios"
+	"pestle/sim/explore"
 	"pestle/systems/target"
 )
 
@@ -30,6 +31,8 @@ func argumentCompletion(cmd *cobra.Command) cobra.CompletionFunc {
 		return completeScenarios
 	case "SYSTEM", "NAME":
 		return cli.CompleteFrom(systemNames)
+	case "SCENE":
+		return cli.CompleteFrom(explore.SceneNames)
 	case "BUG":
 		return cli.CompleteFrom(plantedBugNames)
 	case "RUN", "CAMPAIGN":
@@ -50,6 +53,8 @@ func flagCompletion(flag *pflag.Flag) cobra.CompletionFunc {
 		return cli.CompleteValues("1", "3", "5")
 	case "plant", "only":
 		return cli.CompleteFrom(plantedBugNames)
+	case "kinds":
+		return cli.CompleteFrom(explore.Kinds)
 	case "scenarios":
 		return cli.CompleteFrom(scenarios.Names)
 	}

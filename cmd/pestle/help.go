@@ -19,7 +19,7 @@ var commandGroups = []commandGroup{
 	{"test", "Test a message queue:", []string{"run", "init", "scenarios", "plan", "check", "report", "replay", "shrink", "pack", "systems", "doctor", "down"}},
 	{"campaigns", "Run campaigns and gate releases:", []string{"campaign", "gate", "merge", "history", "serve"}},
 	{"broker", "Operate Pestle's broker:", command.Names()},
-	{"maintainers", "For maintainers:", []string{"bench", "selftest", "track-record", "antithesis"}},
+	{"maintainers", "For maintainers:", []string{"bench", "explore", "selftest", "track-record", "antithesis"}},
 	{"other", "Other commands:", []string{"version", "completion", "help"}},
 }
 

@@ -43,7 +43,8 @@ func replayCommand() *cobra.Command {
 		Use:   "replay RUN",
 		Short: "Run the plan of a saved run again",
 		Long: `Replay reads the plan from a run directory and runs it again in the same world.
-It writes the results into a new run directory.
+It writes the results into a new run directory. RUN may also be the directory of a
+schedule that pestle explore saved.
 
 The build of Pestle that recorded a simulated run repeats it exactly. If the trace
 hash differs, that is a harness error (exit code 2). With any other build, replay
@@ -79,6 +80,9 @@ how often it fails; the output gives the rate with its 95 % confidence interval.
 }
 
 func replay(cmd *cobra.Command, run string, f replayFlags) error {
+	if isScheduleDir(run) {
+		return replaySavedSchedule(cmd, run, f)
+	}
 	until, err := parseUntil(f.until)
 	switch {
 	case err != nil:

@@ -35,6 +35,9 @@ damaged or cannot be written, 64 usage error.`,
   pestle report runs/nats-1 --json | jq .broker_logs`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if isScheduleDir(args[0]) {
+				return reportSavedSchedule(cmd, args[0], f)
+			}
 			saved, err := openSaved(args[0])
 			if err != nil {
 				return err

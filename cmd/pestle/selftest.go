@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pestle/campaign"
+	"pestle/campaign/exhaustive"
 	"pestle/campaign/selftest"
 	"pestle/campaign/selftest/bugs"
 	"pestle/compose/program"
@@ -30,6 +31,7 @@ type selftestFlags struct {
 	json      bool
 	cpu       time.Duration
 	parallel  int
+	explore   int
 	out       string
 }
 
@@ -42,6 +44,8 @@ func selftestCommand() *cobra.Command {
 a binary whose broker has that bug, and runs campaigns until one finds a
 violation or the CPU time is used up. It needs Pestle's source tree and Go.
 
+With --explore, it uses the exhaustive search of pestle explore instead of campaigns.
+
 To resume an interrupted selftest, run the same command with the same --out.
 
 Exit codes: 0 the results are as good as those in docs/results/detection.md;
@@ -49,6 +53,7 @@ Exit codes: 0 the results are as good as those in docs/results/detection.md;
 2 the selftest itself failed; 64 usage error.`,
 		Example: `  pestle selftest --quick
   pestle selftest --only ack-before-fsync,lease-forgotten --cpu 2m
+  pestle selftest --only vote-forgotten --explore 1
   pestle selftest --out runs/selftest --unit-tests --record   # hours; writes docs/results/detection.md`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runSelftest(cmd, f) },
@@ -64,11 +69,18 @@ Exit codes: 0 the results are as good as those in docs/results/detection.md;
 	flags.DurationVar(&f.cpu, "cpu", 10*time.Minute, "CPU time budget for each bug")
 	flags.IntVar(&f.parallel, "parallel", runtime.GOMAXPROCS(0), "number of concurrent runs")
 	flags.StringVar(&f.out, "out", "", "`directory` for the results (default: runs/selftest-<time>)")
+	flags.IntVar(&f.explore, "explore", 0, "search all scenes exhaustively up to this `bound` instead of running campaigns")
+	for _, campaignOnly := range []string{"scenarios", "ablate", "unit-tests"} {
+		cmd.MarkFlagsMutuallyExclusive("explore", campaignOnly)
+	}
 	cmd.AddCommand(selftestBuildCommand())
 	return cmd
 }
 
 func runSelftest(cmd *cobra.Command, f selftestFlags) error {
+	if cmd.Flags().Changed("explore") && (f.explore < 1 || f.explore > exhaustive.MaxBound) {
+		return fmt.Errorf("--explore %d: must be from 1 to %d", f.explore, exhaustive.MaxBound)
+	}
 	list, err := f.bugs()
 	if err != nil {
 		return err
@@ -90,7 +102,7 @@ func runSelftest(cmd *cobra.Command, f selftestFlags) error {
 	}
 	o := selftest.Options{
 		Source: source, Dir: dir, Bugs: list, Scenarios: f.scenarios,
-		CPU: f.cpu, Parallel: f.parallel, UnitTests: f.unitTests,
+		CPU: f.cpu, Parallel: f.parallel, UnitTests: f.unitTests, Bound: f.explore,
 		Line: func(text string) { fmt.Fprintln(cmd.ErrOrStderr(), text) },
 	}
 	if f.quick {
@@ -103,17 +115,16 @@ func runSelftest(cmd *cobra.Command, f selftestFlags) error {
 	if err != nil {
 		return harness(err)
 	}
-	worse, err := selftest.Worse(results, kept.Results)
+	expected := kept.Results
+	if f.explore > 0 {
+		expected = kept.ExploredWithin(f.explore)
+	}
+	worse, err := selftest.Worse(results, expected)
+	if err == nil && f.record {
+		err = f.keep(source, kept, results)
+	}
 	if err != nil {
 		return harness(err)
-	}
-	if f.record {
-		e := campaign.Environment()
-		kept.Date, kept.Command = time.Now().UTC().Format(time.DateOnly), f.repeatCommand()
-		kept.Machine = fmt.Sprintf("%d CPUs, %s/%s, %s", e.CPUs, e.OS, e.Arch, e.Go)
-		if err := kept.Keep(source, results); err != nil {
-			return harness(err)
-		}
 	}
 	for _, line := range worse {
 		fmt.Fprintln(cmd.ErrOrStderr(), line)
@@ -129,6 +140,17 @@ func runSelftest(cmd *cobra.Command, f selftestFlags) error {
 		return &exitError{Code: exitViolation}
 	}
 	return nil
+}
+
+// keep adds results to the record in the source tree.
+func (f selftestFlags) keep(source string, kept selftest.Record, results []selftest.Result) error {
+	if f.explore > 0 {
+		return kept.KeepExplored(source, results)
+	}
+	e := campaign.Environment()
+	kept.Date, kept.Command = time.Now().UTC().Format(time.DateOnly), f.repeatCommand()
+	kept.Machine = fmt.Sprintf("%d CPUs, %s/%s, %s", e.CPUs, e.OS, e.Arch, e.Go)
+	return kept.Keep(source, results)
 }
 
 // ablate runs the ablation study: it repeats the search for a sample of the planted bugs,

@@ -1187,6 +1187,11 @@
   does: >-
     A node grants a vote before its term and vote are on disk. If it crashes in between, it can
     vote again in the same term, so a group can get two leaders and lose acknowledged messages.
+- name: follower-answers-before-its-sync
+  class: replication
+  does: >-
+    A follower confirms entries before they are on its disk. An acknowledged message may then be
+    durable only on the leader, and is lost if the followers lose power and elect a new one.
 - name: restart-forgets-membership-from-snapshot
   class: replication
   does: >-

@@ -56,6 +56,7 @@ var Pestle = Rings{
 	{Path: "pestle/sim/disk"},
 	{Path: "pestle/faults/disk/lot"},
 	{Path: "pestle/sim/internal/promise"},
+	{Path: "pestle/sim/internal/scene"},
 	{Path: "pestle/sim/internal/simdir", Drivers: []string{"rules.go", "syscalls.go", "workers.go"}}, // these run broker/server/datadir in coroutines
 	{Path: "pestle/sim/internal/simhttp", Drivers: []string{"coroutines.go"}},                        // this runs the broker's HTTP handlers
 	{Path: "pestle/sim/invariant"},
