@@ -121,7 +121,7 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 			c.MinSize = p.MinSize
 		}
 	}
-	if load.Application != nil { // its inputs have no range of sizes
+	if load.Application != nil && load.Application.Builtin == "" { // its inputs have no range of sizes
 		c.MinSize, c.MaxSize = 0, 0
 	}
 	index := map[string]int{}

@@ -114,6 +114,7 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 		ID: filepath.Base(o.Dir), Scenario: plan.Scenario, Seed: plan.Seed, PlanHash: plan.Hash(),
 		World: o.World, Noise: o.Noise, Command: o.Command, Settings: o.Lineage.Settings, Shrunk: o.Lineage.Shrunk,
 		Started: began.UTC().Format(time.RFC3339), Omissions: plan.Omissions,
+		BuiltinApplication: plan.Workload.Application != nil && plan.Workload.Application.Builtin != "",
 	}
 	how, err := runners[o.World](ctx, plan, o, check) // plan.RunsIn refused an unknown world
 	run.Client, err = clientProgramOf(o.Dir, err)
@@ -122,7 +123,7 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 		run.Client.Broken = err != nil
 	}
 	if run.Client != nil {
-		run.Client.SideEffectsChecked = plan.Workload.Application != nil
+		run.Client.SideEffectsChecked = plan.Workload.Application != nil && !run.BuiltinApplication
 	}
 	run.Elapsed = int64(time.Since(began))
 	run.Environment = environment(how.target)

@@ -47,7 +47,8 @@ type input struct {
 	firstAt, againAt int64  // When its first and second effects were found; 0 if they were not.
 	handler          string // The instance that first named it in its log, if any did.
 	handledAt        int64
-	copies           int32 // Sends that were not refused.
+	againFrom        string // A clause with the position and broker of its second effect, if a topic gave it one.
+	copies           int32  // Sends that were not refused.
 	effects          int32
 	delivered        bool // One of Pestle's own consumers received it.
 	unplaced         bool // A repeated effect was read from a topic without a position.
@@ -125,6 +126,9 @@ func (a *application) note(in *input, e *history.Event) {
 			a.order.found(a, in, e)
 			a.progress.found()
 		} else {
+			if in.againAt == 0 && e.Pos != "" {
+				in.againFrom = fmt.Sprintf(", when %s served it from position %.80s of %s", cmp.Or(e.Target, "the target"), e.Pos, a.output)
+			}
 			in.againAt, in.unplaced = cmp.Or(in.againAt, e.T), in.unplaced || a.output != "" && e.Pos == ""
 		}
 	case history.NoteEffectGone:

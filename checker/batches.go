@@ -165,8 +165,20 @@ func (p *noDataLoss) checkBatch(batch []member, endedAt []int64, found *findings
 			// A fault that destroys stored data may take a part of any batch.
 			excused := s.since(first.sent, discarded) | p.onBrokers.any.since(first.sent, dataDamaged) | retentionLimit.when(p.mayHaveExpired(first.topic, first.sent, ended))
 			found.addUnless(excused, Violation{ID: missed.String(), Channel: s.channel, T: ended, Code: CauseBatchTorn,
-				Detail: fmt.Sprintf("%s and %s were sent in one batch at %s; %s received the first message, but still lacked the second when it was drained at %s",
-					got, missed, p.at(first.sent), s, p.at(ended))})
+				Detail: fmt.Sprintf("%s and %s were sent in one batch at %s; %s received the first message, but still lacked the second when it was drained at %s%s",
+					got, missed, p.at(first.sent), s, p.at(ended), p.tornParts(got, missed, ended))})
 		}
 	}
+}
+
+// tornParts returns the clauses that say where the two messages of a torn batch were stored, as
+// far as that is known, and which fault was near.
+func (r *run) tornParts(got, missed *member, ended int64) (text string) {
+	if m := missed.open; m != nil && m.written != nil {
+		text = fmt.Sprintf("; this is a torn transaction: %s had stored the second message at offset %.80s", cmp.Or(m.written.broker, "the target"), m.written.pos)
+	}
+	if m := got.open; m != nil && m.firstRead.pos != "" {
+		text += fmt.Sprintf("; %s served the first from position %.80s", cmp.Or(m.firstRead.broker, "the target"), m.firstRead.pos)
+	}
+	return text + r.faultNear(got.sent, ended)
 }

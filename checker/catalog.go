@@ -99,5 +99,6 @@ func (c *Checker) properties() []propertyRow {
 		{&app.progress.run, func() rawResult { return app.progress.result(app) }, declareApplicationProgress()},
 		{&c.values.run, c.values.result, declareLastValue()},
 		{&c.confirmed.run, c.confirmed.result, declareConfirmedFinish()},
+		{&c.isolation.run, c.isolation.result, declareTransactionIsolation()},
 	})
 }

@@ -66,6 +66,7 @@ type Checker struct {
 	polling     pollMonotonic
 	committing  commitMonotonic
 	exclusive   exclusiveDelivery
+	isolation   transactionIsolation
 	destination wrongDestination
 	punctual    punctual
 	attempts    attemptsTruthful

@@ -88,7 +88,7 @@ func (p *deliveryGuarantee) acked(e *history.Event) {
 // appeared checks that m was sent often enough to explain a stored copy at the given
 // position. It reports whether the copy is new and whether it is allowed.
 func (p *deliveryGuarantee) appeared(m *message, position uint64, e *history.Event) (isNew, allowed bool) {
-	if m.acked == 0 && len(m.positions) == 0 {
+	if len(m.positions) == 0 {
 		m.firstRead = sighting{at: e.T, consumer: e.Src, broker: e.Target, pos: e.Pos}
 	}
 	if m.everyTryFailed() {
@@ -117,12 +117,12 @@ func (p *deliveryGuarantee) appeared(m *message, position uint64, e *history.Eve
 
 func (p *deliveryGuarantee) tooMany(m *message, e *history.Event) {
 	if p.cfg.Idempotent {
-		p.add(newViolation(e, causeRetryStoredAgain, "%s was stored at a second position (detected at %s), although all its sends had the same idempotency key", e.ID, p.at(e.T)))
+		p.add(newViolation(e, causeRetryStoredAgain, "%s was stored at a second position (detected at %s), although all its sends had the same idempotency key or sequence number%s", e.ID, p.at(e.T), p.copiesSeen(m, e)))
 		return
 	}
 	p.add(newViolation(e, causeMoreCopiesThanTries,
-		"%s was stored at more than %s (detected at %s), although it had only %s, of which the target refused %d",
-		e.ID, count(len(m.positions), "position", "positions"), p.at(e.T), count(len(m.tries), "try", "tries"), m.failed))
+		"%s was stored at more than %s (detected at %s), although it had only %s, of which the target refused %d%s",
+		e.ID, count(len(m.positions), "position", "positions"), p.at(e.T), count(len(m.tries), "try", "tries"), m.failed, p.copiesSeen(m, e)))
 }
 
 // failedTry runs when a send of m is refused. A refused send stores nothing, so it rechecks

@@ -127,8 +127,9 @@ type message struct {
 	acked, failed, unknown int   // Number of sends with each outcome.
 	ackedAt, ackedLast     int64 // Times of the first and last ack; valid if acked > 0.
 	gaveUp                 bool
-	refusal                string   // The target's reason for the latest refusal.
-	firstRead              sighting // The first delivery; recorded only if the message had no ack by then.
+	refusal                string    // The target's reason for the latest refusal.
+	firstRead              sighting  // The first delivery.
+	written                *sighting // The latest write that a transaction asked to commit; nil if none was reported.
 
 	sentTo, seenIn *log // Partition named in the ack, and partition consumed from; nil if unknown.
 	scattered      bool // Skip the partition check: the acks name several partitions, or a mismatch was reported.

@@ -17,7 +17,7 @@ func declareNoRepeatedEffects() declaration {
 			Slug: NoRepeatedEffects, Class: Safety,
 			Statement:  "no input has its effect twice, if the application promises that",
 			Needs:      "the same as no-lost-effects",
-			Exemptions: "with once-per-copy, each send that may have been stored can have an effect; in an output topic without positions, a broker's restart may repeat a message",
+			Exemptions: "with once-per-copy, each send that may have been stored can have an effect, unless the producers are idempotent; in an output topic without positions, a broker's restart may repeat a message",
 			Headline:   "The application applied input {id} more than once",
 		},
 		causes: []Cause{
@@ -50,14 +50,14 @@ func (p *noRepeatedEffects) result(a *application) rawResult {
 		if in.effects == 1 {
 			continue
 		}
-		by := latePublish.when(a.guarantee == history.EffectsOncePerCopy && in.effects <= in.copies)
+		by := latePublish.when(a.guarantee == history.EffectsOncePerCopy && in.effects <= in.copies && !p.cfg.Idempotent)
 		if in.unplaced { // The second effect may be a redelivery to the harness.
 			by |= p.onBrokers.during(anyBroker, in.firstAt, a.lastEffectAt, gone)
 		}
 		j.findings.addUnless(by, Violation{
 			ID: in.id, T: in.againAt, Code: causeEffectRepeated,
-			Detail: fmt.Sprintf("%s was sent %s and has %d effects; the first was found at %s and the second at %s%s",
-				in.id, count(int(in.copies), "time", "times"), in.effects, p.at(in.firstAt), p.at(in.againAt), p.faultOnInput(in, in.firstAt+noticeLag)),
+			Detail: fmt.Sprintf("%s was sent %s and has %d effects; the first was found at %s and the second at %s%s%s",
+				in.id, count(int(in.copies), "time", "times"), in.effects, p.at(in.firstAt), p.at(in.againAt), in.againFrom, p.faultOnInput(in, in.firstAt+noticeLag)),
 		})
 	}
 	j.exposure = counts{"inputs-checked": j.checked, "inputs-resent": resent}

@@ -25,6 +25,7 @@ func (c *Checker) note(e *history.Event) error {
 	case history.NoteStarted:
 		if p != nil {
 			p.started()
+			delete(c.isolation.current, p)
 		}
 		if by != nil {
 			by.connections, by.connected, by.credit = nil, 0, credit{}
@@ -123,6 +124,8 @@ func (c *Checker) note(e *history.Event) error {
 		}
 	case history.NoteAssigned, history.NoteCommitted:
 		return c.progress(e)
+	case history.NoteTransactionRead, history.NoteCommitting:
+		return c.transactionNote(p, e)
 	case history.NoteOverrun:
 		_, by, err := c.reader(e)
 		if err == nil {

@@ -33,6 +33,20 @@ func (p *deliveryGuarantee) refusedSeen(m *message, e *history.Event) {
 	p.add(v)
 }
 
+// copiesSeen returns the clauses that say where a message with too many copies was read, and
+// which fault was near. The event e shows the surplus copy, or refuses its send.
+func (r *run) copiesSeen(m *message, e *history.Event) (text string) {
+	if history.IsAbort(m.refusal) {
+		text = "; a transaction with it was aborted, so this is an aborted read (G1a) or a duplicate"
+	}
+	for _, read := range []sighting{m.firstRead, {broker: e.Target, pos: e.Pos}} {
+		if read.pos != "" {
+			text += fmt.Sprintf("; %s served it from position %.80s", cmp.Or(read.broker, "the target"), read.pos)
+		}
+	}
+	return text + r.faultNear(m.firstAttempt(), e.T)
+}
+
 const abortedRead = "its transaction was aborted, which is a read of uncommitted data"
 
 // Refused reports whether the violation is the delivery of a message that the target refused.

@@ -140,6 +140,8 @@ func parseScriptLine(words []string, tries map[string]int) (history.Event, error
 		}
 	case "assigned", "committed":
 		e.Topic, e.Channel, e.Pos = testTopic, strings.Split(e.Src, "-")[1], position(args[0])
+	case "txn-read", "txn-commit":
+		e.ID, e.Pos = longID(args[0]), position(args[1])
 	case "kept":
 		e.Topic, e.ID, e.Pos = testTopic, longID(args[0]), position(args[1])
 	case "read-back", "unreadable", "retention":

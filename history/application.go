@@ -10,7 +10,7 @@ const (
 	NoteAppExited      = "app-exited"      // the instance Target exited without a fault that ended it; Text has the log tail
 	NoteAppStarved     = "app-starved"     // the instance Target waited for a CPU, and had none, for Defer ns just before this line
 	NoteAppLogged      = "app-logged"      // the instance Target wrote the line Text, which names the input ID
-	NoteEffect         = "app-effect"      // one more effect of the input ID was found, at Pos if a topic gives it one; Text is the effect if it names no input
+	NoteEffect         = "app-effect"      // one more effect of the input ID was found, at Pos of the broker Target if a topic gives it a position; Text is the effect if it names no input
 	NoteEffectGone     = "app-effect-gone" // an effect of the input ID was missing from the last listing
 	NoteEffectsRead    = "app-read"        // every effect that existed Defer ns ago has been recorded
 	NoteEffectsFinal   = "app-final"       // the effects were read for the last time; the brokers held Size messages for the application and its output

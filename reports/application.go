@@ -94,8 +94,11 @@ func inputTimeline(run Run, verdict checker.Verdict) string {
 
 // applicationAdvice returns the usual mistake behind the verdict's main violation, or "" if that
 // violation is not the application's.
-func applicationAdvice(verdict checker.Verdict) string {
+func (r Run) applicationAdvice(verdict checker.Verdict) string {
 	slug, _, _ := Subject(verdict)
+	if r.BuiltinApplication && aboutApplication(slug) {
+		return "The application is Pestle's own copier, which commits its offsets in its transactions, so look for the cause in the brokers. The copier's errors are in logs/application-*.log."
+	}
 	return map[string]string{
 		checker.NoLostEffects:       "Acknowledge a message, or commit its offset, only after its effect is durable.",
 		checker.NoRepeatedEffects:   "A broker repeats a delivery whose acknowledgement it did not get. Record the input's id, or commit its offset, in the same transaction as the effect.",

@@ -20,7 +20,7 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 		return ""
 	case Failed:
 		text, next = failureCause(run, verdict), nextAfterFailure(dir, run, verdict)
-		if advice := cmp.Or(applicationAdvice(verdict), run.Client.advice(verdict)); advice != "" {
+		if advice := cmp.Or(run.applicationAdvice(verdict), run.Client.advice(verdict)); advice != "" {
 			text += labelled("hint", advice)
 		}
 	case HarnessError:

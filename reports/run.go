@@ -29,6 +29,8 @@ type Run struct {
 	Settings []string // scenario overrides (--set) behind the plan, as path=value; nil if not recorded
 	Shrunk   bool     // the plan was changed by shrinking
 
+	BuiltinApplication bool // the application is Pestle's own, so its violations are the target's
+
 	Environment Environment
 	Client      *ClientProgram  // the user's client program; nil if the run had none
 	FaultLog    []faults.Entry  // entries of faults.ndjson, in any order; the source of delays and notes

@@ -29,6 +29,10 @@ type Application struct {
 	Input     workload.Input    `json:"input"`
 	Prepare   []string          `json:"prepare,omitempty"` // Command that runs once before the run.
 
+	// Builtin names a program of Pestle's own that runs in place of Command, or is "". It reads
+	// the workload's usual messages, so it has no Input.
+	Builtin string `json:"builtin,omitempty"`
+
 	// Exactly one of List and Output is set.
 	List   []string `json:"list,omitempty"`   // Command that prints one line for each effect.
 	Output string   `json:"output,omitempty"` // Topic that gets one message for each effect.
@@ -39,6 +43,7 @@ type Application struct {
 
 const (
 	applicationKey = "application"
+	builtinCopier  = "copier"
 	maxInstances   = 16
 	maxInputKeys   = 100_000
 	maxInput       = 64 << 10
@@ -63,7 +68,8 @@ func applicationKeys() []form.Key {
 	}
 	return []form.Key{
 		{Path: applicationKey, Shape: form.Map, About: "Your own service, which reads workload.topic with any client library. Pestle starts it, injects faults into it, and checks its effects. It requires real processes."},
-		command("application.command", true, "The command that runs one instance in the foreground, in the directory of the scenario file. No shell reads it. Pestle replaces {addresses}, {address}, {host}, {port}, {http}, {topic}, {channel}, {output}, {instance}, {data}, {here} and {release}, and also sets them as variables such as PESTLE_APP_ADDRESSES."),
+		{Path: "application.builtin", Shape: form.Choice, Choices: []string{builtinCopier}, About: "A program of Pestle's own that runs in place of application.command, to test the broker's exactly-once processing. The copier, which exists for Kafka, copies the workload's messages to application.effects.topic in transactions that also commit its offsets. Its default guarantee is once-per-copy."},
+		command("application.command", false, "The command that runs one instance in the foreground, in the directory of the scenario file. It is required unless application.builtin is set. No shell reads it. Pestle replaces {addresses}, {address}, {host}, {port}, {http}, {topic}, {channel}, {output}, {instance}, {data}, {here} and {release}, and also sets them as variables such as PESTLE_APP_ADDRESSES."),
 		{Path: "application.env", Shape: form.Any, Form: "a mapping of names to single values", About: "Variables that are added to the environment of the application's commands. The values can have the same placeholders. They are stored in the plan, so leave secrets in your own environment."},
 		{Path: "application.instances", Shape: form.Number, Lo: 1, Hi: maxInstances, Default: "1", About: "The number of processes, which are named application-1, application-2 and so on. An instance that exits is restarted."},
 		{Path: "application.channel", Shape: form.Name, Default: "app", About: "The channel or consumer group that the instances share. Pestle's own consumers use the channels in workload.channels."},
@@ -81,6 +87,16 @@ func applicationKeys() []form.Key {
 // applicationOf returns the application of a scenario, or nil. Its directory and environment
 // come from Scenario.withApplicationFiles.
 func applicationOf(v form.Values) *Application {
+	if v.Has("application.builtin") {
+		a := &Application{
+			Builtin: v.Text("application.builtin"), Instances: int(v.Number("application.instances")), Channel: v.Text("application.channel"),
+			Output: v.Text("application.effects.topic"), Guarantee: history.EffectsOncePerCopy,
+		}
+		if v.Has("application.guarantee") {
+			a.Guarantee = v.Text("application.guarantee")
+		}
+		return a
+	}
 	if !v.Has("application.command") {
 		return nil
 	}
@@ -132,7 +148,7 @@ func (w Workload) applicationContradiction() (key, why string) {
 	if a == nil {
 		return "", ""
 	}
-	if key, why := (&ClientProgram{Command: a.Command, Env: a.Env, StartWithin: second}).contradiction(); key != "" {
+	if key, why := (&ClientProgram{Command: a.Command, Env: a.Env, StartWithin: second}).contradiction(); key != "" && a.Builtin == "" {
 		return key, why
 	}
 	probe := workload.ID{Producer: 1, Counter: 1}
@@ -145,10 +161,14 @@ func (w Workload) applicationContradiction() (key, why string) {
 		return "channel", fmt.Sprintf("is %.64q; it must be a channel that is not in workload.channels, or Pestle's consumers would take the application's messages", a.Channel)
 	case a.Instances < 1 || a.Instances > maxInstances:
 		return "instances", fmt.Sprintf("must be in 1..%d", maxInstances)
-	case a.Input.Keys < 1 || a.Input.Keys > maxInputKeys:
-		return "keys", fmt.Sprintf("must be in 1..%d", maxInputKeys)
 	case !slices.Contains(guarantees(), a.Guarantee):
 		return "guarantee", "must be one of " + strings.Join(guarantees(), ", ")
+	case a.Builtin == builtinCopier && a.Output != "":
+		return "", ""
+	case a.Builtin != "":
+		return "builtin", "must be " + builtinCopier + ", with its effects in a topic"
+	case a.Input.Keys < 1 || a.Input.Keys > maxInputKeys:
+		return "keys", fmt.Sprintf("must be in 1..%d", maxInputKeys)
 	}
 	for _, id := range []workload.ID{probe, {Producer: 2, Counter: 2}} {
 		if m, _, err := workload.Decode(w.Topic, "", a.Input.Body(id)); err != nil || m.ID != id || len(a.Input.Template) > maxInput {
@@ -163,7 +183,7 @@ func (w Workload) validateApplication() error {
 	if key, why := w.applicationContradiction(); key != "" {
 		return fmt.Errorf("application.%s %s", key, why)
 	}
-	if a := w.Application; a != nil && !strings.HasPrefix(a.Dir, "/") {
+	if a := w.Application; a != nil && a.Builtin == "" && !strings.HasPrefix(a.Dir, "/") {
 		return fmt.Errorf("application.dir is %.200q; it must be an absolute path", a.Dir)
 	}
 	return nil
@@ -171,8 +191,15 @@ func (w Workload) validateApplication() error {
 
 // checkApplication rejects the keys that cannot be combined with an application.
 func (s Scenario) checkApplication() error {
-	if s.most.Application == nil {
+	switch a := s.most.Application; {
+	case a == nil && s.hasKey(applicationKey):
+		return s.contradiction(applicationKey, "needs the key command, or builtin")
+	case a == nil:
 		return nil
+	case a.Builtin != "":
+		if err := s.checkBuiltin(); err != nil {
+			return err
+		}
 	}
 	if key, why := s.most.applicationContradiction(); key != "" {
 		return s.contradiction(form.Join(applicationKey, key), "%s", why)
@@ -183,12 +210,26 @@ func (s Scenario) checkApplication() error {
 		}
 	}
 	for _, path := range []string{"features", processKey, "workload.defer"} {
-		if s.hasKey(path) {
+		if s.hasKey(path) && s.most.Application.Builtin == "" { // a system with a copier neither delays nor removes messages
 			return s.contradiction(path, "cannot be used with an application, whose inputs must all be due at once and stay in the topic; remove it")
 		}
 	}
 	if s.most.ConsumeAfterChaos {
 		return s.contradiction("workload.consume", "is after-chaos, but an application reads the topic throughout the run; remove it")
+	}
+	return nil
+}
+
+// checkBuiltin rejects a built-in application that the target lacks, and the keys that describe
+// a program of the user's.
+func (s Scenario) checkBuiltin() error {
+	if kind, _ := s.Target.Describe(); !kind.Copier {
+		return s.contradiction("application.builtin", "cannot be used with %s, for which Pestle has no copier; name a program in application.command", s.Target.Kind)
+	}
+	for _, key := range []string{"command", "env", "input", "keys", "prepare", "order", "effects.command"} {
+		if path := form.Join(applicationKey, key); s.hasKey(path) {
+			return s.contradiction(path, "cannot be used with application.builtin; remove one of them")
+		}
 	}
 	return nil
 }
@@ -218,7 +259,11 @@ func (a *Application) describe(b *strings.Builder) {
 	if a == nil {
 		return
 	}
-	fmt.Fprintf(b, "app       %q in %q, %s on channel %s\n", strings.Join(a.Command, " "), a.Dir, counted(int64(a.Instances), "instance"), a.Channel)
+	program := fmt.Sprintf("%q in %q", strings.Join(a.Command, " "), a.Dir)
+	if a.Builtin != "" {
+		program = "the built-in " + a.Builtin
+	}
+	fmt.Fprintf(b, "app       %s, %s on channel %s\n", program, counted(int64(a.Instances), "instance"), a.Channel)
 	where := fmt.Sprintf("listed by %q", strings.Join(a.List, " "))
 	if a.Output != "" {
 		where = "in topic " + a.Output

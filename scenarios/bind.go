@@ -44,7 +44,7 @@ func bind(v form.Values, system *target.Description) Scenario {
 	if own := applicationOf(v).properties(); own != nil {
 		s.properties = distinct(slices.Concat(v.List("properties", nil), own))
 	}
-	s.settings = settingsOf(v)
+	s.settings = settingsOf(v, s.Target)
 	s = s.withSettings(func(string) int64 { return 0 })
 	for i := range v.Count("target.running") {
 		at := "target.running." + strconv.Itoa(i) + "."
@@ -81,8 +81,9 @@ func bind(v form.Values, system *target.Description) Scenario {
 	return s.withWorlds()
 }
 
-// settingsOf returns the values that the file allows for each setting of the target.
-func settingsOf(v form.Values) map[string][]string {
+// settingsOf returns the values that the file allows for each setting of the target. It leaves
+// out those that the target's release lacks, unless none would remain.
+func settingsOf(v form.Values, t Target) map[string][]string {
 	all := map[string][]string{}
 	for _, k := range v.Keys.Children("target.settings") {
 		path := "target.settings." + k
@@ -91,7 +92,13 @@ func settingsOf(v form.Values) map[string][]string {
 		case v.Keys.Must(path).Shape == form.Number:
 			all[k] = []string{form.FormatInt(v.Number(path))}
 		default:
-			all[k] = v.List(path, nil)
+			all[k] = slices.DeleteFunc(slices.Clone(v.List(path, nil)), func(value string) bool {
+				_, tooOld := t.TooOldFor(k, value)
+				return tooOld
+			})
+			if len(all[k]) == 0 {
+				all[k] = v.List(path, nil)
+			}
 		}
 	}
 	return all

@@ -3,9 +3,9 @@
 package scenarios
 
 import (
+	"errors"
 	"fmt"
 
-	"pestle/systems/target"
 	"pestle/workload"
 )
 
@@ -17,12 +17,21 @@ func (w Workload) Channels() []string {
 	return w.channels()
 }
 
-// checkIdempotent returns an error if the workload needs idempotency keys and its client has none.
-func (w Workload) checkIdempotent() error {
-	if w.Idempotent && w.Client != target.GoLibrary && w.Client != target.ByCommand {
-		return fmt.Errorf("idempotent delivery needs a client that sends idempotency keys; set workload.client to %s or to a program", target.GoLibrary)
+// checkIdempotent returns an error if the workload is idempotent, and its client cannot be that
+// with the target.
+func (w Workload) checkIdempotent(t Target) error {
+	if why := t.RefusesIdempotence(w.Client); w.Idempotent && why != "" {
+		return errors.New(why)
 	}
 	return nil
+}
+
+// preferIdempotence makes Pestle's own producers idempotent, if they retry and the target's
+// settings prefer and allow that.
+func (p *Plan) preferIdempotence() {
+	if w := &p.Workload; w.Client == "" && w.Tries > 1 && p.Target.PrefersIdempotence() && p.Target.RefusesIdempotence("") == "" {
+		w.Idempotent = true
+	}
 }
 
 // Client returns the configuration of the named producer or consumer, or an error if the

@@ -78,8 +78,10 @@ func (s Scenario) checkWorkload() error {
 	if w.AtMostOnce && w.Tries != 1 {
 		return s.contradiction("workload.send.tries", "is %d, but at-most-once never sends a message twice; remove this key", w.Tries)
 	}
-	if err := w.checkIdempotent(); err != nil {
-		return s.contradiction("workload.delivery", "cannot be used: %v", err)
+	for _, t := range s.variants() {
+		if err := w.checkIdempotent(t); err != nil {
+			return s.contradiction("workload.delivery", "cannot be used: %v", err)
+		}
 	}
 	p, rate := s.phases, s.file.Span("workload.producers.rate")
 	if can := s.acksWithin(p.WarmUpWithin, rate.Lo); p.WarmUpAcks > can {

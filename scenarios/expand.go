@@ -42,6 +42,7 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 		Claims:     s.claims,
 		Omissions:  s.knownOmissions,
 	}
+	p.preferIdempotence()
 	s = s.withOneChannel(seed, &p)
 	if s.hasKey("network") {
 		p.Network = &Network{}

@@ -203,7 +203,7 @@ func ParseWithSystem(file string, source []byte, settings []string, system *targ
 	if s.program, err = clientProgramIn(file, s, root); err != nil {
 		return Scenario{}, err
 	}
-	if s.most.Application != nil {
+	if a := s.most.Application; a != nil && a.Builtin == "" {
 		dir, err := filepath.Abs(filepath.Dir(file))
 		if err != nil {
 			return Scenario{}, fmt.Errorf("find the directory of the application: %w", err)

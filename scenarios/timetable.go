@@ -84,7 +84,7 @@ func (p Plan) writeParts(b *strings.Builder) {
 	w := p.Workload
 	for _, x := range w.Producers {
 		bodies := fmt.Sprintf("%d..%d bytes", x.MinSize, x.MaxSize)
-		if w.Application != nil {
+		if w.Application != nil && w.Application.Builtin == "" {
 			bodies = fmt.Sprintf("each %.60q", w.Application.Input.Template)
 		}
 		fmt.Fprintf(b, "          %s: %s per second to %s, %s, at most %d pending", x.Name, counted((second+x.Interval/2)/x.Interval, "message"), w.Topic, bodies, x.Pending)

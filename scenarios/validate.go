@@ -27,7 +27,7 @@ func (p Plan) Validate() error {
 	if err := validTarget(p.Target, bounds); err != nil {
 		return fmt.Errorf("target: %w", err)
 	}
-	if err := p.Workload.validate(bounds); err != nil {
+	if err := firstError(p.Workload.checkIdempotent(p.Target), p.Workload.validate(bounds)); err != nil {
 		return fmt.Errorf("workload: %w", err)
 	}
 	if err := inBounds(bounds, "phases", p.Phases); err != nil {
@@ -177,7 +177,6 @@ func (w Workload) validate(bounds form.Table) error {
 		return fmt.Errorf("tries is %d; it must be 1 with at-most-once delivery", w.Tries)
 	}
 	err := firstError(
-		w.checkIdempotent(),
 		inBounds(bounds, "workload", w),
 		w.validateClientProgram(),
 		w.validateApplication(),

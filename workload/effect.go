@@ -23,6 +23,9 @@ const (
 	EvDrain                             // the run is ending: send no more regular messages; a producer then sends its end-of-run marker
 	EvStop                              // stop gracefully
 	EvConfirmed                         // consumer: the target confirmed the finish of Delivery as durable
+
+	EvTransactionRead // producer: its transaction number Try read message ID at Position from the broker Target
+	EvCommitting      // producer: its transaction number Try is about to commit message ID, which Target stored at Position
 )
 
 // Event is an input to a Producer or Consumer.
@@ -35,6 +38,7 @@ type Event struct {
 	Target   string
 	Text     string
 	Until    int64
+	At       int64 // when an EvTransactionRead or EvCommitting happened, on the history's clock
 
 	// Answerable is set on a disconnect event if the consumer should still finish or
 	// requeue the deliveries from the lost connection.

@@ -152,6 +152,12 @@ func (p *Producer) Step(now int64, e Event, fx *Effects) {
 		p.recorder.note(now, history.NoteConnected, history.Event{Target: e.Target}, fx)
 	case EvDisconnected:
 		p.recorder.note(now, history.NoteDisconnected, history.Event{Target: e.Target, Text: e.Text}, fx)
+	case EvTransactionRead, EvCommitting:
+		what := history.NoteTransactionRead
+		if e.Kind == EvCommitting {
+			what = history.NoteCommitting
+		}
+		p.recorder.note(now, what, history.Event{ID: e.ID.String(), Try: e.Try, Pos: e.Position, Target: e.Target, Defer: max(0, now-e.At)}, fx)
 	case EvSilence:
 		p.silent = silence{from: now, until: e.Until}
 		p.nextStart = p.silent.adjustStart(p.nextStart, p.number == 1)

@@ -1,10 +1,13 @@
 package main
 
 import (
+	"context"
+
 	"github.com/spf13/cobra"
 
 	"pestle/run/client"
 	"pestle/scenarios"
+	"pestle/systems"
 	"pestle/systems/catalog"
 )
 
@@ -18,12 +21,18 @@ starts it. If you run it by hand, keep standard input open, because the process
 exits when its input closes. It accepts the commands "drain" and "quit" there.`,
 	}
 	cmd.AddCommand(
-		clientCommand("producer", "Publish numbered messages to the target"),
-		clientCommand("consumer", "Consume, verify and record the target's messages"))
+		clientCommand("producer", "Publish numbered messages to the target", runClient),
+		clientCommand("consumer", "Consume, verify and record the target's messages", runClient),
+		clientCommand("application", "Run the plan's built-in application", client.RunCopier))
 	return cmd
 }
 
-func clientCommand(use, short string) *cobra.Command {
+func runClient(ctx context.Context, system systems.System, options client.Options) error {
+	options.Connect = system.Connect
+	return client.Run(ctx, options)
+}
+
+func clientCommand(use, short string, run func(context.Context, systems.System, client.Options) error) *cobra.Command {
 	var plan string
 	var options client.Options
 	cmd := &cobra.Command{
@@ -39,8 +48,8 @@ func clientCommand(use, short string) *cobra.Command {
 			if err != nil {
 				return &exitError{Code: exitHarness, Err: err}
 			}
-			options.Connect, options.Control = system.Connect, cmd.InOrStdin()
-			if err = client.Run(cmd.Context(), options); err != nil {
+			options.Control = cmd.InOrStdin()
+			if err = run(cmd.Context(), system, options); err != nil {
 				return &exitError{Code: exitHarness, Err: err}
 			}
 			return nil

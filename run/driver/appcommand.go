@@ -65,7 +65,7 @@ func applicationCommand(plan scenarios.Plan, site systems.Site, instance int, wo
 // started.
 func checkApplicationPrograms(plan scenarios.Plan) error {
 	a := plan.Workload.Application
-	if a == nil {
+	if a == nil || a.Builtin != "" {
 		return nil
 	}
 	if _, err := os.Stat(a.Dir); err != nil {

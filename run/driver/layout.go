@@ -94,7 +94,7 @@ func (l Layout) Command(p scenarios.Process, at Site) (systems.Command, error) {
 		}
 		return system.Command(site.Nodes[p.Number-1], site)
 	}
-	if p.Role == faults.Application {
+	if p.Role == faults.Application && l.Plan.Workload.Application.Builtin == "" {
 		return applicationCommand(l.Plan, site, p.Number, l.Plan.Workload.Application.Command), nil
 	}
 	args := []string{

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -85,6 +84,9 @@ func (s *System) Create(ctx context.Context, n systems.Node, topic, channel stri
 	}
 	ctx, cancel := context.WithTimeout(ctx, createTimeout)
 	defer cancel()
+	if err := s.checkGroupProtocol(ctx, n); err != nil {
+		return err
+	}
 	// Create the topic before reading its metadata, or the broker may auto-create it with
 	// only one replica.
 	if err := s.createTopic(ctx, n, topic); err != nil {
@@ -112,7 +114,7 @@ func (s *System) createTopic(ctx context.Context, n systems.Node, topic string) 
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	return conn.CreateTopics(kafka.TopicConfig{
 		Topic: topic, NumPartitions: s.partitions(), ReplicationFactor: s.Copies(),
-		ConfigEntries: []kafka.ConfigEntry{{ConfigName: "min.insync.replicas", ConfigValue: strconv.Itoa(majority(s.Copies()))}},
+		ConfigEntries: s.topicConfig(),
 	})
 }
 
@@ -196,6 +198,16 @@ func (s *System) groupLag(ctx context.Context, nodes []systems.Node, topic strin
 		if !ours {
 			continue
 		}
+		if g.ProtocolType == shareProtocol {
+			m, _, err := s.describeAny(ctx, nodes)
+			if err == nil {
+				left[channel], err = shareLag(ctx, m.addressOf(int32(g.Coordinator)), g.GroupID, topic, log.Topics[topic])
+			}
+			if err != nil {
+				return nil
+			}
+			continue
+		}
 		committed, err := s.client.OffsetFetch(ctx, &kafka.OffsetFetchRequest{GroupID: g.GroupID, Topics: map[string][]int{topic: numbers}})
 		if err != nil || committed.Error != nil {
 			return nil
@@ -223,8 +235,10 @@ func (s *System) Kept(ctx context.Context, nodes []systems.Node, topic string, e
 		if err != nil {
 			return fmt.Errorf("read back partition %d of %s: %w", i, topic, err)
 		}
-		err = readAll(ctx, conn, func(at int64) ([]kafka.Message, int64, error) { return s.fetcher(nil)(ctx, conn, topic, i, at) },
+		from := reading{committed: s.transactional()}.open(nil, conn, topic, i)
+		err = readAll(ctx, conn, func(at int64) ([]kafka.Message, int64, error) { return from.fetch(ctx, at) },
 			func(m kafka.Message) { each(idOf(m), position(i, m.Offset)) })
+		from.close()
 		conn.Close()
 		if err != nil {
 			return fmt.Errorf("read back partition %d of %s: %w", i, topic, err)

@@ -109,8 +109,7 @@ func (s *System) Command(n systems.Node, at systems.Site) (systems.Command, erro
 	return systems.Command{Args: args}, err
 }
 
-// properties returns the contents of a node's configuration file. Session timeouts are
-// short, so that a one-minute run sees several leader changes. The other values follow the
+// properties returns the contents of a node's configuration file. The values follow the
 // usual recommendations for operators.
 func (s *System) properties(n systems.Node, at systems.Site) string {
 	voters, dynamic := s.controllers(at), s.dynamicQuorum(at)
@@ -137,7 +136,7 @@ func (s *System) properties(n systems.Node, at systems.Site) string {
 	}
 	copies := len(founders(at))
 	var text strings.Builder
-	for _, p := range [][2]any{
+	for _, p := range append([][2]any{
 		{"process.roles", strings.Join(roles, ",")},
 		{"node.id", n.Number},
 		{quorumKey, strings.Join(quorum, ",")},
@@ -146,7 +145,7 @@ func (s *System) properties(n systems.Node, at systems.Site) string {
 		{"inter.broker.listener.name", "PLAINTEXT"},
 		{"listener.security.protocol.map", "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT"},
 		{"log.dirs", at.Data(n)},
-		{"message.max.bytes", 8 << 20}, // fits the workload's largest batch (5 MiB) plus headers
+		{"message.max.bytes", maxBatchBytes},
 		{"auto.create.topics.enable", false},
 		{"default.replication.factor", copies},
 		{"min.insync.replicas", majority(copies)},
@@ -154,14 +153,13 @@ func (s *System) properties(n systems.Node, at systems.Site) string {
 		{"offsets.topic.replication.factor", copies},
 		{"offsets.topic.num.partitions", 4},
 		{"transaction.state.log.replication.factor", copies},
+		{"transaction.state.log.num.partitions", 4},
 		{"transaction.state.log.min.isr", majority(copies)},
 		{"share.coordinator.state.topic.replication.factor", copies},
 		{"share.coordinator.state.topic.min.isr", majority(copies)},
 		{"group.initial.rebalance.delay.ms", 0},
 		{"group.min.session.timeout.ms", 1000},
-		{"broker.session.timeout.ms", 3000},
-		{"broker.heartbeat.interval.ms", 500},
-	} {
+	}, s.chosenProperties(n)...) {
 		fmt.Fprintf(&text, "%s=%v\n", p[0], p[1])
 	}
 	if n.TCP != "" {

@@ -42,12 +42,13 @@ type consumer struct {
 	own        *offsetTracker // offsets tracked by the client; nil means use the group's committed offsets
 	atMostOnce bool           // at-most-once mode: commit each offset before delivering the message
 	route      route
-	fetch      fetcher
-	session    time.Duration
+	reading    reading
+	session    time.Duration // session timeout in a classic group
+	memberID   string        // ID in a group with the consumer protocol
 }
 
-// read implements adapter.Read. It joins the group and consumes the assigned partitions
-// until an error occurs or ctx is done.
+// read implements adapter.Read. It joins a classic group and consumes the assigned
+// partitions until an error occurs or ctx is done.
 func (c consumer) read(ctx context.Context, to workload.Broker) error {
 	brokers := c.addressesFrom(to)
 	dialer := c.route.dialer()
@@ -74,16 +75,35 @@ func (c consumer) read(ctx context.Context, to workload.Broker) error {
 			return err
 		}
 		for _, a := range generation.Assignments[c.Topic] {
-			if next, known := c.own.nextOffset(a.ID); known {
-				a.Offset = next
-			}
-			p := &partition{consumer: c, generation: generation, number: a.ID, brokers: brokers, Finished: adapter.FinishedTo(a.Offset), committed: a.Offset}
-			if !c.atMostOnce {
-				generation.Start(func(ctx context.Context) { p.Commit(ctx, commitPause, p.commitAt) })
-			}
-			generation.Start(p.follow)
+			c.consume(assignment{number: a.ID, offset: a.Offset, round: int(generation.ID), brokers: brokers, start: generation.Start,
+				commit: func(offset int64) error {
+					return generation.CommitOffsets(map[string]map[int]int64{c.Topic: {a.ID: offset}})
+				},
+			})
 		}
 	}
+}
+
+// assignment is a partition that a group has given to a consumer, with either group protocol.
+type assignment struct {
+	number  int
+	offset  int64 // the group's committed offset, or kafka.FirstOffset
+	round   int   // the group's generation, or the member's epoch
+	brokers []string
+	start   func(func(context.Context)) // runs a function in the background until the assignment ends
+	commit  func(offset int64) error
+}
+
+// consume starts to deliver an assigned partition's messages, and to commit their offsets.
+func (c consumer) consume(a assignment) {
+	if next, known := c.own.nextOffset(a.number); known {
+		a.offset = next
+	}
+	p := &partition{consumer: c, assignment: a, Finished: adapter.FinishedTo(a.offset), committed: a.offset}
+	if !c.atMostOnce {
+		a.start(func(ctx context.Context) { p.Commit(ctx, commitPause, p.commitAt) })
+	}
+	a.start(p.follow)
 }
 
 // addressesFrom returns the brokers' addresses, rotated to start with the given broker.
@@ -96,9 +116,7 @@ func (c consumer) addressesFrom(first workload.Broker) []string {
 // partition is a partition that is assigned to the consumer for one group generation.
 type partition struct {
 	consumer
-	generation         *kafka.Generation
-	number             int
-	brokers            []string
+	assignment
 	assignmentReported bool // the starting offset was reported to the workload
 	*adapter.Finished
 	committed int64
@@ -113,7 +131,7 @@ func (p *partition) follow(ctx context.Context) {
 		if err == nil {
 			leader := p.route.nameOf(conn.Broker())
 			p.Up(leader)
-			at, err = p.readFrom(ctx, conn, leader, at)
+			at, err = p.readFrom(ctx, conn, at)
 			conn.Close()
 			if ctx.Err() != nil {
 				err = errRebalanced
@@ -151,7 +169,7 @@ func (r route) dialLeader(ctx context.Context, brokers []string, topic string, p
 
 // readFrom delivers the partition's messages, starting at the given offset, until an error
 // occurs. It returns the offset at which to resume.
-func (p *partition) readFrom(ctx context.Context, conn *kafka.Conn, leader string, at int64) (next int64, err error) {
+func (p *partition) readFrom(ctx context.Context, conn *kafka.Conn, at int64) (next int64, err error) {
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	if at < 0 { // kafka.FirstOffset: nothing was committed
 		if err := conn.SetReadDeadline(time.Now().Add(requestTimeout)); err != nil {
@@ -164,11 +182,15 @@ func (p *partition) readFrom(ctx context.Context, conn *kafka.Conn, leader strin
 	}
 	if !p.assignmentReported {
 		p.assignmentReported = true
-		p.report(workload.Event{Kind: workload.EvAssigned, Position: position(p.number, at), Try: int(p.generation.ID)})
+		p.report(workload.Event{Kind: workload.EvAssigned, Position: position(p.number, at), Try: p.round})
 	}
+	from := p.reading.open(p.route, conn, p.Topic, p.number)
+	defer from.close()
 	for {
-		messages, next, err := p.fetch(ctx, conn, p.Topic, p.number, at)
-		if errors.Is(err, kafka.OffsetOutOfRange) {
+		messages, next, err := from.fetch(ctx, at)
+		if errors.Is(err, kafka.OffsetOutOfRange) && p.route.isDeposed(ctx, from.server, p.Topic, p.number) {
+			p.brokers = slices.Concat(p.brokers[1:], p.brokers[:1]) // ask another broker for the leader
+		} else if errors.Is(err, kafka.OffsetOutOfRange) {
 			p.assignmentReported = false
 			return kafka.FirstOffset, err // the log no longer has this offset; reread it from the start
 		}
@@ -182,7 +204,7 @@ func (p *partition) readFrom(ctx context.Context, conn *kafka.Conn, leader strin
 			if ctx.Err() != nil {
 				return at, errRebalanced
 			}
-			if err := p.deliver(m, leader); err != nil {
+			if err := p.deliver(m, p.route.nameAt(from.server)); err != nil {
 				return at, err
 			}
 			at = m.Offset + 1
@@ -194,12 +216,8 @@ func (p *partition) readFrom(ctx context.Context, conn *kafka.Conn, leader strin
 	}
 }
 
-// fetcher returns the next messages of a partition, starting at the given offset, and the
-// offset that follows them. The list is empty if no message arrives within fetchWait.
-type fetcher func(ctx context.Context, conn *kafka.Conn, topic string, partition int, at int64) (list []kafka.Message, next int64, err error)
-
-// fetchAll is the fetcher for topics without transactions.
-func fetchAll(_ context.Context, conn *kafka.Conn, _ string, _ int, at int64) (list []kafka.Message, next int64, err error) {
+// fetchAll is fetcher.fetch for a consumer that reads every message from the leader.
+func fetchAll(conn *kafka.Conn, at int64) (list []kafka.Message, next int64, err error) {
 	if _, err := conn.Seek(at, kafka.SeekAbsolute|kafka.SeekDontCheck); err != nil {
 		return nil, at, err
 	}
@@ -224,7 +242,7 @@ func fetchAll(_ context.Context, conn *kafka.Conn, _ string, _ int, at int64) (l
 
 // deliver passes a message to the workload. In at-most-once mode it commits the offset
 // first.
-func (p *partition) deliver(m kafka.Message, leader string) error {
+func (p *partition) deliver(m kafka.Message, server string) error {
 	if p.atMostOnce {
 		if err := p.commitAt(m.Offset + 1); err != nil {
 			return err
@@ -234,7 +252,7 @@ func (p *partition) deliver(m kafka.Message, leader string) error {
 	p.own.read(p.number, m.Offset)
 	body, damage := bodyOf(m)
 	p.Deliver(workload.Delivery{
-		Target: leader, Position: position(p.number, m.Offset), Attempts: 1, Body: body, Damage: damage,
+		Target: server, Position: position(p.number, m.Offset), Attempts: 1, Body: body, Damage: damage,
 	}, func(context.Context, workload.Effect) error {
 		p.End(m.Offset)
 		return nil
@@ -265,7 +283,7 @@ func (p *partition) commitAt(offset int64) error {
 	if offset == p.committed {
 		return nil
 	}
-	if err := p.generation.CommitOffsets(map[string]map[int]int64{p.Topic: {p.number: offset}}); err != nil {
+	if err := p.commit(offset); err != nil {
 		return err
 	}
 	p.committed = offset

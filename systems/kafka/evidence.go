@@ -162,6 +162,9 @@ func (in *inspector) group(ctx context.Context, name string, partitions []int32)
 	}
 	in.Keep("DescribeGroups "+name, groups[0])
 	line := fmt.Sprintf("group %s: %s, members %d", name, groups[0].State, len(groups[0].Members))
+	if groups[0].State == "Dead" { // the request knows only classic groups
+		line = fmt.Sprintf("group %s: unknown or not a classic group", name)
+	}
 	defer func() { in.Addf("%s", line) }()
 	fetch := kmsg.NewPtrOffsetFetchRequest()
 	fetch.Version, fetch.Group, fetch.Topics = 3, name, []kmsg.OffsetFetchRequestTopic{{Topic: in.topic, Partitions: partitions}}

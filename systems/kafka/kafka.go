@@ -1,6 +1,6 @@
 // Package kafka runs Apache Kafka as a system under test. It starts the official Java
 // release in KRaft mode, by default with every node as both broker and controller, and uses
-// a client built on kafka-go.
+// a client built on kafka-go, and on franz-go for what kafka-go lacks.
 //
 // A channel is the consumer group <topic>.<channel>, and a position is
 // "<partition>/<offset>". A message is an ordinary Kafka record: the key is the message ID,
@@ -20,6 +20,7 @@ import (
 	"sync/atomic"
 
 	"github.com/segmentio/kafka-go"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"pestle/checker"
 	"pestle/systems"
@@ -54,56 +55,80 @@ var (
 // Target.Complete.
 func New(t target.Target) *System { return &System{Target: t} }
 
-// Promises implements systems.System. Apart from retention and transactions, the guarantees do
-// not depend on the settings, so that the checker catches settings that lose messages.
+// Promises implements systems.System. Apart from retention, transactions and share groups, the
+// guarantees do not depend on the settings, so that the checker catches settings that lose
+// messages.
 func (s *System) Promises() systems.Promises {
-	return systems.Promises{Order: checker.OrderPartition, Retention: s.retention(), AtomicBatches: s.transactional(), Not: map[string]string{
+	promises := systems.Promises{Order: checker.OrderPartition, Retention: s.retention(), AtomicBatches: s.transactional(), Not: map[string]string{
 		checker.AckFinality:      "an offset commit can be lost when the consumer that sent it fails, so Kafka may redeliver a message that was already processed",
 		checker.AttemptsTruthful: "Kafka does not count deliveries",
 		checker.FlowControl:      "Kafka consumers fetch messages, so the broker enforces no in-flight limit",
 		checker.Refusals:         "Kafka rejects writes when too few replicas are in sync, which a slow machine can cause without any fault",
 	}}
+	if s.Settings["group_protocol"] == shareProtocol {
+		promises.Order = checker.OrderNone
+		promises.Not[checker.AttemptsTruthful] = "a share group's delivery count is approximate"
+		for _, slug := range []string{checker.PollMonotonic, checker.CommitMonotonic, checker.ExclusiveDelivery} {
+			promises.Not[slug] = "the members of a share group own no partitions and commit no offsets"
+		}
+	}
+	return promises
 }
 
 // Connect implements systems.System.
 func (s *System) Connect(_ string, config workload.ClientConfig, report func(workload.Event)) (workload.Client, error) {
 	if config.Channel != "" {
-		session := sessionTimeout
-		if len(s.Running) > 0 {
-			session = externalSessionTimeout
-		}
-		fetch := s.fetcher(config.Brokers)
-		if config.Committed {
-			fetch = route(config.Brokers).fetchCommitted
-		}
-		var own *offsetTracker
-		if s.Settings["positions"] == "reader" {
-			own = newOffsetTracker(config.Consumed)
-		}
-		return adapter.Implementing(adapter.NewConsumer(config, report, func(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
-			return consumer{Consumer: c, report: report, own: own, atMostOnce: (config.Once || s.Settings["positions"] == "early") && own == nil, route: config.Brokers, fetch: fetch, session: session}.read(ctx, to)
-		}), target.Credit), nil
+		return adapter.Implementing(adapter.NewConsumer(config, report, s.reader(config, report)), target.Credit), nil
 	}
-	acks := map[string]kafka.RequiredAcks{"all": kafka.RequireAll, "leader": kafka.RequireOne, "none": kafka.RequireNone}[s.Settings["acks"]]
-	p := &producer{client: newClient(addresses(config.Brokers), config.Brokers), acks: acks, partitions: s.partitions()}
-	if s.transactional() {
-		t := &transactor{producer: *p, name: config.Name, route: config.Brokers, brokers: addresses(config.Brokers), late: s.Settings["transactions"]}
-		return adapter.Implementing(adapter.NewProducer(report, t.publish), target.Batch), nil
+	codec := codecs[s.Settings["compression"]]
+	compressor, err := kgo.DefaultCompressor(codec.franzGo)
+	if err != nil {
+		return nil, err
 	}
-	return adapter.Implementing(adapter.NewProducer(report, p.publish), target.Batch), nil
+	acks := map[string]kafka.RequiredAcks{"all": kafka.RequireAll, "synced": kafka.RequireAll, "leader": kafka.RequireOne, "none": kafka.RequireNone}[s.Settings["acks"]]
+	p := producer{client: newClient(addresses(config.Brokers), config.Brokers), acks: acks, partitions: s.partitions(), compression: codec.kafkaGo, compressor: compressor}
+	publish := p.publish
+	switch {
+	case s.transactional():
+		publish = (&transactor{producer: p, session: newSession(config.Brokers), name: config.Name, report: report, late: s.Settings["transactions"]}).publish
+	case config.Idempotent:
+		publish = (&idempotent{producer: p, session: newSession(config.Brokers)}).publish
+	}
+	return adapter.Implementing(adapter.NewProducer(report, publish), target.Batch), nil
+}
+
+// reader returns the function with which a consumer takes part in its group.
+func (s *System) reader(config workload.ClientConfig, report func(workload.Event)) adapter.Read {
+	c := consumer{
+		report: report, route: config.Brokers, session: sessionTimeout, memberID: newID(),
+		reading: reading{committed: config.Committed || s.transactional(), follower: s.Settings["read_from"] == "follower"},
+	}
+	if len(s.Running) > 0 {
+		c.session = externalSessionTimeout
+	}
+	if s.Settings["positions"] == "reader" {
+		c.own = newOffsetTracker(config.Consumed)
+	} else {
+		c.atMostOnce = config.Once || s.Settings["positions"] == "early"
+	}
+	read := consumer.read
+	switch protocol := s.Settings["group_protocol"]; {
+	case config.Committed: // the harness must see an application's output in order
+	case protocol == consumerProtocol:
+		read = consumer.readByHeartbeat
+	case protocol == shareProtocol:
+		read = consumer.readShared
+	}
+	return func(ctx context.Context, client *adapter.Consumer, to workload.Broker) error {
+		c.Consumer = client
+		return read(c, ctx, to)
+	}
 }
 
 // transactional reports whether producers use transactions.
 func (s *System) transactional() bool {
 	t := s.Settings["transactions"]
 	return t != "" && t != "no"
-}
-
-func (s *System) fetcher(by route) fetcher {
-	if s.transactional() {
-		return by.fetchCommitted
-	}
-	return fetchAll
 }
 
 // partitions returns the configured number of partitions per topic.

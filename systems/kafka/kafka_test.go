@@ -36,13 +36,14 @@ func connectWith(t *testing.T, s *System, nodes []systems.Node, config workload.
 	return c
 }
 
-// next waits for the next event of the given kind, or of any kind if kind is 0.
+// next waits for the next event of the given kind, or if kind is 0, for any that is not a step
+// of a transaction.
 func (c client) next(kind workload.EventKind) workload.Event {
 	c.t.Helper()
 	for timer := time.After(patience); ; {
 		select {
 		case e := <-c.events:
-			if e.Kind == kind || kind == 0 {
+			if e.Kind == kind || kind == 0 && e.At == 0 {
 				return e
 			}
 			c.t.Logf("%+v", e)

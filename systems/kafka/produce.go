@@ -14,6 +14,7 @@ import (
 
 	"github.com/segmentio/kafka-go"
 	"github.com/segmentio/kafka-go/protocol"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"pestle/systems/adapter"
 	"pestle/workload"
@@ -39,9 +40,11 @@ const (
 // producer publishes messages without transactions. It chooses the partition by hashing the
 // message ID.
 type producer struct {
-	client     *kafka.Client
-	acks       kafka.RequiredAcks
-	partitions int
+	client      *kafka.Client
+	acks        kafka.RequiredAcks
+	partitions  int
+	compression kafka.Compression
+	compressor  kgo.Compressor // the same codec, for the batches that encode builds; nil for none
 }
 
 // newClient returns a client that discovers partition leaders itself and never retries a
@@ -72,7 +75,7 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) (positions []
 	}
 	partition := p.partitionOf(e.Sends[0])
 	answer, err := p.client.Produce(ctx, &kafka.ProduceRequest{
-		Topic: e.Topic, Partition: partition, RequiredAcks: p.acks, Records: kafka.NewRecordReader(records...),
+		Topic: e.Topic, Partition: partition, RequiredAcks: p.acks, Compression: p.compression, Records: kafka.NewRecordReader(records...),
 	})
 	switch {
 	case err != nil && unsent(err):
@@ -107,14 +110,23 @@ func (p *producer) partitionOf(s workload.Send) int {
 // recordOf decodes a workload message into a Kafka record: the payload becomes the
 // value, and the checksum a header.
 func recordOf(topic string, s workload.Send) (kafka.Record, error) {
-	m, _, err := workload.Decode(topic, "", s.Body)
+	value, err := valueOf(topic, s)
 	if err != nil {
 		return kafka.Record{}, err
 	}
 	return kafka.Record{
-		Key: kafka.NewBytes(recordKey(s)), Value: kafka.NewBytes(m.Payload),
-		Headers: []kafka.Header{{Key: checksum, Value: []byte(sumOf(m.Payload))}},
+		Key: kafka.NewBytes(recordKey(s)), Value: kafka.NewBytes(value),
+		Headers: []kafka.Header{{Key: checksum, Value: []byte(sumOf(value))}},
 	}, nil
+}
+
+// valueOf returns a message's payload. It is never nil, which compaction takes for a deletion.
+func valueOf(topic string, s workload.Send) ([]byte, error) {
+	m, _, err := workload.Decode(topic, "", s.Body)
+	if m.Payload == nil {
+		return []byte{}, err
+	}
+	return m.Payload, err
 }
 
 func sumOf(value []byte) string {

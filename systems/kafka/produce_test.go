@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -15,14 +16,17 @@ import (
 )
 
 // fake starts a fake Kafka cluster, for testing responses that a real broker rarely sends.
-func fake(t *testing.T) (*kfake.Cluster, []systems.Node) {
+func fake(t *testing.T, options ...kfake.Opt) (c *kfake.Cluster, nodes []systems.Node) {
 	t.Helper()
-	c, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "orders"))
+	c, err := kfake.NewCluster(append([]kfake.Opt{kfake.NumBrokers(1), kfake.GroupMinSessionTimeout(sessionTimeout), kfake.SeedTopics(1, "orders")}, options...)...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Close)
-	return c, []systems.Node{{Name: "broker-1", Number: 1, Endpoints: systems.Endpoints{TCP: c.ListenAddrs()[0]}}}
+	for i, address := range c.ListenAddrs() {
+		nodes = append(nodes, systems.Node{Name: fmt.Sprint("broker-", i+1), Number: i + 1, Endpoints: systems.Endpoints{TCP: address}})
+	}
+	return c, nodes
 }
 
 // Whether an error code means a failed or an unknown send depends on whether the leader may

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"net"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kbin"
@@ -27,11 +28,17 @@ func (r route) roundTripWithin(ctx context.Context, timeout time.Duration, addre
 		return nil, err
 	}
 	defer conn.Close()
+	return exchange(ctx, conn, timeout, request)
+}
+
+// exchange sends a request over an idle connection and returns the response. It closes the
+// connection if ctx ends meanwhile.
+func exchange(ctx context.Context, conn net.Conn, timeout time.Duration, request kmsg.Request) (kmsg.Response, error) {
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	if err := conn.SetDeadline(time.Now().Add(timeout)); err != nil {
 		return nil, err
 	}
-	if _, err := conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, request, 1)); err != nil {
+	if _, err := conn.Write(kmsg.NewRequestFormatter(kmsg.FormatterClientID("pestle")).AppendRequest(nil, request, 1)); err != nil {
 		return nil, err
 	}
 	var size uint32

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"net"
 	"strconv"
+	"time"
 
 	"github.com/segmentio/kafka-go"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"pestle/workload"
 )
@@ -32,10 +34,22 @@ func (r route) dial(ctx context.Context, network, address string) (net.Conn, err
 
 func (r route) dialer() *kafka.Dialer { return &kafka.Dialer{Timeout: dialTimeout, DialFunc: r.dial} }
 
+// clientOptions returns the options of a franz-go client that follows the route, and notices
+// failures about as soon as Pestle's other clients.
+func (r route) clientOptions(name string) []kgo.Opt {
+	return []kgo.Opt{
+		kgo.ClientID(name), kgo.SeedBrokers(addresses(r)...), kgo.Dialer(r.dial), kgo.DisableClientMetrics(),
+		kgo.RequestTimeoutOverhead(requestTimeout), kgo.RetryBackoffFn(func(int) time.Duration { return joinPause }),
+		kgo.MetadataMinAge(metadataTTL), kgo.MetadataMaxAge(10 * metadataTTL), kgo.FetchMaxWait(fetchWait),
+	}
+}
+
 // nameOf returns the broker's name for use in events, or its address if the route does not
 // list it.
-func (r route) nameOf(b kafka.Broker) string {
-	address := addressOf(b)
+func (r route) nameOf(b kafka.Broker) string { return r.nameAt(addressOf(b)) }
+
+// nameAt is nameOf for the broker that advertises an address.
+func (r route) nameAt(address string) string {
 	for _, known := range r {
 		if known.Address == address || known.Known == address {
 			return known.Name

@@ -4,36 +4,35 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/crc32"
-	"net"
 	"slices"
-	"strconv"
 	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"pestle/history/stream"
 	"pestle/systems/adapter"
 	"pestle/workload"
 )
 
 // Values of the "transactions" setting that simulate a slow network in aborted
 // transactions. lateMessages delays the messages, lateEnds delays the EndTxn request, and
-// late alternates between the two. The setting's other values are "no" and "yes".
+// late alternates between the two. lateMarkers delays the coordinator's abort marker.
+// The setting's other values are "no" and "yes".
 const (
 	late         = "late"
 	lateMessages = "late-messages"
 	lateEnds     = "late-ends"
+	lateMarkers  = "late-markers"
 )
 
 const (
 	// abortEvery makes the producer abort one in this many transactions.
 	abortEvery = 10
 
-	// coordinatorBackoff is the delay before retrying a request that found the transaction
-	// coordinator busy or moving.
-	coordinatorBackoff = 20 * time.Millisecond
+	// One in pollEvery transactions also reads, from pollReach offsets before each of its writes.
+	pollEvery, pollReach = 4, 8
 
 	// transactionTimeout is how long brokers let a transaction stay open.
 	transactionTimeout = 10 * time.Second
@@ -42,6 +41,10 @@ const (
 	// Kafka's newer transaction protocol. In it, brokers bump the producer epoch for every
 	// transaction, and add a partition to the transaction on its first message.
 	newEnd, newProduce = 5, 12
+
+	// newTransactions is that protocol's level of the feature transaction.version, and newMarker
+	// the first version of the WriteTxnMarkers request that carries the level.
+	newTransactions, newMarker = 2, 2
 )
 
 // transactor is a producer that sends each publish as one transaction, and aborts every
@@ -49,14 +52,13 @@ const (
 // delivers some of them late.
 type transactor struct {
 	producer
-	name    string
-	route   route
-	brokers []string
-	late    string // the "transactions" setting: selects which requests to delay, if any
+	*session
+	name   string
+	report func(workload.Event)
+	late   string // the "transactions" setting: selects which requests to delay, if any
 
 	mu         sync.Mutex // serializes transactions
 	id         string     // transactional ID, <topic>.<name>; these IDs are global to a cluster
-	contact    int        // index in brokers of the broker that is asked for versions, coordinators and leaders
 	began      int        // number of transactions started
 	registered bool       // the fields below are valid; if false, the producer must register first
 	producerID int64      // producer ID assigned by the coordinator
@@ -65,6 +67,9 @@ type transactor struct {
 	next       map[int]int32       // next sequence number, by partition
 	joined     []int               // partitions added to the current transaction
 	delayed    *kmsg.EndTxnRequest // duplicate abort request to send late, during a later transaction
+
+	markerVersion int16 // version of the request with which coordinators write markers
+	aborted       []int // partitions whose abort marker is to be repeated during the next transaction
 }
 
 // publish implements adapter.Publish. A failure before the commit is a definite refusal,
@@ -72,6 +77,9 @@ type transactor struct {
 func (t *transactor) publish(ctx context.Context, e workload.Effect) (positions []string, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if stream.Now() > e.Deadline { // otherwise the retries of a slow period would queue up without end
+		return nil, adapter.Refused(errors.New("not sent: earlier transactions took too long"))
+	}
 	t.id = e.Topic + "." + t.name
 	if !t.registered {
 		if err := t.register(ctx); err != nil {
@@ -82,31 +90,53 @@ func (t *transactor) publish(ctx context.Context, e workload.Effect) (positions 
 	if t.began++; t.began%abortEvery == 0 {
 		return nil, adapter.Refused(t.abort(ctx, e))
 	}
-	positions = make([]string, len(e.Sends))
-	parts := t.partsOf(e.Sends)
-	for _, part := range parts {
-		err := t.join(ctx, e.Topic, part.partition)
-		var offset int64
-		if err == nil {
-			offset, err = t.write(ctx, e.Topic, part, t.epoch)
-		}
-		if err != nil {
-			t.registered = false
-			return nil, adapter.Refused(fmt.Errorf("not committed: %w", err))
-		}
-		for i, at := range part.at {
-			positions[at] = position(part.partition, offset+int64(i))
-		}
-		if t.delayed != nil && len(parts) > 1 {
-			_, _ = t.coordinate(ctx, t.delayed) // simulates a late duplicate, so the response is ignored
-			t.delayed = nil
-		}
+	writes, err := t.writeAll(ctx, e)
+	if err != nil {
+		t.registered = false
+		return nil, adapter.Refused(fmt.Errorf("not committed: %w", err))
+	}
+	for _, w := range writes {
+		w.At, positions = stream.Now(), append(positions, w.Position)
+		t.report(w)
 	}
 	if _, err := t.end(ctx, true); err != nil {
 		t.registered = false
 		return nil, fmt.Errorf("commit: %w", err)
 	}
 	return positions, nil
+}
+
+// writeAll writes the messages of a transaction, and returns for each the event that announces
+// its commit.
+func (t *transactor) writeAll(ctx context.Context, e workload.Effect) ([]workload.Event, error) {
+	writes, parts, aborted := make([]workload.Event, len(e.Sends)), t.partsOf(e.Sends), t.aborted
+	t.aborted = nil
+	for _, part := range parts {
+		if err := t.join(ctx, e.Topic, part.partition); err != nil {
+			return nil, err
+		}
+		offset, err := t.write(ctx, e.Topic, part, t.epoch)
+		if err != nil {
+			return nil, err
+		}
+		for i, at := range part.at {
+			writes[at] = workload.Event{
+				Kind: workload.EvCommitting, ID: e.Sends[at].ID, Try: t.began,
+				Position: position(part.partition, offset+int64(i)), Target: t.route.nameAt(t.leaders[part.partition]),
+			}
+		}
+		if t.began%pollEvery == 0 {
+			t.poll(ctx, e.Topic, part.partition, offset)
+		}
+		if slices.Contains(aborted, part.partition) {
+			t.repeatAbortMarker(ctx, e.Topic, part.partition)
+		}
+		if t.delayed != nil && len(parts) > 1 {
+			_, _ = t.coordinate(ctx, t.delayed) // simulates a late duplicate, so the response is ignored
+			t.delayed = nil
+		}
+	}
+	return writes, nil
 }
 
 // part holds the messages that a transaction writes to one partition.
@@ -146,6 +176,8 @@ func (t *transactor) abort(ctx context.Context, e workload.Effect) error {
 	case err != nil:
 		t.registered = false
 		return err
+	case t.late == lateMarkers:
+		t.aborted = []int{first.partition}
 	case t.delays(lateEnds):
 		t.delayed = request
 	case t.delays(lateMessages):
@@ -168,17 +200,16 @@ func (t *transactor) delays(what string) bool {
 // register obtains a producer ID and epoch, which also aborts any transaction that the
 // producer left open.
 func (t *transactor) register(ctx context.Context) error {
-	versions, err := t.askAny(ctx, kmsg.NewPtrApiVersionsRequest())
+	answer, err := t.askAny(ctx, &kmsg.ApiVersionsRequest{Version: 3, ClientSoftwareName: "pestle", ClientSoftwareVersion: "1"})
 	if err != nil {
 		return err
 	}
-	t.newer = slices.ContainsFunc(versions.(*kmsg.ApiVersionsResponse).ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool {
-		return k.ApiKey == int16(kmsg.EndTxn) && k.MaxVersion >= newEnd
-	})
+	versions := answer.(*kmsg.ApiVersionsResponse)
+	_, level := levelsOf(versions, "transaction.version") // a cluster in an upgrade has not raised it yet
+	t.newer, t.markerVersion = level >= newTransactions, min(newMarker, highestVersion(versions, kmsg.WriteTxnMarkers))
 	request := kmsg.NewPtrInitProducerIDRequest()
 	request.Version, request.TransactionalID, request.TransactionTimeoutMillis = 3, &t.id, int32(transactionTimeout.Milliseconds())
-	answer, err := t.coordinate(ctx, request)
-	if err != nil {
+	if answer, err = t.coordinate(ctx, request); err != nil {
 		return err
 	}
 	got := answer.(*kmsg.InitProducerIDResponse)
@@ -214,73 +245,9 @@ func (t *transactor) end(ctx context.Context, commit bool) (*kmsg.EndTxnRequest,
 	return request, err
 }
 
-// askAny sends a request that any broker can answer. It starts with the broker that answered
-// last, and tries each broker once.
-func (t *transactor) askAny(ctx context.Context, request kmsg.Request) (answer kmsg.Response, err error) {
-	for range t.brokers {
-		if answer, err = t.route.roundTrip(ctx, t.brokers[t.contact], request); err == nil {
-			return answer, nil
-		}
-		if t.changeContact(); ctx.Err() != nil {
-			break
-		}
-	}
-	return nil, err
-}
-
-// changeContact makes askAny start with the next broker. The current one is down, or may be cut
-// off from the controller and give outdated answers.
-func (t *transactor) changeContact() { t.contact = (t.contact + 1) % len(t.brokers) }
-
-// backOff waits before a retry. It reports false if ctx has ended.
-func backOff(ctx context.Context) bool {
-	select {
-	case <-time.After(coordinatorBackoff):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
-// coordinate sends a request to the producer's transaction coordinator, and retries while
-// the coordinator is busy or moving.
+// coordinate sends a request to the producer's transaction coordinator.
 func (t *transactor) coordinate(ctx context.Context, request kmsg.Request) (kmsg.Response, error) {
-	find := kmsg.NewPtrFindCoordinatorRequest()
-	find.Version, find.CoordinatorKey, find.CoordinatorType = 3, t.id, 1
-	for {
-		answer, err := t.askAny(ctx, find)
-		if err != nil {
-			return nil, err
-		}
-		at := answer.(*kmsg.FindCoordinatorResponse)
-		if err = kerr.ErrorForCode(at.ErrorCode); err == nil {
-			if answer, err = t.route.roundTrip(ctx, net.JoinHostPort(at.Host, strconv.Itoa(int(at.Port))), request); err == nil {
-				err = kerr.ErrorForCode(codeOf(answer))
-			}
-		}
-		switch {
-		case errors.Is(err, kerr.ConcurrentTransactions), errors.Is(err, kerr.CoordinatorLoadInProgress):
-		case errors.Is(err, kerr.CoordinatorNotAvailable), errors.Is(err, kerr.NotCoordinator), unsent(err):
-			t.changeContact()
-		default:
-			return answer, err
-		}
-		if !backOff(ctx) {
-			return nil, err
-		}
-	}
-}
-
-func codeOf(answer kmsg.Response) int16 {
-	switch a := answer.(type) {
-	case *kmsg.InitProducerIDResponse:
-		return a.ErrorCode
-	case *kmsg.EndTxnResponse:
-		return a.ErrorCode
-	case *kmsg.AddPartitionsToTxnResponse:
-		return a.Topics[0].Partitions[0].ErrorCode
-	}
-	return 0
+	return t.askCoordinator(ctx, transactionCoordinator, t.id, request)
 }
 
 // write sends the messages for one partition and returns the offset of the first. It retries
@@ -293,84 +260,34 @@ func (t *transactor) write(ctx context.Context, topic string, p part, epoch int1
 		}
 	}
 	if err != nil {
-		t.changeContact()
 		return 0, err
 	}
 	t.next[p.partition] += int32(len(p.sends))
 	return offset, nil
 }
 
-// leaderOf returns the address of a partition's leader.
-func (t *transactor) leaderOf(ctx context.Context, topic string, partition int) (string, error) {
-	request := kmsg.NewPtrMetadataRequest()
-	request.Version, request.Topics = 7, []kmsg.MetadataRequestTopic{{Topic: &topic}}
-	answer, err := t.askAny(ctx, request)
-	if err != nil {
-		return "", err
-	}
-	metadata := answer.(*kmsg.MetadataResponse)
-	for _, one := range metadata.Topics {
-		for _, p := range one.Partitions {
-			i := slices.IndexFunc(metadata.Brokers, func(b kmsg.MetadataResponseBroker) bool { return b.NodeID == p.Leader })
-			if int(p.Partition) == partition && i >= 0 {
-				return net.JoinHostPort(metadata.Brokers[i].Host, strconv.Itoa(int(metadata.Brokers[i].Port))), nil
-			}
-		}
-	}
-	return "", fmt.Errorf("partition %d of %s has no leader", partition, topic)
-}
-
 // writeOnce sends one produce request with the partition's next sequence number.
 func (t *transactor) writeOnce(ctx context.Context, topic string, p part, epoch int16) (offset int64, err error) {
-	leader, err := t.leaderOf(ctx, topic, p.partition)
+	batch, err := t.encode(kmsg.RecordBatch{Attributes: transactionalBatch, ProducerID: t.producerID, ProducerEpoch: epoch, FirstSequence: t.next[p.partition]}, topic, p.sends)
 	if err != nil {
 		return 0, err
 	}
-	batch, err := t.batchOf(topic, p, epoch)
-	if err != nil {
-		return 0, err
-	}
-	request := kmsg.NewPtrProduceRequest()
-	request.Version, request.TransactionID, request.Acks, request.TimeoutMillis = 9, &t.id, -1, int32(requestTimeout.Milliseconds())
-	if t.newer {
+	request := produceRequest(topic, p.partition, batch)
+	if request.TransactionID = &t.id; t.newer {
 		request.Version = newProduce
 	}
-	request.Topics = []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: int32(p.partition), Records: batch}}}}
-	answer, err := t.route.roundTrip(ctx, leader, request)
-	if err != nil {
-		return 0, err
-	}
-	got := answer.(*kmsg.ProduceResponse).Topics[0].Partitions[0]
-	return got.BaseOffset, kerr.ErrorForCode(got.ErrorCode)
+	return t.produce(ctx, request)
 }
 
-// batchOf encodes the messages for one partition as a transactional record batch.
-func (t *transactor) batchOf(topic string, p part, epoch int16) ([]byte, error) {
-	var records []byte
-	for i, one := range p.sends {
-		m, _, err := workload.Decode(topic, "", one.Body)
-		if err != nil {
-			return nil, err
+// poll reads the committed messages around one that the open transaction has just written, and
+// reports them. A failed read shows nothing, and leaves the transaction as it is.
+func (t *transactor) poll(ctx context.Context, topic string, partition int, written int64) {
+	request, leader := fetchRequest(topic, partition, max(0, written-pollReach), true), t.leaders[partition]
+	request.MaxWaitMillis = 0
+	got, _ := t.fetchFrom(ctx, leader, request)
+	for _, m := range got.messages[:min(len(got.messages), 2*pollReach)] {
+		if id, err := workload.ParseID(idOf(m)); err == nil {
+			t.report(workload.Event{Kind: workload.EvTransactionRead, ID: id, Try: t.began, Position: position(partition, m.Offset), Target: t.route.nameAt(leader), At: stream.Now()})
 		}
-		record := kmsg.Record{
-			OffsetDelta: int32(i), Key: recordKey(one), Value: m.Payload,
-			Headers: []kmsg.Header{{Key: checksum, Value: []byte(sumOf(m.Payload))}},
-		}
-		record.Length = int32(len(record.AppendTo(nil)) - 1) // subtract the length field, which takes one byte while it is 0
-		records = record.AppendTo(records)
 	}
-	const (
-		transactional = 1 << 4
-		upToLength    = 12 // size of the batch's base offset and length fields
-		upToSum       = 21
-	)
-	now, last := time.Now().UnixMilli(), int32(len(p.sends)-1)
-	batch := kmsg.RecordBatch{
-		PartitionLeaderEpoch: -1, Magic: 2, Attributes: transactional, LastOffsetDelta: last, FirstTimestamp: now, MaxTimestamp: now,
-		ProducerID: t.producerID, ProducerEpoch: epoch, FirstSequence: t.next[p.partition], NumRecords: last + 1, Records: records,
-	}
-	written := batch.AppendTo(nil)
-	batch.Length = int32(len(written) - upToLength)
-	batch.CRC = int32(crc32.Checksum(written[upToSum:], crc32.MakeTable(crc32.Castagnoli)))
-	return batch.AppendTo(nil), nil
 }

@@ -3,7 +3,7 @@
 package target
 
 // kafkaModel says how Pestle's terms and operations map to Kafka.
-const kafkaModel = "Apache Kafka 3.3 or later in KRaft mode. A channel is a consumer group.\n\n" +
+const kafkaModel = "Apache Kafka 3.3 or later in KRaft mode. A channel is a consumer group or a share group. [Testing Kafka](../guides/kafka.md) explains the producers, the groups and the copier.\n\n" +
 	"- **Retention.** The checker knows the limits that `target.flags` sets with `--override=log.retention.ms=…` (or `minutes`, `hours`, `bytes`). " +
 	"A message that is gone after it passed a limit counts as expired, not as lost. The checker does not know the retention of a cluster in `target.running`.\n" +
 	"- **`reassign`** moves the replicas off its target, and then elects the preferred leaders. If every broker has a replica, only leadership moves.\n" +
@@ -20,8 +20,9 @@ func kafka() Kind {
 		Installation: "`pestle systems install` downloads a release from Maven Central (4.4.0 by default), so it requires `mvn`. Kafka 4 runs on Java 17 or later. If no release is installed, Pestle uses the Kafka in `KAFKA_HOME`.",
 		Nodes:        []int{1, 3},
 		Versions:     true,
+		Copier:       true,
 		Settings: []Setting{
-			{Name: "acks", About: "which acknowledgement a producer waits for: all in-sync replicas (acks=all), the leader (acks=1) or none (acks=0)", Choices: []string{"all", "leader", "none"}},
+			{Name: "acks", About: "which acknowledgement a producer waits for: all in-sync replicas (acks=all), the leader (acks=1) or none (acks=0); with synced, all in-sync replicas also flush each message to disk first", Choices: []string{"all", "leader", "none", "synced"}, Idempotent: []string{"all", "synced"}},
 			{Name: "positions", About: "where a consumer resumes: at its group's committed offset (group) or at the offset in its own state file (reader); the value early also resumes at the committed offset, but commits each offset before processing the message", Choices: []string{"group", "reader", "early"}},
 			{
 				Name: "controller", About: "where the KRaft controller runs: in the brokers (brokers), or in a separate process that gets no faults (apart)", Choices: []string{"brokers", "apart"}, AtStart: true,
@@ -30,8 +31,17 @@ func kafka() Kind {
 					FinishUpgrade:  "the controller is a separate process, which stays on its release",
 				}},
 			},
-			{Name: "transactions", About: "whether producers use transactions and abort every tenth one. Three values also imitate delayed requests: late-messages sends the aborted transaction's messages after the abort, late-ends repeats the abort during a later transaction, and late alternates between the two", Choices: []string{"no", "yes", "late", "late-messages", "late-ends"}},
+			{Name: "transactions", About: "whether producers use transactions and abort every tenth one. Four values also imitate delayed requests: late-messages sends the aborted transaction's messages after the abort, late-ends repeats the abort during a later transaction, late alternates between the two, and late-markers repeats the coordinator's abort marker during the next transaction", Choices: []string{"no", "yes", "late", "late-messages", "late-ends", "late-markers"}, Idempotent: []string{"no"}},
 			{Name: "partitions", About: "the number of partitions of the topic; order is checked within each", Least: 1, Most: 64},
+			{Name: idempotence, About: "whether producers are idempotent only with workload.delivery: idempotent (explicit), or whenever the other settings allow it, like Kafka's Java producer (auto)", Choices: []string{"explicit", "auto"}, Unlisted: true},
+			{
+				Name: "group_protocol", About: "how the consumers of a channel share its messages: as a classic group, as a group with the consumer protocol of KIP-848 (Kafka 4.0 or later), or as a share group (4.2 or later), to which positions and read_from do not apply",
+				Choices: []string{"classic", "consumer", "share"}, Since: map[string]string{"consumer": "4.0", "share": "4.2"}, Unlisted: true,
+			},
+			{Name: "compression", About: "the codec with which producers compress their batches", Choices: []string{"none", "gzip", "snappy", "lz4", "zstd"}, Unlisted: true},
+			{Name: "read_from", About: "which replica serves a consumer: the leader, or a follower that the leader selects by its rack", Choices: []string{"leader", "follower"}, AtStart: true, Unlisted: true},
+			{Name: "cleanup", About: "whether the topic keeps its log (delete), or is compacted every few seconds (compact), which removes aborted messages and transaction markers", Choices: []string{"delete", "compact"}, Unlisted: true},
+			{Name: "timeouts", About: "whether the controller fences a silent broker after three seconds (short) or after Kafka's nine (default)", Choices: []string{"short", "default"}, AtStart: true, Unlisted: true},
 			{Name: "side_reader", About: "where the topics fault starts to read its topics: at their first message (start), or at the committed offsets of a consumer group that keeps its name when a topic is re-created (group)", Choices: []string{"start", "group"}, Unlisted: true},
 		},
 		Actions: []Action{

@@ -3,7 +3,6 @@
 package target
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -14,7 +13,7 @@ func (t Target) CannotSync() (Refusal, bool) {
 	k, _ := Find(t.Kind) // an unknown kind has no settings
 	for _, s := range k.Settings {
 		value := t.Settings[s.Name]
-		if since := s.SyncsSince[value]; since != "" && t.Version != "" && slices.Compare(versionNumbers(t.Version), versionNumbers(since)) < 0 {
+		if since := s.SyncsSince[value]; t.isBefore(since) {
 			return bySetting(s, value, "releases before "+since+" cannot sync every write"), true
 		}
 	}

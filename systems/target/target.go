@@ -136,6 +136,7 @@ type Kind struct {
 	Discovery  []string  // Ways in which consumers can discover the brokers, such as LookupdDiscovery.
 	HTTP       bool      // Whether brokers have a separate admin address.
 	Versions   bool      // Whether a scenario can choose a release.
+	Copier     bool      // Whether the system's adapter has the application that application.builtin names.
 
 	// Actions lists the system's own administrative actions, for the fault "admin".
 	Actions []Action
@@ -178,6 +179,13 @@ type Setting struct {
 	// on, each with that release. With an older release, plans have kills in place of power
 	// losses.
 	SyncsSince map[string]string
+
+	// Since lists the values that exist only from some release on, each with that release. A
+	// scenario does not draw them for an older one.
+	Since map[string]string
+
+	// Idempotent lists the values with which producers can be idempotent. Empty means all.
+	Idempotent []string
 
 	// OneChannel lists the values with which a topic can have only one channel, each with
 	// the reason.
@@ -324,6 +332,9 @@ func (t Target) checkSettings(k Kind) (key, why string) {
 	var names []string
 	for _, s := range k.Settings {
 		names = append(names, s.Name)
+		if since, tooOld := t.TooOldFor(s.Name, t.Settings[s.Name]); tooOld {
+			return "target.settings." + s.Name, fmt.Sprintf("is %s, which needs %s %s or later, but target.version is %s", t.Settings[s.Name], k.Name, since, t.Version)
+		}
 		switch value, given := t.Settings[s.Name]; {
 		case s.AtStart && len(t.Running) > 0:
 			if given {

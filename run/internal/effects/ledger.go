@@ -78,11 +78,11 @@ func (l *Ledger) Acked(id string) {
 	}
 }
 
-func (l *Ledger) found(e effect, position string, attempts int) {
+func (l *Ledger) found(e effect, d workload.Delivery) {
 	l.copies[e]++
 	l.changed = true
 	delete(l.missing, e.id)
-	l.note(history.Event{What: history.NoteEffect, ID: e.id, Text: e.text, Pos: position, Attempts: attempts})
+	l.note(history.Event{What: history.NoteEffect, ID: e.id, Text: e.text, Pos: d.Position, Attempts: d.Attempts, Target: d.Target})
 }
 
 // Listed records the effects in a complete listing of the store that earlier listings did not
@@ -92,7 +92,7 @@ func (l *Ledger) Listed(output []byte, last bool) {
 	for line := range bytes.Lines(output) {
 		if e := effectIn(line); e != (effect{}) {
 			if listed[e]++; listed[e] > l.copies[e] {
-				l.found(e, "", 0)
+				l.found(e, workload.Delivery{})
 			}
 		}
 	}
@@ -118,11 +118,11 @@ func (l *Ledger) Delivered(topic string, d workload.Delivery, positioned bool) {
 	}
 	if !positioned {
 		if l.copies[e] == 0 || d.Attempts <= 1 {
-			l.found(e, "", d.Attempts)
+			l.found(e, workload.Delivery{Attempts: d.Attempts})
 		}
 	} else if at := (placed{e, d.Position}); !l.positions[at] {
 		l.positions[at] = true
-		l.found(e, d.Position, d.Attempts)
+		l.found(e, d)
 	}
 }
 

@@ -1,0 +1,60 @@
+package scenarios
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"pestle/checker"
+)
+
+const withDrawnSettings = `
+name: drawn
+target:
+  kind: kafka
+  settings: {group_protocol: [classic, consumer, share], transactions: ["no", "yes"], idempotence: auto}
+application: {builtin: copier, effects: {topic: copies}}
+features: {batches: 50%}
+`
+
+func TestSettingsAreDrawnWhereTheyArePossible(t *testing.T) {
+	for version, want := range map[string]string{"3.9.1": "classic", "4.0.0": "classic consumer", "4.10.0": "classic consumer share"} {
+		s, err := Parse("drawn.yaml", []byte(withDrawnSettings), []string{"target.version=" + version})
+		if err != nil {
+			t.Fatal(err)
+		}
+		drawn := map[string]bool{}
+		for seed := range uint64(20) {
+			p, err := Expand(s, seed)
+			if err == nil {
+				p, err = ParsePlan(p.Canonical())
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			drawn[p.Target.Settings["group_protocol"]] = true
+			if p.Workload.Idempotent != (p.Target.Settings["transactions"] == "no") || !slices.Contains(p.Properties, checker.NoRepeatedEffects) {
+				t.Errorf("seed %d has settings %v, idempotence %v and properties %v", seed, p.Target.Settings, p.Workload.Idempotent, p.Properties)
+			}
+		}
+		if got := strings.Join(slices.Sorted(maps.Keys(drawn)), " "); got != want {
+			t.Errorf("%s draws %s, want %s", version, got, want)
+		}
+	}
+}
+
+func TestImpossibleSettingsAreRefused(t *testing.T) {
+	for settings, want := range map[string]string{
+		"target.version=4.1.0 target.settings.group_protocol=share": "needs kafka 4.2 or later, but target.version is 4.1.0",
+		"workload.delivery=idempotent":                              "target.settings.transactions to be no",
+		"workload.delivery=idempotent target.settings.acks=leader":  "target.settings.acks to be all or synced",
+		"application.command=[ls]":                                  "cannot be used with application.builtin",
+		"application={} application.effects.topic=copies":           "needs the key command",
+		"target={} target.kind=nsq":                                 "has no copier",
+	} {
+		if _, err := Parse("drawn.yaml", []byte(withDrawnSettings), strings.Fields(settings)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v; want an error with %q", settings, err, want)
+		}
+	}
+}

@@ -1,0 +1,23 @@
+//det:ring0
+
+package target
+
+import "slices"
+
+// TooOldFor reports whether the target names a release that lacks a value of a setting, and
+// returns the first release that has it.
+func (t Target) TooOldFor(setting, value string) (since string, tooOld bool) {
+	k, _ := Find(t.Kind) // an unknown kind has no settings
+	for _, s := range k.Settings {
+		if s.Name == setting {
+			since = s.Since[value]
+		}
+	}
+	return since, t.isBefore(since)
+}
+
+// isBefore reports whether the target names a release before the given one, which may be "".
+func (t Target) isBefore(release string) bool {
+	own := versionNumbers(t.Version)
+	return len(own) > 0 && slices.Compare(own, versionNumbers(release)) < 0
+}
