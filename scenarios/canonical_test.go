@@ -263,6 +263,7 @@ func TestTimetable(t *testing.T) {
 	want := `nsq-safe, seed 3, plan ` + p.ShortHash() + `
 
 target    nsq --mem-queue-size=0 --sync-every=1
+          settings: discovery=none
           producer-1: 30 messages per second to orders, 100..1099 bytes, at most 8 pending
           producer-2: 30 messages per second to orders, 100..1099 bytes, at most 8 pending
           producer-3: 30 messages per second to orders, 100..1099 bytes, at most 8 pending

@@ -166,8 +166,9 @@ func fits(s Scenario, f faults.Fault, l faultLine) bool {
 // from one occurrence of it.
 func expectedFaults(s Scenario, p Plan, line faultLine) (least, most, each int64) {
 	size := int64(p.Target.Size())
+	s.Target.Settings = p.Target.Settings
 	switch each = 1; {
-	case line.group != "" && !slices.Contains(p.Groups, line.group):
+	case line.group != "" && !slices.Contains(p.Groups, line.group), !s.meetsCondition(line):
 		return 0, 0, 1
 	case line.relative == otherBrokers, line.relative == "" && line.target == "followers":
 		each = size - 1

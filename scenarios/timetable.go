@@ -4,6 +4,8 @@ package scenarios
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"pestle/faults"
@@ -76,6 +78,13 @@ func (p Plan) writeParts(b *strings.Builder) {
 		}
 	}
 	fmt.Fprintf(b, "target    %s\n", what)
+	if len(t.Settings) > 0 {
+		b.WriteString("          settings:")
+		for _, name := range slices.Sorted(maps.Keys(t.Settings)) {
+			fmt.Fprintf(b, " %s=%s", name, t.Settings[name])
+		}
+		b.WriteByte('\n')
+	}
 	writeRunning(b, t)
 	p.Simulation.describe(b)
 	if n := p.Network; n != nil {

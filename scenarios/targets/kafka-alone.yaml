@@ -2,14 +2,22 @@
 # Unlike targets/kafka, this has one broker that syncs its writes. Producers use
 # transactions, and the network delays some of their requests. This is a general
 # scenario. Its delayed requests are the triggers of kafka-14402 and kafka-17754 in
-# known-bugs.
+# known-bugs, and of kafka-19446 in docs/examples/reports.
 name: kafka-alone
 about: One Kafka broker with transactions under kills, stops, pauses, power losses and network faults.
 worlds: [process]
 target:
   kind: kafka
-  settings: {transactions: late, partitions: 4}
+  settings:
+    partitions: 4
+    transactions: [late-markers, late]
+    compression: [none, gzip, snappy, lz4, zstd]
+    cleanup: [delete, compact]
+    # A seed draws only the protocols that target.version has.
+    group_protocol: [classic, consumer, share]
   flags: [--override=log.flush.interval.messages=1]
+
+application: {builtin: copier, effects: {topic: copies}}
 
 workload:
   topic: orders
@@ -42,6 +50,8 @@ faults:
   - {kind: kill, target: consumer-shared, times: 2..3, for: 100ms..2s}
   - {kind: kill, target: consumer-single, times: 1..3, for: 100ms..2s}
   - {kind: kill, target: producer, times: 1..2, for: 100ms..1s}
+  - {kind: kill, target: application, times: 1..2, for: 100ms..1s}
+  - {kind: cut-connection, target: producer, count: 1, chance: 70%, for: 5s..12s}
 
 properties:
   - no-data-corruption
@@ -53,3 +63,4 @@ properties:
   - delivery-guarantee
   - position-consistency
   - commit-monotonic
+  - transaction-isolation

@@ -1,21 +1,39 @@
 # yaml-language-server: $schema=../schema.json
 # The faults that three brokers must survive in the recommended configuration, with
-# every message on at least two of them. This is a general scenario. Each seed runs
-# the faults that have no group, and two of the groups. It contains the triggers of
-# kafka-966, kafka-14337 and kafka-14616 in known-bugs.
+# every message on at least two of them. This is a general scenario. Each seed draws
+# its settings, and runs the faults that have no group and one of the groups, so seeds
+# 1 to 8 cover all groups. It contains the triggers of kafka-966, kafka-14337 and
+# kafka-14616 in known-bugs.
+#
+# A seed with compaction and transactions can hit a bug for which no fix is known: a
+# replica that was away misses a transaction's marker, which the others have removed.
 name: kafka
 about: Three Kafka brokers under crashes, partitions, disk faults, topic changes, reassignments, upgrades and resizing.
 worlds: [process]
 target:
   kind: kafka
   nodes: 3
-  settings: {partitions: 3, controller: [brokers, apart]}
+  settings:
+    partitions: 3
+    controller: [brokers, apart]
+    timeouts: [default, short]
+    acks: [synced, all]
+    transactions: ["yes", "no"]
+    idempotence: [auto, explicit]
+    compression: [none, gzip, snappy, lz4, zstd]
+    cleanup: [delete, compact]
+    # A seed draws only the protocols that target.version has.
+    group_protocol: [classic, consumer, share]
+    read_from: [leader, follower]
   # Frequent metadata snapshots make a restarted broker load one, as it would in an old cluster.
   flags: [--override=metadata.log.max.record.bytes.between.snapshots=4096]
 
+application: {builtin: copier, instances: 2, effects: {topic: copies}}
+
 workload:
   topic: orders
-  producers: {count: 4, rate: 20/s..80/s, pending: 1..16}
+  producers: {count: 3, rate: 4/s..10/s, pending: 1..8}
+  values: {keys: 20..200, rate: 5/s}
   payload: 100..1099
   send: {timeout: 2s, tries: 8, backoff: 100ms}
   channels:
@@ -24,12 +42,14 @@ workload:
 
 phases:
   warm_up: {acks: 100, within: 1m}
-  chaos: 2m
-  quiet: {every: 10m, for: 30s}
+  chaos: 65s
+  quiet: {every: 10m, for: 20s}
   recovery: 15s
   drain: 1m
 
-few: {groups: 2}
+features: {batches: 70%, huge-messages: 40%}
+
+few: {groups: 1, features: 1}
 
 omits:
   - name: power-loss-on-all
@@ -37,25 +57,19 @@ omits:
     restores: {faults.blackout.chance: 100%}
 
 faults:
-  - {kind: kill, target: leader, times: 1..2, for: 100ms..5s}
-  - {kind: kill, target: metadata-leader, for: 100ms..5s}
-  # The session timeout is three seconds, so some paused leaders are replaced.
+  - {kind: kill, target: leader, for: 100ms..3s}
+  - {kind: kill, target: metadata-leader, chance: 50%, for: 100ms..3s, with: controller=brokers}
+  # A session lasts three or nine seconds, so some paused leaders are replaced.
   - {kind: pause, target: leader, for: 1s..8s}
-  - {kind: pause, target: follower, chance: 50%, for: 1s..8s}
-  - {kind: power-loss, target: broker, for: 100ms..2s}
+  - {kind: pause, target: follower, chance: 50%, for: 1s..5s}
   # The last in-sync replica goes down, and is the first to return.
   - {name: alone, kind: pause, target: followers, for: 8s..14s}
   - {kind: power-loss, target: leader, for: 100ms..2s, after: {fault: alone, delay: 5s..7s}}
-  # Other topics are re-created while a broker is down.
-  - {kind: topics, action: create, after: {acks: 101}}
-  - {name: away, kind: stop, target: broker, for: 8s..12s}
-  - {kind: topics, after: {fault: away, delay: 1s..2s}}
-  - {kind: topics, names: colliding, after: {fault: away, delay: 3s..4s}}
   - {kind: disk-slow, target: broker, chance: 40%, for: 1s..4s, factor: 2..10}
   - {kind: disk-stuck, target: broker, chance: 40%, for: 100ms..2s}
   # Network faults between brokers. Clients still reach every broker.
-  - {kind: partition, target: leader, shape: minority, for: 2s..10s}
-  - {kind: partition, target: metadata-leader, shape: minority, chance: 30%, for: 2s..10s}
+  - {kind: partition, target: leader, shape: minority, chance: 99.9%, for: 2s..10s}
+  - {kind: partition, target: metadata-leader, shape: minority, chance: 30%, for: 2s..10s, with: controller=brokers}
   - {kind: partition, target: follower, shape: bridge, chance: 30%, for: 2s..10s}
   - {kind: partition, target: leader, shape: one-way, chance: 30%, for: 2s..10s}
   # Network faults between all processes.
@@ -66,6 +80,12 @@ faults:
   - {kind: reset, target: broker, chance: 50%, times: 1..3}
   - {kind: kill, target: consumer-shared, times: 2, for: 100ms..2s}
   - {kind: kill, target: producer, times: 2, for: 100ms..2s}
+  - {kind: kill, target: application, times: 2, for: 100ms..1s}
+  # A paused copier loses its partitions, and wakes up with an open transaction.
+  - {kind: pause, target: application, chance: 60%, for: 7s..12s}
+  # One connection is silent for longer than a client waits, and then delivers its requests.
+  - {kind: cut-connection, target: producer, count: 1, chance: 70%, for: 8s..12s}
+  - {kind: cut-connection, target: consumer, count: 1, chance: 70%, for: 8s..12s}
 
   # Names are reused on a healthy cluster. Then a broker misses the deletion of some topics
   # and the re-creation of others, and one crashes while it creates their directories.
@@ -99,8 +119,20 @@ faults:
 
   # This outlasts replica.lag.time.max.ms and request.timeout.ms (30 s each), and the minute
   # for which a broker retries its requests to the controller.
-  - {group: long-partition, name: cut-off, kind: partition, target: leader, shape: minority, for: 60s..90s}
+  - {group: long-partition, name: cut-off, kind: partition, target: leader, shape: minority, for: 61s..65s}
   - {kind: topics, chance: 50%, after: {fault: cut-off, delay: 10s..30s}}
+
+  # Requests between two brokers arrive after their retries.
+  - {group: connections, kind: cut-connection, target: leader, peer: follower, count: 1..4, for: 32s..36s}
+  - {group: connections, kind: power-loss, target: broker, for: 100ms..2s}
+
+  # One broker loses all that it has not synced, its files are damaged for good, and it leads
+  # again. Kafka checks only the segments that it has not flushed, so a compacted log, which
+  # rolls every few seconds, loses only files that can be rebuilt.
+  - {group: damage, kind: power-loss, target: broker-1, model: posix, for: 100ms}
+  - {group: damage, kind: file-damage, target: broker-1, files: "orders-?/*.log", count: 1..3, for: 100ms, with: cleanup=delete}
+  - {group: damage, kind: file-damage, target: broker-1, files: "orders-?/*.index|orders-?/*.snapshot", action: delete, count: 2..8, for: 100ms, with: cleanup=compact}
+  - {group: damage, kind: admin, action: preferred-election}
 
   # The brokers move to the newest installed release. If they run it already, this is a
   # rolling restart.
@@ -112,6 +144,15 @@ faults:
   - {group: resize, kind: reassign, topic: internal}
   - {group: resize, kind: remove, target: leader}
   - {group: resize, kind: topics}
+
+  # Other topics are re-created while a broker is down. That comes last, so that they exist by
+  # then. The broker may have been removed.
+  - {kind: topics, action: create}
+  - {name: away, kind: stop, target: broker, chance: 99.9%, for: 8s..12s, when: last}
+  - {kind: topics, after: {fault: away, delay: 1s..2s}}
+  - {kind: topics, names: colliding, after: {fault: away, delay: 3s..4s}}
+  # These pauses also leave time for that stop, if a slow restart has delayed it.
+  - {kind: pause, target: application, times: 2, for: 7s, when: last}
 
   # See omits.
   - {name: blackout, kind: power-loss, target: brokers, chance: 0%, for: 100ms..2s, when: last}
@@ -130,3 +171,4 @@ properties:
   - commit-monotonic
   - exclusive-delivery
   - wrong-destination
+  - last-value
