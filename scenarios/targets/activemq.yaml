@@ -25,7 +25,7 @@ phases:
   recovery: 30s
   drain: 2m
 
-features: {work: 50%}
+features: {work: 50%, huge-messages: 50%}
 few: {groups: 1}
 
 faults:
@@ -33,7 +33,7 @@ faults:
   - {kind: power-loss, target: broker, times: 1..2, for: 100ms..2s}
   # Pause a consumer to build a backlog; otherwise there would be nothing to lose.
   - {name: behind, kind: pause, target: consumer-single, for: 5s, when: last}
-  - {kind: power-loss, target: broker, for: 100ms..2s, after: {fault: behind, delay: 1s..2s}}
+  - {kind: power-loss, target: broker, model: posix, for: 100ms..2s, after: {fault: behind, delay: 1s..2s}}
   - {kind: stop, target: broker, chance: 50%, for: 100ms..2s}
   - {kind: pause, target: broker, times: 1..2, for: 500ms..5s}
   - {kind: disk-slow, target: broker, chance: 50%, for: 1s..4s, factor: 2..10}
@@ -44,6 +44,8 @@ faults:
   - {kind: loss, target: broker, chance: 50%, for: 1s..3s, rate: 5%..40%}
   - {kind: latency, target: broker, chance: 50%, for: 1s..3s, delay: 20ms..400ms, jitter: 0ms..200ms}
   - {kind: reset, target: broker, times: 3..4}
+  - {kind: cut-connection, target: producer, chance: 70%, for: 8s..12s}
+  - {kind: cut-connection, target: consumer, chance: 70%, for: 8s..12s}
   - {kind: kill, target: consumer, times: 1..3, for: 100ms..2s}
   - {kind: kill, target: producer, times: 1..2, for: 100ms..1s}
 

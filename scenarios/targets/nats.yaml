@@ -1,19 +1,20 @@
 # yaml-language-server: $schema=../schema.json
 # The faults and operations that three servers must survive. This is a general
-# scenario. Every seed runs the faults without a group, and then two of the six
-# groups, so seeds 1 to 3 cover all of them.
+# scenario. Every seed runs the faults without a group, and then two of the eight
+# groups, so seeds 1 to 4 cover all of them.
 #
-# A seed can fail on NATS 2.15.4 because of two open bugs: a former leader does not
-# catch up, and a work queue keeps acknowledged messages after a power loss. See
-# docs/results/findings.md for their symptoms.
+# A seed can fail on NATS 2.15.4 because of open bugs. See docs/results/findings.md
+# for their symptoms.
 name: nats
-about: Three NATS servers under kills, power losses, partitions, full disks and clock faults, while streams are changed and servers are replaced. docs/results/findings.md describes the open bugs that it can hit.
+about: Three NATS servers under kills, power losses, partitions, full disks, damaged files and clock faults, while streams are changed and servers are replaced. docs/results/findings.md describes the open bugs that it can hit.
 worlds: [process]
 target:
   kind: nats
   nodes: 3
   settings:
-    sync_interval: best
+    # With the default, replication must make up for the power loss of one server.
+    sync_interval: [default, best]
+    double_ack: final
     retention: [limits, interest, workqueue]
     shutdown: [sigterm, lame-duck]
     # Routes time out after 20 to 30 s, so a long partition need not last minutes.
@@ -30,6 +31,7 @@ workload:
     - {name: single, consumers: 1, in_flight: 10..30, work: 200ms..300ms}
     - {name: shared, consumers: 3, in_flight: 4..20, requeue: 5%..10%, requeue_delay: 1s..4s, forget: 0%..2%}
   msg_timeout: 2s..5s
+  values: {keys: 20..200, rate: 5/s..10/s}
 
 phases:
   warm_up: {acks: 50, within: 30s}
@@ -40,7 +42,7 @@ phases:
   recovery: 20s
   drain: 1m
 
-features: {work: 50%, touches: 30%, absent-consumers: 30%, large-messages: 20%}
+features: {work: 50%, touches: 30%, absent-consumers: 30%, large-messages: 20%, huge-messages: 60%}
 
 few: {groups: 2}
 
@@ -60,14 +62,17 @@ omits:
 
 faults:
   - {kind: kill, target: brokers, times: 1..2, for: 100ms..2s}
-  - {kind: power-loss, target: brokers, for: 100ms..2s}
+  - {kind: power-loss, target: brokers, for: 100ms..2s, with: sync_interval!=default}
   - {kind: kill, target: leader, for: 100ms..3s}
-  - {kind: power-loss, target: broker, for: 100ms..3s}
+  - {kind: power-loss, target: broker, for: 100ms..3s, with: sync_interval!=default}
   - {kind: stop, target: broker, chance: 50%, for: 100ms..2s}
   - {kind: pause, target: leader, chance: 50%, for: 500ms..6s}
   - {kind: clock-jump, target: broker, for: 1s..6s, offset: -24h..24h}
   - {kind: clock-drift, target: broker, chance: 50%, for: 1s..6s, drift: -100000ppm..100000ppm}
   - {kind: reset, target: broker, chance: 50%, times: 1..3}
+  # Longer than a send, a lease and a client's pings take to time out.
+  - {kind: cut-connection, target: producer, chance: 70%, for: 7s..9s}
+  - {kind: cut-connection, target: consumer, chance: 70%, for: 7s..9s}
   - {kind: kill, target: consumer, times: 1..3, for: 100ms..2s}
   - {kind: stop, target: consumer, times: 1..2, for: 100ms..2s}
   - {kind: kill, target: producer, times: 1..2, for: 100ms..1s}
@@ -104,6 +109,12 @@ faults:
   - {group: replicas, kind: set-replicas, count: 1, for: 0s..2s, then: rollback}
   - {group: replicas, name: grown, kind: stop, target: brokers, for: 100ms..1s}
 
+  # One server misses some writes, and a second loses power. These two must then
+  # elect a leader while the third is paused. Only broker-1 ever loses data.
+  - {group: lost-writes, name: behind, kind: partition, target: broker-2, shape: minority, for: 18s}
+  - {kind: pause, target: broker-3, for: 22s, overlap: on, after: {fault: behind, delay: 15s}}
+  - {kind: power-loss, target: broker-1, model: posix, for: 1s, overlap: on, after: {fault: behind, delay: 15500ms}}
+
   # Servers come and go, until none of the first three may be left.
   - {group: servers, kind: add}
   - {group: servers, kind: reassign, target: leader, chance: 60%}
@@ -119,6 +130,7 @@ faults:
   - {group: network, kind: partition, target: leader, shape: one-way, chance: 40%, for: 3s..10s}
   - {group: network, name: apart, kind: partition, target: follower, shape: minority, chance: 60%, for: 5s..10s}
   - {kind: kill, target: leader, for: 100ms..3s, after: {fault: apart, delay: 1s..4s}}
+  - {group: network, kind: cut-connection, target: leader, peer: follower, count: 1..3, chance: 60%, for: 5s..12s}
   - {group: network, kind: loss, target: broker, chance: 50%, for: 1s..4s, rate: 5%..40%}
   - {group: network, kind: latency, target: leader, chance: 50%, for: 1s..4s, delay: 20ms..400ms, jitter: 0ms..200ms}
 
@@ -129,7 +141,7 @@ faults:
   - {group: outages, name: lull, kind: stop, target: producer-1, for: 7s..8s}
   - {kind: stop, target: producer-2, for: 7s..8s, after: {fault: lull}}
   - {kind: stop, target: producer-3, for: 7s..8s, after: {fault: lull}}
-  - {kind: power-loss, target: brokers, for: 100ms..1s, after: {fault: lull, delay: 5s..6s}}
+  - {kind: power-loss, target: brokers, for: 100ms..1s, after: {fault: lull, delay: 5s..6s}, with: sync_interval!=default}
 
   # Restarts that come faster than recovery, and one on a full disk. A server whose
   # disk was full stores nothing until it is restarted once more.
@@ -137,13 +149,25 @@ faults:
   - {group: restarts, name: crash, kind: kill, target: leader, for: 100ms}
   - {kind: kill, target: same, for: 100ms, after: {fault: crash, delay: 200ms..3s, repeat: 3}}
   - {group: restarts, name: first, kind: kill, target: leader, for: 100ms..1s}
-  - {kind: power-loss, target: other, for: 100ms..1s, after: {fault: first, delay: 1s..4s}}
+  - {kind: power-loss, target: other, for: 100ms..1s, after: {fault: first, delay: 1s..4s}, with: sync_interval!=default}
   - {group: restarts, name: full, kind: disk-full, target: broker, for: 6s}
   - {kind: kill, target: same, for: 100ms..1s, after: {fault: full, delay: 2s..3s}}
   - {kind: kill, target: same, for: 100ms, after: {fault: full, delay: 8s}}
   # The servers move to the newest installed release that may follow theirs. That
-  # comes last, so that all other faults meet the release under test.
+  # comes late, so that the faults above meet the release under test.
   - {group: restarts, kind: upgrade, for: 0s..1s, chance: 50%}
+
+  # One server's messages, snapshots or Raft logs are damaged for good. The others
+  # then restart in turn, so that it may lead. A graceful stop writes snapshots.
+  - {group: corruption, kind: stop, target: broker-1, for: 100ms}
+  - {group: corruption, kind: file-damage, target: broker-1, files: "streams/*/msgs/*.blk", count: 5..30, chance: 90%, for: 100ms}
+  - {group: corruption, kind: file-damage, target: broker-1, files: "snapshots/*", count: 1..8, chance: 40%, for: 100ms}
+  - {group: corruption, kind: file-damage, target: broker-1, files: "*.blk", action: truncate, count: 1..4, chance: 40%, for: 100ms}
+  - {group: corruption, kind: file-damage, target: broker-1, files: "*.db|*.idx|*.dat|meta.*", action: zero, count: 1..3, chance: 30%, for: 100ms}
+  - {group: corruption, kind: stop, target: broker-2, for: 1s}
+  - {group: corruption, kind: stop, target: broker-3, for: 1s}
+  - {group: corruption, kind: stop, target: broker-2, for: 1s}
+  - {group: corruption, kind: stop, target: broker-3, for: 1s}
 
   # See omits.
   - {name: slow, kind: disk-slow, target: broker, chance: 0%, for: 1s..4s, factor: 2..10}
@@ -159,3 +183,4 @@ properties:
   - delivery-guarantee
   - position-consistency
   - ack-position-order
+  - last-value

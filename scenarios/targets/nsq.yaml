@@ -11,7 +11,7 @@ workload:
   topic: orders
   client: go-nsq
   producers: {count: 3, rate: 5/s..40/s, pending: 1..16}
-  payload: 100..1099
+  payload: 100..20000
   send: {timeout: 1s, tries: 4, backoff: 50ms}
   channels:
     # Consumers do not requeue, because go-nsq backs off after a requeue.
@@ -43,6 +43,9 @@ faults:
   - {kind: stop, target: consumer, times: 1..2, for: 100ms..2s}
   - {kind: kill, target: consumer, times: 1..2, for: 100ms..2s}
   - {kind: kill, target: producer, for: 100ms..1s}
+  # Longer than a send and a lease take to time out.
+  - {kind: cut-connection, target: producer, chance: 70%, for: 6s..10s}
+  - {kind: cut-connection, target: consumer, peer: broker, chance: 70%, for: 6s..10s}
 
   # Restarts that come before the consumers have reconnected.
   - {group: restart-loop, name: first, kind: stop, target: broker, for: 100ms}
@@ -55,7 +58,8 @@ faults:
   - {kind: pause, target: other, for: 2s..6s, after: {fault: slow, delay: 500ms..2s}}
 
   # A broker closes a connection after two missed heartbeats, which take 60 seconds.
-  - {group: long-partition, kind: silence, target: broker, for: 65s..75s}
+  - {group: long-partition, name: silent, kind: silence, target: broker, for: 65s..75s}
+  - {kind: cut-connection, target: producer, for: 64s, after: {fault: silent}}
 
   # See omits.
   - {name: crash, kind: kill, target: broker, chance: 0%, for: 100ms..2s}

@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../schema.json
 # The faults that three nodes must survive with quorum queues, which sync a message
 # before they confirm it. This is a general scenario. Each seed runs the ungrouped
-# faults and three of the nine groups, so seeds 1 to 3 cover all groups.
+# faults and two of the ten groups, so seeds 1 to 5 cover all groups.
 name: rabbitmq
 about: Three RabbitMQ nodes under crashes, partitions, disk and clock faults, queue and replica changes, resizing and upgrades.
 worlds: [process]
-target: {kind: rabbitmq, nodes: 3}
+target: {kind: rabbitmq, nodes: 3, settings: {dead_letters: [at-least-once, none]}}
 
 workload:
   topic: orders
@@ -24,8 +24,8 @@ phases:
   recovery: 25s
   drain: 2m
 
-features: {work: 50%}
-few: {groups: 3}
+features: {work: 50%, huge-messages: 40%}
+few: {groups: 2}
 
 omits:
   - name: kill-during-declaration
@@ -44,7 +44,8 @@ faults:
   - {kind: pause, target: broker, times: 1..3, for: 500ms..8s}
   - {kind: disk-slow, target: broker, chance: 50%, for: 1s..4s, factor: 2..10}
   - {kind: disk-stuck, target: broker, chance: 50%, for: 100ms..2s}
-  - {kind: clock-jump, target: broker, chance: 50%, for: 1s..6s, offset: -24h..24h}
+  # Messages expire by the wall clock, so a jump could keep one in a delay queue for hours.
+  - {kind: clock-jump, target: broker, chance: 50%, for: 1s..6s, offset: -24h..24h, with: dead_letters=none}
   - {kind: clock-drift, target: broker, chance: 50%, for: 1s..6s, drift: -100000ppm..100000ppm}
   # Network faults between nodes. Clients still reach every node.
   - {kind: partition, target: leader, shape: minority, for: 5s..15s}
@@ -53,6 +54,9 @@ faults:
   - {kind: loss, target: broker, chance: 40%, for: 1s..5s, rate: 5%..40%}
   - {kind: latency, target: leader, chance: 40%, for: 1s..5s, delay: 20ms..400ms, jitter: 0ms..200ms}
   - {kind: reset, target: consumer, chance: 50%, times: 1..3}
+  # A client gives up a connection after 7.5 s without a heartbeat.
+  - {kind: cut-connection, target: producer, chance: 60%, for: 9s..12s}
+  - {kind: cut-connection, target: consumer, chance: 60%, for: 9s..12s}
   - {kind: kill, target: consumer, times: 1..3, for: 100ms..2s}
   - {kind: kill, target: producer, times: 1..2, for: 100ms..1s}
   # Operations in the middle of the other faults.
@@ -87,6 +91,7 @@ faults:
 
   - {group: full-disk, name: full, kind: disk-full, target: broker, for: 10s..15s}
   - {kind: kill, target: same, for: 100ms..1s, after: {fault: full, delay: 100ms..3s}}
+  - {group: full-disk, kind: power-loss, target: broker, model: posix, for: 100ms..2s}
 
   # The old leader returns while the other nodes are down. It has missed a declaration.
   - {group: old-leader, name: old, kind: kill, target: leader, for: 10s}
@@ -100,6 +105,10 @@ faults:
 
   # Erlang gives up a connection between nodes after 45 to 75 seconds.
   - {group: long-partition, kind: partition, target: leader, shape: minority, for: 80s..90s}
+
+  # One node's Raft logs are damaged for good, and the leader then fails.
+  - {group: damage, kind: file-damage, target: follower, files: "quorum/*/*.wal|quorum/*/*/*.segment|snapshot.dat", count: 1..5, for: 100ms}
+  - {group: damage, kind: pause, target: leader, for: 10s}
 
   # See omits.
   - {name: declare, kind: topics, action: create, chance: 0%}

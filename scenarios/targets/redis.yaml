@@ -5,13 +5,14 @@
 name: redis
 about: One Redis server under kills, stops, pauses, power losses, and clock, disk and network faults.
 worlds: [process]
-target: {kind: redis}
+target: {kind: redis, settings: {appendfsync: [always, waitaof]}}
 
 workload:
   topic: orders
-  producers: {count: 2, rate: 5/s..60/s, pending: 1..16}
+  # With waitaof, an ack takes up to a second.
+  producers: {count: 2, rate: 5/s..60/s, pending: 4..16}
   payload: 100..1099
-  send: {timeout: 1s, tries: 4, backoff: 50ms}
+  send: {timeout: 2s, tries: 4, backoff: 50ms}
   channels:
     - {name: single, consumers: 1, in_flight: 1..20}
     - {name: shared, consumers: 3, in_flight: 2..20, forget: 0%..2%}
@@ -24,7 +25,7 @@ phases:
   recovery: 5s
   drain: 1m
 
-features: {work: 50%, touches: 30%}
+features: {work: 50%, touches: 30%, huge-messages: 40%}
 few: {groups: 1}
 
 omits:
@@ -37,6 +38,7 @@ omits:
 
 faults:
   - {kind: power-loss, target: broker, times: 3..6, for: 100ms..1s}
+  - {kind: power-loss, target: broker, model: posix, chance: 70%, times: 1..2, for: 100ms..1s, with: appendfsync=always}
   - {kind: kill, target: broker, times: 3..6, for: 100ms..1s}
   - {kind: stop, target: broker, chance: 50%, times: 1..2, for: 100ms..1s}
   - {kind: pause, target: broker, chance: 50%, times: 1..2, for: 500ms..4s}
@@ -50,6 +52,8 @@ faults:
   - {kind: loss, target: broker, chance: 50%, for: 1s..3s, rate: 5%..40%}
   - {kind: latency, target: broker, chance: 50%, for: 1s..3s, delay: 20ms..400ms, jitter: 0ms..200ms}
   - {kind: reset, target: broker, times: 3..4}
+  - {kind: cut-connection, target: producer, count: 1..4, chance: 70%, for: 8s..12s}
+  - {kind: cut-connection, target: consumer, chance: 70%, for: 5s..8s}
   - {kind: kill, target: consumer, times: 2..4, for: 100ms..2s}
   - {kind: stop, target: consumer, times: 1..3, for: 100ms..2s}
   - {kind: kill, target: producer, times: 1..2, for: 100ms..1s}
