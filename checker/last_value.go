@@ -29,6 +29,7 @@ func declareLastValue() declaration {
 			Statement:  "at the end of the run, every replica holds the last acked value of each key, and no key whose last acked write deleted it",
 			Needs:      "the plan must have workload.values, a key must be overwritten or deleted, a fault must take effect, and every replica must be read",
 			Exemptions: "a write with an unknown outcome may take effect at any later time, but then on all replicas; damage to a broker's files excuses only that broker's replica",
+			Headline:   "A replica's keys do not match the writes that were acknowledged",
 		},
 		causes: []Cause{
 			{LastValue, causeValueLost, "54f96539", nil, "a replica lacks a key whose last write was acked"},

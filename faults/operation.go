@@ -48,7 +48,7 @@ func (s Spec) Choices(param string) []string {
 	case param == "action" && s.Kind == FileDamage:
 		return []string{ActionFlip, ActionZero, ActionTruncate, ActionDelete}
 	case param == "model":
-		return []string{ModelPOSIX}
+		return []string{ModelPOSIX, ModelUntorn}
 	case param == "names":
 		return []string{NamesReused, NamesColliding}
 	case param == "topic":

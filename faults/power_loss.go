@@ -2,9 +2,12 @@ package faults
 
 import "pestle/internal/worlds"
 
-// ModelPOSIX is the value of Fault.Model with which a power loss in the process world is not
-// limited to what ext4 loses. The other worlds always behave that way.
-const ModelPOSIX = "posix"
+// Values of Fault.Model, with which a power loss in the process world is not limited to what ext4
+// loses. The worlds sim and docker always behave like ModelPOSIX.
+const (
+	ModelPOSIX  = "posix"  // unsynced directory changes may be undone, and unsynced writes may be torn
+	ModelUntorn = "untorn" // like ModelPOSIX, but every unsynced write is dropped whole
+)
 
 // powerLoss describes the fault that cuts power to the broker's machine. Unsynced writes
 // are arbitrarily kept, dropped or torn, and peers are not notified. The fault takes effect
@@ -26,7 +29,7 @@ func powerLoss() Spec {
 		TakesAway: true,
 		Params: []Param{
 			{Name: "count", Is: "how many times the broker is then killed with SIGKILL while it restarts", Max: 20, Optional: true},
-			{Name: "model", Unit: NoNumber, Is: "posix also tears unsynced writes, and undoes creations, renames and removals whose directory was not synced; without it, the process world loses only what ext4 loses", Optional: true},
+			{Name: "model", Unit: NoNumber, Is: "posix also tears unsynced writes, and undoes creations, renames and removals whose directory was not synced; untorn does only the latter; without a model, the process world loses only what ext4 loses", Optional: true},
 		},
 	}
 }

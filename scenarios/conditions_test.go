@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
@@ -31,6 +32,24 @@ func TestMistakesInTheWordsOfAFault(t *testing.T) {
 		_, err := parseLines("target: {kind: nats, nodes: 3}\nfaults: [{target: broker, for: 1s, " + keys + "}]")
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", keys, err, want)
+		}
+	}
+}
+
+// Some known bugs need a fault group together with a setting. The first seeds must have each pair.
+func TestFirstSeedsCombineGroupsWithTheirSettings(t *testing.T) {
+	for _, want := range []struct{ scenario, group, setting, value string }{
+		{"targets/nats", "lost-writes", "sync_interval", "default"},
+		{"targets/nats", "corruption", "retention", "limits"},
+		{"targets/nats", "outages", "sync_interval", "best"},
+		{"targets/rabbitmq", "upgrade", "dead_lettering", "at-least-once"},
+	} {
+		s := load(t, want.scenario)
+		if !slices.ContainsFunc([]uint64{1, 2, 3, 4, 5}, func(seed uint64) bool {
+			p := expand(t, s, seed)
+			return slices.Contains(p.Groups, want.group) && p.Target.Settings[want.setting] == want.value
+		}) {
+			t.Errorf("none of the first five seeds has %+v", want)
 		}
 	}
 }

@@ -170,12 +170,17 @@ func (l *Loose) Synced() {
 	l.m.persist(func(*operation) bool { return true })
 }
 
-// LoseWrites keeps, drops or tears each unsynced write in the real files, as chosen by seed. No
-// process may be using the files.
-func (l *Loose) LoseWrites(seed uint64) (Loss, error) {
+// LoseWrites keeps, drops or tears each unsynced write in the real files, as chosen by seed. With
+// faults.ModelUntorn, it drops them all. No process may be using the files.
+func (l *Loose) LoseWrites(model string, seed uint64) (Loss, error) {
 	l.lock()
 	defer l.mu.Unlock()
-	loss := l.m.lose(lot.Draw(random.New(seed, "power-loss"), len(l.m.Pending)))
+	loss := Loss{Dropped: int64(len(l.m.Pending))}
+	if model == faults.ModelUntorn {
+		l.m.Pending = nil
+	} else {
+		loss = l.m.lose(lot.Draw(random.New(seed, "power-loss"), len(l.m.Pending)))
+	}
 	for _, file := range l.m.survivors() {
 		if len(l.m.Files[file].Base) == 0 {
 			continue

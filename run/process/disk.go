@@ -37,7 +37,7 @@ type volume struct {
 	disk *disk.Loose
 	over *mount.Mount
 
-	posix bool // the broker may get a power loss with faults.ModelPOSIX
+	posix bool // the broker may get a power loss that undoes directory changes
 }
 
 // makeImage mounts a new file system image over a broker's data directory, with the same
@@ -97,9 +97,9 @@ func (n *spawner) uncover(v *volume) error {
 func (n *spawner) cutPower(v *volume, f faults.Fault, seed uint64) (lost string, err error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if over := v.over; f.Model == faults.ModelPOSIX {
+	if over := v.over; f.Model != "" {
 		v.over = nil
-		err = n.do(func() (err error) { lost, err = over.CutPower(seed); return err })
+		err = n.do(func() (err error) { lost, err = over.CutPower(f.Model, seed); return err })
 	}
 	if err := errors.Join(err, n.uncover(v)); err != nil {
 		return "", err

@@ -135,7 +135,7 @@ func (h *Host) makeVolumes() {
 		var fails, posix bool
 		for _, f := range h.layout.Plan.Faults {
 			if f.Target == p.Name || faults.IsSelector(f.Target) {
-				fails, posix = fails || needsFUSE(f), posix || f.Model == faults.ModelPOSIX
+				fails, posix = fails || needsFUSE(f), posix || f.Model != ""
 			}
 		}
 		if p.Role != faults.Broker || h.external[p.Name] != nil || !loses && !fails {
@@ -162,7 +162,7 @@ func (h *Host) makeVolumes() {
 }
 
 // needsFUSE reports whether f needs the fault-injecting file system.
-func needsFUSE(f faults.Fault) bool { return disk.Does(f.Kind) || f.Model == faults.ModelPOSIX }
+func needsFUSE(f faults.Fault) bool { return disk.Does(f.Kind) || f.Model != "" }
 
 func (h *Host) add(name string, command systems.Command) *child {
 	c := &child{name: name, pod: name, Command: command, log: h.logOf(name)}

@@ -5,7 +5,7 @@
 name: rabbitmq
 about: Three RabbitMQ nodes under crashes, partitions, disk and clock faults, queue and replica changes, resizing and upgrades.
 worlds: [process]
-target: {kind: rabbitmq, nodes: 3, settings: {dead_letters: [at-least-once, none]}}
+target: {kind: rabbitmq, nodes: 3, settings: {dead_lettering: [at-least-once, none]}}
 
 workload:
   topic: orders
@@ -45,7 +45,7 @@ faults:
   - {kind: disk-slow, target: broker, chance: 50%, for: 1s..4s, factor: 2..10}
   - {kind: disk-stuck, target: broker, chance: 50%, for: 100ms..2s}
   # Messages expire by the wall clock, so a jump could keep one in a delay queue for hours.
-  - {kind: clock-jump, target: broker, chance: 50%, for: 1s..6s, offset: -24h..24h, with: dead_letters=none}
+  - {kind: clock-jump, target: broker, chance: 50%, for: 1s..6s, offset: -24h..24h, with: dead_lettering=none}
   - {kind: clock-drift, target: broker, chance: 50%, for: 1s..6s, drift: -100000ppm..100000ppm}
   # Network faults between nodes. Clients still reach every node.
   - {kind: partition, target: leader, shape: minority, for: 5s..15s}

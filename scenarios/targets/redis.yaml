@@ -32,13 +32,16 @@ omits:
   - name: failed-sync
     reason: No sync fails, because a power loss after a failed sync leaves a file that Redis 7.0.15 cannot read.
     restores: {faults.failed-sync.chance: 100%}
+  - name: torn-write
+    reason: No power loss tears a write, because Redis then refuses to start until an operator repairs its file.
+    restores: {faults.strict.model: posix, faults.strict.chance: 100%}
   - name: forward-clock-jump
     reason: The clock jumps only backward. Leases use the wall clock, so one that begins while the clock is hours ahead lasts for hours.
     restores: {faults.ahead.chance: 100%, workload.channels.shared.forget: 3%}
 
 faults:
   - {kind: power-loss, target: broker, times: 3..6, for: 100ms..1s}
-  - {kind: power-loss, target: broker, model: posix, chance: 70%, times: 1..2, for: 100ms..1s, with: appendfsync=always}
+  - {name: strict, kind: power-loss, target: broker, model: untorn, chance: 70%, times: 1..2, for: 100ms..1s}
   - {kind: kill, target: broker, times: 3..6, for: 100ms..1s}
   - {kind: stop, target: broker, chance: 50%, times: 1..2, for: 100ms..1s}
   - {kind: pause, target: broker, chance: 50%, times: 1..2, for: 500ms..4s}

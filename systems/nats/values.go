@@ -87,11 +87,18 @@ func (s System) ReadValues(ctx context.Context, n systems.Node, store string) (m
 	defer js.Conn().Close()
 	ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout)
 	defer cancel()
+	var created []string
+	defer func() { // a server fails its health check while a consumer expires, and its replicas would not be compared
+		for _, name := range created {
+			_ = js.DeleteConsumer(ctx, bucketStream(store), name) // otherwise it does expire
+		}
+	}()
 	for range maxPlacements {
 		consumer, err := createWatcher(ctx, js, store)
 		if err != nil {
 			return nil, err
 		}
+		created = append(created, consumer.CachedInfo().Name)
 		if on := consumer.CachedInfo().Cluster; s.Size() == 1 || on != nil && on.Leader == n.Name {
 			return readBucket(ctx, consumer, store)
 		}

@@ -9,7 +9,7 @@ import (
 	"pestle/systems"
 )
 
-// This file implements the setting dead_letters, with the usual topology for delayed retries. Each
+// This file implements the setting dead_lettering, with the usual topology for delayed retries. Each
 // channel has a delay queue without consumers, and the two queues dead-letter to each other:
 //
 //	exchange → delay queue → (expired) → the channel's queue → (rejected) → delay queue
@@ -24,7 +24,7 @@ const delayMillis = 100
 const forwardingArgs = " dead_letter_worker_publisher_confirm_timeout 5000"
 
 func (s *System) forwards() bool {
-	return s.Settings["dead_letters"] != "" && s.Settings["dead_letters"] != "none"
+	return s.Settings["dead_lettering"] != "" && s.Settings["dead_lettering"] != "none"
 }
 
 func delayQueueOf(queue string) string { return "delay:" + queue }
@@ -41,14 +41,14 @@ func (s *System) channelQueues(topic, channel string) []string {
 
 // declareForwarding creates a channel's queue and its delay queue, and binds the latter.
 func (s *System) declareForwarding(c *amqp091.Channel, topic, queue string, how amqp091.Table) error {
-	if !s.quorum() && s.Settings["dead_letters"] == "at-least-once" {
-		return fmt.Errorf("%w: only quorum queues forward dead letters at least once; change target.settings.queues or target.settings.dead_letters", systems.ErrRefused)
+	if !s.quorum() && s.Settings["dead_lettering"] == "at-least-once" {
+		return fmt.Errorf("%w: only quorum queues forward dead letters at least once; change target.settings.queues or target.settings.dead_lettering", systems.ErrRefused)
 	}
 	forwardingTo := func(next string) amqp091.Table {
 		args := s.queueArguments(how)
 		args["x-dead-letter-exchange"], args["x-dead-letter-routing-key"] = "", next
 		if s.quorum() {
-			args["x-dead-letter-strategy"], args["x-overflow"] = s.Settings["dead_letters"], "reject-publish"
+			args["x-dead-letter-strategy"], args["x-overflow"] = s.Settings["dead_lettering"], "reject-publish"
 		}
 		return args
 	}

@@ -29,6 +29,7 @@ func nats() Kind {
 			{Name: "source", About: "whether producers publish to the stream itself (none), or to a second stream with the given retention, from which the stream sources its messages", Choices: []string{"none", "limits", "workqueue"}, Unlisted: true},
 			{Name: "max_age_seconds", About: "the age at which the stream discards a message; 0 means never", Most: 86400, Unlisted: true},
 			{Name: "max_messages", About: "how many messages the stream holds before it discards the oldest; 0 means no limit", Most: 1_000_000_000, Unlisted: true},
+			{Name: idempotence, About: "whether a second copy of a message is a violation only with workload.delivery idempotent (explicit), or also with at-least-once (auto); producers always send message IDs, which a stream remembers for two minutes of its wall clock", Choices: []string{"explicit", "auto"}, Unlisted: true},
 			{Name: "double_ack", About: "whether the server's answer to a consumer's acknowledgement means only that it arrived (received), or that the message must never be delivered again (final)", Choices: []string{"received", "final"}, Unlisted: true},
 			{Name: "ping_interval", About: "how often a server pings its clients and routes; it closes a connection after two unanswered pings", Choices: []string{"2m", "10s"}, AtStart: true, Unlisted: true},
 			{Name: "shutdown", About: "how a stop, a rolling restart or an upgrade ends a server: with SIGTERM, or in lame duck mode", Choices: []string{"sigterm", "lame-duck"}, AtStart: true, Unlisted: true},

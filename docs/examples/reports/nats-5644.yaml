@@ -4,7 +4,6 @@
 # updated and deleted. This scenario kills each server in turn.
 name: nats-5644
 about: The replicas of a NATS key-value bucket differ after kills.
-control: target.version=2.15.4
 worlds: [process]
 target: {kind: nats, version: 2.10.17, nodes: 3, settings: {sync_interval: 2m}}
 

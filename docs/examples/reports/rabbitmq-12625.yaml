@@ -6,7 +6,7 @@
 name: rabbitmq-12625
 about: A RabbitMQ quorum queue never forwards its dead letters after a restart.
 worlds: [process]
-target: {kind: rabbitmq, version: 4.2.5, nodes: 3, settings: {dead_letters: at-least-once}}
+target: {kind: rabbitmq, version: 4.2.5, nodes: 3, settings: {dead_lettering: at-least-once}}
 
 workload:
   topic: orders

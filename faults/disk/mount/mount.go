@@ -128,10 +128,10 @@ func (m *Mount) invalidate(file uint64) {
 func (m *Mount) Close() error { return m.closeAfter(func() error { return nil }) }
 
 // CutPower is like Close, and leaves the real files in a state that POSIX allows after a power
-// loss, as chosen by seed. It returns a description of what was lost.
-func (m *Mount) CutPower(seed uint64) (lost string, err error) {
+// loss, as chosen by a fault's model and seed. It returns a description of what was lost.
+func (m *Mount) CutPower(model string, seed uint64) (lost string, err error) {
 	err = m.closeAfter(func() error {
-		writes, err := m.disk.LoseWrites(seed)
+		writes, err := m.disk.LoseWrites(model, seed)
 		if err != nil {
 			return err
 		}

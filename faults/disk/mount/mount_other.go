@@ -33,4 +33,4 @@ func (*Mount) Real() string { return "" }
 func (*Mount) TrackNames() {}
 
 // CutPower returns an error, because it needs Linux.
-func (*Mount) CutPower(uint64) (string, error) { return "", errNotLinux }
+func (*Mount) CutPower(string, uint64) (string, error) { return "", errNotLinux }

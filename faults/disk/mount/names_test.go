@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"pestle/faults"
 )
 
 // perform runs commands such as "write x" and "mv x y" in dir. A file's content is its first name,
@@ -42,13 +44,13 @@ func perform(t *testing.T, dir, commands string) {
 }
 
 // afterPowerLoss runs commands on a new mount, cuts its power, and lists the files with their content.
-func afterPowerLoss(t *testing.T, commands string, seed uint64) string {
+func afterPowerLoss(t *testing.T, commands, model string, seed uint64) string {
 	t.Helper()
 	m, _, dir := over(t)
 	perform(t, dir, "rm a")
 	m.TrackNames()
 	perform(t, dir, commands)
-	_, err := m.CutPower(seed)
+	_, err := m.CutPower(model, seed)
 	must(t, err)
 	var files []string
 	must(t, fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
@@ -64,9 +66,9 @@ func afterPowerLoss(t *testing.T, commands string, seed uint64) string {
 
 func TestPowerLossUndoesOnlyUnsyncedNames(t *testing.T) {
 	for commands, want := range map[string][]string{
-		"write x":                              {""},
-		"write x; sync .":                      {"x=x"},
-		"write x; sync .; write new; mv new x": {"new=new x=x", "x=x"},
+		"write x":                                                   {""},
+		"write x; sync .; append x":                                 {"x=x"},
+		"write x; sync .; write new; mv new x":                      {"new=new x=x", "x=x"},
 		"write x; sync .; write new; mv new x; sync .":              {"x=new"},
 		"mkdir d; write d/x; sync d":                                {""},
 		"mkdir d; write d/x; sync d; sync .; rm d/x; rm d":          {"", "d/x=d/x"},
@@ -76,7 +78,7 @@ func TestPowerLossUndoesOnlyUnsyncedNames(t *testing.T) {
 	} {
 		var got []string
 		for seed := range uint64(4) {
-			got = append(got, afterPowerLoss(t, commands, seed))
+			got = append(got, afterPowerLoss(t, commands, faults.ModelUntorn, seed))
 		}
 		if slices.Sort(got); !slices.Equal(slices.Compact(got), want) {
 			t.Errorf("%s: the files are %q, want %q", commands, got, want)
@@ -87,7 +89,7 @@ func TestPowerLossUndoesOnlyUnsyncedNames(t *testing.T) {
 func TestPowerLossKeepsSyncedWritesAndSomeOthers(t *testing.T) {
 	seen := map[string]bool{}
 	for seed := uint64(0); !seen["x=x"] || !seen["x=xx"]; seed++ {
-		got := afterPowerLoss(t, "write x; sync .; append x", seed)
+		got := afterPowerLoss(t, "write x; sync .; append x", faults.ModelPOSIX, seed)
 		if seen[got] = true; !strings.HasPrefix(got, "x=x") || seed == 50 {
 			t.Fatalf("the outcomes up to seed %d are %v", seed, seen)
 		}
