@@ -33,11 +33,6 @@ omits:
     restores: {faults.declare.chance: 100%}
 
 faults:
-  # These come last, because the cluster is down for a long time after all nodes
-  # fail, and other faults would have no effect. Pausing a consumer first builds a
-  # backlog that could be lost.
-  - {name: behind, kind: pause, target: consumer-single, for: 5s, when: last}
-  - {kind: power-loss, target: brokers, for: 100ms..2s, after: {fault: behind, delay: 1s..2s}}
   - {kind: kill, target: leader, for: 100ms..5s}
   - {kind: power-loss, target: broker, chance: 50%, for: 100ms..5s}
   - {kind: stop, target: broker, chance: 50%, for: 100ms..2s}
@@ -106,7 +101,18 @@ faults:
   # Erlang gives up a connection between nodes after 45 to 75 seconds.
   - {group: long-partition, kind: partition, target: leader, shape: minority, for: 80s..90s}
 
-  # One node's Raft logs are damaged for good, and the leader then fails.
+  # Three groups end with a power loss of all nodes. It cannot follow the group
+  # damage, because a cluster that restarts may wait for all of its nodes. Pausing a
+  # consumer first builds a backlog that could be lost.
+  - {group: old-leader, name: behind, kind: pause, target: consumer-single, for: 5s}
+  - {kind: power-loss, target: brokers, for: 100ms..2s, after: {fault: behind, delay: 1s..2s}}
+  - {group: maintenance, name: behind-2, kind: pause, target: consumer-single, for: 5s}
+  - {kind: power-loss, target: brokers, for: 100ms..2s, after: {fault: behind-2, delay: 1s..2s}}
+  - {group: crash-loop, name: behind-3, kind: pause, target: consumer-single, for: 5s}
+  - {kind: power-loss, target: brokers, for: 100ms..2s, after: {fault: behind-3, delay: 1s..2s}}
+
+  # One node's Raft logs are damaged for good, so it may refuse to start. If it does
+  # start, a pause of the leader lets it take over.
   - {group: damage, kind: file-damage, target: follower, files: "quorum/*/*.wal|quorum/*/*/*.segment|snapshot.dat", count: 1..5, for: 100ms}
   - {group: damage, kind: pause, target: leader, for: 10s}
 
