@@ -13,7 +13,7 @@ func declareConfirmedFinish() declaration {
 			Slug: ConfirmedFinish, Class: Safety,
 			Statement:  "once the target has confirmed a finish as durable, no later request for messages returns that message on the channel",
 			Needs:      "the target must confirm a finish, and a fault must take effect afterwards",
-			Exemptions: "damage to stored data; in a cluster, also a network fault or pause of a broker, because a former leader may still deliver",
+			Exemptions: "damage to the delivering broker's data; in a cluster, also a network fault or pause of that broker, because a former leader may still deliver",
 			Headline:   "Message {id} was delivered again after the broker had confirmed its acknowledgement",
 		},
 		causes: []Cause{
@@ -70,9 +70,9 @@ func (p *confirmedFinish) consumed(s *stream, e *history.Event) {
 	if at == 0 || at >= asked {
 		return
 	}
-	brokers := &p.onBrokers.any
-	formerLeader := brokers.since(asked-failoverLag, networkFault|processStalled).when(p.clusterSize() > 1)
-	p.addUnless(formerLeader|brokers.since(at, dataDamaged), newViolation(e, causeRedeliveredAfterConfirmation,
+	broker := p.brokers.of(e.Target) // Any broker, if the client cannot tell.
+	formerLeader := p.onBrokers.since(broker, asked-failoverLag, networkFault|processStalled).when(p.clusterSize() > 1)
+	p.addUnless(formerLeader|p.onBrokers.since(broker, at, dataDamaged), newViolation(e, causeRedeliveredAfterConfirmation,
 		"the finish of %s on %s (position %.80q) was confirmed at %s, but a request that %s made at %s returned the message again",
 		e.ID, s, e.Pos, p.at(at), e.Src, p.at(asked)))
 }

@@ -1,12 +1,9 @@
 package rabbitmq
 
 import (
-	"fmt"
 	"maps"
 
 	"github.com/rabbitmq/amqp091-go"
-
-	"pestle/systems"
 )
 
 // This file implements the setting dead_lettering, with the usual topology for delayed retries. Each
@@ -23,8 +20,10 @@ const delayMillis = 100
 // minutes is longer than a run waits for progress.
 const forwardingArgs = " dead_letter_worker_publisher_confirm_timeout 5000"
 
+// forwards reports whether channels have delay queues. Only quorum queues forward at least once.
 func (s *System) forwards() bool {
-	return s.Settings["dead_lettering"] != "" && s.Settings["dead_lettering"] != "none"
+	strategy := s.Settings["dead_lettering"]
+	return strategy == "at-most-once" || strategy == "at-least-once" && s.quorum()
 }
 
 func delayQueueOf(queue string) string { return "delay:" + queue }
@@ -41,9 +40,6 @@ func (s *System) channelQueues(topic, channel string) []string {
 
 // declareForwarding creates a channel's queue and its delay queue, and binds the latter.
 func (s *System) declareForwarding(c *amqp091.Channel, topic, queue string, how amqp091.Table) error {
-	if !s.quorum() && s.Settings["dead_lettering"] == "at-least-once" {
-		return fmt.Errorf("%w: only quorum queues forward dead letters at least once; change target.settings.queues or target.settings.dead_lettering", systems.ErrRefused)
-	}
 	forwardingTo := func(next string) amqp091.Table {
 		args := s.queueArguments(how)
 		args["x-dead-letter-exchange"], args["x-dead-letter-routing-key"] = "", next

@@ -17,7 +17,7 @@ func rabbitmq() Kind {
 		Settings: []Setting{
 			{Name: "queues", About: "the type of the queues (mirrored means classic queues with a mirror on every node, before RabbitMQ 4.0)", Choices: []string{"quorum", "classic", "mirrored"}},
 			{Name: "messages", About: "whether messages survive a restart of the node", Choices: []string{"persistent", "transient"}},
-			{Name: "dead_lettering", About: "whether each message, and each requeue, passes a delay queue that forwards it as a dead letter, and with which strategy; at-least-once needs quorum queues and RabbitMQ 3.10", Choices: []string{"none", "at-least-once", "at-most-once"}, Unlisted: true},
+			{Name: "dead_lettering", About: "whether each message, and each requeue, passes a delay queue that forwards it as a dead letter, and with which strategy; without quorum queues, at-least-once is the same as none", Choices: []string{"none", "at-least-once", "at-most-once"}, Unlisted: true, Since: map[string]string{"at-least-once": "3.10", "at-most-once": "3.10"}},
 		},
 		Can: []Capability{Requeue, Leader, MetadataLeader, PeerLinks, Wipe, TopicAdmin, Reassign, SetReplicas, Resize, Upgrade, FinishUpgrade},
 		Actions: []Action{
