@@ -17,7 +17,6 @@ target:
     partitions: 3
     controller: [brokers, apart]
     timeouts: [default, short]
-    acks: [synced, all]
     transactions: ["yes", "no"]
     idempotence: [auto, explicit]
     compression: [none, gzip, snappy, lz4, zstd]

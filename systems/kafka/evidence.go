@@ -175,6 +175,9 @@ func (in *inspector) group(ctx context.Context, name string, partitions []int32)
 	var committed []string
 	for _, t := range answer.(*kmsg.OffsetFetchResponse).Topics {
 		for _, p := range t.Partitions {
+			if p.Offset < 0 && groups[0].State == "Dead" { // a share group commits no offsets
+				continue
+			}
 			text := fmt.Sprintf("%d/%d", p.Partition, p.Offset)
 			if end, ok := in.ends[p.Partition]; ok && end != max(0, p.Offset) {
 				text += fmt.Sprintf(" (lag %d)", end-max(0, p.Offset))
@@ -182,6 +185,8 @@ func (in *inspector) group(ctx context.Context, name string, partitions []int32)
 			committed = append(committed, text)
 		}
 	}
-	line += ", committed " + strings.Join(committed, ", ")
+	if len(committed) > 0 {
+		line += ", committed " + strings.Join(committed, ", ")
+	}
 	return nil
 }
