@@ -57,7 +57,7 @@ func (p *noRepeatedEffects) result(a *application) rawResult {
 		j.findings.addUnless(by, Violation{
 			ID: in.id, T: in.againAt, Code: causeEffectRepeated,
 			Detail: fmt.Sprintf("%s was sent %s and has %d effects; the first was found at %s and the second at %s%s%s",
-				in.id, count(int(in.copies), "time", "times"), in.effects, p.at(in.firstAt), p.at(in.againAt), in.againFrom, p.faultOnInput(in, in.firstAt+noticeLag)),
+				in.id, count(int(in.copies), "time", "times"), in.effects, p.at(in.firstAt), p.at(in.againAt), in.againFrom, p.faultOnInput(in, max(in.firstAt+noticeLag, in.againAt))),
 		})
 	}
 	j.exposure = counts{"inputs-checked": j.checked, "inputs-resent": resent}

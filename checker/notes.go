@@ -25,7 +25,7 @@ func (c *Checker) note(e *history.Event) error {
 	case history.NoteStarted:
 		if p != nil {
 			p.started()
-			delete(c.isolation.current, p)
+			delete(c.isolation.current, p.name)
 		}
 		if by != nil {
 			by.connections, by.connected, by.credit = nil, 0, credit{}

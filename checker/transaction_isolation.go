@@ -3,6 +3,7 @@ package checker
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"pestle/history"
@@ -47,7 +48,7 @@ func declareTransactionIsolation() declaration {
 type transactionIsolation struct {
 	*run
 	findings
-	current       map[*producer]*transaction
+	current       map[string]*transaction    // Each producer's latest transaction, by its name.
 	copies, older map[storedCopy]*copyAccess // The latest copies that transactions touched, in two generations.
 	writes, reads int64
 }
@@ -98,17 +99,17 @@ func (c *Checker) transactionNote(by *producer, e *history.Event) error {
 // lookUp returns the transaction and the copy that a note is about.
 func (p *transactionIsolation) lookUp(by *producer, e *history.Event) (*transaction, *copyAccess) {
 	if p.current == nil {
-		p.current = map[*producer]*transaction{}
+		p.current = map[string]*transaction{}
 	}
-	if t := p.current[by]; t == nil || t.number != e.Try {
-		p.current[by] = &transaction{producer: by.name, number: e.Try}
+	if t := p.current[by.name]; t == nil || t.number != e.Try {
+		p.current[by.name] = &transaction{producer: by.name, number: e.Try}
 	}
 	if p.copies == nil || len(p.copies) == rememberedCopies {
 		p.copies, p.older = map[storedCopy]*copyAccess{}, p.copies
 	}
 	key := storedCopy{e.ID, e.Pos}
 	p.copies[key] = p.accessTo(key)
-	return p.current[by], p.copies[key]
+	return p.current[by.name], p.copies[key]
 }
 
 func (p *transactionIsolation) accessTo(key storedCopy) *copyAccess {
@@ -140,7 +141,7 @@ func (p *transactionIsolation) committing(by *producer, m *message, e *history.E
 	case early && access.reader == t:
 		code, anomaly = causeOwnWriteRead, "precommitted read"
 	case early:
-		if steps := p.dependency(t, access.reader, map[*transaction]bool{}); steps != nil {
+		if steps := p.dependency(t, access.reader, new([]*transaction)); steps != nil {
 			code, anomaly, cycle = causeCircularFlow, "circular information flow (G1c)", "; in turn, "+strings.Join(steps, ", and ")
 		}
 	case m.firstRead.pos == e.Pos && m.firstRead.at < asked:
@@ -156,13 +157,13 @@ func (p *transactionIsolation) committing(by *producer, m *message, e *history.E
 
 // dependency describes a chain of reads by which the transaction t depends on another one. It
 // returns nil if it finds none among a bounded number of transactions.
-func (p *transactionIsolation) dependency(t, on *transaction, visited map[*transaction]bool) []string {
+func (p *transactionIsolation) dependency(t, on *transaction, visited *[]*transaction) []string {
 	const mostVisited = 64
-	visited[t] = true
+	*visited = append(*visited, t)
 	for _, key := range t.reads {
 		writer := p.accessTo(key).writer
 		var rest []string
-		if writer != nil && writer != on && !visited[writer] && len(visited) < mostVisited {
+		if writer != nil && writer != on && !slices.Contains(*visited, writer) && len(*visited) < mostVisited {
 			rest = p.dependency(writer, on, visited)
 		}
 		if writer == on || rest != nil {
