@@ -23,7 +23,7 @@ import (
 	"pestle/sim/explore"
 )
 
-// MaxBound is the highest bound. It would take years of CPU time with all kinds of deviation.
+// MaxBound is the highest bound, which is practical only with one or two kinds of deviation.
 const MaxBound = 5
 
 // Options describe a search.

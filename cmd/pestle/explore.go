@@ -50,7 +50,7 @@ deviation delays or drops an event, or crashes a node at it. Each execution is
 checked with the simulator's invariants and the reference model.
 
 Without a SCENE it searches all of them. Bound 1 takes seconds of CPU time for a
-scene, bound 2 minutes to hours, and bound 3 days. The search stops at the first
+scene, and each further one several hundred times more. The search stops at the first
 failure, which has the fewest deviations, and saves it with a page that draws it.
 See docs/guides/exhaustive-search.md.
 

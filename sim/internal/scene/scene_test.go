@@ -49,6 +49,10 @@ func TestScenesReachWhatTheyAreAbout(t *testing.T) {
 		"dead-letter": {"sends REQ", "loses power", "becomes a leader"},
 		"handover":    {"consumer-1 leaves", "consumer-2 gets message 1", "consumer-2 gets message 2"},
 		"stop":        {"broker-2 stops leading", "broker-2 has stopped"},
+		"checkpoint":  {"broker-3 restarts", "attempt 2", "gets message 2"},
+		"timeout":     {"attempt 2", "the FIN of consumer-1 fails"},
+		"pause":       {"broker-1 becomes a leader", "request to resume", "gets message 1"},
+		"delete":      {"consumer-1 loses its connection", "consumer-1 subscribes"},
 		"rollover":    {"starts a new journal file", "read of journal file"},
 	}
 	for _, s := range All() {

@@ -12,6 +12,7 @@ func All() []*Scene {
 	return []*Scene{
 		publishScene(), subscribeScene(), transferScene(), electionScene(), partitionScene(), snapshotScene(), deposedScene(),
 		membershipScene(), requeueScene(), deadLetterScene(), handoverScene(), stopScene(), rolloverScene(),
+		checkpointScene(), timeoutScene(), pauseScene(), deleteScene(),
 	}
 }
 
@@ -111,14 +112,10 @@ func requeueScene() *Scene {
 }
 
 func deadLetterScene() *Scene {
-	policy := setPolicy(`{"max_attempts": 1}`, queue.Policy{
-		Retries: true, MaxAttempts: 1, Backoff: second, Multiplier: 2000, MaxBackoff: 30 * second, Jitter: 200,
-		DeadLetterTopic: deadTopic, MaxReportedAttempts: 5, MaxRetrying: 100_000, PauseWindow: 60 * second,
-	})
 	return &Scene{
 		Name: "dead-letter", About: "The leader fails while a message becomes a dead letter.",
 		setup: withTopic(createTopic(deadTopic, 1), createChannel(deadTopic, auditChannel),
-			consume(consumer{home: follower, requeues: math.MaxInt, holding: true}), policy, publish(producer{home: leader})),
+			consume(consumer{home: follower, requeues: math.MaxInt, holding: true}), limitAttempts(1), publish(producer{home: leader})),
 		script: []cue{{do: release}, {hasDeadLetter, powerOff(leader, briefly)}},
 	}
 }
@@ -147,5 +144,45 @@ func rolloverScene() *Scene {
 		config: step.Config{CacheBytes: 1},
 		setup:  []action{createTopic(topic, 1), consume(consumer{home: leader}), large, large},
 		script: []cue{{do: together(publish(producer{home: leader, delay: requeueDelay}), large)}},
+	}
+}
+
+func checkpointScene() *Scene {
+	large := publish(producer{home: leader, padding: fileSize / 3})
+	return &Scene{
+		Name: "checkpoint", About: "All nodes restart from a checkpoint with a retry, a delay and an idempotency key.",
+		setup: withTopic(createTopic(deadTopic, 1), createChannel(deadTopic, auditChannel), consume(consumer{home: leader, requeues: math.MaxInt}), limitAttempts(2),
+			publish(producer{home: leader, idempotent: true}), publish(producer{home: leader, delay: 2 * second}), large, large, large),
+		script: []cue{{do: together(powerOff(successor, 0), powerOff(leader, 0), powerOff(follower, 0))}},
+	}
+}
+
+func timeoutScene() *Scene {
+	return &Scene{
+		Name: "timeout", About: "A relayed message times out, and its consumer answers both deliveries late.",
+		setup:  withTopic(consume(consumer{home: follower, holding: true}), publish(producer{home: leader})),
+		script: []cue{{after(messageTimeout), release}},
+	}
+}
+
+func pauseScene() *Scene {
+	return &Scene{
+		Name: "pause", About: "A paused channel gets a message and a new leader, and is resumed.",
+		setup: withTopic(consume(consumer{home: follower}), changeLive("pause", step.ReqPause, queue.PauseChannel)),
+		script: []cue{
+			{do: together(publish(producer{home: leader}), transferTo(successor))},
+			{after(afterElection), changeLive("resume", step.ReqResume, queue.ResumeChannel)},
+		},
+	}
+}
+
+func deleteScene() *Scene {
+	return &Scene{
+		Name: "delete", About: "A channel with a message in flight is deleted, and its consumer creates it again.",
+		setup: withTopic(consume(consumer{home: follower, holding: true}), publish(producer{home: leader})),
+		script: []cue{
+			{do: together(changeLive("delete", step.ReqDelete, queue.DeleteChannel), publish(producer{home: leader}))},
+			{answered, release},
+		},
 	}
 }

@@ -1,6 +1,7 @@
 package scene
 
 import (
+	"fmt"
 	"slices"
 
 	"pestle/broker/step"
@@ -80,6 +81,19 @@ func createChannel(topic, name string) action {
 func setPolicy(body string, meaning queue.Policy) action {
 	return request("set a policy", step.Request{Kind: step.ReqSet, Setting: "policy", Value: []byte(body)},
 		queue.Request{Op: queue.SetPolicy, Topic: topic, Channel: liveChannel, Policy: &meaning})
+}
+
+// limitAttempts sets the default retry policy with another max_attempts.
+func limitAttempts(n int) action {
+	return setPolicy(fmt.Sprintf(`{"max_attempts": %d}`, n), queue.Policy{
+		Retries: true, MaxAttempts: n, Backoff: second, Multiplier: 2000, MaxBackoff: 30 * second, Jitter: 200,
+		DeadLetterTopic: deadTopic, MaxReportedAttempts: 5, MaxRetrying: 100_000, PauseWindow: 60 * second,
+	})
+}
+
+// changeLive sends a request about the live channel.
+func changeLive(verb string, kind step.RequestKind, op queue.Op) action {
+	return request(verb+" "+liveChannel, step.Request{Kind: kind}, queue.Request{Op: op, Topic: topic, Channel: liveChannel})
 }
 
 func transferTo(id int) action {
