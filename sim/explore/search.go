@@ -164,17 +164,31 @@ func (s *Searcher) extend(sofar Schedule, more int) bool {
 
 // branch tries each deviation at the choice point. If all pass, it leaves the world as it was.
 func (s *Searcher) branch(sofar Schedule, more int) bool {
-	image := &s.images[more-1]
+	image, restorable := &s.images[more-1], s.world.Restorable()
 	for i, d := range s.deviations() {
-		if i == 0 {
+		if i == 0 && restorable {
 			image.Save(s.world)
 		}
 		if s.world.Deviate(d); !s.extend(sofar.with(d), more-1) {
 			return false
 		}
-		image.Restore()
+		if restorable {
+			image.Restore()
+		} else if s.err = s.rerun(sofar, d.Choice); s.err != nil {
+			return false
+		}
 	}
 	return true
+}
+
+// rerun returns to a choice point by running its schedule from the start of the script.
+func (s *Searcher) rerun(sofar Schedule, choice int) error {
+	s.start.Restore()
+	err := follow(s.world, sofar)
+	for err == nil && s.world.Next() && s.world.Choice() < choice {
+		s.world.Proceed()
+	}
+	return err
 }
 
 func (s *Searcher) remember(path []visit) {

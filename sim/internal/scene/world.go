@@ -13,8 +13,8 @@
 //	w.Finish()
 //	violation := w.Violation()
 //
-// All state of an execution is reachable from its World, and none is in a closure, so package
-// rewind can save and restore it.
+// All state of an execution is reachable from its World, so package rewind can save and restore
+// it; see World.Restorable.
 //
 //det:ring0
 package scene
@@ -162,6 +162,13 @@ func (w *World) Next() bool {
 
 // Choice returns the number of the current choice point, from 1.
 func (w *World) Choice() int { return w.choices }
+
+// Restorable reports whether package rewind sees all state. While the core works on an HTTP request
+// or waits for a disk read, it may have state that only a callback refers to.
+func (w *World) Restorable() bool {
+	return !slices.ContainsFunc(w.calls, func(c *call) bool { return c.node != nil }) &&
+		!slices.ContainsFunc(w.pending, func(e event) bool { return e.kind == fromReader })
+}
 
 // Proceed runs the event at the choice point.
 func (w *World) Proceed() {
