@@ -47,6 +47,10 @@ func (c *Core) NextDeadline() (mono int64, ok bool) { return c.Deadlines.Next() 
 // rest of their command or for their turn, and the size that the command has announced.
 func (c *Core) Unparsed(id step.ConnID) (held, announced int64) { return c.clients.Unparsed(id) }
 
+// NextFileCanWait reports whether the driver may take its time over an FxCreate. The result can
+// change with every Step.
+func (c *Core) NextFileCanWait() bool { return c.writer.NextFileCanWait() }
+
 // Unanswered returns the approximate memory of the publishes that wait for a response, in
 // bytes: their bodies, plus a fixed amount for each publish and each message.
 func (c *Core) Unanswered() int64 { return c.clients.Unanswered }

@@ -127,6 +127,7 @@ type reader interface{ Release() }
 // *ExitError after a fatal error such as a failed disk write.
 func (l *loop) run() error {
 	defer l.poller.Close()
+	defer l.disk.PaceCreation(false)
 	over := make(chan error, 1)
 	l.standby.takeOver = func() { l.serve(over) }
 	l.standby.schedule = func(check func()) { time.AfterFunc(standbyEvery, check) }
@@ -186,6 +187,7 @@ func (l *loop) turn(batch []message) (done bool, err error) {
 	if done, err = l.applyEffects(now); done || err != nil {
 		return done, err
 	}
+	l.disk.PaceCreation(l.creating > 0 && l.core.NextFileCanWait())
 	l.flooded = l.core.Unanswered() > maxUnanswered
 	l.resumeReaders()
 	l.registration.observe(l.core)

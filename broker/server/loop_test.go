@@ -136,7 +136,7 @@ func (c *countingClock) Now() step.Time { c.calls++; return step.Time{Mono: int6
 // after the whole batch.
 func TestOutputLeavesBetweenLargeMessages(t *testing.T) {
 	clock := &countingClock{}
-	l := &loop{clock: clock, mail: queue.New[message](), core: newCore(t), peers: newPeers(t, 1), ready: make(chan struct{}), segments: newSegmentTimes()}
+	l := &loop{clock: clock, mail: queue.New[message](), disk: datadir.New(nil, nil), core: newCore(t), peers: newPeers(t, 1), ready: make(chan struct{}), segments: newSegmentTimes()}
 	const large = 16
 	for range large {
 		sock, _ := socketPair(t)

@@ -21,6 +21,15 @@ func (w *Writer) CreateAhead(fx *step.Effects) {
 	}
 }
 
+// NextFileCanWait reports whether nothing needs the next file yet, and the current one is less
+// than five eighths full.
+func (w *Writer) NextFileCanWait() bool {
+	if !w.Recovered || len(w.Files) == 0 || w.Stopping != step.Serving || w.blockedSince != 0 || w.WantsFile || w.Why != "" || w.Short() {
+		return false
+	}
+	return 8*(w.At+w.openLen) < 5*w.Current().Size && 8*w.Current().Live < 5*w.maxMessages()
+}
+
 // Await is like Create, for when records are blocked until the next file exists. It also
 // records when the wait began.
 func (w *Writer) Await(fx *step.Effects) {

@@ -78,6 +78,7 @@ type Disk struct {
 	files map[uint64]*journalFile // all journal files, by sequence number
 	spare []byte                  // buffer to reuse for the next read
 
+	paced          atomic.Bool  // see PaceCreation
 	recentSync     atomic.Int64 // moving average of the sync time, in ns
 	written, syncs atomic.Int64 // journal bytes written and syncs since a file was last created or recycled
 }
@@ -235,10 +236,12 @@ func (d *Disk) fill(f File, size int64, stream bool) error {
 		}
 	}
 	block := make([]byte, d.tuning.zeroBlockFor(size))
-	for at := int64(0); at < size; at += int64(len(block)) {
-		if _, err := f.WriteAt(block[:min(size-at, int64(len(block)))], at); err != nil {
+	for at := int64(0); at < size; {
+		n := min(size-at, d.awaitZeroBlock(at))
+		if _, err := f.WriteAt(block[:n], at); err != nil {
 			return err
 		}
+		at += n
 		if err := f.Sync(); err != nil {
 			return err
 		}
