@@ -105,13 +105,14 @@ const (
 // answered: if the lease expired before that answer arrived, the server applies the answer
 // to the redelivery.
 type Client struct {
-	cfg     ClientConfig
-	in      inbox
-	out     []byte
-	pending []expectation
-	ticket  uint64 // ID of the most recent publish, used to match its response
-	ready   bool   // SUB succeeded, so messages may arrive
-	closed  bool   // CLOSE_WAIT was received, so no more messages may arrive
+	cfg        ClientConfig
+	in         inbox
+	out        []byte
+	lastOutput int // size of the previous output, with which the next buffer starts
+	pending    []expectation
+	ticket     uint64 // ID of the most recent publish, used to match its response
+	ready      bool   // SUB succeeded, so messages may arrive
+	closed     bool   // CLOSE_WAIT was received, so no more messages may arrive
 
 	allowed     int64                  // highest RDY count sent, since a lower one may not have arrived yet; or the sum of all pulls
 	held        map[MessageID]struct{} // messages received since the last heartbeat and never finished or requeued
@@ -313,6 +314,9 @@ func (c *Client) StartClose() {
 // slice.
 func (c *Client) TakeOutput() []byte {
 	out := c.out
+	if len(out) > 0 {
+		c.lastOutput = len(out)
+	}
 	c.out = nil
 	return out
 }
@@ -506,8 +510,7 @@ func (c *Client) expectPublished() uint64 {
 
 func (c *Client) line(words ...string) {
 	if c.out == nil {
-		const usualLine = 32 // bytes; saves growing the buffer word by word
-		c.out = make([]byte, 0, usualLine)
+		c.out = make([]byte, 0, min(c.lastOutput, maxPresized))
 	}
 	for i, word := range words {
 		if i > 0 {

@@ -336,12 +336,14 @@ func (s *Session) TakeOutput() []byte {
 	return out
 }
 
+// maxPresized is the largest initial size of an output buffer, in bytes.
+const maxPresized = 64 << 10
+
 // startOutput allocates an empty output buffer with the size of the previous one, up to a
 // limit. Growing it frame by frame would copy a busy connection's output several times.
 func (s *Session) startOutput() {
-	const limit = 64 << 10
 	if s.out == nil {
-		s.out = make([]byte, 0, min(s.lastOutput, limit))
+		s.out = make([]byte, 0, min(s.lastOutput, maxPresized))
 	}
 }
 

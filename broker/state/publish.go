@@ -84,7 +84,7 @@ const latestDue = math.MaxInt64 - 1e12
 // level. Level 2 ignores the delay, because it stores a delay for each publish command
 // instead.
 func PublishHead(level Level, partition uint32, delay int64) []byte {
-	dst := append(make([]byte, 0, 256), entryVersion(level))
+	dst := append(make([]byte, 0, publishBody+2*binary.MaxVarintLen64), entryVersion(level))
 	dst = codec.AppendUint(binary.LittleEndian.AppendUint64(dst, 0), uint64(partition))
 	if level == Level1 {
 		dst = codec.AppendInt(dst, delay)
