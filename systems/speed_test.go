@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
+	"flag"
 	"fmt"
 	"net"
 	"os"
@@ -30,17 +31,22 @@ import (
 //
 //	go test -run - -bench BesideNATS -benchtime 5x -timeout 1h ./systems
 //	go test -run - -bench BesideAll -benchtime 5x -timeout 2h ./systems
-func BenchmarkBesideNATS(b *testing.B)  { beside(b, 3, smallMessage, natsSide) }
-func BenchmarkBesideRedis(b *testing.B) { beside(b, 1, smallMessage, redisSide) }
+func BenchmarkBesideNATS(b *testing.B)  { beside(b, 3, []int{smallMessage}, natsSide) }
+func BenchmarkBesideRedis(b *testing.B) { beside(b, 1, []int{smallMessage}, redisSide) }
 
 func BenchmarkBesideAll(b *testing.B) {
-	for _, size := range []int{smallMessage, largeMessage} {
-		b.Run(fmt.Sprintf("three-nodes/%dB", size), func(b *testing.B) { beside(b, 3, size, natsSide, kafkaSide) })
-		b.Run(fmt.Sprintf("one-node/%dB", size), func(b *testing.B) { beside(b, 1, size, redisSide, nsqSide) })
-	}
+	sizes := []int{smallMessage, largeMessage}
+	b.Run("three-nodes", func(b *testing.B) { beside(b, 3, sizes, natsSide, kafkaSide) })
+	b.Run("one-node", func(b *testing.B) { beside(b, 1, sizes, redisSide, nsqSide) })
 }
 
 const smallMessage, largeMessage = 200, 16 << 10 // bytes
+
+var (
+	loadFor      = flag.Duration("load-for", 3*time.Second, "duration of each load in a round")
+	warmUpFor    = flag.Duration("warm-up", 2*time.Minute, "how long a JVM runs the loads before it is measured")
+	builtProgram = flag.String("program", "", "absolute path of the pestle binary to measure (default: build this tree)")
+)
 
 // side is one of the systems that a benchmark compares.
 type side struct {
@@ -91,11 +97,9 @@ var loads = []load{
 // followerLoads need a cluster of their own, because the other loads leave a backlog.
 var followerLoads = []load{{"at-follower", 4, 256, 4, true}}
 
-// warmUp lets a JVM compile the code that the loads use.
-var warmUp = []load{loads[0], loads[2], loads[3], loads[0]}
-
 const (
-	loadFor = 3 * time.Second
+	// maxLargeRounds limits the rounds with large messages, each of which writes gigabytes.
+	maxLargeRounds = 3
 
 	// maxLoadBytes ends a load early, which bounds the disk space and memory that it takes.
 	maxLoadBytes = 512 << 20
@@ -107,49 +111,82 @@ type figures struct {
 	cpu  float64 // server CPU time per message, in µs
 }
 
-// beside measures Pestle's broker and the other systems in turn for b.N rounds. It prints the
-// medians, and reports the ratios of Pestle's to the others'.
-func beside(b *testing.B, nodes, size int, others ...side) {
-	program := filepath.Join(b.TempDir(), "pestle")
-	if out, err := exec.Command("go", "build", "-o", program, "pestle/cmd/pestle").CombinedOutput(); err != nil {
-		b.Fatalf("build pestle: %v\n%s", err, out)
+// cell identifies one figure of a comparison.
+type cell struct {
+	kind, load string
+	size       int
+}
+
+// results holds the figures of each round.
+type results map[cell][]figures
+
+// beside measures Pestle's broker and the other systems in turn for b.N rounds, each time on new
+// servers. A JVM would have to warm up again each time, so its rounds follow on one set of servers.
+func beside(b *testing.B, nodes int, sizes []int, others ...side) {
+	program, sides, found := pestleProgram(b), append([]side{pestleSide}, others...), results{}
+	sizesOf := func(round int) []int {
+		return slices.DeleteFunc(slices.Clone(sizes), func(size int) bool { return size == largeMessage && round >= maxLargeRounds })
 	}
-	sides := append([]side{pestleSide}, others...)
-	series := [][]load{loads}
-	if nodes > 1 && size == smallMessage {
-		series = append(series, followerLoads)
-	}
-	type key struct{ kind, load string }
-	found := map[key][]figures{}
-	for round := 1; b.Loop(); round++ {
-		for _, s := range sides {
-			fmt.Printf("round %d: %s\n", round, s.kind)
-			for _, list := range series {
-				if s.oneConsumer && list[0].atFollower {
+	for round := 0; b.Loop(); round++ {
+		for _, size := range sizesOf(round) {
+			for _, s := range sides {
+				if s.jvm {
 					continue
 				}
-				for name, f := range measure(b, s, nodes, size, program, list) {
-					found[key{s.kind, name}] = append(found[key{s.kind, name}], f)
+				fmt.Printf("round %d: %s, %d B\n", round+1, s.kind, size)
+				withServers(b, s, nodes, program, func(c servers) { c.measure(b, size, loads, found) })
+				if nodes > 1 && size == smallMessage {
+					withServers(b, s, nodes, program, func(c servers) { c.measure(b, size, followerLoads, found) })
 				}
 			}
 		}
 	}
-	for _, l := range slices.Concat(series...) {
+	for _, s := range sides {
+		if s.jvm {
+			withServers(b, s, nodes, program, func(c servers) {
+				c.warmUp(b)
+				for round := range b.N {
+					for _, size := range sizesOf(round) {
+						c.measure(b, size, loads, found)
+					}
+				}
+			})
+		}
+	}
+	for _, size := range sizes {
+		found.report(b, size, sides)
+	}
+}
+
+func pestleProgram(b *testing.B) string {
+	if *builtProgram != "" {
+		return *builtProgram
+	}
+	program := filepath.Join(b.TempDir(), "pestle")
+	if out, err := exec.Command("go", "build", "-o", program, "pestle/cmd/pestle").CombinedOutput(); err != nil {
+		b.Fatalf("build pestle: %v\n%s", err, out)
+	}
+	return program
+}
+
+// report prints the medians for one size, and reports the ratios of Pestle's to the others'.
+func (found results) report(b *testing.B, size int, sides []side) {
+	for _, l := range slices.Concat(loads, followerLoads) {
 		var ours figures
 		for i, s := range sides {
-			all := found[key{s.kind, l.name}]
+			all := found[cell{s.kind, l.name, size}]
 			if len(all) == 0 {
 				continue
 			}
 			m := figures{median(all, func(f figures) float64 { return f.rate }), median(all, func(f figures) float64 { return f.cpu })}
-			fmt.Printf("%-12s %-7s %7.0f/s, %6.1f µs of CPU time each; rounds %.0f\n", l.name, s.kind, m.rate, m.cpu, all)
+			fmt.Printf("%5d B %-12s %-7s %7.0f/s, %6.1f µs of CPU time each; rounds %.0f\n", size, l.name, s.kind, m.rate, m.cpu, all)
 			if i == 0 {
 				ours = m
 				continue
 			}
 			name := l.name
-			if len(others) > 1 {
-				name += "-" + s.kind
+			if len(sides) > 2 {
+				name += fmt.Sprintf("-%dB-%s", size, s.kind)
 			}
 			b.ReportMetric(ours.rate/m.rate, name+"-rate")
 			b.ReportMetric(ours.cpu/m.cpu, name+"-cpu")
@@ -166,8 +203,16 @@ func median(all []figures, of func(figures) float64) float64 {
 	return values[len(values)/2]
 }
 
-// measure starts a system and runs each load against its leader.
-func measure(b *testing.B, s side, nodes, size int, program string, loads []load) map[string]figures {
+// servers is a running system.
+type servers struct {
+	side
+	pids   []int
+	nodes  []systems.Node
+	leader func() string // returns the address of the topic's current leader
+}
+
+// withServers starts a system, and stops it after use has returned.
+func withServers(b *testing.B, s side, nodes int, program string, use func(servers)) {
 	system, err := catalog.Open(target.Target{Kind: s.kind, Nodes: nodes, Settings: s.settings, Flags: s.flags}.Complete())
 	if err != nil {
 		b.Fatal(err)
@@ -189,7 +234,7 @@ func measure(b *testing.B, s side, nodes, size int, program string, loads []load
 			b.Fatal(err)
 		}
 	}
-	ctx, cancel := context.WithTimeout(b.Context(), 5*time.Minute)
+	ctx, cancel := context.WithTimeout(b.Context(), *warmUpFor+30*time.Minute)
 	defer cancel()
 	if err := system.Prepare(ctx, at); err != nil {
 		b.Fatal(err)
@@ -220,26 +265,39 @@ func measure(b *testing.B, s side, nodes, size int, program string, loads []load
 			}
 		}()
 	}
-	leader := lead(ctx, b, system, at.Nodes)
+	createTopic(ctx, b, system, at.Nodes)
+	use(servers{s, pids, at.Nodes, func() string { return leaderOf(ctx, b, system, at.Nodes) }})
+}
+
+// warmUp lets a JVM compile the code that the loads use. It prints the figures of each pass,
+// which show whether they have stopped improving.
+func (c servers) warmUp(b *testing.B) {
+	found := results{}
+	for began := time.Now(); time.Since(began) < *warmUpFor; {
+		c.measure(b, smallMessage, loads, found)
+	}
+	for _, l := range loads {
+		fmt.Printf("warm-up of %s, %s: %.0f\n", c.kind, l.name, found[cell{c.kind, l.name, smallMessage}])
+	}
+}
+
+// measure runs each load against the leader, and adds the figures to found.
+func (c servers) measure(b *testing.B, size int, loads []load, found results) {
 	payload := make([]byte, size)
 	_, _ = rand.Read(payload) // never fails; random bytes cannot be compressed
-	if s.jvm {
-		for _, l := range warmUp {
-			run(b, l, s, payload[:smallMessage], leader, leader)
-		}
-	}
-	found := map[string]figures{}
 	for _, l := range loads {
-		before, began := cpuTime(b, pids), time.Now()
+		leader := c.leader()
 		consumeAt := leader
 		if l.atFollower {
-			consumeAt = at.Nodes[slices.IndexFunc(at.Nodes, func(n systems.Node) bool { return n.TCP != leader })].TCP
+			consumeAt = c.nodes[slices.IndexFunc(c.nodes, func(n systems.Node) bool { return n.TCP != leader })].TCP
 		}
-		done := run(b, l, s, payload, leader, consumeAt)
+		producers := connectProducers(b, l, c.side, payload, leader)
+		before, began := cpuTime(b, c.pids), time.Now()
+		done := run(b, l, c.side, payload, producers, consumeAt)
 		rate := float64(done) / time.Since(began).Seconds()
-		found[l.name] = figures{rate, (cpuTime(b, pids) - before).Seconds() * 1e6 / float64(done)}
+		key := cell{c.kind, l.name, size}
+		found[key] = append(found[key], figures{rate, (cpuTime(b, c.pids) - before).Seconds() * 1e6 / float64(done)})
 	}
-	return found
 }
 
 // withServerFlags replaces the JVM flags with which the harness favors a fast start by the heap
@@ -251,8 +309,8 @@ func withServerFlags(args []string) []string {
 	return slices.Insert(args, 1, "-Xms1g", "-Xmx1g", "-XX:+UseG1GC")
 }
 
-// lead waits until all nodes are ready, creates the topic, and returns the topic's leader.
-func lead(ctx context.Context, b *testing.B, system systems.System, nodes []systems.Node) string {
+// createTopic waits until all nodes are ready, and creates the topic and its channel.
+func createTopic(ctx context.Context, b *testing.B, system systems.System, nodes []systems.Node) {
 	for _, n := range nodes {
 		for {
 			if ready, _ := system.Ready(ctx, n); ready {
@@ -266,6 +324,9 @@ func lead(ctx context.Context, b *testing.B, system systems.System, nodes []syst
 			pause(ctx, b, "the topic cannot be created")
 		}
 	}
+}
+
+func leaderOf(ctx context.Context, b *testing.B, system systems.System, nodes []systems.Node) string {
 	for {
 		name := system.Survey(ctx, nodes, "t").Leader
 		for _, n := range nodes {
@@ -285,25 +346,43 @@ func pause(ctx context.Context, b *testing.B, why string) {
 	}
 }
 
+func (s side) connect(b *testing.B, address string, payload []byte) peer {
+	p, err := s.open(address, payload)
+	if err != nil {
+		b.Fatal(err)
+	}
+	return p
+}
+
+// connectProducers returns producers that have each published once, so that a client's
+// handshakes do not count towards a short load.
+func connectProducers(b *testing.B, l load, s side, payload []byte, address string) (list []peer) {
+	for range l.producers {
+		p := s.connect(b, address, payload)
+		if err := p.send(1); err != nil {
+			b.Fatalf("%s, %s: first publish: %v", s.kind, l.name, err)
+		}
+		list = append(list, p)
+	}
+	for _, p := range list {
+		if _, err := p.acked(); err != nil {
+			b.Fatalf("%s, %s: first publish: %v", s.kind, l.name, err)
+		}
+	}
+	return list
+}
+
 // run applies a load to a broker and returns the number of messages acknowledged or, if the
 // load has consumers, finished.
-func run(b *testing.B, l load, s side, payload []byte, publishAt, consumeAt string) int64 {
+func run(b *testing.B, l load, s side, payload []byte, producers []peer, consumeAt string) int64 {
 	var sent, taken atomic.Int64
 	var wait sync.WaitGroup
-	ctx, end := context.WithTimeout(b.Context(), loadFor)
+	ctx, end := context.WithTimeout(b.Context(), *loadFor)
 	defer end()
 	if s.oneConsumer {
 		l.takes = min(l.takes, 1)
 	}
-	open := func(address string) peer {
-		p, err := s.open(address, payload)
-		if err != nil {
-			b.Fatal(err)
-		}
-		return p
-	}
-	for range l.producers {
-		p := open(publishAt)
+	for _, p := range producers {
 		wait.Go(func() {
 			defer p.close()
 			for waiting := 0; ctx.Err() == nil; {
@@ -325,7 +404,7 @@ func run(b *testing.B, l load, s side, payload []byte, publishAt, consumeAt stri
 		})
 	}
 	for range l.takes {
-		p := open(consumeAt)
+		p := s.connect(b, consumeAt, payload)
 		context.AfterFunc(ctx, p.close) // unblocks a consumer that is waiting for messages
 		wait.Go(func() {
 			for {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/binary"
+	"flag"
 	"fmt"
 	"net"
 	"net/url"
@@ -25,6 +26,11 @@ import (
 const (
 	messageSize = 200   // bytes
 	together    = 2_000 // messages per batch
+)
+
+var (
+	observeFor   = flag.Duration("observe", time.Minute, "duration of each measurement of latency, and of a follower's downtime")
+	builtProgram = flag.String("program", "", "absolute path of the pestle binary to measure (default: build this tree)")
 )
 
 // BenchmarkBacklog measures how a backlog affects a single broker process: its memory,
@@ -54,7 +60,7 @@ func BenchmarkBacklog(b *testing.B) {
 }
 
 // BenchmarkReplacement publishes 1,000 messages per second to three brokers that have a
-// backlog. It kills a follower for a minute, then replaces it with an empty node. It
+// backlog. It kills a follower for a while, then replaces it with an empty node. It
 // reports each catch-up time and the publish latency meanwhile.
 //
 //	go test -run - -bench Replacement -benchtime 10000000x -timeout 1h ./campaign/bench
@@ -70,14 +76,14 @@ func BenchmarkReplacement(b *testing.B) {
 		b.Logf("broker %d: %.0f MiB, at most %.0f", i+1, now, most)
 	}
 	busy := Load{Rate: 1000, Size: messageSize, Connections: 20}
-	time.Sleep(20 * time.Second) // let the disk finish writing the backlog
-	c.during(leader, busy, "before", func() { time.Sleep(time.Minute) })
+	time.Sleep(*observeFor / 3) // let the disk finish writing the backlog
+	c.during(leader, busy, "before", func() { time.Sleep(*observeFor) })
 
 	lost := (leader + 1) % 3
 	before := c.status(leader)
 	c.during(leader, busy, "killed", func() {
 		c.kill(lost)
-		time.Sleep(time.Minute)
+		time.Sleep(*observeFor)
 		began := time.Now()
 		c.start(lost)
 		c.awaitCatchUp(leader, lost+1)
@@ -126,7 +132,7 @@ func BenchmarkDeferred(b *testing.B) {
 	in.await(nsq.NoticeSubscribed, 1)
 	in.session.Ready(100)
 	late := newHistogram()
-	for range 500 {
+	for range *observeFor / (100 * time.Millisecond) {
 		due := time.Now().Add(100 * time.Millisecond)
 		l.session.DeferredPublish("t", 100, make([]byte, messageSize))
 		l.await(nsq.NoticePublished, 1)
@@ -145,10 +151,12 @@ type fixture struct {
 }
 
 func newFixture(b *testing.B, brokers int) *fixture {
-	f := &fixture{B: b, dir: b.TempDir()}
-	f.program = filepath.Join(f.dir, "pestle")
-	if out, err := exec.Command("go", "build", "-o", f.program, "pestle/cmd/pestle").CombinedOutput(); err != nil {
-		b.Fatalf("build it: %v\n%s", err, out)
+	f := &fixture{B: b, dir: b.TempDir(), program: *builtProgram}
+	if f.program == "" {
+		f.program = filepath.Join(f.dir, "pestle")
+		if out, err := exec.Command("go", "build", "-o", f.program, "pestle/cmd/pestle").CombinedOutput(); err != nil {
+			b.Fatalf("build it: %v\n%s", err, out)
+		}
 	}
 	var err error
 	f.cluster, err = startCluster(b.Context(), f.program, f.dir, brokers, false)
@@ -249,7 +257,7 @@ func (f *fixture) besideEmpty() {
 	f.check(empty.ready(f.Context()))
 	empty.createTopic("t")
 	took := []*hdrhistogram.Histogram{newHistogram(), newHistogram()}
-	for round := range 120 {
+	for round := range 2 * int(observeFor.Seconds()) {
 		broker := round % 2
 		out, err := send(f.Context(), address(broker, 4150), "t", Load{Rate: 200, Size: messageSize, Connections: 1, For: time.Second})
 		f.check(err)

@@ -35,8 +35,9 @@ type Publish struct {
 	Load
 	Nodes      int      `json:"nodes"`
 	Processors int      `json:"processors"`
-	Busy       []string `json:"load_average"`   // one-minute load average, before and after the benchmark
-	Disk       *Disk    `json:"disk,omitempty"` // nil if the data directory is unknown
+	Busy       []string `json:"load_average"`    // one-minute load average, before and after the benchmark
+	Disk       *Disk    `json:"disk,omitempty"`  // nil if the data directory is unknown
+	Floor      *Disk    `json:"floor,omitempty"` // the load's writes and syncs without brokers; nil for an existing cluster
 	Places     []Place  `json:"places"`
 	Noise      []string `json:"noise"` // reasons why the results are unreliable; empty if there are none
 }
@@ -74,6 +75,7 @@ type publishing struct {
 	runner
 	leader Broker
 	places []Place
+	floor  floor
 	done   func(Place, Round)
 }
 
@@ -83,11 +85,15 @@ func RunPublish(ctx context.Context, cfg PublishConfig, done func(Place, Round))
 	p := &publishing{PublishConfig: cfg, done: done, runner: runner{
 		rounds: cfg.Rounds, dir: cfg.Dir, size: cfg.Size, brokers: cfg.Brokers, program: cfg.Program, nodes: cfg.Nodes,
 	}}
+	defer p.floor.close()
 	m, err := p.run(ctx, p.chooseBrokers)
 	if err != nil {
 		return out, err
 	}
 	out = Publish{Load: cfg.Load, Nodes: len(p.brokers), Processors: m.processors, Busy: m.busy, Disk: m.disk, Places: p.places, Noise: []string{}}
+	if p.floor.all != nil {
+		out.Floor = &Disk{Rounds: p.floor.rounds, All: latencyOf(p.floor.all)}
+	}
 	for i := range out.Places {
 		at := &out.Places[i]
 		at.All, at.Segments = latencyOf(at.answers), describe(at.segments)
@@ -97,7 +103,7 @@ func RunPublish(ctx context.Context, cfg PublishConfig, done func(Place, Round))
 }
 
 // chooseBrokers selects the leader and one follower to publish to, warms both up, and returns
-// a measurement for each.
+// a measurement for each, and one for the machine alone.
 func (p *publishing) chooseBrokers(ctx context.Context) (plan []measurement, err error) {
 	leader, err := p.api.leaderOf(ctx, p.brokers, publishTopic)
 	if err != nil {
@@ -114,7 +120,11 @@ func (p *publishing) chooseBrokers(ctx context.Context) (plan []measurement, err
 		p.places = append(p.places, Place{Broker: b, Leads: i == 0, answers: newHistogram(), segments: map[string]*histogram{}})
 		plan = append(plan, func(ctx context.Context, _ int) error { return p.round(ctx, &p.places[i]) })
 	}
-	return plan, nil
+	if len(p.Brokers) > 0 { // their disks may be on other machines
+		return plan, nil
+	}
+	plan = append(plan, func(ctx context.Context, _ int) error { return p.floor.measure(ctx, p.Load) })
+	return plan, p.floor.open(p.Dir, p.Nodes)
 }
 
 func (p *publishing) round(ctx context.Context, at *Place) error {

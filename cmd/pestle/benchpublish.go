@@ -28,6 +28,9 @@ the time at which a message was scheduled to be sent, so it includes any delay
 in sending. The output also shows the disk's own latency for one message, and
 the latency of each stage of a publish as measured by the brokers.
 
+Each round also writes and syncs the same messages on the same schedule without
+brokers. If that row has a slow tail too, the machine causes it.
+
 With --tcp and --http it measures an existing cluster instead. It publishes to
 the topic "bench" and does not delete that topic afterwards.`,
 		Example: `  pestle bench publish
@@ -97,6 +100,9 @@ func printPublish(out io.Writer, r bench.Publish) {
 	fmt.Fprintf(out, "%-32s %8s %8s %8s %8s %8s %8s\n", "", "p50", "p90", "p99", "p99.9", "max", "sent late")
 	if r.Disk != nil {
 		printLatency(out, "disk only (append + fdatasync)", r.Disk.All, "")
+	}
+	if r.Floor != nil {
+		printLatency(out, "the same syncs without brokers", r.Floor.All, "")
 	}
 	for _, at := range r.Places {
 		for i, round := range at.Rounds {
