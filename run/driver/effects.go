@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"pestle/faults"
-	"pestle/faults/disk"
 	"pestle/history"
 	"pestle/run"
 	"pestle/scenarios"
@@ -240,7 +239,7 @@ func (l *runner) handleActuation(a Actuation) {
 	case errors.Is(a.Err, os.ErrProcessDone) && a.Edge == Imposed:
 		l.releaseFault(a.Ref)
 		l.enqueue(run.Event{Kind: run.Missed, Ref: a.Ref})
-	case errors.Is(a.Err, disk.ErrNoFile):
+	case errors.Is(a.Err, ErrNoEffect):
 		l.releaseFault(a.Ref)
 		l.enqueue(run.Event{Kind: run.Missed, Ref: a.Ref, Text: a.Err.Error()})
 	case a.Err != nil && !errors.Is(a.Err, os.ErrProcessDone):

@@ -2,6 +2,7 @@ package driver
 
 import (
 	"context"
+	"errors"
 	"syscall"
 
 	"pestle/faults"
@@ -114,6 +115,10 @@ type Actuation struct {
 	Evidence string // one human-readable line, such as a counter or an exit code
 	Err      error  // names the fault and why injecting or healing it failed; ends the run
 }
+
+// ErrNoEffect, as the Err of an Actuation, means that the host did not inject a fault because it
+// would affect nothing. The run continues, and records the fault as missed.
+var ErrNoEffect = errors.New("the fault would have no effect")
 
 // Link identifies the connection between two processes, or a single process if Peer is "".
 type Link struct{ Process, Peer string }

@@ -3,6 +3,7 @@ package process
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"syscall"
 
 	"pestle/faults"
@@ -17,7 +18,9 @@ import (
 func (h *Host) crash(f faults.Fault) {
 	var err error
 	if f.Kind == faults.FileDamage {
-		err = h.spawner.findFiles(h.volumeOf(f.Target), f)
+		if err = h.spawner.findFiles(h.volumeOf(f.Target), f); errors.Is(err, disk.ErrNoFile) {
+			err = fmt.Errorf("%w: %w", driver.ErrNoEffect, err)
+		}
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -31,6 +31,7 @@ var allowedImports = []string{
 	"maps",
 	"math",
 	"math/bits",
+	"path",
 	"slices",
 	"sort",
 	"strconv",
