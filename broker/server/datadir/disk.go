@@ -237,7 +237,7 @@ func (d *Disk) fill(f File, size int64, stream bool) error {
 	}
 	block := make([]byte, d.tuning.zeroBlockFor(size))
 	for at := int64(0); at < size; {
-		n := min(size-at, d.awaitZeroBlock(at))
+		n := min(size-at, d.awaitZeroBlock(at, int64(len(block))))
 		if _, err := f.WriteAt(block[:n], at); err != nil {
 			return err
 		}

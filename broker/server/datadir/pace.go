@@ -19,11 +19,11 @@ const (
 func (d *Disk) PaceCreation(on bool) { d.paced.Store(on) }
 
 // awaitZeroBlock returns how many bytes of a new file to zero next, after a pause if there is
-// time for one.
-func (d *Disk) awaitZeroBlock(zeroed int64) int64 {
+// time for one. The result does not exceed most.
+func (d *Disk) awaitZeroBlock(zeroed, most int64) int64 {
 	if !d.paced.Load() || zeroed < pacedLead*d.written.Load() {
-		return d.tuning.ZeroBlock
+		return most
 	}
 	time.Sleep(pacedRest)
-	return min(pacedBlock, d.tuning.ZeroBlock)
+	return min(pacedBlock, most)
 }
