@@ -21,9 +21,8 @@ target:
     idempotence: [auto, explicit]
     compression: [none, gzip, snappy, lz4, zstd]
     cleanup: [delete, compact]
-    # A seed draws only the protocols that target.version has. Share groups are left
-    # out; see the limits in docs/guides/kafka.md.
-    group_protocol: [classic, consumer]
+    # A seed draws only the protocols that target.version has.
+    group_protocol: [classic, consumer, share]
     read_from: [leader, follower]
   # Frequent metadata snapshots make a restarted broker load one, as it would in an old cluster.
   flags: [--override=metadata.log.max.record.bytes.between.snapshots=4096]
