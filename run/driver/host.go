@@ -116,7 +116,7 @@ type Actuation struct {
 	Err      error  // names the fault and why injecting or healing it failed; ends the run
 }
 
-// ErrNoEffect, as the Err of an Actuation, means that the host did not inject a fault because it
+// ErrNoEffect is the Err of an Actuation if the host did not inject a fault because it
 // would affect nothing. The run continues, and records the fault as missed.
 var ErrNoEffect = errors.New("the fault would have no effect")
 
