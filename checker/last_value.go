@@ -73,7 +73,7 @@ type valueKey struct {
 	name     string
 	writes   []valueWrite
 	acked    int         // Number of the last acked write, from 1; 0 if there is none.
-	agreed   valueRecord // What the first intact replica held.
+	agreed   valueRecord // The record on the first intact replica.
 	agreedBy replicaRead // That replica; the zero value before one was read.
 }
 

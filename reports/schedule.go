@@ -18,7 +18,7 @@ type Schedule struct {
 	Name     string // the schedule as text
 	Failed   bool
 	Headline string
-	About    string // what happens in the scene
+	About    string // description of the scene
 	Command  string // the command line that replays the schedule
 	Story    Story  // its Faults are the deviations
 }

@@ -57,7 +57,7 @@ func (s *System) topicConfig() (list []kafka.ConfigEntry) {
 	if s.Settings["acks"] == "synced" {
 		set("flush.messages", "1")
 	}
-	if s.Settings["cleanup"] == "compact" { // what takes days by default takes seconds
+	if s.Settings["cleanup"] == "compact" { // compact within seconds; the defaults take days
 		set("cleanup.policy", "compact")
 		set("segment.ms", "3000")
 		set("segment.index.bytes", "65536")

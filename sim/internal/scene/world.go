@@ -1,5 +1,5 @@
 // Package scene runs a small script on a cluster of real broker cores, and lets its caller decide
-// what happens to each event. It draws nothing at random.
+// the outcome of each event. It uses no randomness.
 //
 // Events take no time. By default the oldest pending event runs, and the clock advances when none
 // can. Before each event that an idle cluster would not have, there is a choice point at which the
