@@ -441,6 +441,28 @@ func (s *Scheduler) earliestStart(t int64, f Fault) (int64, bool) {
 	return t, t+f.For+Margin <= s.chaos
 }
 
+// LastChance returns the latest time at which a fault can start. ok is false for operations
+// and the faults of a group, which are never dropped for lack of time.
+func (s *Scheduler) LastChance(ref int) (at int64, ok bool) {
+	f := s.items[ref-1].fault
+	at = s.chaos - f.For - Margin
+	for _, w := range slices.Backward(s.quiet) {
+		if at <= w.To+Margin { // a clock that stops here could reopen the window
+			at = min(at, w.From-f.For-Margin)
+		}
+	}
+	return at, at > 0 && f.Group == "" && !IsOperation(f.Kind)
+}
+
+// Needed reports whether a fault is due and has not started, while no other fault of its
+// kind has taken effect.
+func (s *Scheduler) Needed(ref int, now int64) bool {
+	it := &s.items[ref-1]
+	return it.state == armed && it.due <= now && !slices.ContainsFunc(s.items, func(o item) bool {
+		return o.fault.Kind == it.fault.Kind && o.effective != Never
+	})
+}
+
 // Entries returns the fault journal so far, ordered by Ref. Each Note gives evidence of the
 // fault's effect, or says why it had none.
 func (s *Scheduler) Entries() []Entry {

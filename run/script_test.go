@@ -49,7 +49,12 @@ func planOf(list ...faults.Fault) scenarios.Plan {
 // booted returns a machine at the start of the chaos phase, at time 0.
 func booted(t *testing.T, plan scenarios.Plan) *Machine {
 	t.Helper()
-	m := New(Config{Plan: plan})
+	return bootedWith(t, Config{Plan: plan})
+}
+
+func bootedWith(t *testing.T, c Config) *Machine {
+	t.Helper()
+	m := New(c)
 	play(t, m, []script{
 		{0, "-", "phase boot, start broker-1, start broker-2, start broker-3"},
 		{0, "ready broker-1", "ready broker-1"}, {0, "ready broker-2", "ready broker-2"},

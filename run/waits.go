@@ -10,13 +10,16 @@ import (
 )
 
 // This file stops the plan's clock at the points where the plan must not go on until the
-// run has caught up with it: between the faults of a group, and before a quiet window that
-// follows a long partition.
+// run has caught up with it: between the faults of a group, before a quiet window that
+// follows a long partition, and before the last chance to inject a kind of fault.
 
 const (
 	// pendingWithin is how long the plan waits for a fault of a group that cannot start, for
 	// example because no broker is the leader. It exceeds the longest delay of a trigger.
 	pendingWithin = 90 * second
+	// leaderWithin is how long a fault's last chance is kept open after the cluster has
+	// settled, so that a status poll can find its target.
+	leaderWithin = 15 * second
 	// longOutage is the length of a network outage from which TCP's backoff is a large part
 	// of any recovery time.
 	longOutage = 30 * second
@@ -28,6 +31,7 @@ const (
 type waitPoint struct {
 	at   int64
 	idle bool // also wait until all faults have ended and all brokers are ready
+	ref  int  // if not 0, the point is the last chance of this fault, and waits for nothing else
 }
 
 // waits tracks the points at which the plan's clock stops until the cluster has settled.
@@ -45,12 +49,16 @@ func (m *Machine) planWaits() {
 	for _, f := range m.planned {
 		outage = outage || m.causesBackoff(f)
 		if f.Group != "" && f.Anchor.After == nil {
-			points, firstGroup = append(points, waitPoint{f.Anchor.At, true}), min(firstGroup, f.Anchor.At)
+			points, firstGroup = append(points, waitPoint{at: f.Anchor.At, idle: true}), min(firstGroup, f.Anchor.At)
+		}
+		// A plan cannot know how long a real broker takes to stop and to start.
+		if at, ok := m.scheduler.LastChance(f.Ref); ok && m.quiet.realTime {
+			points = append(points, waitPoint{at: at, ref: f.Ref})
 		}
 	}
 	for _, w := range append(slices.Clone(m.plan.Phases.Quiet), faults.Window{From: m.plan.Phases.Chaos}) {
 		if idle := w.From > firstGroup; idle || outage {
-			points = append(points, waitPoint{w.From, idle})
+			points = append(points, waitPoint{at: w.From, idle: idle})
 		}
 	}
 	slices.SortStableFunc(points, func(a, b waitPoint) int { return cmp.Compare(a.at, b.at) })
@@ -99,6 +107,9 @@ func (m *Machine) holdPlan() {
 
 // mustWait reports whether the plan may not pass a wait point yet.
 func (m *Machine) mustWait(point waitPoint) bool {
+	if point.ref != 0 {
+		return m.keepsLastChance(point.ref)
+	}
 	w := &m.waits
 	busy := m.now < w.backoffUntil || slices.ContainsFunc(m.actions, func(a *action) bool { return m.causesBackoff(a.fault) })
 	if point.idle {
@@ -111,6 +122,15 @@ func (m *Machine) mustWait(point waitPoint) bool {
 		m.scheduler.DropPending(point.at)
 	}
 	return busy || m.scheduler.Pending(point.at)
+}
+
+// keepsLastChance reports whether the plan waits for a fault that it would otherwise drop,
+// which would make the run inconclusive.
+func (m *Machine) keepsLastChance(ref int) bool {
+	if !m.waits.stopped || len(m.actions) > 0 || !m.settled(faults.Broker) {
+		m.waits.busyAt = m.activeTime()
+	}
+	return m.scheduler.Needed(ref, m.planTime(m.now)) && m.activeTime() < m.waits.busyAt+leaderWithin
 }
 
 // limit returns the latest time that the plan's clock can show before it passes the next

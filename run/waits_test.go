@@ -57,3 +57,36 @@ func TestARestartOnAFullDisk(t *testing.T) {
 		{8100, "exited broker-2 ended", "exited broker-2"}, {8600, "-", "restarted broker-2, start broker-2"},
 	}...))
 }
+
+// slowRestart returns a run in which broker-1 is restarting when the second fault is due,
+// a second before the end of the chaos phase.
+func slowRestart(t *testing.T, late faults.Fault) *Machine {
+	t.Helper()
+	late.Away = 1
+	plan := planOf(at(18_000, faults.Kill, "broker-1", 0), late)
+	plan.Phases.Quiet = nil
+	m := bootedWith(t, Config{Plan: plan, RealTime: true})
+	play(t, m, []script{
+		{18_000, "-", "impose kill"}, {18_010, "touched 1 broker-1", "kill effective of broker-1"},
+		{18_010, "exited broker-1 killed", "restarted broker-1, start broker-1, kill ended of broker-1"},
+	})
+	return m
+}
+
+func TestASlowRestartDoesNotDropTheOnlyFaultOfAKind(t *testing.T) {
+	play(t, slowRestart(t, at(19_000, faults.Pause, "broker-2", 100)), []script{
+		{40_000, "-", ""}, {40_000, "ready broker-1", "ready broker-1, impose pause"},
+		{40_000, "imposed 2", ""}, {40_000, "touched 2 broker-2", "pause effective of broker-2"},
+		{40_100, "-", "lift pause"}, {41_000, "-", "phase heal"},
+	})
+}
+
+func TestASlowRestartDropsAFaultOfAKindThatTookEffect(t *testing.T) {
+	play(t, slowRestart(t, at(19_000, faults.Kill, "broker-2", 100)), []script{{20_000, "-", "phase heal"}})
+}
+
+func TestTheLastChanceOfAFaultEnds(t *testing.T) {
+	play(t, slowRestart(t, at(19_000, faults.Pause, faults.Leader, 100)), []script{
+		{30_000, "ready broker-1", "ready broker-1"}, {44_000, "-", "look"}, {46_000, "-", "phase heal, phase drain, drain producer-1"},
+	})
+}
