@@ -186,8 +186,7 @@ func (c *conn) write() {
 			spare = nil
 		}
 		for !out.empty() {
-			chunk := out.next()
-			n, err := chunk.WriteTo(c.destination())
+			n, err := poll.WriteBuffers(c.destination(), out.next())
 			if n > 0 {
 				c.post(step.Event{Kind: step.EvSent, N: int(n)})
 			}

@@ -1,11 +1,12 @@
 package peer
 
 import (
-	"syscall"
 	"testing"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"pestle/broker/server/internal/poll"
 )
 
 // dropPackets makes the kernel silently drop every packet that arrives for n's current
@@ -14,10 +15,7 @@ func (n *node) dropPackets(t *testing.T, from uint64) {
 	t.Helper()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	raw, err := n.inputs[from][len(n.inputs[from])-1].sock.(syscall.Conn).SyscallConn()
-	if err != nil {
-		t.Fatal(err)
-	}
+	raw := n.inputs[from][len(n.inputs[from])-1].sock.(*poll.Conn)
 	drop := unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K}}
 	var failed error
 	if err := raw.Control(func(fd uintptr) {

@@ -3,13 +3,12 @@ package socket
 import (
 	"errors"
 	"net"
-	"syscall"
 	"time"
 )
 
-// tcpConn is a *net.TCPConn, or a type that embeds one.
+// tcpConn is a *net.TCPConn, or a type that stands for one.
 type tcpConn interface {
-	syscall.Conn
+	net.Conn
 	SetKeepAliveConfig(net.KeepAliveConfig) error
 }
 
@@ -41,12 +40,12 @@ func Retransmitting(sock net.Conn) (waiting bool) {
 }
 
 // control runs a system call on the descriptor of sock.
-func control(sock syscall.Conn, call func(fd int) error) error {
-	raw, err := sock.SyscallConn()
-	if err != nil {
-		return err
+func control(sock net.Conn, call func(fd int) error) error {
+	raw := controllerOf(sock)
+	if raw == nil {
+		return errors.ErrUnsupported
 	}
 	var failed error
-	err = raw.Control(func(fd uintptr) { failed = call(int(fd)) })
+	err := raw.Control(func(fd uintptr) { failed = call(int(fd)) })
 	return errors.Join(err, failed)
 }

@@ -6,37 +6,41 @@ package socket
 import (
 	"net"
 	"syscall"
-
-	"golang.org/x/sys/unix"
 )
 
 // Writer writes to one connection without blocking. The zero value writes nothing.
-type Writer struct{ raw syscall.RawConn }
+type Writer struct{ raw controller }
 
 // NewWriter returns a Writer for sock. If sock is not an operating system socket, the
 // Writer writes nothing.
-func NewWriter(sock net.Conn) Writer {
-	has, ok := sock.(syscall.Conn)
-	if !ok {
-		return Writer{}
+func NewWriter(sock net.Conn) Writer { return Writer{controllerOf(sock)} }
+
+// controller runs system calls on a socket, as a syscall.RawConn does.
+type controller interface {
+	Control(func(fd uintptr)) error
+}
+
+// controllerOf returns nil if sock is not an operating system socket.
+func controllerOf(sock net.Conn) controller {
+	switch sock := sock.(type) {
+	case controller:
+		return sock
+	case syscall.Conn:
+		if raw, err := sock.SyscallConn(); err == nil {
+			return raw
+		}
 	}
-	raw, err := has.SyscallConn()
-	if err != nil {
-		return Writer{}
-	}
-	return Writer{raw}
+	return nil
 }
 
 // Write writes as much of data as fits in the socket's send buffer, and returns the number
 // of bytes written. It must not run concurrently with other writes to the connection. It
 // ignores errors and the write deadline, which the next blocking write reports.
 func (w Writer) Write(data []byte) (n int) {
-	if w.raw == nil {
+	if w.raw == nil || len(data) == 0 {
 		return 0
 	}
 	// If the connection is closed, Control skips the callback and n stays 0.
-	_ = w.raw.Control(func(fd uintptr) {
-		n, _ = unix.SendmsgN(int(fd), data, nil, nil, unix.MSG_DONTWAIT|unix.MSG_NOSIGNAL)
-	})
-	return max(0, n)
+	_ = w.raw.Control(func(fd uintptr) { n = sendNow(fd, data) })
+	return n
 }

@@ -1,17 +1,22 @@
 package poll
 
 import (
+	"errors"
+	"io"
 	"net"
+	"os"
+	"slices"
+	"syscall"
 	"time"
 )
 
 // Conn is a TCP connection that its reader can lend to a Poller. Closing it, or setting a read
 // deadline, ends the loan, so these calls affect Lend as they would a blocked Read.
 type Conn struct {
-	*net.TCPConn
-	poller   *Poller
-	fd       int           // valid until closed is set
-	returned chan struct{} // receives a token when a loan ends
+	sock          descriptor
+	local, remote net.Addr
+	poller        *Poller
+	returned      chan struct{} // receives a token when a loan ends
 
 	// These fields belong to the Poller during a loan, and otherwise to the reader.
 	unread  []byte // input that was read from the socket, but not consumed
@@ -47,18 +52,18 @@ func (c *Conn) beginLoan(consume func([]byte) int) bool {
 	p := c.poller
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.loans == nil || c.closed || c.hasDeadline || len(c.unread) > 0 || c.failure != nil || p.set.add(c.fd) != nil {
+	if p.loans == nil || c.closed || c.hasDeadline || len(c.unread) > 0 || c.failure != nil || p.set.add(c.sock.fd) != nil {
 		return false
 	}
-	p.loans[c.fd], c.consume = c, consume
+	p.loans[c.sock.fd], c.consume = c, consume
 	return true
 }
 
 // endLoan returns the socket to its reader. The caller holds poller.mu.
 func (c *Conn) endLoan() {
 	if c.consume != nil {
-		c.poller.set.remove(c.fd)
-		delete(c.poller.loans, c.fd)
+		c.poller.set.remove(c.sock.fd)
+		delete(c.poller.loans, c.sock.fd)
 		c.consume = nil
 		c.returned <- struct{}{}
 	}
@@ -73,9 +78,9 @@ func (c *Conn) recall(change func()) {
 }
 
 // Read first returns what the last loan has left, and then reads from the socket.
-func (c *Conn) Read(p []byte) (int, error) {
+func (c *Conn) Read(p []byte) (n int, err error) {
 	if len(c.unread) > 0 {
-		n := copy(p, c.unread)
+		n = copy(p, c.unread)
 		if c.unread = c.unread[n:]; len(c.unread) == 0 {
 			c.unread = nil
 		}
@@ -84,23 +89,74 @@ func (c *Conn) Read(p []byte) (int, error) {
 	if c.failure != nil {
 		return 0, c.failure
 	}
-	return c.TCPConn.Read(p)
+	err = c.sock.use(func(h handle) error { n, err = h.Read(p); return err })
+	return n, err
+}
+
+func (c *Conn) Write(p []byte) (n int, err error) {
+	err = c.sock.use(func(h handle) error { n, err = h.Write(p); return err })
+	return n, err
+}
+
+// WriteBuffers is like buffers.WriteTo(w), which gathers them into one system call only for the
+// types of package net. It may copy the buffers, so they should be small.
+func WriteBuffers(w io.Writer, buffers net.Buffers) (n int64, err error) {
+	c, ok := w.(*Conn)
+	if !ok {
+		return buffers.WriteTo(w)
+	}
+	err = c.sock.use(func(h handle) error {
+		if _, gathers := h.(*net.TCPConn); !gathers && len(buffers) > 1 {
+			buffers = net.Buffers{slices.Concat(buffers...)}
+		}
+		n, err = buffers.WriteTo(h)
+		return err
+	})
+	return n, err
+}
+
+// Control runs a system call on the socket. The call must not block.
+func (c *Conn) Control(call func(fd uintptr)) error { return c.sock.control(call) }
+
+// CloseWrite shuts down the sending side of the connection.
+func (c *Conn) CloseWrite() error {
+	var failed error
+	err := c.Control(func(fd uintptr) { failed = syscall.Shutdown(int(fd), syscall.SHUT_WR) })
+	return errors.Join(err, os.NewSyscallError("shutdown", failed))
+}
+
+// LocalAddr returns the address of this end.
+func (c *Conn) LocalAddr() net.Addr { return c.local }
+
+// RemoteAddr returns the address of the other end.
+func (c *Conn) RemoteAddr() net.Addr { return c.remote }
+
+// SetKeepAliveConfig is like the method of net.TCPConn. Call it before the first loan.
+func (c *Conn) SetKeepAliveConfig(config net.KeepAliveConfig) error {
+	return c.sock.use(func(h handle) error {
+		if tcp, ok := h.(*net.TCPConn); ok {
+			return tcp.SetKeepAliveConfig(config)
+		}
+		return errors.New("keepalive must be configured before a connection is polled")
+	})
 }
 
 // Close ends the current loan and closes the connection.
 func (c *Conn) Close() error {
 	c.recall(func() { c.closed = true })
-	return c.TCPConn.Close()
+	return c.sock.close()
 }
 
 // SetReadDeadline ends the current loan. No loan begins while there is a read deadline.
 func (c *Conn) SetReadDeadline(t time.Time) error {
 	c.recall(func() { c.hasDeadline = !t.IsZero() })
-	return c.TCPConn.SetReadDeadline(t)
+	return c.sock.use(func(h handle) error { return h.SetReadDeadline(t) })
 }
+
+// SetWriteDeadline limits the current and later writes.
+func (c *Conn) SetWriteDeadline(t time.Time) error { return c.sock.setWriteDeadline(t) }
 
 // SetDeadline is SetReadDeadline and SetWriteDeadline together.
 func (c *Conn) SetDeadline(t time.Time) error {
-	c.recall(func() { c.hasDeadline = !t.IsZero() })
-	return c.TCPConn.SetDeadline(t)
+	return errors.Join(c.SetReadDeadline(t), c.SetWriteDeadline(t))
 }

@@ -203,9 +203,9 @@ func TestWaitEndsAtAnInterruptOrItsLimit(t *testing.T) {
 		}
 		<-work
 	}
-	p.prepareToBlock(forever)
+	p.prepareToPark(forever)
 	p.Wait(time.Nanosecond, idle)
-	if p.waiting.Load() {
+	if p.parked.Load() {
 		t.Error("the poller still counts as waiting")
 	}
 }

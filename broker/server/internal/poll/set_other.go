@@ -15,6 +15,11 @@ func (*readySet) close()                {}
 func (*readySet) add(int) error         { return errors.ErrUnsupported }
 func (*readySet) remove(int)            {}
 func (*readySet) setDeadline(time.Time) {}
-func (*readySet) wait(bool)             {}
-func (*readySet) next() (int, bool)     { return 0, false }
+func (*readySet) connect(bool)          {}
+func (*readySet) ring()                 {}
+func (*readySet) park()                 {}
+func (*readySet) block(time.Duration)   {}
+func (*readySet) collect(int) bool      { return false }
+func (*readySet) pending() bool         { return false }
+func (*readySet) next() int             { return 0 }
 func readNow(int, []byte) (int, error)  { return 0, errors.ErrUnsupported }
