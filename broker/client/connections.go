@@ -71,10 +71,11 @@ func (c *connections) statsOf(selected func(*Conn) bool) (list []step.ClientStat
 
 func (c *connections) publish(now step.Time, cn *Conn, command nsq.Command, fx *step.Effects) {
 	cn.countPublish(command.Topic, int64(len(command.Bodies)))
-	c.ops.begin(now, &operation{
-		kind: opPublish, topic: command.Topic, bodies: command.Bodies, deferMS: command.DeferMS,
-		extension: command.Extension, partition: command.Partition, conn: cn.id, slot: command.Slot, verb: command.Verb,
-	}, fx)
+	op := c.ops.spare.take()
+	op.kind, op.topic, op.bodies, op.deferMS = opPublish, command.Topic, command.Bodies, command.DeferMS
+	op.extension, op.partition = command.Extension, command.Partition
+	op.conn, op.slot, op.verb = cn.id, command.Slot, command.Verb
+	c.ops.begin(now, op, fx)
 }
 
 func (c *connections) subscribe(now step.Time, cn *Conn, command nsq.Command, fx *step.Effects) {

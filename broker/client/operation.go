@@ -176,7 +176,9 @@ func (op *operation) Committed(fx *step.Effects) {
 		}
 		c.awaitEnd(op, fx)
 	case opPublish:
-		c.published(op, fx)
+		if c.published(op, fx); !op.http {
+			c.spare.put(op, *c.unanswered == 0) // its timer is canceled, and its proposal is gone
+		}
 	case opCreateTopic, opCreateChannel:
 		op.created = true
 		c.advanceOrWait(c.Now, op, fx)

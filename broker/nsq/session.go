@@ -275,7 +275,11 @@ func (s *Session) setResponse(slot Slot, a answer) {
 			s.sub = 0
 		}
 		s.responses[0] = answer{} // let the frame be garbage collected
-		s.responses = s.responses[1:]
+		if len(s.responses) > 1 {
+			s.responses = s.responses[1:]
+		} else {
+			s.responses = s.responses[:0] // a client that waits for each response needs no new array
+		}
 		s.first++
 		s.send(next)
 	}
