@@ -54,6 +54,9 @@ omits:
   - name: power-loss-on-all
     reason: Only one broker loses power at a time, because Kafka does not sync before it acknowledges and relies on the other replicas.
     restores: {faults.blackout.chance: 100%}
+  - name: synced-writes
+    reason: No seed makes the brokers flush every message. That hides what replication must repair, and such a run did not finish its warm-up on two busy cores.
+    restores: {target.settings.acks: synced}
 
 faults:
   - {kind: kill, target: leader, for: 100ms..3s}

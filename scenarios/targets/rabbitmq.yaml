@@ -31,6 +31,9 @@ omits:
   - name: kill-during-declaration
     reason: No node is killed while it declares a queue, because that can leave a queue without a leader on RabbitMQ 4.2.5.
     restores: {faults.declare.chance: 100%}
+  - name: final-power-loss
+    reason: All nodes lose power only in the groups old-leader, maintenance and crash-loop, because after the group damage the cluster may wait for a node that cannot start.
+    restores: {faults.blackout.chance: 100%}
 
 faults:
   - {kind: kill, target: leader, for: 100ms..5s}
@@ -119,6 +122,7 @@ faults:
   # See omits.
   - {name: declare, kind: topics, action: create, chance: 0%}
   - {kind: kill, target: same, for: 100ms..2s, after: {fault: declare, delay: 0ms..300ms}}
+  - {name: blackout, kind: power-loss, target: brokers, chance: 0%, for: 100ms..2s, when: last}
 
 properties:
   - no-data-corruption
