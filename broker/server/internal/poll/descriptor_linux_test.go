@@ -113,3 +113,12 @@ func TestAnInterruptEndsABlockedWait(t *testing.T) {
 		}
 	}
 }
+
+// A busy Wait ends after yieldEvery in any case, so a missed interrupt would only be slow.
+func TestAnInterruptAfterTheLastCheckForWorkRingsTheBell(t *testing.T) {
+	p := newPoller(t)
+	p.block(forever, func() bool { p.Interrupt(); return true })
+	if !p.set.pending() {
+		t.Error("the wait ended by its time limit, not by the interrupt")
+	}
+}
