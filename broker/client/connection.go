@@ -290,7 +290,9 @@ func (c *connections) Closed(ev step.Event, fx *step.Effects) {
 		}
 	}
 	cn.releaseAll()
-	delete(c.Conns, ev.Conn)
+	if delete(c.Conns, ev.Conn); len(c.Conns) == 0 {
+		c.ops.spare = spareOperations{}
+	}
 }
 
 // startHeartbeat schedules the connection's next heartbeat one interval from now.

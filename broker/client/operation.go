@@ -176,7 +176,7 @@ func (op *operation) Committed(fx *step.Effects) {
 		}
 		c.awaitEnd(op, fx)
 	case opPublish:
-		if c.published(op, fx); !op.http {
+		if c.published(op, fx); !op.http && len(c.conns.Conns) > 0 {
 			c.spare.put(op, *c.unanswered == 0) // its timer is canceled, and its proposal is gone
 		}
 	case opCreateTopic, opCreateChannel:

@@ -6,7 +6,7 @@ import "slices"
 const maxSpareOperations = 1024
 
 // spareOperations holds the operations of answered publishes for reuse. An operation is the
-// largest allocation of a small publish.
+// largest allocation of a small publish. A node without connections has none.
 type spareOperations struct {
 	list     []*operation
 	answered int // publishes since the node last had none in progress
