@@ -26,12 +26,15 @@ func layerOf(k Kind) (Class, bool) {
 }
 
 // Elapse tells the Scheduler that d ns have passed while the plan's clock was stopped. The
-// delays of triggered faults and of retries keep running during that time.
+// delays of triggered faults, of aimed ones and of retries keep running during that time.
 func (s *Scheduler) Elapse(d int64) {
 	for i := range s.items {
 		it := &s.items[i]
 		if it.retryAt -= d; it.state == armed && it.fault.Anchor.After != nil && it.due > s.now {
 			it.due = max(s.now, it.due-d)
+		}
+		if it.aimedAt > s.now {
+			it.aimedAt = max(s.now, it.aimedAt-d)
 		}
 	}
 }

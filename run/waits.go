@@ -52,7 +52,7 @@ func (m *Machine) planWaits() {
 			points, firstGroup = append(points, waitPoint{at: f.Anchor.At, idle: true}), min(firstGroup, f.Anchor.At)
 		}
 		// A plan cannot know how long a real broker takes to stop and to start.
-		if at, ok := m.scheduler.LastChance(f.Ref); ok && m.quiet.realTime {
+		if at, ok := m.scheduler.LastChance(f.Ref); ok && m.quiet.realTime && !f.Maybe {
 			points = append(points, waitPoint{at: at, ref: f.Ref})
 		}
 	}
@@ -125,9 +125,14 @@ func (m *Machine) mustWait(point waitPoint) bool {
 }
 
 // keepsLastChance reports whether the plan waits for a fault that it would otherwise drop,
-// which would make the run inconclusive.
+// which would make the run inconclusive. It then also waits for the end of that fault, or a slow
+// stop could use up the quiet window that follows.
 func (m *Machine) keepsLastChance(ref int) bool {
-	if !m.waits.stopped || len(m.actions) > 0 || !m.settled(faults.Broker) {
+	if m.waits.stopped && slices.ContainsFunc(m.actions, func(a *action) bool { return a.fault.Ref == ref }) {
+		return true
+	}
+	forbidden := m.quiet.wants(m.now) || m.operator.asked != nil || m.stepping()
+	if !m.waits.stopped || forbidden || len(m.actions) > 0 || !m.settled(faults.Broker) {
 		m.waits.busyAt = m.activeTime()
 	}
 	return m.scheduler.Needed(ref, m.planTime(m.now)) && m.activeTime() < m.waits.busyAt+leaderWithin

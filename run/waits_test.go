@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"pestle/faults"
+	"pestle/history"
 )
 
 func inGroup(f faults.Fault) faults.Fault {
@@ -77,16 +78,37 @@ func TestASlowRestartDoesNotDropTheOnlyFaultOfAKind(t *testing.T) {
 	play(t, slowRestart(t, at(19_000, faults.Pause, "broker-2", 100)), []script{
 		{40_000, "-", ""}, {40_000, "ready broker-1", "ready broker-1, impose pause"},
 		{40_000, "imposed 2", ""}, {40_000, "touched 2 broker-2", "pause effective of broker-2"},
-		{40_100, "-", "lift pause"}, {41_000, "-", "phase heal"},
+		{40_100, "-", "lift pause"}, {45_000, "-", ""}, // the plan goes on only when the fault is over
+		{45_000, "lifted 2", "pause ended of broker-2"}, {46_000, "-", "phase heal, phase drain, drain producer-1, look"},
 	})
 }
 
-func TestASlowRestartDropsAFaultOfAKindThatTookEffect(t *testing.T) {
-	play(t, slowRestart(t, at(19_000, faults.Kill, "broker-2", 100)), []script{{20_000, "-", "phase heal"}})
+func TestASlowRestartDropsAFaultThatTheVerdictDoesNotNeed(t *testing.T) {
+	optional := at(19_000, faults.Pause, "broker-2", 100)
+	optional.Maybe = true
+	for _, f := range []faults.Fault{optional, at(19_000, faults.Kill, "broker-2", 100)} {
+		play(t, slowRestart(t, f), []script{{20_000, "-", "phase heal"}})
+	}
 }
 
 func TestTheLastChanceOfAFaultEnds(t *testing.T) {
 	play(t, slowRestart(t, at(19_000, faults.Pause, faults.Leader, 100)), []script{
 		{30_000, "ready broker-1", "ready broker-1"}, {44_000, "-", "look"}, {46_000, "-", "phase heal, phase drain, drain producer-1"},
+	})
+}
+
+func TestAnAimedFaultStartsAtItsLastChance(t *testing.T) {
+	f := at(19_000, faults.Pause, "broker-2", 100)
+	f.Aim = 5 * millisecond
+	m := slowRestart(t, f)
+	play(t, m, []script{{30_000, "ready broker-1", "ready broker-1"}})
+	m.Observe(30*second, history.Event{T: 30 * second, Ev: history.Attempt})
+	play(t, m, []script{{30_200, "-", "impose pause"}})
+}
+
+func TestTheLastChanceOutlastsARequestedQuietWindow(t *testing.T) {
+	play(t, slowRestart(t, at(19_000, faults.Pause, "broker-2", 100)), []script{
+		{29_000, "asked 20", "phase quiet, grant until 49000"}, {30_000, "ready broker-1", "ready broker-1"},
+		{49_200, "-", "phase quiet-end, impose pause"},
 	})
 }
