@@ -58,6 +58,9 @@ func Load(dir string) (*explore.Execution, error) {
 	if err = json.Unmarshal(text, &e); err == nil {
 		_, err = explore.FindScene(e.Schedule.Scene) // the field may be missing
 	}
+	if err == nil && e.Violation == nil && len(e.Steps) == 0 {
+		err = fmt.Errorf("it has no steps; to write it again, run: %s", ReplayCommand(&e))
+	}
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", path, err)
 	}

@@ -121,3 +121,13 @@ func TestAFailureIsSavedAndDrawn(t *testing.T) {
 		}
 	}
 }
+
+func TestAScheduleWithoutStepsIsNoPass(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, FileName), []byte(`{"schedule": "publish"}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Load(dir); err == nil || !strings.Contains(err.Error(), "no steps") {
+		t.Errorf("got %v, want an error about the missing steps", err)
+	}
+}
