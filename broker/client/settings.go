@@ -271,12 +271,16 @@ func (c *admin) CopySettingsTo(group uint32, p *state.Partition, channel uint32)
 // argument is step.AllGroups. It is called when this node becomes a group's leader, and when
 // a snapshot replaces the metadata.
 func (c *admin) CopySettings(group uint32) {
-	for _, e := range c.Meta.Settings {
-		if t := c.Meta.TopicOf(e.Partition); t != nil {
-			for _, at := range t.Placements {
-				if c.Work++; group == at.Group || group == step.AllGroups {
-					c.copySetting(e, at)
-				}
+	for i, g := range c.Groups {
+		id := uint32(i + 1)
+		if len(c.Meta.Settings) == 0 || group != id && group != step.AllGroups {
+			continue
+		}
+		for _, p := range g.Partitions {
+			c.Work.Add(1 + len(p.Channels))
+			c.CopySettingsTo(id, p, 0)
+			for _, ch := range p.Channels {
+				c.CopySettingsTo(id, p, ch.ID)
 			}
 		}
 	}
