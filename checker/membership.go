@@ -62,3 +62,12 @@ func (r *run) clusterSize() int {
 	}
 	return len(r.brokers)
 }
+
+// recordFirstStart notes that a broker is ready. One that starts for the first time after the boot
+// joins with no data, and answers from that empty state until it has caught up.
+func (c *Checker) recordFirstStart(broker int) {
+	if c.wasReady = grown(c.wasReady, broker); c.chaos && !c.wasReady[broker] {
+		c.onBrokers.of(broker).grant(procedure, c.now, c.now)
+	}
+	c.wasReady[broker] = true
+}

@@ -69,6 +69,7 @@ func (c *Checker) note(e *history.Event) error {
 		}
 	case history.NoteReady:
 		c.recoveries.recordReady(c.brokers.of(e.Target))
+		c.recordFirstStart(c.brokers.of(e.Target))
 	case history.NoteRestarted:
 		broker := c.brokers.of(e.Target)
 		c.recoveries.restarted(broker)

@@ -30,6 +30,7 @@ type run struct {
 	voters  int // Size of the cluster according to the latest membership note; 0 if there was none.
 	excuses
 	suspected       []suspicions   // Anomalies whose excuse may still be recorded.
+	wasReady        []bool         // Whether each broker has ever been ready, by broker number.
 	changes         []*excuse      // The excuse of each broker that is joining or leaving, by broker number.
 	damage          []brokerDamage // By broker number.
 	leadership      leadership

@@ -1,6 +1,10 @@
 package model
 
-import "pestle/history/queue"
+import (
+	"slices"
+
+	"pestle/history/queue"
+)
 
 // connection is a consumer's connection.
 type connection struct {
@@ -78,9 +82,17 @@ func (c *connection) findEnding() {
 		ch.blind = append(ch.blind, blindSpot{span{c.sentAfter(ch.end), never}, c.MsgTimeout, c.shortestTimeout(ch.end), span{c.sentAfter(ch.end), ch.end}})
 		return
 	}
-	// A fault may have cut the connection long before the consumer noticed.
+	// A fault may have cut the connection long before the consumer noticed. It starts to wait
+	// for a heartbeat anew whenever it resumes reading.
+	const longestUnnoticed = longestSilence * 3 / 2
+	silentFrom := c.closedAt - longestUnnoticed
+	for _, p := range slices.Backward(c.deaf) {
+		if p.To >= silentFrom {
+			silentFrom = min(silentFrom, p.From-longestUnnoticed)
+		}
+	}
 	cutFrom := func(faults periods) int64 {
-		if list := faults.within(max(c.lastHeard(), c.closedAt-longestSilence*3/2), c.closedAt); len(list) > 0 {
+		if list := faults.within(max(c.lastHeard(), silentFrom), c.closedAt); len(list) > 0 {
 			return c.sentAfter(max(c.lastHeard(), list[0].From))
 		}
 		return c.sentAfter(c.closedAt)

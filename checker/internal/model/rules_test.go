@@ -92,6 +92,8 @@ var cases = []struct {
 	{Stalled, "an early expiry", "!" + limits + "ttl=5s; ?" + limits + "ttl=5ms; 1000 pub 1" + end},
 	{Stalled, "a policy ignores the delay of a REQ", "!" + policy + "; ?" + policy + "honor_requeue_delay=1; 1000 pub 1; 1010 get 1 1; 1020 REQ 1 1 delay=5s; 6030 done 1 1"},
 	{Stalled, "a consumer that does not read", "?900 reading 1 stopped=1; 1000 pub 1; ?5000 reading 1; 5000 done 1 1"},
+	{Stalled, "a pause in reading hides a dead connection", "500 crash 100; 4000 pub 1; ?9000 reading 1 stopped=1; ?9100 reading 1; 19000 closed 1"},
+	{Stalled, "a connection dies only by a fault", "?500 crash 100; 4000 pub 1; 9000 reading 1 stopped=1; 9100 reading 1; 19000 closed 1"},
 
 	{WronglyRefused, "TOPIC_FULL", limits + "max_length=1; 1000 pub 1; 1010 get 1 1; !1020 FIN 1 1; 2500 pub 2 => code=TOPIC_FULL"},
 	{WronglyRefused, "a timely FIN", "1000 pub 1; 1010 get 1 1; ?1100 empty-channel t/c; 1500 FIN 1 1; 1505 rejected 1 verb=FIN pos=@1"},
