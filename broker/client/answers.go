@@ -30,6 +30,25 @@ type forwarding struct {
 	timer       step.Deadline
 }
 
+// forwardID identifies a forwarding in the whole cluster.
+type forwardID struct{ node, life, token uint64 }
+
+// recentForwards remembers the latest forwardings that have arrived. The answers in a duplicated
+// frame would fail, and that result could overtake the true one.
+type recentForwards struct {
+	ids  [64]forwardID
+	next int
+}
+
+// repeats reports whether a forwarding has arrived before, and otherwise remembers it.
+func (r *recentForwards) repeats(id forwardID) bool {
+	if slices.Contains(r.ids[:], id) {
+		return true
+	}
+	r.ids[r.next], r.next = id, (r.next+1)%len(r.ids)
+	return false
+}
+
 // answerAll handles a step.ReqAnswer.
 func (c *httpConsumers) answerAll(now step.Time, r *step.Request, fx *step.Effects) {
 	if c.Stopping > step.Draining {
@@ -105,6 +124,9 @@ func (c *Clients) ReceiveAnswers(now step.Time, from uint64, kind byte, body []b
 	d := &codec.Decoder{In: body}
 	life, token := d.Uint(), d.Uint()
 	if kind == cluster.Answers {
+		if c.web.recent.repeats(forwardID{from, life, token}) {
+			return nil
+		}
 		return c.web.applyForwarded(now, from, codec.AppendUint(codec.AppendUint(nil, life), token), d)
 	}
 	codes := make([]nsq.Code, itemCount(d))

@@ -38,6 +38,7 @@ type httpConsumers struct {
 	pulls     map[uint64]*httpPull   // by step.Pull.Key
 	ended     []*httpPull            // pulls whose response is due at the end of the step
 	forwarded map[uint64]*forwarding // by token
+	recent    recentForwards
 }
 
 func newHTTPConsumers(n node, ops *operations, finishing *bool) *httpConsumers {

@@ -68,6 +68,19 @@ func TestAnyNodeTakesTheAnswerToAPulledMessage(t *testing.T) {
 	}
 }
 
+func TestADuplicatedFrameDoesNotFailAForwardedAnswer(t *testing.T) {
+	c := newRelayRigs(t, step.Config{}, 1)
+	c.fill(1)
+	held := c.pull(c.follower, 1, 60*second, "0")
+	c.carry = func(_ uint64, frames []step.Effect) []step.Effect {
+		frames = slices.Concat(frames, frames)
+		slices.Reverse(frames)
+		return frames
+	}
+	c.answerPulled(c.third, step.Finish, "", held...)
+	c.wantUnfinished(0)
+}
+
 func TestReceiptStandsForOneDelivery(t *testing.T) {
 	c := newRelayRigs(t, step.Config{}, 1)
 	c.fill(1)
