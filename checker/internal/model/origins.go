@@ -108,11 +108,22 @@ func (c *replica) redriver() *channel {
 		return c.topic.channels.all[0]
 	}
 	for _, ch := range c.seenOn {
-		if ch.redrive.may(c.tries[0].from, c.seenAt, isRunning) && c.mayFollowDeath(ch) {
+		if c.mayBeRedrivenBy(ch) {
 			return ch
 		}
 	}
 	return nil
+}
+
+func (c *replica) mayBeRedrivenBy(ch *channel) bool {
+	return ch.redrive.may(c.tries[0].from, c.seenAt, isRunning) && c.mayFollowDeath(ch)
+}
+
+// hasUnknownOwner reports whether the copy may belong to any of several channels. At feature level
+// 2, a seek can have given it to the others.
+func (c *replica) hasUnknownOwner() bool {
+	sought := func(ch *channel) bool { return len(ch.seeks) > 0 }
+	return c.topic.levelAt(c.stored.from).Least < 3 && countIf(c.seenOn, c.mayBeRedrivenBy) > 1 && slices.ContainsFunc(c.seenOn, sought)
 }
 
 // mayFollowDeath reports whether another copy of the message may have failed on a channel before
@@ -135,7 +146,7 @@ func (c *replica) explainAsMoved(mayBePublished bool) {
 		}
 	case c.only == nil:
 		c.origin = deadLetter
-	case !c.mayBeLetter() && c.only.name != "":
+	case !c.mayBeLetter() && c.only.name != "" && !c.hasUnknownOwner():
 		c.origin, c.stored.from = redriven, c.only.redrive.firstMay(c.stored.from, c.seenAt, isRunning)
 	}
 }

@@ -24,6 +24,10 @@ const (
 	end      = "; 20000 final;"
 )
 
+// twoRedrives gives the channel d a redriven copy while c is being redriven too.
+var twoRedrives = "50 create-channel t/d; 60 sub 2 t/d;" + strings.Replace(policy, "t/c", "t/d", 1) + "max_attempts=1;" + dies +
+	"1010 get 2 1; 1020 REQ 2 1; 3000 redrive t/c rate=9; 3010 redrive t/d rate=9; 3100 get 2 1 pos=@2;"
+
 // Each case is two histories. The one with the steps that are marked "!" breaks the rule, and the one
 // with the steps that are marked "?" is legal.
 var cases = []struct {
@@ -74,6 +78,8 @@ var cases = []struct {
 
 	{ChannelSkipped, "every channel gets a copy", "!900 create-channel t/d; 1000 pub 1; ?1001 create-channel t/d; 1010 done 1 1" + end},
 	{BeforeChannel, "a later channel does not", away + "1000 pub 1; ?2000 create-channel t/d to=earliest; 3000 sub 2 t/d; 3010 done 2 1"},
+	{PrivateLeaked, "either of two redrives, at level 2", "?2 level 2;" + twoRedrives + "4000 seek t/c to=earliest; 4100 done 1 1 pos=@2"},
+	{PrivateLeaked, "only by a seek, at level 2", "2 level 2;" + twoRedrives + "?4000 seek t/c to=earliest; 4100 done 1 1 pos=@2"},
 	{PrivateLeaked, "not even by a seek", "100 create-channel t/d; !1000 publish t/d first=1 count=1; ?1000 pub 1; 1100 seek t/c to=earliest; 1200 done 1 1"},
 	{NotReplayed, "a retained message", "!" + retained + "?" + limits + "max_age=1s; 1000 pub 1; 1010 done 1 1; 3000 seek t/c to=earliest" + end},
 

@@ -21,6 +21,7 @@ import (
 //	get|done|FIN|REQ|TOUCH|REJECT|POSTPONE CONNECTION MESSAGE FIELDS   (done is get and FIN)
 //	ready|reading|closed|rejected|pull|pull-ended CONNECTION FIELDS
 //	crash|stall|clock MILLISECONDS
+//	level FEATURE-LEVEL
 //	final
 //
 // The fields are those of package queue, and replace defaults. Durations may have a unit. @N is offset N of
@@ -111,6 +112,8 @@ func (s *script) step(at int64, verb string, w []string) {
 		} else if s.Disturbances = append(s.Disturbances, p); verb == "stall" {
 			s.Delays = append(s.Delays, p)
 		}
+	case "level":
+		s.add(at, verb, "", "least="+w[0], "most="+w[0])
 	case "final":
 		s.add(at, "final", "")
 		s.add(at+second, "audited", "t")
