@@ -66,9 +66,10 @@ type broker struct {
 	api    simhttp.Server // the HTTP handlers of the current incarnation; nil before its first request
 	limits nsq.Limits     // the limits of the current incarnation
 
-	stopping bool
-	finished map[uint32]int64 // number of finished messages per channel when shutdown was requested
-	log      []byte
+	stopping  bool
+	finished  map[uint32]int64 // number of finished messages per channel when shutdown was requested
+	ledAtStop []uint32         // the groups that finished covers
+	log       []byte
 }
 
 // link is the broker's side of one client connection.
@@ -351,6 +352,7 @@ func (b *broker) terminate(now int64) {
 	}
 	b.stopping = true
 	b.finished, _ = b.core.Finished()
+	b.ledAtStop = b.ledGroups()
 	b.net.Unlisten(b.host)
 	b.post(now+stopWithin, evAbort, 0)
 	b.step(now, step.Event{Kind: step.EvStop})

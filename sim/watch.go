@@ -236,6 +236,9 @@ func (b *broker) checkGracefulStop(now int64) {
 			return
 		}
 	}
+	if !slices.Equal(b.ledGroups(), b.ledAtStop) {
+		return // the counts add up all partitions that the broker leads
+	}
 	_, written := b.core.Finished()
 	for _, channel := range slices.Sorted(maps.Keys(written)) {
 		if written[channel] < b.finished[channel] {
@@ -246,12 +249,23 @@ func (b *broker) checkGracefulStop(now int64) {
 	}
 }
 
+// ledGroups returns the data groups that the broker leads.
+func (b *broker) ledGroups() (list []uint32) {
+	for group := uint32(1); group < groupsOf(b.core); group++ {
+		if b.core.View(group).Leads {
+			list = append(list, group)
+		}
+	}
+	return list
+}
+
 // hasSuccessor reports whether another voter of a group may lead it. A drained broker may
-// not, and neither may one that has lost its data.
+// not, and neither may one that has lost its data or needs a snapshot.
 func (b *broker) hasSuccessor(group uint32) bool {
 	return slices.ContainsFunc(b.brokers, func(o *broker) bool {
 		m := b.core.Meta.Member(o.number)
-		return o != b && o.ready && o.core.TakesPart() && m != nil && !m.Draining && !m.Retired && slices.Contains(b.core.Voters(group), o.number)
+		return o != b && o.ready && o.core.TakesPart() && !b.core.NeedsSnapshot(group, o.number) &&
+			m != nil && !m.Draining && !m.Retired && slices.Contains(b.core.Voters(group), o.number)
 	})
 }
 

@@ -30,6 +30,21 @@ type GroupView struct {
 // group.
 func (c *Core) GroupCount() int { return len(c.consensus.Replicas) }
 
+// NeedsSnapshot reports whether this node leads a group, and a follower can catch up only from a
+// snapshot.
+func (c *Core) NeedsSnapshot(group uint32, follower uint64) bool {
+	s := c.consensus.Replicas[group]
+	if !s.Leads || s.Group == nil {
+		return false
+	}
+	for _, p := range s.Group.Peers() {
+		if p.Node == follower {
+			return p.Behind
+		}
+	}
+	return false
+}
+
 // View returns the node's Raft state in a group. The group ID must be less than GroupCount.
 func (c *Core) View(group uint32) GroupView {
 	s := c.consensus.Replicas[group]
