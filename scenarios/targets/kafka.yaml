@@ -155,6 +155,8 @@ faults:
   - {kind: topics, names: colliding, after: {fault: away, delay: 3s..4s}}
   # These pauses also leave time for that stop, if a slow restart has delayed it.
   - {kind: pause, target: application, times: 2, for: 7s, when: last}
+  # A killed consumer may be back in time to keep its partition. This one gives it away.
+  - {kind: stop, target: consumer-shared, for: 5s, when: last}
 
   # See omits.
   - {name: blackout, kind: power-loss, target: brokers, chance: 0%, for: 100ms..2s, when: last}
