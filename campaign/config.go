@@ -75,6 +75,7 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 	c := checker.Config{
 		AtMostOnce:  load.AtMostOnce,
 		Idempotent:  load.Idempotent,
+		Compacted:   plan.Target.Compacts(),
 		MaxTries:    load.Tries,
 		MsgTimeout:  load.MsgTimeout,
 		Recovery:    plan.Phases.Recovery,

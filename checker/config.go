@@ -33,6 +33,7 @@ type Config struct {
 
 	Order       Order          // Ordering that the target guarantees for a partition with one consumer.
 	AtMostOnce  bool           // Producers never retry, so each message ID has at most one position.
+	Compacted   bool           // The log may drop a message once a retry has stored it again.
 	Idempotent  bool           // Producers retry with idempotency keys, so each message ID has at most one position.
 	MaxTries    int            // Maximum number of sends per message ID; at least 1.
 	MinSize     int            // Smallest payload in the plan, in bytes.

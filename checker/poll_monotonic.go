@@ -16,7 +16,7 @@ func declarePollMonotonic() declaration {
 			Slug: PollMonotonic, Class: Safety,
 			Statement:  "a consumer reads a partition in offset order and skips no message",
 			Needs:      "some consumer must report its starting offset and read a message",
-			Exemptions: "no fault justifies a violation; the check restarts with each partition assignment and each restart of the consumer",
+			Exemptions: "no fault justifies a violation; the check restarts with each partition assignment and each restart of the consumer; on a compacted topic, a consumer may skip a copy of a message that was sent again",
 			Headline:   "A consumer moved backwards in a partition or skipped a message, at message {id}",
 		},
 		causes: []Cause{

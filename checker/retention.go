@@ -158,11 +158,17 @@ func (p place) recordSendTime(m *message) {
 }
 
 // firstRetainedIn returns the first offset in [from, to) of l that is known to hold a
-// message which cannot have expired at time at.
+// message which cannot have expired, or been replaced by compaction, at time at.
 func (r *run) firstRetainedIn(l *log, from, to uint64, at int64) (offset uint64, found bool) {
 	for ; ; from = offset + 1 {
-		if offset, found = l.firstIn(from, to); !found || l.topic.expiry == nil {
-			return offset, found
+		if offset, found = l.firstIn(from, to); !found {
+			return 0, false
+		}
+		if r.mayBeReplaced(l, offset, at) {
+			continue
+		}
+		if l.topic.expiry == nil {
+			return offset, true
 		}
 		if b := l.sentAt[offset/blockSize]; b != nil && !r.mayHaveExpired(l.topic, b[offset%blockSize], at) {
 			return offset, true

@@ -29,10 +29,11 @@ type run struct {
 	brokers brokerNumbers
 	voters  int // Size of the cluster according to the latest membership note; 0 if there was none.
 	excuses
-	suspected       []suspicions   // Anomalies whose excuse may still be recorded.
-	wasReady        []bool         // Whether each broker has ever been ready, by broker number.
-	changes         []*excuse      // The excuse of each broker that is joining or leaving, by broker number.
-	damage          []brokerDamage // By broker number.
+	suspected       []suspicions     // Anomalies whose excuse may still be recorded.
+	resentAt        map[uint32]int64 // When each message of a compacted log was first sent again, by the hash of its ID.
+	wasReady        []bool           // Whether each broker has ever been ready, by broker number.
+	changes         []*excuse        // The excuse of each broker that is joining or leaving, by broker number.
+	damage          []brokerDamage   // By broker number.
 	leadership      leadership
 	faults          faultLog
 	heartbeats      heartbeats

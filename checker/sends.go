@@ -35,6 +35,7 @@ func (c *Checker) attempt(e *history.Event) error {
 		if m.sum == "" {
 			m.size, m.sum = e.Size, e.Sum
 		}
+		c.recordResend(e)
 		c.claims.retried++
 		c.guarantee.retries++
 	}

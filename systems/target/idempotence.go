@@ -29,3 +29,9 @@ func (t Target) RefusesIdempotence(client string) (why string) {
 	}
 	return ""
 }
+
+// Compacts reports whether the second copy of a message may replace the first.
+func (t Target) Compacts() bool {
+	k, _ := Find(t.Kind) // an unknown kind has no settings
+	return slices.ContainsFunc(k.Settings, func(s Setting) bool { return s.Compacts != "" && t.Settings[s.Name] == s.Compacts })
+}

@@ -40,7 +40,7 @@ func kafka() Kind {
 			},
 			{Name: "compression", About: "the codec with which producers compress their batches", Choices: []string{"none", "gzip", "snappy", "lz4", "zstd"}, Unlisted: true},
 			{Name: "read_from", About: "which replica serves a consumer: the leader, or a follower that the leader selects by its rack", Choices: []string{"leader", "follower"}, AtStart: true, Unlisted: true},
-			{Name: "cleanup", About: "whether the topic keeps its log (delete), or is compacted every few seconds (compact), which removes aborted messages and transaction markers", Choices: []string{"delete", "compact"}, Unlisted: true},
+			{Name: "cleanup", About: "whether the topic keeps its log (delete), or is compacted every few seconds (compact), which removes aborted messages and transaction markers", Choices: []string{"delete", "compact"}, Compacts: "compact", Unlisted: true},
 			{Name: "timeouts", About: "whether the controller fences a silent broker after three seconds (short) or after Kafka's nine (default)", Choices: []string{"short", "default"}, AtStart: true, Unlisted: true},
 			{Name: "side_reader", About: "where the topics fault starts to read its topics: at their first message (start), or at the committed offsets of a consumer group that keeps its name when a topic is re-created (group)", Choices: []string{"start", "group"}, Unlisted: true},
 		},

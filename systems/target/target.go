@@ -186,6 +186,8 @@ type Setting struct {
 
 	// Idempotent lists the values with which producers can be idempotent. Empty means all.
 	Idempotent []string
+	// Compacts is the value with which a topic keeps only the last copy of a message, or "".
+	Compacts string
 
 	// OneChannel lists the values with which a topic can have only one channel, each with
 	// the reason.
