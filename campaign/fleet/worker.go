@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"pestle/faults/proctree"
 	"pestle/internal/platform"
 )
 
@@ -93,8 +94,9 @@ func (w *worker) ask(ctx context.Context, question any, within time.Duration, on
 		w.logOffset = info.Size()
 	}
 	var late atomic.Bool
-	timer := time.AfterFunc(within, func() { late.Store(true); w.terminate() })
-	defer timer.Stop()
+	expire := func() { late.Store(true); w.terminate() }
+	stop := afterSilence(within, w.simulationTime, expire)
+	defer func() { stop() }()
 	defer context.AfterFunc(ctx, w.terminate)()
 	var a response
 	err := send(w.stdin, question)
@@ -103,7 +105,8 @@ func (w *worker) ask(ctx context.Context, question any, within time.Duration, on
 		if err = readLine(w.lines, &a); a.Pulse == nil {
 			break
 		}
-		timer.Reset(within)
+		stop()
+		stop = afterSilence(within, w.simulationTime, expire)
 		onPulse(*a.Pulse)
 	}
 	switch {
@@ -116,6 +119,14 @@ func (w *worker) ask(ctx context.Context, question any, within time.Duration, on
 	}
 	w.stop()
 	return response{}, fmt.Errorf("%w: it exited (%v); %s", errLost, w.cmd.ProcessState, w.logTail())
+}
+
+// simulationTime returns the CPU time of a worker that only simulates, and otherwise 0.
+func (w *worker) simulationTime() time.Duration {
+	if w.gracePeriod != 0 {
+		return 0
+	}
+	return proctree.CPUTime(w.cmd.Process.Pid)
 }
 
 // terminate sends SIGTERM to the worker and kills it after the grace period. A worker that
