@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"fmt"
-	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -12,6 +11,8 @@ import (
 	"time"
 
 	gonsq "github.com/nsqio/go-nsq"
+
+	"pestle/internal/testport"
 )
 
 // library is what the comparison needs from a client.
@@ -146,10 +147,7 @@ func BenchmarkAgainstGoNSQ(b *testing.B) {
 func startCluster(b *testing.B) []broker {
 	var members []string
 	for id := range 3 {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		wantError(b, err)
-		members = append(members, fmt.Sprintf("%d=%s", id+1, l.Addr()))
-		l.Close()
+		members = append(members, fmt.Sprintf("%d=%s", id+1, testport.Address(b)))
 	}
 	nodes := make([]broker, len(members))
 	var starting sync.WaitGroup

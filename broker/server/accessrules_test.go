@@ -11,6 +11,7 @@ import (
 
 	"pestle/broker/internal/access"
 	"pestle/broker/step"
+	"pestle/internal/testport"
 	"pestle/internal/testsize"
 )
 
@@ -78,7 +79,7 @@ func TestAccessRulesAreChecked(t *testing.T) {
 func TestATokenThatIsRevokedAtOneNodeIsRefusedAtAll(t *testing.T) {
 	testsize.Slow(t)
 	var members []step.Member
-	for i, address := range freeAddresses(t, 3) {
+	for i, address := range testport.Addresses(t, 3) {
 		members = append(members, step.Member{ID: uint64(i + 1), Address: address})
 	}
 	dirs := []string{t.TempDir(), t.TempDir(), t.TempDir()}

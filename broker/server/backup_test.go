@@ -10,6 +10,7 @@ import (
 
 	"pestle/broker/server/datadir"
 	"pestle/broker/step"
+	"pestle/internal/testport"
 	"pestle/internal/testsize"
 )
 
@@ -54,7 +55,7 @@ func TestBackupUnderLoad(t *testing.T) {
 	}
 
 	for _, size := range []int{1, 3} {
-		peers := freeAddresses(t, size)
+		peers := testport.Addresses(t, size)
 		var cfg step.Config
 		for i, address := range peers {
 			cfg.Cluster = append(cfg.Cluster, step.Member{ID: uint64(i + 1), Address: address})

@@ -12,6 +12,7 @@ import (
 
 	"pestle/broker/internal/lookupd"
 	"pestle/broker/step"
+	"pestle/internal/testport"
 	"pestle/internal/testsize"
 )
 
@@ -58,7 +59,7 @@ func (b *broker) listed(t testing.TB) (ids []uint64) {
 func startThree(t *testing.T) (nodes []*broker) {
 	t.Helper()
 	var members []step.Member
-	for i, address := range freeAddresses(t, 3) {
+	for i, address := range testport.Addresses(t, 3) {
 		members = append(members, step.Member{ID: uint64(i + 1), Address: address})
 	}
 	for _, m := range members {

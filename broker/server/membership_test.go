@@ -11,6 +11,7 @@ import (
 
 	gonsq "github.com/nsqio/go-nsq"
 
+	"pestle/internal/testport"
 	"pestle/internal/testsize"
 )
 
@@ -94,7 +95,7 @@ func (c *child) changeMembers(t *testing.T, path string, size int) {
 // peer address, and is among those that are removed.
 func TestClusterGrowsAndShrinksUnderLoad(t *testing.T) {
 	testsize.Slow(t)
-	peers, dir := freeAddresses(t, 5), t.TempDir()
+	peers, dir := testport.Addresses(t, 5), t.TempDir()
 	l := &load{t: t, acked: map[string]bool{"first": true}, delivered: map[string]bool{}, stop: make(chan struct{})}
 	first := spawn(t, dir)
 	if status, answer := first.ask("POST", "pub?topic=t", "first"); status != 200 {

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	gonsq "github.com/nsqio/go-nsq"
 
 	"pestle/internal/brokerapi"
+	"pestle/internal/testport"
 	"pestle/internal/testsize"
 )
 
@@ -21,7 +21,7 @@ import (
 // every group. Node n is nodes[n-1].
 func spawnThree(t *testing.T) (nodes []*child) {
 	t.Helper()
-	peers := strings.Join(freeAddresses(t, 3), ",")
+	peers := strings.Join(testport.Addresses(t, 3), ",")
 	for i := range 3 {
 		nodes = append(nodes, spawn(t, t.TempDir(), fmt.Sprintf("%s=%d", childNode, i+1), childPeers+"="+peers))
 	}
@@ -30,20 +30,6 @@ func spawnThree(t *testing.T) (nodes []*child) {
 		n.waitFor(t, "healthz", "OK\n")
 	}
 	return nodes
-}
-
-// freeAddresses returns loopback addresses whose ports were free a moment ago.
-func freeAddresses(t *testing.T, count int) (addresses []string) {
-	t.Helper()
-	for range count {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer l.Close() // keep all listeners open until the end, so that the ports differ
-		addresses = append(addresses, l.Addr().String())
-	}
-	return addresses
 }
 
 // ask makes an HTTP request. It returns status 0 if there was no response.
@@ -180,7 +166,7 @@ func TestAcknowledgedMessagesSurviveALeaderKill(t *testing.T) {
 // serves reads of its log. It recovers when a second node returns.
 func TestOneOfThreeIsReadOnly(t *testing.T) {
 	testsize.Slow(t)
-	peers := strings.Join(freeAddresses(t, 3), ",")
+	peers := strings.Join(testport.Addresses(t, 3), ",")
 	dirs := []string{t.TempDir(), t.TempDir(), t.TempDir()}
 	begin := func(i int) *child {
 		return spawn(t, dirs[i], fmt.Sprintf("%s=%d", childNode, i+1), childPeers+"="+peers)

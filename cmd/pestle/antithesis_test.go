@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"fmt"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -12,6 +11,7 @@ import (
 	"testing"
 
 	"pestle/checker"
+	"pestle/internal/testport"
 	"pestle/internal/testsize"
 	"pestle/reports"
 )
@@ -26,24 +26,13 @@ type timeline struct {
 
 func newTimeline(t *testing.T, durability string) *timeline {
 	t.Helper()
-	l := &timeline{T: t, dir: t.TempDir(), durability: durability, tcp: freeAddress(t), http: freeAddress(t)}
+	l := &timeline{T: t, dir: t.TempDir(), durability: durability, tcp: testport.Address(t), http: testport.Address(t)}
 	if err := os.Mkdir(filepath.Join(l.dir, "data"), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	l.startBroker()
 	t.Cleanup(func() { l.end(l.broker) })
 	return l
-}
-
-// freeAddress returns a loopback address that is currently unused.
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
 }
 
 func (l *timeline) startBroker() {

@@ -12,7 +12,6 @@ import (
 	"encoding/pem"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -21,6 +20,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"pestle/internal/testport"
 )
 
 // kubernetesVariable is the environment variable that names the directory with etcd,
@@ -47,7 +48,8 @@ func startControlPlane(t *testing.T) *controlPlane {
 			t.Fatalf("%s: %v", kubernetesVariable, err)
 		}
 	}
-	port, etcd, peer := unusedPort(t), "http://127.0.0.1:"+unusedPort(t), "http://127.0.0.1:"+unusedPort(t)
+	port := strings.TrimPrefix(testport.Address(t), "127.0.0.1:")
+	etcd, peer := "http://"+testport.Address(t), "http://"+testport.Address(t)
 	c := &controlPlane{t: t, programs: programs, dir: t.TempDir(), url: "https://127.0.0.1:" + port, token: rand.Text()}
 	c.writeCredentials()
 	c.start("etcd", "--data-dir=etcd", "--listen-client-urls="+etcd, "--advertise-client-urls="+etcd,
@@ -65,15 +67,6 @@ func startControlPlane(t *testing.T) *controlPlane {
 	c.start("kube-controller-manager", "--kubeconfig=kubeconfig", "--secure-port=0", "--leader-elect=false", "--controllers=job")
 	c.call(http.MethodPost, "/api/v1/namespaces", `{"metadata": {"name": "chaos", "labels": {"pod-security.kubernetes.io/enforce": "restricted"}}}`, nil)
 	return c
-}
-
-func unusedPort(t *testing.T) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return fmt.Sprint(l.Addr().(*net.TCPAddr).Port)
 }
 
 // eventually polls a real server until a condition holds.

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"pestle/internal/testport"
 	"pestle/internal/testsize"
 	"pestle/systems"
 	"pestle/systems/target"
@@ -25,7 +26,7 @@ func TestRunOnRunningServer(t *testing.T) {
 	dir := t.TempDir()
 	pid := filepath.Join(dir, "pid")
 	signal := func(name string) []string { return []string{"sh", "-c", "kill -" + name + " $(cat " + pid + ")"} }
-	n := target.Node{Address: freeAddress(t), HTTP: freeAddress(t), Kill: signal("KILL"), Pause: signal("STOP"), Resume: signal("CONT")}
+	n := target.Node{Address: testport.Address(t), HTTP: testport.Address(t), Kill: signal("KILL"), Pause: signal("STOP"), Resume: signal("CONT")}
 	config := fmt.Sprintf("listen: %q\nhttp: %q\npid_file: %q\njetstream { store_dir: %q }\n", n.Address, n.HTTP, pid, dir)
 	write(t, filepath.Join(dir, "nats.conf"), config)
 	n.Start = []string{program, "-c", filepath.Join(dir, "nats.conf")}

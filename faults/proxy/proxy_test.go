@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"pestle/faults"
+	"pestle/internal/testport"
 )
 
 // patience is the timeout for events that must happen.
@@ -41,12 +42,7 @@ func begin(t *testing.T) site {
 			}()
 		}
 	}()
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	free.Close()
-	s := site{t, New(), free.Addr().String()}
+	s := site{t, New(), testport.Address(t)}
 	t.Cleanup(s.Close)
 	if err := s.Open("producer-1", "broker-1", s.at, broker.Addr().String()); err != nil {
 		t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"pestle/internal/testport"
 	"pestle/run/driver"
 	"pestle/scenarios"
 	"pestle/systems/target"
@@ -73,11 +74,7 @@ type owned struct {
 
 // own starts a fake external broker. Its control commands find it through a pid file.
 func own(t *testing.T) owned {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	l.Close()
+	address := testport.Address(t)
 	o := owned{T: t, dir: t.TempDir()}
 	pid := filepath.Join(o.dir, "pid")
 	program, err := os.Executable()
@@ -88,7 +85,7 @@ func own(t *testing.T) owned {
 		return []string{"sh", "-c", "kill -" + name + " $(cat " + pid + ")"}
 	}
 	o.Node = target.Node{
-		Address: l.Addr().String(), Start: []string{program, asBroker, l.Addr().String(), pid},
+		Address: address, Start: []string{program, asBroker, address, pid},
 		Kill: signal("KILL"), Stop: signal("TERM"), Pause: signal("STOP"), Resume: signal("CONT"),
 	}
 	if err := (brokerCommand{Address: o.Address, Args: o.Start, Log: filepath.Join(o.dir, "log")}).run(t.Context()); err != nil {

@@ -24,6 +24,7 @@ import (
 	"pestle/broker/server/datadir"
 	"pestle/broker/step"
 	"pestle/internal/direct"
+	"pestle/internal/testport"
 )
 
 type object = map[string]any
@@ -149,42 +150,21 @@ func startBroker(t *testing.T, grants string) *broker {
 	return b
 }
 
-// startCluster starts three nodes. It tries other ports if another process takes one first.
+// startCluster starts three nodes.
 func startCluster(t *testing.T) (nodes []*broker) {
-	var err error
-	for range 5 {
-		if nodes, err = openCluster(t); err == nil {
-			break
-		}
+	var members []step.Member
+	for id := range uint64(3) {
+		members = append(members, step.Member{ID: id + 1, Address: testport.Address(t)})
 	}
-	must(t, err)
+	for _, m := range members {
+		b, err := openBroker(t, step.Config{Node: m.ID, Cluster: members, DataGroups: 2, DefaultGroups: true}, "")
+		must(t, err)
+		nodes = append(nodes, b)
+	}
 	for _, b := range nodes {
 		b.await("/healthz", "OK")
 	}
 	return nodes
-}
-
-func openCluster(t *testing.T) (nodes []*broker, err error) {
-	var members []step.Member
-	var ports []net.Listener
-	for id := range uint64(3) {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		must(t, err)
-		defer l.Close()
-		members, ports = append(members, step.Member{ID: id + 1, Address: l.Addr().String()}), append(ports, l)
-	}
-	for i, m := range members {
-		ports[i].Close()
-		b, err := openBroker(t, step.Config{Node: m.ID, Cluster: members, DataGroups: 2, DefaultGroups: true}, "")
-		if err != nil {
-			for _, b := range nodes {
-				b.stop()
-			}
-			return nil, err
-		}
-		nodes = append(nodes, b)
-	}
-	return nodes, nil
 }
 
 func (b *broker) address() string { return b.HTTPAddr().String() }

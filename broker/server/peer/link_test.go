@@ -7,10 +7,12 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"pestle/internal/testport"
 )
 
 func TestAPeerThatRestartsIsReachedAgain(t *testing.T) {
-	a, b := start(t, 1, "", nil), start(t, 2, "", nil)
+	a, b := start(t, 1, "", nil), start(t, 2, testport.Address(t), nil)
 	a.connect(t, b)
 	b.Close()
 	again := start(t, 2, b.address, nil)
@@ -30,12 +32,7 @@ func TestAPeerThatRestartsIsReachedAgain(t *testing.T) {
 
 func TestFramesForAnUnreachablePeerAreDropped(t *testing.T) {
 	a := start(t, 1, "", nil)
-	gone, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	gone.Close()
-	absent := &node{id: 2, address: gone.Addr().String()}
+	absent := &node{id: 2, address: testport.Address(t)}
 	told := 0
 	waitFor(t, "frames to be dropped", func() bool {
 		a.tell(absent, "x")

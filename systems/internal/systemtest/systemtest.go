@@ -11,7 +11,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,6 +20,7 @@ import (
 	"time"
 
 	"pestle/history/stream"
+	"pestle/internal/testport"
 	"pestle/internal/testsize"
 	"pestle/systems"
 	"pestle/workload"
@@ -165,15 +165,7 @@ func (s *site) readBack(want int) {
 
 // endpoints returns unused loopback addresses for one node.
 func endpoints(t *testing.T) systems.Endpoints {
-	var e systems.Endpoints
-	for _, address := range []*string{&e.TCP, &e.HTTP, &e.Peer} {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer l.Close()
-		*address = l.Addr().String()
-	}
+	e := systems.Endpoints{TCP: testport.Address(t), HTTP: testport.Address(t), Peer: testport.Address(t)}
 	e.Call = e.HTTP
 	return e
 }
@@ -218,9 +210,20 @@ func (s *site) start(name string, c systems.Command) {
 		killGroup(cmd)
 		if s.Failed() {
 			text, _ := os.ReadFile(path)
-			s.Logf("%s ends: %s", path, text[max(0, len(text)-2000):])
+			s.Logf("%s ends:\n%s", path, lastLines(string(text)))
 		}
 	})
+}
+
+// lastLines returns the end of a log. It shortens long lines, which name their cause first.
+func lastLines(log string) string {
+	const count, width = 15, 400
+	lines := strings.FieldsFunc(log, func(r rune) bool { return r == '\n' || r == '\r' })
+	lines = lines[max(0, len(lines)-count):]
+	for i, line := range lines {
+		lines[i] = line[:min(len(line), width)]
+	}
+	return strings.Join(lines, "\n")
 }
 
 // killGroup kills a process and its children. The process may have exited already.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"pestle/history/stream"
+	"pestle/internal/testport"
 	"pestle/systems/nsq/internal/nsqscript"
 	"pestle/workload"
 )
@@ -68,16 +69,6 @@ func identified(c *nsqscript.Conn) {
 	c.Respond(`{"max_rdy_count":2500}`)
 }
 
-// closedAddress returns a loopback address with no listener.
-func closedAddress(t *testing.T) string {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer listener.Close()
-	return listener.Addr().String()
-}
-
 func TestSocketsPublish(t *testing.T) {
 	proceed := make(chan struct{})
 	server := nsqscript.Listen(t, "127.0.0.1:0", func(c *nsqscript.Conn) {
@@ -100,7 +91,7 @@ func TestSocketsPublish(t *testing.T) {
 }
 
 func TestSocketsRefused(t *testing.T) {
-	address := closedAddress(t)
+	address := testport.Address(t)
 	s, box := open(t, producer(1), address)
 	s.Carry(publish(1, far()))
 	box.expect("fail 1 not sent: broker-1: connect: connection refused")
@@ -172,7 +163,7 @@ func TestSocketsStopWithoutAnAnswer(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer silent.Close()
-	s, box := open(t, consumer(2), closedAddress(t), silent.Addr().String())
+	s, box := open(t, consumer(2), testport.Address(t), silent.Addr().String())
 	s.Stop()
 	box.expect("stopped")
 }
