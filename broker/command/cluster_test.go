@@ -152,7 +152,7 @@ func TestClusterRefusesWrongUsageAndAsksNobody(t *testing.T) {
 		{"replace 3", "give either --new with the ID of the new node, or --remove"},
 		{"replace 3 --new 3 --address d:1", "to change the address of node 3, restart it"},
 		{"replace 3 --new 4", "--address of node 4: missing port in address; it must be host:port"},
-		{"replace 3 --remove --new 4", "if any flags in the group [remove new] are set none of the others can be"},
+		{"replace 3 --remove --new 4", "--new and --remove cannot be used together"},
 		{"status --http nowhere", "--http: address nowhere: missing port in address; it must be host:port"},
 	} {
 		node := &fakeNode{status: 200}

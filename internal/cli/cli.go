@@ -70,6 +70,6 @@ func Execute(ctx context.Context, root *cobra.Command, args []string) int {
 			return code
 		}
 	}
-	fmt.Fprintf(root.ErrOrStderr(), "%s: %s\n", root.Name(), secret.Hide(err.Error())) // errors quote arguments
+	fmt.Fprintf(root.ErrOrStderr(), "%s: %s\n", root.Name(), secret.Hide(explainFlagGroups(err.Error()))) // errors quote arguments
 	return code
 }
