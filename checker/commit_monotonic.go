@@ -16,7 +16,7 @@ func declareCommitMonotonic() declaration {
 			Slug: CommitMonotonic, Class: Safety,
 			Statement:  "a consumer group's committed offset never moves backwards or past a message that was not consumed",
 			Needs:      "some consumer must resume from a committed offset",
-			Exemptions: "no fault justifies a violation; with at-most-once delivery, a commit may be one message ahead",
+			Exemptions: "no fault justifies a violation; with at-most-once delivery, a commit may be one message ahead; a commit may pass a message that retention or compaction may have removed",
 			Headline:   "A consumer group's committed offset moved backwards or skipped a message",
 		},
 		causes: []Cause{
@@ -104,11 +104,13 @@ func (p *commitMonotonic) checkOffset(s *stream, place place, e *history.Event, 
 	if p.cfg.AtMostOnce && end > 0 {
 		end--
 	}
-	missed, found := p.firstRetainedIn(place.log, max(g.consumed, g.committed), end, e.T)
+	missed, found, by := p.firstRetainedIn(place.log, max(g.consumed, g.committed), end, e.T)
 	g.committed = place.offset
 	if found {
 		p.add(newViolation(e, causeCommitAhead,
 			"offset %s %s at %s on %s, although that channel never consumed offset %s/%d", place, what, p.at(e.T), s, place.name, missed))
+	} else {
+		p.excuse(by)
 	}
 }
 

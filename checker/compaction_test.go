@@ -5,9 +5,14 @@ import "testing"
 func TestOnlyCompactionRemovesTheFirstCopyOfAMessage(t *testing.T) {
 	const (
 		start   = "10 s1 assigned @0/0 try=1\n100 p1 attempt 1\n"
-		retried = start + "110 p1 unknown 1\n120 p1 attempt 1\n130 p1 ack 1 try=1 pos=0/0\n131 p1 ack 1 pos=0/1\n140 s1 consume p1-1 @0/1\n"
-		once    = start + "110 p1 ack 1 pos=0/0\n120 p1 attempt 2\n130 p1 ack 2 pos=0/1\n140 s1 consume p1-2 @0/1\n"
+		retried = start + "110 p1 unknown 1\n120 p1 attempt 1\n130 p1 ack 1 try=1 pos=0/0\n131 p1 ack 1 pos=0/3\n"
+		once    = start + "110 p1 ack 1 pos=0/0\n"
+		next    = "132 p1 attempt 2\n133 p1 ack 2 pos=0/2\n"
 	)
+	skips := map[string]script{
+		PollMonotonic:   "140 s1 consume p1-2 @0/2\n",
+		CommitMonotonic: "150 s1 committed @0/1\n160 s1 assigned @0/1 try=2\n",
+	}
 	for name, c := range map[string]struct {
 		history   script
 		compacted bool
@@ -19,8 +24,11 @@ func TestOnlyCompactionRemovesTheFirstCopyOfAMessage(t *testing.T) {
 	} {
 		cfg := logConfig()
 		cfg.Compacted = c.compacted
-		if p := verdictOf(t, cfg, c.history.events(t)).property(t, PollMonotonic); p.Status != c.want {
-			t.Errorf("%s: %s (%s), want %s", name, p.Status, p.Reason, c.want)
+		for slug, skip := range skips {
+			p := verdictOf(t, cfg, (c.history+next+skip).events(t)).property(t, slug)
+			if excused := p.Obligations.Excused["copy-compacted"]; p.Status != c.want || (excused == 1) != (c.want == Pass) {
+				t.Errorf("%s: %s is %s (%s; %s), want %s", name, slug, p.Status, p.Reason, p.Obligations, c.want)
+			}
 		}
 	}
 }

@@ -48,6 +48,7 @@ const (
 	busyConsumers
 	retentionLimit
 	windowEnded
+	copyCompacted
 
 	excuseCauses = iota
 )
@@ -141,5 +142,6 @@ func Excuses() []Excuse {
 		{"consumers-busy", "the consumers worked near their capacity", channel, "with the quiet window or the drain"},
 		{"retention", "a message passed a limit of its topic's retention", message, "it does not apply if the message was missing before"},
 		{"window-ended", "a quiet window ended before its bound, without steady progress", "one producer or channel", "with the window"},
+		{"copy-compacted", "compaction may have removed a copy of a message that was sent again", message, "it does not apply before the second send, or to the loss of all copies"},
 	}
 }

@@ -100,6 +100,7 @@ func TestExcuseCodes(t *testing.T) {
 		busyConsumers:   "consumers-busy",
 		retentionLimit:  "retention",
 		windowEnded:     "window-ended",
+		copyCompacted:   "copy-compacted",
 	} {
 		if got := list[cause.first()].Code; got != code {
 			t.Errorf("the cause %s has the code %s", code, got)

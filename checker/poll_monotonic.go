@@ -95,22 +95,30 @@ func (p *pollMonotonic) consumed(by *consumer, place place, e *history.Event) {
 // skipped reports a gap that is known to contain a message. Otherwise it keeps the gap for
 // a recheck, because a later ack may reveal a message in it.
 func (p *pollMonotonic) skipped(g gapInLog) {
-	if _, found := p.firstRetainedIn(g.log, g.from, g.to, g.violation.T); found {
+	if _, found, _ := p.firstRetainedIn(g.log, g.from, g.to, g.violation.T); found {
 		p.add(g.violation)
 		return
 	}
 	if len(p.gaps) == keptGaps {
+		p.recheck(p.gaps[0], &p.findings)
 		p.gaps = p.gaps[1:]
 	}
 	p.gaps = append(p.gaps, g)
 }
 
+// recheck judges a kept gap for the last time.
+func (p *pollMonotonic) recheck(g gapInLog, into *findings) {
+	if _, found, by := p.firstRetainedIn(g.log, g.from, g.to, g.violation.T); found {
+		into.add(g.violation)
+	} else {
+		into.excuse(by)
+	}
+}
+
 func (p *pollMonotonic) result() rawResult {
 	j := rawResult{findings: p.clone(), checked: p.read, exposure: counts{"messages-read": p.read}}
 	for _, g := range p.gaps {
-		if _, found := p.firstRetainedIn(g.log, g.from, g.to, g.violation.T); found {
-			j.findings.add(g.violation)
-		}
+		p.recheck(g, &j.findings)
 	}
 	switch {
 	case p.readers == nil:

@@ -158,20 +158,20 @@ func (p place) recordSendTime(m *message) {
 }
 
 // firstRetainedIn returns the first offset in [from, to) of l that is known to hold a
-// message which cannot have expired, or been replaced by compaction, at time at.
-func (r *run) firstRetainedIn(l *log, from, to uint64, at int64) (offset uint64, found bool) {
+// message which cannot have expired, or been replaced by compaction, at time at. It also
+// returns the excuses for the known messages before that offset.
+func (r *run) firstRetainedIn(l *log, from, to uint64, at int64) (offset uint64, found bool, by excuseCause) {
 	for ; ; from = offset + 1 {
 		if offset, found = l.firstIn(from, to); !found {
-			return 0, false
+			return 0, false, by
 		}
-		if r.mayBeReplaced(l, offset, at) {
-			continue
-		}
-		if l.topic.expiry == nil {
-			return offset, true
-		}
-		if b := l.sentAt[offset/blockSize]; b != nil && !r.mayHaveExpired(l.topic, b[offset%blockSize], at) {
-			return offset, true
+		switch sent := l.sentAt[offset/blockSize]; {
+		case r.mayBeReplaced(l, offset, at):
+			by |= copyCompacted
+		case l.topic.expiry != nil && (sent == nil || r.mayHaveExpired(l.topic, sent[offset%blockSize], at)):
+			by |= retentionLimit
+		default:
+			return offset, true, by
 		}
 	}
 }
@@ -194,7 +194,7 @@ type catchUp struct {
 // that channel s has just consumed.
 func (r *run) recordSkippedOffsets(s *stream, from uint64, consumed place) {
 	for s.topic.expiry != nil {
-		offset, found := r.firstRetainedIn(consumed.log, from, consumed.offset, r.now)
+		offset, found, _ := r.firstRetainedIn(consumed.log, from, consumed.offset, r.now)
 		if !found {
 			return
 		}
