@@ -162,18 +162,21 @@ const closeBehind = 16
 // trimLimit returns the index up to which entries may be dropped from memory. Entries in
 // transit to a follower are kept regardless of their size. Otherwise the follower would
 // need a snapshot and could not learn the outcome of its forwarded proposals. For followers
-// that catch up from a snapshot, up to catchUpBytes more are kept.
+// that lag further but still respond, or that catch up from a snapshot, up to catchUpBytes more
+// are kept.
 func (c *Consensus) trimLimit(s *Replica) uint64 {
 	upTo := s.Applied
 	if s.Lead != c.Config.Node || s.Log.Size() <= c.Config.LogBytes {
 		return upTo
 	}
+	base, _ := s.Log.Base()
+	hasRoom := s.Log.Size() <= c.Config.LogBytes+c.catchUpBytes()
 	for _, p := range s.Group.Peers() {
-		has, within := p.Match, int64(0)
+		has, usesLog := p.Match, p.Match >= base && !c.peers.IsFull(p.Node) // a full follower needs a snapshot; see hasRoomFor
 		if u := s.laggards[p.Node]; u != nil {
-			has, within = max(has, u.index), c.Config.LogBytes+c.catchUpBytes()
+			has, usesLog = max(has, u.index), true
 		}
-		if c.peers.Active(p.Node) && (has+closeBehind >= s.Applied || s.Log.Size() <= within) {
+		if c.peers.Active(p.Node) && (has+closeBehind >= s.Applied || usesLog && hasRoom) {
 			upTo = min(upTo, has)
 		}
 	}

@@ -154,6 +154,30 @@ func TestNoSnapshotForWhoKeepsUp(t *testing.T) {
 	}
 }
 
+// A snapshot would hide the outcome of the follower's own publish.
+func TestAFollowerThatLagsDuringABurstConfirmsItsPublish(t *testing.T) {
+	c := newCluster(t, 3, step.Config{LogBytes: 1 << 10})
+	c.publish(1, "OK", "first")
+	lead := c.leader(1)
+	slow := c.other(lead)
+	forwarded, burst := c.nodes[slow].dial(), c.nodes[lead].dial()
+	c.cut = func(from, to uint64) bool { return from == lead && to == slow }
+	forwarded.Publish("t", []byte("forwarded"))
+	for range 100 {
+		burst.Publish("t", []byte(strings.Repeat("x", 200)))
+		c.pass(step.Millisecond)
+	}
+	c.cut = nil
+	c.pass(3 * second)
+	c.same()
+	if got := strings.Join(forwarded.got(), " "); got != "OK" {
+		t.Errorf("the follower answers %q", got)
+	}
+	if kept := c.nodes[lead].core.consensus.Replicas[1].Log.Size(); kept > 2<<10 {
+		t.Errorf("the leader still keeps %d bytes of entries", kept)
+	}
+}
+
 // A node that has lost its data cannot rejoin under its old ID. A new node replaces it, and
 // the old ID is removed.
 func TestWipedAndReplaced(t *testing.T) {

@@ -52,8 +52,8 @@ type Config struct {
 	// 16 to 32 ticks without a leader. Default: 25 ms.
 	Tick int64
 	// LogBytes limits the entries that each group keeps in memory for lagging followers. A
-	// follower that lags further gets a snapshot. A node without peers keeps at most 64
-	// KiB. Default: 8 MiB.
+	// follower that lags further gets a snapshot, unless it still responds and lacks at most
+	// Thresholds.CatchUpBytes more. A node without peers keeps at most 64 KiB. Default: 8 MiB.
 	LogBytes int64
 
 	// AccessControl says that the driver identifies clients. The core only reports it to peers.
