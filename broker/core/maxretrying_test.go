@@ -31,3 +31,18 @@ func TestMaxRetryingIsDividedAmongPartitionsThatComeLater(t *testing.T) {
 		t.Errorf("%d messages have failed in one of two partitions", got)
 	}
 }
+
+// The metadata forgets a topic before its partitions are closed.
+func TestMaxRetryingHoldsWhileTheTopicIsDeleted(t *testing.T) {
+	c := policyRig{newCluster(t, 1, step.Config{DataGroups: 2})}
+	c.must(1, step.Request{Kind: step.ReqCreateTopic, Topic: "t", Partitions: 2})
+	c.createChannel("t", "ch")
+	c.must(1, setPolicy("t", "ch", `{"max_retrying": 4, "backoff": "1m"}`))
+	c.send(messageBodies(10)...)
+	cl := c.consumer(1, 1)
+	c.run(cl, second, func(n nsq.Notice) { cl.Requeue(n.ID, 0) })
+	cl.Ready(100)
+	c.pass(second)
+	c.must(1, step.Request{Kind: step.ReqDelete, Topic: "t"}) // The rig checks every step for a lost wake-up.
+	wantBodies(t, c.finishAll(cl))
+}

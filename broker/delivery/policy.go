@@ -11,6 +11,7 @@ import (
 type policyState struct {
 	Policy policy.Policy // decoded from the replicated state; zero if the channel has none
 	mover  *mover        // nil until a message is dying
+	width  int           // the topic's last known number of partitions, or 0
 
 	providing *proposal.Proposal // the last entry that was proposed to provide the dead-letter topic
 	pausing   *proposal.Proposal // the last entry that was proposed to pause the channel
@@ -40,13 +41,14 @@ func (ch *Channel) loadPolicy() {
 	ch.Policy = policy.MustDecode(ch.core.Group(ch.group).Settings.Get(ch.part.ID, ch.State.ID, policy.Name))
 }
 
-// maxRetrying returns this partition's share of Policy.MaxRetrying. It is not kept, because the
-// metadata may not know the topic yet when the policy arrives, and a topic can gain partitions.
+// maxRetrying returns this partition's share of Policy.MaxRetrying. The metadata may not know the
+// topic yet, or no longer, and a topic can gain partitions. The share must not grow, because
+// nothing would wake the channel.
 func (ch *Channel) maxRetrying() int64 {
 	if t := ch.core.Meta.TopicOf(ch.part.ID); t != nil {
-		return max(1, ch.Policy.MaxRetrying/int64(t.Width()))
+		ch.width = t.Width()
 	}
-	return ch.Policy.MaxRetrying
+	return max(1, ch.Policy.MaxRetrying/int64(max(1, ch.width)))
 }
 
 func (ch *Channel) policyStats() step.PolicyStats {
