@@ -459,6 +459,38 @@ func TestConsumerAtOneBrokerMovesOnWhenItFails(t *testing.T) {
 `)
 }
 
+func TestConsumerAtOneBrokerDoesNotWaitForALongerBackoff(t *testing.T) {
+	cfg := consumer(2)
+	cfg.OneBroker = true
+	transcript(t, cfg, `
+0 start
+  dial 1
+1 down 1 refused
+  close 1
+  dial 2
+2 down 2 refused
+  close 2
+51 timer
+  dial 1
+52 timer
+53 down 1 refused
+  close 1
+  dial 2
+54 up 2
+  write 2 IDENTIFY
+55 read 2 identified
+  write 2 SUB orders shared
+56 read 2 ok
+  connected broker-2
+  write 2 RDY 3
+57 down 2 reset
+  close 2
+  disconnected broker-2 reset
+107 timer
+  dial 2
+`)
+}
+
 func TestDiscoveringConsumerConnectsOnlyToListedBrokers(t *testing.T) {
 	cfg := consumer(3)
 	cfg.Discovery = "lookupd"

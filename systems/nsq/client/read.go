@@ -72,8 +72,23 @@ func (l *link) lose(now int64, reason string, fx *Effects) {
 		l.abandon(now, l, fx)
 	}
 	if l.only == l {
-		l.only = l.links[(l.number+1)%len(l.links)]
+		l.only = l.successor()
 	}
+}
+
+// successor returns the next link that can be dialed at once, or else the one whose backoff ends
+// first. Waiting for each in turn would let removed brokers keep a consumer from the others.
+func (l *link) successor() *link {
+	soonest := l
+	for i := 1; i < len(l.links); i++ {
+		switch next := l.links[(l.number+i)%len(l.links)]; {
+		case next.state == Disconnected:
+			return next
+		case next.due() < soonest.due():
+			soonest = next
+		}
+	}
+	return soonest
 }
 
 // close closes the connection deliberately, without counting a failure.
