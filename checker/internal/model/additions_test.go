@@ -28,6 +28,8 @@ func TestAdditionsToTheProtocol(t *testing.T) {
 		{OverLimit, "no message follows the end of a pull", "500 pull 1 count=1 wait=400ms; !1005 pull-ended 1;" + held},
 		{Stalled, "a pull ends", "500 pull 1 count=1 wait=1s; ?1505 pull-ended 1; !5000 pull-ended 1"},
 		{Stalled, "only a crash leaves a pull without an end", "500 pull 1 count=1 wait=1s; ?600 crash 1; 9000 closed 1"},
+		{Stalled, "another broker's rejection is no sign of life", overHTTP + "1000 pub 1; 1010 done 2 1; 1010 pull-ended 2 count=1; ?1100 crash 1;" +
+			"5000 rejected 2 verb=FIN pos=@1 code=NO_ANSWER; 5100 pull 2 count=1 wait=1s; 12000 closed 2"},
 		{WronglyRefused, "a pull waits", "500 pull 1 count=1 wait=1s; ?600 pull 1; 605 pull-ended 1"},
 		{WronglyRefused, "only an ordered channel refuses a pull", "?" + ordered + "1000 pull 1 count=1; 1005 pull-ended 1 code=CHANNEL_ORDERED"},
 		{WronglyAccepted, "an ordered channel serves no pull", "!" + ordered + "900 pull 1 count=1 wait=1s;" + held + "1011 pull-ended 1 count=1"},

@@ -122,8 +122,12 @@ func (c *connection) lastHeard() int64 {
 	at := c.openedAt
 	for _, e := range c.events {
 		switch e.record.(type) {
-		case *queue.Subscribed, *queue.Delivery, *queue.Rejected, *queue.PullEnded:
+		case *queue.Subscribed, *queue.Delivery, *queue.PullEnded:
 			at = e.at
+		case *queue.Rejected:
+			if !c.OverHTTP { // an answer over HTTP may go to any broker
+				at = e.at
+			}
 		}
 	}
 	return at
