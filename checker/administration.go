@@ -44,14 +44,41 @@ func declareAdministration() declaration {
 // messages sent before the next consumer connects. A late delivery is justified only by a
 // network fault or a stalled process.
 //
-// An operation is recorded after the target confirms it, so the checker learns of a resume
-// slightly late.
+// An operation takes effect between its request and its confirmation. If the history lacks the
+// request, it counts as made noticeLag before the confirmation.
 type administration struct {
 	*run
 	findings
 	lastExcused int64 // Time of the latest operation that was counted as excused.
 	paused      int64 // Number of pauses.
 	emptied     int64 // Number of channels emptied or deleted.
+
+	requested map[queueOperation]int64 // When each unconfirmed operation was requested.
+}
+
+// queueOperation is an operation on a topic or channel, named by the note that confirms it.
+type queueOperation struct{ what, topic, channel string }
+
+func (p *administration) recordRequest(e *history.Event) {
+	if p.requested == nil {
+		p.requested = map[queueOperation]int64{}
+	}
+	p.requested[queueOperation{e.Text, e.Topic, e.Channel}] = e.T
+}
+
+// confirm ends the request that e confirms, and returns the earliest time of its effect.
+func (p *administration) confirm(e *history.Event) (from int64) {
+	op := queueOperation{e.What, e.Topic, e.Channel}
+	from = min(e.T-noticeLag, cmp.Or(p.requested[op], e.T))
+	delete(p.requested, op)
+	return from
+}
+
+// mayBeResumed reports whether an unconfirmed operation ends the pause of a channel, or of the topic
+// if the channel is "".
+func (p *administration) mayBeResumed(t *topic, channel string) bool {
+	pending := func(what, channel string) bool { return p.requested[queueOperation{what, t.name, channel}] != 0 }
+	return pending(history.NoteResumed, channel) || pending(history.NoteDeleted, channel) || pending(history.NoteDeleted, "")
 }
 
 // recordPause updates pausedAt when a topic or channel is paused, resumed or deleted.
@@ -76,16 +103,16 @@ func (p *administration) consumed(m *message, s *stream, by *consumer, conn *con
 		})
 	}
 	switch {
-	case s.pausedAt > 0 && p.sentAfter(s.pausedAt, m, by, conn, e):
+	case s.pausedAt > 0 && !p.mayBeResumed(s.topic, s.channel) && p.sentAfter(s.pausedAt, m, by, conn, e):
 		suspect(&s.pausedAt, "the channel had been paused")
-	case s.topic.pausedAt > 0 && m.firstAttempt() >= s.topic.pausedAt && p.sentAfter(s.topic.pausedAt, m, by, conn, e):
+	case s.topic.pausedAt > 0 && !p.mayBeResumed(s.topic, "") && m.firstAttempt() >= s.topic.pausedAt && p.sentAfter(s.topic.pausedAt, m, by, conn, e):
 		suspect(&s.topic.pausedAt, "it was sent to a topic that had been paused")
 	case m.firstAttempt() > s.absentDuring[0] && m.fullyAckedBefore(s.absentDuring[1]) &&
 		!p.excuseOperation(s.absentDuring[0], p.onStream(s, conn, s.absentDuring[0]-failoverLag, anyDisruption&^(lost|resting))):
 		p.add(newViolation(e, causeDeliveredWithoutChannel,
 			"%s, sent at %s, was delivered on %s at %s, although that ephemeral channel had no consumer from %s to %s",
 			e.ID, p.at(m.firstAttempt()), s, p.at(e.T), p.at(s.absentDuring[0]), p.at(s.absentDuring[1])))
-	case s.emptiedAt > 0 && m.fullyAckedBefore(s.emptiedAt-noticeLag) && p.sentAfter(s.emptiedAt, m, by, conn, e):
+	case s.emptiedAt > 0 && m.fullyAckedBefore(s.emptiedFrom) && p.sentAfter(s.emptiedAt, m, by, conn, e):
 		p.add(newViolation(e, causeDiscardedMessageDelivered,
 			"%s was delivered to %s on %s at %s, although the channel had been emptied or deleted at %s, after the ack",
 			e.ID, e.Src, s, p.at(e.T), p.at(s.emptiedAt-1)))

@@ -8,7 +8,7 @@ import (
 
 // administer records an admin operation on a topic or channel.
 func (c *Checker) administer(e *history.Event) {
-	t := c.topicNamed(e.Topic)
+	t, from := c.topicNamed(e.Topic), c.admin.confirm(e)
 	c.onWorkload.grant(adminOperation, e.T, e.T)
 	if e.Channel == "" {
 		c.admin.recordPause(&t.pausedAt, e)
@@ -36,18 +36,18 @@ func (c *Checker) administer(e *history.Event) {
 		case history.NoteDeleted:
 			s.exists, s.gone = false, true
 			c.pause(s, s.topic.pausedAt > 0) // A recreated channel is paused only if its topic is.
-			c.recordDiscard(s, e)
+			c.recordDiscard(s, e, from)
 		case history.NoteEmptied:
-			c.recordDiscard(s, e)
+			c.recordDiscard(s, e, from)
 		default:
 			c.pause(s, e.What == history.NotePaused)
 		}
 	}
 }
 
-// recordDiscard records that a channel's messages were discarded. Its consumers may still be
-// processing deliveries that the target has stopped counting as in flight.
-func (c *Checker) recordDiscard(s *stream, e *history.Event) {
+// recordDiscard records that a channel's messages were discarded between from and e. Its
+// consumers may still be processing deliveries that the target has stopped counting as in flight.
+func (c *Checker) recordDiscard(s *stream, e *history.Event, from int64) {
 	held := s.topic.pausedAt
 	if e.Channel == "" {
 		held = 0
@@ -57,7 +57,7 @@ func (c *Checker) recordDiscard(s *stream, e *history.Event) {
 	if s.emptiedAt = 0; e.Channel == "" || held > 0 {
 		return // The topic may still hold messages that the channel will get.
 	}
-	s.emptiedAt = e.T + 1
+	s.emptiedAt, s.emptiedFrom = e.T+1, from
 	c.admin.emptied++
 	for _, by := range s.consumers {
 		by.links.of(anyBroker).grant(channelEmptied, e.T, e.T+c.lease())

@@ -164,6 +164,8 @@ func (c *Checker) note(e *history.Event) error {
 		return c.vanished(e)
 	case history.NoteUnreadable:
 		c.topicNamed(e.Topic).unread = e.Topic + " could not be read back to its end: " + e.Text
+	case history.NoteRequested:
+		c.admin.recordRequest(e)
 	case history.NoteCreated, history.NoteEmptied, history.NoteDeleted, history.NotePaused, history.NoteResumed:
 		c.administer(e)
 	case history.NoteWatched:

@@ -87,6 +87,7 @@ type stream struct {
 	firstReader int64 // Time when the first consumer connected, plus 1; 0 if unknown.
 	pausedAt    int64 // Start time of the channel's own pause, plus 1; 0 if not paused.
 	emptiedAt   int64 // Time when all the channel's messages were last discarded, plus 1; 0 if never.
+	emptiedFrom int64 // Earliest time at which that can have happened.
 
 	pauses   []*excuse  // The excuses of the consumers' connections while the channel is paused.
 	settling []settling // Consumers' FINs that do not count as durable yet (see settleTime), oldest first.

@@ -160,7 +160,7 @@ func parseScriptLine(words []string, tries map[string]int) (history.Event, error
 	case "key-put", "key-delete", "key-acked", "key-refused", "key-unknown", "key-found", "keys-read", "keys-stuck", "keys-unreadable":
 	case "invariant":
 		e.Target, e.Text = args[0], args[1]+": as seen"
-	case "drained", "backlog", "created", "emptied", "deleted", "paused", "resumed":
+	case "drained", "backlog", "created", "emptied", "deleted", "paused", "resumed", "requested":
 		e.Topic, e.Channel = testTopic, args[0]
 	case "stored":
 		e.Topic, e.Channel, e.ID = testTopic, args[0], longID(args[1])

@@ -147,6 +147,7 @@ const (
 	NoteLeftOver     = "left-over"    // the work queue Topic still stores message ID at Pos after the drain, although it reports no backlog; Text says where
 	NoteVanished     = "vanished"     // after the drain, every broker says that Topic, or its Channel, no longer exists; Text is the evidence
 	NoteLogged       = "logged"       // Text is a line of Target's log that may explain the NoteVanished events that follow
+	NoteRequested    = "requested"    // an operation on Topic, or its Channel, may take effect from now on; Text is the note that will confirm it
 	NoteCreated      = "created"      // Topic, or its Channel, was created
 	NoteEmptied      = "emptied"      // the messages of Topic, or of its Channel, were discarded
 	NoteDeleted      = "deleted"      // Topic, or its Channel, was deleted with its messages

@@ -64,7 +64,19 @@ func (m *Machine) awaitsCreation(channel string) bool {
 
 func (m *Machine) ask(d scenarios.Deed) {
 	m.operator.asked, m.operator.since = &d, m.activeTime()
-	m.do(Effect{Kind: Operate, Deed: d, Channels: m.channelsToRecreate(d)})
+	again := m.channelsToRecreate(d)
+	if what := announced[d.Do]; what != "" {
+		for _, channel := range d.Gone(again) {
+			m.record(history.Event{Ev: history.Note, What: history.NoteRequested, Topic: m.plan.Workload.Topic, Channel: channel, Text: what})
+		}
+	}
+	m.do(Effect{Kind: Operate, Deed: d, Channels: again})
+}
+
+// announced lists the operations whose effect the checker could see before their confirmation, each
+// with the note that confirms it.
+var announced = map[string]string{
+	scenarios.Unpause: history.NoteResumed, scenarios.Empty: history.NoteEmptied, scenarios.Renew: history.NoteDeleted,
 }
 
 // channelsToRecreate returns the channels that must be created again after the admin

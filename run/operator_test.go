@@ -20,10 +20,10 @@ func TestAPauseEndsBeforeAQuietWindow(t *testing.T) {
 		{0, "created", "start consumer-a-1"}, {0, "began consumer-a-1", "start producer-1"},
 		{0, "began producer-1", "phase warm-up"}, {0, "acks 2", "phase chaos, pause a"},
 		{10, "operated", "paused a"}, {9999, "-", ""},
-		{10_000, "-", "empty a"}, {10_010, "operated", "emptied a, unpause a"},
+		{10_000, "-", "requested a, empty a"}, {10_010, "operated", "emptied a, requested a, unpause a"},
 		{10_020, "operated", "resumed a, phase quiet"},
 		{14_001, "-", "phase quiet-end, pause"}, {14_010, "operated", "paused"},
-		{20_000, "-", "phase heal, renew"},
+		{20_000, "-", "phase heal, requested, renew"},
 		{20_010, "operated", "deleted, created, created a, phase drain, drain producer-1, look"},
 	})
 }
@@ -39,7 +39,7 @@ func TestAnOperatorActsWhileNoFaultIsActive(t *testing.T) {
 		{0, "ready broker-1", "ready broker-1"}, {0, "ready broker-2", "ready broker-2"},
 		{0, "ready broker-3", "ready broker-3, create a"},
 		{0, "created", "start consumer-a-1"}, {0, "began consumer-a-1", "start producer-1"},
-		{0, "began producer-1", "phase warm-up"}, {0, "acks 2", "phase chaos, renew a"},
+		{0, "began producer-1", "phase warm-up"}, {0, "acks 2", "phase chaos, requested a, renew a"},
 		{50, "-", ""},
 		{60, "operated", "deleted a, created a, impose pause"},
 		{61, "touched 1 broker-1", "pause effective of broker-1"}, {61, "imposed 1", ""},
@@ -47,7 +47,7 @@ func TestAnOperatorActsWhileNoFaultIsActive(t *testing.T) {
 		{10_000, "-", "phase quiet"},
 		{14_001, "-", "phase quiet-end, pause a"},
 		{14_010, "operated", "paused a"},
-		{20_000, "-", "phase heal, unpause a"},
+		{20_000, "-", "phase heal, requested a, unpause a"},
 		{20_010, "operated", "resumed a, phase drain, drain producer-1, look"},
 	})
 }
@@ -65,7 +65,7 @@ func TestChannelsOfPausedTopicAreRecreated(t *testing.T) {
 		{0, "created", "start consumer-a-1"}, {0, "began consumer-a-1", "start producer-1"},
 		{0, "began producer-1", "phase warm-up"}, {0, "acks 2", "phase chaos, pause"},
 		{10, "operated", "paused"},
-		{10_000, "-", "renew *"}, {10_010, "operated", "deleted a, created a, unpause"},
+		{10_000, "-", "requested a, renew *"}, {10_010, "operated", "deleted a, created a, requested, unpause"},
 		{10_020, "operated", "resumed, phase quiet"},
 	})
 }
