@@ -131,9 +131,21 @@ func (c *Consensus) SetClocks() {
 			away = max(0, c.writer.LogTime(c.Now)-stamp)
 		}
 		s.Clock = replica.Clock{Log: log + away, Mono: c.Now.Mono}
-		term, _ := s.Log.Term(s.Log.Last())
-		s.Clock.Keep(term)
+		s.Clock.Keep(s.lastStampedTerm())
 	}
+}
+
+// lastStampedTerm returns the term of the last entry with a timestamp, or a later one if that entry
+// has left the log. The first entry of a term has none, so it says nothing about its leader's clock.
+func (s *Replica) lastStampedTerm() uint64 {
+	base, term := s.Log.Base()
+	for i := s.Log.Last(); i > base; i-- {
+		if e, err := s.Log.Entry(i); err == nil && state.StampOf(e.Kind, e.Payload) != 0 {
+			term, _ = s.Log.Term(i)
+			break
+		}
+	}
+	return term
 }
 
 // Start starts the node's Raft groups after recovery, once the whole journal is durable.

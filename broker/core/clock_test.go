@@ -3,6 +3,7 @@ package core
 import (
 	"testing"
 
+	"pestle/broker/replica"
 	"pestle/broker/step"
 )
 
@@ -104,4 +105,31 @@ func TestIdleNodeNoticesAClockJump(t *testing.T) {
 	r.pass(12 * second)
 	r.restart()
 	r.consumer("t", "ch", 1).want()
+}
+
+// A restarted node may have the first entry of the current term, which has no timestamp. It must
+// still replace its own clock with the leader's, or it would deliver that leader's deferred messages
+// early.
+func TestRestartedNodeTakesTheClockOfATermThatItHasSeenBegin(t *testing.T) {
+	c := newCluster(t, 3, step.Config{})
+	c.publish(1, "OK", "a")
+	old := c.leader(1)
+	next := c.other(old)
+	clockOf := func(id uint64) *replica.Clock { return &c.nodes[id].core.consensus.Replicas[1].Clock }
+	transfer := func(from, to uint64) {
+		c.nodes[from].request(step.Request{Kind: step.ReqTransfer, Group: 1, Node: to})
+		c.settle()
+	}
+	c.pass(second)
+	transfer(old, next)
+	clockOf(next).Log -= 100 * step.Millisecond // as after a slow heartbeat
+	c.kill(old)
+	c.start(old)
+	c.nodes[next].dial().Publish("t", []byte("b"))
+	c.settle() // No time passes, so there is no heartbeat.
+	want := clockOf(next).At(c.now)
+	transfer(next, old)
+	if ahead := clockOf(old).At(c.now) - want; c.leader(1) != old || ahead > 0 {
+		t.Errorf("node %d leads, and the clock of node %d is %d ms ahead", c.leader(1), old, ahead/step.Millisecond)
+	}
 }
