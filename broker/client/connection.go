@@ -291,7 +291,7 @@ func (c *connections) Closed(ev step.Event, fx *step.Effects) {
 	}
 	cn.releaseAll()
 	if delete(c.Conns, ev.Conn); len(c.Conns) == 0 {
-		c.ops.spare = spareOperations{}
+		c.ops.spare.release(c.Loop)
 	}
 }
 

@@ -177,7 +177,7 @@ func (op *operation) Committed(fx *step.Effects) {
 		c.awaitEnd(op, fx)
 	case opPublish:
 		if c.published(op, fx); !op.http && len(c.conns.Conns) > 0 {
-			c.spare.put(op, *c.unanswered == 0) // its timer is canceled, and its proposal is gone
+			c.spare.put(op, c.Loop) // its timer is canceled, and its proposal is gone
 		}
 	case opCreateTopic, opCreateChannel:
 		op.created = true

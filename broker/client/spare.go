@@ -1,15 +1,20 @@
 package client
 
-import "slices"
+import "pestle/broker/step"
 
-// maxSpareOperations bounds the memory of the spare operations to about 0.5 MB.
-const maxSpareOperations = 1024
+const (
+	// maxSpareOperations bounds the memory of the spare operations to about 0.5 MB.
+	maxSpareOperations = 1024
+	// More than idleSpareOperations are kept only for spareLifetime.
+	idleSpareOperations = 16
+	spareLifetime       = 250 * step.Millisecond
+)
 
 // spareOperations holds the operations of answered publishes for reuse. An operation is the
 // largest allocation of a small publish. A node without connections has none.
 type spareOperations struct {
-	list     []*operation
-	answered int // publishes since the node last had none in progress
+	list  []*operation
+	timer step.Deadline
 }
 
 // take returns a zero operation.
@@ -23,14 +28,22 @@ func (s *spareOperations) take() (op *operation) {
 	return op
 }
 
-// put keeps an operation that is no longer in use. If it was the last one in progress, put drops
-// the spare operations that this burst of publishes has not needed.
-func (s *spareOperations) put(op *operation, last bool) {
+// put keeps an operation that is no longer in use.
+func (s *spareOperations) put(op *operation, loop *step.Loop) {
 	if len(s.list) < maxSpareOperations {
 		*op = operation{}
 		s.list = append(s.list, op)
 	}
-	if s.answered++; last {
-		s.list, s.answered = slices.Delete(s.list, min(s.answered, len(s.list)), len(s.list)), 0
+	if len(s.list) > idleSpareOperations && !s.timer.IsSet() {
+		loop.Deadlines.After(&s.timer, loop.Now, spareLifetime, s)
 	}
+}
+
+// Expire releases the operations of a burst.
+func (s *spareOperations) Expire(step.Time, *step.Effects) { s.list = nil }
+
+// release releases all spare operations at once.
+func (s *spareOperations) release(loop *step.Loop) {
+	loop.Deadlines.Cancel(&s.timer)
+	s.list = nil
 }
