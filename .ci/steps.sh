@@ -326,12 +326,8 @@ has_right_verdict() {
 }
 
 # needs_second_run SCENARIO reports whether a run reached no verdict, as when RabbitMQ hangs at
-# start on a busy machine, or looks like the occasional loss of a few messages on RabbitMQ 3.10.8
-# in docs/results/findings.md. Any other result is final.
-needs_second_run() {
-	(($(<"$tmp/$1.code") > 1)) && return
-	[[ $1 == rabbitmq-safe ]] && grep -Eq '^FAIL +Violated: no-data-loss, [1-9] times?\.$' "$tmp/$1.txt"
-}
+# start on a busy machine. Any verdict is final.
+needs_second_run() { (($(<"$tmp/$1.code") > 1)); }
 
 # run_targets SCENARIO... runs scenarios of third-party brokers side by side. A second run is
 # alone, and must have the right verdict.
@@ -343,7 +339,7 @@ run_targets() {
 	for scenario in "$@"; do
 		if needs_second_run "$scenario"; then
 			cat "$tmp/$scenario.txt"
-			echo "$scenario reached no verdict or met an open finding, and runs again"
+			echo "$scenario reached no verdict, and runs again"
 			run_target "$scenario"
 		fi
 		if ! has_right_verdict "$scenario"; then

@@ -4,7 +4,7 @@ about: RabbitMQ with quorum queues and persistent messages.
 worlds: [process, docker]
 target:
   kind: rabbitmq
-  settings: {queues: quorum, messages: persistent}
+  settings: {queues: quorum, messages: persistent, bindings: flushed}
 
 workload:
   topic: orders
@@ -23,6 +23,11 @@ phases:
   quiet: {every: 36s, for: 35s}
   recovery: 30s
   drain: 2m
+
+omits:
+  - name: unflushed-binding
+    reason: Another change of the metadata follows each binding, because RabbitMQ 3.10.8 occasionally loses its latest binding in a power loss.
+    restores: {target.settings.bindings: confirmed}
 
 faults:
   # Kill a consumer so that its channel builds a backlog, and then kill the node.

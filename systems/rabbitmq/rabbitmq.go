@@ -358,7 +358,22 @@ func (s *System) Create(ctx context.Context, n systems.Node, topic, channel stri
 			return err
 		}
 	}
-	return s.withChannel(ctx, n, func(c *amqp091.Channel) error { return s.declare(c, topic, channel, true) })
+	return s.withChannel(ctx, n, func(c *amqp091.Channel) error {
+		if err := s.declare(c, topic, channel, true); err != nil || s.Settings["bindings"] != "flushed" {
+			return err
+		}
+		return flushMetadata(c, topic)
+	})
+}
+
+// flushMetadata makes the node sync its metadata log again. Mnesia logs the outcome of a
+// transaction asynchronously, so the sync that precedes a confirmation can miss it.
+func flushMetadata(c *amqp091.Channel, topic string) error {
+	scratch := "flush:" + topic
+	if err := declareExchange(c, scratch, nil); err != nil {
+		return err
+	}
+	return c.ExchangeDelete(scratch, false, false)
 }
 
 // declare creates a topic's exchange and, if channel is not "", a queue bound to it. With

@@ -18,6 +18,7 @@ func rabbitmq() Kind {
 			{Name: "queues", About: "the type of the queues (mirrored means classic queues with a mirror on every node, before RabbitMQ 4.0)", Choices: []string{"quorum", "classic", "mirrored"}},
 			{Name: "messages", About: "whether messages survive a restart of the node", Choices: []string{"persistent", "transient"}},
 			{Name: "dead_lettering", About: "whether each message, and each requeue, passes a delay queue that forwards it as a dead letter, and with which strategy; without quorum queues, at-least-once is the same as none", Choices: []string{"none", "at-least-once", "at-most-once"}, Unlisted: true, Since: map[string]string{"at-least-once": "3.10", "at-most-once": "3.10"}},
+			{Name: "bindings", About: "whether the binding of a new channel is only confirmed, or also flushed to disk by a further change of the metadata", Choices: []string{"confirmed", "flushed"}, Unlisted: true},
 		},
 		Can: []Capability{Requeue, Leader, MetadataLeader, PeerLinks, Wipe, TopicAdmin, Reassign, SetReplicas, Resize, Upgrade, FinishUpgrade},
 		Actions: []Action{
