@@ -44,8 +44,8 @@ func declareAdministration() declaration {
 // messages sent before the next consumer connects. A late delivery is justified only by a
 // network fault or a stalled process.
 //
-// An operation takes effect between its request and its confirmation. If the history lacks the
-// request, it counts as made noticeLag before the confirmation.
+// An operation takes effect between its request and its confirmation. The request counts as made at
+// least noticeLag before the confirmation, also if the history lacks it.
 type administration struct {
 	*run
 	findings
@@ -63,7 +63,8 @@ func (p *administration) recordRequest(e *history.Event) {
 	if p.requested == nil {
 		p.requested = map[queueOperation]int64{}
 	}
-	p.requested[queueOperation{e.Text, e.Topic, e.Channel}] = e.T
+	op := queueOperation{e.Text, e.Topic, e.Channel}
+	p.requested[op] = cmp.Or(p.requested[op], e.T)
 }
 
 // confirm ends the request that e confirms, and returns the earliest time of its effect.
@@ -71,14 +72,20 @@ func (p *administration) confirm(e *history.Event) (from int64) {
 	op := queueOperation{e.What, e.Topic, e.Channel}
 	from = min(e.T-noticeLag, cmp.Or(p.requested[op], e.T))
 	delete(p.requested, op)
+	if e.What == history.NotePaused { // A request that was never confirmed does not end a later pause.
+		delete(p.requested, queueOperation{history.NoteResumed, e.Topic, e.Channel})
+		delete(p.requested, queueOperation{history.NoteDeleted, e.Topic, e.Channel})
+		delete(p.requested, queueOperation{history.NoteDeleted, e.Topic, ""})
+	}
 	return from
 }
 
-// mayBeResumed reports whether an unconfirmed operation ends the pause of a channel, or of the topic
-// if the channel is "".
-func (p *administration) mayBeResumed(t *topic, channel string) bool {
-	pending := func(what, channel string) bool { return p.requested[queueOperation{what, t.name, channel}] != 0 }
-	return pending(history.NoteResumed, channel) || pending(history.NoteDeleted, channel) || pending(history.NoteDeleted, "")
+// mayBeReleased reports whether an unconfirmed operation frees m from the pause of a channel, or of
+// its topic if the channel is "". A deletion ends the pause, but discards the earlier messages.
+func (p *administration) mayBeReleased(m *message, channel string) bool {
+	requestedAt := func(what, channel string) int64 { return p.requested[queueOperation{what, m.topic.name, channel}] }
+	deletion := cmp.Or(requestedAt(history.NoteDeleted, channel), requestedAt(history.NoteDeleted, ""))
+	return requestedAt(history.NoteResumed, channel) != 0 || deletion != 0 && !m.fullyAckedBefore(deletion)
 }
 
 // recordPause updates pausedAt when a topic or channel is paused, resumed or deleted.
@@ -103,9 +110,9 @@ func (p *administration) consumed(m *message, s *stream, by *consumer, conn *con
 		})
 	}
 	switch {
-	case s.pausedAt > 0 && !p.mayBeResumed(s.topic, s.channel) && p.sentAfter(s.pausedAt, m, by, conn, e):
+	case s.pausedAt > 0 && !p.mayBeReleased(m, s.channel) && p.sentAfter(s.pausedAt, m, by, conn, e):
 		suspect(&s.pausedAt, "the channel had been paused")
-	case s.topic.pausedAt > 0 && !p.mayBeResumed(s.topic, "") && m.firstAttempt() >= s.topic.pausedAt && p.sentAfter(s.topic.pausedAt, m, by, conn, e):
+	case s.topic.pausedAt > 0 && !p.mayBeReleased(m, "") && m.firstAttempt() >= s.topic.pausedAt && p.sentAfter(s.topic.pausedAt, m, by, conn, e):
 		suspect(&s.topic.pausedAt, "it was sent to a topic that had been paused")
 	case m.firstAttempt() > s.absentDuring[0] && m.fullyAckedBefore(s.absentDuring[1]) &&
 		!p.excuseOperation(s.absentDuring[0], p.onStream(s, conn, s.absentDuring[0]-failoverLag, anyDisruption&^(lost|resting))):
