@@ -38,7 +38,7 @@ import (
 const (
 	pieceBytes    = 1 << 17  // Maximum bytes of state or messages in one response, unless a single message is larger.
 	pieceMessages = 512      // Maximum number of messages in one response.
-	catchUpBytes  = 32 << 20 // Bytes of entries that a leader keeps, beyond LogBytes, for followers that are catching up.
+	catchUpBytes  = 32 << 20 // Bytes of entries that a leader keeps, beyond LogBytes, for lagging followers that respond.
 	snapshotTicks = 80       // Ticks without a request from a follower before the snapshot is announced to it again.
 )
 

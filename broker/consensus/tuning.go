@@ -16,7 +16,7 @@ func (c *Consensus) firstTerm() uint64 { return replica.FirstTerm + c.Config.Ori
 func (c *Consensus) pieceBytes() int { return cmp.Or(c.Config.Thresholds.PieceBytes, pieceBytes) }
 
 // catchUpBytes returns how many bytes of entries a leader keeps beyond Config.LogBytes for
-// followers that are catching up.
+// lagging followers that respond.
 func (c *Consensus) catchUpBytes() int64 {
 	return int64(cmp.Or(c.Config.Thresholds.CatchUpBytes, catchUpBytes))
 }

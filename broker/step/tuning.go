@@ -30,7 +30,7 @@ type Thresholds struct {
 	MaxInflight       int // Unacknowledged Raft messages per follower.
 	MaxUnanswered     int // Unacknowledged bytes per follower. It is raised to AppendBytes.
 	MaxUncommitted    int // Bytes of uncommitted entries at which a leader refuses proposals.
-	CatchUpBytes      int // Bytes of entries that a leader keeps beyond LogBytes for a follower that catches up.
+	CatchUpBytes      int // Bytes of entries that a leader keeps beyond LogBytes for a lagging follower that responds.
 	RetainedItemBytes int // Largest buffer for the items to one node that is reused.
 	FrameBytes        int // Bytes of items in one frame between nodes.
 	PieceBytes        int // Bytes of state or messages in one piece of a snapshot.
