@@ -75,6 +75,8 @@ func (m *Machine) ask(d scenarios.Deed) {
 
 // announced lists the operations whose effect the checker could see before their confirmation, each
 // with the note that confirms it.
+//
+//det:table never written
 var announced = map[string]string{
 	scenarios.Unpause: history.NoteResumed, scenarios.Empty: history.NoteEmptied, scenarios.Renew: history.NoteDeleted,
 }
