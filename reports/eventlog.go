@@ -155,8 +155,14 @@ func describeNote(e *history.Event) string {
 		return "the previous event was written to the history after a restart, from the state file of " + e.Src
 	case history.NoteMalformed:
 		return e.Src + " received a damaged body on channel " + e.Channel
+	case history.NoteFinishConfirmed:
+		return "the broker confirms that " + e.Src + " has finished the message"
+	case history.NoteTransactionRead:
+		return fmt.Sprintf("a transaction of %s reads the message at position %s", e.Src, e.Pos)
+	case history.NoteCommitting:
+		return fmt.Sprintf("%s asks to commit the message at position %s", e.Src, e.Pos)
 	}
-	return cmp.Or(describeApplicationNote(e), string(e.Ev)+" "+e.What+" "+e.Src)
+	return cmp.Or(describeKeyNote(e), describeApplicationNote(e), string(e.Ev)+" "+e.What+" "+e.Src)
 }
 
 // readBack returns the time at which the harness finished reading the whole topic again at
@@ -286,4 +292,27 @@ func describePhase(phase string) string {
 		return "the run ends"
 	}
 	return "phase " + page.Clip(phase) + " begins"
+}
+
+// describeKeyNote describes a note about a key that is overwritten and deleted. It returns ""
+// for any other event.
+func describeKeyNote(e *history.Event) string {
+	switch e.What {
+	case history.NoteKeyPut:
+		return fmt.Sprintf("%s sends write %d, which sets the key", e.Src, e.Try)
+	case history.NoteKeyDelete:
+		return fmt.Sprintf("%s sends write %d, which deletes the key", e.Src, e.Try)
+	case history.NoteKeyAcked:
+		return fmt.Sprintf("write %d is acked at position %s", e.Try, e.Pos)
+	case history.NoteKeyRefused:
+		return fmt.Sprintf("write %d is refused", e.Try)
+	case history.NoteKeyUnknown:
+		return fmt.Sprintf("the outcome of write %d is unknown", e.Try)
+	case history.NoteKeyFound:
+		if e.Text == "" {
+			return fmt.Sprintf("the last record of the key on %s is a deletion at position %s", e.Target, e.Pos)
+		}
+		return fmt.Sprintf("the last record of the key on %s is a value at position %s", e.Target, e.Pos)
+	}
+	return ""
 }

@@ -135,6 +135,9 @@ func NewStory(run Run, verdict checker.Verdict, events []history.Event) (s Story
 	for i := range effective {
 		t.addFault(&effective[i], len(effective) <= few)
 	}
+	if slug == checker.NoDataLoss && len(effective) > few {
+		t.addLaterThreats(effective)
+	}
 	t.addBrokerSteps(run.moments(), effective)
 	what := t.describeViolation(slug, v)
 	if v.Vanished() {
@@ -305,128 +308,6 @@ func (t *storyBuilder) fromAck(at int64) string {
 		return ", " + format.Span(t.acked-at) + " before the ack"
 	}
 	return ", " + format.Span(at-t.acked) + " after the ack"
-}
-
-// addFault adds timeline steps for the start and end of a fault. Unless the all flag is
-// set, it skips a fault that was not active while a message was in flight.
-func (t *storyBuilder) addFault(f *effectiveFault, all bool) {
-	if !all && !t.overlapsMessages(f) {
-		return
-	}
-	what := f.name()
-	spec, _ := faults.Find(faults.Kind(f.kind))
-	t.steps = append(t.steps, newStep(f.from, StepFaultBegan, f.processes(), what+": "+spec.Does))
-	if f.to > f.from {
-		t.steps = append(t.steps, newStep(f.to, StepFaultEnded, f.processes(), "the "+what+" ends"))
-	}
-}
-
-// overlapsMessages reports whether a fault was active between the first and last events of
-// the timeline's messages, or soon after. If the timeline has no messages, it reports
-// whether the fault was active shortly before the violation.
-func (t *storyBuilder) overlapsMessages(f *effectiveFault) bool {
-	if len(t.ids) == 0 {
-		return f.from <= t.proven && (f.to == 0 || f.to >= t.proven-2*around)
-	}
-	first, last := t.proven, int64(0)
-	for _, s := range t.steps {
-		if s.Look != "fault" && s.Look != "healed" {
-			first, last = min(first, s.T), max(last, s.T)
-		}
-	}
-	return f.from <= last+around && (f.to == 0 || f.to >= first)
-}
-
-// effectiveFault is a fault that took effect.
-type effectiveFault struct {
-	ref      int
-	kind     string
-	from, to int64 // to is 0 if the fault never ended
-	links    [][2]string
-}
-
-// effectiveFaults returns the faults that took effect, in order.
-func effectiveFaults(events []history.Event) (list []effectiveFault) {
-	for i := range events {
-		e := &events[i]
-		if e.Ev != history.Fault {
-			continue
-		}
-		at := slices.IndexFunc(list, func(f effectiveFault) bool { return f.ref == e.Ref })
-		switch {
-		case e.Edge == history.EdgeEnded && at >= 0:
-			list[at].to = e.T
-		case e.Edge == history.EdgeEffective:
-			if at < 0 {
-				at, list = len(list), append(list, effectiveFault{ref: e.Ref, kind: e.What, from: e.T})
-			}
-			list[at].links = append(list[at].links, [2]string{e.Target, e.Peer})
-		}
-	}
-	return list
-}
-
-func (f *effectiveFault) processes() (list []string) {
-	for _, l := range f.links {
-		for _, name := range l {
-			if name != "" && !slices.Contains(list, name) {
-				list = append(list, name)
-			}
-		}
-	}
-	slices.SortFunc(list, func(a, b string) int { return cmp.Or(cmp.Compare(side(a), side(b)), cmp.Compare(a, b)) })
-	return list
-}
-
-// name describes the fault and its targets, such as "power loss of broker-1" or "partition
-// between broker-1 and broker-2, broker-3".
-func (f *effectiveFault) name() string {
-	what := cmp.Or(nouns[faults.Kind(f.kind)], strings.ReplaceAll(f.kind, "-", " "))
-	left := slices.Clone(f.links)
-	var parts []string
-	for len(left) > 0 {
-		// Group the links around the process that appears in most of them.
-		hub, most := "", 0
-		for _, name := range f.processes() {
-			n := 0
-			for _, l := range left {
-				if l[0] == name || l[1] == name {
-					n++
-				}
-			}
-			if n > most {
-				hub, most = name, n
-			}
-		}
-		var ends []string
-		left = slices.DeleteFunc(left, func(l [2]string) bool {
-			if l[0] != hub && l[1] != hub {
-				return false
-			}
-			if l[1] == hub {
-				l[0], l[1] = l[1], l[0]
-			}
-			if l[1] != "" && !slices.Contains(ends, l[1]) {
-				ends = append(ends, l[1])
-			}
-			return true
-		})
-		if kind := faults.Kind(f.kind); faults.IsAdmin(kind) || kind == faults.Add || kind == faults.Remove || kind == faults.Command {
-			parts = append(parts, "("+hub+")") // the broker takes part, but is not the object of the noun
-			continue
-		}
-		if len(ends) == 0 {
-			parts = append(parts, "of "+hub)
-			continue
-		}
-		slices.Sort(ends)
-		others := strings.Join(ends, ", ")
-		if len(ends) > few {
-			others = fmt.Sprintf("%d others", len(ends))
-		}
-		parts = append(parts, "between "+hub+" and "+others)
-	}
-	return what + " " + strings.Join(parts, ", ")
 }
 
 // timeWidth is the width of the column of times in a timeline, with the gap after it.

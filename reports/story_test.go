@@ -153,10 +153,42 @@ func TestConsumerNoteDescriptions(t *testing.T) {
 		history.NoteForgot:  "consumer-a-1 holds the message and never responds",
 		history.NoteHungUp:  "consumer-a-1 closes its connection instead of responding",
 		history.NoteOverrun: "consumer-a-1 receives the message in excess of its RDY count",
+
+		history.NoteFinishConfirmed: "the broker confirms that consumer-a-1 has finished the message",
 	} {
 		if got := describeNote(&history.Event{Ev: history.Note, What: what, Src: "consumer-a-1"}); got != want {
 			t.Errorf("%s: %q, want %q", what, got, want)
 		}
+	}
+}
+
+func TestStoryOfAKey(t *testing.T) {
+	note := func(what string, try int, pos, value string) history.Event {
+		return history.Event{Ev: history.Note, Src: "writer-1", ID: "key-1-2", Target: "broker-2", What: what, Try: try, Pos: pos, Text: value}
+	}
+	s, _ := NewStory(Run{}, checker.Verdict{Properties: []checker.Property{
+		{Slug: checker.LastValue, Violations: []checker.Violation{{ID: "key-1-2", Detail: "it is back"}}},
+	}}, []history.Event{
+		note(history.NoteKeyPut, 1, "", "a"),
+		note(history.NoteKeyUnknown, 1, "", ""),
+		note(history.NoteKeyDelete, 2, "", ""),
+		note(history.NoteKeyAcked, 2, "9", ""),
+		note(history.NoteKeyFound, 0, "8", "a"),
+	})
+	var got []string
+	for _, step := range s.Steps {
+		got = append(got, step.Text)
+	}
+	want := []string{
+		"writer-1 sends write 1, which sets the key",
+		"the outcome of write 1 is unknown",
+		"writer-1 sends write 2, which deletes the key",
+		"write 2 is acked at position 9",
+		"the last record of the key on broker-2 is a value at position 8",
+		"violation: it is back",
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
 

@@ -1,0 +1,167 @@
+package reports
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"pestle/faults"
+	"pestle/history"
+)
+
+// addFault adds timeline steps for the start and end of a fault. Unless the all flag is
+// set, it skips a fault that was not active while a message was in flight.
+func (t *storyBuilder) addFault(f *effectiveFault, all bool) {
+	if !all && !t.overlapsMessages(f) {
+		return
+	}
+	t.steps = append(t.steps, f.beginning())
+	if f.to > f.from {
+		t.steps = append(t.steps, newStep(f.to, StepFaultEnded, f.processes(), "the "+f.name()+" ends"))
+	}
+}
+
+// addLaterThreats adds the faults that may have destroyed a message after it was last seen.
+// A loss is detected only at the end of a run, so there can be many. The first of each kind
+// stands for the others.
+func (t *storyBuilder) addLaterThreats(effective []effectiveFault) {
+	var firsts []effectiveFault
+	counts := map[string]int{}
+	for _, f := range effective {
+		if f.from < t.acked || f.from > t.proven || t.overlapsMessages(&f) || !f.threatensData() {
+			continue
+		}
+		if counts[f.kind]++; counts[f.kind] == 1 {
+			firsts = append(firsts, f)
+		}
+	}
+	for _, f := range firsts {
+		step := f.beginning()
+		if n := counts[f.kind]; n > 1 {
+			step.Text += fmt.Sprintf(" (%d more of this kind before the violation)", n-1)
+		}
+		t.steps = append(t.steps, step)
+	}
+}
+
+// overlapsMessages reports whether a fault was active between the first and last events of
+// the timeline's messages, or soon after. If the timeline has no messages, it reports
+// whether the fault was active shortly before the violation.
+func (t *storyBuilder) overlapsMessages(f *effectiveFault) bool {
+	if len(t.ids) == 0 {
+		return f.from <= t.proven && (f.to == 0 || f.to >= t.proven-2*around)
+	}
+	first, last := t.proven, int64(0)
+	for _, s := range t.steps {
+		if s.Look != "fault" && s.Look != "healed" {
+			first, last = min(first, s.T), max(last, s.T)
+		}
+	}
+	return f.from <= last+around && (f.to == 0 || f.to >= first)
+}
+
+// effectiveFault is a fault that took effect.
+type effectiveFault struct {
+	ref      int
+	kind     string
+	from, to int64 // to is 0 if the fault never ended
+	links    [][2]string
+}
+
+// effectiveFaults returns the faults that took effect, in order.
+func effectiveFaults(events []history.Event) (list []effectiveFault) {
+	for i := range events {
+		e := &events[i]
+		if e.Ev != history.Fault {
+			continue
+		}
+		at := slices.IndexFunc(list, func(f effectiveFault) bool { return f.ref == e.Ref })
+		switch {
+		case e.Edge == history.EdgeEnded && at >= 0:
+			list[at].to = e.T
+		case e.Edge == history.EdgeEffective:
+			if at < 0 {
+				at, list = len(list), append(list, effectiveFault{ref: e.Ref, kind: e.What, from: e.T})
+			}
+			list[at].links = append(list[at].links, [2]string{e.Target, e.Peer})
+		}
+	}
+	return list
+}
+
+// beginning returns the step at which the fault took effect.
+func (f *effectiveFault) beginning() Step {
+	spec, _ := faults.Find(faults.Kind(f.kind))
+	return newStep(f.from, StepFaultBegan, f.processes(), f.name()+": "+spec.Does)
+}
+
+// threatensData reports whether the fault ends a broker, damages its files or changes the cluster.
+func (f *effectiveFault) threatensData() bool {
+	spec, _ := faults.Find(faults.Kind(f.kind))
+	role, _ := faults.RoleOf(f.links[0][0])
+	return role == faults.Broker && (spec.Ends || spec.Loses() || faults.IsOperation(spec.Kind))
+}
+
+func (f *effectiveFault) processes() (list []string) {
+	for _, l := range f.links {
+		for _, name := range l {
+			if name != "" && !slices.Contains(list, name) {
+				list = append(list, name)
+			}
+		}
+	}
+	slices.SortFunc(list, func(a, b string) int { return cmp.Or(cmp.Compare(side(a), side(b)), cmp.Compare(a, b)) })
+	return list
+}
+
+// name describes the fault and its targets, such as "power loss of broker-1" or "partition
+// between broker-1 and broker-2, broker-3".
+func (f *effectiveFault) name() string {
+	what := cmp.Or(nouns[faults.Kind(f.kind)], strings.ReplaceAll(f.kind, "-", " "))
+	left := slices.Clone(f.links)
+	var parts []string
+	for len(left) > 0 {
+		// Group the links around the process that appears in most of them.
+		hub, most := "", 0
+		for _, name := range f.processes() {
+			n := 0
+			for _, l := range left {
+				if l[0] == name || l[1] == name {
+					n++
+				}
+			}
+			if n > most {
+				hub, most = name, n
+			}
+		}
+		var ends []string
+		left = slices.DeleteFunc(left, func(l [2]string) bool {
+			if l[0] != hub && l[1] != hub {
+				return false
+			}
+			if l[1] == hub {
+				l[0], l[1] = l[1], l[0]
+			}
+			if l[1] != "" && !slices.Contains(ends, l[1]) {
+				ends = append(ends, l[1])
+			}
+			return true
+		})
+		if kind := faults.Kind(f.kind); faults.IsAdmin(kind) || kind == faults.Add || kind == faults.Remove || kind == faults.Command {
+			parts = append(parts, "("+hub+")") // the broker takes part, but is not the object of the noun
+			continue
+		}
+		if len(ends) == 0 {
+			parts = append(parts, "of "+hub)
+			continue
+		}
+		slices.Sort(ends)
+		others := strings.Join(ends, ", ")
+		if len(ends) > few {
+			others = fmt.Sprintf("%d others", len(ends))
+		}
+		parts = append(parts, "between "+hub+" and "+others)
+	}
+	return what + " " + strings.Join(parts, ", ")
+}
