@@ -51,6 +51,8 @@ type Group struct {
 	broken      string
 	mayHaveWork bool // Raft was called since Next last found no work. Checking this is cheaper than asking Raft.
 
+	uncommitted int // Bytes of this term's proposals that have not been applied.
+
 	notices []commitNotice // One for each other node.
 	wanted  uint64         // Index of the last entry whose commit any node may be waiting for.
 }
@@ -86,7 +88,6 @@ func New(cfg Config) (*Group, error) {
 		AsyncStorageWrites:        true,
 		MaxSizePerMsg:             appendBytes,
 		MaxCommittedSizePerReady:  min(appendBytes, maxApplied),
-		MaxUncommittedEntriesSize: uint64(cmp.Or(cfg.MaxUncommitted, maxUncommitted)),
 		MaxInflightBytes:          max(appendBytes, uint64(cmp.Or(cfg.MaxUnanswered, maxUnanswered))),
 		MaxInflightMsgs:           cmp.Or(cfg.MaxInflight, maxInflight),
 		CheckQuorum:               true,
@@ -137,8 +138,16 @@ func (g *Group) Step(m *pb.Message) { g.guard(func() { _ = g.node.Step(m) }) }
 func (g *Group) Respond(m *pb.Message) { g.guard(func() { _ = g.node.Step(m) }) }
 
 // Propose proposes an entry. It returns false if Raft cannot accept the entry now.
+//
+// One entry may cross the limit on uncommitted bytes. Raft's own limit accepts only what fits,
+// so a stream of small entries could keep a large one out forever.
 func (g *Group) Propose(data []byte) (ok bool) {
-	g.guard(func() { ok = g.node.Propose(data) == nil })
+	if g.uncommitted >= cmp.Or(g.cfg.MaxUncommitted, maxUncommitted) {
+		return false
+	}
+	if g.guard(func() { ok = g.node.Propose(data) == nil }); ok {
+		g.uncommitted += len(data)
+	}
 	return ok
 }
 
@@ -207,6 +216,9 @@ func (g *Group) append(m *pb.Message) *Append {
 		if hard.Term != log.Hard.Term || hard.Vote != log.Hard.Vote {
 			a.Hard = &hard
 		}
+		if hard.Term != log.Hard.Term {
+			g.uncommitted = 0
+		}
 		log.Hard = hard
 	}
 	if !raft.IsEmptySnap(m.GetSnapshot()) {
@@ -217,8 +229,8 @@ func (g *Group) append(m *pb.Message) *Append {
 
 // Applied tells Raft that the caller has applied w.Committed.
 func (g *Group) Applied(w Work) {
-	if n := len(w.Committed); n > 0 {
-		g.applied = w.Committed[n-1].GetIndex()
+	for _, e := range w.Committed {
+		g.applied, g.uncommitted = e.GetIndex(), max(0, g.uncommitted-len(e.GetData()))
 	}
 	for _, m := range w.done {
 		g.Respond(m)
