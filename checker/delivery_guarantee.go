@@ -172,12 +172,19 @@ func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *co
 		p.explained++
 	case d.by == &p.unknownConsumer && p.excuse(p.disruptedSince(s, d.deliveredAt)): // The checker kept only a summary of this old message, so its previous consumer is unknown.
 	case p.excuse(p.onPath(causesRedelivery, ways...) | s.since(d.deliveredAt+1, reassignment)):
+	case p.excuse(p.electedInTransit(d)):
 	case !p.cfg.Exact && p.excuse(p.onBrokers.since(d.broker, max(m.firstAttempt(), d.deliveredAt-noticeLag), badClock)): // The message timeout started before the delivery arrived, so a slightly earlier clock fault can explain it.
 	case d.broker == conn.broker:
 		p.suspectOnPaths(&p.findings, p.lossLag(), violation, lost, ways...)
 	default:
 		p.suspectOnPaths(&p.findings, failoverLag, violation, lost, ways...)
 	}
+}
+
+// electedInTransit returns the excuse of an election while the delivery d was held up on its
+// way to the consumer. The delivery may then have come from the former leader.
+func (p *deliveryGuarantee) electedInTransit(d *delivery) excuseCause {
+	return election.when(p.electedSince(d.leased) && p.onPath(stalled|networkFault, deliveryPath{d.by, d.broker, d.leased}) != 0)
 }
 
 func (p *deliveryGuarantee) result() rawResult {

@@ -151,7 +151,8 @@ const slowPacket = 150_000_000
 // it before d is updated with this delivery.
 func (p *messageOrdering) checkRedelivery(m *message, d *delivery, s *stream, by *consumer, conn *connection, e *history.Event) {
 	if p.cfg.Order == OrderNone || m.deferral > 0 || d.consumes != 1 || d.attempts != 1 || d.requeuedAt > 0 ||
-		d.by != by || d.broker != conn.broker || conn.openedAt <= d.deliveredAt || p.leaseOver(d.leased, e.T) ||
+		d.by != by || d.broker != conn.broker || conn.openedAt <= d.deliveredAt ||
+		p.leaseOver(min(d.leased, d.deliveredAt), e.T) || // A touch may have been lost with the connection.
 		len(s.partitions) > 1 || // Order holds per partition, but conn.newest covers all partitions.
 		p.onSource(conn.broker, d.deliveredAt-noticeLag, anyDisruption) != 0 ||
 		e.T < conn.openedAt+slowPacket { // The broker may have seen the new connection before the old one closed.
