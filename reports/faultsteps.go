@@ -22,10 +22,10 @@ func (t *storyBuilder) addFault(f *effectiveFault, all bool) {
 	}
 }
 
-// addLaterThreats adds the faults that may have destroyed a message after it was last seen.
+// laterThreats returns the faults that may have destroyed a message after it was last seen.
 // A loss is detected only at the end of a run, so there can be many. The first of each kind
 // stands for the others.
-func (t *storyBuilder) addLaterThreats(effective []effectiveFault) {
+func (t *storyBuilder) laterThreats(effective []effectiveFault) (list []Step) {
 	var firsts []effectiveFault
 	counts := map[string]int{}
 	for _, f := range effective {
@@ -41,8 +41,9 @@ func (t *storyBuilder) addLaterThreats(effective []effectiveFault) {
 		if n := counts[f.kind]; n > 1 {
 			step.Text += fmt.Sprintf(" (%d more of this kind before the violation)", n-1)
 		}
-		t.steps = append(t.steps, step)
+		list = append(list, step)
 	}
+	return list
 }
 
 // overlapsMessages reports whether a fault was active between the first and last events of

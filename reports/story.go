@@ -135,8 +135,10 @@ func NewStory(run Run, verdict checker.Verdict, events []history.Event) (s Story
 	for i := range effective {
 		t.addFault(&effective[i], len(effective) <= few)
 	}
+	room := maxSteps
 	if slug == checker.NoDataLoss && len(effective) > few {
-		t.addLaterThreats(effective)
+		threats := t.laterThreats(effective)
+		t.steps, room = append(t.steps, threats...), room+len(threats) // They must not displace the send.
 	}
 	t.addBrokerSteps(run.moments(), effective)
 	what := t.describeViolation(slug, v)
@@ -146,7 +148,7 @@ func NewStory(run Run, verdict checker.Verdict, events []history.Event) (s Story
 	t.addLogSteps(run)
 	t.steps = slices.DeleteFunc(t.steps, func(s Step) bool { return s.T > v.T })
 	slices.SortStableFunc(t.steps, func(a, b Step) int { return cmp.Compare(a.T, b.T) })
-	s = Story{What: what, IDs: t.ids, Left: max(0, len(t.steps)-maxSteps)}
+	s = Story{What: what, IDs: t.ids, Left: max(0, len(t.steps)-room)}
 	s.Steps = append(t.steps[s.Left:], newStep(v.T, StepViolation, t.culprits, "violation: "+v.Detail))
 	if len(effective) <= few {
 		for i := range effective {
