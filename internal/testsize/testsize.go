@@ -2,6 +2,7 @@
 //
 //	go test -short ./...                 unit tests
 //	go test ./...                        also the tests that call Slow
+//	PESTLE_TEST_FULL=1 go test …         also the tests that call Full, and the large sizes of Choose
 //	PESTLE_TEST_INTEGRATION=1 go test …  also the tests that call Integration
 package testsize
 
@@ -13,12 +14,33 @@ import (
 // IntegrationVariable is the environment variable that enables the integration tests.
 const IntegrationVariable = "PESTLE_TEST_INTEGRATION"
 
+// fullVariable is the environment variable that makes tests run at their full size.
+const fullVariable = "PESTLE_TEST_FULL"
+
 // Slow skips the test under -short. It is for tests that take more than about a second.
 func Slow(t testing.TB) {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("slow: it runs without -short")
 	}
+}
+
+// Full skips the test unless tests run at their full size. It is for searches over seeds, and
+// for tests that take many seconds and cannot be made smaller.
+func Full(t testing.TB) {
+	t.Helper()
+	if os.Getenv(fullVariable) == "" {
+		t.Skipf("long test: set %s=1, or run .ci/run long-tests", fullVariable)
+	}
+}
+
+// Choose returns full if tests run at their full size, and otherwise usual. It is for a number
+// of seeds or a list of cases.
+func Choose[T any](usual, full T) T {
+	if os.Getenv(fullVariable) != "" {
+		return full
+	}
+	return usual
 }
 
 // Integration skips the test unless integration tests are enabled. It is for tests that
