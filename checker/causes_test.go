@@ -31,7 +31,7 @@ func releasedRows(t *testing.T, name string, fields int) [][]string {
 
 // The code and fingerprint that identify a violation cause never change once released, even
 // if all descriptions are reworded.
-func TestReleasedCausesKeepTheirCodesAndFingerprints(t *testing.T) {
+func TestStaticReleasedCausesKeepTheirCodesAndFingerprints(t *testing.T) {
 	reworded := Causes()
 	for i := range reworded {
 		reworded[i].Text = "in other words: " + reworded[i].Text
@@ -56,7 +56,7 @@ func TestReleasedCausesKeepTheirCodesAndFingerprints(t *testing.T) {
 	}
 }
 
-func TestEveryCauseIsPinnedAndDistinct(t *testing.T) {
+func TestStaticEveryCauseIsPinnedAndDistinct(t *testing.T) {
 	var pinned []string
 	for _, row := range releasedRows(t, "released-causes.tsv", 5) {
 		if len(pinned) == 0 || pinned[len(pinned)-1] != row[1] {

@@ -273,7 +273,7 @@ func asSaved(t *testing.T, name string, scripted []history.Event) []history.Even
 	}
 	events := readHistory(t, path)
 	if diff := cmp.Diff(scripted, events); diff != "" {
-		t.Errorf("%s differs from its script; run go test ./checker -update (-script +file):\n%s", path, diff)
+		t.Errorf("%s differs from its script; run .ci/run fix (-script +file):\n%s", path, diff)
 	}
 	return events
 }

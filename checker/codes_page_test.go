@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestCodesPage checks the tables of docs/reference/codes.md; -update writes them.
-func TestCodesPage(t *testing.T) {
+// TestGeneratedCodesPage checks the tables of docs/reference/codes.md; -update writes them.
+func TestGeneratedCodesPage(t *testing.T) {
 	var b strings.Builder
 	b.WriteString("\n## Causes\n\n| property | code | fingerprint | earlier fingerprint | cause |\n|---|---|---|---|---|\n")
 	for _, c := range Causes() {
@@ -33,7 +33,7 @@ func TestCodesPage(t *testing.T) {
 // line. With -update it rewrites that part instead.
 func checkGeneratedPage(t *testing.T, path, generated string) {
 	t.Helper()
-	command := "go test ./checker -run " + t.Name() + " -update"
+	const command = ".ci/run fix"
 	marker := "<!-- Generated from here on: " + command + " -->\n"
 	data, err := os.ReadFile(path)
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 
 // The code and legacy key of a released counter never change, even if all labels are
 // reworded. The counter is also found in an old verdict that has only legacy keys.
-func TestReleasedCountersKeepTheirCodesAndKeys(t *testing.T) {
+func TestStaticReleasedCountersKeepTheirCodesAndKeys(t *testing.T) {
 	reworded := Counters()
 	for i := range reworded {
 		reworded[i].Label = "in other words: " + reworded[i].Label

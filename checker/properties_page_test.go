@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// TestPropertiesPage checks docs/reference/properties.md against the catalog; -update
+// TestGeneratedPropertiesPage checks docs/reference/properties.md against the catalog; -update
 // rewrites it.
-func TestPropertiesPage(t *testing.T) {
+func TestGeneratedPropertiesPage(t *testing.T) {
 	var b strings.Builder
 	b.WriteString("\n| property | class | required by default | guarantee |\n|---|---|---|---|\n")
 	for _, e := range Catalog() {

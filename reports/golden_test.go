@@ -14,7 +14,7 @@ import (
 	"pestle/reports/page"
 )
 
-var update = flag.Bool("update", false, "write the golden files anew: go test ./reports -update")
+var update = flag.Bool("update", false, "write the golden files anew: .ci/run fix")
 
 func golden(t *testing.T, name string, got []byte) {
 	t.Helper()
@@ -29,7 +29,7 @@ func golden(t *testing.T, name string, got []byte) {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(string(want), string(got)); diff != "" {
-		t.Errorf("%s differs (-want +got); if the change is meant: go test ./reports -update\n%s", path, diff)
+		t.Errorf("%s differs (-want +got); if the change is meant: .ci/run fix\n%s", path, diff)
 	}
 }
 

@@ -14,35 +14,35 @@ import (
 
 // update regenerates schema.json and the documentation from the key table:
 //
-//	go test ./scenarios -run Documented -update
+//	.ci/run fix
 var update = flag.Bool("update", false, "rewrite schema.json and the generated tables in docs/")
 
 const handbook = "../docs/guides/scenarios.md"
 
-// TestDocumentedInSchema checks that schema.json has the same keys, choices and value
+// TestGeneratedSchema checks that schema.json has the same keys, choices and value
 // syntax as the loader.
-func TestDocumentedInSchema(t *testing.T) {
+func TestGeneratedSchema(t *testing.T) {
 	formtest.Same(t, *update, "schema.json", func([]byte) []byte { return schema(t) })
 }
 
-// TestDocumentedInKeyReference checks that docs/reference/scenario-keys.md matches the key
+// TestGeneratedKeyReference checks that docs/reference/scenario-keys.md matches the key
 // table.
-func TestDocumentedInKeyReference(t *testing.T) {
+func TestGeneratedKeyReference(t *testing.T) {
 	formtest.Same(t, *update, "../docs/reference/scenario-keys.md", func(old []byte) []byte {
 		return formtest.Fill(t, old, "keys", bytes.ReplaceAll(formtest.Tables(keys()), []byte("\n### "), []byte("\n## ")))
 	})
 }
 
-// TestDocumentedInHandbook checks that the table of fault kinds in docs/guides/scenarios.md
+// TestGeneratedGuideTable checks that the table of fault kinds in docs/guides/scenarios.md
 // matches the fault catalog.
-func TestDocumentedInHandbook(t *testing.T) {
+func TestGeneratedGuideTable(t *testing.T) {
 	formtest.Same(t, *update, handbook, func(old []byte) []byte {
 		return formtest.Fill(t, old, "kinds", kindTable())
 	})
 }
 
-// TestDocumentedInFaults checks that the fault documentation matches the fault catalog.
-func TestDocumentedInFaults(t *testing.T) {
+// TestGeneratedFaultsPage checks that the fault documentation matches the fault catalog.
+func TestGeneratedFaultsPage(t *testing.T) {
 	formtest.Same(t, *update, "../docs/reference/faults.md", func(old []byte) []byte {
 		old = formtest.Fill(t, old, "kinds", kindSections())
 		old = formtest.Fill(t, old, "shapes", shapeTable())

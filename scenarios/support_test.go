@@ -269,7 +269,7 @@ func TestPlansOf65b9c6a(t *testing.T) {
 }
 
 // The capability tables in the docs match the declarations in package target.
-func TestDocumentedInCapabilities(t *testing.T) {
+func TestGeneratedCapabilitiesPage(t *testing.T) {
 	formtest.Same(t, *update, "../docs/reference/capabilities.md", func(old []byte) []byte {
 		return formtest.Fill(t, formtest.Fill(t, old, "meanings", capabilityMeanings()), "systems", capabilityMatrix())
 	})

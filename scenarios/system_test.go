@@ -173,7 +173,7 @@ func TestPlaceholderSyntax(t *testing.T) {
 	}
 }
 
-func TestDocumentedInSystemFileReference(t *testing.T) {
+func TestGeneratedSystemFileReference(t *testing.T) {
 	formtest.Same(t, *update, "../docs/reference/system-file.md", func(old []byte) []byte {
 		return formtest.Fill(t, old, "keys", formtest.Tables(systemKeys([]string{"NAME"})))
 	})

@@ -20,7 +20,7 @@ const (
 )
 
 // shares checks from the outside that the workload's consumers share their channels. Unlike
-// the reference model, it does not rely on a broker's own idea of who has credit.
+// the promise checks, it does not rely on a broker's own idea of who has credit.
 type shares struct {
 	consumers map[string]*share // by process name
 	faultAt   int64             // when a fault was last seen to be active

@@ -13,23 +13,23 @@ import (
 // auditEvery is how often each broker's channels are checked for overdue messages.
 const auditEvery = 250 * millisecond
 
-// promises connects the brokers to the reference model of what they have promised.
+// promises connects the brokers to the checks of what they have promised.
 type promises struct {
-	model     *promise.Model
+	tracker   *promise.Tracker
 	witnesses map[uint64]*witness // of the latest incarnation of each broker, by node ID
 
-	updatedAt    int64 // when the model's allowances for faults were last updated
+	updatedAt    int64 // when the tracker's allowances for faults were last updated
 	wallSeen     bool  // the next two fields are set
 	slowest      int64 // lowest reading of any wall clock, minus the true time
 	fastest      int64 // highest reading of any wall clock, minus the true time
 	wasDisturbed bool  // a fault that can delay a group's clock was active at updatedAt
 }
 
-// addSkew raises the model's allowance for wrong clocks. The limit prevents an overflow when
+// addSkew raises the tracker's allowance for wrong clocks. The limit prevents an overflow when
 // clocks skip years.
 func (p *promises) addSkew(ns int64) {
 	const most = 1 << 60
-	p.model.Skew = min(most, p.model.Skew+min(most, ns))
+	p.tracker.Skew = min(most, p.tracker.Skew+min(most, ns))
 }
 
 // witness observes one incarnation of a broker. It implements promise.Node.
@@ -40,11 +40,11 @@ type witness struct {
 	breach    *invariant.Breach // first broken promise; reported when the step is over
 }
 
-// watchPromises attaches the reference model to a broker that has just recovered.
+// watchPromises attaches the promise checks to a broker that has just recovered.
 func (b *broker) watchPromises(now int64) {
 	p := &b.world.promises
-	if p.model == nil {
-		p.model, p.witnesses = promise.New(), map[uint64]*witness{}
+	if p.tracker == nil {
+		p.tracker, p.witnesses = promise.New(), map[uint64]*witness{}
 	}
 	w := &witness{broker: b, monoLead: b.clock.Mono(now) - now}
 	w.readClocks(now)
@@ -55,11 +55,11 @@ func (b *broker) watchPromises(now int64) {
 func (w *witness) observe(f step.Fact) {
 	if w.breach == nil {
 		w.readClocks(w.now())
-		w.breach = w.world.promises.model.Observe(w.now(), w, f)
+		w.breach = w.world.promises.tracker.Observe(w.now(), w, f)
 	}
 }
 
-// readClocks updates the model's allowances for clock faults and for delayed entries.
+// readClocks updates the tracker's allowances for clock faults and for delayed entries.
 func (w *witness) readClocks(now int64) {
 	p := &w.world.promises
 	mono, wall := w.clock.Mono(now)-now, w.clock.Wall(now)-now
@@ -72,7 +72,7 @@ func (w *witness) readClocks(now int64) {
 	disturbed := len(w.active) > 0 || // a broker alone accounts for its downtime exactly
 		len(w.brokers) > 1 && slices.ContainsFunc(w.brokers, func(b *broker) bool { return !b.ready && b.inCluster() })
 	if disturbed || p.wasDisturbed {
-		p.model.Delay += now - p.updatedAt
+		p.tracker.Delay += now - p.updatedAt
 	}
 	p.updatedAt, p.wasDisturbed = now, disturbed
 }
@@ -93,7 +93,7 @@ func (b *broker) checkPromises(now int64) {
 	w.readClocks(now)
 	if w.breach == nil && now >= w.nextAudit && b.core.TakesPart() {
 		w.nextAudit = now + auditEvery
-		w.breach = b.world.promises.model.Audit(w, !slices.ContainsFunc(b.active, func(f faults.Fault) bool {
+		w.breach = b.world.promises.tracker.Audit(w, !slices.ContainsFunc(b.active, func(f faults.Fault) bool {
 			spec, _ := faults.Find(f.Kind)
 			return f.Target == b.name && spec.Class != faults.OfNetwork && spec.Class != faults.OfClock
 		}))

@@ -19,7 +19,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"pestle/broker/internal/adminui"
-	"pestle/broker/internal/settings"
+	"pestle/broker/internal/flagsource"
 	"pestle/internal/certs"
 	"pestle/internal/cli"
 	"pestle/internal/direct"
@@ -125,13 +125,13 @@ func (f *adminFlags) define(flags *pflag.FlagSet) {
 		flags.Lookup(name).Hidden = true
 	}
 	f.log.define(flags)
-	flags.String(settings.FileFlag, "", "configuration `file` in nsqadmin's TOML format; flags and PESTLE_* variables take precedence")
+	flags.String(flagsource.FileFlag, "", "configuration `file` in nsqadmin's TOML format; flags and PESTLE_* variables take precedence")
 	flags.BoolVar(&f.settings.print, "print-config", false, "check the settings, print them as a configuration file, and exit")
 	flags.BoolVar(&f.settings.version, "version", false, "print the version and exit")
 	flags.BoolP("help", "h", false, "help for admin")
-	settings.CommandLineOnly(flags, "print-config", "version", "help")
+	flagsource.CommandLineOnly(flags, "print-config", "version", "help")
 	for name, key := range nsqadminKeys {
-		settings.SetKey(flags, name, key)
+		flagsource.SetKey(flags, name, key)
 	}
 }
 
@@ -183,7 +183,7 @@ func (f *adminFlags) start(cmd *cobra.Command) error {
 	if f.settings.version {
 		return printVersion(cmd, "nsqadmin")
 	}
-	loaded, err := settings.Load(cmd.Flags(), os.Environ())
+	loaded, err := flagsource.Load(cmd.Flags(), os.Environ())
 	if err != nil {
 		return err
 	}

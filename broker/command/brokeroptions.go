@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"pestle/broker/internal/settings"
+	"pestle/broker/internal/flagsource"
 	"pestle/broker/server"
 )
 
@@ -13,9 +13,9 @@ import (
 func (f *brokerFlags) options(flags *pflag.FlagSet) map[string]server.Option {
 	options := map[string]server.Option{}
 	flags.VisitAll(func(flag *pflag.Flag) {
-		if settings.InFile(flag) {
+		if flagsource.InFile(flag) {
 			value := nsqdValue(flag)
-			options[settings.Key(flag)] = server.Option{Get: func() any { return value }}
+			options[flagsource.Key(flag)] = server.Option{Get: func() any { return value }}
 		}
 	})
 	options["log_level"] = server.Option{
@@ -37,5 +37,5 @@ func nsqdValue(flag *pflag.Flag) any {
 		}
 		return tls.VersionTLS12
 	}
-	return settings.Value(flag)
+	return flagsource.Value(flag)
 }

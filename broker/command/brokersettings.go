@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"pestle/broker/internal/access"
-	"pestle/broker/internal/settings"
+	"pestle/broker/internal/flagsource"
 	"pestle/internal/buildinfo"
 	"pestle/internal/cli"
 )
@@ -31,13 +31,13 @@ type settingsFlags struct{ print, version bool }
 
 // define must be called after all other flags have been defined.
 func (f *settingsFlags) define(flags *pflag.FlagSet) {
-	flags.String(settings.FileFlag, "", "configuration `file` in nsqd's TOML format; flags and PESTLE_* variables take precedence")
+	flags.String(flagsource.FileFlag, "", "configuration `file` in nsqd's TOML format; flags and PESTLE_* variables take precedence")
 	flags.BoolVar(&f.print, "print-config", false, "check the settings, print them as a configuration file, and exit")
 	flags.BoolVar(&f.version, "version", false, "print the version and exit")
-	settings.CommandLineOnly(flags, "print-config", "version", "help", "plant", "die-with-stdin")
-	settings.SetType(flags, "e2e-processing-latency-percentile", "float64Slice")
+	flagsource.CommandLineOnly(flags, "print-config", "version", "help", "plant", "die-with-stdin")
+	flagsource.SetType(flags, "e2e-processing-latency-percentile", "float64Slice")
 	for name, key := range nsqdKeys {
-		settings.SetKey(flags, name, key)
+		flagsource.SetKey(flags, name, key)
 	}
 }
 
@@ -53,7 +53,7 @@ func (f *brokerFlags) start(cmd *cobra.Command) error {
 	if f.settings.version {
 		return printVersion(cmd, "nsqd")
 	}
-	loaded, err := settings.Load(cmd.Flags(), os.Environ())
+	loaded, err := flagsource.Load(cmd.Flags(), os.Environ())
 	if err != nil {
 		return err
 	}
@@ -77,7 +77,7 @@ func (f *brokerFlags) start(cmd *cobra.Command) error {
 	defer signal.Stop(hangups)
 	ctx, cancel := context.WithCancel(cmd.Context())
 	defer cancel()
-	if cmd.Flags().Lookup(settings.FileFlag).Value.String() != "" {
+	if cmd.Flags().Lookup(flagsource.FileFlag).Value.String() != "" {
 		go f.reloadOn(ctx, hangups, loaded, log)
 	}
 	return f.log.report(log, loaded.Explain(f.run(cmd, cfg, log)))
@@ -96,7 +96,7 @@ func (f *logFlags) report(log *slog.Logger, err error) error {
 }
 
 // reloadOn reloads the configuration file after each signal, until ctx is done.
-func (f *brokerFlags) reloadOn(ctx context.Context, signals <-chan os.Signal, loaded *settings.Settings, log *slog.Logger) {
+func (f *brokerFlags) reloadOn(ctx context.Context, signals <-chan os.Signal, loaded *flagsource.Settings, log *slog.Logger) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -108,7 +108,7 @@ func (f *brokerFlags) reloadOn(ctx context.Context, signals <-chan os.Signal, lo
 }
 
 // reload applies the log level of the configuration file, and reports the other changes.
-func (f *brokerFlags) reload(loaded *settings.Settings, log *slog.Logger) {
+func (f *brokerFlags) reload(loaded *flagsource.Settings, log *slog.Logger) {
 	level, changed, err := loaded.Reread("log-level")
 	if err == nil {
 		err = f.log.level.set(level)

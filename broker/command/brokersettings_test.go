@@ -15,7 +15,7 @@ import (
 	"sync"
 	"testing"
 
-	"pestle/broker/internal/settings"
+	"pestle/broker/internal/flagsource"
 	"pestle/broker/nsq"
 	"pestle/internal/cli"
 )
@@ -210,7 +210,7 @@ func TestPrintConfigRefusesWhatAStartWould(t *testing.T) {
 func TestReloadChangesOnlyTheLogLevel(t *testing.T) {
 	path := configFile(t, "log_level = 'error'\n")
 	f, flags, _ := parseBroker("--config", path)
-	loaded, err := settings.Load(flags, nil)
+	loaded, err := flagsource.Load(flags, nil)
 	if err != nil || f.log.check() != nil {
 		t.Fatal(err)
 	}

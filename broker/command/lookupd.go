@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"pestle/broker/internal/flagsource"
 	"pestle/broker/internal/lookupd"
-	"pestle/broker/internal/settings"
 	"pestle/internal/buildinfo"
 	"pestle/internal/cli"
 )
@@ -75,10 +75,10 @@ func (f *lookupdFlags) define(flags *pflag.FlagSet) {
 	flags.String("log-prefix", "", "the `text` is ignored; accepted for compatibility with nsqlookupd")
 	flags.Bool("verbose", false, "ignored; accepted for compatibility with nsqlookupd")
 	flags.BoolP("help", "h", false, "help for lookupd")
-	flags.String(settings.FileFlag, "", "configuration `file` in nsqlookupd's TOML format; flags and PESTLE_* variables take precedence")
+	flags.String(flagsource.FileFlag, "", "configuration `file` in nsqlookupd's TOML format; flags and PESTLE_* variables take precedence")
 	flags.BoolVar(&f.settings.print, "print-config", false, "check the settings, print them as a configuration file, and exit")
 	flags.BoolVar(&f.settings.version, "version", false, "print the version and exit")
-	settings.CommandLineOnly(flags, "print-config", "version", "help")
+	flagsource.CommandLineOnly(flags, "print-config", "version", "help")
 }
 
 func (f *lookupdFlags) check() error {
@@ -110,7 +110,7 @@ func (f *lookupdFlags) start(cmd *cobra.Command) error {
 		_, err := fmt.Fprintf(cmd.OutOrStdout(), "%s, compatible with nsqlookupd v%s\n", buildinfo.This().Line(cmd.Root().Name()), nsqdVersion)
 		return err
 	}
-	loaded, err := settings.Load(cmd.Flags(), os.Environ())
+	loaded, err := flagsource.Load(cmd.Flags(), os.Environ())
 	if err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"pestle/broker/internal/settings"
+	"pestle/broker/internal/flagsource"
 	"pestle/broker/nsq"
 	"pestle/internal/cli"
 	"pestle/internal/form"
@@ -59,7 +59,7 @@ func (f *nsqdFlags) define(flags *pflag.FlagSet) {
 			// Any text is accepted. The type and nsqd's default are only for /config.
 			flags.String(ineffective.name, ineffective.value, usage)
 			flags.Lookup(ineffective.name).DefValue = ""
-			settings.SetType(flags, ineffective.name, ineffective.kind)
+			flagsource.SetType(flags, ineffective.name, ineffective.kind)
 		}
 		flags.Lookup(ineffective.name).Hidden = true
 	}

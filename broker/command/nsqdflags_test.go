@@ -72,7 +72,7 @@ func TestPrintedDefaultsCanBeUncommented(t *testing.T) {
 	}
 }
 
-func TestEveryNSQDFlagIsDocumented(t *testing.T) {
+func TestStaticEveryNSQDFlagIsDocumented(t *testing.T) {
 	page, err := os.ReadFile("../../docs/broker/configuration.md")
 	if err != nil {
 		t.Fatal(err)

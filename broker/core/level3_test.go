@@ -9,8 +9,8 @@ import (
 	"pestle/broker/client"
 	"pestle/broker/cluster"
 	"pestle/broker/internal/backup"
+	"pestle/broker/internal/keyvalue"
 	"pestle/broker/internal/policy"
-	"pestle/broker/internal/setting"
 	"pestle/broker/proposal"
 	"pestle/broker/replica"
 	"pestle/broker/state"
@@ -86,7 +86,7 @@ func TestUpgradeFromLevel2KeepsPolicies(t *testing.T) {
 		c.pass(3 * second)
 		for id, r := range c.nodes {
 			stored := r.core.Group(1).Settings[0].Value
-			if got := c.policyAt(id).MaxAttempts; got != attempts || setting.IsTagged(stored) != tagged {
+			if got := c.policyAt(id).MaxAttempts; got != attempts || keyvalue.IsTagged(stored) != tagged {
 				t.Errorf("node %d has max_attempts %d, stored as %x; want %d, tagged %t", id, got, stored, attempts, tagged)
 			}
 		}

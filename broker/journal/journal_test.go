@@ -495,7 +495,7 @@ func FuzzReader(f *testing.F) {
 const goldenSums = "6271a49d 0ccf31de 253dbdf5"
 
 // docs/internals/storage.md must have the same format tables as the package comment.
-func TestArchitectureHasTheTables(t *testing.T) {
+func TestStaticArchitectureHasTheTables(t *testing.T) {
 	source, err := os.ReadFile("journal.go")
 	if err != nil {
 		t.Fatal(err)

@@ -13,8 +13,8 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the table of error codes in the documentation")
 
-func TestErrorsPage(t *testing.T) {
-	const path, marker = "../../docs/broker/errors.md", "-run TestErrorsPage -update -->\n"
+func TestGeneratedErrorsPage(t *testing.T) {
+	const path, marker = "../../docs/broker/errors.md", ".ci/run fix -->\n"
 	frames := "\n## Error frames\n\n| code | closes the connection | effect | retry | meaning |\n|---|---|---|---|---|\n"
 	causes := "\n## Causes\n\n| code | HTTP status | effect | retry | meaning |\n|---|---|---|---|---|\n"
 	effect, retry := map[bool]string{false: "none", true: "unknown"}, map[bool]string{false: "no", true: "yes"}
@@ -33,7 +33,7 @@ func TestErrorsPage(t *testing.T) {
 		old, err = frames+causes, os.WriteFile(path, []byte(text+marker+frames+causes), 0o644)
 	}
 	if err != nil || old != frames+causes {
-		t.Errorf("%s is out of date; run this test with -update (%v)", path, err)
+		t.Errorf("%s is out of date; run .ci/run fix (%v)", path, err)
 	}
 }
 

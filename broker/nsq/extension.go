@@ -11,7 +11,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"pestle/broker/internal/setting"
+	"pestle/broker/internal/keyvalue"
 )
 
 // This file implements message keys and headers in the wire format of youzan/nsq. PUB_EXT
@@ -116,7 +116,7 @@ func checkHeaders(list []Header) error {
 }
 
 func isLifetime(text []byte) bool {
-	ttl, valid := setting.ParseDuration(string(text))
+	ttl, valid := keyvalue.ParseDuration(string(text))
 	return valid && ttl > 0
 }
 

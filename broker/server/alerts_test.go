@@ -13,7 +13,7 @@ import (
 )
 
 // An alert on a misspelled metric never fires, and promtool cannot notice that.
-func TestAlertRulesUseMetricsThatExist(t *testing.T) {
+func TestStaticAlertRulesUseMetricsThatExist(t *testing.T) {
 	testsize.Slow(t)
 	rules, err := os.ReadFile("../../deploy/prometheus/alerts.yaml")
 	if err != nil {

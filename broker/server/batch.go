@@ -10,7 +10,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"pestle/broker/internal/setting"
+	"pestle/broker/internal/keyvalue"
 	"pestle/broker/nsq"
 	"pestle/broker/step"
 	"pestle/internal/brokerapi"
@@ -98,15 +98,15 @@ func parseBatchMessage(object []byte) (req step.Request, err error) {
 	var text, key, once, ttl string
 	var body, headers []byte
 	var partition, delay int64
-	given, err := setting.Read(object,
-		setting.String("body", &text, "a string", anyText),
-		setting.Field{Key: "body_base64", Want: "a string in base64", Set: func(v []byte) bool { return v[0] == '"' && json.Unmarshal(v, &body) == nil }},
-		setting.String("key", &key, "a string", anyText),
-		setting.Int("partition", &partition, 0, math.MaxInt32),
-		setting.String("idempotency_key", &once, "a string that is not empty", func(s string) bool { return s != "" }),
-		setting.Field{Key: "headers", Want: "an object of strings", Set: func(v []byte) bool { headers = v; return v[0] == '{' }},
-		setting.Duration("delay", &delay, 0, step.MaxDuration),
-		setting.String("ttl", &ttl, `a duration such as "30s"`, anyText))
+	given, err := keyvalue.Read(object,
+		keyvalue.String("body", &text, "a string", anyText),
+		keyvalue.Field{Key: "body_base64", Want: "a string in base64", Set: func(v []byte) bool { return v[0] == '"' && json.Unmarshal(v, &body) == nil }},
+		keyvalue.String("key", &key, "a string", anyText),
+		keyvalue.Int("partition", &partition, 0, math.MaxInt32),
+		keyvalue.String("idempotency_key", &once, "a string that is not empty", func(s string) bool { return s != "" }),
+		keyvalue.Field{Key: "headers", Want: "an object of strings", Set: func(v []byte) bool { headers = v; return v[0] == '{' }},
+		keyvalue.Duration("delay", &delay, 0, step.MaxDuration),
+		keyvalue.String("ttl", &ttl, `a duration such as "30s"`, anyText))
 	if err != nil {
 		return req, err
 	}

@@ -11,7 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"pestle/broker/internal/setting"
+	"pestle/broker/internal/keyvalue"
 	"pestle/broker/nsq"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -55,10 +55,10 @@ func durationParam(values url.Values, parameter string, missing, least, most int
 	if !values.Has(parameter) {
 		return missing, nil
 	}
-	ns, valid := setting.ParseDuration(values.Get(parameter))
+	ns, valid := keyvalue.ParseDuration(values.Get(parameter))
 	if !valid || ns < least || ns > most {
 		return 0, &httpError{http.StatusBadRequest, "INVALID_ARG_" + strings.ToUpper(parameter),
-			fmt.Sprintf("give a duration with its unit, from %s to %s", setting.FormatDuration(least), setting.FormatDuration(most))}
+			fmt.Sprintf("give a duration with its unit, from %s to %s", keyvalue.FormatDuration(least), keyvalue.FormatDuration(most))}
 	}
 	return ns, nil
 }
@@ -108,11 +108,11 @@ var actions = map[string]step.Action{"finish": step.Finish, "retry": step.Retry,
 func (s *httpAPI) parseAnswer(object []byte) (a step.LeaseAnswer, err error) {
 	var receipt, action string
 	var delay int64
-	given, err := setting.Read(object,
-		setting.String("receipt", &receipt, "the receipt of a pulled message", func(text string) (ok bool) { a.Lease, ok = parseLease(text); return ok }),
-		setting.String("action", &action, "finish, retry, postpone, reject or extend", func(text string) (ok bool) { a.Action, ok = actions[text]; return ok }),
-		setting.Duration("delay", &delay, 0, step.MaxDuration),
-		setting.String("reason", &a.Reason, fmt.Sprintf("a string of at most %d bytes", nsq.MaxReason), func(text string) bool { return len(text) <= nsq.MaxReason }))
+	given, err := keyvalue.Read(object,
+		keyvalue.String("receipt", &receipt, "the receipt of a pulled message", func(text string) (ok bool) { a.Lease, ok = parseLease(text); return ok }),
+		keyvalue.String("action", &action, "finish, retry, postpone, reject or extend", func(text string) (ok bool) { a.Action, ok = actions[text]; return ok }),
+		keyvalue.Duration("delay", &delay, 0, step.MaxDuration),
+		keyvalue.String("reason", &a.Reason, fmt.Sprintf("a string of at most %d bytes", nsq.MaxReason), func(text string) bool { return len(text) <= nsq.MaxReason }))
 	a.DelayMS = ceilMS(delay)
 	switch delayed := slices.Contains(given, "delay"); {
 	case err != nil:
@@ -121,7 +121,7 @@ func (s *httpAPI) parseAnswer(object []byte) (a step.LeaseAnswer, err error) {
 	case a.Action == step.Postpone && !delayed:
 		err = errors.New(`postpone needs a delay, such as "30s"`)
 	case a.Action == step.Retry && a.DelayMS > s.limits.MaxRequeueMS:
-		err = fmt.Errorf("the delay of a retry may be at most %s (--max-req-timeout); use postpone for a longer one", setting.FormatDuration(step.Nanos(s.limits.MaxRequeueMS)))
+		err = fmt.Errorf("the delay of a retry may be at most %s (--max-req-timeout); use postpone for a longer one", keyvalue.FormatDuration(step.Nanos(s.limits.MaxRequeueMS)))
 	case a.Action != step.Postpone && a.Action != step.Retry && delayed:
 		err = fmt.Errorf("%s takes no delay", action)
 	case a.Action != step.Reject && a.Reason != "":

@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"strconv"
 
-	"pestle/broker/internal/setting"
+	"pestle/broker/internal/keyvalue"
 	"pestle/broker/step"
 )
 
@@ -33,14 +33,14 @@ func (s *httpAPI) deferral(values url.Values, req *step.Request) error {
 		}
 		return nil
 	case values.Has("delay"):
-		ns, valid = setting.ParseDuration(values.Get("delay"))
+		ns, valid = keyvalue.ParseDuration(values.Get("delay"))
 	default:
 		ns, valid = parseTime(values.Get("deliver_at"))
 		ns = max(0, ns-s.cfg.Clock.Now().Wall)
 	}
 	if !valid || ns > step.MaxDuration {
 		return &httpError{http.StatusBadRequest, "INVALID_DEFER", fmt.Sprintf(
-			"delay must be a duration such as 90s or 30d, and deliver_at a time such as 2026-01-31T09:00:00Z; the longest delay is %d days", step.MaxDuration/setting.Day)}
+			"delay must be a duration such as 90s or 30d, and deliver_at a time such as 2026-01-31T09:00:00Z; the longest delay is %d days", step.MaxDuration/keyvalue.Day)}
 	}
 	req.DeferMS, req.LongDelay = ceilMS(ns), true
 	return nil

@@ -86,7 +86,7 @@ func forbidOtherFields(node any) {
 	}
 }
 
-func TestOpenAPIMatchesTheRoutes(t *testing.T) {
+func TestStaticOpenAPIMatchesTheRoutes(t *testing.T) {
 	left := readOpenAPI(t).operations
 	// Several methods can share a row of queryRules, so the names are compared for each path.
 	declared, described := map[string]bool{}, map[string]bool{}

@@ -29,8 +29,8 @@ var apiTypes = []any{
 	lookupd.Channels{}, lookupd.Lookup{}, lookupd.Nodes{}, lookupd.Topics{},
 }
 
-func TestOpenAPISchemasAreCurrent(t *testing.T) {
-	const marker = "# Generated from here on: go test ./broker/server -run TestOpenAPISchemas -update\n"
+func TestGeneratedOpenAPISchemas(t *testing.T) {
+	const marker = "# Generated from here on: .ci/run fix\n"
 	w := schemaWriter{fieldComments(t, "../../internal/brokerapi"), map[string]string{"Policy": policySchema()}}
 	for _, value := range apiTypes {
 		w.describe(reflect.TypeOf(value), false)
@@ -49,7 +49,7 @@ func TestOpenAPISchemasAreCurrent(t *testing.T) {
 			t.Fatal(err)
 		}
 	} else if generated != want.String() {
-		t.Errorf("the schemas in %s are out of date; run this test with -update", openAPIFile)
+		t.Errorf("the schemas in %s are out of date; run .ci/run fix", openAPIFile)
 	}
 }
 

@@ -38,9 +38,9 @@ func TestHTTPPageListsEveryRoute(t *testing.T) {
 	}
 }
 
-// TestHTTPPageListsEveryMetric compares the table of metrics in the documentation with
+// TestGeneratedMetricsTable compares the table of metrics in the documentation with
 // scrapes of a cluster. Some metrics exist only on a leader, so it scrapes every node.
-func TestHTTPPageListsEveryMetric(t *testing.T) {
+func TestGeneratedMetricsTable(t *testing.T) {
 	testsize.Slow(t)
 	nodes := spawnThree(t)
 	rows := map[string]string{}
@@ -66,7 +66,7 @@ func TestHTTPPageListsEveryMetric(t *testing.T) {
 		table += rows[name]
 	}
 
-	const marker = "<!-- Generated from here on: go test ./broker/server -run TestHTTPPage -update -->\n"
+	const marker = "<!-- Generated from here on: .ci/run fix -->\n"
 	page, err := os.ReadFile(httpPage)
 	if err != nil {
 		t.Fatal(err)
@@ -80,7 +80,7 @@ func TestHTTPPageListsEveryMetric(t *testing.T) {
 			t.Fatal(err)
 		}
 	case old != table:
-		t.Errorf("%s is out of date; run this test with -update. The table should be:\n%s", httpPage, table)
+		t.Errorf("%s is out of date; run .ci/run fix. The table should be:\n%s", httpPage, table)
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"pestle/broker/internal/setting"
+	"pestle/broker/internal/keyvalue"
 	"pestle/broker/nsq"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -34,7 +34,7 @@ func parsePosition(text string) (at step.Position, valid bool) {
 		return step.Position{Kind: step.AtOffset, Value: offset}, offset <= state.MaxOffset
 	}
 	if age, isAge := strings.CutPrefix(text, "-"); isAge {
-		ns, valid := setting.ParseDuration(age)
+		ns, valid := keyvalue.ParseDuration(age)
 		return step.Position{Kind: step.AtAge, Value: uint64(min(ns, step.MaxDuration))}, valid
 	}
 	ns, valid := parseTime(text)

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"pestle/broker/internal/setting"
+	"pestle/broker/internal/keyvalue"
 )
 
 // AdoptFromGroups brings the metadata up to date with the data groups, as Reconcile requires. On a
@@ -41,7 +41,7 @@ func (s *Shared) AdoptFromGroups() {
 	m.Settings.prune(m.hasOwner)
 	s.adoptSettings()
 	for _, t := range m.Topics {
-		width := setting.Must(decodeWidthSetting(m.Settings.Get(t.Partition, 0, SettingWidth)))
+		width := keyvalue.Must(decodeWidthSetting(m.Settings.Get(t.Partition, 0, SettingWidth)))
 		if width > t.PublishWidth() && m.HasRoomToGrow(t, width) {
 			m.widen(t, width)
 		}

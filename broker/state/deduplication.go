@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"pestle/broker/internal/setting"
+	"pestle/broker/internal/keyvalue"
 )
 
 // Deduplication says for how long a topic remembers its idempotency keys. A topic that has one
@@ -24,22 +24,22 @@ const DeduplicationSetting = "deduplication"
 // MaxDeduplicationKeys is the upper limit of Deduplication.MaxKeys. Every checkpoint holds the keys.
 const MaxDeduplicationKeys = 1_000_000
 
-func (x *Deduplication) fields() []setting.Tagged {
-	return []setting.Tagged{{Tag: 1, Value: &x.Window}, {Tag: 2, Value: &x.MaxKeys}, {Tag: 3, Value: &x.Partitions}}
+func (x *Deduplication) fields() []keyvalue.Tagged {
+	return []keyvalue.Tagged{{Tag: 1, Value: &x.Window}, {Tag: 2, Value: &x.MaxKeys}, {Tag: 3, Value: &x.Partitions}}
 }
 
 // Encode returns the value of the DeduplicationSetting.
-func (x Deduplication) Encode() []byte { return setting.EncodeTagged(x.fields()) }
+func (x Deduplication) Encode() []byte { return keyvalue.EncodeTagged(x.fields()) }
 
 // DeduplicationOf decodes a value of the DeduplicationSetting that comes from Settings, which
 // holds no unreadable ones. It panics for any other.
-func DeduplicationOf(value []byte) Deduplication { return setting.Must(decodeDeduplication(value)) }
+func DeduplicationOf(value []byte) Deduplication { return keyvalue.Must(decodeDeduplication(value)) }
 
 func decodeDeduplication(value []byte) (x Deduplication, err error) {
 	if len(value) == 0 {
 		return x, nil
 	}
-	if err = setting.DecodeTagged(value, x.fields()); err == nil && (x.Window < 1 || x.MaxKeys < 1 || x.MaxKeys > MaxDeduplicationKeys || x.Partitions < 1 || x.Partitions > MaxTopicPartitions) {
+	if err = keyvalue.DecodeTagged(value, x.fields()); err == nil && (x.Window < 1 || x.MaxKeys < 1 || x.MaxKeys > MaxDeduplicationKeys || x.Partitions < 1 || x.Partitions > MaxTopicPartitions) {
 		err = fmt.Errorf("a window of %d ns with %d keys in %d partitions is out of range", x.Window, x.MaxKeys, x.Partitions)
 	}
 	return x, err

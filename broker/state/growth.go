@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"pestle/broker/codec"
-	"pestle/broker/internal/setting"
+	"pestle/broker/internal/keyvalue"
 )
 
 // A topic grows by one entry in the metadata, which adds the partitions and changes the setting
@@ -198,7 +198,7 @@ func (all Settings) OfTopic(t *Topic) Settings {
 
 // loadKeyRules derives from a partition's settings how it treats idempotency keys.
 func (g *Group) loadKeyRules(p *Partition) {
-	p.topicWidth = setting.Must(decodeWidthSetting(g.Settings.Get(p.ID, 0, SettingWidth)))
+	p.topicWidth = keyvalue.Must(decodeWidthSetting(g.Settings.Get(p.ID, 0, SettingWidth)))
 	g.setDeduplication(p, DeduplicationOf(g.Settings.Get(p.ID, 0, DeduplicationSetting)))
 }
 

@@ -5,7 +5,7 @@ import (
 
 	"pestle/broker/codec"
 	"pestle/broker/index"
-	"pestle/broker/internal/setting"
+	"pestle/broker/internal/keyvalue"
 	"pestle/broker/nsq"
 )
 
@@ -46,7 +46,7 @@ func (r Retention) Encode() []byte { return r.append(nil) }
 
 // RetentionOf decodes a value of the RetentionSetting that comes from Settings, which holds no
 // unreadable ones. It panics for any other. An empty value sets no limits.
-func RetentionOf(value []byte) Retention { return setting.Must(decodeRetentionSetting(value)) }
+func RetentionOf(value []byte) Retention { return keyvalue.Must(decodeRetentionSetting(value)) }
 
 func decodeRetentionSetting(value []byte) (Retention, error) {
 	if len(value) == 0 {
@@ -73,7 +73,7 @@ func TimeToLive(stored []byte, sum uint32) int64 {
 	}
 	for _, h := range Open(stored, sum).Headers {
 		if string(h.Name) == nsq.TTLHeader {
-			ttl, _ := setting.ParseDuration(string(h.Value)) // the publish has checked it
+			ttl, _ := keyvalue.ParseDuration(string(h.Value)) // the publish has checked it
 			return ttl
 		}
 	}

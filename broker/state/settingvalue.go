@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 
+	"pestle/broker/internal/keyvalue"
 	"pestle/broker/internal/policy"
-	"pestle/broker/internal/setting"
 )
 
 // A setting enters the state only through decodeSetting, from an entry or from a checkpoint,
@@ -23,7 +23,7 @@ const OwnerSize = 16
 
 // level returns the feature level that is needed to read the setting.
 func (e Setting) level() Level {
-	if e.Name == policy.Name && setting.IsTagged(e.Value) || e.Name == SettingWidth || e.Name == DeduplicationSetting {
+	if e.Name == policy.Name && keyvalue.IsTagged(e.Value) || e.Name == SettingWidth || e.Name == DeduplicationSetting {
 		return Level3
 	}
 	if e.Name == policy.RedriveName {
@@ -39,7 +39,7 @@ func (e Setting) level() Level {
 func (e Setting) check(level Level) error {
 	err := e.checkValue()
 	switch {
-	case errors.Is(err, setting.ErrUnknownTag):
+	case errors.Is(err, keyvalue.ErrUnknownTag):
 		err = fmt.Errorf("%w: %w", err, ErrNewer)
 	case err == nil && e.level() > level:
 		err = fmt.Errorf("its value needs feature level %d, but is stored as level %d", e.level(), level)

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"pestle/broker/codec"
-	"pestle/broker/internal/setting"
+	"pestle/broker/internal/keyvalue"
 )
 
 // This file holds what a data group needs for topics with several partitions: pausing and
@@ -35,7 +35,7 @@ func (m *Metadata) ControlSetting(verb uint8) (name string, value []byte) {
 // controlOf returns the Control that a partition's copy of a setting stands for, if any.
 func controlOf(e Setting) (x Control, ok bool) {
 	if e.Name == SettingPaused || e.Name == SettingEmptied {
-		x = setting.Must(decodeControlSetting(e))
+		x = keyvalue.Must(decodeControlSetting(e))
 	}
 	return x, x.Verb != 0
 }

@@ -19,6 +19,7 @@ import (
 	"pestle/campaign/rate"
 	"pestle/campaign/result"
 	"pestle/checker"
+	"pestle/internal/testsize"
 	"pestle/reports"
 	"pestle/scenarios/form/formtest"
 )
@@ -321,7 +322,7 @@ func TestDecisionIsDeterministic(t *testing.T) {
 var update = flag.Bool("update", false, "rewrite the tables of docs/reference/gate-policy.md")
 
 // docs/reference/gate-policy.md lists the current policy keys and rules.
-func TestDocumented(t *testing.T) {
+func TestGeneratedPolicyPage(t *testing.T) {
 	formtest.Same(t, *update, "../../docs/reference/gate-policy.md", func(old []byte) []byte {
 		var rules bytes.Buffer
 		rules.WriteString("\n| rule | meaning |\n|---|---|\n")
@@ -342,6 +343,7 @@ func TestDocumented(t *testing.T) {
 // TestPipelines checks the examples in docs/guides/ci.md and docs/guides/sharding.md against the
 // schemas of GitHub and GitLab. TestDocumentedPipelines in cmd/pestle executes them.
 func TestPipelines(t *testing.T) {
+	testsize.Full(t)
 	gitHub := []string{"check-jsonschema", "--builtin-schema", "vendor.github-workflows"}
 	gitLab := []string{"check-jsonschema", "--builtin-schema", "vendor.gitlab-ci", "--data-transform", "gitlab-ci"}
 	for _, c := range []struct {
@@ -356,7 +358,7 @@ func TestPipelines(t *testing.T) {
 		t.Run(c.page+"/"+c.part, func(t *testing.T) {
 			program, err := exec.LookPath(c.command[0])
 			if err != nil {
-				t.Skipf("there is no %s here; pip install %[1]s brings it", c.command[0])
+				t.Fatalf("this test needs %s on PATH: pip install %[1]s", c.command[0])
 			}
 			text, err := os.ReadFile("../../docs/guides/" + c.page + ".md")
 			if err != nil {

@@ -16,7 +16,7 @@ import (
 	"pestle/reports/page/pagetest"
 )
 
-var update = flag.Bool("update", false, "write the golden file anew: go test ./campaign/overview -update")
+var update = flag.Bool("update", false, "write the golden file anew: .ci/run fix")
 
 func renderPage(t *testing.T, c result.Campaign) []byte {
 	t.Helper()
@@ -51,7 +51,7 @@ func TestPageOfACampaign(t *testing.T) {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(string(want), got); diff != "" {
-		t.Errorf("%s differs (-want +got); if the change is meant: go test ./campaign/overview -update\n%s", path, diff)
+		t.Errorf("%s differs (-want +got); if the change is meant: .ci/run fix\n%s", path, diff)
 	}
 }
 

@@ -103,7 +103,7 @@ const reproduceSection = `
 
 These commands need Pestle's source tree and Go.
 
-<!-- not run: each command compiles Pestle again; the selftest and docker steps of the gate run them -->
+<!-- not run: each command compiles Pestle again; the selftest and docker-faults steps of CI run them -->
 ` + "```sh" + `
 pestle selftest --quick                  # a sample of the bugs, in about three minutes
 pestle selftest --only ack-before-fsync  # one bug

@@ -12,7 +12,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite docs/results/detection.md from record.json, without measuring")
 
-func TestDetectionPageMatchesTheRecord(t *testing.T) {
+func TestGeneratedDetectionPage(t *testing.T) {
 	const source = "../.."
 	record, err := ReadRecord(source)
 	if err != nil {
@@ -29,7 +29,7 @@ func TestDetectionPageMatchesTheRecord(t *testing.T) {
 		}
 	}
 	if got, err := os.ReadFile(path); err != nil || string(got) != want {
-		t.Errorf("%s is out of date (%v); run go test ./campaign/selftest -run DetectionPage -update", pageFile, err)
+		t.Errorf("%s is out of date (%v); run .ci/run fix", pageFile, err)
 	}
 }
 

@@ -12,9 +12,9 @@ import (
 	"pestle/internal/testsize"
 )
 
-// TestRing0IsPure runs detlint over the whole module, so that plain
+// TestStaticRing0IsPure runs detlint over the whole module, so that plain
 // "go test ./..." refuses what CI would refuse.
-func TestRing0IsPure(t *testing.T) {
+func TestStaticRing0IsPure(t *testing.T) {
 	testsize.Slow(t)
 	dependOnTree(t)
 	tool := filepath.Join(t.TempDir(), "detlint")
@@ -24,7 +24,7 @@ func TestRing0IsPure(t *testing.T) {
 
 // Every package and file named in the list of deterministic packages must exist, so that a
 // rename cannot disable the checks.
-func TestTableMatchesTree(t *testing.T) {
+func TestStaticTableMatchesTree(t *testing.T) {
 	dependOnTree(t)
 	for _, p := range purity.Pestle {
 		dir := strings.TrimSpace(run(t, "list", "-f", "{{.Dir}}", p.Path))
@@ -50,7 +50,7 @@ var closure = []string{
 // A deterministic package may depend, even indirectly, only on other deterministic packages
 // and on the standard packages listed in closure. Packages that also contain I/O files, and
 // their importers, are exempt; for them the analyzer checks each file's imports instead.
-func TestImportClosure(t *testing.T) {
+func TestStaticImportClosure(t *testing.T) {
 	dependOnTree(t)
 	var pure, mixed []string
 	for _, p := range purity.Pestle {

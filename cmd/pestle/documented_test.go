@@ -19,7 +19,7 @@ var commandLine = regexp.MustCompile("(?:^|[ `(]|\\./)pestle ([a-z][^`|#;&)]*)")
 // Every subcommand and flag that the documentation mentions must exist. This also covers
 // commands that cannot be executed in a test: slow ones, ones that need another machine,
 // and fragments in prose or --help.
-func TestDocumentedCommandsAndFlagsExist(t *testing.T) {
+func TestStaticDocumentedCommandsAndFlagsExist(t *testing.T) {
 	root := rootCommand()
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()

@@ -20,7 +20,7 @@ const flagTableHeader = "| flag | default | meaning |\n|---|---|---|\n"
 
 const referenceIntroduction = `# Command line
 
-<!-- Generated from the commands' help by: go test ./cmd/pestle -run TestCLIReference -update -->
+<!-- Generated from the commands' help by: .ci/run fix -->
 
 This page lists every command of ` + "`pestle`" + ` with its flags. ` + "`pestle COMMAND --help`" + ` prints the same text.
 
@@ -39,7 +39,7 @@ With ` + "`--json`" + `, standard output ends with the result as JSON, and progr
 ## Commands
 `
 
-func TestCLIReferenceMatchesTheCommands(t *testing.T) {
+func TestGeneratedCLIReference(t *testing.T) {
 	const path = "../../docs/reference/cli.md"
 	want := cliReference(rootCommand())
 	if *updateReference {
@@ -48,7 +48,7 @@ func TestCLIReferenceMatchesTheCommands(t *testing.T) {
 		}
 	}
 	if got, err := os.ReadFile(path); err != nil || string(got) != want {
-		t.Errorf("docs/reference/cli.md is out of date (%v); run go test ./cmd/pestle -run TestCLIReference -update", err)
+		t.Errorf("docs/reference/cli.md is out of date (%v); run .ci/run fix", err)
 	}
 }
 

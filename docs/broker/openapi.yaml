@@ -1073,7 +1073,7 @@ components:
         kind: {type: string}
         name: {type: string}
         allow: {type: array, items: {type: string}}
-    # Generated from here on: go test ./broker/server -run TestOpenAPISchemas -update
+    # Generated from here on: .ci/run fix
     Access:
       type: object
       required: [entries, unconfirmed_nodes, unprotected_nodes]

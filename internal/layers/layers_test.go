@@ -152,13 +152,13 @@ func load(t *testing.T) (table, imports graph) {
 	return table, imports
 }
 
-func TestEveryImportIsAllowed(t *testing.T) {
+func TestStaticEveryImportIsAllowed(t *testing.T) {
 	for _, problem := range disallowed(load(t)) {
 		t.Errorf("internal/layers/allowed.txt: %s", problem)
 	}
 }
 
-func TestTopLevelFoldersFormNoCycle(t *testing.T) {
+func TestStaticTopLevelFoldersFormNoCycle(t *testing.T) {
 	table, imports := load(t)
 	if cycle := folderCycle(imports); cycle != "" {
 		t.Errorf("these folders import each other: %s", cycle)
@@ -169,7 +169,7 @@ func TestTopLevelFoldersFormNoCycle(t *testing.T) {
 }
 
 // No row of the table can relax these rules.
-func TestTheBrokerAndTheSharedPackagesImportNoHarness(t *testing.T) {
+func TestStaticTheBrokerAndTheSharedPackagesImportNoHarness(t *testing.T) {
 	_, imports := load(t)
 	for name, list := range imports {
 		var folders []string

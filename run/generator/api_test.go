@@ -29,7 +29,7 @@ var notDrawn = map[string][]string{
 
 // The generator draws every route, query parameter, key of a setting and TCP command that the
 // broker's source declares.
-func TestEveryPartOfTheAPIIsDrawn(t *testing.T) {
+func TestStaticEveryPartOfTheAPIIsDrawn(t *testing.T) {
 	drawn := map[string]bool{}
 	for seed := range uint64(150) {
 		w := newPlayback(Config{Seed: seed, Kinds: []string{"drawn-1"}, MaxReady: MostReady, MaxRequest: largestRequest, MaxLevel: 3, TrueClocks: true})

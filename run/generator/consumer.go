@@ -31,7 +31,7 @@ type subscription struct {
 	number int    // in the history
 	code   string // the broker's fatal error
 	ending bool   // CLS has been sent
-	additions
+	extensions
 	httpLeases
 }
 
@@ -96,7 +96,7 @@ func (c *consumer) keepConnected() {
 
 func (c *consumer) subscribe(broker string) {
 	c.subscribers++
-	s := &subscription{number: c.subscribers, additions: c.usableAdditions()}
+	s := &subscription{number: c.subscribers, extensions: c.usableExtensions()}
 	c.record(&queue.Subscribe{
 		Conn: s.number, Client: c.name, Process: c.Process, Broker: broker, Topic: c.topic.name, Channel: c.channel.name,
 		MsgTimeout: c.msgTimeout, Extended: c.extended || s.overHTTP, Sampled: c.sampleRate > 0, MaxBytes: s.maxBytes, OverHTTP: s.overHTTP,

@@ -35,7 +35,7 @@ type publisher struct {
 	batch batch
 }
 
-func (p *publisher) usesAdditions() bool { return p.modern && p.level >= 3 }
+func (p *publisher) usesExtensions() bool { return p.modern && p.level >= 3 }
 
 // publish is one request that publishes. A retry repeats all of it.
 type publish struct {
@@ -63,7 +63,7 @@ func (p *publisher) produceLater() {
 		if p.draws.Permille(p.bursts) {
 			messages = p.draws.Between((p.burst+1)/2, p.burst)
 		}
-		if (overTCP || p.usesAdditions()) && p.draws.Permille(500) {
+		if (overTCP || p.usesExtensions()) && p.draws.Permille(500) {
 			messages, requests = 1, messages
 		}
 		open := requests
@@ -90,7 +90,7 @@ func (p *publisher) drawPublish(messages int, overTCP bool) *publish {
 	case !overTCP && r.Permille(p.private) && p.dares(2):
 		x.record.Channel = p.anyChannel().name
 	case !plain && r.Permille(p.producer.delayed):
-		x.record.Delay, plain = pick(r, drawDuration(r), drawDuration(r), r.Between(3000, 8000)*millisecond), overTCP && !p.usesAdditions()
+		x.record.Delay, plain = pick(r, drawDuration(r), drawDuration(r), r.Between(3000, 8000)*millisecond), overTCP && !p.usesExtensions()
 		if r.Permille(150) {
 			x.record.Delay = longestDefer / 2
 		}
@@ -136,7 +136,7 @@ func (p *publisher) drawExtension(x *publish) {
 	for i := 0; i < 3 && r.Permille(p.withHeaders>>i); i++ {
 		headers = append(headers, queue.Header{Name: "h" + strconv.Itoa(i), Value: pick(r, "", "a:b", `"é"\`, strconv.Itoa(len(p.messages)))})
 	}
-	if p.usesAdditions() && r.Permille(p.withHeaders/2) {
+	if p.usesExtensions() && r.Permille(p.withHeaders/2) {
 		headers = append(headers, queue.Header{Name: "traceparent", Value: fmt.Sprintf("00-%032x-%016x-01", len(p.messages)+1, 1)})
 	}
 	if record.Headers = queue.DigestOf(headers); r.Permille(p.expiring) {
@@ -192,7 +192,7 @@ func (p *publisher) bodies(x *publish) (list [][]byte) {
 
 // publishOverHTTP chooses one of the equivalent forms of the request.
 func (p *publisher) publishOverHTTP(x *publish, then func(queue.Result)) {
-	if p.usesAdditions() && p.draws.Permille(700) && p.addToBatch(x, then) {
+	if p.usesExtensions() && p.draws.Permille(700) && p.addToBatch(x, then) {
 		return
 	}
 	r, bodies, path := p.draws, p.bodies(x), "/mpub"

@@ -67,7 +67,7 @@ type behaviour struct {
 	// The longest times between two hangs, pauses in reading, disconnections and changes of RDY.
 	hangsEvery, deafEvery, leavesEvery, adjustsEvery int64
 
-	additions
+	extensions
 }
 
 // drawProfile draws every part of a profile independently.
@@ -157,7 +157,7 @@ func (t *topic) drawBehaviour() behaviour {
 	}
 	b.startsAfter, b.hangsEvery, b.deafEvery = sometimes(150), sometimes(200), sometimes(150)
 	b.leavesEvery, b.adjustsEvery = sometimes(250), sometimes(150)/4
-	b.additions = t.drawAdditions()
+	b.extensions = t.drawExtensions()
 	return b
 }
 

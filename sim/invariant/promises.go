@@ -1,6 +1,6 @@
 package invariant
 
-// Names of the invariants that the reference model of durable promises checks; see package
+// Names of the invariants that the promise checks report; see package
 // sim/internal/promise.
 const (
 	DueTime     = "due-time"

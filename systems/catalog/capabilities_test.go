@@ -332,7 +332,7 @@ func effectsOf(t *testing.T, plan scenarios.Plan) []workload.Effect {
 	return slices.Collect(maps.Values(sorts))
 }
 
-func TestEverySystemWithEveryFeature(t *testing.T) {
+func TestStaticEverySystemWithEveryFeature(t *testing.T) {
 	names := featureNames(t)
 	if want := slices.Sorted(maps.Keys(featureProbes)); !slices.Equal(names, want) {
 		t.Fatalf("the features are %v, but featureProbes has %v; a new one also needs its capabilities in package target", names, want)
@@ -363,7 +363,7 @@ func TestEverySystemWithEveryFeature(t *testing.T) {
 	})
 }
 
-func TestEverySystemWithEveryFaultKind(t *testing.T) {
+func TestStaticEverySystemWithEveryFaultKind(t *testing.T) {
 	eachSubject(t, func(s subject) {
 		if s.client != "" {
 			return
@@ -381,7 +381,7 @@ func TestEverySystemWithEveryFaultKind(t *testing.T) {
 // The declared capabilities match what the clients implement, for every kind of client
 // action. That includes actions that a scenario can request only under "workload", and not
 // under "features".
-func TestClientsImplementWhatIsDeclared(t *testing.T) {
+func TestStaticClientsImplementWhatIsDeclared(t *testing.T) {
 	effects := []workload.Effect{
 		{Kind: workload.FxSend, Sends: make([]workload.Send, 2)},
 		{Kind: workload.FxSend, Sends: make([]workload.Send, 1), Delay: 1e6},

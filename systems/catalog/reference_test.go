@@ -20,7 +20,7 @@ import (
 var update = flag.Bool("update", false, "rewrite docs/reference/systems.md")
 
 // The part of docs/reference/systems.md between its two markers is generated from the catalog.
-func TestSystemsAreDocumented(t *testing.T) {
+func TestGeneratedSystemsPage(t *testing.T) {
 	const begin, end = "<!-- systems: begin -->\n", "<!-- systems: end -->\n"
 	var page strings.Builder
 	writeOverview(&page)

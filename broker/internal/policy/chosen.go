@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sort"
 
-	"pestle/broker/internal/setting"
+	"pestle/broker/internal/keyvalue"
 	"pestle/broker/nsq"
 )
 
@@ -57,8 +57,8 @@ func (c Chosen) isValid() bool {
 }
 
 // field returns the key "ids". An empty list is invalid, so that it cannot redrive everything.
-func (c *Chosen) field() setting.Field {
-	return setting.Field{Key: "ids", Want: fmt.Sprintf("a list of 1 to %d IDs of dead letters, as a peek with state=dead shows them", maxChosen), Set: func(value []byte) bool {
+func (c *Chosen) field() keyvalue.Field {
+	return keyvalue.Field{Key: "ids", Want: fmt.Sprintf("a list of 1 to %d IDs of dead letters, as a peek with state=dead shows them", maxChosen), Set: func(value []byte) bool {
 		var texts []string
 		if json.Unmarshal(value, &texts) != nil {
 			return false

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"slices"
 
-	"pestle/broker/internal/setting"
+	"pestle/broker/internal/keyvalue"
 	"pestle/broker/nsq"
 )
 
@@ -14,7 +14,7 @@ type Type uint8
 // The types of keys, each with the type of its field in Policy.
 const (
 	Whole    Type = iota // int64
-	Decimal              // setting.Thousandths
+	Decimal              // keyvalue.Thousandths
 	Duration             // int64, in ns
 	Topic                // string; the name of a topic, or empty
 	Bool                 // bool
@@ -42,7 +42,7 @@ type Key struct {
 // Limits of a policy's values.
 const (
 	maxAttempts   = 1<<16 - 1
-	maxDelay      = 365 * setting.Day
+	maxDelay      = 365 * keyvalue.Day
 	maxRetrying   = 1_000_000
 	maxPauseAfter = 100_000
 )
@@ -106,7 +106,7 @@ var keys = []Key{{
 	Place: 7, Label: "Pause after dead letters", Hint: "This many within the window pause the channel. 0 never does.",
 }, {
 	Name: "pause_window", Type: Duration, Default: `"1m"`,
-	tag: 11, level: 2, least: setting.Millisecond, most: maxDelay, field: func(p *Policy) any { return &p.PauseWindow },
+	tag: 11, level: 2, least: keyvalue.Millisecond, most: maxDelay, field: func(p *Policy) any { return &p.PauseWindow },
 	Help:  "`duration` in which --pause-after-dead counts",
 	Place: 8, Label: "Pause window", Hint: "The time over which dead letters are counted.",
 }, {
@@ -120,18 +120,18 @@ var keys = []Key{{
 func Keys() []Key { return slices.Clone(keys) }
 
 // reader returns the field that reads the key's JSON value into p.
-func (k Key) reader(p *Policy) setting.Field {
+func (k Key) reader(p *Policy) keyvalue.Field {
 	switch to := k.field(p); k.Type {
 	case Whole:
-		return setting.Int(k.Name, to.(*int64), k.least, k.most)
+		return keyvalue.Int(k.Name, to.(*int64), k.least, k.most)
 	case Decimal:
-		return setting.Decimal(k.Name, to.(*setting.Thousandths), setting.Thousandths(k.least), setting.Thousandths(k.most))
+		return keyvalue.Decimal(k.Name, to.(*keyvalue.Thousandths), keyvalue.Thousandths(k.least), keyvalue.Thousandths(k.most))
 	case Duration:
-		return setting.Duration(k.Name, to.(*int64), k.least, k.most)
+		return keyvalue.Duration(k.Name, to.(*int64), k.least, k.most)
 	case Topic:
-		return setting.String(k.Name, to.(*string), "a topic name (1 to 64 letters, digits, dots, hyphens or underscores)", isTopicOrEmpty)
+		return keyvalue.String(k.Name, to.(*string), "a topic name (1 to 64 letters, digits, dots, hyphens or underscores)", isTopicOrEmpty)
 	default:
-		return setting.Bool(k.Name, to.(*bool))
+		return keyvalue.Bool(k.Name, to.(*bool))
 	}
 }
 
@@ -142,7 +142,7 @@ func (k Key) inRange(p *Policy) bool {
 	switch v := k.field(p).(type) {
 	case *int64:
 		return k.least <= *v && *v <= k.most
-	case *setting.Thousandths:
+	case *keyvalue.Thousandths:
 		return k.least <= int64(*v) && int64(*v) <= k.most
 	case *string:
 		return isTopicOrEmpty(*v)
@@ -154,7 +154,7 @@ func (k Key) inRange(p *Policy) bool {
 // show returns the key's value in p as JSON.
 func (k Key) show(p *Policy) ([]byte, error) {
 	if k.Type == Duration {
-		return json.Marshal(setting.FormatDuration(*k.field(p).(*int64)))
+		return json.Marshal(keyvalue.FormatDuration(*k.field(p).(*int64)))
 	}
 	return json.Marshal(k.field(p))
 }

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/broker/internal/setting"
+	"pestle/broker/internal/keyvalue"
 	"pestle/broker/nsq"
 )
 
@@ -22,16 +22,16 @@ const Name = "policy"
 // Policy is the policy of one channel. The zero value stands for no policy. Durations are in
 // nanoseconds.
 type Policy struct {
-	MaxAttempts         int64               // number of failures that make a message a dead letter; 0 for no limit
-	Backoff             int64               // delay after the first failure
-	Multiplier          setting.Thousandths // factor by which each further failure lengthens the delay
-	MaxBackoff          int64               // longest delay, including jitter
-	Jitter              setting.Thousandths // largest fraction of a delay that is added to it
-	DeadLetterTopic     string              // empty if MaxAttempts is 0
-	HonorRequeueDelay   bool                // the delay of a REQ applies if it is longer than the backoff
-	MaxReportedAttempts int64               // highest attempt count that consumers see; 0 for no limit
-	MaxRetrying         int64               // number of failed, unfinished messages at which no new ones are delivered
-	PauseAfterDead      int64               // number of dead letters within PauseWindow that pause the channel; 0 for never
+	MaxAttempts         int64                // number of failures that make a message a dead letter; 0 for no limit
+	Backoff             int64                // delay after the first failure
+	Multiplier          keyvalue.Thousandths // factor by which each further failure lengthens the delay
+	MaxBackoff          int64                // longest delay, including jitter
+	Jitter              keyvalue.Thousandths // largest fraction of a delay that is added to it
+	DeadLetterTopic     string               // empty if MaxAttempts is 0
+	HonorRequeueDelay   bool                 // the delay of a REQ applies if it is longer than the backoff
+	MaxReportedAttempts int64                // highest attempt count that consumers see; 0 for no limit
+	MaxRetrying         int64                // number of failed, unfinished messages at which no new ones are delivered
+	PauseAfterDead      int64                // number of dead letters within PauseWindow that pause the channel; 0 for never
 	PauseWindow         int64
 	Ordered             bool // each partition delivers to one consumer, and a failed message holds up the later ones
 }
@@ -45,13 +45,13 @@ func (p *Policy) IsSet() bool { return p.MaxRetrying != 0 }
 // defaults.
 func Parse(topic string, body []byte) (Policy, error) {
 	var p Policy
-	fields := make([]setting.Field, len(keys))
+	fields := make([]keyvalue.Field, len(keys))
 	for i := range keys {
 		if fields[i] = keys[i].reader(&p); keys[i].Default != "" {
 			fields[i].Set([]byte(keys[i].Default))
 		}
 	}
-	given, err := setting.Read(body, fields...)
+	given, err := keyvalue.Read(body, fields...)
 	if err != nil {
 		return Policy{}, err
 	}
@@ -82,7 +82,7 @@ func Parse(topic string, body []byte) (Policy, error) {
 func (p *Policy) check() error {
 	switch {
 	case p.MaxBackoff < p.Backoff:
-		return fmt.Errorf("max_backoff (%s) must not be shorter than backoff (%s)", setting.FormatDuration(p.MaxBackoff), setting.FormatDuration(p.Backoff))
+		return fmt.Errorf("max_backoff (%s) must not be shorter than backoff (%s)", keyvalue.FormatDuration(p.MaxBackoff), keyvalue.FormatDuration(p.Backoff))
 	case p.MaxAttempts > 0 && p.DeadLetterTopic == "":
 		return errors.New("dead_letter_topic must not be empty; to retry without a limit instead, set max_attempts to 0")
 	case p.MaxAttempts == 0 && p.DeadLetterTopic != "":
@@ -131,7 +131,7 @@ func (p *Policy) Delay(failures uint32, hash uint64) int64 {
 }
 
 // times multiplies a delay of at most maxDelay by a factor of at most 100, without overflow.
-func times(delay int64, factor setting.Thousandths) int64 {
+func times(delay int64, factor keyvalue.Thousandths) int64 {
 	return delay/1000*int64(factor) + delay%1000*int64(factor)/1000
 }
 

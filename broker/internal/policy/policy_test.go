@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"pestle/broker/internal/setting"
+	"pestle/broker/internal/keyvalue"
 )
 
 func mustParse(t *testing.T, body string) Policy {
@@ -72,8 +72,8 @@ func TestParseExplainsMistakes(t *testing.T) {
 func TestDelayGrowsUpToTheCap(t *testing.T) {
 	p := mustParse(t, `{}`)
 	for i, seconds := range []int64{1, 2, 4, 8, 16, 30, 30} {
-		least := seconds * setting.Second
-		most := min(least*12/10, 30*setting.Second)
+		least := seconds * keyvalue.Second
+		most := min(least*12/10, 30*keyvalue.Second)
 		if lo, hi := p.Delay(uint32(i+1), 0), p.Delay(uint32(i+1), math.MaxUint64); lo != least || hi > most || hi < most-1 {
 			t.Errorf("after %d failures: from %d to %d ns, want %d to %d", i+1, lo, hi, least, most)
 		}
@@ -109,15 +109,15 @@ func FuzzDuration(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		got, ok := setting.ParseDuration(text)
+		got, ok := keyvalue.ParseDuration(text)
 		if !ok {
 			return
 		}
 		if want, err := time.ParseDuration(text); !strings.Contains(text, "d") && (err != nil || (want-time.Duration(got)).Abs() > time.Duration(len(text))) {
 			t.Errorf("%q is %d ns, but package time says %d, %v", text, got, want, err)
 		}
-		if again, _ := setting.ParseDuration(setting.FormatDuration(got)); again != got {
-			t.Errorf("%d ns are formatted as %q", got, setting.FormatDuration(got))
+		if again, _ := keyvalue.ParseDuration(keyvalue.FormatDuration(got)); again != got {
+			t.Errorf("%d ns are formatted as %q", got, keyvalue.FormatDuration(got))
 		}
 	})
 }

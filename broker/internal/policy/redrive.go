@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"pestle/broker/codec"
-	"pestle/broker/internal/setting"
+	"pestle/broker/internal/keyvalue"
 	"pestle/broker/nsq"
 )
 
@@ -36,7 +36,7 @@ const (
 func ParseRedrive(deadLetterTopic string, body []byte) (Redrive, error) {
 	r := Redrive{From: deadLetterTopic, Rate: defaultRate}
 	if len(bytes.TrimSpace(body)) > 0 {
-		_, err := setting.Read(body, setting.Int("rate", &r.Rate, 1, maxRate), setting.String("from", &r.From, "a topic name", nsq.ValidName), r.IDs.field())
+		_, err := keyvalue.Read(body, keyvalue.Int("rate", &r.Rate, 1, maxRate), keyvalue.String("from", &r.From, "a topic name", nsq.ValidName), r.IDs.field())
 		if err == nil && r.IDs == "" && namesIDs(body) {
 			err = errors.New("ids must not be null; leave it out to redrive all dead letters")
 		}
@@ -78,7 +78,7 @@ func DecodeRedrive(value []byte) (Redrive, error) {
 }
 
 // MustDecodeRedrive is like DecodeRedrive for a value from the replicated state.
-func MustDecodeRedrive(value []byte) Redrive { return setting.Must(DecodeRedrive(value)) }
+func MustDecodeRedrive(value []byte) Redrive { return keyvalue.Must(DecodeRedrive(value)) }
 
 // Progress is the state of a redrive on one partition.
 type Progress struct {
@@ -110,4 +110,4 @@ func DecodeProgress(value []byte) (Progress, error) {
 }
 
 // MustDecodeProgress is like DecodeProgress for a value from the replicated state.
-func MustDecodeProgress(value []byte) Progress { return setting.Must(DecodeProgress(value)) }
+func MustDecodeProgress(value []byte) Progress { return keyvalue.Must(DecodeProgress(value)) }

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"pestle/broker/codec"
-	"pestle/broker/internal/setting"
+	"pestle/broker/internal/keyvalue"
 )
 
 // taggedLevel is the feature level from which a policy is stored in the tagged form of package
@@ -29,14 +29,14 @@ func (p *Policy) EncodeAt(level uint8) []byte {
 	if level < taggedLevel {
 		return p.Encode()
 	}
-	return setting.EncodeTagged(p.tagged())
+	return keyvalue.EncodeTagged(p.tagged())
 }
 
 // tagged returns the fields of p, in the order of keys.
-func (p *Policy) tagged() []setting.Tagged {
-	fields := make([]setting.Tagged, len(keys))
+func (p *Policy) tagged() []keyvalue.Tagged {
+	fields := make([]keyvalue.Tagged, len(keys))
 	for i := range keys {
-		fields[i] = setting.Tagged{Tag: keys[i].tag, Value: keys[i].field(p)}
+		fields[i] = keyvalue.Tagged{Tag: keys[i].tag, Value: keys[i].field(p)}
 	}
 	return fields
 }
@@ -47,8 +47,8 @@ func Decode(value []byte) (p Policy, err error) {
 	switch {
 	case len(value) == 0:
 		return p, nil
-	case setting.IsTagged(value):
-		err = setting.DecodeTagged(value, p.tagged())
+	case keyvalue.IsTagged(value):
+		err = keyvalue.DecodeTagged(value, p.tagged())
 	default:
 		p, err = decodeLevel2(value)
 	}
@@ -68,7 +68,7 @@ func Decode(value []byte) (p Policy, err error) {
 
 // MustDecode is like Decode for a value from the replicated state, which holds no unreadable
 // ones.
-func MustDecode(value []byte) Policy { return setting.Must(Decode(value)) }
+func MustDecode(value []byte) Policy { return keyvalue.Must(Decode(value)) }
 
 // The flags of the positional form.
 const (
@@ -95,7 +95,7 @@ func decodeLevel2(value []byte) (Policy, error) {
 	}
 	p := Policy{
 		HonorRequeueDelay: flags&flagHonorRequeueDelay != 0, Ordered: flags&flagOrdered != 0,
-		MaxAttempts: d.Int(), Backoff: d.Int(), Multiplier: setting.Thousandths(d.Int()), MaxBackoff: d.Int(), Jitter: setting.Thousandths(d.Int()),
+		MaxAttempts: d.Int(), Backoff: d.Int(), Multiplier: keyvalue.Thousandths(d.Int()), MaxBackoff: d.Int(), Jitter: keyvalue.Thousandths(d.Int()),
 		MaxReportedAttempts: d.Int(), MaxRetrying: d.Int(), PauseAfterDead: d.Int(), PauseWindow: d.Int(), DeadLetterTopic: d.Word(),
 	}
 	return p, d.End()

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"pestle/broker/internal/setting"
+	"pestle/broker/internal/keyvalue"
 )
 
 func fromHex(t testing.TB, text string) []byte {
@@ -73,7 +73,7 @@ func TestUnreadablePolicyIsAnError(t *testing.T) {
 		{exampleLevel3 + "0c05", "unexpected end of data"},
 	} {
 		p, err := Decode(fromHex(t, test[0]))
-		if err == nil || p.IsSet() || !strings.Contains(err.Error(), test[1]) || errors.Is(err, setting.ErrUnknownTag) != strings.Contains(test[1], "unknown tag") {
+		if err == nil || p.IsSet() || !strings.Contains(err.Error(), test[1]) || errors.Is(err, keyvalue.ErrUnknownTag) != strings.Contains(test[1], "unknown tag") {
 			t.Errorf("%s: got %v, want %q", test[0], err, test[1])
 		}
 	}

@@ -3,7 +3,7 @@ package retention
 import (
 	"errors"
 
-	"pestle/broker/internal/setting"
+	"pestle/broker/internal/keyvalue"
 	"pestle/broker/state"
 	"pestle/broker/step"
 )
@@ -15,8 +15,8 @@ const defaultMaxKeys = 100_000
 // number of partitions at 0.
 func ParseDeduplication(body []byte) (state.Deduplication, error) {
 	x := state.Deduplication{MaxKeys: defaultMaxKeys}
-	_, err := setting.Read(body,
-		setting.Duration("window", &x.Window, step.Millisecond, step.MaxDuration), setting.Int("max_keys", &x.MaxKeys, 1, state.MaxDeduplicationKeys))
+	_, err := keyvalue.Read(body,
+		keyvalue.Duration("window", &x.Window, step.Millisecond, step.MaxDuration), keyvalue.Int("max_keys", &x.MaxKeys, 1, state.MaxDeduplicationKeys))
 	if err == nil && x.Window == 0 {
 		err = errors.New(`window is required, such as "10m"`)
 	}
@@ -34,5 +34,5 @@ func ShowDeduplication(x state.Deduplication) *DeduplicationJSON {
 	if x.Window == 0 {
 		return nil
 	}
-	return &DeduplicationJSON{setting.FormatDuration(x.Window), x.MaxKeys}
+	return &DeduplicationJSON{keyvalue.FormatDuration(x.Window), x.MaxKeys}
 }

@@ -10,7 +10,7 @@ import (
 	"math"
 	"slices"
 
-	"pestle/broker/internal/setting"
+	"pestle/broker/internal/keyvalue"
 	"pestle/broker/state"
 	"pestle/broker/step"
 	"pestle/internal/form"
@@ -25,14 +25,14 @@ const (
 // Parse reads and checks the JSON form of retention limits.
 func Parse(body []byte) (state.Retention, error) {
 	var r state.Retention
-	whenFull := setting.Field{Key: "when_full", Want: `"` + whenFullRefuse + `" or "` + whenFullDrop + `"`, Set: func(value []byte) bool {
+	whenFull := keyvalue.Field{Key: "when_full", Want: `"` + whenFullRefuse + `" or "` + whenFullDrop + `"`, Set: func(value []byte) bool {
 		r.DropOldest = string(value) == `"`+whenFullDrop+`"`
 		return r.DropOldest || string(value) == `"`+whenFullRefuse+`"`
 	}}
-	keys, err := setting.Read(body,
-		setting.Duration("max_age", &r.MaxAge, 0, step.MaxDuration), sizeField("max_bytes", &r.MaxBytes),
-		setting.Bool("keep_unfinished", &r.KeepUnfinished), setting.Duration("ttl", &r.TTL, 0, step.MaxDuration),
-		setting.Int("max_length", &r.MaxLength, 0, state.MaxOffset), whenFull)
+	keys, err := keyvalue.Read(body,
+		keyvalue.Duration("max_age", &r.MaxAge, 0, step.MaxDuration), sizeField("max_bytes", &r.MaxBytes),
+		keyvalue.Bool("keep_unfinished", &r.KeepUnfinished), keyvalue.Duration("ttl", &r.TTL, 0, step.MaxDuration),
+		keyvalue.Int("max_length", &r.MaxLength, 0, state.MaxOffset), whenFull)
 	switch {
 	case err != nil:
 		return r, err
@@ -45,9 +45,9 @@ func Parse(body []byte) (state.Retention, error) {
 }
 
 // sizeField returns a field for a number of bytes, or a string with a unit as in a topics file.
-func sizeField(key string, to *int64) setting.Field {
-	number := setting.Int(key, to, 0, math.MaxInt64)
-	return setting.Field{Key: key, Want: `a whole number of bytes, or a size such as "512MiB"`, Set: func(value []byte) bool {
+func sizeField(key string, to *int64) keyvalue.Field {
+	number := keyvalue.Int(key, to, 0, math.MaxInt64)
+	return keyvalue.Field{Key: key, Want: `a whole number of bytes, or a size such as "512MiB"`, Set: func(value []byte) bool {
 		var text string
 		if json.Unmarshal(value, &text) != nil {
 			return number.Set(value)
@@ -76,10 +76,10 @@ func Show(r state.Retention) *JSON {
 	}
 	out := &JSON{MaxBytes: r.MaxBytes, KeepUnfinished: r.KeepUnfinished, MaxLength: r.MaxLength}
 	if r.MaxAge != 0 {
-		out.MaxAge = setting.FormatDuration(r.MaxAge)
+		out.MaxAge = keyvalue.FormatDuration(r.MaxAge)
 	}
 	if r.TTL != 0 {
-		out.TTL = setting.FormatDuration(r.TTL)
+		out.TTL = keyvalue.FormatDuration(r.TTL)
 	}
 	if r.DropOldest {
 		out.WhenFull = whenFullDrop

@@ -1,7 +1,7 @@
 # The bugs that can be planted in the broker. NAME.patch holds the change, and this
 # list describes its effect. When the broker changes, update the patch so that it
 # makes the same mistake. After editing this list, regenerate docs/results/detection.md:
-#   go test ./campaign/selftest -run DetectionPage -update
+#   .ci/run fix
 #
 #   does:   what goes wrong, and when
 #   effect: harmful (the default); harmless, if any violation would be a false

@@ -45,7 +45,7 @@ func (ch *channel) checkTopicCounters(r *request, from int64, c *queue.Counters)
 	t := ch.topic
 	least, most := t.partitions(from, r.to)
 	ch.checkCount(r, "partitions", max(1, c.Partitions), least, most)
-	least = countIf(t.copies, func(c *replica) bool {
+	least = countIf(t.copies, func(c *storedCopy) bool {
 		return c.stored.sure && c.stored.to < from && firstPossible(c.stored.from, t.deletions) > r.to
 	})
 	ch.checkCount(r, "stored messages", c.Messages, least, c.Messages) // a simulated cluster may start at a high count
@@ -63,17 +63,17 @@ func (ch *channel) checkCounters(r *request, from int64, c *queue.Counters) {
 			return at(s) <= min(r.to, ch.settledBy(s.goneBy)) && (s.exit.rule != FinishedReturned || len(k.stays) > 1 || at(s) == s.mayBeDiscarded)
 		})
 	}
-	counted := func(c *replica) bool {
+	counted := func(c *storedCopy) bool {
 		return c.stored.to < from && firstPossible(c.tries[0].from, ch.deletions) > r.to
 	}
 	dead, returned := 0, 0
 	for _, k := range ch.tracks {
-		if dead += countIf(k.letters(), counted); k.origin == redriven && k.only == ch && counted(k.replica) {
+		if dead += countIf(k.letters(), counted); k.origin == redriven && k.only == ch && counted(k.storedCopy) {
 			returned++
 		}
 	}
 	expired := ch.countStays(func(k *track, s *stay) bool {
-		return s.exit.rule == ExpiredDelivered && s.goneBy < from && s.since < s.mayLeave && counted(k.replica) && min(s.mayBeDiscarded, ch.sampledFrom(s.entered.from)) > r.to
+		return s.exit.rule == ExpiredDelivered && s.goneBy < from && s.since < s.mayLeave && counted(k.storedCopy) && min(s.mayBeDiscarded, ch.sampledFrom(s.entered.from)) > r.to
 	})
 	ch.checkCount(r, "expired messages", c.Expired, expired, may(func(s *stay) int64 { return s.mayExpire }))
 	ch.checkCount(r, "discarded messages", max(0, c.Discarded-1), 0, may(func(s *stay) int64 { return s.mayBeDiscarded }))
@@ -113,7 +113,7 @@ func (ch *channel) checkSkipped(r *request, from int64) {
 		return
 	}
 	most := countIf(ch.tracks, func(k *track) bool {
-		return k.mayHold(from, r.to) && k.placeIn(r).before && (slices.ContainsFunc(k.stays, func(s *stay) bool { return s.seek != nil && s.seek != r }) || ch.maySkip(r, k.replica))
+		return k.mayHold(from, r.to) && k.placeIn(r).before && (slices.ContainsFunc(k.stays, func(s *stay) bool { return s.seek != nil && s.seek != r }) || ch.maySkip(r, k.storedCopy))
 	})
 	ch.checkCount(r, "skipped messages", r.result.Discarded-1, 0, most+ch.mostUnseen(r.to))
 }

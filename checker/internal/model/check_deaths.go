@@ -22,7 +22,7 @@ func (t *topic) checkDeadLetters() {
 	}
 }
 
-func (k *track) checkLetter(c *replica) {
+func (k *track) checkLetter(c *storedCopy) {
 	ch, by := k.channel, c.stored.to
 	from := k.mayBeGivenUpFrom(k.stored.from, anyPolicy)
 	most := countIf(k.possibleFailures(k.restartedBefore(c.stored.from)), func(at int64) bool { return at <= by })
@@ -48,7 +48,7 @@ func (k *track) checkLetter(c *replica) {
 	}
 }
 
-func (k *track) mayHaveReason(letter *replica) bool {
+func (k *track) mayHaveReason(letter *storedCopy) bool {
 	ch, reason := k.channel, letter.death.Reason
 	if len(k.leases) == 0 || len(k.stays) != 1 {
 		return true
@@ -88,10 +88,10 @@ func (k *track) checkReturn() {
 	}
 	deaths, diedFrom, returns, atHome := 0, never, 0, false
 	for _, c := range k.copies {
-		if c.topic != k.topic || c.placed && c.mayShare(k.replica) && c.pos >= k.pos {
+		if c.topic != k.topic || c.placed && c.mayShare(k.storedCopy) && c.pos >= k.pos {
 			continue
 		}
-		if atHome = atHome || c.mayShare(k.replica); c.origin == redriven && c.only == ch && c.mayShare(k.replica) {
+		if atHome = atHome || c.mayShare(k.storedCopy); c.origin == redriven && c.only == ch && c.mayShare(k.storedCopy) {
 			returns++
 		}
 		o := c.trackOn(ch)
@@ -171,9 +171,9 @@ func (ch *channel) checkTaken(redrive *request, at int64) {
 
 // isLeftAt reports whether a dead letter was surely still stored at a time: it is there at the end,
 // or has returned only later.
-func (c *replica) isLeftAt(at int64) bool {
+func (c *storedCopy) isLeftAt(at int64) bool {
 	if c.returnedBy() < never {
-		return !c.source().isBlind(c.stored.from, at) && !slices.ContainsFunc(c.copies, func(o *replica) bool { return o.origin == redriven && o.pos > c.death.Pos && o.stored.from <= at })
+		return !c.source().isBlind(c.stored.from, at) && !slices.ContainsFunc(c.copies, func(o *storedCopy) bool { return o.origin == redriven && o.pos > c.death.Pos && o.stored.from <= at })
 	}
 	return at < c.topic.finalAt && slices.ContainsFunc(c.tracks, (*track).isListedAtEnd)
 }

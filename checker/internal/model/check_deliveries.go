@@ -178,7 +178,7 @@ func (ch *channel) checkRetryingLimit() {
 				o.track.soughtFrom(o.decided, nil) <= l.at || !ch.policy.must(o.decided, l.at, hasRetries)
 		})
 		partitions, _ := ch.topic.partitions(ch.knownFrom(l.decided), l.at)
-		n := countIf(failed, func(o *lease) bool { return o.endsBy < l.decided && o.track.mayShare(k.replica) })
+		n := countIf(failed, func(o *lease) bool { return o.endsBy < l.decided && o.track.mayShare(k.storedCopy) })
 		if int64(n*partitions) >= limit && l == k.leases[0] && l.attempts == 1 && ch.levelAt(l.decided).Least >= 3 && !ch.isBlind(k.stored.from, l.at) {
 			ch.report(OverLimit, l.at, "%s was first delivered at %s, when %d failed messages of its partition had reached max_retrying", k, moment(l.at), n).
 				Excuse = ch.disturbances.during(k.stored.from, l.at)

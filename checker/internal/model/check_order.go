@@ -34,11 +34,11 @@ func (k *track) checkOvertaking(s *stay) {
 	}
 	for _, l := range ch.leasesIn(from, s.mayLeave) {
 		later := l.track
-		if !later.mayShare(k.replica) || later.pos <= k.pos || later.delay() > 0 || s.seek != nil && l.decided <= s.entered.to {
+		if !later.mayShare(k.storedCopy) || later.pos <= k.pos || later.delay() > 0 || s.seek != nil && l.decided <= s.entered.to {
 			continue
 		}
 		if ch.policy.must(min(from, l.decided), l.at, isOrdered) {
-			ch.report(KeyOutOfOrder, l.at, "%s was delivered at %s, while %s, an earlier message of its partition, was unfinished", later, moment(l.at), k.replica)
+			ch.report(KeyOutOfOrder, l.at, "%s was delivered at %s, while %s, an earlier message of its partition, was unfinished", later, moment(l.at), k.storedCopy)
 			return
 		}
 		if slices.ContainsFunc(k.leases, func(o *lease) bool { return o.at >= from && !o.follows(l) }) || ch.isBlind(from, l.at) {
@@ -47,7 +47,7 @@ func (k *track) checkOvertaking(s *stay) {
 		// Among several connections, the broker may take a message back that it had meant for another.
 		if l == later.leases[0] && countIf(ch.connections, func(c *connection) bool { return c.life().overlaps(span{from, l.at}) }) == 1 {
 			k.lost = !ch.disturbances.touches(from, l.at)
-			ch.report(PassedOver, l.at, "%s had to be waiting at %s, but the only consumer got the later message %s first", k, moment(l.at), later.replica).
+			ch.report(PassedOver, l.at, "%s had to be waiting at %s, but the only consumer got the later message %s first", k, moment(l.at), later.storedCopy).
 				Excuse = ch.disturbances.during(from, l.at)
 			return
 		}

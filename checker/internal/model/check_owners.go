@@ -78,7 +78,7 @@ func (l *lease) checkOwner(previous *lease, changes periods) {
 	}
 	switch {
 	case l.at < previous.heldUntil && (l.follows(previous) || l.heldUntil > previous.at):
-		ch.report(TwoOwners, l.at, "%s was delivered to %s at %s, while %s still held %s of that partition", k, l.conn.Client, moment(l.at), previous.conn.Client, previous.track.replica).Excuse = excuse
+		ch.report(TwoOwners, l.at, "%s was delivered to %s at %s, while %s still held %s of that partition", k, l.conn.Client, moment(l.at), previous.conn.Client, previous.track.storedCopy).Excuse = excuse
 	case l.conn.Client != previous.conn.Client && !changes.touches(previous.sent, l.at):
 		ch.report(OwnerChanged, l.at, "%s was delivered to %s at %s, although its partition belonged to %s and no consumer had come, gone or timed out", k, l.conn.Client, moment(l.at), previous.conn.Client).
 			Excuse = ch.disturbances.during(previous.sent-rebalanceWithin, l.at)
@@ -95,7 +95,7 @@ func (l *lease) barsOwnerUntil(at int64) bool {
 		return false
 	}
 	for _, o := range ch.leasesIn(-never, at) {
-		if o.conn.Client == l.conn.Client && slices.ContainsFunc(o.track.answers, func(a *answer) bool { return a.finishes && a.overlaps(span{l.timeout.from, at}) }) && o.track.mayShare(l.track.replica) {
+		if o.conn.Client == l.conn.Client && slices.ContainsFunc(o.track.answers, func(a *answer) bool { return a.finishes && a.overlaps(span{l.timeout.from, at}) }) && o.track.mayShare(l.track.storedCopy) {
 			return false
 		}
 	}

@@ -146,6 +146,6 @@ func (k *track) mayBeHeldUp(from, to int64) bool {
 	}
 	ordered := ch.policy.may(from, to, isOrdered)
 	return ch.unseenFrom() <= to && ch.isBlind(ch.unseenFrom(), to) || slices.ContainsFunc(ch.tracks, func(o *track) bool {
-		return o != k && o.mayShare(k.replica) && o.mayHold(from-ch.commit, to) && (ordered || o.mayBeRetrying(to)) && o.absences().touches(from-ch.commit, to)
+		return o != k && o.mayShare(k.storedCopy) && o.mayHold(from-ch.commit, to) && (ordered || o.mayBeRetrying(to)) && o.absences().touches(from-ch.commit, to)
 	})
 }

@@ -10,8 +10,8 @@ import (
 
 // checkPublishes checks where the topic has stored its messages.
 func (t *topic) checkPublishes() {
-	var placed []*replica
-	byKey := map[string]*replica{}
+	var placed []*storedCopy
+	byKey := map[string]*storedCopy{}
 	for _, c := range t.copies {
 		if c.origin != published || !c.placed {
 			continue
@@ -22,7 +22,7 @@ func (t *topic) checkPublishes() {
 			byKey[key] = c
 		}
 	}
-	sortBy(placed, func(c *replica) int64 { return int64(c.pos) })
+	sortBy(placed, func(c *storedCopy) int64 { return int64(c.pos) })
 	for i := 1; i < len(placed); i++ {
 		if a, b := placed[i-1], placed[i]; a.mayShare(b) && b.precedes(a) {
 			t.report(KeyOutOfOrder, max(a.seenAt, b.seenAt), "%s was stored in %s ahead of %s, which was acked or sent on the same connection before it", a, t.name, b)
@@ -31,13 +31,13 @@ func (t *topic) checkPublishes() {
 }
 
 // precedes reports whether a published copy must be stored before another one.
-func (c *replica) precedes(o *replica) bool {
+func (c *storedCopy) precedes(o *storedCopy) bool {
 	together := c.sent == o.sent || c.sent.TCP != 0 && c.sent.TCP == o.sent.TCP && c.tries[0].sure
 	return c.stored.to < o.stored.from || together && len(c.tries) == 1 && len(o.tries) == 1 && (c.sent.N < o.sent.N || c.sent == o.sent && c.number < o.number)
 }
 
 // checkPartition checks the choice of the partition, and reports whether it may be right.
-func (c *replica) checkPartition() bool {
+func (c *storedCopy) checkPartition() bool {
 	t, key := c.topic, c.sent.Key
 	if key == "" {
 		key = c.sent.IdempotencyKey
@@ -67,7 +67,7 @@ func (m *message) routedFrom() int64 {
 }
 
 // checkKey compares the partition with that of the previous message with the same key.
-func (c *replica) checkKey(previous *replica) {
+func (c *storedCopy) checkKey(previous *storedCopy) {
 	if previous == nil || c.mayShare(previous) {
 		return
 	}
@@ -131,7 +131,7 @@ func (t *topic) checkRoom(r *request) {
 	if limit == never || m == nil || len(m.tries) > 1 || r.result.Duplicate {
 		return
 	}
-	i := slices.IndexFunc(m.copies, func(c *replica) bool { return c.origin == published && c.placed })
+	i := slices.IndexFunc(m.copies, func(c *storedCopy) bool { return c.origin == published && c.placed })
 	for _, ch := range t.channels.all {
 		if i < 0 || r.Channel != "" && r.Channel != ch.name {
 			continue

@@ -16,8 +16,8 @@ type message struct {
 	number int
 	home   *topic
 	sent   *queue.Request
-	tries  []*request // those that were not refused
-	copies []*replica // in all topics
+	tries  []*request    // those that were not refused
+	copies []*storedCopy // in all topics
 }
 
 // origin says how a copy came to be stored.
@@ -30,8 +30,8 @@ const (
 	redriven
 )
 
-// replica is one stored copy of a message: a position in a topic.
-type replica struct {
+// storedCopy is one stored copy of a message: a position in a topic.
+type storedCopy struct {
 	*message
 	topic  *topic
 	pos    uint64
@@ -52,23 +52,23 @@ type replica struct {
 	tracks  []*track
 }
 
-func (c *replica) String() string {
+func (c *storedCopy) String() string {
 	if !c.placed {
 		return fmt.Sprintf("m%d", c.number)
 	}
 	return fmt.Sprintf("m%d (ID %016x)", c.number, c.pos)
 }
 
-func (c *replica) partition() uint64 { return c.pos >> offsetBits }
+func (c *storedCopy) partition() uint64 { return c.pos >> offsetBits }
 
 // mayShare reports whether two copies may be in the same partition.
-func (c *replica) mayShare(o *replica) bool {
+func (c *storedCopy) mayShare(o *storedCopy) bool {
 	return !c.placed || !o.placed || c.partition() == o.partition()
 }
 
 // isIn reports whether the copy may be, and whether it surely is, in a partition that is given by
 // its number plus 1. All copies are in partition 0.
-func (c *replica) isIn(partition int) (may, must bool) {
+func (c *storedCopy) isIn(partition int) (may, must bool) {
 	if partition == 0 {
 		return true, true
 	}
@@ -80,7 +80,7 @@ func (c *replica) isIn(partition int) (may, must bool) {
 }
 
 // delay returns the delay that the copy may have. Dead letters and redriven copies have none.
-func (c *replica) delay() int64 {
+func (c *storedCopy) delay() int64 {
 	if c.origin == deadLetter || c.origin == redriven {
 		return 0
 	}
@@ -88,7 +88,7 @@ func (c *replica) delay() int64 {
 }
 
 // dueFrom returns the earliest time at which the copy has been due for the given time.
-func (c *replica) dueFrom(age int64) int64 {
+func (c *storedCopy) dueFrom(age int64) int64 {
 	if c.origin == published {
 		age += c.delay()
 	}
@@ -96,7 +96,7 @@ func (c *replica) dueFrom(age int64) int64 {
 }
 
 // dueBy returns the latest time at which the copy has been due for the given time.
-func (c *replica) dueBy(age int64) int64 {
+func (c *storedCopy) dueBy(age int64) int64 {
 	if age+c.delay() == 0 {
 		return c.stored.to
 	}
@@ -151,7 +151,7 @@ func (t *topic) sharesKey(r *request) bool {
 
 // see records that a client saw a message in the topic, and checks its content. The channel may be
 // nil. It returns nil if the message cannot be there.
-func (t *topic) see(at int64, seen queue.Message, withHeaders bool, on *channel) *replica {
+func (t *topic) see(at int64, seen queue.Message, withHeaders bool, on *channel) *storedCopy {
 	m := t.messages.byKey[seen.Number]
 	if m == nil || m.tries[0].from > at {
 		t.report(NeverSent, at, "%s holds a message with the ID %016x and the number %d, which was not sent or was refused", t.name, seen.Pos, seen.Number)
@@ -159,7 +159,7 @@ func (t *topic) see(at int64, seen queue.Message, withHeaders bool, on *channel)
 	}
 	c := t.byPos[seen.Pos]
 	if c == nil {
-		c = &replica{message: m, topic: t, pos: seen.Pos, placed: true, seenAt: at}
+		c = &storedCopy{message: m, topic: t, pos: seen.Pos, placed: true, seenAt: at}
 		t.byPos[c.pos], m.copies = c, append(m.copies, c)
 	}
 	if c.message != m {
@@ -180,7 +180,7 @@ func (t *topic) see(at int64, seen queue.Message, withHeaders bool, on *channel)
 	return c
 }
 
-func (c *replica) describe(at int64, seen queue.Message) {
+func (c *storedCopy) describe(at int64, seen queue.Message) {
 	t := c.topic
 	if seen.Key != c.sent.Key || seen.Headers != c.sent.Headers || c.described && seen.Death != c.death {
 		t.report(Altered, at, "%s of %s was seen at %s with another key or other headers than it was stored with", c, t.name, moment(at))
@@ -192,7 +192,7 @@ func (c *replica) describe(at int64, seen queue.Message) {
 }
 
 // source returns the channel that a dead letter's headers name, or nil.
-func (c *replica) source() *channel {
+func (c *storedCopy) source() *channel {
 	if t := c.topic.topics.byKey[c.death.Topic]; t != nil && c.death.Channel != "" {
 		return t.channels.byKey[c.death.Channel]
 	}
@@ -201,7 +201,7 @@ func (c *replica) source() *channel {
 
 // sortCopies orders the topic's copies, and gives each a track on every channel.
 func (t *topic) sortCopies() {
-	sortBy(t.copies, func(c *replica) int64 { return c.stored.from })
+	sortBy(t.copies, func(c *storedCopy) int64 { return c.stored.from })
 	reach := -never
 	for _, c := range t.copies {
 		reach = max(reach, c.stored.to)
@@ -210,14 +210,14 @@ func (t *topic) sortCopies() {
 			c.visible.from = min(resumed, c.visible.to)
 		}
 		for _, ch := range t.channels.all {
-			k := &track{replica: c, channel: ch}
+			k := &track{storedCopy: c, channel: ch}
 			c.tracks, ch.tracks = append(c.tracks, k), append(ch.tracks, k)
 		}
 		if c.delay() > 0 {
 			t.delayed = append(t.delayed, c)
 		}
 	}
-	sortBy(t.delayed, func(c *replica) int64 { return c.stored.from + c.delay() })
+	sortBy(t.delayed, func(c *storedCopy) int64 { return c.stored.from + c.delay() })
 }
 
 // trackAt returns the channel's track of the copy at a position, or nil.
@@ -228,6 +228,6 @@ func (ch *channel) trackAt(pos uint64) *track {
 	return nil
 }
 
-func (c *replica) trackOn(ch *channel) *track {
+func (c *storedCopy) trackOn(ch *channel) *track {
 	return c.tracks[slices.Index(c.topic.channels.all, ch)]
 }

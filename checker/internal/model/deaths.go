@@ -44,12 +44,12 @@ func (k *track) mayDieFrom(t int64) int64 {
 
 // hasSuccessor reports whether a copy was seen that may come from the message's death at t or later.
 func (k *track) hasSuccessor(t int64) bool {
-	return slices.ContainsFunc(k.copies, func(c *replica) bool {
+	return slices.ContainsFunc(k.copies, func(c *storedCopy) bool {
 		switch {
-		case c == k.replica || c.origin == published || c.stored.to < t:
+		case c == k.storedCopy || c.origin == published || c.stored.to < t:
 			return false
 		case c.origin == redriven && c.topic == k.topic:
-			return c.only == k.channel && (!k.placed || c.pos > k.pos || !c.mayShare(k.replica))
+			return c.only == k.channel && (!k.placed || c.pos > k.pos || !c.mayShare(k.storedCopy))
 		case c.origin == deadLetter && c.death.Topic == k.topic.name:
 			return c.source() == k.channel && k.placed && c.death.Pos == k.pos
 		}
@@ -58,7 +58,7 @@ func (k *track) hasSuccessor(t int64) bool {
 }
 
 // letters returns the dead letters whose headers name the message.
-func (k *track) letters() (list []*replica) {
+func (k *track) letters() (list []*storedCopy) {
 	for _, c := range k.copies {
 		if c.origin == deadLetter && k.placed && c.death.Pos == k.pos && c.source() == k.channel {
 			list = append(list, c)
@@ -87,7 +87,7 @@ func (ch *channel) mayDiscard(t int64, m *message) bool {
 }
 
 // claimants returns the channels whose redrive may take the copy.
-func (c *replica) claimants() (list []*channel) {
+func (c *storedCopy) claimants() (list []*channel) {
 	switch ch := c.source(); {
 	case c.origin == published || !c.mayBeLetter():
 	case ch != nil:
@@ -101,7 +101,7 @@ func (c *replica) claimants() (list []*channel) {
 }
 
 // redrivenAwayFrom returns the first time from t on at which a redrive may take the copy.
-func (c *replica) redrivenAwayFrom(t int64) int64 {
+func (c *storedCopy) redrivenAwayFrom(t int64) int64 {
 	first := never
 	for _, ch := range c.claimants() {
 		first = min(first, ch.redrive.firstMay(t, never, isRunning))
@@ -111,9 +111,9 @@ func (c *replica) redrivenAwayFrom(t int64) int64 {
 
 // mayHaveReturned reports whether the copy that a redrive made of a dead letter was seen, or may have
 // been discarded unseen.
-func (c *replica) mayHaveReturned() bool {
+func (c *storedCopy) mayHaveReturned() bool {
 	return slices.ContainsFunc(c.claimants(), func(ch *channel) bool {
-		return ch.mayDiscard(c.stored.from, c.message) || ch.mayLoseLetters(c.stored.from) || slices.ContainsFunc(c.copies, func(o *replica) bool {
+		return ch.mayDiscard(c.stored.from, c.message) || ch.mayLoseLetters(c.stored.from) || slices.ContainsFunc(c.copies, func(o *storedCopy) bool {
 			return o != c && o.stored.to >= c.stored.from && (o.origin == unclear || o.origin == redriven && o.only == ch || o.origin == deadLetter && !o.described)
 		})
 	})
@@ -121,7 +121,7 @@ func (c *replica) mayHaveReturned() bool {
 
 // returnedBy returns the time by which a redrive has surely taken a dead letter: the message that
 // died has a successor, and no replay or second publish can have made it die twice.
-func (c *replica) returnedBy() int64 {
+func (c *storedCopy) returnedBy() int64 {
 	ch, first := c.source(), never
 	if c.origin != deadLetter || ch == nil || !ch.hasOneLine(c.message) {
 		return never
@@ -138,7 +138,7 @@ func (c *replica) returnedBy() int64 {
 // before it.
 func (ch *channel) hasOneLine(m *message) bool {
 	return ch.topic == m.home && ch.topic.lettersFrom == never && len(ch.seeks) == 0 && len(ch.deletions) == 0 &&
-		countIf(m.copies, func(c *replica) bool { return c.topic == m.home && c.origin != redriven }) == 1
+		countIf(m.copies, func(c *storedCopy) bool { return c.topic == m.home && c.origin != redriven }) == 1
 }
 
 // findSelfPauses works out when the channel may have been paused by pause_after_dead.

@@ -71,7 +71,7 @@ func (t *topic) checkChannels() {
 		ch.checkProgress()
 		ch.checkRedrives()
 	}
-	if !t.isAudited() && slices.ContainsFunc(t.copies, func(c *replica) bool { return c.stored.sure }) {
+	if !t.isAudited() && slices.ContainsFunc(t.copies, func(c *storedCopy) bool { return c.stored.sure }) {
 		t.Unaudited = append(t.Unaudited, t.name)
 	}
 }

@@ -6,7 +6,7 @@ import (
 
 // track is one copy of a message on one channel.
 type track struct {
-	*replica
+	*storedCopy
 	channel *channel
 
 	leases   []*lease  // by time
@@ -16,7 +16,7 @@ type track struct {
 	lost     bool // it has been reported as missing
 }
 
-func (k *track) String() string { return k.replica.String() + " on " + k.channel.String() }
+func (k *track) String() string { return k.storedCopy.String() + " on " + k.channel.String() }
 
 // lease is one delivery.
 type lease struct {
@@ -129,7 +129,7 @@ func (k *track) takenBackFrom(t int64) int64 {
 }
 
 // removals returns the requests that may cancel or delete the copy.
-func (c *replica) removals() []effect {
+func (c *storedCopy) removals() []effect {
 	if !c.placed {
 		return c.topic.unplacedRemovals()
 	}

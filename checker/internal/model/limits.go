@@ -69,7 +69,7 @@ func (k *track) mayExpireFrom(s *stay) int64 {
 			at = min(at, max(k.dueFrom(0), k.mayBeTrimmedFrom()))
 		}
 		if r.DropOldest && !replayed {
-			at = min(at, max(k.dueFrom(0), k.displacedFrom(int64(r.MaxLength-k.mayOvertake()), func(*replica) int64 { return 1 })))
+			at = min(at, max(k.dueFrom(0), k.displacedFrom(int64(r.MaxLength-k.mayOvertake()), func(*storedCopy) int64 { return 1 })))
 		}
 		if at <= w.until {
 			first = min(first, max(at, w.from))
@@ -83,13 +83,13 @@ func (k *track) mayExpireFrom(s *stay) int64 {
 func (k *track) mayOvertake() int {
 	return countIf(k.channel.tracks, func(o *track) bool {
 		earlier := o.stored.to < k.stored.from || o.placed && k.placed && o.pos < k.pos
-		return earlier && o.mayShare(k.replica) && (o.delay() > 0 || len(o.failures) > 0 || len(o.leases) > 1) && (o.stored.from >= k.stored.from || o.mayHold(k.stored.from, never))
+		return earlier && o.mayShare(k.storedCopy) && (o.delay() > 0 || len(o.failures) > 0 || len(o.leases) > 1) && (o.stored.from >= k.stored.from || o.mayHold(k.stored.from, never))
 	})
 }
 
 // displacedFrom returns the earliest time at which the copy and the later ones in its partition may
 // weigh more than a limit.
-func (c *replica) displacedFrom(limit int64, weight func(*replica) int64) int64 {
+func (c *storedCopy) displacedFrom(limit int64, weight func(*storedCopy) int64) int64 {
 	t := c.topic
 	unseenFrom := min(t.lettersFrom, t.redrivenFrom)
 	for _, o := range t.copies[sort.Search(len(t.copies), func(i int) bool { return t.copies[i].reach >= c.stored.from }):] {
@@ -104,7 +104,7 @@ func (c *replica) displacedFrom(limit int64, weight func(*replica) int64) int64 
 }
 
 // mayBeTrimmedFrom returns the earliest time at which the copy may fall out of the retained history.
-func (c *replica) mayBeTrimmedFrom() int64 {
+func (c *storedCopy) mayBeTrimmedFrom() int64 {
 	t := c.topic
 	first := firstPossible(c.stored.from, t.empties)
 	for _, w := range t.retention.during(c.stored.from, never) {
@@ -113,7 +113,7 @@ func (c *replica) mayBeTrimmedFrom() int64 {
 			at = t.earliest(c.stored.from, w.value.MaxAge)
 		}
 		if w.value.MaxBytes > 0 {
-			at = min(at, c.displacedFrom(w.value.MaxBytes, func(o *replica) int64 { return int64(o.sent.Size) + storedOverhead }))
+			at = min(at, c.displacedFrom(w.value.MaxBytes, func(o *storedCopy) int64 { return int64(o.sent.Size) + storedOverhead }))
 		}
 		if at <= w.until {
 			first = min(first, max(at, w.from))
@@ -124,7 +124,7 @@ func (c *replica) mayBeTrimmedFrom() int64 {
 
 // mustBeStored reports whether the topic has surely stored the copy throughout a span, unless a
 // request has removed it.
-func (c *replica) mustBeStored(s span) bool {
+func (c *storedCopy) mustBeStored(s span) bool {
 	neededUntil := c.stored.from
 	for _, k := range c.tracks {
 		if k.channel.name != "" && k.mustHold(s.from, s.to) != nil {
@@ -140,7 +140,7 @@ func (c *replica) mustBeStored(s span) bool {
 }
 
 // mayBeStored reports whether the topic may still have stored the copy at a time.
-func (c *replica) mayBeStored(at int64) bool {
+func (c *storedCopy) mayBeStored(at int64) bool {
 	t, neededUntil := c.topic, c.visible.to
 	for _, k := range c.tracks {
 		for _, s := range k.stays {
@@ -189,7 +189,7 @@ func (k *track) expiredBy(s *stay) int64 {
 	// Messages expire in order, and an earlier one that has just become due is younger.
 	old := max(k.dueBy(limit), s.entered.to)
 	for _, o := range t.delayed {
-		if o.mayShare(k.replica) && o.stored.from <= k.stored.to && o.dueFrom(0) <= old+sweepWithin {
+		if o.mayShare(k.storedCopy) && o.stored.from <= k.stored.to && o.dueFrom(0) <= old+sweepWithin {
 			old = max(old, o.dueBy(limit))
 		}
 	}

@@ -9,13 +9,13 @@ import (
 // traceCopies explains each copy of a message as a publish, a dead letter or a redriven copy. It
 // adds the copies that the publishes may have stored without a client seeing them.
 func (j *judge) traceCopies(m *message) {
-	sortBy(m.copies, func(c *replica) int64 { return c.seenAt })
+	sortBy(m.copies, func(c *storedCopy) int64 { return c.seenAt })
 	stored, open := m.publication()
 	single := open == 1
 	// Copies with a receipt are explained first, and those that a redrive can explain last.
-	for _, takes := range []func(*replica) bool{
-		func(c *replica) bool { return c.receipt != nil },
-		func(c *replica) bool { return !c.mayBeLetter() && c.redriver() == nil },
+	for _, takes := range []func(*storedCopy) bool{
+		func(c *storedCopy) bool { return c.receipt != nil },
+		func(c *storedCopy) bool { return !c.mayBeLetter() && c.redriver() == nil },
 	} {
 		for _, c := range m.copies {
 			if c.origin == unclear && takes(c) {
@@ -24,7 +24,7 @@ func (j *judge) traceCopies(m *message) {
 			}
 		}
 	}
-	var original *replica
+	var original *storedCopy
 	for _, c := range m.copies {
 		if c.origin == published {
 			original = c
@@ -39,7 +39,7 @@ func (j *judge) traceCopies(m *message) {
 		}
 	}
 	for ; open > 0; open-- {
-		m.copies = append(m.copies, &replica{message: m, topic: m.home, origin: published, only: m.addressee(), stored: stored})
+		m.copies = append(m.copies, &storedCopy{message: m, topic: m.home, origin: published, only: m.addressee(), stored: stored})
 		stored.sure = false
 	}
 	for _, c := range m.copies {
@@ -79,7 +79,7 @@ func (m *message) addressee() *channel {
 	return m.home.channelNamed(m.sent.Channel)
 }
 
-func (c *replica) explainAsPublished(stored effect, allowed bool) {
+func (c *storedCopy) explainAsPublished(stored effect, allowed bool) {
 	if r := c.receipt; r != nil && !r.result.Duplicate {
 		stored = r.effect
 	}
@@ -94,7 +94,7 @@ func (c *replica) explainAsPublished(stored effect, allowed bool) {
 }
 
 // mayBeLetter reports whether the copy may be a dead letter.
-func (c *replica) mayBeLetter() bool {
+func (c *storedCopy) mayBeLetter() bool {
 	if c.described {
 		return c.death != queue.Death{}
 	}
@@ -103,7 +103,7 @@ func (c *replica) mayBeLetter() bool {
 
 // redriver returns the channel whose redrive may have stored the copy, or nil. If the copy was seen
 // only in the log, that is the channel without a name.
-func (c *replica) redriver() *channel {
+func (c *storedCopy) redriver() *channel {
 	if len(c.seenOn) == 0 && c.topic.redrivenFrom <= c.seenAt {
 		return c.topic.channels.all[0]
 	}
@@ -115,21 +115,21 @@ func (c *replica) redriver() *channel {
 	return nil
 }
 
-func (c *replica) mayBeRedrivenBy(ch *channel) bool {
+func (c *storedCopy) mayBeRedrivenBy(ch *channel) bool {
 	return ch.redrive.may(c.tries[0].from, c.seenAt, isRunning) && c.mayFollowDeath(ch)
 }
 
 // hasUnknownOwner reports whether the copy may belong to any of several channels. At feature level
 // 2, a seek can have given it to the others.
-func (c *replica) hasUnknownOwner() bool {
+func (c *storedCopy) hasUnknownOwner() bool {
 	sought := func(ch *channel) bool { return len(ch.seeks) > 0 }
 	return c.topic.levelAt(c.stored.from).Least < 3 && countIf(c.seenOn, c.mayBeRedrivenBy) > 1 && slices.ContainsFunc(c.seenOn, sought)
 }
 
 // mayFollowDeath reports whether another copy of the message may have failed on a channel before
 // this one was seen.
-func (c *replica) mayFollowDeath(ch *channel) bool {
-	return len(c.seenOn) == 1 && ch.isBlind(c.tries[0].from, c.seenAt) || slices.ContainsFunc(c.copies, func(o *replica) bool {
+func (c *storedCopy) mayFollowDeath(ch *channel) bool {
+	return len(c.seenOn) == 1 && ch.isBlind(c.tries[0].from, c.seenAt) || slices.ContainsFunc(c.copies, func(o *storedCopy) bool {
 		return o != c && o.topic == c.topic && (o.pos < c.pos || !o.mayShare(c))
 	})
 }
@@ -137,7 +137,7 @@ func (c *replica) mayFollowDeath(ch *channel) bool {
 func isRunning(redrive *request) bool { return redrive != nil }
 
 // explainAsMoved explains a copy that may be a dead letter or a redriven copy.
-func (c *replica) explainAsMoved(mayBePublished bool) {
+func (c *storedCopy) explainAsMoved(mayBePublished bool) {
 	c.stored, c.only = effect{span{c.tries[0].from, c.seenAt}, true}, c.redriver()
 	switch {
 	case mayBePublished && c.topic == c.home && c.death == queue.Death{}:
@@ -153,7 +153,7 @@ func (c *replica) explainAsMoved(mayBePublished bool) {
 
 // dateBy narrows the time at which a copy was moved. It stays in the Raft group of its original, so
 // their timestamps come from one clock.
-func (c *replica) dateBy(original *replica) {
+func (c *storedCopy) dateBy(original *storedCopy) {
 	t, age := c.topic, c.timestamp-original.timestamp
 	if c.timestamp == 0 || original.timestamp == 0 || age < 0 || t.WrongClock(original.stored.from, c.seenAt, 60*second) != 0 {
 		return

@@ -103,8 +103,8 @@ func (j *judge) report(rule Rule, at int64, text string, args ...any) *Finding {
 		case length:
 			shown[i] = j.FormatDuration(int64(v))
 		case *track:
-			f.identify(v.replica, v.channel.name)
-		case *replica:
+			f.identify(v.storedCopy, v.channel.name)
+		case *storedCopy:
 			f.identify(v, "")
 		}
 	}
@@ -114,7 +114,7 @@ func (j *judge) report(rule Rule, at int64, text string, args ...any) *Finding {
 }
 
 // identify names the first message that a description mentions.
-func (f *Finding) identify(c *replica, channel string) {
+func (f *Finding) identify(c *storedCopy, channel string) {
 	if f.ID != "" {
 		return
 	}

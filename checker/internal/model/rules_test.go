@@ -129,7 +129,7 @@ func TestRules(t *testing.T) {
 
 // The checker drops the findings of a rule that no property declares. The page of codes is generated
 // from the declarations.
-func TestEveryRuleIsTestedDeclaredAndDocumented(t *testing.T) {
+func TestStaticEveryRuleIsTestedDeclaredAndDocumented(t *testing.T) {
 	read := func(path string) string {
 		text, err := os.ReadFile(path)
 		if err != nil {

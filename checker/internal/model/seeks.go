@@ -35,7 +35,7 @@ func (p placement) isCovered() bool { return p == placement{covered: true} }
 func (p placement) isBefore() bool  { return p == placement{before: true} }
 
 // mayMove reports whether a seek may, and whether it must, move the partition of a copy.
-func (c *replica) mayMove(seek *request) (may, must bool) {
+func (c *storedCopy) mayMove(seek *request) (may, must bool) {
 	if seek.To.Kind == queue.AtMessage {
 		same := c.partition() == seek.To.Value>>offsetBits
 		return same || !c.placed, same && c.placed
@@ -43,7 +43,7 @@ func (c *replica) mayMove(seek *request) (may, must bool) {
 	return c.isIn(seek.Partition)
 }
 
-func (c *replica) placeIn(seek *request) placement {
+func (c *storedCopy) placeIn(seek *request) placement {
 	may, must := c.mayMove(seek)
 	if !may || c.visible.from > seek.to {
 		return placement{unaffected: true}
@@ -73,7 +73,7 @@ func (c *replica) placeIn(seek *request) placement {
 
 // placeInTime reports whether the copy may lie before, and whether it may lie at or after, the first
 // message whose timestamp is not before the given one.
-func (c *replica) placeInTime(timestamp int64) (before, covered bool) {
+func (c *storedCopy) placeInTime(timestamp int64) (before, covered bool) {
 	if c.timestamp == 0 {
 		return true, true
 	}
@@ -112,7 +112,7 @@ func (k *track) restartedBefore(t int64) int64 {
 
 // maySkip reports whether a seek may give up the unfinished messages before its position, in the
 // partition of a copy.
-func (ch *channel) maySkip(seek *request, c *replica) bool {
+func (ch *channel) maySkip(seek *request, c *storedCopy) bool {
 	if seek.Op != queue.Seek || ch.levelAt(seek.from).Least < 3 || seek.To.Kind == queue.AtLatest || !c.placed {
 		return true
 	}

@@ -43,9 +43,9 @@ type topic struct {
 	removals           map[uint64][]effect   // by position
 	publishes          map[string][]*request // those that were not refused, by idempotency key
 
-	byPos   map[uint64]*replica
-	delayed []*replica     // by the earliest time at which they are due
-	copies  []*replica     // by the earliest time at which they were stored
+	byPos   map[uint64]*storedCopy
+	delayed []*storedCopy  // by the earliest time at which they are due
+	copies  []*storedCopy  // by the earliest time at which they were stored
 	numbers map[uint64]int // for the partition part of a position, the partition's number plus 1
 	// From these times on, the topic may store dead letters or redriven copies that no client sees.
 	lettersFrom, redrivenFrom int64
@@ -87,7 +87,7 @@ func (j *judge) topicNamed(name string) *topic {
 	return j.topics.get(name, func() *topic {
 		t := &topic{
 			judge: j, name: name, lettersFrom: never, redrivenFrom: never, removals: map[uint64][]effect{},
-			publishes: map[string][]*request{}, byPos: map[uint64]*replica{}, numbers: map[uint64]int{},
+			publishes: map[string][]*request{}, byPos: map[uint64]*storedCopy{}, numbers: map[uint64]int{},
 		}
 		t.channelNamed("")
 		return t

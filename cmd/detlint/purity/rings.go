@@ -30,7 +30,7 @@ var Pestle = Rings{
 	{Path: "pestle/broker/internal/policy"},
 	{Path: "pestle/broker/internal/relay"},
 	{Path: "pestle/broker/internal/retention"},
-	{Path: "pestle/broker/internal/setting"},
+	{Path: "pestle/broker/internal/keyvalue"},
 	{Path: "pestle/broker/internal/tally"},
 	{Path: "pestle/broker/journal"},
 	{Path: "pestle/broker/nsq"},

@@ -15,7 +15,7 @@ import (
 var updateChart = flag.Bool("update", false, "write docs/results/performance.svg again")
 
 // The chart of the performance page is drawn from that page's tables.
-func TestChartShowsThePerformanceTables(t *testing.T) {
+func TestGeneratedPerformanceChart(t *testing.T) {
 	const page, chart = "../../../docs/results/performance.md", "../../../docs/results/performance.svg"
 	text, err := os.ReadFile(page)
 	if err != nil {
@@ -28,7 +28,7 @@ func TestChartShowsThePerformanceTables(t *testing.T) {
 		}
 	}
 	if got, err := os.ReadFile(chart); err != nil || string(got) != want {
-		t.Errorf("%s does not match the tables (%v); run: go test ./cmd/internal/doctest -run Chart -update", chart, err)
+		t.Errorf("%s does not match the tables (%v); run: .ci/run fix", chart, err)
 	}
 }
 

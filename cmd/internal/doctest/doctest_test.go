@@ -77,7 +77,7 @@ func FuzzParse(f *testing.F) {
 
 // Commands in the documentation must be in code blocks marked as shell. The tests would not
 // execute a block without a language.
-func TestCommandsStandInShellBlocks(t *testing.T) {
+func TestStaticCommandsStandInShellBlocks(t *testing.T) {
 	pages, err := Pages("../../..")
 	if err != nil {
 		t.Fatal(err)

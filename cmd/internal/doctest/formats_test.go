@@ -15,7 +15,7 @@ import (
 // Each JSON key of a file that Pestle writes must appear, in backquotes, in that file's
 // section of docs/reference/file-formats.md. A type that several files share is described
 // only in the section of the first.
-func TestFileFormatsMentionEveryJSONKey(t *testing.T) {
+func TestStaticFileFormatsMentionEveryJSONKey(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/reference/file-formats.md")
 	if err != nil {
 		t.Fatal(err)

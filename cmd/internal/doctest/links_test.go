@@ -29,7 +29,7 @@ func anchors(text string) []string {
 	return list
 }
 
-func TestLinksAndFileReferencesResolve(t *testing.T) {
+func TestStaticLinksAndFileReferencesResolve(t *testing.T) {
 	const root = "../../.."
 	pages, err := Pages(root)
 	if err != nil {
@@ -68,7 +68,7 @@ func TestLinksAndFileReferencesResolve(t *testing.T) {
 	}
 }
 
-func TestIndexListsEveryPage(t *testing.T) {
+func TestStaticIndexListsEveryPage(t *testing.T) {
 	const root = "../../.."
 	const index = "README.md"
 	docs := os.DirFS(filepath.Join(root, "docs"))

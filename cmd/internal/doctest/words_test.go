@@ -54,9 +54,9 @@ var filesWithReleasedWords = map[string]string{
 // change once released.
 var releasedName = regexp.MustCompile("`[^`\n]+`|json:\"[^\"]*\"|\\w*([-_/.]\\w+)+")
 
-// TestRetiredWordsAreNotUsed checks the documentation and the string literals of non-test Go
+// TestStaticRetiredWordsAreNotUsed checks the documentation and the string literals of non-test Go
 // files, which include all help texts. A literal without a space is a name, and is skipped.
-func TestRetiredWordsAreNotUsed(t *testing.T) {
+func TestStaticRetiredWordsAreNotUsed(t *testing.T) {
 	const root = "../../.."
 	replacements := map[string]string{}
 	for words, replacement := range retiredWords {

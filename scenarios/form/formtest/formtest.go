@@ -38,7 +38,7 @@ func Same(t *testing.T, update bool, path string, want func(old []byte) []byte) 
 		return
 	}
 	if !update {
-		t.Fatalf("%s is out of date; run the test with -update", path)
+		t.Fatalf("%s is out of date; run .ci/run fix", path)
 	}
 	if err := os.WriteFile(path, now, 0o644); err != nil {
 		t.Fatal(err)

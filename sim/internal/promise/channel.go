@@ -15,7 +15,7 @@ const (
 	grain = step.Millisecond
 )
 
-// channel is the model of one channel on one partition.
+// channel is the tracked state of one channel on one partition.
 type channel struct {
 	name            string
 	partition       *partition
@@ -111,7 +111,7 @@ func (ch *channel) dueBy(offset uint64, x *message) int64 {
 }
 
 // assigned checks that the leader may deliver a message now.
-func (m *Model) assigned(now int64, n Node, ch *channel, f step.Fact) *invariant.Breach {
+func (tr *Tracker) assigned(now int64, n Node, ch *channel, f step.Fact) *invariant.Breach {
 	x, msg := ch.message(f.Offset), ch.partition.at(f.Offset)
 	again := x.taken
 	x.assigned, x.taken, ch.stall = x.assigned+1, true, stall{}
@@ -126,7 +126,7 @@ func (m *Model) assigned(now int64, n Node, ch *channel, f step.Fact) *invariant
 	switch overtaken := ch.newest - ch.dueBy(f.Offset, x); {
 	case delayed && f.Clock < min(due.clock, never):
 		return breach(invariant.DueTime, "%s was %s, and is delivered %s before it is due", ch.describe(f.Offset), how, span(due.clock-f.Clock))
-	case delayed && now+grain+m.Skew < due.true:
+	case delayed && now+grain+tr.Skew < due.true:
 		return breach(invariant.DueTime, "%s was %s, and is delivered %s before it is due, because the clock of group %d has jumped ahead", ch.describe(f.Offset), how, span(due.true-now), f.Group)
 	case !again && ch.newest > 0 && overtaken > lateAfter && n.Intact() && !ch.partition.managed:
 		return breach(invariant.DueTime, "%s is delivered late: it had to wait for a message that was due %s after it", ch.describe(f.Offset), span(overtaken))

@@ -1,11 +1,11 @@
-// Package promise is a reference model of what a cluster has durably promised about its
+// Package promise checks what a cluster has durably promised about its
 // messages. It lives outside the brokers, so it outlives failovers, restarts, snapshots and
 // compaction, and it shares none of their code for applying entries or writing checkpoints.
 //
-// The model learns of publishes, pauses and emptied channels from committed entries. It
+// The tracker learns of publishes, pauses and emptied channels from committed entries. It
 // learns of deliveries, requeues and finishes from the leader at the moment they happen.
 // Those bind the leader at once, and all later leaders as soon as a progress entry that the
-// leader proposed afterwards is committed. The model never reads what that entry lists, so
+// leader proposed afterwards is committed. The tracker never reads what that entry lists, so
 // it also notices what a leader leaves out. No fault excuses a broken promise:
 //
 //	due-time     a message is not delivered before it is due, nor long after

@@ -8,25 +8,25 @@ import (
 )
 
 // applied handles an entry that a broker has applied. Only the first broker to apply an
-// entry changes the model.
-func (m *Model) applied(now int64, g *group, f step.Fact) {
+// entry changes the tracker.
+func (tr *Tracker) applied(now int64, g *group, f step.Fact) {
 	if f.Index > g.index {
 		g.index, g.term = f.Index, max(g.term, f.Term)
-		m.commit(now, g, f)
+		tr.commit(now, g, f)
 	}
-	if p := m.partitions[f.Partition]; p != nil && f.Leads && state.StoresMessages(f.Entry) {
+	if p := tr.partitions[f.Partition]; p != nil && f.Leads && state.StoresMessages(f.Entry) {
 		for o := max(f.Offset, p.first); o < min(f.Next, p.next()); o++ {
 			p.at(o).seen = f.Clock
 		}
 	}
 }
 
-func (m *Model) commit(now int64, g *group, f step.Fact) {
-	p := m.partitions[f.Partition]
+func (tr *Tracker) commit(now int64, g *group, f step.Fact) {
+	p := tr.partitions[f.Partition]
 	if p == nil {
-		if f.Entry == state.KindPartitionOpen && f.Partition != 0 && !m.opened[f.Partition] {
-			m.opened[f.Partition] = true
-			m.partitions[f.Partition] = &partition{first: f.Next, channels: map[uint32]*channel{}}
+		if f.Entry == state.KindPartitionOpen && f.Partition != 0 && !tr.opened[f.Partition] {
+			tr.opened[f.Partition] = true
+			tr.partitions[f.Partition] = &partition{first: f.Next, channels: map[uint32]*channel{}}
 		}
 		return
 	}
@@ -39,7 +39,7 @@ func (m *Model) commit(now int64, g *group, f step.Fact) {
 		}
 	case state.KindPublish:
 		if !p.publish(now, f) {
-			m.forget(g, f.Partition)
+			tr.forget(g, f.Partition)
 		}
 	case state.KindLedger:
 		if e, err := state.DecodeLedger(f.Payload); err == nil && p.channels[e.Channel] != nil {
@@ -48,11 +48,11 @@ func (m *Model) commit(now int64, g *group, f step.Fact) {
 	case state.KindControl:
 		e, err := state.DecodeControl(f.Payload)
 		if err != nil || e.Verb == state.ControlDrop || !p.control(e) {
-			m.forget(g, f.Partition)
+			tr.forget(g, f.Partition)
 		}
 		p.changedAt = f.Index
 	case state.KindSeek:
-		m.forget(g, f.Partition)
+		tr.forget(g, f.Partition)
 	default:
 		p.managed = true
 		p.skipTo(f.Next)
@@ -67,9 +67,9 @@ func (p *partition) skipTo(next uint64) {
 }
 
 // forget stops modelling a partition, because it was deleted or changed in a way that the
-// model does not describe.
-func (m *Model) forget(g *group, id uint32) {
-	delete(m.partitions, id)
+// tracker does not describe.
+func (tr *Tracker) forget(g *group, id uint32) {
+	delete(tr.partitions, id)
 	g.channels = slices.DeleteFunc(g.channels, func(ch *channel) bool { return ch.partitionID == id })
 }
 
@@ -135,7 +135,7 @@ func (p *partition) control(e state.Control) bool {
 		p.paused, p.pausedAt = true, p.end()
 	default:
 		for o := p.end(); o < p.next(); o++ {
-			p.at(o).seen = never // the model does not know when the leader lets them through
+			p.at(o).seen = never // the tracker does not know when the leader lets them through
 		}
 		p.paused = false
 	}

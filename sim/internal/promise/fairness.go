@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// mostConnections limits how many of a channel's connections the model looks at.
+	// mostConnections limits how many of a channel's connections the tracker looks at.
 	mostConnections = 16
 	// roundsToWait is how many rounds of deliveries to all other ready connections a client
 	// may sit out. A round-robin broker needs one; the rest allows for other fair policies.
@@ -28,21 +28,21 @@ type turn struct {
 // checkTurn checks that a delivery does not pass over a client that has waited too long.
 // All connections of one client count as one, because a broker may prefer one of them to
 // keep the messages in order.
-func (m *Model) checkTurn(n Node, ch *channel, f step.Fact) *invariant.Breach {
-	m.clients = n.ReadyClients(m.clients[:0], f.Partition, f.Channel, mostConnections)
-	if ch.partition.managed || len(m.clients) == mostConnections || !slices.Contains(m.clients, f.Client) {
-		ch.turns = nil // the partition may have an owner, or more connections than the model sees
+func (tr *Tracker) checkTurn(n Node, ch *channel, f step.Fact) *invariant.Breach {
+	tr.clients = n.ReadyClients(tr.clients[:0], f.Partition, f.Channel, mostConnections)
+	if ch.partition.managed || len(tr.clients) == mostConnections || !slices.Contains(tr.clients, f.Client) {
+		ch.turns = nil // the partition may have an owner, or more connections than the tracker sees
 		return nil
 	}
-	ch.turns = slices.DeleteFunc(ch.turns, func(t turn) bool { return t.client == f.Client || !slices.Contains(m.clients, t.client) })
-	for _, client := range m.clients {
+	ch.turns = slices.DeleteFunc(ch.turns, func(t turn) bool { return t.client == f.Client || !slices.Contains(tr.clients, t.client) })
+	for _, client := range tr.clients {
 		if client != f.Client && !slices.ContainsFunc(ch.turns, func(t turn) bool { return t.client == client }) {
 			ch.turns = append(ch.turns, turn{client: client})
 		}
 	}
 	for i := range ch.turns {
 		t := &ch.turns[i]
-		if t.passed, t.rivals = t.passed+1, max(t.rivals, len(m.clients)); t.passed > roundsToWait*(t.rivals+1) {
+		if t.passed, t.rivals = t.passed+1, max(t.rivals, len(tr.clients)); t.passed > roundsToWait*(t.rivals+1) {
 			return breach(invariant.FairShare, "the client %s had credit on %s, but the last %d messages all went to other clients", t.client, ch.name, t.passed)
 		}
 	}
@@ -58,12 +58,12 @@ type stall struct {
 // Audit checks that no channel that a broker leads sits on an overdue message while a
 // consumer is ready. The last argument says whether the broker's disk can be read at its
 // usual speed; if not, the broker cannot be blamed for waiting.
-func (m *Model) Audit(n Node, diskWorks bool) *invariant.Breach {
+func (tr *Tracker) Audit(n Node, diskWorks bool) *invariant.Breach {
 	served := int64(0)
-	for _, g := range m.groups {
+	for _, g := range tr.groups {
 		served += g.served
 	}
-	for number, g := range m.groups {
+	for number, g := range tr.groups {
 		if len(g.channels) == 0 {
 			continue
 		}
@@ -74,7 +74,7 @@ func (m *Model) Audit(n Node, diskWorks bool) *invariant.Breach {
 		g.term = at.Term
 		for _, ch := range g.channels {
 			ch.enterTerm(at.Term)
-			offset, could := m.couldDeliver(n, ch, at)
+			offset, could := tr.couldDeliver(n, ch, at)
 			switch {
 			case !could || !diskWorks || !n.Intact():
 				ch.stall = stall{}
@@ -97,12 +97,12 @@ func (ch *channel) wasDelayed(offset uint64) bool {
 }
 
 // couldDeliver returns an overdue message of a channel that has a ready consumer.
-func (m *Model) couldDeliver(n Node, ch *channel, at step.Fact) (offset uint64, could bool) {
+func (tr *Tracker) couldDeliver(n Node, ch *channel, at step.Fact) (offset uint64, could bool) {
 	p := ch.partition
 	if p.managed || ch.paused || at.Index < p.changedAt || ch.floor >= p.end() {
 		return 0, false
 	}
-	if m.clients = n.ReadyClients(m.clients[:0], ch.partitionID, ch.id, mostConnections); len(m.clients) == 0 {
+	if tr.clients = n.ReadyClients(tr.clients[:0], ch.partitionID, ch.id, mostConnections); len(tr.clients) == 0 {
 		return 0, false
 	}
 	for o := ch.floor; o < p.end(); o++ {

@@ -125,7 +125,7 @@ func TestSabotageIsDetected(t *testing.T) {
 	}
 }
 
-func TestGuideListsEverySceneAndDeviation(t *testing.T) {
+func TestStaticGuideListsEverySceneAndDeviation(t *testing.T) {
 	guide, err := os.ReadFile("../../../docs/guides/exhaustive-search.md")
 	if err != nil {
 		t.Fatal(err)

@@ -81,7 +81,7 @@ type World struct {
 	clients
 	recorder
 	watch     *invariant.Watch
-	promises  *promise.Model
+	promises  *promise.Tracker
 	violation *Violation
 	trace     *Trace // nil unless the execution is traced
 }

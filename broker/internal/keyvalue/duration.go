@@ -1,4 +1,4 @@
-package setting
+package keyvalue
 
 import (
 	"math"

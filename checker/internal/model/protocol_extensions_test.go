@@ -6,7 +6,7 @@ import (
 )
 
 // The cases have the form of those in rules_test.go.
-func TestAdditionsToTheProtocol(t *testing.T) {
+func TestProtocolExtensions(t *testing.T) {
 	const (
 		held     = "1000 pub 1; 1010 get 1 1;"
 		rejected = held + "1020 REJECT 1 1 reason=why; 1020 REQ 1 1;"

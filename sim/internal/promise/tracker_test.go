@@ -13,7 +13,7 @@ const ms = step.Millisecond
 
 // cluster plays the leaders of one group with one partition and two channels.
 type cluster struct {
-	model       *promise.Model
+	tracker     *promise.Tracker
 	now, skew   int64 // the group's clock is now+skew
 	index, term uint64
 	next        uint64
@@ -23,7 +23,7 @@ type cluster struct {
 }
 
 func newCluster() *cluster {
-	c := &cluster{model: promise.New(), now: 1000 * ms, term: 1, channel: 1, ready: []string{"a"}}
+	c := &cluster{tracker: promise.New(), now: 1000 * ms, term: 1, channel: 1, ready: []string{"a"}}
 	c.apply(step.Fact{Entry: state.KindPartitionOpen})
 	c.apply(step.Fact{Entry: state.KindChannelOpen, Channel: 1, Name: "t/one"})
 	c.apply(step.Fact{Entry: state.KindChannelOpen, Channel: 2, Name: "t/two"})
@@ -52,7 +52,7 @@ func (c *cluster) note(b *invariant.Breach) {
 func (c *cluster) report(f step.Fact) {
 	c.now += ms
 	f.Group, f.Index, f.Term, f.Leads, f.Clock, f.Partition = 1, c.index, c.term, true, c.now+c.skew, 1
-	c.note(c.model.Observe(c.now, c, f))
+	c.note(c.tracker.Observe(c.now, c, f))
 }
 
 func (c *cluster) apply(f step.Fact) {
@@ -93,7 +93,7 @@ func (c *cluster) finish(offset uint64) {
 // wait lets time pass with regular audits.
 func (c *cluster) wait(d int64, diskWorks bool) {
 	for end := c.now + d; c.now < end; c.now += 100 * ms {
-		c.note(c.model.Audit(c, diskWorks))
+		c.note(c.tracker.Audit(c, diskWorks))
 	}
 }
 
@@ -110,7 +110,7 @@ func TestPromises(t *testing.T) {
 		{"a clock that jumps ahead", invariant.DueTime, func(c *cluster) { c.publish(500 * ms); c.term++; c.skew = 600 * ms; c.deliver(1, 1) }},
 		{"a clock that a fault moved ahead", "", func(c *cluster) {
 			c.publish(500 * ms)
-			c.term, c.skew, c.model.Skew = 2, 600*ms, 600*ms
+			c.term, c.skew, c.tracker.Skew = 2, 600*ms, 600*ms
 			c.deliver(1, 1)
 		}},
 		{"a clock that loses time", invariant.DueTime, func(c *cluster) { c.now += 5000 * ms; c.term++; c.skew = -3000 * ms; c.deliver(0, 1) }},

@@ -1,10 +1,10 @@
-// Package settings sets the flags of a command from environment variables and from a TOML
+// Package flagsource sets the flags of a command from environment variables and from a TOML
 // file in nsqd's format, and prints the result. It works from the flag set alone, so a new
 // flag needs no code here.
 //
 // The command line takes precedence over the environment, and the environment over the
 // file. A list comes whole from one of the three.
-package settings
+package flagsource
 
 import (
 	"errors"

@@ -8,9 +8,9 @@ import (
 	"pestle/history/queue"
 )
 
-// additions says what a consumer uses beyond NSQ's protocol. Older releases have none of it, so it
+// extensions says what a consumer uses beyond NSQ's protocol. Older releases have none of it, so it
 // applies only to the connections that are opened at feature level 3.
-type additions struct {
+type extensions struct {
 	rejects, postpones int64 // shares of its requeues, in permille
 	maxBytes           int64 // max_in_flight_bytes
 	pulls              bool  // it pulls instead of sending RDY
@@ -27,34 +27,34 @@ func Pulls(client string) bool {
 	return client == HTTPClient || Owns(client) && strings.HasSuffix(client, pullingSuffix)
 }
 
-func (t *topic) drawAdditions() (a additions) {
+func (t *topic) drawExtensions() (e extensions) {
 	r := t.draws
 	if r.Permille(550) {
-		return a
+		return e
 	}
-	a.rejects, a.postpones, a.pulls = drawShare(r, 700), drawShare(r, 700), r.Permille(550)
-	if a.overHTTP = a.pulls && r.Permille(500); !a.overHTTP {
-		a.maxBytes = pick[int64](r, 0, 0, 1, 60, 3000)
+	e.rejects, e.postpones, e.pulls = drawShare(r, 700), drawShare(r, 700), r.Permille(550)
+	if e.overHTTP = e.pulls && r.Permille(500); !e.overHTTP {
+		e.maxBytes = pick[int64](r, 0, 0, 1, 60, 3000)
 	}
-	return a
+	return e
 }
 
-// usableAdditions returns the additions for the consumer's next connection. All HTTP consumers of a
+// usableExtensions returns the extensions for the consumer's next connection. All HTTP consumers of a
 // channel are one client to a broker, so a channel has only one.
-func (c *consumer) usableAdditions() additions {
+func (c *consumer) usableExtensions() extensions {
 	if c.level < 3 || c.sampleRate > 0 {
-		return additions{}
+		return extensions{}
 	}
-	a := c.additions
-	if a.overHTTP && c.channel.httpConsumer == nil {
+	e := c.extensions
+	if e.overHTTP && c.channel.httpConsumer == nil {
 		c.channel.httpConsumer = c
 	}
-	a.overHTTP = a.pulls && c.channel.httpConsumer == c
-	return a
+	e.overHTTP = e.pulls && c.channel.httpConsumer == c
+	return e
 }
 
-func (a additions) capabilities() nsq.Capabilities {
-	if a == (additions{}) {
+func (e extensions) capabilities() nsq.Capabilities {
+	if e == (extensions{}) {
 		return 0
 	}
 	return nsq.AllCapabilities

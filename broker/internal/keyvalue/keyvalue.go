@@ -1,11 +1,11 @@
-// Package setting reads the JSON objects with which users configure topics and channels. It
+// Package keyvalue reads the JSON objects with which users configure topics and channels. It
 // is strict: an unknown or repeated key is an error, and each error names the key and the
 // values that it accepts. It also defines the tagged form in which a setting is stored.
 //
-//	keys, err := setting.Read(body, setting.Int("max_attempts", &n, 0, 1000), setting.Duration("backoff", &d, 0, setting.Hour))
+//	keys, err := keyvalue.Read(body, keyvalue.Int("max_attempts", &n, 0, 1000), keyvalue.Duration("backoff", &d, 0, keyvalue.Hour))
 //
 //det:ring0
-package setting
+package keyvalue
 
 import (
 	"bytes"

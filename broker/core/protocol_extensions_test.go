@@ -221,7 +221,7 @@ func TestCreditInBytesCoversAllPartitions(t *testing.T) {
 	}
 }
 
-func TestAdditionsBelowTheirFeatureLevel(t *testing.T) {
+func TestExtensionsBelowTheirFeatureLevel(t *testing.T) {
 	const tooLow = "_FAILED FEATURE_LEVEL_TOO_LOW .*pestle cluster upgrade"
 	for level := uint8(1); level <= 2; level++ {
 		c := newRelayRigs(t, step.Config{InitialLevel: level}, 1)

@@ -7,7 +7,7 @@ import (
 	"pestle/sim/invariant"
 )
 
-// Node is the model's view of one broker.
+// Node is the tracker's view of one broker.
 type Node interface {
 	// Position returns the broker's applied index, term, role and clock in a data group.
 	// It returns the zero value if the broker does not know the group.
@@ -20,8 +20,8 @@ type Node interface {
 	Intact() bool
 }
 
-// Model holds the promises of one cluster. All times are in ns.
-type Model struct {
+// Tracker holds the promises of one cluster. All times are in ns.
+type Tracker struct {
 	// Skew is the total by which faults have moved the brokers' clocks. A message may be
 	// that much early or late in true time, though never early on its group's clock.
 	Skew int64
@@ -35,9 +35,9 @@ type Model struct {
 	clients    []string        // reused result of Node.ReadyClients
 }
 
-// group is the model of one Raft group.
+// group is the tracked state of one Raft group.
 type group struct {
-	index    uint64 // last entry that the model has applied
+	index    uint64 // last entry that the tracker has applied
 	term     uint64 // latest term that is known to have had a leader
 	lead     int64  // highest reading of a leader's clock, minus the true time
 	led      bool   // the field lead is set
@@ -45,14 +45,14 @@ type group struct {
 	channels []*channel
 }
 
-// partition is the model of one log of messages.
+// partition is the tracked state of one log of messages.
 type partition struct {
 	first    uint64 // offset of messages[0]
 	messages []published
 	channels map[uint32]*channel
 	// managed is set once the partition has a setting, such as a retry policy or a TTL, or a
 	// message with its own TTL or for one channel. Its messages may then be held back or dropped,
-	// so the model judges only what is delivered.
+	// so the tracker judges only what is delivered.
 	managed   bool
 	paused    bool
 	pausedAt  uint64 // while paused, the first offset that the channels must not see
@@ -77,29 +77,29 @@ type dueTime struct {
 	true  int64 // in true time; 0 if unknown
 }
 
-// New returns the model of an empty cluster.
-func New() *Model { return &Model{partitions: map[uint32]*partition{}, opened: map[uint32]bool{}} }
+// New returns a tracker for an empty cluster.
+func New() *Tracker { return &Tracker{partitions: map[uint32]*partition{}, opened: map[uint32]bool{}} }
 
-func (m *Model) group(number uint32) *group {
-	for int(number) >= len(m.groups) {
-		m.groups = append(m.groups, &group{})
+func (tr *Tracker) group(number uint32) *group {
+	for int(number) >= len(tr.groups) {
+		tr.groups = append(tr.groups, &group{})
 	}
-	return m.groups[number]
+	return tr.groups[number]
 }
 
 // Observe records a fact that a broker reports at the true time now. It returns the broken
 // promise that the fact reveals, or nil.
-func (m *Model) Observe(now int64, n Node, f step.Fact) *invariant.Breach {
-	g := m.group(f.Group)
+func (tr *Tracker) Observe(now int64, n Node, f step.Fact) *invariant.Breach {
+	g := tr.group(f.Group)
 	if f.Kind == step.FactApplied {
-		m.applied(now, g, f)
+		tr.applied(now, g, f)
 		return nil
 	}
 	if f.Term < g.term {
 		return nil // a deposed leader cannot know what its successor has promised
 	}
 	g.term = f.Term
-	p := m.partitions[f.Partition]
+	p := tr.partitions[f.Partition]
 	if p == nil || p.channels[f.Channel] == nil || f.Offset < p.first || f.Offset >= p.next() {
 		return nil
 	}
@@ -108,13 +108,13 @@ func (m *Model) Observe(now int64, n Node, f step.Fact) *invariant.Breach {
 	switch f.Kind {
 	case step.FactAssigned:
 		g.served++
-		if found := m.checkClock(now, g, f); found != nil {
+		if found := tr.checkClock(now, g, f); found != nil {
 			return found
 		}
-		if found := m.assigned(now, n, ch, f); found != nil {
+		if found := tr.assigned(now, n, ch, f); found != nil {
 			return found
 		}
-		return m.checkTurn(n, ch, f)
+		return tr.checkTurn(n, ch, f)
 	case step.FactAdopted:
 		ch.adopted(f)
 	case step.FactTakenBack:
@@ -135,12 +135,12 @@ const clockLag = 2000 * step.Millisecond
 
 // checkClock checks that a leader's clock has not fallen behind that of earlier leaders,
 // which would make every delayed message late.
-func (m *Model) checkClock(now int64, g *group, f step.Fact) *invariant.Breach {
+func (tr *Tracker) checkClock(now int64, g *group, f step.Fact) *invariant.Breach {
 	lead := f.Clock - now
 	if !g.led || lead > g.lead {
 		g.lead, g.led = lead, true
 	}
-	if lost := g.lead - lead; lost > clockLag+m.Skew+m.Delay {
+	if lost := g.lead - lead; lost > clockLag+tr.Skew+tr.Delay {
 		return breach(invariant.DueTime, "the clock of group %d has lost %s since an earlier leader, which is more than the faults explain, so all delayed messages are late", f.Group, span(lost))
 	}
 	return nil
