@@ -52,7 +52,7 @@ func declareConservation() declaration {
 // and faults have stopped, in ns.
 const settleWithin = 10_000_000_000
 
-// releasedExpiryTopic is the only side topic of release baa40fc that had a time to live. That
+// releasedExpiryTopic is the only side topic of release 0.3.0 that had a time to live. That
 // release did not record it.
 const releasedExpiryTopic = "side-expiry"
 

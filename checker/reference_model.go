@@ -78,7 +78,7 @@ func evidenceOf(slug string, e model.Evidence, used bool) modelEvidence {
 }
 
 // modelRows returns the properties that the reference model judges. The model runs once for all of
-// them. A history of release baa40fc has notes in place of the model's records; see sideTopics.
+// them. A history of release 0.3.0 has notes in place of the model's records; see sideTopics.
 func (c *Checker) modelRows() []propertyRow {
 	var report *model.Report
 	s := &c.side

@@ -16,7 +16,7 @@ const mixedForms = "a history must describe its side topics either with queue- r
 
 // sideTopics keeps what a history says about the side topics until the end of the run.
 //
-// The generator's records go to the reference model. Release baa40fc wrote notes instead (see
+// The generator's records go to the reference model. Release 0.3.0 wrote notes instead (see
 // history.NoteSideChannel), which lack the requests, delays and limits that the model needs. The
 // remaining fields, and the checks in the properties' own files, are only for those notes.
 type sideTopics struct {

@@ -251,10 +251,10 @@ func TestAddress(t *testing.T) {
 	}
 }
 
-// NSQ plans stored by release 65b9c6a, which have no settings, are read unchanged.
-func TestPlansOf65b9c6a(t *testing.T) {
+// NSQ plans stored by release 0.1.0, which have no settings, are read unchanged.
+func TestPlansOfTheFirstRelease(t *testing.T) {
 	for name, running := range map[string]int{"address": 1, "nsq-safe": 0} {
-		stored, err := os.ReadFile("testdata/65b9c6a-" + name + ".json")
+		stored, err := os.ReadFile("testdata/0.1.0-" + name + ".json")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -53,7 +53,7 @@ type Acquaintance struct {
 }
 
 // Record encodes the identity as a journal record. Above feature level 1, the record also
-// holds the level, and has a format version that the old release 4a60afa refuses to read.
+// holds the level, and has a format version that the old release 0.2.0 refuses to read.
 func (id *Identity) Record() journal.Record {
 	payload := []byte{state.VersionOf(id.Level)}
 	if id.Level > state.Level1 {

@@ -23,7 +23,7 @@ import (
 // was rolled back before it prepared keeps working, and holds up the second phase.
 
 // Levels holds the feature levels that a node announces in each of its frames. They are
-// sent in flag bits that the old release 4a60afa leaves zero, so zero means level 1.
+// sent in flag bits that the old release 0.2.0 leaves zero, so zero means level 1.
 type Levels struct {
 	Supported state.Level // The highest level that the node's release supports.
 	Prepared  state.Level // The level whose formats the node has durably agreed to accept.
@@ -40,7 +40,7 @@ func levelsOf(flags uint64) Levels {
 }
 
 // version returns the version byte of a frame with these levels. Above feature level 1, it
-// returns a version that the old release 4a60afa drops, so that such a node never receives
+// returns a version that the old release 0.2.0 drops, so that such a node never receives
 // an entry that it cannot apply. Both versions have the same layout.
 func (l Levels) version() byte {
 	if l.Active > state.Level1 {
@@ -208,7 +208,7 @@ func (p *Peers) cannotRead(node uint64) bool {
 
 // announce sends this node's version and feature levels to all members, periodically and
 // whenever the levels change. Any node must be able to report the versions of all, and
-// followers exchange no other frames. The old release 4a60afa ignores the version and
+// followers exchange no other frames. The old release 0.2.0 ignores the version and
 // responds with a Welcome.
 func (p *Peers) announce() {
 	now := p.levels()

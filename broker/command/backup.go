@@ -156,7 +156,7 @@ func (f *backupFlags) download(cmd *cobra.Command, out io.Writer) (*datadir.Back
 	}
 	resp, err := api.Open(ctx, brokerapi.Request{Method: http.MethodGet, Path: "/backup", Query: url.Values{"allow_unreadable": {strconv.FormatBool(f.lossy)}}})
 	if brokerapi.StatusOf(err) == http.StatusNotFound {
-		return nil, &cli.ExitError{Code: cli.ExitViolation, Err: fmt.Errorf("%s cannot take backups: it runs release 4a60afa or an older one, or is not a Pestle broker. "+
+		return nil, &cli.ExitError{Code: cli.ExitViolation, Err: fmt.Errorf("%s cannot take backups: it runs release 0.2.0 or an older one, or is not a Pestle broker. "+
 			"Upgrade first: restart that node with this release; the other nodes and the feature level can stay as they are", f.http)}
 	} else if err != nil {
 		return nil, requestError(f.http, err)

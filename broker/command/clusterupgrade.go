@@ -195,7 +195,7 @@ func levelSummary(st *server.ClusterStatus) string {
 }
 
 // brokerRelease returns the version that a broker announces to its peers, such as
-// "0.2.0+4a60afa".
+// "0.5.0+1a2b3c4".
 func brokerRelease() string {
 	b := buildinfo.This()
 	if b.Commit == "" {

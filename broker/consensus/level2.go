@@ -7,7 +7,7 @@ import (
 )
 
 // Up to feature level 2, a leader refuses a forwarded proposal with only a sentence, and the
-// follower recognises these two. Releases 4a60afa and baa40fc do the same, so the sentences that
+// follower recognises these two. Releases 0.2.0 and 0.3.0 do the same, so the sentences that
 // a leader sends at those levels must never change.
 const (
 	level2FullText       = "the journal is full and its next file cannot be made: " // The operating system's error follows.

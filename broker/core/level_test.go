@@ -317,7 +317,7 @@ func TestEveryNodeKnowsTheVersionsOfAll(t *testing.T) {
 	c := newCluster(t, 3, step.Config{InitialLevel: 1, Release: "1.0"})
 	c.disks[3].cfg.Release = "2.0\x1b[2J"
 	c.restartAs(3, 0)
-	// Node 1 acts as the old release 4a60afa, which announces neither feature levels nor a
+	// Node 1 acts as the old release 0.2.0, which announces neither feature levels nor a
 	// version.
 	c.carry = func(from uint64, frames []step.Effect) []step.Effect {
 		for i := range frames {

@@ -32,7 +32,7 @@ func TestRecoveryPrefersTheListedMessageToALaterCopy(t *testing.T) {
 	wantBodies(t, drained(r.consumer("t", "ch", 1)), "message")
 }
 
-// Release baa40fc preferred the copy, and removed the file of the original.
+// Release 0.3.0 preferred the copy, and removed the file of the original.
 func TestUnusedCopyReplacesARemovedOriginal(t *testing.T) {
 	r := withUnusedCopy(t)
 	r.kill()

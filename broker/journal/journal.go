@@ -105,7 +105,7 @@ const (
 // the records' payloads.
 const (
 	Version    = 2 // the version that this binary writes
-	OldVersion = 1 // the version of release 65b9c6a, which is migrated at startup
+	OldVersion = 1 // the version of release 0.1.0, which is migrated at startup
 )
 
 const (

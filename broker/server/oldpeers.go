@@ -9,12 +9,12 @@ import (
 	"pestle/broker/server/peer"
 )
 
-// oldFramePrefix is the magic byte and the version with which release 65b9c6a starts every
+// oldFramePrefix is the magic byte and the version with which release 0.1.0 starts every
 // frame. That release has the same handshake as today's, so only its frames reveal it.
 const oldFramePrefix = "P\x01"
 
 const (
-	// oldPeerInterval is the time between two log lines about a peer of release 65b9c6a. It
+	// oldPeerInterval is the time between two log lines about a peer of release 0.1.0. It
 	// is also the longest time for which nothing is sent to a peer that has gone silent.
 	oldPeerInterval = time.Minute
 
@@ -22,7 +22,7 @@ const (
 	maxOldPeers = 16
 )
 
-// oldPeers cuts off the peers of release 65b9c6a, which cannot share a cluster with later
+// oldPeers cuts off the peers of release 0.1.0, which cannot share a cluster with later
 // releases. Each side would otherwise log a warning for every frame of the other. It is
 // safe for concurrent use.
 type oldPeers struct {
@@ -30,7 +30,7 @@ type oldPeers struct {
 	until map[uint64]int64 // by node ID: monotonic time until which the peer counts as outdated and is not logged again
 }
 
-// refuses reports whether f comes from release 65b9c6a, and logs that from time to time.
+// refuses reports whether f comes from release 0.1.0, and logs that from time to time.
 func (o *oldPeers) refuses(f *peer.Frame, clock Clock, log *slog.Logger) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -46,12 +46,12 @@ func (o *oldPeers) refuses(f *peer.Frame, clock Clock, log *slog.Logger) bool {
 		o.until = map[uint64]int64{}
 	}
 	o.until[f.From] = now + int64(oldPeerInterval)
-	log.Error("a peer runs release 65b9c6a, which cannot share a cluster with this release; ignoring it", "peer", f.From,
-		"advice", "stop all nodes of release 65b9c6a, then start each with this release, which migrates its data directory")
+	log.Error("a peer runs release 0.1.0, which cannot share a cluster with this release; ignoring it", "peer", f.From,
+		"advice", "stop all nodes of release 0.1.0, then start each with this release, which migrates its data directory")
 	return true
 }
 
-// has reports whether a node was recently found to run release 65b9c6a, so that no frames
+// has reports whether a node was recently found to run release 0.1.0, so that no frames
 // should be sent to it. A nil oldPeers has no nodes.
 func (o *oldPeers) has(node uint64, now int64) bool {
 	if o == nil {

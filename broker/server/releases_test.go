@@ -94,7 +94,7 @@ func TestForeignDirectoriesAreRefusedUnchanged(t *testing.T) {
 }
 
 func TestNSQDFilesNextToAJournalGiveAWarning(t *testing.T) {
-	files := released.Load(t, "4a60afa", 1).Nodes[0].Files
+	files := released.Load(t, "0.2.0", 1).Nodes[0].Files
 	files["nsqd.dat"] = []byte("{}")
 	var log bytes.Buffer
 	cfg := testConfig(openDir(t, directoryWith(t, files)))
@@ -114,7 +114,7 @@ func TestOldPeerIsReportedOnceAMinute(t *testing.T) {
 	for range 90 {
 		for from := range uint64(2) {
 			if !old.refuses(&peer.Frame{From: from + 2, Data: []byte("P\x01…")}, clock, log) {
-				t.Fatal("a frame of release 65b9c6a was accepted")
+				t.Fatal("a frame of release 0.1.0 was accepted")
 			}
 		}
 		if old.refuses(&peer.Frame{From: 4, Data: []byte("P\x03…")}, clock, log) {

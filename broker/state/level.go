@@ -17,20 +17,21 @@ type Level = uint8
 
 // The feature levels.
 const (
-	// Level1 is exactly what release 4a60afa reads and writes.
+	// Level1 is exactly what release 0.2.0 reads and writes.
 	Level1 Level = 1
 	// Level2 adds the entry and record formats whose first byte is the constant Version2. It is
-	// exactly what release baa40fc reads and writes.
+	// exactly what release 0.3.0 reads and writes.
 	Level2 Level = 2
 	// Level3 adds policies in the tagged form, whose entries start with Version3, and error
-	// codes in the refusals that nodes send each other.
+	// codes in the refusals that nodes send each other. It is exactly what release 0.4.0 reads
+	// and writes.
 	Level3 Level = 3
 	// MaxLevel is the highest level that this release supports.
 	MaxLevel = Level3
 )
 
 // The values of the first byte of an entry or journal record. A number is never reused:
-// 1 belongs to release 65b9c6a, and unreleased builds wrote 2 and 4. The next free one is 7.
+// 1 belongs to release 0.1.0, and unreleased builds wrote 2 and 4. The next free one is 7.
 const (
 	Version  = 3 // a payload that is valid at every feature level
 	Version2 = 5 // a payload that needs feature level 2

@@ -388,7 +388,7 @@ func FuzzCheckpoints(f *testing.F) {
 	})
 }
 
-// Release 4a60afa could commit a publish whose delay overflows the due time, and then never
+// Release 0.2.0 could commit a publish whose delay overflows the due time, and then never
 // started again. Such an entry must now be applied, with the due time capped.
 func TestCommittedOverflowIsSaturated(t *testing.T) {
 	e := publishOf{Partition: 1, LogTime: 1.8e18, delay: 9e18, bodies: []string{"x"}}

@@ -1,6 +1,6 @@
 package state
 
-// KindMigrated is the kind of entry that stands for an entry of release 65b9c6a about an
+// KindMigrated is the kind of entry that stands for an entry of release 0.1.0 about an
 // ephemeral channel. Only the migration writes it, for entries that a node of a cluster
 // had stored without knowing that they were committed. Another node may have applied the
 // same entry before it migrated, so both must reach the same state, and no other kind has

@@ -76,7 +76,7 @@ func (e *publish) due(delay int64) int64 {
 	return e.LogTime + min(delay, latestDue-e.LogTime)
 }
 
-// latestDue is the due time of a message whose delay would overflow. Release 4a60afa could
+// latestDue is the due time of a message whose delay would overflow. Release 0.2.0 could
 // commit such an entry. The margin leaves room for the arithmetic of timers.
 const latestDue = math.MaxInt64 - 1e12
 
@@ -168,7 +168,7 @@ func checkTimestamp(d *codec.Decoder, logTime int64) {
 }
 
 // checkDelay returns an error if a delay in the entry exceeds the given limit, or overflows
-// when it is added to the timestamp. The old release 4a60afa cannot apply an entry that
+// when it is added to the timestamp. The old release 0.2.0 cannot apply an entry that
 // overflows.
 func (e *publish) checkDelay(longest int64) error {
 	switch {

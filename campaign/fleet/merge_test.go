@@ -34,7 +34,7 @@ func mergeReleased(t *testing.T, names ...string) (merged, first result.Campaign
 }
 
 func TestMergeShardsOfAnotherBuild(t *testing.T) {
-	c, first := mergeReleased(t, "4a60afa-shard-2", "4a60afa-shard-1")
+	c, first := mergeReleased(t, "0.2.0-shard-2", "0.2.0-shard-1")
 	if c.Status != reports.Failed || c.Runs.Failed != 2 || len(c.Findings) != 1 || c.Findings[0].Fingerprint != first.Findings[0].Fingerprint {
 		t.Fatalf("%s with %+v and the findings %+v; want the shards' finding in 2 runs", c.Status, c.Runs, c.Findings)
 	}
@@ -48,7 +48,7 @@ func TestMergeShardsOfAnotherBuild(t *testing.T) {
 
 // Properties that the first release did not check must not appear as passed after a merge.
 func TestMergeCampaignOfFirstRelease(t *testing.T) {
-	c, first := mergeReleased(t, "65b9c6a")
+	c, first := mergeReleased(t, "0.1.0")
 	bySlug := func(list []result.Property) []result.Property {
 		return slices.SortedFunc(slices.Values(list), func(a, b result.Property) int { return strings.Compare(a.Slug, b.Slug) })
 	}

@@ -54,7 +54,7 @@ func TestIncompleteCampaigns(t *testing.T) {
 }
 
 func TestCampaignOfFirstRelease(t *testing.T) {
-	c, err := Read("../fleet/testdata/65b9c6a")
+	c, err := Read("../fleet/testdata/0.1.0")
 	if err != nil {
 		t.Fatal(err)
 	}

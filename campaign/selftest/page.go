@@ -56,7 +56,7 @@ To measure what the harness detects, `+"`pestle selftest`"+` plants one bug at a
 | bugs | found |
 |---|---|
 | **Planted blind, latest sample** | **8 of 15 (53 %%) within 60 s of CPU time each**; 11 within 50 seeds, which took up to 97 s |
-| Planted blind, third sample, on release baa40fc | 6 of 18 (33 %%) within 60 s of CPU time each |
+| Planted blind, third sample, on release 0.3.0 | 6 of 18 (33 %%) within 60 s of CPU time each |
 | Planted blind, [second sample](#planted-blind) | %s |
 | Planted blind, first sample | 7 of 20 (35 %%) |
 | Known while the checks were written | %d of %d (%.0f %%) |

@@ -1306,10 +1306,10 @@ components:
         id: {type: integer, format: int64}
         address: {type: string}
         learner: {type: boolean, description: "the node replicates the log but cannot vote yet"}
-        version: {type: string, description: "also empty for release 4a60afa, which announces none"}
+        version: {type: string, description: "also empty for release 0.2.0, which announces none"}
         supported_level: {type: integer, format: int64, description: "highest feature level of the member's release"}
         prepared_level: {type: integer, format: int64, description: "feature level that a release needs to open the member's data"}
-        tcp_address: {type: string, description: "host:port for clients; release 4a60afa announces none"}
+        tcp_address: {type: string, description: "host:port for clients; release 0.2.0 announces none"}
         http_address: {type: string}
         https_address: {type: string}
         serving: {type: boolean, description: "the member is alive and takes new clients"}

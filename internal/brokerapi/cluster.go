@@ -62,11 +62,11 @@ type MemberStatus struct {
 
 	// The remaining fields are what the queried node last heard from the member. They are
 	// zero if it has heard nothing since it started.
-	Version        string `json:"version"`         // also empty for release 4a60afa, which announces none
+	Version        string `json:"version"`         // also empty for release 0.2.0, which announces none
 	SupportedLevel int    `json:"supported_level"` // highest feature level of the member's release
 	PreparedLevel  int    `json:"prepared_level"`  // feature level that a release needs to open the member's data
 
-	TCPAddress   string `json:"tcp_address,omitempty"` // host:port for clients; release 4a60afa announces none
+	TCPAddress   string `json:"tcp_address,omitempty"` // host:port for clients; release 0.2.0 announces none
 	HTTPAddress  string `json:"http_address,omitempty"`
 	HTTPSAddress string `json:"https_address,omitempty"`
 	Serving      bool   `json:"serving,omitempty"` // the member is alive and takes new clients

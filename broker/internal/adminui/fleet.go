@@ -263,7 +263,7 @@ func (v *visit) identityIn(f *fleet) (who identity) {
 
 func (v *visit) fetchStats(n *node, query brokerapi.StatsQuery) (*brokerapi.Stats, error) {
 	if !n.located {
-		return nil, errors.New("it has not announced its HTTP address; release 4a60afa never does")
+		return nil, errors.New("it has not announced its HTTP address; release 0.2.0 never does")
 	}
 	stats := &brokerapi.Stats{}
 	if err := v.getWithin(v.timeoutFor(n), n.address, "/stats", query.Values(), stats); err != nil {

@@ -253,7 +253,7 @@ func describeNode(c *cluster, n *node, index int, groups []groupView) nodeView {
 }
 
 // connectedToUnannounced reports whether a member announces nothing about itself, like release
-// 4a60afa, but has an open connection from the node that answered. While such members lead the
+// 0.2.0, but has an open connection from the node that answered. While such members lead the
 // groups, no leader can be asked about them.
 func (c *cluster) connectedToUnannounced(n *node) bool {
 	return !n.located && c.status != nil && c.status.PeerTLS != nil &&

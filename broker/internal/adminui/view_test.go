@@ -110,7 +110,7 @@ func TestOtherNodesStandInForTheOnlySeed(t *testing.T) {
 	}
 }
 
-// Nodes 2 to 4 run release 4a60afa, and node 2 leads. Node 4 has stopped.
+// Nodes 2 to 4 run release 0.2.0, and node 2 leads. Node 4 has stopped.
 func TestNodesOfAnOlderReleaseAreNotDown(t *testing.T) {
 	groups := []object{{"group": 0, "role": "follower", "term": 1, "lead": 2}}
 	upgraded := startFake(t, func(path string) any {

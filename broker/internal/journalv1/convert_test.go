@@ -189,7 +189,7 @@ func checkEveryCommitPoint(t *testing.T, old files, group uint32) *core.Core {
 }
 
 func TestRecordedReplicasAgreeWhateverTheyKnewToBeCommitted(t *testing.T) {
-	old := files(released.Load(t, "65b9c6a", 3).Nodes[0].Journal())
+	old := files(released.Load(t, "0.1.0", 3).Nodes[0].Journal())
 	c, uncommitted := old.mustConvert(t).recover(t), uint64(0)
 	for group := range uint32(c.GroupCount()) {
 		checkEveryCommitPoint(t, old, group)
@@ -254,7 +254,7 @@ func TestEphemeralChannelsUseOneIDEach(t *testing.T) {
 	}
 }
 
-// Release 65b9c6a reopened a closed channel if a delayed open entry followed the close
+// Release 0.1.0 reopened a closed channel if a delayed open entry followed the close
 // entry. The conversion must do the same, because it affects which messages a channel that
 // is created later receives.
 func TestClosedChannelCanBeReopened(t *testing.T) {
@@ -306,7 +306,7 @@ func TestSnapshotMessageWithoutABody(t *testing.T) {
 }
 
 func TestMissingMessagesAreRefused(t *testing.T) {
-	recorded := files(released.Load(t, "65b9c6a", 1).Nodes[0].Journal())
+	recorded := files(released.Load(t, "0.1.0", 1).Nodes[0].Journal())
 	for len(recorded) > 2 {
 		delete(recorded, recorded.numbers()[0])
 	}
@@ -329,8 +329,8 @@ func TestClusterIDIsThatOfTheFounders(t *testing.T) {
 		}
 		return id.Cluster
 	}
-	want := idOf(released.Load(t, "4a60afa", 3).Nodes[0].Journal()) // a cluster with the same addresses
-	old := files(released.Load(t, "65b9c6a", 3).Nodes[0].Journal())
+	want := idOf(released.Load(t, "0.2.0", 3).Nodes[0].Journal()) // a cluster with the same addresses
+	old := files(released.Load(t, "0.1.0", 3).Nodes[0].Journal())
 	l := log{group: 0}
 	l.add(state.KindMembers, []byte{state.MemberReplace}, 1, 4, "d:1")
 	l.records[0].Index = old.mustConvert(t).recover(t).View(0).Last + 1
@@ -345,7 +345,7 @@ func TestClusterIDIsThatOfTheFounders(t *testing.T) {
 // formats.
 func TestOutputDoesNotChange(t *testing.T) {
 	hash := sha256.New()
-	converted := files(released.Load(t, "65b9c6a", 3).Nodes[0].Journal()).mustConvert(t)
+	converted := files(released.Load(t, "0.1.0", 3).Nodes[0].Journal()).mustConvert(t)
 	for _, n := range converted.numbers() {
 		hash.Write(converted[n])
 	}
@@ -356,7 +356,7 @@ func TestOutputDoesNotChange(t *testing.T) {
 
 // A record with a valid checksum and any content is either refused or converted.
 func FuzzRecord(f *testing.F) {
-	recorded, _ := files(released.Load(f, "65b9c6a", 3).Nodes[2].Journal()).records(f)
+	recorded, _ := files(released.Load(f, "0.1.0", 3).Nodes[2].Journal()).records(f)
 	seen := map[[2]uint32]bool{}
 	for _, r := range append(recorded, snapshotOf(0)) {
 		if key := [2]uint32{min(r.Group, 1), uint32(r.Kind)}; !seen[key] && len(r.Payload) < 1<<10 {

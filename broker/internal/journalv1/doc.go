@@ -1,5 +1,5 @@
-// Package journalv1 reads the journal of release 65b9c6a (format version 1) and converts it
-// to the format of release 4a60afa. It does no I/O.
+// Package journalv1 reads the journal of release 0.1.0 (format version 1) and converts it
+// to the format of release 0.2.0. It does no I/O.
 //
 //	var j journalv1.Journal
 //	for each journal file, in ascending order { err := j.Feed(number, content) }

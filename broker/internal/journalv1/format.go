@@ -148,7 +148,7 @@ func decodeSnapshotMessages(d *codec.Decoder, p *state.Partition) {
 	}
 }
 
-// maxBody is the size in bytes of the largest message that release 65b9c6a could accept.
+// maxBody is the size in bytes of the largest message that release 0.1.0 could accept.
 const maxBody = 8 << 20
 
 // record returns today's checkpoint or snapshot record for the image.

@@ -87,7 +87,7 @@ func convertDataEntry(e *replica.Entry) (err error) {
 }
 
 // adapt changes a converted entry of a data group where today's broker would apply it
-// differently than release 65b9c6a did.
+// differently than release 0.1.0 did.
 func (g *group) adapt(e *replica.Entry) error {
 	switch e.Kind {
 	case state.KindChannelClose:
@@ -99,7 +99,7 @@ func (g *group) adapt(e *replica.Entry) error {
 		}
 		p := g.data.Partition(ledger.Partition)
 		if p == nil || p.Channel(ledger.Channel) == nil {
-			e.Kind, e.Payload = replica.KindEmpty, nil // release 65b9c6a ignored such an entry, including its timestamp
+			e.Kind, e.Payload = replica.KindEmpty, nil // release 0.1.0 ignored such an entry, including its timestamp
 		} else if ch := p.Channel(ledger.Channel); g.deferred != nil {
 			g.deferredOf(p, ch).addDelivered(p, ch, &ledger)
 			e.Payload = ledger.Encode()

@@ -11,7 +11,7 @@ import (
 )
 
 // metadata is the state of group 0. The converted state has no ephemeral channels, because
-// release 65b9c6a deleted them when a broker restarted. The new leader of the metadata
+// release 0.1.0 deleted them when a broker restarted. The new leader of the metadata
 // group closes them in the data groups.
 type metadata struct {
 	*state.Metadata

@@ -77,7 +77,7 @@ const (
 	level2Flags = 1<<iota - 1
 )
 
-// Encode returns the positional form of feature level 2. Release baa40fc reads it, so it never
+// Encode returns the positional form of feature level 2. Release 0.3.0 reads it, so it never
 // changes, and it lacks the keys of later levels.
 func (p *Policy) Encode() []byte {
 	dst := codec.AppendUint(nil, codec.Bit(p.HonorRequeueDelay)*flagHonorRequeueDelay|codec.Bit(p.Ordered)*flagOrdered)

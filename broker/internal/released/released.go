@@ -1,7 +1,7 @@
 // Package released holds data directories that the released binaries wrote, as test data.
 // To add a release, run the following on an idle machine and add its name to Releases:
 //
-//	go run ./broker/internal/released/record BINARY broker/internal/released/testdata/COMMIT
+//	go run ./broker/internal/released/record BINARY broker/internal/released/testdata/NUMBER
 package released
 
 import (
@@ -14,7 +14,7 @@ import (
 )
 
 // Releases returns the names of the recorded releases, oldest first.
-func Releases() []string { return []string{"65b9c6a", "4a60afa", "baa40fc"} }
+func Releases() []string { return []string{"0.1.0", "0.2.0", "0.3.0"} }
 
 // FileSize is the size in bytes of the recorded journal files.
 const FileSize = 32 << 10

@@ -32,7 +32,7 @@ const stagedSuffix = ".migrating"
 // progressInterval is the minimum time between two progress lines.
 const progressInterval = 2 * time.Second
 
-// Migrate converts the journal of release 65b9c6a to today's format, or completes an
+// Migrate converts the journal of release 0.1.0 to today's format, or completes an
 // interrupted migration. It does nothing to any other directory. The caller must hold the
 // directory's lock. Of cfg, Migrate uses the node ID, the file size and the salt.
 //
@@ -112,7 +112,7 @@ func (m *migration) isCommittedBy(n uint64) (bool, error) {
 func (m *migration) run() error {
 	started := time.Now()
 	m.reported = started
-	m.log.Info("migrating the data directory from release 65b9c6a", "files", len(m.old))
+	m.log.Info("migrating the data directory from release 0.1.0", "files", len(m.old))
 	source := &oldFiles{fs: m.fs}
 	defer source.close()
 	j, err := m.replay(source)
@@ -131,7 +131,7 @@ func (m *migration) run() error {
 		err = m.commit()
 	}
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
-		err = fmt.Errorf("the migration of the data directory needs about %d MiB of free space: %w; the old data is unchanged: free that much space and start again, or keep running release 65b9c6a", mebibytes(bytes), err)
+		err = fmt.Errorf("the migration of the data directory needs about %d MiB of free space: %w; the old data is unchanged: free that much space and start again, or keep running release 0.1.0", mebibytes(bytes), err)
 	}
 	if err != nil {
 		return errors.Join(err, m.discardStaged())
@@ -139,7 +139,7 @@ func (m *migration) run() error {
 	if err := m.install(); err != nil {
 		return err
 	}
-	m.log.Info("migrated the data directory; release 65b9c6a can no longer read it", "messages", messages, "duration", time.Since(started).Round(time.Millisecond))
+	m.log.Info("migrated the data directory; release 0.1.0 can no longer read it", "messages", messages, "duration", time.Since(started).Round(time.Millisecond))
 	return nil
 }
 

@@ -36,7 +36,7 @@ type migrationCase struct {
 // newMigrationCase migrates the recording of a single broker, and checks that a broker
 // recovers every message from the result.
 func newMigrationCase(t *testing.T) *migrationCase {
-	rec := released.Load(t, "65b9c6a", 1)
+	rec := released.Load(t, "0.1.0", 1)
 	fs := newMemFS(rec.Nodes[0].Files)
 	if err := migrate(fs); err != nil {
 		t.Fatal(err)
@@ -165,7 +165,7 @@ func TestMigrationSurvivesAFullDiskAtEveryWrite(t *testing.T) {
 }
 
 func TestCancelledMigrationChangesNothing(t *testing.T) {
-	before := released.Load(t, "65b9c6a", 1).Nodes[0].Files
+	before := released.Load(t, "0.1.0", 1).Nodes[0].Files
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	fs := newMemFS(before)
@@ -175,7 +175,7 @@ func TestCancelledMigrationChangesNothing(t *testing.T) {
 }
 
 func TestDamagedOldJournalIsRefusedUnchanged(t *testing.T) {
-	node := released.Load(t, "65b9c6a", 1).Nodes[0]
+	node := released.Load(t, "0.1.0", 1).Nodes[0]
 	numbers := slices.Sorted(maps.Keys(node.Journal()))
 	for _, n := range numbers[:len(numbers)-2] {
 		for _, at := range []int{20, 100, 9000} {
@@ -190,7 +190,7 @@ func TestDamagedOldJournalIsRefusedUnchanged(t *testing.T) {
 }
 
 func TestAnotherNodesJournalIsNotMigrated(t *testing.T) {
-	fs := newMemFS(released.Load(t, "65b9c6a", 3).Nodes[1].Files)
+	fs := newMemFS(released.Load(t, "0.1.0", 3).Nodes[1].Files)
 	if err := migrate(fs); err == nil || !strings.Contains(err.Error(), "belongs to node 2, but this is node 1") || fs.changes > 0 {
 		t.Errorf("got %v after %d changes", err, fs.changes)
 	}
@@ -208,7 +208,7 @@ func TestOldJournalWithoutRecordsIsRemoved(t *testing.T) {
 
 // Temporary files that an abandoned migration left must not become part of another journal.
 func TestLeftoversNextToAnUnrelatedJournalAreIgnored(t *testing.T) {
-	files := released.Load(t, "4a60afa", 1).Nodes[0].Files
+	files := released.Load(t, "0.2.0", 1).Nodes[0].Files
 	files[stagedName(1)] = journal.AppendFileHeader(nil, 1, 7)
 	fs := newMemFS(files)
 	if err := migrate(fs); err != nil || fs.changes > 0 {

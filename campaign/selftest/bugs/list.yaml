@@ -1278,34 +1278,34 @@
   class: delivery
   does: >-
     A seek backwards discards the unfinished messages before its position, such as delayed ones.
-    Release baa40fc had this defect.
+    Release 0.3.0 had this defect.
 - name: hung-owner-keeps-partition
   class: delivery
   does: >-
     A timeout does not move an ordered partition, so a hung consumer uses up the attempts of all
-    its messages. Release baa40fc had this defect.
+    its messages. Release 0.3.0 had this defect.
 - name: late-finish-refused-under-policy
   class: delivery
   does: >-
     Under a policy, a late FIN from the last holder fails, so messages that a slow consumer has
-    processed become dead letters. Release baa40fc had this defect.
+    processed become dead letters. Release 0.3.0 had this defect.
 - name: seek-leaks-private-messages
   class: delivery
   does: >-
     On a topic without retention, a seek gives a channel the redriven and private messages of
-    another. Release baa40fc had this defect.
+    another. Release 0.3.0 had this defect.
 - name: replay-counts-toward-max-length
   class: delivery
   does: >-
     Replayed messages count toward max_length, so a replay makes the topic refuse publishes.
-    Release baa40fc had this defect.
+    Release 0.3.0 had this defect.
 - name: replay-expires-under-ttl
   class: delivery
   does: >-
     The time to live of a replayed message counts from its publish, so a replay delivers no older
-    message. Release baa40fc had this defect.
+    message. Release 0.3.0 had this defect.
 - name: oversized-batch-refused-as-full
   class: delivery
   does: >-
     A batch above max_length gets the temporary error TOPIC_FULL, so its producer retries for
-    ever. Release baa40fc had this defect.
+    ever. Release 0.3.0 had this defect.

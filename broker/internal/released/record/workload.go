@@ -53,7 +53,7 @@ func (w *workload) run() {
 	w.subscribe("orders", "tail#ephemeral", 0)
 	w.create("paused", "held")
 	w.publish("paused", 3, 0)
-	w.channels[len(w.channels)-1].Paused = w.tryPost("/channel/pause?topic=paused&channel=held") // release 65b9c6a cannot pause channels
+	w.channels[len(w.channels)-1].Paused = w.tryPost("/channel/pause?topic=paused&channel=held") // release 0.1.0 cannot pause channels
 	sent := time.Now()
 	for _, body := range w.publish("later", 6, delay) {
 		w.due["timers "+body] = sent.Add(delay)
