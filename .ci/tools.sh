@@ -1,8 +1,10 @@
 # shellcheck shell=bash disable=SC2154 # .ci/run sets tmp and pestle
 # What the steps of .ci/run need. Each need_ function does nothing when its tool is
-# already there, and ends the gate with one line when the tool cannot be installed.
+# already there, and ends the step with one line when the tool cannot be installed.
 
-golangci_version=2.13.1
+actionlint_version=1.7.12
+compose_version=5.5.1
+golangci_version=2.12.2
 kubernetes_version=1.34.3
 nsq_version=1.3.0
 cache=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/pestle-ci
@@ -23,11 +25,9 @@ need_programs() {
 
 install_packages() {
 	if ((EUID != 0)) || ! command -v apt-get >/dev/null; then
-		missing_tool "this step needs the Debian packages $*; install them, or run the gate as root on Debian"
+		missing_tool "this step needs the Debian packages $*; install them, or run .ci/run as root on Debian"
 	fi
-	mkdir -p "$cache"
-	# Two lanes may install at the same time, and apt refuses that.
-	{ flock 9 && apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" 9>&-; } 9>"$cache/apt.lock" ||
+	{ apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 install -y -qq --no-install-recommends "$@"; } ||
 		missing_tool "could not install the Debian packages $*"
 }
 
@@ -50,14 +50,34 @@ need_detlint() {
 	[[ -x $tmp/detlint ]] || go build -o "$tmp/detlint" ./cmd/detlint
 }
 
-need_golangci_lint() {
-	local dir=$cache/golangci-lint-$golangci_version
+# The Go tests build C programs and make network namespaces. The race detector links with gcc.
+need_test_tools() {
 	need_go
-	PATH=$dir:$PATH
-	if [[ $(golangci-lint version 2>/dev/null) != *"version $golangci_version "* ]]; then
-		GOFLAGS='' GOBIN=$dir go install "github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$golangci_version" ||
-			missing_tool "could not install golangci-lint $golangci_version"
+	need_programs gcc:build-essential ip:iproute2 nft:nftables
+}
+
+# need_go_program PACKAGE VERSION installs a Go program, and puts it on PATH. It prefers
+# conda-forge's build, because compiling takes minutes.
+need_go_program() {
+	local name=${1##*/}
+	local dir=$cache/$name-$2
+	need_go
+	PATH=$dir/bin:$PATH
+	if [[ -x $dir/bin/$name ]]; then return 0; fi
+	echo "installing $name $2"
+	if command -v micromamba >/dev/null; then
+		need_conda_packages "$dir" --no-deps "$name=$2"
+	else
+		GOBIN=$dir/bin go install "$1@v$2" || missing_tool "could not install $name $2"
 	fi
+}
+
+need_golangci_lint() {
+	need_go_program github.com/golangci/golangci-lint/v2/cmd/golangci-lint "$golangci_version"
+}
+
+need_actionlint() {
+	need_go_program github.com/rhysd/actionlint/cmd/actionlint "$actionlint_version"
 }
 
 need_python() {
@@ -89,16 +109,30 @@ need_python_checkers() {
 	need_python_programs ruff==0.17.8 mypy==2.5.0
 }
 
+# need_conda_packages FOLDER PACKAGE... installs packages from conda-forge into a folder.
+need_conda_packages() {
+	if [[ -e $1/complete ]]; then return 0; fi
+	command -v micromamba >/dev/null || missing_tool "micromamba is not installed; it installs ${*:2} from conda-forge"
+	rm -rf "$1"
+	micromamba create -q -y -p "$1" -c conda-forge "${@:2}" || missing_tool "could not install ${*:2} from conda-forge"
+	touch "$1/complete"
+}
+
 # need_kubernetes installs etcd, the API server, the controller manager and kubectl,
 # and sets kubernetes_bin to their folder.
 need_kubernetes() {
-	local dir=$cache/kubernetes-$kubernetes_version
-	kubernetes_bin=$dir/bin
-	if [[ -x $kubernetes_bin/kube-apiserver && -x $kubernetes_bin/etcd ]]; then return 0; fi
-	command -v micromamba >/dev/null || missing_tool 'micromamba is not installed; it installs Kubernetes from conda-forge'
-	rm -rf "$dir"
-	micromamba create -q -y -p "$dir" -c conda-forge "kubernetes-server=$kubernetes_version" "kubernetes-client=$kubernetes_version" etcd ||
-		missing_tool "could not install Kubernetes $kubernetes_version from conda-forge"
+	kubernetes_bin=$cache/kubernetes-$kubernetes_version/bin
+	need_conda_packages "${kubernetes_bin%/bin}" "kubernetes-server=$kubernetes_version" "kubernetes-client=$kubernetes_version" etcd
+}
+
+# need_docker_compose makes "docker compose" work, without changing the user's Docker configuration.
+need_docker_compose() {
+	local dir=$cache/docker-compose-$compose_version
+	if docker compose version >/dev/null 2>&1; then return 0; fi
+	need_conda_packages "$dir" "docker-compose=$compose_version"
+	export DOCKER_CONFIG=$tmp/docker-config
+	mkdir -p "$DOCKER_CONFIG/cli-plugins"
+	ln -sf "$dir/bin/docker-compose" "$DOCKER_CONFIG/cli-plugins/"
 }
 
 # need_nsq builds NSQ's own programs, and exports their folder as NSQ_BIN.
@@ -138,7 +172,7 @@ need_docker_engine() {
 	cat >"$tmp/docker.json" <<-END
 		{"storage-driver": "fuse-overlayfs", "mtu": 1400, "data-root": "$tmp/docker"}
 	END
-	# In its own session, so that Ctrl-C reaches only the gate, which then stops the engine.
+	# In its own session, so that Ctrl-C reaches only .ci/run, which then stops the engine.
 	setsid dockerd --config-file "$tmp/docker.json" </dev/null >"$tmp/docker.log" 2>&1 &
 	echo $! >"$tmp/engine.pid"
 	for _ in {1..60}; do
@@ -149,7 +183,7 @@ need_docker_engine() {
 	missing_tool 'the Docker engine did not start; the end of its log is above'
 }
 
-# stop_docker_engine stops the engine if the gate started it, and waits up to 30 s for its exit.
+# stop_docker_engine stops the engine if .ci/run started it, and waits up to 30 s for its exit.
 stop_docker_engine() {
 	local pid
 	[[ -e $tmp/engine.pid ]] || return 0
@@ -161,7 +195,7 @@ stop_docker_engine() {
 	done
 }
 
-# stray_processes prints the ids of the processes that run the binary built by this gate.
+# stray_processes prints the ids of the processes that run the binary built by this run.
 stray_processes() {
 	local exe
 	for exe in /proc/[0-9]*/exe; do

@@ -4,7 +4,6 @@
 //
 //	go build -o /tmp/detlint ./cmd/detlint
 //	go vet -vettool=/tmp/detlint ./...
-//	go test -race $(/tmp/detlint packages)
 //
 // As a vet tool it exits with 0 if there are no findings. A finding gives the file, the
 // line, the rule and an alternative. "detlint packages" prints the import paths of ring 0,

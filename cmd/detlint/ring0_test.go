@@ -12,22 +12,28 @@ import (
 	"pestle/internal/testsize"
 )
 
-// TestStaticRing0IsPure runs detlint over the whole module, so that plain
-// "go test ./..." refuses what CI would refuse.
-func TestStaticRing0IsPure(t *testing.T) {
+// TestRing0IsPure runs detlint over ring 0. ".ci/run purity" also runs it over the other
+// packages, which must not write to the tables of ring 0.
+func TestRing0IsPure(t *testing.T) {
 	testsize.Slow(t)
 	dependOnTree(t)
 	tool := filepath.Join(t.TempDir(), "detlint")
 	run(t, "build", "-o", tool, "pestle/cmd/detlint")
-	run(t, "vet", "-vettool="+tool, "pestle/...")
+	args := []string{"vet", "-vettool=" + tool}
+	for _, p := range purity.Pestle {
+		args = append(args, p.Path)
+	}
+	run(t, args...)
 }
 
 // Every package and file named in the list of deterministic packages must exist, so that a
 // rename cannot disable the checks.
 func TestStaticTableMatchesTree(t *testing.T) {
-	dependOnTree(t)
 	for _, p := range purity.Pestle {
-		dir := strings.TrimSpace(run(t, "list", "-f", "{{.Dir}}", p.Path))
+		dir := filepath.Join("../..", strings.TrimPrefix(p.Path, "pestle/"))
+		if files, _ := filepath.Glob(filepath.Join(dir, "*.go")); len(files) == 0 {
+			t.Errorf("cmd/detlint/purity/rings.go: there is no package %s: rename it in the table, or remove it", p.Path)
+		}
 		for _, name := range p.Drivers {
 			if _, err := os.Stat(filepath.Join(dir, name)); err != nil {
 				t.Errorf("cmd/detlint/purity/rings.go: %s has no driver file %s: remove it from the table", p.Path, name)

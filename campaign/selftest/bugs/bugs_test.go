@@ -1,7 +1,9 @@
 package bugs
 
 import (
+	"errors"
 	"fmt"
+	"go/ast"
 	"go/parser"
 	"go/types"
 	"path/filepath"
@@ -17,8 +19,7 @@ import (
 const source = "../../.."
 
 // Every bug is fully described, and its patch applies to the broker and compiles.
-func TestEachBugCanBeBuilt(t *testing.T) {
-	testsize.Slow(t)
+func TestStaticEachBugCanBeBuilt(t *testing.T) {
 	list, err := All()
 	if err != nil {
 		t.Fatal(err)
@@ -59,10 +60,23 @@ func load(t *testing.T) []*packages.Package {
 	return list
 }
 
-// check type-checks pkg, using the given patched files in place of those on disk.
+// withoutBodies returns a copy of file whose functions have only their signatures.
+func withoutBodies(file *ast.File) *ast.File {
+	short := *file
+	short.Decls = slices.Clone(file.Decls)
+	for i, decl := range short.Decls {
+		if f, ok := decl.(*ast.FuncDecl); ok {
+			short.Decls[i] = &ast.FuncDecl{Recv: f.Recv, Name: f.Name, Type: f.Type}
+		}
+	}
+	return &short
+}
+
+// check type-checks the patched files of pkg. At full size it checks the other files too,
+// which takes several times as long, and matters only if a patch changes a declaration.
 func check(pkg *packages.Package, changed map[string]string) error {
 	syntax := slices.Clone(pkg.Syntax)
-	touched := false
+	patched := map[string]bool{}
 	for i, name := range pkg.GoFiles {
 		for path, text := range changed {
 			if !strings.HasSuffix(name, "/"+path) {
@@ -72,14 +86,27 @@ func check(pkg *packages.Package, changed map[string]string) error {
 			if err != nil {
 				return err
 			}
-			syntax[i], touched = file, true
+			syntax[i], patched[name] = file, true
 		}
 	}
-	if !touched {
+	if len(patched) == 0 {
 		return nil
 	}
-	_, err := (&types.Config{Importer: imports(pkg.Types.Imports()), Sizes: pkg.TypesSizes}).Check(pkg.PkgPath, pkg.Fset, syntax, nil)
-	return err
+	checked := func(name string) bool { return testsize.Choose(patched[name], true) }
+	for i, name := range pkg.GoFiles {
+		if !checked(name) {
+			syntax[i] = withoutBodies(syntax[i])
+		}
+	}
+	var found []error
+	config := types.Config{Importer: imports(pkg.Types.Imports()), Sizes: pkg.TypesSizes, Error: func(err error) {
+		var located types.Error
+		if !errors.As(err, &located) || checked(pkg.Fset.Position(located.Pos).Filename) {
+			found = append(found, err)
+		}
+	}}
+	_, _ = config.Check(pkg.PkgPath, pkg.Fset, syntax, nil) // config.Error receives every error
+	return errors.Join(found...)
 }
 
 // imports is a types.Importer that resolves paths from a list of already loaded packages.

@@ -1,0 +1,278 @@
+# shellcheck shell=bash disable=SC2154,SC2034 # the files that .ci/run reads share their variables
+# The steps of ".ci/run full": searches, long tests, other people's programs, and packages.
+
+step long-tests 'every Go test at its full size, with a browser and the schema checkers'
+step_long_tests() {
+	need_test_tools
+	need_programs chromium:chromium
+	need_schema_checkers
+	PESTLE_TEST_FULL=1 RAPID_SEED=$PESTLE_CI_SEED go test -count 1 -timeout 30m ./...
+}
+
+step long-compat 'compat at its full size'
+step_long_compat() {
+	PESTLE_TEST_FULL=1 step_compat
+}
+
+step race-ring0 'ring 0 passes its tests and gives the same traces under the race detector'
+step_race_ring0() {
+	local packages
+	need_detlint
+	need_programs gcc:build-essential # the race detector links with it
+	export CGO_ENABLED=1
+	# These packages are left out: they start no goroutine, which detlint enforces,
+	# and their tests take minutes under the race detector.
+	mapfile -t packages < <("$tmp/detlint" packages | grep -vxE 'pestle/(broker/core|checker|scenarios|sim|sim/disk)')
+	go test -count 1 -vet off -race -short "${packages[@]}"
+	go test -count 1 -vet off -race -run '^TestHashes$' ./sim
+}
+
+step campaigns 'simulated campaigns: 100 seeds of swarm, 60 of everything, 5 of each other scenario'
+step_campaigns() {
+	local file name run_limit=2400
+	need_pestle
+	expect 0 "$pestle" campaign scenarios/swarm.yaml --seeds 100 --from "$PESTLE_CI_SEED" --out "$tmp/swarm"
+	expect 0 "$pestle" campaign scenarios/everything.yaml --seeds 60 --from "$PESTLE_CI_SEED" --out "$tmp/everything"
+	for file in scenarios/*.yaml; do
+		name=$(basename "$file" .yaml)
+		case $name in first-light | swarm | everything | over-http | discovery | neighbours* | upgrade) continue ;; esac
+		expect 0 "$pestle" campaign "$file" --world sim --seeds 5 --from "$PESTLE_CI_SEED" --out "$tmp/cluster-$name"
+	done
+}
+
+step explore 'every schedule of every scene with up to one deviation passes'
+step_explore() {
+	need_pestle
+	"$pestle" explore --bound 1 --out "$tmp/explore"
+}
+
+step selftest 'planted bugs are found, and a harmless change raises no alarm'
+step_selftest() {
+	need_pestle
+	"$pestle" selftest --quick --out "$tmp/selftest"
+}
+
+step fuzz 'every fuzz target for PESTLE_CI_FUZZTIME (default 5s), and the parsers of the Python client'
+step_fuzz() {
+	local packages package targets target failed=0
+	need_go
+	need_python
+	packages=$(packages_with '^func Fuzz' '*_test.go')
+	for package in $packages; do
+		targets=$(go test -vet off -list '^Fuzz' "$package" | sed -n '/^Fuzz/p')
+		for target in $targets; do
+			echo "$package $target"
+			if ! go test -vet off -run '^$' -fuzz "^$target\$" -fuzztime "${PESTLE_CI_FUZZTIME:-5s}" "$package" >"$tmp/fuzz.txt" 2>&1; then
+				cat "$tmp/fuzz.txt"
+				failed=1
+			fi
+		done
+	done
+	(cd client/python && FUZZ_ROUNDS=$((30000 + PESTLE_CI_SEED % 9973)) python3 -B -m unittest tests.test_wire)
+	return "$failed"
+}
+
+step darwin 'every package and test compiles for macOS and passes go vet'
+step_darwin() {
+	need_go
+	GOOS=darwin GOARCH=arm64 go vet ./...
+}
+
+step docs 'the shell commands of the README and the guides run as pasted'
+step_docs() {
+	need_root
+	need_go
+	need_programs ip:iproute2 curl:curl jq:jq git:git
+	need_python
+	go test -tags docs -count 1 -parallel 4 -run TestPages ./cmd/internal/doctest
+}
+
+step clients 'pynsq and nsqjs discover three nodes, publish, consume and requeue, also with TLS'
+step_clients() {
+	need_root
+	need_pestle
+	need_programs node:nodejs npm:npm curl:curl ip:iproute2
+	need_python
+	.ci/stock-clients "$pestle"
+}
+
+step nsq "NSQ's own programs work with a cluster, and nsqd's data is imported whole"
+step_nsq() {
+	need_root
+	need_pestle
+	need_programs curl:curl ip:iproute2 jq:jq
+	need_nsq
+	.ci/nsq-discovery "$pestle"
+	.ci/nsq-tools "$pestle"
+}
+
+step deploy 'the systemd unit, the Kubernetes manifest and the alert rules are valid and start a broker'
+step_deploy() {
+	need_root
+	need_go
+	go build -o "$tmp/pestled" ./cmd/pestled
+	.ci/check-deploy "$tmp/pestled"
+}
+
+step kubernetes 'a sharded campaign survives an eviction on a real Job controller'
+step_kubernetes() {
+	need_go
+	need_kubernetes
+	PESTLE_TEST_KUBERNETES=$kubernetes_bin go test -count 1 -run '^TestKubernetesCluster$' ./cmd/pestle
+}
+
+step release 'the archive, the .deb and the image for this machine build and run'
+step_release() {
+	need_go
+	need_programs git:git dpkg-deb:dpkg
+	need_python
+	need_docker_engine
+	.ci/release --platforms host "$tmp/dist"
+	.ci/check-release "$tmp/dist"
+}
+
+step process-faults "more scenarios of Pestle's broker as real processes, and its unsafe control"
+step_process_faults() {
+	need_root
+	need_pestle
+	expect 0 "$pestle" run scenarios/first-light.yaml --world process --seed 1 --out "$tmp/first-light"
+	expect 0 "$pestle" check "$tmp/first-light"
+	expect 0 "$pestle" run scenarios/over-http.yaml --seed 1 --out "$tmp/over-http"
+	# This seed has a backlog, stalled uploads and a node replacement.
+	expect 0 "$pestle" run scenarios/neighbours.yaml --seed 34 --out "$tmp/neighbours"
+	unsafe_control process
+}
+
+step system-file 'beanstalkd, described in a file with a Python client, gets the right verdicts'
+step_system_file() {
+	need_root
+	need_pestle
+	need_programs python3:python3
+	.ci/system-file "$pestle"
+}
+
+step application 'the example application passes, and fails when it acknowledges too early'
+step_application() {
+	need_pestle
+	need_programs python3:python3
+	.ci/application "$pestle"
+}
+
+step discovery 'consumers find the live brokers through a real directory'
+step_discovery() {
+	need_root
+	need_pestle
+	expect 0 "$pestle" run scenarios/discovery.yaml --seed 1 --out "$tmp/discovery"
+}
+
+step known-bug 'a known data loss in a released broker is still reported, and its control passes'
+step_known_bug() {
+	need_root
+	need_pestle
+	"$pestle" systems install redis
+	expect_violation no-data-loss "$pestle" run known-bugs/redis-everysec --seed 1 --shrink 0 --out "$tmp/known-bug"
+	grep -q '"code": "acked-message-lost"' "$tmp/known-bug/verdict.json"
+	expect 0 "$pestle" run known-bugs/redis-everysec --seed 1 --set target.settings.appendfsync=always --out "$tmp/known-bug-control"
+}
+
+step vm 'the vm world: a failing run, its identical replay and a command in its past, as the guide shows them'
+step_vm() {
+	need_pestle
+	need_programs qemu-system-x86_64:qemu-system-x86
+	"$pestle" systems install vm redis
+	awk '/^```$/ { inside = 0 } inside; /^```yaml$/ { inside = 1 }' docs/guides/exact-replay.md >"$tmp/lossy.yaml"
+	local run_limit=900 # the results do not depend on the load, but the duration does
+	expect 0 "$pestle" doctor --world vm
+	expect_violation no-data-loss "$pestle" run "$tmp/lossy.yaml" --world vm --out "$tmp/vm"
+	expect 1 "$pestle" replay "$tmp/vm" --out "$tmp/vm-again" | tee "$tmp/vm.txt"
+	grep -q '^IDENTICAL' "$tmp/vm.txt"
+	diff -r "$tmp/vm/history" "$tmp/vm-again/history"
+	# shellcheck disable=SC2016 # the guest's shell expands it
+	expect 0 "$pestle" replay "$tmp/vm" --at 0.5s --exec 'ls -lR data; cat /proc/$BROKER_1_PID/status' --json | tee "$tmp/vm.json"
+	grep -q '"identical":true.*redis-server' "$tmp/vm.json"
+}
+
+step docker-faults 'the Docker world: all faults, three unsafe brokers that must fail, Redis, and Testcontainers'
+step_docker_faults() {
+	need_pestle
+	need_docker_engine
+	expect 0 "$pestle" doctor | tee "$tmp/doctor.txt"
+	grep -Eq '^power-loss +yes' "$tmp/doctor.txt"
+	expect 0 "$pestle" run scenarios/everything.yaml --world docker --seed 1 --out "$tmp/docker-everything"
+	unsafe_control docker
+	# One broker, because several may quarantine themselves, and then no drain shows the loss.
+	expect_violation no-data-loss "$pestle" run scenarios/power-loss-alone.yaml --world docker --seed 1 --set target.durability=memory --shrink 0 --out "$tmp/docker-memory"
+	"$pestle" selftest build ack-before-fsync -o "$pestle-bug"
+	expect_violation no-data-loss "$pestle-bug" run scenarios/power-loss-alone.yaml --world docker --seed 1 --shrink 0 --out "$tmp/docker-bug"
+	"$pestle" systems install redis
+	expect 0 "$pestle" run targets/redis-safe --world docker --out "$tmp/docker-redis"
+	# Testcontainers must not guess another host for CI's own engine.
+	[[ ! -e $tmp/engine.pid ]] || export TESTCONTAINERS_HOST_OVERRIDE=127.0.0.1
+	.ci/testcontainers "$pestle"
+	"$pestle" down
+}
+
+# run_target SCENARIO saves the output and the exit code of one run of a third-party broker.
+run_target() {
+	local code=0
+	rm -rf "${tmp:?}/$1"
+	timeout "$run_limit" "$pestle" run "targets/$1" --world process --shrink 0 --out "$tmp/$1" </dev/null >"$tmp/$1.txt" 2>&1 || code=$?
+	echo "$code" >"$tmp/$1.code"
+}
+
+# has_right_verdict SCENARIO reports whether a safe scenario passed, or an unsafe one lost data.
+has_right_verdict() {
+	case $1 in
+	*-safe) [[ $(<"$tmp/$1.code") == 0 ]] ;;
+	*) [[ $(<"$tmp/$1.code") == 1 ]] && grep -Eq '^ *no-data-loss +fail' "$tmp/$1.txt" ;;
+	esac
+}
+
+# needs_second_run SCENARIO reports whether a run reached no verdict, as when RabbitMQ hangs at
+# start on a busy machine. Any verdict is final.
+needs_second_run() { (($(<"$tmp/$1.code") > 1)); }
+
+# run_targets SCENARIO... runs scenarios of third-party brokers side by side. A second run is
+# alone, and must have the right verdict.
+run_targets() {
+	local scenario failed=0
+	for scenario in "$@"; do "$pestle" systems install "${scenario%-*}"; done
+	for scenario in "$@"; do run_target "$scenario" & done
+	wait
+	for scenario in "$@"; do
+		if needs_second_run "$scenario"; then
+			cat "$tmp/$scenario.txt"
+			echo "$scenario reached no verdict, and runs again"
+			run_target "$scenario"
+		fi
+		if ! has_right_verdict "$scenario"; then
+			cat "$tmp/$scenario.txt"
+			failed=1
+		fi
+		echo "$scenario: $(grep -E '^(PASS|FAIL|INCONCLUSIVE) ' "$tmp/$scenario.txt")"
+	done
+	return $failed
+}
+
+step systems 'third-party brokers keep every message with safe settings, and lose some without'
+step_systems() {
+	need_root
+	need_pestle
+	need_programs mvn:maven # it fetches Kafka and ActiveMQ, and brings the Java they run on
+	run_targets {rabbitmq,redis,nsq}-{safe,unsafe}
+	run_targets rabbitmq-stream-{safe,unsafe}
+	run_targets {activemq,nats,beanstalkd}-{safe,unsafe}
+	run_targets kafka-safe # three Kafka brokers keep two cores busy
+	run_targets kafka-unsafe
+}
+
+step integration 'the Go tests that start containers or the installed third-party brokers'
+step_integration() {
+	need_root
+	need_go
+	need_docker_engine
+	export PESTLE_TEST_INTEGRATION=1
+	go test -count 1 -timeout 20m ./compose ./systems/...
+	go test -count 1 -timeout 20m -parallel 4 -run InContainers ./campaign/conformance -control
+	go test -count 1 -run 'TestRunOnRunningServer|TestScripts/^docker$' ./cmd/pestle
+}

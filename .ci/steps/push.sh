@@ -1,0 +1,119 @@
+# shellcheck shell=bash disable=SC2154,SC2034 # the files that .ci/run reads share their variables
+# The steps that every change must pass, after the static checks. They search no seeds, and
+# use no more of another broker than its basic guarantees. .ci/steps/full.sh has the rest.
+
+step build 'compile every package and the program'
+step_build() {
+	need_pestle
+	go version
+	go build ./...
+	"$pestle" version
+}
+
+step test "the README's test command, which includes the saved regressions: go test ./..."
+step_test() {
+	need_test_tools
+	if ! grep -qF 'go test ./...' README.md; then
+		echo 'README.md does not name "go test ./...", the command that this step runs' >&2
+		return 1
+	fi
+	GOFLAGS+=' -count=1' # a saved result could come from another environment
+	go test ./...
+}
+
+# concurrent_packages prints the packages that start goroutines, also by serving HTTP.
+concurrent_packages() {
+	packages_with '(^|[{;])[[:space:]]*go [[:alnum:]_.(]+[[(]|\.Go\(|\.AfterFunc\(|http\.Server\{' '*.go' ':!*_test.go'
+}
+
+step race 'the race detector on every package that starts goroutines'
+step_race() {
+	need_test_tools
+	concurrent_packages | CGO_ENABLED=1 xargs go test -count 1 -vet off -race -short
+}
+
+step sim 'one simulated run, checked and replayed, and its unsafe control'
+step_sim() {
+	need_pestle
+	expect 0 "$pestle" run scenarios/first-light.yaml --seed 1 --out "$tmp/simulated"
+	expect 0 "$pestle" check "$tmp/simulated"
+	expect 0 "$pestle" replay "$tmp/simulated" --out "$tmp/replayed" # fails if the trace differs
+	unsafe_control sim
+}
+
+step compat 'commands, files, JSON fields, fingerprints and Go APIs of the earlier releases still work'
+step_compat() {
+	need_go
+	need_programs python3:python3
+	go test -count 1 -timeout 15m ./cmd/internal/compat -compat
+}
+
+step go-nsq "the go-nsq client's own test suite against the broker"
+step_go_nsq() {
+	need_root
+	need_pestle
+	need_programs ip:iproute2 curl:curl
+	.ci/go-nsq-suite "$pestle"
+}
+
+step python 'the Python client against scripted nodes and real brokers'
+step_python() {
+	need_pestle
+	need_python
+	need_programs setpriv:util-linux
+	cd client/python || return
+	PESTLE=$pestle expect 0 python3 -B -m unittest
+}
+
+step process "one run of three nodes of Pestle's broker as real processes"
+step_process() {
+	need_root
+	need_pestle
+	expect 0 "$pestle" run scenarios/leader-kill.yaml --world process --seed 1 --shrink 0 --out "$tmp/leader-kill"
+	expect 0 "$pestle" check "$tmp/leader-kill"
+}
+
+step kafka 'one run on real Kafka'
+step_kafka() {
+	need_root
+	need_pestle
+	need_programs mvn:maven # it fetches Kafka, and brings the Java that Kafka runs on
+	"$pestle" systems install kafka
+	expect 0 "$pestle" run .ci/testdata/kafka.yaml --seed 1 --shrink 0 --out "$tmp/kafka"
+}
+
+step docker 'one run in the Docker world'
+step_docker() {
+	need_pestle
+	need_docker_engine
+	expect 0 "$pestle" run scenarios/first-light.yaml --world docker --seed 1 --shrink 0 --out "$tmp/docker-run"
+	"$pestle" down
+}
+
+step compose 'the commands in the header of docker-compose.yml, in a fresh copy of the checkout'
+step_compose() {
+	need_go
+	need_programs curl:curl busybox:busybox-static
+	need_docker_engine
+	need_docker_compose
+	mkdir "$tmp/fresh"
+	source_files | tar -c --null -T - | tar -x -C "$tmp/fresh"
+	.ci/check-compose "$tmp/fresh"
+}
+
+step leftovers 'the steps left no process, container, network, volume or image behind'
+step_leftovers() {
+	local pids objects
+	need_docker_engine
+	pids=$(stray_processes)
+	objects=$(docker ps -aq --filter label=pestle.run && docker network ls -q --filter label=pestle.run &&
+		docker volume ls -q --filter label=pestle.run && docker images -q --filter label=pestle.run)
+	if [[ -n $objects ]]; then
+		printf 'Docker still has:\n%s\n' "$objects" >&2
+		return 1
+	fi
+	if [[ -n $pids ]]; then
+		printf 'these processes are still running:\n%s\n' "$pids" >&2
+		return 1
+	fi
+}
