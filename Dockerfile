@@ -14,19 +14,29 @@
 # Without Go:
 #   docker build --target source -t pestle:dev .
 #
-# The prebuilt stages come first because builders without BuildKit run every
-# stage before the requested one. .ci/release writes the prebuilt image without a
-# Docker engine, and .ci/check-release compares it with the one built here.
+# .ci/release writes the prebuilt image without a Docker engine, and .ci/check-release
+# compares it with the one built here.
 
-FROM scratch AS prebuilt
+ARG GO_IMAGE=golang:1.26-alpine
+
+# Builders without BuildKit run every stage before the requested one. So the prebuilt
+# stages come first, and need no registry. To compile with such a builder, add
+# --build-arg IMAGE_TARGET=source, which gives them a placeholder for the program.
+FROM scratch AS programs
 # BuildKit sets TARGETARCH from --platform, unless this line gives it a default.
 # Other builders need --build-arg TARGETARCH=arm64 for anything but amd64.
 ARG TARGETARCH
+COPY LICENSE /source/bin/pestle-linux-${TARGETARCH:-amd64}
+# A wildcard makes a file optional, if another file is copied with it.
+COPY LICENSE bin*/pestle-linux-${TARGETARCH:-amd64} /prebuilt/bin/
+
+FROM scratch AS prebuilt
+ARG TARGETARCH
+ARG IMAGE_TARGET=prebuilt
 COPY --chown=65532:65532 compose/image/data/ /data/
 COPY --chown=65532:65532 compose/image/data/ /tmp/
-COPY bin/pestle-linux-${TARGETARCH:-amd64} /pestle
-# The wildcard makes pestled optional.
-COPY LICENSE bin/linux-${TARGETARCH:-amd64}*/pestled /
+COPY --from=programs /${IMAGE_TARGET}/bin/pestle-linux-${TARGETARCH:-amd64} /pestle
+COPY LICENSE bin*/linux-${TARGETARCH:-amd64}/pestled /
 USER 65532:65532
 VOLUME /data
 EXPOSE 4150 4151 4160
@@ -40,7 +50,7 @@ COPY compose/image/opt/ /opt/
 COPY --chown=65532:65532 compose/image/data/ /run/pestle/
 CMD ["antithesis", "setup"]
 
-FROM golang:1.26-alpine AS build
+FROM ${GO_IMAGE} AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

@@ -1,22 +1,24 @@
-# Three nodes of Pestle's broker to play with, on this machine only.
+# Three nodes of Pestle's broker to play with, on this machine only. The first start
+# compiles Pestle in a container, which takes a few minutes.
 #
-#   CGO_ENABLED=0 GOOS=linux go build -o bin/pestle-linux-amd64 ./cmd/pestle
-#   docker-compose up --build --detach            # or: docker compose up …
-#   curl -d hello 'http://127.0.0.1:4151/pub?topic=orders'
-#   curl 'http://127.0.0.1:4351/log?topic=orders&count=5&format=text'
-#   docker-compose kill node-2                    # two of three go on
-#   docker-compose up --detach                    # and node 2 catches up
-#   docker-compose down --volumes                 # everything is gone
+#   docker compose up --wait        # returns when all three nodes are healthy
+#   curl -fsS -d hello 'http://127.0.0.1:4151/pub?topic=orders'
+#   docker compose kill node-2      # two of three go on
+#   docker compose up --wait        # and node 2 catches up
+#   curl -fsS 'http://127.0.0.1:4251/log?topic=orders&count=5&format=text'
+#   docker compose down --volumes   # everything is gone
 #
-# Without Go here: IMAGE_TARGET=source docker-compose up --build --detach
-
-version: "3.8"
+# Add --build after you change the source. With Go on this machine, no registry is needed:
+#
+#   CGO_ENABLED=0 GOOS=linux go build -o "bin/pestle-linux-$(go env GOARCH)" ./cmd/pestle
+#   IMAGE_TARGET=prebuilt docker compose up --build --wait
+#   docker compose down --volumes
+#
+# GO_IMAGE names another image to compile in, and PESTLE_IMAGE another tag for the result.
 
 x-node: &node
-  image: pestle:dev
-  build:
-    context: .
-    target: "${IMAGE_TARGET:-prebuilt}"
+  image: "${PESTLE_IMAGE:-pestle:dev}"
+  pull_policy: never # node-1 builds the image for all nodes
   user: "65532:65532"
   read_only: true
   cap_drop: [ALL]
@@ -24,15 +26,19 @@ x-node: &node
   restart: "no"
   stop_grace_period: 10s
   healthcheck: # the image has no shell: the program asks itself
-    test: ["CMD", "/pestle", "cluster", "status", "--http=127.0.0.1:4151"]
-    interval: 5s
-    timeout: 2s
-    start_period: 10s
-    retries: 3
+    test: ["CMD", "/pestle", "cluster", "ready", "--http=127.0.0.1:4151"]
+    interval: 2s
+    timeout: 5s
+    start_period: 60s
+    retries: 5
 
 services:
   node-1:
     <<: *node
+    build:
+      context: .
+      target: "${IMAGE_TARGET:-source}"
+      args: ["IMAGE_TARGET=${IMAGE_TARGET:-source}", GO_IMAGE]
     hostname: node-1
     command: ["broker", "--data-path=/data", "--node-id=1", "--cluster=1=node-1:4160,2=node-2:4160,3=node-3:4160"]
     ports: ["127.0.0.1:4150:4150", "127.0.0.1:4151:4151"]

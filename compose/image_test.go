@@ -139,7 +139,7 @@ func TestDocumentedAntithesisImages(t *testing.T) {
 // that BuildKit takes from --platform.
 func TestDockerfileTakesTheTargetArchitecture(t *testing.T) {
 	stages, _ := dockerfileStages(t)
-	for _, want := range []string{"ARG TARGETARCH", "COPY bin/pestle-linux-${TARGETARCH:-amd64} /pestle"} {
+	for _, want := range []string{"ARG TARGETARCH", "COPY --from=programs /${IMAGE_TARGET}/bin/pestle-linux-${TARGETARCH:-amd64} /pestle"} {
 		if !slices.Contains(stages["prebuilt"], want) {
 			t.Errorf("the prebuilt stage lacks %q: %q", want, stages["prebuilt"])
 		}
