@@ -17,7 +17,7 @@ import (
 
 // beforeThePromise is the one release that predates the promise of a stable Go API. Some of
 // its API has changed since; docs/upgrading.md lists the changes.
-const beforeThePromise = "65b9c6a"
+const beforeThePromise = "0.1.0"
 
 // checkAPI compares the importable Go packages with the release's.
 func (r *release) checkAPI(t *testing.T) {

@@ -75,6 +75,19 @@ var brokerRequests = []string{
 	"GET /topics",
 	"GET /channels?topic=split",
 	"GET /nodes",
+
+	"GET /livez",
+	"GET /readyz",
+	"GET /can-stop",
+	"GET /access",
+	"POST /topic/grow?topic=split&partitions=4",
+	"POST /topic/grow?topic=split&partitions=1",
+	`POST /topic/deduplication?topic=split {"window":"1h"}`,
+	"GET /channel/seek?topic=split&channel=c&to=earliest",
+	`POST /publish?topic=pulled [{"body":"one"}]`,
+	"POST /channel/pull?topic=pulled&channel=c&wait=20s",
+	"POST /channel/pull?topic=pulled&channel=c&no_such=parameter",
+	"POST /channel/answer?topic=pulled&channel=c []",
 }
 
 // brokerCommands are run against the broker after brokerRequests, each with --json. Their exit
@@ -89,6 +102,9 @@ var brokerCommands = []string{
 	"message publish split body",
 	"message peek split c",
 	"topic pause missing",
+	"topic grow split --partitions 5",
+	"topic deduplication split",
+	"cluster ready",
 }
 
 const unknownRoute = "GET /no-such-route"

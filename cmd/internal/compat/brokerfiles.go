@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -25,6 +26,11 @@ var guardedRequests = []string{
 	"POST /channel/pause?topic=orders&channel=audit", "GET /metrics", "GET /config/log_level",
 }
 
+// bearer returns the name and the value of the header that presents a token.
+func bearer(token string) []string { return []string{"Authorization", "Bearer " + token} }
+
+func tokenHash(token string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(token))) }
+
 // writeAccessFile adds tokens to the hand-written access.list, and saves each in NAME.token.
 func writeAccessFile(p Program, dir string) error {
 	for name, flags := range tokens {
@@ -48,7 +54,7 @@ func readAccessFile(p Program, dir string) (Facts, error) {
 	for _, file := range files {
 		token, err := os.ReadFile(file)
 		c.fail(err)
-		headers[filepath.Base(file)] = []string{"Authorization", "Bearer " + strings.TrimSpace(string(token))}
+		headers[filepath.Base(file)] = bearer(strings.TrimSpace(string(token)))
 	}
 	c.start("--access-file access.list", 1)
 	c.awaitHealth()

@@ -22,7 +22,7 @@ type Cause struct {
 	Config, Events json.RawMessage `json:",omitempty"`
 }
 
-// findCauses lists the causes that a release can report.
+// findCauses lists the causes that a release can report. Those with a history come first.
 func findCauses(p Program, scratch string) ([]Cause, error) {
 	dir := filepath.Join(scratch, "causes")
 	if err := harvestCauses(p, scratch, dir); err != nil {
@@ -56,7 +56,6 @@ func findCauses(p Program, scratch string) ([]Cause, error) {
 			causes = append(causes, other)
 		}
 	}
-	slices.SortFunc(causes, func(a, b Cause) int { return strings.Compare(a.String(), b.String()) })
 	return causes, err
 }
 

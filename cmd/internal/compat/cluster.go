@@ -64,6 +64,9 @@ func (c *cluster) start(flags string, ids ...int) {
 	if len(members) > 0 {
 		flags += " --cluster " + strings.Join(members, ",")
 	}
+	if c.hasAccessRules() {
+		flags += " --access-file " + openAccessFile
+	}
 	for _, id := range ids {
 		if c.fail(os.MkdirAll(filepath.Join(c.dir, fmt.Sprint(id)), 0o755)) {
 			return
@@ -86,6 +89,13 @@ func (c *cluster) kill(ids ...int) (log string) {
 		}
 	}
 	return log
+}
+
+// discard kills a node that is no longer a member, and deletes its data.
+func (c *cluster) discard(id int) {
+	c.kill(id)
+	delete(c.peers, id)
+	c.fail(os.RemoveAll(filepath.Join(c.dir, fmt.Sprint(id))))
 }
 
 // close kills all nodes, and returns the first error with the end of their logs.

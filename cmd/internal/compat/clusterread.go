@@ -78,7 +78,7 @@ func (q queue) query() string  { return "?topic=" + q.topic + "&channel=" + q.ch
 
 func (c *cluster) peek(id int, q queue, state string) []peeked {
 	list := get[struct{ Messages []peeked }](c, id, "/channel/peek"+q.query()+"&limit=1000&state="+state).Messages
-	// A corrected result: baa40fc showed no attempts for a dead letter. An exception would also
+	// A corrected result: 0.3.0 showed no attempts for a dead letter. An exception would also
 	// stop the comparison of its content.
 	for i, m := range list {
 		if state == "dead" && fmt.Sprint(m.Attempts) == m.Headers["dead-letter-failures"] {
@@ -144,7 +144,8 @@ func (f Facts) addContents(c *cluster) {
 	for _, q := range queues {
 		c.post("/channel/unpause"+q.query(), "")
 		c.awaitRedrive(q)
-		if len(c.peek(1, q, "dead")) > 0 {
+		if dead := c.peek(1, q, "dead"); len(dead) > 0 {
+			f.addMessages(q.String()+" still dead", dead)
 			c.post("/channel/redrive"+q.query(), `{"rate": 1000}`)
 			c.awaitRedrive(q)
 		}
@@ -153,6 +154,7 @@ func (f Facts) addContents(c *cluster) {
 	for _, q := range queues {
 		f.addDeliveries(c, q)
 	}
+	f.addOrigins(c)
 }
 
 func (c *cluster) awaitRedrive(q queue) {
@@ -180,6 +182,9 @@ func (f Facts) addNode(c *cluster, id int) (topics []string, queues []queue) {
 		topics, t.Channels = append(topics, t.Name), nil
 		f[node+t.Name] = toJSON(t)
 		c.fail(f.addValues(node+t.Name+" ", c.call(id, "GET /topic/retention?topic="+t.Name, "")))
+	}
+	if c.level() >= 3 {
+		f.addLevel3(c, id)
 	}
 	f[node+"totals"] = fmt.Sprintf("%d topics, %d channels", len(topics), len(queues))
 	return topics, queues

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -23,47 +22,81 @@ const (
 	usedKey        = "used"    // an idempotency key, and the key of its message
 )
 
-// writeCluster makes a release's cluster use every feature that stores something. It leaves
-// the data directories of the killed nodes in dir/cluster, and a backup in dir/backup.
+// Flags for journal files that soon end, and for files that hold all later entries.
+const smallFiles, largeFiles = "--journal-file-size 65536 --log-bytes 2048", "--journal-file-size 1048576"
+
+// writeCluster makes a release's cluster use every feature that stores something, up to the
+// given feature level. It leaves the data directories of the killed nodes in dir/cluster, a
+// backup in dir/backup, and from level 3 on a backup of those directories in dir/offline-backup.
 //
 // Each feature is used twice. The topics "early-…" end up in checkpoints, and node 4 gets them
 // in snapshots. The topics "late-…" exist only as log entries, which node 4 has missed.
-func writeCluster(p Program, dir string) error {
-	const smallFiles, largeFiles = "--journal-file-size 65536 --log-bytes 2048", "--journal-file-size 1048576"
-	c := newCluster(p, filepath.Join(dir, "cluster"), 1, 2, 3)
-	c.start(smallFiles, 1, 2, 3)
-	c.awaitHealth()
-	c.post("/cluster/drain?node=2", "")
-	c.post("/cluster/drain?node=3", "")
-	c.settle()
-	c.await("feature level 2", func() bool { return get[struct{ Level int }](c, 1, "/cluster").Level >= 2 })
+func writeCluster(p Program, dir string, level int) error {
+	c := foundCluster(p, filepath.Join(dir, "cluster"), level)
 	useFeatures(c, "early")
 	script{c, "early-large"}.largeMessage()
 	script{c, "early-churn"}.churn()
-
-	c.reserveAddress(4)
-	c.start(smallFiles+" --join", 4)
-	if c.err != nil {
-		return c.close()
+	c.addAndRemove()
+	if level >= 3 {
+		c.beginReplacement(4, 6)
+		script{c, "early-churn"}.churn() // puts the replacement into checkpoints
+		c.settle()
 	}
-	c.run("cluster add 4 --address " + c.peers[4] + " --http " + c.nodes[1].http)
-	c.run("cluster remove 2 --http " + c.nodes[1].http)
-	c.kill(2)
-	delete(c.peers, 2)
-	c.fail(os.RemoveAll(filepath.Join(c.dir, "2")))
-	c.post("/cluster/drain?node=4", "")
-	c.settle()
+	members := c.running()
 	if !strings.Contains(c.kill(4), "installed snapshot") {
 		c.fail(errors.New("node 4 joined without a snapshot"))
 	}
+	c.kill(members...)
 
-	c.kill(1, 3)
-	c.start(largeFiles, 1, 3)
-	c.settle()
+	c.start(largeFiles, members...)
+	if c.settle(); level >= 3 {
+		c.call(1, "DELETE /cluster/replace?node=4", "")
+		c.settle()
+		c.replace(5, 3, largeFiles)
+		c.beginReplacement(4, 7)
+	}
+	c.kill(4)
 	useFeatures(c, "late")
 	c.settle()
 	c.fail(writeFile(filepath.Join(dir, "backup", "cluster.backup"), c.call(1, "GET /backup", "")))
-	return c.close()
+	if c.close() == nil && level >= 3 {
+		c.fail(errors.Join(allowAccessRules(filepath.Join(dir, "backup")), allowAccessRules(filepath.Join(dir, "offline-backup"))))
+		c.run("broker backup ../offline-backup/cluster.backup --data-path 4 --data-path 1")
+	}
+	return c.err
+}
+
+// foundCluster starts three nodes, of which node 1 leads every group.
+func foundCluster(p Program, dir string, level int) *cluster {
+	founders, flags := []int{1, 2, 3}, smallFiles
+	if level >= 3 {
+		founders, flags = []int{1, 2, 5}, flags+" --cluster-number 9" // node 3 replaces node 5 later
+	}
+	c := newCluster(p, dir, founders...)
+	if level >= 3 {
+		c.fail(allowAccessRules(dir))
+	}
+	c.start(flags, founders...)
+	c.awaitHealth()
+	for _, id := range founders[1:] {
+		c.post(fmt.Sprint("/cluster/drain?node=", id), "")
+	}
+	c.settle()
+	c.await(fmt.Sprint("feature level ", level), func() bool { return c.level() >= level })
+	return c
+}
+
+// addAndRemove adds node 4, and removes node 2.
+func (c *cluster) addAndRemove() {
+	c.reserveAddress(4)
+	if c.start(smallFiles+" --join", 4); c.err != nil {
+		return
+	}
+	c.run("cluster add 4 --address " + c.peers[4] + " --http " + c.nodes[1].http)
+	c.run("cluster remove 2 --http " + c.nodes[1].http)
+	c.discard(2)
+	c.post("/cluster/drain?node=4", "")
+	c.settle()
 }
 
 func useFeatures(c *cluster, prefix string) {
@@ -81,6 +114,9 @@ func useFeatures(c *cluster, prefix string) {
 	on("paused").pauses()
 	on("reborn").deletion()
 	on("unread").publish(2, "")
+	if c.level() >= 3 {
+		useLevel3(c, prefix)
+	}
 }
 
 // script uses features on one topic, through node 1.

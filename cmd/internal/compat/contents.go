@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 )
 
 // readers has, for each directory in files.tgz, the function that makes a program use the
@@ -13,22 +14,40 @@ import (
 //
 // A reader runs with the release when that is recorded, and with the working tree in the
 // tests. It may gain facts, but changing one requires recording the releases again.
-var readers = map[string]func(p Program, dir string) (Facts, error){
-	"cluster": readCluster,
-	"backup":  readBackup,
-	"access":  readAccessFile,
-	"topics":  readTopicsFile,
-	"system":  readSystemFile,
+var readers = map[string]struct {
+	read  func(p Program, dir string) (Facts, error)
+	needs string // a fact of the releases that have these files
+}{
+	"cluster":        {readCluster, hasLevel2},
+	"backup":         {readBackup, hasLevel2},
+	"access":         {readAccessFile, hasLevel2},
+	"topics":         {readTopicsFile, hasLevel2},
+	"system":         {readSystemFile, hasLevel2},
+	"offline-backup": {readBackup, hasLevel3},
+	"deduplication":  {readTopicsFile, hasLevel3},
+	"go-client":      {readGoClient, hasClients},
+	"python-client":  {readPythonClient, hasClients},
 }
 
-// hasFiles reports whether the release with these facts has everything that the readers use.
-// The first such release is baa40fc.
-func (f Facts) hasFiles() bool { return f["command pestle topic apply"] != "" }
+// Facts that show what a release can do. The first holds from 0.3.0 on, the others from 0.4.0 on.
+const (
+	hasLevel2       = "command pestle topic apply"
+	hasLevel3       = "command pestle topic grow"
+	hasClients      = "python pestle"
+	hasApplications = "scenario-key .application"
+	hasVM           = "flag pestle replay --exec type"
+	hasSchedules    = "command pestle explore"
+)
+
+// readers returns the names of the readers for the release with these facts.
+func (f Facts) readers() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(readers)), func(name string) bool { return f[readers[name].needs] == "" })
+}
 
 // read runs one reader on a directory that holds the contents of files.tgz. The first word of
 // each fact is the reader's name.
 func read(p Program, dir, name string) (Facts, error) {
-	found, err := readers[name](p, filepath.Join(dir, name))
+	found, err := readers[name].read(p, filepath.Join(dir, name))
 	f := Facts{}
 	for key, value := range found {
 		f[name+" "+key] = value
@@ -38,12 +57,19 @@ func read(p Program, dir, name string) (Facts, error) {
 
 // recordFiles saves files.tgz and contents.txt in out. The run directory of the system file
 // goes into stored.
-func recordFiles(p Program, scratch, stored, out string) error {
+func recordFiles(p Program, facts Facts, scratch, stored, out string) error {
 	dir, archive := filepath.Join(scratch, "files"), filepath.Join(out, "files.tgz")
 	if err := os.CopyFS(dir, os.DirFS(filepath.Join(p.Testdata, "files"))); err != nil {
 		return err
 	}
-	err := errors.Join(writeCluster(p, dir), writeAccessFile(p, filepath.Join(dir, "access")), writeSystemFile(p, filepath.Join(dir, "system"), stored))
+	level := 2
+	if facts[hasLevel3] != "" {
+		level = 3
+	}
+	err := errors.Join(writeCluster(p, dir, level), writeAccessFile(p, filepath.Join(dir, "access")), writeSystemFile(p, filepath.Join(dir, "system"), stored))
+	if err == nil && facts[hasClients] != "" {
+		err = writeClients(p, dir)
+	}
 	if err != nil {
 		return err
 	}
@@ -53,7 +79,7 @@ func recordFiles(p Program, scratch, stored, out string) error {
 	// Read the files twice, because a fact that varies would fail the tests at random.
 	readings := [2]Facts{{}, {}}
 	for _, all := range readings {
-		for name := range readers {
+		for _, name := range facts.readers() {
 			f, err := readWithRelease(p, archive, scratch, name)
 			if err != nil {
 				return fmt.Errorf("the release cannot read its own %s: %w", name, err)
@@ -68,7 +94,7 @@ func recordFiles(p Program, scratch, stored, out string) error {
 }
 
 // readWithRelease runs a reader on a new copy of the archive, up to three times, because a
-// release's bugs cannot be fixed: baa40fc sometimes stalls a redrive after a restart.
+// release's bugs cannot be fixed: 0.3.0 sometimes stalls a redrive after a restart.
 func readWithRelease(p Program, archive, scratch, name string) (f Facts, err error) {
 	dir := filepath.Join(scratch, "reading")
 	for range 3 {

@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"maps"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -35,15 +36,48 @@ func TestRecordingsShowEveryFeature(t *testing.T) {
 		"full publish with the key unused":        "TOPIC_FULL",
 		"paused":                                  `"paused":true`,
 	}
+	level3 := map[string]string{
+		"grown":                                `"partition_count":5`,
+		"grown/held":                           `"paused":true`,
+		"grown .deduplication.max_keys":        "5432",
+		"grown publish with the key used":      "Duplicate:true",
+		"forgetful idempotency keys":           "2",
+		"forgetful publish with the key used":  "Duplicate:false",
+		"pulled/worker removed":                `{"dead_letter":1,"finished":1}`,
+		"pulled/worker":                        `"retrying_count":2`,
+		"chosen/worker .redrive.chosen":        "2",
+		"chosen/worker still dead":             "1 messages",
+		"replayed/rewound unfinished":          "5 messages", // with the delayed one, without the private one
+		"replayed/skipping removed":            `"skipped":5`,
+		"replayed publish with the key unused": "200 ",
+		"aged/slow removed":                    "max_age",
+		"trimmed/slow removed":                 "max_bytes",
+		"dropping/slow removed":                "max_length",
+		"expiring/slow removed":                "ttl",
+		"reborn removed":                       "channel_deleted",
+		"unread created again":                 "200",
+		"access rule .kind":                    "certificate",
+		"access-kept":                          "200",
+		"access-revoked":                       "401",
+	}
+	maps.Copy(level3, features)
 	for _, release := range must(Releases(testdata))(t) {
 		dir := filepath.Join(testdata, "releases", release)
-		if !must(ReadFacts(filepath.Join(dir, "facts.txt")))(t).hasFiles() {
+		facts := must(ReadFacts(filepath.Join(dir, "facts.txt")))(t)
+		if facts[hasLevel2] == "" {
 			continue
 		}
 		f := must(ReadFacts(filepath.Join(dir, "contents.txt")))(t)
-		for _, reader := range []string{"cluster", "backup"} {
+		wanted, copies := features, []string{"cluster", "backup"}
+		if facts[hasLevel3] != "" {
+			wanted, copies = level3, append(copies, "offline-backup")
+			if got, want := f["cluster node 1 cluster"], `{"cluster_number":9,"Joining":[{"Node":7,"Replaces":4}]}`; got != want {
+				t.Errorf("%s: the cluster is %s, want %s", release, got, want)
+			}
+		}
+		for _, reader := range copies {
 			for _, prefix := range []string{"early-", "late-"} {
-				for end, want := range features {
+				for end, want := range wanted {
 					if got := f[reader+" node 1 "+prefix+end] + f[reader+" "+prefix+end]; !strings.Contains(got, want) {
 						t.Errorf("%s: %s %s%s is %q, want %s", release, reader, prefix, end, got, want)
 					}

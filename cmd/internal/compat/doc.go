@@ -2,22 +2,24 @@
 // the data a release stored still opens.
 //
 //	go test ./cmd/internal/compat -compat        # check the working tree against every release
-//	go run ./cmd/internal/compat/record COMMIT   # add a release
+//	go run ./cmd/internal/compat/record NUMBER   # add a release
 //
 // The recorder builds a release once and saves what it observes under
-// testdata/releases/COMMIT. The tests need neither that build nor the git history, except
+// testdata/releases/NUMBER. The tests need neither that build nor the git history, except
 // TestRollingUpgrade, which runs a release's brokers and keeps their binary in the user's
-// cache directory.
+// cache directory. The table in docs/upgrading.md gives the commit of each number.
 //
 //	facts.txt     what a program can rely on: commands, flags, keys, defaults, plan
-//	              hashes, exit codes, JSON fields, routes and metrics, one per line
+//	              hashes, exit codes, JSON fields, routes, metrics and the Python
+//	              client's names, one per line
 //	scenarios.tgz the release's scenario files
-//	stored.tgz    run, campaign and broker directories and the history.db that it wrote
+//	stored.tgz    run, campaign, schedule and broker directories and the history.db that it wrote
 //	causes.tgz    for each cause of a violation, its fingerprint and a history that shows it
 //	api.tgz       type information of the importable Go packages
-//	files.tgz     from baa40fc on: the data directories of a cluster that used every
+//	files.tgz     from 0.3.0 on: the data directories of a cluster that used every
 //	              feature, its backup, an access file, a topics file, and a system file
-//	              with its client program and the transcript of their run
+//	              with its client program and the transcript of their run; from 0.4.0 on
+//	              also an offline backup, and both client libraries with a program each
 //	contents.txt  what the release itself found in the files of files.tgz
 //
 // The same code (Observe, and the table readers) collects the facts from a release and from

@@ -42,7 +42,9 @@ func Observe(p Program, dir string) (Facts, error) {
 		f["invariant "+name] = present
 	}
 	return f, errors.Join(err, f.addConcurrently(
-		func(f Facts) error { return errors.Join(f.addSchema(p.Source), f.addStructs(p.Source)) },
+		func(f Facts) error {
+			return errors.Join(f.addSchema(p.Source), f.addStructs(p.Source), f.addPythonAPI(p))
+		},
 		func(f Facts) error { f.addPlanCodes(p, filepath.Join(dir, "scenarios")); return nil },
 		func(f Facts) error { return f.addBuiltIn(p, dir) },
 		func(f Facts) error { return errors.Join(f.addSession(p, stored), f.addServe(p, stored)) },

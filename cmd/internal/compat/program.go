@@ -32,7 +32,7 @@ func Build(source, testdata, dir string) (Program, error) {
 	if exists(filepath.Join(source, "campaign", "gate")) {
 		files["cmd/pestle/compat_probe_policy.go"] = filepath.Join(testdata, "probe", "policy.go")
 	}
-	return p, goWithOverlay(source, dir, files, nil, "build", "-buildvcs=false", "-o", p.Path, "./cmd/pestle")
+	return p, goBuild(source, dir, files, p.Path, "./cmd/pestle")
 }
 
 // Extract writes the source tree of a commit into scratch, and returns its root. repository
@@ -50,15 +50,15 @@ func Extract(repository, commit, scratch string) (source string, err error) {
 	return filepath.Join(scratch, "source"), nil
 }
 
-// buildRelease returns the pestle binary of a commit. It keeps the binary in the user's cache
+// buildBroker returns a binary with the broker of a commit. It keeps the binary in the user's cache
 // directory, because a commit never changes. repository is the root of the git checkout.
-func buildRelease(repository, commit string) (path string, err error) {
+func buildBroker(repository, commit string) (path string, err error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		return "", err
 	}
 	cache = filepath.Join(cache, "pestle", "releases")
-	if path = filepath.Join(cache, "pestle-"+commit); exists(path) {
+	if path = filepath.Join(cache, "broker-"+commit); exists(path) {
 		return path, nil
 	}
 	if err = os.MkdirAll(cache, 0o755); err != nil {
@@ -73,11 +73,19 @@ func buildRelease(repository, commit string) (path string, err error) {
 	if err != nil {
 		return "", err
 	}
-	built := filepath.Join(scratch, "pestle")
-	if err = goWithOverlay(source, scratch, nil, nil, "build", "-buildvcs=false", "-o", built, "./cmd/pestle"); err != nil {
+	built, main := filepath.Join(scratch, "broker"), "./cmd/pestled" // much less to compile than pestle
+	if !exists(filepath.Join(source, main)) {
+		main = "./cmd/pestle"
+	}
+	if err = goBuild(source, scratch, nil, built, main); err != nil {
 		return "", err
 	}
 	return path, os.Rename(built, path)
+}
+
+// goBuild builds a main package as the file out. Without debugging data, it links faster.
+func goBuild(source, scratch string, files map[string]string, out, main string) error {
+	return goWithOverlay(source, scratch, files, nil, "build", "-buildvcs=false", "-ldflags=-w", "-o", out, main)
 }
 
 // goWithOverlay runs a go command in source as if some of its files were replaced or added.
@@ -126,10 +134,14 @@ func (o Output) String() string {
 
 // Run runs the program in dir. The arguments are separated by spaces.
 func (p Program) Run(dir, arguments string) Output {
+	return execute(dir, p.Path, strings.Fields(arguments)...)
+}
+
+func execute(dir, program string, arguments ...string) Output {
 	ctx, cancel := context.WithTimeout(context.Background(), commandLimit)
 	defer cancel()
 	var stdout, stderr bytes.Buffer
-	cmd := exec.CommandContext(ctx, p.Path, strings.Fields(arguments)...)
+	cmd := exec.CommandContext(ctx, program, arguments...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, &stdout, &stderr
 	if err := cmd.Run(); err != nil && !errors.As(err, new(*exec.ExitError)) {
 		return Output{Code: -1, Stderr: err.Error()}

@@ -12,7 +12,7 @@ import (
 )
 
 // recordedRuns are executed only when a release is recorded, because the tests need nothing
-// but their directories. A release skips those whose scenario has a key that it lacks.
+// but their directories. A release skips those that need something that it lacks.
 var recordedRuns = []struct {
 	arguments string
 	code      int
@@ -21,7 +21,20 @@ var recordedRuns = []struct {
 	{"run kill.yaml --world process --out process-pass", 0, "command pestle run"},
 	{"run kill.yaml --world process --set target.durability=memory --out process-fail", 1, "command pestle run"},
 	{"run side.yaml --out sim-side-topics", 0, "scenario-key .features.redrive"},
+	{"init --app python", 0, hasApplications},
+	{"run application.yaml --out process-application-pass", 0, hasApplications},
+	{"run application.yaml --set application.env.BUG=no-dedup --out process-application-fail", 1, hasApplications},
+	{"pack process-application-fail --out pack.tar.gz", 0, hasApplications},
+	{"systems install vm redis", 0, hasVM},
+	{"run lossy.yaml --world vm --out vm-fail --noise " + recordedNoise, 1, hasVM},
+	{"explore --replay publish/2-drop-2 --out schedules/lost-frame", 0, hasSchedules},
 }
+
+// recordedNoise is the noise of the recorded vm run.
+const recordedNoise = "7"
+
+// exploredBug is the planted bug of the recorded schedule that fails.
+const exploredBug = "vote-sent-before-it-is-durable"
 
 // Record builds a release from the given source tree, and saves in testdata/releases/name
 // what the compatibility tests need: its observed behaviour and the files that it wrote.
@@ -50,20 +63,12 @@ func Record(source, testdata, name, scratch string, progress func(step string)) 
 	})
 	stored := filepath.Join(scratch, "stored")
 	progress("running real processes")
-	for _, run := range recordedRuns {
-		if facts[run.needs] == "" {
-			continue
-		}
-		if facts["flag pestle run --shrink type"] != "" {
-			run.arguments += " --shrink 0"
-		}
-		if result := p.Run(stored, run.arguments); result.Code != run.code {
-			return fmt.Errorf("pestle %s should exit %d: %v", run.arguments, run.code, result)
-		}
+	if err = recordRuns(p, facts, stored); err != nil {
+		return err
 	}
-	if facts.hasFiles() {
+	if len(facts.readers()) > 0 {
 		progress("writing and reading a cluster's data and the configuration files")
-		if err = recordFiles(p, scratch, stored, out); err != nil {
+		if err = recordFiles(p, facts, scratch, stored, out); err != nil {
 			return err
 		}
 	}
@@ -81,6 +86,28 @@ func Record(source, testdata, name, scratch string, progress func(step string)) 
 		pack(filepath.Join(out, "stored.tgz"), stored, worthStoring),
 		facts.Write(filepath.Join(out, "facts.txt")),
 	)
+}
+
+// recordRuns executes recordedRuns in stored, and saves a failing schedule there.
+func recordRuns(p Program, facts Facts, stored string) error {
+	for _, run := range recordedRuns {
+		if facts[run.needs] == "" {
+			continue
+		}
+		if strings.HasPrefix(run.arguments, "run ") && facts["flag pestle run --shrink type"] != "" {
+			run.arguments += " --shrink 0"
+		}
+		if result := p.Run(stored, run.arguments); result.Code != run.code {
+			return fmt.Errorf("pestle %s should exit %d: %v", run.arguments, run.code, result)
+		}
+	}
+	if facts[hasSchedules] == "" {
+		return nil
+	}
+	if result := p.Run(p.Source, "selftest --explore 1 --only "+exploredBug+" --out "+filepath.Join(stored, "schedules")); result.Code != 0 {
+		return fmt.Errorf("find a schedule for the planted bug %s: %v", exploredBug, result)
+	}
+	return nil
 }
 
 // worthStoring reports whether to keep a file. It excludes large files that no command
@@ -113,6 +140,9 @@ func recordCauses(p Program, scratch, file string) error {
 	dir := filepath.Join(scratch, "fingerprints")
 	for i, c := range causes {
 		if c.Fingerprint = fingerprints[i]; c.Fingerprint == "" {
+			if c.Events == nil {
+				continue // an earlier history shows the same cause in other words
+			}
 			return fmt.Errorf("the release made no finding of %s", c)
 		}
 		text, err := json.Marshal(c)

@@ -1,13 +1,18 @@
 package compat
 
 import (
+	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
+
+	"pestle/run/vm"
+	"pestle/sim/explore"
 )
 
 // verdict is the part of verdict.json that another build must agree with.
@@ -35,8 +40,17 @@ func readJSON[T any](t *testing.T, path ...string) T {
 func (r *release) checkRuns(t *testing.T) {
 	dir := r.unpack(t, "stored.tgz")
 	runs := []string{"process-pass", "process-fail", "sim-pass", "sim-fail", "sim-inconclusive", "cluster-pass", "cluster-fail"}
-	if r.facts.hasFiles() {
+	if r.facts[hasLevel2] != "" {
 		runs = append(runs, "sim-side-topics", "process-system-file")
+	}
+	if r.facts[hasApplications] != "" {
+		if err := unpack(filepath.Join(dir, "pack.tar.gz"), filepath.Join(dir, "process-pack")); err != nil {
+			t.Fatal(err)
+		}
+		runs = append(runs, "process-application-pass", "process-application-fail", "process-pack/finding-compat-application-1")
+	}
+	if r.facts[hasVM] != "" {
+		runs = append(runs, "vm-fail")
 	}
 	for _, run := range runs {
 		then := readJSON[verdict](t, dir, run, "verdict.json")
@@ -44,7 +58,7 @@ func (r *release) checkRuns(t *testing.T) {
 			r.compareVerdicts(run, then, decode[verdict](t, out.JSON()))
 		}
 		switch {
-		case strings.HasPrefix(run, "process"):
+		case strings.HasPrefix(run, "process"), strings.HasPrefix(run, "vm"):
 		case then.ExitCode == fail:
 			r.replay(t, dir, run, fail)
 			r.run(dir, "shrink "+run+" --cpu 500ms --out small-"+run, pass)
@@ -56,6 +70,69 @@ func (r *release) checkRuns(t *testing.T) {
 
 func (r *release) checkProcessReplay(t *testing.T) {
 	r.replay(t, r.unpack(t, "stored.tgz"), "process-pass", pass, inconclusive) // a busy machine may make it inconclusive
+}
+
+// checkApplicationReplay replays a run with the release's example service. The plan names the
+// directory in which the service was recorded, so the test puts the present one there.
+func (r *release) checkApplicationReplay(t *testing.T) {
+	dir := r.unpack(t, "stored.tgz")
+	file := filepath.Join(dir, "process-application-pass", "plan.json")
+	recorded := readJSON[struct {
+		Workload struct{ Application struct{ Dir string } }
+	}](t, file).Workload.Application.Dir
+	if err := writeFile(file, bytes.ReplaceAll(must(os.ReadFile(file))(t), []byte(recorded), []byte(dir))); err != nil {
+		t.Fatal(err)
+	}
+	r.run(dir, "replay process-application-pass --out replayed", pass, inconclusive) // a busy machine may make it inconclusive
+}
+
+// checkImage reads the records of a vm run as a replay does. A replay itself would need QEMU, and
+// the tens of megabytes that the image lists.
+func (r *release) checkImage(t *testing.T) {
+	const key = "stored vm image "
+	dir := filepath.Join(r.unpack(t, "stored.tgz"), "vm-fail")
+	image, hash, err := vm.ReadImage(dir)
+	if err != nil {
+		r.broken(key+"opens", "%v", err)
+		return
+	}
+	r.compareJSON(t, key, must(os.ReadFile(filepath.Join(dir, "vm.json")))(t), must(json.Marshal(image))(t))
+	then := readJSON[struct{ VM map[string]any }](t, dir, "verdict.json").VM
+	for field, now := range map[string]string{"image_hash": hash, "history_hash": must(vm.HashHistory(dir))(t)} {
+		if then[field] != now {
+			r.broken(key+field, "was %v and is now %s", then[field], now)
+		}
+	}
+	if noise := image.Noise(); fmt.Sprint(noise) != recordedNoise {
+		r.broken(key+"noise", "was %s and is now %d", recordedNoise, noise)
+	}
+}
+
+// checkSchedules draws and replays the schedules that pestle explore saved. The failing one passes
+// now, because this build lacks its planted bug.
+func (r *release) checkSchedules(t *testing.T) {
+	dir := r.unpack(t, "stored.tgz")
+	for _, name := range []string{"default", "lost-frame", "explore-1/" + exploredBug} {
+		saved := "schedules/" + name
+		then := must(os.ReadFile(filepath.Join(dir, saved, "schedule.json")))(t)
+		// A change of the broker may renumber the choice points, which only deviations refer to.
+		out := r.now.Run(dir, "replay "+saved)
+		if out.Code != pass && (name == "default" || !strings.Contains(out.Stderr, explore.ErrImpossible.Error())) {
+			r.broken("stored pestle replay "+saved, "%v", out)
+		}
+		if out, ok := r.run(dir, "report "+saved+" --json", 0); ok {
+			r.compareJSON(t, "stored "+saved+" ", then, out.JSON())
+		}
+	}
+}
+
+// compareJSON notes each value of a stored document that was lost or changed by reading it.
+func (r *release) compareJSON(t *testing.T, key string, stored, read []byte) {
+	then, now := Facts{}, Facts{}
+	if err := errors.Join(then.addValues(key, stored), now.addValues(key, read)); err != nil {
+		t.Fatal(err)
+	}
+	r.compare(then, now)
 }
 
 // checkProcessShrink also shows that the failing run still fails, because pestle shrink

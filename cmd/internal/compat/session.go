@@ -51,11 +51,15 @@ var session = []string{
 	"history --compare campaigns/green campaigns/red --json",
 	"init pestle",
 	"systems list",
+	"scenarios --json",
+	"explore --replay publish --out schedules/default --json",
+	"explore publish --bound 0 --parallel 1 --json",
+	"explore no-such-scene",
 }
 
 // outputs are the directories, written by the scripted commands, whose file names and JSON
 // fields are recorded.
-var outputs = []string{"sim-pass", "sim-fail", "again/small", "campaigns/green", "campaigns/red", "again/whole", "decision"}
+var outputs = []string{"sim-pass", "sim-fail", "again/small", "campaigns/green", "campaigns/red", "again/whole", "decision", "schedules/default"}
 
 func (f Facts) addSession(p Program, dir string) error {
 	var errs []error

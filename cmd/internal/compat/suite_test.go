@@ -34,7 +34,7 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	// Most tests wait for real processes, so all start at once. Those that compute take turns.
+	// The tests that wait for real processes all start at once. Those that compute take turns.
 	err := flag.Set("test.parallel", "100")
 	if err == nil {
 		testdata, err = filepath.Abs("testdata")
@@ -51,60 +51,88 @@ func TestMain(m *testing.M) {
 
 var cores = make(chan struct{}, runtime.GOMAXPROCS(0))
 
-// computing makes a check wait for a free core, so that it does not starve the runs with real
-// processes.
-func computing(check func(*testing.T)) func(*testing.T) {
-	return func(t *testing.T) {
-		cores <- struct{}{}
-		defer func() { <-cores }()
-		check(t)
-	}
-}
-
 // needSuite skips the test without -compat. Otherwise it returns the working tree's build.
+//
+// A test of the suite computes and compiles before it calls t.Parallel, and runs what depends on
+// timing afterwards. The two kinds of work therefore never compete for the CPU.
 func needSuite(t *testing.T) Program {
 	if !*enabled {
 		t.Skip("builds and runs pestle; use go test ./cmd/internal/compat -compat")
 	}
-	t.Parallel()
 	return must(buildNow())(t)
 }
 
 // TestReleases checks the working tree against every recorded release.
 func TestReleases(t *testing.T) {
 	program := needSuite(t)
-	releases := must(Releases(testdata))(t)
-	if len(releases) == 0 {
+	names := must(Releases(testdata))(t)
+	if len(names) == 0 {
 		t.Fatal("no release is recorded")
 	}
 	for _, e := range exceptions {
-		if !slices.Contains(releases, e.release) || e.reason == "" {
+		if !slices.Contains(names, e.release) || e.reason == "" {
 			t.Errorf("the exception %q needs a recorded release and a reason", e.keys)
 		}
 	}
-	for _, name := range releases {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			r := &release{name: name, dir: filepath.Join(testdata, "releases", name), now: program}
-			r.facts = must(ReadFacts(filepath.Join(r.dir, "facts.txt")))(t)
-			t.Cleanup(func() { r.report(t) }) // after the parallel subtests
-			checks := map[string]func(*testing.T){
-				"facts": r.checkFacts, "fingerprints": r.checkFingerprints, "broker data": r.checkBrokerData,
-				"runs": computing(r.checkRuns), "process replay": r.checkProcessReplay, "process shrink": r.checkProcessShrink,
-				"campaigns": computing(r.checkCampaigns), "history": computing(r.checkHistory), "go packages": computing(r.checkAPI),
+	var releases []*release
+	for _, name := range names {
+		r := &release{name: name, dir: filepath.Join(testdata, "releases", name), now: program}
+		r.facts = must(ReadFacts(filepath.Join(r.dir, "facts.txt")))(t)
+		releases = append(releases, r)
+	}
+	t.Run("computed", func(t *testing.T) { runChecks(t, releases, false) })
+	t.Parallel()
+	t.Run("timed", func(t *testing.T) { runChecks(t, releases, true) })
+	for _, r := range releases {
+		r.report(t)
+	}
+}
+
+// check is one comparison with a release.
+type check struct {
+	name  string
+	run   func(*testing.T)
+	needs string // a fact of the releases to which it applies, or "" for all
+	timed bool   // it mostly waits for real processes, which must meet deadlines
+}
+
+func (r *release) checks() []check {
+	list := []check{
+		{name: "facts", run: r.checkFacts},
+		{name: "fingerprints", run: r.checkFingerprints},
+		{name: "broker data", run: r.checkBrokerData},
+		{name: "runs", run: r.checkRuns},
+		{name: "campaigns", run: r.checkCampaigns},
+		{name: "history", run: r.checkHistory},
+		{name: "go packages", run: r.checkAPI},
+		{name: "vm image", run: r.checkImage, needs: hasVM},
+		{name: "schedules", run: r.checkSchedules, needs: hasSchedules},
+		{name: "process replay", run: r.checkProcessReplay, timed: true},
+		{name: "process shrink", run: r.checkProcessShrink, timed: true},
+		{name: "application replay", run: r.checkApplicationReplay, needs: hasApplications, timed: true},
+	}
+	for _, reader := range r.facts.readers() {
+		run := func(t *testing.T) { r.checkContents(t, reader) }
+		list = append(list, check{name: "files " + reader, run: run, timed: reader == "cluster" || reader == "system"})
+	}
+	return slices.DeleteFunc(list, func(c check) bool { return c.needs != "" && r.facts[c.needs] == "" })
+}
+
+// runChecks runs either all timed checks at once, or the others with one on each core.
+func runChecks(t *testing.T, releases []*release, timed bool) {
+	for _, r := range releases {
+		for _, c := range r.checks() {
+			if c.timed != timed {
+				continue
 			}
-			if r.facts.hasFiles() {
-				for reader := range readers {
-					checks["files "+reader] = func(t *testing.T) { r.checkContents(t, reader) }
+			t.Run(r.name+"/"+c.name, func(t *testing.T) {
+				if t.Parallel(); !timed {
+					cores <- struct{}{}
+					defer func() { <-cores }()
 				}
-			}
-			for name, check := range checks {
-				t.Run(name, func(t *testing.T) {
-					t.Parallel()
-					check(t)
-				})
-			}
-		})
+				c.run(t)
+			})
+		}
 	}
 }
 
@@ -162,14 +190,14 @@ func (r *release) report(t *testing.T) {
 	unexcused, unneeded := applyExceptions(exceptions, r.name, r.differences)
 	slices.SortFunc(unexcused, func(a, b Difference) int { return strings.Compare(a.Key, b.Key) })
 	for _, d := range unexcused {
-		t.Errorf("%s: %s", d.Key, d.Detail)
+		t.Errorf("%s: %s: %s", r.name, d.Key, d.Detail)
 	}
 	if flag.Lookup("test.run").Value.String() == "" { // with -run, an exception can look unused only because its test was skipped
 		for _, key := range unneeded {
-			t.Errorf("the exception %q is no longer needed; delete it from exceptions_test.go", key)
+			t.Errorf("%s: the exception %q is no longer needed; delete it from exceptions_test.go", r.name, key)
 		}
 	}
-	t.Logf("%d facts; %d differences, %d of them not excepted", len(r.facts), len(r.differences), len(unexcused))
+	t.Logf("%s: %d facts; %d differences, %d of them not excepted", r.name, len(r.facts), len(r.differences), len(unexcused))
 }
 
 // unpack extracts one of the release's archives into a new directory.

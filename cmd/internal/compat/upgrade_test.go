@@ -6,29 +6,40 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"pestle/internal/testsize"
 )
 
 // cannotRoll is the one release whose brokers cannot share a cluster with this build's.
-const cannotRoll = "65b9c6a"
+const cannotRoll = "0.1.0"
 
-// TestRollingUpgrade upgrades a cluster of each release among kills, rolls it back, and
-// upgrades it for good. Unlike the other tests, it needs the releases' programs, which it
-// builds from the git history.
+// TestRollingUpgrade upgrades a cluster of the latest release among kills, rolls it back, and
+// upgrades it for good. At full size, it does so for each release. Unlike the other tests, it
+// needs the releases' programs, which it builds from the git history.
 func TestRollingUpgrade(t *testing.T) {
 	now := needSuite(t)
-	for _, name := range must(Releases(testdata))(t) {
-		if name != cannotRoll {
-			t.Run(name, func(t *testing.T) { upgradeFrom(t, name, now) })
+	all := must(listReleases(source))(t)
+	brokers := map[string]string{}
+	for _, r := range testsize.Choose(all[len(all)-1:], all) {
+		if r.Number == cannotRoll {
+			continue
 		}
+		if brokers[r.Number] = ""; exec.Command("git", "cat-file", "-e", r.Commit+"^{commit}").Run() == nil {
+			brokers[r.Number] = must(buildBroker(source, r.Commit))(t)
+		}
+	}
+	t.Parallel()
+	for number, old := range brokers {
+		t.Run(number, func(t *testing.T) { upgradeFrom(t, old, now) })
 	}
 }
 
-func upgradeFrom(t *testing.T, release string, now Program) {
-	if exec.Command("git", "cat-file", "-e", release+"^{commit}").Run() != nil {
-		t.Skipf("the git history does not have the release %s; in a shallow clone, run git fetch --unshallow", release)
+// upgradeFrom starts with the broker in the binary old, which is "" if its source is missing.
+func upgradeFrom(t *testing.T, old string, now Program) {
+	if old == "" {
+		t.Skip("the git history does not have this release; in a shallow clone, run git fetch --unshallow")
 	}
-	t.Parallel()
-	old, dir := must(buildRelease(source, release))(t), t.TempDir()
+	dir := t.TempDir()
 	out := now.Run(dir, "run "+filepath.Join(testdata, "upgrade.yaml")+" --seed 1 --shrink 0 --out run --set target.program="+old)
 	if out.Code != 0 {
 		t.Fatalf("exit code %d\n%s%s", out.Code, out.Stdout, out.Stderr)
