@@ -10,7 +10,6 @@ import (
 	"pestle/broker/journal"
 	"pestle/broker/state"
 	"pestle/broker/step"
-	"pestle/internal/testsize"
 	"pestle/sim/footprint"
 )
 
@@ -61,7 +60,6 @@ func flip(r *rig, p *index.Page, copies ...int) {
 }
 
 func TestABacklogCostsNeitherMemoryNorTimeAtAStart(t *testing.T) {
-	testsize.Slow(t)
 	const more = 30_000
 	r := newRig(t, step.Config{FileSize: 128 << 10, CacheBytes: 1, LogBytes: 1})
 	publishBacklog(r, r.settle, 5000)

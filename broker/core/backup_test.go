@@ -97,7 +97,7 @@ func (r *rig) restore(data []byte) {
 				r.disk[at.File] = &diskFile{}
 			}
 			f := r.disk[at.File]
-			f.cached, f.durable = append(f.cached, data...), append(f.durable, data...)
+			f.cached = append(f.cached, data...)
 			return nil
 		}, func(int64, int64) {})
 	}

@@ -9,7 +9,6 @@ import (
 	"pestle/broker/journal"
 	"pestle/broker/state"
 	"pestle/broker/step"
-	"pestle/internal/testsize"
 )
 
 // publishBurst publishes n messages of the given size at the leader, all at once.
@@ -25,7 +24,6 @@ func (l *lagging) publishBurst(n, size int) {
 // A large snapshot arrives in chunks that are small enough to leave room for publishes on
 // the network and in the journal, and in no more chunks than necessary.
 func TestSnapshotComesInPieces(t *testing.T) {
-	testsize.Slow(t)
 	const messages = 200_000
 	l := newLagging(t, step.Config{FileSize: 16 << 20}, 100)
 	for range 10 {
@@ -64,7 +62,6 @@ func TestSnapshotComesInPieces(t *testing.T) {
 // A snapshot transfer throttles itself by pausing for as long as its last chunks took. Time
 // for which the disk hung must not lengthen that pause.
 func TestCatchesUpWithADiskThatHung(t *testing.T) {
-	testsize.Slow(t)
 	l := newLagging(t, step.Config{FileSize: 16 << 20}, 100)
 	for range 10 {
 		l.publishBurst(1000, 1000)
@@ -89,7 +86,6 @@ func TestCatchesUpWithADiskThatHung(t *testing.T) {
 // (LogBytes) during each round trip. If the leader also exceeds the extra log that it keeps
 // for such nodes, it sends a newer snapshot.
 func TestCatchesUpWithALeaderThatGoesOn(t *testing.T) {
-	testsize.Slow(t)
 	for name, beyond := range map[string]bool{"more than LogBytes": false, "more than is kept for such nodes": true} {
 		t.Run(name, func(t *testing.T) {
 			l := newLagging(t, step.Config{FileSize: 1 << 20, LogBytes: 4 << 10}, 1000)
@@ -290,7 +286,6 @@ func TestNothingIsKeptForANodeWithoutAddress(t *testing.T) {
 // A long log is sent to a follower in limited batches. Encoding blocks the leader, and
 // encoding the whole retained log at once would take about as long as an election timeout.
 func TestALongLogIsSentBitByBit(t *testing.T) {
-	testsize.Slow(t)
 	l := newLagging(t, step.Config{FileSize: 64 << 20, LogBytes: 32 << 20}, 100)
 	for range 200 {
 		l.publishBurst(1, 100<<10)

@@ -3,7 +3,6 @@ package core
 import (
 	"crypto/rand"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -101,6 +100,17 @@ func (c *rigs) start(id uint64) *rig {
 	return r
 }
 
+// runningIDs returns the IDs of the running nodes in order. The rig calls it at every step, so
+// it avoids the allocations of slices.Sorted.
+func (c *rigs) runningIDs() []uint64 {
+	ids := make([]uint64, 0, 8)
+	for id := range c.nodes {
+		ids = append(ids, id)
+	}
+	slices.Sort(ids)
+	return ids
+}
+
 // settle runs all nodes and delivers their frames until no work is left.
 func (c *rigs) settle() {
 	c.t.Helper()
@@ -109,7 +119,7 @@ func (c *rigs) settle() {
 			c.t.Fatal("the cluster does not come to rest")
 		}
 		moved := false
-		for _, id := range slices.Sorted(maps.Keys(c.nodes)) {
+		for _, id := range c.runningIDs() {
 			r := c.nodes[id]
 			for !(c.over != nil && c.over()) && r.work() {
 				moved = true
@@ -144,14 +154,14 @@ func (c *rigs) pass(ns int64) {
 	for {
 		c.settle()
 		next := end
-		for _, id := range slices.Sorted(maps.Keys(c.nodes)) {
+		for _, id := range c.runningIDs() {
 			if due, ok := c.nodes[id].core.NextDeadline(); ok && c.nodes[id].exited == "" && !c.nodes[id].stopped {
 				next = min(next, max(due, c.now.Mono))
 			}
 		}
 		stride := next - c.now.Mono
 		c.now.Mono, c.now.Wall = next, c.now.Wall+stride
-		for _, id := range slices.Sorted(maps.Keys(c.nodes)) {
+		for _, id := range c.runningIDs() {
 			r := c.nodes[id]
 			r.now = c.now
 			if due, ok := r.core.NextDeadline(); ok && due <= next && r.exited == "" && !r.stopped {
@@ -168,7 +178,7 @@ func (c *rigs) pass(ns int64) {
 // leader returns the ID of a group's leader. It fails the test if there is none.
 func (c *rigs) leader(group uint32) uint64 {
 	c.t.Helper()
-	for _, id := range slices.Sorted(maps.Keys(c.nodes)) {
+	for _, id := range c.runningIDs() {
 		if c.nodes[id].core.View(group).Leads {
 			return id
 		}
@@ -178,7 +188,7 @@ func (c *rigs) leader(group uint32) uint64 {
 }
 
 func (c *rigs) other(than ...uint64) uint64 {
-	for _, id := range slices.Sorted(maps.Keys(c.nodes)) {
+	for _, id := range c.runningIDs() {
 		if !slices.Contains(than, id) {
 			return id
 		}
@@ -226,7 +236,7 @@ func (c *rigs) finishAll(cl *connection) (bodies []string) {
 // same checks that all running nodes have applied the same entries and hold the same state.
 func (c *rigs) same() {
 	c.t.Helper()
-	ids := slices.Sorted(maps.Keys(c.nodes))
+	ids := c.runningIDs()
 	first := c.nodes[ids[0]].core
 	for _, id := range ids[1:] {
 		for g := range first.GroupCount() {

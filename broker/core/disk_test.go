@@ -45,9 +45,8 @@ func TestFilesComeAndGo(t *testing.T) {
 // data. A power loss at any step must neither revive the old content nor lose an
 // acknowledged message.
 func TestFilesAreUsedAgain(t *testing.T) {
-	testsize.Slow(t)
 	const stories = 2000
-	for stop := range stories {
+	for stop := 0; stop < stories; stop += testsize.Choose(7, 1) {
 		r := newRig(t, step.Config{FileSize: 4 << 10})
 		c, p := r.consumer("t", "ch", 1), r.dial()
 		acked, finished := 0, 0
@@ -309,7 +308,6 @@ func TestLeaderWithAFullDiskHandsOver(t *testing.T) {
 // A follower with a full disk recovers automatically once its messages are finished,
 // whether or not the other nodes still have the entries that it declined.
 func TestFollowerWithAFullDiskComesBack(t *testing.T) {
-	testsize.Slow(t)
 	for _, late := range []int64{0, 15 * second} {
 		c := newCluster(t, 3, step.Config{FileSize: 32 << 10, LogBytes: 8 << 10})
 		c.publish(1, "OK", "first")

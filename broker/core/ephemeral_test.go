@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"pestle/broker/step"
-	"pestle/internal/testsize"
 )
 
 // ephemeralAt connects to a node and subscribes to the ephemeral channel of topic t.
@@ -87,7 +86,6 @@ func TestEphemeralChannelWaitsForItsClients(t *testing.T) {
 // An ephemeral channel survives while the node of its only client is down. It is deleted
 // when that node is replaced, or when the client does not reconnect soon after a restart.
 func TestEphemeralChannelOfANodeThatEnds(t *testing.T) {
-	testsize.Slow(t)
 	for _, replaced := range []bool{false, true} {
 		t.Run(fmt.Sprint("replaced: ", replaced), func(t *testing.T) {
 			c := newCluster(t, 3, step.Config{})

@@ -8,7 +8,6 @@ import (
 
 	"pestle/broker/replica"
 	"pestle/broker/step"
-	"pestle/internal/testsize"
 )
 
 // A leader whose disk hangs still replicates entries and counts its followers'
@@ -74,7 +73,6 @@ func TestDiskHangsWhileFileIsMade(t *testing.T) {
 // A node whose disk hangs can still win an election, but cannot serve anything until the
 // disk responds. It gives up the leadership again.
 func TestDiskHangsWhileThereIsNoLeader(t *testing.T) {
-	testsize.Slow(t)
 	for _, since := range []int64{800 * step.Millisecond, 0} {
 		c := newCluster(t, 3, step.Config{})
 		c.publish(1, "OK", "a")

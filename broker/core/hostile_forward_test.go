@@ -10,7 +10,6 @@ import (
 	"pestle/broker/cluster"
 	"pestle/broker/codec"
 	"pestle/broker/step"
-	"pestle/internal/testsize"
 )
 
 // isolate cuts a node off from all others.
@@ -147,7 +146,6 @@ func TestForwardsGoOnBehindASnapshot(t *testing.T) {
 // However many forwarded publishes wait for an unreachable leader, each resend fits in one
 // frame. All of them arrive once the leader is reachable.
 func TestMuchIsForwardedAgain(t *testing.T) {
-	testsize.Slow(t)
 	c := newCluster(t, 3, step.Config{FileSize: 1 << 20})
 	c.publish(1, "OK", "first")
 	from := c.other(c.leader(1))

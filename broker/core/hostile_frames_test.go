@@ -176,10 +176,9 @@ func tampered(t testing.TB, at int, change func(items []byte) []byte) (frames in
 
 // A frame with one changed byte and a valid checksum makes no node panic.
 func TestMalformedItemsCauseNoPanic(t *testing.T) {
-	testsize.Slow(t)
 	draw := random.New(1)
 	frames := tampered(t, -1, nil)
-	for range 100 {
+	for range testsize.Choose(30, 100) {
 		tampered(t, int(draw.Below(int64(frames))), func(items []byte) []byte {
 			if len(items) > 0 {
 				items[draw.Below(int64(len(items)))] = byte(draw.Uint64())

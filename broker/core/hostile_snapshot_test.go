@@ -10,7 +10,6 @@ import (
 
 	"pestle/broker/cluster"
 	"pestle/broker/step"
-	"pestle/internal/testsize"
 )
 
 // lagging is a cluster in which one node has missed more entries than the others keep in
@@ -95,7 +94,6 @@ func (l *lagging) checkCaughtUp() {
 
 // The messages of a snapshot arrive despite various faults during the transfer.
 func TestFetchingBodies(t *testing.T) {
-	testsize.Slow(t)
 	for name, test := range map[string]struct {
 		cfg  step.Config
 		size int
@@ -219,7 +217,6 @@ func TestFinishedWhileItIsFetched(t *testing.T) {
 // A message that no node can read does not block a snapshot. The message is available again
 // once any node can read it.
 func TestBodyThatNobodyCanReadHoldsUpNoSnapshot(t *testing.T) {
-	testsize.Slow(t)
 	l := newLagging(t, step.Config{CacheBytes: 1}, 100)
 	lost := []byte(l.bodies[7])
 	for _, r := range l.nodes {
@@ -261,7 +258,6 @@ func TestSnapshotThatIsNotNeededAnyMore(t *testing.T) {
 // After a node installs a snapshot and restarts, its clock for the group is not ahead of
 // the leader's, so no deferred message is delivered early.
 func TestClockBehindASnapshot(t *testing.T) {
-	testsize.Slow(t)
 	l := newLagging(t, step.Config{}, 100)
 	l.pass(600 * second)
 	l.more(1, 100)

@@ -7,7 +7,6 @@ import (
 
 	"pestle/broker/nsq"
 	"pestle/broker/step"
-	"pestle/internal/testsize"
 )
 
 const largeSize = 10 << 20
@@ -49,7 +48,6 @@ func TestLargeMessageNeedsItsSpaceFirst(t *testing.T) {
 }
 
 func TestLargeMessageIsForwardedAndCopied(t *testing.T) {
-	testsize.Slow(t)
 	l := newLagging(t, largeConfig(), 1000)
 	if reply := l.ask(l.other(l.lead), publishLarge("t")); reply == nil || reply.Code != "" {
 		t.Fatalf("at a follower: %+v", reply)
@@ -69,7 +67,6 @@ func TestPublishesThatAreTooLargeForTheCluster(t *testing.T) {
 	if reply := r.request(publishLarge("t")); reply.Code != "FEATURE_LEVEL_TOO_LOW" {
 		t.Errorf("10 MiB at level 1: %+v", reply)
 	}
-	testsize.Slow(t)
 	if reply := r.request(step.Request{Kind: step.ReqPublish, Topic: "t", Bodies: slices.Repeat([][]byte{{'m'}}, 4<<20+1)}); reply.Code != "BODY_TOO_BIG" {
 		t.Errorf("more than 4 Mi messages: %+v", reply)
 	}
@@ -80,9 +77,7 @@ func TestPublishesThatAreTooLargeForTheCluster(t *testing.T) {
 
 // Compaction moves a large message although large publishes compete for the journal's files.
 func TestLargeMessageIsMoved(t *testing.T) {
-	testsize.Slow(t)
 	r := newRig(t, largeConfig())
-	r.meter = &meter{} // This spares the test a copy of the file at each sync.
 	r.request(publishLarge("kept"))
 	first := r.core.writer.Current().Seq
 	for range 6 {

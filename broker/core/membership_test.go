@@ -258,11 +258,7 @@ func TestSurvivorLosesPowerAsItBecomesAlone(t *testing.T) {
 // at random moments. It loses no acknowledged message, and no member ends up excluded from
 // Raft.
 func TestMembershipChangesUnderFaults(t *testing.T) {
-	seeds := uint64(6)
-	if testing.Short() {
-		seeds = 1
-	}
-	for seed := range seeds {
+	for seed := range uint64(6) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { changeUnderFaults(t, random.New(seed+1)) })
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"pestle/broker/journal"
 	"pestle/broker/state"
 	"pestle/broker/step"
-	"pestle/internal/testsize"
 )
 
 // Copies of unexported constants of package storage.
@@ -104,11 +103,7 @@ func TestNeededMessagesMove(t *testing.T) {
 // Compaction scans for the messages to move once per journal file, not once per batch of
 // moves.
 func TestManyMessagesMove(t *testing.T) {
-	testsize.Slow(t)
-	if testing.Short() {
-		t.Skip("the race detector takes ten times as long")
-	}
-	r := newRig(t, step.Config{FileSize: 4 << 20})
+	r := newRig(t, step.Config{FileSize: 4 << 20, Thresholds: step.Thresholds{MoveMost: 128}})
 	r.consumer("kept", "slow", 0).hangUp()
 	p := r.dial()
 	const messages = 60_000
@@ -127,9 +122,8 @@ func TestManyMessagesMove(t *testing.T) {
 	if got := r.points[step.PointBodyMoved]; got != messages {
 		t.Fatalf("%d messages were moved", got)
 	}
-	// The simulated disk accounts for 74,000 of these bytes, because it copies a file on
-	// each write.
-	if each := (after.TotalAlloc - before.TotalAlloc) / messages; each > 100_000 {
+	// It is about 1,100 bytes with one scan, and 39,000 with a scan for each round.
+	if each := (after.TotalAlloc - before.TotalAlloc) / messages; each > 5000 {
 		t.Errorf("to move a message takes %d bytes", each)
 	}
 }
@@ -189,7 +183,6 @@ func TestBacklogIsNotMoved(t *testing.T) {
 
 // A power loss at any step of a compaction neither loses nor duplicates a message.
 func TestPowerLossDuringMoves(t *testing.T) {
-	testsize.Slow(t)
 	const stories = 3000
 	for stop := 0; stop < stories; stop += 3 {
 		r := newRig(t, step.Config{FileSize: 4 << 10})

@@ -30,7 +30,7 @@ func TestQuarantineOutlastsRestart(t *testing.T) {
 	c.publish(lead, "OK", "b")
 	c.kill(loses)
 	for seq, f := range disk {
-		f.cached, f.durable = old[seq], old[seq]
+		f.cached = old[seq]
 	}
 	c.start(loses)
 	c.pass(second)

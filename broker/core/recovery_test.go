@@ -23,7 +23,7 @@ func TestCrashWhileEmptyFilesAreRemoved(t *testing.T) {
 	}
 	r.kill()
 	clear(r.disk[2].cached[100:]) // Tear the file's first batch.
-	r.disk[3] = &diskFile{cached: make([]byte, 4<<10), durable: make([]byte, 4<<10)}
+	r.disk[3] = &diskFile{cached: make([]byte, 4<<10)}
 	for first := true; ; first = false {
 		if err := r.tryStart(); err != nil {
 			t.Fatalf("the node does not start again: %v", err)

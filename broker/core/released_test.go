@@ -1,7 +1,6 @@
 package core
 
 import (
-	"bytes"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,7 +13,6 @@ import (
 	"pestle/broker/journal"
 	"pestle/broker/nsq"
 	"pestle/broker/step"
-	"pestle/internal/testsize"
 )
 
 // migrated converts a journal that an earlier release wrote to the current format.
@@ -58,7 +56,7 @@ func clusterOf(t *testing.T, rec *released.Recording) *rigs {
 	for i, n := range rec.Nodes {
 		r := c.add(uint64(i+1), c.cfg)
 		for number, data := range migrated(t, n.Journal()) {
-			r.disk[number] = &diskFile{cached: data, durable: bytes.Clone(data)}
+			r.disk[number] = &diskFile{cached: data}
 		}
 	}
 	clear(c.nodes)
@@ -78,9 +76,6 @@ func TestReleasedDataIsDeliveredWhole(t *testing.T) {
 			{first: []uint64{1, 2}, later: []uint64{3}},
 		} {
 			t.Run(fmt.Sprint(release, start), func(t *testing.T) {
-				if len(start.later) > 0 {
-					testsize.Slow(t)
-				}
 				rec := released.Load(t, release, len(start.first)+len(start.later))
 				c := clusterOf(t, rec)
 				for _, id := range start.first {

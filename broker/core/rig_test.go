@@ -3,7 +3,7 @@ package core
 import (
 	"bytes"
 	"fmt"
-	"hash/fnv"
+	"hash/crc32"
 	"maps"
 	"slices"
 	"strings"
@@ -67,12 +67,19 @@ type rig struct {
 	unlisted bool // The test expects journal files without an on-disk message index, because its messages are tiny.
 }
 
-// diskFile is one simulated file: its content in the page cache, and the content that would
-// survive a power loss.
+// diskFile is one simulated file: its content in the page cache, and the writes that a power
+// loss can undo.
 type diskFile struct {
 	cached   []byte
-	durable  []byte
-	unsynced []step.Effect
+	unsynced []unsyncedWrite
+}
+
+// unsyncedWrite is a write together with what is needed to undo it.
+type unsyncedWrite struct {
+	offset   int
+	data     []byte
+	replaced []byte // What the write has overwritten.
+	oldSize  int    // The size of the file before the write.
 }
 
 // connection is the client side of a connection to a test node.
@@ -227,9 +234,13 @@ func (r *rig) collect() {
 
 // addToTrace mixes an I/O request into the hash with which tests check determinism.
 func (r *rig) addToTrace(e step.Effect) {
-	h := fnv.New64a()
-	fmt.Fprintf(h, "%d %d %d %d %d %d %d %d %q %x", r.trace, e.Kind, e.Conn, e.Token, e.File, e.Offset, e.N, e.Level, e.Line(), e.Data)
-	r.trace = h.Sum64()
+	const fnvPrime = 1099511628211
+	for _, field := range [...]uint64{
+		uint64(e.Kind), uint64(e.Conn), e.Token, e.File, uint64(e.Offset), uint64(e.N), uint64(e.Level),
+		uint64(crc32.ChecksumIEEE([]byte(e.Line()))), uint64(crc32.ChecksumIEEE(e.Data)),
+	} {
+		r.trace = (r.trace ^ field) * fnvPrime
+	}
 	r.effects++
 }
 
@@ -292,9 +303,9 @@ func (r *rig) work() bool {
 // talk passes the output of the first client that has any to the core, and reports whether
 // there was one.
 func (r *rig) talk() bool {
-	for _, id := range slices.Sorted(maps.Keys(r.clients)) {
+	for id := step.ConnID(1); id <= r.lastID; id++ {
 		c := r.clients[id]
-		if c.gone || c.silent {
+		if c == nil || c.gone || c.silent {
 			continue
 		}
 		if out := c.TakeOutput(); len(out) > 0 {
@@ -316,7 +327,7 @@ func (r *rig) change(e step.Effect) {
 		if f != nil {
 			r.t.Fatalf("journal file %d is created twice", e.File)
 		}
-		r.disk[e.File] = &diskFile{cached: make([]byte, e.N), durable: make([]byte, e.N)}
+		r.disk[e.File] = &diskFile{cached: make([]byte, e.N)}
 		r.step(step.Event{Kind: step.EvCreated, Token: e.Token})
 	case step.FxRecycle:
 		old := r.disk[e.From]
@@ -324,16 +335,14 @@ func (r *rig) change(e step.Effect) {
 			r.t.Fatalf("journal file %d, there: %t, is recycled as %d, there: %t", e.From, old != nil, e.File, f != nil)
 		}
 		copy(old.cached, e.Data)
-		r.disk[e.File] = &diskFile{cached: old.cached, durable: bytes.Clone(old.cached)}
+		r.disk[e.File] = &diskFile{cached: old.cached}
 		delete(r.disk, e.From)
 		r.step(step.Event{Kind: step.EvCreated, Token: e.Token})
 	case step.FxWrite:
 		f.write(e)
 		r.fx.Spare = scribbled(e.Data)
 	case step.FxSync:
-		if f.unsynced = nil; r.meter == nil { // Tests that measure cost simulate no power loss, so they skip the copy.
-			f.durable = bytes.Clone(f.cached)
-		}
+		f.unsynced = nil
 		r.step(step.Event{Kind: step.EvSynced, Token: e.Token})
 	case step.FxRemove:
 		if f == nil {
@@ -344,26 +353,27 @@ func (r *rig) change(e step.Effect) {
 }
 
 func (f *diskFile) write(e step.Effect) {
-	f.cached = overwrite(f.cached, e)
-	e.Data = bytes.Clone(e.Data)
-	f.unsynced = append(f.unsynced, e)
+	w := unsyncedWrite{offset: int(e.Offset), data: bytes.Clone(e.Data), oldSize: len(f.cached)}
+	w.replaced = bytes.Clone(f.span(w.offset, len(w.data)))
+	copy(f.cached[w.offset:], w.data)
+	f.unsynced = append(f.unsynced, w)
 }
 
 // scribbled overwrites a buffer that the real server would reuse, to prove that the broker
 // no longer needs it.
 func scribbled(data []byte) []byte {
-	for i := range data {
-		data[i] = 0xa5
+	for done := copy(data, "\xa5"); done < len(data); {
+		done += copy(data[done:], data[:done])
 	}
 	return data
 }
 
-func overwrite(image []byte, e step.Effect) []byte {
-	if end := int(e.Offset) + len(e.Data); end > len(image) {
-		image = append(image, make([]byte, end-len(image))...)
+// span returns size bytes of the file, which it first extends with zeros if necessary.
+func (f *diskFile) span(offset, size int) []byte {
+	if missing := offset + size - len(f.cached); missing > 0 {
+		f.cached = append(f.cached, make([]byte, missing)...)
 	}
-	copy(image[e.Offset:], e.Data)
-	return image
+	return f.cached[offset:][:size]
 }
 
 func (r *rig) read(e step.Effect) {
@@ -423,7 +433,7 @@ func (r *rig) elapse(ns int64) {
 func (r *rig) kill() {
 	r.hangUpAll()
 	for _, f := range r.disk {
-		f.durable, f.unsynced = bytes.Clone(f.cached), nil
+		f.unsynced = nil
 	}
 }
 
@@ -433,11 +443,14 @@ func (r *rig) powerLoss(keep func(size int) int) {
 	r.hangUpAll()
 	for _, seq := range slices.Sorted(maps.Keys(r.disk)) {
 		f := r.disk[seq]
-		for _, e := range f.unsynced {
-			e.Data = e.Data[:keep(len(e.Data))]
-			f.durable = overwrite(f.durable, e)
+		for _, w := range slices.Backward(f.unsynced) {
+			copy(f.cached[w.offset:], w.replaced)
+			f.cached = f.cached[:w.oldSize]
 		}
-		f.cached, f.unsynced = bytes.Clone(f.durable), nil
+		for _, w := range f.unsynced {
+			copy(f.span(w.offset, keep(len(w.data))), w.data)
+		}
+		f.unsynced = nil
 	}
 }
 

@@ -576,7 +576,6 @@ const allocationRatio = 25
 
 // Salvage carries the index of a backlog from one journal file to the next without copying it.
 func TestSalvageGrowsLinearly(t *testing.T) {
-	testsize.Slow(t)
 	allocated := func(messages int) int64 {
 		r := newRig(t, paged())
 		publishBacklog(r, r.settle, messages)
