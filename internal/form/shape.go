@@ -68,9 +68,9 @@ type Table []Key
 
 // At looks up a key by its pattern, which is its path with [] for each list index.
 func (t Table) At(path string) (Key, bool) {
-	for _, k := range t {
-		if k.Path == path {
-			return k, true
+	for i := range t { // by index, because copying each Key costs more than the search
+		if t[i].Path == path {
+			return t[i], true
 		}
 	}
 	return Key{}, false
