@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"pestle/faults"
+	"pestle/internal/testsize"
 )
 
 // inCluster returns a minimal scenario with the given target.nodes and the given entries in
@@ -34,9 +35,10 @@ func parseCluster(t *testing.T, nodes string, lines ...string) Scenario {
 // TestOneNodeEqualsTheDefault checks that an explicit target.nodes=1 gives the same plans as the
 // default.
 func TestOneNodeEqualsTheDefault(t *testing.T) {
+	explicit, implicit := load(t, "swarm.yaml", "target.nodes=1"), load(t, "swarm.yaml")
 	for seed := uint64(1); seed <= 20; seed++ {
-		with := expand(t, load(t, "swarm.yaml", "target.nodes=1"), seed)
-		if without := expand(t, load(t, "swarm.yaml"), seed); with.Hash() != without.Hash() {
+		with := expand(t, explicit, seed)
+		if without := expand(t, implicit, seed); with.Hash() != without.Hash() {
 			t.Fatalf("seed %d: with target.nodes: 1 the plan is %s, without it %s", seed, with.ShortHash(), without.ShortHash())
 		}
 	}
@@ -133,7 +135,7 @@ func TestSidesOfACluster(t *testing.T) {
 		for target, family := range map[string]string{"leader": "leader follower", "follower": "leader follower", "metadata-leader": "metadata-", "broker": "broker-", "broker-2": "broker-"} {
 			s := parseCluster(t, "5", "kind: partition, target: "+target+", shape: "+string(form.Shape)+", for: 1s")
 			sizes := map[int]bool{}
-			for seed := uint64(1); seed <= 100; seed++ {
+			for seed := uint64(1); seed <= testsize.Choose[uint64](30, 100); seed++ {
 				p := expand(t, s, seed)
 				f := p.Faults[0]
 				if err := p.Validate(); err != nil || f.Among != faults.Broker {

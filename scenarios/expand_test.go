@@ -11,6 +11,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/internal/form"
+	"pestle/internal/testsize"
 	machines "pestle/workload"
 )
 
@@ -42,12 +43,9 @@ func TestPlanOfSeed1(t *testing.T) {
 }
 
 // TestEverySeedKeepsTheRules checks the scheduling rules of place.go for every built-in
-// scenario, over 300 seeds (fewer with -short).
+// scenario.
 func TestEverySeedKeepsTheRules(t *testing.T) {
-	seeds := uint64(100)
-	if testing.Short() {
-		seeds = 10
-	}
+	seeds := testsize.Choose[uint64](10, 100)
 	for _, file := range shipped(t) {
 		t.Run(file, func(t *testing.T) {
 			s := load(t, file)
@@ -74,10 +72,7 @@ func TestEverySeedKeepsTheRules(t *testing.T) {
 // must take effect on time and outside the fault-free windows. Optional faults and faults
 // triggered by the broker's code may block each other, so a few of those may be missed.
 func TestEveryFaultTakesEffect(t *testing.T) {
-	seeds := uint64(100)
-	if testing.Short() {
-		seeds = 5
-	}
+	seeds := testsize.Choose[uint64](2, 100)
 	for _, file := range shipped(t) {
 		s := load(t, file)
 		planned, never := 0, 0

@@ -2,6 +2,7 @@ package scenarios
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"pestle/internal/testsize"
@@ -11,10 +12,14 @@ import (
 // and that the plan's clients can be created.
 func TestEachFeature(t *testing.T) {
 	testsize.Slow(t)
+	var never []string
+	for _, f := range features() {
+		never = append(never, f.name+": 0%")
+	}
+	without := load(t, "everything.yaml", "features={"+strings.Join(never, ", ")+"}", "few={}")
 	for _, f := range features() {
 		with := load(t, "everything.yaml", "features={"+f.name+": 100%}", "few={}", "worlds=[docker]")
-		without := load(t, "everything.yaml", "features={"+f.name+": 0%}", "few={}")
-		for seed := uint64(1); seed <= 10; seed++ {
+		for seed := uint64(1); seed <= testsize.Choose[uint64](2, 10); seed++ {
 			p := expand(t, with, seed)
 			if !slices.Equal(p.Features, []string{f.name}) {
 				t.Fatalf("%s, seed %d: the plan has %v", f.name, seed, p.Features)

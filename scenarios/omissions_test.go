@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"pestle/faults"
+	"pestle/internal/testsize"
 )
 
 const withOmissions = `
@@ -93,7 +94,7 @@ func TestBuiltInSwitchesChangeThePlan(t *testing.T) {
 				continue
 			}
 			changed := false
-			for seed := uint64(1); seed <= 6; seed++ {
+			for seed := uint64(1); seed <= 6 && (seed <= testsize.Choose[uint64](2, 6) || !changed); seed++ {
 				without, with := expand(t, s, seed), expand(t, restored, seed)
 				without.Omissions, with.Omissions = nil, nil
 				changed = changed || without.Hash() != with.Hash()

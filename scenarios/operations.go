@@ -65,11 +65,14 @@ func (s Scenario) checkOperation(f faultLine, spec faults.Spec) error {
 // namesAddedBroker reports whether f is an operation whose target is a broker that another
 // fault may add.
 func (s Scenario) namesAddedBroker(f faultLine) bool {
+	if !faults.IsOperation(faults.Kind(f.kind)) {
+		return false
+	}
 	spares := 0
 	for _, line := range s.faults {
 		spares += line.largest().Spares() * int(line.times.Hi)
 	}
-	return faults.IsOperation(faults.Kind(f.kind)) && isSpare(s.Target, f.target, min(spares, maxSpares))
+	return isSpare(s.Target, f.target, min(spares, maxSpares))
 }
 
 // isSpare reports whether name is that of one of the first brokers after the initial ones.

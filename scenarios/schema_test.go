@@ -247,9 +247,9 @@ func formOf(t *testing.T, o object) *regexp.Regexp {
 	return regexp.MustCompile(s.Pattern)
 }
 
-// TestKeyTable checks that every key has a parent and a description, and that its default
+// TestStaticKeyTable checks that every key has a parent and a description, and that its default
 // is within its bounds.
-func TestKeyTable(t *testing.T) {
+func TestStaticKeyTable(t *testing.T) {
 	seen := map[string]bool{}
 	for _, k := range keys() {
 		if seen[k.Path] {
