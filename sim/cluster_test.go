@@ -26,6 +26,14 @@ func cluster(t testing.TB, seed uint64, nodes int, make func(i int) faults.Fault
 	return p
 }
 
+// withoutLastFault shortens a plan from cluster by its last fault and the time for it.
+func withoutLastFault(p scenarios.Plan) scenarios.Plan {
+	p.Faults = p.Faults[:2]
+	p.Phases.Chaos = 9 * second
+	p.Phases.Quiet = []scenarios.Quiet{{From: 4 * second, To: 9 * second}}
+	return p
+}
+
 // on returns an example fault of kind k for the given target.
 func on(target string, k faults.Kind) faults.Fault {
 	f := example(k)
@@ -52,10 +60,10 @@ func requireNoViolations(t *testing.T, verdict checker.Verdict) {
 // In a cluster without faults, every broker has all the data, nothing fails, and the same
 // plan gives the same run.
 func TestCluster(t *testing.T) {
-	testsize.Slow(t)
 	for _, nodes := range []int{3, 5} {
 		p := cluster(t, 1, nodes, func(int) faults.Fault { return example(faults.Kill) })
 		p.Faults = nil
+		p.Phases.Chaos, p.Phases.Quiet = testsize.Choose(3*second, p.Phases.Chaos), testsize.Choose(nil, p.Phases.Quiet)
 		result, verdict, err := runAndCheck(p, sim.Options{})
 		if err != nil {
 			t.Fatalf("%d brokers: %v", nodes, err)
@@ -72,7 +80,8 @@ func TestCluster(t *testing.T) {
 }
 
 // A cluster survives every kind of fault on one broker, whether leader or follower. For
-// each class of fault, a repeated run is identical.
+// each class of fault, a repeated run is identical. At the usual size, a follower gets only the
+// first kind of each class.
 func TestEveryKindInACluster(t *testing.T) {
 	testsize.Slow(t)
 	repeated := map[faults.Class]bool{}
@@ -81,8 +90,13 @@ func TestEveryKindInACluster(t *testing.T) {
 			continue
 		}
 		t.Run(string(spec.Kind), func(t *testing.T) {
-			for seed, target := range []string{"leader", "follower-1"} {
+			targets := []string{"leader", "follower-1"}
+			if repeated[spec.Class] {
+				targets = testsize.Choose(targets[:1], targets)
+			}
+			for seed, target := range targets {
 				p := cluster(t, uint64(seed)+1, 3, func(int) faults.Fault { return on(target, spec.Kind) })
+				p = testsize.Choose(withoutLastFault(p), p)
 				// Keep a single fault of these kinds, because each one is slow to simulate.
 				if spec.Kind == faults.RollingRestart || spec.Kind == faults.Add {
 					p.Faults = p.Faults[:1]
@@ -215,7 +229,6 @@ func TestWipe(t *testing.T) {
 // A frame corrupted by a bit flip is detected and harmless. A duplicated frame is harmless
 // too.
 func TestCorruptAndDuplicateFrames(t *testing.T) {
-	testsize.Slow(t)
 	for kind, noticed := range map[faults.Kind]func(lines []string) bool{
 		faults.Corrupt: func(lines []string) bool {
 			return slices.ContainsFunc(lines, func(l string) bool { return strings.Contains(l, "frame checksum mismatch") })

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,21 +15,27 @@ import (
 )
 
 // hashesVariable is the environment variable that makes the test binary print trace hashes.
-// TestHashIsEverywhereTheSame uses it, and so does CI to compare different builds (-race,
+// TestHashIsEverywhereTheSame uses it. It also serves to compare different builds (-race,
 // GOAMD64).
 const hashesVariable = "PESTLE_SIM_HASHES"
 
 const swarm = "../scenarios/swarm.yaml"
 
+// hashedSeeds is the number of seeds of each scenario that TestHashes runs.
+var hashedSeeds = testsize.Choose[uint64](1, 3)
+
 // TestHashes prints the scenario, seed, event count and hash of each run if hashesVariable
 // is set.
 func TestHashes(t *testing.T) {
-	testsize.Slow(t)
+	until := testsize.Choose(sim.Limit{Time: 8 * second}, sim.Limit{})
 	for _, path := range []string{firstLight, swarm} {
-		for seed := uint64(1); seed <= 3; seed++ {
-			result, err := sim.Run(sim.Options{Plan: plan(t, path, seed)})
+		for seed := uint64(1); seed <= hashedSeeds; seed++ {
+			result, err := sim.Run(sim.Options{Plan: plan(t, path, seed), Until: until})
 			if err != nil {
 				t.Fatal(err)
+			}
+			if !slices.ContainsFunc(result.Faults, func(e faults.Entry) bool { return e.Effective != faults.Never }) {
+				t.Errorf("%s, seed %d: the run ends before its first fault", path, seed)
 			}
 			if os.Getenv(hashesVariable) != "" {
 				fmt.Printf("%s %d %d %016x\n", path, seed, result.Events, result.TraceHash)
@@ -59,8 +66,8 @@ func TestHashIsEverywhereTheSame(t *testing.T) {
 		return strings.Join(lines, "")
 	}
 	want := hashes("GOMAXPROCS=1")
-	if strings.Count(want, "\n") != 6 {
-		t.Fatalf("want six hashes, got\n%s", want)
+	if strings.Count(want, "\n") != int(2*hashedSeeds) {
+		t.Fatalf("want %d hashes, got\n%s", 2*hashedSeeds, want)
 	}
 	for _, environment := range [][]string{{"GOMAXPROCS=2"}, {"GOGC=5"}, {"GOGC=off", "GOMAXPROCS=2"}} {
 		if got := hashes(environment...); got != want {
@@ -72,7 +79,6 @@ func TestHashIsEverywhereTheSame(t *testing.T) {
 // A run's hash depends neither on earlier runs in the same process nor on whether it has an
 // observer.
 func TestHashAfterOtherRuns(t *testing.T) {
-	testsize.Slow(t)
 	p := withFaults(t, 1, func(int) faults.Fault { return example(faults.PowerLoss) })
 	first, _, err := runAndCheck(p, sim.Options{})
 	if err != nil {
@@ -97,7 +103,6 @@ func TestHashAfterOtherRuns(t *testing.T) {
 }
 
 func TestBisect(t *testing.T) {
-	testsize.Slow(t)
 	at := func(delay int64) sim.Options {
 		p := withFaults(t, 1, func(int) faults.Fault { return example(faults.Kill) })
 		p.Faults[1].Anchor.At += delay

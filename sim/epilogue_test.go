@@ -4,14 +4,12 @@ import (
 	"strings"
 	"testing"
 
-	"pestle/internal/testsize"
 	"pestle/sim"
 )
 
 // A correct cluster passes every check of the epilogue, also with tiny thresholds and large
 // counters, and the checks really take place.
 func TestEpilogue(t *testing.T) {
-	testsize.Slow(t)
 	p := faultFreePlan(t)
 	p.Target.Nodes = 3
 	p.Simulation = plan(t, "../scenarios/swarm.yaml", 1, "features={tiny-thresholds: 100%, old-cluster: 100%}").Simulation

@@ -39,7 +39,7 @@ const firstLight = "../scenarios/first-light.yaml"
 
 func TestFirstLight(t *testing.T) {
 	testsize.Slow(t)
-	for seed := uint64(1); seed <= 5; seed++ {
+	for seed := uint64(1); seed <= testsize.Choose[uint64](1, 5); seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			p := plan(t, firstLight, seed)
 			first, verdict, err := runAndCheck(p, sim.Options{})

@@ -4,14 +4,12 @@ import (
 	"testing"
 
 	"pestle/history/queue"
-	"pestle/internal/testsize"
 	"pestle/sim"
 )
 
 // The generator's run repeats exactly, answers each of its requests, and ends with a listing of
 // every topic that it has used.
 func TestGeneratorRepeatsAndEndsWithAListing(t *testing.T) {
-	testsize.Slow(t)
 	p := plan(t, "../scenarios/whole-api.yaml", 2, "phases.chaos=16s", "faults=[{kind: kill, target: leader, for: 200ms}]")
 	result, verdict, err := runAndCheck(p, sim.Options{})
 	if err != nil {

@@ -58,6 +58,12 @@ func example(k faults.Kind) faults.Fault {
 func withFaults(t testing.TB, seed uint64, make func(i int) faults.Fault) scenarios.Plan {
 	p := plan(t, firstLight, seed)
 	p.Claims = nil
+	// The cost of a run grows with its number of messages.
+	slower := testsize.Choose[int64](4, 1)
+	p.Phases.WarmUpAcks /= slower
+	for i := range p.Workload.Producers {
+		p.Workload.Producers[i].Interval *= slower
+	}
 	p.Phases.Chaos = 14 * second
 	p.Phases.Quiet = []scenarios.Quiet{{From: 9 * second, To: 13 * second}}
 	p.Target.Knobs = &scenarios.Knobs{FileSize: 128 << 10, Cache: 1 << 10}
@@ -82,7 +88,7 @@ func TestEveryKind(t *testing.T) {
 			continue
 		}
 		t.Run(string(spec.Kind), func(t *testing.T) {
-			for seed := uint64(1); seed <= 2; seed++ {
+			for seed := uint64(1); seed <= testsize.Choose[uint64](1, 2); seed++ {
 				p := withFaults(t, seed, func(i int) faults.Fault {
 					if (spec.Kind == faults.DiskReadError || spec.Kind == faults.Reset) && i%2 == 0 { // build a backlog, so that there are reads or deliveries to disrupt
 						return faults.Fault{Kind: faults.Kill, Target: "consumer-ordered-1", For: 2500 * millisecond}

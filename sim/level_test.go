@@ -11,7 +11,7 @@ import (
 	"pestle/systems/target"
 )
 
-func TestHarnessKnowsTheBrokersHighestLevel(t *testing.T) {
+func TestStaticHarnessKnowsTheBrokersHighestLevel(t *testing.T) {
 	if target.MaxLevel != state.MaxLevel {
 		t.Errorf("target.MaxLevel is %d, and state.MaxLevel is %d", target.MaxLevel, state.MaxLevel)
 	}

@@ -5,13 +5,12 @@ import (
 
 	"pestle/broker/step"
 	"pestle/faults"
-	"pestle/internal/testsize"
 	"pestle/sim"
 )
 
 // Scenarios can trigger a fault at named points in the broker's code. The names that they
 // accept are exactly those that the broker reports.
-func TestPointsHaveOneTable(t *testing.T) {
+func TestStaticPointsHaveOneTable(t *testing.T) {
 	table := faults.Points()
 	if len(table) != int(step.PointCount) {
 		t.Fatalf("faults knows %d points, core %d", len(table), step.PointCount)
@@ -26,7 +25,6 @@ func TestPointsHaveOneTable(t *testing.T) {
 // A fault that is triggered by a named point in the broker's code starts when that point
 // has been reached the specified number of times.
 func TestFaultsWaitForPoints(t *testing.T) {
-	testsize.Slow(t)
 	for _, point := range []string{"journal-sync", "ack", "ledger-written", "file-rotated"} {
 		t.Run(point, func(t *testing.T) {
 			p := withFaults(t, 1, func(int) faults.Fault {

@@ -10,7 +10,7 @@ import (
 // Each threshold and origin of a plan sets a field of its own, and together they set all
 // fields. A field that a broker gains without a name in package scenarios would never be
 // drawn.
-func TestPlanReachesEveryThresholdAndOrigin(t *testing.T) {
+func TestStaticPlanReachesEveryThresholdAndOrigin(t *testing.T) {
 	s := scenarios.Simulation{Thresholds: map[string]int64{}, Origins: map[string]int64{}}
 	for i, name := range scenarios.ThresholdNames() {
 		s.Thresholds[name] = int64(1 + i)

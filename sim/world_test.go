@@ -133,9 +133,11 @@ func matches(pattern, text string) bool {
 func TestKillSeparatesSteps(t *testing.T) {
 	testsize.Slow(t)
 	unsent, replayed, kills := 0, 0, 0
-	for seed := uint64(1); seed <= 60; seed++ {
-		p := faultFreePlan(t)
-		p.Seed = seed
+	p, seeds := faultFreePlan(t), 0
+	// Only a few seeds have a kill between the two writes, so go on until one has.
+	for seeds < 60 && (seeds < testsize.Choose(5, 60) || replayed == 0) {
+		seeds++
+		p.Seed = uint64(seeds)
 		p.Phases.Chaos = 4 * second
 		p.Workload.Producers[0].Interval = 5 * millisecond
 		p.Faults = []faults.Fault{
@@ -157,8 +159,8 @@ func TestKillSeparatesSteps(t *testing.T) {
 			}
 		}
 	}
-	if kills != 120 || unsent < 60 {
-		t.Errorf("of %d kills %d came between an attempt and its send; those that waited for an attempt, 60 of 120, must", kills, unsent)
+	if kills != 2*seeds || unsent < seeds {
+		t.Errorf("of %d kills %d came between an attempt and its send; those that waited for an attempt, %d of %d, must", kills, unsent, seeds, 2*seeds)
 	}
 	if replayed == 0 {
 		t.Error("no kill came between a state line and its history line")
@@ -228,8 +230,7 @@ func TestSupervisor(t *testing.T) {
 // A broker that acknowledges without writing to disk loses unconsumed messages, and the
 // checker detects it.
 func TestMemoryIsCaught(t *testing.T) {
-	testsize.Slow(t)
-	for seed := uint64(1); seed <= 5; seed++ {
+	for seed := uint64(1); seed <= testsize.Choose[uint64](1, 5); seed++ {
 		_, verdict, err := runAndCheck(plan(t, firstLight, seed, "target.durability=memory"), sim.Options{})
 		if err != nil || !loses(verdict) {
 			t.Errorf("seed %d: no loss was seen; error %v", seed, err)
@@ -243,7 +244,7 @@ func TestMemoryIsCaught(t *testing.T) {
 func TestLyingDiskIsCaught(t *testing.T) {
 	testsize.Slow(t)
 	caught, refused := 0, 0
-	for seed := uint64(1); seed <= 20; seed++ {
+	for seed := uint64(1); seed <= 20 && (seed <= testsize.Choose[uint64](1, 20) || caught == 0 || refused == 0); seed++ {
 		p := withFaults(t, seed, func(i int) faults.Fault {
 			if i < 3 {
 				return example(faults.Reset)

@@ -40,12 +40,12 @@ func mustSplit(t *testing.T, s *Searcher, job Job) []Job {
 	return parts
 }
 
-// Each execution here follows a restore at every earlier sync, and is compared with one on a new
-// cluster.
+// Each execution here follows a restore at every earlier sync. Every fifth, or at full size each,
+// is compared with one on a new cluster.
 func TestRestoredClusterRunsLikeANewOne(t *testing.T) {
 	testsize.Slow(t)
 	s := newSearcher(t)
-	s.verifyEvery = 1
+	s.verifyEvery = testsize.Choose(5, 1)
 	for _, name := range SceneNames() {
 		if r := mustPass(t, s, Job{Schedule{Scene: name}, 1, []string{"kill"}}); r.Executions == 0 {
 			t.Errorf("%s has no execution", name)

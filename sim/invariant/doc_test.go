@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestPackageCommentListsEveryInvariant(t *testing.T) {
+func TestStaticPackageCommentListsEveryInvariant(t *testing.T) {
 	source, err := os.ReadFile("invariant.go")
 	if err != nil {
 		t.Fatal(err)
