@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"pestle/history"
+	"pestle/internal/testsize"
 )
 
 var update = flag.Bool("update", false, "write the saved histories of testdata again from the scripts")
@@ -315,12 +316,17 @@ func TestEmptyHistoryProvesNothing(t *testing.T) {
 // Verdict can be called after any event. Repeated calls return the same result and do not
 // affect the final verdict.
 func TestVerdictChangesNothing(t *testing.T) {
-	for _, test := range violations {
+	// The histories have most events in common, so each asks at different places.
+	every := testsize.Choose(8, 1)
+	for n, test := range violations {
 		events := clean.edit(t, test.edits...).events(t)
 		c := New(testConfig())
-		for _, e := range events {
+		for i, e := range events {
 			if err := c.Observe(&e); err != nil {
 				t.Fatal(err)
+			}
+			if (n+i)%every != 0 {
+				continue
 			}
 			if first, second := c.Verdict(), c.Verdict(); !reflect.DeepEqual(first, second) { // much faster than cmp.Diff
 				t.Fatalf("%s: two verdicts at one place differ:\n%s", test.name, cmp.Diff(first, second))

@@ -30,7 +30,7 @@ func TestStaticReleasedCountersKeepTheirCodesAndKeys(t *testing.T) {
 	}
 }
 
-func TestEveryReportedCounterIsListed(t *testing.T) {
+func TestStaticEveryReportedCounterIsListed(t *testing.T) {
 	for _, p := range verdictOf(t, testConfig(), clean.events(t)).Properties {
 		for _, c := range p.Counts() {
 			if c.LegacyKey == "" && !slices.Contains(Counters(), c.Counter) {

@@ -116,7 +116,7 @@ func TestManyCopiesStayCheap(t *testing.T) {
 	}
 }
 
-func TestCatalogAndFilesAgree(t *testing.T) {
+func TestStaticCatalogAndFilesAgree(t *testing.T) {
 	v := New(Config{}).Verdict()
 	for i, entry := range Catalog() {
 		if v.Properties[i].Slug != entry.Slug || v.Properties[i].Class != entry.Class || entry.Statement == "" || entry.Needs == "" {
