@@ -38,7 +38,7 @@ func TestGeneratedErrorsPage(t *testing.T) {
 }
 
 // The broker's status for a cause comes from the table, so a missing row would turn it into 503.
-func TestTableHasEveryCodeOfTheBroker(t *testing.T) {
+func TestStaticTableHasEveryCodeOfTheBroker(t *testing.T) {
 	literal, found := regexp.MustCompile(`"([A-Z]+(?:_[A-Z]+)+)"`), 0
 	for _, pkg := range []string{"nsq", "client", "consensus", "core", "server", "state"} {
 		paths, _ := filepath.Glob("../" + pkg + "/*.go")

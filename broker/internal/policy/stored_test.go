@@ -80,7 +80,7 @@ func TestUnreadablePolicyIsAnError(t *testing.T) {
 }
 
 // The table must describe each field of Policy once, in a way that the stored forms can keep.
-func TestKeysAreComplete(t *testing.T) {
+func TestStaticKeysAreComplete(t *testing.T) {
 	var p Policy
 	fields, places, lastTag := map[any]bool{}, map[int]bool{}, uint64(0)
 	for _, k := range keys {
