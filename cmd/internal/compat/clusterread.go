@@ -139,6 +139,9 @@ func (f Facts) addContents(c *cluster) {
 			c.fail(json.Unmarshal(response, &receipt))
 			f[topic+" publish with the key "+key] = fmt.Sprintf("%d %+v", status, receipt)
 		}
+	}
+	// Unpause only now, because a waiting redrive then takes messages from another topic.
+	for _, topic := range topics {
 		c.post("/topic/unpause?topic="+topic, "")
 	}
 	for _, q := range queues {

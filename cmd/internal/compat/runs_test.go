@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/internal/testsize"
 	"pestle/run/vm"
 	"pestle/sim/explore"
 )
@@ -136,8 +137,12 @@ func (r *release) compareJSON(t *testing.T, key string, stored, read []byte) {
 }
 
 // checkProcessShrink also shows that the failing run still fails, because pestle shrink
-// repeats it first. The small CPU budget then stops the search.
+// repeats it first. The small CPU budget then stops the search. The runs of earlier releases are
+// shrunk only at full size, because so many processes at once would starve each other.
 func (r *release) checkProcessShrink(t *testing.T) {
+	if all := must(listReleases(source))(t); r.name != all[len(all)-1].Number {
+		testsize.Full(t)
+	}
 	r.run(r.unpack(t, "stored.tgz"), "shrink process-fail --cpu 100ms --times 3 --accept 1 --out small", pass)
 }
 

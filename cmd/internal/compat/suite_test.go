@@ -113,7 +113,7 @@ func (r *release) checks() []check {
 	}
 	for _, reader := range r.facts.readers() {
 		run := func(t *testing.T) { r.checkContents(t, reader) }
-		list = append(list, check{name: "files " + reader, run: run, timed: reader == "cluster" || reader == "system"})
+		list = append(list, check{name: "files " + reader, run: run, timed: reader == "system"})
 	}
 	return slices.DeleteFunc(list, func(c check) bool { return c.needs != "" && r.facts[c.needs] == "" })
 }
