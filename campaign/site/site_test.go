@@ -66,15 +66,24 @@ func open(t *testing.T, folder, token string) *httptest.Server {
 
 // The page shows a running campaign as it grows. Once its report exists, the campaign is
 // listed as finished, and its failure appears in the trend across campaigns.
-func TestACampaignInABrowser(t *testing.T) {
+func TestAGrowingCampaign(t *testing.T) {
+	t.Run("as served", func(t *testing.T) {
+		followCampaign(t, func(url string) string { return fetch(t, url, http.StatusOK) })
+	})
+	t.Run("in a browser", func(t *testing.T) {
+		followCampaign(t, func(url string) string { return pagetest.Open(t, url).DOM })
+	})
+}
+
+// followCampaign checks the page that load returns at each stage of a campaign.
+func followCampaign(t *testing.T, load func(url string) string) {
 	folder := t.TempDir()
 	records := filepath.Join(folder, "tonight", fleet.ResultsName)
 	server := open(t, folder, "")
 	write(t, records, identity+ran(t, 1, false))
 	has := func(wants ...string) {
 		t.Helper()
-		seen := pagetest.Open(t, server.URL+"/")
-		text := pagetest.Text(seen.DOM)
+		text := pagetest.Text(load(server.URL + "/"))
 		for _, want := range wants {
 			if !strings.Contains(text, want) {
 				t.Errorf("%q is not in the page:\n%s", want, text)

@@ -12,12 +12,14 @@ import (
 
 	"pestle/broker/internal/adminui"
 	"pestle/internal/direct"
+	"pestle/internal/testsize"
 )
 
 // TestEveryActionInABrowser clicks each action of the UI, and checks its effect through the
 // brokers' API. The first part uses the UI of a node with an access list, and the second a
 // separate UI in front of three nodes.
 func TestEveryActionInABrowser(t *testing.T) {
+	testsize.Full(t)
 	if !testing.Short() && ranIsolated(t) {
 		return
 	}

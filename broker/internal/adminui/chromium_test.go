@@ -27,14 +27,10 @@ type browser struct {
 // startBrowser starts Chromium. A script error, or a violation of the content security policy,
 // fails the test.
 func startBrowser(t *testing.T) *browser {
-	testsize.Slow(t)
+	testsize.Full(t)
 	chromium, err := exec.LookPath("chromium")
 	if err != nil {
-		const missing = "no chromium on PATH, so no page was opened; on Debian: apt-get install chromium"
-		if os.Getenv("CI") != "" {
-			t.Fatal(missing)
-		}
-		t.Skip(missing)
+		t.Fatal("this test needs chromium on PATH; on Debian: apt-get install chromium")
 	}
 	b := &browser{t: t}
 	in, commands, err := os.Pipe()

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf8"
+
+	"pestle/internal/testsize"
 )
 
 func sample() Campaign {
@@ -89,9 +91,10 @@ func TestRefusals(t *testing.T) {
 }
 
 func TestSchema(t *testing.T) {
+	testsize.Full(t)
 	validate, err := exec.LookPath("kubernetes-validate")
-	if err != nil || testing.Short() {
-		t.Skip("needs kubernetes-validate (pip install kubernetes-validate), and is not short")
+	if err != nil {
+		t.Fatal("this test needs kubernetes-validate on PATH: pip install kubernetes-validate")
 	}
 	bare, withFiles := sample(), sample()
 	withFiles.AddFile("a.yaml", []byte("name: a\n"))

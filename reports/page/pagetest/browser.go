@@ -30,8 +30,8 @@ type Seen struct {
 
 // Open loads a page in headless Chromium. path is a file or a URL that starts with
 // http://127.0.0.1. The test fails if the page writes to the console or requests anything
-// other than local files and URLs under path. If Chromium is not installed, the test is
-// skipped, or fails if the CI variable is set.
+// other than local files and URLs under path. The test is skipped unless PESTLE_TEST_FULL is
+// set, and then fails if Chromium is not installed.
 func Open(t *testing.T, path string) Seen {
 	t.Helper()
 	seen := Look(t, path)
@@ -47,14 +47,10 @@ func Open(t *testing.T, path string) Seen {
 // Look is like Open but does not fail the test on console output or requests.
 func Look(t *testing.T, path string) Seen {
 	t.Helper()
-	testsize.Slow(t)
+	testsize.Full(t)
 	chromium, err := exec.LookPath("chromium")
 	if err != nil {
-		const missing = "no chromium on PATH, so no page was opened; on Debian: apt-get install chromium"
-		if os.Getenv("CI") != "" {
-			t.Fatal(missing)
-		}
-		t.Skip(missing)
+		t.Fatal("this test needs chromium on PATH; on Debian: apt-get install chromium")
 	}
 	address, served := path, strings.HasPrefix(path, "http://127.0.0.1:")
 	if !served {
