@@ -58,9 +58,9 @@ func goNSQ(b *testing.B, at broker) library {
 	cfg := gonsq.NewConfig()
 	cfg.MaxInFlight = benchPrefetch
 	p, err := gonsq.NewProducer(at.tcp, cfg)
-	wantError(b, err)
+	wantNoError(b, err)
 	p.SetLoggerLevel(gonsq.LogLevelError)
-	wantError(b, p.Ping())
+	wantNoError(b, p.Ping())
 	b.Cleanup(p.Stop)
 	return library{
 		publish: func(topic string) error { return p.Publish(topic, benchBody) },
@@ -77,10 +77,10 @@ func goNSQ(b *testing.B, at broker) library {
 		},
 		consume: func(ctx context.Context, topic string, handle func()) {
 			c, err := gonsq.NewConsumer(topic, "c", cfg)
-			wantError(b, err)
+			wantNoError(b, err)
 			c.SetLoggerLevel(gonsq.LogLevelError)
 			c.AddHandler(gonsq.HandlerFunc(func(*gonsq.Message) error { handle(); return nil }))
-			wantError(b, c.ConnectToNSQD(at.tcp))
+			wantNoError(b, c.ConnectToNSQD(at.tcp))
 			<-ctx.Done()
 			c.Stop()
 		},
@@ -173,7 +173,7 @@ func BenchmarkFailover(b *testing.B) {
 		ctx, cancel := context.WithTimeout(b.Context(), time.Minute)
 		seen, last, pause := map[string]bool{}, time.Now(), time.Duration(0)
 		var once sync.Once
-		wantError(b, connect(b, Config{}, nodes...).Channel("t", "c").Consume(ctx, func(_ context.Context, d *Delivery) error {
+		wantNoError(b, connect(b, Config{}, nodes...).Channel("t", "c").Consume(ctx, func(_ context.Context, d *Delivery) error {
 			pause, last, seen[d.ID] = max(pause, time.Since(last)), time.Now(), true
 			if len(seen) == backlog/2 {
 				once.Do(nodes[slices.IndexFunc(nodes, func(n broker) bool { return n.tcp == d.Address })].kill)

@@ -23,7 +23,6 @@ import (
 	"pestle/broker/command"
 	"pestle/internal/certs/certtest"
 	"pestle/internal/cli"
-	"pestle/internal/testsize"
 )
 
 // TestMain runs the broker if startBroker has started this program.
@@ -54,7 +53,7 @@ func startBroker(t testing.TB, flags ...string) broker {
 	cmd.Stderr = &log
 	_, inErr := cmd.StdinPipe()
 	out, outErr := cmd.StdoutPipe()
-	wantError(t, errors.Join(inErr, outErr, cmd.Start()))
+	wantNoError(t, errors.Join(inErr, outErr, cmd.Start()))
 	kill := func() { _, _ = cmd.Process.Kill(), cmd.Wait() } // it may have ended already
 	t.Cleanup(kill)
 	line, _ := bufio.NewReader(out).ReadString('\n')
@@ -71,7 +70,7 @@ func (b broker) post(path, body string) {
 	b.Helper()
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
 		response, err := http.Post("http://"+b.http+path, "application/json", strings.NewReader(body))
-		wantError(b, err)
+		wantNoError(b, err)
 		response.Body.Close()
 		if response.StatusCode != http.StatusServiceUnavailable || time.Now().After(deadline) {
 			want(b, "the status of "+path, response.StatusCode, http.StatusOK)
@@ -92,36 +91,35 @@ func connect(t testing.TB, cfg Config, brokers ...broker) *Client {
 	}
 	cfg.Log, cfg.DialTimeout, cfg.Heartbeat = slog.New(slog.DiscardHandler), time.Minute, time.Minute
 	c, err := Dial(t.Context(), cfg)
-	wantError(t, err)
-	t.Cleanup(func() { wantError(t, c.Close()) })
+	wantNoError(t, err)
+	t.Cleanup(func() { wantNoError(t, c.Close()) })
 	return c
 }
 
 func fetchOne(t *testing.T, c *Client, topic string) *Delivery {
 	t.Helper()
 	batch, err := c.Channel(topic, "c").Fetch(t.Context(), 10, time.Minute)
-	wantError(t, err)
+	wantNoError(t, err)
 	want(t, "the number of messages", len(batch), 1)
 	return batch[0]
 }
 
 func TestAKeyAndATraceSurviveRetriesAndRejection(t *testing.T) {
-	testsize.Slow(t)
 	b := startBroker(t)
 	b.create("orders")
 	c := connect(t, Config{MaxInFlightBytes: 1 << 20}, b)
-	wantError(t, c.Ping(t.Context()))
+	wantNoError(t, c.Ping(t.Context()))
 	m := Message{Topic: "orders", Key: "k", IdempotencyKey: "1", Body: []byte("poison"), Delay: time.Millisecond, TTL: time.Hour}
 	first, err := c.Publish(WithTrace(t.Context(), exampleTrace), m)
-	wantError(t, err)
+	wantNoError(t, err)
 	second, err := c.Publish(t.Context(), m)
-	wantError(t, err)
+	wantNoError(t, err)
 	want(t, "the second receipt", second, Receipt{ID: first.ID, Duplicate: true})
 
 	d := fetchOne(t, c, "orders")
 	want(t, "the ID", d.ID, first.ID)
 	wantCode(t, d.Reject("too early"), "NO_DEAD_LETTER_TOPIC")
-	wantError(t, d.Postpone(0))
+	wantNoError(t, d.Postpone(0))
 	wantError(t, d.Finish(), ErrLeaseLost)
 
 	b.post("/channel/policy?topic=orders&channel=c", `{"backoff": "1ms", "ordered": true}`)
@@ -129,7 +127,7 @@ func TestAKeyAndATraceSurviveRetriesAndRejection(t *testing.T) {
 	wantCode(t, err, "CHANNEL_ORDERED")
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	wantError(t, c.Channel("orders", "c").Consume(ctx, func(ctx context.Context, d *Delivery) error {
+	wantNoError(t, c.Channel("orders", "c").Consume(ctx, func(ctx context.Context, d *Delivery) error {
 		if d.Attempts < 3 {
 			return errors.New("try again")
 		}
@@ -146,9 +144,8 @@ func TestAKeyAndATraceSurviveRetriesAndRejection(t *testing.T) {
 }
 
 func TestTLSAndTokens(t *testing.T) {
-	testsize.Slow(t)
 	ca, access := certtest.NewCA(t, "test"), filepath.Join(t.TempDir(), "access")
-	wantError(t, os.WriteFile(access, fmt.Appendf(nil, "token shop sha256=%x publish:orders\n", sha256.Sum256([]byte("secret"))), 0o600))
+	wantNoError(t, os.WriteFile(access, fmt.Appendf(nil, "token shop sha256=%x publish:orders\n", sha256.Sum256([]byte("secret"))), 0o600))
 	identity := ca.Node(1)
 	b := startBroker(t, "--tls-cert", identity.CertFile, "--tls-key", identity.KeyFile, "--https-address=127.0.0.1:0", "--access-file", access)
 	c := connect(t, Config{TLS: ca.ClientConfig(), Token: "secret"}, b)
@@ -156,7 +153,7 @@ func TestTLSAndTokens(t *testing.T) {
 	wantError(t, err, ErrNotStored)
 	wantCode(t, err, "E_UNAUTHORIZED")
 	_, err = c.Publish(t.Context(), Message{Topic: "orders", IdempotencyKey: "1", Body: []byte("x")})
-	wantError(t, err)
+	wantNoError(t, err)
 	_, err = c.Channel("orders", "c").Fetch(t.Context(), 1, time.Minute)
 	wantCode(t, err, "E_UNAUTHORIZED")
 

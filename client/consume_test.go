@@ -107,7 +107,7 @@ func TestAShutdownWaitsForHandlersAndGivesTheRestBack(t *testing.T) {
 			n.deliver(2)
 			synctest.Wait()
 			cancel()
-			wantError(w, await(w, result))
+			wantNoError(w, await(w, result))
 			for _, kind := range wanted {
 				n.expect(kind)
 			}
@@ -156,8 +156,8 @@ func TestFetch(t *testing.T) {
 		n.expect(nsq.CmdPull)
 		n.deliver(2)
 		n.do(func(s *nsq.Session) { s.EndPull(1) })
-		wantError(w, await(w, result))
-		wantError(w, batch[0].Extend())
+		wantNoError(w, await(w, result))
+		wantNoError(w, batch[0].Extend())
 		n.expect(nsq.CmdTouch)
 		n.expectNothing()
 		wantError(w, batch[0].Finish(), ErrLeaseLost)

@@ -190,13 +190,20 @@ func want[T comparable](t testing.TB, what string, got, wanted T) {
 	}
 }
 
-// wantError checks that an error wraps all the targets. Without any, it must be nil.
-func wantError(t testing.TB, err error, targets ...error) {
+func wantNoError(t testing.TB, err error) {
 	t.Helper()
-	if len(targets) == 0 && err != nil || errors.Is(err, ErrNotStored) && errors.Is(err, ErrOutcomeUnknown) {
+	if err != nil {
 		t.Fatal(err)
 	}
-	for _, target := range targets {
+}
+
+// wantError checks that an error wraps all the given errors.
+func wantError(t testing.TB, err, first error, more ...error) {
+	t.Helper()
+	if errors.Is(err, ErrNotStored) && errors.Is(err, ErrOutcomeUnknown) {
+		t.Fatal(err)
+	}
+	for _, target := range append(more, first) {
 		if !errors.Is(err, target) {
 			t.Fatalf("the error is %v, want %v", err, target)
 		}

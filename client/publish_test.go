@@ -77,7 +77,7 @@ func TestRetriesAndCancellationsKeepTheOrderOfAKey(t *testing.T) {
 		n.expectNothing()
 		n.store(retry)
 		n.store(n.expectPublish("3"))
-		wantError(w, await(w, third))
+		wantNoError(w, await(w, third))
 		synctest.Wait()
 		want(w, "the number of remembered keys", len(w.publisher.sequences), 0)
 	})
@@ -94,7 +94,7 @@ func TestANodeWithoutAQuorumIsLeftOnceItHasResponded(t *testing.T) {
 		next := w.accept()
 		want(w, "whether the node is the same", next.address == n.address, false)
 		next.store(next.expectPublish("1"))
-		wantError(w, errors.Join(await(w, first), await(w, second)))
+		wantNoError(w, errors.Join(await(w, first), await(w, second)))
 	})
 }
 
@@ -160,13 +160,13 @@ func TestPublishAsyncIsBoundedAndCloseGivesEveryPublishAResult(t *testing.T) {
 				defer clear(body)
 				return w.PublishAsync(w.Context(), Message{Topic: "t", Key: "k", Body: body}, func(_ Receipt, err error) { results <- err })
 			}
-			wantError(w, publish())
+			wantNoError(w, publish())
 			flushed := start(func() error { return w.Flush(w.Context()) })
-			wantError(w, publish())
+			wantNoError(w, publish())
 			third := start(publish)
 			want(w, "the number of calls that returned early", len(third)+len(flushed), 0)
 			n.store(n.expectPublish("x"))
-			wantError(w, errors.Join(await(w, third), await(w, flushed), await(w, results)))
+			wantNoError(w, errors.Join(await(w, third), await(w, flushed), await(w, results)))
 			n.expectPublish("x")
 			want(w, "whether Close fails", w.Close() != nil, true)
 			want(w, "the number of results", len(results), 2)
@@ -211,7 +211,7 @@ func TestInvalidConfigurations(t *testing.T) {
 func TestABrokerWithoutCapabilities(t *testing.T) {
 	simulate(t, Config{}, 0, func(w *world) {
 		n, m := w.accept(), Message{Topic: "t", Body: []byte("x"), Delay: time.Microsecond}
-		wantError(w, w.PublishAsync(WithTrace(w.Context(), exampleTrace), m, nil))
+		wantNoError(w, w.PublishAsync(WithTrace(w.Context(), exampleTrace), m, nil))
 		c := n.expectPublish("x")
 		want(w, "the command", fmt.Sprint(c.Verb, c.DeferMS), "DPUB1")
 		n.store(c)
