@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -103,6 +104,7 @@ func (l *timeline) until(what, text string) {
 // is not killed must exit with 0, and the verdict must be a pass.
 func TestTheTestTemplate(t *testing.T) {
 	testsize.Slow(t)
+	t.Parallel()
 	l := newTimeline(t, "fsync")
 	l.run("first_topic")
 	drivers := []*exec.Cmd{
@@ -136,18 +138,23 @@ func TestTheTestTemplate(t *testing.T) {
 	}
 }
 
-// The final command detects the data loss of a broker that acknowledges messages before
-// they are on disk.
+// The final command detects that a broker has lost acknowledged messages.
 func TestTheTestTemplateFindsALoss(t *testing.T) {
 	testsize.Slow(t)
+	t.Parallel()
 	l := newTimeline(t, "memory")
 	l.run("first_topic")
 	producing := l.start("parallel_driver_produce")
 	l.until("a message is acked", `"ev":"ack"`)
 	l.finish(producing, exitPass)
 	l.end(l.broker)
+	// The kill alone loses nothing if the broker has just written its buffer.
+	data := filepath.Join(l.dir, "data")
+	if err := errors.Join(os.RemoveAll(data), os.Mkdir(data, 0o755)); err != nil {
+		t.Fatal(err)
+	}
 	l.startBroker()
-	l.run("first_topic") // recreate the topic in case the crash lost it, so that the final command can consume from it
+	l.run("first_topic") // recreate the topic, so that the final command can consume from it
 	said := l.finish(l.start("finally_verdict"), exitViolation)
 	if !strings.Contains(said, "violation of "+checker.NoDataLoss) {
 		t.Errorf("it says %q, want a violation of %s", said, checker.NoDataLoss)
@@ -162,6 +169,7 @@ func TestTheTestTemplateFindsALoss(t *testing.T) {
 // command requires a broker.
 func TestTheTestTemplateWithoutABroker(t *testing.T) {
 	testsize.Slow(t)
+	t.Parallel()
 	l := newTimeline(t, "fsync")
 	l.run("first_topic")
 	l.end(l.broker)
@@ -212,10 +220,10 @@ workload:
     - {name: ordered, consumers: 1, in_flight: 1}
   msg_timeout: 2s
 phases:
-  warm_up: {acks: 10, within: 10s}
+  warm_up: {acks: 10, within: 60s}
   chaos: 8s
-  recovery: 1s
-  drain: 10s
+  recovery: 30s
+  drain: 60s
 faults:
   - {kind: kill, target: broker, for: 100ms}
   - {kind: kill, target: broker, for: 100ms}
@@ -228,6 +236,7 @@ properties: [no-data-corruption, no-phantom-messages, no-data-loss]
 // still passes.
 func TestStopFaultsInARun(t *testing.T) {
 	testsize.Slow(t)
+	t.Parallel()
 	dir, scenario := filepath.Join(t.TempDir(), "run"), filepath.Join(t.TempDir(), "kills.yaml")
 	if err := os.WriteFile(scenario, []byte(someKills), 0o600); err != nil {
 		t.Fatal(err)

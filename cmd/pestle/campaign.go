@@ -363,8 +363,8 @@ func printCampaign(cmd *cobra.Command, f campaignFlags, c result.Campaign) error
 	return outcomeError(c.Status)
 }
 
-// shrinkCPU is the CPU time budget for minimizing each distinct failure.
-const shrinkCPU = time.Minute
+// shrinkCPU is the CPU time budget for minimizing each distinct failure. Tests lower it.
+var shrinkCPU = time.Minute
 
 // workerName is the hidden subcommand that a campaign's worker processes run.
 const workerName = "campaign-worker"

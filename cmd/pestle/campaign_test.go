@@ -11,12 +11,14 @@ import (
 	"time"
 
 	"pestle/campaign/fleet"
+	"pestle/internal/testsize"
 	"pestle/reports"
 )
 
 // An interrupted campaign of real processes stops all its children before it exits, and
 // prints how to resume.
 func TestInterruptedCampaignLeavesNoProcess(t *testing.T) {
+	testsize.Slow(t)
 	dir := filepath.Join(t.TempDir(), "campaign")
 	var told strings.Builder
 	cmd := exec.Command("pestle", "campaign", filepath.Join("..", "..", "scenarios", "first-light.yaml"),

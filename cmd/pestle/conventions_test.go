@@ -20,7 +20,7 @@ var withoutJSON = map[string]string{
 	"pestle selftest build": "it writes a binary and prints nothing",
 }
 
-func TestEveryVisibleCommandIsDocumented(t *testing.T) {
+func TestStaticEveryVisibleCommandIsDocumented(t *testing.T) {
 	const longestSummary = 70
 	root := rootCommand()
 	for _, cmd := range visibleCommands(root) {

@@ -19,6 +19,7 @@ import (
 	"pestle/campaign/fleet"
 	"pestle/campaign/result"
 	"pestle/internal/cli"
+	"pestle/internal/testsize"
 )
 
 // awkwardFile has a name that Kubernetes would expand and YAML would misread.
@@ -145,6 +146,8 @@ func readCampaign(t *testing.T, dir string) result.Campaign {
 
 // TestKubernetesPods runs the manifest's containers as processes, without a cluster.
 func TestKubernetesPods(t *testing.T) {
+	testsize.Slow(t)
+	t.Parallel()
 	dir, volume := userFolder(t), t.TempDir()
 	container := func(job int, index string, flags ...string) *exec.Cmd {
 		var list struct{ Items []kubeObject }

@@ -10,11 +10,14 @@ import (
 	"regexp"
 	"testing"
 	"time"
+
+	"pestle/internal/testsize"
 )
 
 // Killing the harness also terminates its child processes: brokers, producers and
 // consumers.
 func TestKilledHarnessLeavesNoProcess(t *testing.T) {
+	testsize.Slow(t)
 	for _, c := range []struct {
 		scenario string
 		children int
@@ -43,6 +46,7 @@ func TestKilledHarnessLeavesNoProcess(t *testing.T) {
 // Killing the harness also removes its virtual network and the agent processes that manage
 // it.
 func TestKilledHarnessLeavesNoNetwork(t *testing.T) {
+	testsize.Slow(t)
 	if os.Geteuid() != 0 {
 		t.Skip("network namespaces take root")
 	}

@@ -16,6 +16,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
+	"pestle/internal/testsize"
 	"pestle/scenarios"
 	"pestle/systems/target"
 )
@@ -28,9 +29,7 @@ const installVariable = "PESTLE_TEST_INSTALL"
 // TestDocumentedPipelines executes the CI examples of the docs in a repository that
 // holds only a scenario and the documented policy.
 func TestDocumentedPipelines(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs some twenty campaigns")
-	}
+	testsize.Full(t)
 	workspace := filepath.Join(t.TempDir(), "workspace") // shared by all jobs, so that Go's build cache is reused
 	for _, page := range []string{"ci", "sharding"} {
 		text := string(mustRead(t, filepath.Join("..", "..", "docs", "guides", page+".md")))

@@ -5,11 +5,15 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"pestle/internal/testsize"
 )
 
 // A release binary must not contain the broker's fault-injection code, which only builds
 // with the chaos tag include.
 func TestReleaseHasNoChaos(t *testing.T) {
+	testsize.Slow(t)
+	t.Parallel()
 	for tags, has := range map[string]bool{"": false, "chaos": true} {
 		list, err := exec.Command("go", "list", "-tags="+tags, "-deps", "-f", `{{.ImportPath}} {{join .Imports " "}}`, ".").Output()
 		if err != nil {

@@ -1,9 +1,11 @@
 package main
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"testing"
+	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
@@ -17,6 +19,14 @@ import (
 // test scripts. The same copy also runs as the broker and the workload of the scripts'
 // runs.
 func TestMain(m *testing.M) {
+	// Runs of real processes mostly wait. The flag -parallel still overrides this.
+	if err := flag.Set("test.parallel", "6"); err != nil {
+		panic(err)
+	}
+	// A script sets this variable if its campaigns' failures need not become smaller.
+	if os.Getenv("SKIP_SHRINKING") != "" {
+		shrinkCPU = time.Nanosecond
+	}
 	names := map[string]func(){"pestle": main, quiet.LinkName: main}
 	for _, c := range antithesis.Commands() {
 		names[c.Name] = main
@@ -27,10 +37,14 @@ func TestMain(m *testing.M) {
 // TestScripts runs testdata/script/*.txtar, which check the commands that a new user types
 // and the output they see.
 func TestScripts(t *testing.T) {
+	testsize.Slow(t)
+	t.Parallel()
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script", RequireExplicitExec: true,
 		Condition: func(name string) (bool, error) {
 			switch name {
+			case "full":
+				return testsize.Choose(false, true), nil
 			case "root":
 				return os.Geteuid() == 0, nil
 			case "docker":
