@@ -12,6 +12,7 @@ import (
 	"pestle/checker"
 	"pestle/history"
 	"pestle/history/stream"
+	"pestle/internal/testsize"
 )
 
 // These tests treat excuses as a class. They change every history of the checker's test data in
@@ -19,9 +20,11 @@ import (
 
 const (
 	idleProducer = "producer-77"
-	excuseSeeds  = 8
 	aSecond      = int64(1e9)
 )
+
+// excuseSeeds returns the number of random variants of each change.
+func excuseSeeds() uint64 { return testsize.Choose[uint64](2, 8) }
 
 type events = []history.Event
 
@@ -192,6 +195,7 @@ var irrelevant = []struct {
 }
 
 func TestIrrelevantEventsKeepEveryViolation(t *testing.T) {
+	testsize.Slow(t)
 	failing := 0
 	eachSavedHistory(t, func(name string, list events, v checker.Verdict) {
 		if v.Status != checker.Fail {
@@ -199,7 +203,7 @@ func TestIrrelevantEventsKeepEveryViolation(t *testing.T) {
 		}
 		failing++
 		for _, change := range irrelevant {
-			for seed := range uint64(excuseSeeds) {
+			for seed := range excuseSeeds() {
 				changed, err := judgeEvents(change.add(rand.New(rand.NewPCG(seed, 1)), list, v))
 				kept := violationsOf(changed)
 				hidden := slices.DeleteFunc(violationsOf(v), func(x string) bool {
@@ -227,13 +231,14 @@ func recordedLate(e history.Event) bool {
 }
 
 func TestRecordingLagKeepsEveryPass(t *testing.T) {
+	testsize.Slow(t)
 	passing := 0
 	eachSavedHistory(t, func(name string, list events, v checker.Verdict) {
 		if v.Status == checker.Fail {
 			return
 		}
 		passing++
-		for seed := range uint64(4 * excuseSeeds) {
+		for seed := range 4 * excuseSeeds() {
 			rng, late, next := rand.New(rand.NewPCG(seed, 2)), slices.Clone(list), map[string]int64{}
 			var moved []string
 			withFaults := seed%2 == 0 // a fault that is moved may miss the messages that made it evidence

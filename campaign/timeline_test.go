@@ -29,6 +29,19 @@ func TestMerged(t *testing.T) {
 	}
 }
 
+const killBeforeConsuming = `name: tiny
+worlds: [sim]
+workload:
+  producers: {count: 1, rate: 5/s}
+  payload: 100
+  channels: [{name: ordered}]
+  consume: after-chaos
+phases: {warm_up: {acks: 1}, chaos: 2s}
+faults:
+  - {kind: kill, target: broker, for: 100ms}
+properties: [no-data-corruption, no-phantom-messages, no-data-loss]
+`
+
 // The report of a run that loses messages shows the timeline of one lost message. A passing
 // run has no timeline.
 func TestReportShowsTheFailureTimeline(t *testing.T) {
@@ -36,7 +49,7 @@ func TestReportShowsTheFailureTimeline(t *testing.T) {
 		durability string
 		outcome    reports.Outcome
 	}{{"memory", reports.Failed}, {"fsync", reports.Passed}} {
-		scenario, err := scenarios.Load("../scenarios/first-light.yaml", []string{"target.durability=" + row.durability})
+		scenario, err := scenarios.Parse("tiny.yaml", []byte(killBeforeConsuming), []string{"target.durability=" + row.durability})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,7 +8,7 @@ import (
 	"pestle/internal/worlds"
 )
 
-func TestEveryWorldHasARunner(t *testing.T) {
+func TestStaticEveryWorldHasARunner(t *testing.T) {
 	got, want := slices.Sorted(maps.Keys(runners)), slices.Sorted(slices.Values(worlds.Names()))
 	if !slices.Equal(got, want) {
 		t.Errorf("there are runners for %v, want %v", got, want)

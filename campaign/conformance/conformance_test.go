@@ -18,7 +18,7 @@ import (
 // because they take two more minutes.
 var control = flag.Bool("control", false, "also check in containers that no predicate holds without its fault")
 
-func TestEveryKindOfBothWorldsHasARow(t *testing.T) {
+func TestStaticEveryKindOfBothWorldsHasARow(t *testing.T) {
 	has := map[faults.Kind]bool{}
 	for _, row := range Table() {
 		has[row.Fault.Kind] = true
@@ -61,8 +61,9 @@ func TestFaultsLookAsTheyShouldInSimulation(t *testing.T) {
 	}
 }
 
+// This control tests the predicates, not the simulator.
 func TestNothingLooksLikeAFaultWithoutOneInSimulation(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Full(t)
 	for _, p := range Plans() {
 		t.Run(p.Name, func(t *testing.T) {
 			run, err := Simulated(p.Without())

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"pestle/checker"
+	"pestle/internal/testsize"
 	"pestle/reports"
 	"pestle/sim/explore"
 )
@@ -57,6 +58,7 @@ func options(worker string, parallel int) Options {
 }
 
 func TestShardsAddUpToTheWholeSearch(t *testing.T) {
+	testsize.Slow(t)
 	longest := func(o Options) int64 {
 		r, err := Run(t.Context(), o)
 		if err != nil || r.Status != checker.Pass {

@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"pestle/campaign/result"
+	"pestle/internal/platform"
 	"pestle/internal/testsize"
 	"pestle/reports"
 )
@@ -33,6 +34,7 @@ const (
 )
 
 func TestMain(m *testing.M) {
+	platform.TuneGCForSimulation()
 	switch os.Getenv(roleVar) {
 	case roleWorker:
 		if err := Work(context.Background(), injectWorkerFailure(os.Stdin), os.Stdout, os.Args[0]); err != nil {
@@ -153,6 +155,7 @@ func sameFindings(t *testing.T, what string, want, got result.Campaign) {
 // Every seed runs exactly once. The failing runs are grouped as one distinct failure, and
 // the first and the shortest of them are saved in run directories.
 func TestCampaign(t *testing.T) {
+	t.Parallel()
 	o := options(t, losing, 30)
 	c := carryOut(t, o)
 	if c.Runs.Done != 30 || c.Runs.Failed == 0 || c.Runs.Passed == 0 || c.Runs.HarnessError != 0 || c.Ended != result.EndedDone {
@@ -206,6 +209,7 @@ func TestPassingRunsLeaveNothing(t *testing.T) {
 
 // The results do not depend on the number of workers.
 func TestOneWorkerAndThree(t *testing.T) {
+	t.Parallel()
 	one, three := options(t, losing, 24), options(t, losing, 24)
 	one.Parallel, three.Parallel = 1, 3
 	a, b := carryOut(t, one), carryOut(t, three)
@@ -215,6 +219,7 @@ func TestOneWorkerAndThree(t *testing.T) {
 
 // Resuming a campaign does not rerun finished seeds, even if more seeds are requested.
 func TestResume(t *testing.T) {
+	testsize.Slow(t)
 	o := options(t, losing, 12)
 	carryOut(t, o)
 	began := lines(t, o)
@@ -316,8 +321,9 @@ func TestInterrupted(t *testing.T) {
 
 // A campaign that runs out of its time budget stops gracefully and can still pass.
 func TestBudget(t *testing.T) {
+	t.Parallel()
 	var c result.Campaign
-	for budget := time.Second; c.Runs.Passed == 0; budget *= 2 { // on a busy machine no seed passes in a second
+	for budget := 200 * time.Millisecond; c.Runs.Passed == 0; budget *= 2 { // on a busy machine no seed passes at first
 		o := options(t, tiny, 100_000)
 		o.Budget = budget
 		c = carryOut(t, o)

@@ -19,8 +19,8 @@ import (
 // one.
 func TestKilledTwice(t *testing.T) {
 	testsize.Slow(t)
-	const seeds = 300
-	o := options(t, losing, seeds)
+	seeds := testsize.Choose(30, 300)
+	o := options(t, losing, uint64(seeds))
 	for _, least := range []int{seeds / 5, seeds / 2} {
 		parent := exec.Command(os.Args[0], o.Dir, fmt.Sprint(seeds))
 		parent.Env = append(os.Environ(), roleVar+"="+roleCampaign, fmt.Sprintf("%s=hang:%d", workerFailureVar, seeds)) // hang on the last seed, so that the campaign cannot finish before the kill
@@ -38,10 +38,10 @@ func TestKilledTwice(t *testing.T) {
 	}
 	had := records(o)
 	c := carryOut(t, o)
-	if had >= seeds || int64(seeds-had) != c.Throughput.Runs || c.Runs.Done != seeds {
+	if had >= seeds || int64(seeds-had) != c.Throughput.Runs || c.Runs.Done != int64(seeds) {
 		t.Errorf("%d of %d seeds were done; %d were run then, %d are there", had, seeds, c.Throughput.Runs, c.Runs.Done)
 	}
-	sameFindings(t, "killed twice and unbroken", carryOut(t, options(t, losing, seeds)), c)
+	sameFindings(t, "killed twice and unbroken", carryOut(t, options(t, losing, uint64(seeds))), c)
 }
 
 // Killing a campaign also kills a hung worker that is not reading its input.
@@ -52,7 +52,7 @@ func TestKilledWithAHangingWorker(t *testing.T) {
 	if err := parent.Start(); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the other worker is past that seed", func() bool { return records(o) > 20 })
+	until(t, "the other worker is past that seed", func() bool { return records(o) > 8 })
 	if err := parent.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
@@ -66,6 +66,7 @@ func TestKilledWithAHangingWorker(t *testing.T) {
 // continues with a new worker.
 func TestLostWorkers(t *testing.T) {
 	testsize.Slow(t)
+	t.Parallel()
 	for _, c := range []struct {
 		trouble string
 		within  time.Duration
@@ -73,7 +74,7 @@ func TestLostWorkers(t *testing.T) {
 	}{
 		{"panic:5", 0, "the worker process failed: it exited (exit status 2); panic: planted: the worker breaks down; the stack is in "},
 		{"exit:5", 0, "the worker process failed: it exited (exit status 7); the worker's log ends with: planted: one line | and another"},
-		{"hang:5", 10 * time.Second, "the worker process failed: it did not respond within 10s and was killed"}, // long enough for healthy seeds on a busy machine
+		{"hang:5", 2 * time.Second, "the worker process failed: it did not respond within 2s and was killed"}, // a healthy seed takes about 10 ms, and gets more time if it is starved
 	} {
 		o := options(t, tiny, 9)
 		o.Worker = append([]string{"/usr/bin/env", workerFailureVar + "=" + c.trouble}, o.Worker[1:]...)

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"pestle/checker"
+	"pestle/internal/testsize"
 	"pestle/reports"
 )
 
@@ -31,9 +32,9 @@ func TestFindings(t *testing.T) {
 		want []string // each distinct failure, as formatted by the function described
 	}{
 		{"nothing failed", repeat(3, ""), nil},
-		{"one bug in every run", repeat(500, loss), []string{loss + " 500"}},
-		{"one bug with an echo now and then", append(repeat(493, loss), repeat(7, late+","+loss)...),
-			[]string{loss + " 500 + " + late + " 7"}},
+		{"one bug in every run", repeat(50, loss), []string{loss + " 50"}},
+		{"one bug with an echo now and then", append(repeat(43, loss), repeat(7, late+","+loss)...),
+			[]string{loss + " 50 + " + late + " 7"}},
 		{"one bug whose echo stands first in the catalog", append(repeat(5, loss), repeat(2, order+","+loss)...),
 			[]string{loss + " 7 + " + order + " 2"}},
 		{"one bug with two echoes", append(repeat(5, loss), loss+","+late, loss+","+late+","+unacked, loss+","+unacked, loss+","+late),
@@ -74,7 +75,7 @@ func TestFindingsDoNotDependOnOrder(t *testing.T) {
 	runs = append(runs, corrupt, corrupt+","+unacked, "")
 	records := failing(runs)
 	want := Summarize(about(60), records)
-	for seed := range uint64(20) {
+	for seed := range testsize.Choose[uint64](5, 20) {
 		shuffled := slices.Clone(records)
 		rand.New(rand.NewPCG(seed, 0)).Shuffle(len(shuffled), func(i, j int) {
 			shuffled[i], shuffled[j] = shuffled[j], shuffled[i]

@@ -12,6 +12,7 @@ import (
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/reports"
+	"pestle/scenarios"
 )
 
 // about describes a simulated campaign of the scenario "tiny", with seeds starting at 1.
@@ -206,9 +207,11 @@ func TestNotExercised(t *testing.T) {
 	records[0].Faults = []FaultCount{{Kind: "kill", Planned: 2, Effective: 1}, {Kind: "reset", Planned: 1}}
 	records[0].Claims = []string{checker.ClaimGaveUp}
 	n := Summarize(about(1), records).NotExercised
-	kinds := strings.Join(n.FaultKinds, " ")
-	if strings.Contains(kinds, "kill") || !strings.Contains(kinds, "reset") || len(n.FaultKinds) != len(faults.Kinds())-9 { // the sim world has no upgrade, command, file-damage, cut-connection or administrative faults
-		t.Errorf("kinds: %s", kinds)
+	for _, spec := range faults.Kinds() {
+		want := spec.In(scenarios.WorldSim) && spec.Kind != faults.Kill
+		if got := slices.Contains(n.FaultKinds, string(spec.Kind)); got != want {
+			t.Errorf("%s is listed as not exercised: %v, want %v", spec.Kind, got, want)
+		}
 	}
 	if fmt.Sprint(n.Planned) != "[reset]" {
 		t.Errorf("planned and never met: %v", n.Planned)

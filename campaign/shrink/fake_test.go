@@ -3,6 +3,7 @@ package shrink
 import (
 	"context"
 	"errors"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -10,9 +11,15 @@ import (
 
 	"pestle/checker"
 	"pestle/faults"
+	"pestle/internal/platform"
 	"pestle/scenarios"
 	"pestle/workload"
 )
+
+func TestMain(m *testing.M) {
+	platform.TuneGCForSimulation()
+	m.Run()
+}
 
 var (
 	wanted  = Fingerprint{Property: "no-data-loss", Cause: "acked but gone"}
@@ -39,16 +46,23 @@ type fake struct {
 	t       testing.TB
 	verdict func(p scenarios.Plan, noise uint64) checker.Verdict
 	runs    map[string]int // number of runs, by plan hash
+
+	// The search runs a plan many times in a row, and validating and hashing it is the main cost.
+	last     scenarios.Plan
+	lastHash string
 }
 
 func (f *fake) try(_ context.Context, p scenarios.Plan, noise uint64) (Trial, error) {
-	if err := errors.Join(p.Validate(), p.RunsIn(scenarios.WorldSim)); err != nil {
-		f.t.Errorf("a candidate is no plan: %v", err)
+	if !reflect.DeepEqual(p, f.last) {
+		if err := errors.Join(p.Validate(), p.RunsIn(scenarios.WorldSim)); err != nil {
+			f.t.Errorf("a candidate is no plan: %v", err)
+		}
+		f.last, f.lastHash = p, p.Hash()
 	}
 	if f.runs == nil {
 		f.runs = map[string]int{}
 	}
-	f.runs[p.Hash()]++
+	f.runs[f.lastHash]++
 	trial := Trial{Verdict: f.verdict(p, noise), TraceHash: "0123456789abcdef", WarmUp: 2 * second, Sentinels: len(p.Workload.Producers)}
 	for _, x := range p.Faults {
 		at := x.Anchor.At

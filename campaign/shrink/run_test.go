@@ -31,13 +31,26 @@ func many(t testing.TB, seed uint64, set ...string) scenarios.Plan {
 	return p
 }
 
+// light returns settings for many that make a search cheap: there are few messages, and they wait
+// in the broker, so that a loss does not depend on timing.
+func light() []string {
+	return testsize.Choose([]string{"workload.producers.rate=2/s", "workload.consume=after-chaos", "phases.warm_up.acks=3",
+		"workload.channels=[{name: a, consumers: 2}]", "faults.4.target=producer", "faults.9.target=producer"}, nil)
+}
+
+// acceptance limits the scheduler seeds per candidate, because most of a search's time goes to
+// candidates that fail with none of them.
+func acceptance() shrink.Acceptance {
+	return testsize.Choose(shrink.Acceptance{Runs: 2, Hits: 1}, shrink.Simulated())
+}
+
 // A broker that acknowledges before writing to disk loses messages when it crashes. The
 // plan must shrink to one kill or power loss and the lost message.
 func TestShrinkALoss(t *testing.T) {
 	testsize.Slow(t)
-	for seed := uint64(1); seed <= 2; seed++ {
+	for seed := uint64(1); seed <= testsize.Choose[uint64](1, 2); seed++ {
 		o := shrink.Options{
-			Plan: many(t, seed), World: scenarios.WorldSim, Oracle: shrink.Simulate, Accept: shrink.Simulated(), CPU: time.Minute,
+			Plan: many(t, seed, light()...), World: scenarios.WorldSim, Oracle: shrink.Simulate, Accept: acceptance(),
 		}
 		small, err := shrink.Shrink(t.Context(), o)
 		if err != nil {
@@ -70,11 +83,11 @@ func TestShrinkARunDirectory(t *testing.T) {
 	testsize.Slow(t)
 	dir := t.TempDir()
 	run, out := filepath.Join(dir, "run"), filepath.Join(dir, "small")
-	if _, err := campaign.Run(t.Context(), many(t, 1), campaign.Options{World: campaign.WorldSim, Noise: 3, Dir: run}); err != nil {
+	if _, err := campaign.Run(t.Context(), many(t, 1, light()...), campaign.Options{World: campaign.WorldSim, Noise: 3, Dir: run}); err != nil {
 		t.Fatal(err)
 	}
 	var last shrink.Progress
-	small, err := shrink.Run(t.Context(), shrink.RunOptions{Run: run, Out: out, Progress: func(p shrink.Progress) { last = p }})
+	small, err := shrink.Run(t.Context(), shrink.RunOptions{Run: run, Out: out, Accept: acceptance(), Progress: func(p shrink.Progress) { last = p }})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -114,15 +127,14 @@ func TestShrinkARunDirectory(t *testing.T) {
 			t.Errorf("another failure, %v, in %s: status %s, error %v", small.Others[i].Fingerprint, other.Dir, kept.Status, err)
 		}
 	}
-	if _, err := shrink.Run(t.Context(), shrink.RunOptions{Run: run, Out: out}); !errors.Is(err, campaign.ErrInUse) {
+	if _, err := shrink.Run(t.Context(), shrink.RunOptions{Run: run, Out: out, CPU: time.Nanosecond}); !errors.Is(err, campaign.ErrInUse) {
 		t.Errorf("into a directory in use: %v", err)
 	}
 }
 
 func TestShrinkAPass(t *testing.T) {
-	testsize.Slow(t)
 	dir := filepath.Join(t.TempDir(), "run")
-	if _, err := campaign.Run(t.Context(), many(t, 1, "target.durability=fsync"), campaign.Options{World: campaign.WorldSim, Dir: dir}); err != nil {
+	if _, err := campaign.Run(t.Context(), many(t, 1, append(light(), "target.durability=fsync")...), campaign.Options{World: campaign.WorldSim, Dir: dir}); err != nil {
 		t.Fatal(err)
 	}
 	_, err := shrink.Run(t.Context(), shrink.RunOptions{Run: dir, Out: dir + "-small"})

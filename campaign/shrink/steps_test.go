@@ -126,7 +126,6 @@ func TestShrinkKeepsTimingSensitiveTriggers(t *testing.T) {
 // If a plan reduced to the violation's message no longer fails, the search adds a broker
 // crash at a point in the broker's code, with the consumer running and with it down.
 func TestShrinkAtAPoint(t *testing.T) {
-	testsize.Slow(t)
 	for _, away := range []bool{false, true} {
 		f := &fake{verdict: func(p scenarios.Plan, noise uint64) checker.Verdict {
 			lucky := len(p.Faults) >= 11 && sends(p.Workload.Producers[0], 1)
