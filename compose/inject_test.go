@@ -30,7 +30,7 @@ func mockHost() *Host {
 
 // Every kind of fault that the catalog lists for the Docker world is either a signal, which
 // the driver sends, or has an injector.
-func TestEveryDockerFaultHasAnInjector(t *testing.T) {
+func TestStaticEveryDockerFaultHasAnInjector(t *testing.T) {
 	signals := []faults.Kind{faults.Kill, faults.Stop, faults.Pause, faults.Wipe, faults.Replace}
 	for _, spec := range faults.Kinds() {
 		if spec.Class == faults.OfOperation {

@@ -1,6 +1,8 @@
 package program
 
 import (
+	"bytes"
+	"debug/elf"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -31,11 +33,11 @@ func write(t *testing.T) string {
 }
 
 // compile builds the tiny program with the given environment and flags, and returns its
-// path.
+// path. Like Find, it passes -trimpath, so that Go's runtime is compiled only once.
 func compile(t *testing.T, source string, env []string, args ...string) string {
 	t.Helper()
 	out := filepath.Join(t.TempDir(), "program")
-	cmd := exec.Command("go", append(append([]string{"build", "-o", out}, args...), "./cmd/pestle")...)
+	cmd := exec.Command("go", append(append([]string{"build", "-trimpath", "-buildvcs=false", "-ldflags=-s", "-o", out}, args...), "./cmd/pestle")...)
 	cmd.Dir, cmd.Env = source, append(os.Environ(), env...)
 	if output, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, output)
@@ -43,18 +45,49 @@ func compile(t *testing.T, source string, env []string, args ...string) string {
 	return out
 }
 
+// edited returns the path of a copy of a program in which a text is replaced by another of the
+// same length.
+func edited(t *testing.T, path, from, to string) string {
+	t.Helper()
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	out := filepath.Join(t.TempDir(), "program")
+	if err := os.WriteFile(out, bytes.ReplaceAll(data, []byte(from), []byte(to)), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return out
+}
+
+// Each of these builds compiles Go's runtime again.
+func TestOtherKindsOfBuildAreUnfit(t *testing.T) {
+	testsize.Full(t)
+	source := write(t)
+	for want, path := range map[string]string{
+		"is built for darwin": compile(t, source, []string{"CGO_ENABLED=0", "GOOS=darwin", "GOARCH=amd64"}, "-tags=chaos"),
+		"not static":          compile(t, source, []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=amd64"}, "-tags=chaos", "-buildmode=pie", "-ldflags=-linkmode=internal"),
+	} {
+		if err := Unfit(path, "amd64"); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v; want %q", err, want)
+		}
+	}
+}
+
 func TestUnfitSaysWhatIsWrong(t *testing.T) {
 	testsize.Slow(t)
 	source := write(t)
-	static := []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=amd64"}
+	built := compile(t, source, []string{"CGO_ENABLED=0", "GOOS=linux"}, "-tags=chaos")
+	// The first bytes of an ELF program header are its type and its flags.
+	header := func(kind elf.ProgType) string { return string([]byte{byte(kind), 0, 0, 0, byte(elf.PF_R), 0, 0, 0}) }
 	for _, c := range []struct {
 		name, path, arch, want string
 	}{
-		{"the right one", compile(t, source, static, "-tags=chaos"), "amd64", ""},
-		{"without the tag", compile(t, source, static, "-tags=other"), "amd64", "without the tag chaos"},
-		{"for another machine", compile(t, source, static, "-tags=chaos"), "arm64", "is built for amd64"},
-		{"for another system", compile(t, source, []string{"CGO_ENABLED=0", "GOOS=darwin", "GOARCH=amd64"}, "-tags=chaos"), "amd64", "is built for darwin"},
-		{"with a loader", compile(t, source, static, "-tags=chaos", "-buildmode=pie", "-ldflags=-linkmode=internal"), "amd64", "not static"},
+		{"the right one", built, runtime.GOARCH, ""},
+		{"without the tag", edited(t, built, "-tags=chaos", "-tags=other"), runtime.GOARCH, "without the tag chaos"},
+		{"for another machine", built, "mips", "is built for " + runtime.GOARCH},
+		{"for another system", edited(t, built, "GOOS=linux", "GOOS=plan9"), runtime.GOARCH, "is built for plan9"},
+		{"with a loader", edited(t, built, header(elf.PT_PHDR), header(elf.PT_INTERP)), runtime.GOARCH, "not static"},
 		{"another program", os.Args[0], runtime.GOARCH, "program.test"},
 		{"no program", filepath.Join(source, "go.mod"), "amd64", "go.mod"},
 	} {
@@ -67,14 +100,19 @@ func TestUnfitSaysWhatIsWrong(t *testing.T) {
 
 func TestFindBuildsFromWorkingDirectory(t *testing.T) {
 	testsize.Slow(t)
-	t.Setenv("XDG_CACHE_HOME", t.TempDir())
-	t.Chdir(filepath.Join(write(t), "cmd"))
-	var lines []string
-	path, err := Find(t.Context(), Wanted{Arch: "amd64", Progress: func(s string) { lines = append(lines, s) }})
+	cache, err := exec.Command("go", "env", "GOCACHE").Output()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := Unfit(path, "amd64"); err != nil {
+	t.Setenv("GOCACHE", strings.TrimSpace(string(cache))) // by default, it would move with XDG_CACHE_HOME
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	t.Chdir(filepath.Join(write(t), "cmd"))
+	var lines []string
+	path, err := Find(t.Context(), Wanted{Arch: runtime.GOARCH, Progress: func(s string) { lines = append(lines, s) }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := Unfit(path, runtime.GOARCH); err != nil {
 		t.Error(err)
 	}
 	if len(lines) != 1 || !strings.Contains(lines[0], "chaos") {

@@ -417,7 +417,7 @@ func TestMissingEngineIsOneClearError(t *testing.T) {
 	}
 	dir := t.TempDir()
 	cmd := child(t, "pestle:dev")
-	cmd.Env = []string{childImage + "=pestle:dev", "HOME=" + dir, "XDG_RUNTIME_DIR=" + dir}
+	cmd.Env = []string{childImage + "=pestle:dev", "HOME=" + dir, "XDG_RUNTIME_DIR=" + dir, "GOCOVERDIR=" + dir}
 	out, err := cmd.CombinedOutput()
 	must(t, err)
 	if text := string(out); !strings.HasPrefix(text, "true start a Pestle cluster: no Docker engine answers; start one") || strings.Count(text, "\n") != 1 {
