@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestEveryKindHasItsFile checks that each fault kind has a source file named after it.
-func TestEveryKindHasItsFile(t *testing.T) {
+// TestStaticEveryKindHasItsFile checks that each fault kind has a source file named after it.
+func TestStaticEveryKindHasItsFile(t *testing.T) {
 	seen := map[Kind]bool{}
 	for _, s := range Kinds() {
 		if seen[s.Kind] {

@@ -14,6 +14,7 @@ import (
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/testsize"
 	"pestle/reports/page/pagetest"
 	"pestle/sim"
 	"pestle/systems/target"
@@ -112,6 +113,7 @@ func hostile() *synthetic {
 // A day of traffic and thousands of faults and violations still give a page
 // that opens at once.
 func TestPageStaysSmall(t *testing.T) {
+	testsize.Slow(t)
 	s := newSynthetic()
 	s.events = nil
 	long := strings.Repeat("é<", 50_000)

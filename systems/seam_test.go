@@ -15,7 +15,7 @@ import (
 
 // The harness reaches systems only through this package: no code outside this directory
 // mentions a system's name. The table in internal/layers keeps it from importing one.
-func TestOnlyThisDirectoryNamesSystems(t *testing.T) {
+func TestStaticOnlyThisDirectoryNamesSystems(t *testing.T) {
 	// Skip the first kind, "pestle", which is also the name of the project and its command.
 	var names []string
 	for _, k := range target.Kinds()[1:] {

@@ -18,6 +18,7 @@ import (
 	"pestle/faults"
 	"pestle/faults/disk/lot"
 	"pestle/history/random"
+	"pestle/internal/testsize"
 )
 
 func open(t require, path string) *Dir {
@@ -197,7 +198,7 @@ func TestRenameIsAtomic(t *testing.T) {
 // too. That also holds if it depends on two separate sequences of renames.
 func TestRenamesInOrder(t *testing.T) {
 	seen := map[string]bool{}
-	for seed := range uint64(400) {
+	for seed := range testsize.Choose[uint64](100, 400) {
 		path := t.TempDir()
 		d := open(t, path)
 		for _, name := range []string{"a", "c"} {
@@ -232,7 +233,7 @@ func TestRenamesInOrder(t *testing.T) {
 // have changed.
 func TestGarbage(t *testing.T) {
 	garbage := int64(0)
-	for seed := range uint64(60) {
+	for seed := range testsize.Choose[uint64](15, 60) {
 		r := newRig(t, Options{})
 		for at := int64(0); at < 65536; at += 512 {
 			r.write("changed", at+256)

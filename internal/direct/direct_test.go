@@ -1,10 +1,12 @@
 package direct
 
 import (
+	"bytes"
 	"go/ast"
 	"go/parser"
 	"go/token"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,7 +16,7 @@ import (
 // No code in this module may use Go's default HTTP transport, which follows HTTP_PROXY. All
 // HTTP calls go to brokers or to Pestle's own helper processes; downloads are left to go,
 // apt, conda and Maven.
-func TestNobodyUsesTheDefaultTransport(t *testing.T) {
+func TestStaticNobodyUsesTheDefaultTransport(t *testing.T) {
 	inHTTP := func(e ast.Expr, names ...string) bool {
 		selector, ok := e.(*ast.SelectorExpr)
 		if !ok {
@@ -35,7 +37,11 @@ func TestNobodyUsesTheDefaultTransport(t *testing.T) {
 		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 			return err
 		}
-		file, err := parser.ParseFile(files, path, nil, parser.SkipObjectResolution)
+		source, err := os.ReadFile(path)
+		if err != nil || !bytes.Contains(source, []byte(`"net/http"`)) {
+			return err
+		}
+		file, err := parser.ParseFile(files, path, source, parser.SkipObjectResolution)
 		if err != nil {
 			return err
 		}

@@ -31,7 +31,9 @@ var notDrawn = map[string][]string{
 // broker's source declares.
 func TestStaticEveryPartOfTheAPIIsDrawn(t *testing.T) {
 	drawn := map[string]bool{}
-	for seed := range uint64(150) {
+	declared := declaredItems(t)
+	isMissing := func(item string) bool { return !drawn[item] && !isLeftOut(item) }
+	for seed := uint64(0); seed < 150 && slices.ContainsFunc(declared, isMissing); seed++ {
 		w := newPlayback(Config{Seed: seed, Kinds: []string{"drawn-1"}, MaxReady: MostReady, MaxRequest: largestRequest, MaxLevel: 3, TrueClocks: true})
 		w.run(30 * second)
 		for _, r := range w.requests {
@@ -43,8 +45,8 @@ func TestStaticEveryPartOfTheAPIIsDrawn(t *testing.T) {
 			drawn["command "+command] = true
 		}
 	}
-	for _, item := range declaredItems(t) {
-		if !drawn[item] && !isLeftOut(item) {
+	for _, item := range declared {
+		if isMissing(item) {
 			t.Errorf("the generator never sends %q. If that can affect a queue, draw it in operator.go, settings.go, producer.go or inspect.go, "+
 				"record it (history/queue) and teach the reference model about it. Otherwise add it to notDrawn in api_test.go, with the reason.", item)
 		}
@@ -99,7 +101,7 @@ func declaredItems(t *testing.T) (items []string) {
 		}
 	})
 	for _, files := range []string{"internal/*/*.go", "client/*.go"} {
-		scan(files, `(?:setting\.[A-Z]\w*\(|setting\.Field\{\s*(?:Name|Key): )"(\w+)"|\bName: "(\w+)", Type: `, func(m []string) { items = append(items, "key "+m[1]+m[2]) })
+		scan(files, `(?:keyvalue\.[A-Z]\w*\(|keyvalue\.Field\{\s*(?:Name|Key): )"(\w+)"|\bName: "(\w+)", Type: `, func(m []string) { items = append(items, "key "+m[1]+m[2]) })
 	}
 	scan("nsq/command.go", `case "([A-Z_]+)":`, func(m []string) { items = append(items, "command "+m[1]) })
 	for _, known := range []string{"POST /channel/seek", "GET /backup", "/pub?deliver_at", "key jitter", "key max_age", "key when_full", "key rate", "command TOUCH"} {

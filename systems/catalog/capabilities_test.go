@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"pestle/faults"
+	"pestle/internal/testsize"
 	"pestle/scenarios"
 	"pestle/systems"
 	"pestle/systems/adapter"
@@ -332,11 +333,16 @@ func effectsOf(t *testing.T, plan scenarios.Plan) []workload.Effect {
 	return slices.Collect(maps.Values(sorts))
 }
 
-func TestStaticEverySystemWithEveryFeature(t *testing.T) {
+func TestStaticEveryFeatureHasAProbe(t *testing.T) {
 	names := featureNames(t)
 	if want := slices.Sorted(maps.Keys(featureProbes)); !slices.Equal(names, want) {
 		t.Fatalf("the features are %v, but featureProbes has %v; a new one also needs its capabilities in package target", names, want)
 	}
+}
+
+func TestEverySystemWithEveryFeature(t *testing.T) {
+	testsize.Slow(t)
+	names := slices.Sorted(maps.Keys(featureProbes))
 	plans, effects := map[string]scenarios.Plan{}, map[string][]workload.Effect{}
 	for _, name := range names {
 		plans[name] = planWith(t, "features: {"+name+": 100%}")

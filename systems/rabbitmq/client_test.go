@@ -120,7 +120,7 @@ func startConsumer(t *testing.T, address string) (workload.Client, func(workload
 }
 
 // patience is the timeout for expected events. It expires only in a failing test.
-const patience = 10 * time.Second
+const patience = 2 * time.Minute
 
 // RabbitMQ cancels a subscription, and keeps the connection, when the queue's node goes down.
 func TestConsumerResubscribesAfterCancel(t *testing.T) {

@@ -35,7 +35,7 @@ func TestKinds(t *testing.T) {
 }
 
 // Every system must declare every capability as either supported or unsupported.
-func TestEveryCapabilityIsDeclared(t *testing.T) {
+func TestStaticEveryCapabilityIsDeclared(t *testing.T) {
 	for _, k := range Kinds() {
 		for _, c := range Capabilities() {
 			if can, why := slices.Contains(k.Can, c.Name), k.Cannot[c.Name]; can == (why != "") {

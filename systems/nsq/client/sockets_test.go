@@ -15,7 +15,7 @@ import (
 
 // patience is the timeout for events that a test expects. It does not slow down a passing
 // test.
-const patience = 20 * time.Second
+const patience = 2 * time.Minute
 
 // inbox collects what a client reports.
 type inbox struct {

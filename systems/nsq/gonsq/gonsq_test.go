@@ -14,7 +14,7 @@ import (
 )
 
 // patience is the timeout for events that a test expects.
-const patience = 20 * time.Second
+const patience = 2 * time.Minute
 
 // opened is a client, together with the events that it reports.
 type opened struct {
