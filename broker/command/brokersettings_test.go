@@ -45,7 +45,7 @@ func startConfigured(t *testing.T, args ...string) configuredBroker {
 	root := rootCommand()
 	root.SetOut(stdout)
 	root.SetErr(&log)
-	args = append([]string{"broker", "-tcp-address=127.0.0.1:0", "-http-address=127.0.0.1:0", "-stop-grace-period=0", "-data-path", t.TempDir()}, args...)
+	args = append([]string{"broker", "-tcp-address=127.0.0.1:0", "-http-address=127.0.0.1:0", "-stop-grace-period=0", "-journal-file-size=524288", "-data-path", t.TempDir()}, args...)
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	running.Go(func() {

@@ -41,7 +41,7 @@ func openTransport(ca *certtest.CA, line string, log io.Writer) (cfg server.Conf
 	if err := flags.Parse(args); err != nil {
 		return cfg, err
 	}
-	cfg.Core = step.Config{Limits: nsq.DefaultLimits(), FileSize: 8 << 20}
+	cfg.Core = step.Config{Limits: nsq.DefaultLimits(), FileSize: 512 << 10}
 	if err := f.set(&cfg.Core.Limits); err != nil {
 		return cfg, err
 	}

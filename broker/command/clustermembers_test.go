@@ -23,6 +23,7 @@ func (n *scriptedNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func TestClusterAddAndRemoveWaitForTheChange(t *testing.T) {
+	t.Parallel()
 	status := func(set func(*server.ClusterStatus)) *fakeNode {
 		st := threeNodes()
 		set(&st)

@@ -23,6 +23,7 @@ func inTurn(answers ...string) http.Handler {
 }
 
 func TestProbesSucceedOnlyOnAYes(t *testing.T) {
+	t.Parallel()
 	const behind, yes = `503 {"message":"MAJORITY_AT_RISK","detail":"node 3 has not caught up"}`, "200 OK\n"
 	for _, test := range []struct {
 		args    string
@@ -51,6 +52,7 @@ func TestProbesSucceedOnlyOnAYes(t *testing.T) {
 }
 
 func TestCanStopAsksEveryMemberOfAnOlderRelease(t *testing.T) {
+	t.Parallel()
 	member := func(id, applied uint64) http.Handler {
 		group := server.GroupStatus{Role: "follower", State: "healthy", Term: 2, Lead: 1, Commit: applied, Applied: applied}
 		if id == 1 {

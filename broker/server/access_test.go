@@ -28,7 +28,6 @@ import (
 	"pestle/broker/server/peer"
 	"pestle/internal/certs"
 	"pestle/internal/certs/certtest"
-	"pestle/internal/testsize"
 )
 
 // accessLog collects a broker's log.
@@ -418,7 +417,7 @@ func TestAChangedListAppliesToOpenConnections(t *testing.T) {
 }
 
 func TestTheHookIsAskedAgainAfterItsTTL(t *testing.T) {
-	testsize.Slow(t)
+	t.Parallel()
 	var expired atomic.Bool
 	var outages atomic.Int32
 	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -12,7 +12,6 @@ import (
 	"pestle/broker/internal/access"
 	"pestle/broker/step"
 	"pestle/internal/testport"
-	"pestle/internal/testsize"
 )
 
 // ruleOf returns the body of a POST /access for the token secretOf(name).
@@ -77,7 +76,7 @@ func TestAccessRulesAreChecked(t *testing.T) {
 }
 
 func TestATokenThatIsRevokedAtOneNodeIsRefusedAtAll(t *testing.T) {
-	testsize.Slow(t)
+	t.Parallel()
 	var members []step.Member
 	for i, address := range testport.Addresses(t, 3) {
 		members = append(members, step.Member{ID: uint64(i + 1), Address: address})

@@ -9,12 +9,11 @@ import (
 	"time"
 
 	"pestle/broker/server/peer"
-	"pestle/internal/testsize"
 )
 
 // An alert on a misspelled metric never fires, and promtool cannot notice that.
 func TestStaticAlertRulesUseMetricsThatExist(t *testing.T) {
-	testsize.Slow(t)
+	t.Parallel()
 	rules, err := os.ReadFile("../../deploy/prometheus/alerts.yaml")
 	if err != nil {
 		t.Fatal(err)

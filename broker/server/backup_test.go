@@ -11,13 +11,12 @@ import (
 	"pestle/broker/server/datadir"
 	"pestle/broker/step"
 	"pestle/internal/testport"
-	"pestle/internal/testsize"
 )
 
 // A backup of a three-node cluster under load has everything that was acknowledged before
 // the backup began. It can be restored to a single node or to another cluster.
 func TestBackupUnderLoad(t *testing.T) {
-	testsize.Slow(t)
+	t.Parallel()
 	nodes := spawnThree(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	var load sync.WaitGroup

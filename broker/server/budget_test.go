@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"pestle/broker/nsq"
-	"pestle/internal/testsize"
 )
 
 // Clients that declare a body and never send it do not block other publishers.
@@ -52,7 +51,6 @@ func (b *budget) waitUntil(t *testing.T, what string, is func() bool) {
 // Clients that stall in the middle of large commands hold no more memory than the budget,
 // and a client that keeps sending still gets through.
 func TestUnfinishedInputSharesOneBudget(t *testing.T) {
-	testsize.Slow(t)
 	b := startIn(t, t.TempDir())
 	const part = 300 << 10
 	b.input.mu.Lock()
@@ -68,7 +66,10 @@ func TestUnfinishedInputSharesOneBudget(t *testing.T) {
 		socks = append(socks, sock)
 	}
 	b.input.waitUntil(t, "somebody waits", func() bool { return b.input.waiting >= 3 })
-	if held := b.input.used; held > b.input.limit {
+	b.input.mu.Lock()
+	held := b.input.used
+	b.input.mu.Unlock()
+	if held > b.input.limit {
 		t.Errorf("%d bytes are held, and %d may be", held, b.input.limit)
 	}
 	b.mustPublish(t, "t", "small messages wait for nobody")

@@ -13,7 +13,6 @@ import (
 	"pestle/broker/internal/lookupd"
 	"pestle/broker/step"
 	"pestle/internal/testport"
-	"pestle/internal/testsize"
 )
 
 // callAsNSQ makes a request as nsqadmin and go-nsq do.
@@ -116,7 +115,6 @@ func TestDirectoryHasTheShapesOfNsqlookupd(t *testing.T) {
 }
 
 func TestClusterIsItsOwnDirectory(t *testing.T) {
-	testsize.Slow(t)
 	t.Parallel()
 	nodes := startThree(t)
 	exists := func(topic string) bool {

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"errors"
+	goflag "flag"
 	"fmt"
 	"io"
 	"log/slog"
@@ -30,14 +31,20 @@ func testConfig(fs datadir.FS) Config {
 	limits := nsq.DefaultLimits()
 	limits.Version = "1.3.0"
 	return Config{
-		Core:       step.Config{Limits: limits, FileSize: 8 << 20},
+		Core:       step.Config{Limits: limits, FileSize: 512 << 10}, // small, because each file is filled with zeros and synced
 		TCPAddress: "127.0.0.1:0", HTTPAddress: "127.0.0.1:0", BroadcastAddress: "broker.example",
 		FS: fs, Clock: SystemClock(), Log: slog.New(slog.DiscardHandler),
 	}
 }
 
+// spawning is held while a child process starts. Until its exec, the child shares every open
+// file, and so keeps the directory and the ports of a broker that another test has just stopped.
+var spawning sync.Mutex
+
 func openDir(t testing.TB, path string) datadir.FS {
 	t.Helper()
+	spawning.Lock()
+	defer spawning.Unlock()
 	fs, err := datadir.OpenDir(path)
 	if err != nil {
 		t.Fatal(err)
@@ -282,6 +289,10 @@ func TestMain(m *testing.M) {
 		}
 		os.Exit(0)
 	}
+	// The parallel tests mostly wait for timers. The flag -parallel still overrides this.
+	if err := goflag.Set("test.parallel", "6"); err != nil {
+		panic(err)
+	}
 	os.Exit(m.Run())
 }
 
@@ -340,7 +351,10 @@ func spawn(t *testing.T, dir string, env ...string) *child {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := c.cmd.Start(); err != nil {
+	spawning.Lock()
+	err = c.cmd.Start()
+	spawning.Unlock()
+	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { in.Close(); c.kill() })

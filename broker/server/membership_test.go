@@ -12,7 +12,6 @@ import (
 	gonsq "github.com/nsqio/go-nsq"
 
 	"pestle/internal/testport"
-	"pestle/internal/testsize"
 )
 
 // load publishes and consumes with go-nsq, and records which messages were acknowledged
@@ -26,18 +25,22 @@ type load struct {
 	publishers sync.WaitGroup
 }
 
-// attach starts a producer and a consumer on a node.
-func (l *load) attach(n *child) {
+// attach starts a producer and a consumer on a node. Call detach when the node is gone, because
+// the broker of another test may get its port.
+func (l *load) attach(n *child) (detach func()) {
 	cfg := quietNSQ()
 	cfg.LookupdPollInterval, cfg.MaxInFlight = 10*time.Millisecond, 50 // reconnect quickly if the leader changes
-	goConsumer(l.t, n.tcp, "t", "ch", cfg, func(m *gonsq.Message) error {
+	c := goConsumer(l.t, n.tcp, "t", "ch", cfg, func(m *gonsq.Message) error {
 		l.note(l.delivered, string(m.Body))
 		return nil
 	})
 	p := goProducer(l.t, n.tcp)
+	gone := make(chan struct{})
 	l.publishers.Go(func() {
 		for i := 0; ; i++ {
 			select {
+			case <-gone:
+				return
 			case <-l.stop:
 				return
 			case <-time.After(2 * time.Millisecond):
@@ -47,6 +50,7 @@ func (l *load) attach(n *child) {
 			}
 		}
 	})
+	return func() { close(gone); c.Stop() }
 }
 
 func (l *load) note(set map[string]bool, body string) {
@@ -94,7 +98,7 @@ func (c *child) changeMembers(t *testing.T, path string, size int) {
 // Real processes go from 1 to 3 to 5 to 3 nodes under load. The first node starts without a
 // peer address, and is among those that are removed.
 func TestClusterGrowsAndShrinksUnderLoad(t *testing.T) {
-	testsize.Slow(t)
+	t.Parallel()
 	peers, dir := testport.Addresses(t, 5), t.TempDir()
 	l := &load{t: t, acked: map[string]bool{"first": true}, delivered: map[string]bool{}, stop: make(chan struct{})}
 	first := spawn(t, dir)
@@ -105,7 +109,7 @@ func TestClusterGrowsAndShrinksUnderLoad(t *testing.T) {
 	nodes := []*child{spawn(t, dir, childNode+"=1", childPeers+"="+peers[0])}
 	stopLoad := sync.OnceFunc(func() { close(l.stop); l.publishers.Wait() })
 	defer stopLoad()
-	l.attach(nodes[0])
+	detach := []func(){l.attach(nodes[0])}
 	keepsServing := func() {
 		t.Helper()
 		before, _ := l.counts()
@@ -115,12 +119,13 @@ func TestClusterGrowsAndShrinksUnderLoad(t *testing.T) {
 		n := spawn(t, t.TempDir(), fmt.Sprint(childNode, "=", id), childPeers+"="+strings.Join(peers, ","), childJoin+"=1")
 		nodes[0].changeMembers(t, fmt.Sprintf("cluster/add?node=%d&address=%s", id, peers[id-1]), id)
 		nodes = append(nodes, n)
-		l.attach(n)
+		detach = append(detach, l.attach(n))
 		keepsServing()
 	}
 	for i, id := range []int{1, 4} {
 		nodes[1].changeMembers(t, fmt.Sprint("cluster/remove?node=", id), 4-i)
 		nodes[id-1].kill()
+		detach[id-1]()
 		keepsServing()
 	}
 	stopLoad()

@@ -10,15 +10,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"pestle/internal/testsize"
 )
 
 var update = flags.Bool("update", false, "rewrite the generated part of the HTTP page")
 
 const httpPage = "../../docs/broker/http-and-metrics.md"
 
-func TestHTTPPageListsEveryRoute(t *testing.T) {
+func TestStaticHTTPPageListsEveryRoute(t *testing.T) {
 	page, err := os.ReadFile(httpPage)
 	if err != nil {
 		t.Fatal(err)
@@ -41,7 +39,7 @@ func TestHTTPPageListsEveryRoute(t *testing.T) {
 // TestGeneratedMetricsTable compares the table of metrics in the documentation with
 // scrapes of a cluster. Some metrics exist only on a leader, so it scrapes every node.
 func TestGeneratedMetricsTable(t *testing.T) {
-	testsize.Slow(t)
+	t.Parallel()
 	nodes := spawnThree(t)
 	rows := map[string]string{}
 	for _, n := range nodes {

@@ -12,7 +12,6 @@ import (
 	"pestle/broker/step"
 	"pestle/internal/certs"
 	"pestle/internal/certs/certtest"
-	"pestle/internal/testsize"
 )
 
 // startModes runs a cluster in this process, with one node for each mode.
@@ -44,7 +43,7 @@ func startModes(t *testing.T, modes ...peer.Mode) (nodes []*broker) {
 }
 
 func TestStatusShowsWhichLinksAreProtected(t *testing.T) {
-	testsize.Slow(t)
+	t.Parallel()
 	n := startModes(t, peer.Accept, peer.Dial, peer.Dial)[1]
 	want := []LinkStatus{{Node: 1, Outgoing: "tls", Incoming: "plaintext"}, {Node: 3, Outgoing: "tls", Incoming: "tls"}}
 	lines := []string{

@@ -3,12 +3,10 @@ package server
 import (
 	"strings"
 	"testing"
-
-	"pestle/internal/testsize"
 )
 
 func TestProbesOfACluster(t *testing.T) {
-	testsize.Slow(t)
+	t.Parallel()
 	nodes := spawnThree(t)
 	want := func(path string, status int, text string) {
 		t.Helper()

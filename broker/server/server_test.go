@@ -244,6 +244,7 @@ func TestFatalErrorFrameArrivesBeforeClose(t *testing.T) {
 }
 
 func TestGracefulStopKeepsEverything(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	b := startIn(t, dir)
 	for _, body := range []string{"finished", "in flight", "waiting"} {

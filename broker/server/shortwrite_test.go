@@ -11,6 +11,7 @@ import (
 
 	"pestle/broker/server/queue"
 	"pestle/broker/step"
+	"pestle/internal/testsize"
 )
 
 // outputScript queues random output on a connection, as the event loop does, and keeps what the
@@ -89,10 +90,11 @@ func smallSockets(t *testing.T) (near, far net.Conn) {
 // The client reads random amounts, so that the socket is by turns full, partly full and empty. On
 // TCP, the event loop's own writes are cut short. On a pipe, every write blocks.
 func TestOutputSurvivesShortAndBlockedWrites(t *testing.T) {
+	t.Parallel()
 	for name, connect := range map[string]func(*testing.T) (net.Conn, net.Conn){
 		"tcp": smallSockets, "pipe": func(*testing.T) (net.Conn, net.Conn) { return net.Pipe() },
 	} {
-		for seed := range uint64(8) {
+		for seed := range testsize.Choose[uint64](3, 8) {
 			near, far := connect(t)
 			s := startOutputScript(near, seed)
 			shared, read := bytes.Clone(s.shared), 0
@@ -157,6 +159,7 @@ func TestFailedWriteReportsItsPartAndCloses(t *testing.T) {
 }
 
 func TestClosingDoesNotWaitForABlockedWrite(t *testing.T) {
+	t.Parallel()
 	near, far := net.Pipe()
 	defer far.Close()
 	s := startOutputScript(near, 1)

@@ -14,7 +14,6 @@ import (
 
 	"pestle/internal/brokerapi"
 	"pestle/internal/testport"
-	"pestle/internal/testsize"
 )
 
 // spawnThree starts a cluster of three processes and waits until each knows the leader of
@@ -100,6 +99,7 @@ func (c *child) stored(t *testing.T, topic string) map[string]bool {
 // Messages published at any node are delivered by the leader to the consumers connected to
 // it, whichever node is the leader.
 func TestEveryNodeServesEveryClient(t *testing.T) {
+	t.Parallel()
 	nodes := spawnThree(t)
 	const count = 30
 	missing := map[string]bool{}
@@ -127,6 +127,7 @@ func TestEveryNodeServesEveryClient(t *testing.T) {
 // After the leader is killed, the remaining nodes have every acknowledged message and keep
 // serving.
 func TestAcknowledgedMessagesSurviveALeaderKill(t *testing.T) {
+	t.Parallel()
 	nodes := spawnThree(t)
 	var acked []string
 	publish := func(n *child, body string) bool {
@@ -165,7 +166,7 @@ func TestAcknowledgedMessagesSurviveALeaderKill(t *testing.T) {
 // The only surviving node of three acknowledges no publishes and reports why, but still
 // serves reads of its log. It recovers when a second node returns.
 func TestOneOfThreeIsReadOnly(t *testing.T) {
-	testsize.Slow(t)
+	t.Parallel()
 	peers := strings.Join(testport.Addresses(t, 3), ",")
 	dirs := []string{t.TempDir(), t.TempDir(), t.TempDir()}
 	begin := func(i int) *child {
