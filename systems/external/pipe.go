@@ -135,13 +135,14 @@ func (p *Pipe) call(ctx, queued context.Context, build func() Request, take func
 	if err != nil {
 		return Answer{}, fmt.Errorf("%w: %w", ErrNotSent, err)
 	}
+	line = append(line, '\n')
 	for lines, unsent := p.lines, queued.Done(); ; {
 		var expired <-chan struct{}
 		if lines == nil {
 			expired = ctx.Done()
 		}
 		select {
-		case lines <- append(line, '\n'):
+		case lines <- line:
 			lines, unsent = nil, nil
 		case <-unsent:
 			return Answer{}, fmt.Errorf("%w: the client program is not reading its input", ErrNotSent)
