@@ -215,7 +215,7 @@ func TestClogCarriesNoMoreThanAsked(t *testing.T) {
 		sent := make([]byte, rate/2)
 		go func() { _, _ = c.peer.Write(sent) }() // a failed write shows up as a failed read below
 		must(c.local.SetReadDeadline(time.Now().Add(patience)))
-		_, err := io.ReadFull(c.local, sent)
+		_, err := io.ReadFull(c.local, make([]byte, len(sent)))
 		must(err)
 		took := time.Duration(stream.Now() - began)
 		w.lift(1)
