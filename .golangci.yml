@@ -71,6 +71,7 @@ linters:
       checks:
         - all
         - -ST1000 # package comments are revive's
+        - -SA5011 # it reports a use after testing.TB's Fatal; go vet's nilness checks nil pointers
         # Another way to write the same: the writer chose the one that reads.
         - -QF1001
         - -QF1002

@@ -51,6 +51,8 @@ COPY --chown=65532:65532 compose/image/data/ /run/pestle/
 CMD ["antithesis", "setup"]
 
 FROM ${GO_IMAGE} AS build
+# go.mod may need a later patch release of Go than a cached image has.
+ENV GOTOOLCHAIN=auto
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154 # the files that .ci/run reads share their variables
 # What .ci/run prints about its steps.
 
-cause_lines=40 # the most lines of a step's output that are repeated at the end
+cause_lines=40 # the most lines of one failure that are repeated at the end
 
 list_steps() {
 	local name
@@ -19,19 +19,25 @@ ci_variables() {
 }
 
 # print_cause LOG prints the part of a step's output that explains its failure. For go test,
-# that is the first failures and all failed packages. Otherwise it is the end.
+# that is the start and the end of each failure. Otherwise it is the end.
 print_cause() {
 	if grep -aq $'^FAIL\t' "$1"; then
 		awk -v most="$cause_lines" '
-			/^ *--- FAIL|^panic: |^fatal error: |^WARNING: DATA RACE|^# / { inside = 1 }
-			/^FAIL\t/ { if (!inside && previous != "") print previous; print; inside = 0; previous = ""; next }
-			/^(ok|\?) |^FAIL$/ { next }
-			/^--- FAIL/ || inside && shown++ < most { print }
-			{ previous = $0 }' "$1"
+			function print_failure(  i) {
+				for (i = 1; i <= n; i++) {
+					if (i <= most / 2 || i > n - most / 2 || lines[i] ~ /^ *FAIL: /) print lines[i]
+					else if (i == most / 2 + 1) print "[...]"
+				}
+				n = 0
+			}
+			/^(ok|\?) |^FAIL$|^go: downloading / { next }
+			/^ *--- FAIL|^panic: |^fatal error: |^WARNING: DATA RACE|^# |^FAIL\t/ { print_failure() }
+			{ lines[++n] = $0 }
+			END { print_failure() }' "$1"
 	else
 		tail -n "$cause_lines" "$1"
 		# A failed assertion may print nothing. Commands that only pass on a result explain nothing.
-		grep -svE 'from: (return |\(\()' "$1.command"
+		grep -svE 'from: (return |exit |\(\()' "$1.command"
 	fi
 }
 
@@ -50,7 +56,7 @@ print_results() {
 	done
 	printf '%-15s %4d s\n' total "$SECONDS"
 	echo "$passed passed, ${#failed[@]} failed, $skipped skipped"
-	((${#failed[@]} > 0)) || return 0
+	((passed < ${#plan[@]})) || return 0
 	echo "The whole logs and the run directories are in $tmp."
 	for name in "${failed[@]}"; do
 		printf '\n==> %s failed:\n' "$name"

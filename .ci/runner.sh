@@ -2,6 +2,7 @@
 # Runs the steps of the plan, and remembers how far ".ci/run full" got.
 
 step_names=()
+step_pid= # of the running step
 declare -A step_about step_group group_steps
 declare -A step_result step_seconds # a result is passed, failed, interrupted or "passed earlier"
 
@@ -19,7 +20,7 @@ run_plan() {
 	pestle=$tmp/pestle
 	mkdir "$tmp/logs"
 	trap finish EXIT
-	trap 'exit 130' INT TERM
+	trap 'exit 130' HUP INT TERM
 	progress=$tmp/progress
 	if $resumable; then open_progress; fi
 	for name in "${plan[@]}"; do
@@ -37,7 +38,7 @@ run_plan() {
 		fi
 	done
 	[[ -z $failed_in ]] || exit 1
-	[[ -n $first ]] || rm -f "$progress"
+	rm -f "$progress"
 }
 
 # open_progress names the file of passed steps, and empties it unless it is about the same
@@ -60,34 +61,48 @@ open_progress() {
 
 # run_step NAME runs a step, and shows and saves its output.
 run_step() {
-	local current=$1 log=$tmp/logs/$1.log started=$SECONDS code
+	local current=$1 log=$tmp/logs/$1.log started=$SECONDS code=0
 	printf '\n==> %s: %s\n' "$current" "${step_about[$current]}"
 	step_result[$current]=interrupted
 	touch "$log"
-	set +e # "step || ..." would switch off set -e inside the step
+	# The step has its own process group, so that stop_step reaches its children. It writes
+	# to a file, because a server that it leaves behind would keep a pipe open.
+	set -m
 	(
-		# The step writes to a file, because a server that it leaves behind would keep a pipe open.
-		shell=$BASHPID
-		(tail -n +1 -f -s 0.1 --pid "$shell" "$log" &)
-		exec </dev/null >>"$log" 2>&1
-		set -eE
+		set -E +m
 		trap 'echo "${BASH_SOURCE[0]}:$LINENO: exit code $? from: $BASH_COMMAND" >"$log.command"' ERR
 		"step_${current//-/_}"
-	) | cat
-	code=$?
-	set -e
+	) </dev/null >>"$log" 2>&1 &
+	step_pid=$!
+	set +m
+	tail -n +1 -f -s 0.1 --pid "$step_pid" "$log" &
+	wait "$step_pid" || code=$?
+	step_pid=
+	wait
 	step_seconds[$current]=$((SECONDS - started))
 	step_result[$current]=passed
 	((code == 0)) || step_result[$current]=failed
 }
 
-# finish stops what the steps started. After a failure it keeps their logs and run directories.
+# stop_step ends an interrupted step. Its runs get 30 s to remove their mounts and containers.
+stop_step() {
+	[[ -n $step_pid ]] || return 0
+	kill -TERM -- "-$step_pid"
+	for _ in {1..150}; do
+		kill -0 -- "-$step_pid" || return 0
+		sleep 0.2
+	done
+	kill -KILL -- "-$step_pid"
+} 2>/dev/null
+
+# finish stops what the steps started. Unless all passed, it keeps their logs and run directories.
 finish() {
 	local code=$? pid
 	set +e
+	stop_step
 	for pid in $(stray_processes); do kill -KILL "$pid" 2>/dev/null; done
 	stop_docker_engine
 	print_results
-	if [[ ${step_result[*]} == *failed* ]]; then rm -rf "$tmp/docker"; else rm -rf "$tmp"; fi
+	if ((code != 0)); then rm -rf "$tmp/docker" "$pestle"; else rm -rf "$tmp"; fi
 	exit "$code"
 }

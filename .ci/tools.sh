@@ -50,10 +50,10 @@ need_detlint() {
 	[[ -x $tmp/detlint ]] || go build -o "$tmp/detlint" ./cmd/detlint
 }
 
-# The Go tests build C programs and make network namespaces. The race detector links with gcc.
+# Some Go tests are skipped without these programs. The race detector links with gcc.
 need_test_tools() {
 	need_go
-	need_programs gcc:build-essential ip:iproute2 nft:nftables
+	need_programs gcc:build-essential ip:iproute2 nft:nftables python3:python3 pgrep:procps
 }
 
 # need_go_program PACKAGE VERSION installs a Go program, and puts it on PATH. It prefers

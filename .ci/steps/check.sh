@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154,SC2034 # the files that .ci/run reads share their variables
-# The static checks. None of them uses a clock, a server or root's rights.
+# The static checks. Together they must stay within about a minute.
 
 # source_files PATTERN... prints the matching files that git tracks or would add, each ended by NUL.
 source_files() {

@@ -14,7 +14,15 @@ step_long_compat() {
 	PESTLE_TEST_FULL=1 step_compat
 }
 
-step race-ring0 'ring 0 passes its tests and gives the same traces under the race detector'
+step chaos-build 'the tests of the build with fault injection, pestle-chaos'
+step_chaos_build() {
+	local tests
+	need_test_tools
+	tests=$(sed -n 's/^func \(Test\w*\).*/\1/p' cmd/pestle/chaos_test.go | paste -s -d '|')
+	go test -count 1 -tags chaos -run "^($tests)\$" ./cmd/pestle
+}
+
+step race-ring0 'the tests of ring 0 under the race detector'
 step_race_ring0() {
 	local packages
 	need_detlint
@@ -24,7 +32,7 @@ step_race_ring0() {
 	# and their tests take minutes under the race detector.
 	mapfile -t packages < <("$tmp/detlint" packages | grep -vxE 'pestle/(broker/core|checker|scenarios|sim|sim/disk)')
 	go test -count 1 -vet off -race -short "${packages[@]}"
-	go test -count 1 -vet off -race -run '^TestHashes$' ./sim
+	PESTLE_TEST_FULL=1 go test -count 1 -vet off -race -run '^TestHashes$' ./sim
 }
 
 step campaigns 'simulated campaigns: 100 seeds of swarm, 60 of everything, 5 of each other scenario'
@@ -216,7 +224,7 @@ step_docker_faults() {
 run_target() {
 	local code=0
 	rm -rf "${tmp:?}/$1"
-	timeout "$run_limit" "$pestle" run "targets/$1" --world process --shrink 0 --out "$tmp/$1" </dev/null >"$tmp/$1.txt" 2>&1 || code=$?
+	timeout --foreground "$run_limit" "$pestle" run "targets/$1" --world process --shrink 0 --out "$tmp/$1" </dev/null >"$tmp/$1.txt" 2>&1 || code=$?
 	echo "$code" >"$tmp/$1.code"
 }
 
@@ -266,11 +274,13 @@ step_systems() {
 	run_targets kafka-unsafe
 }
 
-step integration 'the Go tests that start containers or the installed third-party brokers'
+step integration 'the Go tests that start containers or third-party brokers'
 step_integration() {
 	need_root
-	need_go
+	need_pestle
+	need_programs mvn:maven
 	need_docker_engine
+	"$pestle" systems install activemq beanstalkd kafka nats nsq rabbitmq rabbitmq-stream redis # their tests would be skipped
 	export PESTLE_TEST_INTEGRATION=1
 	go test -count 1 -timeout 20m ./compose ./systems/...
 	go test -count 1 -timeout 20m -parallel 4 -run InContainers ./campaign/conformance -control

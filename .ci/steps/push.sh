@@ -26,10 +26,26 @@ concurrent_packages() {
 	packages_with '(^|[{;])[[:space:]]*go [[:alnum:]_.(]+[[(]|\.Go\(|\.AfterFunc\(|http\.Server\{' '*.go' ':!*_test.go'
 }
 
+# test_for_races FLAG... tests those packages. The detector writes its reports to files, because
+# a race in a child process that a test kills, such as a broker, would not fail that test.
+test_for_races() {
+	local failed=0 report
+	need_test_tools
+	# By default, each process waits a second before it exits.
+	export CGO_ENABLED=1 GORACE="log_path=$tmp/logs/$current-report atexit_sleep_ms=0"
+	concurrent_packages | xargs go test -count 1 -vet off -race "$@" || failed=1
+	for report in "$tmp/logs/$current-report".*; do
+		[[ -e $report ]] || continue
+		sed '/^Goroutine /,$d' "$report" # the two accesses of the process's first race
+		echo "The whole report is in $report."
+		failed=1
+	done
+	return "$failed"
+}
+
 step race 'the race detector on every package that starts goroutines'
 step_race() {
-	need_test_tools
-	concurrent_packages | CGO_ENABLED=1 xargs go test -count 1 -vet off -race -short
+	test_for_races -short
 }
 
 step sim 'one simulated run, checked and replayed, and its unsafe control'
@@ -45,6 +61,9 @@ step compat 'commands, files, JSON fields, fingerprints and Go APIs of the earli
 step_compat() {
 	need_go
 	need_programs python3:python3
+	if [[ $(git rev-parse --is-shallow-repository) == true ]]; then
+		echo 'This clone is shallow, so rolling upgrades from releases that it lacks are skipped; run git fetch --unshallow.'
+	fi
 	go test -count 1 -timeout 15m ./cmd/internal/compat -compat
 }
 

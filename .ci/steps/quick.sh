@@ -4,5 +4,5 @@
 step unit 'go test -short ./...'
 step_unit() {
 	need_go
-	PESTLE_TEST_STRICT='' go test -short ./...
+	go test -short ./...
 }

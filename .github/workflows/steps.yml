@@ -12,10 +12,6 @@ on:
         description: The first seed of the searches.
         type: string
         default: "1"
-      registry:
-        description: If not empty, the step compose pulls the base image that the Dockerfile names.
-        type: string
-        default: ""
       minutes:
         description: The time limit, which must allow for empty caches.
         type: number
@@ -46,13 +42,13 @@ jobs:
           path: |
             ~/.cache
             /go/pkg/mod
-          key: ${{ github.workflow }}-${{ hashFiles('go.sum', '.ci/tools.sh') }}
+          key: ${{ github.workflow }}-${{ hashFiles('go.sum', '.ci/tools.sh') }}-${{ github.sha }}
+          restore-keys: ${{ github.workflow }}-${{ hashFiles('go.sum', '.ci/tools.sh') }}-
       - name: Run CI
         shell: bash
         env:
           ARGUMENTS: ${{ inputs.arguments }}
           PESTLE_CI_SEED: ${{ inputs.seed }}
-          PESTLE_CI_REGISTRY: ${{ inputs.registry }}
         run: |
           git config --global --add safe.directory "$PWD"
           # The runner's engine cannot see this container's files or loopback, so CI starts its own.
@@ -60,10 +56,10 @@ jobs:
           read -ra arguments <<<"$ARGUMENTS"
           .ci/run "${arguments[@]}"
       - name: Pack the logs, run directories and new fuzz inputs
-        if: failure()
+        if: failure() || cancelled()
         run: git ls-files --others --exclude-standard | tar -czf /tmp/failure.tgz /tmp/pestle-ci.* -T -
       - uses: actions/upload-artifact@v6
-        if: failure()
+        if: failure() || cancelled()
         with:
           name: failure
           path: /tmp/failure.tgz

@@ -41,7 +41,7 @@ func TestStaticAlertRulesUseMetricsThatExist(t *testing.T) {
 	}
 }
 
-func TestAlertRulesHaveUnitTestsAndRunbooks(t *testing.T) {
+func TestStaticAlertRulesHaveUnitTestsAndRunbooks(t *testing.T) {
 	read := func(path string) string {
 		data, err := os.ReadFile("../../" + path)
 		if err != nil {
