@@ -47,7 +47,8 @@ func (o *oldPeers) refuses(f *peer.Frame, clock Clock, log *slog.Logger) bool {
 	}
 	o.until[f.From] = now + int64(oldPeerInterval)
 	log.Error("a peer runs release 0.1.0, which cannot share a cluster with this release; ignoring it", "peer", f.From,
-		"advice", "stop all nodes of release 0.1.0, then start each with this release, which migrates its data directory")
+		"advice", "stop all nodes of release 0.1.0, then start each with this release, which migrates its data directory; "+
+			"releases up to 0.4.0 all print 0.1.0-dev, and docs/upgrading.md says how they differ")
 	return true
 }
 
