@@ -49,7 +49,7 @@ func TestRunImageLinks(t *testing.T) {
 
 // The Antithesis test template, a directory that the Dockerfile copies, has one symlink for
 // each test command.
-func TestTemplateHasEveryCommand(t *testing.T) {
+func TestStaticTemplateHasEveryCommand(t *testing.T) {
 	const dir = "image/opt/antithesis/test/v1/pestle"
 	want, found := map[string]string{}, map[string]string{}
 	for _, c := range antithesis.Commands() {
@@ -98,7 +98,7 @@ func dockerfileStages(t *testing.T) (stages map[string][]string, last string) {
 
 func hasTemplate(stage []string) bool { return slices.Contains(stage, "COPY compose/image/opt/ /opt/") }
 
-func TestTemplateIsOnlyInWorkloadImages(t *testing.T) {
+func TestStaticTemplateIsOnlyInWorkloadImages(t *testing.T) {
 	stages, last := dockerfileStages(t)
 	for name, want := range map[string]bool{"prebuilt": false, "source": false, "prebuilt-workload": true, "source-workload": true} {
 		if len(stages[name]) == 0 || hasTemplate(stages[name]) != want {
@@ -112,7 +112,7 @@ func TestTemplateIsOnlyInWorkloadImages(t *testing.T) {
 
 // In the compose file of the Antithesis guide, only the workload's image contains the test
 // template.
-func TestDocumentedAntithesisImages(t *testing.T) {
+func TestStaticDocumentedAntithesisImages(t *testing.T) {
 	stages, _ := dockerfileStages(t)
 	guide := readRepositoryFile(t, "docs/guides/antithesis.md")
 	stageOf := map[string]string{}
@@ -137,7 +137,7 @@ func TestDocumentedAntithesisImages(t *testing.T) {
 
 // The Dockerfile must declare TARGETARCH without a default, which would override the value
 // that BuildKit takes from --platform.
-func TestDockerfileTakesTheTargetArchitecture(t *testing.T) {
+func TestStaticDockerfileTakesTheTargetArchitecture(t *testing.T) {
 	stages, _ := dockerfileStages(t)
 	for _, want := range []string{"ARG TARGETARCH", "COPY --from=programs /${IMAGE_TARGET}/bin/pestle-linux-${TARGETARCH:-amd64} /pestle"} {
 		if !slices.Contains(stages["prebuilt"], want) {

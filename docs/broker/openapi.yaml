@@ -1,4 +1,4 @@
-# The tests TestOpenAPI... in broker/server compare this file with the routes of the broker, and
+# The tests in broker/server compare this file with the routes of the broker, and
 # the responses of a running broker with its schemas.
 openapi: 3.1.0
 info:
