@@ -40,6 +40,10 @@ need_go() {
 	[[ -e /etc/ssl/certs/ca-certificates.crt ]] || install_packages ca-certificates
 }
 
+# with_less_gc COMMAND... lets Go's compiler or linter use more memory and less CPU time.
+# It is not for tests, because some of them measure memory.
+with_less_gc() { GOGC=400 GOMEMLIMIT=5GiB "$@"; }
+
 need_pestle() {
 	need_go
 	[[ -x $pestle ]] || go build -o "$pestle" ./cmd/pestle

@@ -40,7 +40,7 @@ step_format() {
 step lint 'golangci-lint, with go vet, on all Go code and tests'
 step_lint() {
 	need_golangci_lint
-	golangci-lint run --allow-serial-runners --show-stats=false --output.text.print-issued-lines=false ./...
+	with_less_gc golangci-lint run --allow-serial-runners --show-stats=false --output.text.print-issued-lines=false ./...
 }
 
 step lint-python 'ruff and mypy'

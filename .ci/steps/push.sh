@@ -17,7 +17,8 @@ step_test() {
 		echo 'README.md does not name "go test ./...", the command that this step runs' >&2
 		return 1
 	fi
-	GOFLAGS+=' -count=1' # a saved result could come from another environment
+	# A saved result could come from another environment, and the step lint includes go vet.
+	GOFLAGS+=' -count=1 -vet=off'
 	go test ./...
 }
 
@@ -26,26 +27,22 @@ concurrent_packages() {
 	packages_with '(^|[{;])[[:space:]]*go [[:alnum:]_.(]+[[(]|\.Go\(|\.AfterFunc\(|http\.Server\{' '*.go' ':!*_test.go'
 }
 
-# test_for_races FLAG... tests those packages. The detector writes its reports to files, because
-# a race in a child process that a test kills, such as a broker, would not fail that test.
-test_for_races() {
+step race 'the race detector on every package that starts goroutines'
+step_race() {
 	local failed=0 report
 	need_test_tools
+	# Reports go to files, because a race in a broker that a test kills would not fail that test.
 	# By default, each process waits a second before it exits.
-	export CGO_ENABLED=1 GORACE="log_path=$tmp/logs/$current-report atexit_sleep_ms=0"
-	concurrent_packages | xargs go test -count 1 -vet off -race "$@" || failed=1
-	for report in "$tmp/logs/$current-report".*; do
+	export CGO_ENABLED=1 GORACE="log_path=$tmp/logs/race-report atexit_sleep_ms=0"
+	concurrent_packages | with_less_gc xargs go build -race # first, so that no test runs beside a long build
+	concurrent_packages | xargs go test -count 1 -vet off -race -short || failed=1
+	for report in "$tmp/logs/race-report".*; do
 		[[ -e $report ]] || continue
 		sed '/^Goroutine /,$d' "$report" # the two accesses of the process's first race
 		echo "The whole report is in $report."
 		failed=1
 	done
 	return "$failed"
-}
-
-step race 'the race detector on every package that starts goroutines'
-step_race() {
-	test_for_races -short
 }
 
 step sim 'one simulated run, checked and replayed, and its unsafe control'
