@@ -49,6 +49,7 @@ func TestEverySeedKeepsTheRules(t *testing.T) {
 	for _, file := range shipped(t) {
 		t.Run(file, func(t *testing.T) {
 			s := load(t, file)
+			s.unprivileged = false // without root, kills would replace the power losses that the file names
 			for seed := uint64(1); seed <= seeds; seed++ {
 				p := expand(t, s, seed)
 				if err := p.Validate(); err != nil {
