@@ -9,22 +9,7 @@ import (
 	"testing"
 
 	"pestle/cmd/detlint/purity"
-	"pestle/internal/testsize"
 )
-
-// TestRing0IsPure runs detlint over ring 0. ".ci/run purity" also runs it over the other
-// packages, which must not write to the tables of ring 0.
-func TestRing0IsPure(t *testing.T) {
-	testsize.Slow(t)
-	dependOnTree(t)
-	tool := filepath.Join(t.TempDir(), "detlint")
-	run(t, "build", "-o", tool, "pestle/cmd/detlint")
-	args := []string{"vet", "-vettool=" + tool}
-	for _, p := range purity.Pestle {
-		args = append(args, p.Path)
-	}
-	run(t, args...)
-}
 
 // Every package and file named in the list of deterministic packages must exist, so that a
 // rename cannot disable the checks.
