@@ -81,13 +81,16 @@ func (p *Proxy) serve(c *conn) {
 // closeOnReset arranges for the socket to be closed with an RST if the proxied connection
 // is reset. The returned function closes it gracefully otherwise.
 func (c *conn) closeOnReset(end *net.TCPConn) func() {
-	torn := context.AfterFunc(c.ctx, func() {
-		_ = end.SetLinger(0) // close with an RST; fails only if already closed
-		_ = end.Close()
-	})
+	closeEnd := func() {
+		if c.ctx.Err() != nil {
+			_ = end.SetLinger(0) // close with an RST; fails only if already closed
+		}
+		_ = end.Close() // all data has been written, or is to be discarded
+	}
+	stop := context.AfterFunc(c.ctx, closeEnd)
 	return func() {
-		if torn() {
-			_ = end.Close() // all data has been written
+		if stop() { // it can succeed even after the context is done
+			closeEnd()
 		}
 	}
 }
@@ -123,6 +126,9 @@ func (p *Proxy) forward(c *conn, way int) {
 	for {
 		select {
 		case piece, more := <-pieces:
+			if c.ctx.Err() != nil {
+				return // a FIN before the RST would look like an orderly close
+			}
 			if !more {
 				_ = to.CloseWrite() // fails only if the connection is already gone
 				return
