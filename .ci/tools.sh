@@ -8,6 +8,9 @@ golangci_version=2.12.2
 kubernetes_version=1.34.3
 nsq_version=1.3.0
 cache=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/pestle-ci
+# Checkouts share tools, but not the linters' results. golangci-lint saves each finding with its
+# absolute path, and would look for the nolint comment in the other checkout's file.
+checkout_cache=$cache/checkouts/$(pwd -P | cksum | tr ' ' -)
 
 missing_tool() {
 	echo ".ci/run: $*" >&2
@@ -78,6 +81,7 @@ need_go_program() {
 
 need_golangci_lint() {
 	need_go_program github.com/golangci/golangci-lint/v2/cmd/golangci-lint "$golangci_version"
+	export GOLANGCI_LINT_CACHE=$checkout_cache/golangci-lint
 }
 
 need_actionlint() {

@@ -48,11 +48,11 @@ step_lint_python() {
 	local failed=0 script
 	need_python_checkers
 	source_files '*.py' | xargs -0 ruff check --no-cache --quiet --output-format concise || failed=1
-	(cd client/python && mypy --strict --no-error-summary --cache-dir "$cache/mypy/client") || failed=1
+	(cd client/python && mypy --strict --no-error-summary --cache-dir "$checkout_cache/mypy/client") || failed=1
 	# The scripts are checked one at a time, because several have the same module name.
 	# transcribe.py imports a module that exists only in a release's recording.
 	while IFS= read -r -d '' script; do
-		MYPYPATH=client/python mypy --strict --no-error-summary --cache-dir "$cache/mypy/$script" "$script" || failed=1
+		MYPYPATH=client/python mypy --strict --no-error-summary --cache-dir "$checkout_cache/mypy/$script" "$script" || failed=1
 	done < <(source_files '*.py' ':!client/python' ':!*_test.py' ':!*/transcribe.py')
 	return "$failed"
 }
