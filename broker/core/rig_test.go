@@ -78,7 +78,7 @@ type diskFile struct {
 type unsyncedWrite struct {
 	offset   int
 	data     []byte
-	replaced []byte // What the write has overwritten.
+	replaced []byte // The bytes that the write has overwritten.
 	oldSize  int    // The size of the file before the write.
 }
 
