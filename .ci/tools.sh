@@ -1,10 +1,11 @@
-# shellcheck shell=bash disable=SC2154 # .ci/run sets tmp and pestle
+# shellcheck shell=bash disable=SC2154,SC2034 # the files that .ci/run reads share their variables
 # What the steps of .ci/run need. Each need_ function does nothing when its tool is
 # already there, and ends the step with one line when the tool cannot be installed.
 
 actionlint_version=1.7.12
 compose_version=5.5.1
 golangci_version=2.12.2
+kafka_version=4.4.0
 kubernetes_version=1.34.3
 nsq_version=1.3.0
 cache=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/pestle-ci
@@ -159,11 +160,25 @@ need_nsq() {
 	mv "$tmp/nsq" "$NSQ_BIN"
 }
 
-# need_docker_engine starts an engine from Debian's packages when none answers. Its files
-# are in the temporary folder.
+# need_docker_engine starts an engine when none answers. Its first call notes the objects of
+# earlier runs, which the step leftovers ignores.
 need_docker_engine() {
+	docker info >/dev/null 2>&1 || start_docker_engine
+	[[ -e $tmp/docker-before ]] || docker_objects >"$tmp/docker-before"
+}
+
+# docker_objects prints the containers, networks, volumes and images of Pestle's runs, sorted.
+docker_objects() {
+	local options=(--quiet --filter label=pestle.run)
+	{
+		docker ps --all "${options[@]}" && docker network ls "${options[@]}" &&
+			docker volume ls "${options[@]}" && docker images "${options[@]}"
+	} | sort
+}
+
+# start_docker_engine starts an engine from Debian's packages. Its files are in the temporary folder.
+start_docker_engine() {
 	local root=/sys/fs/cgroup name
-	if docker info >/dev/null 2>&1; then return 0; fi
 	need_root
 	need_programs dockerd:docker.io fuse-overlayfs:fuse-overlayfs fusermount3:fuse3 iptables:iptables nft:nftables
 	if docker info >/dev/null 2>&1; then return 0; fi # the package has started it

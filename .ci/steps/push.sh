@@ -94,8 +94,8 @@ step_kafka() {
 	need_root
 	need_pestle
 	need_programs mvn:maven # it fetches Kafka, and brings the Java that Kafka runs on
-	"$pestle" systems install kafka
-	expect 0 "$pestle" run .ci/testdata/kafka.yaml --seed 1 --shrink 0 --out "$tmp/kafka"
+	"$pestle" systems install "kafka@$kafka_version"
+	expect 0 "$pestle" run .ci/testdata/kafka.yaml --set "target.version=$kafka_version" --seed 1 --shrink 0 --out "$tmp/kafka"
 }
 
 step docker 'one run in the Docker world'
@@ -122,8 +122,7 @@ step_leftovers() {
 	local pids objects
 	need_docker_engine
 	pids=$(stray_processes)
-	objects=$(docker ps -aq --filter label=pestle.run && docker network ls -q --filter label=pestle.run &&
-		docker volume ls -q --filter label=pestle.run && docker images -q --filter label=pestle.run)
+	objects=$(docker_objects | comm -13 "$tmp/docker-before" -)
 	if [[ -n $objects ]]; then
 		printf 'Docker still has:\n%s\n' "$objects" >&2
 		return 1
