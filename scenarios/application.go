@@ -28,6 +28,7 @@ type Application struct {
 	Channel   string            `json:"channel"`
 	Input     workload.Input    `json:"input"`
 	Prepare   []string          `json:"prepare,omitempty"` // Command that runs once before the run.
+	Send      *Send             `json:"send,omitempty"`    // How inputs are sent; nil for Pestle's own client.
 
 	// Builtin names a program of Pestle's own that runs in place of Command, or is "". It reads
 	// the workload's usual messages, so it has no Input.

@@ -14,6 +14,9 @@ type Process struct {
 	Role   faults.Role
 	Number int  // Node ID of a broker or number of an application's instance, from 1; 0 for clients.
 	Spare  bool // Whether this is a spare broker, which joins the cluster during the run.
+
+	Service string // Name of an entry of application.processes; "" for application.command and the other roles.
+	Store   bool   // Whether the process is one of the application's stores.
 }
 
 // Cast lists the processes of a plan: the brokers by number, with the spares last, then the

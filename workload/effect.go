@@ -26,6 +26,8 @@ const (
 
 	EvTransactionRead // producer: its transaction number Try read message ID at Position from the broker Target
 	EvCommitting      // producer: its transaction number Try is about to commit message ID, which Target stored at Position
+
+	EvCredit // producer with OnRequest: start Count new messages, in place of any that were requested earlier
 )
 
 // Event is an input to a Producer or Consumer.
@@ -38,6 +40,7 @@ type Event struct {
 	Target   string
 	Text     string
 	Until    int64
+	Count    int
 	At       int64 // when an EvTransactionRead or EvCommitting happened, on the history's clock
 
 	// Answerable is set on a disconnect event if the consumer should still finish or

@@ -71,7 +71,7 @@ func (m Message) Encode() ([]byte, Sum) {
 func Decode(topic, key string, body []byte) (Message, Sum, error) {
 	m := Message{Topic: topic, Key: key}
 	if isText(body) {
-		if id, found := FindID(body); found {
+		if id, found := findAnyID(body); found {
 			m.ID, m.Payload = id, body
 			return m, m.Sum(), nil
 		}

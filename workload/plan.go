@@ -41,6 +41,9 @@ type ProducerPlan struct {
 	// Those messages keep their usual send times. Nil means all messages; an empty list
 	// means only the end-of-run marker.
 	Only Ranges `json:"only,omitzero"`
+	// OnRequest makes the producer ignore Interval, and start new messages only after EvCredit.
+	// Retries and the messages that follow EvDrain need no credit.
+	OnRequest bool `json:"on_request,omitempty"`
 }
 
 // ConsumerPlan is the part of a plan that describes one consumer. Times are in nanoseconds,

@@ -65,6 +65,7 @@ type Producer struct {
 	open      []*outgoing // unresolved messages, sorted by counter
 	acked     Ranges      // numbers of the messages acked since the process started
 	nextStart int64
+	credit    int // number of requested messages that have not been started
 	silent    silence
 	phase     producerPhase
 	pause     int64 // current backoff between attempts to send the end-of-run marker
@@ -161,6 +162,8 @@ func (p *Producer) Step(now int64, e Event, fx *Effects) {
 	case EvSilence:
 		p.silent = silence{from: now, until: e.Until}
 		p.nextStart = p.silent.adjustStart(p.nextStart, p.number == 1)
+	case EvCredit:
+		p.credit = e.Count
 	case EvDrain:
 		if p.phase == producing {
 			p.phase = draining
@@ -189,7 +192,7 @@ func (p *Producer) NextDeadline() (int64, bool) {
 			deadline = min(deadline, m.retryAt)
 		}
 	}
-	if p.phase == producing && p.pendingPublishes() < p.cfg.Pending {
+	if p.phase == producing && !p.cfg.OnRequest && p.pendingPublishes() < p.cfg.Pending {
 		deadline = min(deadline, p.nextStart)
 	}
 	if p.phase == sealing && len(p.open) == 0 {
@@ -206,7 +209,12 @@ func (p *Producer) advance(now int64, fx *Effects) {
 			p.send(now, p.waitingWith(m), fx)
 		}
 	}
-	if p.phase == producing && p.nextStart <= now && p.pendingPublishes() < p.cfg.Pending {
+	for p.phase == producing && p.cfg.OnRequest && p.credit > 0 && p.nextStart != forever && p.pendingPublishes() < p.cfg.Pending {
+		p.credit--
+		p.startNext(now, fx)
+		p.skipExcluded()
+	}
+	if p.phase == producing && !p.cfg.OnRequest && p.nextStart <= now && p.pendingPublishes() < p.cfg.Pending {
 		p.startNext(now, fx)
 		if p.nextStart += p.cfg.Interval; p.nextStart <= now {
 			p.nextStart = now + p.cfg.Interval

@@ -22,6 +22,8 @@
 //
 //   - "hush T": send no new message until T (ns on the history's clock), except for one
 //     halfway.
+//   - "send N": a producer with OnRequest starts N new messages, in place of any that were
+//     requested earlier.
 //   - "drain": send no new messages, resolve the pending ones, publish the sentinel and
 //     keep running. A consumer just continues.
 //   - "quit": shut down gracefully, as on SIGTERM.
@@ -167,20 +169,26 @@ func run(ctx context.Context, m workload.Machine, c workload.Client, b *clientFi
 		case <-timer.C:
 			pending = append(pending, workload.Event{Kind: workload.EvTimer})
 		case command := <-commands:
-			word, until, _ := strings.Cut(command, " ")
+			word, argument, _ := strings.Cut(command, " ")
 			switch word {
 			case "hush":
-				t, err := strconv.ParseInt(until, 10, 64)
+				t, err := strconv.ParseInt(argument, 10, 64)
 				if err != nil {
-					return fmt.Errorf("standard input: invalid time %.40q in a hush command: must be an integer number of nanoseconds", until)
+					return fmt.Errorf("standard input: invalid time %.40q in a hush command: must be an integer number of nanoseconds", argument)
 				}
 				pending = append(pending, workload.Event{Kind: workload.EvSilence, Until: t})
+			case "send":
+				n, err := strconv.Atoi(argument)
+				if err != nil || n < 0 {
+					return fmt.Errorf("standard input: invalid count %.40q in a send command: must be a whole number", argument)
+				}
+				pending = append(pending, workload.Event{Kind: workload.EvCredit, Count: n})
 			case "drain":
 				pending = append(pending, workload.Event{Kind: workload.EvDrain})
 			case "quit":
 				c.Stop()
 			default:
-				return fmt.Errorf("standard input: unknown command %.40q: must be hush, drain or quit", command)
+				return fmt.Errorf("standard input: unknown command %.40q: must be hush, send, drain or quit", command)
 			}
 		case err := <-problems:
 			return err
