@@ -138,11 +138,15 @@ func (t *Tree) AwaitStopped() error {
 		if t.paused && slices.ContainsFunc(members, running) {
 			t.freeze() // a process may have been born just before its parent stopped
 		}
+		threadsRun := false
+		for _, p := range members {
+			threadsRun = t.paused && p.State == "t" && stopThreads(p.PID) || threadsRun
+		}
 		t.mu.Unlock()
 		switch {
 		case !slices.ContainsFunc(members, alive):
 			return fmt.Errorf("check whether process %d is stopped: %w", t.leader, os.ErrProcessDone)
-		case slices.ContainsFunc(members, stopped) && !slices.ContainsFunc(members, running):
+		case slices.ContainsFunc(members, stopped) && !slices.ContainsFunc(members, running) && !threadsRun:
 			return nil
 		}
 	}
