@@ -1,0 +1,14 @@
+package client
+
+import (
+	"context"
+
+	"pestle/run/internal/tracer"
+)
+
+// Trace runs a command as an instance of a service, and reports its reads and writes to the
+// harness that listens in dir. It ends this process as the command ends, and returns only if the
+// command could not be started.
+func Trace(ctx context.Context, dir, instance, service string, args []string) error {
+	return tracer.Run(ctx, tracer.Options{Dir: dir, Instance: instance, Service: service, Args: args})
+}

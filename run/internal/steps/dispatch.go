@@ -1,0 +1,75 @@
+package steps
+
+import "pestle/run/internal/tracer"
+
+// dispatch handles one event of an instance.
+func (w *Watcher) dispatch(l *launcher, e tracer.Event) {
+	if e.Op == tracer.Untraced {
+		w.config.Untraced(l.life.instance, string(e.Data))
+		return
+	}
+	c := l.observe(e)
+	w.mu.Lock()
+	handled := w.noteInputs(l, c)
+	if poll := l.polls.find(c); poll != nil {
+		w.idle.polls.add(poll)
+	}
+	if w.recording != nil && len(w.recording.calls) < maxSampleCalls {
+		w.recording.calls = append(w.recording.calls, c)
+	}
+	if w.held != nil && w.held.launcher == l && c.Op.Changes() {
+		w.held.othersWrote = true
+	}
+	armed := w.armed
+	hit, held := w.holdAtStep(l, c)
+	if c.Waiting && !held {
+		l.send(tracer.Resume, c.TID)
+	}
+	w.mu.Unlock()
+	for _, input := range handled {
+		w.config.Handled(l.life.instance, input)
+	}
+	if held {
+		armed.reached(hit)
+	}
+}
+
+// noteInputs records the inputs of a call, and returns those that are new to the instance.
+func (w *Watcher) noteInputs(l *launcher, c *call) (handled []string) {
+	for _, id := range c.ids {
+		novel := !w.seen[id]
+		w.seen[id], c.novel = true, c.novel || novel
+		if novel && w.armed != nil {
+			w.armed.admit(id)
+		}
+		if (novel || !c.Paged) && l.markHandled(id) { // a page also holds the records of other instances
+			handled = append(handled, id)
+		}
+	}
+	if x := w.expected; x != nil && x.pending[l.life.service] {
+		if x.match(c); len(x.current[l.life]) > 0 {
+			delete(x.pending, l.life.service)
+			if l.markHandled(x.input) {
+				handled = append(handled, x.input)
+			}
+		}
+	}
+	return handled
+}
+
+// holdAtStep begins a hold if the call is the armed step, and reports whether it did.
+func (w *Watcher) holdAtStep(l *launcher, c *call) (Hit, bool) {
+	if w.armed == nil {
+		return Hit{}, false
+	}
+	step, input := w.armed.match(c)
+	if step == nil || step.Key != w.armed.key || !c.Waiting {
+		return Hit{}, false
+	}
+	if input == "" && w.expected != nil && l.handled[w.expected.input] {
+		input = w.expected.input
+	}
+	w.held, w.expected = &hold{launcher: l, tid: c.TID}, nil
+	w.setTrap(nil)
+	return Hit{Instance: l.life.instance, Input: input}, true
+}
