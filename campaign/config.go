@@ -113,6 +113,11 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 		c.Unpromised[checker.FlowControl] = "a client program does not report how many messages it has in flight"
 		c.Unpromised[checker.Punctual] = "Pestle cannot see how long a message waits inside a client program"
 	}
+	if load.Application.OwnInputs() {
+		for _, slug := range aboutMessages() {
+			c.Unpromised[slug] = "the inputs go through application.send, so Pestle does not see the broker's messages"
+		}
+	}
 	if load.ConsumeAfterChaos {
 		c.Unpromised[checker.ConsumerProgress] = "the plan starts the consumers only in the drain phase"
 	}
@@ -145,6 +150,15 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 		c.Ready[consumer.Name] = consumer.InFlight
 	}
 	return c
+}
+
+// aboutMessages lists the properties that judge a broker by what Pestle's producers and consumers
+// record.
+func aboutMessages() []string {
+	return append(checker.Core(),
+		checker.AckFinality, checker.Drain, checker.FlowControl, checker.NotEarly, checker.PositionConsistency, checker.AckPositionOrder,
+		checker.PollMonotonic, checker.CommitMonotonic, checker.ExclusiveDelivery, checker.WrongDestination, checker.Punctual,
+		checker.AttemptsTruthful, checker.Refusals, checker.BoundedMemory, checker.BoundedStorage, checker.ConfirmedFinish, checker.TransactionIsolation)
 }
 
 // faultKinds returns the distinct fault kinds that must take effect in the run, in order of

@@ -28,13 +28,13 @@ func command() Spec {
 		ForIs:     "the time between the end of the program and the start of the heal command; the default is 0s",
 		MaxFor:    10 * minute,
 		Worlds:    worlds.With(worlds.UserPrograms),
-		Roles:     brokersOnly(),
+		Roles:     []Role{Broker, Application},
 		TakesAway: true,
 		Params: []Param{
 			{Name: "run", Unit: NoNumber, Is: "the program and its arguments, which are not passed to a shell"},
 			{Name: "heal", Unit: NoNumber, Is: "the program and arguments that end the fault", Optional: true},
 			{Name: "timeout", Unit: InNanoseconds, Is: "the time limit of each of the two programs; the default is 30s", Min: 100 * millisecond, Max: 10 * minute, Optional: true},
-			{Name: "down", Unit: NoNumber, Is: "on declares that the program ends the broker's process, which Pestle then restarts when the fault ends", Optional: true},
+			{Name: "down", Unit: NoNumber, Is: "on declares that the program ends the target's process, which Pestle then restarts when the fault ends", Optional: true},
 		},
 	}
 }

@@ -3,7 +3,6 @@ package run
 import (
 	"strconv"
 
-	"pestle/faults"
 	"pestle/history"
 )
 
@@ -49,6 +48,3 @@ func (m *Machine) instanceExited(p *process, words string) {
 		m.fail("the application exited " + strconv.Itoa(m.application.earlyExits) + " times before its first effect; " + p.Name + ": " + words)
 	}
 }
-
-// startApplication starts the instances of the application, if there is one.
-func (m *Machine) startApplication() { m.startAll(faults.Application) }

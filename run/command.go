@@ -18,7 +18,7 @@ type commands struct {
 	until int64 // stopWithin after the end of the latest command fault
 }
 
-// commandEnded restarts the broker that a command fault took down.
+// commandEnded restarts the process that a command fault took down.
 func (m *Machine) commandEnded(a *action) {
 	m.commands = commands{a.fault.Ref, m.now + stopWithin}
 	switch p := a.on; {
@@ -33,6 +33,12 @@ func (m *Machine) commandEnded(a *action) {
 // exitIsExplained handles an exit of p that the harness did not ask for. It reports false if
 // the exit is a failure of the process.
 func (m *Machine) exitIsExplained(p *process, how End, words string) bool {
+	for _, a := range m.actions {
+		if p.Role == faults.Application && a.on == p && a.fault.Down {
+			a.exitedAt = m.now
+			return true
+		}
+	}
 	if p.Role != faults.Broker || m.terminatingFault(p) != nil {
 		return false
 	}

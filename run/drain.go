@@ -7,6 +7,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/scenarios"
+	"pestle/workload"
 )
 
 const (
@@ -55,7 +56,7 @@ func channelsOf(load scenarios.Workload) (names []string) {
 // Observe records the producers' last messages and the consumed ids from a history line.
 func (e *Emptiness) Observe(line history.Event) {
 	switch {
-	case line.Ev == history.Note && line.What == history.NoteSentinel:
+	case line.Ev == history.Note && line.What == history.NoteSentinel, line.What == history.NoteGaveUp && line.Text == workload.NoSentinel:
 		e.last = append(e.last, line.ID)
 	case line.Ev == history.Consume:
 		for i := range e.channels {
@@ -89,9 +90,10 @@ func (e *Emptiness) Look(left map[string]int64, far int64) (proven []string) {
 	return proven
 }
 
-// Done reports whether every channel is proven empty.
+// Done reports whether every channel is proven empty. Without channels, it is enough that the
+// producers have finished.
 func (e *Emptiness) Done() bool {
-	return !slices.ContainsFunc(e.channels, func(c channel) bool { return c.seen < emptyPolls })
+	return len(e.last) >= e.producers && !slices.ContainsFunc(e.channels, func(c channel) bool { return c.seen < emptyPolls })
 }
 
 // Rest calls the given function for every channel that is not proven empty, with a

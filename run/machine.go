@@ -121,7 +121,8 @@ func (m *Machine) timetable() []stage {
 		{phase: history.PhaseBoot, enter: func() { brokers(); m.boot = -m.activeTime() }, done: served},
 		{enter: m.create, done: func() bool { return m.created }, timeout: createWithin + fillEach*m.plan.Workload.Neighbours.Backlog, onTimeout: m.createTimedOut},
 		{skip: func() bool { return late }, enter: consumers, done: reading},
-		{enter: func() { m.startApplication(); producers(); m.scheduleLate() }, done: sending},
+		{done: m.startNextService},
+		{enter: func() { producers(); m.scheduleLate() }, done: sending},
 		// A run that fails to warm up skips chaos and ends as inconclusive.
 		{phase: history.PhaseWarmUp, enter: func() { m.boot += m.activeTime() }, done: func() bool { return !cold() }, timeout: p.WarmUpWithin},
 		{phase: history.PhaseChaos, skip: cold, enter: m.beginChaos, done: func() bool { return m.reached(m.chaosBegan + p.Chaos) }},
@@ -139,6 +140,7 @@ func (m *Machine) timetable() []stage {
 		m.effectsStage(),
 		{skip: func() bool { return p.Silence == 0 }, done: func() bool { return false }, timeout: p.Silence},
 		{phase: history.PhaseVerify, enter: func() { m.endAll(false) }, done: func() bool { return m.ended(false) }},
+		m.storesStage(),
 		{skip: m.externalBrokers, enter: func() { m.endAll(true) }, done: func() bool { return m.ended(true) }},
 	}
 }

@@ -101,7 +101,7 @@ func (m *Machine) clientStarting() bool {
 // and a window that ends before the checker's bound is no evidence. The rest of the plan is
 // delayed equally.
 func (m *Machine) prolong(w faults.Window) {
-	q, floor, consuming := &m.quiet, m.plan.Phases.WarmUpAcks, !m.plan.Workload.ConsumeAfterChaos
+	q, floor, consuming := &m.quiet, m.plan.Phases.WarmUpAcks, !m.plan.Workload.ConsumeAfterChaos && !m.plan.Workload.Application.OwnInputs()
 	serves := m.acks-q.acks >= floor && (m.consumes-q.consumes >= floor || !consuming)
 	if q.realTime && m.plan.Phases.Silence == 0 {
 		recently := m.now - (w.To-w.From)/4

@@ -115,7 +115,7 @@ func (p *process) expect(by End, now int64) {
 // endAll gracefully stops all brokers, or all clients if brokers is false.
 func (m *Machine) endAll(brokers bool) {
 	for _, p := range m.processes {
-		if (p.Role == faults.Broker) == brokers {
+		if (p.Role == faults.Broker) == brokers && !p.Store {
 			p.retired = true
 			if p.restartAt = never; p.running {
 				m.end(p, InOrder)
@@ -127,7 +127,7 @@ func (m *Machine) endAll(brokers bool) {
 // ended reports whether all brokers have exited, or all clients if brokers is false.
 func (m *Machine) ended(brokers bool) bool {
 	for _, p := range m.processes {
-		if (p.Role == faults.Broker) == brokers && p.running {
+		if (p.Role == faults.Broker) == brokers && !p.Store && p.running {
 			return false
 		}
 	}

@@ -3,13 +3,12 @@
 package scenarios
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"pestle/checker"
-	"pestle/faults"
 	"pestle/history"
 	"pestle/internal/form"
 	"pestle/internal/worlds"
@@ -29,6 +28,9 @@ type Application struct {
 	Input     workload.Input    `json:"input"`
 	Prepare   []string          `json:"prepare,omitempty"` // Command that runs once before the run.
 	Send      *Send             `json:"send,omitempty"`    // How inputs are sent; nil for Pestle's own client.
+
+	Ready     *Readiness `json:"ready,omitempty"`     // The check for the instances of Command, or nil.
+	Processes []Service  `json:"processes,omitempty"` // Named programs. With them, Command may be empty; see Services.
 
 	// Builtin names a program of Pestle's own that runs in place of Command, or is "". It reads
 	// the workload's usual messages, so it has no Input.
@@ -67,22 +69,23 @@ func applicationKeys() []form.Key {
 	command := func(path string, required bool, about string) form.Key {
 		return form.Key{Path: path, Shape: form.Command, Lo: 1, Hi: maxClientWords, Required: required, About: about}
 	}
-	return []form.Key{
+	return slices.Concat([]form.Key{
 		{Path: applicationKey, Shape: form.Map, About: "Your own service, which reads workload.topic with any client library. Pestle starts it, injects faults into it, and checks its effects. It requires real processes."},
 		{Path: "application.builtin", Shape: form.Choice, Choices: []string{builtinCopier}, About: "A program of Pestle's own that runs in place of application.command, to test the broker's exactly-once processing. The copier, which exists for Kafka, copies the workload's messages to application.effects.topic in transactions that also commit its offsets. Its default guarantee is once-per-copy."},
-		command("application.command", false, "The command that runs one instance in the foreground, in the directory of the scenario file. It is required unless application.builtin is set. No shell reads it. Pestle replaces {addresses}, {address}, {host}, {port}, {http}, {topic}, {channel}, {output}, {instance}, {data}, {here} and {release}, and also sets them as variables such as PESTLE_APP_ADDRESSES."),
+		command("application.command", false, "The command that runs one instance in the foreground, in the directory of the scenario file. It is required unless application.processes or application.builtin is set. No shell reads it. Pestle replaces {addresses}, {address}, {host}, {port}, {url}, {http}, {topic}, {channel}, {output}, {instance}, {data}, {here} and {release}, and also sets them as variables such as PESTLE_APP_ADDRESSES. {url} is the first broker with its scheme and login, such as amqp://guest:guest@HOST:PORT. {listen}, or {listen.host} and {listen.port}, is a free address for the instance, which stays the same after a restart."),
 		{Path: "application.env", Shape: form.Any, Form: "a mapping of names to single values", About: "Variables that are added to the environment of the application's commands. The values can have the same placeholders. They are stored in the plan, so leave secrets in your own environment."},
 		{Path: "application.instances", Shape: form.Number, Lo: 1, Hi: maxInstances, Default: "1", About: "The number of processes, which are named application-1, application-2 and so on. An instance that exits is restarted."},
 		{Path: "application.channel", Shape: form.Name, Default: "app", About: "The channel or consumer group that the instances share. Pestle's own consumers use the channels in workload.channels."},
 		{Path: "application.input", Shape: form.Text, Hi: maxInput, Default: `{"id":"{id}","key":"{key}"}`, About: "The body of each message, in place of workload.payload. Pestle replaces {id} with the message's id, {key} with its key, and {number} with its producer's counter. It must contain {id}."},
 		{Path: "application.keys", Shape: form.Number, Lo: 1, Hi: maxInputKeys, Default: "8", About: "The number of different keys. With Kafka, the key is also the record's key, and selects the partition."},
-		command("application.prepare", false, "A command that runs once before the brokers start, for example to empty the application's store. It must succeed within two minutes."),
+		command("application.prepare", false, "A command that runs once before the brokers start, for example to empty the application's store. If application.processes has stores, it runs when they are ready. It must succeed within two minutes."),
 		{Path: "application.effects", Shape: form.Map, Required: true, About: "Where the application's effects appear. Set exactly one of command and topic."},
 		command("application.effects.command", false, "A command that prints one line for each effect in the store, oldest first. Each line contains the id of its input. The command runs twice a second."),
-		{Path: "application.effects.topic", Shape: form.Name, About: "A topic to which the application publishes one message for each input. Each message contains the id of its input. Pestle creates the topic, and reads only committed messages."},
+		{Path: "application.effects.topic", Shape: form.Text, Hi: maxLiteralName, About: "A topic to which the application publishes one message for each input. Each message contains the id of its input. Pestle creates the topic, and reads only committed messages."},
+	}, nameKeys(), sendKeys(), serviceKeys(), []form.Key{
 		{Path: "application.guarantee", Shape: form.Choice, Choices: guarantees(), Default: history.EffectsAtLeastOnce, About: "How many effects an input may have. With exactly-once it has one, even if a producer's retry stored it twice. With once-per-copy, such an input may have one effect for each copy, as with Kafka's transactions."},
 		{Path: "application.order", Shape: form.Choice, Choices: []string{"none", "by-key"}, Default: "none", About: "With by-key, inputs with the same key must have their first effects in the order in which they were published."},
-	}
+	})
 }
 
 // applicationOf returns the application of a scenario, or nil. Its directory and environment
@@ -98,30 +101,35 @@ func applicationOf(v form.Values) *Application {
 		}
 		return a
 	}
-	if !v.Has("application.command") {
+	if !v.Has("application.command") && v.Count(servicesKey) == 0 {
 		return nil
 	}
 	return &Application{
-		Command: v.List("application.command", nil), Instances: int(v.Number("application.instances")), Channel: v.Text("application.channel"),
-		Input:   workload.Input{Template: v.Text("application.input"), Keys: int(v.Number("application.keys"))},
+		Command: v.List("application.command", nil), Instances: int(v.Number("application.instances")), Channel: cmp.Or(v.Text("application.group"), v.Text("application.channel")),
+		Input: inputOf(v), Send: sendOf(v),
 		Prepare: v.List("application.prepare", nil), List: v.List("application.effects.command", nil), Output: v.Text("application.effects.topic"),
 		Guarantee: v.Text("application.guarantee"), OrderByKey: v.Text("application.order") == "by-key",
 	}
 }
 
-// withApplicationFiles completes the scenario's application with its environment and the
+// withApplicationFiles completes the scenario's application with its free-form keys and the
 // absolute path of its directory.
 func (s Scenario) withApplicationFiles(dir string, root *form.Node) (Scenario, error) {
 	r, a := &systemReader{Values: s.file}, *s.most.Application
-	a.Dir, a.Env = dir, r.texts("application.env", root.At(applicationKey).At("env"))
+	n := root.At(applicationKey)
+	a.Dir, a.Env = dir, r.texts("application.env", n.At("env"))
+	a.Ready, a.Processes = r.readiness("application.ready", n.At("ready")), r.services(n.At("processes"))
+	if a.OwnInputs() && a.Send.HTTP != nil {
+		r.request(a.Send.HTTP, n.At("send").At("http"))
+	}
 	s.most.Application = &a
 	return s, r.err
 }
 
 // instances lists the names of the application's processes. a may be nil.
 func (a *Application) instances() (names []string) {
-	for n := 1; a != nil && n <= a.Instances; n++ {
-		names = append(names, string(faults.Application)+"-"+strconv.Itoa(n))
+	for _, p := range a.cast() {
+		names = append(names, p.Name)
 	}
 	return names
 }
@@ -149,16 +157,15 @@ func (w Workload) applicationContradiction() (key, why string) {
 	if a == nil {
 		return "", ""
 	}
-	if key, why := (&ClientProgram{Command: a.Command, Env: a.Env, StartWithin: second}).contradiction(); key != "" && a.Builtin == "" {
+	if key, why := a.servicesContradiction(); key != "" {
 		return key, why
 	}
-	probe := workload.ID{Producer: 1, Counter: 1}
 	switch {
 	case (len(a.List) == 0) == (a.Output == ""):
 		return "effects", "must have exactly one of the keys command and topic"
-	case a.Output == w.Topic || a.Output != "" && !form.ValidTopic(a.Output):
+	case a.Output == w.Topic && !a.OwnInputs():
 		return "effects.topic", fmt.Sprintf("is %.64q; it must be a topic other than workload.topic, which the application reads", a.Output)
-	case !form.ValidTopic(a.Channel) || slices.ContainsFunc(w.Consumers, func(c Consumer) bool { return c.Channel == a.Channel }):
+	case slices.ContainsFunc(w.Consumers, func(c Consumer) bool { return c.Channel == a.Channel }):
 		return "channel", fmt.Sprintf("is %.64q; it must be a channel that is not in workload.channels, or Pestle's consumers would take the application's messages", a.Channel)
 	case a.Instances < 1 || a.Instances > maxInstances:
 		return "instances", fmt.Sprintf("must be in 1..%d", maxInstances)
@@ -171,12 +178,7 @@ func (w Workload) applicationContradiction() (key, why string) {
 	case a.Input.Keys < 1 || a.Input.Keys > maxInputKeys:
 		return "keys", fmt.Sprintf("must be in 1..%d", maxInputKeys)
 	}
-	for _, id := range []workload.ID{probe, {Producer: 2, Counter: 2}} {
-		if m, _, err := workload.Decode(w.Topic, "", a.Input.Body(id)); err != nil || m.ID != id || len(a.Input.Template) > maxInput {
-			return "input", "must be text that contains {id}, with no digit directly after it and no other message id before it"
-		}
-	}
-	return "", ""
+	return a.inputContradiction(w.Topic)
 }
 
 // validateApplication checks the application of a plan.
@@ -194,7 +196,7 @@ func (w Workload) validateApplication() error {
 func (s Scenario) checkApplication() error {
 	switch a := s.most.Application; {
 	case a == nil && s.hasKey(applicationKey):
-		return s.contradiction(applicationKey, "needs the key command, or builtin")
+		return s.contradiction(applicationKey, "needs the key command, processes or builtin")
 	case a == nil:
 		return nil
 	case a.Builtin != "":
@@ -206,7 +208,7 @@ func (s Scenario) checkApplication() error {
 		return s.contradiction(form.Join(applicationKey, key), "%s", why)
 	}
 	for _, t := range s.variants() {
-		if r, one := t.OneChannel(); one {
+		if r, one := t.OneChannel(); one && !s.most.Application.OwnInputs() {
 			return s.contradiction(applicationKey, "needs a channel of its own, which is not possible with %s: %s", r.With, r.Why)
 		}
 	}
@@ -218,7 +220,7 @@ func (s Scenario) checkApplication() error {
 	if s.most.ConsumeAfterChaos {
 		return s.contradiction("workload.consume", "is after-chaos, but an application reads the topic throughout the run; remove it")
 	}
-	return nil
+	return firstError(s.checkInputs(), s.checkLiteralNames(), s.checkServices())
 }
 
 // checkBuiltin rejects a built-in application that the target lacks, and the keys that describe
@@ -227,7 +229,7 @@ func (s Scenario) checkBuiltin() error {
 	if kind, _ := s.Target.Describe(); !kind.Copier {
 		return s.contradiction("application.builtin", "cannot be used with %s, for which Pestle has no copier; name a program in application.command", s.Target.Kind)
 	}
-	for _, key := range []string{"command", "env", "input", "keys", "prepare", "order", "effects.command"} {
+	for _, key := range []string{"command", "env", "input", "keys", "prepare", "order", "effects.command", "id", "send", "ready", "processes"} {
 		if path := form.Join(applicationKey, key); s.hasKey(path) {
 			return s.contradiction(path, "cannot be used with application.builtin; remove one of them")
 		}
@@ -252,6 +254,9 @@ func (p Plan) OutputTopic() string {
 		return ""
 	}
 	suffix := strings.TrimPrefix(p.Workload.Topic, p.withoutRunSuffix().Workload.Topic)
+	if suffix == "" {
+		return a.Output
+	}
 	return a.Output[:min(len(a.Output), maxName-len(suffix))] + suffix
 }
 
@@ -260,11 +265,22 @@ func (a *Application) describe(b *strings.Builder) {
 	if a == nil {
 		return
 	}
-	program := fmt.Sprintf("%q in %q", strings.Join(a.Command, " "), a.Dir)
-	if a.Builtin != "" {
-		program = "the built-in " + a.Builtin
+	for _, s := range a.Services() {
+		program := fmt.Sprintf("%q in %q", strings.Join(s.Command, " "), a.Dir)
+		switch {
+		case a.Builtin != "":
+			program = "the built-in " + a.Builtin
+		case s.Store:
+			program = "the store " + s.Name + ": " + program
+		case s.Name != "":
+			program = s.Name + ": " + program
+		}
+		fmt.Fprintf(b, "app       %s, %s", program, counted(int64(s.Instances), "instance"))
+		if s.Name == "" && !a.OwnInputs() {
+			b.WriteString(" on channel " + a.Channel)
+		}
+		b.WriteByte('\n')
 	}
-	fmt.Fprintf(b, "app       %s, %s on channel %s\n", program, counted(int64(a.Instances), "instance"), a.Channel)
 	where := fmt.Sprintf("listed by %q", strings.Join(a.List, " "))
 	if a.Output != "" {
 		where = "in topic " + a.Output

@@ -68,7 +68,7 @@ func TestMistakesInAnApplication(t *testing.T) {
 		"application.effects.topic=orders": "other than workload.topic",
 		"application.channel=ordered":      "not in workload.channels",
 		"application.input=no id":          "must be text that contains {id}",
-		`application.input="{id}0"`:        "no digit directly after it",
+		`application.input="{id}0"`:        "no digit next to it",
 		"features.operators=50%":           "cannot be used with an application",
 		"workload.consume=after-chaos":     "reads the topic throughout",
 		"faults.0.target=application-3":    "application-2",

@@ -63,6 +63,7 @@ func bind(v form.Values, system *target.Description) Scenario {
 		s.Target.Disk = disk
 	}
 	s.least, s.most = workloadOf(v, 0, atLeast), workloadOf(v, 0, atMost)
+	s.Target.Names, s.Target.Undeclared = literalNames(v, s.most.Application), s.most.Application.OwnInputs()
 	fill(v, "phases", 0, &s.phases, atLeast())
 	if !v.Has("phases.recovery") {
 		s.phases.Recovery = min(8*second, v.Number("phases.quiet.for")*2/3)

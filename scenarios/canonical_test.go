@@ -94,7 +94,7 @@ func TestWrongPlans(t *testing.T) {
 		{"target", `"kind":"pestle"`, `"kind":"pigeon"`, `plan: target: kind is invalid: unknown system "pigeon"; run ` + "`pestle systems list`" + ` to see the supported systems`},
 		{"durability", `"durability":"fsync"`, `"durability":"hope"`, `plan: target: durability is "hope"; for pestle it must be fsync or memory`},
 		{"flags", `"kind":"pestle"`, `"flags":["x"],"kind":"pestle"`, `plan: target: flag "x" must start with - and have at most 256 bytes`},
-		{"topic", `"topic":"orders"`, `"topic":""`, `plan: workload: topic "" is not a valid NSQ name`},
+		{"topic", `"topic":"orders"`, `"topic":""`, `plan: workload.topic is ""; write 1 to 64 letters, digits, '.', '_' and '-'`},
 		{"tries", `"tries":4`, `"tries":0`, "plan: workload: tries is 0; it must be in 1..100"},
 		{"at most once", `"at_most_once":false`, `"at_most_once":true`, "plan: workload: tries is 4; it must be 1 with at-most-once delivery"},
 		{"lease", `"msg_timeout":5000000000`, `"msg_timeout":5`, "plan: workload: msg_timeout is 5; it must be in 1000000000..900000000000"},

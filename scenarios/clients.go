@@ -11,7 +11,7 @@ import (
 
 // Channels lists the channels of the workload's topic, including the application's.
 func (w Workload) Channels() []string {
-	if w.Application != nil {
+	if w.Application != nil && !w.Application.OwnInputs() {
 		return append(w.channels(), w.Application.Channel)
 	}
 	return w.channels()
@@ -29,7 +29,7 @@ func (w Workload) checkIdempotent(t Target) error {
 // preferIdempotence makes Pestle's own producers idempotent, if they retry and the target's
 // settings prefer and allow that.
 func (p *Plan) preferIdempotence() {
-	if w := &p.Workload; w.Client == "" && w.Tries > 1 && p.Target.PrefersIdempotence() && p.Target.RefusesIdempotence("") == "" {
+	if w := &p.Workload; w.Client == "" && !w.Application.OwnInputs() && w.Tries > 1 && p.Target.PrefersIdempotence() && p.Target.RefusesIdempotence("") == "" {
 		w.Idempotent = true
 	}
 }
@@ -45,7 +45,7 @@ func (p Plan) Client(name string) (workload.Config, error) {
 				Tries: w.Tries, Backoff: w.Backoff, Timeout: w.Timeout,
 			}
 			if w.Application != nil {
-				config.Input = w.Application.Input
+				config.Input, config.Caller = w.Application.Input, w.Application.OwnInputs()
 			}
 			return config, nil
 		}

@@ -64,6 +64,9 @@ func (s Scenario) choices() int64 {
 
 func (s Scenario) checkWorkload() error {
 	w := s.most
+	if key, why := w.invalidName(s.Target); key != "" {
+		return s.contradiction(key, "%s", why)
+	}
 	var names []string
 	for i := range s.file.Count("workload.channels") {
 		path := "workload.channels." + strconv.Itoa(i) + ".name"
@@ -87,7 +90,7 @@ func (s Scenario) checkWorkload() error {
 	if can := s.acksWithin(p.WarmUpWithin, rate.Lo); p.WarmUpAcks > can {
 		return s.contradiction("phases.warm_up.acks", "is %d, but the producers (%d at %d/s) send only %d messages in %s", p.WarmUpAcks, len(w.Producers), rate.Lo, can, form.FormatDuration(p.WarmUpWithin))
 	}
-	need := maxSendTime(w.Tries, w.Timeout, w.Backoff)
+	need := w.longestSend()
 	if p.DrainWithin < need {
 		return s.contradiction("phases.drain", "is %s, but a producer may need %s to complete its pending sends (see tries, timeout and backoff in workload.send)", form.FormatDuration(p.DrainWithin), form.FormatDuration(need))
 	}

@@ -102,6 +102,8 @@ func workloadOf(v form.Values, seed uint64, choose func(of ...string) chooser) W
 	case v.Has("workload.send.tries"):
 	case w.AtMostOnce:
 		w.Tries = 1
+	case w.Application.OwnInputs():
+		w.Tries = maxTries
 	default:
 		w.Tries = 4
 	}
@@ -113,6 +115,12 @@ func workloadOf(v form.Values, seed uint64, choose func(of ...string) chooser) W
 			p.DeferMin, p.DeferMax = 0, 0
 		}
 		w.Producers = append(w.Producers, p)
+	}
+	if w.Application.OwnInputs() {
+		if !v.Has("workload.send.timeout") {
+			w.Timeout = callerTimeout
+		}
+		return w
 	}
 	for i := range v.Count("workload.channels") {
 		at := "workload.channels." + strconv.Itoa(i)

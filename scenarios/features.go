@@ -395,7 +395,7 @@ func (s Scenario) withFeatures(list []feature, seed uint64, p *Plan) {
 			}
 		}
 	}
-	need := maxSendTime(w.Tries, w.Timeout, w.Backoff) + w.maxMessageDelay()
+	need := w.longestSend() + w.maxMessageDelay()
 	p.Phases.DrainWithin = min(max(p.Phases.DrainWithin, need+p.Phases.Recovery), maxDrain)
 }
 

@@ -55,7 +55,7 @@ func (s Scenario) oneChannelNotes() []string {
 // the faults name several channels, those for the other channels are aimed at this one.
 func (s Scenario) withOneChannel(seed uint64, p *Plan) Scenario {
 	channels := p.Workload.channels()
-	if _, one := p.Target.OneChannel(); !one || len(channels) == 1 {
+	if _, one := p.Target.OneChannel(); !one || len(channels) <= 1 {
 		return s
 	}
 	named := slices.DeleteFunc(slices.Clone(channels), func(channel string) bool {

@@ -33,10 +33,7 @@ func Cast(plan Plan) []Process {
 	for _, p := range plan.Workload.Producers {
 		list = append(list, Process{Name: p.Name, Role: faults.Producer})
 	}
-	for i, name := range plan.Workload.Application.instances() {
-		list = append(list, Process{Name: name, Role: faults.Application, Number: i + 1})
-	}
-	return list
+	return append(list, plan.Workload.Application.cast()...)
 }
 
 // BrokerName returns the name of broker n, counting from 1.

@@ -59,7 +59,7 @@ func (s Scenario) workloadSupported() error {
 	}
 	for _, path := range slices.Sorted(maps.Keys(s.file.Where)) {
 		needs := target.Needs(form.Pattern(path))
-		if len(needs) == 0 || s.switchedOff(path) || s.beyondClientProgram(path) {
+		if len(needs) == 0 || s.switchedOff(path) || s.beyondClientProgram(path) || path == "workload.msg_timeout" && s.most.Application != nil {
 			continue
 		}
 		if r, refused := s.refuses(needs...); refused {

@@ -172,7 +172,7 @@ func (r *systemReader) texts(path string, n *form.Node) map[string]string {
 
 // flag reads true or false, or returns the key's default.
 func (r *systemReader) flag(path string, n *form.Node) bool {
-	text := r.Keys.Must(path).Default
+	text := r.Keys.Must(form.Pattern(path)).Default
 	if n != nil {
 		text = strings.ToLower(r.text(path, n))
 	}

@@ -105,6 +105,9 @@ func (s Scenario) candidates(target string) []string {
 	case slices.Contains(selectors(t, false), target) || slices.Contains(selectors(t, true), target):
 		return []string{target}
 	}
+	if names := s.most.Application.targets(target); names != nil {
+		return names
+	}
 	var out []string
 	for _, name := range s.processes() {
 		if name == target {
@@ -119,7 +122,7 @@ func (s Scenario) candidates(target string) []string {
 
 func roleOrChannel(process string, consumers []Consumer, target string) bool {
 	switch target {
-	case anyBroker, anyProducer, anyConsumer, anyInstance:
+	case anyBroker, anyProducer, anyConsumer:
 		return len(process) > len(target) && process[:len(target)+1] == target+"-"
 	}
 	return slices.ContainsFunc(consumers, func(c Consumer) bool {
@@ -145,6 +148,9 @@ func (s Scenario) targetWords() []string {
 	}
 	if s.most.Application != nil {
 		words = append(words, anyInstance)
+		for _, p := range s.most.Application.Processes {
+			words = append(words, p.Name)
+		}
 	}
 	if clustered(s.Target) {
 		words = append(words, clusterWords()...)
@@ -152,7 +158,7 @@ func (s Scenario) targetWords() []string {
 	}
 	words = slices.DeleteFunc(words, func(word string) bool {
 		c, selects := selectorNeed(word)
-		return selects && !s.supports(c)
+		return selects && !s.supports(c) || word == anyConsumer && len(s.most.Consumers) == 0
 	})
 	return append(words, s.processes()...)
 }

@@ -96,7 +96,7 @@ func (p Plan) writeParts(b *strings.Builder) {
 		if w.Application != nil && w.Application.Builtin == "" {
 			bodies = fmt.Sprintf("each %.60q", w.Application.Input.Template)
 		}
-		fmt.Fprintf(b, "          %s: %s per second to %s, %s, at most %d pending", x.Name, counted((second+x.Interval/2)/x.Interval, "message"), w.Topic, bodies, x.Pending)
+		fmt.Fprintf(b, "          %s: %s per second to %s, %s, at most %d pending", x.Name, counted((second+x.Interval/2)/x.Interval, "message"), w.destination(), bodies, x.Pending)
 		if x.DeferPermille > 0 {
 			fmt.Fprintf(b, ", %s deferred by %s..%s", form.FormatPercent(x.DeferPermille), form.FormatDuration(x.DeferMin), form.FormatDuration(x.DeferMax))
 		}

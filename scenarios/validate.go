@@ -27,13 +27,16 @@ func (p Plan) Validate() error {
 	if err := validTarget(p.Target, bounds); err != nil {
 		return fmt.Errorf("target: %w", err)
 	}
+	if key, why := p.Workload.invalidName(p.Target); key != "" {
+		return fmt.Errorf("%s %s", key, why)
+	}
 	if err := firstError(p.Workload.checkIdempotent(p.Target), p.Workload.validate(bounds)); err != nil {
 		return fmt.Errorf("workload: %w", err)
 	}
 	if err := inBounds(bounds, "phases", p.Phases); err != nil {
 		return fmt.Errorf("phases: %w", err)
 	}
-	need := maxSendTime(p.Workload.Tries, p.Workload.Timeout, p.Workload.Backoff)
+	need := p.Workload.longestSend()
 	if need > p.Phases.DrainWithin {
 		return fmt.Errorf("phases: drain_within is %d ns, but the retries of one message may take longer", p.Phases.DrainWithin)
 	}
@@ -170,8 +173,9 @@ func validTarget(t Target, bounds form.Table) error {
 }
 
 func (w Workload) validate(bounds form.Table) error {
-	if !form.ValidTopic(w.Topic) {
-		return fmt.Errorf("topic %q is not a valid NSQ name", w.Topic)
+	fewest, most := int64(1), int64(maxChannels*maxConsumers)
+	if w.Application.OwnInputs() {
+		fewest, most = 0, 0
 	}
 	if w.AtMostOnce && w.Tries != 1 {
 		return fmt.Errorf("tries is %d; it must be 1 with at-most-once delivery", w.Tries)
@@ -187,7 +191,7 @@ func (w Workload) validate(bounds form.Table) error {
 		inRange("backlog of the neighbours", w.Neighbours.Backlog, 0, maxBacklog),
 		inRange("stalled uploads", w.Neighbours.Stalled, 0, maxStalled),
 		inRange("number of producers", int64(len(w.Producers)), 1, maxProducers),
-		inRange("number of consumers", int64(len(w.Consumers)), 1, maxChannels*maxConsumers),
+		inRange("number of consumers", int64(len(w.Consumers)), fewest, most),
 	)
 	if err != nil {
 		return err

@@ -64,6 +64,8 @@ type Inspector interface {
 type Inspection struct {
 	Topic    string
 	Channels []string
+	// All asks for whichever queues exist, because an application has declared its own.
+	All bool
 	// Compare is true if the faults are over and the producers have stopped. Only then are
 	// View.Replicas used, so only then is it worth reading a replica's content.
 	Compare bool

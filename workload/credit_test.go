@@ -34,3 +34,31 @@ func TestProducerOnRequestSendsOnlyForCredit(t *testing.T) {
 		}
 	}
 }
+
+func TestCallerEndsItsDrainIfNothingIsAccepted(t *testing.T) {
+	cfg := producerConfig()
+	cfg.Caller, cfg.Tries = true, 20
+	p, err := NewProducer(cfg, Resume{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	events, tries, ends := []Event{{Kind: EvStart}, {Kind: EvDrain}}, 0, 0
+	for now := int64(0); now < 15_000*ms; now += 10 * ms {
+		var fx Effects
+		for _, e := range append(events, Event{Kind: EvTimer}) {
+			p.Step(now, e, &fx)
+		}
+		events = nil
+		for _, e := range fx.List {
+			for _, s := range e.Sends {
+				events, tries = append(events, Event{Kind: EvFail, ID: s.ID, Try: s.Try}), tries+1
+			}
+			if e.History.Text == NoSentinel {
+				ends++
+			}
+		}
+	}
+	if tries != cfg.Tries || ends != 1 {
+		t.Errorf("%d tries and %d ends of the drain, want %d and 1", tries, ends, cfg.Tries)
+	}
+}

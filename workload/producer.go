@@ -26,7 +26,15 @@ type ProducerConfig struct {
 	Backoff    int64    // delay before the first retry, ≥ 1; doubles with each retry, up to a minute
 	Timeout    int64    // time limit of one attempt, ≥ 1; after it the outcome is unknown
 	Input      Input    // the form of the messages, if an application under test reads them
+
+	// Caller makes the producer act as a caller of an application. Its backoff stops growing at half
+	// a second. Its last message is retried like any other, and once it has given up a message
+	// during the drain it starts no more.
+	Caller bool
 }
+
+// NoSentinel is the text of the history.NoteGaveUp with which a Caller ends its drain.
+const NoSentinel = "no further input is sent"
 
 // Resume is the state that a restarted client process recovers from its files.
 type Resume struct {
@@ -365,7 +373,7 @@ func (p *Producer) handleOutcome(now int64, e Event, fx *Effects) {
 	case p.acked.Has(e.ID.Counter):
 		p.completeAcked(now, e.ID, m, fx)
 	case !waits:
-	case p.phase == sealing:
+	case p.phase == sealing && !p.cfg.Caller:
 		p.giveUp(now, m, fx)
 		p.sentinel = now + p.pause
 		p.pause = min(2*p.pause, maxSentinelPause)
@@ -402,11 +410,18 @@ func (p *Producer) retryPause(tries int) int64 {
 	for ; tries > 1 && pause < maxRetryPause; tries-- {
 		pause *= 2
 	}
+	if p.cfg.Caller {
+		return min(pause, max(p.cfg.Backoff, maxSentinelPause))
+	}
 	return min(pause, maxRetryPause)
 }
 
 func (p *Producer) giveUp(now int64, m *outgoing, fx *Effects) {
-	p.recorder.note(now, history.NoteGaveUp, history.Event{ID: m.id.String(), Try: m.try, Topic: p.cfg.Topic}, fx)
+	e := history.Event{ID: m.id.String(), Try: m.try, Topic: p.cfg.Topic}
+	if p.cfg.Caller && p.phase > producing && p.phase < sealed {
+		p.phase, e.Text = sealed, NoSentinel
+	}
+	p.recorder.note(now, history.NoteGaveUp, e, fx)
 	p.remove(m)
 }
 

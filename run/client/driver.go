@@ -44,6 +44,7 @@ import (
 	"time"
 
 	"pestle/history/stream"
+	"pestle/run/internal/sender"
 	"pestle/scenarios"
 	"pestle/systems"
 	"pestle/systems/external"
@@ -107,6 +108,9 @@ func Run(ctx context.Context, o Options) error {
 	if program, ok := c.(*external.Client); ok {
 		return o.superviseProgram(program, work)
 	}
+	if own, ok := c.(*sender.Client); ok {
+		defer own.Close()
+	}
 	return work()
 }
 
@@ -136,13 +140,19 @@ func (o Options) brokers() ([]workload.Broker, error) {
 	return list, nil
 }
 
+// fallible is a client that depends on a program of the user's.
+type fallible interface {
+	Failed() <-chan struct{}
+	Err() error
+}
+
 // run is the process's main loop. It performs all the writes and sends that one event
 // causes before it handles the next event.
 func run(ctx context.Context, m workload.Machine, c workload.Client, b *clientFiles, box *mailbox, control io.Reader) error {
 	commands, problems := readCommands(control)
 	ended := ctx.Done()
 	var failed <-chan struct{}
-	program, isProgram := c.(*external.Client)
+	program, isProgram := c.(fallible)
 	if isProgram {
 		failed = program.Failed()
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"pestle/checker"
+	"pestle/run/internal/sender"
 	"pestle/scenarios"
 	"pestle/systems"
 	"pestle/systems/catalog"
@@ -104,6 +105,9 @@ func connectProgram(ctx context.Context, plan scenarios.Plan, config workload.Cl
 // connect creates the process's client: the user's program if the plan has one, and otherwise
 // the system's client. If a program fails to start, connect records that for the harness.
 func (o Options) connect(ctx context.Context, config workload.ClientConfig, report func(workload.Event)) (c workload.Client, err error) {
+	if a := o.Plan.Workload.Application; a.OwnInputs() {
+		return sender.Open(a, os.Getenv(sender.Variable), report)
+	}
 	if o.Plan.Workload.Program != nil {
 		c, err = connectProgram(ctx, o.Plan, config, report)
 	} else {

@@ -26,7 +26,7 @@ const (
 	lastListingTries = 3
 	listWithin       = 20 * time.Second
 	prepareWithin    = 2 * time.Minute
-	outputChannel    = "pestle" // the channel on which the harness reads the application's output
+	outputChannel    = scenarios.OutputChannel
 	outputInFlight   = 100
 	outputLease      = 5 * time.Second
 )
@@ -65,18 +65,8 @@ func (l *runner) prepareApplication(ctx context.Context) error {
 	if a == nil {
 		return nil
 	}
-	if len(a.Prepare) > 0 {
-		if _, err := l.outputOf(ctx, a.Prepare, prepareWithin); err != nil {
-			return fmt.Errorf("application.prepare: %w", err)
-		}
-	}
-	if len(a.List) > 0 {
-		// Every run uses the same ids, so an old effect would hide a loss. The command may
-		// fail here, because the application has not created its store yet.
-		if old, _ := l.list(ctx); len(bytes.TrimSpace(old)) > 0 {
-			first, _, _ := bytes.Cut(bytes.TrimSpace(old), []byte("\n"))
-			return fmt.Errorf("application.effects.command printed %.100q before the application was started; it must print only effects, so keep the store in {data}, or empty it with application.prepare", first)
-		}
+	if err := l.beginStartup(ctx); err != nil {
+		return err
 	}
 	l.app = &application{
 		Application: a, links: map[string]bool{},
@@ -98,14 +88,13 @@ func (l *runner) list(ctx context.Context) ([]byte, error) {
 // startInstance starts or restarts an instance. The first start also begins the observation.
 func (l *runner) startInstance(name string) {
 	l.noteApplication(history.Event{What: history.NoteAppStarted, Target: name, Try: l.incarnations[name]})
-	l.check(l.Host.Start(name))
-	l.enqueue(run.Event{Kind: run.Ready, Process: name})
+	l.launchInstance(name)
 	if l.incarnations[name] > 1 {
 		return
 	}
 	go l.watchStarvation(name, history.NoteAppStarved)
 	l.app.logs = append(l.app.logs, effects.NewLog(name, rundir.Log(l.Dir, name)))
-	if l.app.stop == nil {
+	if l.app.stop == nil && !l.instance(name).Store {
 		ctx, stop := context.WithCancel(l.ctx)
 		l.app.stop = stop
 		l.app.watching.Go(func() { l.pollEffects(ctx) })

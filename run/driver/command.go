@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -198,17 +199,24 @@ func (l *runner) expandCommand(ctx context.Context, f faults.Fault, words []stri
 	if len(l.Plan.Target.Running) == 0 {
 		dataDir = filepath.Clean(rundir.Data(l.Dir, f.Target))
 	}
-	var pairs []string
-	for _, v := range [][2]string{
+	var ofProcesses [][2]string
+	if l.Plan.Workload.Application != nil {
+		p := l.instance(f.Target)
+		s := l.scope(p)
+		ofProcesses = slices.DeleteFunc(s.values(), func(v [2]string) bool { return !strings.Contains(v[0], ".") })
+		if at := s.place(s.service, s.number); p.Name != "" {
+			n.Name, n.Number, n.TCP, dataDir = p.Name, p.Number, at.Address, at.Dir
+		}
+	}
+	values := [][2]string{
 		{"node", n.Name}, {"number", strconv.Itoa(n.Number)}, {"address", n.TCP}, {"http", n.HTTP},
 		{"addresses", strings.Join(addresses, ",")}, {"pid", pid}, {"data_dir", dataDir},
 		{"topic", l.Plan.Workload.Topic}, {"run_dir", l.Dir},
-	} {
-		variable := "${" + v[0] + "}" // belongs to a shell script
-		pairs = append(pairs, variable, variable, "{"+v[0]+"}", v[1])
+	}
+	for _, v := range values {
 		env = append(env, "PESTLE_FAULT_"+strings.ToUpper(v[0])+"="+v[1])
 	}
-	replacer := strings.NewReplacer(pairs...)
+	replacer := replacerOf(append(values, ofProcesses...))
 	for _, word := range words {
 		args = append(args, replacer.Replace(word))
 	}

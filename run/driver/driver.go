@@ -89,6 +89,7 @@ type Outcome struct {
 type runner struct {
 	Options
 	administration
+	startup      startup
 	system       systems.System
 	scripted     *scriptedRun // nil unless a file describes the system
 	nodes        []systems.Node

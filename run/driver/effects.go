@@ -135,7 +135,9 @@ func (l *runner) members(not string) (list []systems.Node) {
 func (l *runner) start(process string) {
 	l.incarnations[process]++
 	if isInstance(process) {
-		l.startInstance(process)
+		if l.prepareInstance(process) {
+			l.startInstance(process)
+		}
 		return
 	}
 	n := l.node(process)
@@ -343,7 +345,10 @@ func (l *runner) create(nodes []systems.Node, channels []string) {
 	if output := l.Plan.OutputTopic(); output != "" && (refused(output, "") || refused(output, outputChannel)) {
 		return
 	}
-	for _, channel := range append([]string{""}, channels...) {
+	if !l.Plan.Target.Undeclared {
+		channels = append([]string{""}, channels...)
+	}
+	for _, channel := range channels {
 		if refused(l.Plan.Workload.Topic, channel) {
 			return
 		}

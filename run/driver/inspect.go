@@ -61,30 +61,33 @@ func (w *stallWatch) observe(e history.Event, channels []string, patience int64)
 
 // inspections holds what the brokers have said about their own state.
 type inspections struct {
-	stalls   stallWatch
-	channels []string
-	started  int // number of snapshots requested so far
-	state    evidence.State
+	stalls    stallWatch
+	channels  []string // those of Pestle's consumers
+	described []string // also the application's
+	started   int      // number of snapshots requested so far
+	state     evidence.State
 
 	absentUntil int64 // until then, the latest snapshot of inspectAbsent stands for further brokers
 }
 
 func (l *runner) inspection(compare bool) systems.Inspection {
-	if l.inspections.channels == nil {
+	if l.inspections.described == nil {
+		l.inspections.described = l.Plan.Workload.Channels()
 		for _, c := range l.Plan.Workload.Consumers {
 			if !slices.Contains(l.inspections.channels, c.Channel) {
 				l.inspections.channels = append(l.inspections.channels, c.Channel)
 			}
 		}
 	}
-	return systems.Inspection{Topic: l.Plan.Workload.Topic, Channels: l.inspections.channels, Compare: compare}
+	all := l.Plan.Target.Undeclared && len(l.Plan.Target.Running) == 0 // an existing cluster has other people's queues too
+	return systems.Inspection{Topic: l.Plan.Workload.Topic, Channels: l.inspections.described, All: all, Compare: compare}
 }
 
 // inspectIfStuck asks the brokers for their state, in the background, if an event shows that
 // the run makes no progress.
 func (l *runner) inspectIfStuck(e history.Event) {
 	of := l.inspection(false)
-	reason := l.inspections.stalls.observe(e, of.Channels, max(l.Plan.Phases.Recovery, int64(time.Second)))
+	reason := l.inspections.stalls.observe(e, l.inspections.channels, max(l.Plan.Phases.Recovery, int64(time.Second)))
 	if reason == "" || l.inspections.started == maxSnapshots || l.ctx.Err() != nil {
 		return
 	}

@@ -33,6 +33,7 @@ type Site struct {
 	Address func(broker int) systems.Endpoints // returns the endpoints of a broker, numbered from 1
 	Flags   []string                           // flags for each Pestle broker, in addition to the plan's
 	Quiet   string                             // path of the command with which a workload asks for a fault-free period
+	Placer  Placer                             // describes the instances of an application; nil if the host runs none
 }
 
 // makeDirs creates the subdirectories of the run directory.
@@ -95,7 +96,8 @@ func (l Layout) Command(p scenarios.Process, at Site) (systems.Command, error) {
 		return system.Command(site.Nodes[p.Number-1], site)
 	}
 	if p.Role == faults.Application && l.Plan.Workload.Application.Builtin == "" {
-		return applicationCommand(l.Plan, site, p.Number, l.Plan.Workload.Application.Command), nil
+		s := scopeOf(l.Plan, site, at.Placer, p)
+		return s.command(s.service.Command), nil
 	}
 	args := []string{
 		at.Program, "workload", string(p.Role),
@@ -104,8 +106,12 @@ func (l Layout) Command(p scenarios.Process, at Site) (systems.Command, error) {
 	for _, n := range site.Nodes {
 		args = append(args, "--address", n.TCP)
 	}
-	return systems.Command{Args: args, Env: []string{
+	env := []string{
 		quiet.Variable + "=" + at.Quiet,
 		quiet.DirVariable + "=" + path.Join(at.Dir, quiet.Dir),
-	}}, nil
+	}
+	if l.Plan.Workload.Application.OwnInputs() {
+		env = append(env, scopeOf(l.Plan, site, at.Placer, scenarios.Process{}).sender().Environment())
+	}
+	return systems.Command{Args: args, Env: env}, nil
 }

@@ -27,6 +27,9 @@ func (l *runner) declareRetention() error {
 // It applies only to work queues and to systems that retain consumed messages. It blocks the
 // run, which is harmless because the producers have finished.
 func (l *runner) readBack() {
+	if l.Plan.Target.Undeclared {
+		return
+	}
 	l.noteLeftovers()
 	keeper, keeps := l.system.(systems.Keeper)
 	if !keeps {

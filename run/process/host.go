@@ -50,6 +50,8 @@ type Host struct {
 	network    agent.Network // the processes' network namespaces, and the helpers that inject faults in them
 	networkErr error         // why network namespaces could not be created
 
+	places map[string]place // of the application's instances, by name
+
 	volumes      map[string]*volume // dedicated volumes, by broker name
 	powerLossErr error              // why power-loss faults are unavailable
 	diskFaultErr error              // why disk faults are unavailable
@@ -76,7 +78,7 @@ func NewHost(program string) *Host {
 // Prepare implements driver.Host.
 func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 	h.layout = l
-	site := driver.Site{Program: h.program, Dir: l.Dir, Address: h.Address, Flags: []string{"--die-with-stdin"},
+	site := driver.Site{Program: h.program, Dir: l.Dir, Address: h.Address, Placer: h, Flags: []string{"--die-with-stdin"},
 		Quiet: filepath.Join(l.Dir, quiet.Dir, quiet.LinkName)}
 	h.site = site
 	reach, err := h.proxyExternal()
@@ -85,6 +87,9 @@ func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 	}
 	h.spawner = newSpawner()
 	if err := h.makeNetwork(ctx); err != nil {
+		return err
+	}
+	if err := h.makePlaces(); err != nil {
 		return err
 	}
 	for _, p := range l.Processes {
@@ -421,7 +426,7 @@ func (h *Host) Close() error {
 	for _, v := range h.volumes {
 		errs = append(errs, h.spawner.uncover(v))
 	}
-	errs = append(errs, h.bridge.close())
+	errs = append(errs, h.bridge.close(), h.releasePlaces())
 	h.spawner.close()
 	h.spawner = nil
 	return errors.Join(errs...)

@@ -29,7 +29,7 @@ func (System) Inspect(ctx context.Context, n systems.Node, of systems.Inspection
 		return v, err
 	}
 	for _, q := range list.Data {
-		if name, _ := q["name"].(string); strings.HasPrefix(name, queueOf(of.Topic, "")) {
+		if name, _ := q["name"].(string); of.All || strings.HasPrefix(name, queueOf(of.Topic, "")) {
 			v.Keep("listQueues "+name, q)
 			v.Addf("queue %s: messages %v, delivering %v, scheduled %v, consumers %v, paused %v", name, q["messageCount"], q["deliveringCount"], q["scheduledCount"], q["consumerCount"], q["paused"])
 		}

@@ -28,8 +28,14 @@ func (System) Inspect(ctx context.Context, n systems.Node, of systems.Inspection
 		if err != nil {
 			return err
 		}
+		var wanted []string
 		for _, channel := range of.Channels {
-			tube := tubeOf(of.Topic, channel)
+			wanted = append(wanted, tubeOf(of.Topic, channel))
+		}
+		if of.All {
+			wanted = tubes
+		}
+		for _, tube := range wanted {
 			if !slices.Contains(tubes, tube) {
 				v.Addf("tube %s does not exist: it is empty and unused", tube)
 				continue

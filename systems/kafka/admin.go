@@ -194,7 +194,7 @@ func (s *System) groupLag(ctx context.Context, nodes []systems.Node, topic strin
 	}
 	left := map[string]int64{}
 	for _, g := range groups.Groups {
-		channel, ours := strings.CutPrefix(g.GroupID, groupOf(topic, ""))
+		channel, ours := s.channelOf(topic, g.GroupID)
 		if !ours {
 			continue
 		}

@@ -146,7 +146,7 @@ func (s *System) properties(n systems.Node, at systems.Site) string {
 		{"listener.security.protocol.map", "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT"},
 		{"log.dirs", at.Data(n)},
 		{"message.max.bytes", maxBatchBytes},
-		{"auto.create.topics.enable", false},
+		{"auto.create.topics.enable", s.Undeclared},
 		{"default.replication.factor", copies},
 		{"min.insync.replicas", majority(copies)},
 		{"unclean.leader.election.enable", false},

@@ -266,7 +266,7 @@ func bodyOf(m kafka.Message) (body []byte, damage string) {
 	id, err := workload.ParseID(string(m.Key))
 	if err == nil {
 		body, _ = workload.Message{ID: id, Topic: m.Topic, Payload: m.Value}.Encode()
-	} else if _, isInput := workload.FindID(m.Value); isInput {
+	} else if whole, _, _ := workload.Decode(m.Topic, "", m.Value); whole.ID != (workload.ID{}) {
 		body = m.Value
 	} else {
 		return m.Value, "the record's key is invalid: " + err.Error()

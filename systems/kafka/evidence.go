@@ -50,7 +50,18 @@ type inspector struct {
 }
 
 // Inspect implements systems.Inspector.
-func (*System) Inspect(ctx context.Context, n systems.Node, of systems.Inspection) (systems.View, error) {
+func (s *System) Inspect(ctx context.Context, n systems.Node, of systems.Inspection) (systems.View, error) {
+	if of.All {
+		return inspectAll(ctx, n, of)
+	}
+	var groups []string
+	for _, channel := range of.Channels {
+		groups = append(groups, s.groupName(of.Topic, channel))
+	}
+	return inspectTopic(ctx, n, of, groups)
+}
+
+func inspectTopic(ctx context.Context, n systems.Node, of systems.Inspection, groups []string) (systems.View, error) {
 	in := inspector{address: n.TCP, topic: of.Topic, ends: map[int32]int64{}, peers: map[int32]string{}}
 	request := kmsg.NewPtrMetadataRequest()
 	request.Version, request.Topics = 7, []kmsg.MetadataRequestTopic{{Topic: &of.Topic}}
@@ -84,8 +95,8 @@ func (*System) Inspect(ctx context.Context, n systems.Node, of systems.Inspectio
 			errs = append(errs, in.partition(ctx, p, self, of.Compare))
 		}
 	}
-	for _, channel := range of.Channels {
-		errs = append(errs, in.group(ctx, groupOf(of.Topic, channel), partitions))
+	for _, group := range groups {
+		errs = append(errs, in.group(ctx, group, partitions))
 	}
 	if leader := controller(ctx, n.TCP); leader > 0 {
 		in.Addf("active controller: %d", leader)

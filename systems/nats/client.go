@@ -50,6 +50,7 @@ func (s System) open(config workload.ClientConfig, report func(workload.Event)) 
 		return nil, err
 	}
 	return adapter.Implementing(adapter.NewProducer(report, func(ctx context.Context, e workload.Effect) ([]string, error) {
+		e.Topic = s.subjectOf(e.Topic)
 		return publish(ctx, js, e)
 	})), nil
 }

@@ -130,13 +130,13 @@ func (s System) Inspect(ctx context.Context, n systems.Node, of systems.Inspecti
 	for _, account := range js.Accounts {
 		slices.SortFunc(account.Streams, func(a, b jszStream) int { return strings.Compare(a.Name, b.Name) })
 		for _, stream := range account.Streams {
-			if stream.Name == of.Topic || stream.Name == of.Topic+"-source" {
+			if of.All || stream.Name == of.Topic || stream.Name == of.Topic+"-source" {
 				found = true
 				stream.addTo(&v, unhealthy == nil, js.Meta != nil)
 			}
 		}
 	}
-	if !found {
+	if !found && !of.All {
 		v.Addf("stream %s is not on this server", of.Topic)
 	}
 	if js.Meta != nil {

@@ -1,6 +1,7 @@
 package nats
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -53,9 +54,12 @@ func (s System) streams(topic string) []jetstream.StreamConfig {
 	return []jetstream.StreamConfig{source, read}
 }
 
-// plainStream returns a stream that retains all messages of the subject with its own name.
+// subjectOf returns the subject of a topic: its name, unless an application has another.
+func (s System) subjectOf(topic string) string { return cmp.Or(s.NamesOf(topic).Subject, topic) }
+
+// plainStream returns a stream that retains all messages of its subject.
 func (s System) plainStream(name string) jetstream.StreamConfig {
-	config := jetstream.StreamConfig{Name: name, Subjects: []string{name}, Replicas: 1}
+	config := jetstream.StreamConfig{Name: name, Subjects: []string{s.subjectOf(name)}, Replicas: 1}
 	if s.Settings["storage"] == "memory" {
 		config.Storage = jetstream.MemoryStorage
 	}

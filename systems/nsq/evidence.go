@@ -19,13 +19,18 @@ func (System) LogPatterns() systems.LogPatterns {
 // Inspect implements systems.Inspector.
 func (System) Inspect(ctx context.Context, n systems.Node, of systems.Inspection) (v systems.View, err error) {
 	var raw json.RawMessage
-	if err := web.Get(ctx, n, "/stats", map[string]string{"format": "json", "topic": of.Topic, "include_mem": "false"}, &raw); err != nil {
+	query := map[string]string{"format": "json", "include_mem": "false"}
+	if !of.All {
+		query["topic"] = of.Topic
+	}
+	if err := web.Get(ctx, n, "/stats", query, &raw); err != nil {
 		return v, err
 	}
 	v.Keep("/stats", raw)
 	var stats struct {
 		Health string
 		Topics []struct {
+			Name     string `json:"topic_name"`
 			Depth    int64
 			Paused   bool
 			Channels []struct {
@@ -51,7 +56,7 @@ func (System) Inspect(ctx context.Context, n systems.Node, of systems.Inspection
 	}
 	paused := map[bool]string{true: ", paused"}
 	for _, t := range stats.Topics {
-		v.Addf("topic %s: depth %d%s", of.Topic, t.Depth, paused[t.Paused])
+		v.Addf("topic %s: depth %d%s", t.Name, t.Depth, paused[t.Paused])
 		for _, c := range t.Channels {
 			var ready int64
 			for _, client := range c.Clients {

@@ -73,7 +73,7 @@ func (s *System) open(config workload.ClientConfig, report func(workload.Event))
 	if config.Channel != "" {
 		return adapter.Implementing(adapter.NewConsumer(config, report, s.read), target.Requeue)
 	}
-	p := &producer{persistent: s.Settings["messages"] == "persistent"}
+	p := &producer{persistent: s.Settings["messages"] == "persistent", names: s.NamesOf(config.Topic)}
 	p.line = adapter.Line[*link]{Links: adapter.NewLinks(report), Brokers: config.Brokers, Dial: func(ctx context.Context, to workload.Broker) (*link, error) {
 		l, err := dial(config.Name, to.Address)
 		if err != nil {
@@ -91,6 +91,7 @@ func (s *System) open(config workload.ClientConfig, report func(workload.Event))
 type producer struct {
 	line       adapter.Line[*link]
 	persistent bool
+	names      target.Names
 }
 
 func (p *producer) publish(ctx context.Context, e workload.Effect) ([]string, error) {
@@ -99,13 +100,13 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) ([]string, er
 		return nil, err
 	}
 	one := e.Sends[0]
-	m := amqp091.Publishing{MessageId: fmt.Sprintf("%s:%d", one.ID, one.Try), Body: one.Body}
+	m := amqp091.Publishing{MessageId: fmt.Sprintf("%s:%d", one.ID, one.Try), Body: one.Body, ContentType: p.names.ContentType}
 	if p.persistent {
 		m.DeliveryMode = amqp091.Persistent
 	}
 	// Set the mandatory flag, or RabbitMQ would silently confirm a message that reached no
 	// queue.
-	sent, err := l.PublishWithDeferredConfirmWithContext(ctx, e.Topic, "", true, false, m)
+	sent, err := l.PublishWithDeferredConfirmWithContext(ctx, e.Topic, p.names.RoutingKey, true, false, m)
 	if err != nil {
 		p.line.Lost(generation, err)
 		return nil, err
@@ -143,7 +144,7 @@ func (s *System) read(ctx context.Context, c *adapter.Consumer, to workload.Brok
 		if err := channel.Qos(c.InFlight, 0, false); err != nil {
 			return err
 		}
-		deliveries, err = channel.Consume(queueOf(c.Topic, c.Channel), c.Name, false, false, false, false, nil)
+		deliveries, err = channel.Consume(s.queueName(c.Topic, c.Channel), c.Name, false, false, false, false, nil)
 		return err
 	})
 	if err != nil {

@@ -31,8 +31,8 @@ func delayQueueOf(queue string) string { return "delay:" + queue }
 // channelQueues returns the queues that hold a channel's messages, in the order in which a message
 // passes them.
 func (s *System) channelQueues(topic, channel string) []string {
-	queue := queueOf(topic, channel)
-	if s.forwards() {
+	queue := s.queueName(topic, channel)
+	if s.forwards() && !s.isLiteral(topic, channel) {
 		return []string{delayQueueOf(queue), queue}
 	}
 	return []string{queue}
@@ -54,7 +54,7 @@ func (s *System) declareForwarding(c *amqp091.Channel, topic, queue string, how 
 	}
 	expiring := amqp091.Table{"x-message-ttl": delayMillis}
 	maps.Copy(expiring, forwardingTo(queue))
-	return declareBound(c, topic, delay, expiring)
+	return s.declareBound(c, topic, delay, expiring)
 }
 
 // rejections returns how often a consumer has rejected a message into a dead-letter exchange.

@@ -53,7 +53,10 @@ func (s *System) Inspect(ctx context.Context, n systems.Node, of systems.Inspect
 	var errs []error
 	for _, raw := range list {
 		var q inspectedQueue
-		if json.Unmarshal(raw, &q) != nil || q.Name != of.Topic && !strings.HasPrefix(strings.TrimPrefix(q.Name, delayQueueOf("")), queueOf(of.Topic, "")) {
+		if json.Unmarshal(raw, &q) != nil {
+			continue
+		}
+		if _, ours := s.channelOf(of.Topic, strings.TrimPrefix(q.Name, delayQueueOf(""))); !ours && q.Name != of.Topic && !of.All {
 			continue
 		}
 		v.Keep("/api/queues "+q.Name, raw)

@@ -24,7 +24,7 @@ const marker = "pestle-original"
 func (s *System) Missing(ctx context.Context, n systems.Node, topic, channel string) (evidence string, err error) {
 	kind, name := "exchange", topic
 	if channel != "" {
-		kind, name = "queue", queueOf(topic, channel)
+		kind, name = "queue", s.queueName(topic, channel)
 	}
 	if _, ok := s.deleted.Load(name); ok {
 		return "", errors.ErrUnsupported // the queue was deleted on purpose

@@ -6,6 +6,7 @@
 package rabbitmq
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -362,15 +363,15 @@ func (s *System) Create(ctx context.Context, n systems.Node, topic, channel stri
 		if err := s.declare(c, topic, channel, true); err != nil || s.Settings["bindings"] != "flushed" {
 			return err
 		}
-		return flushMetadata(c, topic)
+		return s.flushMetadata(c, topic)
 	})
 }
 
 // flushMetadata makes the node sync its metadata log again. Mnesia logs the outcome of a
 // transaction asynchronously, so the sync that precedes a confirmation can miss it.
-func flushMetadata(c *amqp091.Channel, topic string) error {
+func (s *System) flushMetadata(c *amqp091.Channel, topic string) error {
 	scratch := "flush:" + topic
-	if err := declareExchange(c, scratch, nil); err != nil {
+	if err := s.declareExchange(c, scratch, nil); err != nil {
 		return err
 	}
 	return c.ExchangeDelete(scratch, false, false)
@@ -384,17 +385,23 @@ func (s *System) declare(c *amqp091.Channel, topic, channel string, original boo
 	if original {
 		how[marker] = true
 	}
-	if err := declareExchange(c, topic, how); err != nil || channel == "" {
+	if err := s.declareExchange(c, topic, how); err != nil || channel == "" {
 		return err
+	}
+	if names := s.NamesOf(topic); s.isLiteral(topic, channel) {
+		if names.QueueType == "quorum" {
+			how["x-queue-type"] = names.QueueType
+		}
+		return s.declareBound(c, topic, names.Queue, how)
 	}
 	if s.forwards() {
 		return s.declareForwarding(c, topic, queueOf(topic, channel), how)
 	}
-	return declareBound(c, topic, queueOf(topic, channel), s.queueArguments(how))
+	return s.declareBound(c, topic, queueOf(topic, channel), s.queueArguments(how))
 }
 
-func declareExchange(c *amqp091.Channel, topic string, how amqp091.Table) error {
-	return c.ExchangeDeclare(topic, amqp091.ExchangeFanout, true, false, false, false, how)
+func (s *System) declareExchange(c *amqp091.Channel, topic string, how amqp091.Table) error {
+	return c.ExchangeDeclare(topic, cmp.Or(s.NamesOf(topic).ExchangeType, amqp091.ExchangeFanout), true, false, false, false, how)
 }
 
 // queueArguments returns the given arguments together with those for the type of the queues.
@@ -408,11 +415,11 @@ func (s *System) queueArguments(more amqp091.Table) amqp091.Table {
 }
 
 // declareBound creates a queue, and binds it to a topic's exchange.
-func declareBound(c *amqp091.Channel, topic, queue string, how amqp091.Table) error {
+func (s *System) declareBound(c *amqp091.Channel, topic, queue string, how amqp091.Table) error {
 	if _, err := c.QueueDeclare(queue, true, false, false, false, how); err != nil {
 		return err
 	}
-	return c.QueueBind(queue, "", topic, false, nil)
+	return c.QueueBind(queue, bindingKey(s.NamesOf(topic)), topic, false, nil)
 }
 
 func queueOf(topic, channel string) string { return topic + "." + channel }
@@ -436,7 +443,7 @@ func (s *System) Survey(ctx context.Context, nodes []systems.Node, topic string)
 			depths[q.Name] = q.Left
 		}
 		for _, q := range queues {
-			channel, ok := strings.CutPrefix(q.Name, queueOf(topic, ""))
+			channel, ok := s.channelOf(topic, q.Name)
 			if !ok {
 				continue
 			}

@@ -21,10 +21,10 @@ func (*System) CollidingNames(base string) (a, b string) { return base + ".x", b
 // CreateTopic implements systems.TopicAdmin.
 func (s *System) CreateTopic(ctx context.Context, n systems.Node, topic string) error {
 	return s.withChannel(ctx, n, func(c *amqp091.Channel) error {
-		if err := declareExchange(c, topic, nil); err != nil {
+		if err := s.declareExchange(c, topic, nil); err != nil {
 			return err
 		}
-		return declareBound(c, topic, topic, s.queueArguments(nil))
+		return s.declareBound(c, topic, topic, s.queueArguments(nil))
 	})
 }
 

@@ -25,9 +25,6 @@ const (
 
 	// blockFor is how long XREADGROUP waits for new entries before it returns none.
 	blockFor = 200 * time.Millisecond
-
-	// field is the name of the stream entry field that holds the message.
-	field = "message"
 )
 
 // server is a client for one Redis server.
@@ -38,11 +35,11 @@ type server struct {
 	acks acknowledgements
 }
 
-func open(config workload.ClientConfig, report func(workload.Event), acks acknowledgements) workload.Client {
+func open(config workload.ClientConfig, report func(workload.Event), acks acknowledgements, field string) workload.Client {
 	if config.Channel != "" {
 		return adapter.Implementing(adapter.NewConsumer(config, report, acks.read), target.Forget, target.Touch, target.Credit)
 	}
-	p := &producer{}
+	p := &producer{field: field}
 	links := adapter.NewLinks(report)
 	for _, to := range config.Brokers {
 		patient := connect(config.Name, to.Address).WithTimeout(sendTimeout)
@@ -54,6 +51,7 @@ func open(config workload.ClientConfig, report func(workload.Event), acks acknow
 // producer publishes to the primary, which it finds by trying each server: replicas reject
 // writes.
 type producer struct {
+	field   string // see fieldsOf
 	servers []server
 	turn    atomic.Int64 // index of the presumed primary, modulo len(servers)
 }
@@ -62,7 +60,7 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) (positions []
 	for range p.servers {
 		turn := p.turn.Load()
 		s := p.servers[int(turn)%len(p.servers)]
-		positions, err = s.publish(ctx, e)
+		positions, err = s.publish(ctx, e, p.field)
 		if err == nil {
 			return positions, nil
 		}
@@ -76,11 +74,11 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) (positions []
 
 // publish appends one entry to the stream, or several in a transaction. It does not
 // recreate a stream that has vanished.
-func (s server) publish(ctx context.Context, e workload.Effect) ([]string, error) {
+func (s server) publish(ctx context.Context, e workload.Effect, field string) ([]string, error) {
 	var added []*redis.StringCmd
 	add := func(to redis.Cmdable) error {
 		for _, one := range e.Sends {
-			added = append(added, to.XAdd(ctx, &redis.XAddArgs{Stream: e.Topic, NoMkStream: true, Values: []any{field, one.Body}}))
+			added = append(added, to.XAdd(ctx, &redis.XAddArgs{Stream: e.Topic, NoMkStream: true, Values: fieldsOf(field, one.Body)}))
 		}
 		return added[0].Err()
 	}
@@ -181,13 +179,6 @@ func (s server) claim(c *adapter.Consumer, most int, lease time.Duration) error 
 		}
 	}
 	return nil
-}
-
-// bodyOf returns the message in a stream entry, or nothing if the entry is corrupt and has
-// no message field.
-func bodyOf(entry redis.XMessage) []byte {
-	body, _ := entry.Values[field].(string)
-	return []byte(body)
 }
 
 func (s server) deliver(c *adapter.Consumer, entry redis.XMessage, attempts int, asked int64) {

@@ -52,6 +52,9 @@ func (System) Inspect(ctx context.Context, n systems.Node, of systems.Inspection
 		} else {
 			v.Addf("replica of %s:%s, link %s, %s", role["master_host"], role["master_port"], role["master_link_status"], position)
 		}
+		if of.All {
+			return inspectKeys(ctx, c, &v)
+		}
 		if redis.HasErrorPrefix(err, "no such key") {
 			v.Addf("stream %s does not exist", of.Topic)
 			return nil

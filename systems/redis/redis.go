@@ -163,7 +163,7 @@ func connect(name, address string) *redis.Client {
 
 // Connect implements systems.System.
 func (s System) Connect(_ string, config workload.ClientConfig, report func(workload.Event)) (workload.Client, error) {
-	return open(config, report, s.acknowledgements()), nil
+	return open(config, report, s.acknowledgements(), s.NamesOf(config.Topic).Field), nil
 }
 
 // Create implements systems.System. Redis creates a stream only together with a group or an
@@ -187,10 +187,10 @@ func createGroup(ctx context.Context, c *redis.Client, topic, group string) erro
 
 // Survey implements systems.System. It reports no leader while two servers both claim to be
 // the primary.
-func (System) Survey(ctx context.Context, nodes []systems.Node, topic string) (found history.Survey) {
+func (s System) Survey(ctx context.Context, nodes []systems.Node, topic string) (found history.Survey) {
 	answers := make(chan history.Survey, len(nodes))
 	for _, n := range nodes {
-		go func() { answers <- pollServer(ctx, n, topic) }()
+		go func() { answers <- s.pollServer(ctx, n, topic) }()
 	}
 	primaries := 0
 	for range nodes {
@@ -207,11 +207,14 @@ func (System) Survey(ctx context.Context, nodes []systems.Node, topic string) (f
 
 // pollServer returns one server's status. The result is empty unless the server is a
 // primary.
-func pollServer(ctx context.Context, n systems.Node, topic string) (found history.Survey) {
+func (s System) pollServer(ctx context.Context, n systems.Node, topic string) (found history.Survey) {
 	_ = withClient(n, func(c *redis.Client) error { // on an error, the result stays empty
 		role, err := roleOf(ctx, c)
 		if err != nil || role["role"] != primary {
 			return err
+		}
+		if s.Undeclared { // the stream need not exist
+			found.Leader, found.Metadata = n.Name, n.Name
 		}
 		newest, err := c.XRevRangeN(ctx, topic, "+", "-", 1).Result()
 		if err != nil {

@@ -22,7 +22,7 @@ func TestSurveyWithoutLag(t *testing.T) {
 		"CLIENT": "+OK\r\n", "INFO": "$28\r\n# Replication\r\nrole:master\r\n\r\n", "XREVRANGE": newest,
 		"XINFO": "*2\r\n" + group("behind", "5-0") + group("done", "9-0"),
 	})
-	found := pollServer(t.Context(), systems.Node{Name: "broker-1", Endpoints: systems.Endpoints{TCP: address}}, "orders")
+	found := System{}.pollServer(t.Context(), systems.Node{Name: "broker-1", Endpoints: systems.Endpoints{TCP: address}}, "orders")
 	if want := map[string]int64{"done": 0}; found.Leader != "broker-1" || !reflect.DeepEqual(found.Left, want) {
 		t.Errorf("it says %+v, want %v left", found, want)
 	}

@@ -15,6 +15,7 @@ const kafkaModel = "Apache Kafka 3.3 or later in KRaft mode. A channel is a cons
 func kafka() Kind {
 	return Kind{
 		Name: "kafka", About: "Apache Kafka",
+		Names: []string{"group"}, Punctuation: "._-", URLPrefix: "kafka://",
 		Model:        kafkaModel,
 		EmulatedCost: "one broker took 120 CPU seconds to start and serve for five seconds",
 		Installation: "`pestle systems install` downloads a release from Maven Central (4.4.0 by default), so it requires `mvn`. Kafka 4 runs on Java 17 or later. If no release is installed, Pestle uses the Kafka in `KAFKA_HOME`.",

@@ -8,6 +8,7 @@ const GoLibrary = "pestle-go"
 func pestle() Kind {
 	return Kind{
 		Name: "pestle", About: "Pestle's own broker", Own: true,
+		Names:        []string{"group"},
 		Model:        "A replicated, durable broker that speaks the NSQ protocol. `target.durability` is `fsync` by default; with `memory`, the broker acknowledges messages that are not on disk yet.",
 		Installation: "The broker is part of the `pestle` binary. To test another release, set `target.program` to the absolute path of its binary.",
 		Nodes:        []int{1, 3, 5},

@@ -5,6 +5,7 @@ package target
 func rabbitmq() Kind {
 	return Kind{
 		Name: "rabbitmq", About: "RabbitMQ",
+		Names: []string{"queue", "queue_type", "exchange_type", "routing_key", "content_type"}, Punctuation: "._-:/{}@#+=|", URLPrefix: "amqp://guest:guest@",
 		Model: "RabbitMQ queues, reached over AMQP 0-9-1. A topic is a fanout exchange, and a channel is a queue bound to it. " +
 			"Pestle changes replicas and nodes only with quorum queues. A new node joins through peer discovery, and gets replicas only of the queues that have too few. Before a node is removed, its replicas move to other nodes if there are enough. " +
 			"An upgrade that names no version goes to the newest installed release that RabbitMQ can reach in one step, and `then: finalize` enables all stable feature flags. " +
@@ -43,6 +44,7 @@ func rabbitmq() Kind {
 func rabbitmqStream() Kind {
 	return Kind{
 		Name: "rabbitmq-stream", About: "RabbitMQ streams",
+		URLPrefix:    "rabbitmq-stream://guest:guest@",
 		Model:        "RabbitMQ streams, reached over the stream protocol. A topic is a stream, and a channel is a consumer group with a single active consumer.",
 		EmulatedCost: rabbitMQEmulatedCost,
 		Installation: "RabbitMQ 3.11 or later is required (4.2.5 by default). Releases come from the same sources as those of `rabbitmq`, but are installed separately.",

@@ -30,6 +30,11 @@ type Target struct {
 	// a built-in system. With it, Kind is FilePrefix and the description's name.
 	Description *Description `json:"description,omitempty"`
 
+	// Names holds the literal names of an application's topics.
+	Names []Names `json:"names,omitempty"`
+	// Undeclared says that an application brings its own topics, and the workload's is not created.
+	Undeclared bool `json:"undeclared,omitempty"`
+
 	// Address and HTTP name a single external broker that gets no faults. Target.Complete
 	// makes that broker the only element of the field Running.
 	Address string `json:"address,omitempty"` // host:port where clients connect
@@ -137,6 +142,11 @@ type Kind struct {
 	HTTP       bool      // Whether brokers have a separate admin address.
 	Versions   bool      // Whether a scenario can choose a release.
 	Copier     bool      // Whether the system's adapter has the application that application.builtin names.
+
+	// These fields apply to an application under test.
+	Names       []string // JSON names of the fields of the type Names that the adapter uses.
+	Punctuation string   // What a topic or group can have besides letters and digits; "" means NSQ's rules.
+	URLPrefix   string   // What precedes host:port in a broker's URL; "" means tcp://.
 
 	// Actions lists the system's own administrative actions, for the fault "admin".
 	Actions []Action

@@ -1,0 +1,166 @@
+package driver
+
+import (
+	"cmp"
+	"maps"
+	"net"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"pestle/faults"
+	"pestle/internal/rundir"
+	"pestle/run/internal/sender"
+	"pestle/scenarios"
+	"pestle/systems"
+)
+
+// This file puts a run's addresses and paths into the commands of an application.
+
+// Placer is a Host that can run an application.
+type Placer interface {
+	// Place describes an instance. It is known after Prepare, and stays the same across restarts.
+	// It must be safe for concurrent use.
+	Place(process string) Place
+}
+
+// Place says where and as whom an instance of an application runs.
+type Place struct {
+	Address string // host:port on which the instance may listen
+	Dir     string // the instance's own directory
+
+	User    *syscall.Credential // nil is the harness's user
+	Env     []string            // variables that describe User
+	WorkDir string              // replaces the application's directory, unless it is ""
+}
+
+// unbuffered makes Python write each line at once, where Pestle waits for one.
+const unbuffered = "PYTHONUNBUFFERED=1"
+
+// scope holds the values of the placeholders, as one instance sees them. The commands that belong
+// to no instance see them as the instances of application.command do.
+type scope struct {
+	plan    scenarios.Plan
+	site    systems.Site
+	placer  Placer // nil before the run has a host
+	service scenarios.Service
+	number  int // of the instance, from 1
+}
+
+// scopeOf returns the scope of an instance or, for the zero Process, of the other commands.
+func scopeOf(plan scenarios.Plan, site systems.Site, placer Placer, p scenarios.Process) scope {
+	return scope{plan, site, placer, plan.Workload.Application.Service(p.Service), max(p.Number, 1)}
+}
+
+func (l *runner) scope(p scenarios.Process) scope {
+	placer, _ := l.Host.(Placer)
+	return scopeOf(l.Plan, l.cluster.site, placer, p)
+}
+
+// place describes instance n of a service. The numbers wrap around.
+func (s scope) place(of scenarios.Service, n int) Place {
+	if s.placer == nil || of.Instances == 0 {
+		return Place{}
+	}
+	return s.placer.Place(of.Instance((n-1)%of.Instances + 1).Name)
+}
+
+// values lists the placeholders by name.
+func (s scope) values() [][2]string {
+	a := s.plan.Workload.Application
+	nodes := slices.DeleteFunc(slices.Clone(s.site.Nodes), func(n systems.Node) bool { return n.Spare })
+	first := (s.number - 1) % len(nodes) // so that the instances do not all start with one broker
+	var addresses []string
+	for _, n := range slices.Concat(nodes[first:], nodes[:first]) {
+		addresses = append(addresses, n.TCP)
+	}
+	release, _ := systems.Installed(s.plan.Target.Kind, s.plan.Target.Version)
+	kind, _ := s.plan.Target.Describe() // the plan is valid
+	list := [][2]string{
+		{"addresses", strings.Join(addresses, ",")}, {"http", nodes[first].HTTP}, {"url", cmp.Or(kind.URLPrefix, "tcp://") + addresses[0]},
+		{"topic", s.plan.Workload.Topic}, {"channel", a.Channel}, {"output", s.plan.OutputTopic()}, {"instance", strconv.Itoa(s.number)},
+		{"data", filepath.Clean(rundir.Data(s.site.Dir, string(faults.Application)))}, {"here", a.Dir}, {"release", release},
+	}
+	addAddress := func(name, prefix, address string) {
+		host, port, _ := net.SplitHostPort(address) // an address is valid or empty
+		list = append(list, [][2]string{{name, address}, {prefix + "host", host}, {prefix + "port", port}}...)
+	}
+	addPlace := func(name string, at Place) {
+		addAddress(name+".listen", name+".", at.Address)
+		list = append(list, [2]string{name + ".dir", at.Dir})
+	}
+	own := s.place(s.service, s.number)
+	addAddress("address", "", addresses[0])
+	addAddress("listen", "listen.", own.Address)
+	if s.service.Name != "" {
+		list = append(list, [2]string{"dir", own.Dir})
+	}
+	for _, other := range a.Services() {
+		name := cmp.Or(other.Name, string(faults.Application))
+		addPlace(name, s.place(other, s.number))
+		for n := 1; n <= other.Instances; n++ {
+			addPlace(name+"-"+strconv.Itoa(n), s.place(other, n))
+		}
+	}
+	return list
+}
+
+func replacerOf(values [][2]string) *strings.Replacer {
+	var pairs []string
+	for _, v := range values {
+		variable := "${" + v[0] + "}" // belongs to a shell script
+		pairs = append(pairs, variable, variable, "{"+v[0]+"}", v[1])
+	}
+	return strings.NewReplacer(pairs...)
+}
+
+func (s scope) expand(text string) string { return replacerOf(s.values()).Replace(text) }
+
+// command replaces the placeholders in a command. The values are also in its environment:
+// {db.port} is PESTLE_APP_DB_PORT.
+func (s scope) command(words []string) systems.Command {
+	a, own, values := s.plan.Workload.Application, s.place(s.service, s.number), s.values()
+	c := systems.Command{Dir: cmp.Or(own.WorkDir, a.Dir), User: own.User, Env: slices.Clone(own.Env), StopSignal: unix.SignalNum(s.service.StopSignal)}
+	if ready := s.service.Ready; ready != nil && ready.Log != "" {
+		c.Env = append(c.Env, unbuffered)
+	}
+	replacer, underscores := replacerOf(values), strings.NewReplacer(".", "_", "-", "_")
+	for _, v := range values {
+		c.Env = append(c.Env, "PESTLE_APP_"+strings.ToUpper(underscores.Replace(v[0]))+"="+v[1])
+	}
+	for _, word := range words {
+		c.Args = append(c.Args, replacer.Replace(word))
+	}
+	for _, env := range []map[string]string{a.Env, s.service.Env} {
+		for _, name := range slices.Sorted(maps.Keys(env)) {
+			c.Env = append(c.Env, name+"="+replacer.Replace(env[name]))
+		}
+	}
+	return c
+}
+
+// sender returns what a producer needs to send the application's own inputs.
+func (s scope) sender() (c sender.Config) {
+	a := s.plan.Workload.Application
+	if a.Send.HTTP == nil {
+		c.Command, c.Answered = s.command(a.Send.Command), filepath.Join(s.site.Dir, rundir.DataDir, "sender-answered")
+		c.Command.Env = append([]string{unbuffered}, c.Command.Env...)
+		return c
+	}
+	for _, service := range a.Services() {
+		for s.number = 1; s.number <= service.Instances; s.number++ {
+			r := sender.Request{URL: s.expand(a.Send.HTTP.URL), Headers: map[string]string{}}
+			for name, value := range a.Send.HTTP.Headers {
+				r.Headers[name] = s.expand(value)
+			}
+			if !slices.ContainsFunc(c.Requests, func(o sender.Request) bool { return o.URL == r.URL }) {
+				c.Requests = append(c.Requests, r)
+			}
+		}
+	}
+	return c
+}

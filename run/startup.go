@@ -1,0 +1,47 @@
+package run
+
+import (
+	"slices"
+
+	"pestle/faults"
+)
+
+// This file starts and stops the programs of an application in order.
+
+// startNextService starts the instances of the application's next program, if all earlier ones
+// are ready. It reports whether all programs are ready.
+func (m *Machine) startNextService() bool {
+	if !m.settled(faults.Application) {
+		return false
+	}
+	next := slices.IndexFunc(m.processes, func(p *process) bool { return p.Role == faults.Application && p.incarnations == 0 })
+	if next < 0 {
+		return true
+	}
+	m.madeProgress()
+	for _, p := range m.processes[next:] {
+		if p.Service == m.processes[next].Service {
+			m.start(p)
+		}
+	}
+	return false
+}
+
+// storesStage returns the stage that stops the stores, after the processes that use them.
+func (m *Machine) storesStage() stage {
+	return stage{
+		enter: func() {
+			for _, p := range m.processes {
+				if !p.Store {
+					continue
+				}
+				if p.retired, p.restartAt = true, never; p.running {
+					m.end(p, InOrder)
+				}
+			}
+		},
+		done: func() bool {
+			return !slices.ContainsFunc(m.processes, func(p *process) bool { return p.Store && p.running })
+		},
+	}
+}
