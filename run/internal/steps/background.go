@@ -33,7 +33,7 @@ func newBackground() *background {
 // addIdle adds the calls of a sample without an input.
 func (b *background) addIdle(calls []*call) {
 	const lateWork = int64(250 * time.Millisecond) // how long calls are put down to an earlier input
-	previous, busyUntil := map[channel]*call{}, map[*life]int64{}
+	requests, busyUntil := map[channel][]*call{}, map[*life]int64{}
 	for _, c := range calls {
 		switch {
 		case c.novel || len(c.ids) == 1 && c.Op == tracer.Write && c.Medium != tracer.Incoming && !c.Paged:
@@ -43,10 +43,16 @@ func (b *background) addIdle(calls []*call) {
 			b.reads.add(c)
 		case c.Op.Changes():
 			b.writes.add(c)
-			if p := previous[c.connection()]; c.Medium == tracer.Outgoing && p != nil && p.shape.equals(c.shape) {
+			if c.Medium == tracer.Outgoing {
+				requests[c.connection()] = append(requests[c.connection()], c)
+			}
+		}
+	}
+	for _, list := range requests {
+		for i, c := range list {
+			if len(list) == 1 || i > 0 && list[i-1].shape.equals(c.shape) { // it needs no other write before it
 				b.polls.add(c)
 			}
-			previous[c.connection()] = c
 		}
 	}
 }

@@ -21,12 +21,13 @@ type place struct {
 // call is an event with what the harness knows about it.
 type call struct {
 	tracer.Event
-	life  *life
-	place place
-	ids   []string // the inputs that the data or the file's name contains
-	novel bool     // no earlier call has named one of these inputs
-	opens bool     // it is the first write on an outgoing connection
-	shape shape
+	life    *life
+	place   place
+	ids     []string // the inputs that the data or the file's name contains
+	novel   bool     // no earlier call has named one of these inputs
+	opens   bool     // it is the first write on an outgoing connection
+	control bool     // it sets up or ends a TLS session
+	shape   shape
 }
 
 // channel identifies a connection or a thread among those of all instances.

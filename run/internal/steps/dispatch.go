@@ -11,7 +11,7 @@ func (w *Watcher) dispatch(l *launcher, e tracer.Event) {
 	c := l.observe(e)
 	w.mu.Lock()
 	handled := w.noteInputs(l, c)
-	if poll := l.polls.find(c); poll != nil {
+	if poll := l.polls.find(c); poll != nil && len(w.model.patterns) == 0 { // a learned step stays one
 		w.idle.polls.add(poll)
 	}
 	if w.recording != nil && len(w.recording.calls) < maxSampleCalls {
@@ -40,7 +40,7 @@ func (w *Watcher) noteInputs(l *launcher, c *call) (handled []string) {
 		novel := !w.seen[id]
 		w.seen[id], c.novel = true, c.novel || novel
 		if novel && w.armed != nil {
-			w.armed.admit(id)
+			w.armed.admit(id, c.At)
 		}
 		if (novel || !c.Paged) && l.markHandled(id) { // a page also holds the records of other instances
 			handled = append(handled, id)

@@ -78,10 +78,29 @@ var services = map[string]struct {
 		armed:   "< mq order-1 $; > db INSERT order-1; > mq ACK; !> db INSERT $; &> db INSERT order-2; &> mq ACK; !> mq ACK",
 		keys:    "db/id/1 mq/write/1",
 	},
+	"a burst, which is not a series of misses": {
+		samples: []string{"< mq $; > mq ACK"},
+		armed:   "< mq $01 $02 $03 $; > mq heartbeat; !> mq ACK", keys: "mq/write/1",
+	},
 	"everything encrypted": {
 		start: "> tlsmq hey; < tlsmq ok; > tlsdb as long as one row", idle: "> tlsmq next one; < tlsmq none",
 		samples: []string{"< tlsmq a delivery of $; !> tlsdb INSERT INTO $; < tlsdb ok; !> tlsdb UPDATE FROM $; < tlsdb ok; !> tlsmq ACK; < tlsmq 1"},
 		keys:    "tlsdb/write/1 tlsdb/write/2 tlsmq/write/1",
+	},
+	"an encrypted connection for each input": {
+		samples: []string{"< mq $; !> tlsdb+ handshake hello; < tlsdb+ ok; > tlsdb+ handshake done; !> tlsdb+ INSERT $"},
+		keys:    "tlsdb/open/1 tlsdb/write/1",
+	},
+	"an encrypted BEGIN that is nearly as long as the COMMIT": {
+		idle:    strings.ReplaceAll(emptyPoll, "db", "tlsdb"),
+		samples: []string{"< mq $; > tlsdb BEGIN; < tlsdb ok; > tlsdb INSERT INTO orders $; < tlsdb ok; > tlsdb COMMIT"},
+		armed:   "< mq $; > tlsdb x; < tlsdb ok; > tlsdb BEGIN; < tlsdb ok; !> tlsdb INSERT INTO orders $; < tlsdb ok; !> tlsdb COMMIT",
+		keys:    "tlsdb/write/1 tlsdb/write/2",
+	},
+	"effects that are listed through the service": {
+		idle:    "< caller GET /orders; > caller fine",
+		samples: []string{"< mq $; !> db INSERT $; < caller GET /orders; > caller fine; > caller order-1 $"},
+		keys:    "db/id/1",
 	},
 	"only the broker encrypted": {
 		samples: []string{"< tlsmq a delivery of $; !> tlsmq ACK; !> db INSERT $; !> db COMMIT"},
@@ -118,6 +137,17 @@ func TestStepsAreLearnedAndHitAfterARestart(t *testing.T) {
 				t.Errorf("learned %s, want %s", got, c.keys)
 			}
 		})
+	}
+}
+
+func TestHeartbeatThatWasSeenOnceIsNoStep(t *testing.T) {
+	p := newPlayer()
+	p.play("< mq $", p.nextInput()) // otherwise the heartbeat would pass for a long poll
+	p.BeginSample()
+	p.play("> mq beat", "")
+	p.EndSample("")
+	if steps := p.learn("", "< mq $; > mq PUB $; < mq ok; > mq beat"); len(steps) != 1 {
+		t.Errorf("learned %+v, want only the publish", steps)
 	}
 }
 

@@ -3,6 +3,7 @@ package steps
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"pestle/run/internal/tracer"
 )
@@ -25,8 +26,17 @@ type matcher struct {
 	current map[*life]progress
 	shown   map[*life]string // the id of the current input, or "" while it is hidden
 	cued    map[cue]bool
-	led     map[*pattern]int // how often each step has begun the work on a hidden input
+	rounds  map[*pattern]rounds // by what revealed the inputs
+	misses  int                 // the number of rounds before the current one
 }
+
+// rounds counts inputs. Those that arrive within burstTime count as one.
+type rounds struct {
+	count int
+	began int64
+}
+
+const burstTime = int64(50 * time.Millisecond)
 
 // cue says that an instance has read what usually comes before a leading step.
 type cue struct {
@@ -37,7 +47,7 @@ type cue struct {
 func newMatcher(learned *model, idle *background) *matcher {
 	m := &matcher{
 		model: learned, inputs: map[string]progress{}, current: map[*life]progress{}, shown: map[*life]string{},
-		cued: map[cue]bool{}, led: map[*pattern]int{},
+		cued: map[cue]bool{}, rounds: map[*pattern]rounds{},
 	}
 	m.sieve = newSieve(idle, func(id string) bool { return m.inputs[id] != nil })
 	return m
@@ -45,15 +55,17 @@ func newMatcher(learned *model, idle *background) *matcher {
 
 // admit adds an input that no instance has seen before. Redeliveries are never matched, because
 // a fault proves little about an input that may have had its effect.
-func (m *matcher) admit(id string) { m.inputs[id] = progress{} }
+func (m *matcher) admit(id string, at int64) {
+	m.inputs[id] = progress{}
+	m.countRound(nil, at)
+}
 
-// misses returns the number of inputs before the current one.
-func (m *matcher) misses() int {
-	inputs := len(m.inputs)
-	for _, n := range m.led {
-		inputs = max(inputs, n)
+// countRound counts an input that a leading step, or with nil its id, has revealed.
+func (m *matcher) countRound(sign *pattern, at int64) {
+	r := m.rounds[sign]
+	if r.count == 0 || at-r.began >= burstTime {
+		m.misses, m.rounds[sign] = max(m.misses, r.count), rounds{count: r.count + 1, began: at}
 	}
-	return inputs - 1
 }
 
 // match takes the next call. It returns the step that the call is, or nil, and the input if known.
@@ -67,14 +79,14 @@ func (m *matcher) match(c *call) (*pattern, string) {
 	if leader, g := m.leadingStep(w); g > grade {
 		step, grade = leader, g
 		m.current[c.life], m.shown[c.life] = progress{}, ""
-		m.led[step]++
+		m.countRound(step, c.At)
 	}
 	if step == nil {
 		return nil, ""
 	}
 	delete(m.cued, cue{c.life, step})
 	m.current[c.life][step] = grade
-	if grade < similar && m.misses() < missesToIgnoreShape {
+	if grade < similar && m.misses < missesToIgnoreShape {
 		return nil, ""
 	}
 	return step, m.shown[c.life]
@@ -106,7 +118,7 @@ func (m *matcher) nextStep(w write) (*pattern, int) {
 			return false
 		}
 		due := !slices.ContainsFunc(p.after, func(earlier *pattern) bool { return made[earlier] == unrelated })
-		return due || grade >= similar && m.misses() >= missesToIgnoreOrder
+		return due || grade >= similar && m.misses >= missesToIgnoreOrder
 	})
 }
 

@@ -11,6 +11,9 @@ import (
 // keptData is the number of bytes of a call that are kept once its ids have been found.
 const keptData = 2048
 
+// The range of the types of TLS records. Only the last type carries the service's data.
+const firstTLSType, lastTLSType = 20, 23
+
 // observer turns the events of one life into calls.
 type observer struct {
 	life     *life
@@ -27,7 +30,7 @@ func (o *observer) observe(e tracer.Event) *call {
 		o.secure[e.Conn], c.opens = secure, !used && e.Medium == tracer.Outgoing
 	}
 	if secure || isTLS(e.Data) {
-		c.Data = nil
+		c.Data, c.control = nil, isTLS(e.Data) && e.Data[0] != lastTLSType
 	}
 	if len(c.Data) > 0 {
 		if c.ids = o.findIDs(c.Data); len(c.ids) == 0 {
@@ -51,7 +54,7 @@ func (o *observer) observe(e tracer.Event) *call {
 
 // isTLS reports whether data begins with the type and version of a TLS record.
 func isTLS(data []byte) bool {
-	return len(data) >= 5 && data[0] >= 20 && data[0] <= 23 && data[1] == 3 && data[2] >= 1 && data[2] <= 3
+	return len(data) >= 5 && data[0] >= firstTLSType && data[0] <= lastTLSType && data[1] == 3 && data[2] >= 1 && data[2] <= 3
 }
 
 // decodeBase64 decodes all that looks like base64 in data, each part on a line of its own.

@@ -47,6 +47,8 @@ func likeness(a, b write) int {
 		return samePlace
 	case a.shape.equals(b.shape):
 		return identical
+	case a.routine && b.routine: // two different ones of the few idle writes
+		return unrelated
 	case a.named || a.shape.resembles(b.shape): // a prepared statement keeps nothing but the id
 		return similar + a.shape.overlap(b.shape)
 	}

@@ -54,6 +54,6 @@ func (s shape) equals(other shape) bool {
 // does not count for short messages with words, of which too many are about equally long.
 func (s shape) resembles(other shape) bool {
 	const short = 48
-	near := max(s.size-other.size, other.size-s.size) <= 2+s.size/16
+	near := max(s.size-other.size, other.size-s.size) <= 2+s.size/32
 	return s.equals(other) || s.overlap(other) >= 50 || near && (s.size > short || len(s.words)+len(other.words) == 0)
 }

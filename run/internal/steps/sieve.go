@@ -10,9 +10,10 @@ import (
 // write is a call that may be a step.
 type write struct {
 	*call
-	input string // the input that the instance is working on, or "" if it has shown none
-	named bool   // the data contains that input's id
-	setup bool   // its connection is new, and has not carried an id yet
+	input   string // the input that the instance is working on, or "" if it has shown none
+	named   bool   // the data contains that input's id
+	setup   bool   // its connection is new, and has not carried an id yet
+	routine bool   // an idle service makes the same write
 }
 
 // exchange is the state of a connection.
@@ -20,6 +21,7 @@ type exchange struct {
 	working  bool // the latest write was not one that an idle service makes
 	answered bool // data has been read since the latest write
 	asked    bool // since the latest write, data has been read that an idle service does not get
+	served   bool // data has ever been read
 	setup    bool
 }
 
@@ -61,7 +63,7 @@ func (s *sieve) sift(c *call) (w write, kept bool) {
 	switch {
 	case c.Op == tracer.Read:
 		x, news := s.exchanges[c.connection()], w.named || !s.idle.reads.has(c)
-		x.answered, x.asked = true, x.asked || news
+		x.answered, x.served, x.asked = true, true, x.asked || news
 		s.exchanges[c.connection()] = x
 		if news && c.Medium != tracer.Pipe || w.named {
 			s.prompted[c.thread()] = true
@@ -69,6 +71,7 @@ func (s *sieve) sift(c *call) (w write, kept bool) {
 		}
 	case c.Medium == tracer.File:
 		kept = s.siftFile(w)
+	case c.control && !c.opens:
 	default:
 		if kept = s.siftSocket(&w); kept {
 			s.endTransactions(c)
@@ -105,8 +108,9 @@ func (s *sieve) siftSocket(w *write) bool {
 	before := s.exchanges[w.connection()]
 	poll := !w.named && s.idle.polls.has(w.call)
 	working := w.named || !poll && !s.idle.writes.has(w.call)
+	w.routine = !working && w.Medium == tracer.Outgoing
 	w.setup = !w.named && (w.opens || before.setup)
-	s.exchanges[w.connection()] = exchange{working: working, setup: w.setup}
+	s.exchanges[w.connection()] = exchange{working: working, served: before.served, setup: w.setup}
 	if w.Medium == tracer.Incoming {
 		// The parts of a response are one step. Data can also be pushed to a caller without a request.
 		return before.asked || w.named && before == exchange{}

@@ -83,6 +83,8 @@ func (p *player) event(line, id string) tracer.Event {
 		e.Medium, e.Conn, e.Target = tracer.File, 0, target
 	case target == "caller":
 		e.Medium = tracer.Incoming
+	case strings.HasPrefix(data, "handshake"):
+		data = "\x16\x03\x03" + data
 	case strings.HasPrefix(target, "tls"):
 		data = "\x17\x03\x03\x00\x00" + strings.Repeat("\xff", len(data))
 	}
