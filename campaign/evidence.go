@@ -20,6 +20,10 @@ func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *repor
 	if dir == "" {
 		return nil
 	}
+	run.Application = tally.Application()
+	if run.HarnessError == "" {
+		run.Warnings = append(run.Warnings, run.Application.Warnings()...)
+	}
 	about := evidence.Run{Dir: dir, Origin: tally.Origin, End: tally.Origin, Restarts: map[string][]int64{}}
 	if system, err := catalog.Open(plan.Target); err == nil { // otherwise the general patterns apply
 		if classifier, ok := system.(systems.LogClassifier); ok {

@@ -25,7 +25,7 @@ func Gaps(plan scenarios.Plan, world string) (gaps []Gap) {
 			}
 		}
 	}
-	if len(plan.Faults) == 0 {
+	if len(plan.Faults) == 0 && plan.Standard == nil {
 		slugs := []string{checker.MessageOrdering, checker.NoDataLoss, checker.ProducerProgress, checker.ConsumerProgress}
 		if t := plan.Target.Settings["transactions"]; t != "" && t != "no" { // aborted transactions put messages at risk
 			slugs = slices.Delete(slugs, 1, 2)

@@ -3,6 +3,7 @@ package checker
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"pestle/faults"
 	"pestle/history"
@@ -26,10 +27,14 @@ type application struct {
 	effects      int64
 	started      int64 // When the first instance was started.
 	startup      int64 // Time from then to the first effect.
+	restarted    int64 // When an instance was last restarted; 0 if none was.
 	lastEffectAt int64
+	trials       trialLog
 
 	finalAt    int64  // When the effects were read for the last time; 0 if they were not.
 	backlog    int    // Messages that the brokers still held at that time.
+	noBacklog  bool   // The brokers could not say how many messages they held.
+	steady     int64  // For how long the effects and the backlog had not changed by then; 0 if that is unknown.
 	unreadable string // Why the effects could not be read at the end.
 
 	lost     noLostEffects
@@ -45,7 +50,7 @@ type input struct {
 	counter          uint64
 	sentAt, ackedAt  int64  // ackedAt is 0 if no send was acked.
 	firstAt, againAt int64  // When its first and second effects were found; 0 if they were not.
-	handler          string // The instance that first named it in its log, if any did.
+	handler          string // The instance that first read it or named it in its log, if any did.
 	handledAt        int64
 	againFrom        string // A clause with the position and broker of its second effect, if a topic gave it one.
 	copies           int32  // Sends that were not refused.
@@ -69,6 +74,10 @@ func (a *application) observe(r *run, e *history.Event) error {
 	switch {
 	case e.Ev == history.Note:
 		a.note(in, e)
+		a.trials.note(e)
+		a.progress.note(a, e)
+	case e.Ev == history.Phase && e.What == history.PhaseHeal:
+		a.trials.ended = e.T
 	case e.Ev == history.Fault:
 		if role, _ := faults.RoleOf(e.Target); role == faults.Application {
 			a.progress.closeWindow()
@@ -85,6 +94,7 @@ func (a *application) observe(r *run, e *history.Event) error {
 		in.copies--
 	case e.Ev == history.Consume:
 		in.delivered = true
+		a.progress.check.delivered(in, e.T)
 	case e.Ev == history.Ack && in.ackedAt == 0:
 		in.ackedAt, a.newest = e.T, in
 		a.progress.acked(in)
@@ -106,8 +116,10 @@ func (a *application) declare(e *history.Event) error {
 func (a *application) note(in *input, e *history.Event) {
 	switch e.What {
 	case history.NoteAppStarted:
-		a.started = cmp.Or(a.started, e.T)
-	case history.NoteAppLogged:
+		if a.started = cmp.Or(a.started, e.T); e.Try > 1 {
+			a.restarted = e.T
+		}
+	case history.NoteAppLogged, history.NoteAppHandled:
 		if in != nil && in.handler == "" {
 			in.handler, in.handledAt = e.Target, e.T
 		}
@@ -138,10 +150,25 @@ func (a *application) note(in *input, e *history.Event) {
 	case history.NoteEffectsRead:
 		a.progress.read(a, e.T-e.Defer)
 	case history.NoteEffectsFinal:
-		a.finalAt, a.backlog = e.T, e.Size
+		a.finalAt, a.backlog, a.noBacklog, a.steady = e.T, e.Size, e.Text != "", e.Defer
 	case history.NoteEffectsUnknown:
 		a.unreadable = e.Text
 	}
+}
+
+// looksStopped reports whether the application's newest inputs have no effect, which a single
+// lost input does not explain.
+func (a *application) looksStopped() bool {
+	const several = 3
+	waiting := 0
+	for _, in := range slices.Backward(a.inputs) {
+		if in.firstAt > 0 {
+			break
+		} else if in.ackedAt > 0 {
+			waiting++
+		}
+	}
+	return a.effects > 0 && (waiting >= several || waiting > 0 && a.backlog > 0)
 }
 
 // effectsResult completes the result of a property about effects. unpromised is the reason why
@@ -158,24 +185,8 @@ func (r *run) effectsResult(a *application, j rawResult, unpromised string) rawR
 		j.missing = []string{"no effect was found; check the application's log and application.effects"}
 	case a.finalAt == 0:
 		j.missing = []string{"the run ended before the effects were read for the last time"}
-	case r.faults.effective == 0:
+	case r.faults.effective == 0 && len(a.trials.list) == 0:
 		j.missing = append(j.missing, "no fault took effect")
 	}
 	return j
-}
-
-// faultOnInput returns a clause that names the fault that most likely hit an input, or "". That
-// is the first one from the input's send to the given time. If an instance has logged the input,
-// it is the first one from then on that did not hit another client.
-func (r *run) faultOnInput(in *input, until int64) string {
-	const logLag = 20_000_000 // The harness reads a log line a little late.
-	from := max(in.sentAt, in.handledAt-logLag)
-	for _, f := range r.faults.recent {
-		role, _ := faults.RoleOf(f.target)
-		relevant := role == faults.Broker || role == faults.Application && (in.handler == "" || in.handler == f.target)
-		if relevant && from <= f.began && f.began <= max(until, in.handledAt+noticeLag) {
-			return fmt.Sprintf("; a %s fault hit %s %s after the input was sent", f.kind, f.target, duration(f.began-in.sentAt))
-		}
-	}
-	return ""
 }

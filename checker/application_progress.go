@@ -8,23 +8,26 @@ const ApplicationProgress = "application-progress"
 const (
 	causeNoEffectInWindow = "no-effect-in-quiet-window"
 	causeStoppedWorking   = "application-stopped-working"
+	causeInstanceStopped  = "instance-stopped-working"
 )
 
 func declareApplicationProgress() declaration {
 	return declaration{
 		Entry: Entry{
 			Slug: ApplicationProgress, Class: Liveness,
-			Statement:  "once faults have stopped, an application with waiting inputs has a new effect within the recovery bound",
-			Needs:      "the application must have an effect in a quiet window (fault-free period) after a fault",
-			Exemptions: "the bound grows by twice the time that the application took to its first effect, and by the time for which an instance waited for CPU",
+			Statement:  "once faults have stopped, an application with waiting inputs has a new effect within the recovery bound, and each instance works again without a restart",
+			Needs:      "the application must have an effect after a fault, in a quiet window (fault-free period) or in a check of its recovery",
+			Exemptions: "the bound grows by twice the time that the application took to its first effect if an instance was just restarted, and by the time for which an instance waited for CPU",
 			Headline:   "The application stopped working although no fault was active",
 		},
 		causes: []Cause{
 			{ApplicationProgress, causeNoEffectInWindow, "7fb4797b", nil, "no new effect within the recovery bound while no fault was active"},
 			{ApplicationProgress, causeStoppedWorking, "f0cc505b", nil, "application had no more effects although inputs were waiting"},
+			{ApplicationProgress, causeInstanceStopped, "be0517d9", nil, "one instance worked again only after a restart"},
 		},
 		counters: []Counter{
 			{ApplicationProgress, "quiet-windows", "", "quiet windows with effects after a fault", "quiet window with effects after a fault"},
+			{ApplicationProgress, "recoveries", "", "recoveries from a fault", "recovery from a fault"},
 		},
 	}
 }
@@ -35,17 +38,19 @@ func declareApplicationProgress() declaration {
 // one. Only a reading of the effects that began after the deadline proves a violation, so a
 // store that cannot be read fails nothing. A window has at most one violation.
 //
-// After the drain, the application has stopped working if the brokers still hold messages for
-// it, and even the newest input has had no effect for long.
+// After the drain, the application has stopped working if its newest inputs have had no effect for
+// long. The harness also checks each instance after outages; see application_recovery.go.
 type applicationProgress struct {
 	*run
 	findings
 	owed            *input // The input whose ack started the deadline; nil if no effect is owed.
 	counted, closed int64  // Start of the latest window that was counted as evidence, and that was closed early.
 	windows         int64
+	recoveryChecks
 }
 
 func (p *applicationProgress) acked(in *input) {
+	p.check.acked(in)
 	if in.effects == 0 && (p.owed == nil || !p.quiet.contains(p.owed.ackedAt)) {
 		p.owed = in
 	}
@@ -67,11 +72,16 @@ func (p *applicationProgress) found() {
 // does not count.
 func (p *applicationProgress) effectBy(a *application, from int64) deadline {
 	due, _ := p.due(p.progressBy(from))
-	return deadline{from: from, allowed: p.cfg.Recovery, slack: due - from - p.cfg.Recovery + restartAllowance(a.startup), on: &a.scope}
+	d := deadline{from: from, allowed: p.cfg.Recovery, slack: due - from - p.cfg.Recovery, on: &a.scope}
+	if allowance := restartAllowance(a.startup); a.restarted > 0 && a.restarted+allowance > from {
+		d.slack += allowance
+	}
+	return d
 }
 
 // read checks the deadline after a reading of the effects that began at the given time.
 func (p *applicationProgress) read(a *application, began int64) {
+	p.check.readAt = began
 	in := p.owed
 	if in == nil || a.effects == 0 || !p.quiet.contains(in.ackedAt) || p.closed == p.quiet.start {
 		return
@@ -88,20 +98,23 @@ func (p *applicationProgress) read(a *application, began int64) {
 }
 
 func (p *applicationProgress) result(a *application) rawResult {
-	j := rawResult{findings: p.conclude(&p.findings), exposure: counts{"quiet-windows": p.windows}, checked: p.windows}
+	j := rawResult{findings: p.conclude(&p.findings), exposure: counts{"quiet-windows": p.windows, "recoveries": p.recoveries}, checked: p.windows + p.recoveries}
+	for _, v := range p.stalls {
+		j.findings.add(v)
+	}
 	if a.declared {
 		j.bounds = Bounds{boundRecovery: p.cfg.Recovery, boundSlowStart: restartAllowance(a.startup)}
 	}
-	if in := a.newest; in != nil && in.effects == 0 && a.effects > 0 && a.backlog > 0 && p.cfg.Recovery > 0 {
+	if in := a.newest; a.looksStopped() && len(p.stalls) == 0 && p.cfg.Recovery > 0 {
 		d := p.effectBy(a, max(in.ackedAt, a.lastEffectAt))
 		if d.allowed += p.cfg.MsgTimeout; p.passed(d, a.finalAt) {
 			j.findings.add(Violation{
 				ID: in.id, T: a.finalAt, Code: causeStoppedWorking,
-				Detail: fmt.Sprintf("the application's last effect was at %s; at %s the brokers still held %s for it, such as %s", p.at(a.lastEffectAt), p.at(a.finalAt), count(a.backlog, "message", "messages"), in.id),
+				Detail: fmt.Sprintf("the application's last effect was at %s; at %s its newest inputs, such as %s, still had none", p.at(a.lastEffectAt), p.at(a.finalAt), in.id),
 			})
 		}
 	}
-	if p.windows == 0 {
+	if p.windows+p.recoveries == 0 {
 		j.missing = append(j.missing, "the application had no effect in a quiet window (fault-free period) after a fault; make phases.quiet.for longer than it needs to recover")
 	}
 	return p.effectsResult(a, j, "")

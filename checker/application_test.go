@@ -66,15 +66,26 @@ func TestApplicationProperties(t *testing.T) {
 		return []string{"- " + from + " h app-effect id=producer-1-" + id, "+ " + to + " h app-effect id=producer-1-" + id}
 	}
 	var (
-		lost     = []string{"- 900 h app-effect id=producer-1-2"}
-		twice    = []string{"+ 950 h app-effect id=producer-1-2"}
-		resent   = []string{"+ 350 p1 attempt 2", "+ 390 p1 unknown 2"}
-		held     = []string{"- 40000 h app-final", "+ 40000 h app-final size=1"}
-		unsure   = []string{"+ 800 p1 attempt 4", "+ 810 p1 unknown 4"}
-		late     = moved("6", "2500", "19500")
-		swapped  = moved("3", "901", "903")
-		restart  = []string{"+ 910 h fault kill broker-1 effective 2", "+ 920 h fault kill broker-1 ended 2", "+ 930 h ready broker-1"}
-		inATopic = declared("text=exactly-once size=2 topic=out")
+		lost    = []string{"- 900 h app-effect id=producer-1-2"}
+		twice   = []string{"+ 950 h app-effect id=producer-1-2"}
+		resent  = []string{"+ 350 p1 attempt 2", "+ 390 p1 unknown 2"}
+		held    = []string{"- 40000 h app-final", "+ 40000 h app-final size=1"}
+		unsure  = []string{"+ 800 p1 attempt 4", "+ 810 p1 unknown 4"}
+		late    = moved("6", "2500", "19500")
+		swapped = moved("3", "901", "903")
+		restart = []string{"+ 910 h fault kill broker-1 effective 2", "+ 920 h fault kill broker-1 ended 2", "+ 930 h ready broker-1"}
+		// The harness waits from 3 s to 19.1 s for the effect of input 8.
+		stall = func(target string) []string {
+			return []string{
+				"- 2000 h phase quiet", "- 20000 h phase quiet-end", "+ 2600 h app-recovered", "+ 3000 h app-checked" + target,
+				"+ 3100 p1 attempt 8", "+ 3101 p1 ack 8", "+ 19100 h app-stalled" + target, "+ 19500 h app-effect id=producer-1-8",
+			}
+		}
+		served     = []string{"+ 3102 o1 consume p1-8 @7"}
+		second     = " target=application-2"
+		slow       = moved("1", "200", "299") // the start takes 289 ms
+		barelyLate = slices.Concat(late, slow, []string{"- 19000 h app-read defer=50", "+ 7300 h app-read defer=50"})
+		inATopic   = declared("text=exactly-once size=2 topic=out")
 	)
 	for _, test := range []struct {
 		name  string
@@ -115,6 +126,22 @@ func TestApplicationProperties(t *testing.T) {
 		{"an application that stops for good", "no-lost-effects:inconclusive no-repeated-effects:inconclusive application-progress:application-stopped-working", "",
 			append(slices.Clone(held), "- 20500 h app-effect id=producer-1-7")},
 
+		{"a slow start long ago", "application-progress:no-effect-in-quiet-window", "", barelyLate},
+		{"a slow start after a restart", "", "", append(slices.Clone(barelyLate), "+ 1999 h app-started target=application-1 try=2")},
+		{"newest inputs without effects, and no backlog", "no-lost-effects:inconclusive application-progress:application-stopped-working", "",
+			[]string{"- 902 h app-effect id=producer-1-5", "- 2500 h app-effect id=producer-1-6", "- 20500 h app-effect id=producer-1-7", "- 19000 h app-read defer=50"}},
+		{"an input that stays in the broker", "no-lost-effects:input-stranded no-repeated-effects:inconclusive", "",
+			append(slices.Clone(lost), "- 40000 h app-final", "+ 40000 h app-final size=1 defer=19000")},
+		{"an input whose lease may not have ended", "no-lost-effects:inconclusive no-repeated-effects:inconclusive", "",
+			append(slices.Clone(lost), "- 40000 h app-final", "+ 40000 h app-final size=1 defer=9000")},
+
+		{"no recovery", "application-progress:application-stopped-working", "", slices.Concat(stall(""), served)},
+		{"no recovery of the broker either", "application-progress:inconclusive", "", stall("")},
+		{"no recovery without CPU", "application-progress:inconclusive", "", slices.Concat(stall(""), served, []string{"+ 18000 h app-starved target=application-1 defer=14000"})},
+		{"no recovery as far as the store could be read", "application-progress:inconclusive", "", slices.Concat(stall(""), served, []string{"- 19000 h app-read defer=50"})},
+		{"no recovery of one instance", "application-progress:instance-stopped-working", "", slices.Concat(stall(second), served)},
+		{"an instance that never works alone", "", "", slices.Concat(stall(second), served, []string{"+ 19400 h app-dependent" + second})},
+
 		{"effects that cannot be read", strings.Join(ofApplications, ":inconclusive ") + ":inconclusive", "",
 			append(slices.Clone(lost), "- 40000 h app-final", "+ 40000 h app-unreadable text=locked")},
 	} {
@@ -146,5 +173,14 @@ func TestApplicationWithoutAnyEffectIsInconclusive(t *testing.T) {
 		if p := v.property(t, slug); p.Status != Inconclusive || !strings.Contains(p.Reason, "no effect was found") {
 			t.Errorf("%s is %s: %s", slug, p.Status, p.Reason)
 		}
+	}
+}
+
+func TestLossThatATrialWasAimedAtComesFirstAndNamesIt(t *testing.T) {
+	events := applicationRun.edit(t, "- 900 h app-effect id=producer-1-2", "- 901 h app-effect id=producer-1-3",
+		"+ 350 h app-trial", "+ 510 h app-struck pos=kill/second id=producer-1-3 text=crash").events(t)
+	list := verdictOf(t, applicationConfig(), events).property(t, NoLostEffects).Violations
+	if len(list) != 2 || list[0].Headline != "crash loses input producer-1-3" || list[1].Headline != "" || list[0].Trial != "kill/second" || list[1].Trial != "kill/second" {
+		t.Errorf("got %+v", list)
 	}
 }

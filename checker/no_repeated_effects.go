@@ -40,7 +40,7 @@ func (p *noRepeatedEffects) result(a *application) rawResult {
 		return p.effectsResult(a, j, "the application promises only at-least-once")
 	}
 	var resent int64
-	for _, in := range a.inputs {
+	for _, in := range a.aimedFirst() {
 		if in.effects == 0 {
 			continue
 		}
@@ -54,11 +54,12 @@ func (p *noRepeatedEffects) result(a *application) rawResult {
 		if in.unplaced { // The second effect may be a redelivery to the harness.
 			by |= p.onBrokers.during(anyBroker, in.firstAt, a.lastEffectAt, gone)
 		}
-		j.findings.addUnless(by, Violation{
+		v := Violation{
 			ID: in.id, T: in.againAt, Code: causeEffectRepeated,
-			Detail: fmt.Sprintf("%s was sent %s and has %d effects; the first was found at %s and the second at %s%s%s",
-				in.id, count(int(in.copies), "time", "times"), in.effects, p.at(in.firstAt), p.at(in.againAt), in.againFrom, p.faultOnInput(in, max(in.firstAt+noticeLag, in.againAt))),
-		})
+			Detail: fmt.Sprintf("%s was sent %s and has %d effects; the first was found at %s and the second at %s%s",
+				in.id, count(int(in.copies), "time", "times"), in.effects, p.at(in.firstAt), p.at(in.againAt), in.againFrom),
+		}
+		j.findings.addUnless(by, p.explain(a, v, in, "repeats the effect of", in.againAt, max(in.firstAt+noticeLag, in.againAt)))
 	}
 	j.exposure = counts{"inputs-checked": j.checked, "inputs-resent": resent}
 	if a.backlog > 0 {

@@ -44,6 +44,9 @@ type Violation struct {
 	Cause   string `json:"cause"`             // short description without IDs or numbers; the wording may change between releases
 	Code    string `json:"code,omitempty"`    // the cause's stable code; older files lack it, see IdentifyCause
 	Detail  string `json:"detail"`            // human-readable sentence with IDs and times since the first event
+
+	Trial    string `json:"trial,omitempty"`    // name of the standard fault that most likely caused it, for the scenario key standard.only
+	Headline string `json:"headline,omitempty"` // a clause that says what happened, if it is more exact than the property's headline
 }
 
 // newViolation returns a violation that the event e proves. The code names its cause. The

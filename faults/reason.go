@@ -13,6 +13,7 @@ const (
 	ReasonNoSelectorMatch   Reason = "no-selector-match"
 	ReasonTargetBusy        Reason = "target-busy"
 	ReasonTargetAbsent      Reason = "target-absent"
+	ReasonTargetStarting    Reason = "target-starting"
 	ReasonNoTimeLeft        Reason = "no-time-left"
 	ReasonNotDue            Reason = "not-due"
 	ReasonNoEffect          Reason = "no-effect"
@@ -37,6 +38,8 @@ func (r Reason) Sentence() string {
 		return "its target was still under another fault"
 	case ReasonTargetAbsent:
 		return "its target was not running"
+	case ReasonTargetStarting:
+		return "its target had not started to work"
 	case ReasonNoTimeLeft:
 		return "it did not fit into the rest of the chaos phase"
 	case ReasonNotDue:

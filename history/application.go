@@ -10,11 +10,50 @@ const (
 	NoteAppExited      = "app-exited"      // the instance Target exited without a fault that ended it; Text has the log tail
 	NoteAppStarved     = "app-starved"     // the instance Target waited for a CPU, and had none, for Defer ns just before this line
 	NoteAppLogged      = "app-logged"      // the instance Target wrote the line Text, which names the input ID
+	NoteAppLogTail     = "app-log-tail"    // Text has the last lines of the log of Target, when it has stalled or at the end of the run
 	NoteEffect         = "app-effect"      // one more effect of the input ID was found, at Pos of the broker Target if a topic gives it a position; Text is the effect if it names no input
 	NoteEffectGone     = "app-effect-gone" // an effect of the input ID was missing from the last listing
 	NoteEffectsRead    = "app-read"        // every effect that existed Defer ns ago has been recorded
-	NoteEffectsFinal   = "app-final"       // the effects were read for the last time; the brokers held Size messages for the application and its output
+	NoteEffectsFinal   = "app-final"       // the effects were read for the last time; the brokers held Size messages for the application and its output, unless Text says that this is unknown; neither had changed for Defer ns
 	NoteEffectsUnknown = "app-unreadable"  // the effects could not be read at the end of the run; Text says why
+)
+
+// Values of Event.What in the notes about an application's steps: the writes to sockets and
+// files with which it handles an input.
+const (
+	NoteAppHandled     = "app-handled"      // the instance Target read or wrote the input ID
+	NoteAppUntraced    = "app-untraced"     // the instance Target cannot be traced; Text says why
+	NoteAppStep        = "app-step"         // step number Try, made by the named process Target, has the key Pos, the name Text and the excerpt Peer; Held is 1 if a child process makes it, and Size is 1 if its data is hidden
+	NoteAppLearned     = "app-learned"      // all Size steps have been listed
+	NoteAppHeld        = "app-held"         // a thread of the instance Target is held before the step Pos, which is named Text, of the input ID if that is known
+	NoteAppOvertaken   = "app-overtaken"    // other threads of the instance Target have written while one was held
+	NoteAppChildKilled = "app-child-killed" // the process of the held thread was killed
+)
+
+// Values of Event.What in the notes about trials. A trial is one fault of "faults: standard". It
+// has the name Pos and the description Text. If it is aimed at a step, Try is the step's number,
+// and the name starts with an AtStep… value and a slash.
+const (
+	NoteAppTrial  = "app-trial"  // a trial begins
+	NoteAppStruck = "app-struck" // its fault has taken effect, while the instance Target handled the input ID, if these are known
+	NoteAppMissed = "app-missed" // its step was not reached, or its target was not running
+)
+
+// The faults at a step.
+const (
+	AtStepKill        = "kill"         // the instance is killed
+	AtStepKillProcess = "kill-process" // only the process that makes the step is killed
+	AtStepHold        = "hold"         // the thread is held, and then goes on
+	AtStepHoldKill    = "hold-kill"    // the thread is held, and then the instance is killed
+)
+
+// Values of Event.What in the notes about a check that the application works after a fault. If
+// Target is set, the check is of that instance, while the others of its program are stopped.
+const (
+	NoteAppChecked   = "app-checked"   // the check begins
+	NoteAppRecovered = "app-recovered" // a new input has had its effect
+	NoteAppStalled   = "app-stalled"   // the harness has stopped waiting, and restarts the instances
+	NoteAppDependent = "app-dependent" // Target does not work alone even after that restart, so the check shows nothing
 )
 
 // What an application promises about the number of effects of one input.

@@ -4,9 +4,12 @@ import (
 	"cmp"
 	"regexp"
 	"slices"
+	"strings"
 
 	"pestle/checker"
 	"pestle/history"
+	"pestle/internal/format"
+	"pestle/workload"
 )
 
 // This file follows an input through an application under test.
@@ -18,10 +21,13 @@ const effectsLane = "effects"
 const applicationHeadline = "The application could not be run, so nothing was tested"
 
 // noEffectAdvice is the hint for a run in which the application never had an effect.
-const noEffectAdvice = "Read logs/application-1.log in the run directory. Check that the application reads its topic and channel at the given addresses, and that it accepts application.input."
+const noEffectAdvice = "Check that the application reads the queue that gets the inputs, at the addresses that Pestle gives it, and that it accepts application.input. If it only starts slowly, raise phases.warm_up.within."
+
+// noEffectError starts the harness error of such a run.
+const noEffectError = "the application had no effect"
 
 // applicationError matches the errors that the application's commands cause.
-var applicationError = regexp.MustCompile(`^(the application exited|application\.|find the (program of )?application|start application-)`)
+var applicationError = regexp.MustCompile(`^(` + noEffectError + `|the application exited|application\.|find the (program of )?application|(start |set up )?application-|prepare the process )|application\.send\.command `)
 
 // applicationFailed reports whether one of the application's commands ended the run.
 func (r Run) applicationFailed() bool { return applicationError.MatchString(r.HarnessError) }
@@ -39,6 +45,12 @@ func describeApplicationNote(e *history.Event) string {
 	switch e.What {
 	case history.NoteAppLogged:
 		return e.Target + " logs"
+	case history.NoteAppHandled:
+		return e.Target + " handles " + e.ID
+	case history.NoteAppHeld:
+		return "Pestle holds a thread of " + e.Target + " before a step"
+	case history.NoteAppStruck:
+		return "fault"
 	case history.NoteEffectGone:
 		return "an effect of " + e.ID + " is no longer in the store"
 	case history.NoteEffect:
@@ -58,6 +70,15 @@ func (t *storyBuilder) addApplicationStep(e *history.Event) bool {
 		return false
 	case e.What == history.NoteAppLogged:
 		t.add(e.T, StepAppLogged, e.Target, "", "%s: %s", text, e.Text)
+	case e.What == history.NoteAppStruck:
+		// The other faults have events of their own.
+		if action, _, _ := strings.Cut(e.Pos, "/"); action == history.AtStepKillProcess || action == history.AtStepHold {
+			t.add(e.T, StepFaultBegan, e.Target, "", "%s: %s", text, e.Text)
+		}
+	case e.What == history.NoteAppHeld:
+		t.add(e.T, StepNote, e.Target, "", "%s: %s", text, e.Text)
+	case e.What == history.NoteAppHandled:
+		t.add(e.T, StepNote, e.Target, "", "%s", text)
 	default:
 		t.add(e.T, StepEffect, effectsLane, "", "%s", text)
 	}
@@ -95,15 +116,53 @@ func inputTimeline(run Run, verdict checker.Verdict) string {
 // applicationAdvice returns the usual mistake behind the verdict's main violation, or "" if that
 // violation is not the application's.
 func (r Run) applicationAdvice(verdict checker.Verdict) string {
-	slug, _, _ := Subject(verdict)
+	slug, v, _ := Subject(verdict)
 	if r.BuiltinApplication && aboutApplication(slug) {
 		return "The application is Pestle's own copier, which commits its offsets in its transactions, so look for the cause in the brokers. The copier's errors are in logs/application-*.log."
 	}
+	if slug == checker.NoLostEffects {
+		return r.lossAdvice(v)
+	}
 	return map[string]string{
-		checker.NoLostEffects:       "Acknowledge a message, or commit its offset, only after its effect is durable.",
 		checker.NoRepeatedEffects:   "A broker repeats a delivery whose acknowledgement it did not get. Record the input's id, or commit its offset, in the same transaction as the effect.",
 		checker.NoPhantomEffects:    "Check that application.effects yields only effects, each with its input's id, and that the application reads only committed messages.",
 		checker.EffectOrder:         "A redelivery, a second instance or a pool of workers lets one input overtake another. Finish each key's inputs one at a time.",
-		checker.ApplicationProgress: "Check in logs/application-*.log that the application reconnects, and that its calls have timeouts.",
+		checker.ApplicationProgress: "Check in logs/application-*.log that the application reconnects and subscribes again, or else exits, and that its calls have timeouts. If it only needs longer, raise phases.drain and phases.recovery.",
 	}[slug]
+}
+
+// lossAdvice returns the usual mistake behind a missing effect, which depends on the fault.
+func (r Run) lossAdvice(v checker.Violation) string {
+	const slowRetry = " If the input only waits for a slow retry or redelivery, make phases.drain longer than that."
+	fault, _, _ := strings.Cut(v.Trial, "/")
+	// The sender got no answer, so the process that accepts the inputs was hit.
+	resent := slices.ContainsFunc(r.Timeline, func(e TimelineEvent) bool { return e.Code == StepSendUnknown })
+	advice := "Acknowledge a message, or commit its offset, only after its effect is durable."
+	switch {
+	case v.Code == "effect-disappeared":
+		return "The store dropped an effect that it had shown. Make it write each commit to disk before it confirms it, and check that nothing overwrites or deletes effects."
+	case v.Code == "input-stranded":
+		advice = "Nothing takes over a delivery whose consumer has gone. Claim pending messages, or give deliveries a timeout."
+	case resent && v.Headline != "":
+		advice = "The first try did only part of the work, and the retry was accepted without the rest. Make the writes in one transaction, for example with an outbox, or let a retry repeat all of them."
+	case fault == history.AtStepKillProcess:
+		advice = "The instance outlived its child process, and gave up that process's input. Make it requeue the input of a child that dies."
+	case fault == history.AtStepHoldKill:
+		advice = "Another thread acknowledged the input, or committed an offset beyond it, while its handler stood still. Let it commit only what has been handled."
+	case fault == "outage":
+		advice = "Check that a failed write is retried or fails its input, and that a sender waits for the broker to confirm a durable message."
+	case v.Trial == "" && r.Application != nil && r.Application.Standard:
+		advice = "No fault explains the loss. Check that the application neither filters nor drops such an input."
+	}
+	return advice + slowRetry
+}
+
+// sentence returns the headline of a violation, with the input's id also as the application
+// knows it. a may be nil.
+func (a *Application) sentence(v checker.Violation) string {
+	text := v.Headline
+	if id, err := workload.ParseID(v.ID); err == nil && a != nil && a.input.Text(id) != v.ID {
+		text = strings.Replace(text, v.ID, a.input.Text(id)+" ("+v.ID+")", 1)
+	}
+	return format.UpperFirst(text) + "."
 }

@@ -33,7 +33,12 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 			text, next = brokenClientCause(run.HarnessError), run.Command
 		} else if run.setupFailed() {
 			text, next = brokenClientCause(run.HarnessError)+labelled("hint", setupAdvice), run.Command
-		} else if run.commandFailed() || run.applicationFailed() {
+		} else if run.applicationFailed() {
+			text, next = brokenClientCause(run.HarnessError), run.Command
+			if strings.HasPrefix(run.HarnessError, noEffectError) {
+				text += labelled("hint", noEffectAdvice)
+			}
+		} else if run.commandFailed() {
 			next = run.Command
 		}
 	case Inconclusive:
@@ -97,6 +102,8 @@ func nextAfterFailure(dir string, run Run, verdict checker.Verdict) string {
 		return ""
 	case run.VM != nil:
 		return run.VM.inspectCommand(dir, v.T)
+	case v.Trial != "":
+		return page.ReplayCommand(dir)
 	case !worlds.IsSimulated(run.World):
 		return page.ReplayCommand(dir) + " --times 10"
 	case !run.Shrunk:

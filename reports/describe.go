@@ -65,6 +65,9 @@ func headline(run Run, v checker.Verdict) string {
 	case HarnessError:
 		return run.errorHeadline() + ": " + run.HarnessError
 	case Failed:
+		if _, first, _ := Subject(v); first.Headline != "" {
+			return run.Application.sentence(first) + " " + format.UpperFirst(run.Reason(v)) + "."
+		}
 		return format.UpperFirst(run.Reason(v)) + "."
 	case Inconclusive:
 		return inconclusiveHeadline + ": " + strings.TrimRight(run.Reason(v), ".") + "."
@@ -82,7 +85,7 @@ func headline(run Run, v checker.Verdict) string {
 	case 1:
 		sentence = "The required property holds"
 	}
-	if warning := run.Faults.warning(); warning != "" {
+	if warning := cmp.Or(run.Application.gap(), run.Faults.warning()); warning != "" {
 		sentence += ", but " + warning
 	}
 	return sentence + "."

@@ -41,6 +41,7 @@
 //	timeline       the steps that led to a violation: see TimelineEvent; absent without one
 //	broker_logs    warnings and errors in the brokers' logs: see BrokerLogs; absent without any
 //	broker_state   what the brokers said about their own state: see BrokerState; absent if they were not asked
+//	application    the steps, faults and log lines of the user's application: see Application; absent without one
 //	environment    go, os, arch, cpus, pestle, target, build
 //
 // # report.html

@@ -76,7 +76,9 @@ func faultRows(plan scenarios.Plan, run Run, events []history.Event) []fault {
 	for _, e := range run.FaultLog {
 		f := row(e.Ref, string(e.Kind), e.Target)
 		f.Note = page.Clip(e.Note)
-		if f.effective && e.Effective != faults.Never {
+		if plan.Standard != nil {
+			f.Asked = "standard"
+		} else if f.effective && e.Effective != faults.Never {
 			f.Late = format.Span(e.Lateness)
 		}
 	}

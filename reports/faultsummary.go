@@ -48,8 +48,12 @@ type MissedFault struct {
 // the history shows had no effect; see the checker's ContradictedFaults.
 func NewFaultSummary(planned []faults.Fault, journal []faults.Entry, contradicted []int) *FaultSummary {
 	entries := make(map[int]faults.Entry, len(journal))
+	listed := len(planned) > 0
 	for _, e := range journal {
 		entries[e.Ref] = e
+		if !listed { // standard faults are chosen during the run
+			planned = append(slices.Clip(planned), faults.Fault{Ref: e.Ref, Kind: e.Kind, Target: e.Target})
+		}
 	}
 	s := &FaultSummary{}
 	var kinds []FaultKind

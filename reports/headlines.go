@@ -38,7 +38,7 @@ var nouns = map[faults.Kind]string{
 
 // describeViolation returns one sentence that says what went wrong.
 func (t *storyBuilder) describeViolation(slug string, v checker.Violation) string {
-	words := headlineOf(slug)
+	words := cmp.Or(format.UpperFirst(v.Headline), headlineOf(slug))
 	switch slug {
 	case checker.NoDataLoss:
 		if v.Code == checker.CauseBatchTorn {

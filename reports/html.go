@@ -66,8 +66,9 @@ type view struct {
 	Timeline      *timeline // nil when the history is empty
 	Picture       *picture  // nil when there is no violation
 	Groups        []group
-	State         *stateView // nil when the brokers were not asked
-	Logs          *logsView  // nil when the brokers logged no warning or error
+	Application   *applicationView // nil without an application of the user's
+	State         *stateView       // nil when the brokers were not asked
+	Logs          *logsView        // nil when the brokers logged no warning or error
 	Faults        []fault
 	MoreFaults    int
 	Facts         []fact
@@ -107,7 +108,7 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 		Groups: newFindings(plan, verdict, events, rows),
 		Faults: rows[:min(len(rows), maxFaultRows)], MoreFaults: max(0, len(rows)-maxFaultRows),
 		Facts: facts(run, plan),
-		Files: files,
+		Files: files, Application: run.Application.view(verdict),
 		Logs:  newLogsView(run.BrokerLogs),
 		State: newStateView(run, verdict),
 	}
@@ -144,6 +145,15 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 		}
 	}
 	v.Commands = commands(dir, run, found)
+	if _, first, _ := Subject(verdict); first.Trial != "" && run.VM == nil {
+		v.Commands = append(v.Commands, fact{"Repeat only this fault", page.ReplayCommand(dir)})
+	}
+	if a := x.application; a != nil { // Pestle's own deliveries say little about it
+		v.Tiles[1] = countedTile(int64(len(a.effects[""])), "effect", "")
+		if a.Standard {
+			v.Tiles[len(v.Tiles)-1] = countedTile(int64(len(a.Steps)), "step", " for each input")
+		}
+	}
 	return page.Render(runPage(), v)
 }
 
@@ -211,18 +221,19 @@ func tiles(t Totals, events []history.Event, rows []fault, summary *FaultSummary
 	if summary != nil { // the rows also list the steps of a fault such as upgrade
 		hit, planned = summary.TookEffect, summary.Planned
 	}
-	counted := func(n int64, noun, suffix string) tile {
-		number, name, _ := strings.Cut(format.Counted(n, noun), " ")
-		return tile{number, name + suffix}
-	}
 	return []tile{
-		counted(t.Acked, "message", " acked"),
-		counted(t.Consumes, "delivery", ""),
-		counted(t.Unknowns, "send", " with unknown outcome"),
-		counted(t.Fails, "send", " failed"),
+		countedTile(t.Acked, "message", " acked"),
+		countedTile(t.Consumes, "delivery", ""),
+		countedTile(t.Unknowns, "send", " with unknown outcome"),
+		countedTile(t.Fails, "send", " failed"),
 		{format.Number(hit) + " of " + format.Number(planned), "faults took effect"},
-		counted(quietWindows(events), "quiet window", ""),
+		countedTile(quietWindows(events), "quiet window", ""),
 	}
+}
+
+func countedTile(n int64, noun, suffix string) tile {
+	number, name, _ := strings.Cut(format.Counted(n, noun), " ")
+	return tile{number, name + suffix}
 }
 
 func facts(run Run, plan scenarios.Plan) []fact {
@@ -283,6 +294,9 @@ func describeProducers(plan scenarios.Plan) string {
 		mode = "at most once"
 	} else if plan.Workload.Idempotent {
 		mode += ", with idempotency keys"
+	}
+	if plan.Standard != nil {
+		return fmt.Sprintf("%d, sending as the faults need it, %s", len(plan.Workload.Producers), mode)
 	}
 	var rates int64 // messages per 1,000 s
 	for _, p := range plan.Workload.Producers {

@@ -31,6 +31,8 @@ type Run struct {
 
 	BuiltinApplication bool // the application is Pestle's own, so its violations are the target's
 
+	Application *Application // see Tally.Application
+
 	Environment Environment
 	Client      *ClientProgram  // the user's client program; nil if the run had none
 	FaultLog    []faults.Entry  // entries of faults.ndjson, in any order; the source of delays and notes

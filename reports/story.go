@@ -90,7 +90,8 @@ func Subject(verdict checker.Verdict) (slug string, first checker.Violation, ok 
 			weight = 0
 		}
 		for _, v := range p.Violations {
-			if !ok || weight < least || weight == least && v.T < first.T {
+			vaguer := slug == p.Slug && first.Headline != "" && v.Headline == ""
+			if !ok || weight < least || weight == least && v.T < first.T && !vaguer {
 				slug, first, least, ok = p.Slug, v, weight, true
 			}
 		}

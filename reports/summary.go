@@ -96,8 +96,14 @@ func (s *summary) shorten() bool {
 }
 
 func (s *summary) render() string {
+	if s.run.applicationFailed() && s.run.Outcome(s.verdict) == HarnessError && !s.Verbose {
+		s.run.Faults, s.run.Warnings = nil, nil // nothing was tested, so only the cause matters
+		return s.header() + "\n" + s.footer()
+	}
 	var sections []string
-	for _, section := range []string{s.header(), s.properties(), s.violations(), s.brokerState(), s.logs(), s.timeline(), s.footer()} {
+	for _, section := range []string{
+		s.header(), s.properties(), s.applicationSteps(), s.violations(), s.brokerState(), s.logs(), s.timeline(), s.applicationLogs(), s.footer(),
+	} {
 		if section != "" {
 			sections = append(sections, section)
 		}

@@ -231,6 +231,7 @@ func charts(s scale, x *Extract) []chart {
 		s.chart("acks", "acks/s", acks, attempts, "attempts/s"),
 		s.chart("unacked", "refused or unknown/s", lost, nil, ""),
 	}
+	list = append(list, x.application.charts(s)...)
 	if len(x.channels) > maxChannels {
 		all := make([]int64, s.cells)
 		for _, counts := range deliveries {

@@ -23,11 +23,12 @@ type Totals struct {
 // Tally counts a history one event at a time. It keeps per-message state only while a send
 // is outstanding.
 type Tally struct {
-	Totals    Totals
-	Faults    map[string]int64 // number of faults that took effect, by kind
-	Origin    int64            // time of the first event
-	failovers failovers
-	effective map[int]bool // plan numbers of the faults that took effect
+	Totals      Totals
+	Faults      map[string]int64 // number of faults that took effect, by kind
+	Origin      int64            // time of the first event
+	failovers   failovers
+	application *applicationTally // nil without an application of the user's
+	effective   map[int]bool      // plan numbers of the faults that took effect
 
 	any  bool
 	sent ids
@@ -35,7 +36,7 @@ type Tally struct {
 
 // NewTally returns an empty Tally for a run of the plan.
 func NewTally(plan scenarios.Plan) *Tally {
-	return &Tally{Faults: map[string]int64{}, failovers: newFailovers(plan), effective: map[int]bool{}, sent: ids{}}
+	return &Tally{Faults: map[string]int64{}, failovers: newFailovers(plan), effective: map[int]bool{}, sent: ids{}, application: newApplicationTally(plan)}
 }
 
 // Count returns the Tally of a whole history.
@@ -76,6 +77,10 @@ func (t *Tally) Observe(e *history.Event) {
 		t.Totals.Finishes++
 	case history.Requeue:
 		t.Totals.Requeues++
+	case history.Note:
+		if t.application != nil {
+			t.application.observe(e)
+		}
 	case history.Fault:
 		if e.Edge == history.EdgeEffective {
 			t.Faults[e.What]++

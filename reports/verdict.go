@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -59,6 +60,7 @@ type VerdictFile struct {
 	BrokerState  *BrokerState       `json:"broker_state,omitempty"`
 	Environment  Environment        `json:"environment"`
 	Client       *ClientProgram     `json:"client,omitempty"`
+	Application  *Application       `json:"application,omitempty"`
 	VM           *VM                `json:"vm,omitempty"`
 }
 
@@ -100,10 +102,11 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 		BrokerState:  run.BrokerState,
 		Environment:  run.Environment,
 		Client:       run.Client,
+		Application:  run.Application,
 		VM:           run.VM,
 	}
 	if outcome == Passed {
-		file.Caveat = run.Client.limit()
+		file.Caveat = cmp.Or(run.Client.limit(), run.Application.gap())
 	}
 	if outcome != Failed {
 		file.Timeline = nil // rechecking a saved run can change its outcome

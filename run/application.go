@@ -1,6 +1,7 @@
 package run
 
 import (
+	"fmt"
 	"strconv"
 
 	"pestle/history"
@@ -33,7 +34,15 @@ func (m *Machine) effectsStage() stage {
 	return stage{
 		skip:  func() bool { return m.application.effects == 0 },
 		enter: func() { m.do(Effect{Kind: AwaitEffects}) },
-		done:  func() bool { return m.application.settled }, timeout: m.plan.Phases.DrainWithin,
+		done:  func() bool { return m.application.settled }, timeout: m.plan.Phases.DrainWithin + m.plan.Phases.Recovery,
+	}
+}
+
+// warmUpTimedOut ends a run whose application has had no effect, unless the brokers have not
+// taken its inputs. Nothing could be learned from the rest of the run.
+func (m *Machine) warmUpTimedOut() {
+	if m.trials.runner != nil && m.awaitsFirstEffect() && (m.acks > 0 || m.plan.Workload.Application.OwnInputs()) {
+		m.fail(fmt.Sprintf("the application had no effect within %d s, in which %d of its inputs were accepted", m.plan.Phases.WarmUpWithin/second, m.acks))
 	}
 }
 

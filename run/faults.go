@@ -34,6 +34,9 @@ func (m *Machine) beginChaos() {
 		m.scheduler.LeaveOut(l.ref, l.why)
 	}
 	m.planWaits()
+	if m.plan.Standard != nil {
+		m.trials.runner.RunStandard()
+	}
 }
 
 // planTime returns the time since the start of the chaos phase, as the plan's fault times
@@ -47,7 +50,7 @@ func (m *Machine) planTime(now int64) int64 {
 // advanceFaults advances every active fault and injects the faults that are due.
 func (m *Machine) advanceFaults() {
 	m.actions = slices.DeleteFunc(m.actions, m.advanceFault)
-	if m.scheduler == nil || m.phase != history.PhaseChaos || m.quiet.open || m.quiet.wants(m.now) || m.operator.asked != nil {
+	if m.scheduler == nil || m.phase != history.PhaseChaos || m.quiet.open || m.quiet.wants(m.now) || m.operator.asked != nil || m.trials.runner.Busy() {
 		return
 	}
 	t := m.planTime(m.now)
@@ -66,7 +69,7 @@ func (m *Machine) advanceFaults() {
 		if faults.IsOperation(f.Kind) {
 			m.beginOperation(f)
 		} else {
-			m.inject(f)
+			m.injectWhenUseful(f)
 		}
 	}
 	if at, ok := m.scheduler.Next(); ok {
@@ -177,6 +180,8 @@ func (m *Machine) advanceFault(a *action) (over bool) {
 	}
 	if !m.isStep(a) {
 		m.scheduler.Ended(a.fault.Ref, m.planTime(m.now), a.evidence)
+	} else {
+		m.trials.entry(a.fault.Ref).Ended = m.now - m.chaosBegan
 	}
 	return true
 }
@@ -203,14 +208,21 @@ func (m *Machine) startSuccessor(a *action) {
 	m.start(next)
 }
 
+// action returns the active fault with a number, or nil.
+func (m *Machine) action(ref int) *action {
+	if i := slices.IndexFunc(m.actions, func(a *action) bool { return a.fault.Ref == ref }); i >= 0 {
+		return m.actions[i]
+	}
+	return nil
+}
+
 // handleFaultEvent processes the host's report about a fault. Reports about faults that are
 // over are ignored.
 func (m *Machine) handleFaultEvent(ev *Event) {
-	i := slices.IndexFunc(m.actions, func(a *action) bool { return a.fault.Ref == ev.Ref })
-	if i < 0 {
+	a := m.action(ev.Ref)
+	if a == nil {
 		return
 	}
-	a := m.actions[i]
 	if ev.Text != "" {
 		a.evidence = ev.Text
 	}
@@ -256,6 +268,9 @@ func (m *Machine) recordEffect(a *action, ev *Event) {
 		m.effective++
 		m.scheduler.Effective(a.fault.Ref, m.planTime(m.now))
 		a.on.diskDamaged = a.on.diskDamaged || a.spec.Class == faults.OfMedia
+	} else if e := m.trials.entry(a.fault.Ref); e.Effective == faults.Never {
+		m.effective++
+		e.Effective = m.now - m.chaosBegan
 	}
 	m.recordFault(a, history.EdgeEffective, at, ev.At)
 }

@@ -6,6 +6,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/history/random"
+	"pestle/run/internal/trials"
 	"pestle/scenarios"
 	"pestle/workload"
 )
@@ -68,11 +69,13 @@ type Machine struct {
 	commands   commands
 	watchdog   watchdog
 	broken     bool // the host has reported the event Broken
+	abandoned  bool // the run has given up on a broker
 
 	application application
+	trials      trialState
 
 	operation    *operation // the operator procedure in progress, such as an upgrade, or nil
-	stops        int        // number of broker stops made by operator procedures such as rolling restarts
+	stops        int        // number of faults that the plan does not list, such as the stops of a rolling restart
 	resizes      bool       // the plan adds or removes brokers
 	finalized    bool       // the cluster's feature level has been raised
 	spareProgram string     // binary that newly added brokers run
@@ -91,6 +94,9 @@ func New(c Config) *Machine {
 	m.admin = administration{enabled: c.Administers, replicas: c.Plan.Target.Copies()}
 	m.adaptFaults(c)
 	m.watchdog.longest = longestFault(m.planned)
+	if a := c.Plan.Workload.Application; a != nil && a.Builtin == "" {
+		m.trials.runner = trials.New(c.Plan, trialWorld{m})
+	}
 	m.stages = m.timetable()
 	m.stage = -1
 	return m
@@ -124,12 +130,13 @@ func (m *Machine) timetable() []stage {
 		{done: m.startNextService},
 		{enter: func() { producers(); m.scheduleLate() }, done: sending},
 		// A run that fails to warm up skips chaos and ends as inconclusive.
-		{phase: history.PhaseWarmUp, enter: func() { m.boot += m.activeTime() }, done: func() bool { return !cold() }, timeout: p.WarmUpWithin},
-		{phase: history.PhaseChaos, skip: cold, enter: m.beginChaos, done: func() bool { return m.reached(m.chaosBegan + p.Chaos) }},
+		{phase: history.PhaseWarmUp, enter: m.beginWarmUp, done: func() bool { return !cold() }, timeout: p.WarmUpWithin, onTimeout: m.warmUpTimedOut},
+		{phase: history.PhaseChaos, skip: cold, enter: m.beginChaos, done: m.chaosOver},
 		{phase: history.PhaseHeal, skip: cold, done: func() bool {
 			return len(m.actions) == 0 && m.operation == nil && m.operatorIdle() && served() && reading() && sending()
 		}},
 		m.finalAudit(),
+		m.lastCheckStage(),
 		// A built-in client creates its channel when it subscribes. A client program relies on Pestle.
 		{
 			phase: history.PhaseDrain, skip: func() bool { return !late || !m.plan.HasClientProgram() },
@@ -152,6 +159,7 @@ func (m *Machine) Step(now int64, ev Event, fx *Effects) {
 	if m.Over() {
 		return
 	}
+	m.holdPlanForApplication()
 	m.handleEvent(&ev)
 	m.deadline = never
 	if m.stage < 0 {
@@ -274,6 +282,9 @@ func (m *Machine) Observe(now int64, e history.Event) {
 			p.ready, m.deadline = true, now
 		}
 	}
+	if m.trials.runner != nil {
+		m.observeForTrials(now, e)
+	}
 	if m.drain != nil {
 		m.drain.Observe(e)
 	}
@@ -365,6 +376,7 @@ func (m *Machine) advance() {
 	m.holdBackQuiet()
 	m.operate()
 	m.advanceFaults()
+	m.advanceTrials()
 	m.advanceOperation()
 	m.advanceAudit()
 	m.keepQuiet()
@@ -376,11 +388,12 @@ type Progress struct {
 	Acks, Consumes int64
 	Faults         int    // number of faults that took effect
 	Waiting        string // description of a long wait, such as "broker-1 to become ready"; "" if there is none
+	Trial          string // description of the standard fault in progress, or ""
 }
 
 // Progress returns the run's current phase and counters.
 func (m *Machine) Progress() Progress {
-	return Progress{Phase: m.phase, Acks: m.acks, Consumes: m.consumes, Faults: m.effective, Waiting: m.waiting()}
+	return Progress{Phase: m.phase, Acks: m.acks, Consumes: m.consumes, Faults: m.effective, Waiting: m.waiting(), Trial: m.trials.runner.Current()}
 }
 
 // WarmedUp reports whether the run reached the number of acks that the plan requires for
@@ -393,7 +406,7 @@ func (m *Machine) Faults() []faults.Entry {
 	if m.scheduler == nil {
 		return nil
 	}
-	return m.scheduler.Entries()
+	return m.trials.complete(m.scheduler.Entries())
 }
 
 // LeftOut returns the distinct reasons why planned faults were skipped or the run was cut

@@ -363,7 +363,7 @@ func (m *Machine) stopForRestart(o *operation, s *step) {
 }
 
 // isStep reports whether an active fault is a restart made by an operator procedure, such
-// as an upgrade, rather than a fault listed in the plan.
+// as an upgrade, or part of a trial, rather than a fault listed in the plan.
 func (m *Machine) isStep(a *action) bool { return a.fault.Ref > len(m.planned) }
 
 // advanceStep advances the step in progress and reports whether it has ended.

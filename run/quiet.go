@@ -44,7 +44,7 @@ func (m *Machine) keepQuiet() {
 	q.lastAck.observe(m.acks, m.now)
 	q.lastConsume.observe(m.consumes, m.now)
 	switch {
-	case len(m.actions) > 0 || m.stepping() || m.clientStarting():
+	case len(m.actions) > 0 || m.stepping() || m.clientStarting() || m.trials.runner.Disturbs():
 		q.faultFreeSince = never
 	case q.faultFreeSince == never:
 		q.faultFreeSince = m.now

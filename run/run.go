@@ -26,6 +26,7 @@ package run
 import (
 	"pestle/faults"
 	"pestle/history"
+	"pestle/run/internal/trials"
 	"pestle/scenarios"
 	"pestle/systems/target"
 )
@@ -164,6 +165,9 @@ const (
 	// AwaitEffects says that the application under test has been sent its last input. The host
 	// responds with EffectsSettled.
 	AwaitEffects
+	// Instruct passes Command to a producer, or to the tracer of the application under test. Any
+	// response is a note in the history.
+	Instruct
 )
 
 // Effect is a command that the machine gives to its host.
@@ -178,6 +182,7 @@ type Effect struct {
 	Change   target.Change
 	Program  string // when starting a broker, Pestle's binary or another system's version; "" means the default
 	Task     Task
+	Command  *trials.Command
 	Waited   int64 // for Abandon, the time without faults in which the call failed to succeed; 0 if the call is not judged
 	Replicas bool  // for Look, also report the brokers whose replicas of the topic lag
 	Until    int64

@@ -209,7 +209,7 @@ func (m *Machine) exited(p *process, how End, words string) {
 // leaveOut abandons a broker that does not come back. The run continues without it.
 func (m *Machine) leaveOut(p *process, why string) {
 	m.note(history.NoteAbsent, p, why)
-	p.retired, p.member, p.replaces = true, false, ""
+	p.retired, p.member, p.replaces, m.abandoned = true, false, "", true
 }
 
 // stopTimedOut records that a broker has not shut down in time. That is a failure if the broker
@@ -260,6 +260,7 @@ func (m *Machine) supervise(p *process) {
 			return
 		}
 		m.giveUp(a, faults.ReasonNoEffect)
+	case !p.ready && p.Role == faults.Application && p.incarnations > 1: // the check of its recovery reports this
 	case !p.ready && !p.retired && (p.overdue && len(m.actions) == 0 || m.timedOut(p.since, readyWithin)):
 		if p.Role != faults.Broker {
 			m.fail(p.Name + " did not start in time")

@@ -80,7 +80,7 @@ func applicationKeys() []form.Key {
 		{Path: "application.keys", Shape: form.Number, Lo: 1, Hi: maxInputKeys, Default: "8", About: "The number of different keys. With Kafka, the key is also the record's key, and selects the partition."},
 		command("application.prepare", false, "A command that runs once before the brokers start, for example to empty the application's store. If application.processes has stores, it runs when they are ready. It must succeed within two minutes."),
 		{Path: "application.effects", Shape: form.Map, Required: true, About: "Where the application's effects appear. Set exactly one of command and topic."},
-		command("application.effects.command", false, "A command that prints one line for each effect in the store, oldest first. Each line contains the id of its input. The command runs twice a second."),
+		command("application.effects.command", false, "A command that prints one line for each effect in the store, oldest first. Each line contains the ids of its inputs. The command runs twice a second, and with faults: standard as often as a quarter of the time allows."),
 		{Path: "application.effects.topic", Shape: form.Text, Hi: maxLiteralName, About: "A topic to which the application publishes one message for each input. Each message contains the id of its input. Pestle creates the topic, and reads only committed messages."},
 	}, nameKeys(), sendKeys(), serviceKeys(), []form.Key{
 		{Path: "application.guarantee", Shape: form.Choice, Choices: guarantees(), Default: history.EffectsAtLeastOnce, About: "How many effects an input may have. With exactly-once it has one, even if a producer's retry stored it twice. With once-per-copy, such an input may have one effect for each copy, as with Kafka's transactions."},

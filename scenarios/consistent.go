@@ -18,6 +18,7 @@ func (s Scenario) checkConsistency() error {
 	return firstError(
 		s.checkTarget(),
 		s.checkApplication(),
+		s.checkStandard(),
 		s.checkWorkload(),
 		s.checkGroups(),
 		s.checkPhases(),

@@ -74,6 +74,7 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 	s.adaptToProcesses(seed, &p)
 	p.Workload.Program, p.Omitted = s.program, append(p.Omitted, s.clientOmissions()...)
 	p.Workload.Application = s.most.Application
+	s.addStandard(&p)
 	if err := p.Supported(); err != nil {
 		return Plan{}, fmt.Errorf("%s: seed %d: %w", s.file.Where[""], seed, err)
 	}

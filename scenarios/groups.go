@@ -67,7 +67,7 @@ func (s Scenario) drawGroups(seed uint64) []string {
 // windows.
 func (s Scenario) checksProgress() bool {
 	return slices.Contains(s.properties, checker.ProducerProgress) || slices.Contains(s.properties, checker.ConsumerProgress) ||
-		slices.Contains(s.properties, checker.ApplicationProgress)
+		slices.Contains(s.properties, checker.ApplicationProgress) && !s.isStandard()
 }
 
 // placeGroups appends the plan's groups to its chaos phase. A group's faults follow one

@@ -20,6 +20,7 @@ func keys() form.Table {
 	all = append(all, valueKeys()...)
 	all = append(all, clientProgramKeys()...)
 	all = append(all, applicationKeys()...)
+	all = append(all, standardKeys()...)
 	all = append(all, phaseKeys()...)
 	all = append(all, featureKeys()...)
 	all = append(all, faultKeys()...)
@@ -193,7 +194,7 @@ func phaseKeys() []form.Key {
 		{Path: "phases.quiet.every", Shape: form.Duration, Lo: minQuiet, Hi: maxChaos, Default: "18s", About: "The time from the start of the chaos phase to the first quiet window (a period without faults), and between the starts of consecutive windows."},
 		{Path: "phases.quiet.for", Shape: form.Duration, Lo: minQuiet, Hi: maxChaos, Default: "12s", About: "The length of a quiet window (a period without faults). A window that would end after the chaos phase is left out."},
 		{Path: "phases.recovery", To: "phases.recovery", Shape: form.Duration, Lo: minRecovery, Hi: maxRecovery, About: "The time limit of the progress checks: during a quiet window (a period without faults), the system is expected to acknowledge a send and deliver a message within this time. The default is 8s, or two thirds of the window if that is shorter."},
-		{Path: "phases.drain", To: "phases.drain_within", Shape: form.Duration, Lo: minDrain, Hi: maxDrain, Default: "1m", About: "The time limit for the backlog to reach zero after all faults are healed."},
+		{Path: "phases.drain", To: "phases.drain_within", Shape: form.Duration, Lo: minDrain, Hi: maxDrain, Default: "1m", About: "The time limit for the backlog to reach zero after all faults are healed. A missing effect of an application is then awaited for the same time."},
 	}
 }
 
@@ -226,7 +227,7 @@ func faultKeys() []form.Key {
 		points = append(points, p.Name)
 	}
 	all := []form.Key{
-		{Path: "faults", Shape: form.List, Hi: maxFaultLines, About: "The faults to inject. Each entry of this list, called a fault line, gets its random values independently of the others. Without this key, brokers are paused and killed, and consumers or the application are killed. Write [] for no faults."},
+		{Path: "faults", Shape: form.List, Hi: maxFaultLines, Choices: []string{standardKey}, About: "The faults to inject. Each entry of this list, called a fault line, gets its random values independently of the others. Without this key, brokers are paused and killed, and consumers or the application are killed. Write [] for no faults. With an application, write standard for outages and a fault at each of its steps."},
 		{Path: "faults[].name", Shape: form.Slug, About: "A name for this entry of the faults list, which another entry can refer to in after.fault. In the path of a --set flag, it can replace the entry's index."},
 		{Path: "faults[].group", Shape: form.Slug, About: "The fault group that this entry belongs to; see few.groups. A group runs after the faults that have no group, and extends the chaos phase. Its entries run in the order of the file, each once the previous one has ended and all brokers are ready. A quiet window follows if a progress property is required. An entry that sets after.fault belongs to the group of its trigger."},
 		{Path: "faults[].kind", Shape: form.Choice, Choices: kinds, Required: true, About: "The kind of fault."},

@@ -189,7 +189,7 @@ func ParseWithSystem(file string, source []byte, settings []string, system *targ
 			err = firstError(err, set(root, setting))
 		}
 	}
-	if err != nil {
+	if err = firstError(err, addStandardDefaults(root)); err != nil {
 		return Scenario{}, err
 	}
 	if system, err = describedSystem(file, root, system); err != nil {
@@ -288,6 +288,18 @@ func addDefaults(root *form.Node) error {
 	}
 	root.Complete(usual)
 	return nil
+}
+
+// addStandardDefaults completes a scenario that has standard faults.
+func addStandardDefaults(root *form.Node) error {
+	if !root.At("faults").Says(standardKey) {
+		return nil
+	}
+	usual, err := form.Parse([]byte(standardDefaults), form.In(defaultsName))
+	if err == nil {
+		root.Complete(usual)
+	}
+	return err
 }
 
 // ReadPlan reads and checks a plan file. Errors name the file.

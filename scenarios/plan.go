@@ -27,6 +27,8 @@ type Plan struct {
 	Workload Workload       `json:"workload"`
 	Phases   Phases         `json:"phases"`
 	Faults   []faults.Fault `json:"faults"` // Sorted by Ref.
+	// Standard is set, in place of Faults, for "faults: standard".
+	Standard *Standard `json:"standard,omitempty"`
 
 	Simulation Simulation `json:"simulation,omitzero"` // Ignored outside simulation.
 

@@ -150,7 +150,12 @@ func valueSchema(k form.Key) object {
 	case form.Map:
 		return mappingSchema(k.Path)
 	case form.List:
-		return object{{"type", "array"}, {"minItems", k.Lo}, {"maxItems", k.Hi}, {"items", mappingSchema(k.Path + "[]")}}
+		list := object{{"type", "array"}, {"minItems", k.Lo}, {"maxItems", k.Hi}, {"items", mappingSchema(k.Path + "[]")}}
+		if k.Choices != nil { // each keyword applies only to values of its own type
+			list[0].value = []string{"array", "string"}
+			list = append(list, field{"pattern", "^(" + strings.Join(k.Choices, "|") + ")$"})
+		}
+		return list
 	case form.Text:
 		return object{{"type", "string"}, {"minLength", 1}, {"maxLength", k.Hi}}
 	case form.Name:

@@ -18,6 +18,10 @@ func (p Plan) Timetable() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s, seed %d, plan %s\n\n", p.Scenario, p.Seed, p.ShortHash())
 	p.writeParts(&b)
+	if p.Standard != nil {
+		p.writeStandard(&b)
+		return b.String() + "\nsha-256 " + p.Hash() + "\n"
+	}
 	width := len("pause") // width of the kind column
 	for _, f := range p.Faults {
 		width = max(width, len(f.Kind))
@@ -96,7 +100,11 @@ func (p Plan) writeParts(b *strings.Builder) {
 		if w.Application != nil && w.Application.Builtin == "" {
 			bodies = fmt.Sprintf("each %.60q", w.Application.Input.Template)
 		}
-		fmt.Fprintf(b, "          %s: %s per second to %s, %s, at most %d pending", x.Name, counted((second+x.Interval/2)/x.Interval, "message"), w.destination(), bodies, x.Pending)
+		pace := counted((second+x.Interval/2)/x.Interval, "message") + " per second"
+		if x.OnRequest {
+			pace = "inputs as the faults need them"
+		}
+		fmt.Fprintf(b, "          %s: %s to %s, %s, at most %d pending", x.Name, pace, w.destination(), bodies, x.Pending)
 		if x.DeferPermille > 0 {
 			fmt.Fprintf(b, ", %s deferred by %s..%s", form.FormatPercent(x.DeferPermille), form.FormatDuration(x.DeferMin), form.FormatDuration(x.DeferMax))
 		}
@@ -138,9 +146,12 @@ func (p Plan) writeParts(b *strings.Builder) {
 	if n := w.Neighbours; n.Backlog+n.Stalled > 0 {
 		fmt.Fprintf(b, "          other users: %d unread messages, %d stalled uploads\n", n.Backlog, n.Stalled)
 	}
-	ph := p.Phases
+	ph, chaos := p.Phases, form.FormatDuration(p.Phases.Chaos)
+	if p.Standard != nil {
+		chaos = "until the last fault"
+	}
 	fmt.Fprintf(b, "phases    warm-up %d acks within %s, chaos %s, drain within %s\n",
-		ph.WarmUpAcks, form.FormatDuration(ph.WarmUpWithin), form.FormatDuration(ph.Chaos), form.FormatDuration(ph.DrainWithin))
+		ph.WarmUpAcks, form.FormatDuration(ph.WarmUpWithin), chaos, form.FormatDuration(ph.DrainWithin))
 }
 
 // formatRanges formats the first few ranges of message counters.

@@ -103,21 +103,21 @@ func (d *display) progress(p driver.Progress) {
 	if p.Elapsed <= p.Total { // the time that a run waits for its brokers is not in the total
 		elapsed += fmt.Sprintf("/%.0f", p.Total.Seconds())
 	}
-	text := fmt.Sprintf("%-8s %s s  %d acks (%d/s), %d deliveries, faults %d/%d", p.Phase, elapsed, p.Acks, rate, p.Consumes, p.Faults, p.Planned)
+	text := fmt.Sprintf("%-8s %s s  %d acks (%d/s), %d deliveries, faults %d/%d", p.Phase, elapsed, p.Acks, rate, p.Consumes, p.Faults, max(p.Faults, p.Planned))
 	switch {
-	case p.Waiting != "" && d.Terminal: // a line that wraps cannot be redrawn
+	case waitingFor(p) != "" && d.Terminal: // a line that wraps cannot be redrawn
 		text = fmt.Sprintf("%-8s %s s  %.58s", p.Phase, elapsed, waitingFor(p))
-	case p.Waiting != "":
+	case waitingFor(p) != "":
 		text += "; " + waitingFor(p)
 	}
 	d.Redraw(text)
 	d.Shown, d.phase, d.acks = now, p.Phase, p.Acks
 }
 
-// waitingFor says what holds up a run, or returns "" if nothing does.
+// waitingFor says what holds up a run, or else which standard fault is in progress. It may return "".
 func waitingFor(p driver.Progress) string {
 	if p.Waiting == "" {
-		return ""
+		return p.Trial
 	}
 	return "waiting for " + p.Waiting
 }

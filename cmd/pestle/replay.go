@@ -34,6 +34,7 @@ type replayFlags struct {
 	at      string
 	exec    string
 	current bool
+	all     bool
 	outputFlags
 }
 
@@ -57,7 +58,10 @@ inputs that changed. A difference with the same inputs is a harness error. With
 the guest's run directory; it then exits with 0, or with 2 if the command failed.
 
 A run of the process or docker world never repeats exactly. Use --times to measure
-how often it fails; the output gives the rate with its 95 % confidence interval.`,
+how often it fails; the output gives the rate with its 95 % confidence interval.
+
+If a run with faults: standard failed, replay injects only the fault that caused
+its violation, unless you pass --all-faults. In the vm world, that needs --current.`,
 		Example: `  pestle replay runs/first-light-7
   pestle replay runs/first-light-7 --until 12.5s --log debug
   pestle replay runs/first-light-7 --message producer-1-42
@@ -74,6 +78,7 @@ how often it fails; the output gives the rate with its 95 % confidence interval.
 	flags.StringVar(&f.at, "at", "", "the `time` at which to run --exec, such as 12.5s after the first event (vm only)")
 	flags.StringVar(&f.exec, "exec", "", "the shell `command` to run in the guest at the time --at (vm only)")
 	flags.BoolVar(&f.current, "current", false, "use this machine's present files and this build instead of the recorded ones (vm only)")
+	flags.BoolVar(&f.all, "all-faults", false, "with faults: standard, inject all faults instead of only the one that failed")
 	flags.StringVar(&f.out, "out", "", "run directory (default runs/<scenario>-<seed>-<time>)")
 	f.register(cmd)
 	return cmd
@@ -126,6 +131,8 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 	}
 	if recorded.VM != nil && !f.current {
 		o.Replay = run
+	} else if _, v, _ := reports.Subject(checker.Verdict{Properties: recorded.Properties}); !f.all {
+		plan = plan.WithOnlyTrial(v.Trial)
 	}
 	if err := preflightRun(cmd, cmd.ErrOrStderr(), plan, o, f.json); err != nil {
 		return err

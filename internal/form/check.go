@@ -114,6 +114,10 @@ func (v Values) checkKey(n *Node, path string, k Key) error {
 		v.of[path] = value{span: n.lines}
 		return v.checkMapping(n, path, k.Path)
 	case List:
+		if slices.ContainsFunc(k.Choices, n.Says) {
+			v.of[path] = value{text: n.text}
+			return nil
+		}
 		if n.kind != sequence {
 			return wrongShapeError(n, path, k)
 		}

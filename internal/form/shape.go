@@ -45,7 +45,7 @@ type Key struct {
 	Path     string // Dotted path from the top level; [] stands for the items of a list.
 	Shape    Shape
 	Lo, Hi   int64    // Bounds of a number in base units (ns, permille, bytes), or of a list's length.
-	Choices  []string // Allowed values for the shapes Choice, Choices and Drawn.
+	Choices  []string // Allowed values for the shapes Choice, Choices and Drawn, and words that can replace a List.
 	Set      []int64  // Allowed numbers for the shape OneOf.
 	Required bool     // Whether the key must be present when its parent mapping is.
 	Default  string   // Default value in file syntax, or "" for none.
@@ -149,7 +149,7 @@ func (k Key) Wanted() string {
 	case Map:
 		return "a mapping of keys"
 	case List:
-		return "a list of mappings"
+		return strings.Join(append([]string{"a list of mappings"}, k.Choices...), ", or ")
 	case Literal:
 		return "a single value"
 	case Any:

@@ -22,13 +22,14 @@ import (
 // This file observes the effects of an application under test.
 
 const (
-	readEffectsEvery = 500 * time.Millisecond
-	lastListingTries = 3
-	listWithin       = 20 * time.Second
-	prepareWithin    = 2 * time.Minute
-	outputChannel    = scenarios.OutputChannel
-	outputInFlight   = 100
-	outputLease      = 5 * time.Second
+	readEffectsEvery   = 500 * time.Millisecond
+	readEffectsSoonest = 50 * time.Millisecond
+	lastListingTries   = 3
+	listWithin         = 20 * time.Second
+	prepareWithin      = 2 * time.Minute
+	outputChannel      = scenarios.OutputChannel
+	outputInFlight     = 100
+	outputLease        = 5 * time.Second
 )
 
 // application holds what the driver knows about the application. Only the main loop uses its
@@ -40,7 +41,9 @@ type application struct {
 
 	links   map[string]bool // the brokers to which the reader of the output is connected
 	backlog effects.Backlog
-	closed  bool // the effects were read for the last time
+	listErr error  // why the latest listing failed, or nil
+	refusal string // why the latest send was not accepted, or ""
+	closed  bool   // the effects were read for the last time
 
 	draining atomic.Bool // the backlog is to be polled too
 	stop     context.CancelFunc
@@ -50,6 +53,18 @@ type application struct {
 func isInstance(process string) bool {
 	role, _ := faults.RoleOf(process)
 	return role == faults.Application
+}
+
+// observe records the outcome of a send. a may be nil.
+func (a *application) observe(e history.Event) {
+	switch {
+	case a == nil:
+	case e.Ev == history.Ack:
+		a.refusal = ""
+		a.ledger.Acked(e.ID)
+	case e.Ev == history.Fail, e.Ev == history.Unknown:
+		a.refusal = e.Text
+	}
 }
 
 // noteApplication writes a note about the application.
@@ -70,7 +85,7 @@ func (l *runner) prepareApplication(ctx context.Context) error {
 	}
 	l.app = &application{
 		Application: a, links: map[string]bool{},
-		ledger: effects.NewLedger(time.Duration(l.Plan.Phases.Recovery), time.Duration(l.Plan.Workload.MsgTimeout), l.noteApplication),
+		ledger: effects.NewLedger(l.Plan, l.noteApplication),
 	}
 	declared := history.Event{What: history.NoteApplication, Text: a.Guarantee, Topic: l.Plan.OutputTopic()}
 	if a.OrderByKey {
@@ -93,7 +108,7 @@ func (l *runner) startInstance(name string) {
 		return
 	}
 	go l.watchStarvation(name, history.NoteAppStarved)
-	l.app.logs = append(l.app.logs, effects.NewLog(name, rundir.Log(l.Dir, name)))
+	l.app.logs = append(l.app.logs, effects.NewLog(name, rundir.Log(l.Dir, name), l.app.Input))
 	if l.app.stop == nil && !l.instance(name).Store {
 		ctx, stop := context.WithCancel(l.ctx)
 		l.app.stop = stop
@@ -127,9 +142,9 @@ func (l *runner) postWhileOpen(ctx context.Context, do func()) {
 
 // pollEffects reads the effects at intervals, and after the drain also the backlog.
 func (l *runner) pollEffects(ctx context.Context) {
-	for a := l.app; ; {
+	for a, pause := l.app, readEffectsEvery; ; {
 		select {
-		case <-time.After(readEffectsEvery):
+		case <-time.After(pause):
 		case <-ctx.Done():
 			return
 		}
@@ -143,11 +158,17 @@ func (l *runner) pollEffects(ctx context.Context) {
 		if len(a.List) > 0 {
 			var err error
 			if listing, err = l.list(ctx); err != nil {
+				l.postWhileOpen(ctx, func() { a.listErr = err })
+				pause = readEffectsEvery
 				continue // a fault may have locked the store; only the last listing must succeed
 			}
 		}
+		// Standard faults wait for effects, so they are read as often as a quarter of the time allows.
+		if pause = readEffectsEvery; l.Plan.Standard != nil && len(a.List) > 0 && !draining {
+			pause = min(max(3*time.Since(began), readEffectsSoonest), readEffectsEvery)
+		}
 		l.postWhileOpen(ctx, func() {
-			if a.Output != "" && len(a.links) == 0 {
+			if a.listErr = nil; a.Output != "" && len(a.links) == 0 {
 				return
 			}
 			a.ledger.Listed(listing, false)
@@ -250,6 +271,7 @@ func (l *runner) finishEffects() {
 		return
 	}
 	a.stopWatching()
+	l.noteLogTails("")
 	var err error
 	for try := 0; try < lastListingTries && len(a.List) > 0; try++ {
 		var listing []byte
@@ -266,5 +288,9 @@ func (l *runner) finishEffects() {
 		l.noteApplication(history.Event{What: history.NoteEffectsUnknown, Text: err.Error()})
 		return
 	}
-	l.noteApplication(history.Event{What: history.NoteEffectsFinal, Size: int(a.backlog.Messages)})
+	final := history.Event{What: history.NoteEffectsFinal, Size: int(a.backlog.Messages), Defer: int64(a.ledger.SteadyFor(time.Now()))}
+	if !a.backlog.Known {
+		final.Text = "the backlog is unknown"
+	}
+	l.noteApplication(final)
 }

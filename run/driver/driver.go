@@ -68,7 +68,7 @@ type Options struct {
 // Progress is a snapshot of a run's phase, counters and elapsed time.
 type Progress struct {
 	run.Progress
-	Elapsed, Total time.Duration // Total is the sum of the plan's phases; a run that waits for its brokers can exceed it
+	Elapsed, Total time.Duration // Total is the sum of the plan's phases, or 0 with standard faults; a run that waits for its brokers can exceed it
 	Planned        int           // number of faults in the plan
 	Starved        time.Duration // time for which brokers have waited for a CPU, summed over the brokers
 }
@@ -112,7 +112,8 @@ type runner struct {
 	endPhase       context.CancelFunc // ends the background work of the current phase or quiet window; nil before the first
 	side           *realworld.Runner  // nil if the run has no side topics
 	app            *application       // nil if the run has no application under test
-	storeOnce      sync.Once          // creates the store of workload.values
+	tracing        tracing
+	storeOnce      sync.Once // creates the store of workload.values
 	values         valueWriters
 	replaced       []systems.Node
 	sighted        []string         // sorted names of the channels that a broker has reported; "" is the topic
@@ -209,7 +210,7 @@ func (l *runner) prepare(ctx context.Context) error {
 	if err := l.prepareApplication(ctx); err != nil {
 		return errors.Join(err, l.history.file.Close())
 	}
-	return l.declareRetention()
+	return errors.Join(l.startTracing(), l.declareRetention())
 }
 
 // use sets the system under test.
@@ -246,6 +247,7 @@ func (l *runner) checkExternal(ctx context.Context, n systems.Node) error {
 // and executes the effects.
 func (l *runner) runCycle() {
 	l.followApplicationLogs()
+	l.noteOvertaking()
 	l.collectReports()
 	l.check(l.checkScripted())
 	l.check(l.inbox.read(l.observe))
@@ -271,9 +273,13 @@ func (l *runner) runCycle() {
 func (l *runner) reportProgress() {
 	if l.Progress != nil {
 		p := l.Plan.Phases
+		total := time.Duration(p.WarmUpWithin + p.Chaos + p.DrainWithin)
+		if l.Plan.Standard != nil {
+			total = 0
+		}
 		l.Progress(Progress{
 			Progress: l.machine.Progress(), Elapsed: time.Since(l.began), Planned: len(l.Plan.Faults), Starved: l.starved,
-			Total: time.Duration(p.WarmUpWithin + p.Chaos + p.DrainWithin),
+			Total: total,
 		})
 	}
 }
@@ -326,9 +332,7 @@ func (l *runner) observe(e history.Event) {
 	if e.What == history.NoteStarved {
 		l.starved += time.Duration(e.Defer)
 	}
-	if l.app != nil && e.Ev == history.Ack {
-		l.app.ledger.Acked(e.ID)
-	}
+	l.app.observe(e)
 }
 
 // check records the first harness error, which ends the run.
@@ -374,7 +378,7 @@ func (l *runner) closeDesk() error {
 // histories from their state files.
 func (l *runner) shutDown() error {
 	l.app.stopWatching()
-	errs := []error{l.healCommands(), l.Host.Close()}
+	errs := []error{l.healCommands(), l.Host.Close(), l.tracing.close()}
 	for _, name := range scenarios.Streams(l.Plan) {
 		if l.incarnations[name] > 0 {
 			errs = append(errs, client.Reconcile(l.Plan, l.Dir, name))

@@ -41,6 +41,9 @@ func (l *runner) execute(e *run.Effect) {
 			words, _ := l.Host.LastWords(e.Line.Target)
 			e.Line.Text += "; its log ends: " + words
 		}
+		if e.Line.What == history.NoteAppStalled {
+			l.noteLogTails(e.Line.Target)
+		}
 		l.check(l.history.note(e.Line))
 		if e.Line.Ev == history.Note && e.Line.What == history.NoteAbsent {
 			l.inspectAbsent(e.Line.Target)
@@ -100,12 +103,14 @@ func (l *runner) execute(e *run.Effect) {
 		l.abandonCall(e.Waited, e.Process)
 	case run.AwaitEffects:
 		l.app.draining.Store(true)
+	case run.Instruct:
+		l.instruct(e.Command)
 	case run.Grant:
 		l.grant(e.Until)
 	case run.Done:
 		l.over = true
 		if e.Text != "" {
-			l.check(errors.New(e.Text))
+			l.check(errors.New(e.Text + l.whyNoEffect(e.Text)))
 		}
 	}
 }

@@ -1,6 +1,8 @@
 package driver
 
 import (
+	"slices"
+
 	"pestle/history"
 	"pestle/history/stream"
 	"pestle/internal/rundir"
@@ -62,7 +64,7 @@ func (b *inbox) tail(name string) *tail {
 // read reads the events written since the previous call. observe receives them at once; the
 // sink receives them as soon as their merged order is certain.
 func (b *inbox) read(observe func(history.Event)) error {
-	for i := range b.tails {
+	for i := range slices.Backward(b.tails) { // the harness's notes about an input must follow its send
 		if b.tails[i].closed {
 			continue
 		}

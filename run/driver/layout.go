@@ -97,7 +97,7 @@ func (l Layout) Command(p scenarios.Process, at Site) (systems.Command, error) {
 	}
 	if p.Role == faults.Application && l.Plan.Workload.Application.Builtin == "" {
 		s := scopeOf(l.Plan, site, at.Placer, p)
-		return s.command(s.service.Command), nil
+		return l.traced(p, at, s.command(s.service.Command)), nil
 	}
 	args := []string{
 		at.Program, "workload", string(p.Role),

@@ -31,7 +31,7 @@ func (l *runner) instance(name string) scenarios.Process {
 }
 
 // processAt returns the user's name for the process that listens at host:port, such as db, or "".
-// For application.command, it is the name of the instance.
+// For application.command, it is "the application".
 func (l *runner) processAt(address string) string {
 	placer, places := l.Host.(Placer)
 	host, port, err := net.SplitHostPort(address)
@@ -42,7 +42,7 @@ func (l *runner) processAt(address string) string {
 	for _, p := range scenarios.Cast(l.Plan) {
 		ownHost, ownPort, _ := net.SplitHostPort(placer.Place(p.Name).Address) // empty for other roles
 		if p.Role == faults.Application && port == ownPort && (ip.IsLoopback() || ip.Equal(net.ParseIP(ownHost))) {
-			return cmp.Or(p.Service, p.Name)
+			return cmp.Or(p.Service, "the application")
 		}
 	}
 	return ""

@@ -49,6 +49,7 @@ var Pestle = Rings{
 	{Path: "pestle/run/generator"},
 	{Path: "pestle/internal/worlds"},
 	{Path: "pestle/run"},
+	{Path: "pestle/run/internal/trials"},
 	{Path: "pestle/scenarios", Drivers: []string{"load.go"}},
 	{Path: "pestle/internal/form", Drivers: []string{"expand.go", "repair.go", "source.go", "yaml.go"}},
 	{Path: "pestle/sim", Drivers: []string{"run.go"}}, // run.go replaces crypto/rand.Reader during a run; see pestle/sim/chance

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"pestle/history"
+	"pestle/scenarios"
 	"pestle/workload"
 )
 
@@ -28,7 +29,7 @@ func (tr *transcript) want(t *testing.T, lines ...string) {
 
 func TestListingsAreRecordedAsChanges(t *testing.T) {
 	var tr transcript
-	l := NewLedger(time.Second, time.Second, tr.note)
+	l := NewLedger(planWith(history.EffectsExactlyOnce), tr.note)
 	l.Listed([]byte("producer-1-1\r\n\n7|producer-1-2|paid"), false)
 	tr.want(t, "app-effect producer-1-1", "app-effect producer-1-2")
 	l.Listed(nil, false)
@@ -39,7 +40,7 @@ func TestListingsAreRecordedAsChanges(t *testing.T) {
 
 func TestRedeliveryIsNoSecondEffect(t *testing.T) {
 	var tr transcript
-	l := NewLedger(time.Second, time.Second, tr.note)
+	l := NewLedger(planWith(history.EffectsExactlyOnce), tr.note)
 	deliver := func(body, position string, attempts int, positioned bool) {
 		l.Delivered("out", workload.Delivery{Body: []byte(body), Position: position, Attempts: attempts}, positioned)
 	}
@@ -55,20 +56,49 @@ func TestRedeliveryIsNoSecondEffect(t *testing.T) {
 	tr.want(t, "app-effect producer-1-2", "app-effect producer-1-3")
 }
 
+// planWith returns a plan with a recovery of 5 s, a lease of 3 s and a drain of 30 s.
+func planWith(guarantee string) scenarios.Plan {
+	return scenarios.Plan{
+		Workload: scenarios.Workload{MsgTimeout: 3e9, Application: &scenarios.Application{Guarantee: guarantee}},
+		Phases:   scenarios.Phases{Recovery: 5e9, DrainWithin: 30e9},
+	}
+}
+
+func TestRecordIsOneEffectOfEachInputThatItNames(t *testing.T) {
+	const record = `{"key": "producer-1-1", "orders": ["producer-1-1", "producer-1-2"]}`
+	var tr transcript
+	NewLedger(planWith(history.EffectsExactlyOnce), tr.note).Listed([]byte(record), true)
+	tr.want(t, "app-effect producer-1-1", "app-effect producer-1-2")
+	NewLedger(planWith(history.EffectsExactlyOnce), tr.note).Delivered("out", workload.Delivery{Body: []byte(record), Position: "7"}, true)
+	tr.want(t, "app-effect producer-1-1 7", "app-effect producer-1-2 7")
+}
+
+func TestTailKeepsTheLastLinesOfALongLog(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "log")
+	if err := os.WriteFile(path, []byte(strings.Repeat("old\n", readAtOnce)+"one\n\ntwo\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if got := strings.Join(Tail(path, 3), " "); got != "old one two" {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestSettled(t *testing.T) {
-	const never = -1
+	const never, once, often = -1, history.EffectsExactlyOnce, history.EffectsAtLeastOnce
 	for name, test := range map[string]struct {
-		backlog Backlog
-		missing bool
-		after   int // seconds
+		guarantee string
+		backlog   Backlog
+		missing   bool
+		after     int // seconds
 	}{
-		"all done":                            {Backlog{0, true}, false, 2},
-		"an effect is missing":                {Backlog{0, true}, true, 5},
-		"a delivery is open":                  {Backlog{1, true}, false, never},
-		"the backlog is unknown":              {Backlog{}, false, 8},
-		"that, and an effect is missing, too": {Backlog{}, true, never},
+		"all done":                                {often, Backlog{0, true}, false, 2},
+		"a late repeat would count":               {once, Backlog{0, true}, false, 5},
+		"an effect is missing, with no backlog":   {often, Backlog{0, true}, true, 30},
+		"an open delivery could repeat an effect": {once, Backlog{1, true}, false, 30},
+		"an open delivery changes nothing":        {often, Backlog{1, true}, false, 2},
+		"the backlog is unknown":                  {once, Backlog{}, false, 8},
 	} {
-		l := NewLedger(5*time.Second, 3*time.Second, func(history.Event) {})
+		l := NewLedger(planWith(test.guarantee), func(history.Event) {})
 		l.Acked("producer-1-1")
 		if !test.missing {
 			l.Listed([]byte("producer-1-1"), false)
@@ -88,7 +118,7 @@ func TestSettled(t *testing.T) {
 func TestLogReportsWholeLinesThatNameAnInput(t *testing.T) {
 	var tr transcript
 	path := filepath.Join(t.TempDir(), "application-1.log")
-	log := NewLog("application-1", path)
+	log := NewLog("application-1", path, workload.Input{})
 	readAfter := func(content string) {
 		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
 			t.Fatal(err)

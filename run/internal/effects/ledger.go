@@ -2,7 +2,7 @@
 // application's store, messages of its output topic and lines of its logs into history notes,
 // and decides when no further effect is to be expected. It checks no properties.
 //
-//	ledger := effects.NewLedger(recovery, lease, note)
+//	ledger := effects.NewLedger(plan, note)
 //	ledger.Acked("producer-1-1")
 //	ledger.Listed(output)           // notes the new effects
 //	if ledger.Settled(now, backlog) { … }
@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"pestle/history"
+	"pestle/scenarios"
 	"pestle/workload"
 )
 
@@ -24,8 +25,13 @@ const quotedBytes = 200
 
 // Ledger counts the effects of each input. It is not safe for concurrent use.
 type Ledger struct {
-	recovery, lease time.Duration
-	note            func(history.Event)
+	input        workload.Input
+	recovery     time.Duration // time that the application may take for an effect
+	lease        time.Duration // time after which the broker repeats a delivery
+	drain        time.Duration // time for which a missing effect is awaited
+	watch        time.Duration // time for which a late repeat is awaited
+	repeatsCount bool
+	note         func(history.Event)
 
 	copies    map[effect]int
 	positions map[placed]bool
@@ -33,6 +39,7 @@ type Ledger struct {
 
 	changed    bool // an effect was found since the last call of Settled
 	backlog    Backlog
+	drainFrom  time.Time // when Settled was first called
 	steadyFrom time.Time // since when the effects and the backlog have not changed
 	steady     int       // number of calls of Settled since then
 }
@@ -53,18 +60,40 @@ type Backlog struct {
 	Known    bool
 }
 
-// NewLedger returns an empty Ledger, which passes its history events to note. recovery is the
-// time that the application may take for an effect, and lease the time after which the broker
-// repeats a delivery.
-func NewLedger(recovery, lease time.Duration, note func(history.Event)) *Ledger {
-	return &Ledger{recovery: recovery, lease: lease, note: note, copies: map[effect]int{}, positions: map[placed]bool{}, missing: map[string]bool{}}
+// NewLedger returns an empty Ledger for a plan with an application. It passes its history events
+// to note.
+func NewLedger(plan scenarios.Plan, note func(history.Event)) *Ledger {
+	a := plan.Workload.Application
+	l := &Ledger{
+		input: a.Input, repeatsCount: a.Guarantee != history.EffectsAtLeastOnce, note: note,
+		recovery: time.Duration(plan.Phases.Recovery), lease: time.Duration(plan.Workload.MsgTimeout), drain: time.Duration(plan.Phases.DrainWithin),
+		copies: map[effect]int{}, positions: map[placed]bool{}, missing: map[string]bool{},
+	}
+	if a.Builtin == "" { // Pestle's own program has no timers
+		l.watch = l.recovery
+	}
+	return l
 }
 
-func effectIn(text []byte) effect {
-	if id, found := workload.FindID(text); found {
-		return effect{id: id.String()}
+// effectsIn returns one effect for each input that a record names, however often it does: an id
+// can be both a record's key and one of its fields.
+func (l *Ledger) effectsIn(record []byte) (list []effect) {
+	for _, id := range distinctIDs(l.input, record) {
+		list = append(list, effect{id: id.String()})
 	}
-	return effect{text: quote(text)}
+	if text := quote(record); list == nil && text != "" {
+		return []effect{{text: text}}
+	}
+	return list
+}
+
+func distinctIDs(in workload.Input, text []byte) []workload.ID {
+	seen := map[workload.ID]bool{}
+	return slices.DeleteFunc(in.FindIDs(text), func(id workload.ID) bool {
+		again := seen[id]
+		seen[id] = true
+		return again
+	})
 }
 
 func quote(text []byte) string {
@@ -90,7 +119,7 @@ func (l *Ledger) found(e effect, d workload.Delivery) {
 func (l *Ledger) Listed(output []byte, last bool) {
 	listed := make(map[effect]int, len(l.copies))
 	for line := range bytes.Lines(output) {
-		if e := effectIn(line); e != (effect{}) {
+		for _, e := range l.effectsIn(line) {
 			if listed[e]++; listed[e] > l.copies[e] {
 				l.found(e, workload.Delivery{})
 			}
@@ -110,35 +139,64 @@ func (l *Ledger) Listed(output []byte, last bool) {
 // says whether the broker gave the message its position. If the publisher did, equal positions
 // prove nothing, and only the number of attempts shows a redelivery.
 func (l *Ledger) Delivered(topic string, d workload.Delivery, positioned bool) {
-	e := effectIn(d.Body)
-	if m, _, _ := workload.Decode(topic, "", d.Body); m.ID != (workload.ID{}) { // an adapter may wrap the message in an envelope
-		e = effect{id: m.ID.String()}
-	} else if other := effectIn([]byte(d.Position)); e.id == "" && other.id != "" && !positioned { // or take its first line for the position
-		e = other
-	}
-	if !positioned {
-		if l.copies[e] == 0 || d.Attempts <= 1 {
-			l.found(e, workload.Delivery{Attempts: d.Attempts})
+	for _, e := range l.effectsOf(topic, d, positioned) {
+		if !positioned {
+			if l.copies[e] == 0 || d.Attempts <= 1 {
+				l.found(e, workload.Delivery{Attempts: d.Attempts})
+			}
+		} else if at := (placed{e, d.Position}); !l.positions[at] {
+			l.positions[at] = true
+			l.found(e, d)
 		}
-	} else if at := (placed{e, d.Position}); !l.positions[at] {
-		l.positions[at] = true
-		l.found(e, d)
 	}
 }
 
-// Settled reports whether the application has finished its work. Call it after the drain, each
+// effectsOf returns the effects in a message of the output topic.
+func (l *Ledger) effectsOf(topic string, d workload.Delivery, positioned bool) []effect {
+	list := l.effectsIn(d.Body)
+	if m, _, _ := workload.Decode(topic, "", d.Body); m.ID != (workload.ID{}) && !slices.Contains(list, effect{id: m.ID.String()}) {
+		return []effect{{id: m.ID.String()}} // an adapter may wrap the message in an envelope
+	}
+	if len(list) == 0 {
+		list = []effect{{}}
+	}
+	if other := l.effectsIn([]byte(d.Position)); !positioned && list[0].id == "" && len(other) > 0 && other[0].id != "" {
+		return other // or take its first line for the position
+	}
+	return list
+}
+
+// Settled reports whether no further effect is to be awaited. Call it after the last input, each
 // time that the backlog and then the effects have been read.
+//
+// An empty backlog never ends the wait for a missing effect, because the input may be in a retry
+// queue, an outbox or a later stage.
 func (l *Ledger) Settled(now time.Time, b Backlog) bool {
 	const polls = 2 // a message may be in transit during one poll
-	if l.steady++; l.changed || b != l.backlog || l.steadyFrom.IsZero() {
+	if l.drainFrom.IsZero() {
+		l.drainFrom, l.changed = now, true
+	}
+	if l.steady++; l.changed || b.Known && b != l.backlog {
 		l.changed, l.backlog, l.steadyFrom, l.steady = false, b, now, 0
 	}
-	switch idle := now.Sub(l.steadyFrom); {
-	case l.steady < polls || b.Messages > 0:
+	switch idle := l.SteadyFor(now); {
+	case l.steady < polls:
 		return false
-	case !b.Known: // a redelivery may still repeat an effect
-		return len(l.missing) == 0 && idle >= l.lease+l.recovery
-	default: // the application may acknowledge a message before its effect shows
-		return len(l.missing) == 0 || idle >= l.recovery
+	case len(l.missing) > 0, l.repeatsCount && l.backlog.Messages > 0:
+		return now.Sub(l.drainFrom) >= l.drain && idle >= l.recovery
+	case !l.repeatsCount:
+		return true
+	case !l.backlog.Known: // a redelivery may still repeat an effect
+		return idle >= l.lease+l.recovery
+	default:
+		return idle >= l.watch
 	}
+}
+
+// SteadyFor returns for how long Settled has seen no change of the effects or the backlog.
+func (l *Ledger) SteadyFor(now time.Time) time.Duration {
+	if l.changed || l.steadyFrom.IsZero() {
+		return 0
+	}
+	return now.Sub(l.steadyFrom)
 }

@@ -41,7 +41,11 @@ func (l *link) sendUntraced(why error) { l.send(Event{Op: Untraced, Data: []byte
 // launch calls trace, which returns only if tracing is impossible, and then replaces this process
 // with the service.
 func launch(o Options, trace func(*link) error) error {
-	if l, err := dial(o); err != nil {
+	l, err := dial(o)
+	if err := changeUser(); err != nil {
+		return err
+	}
+	if err != nil {
 		fmt.Fprintf(os.Stderr, "pestle: %s is not traced, because the harness does not answer in %s: %v\n", o.Instance, o.Dir, err)
 	} else {
 		l.sendUntraced(trace(l))

@@ -29,7 +29,13 @@ func Run(ctx context.Context, o Options) error {
 	if fd, err := strconv.Atoi(os.Getenv(gateVariable)); err == nil {
 		return becomeService(fd, o.Args)
 	}
-	return launch(o, func(l *link) error { return trace(ctx, l) })
+	user := os.Getuid()
+	return launch(o, func(l *link) error {
+		if os.Getuid() != user { // the change has cleared the signal with which the harness started this process
+			_ = unix.Prctl(unix.PR_SET_PDEATHSIG, uintptr(unix.SIGKILL), 0, 0, 0) // it fails only for an invalid signal
+		}
+		return trace(ctx, l)
+	})
 }
 
 // becomeService waits until this thread is traced, installs the filter and executes the service.

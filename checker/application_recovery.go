@@ -1,0 +1,94 @@
+package checker
+
+import (
+	"cmp"
+	"fmt"
+
+	"pestle/history"
+)
+
+// This file judges the checks in which the harness waits for an application, or for one instance
+// alone, to work again after a fault. They belong to the property application-progress.
+
+// recoveryChecks holds the results of the checks so far.
+type recoveryChecks struct {
+	check      recoveryCheck // The latest check.
+	recoveries int64
+	stalls     []Violation
+}
+
+// recoveryCheck is the evidence of one check.
+type recoveryCheck struct {
+	began       int64
+	first       *input // The first new input that was acked; nil if none was.
+	deliveredAt int64  // When one of Pestle's own consumers first received a new input; 0 if none did.
+	readAt      int64  // When the latest reading of the effects began.
+	blamed      bool   // The check has added a violation.
+}
+
+func (c *recoveryCheck) acked(in *input) {
+	if c.first == nil && in.sentAt >= c.began {
+		c.first = in
+	}
+}
+
+func (c *recoveryCheck) delivered(in *input, at int64) {
+	if in.sentAt >= c.began {
+		c.deliveredAt = cmp.Or(c.deliveredAt, at)
+	}
+}
+
+func (p *applicationProgress) note(a *application, e *history.Event) {
+	switch e.What {
+	case history.NoteAppChecked:
+		p.check = recoveryCheck{began: e.T}
+	case history.NoteAppRecovered:
+		p.recoveries++
+	case history.NoteAppStalled:
+		if why := p.whyBlameless(a); why != "" {
+			p.doubt = cmp.Or(p.doubt, fmt.Sprintf("%s had not recovered by %s, but %s", cmp.Or(e.Target, "the application"), p.at(e.T), why))
+		} else {
+			p.stalls, p.check.blamed = append(p.stalls, p.describeStall(a, e)), true
+		}
+	case history.NoteAppDependent:
+		if p.check.blamed {
+			p.stalls, p.check.blamed = p.stalls[:len(p.stalls)-1], false
+		}
+	}
+}
+
+// whyBlameless returns a clause that says why a check without a recovery proves nothing, or "".
+func (p *applicationProgress) whyBlameless(a *application) string {
+	c := &p.check
+	d := p.timeout(c.began, &a.scope)
+	switch {
+	case len(p.cfg.Streams) > 0 && (c.deliveredAt == 0 || c.deliveredAt > d.plain()):
+		return "the brokers did not serve Pestle's own clients either"
+	case c.readAt < d.plain():
+		return "its effects could not be read"
+	case a.lastEffectAt > p.now-d.allowed/4:
+		return "it was still working on older inputs"
+	case !p.passed(d, c.readAt):
+		return "it was waiting for CPU; use a less loaded machine"
+	}
+	return ""
+}
+
+func (p *applicationProgress) describeStall(a *application, e *history.Event) Violation {
+	t := a.trials.at(e.T)
+	after, waited := cmp.Or(t.what, "an outage"), duration(e.T-p.check.began)
+	v := Violation{T: e.T, Code: causeStoppedWorking, Trial: t.name, Headline: "the application stops working after " + after}
+	if p.check.first != nil {
+		v.ID = p.check.first.id
+	}
+	switch {
+	case e.Target != "":
+		v.Code, v.Headline = causeInstanceStopped, "instance "+e.Target+" stops working after "+after
+		v.Detail = fmt.Sprintf("%s handled no input in the %s until %s, while the other instances were stopped; it worked again after a restart", e.Target, waited, p.at(e.T))
+	case v.ID == "":
+		v.Detail = fmt.Sprintf("no input was accepted in the %s until %s, although no fault was active", waited, p.at(e.T))
+	default:
+		v.Detail = fmt.Sprintf("no new input had an effect in the %s until %s, although no fault was active; the last effect was at %s", waited, p.at(e.T), p.at(a.lastEffectAt))
+	}
+	return v
+}

@@ -1,0 +1,165 @@
+package reports
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"pestle/checker"
+	"pestle/history"
+	"pestle/internal/format"
+	"pestle/reports/page"
+)
+
+// This file shows an application's steps with the faults at them, and its last log lines.
+
+// applicationView is an Application together with its verdict.
+type applicationView struct {
+	Steps  []stepView
+	Others []trialView // the trials that were not aimed at a step
+	Logs   []ApplicationInstance
+}
+
+type stepView struct {
+	ApplicationStep
+	Trials []trialView
+	Failed bool
+}
+
+type trialView struct {
+	Label  string
+	Status Outcome // Inconclusive if the fault did not take effect
+}
+
+// Text returns the label, with the result unless that is a pass.
+func (t trialView) Text() string {
+	return t.Label + map[Outcome]string{Failed: " FAILS", Inconclusive: " (not reached)"}[t.Status]
+}
+
+// Glyph returns the symbol of the result.
+func (t trialView) Glyph() string { return page.Glyph(string(t.Status)) }
+
+// view returns nil if a is nil.
+func (a *Application) view(verdict checker.Verdict) *applicationView {
+	if a == nil {
+		return nil
+	}
+	v := &applicationView{Logs: slices.DeleteFunc(slices.Clone(a.Instances), func(in ApplicationInstance) bool { return in.Log == nil })}
+	for _, s := range a.Steps {
+		v.Steps = append(v.Steps, stepView{ApplicationStep: s})
+	}
+	failed := failedTrials(verdict)
+	for _, t := range a.Trials {
+		shown := trialView{Label: t.What, Status: Passed}
+		if !t.TookEffect {
+			shown.Status = Inconclusive
+		} else if failed[t.Name] {
+			shown.Status = Failed
+		}
+		if t.Step < 1 || t.Step > len(v.Steps) {
+			v.Others = append(v.Others, shown)
+			continue
+		}
+		action, _, _ := strings.Cut(t.Name, "/")
+		shown.Label = cmp.Or(map[string]string{history.AtStepKillProcess: "kill of the child", history.AtStepHoldKill: "hold and kill"}[action], action)
+		s := &v.Steps[t.Step-1]
+		s.Trials, s.Failed = append(s.Trials, shown), s.Failed || shown.Status == Failed
+	}
+	return v
+}
+
+func failedTrials(verdict checker.Verdict) map[string]bool {
+	failed := map[string]bool{}
+	for _, p := range verdict.Properties {
+		for _, v := range p.Violations {
+			failed[v.Trial] = true
+		}
+	}
+	return failed
+}
+
+// gap returns a clause that says what the faults at steps left out, or "". a may be nil.
+func (a *Application) gap() string {
+	if a == nil || !a.learned {
+		return ""
+	}
+	reached := map[int]bool{} // has the steps that a fault was aimed at
+	for _, t := range a.Trials {
+		reached[t.Step] = reached[t.Step] || t.TookEffect
+	}
+	maps.DeleteFunc(reached, func(step int, hit bool) bool { return step == 0 || hit })
+	switch {
+	case a.Untraced != "":
+		return "only timed faults were used, because the application could not be traced: " + a.Untraced
+	case len(a.Steps) == 0:
+		return "only timed faults were used, because no step of the application was found"
+	case len(reached) > 0:
+		return fmt.Sprintf("no fault reached %d of the application's %d steps", len(reached), len(a.Steps))
+	}
+	for _, name := range a.programs {
+		if !slices.ContainsFunc(a.Steps, func(s ApplicationStep) bool { return s.Process == name }) {
+			return "only timed faults were used on " + cmp.Or(name, "application.command") + ", of which no step was found"
+		}
+	}
+	return ""
+}
+
+// Warnings returns sentences about what the run did not test. a may be nil.
+func (a *Application) Warnings() (list []string) {
+	if a == nil {
+		return nil
+	}
+	if !a.Standard {
+		list = append(list, "Only timed faults were used, which rarely hit the gap between two writes. Use faults: standard for a fault at each step.")
+	}
+	for _, in := range a.Instances {
+		if in.Unchecked {
+			list = append(list, in.Name+" does not work while the other instances are stopped, even after a restart, so its recovery was not checked.")
+		}
+	}
+	return list
+}
+
+// applicationSteps returns the steps of an input, and the faults before each.
+func (s *summary) applicationSteps() string {
+	v := s.run.Application.view(s.verdict)
+	if v == nil || len(v.Steps) == 0 {
+		return ""
+	}
+	text := "Steps of one input, and the faults just before each:\n"
+	for _, step := range v.Steps {
+		var tried []string
+		for _, t := range step.Trials {
+			tried = append(tried, t.Text())
+		}
+		line := strings.TrimPrefix(step.Process+": ", ": ") + step.Name
+		if step.Sample != "" {
+			line += fmt.Sprintf(" (%.40s)", step.Sample)
+		}
+		mark := " "
+		if step.Failed {
+			mark = s.paint(string(Failed), ">")
+		}
+		const indent = 6
+		text += fmt.Sprintf("%s %2d  %s\n", mark, step.Number, Wrap(format.Printable(line+": "+cmp.Or(strings.Join(tried, ", "), "none")), indent))
+	}
+	return text
+}
+
+// applicationLogs quotes the last log lines of an application that has violated a property.
+func (s *summary) applicationLogs() (text string) {
+	const mostLogs, mostLines = 4, 3
+	v := s.run.Application.view(s.verdict)
+	if slug, _, _ := Subject(s.verdict); v == nil || !aboutApplication(slug) {
+		return ""
+	}
+	for _, in := range v.Logs[:min(len(v.Logs), mostLogs)] {
+		text += "Last log lines of " + format.Printable(in.Name) + ":\n"
+		for _, line := range in.Log[max(0, len(in.Log)-mostLines):] {
+			text += "  " + wrapFrom(format.Printable(line), 2, 4) + "\n"
+		}
+	}
+	return text
+}

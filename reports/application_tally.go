@@ -1,0 +1,144 @@
+package reports
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"pestle/faults"
+	"pestle/history"
+	"pestle/scenarios"
+	"pestle/workload"
+)
+
+// This file collects from the history what was tested of an application.
+
+// Application says what a run tested of the user's application.
+type Application struct {
+	Standard  bool                  `json:"standard"`           // the run had standard faults; otherwise it has no steps and no trials
+	Untraced  string                `json:"untraced,omitempty"` // why some instance could not be traced
+	Steps     []ApplicationStep     `json:"steps"`
+	Trials    []ApplicationTrial    `json:"trials"`
+	Instances []ApplicationInstance `json:"instances"`
+
+	input    workload.Input
+	programs []string // names of the processes that are no stores
+	learned  bool     // the run got as far as looking for steps
+}
+
+// ApplicationStep is one write that the application makes for an input.
+type ApplicationStep struct {
+	Number     int    `json:"number"`            // from 1
+	Process    string `json:"process,omitempty"` // name in application.processes
+	Name       string `json:"name"`
+	Sample     string `json:"sample,omitempty"`      // excerpt of the data
+	ByPosition bool   `json:"by_position,omitempty"` // the data is hidden, so only its destination and order identify the step
+}
+
+// ApplicationTrial is one of the standard faults.
+type ApplicationTrial struct {
+	Name       string `json:"name"` // as in Violation.Trial and the scenario key standard.only
+	What       string `json:"what"`
+	Step       int    `json:"step,omitempty"`  // number of the step that it was aimed at
+	Input      string `json:"input,omitempty"` // the input that it met, if that is known
+	TookEffect bool   `json:"took_effect"`
+}
+
+// ApplicationInstance is one process of the application, or the one that sends its inputs.
+type ApplicationInstance struct {
+	Name      string   `json:"name"`
+	Log       []string `json:"log,omitempty"`       // its last lines when it had stopped working, or else at the end
+	Unchecked bool     `json:"unchecked,omitempty"` // it does not work alone, so its recovery was not checked
+}
+
+// applicationTally builds an Application.
+type applicationTally struct {
+	Application
+	service  map[string]string   // the program of each instance that is no store
+	handlers map[string][]string // by input, the last instance of each program that handled it
+	effects  map[string][]int64  // times of the effects by instance; "" has all of them
+}
+
+func newApplicationTally(plan scenarios.Plan) *applicationTally {
+	a := plan.Workload.Application
+	if a == nil || a.Builtin != "" {
+		return nil
+	}
+	t := &applicationTally{service: map[string]string{}, handlers: map[string][]string{}, effects: map[string][]int64{}}
+	t.Application = Application{
+		Standard: plan.Standard != nil, input: a.Input,
+		Steps: []ApplicationStep{}, Trials: []ApplicationTrial{}, Instances: []ApplicationInstance{},
+	}
+	for _, p := range scenarios.Cast(plan) {
+		if p.Role == faults.Application && !p.Store {
+			t.service[p.Name], t.programs = p.Service, slices.Compact(append(t.programs, p.Service))
+		}
+	}
+	return t
+}
+
+func (t *applicationTally) observe(e *history.Event) {
+	switch e.What {
+	case history.NoteAppUntraced:
+		t.Untraced = cmp.Or(t.Untraced, e.Text)
+	case history.NoteAppStep:
+		t.Steps = append(t.Steps, ApplicationStep{Number: e.Try, Process: e.Target, Name: e.Text, Sample: e.Peer, ByPosition: e.Size > 0})
+	case history.NoteAppLearned:
+		t.learned = true
+	case history.NoteAppStruck, history.NoteAppMissed:
+		t.Trials = append(t.Trials, ApplicationTrial{Name: e.Pos, What: e.Text, Step: e.Try, Input: e.ID, TookEffect: e.What == history.NoteAppStruck})
+	case history.NoteAppDependent:
+		t.instance(e.Target).Unchecked = true
+	case history.NoteAppLogTail:
+		if in := t.instance(e.Target); in.Log == nil && e.Text != "" {
+			in.Log = strings.Split(e.Text, "\n")
+		}
+	case history.NoteAppHandled, history.NoteAppLogged:
+		if service, works := t.service[e.Target]; works {
+			others := slices.DeleteFunc(t.handlers[e.ID], func(name string) bool { return t.service[name] == service })
+			t.handlers[e.ID] = append(others, e.Target)
+		}
+	case history.NoteEffect:
+		for _, name := range append(t.handlers[e.ID], "") {
+			t.effects[name] = append(t.effects[name], e.T)
+		}
+		delete(t.handlers, e.ID)
+	}
+}
+
+func (a *Application) instance(name string) *ApplicationInstance {
+	i := slices.IndexFunc(a.Instances, func(in ApplicationInstance) bool { return in.Name == name })
+	if i < 0 {
+		i, a.Instances = len(a.Instances), append(a.Instances, ApplicationInstance{Name: name})
+	}
+	return &a.Instances[i]
+}
+
+// Application returns what was tested of the user's application, or nil if the plan has none.
+func (t *Tally) Application() *Application {
+	if t.application == nil {
+		return nil
+	}
+	return &t.application.Application
+}
+
+// charts draws the effects and, where tracing or logs show who handled the inputs, those of
+// each instance. t may be nil.
+func (t *applicationTally) charts(s scale) (list []chart) {
+	if t == nil {
+		return nil
+	}
+	names := []string{""}
+	if len(t.service) > 1 && len(t.effects) > 1 {
+		names = append(names, slices.Sorted(maps.Keys(t.service))...)
+	}
+	for _, name := range names {
+		counts := make([]int64, s.cells)
+		for _, at := range t.effects[name] {
+			counts[s.cell(at)]++
+		}
+		list = append(list, s.chart("effects", strings.TrimSuffix("effects/s, "+name, ", "), counts, nil, ""))
+	}
+	return list
+}

@@ -1,0 +1,145 @@
+package trials
+
+import (
+	"slices"
+	"strconv"
+
+	"pestle/history"
+)
+
+// This file follows the inputs and their effects, and paces the producers.
+
+const (
+	// An input follows the effect of the previous one. While that effect is missing, the interval
+	// grows from firstInterval to lastInterval, so that an outage leaves only a short backlog.
+	firstInterval, lastInterval = 200 * millisecond, second
+	// afterglow is the time for the steps that follow an effect, such as an acknowledgement.
+	afterglow = 300 * millisecond
+	// A burst has as many inputs as take burstTime to handle, within these bounds.
+	burstTime                   = 2 * second
+	smallestBurst, largestBurst = 2, 8
+)
+
+// inputs is what the history has said about the inputs so far.
+type inputs struct {
+	byID     map[string]*input
+	sentBy   map[string]int // number of inputs of each producer
+	latest   *input
+	sent     int   // number of inputs, which also numbers them
+	done     int   // the highest number of an input with an effect
+	effects  int   // number of inputs with an effect
+	activeAt int64 // when an input was last sent, or had its first effect
+	effectAt int64
+	turn     int // counts the Send commands, which go to the producers in turn
+}
+
+type input struct {
+	id               string
+	number           int
+	sentAt, effectAt int64 // effectAt is 0 until the input has an effect
+	handlers         []*instance
+}
+
+func (r *Runner) observeInput(e *history.Event) {
+	now := r.world.Now()
+	switch in := r.byID[e.ID]; {
+	case e.Ev == history.Attempt && in == nil:
+		r.sent++
+		r.sentBy[e.Src]++
+		r.latest, r.activeAt = &input{id: e.ID, number: r.sent, sentAt: now}, now
+		r.byID[e.ID] = r.latest
+	case in == nil || in.effectAt > 0:
+	case e.What == history.NoteAppHandled:
+		if by := r.instance(e.Target); by != nil && !slices.Contains(in.handlers, by) {
+			in.handlers = append(in.handlers, by)
+		}
+	case e.What == history.NoteAppLogged:
+		if by := r.instance(e.Target); by != nil && in.sentAt > by.startedAt {
+			by.working = true
+		}
+	case e.What == history.NoteEffect:
+		in.effectAt, r.effectAt, r.activeAt, r.done = now, now, now, max(r.done, in.number)
+		r.effects++
+		r.credit(in)
+	}
+}
+
+// credit records what the first effect of an input shows about the instances.
+func (r *Runner) credit(in *input) {
+	if r.effects == 1 {
+		r.startup = in.effectAt
+		for _, each := range r.instances {
+			r.startup = min(r.startup, in.effectAt-each.startedAt)
+		}
+	}
+	for _, each := range r.instances {
+		// An effect does not name its instance, so one of several is taken to need as long as at first.
+		if !each.working {
+			each.working = in.effectAt >= each.startedAt+r.startup || len(r.instances) == 1 && in.sentAt > each.startedAt
+		}
+	}
+	for _, by := range in.handlers {
+		if !slices.ContainsFunc(r.siblings(by), func(other *instance) bool { return slices.Contains(in.handlers, other) }) {
+			by.proven = max(by.proven, in.number)
+		}
+	}
+}
+
+// send asks for n inputs. With a list of faults, the producers send at their own rate instead.
+func (r *Runner) send(n int) {
+	if r.plan.Standard == nil {
+		return
+	}
+	r.turn++
+	producer := r.plan.Workload.Producers[r.turn%len(r.plan.Workload.Producers)].Name
+	if r.learned && n == 1 && r.done == r.sent {
+		r.world.Do(Command{Kind: Expect, Name: producer + "-" + strconv.Itoa(r.sentBy[producer]+1)})
+	}
+	r.world.Do(Command{Kind: Send, Name: producer, Count: n})
+}
+
+func (r *Runner) burst() int {
+	return int(min(max(burstTime/max(r.handling, 1), smallestBurst), largestBurst))
+}
+
+// feeding returns the task that sends inputs one by one while t runs.
+func (r *Runner) feeding(t task) task {
+	var next int64
+	interval, awaited := firstInterval, 0
+	return func() bool {
+		if t() {
+			for range r.plan.Workload.Producers {
+				r.send(0)
+			}
+			return true
+		}
+		if answered := r.done >= awaited; answered || r.world.Reached(next) {
+			if interval = min(interval*5/4, lastInterval); answered {
+				interval = firstInterval
+			}
+			r.send(1)
+			awaited, next = r.sent+1, r.world.Now()+max(interval, r.handling)
+			r.world.Reached(next)
+		}
+		return false
+	}
+}
+
+// idle returns the task that waits until the application has nothing to do. It does not wait
+// for an input that is lost, or that the broker will deliver again later.
+func (r *Runner) idle() task {
+	return r.within(r.patience(), inOrder(r.sleep(afterglow), func() bool {
+		if r.done == r.sent {
+			return r.world.Reached(r.activeAt + afterglow)
+		}
+		return r.world.Reached(r.activeAt + r.slowInput())
+	}))
+}
+
+// slowInput returns the time after which an input to an idle application is no longer awaited.
+func (r *Runner) slowInput() int64 {
+	if r.handling == 0 {
+		return max(r.plan.Phases.Recovery, 2*r.startup)
+	}
+	return second + 3*r.handling
+}

@@ -1,0 +1,132 @@
+package trials
+
+import (
+	"slices"
+
+	"pestle/faults"
+	"pestle/history"
+)
+
+// This file checks that each instance works again after a fault, without a restart.
+//
+// One working instance hides the others, and an instance without work may be a healthy standby.
+// The check therefore goes from cheap evidence to certain evidence: the tracer sees the instance
+// handle an input; or inputs have effects while the other instances are paused; or while they are
+// stopped. An instance that fails all three has stalled if a restart makes it work.
+
+const (
+	// shareWithin is the time in which a working instance usually gets one of the inputs.
+	shareWithin = 3 * second
+	// staleEffects is the time for which effects of earlier work may still be found.
+	staleEffects = 2 * second
+	// backlogRounds limits, in multiples of the usual wait, the wait for a backlog to be worked off.
+	backlogRounds = 4
+)
+
+// patience returns how long the application may take to work again.
+func (r *Runner) patience() int64 { return r.plan.RecoverWithin() + 2*r.startup }
+
+// awaitWork returns the task that waits until a new input has an effect, and stores whether one
+// had. Effects of older inputs restart its time limit.
+func (r *Runner) awaitWork(limit int64, works *bool) task {
+	return decide(func() task {
+		began, before := r.world.Now(), r.sent
+		return r.feeding(r.within(backlogRounds*limit, func() bool {
+			// At a fixed rate of inputs, a slow application may never reach the new ones.
+			*works = r.done > before || r.plan.Standard == nil && r.effectAt > began+staleEffects
+			return *works || r.world.Reached(max(began, r.effectAt)+limit)
+		}))
+	})
+}
+
+// checkRecovery returns the task that checks the application, and then each instance. Standbys
+// take long to check, so only a thorough check includes them.
+func (r *Runner) checkRecovery(thorough bool) task {
+	brokersBack := func() bool { return r.world.Ready(faults.Broker) } // the run gives up on a broker that stays away
+	processesBack := r.within(r.patience(), func() bool { return r.world.Ready(faults.Application) })
+	return inOrder(brokersBack, processesBack, decide(func() task {
+		if r.stalled = r.world.Broken(); r.stalled {
+			return nil
+		}
+		var works bool
+		before := r.sent
+		r.disturbed = false
+		return inOrder(r.note(history.NoteAppChecked, ""), r.awaitWork(r.patience(), &works), decide(func() task {
+			if works {
+				return inOrder(r.note(history.NoteAppRecovered, ""), r.checkInstances(before, thorough))
+			}
+			r.stalled = true
+			return inOrder(r.note(history.NoteAppStalled, ""), r.restart(r.instances...)) // which shows the inputs that were only waiting
+		}))
+	}))
+}
+
+// checkInstances returns the task that requires of each instance the effect of an input whose
+// number is above before.
+func (r *Runner) checkInstances(before int, thorough bool) task {
+	unproven := func(in *instance) bool {
+		return in.proven <= before && len(r.siblings(in)) > 0 && !in.dependent && (thorough || !in.standby) && !r.stalled
+	}
+	var tasks []task
+	if r.traced {
+		tasks = append(tasks, r.feeding(r.within(shareWithin+r.startup+4*r.handling, func() bool { return !slices.ContainsFunc(r.instances, unproven) })))
+	}
+	for _, check := range []func(*instance) task{r.checkBesidePaused, r.checkAlone} {
+		for _, in := range r.instances {
+			tasks = append(tasks, decide(func() task {
+				if !unproven(in) {
+					return nil
+				}
+				return check(in)
+			}))
+		}
+	}
+	return inOrder(tasks...)
+}
+
+// checkBesidePaused can only clear an instance: a paused one may hold its partitions or a lock.
+func (r *Runner) checkBesidePaused(in *instance) task {
+	var works bool
+	paused := r.inject(faults.Pause, "", namesOf(r.siblings(in))...)
+	return inOrder(paused.begun, r.awaitWork(shareWithin+r.startup+4*r.handling, &works), paused.heal, do(func() {
+		if works {
+			in.proven = r.sent
+		}
+	}))
+}
+
+// checkAlone stops the other instances, and waits for this one to take over.
+func (r *Runner) checkAlone(in *instance) task {
+	var works bool
+	others := r.siblings(in)
+	stopped := r.inject(faults.Stop, "", namesOf(others)...)
+	return inOrder(
+		stopped.begun, r.note(history.NoteAppChecked, in.name), r.awaitWork(r.patience(), &works),
+		decide(func() task {
+			for _, each := range append(others, in) {
+				each.standby, each.proven = true, r.sent // the others are restarted, which leaves nothing to check
+			}
+			if works {
+				return r.note(history.NoteAppRecovered, in.name)
+			}
+			return inOrder(r.note(history.NoteAppStalled, in.name), r.restart(in), r.awaitWork(r.patience(), &works), decide(func() task {
+				if r.stalled, in.dependent = works, !works; works {
+					return nil
+				}
+				return r.note(history.NoteAppDependent, in.name)
+			}))
+		}),
+		stopped.heal,
+	)
+}
+
+func (r *Runner) restart(list ...*instance) task {
+	return decide(func() task {
+		stopped := r.inject(faults.Stop, "", namesOf(list)...)
+		return inOrder(stopped.begun, stopped.heal)
+	})
+}
+
+func (r *Runner) note(what, target string) task {
+	return do(func() { r.world.Note(history.Event{What: what, Target: target}) })
+}

@@ -1,0 +1,223 @@
+package trials
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+
+	"pestle/faults"
+	"pestle/history"
+	"pestle/internal/form"
+	"pestle/scenarios"
+)
+
+// This file lists the trials of "faults: standard", and runs them.
+
+const (
+	shortOutage = second
+	// longestFreeze bounds the pause of the brokers that makes a send time out.
+	longestFreeze = 6 * second
+	// holdOver is the longest time for which a thread stays held while a graceful stop begins.
+	holdOver = 500 * millisecond
+	// A service gets more kills under load if none could be aimed at its steps.
+	timedKills, timedKillsWithoutSteps = 2, 12
+)
+
+// trial is one fault and the situation in which it is injected.
+type trial struct {
+	name     string // stable across runs, for the key standard.only
+	what     string // a noun phrase, such as "a crash before the write to Redis"
+	step     int    // number of the step that the trial covers, or 0
+	run      task
+	needless func() bool // reports whether earlier trials have made this one unnecessary; may be nil
+	thorough bool        // the check after it includes standbys
+
+	hit  history.Event // the note about the thread that was held, if one was
+	done bool          // the fault took effect
+}
+
+// WarmUp sends inputs until the given function reports true.
+func (r *Runner) WarmUp(warm func() bool) { r.task = r.feeding(warm) }
+
+// RunStandard makes the Runner busy with all trials. The outages come first, because a restart
+// would hide that an instance has not recovered from one.
+func (r *Runner) RunStandard() {
+	// An instance that is still starting would miss the first outage.
+	started := r.feeding(r.within(shareWithin+r.startup, func() bool {
+		return r.world.Ready(faults.Application) && !slices.ContainsFunc(r.instances, func(in *instance) bool { return in.proven == 0 && len(r.siblings(in)) > 0 })
+	}))
+	r.task = inOrder(
+		started, r.learn(),
+		r.part(scenarios.StandardOutages, r.outageTrials),
+		r.part(scenarios.StandardStores, r.storeTrials),
+		r.part(scenarios.StandardSteps, r.stepTrials),
+		r.part(scenarios.StandardRestarts, r.restartTrials),
+		do(func() {
+			if only := r.plan.Standard.Only; only != "" && r.trials == 0 {
+				r.world.LeaveOut("this run has no fault " + strconv.Quote(only) + " (standard.only); if the application's steps have changed, run all faults")
+			} else if r.stalled {
+				r.world.LeaveOut("the remaining faults were not injected, because the application or a broker had not recovered")
+			}
+		}),
+	)
+}
+
+// part returns the task that runs one group of trials.
+func (r *Runner) part(name string, list func() []*trial) task {
+	return decide(func() task {
+		if slices.Contains(r.plan.Standard.Skip, name) {
+			return nil
+		}
+		var tasks []task
+		for _, t := range list() {
+			tasks = append(tasks, decide(func() task { return r.begin(t) }))
+		}
+		return inOrder(tasks...)
+	})
+}
+
+// begin returns the task that runs a trial and checks the recovery, or nil to skip the trial.
+func (r *Runner) begin(t *trial) task {
+	only := r.plan.Standard.Only
+	if r.stalled || only != "" && only != t.name || only == "" && t.needless != nil && t.needless() {
+		return nil
+	}
+	r.trials++
+	r.current = t.what
+	return inOrder(r.idle(), r.rest, do(func() { r.world.Note(t.note(history.NoteAppTrial)) }), t.run, decide(func() task {
+		if !t.done {
+			r.world.Note(t.note(history.NoteAppMissed))
+		}
+		return r.checkRecovery(t.thorough)
+	}))
+}
+
+func (r *Runner) rest() bool {
+	r.resting = !r.world.MayInject()
+	return !r.resting
+}
+
+// Current describes the trial in progress, or returns "". r may be nil.
+func (r *Runner) Current() string {
+	if !r.Busy() {
+		return ""
+	}
+	return r.current
+}
+
+func (t *trial) note(what string) history.Event {
+	return history.Event{What: what, Pos: t.name, Text: t.what, Try: t.step, Target: t.hit.Target, ID: t.hit.ID}
+}
+
+// struck records that a trial's fault has taken effect.
+func (r *Runner) struck(t *trial) {
+	t.done = true
+	r.world.Note(t.note(history.NoteAppStruck))
+}
+
+// strike injects a trial's fault now, and returns the task that runs meanwhile and then heals it.
+// A held thread goes on once the fault is in force.
+func (r *Runner) strike(t *trial, kind faults.Kind, meanwhile task, targets ...string) task {
+	f := r.inject(kind, t.what, targets...)
+	inForce := task(f.begun)
+	if kind == faults.Stop { // it may wait for the held thread
+		inForce = r.within(holdOver, f.begun)
+	}
+	return inOrder(inForce, do(r.release), f.begun, do(func() {
+		if f.took {
+			r.struck(t)
+		}
+	}), meanwhile, f.heal)
+}
+
+// getBusy returns the task that sends a burst of inputs, and ends while they are being handled:
+// with a thread held at one of the given steps, or else after a random time.
+func (r *Runner) getBusy(t *trial, steps []step) task {
+	// The draws belong to the trial, so that it is the same when it runs alone.
+	rng := r.stream(t.name)
+	reach := inOrder()
+	if len(steps) > 0 {
+		reach = r.reach(steps[rng.Below(int64(len(steps)))], r.burst())
+	}
+	return inOrder(reach, decide(func() task {
+		if len(steps) > 0 && r.held != nil {
+			t.hit = *r.held
+			return nil
+		}
+		// The measured time includes the wait for a listing, so short delays are drawn more often.
+		const halvings = 6
+		r.send(r.burst())
+		return r.aim(1 + rng.Between(0, r.handling>>rng.Below(halvings)))
+	}))
+}
+
+// outage returns the trial that takes processes away for some time.
+func (r *Runner) outage(name, whose string, kind faults.Kind, length int64, busy bool, targets ...string) *trial {
+	t := &trial{name: "outage/" + name, what: "an outage of " + whose + " (" + string(kind) + ", " + form.FormatDuration(length) + ") while the application is "}
+	before, meanwhile, state := inOrder(), r.sleep(length), "idle"
+	if busy {
+		before, meanwhile, state = r.getBusy(t, r.steps), r.feeding(meanwhile), "busy"
+	}
+	t.what += state
+	t.run = inOrder(before, decide(func() task { return r.strike(t, kind, meanwhile, targets...) }))
+	return t
+}
+
+// outageTrials returns the outages of all brokers at once. A client sees a crash and a graceful
+// stop differently, so two consecutive seeds have each in every situation.
+func (r *Runner) outageTrials() []*trial {
+	one, other := faults.Kill, faults.Stop
+	if r.plan.Seed%2 == 0 {
+		one, other = other, one
+	}
+	var list []*trial
+	add := func(name string, kind faults.Kind, length int64, busy bool) {
+		list = append(list, r.outage(name, "the broker", r.plan.OutageBy(kind), length, busy, r.brokers...))
+	}
+	add("short-idle", other, shortOutage, false)
+	add("short-busy", one, shortOutage, true)
+	add("long-idle", one, r.plan.Standard.Outage, false)
+	add("long-busy", other, r.plan.Standard.Outage, true)
+	if r.plan.Workload.Application.Guarantee != history.EffectsAtLeastOnce { // a retried send stores an input twice
+		add("freeze", faults.Pause, min(r.plan.Workload.Timeout+shortOutage/2, longestFreeze), true)
+	}
+	list[len(list)-1].thorough = true
+	return list
+}
+
+// storeTrials returns a crash of each store just after an effect, which it may not have written
+// out yet, and one while the application is busy.
+func (r *Runner) storeTrials() (list []*trial) {
+	for _, store := range r.stores {
+		var works bool
+		recent := r.outage(store.name+"/recent", store.service, faults.Kill, shortOutage, false, store.name)
+		recent.what, recent.run = "a crash of "+store.service+" just after an effect", inOrder(r.awaitWork(r.patience(), &works), recent.run)
+		busy := r.outage(store.name+"/busy", store.service, faults.Kill, shortOutage, true, store.name)
+		busy.thorough = true
+		list = append(list, recent, busy)
+	}
+	return list
+}
+
+// restartTrials returns a graceful stop and some kills of each service under load.
+func (r *Runner) restartTrials() (list []*trial) {
+	for i, in := range r.instances {
+		if i > 0 && r.instances[i-1].service == in.service {
+			continue
+		}
+		add := func(n int, kind faults.Kind, what string, steps []step) {
+			t := &trial{name: "restart/" + cmp.Or(in.service, string(faults.Application)) + "/" + strconv.Itoa(n), what: what + of(in.service) + " under load"}
+			t.needless = func() bool { return n > timedKills && slices.Contains(r.covered, in.service) }
+			t.run = inOrder(r.getBusy(t, steps), decide(func() task {
+				all := append(r.siblings(in), in)
+				return r.strike(t, kind, inOrder(), cmp.Or(t.hit.Target, all[n%len(all)].name))
+			}))
+			list = append(list, t)
+		}
+		add(0, faults.Stop, "a graceful stop", r.stepsOf(in.service))
+		for n := 1; n <= timedKillsWithoutSteps; n++ {
+			add(n, faults.Kill, "a crash", nil)
+		}
+	}
+	return list
+}

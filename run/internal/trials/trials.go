@@ -1,0 +1,195 @@
+// Package trials injects faults into an application according to what it does, not by the clock.
+// A trial is one fault, followed by a check that each instance works again. The package runs the
+// trials of "faults: standard". With a list of faults, it delays those on the application until
+// their targets work.
+//
+// It learns everything from the history, acts through a World, and judges nothing: its notes
+// are the checker's evidence.
+//
+//	r := trials.New(plan, world)
+//	r.Observe(event) // for each line of the history
+//	r.RunStandard()
+//	for r.Busy() {
+//		r.Advance() // after each event, and at the times that were passed to World.Reached
+//	}
+//
+//det:ring0
+package trials
+
+import (
+	"slices"
+
+	"pestle/faults"
+	"pestle/history"
+	"pestle/history/random"
+	"pestle/scenarios"
+)
+
+const (
+	millisecond = int64(1_000_000)
+	second      = 1000 * millisecond
+)
+
+// World is the run in which the trials take place.
+type World interface {
+	// Now returns the time in ns, without the stalls of the machine.
+	Now() int64
+	// Reached reports whether the time t has come, and otherwise has Advance called by then.
+	Reached(t int64) bool
+	// Ready reports whether no fault is active, and all processes of a role are ready.
+	Ready(role faults.Role) bool
+	// Broken reports whether the run has given up on a broker.
+	Broken() bool
+	// MayInject reports false while the workload wants a period without faults.
+	MayInject() bool
+	// Inject starts a fault that lasts until it is healed, and returns its number. The fault is
+	// listed in the run's journal, unless trial is "".
+	Inject(kind faults.Kind, target, trial string) (ref int)
+	// Heal ends a fault, and restarts its target if the fault ended it.
+	Heal(ref int)
+	// State returns how far a fault has come.
+	State(ref int) FaultState
+	// Do passes a command to the host.
+	Do(Command)
+	// Note writes a note to the history.
+	Note(history.Event)
+	// LeaveOut records why the run could not do what its plan says.
+	LeaveOut(why string)
+}
+
+// FaultState says how far a fault has come.
+type FaultState uint8
+
+// The states of a fault, in order.
+const (
+	Requested FaultState = iota
+	InForce
+	Over
+)
+
+// Command is an instruction for the producers or the tracer.
+type Command struct {
+	Kind  CommandKind
+	Name  string
+	Count int
+}
+
+// CommandKind identifies a Command. The notes after "->" are the host's response.
+type CommandKind uint8
+
+// The kinds of commands.
+const (
+	Send        CommandKind = iota + 1 // the producer Name may send Count inputs
+	BeginSample                        // record what the instances write
+	EndSample                          // the record is that of the input Name, or of idle time if Name is ""
+	Learn                              // -> NoteAppStep for each step, then NoteAppLearned
+	Expect                             // the input Name is about to be sent, and no other is under way
+	Arm                                // hold the next thread that reaches the step Name -> NoteAppHeld
+	Release                            // undo Arm
+	KillProcess                        // kill only the process of the held thread -> NoteAppChildKilled
+)
+
+// Runner runs the trials of one run.
+type Runner struct {
+	world World
+	plan  scenarios.Plan
+	task  task // the work in progress, or nil
+
+	instances []*instance
+	stores    []*instance
+	brokers   []string
+
+	inputs
+	tracing
+
+	startup   int64  // time from the last first start of an instance to the first effect
+	handling  int64  // median time from the send of an input until its effect is found
+	disturbed bool   // a fault may have cost the instances their connections since the last check
+	stalled   bool   // the application, an instance or a broker did not recover
+	resting   bool   // the next trial waits for World.MayInject
+	current   string // description of the latest trial
+	trials    int    // number of trials that have begun
+}
+
+// instance is one process of the application.
+type instance struct {
+	name, service string
+	startedAt     int64
+	working       bool // it has finished its latest start, as far as the effects show
+	proven        int  // number of the latest input that had an effect after only it handled it
+	standby       bool // an instance of its service gets work only if the others are gone
+	dependent     bool // it cannot work alone even after a restart, so it is not checked
+}
+
+// New returns the Runner for a plan with an application.
+func New(plan scenarios.Plan, w World) *Runner {
+	r := &Runner{world: w, plan: plan}
+	r.byID, r.sentBy = map[string]*input{}, map[string]int{}
+	for _, p := range scenarios.Cast(plan) {
+		switch {
+		case p.Role == faults.Broker && !p.Spare:
+			r.brokers = append(r.brokers, p.Name)
+		case p.Store:
+			r.stores = append(r.stores, &instance{name: p.Name, service: p.Service})
+		case p.Role == faults.Application:
+			r.instances = append(r.instances, &instance{name: p.Name, service: p.Service})
+		}
+	}
+	return r
+}
+
+// Busy reports whether work is in progress. r may be nil.
+func (r *Runner) Busy() bool { return r != nil && r.task != nil }
+
+// Disturbs reports whether the work in progress may inject a fault at any moment. r may be nil.
+func (r *Runner) Disturbs() bool { return r.Busy() && !r.resting }
+
+// Advance continues the work in progress.
+func (r *Runner) Advance() {
+	if r.Busy() && r.task() {
+		r.task = nil
+	}
+}
+
+// Observe takes in a line of the history.
+func (r *Runner) Observe(e *history.Event) {
+	r.observeInput(e)
+	r.observeTracer(e)
+	switch in := r.instance(e.Target); {
+	case e.What == history.NoteAppStarted && in != nil:
+		in.startedAt, in.working = r.world.Now(), false
+	case e.Ev == history.Fault && e.Edge == history.EdgeEffective:
+		role, _ := faults.RoleOf(e.Target)
+		spec, _ := faults.Find(faults.Kind(e.What))
+		r.disturbed = r.disturbed || role == faults.Broker || r.isStore(e.Target) || spec.Class == faults.OfNetwork
+	}
+}
+
+// stream returns the random numbers for one purpose.
+func (r *Runner) stream(purpose string) *random.Stream {
+	return random.New(r.plan.Seed, "trials", purpose)
+}
+
+// instance returns the instance with a name, or nil. A store is no instance.
+func (r *Runner) instance(name string) *instance {
+	if i := slices.IndexFunc(r.instances, func(in *instance) bool { return in.name == name }); i >= 0 {
+		return r.instances[i]
+	}
+	return nil
+}
+
+func (r *Runner) isStore(name string) bool {
+	return slices.ContainsFunc(r.stores, func(in *instance) bool { return in.name == name })
+}
+
+// siblings returns the other instances that run the same program.
+func (r *Runner) siblings(of *instance) []*instance {
+	return slices.DeleteFunc(slices.Clone(r.instances), func(in *instance) bool { return in == of || in.service != of.service })
+}
+
+func namesOf(list []*instance) (names []string) {
+	for _, in := range list {
+		names = append(names, in.name)
+	}
+	return names
+}

@@ -1,0 +1,256 @@
+package run
+
+import (
+	"slices"
+	"strconv"
+	"testing"
+
+	"pestle/checker"
+	"pestle/faults"
+	"pestle/history"
+	"pestle/run/internal/trials"
+	"pestle/scenarios"
+)
+
+// serviceModel is a host in virtual time, with one broker and an application. Each instance
+// takes one input from a shared queue at a time.
+type serviceModel struct {
+	steps     []string // "store" is the effect, and "ack" removes the input from the broker
+	instances int
+	startup   int64
+	untraced  bool
+	hangs     []string // the instances that never reconnect
+	standby   bool     // only the oldest instance gets inputs
+	useless   string   // an instance that never takes an input
+	timer     bool     // another thread acknowledges an input that has been held for 5 s
+
+	t        *testing.T
+	m        *Machine
+	now      int64
+	events   []Event
+	lines    []history.Event
+	observed int
+	up       []*modelInstance // oldest first
+	queue    []string
+	sent     int
+	turn     int
+	away     bool // the broker is down
+	draining bool
+	armed    string
+	settleAt int64
+	wasted   int // kills of an instance that was starting
+}
+
+type modelInstance struct {
+	name                string
+	readyAt, heldAt     int64
+	paused, hung, acked bool
+	input               string
+	next                int
+}
+
+const modelTick = 10 * millisecond
+
+// run executes the given faults or, without any, the standard faults.
+func (s *serviceModel) run(t *testing.T, standard *scenarios.Standard, listed ...faults.Fault) checker.Verdict {
+	t.Helper()
+	plan := planOf(listed...)
+	plan.Target.Nodes, plan.Workload.Consumers, plan.Phases.Quiet, plan.Standard = 1, nil, nil, standard
+	plan.Phases.WarmUpWithin, plan.Phases.Recovery = minute, 4*second
+	plan.Workload.Application = &scenarios.Application{Command: []string{"service"}, Instances: max(s.instances, 1), Guarantee: history.EffectsAtLeastOnce}
+	s.t, s.m, s.settleAt = t, New(Config{Plan: plan, RealTime: true}), never
+	s.note(history.Event{What: history.NoteApplication, Text: history.EffectsAtLeastOnce})
+	for s.now = modelTick; !s.m.Over(); s.now += modelTick {
+		if s.now > 20*minute {
+			t.Fatalf("the run does not end: %+v", s.m.Progress())
+		}
+		s.tick()
+	}
+	check := checker.New(checker.Config{Producers: []string{"producer-1"}, Recovery: plan.Phases.Recovery})
+	seq := map[string]uint64{}
+	for i, e := range s.lines {
+		seq[e.Src]++
+		e.T, e.Seq = e.T+int64(i), seq[e.Src]
+		if err := check.Observe(&e); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return check.Verdict()
+}
+
+func (s *serviceModel) tick() {
+	if s.now%(100*millisecond) == 0 && s.m.phase != history.PhaseBoot {
+		if s.note(history.Event{What: history.NoteEffectsRead}); s.m.plan.Standard == nil && !s.draining {
+			s.send()
+		}
+	}
+	for _, in := range s.up {
+		s.work(in)
+	}
+	s.deliver()
+	if s.now >= s.settleAt {
+		s.note(history.Event{What: history.NoteEffectsFinal})
+		s.settleAt, s.events = never, append(s.events, Event{Kind: EffectsSettled})
+	}
+	for ; s.observed < len(s.lines); s.observed++ {
+		s.m.Observe(s.now, s.lines[s.observed])
+	}
+	due := s.events
+	if s.events = nil; due == nil && s.now >= s.m.NextDeadline() {
+		due = []Event{{}}
+	}
+	for _, ev := range due {
+		var fx Effects
+		s.m.Step(s.now, ev, &fx)
+		for _, e := range fx.List {
+			s.execute(e)
+		}
+	}
+}
+
+func (s *serviceModel) write(src string, e history.Event) {
+	e.T, e.Src = s.now, src
+	s.lines = append(s.lines, e)
+}
+
+func (s *serviceModel) note(e history.Event) {
+	e.Ev = history.Note
+	s.write(scenarios.Harness, e)
+}
+
+func (s *serviceModel) send() (id string) {
+	s.sent++
+	id = "producer-1-" + strconv.Itoa(s.sent)
+	s.write("producer-1", history.Event{Ev: history.Attempt, ID: id, Try: 1, Topic: "orders"})
+	outcome := history.Fail
+	if !s.away {
+		outcome, s.queue = history.Ack, append(s.queue, id)
+	}
+	s.write("producer-1", history.Event{Ev: outcome, ID: id, Try: 1, Topic: "orders"})
+	return id
+}
+
+func (s *serviceModel) deliver() {
+	for range s.up {
+		if len(s.queue) == 0 || s.away {
+			return
+		}
+		s.turn++
+		in := s.up[s.turn%len(s.up)]
+		if in.input != "" || in.paused || in.hung || s.now < in.readyAt || s.standby && in != s.up[0] || in.name == s.useless {
+			continue
+		}
+		if in.input, in.next, in.acked, s.queue = s.queue[0], 0, false, s.queue[1:]; !s.untraced {
+			s.note(history.Event{What: history.NoteAppHandled, Target: in.name, ID: in.input})
+		}
+	}
+}
+
+// work makes all steps at once, so that only the tracer can come between them.
+func (s *serviceModel) work(in *modelInstance) {
+	if s.timer && in.heldAt > 0 && s.now == in.heldAt+5*second {
+		in.acked = true
+		s.note(history.Event{What: history.NoteAppOvertaken})
+	}
+	for in.input != "" && !in.paused && in.heldAt == 0 {
+		switch s.steps[in.next] {
+		case s.armed:
+			s.note(history.Event{What: history.NoteAppHeld, Target: in.name, ID: in.input})
+			s.armed, in.heldAt = "", s.now
+			return
+		case "store":
+			s.note(history.Event{What: history.NoteEffect, ID: in.input})
+		case "ack":
+			in.acked = true
+		}
+		if in.next++; in.next == len(s.steps) {
+			in.input = ""
+		}
+	}
+}
+
+func (s *serviceModel) execute(e Effect) {
+	answer := func(kind EventKind) {
+		s.events = append(s.events, Event{Kind: kind, Process: e.Process + e.Fault.Target, Ref: e.Fault.Ref})
+	}
+	switch e.Kind {
+	case Write:
+		s.write(scenarios.Harness, e.Line)
+	case Start:
+		if role, _ := faults.RoleOf(e.Process); role == faults.Application {
+			s.note(history.Event{What: history.NoteAppStarted, Target: e.Process})
+			s.up = append(s.up, &modelInstance{name: e.Process, readyAt: s.now + s.startup})
+		}
+		s.away = s.away && e.Process != "broker-1"
+		answer(Ready)
+	case Stop:
+		s.exit(e.Process, InOrder)
+	case Impose, Lift:
+		if answer(Touched); e.Fault.Kind != faults.Pause {
+			s.exit(e.Fault.Target, map[faults.Kind]End{faults.Kill: Killed, faults.Stop: InOrder}[e.Fault.Kind])
+			return
+		}
+		s.up[slices.IndexFunc(s.up, func(in *modelInstance) bool { return in.name == e.Fault.Target })].paused = e.Kind == Impose
+		answer(map[EffectKind]EventKind{Impose: Imposed, Lift: Lifted}[e.Kind])
+	case Create:
+		answer(Created)
+	case Look:
+		answer(Surveyed)
+	case Drain:
+		s.draining = true
+		s.write("producer-1", history.Event{Ev: history.Note, What: history.NoteSentinel, ID: s.send()})
+	case AwaitEffects:
+		s.settleAt = s.now + s.m.plan.Phases.DrainWithin
+	case Instruct:
+		s.instruct(e.Command)
+	case Done:
+		if e.Text != "" {
+			s.t.Fatal(e.Text)
+		}
+	}
+}
+
+func (s *serviceModel) exit(process string, how End) {
+	s.events, s.away = append(s.events, Event{Kind: Exited, Process: process, End: how}), s.away || process == "broker-1"
+	s.up = slices.DeleteFunc(s.up, func(in *modelInstance) bool {
+		in.hung = in.hung || s.away && slices.Contains(s.hangs, in.name)
+		if in.name == process && in.input != "" && !in.acked {
+			s.queue = append(s.queue, in.input)
+		}
+		if in.name == process && how == Killed && s.now < in.readyAt {
+			s.wasted++
+		}
+		return in.name == process
+	})
+}
+
+func (s *serviceModel) instruct(c *trials.Command) {
+	switch c.Kind {
+	case trials.Send:
+		for range c.Count {
+			s.send()
+		}
+	case trials.Learn:
+		for i, name := range s.steps {
+			if !s.untraced {
+				s.note(history.Event{What: history.NoteAppStep, Try: i + 1, Pos: name, Text: "the " + name})
+			}
+		}
+		s.note(history.Event{What: history.NoteAppLearned})
+	case trials.Arm, trials.Release:
+		s.armed = c.Name
+		for _, in := range s.up {
+			in.heldAt = 0
+		}
+	}
+}
+
+// struck lists the names of the trials that took effect.
+func (s *serviceModel) struck() (names []string) {
+	for _, e := range s.lines {
+		if e.What == history.NoteAppStruck {
+			names = append(names, e.Pos)
+		}
+	}
+	return names
+}

@@ -1,0 +1,113 @@
+package run
+
+import (
+	"strings"
+	"testing"
+
+	"pestle/checker"
+	"pestle/faults"
+	"pestle/scenarios"
+)
+
+func standard(only string) *scenarios.Standard {
+	return &scenarios.Standard{Hold: 6 * second, Outage: 10 * second, Only: only}
+}
+
+// firstFinding returns the headline of the application's first violation, or why it did not pass.
+func firstFinding(v checker.Verdict) string {
+	var why string
+	for _, p := range v.Properties {
+		switch {
+		case p.Slug != checker.NoLostEffects && p.Slug != checker.ApplicationProgress:
+		case p.Status == checker.Fail:
+			headline, _, _ := strings.Cut(p.Violations[0].Headline, " input ")
+			return p.Violations[0].Code + ": " + headline
+		case p.Status != checker.Pass:
+			why += p.Reason
+		}
+	}
+	return why
+}
+
+var storeThenAck, ackThenStore, secondInstance = []string{"store", "ack"}, []string{"ack", "store"}, []string{"application-2"}
+
+func TestStandardFaults(t *testing.T) {
+	const stops = " stops working after an outage of the broker (kill, 1s) while the application is idle"
+	for name, test := range map[string]struct {
+		service serviceModel
+		want    string
+	}{
+		"correct":                       {serviceModel{steps: storeThenAck, instances: 2}, ""},
+		"correct, with a slow start":    {serviceModel{steps: storeThenAck, instances: 2, startup: 20 * second}, ""},
+		"correct, without tracing":      {serviceModel{steps: storeThenAck, instances: 3, untraced: true}, ""},
+		"correct, with a standby":       {serviceModel{steps: storeThenAck, instances: 2, standby: true}, ""},
+		"an instance with another job":  {serviceModel{steps: storeThenAck, instances: 2, useless: "application-2"}, ""},
+		"acknowledges first":            {serviceModel{steps: ackThenStore}, "input-without-effect: a crash after the ack and before the store loses"},
+		"commits on a timer":            {serviceModel{steps: storeThenAck, timer: true}, "input-without-effect: a stall of one thread for 6s and then a crash before the store loses"},
+		"never reconnects":              {serviceModel{steps: storeThenAck, hangs: []string{"application-1"}}, "application-stopped-working: the application" + stops},
+		"one instance never reconnects": {serviceModel{steps: storeThenAck, instances: 2, hangs: secondInstance}, "instance-stopped-working: instance application-2" + stops},
+		"the same without tracing":      {serviceModel{steps: storeThenAck, instances: 2, hangs: secondInstance, untraced: true}, "instance-stopped-working: instance application-2" + stops},
+		"the standby never reconnects":  {serviceModel{steps: storeThenAck, instances: 2, hangs: secondInstance, standby: true}, "instance-stopped-working: instance application-2" + stops},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := test.service
+			if got := firstFinding(s.run(t, standard(""))); got != test.want {
+				t.Errorf("got  %q\nwant %q", got, test.want)
+			}
+			if s.wasted > 0 {
+				t.Errorf("%d kills hit an instance during its start", s.wasted)
+			}
+		})
+	}
+}
+
+func TestStandardFaultsComeInOrder(t *testing.T) {
+	s := serviceModel{steps: storeThenAck}
+	s.run(t, standard(""))
+	const want = "outage/short-idle outage/short-busy outage/long-idle outage/long-busy kill/store kill/ack hold/store hold/ack " +
+		"restart/application/0 restart/application/1 restart/application/2"
+	if got := strings.Join(s.struck(), " "); got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
+
+func TestOneStandardFaultRunsAlone(t *testing.T) {
+	s := serviceModel{steps: ackThenStore}
+	if got := firstFinding(s.run(t, standard("kill/store"))); !strings.HasSuffix(got, "loses") || len(s.m.Faults()) != 1 {
+		t.Errorf("got %q with the faults %v", got, s.m.Faults())
+	}
+	s = serviceModel{steps: ackThenStore}
+	if s.run(t, standard("kill/gone")); len(s.m.LeftOut()) != 1 {
+		t.Errorf("a fault that does not exist left out %q", s.m.LeftOut())
+	}
+}
+
+func killAt(at int64, target string) faults.Fault {
+	return faults.Fault{Kind: faults.Kill, Target: target, Anchor: faults.Anchor{At: at}, For: 100 * millisecond}
+}
+
+func TestListedKillsWaitUntilTheInstanceWorks(t *testing.T) {
+	s := serviceModel{steps: storeThenAck, instances: 2, startup: 15 * second, untraced: true}
+	tied := killAt(0, "application-1")
+	tied.Anchor.After = &faults.Event{Fault: 3, Delay: second}
+	s.run(t, nil, killAt(second, "application-1"), killAt(3*second, "application-1"), killAt(5*second, "application-1"), tied)
+	var reasons []string
+	for _, e := range s.m.Faults() {
+		reasons = append(reasons, string(e.WhyMissed()))
+	}
+	if got := strings.Join(reasons, ","); got != ",,,target-starting" || s.wasted != 1 {
+		t.Errorf("the faults were missed for %q, and %d hit a starting instance; want only the one that follows another", got, s.wasted)
+	}
+}
+
+func TestListedFaultsDoNotHideAnInstanceThatHangs(t *testing.T) {
+	for name, list := range map[string][]faults.Fault{
+		"at the end":    {killAt(second, "broker-1")},
+		"before a kill": {killAt(second, "broker-1"), killAt(3*second, "application-2")},
+	} {
+		s := serviceModel{steps: storeThenAck, instances: 2, hangs: secondInstance, untraced: true}
+		if got := firstFinding(s.run(t, nil, list...)); got != "instance-stopped-working: instance application-2 stops working after an outage" {
+			t.Errorf("%s: got %q", name, got)
+		}
+	}
+}

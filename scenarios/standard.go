@@ -1,0 +1,180 @@
+//det:ring0
+
+package scenarios
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"pestle/faults"
+	"pestle/internal/form"
+)
+
+// This file handles "faults: standard" and the key standard.
+
+// Standard replaces a plan's list of faults with faults that follow what its application does.
+// The chaos phase then lasts as long as they take. Times are in ns.
+type Standard struct {
+	Hold          int64    `json:"hold"`                     // How long a thread is held at a step.
+	Outage        int64    `json:"outage"`                   // Length of a long outage of the brokers.
+	RecoverWithin int64    `json:"recover_within,omitempty"` // See Plan.RecoverWithin; 0 selects the default.
+	Skip          []string `json:"skip,omitempty"`           // The parts to leave out, such as StandardOutages.
+	Only          string   `json:"only,omitempty"`           // Name of the only fault to inject, or "".
+}
+
+// The parts of the standard faults, in the order in which they run.
+const (
+	StandardOutages  = "outages"
+	StandardStores   = "stores"
+	StandardSteps    = "steps"
+	StandardRestarts = "restarts"
+)
+
+const (
+	standardKey    = "standard"
+	longestTrial   = 5 * minute
+	maxTrialName   = 400
+	longestOwnHold = 31 * second // the default hold does not outlast a longer message timeout
+
+	// standardDefaults replaces some defaults. The drain outlasts the usual lease of a minute.
+	standardDefaults = `
+workload: {producers: {pending: 16}}
+phases: {warm_up: {acks: 10}, drain: 70s}
+`
+)
+
+func standardParts() []string {
+	return []string{StandardOutages, StandardStores, StandardSteps, StandardRestarts}
+}
+
+func standardKeys() []form.Key {
+	return []form.Key{
+		{Path: standardKey, Shape: form.Map, About: "Options of faults: standard. Those faults set the pace of the inputs and the length of the run, so workload.producers.rate, phases.chaos and phases.quiet do not apply. They change the defaults of workload.producers.pending to 16, phases.warm_up.acks to 10, and phases.drain to 70s."},
+		{Path: "standard.hold", Shape: form.Duration, Lo: millisecond, Hi: longestTrial, About: "How long a thread is held at a step. It should outlast the application's commit interval and the lease of a delivery. The default is one second more than workload.msg_timeout, within 6s..31s."},
+		{Path: "standard.outage", Shape: form.Duration, Lo: millisecond, Hi: longestTrial, Default: "10s", About: "The length of a long outage of the brokers. Make it longer than your client library keeps trying to reconnect."},
+		{Path: "standard.recover_within", Shape: form.Duration, Lo: second, Hi: maxDrain, About: "The time in which each instance must work again after a fault. Twice the application's start time is added. The default is phases.drain, and at least 1m."},
+		{Path: "standard.skip", Shape: form.Choices, Choices: standardParts(), About: "The parts to leave out. The verdict names them."},
+		{Path: "standard.only", Shape: form.Text, Hi: maxTrialName, About: "The name of the only fault to inject, such as outage/long-idle. A violation in verdict.json has it as trial, and pestle replay sets it."},
+	}
+}
+
+func (s Scenario) isStandard() bool { return s.file.Text("faults") == standardKey }
+
+// checkStandard rejects standard faults without an application, and their options without them.
+func (s Scenario) checkStandard() error {
+	switch a := s.most.Application; {
+	case !s.isStandard() && s.hasKey(standardKey):
+		return s.contradiction(standardKey, "applies only with faults: standard")
+	case !s.isStandard():
+	case a == nil || a.Builtin != "":
+		return s.contradiction("faults", "is standard, which tests a service of your own; add the key application, or list the faults")
+	case s.Target.Address != "":
+		return s.contradiction("faults", "is standard, but the broker at target.address gets no faults; list the broker under target.running instead")
+	}
+	return nil
+}
+
+// addStandard gives a plan the scenario's standard faults, if it has them.
+func (s Scenario) addStandard(p *Plan) {
+	if !s.isStandard() {
+		return
+	}
+	const shortestHold = 6 * second // Kafka's clients commit every 5 s
+	v := s.file
+	p.Standard = &Standard{Hold: min(max(p.Workload.MsgTimeout+second, shortestHold), longestOwnHold), Outage: v.Number("standard.outage")}
+	if v.Has("standard.hold") {
+		p.Standard.Hold = v.Number("standard.hold")
+	}
+	if v.Has("standard.recover_within") {
+		p.Standard.RecoverWithin = v.Number("standard.recover_within")
+	}
+	p.Phases.Quiet = nil
+	for i := range p.Workload.Producers {
+		p.Workload.Producers[i].OnRequest = true
+	}
+	for _, part := range v.List("standard.skip", nil) {
+		p.Standard.Skip = append(p.Standard.Skip, part)
+		p.Omissions = append(slices.Clone(p.Omissions), Omission{
+			Name: "standard-" + part, Reason: "The key standard.skip leaves out the " + part + " of the standard faults.", Switch: "--set 'standard.skip=[]'",
+		})
+	}
+	*p = p.WithOnlyTrial(v.Text("standard.only"))
+}
+
+// WithOnlyTrial returns the plan with only the named one of its standard faults. It returns p if
+// the name is empty, or if p has no standard faults to choose from.
+func (p Plan) WithOnlyTrial(name string) Plan {
+	if name == "" || p.Standard == nil || p.Standard.Only != "" {
+		return p
+	}
+	only := *p.Standard
+	only.Only, p.Standard = name, &only
+	p.Omissions = append(slices.Clone(p.Omissions), Omission{
+		Name: "other-standard-faults", Reason: "Only one of the standard faults is injected.", Switch: "pestle run, without standard.only",
+	})
+	return p
+}
+
+// RecoverWithin returns the time in ns in which each instance of the plan's application must
+// work again after a fault. The default outlasts the 45 s for which Kafka waits for a dead member
+// of a group.
+func (p Plan) RecoverWithin() int64 {
+	usual := max(p.Phases.DrainWithin, minute)
+	if p.Standard == nil {
+		return usual
+	}
+	return cmp.Or(p.Standard.RecoverWithin, usual)
+}
+
+// OutageBy returns the kind of fault that takes the plan's brokers away in place of a kill, stop
+// or pause. That is the kind itself, unless an existing cluster has no commands for it.
+func (p Plan) OutageBy(kind faults.Kind) faults.Kind {
+	for i := range p.Target.Running {
+		switch {
+		case len(missingCommands(p.Target, i+1, kind)) == 0:
+		case kind == faults.Pause:
+			return faults.Jam
+		default:
+			return faults.Refuse
+		}
+	}
+	return kind
+}
+
+func (p Plan) validateStandard() error {
+	s, a := p.Standard, p.Workload.Application
+	switch {
+	case slices.ContainsFunc(p.Workload.Producers, func(each Producer) bool { return each.OnRequest != (s != nil) }):
+		return errors.New("workload: a producer must have on_request exactly if the plan has standard faults")
+	case s == nil:
+		return nil
+	case a == nil || a.Builtin != "" || len(p.Faults)+len(p.Phases.Quiet) > 0:
+		return errors.New("standard: the plan must have an application, and no other faults or quiet windows")
+	case min(s.Hold, s.Outage) < millisecond || max(s.Hold, s.Outage) > longestTrial || s.RecoverWithin < 0 || s.RecoverWithin > maxDrain:
+		return fmt.Errorf("standard: hold and outage must be in %d..%d ns, and recover_within in 0..%d ns", millisecond, longestTrial, maxDrain)
+	}
+	return knownOnce("standard.skip", s.Skip, standardParts())
+}
+
+// writeStandard writes the standard faults of a timetable.
+func (p Plan) writeStandard(b *strings.Builder) {
+	s := p.Standard
+	fmt.Fprintf(b, "\nstandard faults; after each, every instance must work again within %s\n", form.FormatDuration(p.RecoverWithin()))
+	if s.Only != "" {
+		fmt.Fprintf(b, "  only %q\n", s.Only)
+		return
+	}
+	for _, part := range [][2]string{
+		{StandardOutages, "the brokers are away for 1s and for " + form.FormatDuration(s.Outage) + ", while the application is idle and while it is busy"},
+		{StandardStores, "each process with store: true is killed after an effect, and under load"},
+		{StandardSteps, "before each write for an input: a kill of the instance, of the process, and a hold of " + form.FormatDuration(s.Hold)},
+		{StandardRestarts, "each program is stopped and killed under load"},
+	} {
+		if !slices.Contains(s.Skip, part[0]) {
+			fmt.Fprintf(b, "  %-8s  %s\n", part[0], part[1])
+		}
+	}
+}
