@@ -159,11 +159,20 @@ step_system_file() {
 	.ci/system-file "$pestle"
 }
 
-step application 'the example application passes, and fails when it acknowledges too early'
+step application 'each example application passes the standard faults, and each of its bugs is found'
 step_application() {
+	local example libraries=$tmp/application-libraries
+	need_root
 	need_pestle
-	need_programs python3:python3
-	.ci/application "$pestle"
+	need_python
+	need_programs mvn:maven javac:default-jdk-headless pg_ctlcluster:postgresql
+	"$pestle" systems install "kafka@$kafka_version" rabbitmq redis
+	python3 -m venv "$libraries"
+	"$libraries/bin/pip" install --quiet celery==5.7.0 'psycopg[binary]==3.3.11' redis==8.2.1
+	PATH=$libraries/bin:$(printf '%s:' /usr/lib/postgresql/*/bin)$PATH
+	for example in python celery outbox java; do
+		.ci/application "$pestle" "$example"
+	done
 }
 
 step discovery 'consumers find the live brokers through a real directory'

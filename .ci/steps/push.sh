@@ -89,6 +89,13 @@ step_process() {
 	expect 0 "$pestle" check "$tmp/leader-kill"
 }
 
+step service 'a fault at each step finds the bugs of the example service, and passes the correct one'
+step_service() {
+	need_pestle
+	need_programs python3:python3
+	.ci/application "$pestle" python --set 'standard.skip=[outages, restarts]' --set standard.hold=1s --set phases.drain=12s
+}
+
 step kafka 'one run on real Kafka'
 step_kafka() {
 	need_root

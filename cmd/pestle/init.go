@@ -33,9 +33,11 @@ own-client.yaml, as a start for testing your own client. The Python and Node.js
 examples use Pestle's broker, and the Java example uses Kafka.
 
 With --app, it creates an example application and the scenario app.yaml, as a
-start for testing whether your own service loses or repeats work. The Python
-example stores orders in SQLite, and the Java example copies a Kafka topic in
-transactions.
+start for testing whether your own service loses or repeats work:
+  python   a consumer that stores orders in SQLite, with no dependencies
+  java     a service that copies a Kafka topic in transactions
+  celery   a Celery worker on RabbitMQ, with its own sender
+  outbox   an HTTP API with PostgreSQL, a relay and Redis
 
 With --system-file, it creates a system file for beanstalkd with its client and
 two scenarios, as a start for testing a broker that Pestle does not know.
@@ -88,7 +90,7 @@ Systems:
 	}
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the name of the created file as one JSON object")
 	cmd.Flags().StringVar(&client, "client", "", "create an example client program in this `language`: python, node or java")
-	cmd.Flags().StringVar(&application, "app", "", "create an example application in this `language`: python or java")
+	cmd.Flags().StringVar(&application, "app", "", "create the example application with this `name`: python, java, celery or outbox")
 	cmd.Flags().BoolVar(&systemFile, "system-file", false, "create an example system file")
 	cmd.MarkFlagsMutuallyExclusive("client", "app", "system-file")
 	return cmd

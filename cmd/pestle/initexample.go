@@ -38,8 +38,13 @@ func clientExamples() map[string]example {
 
 func applicationExamples() map[string]example {
 	all := map[string]example{}
-	for language, e := range examples.Applications {
-		all[language] = example{files: examples.Files, dir: "application/" + language, system: e.System, role: "application", sources: []string{e.Program}, scenario: "app.yaml"}
+	for name, a := range examples.Applications {
+		e := example{files: examples.Files, dir: "application/" + name, system: a.System, role: "application", sources: []string{a.Program}, scenario: "app.yaml"}
+		const requirements = "requirements.txt"
+		if _, err := e.files.ReadFile(path.Join(e.dir, requirements)); err == nil {
+			e.sources, e.check = append(e.sources, requirements), "pip install -r "+requirements
+		}
+		all[name] = e
 	}
 	return all
 }
@@ -55,7 +60,7 @@ func systemFileExample() example {
 func exampleIn(all map[string]example, flag, language string) (example, error) {
 	e, known := all[language]
 	if !known {
-		return e, fmt.Errorf("--%s %q: there are examples in %s; a program in any other language can follow them", flag, language, joinWithAnd(slices.Sorted(maps.Keys(all))))
+		return e, fmt.Errorf("--%s %q: the examples are %s; a program in any other language can follow them", flag, language, joinWithAnd(slices.Sorted(maps.Keys(all))))
 	}
 	return e, nil
 }

@@ -7,14 +7,16 @@ import "embed"
 // DescribedSystem is the system of the example system file, and the name of its subdirectory.
 const DescribedSystem = "beanstalkd"
 
-// Applications lists each example application's file and system, by language.
+// Applications lists each example application's file and system, by name.
 var Applications = map[string]struct{ Program, System string }{
 	"python": {"app.py", "pestle"},
+	"celery": {"tasks.py", "rabbitmq"},
+	"outbox": {"shop.py", "redis"},
 	"java":   {"Copier.java", "kafka"},
 }
 
 // Files holds the examples, by their paths below this directory.
 //
-//go:embed application/python/app.py application/java/Copier.java application/*/app.yaml
+//go:embed application/*/*.py application/*/*.java application/*/app.yaml application/*/requirements.txt
 //go:embed beanstalkd/client.py beanstalkd/*.yaml
 var Files embed.FS

@@ -23,7 +23,6 @@ from collections.abc import Callable
 from functools import partial
 
 BUG = os.environ.get("BUG", "none")
-CALL = 0.02  # seconds that a call to another service takes
 RESPONSE, ERROR, MESSAGE = 0, 1, 2  # NSQ's frame types
 
 
@@ -38,13 +37,11 @@ def handle(db: sqlite3.Connection, body: bytes, ack: Callable[[], None]) -> None
     if BUG == "ack-first":
         ack()
         log(f"acknowledged {order['id']}")
-    time.sleep(CALL)  # Look up the price.
     with db:  # The id and the order are committed together, or not at all.
         new = db.execute("INSERT OR IGNORE INTO seen VALUES (?)", (order["id"],)).rowcount
         if new or BUG == "no-dedup":
             db.execute("INSERT INTO orders VALUES (?, ?)", (order["id"], order["customer"]))
     log(f"committed {order['id']}")
-    time.sleep(CALL)  # Update a cache.
     if BUG != "ack-first":
         ack()
         log(f"acknowledged {order['id']}")
