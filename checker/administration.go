@@ -136,8 +136,8 @@ func (p *administration) sentAfter(operation int64, m *message, by *consumer, co
 		p.onSource(conn.broker, since, networkFault|stalled)|p.onSource(conn.broker, operation-failoverLag, dataDamaged)|p.onMajority(operation-failoverLag, dataDamaged))
 }
 
-// excuseOperation reports whether the set of causes is not empty. It then counts one
-// excused obligation for all the late deliveries after the operation at the given time.
+// excuseOperation reports whether any cause in by excuses a delivery that came after the admin
+// operation at time at. The verdict counts one excuse for the operation, however many deliveries follow.
 func (p *administration) excuseOperation(at int64, by excuseCause) bool {
 	if at > p.lastExcused && p.excuse(by) {
 		p.lastExcused = at

@@ -114,8 +114,8 @@ func (r *run) mayHaveExpired(t *topic, sent, at int64) bool {
 	return r.beyondLimits(x, sent, at, x.displacedTo)
 }
 
-// beyondLimits reports whether a message that was first sent at the given time may have passed
-// a limit at time at, when expiry.displacedTo had the given value.
+// beyondLimits reports whether retention may have discarded a message by time at: either the message
+// may be too old, or it was first sent no later than displacedTo, the time up to which a size limit discards.
 func (r *run) beyondLimits(x *expiry, sent, at, displacedTo int64) bool {
 	if x.limitsSize() && sent <= displacedTo {
 		return true

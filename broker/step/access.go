@@ -35,7 +35,7 @@ type Access struct {
 
 // The requests for the cluster's access rules. Each responds with Reply.Access.
 const (
-	// ReqAccess catches up with the rules, if there is a majority, and asks which nodes have them.
+	// ReqAccess reads the rules, and lists the nodes that may lack them. A node that reaches a majority catches up first.
 	ReqAccess RequestKind = iota + 192
 	// ReqChangeAccess first commits the state.AccessChange that is encoded in Request.Value.
 	ReqChangeAccess

@@ -151,8 +151,8 @@ func (c *storedCopy) explainAsMoved(mayBePublished bool) {
 	}
 }
 
-// dateBy narrows the time at which a copy was moved. It stays in the Raft group of its original, so
-// their timestamps come from one clock.
+// dateBy narrows the interval in which the copy c was stored, using the difference between its
+// timestamp and its original's. Both are in one Raft group, so one clock made both timestamps.
 func (c *storedCopy) dateBy(original *storedCopy) {
 	t, age := c.topic, c.timestamp-original.timestamp
 	if c.timestamp == 0 || original.timestamp == 0 || age < 0 || t.WrongClock(original.stored.from, c.seenAt, 60*second) != 0 {
