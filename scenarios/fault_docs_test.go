@@ -15,9 +15,8 @@ func kindTable() []byte {
 	var b bytes.Buffer
 	b.WriteString("\n| kind | what happens | parameters other than `for` |\n|---|---|---|\n")
 	for _, k := range faults.Kinds() {
-		fmt.Fprintf(&b, "| [`%s`](../reference/faults.md#%s) | %s | %s |\n", k.Kind, k.Kind, sentence(k.Does)+".", paramNames(k))
+		fmt.Fprintf(&b, "| [`%s`](#%s) | %s | %s |\n", k.Kind, k.Kind, sentence(k.Does)+".", paramNames(k))
 	}
-	b.WriteByte('\n')
 	return b.Bytes()
 }
 

@@ -33,18 +33,10 @@ func TestGeneratedKeyReference(t *testing.T) {
 	})
 }
 
-// TestGeneratedGuideTable checks that the table of fault kinds in docs/guides/scenarios.md
-// matches the fault catalog.
-func TestGeneratedGuideTable(t *testing.T) {
-	formtest.Same(t, *update, handbook, func(old []byte) []byte {
-		return formtest.Fill(t, old, "kinds", kindTable())
-	})
-}
-
 // TestGeneratedFaultsPage checks that the fault documentation matches the fault catalog.
 func TestGeneratedFaultsPage(t *testing.T) {
 	formtest.Same(t, *update, "../docs/reference/faults.md", func(old []byte) []byte {
-		old = formtest.Fill(t, old, "kinds", kindSections())
+		old = formtest.Fill(t, old, "kinds", append(kindTable(), kindSections()...))
 		old = formtest.Fill(t, old, "shapes", shapeTable())
 		return formtest.Fill(t, old, "points", pointTable())
 	})

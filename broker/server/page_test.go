@@ -12,9 +12,12 @@ import (
 	"testing"
 )
 
-var update = flags.Bool("update", false, "rewrite the generated part of the HTTP page")
+var update = flags.Bool("update", false, "rewrite the generated parts of the manual")
 
-const httpPage = "../../docs/broker/http-and-metrics.md"
+const (
+	httpPage    = "../../docs/broker/http-and-metrics.md"
+	metricsPage = "../../docs/reference/metrics.md"
+)
 
 func TestStaticHTTPPageListsEveryRoute(t *testing.T) {
 	page, err := os.ReadFile(httpPage)
@@ -65,20 +68,20 @@ func TestGeneratedMetricsTable(t *testing.T) {
 	}
 
 	const marker = "<!-- Generated from here on: .ci/run fix -->\n"
-	page, err := os.ReadFile(httpPage)
+	page, err := os.ReadFile(metricsPage)
 	if err != nil {
 		t.Fatal(err)
 	}
 	text, old, found := strings.Cut(string(page), marker)
 	switch {
 	case !found:
-		t.Fatalf("%s lacks the line %s", httpPage, marker)
+		t.Fatalf("%s lacks the line %s", metricsPage, marker)
 	case *update:
-		if err := os.WriteFile(httpPage, []byte(text+marker+table), 0o644); err != nil {
+		if err := os.WriteFile(metricsPage, []byte(text+marker+table), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	case old != table:
-		t.Errorf("%s is out of date; run .ci/run fix. The table should be:\n%s", httpPage, table)
+		t.Errorf("%s is out of date; run .ci/run fix. The table should be:\n%s", metricsPage, table)
 	}
 }
 

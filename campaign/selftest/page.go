@@ -35,7 +35,7 @@ func (r Record) page(list []bugs.Bug) string {
 			harmful = append(harmful, measured{b, r.Results[i]})
 		}
 	}
-	return r.introduction(harmful) + classTable(harmful) + reproduceSection + r.Blind.section(list) + missedSection(harmful) + foundSection(harmful) +
+	return r.introduction(harmful) + classTable(harmful) + reproduceSection + r.Blind.section(list) + missedSection(harmful) +
 		unrepeatableSection(unrepeatable) + harmlessSection(harmless) + ablationTable(r.Ablations) + r.exploredSection() + unmeasuredSection(unmeasured)
 }
 
@@ -55,19 +55,18 @@ To measure what the harness detects, `+"`pestle selftest`"+` plants one bug at a
 
 | bugs | found |
 |---|---|
-| **Planted blind, latest sample** | **8 of 15 (53 %%) within 60 s of CPU time each**; 11 within 50 seeds, which took up to 97 s |
-| Planted blind, third sample, on release 0.3.0 | 6 of 18 (33 %%) within 60 s of CPU time each |
-| Planted blind, [second sample](#planted-blind) | %s |
-| Planted blind, first sample | 7 of 20 (35 %%) |
+| Planted blind, throughout the broker of release 0.4.0 | **5 of 18 (28 %%) within 60 s of CPU time each**; 9 within 63 seeds, which took 194 s |
+| Planted blind, in the features of levels 2 and 3 | **8 of 15 (53 %%) within 60 s of CPU time each**; 11 within 50 seeds, which took up to 97 s |
+| Planted blind in an older build, and [kept in the repository](#planted-blind) | %s |
 | Known while the checks were written | %d of %d (%.0f %%) |
 
-The latest sample is the best estimate, with a 95 %% confidence interval of 30 to 75 %%. The samples are too small to show a trend. A model wrote the latest 15 bugs from the broker's code and manual alone, all in the features of levels 2 and 3, and they were frozen before any run. Each was searched for once, with `+"`pestle selftest --scenarios everything --cpu 60s`"+` on two busy cores. These bugs are not in the repository. The four that 50 seeds missed concern a duplicate that renews its deduplication window, a retry after a topic has grown twice, failure counts after a failover, and the TTL of a dead letter.
+The first two rows are the best estimates, with 95 %% confidence intervals of 12 to 51 %% and 30 to 75 %%. A model wrote those bugs from the broker's code or manual alone, and they were frozen before any run. The scenario `+"`everything`"+` searched for each once, on two busy cores. They are not in the repository, so these two figures cannot be repeated. Detection is weakest in the delivery features, where the first row has 1 of 10. The four that 50 seeds missed in the second row concern the deduplication window, a topic that grew twice, failure counts after a failover, and the TTL of a dead letter.
 
-The last row overstates what campaigns find in new code. Most of its results are from an earlier build, before the broker had feature level 2, and many of the patches have since been adapted to changed code.
+The last row overstates what campaigns find in new code. Most of its results are from before the broker had feature level 2, and many of the patches have since been adapted to changed code.
 
-These figures say little about other brokers. The property `+"`invariants`"+`, almost all of which exists only in the simulator, found %d of the bugs in the last row and %d of those in the second sample. In the latest sample, it found two of the eight.
+These figures say little about other brokers. The property `+"`invariants`"+`, almost all of which exists only in the simulator, found %d of the bugs in the last row, %d in the third, 2 in the second and 4 in the first.
 
-`+"`pestle selftest --record`"+` generates this page from `+"[record.json](../../campaign/selftest/record.json)"+` and the descriptions in [campaign/selftest/bugs](../../campaign/selftest/bugs). The record was last updated on %s (%s) by `+"`%s`"+`. An update replaces only the results of the bugs that it searched for, so other results are older and may have had a smaller CPU budget.
+`+"`pestle selftest --record`"+` generates this page from `+"[record.json](../../campaign/selftest/record.json)"+` and the descriptions in [campaign/selftest/bugs](../../campaign/selftest/bugs). The record has the seed, the violated property and the CPU time of each find. It was last updated on %s (%s) by `+"`%s`"+`. An update replaces only the results of the bugs that it searched for, so other results are older and may have had a smaller CPU budget.
 `, r.Blind.summary(), found, len(harmful), 100*float64(found)/float64(max(1, len(harmful))), byInvariants, blindByInvariants, r.Date, r.Machine, r.Command)
 }
 
@@ -125,16 +124,6 @@ func missedSection(harmful []measured) string {
 	}
 	return section("Missed", "The last column has the runs and the CPU time that were spent on each bug. A longer search might find those that are rarely triggered.\n\n"+
 		"| bug | effect | why it is missed | searched for |\n|---|---|---|---|\n", rows.String())
-}
-
-func foundSection(harmful []measured) string {
-	var rows strings.Builder
-	for _, m := range harmful {
-		if m.Found {
-			fmt.Fprintf(&rows, "| `%s` | %s | `%s` | `%s` %d | %s |\n", m.Name, m.Does, m.Property, m.Scenario, m.Seed, m.cpuTime())
-		}
-	}
-	return section("Found", "| bug | effect | violated property | scenario and seed | CPU time |\n|---|---|---|---|---|\n", rows.String())
 }
 
 func unrepeatableSection(list []measured) string {

@@ -1,7 +1,7 @@
 package compat
 
 // exceptions lists the accepted incompatibilities with earlier releases. docs/upgrading.md
-// explains each to users.
+// or CHANGELOG.md explains each to users.
 var exceptions = []exception{
 	{"0.3.0", []string{
 		"go broker/state.MaxLevel",

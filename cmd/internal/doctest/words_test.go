@@ -44,9 +44,9 @@ var retiredWords = map[string]string{
 // filesWithReleasedWords lists the files that may use the words that this test bans, with
 // the reason for each.
 var filesWithReleasedWords = map[string]string{
-	"docs/concepts.md":        "its glossary explains the released names",
-	"checker/not_early.go":    "two of its counters are released keys of verdict.json",
-	"docs/reference/codes.md": "it lists those sentences",
+	"docs/reference/glossary.md": "it explains the released names",
+	"checker/not_early.go":       "two of its counters are released keys of verdict.json",
+	"docs/reference/codes.md":    "it lists those sentences",
 }
 
 // releasedName matches names, as opposed to prose: a code span, a struct tag, a flag, or
