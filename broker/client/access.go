@@ -64,8 +64,7 @@ func (cn *Conn) permits(command nsq.Command, fx *step.Effects) bool {
 	case command.Kind == nsq.CmdSub:
 		verb = "SUB"
 	}
-	code, text := cn.refusal(verb, command.Topic, command.Channel, fx)
-	cn.session.Fail(command.Slot, code, text)
+	cn.forbid(command, verb, fx)
 	return false
 }
 
@@ -75,12 +74,25 @@ func (cn *Conn) permitsHeaders(command nsq.Command, fx *step.Effects) bool {
 	rights, extended := cn.access.Rights.(step.AdminRights)
 	for _, topic := range state.ClaimedTopics(command.Topic, command.Extension) {
 		if !extended || !rights.MayAdminister(topic) {
-			code, text := cn.refusal(command.Verb+" with dead-letter headers", command.Topic, "", fx)
-			cn.session.Fail(command.Slot, code, text)
+			cn.forbid(command, command.Verb+" with dead-letter headers", fx)
 			return false
 		}
 	}
 	return true
+}
+
+// forbid answers a command that the client may not execute. With nsq.CapCauses, a publish fails
+// alone, so that the client's other publishes keep their connection.
+func (cn *Conn) forbid(command nsq.Command, verb string, fx *step.Effects) {
+	code, text := cn.refusal(verb, command.Topic, command.Channel, fx)
+	if command.Kind == nsq.CmdPub && cn.can(nsq.CapReceipts|nsq.CapCauses) {
+		cause := nsq.CodeForbidden
+		if code == nsq.CodeAuthFirst {
+			cause = nsq.CodeNeedsToken
+		}
+		code, text = nsq.PublishFailed(command.Verb), string(cause)+" "+text
+	}
+	cn.session.Fail(command.Slot, code, text)
 }
 
 // refusal reports a refused command to the driver, and returns nsqd's error for it.

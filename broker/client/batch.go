@@ -61,9 +61,12 @@ func (c *node) withTrace(r *step.Request) *nsq.Extension {
 	if r.Extension != nil {
 		x = *r.Extension
 	}
-	hasOwn := slices.ContainsFunc(x.Headers, func(h nsq.Header) bool { return bytes.EqualFold(h.Name, r.Trace[0].Name) })
-	x.Headers = slices.Concat(x.Headers, r.Trace)
-	if code, _ := c.checkExtension(&step.Request{Bodies: r.Bodies, Extension: &x}); hasOwn || code != "" {
+	own := x.Headers
+	hasOwn := func(h nsq.Header) bool {
+		return slices.ContainsFunc(own, func(other nsq.Header) bool { return bytes.EqualFold(other.Name, h.Name) })
+	}
+	x.Headers = slices.Concat(own, slices.DeleteFunc(slices.Clone(r.Trace), hasOwn))
+	if code, _ := c.checkExtension(&step.Request{Bodies: r.Bodies, Extension: &x}); hasOwn(r.Trace[0]) || code != "" {
 		return nil
 	}
 	return &x

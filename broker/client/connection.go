@@ -54,7 +54,7 @@ func (c *connections) Opened(now step.Time, ev step.Event) {
 		heard: now.Mono, connected: now.Wall,
 	}
 	cn.Client = cn
-	cn.session.Offer(nsq.AllCapabilities)
+	cn.session.Offer(nsq.AllCapabilities | nsq.CapCauses | nsq.CapOrigin | nsq.CapAuth)
 	c.Conns[ev.Conn] = cn
 	c.startHeartbeat(now, cn)
 }
@@ -67,7 +67,9 @@ func (c *connections) Received(now step.Time, ev step.Event, fx *step.Effects) {
 		return
 	}
 	cn.session.Feed(ev.Data)
-	if cn.session.Blocked() { // heartbeat responses are queued after the pending SUB, so count any input as activity
+	// Heartbeat responses wait behind a pending SUB, and behind a large publish on a slow link. As in
+	// nsqd, the latter does not excuse a stock client.
+	if cn.session.Blocked() || cn.can(nsq.CapReceipts) && cn.session.Announced() > 0 {
 		cn.heard = now.Mono
 	}
 	if c.Recovered {
@@ -169,10 +171,13 @@ func (cn *Conn) Message(log int64, attempts uint16, id nsq.MessageID, stored []b
 		return
 	}
 	if !cn.sendShared(log, attempts, id, stored, sum) {
-		cn.session.Message(log, attempts, id, cn.payload(stored, sum))
+		cn.session.Message(log, attempts, id, cn.payload(id, stored, sum))
 	}
 	cn.core.touch(cn)
 }
+
+// can reports whether the client has negotiated the capabilities.
+func (cn *Conn) can(c nsq.Capabilities) bool { return cn.session.Identity().Capabilities.Has(c) }
 
 // Timeout returns the message timeout that the client negotiated, in ns.
 func (cn *Conn) Timeout() int64 { return step.Nanos(cn.session.Identity().MsgTimeoutMS) }

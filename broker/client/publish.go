@@ -227,10 +227,21 @@ func (c *operations) awaitLevel(op *operation, fx *step.Effects) (over bool) {
 
 // payload returns what follows the ID in a message frame for this connection, given the
 // message's stored bytes and their checksum.
-func (cn *Conn) payload(stored []byte, sum uint32) []byte {
-	if !cn.session.Identity().Extended {
+func (cn *Conn) payload(id nsq.MessageID, stored []byte, sum uint32) []byte {
+	if !cn.session.Identity().Extended && !cn.can(nsq.CapOrigin) {
 		return state.BodyOf(stored, sum)
 	}
 	m := state.Open(stored, sum)
-	return nsq.AppendExtended(nil, &nsq.Extension{Key: m.Key, Headers: m.Headers}, m.Body)
+	return append(cn.appendPreamble(make([]byte, 0, nsq.OriginSize+1+len(stored)), id, m), m.Body...)
+}
+
+// appendPreamble appends what the client has asked for between the ID and the body of a message.
+func (cn *Conn) appendPreamble(dst []byte, id nsq.MessageID, m state.Content) []byte {
+	if cn.can(nsq.CapOrigin) {
+		dst = nsq.AppendOrigin(dst, cn.core.relay.OriginOf(&cn.sub, id))
+	}
+	if cn.session.Identity().Extended {
+		dst = nsq.AppendExtended(dst, &nsq.Extension{Key: m.Key, Headers: m.Headers}, nil)
+	}
+	return dst
 }

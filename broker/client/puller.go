@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"pestle/broker/consensus"
 	"pestle/broker/delivery"
 	"pestle/broker/internal/relay"
 	"pestle/broker/nsq"
@@ -69,6 +70,7 @@ type httpPull struct {
 	puller    *puller // nil while the request waits for its channel
 	messages  []step.PulledMessage
 	cancelled bool
+	cutOff    bool // it has ended without messages on a node that lacks a majority
 }
 
 // startPull handles a step.ReqPull.
@@ -125,6 +127,7 @@ func (p *puller) serve(x *httpPull) {
 		if messages > 0 {
 			x.messages, p.arrived = p.arrived, nil
 		}
+		x.cutOff = messages == 0 && c.relay.CutOff(&p.sub)
 		c.ended = append(c.ended, x)
 	}
 	c.Deadlines.After(&p.idle, c.Now, pullerIdle, p)
@@ -148,7 +151,11 @@ func (c *httpConsumers) cancelPull(now step.Time, r *step.Request, fx *step.Effe
 // flushPulls responds to the pulls that have ended in this step.
 func (c *httpConsumers) flushPulls(fx *step.Effects) {
 	for _, x := range c.ended {
-		c.respond(x, step.Reply{Pulled: x.messages}, fx)
+		reply := step.Reply{Pulled: x.messages}
+		if x.cutOff {
+			reply.Code, reply.Text = consensus.CodeReadOnly, cutOffText
+		}
+		c.respond(x, reply, fx)
 	}
 	c.ended = nil
 }
@@ -202,7 +209,7 @@ func (p *puller) Message(log int64, attempts uint16, id nsq.MessageID, stored []
 	position, _ := id.Position()
 	p.arrived = append(p.arrived, step.PulledMessage{
 		Lease:    step.LeaseID{Node: p.own.Node, Life: p.core.life, Serial: p.sub.Serial(id), Position: position},
-		Attempts: attempts, LogTime: log, Stored: bytes.Clone(stored), Sum: sum,
+		Attempts: attempts, LogTime: log, Stored: bytes.Clone(stored), Sum: sum, Origin: p.core.relay.OriginOf(&p.sub, id),
 	})
 }
 

@@ -3,6 +3,7 @@ package client
 import (
 	"fmt"
 
+	"pestle/broker/consensus"
 	"pestle/broker/internal/relay"
 	"pestle/broker/nsq"
 	"pestle/broker/state"
@@ -20,6 +21,8 @@ func (c *connections) rejectOrPostpone(now step.Time, cn *Conn, command nsq.Comm
 	if text == "" {
 		cause = c.relay.Answer(now, &cn.sub, command.ID, step.Answer{Action: action, DelayMS: command.DelayMS, Reason: command.Reason})
 		text = explainAnswer(cause)
+	} else if action == step.Postpone && command.DelayMS == 0 && cn.session.State() == nsq.StateClosing {
+		cn.sub.Excuse() // below level 3, only the end of the connection can give the message back
 	}
 	if cause != "" {
 		cn.session.Fail(0, code, fmt.Sprintf("%s %s %s", cause, command.ID, text))
@@ -54,9 +57,17 @@ func (c *connections) pull(now step.Time, cn *Conn, command nsq.Command) {
 	}
 }
 
+// cutOffText explains why a pull without messages has failed.
+const cutOffText = "this node cannot reach a majority of the cluster, so messages may be waiting; try again, or try another node"
+
 func (cn *Conn) pullEnded(messages int64) {
-	if !cn.dead {
+	switch {
+	case cn.dead:
+		return
+	case messages == 0 && cn.can(nsq.CapCauses) && cn.core.relay.CutOff(&cn.sub):
+		cn.session.RefusePull(consensus.CodeReadOnly, cutOffText)
+	default:
 		cn.session.EndPull(messages)
-		cn.core.touch(cn)
 	}
+	cn.core.touch(cn)
 }

@@ -57,13 +57,9 @@ func (cn *Conn) sendShared(log int64, attempts uint16, id nsq.MessageID, stored 
 	}
 	x := cn.core.share(stored, sum, cn.Passive) // a relayed message is in the buffer of its stream
 	m := state.Open(x.stored, sum)
-	var extension []byte
-	if cn.session.Identity().Extended {
-		extension = nsq.AppendExtended(nil, &nsq.Extension{Key: m.Key, Headers: m.Headers}, nil)
-	}
 	out := cn.session.TakeOutput()
 	start := len(out)
-	out = nsq.AppendMessage(out, log, attempts, id, extension)
+	out = nsq.AppendMessage(out, log, attempts, id, cn.appendPreamble(nil, id, m))
 	binary.BigEndian.PutUint32(out[start:], binary.BigEndian.Uint32(out[start:])+uint32(len(m.Body))) // the frame's size
 	cn.toShare = append(cn.toShare, sharedUse{sharedBody: x, before: out, payload: m.Body})
 	return true

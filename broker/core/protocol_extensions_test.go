@@ -10,7 +10,7 @@ import (
 	"pestle/broker/step"
 )
 
-// rawClient has every capability. It writes and reads the bytes that the manual describes, without
+// rawClient has the capabilities that add commands or errors. It writes and reads the bytes that the manual describes, without
 // package nsq.
 type rawClient struct {
 	c      *relayRigs
@@ -41,7 +41,7 @@ func (c *relayRigs) dialRaw(at uint64, maxBytes int) *rawClient {
 		}
 	}
 	cl.say("  V2IDENTIFY\n"+withSize(fmt.Sprintf(`{"client_id":"at-%d","feature_negotiation":true,"extend_support":true,"max_in_flight_bytes":%d,
-		"capabilities":["receipts","delay","reject","postpone","pull","ping"]}`, at, maxBytes)), `\{.*`)
+		"capabilities":["receipts","delay","reject","postpone","pull","ping","causes"]}`, at, maxBytes)), `\{.*`)
 	return cl
 }
 
@@ -238,4 +238,34 @@ func TestExtensionsBelowTheirFeatureLevel(t *testing.T) {
 		c.pass(3 * second)
 		cl.say("POSTPONE "+cl.ids[0]+" 0\n", "0/2")
 	}
+}
+
+func TestAPullWithoutAMajorityFails(t *testing.T) {
+	c := newRelayRigs(t, step.Config{}, 1)
+	c.kill(c.lead)
+	c.kill(c.third)
+	c.pass(10 * second)
+	c.pull(c.follower, 1, 60*second, "READ_ONLY_DEGRADED")
+	c.subscribeRaw(c.follower).say("PULL 1\nPULL 0\n", "E_PULL_FAILED READ_ONLY_DEGRADED .*")
+}
+
+func TestCleanStopsStrandNoMessageAtLevel2(t *testing.T) {
+	c := newRelayRigs(t, step.Config{InitialLevel: 2}, 1)
+	c.fill(1)
+	for i, at := range []uint64{c.lead, c.lead, c.follower, c.follower, c.lead} {
+		cl := c.subscribeRaw(at)
+		cl.say("RDY 1\n", fmt.Sprint("0/", i+1))
+		cl.say("CLS\nPOSTPONE "+cl.ids[0]+" 0\n", "CLOSE_WAIT; E_POSTPONE_FAILED .*")
+		cl.conn.r.step(step.Event{Kind: step.EvClosed, Conn: cl.conn.id})
+	}
+}
+
+func TestASlowPublishKeepsItsConnection(t *testing.T) {
+	c := newRelayRigs(t, step.Config{}, 1)
+	cl := c.dialRaw(c.lead, 0)
+	for _, part := range []string{"PUB t\n\x00\x00\x00\x03", "a", "b"} {
+		cl.say(part, "")
+		cl.await(25*second, "(_heartbeat_)?")
+	}
+	cl.say("c", "OK .*")
 }

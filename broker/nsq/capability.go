@@ -17,13 +17,18 @@ const (
 	CapPostpone                          // POSTPONE
 	CapPull                              // PULL
 	CapPing                              // PING
+	CapCauses                            // a forbidden publish leaves the connection open, and a PULL reports an outage; it needs CapReceipts
+	CapOrigin                            // each message has an Origin
+	CapAuth                              // the response to IDENTIFY asks for AUTH whenever the server accepts it
 
+	// AllCapabilities holds those of release 0.4.0. It does not grow, because a server that offers
+	// it would then promise what it does not implement.
 	AllCapabilities = CapPing<<1 - 1
 )
 
 // capabilityNames returns the names in the order of their bits.
 func capabilityNames() []string {
-	return []string{"receipts", "delay", "reject", "postpone", "pull", "ping"}
+	return []string{"receipts", "delay", "reject", "postpone", "pull", "ping", "causes", "origin", "auth"}
 }
 
 // Has reports whether the set contains all of the wanted capabilities.

@@ -78,6 +78,7 @@ type Notice struct {
 	Extension *Extension // key and headers; nil unless the server has confirmed ClientConfig.Extended
 	Held      int        // how many messages are certainly in flight to this client, including this one
 	Overrun   bool       // Held exceeds the highest RDY count sent, or the message came after CLOSE_WAIT
+	Origin    Origin     // zero unless the server has confirmed CapOrigin
 }
 
 // Failure parses the error frame of a NoticeRefused, NoticeFailed or NoticeUnpublished.
@@ -120,6 +121,7 @@ type Client struct {
 	counting    bool                   // in-flight messages can be counted, because the message timeout is at least one heartbeat interval
 
 	extended bool // message frames have a key and headers
+	origins  bool // the server has confirmed CapOrigin
 	receipts bool // the server has confirmed CapReceipts
 	ended    bool // a fatal error frame arrived, so any further frame is a violation
 	broken   bool
@@ -208,6 +210,9 @@ func (c *Client) Ping() {
 	c.expect(NoticePong, 0)
 }
 
+// Nop sends NOP, which only shows that the client is alive.
+func (c *Client) Nop() { c.line("NOP") }
+
 // Subscribe sends SUB for a channel. Success is reported as NoticeSubscribed.
 func (c *Client) Subscribe(topic, channel string) {
 	c.line("SUB", topic, channel)
@@ -238,8 +243,18 @@ func (c *Client) Publish(topic string, body []byte) (ticket uint64) {
 // PublishExtended sends PUB_EXT, which publishes a message with a key, headers or an
 // idempotency key. It returns the ID that identifies the response.
 func (c *Client) PublishExtended(topic string, x *Extension, body []byte) (ticket uint64) {
-	object := x.AppendJSON(nil)
 	c.line("PUB_EXT", topic)
+	return c.extendedBlock(x, body)
+}
+
+// PublishToPartition is like PublishExtended, but chooses the partition.
+func (c *Client) PublishToPartition(topic string, partition int, x *Extension, body []byte) (ticket uint64) {
+	c.line("PUB_EXT", topic, strconv.Itoa(partition))
+	return c.extendedBlock(x, body)
+}
+
+func (c *Client) extendedBlock(x *Extension, body []byte) (ticket uint64) {
+	object := x.AppendJSON(nil)
 	c.int32(2 + len(object) + len(body))
 	c.out = append(append(binary.BigEndian.AppendUint16(c.out, uint16(len(object))), object...), body...)
 	return c.expectPublished()
@@ -378,7 +393,7 @@ func (c *Client) read(f nsqframe.Frame) Notice {
 func (c *Client) readResponse(body []byte) Notice {
 	if string(body) == heartbeat {
 		clear(c.held)
-		c.line("NOP")
+		c.Nop()
 		return Notice{}
 	}
 	if n, ok := ParsePullEnd(body); ok && c.cfg.Capabilities.Has(CapPull) {
@@ -437,7 +452,7 @@ func (c *Client) readNegotiated(body string) Notice {
 	if n.Deflate || n.Snappy {
 		c.expect(NoticeUpgraded, 0)
 	}
-	c.extended, c.receipts = n.Extended, n.Capabilities.Has(CapReceipts)
+	c.extended, c.receipts, c.origins = n.Extended, n.Capabilities.Has(CapReceipts), n.Capabilities.Has(CapOrigin)
 	return notice
 }
 
@@ -471,6 +486,12 @@ func (c *Client) readMessage(f nsqframe.Frame) Notice {
 		return c.markBroken(fmt.Sprintf("message of %d bytes has no body after its %d-byte header", len(f.Data), messageHeader))
 	}
 	notice := Notice{Kind: NoticeDelivered, Timestamp: m.Timestamp, Attempts: m.Attempts, ID: m.ID, Body: bytes.Clone(m.Body)}
+	if c.origins {
+		if len(notice.Body) <= OriginSize {
+			return c.markBroken(fmt.Sprintf("message %q has no body after its partition and offset", notice.ID))
+		}
+		notice.Origin, notice.Body = parseOrigin([OriginSize]byte(notice.Body)), notice.Body[OriginSize:]
+	}
 	if c.extended {
 		var err error
 		if notice.Extension, notice.Body, err = splitExtended(notice.Body); err != nil {

@@ -50,6 +50,8 @@ const (
 	CodeChannelOrdered    Code = "CHANNEL_ORDERED"
 	CodeLevelTooLow       Code = "FEATURE_LEVEL_TOO_LOW"
 	CodeBatchIncomplete   Code = "BATCH_INCOMPLETE"
+	CodeForbidden         Code = "FORBIDDEN"
+	CodeNeedsToken        Code = "UNAUTHORIZED"
 	CodeNoAnswer          Code = "NO_ANSWER"
 )
 

@@ -115,6 +115,16 @@ func checkHeaders(list []Header) error {
 	return nil
 }
 
+// TTL returns the time to live in the header TTLHeader, in ns, or 0 if there is none.
+func (x *Extension) TTL() (ns int64) {
+	for _, h := range x.Headers {
+		if string(h.Name) == TTLHeader {
+			ns, _ = keyvalue.ParseDuration(string(h.Value)) // 0 if it is invalid
+		}
+	}
+	return ns
+}
+
 func isLifetime(text []byte) bool {
 	ttl, valid := keyvalue.ParseDuration(string(text))
 	return valid && ttl > 0
@@ -169,6 +179,9 @@ func decodeExtension(in []byte) (*Extension, error) {
 	d.UseNumber()
 	if first, _ := d.Token(); first != json.Delim('{') || !json.Valid(in) {
 		return nil, errors.New("the JSON header is not one JSON object")
+	}
+	if err := keyvalue.CheckSurrogates(in); err != nil {
+		return nil, err
 	}
 	for d.More() {
 		name, _ := d.Token() // the input is valid JSON

@@ -162,7 +162,7 @@ func (s *Session) apply(c *Command) {
 	case CmdIdentify:
 		s.identity, s.upgrade = c.Identity, c.Identity.upgrade
 		s.identified = s.reserveSlot()
-		s.Reply(s.identified, c.Identity.response(s.limits, s.auth.announced))
+		s.Reply(s.identified, c.Identity.response(s.limits, s.auth.announced || s.auth.enabled && s.can(CapAuth)))
 	case CmdPing:
 		s.Reply(s.reserveSlot(), Pong)
 	case CmdRdy, CmdPull:

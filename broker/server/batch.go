@@ -107,6 +107,9 @@ func parseBatchMessage(object []byte) (req step.Request, err error) {
 		keyvalue.Field{Key: "headers", Want: "an object of strings", Set: func(v []byte) bool { headers = v; return v[0] == '{' }},
 		keyvalue.Duration("delay", &delay, 0, step.MaxDuration),
 		keyvalue.String("ttl", &ttl, `a duration such as "30s"`, anyText))
+	if err == nil {
+		err = keyvalue.CheckSurrogates(object)
+	}
 	if err != nil {
 		return req, err
 	}

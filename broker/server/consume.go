@@ -67,8 +67,10 @@ func describePulled(m step.PulledMessage) brokerapi.PulledMessage {
 	content := state.Open(m.Stored, m.Sum)
 	out := brokerapi.PulledMessage{
 		ID: m.Lease.MessageID().String(), Receipt: formatLease(m.Lease), Attempts: m.Attempts, Timestamp: m.LogTime,
-		Key: describeKey(content.Key), Headers: describeHeaders(content.Headers),
+		Key: describeKey(content.Key), Headers: describeHeaders(content.Headers), Partition: m.Origin.Partition, Offset: m.Origin.Offset,
 	}
+	out.TTL = out.Headers[nsq.TTLHeader]
+	delete(out.Headers, nsq.TTLHeader) // a consumer that forwards the headers must not make its output expire
 	if utf8.Valid(content.Body) {
 		out.Body = string(content.Body)
 	} else {

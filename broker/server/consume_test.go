@@ -45,7 +45,7 @@ func TestBatchHasAResultForEachMessage(t *testing.T) {
 	})
 	g.want("root", "POST /publish?topic=t", string(body), `409 {"message":"BATCH_INCOMPLETE","detail":"1 of 4 items failed`)
 	g.want("root", "POST /publish?topic=t", string(body), `"offset":1,"duplicate":true},{"error":{"message":"PARTITION_NOT_FOUND"`)
-	if m := g.pullOne(t, "t"); m.Body != "a" || *m.Key != "k" || fmt.Sprint(m.Headers) != "map[##ttl:1h h:v]" || m.Attempts != 1 {
+	if m := g.pullOne(t, "t"); m.Body != "a" || *m.Key != "k" || fmt.Sprint(m.Headers) != "map[h:v]" || m.TTL != "1h" || m.Offset != 1 || m.Attempts != 1 {
 		t.Errorf("got %+v", m)
 	}
 	if m := g.pullOne(t, "t"); string(m.BodyBase64) != "\xff" || m.Body != "" || m.Key != nil {
@@ -114,6 +114,7 @@ func TestPullOfADepartedClientTakesNoMessage(t *testing.T) {
 
 var badQueueRequests = []struct{ target, body, want string }{
 	{"/publish?topic=t", `{"body": "a"}`, "must be a JSON list"},
+	{"/publish?topic=t", `[{"body": "a", "idempotency_key": "x\ud83d"}]`, "half of a surrogate pair"},
 	{"/publish?topic=t", `[]`, "must be a JSON list"},
 	{"/publish?topic=t", `["a"]`, "is not a JSON object"},
 	{"/publish?topic=t", `[{"body": "a"}`, "closing bracket"},

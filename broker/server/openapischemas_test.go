@@ -18,6 +18,7 @@ import (
 
 	"pestle/broker/internal/lookupd"
 	"pestle/broker/internal/policy"
+	"pestle/broker/nsq"
 	"pestle/internal/brokerapi"
 )
 
@@ -29,6 +30,33 @@ var apiTypes = []any{
 	lookupd.Channels{}, lookupd.Lookup{}, lookupd.Nodes{}, lookupd.Topics{},
 }
 
+const durationSchema = `$ref: "#/components/schemas/Duration"`
+
+// constraints holds what the broker demands of a request beyond its Go type, by TYPE or TYPE.FIELD.
+var constraints = map[string]string{
+	"Answer": `      additionalProperties: false
+      oneOf:
+        - {properties: {action: {enum: [finish, extend]}, reason: {maxLength: 0}}, not: {required: [delay]}}
+        - {properties: {action: {const: retry}, reason: {maxLength: 0}}}
+        - {properties: {action: {const: postpone}, reason: {maxLength: 0}}, required: [delay]}
+        - {properties: {action: {const: reject}}, not: {required: [delay]}}
+`,
+	"Answer.Receipt": "minLength: 1",
+	"Answer.Action":  "enum: [" + strings.Join(slices.Sorted(maps.Keys(actions)), ", ") + "]",
+	"Answer.Delay":   durationSchema,
+	"Answer.Reason":  fmt.Sprint("maxLength: ", nsq.MaxReason),
+
+	"BatchMessage":                "      additionalProperties: false\n      oneOf: [{required: [body]}, {required: [body_base64]}]\n",
+	"BatchMessage.Body":           "minLength: 1",
+	"BatchMessage.BodyBase64":     "minLength: 4",
+	"BatchMessage.Key":            fmt.Sprint("maxLength: ", nsq.MaxKey),
+	"BatchMessage.Partition":      "minimum: 0, maximum: 2147483647",
+	"BatchMessage.IdempotencyKey": fmt.Sprint("minLength: 1, maxLength: ", nsq.MaxIdempotencyKey),
+	"BatchMessage.Headers":        fmt.Sprintf(`maxProperties: %d, propertyNames: {pattern: '^[^:\x00-\x1f\x7f-\x9f]{1,%d}$'}`, nsq.MaxHeaders, nsq.MaxHeaderName),
+	"BatchMessage.Delay":          durationSchema,
+	"BatchMessage.TTL":            durationSchema,
+}
+
 func TestGeneratedOpenAPISchemas(t *testing.T) {
 	const marker = "# Generated from here on: .ci/run fix\n"
 	w := schemaWriter{fieldComments(t, "../../internal/brokerapi"), map[string]string{"Policy": policySchema()}}
@@ -37,7 +65,7 @@ func TestGeneratedOpenAPISchemas(t *testing.T) {
 	}
 	var want strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(w.objects)) {
-		fmt.Fprintf(&want, "    %s:\n      type: object\n%s", name, w.objects[name])
+		fmt.Fprintf(&want, "    %s:\n      type: object\n%s", name, constraints[name]+w.objects[name])
 	}
 	file, err := os.ReadFile(openAPIFile)
 	if err != nil {
@@ -54,7 +82,7 @@ func TestGeneratedOpenAPISchemas(t *testing.T) {
 }
 
 func policySchema() string {
-	types := map[policy.Type]string{policy.Whole: "integer", policy.Decimal: "number", policy.Bool: "boolean"}
+	types := map[policy.Type]string{policy.Whole: "integer", policy.Decimal: "number", policy.Bool: "boolean", policy.Duration: "string, " + durationSchema}
 	text := "      properties:\n"
 	for _, key := range policy.Keys() {
 		// With the keyword "default", generated clients would send every key, which changes the
@@ -127,6 +155,9 @@ func (w schemaWriter) describeFields(t reflect.Type) string {
 			required = append(required, name)
 		}
 		keywords := w.describe(f.Type, !optional)
+		if constraint := constraints[t.Name()+"."+f.Name]; constraint != "" {
+			keywords += ", " + constraint
+		}
 		if comment := w.comments[t.Name()+"."+f.Name]; comment != "" {
 			keywords += fmt.Sprintf(", description: %q", comment)
 		}

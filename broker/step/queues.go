@@ -39,6 +39,7 @@ type PulledMessage struct {
 	LogTime  int64
 	Stored   []byte // With Sum, the input of state.Open.
 	Sum      uint32
+	Origin   nsq.Origin
 }
 
 // LeaseAnswer is the answer to a pulled message.

@@ -117,8 +117,8 @@ paths:
         - $ref: "#/components/parameters/topic"
         - $ref: "#/components/parameters/channel"
         - {name: max, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 1}, description: The most messages to return.}
-        - {name: wait, in: query, schema: {type: string, default: 5s}, description: "How long to wait for the first message, up to 20s."}
-        - {name: lease, in: query, schema: {type: string}, description: "The time to answer each message; by default, --msg-timeout."}
+        - {name: wait, in: query, schema: {$ref: "#/components/schemas/Duration", default: 5s}, description: "How long to wait for the first message, up to 20s."}
+        - {name: lease, in: query, schema: {$ref: "#/components/schemas/Duration"}, description: "The time to answer each message; by default, --msg-timeout."}
       responses:
         "200":
           description: The messages.
@@ -900,9 +900,9 @@ components:
     id: {name: id, in: query, required: true, schema: {$ref: "#/components/schemas/MessageID"}, description: The message.}
     key: {name: key, in: query, schema: {type: string}, description: "Up to 1,024 bytes. Messages with one key go to one partition."}
     header: {name: header, in: query, schema: {type: array, items: {type: string}, maxItems: 64}, description: "The headers of the message, each as NAME:VALUE."}
-    ttl: {name: ttl, in: query, schema: {type: string}, description: The duration after which an unfinished message expires.}
+    ttl: {name: ttl, in: query, schema: {$ref: "#/components/schemas/Duration"}, description: The duration after which an unfinished message expires.}
     defer: {name: defer, in: query, schema: {type: integer, minimum: 0}, description: "A delay in milliseconds, of at most --max-req-timeout."}
-    delay: {name: delay, in: query, schema: {type: string}, description: "A duration of up to 100 years. Give only one of defer, delay and deliver_at."}
+    delay: {name: delay, in: query, schema: {$ref: "#/components/schemas/Duration"}, description: "A duration of up to 100 years. Give only one of defer, delay and deliver_at."}
     deliverAt: {name: deliver_at, in: query, schema: {type: string, format: date-time}, description: The earliest time of delivery.}
     format: {name: format, in: query, schema: {type: string, enum: [text, json], default: text}, description: The format of the response.}
     binary: {name: binary, in: query, schema: {type: boolean, default: false}, description: "The body is a count, and then the size and bytes of each message. The numbers are 4 bytes, big-endian."}
@@ -959,6 +959,7 @@ components:
 
   schemas:
     Name: {type: string, pattern: "^[.a-zA-Z0-9_-]+(#ephemeral)?$", maxLength: 64}
+    Duration: {type: string, pattern: '^(0|(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|ms|s|m|h|d))+)$', examples: [500ms, 1h30m, 7d]}
     MessageID: {type: string, pattern: "^[0-9a-f]{16}$"}
     Position: {type: string, description: "earliest, latest, an RFC 3339 time, an age such as -1h, an offset or a message ID."}
     Growth:
@@ -972,10 +973,10 @@ components:
       type: object
       description: Each limit applies to each partition.
       properties:
-        max_age: {type: string, description: "Keep messages for this duration, finished or not."}
+        max_age: {$ref: "#/components/schemas/Duration", description: "Keep messages for this duration, finished or not."}
         max_bytes: {type: [integer, string], description: "Keep the newest messages that fit in this size, such as 1GiB."}
         keep_unfinished: {type: boolean, description: max_age and max_bytes discard only finished messages.}
-        ttl: {type: string, description: The age at which an unfinished message expires.}
+        ttl: {$ref: "#/components/schemas/Duration", description: The age at which an unfinished message expires.}
         max_length: {type: integer, description: The most unfinished messages of any channel.}
         when_full: {type: string, enum: [refuse, drop_oldest]}
     TopicRetention:
@@ -990,7 +991,7 @@ components:
       type: object
       required: [window]
       properties:
-        window: {type: string, description: The duration for which an idempotency key is remembered.}
+        window: {$ref: "#/components/schemas/Duration", description: The duration for which an idempotency key is remembered.}
         max_keys: {type: integer, maximum: 1000000, default: 100000}
     TopicDeduplication:
       type: object
@@ -1093,23 +1094,31 @@ components:
         source: {type: string, description: "in a response: SourceCluster or SourceFile"}
     Answer:
       type: object
+      additionalProperties: false
+      oneOf:
+        - {properties: {action: {enum: [finish, extend]}, reason: {maxLength: 0}}, not: {required: [delay]}}
+        - {properties: {action: {const: retry}, reason: {maxLength: 0}}}
+        - {properties: {action: {const: postpone}, reason: {maxLength: 0}}, required: [delay]}
+        - {properties: {action: {const: reject}}, not: {required: [delay]}}
       required: [receipt, action]
       properties:
-        receipt: {type: string, description: "from the pulled message"}
-        action: {type: string, description: "finish, retry, postpone, reject or extend"}
-        delay: {type: string, description: "a duration; required for postpone, and optional for retry"}
-        reason: {type: string, description: "only for reject; up to 1,024 bytes"}
+        receipt: {type: string, minLength: 1, description: "from the pulled message"}
+        action: {type: string, enum: [extend, finish, postpone, reject, retry], description: "finish, retry, postpone, reject or extend"}
+        delay: {type: string, $ref: "#/components/schemas/Duration", description: "a duration; required for postpone, and optional for retry"}
+        reason: {type: string, maxLength: 1024, description: "only for reject; up to 1,024 bytes"}
     BatchMessage:
       type: object
+      additionalProperties: false
+      oneOf: [{required: [body]}, {required: [body_base64]}]
       properties:
-        body: {type: string, description: "the message as text; give this or body_base64"}
-        body_base64: {type: string, contentEncoding: base64, description: "the message in base64"}
-        key: {type: string, description: "messages with the same key go to the same partition"}
-        partition: {type: integer, format: int64, description: "overrides the key's partition"}
-        idempotency_key: {type: string, description: "a message that repeats a recent one is not stored again"}
-        headers: {type: object, additionalProperties: {type: string}}
-        delay: {type: string, description: "a duration such as 90s or 30d"}
-        ttl: {type: string, description: "a duration after which the message expires"}
+        body: {type: string, minLength: 1, description: "the message as text; give this or body_base64"}
+        body_base64: {type: string, contentEncoding: base64, minLength: 4, description: "the message in base64"}
+        key: {type: string, maxLength: 1024, description: "messages with the same key go to the same partition"}
+        partition: {type: integer, format: int64, minimum: 0, maximum: 2147483647, description: "overrides the key's partition"}
+        idempotency_key: {type: string, minLength: 1, maxLength: 255, description: "a message that repeats a recent one is not stored again"}
+        headers: {type: object, additionalProperties: {type: string}, maxProperties: 64, propertyNames: {pattern: '^[^:\x00-\x1f\x7f-\x9f]{1,255}$'}}
+        delay: {type: string, $ref: "#/components/schemas/Duration", description: "a duration such as 90s or 30d"}
+        ttl: {type: string, $ref: "#/components/schemas/Duration", description: "a duration after which the message expires"}
     BatchResult:
       type: object
       properties:
@@ -1425,16 +1434,16 @@ components:
       type: object
       properties:
         max_attempts: {type: integer, description: "failures after which a message becomes a dead letter; 0 for never (default 5)"}
-        backoff: {type: string, description: "duration to wait after the first failure (default 1s)"}
+        backoff: {type: string, $ref: "#/components/schemas/Duration", description: "duration to wait after the first failure (default 1s)"}
         backoff_multiplier: {type: number, description: "factor by which the wait grows with each failure (default 2)"}
-        max_backoff: {type: string, description: "longest duration to wait (default 30s)"}
+        max_backoff: {type: string, $ref: "#/components/schemas/Duration", description: "longest duration to wait (default 30s)"}
         jitter: {type: number, description: "largest fraction that is added to a wait at random (default 0.2)"}
         dead_letter_topic: {type: string, description: "topic that receives the dead letters (default TOPIC.dead)"}
         honor_requeue_delay: {type: boolean, description: "wait for the delay that a consumer requests, if that is longer"}
         max_reported_attempts: {type: integer, description: "highest attempt count that consumers see; 0 for no limit (default 5)"}
         max_retrying: {type: integer, description: "failed messages at which the channel delivers nothing new (default 100000)"}
         pause_after_dead: {type: integer, description: "pause the channel after this number of dead letters in --pause-window"}
-        pause_window: {type: string, description: "duration in which --pause-after-dead counts (default 1m)"}
+        pause_window: {type: string, $ref: "#/components/schemas/Duration", description: "duration in which --pause-after-dead counts (default 1m)"}
         ordered: {type: boolean, description: "deliver each partition in order to one consumer"}
     Producer:
       type: object
@@ -1462,7 +1471,7 @@ components:
         messages: {type: [array, "null"], items: {$ref: "#/components/schemas/PulledMessage"}, description: "an empty list does not prove that the channel is empty"}
     PulledMessage:
       type: object
-      required: [id, receipt, attempts, timestamp]
+      required: [id, receipt, attempts, timestamp, partition, offset]
       properties:
         id: {type: string}
         receipt: {type: string, description: "identifies this delivery in an answer"}
@@ -1472,6 +1481,9 @@ components:
         headers: {type: object, additionalProperties: {type: string}}
         body: {type: string, description: "present if the body is valid UTF-8"}
         body_base64: {type: string, contentEncoding: base64, description: "present otherwise"}
+        partition: {type: integer, format: int64, description: "-1 if it is so new that the node does not know its number"}
+        offset: {type: integer, format: int64}
+        ttl: {type: string, description: "the message's own time to live"}
     Receipt:
       type: object
       required: [partition, offset, duplicate]

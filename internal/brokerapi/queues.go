@@ -49,4 +49,7 @@ type PulledMessage struct {
 	Headers    map[string]string `json:"headers,omitempty"`
 	Body       string            `json:"body,omitempty"`        // present if the body is valid UTF-8
 	BodyBase64 []byte            `json:"body_base64,omitempty"` // present otherwise
+	Partition  int               `json:"partition"`             // -1 if it is so new that the node does not know its number
+	Offset     uint64            `json:"offset"`
+	TTL        string            `json:"ttl,omitempty"` // the message's own time to live
 }

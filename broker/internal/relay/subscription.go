@@ -28,11 +28,12 @@ type Subscription struct {
 	own   *delivery.Consumer
 	place *list.Element // in Relay.audiences
 
-	ready  int64             // the client's RDY count
-	taps   []*tap            // one for each partition
-	byID   map[uint64]*tap   // the taps by the partition bits of a message ID, if there are several
-	leases map[uint64]*lease // the messages in flight that own does not hold, by the number in their ID
-	singly int               // number of further messages that the client gets one at a time; see isolate
+	ready   int64             // the client's RDY count
+	taps    []*tap            // one for each partition
+	byID    map[uint64]*tap   // the taps by the partition bits of a message ID, if there are several
+	leases  map[uint64]*lease // the messages in flight that own does not hold, by the number in their ID
+	singly  int               // number of further messages that the client gets one at a time; see isolate
+	excused bool              // see Excuse
 	loans
 	pulls
 	byteCredit
@@ -154,6 +155,28 @@ func (s *Subscription) tapOf(position uint64) *tap {
 	return s.byID[position]
 }
 
+// OriginOf describes a message that is being delivered to a subscription.
+func (r *Relay) OriginOf(s *Subscription, id nsq.MessageID) nsq.Origin {
+	position, _ := id.Position()
+	origin := nsq.Origin{Partition: -1, Offset: position & offsetMask}
+	if t := s.tapOf(position); t != nil {
+		origin.Ordered = t.ch.Policy.Ordered
+		if topic := r.Meta.ByName[t.ch.Partition().Topic]; topic != nil {
+			origin.Partition = topic.NumberOf(t.ch.Partition().ID)
+		}
+	}
+	return origin
+}
+
+// CutOff reports whether this node has given up waiting for the leader of one of a subscription's
+// partitions.
+func (r *Relay) CutOff(s *Subscription) bool {
+	return slices.ContainsFunc(s.taps, func(t *tap) bool {
+		_, refused := r.consensus.Refusal(t.group.id)
+		return refused
+	})
+}
+
 func (r *Relay) servesDirectly(s *Subscription) bool {
 	return !r.enabled() || len(s.taps) == 1 && !s.pulled && s.maxBytes == 0 && r.consensus.Replica(s.taps[0].group.id).Leads
 }
@@ -271,6 +294,10 @@ func (r *Relay) Resume(s *Subscription) {
 	}
 }
 
+// Excuse records that the client stops in an orderly way. The messages that it holds at the end are
+// then delivered again at once, and are not suspected of having crashed it.
+func (s *Subscription) Excuse() { s.excused = true }
+
 // Leave ends a subscription, and lets the leaders requeue its messages in flight.
 func (r *Relay) Leave(s *Subscription, fx *step.Effects) {
 	if s.own == nil {
@@ -282,7 +309,7 @@ func (r *Relay) Leave(s *Subscription, fx *step.Effects) {
 	for _, t := range s.taps {
 		if t.open {
 			r.revoke(t)
-			t.group.stream.write(&record{verb: verbLeave, tap: t.id, flag: r.Stopping != step.Serving})
+			t.group.stream.write(&record{verb: verbLeave, tap: t.id, flag: s.excused || r.Stopping != step.Serving})
 		}
 		for e := t.held.Front(); e != nil; e = e.Next() {
 			r.Deadlines.Cancel(&e.Value.(*lease).timer)
@@ -292,6 +319,9 @@ func (r *Relay) Leave(s *Subscription, fx *step.Effects) {
 	id := s.taps[0].ch.State.ID
 	if r.audiences[id].Remove(s.place); r.audiences[id].Len() == 0 {
 		delete(r.audiences, id)
+	}
+	if s.excused && s.direct() {
+		r.delivery.Surrender(s.own)
 	}
 	r.delivery.Leave(s.own, fx)
 	*s = Subscription{}

@@ -85,9 +85,13 @@ func (c *Conn) wakeWriter() {
 	}
 }
 
-func (c *Conn) writeLoop() {
-	for {
+// writeLoop also sends a NOP in each heartbeat interval, if the caller has chosen one. Answering
+// heartbeats is not enough, because on a slow link they wait behind large messages.
+func (c *Conn) writeLoop(heartbeat time.Duration) {
+	for beats := time.Tick(heartbeat); ; {
 		select {
+		case <-beats:
+			c.SendNow((*nsq.Client).Nop)
 		case <-c.unsent:
 			c.SendNow(nil)
 		case <-c.stopped:

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"time"
 
 	"pestle/broker/nsq"
 )
@@ -19,7 +20,7 @@ const MaxMessage = 64 << 20
 type Config struct {
 	Identify nsq.ClientConfig // Dial sets its TLS, MaxMessageSize and Trusting
 	TLS      *tls.Config      // if it is not nil, a server that declines TLS is an error
-	Token    string           // the secret for AUTH, which is sent if the server asks for one
+	Token    string           // the secret for AUTH, which is sent if the server takes one
 
 	// Dial opens the socket. The default is that of net.Dialer.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
@@ -37,6 +38,9 @@ func Dial(ctx context.Context, address string, cfg Config) (*Conn, error) {
 		return nil, err
 	}
 	cfg.Identify.TLS, cfg.Identify.MaxMessageSize, cfg.Identify.Trusting = cfg.TLS != nil, MaxMessage, true
+	if cfg.Token != "" {
+		cfg.Identify.Capabilities |= nsq.CapAuth
+	}
 	c := &Conn{
 		Address: address, socket: socket, in: socket, out: socket, block: make([]byte, readSize),
 		codec: nsq.NewClient(cfg.Identify), unsent: make(chan struct{}, 1), stopped: make(chan struct{}),
@@ -45,7 +49,7 @@ func Dial(ctx context.Context, address string, cfg Config) (*Conn, error) {
 		c.Close()
 		return nil, fmt.Errorf("%s: %w", address, err)
 	}
-	go c.writeLoop()
+	go c.writeLoop(time.Duration(cfg.Identify.HeartbeatMS) * time.Millisecond)
 	return c, nil
 }
 
