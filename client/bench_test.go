@@ -218,3 +218,25 @@ func BenchmarkSlowHandler(b *testing.B) {
 		want(b, "the number of deliveries", deliveries.Load(), messages)
 	}
 }
+
+// A lone caller mostly waits for the disk, whose speed drifts. The libraries therefore take turns
+// after every few messages here.
+func BenchmarkOneCaller(b *testing.B) {
+	const calls = 20
+	at := startBroker(b)
+	at.create("t")
+	libraries, took := map[string]library{"pestle": thisLibrary(b, at), "go-nsq": goNSQ(b, at)}, map[string][]time.Duration{}
+	for b.Loop() {
+		for name, l := range libraries {
+			began := time.Now()
+			for range calls {
+				report(b, l.publish("t"))
+			}
+			took[name] = append(took[name], time.Since(began))
+		}
+	}
+	for name, list := range took {
+		slices.Sort(list)
+		b.ReportMetric(calls/list[len(list)/2].Seconds(), name)
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math"
 	"net/http"
 	"os"
 	"os/exec"
@@ -128,6 +129,9 @@ func TestAKeyAndATraceSurviveRetriesAndRejection(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	wantNoError(t, c.Channel("orders", "c").Consume(ctx, func(ctx context.Context, d *Delivery) error {
+		if d.lane.idPrefix != d.ID[:partitionDigits] {
+			t.Error("the delivery does not say that its channel is ordered")
+		}
 		if d.Attempts < 3 {
 			return errors.New("try again")
 		}
@@ -167,5 +171,35 @@ func TestTLSAndTokens(t *testing.T) {
 		if _, err := Dial(t.Context(), cfg); err == nil || !strings.Contains(err.Error(), text) {
 			t.Errorf("the error is %v, want %q", err, text)
 		}
+	}
+}
+
+func TestATokenCanChange(t *testing.T) {
+	access := filepath.Join(t.TempDir(), "access")
+	wantNoError(t, os.WriteFile(access, fmt.Appendf(nil, "anonymous publish:logs\ntoken shop sha256=%x publish:orders\n", sha256.Sum256([]byte("secret"))), 0o600))
+	c, m := connect(t, Config{MaxPending: math.MaxInt}, startBroker(t, "--access-file", access)), Message{Topic: "orders", Body: []byte("x")}
+	_, err := c.Publish(t.Context(), m)
+	wantCode(t, err, "E_AUTH_FIRST")
+	_, err = c.Publish(t.Context(), Message{Topic: "logs", Body: m.Body})
+	wantNoError(t, err)
+	want(t, "the number of lost connections", c.Stats().Disconnects, 0)
+	c.SetToken("wrong")
+	_, err = c.Publish(t.Context(), m)
+	wantCode(t, err, "E_UNAUTHORIZED")
+	c.SetToken("secret\n")
+	_, err = c.Publish(t.Context(), m)
+	wantNoError(t, err)
+}
+
+func TestADeliveryHasItsPartitionOffsetAndTTL(t *testing.T) {
+	b := startBroker(t)
+	b.post("/topic/create?topic=t&partitions=3", "")
+	c := connect(t, Config{}, b)
+	for offset, size := range []int{1, 500_000} { // the broker frames large messages in another way
+		_, err := c.Publish(t.Context(), Message{Topic: "t", Body: make([]byte, size), Partition: new(2), TTL: time.Hour})
+		wantNoError(t, err)
+		d := fetchOne(t, c, "t")
+		want(t, "the delivery", fmt.Sprint(d.Partition, d.Offset, d.TTL, d.Headers, len(d.Body)), fmt.Sprintf("2 %d 1h0m0s map[] %d", offset, size))
+		wantNoError(t, d.Finish())
 	}
 }

@@ -1,124 +1,122 @@
 package client
 
-import (
-	"context"
-	"slices"
-	"sync"
-)
+import "slices"
 
-// buffer counts the publishes that have no result yet, to limit them and to wait for them.
+// reserveDivisor makes each destination leave a quarter as many bytes free as it uses, so that
+// the others still have room when it stalls.
+const reserveDivisor = 4
+
+// destination identifies the publishes that a full topic or an unreachable cluster holds up together.
+type destination struct {
+	topic  string
+	pinned *route
+}
+
+// share is the part of the buffer that one destination uses.
+type share struct {
+	destination
+	count, bytes int
+	heldUp       int        // its publishes that have met an obstacle; the share is stalled while there are any
+	line         []*publish // those that wait for room, oldest first
+}
+
+// buffer limits the publishes that the client holds. The publisher's lock guards it.
 type buffer struct {
 	maxCount, maxBytes int
-	turn               chan struct{} // held by the first caller in line, so that small messages do not starve a large one
-	freed              chan struct{} // wakes that caller
-
-	mu           sync.Mutex
-	count, bytes int
-	admitted     uint64 // number of the latest publish
-	flushes      []*flush
-	closed       bool
+	count, bytes       int
+	stalled            int // the number of publishes in stalled shares
+	shares             map[destination]*share
+	turns              []*share // those with a line, the longest unserved first
+	spare              *share   // an unused one, which saves a lone caller two allocations for each publish
 }
 
-// flush waits for the publishes up to a number.
-type flush struct {
-	last uint64
-	left int
-	done chan struct{}
-}
-
-func newBuffer(maxCount, maxBytes int) *buffer {
-	return &buffer{maxCount: maxCount, maxBytes: maxBytes, turn: make(chan struct{}, 1), freed: make(chan struct{}, 1)}
-}
-
-// admit waits until a message fits, and returns the number of its publish.
-func (b *buffer) admit(ctx context.Context, size int) (uint64, error) {
-	select {
-	case b.turn <- struct{}{}:
-		defer func() { <-b.turn }()
-	case <-ctx.Done():
-	}
-	for ctx.Err() == nil {
-		if number, err := b.tryAdmit(size); number > 0 || err != nil {
-			return number, err
+// enqueue makes a publish wait for next.
+func (b *buffer) enqueue(p *publish) {
+	to := destination{p.topic, p.pinned}
+	if p.share = b.shares[to]; p.share == nil {
+		if p.share, b.spare = b.spare, nil; p.share == nil {
+			p.share = &share{}
 		}
-		select {
-		case <-b.freed:
-		case <-ctx.Done():
-		}
+		p.share.destination, b.shares[to] = to, p.share
 	}
-	return 0, ctx.Err()
+	if p.share.line = append(p.share.line, p); len(p.share.line) == 1 {
+		b.turns = append(b.turns, p.share)
+	}
 }
 
-func (b *buffer) tryAdmit(size int) (uint64, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.closed {
-		return 0, ErrClosed
+// dequeue takes a publish out of its line.
+func (b *buffer) dequeue(p *publish) {
+	if p.share.line = without(p.share.line, p); len(p.share.line) == 0 {
+		b.turns = without(b.turns, p.share)
+		b.forgetUnused(p.share)
 	}
-	if b.count > 0 && (b.count >= b.maxCount || b.bytes+size > b.maxBytes) {
-		return 0, nil
-	}
-	b.count, b.bytes, b.admitted = b.count+1, b.bytes+size, b.admitted+1
-	return b.admitted, nil
 }
 
-func (b *buffer) release(number uint64, size int) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.count, b.bytes = b.count-1, b.bytes-size
-	for _, f := range b.flushes {
-		if number <= f.last {
-			if f.left--; f.left == 0 {
-				close(f.done)
+// next gives room to a waiting publish and returns it. It returns nil if none fits.
+func (b *buffer) next() *publish {
+	for _, s := range b.turns {
+		if p := s.line[0]; b.fits(s, p.size) {
+			b.add(s, 1, p.size, 0)
+			if b.dequeue(p); len(s.line) > 0 {
+				b.turns = append(without(b.turns, s), s)
 			}
+			return p
+		}
+		if s.count == 0 && b.stalled == 0 {
+			break // small messages must not starve a large one
 		}
 	}
-	wake(b.freed)
+	return nil
 }
 
-// flush waits until the publishes that were admitted before it are released.
-func (b *buffer) flush(ctx context.Context) (err error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.count == 0 {
-		return nil
+func (b *buffer) fits(s *share, size int) bool {
+	count := b.count
+	if s.heldUp == 0 {
+		count -= b.stalled
 	}
-	f := &flush{last: b.admitted, left: b.count, done: make(chan struct{})}
-	b.flushes = append(b.flushes, f)
-	b.mu.Unlock()
-	select {
-	case <-f.done:
-	case <-ctx.Done():
-		err = ctx.Err()
+	return b.count == 0 || count < b.maxCount && b.bytes+size+s.bytes/reserveDivisor <= b.maxBytes
+}
+
+// holdUp records that a publish has met an obstacle that other destinations may not have.
+func (b *buffer) holdUp(p *publish) {
+	if !p.heldUp {
+		p.heldUp = true
+		b.add(p.share, 0, 0, 1)
 	}
-	b.mu.Lock()
-	b.flushes = without(b.flushes, f)
-	return err
 }
 
-// close refuses further publishes.
-func (b *buffer) close() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.closed = true
-	wake(b.freed)
+func (b *buffer) release(p *publish) {
+	if b.add(p.share, -1, -p.size, 0); p.heldUp {
+		b.add(p.share, 0, 0, -1)
+	}
+	b.forgetUnused(p.share)
 }
 
-// wake signals a channel with a capacity of one.
-func wake(signal chan<- struct{}) {
-	select {
-	case signal <- struct{}{}:
-	default:
+func (b *buffer) add(s *share, count, bytes, heldUp int) {
+	if s.heldUp > 0 {
+		b.stalled -= s.count
+	}
+	b.count, b.bytes = b.count+count, b.bytes+bytes
+	s.count, s.bytes, s.heldUp = s.count+count, s.bytes+bytes, s.heldUp+heldUp
+	if s.heldUp > 0 {
+		b.stalled += s.count
+	}
+}
+
+func (b *buffer) forgetUnused(s *share) {
+	if s.count == 0 && len(s.line) == 0 {
+		delete(b.shares, s.destination)
+		b.spare = s
 	}
 }
 
 // without removes an element from a list. Removing the first takes constant time.
 func without[T any](list []*T, element *T) []*T {
 	switch i := slices.Index(list, element); {
-	case i == 0:
+	case i == 0 && len(list) > 1:
 		list[0] = nil
 		return list[1:]
-	case i > 0:
+	case i >= 0:
 		return slices.Delete(list, i, i+1)
 	}
 	return list

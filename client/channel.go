@@ -19,24 +19,28 @@ type Channel struct {
 // the broker allows that.
 func (c *Client) Channel(topic, name string) Channel { return Channel{c, topic, name} }
 
-// subscriber is the part in which Consume and Fetch differ.
+// subscriber is the part in which Consume and Fetch differ. Its lock also guards its subscriptions
+// and their leases. All methods but drain are called with the lock held, and must not block.
 type subscriber interface {
-	// attach and detach are called at the start and the end of each connection.
+	sync.Locker
+	// attach is called at the start of each connection, and detach at least once when it stops delivering.
 	attach(*subscription)
 	detach(*subscription)
-	// receive is called by the connection's reader, and must not block.
 	receive(*Delivery)
-	// review is called four times in each lease period for each unanswered delivery, with the
-	// subscription's lock held.
-	review(*Delivery)
-	// drain returns when a connection that is still working may be closed.
-	drain(*subscription)
+	// interrupt is called when a lease that the application holds is lost.
+	interrupt(*lease)
+	// wantsMessages reports whether waiting messages should be kept.
+	wantsMessages() bool
+	// extendsLeases reports whether the library extends the leases that the application holds.
+	extendsLeases() bool
+	// drain returns when no more answers are to be waited for.
+	drain()
 }
 
 // subscribe keeps a subscription to each cluster until the context ends, and then closes them. It
 // ends the context itself if the client is closed or a cluster refuses the subscription for good,
 // and returns that reason. The callback learns of each cluster that cannot be reached.
-func (ch Channel) subscribe(ctx context.Context, cancel context.CancelFunc, to subscriber, unreachable func(error)) error {
+func (ch Channel) subscribe(ctx context.Context, cancel context.CancelFunc, to subscriber, unreachable func(cluster string, err error)) error {
 	defer cancel()
 	c := ch.client
 	if err := errors.Join(checkName("topic", ch.topic), checkName("channel", ch.name)); err != nil {
@@ -48,13 +52,16 @@ func (ch Channel) subscribe(ctx context.Context, cancel context.CancelFunc, to s
 	}
 	defer c.subscribed.Done()
 	denials := make(chan error, len(c.cfg.Clusters))
+	drained := make(chan struct{})
 	var links sync.WaitGroup
 	for cluster := range c.cfg.Clusters {
 		l := link{
-			cfg: &c.cfg, cluster: cluster, topic: ch.topic, channel: ch.name, clientID: clientID,
-			serve: func(conn *nsqconn.Conn) (bool, error) { return false, serveSubscription(ctx, ch, conn, to) },
+			Client: c, cluster: cluster, topic: ch.topic, channel: ch.name, clientID: clientID,
+			serve: func(conn *nsqconn.Conn) (bool, error) {
+				return false, serveSubscription(ctx, ch, cluster, conn, to, drained)
+			},
 			exhausted: func(err error, fatal bool) {
-				if unreachable(err); fatal {
+				if unreachable(cluster, err); fatal {
 					denials <- fmt.Errorf("subscribe to %s/%s: %w", ch.topic, ch.name, err)
 					<-ctx.Done()
 				}
@@ -69,6 +76,8 @@ func (ch Channel) subscribe(ctx context.Context, cancel context.CancelFunc, to s
 		err = ErrClosed
 	}
 	cancel()
+	to.drain()
+	close(drained)
 	links.Wait()
 	return err
 }

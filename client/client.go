@@ -13,7 +13,7 @@
 //		return bill(ctx, d.Body) // nil finishes the message, and an error retries it
 //	}, client.Concurrency(8))
 //
-// The guide is docs/broker/go-client.md.
+// The guide is docs/broker/go-client.md, and the guarantees are in docs/broker/client-contract.md.
 package client
 
 import (
@@ -21,6 +21,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 )
 
 // Client is a client of one or more clusters. It is safe for concurrent use, and a process needs
@@ -28,7 +29,8 @@ import (
 type Client struct {
 	cfg       Config
 	publisher *publisher
-	buffer    *buffer
+	counters  counters
+	token     atomic.Pointer[token]
 
 	open        context.Context // ends when Close is called
 	markClosing context.CancelFunc
@@ -38,6 +40,14 @@ type Client struct {
 	subscribers int // number of subscribers that have started
 	subscribed  sync.WaitGroup
 	fetchers    map[Channel]*fetcher
+	consumers   map[*consumer]Channel
+	paused      map[Channel]bool
+}
+
+func (c *Client) change(apply func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	apply()
 }
 
 // Dial returns a client as soon as one node has accepted it. It fails if it has tried every
@@ -47,11 +57,12 @@ func Dial(ctx context.Context, cfg Config) (*Client, error) {
 	if err := cfg.complete(); err != nil {
 		return nil, fmt.Errorf("invalid client.Config: %w", err)
 	}
-	c := &Client{cfg: cfg, buffer: newBuffer(cfg.MaxPending, cfg.MaxPendingBytes), fetchers: map[Channel]*fetcher{}}
+	c := &Client{cfg: cfg, fetchers: map[Channel]*fetcher{}, consumers: map[*consumer]Channel{}, paused: map[Channel]bool{}}
+	c.token.Store(newToken(cfg.Token))
 	c.open, c.markClosing = context.WithCancel(context.Background())
 	c.closeOnce = sync.OnceValue(c.shutDown)
 	attempts := make(chan error, len(cfg.Clusters))
-	c.publisher = startPublisher(&c.cfg, c.buffer, attempts)
+	c.publisher = startPublisher(c, attempts)
 	var failures []error
 	for len(failures) < len(cfg.Clusters) && ctx.Err() == nil {
 		select {
@@ -68,22 +79,21 @@ func Dial(ctx context.Context, cfg Config) (*Client, error) {
 
 // Close ends all calls of Consume and Fetch, waits for running handlers and then for pending
 // publishes, and disconnects. Each of the two waits lasts at most Config.ShutdownTimeout. It
-// returns an error if it had to abandon a publish. A callback must not call it.
+// returns ErrAbandoned if one was too short, and the first error of a PublishAsync without a
+// callback that failed meanwhile. A handler or a callback would wait for itself, so it must call
+// Close in a new goroutine.
 func (c *Client) Close() error { return c.closeOnce() }
 
 func (c *Client) shutDown() error {
-	c.mu.Lock()
-	c.markClosing()
-	c.mu.Unlock()
+	c.publisher.change(func() { c.publisher.stopping = true })
+	c.change(c.markClosing)
 	c.subscribed.Wait() // handlers may still publish
-
-	c.buffer.close()
-	ctx, cancel := context.WithTimeout(context.Background(), c.cfg.ShutdownTimeout)
-	defer cancel()
-	err := c.Flush(ctx)
-	c.publisher.close()
+	err := c.publisher.close()
+	if n := c.counters.abandoned.Load(); n > 0 {
+		err = errors.Join(fmt.Errorf("%w: handlers that still ran after %v: %d", ErrAbandoned, c.cfg.ShutdownTimeout, n), err)
+	}
 	if err != nil {
-		return fmt.Errorf("close the client: some publishes had no result after %v, and were abandoned", c.cfg.ShutdownTimeout)
+		return fmt.Errorf("close the client: %w", err)
 	}
 	return nil
 }

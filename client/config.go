@@ -24,7 +24,7 @@ type Config struct {
 	Clusters map[string][]string
 
 	TLS   *tls.Config // if it is not nil, the client never connects without TLS
-	Token string      // the access token, or the secret for nsqd's AUTH
+	Token string      // the access token, or the secret for nsqd's AUTH; see also Client.SetToken
 
 	// ClientID names the client in the broker's statistics, and must differ between processes.
 	// The default is the host name with a random suffix.
@@ -37,7 +37,9 @@ type Config struct {
 	MaxInFlightBytes int
 
 	// MaxPending and MaxPendingBytes limit the publishes that have no result yet. The defaults
-	// are 1,024 and 32 MiB of bodies. One message always fits.
+	// are 1,024 and 32 MiB of bodies and headers. An empty buffer takes any message. One topic gets
+	// up to four fifths of the bytes, and while the broker refuses it, its publishes do not count
+	// toward MaxPending for other topics.
 	MaxPending, MaxPendingBytes int
 
 	Heartbeat       time.Duration // a node that is silent for twice this time has failed; at least 1 s, and 5 s by default

@@ -4,11 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"sync"
 	"time"
-
-	"pestle/broker/nsq"
 )
 
 // Delays after a handler's error, on a channel without a policy. They equal a policy's defaults.
@@ -19,10 +15,11 @@ const (
 
 // Handler processes a message. It returns nil to finish the message, the result of Reject or
 // Postpone, or any other error to have it retried. If it has answered the delivery itself, its
-// result has no effect.
+// result has no effect. A panic is logged, and counts as an error.
 //
 // Its context has the values of the one given to Consume, and the message's trace. It ends, with
-// the cause ErrLeaseLost, when the message's connection does.
+// the cause ErrLeaseLost, when the lease ends without an answer or a shutdown gives up the handler.
+// It does not end when the handler returns, so PublishAsync may use it.
 type Handler func(ctx context.Context, d *Delivery) error
 
 type rejection struct{ error }
@@ -57,13 +54,17 @@ func Concurrency(n int) ConsumeOption { return func(c *consumer) { c.concurrency
 func Prefetch(n int) ConsumeOption { return func(c *consumer) { c.prefetch = n } }
 
 // Consume passes the channel's messages to the handler, extends their leases, and reconnects after
-// failures. When the context ends, it starts no more handlers, lets the running ones answer for up
-// to Config.ShutdownTimeout, gives back the other messages, and returns nil once all handlers have
-// returned. It stops in the same way, but with an error, after Close or if all nodes of a cluster
-// refuse the subscription for a lasting reason.
+// failures. When the context ends, it starts no more handlers, gives back the other messages, lets
+// the running handlers answer for up to Config.ShutdownTimeout, and returns nil. If a handler still
+// runs a second after that, the error is ErrAbandoned. Consume stops in the same way, but with an
+// error, after Close or if all nodes of a cluster refuse the subscription for a lasting reason.
 func (ch Channel) Consume(ctx context.Context, handler Handler, options ...ConsumeOption) error {
-	c := &consumer{handler: handler, concurrency: 1, idle: make(chan struct{})}
-	c.arrived.L = &c.mu
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	c := &consumer{
+		client: ch.client, ctx: ctx, handler: handler, concurrency: 1, idle: make(chan struct{}),
+		credits: map[*subscription]int64{}, running: map[*lease]context.CancelCauseFunc{}, busy: map[lane]bool{},
+	}
 	for _, apply := range options {
 		apply(c)
 	}
@@ -73,112 +74,54 @@ func (ch Channel) Consume(ctx context.Context, handler Handler, options ...Consu
 	if handler == nil || c.concurrency < 1 || c.prefetch < 1 {
 		return fmt.Errorf("%w: Consume needs a handler, and a Concurrency and a Prefetch of at least 1", ErrInvalid)
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	go c.runHandlers(ctx)
-	err := ch.subscribe(ctx, cancel, c, func(error) {})
-	<-c.idle
+	ch.client.change(func() { ch.client.consumers[c], c.paused = ch, ch.client.paused[ch] })
+	defer ch.client.change(func() { delete(ch.client.consumers, c) })
+	err := ch.subscribe(ctx, cancel, c, func(string, error) {})
+	if left := c.awaitHandlers(returnTimeout); left > 0 {
+		return errors.Join(err, fmt.Errorf("%w: handlers of %s/%s that ignore their contexts and still run: %d", ErrAbandoned, ch.topic, ch.name, left))
+	}
 	return err
 }
 
-// consumer is the subscriber of one call of Consume.
-type consumer struct {
-	handler               Handler
-	concurrency, prefetch int
-	idle                  chan struct{} // closed when the last handler has returned
+// PauseConsuming keeps this client's present and future calls of Consume for the channel from
+// starting handlers. Running handlers continue, and prefetched messages go back within a second.
+// Fetch and other clients are not affected.
+func (ch Channel) PauseConsuming() { ch.setPaused(true) }
 
-	mu      sync.Mutex
-	arrived sync.Cond
-	queue   []*Delivery // messages that wait for a handler; RDY limits their number
-}
+// ResumeConsuming undoes PauseConsuming.
+func (ch Channel) ResumeConsuming() { ch.setPaused(false) }
 
-func (c *consumer) runHandlers(ctx context.Context) {
-	var workers sync.WaitGroup
-	for range c.concurrency {
-		spawn(&workers, func() {
-			for d := c.next(ctx); d != nil; d = c.next(ctx) {
-				result := c.handler(WithTrace(d.from.alive, d.Trace()), d)
-				if ctx.Err() != nil {
-					stopDeliveries(d.from) // or the answer would make room for another message
-				}
-				answerWith(d, result)
-			}
-		})
-	}
-	<-ctx.Done()
-	c.mu.Lock()
-	c.arrived.Broadcast()
-	c.mu.Unlock()
-	workers.Wait()
-	close(c.idle)
-}
-
-// next waits for a message. It returns nil once the context has ended.
-func (c *consumer) next(ctx context.Context) *Delivery {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for ; ctx.Err() == nil; c.arrived.Wait() {
-		if len(c.queue) > 0 {
-			d := c.queue[0]
-			c.queue = without(c.queue, d)
-			return d
+func (ch Channel) setPaused(paused bool) {
+	ch.client.change(func() {
+		if ch.client.paused[ch] = paused; !paused {
+			delete(ch.client.paused, ch)
 		}
-	}
-	return nil
+		for c, of := range ch.client.consumers {
+			if of == ch {
+				c.setPaused(paused)
+			}
+		}
+	})
 }
 
 // answerWith turns a handler's result into an answer. After ErrLeaseLost nothing is left to do:
-// the handler has answered, or the broker delivers the message again.
+// the handler has answered, or the loss has been reported.
 func answerWith(d *Delivery, result error) {
 	if result == nil {
 		_ = d.Finish()
 		return
 	}
 	delay := backoff(firstRequeueDelay, max(0, d.Attempts-1), maxRequeueDelay)
-	var postponed postponement
+	var wait postponement
 	var refusal error
 	switch {
 	case errors.As(result, new(rejection)):
 		refusal = d.Reject(result.Error())
-	case errors.As(result, &postponed):
-		delay = time.Duration(postponed)
+	case errors.As(result, &wait):
+		delay = time.Duration(wait)
 		refusal = d.Postpone(delay)
 	}
 	if d.Retry(delay) == nil { // it fails if the broker has accepted another answer
 		d.from.warn("pestle: a message has failed and is requeued", errors.Join(result, refusal), "id", d.ID, "attempts", d.Attempts)
 	}
 }
-
-func (c *consumer) attach(s *subscription) {
-	s.conn.Send(func(codec *nsq.Client) { codec.Ready(min(int64(c.prefetch), s.conn.Server.MaxReady)) })
-}
-
-func (c *consumer) detach(s *subscription) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.queue = slices.DeleteFunc(c.queue, func(d *Delivery) bool { return d.from == s })
-}
-
-func (c *consumer) receive(d *Delivery) {
-	c.mu.Lock()
-	c.queue = append(c.queue, d)
-	c.mu.Unlock()
-	c.arrived.Signal()
-}
-
-// review extends a lease before half of it has passed.
-func (c *consumer) review(d *Delivery) {
-	if time.Since(d.leased) >= d.from.lease/reviewsPerLease/2 {
-		d.from.extend(d)
-	}
-}
-
-func (c *consumer) drain(s *subscription) {
-	stopDeliveries(s)
-	select {
-	case <-c.idle:
-	case <-s.alive.Done():
-	case <-time.After(s.channel.client.cfg.ShutdownTimeout):
-	}
-}
-
-func stopDeliveries(s *subscription) { s.conn.Send(func(c *nsq.Client) { c.Ready(0) }) }

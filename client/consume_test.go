@@ -91,8 +91,8 @@ func TestAConsumerMovesAtOnceAndDropsTheMessagesOfTheLostNode(t *testing.T) {
 
 func TestAShutdownWaitsForHandlersAndGivesTheRestBack(t *testing.T) {
 	for work, wanted := range map[time.Duration][]nsq.CommandKind{
-		time.Second: {nsq.CmdRdy, nsq.CmdRdy, nsq.CmdFin, nsq.CmdCls, nsq.CmdPostpone},
-		time.Hour:   {nsq.CmdRdy, nsq.CmdCls, nsq.CmdPostpone, nsq.CmdPostpone},
+		time.Second: {nsq.CmdCls, nsq.CmdPostpone, nsq.CmdFin},
+		time.Hour:   {nsq.CmdCls, nsq.CmdPostpone, nsq.CmdPostpone},
 	} {
 		simulate(t, Config{ShutdownTimeout: 5 * time.Second}, all, func(w *world) {
 			ctx, cancel := context.WithCancel(w.Context())
@@ -170,5 +170,33 @@ func TestFetch(t *testing.T) {
 		result = fetch(w.Context())
 		w.Channel("t", "c").StopFetching()
 		wantError(w, await(w, result), ErrClosed)
+	})
+}
+
+func TestAPausedConsumerGivesItsPrefetchBack(t *testing.T) {
+	simulate(t, Config{}, all, func(w *world) {
+		n, _ := w.consume(w.Context(), func(context.Context, *Delivery) error { time.Sleep(5 * time.Second); return nil }, Prefetch(2))
+		n.deliver(1)
+		n.deliver(2)
+		synctest.Wait()
+		w.Channel("t", "c").PauseConsuming()
+		want(w, "RDY", n.expect(nsq.CmdRdy).Count, 0)
+		want(w, "the message that goes back", n.expect(nsq.CmdPostpone).ID, nsq.ID(2))
+		n.expect(nsq.CmdFin)
+		n.expectNothing()
+		w.Channel("t", "c").ResumeConsuming()
+		want(w, "RDY", n.expect(nsq.CmdRdy).Count, 2)
+		want(w, "Stats", w.Stats(), Stats{Received: 2, Finished: 1, GivenBack: 1})
+	})
+}
+
+func TestAFetchWithoutAMajorityFails(t *testing.T) {
+	simulate(t, Config{}, all, func(w *world) {
+		w.accept()
+		result := start(func() error { _, err := w.Channel("t", "c").Fetch(w.Context(), 1, 0); return err })
+		n := w.acceptSubscriber()
+		n.expect(nsq.CmdPull)
+		n.do(func(s *nsq.Session) { s.RefusePull("READ_ONLY_DEGRADED", "text") })
+		wantError(w, await(w, result), ErrUnavailable)
 	})
 }

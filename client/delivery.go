@@ -22,22 +22,37 @@ type Delivery struct {
 	Attempts  int       // the number of deliveries, including this one; a policy's max_reported_attempts caps it
 	Address   string    // the node that delivered the message
 
-	from   *subscription
-	id     nsq.MessageID
-	leased time.Time // when the lease last started; the subscription's lock guards it
+	Partition int           // -1 if the broker does not say
+	Offset    uint64        // in the partition; 0 if the broker does not say
+	TTL       time.Duration // as it was published; 0 for none
+
+	*lease
+	lane lane
 }
 
-func newDelivery(from *subscription, n *nsq.Notice) *Delivery {
+// partitionDigits is the length of the part of an ID that the messages of a partition share.
+const partitionDigits = 5
+
+func newDelivery(l *lease, n *nsq.Notice) *Delivery {
+	s := l.from
 	d := &Delivery{
-		ID: n.ID.String(), Topic: from.channel.topic, Body: n.Body, Timestamp: time.Unix(0, n.Timestamp), Attempts: int(n.Attempts),
-		Address: from.conn.Address, from: from, id: n.ID, leased: time.Now(),
+		ID: n.ID.String(), Topic: s.topic, Body: n.Body, Timestamp: time.Unix(0, n.Timestamp), Attempts: int(n.Attempts),
+		Address: s.conn.Address, Partition: n.Origin.Partition, Offset: n.Origin.Offset, lease: l,
+	}
+	if n.Origin.Ordered {
+		d.lane = lane{s.cluster, d.ID[:partitionDigits]}
+	} else if !s.conn.Server.Capabilities.Has(nsq.CapOrigin) {
+		d.Partition, d.lane = -1, lane{s.cluster, d.ID} // if the channel is ordered, it repeats this message first
 	}
 	if x := n.Extension; x != nil {
-		if d.Key = string(x.Key); len(x.Headers) > 0 {
-			d.Headers = make(map[string]string, len(x.Headers))
-		}
+		d.Key, d.TTL = string(x.Key), time.Duration(x.TTL())
 		for _, h := range x.Headers {
-			d.Headers[string(h.Name)] = string(h.Value)
+			if name := string(h.Name); name != nsq.TTLHeader && name != nsq.DelayField {
+				if d.Headers == nil {
+					d.Headers = make(map[string]string, len(x.Headers))
+				}
+				d.Headers[name] = string(h.Value)
+			}
 		}
 	}
 	return d
@@ -45,19 +60,19 @@ func newDelivery(from *subscription, n *nsq.Notice) *Delivery {
 
 // Finish removes the message from its channel. It does not wait for the broker.
 func (d *Delivery) Finish() error {
-	return d.from.answer(d, func(c *nsq.Client) { c.Finish(d.id) })
+	return d.answerNow(finished, func(c *nsq.Client) { c.Finish(d.id) })
 }
 
 // Retry counts a failure, and has the message delivered again after the delay. The channel's policy,
 // if it has one, chooses the delay instead. Retry does not wait for the broker.
 func (d *Delivery) Retry(delay time.Duration) error {
-	return d.from.answer(d, func(c *nsq.Client) { c.Requeue(d.id, milliseconds(delay)) })
+	return d.answerNow(retried, func(c *nsq.Client) { c.Requeue(d.id, milliseconds(delay)) })
 }
 
 // Postpone has the message delivered again after the delay, and counts no failure. It waits for the
 // node's response. After any error except ErrLeaseLost, the message still needs an answer.
 func (d *Delivery) Postpone(delay time.Duration) error {
-	return d.from.answerAndWait(d, nsq.CapPostpone, "POSTPONE", func(c *nsq.Client) { c.Postpone(d.id, min(milliseconds(delay), nsq.MaxDelayMS)) })
+	return d.answerAndWait(postponed, nsq.CapPostpone, "POSTPONE", func(c *nsq.Client) { c.Postpone(d.id, min(milliseconds(delay), nsq.MaxDelayMS)) })
 }
 
 // Reject makes the message a dead letter, with the first 1,024 bytes of the reason in its header
@@ -65,17 +80,46 @@ func (d *Delivery) Postpone(delay time.Duration) error {
 // topic. After any error except ErrLeaseLost, the message still needs an answer.
 func (d *Delivery) Reject(reason string) error {
 	reason = strings.ToValidUTF8(reason[:min(len(reason), nsq.MaxReason)], "?")
-	return d.from.answerAndWait(d, nsq.CapReject, "REJECT", func(c *nsq.Client) { c.Reject(d.id, reason) })
+	return d.answerAndWait(rejected, nsq.CapReject, "REJECT", func(c *nsq.Client) { c.Reject(d.id, reason) })
 }
 
 // Extend starts the lease again, up to the broker's --max-msg-timeout after the delivery. Consume
 // does that by itself. Extend does not wait for the broker.
 func (d *Delivery) Extend() error {
-	d.from.mu.Lock()
-	defer d.from.mu.Unlock()
-	if d.from.held[d.id] != d {
+	d.from.to.Lock()
+	defer d.from.to.Unlock()
+	if !d.isLive() {
 		return ErrLeaseLost
 	}
-	d.from.extend(d)
+	d.extend()
 	return nil
+}
+
+// Lost reports whether the lease is known to have ended without an answer.
+func (d *Delivery) Lost() bool {
+	d.from.to.Lock()
+	defer d.from.to.Unlock()
+	return !d.isLive() && d.state == lost
+}
+
+func (d *Delivery) answerNow(to leaseState, command func(*nsq.Client)) (err error) {
+	d.from.change(func() { err = d.answer(to, command) })
+	return err
+}
+
+func (d *Delivery) answerAndWait(to leaseState, needs nsq.Capabilities, name string, command func(*nsq.Client)) (err error) {
+	s := d.from
+	if !s.conn.Server.Capabilities.Has(needs | nsq.CapPing) {
+		return unsupported(s.conn, name)
+	}
+	var result <-chan error
+	s.change(func() {
+		if err = d.answer(confirming, command); err == nil {
+			result = s.request((*nsq.Client).Ping, &confirmation{lease: d.lease, answer: to})
+		}
+	})
+	if err != nil {
+		return err
+	}
+	return <-result
 }

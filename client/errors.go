@@ -22,11 +22,14 @@ var (
 var (
 	// ErrInvalid means that a name, a message or an argument can never be accepted.
 	ErrInvalid = errors.New("invalid argument")
-	// ErrUnavailable means that the client has no connection to a cluster that it needs.
+	// ErrUnavailable means that the client has no connection to a cluster that it needs, or that
+	// the node of a Fetch cannot reach a majority.
 	ErrUnavailable = errors.New("not connected to a broker")
 	// ErrLeaseLost means that a delivery can no longer be answered: it has been answered, its
 	// lease has expired, or its connection has ended.
 	ErrLeaseLost = errors.New("the message is no longer in flight to this consumer")
+	// ErrAbandoned means that a shutdown has stopped waiting for handlers or publishes.
+	ErrAbandoned = errors.New("the shutdown has abandoned work")
 	// ErrClosed means that Close was called.
 	ErrClosed = errors.New("the client is closed")
 )
@@ -50,7 +53,14 @@ func (e *BrokerError) Is(target error) bool {
 }
 
 func newBrokerError(address string, f nsq.Failure) *BrokerError {
-	return &BrokerError{Address: address, Code: string(cmp.Or(f.Cause, f.Code)), Text: f.Text, info: f.Info()}
+	code := cmp.Or(f.Cause, f.Code)
+	switch code { // callers see the same codes whether or not the broker has nsq.CapCauses
+	case nsq.CodeForbidden:
+		code = nsq.CodeUnauthorized
+	case nsq.CodeNeedsToken:
+		code = nsq.CodeAuthFirst
+	}
+	return &BrokerError{Address: address, Code: string(code), Text: f.Text, info: f.Info()}
 }
 
 // publicError replaces an error frame with a BrokerError.

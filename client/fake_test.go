@@ -34,6 +34,7 @@ type node struct {
 
 	mu      sync.Mutex
 	session *nsq.Session
+	refusal string // the cause with which it refuses REJECT and POSTPONE
 }
 
 // simulate runs a test with a connected client. The default is one cluster of two nodes.
@@ -100,6 +101,10 @@ func (n *node) do(change func(*nsq.Session)) {
 			continue
 		case nsq.CmdCls:
 			n.session.Reply(c.Slot, nsq.CloseWait)
+		case nsq.CmdReject, nsq.CmdPostpone:
+			if code := map[nsq.CommandKind]nsq.Code{nsq.CmdReject: nsq.CodeRejectFailed, nsq.CmdPostpone: nsq.CodePostponeFailed}[c.Kind]; n.refusal != "" {
+				n.session.Fail(0, code, n.refusal+" "+c.ID.String()+" text")
+			}
 		case nsq.CmdPub:
 			c.Bodies[0] = bytes.Clone(c.Bodies[0])
 		}

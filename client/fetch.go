@@ -3,7 +3,10 @@ package client
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -22,7 +25,8 @@ const (
 // within Config.MessageTimeout. An ordered channel refuses Fetch.
 //
 // The first call opens a subscription, which lasts until StopFetching or Close. Concurrent calls
-// share it and take turns. If no node can be reached within the wait, the error is ErrUnavailable.
+// share it and take turns. If no cluster can serve the call within the wait, because no node can be
+// reached or the node has no majority, the error is ErrUnavailable.
 func (ch Channel) Fetch(ctx context.Context, count int, wait time.Duration) ([]*Delivery, error) {
 	if count < 1 || wait < 0 {
 		return nil, fmt.Errorf("%w: Fetch needs a count of at least 1 and a wait of at least 0, not %d and %v", ErrInvalid, count, wait)
@@ -38,8 +42,10 @@ func (ch Channel) Fetch(ctx context.Context, count int, wait time.Duration) ([]*
 		}
 		began := time.Now()
 		batch, err := f.pull(ctx, s, count, wait)
-		if len(batch) > 0 || err != nil || pulls >= connected && !time.Now().Before(deadline) {
+		if len(batch) > 0 || err != nil {
 			return batch, err
+		} else if pulls >= connected && !time.Now().Before(deadline) {
+			return nil, f.outage()
 		}
 		time.Sleep(minPullInterval - time.Since(began))
 	}
@@ -63,11 +69,12 @@ type fetcher struct {
 	stopped chan struct{}
 	err     error // why it has stopped
 
-	mu      sync.Mutex
-	open    map[*subscription]bool // the subscriptions that can take a pull, now or after their current one
-	free    []*subscription        // those without a pull, the longest unused first
-	problem error                  // why a cluster could not be reached
-	changed chan struct{}          // closed and replaced after every change
+	sync.Mutex
+	open        map[*subscription]bool // the subscriptions that can take a pull, now or after their current one
+	free        []*subscription        // those without a pull, the longest unused first
+	problems    map[string]error       // why a cluster could not be reached, or its latest pull has failed
+	unreachable bool                   // all nodes of a cluster have failed since the latest connection
+	changed     chan struct{}          // closed and replaced after every change
 }
 
 func (ch Channel) fetcher() *fetcher {
@@ -78,10 +85,13 @@ func (ch Channel) fetcher() *fetcher {
 		return f
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	f := &fetcher{stop: stop, stopped: make(chan struct{}), open: map[*subscription]bool{}, changed: make(chan struct{})}
+	f := &fetcher{
+		problems: map[string]error{},
+		stop:     stop, stopped: make(chan struct{}), open: map[*subscription]bool{}, changed: make(chan struct{}),
+	}
 	c.fetchers[ch] = f
 	go func() {
-		f.err = cmp.Or(ch.subscribe(ctx, stop, f, func(err error) { f.change(func() { f.problem = err }) }), ErrClosed)
+		f.err = cmp.Or(ch.subscribe(ctx, stop, f, f.noteUnreachable), ErrClosed)
 		c.mu.Lock()
 		delete(c.fetchers, ch)
 		c.mu.Unlock()
@@ -90,30 +100,47 @@ func (ch Channel) fetcher() *fetcher {
 	return f
 }
 
-func (f *fetcher) change(apply func()) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	apply()
+// announce wakes the callers of acquire. It needs the lock.
+func (f *fetcher) announce() {
 	close(f.changed)
 	f.changed = make(chan struct{})
+}
+
+func (f *fetcher) noteUnreachable(cluster string, err error) {
+	f.Lock()
+	defer f.Unlock()
+	f.problems[cluster], f.unreachable = err, true
+	f.announce()
+}
+
+// outage returns nil if some cluster serves pulls, and otherwise the reasons.
+func (f *fetcher) outage() error {
+	f.Lock()
+	defer f.Unlock()
+	for s := range f.open {
+		if f.problems[s.cluster] == nil {
+			return nil
+		}
+	}
+	return cmp.Or(errors.Join(slices.Collect(maps.Values(f.problems))...), ErrUnavailable)
 }
 
 // acquire takes a subscription for one pull, and returns how many are open. It gives up at the
 // deadline, unless an attempt to connect has nodes left to try.
 func (f *fetcher) acquire(ctx context.Context, deadline time.Time) (s *subscription, open int, err error) {
 	for timeout := time.After(time.Until(deadline)); ctx.Err() == nil; {
-		f.mu.Lock()
+		f.Lock()
 		if len(f.free) > 0 {
 			s = f.free[0]
 			f.free = without(f.free, s)
 		}
-		open, problem, changed := len(f.open), f.problem, f.changed
-		f.mu.Unlock()
+		open, unreachable, changed := len(f.open), f.unreachable, f.changed
+		f.Unlock()
 		switch expired := timeout == nil; {
-		case s != nil, expired && open > 0:
+		case s != nil:
 			return s, open, nil
-		case expired && problem != nil:
-			return nil, 0, problem
+		case expired && (open > 0 || unreachable):
+			return nil, 0, f.outage()
 		}
 		select {
 		case <-f.stopped:
@@ -127,26 +154,21 @@ func (f *fetcher) acquire(ctx context.Context, deadline time.Time) (s *subscript
 	return nil, 0, ctx.Err()
 }
 
-func (f *fetcher) release(s *subscription) {
-	f.change(func() {
-		if f.open[s] {
-			f.free = append(f.free, s)
-		}
-	})
-}
-
-// pull makes one request and releases the subscription. A lost connection gives an empty batch.
+// pull makes one request and releases the subscription. It records a temporary failure instead of
+// returning it.
 func (f *fetcher) pull(ctx context.Context, s *subscription, count int, wait time.Duration) ([]*Delivery, error) {
 	if !s.conn.Server.Capabilities.Has(nsq.CapPull) {
-		f.release(s)
-		return nil, unsupported(s.conn, "PULL; use Consume")
+		return f.collect(s, nil), unsupported(s.conn, "PULL; use Consume")
 	}
 	f.sendPull(s, min(int64(count), s.conn.Server.MaxReady), min(milliseconds(wait), nsq.MaxPullWaitMS))
 	select {
 	case err := <-s.pullEnded:
-		return f.collect(s), err
-	case <-s.alive.Done():
-		return nil, nil
+		if refusal := (*BrokerError)(nil); errors.As(err, &refusal) && refusal.info.Retry {
+			return f.collect(s, fmt.Errorf("%w: %w", ErrUnavailable, err)), nil
+		}
+		return f.collect(s, nil), err
+	case <-s.ended:
+		return f.collect(s, fmt.Errorf("%w: lost the connection to %s", ErrUnavailable, s.conn.Address)), nil
 	case <-ctx.Done():
 		go f.cancelPull(s)
 		return nil, ctx.Err()
@@ -155,8 +177,8 @@ func (f *fetcher) pull(ctx context.Context, s *subscription, count int, wait tim
 
 // sendPull sends nothing on a connection that is closing.
 func (f *fetcher) sendPull(s *subscription, count, waitMS int64) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
+	f.Lock()
+	defer f.Unlock()
 	if f.open[s] {
 		s.conn.Send(func(c *nsq.Client) { c.Pull(count, waitMS) })
 	}
@@ -165,47 +187,49 @@ func (f *fetcher) sendPull(s *subscription, count, waitMS int64) {
 // cancelPull ends a pull whose caller has left, and gives back what it has delivered.
 func (f *fetcher) cancelPull(s *subscription) {
 	f.sendPull(s, 0, 0)
-	select {
-	case <-s.pullEnded:
-		s.giveBack(f.collect(s))
-	case <-s.alive.Done():
-	}
-}
-
-// collect returns the messages of a pull that has ended, and releases the subscription.
-func (f *fetcher) collect(s *subscription) []*Delivery {
-	defer f.release(s)
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	batch := s.batch
-	if s.batch = nil; !f.open[s] {
-		return nil // they could not be answered
-	}
-	return batch
-}
-
-func (f *fetcher) attach(s *subscription) {
-	f.change(func() { f.open[s], f.free, f.problem = true, append(f.free, s), nil })
-}
-
-func (f *fetcher) detach(s *subscription) {
-	f.change(func() {
-		delete(f.open, s)
-		f.free = without(f.free, s)
+	_ = s.await(s.pullEnded) // nobody wants the result
+	s.change(func() {
+		s.giveBackAll(waiting)
+		f.release(s)
 	})
 }
 
-func (f *fetcher) drain(s *subscription) { f.detach(s) }
-
-func (f *fetcher) receive(d *Delivery) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	d.from.batch = append(d.from.batch, d)
+// collect hands over the messages of a pull that has ended, and releases the subscription.
+func (f *fetcher) collect(s *subscription, problem error) []*Delivery {
+	f.Lock()
+	defer f.Unlock()
+	defer f.release(s)
+	f.problems[s.cluster] = problem
+	return slices.DeleteFunc(s.batch, func(d *Delivery) bool { return !d.isLive() || !d.become(handling) })
 }
 
-// review forgets a delivery whose lease has expired.
-func (f *fetcher) review(d *Delivery) {
-	if time.Since(d.leased) > d.from.lease {
-		delete(d.from.held, d.id)
+// release lets a subscription take another pull. It needs the lock.
+func (f *fetcher) release(s *subscription) {
+	if s.batch = nil; f.open[s] {
+		f.free = append(f.free, s)
+		f.announce()
 	}
 }
+
+func (f *fetcher) attach(s *subscription) {
+	f.open[s], f.unreachable = true, false
+	if !errors.As(f.problems[s.cluster], new(*BrokerError)) { // a connection does not prove a majority
+		delete(f.problems, s.cluster)
+	}
+	f.release(s)
+}
+
+func (f *fetcher) detach(s *subscription) {
+	delete(f.open, s)
+	f.free = without(f.free, s)
+	f.announce()
+}
+
+func (f *fetcher) receive(d *Delivery) { d.from.batch = append(d.from.batch, d) }
+
+// The caller of Fetch has no handler that could be interrupted or waited for.
+func (f *fetcher) interrupt(*lease) {}
+func (f *fetcher) drain()           {}
+
+func (f *fetcher) wantsMessages() bool { return true }
+func (f *fetcher) extendsLeases() bool { return false }

@@ -40,9 +40,12 @@ type StateChange struct {
 // resets the backoff.
 const firstBackoff = 500 * time.Millisecond
 
+// capabilities are the additions to the protocol that the library asks for.
+const capabilities = nsq.AllCapabilities | nsq.CapCauses | nsq.CapOrigin
+
 // link keeps one connection to some node of a cluster.
 type link struct {
-	cfg                     *Config
+	*Client
 	cluster, topic, channel string
 	clientID                string
 
@@ -51,8 +54,12 @@ type link struct {
 	// exhausted is called when every node has failed.
 	exhausted func(err error, fatal bool)
 
-	turn int // index of the current address, modulo their number
+	turn int    // index of the current address, modulo their number
+	used *token // by the current attempt
 }
+
+// hasOldToken reports whether the token has changed since the current attempt began.
+func (l *link) hasOldToken() bool { return l.used != l.token.Load() }
 
 func (l *link) address() string {
 	addresses := l.cfg.Clusters[l.cluster]
@@ -71,6 +78,9 @@ func (l *link) run(ctx context.Context) {
 	var failures []error
 	rounds, denials := 0, 0
 	for l.turn = rand.N(nodes); ctx.Err() == nil; l.turn++ {
+		if l.hasOldToken() {
+			l.used, failures, rounds, denials = l.token.Load(), nil, 0, 0
+		}
 		worked, err := l.visit(ctx)
 		if isDenial(err) {
 			denials++
@@ -82,9 +92,8 @@ func (l *link) run(ctx context.Context) {
 		}
 		l.enter(Disconnected, err)
 		if worked {
-			l.cfg.Log.Warn("pestle: lost a connection; reconnecting", "address", l.address(), "error", err)
 			failures, rounds, denials = nil, 0, 0
-		} else if failures = append(failures, err); len(failures) == nodes {
+		} else if failures = append(failures, err); len(failures) == nodes && !l.hasOldToken() {
 			l.backOff(ctx, rounds, fmt.Errorf("%w: %w", ErrUnavailable, errors.Join(failures...)), denials == nodes)
 			failures, rounds, denials = nil, rounds+1, 0
 		}
@@ -111,20 +120,24 @@ func (l *link) visit(ctx context.Context) (worked bool, err error) {
 	}
 	began := time.Now()
 	progressed, err := l.serve(conn)
+	if ctx.Err() == nil {
+		l.counters.disconnects.Add(1)
+		l.cfg.Log.Warn("pestle: lost a connection; reconnecting", "address", l.address(), "error", err)
+	}
 	return progressed || time.Since(began) >= firstBackoff, err
 }
 
 func (l *link) dial(ctx context.Context) (*nsqconn.Conn, error) {
-	cfg := l.cfg
+	cfg := &l.cfg
 	ctx, cancel := context.WithTimeoutCause(ctx, cfg.DialTimeout, fmt.Errorf("no response within %v", cfg.DialTimeout))
 	defer cancel()
 	l.enter(Connecting, nil)
 	return nsqconn.Dial(ctx, l.address(), nsqconn.Config{
 		Identify: nsq.ClientConfig{
-			ClientID: l.clientID, Hostname: cfg.hostname, UserAgent: "pestle-go", Extended: true, Capabilities: nsq.AllCapabilities,
+			ClientID: l.clientID, Hostname: cfg.hostname, UserAgent: "pestle-go", Extended: true, Capabilities: capabilities,
 			HeartbeatMS: cfg.Heartbeat.Milliseconds(), MsgTimeoutMS: cfg.MessageTimeout.Milliseconds(), MaxInFlightBytes: int64(cfg.MaxInFlightBytes),
 		},
-		TLS: cfg.TLS, Token: cfg.Token,
+		TLS: cfg.TLS, Token: l.used.secret,
 		Dial: func(ctx context.Context, network, address string) (net.Conn, error) {
 			socket, err := cfg.Dial(ctx, network, address)
 			if err == nil {
@@ -146,6 +159,7 @@ func (l *link) backOff(ctx context.Context, rounds int, err error, fatal bool) {
 	l.exhausted(err, fatal)
 	select {
 	case <-ctx.Done():
+	case <-l.used.replaced:
 	case <-time.After(backoff(firstBackoff, rounds, l.cfg.MaxBackoff)):
 		l.cfg.Log.Warn("pestle: no node of a cluster has accepted the client; trying again", "cluster", l.cluster, "error", err)
 	}

@@ -1,10 +1,10 @@
 package client
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"time"
@@ -29,6 +29,8 @@ type Message struct {
 
 	Delay time.Duration // the time before the first delivery
 	TTL   time.Duration // the time after which the message expires; 0 for never
+
+	Partition *int // if it is not nil, it overrides the partition of the key
 }
 
 // Receipt says where a message is stored. With nsqd and older releases, it has only the Cluster.
@@ -43,52 +45,48 @@ type Receipt struct {
 // Publish stores a message and waits for the acknowledgement. It retries temporary failures until
 // the context ends. An error wraps ErrNotStored or ErrOutcomeUnknown.
 func (c *Client) Publish(ctx context.Context, m Message) (Receipt, error) {
-	p, err := c.admit(ctx, &m)
-	if err != nil {
-		return Receipt{}, err
-	}
-	defer c.buffer.release(p.number, len(p.body))
-	p.ended = make(chan struct{})
-	c.publisher.submit(ctx, p)
-	<-p.ended
-	return p.receipt, p.err
+	p := &publish{ctx: ctx}
+	err := c.submit(p, &m)
+	return p.receipt, err
 }
 
 // PublishAsync is like Publish, but copies the message and waits only while the buffer is full.
-// The context applies until the publish has a result, so it must outlive this call.
+// The context applies until the publish has a result, so it must outlive this call. That of a
+// Handler does.
 //
 // Unless PublishAsync returns an error, it passes the result to done exactly once. Callbacks run
 // one at a time, and must not wait for another publish, Flush or Close. If done is nil, a failure
 // is logged.
 func (c *Client) PublishAsync(ctx context.Context, m Message, done func(Receipt, error)) error {
-	p, err := c.admit(ctx, &m)
-	if err != nil {
-		return err
-	}
-	p.body, p.callback = bytes.Clone(p.body), done
-	c.publisher.submit(ctx, p)
-	return nil
+	return c.submit(&publish{ctx: ctx, async: true, callback: done}, &m)
 }
 
 // Flush waits until all earlier publishes have succeeded or failed, and their callbacks have
 // returned. It returns only the context's error.
-func (c *Client) Flush(ctx context.Context) error { return c.buffer.flush(ctx) }
+func (c *Client) Flush(ctx context.Context) error { return c.publisher.flush(ctx) }
 
-// admit validates a message, and waits for room in the buffer.
-func (c *Client) admit(ctx context.Context, m *Message) (*publish, error) {
-	p := &publish{sequence: sequence{m.Topic, m.Key}, body: m.Body, delayMS: milliseconds(m.Delay), extension: m.extension()}
-	p.plain = p.extension.IsZero()
-	if _, own := m.Headers[traceparentHeader]; !own {
-		p.extension.Headers = TraceOf(ctx).appendHeaders(p.extension.Headers)
+// submit validates a message, starts its publish, and waits until the caller may return.
+func (c *Client) submit(p *publish, m *Message) error {
+	p.sequence, p.body, p.delayMS, p.extension = sequence{m.Topic, m.Key}, m.Body, milliseconds(m.Delay), m.extension()
+	if err := m.check(&p.extension); err != nil {
+		c.counters.notStored.Add(1)
+		return p.describe(err)
 	}
-	err := m.check(&p.extension)
-	if err == nil {
-		p.number, err = c.buffer.admit(ctx, len(p.body))
+	if p.partition = -1; m.Partition != nil {
+		p.partition = *m.Partition
 	}
-	if err != nil {
-		return nil, p.describe(err)
+	p.traced, p.size, p.returned = TraceOf(p.ctx).appendHeaders(p.extension.Headers), len(m.Body), make(chan error, 1)
+	for _, h := range p.traced {
+		p.size += len(h.Name) + len(h.Value)
 	}
-	return p, nil
+	c.publisher.submit(p)
+	select {
+	case err := <-p.returned:
+		return err
+	case <-p.ctx.Done():
+		c.publisher.cancel(p)
+		return <-p.returned
+	}
 }
 
 func (m *Message) extension() nsq.Extension {
@@ -98,7 +96,9 @@ func (m *Message) extension() nsq.Extension {
 	}
 	if len(m.Headers) > 0 {
 		for _, name := range slices.Sorted(maps.Keys(m.Headers)) {
-			x.Headers = append(x.Headers, header(name, m.Headers[name]))
+			if name != nsq.TTLHeader || m.TTL == 0 {
+				x.Headers = append(x.Headers, header(name, m.Headers[name]))
+			}
 		}
 	}
 	if m.TTL > 0 {
@@ -117,6 +117,8 @@ func (m *Message) check(x *nsq.Extension) error {
 		problem = "the body is empty"
 	case !utf8.ValidString(m.IdempotencyKey):
 		problem = "the idempotency key is not valid UTF-8; encode a binary key, for example in hex"
+	case m.Partition != nil && (*m.Partition < 0 || *m.Partition > math.MaxInt32):
+		problem = fmt.Sprintf("the partition is %d; partitions are numbered from 0", *m.Partition)
 	case m.TTL < 0:
 		problem = "the TTL is negative"
 	case milliseconds(m.Delay) > nsq.MaxDelayMS:
@@ -144,26 +146,46 @@ func milliseconds(d time.Duration) int64 {
 // sequence identifies the messages whose order the client keeps.
 type sequence struct{ topic, key string }
 
+// stage is the state of a publish; see docs/broker/client-contract.md.
+type stage uint8
+
+const (
+	wantsRoom stage = iota // in the buffer; the publish is not accepted yet
+	queued                 // behind an earlier publish of its sequence
+	offline                // it waits for a connection
+	sent                   // an attempt waits for its response, even if the caller has left
+	backingOff
+	over
+)
+
 // publish is a message on its way to a broker. Once it is submitted, the publisher's lock guards it.
 type publish struct {
 	sequence
 	body      []byte
 	extension nsq.Extension
-	plain     bool // the extension holds nothing except the context's trace
+	traced    []nsq.Header // the extension's headers with the context's trace
 	delayMS   int64
-	number    uint64 // from buffer.admit
+	partition int // -1 lets the broker choose
+
+	stage  stage
+	number uint64 // counts the accepted publishes
+	share  *share
+	size   int  // the bytes that it takes in the buffer, until it is both over and reported
+	heldUp bool // see buffer.holdUp
 
 	pinned      *route // the only cluster that may store the message; nil for any
 	last        *route // the cluster of the latest attempt
 	failures    int
 	lastFailure error
-	inFlight    bool // an attempt waits for its response
 	maybeStored bool // an earlier attempt had an unknown outcome
 
-	stopWatching func() bool   // ends the watch on the context; may be nil
-	ended        chan struct{} // closed with the result; nil for PublishAsync
+	ctx          context.Context
+	stopWatching func() bool // ends the watch on the context; may be nil
+	async        bool
+	returned     chan error // receives what Publish or PublishAsync returns
 	callback     func(Receipt, error)
-	done         bool
+	decided      bool // receipt and err are final
+	reported     bool // the caller has them
 	receipt      Receipt
 	err          error
 }
@@ -171,7 +193,7 @@ type publish struct {
 // describe returns the error of a publish that ends for the given reason.
 func (p *publish) describe(reason error) error {
 	outcome := ErrNotStored
-	if p.inFlight || p.maybeStored {
+	if p.stage == sent || p.maybeStored {
 		outcome = ErrOutcomeUnknown
 	}
 	return fmt.Errorf("publish to %.80s: %w: %w", p.topic, outcome, reason)
@@ -179,23 +201,32 @@ func (p *publish) describe(reason error) error {
 
 // send queues the command for the message, unless the broker cannot take it.
 func (p *publish) send(conn *nsqconn.Conn) error {
+	if len(p.traced) > len(p.extension.Headers) && p.sendWith(conn, p.traced) == nil {
+		return nil
+	}
+	return p.sendWith(conn, p.extension.Headers) // a trace is not worth a failure
+}
+
+func (p *publish) sendWith(conn *nsqconn.Conn, headers []nsq.Header) error {
 	x, delayMS := p.extension, p.delayMS
+	x.Headers = headers
 	switch {
 	case delayMS > 0 && conn.Server.Capabilities.Has(nsq.CapDelay):
 		x.Headers, delayMS = append(slices.Clip(x.Headers), header(nsq.DelayField, strconv.FormatInt(delayMS, 10))), 0
 	case conn.IsPestle() && delayMS == 0:
-	case p.plain:
-		x = nsq.Extension{} // a trace is not worth a failure
+	case x.IsZero() && p.partition < 0:
 	case conn.IsPestle():
 		return unsupported(conn, "delays for messages with keys or headers")
 	default:
-		return unsupported(conn, "keys, headers, idempotency keys or a TTL")
+		return unsupported(conn, "keys, headers, idempotency keys, partitions or a TTL")
 	}
-	if size, limit := blockSize(&x, p.body), conn.Server.MaxMessageSize; limit > 0 && size > limit {
+	if size, limit := p.blockSize(&x), conn.Server.MaxMessageSize; limit > 0 && size > limit {
 		return fmt.Errorf("%w: the message has %d bytes with its key and headers, and --max-msg-size is %d at %s", ErrInvalid, size, limit, conn.Address)
 	}
 	conn.Send(func(c *nsq.Client) {
 		switch {
+		case p.partition >= 0:
+			c.PublishToPartition(p.topic, p.partition, &x, p.body)
 		case !x.IsZero():
 			c.PublishExtended(p.topic, &x, p.body)
 		case delayMS > 0:
@@ -208,10 +239,10 @@ func (p *publish) send(conn *nsqconn.Conn) error {
 }
 
 // blockSize returns the size that the broker compares with its limit.
-func blockSize(x *nsq.Extension, body []byte) int64 {
-	if x.IsZero() {
-		return int64(len(body))
+func (p *publish) blockSize(x *nsq.Extension) int64 {
+	if x.IsZero() && p.partition < 0 {
+		return int64(len(p.body))
 	}
 	const lengthField = 2
-	return int64(lengthField + len(x.AppendJSON(make([]byte, 0, 256))) + len(body))
+	return int64(lengthField + len(x.AppendJSON(make([]byte, 0, 256))) + len(p.body))
 }

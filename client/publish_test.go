@@ -14,55 +14,6 @@ import (
 
 const all = nsq.AllCapabilities
 
-func TestAPublishIsRepeatedOnlyIfItCannotBeStoredTwice(t *testing.T) {
-	for _, c := range []struct {
-		failure, idempotencyKey string
-		want                    error // nil if the publish is repeated
-	}{
-		{"TOPIC_FULL", "", nil},
-		{"READ_ONLY_DEGRADED", "", nil},
-		{"TOPIC_NOT_FOUND", "k", ErrNotStored},
-		{"QUORUM_LOST", "", ErrOutcomeUnknown},
-		{"QUORUM_LOST", "k", nil},
-		{"A_FUTURE_CODE", "", ErrOutcomeUnknown},
-		{"hang up", "", ErrOutcomeUnknown},
-		{"hang up", "k", nil},
-		{"silence", "", ErrOutcomeUnknown},
-		{"silence", "k", nil},
-	} {
-		t.Run(c.failure+"/"+c.idempotencyKey, func(t *testing.T) {
-			simulate(t, Config{}, all, func(w *world) {
-				n, result := w.accept(), w.publish(w.Context(), "1", "", c.idempotencyKey)
-				switch first := n.expectPublish("1"); c.failure {
-				case "hang up":
-					n.socket.Close()
-					n = w.accept()
-				case "silence":
-					n = w.accept()
-				default:
-					n.refuse(first, nsq.CodePubFailed, c.failure+" text")
-				}
-				if c.want == nil {
-					n.store(n.expectPublish("1"))
-				}
-				wantError(w, await(w, result), c.want)
-				n.expectNothing()
-			})
-		})
-	}
-}
-
-func TestARefusalAfterAnUnknownOutcomeStaysUnknown(t *testing.T) {
-	simulate(t, Config{}, all, func(w *world) {
-		n, result := w.accept(), w.publish(w.Context(), "1", "", "k")
-		n.refuse(n.expectPublish("1"), nsq.CodePubFailed, "QUORUM_LOST text")
-		n.refuse(n.expectPublish("1"), nsq.CodePubFailed, "TOPIC_NOT_FOUND text")
-		err := await(w, result)
-		wantError(w, err, ErrOutcomeUnknown)
-		wantCode(w, err, "TOPIC_NOT_FOUND")
-	})
-}
-
 func TestRetriesAndCancellationsKeepTheOrderOfAKey(t *testing.T) {
 	simulate(t, Config{}, all, func(w *world) {
 		ctx, cancel := context.WithCancel(w.Context())
@@ -225,15 +176,6 @@ func TestABrokerWithoutCapabilities(t *testing.T) {
 }
 
 var exampleTrace = Trace{"00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01", "vendor=1"}
-
-func TestAnInvalidTraceIsIgnored(t *testing.T) {
-	p := exampleTrace.Parent
-	for parent, valid := range map[string]bool{
-		p: true, "01" + p[2:] + "-more": true, p + "-more": false, "ff" + p[2:]: false, strings.ToUpper(p): false, p[:36] + "0000000000000000-01": false,
-	} {
-		want(t, "the validity of "+parent, TraceOf(WithTrace(t.Context(), Trace{Parent: parent})) != Trace{}, valid)
-	}
-}
 
 // A trace from a stranger never makes a publish invalid.
 func FuzzTrace(f *testing.F) {

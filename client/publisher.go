@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -18,72 +19,79 @@ const (
 	maxRetryDelay   = time.Second
 )
 
-// publisher decides when and to which cluster each message is sent. A publish that has no result
-// is in one place: behind an earlier one of its sequence, waiting for a connection, in flight on
-// a route, or waiting for its retry.
-type publisher struct {
-	cfg     *Config
-	buffer  *buffer
-	results chan *publish // publishes whose callback is due; it has room for the whole buffer
-	stop    context.CancelFunc
-	running sync.WaitGroup
+var errBufferFull = errors.New("the buffer of pending publishes is full; see MaxPending and MaxPendingBytes")
 
-	mu        sync.Mutex
+// publisher moves each publish through its stages, and decides to which cluster it is sent.
+type publisher struct {
+	cfg      *Config
+	counters *counters
+	stop     context.CancelFunc
+	running  sync.WaitGroup
+
+	mu        sync.Mutex // after any change, release it with unlock
+	buffer    buffer
 	routes    []*route
 	turn      int                     // index of the route that took the latest message without a key
 	sequences map[sequence][]*publish // only the first of each is ever sent, so retries keep the order
-	waiting   []*publish              // for a connection
-	closed    bool
+	offline   []*publish
+	refusing  bool // no more publishes are accepted
+	closed    bool // no more attempts are made
+	outcomes
 }
 
 // startPublisher connects to all clusters, and reports the first success or failure of each.
-func startPublisher(cfg *Config, b *buffer, attempts chan<- error) *publisher {
+func startPublisher(c *Client, attempts chan<- error) *publisher {
 	ctx, stop := context.WithCancel(context.Background())
-	pub := &publisher{cfg: cfg, buffer: b, results: make(chan *publish, cfg.MaxPending), stop: stop, sequences: map[sequence][]*publish{}}
-	for _, name := range slices.Sorted(maps.Keys(cfg.Clusters)) {
+	pub := &publisher{
+		cfg: &c.cfg, counters: &c.counters, stop: stop, sequences: map[sequence][]*publish{},
+		buffer: buffer{maxCount: c.cfg.MaxPending, maxBytes: c.cfg.MaxPendingBytes, shares: map[destination]*share{}},
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.cfg.Clusters)) {
 		pub.routes = append(pub.routes, &route{publisher: pub, cluster: name, firstAttempt: attempts})
 	}
 	for _, r := range pub.routes {
-		spawn(&pub.running, func() { r.run(ctx) })
+		spawn(&pub.running, func() { r.run(ctx, c) })
 	}
-	go pub.runCallbacks()
 	return pub
 }
 
-func (pub *publisher) runCallbacks() {
-	for p := range pub.results {
-		if p.callback != nil {
-			p.callback(p.receipt, p.err)
-		} else if p.err != nil {
-			pub.cfg.Log.Error("pestle: a publish failed", "error", p.err)
-		}
-		pub.buffer.release(p.number, len(p.body))
+// unlock accepts the publishes for which there is room now, and releases the lock.
+func (pub *publisher) unlock() {
+	for p := pub.buffer.next(); p != nil; p = pub.buffer.next() {
+		pub.accept(p)
+	}
+	pub.mu.Unlock()
+}
+
+func (pub *publisher) change(apply func()) {
+	pub.mu.Lock()
+	defer pub.unlock()
+	apply()
+}
+
+func (pub *publisher) submit(p *publish) {
+	p.pinned, p.lastFailure = pub.routeOf(cmp.Or(p.key, p.extension.IdempotencyKey)), errBufferFull
+	pub.mu.Lock()
+	defer pub.unlock()
+	switch pub.buffer.enqueue(p); {
+	case pub.refusing:
+		pub.end(p, ErrClosed)
+	case p.ctx.Err() != nil:
+		pub.end(p, p.ctx.Err())
+	case p.async && p.ctx.Done() != nil: // otherwise the caller watches the context, which costs less
+		p.stopWatching = context.AfterFunc(p.ctx, func() { pub.cancel(p) })
 	}
 }
 
-// close fails the remaining publishes, and waits for their callbacks. The buffer must be closed.
-func (pub *publisher) close() {
-	pub.mu.Lock()
-	pub.closed = true
-	pub.dispatchWaiting()
-	pub.mu.Unlock()
-	pub.stop()
-	pub.running.Wait()
-	_ = pub.buffer.flush(context.Background()) // that context never ends
-	close(pub.results)
-}
+// cancel ends a publish whose context has ended.
+func (pub *publisher) cancel(p *publish) { pub.change(func() { pub.abandon(p, p.ctx.Err()) }) }
 
-func (pub *publisher) submit(ctx context.Context, p *publish) {
-	p.pinned = pub.routeOf(cmp.Or(p.key, p.extension.IdempotencyKey))
-	pub.mu.Lock()
-	defer pub.mu.Unlock()
-	if ctx.Done() != nil {
-		p.stopWatching = context.AfterFunc(ctx, func() {
-			pub.mu.Lock()
-			defer pub.mu.Unlock()
-			pub.waiting = without(pub.waiting, p)
-			pub.abandon(p, ctx.Err())
-		})
+func (pub *publisher) accept(p *publish) {
+	pub.accepted++
+	pub.unreported++
+	if p.stage, p.number, p.lastFailure = queued, pub.accepted, nil; p.async {
+		p.body = bytes.Clone(p.body)
+		p.returned <- nil
 	}
 	if p.key != "" {
 		earlier := pub.sequences[p.sequence]
@@ -132,7 +140,9 @@ func (pub *publisher) choose(p *publish) (best *route) {
 // dispatch starts an attempt, or makes the publish wait for a connection.
 func (pub *publisher) dispatch(p *publish) {
 	switch r := pub.choose(p); {
-	case p.done:
+	case p.stage == over:
+	case p.ctx.Err() != nil:
+		pub.abandon(p, p.ctx.Err())
 	case pub.closed:
 		pub.abandon(p, ErrClosed)
 	case r.usable():
@@ -141,32 +151,31 @@ func (pub *publisher) dispatch(p *publish) {
 		pub.end(p, r.problem)
 	default:
 		p.lastFailure = cmp.Or(r.problem, p.lastFailure, ErrUnavailable)
-		pub.waiting = append(pub.waiting, p)
+		if p.stage, pub.offline = offline, append(pub.offline, p); len(pub.routes) > 1 {
+			pub.buffer.holdUp(p)
+		}
 	}
 }
 
-func (pub *publisher) dispatchWaiting() {
-	waiting := pub.waiting
-	pub.waiting = nil
-	for _, p := range waiting {
+func (pub *publisher) dispatchOffline() {
+	list := pub.offline
+	pub.offline = nil
+	for _, p := range list {
 		pub.dispatch(p)
 	}
 }
 
 // failAttempt repeats a publish if that is useful and cannot store it twice.
 func (pub *publisher) failAttempt(p *publish, err error, unknown, temporary bool) {
-	p.maybeStored, p.lastFailure = p.maybeStored || unknown, err
+	p.stage, p.maybeStored, p.lastFailure = backingOff, p.maybeStored || unknown, err
 	switch {
 	case pub.closed:
 		pub.abandon(p, ErrClosed)
-	case p.done, !temporary, unknown && p.extension.IdempotencyKey == "":
+	case p.decided, !temporary, unknown && p.extension.IdempotencyKey == "":
 		pub.end(p, err)
 	default:
-		time.AfterFunc(backoff(firstRetryDelay, p.failures, maxRetryDelay), func() {
-			pub.mu.Lock()
-			defer pub.mu.Unlock()
-			pub.dispatch(p)
-		})
+		time.AfterFunc(backoff(firstRetryDelay, p.failures, maxRetryDelay), func() { pub.change(func() { pub.dispatch(p) }) })
+		pub.counters.retries.Add(1)
 		p.failures++
 	}
 }
@@ -179,23 +188,28 @@ func (pub *publisher) abandon(p *publish, reason error) {
 	pub.end(p, reason)
 }
 
-// end gives a publish its result, unless it has one. An attempt that is in flight holds up its
-// sequence until end is called again with the response.
+// end gives a publish its outcome, unless it has one. An attempt that was sent keeps its room and
+// holds up its sequence until its response, because the connection may still hold its bytes.
 func (pub *publisher) end(p *publish, reason error) {
-	if !p.done {
-		if p.done = true; reason != nil {
-			p.err = p.describe(reason)
-		}
-		if p.stopWatching != nil {
-			p.stopWatching()
-		}
-		if p.ended != nil {
-			close(p.ended)
-		} else {
-			pub.results <- p
-		}
+	switch pub.decide(p, reason); p.stage {
+	case sent, over:
+	case wantsRoom:
+		p.stage = over
+		pub.buffer.dequeue(p)
+	case offline:
+		pub.offline = without(pub.offline, p)
+		pub.retire(p)
+	default:
+		pub.retire(p)
 	}
-	if p.key == "" || p.inFlight {
+}
+
+// retire ends the last stage of an accepted publish, and starts the next one of its sequence.
+func (pub *publisher) retire(p *publish) {
+	if p.stage = over; p.reported {
+		pub.buffer.release(p)
+	}
+	if p.key == "" {
 		return
 	}
 	line := pub.sequences[p.sequence]

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -13,6 +14,7 @@ import (
 type route struct {
 	*publisher
 	cluster      string
+	link         link
 	firstAttempt chan<- error // tells Dial about the first success or failure; nil after that
 
 	conn       *nsqconn.Conn // nil while there is none
@@ -28,26 +30,39 @@ type route struct {
 
 func (r *route) usable() bool { return r.conn != nil && r.leaving == nil }
 
-func (r *route) run(ctx context.Context) {
-	l := link{
-		cfg: r.cfg, cluster: r.cluster, clientID: r.cfg.ClientID,
+// leave makes the route reconnect once nothing is in flight.
+func (r *route) leave(reason error) {
+	if r.usable() {
+		if r.leaving = reason; len(r.sent)+len(r.pings) == 0 {
+			r.conn.Close()
+		}
+	}
+}
+
+func (r *route) run(ctx context.Context, c *Client) {
+	r.link = link{
+		Client: c, cluster: r.cluster, clientID: r.cfg.ClientID,
 		serve:     func(conn *nsqconn.Conn) (bool, error) { return r.serve(ctx, conn) },
 		exhausted: func(err error, fatal bool) { r.update(nil, err, fatal) },
 	}
-	l.run(ctx)
+	r.link.run(ctx)
 }
 
 // update records a new connection, or the reason why there is none.
 func (r *route) update(conn *nsqconn.Conn, problem error, denied bool) {
 	r.mu.Lock()
-	defer r.mu.Unlock()
+	defer r.unlock()
 	r.conn, r.problem, r.denied = conn, problem, denied
 	r.since, r.progressed, r.leaving = time.Now(), false, nil
+	if r.link.hasOldToken() {
+		r.denied = false
+		r.leave(errNewToken)
+	}
 	if r.firstAttempt != nil {
 		r.firstAttempt <- problem
 		r.firstAttempt = nil
 	}
-	r.dispatchWaiting()
+	r.dispatchOffline()
 }
 
 func (r *route) serve(ctx context.Context, conn *nsqconn.Conn) (progressed bool, err error) {
@@ -58,15 +73,15 @@ func (r *route) serve(ctx context.Context, conn *nsqconn.Conn) (progressed bool,
 		notice, err = conn.Receive(r.cfg.silence())
 		r.mu.Lock()
 		if err != nil {
-			r.leaving = err // nothing more must be sent
+			r.leaving = cmp.Or(r.leaving, err) // nothing more must be sent
 		}
 		if r.handle(&notice); len(r.sent)+len(r.pings) == 0 {
 			err = r.leaving
 		}
 		if progressed = r.progressed; err != nil {
-			r.disconnect(err)
+			r.disconnect(err, !deniesAccess(notice.Code))
 		}
-		r.mu.Unlock()
+		r.unlock()
 	}
 	return progressed, err
 }
@@ -80,41 +95,51 @@ func (r *route) handle(notice *nsq.Notice) {
 		return
 	}
 	p := r.sent[0]
-	r.sent, p.inFlight = without(r.sent, p), false
+	r.sent = without(r.sent, p)
 	if notice.Kind != nsq.NoticePublished {
-		r.refuse(p, newBrokerError(r.conn.Address, notice.Failure()))
+		r.refuse(p, notice.Failure())
 		return
 	}
-	if r.progressed = true; !p.done {
+	if r.progressed = true; !p.decided {
 		p.receipt.Cluster = r.cluster
 		if got := notice.Receipt; r.conn.Server.Capabilities.Has(nsq.CapReceipts) {
 			p.receipt = Receipt{r.cluster, got.ID.String(), got.Partition, got.Offset, got.Duplicate}
 		}
 	}
-	r.end(p, nil)
+	r.decide(p, nil)
+	r.retire(p)
 }
 
 // refuse handles an error frame for a publish. A node without a quorum may be in a minority, so
-// a temporary failure also moves the route to the next node, at most twice a second.
-func (r *route) refuse(p *publish, err *BrokerError) {
-	sameEverywhere := !err.info.Retry || err.Code == "TOPIC_FULL"
-	if !sameEverywhere && r.leaving == nil && len(r.cfg.Clusters[r.cluster]) > 1 && time.Since(r.since) >= firstBackoff {
-		r.leaving = err
+// a temporary failure also makes the route reconnect, at most twice a second. Even the same address
+// may then lead to another node.
+func (r *route) refuse(p *publish, f nsq.Failure) {
+	err := newBrokerError(r.conn.Address, f)
+	if sameEverywhere := !err.info.Retry || err.Code == "TOPIC_FULL"; !sameEverywhere && time.Since(r.since) >= firstBackoff {
+		r.leave(err)
+	}
+	if err.info.Retry {
+		r.buffer.holdUp(p)
 	}
 	r.progressed = r.progressed || !err.info.Retry
-	r.failAttempt(p, err, err.info.Unknown, err.info.Retry)
+	r.failAttempt(p, err, err.info.Unknown, err.info.Retry || deniesAccess(f.Code) && r.link.hasOldToken())
+}
+
+// deniesAccess reports whether an error frame is one of those after which a broker has not even
+// read the later commands.
+func deniesAccess(code nsq.Code) bool {
+	return code == nsq.CodeUnauthorized || code == nsq.CodeAuthFirst || code == nsq.CodeAuthFailed
 }
 
 // disconnect fails everything that waits for a response.
-func (r *route) disconnect(reason error) {
+func (r *route) disconnect(reason error, maybeStored bool) {
 	// The reason is not wrapped, because an error frame says nothing about the later publishes.
 	err := fmt.Errorf("%w: lost the connection to %s: %s", ErrUnavailable, r.conn.Address, reason.Error())
 	for _, pong := range r.pings {
 		pong <- err
 	}
 	for _, p := range r.sent {
-		p.inFlight = false
-		r.failAttempt(p, err, true, true)
+		r.failAttempt(p, err, maybeStored, true)
 	}
 	r.conn, r.sent, r.pings = nil, nil, nil
 }
@@ -124,7 +149,7 @@ func (r *route) send(p *publish) {
 		r.end(p, err)
 		return
 	}
-	r.sent, p.inFlight, p.last = append(r.sent, p), true, r
+	r.sent, p.stage, p.last = append(r.sent, p), sent, r
 }
 
 func (r *route) ping(pong chan<- error) error {

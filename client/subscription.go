@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -12,84 +13,90 @@ import (
 	"pestle/broker/nsq/nsqconn"
 )
 
-const (
-	// reviewsPerLease is how often the unanswered deliveries are examined in one lease period.
-	reviewsPerLease = 4
-	// closeTimeout limits the wait for the response to CLS.
-	closeTimeout = 5 * time.Second
-)
+// closeTimeout limits the wait for the node to confirm the end of a subscription.
+const closeTimeout = 5 * time.Second
 
 // subscription is one connection that has subscribed to a channel, and the messages in flight to it.
+// Its lock is that of its subscriber.
 type subscription struct {
-	channel Channel
-	conn    *nsqconn.Conn
-	lease   time.Duration
-	alive   context.Context // ends with the connection, with the cause ErrLeaseLost
+	Channel
+	cluster             string
+	conn                *nsqconn.Conn
+	to                  subscriber
+	timeout, maxTimeout time.Duration // the length of a lease, without and with extensions
+	ended               chan struct{} // closed after the connection
+	pullEnded           chan error
 
-	batch     []*Delivery // the messages of the current pull; the fetcher's lock guards it
-	pullEnded chan error
-
-	mu          sync.Mutex
-	held        map[nsq.MessageID]*Delivery // the deliveries that can be answered; nil after the end
-	unconfirmed []*confirmation             // in the order of their PINGs
+	held        map[nsq.MessageID]*lease // those in the states waiting and handling
+	unconfirmed []*confirmation          // in the order of their commands
+	batch       []*Delivery              // the messages of the current pull
+	closing     bool
 }
 
-// confirmation is an answer that the broker may refuse. The PONG after it shows that it did not.
+// confirmation waits for the response to a PING or CLS, which follows the errors of all earlier commands.
 type confirmation struct {
-	delivery *Delivery
-	refusal  error
-	result   chan error
+	lease   *lease // nil unless an answer is being confirmed
+	answer  leaseState
+	refusal error
+	result  chan error
 }
 
 // serveSubscription passes a connection's messages to the subscriber, until the connection fails,
-// or until the context has ended and the subscriber has drained it.
-func serveSubscription(ctx context.Context, ch Channel, conn *nsqconn.Conn, to subscriber) error {
-	alive, end := context.WithCancelCause(context.WithoutCancel(ctx))
+// or until the context has ended and the subscriber is drained.
+func serveSubscription(ctx context.Context, ch Channel, cluster string, conn *nsqconn.Conn, to subscriber, drained <-chan struct{}) error {
 	s := &subscription{
-		channel: ch, conn: conn, alive: alive, lease: max(time.Second, time.Duration(conn.Server.MsgTimeout)*time.Millisecond),
-		pullEnded: make(chan error, 1), held: map[nsq.MessageID]*Delivery{},
+		Channel: ch, cluster: cluster, conn: conn, to: to, timeout: max(time.Second, time.Duration(conn.Server.MsgTimeout)*time.Millisecond),
+		ended: make(chan struct{}), pullEnded: make(chan error, 1), held: map[nsq.MessageID]*lease{},
 	}
-	to.attach(s)
+	s.maxTimeout = max(s.timeout, time.Duration(conn.Server.MaxMsgTimeout)*time.Millisecond)
+	s.change(func() { to.attach(s) })
 	var tasks sync.WaitGroup
-	spawn(&tasks, func() { s.reviewLeases(to) })
-	spawn(&tasks, func() { s.closeAfter(ctx, to) })
-	err := s.read(to)
-	to.detach(s)
-	if err == nil {
-		s.giveBack(s.unanswered())
-		conn.SendNow(nil)
-	} else if ctx.Err() != nil {
-		s.warn("pestle: the broker did not confirm the end of a subscription, so the last messages may be delivered again", err)
+	spawn(&tasks, s.reviewLeases)
+	spawn(&tasks, func() { s.closeAfter(ctx, drained) })
+	defer tasks.Wait()
+	for {
+		notice, err := conn.Receive(ch.client.cfg.silence())
+		if err != nil {
+			s.change(func() { s.end(err) })
+			return err
+		}
+		s.change(func() { s.handle(&notice) })
 	}
-	s.forgetAll()
-	end(ErrLeaseLost)
-	tasks.Wait()
-	return err
 }
 
-// read returns nil after the response to CLS, which shows that the node has all earlier answers.
-func (s *subscription) read(to subscriber) error {
-	for {
-		notice, err := s.conn.Receive(s.channel.client.cfg.silence())
-		switch {
-		case err != nil, notice.Kind == nsq.NoticeCloseWait:
-			return err
-		case notice.Kind == nsq.NoticeDelivered:
-			d := newDelivery(s, &notice)
-			s.mu.Lock()
-			s.held[d.id] = d
-			s.mu.Unlock()
-			to.receive(d)
-		case notice.Kind == nsq.NoticePullEnded:
-			s.endPull(nil)
-		case notice.Code == nsq.CodePullFailed:
-			s.endPull(newBrokerError(s.conn.Address, notice.Failure()))
-		case notice.Kind == nsq.NoticeFailed:
-			s.recordRefusal(notice.Failure())
-		case notice.Kind == nsq.NoticePong:
-			s.confirmOldest()
-		}
+func (s *subscription) change(apply func()) {
+	s.to.Lock()
+	defer s.to.Unlock()
+	apply()
+}
+
+func (s *subscription) handle(notice *nsq.Notice) {
+	switch {
+	case notice.Kind == nsq.NoticeDelivered && s.closing:
+		s.hold(notice.ID).giveBack()
+	case notice.Kind == nsq.NoticeDelivered:
+		s.to.receive(newDelivery(s.hold(notice.ID), notice))
+	case notice.Kind == nsq.NoticePullEnded:
+		s.endPull(nil)
+	case notice.Code == nsq.CodePullFailed:
+		s.endPull(newBrokerError(s.conn.Address, notice.Failure()))
+	case notice.Kind == nsq.NoticeFailed:
+		s.handleRefusal(notice.Failure())
+	case notice.Kind == nsq.NoticePong, notice.Kind == nsq.NoticeCloseWait:
+		s.confirmOldest()
 	}
+}
+
+func (s *subscription) end(reason error) {
+	s.to.detach(s)
+	for _, l := range s.held {
+		l.lose(reason)
+	}
+	for len(s.unconfirmed) > 0 {
+		s.unconfirmed[0].refusal = ErrLeaseLost
+		s.confirmOldest()
+	}
+	close(s.ended)
 }
 
 func (s *subscription) endPull(err error) {
@@ -100,125 +107,122 @@ func (s *subscription) endPull(err error) {
 	}
 }
 
-func (s *subscription) reviewLeases(to subscriber) {
-	ticker := time.NewTicker(s.lease / reviewsPerLease)
-	defer ticker.Stop()
-	for {
+func (s *subscription) reviewLeases() {
+	for ticks := time.Tick(min(s.timeout/reviewsPerLease, maxReviewInterval)); ; {
 		select {
-		case <-s.alive.Done():
+		case <-s.ended:
 			return
-		case <-ticker.C:
-			s.mu.Lock()
-			for _, d := range s.held {
-				to.review(d)
-			}
-			s.mu.Unlock()
+		case <-ticks:
+			s.change(func() {
+				for _, l := range s.leases() {
+					l.review()
+				}
+			})
 		}
 	}
 }
 
-// closeAfter ends the subscription in an orderly way once the context has ended.
-func (s *subscription) closeAfter(ctx context.Context, to subscriber) {
+// leases returns the held leases in the order of their messages, which giving them back preserves.
+func (s *subscription) leases() []*lease {
+	return slices.SortedFunc(maps.Values(s.held), func(a, b *lease) int { return slices.Compare(a.id[:], b.id[:]) })
+}
+
+func (s *subscription) giveBackAll(state leaseState) {
+	for _, l := range s.leases() {
+		if l.state == state {
+			l.giveBack()
+		}
+	}
+}
+
+// closeAfter ends the subscription in an orderly way once the context has ended. Without PING, only
+// CLS can confirm the last answers, so it is kept for that.
+func (s *subscription) closeAfter(ctx context.Context, drained <-chan struct{}) {
 	select {
-	case <-s.alive.Done():
+	case <-s.ended:
 		return
 	case <-ctx.Done():
 	}
-	to.drain(s)
-	s.conn.Send((*nsq.Client).StartClose)
-	select {
-	case <-s.alive.Done():
-	case <-time.After(closeTimeout):
-		s.conn.Close()
-	}
-}
-
-func (s *subscription) warn(message string, err error, attributes ...any) {
-	s.channel.client.cfg.Log.Warn(message, append(attributes, "topic", s.channel.topic, "channel", s.channel.name, "error", err)...)
-}
-
-// extend needs the lock.
-func (s *subscription) extend(d *Delivery) {
-	d.leased = time.Now()
-	s.conn.Send(func(c *nsq.Client) { c.Touch(d.id) })
-}
-
-// answer sends the final command for a delivery. The callback runs with the lock held.
-func (s *subscription) answer(d *Delivery, command func(*nsq.Client)) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.held[d.id] != d {
-		return ErrLeaseLost
-	}
-	delete(s.held, d.id)
-	s.conn.Send(command)
-	return nil
-}
-
-func (s *subscription) answerAndWait(d *Delivery, needs nsq.Capabilities, name string, command func(*nsq.Client)) error {
-	if has := s.conn.Server.Capabilities; !has.Has(needs) || !has.Has(nsq.CapPing) {
-		return unsupported(s.conn, name)
-	}
-	result := make(chan error, 1)
-	if err := s.answer(d, func(c *nsq.Client) {
-		command(c)
-		c.Ping()
-		s.unconfirmed = append(s.unconfirmed, &confirmation{delivery: d, result: result})
-	}); err != nil {
-		return err
-	}
-	return <-result
-}
-
-func (s *subscription) recordRefusal(f nsq.Failure) {
-	err := newBrokerError(s.conn.Address, f)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, c := range s.unconfirmed {
-		if c.delivery.id == f.ID && (f.Code == nsq.CodeRejectFailed || f.Code == nsq.CodePostponeFailed) {
-			c.refusal = err
-			return
+	defer s.conn.Close()
+	var stopped, answered <-chan error
+	last := (*nsq.Client).StartClose
+	s.change(func() {
+		if s.closing = true; s.conn.Server.Capabilities.Has(nsq.CapPing) {
+			stopped, last = s.request(last, &confirmation{}), (*nsq.Client).Ping
+		} else {
+			s.conn.Send(func(c *nsq.Client) { c.Ready(0) })
 		}
+		s.to.detach(s)
+		s.giveBackAll(waiting)
+	})
+	<-drained
+	defer time.AfterFunc(closeTimeout, s.conn.Close).Stop()
+	err := s.await(stopped)
+	s.change(func() {
+		s.giveBackAll(handling)
+		answered = s.request(last, &confirmation{})
+	})
+	if err = cmp.Or(err, s.await(answered)); err != nil {
+		s.warn("pestle: the broker did not confirm the end of a subscription, so the last messages may be delivered again", err)
 	}
-	s.warn("pestle: the broker refused an answer, so the message may be delivered again", err)
+	s.conn.SendNow(nil)
+}
+
+// request sends a PING or CLS, and returns the channel for its result.
+func (s *subscription) request(command func(*nsq.Client), c *confirmation) <-chan error {
+	c.result = make(chan error, 1)
+	s.unconfirmed = append(s.unconfirmed, c)
+	s.conn.Send(command)
+	return c.result
+}
+
+// await waits for the result of a request, if one was made.
+func (s *subscription) await(result <-chan error) error {
+	if result == nil {
+		return nil
+	}
+	select {
+	case err := <-result:
+		return err
+	case <-s.ended:
+		return ErrUnavailable
+	}
+}
+
+func (s *subscription) handleRefusal(f nsq.Failure) {
+	err := newBrokerError(s.conn.Address, f)
+	switch f.Code {
+	case nsq.CodeTouchFailed:
+		if l := s.held[f.ID]; l != nil {
+			l.lose(err)
+		}
+	case nsq.CodeRejectFailed, nsq.CodePostponeFailed:
+		if i := slices.IndexFunc(s.unconfirmed, func(c *confirmation) bool { return c.lease != nil && c.lease.id == f.ID }); i >= 0 {
+			s.unconfirmed[i].refusal = err
+		} else if f.Cause != nsq.CodeLeaseLost && s.held[f.ID] == nil {
+			s.requeueUnwanted(f.ID)
+		}
+	default:
+		s.client.counters.lateAnswers.Add(1)
+		s.warn("pestle: the broker refused an answer, so the message may be delivered again", err)
+	}
 }
 
 func (s *subscription) confirmOldest() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	c := s.unconfirmed[0]
 	s.unconfirmed = without(s.unconfirmed, c)
-	if d := c.delivery; c.refusal != nil && !errors.Is(c.refusal, ErrLeaseLost) && s.held[d.id] == nil {
-		s.held[d.id] = d // it is still in flight
+	switch l := c.lease; {
+	case l == nil:
+	case c.refusal == nil:
+		l.become(c.answer)
+	case errors.Is(c.refusal, ErrLeaseLost), s.held[l.id] != nil:
+		l.lose(c.refusal)
+	default:
+		l.become(handling)
 	}
 	c.result <- c.refusal
 }
 
-func (s *subscription) unanswered() []*Delivery {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return slices.SortedFunc(maps.Values(s.held), func(a, b *Delivery) int { return slices.Compare(a.id[:], b.id[:]) })
-}
-
-// giveBack returns messages that nobody will handle, without counting a failure. Older releases
-// of Pestle can do that only when the connection closes.
-func (s *subscription) giveBack(list []*Delivery) {
-	for _, d := range list {
-		_ = s.answer(d, func(c *nsq.Client) { // a lost lease has the same effect
-			if s.conn.Server.Capabilities.Has(nsq.CapPostpone) {
-				c.Postpone(d.id, 0)
-			} else if !s.conn.IsPestle() {
-				c.Requeue(d.id, 0)
-			}
-		})
-	}
-}
-
-func (s *subscription) forgetAll() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, c := range s.unconfirmed {
-		c.result <- ErrLeaseLost
-	}
-	s.held, s.unconfirmed = nil, nil
+func (s *subscription) warn(message string, err error, attributes ...any) {
+	s.client.cfg.Log.Warn(message, append(attributes, "topic", s.topic, "channel", s.name, "error", err)...)
 }

@@ -2,22 +2,11 @@ package client
 
 import (
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 
 	"pestle/broker/nsq"
-)
-
-const (
-	traceparentHeader = "traceparent"
-	tracestateHeader  = "tracestate"
-)
-
-// The forms of W3C Trace Context. A version after 00 may add fields.
-var (
-	traceparentForm = regexp.MustCompile(`^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-[0-9a-f]{2}(-[ -~]{0,200})?$`)
-	tracestateForm  = regexp.MustCompile(`^[\t -~]{0,512}$`)
+	"pestle/internal/tracecontext"
 )
 
 // Trace is a W3C trace context: the values of the headers traceparent and tracestate.
@@ -26,19 +15,11 @@ type Trace struct{ Parent, State string }
 type traceKey struct{}
 
 // WithTrace returns a context whose publishes carry the trace, unless they have a traceparent
-// header of their own. As the standard requires, an invalid Parent is ignored. So is a State of
-// more than 512 characters.
+// header of their own. As the standard requires, an invalid Parent is ignored. So is an invalid
+// State, and one of more than 512 characters loses whole entries.
 func WithTrace(ctx context.Context, t Trace) context.Context {
-	fields := traceparentForm.FindStringSubmatch(t.Parent)
-	if fields == nil {
+	if t.Parent, t.State = tracecontext.Clean(t.Parent, t.State); t.Parent == "" {
 		return ctx
-	}
-	version, traceID, spanID, more := fields[1], fields[2], fields[3], fields[4]
-	if version == "ff" || version == "00" && more != "" || strings.Trim(traceID, "0") == "" || strings.Trim(spanID, "0") == "" {
-		return ctx
-	}
-	if !tracestateForm.MatchString(t.State) {
-		t.State = ""
 	}
 	return context.WithValue(ctx, traceKey{}, t)
 }
@@ -52,15 +33,34 @@ func TraceOf(ctx context.Context) Trace {
 
 // Trace returns the trace headers of the message.
 func (d *Delivery) Trace() Trace {
-	return Trace{d.Headers[traceparentHeader], d.Headers[tracestateHeader]}
+	return Trace{findHeader(d.Headers, tracecontext.ParentHeader), findHeader(d.Headers, tracecontext.StateHeader)}
 }
 
-func (t Trace) appendHeaders(list []nsq.Header) []nsq.Header {
-	if t.Parent != "" {
-		list = append(list, header(traceparentHeader, t.Parent))
+// findHeader looks up a name in any case. Of several spellings, it prefers lower case.
+func findHeader(headers map[string]string, wanted string) (value string) {
+	best := ""
+	for name := range headers {
+		if name > best && strings.EqualFold(name, wanted) {
+			best, value = name, headers[name]
+		}
 	}
-	if t.State != "" && !slices.ContainsFunc(list, func(h nsq.Header) bool { return string(h.Name) == tracestateHeader }) {
-		list = append(list, header(tracestateHeader, t.State))
+	return value
+}
+
+// appendHeaders adds the trace to a message's own headers, unless those have a trace or lack the room.
+func (t Trace) appendHeaders(own []nsq.Header) []nsq.Header {
+	has := func(name string) bool {
+		return slices.ContainsFunc(own, func(h nsq.Header) bool { return strings.EqualFold(string(h.Name), name) })
 	}
-	return list
+	if t.Parent == "" || has(tracecontext.ParentHeader) {
+		return own
+	}
+	x := nsq.Extension{Headers: append(slices.Clip(own), header(tracecontext.ParentHeader, t.Parent))}
+	if t.State != "" && !has(tracecontext.StateHeader) {
+		x.Headers = append(x.Headers, header(tracecontext.StateHeader, t.State))
+	}
+	if code, _ := x.Check(); code != "" {
+		return own
+	}
+	return x.Headers
 }

@@ -72,7 +72,7 @@ step_go_nsq() {
 	.ci/go-nsq-suite "$pestle"
 }
 
-step python 'the Python client against scripted nodes and real brokers'
+step python 'the Python client against a model, scripted nodes and real brokers'
 step_python() {
 	need_pestle
 	need_python

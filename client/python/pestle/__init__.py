@@ -12,6 +12,7 @@ from ._client import Channel, Client, connect
 from ._delivery import Delivery
 from ._errors import Error, LeaseLost, NotStored, OutcomeUnknown, Postpone, Reject
 from ._options import ChannelOptions, Options, PublishOptions, State
+from ._shared import Stats
 from ._subscription import Subscription
 from ._version import __version__
 from ._wire import Message, Receipt
@@ -32,6 +33,7 @@ __all__ = [
     "Receipt",
     "Reject",
     "State",
+    "Stats",
     "Subscription",
     "__version__",
     "connect",

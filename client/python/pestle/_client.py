@@ -2,6 +2,8 @@
 
 import asyncio
 import contextlib
+import contextvars
+import dataclasses
 import itertools
 import time
 from collections.abc import AsyncIterator, Mapping
@@ -13,21 +15,33 @@ from ._delivery import Delivery
 from ._errors import Error
 from ._fetcher import Fetcher
 from ._link import unreachable
-from ._options import ChannelConfig, ChannelOptions, Config, Nodes, Options, PublishOptions, check_range, parse_nodes
+from ._options import (
+    ChannelConfig,
+    ChannelOptions,
+    Config,
+    Nodes,
+    Options,
+    PublishOptions,
+    check_range,
+    clean_token,
+    parse_nodes,
+)
 from ._publisher import Publisher
-from ._subscription import Handler, Subscription
+from ._shared import Shared, Stats
+from ._subscription import Subscription
 from ._wire import Receipt
+from ._workers import Handler, Workers, check_handler
 
 
 class Client:
     """Publishes and consumes for all tasks of one event loop. It connects on first use."""
 
     def __init__(self, nodes: Nodes, **options: Unpack[Options]) -> None:
-        self._config, self._clusters = Config(**options), parse_nodes(nodes)
-        self._publisher = Publisher(self._config, self._clusters)
+        self._shared = Shared(Config(**options), parse_nodes(nodes))
+        self._publisher = Publisher(self._shared)
         self._consumers: set[Consumer] = set()
         self._fetchers: dict[ChannelConfig, Fetcher] = {}
-        self._closed = False
+        self._closing: asyncio.Task[None] | None = None
 
     async def publish(
         self,
@@ -39,7 +53,7 @@ class Client:
         **options: Unpack[PublishOptions],
     ) -> Receipt:
         """Store a message, or raise NotStored or OutcomeUnknown. After a cancellation, the outcome is unknown."""
-        return await (await self._publisher.submit(topic, body, headers, timeout, options, awaited=True))
+        return await self._publisher.start(topic, body, headers, timeout, options).outcome
 
     async def submit(
         self,
@@ -51,11 +65,26 @@ class Client:
         **options: Unpack[PublishOptions],
     ) -> asyncio.Future[Receipt]:
         """Start a publish, and return the future of its result. It waits only while the buffer is full."""
-        return await self._publisher.submit(topic, body, headers, timeout, options, awaited=False)
+        publish = self._publisher.start(topic, body, headers, timeout, options, asyncio.current_task())
+        return await self._publisher.wait_for_room(publish)
 
     async def flush(self) -> None:
-        """Wait for the pending publishes, and raise the first failure of a submit() since the last flush."""
-        await self._publisher.flush()
+        """Wait for the pending publishes, and raise if a submit() has failed.
+
+        Another caller's flush never hides a failure from the one who submitted. In a handler, it
+        leaves out the publishes of other running handlers.
+        """
+        await self._publisher.flush(asyncio.current_task())
+
+    def set_token(self, token: str | None) -> None:
+        """Use another token for later publishes. A subscription uses it when it next connects."""
+        self._shared.check_caller()
+        self._shared.token = clean_token(token)
+        self._publisher.resume()
+
+    def stats(self) -> Stats:
+        """Return a copy of the counters. Any thread may call it, also after close()."""
+        return dataclasses.replace(self._shared.stats)
 
     def channel(self, topic: str, name: str, **options: Unpack[ChannelOptions]) -> "Channel":
         """Name a channel to consume from. This sends nothing."""
@@ -64,8 +93,8 @@ class Client:
     async def ping(self) -> float:
         """Return the round-trip time to the first node that accepts a new connection, or raise Error."""
         failures = {}
-        for address in itertools.chain(*self._clusters.values()):
-            connection = Connection(self._config, address)
+        for address in itertools.chain(*self._shared.clusters.values()):
+            connection = Connection(self._shared, address)
             try:
                 await connection.open()
                 start = time.monotonic()
@@ -78,12 +107,37 @@ class Client:
         raise unreachable(failures)
 
     async def close(self) -> None:
-        """Wait for running handlers, then for pending publishes, each up to shutdown_timeout, and disconnect."""
-        self._closed = True
-        try:
-            await asyncio.gather(*(consumer.close() for consumer in self._consumers))
-        finally:
-            await self._publisher.close()
+        """Wait for running handlers, then for pending publishes, each up to shutdown_timeout, and disconnect.
+
+        It logs what it abandons. In a handler, it starts the shutdown and waits only for publishes.
+        """
+        if self._closing and self._closing.done():
+            return
+        self._start_closing()
+        if not await self._wait_until_closed():
+            await self._publisher.wait_for_pending()
+
+    def _start_closing(self) -> asyncio.Task[None]:
+        loop = self._shared.bind()
+        if not self._closing:
+            consumers = [consumer._start_closing() for consumer in self._consumers]
+            self._closing = loop.create_task(self._drain(consumers), context=contextvars.Context())
+            self._closing.add_done_callback(lambda _: self._publisher.disconnect())  # also after a cancellation
+        return self._closing
+
+    async def _drain(self, consumers: list[asyncio.Task[None]]) -> None:
+        if consumers:
+            await asyncio.wait(consumers)  # Their handlers may still publish.
+        self._publisher.refuse_more()
+        await self._publisher.wait_for_pending()
+
+    async def _wait_until_closed(self) -> bool:
+        """Wait for a shutdown that has begun. Report False instead if the shutdown waits for the caller."""
+        if any(consumer._handlers.include_caller() for consumer in self._consumers):
+            return False
+        if self._closing:
+            await asyncio.wait([self._closing])
+        return True
 
     async def __aenter__(self) -> Self:
         return self
@@ -113,23 +167,47 @@ class Channel:
         handlers may finish before the call ends. By default, prefetch equals concurrency.
         """
         check_range("concurrency", concurrency, 1)
-        await self.subscribe(prefetch=prefetch or concurrency)._run(handler, concurrency)
+        check_handler(handler)
+        await self._run(self.subscribe(prefetch=prefetch or concurrency), handler, concurrency, cancellable=True)
+
+    async def _run(self, subscription: Subscription, handler: Handler, concurrency: int, cancellable: bool) -> None:
+        await Workers(subscription, handler, concurrency, cancellable).run()
+        await self._client._wait_until_closed()  # If a handler has closed the client, nobody else waits.
+
+    def pause_consuming(self) -> None:
+        """Stop this client's consume() and subscribe() for the channel from handing over more messages.
+
+        Running handlers continue, and prefetched messages go back within a second.
+        """
+        self._set_paused(True)
+
+    def resume_consuming(self) -> None:
+        """Undo pause_consuming()."""
+        self._set_paused(False)
+
+    def _set_paused(self, paused: bool) -> None:
+        shared, name = self._client._shared, {(self._config.topic, self._config.name)}
+        shared.check_caller()
+        shared.paused = shared.paused | name if paused else shared.paused - name
+        for consumer in self._client._consumers:
+            consumer._update()
 
     def subscribe(self, *, prefetch: int = 1) -> Subscription:
         """Start to receive messages, with up to prefetch unanswered ones from each cluster."""
         client = self._open_client()
-        return Subscription(client._config, client._clusters, client._consumers, self._config, prefetch)
+        return Subscription(client._shared, client._consumers, self._config, prefetch)
 
     async def fetch(self, count: int = 1, *, wait: float = 5) -> list[Delivery]:
-        """Return up to count messages, soon after the first arrives, or none after the wait."""
+        """Return up to count messages, soon after the first arrives, or none after the wait. An outage raises."""
         check_range("count", count, 1)
         check_range("wait", wait, 0)
         client = self._open_client()
         if self._config not in client._fetchers:
-            client._fetchers[self._config] = Fetcher(client._config, client._clusters, client._consumers, self._config)
+            client._fetchers[self._config] = Fetcher(client._shared, client._consumers, self._config)
         return await client._fetchers[self._config].fetch(count, wait)
 
     def _open_client(self) -> Client:
-        if self._client._closed:
+        self._client._shared.check_caller()
+        if self._client._closing:
             raise Error("the client is closed")
         return self._client

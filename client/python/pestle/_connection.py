@@ -10,10 +10,13 @@ from typing import cast
 
 from . import _wire as wire
 from ._errors import Error, look_up, parse_error
-from ._options import Config, split_address
+from ._options import split_address
+from ._shared import Shared
+from ._turn import TURN
 from ._version import __version__
 
-CAPABILITIES = ["receipts", "delay", "reject", "postpone", "pull", "ping"]
+CAPABILITIES = ["receipts", "delay", "reject", "postpone", "pull", "ping"]  # those that a node must have
+DENIALS = ("E_UNAUTHORIZED", "E_AUTH_FIRST", "E_AUTH_FAILED")
 _CHECKS_PER_HEARTBEAT = 4
 _MAX_FRAME = 1 << 30  # A stored message may exceed the node's present --max-msg-size.
 
@@ -21,8 +24,12 @@ _MAX_FRAME = 1 << 30  # A stored message may exceed the node's present --max-msg
 class Connection(asyncio.BufferedProtocol):
     """A connection is used once. After a failure, its owner opens another."""
 
-    def __init__(self, config: Config, address: str) -> None:
-        self.config, self.address = config, address
+    def __init__(self, shared: Shared, address: str) -> None:
+        self.shared, self.config, self.address = shared, shared.config, address
+        self.client_id, self._token = shared.client_id, shared.token
+        self.has_origins = False
+        self.progressed = False  # it has given some publish its outcome
+        self.denied = False  # it has ended with one of DENIALS, after which the node reads no command
         self.loop = asyncio.get_running_loop()
         self.error: Error | None = None  # why the connection has ended
         self.ended = asyncio.Event()
@@ -32,18 +39,23 @@ class Connection(asyncio.BufferedProtocol):
         self._frames = wire.FrameReader()
         self._output: list[bytes] = []
         self._callbacks: deque[Callable[[bytes | Error], None]] = deque()  # one for each awaited response
-        self._silent_checks = 0
+        self._silent_checks = self._idle_checks = 0  # since the latest input and output
+        self._flush_at = 0.0
+
+    @property
+    def has_old_token(self) -> bool:
+        return self._token != self.shared.token
 
     async def open(self) -> None:
         """Connect and complete the handshake, or raise Error."""
         try:
             async with asyncio.timeout(self.config.connect_timeout):
-                await self.loop.create_connection(lambda: self, *split_address(self.address))
+                await self._connect(*split_address(self.address))
                 await self.shake_hands()
         except TimeoutError:
             self.abort(Error(f"no response within {self.config.connect_timeout} s", retryable=True))
         except (OSError, ValueError) as error:
-            temporary = not isinstance(error, ssl.SSLError | ValueError)
+            temporary = isinstance(error, ssl.SSLEOFError) or not isinstance(error, ssl.SSLError | ValueError)
             self.abort(Error(str(error) or repr(error), retryable=temporary))
         except BaseException:
             self.abort()
@@ -52,17 +64,24 @@ class Connection(asyncio.BufferedProtocol):
             raise self.error
         self._check_silence()
 
+    async def _connect(self, host: str, port: int) -> None:
+        try:
+            await self.loop.create_connection(lambda: self, host, port)
+        except RuntimeError:  # While the interpreter exits, asyncio gets no thread to resolve a name.
+            blocking = socket.create_connection((host, port), self.config.connect_timeout)
+            await self.loop.create_connection(lambda: self, sock=blocking)
+
     async def shake_hands(self, **identity: int) -> None:
         config = self.config
         request = {
-            "client_id": config.client_id,
+            "client_id": self.client_id,
             "hostname": socket.gethostname(),
             "user_agent": f"pestle-python/{__version__}",
             "heartbeat_interval": wire.milliseconds("heartbeat", config.heartbeat),
             "tls_v1": config.tls is not None,
             "feature_negotiation": True,
             "extend_support": True,
-            "capabilities": CAPABILITIES,
+            "capabilities": [*CAPABILITIES, "causes", "origin", "auth"],
             **identity,
         }
         agreed = wire.parse_object(await self.call(wire.with_body("  V2IDENTIFY", json.dumps(request).encode())))
@@ -74,12 +93,13 @@ class Connection(asyncio.BufferedProtocol):
             complete = False
         if not complete:
             raise Error("this is nsqd or an older release of Pestle; upgrade it, or use an NSQ client")
+        self.has_origins = "origin" in agreed["capabilities"]
         if config.tls:
             if not agreed.get("tls_v1"):
                 raise Error("the node does not offer TLS; start it with --tls-cert and --tls-key")
             await self._start_tls(config.tls)
-        if config.token and agreed.get("auth_required"):
-            await self.call(wire.with_body("AUTH", config.token.encode()))
+        if self._token and agreed.get("auth_required"):
+            await self.call(wire.with_body("AUTH", self._token.encode()))
         self._frames.limit = _MAX_FRAME
 
     async def _start_tls(self, context: ssl.SSLContext) -> None:
@@ -95,11 +115,15 @@ class Connection(asyncio.BufferedProtocol):
         if now:
             self.flush()
         elif len(self._output) == 1:
+            self._flush_at = self.loop.time() + TURN
             self.loop.call_soon(self.flush)
+        elif self.loop.time() > self._flush_at:  # The application keeps the event loop busy.
+            self.flush()
 
     def flush(self) -> None:
         if self._output and self._transport and not self.error:
             self._transport.write(b"".join(self._output))
+            self._idle_checks = 0
         self._output.clear()
 
     def request(self, command: bytes, callback: Callable[[bytes | Error], None]) -> None:
@@ -136,6 +160,9 @@ class Connection(asyncio.BufferedProtocol):
     def _check_silence(self) -> None:
         # Counting checks instead of seconds keeps a blocked event loop from looking like a dead node.
         self._silent_checks += 1
+        self._idle_checks += 1
+        if self._idle_checks >= _CHECKS_PER_HEARTBEAT:  # On a slow link, heartbeats wait behind large messages.
+            self.send(b"NOP\n")
         if self._silent_checks > 2 * _CHECKS_PER_HEARTBEAT:
             self.abort(Error("the node missed two heartbeats", retryable=True))
         if not self.error:
@@ -164,6 +191,7 @@ class Connection(asyncio.BufferedProtocol):
             callback = self._callbacks.popleft() if self._callbacks else None
             error = parse_error(frame)
             if not callback or look_up(str(error).partition(" ")[0]).closes:
+                self.denied = error.code in DENIALS
                 self.abort(Error(f"the node closed the connection after {error}", retryable=True))
             if callback:
                 callback(error)

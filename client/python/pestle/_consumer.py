@@ -1,12 +1,19 @@
 """What subscriptions and fetches share: one session in each cluster, and a clean shutdown."""
 
 import asyncio
-from collections.abc import Callable, Mapping
+import contextvars
+from collections.abc import Callable
+from functools import partial
 
+from ._delivery import Delivery
 from ._errors import log
+from ._handling import Handlers
 from ._link import Link, explain
-from ._options import Config
+from ._options import ChannelConfig
 from ._session import Session
+from ._shared import Shared
+
+RETURN_TIMEOUT = 1.0  # the seconds after shutdown_timeout for cancelled handlers and the last answers
 
 
 class Consumer:
@@ -14,19 +21,28 @@ class Consumer:
 
     def __init__(
         self,
-        config: Config,
-        clusters: Mapping[str, list[str]],
+        shared: Shared,
         open_consumers: set["Consumer"],
-        create: Callable[[str], Session],
+        channel: ChannelConfig,
+        deliver: Callable[[Delivery], None] | None = None,
     ) -> None:
-        self._config, self._open_consumers = config, open_consumers
+        self._shared, self._loop, self._open_consumers = shared, shared.bind(), open_consumers
         self._changed = asyncio.Event()
-        self._links = [Link(config, nodes, create, self._changed.set) for nodes in clusters.values()]
-        self._workers: list[asyncio.Task[None]] = []
+        self._handlers = Handlers()
+        create = partial(Session, shared, channel, shared.name_consumer(), self._handlers, deliver)
+        self._links = [
+            Link(shared, nodes, partial(create, name), self._update) for name, nodes in shared.clusters.items()
+        ]
+        self._workers: set[asyncio.Task[None]] = set()
         self._closing: asyncio.Task[None] | None = None
+        self._on_closed: Callable[[asyncio.Task[None]], None] = lambda _: None
         for link in self._links:
             link.start()
         open_consumers.add(self)
+
+    def _update(self) -> None:
+        """React to a change of the connections or the settings."""
+        self._changed.set()
 
     def _check_links(self) -> None:
         """Raise if any cluster refuses the consumer, because its messages would pile up unnoticed."""
@@ -35,21 +51,46 @@ class Consumer:
                 raise explain([link])
 
     async def close(self) -> None:
-        """Stop the deliveries, wait up to shutdown_timeout for running handlers, and disconnect."""
-        if not self._closing:
-            self._closing = asyncio.create_task(self._shut_down())
-            self._changed.set()
-        await asyncio.shield(self._closing)
+        """Stop the deliveries, wait up to shutdown_timeout for running handlers, and disconnect.
 
-    async def _shut_down(self) -> None:
-        sessions = [session for link in self._links if (session := link.stop())]
-        try:
-            async with asyncio.timeout(self._config.shutdown_timeout):
-                await asyncio.gather(*(session.drain() for session in sessions), *self._workers, return_exceptions=True)
-        except TimeoutError:
-            log.warning("shutdown_timeout has passed, so the unanswered messages will be delivered again")
-        finally:
+        In one of those handlers, it only starts that.
+        """
+        self._shared.check_caller()
+        closing = self._start_closing()
+        if not self._handlers.include_caller():
+            await asyncio.wait([closing])
+
+    def _start_closing(self) -> asyncio.Task[None]:
+        if not self._closing:
+            sessions = [session for link in self._links if (session := link.stop())]
             for session in sessions:
-                session.flush()
-                session.abort()
-            self._open_consumers.discard(self)
+                session.stop_deliveries()
+            self._closing = asyncio.create_task(self._drain(sessions), context=contextvars.Context())
+            self._closing.add_done_callback(lambda _: self._disconnect(sessions))
+            self._closing.add_done_callback(self._on_closed)
+            self._changed.set()
+        return self._closing
+
+    async def _drain(self, sessions: list[Session]) -> None:
+        deadline = self._loop.time() + self._shared.config.shutdown_timeout
+        try:
+            async with asyncio.timeout_at(deadline):
+                await self._handlers.wait()
+        except TimeoutError:
+            log.error("shutdown_timeout has passed; handlers that are abandoned: %d", len(self._handlers.running))
+        for session in sessions:
+            session.give_back_all()
+        for worker in self._workers:
+            worker.cancel()
+        confirmations = [asyncio.create_task(session.confirm_answers()) for session in sessions]
+        if tasks := [*self._workers, *confirmations]:
+            await asyncio.wait(tasks, timeout=max(deadline - self._loop.time(), RETURN_TIMEOUT))
+        if not all(confirmation.done() for confirmation in confirmations):
+            log.warning("the broker did not confirm the last answers, so their messages may be delivered again")
+
+    def _disconnect(self, sessions: list[Session]) -> None:
+        for session in sessions:
+            session.give_back_all()
+            session.flush()
+            session.abort()
+        self._open_consumers.discard(self)

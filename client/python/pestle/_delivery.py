@@ -1,18 +1,14 @@
 """A delivered message and the ways to answer it."""
 
-from __future__ import annotations
+import asyncio
+from typing import Self
 
-from typing import TYPE_CHECKING, Self
-
-from . import _trace as trace
+from . import _handling
 from . import _wire as wire
 from ._errors import Error, LeaseLost, Postpone, Reject, log
-from ._link import backoff
+from ._lease import Lease, Leases, LeaseState
 
-if TYPE_CHECKING:
-    from ._session import Session
-
-_FIRST_RETRY, _LONGEST_RETRY = 1.0, 30.0  # as in a channel's default policy
+_PARTITION_DIGITS = 5  # the length of the part of an ID that the messages of a partition share
 
 
 class Delivery(wire.Message):
@@ -22,93 +18,109 @@ class Delivery(wire.Message):
     Postpone. After any other exception it retries the message, and lets the exception pass.
     """
 
-    def __init__(self, session: Session, frame: bytes) -> None:
-        super().__init__(*wire.parse_message(frame), session.address)
-        self._session = session
-        self._received = session.loop.time()
-        self._answered = False
-        self._in_handler = False
+    def __init__(self, leases: Leases, cluster: str, frame: bytes) -> None:
+        connection = leases.connection
+        fields, ordered = wire.parse_message(frame, connection.address, connection.has_origins)
+        super().__init__(*fields)
+        self._lease = Lease(leases, self)
+        self._lane: tuple[str, str] | None = None  # the handlers of one lane must not overlap
+        if ordered:
+            self._lane = cluster, self.id[:_PARTITION_DIGITS]
+        elif not connection.has_origins:  # If the channel is ordered, it repeats this message first.
+            self._lane = cluster, self.id
 
     @property
     def lost(self) -> bool:
         """Whether the lease is known to have ended without an answer, for example with its connection."""
-        return not self._answered and self._session.held.get(self.id) is not self
+        return self._lease.state == "lost"
 
     async def finish(self) -> None:
         """Report success. It does not wait for the broker, and a failover can still repeat the message."""
-        self._answer(f"FIN {self.id}\n".encode())
+        self._check_lease().finish()
+        await self._share_loop()
 
     async def retry(self, delay: float | None = None) -> None:
         """Report a failure. The channel's policy, if it has one, chooses the delay."""
-        if delay is None:
-            delay = backoff(_FIRST_RETRY, _LONGEST_RETRY, self.attempts)
-        self._answer(f"REQ {self.id} {wire.milliseconds('delay', delay)}\n".encode())
+        self._check_lease().retry(delay)
+        await self._share_loop()
 
     async def postpone(self, delay: float) -> None:
         """Get the message again after a delay, without counting a failure."""
-        await self._answer_and_confirm(f"POSTPONE {self.id} {wire.milliseconds('delay', delay)}\n".encode())
+        await self._confirm("postponed", f"POSTPONE {self._lease.id} {wire.milliseconds('delay', delay)}\n".encode())
 
     async def reject(self, reason: str = "") -> None:
         """Make the message a dead letter. Without a dead-letter topic, it raises Error and keeps the lease."""
-        await self._answer_and_confirm(wire.encode_reject(self.id, reason))
+        await self._confirm("rejected", wire.encode_reject(self._lease.id, reason))
 
     async def extend(self) -> None:
         """Restart the message timeout. The client does this by itself, unless auto_extend is off."""
-        self._check_lease()
-        self._session.send(f"TOUCH {self.id}\n".encode())
+        self._check_lease().expire_if_due()
+        self._check_lease().extend()
+        await self._share_loop()
 
-    def _check_lease(self) -> None:
-        if self._answered:
-            raise ValueError(f"message {self.id} has been answered already")
+    def _check_lease(self) -> Lease:
+        lease = self._lease
+        lease.connection.shared.check_caller()
         if self.lost:
-            reason = self._session.error or "it timed out or was given back"
-            raise LeaseLost(f"message {self.id} will be delivered again: {reason}", "LEASE_LOST")
+            raise LeaseLost(f"message {lease.id} will be delivered again: {lease.reason}", "LEASE_LOST")
+        if lease.state != "handling":
+            raise ValueError(f"message {lease.id} has been answered already")
+        return lease
 
-    def _answer(self, command: bytes) -> None:
-        self._check_lease()
-        self._answered = True
-        self._session.answer(self, command)
-
-    async def _answer_and_confirm(self, command: bytes) -> None:
-        self._answer(command)
-        if refusal := await self._session.find_refusal(self.id):
-            self._answered = False
-            if refusal.code == "LEASE_LOST" or self._session.error:
-                raise LeaseLost(f"message {self.id} may be delivered again: {refusal}", "LEASE_LOST")
-            self._session.held.setdefault(self.id, self)
+    async def _confirm(self, answer: LeaseState, command: bytes) -> None:
+        refusal = await self._check_lease().confirm(answer, command)
+        if self.lost:
+            self._check_lease()
+        if refusal:
             raise refusal
 
+    async def _share_loop(self) -> None:
+        if self._lease.table.turn.is_over(self._lease.connection.loop):
+            await asyncio.sleep(0)
+
     async def __aenter__(self) -> Self:
-        self._in_handler = True
-        self._trace_token = trace.handled_headers.set(self.headers)
+        self._lease.connection.shared.check_caller()
+        self._enter()
         return self
 
     async def __aexit__(self, kind: object, raised: BaseException | None, traceback: object) -> bool:
-        trace.handled_headers.reset(self._trace_token)
-        return await self._settle(raised)
+        self._leave()
+        task = asyncio.current_task() if isinstance(raised, asyncio.CancelledError) else None
+        obeyed = await self._settle(raised, interrupted=bool(task and task.cancelling()))
+        if not isinstance(raised, GeneratorExit):
+            await self._share_loop()
+        return obeyed
 
-    async def _settle(self, raised: BaseException | None) -> bool:
+    def _enter(self) -> None:
+        """Start a handler. The same task or thread must call _leave(), and then have _settle() called."""
+        self._lease.blocks.append(_handling.Handling(self._lease.table.handlers, self.headers))
+
+    def _leave(self) -> None:
+        _handling.current.set(self._lease.blocks[-1].outer)
+
+    async def _settle(self, raised: BaseException | None, interrupted: bool = False) -> bool:
         """Answer according to a handler's exception, and report whether that exception is dealt with."""
+        lease = self._lease
+        while isinstance(raised, BaseExceptionGroup) and len(raised.exceptions) == 1:  # as from a TaskGroup
+            raised = raised.exceptions[0]
         try:
-            if self._answered:
-                pass
-            elif raised is None:
-                await self.finish()
+            if raised is None:
+                lease.finish()
             elif isinstance(raised, Reject | Postpone):
                 await self._obey(raised)
-            elif isinstance(raised, Exception):
-                await self.retry()
-            else:  # A cancellation is not the message's fault.
-                self._session.give_back([self])
-        except LeaseLost as error:
-            log.warning("%s", error)
-        return isinstance(raised, (Reject, Postpone))
+                return True
+            elif interrupted or isinstance(raised, KeyboardInterrupt | GeneratorExit):
+                lease.give_back("its handler was interrupted")
+            else:
+                lease.retry()
+            return False
+        finally:
+            lease.blocks.pop().end()
 
     async def _obey(self, raised: Reject | Postpone) -> None:
         try:
             await (self.reject(str(raised)) if isinstance(raised, Reject) else self.postpone(raised.delay))
-        except LeaseLost:
-            raise
-        except (Error, ValueError) as error:
-            log.error("retrying message %s, because %r was refused: %s", self.id, raised, error)
-            await self.retry()
+        except Exception as error:  # noqa: BLE001 - The exception may hold any value.
+            if self._lease.state == "handling":
+                log.error("retrying message %s, because %r was refused: %s", self.id, raised, error)
+                self._lease.retry(raised.delay if isinstance(raised, Postpone) and isinstance(error, Error) else None)

@@ -42,6 +42,8 @@ class Postpone(Exception):
         self.delay = delay
 
 
+# Callers see the same codes whether or not the broker has the capability "causes".
+_USUAL_CODES = {"FORBIDDEN": "E_UNAUTHORIZED", "UNAUTHORIZED": "E_AUTH_FIRST"}
 _UNLISTED = Code(cause=False, unknown=True, retry=False, closes=True)
 
 
@@ -58,5 +60,6 @@ def parse_error(frame: bytes) -> Error:
     text = frame.decode(errors="replace")
     code, cause, *_ = (text + " ").split(" ", 2)
     if code in CODES and look_up(cause).cause:
-        code = cause
+        code = _USUAL_CODES.get(cause, cause)
+        text += "" if code == cause else f" ({code})"
     return Error(text, code, look_up(code).retry)

@@ -10,12 +10,13 @@ from typing import Generic, TypeVar
 
 from ._connection import Connection
 from ._errors import Error, log
-from ._options import Config, State
+from ._options import State
+from ._shared import Shared
 
 C = TypeVar("C", bound=Connection)
 
 _FIRST_BACKOFF = 0.5
-_STABLE_AFTER = 1.0  # A connection that ends sooner counts as a failed attempt.
+_STABLE_AFTER = 1.0  # A connection that ends sooner without progress counts as a failed attempt.
 
 
 def backoff(first: float, longest: float, failures: int) -> float:
@@ -35,15 +36,15 @@ class Link(Generic[C]):
     """Runs the state machine of State. It calls changed() when it becomes READY or FATAL."""
 
     def __init__(
-        self, config: Config, addresses: list[str], create: Callable[[str], C], changed: Callable[[], None]
+        self, shared: Shared, addresses: list[str], create: Callable[[str], C], changed: Callable[[], None]
     ) -> None:
         self.failures: dict[str, Error] = {}  # by address, since the last success
         self.fatal = False  # every node has refused the client for a reason that waiting does not cure
-        self._config, self._create, self._changed = config, create, changed
+        self._config, self._stats, self._create, self._changed = shared.config, shared.stats, create, changed
         self._addresses = deque(random.sample(addresses, len(addresses)))
         self._connection: C | None = None
         self._ready_at = 0.0
-        self._leaving = False
+        self._leaving = ""  # why the connection takes no new commands
         self._task: asyncio.Task[None] | None = None
 
     @property
@@ -66,9 +67,14 @@ class Link(Generic[C]):
         return self._connection
 
     def move(self) -> None:
-        """Change to the next node, because this one may be cut off. It does so at most once a second."""
-        if (connection := self.connection) and len(self._addresses) > 1 and self._is_stable():
-            self._leaving = True
+        """Leave a node that may be cut off, at most once a second. Even the same address may lead to another."""
+        if self._is_stable():
+            self.leave("it refuses publishes")
+
+    def leave(self, reason: str) -> None:
+        """Reconnect once the node has responded to all commands."""
+        if connection := self.connection:
+            self._leaving = reason
             connection.close_when_answered()
 
     def _is_stable(self) -> bool:
@@ -76,6 +82,8 @@ class Link(Generic[C]):
 
     async def _run(self, pause: float) -> None:
         await asyncio.sleep(pause)
+        if self._connection:  # It is still open if the application has cancelled all tasks.
+            await self._connection.ended.wait()
         failed = 0
         while len(self.failures) < len(self._addresses) or unreachable(self.failures).retryable:
             rounds, rest = divmod(failed, len(self._addresses))
@@ -96,15 +104,16 @@ class Link(Generic[C]):
             await connection.open()
         except Error as error:
             log.warning("cannot use %s: %s", address, error)
-            self.failures[address] = error
+            self.failures = {} if connection.has_old_token else {**self.failures, address: error}
             return False
-        self._connection, self._ready_at, self._leaving, self.failures = connection, time.monotonic(), False, {}
+        self._connection, self._ready_at, self._leaving, self.failures = connection, time.monotonic(), "", {}
         self._enter(State.READY)
         self._changed()
         await connection.ended.wait()
-        log.warning("disconnected from %s: %s", address, "it refuses publishes" if self._leaving else connection.error)
+        log.warning("disconnected from %s: %s", address, self._leaving or connection.error)
+        self._stats.disconnects += 1
         self._enter(State.DISCONNECTED)
-        return self._is_stable()
+        return self._is_stable() or connection.progressed or connection.has_old_token
 
     def _enter(self, state: State) -> None:
         if self._config.on_state:  # The event loop logs an exception of the callback.

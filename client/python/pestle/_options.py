@@ -3,8 +3,6 @@
 import enum
 import math
 import re
-import secrets
-import socket
 import ssl
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -63,8 +61,7 @@ class ChannelOptions(TypedDict, total=False):
 class Config:
     token: str | None = field(default=None, repr=False)
     tls: ssl.SSLContext | None = None
-    # The broker takes connections with the same ID for one consumer, and uses one of them at a time.
-    client_id: str = field(default_factory=lambda: f"{socket.gethostname()}-{secrets.token_hex(4)}")
+    client_id: str = ""
     timeout: float = 30
     connect_timeout: float = 3
     heartbeat: float = 5
@@ -107,6 +104,13 @@ _ADDRESS = re.compile(r"(?:\[([\w:.%]+)\]|([\w.-]+)):([0-9]{1,5})")
 def check_name(kind: str, name: str) -> None:
     if len(name) > 64 or not _NAME.fullmatch(name):
         raise ValueError(f"the {kind} name {name!r} must have 1 to 64 letters, digits, dots, hyphens or underscores")
+
+
+def clean_token(token: str | None) -> str:
+    """Return a token without the line break with which a file ends."""
+    if not isinstance(token, str | None):
+        raise TypeError(f"the token must be a str, not {type(token).__name__}")
+    return (token or "").rstrip("\r\n")
 
 
 def check_range(name: str, value: float, least: float, most: float = math.inf) -> None:

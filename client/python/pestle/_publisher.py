@@ -1,18 +1,26 @@
-"""Publishing: the choice of a cluster, the order of a key, retries, deadlines and the buffer's bounds."""
+"""The state machine of a publish; see docs/broker/client-contract.md."""
 
 import asyncio
+import contextlib
+import copy
 import hashlib
 from collections import deque
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from functools import partial
+from typing import Literal
 
+from . import _handling
 from . import _trace as trace
 from . import _wire as wire
-from ._connection import Connection
+from ._buffer import Buffer, Share
+from ._connection import DENIALS, Connection
 from ._errors import Error, NotStored, OutcomeUnknown, log, look_up
+from ._failures import Caller, Failures
 from ._link import Link, backoff, explain
-from ._options import Config, PublishOptions, check_range
+from ._options import PublishOptions, check_range
+from ._shared import Shared
+from ._turn import Turn
 
 _FIRST_RETRY, _LONGEST_RETRY = 0.05, 1.0
 
@@ -22,186 +30,311 @@ def choose_cluster(names: Iterable[str], key: str) -> str:
     return max(names, key=lambda name: hashlib.sha256(f"{name}\0{key}".encode()).digest())
 
 
+class _Outcome(asyncio.Future[wire.Receipt]):
+    """It reports a cancellation at once. A done callback would cost every publish a turn of the event loop."""
+
+    on_cancel: Callable[[], None] | None = None
+
+    def cancel(self, msg: object = None) -> bool:
+        if (cancelled := super().cancel(msg)) and self.on_cancel:
+            self.on_cancel()
+        return cancelled
+
+
 @dataclass(eq=False, slots=True)
-class _Publish:
-    command: bytes
-    size: int
+class Publish:
+    heads: list[tuple[bytes, int]]  # from encode_publish(): with the inherited trace, if any, and without it
+    body: bytes
     links: list[Link[Connection]]  # the clusters that may store the message
     order: tuple[str, str] | None  # topic and key
     idempotent: bool
-    awaited: bool  # the caller waits for the result, so flush() need not report it
-    future: asyncio.Future[wire.Receipt]
-    open_tries: int = 0  # tries that were sent and not refused, any of which may have stored the message
+    share: "Share[Publish]"
+    outcome: _Outcome
+    caller: Caller | None  # of submit(); flush() does not report the failure of a publish()
+    stage: Literal["wants room", "queued", "offline", "sent", "backing off", "over"] = "wants room"
+    admission: asyncio.Future[bool] | None = None  # tells a waiting submit() whether it is accepted
+    held_up: bool = False
+    maybe_stored: bool = False  # an earlier attempt had an unknown outcome
     failures: int = 0
-    error: Error | None = None  # of the latest try
+    error: Error | None = None  # of the latest attempt
+
+    @property
+    def size(self) -> int:
+        return self.heads[0][1]
+
+    @property
+    def is_unknown(self) -> bool:
+        return self.maybe_stored or self.stage == "sent"
 
 
 class Publisher:
-    def __init__(self, config: Config, clusters: Mapping[str, list[str]]) -> None:
-        self._config = config
-        create = partial(Connection, config)
-        self._clusters = {name: Link(config, nodes, create, self._resume) for name, nodes in clusters.items()}
+    def __init__(self, shared: Shared) -> None:
+        self._shared, self._config, self._stats = shared, shared.config, shared.stats
+        create = partial(Connection, shared)
+        self._clusters = {name: Link(shared, nodes, create, self.resume) for name, nodes in shared.clusters.items()}
         self._links = list(self._clusters.values())
-        self._turn = 0
-        self._pending: dict[_Publish, asyncio.TimerHandle] = {}  # each with the timer of its deadline
-        self._pending_bytes = 0
-        self._offline: dict[_Publish, None] = {}  # those that wait for a connection, in order
-        self._queues: dict[tuple[str, str], deque[_Publish]] = {}  # only the first of each key is sent
-        self._blocked = 0  # callers that wait for room in the buffer
-        self._admission = asyncio.Lock()
-        self._progress = asyncio.Event()
-        self._unreported: Error | None = None
-        self._closed = False
+        self._next_link = 0
+        self._buffer: Buffer[Publish] = Buffer(shared)
+        self._undecided: dict[Publish, asyncio.TimerHandle] = {}  # each with the timer of its deadline
+        self._offline: dict[Publish, None] = {}  # in order
+        self._queues: dict[tuple[str, str], deque[Publish]] = {}  # only the first of each key is sent
+        self._failures = Failures()
+        self._turn = Turn()
+        self._watch: asyncio.Task[None] | None = None
+        self._admitting = self._closed = False
 
-    async def submit(
+    def start(
         self,
         topic: str,
         body: bytes | str,
         headers: Mapping[str, str] | None,
         timeout: float | None,
         options: PublishOptions,
-        awaited: bool,
-    ) -> asyncio.Future[wire.Receipt]:
-        loop = asyncio.get_running_loop()
+        submitter: object = None,
+    ) -> Publish:
+        """Start a publish. The submitter is the task or thread whose flush() must report its failure."""
+        if self._closed:
+            self._stats.not_stored += 1
+            raise NotStored("the client is closed")
+        loop = self._shared.bind()
         if timeout is not None:
             check_range("timeout", timeout, 0.001)
-        deadline = loop.time() + (timeout or self._config.timeout)
-        headers = trace.add_context(headers or {}, self._config.inject)
-        command, size = wire.encode_publish(topic, body, headers, **options)
-        if self._blocked or self._is_full():
-            await self._wait_for_room(deadline)
-        if self._closed:
-            raise NotStored("the client is closed")
-        key, idempotency_key, links = options.get("key"), options.get("idempotency_key"), self._links
-        if len(links) > 1 and (text := idempotency_key if key is None else key) is not None:
-            links = [self._clusters[choose_cluster(self._clusters, text)]]
-        order = None if key is None else (topic, key)
-        publish = _Publish(command, size, links, order, bool(idempotency_key), awaited, loop.create_future())
-        self._pending[publish] = loop.call_at(deadline, self._give_up, publish, "timed out")
-        self._pending_bytes += size
-        for link in links:
+        body = wire.encode_body(body)
+        heads = self._encode(topic, len(body), headers or {}, options)
+        key, once, links, cluster = options.get("key"), options.get("idempotency_key"), self._links, None
+        if len(links) > 1 and (text := once if key is None else key) is not None:
+            links = [self._clusters[cluster := choose_cluster(self._clusters, text)]]
+        order, share = None if key is None else (topic, key), self._buffer.share_of((topic, cluster))
+        caller = Caller(submitter, _handling.current.get()) if submitter else None
+        publish = Publish(heads, body, links, order, bool(once), share, _Outcome(loop=loop), caller)
+        publish.outcome.on_cancel = partial(self._give_up, publish, "cancelled")
+        self._undecided[publish] = loop.call_later(timeout or self._config.timeout, self._give_up, publish, "timed out")
+        if not self._watch or self._watch.done():
+            self._watch = loop.create_task(self._wait_for_cancellation())
+            self._watch.add_done_callback(lambda _: self.warn_of_exit())
+        if self._buffer.enter(share, publish, publish.size):
+            self._accept(publish)
+        else:
+            self._admit()
+        return publish
+
+    def _encode(
+        self, topic: str, size: int, headers: Mapping[str, str], options: PublishOptions
+    ) -> list[tuple[bytes, int]]:
+        heads = [wire.encode_publish(topic, size, headers, **options)]
+        if inherited := trace.inherit(headers, self._config.inject):
+            with contextlib.suppress(ValueError, TypeError):  # A trace is not worth a failure.
+                heads.insert(0, wire.encode_publish(topic, size, {**inherited, **headers}, **options))
+        return heads
+
+    async def wait_for_room(self, publish: Publish) -> asyncio.Future[wire.Receipt]:
+        """Return the outcome of a publish once that is accepted, or raise why it is not."""
+        loop = publish.outcome.get_loop()
+        if publish.stage == "wants room":
+            publish.admission = loop.create_future()
+            try:
+                if not await publish.admission:
+                    publish.outcome.result()
+            except asyncio.CancelledError:
+                publish.outcome.cancel()
+                raise
+        elif self._turn.is_over(loop):
+            await asyncio.sleep(0)
+        return publish.outcome
+
+    def _admit(self) -> None:
+        if self._buffer.turns and not self._admitting and not self._closed:
+            self._admitting = True  # A publish that fails at once frees its room again.
+            while publish := self._buffer.admit_next():
+                self._accept(publish)
+            self._admitting = False
+
+    def _accept(self, publish: Publish) -> None:
+        publish.stage = "queued"
+        if publish.admission and not publish.admission.done():
+            publish.admission.set_result(True)
+        for link in publish.links:
             link.start()
-        if order:
-            self._queues.setdefault(order, deque()).append(publish)
-        if not order or len(self._queues[order]) == 1:
+        if publish.order:
+            self._queues.setdefault(publish.order, deque()).append(publish)
+        if not publish.order or len(self._queues[publish.order]) == 1:
             self._send(publish)
-        return publish.future
 
-    def _is_full(self) -> bool:
-        return len(self._pending) >= self._config.max_pending or self._pending_bytes >= self._config.max_pending_bytes
-
-    async def _wait_for_room(self, deadline: float) -> None:
-        self._blocked += 1
-        try:
-            async with asyncio.timeout_at(deadline), self._admission:  # The lock keeps the callers in order.
-                while self._is_full():
-                    self._progress.clear()
-                    await self._progress.wait()
-        except TimeoutError:
-            raise NotStored("timed out while the buffer of pending publishes was full", retryable=True) from None
-        finally:
-            self._blocked -= 1
-
-    def _send(self, publish: _Publish) -> None:
-        if publish.future.done():  # cancelled or timed out
-            self._remove(publish)
+    def _send(self, publish: Publish) -> None:
+        if publish.stage == "over":
             return
         for _ in publish.links:
-            self._turn += len(publish.links) > 1
-            link = publish.links[self._turn % len(publish.links)]
-            if not (connection := link.connection):
-                continue
-            if publish.size > (limit := connection.limits["max_msg_size"]):
-                self._fail(publish, Error(f"it has {publish.size} bytes, and --max-msg-size is {limit}", "MSG_TOO_BIG"))
-            else:
-                publish.open_tries += 1
-                connection.request(publish.command, partial(self._handle_response, publish, link))
-            return
+            self._next_link += len(publish.links) > 1
+            link = publish.links[self._next_link % len(publish.links)]
+            if connection := link.connection:
+                self._send_on(publish, link, connection)
+                return
         if all(link.fatal for link in publish.links):
             self._fail(publish, explain(publish.links))
         else:
-            self._offline[publish] = None
+            publish.stage, self._offline[publish] = "offline", None
+            if len(self._links) > 1:
+                self._hold_up(publish)
 
-    def _resume(self) -> None:
+    def _send_on(self, publish: Publish, link: Link[Connection], connection: Connection) -> None:
+        limit = connection.limits["max_msg_size"]
+        for head, size in publish.heads:
+            if size <= limit:
+                publish.stage = "sent"
+                connection.request(head + publish.body, partial(self._handle_response, publish, link, connection))
+                return
+        self._fail(publish, Error(f"it has {size} bytes, and --max-msg-size is {limit}", "MSG_TOO_BIG"))
+
+    def resume(self) -> None:
+        """React to a change of the connections or the token."""
+        for link in self._links:
+            if link.connection and link.connection.has_old_token:
+                link.leave("the token has changed")
         offline, self._offline = self._offline, {}
         for publish in offline:
             self._send(publish)
 
-    def _handle_response(self, publish: _Publish, link: Link[Connection], response: bytes | Error) -> None:
+    def _hold_up(self, publish: Publish) -> None:
+        if not publish.held_up:
+            publish.held_up = True
+            self._buffer.add(publish.share, 0, 0, 1)
+            self._admit()
+
+    def _handle_response(
+        self, publish: Publish, link: Link[Connection], connection: Connection, response: bytes | Error
+    ) -> None:
         if isinstance(response, Error):
-            if response.retryable and response.code != "TOPIC_FULL":  # A topic is full at every node.
-                link.move()
-            self._retry(publish, response)
+            self._fail_attempt(publish, link, connection, response)
             return
         try:
             receipt = wire.parse_receipt(response)
         except ValueError as error:
-            self._fail(publish, Error(f"protocol error: {error}"))
+            self._fail_attempt(publish, link, connection, Error(f"protocol error: {error}", retryable=True))
             raise
-        if not publish.future.done():
-            publish.future.set_result(receipt)
-        self._remove(publish)
+        connection.progressed = True
+        if self._decide(publish):
+            self._stats.published += 1
+            publish.outcome.set_result(receipt)
+        self._retire(publish)
 
-    def _retry(self, publish: _Publish, error: Error) -> None:
-        publish.error = error
-        publish.failures += 1
-        if not look_up(error.code).unknown:
-            publish.open_tries -= 1
-        if error.retryable and (publish.idempotent or not publish.open_tries):
-            delay = backoff(_FIRST_RETRY, _LONGEST_RETRY, publish.failures)
-            publish.future.get_loop().call_later(delay, self._send, publish)
-        else:
+    def _fail_attempt(self, publish: Publish, link: Link[Connection], connection: Connection, error: Error) -> None:
+        """Repeat a publish if that is useful and cannot store it twice."""
+        unread = connection.denied and error is connection.error
+        publish.stage, publish.error = "backing off", error
+        publish.maybe_stored |= look_up(error.code).unknown and not unread
+        connection.progressed |= not error.retryable
+        if error.retryable and error.code != "TOPIC_FULL":  # A topic is full at every node.
+            link.move()
+        useful = error.retryable or (error.code in DENIALS and connection.has_old_token)
+        if publish.outcome.done() or not useful or (publish.maybe_stored and not publish.idempotent):
             self._fail(publish, error)
+            return
+        publish.failures += 1
+        self._stats.publish_retries += 1
+        connection.loop.call_later(backoff(_FIRST_RETRY, _LONGEST_RETRY, publish.failures), self._send, publish)
+        if error.code:
+            self._hold_up(publish)
 
-    def _give_up(self, publish: _Publish, reason: str) -> None:
-        cause = explain(publish.links) if publish in self._offline else publish.error
+    def _give_up(self, publish: Publish, reason: str) -> None:
+        cause = explain(publish.links) if publish.stage == "offline" else publish.error
+        if publish.stage == "wants room":
+            reason += " while the buffer of pending publishes was full"
         self._fail(publish, Error(f"{reason}: {cause}" if cause else reason, cause.code if cause else "", True))
 
-    def _fail(self, publish: _Publish, cause: Error) -> None:
-        if not publish.future.done():
-            kind, outcome = (OutcomeUnknown, "may have been") if publish.open_tries else (NotStored, "was not")
-            error = kind(f"the message {outcome} stored: {cause}", cause.code, cause.retryable)
-            publish.future.set_exception(error)
-            if not publish.awaited:
-                log.warning("a submitted publish failed: %s", publish.future.exception())
-                self._unreported = self._unreported or error
-        self._remove(publish)
+    def _decide(self, publish: Publish) -> bool:
+        """Report whether a publish has no outcome yet. If so, the caller must give it one."""
+        if timer := self._undecided.pop(publish, None):
+            timer.cancel()
+            publish.body, publish.outcome.on_cancel = b"", None
+        return timer is not None
 
-    def _remove(self, publish: _Publish) -> None:
-        """Free a publish's place in the buffer, and let the next one of its key go."""
-        if not (timer := self._pending.pop(publish, None)):
-            return
-        timer.cancel()
-        self._pending_bytes -= publish.size
-        publish.command = b""
-        self._offline.pop(publish, None)
-        self._progress.set()
-        if publish.order:
-            queue = self._queues[publish.order]
-            was_first = queue[0] is publish
-            queue.remove(publish)
-            if not queue:
-                del self._queues[publish.order]
-            elif was_first:
-                publish.future.get_loop().call_soon(self._send, queue[0])
+    def _fail(self, publish: Publish, cause: Error) -> None:
+        if self._decide(publish):
+            self._stats.outcome_unknown += publish.is_unknown
+            self._stats.not_stored += not publish.is_unknown
+            if not publish.outcome.cancelled():
+                self._report(publish, cause)
+        # An attempt that was sent keeps its room and holds up its key, because the connection may hold its bytes.
+        if publish.stage not in ("sent", "over"):
+            self._retire(publish)
 
-    async def _wait_for_pending(self, timeout: float | None) -> None:
-        if self._pending:
-            await asyncio.wait([publish.future for publish in self._pending], timeout=timeout)
+    def _report(self, publish: Publish, cause: Error) -> None:
+        kind, outcome = (OutcomeUnknown, "may have been") if publish.is_unknown else (NotStored, "was not")
+        error = kind(f"the message {outcome} stored: {cause}", cause.code, cause.retryable)
+        publish.outcome.set_exception(error)
+        publish.outcome.exception()  # Otherwise asyncio would log it again.
+        if publish.caller and publish.stage != "wants room":
+            log.warning("a submitted publish failed: %s", error)
+            self._failures.add(publish.caller, error)
 
-    async def flush(self) -> None:
-        await self._wait_for_pending(None)
-        error, self._unreported = self._unreported, None
-        if error:
-            raise error
+    def _retire(self, publish: Publish) -> None:
+        """End the last stage of a publish, and start those that wait for its room or its key."""
+        stage, publish.stage = publish.stage, "over"
+        if stage == "wants room":
+            self._buffer.leave_line(publish.share, publish)
+            if publish.admission and not publish.admission.done():
+                publish.admission.set_result(False)
+        else:
+            self._buffer.add(publish.share, -1, -publish.size, -publish.held_up)
+            self._offline.pop(publish, None)
+            if publish.order:
+                self._leave_queue(publish, publish.order)
+        self._admit()
 
-    async def close(self) -> None:
-        self._closed = True
-        try:
-            await self._wait_for_pending(self._config.shutdown_timeout)
-        finally:
-            for publish in list(self._pending):
-                self._give_up(publish, "the client was closed")
+    def _leave_queue(self, publish: Publish, order: tuple[str, str]) -> None:
+        queue = self._queues[order]
+        was_first = queue[0] is publish
+        queue.remove(publish)
+        if not queue:
+            del self._queues[order]
+        elif was_first:
+            publish.outcome.get_loop().call_soon(self._send, queue[0])
+
+    async def flush(self, actor: object) -> None:
+        self._shared.check_caller()
+        caller = Caller(actor, _handling.current.get())
+        covered = [
+            publish
+            for publish in self._undecided
+            if (caller.answers_for(publish.caller.handling) if publish.caller else not caller.handling)
+        ]
+        await self._wait(covered, None)
+        seen = (each.outcome.exception() for each in covered if each.caller and not each.outcome.cancelled())
+        if error := self._failures.take(caller) or next(filter(None, seen), None):
+            raise copy.copy(error)
+
+    async def _wait(self, publishes: Iterable[Publish], timeout: float | None) -> None:
+        if outcomes := [publish.outcome for publish in publishes]:
             for link in self._links:
-                if connection := link.stop():
-                    connection.abort()
+                if not link.fatal:
+                    link.start()  # The application may have cancelled all tasks.
+            await asyncio.wait(outcomes, timeout=timeout)
+
+    async def wait_for_pending(self) -> None:
+        await self._wait(self._undecided, self._config.shutdown_timeout)
+
+    def refuse_more(self) -> None:
+        self._closed = True
+        for publish in [publish for publish in self._undecided if publish.stage == "wants room"]:
+            self._give_up(publish, "the client was closed")
+
+    def disconnect(self) -> None:
+        """Fail the remaining publishes."""
+        self.refuse_more()
+        if self._undecided:
+            log.error("the client is closed; publishes that are abandoned: %d", len(self._undecided))
+        for publish in list(self._undecided):
+            self._give_up(publish, "the client was closed")
+        for link in self._links:
+            if connection := link.stop():
+                connection.abort()
+        if self._watch:
+            self._watch.cancel()
+
+    async def _wait_for_cancellation(self) -> None:
+        """Wait until asyncio.run() cancels all tasks, which is the only sign that it is about to end."""
+        await asyncio.Event().wait()
+
+    def warn_of_exit(self) -> None:
+        if count := len(self._undecided):
+            log.error("the event loop is ending; publishes that are dropped unless the client is closed: %d", count)

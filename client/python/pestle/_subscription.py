@@ -1,58 +1,74 @@
-"""Messages that the broker pushes, and the workers that pass them to a handler."""
+"""Messages that the broker pushes: the credit for them, and the order in which they are handed over."""
 
 import asyncio
-import inspect
+import math
 from collections import deque
-from collections.abc import Awaitable, Callable, Mapping
-from functools import partial
 from typing import Self
 
 from ._consumer import Consumer
 from ._delivery import Delivery
-from ._errors import log
-from ._options import ChannelConfig, Config, check_range
-from ._session import Session
-
-Handler = Callable[[Delivery], Awaitable[object]]
+from ._options import ChannelConfig, check_range
+from ._shared import Shared
+from ._turn import Turn
 
 
 class Subscription(Consumer):
     """An asynchronous iterator of deliveries, from Channel.subscribe(). It ends when it is closed."""
 
-    def __init__(
-        self,
-        config: Config,
-        clusters: Mapping[str, list[str]],
-        open_consumers: set[Consumer],
-        channel: ChannelConfig,
-        prefetch: int,
-    ) -> None:
+    def __init__(self, shared: Shared, open_consumers: set[Consumer], channel: ChannelConfig, prefetch: int) -> None:
         check_range("prefetch", prefetch, 1)
-        self._queue: deque[Delivery] = deque()
+        self._name, self._prefetch = (channel.topic, channel.name), prefetch
+        self._queue: deque[Delivery] = deque()  # the waiting deliveries, and some whose leases have ended
         self._waiting = asyncio.Lock()  # Without it, each message would wake all idle workers.
-        create = partial(Session, config, channel, prefetch=prefetch, deliver=self._enqueue)
-        super().__init__(config, clusters, open_consumers, create)
+        self._turn = Turn()
+        self._credit = 0
+        # Workers sets the remaining fields.
+        self._concurrency = math.inf
+        self._stuck = 0  # running handlers whose leases are lost
+        self._busy_lanes: set[tuple[str, str]] = set()
+        super().__init__(shared, open_consumers, channel, self._enqueue)
+
+    def _update(self) -> None:
+        # The broker no longer counts the message of a stuck handler, so the subscription does.
+        unable = self._name in self._shared.paused or self._stuck >= self._concurrency
+        self._credit = 0 if unable else max(1, self._prefetch - self._stuck)
+        for link in self._links:
+            if session := link.connection:
+                session.set_credit(self._credit)
+        super()._update()
 
     def _enqueue(self, delivery: Delivery) -> None:
-        while self._queue and self._queue[0].lost:  # Otherwise redeliveries pile up behind a stuck handler.
+        while self._queue and self._queue[0]._lease.state != "waiting":
             self._queue.popleft()
         self._queue.append(delivery)
         self._changed.set()
+
+    def _find_next(self) -> Delivery | None:
+        self._check_links()
+        if self._credit:
+            for delivery in self._queue:
+                if delivery._lane not in self._busy_lanes:
+                    return delivery
+        return None
 
     def __aiter__(self) -> Self:
         return self
 
     async def __anext__(self) -> Delivery:
+        self._shared.check_caller()
+        woken = False
         while not self._closing:
-            self._check_links()
-            if not self._queue:
+            if not (delivery := self._find_next()):
                 async with self._waiting:
-                    self._check_links()
-                    if not self._queue and not self._closing:
+                    if not self._closing and not self._find_next():
                         self._changed.clear()
-                        await self._changed.wait()
-            elif not (delivery := self._queue.popleft()).lost:
-                return delivery
+                        woken = await self._changed.wait()
+            elif not woken and self._turn.is_over(self._loop):
+                await asyncio.sleep(0)
+            else:
+                self._queue.remove(delivery)
+                if delivery._lease.hand_over():
+                    return delivery
         raise StopAsyncIteration
 
     async def __aenter__(self) -> Self:
@@ -60,26 +76,3 @@ class Subscription(Consumer):
 
     async def __aexit__(self, *exception: object) -> None:
         await self.close()
-
-    async def _run(self, handler: Handler, concurrency: int) -> None:
-        """Handle messages until the subscription is closed, refused or cancelled."""
-        async with self:
-            self._workers = [asyncio.create_task(self._work(handler)) for _ in range(concurrency)]
-            # Unlike gather(), wait() leaves the handlers running when it is cancelled.
-            ended, _ = await asyncio.wait(self._workers, return_when=asyncio.FIRST_COMPLETED)
-            if not self._closing:
-                ended.pop().result()
-
-    async def _work(self, handler: Handler) -> None:
-        async for delivery in self:
-            is_async = True
-            try:
-                async with delivery:
-                    if is_async := inspect.isawaitable(result := handler(delivery)):
-                        await result
-                    else:
-                        delivery._session.give_back([delivery])
-            except Exception:  # noqa: BLE001 - One message must not stop the consumer.
-                log.exception("the handler failed at attempt %d of message %s", delivery.attempts, delivery.id)
-            if not is_async:
-                raise TypeError("the handler must be an async function; use pestle.sync for blocking code")

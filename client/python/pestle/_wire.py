@@ -15,9 +15,14 @@ RESPONSE, ERROR, MESSAGE = range(3)  # the types of frames
 
 _FRAME = struct.Struct(">II")  # size, type
 _MESSAGE = struct.Struct(">qH16sB")  # timestamp, attempts, ID, version of the extension
+_MESSAGE_WITH_ORIGIN = struct.Struct(">qH16siQBB")  # with partition, offset and flags before the version
+_ORDERED = 1
 _PUB_EXT = struct.Struct(">IH")  # size of the rest, size of the JSON object
 _NO_EXTENSION, _JSON_EXTENSION = 0, 4
 _BAD_HEADER_NAME = re.compile(r"^##(key|idempotency_key|delay_ms)$|[:\x00-\x1f\x7f-\x9f]")
+_UNITS = {"ns": 1e-9, "us": 1e-6, "µs": 1e-6, "ms": 1e-3, "s": 1, "m": 60, "h": 3600, "d": 86400}
+_DURATION_PART = re.compile(rf"([0-9]+(?:\.[0-9]*)?|\.[0-9]+)({'|'.join(_UNITS)})")
+_DURATION = re.compile(f"(?:{_DURATION_PART.pattern})+")
 _encode_json = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
 _decode_json = json.JSONDecoder().raw_decode
 
@@ -46,6 +51,14 @@ class Message:
     """The time of the publish, in seconds since the Unix epoch."""
     address: str
     """The node that delivered the message."""
+    partition: int | None = None
+    """None if the broker does not say, and likewise for the offset."""
+    offset: int | None = None
+    ttl: float | None = None
+    """The time to live with which the message was published."""
+
+
+_Fields = tuple[str, bytes, str | None, dict[str, str], int, float, str, int | None, int | None, float | None]
 
 
 class FrameReader:
@@ -87,21 +100,34 @@ def parse_receipt(frame: bytes) -> Receipt:
         raise ValueError(f"a receipt lacks the field {missing}") from None
 
 
-def parse_message(frame: bytes) -> tuple[str, bytes, str | None, dict[str, str], int, float]:
-    """Return the fields of a Message, apart from the address."""
-    start = _MESSAGE.size
+def parse_duration(text: object) -> float | None:
+    """Return the seconds in a text such as 1h30m, or None if it is not a duration."""
+    if not isinstance(text, str) or not _DURATION.fullmatch(text):
+        return None
+    return sum(float(number) * _UNITS[unit] for number, unit in _DURATION_PART.findall(text))
+
+
+def parse_message(frame: bytes, address: str, with_origin: bool) -> tuple[_Fields, bool]:
+    """Return the fields of a Message, and whether its channel is known to be ordered."""
+    layout = _MESSAGE_WITH_ORIGIN if with_origin else _MESSAGE
+    start = layout.size
     if len(frame) < start:
         raise ValueError(f"a message has only {len(frame)} bytes")
-    timestamp, attempts, message_id, version = _MESSAGE.unpack_from(frame)
+    timestamp, attempts, message_id, *origin, version = layout.unpack_from(frame)
+    partition, offset, flags = origin or (-1, None, 0)
     if not message_id.isalnum() or version not in (_NO_EXTENSION, _JSON_EXTENSION):
         raise ValueError(f"a message has the ID {message_id!r} and the extension version {version}")
-    headers = {}
+    headers, key, ttl = {}, None, None
     if version == _JSON_EXTENSION:
         end = start + 2 + int.from_bytes(frame[start : start + 2])
         if end > len(frame):
             raise ValueError("a message ends within its headers")
         headers, start = parse_object(frame[start + 2 : end]), end
-    return message_id.decode(), frame[start:], headers.pop("##key", None), headers, attempts, timestamp / 1e9
+        key, ttl = headers.pop("##key", None), parse_duration(headers.pop("##ttl", None))
+        headers.pop("##delay_ms", None)
+    name, number = message_id.decode(), None if partition < 0 else partition
+    fields = name, frame[start:], key, headers, attempts, timestamp / 1e9, address, number, offset, ttl
+    return fields, bool(flags & _ORDERED)
 
 
 def with_body(line: str, body: bytes) -> bytes:
@@ -120,9 +146,17 @@ def encode_reject(message_id: str, reason: str) -> bytes:
     return with_body(f"REJECT {message_id}", shortened.encode())
 
 
+def encode_body(body: bytes | str) -> bytes:
+    if not isinstance(body, (bytes, str, bytearray)):
+        raise TypeError(f"the body must be bytes or str, not {type(body).__name__}; encode it, for example as JSON")
+    if not body:
+        raise ValueError("the body must have at least one byte")
+    return body.encode() if isinstance(body, str) else bytes(body)
+
+
 def encode_publish(
     topic: str,
-    body: bytes | str,
+    body_size: int,
     headers: Mapping[str, str],
     key: str | None = None,
     idempotency_key: str | None = None,
@@ -130,21 +164,17 @@ def encode_publish(
     delay: float = 0,
     ttl: float | None = None,
 ) -> tuple[bytes, int]:
-    """Return the command, and the size that counts toward the broker's --max-msg-size.
+    """Return the command up to its body, and the size that counts toward the broker's --max-msg-size.
 
     The broker closes the connection after a malformed command, which would leave the outcome of
     other publishes unknown. Its limits are therefore checked here.
     """
     check_name("topic", topic)
-    if isinstance(body, str):
-        body = body.encode()
-    elif not isinstance(body, (bytes, bytearray)):
-        raise TypeError(f"the body must be bytes or str, not {type(body).__name__}; encode it, for example as JSON")
-    if not body:
-        raise ValueError("the body must have at least one byte")
     fields = dict(headers)
     if ttl is not None:
         fields["##ttl"] = f"{milliseconds('ttl', ttl, 0.001)}ms"
+    elif "##ttl" in fields:
+        milliseconds("the header ##ttl, a duration such as 30s,", parse_duration(fields["##ttl"]) or 0, 0.001)
     if fields:
         _check_headers(fields)
     if key is not None:
@@ -159,10 +189,10 @@ def encode_publish(
         check_range("partition", partition, 0, (1 << 31) - 1)
         topic += f" {partition:d}"
     elif not fields:
-        return with_body("PUB " + topic, body), len(body)
+        return b"PUB %b\n%b" % (topic.encode(), body_size.to_bytes(4)), body_size
     extension = _encode_json(fields).encode()
-    size = 2 + len(extension) + len(body)
-    return b"PUB_EXT %b\n%b%b%b" % (topic.encode(), _PUB_EXT.pack(size, len(extension)), extension, body), size
+    size = 2 + len(extension) + body_size
+    return b"PUB_EXT %b\n%b%b" % (topic.encode(), _PUB_EXT.pack(size, len(extension)), extension), size
 
 
 def _check_headers(headers: Mapping[str, str]) -> None:

@@ -11,16 +11,21 @@ import asyncio
 import contextlib
 import contextvars
 import inspect
+import multiprocessing.util
 import threading
-from collections.abc import Callable, Mapping
-from concurrent.futures import Future, ThreadPoolExecutor, wait
+from collections.abc import Callable, Coroutine, Mapping
+from concurrent.futures import Future, ThreadPoolExecutor
+from functools import partial
 from typing import Self, Unpack
 
-from . import _client, _delivery, _subscription, _trace
-from ._errors import Error, LeaseLost, NotStored
+from . import _client, _delivery, _subscription
+from ._consumer import RETURN_TIMEOUT
+from ._errors import Error, LeaseLost, NotStored, log
 from ._options import ChannelOptions, Nodes, Options, PublishOptions, check_range
+from ._shared import Stats
 from ._thread import LoopThread
 from ._wire import Message, Receipt
+from ._workers import check_handler
 
 __all__ = ["Channel", "Client", "Delivery", "Subscription", "connect"]
 
@@ -32,6 +37,7 @@ class Delivery(Message):
 
     def __init__(self, thread: LoopThread, inner: _delivery.Delivery) -> None:
         super().__init__(inner.id, inner.body, inner.key, inner.headers, inner.attempts, inner.timestamp, inner.address)
+        self.partition, self.offset, self.ttl = inner.partition, inner.offset, inner.ttl
         self._thread, self._inner = thread, inner
 
     @property
@@ -60,13 +66,17 @@ class Delivery(Message):
         self._thread.call(self._inner.extend, LeaseLost)
 
     def __enter__(self) -> Self:
-        self._inner._in_handler = True
-        self._trace_token = _trace.handled_headers.set(self.headers)
+        self._inner._enter()
         return self
 
     def __exit__(self, kind: object, raised: BaseException | None, traceback: object) -> bool:
-        _trace.handled_headers.reset(self._trace_token)
-        return self._thread.call(lambda: self._inner._settle(raised), LeaseLost)
+        self._inner._leave()
+        try:
+            return self._thread.call(lambda: self._inner._settle(raised), LeaseLost)
+        except LeaseLost:  # The client is closed.
+            if raised is None and self.lost:
+                raise
+            return False
 
 
 class _Closed(Error):
@@ -118,34 +128,45 @@ class Channel:
         if inspect.iscoroutinefunction(handler):
             raise TypeError("the handler is an async function; use pestle.connect instead of pestle.sync.connect")
         check_range("concurrency", concurrency, 1)
+        check_handler(handler)
         pool = ThreadPoolExecutor(concurrency, "pestle-handler")
 
-        def call_handler(delivery: _delivery.Delivery) -> None:
+        def call_handler(delivery: _delivery.Delivery) -> object:
             try:
-                if inspect.iscoroutine(handler(Delivery(self._thread, delivery))):
+                if inspect.iscoroutine(result := handler(Delivery(self._thread, delivery))):
+                    result.close()
                     raise TypeError("the handler returned a coroutine, which nothing would run")
-            except (StopIteration, SystemExit) as error:  # An event loop cannot pass these on.
+                return result
+            except (StopIteration, KeyboardInterrupt) as error:  # These would mean something else to the event loop.
                 raise RuntimeError(f"the handler raised {error!r}") from error
+            except BaseException as error:  # noqa: BLE001 - As a result, even SystemExit fails only the message.
+                return error
 
-        def start_handler(delivery: _delivery.Delivery) -> asyncio.Future[None]:
+        def start_handler(delivery: _delivery.Delivery) -> asyncio.Future[object]:
             return asyncio.wrap_future(pool.submit(contextvars.copy_context().run, call_handler, delivery))
 
         try:
             with self.subscribe(prefetch=prefetch or concurrency) as subscription:
-                running = self._thread.start(lambda: subscription._inner._run(start_handler, concurrency))
-                while not running.done() and not (stop and stop.is_set()):
-                    wait([running], _STOP_POLL)
-            running.result()
+                run = partial(self._inner._run, subscription._inner, start_handler, concurrency, cancellable=False)
+                running = self._thread.start(run, _Closed)
+                while not (stop and stop.is_set()) and not running.wait(_STOP_POLL):
+                    pass
+            with contextlib.suppress(_Closed):
+                running.result()
         finally:
             pool.shutdown(wait=False)
 
     def subscribe(self, *, prefetch: int = 1) -> Subscription:
         """Start to receive messages, with up to prefetch unanswered ones from each cluster."""
+        return Subscription(self._thread, self._thread.apply(lambda: self._inner.subscribe(prefetch=prefetch)))
 
-        async def subscribe() -> Subscription:
-            return Subscription(self._thread, self._inner.subscribe(prefetch=prefetch))
+    def pause_consuming(self) -> None:
+        """Stop this client's consume() and subscribe() for the channel from handing over more messages."""
+        self._thread.apply(self._inner.pause_consuming)
 
-        return self._thread.call(subscribe)
+    def resume_consuming(self) -> None:
+        """Undo pause_consuming()."""
+        self._thread.apply(self._inner.resume_consuming)
 
     def fetch(self, count: int = 1, *, wait: float = 5) -> list[Delivery]:
         """Return up to count messages, soon after the first arrives, or none after the wait."""
@@ -159,6 +180,8 @@ class Client:
     def __init__(self, nodes: Nodes, **options: Unpack[Options]) -> None:
         self._inner = _client.Client(nodes, **options)
         self._thread = LoopThread()
+        # Unlike a function of atexit, this also runs in a child of multiprocessing, and only in its own process.
+        self._finalizer = multiprocessing.util.Finalize(None, self._flush_at_exit, exitpriority=0)
 
     def publish(
         self,
@@ -186,6 +209,7 @@ class Client:
         """Start a publish, and return the future of its result. Callbacks of the future must not block."""
         result: Future[Receipt] = Future()
         result.set_running_or_notify_cancel()
+        publisher, caller = self._inner._publisher, threading.current_thread()
 
         def copy_result(source: asyncio.Future[Receipt]) -> None:
             if error := source.exception():
@@ -194,15 +218,23 @@ class Client:
                 result.set_result(source.result())
 
         async def submit() -> None:
-            source = await self._inner.submit(topic, body, headers=headers, timeout=timeout, **options)
+            source = await publisher.wait_for_room(publisher.start(topic, body, headers, timeout, options, caller))
             source.add_done_callback(copy_result)
 
         self._thread.call(submit, NotStored)
         return result
 
     def flush(self) -> None:
-        """Wait for the pending publishes, and raise the first failure of a submit() since the last flush."""
-        self._thread.call(self._inner.flush)
+        """Wait for the pending publishes, and raise if a submit() has failed."""
+        self._thread.call(partial(self._inner._publisher.flush, threading.current_thread()))
+
+    def set_token(self, token: str | None) -> None:
+        """Use another token for later publishes. A subscription uses it when it next connects."""
+        self._thread.apply(lambda: self._inner.set_token(token))
+
+    def stats(self) -> Stats:
+        """Return a copy of the counters, also after close()."""
+        return self._inner.stats()
 
     def channel(self, topic: str, name: str, **options: Unpack[ChannelOptions]) -> Channel:
         """Name a channel to consume from. This sends nothing."""
@@ -214,8 +246,31 @@ class Client:
 
     def close(self) -> None:
         """Wait for running handlers and pending publishes, and disconnect."""
-        with contextlib.suppress(_Closed):
-            self._thread.call(self._inner.close, _Closed)
+
+        async def close() -> None:
+            self._inner._start_closing().add_done_callback(self._release)
+            await self._inner.close()
+
+        self._wait_for(close)
+        self._thread.join(RETURN_TIMEOUT)
+
+    def _flush_at_exit(self) -> None:
+        """Wait for pending publishes. The client stays open, because other threads and exit hooks may need it."""
+
+        async def flush() -> None:
+            await self._inner._publisher.wait_for_pending()
+            self._inner._publisher.warn_of_exit()
+
+        self._wait_for(flush)
+
+    def _wait_for(self, shutdown: Callable[[], Coroutine[None, None, None]]) -> None:
+        # A signal may have interrupted the caller while it held a lock that the client needs, such as the log's.
+        limit = 2 * (self._inner._shared.config.shutdown_timeout + 2 * RETURN_TIMEOUT)
+        if not self._thread.start(shutdown, _Closed).wait(limit):
+            log.error("the client's thread is blocked, so the shutdown is not complete")
+
+    def _release(self, _: object) -> None:
+        self._finalizer.cancel()
         self._thread.stop()
 
     def __enter__(self) -> Self:

@@ -28,6 +28,11 @@ class TestCase(unittest.IsolatedAsyncioTestCase):
         self.addCleanup(self.assertEqual, unhandled, [])
 
 
+def read_table(name: str) -> list[Any]:
+    """Return the cases of a table that the Go client's tests read too."""
+    return list(json.loads((Path(__file__).parents[2] / "testdata" / f"{name}.json").read_bytes()))
+
+
 async def until(condition: Callable[[], object]) -> None:
     while not condition():
         await asyncio.sleep(0.01)

@@ -3,12 +3,13 @@
 import asyncio
 import ssl
 import subprocess
+import sys
 import threading
 from typing import Any, ClassVar
 
 import pestle
 
-from .support import PATIENCE, PROGRAM, Cluster, TestCase, until
+from .support import PATIENCE, PROGRAM, Cluster, TestCase, read_table, until
 
 TRACE = {"traceparent": "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01", "tracestate": "a=b"}
 PATIENT: pestle.Options = {"heartbeat": 60, "connect_timeout": PATIENCE, "timeout": PATIENCE}
@@ -57,6 +58,50 @@ class OneNodeTest(TestCase):
         await self.client.publish(self.topic, "x", partition=3, delay=30 * 86400, ttl=40 * 86400)
         [stored] = self.cluster.call(f"GET /channel/peek?topic={self.topic}&channel=c")["messages"]
         self.assertEqual((stored["partition"], stored["state"], [*stored["headers"]]), (3, "deferred", ["##ttl"]))
+
+    async def test_a_delivery_has_its_partition_offset_and_ttl(self) -> None:
+        self.set_policy()
+        for offset in range(2):
+            await self.client.publish(self.topic, "x", partition=3, ttl=3600)
+            async with await self.take() as got:
+                self.assertEqual((got.partition, got.offset, got.ttl, got.headers), (3, offset, 3600, {}))
+
+    async def test_table_of_traces(self) -> None:
+        for case in read_table("traces"):
+            await self.client.publish(self.topic, "x", headers=case["incoming"])
+            async with await self.take():
+                await self.client.publish(self.topic, bytes(case["body"]), headers=case["own"])
+            async with await self.take() as got:
+                self.assertEqual(got.headers, case["own"] | case["added"], case["name"])
+
+    async def test_subscriptions_have_their_own_ids(self) -> None:
+        self.set_policy()
+        async with self.channel.subscribe(), self.channel.subscribe():
+            await until(lambda: len(self.read_stats()["clients"] or []) == 2)
+            self.assertEqual(len({client["client_id"] for client in self.read_stats()["clients"]}), 2)
+
+    def test_processes_loops_and_signals(self) -> None:
+        blocking = "c = pestle.sync.Client(node); [c.submit(topic, 'x', key='k') for _ in range(20)]\n"
+        used = "c = pestle.Client(node); asyncio.run(c.publish(topic, 'x'))\n"
+        interrupted = (
+            "signal.signal(signal.SIGTERM, lambda *_: (c.close(), os._exit(0)))\n"
+            "sys.setprofile(lambda f, *_: f.f_code.co_name == 'call_soon_threadsafe' and signal.raise_signal(15))\n"
+            "c.flush()"
+        )
+        cases = [
+            (blocking, 20, "^$"),
+            (blocking + interrupted, 20, "^$"),
+            (f"def child(): {blocking}multiprocessing.get_context('fork').Process(target=child).start()", 20, "^$"),
+            (used + "asyncio.run(c.publish(topic, 'x'))", 1, "another event loop"),
+            (used + "os.wait() if os.fork() else asyncio.run(c.publish(topic, 'x'))", 1, "does not survive fork"),
+            (used + "asyncio.run(pestle.Client(node).submit(topic, 'x'))", 1, "dropped unless the client is closed: 1"),
+        ]
+        start = "import asyncio, multiprocessing, os, pestle, signal, sys; _, node, topic = sys.argv\n"
+        for number, (code, stored, complaint) in enumerate(cases):
+            command = [sys.executable, "-Bc", start + code, self.cluster.nodes[0], topic := f"{self.topic}{number}"]
+            self.assertRegex(subprocess.run(command, capture_output=True, text=True, check=False).stderr, complaint)
+            topics = self.cluster.call(f"GET /stats?format=json&topic={topic}")["topics"]
+            self.assertEqual([each["message_count"] for each in topics], [stored], code)
 
     async def test_refusals_have_codes(self) -> None:
         await self.client.publish(self.topic, "x")
@@ -211,6 +256,12 @@ class OwnClusterTest(TestCase):
                 await client.publish("other", "x")
             await client.publish("t", bytes(500_000))
             self.assertEqual((await anext(client.channel("t", "c").subscribe())).body, bytes(500_000))
+            self.assertEqual(client.stats().disconnects, 0)
+            client.set_token("wrong")
+            with self.assertRaisesRegex(pestle.NotStored, "E_UNAUTHORIZED"):
+                await client.publish("t", "x")
+            client.set_token(token + "\n")
+            await client.publish("t", "x")
         mistakes: dict[str, pestle.Options] = {
             "E_UNAUTHORIZED": {"token": "wrong"},
             "E_AUTH_FIRST": {"token": None},

@@ -34,7 +34,7 @@ class ScriptedNode:
                     writer.write(frame(wire.RESPONSE, json.dumps(agreed).encode()))
                 elif command.startswith((b"SUB", b"PING", b"CLS")):
                     writer.write(frame(wire.RESPONSE, b"OK"))
-                else:
+                elif command != b"NOP":
                     self.commands.put_nowait((command, writer))
 
     async def expect(self, ending: bytes, *responses: bytes) -> asyncio.StreamWriter:
@@ -148,13 +148,6 @@ class FailureTest(TestCase):
         self.assertEqual(states, ["CONNECTING", "READY", "DISCONNECTED", "CONNECTING", "READY"])
         with self.assertRaises(pestle.LeaseLost):
             await delivery.finish()
-
-    async def test_leases_are_extended(self) -> None:
-        self.node.message_timeout = 40
-        self.client.channel("t", "c").subscribe()
-        await self.node.expect(b"RDY 1", MESSAGE)
-        for _ in range(3):
-            await self.node.expect(b"TOUCH 0000100000000007")
 
     async def test_a_cancelled_fetch_gives_its_messages_back(self) -> None:
         fetching = asyncio.create_task(self.client.channel("t", "c").fetch(2, wait=999))

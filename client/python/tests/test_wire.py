@@ -1,9 +1,12 @@
 """The parts without I/O. FUZZ_ROUNDS sets the number of inputs that the parsers get, and their seed."""
 
+import ast
 import contextlib
+import graphlib
 import os
 import random
 import unittest
+from pathlib import Path
 from typing import Any
 
 import pestle
@@ -32,7 +35,7 @@ class WireTest(unittest.TestCase):
     def test_parsers_raise_only_value_error(self) -> None:
         rounds = int(os.environ.get("FUZZ_ROUNDS", "3000"))
         draw = random.Random(rounds)
-        seeds = [MESSAGE, RECEIPT, frame(wire.MESSAGE, MESSAGE), b"E_PUB_FAILED TOPIC_FULL x", b"a:1,[::1]:2"]
+        seeds = [MESSAGE, RECEIPT, frame(wire.MESSAGE, MESSAGE), b"E_PUB_FAILED TOPIC_FULL x", b"a:1,[::1]:2", b"1h.5s"]
         for _ in range(rounds):
             mutated = bytearray(draw.choice(seeds))
             for _ in range(draw.randint(1, 4)):
@@ -40,9 +43,10 @@ class WireTest(unittest.TestCase):
                 pieces = [b"", draw.randbytes(1), b"null", b"[" * 2000, draw.choice(seeds)[at:]]
                 mutated[at : at + draw.choice([0, 1, 1, 4, 99])] = draw.choice(pieces)
             data = bytes(mutated)
+            self.assertGreaterEqual(wire.parse_duration(data.decode(errors="replace")) or 0, 0)
             self.assertIn(parse_error(data).code, data.decode(errors="replace"))
             with contextlib.suppress(ValueError):
-                self.assertTrue(data.endswith(wire.parse_message(data)[1]))
+                self.assertTrue(data.endswith(wire.parse_message(data, "", draw.random() < 0.5)[0][1]))
             with contextlib.suppress(ValueError):
                 self.assertTrue(data.startswith(b"".join(frame(*each) for each in wire.FrameReader().feed(data))))
             with contextlib.suppress(ValueError):
@@ -73,12 +77,14 @@ class WireTest(unittest.TestCase):
             ({"headers": {str(n): "" for n in range(65)}}, "number of headers"),
             ({"headers": {"a": "x" * 8192}}, "size of all headers"),
             ({"delay": float("nan")}, "delay must be"),
+            ({"headers": {"##ttl": "soon"}}, "such as 30s"),
             ({"ttl": 0}, "ttl must be"),
             ({"partition": -1}, "partition must be"),
         ]
         for arguments, want in cases:
             with self.assertRaisesRegex((ValueError, TypeError), want):
-                wire.encode_publish(**{"topic": "t", "body": "x", "headers": {}, **arguments})
+                size = len(wire.encode_body(arguments.pop("body", "x")))
+                wire.encode_publish(**{"topic": "t", "body_size": size, "headers": {}, **arguments})
 
     def test_invalid_addresses_are_refused(self) -> None:
         for nodes in ("", "mq1", "http://mq1:4150", "mq1:65536", ()):
@@ -88,6 +94,14 @@ class WireTest(unittest.TestCase):
     def test_backoff_doubles_up_to_its_limit(self) -> None:
         for failures, longest in [(1, 0.5), (2, 1), (6, 16), (7, 30), (9999, 30)]:
             self.assertTrue(0.8 * longest <= backoff(0.5, 30, failures) <= longest)
+
+    def test_no_modules_import_each_other(self) -> None:
+        imports: graphlib.TopologicalSorter[str] = graphlib.TopologicalSorter()
+        for path in Path(pestle.__file__).parent.glob("*.py"):
+            for node in ast.walk(ast.parse(path.read_bytes())):
+                if isinstance(node, ast.ImportFrom) and node.level:
+                    imports.add(path.stem, *(node.module or alias.name for alias in node.names))
+        self.assertEqual([*imports.static_order()][-1], "__init__")
 
     def test_versions_of_releases(self) -> None:
         releases = ["1.2.3", "1.2.3-rc.1", "1.2.3-dev", "1.2.3-mine"]

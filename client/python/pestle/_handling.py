@@ -1,0 +1,48 @@
+"""Tracks which code is handling a delivery, in a handler or a "with" block."""
+
+import asyncio
+from collections.abc import Mapping
+from contextvars import ContextVar
+
+
+class Handlers:
+    """The running handlers of one consumer."""
+
+    def __init__(self) -> None:
+        self.running: set[Handling] = set()
+        self.ended = asyncio.Event()
+
+    def include_caller(self) -> bool:
+        """Report whether waiting for them would make the caller wait for itself."""
+        handling = current.get()
+        while handling and handling not in self.running:
+            handling = handling.outer
+        return handling is not None
+
+    async def wait(self) -> None:
+        while self.running:
+            self.ended.clear()
+            await self.ended.wait()
+
+
+class Handling:
+    """One run of a handler. Creating it, on any thread, makes it current for the caller and its new tasks."""
+
+    __slots__ = ("_handlers", "headers", "outer")
+
+    def __init__(self, handlers: Handlers, headers: Mapping[str, str]) -> None:
+        self._handlers, self.headers = handlers, headers
+        self.outer: Handling | None = current.get()
+        handlers.running.add(self)
+        current.set(self)
+
+    @property
+    def running(self) -> bool:
+        return self in self._handlers.running
+
+    def end(self) -> None:
+        self._handlers.running.discard(self)
+        self._handlers.ended.set()
+
+
+current: ContextVar[Handling | None] = ContextVar("pestle.handling", default=None)

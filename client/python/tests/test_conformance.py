@@ -1,0 +1,194 @@
+"""The tables that the Go client's tests read too, and cases that only Python has, for both APIs."""
+
+import asyncio
+import unittest
+from collections.abc import Callable, Coroutine
+from functools import partial
+from typing import Any
+
+import pestle
+
+from .model import HEARTBEAT, LEASE, Model
+from .support import read_table
+from .virtual import Api, call
+
+ONLY_IN_PYTHON = [
+    {"handler": handler, "refusal": "", "commands": commands, "state": state}
+    for handler, commands, state in [
+        ("return a rejection", "REJECT", "rejected"),
+        ("return a generator", "REQ 1s", "retried"),
+        ("return a failing coroutine", "REQ 1s", "retried"),
+        ("return a failing future", "REQ 1s", "retried"),
+        ("postpone by a text", "REQ 1s", "retried"),
+        ("use a block", "FIN", "finished"),
+    ]
+]
+
+
+async def behave(api: Api, client: Any, name: str, delivery: Any) -> object:
+    raised = {
+        "fail": OSError(),
+        "crash": BaseException(),
+        "fail with a cancellation": asyncio.CancelledError(),
+        "reject": pestle.Reject(),
+        "reject, wrapped": ExceptionGroup("", [pestle.Reject()]),
+        "postpone": pestle.Postpone(60),
+        "postpone by a text": pestle.Postpone("soon"),  # type: ignore[arg-type]
+    }
+    match name:
+        case "succeed":
+            pass
+        case "end its own worker":
+            if api.blocking or not (task := asyncio.current_task()):
+                raise SystemExit
+            task.cancel()
+            await api.sleep(1)
+        case "finish, then fail":
+            await call(delivery.finish)
+            raise OSError
+        case "retry, then succeed":
+            await call(delivery.retry, 5)
+        case "outlast the timeout" | "outlast the lease":
+            await api.sleep(2 * LEASE if name.endswith("timeout") else 4 * LEASE)
+        case "return a rejection":
+            return pestle.Reject()
+        case "return a generator":
+            return (each for each in raised)
+        case "return a failing coroutine":
+            return behave(api, client, "fail", delivery)
+        case "return a failing future":
+            return await call(client.submit, "forbidden", "x")
+        case "use a block" if api.blocking:
+            with delivery:
+                pass
+        case "use a block":
+            async with delivery:
+                pass
+        case _:
+            raise raised[name]
+    return None
+
+
+async def until(condition: Callable[[], object]) -> None:
+    while not condition():
+        await asyncio.sleep(0.1)
+
+
+class ConformanceTest(unittest.TestCase):
+    def check(self, test: Callable[[Api, Model, Any], Coroutine[Any, Any, None]], label: object = "") -> None:
+        async def run(api: Api, model: Model) -> None:
+            model.redelivers, model.longest_lease = False, 100_000
+            async with model.listen() as address:
+                client = api.create(address, heartbeat=HEARTBEAT, shutdown_timeout=100_000)
+                try:
+                    await test(api, model, client)
+                finally:
+                    await api.spawn(call(client.close))
+
+        for blocking in (False, True):
+            with self.subTest(label, blocking=blocking):
+                (api := Api(blocking)).run(run(api, Model(inputs=2)))
+                self.assertEqual(api.unhandled, [])
+
+    def test_handlers(self) -> None:
+        async def test(case: Any, api: Api, model: Model, client: Any) -> None:
+            model.refusal, second = case["refusal"], model.inputs.pop()
+            if case["handler"] == "outlast the lease":
+                model.longest_lease = 3 * LEASE
+            want = case["commands"].split(", ")
+            api.consume(client, partial(behave, api, client, case["handler"]))
+            await until(lambda: len(model.commands) > len(want))
+            model.inputs.append(second)  # It shows that the consumer has survived.
+            await until(lambda: len(model.commands) > 2 * len(want))
+            await asyncio.sleep(LEASE)
+            self.assertEqual(model.commands, ["RDY 1", *want, *want])
+            stats = client.stats()
+            self.assertEqual((stats.received, getattr(stats, case["state"]), stats.in_flight), (2, 2, 0))
+
+        for case in read_table("handlers") + ONLY_IN_PYTHON:
+            self.check(partial(test, case), case)
+
+    def test_publishes(self) -> None:
+        async def test(case: Any, api: Api, model: Model, client: Any) -> None:
+            model.responses, got = case["responses"].copy(), ("stored", "")
+            try:
+                await api.spawn(call(client.publish, "t", "x", idempotency_key="i" if case["idempotent"] else None))
+            except pestle.Error as error:
+                got = {pestle.NotStored: "not stored", pestle.OutcomeUnknown: "unknown"}[type(error)], error.code
+            self.assertEqual((got, model.responses), ((case["outcome"], case["code"]), []))
+            stats = client.stats()
+            count = {"stored": stats.published, "not stored": stats.not_stored, "unknown": stats.outcome_unknown}[
+                got[0]
+            ]
+            self.assertEqual((count, stats.publish_retries, stats.pending), (1, len(case["responses"]) - 1, 0))
+
+        for case in read_table("publishes"):
+            self.check(partial(test, case), case)
+
+    def test_the_client_does_not_wait_for_heartbeats(self) -> None:
+        async def test(api: Api, model: Model, client: Any) -> None:
+            await api.spawn(call(client.publish, "t", "x"))
+            [peer] = model.peers
+            peer.fault = "silence"
+            await asyncio.sleep(0.1)
+            heard = peer.heard
+            await asyncio.sleep(1.5 * HEARTBEAT)
+            self.assertGreater(peer.heard, heard)
+
+        self.check(test)
+
+    def test_forgotten_deliveries_go_back(self) -> None:
+        async def test(want: list[str], api: Api, model: Model, client: Any) -> None:
+            await api.spawn(call(client.channel("t", "c").fetch, len(want)))
+            await until(lambda: len(model.commands) == len(want))
+            self.assertEqual((model.commands, client.stats().lost), (want, len(want)))
+
+        for want in (["REQ 1s"], ["POSTPONE", "POSTPONE"]):
+            self.check(partial(test, want), want)
+
+    def test_a_fetch_without_a_majority_fails(self) -> None:
+        async def test(api: Api, model: Model, client: Any) -> None:
+            model.inputs, model.refusal = [], "READ_ONLY_DEGRADED"
+            with self.assertRaisesRegex(pestle.Error, model.refusal):
+                await api.spawn(call(client.channel("t", "c").fetch, wait=0))
+
+        self.check(test)
+
+    def test_a_paused_consumer_gives_its_prefetch_back(self) -> None:
+        async def test(api: Api, model: Model, client: Any) -> None:
+            async def handle(_: object) -> None:
+                client.channel("t", "c").pause_consuming()
+                await api.sleep(LEASE)
+
+            api.consume(client, handle, prefetch=2)
+            await until(lambda: "FIN" in model.commands)
+            client.channel("t", "c").resume_consuming()
+            await asyncio.sleep(1)
+            self.assertEqual(model.commands, ["RDY 2", "RDY 0", "POSTPONE", "FIN", "RDY 2"])
+
+        self.check(test)
+
+    def test_a_handler_may_close_its_client(self) -> None:
+        async def test(api: Api, model: Model, client: Any) -> None:
+            async def handle(_: object) -> None:
+                await call(client.close)
+                await call(client.submit, "t", "last")
+
+            await api.consume(client, handle)
+            self.assertEqual((model.commands, model.offsets), (["RDY 1", "FIN"], {"last": 0}))
+
+        self.check(test)
+
+    def test_handlers_flush_only_their_own_failures(self) -> None:
+        async def test(api: Api, model: Model, client: Any) -> None:
+            async def handle(delivery: Any) -> None:
+                await call(client.submit, "full" if delivery.offset else "t", "x", timeout=1)
+                while not client.stats().not_stored or (delivery.offset and len(model.commands) < 2):
+                    await api.sleep(0.1)
+                await call(client.flush)
+
+            api.consume(client, handle, concurrency=2)
+            await until(lambda: len(model.commands) == 3)
+            self.assertEqual(model.commands, ["RDY 2", "FIN", "REQ 1s"])
+
+        self.check(test)
