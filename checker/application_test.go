@@ -178,7 +178,7 @@ func TestApplicationWithoutAnyEffectIsInconclusive(t *testing.T) {
 
 func TestLossThatATrialWasAimedAtComesFirstAndNamesIt(t *testing.T) {
 	events := applicationRun.edit(t, "- 900 h app-effect id=producer-1-2", "- 901 h app-effect id=producer-1-3",
-		"+ 350 h app-trial", "+ 510 h app-struck pos=kill/second id=producer-1-3 text=crash").events(t)
+		"+ 350 h app-trial", "+ 510 h app-struck try=2 pos=kill/second id=producer-1-3 text=crash").events(t)
 	list := verdictOf(t, applicationConfig(), events).property(t, NoLostEffects).Violations
 	if len(list) != 2 || list[0].Headline != "crash loses input producer-1-3" || list[1].Headline != "" || list[0].Trial != "kill/second" || list[1].Trial != "kill/second" {
 		t.Errorf("got %+v", list)

@@ -14,6 +14,7 @@ import (
 type trial struct {
 	name, what    string
 	began, struck int64
+	atStep        bool
 	input         string // The input that was being handled, if that is known.
 }
 
@@ -29,7 +30,7 @@ func (l *trialLog) note(e *history.Event) {
 	case history.NoteAppTrial:
 		l.began = e.T
 	case history.NoteAppStruck:
-		l.list = append(l.list, trial{name: e.Pos, what: e.Text, began: l.began, struck: e.T, input: e.ID})
+		l.list = append(l.list, trial{name: e.Pos, what: e.Text, began: l.began, struck: e.T, input: e.ID, atStep: e.Try > 0})
 	}
 }
 
@@ -51,18 +52,21 @@ func (l *trialLog) aimedAt(in *input) trial {
 	return l.last(func(t trial) bool { return t.input == in.id })
 }
 
-// aimedFirst returns the inputs, starting with those that a trial hit. Their violations have
-// a certain cause, and so make the best examples.
+// aimedFirst returns the inputs, starting with those that a fault hit at a step, and then those
+// that another trial hit. Their violations have a certain cause, and so make the best examples.
 func (a *application) aimedFirst() []*input {
-	var aimed, others []*input
+	var atStep, aimed, others []*input
 	for _, in := range a.inputs {
-		if a.trials.aimedAt(in).name != "" {
+		switch t := a.trials.aimedAt(in); {
+		case t.atStep:
+			atStep = append(atStep, in)
+		case t.name != "":
 			aimed = append(aimed, in)
-		} else {
+		default:
 			others = append(others, in)
 		}
 	}
-	return append(aimed, others...)
+	return slices.Concat(atStep, aimed, others)
 }
 
 // explain adds the likely fault to a violation about an input. verb says what a fault that was

@@ -90,7 +90,7 @@ func Subject(verdict checker.Verdict) (slug string, first checker.Violation, ok 
 			weight = 0
 		}
 		for _, v := range p.Violations {
-			vaguer := slug == p.Slug && first.Headline != "" && v.Headline == ""
+			vaguer := slug == p.Slug && first.Headline != "" // the checker lists the clearest example first
 			if !ok || weight < least || weight == least && v.T < first.T && !vaguer {
 				slug, first, least, ok = p.Slug, v, weight, true
 			}

@@ -2,6 +2,7 @@ package trials
 
 import (
 	"slices"
+	"strings"
 
 	"pestle/faults"
 	"pestle/history"
@@ -199,7 +200,7 @@ func (r *Runner) holds(s step, repeats *int) []*trial {
 
 // atStep returns the trial that holds a thread before a step, and then runs strike.
 func (r *Runner) atStep(s step, action, what string, strike func(*trial) task) *trial {
-	t := &trial{name: action + "/" + s.key, what: what + " " + r.place(s), step: s.number}
+	t := &trial{name: action + "/" + strings.TrimPrefix(s.key, "/"), what: what + " " + r.place(s), step: s.number}
 	t.run = inOrder(r.reach(s, 1), decide(func() task {
 		if r.held == nil {
 			return nil
