@@ -184,3 +184,11 @@ func TestLossThatATrialWasAimedAtComesFirstAndNamesIt(t *testing.T) {
 		t.Errorf("got %+v", list)
 	}
 }
+
+func TestRepeatIsNotBlamedOnATrialThatTheInputSurvived(t *testing.T) {
+	events := applicationRun.edit(t, "- 900 h app-effect id=producer-1-2", "+ 350 h app-trial", "+ 420 h app-struck try=1 pos=kill/first id=producer-1-2",
+		"+ 5000 h app-effect id=producer-1-2", "+ 6000 h app-trial", "+ 6100 h app-struck try=2 pos=kill/second", "+ 7000 h app-effect id=producer-1-2").events(t)
+	if list := verdictOf(t, applicationConfig(), events).property(t, NoRepeatedEffects).Violations; len(list) != 1 || list[0].Trial != "kill/second" {
+		t.Errorf("got %+v", list)
+	}
+}

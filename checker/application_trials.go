@@ -3,6 +3,7 @@ package checker
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"pestle/faults"
 	"pestle/history"
@@ -14,7 +15,7 @@ import (
 type trial struct {
 	name, what    string
 	began, struck int64
-	atStep        bool
+	step          int    // Number of the step that it was aimed at, or 0.
 	input         string // The input that was being handled, if that is known.
 }
 
@@ -30,7 +31,7 @@ func (l *trialLog) note(e *history.Event) {
 	case history.NoteAppTrial:
 		l.began = e.T
 	case history.NoteAppStruck:
-		l.list = append(l.list, trial{name: e.Pos, what: e.Text, began: l.began, struck: e.T, input: e.ID, atStep: e.Try > 0})
+		l.list = append(l.list, trial{name: e.Pos, what: e.Text, began: l.began, struck: e.T, input: e.ID, step: e.Try})
 	}
 }
 
@@ -47,26 +48,34 @@ func (l *trialLog) last(matches func(trial) bool) trial {
 // at returns the latest trial that had begun at a time, or the zero trial.
 func (l *trialLog) at(t int64) trial { return l.last(func(each trial) bool { return each.began <= t }) }
 
-// aimedAt returns the latest trial that hit an input while it was handled, or the zero trial.
+// aimedAt returns the latest trial that hit an input while it was handled, or the zero trial. It
+// leaves out a trial that the input has survived, only to be repeated after a later one.
 func (l *trialLog) aimedAt(in *input) trial {
-	return l.last(func(t trial) bool { return t.input == in.id })
+	t := l.last(func(t trial) bool { return t.input == in.id })
+	if in.effects > 1 && in.firstAt > t.struck+noticeLag && l.at(in.againAt) != t {
+		return trial{}
+	}
+	return t
 }
 
-// aimedFirst returns the inputs, starting with those that a fault hit at a step, and then those
-// that another trial hit. Their violations have a certain cause, and so make the best examples.
-func (a *application) aimedFirst() []*input {
-	var atStep, aimed, others []*input
+// clearestFirst returns the inputs, starting with those whose violations would make the best
+// examples. A plain kill comes before other faults at a step, and those before other trials. Of
+// several steps, the last one comes first: a loss there names the write that is missing.
+func (a *application) clearestFirst() []*input {
+	var aimed, others []*input
+	rank := map[*input][]int{}
 	for _, in := range a.inputs {
 		switch t := a.trials.aimedAt(in); {
-		case t.atStep:
-			atStep = append(atStep, in)
-		case t.name != "":
-			aimed = append(aimed, in)
-		default:
+		case t.name == "":
 			others = append(others, in)
+		case strings.HasPrefix(t.name, history.AtStepKill+"/"):
+			aimed, rank[in] = append(aimed, in), []int{0, -t.step}
+		default:
+			aimed, rank[in] = append(aimed, in), []int{1, -t.step}
 		}
 	}
-	return slices.Concat(atStep, aimed, others)
+	slices.SortStableFunc(aimed, func(x, y *input) int { return slices.Compare(rank[x], rank[y]) })
+	return append(aimed, others...)
 }
 
 // explain adds the likely fault to a violation about an input. verb says what a fault that was

@@ -45,7 +45,7 @@ func (p *noLostEffects) result(a *application) rawResult {
 	var j rawResult
 	var had, waiting int64
 	unfinished := p.whyUnfinished(a)
-	for _, in := range a.aimedFirst() {
+	for _, in := range a.clearestFirst() {
 		switch {
 		case in.ackedAt == 0 || a.finalAt == 0 || a.effects == 0:
 		case in.effects > 0:

@@ -40,7 +40,7 @@ func (p *noRepeatedEffects) result(a *application) rawResult {
 		return p.effectsResult(a, j, "the application promises only at-least-once")
 	}
 	var resent int64
-	for _, in := range a.aimedFirst() {
+	for _, in := range a.clearestFirst() {
 		if in.effects == 0 {
 			continue
 		}

@@ -57,6 +57,9 @@ func checkApplicationPrograms(plan scenarios.Plan) error {
 			continue
 		}
 		name := scopeOf(plan, site, nil, scenarios.Process{}).expand(commands[key][0])
+		if strings.Contains(name, "/") && len(a.Prepare) > 0 && key != "prepare" { // which may build it
+			continue
+		}
 		if strings.Contains(name, "/") && !filepath.IsAbs(name) {
 			name = filepath.Join(a.Dir, name)
 		}

@@ -2,6 +2,7 @@ package trials
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"pestle/faults"
@@ -136,10 +137,16 @@ func (r *Runner) stepsOf(service string) []step {
 // place says where a step is, such as "after the write to PostgreSQL and before the write to Redis".
 func (r *Runner) place(s step) string {
 	own := r.stepsOf(s.service)
-	if i := slices.Index(own, s); i > 0 {
-		return "after " + own[i-1].name + " and before " + s.name
+	name := func(s step) string {
+		if slices.ContainsFunc(own, func(other step) bool { return other != s && other.name == s.name }) {
+			return s.name + " (step " + strconv.Itoa(s.number) + ")"
+		}
+		return s.name
 	}
-	return "before " + s.name
+	if i := slices.Index(own, s); i > 0 {
+		return "after " + name(own[i-1]) + " and before " + name(s)
+	}
+	return "before " + name(s)
 }
 
 // stepTrials returns the trials at the steps, the quick ones first.
