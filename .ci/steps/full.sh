@@ -186,6 +186,8 @@ step_application() {
 	for example in python celery outbox java; do
 		.ci/application "$pestle" "$example"
 	done
+	expect 0 "$pestle" run client/testdata/service/service.yaml --out "$tmp/go-service"
+	expect 0 "$pestle" run client/python/tests/service.yaml --out "$tmp/python-service"
 }
 
 step discovery 'consumers find the live brokers through a real directory'

@@ -5,7 +5,7 @@ target: {kind: pestle, nodes: 3}
 
 application:
   prepare: [go, build, -buildvcs=false, -o, "{data}/service", .]
-  command: [env, "{data}/service"] # Pestle looks for the first word before prepare has built the service
+  command: ["{data}/service"]
   instances: 2
   input: "order {id}"
   effects: {topic: invoices}
