@@ -20,9 +20,10 @@ type application struct {
 	output    string // Topic that holds the effects; "" if a command lists them.
 	scope            // Excuses of the instances.
 
-	byID   map[string]*input
-	inputs []*input // In the order of their first sends.
-	newest *input   // The input that was acked last.
+	byID    map[string]*input
+	inputs  []*input // In the order of their first sends.
+	refusal string   // Why a send was last refused, or had no outcome.
+	newest  *input   // The input that was acked last.
 
 	effects      int64
 	started      int64 // When the first instance was started.
@@ -51,6 +52,7 @@ type input struct {
 	sentAt, ackedAt  int64  // ackedAt is 0 if no send was acked.
 	firstAt, againAt int64  // When its first and second effects were found; 0 if they were not.
 	handler          string // The instance that first read it or named it in its log, if any did.
+	goneAt           int64  // Since when an effect has been missing from the listings; 0 if none has.
 	handledAt        int64
 	againFrom        string // A clause with the position and broker of its second effect, if a topic gave it one.
 	copies           int32  // Sends that were not refused.
@@ -92,6 +94,9 @@ func (a *application) observe(r *run, e *history.Event) error {
 	case in == nil:
 	case e.Ev == history.Fail:
 		in.copies--
+		a.refusal = e.Text
+	case e.Ev == history.Unknown:
+		a.refusal = e.Text
 	case e.Ev == history.Consume:
 		in.delivered = true
 		a.progress.check.delivered(in, e.T)
@@ -146,6 +151,7 @@ func (a *application) note(in *input, e *history.Event) {
 	case history.NoteEffectGone:
 		if in != nil {
 			in.effects--
+			in.goneAt = e.T - e.Defer
 		}
 	case history.NoteEffectsRead:
 		a.progress.read(a, e.T-e.Defer)

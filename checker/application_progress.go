@@ -23,7 +23,7 @@ func declareApplicationProgress() declaration {
 		causes: []Cause{
 			{ApplicationProgress, causeNoEffectInWindow, "7fb4797b", nil, "no new effect within the recovery bound while no fault was active"},
 			{ApplicationProgress, causeStoppedWorking, "f0cc505b", nil, "application had no more effects although inputs were waiting"},
-			{ApplicationProgress, causeInstanceStopped, "be0517d9", nil, "one instance worked again only after a restart"},
+			{ApplicationProgress, causeInstanceStopped, "be0517d9", nil, "one instance stopped working while others went on"},
 		},
 		counters: []Counter{
 			{ApplicationProgress, "quiet-windows", "", "quiet windows with effects after a fault", "quiet window with effects after a fault"},

@@ -84,9 +84,10 @@ func (p *applicationProgress) describeStall(a *application, e *history.Event) Vi
 	switch {
 	case e.Target != "":
 		v.Code, v.Headline = causeInstanceStopped, "instance "+e.Target+" stops working after "+after
-		v.Detail = fmt.Sprintf("%s handled no input in the %s until %s, while the other instances were stopped; it worked again after a restart", e.Target, waited, p.at(e.T))
+		v.Detail = fmt.Sprintf("%s handled no input in the %s until %s, while the other instances were stopped", e.Target, waited, p.at(e.T))
 	case v.ID == "":
-		v.Detail = fmt.Sprintf("no input was accepted in the %s until %s, although no fault was active", waited, p.at(e.T))
+		v.Detail = fmt.Sprintf("no input was accepted in the %s until %s, although no fault was active; the last answer was: %.200s", waited, p.at(e.T), cmp.Or(a.refusal, "none"))
+		v.Headline = "no input is accepted after " + after
 	default:
 		v.Detail = fmt.Sprintf("no new input had an effect in the %s until %s, although no fault was active; the last effect was at %s", waited, p.at(e.T), p.at(a.lastEffectAt))
 	}

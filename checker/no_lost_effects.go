@@ -83,9 +83,14 @@ func (p *noLostEffects) whyUnfinished(a *application) string {
 func (p *noLostEffects) disappeared(a *application, in *input) Violation {
 	v := Violation{
 		ID: in.id, T: a.finalAt, Code: causeEffectGone,
-		Detail: fmt.Sprintf("%s had its effect at %s, but the effect was gone at %s", in.id, p.at(in.firstAt), p.at(a.finalAt)),
+		Detail: fmt.Sprintf("%s had its effect at %s, but the effect was gone at %s", in.id, p.at(in.firstAt), p.at(in.goneAt)),
 	}
-	return p.explain(a, v, in, "removes the effect of", in.firstAt, a.finalAt)
+	if t := a.trials.at(in.goneAt); t.name != "" {
+		v.Trial, v.Headline = t.name, "the effect of input "+in.id+" disappears after "+t.what
+	} else {
+		v.Detail += p.faultOnInput(in, a.finalAt)
+	}
+	return v
 }
 
 // missing describes an input that is lost or stranded.

@@ -8,11 +8,12 @@ const (
 	NoteApplication    = "app"             // an application is under test and promises Text, an Effects… value; Size is the number of keys if it keeps order by key; Topic holds its effects, if a topic does
 	NoteAppStarted     = "app-started"     // the instance Target was started; Try counts its starts, from 1
 	NoteAppExited      = "app-exited"      // the instance Target exited without a fault that ended it; Text has the log tail
+	NoteAppSenderHung  = "app-sender-hung" // the producer Target had to restart application.send.command, which had stopped answering
 	NoteAppStarved     = "app-starved"     // the instance Target waited for a CPU, and had none, for Defer ns just before this line
 	NoteAppLogged      = "app-logged"      // the instance Target wrote the line Text, which names the input ID
 	NoteAppLogTail     = "app-log-tail"    // Text has the last lines of the log of Target, when it has stalled or at the end of the run
 	NoteEffect         = "app-effect"      // one more effect of the input ID was found, at Pos of the broker Target if a topic gives it a position; Text is the effect if it names no input
-	NoteEffectGone     = "app-effect-gone" // an effect of the input ID was missing from the last listing
+	NoteEffectGone     = "app-effect-gone" // an effect of the input ID was missing from the last listing, and from those of the last Defer ns
 	NoteEffectsRead    = "app-read"        // every effect that existed Defer ns ago has been recorded
 	NoteEffectsFinal   = "app-final"       // the effects were read for the last time; the brokers held Size messages for the application and its output, unless Text says that this is unknown; neither had changed for Defer ns
 	NoteEffectsUnknown = "app-unreadable"  // the effects could not be read at the end of the run; Text says why
@@ -42,6 +43,7 @@ const (
 // The faults at a step.
 const (
 	AtStepKill        = "kill"         // the instance is killed
+	AtStepKillAfter   = "kill-after"   // the instance is killed just after the step; the other faults come before it
 	AtStepKillProcess = "kill-process" // only the process that makes the step is killed
 	AtStepHold        = "hold"         // the thread is held, and then goes on
 	AtStepHoldKill    = "hold-kill"    // the thread is held, and then the instance is killed
@@ -53,7 +55,7 @@ const (
 	NoteAppChecked   = "app-checked"   // the check begins
 	NoteAppRecovered = "app-recovered" // a new input has had its effect
 	NoteAppStalled   = "app-stalled"   // the harness has stopped waiting, and restarts the instances
-	NoteAppDependent = "app-dependent" // Target does not work alone even after that restart, so the check shows nothing
+	NoteAppDependent = "app-dependent" // Target does not work alone even after that restart, and may need the others, so the check shows nothing
 )
 
 // What an application promises about the number of effects of one input.

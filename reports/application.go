@@ -120,6 +120,9 @@ func (r Run) applicationAdvice(verdict checker.Verdict) string {
 	if r.BuiltinApplication && aboutApplication(slug) {
 		return "The application is Pestle's own copier, which commits its offsets in its transactions, so look for the cause in the brokers. The copier's errors are in logs/application-*.log."
 	}
+	if slug == checker.ApplicationProgress && v.Code == "application-stopped-working" && v.ID == "" {
+		return "Check that the program that accepts the inputs reconnects after an error. The output of application.send.command is in logs/producer-*.log."
+	}
 	if slug == checker.NoLostEffects {
 		return r.lossAdvice(v)
 	}
@@ -144,15 +147,16 @@ func (r Run) lossAdvice(v checker.Violation) string {
 	case v.Code == "input-stranded":
 		advice = "Nothing takes over a delivery whose consumer has gone. Claim pending messages, or give deliveries a timeout."
 	case resent && v.Headline != "":
-		advice = "The first try did only part of the work, and the retry was accepted without the rest. Make the writes in one transaction, for example with an outbox, or let a retry repeat all of them."
+		advice = "The first try did only part of the work, and the retry was accepted without the rest. Make the writes in one transaction, for example with an outbox, or let a retry repeat all of them. If an HTTP status of 409 means \"still in progress\" for you, list it in application.send.http.unknown."
 	case fault == history.AtStepKillProcess:
 		advice = "The instance outlived its child process, and gave up that process's input. Make it requeue the input of a child that dies."
 	case fault == history.AtStepHoldKill:
 		advice = "Another thread acknowledged the input, or committed an offset beyond it, while its handler stood still. Let it commit only what has been handled."
 	case fault == "outage":
 		advice = "Check that a failed write is retried or fails its input, and that a sender waits for the broker to confirm a durable message."
-	case v.Trial == "" && r.Application != nil && r.Application.Standard:
-		advice = "No fault explains the loss. Check that the application neither filters nor drops such an input."
+	}
+	if v.Headline == "" && r.Application != nil && r.Application.Standard {
+		advice = "No fault was aimed at this input, so first check that the application does not filter it out. " + advice
 	}
 	return advice + slowRetry
 }

@@ -30,6 +30,7 @@ type stepView struct {
 
 type trialView struct {
 	Label  string
+	After  bool    // the fault came after its step, not before
 	Status Outcome // Inconclusive if the fault did not take effect
 }
 
@@ -63,7 +64,10 @@ func (a *Application) view(verdict checker.Verdict) *applicationView {
 			continue
 		}
 		action, _, _ := strings.Cut(t.Name, "/")
-		shown.Label = cmp.Or(map[string]string{history.AtStepKillProcess: "kill of the child", history.AtStepHoldKill: "hold and kill"}[action], action)
+		shown.Label = cmp.Or(map[string]string{
+			history.AtStepKill: "kill before", history.AtStepKillAfter: "kill after", history.AtStepKillProcess: "kill of the child", history.AtStepHoldKill: "hold and kill",
+		}[action], action)
+		shown.After = action == history.AtStepKillAfter
 		s := &v.Steps[t.Step-1]
 		s.Trials, s.Failed = append(s.Trials, shown), s.Failed || shown.Status == Failed
 	}
@@ -114,6 +118,9 @@ func (a *Application) Warnings() (list []string) {
 	if !a.Standard {
 		list = append(list, "Only timed faults were used, which rarely hit the gap between two writes. Use faults: standard for a fault at each step.")
 	}
+	if a.senderHung {
+		list = append(list, "application.send.command stopped answering and was restarted, which is no violation. If it is your production code, give its calls a timeout.")
+	}
 	for _, in := range a.Instances {
 		if in.Unchecked {
 			list = append(list, in.Name+" does not work while the other instances are stopped, even after a restart, so its recovery was not checked.")
@@ -122,13 +129,13 @@ func (a *Application) Warnings() (list []string) {
 	return list
 }
 
-// applicationSteps returns the steps of an input, and the faults before each.
+// applicationSteps returns the steps of an input, and the faults at each.
 func (s *summary) applicationSteps() string {
 	v := s.run.Application.view(s.verdict)
 	if v == nil || len(v.Steps) == 0 {
 		return ""
 	}
-	text := "Steps of one input, and the faults just before each:\n"
+	text := "Steps of one input, and the faults at each:\n"
 	for _, step := range v.Steps {
 		var tried []string
 		for _, t := range step.Trials {

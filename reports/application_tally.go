@@ -22,9 +22,10 @@ type Application struct {
 	Trials    []ApplicationTrial    `json:"trials"`
 	Instances []ApplicationInstance `json:"instances"`
 
-	input    workload.Input
-	programs []string // names of the processes that are no stores
-	learned  bool     // the run got as far as looking for steps
+	input      workload.Input
+	programs   []string // names of the processes that are no stores
+	senderHung bool
+	learned    bool // the run got as far as looking for steps
 }
 
 // ApplicationStep is one write that the application makes for an input.
@@ -84,6 +85,8 @@ func (t *applicationTally) observe(e *history.Event) {
 		t.Untraced = cmp.Or(t.Untraced, e.Text)
 	case history.NoteAppStep:
 		t.Steps = append(t.Steps, ApplicationStep{Number: e.Try, Process: e.Target, Name: e.Text, Sample: e.Peer, ByPosition: e.Size > 0})
+	case history.NoteAppSenderHung:
+		t.senderHung = true
 	case history.NoteAppLearned:
 		t.learned = true
 	case history.NoteAppStruck, history.NoteAppMissed:

@@ -54,7 +54,7 @@ func TestReportsMarkTheFailingStep(t *testing.T) {
 		history.Event{What: history.NoteEffect, ID: "producer-1-58"},
 		history.Event{What: history.NoteAppLogTail, Target: "application-2", Text: "<worker lost>"},
 	)
-	wantParts(t, summary, "FAIL A crash loses input 1210000576 (producer-1-57).", "1 the ack: kill > 2 the insert (<b>): kill of the child FAILS",
+	wantParts(t, summary, "FAIL A crash loses input 1210000576 (producer-1-57).", "1 the ack: kill before > 2 the insert (<b>): kill of the child FAILS",
 		"application-2: <worker lost>", "outlived its child")
 	wantParts(t, html, `<li class="failing">`, "<code>&lt;b&gt;</code>", "&lt;worker lost&gt;",
 		"application-1 over time: 1 in total", "application-2 over time: 0 in total")

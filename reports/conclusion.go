@@ -49,6 +49,8 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 		switch {
 		case run.Partial:
 			next = run.Command
+		case run.Application != nil && run.Application.Standard && dir != "": // its causes have their own advice
+			next = "pestle check " + format.QuotedPath(dir) + " --verbose"
 		case len(run.LeftOut) > 0:
 			next = "pestle doctor"
 		case aboutCommand.MatchString(verdict.Reason):

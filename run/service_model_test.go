@@ -22,6 +22,9 @@ type serviceModel struct {
 	hangs     []string // the instances that never reconnect
 	standby   bool     // only the oldest instance gets inputs
 	useless   string   // an instance that never takes an input
+	locked    bool     // an instance never works again after a kill
+	named     bool     // each instance is a program with its own name
+	unseen    string   // a step that the tracer does not see
 	timer     bool     // another thread acknowledges an input that has been held for 5 s
 
 	t        *testing.T
@@ -38,6 +41,7 @@ type serviceModel struct {
 	draining bool
 	armed    string
 	settleAt int64
+	killed   []string
 	wasted   int // kills of an instance that was starting
 }
 
@@ -58,6 +62,9 @@ func (s *serviceModel) run(t *testing.T, standard *scenarios.Standard, listed ..
 	plan.Target.Nodes, plan.Workload.Consumers, plan.Phases.Quiet, plan.Standard = 1, nil, nil, standard
 	plan.Phases.WarmUpWithin, plan.Phases.Recovery = minute, 4*second
 	plan.Workload.Application = &scenarios.Application{Command: []string{"service"}, Instances: max(s.instances, 1), Guarantee: history.EffectsAtLeastOnce}
+	if a := plan.Workload.Application; s.named {
+		a.Processes = []scenarios.Service{{Name: "other", Command: a.Command, Instances: 1}}
+	}
 	s.t, s.m, s.settleAt = t, New(Config{Plan: plan, RealTime: true}), never
 	s.note(history.Event{What: history.NoteApplication, Text: history.EffectsAtLeastOnce})
 	for s.now = modelTick; !s.m.Over(); s.now += modelTick {
@@ -153,19 +160,24 @@ func (s *serviceModel) work(in *modelInstance) {
 		s.note(history.Event{What: history.NoteAppOvertaken})
 	}
 	for in.input != "" && !in.paused && in.heldAt == 0 {
-		switch s.steps[in.next] {
-		case s.armed:
+		if s.steps[in.next] == s.armed {
 			s.note(history.Event{What: history.NoteAppHeld, Target: in.name, ID: in.input})
 			s.armed, in.heldAt = "", s.now
 			return
-		case "store":
-			s.note(history.Event{What: history.NoteEffect, ID: in.input})
-		case "ack":
-			in.acked = true
 		}
-		if in.next++; in.next == len(s.steps) {
-			in.input = ""
-		}
+		s.step(in)
+	}
+}
+
+func (s *serviceModel) step(in *modelInstance) {
+	switch s.steps[in.next] {
+	case "store":
+		s.note(history.Event{What: history.NoteEffect, ID: in.input})
+	case "ack":
+		in.acked = true
+	}
+	if in.next++; in.next == len(s.steps) {
+		in.input = ""
 	}
 }
 
@@ -179,7 +191,7 @@ func (s *serviceModel) execute(e Effect) {
 	case Start:
 		if role, _ := faults.RoleOf(e.Process); role == faults.Application {
 			s.note(history.Event{What: history.NoteAppStarted, Target: e.Process})
-			s.up = append(s.up, &modelInstance{name: e.Process, readyAt: s.now + s.startup})
+			s.up = append(s.up, &modelInstance{name: e.Process, readyAt: s.now + s.startup, hung: s.locked && slices.Contains(s.killed, e.Process)})
 		}
 		s.away = s.away && e.Process != "broker-1"
 		answer(Ready)
@@ -212,6 +224,9 @@ func (s *serviceModel) execute(e Effect) {
 
 func (s *serviceModel) exit(process string, how End) {
 	s.events, s.away = append(s.events, Event{Kind: Exited, Process: process, End: how}), s.away || process == "broker-1"
+	if how == Killed {
+		s.killed = append(s.killed, process)
+	}
 	s.up = slices.DeleteFunc(s.up, func(in *modelInstance) bool {
 		in.hung = in.hung || s.away && slices.Contains(s.hangs, in.name)
 		if in.name == process && in.input != "" && !in.acked {
@@ -232,11 +247,17 @@ func (s *serviceModel) instruct(c *trials.Command) {
 		}
 	case trials.Learn:
 		for i, name := range s.steps {
-			if !s.untraced {
+			if !s.untraced && name != s.unseen {
 				s.note(history.Event{What: history.NoteAppStep, Try: i + 1, Pos: name, Text: "the " + name})
 			}
 		}
 		s.note(history.Event{What: history.NoteAppLearned})
+	case trials.Pass:
+		for _, in := range s.up {
+			if in.heldAt > 0 {
+				s.step(in)
+			}
+		}
 	case trials.Arm, trials.Release:
 		s.armed = c.Name
 		for _, in := range s.up {

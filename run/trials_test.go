@@ -37,17 +37,19 @@ func TestStandardFaults(t *testing.T) {
 		service serviceModel
 		want    string
 	}{
-		"correct":                       {serviceModel{steps: storeThenAck, instances: 2}, ""},
-		"correct, with a slow start":    {serviceModel{steps: storeThenAck, instances: 2, startup: 20 * second}, ""},
-		"correct, without tracing":      {serviceModel{steps: storeThenAck, instances: 3, untraced: true}, ""},
-		"correct, with a standby":       {serviceModel{steps: storeThenAck, instances: 2, standby: true}, ""},
-		"an instance with another job":  {serviceModel{steps: storeThenAck, instances: 2, useless: "application-2"}, ""},
-		"acknowledges first":            {serviceModel{steps: ackThenStore}, "input-without-effect: a crash after the ack and before the store loses"},
-		"commits on a timer":            {serviceModel{steps: storeThenAck, timer: true}, "input-without-effect: a stall of one thread for 6s and then a crash before the store loses"},
-		"never reconnects":              {serviceModel{steps: storeThenAck, hangs: []string{"application-1"}}, "application-stopped-working: the application" + stops},
-		"one instance never reconnects": {serviceModel{steps: storeThenAck, instances: 2, hangs: secondInstance}, "instance-stopped-working: instance application-2" + stops},
-		"the same without tracing":      {serviceModel{steps: storeThenAck, instances: 2, hangs: secondInstance, untraced: true}, "instance-stopped-working: instance application-2" + stops},
-		"the standby never reconnects":  {serviceModel{steps: storeThenAck, instances: 2, hangs: secondInstance, standby: true}, "instance-stopped-working: instance application-2" + stops},
+		"correct":                        {serviceModel{steps: storeThenAck, instances: 2}, ""},
+		"correct, with a slow start":     {serviceModel{steps: storeThenAck, instances: 2, startup: 20 * second}, ""},
+		"correct, without tracing":       {serviceModel{steps: storeThenAck, instances: 3, untraced: true}, ""},
+		"correct, with a standby":        {serviceModel{steps: storeThenAck, instances: 2, standby: true}, ""},
+		"an instance with another job":   {serviceModel{steps: storeThenAck, instances: 2, useless: "application-2"}, ""},
+		"acknowledges first":             {serviceModel{steps: ackThenStore}, "input-without-effect: a crash after the ack and before the store loses"},
+		"the same, with an unseen write": {serviceModel{steps: ackThenStore, unseen: "store"}, "input-without-effect: a crash just after the ack loses"},
+		"one of two programs hangs":      {serviceModel{steps: storeThenAck, named: true, hangs: []string{"application-1"}}, "instance-stopped-working: instance application-1" + stops},
+		"commits on a timer":             {serviceModel{steps: storeThenAck, timer: true}, "input-without-effect: a stall of one thread for 6s and then a crash before the store loses"},
+		"never reconnects":               {serviceModel{steps: storeThenAck, hangs: []string{"application-1"}}, "application-stopped-working: the application" + stops},
+		"one instance never reconnects":  {serviceModel{steps: storeThenAck, instances: 2, hangs: secondInstance}, "instance-stopped-working: instance application-2" + stops},
+		"the same without tracing":       {serviceModel{steps: storeThenAck, instances: 2, hangs: secondInstance, untraced: true}, "instance-stopped-working: instance application-2" + stops},
+		"the standby never reconnects":   {serviceModel{steps: storeThenAck, instances: 2, hangs: secondInstance, standby: true}, "instance-stopped-working: instance application-2" + stops},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := test.service
@@ -64,7 +66,7 @@ func TestStandardFaults(t *testing.T) {
 func TestStandardFaultsComeInOrder(t *testing.T) {
 	s := serviceModel{steps: storeThenAck}
 	s.run(t, standard(""))
-	const want = "outage/short-idle outage/short-busy outage/long-idle outage/long-busy kill/store kill/ack hold/store hold/ack " +
+	const want = "outage/short-idle outage/short-busy outage/long-idle outage/long-busy kill/store kill-after/store kill/ack kill-after/ack hold/store hold/ack " +
 		"restart/application/0 restart/application/1 restart/application/2"
 	if got := strings.Join(s.struck(), " "); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
@@ -79,6 +81,13 @@ func TestOneStandardFaultRunsAlone(t *testing.T) {
 	s = serviceModel{steps: ackThenStore}
 	if s.run(t, standard("kill/gone")); len(s.m.LeftOut()) != 1 {
 		t.Errorf("a fault that does not exist left out %q", s.m.LeftOut())
+	}
+}
+
+func TestInstanceThatACrashBreaksForGoodIsNotExcused(t *testing.T) {
+	s := serviceModel{steps: storeThenAck, instances: 2, locked: true}
+	if got := firstFinding(s.run(t, standard("kill/store"))); !strings.HasSuffix(got, "stops working after a crash before the store") {
+		t.Errorf("got %q", got)
 	}
 }
 

@@ -56,7 +56,7 @@ func serviceKeys() []form.Key {
 		{Path: at + "instances", Shape: form.Number, Lo: 1, Hi: maxInstances, Default: "1", About: "The number of instances. An instance that exits is restarted."},
 		{Path: at + "prepare", Shape: form.Command, Lo: 1, Hi: maxClientWords, About: "A command that runs once for each instance, before its first start, such as initdb. It must succeed within two minutes."},
 		{Path: at + "store", Shape: form.Any, Form: "true or false", Default: "false", About: "Whether the process keeps data and handles no inputs itself. A store needs the key ready. It starts first and stops last, and the fault target application leaves it out."},
-		{Path: at + "user", Shape: form.Any, Form: "a user name, or UID:GID", About: "The user that runs this process's commands and owns {dir}, if Pestle runs as root. Otherwise they run as you. If the user cannot reach the run's directory, {dir} is a temporary directory until the run ends. If the user cannot enter the scenario's directory, the commands run in {dir}."},
+		{Path: at + "user", Shape: form.Any, Form: "a user name, or UID:GID", About: "The user that runs this process's commands and owns {dir}, if Pestle runs as root. The last such user that runs no store also owns {data}. Otherwise they run as you. If the user cannot reach the run's directory, {dir} is a temporary directory until the run ends. If the user cannot enter the scenario's directory, the commands run in {dir}."},
 		{Path: at + "stop_signal", Shape: form.Choice, Choices: target.StopSignals(), Default: "SIGTERM", About: "The signal that stops an instance gracefully. PostgreSQL needs SIGINT, or it waits for its clients."},
 	}, readinessKeys(at+"ready", "this process"))
 }

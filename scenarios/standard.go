@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"pestle/faults"
+	"pestle/history"
 	"pestle/internal/form"
 )
 
@@ -53,7 +54,7 @@ func standardParts() []string {
 func standardKeys() []form.Key {
 	return []form.Key{
 		{Path: standardKey, Shape: form.Map, About: "Options of faults: standard. Those faults set the pace of the inputs and the length of the run, so workload.producers.rate, phases.chaos and phases.quiet do not apply. They change the defaults of workload.producers.pending to 16, phases.warm_up.acks to 10, and phases.drain to 70s."},
-		{Path: "standard.hold", Shape: form.Duration, Lo: millisecond, Hi: longestTrial, About: "How long a thread is held at a step. It should outlast the application's commit interval and the lease of a delivery. The default is one second more than workload.msg_timeout, within 6s..31s."},
+		{Path: "standard.hold", Shape: form.Duration, Lo: millisecond, Hi: longestTrial, About: "How long a thread is held at a step. It should outlast the application's commit interval and the lease of a delivery. The default is 6s or, if repeats count, one second more than workload.msg_timeout, within 6s..31s. A seed draws as many steps for a hold as fit into 36s, and at least two."},
 		{Path: "standard.outage", Shape: form.Duration, Lo: millisecond, Hi: longestTrial, Default: "10s", About: "The length of a long outage of the brokers. Make it longer than your client library keeps trying to reconnect."},
 		{Path: "standard.recover_within", Shape: form.Duration, Lo: second, Hi: maxDrain, About: "The time in which each instance must work again after a fault. Twice the application's start time is added. The default is phases.drain, and at least 1m."},
 		{Path: "standard.skip", Shape: form.Choices, Choices: standardParts(), About: "The parts to leave out. The verdict names them."},
@@ -84,9 +85,11 @@ func (s Scenario) addStandard(p *Plan) {
 	}
 	const shortestHold = 6 * second // Kafka's clients commit every 5 s
 	v := s.file
-	p.Standard = &Standard{Hold: min(max(p.Workload.MsgTimeout+second, shortestHold), longestOwnHold), Outage: v.Number("standard.outage")}
+	p.Standard = &Standard{Hold: shortestHold, Outage: v.Number("standard.outage")}
 	if v.Has("standard.hold") {
 		p.Standard.Hold = v.Number("standard.hold")
+	} else if p.Workload.Application.Guarantee != history.EffectsAtLeastOnce { // an expired lease causes a repeat
+		p.Standard.Hold = min(max(p.Workload.MsgTimeout+second, shortestHold), longestOwnHold)
 	}
 	if v.Has("standard.recover_within") {
 		p.Standard.RecoverWithin = v.Number("standard.recover_within")
@@ -170,7 +173,7 @@ func (p Plan) writeStandard(b *strings.Builder) {
 	for _, part := range [][2]string{
 		{StandardOutages, "the brokers are away for 1s and for " + form.FormatDuration(s.Outage) + ", while the application is idle and while it is busy"},
 		{StandardStores, "each process with store: true is killed after an effect, and under load"},
-		{StandardSteps, "before each write for an input: a kill of the instance, of the process, and a hold of " + form.FormatDuration(s.Hold)},
+		{StandardSteps, "at each write for an input: a kill before it and after it, a kill of its child process, and a hold of " + form.FormatDuration(s.Hold)},
 		{StandardRestarts, "each program is stopped and killed under load"},
 	} {
 		if !slices.Contains(s.Skip, part[0]) {

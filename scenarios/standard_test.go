@@ -13,7 +13,7 @@ faults: standard
 `
 
 func TestStandardPlanSurvivesItsFileAndNamesWhatItSkips(t *testing.T) {
-	s, err := Parse("s.yaml", []byte(standardScenario), []string{"workload.msg_timeout=9s", "standard.skip=[outages]", "phases.recovery=30s"})
+	s, err := Parse("s.yaml", []byte(standardScenario), []string{"workload.msg_timeout=9s", "standard.skip=[outages]", "phases.recovery=30s", "application.guarantee=exactly-once"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -62,6 +62,9 @@ func Run(ctx context.Context, o RunOptions) (Shrunk, error) {
 	if err != nil {
 		return Shrunk{}, fmt.Errorf("shrink %s: %w", o.Run, err)
 	}
+	if plan.Standard != nil {
+		return Shrunk{}, fmt.Errorf("%w: standard faults are not shrunk; %s repeats the failing one alone", errors.ErrUnsupported, page.ReplayCommand(o.Run))
+	}
 	recorded, err := reports.ReadVerdict(o.Run)
 	if err != nil {
 		return Shrunk{}, fmt.Errorf("shrink %s: %w", o.Run, err)

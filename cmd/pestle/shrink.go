@@ -92,7 +92,7 @@ func shrinkRun(cmd *cobra.Command, run string, f shrinkFlags) error {
 	switch {
 	case errors.Is(err, shrink.ErrNoFailure):
 		return &exitError{Code: exitInconclusive, Err: err}
-	case errors.Is(err, campaign.ErrInUse), errors.Is(err, os.ErrNotExist):
+	case errors.Is(err, campaign.ErrInUse), errors.Is(err, errors.ErrUnsupported), errors.Is(err, os.ErrNotExist):
 		return err
 	case err != nil:
 		return harness(err)

@@ -171,7 +171,9 @@ func (l *runner) pollEffects(ctx context.Context) {
 			if a.listErr = nil; a.Output != "" && len(a.links) == 0 {
 				return
 			}
-			a.ledger.Listed(listing, false)
+			if len(a.List) > 0 {
+				a.ledger.Listed(time.Now(), listing, false)
+			}
 			l.noteApplication(history.Event{What: history.NoteEffectsRead, Defer: int64(time.Since(began))})
 			if backlog.Known {
 				a.backlog = backlog
@@ -272,11 +274,12 @@ func (l *runner) finishEffects() {
 	}
 	a.stopWatching()
 	l.noteLogTails("")
+	l.noteHungSenders()
 	var err error
 	for try := 0; try < lastListingTries && len(a.List) > 0; try++ {
 		var listing []byte
 		if listing, err = l.list(l.ctx); err == nil {
-			a.ledger.Listed(listing, true)
+			a.ledger.Listed(time.Now(), listing, true)
 			break
 		}
 		time.Sleep(readEffectsEvery)

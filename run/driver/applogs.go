@@ -1,12 +1,15 @@
 package driver
 
 import (
+	"bytes"
+	"os"
 	"strings"
 
 	"pestle/faults"
 	"pestle/history"
 	"pestle/internal/rundir"
 	"pestle/run/internal/effects"
+	"pestle/run/internal/sender"
 	"pestle/scenarios"
 )
 
@@ -31,6 +34,15 @@ func (l *runner) noteLogTails(instance string) {
 	for _, p := range l.loggers() {
 		if instance == "" || instance == p.Name {
 			l.noteApplication(history.Event{What: history.NoteAppLogTail, Target: p.Name, Text: strings.Join(effects.Tail(rundir.Log(l.Dir, p.Name), lines), "\n")})
+		}
+	}
+}
+
+// noteHungSenders records the producers that had to restart the user's command.
+func (l *runner) noteHungSenders() {
+	for _, p := range l.Plan.Workload.Producers {
+		if log, err := os.ReadFile(rundir.Log(l.Dir, p.Name)); err == nil && bytes.Contains(log, []byte(sender.HungLine)) {
+			l.noteApplication(history.Event{What: history.NoteAppSenderHung, Target: p.Name})
 		}
 	}
 }

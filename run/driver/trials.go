@@ -104,6 +104,8 @@ func (l *runner) instruct(c *trials.Command) {
 		t.watcher.Expect(c.Name)
 	case trials.Arm:
 		l.arm(c.Name)
+	case trials.Pass:
+		t.watcher.Pass()
 	case trials.Release:
 		t.armings++
 		t.held = ""

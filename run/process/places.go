@@ -53,6 +53,9 @@ func (h *Host) makePlaces() error {
 		home := filepath.Clean(h.dataDir(p.Name))
 		at := place{driver.Place{Address: net.JoinHostPort(host, port), Dir: home}, reservation, home}
 		err = at.makeDir(h.layout.Plan.Workload.Application, p)
+		if err == nil && at.User != nil && !p.Store { // root can still write to {data}
+			err = os.Chown(h.dataDir(string(faults.Application)), int(at.User.Uid), int(at.User.Gid))
+		}
 		if h.places[p.Name] = at; err != nil {
 			return fmt.Errorf("set up %s: %w", p.Name, err)
 		}

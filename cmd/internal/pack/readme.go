@@ -53,6 +53,9 @@ func (p *packer) title() string {
 	case f.violated() && f.cause.Property == checker.Invariants: // the cause is only the invariant's name
 		return format.Printable(p.system() + ": " + cmp.Or(checker.DescribeInvariant(f.cause.Code), f.cause.Text))
 	case f.violated():
+		if f.Run.Application != nil {
+			return format.Printable("An application on " + p.system() + ": " + f.cause.Text)
+		}
 		return format.Printable(p.system() + ": " + f.cause.Text)
 	case len(f.differences()) > 0:
 		return format.Printable(p.system() + ": the replicas of " + f.differences()[0].Of + " differ")
@@ -222,6 +225,15 @@ func (p *packer) describeSetup(m *markdown) {
 	if c := f.Run.Client; c != nil {
 		client = strings.TrimSuffix(c.Command+"; "+c.Version, "; ")
 	}
+	var programs []string
+	if a := f.Plan.Workload.Application; a != nil {
+		for _, s := range a.Services() {
+			programs = append(programs, strings.Join(s.Command, " "))
+		}
+		if a.OwnInputs() {
+			client = cmp.Or(strings.Join(a.Send.Command, " "), "HTTP requests to the application")
+		}
+	}
 	m.heading("Setup")
 	m.WriteString("\n| | |\n|---|---|\n")
 	for _, row := range [][2]string{
@@ -233,6 +245,7 @@ func (p *packer) describeSetup(m *markdown) {
 		{"Clients", fmt.Sprintf("%s and %s; %s acknowledged", format.Counted(int64(len(f.Plan.Workload.Producers)), "producer"),
 			format.Counted(int64(len(f.Plan.Workload.Consumers)), "consumer"), format.Counted(f.File.Totals.Acked, "message"))},
 		{"Client program", client},
+		{"Application", strings.Join(programs, "; ")},
 		{"Faults that took effect", orNone(faults)},
 		{"Harness", fmt.Sprintf("Pestle %s on %s/%s with %s", env.Pestle, env.OS, env.Arch, format.Counted(int64(env.CPUs), "CPU"))},
 	} {

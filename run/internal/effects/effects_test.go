@@ -30,11 +30,11 @@ func (tr *transcript) want(t *testing.T, lines ...string) {
 func TestListingsAreRecordedAsChanges(t *testing.T) {
 	var tr transcript
 	l := NewLedger(planWith(history.EffectsExactlyOnce), tr.note)
-	l.Listed([]byte("producer-1-1\r\n\n7|producer-1-2|paid"), false)
+	l.Listed(time.Unix(0, 0), []byte("producer-1-1\r\n\n7|producer-1-2|paid"), false)
 	tr.want(t, "app-effect producer-1-1", "app-effect producer-1-2")
-	l.Listed(nil, false)
+	l.Listed(time.Unix(0, 0), nil, false)
 	tr.want(t)
-	l.Listed([]byte("producer-1-2\nNULL\nproducer-1-2\n"), true)
+	l.Listed(time.Unix(0, 0), []byte("producer-1-2\nNULL\nproducer-1-2\n"), true)
 	tr.want(t, "app-effect NULL", "app-effect producer-1-2", "app-effect-gone producer-1-1")
 }
 
@@ -67,7 +67,7 @@ func planWith(guarantee string) scenarios.Plan {
 func TestRecordIsOneEffectOfEachInputThatItNames(t *testing.T) {
 	const record = `{"key": "producer-1-1", "orders": ["producer-1-1", "producer-1-2"]}`
 	var tr transcript
-	NewLedger(planWith(history.EffectsExactlyOnce), tr.note).Listed([]byte(record), true)
+	NewLedger(planWith(history.EffectsExactlyOnce), tr.note).Listed(time.Unix(0, 0), []byte(record), true)
 	tr.want(t, "app-effect producer-1-1", "app-effect producer-1-2")
 	NewLedger(planWith(history.EffectsExactlyOnce), tr.note).Delivered("out", workload.Delivery{Body: []byte(record), Position: "7"}, true)
 	tr.want(t, "app-effect producer-1-1 7", "app-effect producer-1-2 7")
@@ -101,7 +101,7 @@ func TestSettled(t *testing.T) {
 		l := NewLedger(planWith(test.guarantee), func(history.Event) {})
 		l.Acked("producer-1-1")
 		if !test.missing {
-			l.Listed([]byte("producer-1-1"), false)
+			l.Listed(time.Unix(0, 0), []byte("producer-1-1"), false)
 		}
 		got := never
 		for s := 0; s < 60 && got == never; s++ {
@@ -130,4 +130,15 @@ func TestLogReportsWholeLinesThatNameAnInput(t *testing.T) {
 	tr.want(t)
 	readAfter("started\ngot producer-1-12\n")
 	tr.want(t, "app-logged producer-1-12 got producer-1-12")
+}
+
+func TestDisappearanceHasTheTimeSinceWhichTheEffectIsMissing(t *testing.T) {
+	var last history.Event
+	l := NewLedger(planWith(history.EffectsAtLeastOnce), func(e history.Event) { last = e })
+	for i, listing := range []string{"producer-1-1", "", "producer-1-1", "", "", ""} {
+		l.Listed(time.Unix(int64(i), 0), []byte(listing), i == 5)
+	}
+	if last.What != history.NoteEffectGone || last.Defer != 2e9 {
+		t.Errorf("got %+v", last)
+	}
 }

@@ -4,7 +4,7 @@
 //
 //	ledger := effects.NewLedger(plan, note)
 //	ledger.Acked("producer-1-1")
-//	ledger.Listed(output)           // notes the new effects
+//	ledger.Listed(now, output, false)        // notes the new effects
 //	if ledger.Settled(now, backlog) { … }
 package effects
 
@@ -33,9 +33,10 @@ type Ledger struct {
 	repeatsCount bool
 	note         func(history.Event)
 
-	copies    map[effect]int
-	positions map[placed]bool
-	missing   map[string]bool // the acked inputs without an effect
+	copies     map[effect]int
+	absentFrom map[effect]time.Time // since when the listings have had fewer copies than before
+	positions  map[placed]bool
+	missing    map[string]bool // the acked inputs without an effect
 
 	changed    bool // an effect was found since the last call of Settled
 	backlog    Backlog
@@ -67,7 +68,7 @@ func NewLedger(plan scenarios.Plan, note func(history.Event)) *Ledger {
 	l := &Ledger{
 		input: a.Input, repeatsCount: a.Guarantee != history.EffectsAtLeastOnce, note: note,
 		recovery: time.Duration(plan.Phases.Recovery), lease: time.Duration(plan.Workload.MsgTimeout), drain: time.Duration(plan.Phases.DrainWithin),
-		copies: map[effect]int{}, positions: map[placed]bool{}, missing: map[string]bool{},
+		copies: map[effect]int{}, positions: map[placed]bool{}, missing: map[string]bool{}, absentFrom: map[effect]time.Time{},
 	}
 	if a.Builtin == "" { // Pestle's own program has no timers
 		l.watch = l.recovery
@@ -116,7 +117,7 @@ func (l *Ledger) found(e effect, d workload.Delivery) {
 
 // Listed records the effects in a complete listing of the store that earlier listings did not
 // have. If it is the last listing, Listed also records those that have disappeared.
-func (l *Ledger) Listed(output []byte, last bool) {
+func (l *Ledger) Listed(now time.Time, output []byte, last bool) {
 	listed := make(map[effect]int, len(l.copies))
 	for line := range bytes.Lines(output) {
 		for _, e := range l.effectsIn(line) {
@@ -125,12 +126,19 @@ func (l *Ledger) Listed(output []byte, last bool) {
 			}
 		}
 	}
+	for e, copies := range l.copies {
+		if listed[e] >= copies {
+			delete(l.absentFrom, e)
+		} else if l.absentFrom[e].IsZero() {
+			l.absentFrom[e] = now
+		}
+	}
 	if !last {
 		return
 	}
 	for _, e := range slices.SortedFunc(maps.Keys(l.copies), func(a, b effect) int { return strings.Compare(a.id, b.id) }) {
 		for ; e.id != "" && l.copies[e] > listed[e]; l.copies[e]-- {
-			l.note(history.Event{What: history.NoteEffectGone, ID: e.id})
+			l.note(history.Event{What: history.NoteEffectGone, ID: e.id, Defer: int64(now.Sub(l.absentFrom[e]))})
 		}
 	}
 }

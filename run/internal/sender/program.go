@@ -57,6 +57,9 @@ func (p *program) hasAnswered() bool {
 	return p.proven
 }
 
+// HungLine is written to the producer's log when its program has to be restarted.
+const HungLine = "pestle: application.send.command has stopped answering, and is restarted"
+
 // supervise keeps the program running until ctx is done. An error is a clause that says why the
 // program cannot be used.
 func (p *program) supervise(ctx context.Context) error {
@@ -154,6 +157,7 @@ func (p *program) serve(ctx context.Context, stdin io.Writer, answers <-chan ans
 			}
 		case <-overdue:
 			if p.hasAnswered() {
+				fmt.Fprintln(p.log, HungLine)
 				return nil
 			}
 			return fmt.Errorf("did not answer its first input in %v; it must read line by line, print accepted, refused or unknown, and flush its output; if it only starts slowly, raise application.send.answer_within", p.within)

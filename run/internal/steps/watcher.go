@@ -180,6 +180,15 @@ func (w *Watcher) KillProcess() error {
 	return nil
 }
 
+// Pass lets the held thread make its call, and holds it again as soon as the call returns.
+func (w *Watcher) Pass() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.held != nil {
+		w.held.launcher.send(tracer.Pass, w.held.tid)
+	}
+}
+
 // Release disarms the Watcher, and lets a held thread go on if it is alive.
 func (w *Watcher) Release() {
 	w.mu.Lock()

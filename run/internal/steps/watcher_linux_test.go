@@ -225,6 +225,20 @@ func TestHeldWriteNeverHappensAfterAKill(t *testing.T) {
 	}
 }
 
+func TestPassMakesOnlyTheHeldWrite(t *testing.T) {
+	b := newBench(t)
+	input := b.holdBeforeStore(false, self(), "worker")
+	b.Pass()
+	b.await("the held write", func() bool { return b.stored(input) })
+	fmt.Fprintln(b.conn, "ping")
+	b.await("another thread's write", b.OthersWrote)
+	if _, err := os.Stat(filepath.Join(b.dir, input+".done")); err == nil {
+		t.Error("the thread went on after its write")
+	}
+	b.Release()
+	b.wantLine("stored " + input)
+}
+
 func TestKillProcessSparesThePool(t *testing.T) {
 	b := newBench(t)
 	input := b.holdBeforeStore(true, self(), "pool")

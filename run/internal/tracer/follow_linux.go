@@ -71,6 +71,8 @@ func (t *tracer) handleStop(th *thread, status unix.WaitStatus) {
 		if th.atExit != nil {
 			request = unix.PTRACE_SYSCALL
 		}
+	case sig == callExit && th.waiting: // after the order Pass
+		return
 	case sig == callExit:
 		t.leaveCall(th)
 	case event == unix.PTRACE_EVENT_EXEC:
@@ -128,6 +130,8 @@ func (t *tracer) obey(o Order) {
 	case o.Verb == Kill:
 		th.waiting = false
 		_ = unix.Kill(th.process.pid, unix.SIGKILL) // fails if the process is already dead
+	case o.Verb == Pass:
+		_ = ptrace(unix.PTRACE_SYSCALL, th.tid, 0) // fails if the thread has been killed
 	case o.Verb == Resume:
 		th.waiting = false
 		_ = ptrace(unix.PTRACE_CONT, th.tid, 0) // fails if the thread has been killed

@@ -64,12 +64,13 @@ const (
 	Ask                    // make each thread wait before a change
 	Resume                 // let a waiting thread go on
 	Kill                   // kill the process of a waiting thread
+	Pass                   // let a waiting thread make its call, and then wait again
 )
 
 // Order is a value of the harness's gob stream.
 type Order struct {
 	Verb Verb
-	TID  int // the thread, for Resume and Kill
+	TID  int // the thread, for Resume, Kill and Pass
 }
 
 // SocketName is the name of the harness's socket in its directory.

@@ -24,6 +24,7 @@ const (
 type inputs struct {
 	byID     map[string]*input
 	sentBy   map[string]int // number of inputs of each producer
+	together map[pair]bool  // both services have handled one input before the first fault
 	latest   *input
 	sent     int   // number of inputs, which also numbers them
 	done     int   // the highest number of an input with an effect
@@ -32,6 +33,8 @@ type inputs struct {
 	effectAt int64
 	turn     int // counts the Send commands, which go to the producers in turn
 }
+
+type pair struct{ one, other string }
 
 type input struct {
 	id               string
@@ -48,11 +51,12 @@ func (r *Runner) observeInput(e *history.Event) {
 		r.sentBy[e.Src]++
 		r.latest, r.activeAt = &input{id: e.ID, number: r.sent, sentAt: now}, now
 		r.byID[e.ID] = r.latest
-	case in == nil || in.effectAt > 0:
+	case in == nil:
 	case e.What == history.NoteAppHandled:
 		if by := r.instance(e.Target); by != nil && !slices.Contains(in.handlers, by) {
-			in.handlers = append(in.handlers, by)
+			r.addHandler(in, by)
 		}
+	case in.effectAt > 0:
 	case e.What == history.NoteAppLogged:
 		if by := r.instance(e.Target); by != nil && in.sentAt > by.startedAt {
 			by.working = true
@@ -61,6 +65,16 @@ func (r *Runner) observeInput(e *history.Event) {
 		in.effectAt, r.effectAt, r.activeAt, r.done = now, now, now, max(r.done, in.number)
 		r.effects++
 		r.credit(in)
+	}
+}
+
+func (r *Runner) addHandler(in *input, by *instance) {
+	in.handlers, by.handled = append(in.handlers, by), max(by.handled, in.number)
+	if r.trials > 0 { // after a fault, a redelivery gives an input several handlers too
+		return
+	}
+	for _, other := range in.handlers {
+		r.together[pair{by.service, other.service}], r.together[pair{other.service, by.service}] = true, true
 	}
 }
 
@@ -79,7 +93,7 @@ func (r *Runner) credit(in *input) {
 		}
 	}
 	for _, by := range in.handlers {
-		if !slices.ContainsFunc(r.siblings(by), func(other *instance) bool { return slices.Contains(in.handlers, other) }) {
+		if !slices.ContainsFunc(r.rivals(by), func(other *instance) bool { return slices.Contains(in.handlers, other) }) {
 			by.proven = max(by.proven, in.number)
 		}
 	}

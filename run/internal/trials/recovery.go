@@ -12,7 +12,7 @@ import (
 // One working instance hides the others, and an instance without work may be a healthy standby.
 // The check therefore goes from cheap evidence to certain evidence: the tracer sees the instance
 // handle an input; or inputs have effects while the other instances are paused; or while they are
-// stopped. An instance that fails all three has stalled if a restart makes it work.
+// stopped. An instance that fails all three has stalled, unless it only needs the others.
 
 const (
 	// shareWithin is the time in which a working instance usually gets one of the inputs.
@@ -65,7 +65,7 @@ func (r *Runner) checkRecovery(thorough bool) task {
 // number is above before.
 func (r *Runner) checkInstances(before int, thorough bool) task {
 	unproven := func(in *instance) bool {
-		return in.proven <= before && len(r.siblings(in)) > 0 && !in.dependent && (thorough || !in.standby) && !r.stalled
+		return in.proven <= before && len(r.rivals(in)) > 0 && !in.dependent && (thorough || !in.standby) && !r.stalled
 	}
 	var tasks []task
 	if r.traced {
@@ -87,7 +87,7 @@ func (r *Runner) checkInstances(before int, thorough bool) task {
 // checkBesidePaused can only clear an instance: a paused one may hold its partitions or a lock.
 func (r *Runner) checkBesidePaused(in *instance) task {
 	var works bool
-	paused := r.inject(faults.Pause, "", namesOf(r.siblings(in))...)
+	paused := r.inject(faults.Pause, "", namesOf(r.rivals(in))...)
 	return inOrder(paused.begun, r.awaitWork(shareWithin+r.startup+4*r.handling, &works), paused.heal, do(func() {
 		if works {
 			in.proven = r.sent
@@ -98,7 +98,7 @@ func (r *Runner) checkBesidePaused(in *instance) task {
 // checkAlone stops the other instances, and waits for this one to take over.
 func (r *Runner) checkAlone(in *instance) task {
 	var works bool
-	others := r.siblings(in)
+	others := r.rivals(in)
 	stopped := r.inject(faults.Stop, "", namesOf(others)...)
 	return inOrder(
 		stopped.begun, r.note(history.NoteAppChecked, in.name), r.awaitWork(r.patience(), &works),
@@ -109,15 +109,28 @@ func (r *Runner) checkAlone(in *instance) task {
 			if works {
 				return r.note(history.NoteAppRecovered, in.name)
 			}
-			return inOrder(r.note(history.NoteAppStalled, in.name), r.restart(in), r.awaitWork(r.patience(), &works), decide(func() task {
-				if r.stalled, in.dependent = works, !works; works {
+			return inOrder(r.note(history.NoteAppStalled, in.name), r.restart(in), r.awaitWork(r.patience(), &works), stopped.heal, decide(func() task {
+				if r.stalled = works; works {
 					return nil
 				}
-				return r.note(history.NoteAppDependent, in.name)
+				return r.checkDependence(in)
 			}))
 		}),
 		stopped.heal,
 	)
+}
+
+// checkDependence decides about an instance that does not work alone even after a restart. If it
+// has handled inputs before, it must do so again now that the others are back.
+func (r *Runner) checkDependence(in *instance) task {
+	before := r.sent
+	excused := func() bool { return in.handled == 0 || in.handled > before }
+	return inOrder(r.feeding(r.within(r.patience(), excused)), decide(func() task {
+		if in.dependent, r.stalled = excused(), !excused(); r.stalled {
+			return nil
+		}
+		return r.note(history.NoteAppDependent, in.name)
+	}))
 }
 
 func (r *Runner) restart(list ...*instance) task {

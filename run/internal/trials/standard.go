@@ -44,7 +44,7 @@ func (r *Runner) WarmUp(warm func() bool) { r.task = r.feeding(warm) }
 func (r *Runner) RunStandard() {
 	// An instance that is still starting would miss the first outage.
 	started := r.feeding(r.within(shareWithin+r.startup, func() bool {
-		return r.world.Ready(faults.Application) && !slices.ContainsFunc(r.instances, func(in *instance) bool { return in.proven == 0 && len(r.siblings(in)) > 0 })
+		return r.world.Ready(faults.Application) && !slices.ContainsFunc(r.instances, func(in *instance) bool { return in.handled == 0 && len(r.instances) > 1 })
 	}))
 	r.task = inOrder(
 		started, r.learn(),
@@ -57,6 +57,8 @@ func (r *Runner) RunStandard() {
 				r.world.LeaveOut("this run has no fault " + strconv.Quote(only) + " (standard.only); if the application's steps have changed, run all faults")
 			} else if r.stalled {
 				r.world.LeaveOut("the remaining faults were not injected, because the application or a broker had not recovered")
+			} else if r.aimed && len(r.covered) == 0 {
+				r.world.LeaveOut("no fault reached a step of the application, which no longer made the writes that it made at first")
 			}
 		}),
 	)
@@ -83,7 +85,7 @@ func (r *Runner) begin(t *trial) task {
 		return nil
 	}
 	r.trials++
-	r.current = t.what
+	r.current, r.aimed = t.what, r.aimed || t.step > 0
 	return inOrder(r.idle(), r.rest, do(func() { r.world.Note(t.note(history.NoteAppTrial)) }), t.run, decide(func() task {
 		if !t.done {
 			r.world.Note(t.note(history.NoteAppMissed))

@@ -22,9 +22,10 @@ const (
 	// headStart lets other threads send what the held thread has passed to them, such as an
 	// acknowledgement, before a kill.
 	headStart = 250 * millisecond
-	// A hold takes seconds, so a seed draws this many steps for it. It repeats a few of the holds
-	// that ended in a kill, and then lets the thread go on.
-	mostHolds, mostRepeatedHolds = 6, 2
+	// A hold takes seconds, so a seed draws as many steps for it as fit into holdBudget. It repeats
+	// a few of the holds that ended in a kill, and then lets the thread go on.
+	holdBudget                     = 36 * second
+	fewestHolds, mostRepeatedHolds = 2, 2
 )
 
 // tracing is what the tracer has reported.
@@ -35,6 +36,7 @@ type tracing struct {
 	held        *history.Event // the note about the thread that is being held, or nil
 	overtaken   bool           // other threads of the held instance have written since
 	childKilled bool           // the process of the held thread has been killed
+	aimed       bool           // a trial at a step has begun
 	covered     []string       // the services that have had a fault at a step
 }
 
@@ -137,16 +139,18 @@ func (r *Runner) stepsOf(service string) []step {
 // place says where a step is, such as "after the write to PostgreSQL and before the write to Redis".
 func (r *Runner) place(s step) string {
 	own := r.stepsOf(s.service)
-	name := func(s step) string {
-		if slices.ContainsFunc(own, func(other step) bool { return other != s && other.name == s.name }) {
-			return s.name + " (step " + strconv.Itoa(s.number) + ")"
-		}
-		return s.name
-	}
 	if i := slices.Index(own, s); i > 0 {
-		return "after " + name(own[i-1]) + " and before " + name(s)
+		return "after " + r.nameOf(own[i-1]) + " and before " + r.nameOf(s)
 	}
-	return "before " + name(s)
+	return "before " + r.nameOf(s)
+}
+
+// nameOf returns a step's name, with its number if its service has several of that name.
+func (r *Runner) nameOf(s step) string {
+	if slices.ContainsFunc(r.stepsOf(s.service), func(other step) bool { return other != s && other.name == s.name }) {
+		return s.name + " (step " + strconv.Itoa(s.number) + ")"
+	}
+	return s.name
 }
 
 // stepTrials returns the trials at the steps, the quick ones first.
@@ -155,6 +159,12 @@ func (r *Runner) stepTrials() (list []*trial) {
 		list = append(list, r.atStep(s, history.AtStepKill, "a crash"+of(s.service), func(t *trial) task {
 			return inOrder(r.sleep(headStart), r.killHeld(t))
 		}))
+		// This also comes before whatever the tracer cannot see, such as a write through mmap.
+		after := r.atStep(s, history.AtStepKillAfter, "", func(t *trial) task {
+			return inOrder(r.command(Pass, ""), r.sleep(headStart), r.killHeld(t))
+		})
+		after.what = "a crash" + of(s.service) + " just after " + r.nameOf(s)
+		list = append(list, after)
 		if s.child {
 			list = append(list, r.atStep(s, history.AtStepKillProcess, "a crash of one child process"+of(s.service), func(t *trial) task {
 				return inOrder(r.sleep(headStart), r.command(KillProcess, ""), r.within(second, func() bool {
@@ -167,7 +177,7 @@ func (r *Runner) stepTrials() (list []*trial) {
 		}
 	}
 	drawn, rng := slices.Clone(r.steps), r.stream("holds")
-	for len(drawn) > mostHolds && r.plan.Standard.Only == "" {
+	for int64(len(drawn)) > max(fewestHolds, holdBudget/r.plan.Standard.Hold) && r.plan.Standard.Only == "" {
 		i := int(rng.Below(int64(len(drawn))))
 		drawn = slices.Delete(drawn, i, i+1)
 	}

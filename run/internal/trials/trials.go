@@ -85,6 +85,7 @@ const (
 	Learn                              // -> NoteAppStep for each step, then NoteAppLearned
 	Expect                             // the input Name is about to be sent, and no other is under way
 	Arm                                // hold the next thread that reaches the step Name -> NoteAppHeld
+	Pass                               // hold that thread just after its step instead
 	Release                            // undo Arm
 	KillProcess                        // kill only the process of the held thread -> NoteAppChildKilled
 )
@@ -117,6 +118,7 @@ type instance struct {
 	startedAt     int64
 	working       bool // it has finished its latest start, as far as the effects show
 	proven        int  // number of the latest input that had an effect after only it handled it
+	handled       int  // number of the latest input that the tracer saw it handle
 	standby       bool // an instance of its service gets work only if the others are gone
 	dependent     bool // it cannot work alone even after a restart, so it is not checked
 }
@@ -124,7 +126,7 @@ type instance struct {
 // New returns the Runner for a plan with an application.
 func New(plan scenarios.Plan, w World) *Runner {
 	r := &Runner{world: w, plan: plan}
-	r.byID, r.sentBy = map[string]*input{}, map[string]int{}
+	r.byID, r.sentBy, r.together = map[string]*input{}, map[string]int{}, map[pair]bool{}
 	for _, p := range scenarios.Cast(plan) {
 		switch {
 		case p.Role == faults.Broker && !p.Spare:
@@ -185,6 +187,16 @@ func (r *Runner) isStore(name string) bool {
 // siblings returns the other instances that run the same program.
 func (r *Runner) siblings(of *instance) []*instance {
 	return slices.DeleteFunc(slices.Clone(r.instances), func(in *instance) bool { return in == of || in.service != of.service })
+}
+
+// rivals returns the instances that can do an instance's work in its place: its siblings, and those
+// of other programs that have handled inputs, but never the same one as it.
+func (r *Runner) rivals(of *instance) []*instance {
+	return slices.DeleteFunc(slices.Clone(r.instances), func(in *instance) bool {
+		a, b := in.service, of.service
+		competes := a == b || r.together[pair{a, a}] && r.together[pair{b, b}] && !r.together[pair{a, b}]
+		return in == of || !competes
+	})
 }
 
 func namesOf(list []*instance) (names []string) {
