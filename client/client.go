@@ -30,11 +30,15 @@ type Client struct {
 	cfg       Config
 	publisher *publisher
 	counters  counters
+	roles     roles
 	token     atomic.Pointer[token]
 
 	open        context.Context // ends when Close is called
 	markClosing context.CancelFunc
-	closeOnce   func() error
+	closeOnce   sync.Once
+	closed      chan struct{} // closed when closeErr is final
+	closeErr    error
+	selfClosed  atomic.Bool // a handler or a callback has called Close
 
 	mu          sync.Mutex
 	subscribers int // number of subscribers that have started
@@ -60,7 +64,7 @@ func Dial(ctx context.Context, cfg Config) (*Client, error) {
 	c := &Client{cfg: cfg, fetchers: map[Channel]*fetcher{}, consumers: map[*consumer]Channel{}, paused: map[Channel]bool{}}
 	c.token.Store(newToken(cfg.Token))
 	c.open, c.markClosing = context.WithCancel(context.Background())
-	c.closeOnce = sync.OnceValue(c.shutDown)
+	c.closed = make(chan struct{})
 	attempts := make(chan error, len(cfg.Clusters))
 	c.publisher = startPublisher(c, attempts)
 	var failures []error
@@ -80,13 +84,38 @@ func Dial(ctx context.Context, cfg Config) (*Client, error) {
 // Close ends all calls of Consume and Fetch, waits for running handlers and then for pending
 // publishes, and disconnects. Each of the two waits lasts at most Config.ShutdownTimeout. It
 // returns ErrAbandoned if one was too short, and the first error of a PublishAsync without a
-// callback that failed meanwhile. A handler or a callback would wait for itself, so it must call
-// Close in a new goroutine.
-func (c *Client) Close() error { return c.closeOnce() }
+// callback that failed meanwhile.
+//
+// On the goroutine of a handler, Close starts the shutdown and waits only for pending publishes. On
+// that of a callback, it does not wait. Consume, and a Close from elsewhere, then wait for the end
+// of the shutdown and return its error.
+func (c *Client) Close() error {
+	caller := c.roles.ofCaller()
+	if caller != outsider {
+		c.selfClosed.Store(true)
+	}
+	c.closeOnce.Do(c.startClosing)
+	switch caller {
+	case runsCallbacks:
+		return nil
+	case runsHandlers:
+		return errors.Join(c.publisher.awaitPending(), c.publisher.unheardFailure())
+	default:
+		<-c.closed
+		return c.closeErr
+	}
+}
 
-func (c *Client) shutDown() error {
+func (c *Client) startClosing() {
 	c.publisher.change(func() { c.publisher.stopping = true })
 	c.change(c.markClosing)
+	go func() {
+		defer close(c.closed)
+		c.closeErr = c.shutDown()
+	}()
+}
+
+func (c *Client) shutDown() error {
 	c.subscribed.Wait() // handlers may still publish
 	err := c.publisher.close()
 	if n := c.counters.abandoned.Load(); n > 0 {

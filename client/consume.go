@@ -78,7 +78,12 @@ func (ch Channel) Consume(ctx context.Context, handler Handler, options ...Consu
 	defer ch.client.change(func() { delete(ch.client.consumers, c) })
 	err := ch.subscribe(ctx, cancel, c, func(string, error) {})
 	if left := c.awaitHandlers(returnTimeout); left > 0 {
-		return errors.Join(err, fmt.Errorf("%w: handlers of %s/%s that ignore their contexts and still run: %d", ErrAbandoned, ch.topic, ch.name, left))
+		err = errors.Join(err, fmt.Errorf("%w: handlers of %s/%s that ignore their contexts and still run: %d", ErrAbandoned, ch.topic, ch.name, left))
+	}
+	if ch.client.selfClosed.Load() && ch.client.roles.ofCaller() == outsider { // perhaps nobody else waits for the shutdown
+		if failure := ch.client.Close(); failure != nil {
+			return errors.Join(err, failure)
+		}
 	}
 	return err
 }

@@ -200,3 +200,46 @@ func TestAFetchWithoutAMajorityFails(t *testing.T) {
 		wantError(w, await(w, result), ErrUnavailable)
 	})
 }
+
+func TestAHandlerMayCloseItsClient(t *testing.T) {
+	simulate(t, Config{}, all, func(w *world) {
+		publishing, began := w.accept(), time.Now()
+		result := start(func() error {
+			return w.Channel("t", "c").Consume(w.Context(), func(ctx context.Context, _ *Delivery) error {
+				return errors.Join(w.Close(), w.PublishAsync(ctx, Message{Topic: "t", Body: []byte("last")}, nil))
+			})
+		})
+		w.acceptSubscriber().deliver(1)
+		last := publishing.expectPublish("last")
+		synctest.Wait()
+		want(w, "whether Consume has returned before the last publish", len(result) > 0, false)
+		publishing.refuse(last, nsq.CodePubFailed, "TOPIC_NOT_FOUND")
+		wantError(w, await(w, result), ErrClosed, ErrNotStored)
+		want(w, "the finished messages", w.Stats().Finished, 1)
+		want(w, "the wait", time.Since(began), 0)
+	})
+}
+
+func TestACallbackMayCloseItsClient(t *testing.T) {
+	simulate(t, Config{}, all, func(w *world) {
+		n, began, result := w.accept(), time.Now(), make(chan error, 1)
+		wantNoError(w, w.PublishAsync(w.Context(), Message{Topic: "t", Body: []byte("1")}, func(Receipt, error) { result <- w.Close() }))
+		n.store(n.expectPublish("1"))
+		wantNoError(w, errors.Join(await(w, result), w.Close()))
+		want(w, "the wait", time.Since(began), 0)
+	})
+}
+
+func TestAStuckHandlerLeavesCreditForOtherPartitions(t *testing.T) {
+	simulate(t, Config{}, all|nsq.CapOrigin, func(w *world) {
+		released := make(chan struct{})
+		defer close(released)
+		n, _ := w.consume(w.Context(), func(context.Context, *Delivery) error { <-released; return nil }, Concurrency(2))
+		for range 2 { // the second copy ends the first lease, and then waits for its handler
+			n.do(func(s *nsq.Session) {
+				s.Message(0, 1, nsq.ID(1), nsq.AppendExtended(nsq.AppendOrigin(nil, nsq.Origin{Ordered: true}), nil, []byte("body")))
+			})
+		}
+		n.expectNothing() // with RDY 1, that copy would use all the credit
+	})
+}

@@ -37,10 +37,14 @@ type consumer struct {
 }
 
 // credit returns how many messages may be in flight from a cluster. The broker no longer counts
-// the message of a stuck handler, so the consumer does.
+// the message of a stuck handler, so the consumer does. A handler that holds a lane is the
+// exception: the next copy of its message waits for it, and uses that credit.
 func (c *consumer) credit() int {
 	if c.paused || c.stuck >= c.concurrency || c.ctx.Err() != nil {
 		return 0
+	}
+	if len(c.busy) > 0 {
+		return c.prefetch
 	}
 	return max(1, c.prefetch-c.stuck)
 }
@@ -81,6 +85,7 @@ func (c *consumer) startHandlers() {
 
 // work handles deliveries for as long as one may start.
 func (c *consumer) work(ctx context.Context, d *Delivery) {
+	defer c.client.roles.assume(runsHandlers)()
 	defer func() {
 		if d == nil {
 			return

@@ -35,6 +35,8 @@ type node struct {
 	mu      sync.Mutex
 	session *nsq.Session
 	refusal string // the cause with which it refuses REJECT and POSTPONE
+
+	frozen sync.WaitGroup
 }
 
 // simulate runs a test with a connected client. The default is one cluster of two nodes.
@@ -86,8 +88,15 @@ func (n *node) serve() {
 		if err != nil {
 			return
 		}
+		n.frozen.Wait()
 		n.do(func(s *nsq.Session) { s.Feed(block[:size]) })
 	}
+}
+
+// freeze keeps the node from reading until the result is called.
+func (n *node) freeze() (thaw func()) {
+	n.frozen.Add(1)
+	return n.frozen.Done
 }
 
 // do changes the session, and passes on its commands and its output.

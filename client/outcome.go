@@ -53,6 +53,7 @@ func (pub *publisher) decide(p *publish, reason error) {
 }
 
 func (pub *publisher) runCallbacks(p *publish) {
+	defer pub.roles.assume(runsCallbacks)()
 	for p != nil {
 		if p.callback != nil {
 			p.callback(p.receipt, p.err)
@@ -110,6 +111,19 @@ func (pub *publisher) flushWithin(limit time.Duration) bool {
 	return pub.flush(ctx) == nil
 }
 
+// awaitPending gives the accepted publishes their time in a shutdown.
+func (pub *publisher) awaitPending() error {
+	if !pub.flushWithin(pub.cfg.ShutdownTimeout) {
+		return fmt.Errorf("%w: some publishes had no result after %v", ErrAbandoned, pub.cfg.ShutdownTimeout)
+	}
+	return nil
+}
+
+func (pub *publisher) unheardFailure() (err error) {
+	pub.change(func() { err = pub.unheard })
+	return err
+}
+
 // close refuses further publishes, waits for the accepted ones, and fails those that are left.
 func (pub *publisher) close() (err error) {
 	pub.change(func() {
@@ -117,9 +131,7 @@ func (pub *publisher) close() (err error) {
 			pub.end(pub.buffer.turns[0].line[0], ErrClosed)
 		}
 	})
-	if !pub.flushWithin(pub.cfg.ShutdownTimeout) {
-		err = fmt.Errorf("%w: some publishes had no result after %v", ErrAbandoned, pub.cfg.ShutdownTimeout)
-	}
+	err = pub.awaitPending()
 	pub.change(func() {
 		pub.closed = true
 		pub.dispatchOffline()
@@ -129,6 +141,5 @@ func (pub *publisher) close() (err error) {
 	if !pub.flushWithin(maxRetryDelay + returnTimeout) {
 		err = errors.Join(err, errors.New("a callback of PublishAsync has not returned"))
 	}
-	pub.change(func() { err = errors.Join(err, pub.unheard) })
-	return err
+	return errors.Join(err, pub.unheardFailure())
 }

@@ -55,7 +55,7 @@ func (c *Client) Publish(ctx context.Context, m Message) (Receipt, error) {
 // Handler does.
 //
 // Unless PublishAsync returns an error, it passes the result to done exactly once. Callbacks run
-// one at a time, and must not wait for another publish, Flush or Close. If done is nil, a failure
+// one at a time, and must not wait for another publish or Flush. If done is nil, a failure
 // is logged.
 func (c *Client) PublishAsync(ctx context.Context, m Message, done func(Receipt, error)) error {
 	return c.submit(&publish{ctx: ctx, async: true, callback: done}, &m)
@@ -208,7 +208,7 @@ func (p *publish) send(conn *nsqconn.Conn) error {
 }
 
 func (p *publish) sendWith(conn *nsqconn.Conn, headers []nsq.Header) error {
-	x, delayMS := p.extension, p.delayMS
+	x, delayMS, body := p.extension, p.delayMS, p.body
 	x.Headers = headers
 	switch {
 	case delayMS > 0 && conn.Server.Capabilities.Has(nsq.CapDelay):
@@ -223,16 +223,16 @@ func (p *publish) sendWith(conn *nsqconn.Conn, headers []nsq.Header) error {
 	if size, limit := p.blockSize(&x), conn.Server.MaxMessageSize; limit > 0 && size > limit {
 		return fmt.Errorf("%w: the message has %d bytes with its key and headers, and --max-msg-size is %d at %s", ErrInvalid, size, limit, conn.Address)
 	}
-	conn.Send(func(c *nsq.Client) {
+	conn.SendLater(func(c *nsq.Client) {
 		switch {
 		case p.partition >= 0:
-			c.PublishToPartition(p.topic, p.partition, &x, p.body)
+			c.PublishToPartition(p.topic, p.partition, &x, body)
 		case !x.IsZero():
-			c.PublishExtended(p.topic, &x, p.body)
+			c.PublishExtended(p.topic, &x, body)
 		case delayMS > 0:
-			c.DeferredPublish(p.topic, delayMS, p.body)
+			c.DeferredPublish(p.topic, delayMS, body)
 		default:
-			c.Publish(p.topic, p.body)
+			c.Publish(p.topic, body)
 		}
 	})
 	return nil

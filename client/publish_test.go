@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -184,5 +185,40 @@ func FuzzTrace(f *testing.F) {
 		x := nsq.Extension{Headers: TraceOf(WithTrace(t.Context(), Trace{parent, state})).appendHeaders(nil)}
 		_, problem := x.Check()
 		want(t, "the problem", problem, "")
+	})
+}
+
+func TestAFrozenNodeCostsLittleMoreMemoryThanTheLimit(t *testing.T) {
+	const limit, size = 16 << 20, 64 << 10
+	heap := func() int {
+		var m runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&m)
+		return int(m.HeapAlloc)
+	}
+	simulate(t, Config{MaxPendingBytes: limit}, all, func(w *world) {
+		n, before, body := w.accept(), heap(), make([]byte, size)
+		thaw := n.freeze()
+		const count = limit * 3 / 4 / size
+		for i := range count {
+			body[0] = byte(i)
+			wantNoError(w, w.PublishAsync(w.Context(), Message{Topic: "t", Body: body}, nil))
+		}
+		// This caller leaves, and uses its body again before the connection has written it.
+		ctx, cancel := context.WithTimeout(w.Context(), time.Second)
+		defer cancel()
+		body[0] = count
+		_, err := w.Publish(ctx, Message{Topic: "t", Body: body})
+		clear(body)
+		used := heap() - before
+		thaw()
+		for i := range count + 1 {
+			c := n.expect(nsq.CmdPub)
+			want(w, "the first byte", c.Bodies[0][0], byte(i))
+			n.store(c)
+		}
+		if wantError(w, err, ErrOutcomeUnknown); used > limit {
+			w.Errorf("the client holds %d MiB with a limit of %d MiB", used>>20, limit>>20)
+		}
 	})
 }

@@ -25,6 +25,7 @@ var errBufferFull = errors.New("the buffer of pending publishes is full; see Max
 type publisher struct {
 	cfg      *Config
 	counters *counters
+	roles    *roles
 	stop     context.CancelFunc
 	running  sync.WaitGroup
 
@@ -43,7 +44,7 @@ type publisher struct {
 func startPublisher(c *Client, attempts chan<- error) *publisher {
 	ctx, stop := context.WithCancel(context.Background())
 	pub := &publisher{
-		cfg: &c.cfg, counters: &c.counters, stop: stop, sequences: map[sequence][]*publish{},
+		cfg: &c.cfg, counters: &c.counters, roles: &c.roles, stop: stop, sequences: map[sequence][]*publish{},
 		buffer: buffer{maxCount: c.cfg.MaxPending, maxBytes: c.cfg.MaxPendingBytes, shares: map[destination]*share{}},
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.cfg.Clusters)) {
@@ -89,8 +90,8 @@ func (pub *publisher) cancel(p *publish) { pub.change(func() { pub.abandon(p, p.
 func (pub *publisher) accept(p *publish) {
 	pub.accepted++
 	pub.unreported++
+	p.body = bytes.Clone(p.body) // even the caller of Publish may leave before the connection writes it
 	if p.stage, p.number, p.lastFailure = queued, pub.accepted, nil; p.async {
-		p.body = bytes.Clone(p.body)
 		p.returned <- nil
 	}
 	if p.key != "" {

@@ -13,6 +13,7 @@
 package nsqconn
 
 import (
+	"container/list"
 	"context"
 	"errors"
 	"io"
@@ -52,6 +53,7 @@ type Conn struct {
 
 	mu    sync.Mutex
 	codec *nsq.Client
+	later list.List // of func(*nsq.Client); see SendLater
 
 	unsent   chan struct{} // wakes writeLoop
 	stopped  chan struct{} // ends writeLoop
@@ -78,6 +80,27 @@ func (c *Conn) Send(commands func(*nsq.Client)) {
 	c.wakeWriter()
 }
 
+// SendLater is like Send, but calls the function only when the socket has taken the earlier output,
+// so a backlog is not held a second time in its encoded form. The commands of SendLater keep their
+// order, but others may overtake them.
+func (c *Conn) SendLater(commands func(*nsq.Client)) {
+	c.mu.Lock()
+	c.later.PushBack(commands)
+	c.mu.Unlock()
+	c.wakeWriter()
+}
+
+// encodeBacklog adds about one write's worth of the commands of SendLater to the output. It needs c.mu.
+func (c *Conn) encodeBacklog() {
+	for c.later.Len() > 0 {
+		if c.codec.Unsent() >= writeSize {
+			c.wakeWriter()
+			return
+		}
+		c.later.Remove(c.later.Front()).(func(*nsq.Client))(c.codec)
+	}
+}
+
 func (c *Conn) wakeWriter() {
 	select {
 	case c.unsent <- struct{}{}:
@@ -100,8 +123,8 @@ func (c *Conn) writeLoop(heartbeat time.Duration) {
 	}
 }
 
-// SendNow is like Send, but returns only when all queued commands are written or the write has
-// failed. The argument may be nil.
+// SendNow is like Send, but returns only when these commands and those of Send are written, or the
+// write has failed. The argument may be nil.
 func (c *Conn) SendNow(commands func(*nsq.Client)) {
 	c.writing.Lock()
 	defer c.writing.Unlock()
@@ -109,6 +132,7 @@ func (c *Conn) SendNow(commands func(*nsq.Client)) {
 	if commands != nil {
 		commands(c.codec)
 	}
+	c.encodeBacklog()
 	out := c.codec.TakeOutput()
 	c.mu.Unlock()
 	for len(out) > 0 && c.writeErr == nil {

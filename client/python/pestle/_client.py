@@ -13,6 +13,7 @@ from ._connection import Connection
 from ._consumer import Consumer
 from ._delivery import Delivery
 from ._errors import Error
+from ._failures import ForCallingTask, find_calling_task
 from ._fetcher import Fetcher
 from ._link import unreachable
 from ._options import (
@@ -42,6 +43,7 @@ class Client:
         self._consumers: set[Consumer] = set()
         self._fetchers: dict[ChannelConfig, Fetcher] = {}
         self._closing: asyncio.Task[None] | None = None
+        self.flush = ForCallingTask(self.flush)  # type: ignore[method-assign]
 
     async def publish(
         self,
@@ -71,10 +73,10 @@ class Client:
     async def flush(self) -> None:
         """Wait for the pending publishes, and raise if a submit() has failed.
 
-        Another caller's flush never hides a failure from the one who submitted. In a handler, it
-        leaves out the publishes of other running handlers.
+        Another caller's flush never hides a failure from the one who submitted, or from its parent.
+        In a handler, it leaves out other handlers that still run or whose messages will come again.
         """
-        await self._publisher.flush(asyncio.current_task())
+        await self._publisher.flush(find_calling_task())
 
     def set_token(self, token: str | None) -> None:
         """Use another token for later publishes. A subscription uses it when it next connects."""

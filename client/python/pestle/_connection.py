@@ -18,6 +18,7 @@ from ._version import __version__
 CAPABILITIES = ["receipts", "delay", "reject", "postpone", "pull", "ping"]  # those that a node must have
 DENIALS = ("E_UNAUTHORIZED", "E_AUTH_FIRST", "E_AUTH_FAILED")
 _CHECKS_PER_HEARTBEAT = 4
+_WRITE_SIZE = 256 << 10
 _MAX_FRAME = 1 << 30  # A stored message may exceed the node's present --max-msg-size.
 
 
@@ -37,7 +38,8 @@ class Connection(asyncio.BufferedProtocol):
         self._transport: asyncio.Transport | None = None
         self._input = memoryview(bytearray(1 << 16))
         self._frames = wire.FrameReader()
-        self._output: list[bytes] = []
+        self._output: deque[bytes] = deque()
+        self._congested = False  # the transport holds enough bytes that the socket has not taken
         self._callbacks: deque[Callable[[bytes | Error], None]] = deque()  # one for each awaited response
         self._silent_checks = self._idle_checks = 0  # since the latest input and output
         self._flush_at = 0.0
@@ -109,30 +111,48 @@ class Connection(asyncio.BufferedProtocol):
         self._transport = await self.loop.start_tls(self._transport, self, context, server_hostname=host)
         await self.call(b"PING\n")  # With TLS 1.3, a refused client certificate shows only now.
 
-    def send(self, command: bytes, now: bool = False) -> None:
+    def send(self, command: bytes, now: bool = False, body: bytes = b"") -> None:
         """Send a command. Unless now is set, the commands of one turn of the event loop share a system call."""
+        first = not self._output
         self._output.append(command)
+        if body:
+            self._output.append(body)
         if now:
             self.flush()
-        elif len(self._output) == 1:
+        elif first:
             self._flush_at = self.loop.time() + TURN
             self.loop.call_soon(self.flush)
         elif self.loop.time() > self._flush_at:  # The application keeps the event loop busy.
             self.flush()
 
     def flush(self) -> None:
-        if self._output and self._transport and not self.error:
-            self._transport.write(b"".join(self._output))
+        """Write what the socket takes. The rest waits here, because the transport would make a copy of it."""
+        output, transport = self._output, self._transport
+        while output and transport and not self.error and not transport.is_closing():
+            if self._congested:
+                return
+            parts, size = [], 0
+            while output and size < _WRITE_SIZE:
+                parts.append(part := output.popleft())
+                size += len(part)
+            transport.write(b"".join(parts))
             self._idle_checks = 0
-        self._output.clear()
+        output.clear()
 
-    def request(self, command: bytes, callback: Callable[[bytes | Error], None]) -> None:
+    def pause_writing(self) -> None:
+        self._congested = True
+
+    def resume_writing(self) -> None:
+        self._congested = False
+        self.loop.call_soon(self.flush)
+
+    def request(self, command: bytes, callback: Callable[[bytes | Error], None], body: bytes = b"") -> None:
         """Send a command that has a response. The callback runs exactly once."""
         if self.error:
             callback(self.error)
             return
         self._callbacks.append(callback)
-        self.send(command, now=len(self._callbacks) == 1)  # A lone request gains nothing from a delay.
+        self.send(command, now=len(self._callbacks) == 1, body=body)  # A lone request gains nothing from a delay.
 
     async def call(self, command: bytes) -> bytes:
         future: asyncio.Future[bytes | Error] = self.loop.create_future()
@@ -152,6 +172,7 @@ class Connection(asyncio.BufferedProtocol):
             return
         self.error = error or Error("the client closed the connection", retryable=True)
         self.ended.set()
+        self._output.clear()
         if self._transport:
             self._transport.abort()
         while self._callbacks:

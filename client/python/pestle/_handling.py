@@ -1,8 +1,11 @@
 """Tracks which code is handling a delivery, in a handler or a "with" block."""
 
 import asyncio
+import itertools
 from collections.abc import Mapping
 from contextvars import ContextVar
+
+moments = itertools.count()  # It orders events, even within one tick of a clock.
 
 
 class Handlers:
@@ -28,11 +31,13 @@ class Handlers:
 class Handling:
     """One run of a handler. Creating it, on any thread, makes it current for the caller and its new tasks."""
 
-    __slots__ = ("_handlers", "headers", "outer")
+    __slots__ = ("_handlers", "began", "headers", "outer", "repeats")
 
     def __init__(self, handlers: Handlers, headers: Mapping[str, str]) -> None:
         self._handlers, self.headers = handlers, headers
         self.outer: Handling | None = current.get()
+        self.began = next(moments)
+        self.repeats = False  # it has ended, and its message will be delivered again
         handlers.running.add(self)
         current.set(self)
 
@@ -40,7 +45,15 @@ class Handling:
     def running(self) -> bool:
         return self in self._handlers.running
 
-    def end(self) -> None:
+    def is_within(self, other: "Handling") -> bool:
+        """Report whether this is the other one, or a block inside it."""
+        handling: Handling | None = self
+        while handling and handling is not other:
+            handling = handling.outer
+        return handling is other
+
+    def end(self, repeats: bool) -> None:
+        self.repeats = repeats
         self._handlers.running.discard(self)
         self._handlers.ended.set()
 

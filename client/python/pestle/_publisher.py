@@ -181,7 +181,7 @@ class Publisher:
         for head, size in publish.heads:
             if size <= limit:
                 publish.stage = "sent"
-                connection.request(head + publish.body, partial(self._handle_response, publish, link, connection))
+                connection.request(head, partial(self._handle_response, publish, link, connection), publish.body)
                 return
         self._fail(publish, Error(f"it has {size} bytes, and --max-msg-size is {limit}", "MSG_TOO_BIG"))
 

@@ -29,9 +29,10 @@ class Subscription(Consumer):
         super().__init__(shared, open_consumers, channel, self._enqueue)
 
     def _update(self) -> None:
-        # The broker no longer counts the message of a stuck handler, so the subscription does.
+        # The broker no longer counts the message of a stuck handler, so the subscription does. A handler
+        # that holds a lane is the exception: the next copy of its message waits for it, and uses that credit.
         unable = self._name in self._shared.paused or self._stuck >= self._concurrency
-        self._credit = 0 if unable else max(1, self._prefetch - self._stuck)
+        self._credit = 0 if unable else max(1, self._prefetch - (0 if self._busy_lanes else self._stuck))
         for link in self._links:
             if session := link.connection:
                 session.set_credit(self._credit)

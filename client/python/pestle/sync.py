@@ -14,7 +14,7 @@ import inspect
 import multiprocessing.util
 import threading
 from collections.abc import Callable, Coroutine, Mapping
-from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import Future
 from functools import partial
 from typing import Self, Unpack
 
@@ -22,6 +22,7 @@ from . import _client, _delivery, _subscription
 from ._consumer import RETURN_TIMEOUT
 from ._errors import Error, LeaseLost, NotStored, log
 from ._options import ChannelOptions, Nodes, Options, PublishOptions, check_range
+from ._pool import HandlerPool
 from ._shared import Stats
 from ._thread import LoopThread
 from ._wire import Message, Receipt
@@ -129,7 +130,7 @@ class Channel:
             raise TypeError("the handler is an async function; use pestle.connect instead of pestle.sync.connect")
         check_range("concurrency", concurrency, 1)
         check_handler(handler)
-        pool = ThreadPoolExecutor(concurrency, "pestle-handler")
+        pool = HandlerPool(concurrency)
 
         def call_handler(delivery: _delivery.Delivery) -> object:
             try:
@@ -143,7 +144,7 @@ class Channel:
                 return error
 
         def start_handler(delivery: _delivery.Delivery) -> asyncio.Future[object]:
-            return asyncio.wrap_future(pool.submit(contextvars.copy_context().run, call_handler, delivery))
+            return asyncio.wrap_future(pool.start(partial(contextvars.copy_context().run, call_handler, delivery)))
 
         try:
             with self.subscribe(prefetch=prefetch or concurrency) as subscription:
@@ -154,7 +155,7 @@ class Channel:
             with contextlib.suppress(_Closed):
                 running.result()
         finally:
-            pool.shutdown(wait=False)
+            pool.close()
 
     def subscribe(self, *, prefetch: int = 1) -> Subscription:
         """Start to receive messages, with up to prefetch unanswered ones from each cluster."""

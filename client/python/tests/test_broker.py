@@ -103,6 +103,23 @@ class OneNodeTest(TestCase):
             topics = self.cluster.call(f"GET /stats?format=json&topic={topic}")["topics"]
             self.assertEqual([each["message_count"] for each in topics], [stored], code)
 
+    def test_a_consumer_outlives_the_main_thread(self) -> None:
+        code = """if True:
+            import pestle, sys, threading, time
+            client = pestle.sync.connect(sys.argv[1])
+            def publish():
+                threading.main_thread().join()
+                client.publish(sys.argv[2], "x")
+                while not client.stats().finished + client.stats().retried:
+                    time.sleep(0.01)
+                client.close()
+            threading.Thread(target=client.channel(sys.argv[2], "c").consume, args=[lambda d: print(d.body)]).start()
+            threading.Thread(target=publish).start()
+        """
+        command = [sys.executable, "-Bc", code, self.cluster.nodes[0], self.topic]
+        result = subprocess.run(command, capture_output=True, text=True, check=False)
+        self.assertEqual(result.stdout, "b'x'\n", result.stderr)
+
     async def test_refusals_have_codes(self) -> None:
         await self.client.publish(self.topic, "x")
         for body, partition, code in [(bytes(2 << 20), 0, "MSG_TOO_BIG"), (b"x", 9, "PARTITION_NOT_FOUND")]:

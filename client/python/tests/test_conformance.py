@@ -1,6 +1,7 @@
 """The tables that the Go client's tests read too, and cases that only Python has, for both APIs."""
 
 import asyncio
+import contextlib
 import unittest
 from collections.abc import Callable, Coroutine
 from functools import partial
@@ -190,5 +191,76 @@ class ConformanceTest(unittest.TestCase):
             api.consume(client, handle, concurrency=2)
             await until(lambda: len(model.commands) == 3)
             self.assertEqual(model.commands, ["RDY 2", "FIN", "REQ 1s"])
+
+        self.check(test)
+
+    def test_a_flush_does_not_hide_the_failure_of_a_child_from_its_parent(self) -> None:
+        async def test(api: Api, model: Model, client: Any) -> None:
+            async def flush_twice() -> None:
+                with self.assertRaises(pestle.NotStored):
+                    await call(client.flush)
+                await call(client.flush)
+
+            async def parent() -> None:
+                while not raised_elsewhere:
+                    await api.sleep(0.1)
+                await flush_twice()
+
+            raised_elsewhere = False
+            waiting = api.spawn(parent())
+            await api.spawn(call(client.submit, "forbidden", "x"))  # Nothing tells the library whose child this is.
+            await until(lambda: client.stats().not_stored)
+            await api.spawn(flush_twice())
+            raised_elsewhere = True
+            await waiting
+            await api.spawn(call(client.flush))  # A later task or thread is not concerned.
+
+        self.check(test)
+
+    def test_a_flush_covers_the_blocks_around_it(self) -> None:
+        async def test(api: Api, model: Model, client: Any) -> None:
+            async def handle_batch() -> None:
+                async with contextlib.AsyncExitStack() as blocks:
+                    for delivery in await call(client.channel("t", "c").fetch, 2):
+                        await call(blocks.enter_context if api.blocking else blocks.enter_async_context, delivery)
+                        await call(client.submit, "t" if delivery.offset else "full", "x", timeout=1)
+                    await call(client.flush)
+
+            with self.assertRaises(pestle.Error):
+                await api.spawn(handle_batch())
+            self.assertEqual(client.stats().retried, 2)
+
+        self.check(test)
+
+    def test_a_retried_handler_does_not_fail_the_next_one(self) -> None:
+        async def test(api: Api, model: Model, client: Any) -> None:
+            async def handle(delivery: Any) -> object:
+                if not delivery.offset:
+                    return await call(client.submit, "forbidden", "x")
+                await call(client.submit, "t", "x")
+                return await call(client.flush)
+
+            api.consume(client, handle)
+            await until(lambda: len(model.commands) == 3)
+            self.assertEqual(model.commands, ["RDY 1", "REQ 1s", "FIN"])
+
+        self.check(test)
+
+    def test_a_stuck_handler_leaves_credit_for_other_partitions(self) -> None:
+        async def test(api: Api, model: Model, client: Any) -> None:
+            async def handle(delivery: Any) -> None:
+                while not delivery.partition and not released:
+                    await api.sleep(0.1)
+
+            released, second = False, model.inputs.pop()
+            model.ordered = model.redelivers = True
+            api.consume(client, handle, concurrency=2)
+            await until(lambda: client.stats().received)
+            model.peers[0].fault = "hang up"
+            await until(lambda: client.stats().received == 2)  # This copy waits for the first handler.
+            model.inputs.append(second)
+            await asyncio.sleep(LEASE)
+            delivered, released = len(second.attempts), True
+            self.assertEqual(delivered, 1)
 
         self.check(test)

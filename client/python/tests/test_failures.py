@@ -2,7 +2,9 @@
 
 import asyncio
 import contextlib
+import inspect
 import json
+import tracemalloc
 
 import pestle
 from pestle import _wire as wire
@@ -21,6 +23,7 @@ class ScriptedNode:
     def __init__(self) -> None:
         self.commands: asyncio.Queue[tuple[bytes, asyncio.StreamWriter]] = asyncio.Queue()
         self.capabilities = CAPABILITIES
+        self.max_size = 999
         self.message_timeout = 1000 * PATIENCE * 4
 
     async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -29,7 +32,7 @@ class ScriptedNode:
                 if command.startswith((b"V2IDENTIFY", b"PUB")):
                     command += await reader.readexactly(int.from_bytes(await reader.readexactly(4)))
                 if command.startswith(b"V2IDENTIFY"):
-                    limits = {"max_msg_size": 999, "max_rdy_count": 9, "max_msg_timeout": 900_000}
+                    limits = {"max_msg_size": self.max_size, "max_rdy_count": 9, "max_msg_timeout": 900_000}
                     agreed = {"capabilities": self.capabilities, "msg_timeout": self.message_timeout, **limits}
                     writer.write(frame(wire.RESPONSE, json.dumps(agreed).encode()))
                 elif command.startswith((b"SUB", b"PING", b"CLS")):
@@ -75,6 +78,36 @@ class FailureTest(TestCase):
         with self.assertRaises(pestle.OutcomeUnknown):
             await self.client.flush()
         await self.client.flush()
+
+    async def test_a_flush_in_a_task_of_its_own_has_the_failures_of_its_caller(self) -> None:
+        async def flush_elsewhere() -> None:
+            await self.client.flush()
+
+        await self.client.submit("t", "x")
+        await self.node.expect(b"x", b"E_PUB_FAILED TOPIC_NOT_FOUND")
+        for flush in (flush_elsewhere, self.client.flush):
+            self.assertTrue(inspect.iscoroutinefunction(flush))
+            with self.assertRaises(pestle.NotStored):
+                await asyncio.create_task(flush())  # as in gather(), shield(), and wait_for() of Python 3.11
+        await self.client.flush()
+
+    async def test_a_frozen_node_costs_little_more_memory_than_the_limit(self) -> None:
+        limit, self.node.max_size = 32 << 20, 128 << 10
+        numbers = range(limit * 3 // 4 // self.node.max_size)
+        await self.client.submit("t", "x")
+        transport = (await self.node.expect(b"x", RECEIPT)).transport
+        assert isinstance(transport, asyncio.Transport)
+        transport.pause_reading()
+        tracemalloc.start()
+        for number in numbers:
+            await self.client.submit("t", bytes([number]) * self.node.max_size)
+        await asyncio.sleep(0)
+        _, peak = tracemalloc.get_traced_memory()
+        tracemalloc.stop()
+        transport.resume_reading()
+        for number in numbers:
+            await self.node.expect(bytes([number]) * self.node.max_size, RECEIPT)
+        self.assertLess(peak, limit)
 
     async def test_a_later_refusal_leaves_the_outcome_unknown(self) -> None:
         result = await self.client.submit("t", "x", idempotency_key="i")
