@@ -63,18 +63,18 @@ func (l *trialLog) aimedAt(in *input) trial {
 // several steps, the last one comes first: a loss there names the write that is missing.
 func (a *application) clearestFirst() []*input {
 	var aimed, others []*input
-	rank := map[*input][]int{}
+	rank := map[string][]int{}
 	for _, in := range a.inputs {
 		switch t := a.trials.aimedAt(in); {
 		case t.name == "":
 			others = append(others, in)
 		case strings.HasPrefix(t.name, history.AtStepKill+"/"):
-			aimed, rank[in] = append(aimed, in), []int{0, -t.step}
+			aimed, rank[in.id] = append(aimed, in), []int{0, -t.step}
 		default:
-			aimed, rank[in] = append(aimed, in), []int{1, -t.step}
+			aimed, rank[in.id] = append(aimed, in), []int{1, -t.step}
 		}
 	}
-	slices.SortStableFunc(aimed, func(x, y *input) int { return slices.Compare(rank[x], rank[y]) })
+	slices.SortStableFunc(aimed, func(x, y *input) int { return slices.Compare(rank[x.id], rank[y.id]) })
 	return append(aimed, others...)
 }
 
