@@ -192,3 +192,23 @@ func TestRepeatIsNotBlamedOnATrialThatTheInputSurvived(t *testing.T) {
 		t.Errorf("got %+v", list)
 	}
 }
+
+func TestInputThatAnAPIAcceptsDoesNotContradictAKillOfTheBroker(t *testing.T) {
+	const outage script = `
+		0 h app text=at-least-once
+		100 h fault kill broker-1 effective 1
+		3000 p1 attempt 1
+		3001 p1 ack 1
+		9000 h fault kill broker-1 ended 1`
+	for want, cfg := range []Config{{Producers: []string{"producer-1"}}, applicationConfig()} {
+		c := New(cfg)
+		for _, e := range outage.events(t) {
+			if err := c.Observe(&e); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := c.ContradictedFaults(); len(got) != want {
+			t.Errorf("with %d channels of Pestle's own, the faults %v are contradicted", len(cfg.Streams), got)
+		}
+	}
+}

@@ -168,7 +168,8 @@ func (c *Checker) acked(m *message, t *try) {
 	if !c.chaos {
 		c.acksBeforeChaos++
 	}
-	if c.recordActivity(t.at, &m.producer.scope); len(c.brokers) == 1 {
+	byApplication := c.application.declared && len(c.cfg.Streams) == 0 // An API can accept inputs without its broker.
+	if c.recordActivity(t.at, &m.producer.scope); len(c.brokers) == 1 && !byApplication {
 		c.recordActivity(t.at, c.onBrokers.of(1))
 	}
 	if m.acked > 1 {
