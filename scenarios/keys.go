@@ -29,7 +29,7 @@ func keys() form.Table {
 }
 
 func topKeys() []form.Key {
-	return slices.Concat(scenarioKeys(), targetKeys(), networkKeys())
+	return slices.Concat(scenarioKeys(), targetKeys(), authKeys(), networkKeys())
 }
 
 func scenarioKeys() []form.Key {

@@ -189,7 +189,7 @@ func ParseWithSystem(file string, source []byte, settings []string, system *targ
 			err = firstError(err, set(root, setting))
 		}
 	}
-	if err = firstError(err, addStandardDefaults(root)); err != nil {
+	if err = firstError(err, addStandardDefaults(root), checkMisplacedAuth(root)); err != nil {
 		return Scenario{}, err
 	}
 	if system, err = describedSystem(file, root, system); err != nil {
@@ -200,6 +200,9 @@ func ParseWithSystem(file string, source []byte, settings []string, system *targ
 		return Scenario{}, err
 	}
 	s := bind(v, system)
+	if s.Target.Auth, err = authIn(file, s); err != nil {
+		return Scenario{}, err
+	}
 	if s.program, err = clientProgramIn(file, s, root); err != nil {
 		return Scenario{}, err
 	}
@@ -218,6 +221,25 @@ func ParseWithSystem(file string, source []byte, settings []string, system *targ
 	}
 	s.knownOmissions, s.unprivileged = append(omissions, s.knownOmissions...), os.Geteuid() != 0
 	return s, s.checkConsistency()
+}
+
+// authIn returns the scenario's target.auth, or nil. A relative path starts at the directory of
+// the file, or at the working directory if --set gave it.
+func authIn(file string, s Scenario) (*target.Auth, error) {
+	var failed error
+	auth, err := s.bindAuth(func(key string) string {
+		path := s.file.Text(key)
+		if path == "" || filepath.IsAbs(path) {
+			return path
+		}
+		if !s.fromCommandLine(key) {
+			path = filepath.Join(filepath.Dir(file), path)
+		}
+		path, err := filepath.Abs(path)
+		failed = firstError(failed, err)
+		return path
+	})
+	return auth, firstError(err, failed)
 }
 
 // clientProgramIn returns the scenario's client program, or nil. The program runs in the

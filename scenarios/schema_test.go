@@ -160,6 +160,9 @@ func valueSchema(k form.Key) object {
 		if k.Mapping != "" {
 			return object{{"anyOf", []object{{{"enum", k.Choices}}, mappingSchema(k.Path)}}}
 		}
+		if k.Verbatim && k.Choices[0] == "false" {
+			return object{{"type", "boolean"}}
+		}
 		return object{{"enum", k.Choices}}
 	case form.Slugs:
 		name := text("^[a-z][a-z0-9-]{0,63}$")

@@ -15,7 +15,8 @@ const kafkaModel = "Apache Kafka 3.3 or later in KRaft mode. A channel is a cons
 func kafka() Kind {
 	return Kind{
 		Name: "kafka", About: "Apache Kafka",
-		Names: []string{"group"}, Punctuation: "._-", URLPrefix: "kafka://",
+		Logins: Logins{Password: true, SCRAM: true, Advice: "it takes user with password_env or password_file and the listener's mechanism, or cert and key"},
+		Names:  []string{"group"}, Punctuation: "._-", URLPrefix: "kafka://",
 		Model:        kafkaModel,
 		EmulatedCost: "one broker took 120 CPU seconds to start and serve for five seconds",
 		Installation: "`pestle systems install` downloads a release from Maven Central (4.4.0 by default), so it requires `mvn`. Kafka 4 runs on Java 17 or later. If no release is installed, Pestle uses the Kafka in `KAFKA_HOME`.",

@@ -13,6 +13,7 @@ const OverHTTP = "http"
 func nsq() Kind {
 	return Kind{
 		Name: "nsq", About: "NSQ (nsqd)",
+		Logins:       Logins{Token: true, Advice: "it takes the secret for AUTH from token_env or token_file"},
 		Names:        []string{"group"},
 		Model:        "One or more independent nsqd processes, without replication. Configure them with `target.flags`.",
 		Installation: "`pestle systems install` builds any release of NSQ from source (the newest by default), so it requires Go. If no release is installed, Pestle uses the `nsqd` and `nsqlookupd` on `PATH`.",

@@ -8,6 +8,7 @@ const GoLibrary = "pestle-go"
 func pestle() Kind {
 	return Kind{
 		Name: "pestle", About: "Pestle's own broker", Own: true,
+		Logins:       Logins{Token: true, Advice: "it takes token_env or token_file, or cert and key"},
 		Names:        []string{"group"},
 		Model:        "A replicated, durable broker that speaks the NSQ protocol. `target.durability` is `fsync` by default; with `memory`, the broker acknowledges messages that are not on disk yet.",
 		Installation: "The broker is part of the `pestle` binary. To test another release, set `target.program` to the absolute path of its binary.",

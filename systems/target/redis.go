@@ -5,7 +5,8 @@ package target
 func redis() Kind {
 	return Kind{
 		Name: "redis", About: "Redis Streams",
-		Names: []string{"group", "field"}, Punctuation: "._-:/{}@#+=|", URLPrefix: "redis://",
+		Logins: Logins{Password: true, PasswordAlone: true, Advice: "it takes password_env or password_file, with user for an ACL user"},
+		Names:  []string{"group", "field"}, Punctuation: "._-:/{}@#+=|", URLPrefix: "redis://",
 		Model:        "Redis Streams. A topic is a stream, and a channel is a consumer group. A three-node cluster has a primary and two replicas, with a sentinel that handles failover.",
 		Installation: "Redis 6.2 or later is required. By default, `pestle systems install` unpacks the Redis package from apt. Other releases come from conda-forge, which requires micromamba, mamba or conda. If no release is installed, Pestle uses the `redis-server` on `PATH`.",
 		Nodes:        []int{1, 3},

@@ -26,6 +26,9 @@ type Target struct {
 	Running    []Node            `json:"running,omitempty"`    // External brokers, which Pestle must not start itself.
 	Flags      []string          `json:"flags,omitempty"`      // Extra flags for the target's binary.
 
+	// Auth holds the credentials and TLS settings for the brokers in Running, or is nil.
+	Auth *Auth `json:"auth,omitempty"`
+
 	// Description is the content of the system file (the scenario key target.file), or nil for
 	// a built-in system. With it, Kind is FilePrefix and the description's name.
 	Description *Description `json:"description,omitempty"`
@@ -147,6 +150,9 @@ type Kind struct {
 	Names       []string // JSON names of the fields of the type Names that the adapter uses.
 	Punctuation string   // What a topic or group can have besides letters and digits; "" means NSQ's rules.
 	URLPrefix   string   // What precedes host:port in a broker's URL; "" means tcp://.
+
+	// Logins lists the credentials that target.auth can give.
+	Logins Logins
 
 	// Actions lists the system's own administrative actions, for the fault "admin".
 	Actions []Action
@@ -284,6 +290,9 @@ func (t Target) Contradiction() (key, why string) {
 	k, err := t.Describe()
 	if err != nil {
 		return "target.kind", "is invalid: " + err.Error()
+	}
+	if key, why := t.checkAuth(k); key != "" {
+		return key, why
 	}
 	if key, why := t.checkStandalone(k); key != "" {
 		return key, why
