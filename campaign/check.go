@@ -135,7 +135,7 @@ func loadRun(dir string, plan scenarios.Plan) (run reports.Run, untested string,
 		run.Command = old.Command
 	}
 	run.Started, run.Elapsed = old.Started, old.Elapsed
-	run.Settings, run.Shrunk = old.Settings, old.Shrunk
+	run.Settings, run.Shrunk, run.Subject = old.Settings, old.Shrunk, old.Subject
 	run.World, run.Noise, run.TraceHash = old.World, old.Noise, old.TraceHash
 	run.Environment, run.Partial, run.HarnessError = old.Environment, old.Partial, old.HarnessError
 	run.LeftOut, run.Timeline, run.Client = old.LeftOut, old.Timeline, old.Client

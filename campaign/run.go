@@ -46,6 +46,7 @@ type Options struct {
 	Dir      string  // run directory; must not exist, or be empty
 	Command  string  // command that reproduces the run, shown in the reports
 	Lineage  Lineage // how the plan was derived from its scenario; recorded in verdict.json
+	Subject  string  // the user's label for what is tested, such as a commit; may be ""
 	Program  string  // path of the pestle binary; not needed for simulation
 	Progress func(driver.Progress)
 	Line     func(string) // receives progress messages during slow Docker steps; may be nil
@@ -113,7 +114,7 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 	run := reports.Run{
 		ID: filepath.Base(o.Dir), Scenario: plan.Scenario, Seed: plan.Seed, PlanHash: plan.Hash(),
 		World: o.World, Noise: o.Noise, Command: o.Command, Settings: o.Lineage.Settings, Shrunk: o.Lineage.Shrunk,
-		Started: began.UTC().Format(time.RFC3339), Omissions: plan.Omissions,
+		Started: began.UTC().Format(time.RFC3339), Omissions: plan.Omissions, Subject: subjectOfRun(plan, o),
 		BuiltinApplication: plan.Workload.Application != nil && plan.Workload.Application.Builtin != "",
 	}
 	how, err := runners[o.World](ctx, plan, o, check) // plan.RunsIn refused an unknown world
@@ -164,6 +165,7 @@ func conclude(o Options, run reports.Run, plan scenarios.Plan, verdict checker.V
 	}
 	run.Failovers = failovers(run.World, extract.Tally)
 	addEvidence(dir, &run, plan, extract.Tally) // pestle check prints the warnings
+	completeSubject(&run)
 	if story, ok := reports.NewStory(run, verdict, extract.Lines); ok {
 		run.Timeline = story.Timeline()
 	}

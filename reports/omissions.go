@@ -1,6 +1,11 @@
 package reports
 
-import "strings"
+import (
+	"strings"
+
+	"pestle/internal/format"
+	"pestle/reports/subject"
+)
 
 // omissions returns the summary's lines about the known triggers that the plan leaves out. A
 // dense summary only names them.
@@ -15,4 +20,37 @@ func (s *summary) omissions() string {
 		return labelled(label, strings.Join(names, ", ")+"; the report says why, and how to test them")
 	}
 	return strings.Join(lines, "")
+}
+
+// Gaps returns what the run left out although its plan has it, and what an application's faults
+// did not reach.
+func (r Run) Gaps() (gaps []subject.Gap) {
+	sentence := func(clause string) string { return format.UpperFirst(clause) + "." }
+	for _, clause := range r.LeftOut {
+		name := "left-out"
+		if kind, _, ok := strings.Cut(clause, " faults were not injected"); ok {
+			name = kind
+		}
+		gaps = append(gaps, subject.Gap{Name: name, Reason: sentence(clause)})
+	}
+	a := r.Application
+	switch clause := a.gap(); {
+	case a == nil:
+		return gaps
+	case !a.Standard:
+		gaps = append(gaps, subject.Gap{Name: subject.StepFaults, Reason: "Only timed faults were used, which rarely hit the gap between two writes.", Switch: "faults: standard"})
+	case clause == "":
+	case a.Untraced != "":
+		gaps = append(gaps, subject.Gap{Name: subject.StepFaults, Replaced: true, Reason: sentence(clause), Switch: "run on Linux where ptrace and seccomp are allowed, and without a debugger"})
+	case len(a.Steps) == 0:
+		gaps = append(gaps, subject.Gap{Name: subject.StepFaults, Replaced: true, Reason: sentence(clause), Switch: "let the application's command start the program that does the work"})
+	default:
+		gaps = append(gaps, subject.Gap{Name: "some-steps", Reason: sentence(clause)})
+	}
+	for _, in := range a.Instances {
+		if in.Unchecked {
+			gaps = append(gaps, subject.Gap{Name: "instance-recovery", Reason: in.Name + " does not work alone, so its recovery was not checked."})
+		}
+	}
+	return gaps
 }

@@ -6,6 +6,7 @@ import (
 
 	"pestle/checker"
 	"pestle/faults"
+	"pestle/reports/subject"
 	"pestle/scenarios"
 	"pestle/sim"
 )
@@ -28,6 +29,8 @@ type Run struct {
 
 	Settings []string // scenario overrides (--set) behind the plan, as path=value; nil if not recorded
 	Shrunk   bool     // the plan was changed by shrinking
+
+	Subject *subject.Subject // what was tested; nil if it was not recorded
 
 	BuiltinApplication bool // the application is Pestle's own, so its violations are the target's
 

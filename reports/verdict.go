@@ -12,6 +12,7 @@ import (
 	"pestle/internal/format"
 	"pestle/internal/rundir"
 	"pestle/reports/page"
+	"pestle/reports/subject"
 	"pestle/scenarios"
 )
 
@@ -48,6 +49,7 @@ type VerdictFile struct {
 	HarnessError string   `json:"harness_error,omitempty"`
 
 	Omissions []scenarios.Omission `json:"omissions,omitempty"`
+	Subject   *subject.Subject     `json:"subject,omitempty"`
 
 	Totals       Totals             `json:"totals"`
 	Faults       map[string]int64   `json:"faults"`
@@ -88,6 +90,7 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 		Partial:      run.Partial,
 		LeftOut:      run.LeftOut,
 		Omissions:    run.Omissions,
+		Subject:      run.Subject,
 		Warnings:     run.Warnings,
 		HarnessError: run.HarnessError,
 		Origin:       tally.Origin,

@@ -1,0 +1,83 @@
+package subject
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Change is one difference between two subjects.
+type Change struct {
+	// Part is the part that differs, and its Digest is the new one. The label and the version
+	// are treated as parts.
+	Part
+	Was string // the old digest; "" for a part that was added
+}
+
+// The names of the changes that are not about a part.
+const (
+	LabelChange   = "the label (--subject)"
+	VersionChange = "the system's version"
+)
+
+// Modified reports whether both subjects have the part.
+func (c Change) Modified() bool { return c.Was != "" && c.Digest != "" }
+
+// String returns the change as a clause.
+func (c Change) String() string {
+	switch {
+	case c.Name == LabelChange || c.Name == VersionChange:
+		return fmt.Sprintf("%s changed from %s to %s", c.Name, cmp.Or(c.Was, "none"), cmp.Or(c.Digest, "none"))
+	case c.Was == "":
+		return c.Name + " was added"
+	case c.Digest == "":
+		return c.Name + " is gone"
+	}
+	return c.Name + " changed"
+}
+
+// Changes is a list of differences.
+type Changes []Change
+
+// String names the first few changes.
+func (list Changes) String() string {
+	const shown = 3
+	var clauses []string
+	for _, c := range list[:min(len(list), shown)] {
+		clauses = append(clauses, c.String())
+	}
+	if len(list) > shown {
+		clauses = append(clauses, fmt.Sprintf("and %d more", len(list)-shown))
+	}
+	return strings.Join(clauses, ", ")
+}
+
+// ChangesSince compares the label, the version and the parts. It skips a version that either
+// subject does not know, and the parts that runs have rewritten.
+func (s Subject) ChangesSince(old Subject) (list Changes) {
+	if s.Label != old.Label {
+		list = append(list, Change{Part{Name: LabelChange, Digest: s.Label}, old.Label})
+	}
+	if s.Version != old.Version && s.Version != "" && old.Version != "" {
+		list = append(list, Change{Part{Name: VersionChange, Digest: s.Version, Installed: true}, old.Version})
+	}
+	for _, p := range old.Parts {
+		c := Change{p, p.Digest}
+		c.Digest = ""
+		if i, found := s.findPart(p.Name); found {
+			c.Digest = s.Parts[i].Digest
+		}
+		if c.Digest != c.Was {
+			list = append(list, c)
+		}
+	}
+	for _, p := range s.Parts {
+		if _, found := old.findPart(p.Name); !found {
+			list = append(list, Change{Part: p})
+		}
+	}
+	return slices.DeleteFunc(list, func(c Change) bool {
+		return slices.Contains(s.Rewritten, c.Name) || slices.Contains(old.Rewritten, c.Name)
+	})
+}

@@ -1,0 +1,152 @@
+// Package subject describes what a run tested, and what it left out. It holds only data and
+// comparisons; campaign.SubjectOf computes a subject from a plan.
+//
+//	now := campaign.SubjectOf(plan, world)
+//	if changes := now.ChangesSince(recorded); len(changes) > 0 {
+//		return fmt.Errorf("the results are of another subject: %s", changes)
+//	}
+package subject
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Subject is what a run, or all runs of one scenario in a campaign, tested.
+type Subject struct {
+	Label    string   `json:"label,omitempty"`    // the user's name for it (--subject), such as a commit
+	System   string   `json:"system"`             // kind of the system under test
+	Version  string   `json:"version,omitempty"`  // its release; "" if that is not known
+	Settings []string `json:"settings,omitempty"` // its configuration as name=value, sorted; a name repeats if seeds draw its value
+	Parts    []Part   `json:"parts,omitempty"`    // sorted by name
+	Gaps     []Gap    `json:"not_tested,omitempty"`
+
+	// Unverified names what can change without a change in Parts, as noun phrases.
+	Unverified []string `json:"unverified,omitempty"`
+	// Rewritten names the parts that changed during runs, which probably write them. They are
+	// not compared.
+	Rewritten []string `json:"rewritten,omitempty"`
+}
+
+// Part is a program, file, directory or image of a subject.
+type Part struct {
+	Name   string `json:"name"`   // the same on every machine, such as "file app.py" or "program python3"
+	Digest string `json:"digest"` // changes with the content, such as a SHA-256 or an image ID
+
+	Installed bool `json:"installed,omitempty"` // it belongs to the machine, not to the user's checkout
+	Writable  bool `json:"writable,omitempty"`  // a run may write it, as a build step or a store does
+}
+
+// Gap is something that was not tested.
+type Gap struct {
+	Name     string `json:"name"`               // stable identifier, which a gate policy can accept
+	Replaced bool   `json:"replaced,omitempty"` // a weaker fault ran in place of the one that the scenario asks for
+	Reason   string `json:"reason"`             // full sentences
+	Switch   string `json:"switch,omitempty"`   // the ways to test it
+}
+
+// StepFaults names the gap of an application that got timed faults in place of faults at its steps.
+const StepFaults = "step-faults"
+
+// String returns the gap's name, its reason and the ways to test it.
+func (g Gap) String() string {
+	if g.Switch == "" {
+		return g.Name + ": " + g.Reason
+	}
+	return g.Name + ": " + g.Reason + " To test it: " + g.Switch
+}
+
+// AddParts adds the parts whose names are new.
+func (s *Subject) AddParts(parts ...Part) {
+	for _, p := range parts {
+		if i, found := s.findPart(p.Name); !found {
+			s.Parts = slices.Insert(slices.Clip(s.Parts), i, p)
+		}
+	}
+}
+
+func (s Subject) findPart(name string) (int, bool) {
+	return slices.BinarySearchFunc(s.Parts, name, func(p Part, name string) int { return cmp.Compare(p.Name, name) })
+}
+
+// AddGaps adds the gaps whose names are new.
+func (s *Subject) AddGaps(gaps ...Gap) {
+	for _, g := range gaps {
+		if !slices.ContainsFunc(s.Gaps, func(o Gap) bool { return o.Name == g.Name && o.Replaced == g.Replaced }) {
+			s.Gaps = append(slices.Clip(s.Gaps), g)
+		}
+	}
+}
+
+// AddUnverified records that Pestle cannot tell whether these things change.
+func (s *Subject) AddUnverified(what ...string) { s.Unverified = union(s.Unverified, what) }
+
+// AddRewritten excludes the named parts from comparisons.
+func (s *Subject) AddRewritten(names ...string) { s.Rewritten = union(s.Rewritten, names) }
+
+// AddSettings adds settings, each as name=value.
+func (s *Subject) AddSettings(settings ...string) { s.Settings = union(s.Settings, settings) }
+
+func union(a, b []string) []string {
+	if len(b) == 0 {
+		return a
+	}
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
+}
+
+// Digest returns 12 hex digits that stand for all parts, or "" if there is none.
+func (s Subject) Digest() string {
+	var list []byte
+	for _, p := range s.Parts {
+		if !slices.Contains(s.Rewritten, p.Name) {
+			list = fmt.Appendf(list, "%q %q\n", p.Name, p.Digest)
+		}
+	}
+	if list == nil {
+		return ""
+	}
+	return fmt.Sprintf("%.6x", sha256.Sum256(list))
+}
+
+// Release returns the system with its version.
+func (s Subject) Release() string { return s.System + " " + cmp.Or(s.Version, "(version unknown)") }
+
+// String returns the release, the label and the digest.
+func (s Subject) String() string {
+	text := s.Release()
+	if s.Label != "" {
+		text += ", subject " + s.Label
+	}
+	if digest := s.Digest(); digest != "" {
+		text += ", programs " + digest
+	}
+	return text
+}
+
+// Configuration returns the settings, with the values of one name joined as in "acks=1|all".
+func (s Subject) Configuration() string {
+	text, last := "", ""
+	for _, setting := range s.Settings {
+		if name, value, _ := strings.Cut(setting, "="); name == last {
+			text += "|" + value
+		} else {
+			text, last = text+", "+setting, name
+		}
+	}
+	return strings.TrimPrefix(text, ", ")
+}
+
+// Caveat returns a sentence about the changes that Pestle would not notice, or "".
+func (s Subject) Caveat() string {
+	list := slices.Clone(s.Unverified)
+	if len(s.Rewritten) > 0 {
+		list = append(list, "what was written during the runs ("+strings.Join(s.Rewritten, ", ")+")")
+	}
+	if len(list) == 0 {
+		return ""
+	}
+	return "Pestle cannot tell whether these have changed: " + strings.Join(list, "; ") + "."
+}
