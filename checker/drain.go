@@ -20,7 +20,7 @@ func declareDrain() declaration {
 			Slug: Drain, Class: Liveness,
 			Statement:  "after the producers stop, the backlog reaches zero before the drain phase ends, and a work queue then stores no message",
 			Needs:      "a completed drain phase",
-			Exemptions: "no fault justifies a violation; the result is inconclusive if the consumers were busy throughout, or the machine held up the brokers for half of the phase; a target that cannot count its backlog must have every acked message finished",
+			Exemptions: "no fault justifies a violation; the result is inconclusive if the consumers were busy throughout, the status queries were slow and every message was finished, or the machine held up the brokers for half of the phase; a target that cannot count its backlog must have every acked message finished",
 			Headline:   "Messages were left in the backlog although there was time to deliver them all",
 		},
 		causes: []Cause{
@@ -53,6 +53,8 @@ type drain struct {
 	work    []int64  // Total processing time of the messages that each channel finished in the drain.
 	slow    *stream  // A channel that did not drain because its consumers were busy; nil if none.
 	drained int64
+
+	slowStatus bool // The target's statistics came too late to prove a backlog.
 }
 
 func (p *drain) begin(now int64) {
@@ -100,12 +102,16 @@ func (p *drain) mayMissLastMessages(s *stream) bool {
 func (p *drain) empty(s *stream) { p.emptied[s.index] = true }
 
 // drainWithoutCounts runs at the end of the drain, for a target that never reported the size
-// of a backlog. A channel that has finished every acked message, including the producers' last
+// of a backlog, or did so too slowly. A channel that has finished every acked message, including the producers' last
 // ones, is drained whatever the target would count. Messages that are not yet due may remain,
 // but then only a count could show that they still exist.
 func (c *Checker) drainWithoutCounts() {
-	if c.drain.began == 0 || c.drain.ended > 0 || slices.ContainsFunc(c.streams, func(s *stream) bool { return s.ending.reportedAt > 0 }) {
+	counted := slices.ContainsFunc(c.streams, func(s *stream) bool { return s.ending.reportedAt > 0 })
+	if c.drain.began == 0 || c.drain.ended > 0 || counted && !c.drain.slowStatus {
 		return
+	}
+	if c.drain.slowStatus {
+		c.drain.doubt = "the target's status queries were too slow to show that it had drained and caught up; raise phases.drain, or use a less loaded machine"
 	}
 	for _, s := range c.streams {
 		due, delayed := len(c.loss.unseenSentinels(s)) > 0, false

@@ -139,6 +139,7 @@ const (
 	NoteInvariant    = "invariant"    // Target violated an invariant; Text is "name: details"
 	NoteReplica      = "replica"      // after the drain, Target's up-to-date copy of what Pos names holds Text; the system promises equal copies at one Pos
 	NoteBacklog      = "backlog"      // Channel of Topic was not empty when the drain timed out; Text starts with the number of remaining messages, if known
+	NoteSlowStatus   = "slow-status"  // the drain timed out while the target's status queries were slow or unanswered
 	NoteStored       = "stored"       // message ID was listed as still stored for Channel
 	NoteRetention    = "retention"    // Topic may discard messages older than Defer ns, or beyond its newest Size bytes or Held messages; 0 means no such limit
 	NoteKept         = "kept"         // message ID was found at Pos when Topic was reread at the end of the run

@@ -29,9 +29,6 @@ const noEffectError = "the application had no effect"
 // applicationError matches the errors that the application's commands cause.
 var applicationError = regexp.MustCompile(`^(` + noEffectError + `|the application exited|application\.|find the (program of )?application|(start |set up )?application-|prepare the process )|application\.send\.command `)
 
-// applicationFailed reports whether one of the application's commands ended the run.
-func (r Run) applicationFailed() bool { return applicationError.MatchString(r.HarnessError) }
-
 // aboutApplication reports whether a property is one of those about an application's effects.
 func aboutApplication(slug string) bool {
 	return slices.Contains([]string{

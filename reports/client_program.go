@@ -2,7 +2,6 @@ package reports
 
 import (
 	"slices"
-	"strings"
 
 	"pestle/checker"
 )
@@ -52,33 +51,6 @@ func (c *ClientProgram) describe() string {
 
 // broken reports whether the run had a client program that failed.
 func (c *ClientProgram) broken() bool { return c != nil && c.Broken }
-
-// errorHeadline returns the headline of a run that ended with a harness error.
-func (r Run) errorHeadline() string {
-	if r.Client.broken() {
-		return brokenClientHeadline
-	}
-	if r.setupFailed() {
-		return setupHeadline
-	}
-	if r.applicationFailed() {
-		return applicationHeadline
-	}
-	if r.commandFailed() {
-		return commandHeadline
-	}
-	return harnessErrorHeadline
-}
-
-// brokenClientCause formats the error of a client program for the terminal. The error had
-// several indented lines before they were joined with semicolons.
-func brokenClientCause(problem string) (text string) {
-	label := "cause"
-	for line := range strings.SplitSeq(problem, ";   ") {
-		text, label = text+verbatim(label, line), ""
-	}
-	return text
-}
 
 // Suspicion returns the clause that is added to the reason for a violation, or "" if c is
 // nil.

@@ -11,6 +11,3 @@ const (
 
 // aboutCommand matches the errors and reasons that the program of a command fault causes.
 var aboutCommand = regexp.MustCompile(`\bcommand of fault \d|\bfault \d+ \(command\)`)
-
-// commandFailed reports whether a command fault ended the run.
-func (r Run) commandFailed() bool { return aboutCommand.MatchString(r.HarnessError) }

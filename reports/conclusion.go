@@ -25,21 +25,9 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 		}
 	case HarnessError:
 		// The error text is not line-wrapped, because it may contain a path or a command.
-		text, next = verbatim("cause", run.HarnessError), "pestle doctor"
-		if worlds.Has(run.World, worlds.Emulated) {
-			next += " --world " + run.World
-		}
-		if run.Client.broken() {
-			text, next = brokenClientCause(run.HarnessError), run.Command
-		} else if run.setupFailed() {
-			text, next = brokenClientCause(run.HarnessError)+labelled("hint", setupAdvice), run.Command
-		} else if run.applicationFailed() {
-			text, next = brokenClientCause(run.HarnessError), run.Command
-			if strings.HasPrefix(run.HarnessError, noEffectError) {
-				text += labelled("hint", noEffectAdvice)
-			}
-		} else if run.commandFailed() {
-			next = run.Command
+		text, next = verbatim("cause", run.HarnessError), run.doctorCommand()
+		if e, ok := run.setupError(); ok {
+			text, next = e.lines(), run.Command
 		}
 	case Inconclusive:
 		label := "cause"
@@ -52,7 +40,7 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 		case run.Application != nil && run.Application.Standard && dir != "": // its causes have their own advice
 			next = "pestle check " + format.QuotedPath(dir) + " --verbose"
 		case len(run.LeftOut) > 0:
-			next = "pestle doctor"
+			next = run.doctorCommand()
 		case aboutCommand.MatchString(verdict.Reason):
 			text, next = text+labelled("hint", commandAdvice), run.Command
 		case strings.Contains(verdict.Reason, "no effect was found"):

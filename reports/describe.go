@@ -63,7 +63,12 @@ const (
 func headline(run Run, v checker.Verdict) string {
 	switch run.Outcome(v) {
 	case HarnessError:
-		return run.errorHeadline() + ": " + run.HarnessError
+		if e, ok := run.setupError(); ok && e.advice != "" {
+			return e.headline + ": " + strings.TrimRight(e.cause, ".") + ". " + e.advice
+		} else if ok {
+			return e.headline + ": " + e.cause
+		}
+		return harnessErrorHeadline + ": " + run.HarnessError
 	case Failed:
 		if _, first, _ := Subject(v); first.Headline != "" {
 			return run.Application.sentence(first) + " " + format.UpperFirst(run.Reason(v)) + "."

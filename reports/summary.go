@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -96,9 +97,8 @@ func (s *summary) shorten() bool {
 }
 
 func (s *summary) render() string {
-	if s.run.applicationFailed() && s.run.Outcome(s.verdict) == HarnessError && !s.Verbose {
-		s.run.Faults, s.run.Warnings = nil, nil // nothing was tested, so only the cause matters
-		return s.header() + "\n" + s.footer()
+	if e, ok := s.run.setupError(); ok && s.run.Outcome(s.verdict) == HarnessError && !s.Verbose {
+		return s.setupError(e)
 	}
 	var sections []string
 	for _, section := range []string{
@@ -112,6 +112,18 @@ func (s *summary) render() string {
 		return strings.Join(sections, "")
 	}
 	return strings.Join(sections, "\n")
+}
+
+// setupError returns the whole summary of a run that tested nothing, so that only the cause matters.
+func (s *summary) setupError(e setupError) string {
+	text := s.paint(string(HarnessError), "SETUP ERROR") + "  " + e.headline + ".\n" + e.lines()
+	if s.dir != "" {
+		text += verbatim("report", format.Path(filepath.Join(s.dir, ReportName)))
+	}
+	if next := cmp.Or(s.Next, s.run.Command); next != "" {
+		text += verbatim("next", next)
+	}
+	return text
 }
 
 // paint returns text in the colour of a status, if colours are enabled.

@@ -31,6 +31,7 @@ type channel struct {
 	seen     int             // consecutive status polls that showed the channel empty
 	left     int64           // backlog in the latest poll that reported this channel
 	reported bool            // at least one poll has reported this channel
+	current  bool            // the latest poll has reported this channel
 }
 
 // NewEmptiness returns an Emptiness for the given number of producers and the given
@@ -74,7 +75,7 @@ func (e *Emptiness) Look(left map[string]int64, far int64) (proven []string) {
 	for i := range e.channels {
 		c := &e.channels[i]
 		n, reported := left[c.name]
-		if reported {
+		if c.current = reported; reported {
 			c.left, c.reported = n, true
 		}
 		switch {
@@ -164,11 +165,25 @@ func (m *Machine) drained() bool {
 	return m.drain.Done() && !slices.ContainsFunc(m.processes, func(p *process) bool { return p.lagPolls > 0 })
 }
 
+// statusIsSlow reports whether the latest status poll was slow. A broker that seems to lag may then
+// only have answered late.
+func (m *Machine) statusIsSlow() bool {
+	return m.slowPoll || m.quiet.realTime && m.polling && m.now > m.nextPoll+second
+}
+
 // drainTimedOut writes the lagging brokers and the remaining backlog to the history. From
 // these the checker sees that the channels were not proven empty.
 func (m *Machine) drainTimedOut() {
+	slow := m.statusIsSlow()
+	if slow {
+		m.record(history.Event{Ev: history.Note, What: history.NoteSlowStatus})
+		for i := range m.drain.channels {
+			c := &m.drain.channels[i]
+			c.reported = c.reported && c.current
+		}
+	}
 	for _, p := range m.processes {
-		if p.lagPolls >= stuckPolls {
+		if p.lagPolls >= stuckPolls && !slow {
 			m.note(history.NoteAbsent, p, "it did not catch up with the other brokers")
 		}
 	}

@@ -36,3 +36,12 @@ func TestLaggingBrokerDelaysDrain(t *testing.T) {
 		play(t, m, append(steps, script{30000, "-", "look, " + verdict + "phase verify, stop consumer-a-1, stop producer-1"}))
 	}
 }
+
+func TestASlowStatusPollBlamesNoBroker(t *testing.T) {
+	m := booted(t, planOf())
+	play(t, m, []script{{20000, "-", "phase quiet, phase quiet-end, phase heal, phase drain, drain producer-1, look"}})
+	for range stuckPolls {
+		m.Step(m.now, Event{Kind: Surveyed, Slow: true, Survey: history.Survey{Behind: []string{"broker-1"}}}, &Effects{})
+	}
+	play(t, m, []script{{30000, "-", "look, slow-status, backlog a, phase verify, stop consumer-a-1, stop producer-1"}})
+}

@@ -82,6 +82,7 @@ type Machine struct {
 
 	far      int64 // number of publish attempts for messages deferred until long after the run
 	polling  bool  // a status poll is in flight
+	slowPoll bool  // Event.Slow of the latest status poll
 	survey   *history.Survey
 	nextPoll int64
 	drain    *Emptiness // nil until the drain starts
@@ -242,6 +243,7 @@ func (m *Machine) handleEvent(ev *Event) {
 	case Operated:
 		m.operated()
 	case Surveyed:
+		m.slowPoll = ev.Slow
 		m.handleStatus(ev.Survey)
 	case Asked:
 		m.quiet.wanted, m.watchdog.longest = max(m.quiet.wanted, ev.For), max(m.watchdog.longest, ev.For)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"pestle/faults"
@@ -282,6 +283,9 @@ func (m *Machine) caughtUp(o *operation) bool {
 	switch {
 	case late < 0:
 		return true
+	case m.slowPoll && m.processes[late].ready && m.timedOut(o.since, m.changeTimeout()):
+		o.reason = faults.ReasonNoEffect
+		m.leftOut = append(m.leftOut, "fault "+strconv.Itoa(o.fault.Ref)+" was given up, because the status queries were too slow to show whether "+m.processes[late].Name+" had caught up")
 	case m.timedOut(o.since, m.changeTimeout()):
 		m.abandon(o, m.processes[late], "it did not catch up with the other brokers during the "+string(o.fault.Kind))
 	case !m.polling && m.reached(m.nextPoll):

@@ -115,6 +115,7 @@ type Event struct {
 	End     End
 	Text    string
 	Survey  history.Survey
+	Slow    bool // the status poll timed out or took long, so Survey may be incomplete or out of date
 }
 
 // End describes how a process exited.

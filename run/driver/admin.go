@@ -183,7 +183,7 @@ func (l *runner) pollReplicas(nodes []systems.Node) {
 	if err != nil || len(lags) > 0 {
 		time.Sleep(attemptEvery)
 	}
-	surveying, stop := context.WithTimeout(l.ctx, surveyWithin<<surveyDoublings)
+	surveying, stop := context.WithTimeout(l.ctx, slowSurvey)
 	defer stop()
 	s := l.system.Survey(surveying, nodes, l.Plan.Workload.Topic)
 	for _, n := range nodes {

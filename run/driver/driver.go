@@ -13,6 +13,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -21,6 +22,7 @@ import (
 	"pestle/history"
 	"pestle/history/stream"
 	"pestle/internal/rundir"
+	"pestle/internal/setup"
 	"pestle/run"
 	"pestle/run/client"
 	"pestle/run/internal/realworld"
@@ -31,13 +33,11 @@ import (
 )
 
 const (
-	cycle           = 4 * time.Millisecond   // interval at which the main loop reads the streams and steps the machine
-	longestCycle    = time.Second            // a longer loop iteration means that the host machine was stalled
-	requestEvery    = 20 * time.Millisecond  // interval between checks for workload requests to pause fault injection
-	findWithin      = 5 * time.Second        // timeout for reaching an external broker
-	createEvery     = 20 * time.Millisecond  // pause between attempts to create a topic
-	surveyWithin    = 250 * time.Millisecond // initial timeout of a status poll
-	surveyDoublings = 2                      // maximum number of times that surveyWithin is doubled
+	cycle        = 4 * time.Millisecond  // interval at which the main loop reads the streams and steps the machine
+	longestCycle = time.Second           // a longer loop iteration means that the host machine was stalled
+	requestEvery = 20 * time.Millisecond // interval between checks for workload requests to pause fault injection
+	findWithin   = 5 * time.Second       // timeout for reaching an external broker
+	createEvery  = 20 * time.Millisecond // pause between attempts to create a topic
 )
 
 // Options configures Run.
@@ -90,6 +90,7 @@ type runner struct {
 	Options
 	administration
 	startup      startup
+	firstStart   firstStart
 	system       systems.System
 	scripted     *scriptedRun // nil unless a file describes the system
 	nodes        []systems.Node
@@ -126,11 +127,13 @@ type runner struct {
 	asked           []quiet.Request
 	lastRequestPoll time.Time            // when the workload's requests to pause fault injection were last checked
 	activeFaults    map[int]faults.Fault // active faults, by Ref
-	timeouts        int                  // consecutive status polls that timed out
+	surveyWithin    time.Duration        // what the latest status poll suggests as the timeout of the next
+	awake           time.Time            // when the main loop last looked for a stall
 	nextPoll        time.Time            // earliest start of the next status poll
 	began           time.Time
 	version         string
 	failed          error
+	booted          bool // the boot phase is over
 	verifying       bool // the last phase has begun, in which all processes are stopped
 	over            bool
 }
@@ -152,13 +155,9 @@ func Run(ctx context.Context, o Options) (Outcome, error) {
 	}
 	defer l.recordLogGrowth()()
 	l.enqueue(run.Event{})
-	for last := time.Now(); !l.over && l.failed == nil && ctx.Err() == nil; {
+	for !l.over && l.failed == nil && ctx.Err() == nil {
 		l.runCycle()
 		l.awaitCycle(ctx)
-		if took := time.Since(last); took > longestCycle {
-			l.enqueue(run.Event{Kind: run.Stood, For: int64(took)})
-		}
-		last = time.Now()
 	}
 	cancel()
 	out := Outcome{
@@ -238,7 +237,8 @@ func (l *runner) checkExternal(ctx context.Context, n systems.Node) error {
 	}
 	if !ready {
 		why := strings.TrimPrefix(version, "unknown: ") // if the broker did not respond, version holds the error
-		return fmt.Errorf("%s at %s is not ready: %s; start it, or correct target.running.%d", n.Name, n.TCP, why, n.Number-1)
+		return setup.Error(setup.Target, fmt.Errorf("%s at %s is not ready: %s", n.Name, n.TCP, why),
+			fmt.Sprintf("Check that it runs and lets Pestle in, or correct target.running.%d.", n.Number-1))
 	}
 	return nil
 }
@@ -253,21 +253,33 @@ func (l *runner) runCycle() {
 	l.check(l.inbox.read(l.observe))
 	l.pollQuietRequests()
 	l.giveUpOverdue(time.Now())
+	l.noteStall(time.Now())
 	if len(l.pending) == 0 && stream.Now() >= l.machine.NextDeadline() {
 		l.enqueue(run.Event{})
 	}
 	for len(l.pending) > 0 && !l.over && l.failed == nil {
+		l.noteStall(time.Now())
 		ev := l.pending[0]
 		l.pending = l.pending[1:]
 		l.trackSideBrokers(ev)
 		l.fx.Reset()
 		l.machine.Step(stream.Now(), ev, &l.fx)
-		for i := range l.fx.List {
+		for i := 0; i < len(l.fx.List) && l.failed == nil; i++ {
 			l.execute(&l.fx.List[i])
 		}
 	}
 	l.check(l.history.applyWatermarks())
 	l.reportProgress()
+}
+
+// noteStall tells the state machine if the main loop has stood still, because the machine was
+// stalled or an effect blocked. That comes before any other event, whose step would count the
+// time against every timeout.
+func (l *runner) noteStall(now time.Time) {
+	if took := now.Sub(l.awake); took > longestCycle && !l.awake.IsZero() {
+		l.pending = slices.Insert(l.pending, 0, run.Event{Kind: run.Stood, For: int64(took)})
+	}
+	l.awake = now
 }
 
 func (l *runner) reportProgress() {
@@ -331,6 +343,9 @@ func (l *runner) observe(e history.Event) {
 	l.inspectIfStuck(e)
 	if e.What == history.NoteStarved {
 		l.starved += time.Duration(e.Defer)
+	}
+	if e.Ev == history.Fail || e.Ev == history.Unknown {
+		l.firstStart.refusal = e.Text
 	}
 	l.app.observe(e)
 }

@@ -18,6 +18,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/history/stream"
+	"pestle/internal/setup"
 	"pestle/run"
 	"pestle/scenarios"
 	"pestle/systems"
@@ -272,26 +273,47 @@ func TestLastWords(t *testing.T) {
 	}
 }
 
-// slow is a system whose status poll names the leader only if its timeout is long enough.
-type slow struct{ systems.System }
-
-func (slow) Survey(ctx context.Context, _ []systems.Node, _ string) (s history.Survey) {
-	if ctx.Err() == nil {
-		s.Leader = "broker-1"
+func TestStatusPollsGetTheTimeThatTheyNeed(t *testing.T) {
+	const needs = 1100 * time.Millisecond
+	l := &runner{}
+	l.Plan.Workload.Consumers = []scenarios.Consumer{{Channel: "a"}}
+	var answered []bool
+	for range 6 {
+		s, within := history.Survey{Leader: "broker-1"}, l.statusTimeout()
+		if within > needs {
+			s.Left = map[string]int64{"a": 0}
+		}
+		l.surveyed(s, min(needs, within), within)
+		answered = append(answered, s.Left != nil)
 	}
-	return s
+	if want := []bool{false, false, false, true, true, true}; !slices.Equal(answered, want) || !l.pending[0].Slow {
+		t.Errorf("answered %v, want %v; the first event is %+v", answered, want, l.pending[0])
+	}
 }
 
-func TestStatusPollTimeoutGrowsUntilLeaderIsFound(t *testing.T) {
-	l := &runner{system: slow{}, callbacks: make(chan func(), 1), ctx: t.Context()}
-	var got []int
-	for _, within := range []time.Duration{0, 0, 0, time.Hour} {
-		l.pollStatus(nil, within)
-		(<-l.callbacks)()
-		got = append(got, l.timeouts)
+func TestAStallIsReportedBeforeOtherEvents(t *testing.T) {
+	l := &runner{awake: time.Now(), pending: []run.Event{{Kind: run.Surveyed}}}
+	if l.noteStall(l.awake.Add(time.Minute)); l.pending[0].Kind != run.Stood || l.pending[0].For != int64(time.Minute) {
+		t.Errorf("the events are %+v", l.pending)
 	}
-	if want := []int{1, 2, 2, 0}; !slices.Equal(got, want) {
-		t.Errorf("its time is doubled %v times, want %v", got, want)
+}
+
+func TestABrokerThatNeverStartedIsASetupError(t *testing.T) {
+	l := begun(t, newScripted(t))
+	log := "flag provided but not defined: -x\n" + strings.Repeat("usage\n", 50)
+	if err := os.WriteFile(filepath.Join(l.Dir, "logs", "broker-1.log"), []byte(log), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	l.enqueue(run.Event{Kind: run.Exited, Process: "broker-1", End: run.ByItself, Text: "exit status 2"})
+	l.runCycle()
+	if p, _ := setup.Parse(fmt.Sprint(l.failed)); !strings.Contains(p.Cause, "not defined: -x") {
+		t.Errorf("the error is %v", l.failed)
+	}
+	l.failed = nil
+	for _, what := range []string{history.NoteReady, history.NoteCrashed} {
+		if err := l.checkSetup(history.Event{Ev: history.Note, What: what, Target: "broker-2"}); err != nil {
+			t.Errorf("the crash of a broker that was ready is not left to the checker: %v", err)
+		}
 	}
 }
 

@@ -1,7 +1,6 @@
 package driver
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"math"
@@ -22,6 +21,11 @@ import (
 func (l *runner) execute(e *run.Effect) {
 	switch e.Kind {
 	case run.Write:
+		if err := l.checkSetup(e.Line); err != nil {
+			l.check(err)
+			return
+		}
+		l.booted = l.booted || e.Line.Ev == history.Phase && e.Line.What != history.PhaseBoot
 		verify := e.Line.Ev == history.Phase && e.Line.What == history.PhaseVerify
 		if verify {
 			l.verifying = true
@@ -90,7 +94,7 @@ func (l *runner) execute(e *run.Effect) {
 			nodes := l.cluster.Members()
 			l.schedulePoll(func() { l.pollReplicas(nodes) })
 		} else {
-			nodes, within := l.members(""), surveyWithin<<l.timeouts
+			nodes, within := l.members(""), l.statusTimeout()
 			l.schedulePoll(func() { l.pollStatus(nodes, within) })
 		}
 	case run.Replace:
@@ -340,9 +344,15 @@ func (l *runner) create(nodes []systems.Node, channels []string) {
 				break
 			}
 			if errors.Is(err, systems.ErrRefused) {
-				l.post(func() { l.enqueue(run.Event{Kind: run.Created, Text: err.Error()}) })
+				l.post(func() {
+					if !l.booted {
+						err = l.setupError(err.Error())
+					}
+					l.enqueue(run.Event{Kind: run.Created, Text: err.Error()})
+				})
 				return true
 			}
+			l.firstStart.createErr.Store(&err)
 			time.Sleep(createEvery)
 		}
 		return false
@@ -397,23 +407,6 @@ func (l *runner) operate(nodes []systems.Node, d scenarios.Deed, again []string)
 		}
 		time.Sleep(createEvery)
 	}
-}
-
-// pollStatus polls the brokers' status. If the poll times out before any broker names the
-// leader, the next timeout is doubled. Otherwise, on a busy machine, faults aimed at the
-// leader could never start.
-func (l *runner) pollStatus(nodes []systems.Node, within time.Duration) {
-	ctx, cancel := context.WithTimeout(l.ctx, within)
-	defer cancel()
-	end, _ := ctx.Deadline()
-	s := l.system.Survey(ctx, nodes, l.Plan.Workload.Topic)
-	timedOut := s.Leader == "" && !time.Now().Before(end)
-	l.post(func() {
-		if l.timeouts = min(l.timeouts+1, surveyDoublings); !timedOut {
-			l.timeouts = 0
-		}
-		l.enqueue(run.Event{Kind: run.Surveyed, Survey: s})
-	})
 }
 
 func (l *runner) replace(others []systems.Node, old, spare systems.Node) {

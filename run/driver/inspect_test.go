@@ -88,6 +88,7 @@ func (silentHost) LastWords(string) (string, bool) { return "", false }
 func TestAbsentBrokerIsInspectedBeforeTheNextEffect(t *testing.T) {
 	l, end := recording(t, stuckSystem{}, silentHost{})
 	defer end()
+	l.booted = true
 	l.execute(&run.Effect{Kind: run.Write, Line: history.Event{Ev: history.Note, What: history.NoteAbsent, Target: "broker-1"}})
 	if got := l.inspections.state.Snapshots; len(got) != 1 || fmt.Sprint(got[0].Nodes[0].Summary) != "[no leader]" {
 		t.Errorf("the snapshots are %+v", got)

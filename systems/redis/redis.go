@@ -6,6 +6,7 @@
 package redis
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -112,7 +113,12 @@ func (s System) Command(n systems.Node, at systems.Site) (systems.Command, error
 	if s.Settings["appendonly"] == "yes" { // without an AOF, keep snapshots: they are the only persistence, even on a graceful stop
 		c.Args = append(c.Args, "--save", "")
 	}
-	c.Args = append(c.Args, s.Flags...)
+	for _, flag := range s.Flags { // Redis does not know the form --name=value
+		if name, value, ok := strings.Cut(flag, "="); ok && strings.HasPrefix(name, "--") && !strings.Contains(name, " ") {
+			flag = name + " " + cmp.Or(value, `""`)
+		}
+		c.Args = append(c.Args, flag)
+	}
 	return c, nil
 }
 

@@ -1,0 +1,74 @@
+package reports
+
+import (
+	"strings"
+
+	"pestle/internal/setup"
+	"pestle/internal/worlds"
+	"pestle/systems/target"
+)
+
+// This file says whose fault it is that a run ended with an error.
+
+const (
+	setupHeadline    = "The target could not be set up, so nothing was tested"
+	systemFileAdvice = "Correct the file that target.file names, and test it with pestle systems check."
+)
+
+// setupError is an error that the user has to correct.
+type setupError struct{ headline, cause, advice string }
+
+// setupError describes the run's error. It reports false if there is none, or if Pestle itself failed.
+func (r Run) setupError() (setupError, bool) {
+	text := r.HarnessError
+	switch p, marked := setup.Parse(text); {
+	case r.Client.broken():
+		return setupError{brokenClientHeadline, text, ""}, true
+	case marked && p.Part == setup.Application:
+		return setupError{applicationHeadline, p.Cause, p.Advice}, true
+	case marked:
+		return setupError{setupHeadline, p.Cause, p.Advice}, true
+	case strings.Contains(text, target.SetupFailure):
+		return setupError{setupHeadline, text, systemFileAdvice}, true
+	case strings.HasPrefix(text, noEffectError):
+		return setupError{applicationHeadline, text, noEffectAdvice}, true
+	case applicationError.MatchString(text):
+		return setupError{applicationHeadline, text, ""}, true
+	case aboutCommand.MatchString(text):
+		return setupError{commandHeadline, text, ""}, true
+	}
+	return setupError{}, false
+}
+
+// errorHeadline returns the headline of a run that ended with an error.
+func (r Run) errorHeadline() string {
+	if e, ok := r.setupError(); ok {
+		return e.headline
+	}
+	return harnessErrorHeadline
+}
+
+// lines formats the cause and the advice for the terminal. The cause had several indented lines
+// before they were joined with semicolons.
+func (e setupError) lines() (text string) {
+	label := "cause"
+	for line := range strings.SplitSeq(e.cause, ";   ") {
+		text, label = text+verbatim(label, line), ""
+	}
+	if e.advice != "" {
+		text += labelled("hint", e.advice)
+	}
+	return text
+}
+
+// doctorCommand returns the command that checks the run's world, or the run's own command if
+// pestle doctor has no checks for that world.
+func (r Run) doctorCommand() string {
+	switch {
+	case worlds.Has(r.World, worlds.Emulated):
+		return "pestle doctor --world " + r.World
+	case worlds.IsSimulated(r.World), worlds.Has(r.World, worlds.ExistingCluster):
+		return r.Command
+	}
+	return "pestle doctor"
+}
