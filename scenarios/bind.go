@@ -44,6 +44,7 @@ func bind(v form.Values, system *target.Description) Scenario {
 	if own := applicationOf(v).properties(); own != nil {
 		s.properties = distinct(slices.Concat(v.List("properties", nil), own))
 	}
+	s.Target.ExistingTopic = v.Text(existingTopicKey)
 	s.settings = settingsOf(v, s.Target)
 	s = s.withSettings(func(string) int64 { return 0 })
 	for i := range v.Count("target.running") {

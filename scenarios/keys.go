@@ -89,6 +89,7 @@ func targetKeys() []form.Key {
 		command("stop", "stops the broker gracefully, like SIGTERM"),
 		command("pause", "suspends the broker, like SIGSTOP"),
 		command("resume", "resumes the suspended broker, like SIGCONT"),
+		{Path: existingTopicKey, Shape: form.Text, Hi: maxAuthName, About: "For an account that may not create topics: a Kafka topic, a NATS or Redis stream, or a RabbitMQ exchange of target.running. The run adds its messages, which the topic's other consumers receive too, and ignores all others."},
 		{Path: "target.address", Shape: form.Address, About: "The TCP host:port of one nsqd that is already running. It applies only to target.kind: nsq. This broker gets no faults, not even the default ones; use target.running to inject faults."},
 		{Path: "target.http", Shape: form.Address, About: "The HTTP host:port of the nsqd at target.address. It applies only to target.kind: nsq."},
 		{Path: "target.disk", Shape: form.Choice, Choices: []string{"honest", target.DiskSlow, target.DiskLying}, Default: "honest", About: "How the brokers' disks behave. Slow and lying disks are not available with --world process. A slow disk takes 20 ms or more for each sync, like a spinning disk, so a power loss finds more unsynced data. A lying disk reports syncs that it did not perform, so a power loss is expected to lose messages."},

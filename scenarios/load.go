@@ -220,7 +220,7 @@ func ParseWithSystem(file string, source []byte, settings []string, system *targ
 		return Scenario{}, err
 	}
 	s.knownOmissions, s.unprivileged = append(omissions, s.knownOmissions...), os.Geteuid() != 0
-	return s, s.checkConsistency()
+	return s, firstError(s.checkExistingTopic(), s.checkConsistency())
 }
 
 // authIn returns the scenario's target.auth, or nil. A relative path starts at the directory of

@@ -21,6 +21,7 @@ import (
 	"pestle/checker"
 	"pestle/history"
 	"pestle/internal/subnet"
+	"pestle/systems/target"
 	"pestle/workload"
 )
 
@@ -161,7 +162,8 @@ type Node struct {
 	Spare  bool // the node is a spare that will replace another node
 	Endpoints
 
-	Certificates string // see CertificateDir; "" if the node is reached without TLS
+	Certificates string       // see CertificateDir; "" if the node is reached without TLS
+	Auth         *target.Auth // how to log in to an external broker, or nil
 }
 
 // Endpoints are the addresses, host:port, of one node.

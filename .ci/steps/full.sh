@@ -172,6 +172,14 @@ step_system_file() {
 	.ci/system-file "$pestle"
 }
 
+step secured 'brokers with passwords, tokens and TLS pass, and a refused login is a setup error'
+step_secured() {
+	need_pestle
+	need_programs python3:python3 openssl:openssl mvn:maven
+	"$pestle" systems install activemq "kafka@$kafka_version" nats nsq rabbitmq-stream redis
+	.ci/secured "$pestle"
+}
+
 step application 'each example application passes the standard faults, and each of its bugs is found'
 step_application() {
 	local example libraries=$tmp/application-libraries

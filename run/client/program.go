@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"pestle/checker"
+	"pestle/internal/setup"
 	"pestle/run/internal/sender"
 	"pestle/scenarios"
 	"pestle/systems"
@@ -76,7 +77,9 @@ func programOf(plan scenarios.Plan, role string) (external.Program, error) {
 			list[i] = placeholders.Replace(text)
 		}
 	}
-	return program, nil
+	login, err := external.AuthVariables(plan.Target)
+	program.Env = append(program.Env, login...)
+	return program, setup.Error(setup.Target, err, "Provide it, or correct target.auth.")
 }
 
 // connectProgram starts the plan's client program, and waits until it has answered hello.

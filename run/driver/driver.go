@@ -194,6 +194,9 @@ func (l *runner) prepare(ctx context.Context) error {
 	}
 	l.shareCluster()
 	for i := range l.Plan.Target.Running {
+		if err := AwaitConnection(ctx, l.Plan.Target, l.nodes[i], loginWithin); err != nil {
+			return err
+		}
 		if err := l.checkExternal(ctx, l.nodes[i]); err != nil {
 			return err
 		}
@@ -393,7 +396,7 @@ func (l *runner) closeDesk() error {
 // histories from their state files.
 func (l *runner) shutDown() error {
 	l.app.stopWatching()
-	errs := []error{l.healCommands(), l.Host.Close(), l.tracing.close()}
+	errs := []error{l.healCommands(), l.Host.Close(), l.leaveExistingTopic(), l.tracing.close()}
 	for _, name := range scenarios.Streams(l.Plan) {
 		if l.incarnations[name] > 0 {
 			errs = append(errs, client.Reconcile(l.Plan, l.Dir, name))

@@ -61,7 +61,7 @@ func (l Layout) nodes(address func(int) systems.Endpoints) (list []systems.Node)
 		if p.Role == faults.Broker {
 			list = append(list, systems.Node{
 				Name: p.Name, Number: p.Number, Spare: p.Spare, Endpoints: address(p.Number),
-				Certificates: systems.CertificateDir(l.Plan.Target, l.Dir),
+				Certificates: systems.CertificateDir(l.Plan.Target, l.Dir), Auth: l.Plan.Target.Auth,
 			})
 		}
 	}

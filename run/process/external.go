@@ -190,7 +190,7 @@ func (h *Host) pause(b *externalBroker) error {
 	if err != nil {
 		return err
 	}
-	node := systems.Node{Name: b.name(), Number: b.number, Endpoints: h.Address(b.number)}
+	node := systems.Node{Name: b.name(), Number: b.number, Endpoints: h.Address(b.number), Auth: h.layout.Plan.Target.Auth}
 	if scripted, ok := system.(systems.Scripted); ok {
 		if _, err := scripted.StartAdmin(h.ctx, []systems.Node{node}, h.layout.Plan.Workload.Topic, nil); err != nil {
 			return err

@@ -24,6 +24,7 @@ import (
 	"pestle/checker"
 	"pestle/history"
 	"pestle/systems"
+	"pestle/systems/internal/secure"
 	"pestle/systems/target"
 	"pestle/workload"
 )
@@ -181,14 +182,14 @@ func (System) Replace(context.Context, []systems.Node, systems.Node, systems.Nod
 
 // Connect implements systems.System.
 func (s System) Connect(_ string, config workload.ClientConfig, report func(workload.Event)) (workload.Client, error) {
-	return open(config, report, s.Settings["messages"] == "durable"), nil
+	return s.open(config, report, s.Settings["messages"] == "durable"), nil
 }
 
 // manage invokes a management operation on a broker and decodes the result into out. The
 // request is a message to the management address, and the response arrives at a temporary
 // address.
 func manage(ctx context.Context, n systems.Node, operation string, out any, args ...any) error {
-	l, err := dial(ctx, "harness", n.TCP)
+	l, err := dial(ctx, "harness", secure.Node(n))
 	if err != nil {
 		return err
 	}

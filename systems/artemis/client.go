@@ -8,6 +8,7 @@ import (
 	"github.com/Azure/go-amqp"
 
 	"pestle/systems/adapter"
+	"pestle/systems/internal/secure"
 	"pestle/systems/target"
 	"pestle/workload"
 )
@@ -22,8 +23,8 @@ type link struct {
 // Close implements io.Closer.
 func (l *link) Close() error { return l.conn.Close() }
 
-func dial(ctx context.Context, name, address string) (*link, error) {
-	conn, err := amqp.Dial(ctx, "amqp://"+address, &amqp.ConnOptions{ContainerID: name, SASLType: amqp.SASLTypeAnonymous()})
+func dial(ctx context.Context, name string, to secure.Endpoint) (*link, error) {
+	conn, err := logIn(ctx, name, to)
 	if err != nil {
 		return nil, err
 	}
@@ -39,13 +40,13 @@ type producer struct {
 	durable bool
 }
 
-func open(config workload.ClientConfig, report func(workload.Event), durable bool) workload.Client {
+func (s System) open(config workload.ClientConfig, report func(workload.Event), durable bool) workload.Client {
 	if config.Channel != "" {
-		return adapter.Implementing(adapter.NewConsumer(config, report, read), target.Requeue)
+		return adapter.Implementing(adapter.NewConsumer(config, report, s.read), target.Requeue)
 	}
 	p := &producer{durable: durable}
 	p.line = adapter.Line[*link]{Links: adapter.NewLinks(report), Brokers: config.Brokers, Dial: func(ctx context.Context, to workload.Broker) (*link, error) {
-		l, err := dial(ctx, config.Name, to.Address)
+		l, err := dial(ctx, config.Name, secure.Broker(to, s.Auth))
 		if err != nil {
 			return nil, err
 		}
@@ -103,8 +104,8 @@ func outcome(state amqp.DeliveryState) error {
 }
 
 // read implements adapter.Read. The broker pushes deliveries, at most c.InFlight at a time.
-func read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
-	l, err := dial(ctx, c.Name, to.Address)
+func (s System) read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
+	l, err := dial(ctx, c.Name, secure.Broker(to, s.Auth))
 	if err != nil {
 		return err
 	}

@@ -23,6 +23,7 @@ import (
 	"pestle/history"
 	"pestle/systems"
 	"pestle/systems/internal/debian"
+	"pestle/systems/internal/secure"
 	"pestle/systems/target"
 	"pestle/workload"
 )
@@ -99,6 +100,14 @@ func (System) Version(ctx context.Context, n systems.Node) string {
 	return strings.Trim(about["version"], `"`)
 }
 
+// CheckLogin implements systems.LoginChecker.
+func (System) CheckLogin(ctx context.Context, n systems.Node) error {
+	return secure.Node(n).Check(ctx, func(ctx context.Context) error {
+		_, err := stats(ctx, n)
+		return err
+	})
+}
+
 func stats(ctx context.Context, n systems.Node) (about map[string]string, err error) {
 	err = withConn(ctx, n, func(c *beanstalk.Conn) error {
 		about, err = c.Stats()
@@ -112,7 +121,7 @@ func stats(ctx context.Context, n systems.Node) (about map[string]string, err er
 func withConn(ctx context.Context, n systems.Node, do func(*beanstalk.Conn) error) error {
 	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
-	l, err := dial(ctx, n.TCP)
+	l, err := dial(ctx, secure.Node(n))
 	if err != nil {
 		return err
 	}

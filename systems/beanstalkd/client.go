@@ -15,6 +15,7 @@ import (
 
 	"pestle/history/stream"
 	"pestle/systems/adapter"
+	"pestle/systems/internal/secure"
 	"pestle/systems/target"
 	"pestle/workload"
 )
@@ -37,8 +38,8 @@ type link struct {
 	broken error // the error that made the connection unusable, or nil
 }
 
-func dial(ctx context.Context, address string) (*link, error) {
-	conn, err := (&net.Dialer{Timeout: responseTimeout}).DialContext(ctx, "tcp", address)
+func dial(ctx context.Context, to secure.Endpoint) (*link, error) {
+	conn, err := to.DialWithin(ctx, responseTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -89,7 +90,9 @@ func (s System) open(config workload.ClientConfig, report func(workload.Event)) 
 	}
 	p := &producer{ClientConfig: config}
 	p.line = adapter.Line[*link]{Links: adapter.NewLinks(report), Brokers: config.Brokers,
-		Dial: func(ctx context.Context, to workload.Broker) (*link, error) { return dial(ctx, to.Address) }}
+		Dial: func(ctx context.Context, to workload.Broker) (*link, error) {
+			return dial(ctx, secure.Broker(to, s.Auth))
+		}}
 	return adapter.Implementing(adapter.NewProducer(report, p.publish), target.Defer)
 }
 
@@ -126,7 +129,7 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) ([]string, er
 
 // read implements adapter.Read. It reserves jobs one at a time.
 func (s System) read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
-	l, err := dial(ctx, to.Address)
+	l, err := dial(ctx, secure.Broker(to, s.Auth))
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"pestle/systems/artemis"
 	"pestle/systems/beanstalkd"
 	"pestle/systems/described"
+	"pestle/systems/internal/existing"
 	"pestle/systems/kafka"
 	"pestle/systems/nats"
 	"pestle/systems/nsq"
@@ -19,6 +20,18 @@ import (
 
 // Open returns the adapter for the target's kind of system.
 func Open(t target.Target) (systems.System, error) {
+	system, err := open(t)
+	if err != nil || t.ExistingTopic == "" {
+		return system, err
+	}
+	host, can := system.(existing.Host)
+	if !can {
+		return nil, fmt.Errorf("open the system under test: target.existing_topic does not apply to %s", t.Kind)
+	}
+	return existing.System{Host: host, Topic: t.ExistingTopic}, nil
+}
+
+func open(t target.Target) (systems.System, error) {
 	if t.Description != nil {
 		return described.New(t), nil
 	}

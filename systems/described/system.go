@@ -25,6 +25,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"pestle/checker"
+	"pestle/internal/setup"
 	"pestle/systems"
 	"pestle/systems/external"
 	"pestle/systems/target"
@@ -175,7 +176,9 @@ func (s *System) runPrepare(ctx context.Context, n systems.Node, at systems.Site
 // Client returns the client program, and the options with which it is started.
 func (s *System) Client() (external.Program, external.Options, error) {
 	c, err := s.locate("client", s.commonPlaceholders(s.target.Size()).arguments(s.file.Client))
-	return external.Program{Command: c.Args, Dir: c.Dir, Env: c.Env},
+	login, unusable := external.AuthVariables(s.target)
+	err = cmp.Or(err, setup.Error(setup.Target, unusable, "Provide it, or correct target.auth."))
+	return external.Program{Command: c.Args, Dir: c.Dir, Env: append(c.Env, login...)},
 		external.Options{System: s.target.Kind, Settings: s.target.Settings, Can: s.file.Kind().Can, CountsAttempts: s.file.Promises.CountsAttempts}, err
 }
 

@@ -25,13 +25,13 @@ type actionID int
 
 // RequestAction implements systems.Administrator.
 func (s *System) RequestAction(ctx context.Context, n systems.Node, a systems.Action) error {
-	m, err := describe(ctx, n.TCP)
+	m, err := describe(ctx, s.direct(), n.TCP)
 	if err != nil {
 		return err
 	}
 	switch a.Name {
 	case preferredElection:
-		return electPreferred(ctx, n.TCP, m, append(m.names(true), a.Topic))
+		return electPreferred(ctx, s.direct(), n.TCP, m, append(m.names(true), a.Topic))
 	case addPartition:
 		return s.addPartition(ctx, n, m, a)
 	case target.ActionReassign, target.ActionSetReplicas:
@@ -39,7 +39,7 @@ func (s *System) RequestAction(ctx context.Context, n systems.Node, a systems.Ac
 		if err != nil {
 			return err
 		}
-		return goal.request(ctx, n.TCP, m)
+		return goal.request(ctx, s.direct(), n.TCP, m)
 	}
 	return fmt.Errorf("%w: the action %s", systems.ErrUnsupported, a.Name)
 }
@@ -85,7 +85,7 @@ func (s *System) addPartition(ctx context.Context, n systems.Node, m metadata, a
 	request := kmsg.NewPtrCreatePartitionsRequest()
 	request.TimeoutMillis = adminTimeoutMillis
 	request.Topics = []kmsg.CreatePartitionsRequestTopic{{Topic: a.Topic, Count: int32(count)}}
-	response, err := ask[*kmsg.CreatePartitionsResponse](ctx, n.TCP, 3, request)
+	response, err := ask[*kmsg.CreatePartitionsResponse](ctx, s.direct(), n.TCP, 3, request)
 	if err != nil {
 		return err
 	}
@@ -129,7 +129,7 @@ func (s *System) finishAction(ctx context.Context, a systems.Action) error {
 		return err
 	}
 	if a.Name == target.ActionSetReplicas {
-		return setMinInSync(ctx, n.TCP, a.Topic, majority(a.Replicas))
+		return setMinInSync(ctx, s.direct(), n.TCP, a.Topic, majority(a.Replicas))
 	}
-	return electPreferred(ctx, n.TCP, m, p.topics())
+	return electPreferred(ctx, s.direct(), n.TCP, m, p.topics())
 }

@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -13,15 +14,16 @@ import (
 	"pestle/checker"
 	"pestle/history"
 	"pestle/systems"
+	"pestle/systems/internal/secure"
 	"pestle/workload"
 )
 
 // readMetadata returns one node's view of the brokers and of the partitions of the given
 // topics, or of all topics if none is given.
-func readMetadata(ctx context.Context, n systems.Node, topic ...string) (brokers []kafka.Broker, partitions []kafka.Partition, err error) {
+func readMetadata(ctx context.Context, by route, n systems.Node, topic ...string) (brokers []kafka.Broker, partitions []kafka.Partition, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	conn, err := (&kafka.Dialer{}).DialContext(ctx, "tcp", n.TCP)
+	conn, err := by.dialer().DialContext(ctx, "tcp", n.TCP)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -35,8 +37,8 @@ func readMetadata(ctx context.Context, n systems.Node, topic ...string) (brokers
 
 // Ready implements systems.System. A node is ready when it is in the cluster's broker list
 // and is an in-sync replica of every partition assigned to it.
-func (*System) Ready(ctx context.Context, n systems.Node) (ready bool, apart string) {
-	brokers, partitions, err := readMetadata(ctx, n)
+func (s *System) Ready(ctx context.Context, n systems.Node) (ready bool, apart string) {
+	brokers, partitions, err := readMetadata(ctx, s.direct(), n)
 	if err != nil || !has(brokers, n) {
 		return false, ""
 	}
@@ -52,7 +54,7 @@ func has(brokers []kafka.Broker, n systems.Node) bool {
 // Version implements systems.System.
 func (s *System) Version(ctx context.Context, n systems.Node) string {
 	if len(s.Running) > 0 { // external brokers do not report their version
-		brokers, _, err := readMetadata(ctx, n)
+		brokers, _, err := readMetadata(ctx, s.direct(), n)
 		if err == nil && !has(brokers, n) {
 			var there []string
 			for _, b := range brokers {
@@ -89,10 +91,12 @@ func (s *System) Create(ctx context.Context, n systems.Node, topic, channel stri
 	}
 	// Create the topic before reading its metadata, or the broker may auto-create it with
 	// only one replica.
-	if err := s.createTopic(ctx, n, topic); err != nil {
+	if err := s.createTopic(ctx, n, topic); errors.Is(err, kafka.TopicAuthorizationFailed) || errors.Is(err, kafka.ClusterAuthorizationFailed) || errors.Is(err, kafka.PolicyViolation) {
+		return secure.CreationDenied(topic, err)
+	} else if err != nil {
 		return fmt.Errorf("create topic %s: %w", topic, err)
 	}
-	_, partitions, err := readMetadata(ctx, n, topic)
+	_, partitions, err := readMetadata(ctx, s.direct(), n, topic)
 	if err != nil {
 		return err
 	}
@@ -106,7 +110,7 @@ func (s *System) Create(ctx context.Context, n systems.Node, topic, channel stri
 
 // createTopic creates a topic unless it already exists.
 func (s *System) createTopic(ctx context.Context, n systems.Node, topic string) error {
-	conn, err := (&kafka.Dialer{}).DialContext(ctx, "tcp", n.TCP)
+	conn, err := s.direct().dialer().DialContext(ctx, "tcp", n.TCP)
 	if err != nil {
 		return err
 	}
@@ -125,10 +129,10 @@ func (s *System) Survey(ctx context.Context, nodes []systems.Node, topic string)
 	answers := make(chan view, len(nodes))
 	for _, n := range nodes {
 		go func() {
-			brokers, partitions, err := readMetadata(ctx, n, topic)
+			brokers, partitions, err := readMetadata(ctx, s.direct(), n, topic)
 			// Query the controller last: the broker forwards that request, so it may use up
 			// the whole timeout.
-			a, leads := view{by: n.TCP}, controller(ctx, n.TCP)
+			a, leads := view{by: n.TCP}, controller(ctx, s.direct(), n.TCP)
 			if err == nil && len(partitions) > 0 {
 				first := slices.MinFunc(partitions, func(a, b kafka.Partition) int { return a.ID - b.ID })
 				a.leader = addressOf(first.Leader)
@@ -173,7 +177,7 @@ func (s *System) groupLag(ctx context.Context, nodes []systems.Node, topic strin
 		for _, n := range nodes {
 			list = append(list, n.TCP)
 		}
-		s.client = newClient(list, nil)
+		s.client = newClient(list, s.direct())
 	}
 	s.mu.Unlock()
 	var ends []kafka.OffsetRequest
@@ -201,7 +205,7 @@ func (s *System) groupLag(ctx context.Context, nodes []systems.Node, topic strin
 		if g.ProtocolType == shareProtocol {
 			m, _, err := s.describeAny(ctx, nodes)
 			if err == nil {
-				left[channel], err = shareLag(ctx, m.addressOf(int32(g.Coordinator)), g.GroupID, topic, log.Topics[topic])
+				left[channel], err = shareLag(ctx, s.direct(), m.addressOf(int32(g.Coordinator)), g.GroupID, topic, log.Topics[topic])
 			}
 			if err != nil {
 				return nil
@@ -231,11 +235,11 @@ func (s *System) Kept(ctx context.Context, nodes []systems.Node, topic string, e
 		brokers = append(brokers, n.TCP)
 	}
 	for i := range s.partitions() {
-		conn, err := route(nil).dialLeader(ctx, brokers, topic, i)
+		conn, err := s.direct().dialLeader(ctx, brokers, topic, i)
 		if err != nil {
 			return fmt.Errorf("read back partition %d of %s: %w", i, topic, err)
 		}
-		from := reading{committed: s.transactional()}.open(nil, conn, topic, i)
+		from := reading{committed: s.transactional()}.open(s.direct(), conn, topic, i)
 		err = readAll(ctx, conn, func(at int64) ([]kafka.Message, int64, error) { return from.fetch(ctx, at) },
 			func(m kafka.Message) { each(idOf(m), position(i, m.Offset)) })
 		from.close()

@@ -28,9 +28,19 @@ const (
 
 // ask sends an administrative request to one broker and returns the response, of type R.
 // The broker forwards the request to the controller if necessary.
-func ask[R kmsg.Response](ctx context.Context, address string, version int16, request kmsg.Request) (response R, err error) {
+func ask[R kmsg.Response](ctx context.Context, by route, address string, version int16, request kmsg.Request) (response R, err error) {
+	if by.external {
+		switch newest, err := by.newestVersion(ctx, address, request); {
+		case err != nil:
+			return response, err
+		case request.Key() == kmsg.Metadata.Int16():
+			version = min(version, newest)
+		case newest < version:
+			return response, fmt.Errorf("%w: the broker lacks version %d of %s", systems.ErrUnsupported, version, kmsg.NameForKey(request.Key()))
+		}
+	}
 	request.SetVersion(version)
-	answer, err := route(nil).roundTripWithin(ctx, adminTimeout, address, request)
+	answer, err := by.roundTripWithin(ctx, adminTimeout, address, request)
 	if err != nil {
 		return response, fmt.Errorf("%s: %w", kmsg.NameForKey(request.Key()), cmp.Or(ctx.Err(), err))
 	}
@@ -64,10 +74,10 @@ type metadata struct{ *kmsg.MetadataResponse }
 
 // describe returns the view of the broker at an address. It asks for all topics, because
 // naming one could create it.
-func describe(ctx context.Context, address string) (metadata, error) {
+func describe(ctx context.Context, by route, address string) (metadata, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	response, err := ask[*kmsg.MetadataResponse](ctx, address, 12, kmsg.NewPtrMetadataRequest())
+	response, err := ask[*kmsg.MetadataResponse](ctx, by, address, 12, kmsg.NewPtrMetadataRequest())
 	return metadata{response}, err
 }
 
@@ -80,7 +90,7 @@ func (s *System) describeAny(ctx context.Context, members []systems.Node) (metad
 	for i := range members {
 		n := members[(first+i)%len(members)]
 		var m metadata
-		if m, err = describe(ctx, n.TCP); err == nil && m.lists(n) {
+		if m, err = describe(ctx, s.direct(), n.TCP); err == nil && m.lists(n) {
 			return m, n, nil
 		} else if err == nil {
 			err = fmt.Errorf("%s is not in the cluster's list of brokers", n.Name)

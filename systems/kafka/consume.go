@@ -157,7 +157,7 @@ var (
 // leader.
 func (r route) dialLeader(ctx context.Context, brokers []string, topic string, partition int) (conn *kafka.Conn, err error) {
 	for _, address := range brokers {
-		within, cancel := context.WithTimeout(ctx, dialTimeout)
+		within, cancel := context.WithTimeout(ctx, r.timeout())
 		conn, err = r.dialer().DialLeader(within, "tcp", address, topic, partition)
 		cancel()
 		if err == nil {

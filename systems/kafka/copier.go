@@ -26,7 +26,7 @@ const (
 // their originals. Every tenth one is aborted, so that its messages are read again.
 func (s *System) Copy(ctx context.Context, config workload.ClientConfig, output string) error {
 	group := groupOf(config.Topic, config.Channel)
-	options := append(route(config.Brokers).clientOptions(config.Name),
+	options := append(s.through(config.Brokers).clientOptions(config.Name),
 		kgo.ConsumerGroup(group), kgo.ConsumeTopics(config.Topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.KeepControlRecords(), // so that the group's offsets pass the markers, and its backlog reaches 0
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),

@@ -95,7 +95,7 @@ func (in *inspector) isCompacted(ctx context.Context) (bool, error) {
 	request := kmsg.NewPtrDescribeConfigsRequest()
 	request.Version = 1
 	request.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: in.topic, ConfigNames: []string{policy}}}
-	answer, err := route(nil).roundTrip(ctx, in.address, request)
+	answer, err := in.route.roundTrip(ctx, in.address, request)
 	if err != nil {
 		return false, err
 	}
@@ -115,7 +115,7 @@ func (in *inspector) fetch(ctx context.Context, partition int32, at int64, isola
 	want.Partition, want.FetchOffset, want.PartitionMaxBytes = partition, at, 4<<20
 	request.Version, request.ReplicaID, request.IsolationLevel = 11, -1, isolation // since version 11, a consumer may read from a follower
 	request.Topics = []kmsg.FetchRequestTopic{{Topic: in.topic, Partitions: []kmsg.FetchRequestTopicPartition{want}}}
-	answer, err := route(nil).roundTrip(ctx, in.address, request)
+	answer, err := in.route.roundTrip(ctx, in.address, request)
 	if err != nil {
 		return nil, err
 	}

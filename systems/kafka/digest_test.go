@@ -93,7 +93,7 @@ func inspectLogs(t *testing.T, policy string, logs ...scriptedLog) (views []syst
 	for _, address := range c.ListenAddrs() {
 		of.Nodes = append(of.Nodes, systems.Node{Endpoints: systems.Endpoints{TCP: address}})
 	}
-	metadata, err := route(nil).roundTrip(t.Context(), of.Nodes[0].TCP, kmsg.NewPtrMetadataRequest())
+	metadata, err := route{}.roundTrip(t.Context(), of.Nodes[0].TCP, kmsg.NewPtrMetadataRequest())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -43,6 +43,7 @@ const (
 
 // inspector asks one broker about a topic.
 type inspector struct {
+	route route
 	systems.View
 	address, topic string
 	ends           map[int32]int64  // log end offsets of the broker's own replicas
@@ -52,20 +53,20 @@ type inspector struct {
 // Inspect implements systems.Inspector.
 func (s *System) Inspect(ctx context.Context, n systems.Node, of systems.Inspection) (systems.View, error) {
 	if of.All {
-		return inspectAll(ctx, n, of)
+		return inspectAll(ctx, s.direct(), n, of)
 	}
 	var groups []string
 	for _, channel := range of.Channels {
 		groups = append(groups, s.groupName(of.Topic, channel))
 	}
-	return inspectTopic(ctx, n, of, groups)
+	return inspectTopic(ctx, s.direct(), n, of, groups)
 }
 
-func inspectTopic(ctx context.Context, n systems.Node, of systems.Inspection, groups []string) (systems.View, error) {
-	in := inspector{address: n.TCP, topic: of.Topic, ends: map[int32]int64{}, peers: map[int32]string{}}
+func inspectTopic(ctx context.Context, by route, n systems.Node, of systems.Inspection, groups []string) (systems.View, error) {
+	in := inspector{route: by, address: n.TCP, topic: of.Topic, ends: map[int32]int64{}, peers: map[int32]string{}}
 	request := kmsg.NewPtrMetadataRequest()
 	request.Version, request.Topics = 7, []kmsg.MetadataRequestTopic{{Topic: &of.Topic}}
-	answer, err := route(nil).roundTrip(ctx, n.TCP, request)
+	answer, err := by.roundTrip(ctx, n.TCP, request)
 	if err != nil {
 		return in.View, err
 	}
@@ -98,7 +99,7 @@ func inspectTopic(ctx context.Context, n systems.Node, of systems.Inspection, gr
 	for _, group := range groups {
 		errs = append(errs, in.group(ctx, group, partitions))
 	}
-	if leader := controller(ctx, n.TCP); leader > 0 {
+	if leader := controller(ctx, by, n.TCP); leader >= 0 {
 		in.Addf("active controller: %d", leader)
 	} else {
 		in.Addf("active controller: unknown")
@@ -140,7 +141,7 @@ func (in *inspector) offset(ctx context.Context, address string, partition int32
 	request := kmsg.NewPtrListOffsetsRequest()
 	request.Version, request.ReplicaID = 1, debuggingReplica
 	request.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: in.topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{{Partition: partition, Timestamp: which}}}}
-	answer, err := route(nil).roundTrip(ctx, address, request)
+	answer, err := in.route.roundTrip(ctx, address, request)
 	if err != nil {
 		return 0, err
 	}
@@ -159,7 +160,7 @@ func (in *inspector) offset(ctx context.Context, address string, partition int32
 func (in *inspector) group(ctx context.Context, name string, partitions []int32) error {
 	describe := kmsg.NewPtrDescribeGroupsRequest()
 	describe.Groups = []string{name}
-	answer, err := route(nil).roundTrip(ctx, in.address, describe)
+	answer, err := in.route.roundTrip(ctx, in.address, describe)
 	if err != nil {
 		return err
 	}
@@ -179,7 +180,7 @@ func (in *inspector) group(ctx context.Context, name string, partitions []int32)
 	defer func() { in.Addf("%s", line) }()
 	fetch := kmsg.NewPtrOffsetFetchRequest()
 	fetch.Version, fetch.Group, fetch.Topics = 3, name, []kmsg.OffsetFetchRequestTopic{{Topic: in.topic, Partitions: partitions}}
-	if answer, err = route(nil).roundTrip(ctx, in.address, fetch); err != nil {
+	if answer, err = in.route.roundTrip(ctx, in.address, fetch); err != nil {
 		return err
 	}
 	in.Keep("OffsetFetch "+name, answer)

@@ -36,7 +36,7 @@ func (s *System) finalize(ctx context.Context, n systems.Node) error {
 		request := kmsg.NewPtrUpdateFeaturesRequest()
 		request.TimeoutMillis = adminTimeoutMillis
 		request.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: f.name, MaxVersionLevel: f.level, UpgradeType: upgrade}}
-		response, err := ask[*kmsg.UpdateFeaturesResponse](ctx, n.TCP, 1, request)
+		response, err := ask[*kmsg.UpdateFeaturesResponse](ctx, s.direct(), n.TCP, 1, request)
 		if err == nil {
 			err = errorOf(response.ErrorCode, response.ErrorMessage)
 			for _, r := range response.Results {
@@ -65,7 +65,7 @@ func (s *System) featuresToRaise(ctx context.Context) (list []featureLevel, err 
 	}
 	var answers []*kmsg.ApiVersionsResponse
 	for _, n := range s.cluster.Members() {
-		answer, err := apiVersions(ctx, n)
+		answer, err := apiVersions(ctx, s.direct(), n)
 		if err != nil {
 			return nil, fmt.Errorf("read the features of %s: %w", n.Name, err)
 		}
@@ -102,15 +102,15 @@ func levelsOf(answer *kmsg.ApiVersionsResponse, name string) (supported, current
 
 // apiVersions returns a broker's features. Only version 4 of the request, which Kafka 3.9
 // introduced, lists the features that can be turned off.
-func apiVersions(ctx context.Context, n systems.Node) (answer *kmsg.ApiVersionsResponse, err error) {
+func apiVersions(ctx context.Context, by route, n systems.Node) (answer *kmsg.ApiVersionsResponse, err error) {
 	request := kmsg.NewPtrApiVersionsRequest()
 	request.ClientSoftwareName, request.ClientSoftwareVersion = "pestle", "1"
-	if answer, err = ask[*kmsg.ApiVersionsResponse](ctx, n.TCP, 3, request); err != nil {
+	if answer, err = ask[*kmsg.ApiVersionsResponse](ctx, by, n.TCP, 3, request); err != nil {
 		return nil, err
 	}
 	for _, api := range answer.ApiKeys {
 		if api.ApiKey == request.Key() && api.MaxVersion >= 4 {
-			if answer, err = ask[*kmsg.ApiVersionsResponse](ctx, n.TCP, 4, request); err != nil {
+			if answer, err = ask[*kmsg.ApiVersionsResponse](ctx, by, n.TCP, 4, request); err != nil {
 				return nil, err
 			}
 		}

@@ -73,7 +73,7 @@ func (f *fetcher) fetch(ctx context.Context, at int64) (list []kafka.Message, ne
 
 // otherRack returns the rack of some broker other than the leader. A broker's rack is its name.
 func (f *fetcher) otherRack(leader string) string {
-	others := slices.DeleteFunc(slices.Clone(f.route), func(b workload.Broker) bool { return b.Name == f.route.nameAt(leader) })
+	others := slices.DeleteFunc(slices.Clone(f.route.brokers), func(b workload.Broker) bool { return b.Name == f.route.nameAt(leader) })
 	if len(others) == 0 {
 		return ""
 	}

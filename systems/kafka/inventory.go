@@ -15,11 +15,11 @@ var _ systems.Inventory = (*System)(nil)
 // Missing implements systems.Inventory. It lists all topics, because asking a broker about
 // one topic may auto-create it. It cannot check a channel: a consumer group exists only
 // while it has members or committed offsets, so its absence proves nothing.
-func (*System) Missing(ctx context.Context, n systems.Node, topic, channel string) (evidence string, err error) {
+func (s *System) Missing(ctx context.Context, n systems.Node, topic, channel string) (evidence string, err error) {
 	if channel != "" {
 		return "", errors.ErrUnsupported
 	}
-	brokers, partitions, err := readMetadata(ctx, n)
+	brokers, partitions, err := readMetadata(ctx, s.direct(), n)
 	switch {
 	case err != nil:
 		return "", err

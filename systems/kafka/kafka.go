@@ -86,13 +86,13 @@ func (s *System) Connect(_ string, config workload.ClientConfig, report func(wor
 		return nil, err
 	}
 	acks := map[string]kafka.RequiredAcks{"all": kafka.RequireAll, "synced": kafka.RequireAll, "leader": kafka.RequireOne, "none": kafka.RequireNone}[s.Settings["acks"]]
-	p := producer{client: newClient(addresses(config.Brokers), config.Brokers), acks: acks, partitions: s.partitions(), compression: codec.kafkaGo, compressor: compressor}
+	p := producer{client: newClient(addresses(config.Brokers), s.through(config.Brokers)), acks: acks, partitions: s.partitions(), compression: codec.kafkaGo, compressor: compressor}
 	publish := p.publish
 	switch {
 	case s.transactional():
-		publish = (&transactor{producer: p, session: newSession(config.Brokers), name: config.Name, report: report, late: s.Settings["transactions"]}).publish
+		publish = (&transactor{producer: p, session: newSession(s.through(config.Brokers)), name: config.Name, report: report, late: s.Settings["transactions"]}).publish
 	case config.Idempotent:
-		publish = (&idempotent{producer: p, session: newSession(config.Brokers)}).publish
+		publish = (&idempotent{producer: p, session: newSession(s.through(config.Brokers))}).publish
 	}
 	return adapter.Implementing(adapter.NewProducer(report, publish), target.Batch), nil
 }
@@ -100,7 +100,7 @@ func (s *System) Connect(_ string, config workload.ClientConfig, report func(wor
 // reader returns the function with which a consumer takes part in its group.
 func (s *System) reader(config workload.ClientConfig, report func(workload.Event)) adapter.Read {
 	c := consumer{
-		report: report, route: config.Brokers, session: sessionTimeout, memberID: newID(),
+		report: report, route: s.through(config.Brokers), session: sessionTimeout, memberID: newID(),
 		reading: reading{committed: config.Committed || s.transactional(), follower: s.Settings["read_from"] == "follower"},
 	}
 	if len(s.Running) > 0 {

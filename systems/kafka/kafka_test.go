@@ -18,12 +18,12 @@ type client struct {
 	events chan workload.Event
 }
 
-func connect(t *testing.T, s *System, nodes []systems.Node, name, channel string) client {
+func connect(t *testing.T, s systems.System, nodes []systems.Node, name, channel string) client {
 	t.Helper()
 	return connectWith(t, s, nodes, workload.ClientConfig{Name: name, Topic: "orders", Channel: channel, InFlight: 10})
 }
 
-func connectWith(t *testing.T, s *System, nodes []systems.Node, config workload.ClientConfig) client {
+func connectWith(t *testing.T, s systems.System, nodes []systems.Node, config workload.ClientConfig) client {
 	t.Helper()
 	c := client{t: t, events: make(chan workload.Event, 1000)}
 	for _, n := range nodes {
@@ -163,7 +163,7 @@ func TestOwnPositions(t *testing.T) {
 // a longer minimum session timeout.
 func TestBrokersWithTheirDefaults(t *testing.T) {
 	s, nodes := start(t, 1, map[string]string{"partitions": "2"}, "--override=auto.create.topics.enable=true", "--override=group.min.session.timeout.ms=6000")
-	if _, partitions, err := readMetadata(t.Context(), nodes[0], "orders"); err != nil || len(partitions) != 2 {
+	if _, partitions, err := readMetadata(t.Context(), route{}, nodes[0], "orders"); err != nil || len(partitions) != 2 {
 		t.Errorf("the topic has the partitions %+v: %v", partitions, err)
 	}
 	s.Running = []target.Node{{Address: nodes[0].TCP}}

@@ -19,7 +19,7 @@ func (s *System) Lagging(ctx context.Context, members []systems.Node, topic stri
 	views, errs := make([]metadata, len(members)), make([]error, len(members))
 	var all sync.WaitGroup
 	for i, n := range members {
-		all.Go(func() { views[i], errs[i] = describe(ctx, n.TCP) })
+		all.Go(func() { views[i], errs[i] = describe(ctx, s.direct(), n.TCP) })
 	}
 	all.Wait()
 	if !slices.Contains(errs, nil) {

@@ -38,18 +38,18 @@ func (s *System) RequestChange(ctx context.Context, n systems.Node, c systems.Ch
 	if err := s.checkQuorumSurvives(c); err != nil {
 		return err
 	}
-	m, err := describe(ctx, n.TCP)
+	m, err := describe(ctx, s.direct(), n.TCP)
 	if err != nil {
 		return err
 	}
 	if _, exists := m.topic(offsetsTopic); !exists {
-		return createOffsetsTopic(ctx, n)
+		return createOffsetsTopic(ctx, s.direct(), n)
 	}
 	goal, err := remembered(s, keyOf(c), func() (placement, error) { return s.placementAfter(m, c) })
 	if err != nil {
 		return err
 	}
-	return goal.request(ctx, n.TCP, m)
+	return goal.request(ctx, s.direct(), n.TCP, m)
 }
 
 // offsetsTopic is the internal topic that holds the offsets of consumer groups.
@@ -57,10 +57,10 @@ const offsetsTopic = "__consumer_offsets"
 
 // createOffsetsTopic makes a broker create the offsets topic, which a smaller cluster might
 // be unable to do later. It returns an error in any case, because that takes a moment.
-func createOffsetsTopic(ctx context.Context, n systems.Node) error {
+func createOffsetsTopic(ctx context.Context, by route, n systems.Node) error {
 	request := kmsg.NewPtrFindCoordinatorRequest()
 	request.CoordinatorKey = "pestle"
-	_, err := ask[*kmsg.FindCoordinatorResponse](ctx, n.TCP, 3, request)
+	_, err := ask[*kmsg.FindCoordinatorResponse](ctx, by, n.TCP, 3, request)
 	return errors.Join(fmt.Errorf("the topic %s does not exist yet", offsetsTopic), err)
 }
 
@@ -148,7 +148,7 @@ func (s *System) unregisterRemoved(ctx context.Context, n systems.Node) error {
 	for _, id := range ids {
 		request := kmsg.NewPtrUnregisterBrokerRequest()
 		request.BrokerID = id
-		response, err := ask[*kmsg.UnregisterBrokerResponse](ctx, n.TCP, 0, request)
+		response, err := ask[*kmsg.UnregisterBrokerResponse](ctx, s.direct(), n.TCP, 0, request)
 		if err == nil {
 			err = errorOf(response.ErrorCode, response.ErrorMessage, kerr.BrokerIDNotRegistered)
 		}

@@ -31,12 +31,12 @@ func (s *System) channelOf(topic, group string) (channel string, ok bool) {
 }
 
 // inspectAll describes every topic, with the groups that the node coordinates.
-func inspectAll(ctx context.Context, n systems.Node, of systems.Inspection) (v systems.View, err error) {
-	_, partitions, err := readMetadata(ctx, n)
+func inspectAll(ctx context.Context, by route, n systems.Node, of systems.Inspection) (v systems.View, err error) {
+	_, partitions, err := readMetadata(ctx, by, n)
 	if err != nil {
 		return v, err
 	}
-	answer, err := route(nil).roundTrip(ctx, n.TCP, kmsg.NewPtrListGroupsRequest())
+	answer, err := by.roundTrip(ctx, n.TCP, kmsg.NewPtrListGroupsRequest())
 	if err != nil {
 		return v, err
 	}
@@ -52,7 +52,7 @@ func inspectAll(ctx context.Context, n systems.Node, of systems.Inspection) (v s
 		}
 	}
 	for _, topic := range slices.Sorted(maps.Keys(topics)) {
-		one, failed := inspectTopic(ctx, n, systems.Inspection{Topic: topic, Nodes: of.Nodes}, groups)
+		one, failed := inspectTopic(ctx, by, n, systems.Inspection{Topic: topic, Nodes: of.Nodes}, groups)
 		for _, line := range one.Summary {
 			v.Addf("topic %s, %s", topic, line)
 		}

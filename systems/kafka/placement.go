@@ -66,12 +66,12 @@ func (p placement) topics() []string { return slices.Sorted(maps.Keys(p)) }
 
 // request starts the reassignment. It first lowers min.insync.replicas of the topics that
 // lose replicas, which would otherwise reject every write.
-func (p placement) request(ctx context.Context, address string, m metadata) error {
+func (p placement) request(ctx context.Context, by route, address string, m metadata) error {
 	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	request.TimeoutMillis = adminTimeoutMillis
 	for _, name := range p.topics() {
 		if t, _ := m.topic(name); len(t.Partitions) > 0 && len(p[name][0]) < len(t.Partitions[0].Replicas) {
-			if err := setMinInSync(ctx, address, name, majority(len(p[name][0]))); err != nil {
+			if err := setMinInSync(ctx, by, address, name, majority(len(p[name][0]))); err != nil {
 				return err
 			}
 		}
@@ -81,7 +81,7 @@ func (p placement) request(ctx context.Context, address string, m metadata) erro
 		}
 		request.Topics = append(request.Topics, topic)
 	}
-	response, err := ask[*kmsg.AlterPartitionAssignmentsResponse](ctx, address, 0, request)
+	response, err := ask[*kmsg.AlterPartitionAssignmentsResponse](ctx, by, address, 0, request)
 	if err != nil {
 		return err
 	}
@@ -117,7 +117,7 @@ func (p placement) reached(m metadata) error {
 
 // electPreferred asks for the first replica of each partition of the topics as its leader.
 // It returns nil if that is the leader already, or has become it.
-func electPreferred(ctx context.Context, address string, m metadata, topics []string) error {
+func electPreferred(ctx context.Context, by route, address string, m metadata, topics []string) error {
 	request := kmsg.NewPtrElectLeadersRequest()
 	request.TimeoutMillis = adminTimeoutMillis
 	for _, name := range topics {
@@ -131,7 +131,7 @@ func electPreferred(ctx context.Context, address string, m metadata, topics []st
 		}
 		request.Topics = append(request.Topics, one)
 	}
-	response, err := ask[*kmsg.ElectLeadersResponse](ctx, address, 2, request)
+	response, err := ask[*kmsg.ElectLeadersResponse](ctx, by, address, 2, request)
 	if err != nil {
 		return err
 	}
@@ -149,13 +149,13 @@ func electPreferred(ctx context.Context, address string, m metadata, topics []st
 }
 
 // setMinInSync sets min.insync.replicas of a topic.
-func setMinInSync(ctx context.Context, address, topic string, count int) error {
+func setMinInSync(ctx context.Context, by route, address, topic string, count int) error {
 	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	request.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{
 		ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic,
 		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: "min.insync.replicas", Value: kmsg.StringPtr(strconv.Itoa(count))}},
 	}}
-	response, err := ask[*kmsg.IncrementalAlterConfigsResponse](ctx, address, 1, request)
+	response, err := ask[*kmsg.IncrementalAlterConfigsResponse](ctx, by, address, 1, request)
 	if err == nil {
 		for _, r := range response.Resources {
 			err = errors.Join(err, errorOf(r.ErrorCode, r.ErrorMessage))

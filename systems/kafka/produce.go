@@ -51,7 +51,7 @@ type producer struct {
 // request.
 func newClient(addresses []string, by route) *kafka.Client {
 	return &kafka.Client{Addr: kafka.TCP(addresses...), Timeout: produceTimeout, Transport: &kafka.Transport{
-		Dial: by.dial, DialTimeout: dialTimeout, MetadataTTL: metadataTTL,
+		Dial: by.dial, DialTimeout: by.timeout(), MetadataTTL: metadataTTL,
 	}}
 }
 

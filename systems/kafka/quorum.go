@@ -75,7 +75,7 @@ func (s *System) changeVoters(ctx context.Context, n systems.Node, m metadata, c
 	if !s.dynamicQuorum(s.cluster.Site()) {
 		return nil
 	}
-	response, err := ask[*kmsg.DescribeQuorumResponse](ctx, n.TCP, 2, describeQuorum())
+	response, err := ask[*kmsg.DescribeQuorumResponse](ctx, s.direct(), n.TCP, 2, describeQuorum())
 	if err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func (s *System) changeVoters(ctx context.Context, n systems.Node, m metadata, c
 		if !observes {
 			return fmt.Errorf("%s does not follow the controller quorum yet", c.New.Name)
 		}
-		if err := addVoter(ctx, n, m, c.New, directory); err != nil {
+		if err := addVoter(ctx, s.direct(), n, m, c.New, directory); err != nil {
 			return err
 		}
 	}
@@ -101,7 +101,7 @@ func (s *System) changeVoters(ctx context.Context, n systems.Node, m metadata, c
 	}
 	request := kmsg.NewPtrRemoveRaftVoterRequest()
 	request.ClusterID, request.VoterID, request.VoterDirectoryID = m.ClusterID, int32(c.Node.Number), directory
-	removed, err := ask[*kmsg.RemoveRaftVoterResponse](ctx, n.TCP, 0, request)
+	removed, err := ask[*kmsg.RemoveRaftVoterResponse](ctx, s.direct(), n.TCP, 0, request)
 	if err != nil {
 		return err
 	}
@@ -119,7 +119,7 @@ func directoryOf(list []kmsg.DescribeQuorumResponseTopicPartitionReplicaState, n
 }
 
 // addVoter asks the node n to make another node a voter.
-func addVoter(ctx context.Context, n systems.Node, m metadata, voter systems.Node, directory [16]byte) error {
+func addVoter(ctx context.Context, by route, n systems.Node, m metadata, voter systems.Node, directory [16]byte) error {
 	peer, err := netip.ParseAddrPort(voter.Peer)
 	if err != nil {
 		return err
@@ -127,7 +127,7 @@ func addVoter(ctx context.Context, n systems.Node, m metadata, voter systems.Nod
 	request := kmsg.NewPtrAddRaftVoterRequest()
 	request.ClusterID, request.TimeoutMillis, request.VoterID, request.VoterDirectoryID = m.ClusterID, adminTimeoutMillis, int32(voter.Number), directory
 	request.Listeners = []kmsg.AddRaftVoterRequestListener{{Name: "CONTROLLER", Host: peer.Addr().String(), Port: peer.Port()}}
-	response, err := ask[*kmsg.AddRaftVoterResponse](ctx, n.TCP, 0, request)
+	response, err := ask[*kmsg.AddRaftVoterResponse](ctx, by, n.TCP, 0, request)
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package kafka
 import (
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -10,6 +11,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"pestle/systems"
 )
 
 // maxResponse is the largest response that roundTrip accepts, in bytes.
@@ -74,17 +77,39 @@ func describeQuorum() *kmsg.DescribeQuorumRequest {
 	return request
 }
 
-// controller asks a node for the ID of the metadata quorum's leader. It returns 0 if the
-// leader is unknown.
-func controller(ctx context.Context, address string) int {
-	answer, err := route(nil).roundTrip(ctx, address, describeQuorum())
+// newestVersion returns a broker's newest version of a request, or -1 if it lacks the request.
+func (r route) newestVersion(ctx context.Context, address string, request kmsg.Request) (int16, error) {
+	answer, err := r.roundTrip(ctx, address, kmsg.NewPtrApiVersionsRequest())
 	if err != nil {
-		return 0
+		return 0, err
 	}
-	for _, t := range answer.(*kmsg.DescribeQuorumResponse).Topics {
-		for _, p := range t.Partitions {
-			return max(0, int(p.LeaderID))
+	for _, known := range answer.(*kmsg.ApiVersionsResponse).ApiKeys {
+		if known.ApiKey == request.Key() {
+			return known.MaxVersion, nil
 		}
 	}
-	return 0
+	return -1, nil
+}
+
+// controller asks a node for the ID of the active controller. It returns -1 if that is unknown.
+func controller(ctx context.Context, by route, address string) int {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	quorum, err := ask[*kmsg.DescribeQuorumResponse](ctx, by, address, 0, describeQuorum())
+	if errors.Is(err, systems.ErrUnsupported) { // only without KRaft does the metadata name the real controller
+		if m, err := describe(ctx, by, address); err == nil {
+			return int(m.ControllerID)
+		}
+	}
+	if err != nil {
+		return -1
+	}
+	for _, t := range quorum.Topics {
+		for _, p := range t.Partitions {
+			if p.ErrorCode == 0 {
+				return int(p.LeaderID)
+			}
+		}
+	}
+	return -1
 }

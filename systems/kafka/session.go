@@ -59,8 +59,8 @@ func (s *session) send(ctx context.Context, address string, request kmsg.Request
 // askAny sends a request that any broker can answer. It starts with the broker that answered
 // last, and tries each broker once.
 func (s *session) askAny(ctx context.Context, request kmsg.Request) (answer kmsg.Response, err error) {
-	for range s.route {
-		if answer, err = s.send(ctx, s.route[s.contact].Address, request); err == nil {
+	for range s.route.brokers {
+		if answer, err = s.send(ctx, s.route.brokers[s.contact].Address, request); err == nil {
 			return answer, nil
 		}
 		if s.changeContact(); ctx.Err() != nil {
@@ -73,7 +73,7 @@ func (s *session) askAny(ctx context.Context, request kmsg.Request) (answer kmsg
 // changeContact forgets what the current contact has said, and makes askAny start with the next
 // broker. The current one is down, or may be cut off from the controller and be out of date.
 func (s *session) changeContact() {
-	s.contact, s.coordinator = (s.contact+1)%len(s.route), ""
+	s.contact, s.coordinator = (s.contact+1)%len(s.route.brokers), ""
 	clear(s.leaders)
 }
 
@@ -180,7 +180,7 @@ func (s *session) leaderOf(ctx context.Context, topic string, partition int) (st
 // at the given address.
 func (r route) isDeposed(ctx context.Context, address, topic string, partition int) bool {
 	leader, newest := address, int32(-1)
-	for _, b := range r {
+	for _, b := range r.brokers {
 		if answer, err := r.roundTrip(ctx, b.Address, topicMetadata(topic)); err == nil {
 			if other, epoch := leaderIn(answer, topic, partition); epoch > newest {
 				leader, newest = other, epoch

@@ -81,7 +81,7 @@ func (s *System) checkGroupProtocol(ctx context.Context, n systems.Node) error {
 	if !newer {
 		return nil
 	}
-	answer, err := apiVersions(ctx, n)
+	answer, err := apiVersions(ctx, s.direct(), n)
 	if err != nil {
 		return err
 	}

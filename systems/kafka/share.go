@@ -141,7 +141,7 @@ func (s *sharer) serverOf(partition int32) string {
 
 // shareLag returns the number of messages that a share group has not finished. coordinator is the
 // address of its coordinator, and ends has the offsets of the topic's partitions.
-func shareLag(ctx context.Context, coordinator, group, topic string, ends []kafka.PartitionOffsets) (lag int64, err error) {
+func shareLag(ctx context.Context, by route, coordinator, group, topic string, ends []kafka.PartitionOffsets) (lag int64, err error) {
 	asked, sizes := kmsg.DescribeShareGroupOffsetsRequestGroupTopic{Topic: topic}, map[int32]int64{}
 	for _, end := range ends {
 		err = cmp.Or(err, end.Error)
@@ -149,7 +149,7 @@ func shareLag(ctx context.Context, coordinator, group, topic string, ends []kafk
 	}
 	request := kmsg.NewPtrDescribeShareGroupOffsetsRequest()
 	request.Groups = []kmsg.DescribeShareGroupOffsetsRequestGroup{{GroupID: group, Topics: []kmsg.DescribeShareGroupOffsetsRequestGroupTopic{asked}}}
-	answer, failed := ask[*kmsg.DescribeShareGroupOffsetsResponse](ctx, coordinator, 1, request)
+	answer, failed := ask[*kmsg.DescribeShareGroupOffsetsResponse](ctx, by, coordinator, 1, request)
 	if failed != nil {
 		return 0, failed
 	}

@@ -23,7 +23,7 @@ type sidePartition struct {
 
 // partitionsOf returns the partitions of a side topic, if a node knows all their leaders.
 func (s *System) partitionsOf(ctx context.Context, n systems.Node, topic string) (list []sidePartition, err error) {
-	m, err := describe(ctx, n.TCP)
+	m, err := describe(ctx, s.direct(), n.TCP)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +50,7 @@ func (s *System) PublishTo(ctx context.Context, n systems.Node, topic string, bo
 	// A produce request names no topic ID, and a leader that is slow to apply a re-creation
 	// would store the messages in the old topic. A fetch by ID rules that out.
 	for _, p := range partitions {
-		if _, _, err := p.fetch(ctx, 0); err != nil {
+		if _, _, err := p.fetch(ctx, s.direct(), 0); err != nil {
 			return err
 		}
 	}
@@ -59,7 +59,7 @@ func (s *System) PublishTo(ctx context.Context, n systems.Node, topic string, bo
 		for j := i; j < len(bodies); j += len(partitions) {
 			messages = append(messages, kafka.Message{Value: []byte(bodies[j])})
 		}
-		if err := p.write(ctx, messages); err != nil {
+		if err := p.write(ctx, s.direct(), messages); err != nil {
 			return fmt.Errorf("publish to partition %d of %s: %w", p.number, topic, withErrorName(err))
 		}
 	}
@@ -67,11 +67,11 @@ func (s *System) PublishTo(ctx context.Context, n systems.Node, topic string, bo
 }
 
 // write publishes messages with acks=all.
-func (p sidePartition) write(ctx context.Context, messages []kafka.Message) error {
+func (p sidePartition) write(ctx context.Context, by route, messages []kafka.Message) error {
 	if len(messages) == 0 {
 		return nil
 	}
-	socket, err := route(nil).dial(ctx, "tcp", p.leader)
+	socket, err := by.dial(ctx, "tcp", p.leader)
 	if err != nil {
 		return err
 	}
@@ -94,11 +94,11 @@ func (s *System) ReadTopic(ctx context.Context, n systems.Node, topic string) (b
 	}
 	var group *kafka.Client
 	if s.Settings["side_reader"] == "group" {
-		group = newClient([]string{n.TCP}, nil)
+		group = newClient([]string{n.TCP}, s.direct())
 		defer group.Transport.(*kafka.Transport).CloseIdleConnections()
 	}
 	for _, p := range partitions {
-		more, err := p.read(ctx, group)
+		more, err := p.read(ctx, s.direct(), group)
 		if bodies = append(bodies, more...); err != nil {
 			return bodies, err
 		}
@@ -108,8 +108,8 @@ func (s *System) ReadTopic(ctx context.Context, n systems.Node, topic string) (b
 
 // read returns the messages of the partition. If group is not nil, it starts at the
 // committed offset and commits the end.
-func (p sidePartition) read(ctx context.Context, group *kafka.Client) (bodies []string, err error) {
-	end, err := p.end(ctx)
+func (p sidePartition) read(ctx context.Context, by route, group *kafka.Client) (bodies []string, err error) {
+	end, err := p.end(ctx, by)
 	var at int64
 	if err == nil && group != nil {
 		if at, err = p.committed(ctx, group); at > end {
@@ -119,7 +119,7 @@ func (p sidePartition) read(ctx context.Context, group *kafka.Client) (bodies []
 	for err == nil && at < end {
 		var more []string
 		from := at
-		if more, at, err = p.fetch(ctx, from); err == nil && at == from {
+		if more, at, err = p.fetch(ctx, by, from); err == nil && at == from {
 			err = fmt.Errorf("partition %d of %s returns nothing at offset %d, although it ends at %d", p.number, p.topic, at, end)
 		}
 		bodies = append(bodies, more...)
@@ -132,13 +132,13 @@ func (p sidePartition) read(ctx context.Context, group *kafka.Client) (bodies []
 
 // end returns the offset after the partition's last committed message. A new leader
 // answers with an error until it knows that offset.
-func (p sidePartition) end(ctx context.Context) (int64, error) {
+func (p sidePartition) end(ctx context.Context, by route) (int64, error) {
 	const latest = -1
 	one := kmsg.NewListOffsetsRequestTopicPartition()
 	one.Partition, one.Timestamp = p.number, latest
 	request := kmsg.NewPtrListOffsetsRequest()
 	request.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: p.topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{one}}}
-	response, err := ask[*kmsg.ListOffsetsResponse](ctx, p.leader, 6, request)
+	response, err := ask[*kmsg.ListOffsetsResponse](ctx, by, p.leader, 6, request)
 	if err != nil {
 		return 0, err
 	}
@@ -160,13 +160,13 @@ func (p sidePartition) failed(err error) error {
 }
 
 // fetch returns the messages from an offset on, and the offset that follows them.
-func (p sidePartition) fetch(ctx context.Context, at int64) (bodies []string, next int64, err error) {
+func (p sidePartition) fetch(ctx context.Context, by route, at int64) (bodies []string, next int64, err error) {
 	one := kmsg.NewFetchRequestTopicPartition()
 	one.Partition, one.FetchOffset, one.PartitionMaxBytes = p.number, at, fetchBytes
 	request := kmsg.NewPtrFetchRequest()
 	request.MaxBytes = fetchBytes
 	request.Topics = []kmsg.FetchRequestTopic{{TopicID: p.topicID, Partitions: []kmsg.FetchRequestTopicPartition{one}}}
-	response, err := ask[*kmsg.FetchResponse](ctx, p.leader, 13, request)
+	response, err := ask[*kmsg.FetchResponse](ctx, by, p.leader, 13, request)
 	if err == nil {
 		err = errorOf(response.ErrorCode, nil)
 	}

@@ -28,7 +28,7 @@ func (*System) CollidingNames(base string) (a, b string) { return base + ".x", b
 func (s *System) CreateTopic(ctx context.Context, n systems.Node, topic string) error {
 	// Reading first keeps the request from a paused broker, which could carry it out long
 	// after the harness has moved on.
-	m, err := describe(ctx, n.TCP)
+	m, err := describe(ctx, s.direct(), n.TCP)
 	if err == nil {
 		err = s.unregisterRemoved(ctx, n)
 	}
@@ -70,7 +70,7 @@ func (s *System) requestTopic(ctx context.Context, n systems.Node, topic string,
 			{Name: "retention.bytes", Value: kmsg.StringPtr("-1")},
 		},
 	}}
-	response, err := ask[*kmsg.CreateTopicsResponse](ctx, n.TCP, 7, request)
+	response, err := ask[*kmsg.CreateTopicsResponse](ctx, s.direct(), n.TCP, 7, request)
 	if err != nil {
 		return err
 	}
@@ -83,14 +83,14 @@ func (s *System) requestTopic(ctx context.Context, n systems.Node, topic string,
 // DeleteTopic implements systems.TopicAdmin. It deletes by topic ID, so that a delayed
 // request cannot delete a later topic of the same name.
 func (s *System) DeleteTopic(ctx context.Context, n systems.Node, topic string) error {
-	m, err := describe(ctx, n.TCP)
+	m, err := describe(ctx, s.direct(), n.TCP)
 	if err != nil {
 		return err
 	}
 	if t, exists := m.topic(topic); exists {
 		request := kmsg.NewPtrDeleteTopicsRequest()
 		request.TimeoutMillis, request.Topics = adminTimeoutMillis, []kmsg.DeleteTopicsRequestTopic{{TopicID: t.TopicID}}
-		response, err := ask[*kmsg.DeleteTopicsResponse](ctx, n.TCP, 6, request)
+		response, err := ask[*kmsg.DeleteTopicsResponse](ctx, s.direct(), n.TCP, 6, request)
 		if err != nil {
 			return err
 		}
@@ -121,8 +121,8 @@ func (s *System) wasDeleted(t kmsg.MetadataResponseTopic) bool {
 }
 
 // ListTopics implements systems.TopicAdmin.
-func (*System) ListTopics(ctx context.Context, n systems.Node) ([]string, error) {
-	m, err := describe(ctx, n.TCP)
+func (s *System) ListTopics(ctx context.Context, n systems.Node) ([]string, error) {
+	m, err := describe(ctx, s.direct(), n.TCP)
 	if err != nil {
 		return nil, err
 	}

@@ -35,7 +35,7 @@ func (s *System) CreateStore(ctx context.Context, n systems.Node, store string) 
 			{Name: "segment.index.bytes", Value: kmsg.StringPtr("65536")},
 		},
 	}}
-	response, err := ask[*kmsg.CreateTopicsResponse](ctx, n.TCP, 7, request)
+	response, err := ask[*kmsg.CreateTopicsResponse](ctx, s.direct(), n.TCP, 7, request)
 	if err != nil {
 		return err
 	}
@@ -54,7 +54,7 @@ func (s *System) WriteValue(ctx context.Context, n systems.Node, store string, w
 	if err != nil {
 		return 0, fmt.Errorf("%w: %w", systems.ErrRefused, err)
 	}
-	socket, err := route(nil).dial(ctx, "tcp", partitions[0].leader)
+	socket, err := s.direct().dial(ctx, "tcp", partitions[0].leader)
 	if err != nil {
 		return 0, fmt.Errorf("%w: %w", systems.ErrRefused, err)
 	}
@@ -83,8 +83,8 @@ func (s *System) StoreReplicas(ctx context.Context, members []systems.Node, stor
 }
 
 // ReadValues implements systems.ValueStore. It reads up to the replica's high watermark.
-func (*System) ReadValues(ctx context.Context, n systems.Node, store string) (map[string]systems.StoredValue, error) {
-	replica, found := inspector{address: n.TCP, topic: store}, map[string]systems.StoredValue{}
+func (s *System) ReadValues(ctx context.Context, n systems.Node, store string) (map[string]systems.StoredValue, error) {
+	replica, found := inspector{route: s.direct(), address: n.TCP, topic: store}, map[string]systems.StoredValue{}
 	at, err := replica.offset(ctx, n.TCP, 0, earliestOffset)
 	if err != nil {
 		return nil, err

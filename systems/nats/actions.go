@@ -32,6 +32,9 @@ type fields map[string]json.RawMessage
 
 // RequestAction implements systems.Administrator.
 func (s System) RequestAction(ctx context.Context, n systems.Node, a systems.Action) error {
+	if s.LacksHTTP() {
+		return errUnmonitored
+	}
 	if a.Name == actionMetaStepDown {
 		return s.callAsSystem(ctx, n, "META.LEADER.STEPDOWN", nil)
 	}

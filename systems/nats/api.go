@@ -29,7 +29,7 @@ const requestTimeout = 5 * time.Second
 // dial opens a connection for the harness's own requests, to one server. It does not
 // reconnect. The caller closes the connection.
 func dial(n systems.Node, options ...nats.Option) (jetstream.JetStream, error) {
-	conn, err := nats.Connect("nats://"+n.TCP, append(options, nats.Name("harness"), nats.NoReconnect(), nats.Timeout(time.Second))...)
+	conn, err := nats.Connect("nats://"+n.TCP, append([]nats.Option{login(n.Auth), nats.Name("harness"), nats.NoReconnect(), nats.Timeout(time.Second)}, options...)...)
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", n.Name, err)
 	}

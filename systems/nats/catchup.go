@@ -22,6 +22,9 @@ const (
 // Lagging implements systems.CatchUpReporter. It covers the topic's streams and their
 // consumers, each of which has its own Raft group.
 func (s System) Lagging(ctx context.Context, members []systems.Node, topic string) ([]systems.Lag, error) {
+	if s.LacksHTTP() {
+		return nil, errUnmonitored
+	}
 	before := s.status(ctx, members)
 	now := s.status(ctx, members)
 	lags, err := now.lagging(before, topic, len(members))

@@ -1,8 +1,11 @@
 package nats
 
 import (
+	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -41,7 +44,7 @@ func (s System) open(config workload.ClientConfig, report func(workload.Event)) 
 	if config.Channel != "" {
 		return adapter.Implementing(adapter.NewConsumer(config, report, s.read), target.Requeue, target.RequeueDelay, target.Forget, target.Touch, target.Credit), nil
 	}
-	conn, err := connect(config.Name, config.Brokers, adapter.NewLinks(report))
+	conn, err := s.connect(config.Name, config.Brokers, adapter.NewLinks(report))
 	if err != nil {
 		return nil, err
 	}
@@ -49,24 +52,38 @@ func (s System) open(config workload.ClientConfig, report func(workload.Event)) 
 	if err != nil {
 		return nil, err
 	}
+	var subject existingSubject
 	return adapter.Implementing(adapter.NewProducer(report, func(ctx context.Context, e workload.Effect) ([]string, error) {
-		e.Topic = s.subjectOf(e.Topic)
-		return publish(ctx, js, e)
+		id := e.Sends[0].ID.String()
+		if s.ExistingTopic == "" {
+			return publish(ctx, js, s.subjectOf(e.Topic), id, e)
+		}
+		to, err := subject.find(ctx, js, e.Topic)
+		if err != nil {
+			return nil, adapter.Refused(err)
+		}
+		return publish(ctx, js, to, fmt.Sprintf("%s-%x", id, sha256.Sum256(e.Sends[0].Body)), e) // other runs have the same IDs
 	})), nil
 }
 
 // connect returns a connection that connects and reconnects in the background. It buffers
 // nothing while it is disconnected.
-func connect(name string, brokers []workload.Broker, links *adapter.Links) (*nats.Conn, error) {
+func (s System) connect(name string, brokers []workload.Broker, links *adapter.Links) (*nats.Conn, error) {
 	o := nats.GetDefaultOptions()
 	o.Name, o.NoRandomize, o.RetryOnFailedConnect = name, true, true
 	o.MaxReconnect, o.ReconnectWait, o.ReconnectBufSize = -1, 200*time.Millisecond, -1
 	o.PingInterval, o.Timeout = 2*time.Second, time.Second
 	o.IgnoreDiscoveredServers = true // the cluster may advertise addresses other than the ones to dial
-	names := map[string]string{}
+	if err := login(s.Auth)(&o); err != nil {
+		return nil, err
+	}
+	names, dialer := map[string]string{}, redirects{}
+	o.CustomDialer, o.SkipHostLookup, o.IgnoreAuthErrorAbort = dialer, true, true
 	for _, b := range brokers {
-		o.Servers = append(o.Servers, "nats://"+b.Address)
-		names["nats://"+b.Address] = b.Name
+		own := cmp.Or(b.Known, b.Address)
+		dialer[own] = b.Address
+		o.Servers = append(o.Servers, "nats://"+own)
+		names["nats://"+own] = b.Name
 	}
 	if links != nil {
 		var mu sync.Mutex
@@ -90,10 +107,10 @@ func connect(name string, brokers []workload.Broker, links *adapter.Links) (*nat
 	return o.Connect()
 }
 
-// publish sends a message with its ID as the JetStream message ID, so the stream drops
+// publish sends a message with id as the JetStream message ID, so the stream drops
 // duplicates for two minutes.
-func publish(ctx context.Context, js jetstream.JetStream, e workload.Effect) ([]string, error) {
-	ack, err := js.Publish(ctx, e.Topic, e.Sends[0].Body, jetstream.WithMsgID(e.Sends[0].ID.String()), jetstream.WithRetryAttempts(0))
+func publish(ctx context.Context, js jetstream.JetStream, subject, id string, e workload.Effect) ([]string, error) {
+	ack, err := js.Publish(ctx, subject, e.Sends[0].Body, jetstream.WithMsgID(id), jetstream.WithRetryAttempts(0))
 	if err != nil {
 		return nil, outcome(err)
 	}
@@ -128,7 +145,7 @@ func consumerConfig(channel string, lease time.Duration) jetstream.ConsumerConfi
 // read implements adapter.Read. Each fetch asks for as many messages as the consumer's
 // in-flight limit still allows.
 func (s System) read(ctx context.Context, c *adapter.Consumer, _ workload.Broker) error {
-	conn, err := connect(c.Name, c.Brokers, c.Links)
+	conn, err := s.connect(c.Name, c.Brokers, c.Links)
 	if err != nil {
 		return err
 	}
@@ -137,7 +154,7 @@ func (s System) read(ctx context.Context, c *adapter.Consumer, _ workload.Broker
 	if err != nil {
 		return err
 	}
-	consumer, err := js.CreateOrUpdateConsumer(ctx, c.Topic, consumerConfig(c.Channel, time.Duration(c.MsgTimeout)))
+	consumer, err := js.CreateOrUpdateConsumer(ctx, c.Topic, s.channelConfig(c.Channel, time.Duration(c.MsgTimeout)))
 	if err != nil {
 		return err
 	}

@@ -100,8 +100,11 @@ type jszConsumer struct {
 // Inspect implements systems.Inspector. A server's replicas are current if its health check
 // passes, which covers each of its streams and consumers.
 func (s System) Inspect(ctx context.Context, n systems.Node, of systems.Inspection) (v systems.View, err error) {
+	if n.Call == "" {
+		return s.inspectByAPI(ctx, n, of.Topic)
+	}
 	var raw json.RawMessage
-	if err := web.Get(ctx, n, "/jsz", map[string]string{"accounts": "true", "streams": "true", "consumers": "true", "config": "true", "raft": "true"}, &raw); err != nil {
+	if err := web.Get(ctx, web.Anonymous(n), "/jsz", map[string]string{"accounts": "true", "streams": "true", "consumers": "true", "config": "true", "raft": "true"}, &raw); err != nil {
 		return v, err
 	}
 	var js struct {
@@ -116,11 +119,11 @@ func (s System) Inspect(ctx context.Context, n systems.Node, of systems.Inspecti
 	if len(s.Running) == 0 { // the answer of an external cluster describes other people's streams too
 		v.Keep("/jsz", raw)
 		var groups json.RawMessage
-		if web.Get(ctx, n, "/raftz", map[string]string{"acc": "$G"}, &groups) == nil { // since 2.10.17
+		if web.Get(ctx, web.Anonymous(n), "/raftz", map[string]string{"acc": "$G"}, &groups) == nil { // since 2.10.17
 			v.Keep("/raftz", groups)
 		}
 	}
-	unhealthy := web.Get(ctx, n, "/healthz", nil, nil)
+	unhealthy := web.Get(ctx, web.Anonymous(n), "/healthz", nil, nil)
 	if status, ok := errors.AsType[*brokerapi.Error](unhealthy); ok {
 		var answer struct{ Error string }
 		_ = json.Unmarshal([]byte(status.Detail), &answer) // if it is not JSON, the body is quoted

@@ -111,12 +111,21 @@ func (s System) Command(n systems.Node, at systems.Site) (systems.Command, error
 
 // Ready implements systems.System.
 func (System) Ready(ctx context.Context, n systems.Node) (ready bool, apart string) {
-	return web.Get(ctx, n, "/healthz", nil, nil) == nil, ""
+	if n.Call == "" {
+		return pingJetStream(ctx, n) == nil, ""
+	}
+	return web.Get(ctx, web.Anonymous(n), "/healthz", nil, nil) == nil, ""
 }
 
 // Version implements systems.System.
 func (System) Version(ctx context.Context, n systems.Node) string {
 	about, err := getVarz(ctx, n)
+	if n.Call == "" {
+		err = withJetStream(ctx, n, func(_ context.Context, js jetstream.JetStream) error {
+			about.Version = js.Conn().ConnectedServerVersion()
+			return nil
+		})
+	}
 	if err != nil {
 		return "unknown: " + err.Error()
 	}
@@ -132,7 +141,7 @@ type server struct {
 }
 
 func getVarz(ctx context.Context, n systems.Node) (about server, err error) {
-	err = web.Get(ctx, n, "/varz", nil, &about)
+	err = web.Get(ctx, web.Anonymous(n), "/varz", nil, &about)
 	return about, err
 }
 

@@ -101,7 +101,7 @@ func (s System) status(ctx context.Context, nodes []systems.Node) clusterStatus 
 				serverNames[i] = about.Name
 			}
 			query := map[string]string{"accounts": "true", "streams": "true", "consumers": "true", "config": "true"}
-			if web.GetPatiently(ctx, n, "/jsz", query, &all[i]) == nil {
+			if web.GetPatiently(ctx, web.Anonymous(n), "/jsz", query, &all[i]) == nil {
 				all[i].node = n
 			}
 		})
@@ -191,6 +191,9 @@ const surveyTimeout = time.Second
 func (s System) Survey(ctx context.Context, nodes []systems.Node, topic string) (found history.Survey) {
 	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
 	defer cancel()
+	if s.LacksHTTP() {
+		return s.surveyByAPI(ctx, nodes, topic)
+	}
 	cluster := s.status(ctx, nodes)
 	if meta, ok := cluster.meta(); ok {
 		found.Metadata = meta.Leader

@@ -15,23 +15,25 @@ import (
 
 	"pestle/checker"
 	"pestle/systems"
+	"pestle/systems/internal/secure"
 )
 
 // Create implements systems.System.
 func (s System) Create(ctx context.Context, n systems.Node, topic, channel string) error {
-	js, err := dial(n)
-	if err != nil {
-		return err
-	}
-	defer js.Conn().Close()
-	if channel != "" {
-		_, err = js.CreateOrUpdateConsumer(ctx, topic, consumerConfig(channel, 0))
-	} else {
+	err := withJetStream(ctx, n, func(ctx context.Context, js jetstream.JetStream) error {
+		if channel != "" {
+			_, err := js.CreateOrUpdateConsumer(ctx, topic, consumerConfig(channel, 0))
+			return err
+		}
 		for _, config := range s.streams(topic) {
-			if _, err = js.CreateOrUpdateStream(ctx, config); err != nil {
-				break
+			if _, err := js.CreateOrUpdateStream(ctx, config); err != nil {
+				return err
 			}
 		}
+		return nil
+	})
+	if errors.Is(err, nats.ErrPermissionViolation) {
+		return secure.CreationDenied(cmp.Or(channel, topic), err)
 	}
 	if failure, ok := errors.AsType[*jetstream.APIError](err); ok && failure.Code == http.StatusBadRequest && failure.ErrorCode != noPeers {
 		return fmt.Errorf("%w: create %s %s: %w", systems.ErrRefused, topic, channel, err)

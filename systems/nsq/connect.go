@@ -19,11 +19,11 @@ func (s System) Connect(name string, config workload.ClientConfig, report func(w
 	case err != nil:
 		return nil, err
 	case name == "go-nsq":
-		return gonsq.Open(config, strings.Join(directories, ","), report)
+		return gonsq.OpenAs(s.Auth, config, strings.Join(directories, ","), report)
 	case name == target.OverHTTP && config.Channel == "":
-		return openPublisher(config, report), nil
+		return openPublisher(s.Auth, config, report), nil
 	}
-	c := client.Open(config, report)
+	c := client.OpenAs(s.Auth, config, report)
 	if directories == nil {
 		return c, nil
 	}

@@ -29,11 +29,11 @@ import (
 // leaves an upload hanging or streams an oversized body.
 type publisher struct {
 	*adapter.Links
-	brokers      []workload.Broker
-	certificates string // see workload.ClientConfig
-	largest      int64  // the brokers' message size limit in bytes; 0 if unknown
-	turn         atomic.Int64
-	calls        atomic.Int64
+	brokers []workload.Broker
+	auth    *target.Auth
+	largest int64 // the brokers' message size limit in bytes; 0 if unknown
+	turn    atomic.Int64
+	calls   atomic.Int64
 
 	mu   sync.Mutex
 	hung []net.Conn
@@ -45,8 +45,8 @@ const (
 	maxHung        = 32 // maximum number of hanging uploads per producer
 )
 
-func openPublisher(config workload.ClientConfig, report func(workload.Event)) workload.Client {
-	p := &publisher{Links: adapter.NewLinks(report), brokers: config.Brokers, certificates: config.Certificates, largest: config.Largest}
+func openPublisher(auth *target.Auth, config workload.ClientConfig, report func(workload.Event)) workload.Client {
+	p := &publisher{Links: adapter.NewLinks(report), brokers: config.Brokers, auth: secure.AuthOf(auth, config.Certificates), largest: config.Largest}
 	return adapter.Implementing(httpProducer{adapter.NewProducer(report, p.publish), p}, target.Defer, target.Batch, target.BadPublish, target.OtherTopics)
 }
 
@@ -67,6 +67,17 @@ func (p *publisher) publish(ctx context.Context, e workload.Effect) ([]string, e
 	return nil, err
 }
 
+// endpoint returns the HTTP port, at host, of the broker with a TCP address.
+func (p *publisher) endpoint(address, host string) secure.Endpoint {
+	to := workload.Broker{Address: host}
+	for _, b := range p.brokers {
+		if b.Address == address {
+			to.Known = b.Known
+		}
+	}
+	return secure.Broker(to, p.auth)
+}
+
 // hang starts an upload and never completes it.
 func (p *publisher) hang(ctx context.Context, address, topic string) {
 	p.mu.Lock()
@@ -75,14 +86,9 @@ func (p *publisher) hang(ctx context.Context, address, topic string) {
 	if err != nil || len(p.hung) >= maxHung {
 		return
 	}
-	socket, err := new(net.Dialer).DialContext(ctx, "tcp", host)
+	conn, err := p.endpoint(address, host).Dial(ctx)
 	if err != nil {
 		return // the real publish that follows reports the failure
-	}
-	conn, err := secure.Start(ctx, socket, p.certificates)
-	if err != nil {
-		socket.Close()
-		return
 	}
 	fmt.Fprintf(conn, "POST /pub?topic=%s HTTP/1.1\r\nHost: %s\r\nContent-Length: 100\r\n\r\nso far", topic, host)
 	p.hung = append(p.hung, conn)
@@ -134,7 +140,7 @@ func (p *publisher) call(ctx context.Context, address, path string, query url.Va
 	if err != nil {
 		return err
 	}
-	answer, err := secure.Do(direct.Client(0), request, p.certificates)
+	answer, err := p.endpoint(address, host).Do(direct.Client(0), request)
 	if dial, ok := errors.AsType[*net.OpError](err); ok && dial.Op == "dial" {
 		return adapter.Refused(err)
 	}

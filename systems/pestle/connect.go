@@ -23,10 +23,10 @@ func (System) WithSocket(ctx context.Context, n systems.Node, use func(net.Conn)
 // Do sends an HTTP request to a node, with TLS if the node requires it. It gives up after a
 // second.
 func (System) Do(n systems.Node, r *http.Request) (*http.Response, error) {
-	return secure.Do(httpClient, r, n.Certificates)
+	return secure.API(n).Do(httpClient, r)
 }
 
 // DoPatiently is like Do, but waits for as long as the request's context allows.
 func (System) DoPatiently(n systems.Node, r *http.Request) (*http.Response, error) {
-	return secure.Do(patientClient, r, n.Certificates)
+	return secure.API(n).Do(patientClient, r)
 }

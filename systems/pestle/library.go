@@ -24,13 +24,17 @@ func (s System) Connect(name string, config workload.ClientConfig, report func(w
 	if name != target.GoLibrary {
 		return s.System.Connect(name, config, report)
 	}
-	secured, err := secure.Config(config.Certificates)
+	token, err := secure.Broker(config.Brokers[0], s.Auth).Token()
+	if err != nil {
+		return nil, err
+	}
+	secured, err := secure.SharedConfig(config.Brokers, secure.AuthOf(s.Auth, config.Certificates))
 	if err != nil {
 		return nil, err
 	}
 	// The timeouts are shorter than the defaults, so that the faults of a short run exceed them.
 	l := &library{ClientConfig: config, cfg: client.Config{
-		ClientID: config.Name, TLS: secured, MessageTimeout: time.Duration(config.MsgTimeout), Log: slog.New(slog.DiscardHandler),
+		ClientID: config.Name, TLS: secured, Token: token, MessageTimeout: time.Duration(config.MsgTimeout), Log: slog.New(slog.DiscardHandler),
 		Heartbeat: time.Second, DialTimeout: time.Second, MaxBackoff: time.Second, ShutdownTimeout: time.Second,
 	}}
 	for _, b := range config.Brokers {

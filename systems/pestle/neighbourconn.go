@@ -37,19 +37,19 @@ func withDialedSocket(ctx context.Context, d *net.Dialer, node systems.Node, use
 	}
 	defer socket.Close()
 	defer context.AfterFunc(ctx, func() { _ = socket.Close() })()
-	if conn, err := secure.UpgradeNSQ(ctx, socket, node.Certificates); err == nil {
+	if conn, err := secure.Node(node).UpgradeNSQ(ctx, socket); err == nil {
 		use(conn)
 	}
 }
 
 // withNSQConn is like withSocket, but completes the handshake of the NSQ protocol.
 func withNSQConn(ctx context.Context, node systems.Node, use func(*nsqconn.Conn)) {
-	secured, err := secure.Config(node.Certificates)
+	secured, err := secure.Node(node).NSQConfig()
 	if err != nil {
 		return
 	}
 	conn, err := nsqconn.Dial(ctx, node.TCP, nsqconn.Config{
-		Identify: wire.ClientConfig{ClientID: "neighbour", HeartbeatMS: heartbeatMS}, TLS: secured, Dial: dialer.DialContext,
+		Identify: wire.ClientConfig{ClientID: "neighbour", HeartbeatMS: heartbeatMS}, TLS: secured.TLS, Token: secured.Token, Dial: dialer.DialContext,
 	})
 	if err != nil {
 		return

@@ -10,6 +10,7 @@ import (
 	"github.com/rabbitmq/amqp091-go"
 
 	"pestle/systems/adapter"
+	"pestle/systems/internal/secure"
 	"pestle/systems/target"
 	"pestle/workload"
 )
@@ -55,9 +56,8 @@ func (l *link) call(ctx context.Context, requests func(*amqp091.Channel) error) 
 	return requests(l.Channel)
 }
 
-func dial(name, address string) (*link, error) {
-	config := amqp091.Config{Heartbeat: heartbeat, Dial: amqp091.DefaultDial(dialTimeout), Properties: amqp091.Table{"connection_name": name}}
-	conn, err := amqp091.DialConfig("amqp://guest:guest@"+address+"/", config)
+func dial(name string, to secure.Endpoint) (*link, error) {
+	conn, err := dialAMQP(name, to)
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +75,7 @@ func (s *System) open(config workload.ClientConfig, report func(workload.Event))
 	}
 	p := &producer{persistent: s.Settings["messages"] == "persistent", names: s.NamesOf(config.Topic)}
 	p.line = adapter.Line[*link]{Links: adapter.NewLinks(report), Brokers: config.Brokers, Dial: func(ctx context.Context, to workload.Broker) (*link, error) {
-		l, err := dial(config.Name, to.Address)
+		l, err := dial(config.Name, secure.Broker(to, s.Auth))
 		if err != nil {
 			return nil, err
 		}
@@ -130,7 +130,7 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) ([]string, er
 
 // read implements adapter.Read. The broker pushes deliveries, at most c.InFlight at a time.
 func (s *System) read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
-	l, err := dial(c.Name, to.Address)
+	l, err := dial(c.Name, secure.Broker(to, s.Auth))
 	if err != nil {
 		return err
 	}

@@ -47,7 +47,7 @@ type inspectedQueue struct {
 // Inspect implements systems.Inspector, for queues and for streams.
 func (s *System) Inspect(ctx context.Context, n systems.Node, of systems.Inspection) (v systems.View, err error) {
 	var list []json.RawMessage
-	if err := getAPI(ctx, n, "/api/queues", &list); err != nil {
+	if err := listInVHost(ctx, n, "queues", &list); err != nil {
 		return v, err
 	}
 	var errs []error

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"pestle/systems"
+	"pestle/systems/internal/secure"
 	"pestle/systems/rabbitmq/stream"
 )
 
@@ -39,7 +40,7 @@ func (s *System) Missing(ctx context.Context, n systems.Node, topic, channel str
 	}
 	for _, one := range list {
 		switch {
-		case one.Name != name || one.Vhost != "/":
+		case one.Name != name || one.Vhost != vhostOf(secure.Node(n)):
 		case one.Arguments == nil:
 			return "", errors.New("the node does not report the arguments of " + name)
 		case one.Arguments[marker] == nil:
@@ -63,7 +64,7 @@ func (*Streams) Missing(ctx context.Context, n systems.Node, topic, channel stri
 	if channel != "" {
 		return "", errors.ErrUnsupported
 	}
-	c, err := stream.Dial(ctx, "harness", n.TCP)
+	c, err := dialStream(ctx, "harness", secure.Node(n))
 	if err != nil {
 		return "", err
 	}

@@ -8,6 +8,7 @@ package rabbitmq
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"hash/fnv"
@@ -31,6 +32,7 @@ import (
 	"pestle/systems"
 	"pestle/systems/internal/conda"
 	"pestle/systems/internal/debian"
+	"pestle/systems/internal/secure"
 	"pestle/systems/internal/web"
 	"pestle/systems/target"
 	"pestle/workload"
@@ -51,6 +53,7 @@ type System struct {
 
 	replicas atomic.Int64 // the workload's replica count after the latest action that gave one, or 0
 	shrunk   atomic.Bool  // a node has been removed from the cluster
+	created  sync.Map     // the set of subscriptions
 	deleted  sync.Map     // names of the queues that a fault has deleted
 
 	mu      sync.Mutex
@@ -314,7 +317,11 @@ func (s *System) allRunning(ctx context.Context, n systems.Node) bool {
 	if s.shrunk.Load() {
 		least = min(2, len(s.cluster.Members()))
 	}
-	if getAPI(ctx, n, "/api/nodes", &all) != nil || len(all) < least {
+	err := getAPI(ctx, n, "/api/nodes", &all)
+	if len(s.Running) > 0 && (n.Call == "" || errors.Is(err, systems.ErrRefused)) { // only a monitoring user sees the nodes
+		return true
+	}
+	if err != nil || len(all) < least {
 		return false
 	}
 	for _, one := range all {
@@ -325,15 +332,28 @@ func (s *System) allRunning(ctx context.Context, n systems.Node) bool {
 	return true
 }
 
-// getAPI sends a GET request to the management API as the default guest user.
+// getAPI sends a GET request to the management API.
 func getAPI(ctx context.Context, n systems.Node, path string, out any) error {
-	n.Call = "guest:guest@" + n.Call
-	return web.Get(ctx, n, path, nil, out)
+	return web.Get(ctx, withAPIUser(n), path, nil, out)
+}
+
+// listInVHost is getAPI for a list, such as "queues", without the items of other virtual hosts.
+func listInVHost(ctx context.Context, n systems.Node, list string, out any) error {
+	var items []json.RawMessage
+	if err := getAPI(ctx, n, "/api/"+list, &items); err != nil {
+		return err
+	}
+	own := vhostOf(secure.Node(n))
+	kept, err := json.Marshal(slices.DeleteFunc(items, func(raw json.RawMessage) bool {
+		item := struct{ VHost string }{own}
+		return json.Unmarshal(raw, &item) != nil || item.VHost != own
+	}))
+	return cmp.Or(err, json.Unmarshal(kept, out))
 }
 
 // withChannel runs the callback with an AMQP channel on a new connection to the node.
 func (s *System) withChannel(ctx context.Context, n systems.Node, do func(*amqp091.Channel) error) error {
-	l, err := dial("harness", n.TCP)
+	l, err := dial("harness", secure.Node(n))
 	if err != nil {
 		return err
 	}
@@ -343,6 +363,9 @@ func (s *System) withChannel(ctx context.Context, n systems.Node, do func(*amqp0
 
 // Version implements systems.System.
 func (*System) Version(ctx context.Context, n systems.Node) string {
+	if n.Call == "" {
+		return versionByAMQP(n)
+	}
 	var about struct {
 		Version string `json:"rabbitmq_version"`
 	}
@@ -359,8 +382,13 @@ func (s *System) Create(ctx context.Context, n systems.Node, topic, channel stri
 			return err
 		}
 	}
+	if channel != "" {
+		s.created.Store(subscription{topic, channel}, true)
+	}
 	return s.withChannel(ctx, n, func(c *amqp091.Channel) error {
-		if err := s.declare(c, topic, channel, true); err != nil || s.Settings["bindings"] != "flushed" {
+		if err := s.declare(c, topic, channel, true); hasCode(err, amqp091.AccessRefused) {
+			return secure.CreationDenied(cmp.Or(channel, topic), err)
+		} else if err != nil || s.Settings["bindings"] != "flushed" {
 			return err
 		}
 		return s.flushMetadata(c, topic)
@@ -401,6 +429,9 @@ func (s *System) declare(c *amqp091.Channel, topic, channel string, original boo
 }
 
 func (s *System) declareExchange(c *amqp091.Channel, topic string, how amqp091.Table) error {
+	if topic == s.ExistingTopic {
+		return c.ExchangeDeclarePassive(topic, amqp091.ExchangeFanout, true, false, false, false, nil)
+	}
 	return c.ExchangeDeclare(topic, cmp.Or(s.NamesOf(topic).ExchangeType, amqp091.ExchangeFanout), true, false, false, false, how)
 }
 
@@ -426,6 +457,9 @@ func queueOf(topic, channel string) string { return topic + "." + channel }
 
 // Survey implements systems.System.
 func (s *System) Survey(ctx context.Context, nodes []systems.Node, topic string) history.Survey {
+	if s.LacksHTTP() {
+		return s.surveyByAMQP(ctx, nodes, topic)
+	}
 	found := history.Survey{}
 	for _, n := range nodes {
 		var queues []struct {
@@ -434,7 +468,7 @@ func (s *System) Survey(ctx context.Context, nodes []systems.Node, topic string)
 			Node   string `json:"node"`
 			Left   *int64 `json:"messages"` // messages in the queue, including those in flight
 		}
-		if getAPI(ctx, n, "/api/queues", &queues) != nil {
+		if listInVHost(ctx, n, "queues", &queues) != nil {
 			continue
 		}
 		found.Left = map[string]int64{}

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -128,7 +129,7 @@ func TestSurveyOfRunningNodes(t *testing.T) {
 		defer server.Close()
 		nodes = append(nodes, systems.Node{Name: fmt.Sprintf("broker-%d", i+1), Endpoints: systems.Endpoints{Call: strings.TrimPrefix(server.URL, "http://")}})
 	}
-	s := New(target.Target{Kind: "rabbitmq", Nodes: 2, Running: make([]target.Node, 2)}.Complete())
+	s := New(target.Target{Kind: "rabbitmq", Nodes: 2, Running: slices.Repeat([]target.Node{{HTTP: "mq:15672"}}, 2)}.Complete())
 	now := time.Now()
 	s.empty = map[string]span{
 		"orders.new": {now.Add(-5 * time.Second), now}, "orders.old": {now.Add(-time.Minute), now},

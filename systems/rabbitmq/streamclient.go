@@ -8,6 +8,7 @@ import (
 	"github.com/Azure/go-amqp"
 
 	"pestle/systems/adapter"
+	"pestle/systems/internal/secure"
 	"pestle/systems/rabbitmq/stream"
 	"pestle/systems/target"
 	"pestle/workload"
@@ -24,14 +25,14 @@ const (
 )
 
 // Connect implements systems.System.
-func (*Streams) Connect(_ string, config workload.ClientConfig, report func(workload.Event)) (workload.Client, error) {
+func (s *Streams) Connect(_ string, config workload.ClientConfig, report func(workload.Event)) (workload.Client, error) {
 	if config.Channel != "" {
 		return adapter.Implementing(adapter.NewConsumer(config, report, func(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
-			return member{Consumer: c, report: report, broker: to.Name}.read(ctx, to.Address)
+			return member{Consumer: c, report: report, broker: to.Name}.read(ctx, secure.Broker(to, s.Auth))
 		}), target.Credit), nil
 	}
 	line := &adapter.Line[*stream.Conn]{Links: adapter.NewLinks(report), Brokers: config.Brokers, Dial: func(ctx context.Context, to workload.Broker) (*stream.Conn, error) {
-		return stream.Dial(ctx, config.Name, to.Address)
+		return dialStream(ctx, config.Name, secure.Broker(to, s.Auth))
 	}}
 	return adapter.Implementing(adapter.NewProducer(report, func(ctx context.Context, e workload.Effect) ([]string, error) {
 		return nil, publishOver(ctx, line, e)
@@ -75,10 +76,10 @@ type member struct {
 
 // read implements adapter.Read. The member receives messages only after it becomes the
 // group's active consumer.
-func (m member) read(ctx context.Context, address string) error {
+func (m member) read(ctx context.Context, to secure.Endpoint) error {
 	within, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
-	conn, err := stream.Dial(within, m.Name, address)
+	conn, err := dialStream(within, m.Name, to)
 	if err != nil {
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 	"pestle/checker"
 	"pestle/history"
 	"pestle/systems"
+	"pestle/systems/internal/secure"
 	"pestle/systems/rabbitmq/stream"
 	"pestle/systems/target"
 	"pestle/workload"
@@ -75,7 +76,7 @@ func (s *Streams) Ready(ctx context.Context, n systems.Node) (ready bool, apart 
 	if !s.allRunning(ctx, n) {
 		return false, ""
 	}
-	c, err := stream.Dial(ctx, "harness", n.TCP)
+	c, err := dialStream(ctx, "harness", secure.Node(n))
 	if err != nil {
 		return false, ""
 	}
@@ -96,12 +97,15 @@ func (s *Streams) Create(ctx context.Context, n systems.Node, topic, channel str
 	if err := s.CheckVersion(s.Version(ctx, n)); err != nil {
 		return fmt.Errorf("%w: %w", systems.ErrRefused, err)
 	}
-	c, err := stream.Dial(ctx, "harness", n.TCP)
+	c, err := dialStream(ctx, "harness", secure.Node(n))
 	if err != nil {
 		return err
 	}
 	defer c.Close()
 	if err := c.Create(ctx, topic, s.Copies()); err != nil {
+		if code, _ := errors.AsType[stream.Code](err); code.Denied() {
+			return secure.CreationDenied(topic, err)
+		}
 		return fmt.Errorf("create stream %s: %w", topic, err)
 	}
 	copies, err := c.Copies(ctx, topic)
@@ -134,7 +138,7 @@ func leaderOf(ctx context.Context, nodes []systems.Node, topic string) (leader s
 	replies, votes := make(chan string, len(nodes)), map[string]int{}
 	for _, n := range nodes {
 		go func() {
-			c, err := stream.Dial(ctx, "harness", n.TCP)
+			c, err := dialStream(ctx, "harness", secure.Node(n))
 			if err != nil {
 				replies <- ""
 				return
@@ -161,7 +165,7 @@ func groupLag(ctx context.Context, leader systems.Node, topic string, groups []s
 	if len(groups) == 0 {
 		return map[string]int64{}, nil
 	}
-	c, err := stream.Dial(ctx, "harness", leader.TCP)
+	c, err := dialStream(ctx, "harness", secure.Node(leader))
 	if err != nil {
 		return nil, err
 	}
@@ -228,7 +232,7 @@ func (*Streams) Kept(ctx context.Context, nodes []systems.Node, topic string, ea
 	if !ok {
 		return fmt.Errorf("read back %s: the stream has no leader", topic)
 	}
-	c, err := stream.Dial(ctx, "harness", leader.TCP)
+	c, err := dialStream(ctx, "harness", secure.Node(leader))
 	if err != nil {
 		return err
 	}

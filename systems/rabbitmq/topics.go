@@ -8,6 +8,7 @@ import (
 	"github.com/rabbitmq/amqp091-go"
 
 	"pestle/systems"
+	"pestle/systems/internal/secure"
 )
 
 // This file implements side topics. A side topic is an exchange and a queue of the same name.
@@ -41,21 +42,19 @@ func (s *System) DeleteTopic(ctx context.Context, n systems.Node, topic string) 
 
 // ListTopics implements systems.TopicAdmin.
 func (*System) ListTopics(ctx context.Context, n systems.Node) (names []string, err error) {
-	var queues []struct{ Name, Vhost string }
-	if err := getAPI(ctx, n, "/api/queues", &queues); err != nil {
+	var queues []struct{ Name string }
+	if err := listInVHost(ctx, n, "queues", &queues); err != nil {
 		return nil, errors.New(err.Error()) // an HTTP error of a starting node is not a refusal
 	}
 	for _, q := range queues {
-		if q.Vhost == "/" {
-			names = append(names, q.Name)
-		}
+		names = append(names, q.Name)
 	}
 	return names, nil
 }
 
 // PublishTo implements systems.TopicAdmin.
 func (s *System) PublishTo(ctx context.Context, n systems.Node, topic string, bodies []string) error {
-	l, err := dial("harness", n.TCP)
+	l, err := dial("harness", secure.Node(n))
 	if err != nil {
 		return err
 	}

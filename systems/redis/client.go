@@ -11,6 +11,7 @@ import (
 
 	"pestle/history/stream"
 	"pestle/systems/adapter"
+	"pestle/systems/internal/secure"
 	"pestle/systems/target"
 	"pestle/workload"
 )
@@ -35,15 +36,15 @@ type server struct {
 	acks acknowledgements
 }
 
-func open(config workload.ClientConfig, report func(workload.Event), acks acknowledgements, field string) workload.Client {
+func (s System) open(config workload.ClientConfig, report func(workload.Event)) workload.Client {
 	if config.Channel != "" {
-		return adapter.Implementing(adapter.NewConsumer(config, report, acks.read), target.Forget, target.Touch, target.Credit)
+		return adapter.Implementing(adapter.NewConsumer(config, report, s.read), target.Forget, target.Touch, target.Credit)
 	}
-	p := &producer{field: field}
+	p := &producer{field: s.NamesOf(config.Topic).Field}
 	links := adapter.NewLinks(report)
 	for _, to := range config.Brokers {
-		patient := connect(config.Name, to.Address).WithTimeout(sendTimeout)
-		p.servers = append(p.servers, server{patient, links, to, acks})
+		patient := connect(config.Name, secure.Broker(to, s.Auth)).WithTimeout(sendTimeout)
+		p.servers = append(p.servers, server{patient, links, to, s.acknowledgements()})
 	}
 	return adapter.Implementing(adapter.NewProducer(report, p.publish), target.Batch)
 }
@@ -123,8 +124,11 @@ func refused(err error) bool {
 
 // read implements adapter.Read. It reads new entries, and periodically takes over the
 // group's pending entries whose message timeout has expired.
-func (a acknowledgements) read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
-	s := server{connect(c.Name, to.Address), c.Links, to, a}
+func (s System) read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
+	return server{connect(c.Name, secure.Broker(to, s.Auth)), c.Links, to, s.acknowledgements()}.read(ctx, c)
+}
+
+func (s server) read(ctx context.Context, c *adapter.Consumer) error {
 	defer s.Close()
 	if err := createGroup(ctx, s.Client, c.Topic, c.Channel); err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -26,6 +27,7 @@ import (
 	"pestle/systems"
 	"pestle/systems/internal/conda"
 	"pestle/systems/internal/debian"
+	"pestle/systems/internal/secure"
 	"pestle/systems/target"
 	"pestle/workload"
 )
@@ -137,7 +139,7 @@ func (System) Ready(ctx context.Context, n systems.Node) (ready bool, apart stri
 func (System) Version(ctx context.Context, n systems.Node) (version string) {
 	err := withClient(n, func(c *redis.Client) error {
 		info, err := c.InfoMap(ctx, "server").Result()
-		version = info["Server"]["redis_version"]
+		version = cmp.Or(info["Server"]["valkey_version"], info["Server"]["redis_version"])
 		return err
 	})
 	if err != nil {
@@ -149,7 +151,7 @@ func (System) Version(ctx context.Context, n systems.Node) (version string) {
 // withClient runs the callback with a new client for the node, and closes the client
 // afterwards.
 func withClient(n systems.Node, do func(*redis.Client) error) error {
-	c := connect("harness", n.TCP)
+	c := connect("harness", secure.Node(n))
 	defer c.Close()
 	return do(c)
 }
@@ -157,10 +159,15 @@ func withClient(n systems.Node, do func(*redis.Client) error) error {
 // disableLogging stops go-redis from logging errors that it also returns.
 var disableLogging = sync.OnceFunc(logging.Disable)
 
-func connect(name, address string) *redis.Client {
+func connect(name string, to secure.Endpoint) *redis.Client {
 	disableLogging()
 	return redis.NewClient(&redis.Options{
-		Addr: address, ClientName: name,
+		Addr: to.Address, ClientName: name,
+		Dialer: func(ctx context.Context, _, _ string) (net.Conn, error) { return to.DialWithin(ctx, time.Second) },
+		CredentialsProviderContext: func(context.Context) (user, password string, err error) {
+			password, err = to.Password()
+			return to.User, password, err
+		},
 		// Disable retries: the history would not record the library's own attempts.
 		MaxRetries: -1, DialerRetries: 1,
 		DialTimeout: time.Second, ReadTimeout: responseTimeout, WriteTimeout: responseTimeout, ContextTimeoutEnabled: true,
@@ -169,7 +176,7 @@ func connect(name, address string) *redis.Client {
 
 // Connect implements systems.System.
 func (s System) Connect(_ string, config workload.ClientConfig, report func(workload.Event)) (workload.Client, error) {
-	return open(config, report, s.acknowledgements(), s.NamesOf(config.Topic).Field), nil
+	return s.open(config, report), nil
 }
 
 // Create implements systems.System. Redis creates a stream only together with a group or an
@@ -178,7 +185,11 @@ func (System) Create(ctx context.Context, n systems.Node, topic, channel string)
 	if channel == "" {
 		channel = markerGroup
 	}
-	return withClient(n, func(c *redis.Client) error { return createGroup(ctx, c, topic, channel) })
+	err := withClient(n, func(c *redis.Client) error { return createGroup(ctx, c, topic, channel) })
+	if hasCode(err, "NOPERM") {
+		return secure.CreationDenied(topic, err)
+	}
+	return err
 }
 
 // createGroup creates a consumer group that reads from the first entry, unless the group

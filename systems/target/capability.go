@@ -210,6 +210,12 @@ func (t Target) Refuses(client string, needs ...Capability) (Refusal, bool) {
 		if why := runningCannot()[c]; why != "" && len(t.Running) > 0 {
 			return byRunning(why), true
 		}
+		if why := existingTopicCannot()[c]; why != "" && t.ExistingTopic != "" {
+			return Refusal{"target.existing_topic", t.ExistingTopic, why}, true
+		}
+		if why := k.WithoutHTTP[c]; why != "" && t.LacksHTTP() && (t.Size() > 1 || c != Leader && c != MetadataLeader) {
+			return byRunning(why + "; give each broker its http address"), true
+		}
 		if why := clientCannot(client)[c]; why != "" {
 			return byClient(client, why), true
 		}
@@ -229,6 +235,18 @@ func (t Target) OneChannel() (Refusal, bool) {
 		}
 	}
 	return Refusal{}, false
+}
+
+// existingTopicCannot returns the capabilities that a run lacks in a topic of others.
+func existingTopicCannot() Reasons {
+	return Reasons{}.
+		and("the run changes no topic", Operate, TopicAdmin, Reassign, ReassignInternal, SetReplicas).
+		and("a channel starts at the topic's end, so it must exist before the first message", LateSubscriber, LateChannel)
+}
+
+// LacksHTTP reports whether some external broker has no admin address.
+func (t Target) LacksHTTP() bool {
+	return slices.ContainsFunc(t.Running, func(n Node) bool { return n.HTTP == "" })
 }
 
 // runningCannot returns the capabilities that every external cluster lacks.

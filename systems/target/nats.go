@@ -5,9 +5,10 @@ package target
 func nats() Kind {
 	const oneConsumer = "a work queue allows only one durable consumer for a subject"
 	return Kind{
-		Name: "nats", About: "NATS with JetStream",
-		Logins: Logins{Password: true, Token: true, CredentialsFile: true, Advice: "it takes user with password_env or password_file, token_env or token_file, credentials_file, or cert and key"},
-		Names:  []string{"group", "subject"}, Punctuation: "_-", URLPrefix: "nats://",
+		Name: "nats", About: "NATS with JetStream", SharesTopics: true,
+		WithoutHTTP: Reasons{}.and("only the monitoring port shows the metadata leader and the replicas", MetadataLeader, Reassign, SetReplicas),
+		Logins:      Logins{Password: true, Token: true, CredentialsFile: true, Advice: "it takes user with password_env or password_file, token_env or token_file, credentials_file, or cert and key"},
+		Names:       []string{"group", "subject"}, Punctuation: "_-", URLPrefix: "nats://",
 		Model:        "NATS with JetStream. A topic is a stream, and a channel is a durable pull consumer.",
 		Installation: "`pestle systems install` builds any release of NATS from source (the newest by default), so it requires Go. If no release is installed, Pestle uses the `nats-server` on `PATH`. For releases before 2.10, set `sync_interval` under `target.settings` to `2m` or `best`; `targets/nats` already does.",
 		Nodes:        []int{1, 3},

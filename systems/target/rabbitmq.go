@@ -4,9 +4,10 @@ package target
 
 func rabbitmq() Kind {
 	return Kind{
-		Name: "rabbitmq", About: "RabbitMQ",
-		Logins: Logins{Password: true, VHost: true, Advice: "it takes user with password_env or password_file, or cert and key, and a vhost that the user may use"},
-		Names:  []string{"queue", "queue_type", "exchange_type", "routing_key", "content_type"}, Punctuation: "._-:/{}@#+=|", URLPrefix: "amqp://guest:guest@",
+		Name: "rabbitmq", About: "RabbitMQ", SharesTopics: true,
+		WithoutHTTP: Reasons{}.and("only the management API lists the queues and their leaders", Leader, MetadataLeader, TopicAdmin),
+		Logins:      Logins{Password: true, VHost: true, Advice: "it takes user with password_env or password_file, or cert and key, and a vhost that the user may use"},
+		Names:       []string{"queue", "queue_type", "exchange_type", "routing_key", "content_type"}, Punctuation: "._-:/{}@#+=|", URLPrefix: "amqp://guest:guest@",
 		Model: "RabbitMQ queues, reached over AMQP 0-9-1. A topic is a fanout exchange, and a channel is a queue bound to it. " +
 			"Pestle changes replicas and nodes only with quorum queues. A new node joins through peer discovery, and gets replicas only of the queues that have too few. Before a node is removed, its replicas move to other nodes if there are enough. " +
 			"An upgrade that names no version goes to the newest installed release that RabbitMQ can reach in one step, and `then: finalize` enables all stable feature flags. " +
@@ -45,6 +46,7 @@ func rabbitmq() Kind {
 func rabbitmqStream() Kind {
 	return Kind{
 		Name: "rabbitmq-stream", About: "RabbitMQ streams",
+		WithoutHTTP:  Reasons{},
 		Logins:       Logins{Password: true, VHost: true, Advice: "it takes user with password_env or password_file, or cert and key, and a vhost that the user may use"},
 		URLPrefix:    "rabbitmq-stream://guest:guest@",
 		Model:        "RabbitMQ streams, reached over the stream protocol. A topic is a stream, and a channel is a consumer group with a single active consumer.",

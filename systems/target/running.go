@@ -56,7 +56,7 @@ func (t Target) checkRunning(k Kind) (key, why string) {
 	for i, n := range t.Running {
 		at := "target.running." + strconv.Itoa(i)
 		switch {
-		case n.HTTP == "" && k.HTTP:
+		case n.HTTP == "" && k.HTTP && k.WithoutHTTP == nil:
 			return at + ".http", "is missing; set it to the host:port of this " + k.Name + " broker's HTTP API"
 		case n.HTTP != "" && !k.HTTP:
 			return at + ".http", "does not apply to " + k.Name + ", which has no separate HTTP API; remove it"

@@ -28,6 +28,8 @@ type Target struct {
 
 	// Auth holds the credentials and TLS settings for the brokers in Running, or is nil.
 	Auth *Auth `json:"auth,omitempty"`
+	// ExistingTopic names a topic of those brokers that the run uses instead of creating one.
+	ExistingTopic string `json:"existing_topic,omitempty"`
 
 	// Description is the content of the system file (the scenario key target.file), or nil for
 	// a built-in system. With it, Kind is FilePrefix and the description's name.
@@ -150,6 +152,13 @@ type Kind struct {
 	Names       []string // JSON names of the fields of the type Names that the adapter uses.
 	Punctuation string   // What a topic or group can have besides letters and digits; "" means NSQ's rules.
 	URLPrefix   string   // What precedes host:port in a broker's URL; "" means tcp://.
+
+	// WithoutHTTP is nil if external brokers need their admin address. Otherwise it lists the
+	// capabilities that they lack without it.
+	WithoutHTTP Reasons
+
+	// SharesTopics reports whether the adapter supports target.existing_topic.
+	SharesTopics bool
 
 	// Logins lists the credentials that target.auth can give.
 	Logins Logins
@@ -298,6 +307,10 @@ func (t Target) Contradiction() (key, why string) {
 		return key, why
 	}
 	switch {
+	case t.ExistingTopic != "" && len(t.Running) == 0:
+		return "target.existing_topic", "applies only to the brokers of target.running"
+	case t.ExistingTopic != "" && !k.SharesTopics:
+		return "target.existing_topic", "does not apply to " + k.Name + ", whose adapter cannot start a channel after other people's messages; set workload.topic to a prefix with which the account may create topics"
 	case t.Program != "" && !k.Own:
 		return "target.program", "applies only to Pestle's own broker"
 	case t.Program != "" && !strings.HasPrefix(t.Program, "/"):

@@ -6,6 +6,9 @@ package web
 
 import (
 	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
 	"time"
@@ -47,11 +50,14 @@ func Client(n systems.Node) brokerapi.Client { return clientOf(quick, n) }
 func clientOf(client *http.Client, n systems.Node) brokerapi.Client {
 	return brokerapi.Client{
 		Address: n.Call, // it may start with "user:password@"
-		Send:    func(request *http.Request) (*http.Response, error) { return secure.Do(client, request, n.Certificates) },
+		Send:    func(request *http.Request) (*http.Response, error) { return secure.API(n).Do(client, request) },
 	}
 }
 
 func call(ctx context.Context, client *http.Client, method string, n systems.Node, path string, query map[string]string, out any) error {
+	if n.Call == "" {
+		return fmt.Errorf("%w: target.running gives no http address for %s", errors.ErrUnsupported, n.Name)
+	}
 	values := url.Values{}
 	for key, value := range query {
 		values.Set(key, value)
@@ -67,3 +73,34 @@ func call(ctx context.Context, client *http.Client, method string, n systems.Nod
 type refused struct{ error }
 
 func (r refused) Unwrap() []error { return []error{r.error, systems.ErrRefused} }
+
+// Anonymous returns the node without its password and token, for an API that has no login.
+func Anonymous(n systems.Node) systems.Node {
+	auth := secure.Node(n).Auth
+	auth.PasswordEnv, auth.PasswordFile, auth.TokenEnv, auth.TokenFile = "", "", "", ""
+	n.Auth = &auth
+	return n
+}
+
+// CheckLogin is systems.LoginChecker for a node's HTTP API, if it has one. advice is for a
+// refused login, and may be "".
+func CheckLogin(ctx context.Context, n systems.Node, path, advice string) error {
+	if n.Call == "" {
+		return nil
+	}
+	api := secure.API(n)
+	return api.Check(ctx, func(ctx context.Context) error {
+		err := GetPatiently(ctx, n, path, nil, nil)
+		if err == nil {
+			return nil
+		}
+		err = fmt.Errorf("its HTTP API at %s: %w", api.Address, err)
+		if _, plain := errors.AsType[tls.RecordHeaderError](err); plain {
+			return secure.Rejected(err, "Set http to the HTTPS port, or set target.auth.plain_http: true to send the credentials there without TLS.")
+		}
+		if status := brokerapi.StatusOf(err); status == http.StatusUnauthorized || status == http.StatusForbidden {
+			return secure.Rejected(err, advice)
+		}
+		return err
+	})
+}

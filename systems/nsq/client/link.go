@@ -67,14 +67,7 @@ func (l *link) advance(now int64, s signal, fx *Effects) {
 	case dial:
 		fx.add(Effect{Kind: FxDial, Link: l.number})
 	case identify:
-		beat := heartbeat / millisecond
-		if l.cfg.Mute {
-			beat = -1
-		}
-		l.nsq = nsq.NewClient(nsq.ClientConfig{
-			ClientID: l.cfg.Name, Hostname: l.cfg.Name, UserAgent: "pestle-workload",
-			HeartbeatMS: beat, MsgTimeoutMS: l.cfg.MsgTimeout / millisecond,
-		})
+		l.nsq = nsq.NewClient(l.identity())
 		l.delivered = map[uint64]nsq.MessageID{}
 		l.lastRead = now
 	case begin:
@@ -155,5 +148,17 @@ func (l *link) flush(now int64, fx *Effects) {
 		}
 		l.unsent += len(out)
 		fx.add(Effect{Kind: FxWrite, Link: l.number, Data: out})
+	}
+}
+
+// identity returns the settings that the client sends in IDENTIFY.
+func (c *Client) identity() nsq.ClientConfig {
+	beat := heartbeat / millisecond
+	if c.cfg.Mute {
+		beat = -1
+	}
+	return nsq.ClientConfig{
+		ClientID: c.cfg.Name, Hostname: c.cfg.Name, UserAgent: "pestle-workload",
+		HeartbeatMS: beat, MsgTimeoutMS: c.cfg.MsgTimeout / millisecond,
 	}
 }

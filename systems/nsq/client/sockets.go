@@ -10,6 +10,7 @@ import (
 
 	"pestle/history/stream"
 	"pestle/systems/internal/secure"
+	"pestle/systems/target"
 	"pestle/workload"
 )
 
@@ -26,6 +27,7 @@ const (
 // workload.Client.
 type Sockets struct {
 	cfg    workload.ClientConfig
+	auth   *target.Auth
 	report func(workload.Event)
 
 	mu       sync.Mutex
@@ -59,7 +61,12 @@ type halfCloser interface {
 
 // Open starts a client that passes its events to the report callback, which must not block.
 func Open(cfg workload.ClientConfig, report func(workload.Event)) *Sockets {
-	s := &Sockets{cfg: cfg, report: report, client: New(cfg), conns: make([]*conn, len(cfg.Brokers)), timerFor: never}
+	return OpenAs(nil, cfg, report)
+}
+
+// OpenAs is Open with a login, which may be nil.
+func OpenAs(auth *target.Auth, cfg workload.ClientConfig, report func(workload.Event)) *Sockets {
+	s := &Sockets{cfg: cfg, auth: secure.AuthOf(auth, cfg.Certificates), report: report, client: New(cfg), conns: make([]*conn, len(cfg.Brokers)), timerFor: never}
 	s.timer = time.AfterFunc(time.Hour, func() { s.step(Event{Kind: EvTimer}) })
 	s.step(Event{Kind: EvStart})
 	return s
@@ -155,7 +162,7 @@ func (s *Sockets) read(c *conn) {
 		return
 	}
 	defer made.Close()
-	sock, err := secure.UpgradeNSQ(c.dial, made, s.cfg.Certificates)
+	sock, err := secure.Broker(s.cfg.Brokers[c.link], s.auth).IdentifyNSQ(c.dial, made, s.client.identity())
 	if err != nil {
 		s.dispatch(c, Event{Kind: EvClosed, Text: reason(err)})
 		return

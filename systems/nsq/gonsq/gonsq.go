@@ -16,6 +16,7 @@ import (
 
 	"pestle/systems/adapter"
 	"pestle/systems/internal/secure"
+	"pestle/systems/target"
 	"pestle/workload"
 )
 
@@ -23,10 +24,18 @@ import (
 // brokers through the directories at those comma-separated HTTP addresses. The report
 // callback is called from several goroutines and must not block.
 func Open(config workload.ClientConfig, lookupd string, report func(workload.Event)) (workload.Client, error) {
+	return OpenAs(nil, config, lookupd, report)
+}
+
+// OpenAs is Open with a login, which may be nil.
+func OpenAs(auth *target.Auth, config workload.ClientConfig, lookupd string, report func(workload.Event)) (workload.Client, error) {
 	settings := nsq.NewConfig()
 	settings.ClientID = config.Name
 	var err error
-	if settings.TlsConfig, err = secure.Config(config.Certificates); err != nil {
+	if settings.TlsConfig, err = secure.SharedConfig(config.Brokers, secure.AuthOf(auth, config.Certificates)); err != nil {
+		return nil, err
+	}
+	if settings.AuthSecret, err = secure.Broker(config.Brokers[0], auth).Token(); err != nil {
 		return nil, err
 	}
 	settings.TlsV1 = settings.TlsConfig != nil

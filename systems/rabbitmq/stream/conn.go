@@ -34,6 +34,9 @@ type Code uint16
 const (
 	ok                 Code = 1
 	NoStream           Code = 2 // the stream does not exist
+	loginFailed        Code = 8
+	onlyLoopback       Code = 11
+	vhostRefused       Code = 12
 	accessRefused      Code = 16
 	preconditionFailed Code = 17
 	noPublisher        Code = 18
@@ -41,11 +44,16 @@ const (
 )
 
 func (c Code) Error() string {
-	names := map[Code]string{NoStream: "the stream does not exist", 6: "the stream is not available", 8: "authentication failed", accessRefused: "access refused", preconditionFailed: "precondition failed", noPublisher: "the publisher does not exist", NoOffset: "no offset was stored"}
+	names := map[Code]string{NoStream: "the stream does not exist", 6: "the stream is not available", loginFailed: "authentication failed", onlyLoopback: "the user may connect only from the same host", vhostRefused: "no access to the virtual host", accessRefused: "access refused", preconditionFailed: "precondition failed", noPublisher: "the publisher does not exist", NoOffset: "no offset was stored"}
 	if name := names[c]; name != "" {
 		return name
 	}
 	return "response code " + strconv.Itoa(int(c))
+}
+
+// Denied reports whether the code refuses a login or a permission.
+func (c Code) Denied() bool {
+	return c == loginFailed || c == onlyLoopback || c == vhostRefused || c == accessRefused
 }
 
 // NotStored reports whether a publish that got this code was surely rejected before it
@@ -66,6 +74,8 @@ type call struct {
 
 // Conn is a connection to one node. It is safe for concurrent use.
 type Conn struct {
+	Version string // the node's release
+
 	sock  net.Conn
 	ended context.Context // cancelled when the connection fails or closes; its cause is the reason
 	end   context.CancelCauseFunc
@@ -85,33 +95,55 @@ func Dial(ctx context.Context, name, address string) (*Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+	return Open(ctx, sock, name, Login{User: "guest", Password: "guest", VHost: "/"})
+}
+
+// Login is a user in a virtual host.
+type Login struct {
+	User, Password, VHost string
+	External              bool // whether to go by the client certificate instead, if the node offers that
+}
+
+// Open logs in on a new socket, which it closes after an error.
+func Open(ctx context.Context, sock net.Conn, name string, login Login) (*Conn, error) {
 	c := &Conn{sock: sock, waiting: map[call]chan fields{}, publishers: map[string]Publisher{}}
 	c.ended, c.end = context.WithCancelCause(context.Background())
 	context.AfterFunc(c.ended, func() { sock.Close() })
 	go c.read()
-	if err := c.handshake(ctx, name); err != nil {
+	if err := c.handshake(ctx, name, login); err != nil {
 		c.end(err)
-		return nil, fmt.Errorf("connect to %s: %w", address, err)
+		return nil, fmt.Errorf("connect to %s: %w", sock.RemoteAddr(), err)
 	}
 	go c.beat()
 	return c, nil
 }
 
 // handshake sends the peer properties, authenticates, responds to the node's tune command
-// with the frame and heartbeat limits, and opens the default virtual host.
-func (c *Conn) handshake(ctx context.Context, name string) error {
-	_, err := c.request(ctx, peerProperties, func(f frame) frame { return f.properties("connection_name", name) })
+// with the frame and heartbeat limits, and opens the virtual host.
+func (c *Conn) handshake(ctx context.Context, name string, login Login) error {
+	answer, err := c.request(ctx, peerProperties, func(f frame) frame { return f.properties("connection_name", name) })
 	if err == nil {
-		_, err = c.request(ctx, saslHandshake, func(f frame) frame { return f })
+		for n := answer.u32(); n > 0 && !answer.bad; n-- {
+			if key, value := answer.text(), answer.text(); key == "version" {
+				c.Version = value
+			}
+		}
+		answer, err = c.request(ctx, saslHandshake, func(f frame) frame { return f })
 	}
 	if err == nil {
-		_, err = c.request(ctx, saslAuthenticate, func(f frame) frame { return f.text("PLAIN").bytes([]byte("\x00guest\x00guest")) })
+		mechanism, proof := "PLAIN", "\x00"+login.User+"\x00"+login.Password
+		for n := answer.u32(); n > 0 && !answer.bad; n-- {
+			if offered := answer.text(); offered == "EXTERNAL" && login.External {
+				mechanism, proof = offered, ""
+			}
+		}
+		_, err = c.request(ctx, saslAuthenticate, func(f frame) frame { return f.text(mechanism).bytes([]byte(proof)) })
 	}
 	if err == nil {
 		err = c.write(newFrame(tune).u32(maxFrame).u32(uint32(heartbeatEvery / time.Second)))
 	}
 	if err == nil {
-		_, err = c.request(ctx, open, func(f frame) frame { return f.text("/") })
+		_, err = c.request(ctx, open, func(f frame) frame { return f.text(login.VHost) })
 	}
 	return err
 }
@@ -200,6 +232,9 @@ func (c *Conn) await(ctx context.Context, command uint16, numbered func(number u
 	case f := <-answered:
 		return f, nil
 	case <-c.Ended():
+		if len(answered) > 0 { // a node hangs up right after it refuses a login
+			return <-answered, nil
+		}
 		return fields{}, c.Err()
 	case <-ctx.Done():
 		return fields{}, ctx.Err()

@@ -1,0 +1,62 @@
+package driver
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"pestle/internal/setup"
+	"pestle/systems"
+	"pestle/systems/catalog"
+	"pestle/systems/target"
+)
+
+// CheckConnection connects once to a broker of target.running, and logs in with target.auth. It
+// takes a few seconds at most. The error is a setup error with the server's answer and advice.
+// Rejected tells whether another attempt can help. A system that a file describes always passes.
+func CheckConnection(ctx context.Context, t target.Target, n systems.Node) error {
+	system, err := catalog.Open(t)
+	checker, can := system.(systems.LoginChecker)
+	if !can {
+		return err
+	}
+	n.Auth = t.Auth
+	err = checker.CheckLogin(ctx, n)
+	failure, ok := errors.AsType[*systems.LoginError](err)
+	if !ok {
+		return err
+	}
+	failure.Cause = errors.New(strings.Join(strings.Fields(failure.Error()), " "))
+	verb, advice := "reach", fmt.Sprintf("Start it, or correct target.running.%d.", n.Number-1)
+	if failure.Rejected {
+		kind, _ := t.Describe() // catalog.Open knows the kind
+		verb, advice = "log in to", fmt.Sprintf("Check the credentials in target.auth. For %s, %s.", kind.Name, kind.Logins.Advice)
+	}
+	return setup.Error(setup.Target, fmt.Errorf("cannot %s %s at %s: %w", verb, n.Name, n.TCP, failure), cmp.Or(failure.Advice, advice))
+}
+
+// Rejected reports whether an error of CheckConnection is final, as for a wrong password or an
+// unknown authority. Otherwise the broker is not reachable yet.
+func Rejected(err error) bool {
+	failure, ok := errors.AsType[*systems.LoginError](err)
+	return ok && failure.Rejected
+}
+
+// AwaitConnection repeats CheckConnection until it succeeds or is rejected. It starts no attempt
+// after the given time, and then returns the last error.
+func AwaitConnection(ctx context.Context, t target.Target, n systems.Node, within time.Duration) error {
+	var last error
+	_ = readinessCheck(func(ctx context.Context) error { // its result is in last
+		if last = CheckConnection(ctx, t, n); Rejected(last) {
+			return nil
+		}
+		return last
+	}).await(ctx, within)
+	return cmp.Or(ctx.Err(), last)
+}
+
+// loginWithin is how long a run keeps trying a broker that should be running already.
+const loginWithin = 3 * time.Second
