@@ -1,7 +1,6 @@
 package campaign
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -12,7 +11,6 @@ import (
 
 	"pestle/campaign/internal/programs"
 	"pestle/faults"
-	"pestle/internal/secret"
 	"pestle/internal/worlds"
 	"pestle/reports"
 	"pestle/reports/subject"
@@ -61,9 +59,7 @@ func subjectOfRun(plan scenarios.Plan, o Options) *subject.Subject {
 // completeSubject adds what only the finished run knows.
 func completeSubject(run *reports.Run) {
 	if s := run.Subject; s != nil {
-		if reported := run.Environment.Target; reported != "unknown" {
-			s.Version = cmp.Or(s.Version, reported)
-		}
+		s.AddReportedVersion(run.Environment.Target)
 		s.AddGaps(run.Gaps()...)
 	}
 }
@@ -75,7 +71,7 @@ func settingsOf(t scenarios.Target) (list []string) {
 	maps.Copy(values, t.Settings)
 	for name, value := range values {
 		if value != "" {
-			list = append(list, secret.Hide(name+"="+value))
+			list = append(list, subject.HideSecret(name+"="+value))
 		}
 	}
 	return list
@@ -116,8 +112,12 @@ func addBrokers(scan programs.Scan, t scenarios.Target) {
 	}
 	scan.Owner = "broker "
 	scan.AddCommands(nil, append([]string{t.Program}, t.Flags...))
+	if t.Program != "" { // the broker reports only the version of its protocol
+		s.Version = "(" + filepath.Base(t.Program) + ")"
+		return
+	}
 	system, err := catalog.Open(t)
-	if err != nil || t.Program != "" {
+	if err != nil {
 		return
 	}
 	site := systems.Site{Program: self, Dir: "/"}

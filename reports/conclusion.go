@@ -91,7 +91,7 @@ func nextAfterFailure(dir string, run Run, verdict checker.Verdict) string {
 	case dir == "":
 		return ""
 	case run.VM != nil:
-		return run.VM.inspectCommand(dir, v.T)
+		return run.VM.inspectCommand(dir, v.T, run.Timeline)
 	case v.Trial != "":
 		return page.ReplayCommand(dir)
 	case !worlds.IsSimulated(run.World):

@@ -54,9 +54,10 @@ type view struct {
 	Glyph    string
 	Headline string
 	Warnings []string // see Run.Warnings; also the limits of a client program
-	Caveat   string   // what a failed run did not test well
-	Warning  string   // set if the run passed but most planned faults did not take effect
-	Commands []fact   // suggested next commands
+	Known    knownView
+	Caveat   string // what a failed run did not test well
+	Warning  string // set if the run passed but most planned faults did not take effect
+	Commands []fact // suggested next commands
 	Tiles    []tile
 
 	Properties    []propertyView
@@ -115,6 +116,7 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 	if v.Warnings = slices.Clone(run.Warnings); run.Client.limit() != "" {
 		v.Warnings = append(v.Warnings, run.Client.limit())
 	}
+	v.Known = run.knownView(verdict)
 	v.Caveat = page.Clip(run.caveat(verdict))
 	if outcome == string(Passed) {
 		v.Warning = run.Faults.warning()
@@ -168,7 +170,7 @@ func commands(dir string, run Run, found []finding) (list []fact) {
 	if run.VM != nil {
 		list = append(list, fact{"Replay it exactly", page.ReplayCommand(dir)})
 		if len(found) > 0 {
-			list = append(list, fact{"Run a command just before the violation", run.VM.inspectCommand(dir, found[0].t)},
+			list = append(list, fact{"Run a command before the fault or the violation", run.VM.inspectCommand(dir, found[0].t, run.Timeline)},
 				fact{"Find a smaller failing run", "pestle shrink " + format.QuotedPath(dir) + " --cpu 20m"})
 		}
 	}
@@ -255,6 +257,9 @@ func facts(run Run, plan scenarios.Plan) []fact {
 		{"pestle", env.Pestle},
 		{"machine", describeMachine(env)},
 		{"go", env.Go},
+	}
+	if s := run.Subject; s != nil {
+		list = append(list, fact{"tested", s.String()}, fact{"settings", s.Configuration()})
 	}
 	list = append(list, run.VM.facts()...)
 	shown := list[:0]

@@ -30,7 +30,8 @@ type Run struct {
 	Settings []string // scenario overrides (--set) behind the plan, as path=value; nil if not recorded
 	Shrunk   bool     // the plan was changed by shrinking
 
-	Subject *subject.Subject // what was tested; nil if it was not recorded
+	Subject   *subject.Subject // what was tested; nil if it was not recorded
+	KnownBugs []KnownBug       // the violations that match a known bug of the system
 
 	BuiltinApplication bool // the application is Pestle's own, so its violations are the target's
 

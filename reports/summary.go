@@ -300,7 +300,7 @@ func (s *summary) footer() string {
 	for _, warning := range slices.Concat(s.run.Warnings, s.Warnings) {
 		b.WriteString(s.paint(string(Inconclusive), "warning") + strings.TrimPrefix(labelled("warning", warning), "warning"))
 	}
-	b.WriteString(s.omissions())
+	b.WriteString(s.omissions() + s.knownBugs())
 	for _, note := range s.Notes {
 		b.WriteString(labelled("note", note))
 	}

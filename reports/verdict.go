@@ -50,6 +50,7 @@ type VerdictFile struct {
 
 	Omissions []scenarios.Omission `json:"omissions,omitempty"`
 	Subject   *subject.Subject     `json:"subject,omitempty"`
+	KnownBugs []KnownBug           `json:"known_bugs,omitempty"`
 
 	Totals       Totals             `json:"totals"`
 	Faults       map[string]int64   `json:"faults"`
@@ -91,6 +92,7 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 		LeftOut:      run.LeftOut,
 		Omissions:    run.Omissions,
 		Subject:      run.Subject,
+		KnownBugs:    run.KnownBugs,
 		Warnings:     run.Warnings,
 		HarnessError: run.HarnessError,
 		Origin:       tally.Origin,

@@ -2,6 +2,7 @@ package reports
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"pestle/internal/format"
@@ -24,10 +25,15 @@ type VM struct {
 	Origin int64 `json:"-"` // time of the run's first event, as in VerdictFile
 }
 
-// inspectCommand returns the command that lists the brokers' files just before the time of a
-// violation.
-func (m *VM) inspectCommand(dir string, violated int64) string {
-	at := time.Duration(max(violated-m.Origin, 0)).Truncate(time.Millisecond)
+// inspectCommand returns the command that lists the brokers' files just before the first
+// fault in a violation's timeline, or else before the violation. A loss is often proven only at
+// the end of the run.
+func (m *VM) inspectCommand(dir string, violated int64, timeline []TimelineEvent) string {
+	since := violated - m.Origin
+	if i := slices.IndexFunc(timeline, func(e TimelineEvent) bool { return e.Code == StepFaultBegan }); i >= 0 {
+		since = timeline[i].T
+	}
+	at := time.Duration(max(since, 0)).Truncate(time.Millisecond)
 	return fmt.Sprintf("%s --at %.3fs --exec %s", page.ReplayCommand(dir), at.Seconds(), format.Quoted("ls -lR data"))
 }
 

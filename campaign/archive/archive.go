@@ -66,6 +66,14 @@ CREATE TABLE IF NOT EXISTS origin (
 	campaign INTEGER PRIMARY KEY REFERENCES campaign,
 	whole    TEXT NOT NULL -- equal for the shards of one campaign; empty for a single run
 );
+CREATE TABLE IF NOT EXISTS tested ( -- the columns are those of the type tested
+	campaign INTEGER NOT NULL REFERENCES campaign,
+	scenario TEXT NOT NULL,
+	subject  TEXT NOT NULL,
+	recipe   TEXT NOT NULL,
+	faults   TEXT NOT NULL,
+	PRIMARY KEY (campaign, scenario)
+) WITHOUT ROWID;
 CREATE TABLE IF NOT EXISTS decision (
 	id   INTEGER PRIMARY KEY,
 	at   INTEGER NOT NULL, -- when the gate decided, in Unix seconds
@@ -182,7 +190,7 @@ func (a *Archive) importDir(dir string) (bool, error) {
 		}
 		stamp := stampOf(info)
 		known := 0
-		if err := a.db.QueryRow("SELECT count(*) FROM campaign JOIN origin ON origin.campaign = id WHERE dir = ? AND stamp = ?", filepath.Base(dir), stamp).Scan(&known); err != nil {
+		if err := a.db.QueryRow("SELECT count(*) FROM campaign JOIN origin ON origin.campaign = id JOIN tested ON tested.campaign = id WHERE dir = ? AND stamp = ?", filepath.Base(dir), stamp).Scan(&known); err != nil {
 			return false, err
 		}
 		if known > 0 {

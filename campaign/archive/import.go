@@ -39,6 +39,7 @@ type importedDir struct {
 	key, pestle, build, settings string
 	whole                        string            // see run.whole
 	world                        map[string]string // where each scenario ran (sim, process or docker), by scenario name
+	tested                       map[string]tested // by scenario name
 	records                      []result.Record
 }
 
@@ -59,7 +60,7 @@ func readCampaign(dir string) (importedDir, error) {
 	t := importedDir{
 		// The first run's timing distinguishes two campaigns with the same seeds.
 		key:    uniqueKey(identityText(id), first.Scenario, first.Seed, first.At, first.Worked),
-		pestle: id.Pestle, build: id.Binary, settings: asFlags(id.Settings), world: map[string]string{}, records: records,
+		pestle: id.Pestle, build: id.Binary, settings: asFlags(id.Settings), world: map[string]string{}, records: records, tested: map[string]tested{},
 	}
 	shard := id.Shard
 	if c, err := result.Read(dir); err == nil { // earlier releases recorded the shard only here
@@ -68,8 +69,9 @@ func readCampaign(dir string) (importedDir, error) {
 	if t.whole = t.key; shard != nil {
 		t.whole = uniqueKey(identityText(id), shard.From, shard.Seeds, shard.Count)
 	}
-	for _, s := range id.Scenarios {
-		t.world[s.Name] = s.World
+	for _, s := range id.With(records).Scenarios {
+		t.world[s.Name], t.tested[s.Name] = s.World, newTested(s.Name, s.Text, s.Subject, records)
+		t.whole += t.tested[s.Name].subject
 	}
 	return t, nil
 }
@@ -118,6 +120,10 @@ func readRun(dir string) (importedDir, error) {
 		key: uniqueKey(v.Run, v.Started, v.PlanHash, v.TraceHash), pestle: v.Environment.Pestle, build: cmp.Or(v.Environment.Build, v.Environment.Pestle),
 		world: map[string]string{v.Scenario: v.World}, records: []result.Record{r},
 	}
+	if v.FaultSummary != nil {
+		t.records[0].SetFaults(v.FaultSummary)
+	}
+	t.tested = map[string]tested{v.Scenario: newTested(v.Scenario, "", v.Subject, t.records)}
 	lineage := campaign.LineageOf(dir, v)
 	if t.settings = asFlags(lineage.Settings); lineage.Settings == nil {
 		t.settings = unknownSettings
@@ -142,6 +148,9 @@ func (t importedDir) write(tx *sql.Tx, dir, stamp string) error {
 		return err
 	}
 	if _, err := tx.Exec("INSERT OR REPLACE INTO origin VALUES (?, ?)", id, t.whole); err != nil {
+		return err
+	}
+	if err := t.writeTested(tx, id); err != nil {
 		return err
 	}
 	run, err := tx.Prepare("INSERT OR REPLACE INTO run VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)") // closed when the transaction ends

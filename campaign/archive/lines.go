@@ -55,6 +55,8 @@ type Part struct {
 	Latency  int64  `json:"latency"`  // highest p99 latency under faults, in ns; 0 if not measured
 
 	Undecided int64 `json:"undecided"` // runs that were inconclusive or had a harness error
+
+	Subject string `json:"subject,omitempty"` // the release, label and programs that were tested
 }
 
 // Finding tracks one distinct failure across the campaigns that ran a scenario.
@@ -73,6 +75,8 @@ type Finding struct {
 
 	First string `json:"first"` // directory of the first campaign with this finding
 	Last  string `json:"last"`  // directory of the latest campaign with this finding
+
+	Note string `json:"note,omitempty"` // how the scenario or the subject has changed since then
 }
 
 // goneBelow is the probability, in parts per million, that a finding still exists, at or
@@ -87,6 +91,7 @@ type run struct {
 	build     string // SHA-256 of the pestle binary
 	seed      int64
 	inputs    string
+	tested    tested
 	outcome   reports.Outcome
 	recovery  int64
 	latency   int64
@@ -167,6 +172,12 @@ func (f *Finding) classify(list []*round) {
 	retested := false
 	for i, round := range list {
 		later := i > last && round.follows(list[last])
+		if later {
+			var weaker bool
+			if f.Note, weaker = round.changeSince(list[last]); weaker {
+				continue
+			}
+		}
 		retested = retested || later
 		for _, r := range round.runs {
 			switch {
@@ -202,6 +213,7 @@ func (f *Finding) classify(list []*round) {
 func (p Part) add(r run) Part {
 	p.Dir, p.Pestle, p.Version = r.part.Dir, r.part.Pestle, r.part.Version
 	p.Recovery, p.Latency, p.At = max(p.Recovery, r.recovery), max(p.Latency, r.latency), max(p.At, r.part.At)
+	p.Subject = r.tested.subject
 	p.Runs++
 	switch r.outcome {
 	case reports.Passed:
@@ -271,8 +283,9 @@ func (a *Archive) Lines() ([]Line, error) {
 func (a *Archive) runs(l Line, campaign int64) ([]run, error) {
 	rows, err := a.db.Query(`SELECT campaign, coalesce((SELECT whole FROM origin WHERE origin.campaign = run.campaign), ''), build, seed,
 			dir, pestle, version, build || plan, outcome, at, recovery, latency, not_passed,
+			coalesce(subject, ''), coalesce(recipe, ''), coalesce(faults, ''),
 			(SELECT coalesce(group_concat(fingerprint), '') FROM met WHERE met.campaign = run.campaign AND met.scenario = run.scenario AND met.seed = run.seed)
-		FROM run JOIN campaign ON campaign.id = run.campaign
+		FROM run LEFT JOIN tested USING (campaign, scenario) JOIN campaign ON campaign.id = run.campaign
 			JOIN (SELECT campaign AS of, max(at) AS newest FROM run GROUP BY campaign) ON of = run.campaign
 		WHERE scenario = ? AND settings = ? AND world = ? AND (? = 0 OR campaign = ?)
 		ORDER BY newest, campaign, at, seed`,
@@ -285,7 +298,8 @@ func (a *Archive) runs(l Line, campaign int64) ([]run, error) {
 		statuses, met string
 	}
 	list, err := scanAll(rows, func(r *row) []any {
-		return []any{&r.campaign, &r.whole, &r.build, &r.seed, &r.part.Dir, &r.part.Pestle, &r.part.Version, &r.inputs, &r.outcome, &r.part.At, &r.recovery, &r.latency, &r.statuses, &r.met}
+		return []any{&r.campaign, &r.whole, &r.build, &r.seed, &r.part.Dir, &r.part.Pestle, &r.part.Version, &r.inputs, &r.outcome, &r.part.At, &r.recovery, &r.latency, &r.statuses,
+			&r.tested.subject, &r.tested.recipe, &r.tested.faults, &r.met}
 	})
 	var runs []run
 	for _, r := range list {

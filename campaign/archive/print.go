@@ -24,6 +24,9 @@ func Summary(w io.Writer, lines []Line) error {
 		}
 		fmt.Fprintf(&b, "%s in %s", format.Printable(strings.TrimSpace(l.Scenario+" "+l.Settings)), l.World)
 		fmt.Fprintf(&b, ": %s in %s; the newest is %s%s\n", format.Counted(l.Runs, "run"), format.Counted(int64(l.Campaigns), "campaign"), format.Printable(l.Newest.Dir), on(l.Newest.At))
+		if l.Newest.Subject != "" {
+			fmt.Fprintf(&b, "  it tested %s%s\n", format.Printable(l.Newest.Subject), l.otherSubjects())
+		}
 		if l.Repeats > 0 {
 			fmt.Fprintf(&b, "  not counted below: %s (replayed, shrunk or copied)\n", format.Counted(l.Repeats, "run"))
 		}
@@ -32,9 +35,26 @@ func Summary(w io.Writer, lines []Line) error {
 		}
 		for _, f := range l.Findings {
 			fmt.Fprintf(&b, "  %-8s  %s  %s: %s\n            %s\n", f.State, f.Fingerprint, f.Property, format.Printable(f.Cause), f.describe())
+			if f.Note != "" {
+				fmt.Fprintf(&b, "            %s\n", format.Printable(f.Note))
+			}
 		}
 	}
 	return printed(w, b.String())
+}
+
+// otherSubjects returns a clause about the runs that tested something else than the newest, or "".
+func (l Line) otherSubjects() string {
+	var runs int64
+	for _, p := range l.Parts {
+		if p.Subject != l.Newest.Subject {
+			runs += p.Runs
+		}
+	}
+	if runs == 0 {
+		return ""
+	}
+	return "; the counts include " + format.Counted(runs, "run") + " of other subjects"
 }
 
 // withoutFindings returns the text for a series of runs with no failures: an upper bound on
@@ -81,6 +101,9 @@ func Differences(w io.Writer, first, second string, changes []Change) error {
 		fmt.Fprintf(&b, "%s in %s\n", format.Printable(c.Scenario), c.World)
 		row := func(what, a, b2 string) { fmt.Fprintf(&b, "  %-18s  %-24s  %s\n", what, a, b2) }
 		row("", format.Printable(first), format.Printable(second))
+		if c.A.Subject != c.B.Subject {
+			row("tested", format.Printable(c.A.Subject), format.Printable(c.B.Subject))
+		}
 		row("runs", format.Number(c.A.Runs), format.Number(c.B.Runs))
 		row("failed", format.Number(c.A.Failed), format.Number(c.B.Failed))
 		if c.A.Undecided+c.B.Undecided > 0 {

@@ -81,6 +81,6 @@ func roundOf(campaign []run, list []*round, held map[string]*round) int {
 func (r *round) looksLikeShard(campaign []run) bool {
 	const soon = 3600 // seconds
 	ours, theirs := r.runs[0], campaign[0]
-	return ours.build == theirs.build && ours.part.Version == theirs.part.Version &&
+	return ours.build == theirs.build && ours.part.Version == theirs.part.Version && ours.tested.subject == theirs.tested.subject &&
 		max(r.size-len(campaign), len(campaign)-r.size) <= 1 && theirs.part.At <= r.end+soon
 }

@@ -28,6 +28,7 @@ const MaxSeeds = 1_000_000
 type Options struct {
 	Scenarios    []Source                           // scenarios to run; names must be unique
 	Settings     []string                           // scenario overrides, each as path=value
+	Subject      string                             // the user's label for what is tested; may be ""
 	From, Seeds  uint64                             // first seed and number of seeds, for each scenario
 	Shard        *result.Shard                      // the shard that these seeds form; nil if not sharded
 	Parts        *Parts                             // if Merged is set, the campaigns that were copied into Dir
@@ -116,7 +117,7 @@ type fleet struct {
 	began    time.Time
 	elapsed  time.Duration // time spent running seeds
 	progress Progress
-	shown    map[[2]string]bool       // failures seen so far, each as property and cause
+	shown    map[[3]string]bool       // failures seen so far, each as property, cause and known bug
 	smallest map[string]*result.Story // minimal reproductions, keyed by Finding.Fingerprint
 	ended    result.Ended
 
@@ -138,8 +139,8 @@ func newFleet(o Options) (*fleet, error) {
 	}
 	f := &fleet{
 		Options: o, began: time.Now(), runs: map[run]int{},
-		shown: map[[2]string]bool{}, smallest: map[string]*result.Story{},
-		setup: setup{Scenarios: o.Scenarios, Settings: o.Settings, Dir: dir},
+		shown: map[[3]string]bool{}, smallest: map[string]*result.Story{},
+		setup: setup{Scenarios: o.Scenarios, Settings: o.Settings, Subject: o.Subject, Dir: dir},
 	}
 	id, err := o.identity()
 	if err != nil {
@@ -150,9 +151,15 @@ func newFleet(o Options) (*fleet, error) {
 	} else if err := f.addScenarios(); err != nil {
 		return nil, err
 	}
+	if o.Parts != nil { // the machine that merges need not have the subject
+		id = o.Parts.id
+	}
 	var had []result.Record
 	if f.results, had, err = openResults(f.Dir, id); err != nil {
 		return nil, err
+	}
+	for i, s := range f.results.id.With(had).Scenarios {
+		f.asked[i].Subject = s.Subject
 	}
 	f.progress.Total = int64(o.Seeds) * int64(len(o.Scenarios))
 	for _, r := range had {
@@ -164,9 +171,9 @@ func newFleet(o Options) (*fleet, error) {
 // identity returns the build, scenarios and overrides that identify the campaign described
 // by o.
 func (o Options) identity() (Identity, error) {
-	id := Identity{Schema: recordSchema, Pestle: campaign.Version(), Settings: append([]string{}, o.Settings...), Shard: o.Shard}
+	id := Identity{Schema: recordSchema, Pestle: campaign.Version(), Settings: append([]string{}, o.Settings...), Shard: o.Shard, Machine: Machine()}
 	for _, s := range o.Scenarios {
-		id.Scenarios = append(id.Scenarios, sameScenario{Name: s.Name, World: s.World, Text: s.hash(), File: s.File})
+		id.Scenarios = append(id.Scenarios, sameScenario{Name: s.Name, World: s.World, Text: s.hash(), File: s.File, Subject: s.subject(o.Settings, o.Subject)})
 	}
 	binary, err := os.ReadFile(o.Worker[0])
 	if err != nil {
@@ -279,7 +286,10 @@ func (f *fleet) runSeeds(ctx context.Context) error {
 		workers = f.capacity.most
 		defer f.capacity.update(func() { f.Parallel = max(1, f.capacity.peak) })
 	}
-	err = f.runJobs(limited, workers, f.jobs, func(_ job, r result.Record) (bool, error) {
+	err = f.runJobs(limited, workers, f.jobs, func(j job, r result.Record) (bool, error) {
+		if err := f.confirmSubject(j.Scenario, &r); err != nil {
+			return false, err
+		}
 		r.At = time.Now().Unix()
 		if err := f.results.add(r); err != nil {
 			return false, err
@@ -360,7 +370,7 @@ func (f *fleet) addRecord(r result.Record) {
 	}
 	f.progress.Failed++
 	for _, v := range r.Violations {
-		fingerprint := [2]string{v.Property, v.Cause}
+		fingerprint := [3]string{v.Property, v.Cause, v.Bug}
 		if f.shown[fingerprint] {
 			continue
 		}
@@ -411,6 +421,8 @@ func (f *fleet) summarize() result.Campaign {
 	c.Shard = f.Shard
 	if f.Parts != nil {
 		f.Parts.describe(&c)
+	} else if !f.Merged {
+		c.Reused = f.progress.Done - f.progress.Now
 	}
 	for i := range c.Findings {
 		c.Findings[i].Story = f.smallest[c.Findings[i].Fingerprint]

@@ -51,7 +51,7 @@ func sharedState(plan scenarios.Plan) string {
 
 // preflight checks that this machine can run the seeds that have no result yet.
 func (f *fleet) preflight() (Outlook, error) {
-	o := Outlook{Runs: f.progress.Total - f.progress.Done}
+	o := Outlook{Runs: f.progress.Total - f.progress.Done, Notes: f.subjectNotes()}
 	// Only the processes of the process world are descendants of a worker, which measures them.
 	o.Adapts = f.Adapt && o.Runs > 1 && !slices.ContainsFunc(f.Scenarios, func(s Source) bool { return s.World != worlds.Process })
 	for _, s := range f.Scenarios {

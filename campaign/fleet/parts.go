@@ -48,6 +48,10 @@ func ReadParts(dirs []string) (*Parts, error) {
 			p.id.Shard = nil
 		} else if why := p.id.differs(*id); why != "" {
 			return nil, fmt.Errorf("%s does not belong to the same campaign as %s: %s", dir, dirs[0], why)
+		} else if len(p.records) == 0 { // a shard without runs has tested nothing
+			p.id.Scenarios, p.id.Machine = id.Scenarios, id.Machine
+		} else if why := id.With(records).subjectDiffers(p.id.With(p.records)); why != "" && len(records) > 0 {
+			return nil, fmt.Errorf("%s cannot be merged with %s, because %s; run all shards on one subject", dir, dirs[0], why)
 		}
 		if err := p.add(Part{Dir: dir, Campaign: c}); err != nil {
 			return nil, err
@@ -130,7 +134,18 @@ func (p *Parts) shardsOf(gap result.Range) string {
 // differ from those in o. It returns "" if they match.
 func (p *Parts) Differs(o Options) (string, error) {
 	id, err := o.identity()
+	if label := p.Label(); label != o.Subject {
+		return fmt.Sprintf("that campaign had the subject %q, not %q", label, o.Subject), err
+	}
 	return id.differs(p.id), err
+}
+
+// Label returns the user's label for what the campaigns tested, or "".
+func (p *Parts) Label() string {
+	if len(p.id.Scenarios) == 0 || p.id.Scenarios[0].Subject == nil {
+		return ""
+	}
+	return p.id.Scenarios[0].Subject.Label
 }
 
 // stopError returns the harness error that stopped one of the campaigns, or "".

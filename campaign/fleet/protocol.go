@@ -41,6 +41,7 @@ func (s Source) hash() string {
 type setup struct {
 	Scenarios []Source `json:"scenarios"`
 	Settings  []string `json:"settings"`
+	Subject   string   `json:"subject,omitempty"`
 	Dir       string   `json:"dir"` // campaign directory
 }
 

@@ -32,7 +32,7 @@ func simulate(plan scenarios.Plan) result.Record {
 		w.observe(*e)
 		return nil
 	}})
-	run := reports.Run{Faults: reports.NewFaultSummary(plan.Faults, first.Faults, check.ContradictedFaults())}
+	run := reports.Run{FaultLog: first.Faults, Faults: reports.NewFaultSummary(plan.Faults, first.Faults, check.ContradictedFaults())}
 	if err != nil {
 		run.HarnessError = err.Error()
 	}
@@ -109,6 +109,7 @@ func newRecord(v checker.Verdict, run reports.Run, w *runMetrics) result.Record 
 	for _, s := range shrink.Symptoms(v) {
 		r.Violations = append(r.Violations, result.Violation{
 			Property: s.Property, Cause: s.Cause, Code: s.Violation.Code, At: s.Violation.T - w.origin, Detail: s.Violation.Detail,
+			Bug: run.KnownBugOf(s.Property, s.Violation.Code),
 		})
 	}
 	for _, c := range v.Claims {
@@ -118,6 +119,7 @@ func newRecord(v checker.Verdict, run reports.Run, w *runMetrics) result.Record 
 	}
 	if run.Faults != nil {
 		r.SetFaults(run.Faults)
+		r.SetFaultRoles(run.FaultLog, run.Faults)
 	}
 	return r
 }

@@ -17,6 +17,7 @@ import (
 	"pestle/campaign/result"
 	"pestle/internal/rundir"
 	"pestle/internal/textfile"
+	"pestle/reports/subject"
 )
 
 // ResultsName is the name of the file in a campaign's directory that holds one record per
@@ -37,6 +38,8 @@ type Identity struct {
 	Scenarios []sameScenario `json:"scenarios"`
 	// Shard is the shard with which the campaign was first started. It is not compared.
 	Shard *result.Shard `json:"shard,omitempty"`
+	// Machine identifies the host on which the campaign was first started. It is not compared.
+	Machine string `json:"machine,omitempty"`
 }
 
 type sameScenario struct {
@@ -46,6 +49,8 @@ type sameScenario struct {
 	// File is the scenario as it was named on the command line. It is only used to print
 	// commands, is not compared, and is empty in the records of older releases.
 	File string `json:"file,omitempty"`
+	// Subject is what the scenario tested, as known before its first run; nil in older releases.
+	Subject *subject.Subject `json:"subject,omitempty"`
 }
 
 // recordSchema is the version of the records' format.
@@ -83,6 +88,7 @@ func (a Identity) differs(b Identity) string {
 // resultsFile is an open, locked results.ndjson.
 type resultsFile struct {
 	file *os.File
+	id   Identity // the file's first line
 }
 
 // openResults opens results.ndjson, creating it if the directory is empty, and returns the
@@ -109,7 +115,7 @@ func openResults(dir string, id Identity) (*resultsFile, []result.Record, error)
 	if err != nil {
 		return nil, nil, fmt.Errorf("open the campaign's records: %w", err)
 	}
-	l := &resultsFile{file: file}
+	l := &resultsFile{file: file, id: id}
 	records, err := l.load(dir, id)
 	if err != nil {
 		file.Close()
@@ -129,6 +135,9 @@ func (l *resultsFile) load(dir string, id Identity) ([]result.Record, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", l.file.Name(), err)
 	}
+	if had != nil && len(records) == 0 && id.differs(*had) == "" { // the system may have been installed since
+		had, whole = nil, 0
+	}
 	if err := l.prepareToAppend(whole); err != nil {
 		return nil, fmt.Errorf("prepare %s for more results: %w", l.file.Name(), err)
 	}
@@ -141,6 +150,10 @@ func (l *resultsFile) load(dir string, id Identity) ([]result.Record, error) {
 	if why := id.differs(*had); why != "" {
 		return nil, fmt.Errorf("%s contains a different campaign: %s; %w", dir, why, ErrInUse)
 	}
+	if why := id.subjectDiffers(had.With(records)); why != "" {
+		return nil, fmt.Errorf("the results in %s cannot be reused, because %s; %w", dir, why, ErrInUse)
+	}
+	l.id = *had
 	return records, nil
 }
 

@@ -131,7 +131,7 @@ func (b *jobRunner) inDir(ctx context.Context, plan scenarios.Plan, j job, world
 		return campaign.Result{}, fmt.Errorf("remove the files of an unfinished run: %w", err)
 	}
 	return campaign.Run(ctx, plan, campaign.Options{
-		World: world, Dir: dir, Command: j.Command, Program: b.program, Progress: progress,
+		World: world, Dir: dir, Command: j.Command, Program: b.program, Progress: progress, Subject: b.Subject,
 		Lineage: campaign.Lineage{Settings: append([]string{}, b.Settings...)},
 	})
 }
@@ -156,6 +156,9 @@ func (b *jobRunner) runReal(ctx context.Context, plan scenarios.Plan, j job) (re
 	}
 	r := newRecord(carried.Verdict, carried.Run, &w)
 	r.Elapsed, r.Dir, r.Version = carried.Run.Elapsed, j.Keep, carried.Run.Environment.Target
+	if s := carried.Run.Subject; s != nil {
+		r.Gaps, r.Version = s.Gaps, s.Version
+	}
 	for i := range r.Violations {
 		if v := &r.Violations[i]; carried.Run.Client.MayExplain(v.Property) {
 			v.Detail += carried.Run.Client.Suspicion()

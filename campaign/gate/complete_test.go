@@ -113,7 +113,7 @@ func TestSummaryLength(t *testing.T) {
 		{policy + "    acks: 1\n", "", 5, ""},
 		{policy + "    acks: 1\n", "gate/gate.html", 5, "All checks are in gate/gate.html\n"},
 		{faults("pause", "stop", "reset", "cut", "power-loss"), "", 3, "Showing 3 of these 5 checks; --out DIR writes all checks to files\n"},
-		{faults("pause", "stop", "reset", "cut", "power-loss", "wipe"), "gate/gate.html", 4, "Showing 4 of these 6 checks; all checks are in gate/gate.html\n"},
+		{faults("pause", "stop", "reset", "cut", "power-loss", "wipe"), "gate/gate.html", 3, "Showing 3 of these 6 checks; all checks are in gate/gate.html\n"},
 	} {
 		var b strings.Builder
 		err := SummaryWithReport(&b, decided(t, c.policy, today, swarm()), c.report)

@@ -18,20 +18,25 @@ type Campaign struct {
 	Dir string
 	result.Campaign
 
-	origin origin
+	origin  origin
+	records []result.Record
+	drift   map[string]drift // by scenario name
 }
 
-// Read reads the campaign in a directory.
+// Read reads the campaign in a directory, and compares its scenarios and subjects with the files
+// that this machine has now.
 func Read(dir string) (Campaign, error) {
 	read, err := fleet.Read(dir)
-	c := Campaign{Dir: dir, Campaign: read}
+	c := Campaign{Dir: dir, Campaign: read, drift: map[string]drift{}}
+	_, c.records, _ = fleet.Records(dir) // the decision says so if it needs records that are missing
 	if c.MixesEvidence() {
-		// The records are optional. Without them, the decision has a warning.
-		if _, records, err := fleet.Records(dir); err == nil {
-			c.SeparateEvidence(records)
-		}
+		c.SeparateEvidence(c.records)
 	}
 	c.origin = originOf(c)
+	for _, s := range c.Scenarios {
+		c.drift[s.Name] = c.driftOf(s)
+	}
+	c.deriveSubjects()
 	return c, err
 }
 
@@ -46,6 +51,8 @@ type Decision struct {
 	Reason    string          `json:"reason"`    // the most severe failed check; for a pass, the number of checks
 	Policy    string          `json:"policy"`    // path of the policy file
 	Day       string          `json:"day"`       // date of the decision, against which exceptions expire
+	Tested    []Tested        `json:"tested,omitempty"`
+	Outdated  bool            `json:"outdated,omitempty"` // a scenario's file has changed since its campaign
 	Campaigns []Judged        `json:"campaigns"`
 	Results   []Result        `json:"results"` // all checks, most severe first
 }
@@ -63,7 +70,7 @@ type Judged struct {
 	FaultsPlanned    int64 `json:"faults_planned"`
 	FaultsTookEffect int64 `json:"faults_took_effect"`
 	// Warning is set if most planned faults of a scenario did not take effect, if the
-	// campaigns were run by different binaries, or if the campaign's records are needed and missing.
+	// campaigns were run by different binaries, if files have changed since, or if the campaign's records are needed and missing.
 	Warning string `json:"warning,omitempty"`
 }
 
@@ -73,6 +80,9 @@ func (g *evaluator) newJudged(c *Campaign) Judged {
 	j.Failed, j.Inconclusive = c.Runs.Failed, c.Runs.Inconclusive
 	if c.MixesEvidence() {
 		j.Warning = strings.TrimSpace(fmt.Sprintf("%s %s has inconclusive runs and lacks its %s, so its messages, faults and times do not count.", j.Warning, c.Dir, fleet.ResultsName))
+	}
+	if c.Oldest != "" && c.records == nil && len(g.campaigns) > 1 {
+		j.Warning = strings.TrimSpace(fmt.Sprintf("%s %s lacks its %s, so Pestle cannot tell whether it repeats the runs of another campaign.", j.Warning, c.Dir, fleet.ResultsName))
 	}
 	for _, s := range c.Scenarios {
 		totals := s.FaultTotals()
@@ -92,6 +102,9 @@ type Result struct {
 	Next    string          `json:"next"`    // suggested command or edit; "" if no action is needed
 	At      string          `json:"at"`      // position in the policy as file:line:column; "" if none applies
 	File    string          `json:"file"`    // for a violation, the scenario file in which it occurred; otherwise ""
+
+	Waived bool   `json:"waived,omitempty"`    // the check passed only because the policy allows or accepts what it found
+	Bug    string `json:"known_bug,omitempty"` // ID of the known bug that the check is about
 }
 
 // withNext returns the result's text and, on a second line, the suggested action.
@@ -112,14 +125,18 @@ func Decide(p Policy, campaigns []Campaign, day time.Time) Decision {
 	for _, c := range campaigns {
 		g.checkStopped(c)
 		g.checkFresh(c)
+		g.checkRecords(c)
 	}
 	g.classifyScenarios()
+	g.checkSubjects()
+	decision.Tested, decision.Outdated = g.listTested(), g.outdated
 	for i := range campaigns {
 		decision.Campaigns = append(decision.Campaigns, g.newJudged(&campaigns[i]))
 	}
 	g.checkComplete()
 	g.checkControls()
 	g.checkTargets()
+	g.checkScenarios()
 	g.checkFindings()
 	g.checkExceptions()
 	slices.SortStableFunc(g.results, func(a, b Result) int { return cmp.Compare(rank(a.Status), rank(b.Status)) })
@@ -127,7 +144,7 @@ func Decide(p Policy, campaigns []Campaign, day time.Time) Decision {
 	decision.Results, decision.Status, decision.ExitCode = g.results, worst.Status, worst.Status.ExitCode()
 	decision.Reason = worst.Subject + ": " + worst.Text
 	if worst.Status == reports.Passed {
-		decision.Reason = fmt.Sprintf("all %d checks passed", len(g.results))
+		decision.Reason = fmt.Sprintf("all %d checks passed%s", len(g.results), decision.reservations())
 	}
 	return decision
 }
@@ -147,6 +164,7 @@ type evaluator struct {
 	controlRuns []part // scenarios with a known bug, which must fail
 	warnings    map[*Campaign]string
 	results     []Result
+	outdated    bool // see Decision.Outdated
 }
 
 func (g *evaluator) addResult(rule string, status reports.Outcome, at, subject, next, format string, args ...any) {
@@ -167,7 +185,7 @@ func (g *evaluator) check(holds bool, rule string, otherwise reports.Outcome, at
 func (g *evaluator) checkFresh(c Campaign) {
 	next := c.Command
 	newest, err := time.Parse(time.RFC3339, newestEvidence(c))
-	age := int(g.day.Sub(newest.Truncate(24*time.Hour)).Hours() / 24)
+	age := g.ageOf(newest)
 	switch {
 	case c.Runs.Done == 0 && c.Error != "":
 	case c.Runs.Done == 0:
@@ -206,17 +224,18 @@ func ago(days int) string {
 // classifyScenarios separates the scenarios that must fail (controls) from the ordinary
 // ones, and checks the latter for duplicate seeds and mixed builds.
 func (g *evaluator) classifyScenarios() {
+	seen := map[string]bool{}
 	for i := range g.campaigns {
 		c := &g.campaigns[i]
 		before := len(g.counted)
 		for j := range c.Scenarios {
-			s := part{c, &c.Scenarios[j], c.Scenarios[j].Evidence()}
+			s := part{in: c, Scenario: &c.Scenarios[j]}
 			if slices.ContainsFunc(g.Controls, func(k Control) bool { return k.matches(s) }) {
-				g.controlRuns = append(g.controlRuns, s)
+				g.controlRuns = append(g.controlRuns, g.newPart(c, s.Scenario, map[string]bool{}))
 				continue
 			}
 			g.checkDuplicateSeeds(s)
-			g.counted = append(g.counted, s)
+			g.counted = append(g.counted, g.newPart(c, s.Scenario, seen))
 		}
 		if before < len(g.counted) {
 			g.checkSameBuild(c, g.counted[0].in)

@@ -100,12 +100,12 @@ func TestInconclusiveRunsAreNoEvidence(t *testing.T) {
 		text    string
 	}{
 		"all of them":            {"seeds: 5", records{runs(5, inconclusive)}, 3, "inconclusive in 5 of 5 runs (limit 10.0 %): No faults were planned."},
-		"all, without a limit":   {unlimited + "seeds: 1", records{runs(5, inconclusive)}, 3, "0 runs passed or failed"},
+		"all, without a limit":   {unlimited + "seeds: 1", records{runs(5, inconclusive)}, 3, "0 conclusive runs"},
 		"at the default limit":   {"seeds: 9", records{runs(9, passed), runs(1, inconclusive)}, 0, "inconclusive in 1 of 10 runs"},
 		"over the default limit": {"seeds: 1", records{runs(8, passed), runs(1, inconclusive)}, 3, "inconclusive in 1 of 9 runs"},
 		"a small scenario":       {"seeds: 1", records{runs(99, passed), runs(1, inconclusive, func(r *result.Record) { r.Scenario = "small" })}, 3, "small in sim: inconclusive in 1 of 1 run"},
 		"enough without them":    {unlimited + "seeds: 5, acks: 50, faults: [{kind: kill, times: 5}], recovery: 1s, latency: 1s", half, 0, ""},
-		"seeds":                  {unlimited + "seeds: 6", half, 3, "5 runs passed or failed (minimum 6)"},
+		"seeds":                  {unlimited + "seeds: 6", half, 3, "5 conclusive runs (minimum 6)"},
 		"acks":                   {unlimited + "seeds: 1, acks: 51", half, 3, "50 messages acknowledged in conclusive runs"},
 		"faults":                 {unlimited + "seeds: 1, faults: [{kind: kill, times: 6}]", half, 3, "took effect 5 times"},
 		"a property": {unlimited + "seeds: 5", records{runs(5, inconclusive), runs(5, passed, func(r *result.Record) {

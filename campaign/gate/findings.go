@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"pestle/checker"
 	"pestle/internal/format"
 	"pestle/reports"
+	"pestle/systems/known"
 )
 
 // goneBelow is the probability, in parts per million, that a finding still exists, at or
@@ -16,28 +18,34 @@ import (
 const goneBelow = 50_000
 
 // checkFindings fails the gate for each violation that has no exception. An exception covers
-// one fingerprint: another violation in the same runs may be another bug.
+// one fingerprint or one known bug: another violation in the same runs may be another bug.
 func (g *evaluator) checkFindings() {
 	for _, s := range g.counted {
 		for _, v := range s.violations() {
 			// The report of a finding stands for the violations that were seen only beside it.
-			beside := !slices.ContainsFunc(v.findings, func(f string) bool { return f == v.fingerprint || g.allows(s.Name, f) })
-			if beside || g.allows(s.Name, v.fingerprint) {
+			beside := !slices.ContainsFunc(v.findings, func(f kind) bool { return f == v.kind || f.bug != v.bug || g.allows(s.Name, f) })
+			if beside || g.allows(s.Name, v.kind) {
 				continue
 			}
-			g.results = append(g.results, Result{
-				Rule: ruleFinding, Status: reports.Failed, Subject: fmt.Sprintf("%s %s %s", s.Name, v.property, v.fingerprint), Next: v.command, File: s.File,
+			r := Result{
+				Rule: ruleFinding, Status: reports.Failed, Subject: fmt.Sprintf("%s %s %s", s.Name, v.property, v.fingerprint), Next: v.command, File: s.File, Bug: v.bug,
 				Text: fmt.Sprintf("%s, in %d of %s", v.cause, v.runs, format.Counted(s.Runs.Done-s.Runs.HarnessError, "run")),
-			})
+			}
+			if v.bug != "" {
+				r.Subject, r.Text = r.Subject+" "+v.bug, r.Text+"; known bug "+known.Describe(v.bug).String()
+			} else if known.Covers(s.Target) && !slices.Contains(s.Unrecorded, measureRoles) {
+				r.Text += "; matches no known bug"
+			}
+			g.results = append(g.results, r)
 		}
 	}
 }
 
 // allows reports whether the policy has an exception for a violation in a scenario. The
 // exception may use the fingerprint that any release of Pestle gave the violation.
-func (g *evaluator) allows(scenario, fingerprint string) bool {
+func (g *evaluator) allows(scenario string, k kind) bool {
 	return slices.ContainsFunc(g.Allowed, func(e Exception) bool {
-		return e.Scenario == scenario && checker.CurrentFingerprint(e.Finding) == fingerprint
+		return e.Scenario == scenario && (e.name() == k.fingerprint || e.name() == k.bug)
 	})
 }
 
@@ -54,10 +62,11 @@ func rateOf(parts []part, fingerprint string) rate.Rate {
 func cleanRuns(parts []part, fingerprint string) (clean int64) {
 	cause, listed := checker.CauseByFingerprint(fingerprint)
 	if !listed {
-		return totalRuns(parts).Conclusive()
+		clean, _ = countRuns(parts)
+		return clean
 	}
 	for _, s := range parts {
-		clean += s.evidence.Checked[cause.Property] - s.property(cause.Property).Failed
+		clean += max(0, s.evidence.Checked[cause.Property]-s.property(cause.Property).Failed)
 	}
 	return clean
 }
@@ -68,8 +77,8 @@ func (g *evaluator) checkExceptions() {
 	for _, e := range g.Allowed {
 		of := filter(g.counted, func(s part) bool { return s.Name == e.Scenario })
 		runs := totalRuns(of)
-		seen, clean := rateOf(of, checker.CurrentFingerprint(e.Finding)), cleanRuns(of, e.Finding)
-		subject, remove := e.Scenario+" "+e.Finding, "delete "+e.Lines+" of "+g.File
+		seen, clean := rateOf(of, e.name()), cleanRuns(of, e.Finding)
+		subject, remove := e.Scenario+" "+cmp.Or(e.Bug, e.Finding), "delete "+e.Lines+" of "+g.File
 		where := fmt.Sprintf("seen in %d of %s", seen.K, format.Counted(seen.N, "run"))
 		if seen.K == 0 {
 			where = "not seen in " + format.Counted(clean, "run")
@@ -87,10 +96,31 @@ func (g *evaluator) checkExceptions() {
 			g.addResult(ruleOutgrown, reports.Failed, e.At, subject, "check whether a second bug has the same symptom; if not, lower the exception's one_in value",
 				"%s, but the exception allows only one in %s", where, format.Number(e.OneIn))
 		case seen.K > 0:
-			g.addResult(ruleException, reports.Passed, e.At, subject, "", "%s; allowed by an exception (owner %s): %s", where, e.Owner, e.Reason)
+			g.addResult(ruleException, reports.Passed, e.At, subject, "", "%s; allowed by an exception (owner %s): %s; %s", where, e.Owner, e.Reason, e.terms())
+			g.results[len(g.results)-1].Waived, g.results[len(g.results)-1].Bug = true, e.Bug
 		default:
 			g.addResult(ruleException, reports.Passed, e.At, subject, "", "%s; the finding counts as fixed after %s", where,
 				format.Counted(rate.Clean(1, e.OneIn, goneBelow), "clean run"))
 		}
 	}
+}
+
+// name returns the known bug or the current fingerprint that the exception covers.
+func (e Exception) name() string { return cmp.Or(e.Bug, checker.CurrentFingerprint(e.Finding)) }
+
+// terms says for how long the exception holds, at which rate, and for what.
+func (e Exception) terms() string {
+	until, often, what := "it is fixed", "at any rate", e.Finding
+	if !e.Until.IsZero() {
+		until = e.Until.Format(time.DateOnly)
+	}
+	if e.OneIn > 1 {
+		often = "in one of " + format.Counted(e.OneIn, "run")
+	}
+	if cause, listed := checker.CauseByFingerprint(e.Finding); listed {
+		what = cause.Property + ": " + cause.Text
+	} else if e.Bug != "" {
+		what = "the known bug " + known.Describe(e.Bug).String()
+	}
+	return fmt.Sprintf("until %s and %s, it covers %s", until, often, what)
 }

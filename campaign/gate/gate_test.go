@@ -130,7 +130,7 @@ func TestDecide(t *testing.T) {
 		{"a broken harness", policy, whole(broken), 2, "harness", "swarm: the harness failed in 1 of 101 runs: no disk"},
 		{"a broken harness and too few seeds", strings.Replace(policy, "100", "500", 1), whole(broken), 2, "harness", "no disk"},
 
-		{"too few seeds", strings.Replace(policy, "100", "101", 1), whole(), 3, "seeds", "pestle: 100 runs passed or failed (minimum 101)"},
+		{"too few seeds", strings.Replace(policy, "100", "101", 1), whole(), 3, "seeds", "pestle: 100 conclusive runs (minimum 101)"},
 		{"a property that is mostly inconclusive", policy, whole(properties(result.Property{Slug: checker.NoDataLoss, Passed: 100}, result.Property{Slug: checker.MessageOrdering, Passed: 10, Inconclusive: 90})),
 			3, "property", "pestle message-ordering: checked in 10 runs (minimum 100); inconclusive in 90 runs"},
 		{"a property that is always inconclusive", policy, whole(properties(result.Property{Slug: checker.NoDataLoss, Passed: 100}, result.Property{Slug: checker.MessageOrdering, Inconclusive: 100})),
@@ -270,7 +270,7 @@ func TestAllowedInAnotherScenario(t *testing.T) {
 // Each policy error is one line with the position and a suggested fix.
 func TestPolicyMistakes(t *testing.T) {
 	for _, c := range []struct{ name, policy, want string }{
-		{"another key", policy + "control: []\n", `gate.yaml:5:1: unknown key "control" in the policy; did you mean "controls"? allowed: max_age_days, targets, controls, allowed`},
+		{"another key", policy + "control: []\n", `gate.yaml:5:1: unknown key "control" in the policy; did you mean "controls"? allowed: max_age_days, subject, targets, controls, allowed`},
 		{"no target", "max_age_days: 1\n", `gate.yaml:1:1: key "targets" is missing in the policy; write a list of mappings`},
 		{"a property that there is not", strings.Replace(policy, "message-ordering", "message-order", 1), `gate.yaml:4:32: targets.0.properties: unknown "message-order"; did you mean "message-ordering"?`},
 		{"a target twice", policy + "  - {kind: pestle, properties: [drain]}\n", `gate.yaml:5:12: targets.1.kind is pestle, but the policy already has a target of that kind at gate.yaml:2:5; merge the two entries`},

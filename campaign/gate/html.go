@@ -9,6 +9,8 @@ import (
 	"pestle/internal/format"
 	"pestle/reports"
 	"pestle/reports/page"
+	"pestle/reports/subject"
+	"pestle/systems/known"
 )
 
 // DecisionName is the name of the file that holds a decision as JSON, in the directory that
@@ -21,7 +23,12 @@ var pageText string
 var decisionPage = page.ParseLazily("gate", pageText)
 
 // Title returns the decision in a few words, such as "green" or "not enough evidence".
-func (d Decision) Title() string { return strings.ToLower(word(d.Status)) }
+func (d Decision) Title() string {
+	if d.Status == reports.Passed && len(d.waivers()) > 0 {
+		return "green with waivers"
+	}
+	return strings.ToLower(word(d.Status))
+}
 
 // view is the data for the page's template.
 type view struct {
@@ -30,13 +37,15 @@ type view struct {
 	Glyph, Headline, Faults string
 	Open, Allowed, Held     []row // checks that did not pass, exceptions in force, and the rest
 	Judged                  []judgedRow
+	Untested                subject.Subject
 }
 
 // row is one check on the page.
 type row struct {
 	Result
 	Glyph, Word, About string
-	IsCommand          bool // Next is a command and nothing else
+	URL                string // upstream report of the known bug, or ""
+	IsCommand          bool   // Next is a command and nothing else
 }
 
 // judgedRow is one campaign on the page.
@@ -48,17 +57,23 @@ type judgedRow struct {
 // HTML writes a decision as a self-contained page. report returns the path of a campaign's
 // report relative to the page, or "" if there is none to link to.
 func HTML(w io.Writer, d Decision, report func(dir string) string) error {
-	v := view{Look: page.NewLook(), Decision: d, Glyph: page.Glyph(string(d.Status)), Headline: format.UpperFirst(headline(d)), Faults: faultLine(d)}
+	v := view{Look: page.NewLook(), Decision: d, Glyph: page.Glyph(string(d.Status)), Headline: format.UpperFirst(headline(d)), Faults: faultLine(d), Untested: d.untested()}
 	about := map[string]string{}
 	for _, rule := range Rules() {
 		about[rule.Name] = rule.About
 	}
 	for _, r := range d.Results {
 		one := row{Result: r, Glyph: page.Glyph(string(r.Status)), Word: page.StatusWord(string(r.Status)), About: about[r.Rule], IsCommand: strings.HasPrefix(r.Next, "pestle ")}
+		if one.URL = known.Describe(r.Bug).URL; one.URL != "" {
+			one.Text = strings.TrimSuffix(r.Text, one.URL) // the page makes it a link
+		}
+		if r.Waived {
+			one.Glyph, one.Word, one.Status = "!", "waived", reports.Inconclusive
+		}
 		switch {
 		case r.Status != reports.Passed:
 			v.Open = append(v.Open, one)
-		case r.Rule == ruleException:
+		case r.Rule == ruleException || r.Waived:
 			v.Allowed = append(v.Allowed, one)
 		default:
 			v.Held = append(v.Held, one)

@@ -1,7 +1,6 @@
 package gate
 
 import (
-	"fmt"
 	"regexp"
 
 	"pestle/campaign"
@@ -16,7 +15,8 @@ type origin struct {
 	binary string            // SHA-256 of the pestle binary
 	texts  map[string]string // SHA-256 of each scenario's file, by the scenario's name
 
-	otherBuild bool // another binary than the running one ran the campaign
+	machine    string // see fleet.Machine
+	otherBuild bool   // another binary than the running one ran the campaign
 }
 
 // commitInVersion finds the commit in the line that campaign.Version returns.
@@ -29,7 +29,7 @@ func originOf(c Campaign) origin {
 	if err != nil {
 		return origin{binary: c.Environment.Build}
 	}
-	o := origin{binary: id.Binary, texts: map[string]string{}, otherBuild: id.Binary != campaign.Environment().Build}
+	o := origin{binary: id.Binary, machine: id.Machine, texts: map[string]string{}, otherBuild: id.Binary != campaign.Environment().Build}
 	if match := commitInVersion.FindStringSubmatch(id.Pestle); match != nil {
 		o.commit = match[1]
 	}
@@ -65,6 +65,6 @@ func (g *evaluator) checkSameBuild(c, first *Campaign) {
 	case differ(c.origin.commit, first.origin.commit):
 		g.addResult(ruleVersion, reports.Failed, "", c.Dir, next, "this campaign was run by commit %.12s of Pestle, but %s was run by commit %.12s", c.origin.commit, first.Dir, first.origin.commit)
 	case differ(c.origin.binary, first.origin.binary):
-		g.warnings[c] = fmt.Sprintf("%s and %s were run by different binaries of Pestle.", first.Dir, c.Dir)
+		g.warn(c, "%s and %s were run by different binaries of Pestle.", first.Dir, c.Dir)
 	}
 }

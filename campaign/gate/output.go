@@ -60,9 +60,25 @@ func headline(d Decision) string {
 		}
 	}
 	if wrong == 0 {
-		return fmt.Sprintf("all %d checks of %s passed (%s)", len(d.Results), d.Policy, format.Counted(runs, "run"))
+		return fmt.Sprintf("all %d checks of %s passed (%s)%s", len(d.Results), d.Policy, format.Counted(runs, "run"), d.reservations())
 	}
 	return fmt.Sprintf("%d of %d checks of %s did not pass (%s)", wrong, len(d.Results), d.Policy, format.Counted(runs, "run"))
+}
+
+// waivers returns the checks that passed only by the policy's permission.
+func (d Decision) waivers() []Result {
+	return slices.DeleteFunc(slices.Clone(d.Results), func(r Result) bool { return !r.Waived })
+}
+
+// reservations returns the clauses that qualify a green decision, each after a comma.
+func (d Decision) reservations() (text string) {
+	if n := len(d.waivers()); n > 0 {
+		text = ", with " + format.Counted(int64(n), "waiver")
+	}
+	if d.Outdated {
+		text += ", but a scenario has changed since"
+	}
+	return text
 }
 
 // faultLine returns a line with the number of planned faults that took effect, followed by
@@ -89,9 +105,11 @@ func Summary(w io.Writer, d Decision) error { return SummaryWithReport(w, d, "")
 func SummaryWithReport(w io.Writer, d Decision, report string) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s  %s\n", word(d.Status), format.Printable(headline(d)))
+	printTested(&b, d)
 	shown := d.Results
 	if d.Status == reports.Passed { // show fault coverage, so that a pass cannot hide weak testing
 		fmt.Fprintf(&b, "%s\n", format.Printable(faultLine(d)))
+		shown = slices.Concat(d.waivers(), slices.DeleteFunc(slices.Clone(shown), func(r Result) bool { return r.Waived }))
 	} else {
 		shown = slices.DeleteFunc(slices.Clone(shown), func(r Result) bool { return r.Status == reports.Passed })
 	}
@@ -122,12 +140,13 @@ func SummaryWithReport(w io.Writer, d Decision, report string) error {
 // Markdown writes a decision as Markdown, for display on a pull request.
 func Markdown(w io.Writer, d Decision) error {
 	var b strings.Builder
-	fmt.Fprintf(&b, "### Pestle: %s\n\n%s\n\n", strings.ToLower(word(d.Status)), page.MarkdownCell(format.UpperFirst(headline(d)))+".")
+	fmt.Fprintf(&b, "### Pestle: %s\n\n%s\n\n", d.Title(), page.MarkdownCell(format.UpperFirst(headline(d)))+".")
+	markdownTested(&b, d)
 	fmt.Fprintf(&b, "%s\n\n", page.MarkdownCell(faultLine(d)))
 	b.WriteString("| | check | result | next step |\n|---|---|---|---|\n")
 	held := 0
 	for _, r := range d.Results {
-		if r.Status == reports.Passed && r.Rule != ruleException {
+		if r.Status == reports.Passed && r.Rule != ruleException && !r.Waived {
 			held++
 			continue
 		}

@@ -11,11 +11,14 @@ import (
 )
 
 // part is one scenario of a campaign. Rules count its evidence, which leaves out the
-// inconclusive runs.
+// inconclusive, old and repeated runs.
 type part struct {
 	in *Campaign
 	*result.Scenario
 	evidence result.Evidence
+
+	old, repeated  int64 // conclusive runs that are no evidence
+	failedRecently bool  // one of the other runs failed
 }
 
 // sameAs reports whether two campaigns ran the same scenario in the same way.
@@ -41,22 +44,26 @@ func (p part) property(slug string) result.Property {
 	return p.Properties[i]
 }
 
+// kind identifies violations by their fingerprint, and by the known bug that they match, if any.
+type kind struct{ fingerprint, bug string }
+
 // violation is a property and cause that some runs of a scenario showed.
 type violation struct {
-	fingerprint, property, cause string
-	runs                         int64  // at most this many runs showed it
-	command                      string // reproduces one of them
+	kind
+	property, cause string
+	runs            int64  // at most this many runs showed it
+	command         string // reproduces one of them
 
-	// findings has the fingerprints of the findings under which the campaign lists the
+	// findings has the findings under which the campaign lists the
 	// violation. It includes the violation's own if that is a finding.
-	findings []string
+	findings []kind
 }
 
 // violations returns every distinct violation of the scenario, whether the campaign lists it
 // as a finding or as seen beside one.
 func (p part) violations() (list []violation) {
-	add := func(v violation, finding string) {
-		i := slices.IndexFunc(list, func(o violation) bool { return o.fingerprint == v.fingerprint })
+	add := func(v violation, finding kind) {
+		i := slices.IndexFunc(list, func(o violation) bool { return o.kind == v.kind })
 		if i < 0 {
 			i, list = len(list), append(list, v)
 		} else {
@@ -69,13 +76,13 @@ func (p part) violations() (list []violation) {
 		if i < 0 {
 			continue
 		}
-		finding, runs := checker.CurrentFingerprint(f.Fingerprint), f.PerWhere[i].Rate.K
-		add(violation{fingerprint: finding, property: f.Property, cause: f.Cause, runs: runs, command: p.reproduce(f)}, finding)
+		finding, runs := kind{checker.CurrentFingerprint(f.Fingerprint), f.Bug}, f.PerWhere[i].Rate.K
+		add(violation{kind: finding, property: f.Property, cause: f.Cause, runs: runs, command: p.reproduce(f)}, finding)
 		for _, s := range f.AlsoSeen {
 			// Earlier releases did not list the scenarios, so it may have been in any.
 			if s.Scenarios == nil || slices.Contains(s.Scenarios, p.Name) {
 				fingerprint := checker.IdentifyCause(s.Property, s.Code, s.Cause).Fingerprint
-				add(violation{fingerprint: fingerprint, property: s.Property, cause: s.Cause, runs: min(s.Runs, runs), command: s.Command}, finding)
+				add(violation{kind: kind{fingerprint, s.Bug}, property: s.Property, cause: s.Cause, runs: min(s.Runs, runs), command: s.Command}, finding)
 			}
 		}
 	}
@@ -94,11 +101,13 @@ func (p part) reproduce(f result.Finding) string {
 	return e.Command
 }
 
-// runsWith returns the number of runs that showed a violation.
-func runsWith(parts []part, fingerprint string) (runs int64) {
+// runsWith returns the number of runs that showed a violation, given by its fingerprint or by
+// the ID of a known bug.
+func runsWith(parts []part, name string) (runs int64) {
 	for _, s := range parts {
+		runs += s.KnownBugs[name]
 		for _, v := range s.violations() {
-			if v.fingerprint == fingerprint {
+			if v.fingerprint == name {
 				runs += v.runs
 			}
 		}
@@ -108,6 +117,18 @@ func runsWith(parts []part, fingerprint string) (runs int64) {
 
 func filter(parts []part, keep func(part) bool) []part {
 	return slices.DeleteFunc(slices.Clone(parts), func(s part) bool { return !keep(s) })
+}
+
+// groupParts divides parts into groups of equivalent ones, in their order.
+func groupParts(parts []part, same func(a, b part) bool) (groups [][]part) {
+	for _, s := range parts {
+		if i := slices.IndexFunc(groups, func(group []part) bool { return same(group[0], s) }); i >= 0 {
+			groups[i] = append(groups[i], s)
+		} else {
+			groups = append(groups, []part{s})
+		}
+	}
+	return groups
 }
 
 func totalRuns(parts []part) (sum result.Outcomes) {

@@ -9,13 +9,16 @@ import (
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/internal/form"
+	"pestle/reports/subject"
+	"pestle/systems/known"
 	"pestle/systems/target"
 )
 
 // Policy is a policy file. Positions (At) are file:line:column.
 type Policy struct {
 	File    string
-	MaxAge  int // maximum age of a campaign's newest run, in days
+	MaxAge  int    // maximum age of a run that counts, in days
+	Subject string // label that the campaigns must have; "" for any
 	Targets []Target
 	// Controls are scenarios with a known bug, which must fail. They prove that the harness
 	// can detect violations.
@@ -35,6 +38,10 @@ type Target struct {
 	Latency    int64 // maximum p99 latency of sends that overlap a fault, in ns; 0 means no limit
 
 	MaxInconclusive int64 // maximum share of inconclusive runs in each scenario, in permille
+
+	Version   string   // release that every run must have tested, or its first numbers; "" for any
+	Scenarios []string // names of the scenarios that must have run
+	Accept    []string // replaced faults and changes that do not block the gate
 }
 
 // permille is a share of 100 %, in the unit of Target.MaxInconclusive.
@@ -44,6 +51,7 @@ const permille = 1000
 type Fault struct {
 	Kind  string
 	Times int64
+	Role  string // role of the fault's target; "" for any
 }
 
 // Control is a scenario with a known bug. It must fail, to prove that the harness can
@@ -71,6 +79,7 @@ type Exception struct {
 	Owner, Reason string
 	Until         time.Time // last valid day; zero means until the finding is fixed
 	OneIn         int64     // the finding is expected in one of this many runs
+	Bug           string    // ID of the allowed known bug, in place of Finding
 }
 
 // untilFixed is the value of the policy key "until" for an exception without an expiry
@@ -94,15 +103,20 @@ func Keys() form.Table {
 		systems = append(systems, k.Name)
 	}
 	return form.Table{
-		{Path: "max_age_days", Shape: form.Number, Lo: 0, Hi: 366, Default: "1", About: "maximum age of each campaign's newest run, in days"},
+		{Path: "max_age_days", Shape: form.Number, Lo: 0, Hi: 366, Default: "1", About: "maximum age of a run, in days; older runs count towards no minimum"},
+		{Path: "subject", Shape: form.Text, Hi: 200, About: "the label that every campaign except the controls must have been given with --subject; pestle gate --subject overrides it"},
 		{Path: "targets", Shape: form.List, Lo: 1, Hi: 100, Required: true, About: "the requirements for each kind of system under test"},
 		{Path: "targets[].kind", Shape: form.Choice, Choices: systems, Prefix: target.FilePrefix, Required: true, About: "the system under test; matches target.kind in the scenarios. For a system in a file, write file:NAME with the name from that file"},
 		{Path: "targets[].properties", Shape: form.Choices, Lo: 1, Choices: slugs, Required: true, About: "properties that must be checked and must hold"},
+		{Path: "targets[].version", Shape: form.Text, Hi: 100, About: "the release that every run must have tested, in quotes; 7.0 matches 7.0.15"},
+		{Path: "targets[].scenarios", Shape: form.Slugs, Hi: 1000, About: "names of the scenarios that must each have a recent conclusive run"},
+		{Path: "targets[].accept", Shape: form.Choices, Choices: []string{string(faults.PowerLoss), subject.StepFaults, changedSubject}, About: "what does not block the gate: power-loss (kills took its place), step-faults (an application got only timed faults in place of faults: standard), or changed-subject (the release or a program has changed since the campaign)"},
 		{Path: "targets[].seeds", Shape: form.Number, Lo: 1, Hi: million, Default: "100", About: "minimum number of conclusive runs that checked each of these properties"},
 		{Path: "targets[].max_inconclusive", Shape: form.Percent, Lo: 0, Hi: permille, Default: "10%", About: "maximum share of inconclusive runs in each scenario; such runs never count towards a minimum"},
 		{Path: "targets[].acks", Shape: form.Number, Lo: 0, Hi: million * million, Default: "0", About: "minimum number of acknowledged messages, summed over the conclusive runs"},
 		{Path: "targets[].faults", Shape: form.List, Lo: 1, Hi: 100, About: "kinds of fault that the runs must have injected successfully for the gate to pass"},
 		{Path: "targets[].faults[].kind", Shape: form.Choice, Choices: kinds, Required: true, About: "kind of fault"},
+		{Path: "targets[].faults[].role", Shape: form.Choice, Choices: []string{string(faults.Broker), string(faults.Producer), string(faults.Consumer), string(faults.Application)}, About: "count only the faults on a broker, producer, consumer or application; without it, all count"},
 		{Path: "targets[].faults[].times", Shape: form.Number, Lo: 1, Hi: million * million, Default: "1", About: "minimum number of times that the fault took effect, summed over the conclusive runs"},
 		{Path: "targets[].recovery", Shape: form.Duration, Lo: form.Millisecond, Hi: form.Hour, About: "maximum time, in any run, from the end of a fault to the next acknowledged send"},
 		{Path: "targets[].latency", Shape: form.Duration, Lo: form.Millisecond, Hi: form.Hour, About: "maximum p99 latency, in any run, of the sends that overlap a fault"},
@@ -112,7 +126,8 @@ func Keys() form.Table {
 		{Path: "controls[].property", Shape: form.Choice, Choices: slugs, Required: true, About: "property that the control must violate"},
 		{Path: "controls[].finding", Shape: form.Text, Hi: 8, About: "fingerprint, in quotes, of the violation that the control must show; without it, any violation of the property counts"},
 		{Path: "allowed", Shape: form.List, Lo: 1, Hi: 1000, About: "exceptions: known findings that temporarily do not block a release"},
-		{Path: "allowed[].finding", Shape: form.Text, Hi: 8, Required: true, About: "the finding's fingerprint, in quotes, as printed by the campaign and the gate"},
+		{Path: "allowed[].finding", Shape: form.Text, Hi: 8, About: "the finding's fingerprint, in quotes, as printed by the campaign and the gate; either this key or bug is required"},
+		{Path: "allowed[].bug", Shape: form.Choice, Choices: known.IDs(), About: "a known bug; the exception covers only the violations that match its trigger and its evidence"},
 		{Path: "allowed[].scenario", Shape: form.Slug, Required: true, About: "the scenario in which the finding is allowed"},
 		{Path: "allowed[].owner", Shape: form.Text, Hi: 100, Required: true, About: "who is responsible for the fix"},
 		{Path: "allowed[].reason", Shape: form.Text, Hi: 2000, Required: true, About: "why the fix can wait"},
@@ -136,7 +151,7 @@ func Parse(file string, source []byte) (Policy, error) {
 	if err != nil {
 		return Policy{}, err
 	}
-	p := Policy{File: file, MaxAge: int(v.Number("max_age_days"))}
+	p := Policy{File: file, MaxAge: int(v.Number("max_age_days")), Subject: v.Text("subject")}
 	for i := range v.Count("targets") {
 		t := bindTarget(v, "targets."+strconv.Itoa(i))
 		for _, o := range p.Targets {
@@ -158,9 +173,13 @@ func Parse(file string, source []byte) (Policy, error) {
 		if err != nil {
 			return p, err
 		}
+		key := "finding"
+		if e.Bug != "" {
+			key = "bug"
+		}
 		for _, o := range p.Allowed {
-			if o.Finding == e.Finding && o.Scenario == e.Scenario {
-				return p, v.Contradiction(fmt.Sprintf("allowed.%d.finding", i), "names a finding that already has an exception for the scenario %s, at %s", e.Scenario, o.At)
+			if o.Finding == e.Finding && o.Bug == e.Bug && o.Scenario == e.Scenario {
+				return p, v.Contradiction(fmt.Sprintf("allowed.%d.%s", i, key), "names a finding that already has an exception for the scenario %s, at %s", e.Scenario, o.At)
 			}
 		}
 		p.Allowed = append(p.Allowed, e)
@@ -171,12 +190,13 @@ func Parse(file string, source []byte) (Policy, error) {
 func bindTarget(v form.Values, at string) Target {
 	t := Target{
 		At: v.Where[at], Kind: v.Text(at + ".kind"), Properties: v.List(at+".properties", nil),
+		Version: v.Text(at + ".version"), Scenarios: v.List(at+".scenarios", nil), Accept: v.List(at+".accept", nil),
 		Seeds: v.Number(at + ".seeds"), Acks: v.Number(at + ".acks"),
 		Recovery: v.Number(at + ".recovery"), Latency: v.Number(at + ".latency"), MaxInconclusive: v.Number(at + ".max_inconclusive"),
 	}
 	for i := range v.Count(at + ".faults") {
 		one := at + ".faults." + strconv.Itoa(i)
-		t.Faults = append(t.Faults, Fault{Kind: v.Text(one + ".kind"), Times: v.Number(one + ".times")})
+		t.Faults = append(t.Faults, Fault{Kind: v.Text(one + ".kind"), Times: v.Number(one + ".times"), Role: v.Text(one + ".role")})
 	}
 	return t
 }
@@ -205,9 +225,12 @@ func checkFingerprint(v form.Values, key string) error {
 func bindException(v form.Values, at string) (Exception, error) {
 	e := Exception{
 		At: v.Where[at], Lines: lines(v, at), Finding: v.Text(at + ".finding"), Scenario: v.Text(at + ".scenario"),
-		Owner: v.Text(at + ".owner"), Reason: v.Text(at + ".reason"), OneIn: v.Number(at + ".one_in"),
+		Owner: v.Text(at + ".owner"), Reason: v.Text(at + ".reason"), OneIn: v.Number(at + ".one_in"), Bug: v.Text(at + ".bug"),
 	}
-	if err := checkFingerprint(v, at+".finding"); err != nil {
+	if (e.Bug == "") == (e.Finding == "") {
+		return e, v.Contradiction(at, "must have exactly one of the keys finding (a fingerprint) and bug (a known bug)")
+	}
+	if err := checkFingerprint(v, at+".finding"); err != nil && e.Bug == "" {
 		return e, err
 	}
 	until := v.Text(at + ".until")

@@ -25,6 +25,11 @@ func (p Policy) CheckScenarios(scenarios []result.Asked, settings []string) erro
 		if !slices.ContainsFunc(counted, func(s result.Asked) bool { return s.Target == t.Kind }) {
 			return fmt.Errorf("%s: no scenario of this campaign tests %s (controls, which must fail, do not count); add such a scenario, or use a policy without this target", t.At, t.Kind)
 		}
+		for _, name := range t.Scenarios {
+			if !slices.ContainsFunc(counted, func(s result.Asked) bool { return s.Name == name }) {
+				return fmt.Errorf("%s: this target requires the scenario %s, which the campaign does not run; add the scenario", t.At, name)
+			}
+		}
 	}
 	for _, e := range p.Allowed {
 		if !slices.ContainsFunc(counted, func(s result.Asked) bool { return s.Name == e.Scenario }) {

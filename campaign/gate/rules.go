@@ -12,6 +12,9 @@ const (
 	ruleNewRun       = "new-run"
 	ruleComplete     = "complete"
 	ruleVersion      = "version"
+	ruleSubject      = "subject"
+	ruleScenario     = "scenario"
+	ruleReplaced     = "replaced-fault"
 	ruleSeeds        = "seeds"
 	ruleInconclusive = "inconclusive"
 	ruleProperty     = "property"
@@ -28,13 +31,16 @@ const (
 // Rules returns all rules of the gate.
 func Rules() []Rule {
 	return []Rule{
-		{ruleFinding, "No property may be violated, unless an exception names the fingerprint of the violation."},
+		{ruleFinding, "No property may be violated, unless an exception names the fingerprint of the violation or the known bug that it matches."},
 		{ruleControl, "A control (a configuration that is known to be unsafe) must fail with the expected violation, and because of that configuration. This proves that the tests can detect violations."},
 		{ruleEvaluated, "The campaigns must include runs for every requirement of the policy."},
 		{ruleNewRun, "A campaign's newest run must not be older than max_age_days."},
 		{ruleComplete, "A campaign must not be interrupted, and must have all its shards."},
 		{ruleVersion, "All campaigns except the controls must come from the same build of Pestle."},
-		{ruleSeeds, "Enough runs must have passed or failed, and no seed may be counted twice."},
+		{ruleSubject, "The campaigns must have tested one subject, with the label and the version that the policy requires, and it must not have changed since."},
+		{ruleScenario, "Each scenario of the campaigns, and each that the policy lists, must have a recent run."},
+		{ruleReplaced, "A fault may be replaced by a weaker one only if the policy accepts that."},
+		{ruleSeeds, "There must be enough conclusive runs within max_age_days. A repeated deterministic run, or a copy of a run, counts once."},
 		{ruleInconclusive, "The share of inconclusive runs of a scenario must not exceed max_inconclusive."},
 		{ruleProperty, "A required property must have a conclusive result in enough runs."},
 		{ruleExposure, "The system must have been exposed to enough messages and faults."},

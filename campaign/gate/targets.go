@@ -24,10 +24,11 @@ func (g *evaluator) checkTargets() {
 			continue
 		}
 		g.checkInconclusive(t, of)
-		g.check(runs.Conclusive() >= t.Seeds, ruleSeeds, reports.Inconclusive, t.At, t.Kind, "run more seeds",
-			"%s passed or failed (minimum %s)", format.Counted(runs.Conclusive(), "run"), format.Number(t.Seeds))
+		counted, others := countRuns(of)
+		g.check(counted >= t.Seeds, ruleSeeds, reports.Inconclusive, t.At, t.Kind, "run more seeds",
+			"%s (minimum %s)%s", format.Counted(counted, "conclusive run"), format.Number(t.Seeds), others)
 		for _, slug := range t.Properties {
-			g.checkProperty(t, slug, of, max(1, min(runs.Conclusive(), t.Seeds)))
+			g.checkProperty(t, slug, of, max(1, min(counted, t.Seeds)))
 		}
 		g.checkExposure(t, of)
 		g.checkRecovery(t, of)
@@ -66,16 +67,15 @@ func firstReason(s part, reasons []result.Reason) (why, next string) {
 // own, so that a large one cannot hide a small one, and its shards are checked together.
 func (g *evaluator) checkInconclusive(t Target, of []part) {
 	limit := t.MaxInconclusive * (rate.Million / permille)
-	for i, s := range of {
-		if slices.ContainsFunc(of[:i], s.sameAs) {
-			continue
-		}
-		same := filter(of, s.sameAs)
-		runs := totalRuns(same)
+	for _, same := range groupParts(of, part.sameAs) {
+		s, runs := same[0], totalRuns(same)
 		if runs.Inconclusive == 0 {
 			continue
 		}
 		judged := runs.Conclusive() + runs.Inconclusive
+		for _, o := range same { // old runs must not hide that the recent ones are inconclusive
+			judged -= o.old
+		}
 		example := filter(same, func(o part) bool { return o.Runs.Inconclusive > 0 })[0]
 		why, next := firstReason(example, example.in.Inconclusive)
 		g.check(runs.Inconclusive*permille <= t.MaxInconclusive*judged, ruleInconclusive, reports.Inconclusive, t.At, s.label(), next,
@@ -108,7 +108,7 @@ func (g *evaluator) checkProperty(t Target, slug string, of []part, wanted int64
 	if failed > 0 {
 		text += fmt.Sprintf("; violated in %s, see the findings", format.Counted(failed, "run"))
 	}
-	if checked < wanted && applicable > checked {
+	if _, others := countRuns(of); checked < wanted && applicable > checked && others == "" {
 		text += fmt.Sprintf("; inconclusive in %s%s", format.Counted(applicable-checked, "run"), why)
 	}
 	g.check(checked >= wanted, ruleProperty, reports.Inconclusive, t.At, subject, "run more seeds, or a scenario that exercises the property", "%s", text)
@@ -118,6 +118,9 @@ func (g *evaluator) checkExposure(t Target, of []part) {
 	acks, effective := int64(0), map[string]int64{}
 	for _, s := range of {
 		acks += s.evidence.Acks
+		for name, times := range s.evidence.FaultsByRole {
+			effective[name] += times
+		}
 		for _, f := range s.evidence.Faults {
 			effective[f.Kind] += f.Effective
 		}
@@ -131,9 +134,27 @@ func (g *evaluator) checkExposure(t Target, of []part) {
 			"%s acknowledged%s (minimum %s)", format.Counted(acks, "message"), where, format.Number(t.Acks))
 	}
 	for _, f := range t.Faults {
-		g.check(effective[f.Kind] >= f.Times, ruleExposure, reports.Inconclusive, t.At, t.Kind+" "+f.Kind, "run more seeds, or a scenario with this fault",
-			"took effect %s%s (minimum %s)", format.Counted(effective[f.Kind], "time"), where, format.Number(f.Times))
+		name := f.Kind
+		if f.Role != "" {
+			if name = result.FaultOnRole(f.Kind, f.Role); effective[name] < f.Times && g.unrecorded(ruleExposure, measureRoles, t, of) {
+				continue
+			}
+		}
+		g.check(effective[name] >= f.Times, ruleExposure, reports.Inconclusive, t.At, t.Kind+" "+name, howToInject(f.Kind, of),
+			"took effect %s%s (minimum %s)", format.Counted(effective[name], "time"), where, format.Number(f.Times))
 	}
+}
+
+// howToInject returns the advice for a kind of fault that took effect too rarely.
+func howToInject(kind string, of []part) string {
+	for _, s := range of {
+		for _, gap := range s.tested().Gaps {
+			if gap.Name == kind && gap.Switch != "" {
+				return gap.Switch
+			}
+		}
+	}
+	return "run more seeds, or a scenario with this fault"
 }
 
 // timing is the longest duration that some runs measured. Its text is "" if they measured none.

@@ -31,6 +31,9 @@
 // that usually shows its main symptom is one finding; two bugs become two findings as soon
 // as a run shows one without the other.
 //
+// Violations that match a known bug are grouped apart from those that do not, so two findings
+// can have one fingerprint.
+//
 // # States
 //
 // Coverage is measured in abstract states. A state combines a fault kind that took effect
@@ -49,6 +52,7 @@ import (
 	"pestle/campaign/rate"
 	"pestle/checker"
 	"pestle/reports"
+	"pestle/reports/subject"
 )
 
 // Schema is the version of campaign.json's format.
@@ -72,12 +76,14 @@ const (
 // Campaign is the summary of a campaign, as stored in campaign.json.
 type Campaign struct {
 	Schema   int             `json:"schema"`
-	Status   reports.Outcome `json:"status"`    // the worst over all runs: fail, harness-error, inconclusive, pass
-	ExitCode int             `json:"exit_code"` // 1 for fail, 2 for harness-error, 3 for inconclusive, 0 for pass
-	Reason   string          `json:"reason"`    // why the status is not pass; "" for a pass
-	Command  string          `json:"command"`   // command that resumes the campaign, or repeats it elsewhere
-	Started  string          `json:"started"`   // when the campaign was last started or resumed, in UTC
-	Newest   string          `json:"newest"`    // when the newest run ended, in UTC; "" if unknown
+	Status   reports.Outcome `json:"status"`           // the worst over all runs: fail, harness-error, inconclusive, pass
+	ExitCode int             `json:"exit_code"`        // 1 for fail, 2 for harness-error, 3 for inconclusive, 0 for pass
+	Reason   string          `json:"reason"`           // why the status is not pass; "" for a pass
+	Command  string          `json:"command"`          // command that resumes the campaign, or repeats it elsewhere
+	Started  string          `json:"started"`          // when the campaign was last started or resumed, in UTC
+	Newest   string          `json:"newest"`           // when the newest run ended, in UTC; "" if unknown
+	Oldest   string          `json:"oldest,omitempty"` // when the oldest run ended
+	Reused   int64           `json:"reused,omitempty"` // results that the directory had when the campaign was last resumed
 	Ended    Ended           `json:"ended"`
 	Error    string          `json:"error,omitempty"` // the harness error that stopped the campaign, if any
 
@@ -124,6 +130,10 @@ type Scenario struct {
 	Runs       Outcomes   `json:"runs"`
 	Properties []Property `json:"properties"` // verdict counts per property, in catalog order
 
+	Subject      *subject.Subject `json:"subject,omitempty"`        // what was tested; nil in the files of earlier releases
+	FaultsByRole map[string]int64 `json:"faults_by_role,omitempty"` // faults that took effect; see FaultOnRole
+	KnownBugs    map[string]int64 `json:"known_bugs,omitempty"`     // number of runs that match each known bug
+
 	// The load and faults that the target was exposed to, and its performance.
 	Acks     int64        `json:"acks"`               // messages that the target acknowledged
 	Faults   []FaultCount `json:"faults"`             // fault counts, sorted by kind
@@ -169,7 +179,8 @@ type Finding struct {
 	Property    string        `json:"property"`    // slug of the violated property
 	Class       checker.Class `json:"class"`
 	Cause       string        `json:"cause"`
-	Code        string        `json:"code,omitempty"` // identifier of the cause; missing in older files
+	Code        string        `json:"code,omitempty"`      // identifier of the cause; missing in older files
+	Bug         string        `json:"known_bug,omitempty"` // ID of the known bug that it matches
 
 	Rate     rate.Rate `json:"rate"`      // runs with this finding, out of all runs with a verdict
 	PerWhere []Where   `json:"scenarios"` // rate in each scenario where the finding occurred, in scenario order
@@ -195,10 +206,10 @@ func (f Finding) Worst() (property, cause string) {
 func (f Finding) worst() fingerprint {
 	for _, s := range f.AlsoSeen {
 		if s.Property == checker.NoDataLoss && s.Alone == 0 && f.Property != checker.NoDataLoss {
-			return fingerprint{s.Property, s.Code, s.Cause}
+			return fingerprint{s.Property, s.Code, s.Cause, s.Bug}
 		}
 	}
-	return fingerprint{f.Property, f.Code, f.Cause}
+	return fingerprint{f.Property, f.Code, f.Cause, f.Bug}
 }
 
 // Where holds the rate of a finding in one scenario.
@@ -211,7 +222,8 @@ type Where struct {
 type Symptom struct {
 	Property string `json:"property"`
 	Cause    string `json:"cause"`
-	Code     string `json:"code,omitempty"` // identifier of the cause; missing in older files
+	Code     string `json:"code,omitempty"`      // identifier of the cause; missing in older files
+	Bug      string `json:"known_bug,omitempty"` // ID of the known bug that it matches
 	Runs     int64  `json:"runs"`
 	Alone    int64  `json:"alone"`    // runs that show this violation but not the main one that it is grouped under
 	Scenario string `json:"scenario"` // scenario of the first run with this symptom

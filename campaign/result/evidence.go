@@ -17,6 +17,8 @@ type Evidence struct {
 	Faults   []FaultCount     `json:"faults"`             // fault counts, sorted by kind
 	Recovery *Recovery        `json:"recovery,omitempty"` // slowest recovery; nil if none was measured
 	Latency  *Latency         `json:"latency,omitempty"`  // highest latency; nil if none was measured
+
+	FaultsByRole map[string]int64 `json:"faults_by_role,omitempty"` // faults that took effect; see FaultOnRole
 }
 
 // Conclusive returns the number of runs that passed or failed.
@@ -31,7 +33,7 @@ func (s Scenario) Evidence() Evidence {
 	case s.Conclusive != nil:
 		e = *s.Conclusive
 	case s.Runs.Inconclusive == 0:
-		e = Evidence{Acks: s.Acks, Faults: s.Faults, Recovery: s.Recovery, Latency: s.Latency}
+		e = Evidence{Acks: s.Acks, Faults: s.Faults, FaultsByRole: s.FaultsByRole, Recovery: s.Recovery, Latency: s.Latency}
 	}
 	// Only the properties in s count: a record does not list those that its release lacked.
 	e.Checked = map[string]int64{}
@@ -58,7 +60,7 @@ func (s *summary) addEvidence(list []Scenario) {
 			return r.Scenario != list[i].Name || r.Outcome != reports.Passed && r.Outcome != reports.Failed
 		})
 		e := conclusive.scenarios()[i].Evidence()
-		e.Newest = newest(conclusive.records)
+		_, e.Newest = timeSpan(conclusive.records)
 		list[i].Conclusive = &e
 	}
 }
@@ -83,6 +85,15 @@ func (c *Campaign) SeparateEvidence(records []Record) {
 			c.Scenarios[i].Conclusive = derived.Conclusive
 		}
 	}
+}
+
+// EvidenceOf returns what some conclusive runs of a scenario showed.
+func (c Campaign) EvidenceOf(s Scenario, records []Record) Evidence {
+	s.Conclusive = new(Summarize(About{
+		From: c.From, Seeds: c.Seeds, Scenarios: []Asked{{Name: s.Name, World: s.World}},
+		Reproduce: func(_ int, seed uint64) string { return RunCommand(s.File, s.World, seed, c.Settings) },
+	}, records).Scenarios[0].Evidence())
+	return s.Evidence()
 }
 
 // RunCommand returns the command that runs one seed of a scenario file. world may be "".

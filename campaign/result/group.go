@@ -10,13 +10,13 @@ import (
 
 // fingerprint identifies a kind of violation by property and cause. The cause always has
 // its current wording, whichever release recorded the run.
-type fingerprint struct{ property, code, cause string }
+type fingerprint struct{ property, code, cause, bug string }
 
 func (v Violation) fingerprint() fingerprint {
 	if v.Code == "" {
 		v = v.Identified()
 	}
-	return fingerprint{v.Property, v.Code, v.Cause}
+	return fingerprint{v.Property, v.Code, v.Cause, v.Bug}
 }
 
 // name returns the fingerprint's 8 hex digits, for file names and tables.
@@ -113,7 +113,7 @@ func sideEffects(main fingerprint, failing []*Record) []fingerprint {
 	var list []fingerprint
 	for _, f := range ranked(beside) {
 		kin := f.property == main.property || classOf(f.property) == checker.Liveness
-		if f != main && kin && 2*beside[f] >= total[f] {
+		if f != main && f.bug == main.bug && kin && 2*beside[f] >= total[f] {
 			list = append(list, f)
 		}
 	}
@@ -157,6 +157,7 @@ func ranked(counts map[fingerprint]int64) []fingerprint {
 			cmp.Compare(causePlace(a), causePlace(b)),
 			cmp.Compare(a.code, b.code),
 			cmp.Compare(a.cause, b.cause),
+			cmp.Compare(a.bug, b.bug),
 		)
 	})
 	return list
@@ -183,7 +184,7 @@ func (g group) alsoSeen() []Symptom {
 		if f == g.fingerprint {
 			continue
 		}
-		s := Symptom{Property: f.property, Cause: f.cause, Code: f.code}
+		s := Symptom{Property: f.property, Cause: f.cause, Code: f.code, Bug: f.bug}
 		for _, r := range g.runs {
 			if !shows(r, f) {
 				continue

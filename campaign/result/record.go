@@ -9,6 +9,7 @@ import (
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/reports"
+	"pestle/reports/subject"
 )
 
 // Record is the result of one run, stored as one line of results.ndjson.
@@ -26,7 +27,7 @@ type Record struct {
 	Events    uint64 `json:"events,omitempty"`     // number of trace events; simulation only
 	Elapsed   int64  `json:"elapsed,omitempty"`    // duration of the run in ns; virtual time in simulation
 	Worked    int64  `json:"worked"`               // wall-clock time that the worker spent on the run, in ns
-	Version   string `json:"version,omitempty"`    // version reported by the system under test; "" in simulation
+	Version   string `json:"version,omitempty"`    // version of the system under test; "" in simulation
 	At        int64  `json:"at,omitempty"`         // when the record was written, in Unix seconds
 
 	// Judged is true if the run reached a verdict. NotPassed holds the status of each
@@ -44,7 +45,11 @@ type Record struct {
 	Acks     int64        `json:"acks,omitempty"`    // messages that the target acknowledged
 	Latency  int64        `json:"latency,omitempty"` // p99 latency of acked sends that overlapped a fault, in ns
 
-	MissedFaults map[faults.Reason]int64 `json:"missed_faults,omitempty"` // planned faults that did not take effect, by reason
+	MissedFaults map[faults.Reason]int64 `json:"missed_faults,omitempty"`  // planned faults that did not take effect, by reason
+	FaultsByRole map[string]int64        `json:"faults_by_role,omitempty"` // faults that took effect; see FaultOnRole
+
+	Gaps      []subject.Gap `json:"not_tested,omitempty"` // what the run left out; empty in simulation
+	Rewritten []string      `json:"rewritten,omitempty"`  // parts of the subject that first changed during this run
 
 	Dir string `json:"dir,omitempty"` // run directory, relative to the campaign directory; "" if not kept
 }
@@ -56,6 +61,7 @@ type Violation struct {
 	Code     string `json:"code,omitempty"` // identifier of the cause; missing in older records
 	At       int64  `json:"at"`             // time since the run started, in ns
 	Detail   string `json:"detail"`
+	Bug      string `json:"known_bug,omitempty"` // ID of the known bug that it matches
 }
 
 // Identified returns the violation with its cause's code and description as this release

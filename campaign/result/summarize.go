@@ -13,6 +13,7 @@ import (
 	"pestle/faults"
 	"pestle/internal/format"
 	"pestle/reports"
+	"pestle/reports/subject"
 	"pestle/scenarios"
 )
 
@@ -33,8 +34,9 @@ type About struct {
 // Asked describes a scenario that the campaign was asked to run.
 type Asked struct {
 	Name, File, World string
-	Target            string   // kind of the system under test
-	Required          []string // slugs of the required properties; empty means all applicable ones
+	Target            string           // kind of the system under test
+	Required          []string         // slugs of the required properties; empty means all applicable ones
+	Subject           *subject.Subject // what it tests; may be nil
 }
 
 // Summarize computes a campaign's summary from its run records, which may be in any order.
@@ -58,8 +60,9 @@ func Summarize(about About, records []Record) Campaign {
 	c := Campaign{
 		Schema: Schema, Command: about.Command, Started: about.Started, Ended: about.Ended, Error: about.Error,
 		From: about.From, Seeds: about.Seeds, Settings: orEmpty(about.Settings),
-		Scenarios: s.scenarios(), Environment: about.Environment, Newest: newest(s.records),
+		Scenarios: s.scenarios(), Environment: about.Environment,
 	}
+	c.Oldest, c.Newest = timeSpan(s.records)
 	for _, scenario := range c.Scenarios {
 		c.Runs.add(scenario.Runs)
 	}
@@ -103,6 +106,9 @@ func (s *summary) scenarios() []Scenario {
 	list := []Scenario{}
 	for _, asked := range s.Scenarios {
 		scenario := Scenario{Name: asked.Name, File: asked.File, World: asked.World, Target: asked.Target, Faults: []FaultCount{}}
+		if asked.Subject != nil {
+			scenario.Subject = new(*asked.Subject)
+		}
 		for _, entry := range checker.Catalog() {
 			scenario.Properties = append(scenario.Properties, Property{
 				Slug: entry.Slug, Class: entry.Class,
@@ -128,24 +134,38 @@ func (s *summary) recovery(r *Record) *Recovery {
 	return &Recovery{Scenario: r.Scenario, Seed: r.Seed, Kind: r.Recovery.Kind, Took: r.Recovery.Took, Command: s.reproduce(r)}
 }
 
-// newest returns the time of the newest record in RFC 3339 format, or "" if unknown.
-func newest(records []*Record) string {
-	at := int64(0)
+// timeSpan returns the times of the oldest and the newest record in RFC 3339 format, or "" if
+// they are unknown.
+func timeSpan(records []*Record) (oldest, newest string) {
+	var first, last int64
 	for _, r := range records {
-		at = max(at, r.At)
+		if r.At != 0 {
+			first, last = min(cmp.Or(first, r.At), r.At), max(last, r.At)
+		}
 	}
-	if at == 0 {
-		return ""
+	if last == 0 {
+		return "", ""
 	}
-	return time.Unix(at, 0).UTC().Format(time.RFC3339)
+	return time.Unix(first, 0).UTC().Format(time.RFC3339), time.Unix(last, 0).UTC().Format(time.RFC3339)
 }
 
 func (s *Scenario) count(r *Record) {
 	s.Runs.add(one(r.Outcome))
+	if s.Subject != nil {
+		r.AddTo(s.Subject)
+	}
 	if !r.Judged || r.Outcome == reports.HarnessError {
 		return
 	}
 	s.Acks += r.Acks
+	for name, times := range r.FaultsByRole {
+		s.FaultsByRole = addCount(s.FaultsByRole, name, times)
+	}
+	for i, v := range r.Violations {
+		if v.Bug != "" && !slices.ContainsFunc(r.Violations[:i], func(o Violation) bool { return o.Bug == v.Bug }) {
+			s.KnownBugs = addCount(s.KnownBugs, v.Bug, 1)
+		}
+	}
 	for _, f := range r.Faults {
 		i, known := slices.BinarySearchFunc(s.Faults, f.Kind, func(c FaultCount, kind string) int { return cmp.Compare(c.Kind, kind) })
 		if !known {
@@ -211,7 +231,7 @@ func (s *summary) findings() []Finding {
 			return cmp.Compare(s.index[a.Scenario], s.index[b.Scenario])
 		})
 		f := Finding{
-			Fingerprint: g.name(), Property: g.property, Class: classOf(g.property), Cause: g.cause, Code: g.code,
+			Fingerprint: g.name(), Property: g.property, Class: classOf(g.property), Cause: g.cause, Code: g.code, Bug: g.bug,
 			Rate: rate.Of(int64(len(g.runs)), withVerdict), PerWhere: []Where{}, AlsoSeen: g.alsoSeen(),
 			First: s.example(g, first),
 		}
@@ -332,6 +352,9 @@ func (s *summary) notExercised(c Cover) NotExercised {
 	return n
 }
 
+// fewRuns is the number of runs below which the bound is too weak to be worth a sentence.
+const fewRuns = 10
+
 // bound estimates an upper bound on the failure rate with the statistical rule of three.
 func bound(runs Outcomes) Bound {
 	switch n := runs.Passed; {
@@ -339,6 +362,8 @@ func bound(runs Outcomes) Bound {
 		return Bound{Text: fmt.Sprintf("%d of %s with a verdict failed: see the findings for their rates", runs.Failed, format.Counted(runs.withVerdict(), "run"))}
 	case n < 3:
 		return Bound{Runs: n, Text: fmt.Sprintf("no failures, but too few passing runs (%d) to estimate a failure rate", n)}
+	case n < fewRuns:
+		return Bound{Runs: n, PerMillion: (3*rate.Million + n - 1) / n, Text: fmt.Sprintf("no failures in %d runs, which are too few to rule out a rare failure", n)}
 	default:
 		return Bound{
 			Runs: n, PerMillion: (3*rate.Million + n - 1) / n,
@@ -393,6 +418,9 @@ func status(c *Campaign) (reports.Outcome, string) {
 		return reports.Inconclusive, "no run finished"
 	case c.Ended == EndedInterrupted:
 		return reports.Inconclusive, fmt.Sprintf("interrupted after %d of %d runs", runs.Done, asked)
+	}
+	if i := slices.IndexFunc(c.Scenarios, func(s Scenario) bool { return s.Runs.Done == 0 }); i >= 0 {
+		return reports.Inconclusive, "no run of the scenario " + c.Scenarios[i].Name + " finished"
 	}
 	return reports.Passed, ""
 }

@@ -105,6 +105,9 @@ func headline(b *strings.Builder, c Campaign, color bool) {
 		fmt.Fprintf(b, ", %s per minute with %s", format.Number(c.Throughput.PerMinute), format.Counted(int64(c.Throughput.Workers), "worker"))
 	}
 	b.WriteString("\n")
+	if note := c.ReuseNote(); note != "" {
+		fmt.Fprintf(b, "%s\n", reports.Wrap(format.Printable(note), 0))
+	}
 	b.WriteString(c.FaultSummary.Text())
 }
 
@@ -140,6 +143,9 @@ func (p Property) Applicable() bool { return p.Passed+p.Failed+p.Inconclusive > 
 // prints only the properties that were violated, or are required and applicable.
 func table(b *strings.Builder, s Scenario, verbose bool) {
 	fmt.Fprintf(b, "\n%s in %s: %s\n", format.Printable(s.Name), s.World, s.Runs.Text())
+	if s.Runs.Done > 0 {
+		printSubject(b, s.Subject)
+	}
 	var rows []Property
 	width := 0
 	for _, p := range s.Properties {
@@ -165,12 +171,15 @@ func finding(b *strings.Builder, dir string, number int, f Finding) {
 		return
 	}
 	fmt.Fprintf(b, "\nfinding %d  %s: %s (fingerprint %s)\n  rate      %s\n", number, f.Property, format.Printable(f.Cause), format.Printable(f.Fingerprint), f.Rate)
+	if f.Bug != "" {
+		fmt.Fprintf(b, "  known     %s\n", format.Printable(f.Known().String()))
+	}
 	for _, s := range f.AlsoSeen {
 		alone := ""
 		if s.Alone > 0 {
 			alone = fmt.Sprintf(" (%s without the main violation)", format.Number(s.Alone))
 		}
-		fmt.Fprintf(b, "  also      in %s%s: %s: %s\n", format.Counted(s.Runs, "run"), alone, s.Property, format.Printable(s.Cause))
+		fmt.Fprintf(b, "  also      in %s%s: %s: %s\n", format.Counted(s.Runs, "run"), alone, s.Property, format.Printable(s.Cause+f.Remark(s)))
 	}
 	example(b, dir, "first", f.First)
 	if f.Shortest.Seed != f.First.Seed || f.Shortest.Scenario != f.First.Scenario {

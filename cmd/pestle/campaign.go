@@ -37,6 +37,7 @@ type campaignFlags struct {
 	out          string
 	json         bool
 	shard        string
+	subject      subjectLabel
 
 	interruptedCode int
 	verbose         bool
@@ -71,7 +72,8 @@ and names the faults that need root. It prints its expected duration; a simulate
 campaign measures that on its first runs.
 
 To resume an interrupted or killed campaign, run the same command with the same
---out.
+--out. It reuses the finished runs, and refuses to if the system's version, your
+programs or --subject have changed. See docs/reference/subject.md.
 
 In the process world, the first run measures its CPU time and memory, and as many
 others start as fit. Fewer run at once after a broker has waited for a CPU. Runs
@@ -117,6 +119,7 @@ func (f *campaignFlags) defineRuns(flags *pflag.FlagSet) {
 	flags.Uint64Var(&f.from, "from", 1, "first seed to run")
 	flags.StringVar(&f.world, "world", "", "where to run: sim, process, docker or vm (default: the first one that each scenario lists)")
 	flags.StringArrayVar(&f.set, "set", nil, "override a scenario key, as path=value; may be repeated")
+	flags.Var(&f.subject, "subject", subjectUsage)
 }
 
 func runCampaign(cmd *cobra.Command, args []string, f campaignFlags) error {
@@ -179,7 +182,7 @@ func (f campaignFlags) execute(cmd *cobra.Command, args []string, sources []flee
 	workers := f.workers(sources)
 	var unmeasured int64 // number of simulated runs whose duration is still to be announced
 	c, err := fleet.Run(cmd.Context(), fleet.Options{
-		Scenarios: sources, Settings: f.set, From: f.from, Seeds: f.seeds,
+		Scenarios: sources, Settings: f.set, Subject: string(f.subject), From: f.from, Seeds: f.seeds,
 		Parallel: workers, Adapt: f.parallel == 0, Budget: f.budget, UntilFinding: f.untilFinding, Shard: f.part, Merged: f.parts != nil, Parts: f.parts,
 		Shrink: shrinkFor, Dir: f.out, Worker: worker, Command: f.resumeCommand(args),
 		Reproduce: func(s fleet.Source, seed uint64) string {
@@ -207,6 +210,9 @@ func (f campaignFlags) execute(cmd *cobra.Command, args []string, sources []flee
 			show.campaign(p)
 		},
 		Failed: func(v result.Violation, command string) {
+			if v.Bug != "" {
+				v.Cause += " (known bug " + v.Bug + ")"
+			}
 			show.line("fail: %s: %s\n      %s", v.Property, v.Cause, command)
 		},
 	})
@@ -333,6 +339,9 @@ func (f campaignFlags) resumeCommand(args []string) string {
 	}
 	for _, s := range f.set {
 		line += " --set " + format.Quoted(s)
+	}
+	if f.subject != "" {
+		line += " --subject " + format.Quoted(string(f.subject))
 	}
 	return line + " --out " + format.Quoted(f.out)
 }

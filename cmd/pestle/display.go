@@ -124,8 +124,11 @@ func waitingFor(p driver.Progress) string {
 
 // campaign shows a campaign's progress. Updates are rate-limited.
 func (d *display) campaign(p fleet.Progress) {
-	now := time.Now()
-	if now.Sub(d.Shown) < d.Interval() && p.Doing == d.phase {
+	now, interval := time.Now(), d.Interval()
+	if !d.Terminal { // a log gets fewer lines the longer the campaign runs
+		interval = min(max(p.Elapsed/2, briefDelay/2), briefInterval)
+	}
+	if now.Sub(d.Shown) < interval && p.Doing == d.phase {
 		return
 	}
 	d.Shown, d.phase = now, p.Doing

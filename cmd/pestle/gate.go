@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -21,6 +22,7 @@ func gateCommand() *cobra.Command {
 	var (
 		policy, out string
 		asJSON      bool
+		label       subjectLabel
 	)
 	cmd := &cobra.Command{
 		Use:   "gate --policy FILE CAMPAIGN…",
@@ -32,6 +34,10 @@ runs no tests. It ignores history.db among its arguments, so campaigns/* works. 
 campaign that was interrupted or lacks a shard counts as not enough evidence.
 An inconclusive run is no evidence, and by default at most 10 % of a scenario's
 runs may be inconclusive.
+
+The decision starts with what was tested and what was not. A fault that was
+replaced by a weaker one, or a program that has changed since its campaign, blocks
+the gate until the policy accepts it.
 
 A minimal policy:
 
@@ -59,6 +65,7 @@ Exit codes: 0 green, 1 red, 2 a harness error, 3 not enough evidence,
 			if err != nil {
 				return err
 			}
+			p.Subject = cmp.Or(string(label), p.Subject)
 			dirs, err := campaignDirs(args)
 			if err != nil {
 				return err
@@ -69,6 +76,7 @@ Exit codes: 0 green, 1 red, 2 a harness error, 3 not enough evidence,
 	flags := cmd.Flags()
 	flags.StringVar(&policy, "policy", "", "policy `file` (YAML)")
 	flags.StringVar(&out, "out", "", "`directory` for the HTML, JSON, JUnit, SARIF and Markdown reports")
+	flags.Var(&label, "subject", "require that the campaigns were run with this --subject `label`")
 	flags.BoolVar(&asJSON, "json", false, "print the decision as the last line on standard output, as one JSON object")
 	if err := cmd.MarkFlagRequired("policy"); err != nil {
 		panic(err) // fails only if the flag is not defined

@@ -92,6 +92,9 @@ func (f campaignFlags) printManifest(cmd *cobra.Command, sources []fleet.Source)
 		return err
 	}
 	common := []string{fmt.Sprintf("--seeds=%d", f.seeds), fmt.Sprintf("--from=%d", f.from), "--world=" + campaign.WorldSim}
+	if f.subject != "" {
+		common = append(common, "--subject="+string(f.subject))
+	}
 	for _, s := range f.set {
 		common = append(common, "--set="+s)
 	}

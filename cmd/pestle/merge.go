@@ -19,7 +19,7 @@ func mergeCommand() *cobra.Command {
 		Short: "Combine the shards of a campaign into one campaign",
 		Long: `Merge combines the shards of a campaign (see pestle campaign --shard) and reports
 the same findings as a single machine would have. All shards must have been run
-by the same build with the same scenarios and settings.
+by the same build with the same scenarios, settings and subject.
 
 Merge exits with an error if a shard is missing, listed twice, still running or
 killed. If a shard stopped before its last seed, the result cannot be a pass:
@@ -78,6 +78,7 @@ func (f campaignFlags) merge(cmd *cobra.Command, parts *fleet.Parts) (result.Cam
 	warnIncomplete(newDisplay(cmd.ErrOrStderr()), parts)
 	first := parts.List[0]
 	f.parts, f.from, f.seeds, f.set = parts, parts.Range.From, parts.Range.Seeds, first.Settings
+	f.subject = subjectLabel(parts.Label())
 	var sources []fleet.Source
 	var files []string
 	for _, s := range first.Scenarios {

@@ -152,7 +152,7 @@ func (f campaignFlags) awaitShards(cmd *cobra.Command, sources []fleet.Source) (
 	if err != nil {
 		return nil, err
 	}
-	why, err := parts.Differs(fleet.Options{Scenarios: sources, Settings: f.set, Worker: worker})
+	why, err := parts.Differs(fleet.Options{Scenarios: sources, Settings: f.set, Subject: string(f.subject), Worker: worker})
 	if err == nil && why != "" {
 		err = fmt.Errorf("%s contains a different campaign: %s; generate the manifest again with a different --name or --out", f.out, why)
 	}

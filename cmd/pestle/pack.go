@@ -29,12 +29,14 @@ the finding, such as the same scenario on a fixed release. If either is missing,
 README says so, and pack prints the commands that measure it.
 
 Data directories and key files are never packed. Passwords, tokens and private keys
-that pack recognises in the other files are replaced by REDACTED. Look through the
-archive before you publish it.
+that pack recognises in the other files are replaced by REDACTED. Pack prints the
+plan's commands as it packed them. Read them, and look through the archive, before you
+publish it.
 
 For a run of the vm world, pack writes a second, larger archive with the kernel and
 every file that the guest read. With both, anyone who has QEMU replays the run
-exactly. Nothing in the second archive is redacted.
+exactly. Nothing in the second archive is redacted. Pack names your own files in it, and
+does not write it if one of them is private, unless you add --include-private.
 
 Exit codes: 0 packed, 2 the archive cannot be written, 64 the input has no such
 finding or cannot be read.`,
@@ -68,6 +70,7 @@ finding or cannot be read.`,
 	cmd.Flags().StringVar(&o.Finding, "finding", "", "the `fingerprint` of the finding (default: the most frequent one, or a run's main violation)")
 	cmd.Flags().StringVar(&o.Scenario, "scenario", "", "the scenario's `file`, if it has moved since the run")
 	cmd.Flags().StringVar(&o.Out, "out", "", "the `file` to write (default: finding-SCENARIO-SEED.tar.gz)")
+	cmd.Flags().BoolVar(&o.IncludePrivate, "include-private", false, "write the archive of a vm run's files even if some are private, such as ~/.pgpass")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the result, with the README, as one JSON object")
 	return cmd
 }
@@ -93,6 +96,20 @@ func printPacked(w io.Writer, r pack.Result) {
 	for _, sentence := range r.Warnings {
 		wrapped("warning", sentence)
 	}
+	list := func(label, title string, lines []string) {
+		const shown = 30
+		if len(lines) > 0 {
+			wrapped(label, title)
+		}
+		for _, line := range lines[:min(len(lines), shown)] {
+			verbatim("", "  "+line)
+		}
+		if len(lines) > shown {
+			verbatim("", fmt.Sprintf("  and %d more, which --json lists", len(lines)-shown))
+		}
+	}
+	list("review", "Check the packed commands and variables for secrets that Pestle does not recognise:", r.Commands)
+	list("review", "The image archive has these files besides installed software:", r.ImageFiles)
 	verbatim("archive", fmt.Sprintf("%s (%s, %s kB)", format.Path(r.Archive), format.Counted(int64(len(r.Files)), "file"), format.Number((r.Bytes+999)/1000)))
 	if r.Image != "" {
 		verbatim("image", format.Path(r.Image))

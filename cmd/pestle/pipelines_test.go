@@ -196,7 +196,8 @@ func (r *ciRunner) startJob() {
 // shell runs a script in the workspace, and reports whether it succeeded.
 func (r *ciRunner) shell(script string, variables map[string]string) bool {
 	cmd := exec.CommandContext(r.t.Context(), "bash", "-e", "-c", script)
-	cmd.Dir, cmd.Env = r.workspace, append(os.Environ(), "GOFLAGS=", "PATH="+r.path)
+	cmd.Dir, cmd.Env = r.workspace, append(os.Environ(), "GOFLAGS=", "PATH="+r.path,
+		"GITHUB_SHA=0a1b2c3", "CI_COMMIT_SHA=0a1b2c3", "GITHUB_RUN_NUMBER=0", "CI_PIPELINE_IID=0")
 	for name, value := range variables {
 		cmd.Env = append(cmd.Env, name+"="+value)
 	}

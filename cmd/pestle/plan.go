@@ -20,7 +20,8 @@ func planCommand() *cobra.Command {
 		Short: "Show the plan of a seed without running it",
 		Long: `Plan expands a scenario with a seed and prints a summary: the brokers and
 clients, the time and target of each fault, and the hash that identifies the
-plan. The same scenario and seed give the same plan on every machine.
+plan. The same scenario and seed give the same plan, unless a power loss becomes a
+kill because Pestle is not root.
 
 With --json, the full plan is written to standard output in the format of a
 run's plan.json, and the summary is written to standard error.`,

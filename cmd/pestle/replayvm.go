@@ -30,6 +30,8 @@ func unfinishedRun(run string) reports.VerdictFile {
 // checkEmulated checks the flags that apply only to a run of the vm world.
 func (f replayFlags) checkEmulated(run string, recorded reports.VerdictFile) error {
 	switch {
+	case recorded.VM != nil && !f.current && !hasFile(run, rundir.ImageName):
+		return fmt.Errorf("%s has no %s, so it cannot be replayed exactly; add --current to use this machine's files", run, rundir.ImageName)
 	case f.at == "" && f.exec == "" && !f.current:
 		return nil
 	case recorded.VM == nil:
@@ -51,6 +53,9 @@ func compareEmulated(out io.Writer, run string, recorded reports.VerdictFile, re
 		return nil, nil // the summary says why the guest did not start
 	case recorded.Partial || replayed.Run.Partial:
 		return []string{"An interrupted run does not repeat, so the histories were not compared."}, nil
+	}
+	if !hasFile(run, rundir.ImageName) { // pack leaves out an image with private files
+		return []string{"The recorded run has no image, so the histories were not compared."}, nil
 	}
 	c, err := compareInputsAndEvents(run, recorded, replayed.Dir, vm.Whole)
 	if err != nil {

@@ -31,7 +31,8 @@ type runFlags struct {
 	plant string
 	outputFlags
 
-	shrink time.Duration
+	shrink  time.Duration
+	subject subjectLabel
 }
 
 func runCommand() *cobra.Command {
@@ -69,6 +70,7 @@ had a violation, otherwise 2 if any had a harness error, otherwise 3 or 0.`,
 	flags.DurationVar(&f.shrink, "shrink", time.Minute, "CPU time to spend on finding the smallest failing run; 0 disables the search")
 	flags.StringVar(&f.plant, "plant", "", "require a binary built with the planted bug `name` (see pestle selftest)")
 	flags.StringVar(&f.out, "out", "", "run directory (default runs/<scenario>-<seed>-<time>)")
+	flags.Var(&f.subject, "subject", subjectUsage)
 	f.register(cmd)
 	return cmd
 }
@@ -104,7 +106,7 @@ func runSeeds(cmd *cobra.Command, name string, f runFlags) error {
 		}
 		show := newRunDisplay(cmd.ErrOrStderr(), f.verbose)
 		options := campaign.Options{
-			World: world, Noise: f.noise, Dir: f.out, Command: reproduce(name, seed, f),
+			World: world, Noise: f.noise, Dir: f.out, Command: reproduce(name, seed, f), Subject: string(f.subject),
 			Lineage: campaign.Lineage{Settings: append([]string{}, f.set...)},
 		}
 		if seed == first {

@@ -25,7 +25,8 @@ func serveCommand() *cobra.Command {
 		Short: "Show runs, campaigns, findings and trends in a browser",
 		Long: `Serve starts a web server that shows the campaigns, single runs, finding trends and
 gate decisions in FOLDER (default "runs"). Running campaigns update live. The only
-file it writes is FOLDER/history.db, as pestle history does.
+file it writes is FOLDER/history.db, as pestle history does. It creates FOLDER if
+the first campaign has not done so yet.
 
 By default the server accepts only local connections. To listen on another address,
 set ` + tokenVariable + `; browsers then ask for that token as the password. The token
@@ -48,6 +49,9 @@ is sent unencrypted, so use a TLS proxy on untrusted networks.`,
 			defer listener.Close() // for early returns; the server also closes the listener
 			if !listener.Addr().(*net.TCPAddr).IP.IsLoopback() && token == "" {
 				return fmt.Errorf("--listen %s: this address is reachable from other machines; set %s to a password for visitors", listen, tokenVariable)
+			}
+			if os.Mkdir(folder, 0o755) == nil { // Open reports a folder that is still missing
+				fmt.Fprintf(cmd.ErrOrStderr(), "created %s, which has no campaigns yet\n", folder)
 			}
 			s, err := site.Open(folder, token)
 			if err != nil {

@@ -11,8 +11,11 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
+
+	"pestle/internal/secret"
 )
 
 // Subject is what a run, or all runs of one scenario in a campaign, tested.
@@ -149,4 +152,31 @@ func (s Subject) Caveat() string {
 		return ""
 	}
 	return "Pestle cannot tell whether these have changed: " + strings.Join(list, "; ") + "."
+}
+
+// AddReportedVersion takes the version that a broker reported, if none is known yet.
+func (s *Subject) AddReportedVersion(version string) {
+	if s.Version == "" && !strings.HasPrefix(version, "unknown") {
+		s.Version = version
+	}
+}
+
+// Replaced names the gaps in which a weaker fault ran.
+func (s Subject) Replaced() (names []string) {
+	for _, g := range s.Gaps {
+		if g.Replaced {
+			names = append(names, g.Name)
+		}
+	}
+	return names
+}
+
+var mentionsSecret = regexp.MustCompile(`(?i)pass|pwd|secret|token|credential|auth|api.?key|://[^/\s]*@|\W-[aup]\b`)
+
+// HideSecret returns a setting, written name=value, without its value if that may hold a secret.
+func HideSecret(setting string) string {
+	if name, _, _ := strings.Cut(setting, "="); mentionsSecret.MatchString(setting) || secret.ContainsToken(setting) {
+		return name + "=(hidden)"
+	}
+	return setting
 }

@@ -23,7 +23,7 @@ type content struct {
 	digest      string
 	interpreter string   // the program in its #! line, or ""
 	mentions    []string // names of data files in its text
-	pestles     bool     // it is a scenario, a policy or a result of Pestle, or is still empty
+	pestles     bool     // it is a scenario, a policy, a result or a script that starts a campaign, or is still empty
 }
 
 // largeFiles maps a fileVersion to its content, because a campaign scans after every run.
@@ -35,6 +35,8 @@ type fileVersion struct {
 }
 
 var pestleDocument = regexp.MustCompile(`\A\s*(\z|\{\s*"schema": ?\d)|(?m)^(targets:(?s:.*)\bproperties|target:(?s:.*)\b(kind|file)):`)
+
+var pestleCall = regexp.MustCompile(`(?m)^[^#\n]* (campaign .*--seeds|gate .*--policy)`)
 
 func readContent(path string) (content, error) {
 	file, err := os.Open(path)
@@ -55,7 +57,7 @@ func readContent(path string) (content, error) {
 	sum, class := sha256.Sum256(text), classify(info)
 	return content{
 		digest: hex.EncodeToString(sum[:]), interpreter: interpreterOf(text), mentions: mentionsIn(text),
-		pestles: (class == data || class == configuration) && pestleDocument.Match(text),
+		pestles: (class == data || class == configuration) && pestleDocument.Match(text) || filepath.Ext(path) == ".sh" && pestleCall.Match(text),
 	}, err
 }
 

@@ -95,7 +95,7 @@ func (s *Scan) addTree(root string) {
 		if !ok || c.pestles {
 			continue
 		}
-		if f.class == code && filepath.Ext(f.path) != ".sh" { // a script that no command names probably calls Pestle
+		if f.class == code {
 			s.noteMentions(c)
 		}
 		inside, _ := filepath.Rel(root, f.path) // both are absolute

@@ -65,10 +65,13 @@ func (s *Sample) add(outcome reports.Outcome, version string, found bool) {
 // versionOf returns the version of the system under test. A simulated run records only that
 // the broker was part of the harness, which means nothing to the reader of an archive.
 func versionOf(run reports.Run) string {
-	if !worlds.IsSimulated(run.World) {
-		return run.Environment.Target
+	switch {
+	case worlds.IsSimulated(run.World):
+		return strings.TrimSpace(run.Environment.Pestle + " (simulated)")
+	case run.Subject != nil: // a broker may report the version of the protocol that it speaks
+		return run.Subject.Version
 	}
-	return strings.TrimSpace(run.Environment.Pestle + " (simulated)")
+	return run.Environment.Target
 }
 
 func isCampaign(dir string) bool {

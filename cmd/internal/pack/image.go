@@ -9,6 +9,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"pestle/internal/format"
@@ -18,7 +19,7 @@ import (
 
 // addImage adds the list of a vm run's inputs, and finds their contents. Those go into a second
 // archive, because they exceed the size of an attachment and cannot be redacted.
-func (p *packer) addImage(Options) error {
+func (p *packer) addImage(o Options) error {
 	if p.finding.Run.VM == nil {
 		return nil
 	}
@@ -28,6 +29,23 @@ func (p *packer) addImage(Options) error {
 	}
 	if p.contents, err = vm.Contents(p.finding.Dir); err != nil {
 		return err
+	}
+	image, _, err := vm.ReadImage(p.finding.Dir)
+	if err != nil {
+		return err
+	}
+	if slices.ContainsFunc(p.finding.Plan.Target.Auth.Files(), func(file string) bool {
+		real, _ := filepath.EvalSymlinks(file) // a file that is gone has only its recorded name
+		return image.Files[file].Hash != "" || image.Files[real].Hash != ""
+	}) {
+		p.omit("The files for an exact replay are left out, because they include those of target.auth.")
+		return nil
+	}
+	personal, private := image.PersonalFiles()
+	if len(private) > 0 && !o.IncludePrivate { // the list is left out too, because it has their hashes
+		p.omit("The files for an exact replay are left out, because some are private.")
+		p.Warnings = append(p.Warnings, "The guest read these private files: "+strings.Join(private, ", ")+". To pack them, unredacted, add --include-private.")
+		return nil
 	}
 	p.add(rundir.ImageName, list)
 	for _, c := range p.contents {
@@ -40,6 +58,14 @@ func (p *packer) addImage(Options) error {
 	if _, err := os.Lstat(p.Image); err == nil {
 		return fmt.Errorf("%s exists already; remove it, or name another file with --out", p.Image)
 	}
+	p.ImageFiles, p.imageMode = personal, 0o644
+	if len(private) > 0 {
+		p.imageMode = 0o600
+		p.Warnings = append(p.Warnings, "The image archive has private files: "+strings.Join(private, ", ")+".")
+	}
+	if p.planRedacted {
+		p.Warnings = append(p.Warnings, redactedReplay)
+	}
 	p.Warnings = append(p.Warnings, "The image archive holds, unredacted, every file of this machine that the guest read. They are the entries of vm.json that have a hash.")
 	return nil
 }
@@ -49,7 +75,7 @@ func (p *packer) writeImage() error {
 	if p.Image == "" {
 		return nil
 	}
-	file, err := os.OpenFile(p.Image, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	file, err := os.OpenFile(p.Image, os.O_WRONLY|os.O_CREATE|os.O_EXCL, p.imageMode)
 	if err != nil {
 		return err
 	}
@@ -82,11 +108,17 @@ func (p *packer) writeContents(to io.Writer) error {
 	return errors.Join(archive.Close(), compressed.Close())
 }
 
+const redactedReplay = "The plan was redacted, so a replay is not exact: it reports DIFFERENT, and may not fail."
+
 func (p *packer) describeExactReplay(m *markdown) {
 	m.code("sh",
 		"tar xzf "+format.QuotedPath(filepath.Base(p.Archive)),
 		"tar xzf "+format.QuotedPath(filepath.Base(p.Image)),
 		"pestle replay "+p.name)
-	m.paragraph("The run was recorded in an emulated machine, with QEMU " + p.finding.Run.VM.QEMU + ". With that version it repeats event for event. " +
-		"It needs Linux on x86-64 and no root. The second archive has the kernel and all programs of the run.")
+	promise := "With that version it repeats event for event."
+	if p.planRedacted {
+		promise = redactedReplay
+	}
+	m.paragraph("The run was recorded in an emulated machine, with QEMU " + p.finding.Run.VM.QEMU + ". " + promise +
+		" It needs Linux on x86-64 and no root. The second archive has the kernel and all programs of the run.")
 }

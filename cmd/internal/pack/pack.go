@@ -57,6 +57,8 @@ type Options struct {
 	Control  string // a run or campaign that should not show the finding; may be ""
 	Scenario string // the scenario of the run; "" to look for it
 	Out      string // path of the archive; "" for a name in the current directory
+
+	IncludePrivate bool // write the image archive even if it has private files
 }
 
 // Result describes an archive. It is the output of `pestle pack --json`.
@@ -78,6 +80,10 @@ type Result struct {
 	// Image is the path of a second archive, with the files that replay a run of the vm world
 	// exactly. It is absent for other runs.
 	Image string `json:"image,omitempty"`
+	// ImageFiles lists the files in that archive that are not installed software.
+	ImageFiles []string `json:"image_files,omitempty"`
+	// Commands lists the commands and variables of the plan as they were packed, for review.
+	Commands []string `json:"commands,omitempty"`
 }
 
 // ErrWrite marks a failure to write the archive, as opposed to a problem with the input.
@@ -86,14 +92,17 @@ var ErrWrite = errors.New("cannot write the archive")
 // packer assembles one archive.
 type packer struct {
 	Result
-	finding  finding
-	settings []string // the run's --set arguments
-	scenario string   // the scenario's name on this machine; "" if it was not found
-	name     string   // of the directory in the archive
-	redactor redactor
-	files    map[string][]byte // by path in that directory
-	size     int
-	contents []vm.Content // the files of Result.Image
+	finding   finding
+	settings  []string // the run's --set arguments
+	scenario  string   // the scenario's name on this machine; "" if it was not found
+	name      string   // of the directory in the archive
+	redactor  redactor
+	files     map[string][]byte // by path in that directory
+	size      int
+	contents  []vm.Content // the files of Result.Image
+	imageMode fs.FileMode
+
+	planRedacted bool
 }
 
 // Write packs a finding. It does not replace an existing file.
@@ -117,6 +126,7 @@ func Write(o Options) (Result, error) {
 		}
 	}
 	p.advise()
+	p.Commands = p.packedCommands()
 	p.Title = p.redactor.text(p.title())
 	p.Readme = p.redactor.text(p.readme())
 	p.add(readmeName, []byte(p.Readme))
@@ -218,7 +228,8 @@ func (p *packer) addRunFiles(Options) error {
 			p.add(name, p.redactor.json(data))
 		}
 		if name == rundir.PlanName && !bytes.Equal(data, p.files[name]) {
-			p.omit("Secrets in the plan are replaced by %s. Put in your own values before you reproduce the run.", hidden)
+			p.planRedacted = true
+			p.omit("The secrets that Pestle recognises in the plan are replaced by %s. Put in your own values before you reproduce the run.", hidden)
 		}
 	}
 	for _, pattern := range []string{"*.conf", "*.properties", "rabbitmq/*.conf"} {
@@ -244,6 +255,7 @@ func (p *packer) addScenario(o Options) error {
 	switch {
 	case err == nil:
 		p.scenario = name
+		p.redactor.learnCommands(string(source))
 		p.add(scenarioName, []byte(p.redactor.text(string(source))))
 	case o.Scenario != "":
 		return fmt.Errorf("--scenario %s: %w", o.Scenario, err)

@@ -331,7 +331,9 @@ func (p *packer) describeReproduction(m *markdown) {
 			lines = append(lines, "pestle systems install "+format.Quoted(f.Plan.Target.Kind+"@"+release))
 		}
 	}
-	if p.scenario == "" {
+	if p.scenario == "" && f.Run.VM != nil {
+		lines = append(lines, "pestle replay . --current")
+	} else if p.scenario == "" {
 		lines = append(lines, "pestle replay .")
 	} else {
 		command := fmt.Sprintf("pestle run %s --seed %d%s", scenarioName, f.Run.Seed, p.flags(p.release()))

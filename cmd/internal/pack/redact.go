@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"html"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,18 +17,19 @@ const hidden = "REDACTED"
 
 // secretName matches the name of a key, flag or variable whose value is a secret. The word
 // must end the name, so that --token-file and auth_timeout keep their values.
-const secretName = `(?:password|passwd|passphrase|requirepass|masterauth|[_.-]pass|[_.-]auth|secret|token|cookie|credentials?|(?:api|access|secret|private)[_.-]?key|jaas\.config)`
+const secretName = `(?:password|passwd|passphrase|requirepass|masterauth|sshpass|[_.-]pwd|[_.-]pass|[_.-]auth|secret|token|cookie|credentials?|(?:api|access|secret|private)[_.-]?key|jaas\.config)`
 
 // secretValue matches a quoted text or a word.
 const secretValue = `(?:(\\?")(?:[^"\\\n]|\\[^"\n])*\\?"|(')[^'\n]*'|[^\s"',;&\\]+)`
 
 var (
 	// mayHoldSecret lists parts of all the patterns below, to skip most lines quickly.
-	mayHoldSecret = []string{"pass", "auth", "secret", "token", "cookie", "credential", "key", "jaas", "bearer", "://", "pestle_"}
+	mayHoldSecret = []string{"pass", "pwd", "auth", "secret", "token", "cookie", "credential", "key", "jaas", "bearer", "://", "pestle_"}
 
 	assignment = regexp.MustCompile(`(?i)(` + secretName + `\\?["']?[ \t]*[=:][ \t]*|(?:(?:^|[\s'"\[])--?(?:[\w.-]*` + secretName + `|pass|auth)|^[ \t]*(?:requirepass|masterauth))["']?,?[ \t]+|` +
 		`--(?:pass|auth)=|\bbearer[ \t]+|authorization["']?[=:][ \t]*["']?basic[ \t]+)` + secretValue)
 	urlPassword = regexp.MustCompile(`://[^\s/@:"]*:([^\s/@"]+)@`)
+	urlToken    = regexp.MustCompile(`\b((?:nats|tls|wss?|https?|rediss?)://)([^\s/@:"]+)@`) // with these schemes, a lone name is a token
 	privateKey  = regexp.MustCompile(`(?s)-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(-----END [A-Z ]*PRIVATE KEY-----|$)`)
 
 	secretKey  = regexp.MustCompile(`(?i)` + secretName + `$`)
@@ -43,16 +45,37 @@ const minKnownSecret = 6
 // redactor replaces secrets in text. While learning, it remembers them, to replace them later
 // even where nothing marks them as secret.
 type redactor struct {
-	learning bool
-	known    []string
+	learning  bool
+	known     []string
+	arguments map[argument]*regexp.Regexp
 }
 
 // learn remembers the secrets in a JSON file.
 func (r *redactor) learn(data []byte) {
 	r.learning = true
 	r.json(data)
+	r.learnCommands(string(data))
+}
+
+// learnCommands remembers the secrets in the commands of a JSON or YAML file.
+func (r *redactor) learnCommands(text string) {
+	r.learning = true
+	for _, a := range secretArguments(text, listWord) {
+		r.foundArgument(a)
+	}
 	r.learning = false
 	slices.SortFunc(r.known, func(a, b string) int { return len(b) - len(a) }) // one secret may contain another
+}
+
+func (r *redactor) foundArgument(a argument) {
+	if !r.learning || r.arguments[a] != nil {
+		return
+	}
+	if r.arguments == nil {
+		r.arguments = map[argument]*regexp.Regexp{}
+	}
+	r.arguments[a] = a.pattern()
+	r.found(a.secret)
 }
 
 func (r *redactor) found(secret string) {
@@ -63,6 +86,11 @@ func (r *redactor) found(secret string) {
 
 // suspect reports whether text may contain a secret.
 func (r *redactor) suspect(text string) bool {
+	for a := range r.arguments {
+		if strings.Contains(text, a.before) {
+			return true
+		}
+	}
 	lower := strings.ToLower(text)
 	return slices.ContainsFunc(mayHoldSecret, func(part string) bool { return strings.Contains(lower, part) }) ||
 		slices.ContainsFunc(r.known, func(secret string) bool { return strings.Contains(text, secret) })
@@ -72,6 +100,10 @@ func (r *redactor) suspect(text string) bool {
 func (r *redactor) text(text string) string {
 	if strings.Contains(text, "PRIVATE KEY-----") {
 		text = privateKey.ReplaceAllLiteralString(text, hidden)
+	}
+	longestFirst := func(a, b argument) int { return len(b.secret) - len(a.secret) }
+	for _, a := range slices.SortedFunc(maps.Keys(r.arguments), longestFirst) {
+		text = r.arguments[a].ReplaceAllString(text, "${1}"+hidden+"${2}")
 	}
 	var out strings.Builder
 	for line := range strings.Lines(text) {
@@ -96,6 +128,10 @@ func (r *redactor) line(line string) string {
 	for _, match := range urlPassword.FindAllStringSubmatch(line, -1) {
 		r.found(match[1])
 	}
+	for _, match := range urlToken.FindAllStringSubmatch(line, -1) {
+		r.found(match[2])
+	}
+	line = urlToken.ReplaceAllString(line, "${1}"+hidden+"@")
 	if !r.learning {
 		for _, secret := range r.known {
 			line = strings.ReplaceAll(line, secret, hidden)
@@ -117,8 +153,8 @@ func (r *redactor) json(data []byte) []byte {
 			value = string(literal[1 : len(literal)-1])
 		}
 		redacted := r.text(value)
-		if value != "" && (between == ":" && secretKey.MatchString(previous) || between == "," && secretFlag.MatchString(previous)) {
-			r.found(value)
+		if value != "" && (between == ":" && secretKey.MatchString(previous) || between == "," && (secretFlag.MatchString(previous) || r.arguments[argument{previous, value}] != nil)) {
+			r.foundArgument(argument{previous, value})
 			redacted = hidden
 		}
 		if previous = value; redacted != value {

@@ -1,0 +1,107 @@
+package archive
+
+import (
+	"database/sql"
+	"maps"
+	"slices"
+	"strings"
+
+	"pestle/campaign/result"
+	"pestle/reports/subject"
+)
+
+// This file keeps a weakened scenario from resolving a finding.
+
+// tested is what a campaign tested with one scenario. Unknown fields are empty.
+type tested struct {
+	subject string
+	recipe  string // changes with the scenario's file, and with the faults that were replaced
+	faults  string // the kinds of fault that took effect, alone and on each role, each followed by a comma
+}
+
+// noFaults is tested.faults if no fault took effect.
+const noFaults = ","
+
+func newTested(scenario, fileHash string, s *subject.Subject, records []result.Record) tested {
+	t := tested{recipe: fileHash}
+	if s != nil {
+		t.subject, t.recipe = s.String(), fileHash+strings.Join(s.Replaced(), ",")
+	}
+	effective := map[string]bool{}
+	for _, r := range records {
+		if r.Scenario != scenario {
+			continue
+		}
+		for _, f := range r.Faults {
+			if f.Effective > 0 {
+				effective[f.Kind] = true
+			}
+		}
+		for name := range r.FaultsByRole {
+			effective[name] = true
+		}
+	}
+	t.faults = strings.Join(slices.Sorted(maps.Keys(effective)), ",") + noFaults
+	return t
+}
+
+func (t importedDir) writeTested(tx *sql.Tx, campaign int64) error {
+	for scenario, s := range t.tested {
+		if _, err := tx.Exec("INSERT OR REPLACE INTO tested VALUES (?, ?, ?, ?, ?)", campaign, scenario, s.subject, s.recipe, s.faults); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// faults returns the faults that took effect in the round, and whether they are known.
+func (r *round) faults() (names []string, known bool) {
+	for i, one := range r.runs {
+		if i == 0 || one.campaign != r.runs[i-1].campaign {
+			names = append(names, strings.FieldsFunc(one.tested.faults, func(c rune) bool { return c == ',' })...)
+			known = known || one.tested.faults != ""
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names), known
+}
+
+// editedSince reports whether the round ran another scenario than an earlier one. Without the
+// hashes of their files, it looks for a seed that one build expanded to two plans.
+func (r *round) editedSince(earlier *round) bool {
+	if now, was := r.runs[0].tested.recipe, earlier.runs[0].tested.recipe; now != "" && was != "" {
+		return now != was
+	}
+	plan := func(r run) string { hash, _, _ := strings.Cut(r.inputs, "/"); return hash }
+	before := map[int64]run{}
+	for _, o := range earlier.runs {
+		before[o.seed] = o
+	}
+	return slices.ContainsFunc(r.runs, func(now run) bool {
+		was, ok := before[now.seed]
+		return ok && !was.shrunk && !now.shrunk && was.build == now.build && plan(was) != plan(now)
+	})
+}
+
+// changeSince describes how the round differs from the last one with a finding, and reports whether
+// it lacks some of that round's faults.
+func (r *round) changeSince(failed *round) (note string, weaker bool) {
+	first, was := r.runs[0], failed.runs[0].tested.subject
+	if !r.editedSince(failed) {
+		if now := first.tested.subject; now != was && now != "" && was != "" {
+			note = "the subject changed from " + was + " to " + now
+		}
+		return note, false
+	}
+	have, known := r.faults()
+	onRole := func(name string) bool { return strings.Contains(name, " ") }
+	missing, _ := failed.faults()
+	missing = slices.DeleteFunc(missing, func(name string) bool {
+		kind, _, _ := strings.Cut(name, " ")
+		return slices.Contains(have, name) || onRole(name) && (!slices.Contains(have, kind) || !slices.ContainsFunc(have, onRole))
+	})
+	if !known || len(missing) == 0 {
+		return "the scenario changed before " + first.part.Dir + ", so check that it can still show the finding", false
+	}
+	return "the faults changed: " + first.part.Dir + " had no " + strings.Join(missing, " or ") + ", so its runs do not count as clean", true
+}

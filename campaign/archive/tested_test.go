@@ -1,0 +1,31 @@
+package archive
+
+import (
+	"strings"
+	"testing"
+
+	"pestle/reports"
+)
+
+func TestAWeakerScenarioResolvesNothing(t *testing.T) {
+	before := tested{"redis 7", "a", "kill,kill on broker,"}
+	for _, c := range []struct {
+		after tested
+		state State
+		note  string
+	}{
+		{tested{"redis 8", "a", before.faults}, Resolved, "from redis 7 to redis 8"},
+		{tested{"redis 7", "b", before.faults}, Resolved, "the scenario changed"},
+		{tested{"redis 7", "b", "pause,pause on broker,"}, New, "had no kill,"},
+		{tested{"redis 7", "b", "kill,kill on producer,"}, New, "had no kill on broker"},
+		{tested{"redis 7", "b", noFaults}, New, "had no kill,"},
+	} {
+		runs := []run{{campaign: 1, whole: "1", tested: before, outcome: reports.Failed, findings: []string{"f"}, part: Part{At: 1}}}
+		for seed := range int64(20) {
+			runs = append(runs, run{campaign: 2, whole: "2", tested: c.after, outcome: reports.Passed, seed: seed, part: Part{At: 2 + seed}})
+		}
+		if _, found := trackFindings(runs, nil); found[0].State != c.state || !strings.Contains(found[0].Note, c.note) {
+			t.Errorf("after %v: %s, %q", c.after, found[0].State, found[0].Note)
+		}
+	}
+}

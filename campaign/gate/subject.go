@@ -1,0 +1,196 @@
+package gate
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"pestle/campaign"
+	"pestle/campaign/fleet"
+	"pestle/campaign/result"
+	"pestle/internal/rundir"
+	"pestle/reports"
+	"pestle/reports/subject"
+	"pestle/scenarios"
+)
+
+// This file checks that the campaigns tested what is to be released.
+
+// changedSubject is the value of the policy key accept for campaigns of an earlier subject.
+const changedSubject = "changed-subject"
+
+// deriveSubjects gives the scenarios of an earlier release the subjects that their runs show.
+func (c *Campaign) deriveSubjects() {
+	for i := range c.Scenarios {
+		s := &c.Scenarios[i]
+		if s.Subject != nil {
+			continue
+		}
+		s.Subject = &subject.Subject{System: s.Target, Unverified: []string{"the programs of campaigns by earlier releases of Pestle"}}
+		s.Unrecorded = append(s.Unrecorded, measureRoles)
+		var versions []string
+		for _, r := range c.records {
+			var own subject.Subject
+			if own.AddReportedVersion(r.Version); r.Scenario != s.Name || own.Version == "" {
+				continue
+			}
+			versions = append(versions, own.Version)
+			if plan, err := scenarios.ReadPlan(rundir.Plan(filepath.Join(c.Dir, r.Dir))); err == nil { // the run may have been deleted
+				s.Subject.AddGaps(campaign.PlannedGaps(plan)...)
+			}
+		}
+		slices.Sort(versions)
+		s.Subject.Version = strings.Join(slices.Compact(versions), versionSeparator)
+	}
+}
+
+const (
+	// measureRoles is in Scenario.Unrecorded if a release without subjects ran the scenario.
+	measureRoles = "role"
+	// versionSeparator joins the versions that such a release mixed in one campaign.
+	versionSeparator = " and "
+)
+
+// drift is how the files on the gate's machine differ from those that a scenario ran with.
+type drift struct {
+	edited            bool // the scenario's file differs
+	certain, possible subject.Changes
+}
+
+// driftOf compares a scenario of the campaign with the present files. The gate may run where
+// nothing is built or installed, so what is missing proves little.
+func (c *Campaign) driftOf(s result.Scenario) (d drift) {
+	hash, now := fleet.Present(s, c.Settings)
+	if d.edited = differ(hash, c.origin.texts[s.Name]); now == nil || s.Subject == nil {
+		return d
+	}
+	now.Label = s.Subject.Label
+	comparable := c.origin.machine == fleet.Machine() && !d.edited
+	for _, change := range now.ChangesSince(*s.Subject) {
+		ownBroker := change.Name == subject.VersionChange && now.Version == campaign.Environment().Pestle
+		switch gone := change.Digest == ""; {
+		case ownBroker, change.Installed && !change.Modified():
+		case change.Modified() && (comparable || !change.Installed), gone && comparable && !change.Writable:
+			d.certain = append(d.certain, change)
+		default:
+			d.possible = append(d.possible, change)
+		}
+	}
+	return d
+}
+
+// tested returns the scenario's subject.
+func (p part) tested() subject.Subject {
+	if p.Subject == nil {
+		return subject.Subject{System: p.Target}
+	}
+	return *p.Subject
+}
+
+func (g *evaluator) warn(c *Campaign, format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !strings.Contains(g.warnings[c], text) {
+		g.warnings[c] = strings.TrimSpace(g.warnings[c] + " " + text)
+	}
+}
+
+func (g *evaluator) checkSubjects() {
+	if g.Subject != "" {
+		g.require(g.counted, "", "subject", g.Subject, "run the campaign in a new directory, with --subject "+g.Subject, func(s subject.Subject) (string, bool) {
+			return cmp.Or(s.Label, "no label"), s.Label == g.Subject
+		})
+	}
+	for _, t := range g.Targets {
+		of := filter(g.counted, func(s part) bool { return s.Target == t.Kind && s.Runs.Done > 0 })
+		if t.Version != "" {
+			g.require(of, t.At, t.Kind+" version", t.Version, "test that version, and leave the other campaigns out", func(s subject.Subject) (string, bool) {
+				return s.Release(), strings.HasPrefix(s.Version+".", t.Version+".") && !strings.Contains(s.Version, versionSeparator)
+			})
+		}
+		for i, s := range of {
+			g.checkUnmixed(s, of[:i])
+			g.checkDrift(t, s)
+		}
+		g.checkReplaced(t, of)
+	}
+	if i := slices.IndexFunc(g.counted, func(s part) bool { return s.in.origin.otherBuild }); i >= 0 {
+		g.warn(g.counted[i].in, "%s was run by another binary of Pestle than this gate.", g.counted[i].in.Dir)
+	}
+}
+
+// require checks that every subject has the wanted value.
+func (g *evaluator) require(of []part, at, item, wanted, next string, has func(subject.Subject) (string, bool)) {
+	for _, s := range of {
+		if value, ok := has(s.tested()); !ok {
+			g.addResult(ruleSubject, reports.Failed, at, item, next, "%s in %s has %s, but %s is required", s.Name, s.in.Dir, value, wanted)
+			return
+		}
+	}
+	if len(of) > 0 {
+		g.addResult(ruleSubject, reports.Passed, at, item, "", "every run tested %s", wanted)
+	}
+}
+
+// checkUnmixed fails if runs of different subjects would be added up. Different scenarios may
+// choose different versions and programs, but not different contents of one file.
+func (g *evaluator) checkUnmixed(s part, earlier []part) {
+	if version := s.tested().Version; strings.Contains(version, versionSeparator) {
+		g.warn(s.in, "%s mixes runs of %s %s.", s.in.Dir, s.Target, version)
+	}
+	for _, o := range earlier {
+		changes := s.tested().ChangesSince(o.tested())
+		recorded := !slices.Contains(s.Unrecorded, measureRoles) && !slices.Contains(o.Unrecorded, measureRoles)
+		if !recorded || !s.sameAs(o) || s.originDiffers(o) != "" {
+			changes = slices.DeleteFunc(changes, func(c subject.Change) bool {
+				return !c.Modified() || c.Installed || c.Name != subject.LabelChange && filepath.Dir(s.File) != filepath.Dir(o.File)
+			})
+		}
+		switch {
+		case len(changes) > 0:
+			g.addResult(ruleSubject, reports.Failed, "", s.Name+" in "+s.in.Dir, "leave out the campaign of the subject that you do not release",
+				"it tested another subject than %s in %s: %s", o.Name, o.in.Dir, changes)
+			return
+		case recorded && differ(s.tested().Version, o.tested().Version):
+			g.warn(s.in, "The runs of %s and %s are added up.", o.tested().Release(), s.tested().Release())
+		}
+	}
+}
+
+// checkDrift reports what has changed since the campaign.
+func (g *evaluator) checkDrift(t Target, s part) {
+	d := s.in.drift[s.Name]
+	if d.edited {
+		g.outdated = true
+		g.warn(s.in, "Warning: %s has changed since %s ran it.", s.File, s.in.Dir)
+	}
+	if len(d.possible) > 0 {
+		g.warn(s.in, "Compared with %s, on this machine %s.", s.in.Dir, d.possible)
+	}
+	if len(d.certain) > 0 {
+		g.blockUnlessAccepted(t, changedSubject, ruleSubject, s.Name+" since "+s.in.Dir, "run the campaign again in an empty directory",
+			"The subject has changed since the campaign: "+d.certain.String()+".")
+	}
+}
+
+// checkReplaced reports each fault that a weaker one replaced.
+func (g *evaluator) checkReplaced(t Target, of []part) {
+	var all subject.Subject
+	for _, s := range of {
+		all.AddGaps(s.tested().Gaps...)
+	}
+	for _, gap := range all.Gaps {
+		if gap.Replaced {
+			g.blockUnlessAccepted(t, gap.Name, ruleReplaced, t.Kind+" without "+gap.Name, gap.Switch, gap.Reason)
+		}
+	}
+}
+
+func (g *evaluator) blockUnlessAccepted(t Target, name, rule, item, remedy, sentence string) {
+	if slices.Contains(t.Accept, name) {
+		g.addResult(rule, reports.Passed, t.At, item, "", "%s The policy accepts this.", sentence)
+		g.results[len(g.results)-1].Waived = true
+		return
+	}
+	g.addResult(rule, reports.Inconclusive, t.At, item, fmt.Sprintf("%s; or add accept: [%s] to the policy's target", remedy, name), "%s", sentence)
+}

@@ -1,0 +1,115 @@
+package gate
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"pestle/campaign/fleet"
+	"pestle/campaign/result"
+	"pestle/checker"
+	"pestle/reports"
+	"pestle/reports/subject"
+)
+
+// natsCampaign returns four recent runs in the vm world, after a change to them or their subject.
+func natsCampaign(from uint64, change func(*subject.Subject, []result.Record)) Campaign {
+	s := &subject.Subject{System: "nats", Version: "2.15.4", Label: "abc", Parts: []subject.Part{{Name: "file app.py", Digest: "1"}}}
+	var records []result.Record
+	for seed := from; seed < from+4; seed++ {
+		records = append(records, result.Record{
+			Scenario: "orders", Seed: seed, Outcome: reports.Passed, Judged: true, At: today.Unix(), PlanHash: fmt.Sprint(seed),
+			FaultsByRole: map[string]int64{"kill on producer": 1},
+		})
+	}
+	if change != nil {
+		change(s, records)
+	}
+	return Campaign{Dir: fmt.Sprint("from-", from), records: records, Campaign: result.Summarize(result.About{
+		From: from, Seeds: 4, Scenarios: []result.Asked{{Name: "orders", File: "orders.yaml", World: "vm", Target: "nats", Subject: s}}, Reproduce: func(int, uint64) string { return "" },
+	}, records)}
+}
+
+func TestTheGateKnowsWhatWasTested(t *testing.T) {
+	one := func(change func(*subject.Subject, []result.Record)) []Campaign {
+		return []Campaign{natsCampaign(1, change)}
+	}
+	losing := func(bugs ...string) []Campaign {
+		return one(func(_ *subject.Subject, r []result.Record) {
+			for i, bug := range bugs {
+				r[i].Outcome, r[i].Violations = reports.Failed, []result.Violation{{Property: checker.NoDataLoss, Code: "acked-message-lost", Bug: bug}}
+			}
+		})
+	}
+	plain, repeated := one(nil), natsCampaign(1, nil)
+	repeated.Settings = []string{"application.env.PASSWORD=x"}
+	replaced := one(func(_ *subject.Subject, r []result.Record) {
+		r[2].Gaps = reports.Run{Application: &reports.Application{}}.Gaps()
+		r[3].Gaps = []subject.Gap{{Name: "power-loss", Replaced: true, Switch: "run as root"}}
+	})
+	aged := one(func(_ *subject.Subject, r []result.Record) { r[0].At = 1 })
+	agedWithoutRecords := aged[0]
+	agedWithoutRecords.records = nil
+	const waiver = "allowed: [{scenario: orders, owner: qa, reason: upstream, until: 2027-01-31, "
+	for _, c := range []struct {
+		target, rest string
+		campaigns    []Campaign
+		code         int
+		want         string
+	}{
+		{"seeds: 4, version: '2.15', scenarios: [orders], faults: [{kind: kill, role: producer}]", "subject: abc", plain, 0, "Tested: nats 2.15.4, subject abc"},
+		{"seeds: 4, version: '2.1'", "", plain, 1, "but 2.1 is required"},
+		{"seeds: 4", "subject: abd", plain, 1, "but abd is required"},
+		{"seeds: 4, scenarios: [deleted]", "", plain, 3, "scenario deleted"},
+		{"seeds: 4, faults: [{kind: kill, role: broker}]", "", plain, 3, "kill on broker: took effect 0 times"},
+		{"seeds: 4", "", replaced, 3, "run as root; or add accept: [power-loss]"},
+		{"seeds: 4, accept: [power-loss]", "", replaced, 0, "with 1 waiver"},
+		{"seeds: 4, accept: [step-faults]", "", replaced, 3, "Not tested: step-faults, power-loss"},
+		{"seeds: 4", "", aged, 3, "1 run older than"},
+		{"seeds: 3, faults: [{kind: kill, role: producer, times: 4}]", "", aged, 3, "took effect 3 times"},
+		{"seeds: 4", "", []Campaign{agedWithoutRecords}, 3, "is needed"},
+		{"seeds: 5", "", append(one(nil), repeated), 3, "4 repeated runs"},
+		{"seeds: 4", "", append(one(nil), repeated), 0, "PASSWORD=(hidden)"},
+		{"seeds: 8", "", append(one(nil), natsCampaign(5, nil)), 0, "8 runs"},
+		{"seeds: 8", "", append(one(nil), natsCampaign(5, func(s *subject.Subject, _ []result.Record) { s.Parts[0].Digest = "2" })), 1, "app.py changed"},
+		{"seeds: 8", "", append(one(nil), natsCampaign(5, func(s *subject.Subject, _ []result.Record) { s.Version = "3" })), 1, "from 2.15.4 to 3"},
+		{"seeds: 4", "", losing("nats-7549"), 1, "issues/7549"},
+		{"seeds: 4", waiver + "bug: nats-7549}]", losing("nats-7549"), 0, "until 2027-01-31"},
+		{"seeds: 4", waiver + "bug: nats-7549}]", losing("nats-7549", "nats-7549", ""), 1, "1 of 4 runs; matches no known bug"},
+		{"seeds: 4", waiver + "bug: nats-7549}]", losing("nats-7549", "nats-7567"), 1, "issues/7567"},
+		{"seeds: 4", waiver + "finding: 2347772a}]", losing("nats-7549", ""), 0, "seen in 2 of 4"},
+	} {
+		p, err := Parse("gate.yaml", []byte("targets: [{kind: nats, properties: [no-data-loss], "+c.target+"}]\n"+c.rest))
+		if err != nil {
+			t.Error(err)
+			continue
+		}
+		var out bytes.Buffer
+		d := Decide(p, c.campaigns, today)
+		if err := Summary(&out, d); err != nil || d.ExitCode != c.code || !strings.Contains(out.String(), c.want) {
+			t.Errorf("%s %s: want exit code %d and %q, got %d (%v):\n%s", c.target, c.rest, c.code, c.want, d.ExitCode, err, &out)
+		}
+	}
+}
+
+func TestAModuleThatChangedAfterTheCampaignBlocksTheGate(t *testing.T) {
+	t.Chdir(t.TempDir())
+	write := func(name, text string) {
+		if err := os.WriteFile(name, []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	write("orders.yaml", "name: orders\ntarget: {kind: nats}\napplication: {command: [sh, app.sh], effects: {command: ['true']}}\n")
+	write("module.sh", "old")
+	c := natsCampaign(1, nil)
+	_, c.Scenarios[0].Subject = fleet.Present(c.Scenarios[0], nil)
+	for text, want := range map[string]int{"old": 0, "new": 3} {
+		write("module.sh", text)
+		c.drift = map[string]drift{"orders": c.driftOf(c.Scenarios[0])}
+		if d := Decide(Policy{Targets: []Target{{Kind: "nats"}}}, []Campaign{c}, today); d.ExitCode != want {
+			t.Errorf("with the %s module: exit code %d: %s", text, d.ExitCode, d.Reason)
+		}
+	}
+}

@@ -1,0 +1,119 @@
+package gate
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"pestle/internal/format"
+	"pestle/reports/page"
+	"pestle/reports/subject"
+)
+
+// Tested says what the runs of one scenario tested, and what they did not.
+type Tested struct {
+	Scenario  string           `json:"scenario"`
+	World     string           `json:"world"`
+	Overrides []string         `json:"overrides,omitempty"` // each as path=value
+	Runs      int64            `json:"runs"`                // recent and distinct conclusive runs
+	Faults    map[string]int64 `json:"faults,omitempty"`    // faults that took effect in them, by kind and role
+	Subject   subject.Subject  `json:"subject"`
+}
+
+// listTested returns an entry for each scenario and subject, apart from the controls.
+func (g *evaluator) listTested() (list []Tested) {
+	for _, same := range groupParts(g.counted, func(a, b part) bool { return a.sameAs(b) && a.tested().String() == b.tested().String() }) {
+		first := same[0]
+		t := Tested{Scenario: first.Name, World: first.World, Subject: first.tested(), Faults: map[string]int64{}}
+		for _, setting := range first.in.Settings {
+			t.Overrides = append(t.Overrides, subject.HideSecret(setting))
+		}
+		t.Runs, _ = countRuns(same)
+		for _, s := range same {
+			t.Subject.AddGaps(s.tested().Gaps...)
+			for name, times := range s.evidence.FaultsByRole {
+				t.Faults[name] += times
+			}
+		}
+		list = append(list, t)
+	}
+	return list
+}
+
+// Flags returns the overrides as on a command line.
+func (t Tested) Flags() string {
+	if len(t.Overrides) == 0 {
+		return ""
+	}
+	return "--set " + strings.Join(t.Overrides, " --set ")
+}
+
+// FaultCounts lists the faults that took effect, as in "broker: kill 4, pause 1".
+func (t Tested) FaultCounts() (lines []string) {
+	byRole := map[string][]string{}
+	for _, name := range slices.Sorted(maps.Keys(t.Faults)) {
+		kind, role, _ := strings.Cut(name, " on ")
+		byRole[role] = append(byRole[role], kind+" "+format.Number(t.Faults[name]))
+	}
+	for _, role := range slices.Sorted(maps.Keys(byRole)) {
+		lines = append(lines, role+": "+strings.Join(byRole[role], ", "))
+	}
+	return lines
+}
+
+// untested returns a subject with the gaps and caveats of all scenarios.
+func (d Decision) untested() (all subject.Subject) {
+	for _, t := range d.Tested {
+		if t.Runs == 0 && !slices.ContainsFunc(d.Tested, func(o Tested) bool { return o.Scenario == t.Scenario && o.Runs > 0 }) {
+			all.AddGaps(subject.Gap{Name: "scenario " + t.Scenario, Reason: "It has no run that counts."})
+		}
+		all.AddGaps(t.Subject.Gaps...)
+		all.AddUnverified(t.Subject.Unverified...)
+		all.AddRewritten(t.Subject.Rewritten...)
+	}
+	return all
+}
+
+// printTested prints what was tested and what was not, in at most three lines.
+func printTested(b *strings.Builder, d Decision) {
+	const shown = 3
+	var tested, gaps []string
+	for _, t := range d.Tested[:min(len(d.Tested), shown)] {
+		tested = append(tested, fmt.Sprintf("%s (%s, %s)", t.Subject, strings.TrimSpace(t.Scenario+" in "+t.World+" "+t.Flags()), format.Counted(t.Runs, "run")))
+	}
+	if more := len(d.Tested) - shown; more > 0 {
+		tested = append(tested, fmt.Sprintf("and %d more", more))
+	}
+	all := d.untested()
+	for _, g := range all.Gaps {
+		if g.Replaced {
+			g.Name += " (replaced by a weaker fault)"
+		}
+		gaps = append(gaps, g.Name)
+	}
+	for _, line := range [][2]string{{"Tested: ", strings.Join(tested, "; ")}, {"Not tested: ", strings.Join(gaps, ", ")}, {"", all.Caveat()}} {
+		if line[1] != "" {
+			fmt.Fprintf(b, "%s%s\n", line[0], format.Printable(line[1]))
+		}
+	}
+}
+
+func markdownTested(b *strings.Builder, d Decision) {
+	if len(d.Tested) == 0 {
+		return
+	}
+	b.WriteString("| tested | scenario | settings | overrides | runs |\n|---|---|---|---|---|\n")
+	for _, t := range d.Tested {
+		fmt.Fprintf(b, "| %s | %s | %s | %s | %s |\n", page.MarkdownCell(t.Subject.String()), page.MarkdownCell(t.Scenario+" in "+t.World),
+			page.MarkdownCell(t.Subject.Configuration()), page.MarkdownCodeCell(t.Flags()), format.Number(t.Runs))
+	}
+	all := d.untested()
+	for _, g := range all.Gaps {
+		fmt.Fprintf(b, "\n**Not tested:** %s\n", page.MarkdownCell(g.String()))
+	}
+	if caveat := all.Caveat(); caveat != "" {
+		fmt.Fprintf(b, "\n%s\n", page.MarkdownCell(caveat))
+	}
+	b.WriteByte('\n')
+}

@@ -1,0 +1,115 @@
+package campaign
+
+import (
+	"cmp"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"pestle/checker"
+	"pestle/faults"
+	"pestle/history"
+	"pestle/history/stream"
+	"pestle/internal/rundir"
+	"pestle/reports"
+	"pestle/run/evidence"
+	"pestle/scenarios"
+	"pestle/systems/known"
+)
+
+// matchKnownBugs returns the causes of a run's violations that match a known bug. Evidence that
+// cannot be read matches nothing.
+func matchKnownBugs(dir string, run reports.Run, plan scenarios.Plan, verdict checker.Verdict) (matches []reports.KnownBug) {
+	if dir == "" || verdict.Status != checker.Fail || !known.Covers(plan.Target.Kind) {
+		return nil
+	}
+	times, err := readTimes(dir, verdict)
+	if err != nil {
+		return nil
+	}
+	if run.FaultLog == nil {
+		run.FaultLog, _ = readFaults(dir) // savedFaultSummary reports a damaged journal
+	}
+	seen := known.Run{
+		Target: plan.Target, Version: run.Environment.Target, Faults: times.effectiveFaults(plan, run.FaultLog),
+		Logs: readSystemLogs(dir), Views: lastViews(run.BrokerState),
+	}
+	for _, p := range verdict.Properties {
+		byCode := map[string][]known.Violation{}
+		for _, v := range p.Violations {
+			byCode[v.Code] = append(byCode[v.Code], known.Violation{Property: p.Slug, Code: v.Code, Detail: v.Detail, At: v.T, Acked: times.acked[v.ID]})
+		}
+		for _, code := range slices.Sorted(maps.Keys(byCode)) {
+			if bug, ok := seen.Match(byCode[code]); ok {
+				matches = append(matches, reports.KnownBug{Property: p.Slug, Code: code, Bug: bug})
+			}
+		}
+	}
+	return matches
+}
+
+// historyTimes holds times on the history's clock.
+type historyTimes struct {
+	chaos, end int64
+	acked      map[string]int64 // of the messages in violations
+}
+
+func readTimes(dir string, verdict checker.Verdict) (historyTimes, error) {
+	t := historyTimes{acked: map[string]int64{}}
+	for _, p := range verdict.Properties {
+		for _, v := range p.Violations {
+			t.acked[v.ID] = 0
+		}
+	}
+	err := stream.Walk(dir, func(e *history.Event) error {
+		if _, wanted := t.acked[e.ID]; wanted && e.Ev == history.Ack {
+			t.acked[e.ID] = e.T
+		} else if e.Ev == history.Phase && e.What == history.PhaseChaos {
+			t.chaos = cmp.Or(t.chaos, e.T)
+		}
+		t.end = e.T
+		return nil
+	})
+	return t, err
+}
+
+func (t historyTimes) effectiveFaults(plan scenarios.Plan, journal []faults.Entry) (list []known.Fault) {
+	for _, e := range journal {
+		if e.Effective == faults.Never || e.Ref < 1 || e.Ref > len(plan.Faults) {
+			continue
+		}
+		f := known.Fault{Fault: plan.Faults[e.Ref-1], From: t.chaos + e.Asked, To: t.chaos + e.Ended, Note: e.Note}
+		if f.Target = e.Target; e.Ended == faults.Never {
+			f.To = t.end
+		}
+		list = append(list, f)
+	}
+	slices.SortStableFunc(list, func(a, b known.Fault) int { return cmp.Compare(a.From, b.From) })
+	return list
+}
+
+func readSystemLogs(dir string) map[string]string {
+	const maxLog = 32 << 20 // bytes
+	logs := map[string]string{}
+	for _, name := range evidence.SystemLogs(dir) {
+		if file, err := os.Open(filepath.Join(dir, rundir.LogsDir, name+".log")); err == nil {
+			text, _ := io.ReadAll(io.LimitReader(file, maxLog)) // a part of the log is evidence too
+			logs[name] = string(text)
+			file.Close()
+		}
+	}
+	return logs
+}
+
+func lastViews(state *reports.BrokerState) map[string]string {
+	views := map[string]string{}
+	if state != nil && len(state.Snapshots) > 0 {
+		for _, n := range state.Snapshots[len(state.Snapshots)-1].Nodes {
+			views[n.Process] = strings.Join(n.Summary, "\n")
+		}
+	}
+	return views
+}

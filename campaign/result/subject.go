@@ -1,0 +1,79 @@
+package result
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"pestle/faults"
+	"pestle/internal/format"
+	"pestle/reports"
+	"pestle/reports/subject"
+)
+
+// AddTo adds to a scenario's subject what the run learned about it.
+func (r *Record) AddTo(s *subject.Subject) {
+	s.AddReportedVersion(r.Version)
+	s.AddGaps(r.Gaps...)
+	s.AddRewritten(r.Rewritten...)
+}
+
+// FaultOnRole returns a key of Record.FaultsByRole, such as "kill on broker".
+func FaultOnRole(kind, role string) string { return kind + " on " + role }
+
+// SetFaultRoles counts the faults that took effect by the role of their target.
+func (r *Record) SetFaultRoles(journal []faults.Entry, s *reports.FaultSummary) {
+	for _, e := range journal {
+		role, ok := faults.TargetRole(e.Target)
+		if ok && e.WhyMissed() == "" && !slices.ContainsFunc(s.Missed, func(m reports.MissedFault) bool { return m.Ref == e.Ref }) {
+			r.FaultsByRole = addCount(r.FaultsByRole, FaultOnRole(string(e.Kind), string(role)), 1)
+		}
+	}
+}
+
+func addCount(counts map[string]int64, key string, n int64) map[string]int64 {
+	if counts == nil {
+		counts = map[string]int64{}
+	}
+	counts[key] += n
+	return counts
+}
+
+// ReuseNote returns sentences about the results that the campaign did not run again, or "".
+func (c Campaign) ReuseNote() string {
+	if c.Reused == 0 {
+		return ""
+	}
+	var all subject.Subject
+	for _, s := range c.Scenarios {
+		if s.Subject != nil {
+			all.AddUnverified(s.Subject.Unverified...)
+			all.AddRewritten(s.Subject.Rewritten...)
+		}
+	}
+	note := fmt.Sprintf("The campaign reused %s from its directory, and added %s.", format.Counted(c.Reused, "result"), format.Counted(c.Runs.Done-c.Reused, "new run"))
+	if caveat := all.Caveat(); caveat != "" {
+		note += " " + caveat + " If they have, use another --out."
+	}
+	return note
+}
+
+// printSubject prints what a scenario tested, and what it did not. s may be nil.
+func printSubject(b *strings.Builder, s *subject.Subject) {
+	if s == nil {
+		return
+	}
+	line := func(text string) { fmt.Fprintf(b, "  %s\n", reports.Wrap(format.Printable(text), 4)) }
+	line("tested: " + s.String())
+	var names []string
+	for _, g := range s.Gaps {
+		if g.Replaced || g.Name == subject.StepFaults {
+			line("not tested: " + g.String())
+		} else {
+			names = append(names, g.Name)
+		}
+	}
+	if names != nil {
+		line("not tested: " + strings.Join(names, ", ") + "; the report says why")
+	}
+}

@@ -1,0 +1,62 @@
+package reports
+
+import (
+	"slices"
+	"strings"
+
+	"pestle/checker"
+	"pestle/systems/known"
+)
+
+// KnownBug says that a run's violations with one property and cause match a known bug.
+type KnownBug struct {
+	Property string    `json:"property"`
+	Code     string    `json:"code"` // of the cause
+	Bug      known.Bug `json:"bug"`
+}
+
+// KnownBugOf returns the ID of the known bug that the violations with a cause match, or "".
+func (r Run) KnownBugOf(property, code string) string {
+	for _, k := range r.KnownBugs {
+		if k.Property == property && k.Code == code {
+			return k.Bug.ID
+		}
+	}
+	return ""
+}
+
+// knownView divides a run's violations into known and new ones.
+type knownView struct {
+	Bugs []known.Bug
+	New  string // a sentence about the other violations; "" if there are none, or the system has no known bugs
+}
+
+func (r Run) knownView(verdict checker.Verdict) (view knownView) {
+	for _, k := range r.KnownBugs {
+		if !slices.Contains(view.Bugs, k.Bug) {
+			view.Bugs = append(view.Bugs, k.Bug)
+		}
+	}
+	var others []string
+	for _, p := range verdict.Properties {
+		if !aboutApplication(p.Slug) && slices.ContainsFunc(p.Violations, func(v checker.Violation) bool { return r.KnownBugOf(p.Slug, v.Code) == "" }) {
+			others = append(others, p.Slug)
+		}
+	}
+	if others != nil && (view.Bugs != nil || r.Subject != nil && known.Covers(r.Subject.System)) {
+		view.New = "Violations of " + strings.Join(others, ", ") + " match no bug that Pestle recognises."
+	}
+	return view
+}
+
+// knownBugs returns the summary's lines about known bugs.
+func (s *summary) knownBugs() (text string) {
+	view := s.run.knownView(s.verdict)
+	for _, bug := range view.Bugs {
+		text += labelled("known bug", bug.ID+": "+bug.Title) + verbatim("", bug.Link())
+	}
+	if view.New != "" {
+		text += labelled("unmatched", view.New)
+	}
+	return text
+}

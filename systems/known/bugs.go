@@ -1,0 +1,137 @@
+package known
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// The violations that follow from a stall, and from stored data that is gone.
+const (
+	stalled    = " producer-progress consumer-progress drain/backlog-not-drained "
+	notReady   = " comes-back/broker-absent comes-back/broker-not-ready "
+	lost       = " no-data-loss/acked-message-lost no-data-loss/requeued-message-lost no-data-loss/missing-on-read-back "
+	lostValues = " last-value/value-lost last-value/value-stale last-value/deleted-key-present last-value/values-differ "
+)
+
+const (
+	down   = "kill stop power-loss"
+	minute = int64(time.Minute)
+)
+
+// signatures returns the signatures of all bugs. Those of one bug are adjacent.
+func signatures() []signature {
+	return slices.Concat(natsBugs(), rabbitMQBugs(), kafkaBugs(), redisBugs())
+}
+
+var (
+	droppedWrites  = regexp.MustCompile(`\b[1-9]\d* (dropped|torn)`)
+	storedMessages = regexp.MustCompile(`(?m)^stream \S+: (\d+) messages`)
+)
+
+func natsBugs() []signature {
+	const issues = "https://github.com/nats-io/nats-server/issues/"
+	damaged := Bug{"nats-7549", "a server with damaged files serves without its acknowledged messages", issues + "7549", "nats-2154-a-damaged-server-leads-without-its-messages"}
+	return []signature{{
+		Bug: damaged, system: "nats", trigger: []step{{kinds: "file-damage"}}, causes: lost,
+		evidence: func(s sighting) bool { return s.ackedBetween(0, s.last().To) && s.storesFewer(s.last().Target) },
+	}, {
+		Bug: damaged, system: "nats", trigger: []step{{kinds: "file-damage"}}, causes: lostValues,
+		evidence: func(s sighting) bool { return strings.Contains(s.Detail, "replica on "+s.last().Target+" ") },
+	}, {
+		Bug:    Bug{"nats-7567", "with the default sync interval, one power loss undoes acknowledged writes", issues + "7567", "nats-2154-one-power-loss-undoes-acknowledged-writes"},
+		system: "nats", trigger: []step{{kinds: "partition"}, {kinds: "pause", during: true}, {kinds: "power-loss", during: true}},
+		causes: lost + lostValues + "last-value/condition-ignored last-value/store-stuck position-consistency ack-position-order confirmed-finish",
+		evidence: func(s sighting) bool {
+			unsynced := slices.Contains([]string{"default", "2m"}, s.Target.Settings["sync_interval"])
+			// Later messages get the positions of the lost ones.
+			return unsynced && droppedWrites.MatchString(s.last().Note) && s.ackedBetween(s.last().From-2*minute, s.last().To+minute)
+		},
+	}, {
+		Bug:    Bug{"nats-scale-up-kill", "a stream that just grew does not survive a kill of all servers", "", "nats-2154-a-stream-that-just-grew-does-not-survive-a-kill"},
+		system: "nats", trigger: []step{{kinds: "set-replicas"}, {kinds: "kill", after: 30 * time.Second}}, causes: stalled + notReady,
+		evidence: func(s sighting) bool { return s.loggedBy("catchup aborted, no leader") >= 3 },
+	}, {
+		Bug:    Bug{"nats-stuck-catchup", "a former leader does not catch up for about a minute", "", "nats-2154-a-former-leader-does-not-catch-up"},
+		system: "nats", since: "2.12.2", trigger: []step{{kinds: "partition"}}, causes: "consumer-progress" + notReady, within: 2 * time.Minute,
+		evidence: func(s sighting) bool { // a healthy server logs this once or twice
+			return strings.Count(s.Logs[s.last().Target], "Expected first catchup entry to be a snapshot and peerstate") >= 10
+		},
+	}}
+}
+
+// storesFewer reports whether a NATS server has fewer messages of the stream than another one.
+func (s sighting) storesFewer(server string) bool {
+	counts, most := map[string]int{}, 0
+	for name, view := range s.Views {
+		if match := storedMessages.FindStringSubmatch(view); match != nil {
+			counts[name], _ = strconv.Atoi(match[1]) // digits
+			most = max(most, counts[name])
+		}
+	}
+	own, answered := counts[server]
+	return answered && own < most
+}
+
+func rabbitMQBugs() []signature {
+	const issues = "https://github.com/rabbitmq/rabbitmq-server/issues/"
+	redeclared := Bug{"rabbitmq-12366", "a node that was down brings its old replica into a redeclared queue", issues + "12366", "rabbitmq-425-a-redeclared-queue-loses-confirmed-messages"}
+	return []signature{{
+		Bug: redeclared, system: "rabbitmq", trigger: []step{{kinds: down}, {kinds: "admin/recreate-queue", during: true}}, causes: lost,
+		evidence: func(s sighting) bool {
+			return s.loggedBy("abdicates term") > 0 && s.loggedBy("follower did not have entry at") > 0 && s.ackedBetween(s.last().From, s.trigger[0].To+minute)
+		},
+	}, {
+		Bug: redeclared, system: "rabbitmq", trigger: []step{{kinds: down}, {kinds: "admin/recreate-queue topics/recreate", during: true}}, causes: "admin-calls",
+		evidence: func(s sighting) bool { // the adapter adds the link if a redeclared queue has a broken replica
+			return strings.Contains(s.Detail, redeclared.URL) && strings.Contains(s.Logs[s.trigger[0].Target], "ra_server")
+		},
+	}, {
+		Bug:    Bug{"rabbitmq-17504", "after an upgrade from 3.13, a feature flag makes a queue drop confirmed messages", issues + "17504", "rabbitmq-425-a-feature-flag-makes-a-queue-drop-messages"},
+		system: "rabbitmq", trigger: []step{{kinds: "upgrade"}, {kinds: "remove"}, {kinds: "admin/enable-feature-flags"}}, causes: lost + stalled,
+		evidence: func(s sighting) bool {
+			return s.loggedBy("rabbit_fifo_v3") > 0 && s.loggedBy("update_consumer") > 0 && s.ackedBetween(s.trigger[1].From, s.At)
+		},
+	}, {
+		Bug:    Bug{"rabbitmq-15725", "a kill during a declaration leaves an unusable queue", issues + "15725", "rabbitmq-425-a-kill-during-a-declaration-leaves-an-unusable-queue"},
+		system: "rabbitmq", trigger: []step{{kinds: "topics/create"}, {kinds: "kill", during: true}}, causes: "admin-calls/call-failed admin-calls/call-had-no-effect", within: 5 * time.Minute,
+		evidence: func(s sighting) bool {
+			return strings.Contains(s.Logs[s.last().Target], "was not found on this node. Starting member as a new one")
+		},
+	}}
+}
+
+var shortTombstones = regexp.MustCompile(`delete\.retention\.ms=(\d+)`)
+
+func kafkaBugs() []signature {
+	return []signature{{
+		Bug:    Bug{"kafka-tombstones", "a replica keeps keys whose tombstones were compacted while it was down", "", "kafka-440-a-replica-keeps-deleted-keys"},
+		system: "kafka", trigger: []step{{kinds: down}}, causes: "last-value/deleted-key-present",
+		evidence: func(s sighting) bool {
+			match, away := shortTombstones.FindStringSubmatch(strings.Join(s.Target.Flags, " ")), s.last()
+			if match == nil {
+				return false
+			}
+			retained, err := time.ParseDuration(match[1] + "ms")
+			return err == nil && int64(retained) < away.To-away.From && strings.Contains(s.Detail, "replica on "+away.Target+" ")
+		},
+	}}
+}
+
+func redisBugs() []signature {
+	const cannotStart = stalled + notReady + "comes-back/broker-exited"
+	badFormat := func(s sighting) bool { return strings.Contains(s.Logs[s.last().Target], "Bad file format") }
+	return []signature{{
+		Bug:    Bug{"redis-failed-sync", "the server cannot start after a failed sync and a power loss", "", "redis-7015-the-server-cannot-start-after-a-failed-sync-and-a-power-loss"},
+		system: "redis", trigger: []step{{kinds: "fsync-error"}, {kinds: "power-loss"}}, causes: cannotStart,
+		evidence: func(s sighting) bool { return s.trigger[0].Target == s.last().Target && badFormat(s) },
+	}, {
+		Bug:    Bug{"redis-torn-write", "a torn write prevents the start", "", "redis-880-a-torn-write-prevents-the-start"},
+		system: "redis", trigger: []step{{kinds: "power-loss"}}, causes: cannotStart,
+		evidence: func(s sighting) bool {
+			return s.last().Model == "posix" && droppedWrites.MatchString(s.last().Note) && badFormat(s)
+		},
+	}}
+}

@@ -1,0 +1,53 @@
+// Package known lists the known bugs of the systems under test, and recognises them in a run.
+// A violation matches a bug only if the bug's trigger took effect before it, and the run has the
+// bug's evidence. A match never changes a verdict or a fingerprint.
+//
+//	if bug, ok := run.Match(violations); ok {
+//		fmt.Println("known bug", bug)
+//	}
+package known
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Page is the page of the manual that describes the bugs.
+const Page = "docs/results/findings.md"
+
+// Bug is a known bug.
+type Bug struct {
+	ID      string `json:"id"` // stable, because gate policies name it
+	Title   string `json:"title"`
+	URL     string `json:"url,omitempty"` // the upstream report; "" if there is none
+	Section string `json:"-"`             // anchor in Page
+}
+
+// Link returns the upstream report, or else the section of the manual.
+func (b Bug) Link() string { return cmp.Or(b.URL, Page+"#"+b.Section) }
+
+// String returns the ID, the title and the link.
+func (b Bug) String() string { return b.ID + ": " + b.Title + "; see " + b.Link() }
+
+// IDs lists the known bugs.
+func IDs() (ids []string) {
+	for _, s := range signatures() {
+		ids = append(ids, s.ID)
+	}
+	return slices.Compact(ids)
+}
+
+// Describe returns the bug with an ID, which another release of Pestle may have recorded.
+func Describe(id string) Bug {
+	for _, s := range signatures() {
+		if s.ID == id {
+			return s.Bug
+		}
+	}
+	return Bug{ID: id, Title: "not listed by this release of Pestle"}
+}
+
+// Covers reports whether a kind of system has known bugs.
+func Covers(system string) bool {
+	return slices.ContainsFunc(signatures(), func(s signature) bool { return s.system == system })
+}

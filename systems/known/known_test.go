@@ -1,0 +1,79 @@
+package known
+
+import (
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"pestle/checker"
+	"pestle/faults"
+	"pestle/systems/target"
+)
+
+func TestAMatchNeedsTheTriggerAndTheEvidence(t *testing.T) {
+	for _, c := range []struct{ id, trigger, cause, log string }{
+		{"nats-7549", "file-damage", "no-data-loss/missing-on-read-back", ""},
+		{"nats-7549", "file-damage", "last-value/value-lost", ""},
+		{"nats-7567", "partition pause power-loss", "last-value/value-stale", ""},
+		{"nats-scale-up-kill", "set-replicas kill", "comes-back/broker-absent", "catchup aborted, no leader for stream"},
+		{"nats-stuck-catchup", "partition", "consumer-progress/backlog-stalled", strings.Repeat("Expected first catchup entry to be a snapshot and peerstate\n", 15)},
+		{"rabbitmq-12366", "stop admin/recreate-queue", "no-data-loss/acked-message-lost", "abdicates term: 1!\nfollower did not have entry at 649"},
+		{"rabbitmq-17504", "upgrade remove admin/enable-feature-flags", "no-data-loss/acked-message-lost", "{rabbit_fifo_v3,update_consumer"},
+		{"rabbitmq-15725", "topics/create kill", "admin-calls/call-failed", "was not found on this node. Starting member as a new one"},
+		{"kafka-tombstones", "kill", "last-value/deleted-key-present", ""},
+		{"redis-failed-sync", "fsync-error power-loss", "comes-back/broker-exited", "Bad file format"},
+		{"redis-torn-write", "power-loss", "comes-back/broker-exited", "Bad file format"},
+	} {
+		system, _, _ := strings.Cut(c.id, "-")
+		for name, spoil := range map[string]func(*Run, *Violation){
+			"":                      func(*Run, *Violation) {},
+			"an incomplete trigger": func(r *Run, _ *Violation) { r.Faults = r.Faults[1:] },
+			"a fault on a client":   func(r *Run, _ *Violation) { r.Faults[0].Target = "producer-1" },
+			"an earlier violation":  func(_ *Run, v *Violation) { v.At = 1 },
+			"another property":      func(_ *Run, v *Violation) { v.Property = "no-data-corruption" },
+			"another system":        func(r *Run, _ *Violation) { r.Target.Kind = "nsq" },
+			"no evidence":           func(r *Run, v *Violation) { r.Logs, r.Views, r.Target.Settings, v.Detail = nil, nil, nil, "" },
+		} {
+			r := Run{
+				Target: target.Target{Kind: system, Settings: map[string]string{"sync_interval": "default"}, Flags: []string{"delete.retention.ms=2000"}},
+				Logs:   map[string]string{"broker-1": c.log, "broker-2": c.log, "broker-3": c.log},
+				Views:  map[string]string{"broker-1": "stream orders: 9 messages", "broker-2": "stream orders: 12 messages"},
+			}
+			for _, word := range strings.Fields(c.trigger) {
+				kind, action, _ := strings.Cut(word, "/")
+				r.Faults = append(r.Faults, Fault{faults.Fault{Kind: faults.Kind(kind), Action: action, Target: "broker-1", Model: "posix"}, minute, 2 * minute, "3 dropped"})
+			}
+			v := Violation{At: 3 * minute, Acked: minute, Detail: "the replica on broker-1 held nothing"}
+			v.Property, v.Code, _ = strings.Cut(c.cause, "/")
+			second := v
+			spoil(&r, &second)
+			if bug, _ := r.Match([]Violation{v, second}); (bug.ID == c.id) != (name == "") {
+				t.Errorf("%s with %q matches %q", c.id, name, bug.ID)
+			}
+		}
+	}
+}
+
+func TestStaticBugsAreDocumentedAndNameRealCauses(t *testing.T) {
+	read := func(page string) string {
+		text, err := os.ReadFile("../../" + page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(text)
+	}
+	findings, reference := read(Page), read("docs/reference/known-bugs.md")
+	anchors := strings.ReplaceAll(regexp.MustCompile(`[.:,']`).ReplaceAllString(strings.ToLower(findings), ""), " ", "-")
+	for _, s := range signatures() {
+		if !strings.Contains(anchors, "###-"+s.Section+"\n") || !strings.Contains(findings, s.URL) || !strings.Contains(reference, "`"+s.ID+"`") {
+			t.Errorf("the manual lacks the section, the link or the row of %s", s.ID)
+		}
+		for _, word := range strings.Fields(s.causes) {
+			if !slices.ContainsFunc(checker.Causes(), func(c checker.Cause) bool { return lists(word, c.Property, c.Code) }) {
+				t.Errorf("%s explains %s, which is no cause", s.ID, word)
+			}
+		}
+	}
+}
