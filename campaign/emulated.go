@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	"pestle/checker"
-	"pestle/history/stream"
 	"pestle/reports"
 	"pestle/run/vm"
 	"pestle/scenarios"
@@ -25,8 +24,5 @@ func runEmulated(ctx context.Context, plan scenarios.Plan, o Options, check *che
 	if !r.Complete {
 		return how, err // the history files end at different times, which could look like a violation
 	}
-	if unchecked := stream.Walk(o.Dir, check.Observe); !errors.Is(unchecked, stream.ErrNone) {
-		err = errors.Join(err, unchecked)
-	}
-	return how, err
+	return how, errors.Join(err, checkSaved(o.Dir, check))
 }

@@ -1,6 +1,8 @@
 package campaign
 
 import (
+	"cmp"
+	"strings"
 	"time"
 
 	"pestle/faults"
@@ -20,7 +22,7 @@ func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *repor
 	if dir == "" {
 		return nil
 	}
-	run.Application = tally.Application()
+	run.Application, run.ServiceLogs = tally.Application(), serviceLogs(dir, plan)
 	if run.HarnessError == "" {
 		run.Warnings = append(run.Warnings, run.Application.Warnings()...)
 	}
@@ -83,4 +85,23 @@ func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *repor
 		warnings = append(warnings, oneLine(err))
 	}
 	return warnings
+}
+
+// serviceLogs returns the log of each container of the plan's Compose project.
+func serviceLogs(dir string, plan scenarios.Plan) (logs []reports.ServiceLog) {
+	const longest = 16 << 10
+	if plan.Compose == nil {
+		return nil
+	}
+	services := map[string]string{}
+	for _, p := range scenarios.Cast(plan) {
+		services[p.Name] = plan.ServiceOf(p)
+	}
+	for _, name := range evidence.ProjectLogs(dir) {
+		if text, whole, err := evidence.Excerpt(dir, name, nil, 0, longest); err == nil {
+			service := cmp.Or(services[name], strings.TrimPrefix(name, scenarios.ServiceProcess("")))
+			logs = append(logs, reports.ServiceLog{Service: service, File: rundir.Log("", name), Text: string(text), Whole: whole})
+		}
+	}
+	return logs
 }

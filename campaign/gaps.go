@@ -47,7 +47,7 @@ func someFaults(t scenarios.Target) string {
 	switch {
 	case t.Address != "":
 		return byProxy + ", and list the broker under target.running instead of target.address"
-	case len(t.Running) > 0: // the user may have given no command to kill a broker of an already running cluster
+	case t.Existing(): // the user may have given no command to kill a broker of an already running cluster
 		return byProxy
 	}
 	return "faults: [{kind: kill, target: broker, times: 3, for: 500ms}]"

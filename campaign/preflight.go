@@ -1,9 +1,11 @@
 package campaign
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
+	"pestle/compose"
 	"pestle/internal/platform"
 	"pestle/internal/worlds"
 	"pestle/run/driver"
@@ -31,6 +33,9 @@ func preflight(plan scenarios.Plan, world string, privileged bool) (notes []stri
 	}
 	if err := driver.CheckPrograms(plan); err != nil {
 		return nil, err
+	}
+	if plan.Compose != nil {
+		return compose.CheckProject(context.Background(), plan)
 	}
 	if worlds.Has(world, worlds.Emulated) {
 		return nil, vm.Check()

@@ -38,6 +38,10 @@ func SubjectOf(plan scenarios.Plan, world string, otherSeeds ...scenarios.Plan) 
 		return s
 	}
 	scan := programs.Scan{Subject: &s, Secrets: plan.Target.Auth.Files()}
+	if plan.Compose != nil {
+		addProject(scan, plan)
+		return s
+	}
 	addBrokers(scan, plan.Target)
 	addSystemFile(scan, plan.Target)
 	addWorkloadPrograms(scan, plan.Workload)

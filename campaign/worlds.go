@@ -2,10 +2,12 @@ package campaign
 
 import (
 	"context"
+	"errors"
 	"path/filepath"
 
 	"pestle/checker"
 	"pestle/compose"
+	"pestle/history/stream"
 	"pestle/internal/worlds"
 	"pestle/run/driver"
 	"pestle/run/process"
@@ -21,10 +23,8 @@ var runners = map[string]runner{
 	worlds.Process: func(ctx context.Context, plan scenarios.Plan, o Options, check *checker.Checker) (worldResult, error) {
 		return runHosted(ctx, process.NewHost(o.Program), plan, o, check)
 	},
-	worlds.Docker: func(ctx context.Context, plan scenarios.Plan, o Options, check *checker.Checker) (worldResult, error) {
-		return runHosted(ctx, compose.New(compose.Options{Progress: o.Line}), plan, o, check)
-	},
-	worlds.VM: runEmulated,
+	worlds.Docker: runInDocker,
+	worlds.VM:     runEmulated,
 }
 
 // runHosted runs the plan with real processes on the host.
@@ -37,8 +37,34 @@ func runHosted(ctx context.Context, host driver.Host, plan scenarios.Plan, o Opt
 		Plan: plan, Dir: dir, Host: host, Progress: o.Progress, Sink: check.Observe, Overdue: check.Overdue, Broken: check.Broken,
 		SideTopics: plan.SideTopicsIn(o.World),
 	})
+	return resultOf(outcome), err
+}
+
+func resultOf(outcome driver.Outcome) worldResult {
 	return worldResult{
 		target: outcome.TargetVersion, faults: outcome.Faults,
 		leftOut: outcome.LeftOut, interrupted: outcome.Interrupted,
-	}, err
+	}
+}
+
+// runInDocker runs the plan in containers. If it can, it puts the harness into one too, and checks
+// the history that comes back.
+func runInDocker(ctx context.Context, plan scenarios.Plan, o Options, check *checker.Checker) (worldResult, error) {
+	options := compose.Options{Progress: o.Line}
+	if !compose.Launchable(plan) {
+		return runHosted(ctx, compose.New(options), plan, o, check)
+	}
+	outcome, complete, err := compose.Launch{Options: options, Plan: plan, Dir: o.Dir, Version: release, Phase: o.Progress}.Run(ctx)
+	if complete {
+		err = errors.Join(err, checkSaved(o.Dir, check))
+	}
+	return resultOf(outcome), err
+}
+
+// checkSaved passes the history in a run directory to the checker. A run that never began has none.
+func checkSaved(dir string, check *checker.Checker) error {
+	if err := stream.Walk(dir, check.Observe); !errors.Is(err, stream.ErrNone) {
+		return err
+	}
+	return nil
 }

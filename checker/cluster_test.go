@@ -118,6 +118,8 @@ func TestAcksContinueDuringAMinorityFault(t *testing.T) {
 		{"one of two is gone", []string{"+ 6200 h removed broker-3 size=2", "+ 6300 h fault kill broker-1 effective 9"}, 0},
 		{"two of five are gone", []string{"+ 6200 h added broker-5 size=5", "+ 6299 h fault kill broker-3 effective 8", "+ 6300 h fault kill broker-1 effective 9"}, 1},
 		{"an upgrade is in progress", []string{"+ 6299 h fault upgrade broker-2 effective 8", "+ 6300 h fault disk-stuck broker-1 effective 9"}, 1},
+		{"a service that the brokers may need is gone", []string{"+ 6299 h fault disk-stuck broker-1 effective 9", "+ 6300 h fault kill service-controller effective 8"}, 0},
+		{"that service is back", []string{"+ 6298 h fault kill service-controller effective 8", "+ 6299 h fault kill service-controller ended 8", "+ 6300 h fault disk-stuck broker-1 effective 9"}, 1},
 		{"a link is cut, too", []string{"+ 6299 h fault cut producer-1 effective 8 peer=broker-2", "+ 6300 h fault disk-stuck broker-1 effective 9"}, 0},
 	} {
 		edits := append([]string{"+ 20 h ready broker-2", "+ 20 h ready broker-3", "+ 6301 p1 connected target=broker-2"}, test.edits...)

@@ -150,6 +150,8 @@ func (c *Checker) affectedScopes(f *fault) []*scope {
 	switch {
 	case faults.Kind(f.kind) == faults.Command: // The user's program may affect any broker.
 		return []*scope{c.onBrokers.of(anyBroker)}
+	case f.mayDisturbBrokers():
+		return []*scope{c.onBrokers.of(anyBroker)}
 	case target == queue.Clients: // Without a peer, the fault affects the links to all brokers.
 		return []*scope{c.onSideLinks.of(c.brokers.of(peer))}
 	case c.isClient(target) && (c.isClient(peer) || p == nil && by == nil): // Clients do not communicate with each other.
@@ -166,6 +168,14 @@ func (c *Checker) affectedScopes(f *fault) []*scope {
 	return []*scope{c.onBrokers.of(c.brokers.of(target))}
 }
 
+// mayDisturbBrokers reports whether a fault hits a service that the brokers may need or be reached
+// through, such as their controller or a proxy.
+func (f *fault) mayDisturbBrokers() bool {
+	target, _ := faults.RoleOf(f.target)
+	peer, _ := faults.RoleOf(f.peer)
+	return (target == faults.Service || peer == faults.Service) && target != faults.Application && peer != faults.Application
+}
+
 // isClient reports whether a process is a producer or consumer, even one that is not in the
 // plan.
 func (r *run) isClient(name string) bool {
@@ -179,7 +189,7 @@ const keptFaults = 64
 func (c *Checker) beginFault(f *fault) {
 	onClient := c.isClient(f.target) || c.isClient(f.peer)
 	c.recoveries.noteOverdue()
-	c.interruptWindow(f, onClient)
+	c.interruptWindow(f, onClient && !f.mayDisturbBrokers())
 	l := &c.faults
 	l.active++
 	l.effective++
@@ -191,7 +201,7 @@ func (c *Checker) beginFault(f *fault) {
 	kind.acked = c.loss.acked
 	for _, s := range f.on {
 		f.excuses = append(f.excuses, s.open(f.cause, c.now))
-		if f.silences() && (f.peer == "" || onClient) { // Two brokers that cannot reach each other may still serve clients.
+		if f.silences() && (f.peer == "" || onClient) && !f.mayDisturbBrokers() { // Two brokers that cannot reach each other may still serve clients.
 			s.silent = f
 		}
 	}
@@ -201,6 +211,9 @@ func (c *Checker) beginFault(f *fault) {
 	}
 	if onClient {
 		l.onClients++
+		if f.mayDisturbBrokers() {
+			c.producing.availableSince = 0
+		}
 		return
 	}
 	c.producing.availableSince = 0

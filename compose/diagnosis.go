@@ -7,10 +7,10 @@ import (
 	"os"
 	"path/filepath"
 
+	"pestle/compose/internal/stack"
 	"pestle/compose/program"
 	"pestle/faults"
 	"pestle/faults/agent"
-	"pestle/internal/platform"
 	"pestle/run/driver"
 	"pestle/scenarios"
 	"pestle/systems/target"
@@ -23,6 +23,11 @@ type Diagnosis struct {
 	Program   string          `json:"program"`   // path of the binary used in the containers
 	Abilities []agent.Ability `json:"abilities"` // kernel features available to containers
 	Kinds     []KindHere      `json:"kinds"`     // whether each kind of fault can be injected
+
+	Remote    bool   `json:"remote"`               // the engine has another kernel, so it cannot run brokers that are installed here
+	Compose   string `json:"compose,omitempty"`    // the version of the Compose command
+	NoCompose string `json:"no_compose,omitempty"` // why there is none
+	NoDisks   string `json:"no_disks,omitempty"`   // why the volumes of a Compose project cannot lose power
 }
 
 // KindHere states whether a kind of fault can be injected on this engine.
@@ -33,63 +38,62 @@ type KindHere struct {
 }
 
 // Diagnose tests the prerequisites of a run in Docker: the engine, the binary, the image, a
-// network and one sidecar container for network faults. It removes everything it created
+// network, one sidecar container for network faults, and one loop device.
+// It removes everything it created
 // before returning. An error means that runs in Docker are not possible here; the Diagnosis
 // then holds the results so far.
 func Diagnose(ctx context.Context, o Options) (d Diagnosis, err error) {
-	if err := platform.RequireWorld(scenarios.WorldDocker); err != nil {
-		return d, err
-	}
 	dir, err := os.MkdirTemp("", "pestle-doctor-")
 	if err != nil {
 		return d, fmt.Errorf("create a temporary directory for the Docker check: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	for _, sub := range []string{"history", "state", "logs"} {
-		if err := os.Mkdir(filepath.Join(dir, sub), 0o755); err != nil {
-			return d, fmt.Errorf("create a temporary directory for the Docker check: %w", err)
-		}
+	if err := os.Mkdir(filepath.Join(dir, "logs"), 0o755); err != nil {
+		return d, fmt.Errorf("create a temporary directory for the Docker check: %w", err)
+	}
+	if command, err := stack.FindCommand(ctx); err != nil {
+		d.NoCompose = err.Error()
+	} else {
+		d.Compose = command.Version
 	}
 	h := New(o)
 	defer func() { err = errors.Join(err, h.Close()) }()
 	h.layout = driver.Layout{Dir: dir, Plan: scenarios.Plan{Target: scenarios.Target{Kind: target.Kinds()[0].Name}}} // Pestle's own broker
-	if h.engine, err = Connect(ctx); err != nil {
+	err = h.connect(ctx, program.Wanted{Plain: true})
+	if d.Program = h.options.Program; h.engine != nil {
+		d.Engine = h.engine.Facts()
+	}
+	if err != nil {
 		return d, err
 	}
-	d.Engine = h.engine.Facts()
 	return d, h.examine(ctx, &d)
 }
 
 // examine starts a single sidecar agent container and fills d with the kernel features that
 // it reports.
 func (h *Host) examine(ctx context.Context, d *Diagnosis) error {
-	var err error
-	if h.owner, err = self(); err != nil {
+	err := (&launcher{Launch: Launch{Dir: h.layout.Dir}, Host: h}).createShared(ctx)
+	if err != nil {
 		return err
 	}
-	d.Program = h.options.Program
-	if d.Program == "" {
-		if d.Program, err = program.Find(ctx, program.Wanted{Arch: d.Engine.Architecture, Progress: h.options.Progress}); err != nil {
-			return err
-		}
-	}
-	h.options.Program = d.Program
-	if err := h.makeProject(ctx); err != nil {
-		return err
-	}
-	trial := &pod{Process: scenarios.Process{Name: "trial", Number: 1}}
+	h.project.dir, h.project.network = h.layout.Dir, h.project.name("net")
+	trial := &pod{Process: scenarios.Process{Name: "trial"}}
 	if trial.address, err = h.project.subnet.Pod(0); err != nil {
 		return err
 	}
 	h.pods = append(h.pods, trial)
 	ctx, cancel := uncancelable(ctx)
 	defer cancel()
-	if err := h.project.startAgent(ctx, trial); err != nil {
+	err = h.project.startAgent(ctx, trial)
+	if d.Remote = errors.Is(err, errOtherClock); err != nil && !d.Remote {
 		if trial.log == nil { // no container was created, so there is no log
 			return fmt.Errorf("start a network agent: %w", err)
 		}
 		words, _ := driver.LastWords(trial.log.Name())
 		return fmt.Errorf("start a network agent: %w; its log ends: %s", err, words)
+	}
+	if _, err := h.project.startDisks(ctx, 1); err != nil {
+		d.NoDisks = err.Error()
 	}
 	d.Abilities = trial.report.Abilities
 	for _, spec := range faults.Kinds() {

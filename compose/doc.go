@@ -5,11 +5,11 @@
 // Each process is a pod of two containers. The agent container owns the network namespace
 // and its address, and runs `pestle agent`, which injects network faults. The unprivileged
 // process container joins that namespace, so it can be killed and restarted while the
-// address and the network faults persist. All containers use one image with one static
-// binary: Pestle itself, built with the chaos tag.
+// address and the network faults persist.
 //
-// History, state, logs and data are kept in the run directory through bind mounts, so the
-// harness reads them as ordinary files.
+// A Launch puts the harness into a container too, and so needs nothing but the engine's API. It runs
+// Pestle's own broker, or the private copy of a Compose project. A Host keeps the harness on this
+// machine and binds the run directory, for brokers that are installed here.
 //
 // The package touches only Docker objects with the label pestle.run that belong to its own
 // run or to a run whose harness is dead. It checks no properties and does not decide when

@@ -54,7 +54,7 @@ func contextOptions(dir, name string) ([]client.Opt, error) {
 	}
 	host := meta.Endpoints.Docker.Host
 	if !strings.HasPrefix(host, "unix://") && !strings.HasPrefix(host, "tcp://") {
-		return nil, fmt.Errorf("the Docker context %q points to %q, and only unix:// and tcp:// engines on this machine are supported; choose another with `docker context use`, or set DOCKER_HOST", name, host)
+		return nil, fmt.Errorf("the Docker context %q points to %q, and only unix:// and tcp:// engines are supported; forward its socket with ssh -L, choose another with `docker context use`, or set DOCKER_HOST", name, host)
 	}
 	options := []client.Opt{client.WithHost(host), client.WithVersionFromEnv()}
 	tlsFile := func(file string) string {

@@ -41,12 +41,16 @@ type Facts struct {
 // context, and negotiates an API version with it. The error wraps ErrNoEngine if no engine
 // responds.
 func Connect(ctx context.Context) (*Engine, error) {
-	ctx, cancel := context.WithTimeout(ctx, callWithin)
-	defer cancel()
 	contextName, options, err := endpoint()
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNoEngine, err)
 	}
+	return open(ctx, contextName, options...)
+}
+
+func open(ctx context.Context, contextName string, options ...client.Opt) (*Engine, error) {
+	ctx, cancel := context.WithTimeout(ctx, callWithin)
+	defer cancel()
 	api, err := client.NewClientWithOpts(append(options, client.WithAPIVersionNegotiation())...)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNoEngine, err)

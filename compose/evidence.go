@@ -24,8 +24,8 @@ type containerEvent struct {
 	ExitCode  string `json:"exit_code,omitempty"` // set for die events
 }
 
-// evidence records the engine's container events for one run.
-type evidence struct {
+// eventLog records the engine's container events for one run.
+type eventLog struct {
 	file *os.File
 	done chan struct{}
 	stop context.CancelFunc
@@ -34,24 +34,27 @@ type evidence struct {
 }
 
 // watch starts recording a run's container events in the file at path.
-func (e *Engine) watch(ctx context.Context, run, path string) (*evidence, error) {
+func (e *Engine) watch(ctx context.Context, run, path string) (*eventLog, error) {
 	file, err := os.Create(path)
 	if err != nil {
 		return nil, fmt.Errorf("create the Docker event log: %w", err)
 	}
 	ctx, stop := context.WithCancel(ctx)
-	v := &evidence{file: file, stop: stop, done: make(chan struct{})}
+	v := &eventLog{file: file, stop: stop, done: make(chan struct{})}
 	messages, failed := e.api.Events(ctx, events.ListOptions{Filters: filters.NewArgs(
 		filters.Arg("type", string(events.ContainerEventType)), filters.Arg("label", labelRun+"="+run))})
 	go v.follow(ctx, messages, failed)
 	return v, nil
 }
 
-func (v *evidence) follow(ctx context.Context, messages <-chan events.Message, failed <-chan error) {
+func (v *eventLog) follow(ctx context.Context, messages <-chan events.Message, failed <-chan error) {
 	defer close(v.done)
 	for {
 		select {
 		case m := <-messages:
+			if strings.HasPrefix(string(m.Action), "exec_") { // several for each listing of effects
+				continue
+			}
 			line, err := json.Marshal(containerEventOf(m))
 			if err == nil {
 				_, err = v.file.Write(append(line, '\n'))
@@ -70,7 +73,7 @@ func (v *evidence) follow(ctx context.Context, messages <-chan events.Message, f
 }
 
 func containerEventOf(m events.Message) containerEvent {
-	action, _, _ := strings.Cut(string(m.Action), ":") // drop the detail from actions such as "exec_start: sh"
+	action, _, _ := strings.Cut(string(m.Action), ":") // drop the detail from actions such as "health_status: healthy"
 	return containerEvent{
 		Time: m.TimeNano, Container: m.Actor.Attributes["name"], Action: action,
 		Signal: m.Actor.Attributes["signal"], ExitCode: m.Actor.Attributes["exitCode"],
@@ -78,7 +81,7 @@ func containerEventOf(m events.Message) containerEvent {
 }
 
 // close stops recording and closes the file.
-func (v *evidence) close() error {
+func (v *eventLog) close() error {
 	v.stop()
 	<-v.done
 	err := v.file.Close()

@@ -18,6 +18,7 @@ import (
 
 	"pestle/compose/program"
 	"pestle/faults"
+	"pestle/internal/platform"
 	"pestle/internal/rundir"
 	"pestle/run/driver"
 	"pestle/run/inject"
@@ -64,7 +65,8 @@ type Host struct {
 	exits      chan driver.Exit
 	dispatcher *inject.Dispatcher
 	powerless  map[string]int // by process name, the number of the power-loss fault that has cut it off the network
-	evidence   *evidence
+	powerLoss  injector
+	evidence   *eventLog
 }
 
 var _ driver.Host = (*Host)(nil)
@@ -79,6 +81,7 @@ func New(o Options) *Host {
 		exits: make(chan driver.Exit, 64),
 	}
 	h.ctx, h.cancel = context.WithCancel(context.Background())
+	h.powerLoss = powerInjector{host: h}
 	h.dispatcher = inject.NewDispatcher(h.ctx, callWithin)
 	return h
 }
@@ -87,8 +90,27 @@ func New(o Options) *Host {
 // creates this run's image, network, volumes and containers, and starts each process's
 // sidecar agent.
 func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
+	if err := platform.RequireLinux("--world docker with a broker that is installed on this machine", "set target.image"); err != nil {
+		return err
+	}
+	if err := h.connect(ctx, program.Wanted{Plain: !needsChaosBuild(l.Plan)}); err != nil {
+		return err
+	}
+	if other := l.Plan.Target.Program; other != "" {
+		if err := program.Unfit(other, h.engine.Facts().Architecture); err != nil {
+			return fmt.Errorf("the binary named by target.program cannot run in the containers: %w", err)
+		}
+	}
 	h.layout = l
-	var err error
+	if err := h.makeProject(ctx); err != nil {
+		return err
+	}
+	return h.prepareWith(ctx, l, h.makePods)
+}
+
+// connect reaches the engine, removes what killed runs left behind, and finds the program for the
+// containers.
+func (h *Host) connect(ctx context.Context, wanted program.Wanted) (err error) {
 	if h.owner, err = self(); err != nil {
 		return err
 	}
@@ -97,26 +119,42 @@ func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 	}
 	h.tidy(ctx)
 	if h.options.Program == "" {
-		h.options.Program, err = program.Find(ctx, program.Wanted{Arch: h.engine.Facts().Architecture, Progress: h.options.Progress})
-		if err != nil {
-			return err
-		}
+		wanted.Arch, wanted.Progress = h.engine.Facts().Architecture, h.options.Progress
+		h.options.Program, err = program.Find(ctx, wanted)
 	}
-	if other := l.Plan.Target.Program; other != "" {
-		if err := program.Unfit(other, h.engine.Facts().Architecture); err != nil {
-			return fmt.Errorf("the binary named by target.program cannot run in the containers: %w", err)
-		}
-	}
-	if err := h.makeProject(ctx); err != nil {
+	return err
+}
+
+// prepareWith gets the run's pods from a function, and names the faults that they cannot get.
+func (h *Host) prepareWith(ctx context.Context, l driver.Layout, makePods func(context.Context) error) (err error) {
+	h.layout = l
+	if h.evidence, err = h.engine.watch(h.ctx, h.project.run, filepath.Join(l.Dir, eventsName)); err != nil {
 		return err
 	}
-	if err := h.makePods(ctx); err != nil {
+	if err := makePods(ctx); err != nil {
 		return err
 	}
 	for _, p := range h.pods {
-		h.background.Go(func() { h.watchAgent(p) })
+		if p.agent != nil {
+			h.background.Go(func() { h.watchAgent(p) })
+		}
+	}
+	named := map[faults.Kind]bool{}
+	for _, f := range l.Plan.Faults {
+		if by := h.injectorOf(f.Kind); by != nil && !named[f.Kind] && by.unavailable(f) != "" {
+			named[f.Kind] = true
+			h.options.Progress(fmt.Sprintf("%s faults will be left out, so the run cannot pass: %s", f.Kind, by.unavailable(f)))
+		}
 	}
 	return nil
+}
+
+// report passes an exit to the driver, unless the host is closing.
+func (h *Host) report(e driver.Exit) {
+	select {
+	case h.exits <- e:
+	case <-h.ctx.Done():
+	}
 }
 
 // tidyWithin is the timeout for removing the Docker objects that killed runs left behind.
@@ -147,11 +185,8 @@ func (h *Host) watchAgent(p *pod) {
 	}
 	how := h.project.howItEnded(h.ctx, p.owner)
 	words, _ := driver.LastWords(p.log.Name())
-	select {
-	case h.exits <- driver.Exit{Process: p.Name, Err: fmt.Errorf("the network agent in container %s-pod exited unexpectedly (%s); its log ends: %s",
-		h.project.name(p.Name), how, words)}:
-	case <-h.ctx.Done():
-	}
+	h.report(driver.Exit{Process: p.Name, Err: fmt.Errorf("the network agent of container %s exited unexpectedly (%s); its log ends: %s",
+		h.project.name(p.Name), how, words)})
 }
 
 // stepWithin is the timeout for one step of Prepare.
@@ -179,9 +214,6 @@ func (h *Host) makeProject(ctx context.Context) error {
 	}
 	p := &h.project
 	p.network = p.name("net")
-	if h.evidence, err = h.engine.watch(h.ctx, run, filepath.Join(h.layout.Dir, eventsName)); err != nil {
-		return err
-	}
 	if err := ownDirs(h.layout); err != nil {
 		return err
 	}
@@ -268,6 +300,9 @@ func (h *Host) makePods(ctx context.Context) error {
 
 // mounts returns the parts of the run directory to mount in a process's container.
 func (h *Host) mounts(p scenarios.Process) []mount.Mount {
+	if h.project.contained {
+		return []mount.Mount{h.project.runVolume()}
+	}
 	if p.Role == faults.Broker {
 		list := []mount.Mount{{Type: mount.TypeVolume, Source: h.project.name(p.Name), Target: runPath + "/data/" + p.Name}}
 		if other := h.layout.Plan.Target.Program; other != "" {
@@ -318,10 +353,7 @@ func (h *Host) Start(process string) error {
 		defer h.background.Done()
 		p.activeFaults.setLive(false)
 		h.reportLoggedEffects(p)
-		select {
-		case h.exits <- e:
-		case <-h.ctx.Done(): // the host is closing
-		}
+		h.report(e)
 	})
 	if p.Role == faults.Broker {
 		h.background.Go(func() { h.reinjectAfterStart(p, up) })
@@ -340,10 +372,7 @@ func (h *Host) reinjectAfterStart(p *pod, up <-chan struct{}) {
 	ctx, cancel := context.WithTimeout(h.ctx, callWithin)
 	defer cancel()
 	if err := h.reinject(ctx, p); err != nil {
-		select {
-		case h.exits <- driver.Exit{Process: p.Name, Err: err}:
-		case <-h.ctx.Done():
-		}
+		h.report(driver.Exit{Process: p.Name, Err: err})
 	}
 }
 
@@ -393,7 +422,12 @@ func (h *Host) Close() error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), closeWithin)
 	defer cancel()
-	errs := []error{h.removeRun(ctx)}
+	return errors.Join(h.removeRun(ctx), h.disconnect())
+}
+
+// disconnect ends the background work, and closes the connections to the engine.
+func (h *Host) disconnect() error {
+	var errs []error
 	h.cancel()
 	for _, p := range h.pods {
 		errs = append(errs, p.close())

@@ -8,17 +8,21 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
+	"path"
+	"slices"
 	"strings"
 
 	"github.com/docker/docker/api/types/image"
 
+	"pestle/compose/internal/relocate"
 	"pestle/run/quiet"
 )
 
 // Paths inside a container.
 const (
-	programPath    = "/pestle"
+	programPath    = relocate.Dir + "/pestle"
 	runPath        = "/run/pestle"        // mount point of the container's parts of the run directory
 	stopFaultsPath = "/" + quiet.LinkName // symlink to the binary, which workloads run to stop faults
 )
@@ -70,26 +74,21 @@ func imported(answer io.Reader) error {
 // writeImage writes the image's files as a tar archive. The archive has no timestamps, so
 // images of the same binary share their layer.
 func writeImage(w io.Writer, program string) error {
-	file, err := os.Open(program)
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	info, err := file.Stat()
+	files, err := relocate.Files(program, path.Base(programPath))
 	if err != nil {
 		return err
 	}
 	archive := tar.NewWriter(w)
-	if err := archive.WriteHeader(&tar.Header{
-		Name: strings.TrimPrefix(programPath, "/"), Typeflag: tar.TypeReg, Mode: 0o755, Size: info.Size(),
-	}); err != nil {
-		return err
-	}
-	if _, err := io.Copy(archive, file); err != nil {
-		return err
-	}
-	for _, dir := range []string{"run/", "run/pestle/"} {
+	for _, dir := range []string{relocate.Dir[1:] + "/", "run/", "run/pestle/"} {
 		if err := archive.WriteHeader(&tar.Header{Name: dir, Typeflag: tar.TypeDir, Mode: 0o755}); err != nil {
+			return err
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if err := archive.WriteHeader(&tar.Header{Name: name[1:], Typeflag: tar.TypeReg, Mode: 0o755, Size: int64(len(files[name]))}); err != nil {
+			return err
+		}
+		if _, err := archive.Write(files[name]); err != nil {
 			return err
 		}
 	}

@@ -30,7 +30,7 @@ func (h *Host) injectorOf(k faults.Kind) injector {
 	case k == faults.OutOfMemory:
 		return memoryInjector{host: h}
 	case k == faults.PowerLoss:
-		return powerInjector{host: h}
+		return h.powerLoss
 	case spec.Class == faults.OfNetwork:
 		return h.network()
 	case spec.Class == faults.OfClock && !scenarios.Own(h.layout.Plan.Target):

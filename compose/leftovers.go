@@ -78,11 +78,11 @@ func (e *Engine) Runs(ctx context.Context) ([]Run, error) {
 	}
 	for _, i := range images {
 		r := runFor(runs, i.Labels)
-		name := i.ID
 		if len(i.RepoTags) > 0 && i.RepoTags[0] != "<none>:<none>" { // older engines list an untagged image as <none>:<none>
-			name = i.RepoTags[0]
+			r.Images = append(r.Images, i.RepoTags...)
+		} else {
+			r.Images = append(r.Images, i.ID)
 		}
-		r.Images = append(r.Images, name)
 	}
 	var list []Run
 	for _, r := range runs {
@@ -200,27 +200,45 @@ func (e *Engine) Remove(ctx context.Context, r Run) error {
 	// An engine can keep counting an endpoint of a removed container, and then refuses to remove the
 	// network. The containers leave one at a time, so that these updates do not race.
 	var leaving sync.Mutex
-	err := parallel(r.Containers, func(name string) error {
-		return removeWithRetry(ctx, "container "+name, func(ctx context.Context) error {
-			leaving.Lock()
-			defer leaving.Unlock()
-			return e.api.ContainerRemove(ctx, name, container.RemoveOptions{Force: true, RemoveVolumes: true})
-		})
-	})
-	errs := []error{briefly(err)}
+	removeContainers := func(disks bool) error {
+		return briefly(parallel(r.Containers, func(name string) error {
+			if strings.HasSuffix(name, disksName) != disks {
+				return nil
+			}
+			return removeWithRetry(ctx, "container "+name, func(ctx context.Context) error {
+				leaving.Lock()
+				defer leaving.Unlock()
+				return e.api.ContainerRemove(ctx, name, container.RemoveOptions{Force: true, RemoveVolumes: true})
+			})
+		}))
+	}
+	errs := []error{removeContainers(false)}
 	for _, name := range r.Networks {
 		errs = append(errs, removeWithRetry(ctx, "network "+name, func(ctx context.Context) error { return e.api.NetworkRemove(ctx, name) }))
 	}
 	for _, name := range r.Volumes {
 		errs = append(errs, removeWithRetry(ctx, "volume "+name, func(ctx context.Context) error { return e.api.VolumeRemove(ctx, name, false) }))
 	}
+	if errors.Join(errs...) == nil { // no volume names a loop device any more
+		errs = append(errs, removeContainers(true))
+	}
 	for _, name := range r.Images {
-		errs = append(errs, removeWithRetry(ctx, "image "+name, func(ctx context.Context) error {
-			_, err := e.api.ImageRemove(ctx, name, image.RemoveOptions{Force: true, PruneChildren: true})
-			return err
-		}))
+		errs = append(errs, removeWithRetry(ctx, "image "+name, func(ctx context.Context) error { return e.removeImage(ctx, name) }))
 	}
 	return errors.Join(errs...)
+}
+
+// removeImage removes an image, and the steps of its build that added a run's labels. The earlier
+// steps stay, because they are the build cache.
+func (e *Engine) removeImage(ctx context.Context, name string) error {
+	steps, err := e.api.ImageHistory(ctx, name)
+	if err == nil {
+		_, err = e.api.ImageRemove(ctx, name, image.RemoveOptions{Force: true})
+	}
+	for i := 1; err == nil && i < len(steps) && len(steps[i].Tags) == 0 && strings.Contains(steps[i].CreatedBy, "LABEL "+labelOwner); i++ {
+		_, _ = e.api.ImageRemove(ctx, steps[i].ID, image.RemoveOptions{}) // another run of the same process may use it
+	}
+	return err
 }
 
 // briefly shortens a joined error to its first error and a count, because an unresponsive

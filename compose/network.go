@@ -34,14 +34,28 @@ func (e *Engine) makeNetwork(ctx context.Context, name, run string, labels map[s
 }
 
 // networkInjector injects network faults through the sidecar agent of each process.
-type networkInjector struct{ inject.Network }
+type networkInjector struct {
+	inject.Network
+	guests []string // the processes that have no agent
+}
 
 // network returns the injector for the run's network faults.
 func (h *Host) network() (n networkInjector) {
 	for _, p := range h.pods {
-		n.Agents = append(n.Agents, &agent.Pod{Name: p.Name, Address: p.address, Agent: p.agent, Abilities: p.report.Abilities})
+		if len(p.addresses) > 0 {
+			n.Agents = append(n.Agents, &agent.Pod{Name: p.Name, Address: p.addresses[0], Further: p.addresses[1:], Agent: p.agent, Abilities: p.report.Abilities})
+		} else {
+			n.guests = append(n.guests, p.Name)
+		}
 	}
 	return n
 }
 
-func (n networkInjector) unavailable(f faults.Fault) string { return n.Agents.Can(f) }
+func (n networkInjector) unavailable(f faults.Fault) string {
+	for _, name := range n.guests {
+		if name == f.Target || name == f.Peer {
+			return name + " has no network of its own (network_mode); name the service whose network it shares"
+		}
+	}
+	return n.Agents.Can(f)
+}

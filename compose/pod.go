@@ -28,14 +28,16 @@ import (
 // namespace and injects network faults.
 type pod struct {
 	scenarios.Process
-	address netip.Addr
-	call    string // 127.0.0.1:port at which the harness reaches the broker's HTTP API
+	address   netip.Addr   // the address that the run assigned, unless Compose created the pod
+	addresses []netip.Addr // its addresses in all networks
+	call      string       // host:port at which the harness reaches the broker's HTTP API
 
 	process      process
-	throttled    uint64 // the container's count of throttled CPU periods before the cpu-slow fault
+	limits       container.Resources // the limits that the container has without faults
+	throttled    uint64              // the container's count of throttled CPU periods before the cpu-slow fault
 	activeFaults activeFaults
 	clocks       vdso.Clocks // clock faults of a third-party broker
-	owner        string      // id of the agent's container, which owns the namespace
+	owner        string      // id of the agent's container, which owns the namespace; "" if there is none
 	agent        *agent.Client
 	report       agent.Answer // the agent's report of the kernel's features
 	stream       types.HijackedResponse
@@ -52,6 +54,8 @@ type project struct {
 	network string
 	subnet  agent.Subnet
 	user    string // uid:gid of the processes
+
+	contained bool // the harness is in a container on the same networks
 }
 
 // name returns the Docker name for one of the run's objects.
@@ -66,6 +70,13 @@ func (p *project) makePod(ctx context.Context, pod *pod, command systems.Command
 	if err := p.startAgent(ctx, pod); err != nil {
 		return fmt.Errorf("start the network agent of %s: %w", pod.Name, err)
 	}
+	id, err := p.createContainer(ctx, pod, command, mounts)
+	pod.process = process{engine: p.engine, name: pod.Name, id: id, log: p.logPath(pod.Name)}
+	return err
+}
+
+// createContainer creates the container of a process that runs in Pestle's image.
+func (p *project) createContainer(ctx context.Context, pod *pod, command systems.Command, mounts []mount.Mount) (id string, err error) {
 	made, err := p.engine.api.ContainerCreate(ctx, &container.Config{
 		Image: p.image, Entrypoint: command.Args[:1], Cmd: command.Args[1:],
 		Env: command.Env, User: p.user, WorkingDir: runPath, Labels: p.labels,
@@ -74,13 +85,9 @@ func (p *project) makePod(ctx context.Context, pod *pod, command systems.Command
 		NetworkMode: container.NetworkMode("container:" + pod.owner), Mounts: mounts,
 	}), nil, nil, p.name(pod.Name))
 	if err != nil {
-		return fmt.Errorf("create the container of %s: %w", pod.Name, err)
+		return "", fmt.Errorf("create the container of %s: %w", pod.Name, err)
 	}
-	pod.process = process{
-		engine: p.engine, name: pod.Name, id: made.ID,
-		log: p.logPath(pod.Name),
-	}
-	return nil
+	return made.ID, nil
 }
 
 // startAgent creates and starts the agent's container and waits for the agent's report.
@@ -93,7 +100,8 @@ func (p *project) startAgent(ctx context.Context, pod *pod) error {
 		NetworkMode: container.NetworkMode(p.network), CapAdd: []string{"NET_ADMIN", "NET_RAW"},
 	})
 	port := nat.Port(fmt.Sprintf("%d/tcp", httpPort))
-	if pod.Number > 0 { // a broker: publish its HTTP port for the harness
+	publish := pod.Number > 0 && !p.contained // the HTTP port of a broker, for the harness
+	if publish {
 		config.ExposedPorts = nat.PortSet{port: {}}
 		host.PortBindings = nat.PortMap{port: {{HostIP: "127.0.0.1"}}}
 	}
@@ -106,8 +114,16 @@ func (p *project) startAgent(ctx context.Context, pod *pod) error {
 	if err != nil {
 		return fmt.Errorf("create the container: %w", err)
 	}
-	pod.owner = made.ID
-	if pod.stream, err = p.engine.attach(ctx, made.ID); err != nil {
+	pod.owner, pod.call = made.ID, netip.AddrPortFrom(pod.address, httpPort).String()
+	if err = p.runAgent(ctx, pod); err == nil && publish {
+		pod.call, err = p.engine.published(ctx, made.ID, port)
+	}
+	return err
+}
+
+// runAgent starts the container of a pod's agent, and waits for the agent's report.
+func (p *project) runAgent(ctx context.Context, pod *pod) (err error) {
+	if pod.stream, err = p.engine.attach(ctx, pod.owner); err != nil {
 		return fmt.Errorf("attach to the container: %w", err)
 	}
 	if pod.log, err = os.Create(filepath.Join(p.dir, "logs", pod.Name+".agent.log")); err != nil {
@@ -123,12 +139,16 @@ func (p *project) startAgent(ctx context.Context, pod *pod) error {
 		io.Writer
 	}{out, pod.stream.Conn}, func(a agent.Answer) { fmt.Fprintf(pod.log, "%s: %s\n", a.Op, a.Err) })
 	started := stream.Now()
-	if err := p.engine.start(ctx, made.ID); err != nil {
+	if err := p.engine.start(ctx, pod.owner); err != nil {
 		return fmt.Errorf("start the container: %w", err)
 	}
-	if pod.Number > 0 {
-		if pod.call, err = p.engine.published(ctx, made.ID, port); err != nil {
-			return err
+	seen, err := p.engine.api.ContainerInspect(ctx, pod.owner)
+	if err != nil {
+		return fmt.Errorf("look up the container's addresses: %w", err)
+	}
+	for _, n := range seen.NetworkSettings.Networks {
+		if address, err := netip.ParseAddr(n.IPAddress); err == nil {
+			pod.addresses = append(pod.addresses, address)
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, callWithin)
@@ -146,9 +166,11 @@ func sameClock(before, inContainer, after int64) error {
 	if before <= inContainer && inContainer <= after {
 		return nil
 	}
-	return errors.New("the containers do not share this machine's monotonic clock: the Docker engine runs in a virtual machine (as Docker Desktop does) or on another machine; " +
-		"choose an engine on this machine with `docker context use` or DOCKER_HOST, or use --world process")
+	return errOtherClock
 }
+
+var errOtherClock = errors.New("the containers do not share this machine's monotonic clock: the Docker engine runs in a virtual machine (as Docker Desktop does) or on another machine, " +
+	"so it cannot run a broker that is installed here; set target.image, or use --world process")
 
 // hardened adds the restrictions common to all of the run's containers: no capabilities
 // except those in h.CapAdd, a read-only root file system, and size-limited logs.

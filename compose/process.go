@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -32,11 +33,17 @@ type process struct {
 	id     string // container id
 	log    string // path of the log file
 
+	terminal bool              // the container has a TTY, whose output is one plain stream
+	redactor *strings.Replacer // removes secrets from the log; may be nil
+	// freezing keeps a pause from meeting the start of a further program, which can hang the container.
+	freezing sync.RWMutex
+
 	mu          sync.Mutex
 	incarnation int           // number of times the process has been started
 	up          chan struct{} // closed once the latest start has succeeded or failed
 	over        bool          // the process has exited since its latest start
 	starved     bool          // an out-of-memory fault is being injected into the running process
+	terminated  bool          // the running process was sent SIGTERM
 	stdin       net.Conn      // standard input of the process; nil while it is down
 }
 
@@ -47,7 +54,7 @@ func (p *process) start(ctx context.Context, first func(context.Context) error, 
 	p.mu.Lock()
 	p.incarnation++
 	number, up := p.incarnation, make(chan struct{})
-	p.up, p.over, p.starved = up, false, false
+	p.up, p.over, p.starved, p.terminated = up, false, false, false
 	p.mu.Unlock()
 	go func() {
 		end := p.runIncarnation(ctx, first, up)
@@ -91,10 +98,11 @@ func (p *process) runIncarnation(ctx context.Context, first func(context.Context
 	if err := p.engine.start(ctx, p.id); err != nil {
 		return driver.Exit{Err: fmt.Errorf("start %s: %w", p.name, err)}
 	}
+	logged, _ := log.Seek(0, io.SeekEnd)
 	copied := make(chan struct{})
 	go func() {
 		defer close(copied)
-		_, _ = stdcopy.StdCopy(log, log, stream.Reader) // returns when the process exits or the engine connection closes
+		p.copyOutput(log, stream.Reader)
 	}()
 	p.setInput(stream.Conn)
 	begun()
@@ -110,14 +118,27 @@ func (p *process) runIncarnation(ctx context.Context, first func(context.Context
 		case <-time.After(callWithin):
 			return driver.Exit{Err: fmt.Errorf("wait for %s: its output is still open %v after it exited", p.name, callWithin)}
 		}
-		return p.exit(ctx, int(end.StatusCode))
+		size, _ := log.Seek(0, io.SeekEnd)
+		return p.exit(ctx, int(end.StatusCode), size == logged)
 	case err := <-failed:
 		return driver.Exit{Err: fmt.Errorf("wait for %s: %w", p.name, err)}
 	}
 }
 
+// copyOutput returns when the process exits or the engine's connection closes. It ignores errors,
+// because the log is only for people.
+func (p *process) copyOutput(log io.Writer, output io.Reader) {
+	stdout, stderr := &redactingWriter{to: log, redactor: p.redactor}, &redactingWriter{to: log, redactor: p.redactor}
+	if p.terminal {
+		_, _ = io.Copy(stdout, output)
+	} else {
+		_, _ = stdcopy.StdCopy(stdout, stderr, output)
+	}
+	_, _ = stdout.flush(), stderr.flush()
+}
+
 // exit describes how the process ended, from its exit code and Docker's out-of-memory flag.
-func (p *process) exit(ctx context.Context, code int) driver.Exit {
+func (p *process) exit(ctx context.Context, code int, silent bool) driver.Exit {
 	ctx, cancel := context.WithTimeout(ctx, callWithin)
 	defer cancel()
 	seen, err := p.engine.api.ContainerInspect(ctx, p.id)
@@ -126,6 +147,11 @@ func (p *process) exit(ctx context.Context, code int) driver.Exit {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	// A Go program that has no handler for SIGTERM yet sends itself that signal. A container's first
+	// process survives this, and exits with 2 without a word.
+	if code == 2 && silent && p.terminated {
+		code = 128 + int(syscall.SIGTERM)
+	}
 	return exitOf(code, seen.State.OOMKilled || p.starved)
 }
 
@@ -158,6 +184,9 @@ func (p *process) signal(ctx context.Context, s syscall.Signal) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, callWithin)
 	defer cancel()
+	p.mu.Lock()
+	p.terminated = p.terminated || s == syscall.SIGTERM
+	p.mu.Unlock()
 	err := p.engine.api.ContainerKill(ctx, p.id, fmt.Sprint(int(s)))
 	if errdefs.IsConflict(err) { // the container is not running
 		return fmt.Errorf("send %v to %s: %w", s, p.name, os.ErrProcessDone)

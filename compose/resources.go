@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,7 +20,7 @@ const oneCPU = int64(1e9) // one CPU, in Docker's NanoCPUs unit
 // cpuInjector injects cpu-slow faults through a container's CPU quota.
 type cpuInjector struct{ host *Host }
 
-// Inject limits the process's container to 1/f.Factor of one CPU.
+// Inject limits the process's container to 1/f.Factor of one CPU, or of its own lower limit.
 func (c cpuInjector) Inject(ctx context.Context, f faults.Fault, _ uint64) (inject.Effect, error) {
 	pod, err := c.host.pod(f.Target)
 	if err != nil {
@@ -30,18 +31,38 @@ func (c cpuInjector) Inject(ctx context.Context, f faults.Fault, _ uint64) (inje
 		return inject.Effect{}, err
 	}
 	pod.throttled = stats.CPUStats.ThrottlingData.ThrottledPeriods
-	share := oneCPU / f.Factor
-	if err := c.host.update(ctx, f.Target, container.Resources{NanoCPUs: share}); err != nil {
+	share := min(oneCPU, c.host.cpuLimit(pod)) / f.Factor
+	if err := c.host.update(ctx, f.Target, pod.withCPU(share)); err != nil {
 		return inject.Effect{}, err
 	}
 	return inject.Effect{Evidence: fmt.Sprintf("docker: update NanoCPUs=%d", share)}, nil
 }
 
-// Heal raises the container's limit to all CPUs, because the engine does not accept 0 as
-// "no limit" in an update.
+// The default period and the smallest quota of the kernel's CPU limit, in microseconds.
+const cpuPeriod, leastQuota = 100_000, 1000
+
+// cpuLimit returns a container's limit without faults. By default that is all CPUs, because the
+// engine does not accept 0 as "no limit" in an update.
+func (h *Host) cpuLimit(p *pod) int64 {
+	return cmp.Or(p.limits.NanoCPUs, max(p.limits.CPUQuota, 0)*oneCPU/cmp.Or(p.limits.CPUPeriod, cpuPeriod), oneCPU*int64(h.engine.info.NCPU))
+}
+
+// withCPU returns a CPU limit in the unit that the container has, because the engine mixes no two.
+func (p *pod) withCPU(share int64) container.Resources {
+	if p.limits.CPUQuota > 0 || p.limits.CPUPeriod > 0 {
+		return container.Resources{CPUQuota: max(share*cmp.Or(p.limits.CPUPeriod, cpuPeriod)/oneCPU, leastQuota)}
+	}
+	return container.Resources{NanoCPUs: max(share, oneCPU*leastQuota/cpuPeriod)}
+}
+
+// Heal restores the container's own limit.
 func (c cpuInjector) Heal(ctx context.Context, f faults.Fault) (inject.Effect, error) {
-	all := oneCPU * int64(c.host.engine.info.NCPU)
-	if err := c.host.update(ctx, f.Target, container.Resources{NanoCPUs: all}); err != nil {
+	pod, err := c.host.pod(f.Target)
+	if err != nil {
+		return inject.Effect{}, err
+	}
+	all := c.host.cpuLimit(pod)
+	if err := c.host.update(ctx, f.Target, pod.withCPU(all)); err != nil {
 		return inject.Effect{}, err
 	}
 	return inject.Effect{Evidence: fmt.Sprintf("docker: update NanoCPUs=%d", all)}, nil
@@ -70,8 +91,10 @@ func (c cpuInjector) unavailable(faults.Fault) string {
 
 // Parameters of the out-of-memory fault.
 const (
-	headroom   = 8 << 20 // bytes allowed above current usage; the engine rejects a tighter limit
-	limitTries = 20      // attempts to set the limit, since usage may grow past it meanwhile
+	// headroom is the bytes allowed above the current usage. It exceeds the size of Pestle's program,
+	// or the kernel would kill the process that uses it up in place of a small first process.
+	headroom   = 96 << 20
+	limitTries = 20 // attempts to set the limit, since usage may grow past it meanwhile
 	pollEvery  = 5 * time.Millisecond
 )
 
@@ -87,7 +110,7 @@ type memoryInjector struct {
 
 // Inject limits the process's container to slightly more than its
 // current usage, starts a second process that consumes the rest, and waits until the kernel
-// kills the main process. It then removes the limit for the restart. If the process had
+// kills the main process. It then restores its own limit for the restart. If the process had
 // already exited, it returns os.ErrProcessDone.
 func (m memoryInjector) Inject(ctx context.Context, f faults.Fault, _ uint64) (out inject.Effect, err error) {
 	pod, err := m.host.pod(f.Target)
@@ -98,10 +121,10 @@ func (m memoryInjector) Inject(ctx context.Context, f faults.Fault, _ uint64) (o
 		return inject.Effect{}, os.ErrProcessDone
 	}
 	defer func() {
-		free := m.host.engine.info.MemTotal
+		own := container.Resources{Memory: cmp.Or(pod.limits.Memory, m.host.engine.info.MemTotal), MemorySwap: cmp.Or(pod.limits.MemorySwap, -1)}
 		ctx, cancel := uncancelable(ctx) // remove the limit even after a failure: the restarted process needs memory
 		defer cancel()
-		err = errors.Join(err, m.host.update(ctx, f.Target, container.Resources{Memory: free, MemorySwap: -1}))
+		err = errors.Join(err, m.host.update(ctx, f.Target, own))
 	}()
 	limit, err := m.host.squeeze(ctx, pod)
 	if err != nil {
@@ -142,7 +165,7 @@ func (h *Host) squeeze(ctx context.Context, p *pod) (int64, error) {
 		if err != nil {
 			return 0, err
 		}
-		limit := int64(stats.MemoryStats.Usage) + room
+		limit := max(int64(stats.MemoryStats.Usage), p.limits.MemoryReservation) + room
 		err = h.update(ctx, p.Name, container.Resources{Memory: limit, MemorySwap: limit})
 		if err == nil || try == limitTries {
 			return limit, err

@@ -17,12 +17,13 @@ const (
 	Consumer Role = "consumer"
 
 	Application Role = "application" // an instance of an application under test
+	Service     Role = "service"     // any other service of a Compose project
 )
 
 // RoleOf returns the role that a process name starts with. It returns false if the string
 // is not a process name, as for a bare role such as "broker".
 func RoleOf(process string) (Role, bool) {
-	for _, r := range []Role{Broker, Producer, Consumer, Application} {
+	for _, r := range everyRole() {
 		if rest, ok := strings.CutPrefix(process, string(r)+"-"); ok && rest != "" {
 			return r, true
 		}
@@ -154,5 +155,6 @@ const (
 	minute      = 60 * second
 )
 
-func everyRole() []Role   { return []Role{Broker, Producer, Consumer, Application} }
+func everyRole() []Role   { return []Role{Broker, Producer, Consumer, Application, Service} }
+func servers() []Role     { return []Role{Broker, Application, Service} }
 func brokersOnly() []Role { return []Role{Broker} }

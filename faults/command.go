@@ -28,7 +28,7 @@ func command() Spec {
 		ForIs:     "the time between the end of the program and the start of the heal command; the default is 0s",
 		MaxFor:    10 * minute,
 		Worlds:    worlds.With(worlds.UserPrograms),
-		Roles:     []Role{Broker, Application},
+		Roles:     servers(),
 		TakesAway: true,
 		Params: []Param{
 			{Name: "run", Unit: NoNumber, Is: "the program and its arguments, which are not passed to a shell"},

@@ -23,7 +23,7 @@ func powerLoss() Spec {
 		MinFor:   0,
 		MaxFor:   10 * minute,
 		Worlds:   worlds.Names(),
-		Roles:    brokersOnly(),
+		Roles:    servers(),
 
 		Ends:      true,
 		TakesAway: true,

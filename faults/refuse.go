@@ -19,6 +19,6 @@ func refuse() Spec {
 			{Name: "peer", Unit: NoNumber, Is: "the process at the other end of the link (by default, every other process)", Optional: true},
 		},
 		Worlds: worlds.Names(),
-		Roles:  brokersOnly(),
+		Roles:  servers(),
 	}
 }

@@ -46,6 +46,7 @@ type Run struct {
 	Timeline    []TimelineEvent // steps that led to this run's violation; empty if there was none
 	Smallest    *Smallest       // minimal reproduction of the failure; nil if none is known
 
+	ServiceLogs []ServiceLog // the logs of a Compose project
 	BrokerLogs  *BrokerLogs  // warnings and errors in the brokers' logs; nil if there are none
 	BrokerState *BrokerState // what the brokers said about their own state; nil if they were not asked
 

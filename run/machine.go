@@ -125,7 +125,7 @@ func (m *Machine) timetable() []stage {
 	consumers, reading := m.startReaders, func() bool { return m.settled(faults.Consumer) }
 	producers, sending := all(faults.Producer)
 	return []stage{
-		{phase: history.PhaseBoot, enter: func() { brokers(); m.boot = -m.activeTime() }, done: served},
+		{phase: history.PhaseBoot, enter: func() { brokers(); m.startAll(faults.Service); m.boot = -m.activeTime() }, done: served},
 		{enter: m.create, done: func() bool { return m.created }, timeout: createWithin + fillEach*m.plan.Workload.Neighbours.Backlog, onTimeout: m.createTimedOut},
 		{skip: func() bool { return late }, enter: consumers, done: reading},
 		{done: m.startNextService},

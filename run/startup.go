@@ -32,7 +32,7 @@ func (m *Machine) storesStage() stage {
 	return stage{
 		enter: func() {
 			for _, p := range m.processes {
-				if !p.Store {
+				if !p.Store || p.Role == faults.Service { // the brokers may need such a service
 					continue
 				}
 				if p.retired, p.restartAt = true, never; p.running {
@@ -41,7 +41,7 @@ func (m *Machine) storesStage() stage {
 			}
 		},
 		done: func() bool {
-			return !slices.ContainsFunc(m.processes, func(p *process) bool { return p.Store && p.running })
+			return !slices.ContainsFunc(m.processes, func(p *process) bool { return p.Store && p.retired && p.running })
 		},
 	}
 }

@@ -73,8 +73,8 @@ func (m *Machine) start(p *process) {
 	m.do(Effect{Kind: Start, Process: p.Name, Program: p.program})
 }
 
-// externalBrokers reports whether the target is an existing cluster, which runs before and
-// after this run.
+// externalBrokers reports whether the target is an existing cluster or a Compose project,
+// whose brokers the machine leaves running.
 func (m *Machine) externalBrokers() bool { return len(m.plan.Target.Running) > 0 }
 
 // startAll starts every process of a role.
@@ -176,8 +176,8 @@ func (m *Machine) exited(p *process, how End, words string) {
 	if unasked && m.exitIsExplained(p, how, words) {
 		return
 	}
-	if p.Role == faults.Application {
-		if unasked {
+	if p.Role == faults.Application || p.Role == faults.Service {
+		if unasked && p.Role == faults.Application {
 			m.instanceExited(p, words)
 		}
 		p.failures = 0
@@ -242,7 +242,7 @@ func (m *Machine) supervise(p *process) {
 			return
 		}
 		switch p.Role {
-		case faults.Application: // it is killed, as a supervisor would do
+		case faults.Application, faults.Service: // it is killed, as a supervisor would do
 		case faults.Broker:
 			m.stopTimedOut(p)
 		default:

@@ -37,8 +37,9 @@ type Application struct {
 	Builtin string `json:"builtin,omitempty"`
 
 	// Exactly one of List and Output is set.
-	List   []string `json:"list,omitempty"`   // Command that prints one line for each effect.
-	Output string   `json:"output,omitempty"` // Topic that gets one message for each effect.
+	List   []string `json:"list,omitempty"`    // Command that prints one line for each effect.
+	Output string   `json:"output,omitempty"`  // Topic that gets one message for each effect.
+	ListIn string   `json:"list_in,omitempty"` // The Compose service in which List and Prepare run, or "".
 
 	Guarantee  string `json:"guarantee"`              // A value such as history.EffectsExactlyOnce.
 	OrderByKey bool   `json:"order_by_key,omitempty"` // Whether inputs with one key have their effects in order.
@@ -72,7 +73,7 @@ func applicationKeys() []form.Key {
 	return slices.Concat([]form.Key{
 		{Path: applicationKey, Shape: form.Map, About: "Your own service, which reads workload.topic with any client library. Pestle starts it, injects faults into it, and checks its effects. It requires real processes."},
 		{Path: "application.builtin", Shape: form.Choice, Choices: []string{builtinCopier}, About: "A program of Pestle's own that runs in place of application.command, to test the broker's exactly-once processing. The copier, which exists for Kafka, copies the workload's messages to application.effects.topic in transactions that also commit its offsets. Its default guarantee is once-per-copy."},
-		command("application.command", false, "The command that runs one instance in the foreground, in the directory of the scenario file. It is required unless application.processes or application.builtin is set. No shell reads it. Pestle replaces {addresses}, {address}, {host}, {port}, {url}, {http}, {topic}, {channel}, {output}, {instance}, {data}, {here} and {release}, and also sets them as variables such as PESTLE_APP_ADDRESSES. {url} is the first broker with its scheme and login, such as amqp://guest:guest@HOST:PORT. {listen}, or {listen.host} and {listen.port}, is a free address for the instance, which stays the same after a restart."),
+		command("application.command", false, "The command that runs one instance in the foreground, in the directory of the scenario file. It is required unless application.service, application.processes or application.builtin is set. No shell reads it. Pestle replaces {addresses}, {address}, {host}, {port}, {url}, {http}, {topic}, {channel}, {output}, {instance}, {data}, {here} and {release}, and also sets them as variables such as PESTLE_APP_ADDRESSES. {url} is the first broker with its scheme and login, such as amqp://guest:guest@HOST:PORT. {listen}, or {listen.host} and {listen.port}, is a free address for the instance, which stays the same after a restart."),
 		{Path: "application.env", Shape: form.Any, Form: "a mapping of names to single values", About: "Variables that are added to the environment of the application's commands. The values can have the same placeholders. They are stored in the plan, so leave secrets in your own environment."},
 		{Path: "application.instances", Shape: form.Number, Lo: 1, Hi: maxInstances, Default: "1", About: "The number of processes, which are named application-1, application-2 and so on. An instance that exits is restarted."},
 		{Path: "application.channel", Shape: form.Name, Default: "app", About: "The channel or consumer group that the instances share. Pestle's own consumers use the channels in workload.channels."},
@@ -82,7 +83,7 @@ func applicationKeys() []form.Key {
 		{Path: "application.effects", Shape: form.Map, Required: true, About: "Where the application's effects appear. Set exactly one of command and topic."},
 		command("application.effects.command", false, "A command that prints one line for each effect in the store, oldest first. Each line contains the ids of its inputs. The command runs twice a second, and with faults: standard as often as a quarter of the time allows."),
 		{Path: "application.effects.topic", Shape: form.Text, Hi: maxLiteralName, About: "A topic to which the application publishes one message for each input. Each message contains the id of its input. Pestle creates the topic, and reads only committed messages."},
-	}, nameKeys(), sendKeys(), serviceKeys(), []form.Key{
+	}, nameKeys(), sendKeys(), serviceKeys(), projectApplicationKeys(), []form.Key{
 		{Path: "application.guarantee", Shape: form.Choice, Choices: guarantees(), Default: history.EffectsAtLeastOnce, About: "How many effects an input may have. With exactly-once it has one, even if a producer's retry stored it twice. With once-per-copy, such an input may have one effect for each copy, as with Kafka's transactions."},
 		{Path: "application.order", Shape: form.Choice, Choices: []string{"none", "by-key"}, Default: "none", About: "With by-key, inputs with the same key must have their first effects in the order in which they were published."},
 	})
@@ -101,7 +102,7 @@ func applicationOf(v form.Values) *Application {
 		}
 		return a
 	}
-	if !v.Has("application.command") && v.Count(servicesKey) == 0 {
+	if !v.Has("application.command") && v.Count(servicesKey) == 0 && v.Where["application.service"] == "" {
 		return nil
 	}
 	return &Application{
@@ -122,6 +123,7 @@ func (s Scenario) withApplicationFiles(dir string, root *form.Node) (Scenario, e
 	if a.OwnInputs() && a.Send.HTTP != nil {
 		r.request(a.Send.HTTP, n.At("send").At("http"))
 	}
+	r.addProjectServices(&a, n, s.Target)
 	s.most.Application = &a
 	return s, r.err
 }
@@ -196,7 +198,7 @@ func (w Workload) validateApplication() error {
 func (s Scenario) checkApplication() error {
 	switch a := s.most.Application; {
 	case a == nil && s.hasKey(applicationKey):
-		return s.contradiction(applicationKey, "needs the key command, processes or builtin")
+		return s.contradiction(applicationKey, "needs the key command, service, processes or builtin")
 	case a == nil:
 		return nil
 	case a.Builtin != "":
@@ -229,7 +231,7 @@ func (s Scenario) checkBuiltin() error {
 	if kind, _ := s.Target.Describe(); !kind.Copier {
 		return s.contradiction("application.builtin", "cannot be used with %s, for which Pestle has no copier; name a program in application.command", s.Target.Kind)
 	}
-	for _, key := range []string{"command", "env", "input", "keys", "prepare", "order", "effects.command", "id", "send", "ready", "processes"} {
+	for _, key := range []string{"command", "env", "input", "keys", "prepare", "order", "effects.command", "id", "send", "ready", "processes", "service", "stores", "effects.service"} {
 		if path := form.Join(applicationKey, key); s.hasKey(path) {
 			return s.contradiction(path, "cannot be used with application.builtin; remove one of them")
 		}
@@ -239,9 +241,9 @@ func (s Scenario) checkBuiltin() error {
 
 // applicationRunsIn returns an error if the given world cannot run the application. a may be
 // nil.
-func applicationRunsIn(world string, a *Application) error {
-	if a != nil && !worlds.Has(world, worlds.UserPrograms) {
-		return fmt.Errorf("--world %s cannot start your application; use --world process", world)
+func applicationRunsIn(world string, t Target, a *Application) error {
+	if a != nil && !t.InProject() && !worlds.Has(world, worlds.UserPrograms) {
+		return fmt.Errorf("--world %s cannot start your application; use --world process, or test its container with pestle init --compose", world)
 	}
 	return nil
 }
@@ -267,6 +269,9 @@ func (a *Application) describe(b *strings.Builder) {
 	}
 	for _, s := range a.Services() {
 		program := fmt.Sprintf("%q in %q", strings.Join(s.Command, " "), a.Dir)
+		if s.Compose != "" {
+			program = "the service " + s.Compose
+		}
 		switch {
 		case a.Builtin != "":
 			program = "the built-in " + a.Builtin

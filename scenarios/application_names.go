@@ -82,7 +82,7 @@ func (s Scenario) checkLiteralNames() error {
 			return s.contradiction(k.Path, "does not apply to %s, which takes: %s", kind.Name, strings.Join(kind.Names, ", "))
 		case a.Builtin != "" || s.most.Client == target.ByCommand:
 			return s.contradiction(k.Path, "cannot be used with application.builtin or workload.client.command, which use Pestle's names; remove it")
-		case len(s.Target.Running) > 0:
+		case s.Target.Existing():
 			return s.contradiction(k.Path, "cannot be used with an existing cluster, where it could name your real data; give the service {topic} and {channel}")
 		case ofOutput && a.Output == "":
 			return s.contradiction(k.Path, "applies only with application.effects.topic")
@@ -120,7 +120,7 @@ func (w Workload) invalidName(t Target) (key, why string) {
 			channelKey = "application.group"
 		}
 		names = append(names, [2]string{channelKey, a.Channel})
-		if kind.Punctuation != "" && len(t.Running) == 0 {
+		if kind.Punctuation != "" && !t.Existing() {
 			punctuation, longest = kind.Punctuation, maxLiteralName
 		}
 	}

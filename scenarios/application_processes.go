@@ -21,7 +21,8 @@ import (
 type Service struct {
 	Name       string            `json:"name"` // "" stands for Application.Command.
 	Command    []string          `json:"command"`
-	Env        map[string]string `json:"env,omitempty"` // Variables in addition to Application.Env.
+	Compose    string            `json:"compose,omitempty"` // The Compose service that runs in place of Command, or "".
+	Env        map[string]string `json:"env,omitempty"`     // Variables in addition to Application.Env.
 	Instances  int               `json:"instances"`
 	Prepare    []string          `json:"prepare,omitempty"` // Command that runs before the first start of each instance.
 	Ready      *Readiness        `json:"ready,omitempty"`   // nil if an instance is ready once it is started.
@@ -50,8 +51,8 @@ func serviceKeys() []form.Key {
 	const at = servicesKey + "[]."
 	return slices.Concat(readinessKeys("application.ready", "application.command"), []form.Key{
 		{Path: servicesKey, Shape: form.List, Lo: 1, Hi: maxServices, About: "Named programs, such as an API, a worker and a database, beside or in place of application.command. The stores start first, then application.prepare runs, and then the others start, with application.command last. Each waits until the one before it is ready."},
-		{Path: at + "name", Shape: form.Slug, Required: true, About: "The name, such as db. As a fault's target, db is a random instance and db-2 is the second, whose log is application-db-2.log. Every command can use {db.listen}, {db.host}, {db.port} and {db.dir}, or {db-2.port} and so on for a particular instance."},
-		{Path: at + "command", Shape: form.Command, Lo: 1, Hi: maxClientWords, Required: true, About: "The command that runs one instance in the foreground. It has the placeholders of application.command, and {dir}, a directory of the instance's own that starts empty."},
+		{Path: at + "name", Shape: form.Slug, About: "The name, such as db. It is required unless service is set. As a fault's target, db is a random instance and db-2 is the second, whose log is application-db-2.log. Every command can use {db.listen}, {db.host}, {db.port} and {db.dir}, or {db-2.port} and so on for a particular instance."},
+		{Path: at + "command", Shape: form.Command, Lo: 1, Hi: maxClientWords, About: "The command that runs one instance in the foreground. It is required unless service is set. It has the placeholders of application.command, and {dir}, a directory of the instance's own that starts empty."},
 		{Path: at + "env", Shape: form.Any, Form: "a mapping of names to single values", About: "Variables for this process's commands, in addition to application.env."},
 		{Path: at + "instances", Shape: form.Number, Lo: 1, Hi: maxInstances, Default: "1", About: "The number of instances. An instance that exits is restarted."},
 		{Path: at + "prepare", Shape: form.Command, Lo: 1, Hi: maxClientWords, About: "A command that runs once for each instance, before its first start, such as initdb. It must succeed within two minutes."},
@@ -81,6 +82,13 @@ func (r *systemReader) services(list *form.Node) (all []Service) {
 			Name: r.Text(at + "name"), Command: r.List(at+"command", nil), Env: r.texts(at+"env", n.At("env")),
 			Instances: int(r.Number(at + "instances")), Prepare: r.List(at+"prepare", nil), Ready: r.readiness(at+"ready", n.At("ready")),
 			Store: r.flag(at+"store", n.At("store")), StopSignal: r.Text(at + "stop_signal"),
+		}
+		if s.Compose = r.Text(at + "service"); s.Compose != "" {
+			if s.Name = cmp.Or(s.Name, processName(s.Compose)); n.At("stop_signal") == nil {
+				s.StopSignal = ""
+			}
+		} else if s.Name == "" || s.Command == nil {
+			r.fail(strings.TrimSuffix(at, "."), "needs the keys name and command")
 		}
 		if user := n.At("user"); user != nil {
 			s.User = r.text(at+"user", user)
@@ -188,6 +196,9 @@ func (a *Application) servicesContradiction() (key, why string) {
 		return "", ""
 	}
 	last := a.Services()[len(a.Services())-1] // Command, if there is one
+	if last.Compose != "" {
+		return "", ""
+	}
 	if key, why := (&ClientProgram{Command: last.Command, Env: a.Env, StartWithin: second}).contradiction(); key != "" {
 		return key, why
 	}
@@ -195,21 +206,21 @@ func (a *Application) servicesContradiction() (key, why string) {
 }
 
 func (s Service) contradiction() (key, why string) {
-	_, hasRole := faults.RoleOf(s.Name + "-1")
+	role, hasRole := faults.RoleOf(s.Name + "-1")
 	_, numbered := form.ParseInt(s.Name[strings.LastIndexByte(s.Name, '-')+1:])
 	switch {
 	case !form.ValidSlug(s.Name) || numbered || strings.HasSuffix(s.Name, "-"):
 		return "name", fmt.Sprintf("is %.64q; it must be a name from a-z, 0-9 and - that does not end like an instance's, in - or -NUMBER", s.Name)
-	case hasRole || slices.Contains(append(clusterWords(), "same", "other", "others", "listen"), s.Name):
+	case hasRole && role != faults.Service || slices.Contains(reservedNames(), s.Name):
 		return "name", "is " + s.Name + ", which already has a meaning as a fault's target or a placeholder; choose another, such as my-" + s.Name
 	case s.Instances < 1 || s.Instances > maxInstances:
 		return "instances", fmt.Sprintf("must be in 1..%d", maxInstances)
 	case s.StopSignal != "" && !slices.Contains(target.StopSignals(), s.StopSignal):
 		return "stop_signal", "must be one of " + strings.Join(target.StopSignals(), ", ")
-	case s.Store && s.Ready == nil:
+	case s.Store && s.Ready == nil && s.Compose == "":
 		return "ready", "is missing; the other processes wait for a store, so add a check such as ready: {port: true}"
 	}
-	if key, why := s.Ready.contradiction(); key != "" {
+	if key, why := s.Ready.contradiction(); key != "" || s.Compose != "" {
 		return key, why
 	}
 	return (&ClientProgram{Command: s.Command, Env: s.Env, StartWithin: second}).contradiction()
@@ -245,7 +256,7 @@ func (s Scenario) checkServices() error {
 		return nil
 	}
 	for _, path := range []string{"application.instances", "application.ready"} {
-		if len(a.Command) == 0 && s.hasKey(path) {
+		if len(a.Command) == 0 && s.hasKey(path) && !s.hasKey("application.service") {
 			return s.contradiction(path, "belongs to application.command; move it into an entry of application.processes")
 		}
 	}

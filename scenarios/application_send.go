@@ -20,6 +20,7 @@ import (
 type Send struct {
 	Command      []string  `json:"command,omitempty"`       // Long-running program that reads one input on each line.
 	AnswerWithin int64     `json:"answer_within,omitempty"` // Time in ns after which a silent Command is given up.
+	Service      string    `json:"service,omitempty"`       // The Compose service whose image has Command, or "".
 	HTTP         *SendHTTP `json:"http,omitempty"`
 }
 
@@ -87,7 +88,7 @@ func sendOf(v form.Values) *Send {
 	if v.Where[sendKey] == "" {
 		return nil
 	}
-	s := &Send{Command: v.List(sendKey+".command", nil)}
+	s := &Send{Command: v.List(sendKey+".command", nil), Service: v.Text(sendKey + ".service")}
 	if s.Command != nil || v.Has(sendKey+".answer_within") {
 		s.AnswerWithin = v.Number(sendKey + ".answer_within")
 	}

@@ -50,7 +50,7 @@ func bind(v form.Values, system *target.Description) Scenario {
 	for i := range v.Count("target.running") {
 		at := "target.running." + strconv.Itoa(i) + "."
 		s.Target.Running = append(s.Target.Running, target.Node{
-			Address: v.Text(at + "address"), HTTP: v.Text(at + "http"),
+			Service: v.Text(at + "service"), Address: v.Text(at + "address"), HTTP: v.Text(at + "http"),
 			Start: v.List(at+"start", nil), Kill: v.List(at+"kill", nil), Stop: v.List(at+"stop", nil),
 			Pause: v.List(at+"pause", nil), Resume: v.List(at+"resume", nil),
 		})
@@ -77,7 +77,7 @@ func bind(v form.Values, system *target.Description) Scenario {
 		s.faults = append(s.faults, bindFault(v, "faults."+strconv.Itoa(i)))
 	}
 	s.inheritFromCauses()
-	if len(s.Target.Running) > 0 {
+	if s.Target.Existing() {
 		s = s.withFallbacks()
 	}
 	return s.withWorlds()

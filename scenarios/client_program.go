@@ -112,6 +112,10 @@ func (p Plan) withoutClientDir() Plan {
 		application := *p.Workload.Application
 		application.Dir, p.Workload.Application = "", &application
 	}
+	if p.Compose != nil {
+		project := *p.Compose
+		project.Dir, p.Compose = "", &project
+	}
 	return p
 }
 

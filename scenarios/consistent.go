@@ -16,6 +16,7 @@ import (
 // valid on their own.
 func (s Scenario) checkConsistency() error {
 	return firstError(
+		s.checkCompose(),
 		s.checkTarget(),
 		s.checkApplication(),
 		s.checkStandard(),

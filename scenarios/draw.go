@@ -236,7 +236,7 @@ func (s Scenario) setTriggerProcess(o *occurrence) {
 // both sides. This does not apply to an external cluster, whose internal links Pestle
 // cannot cut.
 func (s Scenario) among(shape faults.Shape, target string) faults.Role {
-	if role, _ := faults.TargetRole(target); shape != "" && clustered(s.Target) && len(s.Target.Running) == 0 && role == faults.Broker {
+	if role, _ := faults.TargetRole(target); shape != "" && clustered(s.Target) && !s.Target.Existing() && role == faults.Broker {
 		return faults.Broker
 	}
 	return ""

@@ -36,6 +36,7 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 		Scenario:   s.Name,
 		Seed:       seed,
 		Target:     s.Target,
+		Compose:    s.compose,
 		Workload:   workloadOf(s.file, seed, draw),
 		Phases:     s.phases,
 		Properties: s.properties,

@@ -17,6 +17,7 @@ import (
 // result.
 func keys() form.Table {
 	all := append(topKeys(), workloadKeys()...)
+	all = append(all, composeKeys()...)
 	all = append(all, valueKeys()...)
 	all = append(all, clientProgramKeys()...)
 	all = append(all, applicationKeys()...)
@@ -81,7 +82,8 @@ func targetKeys() []form.Key {
 		{Path: "target.program", Shape: form.Text, Hi: maxPath, About: "The absolute path of another pestle binary, such as an older release, whose broker is tested. It applies only to target.kind: pestle, and cannot be used with --world sim. With --world docker, the binary must be statically linked and built with -tags chaos."},
 		{Path: "target.level", Shape: form.Number, Lo: 1, Hi: target.MaxLevel, About: "The feature level at which the cluster starts. The default is the highest. The level is raised by a fault that sets then: finalize, and by a fault that adds a broker. It applies only to target.kind: pestle."},
 		{Path: "target.tls", Shape: form.Choice, Choices: []string{"off", "on"}, Default: "off", About: "Whether every link uses mutual TLS: between brokers, from NSQ clients and for HTTP. The run creates its own certificates. It applies only to target.kind: pestle, and requires --world process."},
-		{Path: "target.running", Shape: form.List, Lo: 1, Hi: target.MaxRunning, About: "The brokers of an existing cluster that Pestle does not start, beginning with broker-1. This key requires --world process."},
+		{Path: "target.running", Shape: form.List, Lo: 1, Hi: target.MaxRunning, About: "The brokers of an existing cluster, which requires --world process, or of the Compose project. The first is broker-1."},
+		serviceKey("target.running[].service", "The service of the Compose project that runs this broker. Its address is then the one that the other services use."),
 		{Path: "target.running[].address", Shape: form.Address, Required: true, About: "The host:port that clients connect to, exactly as the cluster advertises it."},
 		{Path: "target.running[].http", Shape: form.Address, About: "The host:port of the broker's HTTP administration interface, for systems that have one."},
 		command("start", "starts the broker after a kill or stop, and is harmless if the broker is already running"),

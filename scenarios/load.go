@@ -206,14 +206,8 @@ func ParseWithSystem(file string, source []byte, settings []string, system *targ
 	if s.program, err = clientProgramIn(file, s, root); err != nil {
 		return Scenario{}, err
 	}
-	if a := s.most.Application; a != nil && a.Builtin == "" {
-		dir, err := filepath.Abs(filepath.Dir(file))
-		if err != nil {
-			return Scenario{}, fmt.Errorf("find the directory of the application: %w", err)
-		}
-		if s, err = s.withApplicationFiles(dir, root); err != nil {
-			return Scenario{}, err
-		}
+	if s, err = s.withPrograms(file, root); err != nil {
+		return Scenario{}, err
 	}
 	omissions, err := bindOmissions(v, root)
 	if err != nil {
@@ -240,6 +234,21 @@ func authIn(file string, s Scenario) (*target.Auth, error) {
 		return path
 	})
 	return auth, firstError(err, failed)
+}
+
+// withPrograms completes the application and the Compose project of the scenario in a file.
+func (s Scenario) withPrograms(file string, root *form.Node) (Scenario, error) {
+	dir, err := filepath.Abs(filepath.Dir(file))
+	if err != nil {
+		return s, fmt.Errorf("find the directory of the scenario: %w", err)
+	}
+	if a := s.most.Application; a != nil && a.Builtin == "" {
+		s, err = s.withApplicationFiles(dir, root)
+	}
+	if err != nil || !s.hasKey(composeKey) {
+		return s, err
+	}
+	return s.withCompose(dir, root)
 }
 
 // clientProgramIn returns the scenario's client program, or nil. The program runs in the
@@ -301,7 +310,9 @@ func addDefaults(root *form.Node) error {
 	if root.At(applicationKey) != nil {
 		rest = defaultChannels + defaultApplicationFaults
 	}
-	if root.At("target").At("running") != nil {
+	if root.At(composeKey) != nil {
+		rest += composeDefaults
+	} else if root.At("target").At("running") != nil {
 		rest += defaultProxyFaults
 	}
 	usual, err := form.Parse([]byte(rest), form.In(defaultsName))

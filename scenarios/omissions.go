@@ -121,8 +121,10 @@ func bindOmissions(v form.Values, root *form.Node) (left []Omission, err error) 
 func (s Scenario) withFallbacks() Scenario {
 	o := Omission{Name: string(faults.PowerLoss)}
 	switch world := s.selectedWorld(); {
-	case len(s.Target.Running) > 0:
+	case s.Target.Existing():
 		o.Reason, o.Switch = "Pestle cannot cut the power of an existing cluster", "remove target.running"
+	case s.compose != nil && !s.compose.Allows(AllowPowerLoss):
+		o.Reason, o.Switch = "compose.allow does not permit a power loss", allowPowerLoss
 	case storageFailsIn(world, s.Target, faults.PowerLoss) != nil:
 		o.Reason, o.Switch = "In containers, only Pestle's own broker can lose power", "--world process, as root"
 	case s.unprivileged && worlds.Has(world, worlds.DiskFaultsInAnySystem) && !worlds.Has(world, worlds.Emulated): // such faults use the kernel's loop devices

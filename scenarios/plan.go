@@ -21,6 +21,8 @@ type Plan struct {
 	Groups []string `json:"groups,omitempty"`
 
 	Target Target `json:"target"`
+	// Compose is the project that has the brokers and the application, or nil.
+	Compose *Compose `json:"compose,omitempty"`
 	// Network describes the simulated network. If it is nil, the simulator chooses one.
 	// Outside simulation the real network applies.
 	Network  *Network       `json:"network,omitempty"`

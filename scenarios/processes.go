@@ -16,11 +16,11 @@ type Process struct {
 	Spare  bool // Whether this is a spare broker, which joins the cluster during the run.
 
 	Service string // Name of an entry of application.processes; "" for application.command and the other roles.
-	Store   bool   // Whether the process is one of the application's stores.
+	Store   bool   // Whether the process handles no inputs and stops last: a store of the application, or another service.
 }
 
 // Cast lists the processes of a plan: the brokers by number, with the spares last, then the
-// consumers, the producers and the instances of the application.
+// consumers, the producers, the other services that get faults, and the instances of the application.
 func Cast(plan Plan) []Process {
 	var list []Process
 	size := plan.Target.Size()
@@ -32,6 +32,9 @@ func Cast(plan Plan) []Process {
 	}
 	for _, p := range plan.Workload.Producers {
 		list = append(list, Process{Name: p.Name, Role: faults.Producer})
+	}
+	for _, name := range plan.Compose.processes() {
+		list = append(list, Process{Name: name, Role: faults.Service, Store: true})
 	}
 	return append(list, plan.Workload.Application.cast()...)
 }

@@ -31,7 +31,7 @@ func missingCommands(t Target, broker int, k faults.Kind) (keys []string) {
 	n := t.Running[broker-1]
 	has := map[string][]string{"start": n.Start, "kill": n.Kill, "stop": n.Stop, "pause": n.Pause, "resume": n.Resume}
 	for _, name := range commandsFor(k) {
-		if len(has[name]) == 0 {
+		if len(has[name]) == 0 && n.Service == "" {
 			keys = append(keys, "target.running."+strconv.Itoa(broker-1)+"."+name)
 		}
 	}
@@ -42,7 +42,7 @@ func missingCommands(t Target, broker int, k faults.Kind) (keys []string) {
 // cluster, or "" if it can. Pestle controls only its own clients, the proxy in front of the
 // brokers, and the commands in the scenario.
 func externalRefusal(t Target, f faults.Fault) string {
-	if len(t.Running) == 0 {
+	if !t.Existing() {
 		return ""
 	}
 	if t.Address != "" {
@@ -119,6 +119,9 @@ func (s Scenario) externalLineRefusal(f faultLine) string {
 func writeRunning(b *strings.Builder, t Target) {
 	for i, n := range t.Running {
 		fmt.Fprintf(b, "          %s runs at %s", BrokerName(i+1), n.Address)
+		if n.Service != "" {
+			b.WriteString(", as the service " + n.Service)
+		}
 		if t.Address != "" {
 			b.WriteString(", and gets no faults\n")
 			continue
@@ -143,7 +146,7 @@ const topicMark = "-pestle-"
 // topic is unique on an external cluster. The suffix must be short and unique. If the
 // scenario uses target.address, the topic name is unchanged.
 func (p Plan) Apart(run string) Plan {
-	if p.Target.Address != "" {
+	if p.Target.Address != "" || p.Target.InProject() {
 		return p
 	}
 	name := p.withoutRunSuffix().Workload.Topic
@@ -153,7 +156,7 @@ func (p Plan) Apart(run string) Plan {
 
 // withoutRunSuffix returns the plan without the per-run topic suffix that Plan.Apart adds.
 func (p Plan) withoutRunSuffix() Plan {
-	if len(p.Target.Running) > 0 && p.Target.Address == "" {
+	if p.Target.Existing() && p.Target.Address == "" {
 		p.Workload.Topic, _, _ = strings.Cut(p.Workload.Topic, topicMark)
 	}
 	return p

@@ -27,6 +27,7 @@ type Scenario struct {
 	properties []string
 	claims     []string
 	program    *ClientProgram // The user's client program, or nil.
+	compose    *Compose       // The Compose project, or nil.
 
 	knownOmissions []Omission // The known triggers that the plans leave out.
 	unprivileged   bool       // Whether the process that loaded the scenario is not root.
@@ -83,7 +84,9 @@ type afterLine struct {
 
 // processes lists the names of the processes the scenario starts: brokers first,
 // then producers and consumers.
-func (s Scenario) processes() []string { return append(brokersOf(s.Target), s.most.processes()...) }
+func (s Scenario) processes() []string {
+	return slices.Concat(brokersOf(s.Target), s.most.processes(), s.compose.processes())
+}
 
 // processes lists the names of the client processes.
 func (w Workload) processes() []string {

@@ -104,7 +104,21 @@ func (s Scenario) addStandard(p *Plan) {
 			Name: "standard-" + part, Reason: "The key standard.skip leaves out the " + part + " of the standard faults.", Switch: "--set 'standard.skip=[]'",
 		})
 	}
+	hasStore := slices.ContainsFunc(p.Workload.Application.Processes, func(s Service) bool { return s.Store })
+	if p.Compose != nil && hasStore && p.StoreCrash() == faults.Kill && !slices.Contains(p.Standard.Skip, StandardStores) {
+		p.Omissions = append(slices.Clone(p.Omissions), Omission{
+			Name: string(faults.PowerLoss), Reason: "compose.allow does not permit a power loss, so the stores are only killed. A kill does not test that writes are synced.", Switch: allowPowerLoss,
+		})
+	}
 	*p = p.WithOnlyTrial(v.Text("standard.only"))
+}
+
+// StoreCrash returns the kind of fault with which the standard faults crash a store.
+func (p Plan) StoreCrash() faults.Kind {
+	if p.Compose.Allows(AllowPowerLoss) {
+		return faults.PowerLoss
+	}
+	return faults.Kill
 }
 
 // WithOnlyTrial returns the plan with only the named one of its standard faults. It returns p if
@@ -172,7 +186,7 @@ func (p Plan) writeStandard(b *strings.Builder) {
 	}
 	for _, part := range [][2]string{
 		{StandardOutages, "the brokers are away for 1s and for " + form.FormatDuration(s.Outage) + ", while the application is idle and while it is busy"},
-		{StandardStores, "each process with store: true is killed after an effect, and under load"},
+		{StandardStores, "each store gets a " + string(p.StoreCrash()) + " after an effect, and under load"},
 		{StandardSteps, "at each write for an input: a kill before it and after it, a kill of its child process, and a hold of " + form.FormatDuration(s.Hold)},
 		{StandardRestarts, "each program is stopped and killed under load"},
 	} {

@@ -144,7 +144,7 @@ func faultNeeds(t Target, f faults.Fault) (needs []faultNeed) {
 	case !isBroker(f.Target):
 	case isBroker(f.Peer):
 		needs = append(needs, faultNeed{"peer", f.Peer, target.PeerLinks})
-	case shape.Brokers, f.Shape != "" && clustered(t) && len(t.Running) == 0:
+	case shape.Brokers, f.Shape != "" && clustered(t) && !t.Existing():
 		needs = append(needs, faultNeed{"shape", string(f.Shape), target.PeerLinks})
 	}
 	return needs

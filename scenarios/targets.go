@@ -179,6 +179,8 @@ func (s Scenario) checkFaultTargets(f faultLine, spec faults.Spec) error {
 	for _, target := range s.candidates(f.target) {
 		if role, _ := faults.TargetRole(target); !slices.Contains(spec.Roles, role) {
 			return s.contradiction(path, "is %s, but a %s fault does not apply to a %s", f.target, f.kind, role)
+		} else if role != faults.Broker && spec.Kind == faults.PowerLoss && s.compose == nil {
+			return s.contradiction(path, "is %s, but only brokers and the services of a Compose project can lose power", f.target)
 		}
 	}
 	if several(f.target) && (f.peer != "" || f.shape != "") {

@@ -90,6 +90,7 @@ func (p Plan) writeParts(b *strings.Builder) {
 		b.WriteByte('\n')
 	}
 	writeRunning(b, t)
+	p.Compose.describe(b)
 	p.Simulation.describe(b)
 	if n := p.Network; n != nil {
 		fmt.Fprintf(b, "network   latency %s plus %s on average; %s of the links are slower by up to %s\n", form.FormatDuration(n.Latency), form.FormatDuration(n.Spread), form.FormatPercent(n.Asymmetry), form.FormatDuration(n.SlowerBy))

@@ -59,7 +59,7 @@ func (p Plan) Validate() error {
 			return fmt.Errorf("fault %d: %w", f.Ref, err)
 		}
 	}
-	if err := firstError(p.checkSpares(), p.validateGroups(), p.validateOmissions(), p.validateProcessFeatures(), p.validateStandard()); err != nil {
+	if err := firstError(p.validateCompose(), p.checkSpares(), p.validateGroups(), p.validateOmissions(), p.validateProcessFeatures(), p.validateStandard()); err != nil {
 		return err
 	}
 	brokers := p.Target.Size()
@@ -136,7 +136,9 @@ func majority(brokers int) int { return brokers/2 + 1 }
 
 // Processes lists the names of the run's processes: brokers, producers,
 // consumers.
-func (p Plan) Processes() []string { return append(brokersOf(p.Target), p.Workload.processes()...) }
+func (p Plan) Processes() []string {
+	return slices.Concat(brokersOf(p.Target), p.Workload.processes(), p.Compose.processes())
+}
 
 func validTarget(t Target, bounds form.Table) error {
 	if err := validDescription(t); err != nil {

@@ -36,7 +36,7 @@ func (p Plan) RunsIn(world string) error {
 	if err := clientRunsIn(world, p.Workload.Client); err != nil {
 		return fmt.Errorf("client of the plan: %w", err)
 	}
-	if err := applicationRunsIn(world, p.Workload.Application); err != nil {
+	if err := applicationRunsIn(world, p.Target, p.Workload.Application); err != nil {
 		return err
 	}
 	if err := discoveryRunsIn(world, p.Target, p.Workload.Discovery); err != nil {
@@ -85,6 +85,8 @@ func (s Scenario) checkWorlds() error {
 		return nil
 	case len(named) > 0:
 		return s.RunsIn(named[0])
+	case s.Target.InProject():
+		return s.RunsIn(WorldDocker)
 	case len(s.Target.Running) > 0, s.Target.Description != nil, s.most.Application != nil:
 		return s.RunsIn(WorldProcess)
 	}
@@ -127,7 +129,7 @@ func (s Scenario) checkWorld(world string) (path string, err error) {
 	if err := clientRunsIn(world, s.most.Client); err != nil {
 		return "workload.client", err
 	}
-	if err := applicationRunsIn(world, s.most.Application); err != nil {
+	if err := applicationRunsIn(world, s.Target, s.most.Application); err != nil {
 		return applicationKey, err
 	}
 	if err := discoveryRunsIn(world, s.Target, s.most.Discovery); err != nil {
@@ -181,6 +183,8 @@ func neighboursRunIn(world string, t Target) error {
 func faultRunsIn(world string, t Target, kind faults.Kind) error {
 	spec, _ := faults.Find(kind) // the kind was validated earlier
 	switch {
+	case t.InProject():
+		return projectFaultRunsIn(spec)
 	case !spec.In(world):
 		return fmt.Errorf("--world %s cannot inject a %s fault", world, kind)
 	case len(t.Running) > 0 && spec.Class == faults.OfNetwork && !spec.ByProxy():
@@ -195,7 +199,7 @@ func faultRunsIn(world string, t Target, kind faults.Kind) error {
 func storageFailsIn(world string, t Target, kind faults.Kind) error {
 	spec, _ := faults.Find(kind) // the kind was validated earlier
 	onDisk := kind == faults.PowerLoss || (spec.Class == faults.OfDisk || spec.Class == faults.OfMedia) && !faults.BySignal(kind)
-	if worlds.Has(world, worlds.Processes) && !worlds.Has(world, worlds.DiskFaultsInAnySystem) && onDisk && !Own(t) {
+	if worlds.Has(world, worlds.Processes) && !worlds.Has(world, worlds.DiskFaultsInAnySystem) && onDisk && !Own(t) && !t.InProject() {
 		return fmt.Errorf("--world %s injects a %s fault only into Pestle's own broker, not into %s; use --world process", world, kind, t.Kind)
 	}
 	return nil
@@ -213,7 +217,9 @@ func targetRunsIn(world string, t Target, network bool) (path string, err error)
 	switch {
 	case !worlds.Exists(world):
 		return "worlds", fmt.Errorf("%q is not a valid value of --world", world)
-	case !worlds.Has(world, worlds.ExistingCluster) && len(t.Running) > 0:
+	case !worlds.Has(world, worlds.Images) && t.InProject():
+		return "target", fmt.Errorf("--world %s cannot run images; use --world docker", world)
+	case !worlds.Has(world, worlds.ExistingCluster) && t.Existing():
 		if t.Address != "" {
 			return "target.address", fmt.Errorf("--world %s cannot connect to an existing broker", world)
 		}

@@ -252,6 +252,9 @@ step_docker_faults() {
 	"$pestle" down
 }
 
+step project-faults 'a Compose project: every kind of fault, a campaign, and the data of the original'
+step_project_faults() { check_project unsynced faults campaign canaries; }
+
 # run_target SCENARIO saves the output and the exit code of one run of a third-party broker.
 run_target() {
 	local code=0

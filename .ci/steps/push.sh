@@ -113,6 +113,19 @@ step_docker() {
 	"$pestle" down
 }
 
+step project 'a Compose project with a correct and a faulty service, as if on a remote engine'
+step_project() { check_project correct faulty; }
+
+check_project() {
+	need_root
+	need_pestle
+	need_programs busybox:busybox-static redis-check-rdb:redis-tools
+	/usr/bin/python3 -c 'import redis' 2>/dev/null || install_packages python3-redis
+	need_docker_engine
+	need_docker_compose
+	.ci/check-project "$pestle" "$@"
+}
+
 step compose 'the commands in the header of docker-compose.yml, in a fresh copy of the checkout'
 step_compose() {
 	need_go

@@ -37,6 +37,10 @@ const emulatedSlowdown = 3
 // sharedState names what two runs of a plan might share, or returns "" if Pestle isolates them.
 func sharedState(plan scenarios.Plan) string {
 	switch {
+	case plan.Compose.Allows(scenarios.AllowNetwork):
+		return "whatever the project reaches outside its copy"
+	case plan.Compose != nil:
+		return ""
 	case len(plan.Target.Running) > 0:
 		return "the existing cluster"
 	case plan.Workload.Application != nil:

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -23,9 +24,9 @@ current Docker context), starts one container and checks which faults the kernel
 supports. A run skips any fault that cannot be injected here, which makes the
 run inconclusive.
 
-The Docker world needs Linux and an engine on the same kernel, which may be
-rootless. Doctor reports an engine that cannot work: one in a virtual machine
-(Docker Desktop), on another machine, or with userns-remap.
+It also looks for Compose 2 or later, and attaches one loop device in a container
+with CAP_SYS_ADMIN, as a power loss in a Compose project does. The engine may be
+in a virtual machine (Docker Desktop) or on another machine.
 
 With --world vm, doctor instead looks for QEMU and the kernel, boots two guests
 that sleep 10,000 times each, and checks that both woke at the same instants.
@@ -89,6 +90,15 @@ func printDiagnosis(out io.Writer, d compose.Diagnosis, failed error) {
 	}
 	if d.Program != "" {
 		fmt.Fprintf(out, "binary   %s\n", d.Program)
+	}
+	fmt.Fprintf(out, "compose  %s\n", cmp.Or(d.Compose, d.NoCompose))
+	if d.NoDisks != "" {
+		fmt.Fprintf(out, "volumes  cannot lose power in a Compose project: %s\n", d.NoDisks)
+	} else if failed == nil {
+		fmt.Fprintln(out, "volumes  can lose power in a Compose project")
+	}
+	if d.Remote {
+		fmt.Fprintln(out, "remote   the engine has another kernel, so other brokers need target.image or a Compose project")
 	}
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	if len(d.Abilities) > 0 {

@@ -46,8 +46,8 @@ Exit codes: 0 pass, 1 violation, 2 harness error, 3 inconclusive, 64 usage error
 	}
 	root.AddCommand(runCommand(), initCommand(), replayCommand(), shrinkCommand(), checkCommand(), reportCommand(), packCommand(), planCommand(), scenariosCommand(),
 		campaignCommand(), campaignWorkerCommand(), mergeCommand(), mergeAndGateCommand(), gateCommand(), historyCommand(), serveCommand(),
-		workloadCommand(), stopFaultsCommand(), antithesisCommand(), agentCommand(), hogCommand(), vmGuestCommand(), payDebtsCommand(),
-		doctorCommand(), linuxOnly(downCommand()), benchCommand(), exploreCommand(), exploreWorkerCommand(), selftestCommand(), systemsCommand(), linuxOnly(trackRecordCommand()), versionCommand())
+		workloadCommand(), stopFaultsCommand(), antithesisCommand(), agentCommand(), hogCommand(), vmGuestCommand(), inContainerCommand(), payDebtsCommand(),
+		doctorCommand(), downCommand(), benchCommand(), exploreCommand(), exploreWorkerCommand(), selftestCommand(), systemsCommand(), linuxOnly(trackRecordCommand()), versionCommand())
 	root.AddCommand(command.Commands(brokerMachine())...)
 	addVersionFlag(root)
 	cli.AddHelpCommand(root)

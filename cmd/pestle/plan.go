@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pestle/compose"
 	"pestle/scenarios"
 )
 
@@ -42,6 +43,12 @@ run's plan.json, and the summary is written to standard error.`,
 			if err != nil {
 				return err
 			}
+			var notes []string
+			if plan.Compose != nil {
+				if notes, err = compose.CheckProject(cmd.Context(), plan); err != nil {
+					return err
+				}
+			}
 			summary := cmd.OutOrStdout()
 			if asJSON {
 				summary = cmd.ErrOrStderr()
@@ -51,6 +58,11 @@ run's plan.json, and the summary is written to standard error.`,
 			}
 			if _, err := fmt.Fprint(summary, plan.Timetable()); err != nil {
 				return harness(err)
+			}
+			for _, note := range notes {
+				if err := writeNote(summary, note); err != nil {
+					return err
+				}
 			}
 			if err := writeNotes(summary, scenario); err != nil {
 				return err

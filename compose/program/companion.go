@@ -8,9 +8,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 )
 
-// companionName is the name of the binary built with the "chaos" tag in Linux releases. It
+// companionName is the name of the Linux binary built with the "chaos" tag in releases. It
 // ships beside the ordinary binary, whose broker cannot inject faults.
 const companionName = "pestle-chaos"
 
@@ -27,6 +28,9 @@ func companion(ctx context.Context, own, arch string) (string, error) {
 		}
 		if err := Unfit(path, arch); err != nil {
 			return "", err
+		}
+		if runtime.GOOS != "linux" || runtime.GOARCH != arch { // the harness compares the versions in its container
+			return path, nil
 		}
 		var versions [2][]byte
 		for i, program := range []string{own, path} {

@@ -1,6 +1,6 @@
 // Package program finds the binary that runs in the Docker world's containers. It must be a
-// Linux build of Pestle that is static, because the image holds nothing else, and has the
-// chaos tag, so that its broker can inject disk and clock faults.
+// Linux build of Pestle for the engine's architecture. If its broker is to inject disk or clock
+// faults, it must also be static and have the chaos tag.
 //
 // The running binary is used if it qualifies. Otherwise the pestle-chaos binary installed
 // with it is used. Failing that, a binary is built from the module's source, if available;
@@ -20,6 +20,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -35,6 +36,7 @@ const (
 type Wanted struct {
 	Arch     string       // GOARCH of the engine
 	Progress func(string) // receives one line before a slow build; may be nil
+	Plain    bool         // the run needs no chaos tag, so the running binary will do however it is linked
 }
 
 // Find returns the path of a binary for the containers, building it if necessary. Its error
@@ -45,7 +47,7 @@ func Find(ctx context.Context, w Wanted) (string, error) {
 		return "", fmt.Errorf("find the path of the running binary: %w", err)
 	}
 	unfit := Unfit(own, w.Arch)
-	if unfit == nil {
+	if unfit == nil || w.Plain && runsAsItIs(w.Arch) {
 		return own, nil
 	}
 	path, unusable := companion(ctx, own, w.Arch)
@@ -59,8 +61,14 @@ func Find(ctx context.Context, w Wanted) (string, error) {
 	if !errors.Is(unusable, errNoCompanion) {
 		return "", fmt.Errorf("find the binary for the containers: %w", unusable)
 	}
-	return "", fmt.Errorf("this binary cannot run in the containers (%w), and a suitable one cannot be built here: %w; put %s from a release archive next to this binary, or build one in the source tree with `%s` and run that",
-		unfit, err, companionName, strings.Join(append([]string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + w.Arch, "go"}, arguments("pestle", tags())...), " "))
+	return "", fmt.Errorf("this binary cannot run in the containers (%w), and a suitable one cannot be built here: %w; put %s from a release archive next to this binary, or build it in the source tree with `%s`",
+		unfit, err, companionName, strings.Join(append([]string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + w.Arch, "go"}, arguments(filepath.Join(filepath.Dir(own), companionName), tags())...), " "))
+}
+
+// runsAsItIs reports whether the running binary is Pestle for the engine's platform.
+func runsAsItIs(arch string) bool {
+	info, ok := debug.ReadBuildInfo()
+	return ok && info.Path == main && runtime.GOOS == "linux" && runtime.GOARCH == arch
 }
 
 // Unfit returns an error explaining why the binary at path cannot run in the containers on

@@ -15,6 +15,7 @@ import (
 type Pod struct {
 	Name      string // name of the process in this network namespace
 	Address   netip.Addr
+	Further   []netip.Addr // its addresses in other networks
 	Agent     *Client
 	Abilities []Ability // kernel features that the pod's agent reported
 }
@@ -159,7 +160,7 @@ func (n Network) linkRequests(f faults.Fault, seed uint64) (list []linkRequest) 
 				continue
 			}
 			r := template
-			r.Peers = []netip.Addr{from.Address}
+			r.Peers = append([]netip.Addr{from.Address}, from.Further...)
 			if r.Op.Imposes() {
 				r.Ref = first + i
 			}

@@ -40,7 +40,7 @@ func RequireLinux(feature, alternative string) error {
 // operating system. Such runs use one loopback address per run, /proc, and one monotonic
 // clock shared with the containers.
 func RequireWorld(world string) error {
-	if !worlds.Has(world, worlds.Processes) {
+	if !worlds.Has(world, worlds.Processes) || worlds.Has(world, worlds.Images) {
 		return nil
 	}
 	return RequireLinux("the "+world+" world", "simulate Pestle's own broker with --world sim")

@@ -62,6 +62,9 @@ const (
 	// Emulated means that the process world runs inside an emulated machine. A run repeats
 	// exactly, whatever the host's load, and no fault needs root on the host.
 	Emulated
+	// Images means that the processes run in containers, which can be those of a Compose project.
+	// The harness can run in one too, so this machine need not run Linux.
+	Images
 )
 
 // world describes one world.
@@ -77,7 +80,7 @@ func table() []world {
 	return []world{
 		{Sim, Simulated | ShapesMachine | LimitsResources | BrokerState | NamedSideTopics | DrawnSideTopics | PromptKills},
 		{Process, process | ExistingCluster},
-		{Docker, Processes | ShapesMachine | LimitsResources},
+		{Docker, Processes | ShapesMachine | LimitsResources | Images},
 		{VM, process | Emulated},
 	}
 }

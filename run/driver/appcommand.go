@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"os"
 	"os/exec"
@@ -33,6 +34,9 @@ func checkApplicationPrograms(plan scenarios.Plan) error {
 	}
 	if _, err := os.Stat(a.Dir); err != nil {
 		return fmt.Errorf("find the application's directory: %w; if the files have moved, correct workload.application.dir in plan.json", err)
+	}
+	if err := checkNoContainerCommand(a); err != nil {
+		return err
 	}
 	site := systems.Site{Dir: "/", Nodes: []systems.Node{{Endpoints: systems.Endpoints{TCP: "127.0.0.1:1"}}}}
 	commands := map[string][]string{"effects.command": a.List, "prepare": a.Prepare}
@@ -83,24 +87,38 @@ func (b *cappedBuffer) Write(p []byte) (int, error) {
 
 // outputOf runs one of the application's commands to its end, and returns its standard output.
 func (l *runner) outputOf(ctx context.Context, words []string, limit time.Duration) ([]byte, error) {
-	return runToEnd(ctx, l.scope(scenarios.Process{}).command(words), limit)
+	return l.runToEnd(ctx, scenarios.ServiceProcess(l.Plan.Workload.Application.ListIn), l.scope(scenarios.Process{}).command(words), limit)
 }
 
-func runToEnd(ctx context.Context, c systems.Command, limit time.Duration) ([]byte, error) {
+// execHere runs a command on this machine, with the signature of Project.Exec.
+func execHere(ctx context.Context, _ string, c systems.Command, stdout, stderr io.Writer) error {
+	cmd := exec.CommandContext(ctx, c.Args[0], c.Args[1:]...)
+	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = c.Dir, append(os.Environ(), c.Env...), stdout, stderr, time.Second
+	cmd.SysProcAttr = platform.KillWithParent(&syscall.SysProcAttr{Setsid: true, Credential: c.User})
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	return cmd.Run()
+}
+
+// runToEnd returns a command's standard output. In a project, it runs in the container of a process.
+func (l *runner) runToEnd(ctx context.Context, process string, c systems.Command, limit time.Duration) ([]byte, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("still running after %v", limit))
 	defer cancel()
 	var stdout, stderr cappedBuffer
-	cmd := exec.CommandContext(ctx, c.Args[0], c.Args[1:]...)
-	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = c.Dir, append(os.Environ(), c.Env...), &stdout, &stderr, time.Second
-	cmd.SysProcAttr = platform.KillWithParent(&syscall.SysProcAttr{Setsid: true, Credential: c.User})
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	err := cmd.Run()
+	run := execHere
+	if p := l.project(); p != nil {
+		run = p.Exec
+	}
+	err := run(ctx, process, c, &stdout, &stderr)
 	if err == nil {
 		return stdout.data, nil
 	}
 	if ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
+	if len(stderr.data) == 0 && l.project() != nil { // where the engine says that there is no such program
+		stderr = stdout
+	}
+	stderr.data = []byte(l.redact(string(stderr.data)))
 	if said := bytes.Fields(stderr.data[max(0, len(stderr.data)-quotedOutput):]); len(said) > 0 {
 		err = errors.New(err.Error() + ": " + strings.ToValidUTF8(string(bytes.Join(said, []byte(" "))), ""))
 	}

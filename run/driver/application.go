@@ -70,6 +70,9 @@ func (a *application) observe(e history.Event) {
 // noteApplication writes a note about the application.
 func (l *runner) noteApplication(e history.Event) {
 	e.Ev = history.Note
+	if e.What == history.NoteAppStep {
+		e.Peer = l.redact(e.Peer)
+	}
 	l.check(l.history.note(e))
 }
 

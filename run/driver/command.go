@@ -19,6 +19,7 @@ import (
 	"pestle/history"
 	"pestle/internal/platform"
 	"pestle/internal/rundir"
+	"pestle/systems"
 )
 
 // quotedOutput is the number of bytes, from the end of a program's output, that the history
@@ -43,7 +44,7 @@ type userCommand struct {
 
 // cannotRunCommands returns why the host cannot run a command fault, or "" if it can.
 func (l *runner) cannotRunCommands() string {
-	if _, ok := l.Host.(CommandStarter); !ok {
+	if _, ok := l.Host.(CommandStarter); !ok && l.project() == nil {
 		return "the selected --world cannot run your programs"
 	}
 	return ""
@@ -138,11 +139,20 @@ func (l *runner) runProgram(ctx context.Context, c *userCommand, words []string)
 	}
 	from, _ := log.Seek(0, io.SeekEnd) // if this fails, the quoted output only starts earlier
 
-	cmd := exec.Command(args[0], args[1:]...)
-	cmd.Stdout, cmd.Stderr, cmd.Env = log, log, append(os.Environ(), env...)
-	cmd.SysProcAttr = platform.KillWithParent(&syscall.SysProcAttr{Setsid: true})
+	if l.project() != nil {
+		var output []byte
+		if output, err = l.runToEnd(ctx, c.fault.Target, systems.Command{Args: args, Env: env}, time.Duration(c.fault.CommandTimeout())); err != nil {
+			return err.Error(), err
+		}
+		_, err = log.WriteString(l.redact(string(output)))
+	} else {
+		cmd := exec.Command(args[0], args[1:]...)
+		cmd.Stdout, cmd.Stderr, cmd.Env = log, log, append(os.Environ(), env...)
+		cmd.SysProcAttr = platform.KillWithParent(&syscall.SysProcAttr{Setsid: true})
+		err = l.awaitProgram(ctx, c, cmd)
+	}
 	status := "succeeded"
-	if err = l.awaitProgram(ctx, c, cmd); err != nil {
+	if err != nil {
 		status = "failed (" + err.Error() + ")"
 	}
 	text = fmt.Sprintf("%.200s %s", line, status)

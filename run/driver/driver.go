@@ -193,6 +193,9 @@ func (l *runner) prepare(ctx context.Context) error {
 		return err
 	}
 	l.shareCluster()
+	if err := l.awaitProject(ctx); err != nil {
+		return err
+	}
 	for i := range l.Plan.Target.Running {
 		if err := AwaitConnection(ctx, l.Plan.Target, l.nodes[i], loginWithin); err != nil {
 			return err

@@ -55,6 +55,9 @@ func (l *runner) execute(e *run.Effect) {
 		if e.Line.Ev == history.Phase && e.Line.What == history.PhaseWarmUp {
 			l.watchDirectories()
 		}
+		if e.Line.Ev == history.Phase && e.Line.What == history.PhaseChaos {
+			l.check(l.checkNoContainerScript())
+		}
 		if verify {
 			l.noteVanished()
 		}
@@ -143,6 +146,10 @@ func (l *runner) members(not string) (list []systems.Node) {
 // reports readiness in its history.
 func (l *runner) start(process string) {
 	l.incarnations[process]++
+	if isService(process) {
+		l.startService(process)
+		return
+	}
 	if isInstance(process) {
 		if l.prepareInstance(process) {
 			l.startInstance(process)
@@ -284,7 +291,7 @@ func (l *runner) exited(e Exit) {
 		return
 	}
 	broker := l.node(e.Process).Name != ""
-	if !broker && !isInstance(e.Process) {
+	if !broker && !isInstance(e.Process) && !isService(e.Process) {
 		l.check(l.inbox.close(e.Process, l.observe))
 	}
 	if stopProbing := l.probing[e.Process]; stopProbing != nil {

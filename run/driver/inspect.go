@@ -79,7 +79,7 @@ func (l *runner) inspection(compare bool) systems.Inspection {
 			}
 		}
 	}
-	all := l.Plan.Target.Undeclared && len(l.Plan.Target.Running) == 0 // an existing cluster has other people's queues too
+	all := l.Plan.Target.Undeclared && !l.Plan.Target.Existing() // an existing cluster has other people's queues too
 	return systems.Inspection{Topic: l.Plan.Workload.Topic, Channels: l.inspections.described, All: all, Compare: compare}
 }
 

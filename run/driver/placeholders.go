@@ -125,6 +125,9 @@ func (s scope) expand(text string) string { return replacerOf(s.values()).Replac
 func (s scope) command(words []string) systems.Command {
 	a, own, values := s.plan.Workload.Application, s.place(s.service, s.number), s.values()
 	c := systems.Command{Dir: cmp.Or(own.WorkDir, a.Dir), User: own.User, Env: slices.Clone(own.Env), StopSignal: unix.SignalNum(s.service.StopSignal)}
+	if s.plan.Compose != nil { // the image has its own
+		c.Dir = ""
+	}
 	if ready := s.service.Ready; ready != nil && ready.Log != "" {
 		c.Env = append(c.Env, unbuffered)
 	}

@@ -26,6 +26,9 @@ func CheckPrograms(plan scenarios.Plan) error {
 	if err := systems.CheckVersion(system, plan.Target.Version); err != nil {
 		return fmt.Errorf("target.version: %w", err)
 	}
+	if plan.Compose != nil { // its programs are in its images
+		return nil
+	}
 	if err := checkBrokerPrograms(plan, system); err != nil {
 		return err
 	}

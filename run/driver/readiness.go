@@ -30,14 +30,16 @@ type readinessCheck func(context.Context) error
 // start does not get that far, the application is set up wrongly, and the run ends.
 func (l *runner) launchInstance(name string) {
 	s, log := l.scope(l.instance(name)), rundir.Log(l.Dir, name)
-	check := s.readinessCheck(log)
+	check := l.readinessCheck(s, name, log)
 	if l.check(l.Host.Start(name)); check == nil {
 		l.enqueue(run.Event{Kind: run.Ready, Process: name})
 		return
 	}
 	first, within := l.incarnations[name] == 1, time.Duration(math.MaxInt64)
-	if first {
+	if first && s.service.Ready != nil {
 		within = time.Duration(s.service.Ready.Within)
+	} else if first {
+		within = projectReadyWithin
 	}
 	running, cancel := context.WithCancel(l.ctx)
 	l.probing[name] = cancel // an exit calls it
@@ -77,8 +79,10 @@ func (check readinessCheck) await(ctx context.Context, within time.Duration) err
 }
 
 // readinessCheck returns the check for the instance's next start, or nil if it has none.
-func (s scope) readinessCheck(log string) readinessCheck {
+func (l *runner) readinessCheck(s scope, name, log string) readinessCheck {
 	switch ready := s.service.Ready; {
+	case ready == nil && l.project() != nil:
+		return func(ctx context.Context) error { return l.project().Healthy(ctx, name) }
 	case ready == nil:
 		return nil
 	case ready.Port != "":
@@ -86,11 +90,11 @@ func (s scope) readinessCheck(log string) readinessCheck {
 	case ready.HTTP != "":
 		return httpCheck(s.expand(ready.HTTP))
 	case ready.Log != "":
-		return logCheck(log, s.expand(ready.Log))
+		return logCheck(log, s.expand(ready.Log), l.project() != nil && l.incarnations[name] == 1)
 	}
 	command := s.command(s.service.Ready.Command)
 	return func(ctx context.Context) error {
-		_, err := runToEnd(ctx, command, commandWithin)
+		_, err := l.runToEnd(ctx, name, command, commandWithin)
 		return err
 	}
 }
@@ -126,10 +130,10 @@ func httpCheck(url string) readinessCheck {
 	}
 }
 
-// logCheck looks for a text in what is added to a log from now on.
-func logCheck(path, text string) readinessCheck {
+// logCheck looks for a text in what is added to a log from now on, or in the whole log.
+func logCheck(path, text string, whole bool) readinessCheck {
 	var from int64
-	if info, err := os.Stat(path); err == nil {
+	if info, err := os.Stat(path); err == nil && !whole {
 		from = info.Size()
 	}
 	return func(context.Context) error {

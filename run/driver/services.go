@@ -90,7 +90,7 @@ func (l *runner) prepareInstance(name string) bool {
 	}
 	if s := l.scope(p); err == nil && len(s.service.Prepare) > 0 {
 		l.whileTicking(func() {
-			if _, err = runToEnd(ctx, s.command(s.service.Prepare), prepareWithin); err != nil {
+			if _, err = l.runToEnd(ctx, name, s.command(s.service.Prepare), prepareWithin); err != nil {
 				err = fmt.Errorf("prepare the process %s: %w", p.Service, err)
 			}
 		})

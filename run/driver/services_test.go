@@ -47,7 +47,7 @@ func TestLogCheckIgnoresEarlierStarts(t *testing.T) {
 			t.Fatal(err)
 		}
 		if i == 0 {
-			check = logCheck(path, "ready")
+			check = logCheck(path, "ready", false)
 		}
 		if err := check(t.Context()); (err == nil) != (i == 2) {
 			t.Errorf("with %q: %v", content, err)

@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"context"
 	"time"
 
 	"pestle/faults/proctree"
@@ -18,13 +19,19 @@ const (
 // run ends. what names the notes.
 func (l *runner) watchStarvation(process, what string) {
 	var m proctree.Meter
+	read := func(ctx context.Context, process string) (ran, waited time.Duration) {
+		return m.Read(l.Host.Pid(ctx, process))
+	}
+	if host, ok := l.Host.(Metering); ok {
+		read = host.Meter
+	}
 	for last := time.Now(); ; {
 		select {
 		case <-time.After(meterEvery):
 		case <-l.ctx.Done():
 			return
 		}
-		ran, waited := m.Read(l.Host.Pid(l.ctx, process))
+		ran, waited := read(l.ctx, process)
 		length := time.Since(last)
 		last = last.Add(length)
 		if starved := starvedFor(length, ran, waited); starved > 0 {

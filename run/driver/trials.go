@@ -2,6 +2,7 @@ package driver
 
 import (
 	"fmt"
+	"net/netip"
 	"strconv"
 	"strings"
 
@@ -24,10 +25,18 @@ type tracing struct {
 	held    string            // the instance with a held thread that no other thread has overtaken, or ""
 }
 
+// Traced returns the command line that starts an instance under a tracer, or nil if it needs none.
+func (l Layout) Traced(p scenarios.Process, at Site, args []string) []string {
+	if l.Plan.Standard == nil || p.Store {
+		return nil
+	}
+	return steps.Command(at.Program, at.Dir, p.Name, p.Service, args)
+}
+
 // traced returns an instance's command, under a tracer if the plan has standard faults.
 func (l Layout) traced(p scenarios.Process, at Site, c systems.Command) systems.Command {
-	if l.Plan.Standard != nil && !p.Store {
-		c.Args = steps.Command(at.Program, at.Dir, p.Name, p.Service, c.Args)
+	if args := l.Traced(p, at, c.Args); args != nil {
+		c.Args = args
 		if c.User != nil {
 			c.Env, c.User = append(c.Env, tracer.AsUser(*c.User)), nil
 		}
@@ -70,6 +79,13 @@ func (t *tracing) close() error {
 // nameOfPeer returns the name of the run's process at an address, or "". All brokers share a
 // name, because a step must stay the same when a client moves to another one.
 func (l *runner) nameOfPeer(address string) string {
+	if at, err := netip.ParseAddrPort(address); err == nil && l.project() != nil {
+		process, service := l.project().ProcessAt(at.Addr())
+		if l.node(process).Name != "" {
+			return brokerTitle(l.Plan.Target)
+		}
+		return service
+	}
 	for _, n := range l.nodes {
 		if address == n.TCP || address == n.HTTP {
 			return brokerTitle(l.Plan.Target)

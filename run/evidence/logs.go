@@ -91,12 +91,20 @@ type Source struct {
 
 // SystemLogs returns the sorted names of the brokers and auxiliary processes that have a
 // log in a run directory.
-func SystemLogs(dir string) (names []string) {
+func SystemLogs(dir string) []string { return logsOf(dir, "", faults.Broker) }
+
+// ProjectLogs is like SystemLogs for all containers of a Compose project.
+func ProjectLogs(dir string) []string {
+	return logsOf(dir, faults.Broker, faults.Application, faults.Service)
+}
+
+func logsOf(dir string, roles ...faults.Role) (names []string) {
 	entries, _ := os.ReadDir(filepath.Join(dir, rundir.LogsDir)) // a run may have no logs
 	for _, e := range entries {
 		name, isLog := strings.CutSuffix(e.Name(), ".log")
 		role, _ := faults.RoleOf(name)
-		if isLog && e.Type().IsRegular() && !strings.Contains(name, ".") && (role == "" || role == faults.Broker) {
+		auxiliary := strings.HasSuffix(name, ".agent") || strings.Contains(name, ".") && role != faults.Service
+		if isLog && e.Type().IsRegular() && !auxiliary && slices.Contains(roles, role) {
 			names = append(names, name)
 		}
 	}

@@ -207,7 +207,7 @@ func (t Target) Refuses(client string, needs ...Capability) (Refusal, bool) {
 				return bySetting(s, settings[s.Name], why), true
 			}
 		}
-		if why := runningCannot()[c]; why != "" && len(t.Running) > 0 {
+		if why := runningCannot()[c]; why != "" && len(t.Running) > 0 && (c != PeerLinks || t.Existing()) {
 			return byRunning(why), true
 		}
 		if why := existingTopicCannot()[c]; why != "" && t.ExistingTopic != "" {

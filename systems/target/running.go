@@ -11,14 +11,21 @@ import (
 // owner supplies commands that stand in for signals. Each command is a binary and its
 // arguments, run without a shell. An empty command means that the action is unavailable.
 type Node struct {
-	Address string   `json:"address"`          // host:port for clients, as the cluster advertises it.
-	HTTP    string   `json:"http,omitempty"`   // host:port of the admin API, if the system has one.
-	Start   []string `json:"start,omitempty"`  // Starts the broker; must be harmless if it is running.
-	Kill    []string `json:"kill,omitempty"`   // Kills the broker immediately, like SIGKILL.
-	Stop    []string `json:"stop,omitempty"`   // Stops the broker gracefully, like SIGTERM.
-	Pause   []string `json:"pause,omitempty"`  // Freezes the broker, like SIGSTOP.
-	Resume  []string `json:"resume,omitempty"` // Resumes a frozen broker, like SIGCONT.
+	Service string   `json:"service,omitempty"` // The broker's service in the plan's Compose project, which needs no commands.
+	Address string   `json:"address"`           // host:port for clients, as the cluster advertises it.
+	HTTP    string   `json:"http,omitempty"`    // host:port of the admin API, if the system has one.
+	Start   []string `json:"start,omitempty"`   // Starts the broker; must be harmless if it is running.
+	Kill    []string `json:"kill,omitempty"`    // Kills the broker immediately, like SIGKILL.
+	Stop    []string `json:"stop,omitempty"`    // Stops the broker gracefully, like SIGTERM.
+	Pause   []string `json:"pause,omitempty"`   // Freezes the broker, like SIGSTOP.
+	Resume  []string `json:"resume,omitempty"`  // Resumes a frozen broker, like SIGCONT.
 }
+
+// InProject reports whether the brokers are services of a Compose project, which the run owns.
+func (t Target) InProject() bool { return len(t.Running) > 0 && t.Running[0].Service != "" }
+
+// Existing reports whether the brokers run before and after the run, and may hold real data.
+func (t Target) Existing() bool { return len(t.Running) > 0 && !t.InProject() }
 
 // MaxRunning is the maximum number of brokers in an external cluster.
 const MaxRunning = 9

@@ -2,6 +2,9 @@ package tracer
 
 import (
 	"encoding/binary"
+	"errors"
+	"fmt"
+	"os"
 
 	"golang.org/x/sys/unix"
 )
@@ -48,8 +51,27 @@ func gather(tid int, parts []unix.RemoteIovec, into []byte) []byte {
 	local := []unix.Iovec{{Base: &into[0]}}
 	local[0].SetLen(len(into))
 	n, err := unix.ProcessVMReadv(tid, local, parts, 0)
-	if err != nil {
+	if errors.Is(err, unix.EPERM) || errors.Is(err, unix.ENOSYS) { // as with the seccomp profile of Docker 20.10
+		return gatherFromFile(tid, parts, into)
+	} else if err != nil {
 		return nil
 	}
 	return into[:n]
+}
+
+// gatherFromFile is a slower gather.
+func gatherFromFile(tid int, parts []unix.RemoteIovec, into []byte) []byte {
+	memory, err := os.Open(fmt.Sprintf("/proc/%d/mem", tid))
+	if err != nil {
+		return nil
+	}
+	defer memory.Close()
+	filled := 0
+	for _, part := range parts {
+		n, err := memory.ReadAt(into[filled:][:min(max(part.Len, 0), len(into)-filled)], int64(part.Base))
+		if filled += n; err != nil {
+			break
+		}
+	}
+	return into[:filled]
 }

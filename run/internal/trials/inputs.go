@@ -139,6 +139,22 @@ func (r *Runner) feeding(t task) task {
 	}
 }
 
+// streaming returns the task that sends inputs without waiting for their effects while t runs, until
+// enough reports true. A slow application gets only a few.
+func (r *Runner) streaming(enough func() bool, t task) task {
+	const interval = 25 * millisecond
+	var next int64
+	left := r.burst() * r.burst()
+	return func() bool {
+		if left > 0 && !enough() && r.world.Reached(next) {
+			r.send(1)
+			left, next = left-1, r.world.Now()+max(interval, r.handling/largestBurst/2)
+			r.world.Reached(next)
+		}
+		return t()
+	}
+}
+
 // idle returns the task that waits until the application has nothing to do. It does not wait
 // for an input that is lost, or that the broker will deliver again later.
 func (r *Runner) idle() task {

@@ -187,18 +187,31 @@ func (r *Runner) outageTrials() []*trial {
 	return list
 }
 
-// storeTrials returns a crash of each store just after an effect, which it may not have written
+// storeTrials returns crashes of each store just after an effect, which it may not have written
 // out yet, and one while the application is busy.
 func (r *Runner) storeTrials() (list []*trial) {
 	for _, store := range r.stores {
-		var works bool
-		recent := r.outage(store.name+"/recent", store.service, faults.Kill, shortOutage, false, store.name)
-		recent.what, recent.run = "a crash of "+store.service+" just after an effect", inOrder(r.awaitWork(r.patience(), &works), recent.run)
-		busy := r.outage(store.name+"/busy", store.service, faults.Kill, shortOutage, true, store.name)
+		for _, name := range []string{"recent", "recent-2", "recent-3"} { // a crash may just follow a flush
+			list = append(list, r.crashAfterEffect(name, store.name, store.service))
+		}
+		busy := r.outage(store.name+"/busy", store.service, r.plan.StoreCrash(), shortOutage, true, store.name)
 		busy.thorough = true
-		list = append(list, recent, busy)
+		list = append(list, busy)
 	}
 	return list
+}
+
+// crashAfterEffect returns the trial that crashes a store while effects keep arriving. A single
+// effect would not do: listing it can take longer than the store's next flush.
+func (r *Runner) crashAfterEffect(name, store, service string) *trial {
+	t := &trial{name: "outage/" + store + "/" + name, what: "a crash of " + service + " just after an effect"}
+	t.run = decide(func() task {
+		before := r.sent
+		return r.streaming(func() bool { return t.done }, inOrder(r.within(r.patience(), func() bool { return r.done > before }), decide(func() task {
+			return r.strike(t, r.plan.StoreCrash(), r.sleep(shortOutage), store)
+		})))
+	})
+	return t
 }
 
 // restartTrials returns a graceful stop and some kills of each service under load.

@@ -131,7 +131,7 @@ func New(plan scenarios.Plan, w World) *Runner {
 		switch {
 		case p.Role == faults.Broker && !p.Spare:
 			r.brokers = append(r.brokers, p.Name)
-		case p.Store:
+		case p.Store && p.Role == faults.Application:
 			r.stores = append(r.stores, &instance{name: p.Name, service: p.Service})
 		case p.Role == faults.Application:
 			r.instances = append(r.instances, &instance{name: p.Name, service: p.Service})

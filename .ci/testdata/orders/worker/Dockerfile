@@ -1,0 +1,4 @@
+ARG BASE
+FROM $BASE
+COPY worker.py /
+CMD ["python3", "-u", "/worker.py"]

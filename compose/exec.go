@@ -1,0 +1,145 @@
+package compose
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/docker/docker/api/types"
+	"github.com/docker/docker/api/types/container"
+	"github.com/docker/docker/pkg/stdcopy"
+)
+
+// This file runs further programs in a process's container.
+
+// beginExec starts a program in the container, and returns its id and its streams.
+func (p *process) beginExec(ctx context.Context, o container.ExecOptions) (id string, streams types.HijackedResponse, err error) {
+	p.freezing.RLock()
+	defer p.freezing.RUnlock()
+	// A start that is abandoned would still be under way after the lock is released.
+	ctx, cancel := uncancelable(ctx)
+	defer cancel()
+	o.AttachStdout, o.AttachStderr = true, true
+	made, err := p.engine.api.ContainerExecCreate(ctx, p.id, o)
+	if err != nil {
+		return "", streams, err
+	}
+	if streams, err = p.engine.api.ContainerExecAttach(ctx, made.ID, container.ExecAttachOptions{}); err != nil {
+		return "", streams, err
+	}
+	for ; !p.isDown(); time.Sleep(2 * pollEvery) {
+		if seen, err := p.engine.api.ContainerExecInspect(ctx, made.ID); err != nil || seen.Pid != 0 || seen.ExitCode != 0 {
+			break
+		}
+	}
+	return made.ID, streams, nil
+}
+
+// exec runs a program in the container to its end. The engine cannot end such a program, so it
+// outlives ctx.
+func (p *process) exec(ctx context.Context, o container.ExecOptions, stdout, stderr io.Writer) error {
+	id, streams, err := p.beginExec(ctx, o)
+	if err != nil {
+		return err
+	}
+	defer streams.Close()
+	defer context.AfterFunc(ctx, func() { _ = streams.Conn.SetReadDeadline(time.Now()) })() // the read reports it
+	if _, err := stdcopy.StdCopy(stdout, stderr, streams.Reader); err != nil {
+		return err
+	}
+	for ; ; time.Sleep(pollEvery) {
+		switch seen, err := p.engine.api.ContainerExecInspect(ctx, id); {
+		case err != nil:
+			return err
+		case seen.Running:
+		case seen.ExitCode != 0:
+			return errors.New(exitOf(seen.ExitCode, false).How)
+		case seen.Pid == 0:
+			return errors.New("its container is not running")
+		default:
+			return nil
+		}
+	}
+}
+
+// freeze pauses or resumes all processes of the container. A signal would reach only the first.
+func (p *process) freeze(ctx context.Context, frozen bool) error {
+	if err := p.await(ctx); err != nil {
+		return err
+	}
+	p.freezing.Lock()
+	defer p.freezing.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, callWithin)
+	defer cancel()
+	change := p.engine.api.ContainerUnpause
+	if frozen {
+		change = p.engine.api.ContainerPause
+	}
+	err := change(ctx, p.id)
+	if err == nil {
+		return nil
+	}
+	switch seen, unseen := p.engine.api.ContainerInspect(ctx, p.id); {
+	case strings.Contains(err.Error(), "not running"), unseen == nil && !seen.State.Running:
+		return os.ErrProcessDone
+	case unseen == nil && seen.State.Paused == frozen:
+		return nil
+	}
+	return fmt.Errorf("pause or resume %s: %w", p.name, err)
+}
+
+// dialogue asks a program in a container, which answers each line with one line.
+type dialogue struct {
+	mu      sync.Mutex
+	streams types.HijackedResponse
+	answers *bufio.Reader
+}
+
+// failedPrefix starts an answer that is an error.
+const failedPrefix = "failed: "
+
+func newDialogue(streams types.HijackedResponse) *dialogue {
+	answers, w := io.Pipe()
+	go func() {
+		_, err := stdcopy.StdCopy(w, io.Discard, streams.Reader)
+		w.CloseWithError(err)
+	}()
+	return &dialogue{streams: streams, answers: bufio.NewReader(answers)}
+}
+
+// ask returns the answer to a line. If ctx ends first, so does the dialogue.
+func (d *dialogue) ask(ctx context.Context, words ...any) (string, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	defer context.AfterFunc(ctx, d.streams.Close)()
+	if _, err := fmt.Fprintln(d.streams.Conn, words...); err != nil {
+		return "", err
+	}
+	answer, err := d.answers.ReadString('\n')
+	answer, failed := strings.CutPrefix(strings.TrimSpace(answer), failedPrefix)
+	if failed {
+		return "", errors.New(answer)
+	}
+	return answer, err
+}
+
+// answerLines is the other side of a dialogue.
+func answerLines(in io.Reader, out io.Writer, answer func(line string) (string, error)) error {
+	lines := bufio.NewScanner(in)
+	for lines.Scan() {
+		text, err := answer(lines.Text())
+		if err != nil {
+			text = failedPrefix + strings.ReplaceAll(err.Error(), "\n", "; ")
+		}
+		if _, err := fmt.Fprintln(out, text); err != nil {
+			return err
+		}
+	}
+	return lines.Err()
+}

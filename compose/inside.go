@@ -1,0 +1,157 @@
+package compose
+
+import (
+	"context"
+	"encoding/gob"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/docker/docker/client"
+	"github.com/hashicorp/yamux"
+
+	"pestle/faults"
+	"pestle/faults/agent"
+	"pestle/internal/rundir"
+	"pestle/run/driver"
+	"pestle/scenarios"
+)
+
+// This file is the harness in its container.
+
+// InsideCommand is the hidden subcommand of Pestle that calls Inside.
+const InsideCommand = "in-container"
+
+// The tasks of InsideCommand, besides the name of a producer.
+const (
+	harnessTask = "harness"
+	meterTask   = "meter"
+	disksTask   = "disks"
+)
+
+// Inside does a task that Launch.Run starts in a container. checked returns the options that
+// connect a run with a checker, which tells the harness when to stop waiting for a broker.
+func Inside(ctx context.Context, task, version string, checked func(scenarios.Plan) driver.Options) error {
+	if role, _ := faults.RoleOf(task); role == faults.Producer {
+		return becomeProducer(task)
+	}
+	switch task {
+	case harnessTask:
+		return serveHarness(ctx, version, checked)
+	case meterTask:
+		return serveMeter(os.Stdin, os.Stdout)
+	case disksTask:
+		return serveDisks(os.Stdin, os.Stdout)
+	}
+	return fmt.Errorf("there is no task %q; only pestle run starts this command", task)
+}
+
+func serveHarness(ctx context.Context, version string, checked func(scenarios.Plan) driver.Options) error {
+	session, err := yamux.Server(duplex{os.Stdin, os.Stdout}, tunnelConfig())
+	if err != nil {
+		return err
+	}
+	control, err := session.Accept()
+	if err != nil {
+		return err
+	}
+	var task assignment
+	if err := gob.NewDecoder(control).Decode(&task); err != nil {
+		return err
+	}
+	if task.Version != version {
+		return fmt.Errorf("the program for the containers has the version %s, but pestle has %s; install both from the same release", version, task.Version)
+	}
+	ctx, interrupt := context.WithCancel(ctx)
+	go func() {
+		_, _ = io.Copy(io.Discard, control) // until the launcher closes it, or is gone
+		interrupt()
+	}()
+	bulletins := gob.NewEncoder(control)
+	last := bulletin{Done: true}
+	last.Outcome, err = task.run(ctx, session, checked, func(b bulletin) { _ = bulletins.Encode(b) }) // the last bulletin fails too
+	if err != nil {
+		last.Err = err.Error()
+	}
+	return bulletins.Encode(last)
+}
+
+func (a assignment) run(ctx context.Context, session *yamux.Session, checked func(scenarios.Plan) driver.Options, send func(bulletin)) (out driver.Outcome, err error) {
+	plan, err := scenarios.ParsePlan(a.Plan)
+	if err = errors.Join(err, a.unpack()); err != nil {
+		return out, err
+	}
+	h := &containedHost{Host: New(Options{Progress: func(line string) { send(bulletin{Line: line}) }})}
+	h.engine, err = open(context.WithoutCancel(ctx), defaultContext, client.WithDialContext(func(context.Context, string, string) (net.Conn, error) { return session.Open() }))
+	if err != nil {
+		return out, err
+	}
+	h.project = project{engine: h.engine, run: a.Run, dir: runPath, labels: a.Labels, image: a.Image, subnet: agent.Subnet{Prefix: a.Subnet}, user: "0:0", contained: true}
+	h.project.network = h.project.name("net")
+	o := checked(plan)
+	o.Plan, o.Dir, o.Host = plan, runPath, h
+	var sent time.Time
+	o.Progress = func(p driver.Progress) {
+		if time.Since(sent) > 100*time.Millisecond {
+			sent = time.Now()
+			send(bulletin{Phase: &p})
+		}
+	}
+	if plan.Compose == nil {
+		return driver.Run(ctx, o)
+	}
+	services := newProjectHost(h, a)
+	o.Host = services
+	out, err = driver.Run(ctx, o)
+	out.LeftOut = append(out.LeftOut, services.disks.untested()...)
+	return out, err
+}
+
+// unpack writes the plan and the credentials where the harness and the clients look for them.
+func (a assignment) unpack() error {
+	syscall.Umask(0) // tracers and senders run as the users of their services
+	errs := []error{os.WriteFile(rundir.Plan(runPath), a.Plan, 0o644)}
+	for _, dir := range []string{rundir.HistoryDir, rundir.StateDir, rundir.DataDir, authDir} {
+		errs = append(errs, os.Mkdir(filepath.Join(runPath, dir), 0o777))
+	}
+	for file, content := range a.Files {
+		errs = append(errs, os.WriteFile(file, content, 0o644))
+	}
+	for _, pair := range a.Env {
+		name, value, _ := strings.Cut(pair, "=")
+		errs = append(errs, os.Setenv(name, value))
+	}
+	return errors.Join(errs...)
+}
+
+// containedHost is a Host in a container. The launcher has created what the containers share, and
+// removes everything afterwards.
+type containedHost struct {
+	*Host
+	meters sync.Map // the *dialogue with the meter of each running process
+}
+
+// Prepare creates the containers, and starts their agents.
+func (h *containedHost) Prepare(ctx context.Context, l driver.Layout) error {
+	return h.prepareWith(ctx, l, h.makePods)
+}
+
+// Pid returns 0, because the harness sees no other container's processes.
+func (h *containedHost) Pid(context.Context, string) int { return 0 }
+
+// Close ends all processes, so that their files are complete.
+func (h *containedHost) Close() error {
+	h.cancel()
+	h.background.Wait() // no container starts after this
+	ctx, cancel := context.WithTimeout(context.Background(), callWithin)
+	defer cancel()
+	_ = parallel(h.pods, func(p *pod) error { return h.engine.api.ContainerKill(ctx, p.process.id, "KILL") }) // most have exited
+	return h.disconnect()
+}

@@ -1,0 +1,93 @@
+// Package relocate lets a dynamically linked program run in any image. "go install" links Pestle
+// with this machine's C library, which an image may lack or have in another version. The program's
+// copy therefore names copies of its loader and its libraries by their paths.
+package relocate
+
+import (
+	"bytes"
+	"cmp"
+	"debug/elf"
+	"fmt"
+	"os"
+	"path"
+	"strconv"
+	"strings"
+)
+
+// Dir holds the files in a container. A path in it replaces "libc.so.6" in the program, so it cannot
+// be any longer.
+const Dir = "/.pstl"
+
+// Files returns the contents of Dir by path, with the program at Dir/name. A dynamically linked
+// program may need only libraries that this process has loaded.
+func Files(program, name string) (map[string][]byte, error) {
+	content, err := os.ReadFile(program)
+	if err != nil {
+		return nil, err
+	}
+	files := map[string][]byte{path.Join(Dir, name): content}
+	if err := addLibraries(files, content, loadedLibraries()); err != nil {
+		return nil, fmt.Errorf("prepare %s for containers: %w; build it with CGO_ENABLED=0, or use a release archive", program, err)
+	}
+	return files, nil
+}
+
+// addLibraries changes the program in place, and adds what it loads to files. libraries has the path
+// of each library by its name.
+func addLibraries(files map[string][]byte, program []byte, libraries map[string]string) error {
+	if !bytes.HasPrefix(program, []byte(elf.ELFMAG)) {
+		return nil
+	}
+	file, err := elf.NewFile(bytes.NewReader(program))
+	if err != nil {
+		return err
+	}
+	loader, names := file.Section(".interp"), file.Section(".dynstr")
+	if loader == nil || names == nil {
+		return nil
+	}
+	needed, err := file.DynValue(elf.DT_NEEDED)
+	if err != nil {
+		return err
+	}
+	offsets := []uint64{loader.Offset}
+	for _, offset := range needed {
+		offsets = append(offsets, names.Offset+offset)
+	}
+	var loaderContent []byte
+	for i, offset := range offsets {
+		old, _, _ := bytes.Cut(program[offset:], []byte{0})
+		content, err := os.ReadFile(cmp.Or(libraries[string(old)], string(old)))
+		moved := path.Join(Dir, strconv.Itoa(i))
+		switch {
+		case err != nil:
+			return err
+		case len(moved) > len(old):
+			return fmt.Errorf("the name of its library %s is too short to be replaced", old)
+		case i == 0:
+			loaderContent = content
+		case bytes.Equal(content, loaderContent): // the loader knows its own name
+			continue
+		}
+		clear(old)
+		copy(old, moved)
+		files[moved] = content
+	}
+	return nil
+}
+
+// loadedLibraries returns the paths of this process's libraries, by the names that programs use.
+func loadedLibraries() map[string]string {
+	paths := map[string]string{}
+	mappings, _ := os.ReadFile("/proc/self/maps") // without it, no library is found
+	for line := range strings.Lines(string(mappings)) {
+		_, name, _ := strings.Cut(strings.TrimSpace(line), " /")
+		if file, err := elf.Open("/" + name); err == nil {
+			if names, _ := file.DynString(elf.DT_SONAME); len(names) > 0 {
+				paths[names[0]] = "/" + name
+			}
+			_ = file.Close() // it was only read
+		}
+	}
+	return paths
+}

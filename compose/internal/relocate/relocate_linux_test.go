@@ -1,0 +1,39 @@
+package relocate
+
+import (
+	"bytes"
+	"debug/elf"
+	"os"
+	"testing"
+)
+
+func TestAProgramLoadsOnlyItsOwnCopies(t *testing.T) {
+	program, err := os.ReadFile("/bin/sh")
+	if err != nil {
+		t.Fatal(err)
+	}
+	loads := func() []string {
+		file, err := elf.NewFile(bytes.NewReader(program))
+		if err != nil || file.Section(".interp") == nil {
+			t.Skip("/bin/sh is not dynamically linked")
+		}
+		loader, _ := file.Section(".interp").Data()
+		needed, _ := file.ImportedLibraries()
+		return append(needed, string(bytes.TrimRight(loader, "\x00")))
+	}
+	before, files, libraries := loads(), map[string][]byte{}, map[string]string{}
+	if addLibraries(files, bytes.Clone(program), nil) == nil {
+		t.Error("a missing library is no error")
+	}
+	for _, name := range before[:len(before)-1] {
+		libraries[name] = "relocate.go"
+	}
+	if err := addLibraries(files, program, libraries); err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range loads() {
+		if files[name] == nil {
+			t.Errorf("it loads %s, which is not among its files", name)
+		}
+	}
+}

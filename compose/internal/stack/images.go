@@ -1,0 +1,104 @@
+package stack
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// This file gets the images of a copy, without changing a tag that exists.
+
+// Image describes the image of a service.
+type Image struct {
+	ID                  string
+	Entrypoint, Command []string
+	HealthCheck         []string
+	Volumes             []string
+	Ports               []string // the exposed TCP ports
+}
+
+// Builder returns the service whose build gives this one its image, or nil.
+func (p *Project) Builder(s *Service) *Service {
+	if s.Build != nil {
+		return s
+	}
+	for _, name := range p.Names() {
+		if other := p.Services[name]; other.Build != nil && other.Image == s.Image {
+			return other
+		}
+	}
+	return nil
+}
+
+// ImageName returns the name of a service's image in the copy with the given name.
+func (p *Project) ImageName(copyName string, s *Service) string {
+	if builder := p.Builder(s); builder != nil {
+		return copyName + "-build:" + builder.Name
+	}
+	return s.Image
+}
+
+// Pull downloads the images of services, which the engine must not have.
+func Pull(ctx context.Context, missing []*Service) error {
+	services := object{}
+	var names []string
+	for _, s := range missing {
+		services[s.Name], names = s.only("image", "platform"), append(names, s.Image)
+	}
+	if err := apply(ctx, "pestle", object{"services": services}, "pull", "--quiet"); err != nil {
+		return fmt.Errorf("the engine does not have %s, and could not pull it: %w; pull or build it, or leave its service out with compose.without", strings.Join(sortedSet(names), ", "), err)
+	}
+	return nil
+}
+
+// Builders lists the services whose images the copy builds.
+func (c *Copy) Builders() (names []string) {
+	for _, s := range c.Selected {
+		if builder := c.Builder(s); builder != nil {
+			names = append(names, builder.Name)
+		}
+	}
+	return sortedSet(names)
+}
+
+// Build builds the images from today's sources, under the copy's own tags and with the labels.
+func (c *Copy) Build(ctx context.Context, copyName string, labels map[string]string) error {
+	services, secrets := object{}, object{}
+	for _, s := range c.Services { // one build may use another as a context
+		if s.Build == nil {
+			continue
+		}
+		build := maps.Clone(s.Build)
+		maps.DeleteFunc(build, func(key string, _ any) bool {
+			return slices.Contains([]string{"tags", "cache_to", "pull", "platforms"}, key)
+		})
+		build["labels"] = labels
+		service := s.only("platform")
+		service["build"], service["image"], services[s.Name] = build, c.ImageName(copyName, s), service
+	}
+	for name, a := range c.Secrets {
+		if a.File != "" {
+			secrets[name] = object{"file": a.File}
+		} else if a.Environment != "" {
+			secrets[name] = object{"environment": a.Environment}
+		}
+	}
+	// The project's name becomes a label, so a fixed one keeps the build cache valid.
+	if err := apply(ctx, "pestle", object{"services": services, "secrets": secrets}, append([]string{"build"}, c.Builders()...)...); err != nil {
+		return fmt.Errorf("build %s:\n  %w", strings.Join(c.Builders(), ", "), err)
+	}
+	return nil
+}
+
+// only returns those of the given keys that the service has.
+func (s *Service) only(keys ...string) object {
+	kept := object{}
+	for _, key := range keys {
+		if value := s.keys[key]; value != nil {
+			kept[key] = value
+		}
+	}
+	return kept
+}

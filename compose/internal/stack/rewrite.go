@@ -1,0 +1,218 @@
+package stack
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"pestle/faults"
+	"pestle/scenarios"
+)
+
+// This file writes the Compose model of a copy.
+
+// Site holds what a run adds to its copy.
+type Site struct {
+	Name   string // the name of the copy, with which the names of all its objects start
+	Labels map[string]string
+	Images map[string]Image // by service
+
+	OwnImage string   // the image with Pestle's program
+	Agent    []string // the command of a network agent in OwnImage
+	Producer []string // the command that starts the producer whose name follows it
+	Program  Mount    // the volume with Pestle's program, which every service gets
+	Run      Mount    // the volume with the run directory, which traced services get
+
+	// Trace returns the command with which a process starts under a tracer, or nil.
+	Trace func(p scenarios.Process, command []string) []string
+}
+
+// Unit is one container of a copy. It is named Site.Name-Process.
+type Unit struct {
+	Process string
+	Service string
+	Pod     string // the process in whose network namespace it runs, or ""
+
+	Needs     map[string]string // the condition on each service that it waits for
+	Late      bool              // it handles the inputs, or depends on a service that does
+	Job       bool              // another service waits for its end
+	SetsUp    bool              // it seems to prepare other services and then end
+	Restart   string            // no, on-failure or always
+	Health    []string          // the command of its health check, or nil
+	PostStart []Hook
+	Ports     []string
+	Disks     map[string]int // the number of the disk at each path that can lose power
+}
+
+// Model is a copy as Compose is to create it.
+type Model struct {
+	*Copy
+	Units    []Unit
+	Networks []string // their names on the engine
+	Uploads  []Upload
+	Disks    []string // the volumes that need a disk, which SetDisk gives them
+
+	site              Site
+	services, volumes object
+	seeded            map[string]string // the directory that each volume starts as
+}
+
+// keptKeys are the keys that a service keeps. They concern only its own container, or Hazards has
+// checked them. Any other key is rewritten or dropped, so a key of a later Compose cannot reach
+// outside the copy.
+var keptKeys = strings.Fields(`cap_add cap_drop cgroup command cpu_count cpu_percent cpu_period cpu_quota cpu_shares cpus cpuset
+	device_cgroup_rules devices entrypoint environment gpus group_add init ipc mem_limit mem_reservation mem_swappiness memswap_limit
+	oom_score_adj pid pids_limit platform privileged read_only runtime security_opt shm_size stop_grace_period stop_signal
+	stdin_open tmpfs tty ulimits use_api_socket user userns_mode uts working_dir`)
+
+// setUpName matches the usual names of services that create topics, tables and the like.
+var setUpName = regexp.MustCompile(`(?i)(^|[-_.])(init\w*|set-?up|creat(e|or)|migrat\w+|seed\w*|bootstrap|provision\w*|topics?|flyway|liquibase)($|[-_.])`)
+
+// Rewrite returns the model of the copy for one run.
+func (c *Copy) Rewrite(site Site) *Model {
+	m := &Model{Copy: c, site: site, services: object{}, volumes: object{}, seeded: map[string]string{}}
+	for _, own := range []Mount{site.Program, site.Run} {
+		m.volumes[own.Source] = object{"name": own.Source, "external": true}
+	}
+	for _, s := range c.Selected {
+		for _, p := range c.processes[s.Name] {
+			m.addUnit(s, p)
+		}
+	}
+	m.addSenders()
+	m.addClientPods()
+	m.addSeed()
+	return m
+}
+
+// add completes a container's definition, and adds it to the model.
+func (m *Model) add(name string, service object) object {
+	maps.Copy(service, object{
+		"container_name": m.site.Name + "-" + name, "labels": m.site.Labels, "pull_policy": "never",
+		"logging": object{"driver": "none"}, // the harness keeps the output, without its secrets
+	})
+	m.services[name] = service
+	return service
+}
+
+// addContainer adds a container of a service, with the volumes of one of its processes.
+func (m *Model) addContainer(s *Service, name, process string) object {
+	service := s.only(keptKeys...)
+	service["image"] = m.ImageName(m.site.Name, s)
+	// The harness runs the health check, because a container can hang if it is paused as one starts.
+	service["healthcheck"] = object{"disable": true}
+	if deploy, _ := s.keys["deploy"].(object); deploy["resources"] != nil {
+		if resources, _ := deploy["resources"].(object); resources["limits"] != nil {
+			service["deploy"] = object{"resources": object{"limits": resources["limits"]}}
+		}
+	}
+	for _, key := range []string{"pid", "ipc"} {
+		if other, shares := strings.CutPrefix(s.text(key), "service:"); shares {
+			service[key] = "service:" + m.first(other).Name
+		}
+	}
+	m.mount(service, s, name, process)
+	return m.add(name, service)
+}
+
+func (m *Model) addUnit(s *Service, p scenarios.Process) {
+	image, service := m.site.Images[s.Name], m.addContainer(s, p.Name, p.Name)
+	u := Unit{
+		Process: p.Name, Service: s.Name, Pod: m.connect(service, s, p), Needs: map[string]string{},
+		Late: slices.ContainsFunc(m.WithDependencies(s.Name), m.handlesInputs), Job: m.IsJob(s), Restart: s.restartPolicy(),
+		Health: s.healthCommand(image), PostStart: s.PostStart, Disks: m.disksOf(s, p),
+	}
+	u.SetsUp = p.Role == "" && u.Restart != "always" && len(s.Ports) == 0 && setUpName.MatchString(s.Name)
+	for name, d := range s.DependsOn {
+		if u.Needs[name] = cmp.Or(d.Condition, Started); d.Required != nil && !*d.Required {
+			u.Needs[name] = Started
+		}
+	}
+	for _, port := range s.Ports {
+		u.Ports = append(u.Ports, strconv.Itoa(port.Target))
+	}
+	u.Ports = append(u.Ports, image.Ports...)
+	if p.Role == faults.Application {
+		if traced := m.site.Trace(p, s.commandLine(image)); traced != nil {
+			service["entrypoint"], service["command"] = traced[:1], traced[1:]
+			if s.text("pid") != "host" { // an entry point often changes to another user
+				service["cap_add"] = sortedSet(append([]string{"SYS_PTRACE"}, s.CapAdd...))
+			}
+			service["volumes"] = append(service["volumes"].([]any), ownMount(m.site.Run))
+		}
+	}
+	m.Units = append(m.Units, u)
+}
+
+// addSenders adds the producers that run application.send.command, as containers of its service.
+func (m *Model) addSenders() {
+	s := m.Services[m.sender()]
+	if s == nil {
+		return
+	}
+	run := ownMount(m.site.Run)
+	run["read_only"] = false
+	for _, p := range m.plan.Workload.Producers {
+		service := m.addContainer(s, p.Name, m.first(s.Name).Name)
+		maps.Copy(service, object{
+			"entrypoint": m.site.Producer, "command": []string{p.Name}, "network_mode": "service:" + p.Name + PodSuffix,
+			"stdin_open": true, "tty": false, "init": false, "volumes": append(service["volumes"].([]any), run),
+		})
+	}
+}
+
+// commandLine returns what the engine would start.
+func (s *Service) commandLine(image Image) []string {
+	switch {
+	case s.Entrypoint != nil: // which also clears the image's command
+		return slices.Concat(slices.DeleteFunc(slices.Clone(s.Entrypoint), func(word string) bool { return word == "" && len(s.Entrypoint) == 1 }), s.Command)
+	case len(s.Command) > 0:
+		return slices.Concat(image.Entrypoint, s.Command)
+	}
+	return slices.Concat(image.Entrypoint, image.Command)
+}
+
+func (s *Service) healthCommand(image Image) []string {
+	test := s.Healthcheck.Test
+	if len(test) == 0 {
+		test = image.HealthCheck
+	}
+	switch {
+	case s.Healthcheck.Disable || len(test) < 2:
+		return nil
+	case test[0] == "CMD-SHELL":
+		return append([]string{"/bin/sh", "-c"}, test[1:]...)
+	}
+	return test[1:]
+}
+
+func (s *Service) restartPolicy() string {
+	switch policy, _, _ := strings.Cut(cmp.Or(s.Deploy.RestartPolicy.Condition, s.Restart), ":"); policy {
+	case "always", "unless-stopped", "any":
+		return "always"
+	case "on-failure":
+		return policy
+	}
+	return "no"
+}
+
+func (m *Model) document() object {
+	return object{"services": m.services, "volumes": m.volumes, "networks": m.networks()}
+}
+
+// Create creates the copy's networks, volumes and containers, and starts nothing.
+func (m *Model) Create(ctx context.Context) error {
+	err := apply(ctx, m.site.Name, m.document(), "create", "--no-build")
+	if err != nil && strings.Contains(err.Error(), "overlaps") {
+		err = fmt.Errorf("%w; the services refer to each other by fixed addresses, so only one copy can run; stop the other one, or use host names", err)
+	}
+	if err != nil {
+		return fmt.Errorf("create the copy of the project: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,175 @@
+package stack
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"pestle/faults"
+	"pestle/scenarios"
+)
+
+// This file replaces a project's volumes and bound paths with volumes of the copy.
+
+// privateMount is a mount of a container of the copy.
+type privateMount struct {
+	Mount
+	volume string // its volume in the model, or ""
+	keys   any    // its definition, if it stays as it is
+}
+
+func volumeKey(kind string, identity ...string) string {
+	return fmt.Sprintf("%s-%.4x", kind, sha256.Sum256([]byte(strings.Join(identity, "\x00"))))
+}
+
+// privateMounts lists the mounts of one process of a service. Every volume gets a name, so that it
+// has the run's labels and can lose power.
+func (m *Model) privateMounts(s *Service, process string) (list []privateMount) {
+	mounts, definitions := m.mountsOf(s), s.list("volumes")
+	for i, each := range mounts {
+		p := privateMount{Mount: each}
+		switch {
+		case each.isFile():
+		case each.Type == volumeMount && each.Source != "":
+			p.volume = "volume-" + each.Source
+			if definition, _ := definitions[i].(object); definition != nil { // a subdirectory would not exist in an empty volume
+				if options, _ := definition["volume"].(object); options["subpath"] != nil {
+					p.volume = volumeKey(p.volume, fmt.Sprint(options["subpath"]))
+				}
+			}
+		case each.Type == volumeMount:
+			p.volume = volumeKey("data", process, each.Target)
+		case each.Type == bindMount && isSpecial(each.Source):
+			p.keys = object{"type": bindMount, "source": each.Source, "target": each.Target, "read_only": each.ReadOnly}
+		case each.Type == bindMount && holdsFile(each.Target, mounts): // that file is copied into it
+			p.volume = volumeKey("bind", each.Source, process)
+		case each.Type == bindMount:
+			p.volume = volumeKey("bind", each.Source)
+		default:
+			p.keys = definitions[i]
+		}
+		list = append(list, p)
+	}
+	free := func(target string) bool {
+		return !slices.ContainsFunc(list, func(p privateMount) bool { return path.Clean(p.Target) == path.Clean(target) }) &&
+			!slices.ContainsFunc(s.list("tmpfs"), func(entry any) bool { return tmpfsPath(entry) == target })
+	}
+	for _, from := range s.VolumesFrom {
+		other, mode, _ := strings.Cut(from, ":")
+		for _, p := range m.privateMounts(m.Services[other], m.first(other).Name) {
+			if p.ReadOnly = p.ReadOnly || mode == "ro"; free(p.Target) {
+				list = append(list, p)
+			}
+		}
+	}
+	for _, target := range sortedSet(append([]string{m.Source.Data[s.Name]}, m.site.Images[s.Name].Volumes...)) {
+		if free(target) {
+			list = append(list, privateMount{Mount: Mount{Type: volumeMount, Target: target}, volume: volumeKey("data", process, target)})
+		}
+	}
+	return list
+}
+
+func (s *Service) list(key string) []any {
+	items, _ := s.keys[key].([]any)
+	return items
+}
+
+func tmpfsPath(entry any) string {
+	dir, _, _ := strings.Cut(fmt.Sprint(entry), ":")
+	return dir
+}
+
+func holdsFile(dir string, mounts []Mount) bool {
+	return slices.ContainsFunc(mounts, func(m Mount) bool { return within(dir, m.Target) && m.isFile() })
+}
+
+func ownMount(m Mount) object {
+	return object{"type": volumeMount, "source": m.Source, "target": m.Target, "read_only": true}
+}
+
+// mount sets the volumes of a container, and records the files to copy into it.
+func (m *Model) mount(service object, s *Service, container, process string) {
+	mounts, volumes := m.privateMounts(s, process), []any{ownMount(m.site.Program)}
+	var files []Mount
+	for _, p := range mounts {
+		if p.isFile() {
+			files = append(files, p.Mount)
+		}
+	}
+	for _, p := range mounts {
+		if p.keys != nil && !holdsFile(p.Target, files) {
+			volumes = append(volumes, p.keys)
+		}
+		if p.volume == "" {
+			continue
+		}
+		if _, err := os.Stat(p.Source); p.Type == bindMount && err == nil {
+			m.seeded[p.volume] = p.Source
+		}
+		m.volumes[p.volume] = object{"name": m.site.Name + "-" + p.volume, "labels": m.site.Labels}
+		volumes = append(volumes, object{
+			"type": volumeMount, "source": p.volume, "target": p.Target, "read_only": p.ReadOnly && !holdsFile(p.Target, files),
+			"volume": object{"nocopy": m.seeded[p.volume] != ""},
+		})
+	}
+	if service["volumes"] = volumes; len(files) > 0 {
+		// The engine copies a file only to a writable place, and a tmpfs would hide it.
+		service["read_only"] = false
+		service["tmpfs"] = slices.DeleteFunc(append([]any{}, s.list("tmpfs")...), func(entry any) bool { return holdsFile(tmpfsPath(entry), files) })
+		m.Uploads = append(m.Uploads, Upload{container, files})
+	}
+}
+
+// addSeed adds a container that never starts, through which the bound directories are copied.
+func (m *Model) addSeed() {
+	seed, volumes := Upload{Container: "seed"}, []any{}
+	for _, volume := range slices.Sorted(maps.Keys(m.seeded)) {
+		seed.Mounts = append(seed.Mounts, Mount{Type: bindMount, Source: m.seeded[volume], Target: "/" + volume})
+		volumes = append(volumes, object{"type": volumeMount, "source": volume, "target": "/" + volume})
+	}
+	if len(volumes) > 0 {
+		m.add(seed.Container, object{"image": m.site.OwnImage, "network_mode": "none", "volumes": volumes})
+		m.Uploads = slices.Insert(m.Uploads, 0, seed)
+	}
+}
+
+// LosesPower reports whether a plan can cut the power of a process.
+func LosesPower(plan scenarios.Plan, p scenarios.Process) bool {
+	if s := plan.Standard; s != nil {
+		return p.Store && plan.StoreCrash() == faults.PowerLoss && !slices.Contains(s.Skip, scenarios.StandardStores)
+	}
+	return plan.Compose.Allows(scenarios.AllowPowerLoss) &&
+		slices.ContainsFunc(plan.Faults, func(f faults.Fault) bool { return f.Kind == faults.PowerLoss && faults.MayMeet(f.Target, p.Name) })
+}
+
+// disksOf gives a disk to each volume that only this process keeps mounted, if it can lose power.
+func (m *Model) disksOf(s *Service, process scenarios.Process) map[string]int {
+	disks := map[string]int{}
+	if !LosesPower(m.plan, process) || s.Name == m.sender() {
+		return disks
+	}
+	shared := map[string]bool{"": true}
+	for _, other := range m.Selected {
+		for _, p := range m.processes[other.Name] {
+			for _, mount := range m.privateMounts(other, p.Name) {
+				shared[mount.volume] = shared[mount.volume] || p != process && !m.IsJob(other)
+			}
+		}
+	}
+	for _, p := range m.privateMounts(s, process.Name) {
+		if !p.ReadOnly && !shared[p.volume] {
+			disks[p.Target], shared[p.volume], m.Disks = len(m.Disks), true, append(m.Disks, p.volume)
+		}
+	}
+	return disks
+}
+
+// SetDisk puts the volume Disks[number] on a block device with an ext4 file system.
+func (m *Model) SetDisk(number int, device string) {
+	m.volumes[m.Disks[number]].(object)["driver_opts"] = object{"type": "ext4", "device": device}
+}

@@ -1,0 +1,180 @@
+package compose
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/docker/docker/api/types/container"
+	"github.com/docker/docker/api/types/mount"
+	"github.com/docker/docker/api/types/volume"
+
+	"pestle/compose/internal/relocate"
+	"pestle/compose/internal/stack"
+	"pestle/compose/program"
+	"pestle/faults"
+	"pestle/faults/control"
+	"pestle/run/driver"
+	"pestle/scenarios"
+)
+
+// This file runs a plan with the harness in a container. The harness then shares the clock, the
+// networks and the run directory of the other containers, wherever the engine is.
+
+// Launch describes a run whose harness is in a container.
+type Launch struct {
+	Options
+	Plan    scenarios.Plan
+	Dir     string                // absolute path of the run directory, which gets the run's files at its end
+	Version string                // the release that the program in the containers must have
+	Phase   func(driver.Progress) // receives the run's progress; may be nil
+}
+
+// Launchable reports whether a plan needs nothing of this machine. Any other plan starts programs
+// that are installed here, and runs on a Host.
+func Launchable(plan scenarios.Plan) bool {
+	return plan.Compose != nil || scenarios.Own(plan.Target) && plan.Target.Program == ""
+}
+
+// needsChaosBuild reports whether a plan has faults that Pestle's broker injects into itself.
+func needsChaosBuild(plan scenarios.Plan) bool {
+	return plan.Compose == nil && scenarios.Own(plan.Target) && (plan.Target.Disk != "" ||
+		slices.ContainsFunc(plan.Faults, func(f faults.Fault) bool { return control.Carries(f.Kind) || f.Kind == faults.PowerLoss }))
+}
+
+// assignment is what the harness learns on its standard input, where the engine stores none of it.
+type assignment struct {
+	Version    string
+	Plan       []byte
+	Run, Image string
+	Labels     map[string]string
+	Subnet     netip.Prefix // of a run without a project
+
+	Units   []stack.Unit
+	Routes  map[string]string // where clients reach each address of a broker, by "BROKER ADDRESS"
+	Env     []string          // the variables of target.auth
+	Files   map[string][]byte // the files of target.auth, by their path in the containers
+	Secrets []string          // the texts that must not be stored
+}
+
+// launcher holds the state of Launch.Run. Its Host only creates and removes the run's objects.
+type launcher struct {
+	Launch
+	*Host
+	task     assignment
+	copy     *stack.Copy // nil without a project
+	networks []string
+}
+
+// Run executes the plan, and removes its objects from the engine. It uses only the engine's API. If
+// complete is false, the history in the run directory ends abruptly, and must not be judged.
+func (l Launch) Run(ctx context.Context) (out driver.Outcome, complete bool, err error) {
+	r := &launcher{Launch: l, Host: New(l.Options)}
+	if err = r.create(ctx); err == nil {
+		out, complete, err = r.attend(ctx)
+	} else if ctx.Err() != nil {
+		out.Interrupted, err = true, nil
+	}
+	if err = errors.Join(err, r.Close()); err != nil {
+		err = rewordedError{err, strings.ReplaceAll(stack.Redactor(r.task.Secrets).Replace(err.Error()), runPath+"/", l.Dir+"/")}
+	}
+	return out, complete, err
+}
+
+// rewordedError is an error with another text.
+type rewordedError struct {
+	cause error
+	text  string
+}
+
+func (e rewordedError) Error() string { return e.text }
+func (e rewordedError) Unwrap() error { return e.cause }
+
+// create creates all that the harness finds when it starts.
+func (r *launcher) create(ctx context.Context) error {
+	r.task = assignment{Version: r.Version, Plan: r.Plan.Canonical()}
+	if r.Plan.Compose != nil {
+		if err := r.readProject(ctx); err != nil {
+			return projectError(err)
+		}
+	}
+	if err := r.connect(ctx, program.Wanted{Plain: !needsChaosBuild(r.Plan)}); err != nil {
+		return err
+	}
+	if err := r.createShared(ctx); err != nil {
+		return err
+	}
+	r.task.Run, r.task.Image, r.task.Labels = r.project.run, r.project.image, r.project.labels
+	if r.copy != nil {
+		if err := r.createProject(ctx); err != nil {
+			return projectError(err)
+		}
+	}
+	return r.createHarness(ctx)
+}
+
+func (p *project) runVolume() mount.Mount {
+	return mount.Mount{Type: mount.TypeVolume, Source: p.name("run"), Target: runPath}
+}
+
+// programVolume gives Pestle's program to the services. The engine fills it from the harness's image.
+func (p *project) programVolume() mount.Mount {
+	return mount.Mount{Type: mount.TypeVolume, Source: p.name("program"), Target: relocate.Dir}
+}
+
+func (r *launcher) volumes() []mount.Mount {
+	if r.copy == nil {
+		return []mount.Mount{r.project.runVolume()}
+	}
+	return []mount.Mount{r.project.runVolume(), r.project.programVolume()}
+}
+
+// createShared creates Pestle's image and volumes, and the network of a run without a project.
+func (r *launcher) createShared(ctx context.Context) (err error) {
+	ctx, cancel := uncancelable(ctx)
+	defer cancel()
+	// Machines that share an engine may use the same directory.
+	run := runID(filepath.Join(fmt.Sprint(r.owner), r.Dir))
+	r.project = project{engine: r.engine, run: run, labels: r.owner.labels(run)}
+	p := &r.project
+	for _, v := range r.volumes() {
+		if _, err := r.engine.api.VolumeCreate(ctx, volume.CreateOptions{Name: v.Source, Labels: p.labels}); err != nil {
+			return fmt.Errorf("create the volume %s: %w", v.Source, err)
+		}
+	}
+	if p.image, err = r.engine.importImage(ctx, r.options.Program, p.run, p.labels); err != nil || r.copy != nil {
+		return err
+	}
+	p.subnet, err = r.engine.makeNetwork(ctx, p.name("net"), p.run, p.labels)
+	r.networks, r.task.Subnet = []string{p.name("net")}, p.subnet.Prefix
+	return err
+}
+
+func (r *launcher) createHarness(ctx context.Context) error {
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	ctx, cancel := uncancelable(ctx)
+	defer cancel()
+	p := &r.project
+	// The harness completes the files of producers that run as a service's user.
+	host := p.hardened(container.HostConfig{NetworkMode: container.NetworkMode(r.networks[0]), Mounts: r.volumes(), CapAdd: []string{"DAC_OVERRIDE"}})
+	host.LogConfig = container.LogConfig{Type: "none"} // its output is the traffic to the engine
+	made, err := r.engine.api.ContainerCreate(ctx, &container.Config{
+		Image: p.image, Cmd: []string{InsideCommand, harnessTask}, Labels: p.labels,
+		OpenStdin: true, StdinOnce: true, AttachStdin: true, AttachStdout: true, AttachStderr: true,
+	}, host, nil, nil, p.name(scenarios.Harness))
+	for _, network := range r.networks[1:] {
+		if err == nil {
+			err = r.engine.api.NetworkConnect(ctx, network, made.ID, nil)
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("create the container of the harness: %w", err)
+	}
+	return nil
+}

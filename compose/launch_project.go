@@ -1,0 +1,201 @@
+package compose
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/containerd/errdefs"
+	"github.com/docker/docker/api/types/container"
+
+	"pestle/compose/internal/stack"
+	"pestle/internal/setup"
+	"pestle/run/driver"
+	"pestle/scenarios"
+)
+
+// This file creates the private copy of a Compose project.
+
+// authDir holds the files of target.auth in the containers' run directory. It is not copied out.
+const authDir = "auth"
+
+func projectError(err error) error {
+	return setup.Error(setup.Target, err, "The original project is unchanged.")
+}
+
+func copyOf(ctx context.Context, plan scenarios.Plan) (*stack.Copy, error) {
+	p, err := stack.Load(ctx, *plan.Compose)
+	if err != nil {
+		return nil, err
+	}
+	return p.Isolate(plan)
+}
+
+// CheckProject returns an error if a plan does not fit its Compose project, or if a copy would not be
+// safe. The notes are sentences for the user. It needs Compose, but no engine.
+func CheckProject(ctx context.Context, plan scenarios.Plan) (notes []string, err error) {
+	c, err := copyOf(ctx, plan)
+	if err != nil {
+		return nil, err
+	}
+	return c.Notes(), nil
+}
+
+// readProject reads the project and the credentials of its brokers.
+func (r *launcher) readProject(ctx context.Context) (err error) {
+	if r.copy, err = copyOf(ctx, r.Plan); err != nil {
+		return err
+	}
+	r.task.Routes = map[string]string{}
+	for i, n := range r.Plan.Target.Running {
+		for _, address := range []string{n.Address, n.HTTP} {
+			r.task.Routes[scenarios.BrokerName(i+1)+" "+address] = r.copy.Route(n.Service, address)
+		}
+	}
+	secrets, err := r.readCredentials(ctx)
+	r.task.Secrets = r.copy.SecretValues(ctx, secrets...)
+	return err
+}
+
+// readCredentials passes the variables and files of target.auth on, and returns the secrets in them.
+func (r *launcher) readCredentials(ctx context.Context) (secrets []string, err error) {
+	plan := r.Plan
+	if plan.Target.Auth == nil {
+		return nil, nil
+	}
+	auth := *plan.Target.Auth
+	for _, name := range auth.Variables() {
+		value, err := r.copy.Credential(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		r.task.Env, secrets = append(r.task.Env, name+"="+value), append(secrets, value)
+	}
+	r.task.Files = map[string][]byte{}
+	for i, file := range []*string{&auth.PasswordFile, &auth.TokenFile, &auth.CredentialsFile, &auth.Key, &auth.CA, &auth.Cert} {
+		if *file == "" {
+			continue
+		}
+		content, err := os.ReadFile(*file)
+		if err != nil {
+			return nil, fmt.Errorf("read a file of target.auth: %w", err)
+		}
+		*file = path.Join(runPath, authDir, strconv.Itoa(i)+"-"+path.Base(*file))
+		r.task.Files[*file], secrets = content, append(secrets, strings.TrimSpace(string(content)))
+	}
+	plan.Target.Auth = &auth
+	r.task.Plan = plan.Canonical()
+	return secrets, nil
+}
+
+// createProject creates the containers of the copy, with their files. It starts none of them.
+func (r *launcher) createProject(ctx context.Context) error {
+	p, layout := &r.project, driver.Layout{Plan: r.Plan}
+	site := stack.Site{
+		Name: "pestle-" + p.run, Labels: p.labels, OwnImage: p.image, Images: map[string]stack.Image{},
+		Agent:    []string{"agent", "--subnet=0.0.0.0/0", "--gateway=0.0.0.0"}, // every fault names its peers
+		Producer: []string{programPath, InsideCommand},
+		Program:  stack.Mount{Source: p.programVolume().Source, Target: p.programVolume().Target},
+		Run:      stack.Mount{Source: p.runVolume().Source, Target: runPath},
+		Trace: func(process scenarios.Process, command []string) []string {
+			return layout.Traced(process, driver.Site{Program: programPath, Dir: runPath}, command)
+		},
+	}
+	err := r.engine.pullMissing(ctx, r.copy, r.options.Progress)
+	if built := r.copy.Builders(); err == nil && len(built) > 0 {
+		r.options.Progress("building " + strings.Join(built, ", "))
+		err = r.copy.Build(ctx, site.Name, p.labels)
+	}
+	for _, s := range r.copy.Selected {
+		if err == nil {
+			site.Images[s.Name], err = r.engine.describeImage(ctx, r.copy.ImageName(site.Name, s))
+		}
+	}
+	if err != nil {
+		return err
+	}
+	r.options.Progress("creating a private copy of the project, " + site.Name)
+	model := r.copy.Rewrite(site)
+	r.networks, r.task.Units = model.Networks, model.Units
+	creating, cancel := uncancelable(ctx)
+	defer cancel()
+	if err := r.attachDisks(creating, model); err != nil {
+		return err
+	}
+	if err := model.Create(creating); err != nil {
+		return err
+	}
+	return r.upload(ctx, model)
+}
+
+// pullMissing pulls the images that the engine lacks. A tag that exists is never updated.
+func (e *Engine) pullMissing(ctx context.Context, c *stack.Copy, progress func(string)) error {
+	var missing []*stack.Service
+	for _, s := range c.Selected {
+		if c.Builder(s) != nil {
+			continue
+		}
+		if _, err := e.describeImage(ctx, s.Image); errdefs.IsNotFound(err) {
+			missing = append(missing, s)
+			progress("pulling " + s.Image)
+		} else if err != nil {
+			return err
+		}
+	}
+	if missing == nil {
+		return nil
+	}
+	return stack.Pull(ctx, missing)
+}
+
+func (e *Engine) describeImage(ctx context.Context, name string) (stack.Image, error) {
+	seen, err := e.api.ImageInspect(ctx, name)
+	if err != nil {
+		return stack.Image{}, fmt.Errorf("inspect the image %s: %w", name, err)
+	}
+	image := stack.Image{ID: seen.ID}
+	if c := seen.Config; c != nil {
+		image.Entrypoint, image.Command, image.Volumes = c.Entrypoint, c.Cmd, slices.Sorted(maps.Keys(c.Volumes))
+		if c.Healthcheck != nil {
+			image.HealthCheck = c.Healthcheck.Test
+		}
+		for _, exposed := range slices.Sorted(maps.Keys(c.ExposedPorts)) {
+			if port, isTCP := strings.CutSuffix(exposed, "/tcp"); isTCP {
+				image.Ports = append(image.Ports, port)
+			}
+		}
+	}
+	return image, nil
+}
+
+// upload copies the bound files into the copy.
+func (r *launcher) upload(ctx context.Context, model *stack.Model) error {
+	var copied int64
+	for _, u := range model.Uploads {
+		archive, w := io.Pipe()
+		written := make(chan error)
+		go func() {
+			err := model.WriteUpload(ctx, w, u, &copied)
+			w.CloseWithError(err)
+			written <- err
+		}()
+		err := r.engine.api.CopyToContainer(ctx, r.project.name(u.Container), "/", archive, container.CopyToContainerOptions{})
+		archive.CloseWithError(nil)
+		unread := <-written
+		if errors.Is(unread, io.ErrClosedPipe) {
+			unread = nil
+		}
+		if err != nil || unread != nil {
+			return cmp.Or(unread, fmt.Errorf("copy the bound files into %s: %w", u.Container, err))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,190 @@
+package compose
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+
+	"github.com/docker/docker/api/types/container"
+
+	"pestle/compose/internal/stack"
+	"pestle/faults"
+	"pestle/run/driver"
+	"pestle/scenarios"
+	"pestle/systems"
+)
+
+// projectHost runs the copy of a Compose project, whose containers the launcher has created.
+type projectHost struct {
+	*containedHost
+	task     assignment
+	services []*service
+	disks    *diskInjector
+	redactor *strings.Replacer
+
+	beforeInputs func() error // runs once, before the first producer starts
+	announced    sync.Map     // the waits that the user has been told of
+	failure      context.Context
+	fail         context.CancelCauseFunc // ends failure with the reason why the project did not come up
+}
+
+var _ driver.Project = (*projectHost)(nil)
+
+func newProjectHost(contained *containedHost, task assignment) *projectHost {
+	h := &projectHost{containedHost: contained, task: task, redactor: stack.Redactor(task.Secrets)}
+	h.disks = &diskInjector{host: h, written: map[*service]bool{}}
+	h.powerLoss, h.beforeInputs = h.disks, sync.OnceValue(func() error { return h.disks.sync(h.ctx) })
+	h.failure, h.fail = context.WithCancelCause(h.ctx)
+	return h
+}
+
+// Prepare starts the project, except what handles the inputs. The project thus creates its own
+// topics before Pestle looks for them.
+func (h *projectHost) Prepare(ctx context.Context, l driver.Layout) error {
+	if err := h.prepareWith(ctx, l, h.adoptPods); err != nil {
+		return err
+	}
+	return h.bringUp(ctx)
+}
+
+// adoptPods starts the agents of the copy, and creates the containers of Pestle's clients.
+func (h *projectHost) adoptPods(ctx context.Context) error {
+	add := func(p scenarios.Process) *pod {
+		if h.byName[p.Name] == nil {
+			h.byName[p.Name] = &pod{Process: p, owner: h.project.name(p.Name) + stack.PodSuffix}
+			h.pods = append(h.pods, h.byName[p.Name])
+		}
+		return h.byName[p.Name]
+	}
+	for _, p := range h.layout.Processes {
+		add(p)
+	}
+	for _, u := range h.task.Units {
+		s := newService(u, add(scenarios.Process{Name: u.Process}))
+		if h.services = append(h.services, s); u.Pod != u.Process {
+			s.pod.owner = ""
+		}
+	}
+	return briefly(parallel(h.pods, func(p *pod) error {
+		ctx, cancel := uncancelable(ctx)
+		defer cancel()
+		p.process = process{engine: h.engine, name: p.Name, id: h.project.name(p.Name), log: h.project.logPath(p.Name), redactor: h.redactor}
+		if p.owner != "" {
+			if err := h.project.runAgent(ctx, p); err != nil {
+				return fmt.Errorf("start the network agent of %s: %w", p.Name, err)
+			}
+		}
+		if h.serviceOf(p.Name) == nil {
+			return h.createClient(ctx, p)
+		}
+		seen, err := h.engine.api.ContainerInspect(ctx, p.process.id)
+		if err == nil {
+			p.limits, p.process.terminal = seen.HostConfig.Resources, seen.Config.Tty
+		}
+		return err
+	}))
+}
+
+// createClient creates the container of a producer or a consumer.
+func (h *projectHost) createClient(ctx context.Context, p *pod) error {
+	command, err := h.layout.Command(p.Process, driver.Site{Program: programPath, Dir: runPath, Address: h.Address, Quiet: stopFaultsPath, Placer: h})
+	if err != nil {
+		return err
+	}
+	command.Env = append(command.Env, h.task.Env...)
+	if a := h.layout.Plan.Workload.Application; a.OwnInputs() && a.Send.Service != "" {
+		return writeStartFile(p.Name, command)
+	}
+	_, err = h.project.createContainer(ctx, p, command, h.mounts(p.Process))
+	return err
+}
+
+// serviceOf returns the container that has the name of a process, or nil for a client of Pestle's.
+func (h *projectHost) serviceOf(process string) *service {
+	if i := slices.IndexFunc(h.services, func(s *service) bool { return s.Process == process }); i >= 0 {
+		return h.services[i]
+	}
+	return nil
+}
+
+// Address implements driver.Host.
+func (h *projectHost) Address(broker int) systems.Endpoints {
+	n, name := h.layout.Plan.Target.Running[broker-1], scenarios.BrokerName(broker)
+	http := h.task.Routes[name+" "+n.HTTP]
+	return systems.Endpoints{Call: http, TCP: h.task.Routes[name+" "+n.Address], HTTP: http}
+}
+
+// Place implements driver.Placer. The address has the first port that the service declares.
+func (h *projectHost) Place(process string) driver.Place {
+	s := h.serviceOf(process)
+	if s == nil {
+		return driver.Place{}
+	}
+	return driver.Place{Address: net.JoinHostPort(stack.HostOf(s.Pod), append(slices.Clone(s.Ports), "80")[0])}
+}
+
+// Start implements driver.Host. A service that is already running passes to the driver's control.
+func (h *projectHost) Start(process string) error {
+	s := h.serviceOf(process)
+	switch {
+	case s == nil && h.byName[process].Role == faults.Producer:
+		if err := h.beforeInputs(); err != nil {
+			return err
+		}
+		fallthrough
+	case s == nil:
+		return h.Host.Start(process)
+	case s.supervised.Swap(true):
+		h.launch(s, context.Context.Err)
+	default:
+		h.want(s)
+	}
+	return nil
+}
+
+// Signal implements driver.Host. A service is paused and stopped as Compose would do it.
+func (h *projectHost) Signal(process string, signal syscall.Signal) error {
+	s := h.serviceOf(process)
+	switch {
+	case s == nil || signal == syscall.SIGKILL:
+		return h.Host.Signal(process, signal)
+	case signal == syscall.SIGSTOP || signal == syscall.SIGCONT:
+		return s.pod.process.freeze(h.ctx, signal == syscall.SIGSTOP)
+	}
+	if err := s.pod.process.await(h.ctx); err != nil {
+		return err
+	}
+	s.stopping.Store(true)
+	go func() { _ = h.engine.api.ContainerStop(h.ctx, s.pod.process.id, container.StopOptions{}) }() // the driver notices a service that does not exit
+	return nil
+}
+
+// Exec implements driver.Project.
+func (h *projectHost) Exec(ctx context.Context, in string, c systems.Command, stdout, stderr io.Writer) error {
+	i := slices.IndexFunc(h.services, func(s *service) bool {
+		return (in == s.Process || in == scenarios.ServiceProcess(s.Service)) && !s.pod.process.isDown()
+	})
+	if i < 0 {
+		return fmt.Errorf("%s is not running", strings.TrimPrefix(in, scenarios.ServiceProcess("")))
+	}
+	return h.services[i].pod.process.exec(ctx, container.ExecOptions{Cmd: c.Args, Env: c.Env}, stdout, stderr)
+}
+
+// ProcessAt implements driver.Project.
+func (h *projectHost) ProcessAt(address netip.Addr) (process, service string) {
+	for _, s := range h.services {
+		if slices.Contains(s.pod.addresses, address.Unmap()) {
+			return s.Process, s.Service
+		}
+	}
+	return "", ""
+}
+
+// Redact implements driver.Project.
+func (h *projectHost) Redact(text string) string { return h.redactor.Replace(text) }

@@ -1,0 +1,274 @@
+package compose
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/docker/docker/api/types/container"
+
+	"pestle/compose/internal/stack"
+	"pestle/faults"
+	"pestle/internal/rundir"
+	"pestle/internal/setup"
+	"pestle/run/driver"
+	"pestle/run/evidence"
+)
+
+// This file starts the services of a project in the order of their dependencies, and restarts those
+// that the driver does not control.
+
+const (
+	upWithin      = 5 * time.Minute  // for a service to become healthy, and for a job to end
+	setUpWithin   = time.Minute      // for the end of a service that only seems to be a job
+	listenWithin  = 30 * time.Second // for a store without a health check to open a port
+	checkEvery    = 250 * time.Millisecond
+	restartAfter  = time.Second
+	earlyRestarts = 10 // restarts of a service that the project waits for
+)
+
+// service is one container of a project.
+type service struct {
+	stack.Unit
+	pod *pod
+
+	wanted     sync.Once
+	started    chan struct{} // closed after its first start
+	ended      chan struct{} // closed when it has exited for good; exit is then set
+	exit       driver.Exit
+	supervised atomic.Bool // the driver gets its exits, and restarts it
+	stopping   atomic.Bool
+	wasHealthy atomic.Bool
+	restarts   atomic.Int32
+	since      atomic.Int64 // the time of its latest start, in Unix ns
+}
+
+func newService(u stack.Unit, p *pod) *service {
+	return &service{Unit: u, pod: p, started: make(chan struct{}), ended: make(chan struct{})}
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
+
+// bringUp starts the services that precede the application, and waits for those that a run needs.
+func (h *projectHost) bringUp(ctx context.Context) error {
+	defer context.AfterFunc(ctx, func() { h.fail(ctx.Err()) })()
+	for _, s := range h.services {
+		if !s.Late || s.pod.Role != faults.Application {
+			h.begin(s)
+		}
+	}
+	var waits sync.WaitGroup
+	for _, s := range h.services {
+		waits.Go(func() {
+			var err error
+			switch {
+			case !s.Late && (s.Job || s.SetsUp):
+				err = h.await(s, stack.Completed)
+			case !s.Late && s.pod.Store:
+				err = h.await(s, stack.Healthy)
+			case !s.Late:
+				err = h.await(s, stack.Started)
+			case s.pod.Role == faults.Application:
+				err = h.awaitNeeds(s, false)
+			}
+			if err != nil {
+				h.fail(err)
+			}
+		})
+	}
+	waits.Wait()
+	return h.Failure()
+}
+
+// Failure implements driver.Project.
+func (h *projectHost) Failure() error { return context.Cause(h.failure) }
+
+// want starts a service and all that it depends on, unless that has been done.
+func (h *projectHost) want(s *service) {
+	h.begin(s)
+	for _, other := range h.services {
+		if s.Needs[other.Service] != "" && s.pod.Role != faults.Service {
+			h.want(other)
+		}
+	}
+}
+
+// begin starts a service as soon as its dependencies allow it.
+func (h *projectHost) begin(s *service) {
+	s.wanted.Do(func() { h.launch(s, func(context.Context) error { return h.awaitNeeds(s, true) }) })
+}
+
+// awaitNeeds waits for the dependencies of a service, with or without those that start late.
+func (h *projectHost) awaitNeeds(s *service, late bool) error {
+	for _, other := range h.services {
+		if condition := s.Needs[other.Service]; condition != "" && (late || !other.Late) {
+			if err := h.await(other, condition); err != nil {
+				h.fail(err)
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// await waits until a service meets a condition of depends_on.
+func (h *projectHost) await(s *service, condition string) error {
+	select {
+	case <-s.started:
+	case <-h.failure.Done():
+	}
+	for began := time.Now(); condition != stack.Started && h.Failure() == nil; {
+		unmet := errors.New("it is still running")
+		switch ended := isClosed(s.ended); {
+		case condition == stack.Completed && (ended && s.exit.Code == 0 || !s.Job && (ended || s.restarts.Load() > earlyRestarts || time.Since(began) > setUpWithin)):
+			return nil
+		case condition == stack.Healthy && s.wasHealthy.Load():
+			return nil
+		case ended:
+			return h.startError(s, "exited ("+s.exit.How+")")
+		case s.restarts.Load() > earlyRestarts:
+			return h.startError(s, "keeps exiting")
+		case condition == stack.Healthy:
+			if unmet = h.Healthy(h.failure, s.Process); unmet == nil {
+				return nil
+			}
+		}
+		if time.Since(began) > upWithin {
+			return h.startError(s, fmt.Sprintf("is not up after %v: %v", upWithin, unmet))
+		}
+		h.announce(s, time.Since(began), unmet)
+		time.Sleep(min(checkEvery+time.Since(began)/8, 8*checkEvery))
+	}
+	return h.Failure()
+}
+
+// announce reports a wait, once for every quarter of a minute.
+func (h *projectHost) announce(s *service, waited time.Duration, why error) {
+	round := waited / (15 * time.Second)
+	if _, told := h.announced.LoadOrStore(fmt.Sprint(s.Process, " ", round), true); told {
+		return
+	}
+	if round == 0 {
+		h.options.Progress("waiting for " + s.Service)
+	} else {
+		h.options.Progress(fmt.Sprintf("still waiting for %s: %v", s.Service, why))
+	}
+}
+
+func (h *projectHost) startError(s *service, problem string) error {
+	log := strings.Join(evidence.StartupLines(s.pod.process.log), "\n    ")
+	if log == "" {
+		log, _ = h.LastWords(s.Process)
+	}
+	return setup.Error(setup.Target, fmt.Errorf("the service %s %s\n  %s says:\n    %s", s.Service, problem, rundir.Log("", s.Process), log),
+		"The copy starts with empty volumes, and reaches no other network unless compose.allow has network. compose.without leaves a service out.")
+}
+
+// launch starts a service's container once, after a preparation.
+func (h *projectHost) launch(s *service, first func(context.Context) error) {
+	s.stopping.Store(false)
+	h.background.Add(1)
+	up := s.pod.process.start(h.ctx, first, func(e driver.Exit) {
+		defer h.background.Done()
+		h.exited(s, e)
+	})
+	isFirst := s.since.Swap(time.Now().UnixNano()) == 0
+	go func() {
+		<-up
+		s.since.Store(time.Now().UnixNano())
+		for _, hook := range s.PostStart {
+			if err := h.runHook(h.ctx, s, hook); err != nil && isFirst {
+				h.fail(h.startError(s, "failed its post_start hook: "+err.Error()))
+			}
+		}
+		if isFirst {
+			close(s.started)
+		}
+	}()
+}
+
+// exited passes an exit to the driver, or else applies the service's restart policy.
+func (h *projectHost) exited(s *service, e driver.Exit) {
+	switch {
+	case h.ctx.Err() != nil:
+	case e.Err != nil:
+		h.fail(projectError(e.Err))
+		h.report(driver.Exit{Process: s.Process, Err: h.Failure()})
+	case s.supervised.Load():
+		if s.stopping.Load() { // the engine has done what it does in production, if need be with a kill
+			e.Code, e.Signal = 0, 0
+		}
+		h.report(e)
+	case s.Restart == "always" && !s.Job || s.Restart == "on-failure" && e.Code != 0:
+		if s.restarts.Add(1) > earlyRestarts && s.pod.Role != "" {
+			h.fail(h.startError(s, "keeps exiting"))
+		}
+		h.launch(s, func(ctx context.Context) error {
+			time.Sleep(restartAfter)
+			return ctx.Err()
+		})
+	default:
+		s.exit = e
+		if close(s.ended); s.pod.Role != "" {
+			h.fail(h.startError(s, "exited ("+e.How+")"))
+			h.report(driver.Exit{Process: s.Process, Err: h.Failure()})
+		} else if e.Code != 0 {
+			h.options.Progress(fmt.Sprintf("the service %s has exited (%s), and has no restart policy", s.Service, e.How))
+		}
+	}
+}
+
+// Healthy implements driver.Project.
+func (h *projectHost) Healthy(ctx context.Context, process string) error {
+	s := h.serviceOf(process)
+	if s == nil {
+		return nil
+	}
+	err := s.pod.process.await(ctx)
+	switch {
+	case err != nil:
+	case s.Health != nil:
+		if err = h.runHook(ctx, s, stack.Hook{Command: s.Health}); err != nil {
+			err = fmt.Errorf("its health check fails: %w", err)
+		}
+	case s.pod.Store && time.Since(time.Unix(0, s.since.Load())) < listenWithin:
+		for _, port := range s.Ports {
+			var conn net.Conn
+			if conn, err = (&net.Dialer{Timeout: time.Second}).DialContext(ctx, "tcp", net.JoinHostPort(stack.HostOf(s.Pod), port)); err == nil {
+				conn.Close()
+				break
+			}
+		}
+	}
+	s.wasHealthy.CompareAndSwap(false, err == nil)
+	return err
+}
+
+// runHook runs a command of the project. Its error quotes the command's output.
+func (h *projectHost) runHook(ctx context.Context, s *service, hook stack.Hook) error {
+	ctx, cancel := context.WithTimeout(ctx, callWithin)
+	defer cancel()
+	o := container.ExecOptions{Cmd: hook.Command, User: hook.User, WorkingDir: hook.WorkingDir}
+	for name, value := range hook.Environment {
+		o.Env = append(o.Env, name+"="+value)
+	}
+	var output bytes.Buffer
+	err := s.pod.process.exec(ctx, o, &output, &output)
+	if err != nil && output.Len() > 0 {
+		err = fmt.Errorf("%w: %.300s", err, strings.Join(strings.Fields(h.Redact(output.String())), " "))
+	}
+	return err
+}

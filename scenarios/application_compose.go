@@ -1,0 +1,105 @@
+//det:ring0
+
+package scenarios
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"pestle/faults"
+	"pestle/internal/form"
+	"pestle/systems/target"
+)
+
+// This file handles an application whose programs are services of a Compose project.
+
+func projectApplicationKeys() []form.Key {
+	return []form.Key{
+		wordsKey("application.service", "services", "The service or services of the Compose project that handle the inputs, in place of application.command. With one service, application.instances and application.ready apply to it. By default, a service is ready when its health check passes."),
+		wordsKey("application.stores", "services", "The services of the project that keep the application's data. The default is application.effects.service, unless that is a broker or handles inputs."),
+		serviceKey("application.effects.service", "The service of the project in whose container application.effects.command and application.prepare run, as with docker compose exec. The default is the first service that handles inputs."),
+		serviceKey(sendKey+".service", "The service of the project whose image, variables and volumes the command gets, in a container of its own. The default is the first service that handles inputs."),
+		serviceKey(servicesKey+"[].service", "The service of the Compose project that this process runs, in place of command. Only name, instances, store and ready apply to it."),
+	}
+}
+
+// reservedNames lists the words, apart from the roles, that a process cannot be named.
+func reservedNames() []string { return append(clusterWords(), "same", "other", "others", "listen") }
+
+// processName returns a valid name for the process that runs a service.
+func processName(service string) string {
+	name := strings.Trim(strings.NewReplacer("_", "-", ".", "-").Replace(strings.ToLower(service)), "-")
+	if _, hasRole := faults.RoleOf(name + "-1"); hasRole || slices.Contains(reservedNames(), name) {
+		name = "your-" + name
+	}
+	if dash := strings.LastIndexByte(name, '-'); dash > 0 {
+		if _, numbered := form.ParseInt(name[dash+1:]); numbered {
+			name = name[:dash] + name[dash+1:]
+		}
+	}
+	return name
+}
+
+// addProjectServices expands the keys service and stores of the application n into processes.
+func (r *systemReader) addProjectServices(a *Application, n *form.Node, t Target) {
+	add := func(service string, store bool) *Service {
+		a.Processes = append(a.Processes, Service{Name: processName(service), Compose: service, Instances: 1, Store: store})
+		return &a.Processes[len(a.Processes)-1]
+	}
+	handlers := r.names("application.service", n.At("service"))
+	for _, service := range handlers {
+		if s := add(service, false); len(handlers) == 1 {
+			s.Instances, s.Ready, a.Ready = a.Instances, a.Ready, nil
+		} else if a.Ready != nil || r.Has("application.instances") {
+			r.fail("application.service", "lists several services, so instances and ready have no single owner; use application.processes, with one entry for each service")
+		}
+	}
+	a.ListIn = r.Text("application.effects.service")
+	stores := r.names("application.stores", n.At("stores"))
+	hasRole := slices.ContainsFunc(a.Processes, func(s Service) bool { return s.Compose == a.ListIn }) ||
+		slices.ContainsFunc(t.Running, func(n target.Node) bool { return n.Service == a.ListIn })
+	if n.At("stores") == nil && a.ListIn != "" && !hasRole {
+		stores = []string{a.ListIn}
+	}
+	for _, service := range stores {
+		add(service, true)
+	}
+	if i := slices.IndexFunc(a.Processes, func(s Service) bool { return !s.Store }); i >= 0 {
+		a.ListIn = cmp.Or(a.ListIn, a.Processes[i].Compose)
+		if a.OwnInputs() && a.Send.HTTP == nil {
+			a.Send.Service = cmp.Or(a.Send.Service, a.Processes[i].Compose)
+		}
+	}
+}
+
+// projectContradiction returns the first key of the application that does not suit the presence or
+// absence of a project, and why. taken lists the services of the brokers. a may be nil.
+func (a *Application) projectContradiction(project bool, taken []string) (key, why string) {
+	const needsProject = "names a service, but the scenario has no Compose project; add compose.files"
+	switch {
+	case a == nil:
+		return "", ""
+	case !project && a.OwnInputs() && a.Send.Service != "":
+		return "send.service", needsProject
+	case !project && (a.ListIn != "" || slices.ContainsFunc(a.Processes, func(s Service) bool { return s.Compose != "" })):
+		return "service", needsProject
+	case !project:
+		return "", ""
+	case len(a.Command) > 0:
+		return "command", "would run on this machine, which cannot reach the containers; name a service of a Compose project in application.service"
+	case a.OwnInputs() && a.Send.HTTP != nil && a.Send.Service != "":
+		return "send.service", "belongs to application.send.command; name the service in the URL"
+	}
+	for i, s := range a.Processes {
+		switch {
+		case s.Compose == "" || len(s.Command)+len(s.Env)+len(s.Prepare)+len(s.User)+len(s.StopSignal) > 0:
+			return "processes." + strconv.Itoa(i), "must have the key service, and besides it only name, instances, store and ready; the Compose file says how to run it"
+		case !validService(s.Compose) || slices.Contains(taken, s.Compose):
+			return "service", "has " + strconv.Quote(s.Compose) + ", which is invalid or already has a role; a service is either a broker, a store or a handler of inputs"
+		}
+		taken = append(taken, s.Compose)
+	}
+	return "", ""
+}

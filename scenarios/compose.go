@@ -1,0 +1,258 @@
+//det:ring0
+
+package scenarios
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"pestle/faults"
+	"pestle/internal/form"
+	"pestle/internal/worlds"
+	"pestle/systems/target"
+)
+
+// This file handles the key compose. It never reads a Compose file, so a plan holds none of a
+// project's secrets.
+
+// Compose names a Compose project, of which each run starts a private copy.
+type Compose struct {
+	Dir      string            `json:"dir"` // Absolute path of the directory that the other paths start from. Plan.Hash ignores it.
+	Files    []string          `json:"files,omitempty"`
+	Profiles []string          `json:"profiles,omitempty"`
+	EnvFiles []string          `json:"env_files,omitempty"`
+	Env      map[string]string `json:"env,omitempty"`
+	Services []string          `json:"services,omitempty"` // The services to start besides those that the plan names; none means all.
+	Without  []string          `json:"without,omitempty"`  // The services that do not start, even as dependencies.
+	Allow    []string          `json:"allow,omitempty"`
+	Data     map[string]string `json:"data,omitempty"`  // The data directory of a service that declares no volume for it.
+	Binds    map[string]string `json:"binds,omitempty"` // BindCopy or BindEmpty, by the path of a bound directory.
+	MaxCopy  int64             `json:"max_copy"`        // Limit of the bound files, in bytes.
+
+	// Others lists the services that get faults, but are neither brokers nor part of the application.
+	Others []string `json:"others,omitempty"`
+}
+
+// The words of Compose.Allow and Compose.Binds.
+const (
+	AllowNetwork   = "network"
+	AllowPowerLoss = string(faults.PowerLoss)
+
+	BindCopy, BindEmpty = "copy", "empty"
+)
+
+const (
+	composeKey = "compose"
+	// servicePrefix marks a fault's target as a service, whatever else its name could mean.
+	servicePrefix = "service:"
+
+	allowPowerLoss = "add power-loss to compose.allow"
+
+	// composeDefaults allow for brokers with their vendors' timeouts, and for an engine's delays.
+	composeDefaults = `
+phases: {warm_up: {within: 90s}}
+`
+)
+
+func wordsKey(path, of, about string) form.Key {
+	return form.Key{Path: path, Shape: form.Any, Form: "a list of " + of, About: about}
+}
+
+func serviceKey(path, about string) form.Key {
+	return form.Key{Path: path, Shape: form.Text, Hi: 2 * maxName, About: about}
+}
+
+func composeKeys() []form.Key {
+	files := wordsKey("compose.files", "paths", "The Compose files, as for docker compose -f. Paths in this section start from the directory of the scenario file.")
+	files.Required = true
+	return []form.Key{
+		{Path: composeKey, Shape: form.Map, About: "A Compose project, of which each run starts a private copy in the docker world. target.running names its brokers. Any service is a fault's target or peer by its name, or as service:NAME if the name is also a role such as consumer."},
+		files,
+		wordsKey("compose.services", "services", "The services to start, with their dependencies and the services that other keys name. The default is all services of the active profiles."),
+		wordsKey("compose.without", "services", "Services that do not start, even if another one depends on them."),
+		wordsKey("compose.profiles", "profiles", "The profiles to activate."),
+		wordsKey("compose.env_files", "paths", "The files with the variables of the Compose files, in place of .env."),
+		{Path: "compose.env", Shape: form.Any, Form: "a mapping of names to single values", About: "Variables of the Compose files, which override your environment. They are stored in the plan, so leave secrets in your environment or in an env file."},
+		wordsKey("compose.allow", "permissions", "What the copy may do although it reaches beyond itself. With network, services reach other networks. With power-loss, a container with CAP_SYS_ADMIN attaches loop devices. SERVICE.KEY, such as agent.privileged, keeps a key that gives access to the engine's machine. A path outside the repository is copied or, if it is a socket or a device, mounted."),
+		{Path: "compose.data", Shape: form.Any, Form: "a mapping of services to paths", About: "The directory in which a service keeps its data, if that is not on a volume. A power loss needs it."},
+		{Path: "compose.binds", Shape: form.Any, Form: "a mapping of paths to copy or empty", About: "Whether the copy of a bound directory starts with its files or empty. By default, a directory that holds the data of a broker or a database starts empty."},
+		{Path: "compose.max_copy", Shape: form.Sizes, Lo: 1, Hi: 64 << 30, Default: "512MiB", About: "The most that a run copies from bound files and directories."},
+	}
+}
+
+// names reads a list of single values, or one such value.
+func (r *systemReader) names(path string, n *form.Node) (list []string) {
+	items, isList := n.Items()
+	if !isList && n != nil {
+		items = []*form.Node{n}
+	}
+	for _, item := range items {
+		word := r.text(path, item)
+		if word == "" || slices.Contains(list, word) {
+			r.fail(path, "has an empty or repeated entry; remove it")
+		}
+		list = append(list, word)
+	}
+	return list
+}
+
+// withCompose completes a scenario with its project, whose paths start from dir.
+func (s Scenario) withCompose(dir string, root *form.Node) (Scenario, error) {
+	r, n := &systemReader{Values: s.file}, root.At(composeKey)
+	words := func(key string) []string { return r.names(form.Join(composeKey, key), n.At(key)) }
+	texts := func(key string) map[string]string { return r.texts(form.Join(composeKey, key), n.At(key)) }
+	s.compose = &Compose{
+		Dir: dir, Files: words("files"), Profiles: words("profiles"), EnvFiles: words("env_files"), Env: texts("env"),
+		Services: words("services"), Without: words("without"), Allow: words("allow"), Data: texts("data"), Binds: texts("binds"),
+		MaxCopy: s.file.Span("compose.max_copy").Hi,
+	}
+	s.faults = slices.Clone(s.faults)
+	for i, f := range s.faults {
+		if !s.isDefault(f.path + ".target") {
+			s.faults[i].target, s.faults[i].peer = s.resolveService(f.target), s.resolveService(f.peer)
+		}
+	}
+	return s, r.err
+}
+
+// resolveService translates a fault's target that names a service. A word without another meaning
+// is taken for a service, which Preflight then looks up in the project.
+func (s Scenario) resolveService(word string) string {
+	name, marked := strings.CutPrefix(word, servicePrefix)
+	if name == "" {
+		return word
+	}
+	if i := slices.IndexFunc(s.Target.Running, func(n target.Node) bool { return n.Service == name }); i >= 0 {
+		return BrokerName(i + 1)
+	}
+	for _, p := range s.most.Application.Services() {
+		if p.Compose == name {
+			return p.Name
+		}
+	}
+	known := len(s.candidates(word)) > 0 || faults.IsSelector(word) || slices.Contains(reservedNames(), word)
+	if !marked && known && !slices.Contains(s.compose.Services, name) || !validService(name) {
+		return word
+	}
+	s.compose.Others = distinct(append(s.compose.Others, name))
+	return ServiceProcess(name)
+}
+
+// validService reports whether Compose accepts the name of a service.
+func validService(name string) bool {
+	return name != "" && name[0] != '-' && !strings.ContainsFunc(strings.ToLower(name), func(r rune) bool {
+		return (r < 'a' || r > 'z') && (r < '0' || r > '9') && !strings.ContainsRune("._-", r)
+	})
+}
+
+// ServiceProcess returns the name, in a run, of a service that is neither a broker nor part of the
+// application.
+func ServiceProcess(service string) string { return string(faults.Service) + "-" + service }
+
+// Allows reports whether compose.allow has an entry. c may be nil.
+func (c *Compose) Allows(entry string) bool { return c != nil && slices.Contains(c.Allow, entry) }
+
+// processes lists the names of the other services that get faults. c may be nil.
+func (c *Compose) processes() (names []string) {
+	if c != nil {
+		for _, service := range c.Others {
+			names = append(names, ServiceProcess(service))
+		}
+	}
+	return names
+}
+
+// ServiceOf returns the Compose service that a process runs, or "".
+func (p Plan) ServiceOf(process Process) string {
+	switch {
+	case p.Compose == nil:
+	case process.Role == faults.Broker:
+		return p.Target.Running[process.Number-1].Service
+	case process.Role == faults.Application:
+		return p.Workload.Application.Service(process.Service).Compose
+	case process.Role == faults.Service:
+		return strings.TrimPrefix(process.Name, ServiceProcess(""))
+	}
+	return ""
+}
+
+// contradiction returns the first key that does not suit the presence or absence of a project, and
+// a clause that says why. c and a may be nil.
+func (c *Compose) contradiction(t Target, a *Application) (key, why string) {
+	var brokers []string
+	for i, n := range t.Running {
+		switch at := "target.running." + strconv.Itoa(i); {
+		case c == nil && n.Service != "":
+			return at + ".service", "needs a project; add compose.files"
+		case c == nil:
+		case !validService(n.Service) || slices.Contains(brokers, n.Service):
+			return at + ".service", "must name the service that runs this broker, and no other broker"
+		case len(slices.Concat(n.Start, n.Kill, n.Stop, n.Pause, n.Resume)) > 0:
+			return at, "has commands, but Pestle controls the services of a Compose project itself; remove them"
+		}
+		brokers = append(brokers, n.Service)
+	}
+	if key, why := a.projectContradiction(c != nil, brokers); key != "" {
+		return form.Join(applicationKey, key), why
+	}
+	switch {
+	case c == nil:
+		return "", ""
+	case len(c.Files) == 0:
+		return "compose.files", "is empty; list the Compose files"
+	case len(brokers) == 0:
+		return "target.running", "is missing; list the project's brokers, such as [{service: queue, address: \"queue:5672\"}], or let pestle init --compose find them"
+	case slices.ContainsFunc(c.Others, func(name string) bool { return !validService(name) }):
+		return "faults", "name an invalid service"
+	}
+	for _, path := range slices.Sorted(maps.Keys(c.Binds)) {
+		if c.Binds[path] != BindCopy && c.Binds[path] != BindEmpty {
+			return "compose.binds", fmt.Sprintf("has %.64q for %.200s; write copy or empty", c.Binds[path], path)
+		}
+	}
+	for _, service := range slices.Sorted(maps.Keys(c.Data)) {
+		if !strings.HasPrefix(c.Data[service], "/") || c.Data[service] == "/" {
+			return "compose.data", fmt.Sprintf("has %.200q for %.64s; write the absolute path of a directory in its container", c.Data[service], service)
+		}
+	}
+	return "", ""
+}
+
+func (s Scenario) checkCompose() error {
+	if key, why := s.compose.contradiction(s.Target, s.most.Application); key != "" {
+		return s.contradiction(key, "%s", why)
+	}
+	for _, f := range s.faults {
+		if s.compose != nil && isPowerLoss(f) && f.chance > 0 && !f.canFallBack() && !s.compose.Allows(AllowPowerLoss) {
+			return s.contradiction(f.path+".kind", "is power-loss, for which a container with CAP_SYS_ADMIN attaches a loop device on the engine's machine; to permit that, %s", allowPowerLoss)
+		}
+	}
+	return nil
+}
+
+func (p Plan) validateCompose() error {
+	if key, why := p.Compose.contradiction(p.Target, p.Workload.Application); key != "" {
+		return errors.New(key + " " + why)
+	}
+	return nil
+}
+
+// projectFaultRunsIn returns an error if the services of a project cannot get a kind of fault.
+func projectFaultRunsIn(spec faults.Spec) error {
+	ofContainers := []faults.Kind{faults.Kill, faults.Stop, faults.Pause, faults.CPUSlow, faults.OutOfMemory, faults.PowerLoss, faults.Command}
+	if slices.Contains(ofContainers, spec.Kind) || spec.Class == faults.OfNetwork && spec.In(worlds.Docker) {
+		return nil
+	}
+	return fmt.Errorf("a %s fault cannot be injected into an image; the services of a project get kill, stop, pause, cpu-slow, out-of-memory, power-loss, command and the network faults", spec.Kind)
+}
+
+// describe writes the project's line of a timetable. c may be nil.
+func (c *Compose) describe(b *strings.Builder) {
+	if c != nil && len(c.Files) > 0 {
+		fmt.Fprintf(b, "project   a private copy of %s in %q\n", strings.Join(c.Files, ", "), c.Dir)
+	}
+}
