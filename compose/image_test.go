@@ -53,7 +53,7 @@ func TestStaticTemplateHasEveryCommand(t *testing.T) {
 	const dir = "image/opt/antithesis/test/v1/pestle"
 	want, found := map[string]string{}, map[string]string{}
 	for _, c := range antithesis.Commands() {
-		want[c.Name] = programPath
+		want[c.Name] = "/pestle"
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil {

@@ -18,7 +18,7 @@ func mockHost() *Host {
 	h := New(Options{})
 	h.layout = driver.Layout{Plan: scenarios.Plan{Seed: 7, Target: scenarios.Target{Kind: "pestle"}}}
 	for n, name := range []string{"broker-1", "broker-2", "broker-3", "producer-1"} {
-		p := &pod{Process: scenarios.Process{Name: name, Role: faults.Broker}, address: netip.AddrFrom4([4]byte{10, 0, 0, byte(n + 1)})}
+		p := &pod{Process: scenarios.Process{Name: name, Role: faults.Broker}, addresses: []netip.Addr{netip.AddrFrom4([4]byte{10, 0, 0, byte(n + 1)})}}
 		for _, a := range []string{agent.NFT, agent.Rejects, agent.Destroy, agent.NFQueue, agent.RawSock} {
 			p.report.Abilities = append(p.report.Abilities, agent.Ability{Name: a, OK: true})
 		}

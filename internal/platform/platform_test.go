@@ -14,7 +14,8 @@ func TestRequireWorld(t *testing.T) {
 		{"linux", "docker", ""},
 		{"darwin", "sim", ""},
 		{"darwin", "process", "the process world needs Linux, and this is macOS"},
-		{"freebsd", "docker", "the docker world needs Linux, and this is freebsd"},
+		{"darwin", "docker", ""},
+		{"freebsd", "vm", "the vm world needs Linux, and this is freebsd"},
 	} {
 		OS = c.os
 		switch err := RequireWorld(c.world); {
