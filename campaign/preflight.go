@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"pestle/compose"
-	"pestle/internal/platform"
 	"pestle/internal/worlds"
 	"pestle/run/driver"
 	"pestle/run/process"
@@ -28,7 +27,7 @@ func preflight(plan scenarios.Plan, world string, privileged bool) (notes []stri
 	if world == WorldSim {
 		return nil, nil
 	}
-	if err := platform.RequireWorld(world); err != nil {
+	if err := requirePlatform(plan, world); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrWorld, err)
 	}
 	if err := driver.CheckPrograms(plan); err != nil {

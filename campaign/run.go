@@ -16,7 +16,6 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/history/stream"
-	"pestle/internal/platform"
 	"pestle/internal/rundir"
 	"pestle/internal/worlds"
 	"pestle/reports"
@@ -94,7 +93,7 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 	} else if err != nil {
 		return Result{}, fmt.Errorf("%w: %w", ErrWorld, err)
 	}
-	if err := platform.RequireWorld(o.World); err != nil {
+	if err := requirePlatform(plan, o.World); err != nil {
 		return Result{}, fmt.Errorf("%w: %w", ErrWorld, err)
 	}
 	if err := bugs.Check(plan.Target.Plant); err != nil {

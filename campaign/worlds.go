@@ -8,6 +8,7 @@ import (
 	"pestle/checker"
 	"pestle/compose"
 	"pestle/history/stream"
+	"pestle/internal/platform"
 	"pestle/internal/worlds"
 	"pestle/run/driver"
 	"pestle/run/process"
@@ -67,4 +68,12 @@ func checkSaved(dir string, check *checker.Checker) error {
 		return err
 	}
 	return nil
+}
+
+// requirePlatform returns an error if this operating system cannot run the plan in the world.
+func requirePlatform(plan scenarios.Plan, world string) error {
+	if worlds.Has(world, worlds.Images) && !compose.Launchable(plan) {
+		return platform.RequireLinux("a broker that is installed on this machine", "set target.image")
+	}
+	return platform.RequireWorld(world)
 }

@@ -127,6 +127,7 @@ func (d *diskInjector) Inject(ctx context.Context, f faults.Fault, _ uint64) (in
 	if err := s.pod.process.freeze(ctx, true); err != nil {
 		return inject.Effect{}, err
 	}
+	s.pod.process.powerless.Store(true)
 	for _, number := range s.Disks {
 		written, err := d.holder.ask(ctx, "cut", number)
 		if err != nil {

@@ -18,7 +18,6 @@ import (
 
 	"pestle/compose/program"
 	"pestle/faults"
-	"pestle/internal/platform"
 	"pestle/internal/rundir"
 	"pestle/run/driver"
 	"pestle/run/inject"
@@ -90,9 +89,6 @@ func New(o Options) *Host {
 // creates this run's image, network, volumes and containers, and starts each process's
 // sidecar agent.
 func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
-	if err := platform.RequireLinux("--world docker with a broker that is installed on this machine", "set target.image"); err != nil {
-		return err
-	}
 	if err := h.connect(ctx, program.Wanted{Plain: !needsChaosBuild(l.Plan)}); err != nil {
 		return err
 	}
@@ -143,7 +139,7 @@ func (h *Host) prepareWith(ctx context.Context, l driver.Layout, makePods func(c
 	for _, f := range l.Plan.Faults {
 		if by := h.injectorOf(f.Kind); by != nil && !named[f.Kind] && by.unavailable(f) != "" {
 			named[f.Kind] = true
-			h.options.Progress(fmt.Sprintf("%s faults will be left out, so the run cannot pass: %s", f.Kind, by.unavailable(f)))
+			h.options.Progress(fmt.Sprintf("note: %s faults will be left out, so the run cannot pass: %s", f.Kind, by.unavailable(f)))
 		}
 	}
 	return nil

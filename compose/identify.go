@@ -2,6 +2,7 @@ package compose
 
 import (
 	"context"
+	"errors"
 
 	"pestle/scenarios"
 )
@@ -36,4 +37,24 @@ func Identify(ctx context.Context, plan scenarios.Plan) (Identity, error) {
 		}
 	}
 	return id, engine.Close()
+}
+
+// PullImages pulls the images of a plan's Compose project that the engine lacks, so that Identify
+// finds them. It does nothing for a plan without a project. progress may be nil.
+func PullImages(ctx context.Context, plan scenarios.Plan, progress func(string)) error {
+	if plan.Compose == nil {
+		return nil
+	}
+	c, err := copyOf(ctx, plan)
+	if err != nil {
+		return projectError(err)
+	}
+	engine, err := Connect(ctx)
+	if err != nil {
+		return projectError(err)
+	}
+	if progress == nil {
+		progress = func(string) {}
+	}
+	return projectError(errors.Join(engine.pullMissing(ctx, c, progress), engine.Close()))
 }

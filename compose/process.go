@@ -9,6 +9,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -33,8 +34,9 @@ type process struct {
 	id     string // container id
 	log    string // path of the log file
 
-	terminal bool              // the container has a TTY, whose output is one plain stream
-	redactor *strings.Replacer // removes secrets from the log; may be nil
+	terminal  bool              // the container has a TTY, whose output is one plain stream
+	powerless atomic.Bool       // its output is dropped, because a child may outlive its disk by a moment
+	redactor  *strings.Replacer // removes secrets from the log; may be nil
 	// freezing keeps a pause from meeting the start of a further program, which can hang the container.
 	freezing sync.RWMutex
 
@@ -53,6 +55,7 @@ type process struct {
 func (p *process) start(ctx context.Context, first func(context.Context) error, exit func(driver.Exit)) <-chan struct{} {
 	p.mu.Lock()
 	p.incarnation++
+	p.powerless.Store(false)
 	number, up := p.incarnation, make(chan struct{})
 	p.up, p.over, p.starved, p.terminated = up, false, false, false
 	p.mu.Unlock()
@@ -128,6 +131,7 @@ func (p *process) runIncarnation(ctx context.Context, first func(context.Context
 // copyOutput returns when the process exits or the engine's connection closes. It ignores errors,
 // because the log is only for people.
 func (p *process) copyOutput(log io.Writer, output io.Reader) {
+	log = mutedWriter{log, &p.powerless}
 	stdout, stderr := &redactingWriter{to: log, redactor: p.redactor}, &redactingWriter{to: log, redactor: p.redactor}
 	if p.terminal {
 		_, _ = io.Copy(stdout, output)
@@ -135,6 +139,19 @@ func (p *process) copyOutput(log io.Writer, output io.Reader) {
 		_, _ = stdcopy.StdCopy(stdout, stderr, output)
 	}
 	_, _ = stdout.flush(), stderr.flush()
+}
+
+// mutedWriter drops what is written while muted is set.
+type mutedWriter struct {
+	to    io.Writer
+	muted *atomic.Bool
+}
+
+func (w mutedWriter) Write(data []byte) (int, error) {
+	if w.muted.Load() {
+		return len(data), nil
+	}
+	return w.to.Write(data)
 }
 
 // exit describes how the process ended, from its exit code and Docker's out-of-memory flag.

@@ -155,16 +155,16 @@ func (h *projectHost) await(s *service, condition string) error {
 	return h.Failure()
 }
 
-// announce reports a wait, once for every quarter of a minute.
+// announce reports a wait, once for every half a minute.
 func (h *projectHost) announce(s *service, waited time.Duration, why error) {
-	round := waited / (15 * time.Second)
+	round := waited / (30 * time.Second)
 	if _, told := h.announced.LoadOrStore(fmt.Sprint(s.Process, " ", round), true); told {
 		return
 	}
 	if round == 0 {
 		h.options.Progress("waiting for " + s.Service)
 	} else {
-		h.options.Progress(fmt.Sprintf("still waiting for %s: %v", s.Service, why))
+		h.options.Progress(fmt.Sprintf("note: still waiting for %s: %v", s.Service, why))
 	}
 }
 
@@ -226,7 +226,7 @@ func (h *projectHost) exited(s *service, e driver.Exit) {
 			h.fail(h.startError(s, "exited ("+e.How+")"))
 			h.report(driver.Exit{Process: s.Process, Err: h.Failure()})
 		} else if e.Code != 0 {
-			h.options.Progress(fmt.Sprintf("the service %s has exited (%s), and has no restart policy", s.Service, e.How))
+			h.options.Progress(fmt.Sprintf("note: the service %s has exited (%s), and has no restart policy", s.Service, e.How))
 		}
 	}
 }

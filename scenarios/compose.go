@@ -42,7 +42,8 @@ const (
 	AllowNetwork   = "network"
 	AllowPowerLoss = string(faults.PowerLoss)
 
-	BindCopy, BindEmpty = "copy", "empty"
+	BindCopy  = "copy"
+	BindEmpty = "empty"
 )
 
 const (

@@ -56,9 +56,11 @@ func (d *display) line(format string, args ...any) {
 }
 
 // status announces a slow step. A brief display shows it only until the next update on a
-// terminal, and prints at most maxStatusLines of them on other outputs.
+// terminal, and prints at most maxStatusLines of them on other outputs. A note always stays.
 func (d *display) status(text string) {
 	switch {
+	case strings.HasPrefix(text, "note: "):
+		d.line("%s", text)
 	case d.brief && d.Terminal:
 		d.Redraw(text)
 	case !d.brief || d.statuses < maxStatusLines:

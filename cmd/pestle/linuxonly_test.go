@@ -28,15 +28,13 @@ func TestLinuxOnlyFeaturesAreRefused(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for line, want := range map[string]int{
 		"run first-light --world process":                exitUsage,
-		"run first-light --world docker":                 exitUsage,
+		"run targets/redis-safe --world docker":          exitUsage,
 		"run targets/redis-safe":                         exitUsage,
 		"campaign first-light --world process --seeds 1": exitUsage,
 		"systems install nats":                           exitUsage,
 		"track-record":                                   exitUsage,
 		"bench publish":                                  exitUsage,
 		"bench broker":                                   exitUsage,
-		"down":                                           exitUsage,
-		"doctor":                                         exitInconclusive,
 	} {
 		code, out := executeInProcess(t, strings.Fields(line)...)
 		if code != want || !strings.Contains(out, "needs Linux, and this is macOS") {

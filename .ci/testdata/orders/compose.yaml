@@ -38,7 +38,7 @@ services:
   monitor:
     image: ${NAME}/redis:7
     tty: true
-    command: [sh, -c, 'while :; do redis-cli -h ledger ping; sleep 0.3; done']
+    command: [sh, -c, 'date "+start %s"; while :; do redis-cli -h ledger ping && date "+reached %s"; sleep 0.3; done']
     networks: [back]
 networks: {front: {}, back: {name: "${NAME}-back"}}
 volumes:

@@ -21,5 +21,5 @@ faults:
   - {kind: refuse, target: ledger, for: 1s}
   - {kind: reset, target: worker}
   - {kind: command, target: ledger, run: [redis-cli, client, kill, type, normal]}
-  - {name: apart, kind: cut, target: monitor, peer: ledger, for: 5s}
+  - {name: apart, kind: cut, target: monitor, peer: ledger, for: 7s}
   - {kind: kill, target: monitor, for: 200ms, after: {fault: apart, delay: 500ms}, overlap: on}

@@ -272,9 +272,9 @@ func (p *packer) addLogs(Options) error {
 	f := p.finding
 	names := evidence.SystemLogs(f.Dir)
 	if f.Plan.Compose != nil {
-names = evidence.ProjectLogs(f.Dir)
-p.omit("The Compose project and its images are not packed. A replay needs them at the path compose.dir of plan.json.")
-}
+		names = evidence.ProjectLogs(f.Dir)
+		p.omit("The Compose project and its images are not packed. A replay needs them at the path compose.dir of plan.json.")
+	}
 	if info, err := os.Lstat(filepath.Join(f.Dir, rundir.LogsDir)); err != nil || !info.IsDir() || len(names) == 0 {
 		p.omit("The run has no logs of the brokers.")
 		return nil
