@@ -32,7 +32,7 @@ func projectError(err error) error {
 }
 
 func copyOf(ctx context.Context, plan scenarios.Plan) (*stack.Copy, error) {
-	p, err := stack.Load(ctx, *plan.Compose)
+	p, err := stack.ProjectOf(ctx, plan)
 	if err != nil {
 		return nil, err
 	}

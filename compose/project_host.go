@@ -117,7 +117,7 @@ func (h *projectHost) serviceOf(process string) *service {
 func (h *projectHost) Address(broker int) systems.Endpoints {
 	n, name := h.layout.Plan.Target.Running[broker-1], scenarios.BrokerName(broker)
 	http := h.task.Routes[name+" "+n.HTTP]
-	return systems.Endpoints{Call: http, TCP: h.task.Routes[name+" "+n.Address], HTTP: http}
+	return systems.Endpoints{Call: http, TCP: h.task.Routes[name+" "+n.Address], HTTP: http, Known: n.Address}
 }
 
 // Place implements driver.Placer. The address has the first port that the service declares.

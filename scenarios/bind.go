@@ -23,6 +23,7 @@ func bind(v form.Values, system *target.Description) Scenario {
 		Target: Target{
 			Kind:       v.Text("target.kind"),
 			Version:    v.Text("target.version"),
+			Image:      v.Text(imageKey),
 			Durability: v.Text("target.durability"),
 			Flags:      v.List("target.flags", nil),
 			Program:    v.Text("target.program"),

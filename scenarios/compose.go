@@ -48,6 +48,7 @@ const (
 
 const (
 	composeKey = "compose"
+	imageKey   = "target.image"
 	// servicePrefix marks a fault's target as a service, whatever else its name could mean.
 	servicePrefix = "service:"
 
@@ -68,8 +69,7 @@ func serviceKey(path, about string) form.Key {
 }
 
 func composeKeys() []form.Key {
-	files := wordsKey("compose.files", "paths", "The Compose files, as for docker compose -f. Paths in this section start from the directory of the scenario file.")
-	files.Required = true
+	files := wordsKey("compose.files", "paths", "The Compose files, as for docker compose -f. They are required, except with target.image. Paths in this section start from the directory of the scenario file.")
 	return []form.Key{
 		{Path: composeKey, Shape: form.Map, About: "A Compose project, of which each run starts a private copy in the docker world. target.running names its brokers. Any service is a fault's target or peer by its name, or as service:NAME if the name is also a role such as consumer."},
 		files,
@@ -203,8 +203,10 @@ func (c *Compose) contradiction(t Target, a *Application) (key, why string) {
 	switch {
 	case c == nil:
 		return "", ""
-	case len(c.Files) == 0:
-		return "compose.files", "is empty; list the Compose files"
+	case t.Image != "" && len(c.Files) > 0:
+		return imageKey, "cannot be used with compose.files, which name the images; remove one of them"
+	case t.Image == "" && len(c.Files) == 0:
+		return "compose.files", "is missing or empty; list the Compose files"
 	case len(brokers) == 0:
 		return "target.running", "is missing; list the project's brokers, such as [{service: queue, address: \"queue:5672\"}], or let pestle init --compose find them"
 	case slices.ContainsFunc(c.Others, func(name string) bool { return !validService(name) }):
@@ -224,6 +226,11 @@ func (c *Compose) contradiction(t Target, a *Application) (key, why string) {
 }
 
 func (s Scenario) checkCompose() error {
+	for _, key := range []string{"target.running", "target.knobs"} {
+		if s.Target.Image != "" && s.hasKey(key) {
+			return s.contradiction(key, "cannot be used with target.image; remove one of them")
+		}
+	}
 	if key, why := s.compose.contradiction(s.Target, s.most.Application); key != "" {
 		return s.contradiction(key, "%s", why)
 	}

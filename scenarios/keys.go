@@ -78,6 +78,7 @@ func targetKeys() []form.Key {
 		all = append(all, form.Key{Path: "target.settings", Shape: form.Map, About: "Settings that are specific to one kind of system. From a list of values, each seed picks one."})
 	}
 	return slices.Concat(all, settings, []form.Key{
+		{Path: imageKey, Shape: form.Text, Hi: maxPath, About: "The container image from which the brokers run, such as apache/kafka:4.0.0, in place of an installed release. It selects the docker world, and the faults are those of a Compose project."},
 		{Path: "target.flags", Shape: form.Flags, Hi: maxFlags, About: "Extra command-line flags for the brokers."},
 		{Path: "target.program", Shape: form.Text, Hi: maxPath, About: "The absolute path of another pestle binary, such as an older release, whose broker is tested. It applies only to target.kind: pestle, and cannot be used with --world sim. With --world docker, the binary must be statically linked and built with -tags chaos."},
 		{Path: "target.level", Shape: form.Number, Lo: 1, Hi: target.MaxLevel, About: "The feature level at which the cluster starts. The default is the highest. The level is raised by a fault that sets then: finalize, and by a fault that adds a broker. It applies only to target.kind: pestle."},

@@ -245,7 +245,7 @@ func (s Scenario) withPrograms(file string, root *form.Node) (Scenario, error) {
 	if a := s.most.Application; a != nil && a.Builtin == "" {
 		s, err = s.withApplicationFiles(dir, root)
 	}
-	if err != nil || !s.hasKey(composeKey) {
+	if err != nil || !s.hasKey(composeKey) && s.Target.Image == "" {
 		return s, err
 	}
 	return s.withCompose(dir, root)
@@ -310,7 +310,7 @@ func addDefaults(root *form.Node) error {
 	if root.At(applicationKey) != nil {
 		rest = defaultChannels + defaultApplicationFaults
 	}
-	if root.At(composeKey) != nil {
+	if root.At(composeKey) != nil || root.At("target").At("image") != nil {
 		rest += composeDefaults
 	} else if root.At("target").At("running") != nil {
 		rest += defaultProxyFaults

@@ -108,7 +108,7 @@ func (s Scenario) moreBrokers() string {
 	switch {
 	case slices.Max(kind.Nodes) == 1:
 		return kind.Name + " supports only one broker"
-	case len(s.Target.Running) > 0:
+	case s.hasKey("target.running") || s.Target.Address != "":
 		return "list the other brokers under target.running"
 	}
 	return "set target.nodes"

@@ -70,6 +70,9 @@ func (s Scenario) withNodes(nodes int64) Scenario {
 	if nodes > 1 {
 		s.Target.Nodes = int(nodes)
 	}
+	if s.Target.Image != "" {
+		s.Target = s.Target.Complete()
+	}
 	return s
 }
 

@@ -63,6 +63,9 @@ func (p Plan) writeParts(b *strings.Builder) {
 	if t.Disk != "" {
 		what += ", " + t.Disk + " disk"
 	}
+	if t.Image != "" {
+		what += ", image " + t.Image
+	}
 	if t.Program != "" {
 		what += ", binary " + t.Program
 	}

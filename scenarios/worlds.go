@@ -68,6 +68,9 @@ func (s Scenario) RunsIn(world string) error {
 // checkWorlds checks the scenario against every world that it lists, and that at least one
 // world can run it.
 func (s Scenario) checkWorlds() error {
+	if s.Target.Image != "" { // it is often chosen on the command line, whatever the file lists
+		return s.RunsIn(WorldDocker)
+	}
 	named := s.file.List("worlds", nil)
 	for _, world := range named {
 		if worlds.IsSimulated(world) && s.adaptsTo(WorldProcess) && (s.Target.Program != "" || len(s.Target.Flags) > 0) {
@@ -151,7 +154,7 @@ func (s Scenario) withWorlds() Scenario {
 	if !slices.ContainsFunc(s.faults, func(f faultLine) bool { return !faults.BySignal(faults.Kind(f.kind)) }) {
 		order = append([]string{WorldProcess}, slices.DeleteFunc(order, func(world string) bool { return world == WorldProcess })...)
 	}
-	if s.most.Discovery == "" && !s.fromCommandLine(clientCommandKey) {
+	if s.most.Discovery == "" && s.Target.Image == "" && !s.fromCommandLine(clientCommandKey) {
 		order = s.file.List("worlds", order)
 	} else if named := s.file.List("worlds", nil); len(named) > 0 && worlds.Inner(named[0]) != named[0] {
 		order = append([]string{named[0]}, order...)

@@ -12,6 +12,7 @@
 package systems
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/netip"
@@ -172,7 +173,12 @@ type Endpoints struct {
 	TCP  string // address on which the node listens for clients
 	HTTP string // address on which the node serves its admin API
 	Peer string // address on which the node listens for other nodes
+
+	Known string // address that the node advertises to clients, if they must dial TCP instead
 }
+
+// Advertised returns the address by which the cluster refers clients to the node.
+func (e Endpoints) Advertised() string { return cmp.Or(e.Known, e.TCP) }
 
 // Site describes the environment of a run, with paths as the nodes see them.
 type Site struct {

@@ -21,12 +21,17 @@ func initCommand() *cobra.Command {
 	}
 	var asJSON, systemFile bool
 	var client, application string
+	var project projectFlags
 	cmd := &cobra.Command{
 		Use:   "init SYSTEM",
 		Short: "Create a commented starter scenario for a system",
 		Long: `Init creates SYSTEM.yaml in the current directory. It is a scenario that the
 system should pass, with comments that explain what you can change. An existing
 file is never overwritten.
+
+With --compose, it finds the brokers, their credentials and the stores in a
+Compose project, prints these guesses, and creates the scenario stack.yaml.
+It needs Docker Compose, but starts nothing.
 
 With --client, it creates an example client program and the scenario
 own-client.yaml, as a start for testing your own client. The Python and Node.js
@@ -46,16 +51,23 @@ Systems:
 ` + list,
 		Example: `  pestle init pestle
   pestle run pestle.yaml
+  pestle init --compose docker-compose.yml
   pestle init --app python
   pestle init --client python
   pestle init --system-file`,
 		Args: func(cmd *cobra.Command, args []string) error {
+			if err := project.check(cmd, args); err != nil || project.Files != nil {
+				return err
+			}
 			if cmd.Flags().Changed("client") || cmd.Flags().Changed("app") || systemFile {
 				return cobra.MaximumNArgs(1)(cmd, args)
 			}
 			return cobra.ExactArgs(1)(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if project.Files != nil {
+				return project.write(cmd, asJSON)
+			}
 			all, flag, language := clientExamples(), "client", client
 			if cmd.Flags().Changed("app") {
 				all, flag, language = applicationExamples(), "app", application
@@ -88,11 +100,12 @@ Systems:
 			return nil
 		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print the name of the created file as one JSON object")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print the name of the created file, and any guesses, as one JSON object")
 	cmd.Flags().StringVar(&client, "client", "", "create an example client program in this `language`: python, node or java")
 	cmd.Flags().StringVar(&application, "app", "", "create the example application with this `name`: python, java, celery or outbox")
 	cmd.Flags().BoolVar(&systemFile, "system-file", false, "create an example system file")
-	cmd.MarkFlagsMutuallyExclusive("client", "app", "system-file")
+	project.register(cmd)
+	cmd.MarkFlagsMutuallyExclusive("compose", "client", "app", "system-file")
 	return cmd
 }
 

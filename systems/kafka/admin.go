@@ -48,7 +48,7 @@ func (s *System) Ready(ctx context.Context, n systems.Node) (ready bool, apart s
 }
 
 func has(brokers []kafka.Broker, n systems.Node) bool {
-	return slices.ContainsFunc(brokers, func(b kafka.Broker) bool { return addressOf(b) == n.TCP })
+	return slices.ContainsFunc(brokers, func(b kafka.Broker) bool { return addressOf(b) == n.Advertised() })
 }
 
 // Version implements systems.System.
@@ -132,7 +132,7 @@ func (s *System) Survey(ctx context.Context, nodes []systems.Node, topic string)
 			brokers, partitions, err := readMetadata(ctx, s.direct(), n, topic)
 			// Query the controller last: the broker forwards that request, so it may use up
 			// the whole timeout.
-			a, leads := view{by: n.TCP}, controller(ctx, s.direct(), n.TCP)
+			a, leads := view{by: n.Advertised()}, controller(ctx, s.direct(), n.TCP)
 			if err == nil && len(partitions) > 0 {
 				first := slices.MinFunc(partitions, func(a, b kafka.Partition) int { return a.ID - b.ID })
 				a.leader = addressOf(first.Leader)
@@ -158,10 +158,10 @@ func (s *System) Survey(ctx context.Context, nodes []systems.Node, topic string)
 		// A partitioned or paused node may report a stale leader, so a majority must agree
 		// on the leader. Take the majority among the nodes that named a leader, because the
 		// leader may be the only node that responds.
-		if self[n.TCP] && leads[n.TCP] > (len(nodes)-leads[""])/2 {
+		if self[n.Advertised()] && leads[n.Advertised()] > (len(nodes)-leads[""])/2 {
 			survey.Leader = n.Name
 		}
-		if controls[n.TCP] > s.Size()/2 {
+		if controls[n.Advertised()] > s.Size()/2 {
 			survey.Metadata = n.Name
 		}
 	}

@@ -105,7 +105,7 @@ func (m metadata) lists(n systems.Node) bool { return m.idOf(n) >= 0 }
 // idOf returns the ID of the live broker at a node's address, or -1.
 func (m metadata) idOf(n systems.Node) int32 {
 	for _, b := range m.Brokers {
-		if m.addressOf(b.NodeID) == n.TCP {
+		if m.addressOf(b.NodeID) == n.Advertised() {
 			return b.NodeID
 		}
 	}

@@ -169,3 +169,6 @@ func (s *System) properties(n systems.Node, at systems.Site) string {
 }
 
 func majority(copies int) int { return copies/2 + 1 }
+
+// Configuration returns the properties of a broker that runs from an image.
+func (s *System) Configuration(n systems.Node, at systems.Site) string { return s.properties(n, at) }

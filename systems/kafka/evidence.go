@@ -75,9 +75,9 @@ func inspectTopic(ctx context.Context, by route, n systems.Node, of systems.Insp
 	self := int32(-1)
 	for _, b := range metadata.Brokers {
 		switch address := net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port))); {
-		case address == n.TCP:
+		case address == n.Advertised():
 			self = b.NodeID
-		case slices.ContainsFunc(of.Nodes, func(peer systems.Node) bool { return peer.TCP == address }):
+		case slices.ContainsFunc(of.Nodes, func(peer systems.Node) bool { return peer.Advertised() == address }):
 			in.peers[b.NodeID] = address
 		}
 	}

@@ -30,7 +30,15 @@ func (s *System) through(brokers []workload.Broker) route {
 }
 
 // direct returns the route of the harness.
-func (s *System) direct() route { return s.through(nil) }
+func (s *System) direct() route {
+	var brokers []workload.Broker
+	if s.InProject() && s.cluster != nil {
+		for _, n := range s.cluster.Site().Nodes {
+			brokers = append(brokers, workload.Broker{Name: n.Name, Address: n.TCP, Known: n.Advertised()})
+		}
+	}
+	return s.through(brokers)
+}
 
 // dial returns a connection that is logged in.
 func (r route) dial(ctx context.Context, network, address string) (net.Conn, error) {

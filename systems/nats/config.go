@@ -62,3 +62,9 @@ func routes(n systems.Node, at systems.Site) (list []string) {
 	}
 	return list
 }
+
+// Configuration returns the configuration file of a server that runs from an image.
+func (s System) Configuration(n systems.Node, at systems.Site) string {
+	setting := s.Settings["sync_interval"]
+	return s.config(n, at, setting != "2m" && setting != "default")
+}

@@ -4,7 +4,7 @@ package target
 
 func beanstalkd() Kind {
 	return Kind{
-		Name: "beanstalkd", About: "beanstalkd, a work queue",
+		Name: "beanstalkd", port: 11300, About: "beanstalkd, a work queue",
 		Logins:       Logins{Advice: "its protocol has no login, so only the TLS keys apply, for a tunnel in front of it"},
 		Model:        "A single beanstalkd server. It has no topics, so each channel is a tube, and a producer puts every message into all tubes.",
 		Installation: "`pestle systems install` unpacks the beanstalkd package from apt, so it requires Debian or Ubuntu. If no release is installed, Pestle uses the `beanstalkd` on `PATH`.",

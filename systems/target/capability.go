@@ -208,6 +208,9 @@ func (t Target) Refuses(client string, needs ...Capability) (Refusal, bool) {
 			}
 		}
 		if why := runningCannot()[c]; why != "" && len(t.Running) > 0 && (c != PeerLinks || t.Existing()) {
+			if t.Image != "" {
+				return Refusal{"target.image", t.Image, "the feature needs an installed release"}, true
+			}
 			return byRunning(why), true
 		}
 		if why := existingTopicCannot()[c]; why != "" && t.ExistingTopic != "" {

@@ -14,7 +14,7 @@ const kafkaModel = "Apache Kafka 3.3 or later in KRaft mode. A channel is a cons
 
 func kafka() Kind {
 	return Kind{
-		Name: "kafka", About: "Apache Kafka", SharesTopics: true,
+		Name: "kafka", port: 9092, About: "Apache Kafka", SharesTopics: true,
 		Logins: Logins{Password: true, SCRAM: true, Advice: "it takes user with password_env or password_file and the listener's mechanism, or cert and key"},
 		Names:  []string{"group"}, Punctuation: "._-", URLPrefix: "kafka://",
 		Model:        kafkaModel,

@@ -5,7 +5,7 @@ package target
 func nats() Kind {
 	const oneConsumer = "a work queue allows only one durable consumer for a subject"
 	return Kind{
-		Name: "nats", About: "NATS with JetStream", SharesTopics: true,
+		Name: "nats", port: 4222, httpPort: 8222, About: "NATS with JetStream", SharesTopics: true,
 		WithoutHTTP: Reasons{}.and("only the monitoring port shows the metadata leader and the replicas", MetadataLeader, Reassign, SetReplicas),
 		Logins:      Logins{Password: true, Token: true, CredentialsFile: true, Advice: "it takes user with password_env or password_file, token_env or token_file, credentials_file, or cert and key"},
 		Names:       []string{"group", "subject"}, Punctuation: "_-", URLPrefix: "nats://",

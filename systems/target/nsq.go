@@ -12,7 +12,7 @@ const OverHTTP = "http"
 
 func nsq() Kind {
 	return Kind{
-		Name: "nsq", About: "NSQ (nsqd)",
+		Name: "nsq", port: 4150, httpPort: 4151, About: "NSQ (nsqd)",
 		Logins:       Logins{Token: true, Advice: "it takes the secret for AUTH from token_env or token_file"},
 		Names:        []string{"group"},
 		Model:        "One or more independent nsqd processes, without replication. Configure them with `target.flags`.",

@@ -4,7 +4,7 @@ package target
 
 func rabbitmq() Kind {
 	return Kind{
-		Name: "rabbitmq", About: "RabbitMQ", SharesTopics: true,
+		Name: "rabbitmq", port: 5672, httpPort: 15672, About: "RabbitMQ", SharesTopics: true,
 		WithoutHTTP: Reasons{}.and("only the management API lists the queues and their leaders", Leader, MetadataLeader, TopicAdmin),
 		Logins:      Logins{Password: true, VHost: true, Advice: "it takes user with password_env or password_file, or cert and key, and a vhost that the user may use"},
 		Names:       []string{"queue", "queue_type", "exchange_type", "routing_key", "content_type"}, Punctuation: "._-:/{}@#+=|", URLPrefix: "amqp://guest:guest@",
@@ -45,7 +45,7 @@ func rabbitmq() Kind {
 
 func rabbitmqStream() Kind {
 	return Kind{
-		Name: "rabbitmq-stream", About: "RabbitMQ streams",
+		Name: "rabbitmq-stream", port: 5552, httpPort: 15672, About: "RabbitMQ streams",
 		WithoutHTTP:  Reasons{},
 		Logins:       Logins{Password: true, VHost: true, Advice: "it takes user with password_env or password_file, or cert and key, and a vhost that the user may use"},
 		URLPrefix:    "rabbitmq-stream://guest:guest@",

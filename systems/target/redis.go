@@ -4,7 +4,7 @@ package target
 
 func redis() Kind {
 	return Kind{
-		Name: "redis", About: "Redis Streams", SharesTopics: true,
+		Name: "redis", port: 6379, About: "Redis Streams", SharesTopics: true,
 		Logins: Logins{Password: true, PasswordAlone: true, Advice: "it takes password_env or password_file, with user for an ACL user"},
 		Names:  []string{"group", "field"}, Punctuation: "._-:/{}@#+=|", URLPrefix: "redis://",
 		Model:        "Redis Streams. A topic is a stream, and a channel is a consumer group. A three-node cluster has a primary and two replicas, with a sentinel that handles failover.",

@@ -26,6 +26,10 @@ type Target struct {
 	Running    []Node            `json:"running,omitempty"`    // External brokers, which Pestle must not start itself.
 	Flags      []string          `json:"flags,omitempty"`      // Extra flags for the target's binary.
 
+	// Image names the container image from which the brokers run. Target.Complete then lists them
+	// in Running.
+	Image string `json:"image,omitempty"`
+
 	// Auth holds the credentials and TLS settings for the brokers in Running, or is nil.
 	Auth *Auth `json:"auth,omitempty"`
 	// ExistingTopic names a topic of those brokers that the run uses instead of creating one.
@@ -182,6 +186,8 @@ type Kind struct {
 	// Lacks maps each scenario key that the system does not support, such as
 	// workload.defer, to the reason. It is derived from the field Cannot.
 	Lacks map[string]string
+
+	port, httpPort int // The default ports for clients and of the admin API.
 }
 
 // Setting is a configuration option of a system. Its value is one of Choices or, if there
@@ -277,13 +283,16 @@ func (t Target) Complete() Target {
 	if t.Address != "" && len(t.Running) == 0 {
 		t.Running = []Node{{Address: t.Address, HTTP: t.HTTP}}
 	}
-	if t.Durability == "" && len(t.Running) == 0 && len(k.Durability) > 0 {
+	if t.Image != "" {
+		t.Running = t.imageNodes(k)
+	}
+	if t.Durability == "" && !t.configuredElsewhere() && len(k.Durability) > 0 {
 		t.Durability = k.Durability[0]
 	}
 	if len(k.Settings) > 0 {
 		all := map[string]string{}
 		for _, s := range k.Settings {
-			if !s.Unlisted && (!s.AtStart || len(t.Running) == 0) {
+			if !s.Unlisted && (!s.AtStart || !t.configuredElsewhere()) {
 				all[s.Name] = s.byDefault()
 			}
 		}
@@ -299,6 +308,9 @@ func (t Target) Contradiction() (key, why string) {
 	k, err := t.Describe()
 	if err != nil {
 		return "target.kind", "is invalid: " + err.Error()
+	}
+	if key, why := t.checkImage(); key != "" {
+		return key, why
 	}
 	if key, why := t.checkAuth(k); key != "" {
 		return key, why
@@ -329,7 +341,7 @@ func (t Target) Contradiction() (key, why string) {
 		return "target.version", "does not apply to " + k.Name
 	case t.Version != "" && !ValidVersion(t.Version):
 		return "target.version", fmt.Sprintf("is %q; it must be a version such as 4.0.0", t.Version)
-	case len(t.Running) > 0:
+	case t.configuredElsewhere():
 		if key, why := t.checkRunning(k); key != "" {
 			return key, why
 		}
@@ -370,7 +382,7 @@ func (t Target) checkSettings(k Kind) (key, why string) {
 			return "target.settings." + s.Name, fmt.Sprintf("is %s, which needs %s %s or later, but target.version is %s", t.Settings[s.Name], k.Name, since, t.Version)
 		}
 		switch value, given := t.Settings[s.Name]; {
-		case s.AtStart && len(t.Running) > 0:
+		case s.AtStart && t.configuredElsewhere():
 			if given {
 				return "target.settings." + s.Name, "applies only to brokers that Pestle starts; configure those in " + t.runningKey() + " yourself"
 			}

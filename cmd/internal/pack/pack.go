@@ -273,6 +273,8 @@ func (p *packer) addLogs(Options) error {
 	names := evidence.SystemLogs(f.Dir)
 	if f.Plan.Compose != nil {
 		names = evidence.ProjectLogs(f.Dir)
+	}
+	if f.Plan.Compose != nil && f.Plan.Target.Image == "" {
 		p.omit("The Compose project and its images are not packed. A replay needs them at the path compose.dir of plan.json.")
 	}
 	if info, err := os.Lstat(filepath.Join(f.Dir, rundir.LogsDir)); err != nil || !info.IsDir() || len(names) == 0 {

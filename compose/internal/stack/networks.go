@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"pestle/faults"
 	"pestle/scenarios"
 )
 
@@ -65,6 +66,9 @@ func (m *Model) connect(service object, s *Service, p scenarios.Process) (pod st
 			networks[name] = e
 		}
 		agent["sysctls"] = ofNetwork
+		if p.Role == faults.Broker { // a broker may advertise its host name, which would be a random id
+			agent["hostname"] = cmp.Or(s.Hostname, s.Name)
+		}
 		m.addPod(pod, agent, networks)
 	}
 	service["network_mode"] = "service:" + pod + PodSuffix

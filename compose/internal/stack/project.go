@@ -47,6 +47,7 @@ type Service struct {
 	NetworkMode   string `json:"network_mode"`
 	Networks      map[string]Endpoint
 	Ports         []Port
+	Profiles      []string
 	Links         []string
 	Volumes       []Mount
 	VolumesFrom   []string `json:"volumes_from"`

@@ -127,7 +127,7 @@ func (m *Model) addUnit(s *Service, p scenarios.Process) {
 		Late: slices.ContainsFunc(m.WithDependencies(s.Name), m.handlesInputs), Job: m.IsJob(s), Restart: s.restartPolicy(),
 		Health: s.healthCommand(image), PostStart: s.PostStart, Disks: m.disksOf(s, p),
 	}
-	u.SetsUp = p.Role == "" && u.Restart != "always" && len(s.Ports) == 0 && setUpName.MatchString(s.Name)
+	u.SetsUp = p.Role == "" && s.SetsUp()
 	for name, d := range s.DependsOn {
 		if u.Needs[name] = cmp.Or(d.Condition, Started); d.Required != nil && !*d.Required {
 			u.Needs[name] = Started

@@ -94,12 +94,15 @@ func Redactor(secrets []string) *strings.Replacer {
 }
 
 // Credential returns the value of a variable that target.auth names. It comes from Pestle's own
-// environment, the first broker's, or the project's env files.
+// environment, the first broker's, the project's env files, or the broker's configuration.
 func (c *Copy) Credential(ctx context.Context, name string) (string, error) {
 	broker := c.Services[c.plan.Target.Running[0].Service]
 	value := cmp.Or(os.Getenv(name), broker.Environment[name])
 	if value == "" {
 		value, _ = c.Variable(ctx, name)
+	}
+	if value == "" {
+		value = c.recognizedSecret(ctx, name)
 	}
 	if value == "" {
 		return "", fmt.Errorf("target.auth names the variable %s, which is set neither in your environment, nor in that of the service %s, nor in an env file; set it", name, broker.Name)

@@ -1,0 +1,83 @@
+package draft
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"pestle/compose/internal/stack"
+	"pestle/scenarios"
+	"pestle/systems/catalog"
+)
+
+// This file finds and loads the project's files.
+
+const giveVariables = "give Pestle the variables that you start the project with, in your environment or with --env-file"
+
+// New drafts the scenario for a project. choice is a broker's service, a system, or "" for the
+// likeliest. If nothing can be tested, the error gives the cause and the remedy.
+func New(ctx context.Context, source scenarios.Compose, choice string) (*Draft, error) {
+	for _, name := range slices.Concat(source.Files, source.EnvFiles) {
+		if !isFile(source.Dir, name) {
+			return nil, fmt.Errorf("%q is not a file; --compose takes a file such as docker-compose.yml, and --env-file one such as .env", name)
+		}
+	}
+	override := overrideOf(source)
+	if override != "" {
+		source.Files = []string{source.Files[0], override}
+	}
+	p, err := stack.Load(ctx, source)
+	if cause := errors.Unwrap(err); cause != nil { // the outer error names the keys of a scenario
+		return nil, fmt.Errorf("read the Compose project %s: %w; correct the file, or %s", strings.Join(source.Files, ", "), cause, giveVariables)
+	} else if err != nil {
+		return nil, err
+	}
+	d, err := forProject(ctx, p, choice)
+	if errors.Is(err, errNoBroker) {
+		return nil, fmt.Errorf("%w; %s", err, adviceWithoutBroker(ctx, source))
+	}
+	if err == nil && override != "" {
+		d.Notes = append(d.Notes, override+" is included, as it is by docker compose up. To test without it, remove it from compose.files.")
+	}
+	return d, err
+}
+
+func isFile(dir, name string) bool {
+	if !filepath.IsAbs(name) {
+		name = filepath.Join(dir, name)
+	}
+	info, err := os.Stat(name)
+	return err == nil && !info.IsDir()
+}
+
+var defaultName = regexp.MustCompile(`^(docker-)?compose\.ya?ml$`)
+
+// overrideOf returns the file that Compose would add by itself to a single file, or "".
+func overrideOf(source scenarios.Compose) string {
+	if len(source.Files) != 1 || !defaultName.MatchString(filepath.Base(source.Files[0])) {
+		return ""
+	}
+	for _, name := range []string{"compose.override.yml", "compose.override.yaml", "docker-compose.override.yml", "docker-compose.override.yaml"} {
+		if name = filepath.Join(filepath.Dir(source.Files[0]), name); isFile(source.Dir, name) {
+			return name
+		}
+	}
+	return ""
+}
+
+func adviceWithoutBroker(ctx context.Context, source scenarios.Compose) string {
+	source.Profiles = []string{"*"}
+	if p, err := stack.Load(ctx, source); err == nil {
+		for _, c := range catalog.Recognize(p.Containers(ctx)) {
+			if profiles := p.Services[c.Nodes[0].Service].Profiles; len(profiles) > 0 {
+				return fmt.Sprintf("%s is not active, so add --profile %s", title(c), profiles[0])
+			}
+		}
+	}
+	return "add the file that has the broker with another --compose. If a service does run one of the systems of pestle systems list, name it in target.running, as docs/guides/compose.md shows"
+}

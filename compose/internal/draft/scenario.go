@@ -1,0 +1,153 @@
+package draft
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"pestle/checker"
+	"pestle/systems/catalog"
+	"pestle/systems/target"
+)
+
+// This file writes the text of the scenario.
+
+// The marks around the keys that the test of an application replaces.
+const (
+	beginMark = "# ---- The test of the brokers ----\n"
+	endMark   = "# ---- End of the test of the brokers ----\n"
+)
+
+var (
+	plainScalar = regexp.MustCompile(`^-?[A-Za-z_/][\w./-]*$`)
+	notSlug     = regexp.MustCompile(`[^a-z0-9]+`)
+)
+
+// scalar returns a text as a YAML value.
+func scalar(text string) string {
+	switch {
+	case plainScalar.MatchString(text) && !strings.EqualFold(text, "null"):
+		return text
+	case strings.Contains(text, `"`) && strconv.CanBackquote(text):
+		return "'" + strings.ReplaceAll(text, "'", "''") + "'"
+	}
+	return strconv.Quote(text)
+}
+
+func list(texts []string) string {
+	var items []string
+	for _, text := range texts {
+		items = append(items, scalar(text))
+	}
+	return "[" + strings.Join(items, ", ") + "]"
+}
+
+// pairs returns "key: value" for each key that is followed by a value.
+func pairs(keysAndValues ...string) (all []string) {
+	for pair := range slices.Chunk(keysAndValues, 2) {
+		if pair[1] != "" {
+			all = append(all, pair[0]+": "+scalar(pair[1]))
+		}
+	}
+	return all
+}
+
+func (d *Draft) authKeys() []string {
+	a, flag := d.Auth, map[bool]string{true: "true"}
+	return pairs("user", a.User, "password_env", a.PasswordEnv, "token_env", a.TokenEnv, "mechanism", a.Mechanism, "credentials_file", a.CredentialsFile, "vhost", a.VHost,
+		"ca", a.CA, "cert", a.Cert, "key", a.Key, "server_name", a.ServerName, "skip_verify", flag[a.SkipVerify], "plain_http", flag[a.PlainHTTP])
+}
+
+func (d *Draft) scenario() string {
+	kind, _ := target.Find(d.Kind) // it came from the catalog
+	var b strings.Builder
+	fmt.Fprintf(&b, "# Tests a private copy of the Compose project: pestle run %s\n# docs/reference/scenario-keys.md describes every key.\n", d.File)
+	for _, warning := range d.Warnings {
+		b.WriteString("# Warning: " + warning + "\n")
+	}
+	fmt.Fprintf(&b, "name: %s\n\ntarget:\n  kind: %s\n  running:\n", strings.Trim(notSlug.ReplaceAllString(fmt.Sprintf("%.40s-stack", d.project.Name), "-"), "-"), d.Kind)
+	for _, n := range d.Brokers {
+		fmt.Fprintf(&b, "    - {%s}\n", strings.Join(pairs("service", n.Service, "address", n.Address, "http", n.HTTP), ", "))
+	}
+	if d.chosen.Secret != "" {
+		b.WriteString("  # Each run finds the secret in the project, so you need not set the variable.\n")
+	}
+	if keys := d.authKeys(); keys != nil {
+		b.WriteString("  auth:\n    " + strings.Join(keys, "\n    ") + "\n")
+	}
+	b.WriteString("\n" + beginMark + d.loadAndFaults(kind) + d.properties() + endMark + "\ncompose:\n")
+	key := func(name string, values []string, comment string) {
+		if len(values) > 0 {
+			fmt.Fprintf(&b, "  %s: %s%s\n", name, list(values), comment)
+		}
+	}
+	key("files", d.Files, "")
+	key("profiles", d.project.Source.Profiles, "")
+	key("env_files", d.project.Source.EnvFiles, "")
+	key("services", d.needed(), "   # their dependencies start too")
+	key("without", d.Without, "   # they would reach beyond the copy")
+	key("allow", d.project.Source.Allow, "")
+	return b.String() + d.applicationPart(kind)
+}
+
+func (d *Draft) loadAndFaults(kind target.Kind) string {
+	crash, omits := "kill", ""
+	if d.chosen.LosesOnKill {
+		crash, omits = "stop", "omits:\n  - {name: broker-kill, reason: A kill loses messages by design., restores: {faults.crash.kind: kill}}\n"
+	}
+	busy, faults := 25, fmt.Sprintf(`  # A consumer is away, so that there is a backlog when the broker goes down.
+  - {kind: kill, target: consumer-single, for: 3s, after: {fault: first, delay: 13s}}
+  - {name: crash, kind: %s, target: broker, for: 1s..2s, after: {fault: first, delay: 14s..15s}}
+`, crash)
+	if len(d.Brokers) > 1 && !d.chosen.Independent {
+		leader, split := "leader", "partition, shape: minority"
+		if kind.WithoutHTTP[target.Leader] != "" && (target.Target{Running: d.Brokers}).LacksHTTP() {
+			leader = "broker"
+		}
+		if len(d.Brokers) == 2 { // there is no minority
+			split = "silence"
+		}
+		busy, faults = 45, fmt.Sprintf(`  # Long enough for the other brokers to choose a new leader.
+  - {kind: %s, target: %s, for: 18s, after: {fault: first, delay: 11s..12s}}
+  - {name: crash, kind: kill, target: %[2]s, for: 1s..2s, after: {fault: first, delay: 37s..38s}}
+  - {kind: kill, target: consumer, for: 3s, after: {fault: first, delay: 34s..36s}}
+`, split, leader)
+	}
+	recovery := int(d.chosen.Recovery.Seconds())
+	quiet := recovery + 4
+	busy = max(busy, quiet+1) // a window must be shorter than its period
+	return fmt.Sprintf(`workload:
+  topic: pestle-test
+  producers: {count: 2, rate: 8/s, pending: 8}
+  send: {timeout: 2s, tries: 8, backoff: 100ms}
+  channels:
+    - {name: single, consumers: 1, in_flight: 20}
+    - {name: shared, consumers: 2, in_flight: 20}
+phases:
+  chaos: %ds
+  # After the faults, the brokers have time to recover with their vendor's default timeouts.
+  quiet: {every: %ds, for: %ds}
+  recovery: %ds
+  drain: 2m
+faults:
+  - {name: first, kind: latency, target: producer, for: 2s, delay: 50ms..200ms}
+  - {kind: silence, target: producer, for: 3s, after: {fault: first, delay: 2500ms}}
+  - {kind: pause, target: broker, for: 2500ms..3s, after: {fault: first, delay: 6s}}
+`, busy+quiet, busy, quiet, recovery) + faults + omits
+}
+
+// properties lists the catalog properties that the system promises.
+func (d *Draft) properties() string {
+	text := "properties:\n"
+	system, _ := catalog.Open(target.Target{Kind: d.Kind}.Complete()) // the kind came from the catalog
+	for _, name := range checker.Core() {
+		if why := system.Promises().Not[name]; why != "" {
+			text += "  # Not " + name + ": " + why + ".\n"
+		} else {
+			text += "  - " + name + "\n"
+		}
+	}
+	return text
+}

@@ -1,0 +1,129 @@
+package stack
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"pestle/systems/catalog"
+)
+
+// This file describes a project's services to the catalog, which recognises the brokers.
+
+// Containers describes the services that start, in alphabetical order.
+func (p *Project) Containers(ctx context.Context) (list []catalog.Container) {
+	for _, name := range p.Names() {
+		if s := p.Services[name]; s.Replicas() > 0 {
+			list = append(list, p.describe(ctx, s))
+		}
+	}
+	return list
+}
+
+func (p *Project) describe(ctx context.Context, s *Service) catalog.Container {
+	built := stage{env: map[string]string{}}
+	if builder := p.Builder(s); builder != nil {
+		built = builder.lastStage()
+	}
+	c := catalog.Container{
+		Service: s.Name, Hosts: append([]string{cmp.Or(s.Hostname, s.Name)}, p.Aliases(s)...), Image: cmp.Or(built.base, s.Image),
+		Command: s.commandLine(built.Image), Health: s.Healthcheck.Test, Env: built.env, Ports: built.Ports, Job: p.IsJob(s),
+	}
+	maps.Copy(c.Env, s.Environment)
+	for _, e := range s.Networks {
+		c.Hosts = append(append(c.Hosts, e.Aliases...), e.Address)
+	}
+	for _, port := range s.Ports {
+		c.Ports = append(c.Ports, strconv.Itoa(port.Target))
+	}
+	for _, port := range s.list("expose") {
+		c.Ports = append(c.Ports, fmt.Sprint(port))
+	}
+	c.Files = sync.OnceValue(func() (files []catalog.ContainerFile) {
+		byPath := map[string]catalog.ContainerFile{}
+		for _, m := range slices.Concat(built.copies, p.mountsOf(s)) {
+			for _, f := range p.filesIn(ctx, m) {
+				byPath[f.Path] = f
+			}
+		}
+		return slices.SortedFunc(maps.Values(byPath), func(a, b catalog.ContainerFile) int { return cmp.Compare(a.Path, b.Path) })
+	})
+	c.Missing = func(name string) string { return p.missingFile(s, name) }
+	return c
+}
+
+// filesIn reads the small files of a mount.
+func (p *Project) filesIn(ctx context.Context, m Mount) (files []catalog.ContainerFile) {
+	switch {
+	case m.Type == contentMount:
+		return []catalog.ContainerFile{{Path: m.Target, Text: m.Source}}
+	case m.Type == variableMount:
+		text, _ := p.Variable(ctx, m.Source)
+		return []catalog.ContainerFile{{Path: m.Target, Text: text}}
+	case m.Type != bindMount || p.pathHazard(m.Source) != "":
+		return nil
+	}
+	const most = 300 // a mount may be a source tree, of which the top is read first
+	for queue, i := []string{""}, 0; i < min(len(queue), most); i++ {
+		source := filepath.Join(m.Source, queue[i])
+		switch info, err := os.Stat(source); {
+		case err != nil: // copying the mount reports what matters
+		case info.IsDir() && info.Name() != ".git" && !isResult(source):
+			entries, _ := os.ReadDir(source)
+			for _, e := range entries {
+				queue = append(queue, path.Join(queue[i], e.Name()))
+			}
+		case info.Mode().IsRegular() && info.Size() <= largestConfig:
+			text, _ := os.ReadFile(source)
+			files = append(files, catalog.ContainerFile{Path: path.Join(m.Target, queue[i]), Source: source, Text: strings.ReplaceAll(string(text), "\r\n", "\n")})
+		}
+	}
+	return files
+}
+
+// missingFile returns the absent file that a service binds at a path, or "". A file that a
+// dependency may create is not missing.
+func (p *Project) missingFile(s *Service, name string) string {
+	var inner Mount
+	for _, m := range p.mountsOf(s) {
+		if within(m.Target, name) && len(m.Target) > len(inner.Target) {
+			inner = m
+		}
+	}
+	source := filepath.Join(inner.Source, strings.TrimPrefix(name, inner.Target))
+	if _, err := os.Stat(source); inner.Type != bindMount || !errors.Is(err, fs.ErrNotExist) {
+		return ""
+	}
+	for _, other := range p.WithDependencies(s.Name) {
+		if other != s && slices.ContainsFunc(other.Volumes, func(m Mount) bool { return !m.ReadOnly && within(m.Source, source) }) {
+			return ""
+		}
+	}
+	return source
+}
+
+// SetsUp reports whether a service seems to prepare other services and then end.
+func (s *Service) SetsUp() bool {
+	return s.restartPolicy() != "always" && len(s.Ports) == 0 && setUpName.MatchString(s.Name)
+}
+
+// recognizedSecret returns the secret that "pestle init --compose" gave a variable's name, or "".
+func (c *Copy) recognizedSecret(ctx context.Context, variable string) string {
+	t := c.plan.Target
+	for _, found := range catalog.Recognize(c.Containers(ctx)) {
+		if t.Auth != nil && found.Has(t.Running[0].Service) && found.Auth.User == t.Auth.User && slices.Contains(found.Auth.Variables(), variable) {
+			return found.Secret
+		}
+	}
+	return ""
+}

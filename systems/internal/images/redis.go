@@ -1,0 +1,129 @@
+package images
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"pestle/systems"
+	"pestle/systems/target"
+)
+
+func redisImages() system {
+	return system{
+		kind: "redis", Traits: Traits{Recovery: 20 * time.Second}, read: readRedis,
+		images: `(redis|valkey)(-stack|-stack-server|-bundle|-cluster)?|keydb`, programs: `(redis|redis-stack|valkey|keydb)-server`,
+		names: `redis|valkey`, variables: `(REDIS|VALKEY)_(ARGS|EXTRA_FLAGS|AOF_ENABLED|REPLICATION_MODE)`, ports: `6379`, health: `(redis|valkey)-cli|--(appendonly|requirepass)`,
+	}
+}
+
+// redisSettings merges the settings of variables, files and flags.
+func redisSettings(b *broker) options {
+	o := options{}
+	variable := func(name string) string { return b.variable("REDIS_"+name, "VALKEY_"+name) }
+	// Other images ignore Bitnami's variables, which projects often set nevertheless.
+	if (isBitnami(b.Image) || variable("AOF_ENABLED") != "") && !matches(`(?m)^\S*-server\b`, b.script()) {
+		o.add("appendonly", cmp.Or(variable("AOF_ENABLED"), "yes"))
+		o.add("requirepass", variable("PASSWORD"))
+		o.add("port", variable("PORT_NUMBER"))
+		o.add("aclfile", variable("ACLFILE"))
+		o.add("slaveof", cmp.Or(variable("MASTER_HOST"), variable("PRIMARY_HOST")))
+		if isOn(variable("TLS_ENABLED")) {
+			o.add("port", "0")
+			o.add("tls-port", cmp.Or(variable("TLS_PORT_NUMBER"), variable("TLS_PORT"), "6379"))
+			o.add("tls-cert-file", variable("TLS_CERT_FILE"))
+			o.add("tls-auth-clients", variable("TLS_AUTH_CLIENTS"))
+		}
+	}
+	o.addLines(b.textOf(`/mounted-etc/.*\.conf$|^/redis-stack\.conf$`))
+	if len(b.args) > 0 && !strings.HasPrefix(b.args[0], "-") {
+		b.needFiles(b.args[0])
+		text := b.file(b.args[0]).Text
+		for _, included := range (options{}).addLines(text)["include"] {
+			o.addLines(b.file(included).Text)
+		}
+		if o.addLines(text); text == "" {
+			b.warn("The configuration file is not among the project's files, so the port, the login and the persistence are guesses.")
+		}
+	}
+	extra := variable("EXTRA_FLAGS")
+	if !matches(`^(docker.io/)?(library/)?redis(:|$)`, b.Image) {
+		extra += " " + variable("ARGS")
+	}
+	return o.addLines(strings.ReplaceAll(" "+extra+" "+strings.Join(b.args, " "), " --", " \n"))
+}
+
+func readRedis(b *broker) bool {
+	if slices.Contains(b.args, "--sentinel") || strings.Contains(b.Repository(), "sentinel") {
+		return false
+	}
+	o := redisSettings(b)
+	b.node.Address, b.peers = b.at(o.get("port"), "6379"), o.get("replicaof", "slaveof")
+	if o.get("port") == "0" {
+		b.node.Address = b.at(o.get("tls-port"))
+		b.useTLS(o.get("tls-cert-file"), cmp.Or(o.get("tls-auth-clients"), "yes") == "yes")
+	}
+	logInToRedis(b, o)
+	if isOn(o.get("cluster-enabled")) || strings.HasSuffix(b.Repository(), "-cluster") {
+		b.refuse("is part of a sharded Redis Cluster, which Pestle does not support; test one primary, with or without replicas")
+	}
+	if b.peers == "" && !isOn(o.get("appendonly")) {
+		b.warn("Without appendonly, a kill loses the messages since the last snapshot, so expect the run to fail. Start " + b.Service + " with --appendonly yes.")
+	}
+	for _, c := range b.project {
+		if strings.Contains(c.Repository()+c.script(), "sentinel") && matches(`redis|valkey`, c.Image+c.script()) && b.NamedIn(c.Text()+"\n"+c.textOf(`sentinel`)) {
+			b.Needs = append(b.Needs, c.Service)
+		}
+	}
+	client := cmp.Or(find(`(valkey|keydb)`, b.Repository()), "redis") + "-cli -p " + portOf(b.node.Address)
+	if b.Auth.User != "" {
+		client += " --user " + b.Auth.User
+	}
+	if name := b.Auth.PasswordEnv; name != "" {
+		client += ` --no-auth-warning -a "$` + strings.Replace(name, secretVariable, "YOUR_PASSWORD_VARIABLE", 1) + `"`
+	}
+	b.Listing = []string{"sh", "-c", client + " LRANGE YOUR_LIST 0 -1"}
+	return true
+}
+
+func logInToRedis(b *broker, o options) {
+	rules := o.addLines(b.file(o.get("aclfile")).Text)["user"]
+	i := slices.IndexFunc(rules, func(rule string) bool { return strings.HasPrefix(rule, "default ") })
+	if i < 0 {
+		if password := o.get("requirepass"); password != "" {
+			b.logIn("", password)
+		}
+		return
+	}
+	for _, rights := range []string{`\+@all|allcommands`, `\+@(stream|write)`} {
+		for _, rule := range append([]string{rules[i]}, rules...) {
+			if matches(`\son\b`, rule) && matches(rights, rule) {
+				if !matches(`^default .*\bnopass\b`, rule) {
+					b.logIn(strings.Fields(rule)[0], find(`\s"?>([^\s"]+)`, rule))
+				}
+				return
+			}
+		}
+	}
+	b.refuse("has no user that may use streams; give one +@stream +@connection +@transaction +info")
+}
+
+func redisRecipe(t target.Target, _ systems.Node, at systems.Site) (Recipe, error) {
+	if t.Size() > 1 {
+		return Recipe{}, errors.New("target.nodes must be 1, because the images have no common way to run a sentinel")
+	}
+	policy := strings.Replace(t.Settings["appendfsync"], "waitaof", "everysec", 1)
+	r := Recipe{User: root, Data: at.Dir, Command: []string{"--dir", at.Dir, "--protected-mode", "no", "--appendonly", t.Settings["appendonly"], "--appendfsync", policy}}
+	for _, flag := range t.Flags {
+		if name, value, has := strings.Cut(flag, "="); has && matches(`^--\S+$`, name) { // Redis does not know this form
+			flag = name + " " + cmp.Or(value, `""`)
+		}
+		r.Command = append(r.Command, flag)
+	}
+	if isBitnami(t.Image) || strings.Contains(t.Image, "redis-stack") { // their entry points take no flags
+		r.Entrypoint = []string{cmp.Or(find(`(valkey)`, t.Image), "redis") + "-server"}
+	}
+	return r, nil
+}

@@ -1,0 +1,180 @@
+package images
+
+import (
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// This file reads command lines, shell scripts and simple configuration files. It skips what it
+// does not understand.
+
+var (
+	shellToken = regexp.MustCompile(`(?s)#[^\n]*|[;&|\n]|(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|\$\([^)]*\)|[^\s;&|'"\\])+`)
+	wordPart   = regexp.MustCompile(`(?s)'[^']*'|"(?:\\.|[^"\\])*"|\\.|(?:\$\([^)]*\)|[^'"\\])+`)
+	catCall    = regexp.MustCompile(`\$\((?:cat |<) *([^\s)]+)\)`)
+	shellName  = regexp.MustCompile(`^(ba|a|da|z)?sh$`)
+	scriptFlag = regexp.MustCompile(`^-[a-z]*c[a-z]*$`)
+	// wrapper matches a word that only starts the rest of its command line.
+	wrapper = regexp.MustCompile(`^(\w+=.*|--|then|else|do|exec|(.*/)?(env|nohup|tini|dumb-init|(ba|a|da)?sh|(docker-)?entrypoint(\.sh)?)|)$`)
+)
+
+// split returns the commands of a shell script, with the container's variables in place.
+func (c Container) split(script string) (commands [][]string) {
+	var words []string
+	for _, token := range append(shellToken.FindAllString(strings.ReplaceAll(script, "\\\n", " "), -1), ";") {
+		if !strings.ContainsAny(token[:1], "#;&|\n") {
+			words = append(words, wordPart.ReplaceAllStringFunc(token, c.expand))
+		} else if words != nil {
+			commands, words = append(commands, words), nil
+		}
+	}
+	return commands
+}
+
+// expand returns the value of a match of wordPart.
+func (c Container) expand(part string) string {
+	switch part[0] {
+	case '\\':
+		return part[1:]
+	case '\'':
+		return unquote(part)
+	}
+	text := os.Expand(strings.ReplaceAll(unquote(part), `\"`, `"`), func(reference string) string {
+		name, rest, _ := strings.Cut(reference, ":")
+		if fallback, has := strings.CutPrefix(rest, "-"); has && c.Env[name] == "" {
+			return fallback
+		}
+		return c.Env[name]
+	})
+	return catCall.ReplaceAllStringFunc(text, func(call string) string {
+		return strings.TrimSpace(c.file(catCall.FindStringSubmatch(call)[1]).Text)
+	})
+}
+
+func unquote(s string) string {
+	if len(s) > 1 && (s[0] == '"' || s[0] == '\'') && s[len(s)-1] == s[0] {
+		return s[1 : len(s)-1]
+	}
+	return s
+}
+
+// commands lists what the container runs, without wrappers, and with the commands of a script in
+// place of its call. An empty command stands for the image's own.
+func (c Container) commands() (list [][]string) {
+	scripts := 16 // the most that are read, because they may call each other
+	var add func(words []string)
+	add = func(words []string) {
+		for ; len(words) > 0; words = words[1:] {
+			program, script := path.Base(words[0]), ""
+			if i := slices.IndexFunc(words, scriptFlag.MatchString); shellName.MatchString(program) && i > 0 && i+1 < len(words) {
+				script = words[i+1]
+			} else if strings.HasSuffix(program, ".sh") {
+				script = strings.ReplaceAll(c.file(words[0]).Text, `"$@"`, strings.Join(words[1:], " "))
+			}
+			if script != "" && scripts > 0 && len(script) < 1<<16 {
+				scripts--
+				for _, inner := range c.split(script) {
+					if len(inner) > 1 || !wrapper.MatchString(inner[0]) || matches(`entrypoint|^[^=]*sh$`, inner[0]) {
+						add(inner)
+					}
+				}
+				return
+			}
+			if (program == "gosu" || program == "su-exec") && len(words) > 1 {
+				words = words[1:]
+			} else if !wrapper.MatchString(words[0]) || len(words) == 1 && shellName.MatchString(program) {
+				break
+			}
+		}
+		list = append(list, words)
+	}
+	add(c.Command)
+	return list
+}
+
+// script returns the container's commands, one on each line.
+func (c Container) script() (text string) {
+	for _, words := range c.commands() {
+		text += strings.Join(words, " ") + "\n"
+	}
+	return text
+}
+
+// options holds the values of each flag or key, in their order.
+type options map[string][]string
+
+func (o options) add(name, value string) { o[name] = append(o[name], value) }
+
+// get returns the last value of the first name that has one.
+func (o options) get(names ...string) string {
+	for _, name := range names {
+		if values := o[name]; len(values) > 0 {
+			return values[len(values)-1]
+		}
+	}
+	return ""
+}
+
+// addFlags reads -name, --name=value and --name value. A flag without a value is "true".
+func (o options) addFlags(args []string) options {
+	for i, arg := range args {
+		name := strings.TrimLeft(arg, "-")
+		switch end := strings.IndexAny(name, "= "); {
+		case name == arg:
+		case end >= 0:
+			o.add(name[:end], strings.TrimSpace(name[end+1:]))
+		case i+1 < len(args) && !strings.HasPrefix(args[i+1], "-"):
+			o.add(name, args[i+1])
+		default:
+			o.add(name, "true")
+		}
+	}
+	return o
+}
+
+var settingLine = regexp.MustCompile(`(?m)^[ \t]*(\w[\w.-]*)(?:[ \t]*[=:]|[ \t])(.*)`)
+
+// addLines reads lines of the forms "key value", "key = value" and "key: value".
+func (o options) addLines(text string) options {
+	for _, m := range settingLine.FindAllStringSubmatch(strings.ReplaceAll(text, "\\\n", " "), -1) {
+		o.add(m[1], unquote(strings.TrimSpace(m[2])))
+	}
+	return o
+}
+
+// addVariables reads the variables with a prefix, as keys in lower case with separator for "_".
+func (o options) addVariables(env map[string]string, prefix, separator string) {
+	for name, value := range env {
+		if key, has := strings.CutPrefix(name, prefix); has && value != "" {
+			o.add(strings.NewReplacer("___", "-", "__", "_", "_", separator).Replace(strings.ToLower(key)), unquote(strings.TrimSpace(value)))
+		}
+	}
+}
+
+// items splits a list at commas and white space.
+func items(list string) []string { return strings.Fields(strings.ReplaceAll(list, ",", " ")) }
+
+// find returns the first group of the first match of a regular expression, or "".
+func find(pattern, text string) string {
+	if m := compiled(pattern).FindStringSubmatch(text); m != nil {
+		return m[1]
+	}
+	return ""
+}
+
+func matches(pattern, text string) bool { return compiled(pattern).MatchString(text) }
+
+// patterns holds the compiled regular expressions, because most are applied to every container.
+var patterns sync.Map
+
+func compiled(pattern string) *regexp.Regexp {
+	r, known := patterns.Load(pattern)
+	if !known {
+		r, _ = patterns.LoadOrStore(pattern, regexp.MustCompile(pattern))
+	}
+	return r.(*regexp.Regexp)
+}
