@@ -140,6 +140,7 @@ func (d *Draft) applicationPart(kind target.Kind) string {
 #     command: %s
 #   guarantee: at-least-once   # or exactly-once
 # faults: standard
-`, scalar(store.Service), list(store.listing))
+# phases: {recovery: %s}   # the time that a broker may take to restart
+`, scalar(store.Service), list(store.listing), d.chosen.Recovery)
 	return b.String()
 }
