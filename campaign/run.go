@@ -113,7 +113,7 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 	run := reports.Run{
 		ID: filepath.Base(o.Dir), Scenario: plan.Scenario, Seed: plan.Seed, PlanHash: plan.Hash(),
 		World: o.World, Noise: o.Noise, Command: o.Command, Settings: o.Lineage.Settings, Shrunk: o.Lineage.Shrunk,
-		Started: began.UTC().Format(time.RFC3339), Omissions: plan.Omissions, Subject: subjectOfRun(plan, o),
+		Started: began.UTC().Format(time.RFC3339), Omissions: plan.Omissions, Subject: subjectOfRun(ctx, plan, o),
 		BuiltinApplication: plan.Workload.Application != nil && plan.Workload.Application.Builtin != "",
 	}
 	how, err := runners[o.World](ctx, plan, o, check) // plan.RunsIn refused an unknown world

@@ -1,6 +1,7 @@
 package campaign
 
 import (
+	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"strings"
 
 	"pestle/campaign/internal/programs"
+	"pestle/compose"
 	"pestle/faults"
 	"pestle/internal/worlds"
 	"pestle/reports"
@@ -50,11 +52,12 @@ func SubjectOf(plan scenarios.Plan, world string, otherSeeds ...scenarios.Plan) 
 }
 
 // subjectOfRun returns the subject of a run that is about to start.
-func subjectOfRun(plan scenarios.Plan, o Options) *subject.Subject {
+func subjectOfRun(ctx context.Context, plan scenarios.Plan, o Options) *subject.Subject {
 	if o.Replay != "" { // the files come from that run's image
 		earlier, _ := reports.ReadVerdict(o.Replay) // without a verdict, the subject is not known
 		return earlier.Subject
 	}
+	_ = compose.PullImages(ctx, plan, o.Line) // the run tries again, and reports the error
 	s := SubjectOf(plan, o.World)
 	s.Label = o.Subject
 	return &s

@@ -77,6 +77,9 @@ var ErrScenarios = errors.New("these scenarios cannot be run")
 // Cancelling ctx is not an error; it marks the campaign as
 // interrupted.
 func Run(ctx context.Context, o Options) (c result.Campaign, err error) {
+	if err := pullImages(ctx, o); err != nil {
+		return c, err
+	}
 	f, err := newFleet(o)
 	if err != nil {
 		return c, err

@@ -1,12 +1,14 @@
 package fleet
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"slices"
 
 	"pestle/campaign"
 	"pestle/campaign/result"
+	"pestle/compose"
 	"pestle/internal/worlds"
 	"pestle/reports/subject"
 	"pestle/scenarios"
@@ -140,4 +142,23 @@ func (f *fleet) subjectNotes() (notes []string) {
 		}
 	}
 	return notes
+}
+
+// pullImages gets the missing images before the subjects are recorded, which would otherwise lack
+// their ids. It leaves the errors of a scenario to the preflight.
+func pullImages(ctx context.Context, o Options) error {
+	for _, s := range o.Scenarios {
+		if !worlds.Has(s.World, worlds.Images) || o.Merged {
+			continue
+		}
+		scenario, err := scenarios.ParseWithSystem(s.File, []byte(s.Text), o.Settings, s.System)
+		if err != nil {
+			continue
+		}
+		plan, _ := scenarios.Expand(scenario.In(s.World), o.From) // the zero plan has no images
+		if err := compose.PullImages(ctx, plan, nil); err != nil {
+			return err
+		}
+	}
+	return nil
 }
