@@ -19,6 +19,7 @@ import (
 	"pestle/internal/worlds"
 	"pestle/reports"
 	"pestle/reports/page"
+	machine "pestle/run"
 	"pestle/scenarios"
 )
 
@@ -99,7 +100,8 @@ func checkRun(path string) (Inspection, error) {
 // requireAllStreams returns an error if a finished run lacks the history file of any
 // process. Checking an incomplete history would blame the target for the missing events.
 func requireAllStreams(dir string, plan scenarios.Plan, run reports.Run) error {
-	if !run.Partial && run.HarnessError == "" {
+	early := slices.ContainsFunc(run.LeftOut, func(why string) bool { return strings.HasPrefix(why, machine.EndedEarly) })
+	if !run.Partial && !early && run.HarnessError == "" {
 		for _, name := range scenarios.Streams(plan) {
 			path := rundir.History(dir, name)
 			if _, err := os.Stat(path); err != nil {

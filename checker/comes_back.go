@@ -24,7 +24,7 @@ func declareComesBack() declaration {
 			Slug: ComesBack, Class: Liveness,
 			Statement:  "a broker does not crash or exit on its own, and is ready within the recovery bound after a restart",
 			Needs:      "a fault must stop a broker, and that broker must become ready again",
-			Exemptions: "a crash is never allowed; a broker may exit gracefully after a disk fault or damage to stored data, and its bound starts anew if another fault hits it during the restart",
+			Exemptions: "a crash is never allowed, and damaged data does not justify a hang; a broker may exit gracefully or refuse to serve after a disk fault or damage to stored data, and its bound starts anew if another fault hits it during the restart",
 		},
 		causes: []Cause{
 			{ComesBack, causeBrokerAbsent, "ad84611b", nil, "a broker did not become ready or did not join its cluster"},
@@ -227,6 +227,9 @@ func (p *comesBack) failed(broker int, e *history.Event) {
 		code, what, of = causeBrokerAbsent, "was absent", anyDisruption&^(gone|lost)|damagedBroker
 	}
 	b := p.of(broker)
+	if p.hangs(b, e) {
+		what, of = "had neither exited nor answered", of&^damagedBroker
+	}
 	if by := p.onBrokers.since(broker, e.T-failoverLag, of) | p.hinderedStart(broker, e); by != 0 {
 		p.excuse(by.when(!b.down || e.What == history.NoteAbsent)) // A broker that fails to start again and again is down only once.
 		return
@@ -250,12 +253,20 @@ func (p *comesBack) failed(broker int, e *history.Event) {
 			d.allowed = min(d.allowed, p.cfg.Recovery)
 		}
 	}
-	if b.overdue != nil { // This violation reports the same absence.
-		b.overdue = nil
+	if b.overdue != nil { // This violation reports the same absence, which was proven at the deadline.
+		v.T, b.overdue = b.overdue("").T, nil
 		p.add(v)
 		return
 	}
 	p.unmet(&p.findings, d, always(v), p.excuseWithDoubt)
+}
+
+// hangs reports whether the harness gives up a restarted broker that has neither exited nor
+// responded. Damaged data is no reason for that. If too many others are down, the broker may only be
+// waiting for them.
+func (p *comesBack) hangs(b *brokerRecovery, e *history.Event) bool {
+	waits := p.halfDown() && slices.ContainsFunc(p.brokers, func(o brokerRecovery) bool { return o.down && o.name != b.name })
+	return e.What == history.NoteAbsent && b.since > 0 && !waits && !strings.HasPrefix(e.Text, history.AbsentButResponds) && p.onBrokers.active(p.run.brokers.of(b.name), damagedBroker) != 0
 }
 
 // hinderedStart returns the disk or network faults during an attempt to start a broker, which

@@ -1,6 +1,10 @@
 package checker
 
-import "testing"
+import (
+	"testing"
+
+	"pestle/history"
+)
 
 // A broker that cannot start under a disk or network fault is judged only after the heal.
 func TestAFailedStartUnderAFault(t *testing.T) {
@@ -23,6 +27,30 @@ func TestAFailedStartUnderAFault(t *testing.T) {
 			"+ 50 h fault "+row.kind+" broker-1 effective 1", "+ 3000 h fault "+row.kind+" broker-1 ended 1",
 			"+ 100 h fault kill broker-1 effective 2", "+ 1000 h restarted broker-1", "+ 1004 h fault kill broker-1 ended 2")...).events(t))
 		if p := v.property(t, ComesBack); p.Total != row.want {
+			t.Errorf("%s: %v", name, p.Violations)
+		}
+	}
+}
+
+func TestDamageExcusesARefusalButNoHang(t *testing.T) {
+	const damaged script = `
+		0 h ready broker-1
+		100 h fault file-damage broker-1 effective 1
+		200 h restarted broker-1
+		201 h fault file-damage broker-1 ended 1
+		120000 h absent broker-1`
+	for name, c := range map[string]struct {
+		edits []string
+		text  string
+		want  int64
+	}{
+		"it hangs":    {want: 1},
+		"it exits":    {edits: []string{"+ 300 h exited broker-1"}},
+		"it responds": {text: history.AbsentButResponds},
+	} {
+		events := damaged.edit(t, c.edits...).events(t)
+		events[len(events)-1].Text = c.text
+		if p := verdictOf(t, testConfig(), events).property(t, ComesBack); p.Total != c.want {
 			t.Errorf("%s: %v", name, p.Violations)
 		}
 	}

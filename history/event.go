@@ -98,6 +98,10 @@ func IsAbort(text string) bool {
 // recognized the idempotency key of an earlier send.
 const AckDuplicate = "duplicate"
 
+// AbsentButResponds starts the Text of a NoteAbsent if the broker answers requests, although it does
+// not call itself ready. Any other broker that runs and does not become ready hangs.
+const AbsentButResponds = "it responds, but "
+
 // NoteFinishConfirmed is the Event.What of a consumer's note that the target has confirmed the
 // finish of message ID at Pos on Channel, and promises that the finish is durable.
 const NoteFinishConfirmed = "finish-confirmed"

@@ -41,14 +41,19 @@ func describeCause(slug string, v checker.Violation) string {
 
 // describeFailures lists the required properties that failed and their violation counts.
 func describeFailures(v checker.Verdict) string {
-	var parts []string
+	var parts, consequences []string
 	for _, p := range v.Properties {
-		if p.Status == checker.Fail && p.Required {
+		if isConsequence(v, p) {
+			consequences = append(consequences, p.Slug)
+		} else if p.Status == checker.Fail && p.Required {
 			parts = append(parts, p.Slug+", "+format.Counted(p.Total, "time"))
 		}
 	}
 	if len(parts) == 0 {
 		return "violated: a required property"
+	}
+	if len(consequences) > 0 {
+		parts = append(parts, "and probably as a consequence, "+strings.Join(consequences, ", "))
 	}
 	return "violated: " + strings.Join(parts, "; ")
 }

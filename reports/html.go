@@ -139,7 +139,7 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 	} else if story, ok := NewStory(run, verdict, events); ok {
 		v.Picture = newPicture(story, nil)
 	}
-	for _, p := range verdict.Properties {
+	for _, p := range causesFirst(verdict) {
 		if one := viewProperty(p, anchors[p.Slug]); p.Status == checker.NotApplicable {
 			v.NotApplicable = append(v.NotApplicable, one)
 		} else {

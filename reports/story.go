@@ -84,7 +84,7 @@ func Subject(verdict checker.Verdict) (slug string, first checker.Violation, ok 
 		return checker.NoDataLoss, v, true
 	}
 	least := 0
-	for _, p := range verdict.Properties {
+	for _, p := range causesFirst(verdict) {
 		weight := 1
 		if p.Slug == checker.NoDataLoss {
 			weight = 0

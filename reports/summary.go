@@ -176,7 +176,7 @@ func (s *summary) header() string {
 // shownProperties returns the properties that the summary lists. A violated property is
 // always among them.
 func (s *summary) shownProperties() (shown []checker.Property) {
-	for _, p := range s.verdict.Properties {
+	for _, p := range causesFirst(s.verdict) {
 		if s.Verbose || p.Status == checker.Fail || p.Required && p.Status != checker.NotApplicable {
 			shown = append(shown, p)
 		}
@@ -269,12 +269,15 @@ func (s *summary) violations() string {
 		limit = SummaryViolations
 	}
 	var b strings.Builder
-	for _, p := range s.verdict.Properties {
+	for _, p := range causesFirst(s.verdict) {
 		shown := p.Violations[:min(len(p.Violations), limit)]
 		if len(shown) == 0 {
 			continue
 		}
 		fmt.Fprintf(&b, "%s: %s", p.Slug, format.Counted(p.Total, "violation"))
+		if isConsequence(s.verdict, p) {
+			b.WriteString(" (" + consequenceNote + ")")
+		}
 		if p.Total > int64(len(shown)) {
 			b.WriteString(", for example:")
 		}

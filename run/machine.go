@@ -167,6 +167,9 @@ func (m *Machine) Step(now int64, ev Event, fx *Effects) {
 		m.nextStage()
 	}
 	for m.advance(); !m.Over(); m.advance() {
+		if m.endWithoutMajority(); m.Over() {
+			break
+		}
 		s := &m.stages[m.stage]
 		done := s.done()
 		if !done && (s.timeout == 0 || !m.timedOut(m.entered, s.timeout)) {

@@ -17,8 +17,8 @@
 //
 // Misbehaviour of the target is not an error. If a broker panics, exits, never becomes
 // ready or ignores a stop request, the machine writes a note to the history and the run
-// continues to its verdict. A run ends early only if the harness itself fails, or if it has
-// made no progress for several minutes.
+// continues to its verdict. A run ends early only if the harness itself fails, if no majority of
+// the brokers is left, or if it has made no progress for several minutes.
 //
 //det:ring0
 package run

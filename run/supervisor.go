@@ -26,6 +26,7 @@ type process struct {
 
 	// The remaining fields describe brokers.
 	member      bool   // in the cluster; false for a new broker that has not joined and for a replaced or wiped one
+	givenUp     bool   // the run no longer waits for the broker to come back
 	caughtUp    bool   // the broker was wiped, and an audit has since found its replicas up to date
 	diskDamaged bool   // the disk may have lost acknowledged data, so the broker may exclude itself from the cluster
 	retired     bool   // the process will not be started again
@@ -206,10 +207,10 @@ func (m *Machine) exited(p *process, how End, words string) {
 	}
 }
 
-// leaveOut abandons a broker that does not come back. The run continues without it.
+// leaveOut abandons a broker that does not come back. The run continues if a majority is left.
 func (m *Machine) leaveOut(p *process, why string) {
 	m.note(history.NoteAbsent, p, why)
-	p.retired, p.member, p.replaces, m.abandoned = true, false, "", true
+	p.retired, p.givenUp, p.member, p.replaces, m.abandoned = true, true, false, "", true
 }
 
 // stopTimedOut records that a broker has not shut down in time. That is a failure if the broker

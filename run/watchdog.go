@@ -55,11 +55,40 @@ func (m *Machine) endIfStuck() {
 	if m.Over() || m.stages[m.stage].timeout > 0 || !m.timedOut(w.since, stuckWithin+w.longest) {
 		return
 	}
-	m.leftOut = append(m.leftOut, fmt.Sprintf("the run was ended in the %s phase, after it had waited %d s for %s", m.phase, (m.activeTime()-w.since)/second, m.awaited()))
+	m.closeWindow()
+	m.endEarly(fmt.Sprintf("after it had waited %d s for %s", (m.activeTime()-w.since)/second, m.awaited()))
+}
+
+// endWithoutMajority ends a run that has given up so many brokers that the others cannot serve.
+// Whatever failed from then on would only be a consequence. A pair of brokers is no quorum, but
+// a primary with its replica or two independent brokers, so one of them is enough.
+func (m *Machine) endWithoutMajority() {
+	if !m.abandoned || m.phase == history.PhaseVerify {
+		return
+	}
+	var gone []string
+	left := 0
+	for _, p := range m.processes {
+		if p.voter && p.givenUp {
+			gone = append(gone, p.Name)
+		} else if p.voter {
+			left++
+		}
+	}
+	if len(gone) > left || len(gone) == left && left > 1 {
+		m.endEarly("because no majority was left without " + strings.Join(gone, " and "))
+	}
+}
+
+// EndedEarly starts the clause of Machine.LeftOut for a run that skipped its last phases.
+const EndedEarly = "the run was ended"
+
+// endEarly skips the remaining phases for a reason, given as a clause.
+func (m *Machine) endEarly(why string) {
+	m.leftOut = append(m.leftOut, fmt.Sprintf("%s in the %s phase, %s", EndedEarly, m.phase, why))
 	if m.admin.enabled {
 		m.do(Effect{Kind: Abandon})
 	}
-	m.closeWindow()
 	m.stage = len(m.stages)
 	m.do(Effect{Kind: Done})
 }

@@ -67,3 +67,15 @@ func TestALongFaultIsNotMistakenForAStuckRun(t *testing.T) {
 	}
 	play(t, m, []script{{601_000, "-", "restarted broker-1, start broker-1, kill ended of broker-1"}})
 }
+
+func TestARunEndsWhenNoMajorityIsLeft(t *testing.T) {
+	m := booted(t, planOf())
+	for i, broker := range []string{"broker-1", "broker-2"} {
+		m.Step(m.now, Event{Kind: Exited, Process: broker, End: Crashed}, &Effects{})
+		m.Step(m.now+maxRestart, Event{}, &Effects{})
+		m.Step(m.now, Event{Kind: Overdue, Process: broker}, &Effects{})
+		if m.Over() != (i == 1) || len(m.LeftOut()) != i {
+			t.Errorf("without %s: over %v, left out %q", broker, m.Over(), m.LeftOut())
+		}
+	}
+}

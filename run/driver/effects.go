@@ -42,8 +42,7 @@ func (l *runner) execute(e *run.Effect) {
 			l.advanceValues(e.Line.What)
 		}
 		if e.Line.Ev == history.Note && e.Line.What == history.NoteAbsent {
-			words, _ := l.Host.LastWords(e.Line.Target)
-			e.Line.Text += "; its log ends: " + words
+			e.Line.Text = l.describeAbsence(e.Line)
 		}
 		if e.Line.What == history.NoteAppStalled {
 			l.noteLogTails(e.Line.Target)

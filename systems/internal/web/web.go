@@ -55,6 +55,9 @@ func clientOf(client *http.Client, n systems.Node) brokerapi.Client {
 }
 
 func call(ctx context.Context, client *http.Client, method string, n systems.Node, path string, query map[string]string, out any) error {
+	if direct.IsPatient(ctx) {
+		client = patient
+	}
 	if n.Call == "" {
 		return fmt.Errorf("%w: target.running gives no http address for %s", errors.ErrUnsupported, n.Name)
 	}
