@@ -170,12 +170,13 @@ func checkFile(path string) (Inspection, error) {
 // consumers and producers named in the history, and assumes at-least-once delivery and
 // publish order per partition.
 func inferConfig(walk func(func(*history.Event) error) error) (checker.Config, error) {
-	g := configInference{firstStart: map[string]int64{}, away: map[string]int64{}, config: checker.Config{
+	g := configInference{firstStart: map[string]int64{}, away: map[string]int64{}, readers: map[[3]string]string{}, unordered: map[string]bool{}, config: checker.Config{
 		AtomicBatches: true, BatchesByTime: true, UniquePositions: true, HiddenFaults: true,
 		Order: checker.OrderPartition, Recovery: 5_000_000_000, Memory: moreMemory(scenarios.Plan{}), Storage: moreStorage(scenarios.Plan{}), // defaults, since there is no plan
 	}}
 	err := walk(func(e *history.Event) error {
 		g.observe(e)
+		g.observeReading(e)
 		return nil
 	})
 	if g.transactions && !g.config.BatchesByTime { // a transaction is atomic even if it spans partitions
@@ -194,6 +195,7 @@ func inferConfig(walk func(func(*history.Event) error) error) (checker.Config, e
 		g.stream(m.Topic, m.Channel, "", m.Since)
 	}
 	for i := range g.config.Streams {
+		g.config.Streams[i].Sequential = len(g.readers) > 0 && !g.queue && !g.unordered[g.config.Streams[i].Channel]
 		for _, name := range g.config.Streams[i].Consumers {
 			g.config.Streams[i].Away = max(g.config.Streams[i].Away, g.away[name])
 		}
@@ -209,7 +211,11 @@ type configInference struct {
 	silent     []string         // consumers that have started but whose channel is not yet known
 	away       map[string]int64 // longest deliberate pause of each consumer, in ns
 
-	transactions bool // some send was an aborted transaction
+	transactions bool // some send was a transaction
+
+	readers   map[[3]string]string // latest consumer by topic, channel and partition
+	unordered map[string]bool      // channels that report their assignments, or share a partition between consumers
+	queue     bool                 // the target defers or redelivers single messages, or the history does not say
 
 	mentioned []checker.Stream // topics and channels that are named in the history's note events
 }
@@ -225,7 +231,7 @@ func (g *configInference) observe(e *history.Event) {
 		if g.topic == "" {
 			g.topic = e.Topic
 		}
-	case e.Ev == history.Fail && history.IsAbort(e.Text):
+	case e.Ev == history.Fail && history.IsAbort(e.Text), e.What == history.NoteCommitting, e.What == history.NoteTransactionRead:
 		g.transactions = true
 	case e.Ev == history.Note && history.IsSideNote(e.What): // a side topic's channels are not the main workload's
 	case e.Ev == history.Fault && e.Edge == history.EdgeEffective:
@@ -250,6 +256,22 @@ func (g *configInference) observe(e *history.Event) {
 		if !slices.ContainsFunc(g.mentioned, func(s checker.Stream) bool { return s.Topic == e.Topic && s.Channel == e.Channel }) {
 			g.mentioned = append(g.mentioned, checker.Stream{Topic: e.Topic, Channel: e.Channel, Since: g.creationTime(e.T)})
 		}
+	}
+}
+
+// observeReading collects the evidence against checker.Stream.Sequential.
+func (g *configInference) observeReading(e *history.Event) {
+	switch partition, _, isLog := strings.Cut(e.Pos, "/"); {
+	case e.Ev == history.Attempt && e.Defer > 0, e.Ev == history.Consume && e.Attempts != 1:
+		g.queue = true
+	case e.What == history.NoteAssigned:
+		g.unordered[e.Channel] = true
+	case e.Ev == history.Consume && isLog:
+		key := [3]string{e.Topic, e.Channel, partition}
+		if cmp.Or(g.readers[key], e.Src) != e.Src {
+			g.unordered[e.Channel] = true
+		}
+		g.readers[key] = e.Src
 	}
 }
 

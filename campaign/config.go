@@ -106,6 +106,7 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 		// themselves still count.
 		c.Required = slices.DeleteFunc(slices.Clone(c.Required), func(slug string) bool { return slug == checker.Invariants })
 	}
+	c.HiddenRetries = load.Client != "" || plan.HasClientProgram()
 	if load.Client != "" {
 		c.Unpromised[checker.FlowControl] = load.Client + " does not report how many messages it has in flight"
 	}

@@ -1,7 +1,9 @@
 package checker
 
 import (
+	"cmp"
 	"slices"
+	"sort"
 
 	"pestle/history"
 )
@@ -15,13 +17,13 @@ func declareAckPositionOrder() declaration {
 	return declaration{
 		Entry: Entry{
 			Slug: AckPositionOrder, Class: Safety,
-			Statement:  "within one partition, a message that a producer sends after an ack gets a higher offset than the acked message",
+			Statement:  "within one partition, a message that a producer sends after an ack gets a higher offset than the acked message, and the messages of a transaction keep their order",
 			Needs:      "a producer must send a message after an earlier ack, and get an ack with an offset for it",
 			Exemptions: "none",
-			Headline:   "Message {id} got a lower offset than a message that was acknowledged before it was sent",
+			Headline:   "Message {id} was stored in another order than it was sent",
 		},
 		causes: []Cause{
-			{AckPositionOrder, causeStoredOutOfOrder, "e3c5c982", nil, "message stored at a lower offset than one that was acked earlier"},
+			{AckPositionOrder, causeStoredOutOfOrder, "e3c5c982", nil, "message stored at a lower offset than one that had to precede it"},
 		},
 		counters: []Counter{
 			{AckPositionOrder, "acks-compared", "acks with one before them", "acks compared with an earlier ack", "ack compared with an earlier ack"},
@@ -32,7 +34,7 @@ func declareAckPositionOrder() declaration {
 // ackPositionOrder checks that a message which a producer sends after receiving an ack gets
 // a higher offset than the acked message, within one partition.
 //
-// Each ack is compared with all acks that the producer had received when the send started.
+// Each copy is compared with all acks that the producer had received when the send started.
 // Only the last rememberedAcks are sure to be kept, and a send older than the kept acks is
 // not checked.
 type ackPositionOrder struct {
@@ -50,29 +52,65 @@ type ackedPlace struct {
 
 const rememberedAcks = 1024
 
-// acked checks that an ack's offset is above those that the producer had already received
-// when it sent the message. The sent argument is the earliest time at which the message can
-// have been stored.
-func (p *ackPositionOrder) acked(by *producer, place place, sent int64, e *history.Event) {
+// sighted checks that a new copy's offset is above those that the producer had already received
+// when it sent the message, and remembers the offset of an ack.
+func (p *ackPositionOrder) sighted(m *message, place place, from source, isNew bool, e *history.Event) {
+	var acks []ackedPlace
+	if m.producer.index < len(p.producers) {
+		acks = p.producers[m.producer.index][place.index]
+	}
+	sent := m.firstUnrefusedTry() // A target that deduplicates may ack with the offset of an earlier send.
+	before := sort.Search(len(acks), func(i int) bool { return acks[i].at >= sent })
+	switch {
+	case !isNew:
+	case before > 0 && acks[before-1].highest >= place.offset:
+		p.add(newViolation(e, causeStoredOutOfOrder,
+			"%s, sent at %s, was stored at partition/offset %s, although offset %s/%d had already been acked at %s",
+			e.ID, p.at(sent), place, place.name, acks[before-1].highest, p.at(acks[before-1].at)))
+	case len(m.tries)-m.failed == 1: // Otherwise the copy's batch is unknown.
+		p.checkBatch(m, place, e)
+	}
+	if from == fromAck {
+		p.checked += int64(min(before, 1))
+		p.remember(m.producer, acks, place)
+	}
+}
+
+// batchOffsets lists the known offsets of an atomic batch, by partition and then in the order of
+// their sends.
+type batchOffsets []batchOffset
+
+type batchOffset struct {
+	place
+	counter uint64
+}
+
+// checkBatch checks that a copy lies between its neighbours in the batch that stored it.
+func (p *ackPositionOrder) checkBatch(m *message, place place, e *history.Event) {
+	batch := m.tries[slices.IndexFunc(m.tries, func(t try) bool { return t.outcome != failed })].batch
+	if batch == nil {
+		return
+	}
+	own := batchOffset{place, m.counter}
+	i, _ := slices.BinarySearchFunc(*batch, own, func(a, b batchOffset) int {
+		return cmp.Or(cmp.Compare(a.index, b.index), cmp.Compare(a.counter, b.counter))
+	})
+	for _, other := range (*batch)[max(0, i-1):min(i+1, len(*batch))] {
+		if other.log == own.log && cmp.Compare(other.counter, own.counter)*cmp.Compare(other.offset, own.offset) < 0 {
+			p.add(newViolation(e, causeStoredOutOfOrder, "%s was stored at %s and %s at %s, although one transaction sent them in the opposite order (detected at %s)",
+				e.ID, place, messageID{m.producer, other.counter}, other.place, p.at(e.T)))
+			return
+		}
+	}
+	*batch = slices.Insert(*batch, i, own)
+}
+
+// remember adds an offset to a producer's recent acks in its partition.
+func (p *ackPositionOrder) remember(by *producer, acks []ackedPlace, place place) {
 	for len(p.producers) <= by.index {
 		p.producers = append(p.producers, map[int][]ackedPlace{})
 	}
-	acks := p.producers[by.index][place.index]
-	before, _ := slices.BinarySearchFunc(acks, sent, func(a ackedPlace, t int64) int {
-		if a.at < t {
-			return -1
-		}
-		return 1
-	})
 	highest := place.offset
-	if before > 0 {
-		p.checked++
-		if last := acks[before-1]; last.highest >= place.offset {
-			p.add(newViolation(e, causeStoredOutOfOrder,
-				"%s, sent at %s, was acked with partition/offset %s, although offset %s/%d had already been acked at %s",
-				e.ID, p.at(sent), place, place.name, last.highest, p.at(last.at)))
-		}
-	}
 	if len(acks) > 0 {
 		highest = max(highest, acks[len(acks)-1].highest)
 	}

@@ -55,7 +55,7 @@ type input struct {
 	goneAt           int64  // Since when an effect has been missing from the listings; 0 if none has.
 	handledAt        int64
 	againFrom        string // A clause with the position and broker of its second effect, if a topic gave it one.
-	copies           int32  // Sends that were not refused.
+	copies           int32  // Sends that were neither refused nor acked as duplicates.
 	effects          int32
 	delivered        bool // One of Pestle's own consumers received it.
 	unplaced         bool // A repeated effect was read from a topic without a position.
@@ -73,6 +73,9 @@ func (a *application) observe(r *run, e *history.Event) error {
 		return nil
 	}
 	in := a.byID[e.ID]
+	if e.Ev == history.Ack && e.What == history.AckDuplicate && in != nil && in.copies > 1 && !r.cfg.HiddenRetries {
+		in.copies--
+	}
 	switch {
 	case e.Ev == history.Note:
 		a.note(in, e)

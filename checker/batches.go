@@ -25,7 +25,8 @@ type request struct {
 	first  uint64 // Sequence number of the request's first message; last is that of its latest.
 	last   uint64
 
-	ackedAt int64 // Time of this producer's latest ack.
+	offsets *batchOffsets // nil unless the request is a numbered, atomic batch.
+	ackedAt int64         // Time of this producer's latest ack.
 }
 
 // joinBatch records the batch in which m is being sent. A message that is retried in a
@@ -41,6 +42,9 @@ func (r *run) joinBatch(m *message, e *history.Event) {
 	}
 	if !same {
 		q.number, q.at, q.topic, q.first = e.Batch, e.T, m.topic, m.counter
+		if q.offsets = nil; e.Batch != 0 {
+			q.offsets = &batchOffsets{}
+		}
 	}
 	q.last = m.counter
 	place := uint32(m.counter-q.first) + 1

@@ -24,6 +24,10 @@ type Stream struct {
 	Late      bool     // The consumers start after the topic has messages; no delivery is expected until then.
 	Ephemeral bool     // The channel and its messages are deleted when its last consumer disconnects.
 	Since     int64    // Creation time of the channel, which need not get earlier messages; 0 if it existed from the start.
+
+	// Sequential says that one consumer reads each partition in offset order, although the
+	// history does not record its assignments.
+	Sequential bool
 }
 
 // Config holds the parts of the plan that the checker needs. Times are in nanoseconds.
@@ -57,6 +61,10 @@ type Config struct {
 	// HiddenFaults says that faults may have been injected without being recorded, so a history
 	// without faults is no sign of a run without them.
 	HiddenFaults bool
+
+	// HiddenRetries says that a client library may repeat a send by itself. A send that is acked
+	// as a duplicate may then have stored a copy.
+	HiddenRetries bool
 
 	// AtomicBatches says that a channel receives all messages of one request or none.
 	AtomicBatches bool

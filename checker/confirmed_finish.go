@@ -13,7 +13,7 @@ func declareConfirmedFinish() declaration {
 			Slug: ConfirmedFinish, Class: Safety,
 			Statement:  "once the target has confirmed a finish as durable, no later request for messages returns that message on the channel",
 			Needs:      "the target must confirm a finish, and a fault must take effect afterwards",
-			Exemptions: "damage to the delivering broker's data; in a cluster, also a network fault or pause of that broker, because a former leader may still deliver",
+			Exemptions: "damage to the delivering broker's data; in a cluster, also a network fault or pause that cut that broker off from about the confirmation until the request, because a former leader may still deliver",
 			Headline:   "Message {id} was delivered again after the broker had confirmed its acknowledgement",
 		},
 		causes: []Cause{
@@ -71,10 +71,20 @@ func (p *confirmedFinish) consumed(s *stream, e *history.Event) {
 		return
 	}
 	broker := p.brokers.of(e.Target) // Any broker, if the client cannot tell.
-	formerLeader := p.onBrokers.since(broker, asked-failoverLag, networkFault|processStalled).when(p.clusterSize() > 1)
-	p.addUnless(formerLeader|p.onBrokers.since(broker, at, dataDamaged), newViolation(e, causeRedeliveredAfterConfirmation,
+	p.addUnless(p.formerLeader(broker, at, asked)|p.onBrokers.since(broker, at, dataDamaged), newViolation(e, causeRedeliveredAfterConfirmation,
 		"the finish of %s on %s (position %.80q) was confirmed at %s, but a request that %s made at %s returned the message again",
 		e.ID, s, e.Pos, p.at(at), e.Src, p.at(asked)))
+}
+
+// formerLeader returns the faults because of which a broker may not have known of a confirmation
+// when it was asked for messages. A broker that was undisturbed for longer than a failover takes
+// has learned of it.
+func (p *confirmedFinish) formerLeader(broker int, confirmed, asked int64) (by excuseCause) {
+	for b := 1; b <= len(p.brokers) && p.clusterSize() > 1; b++ {
+		learned, _ := p.unexcusedUntil(confirmed, failoverLag+noticeLag, anyDisruption|cpuStarved, p.onBrokers.of(anyBroker), p.onBrokers.of(b))
+		by |= p.onBrokers.since(b, asked-failoverLag, networkFault|processStalled).when(maybeSameBroker(broker, b) && asked <= learned)
+	}
+	return by
 }
 
 func (p *confirmedFinish) result() rawResult {

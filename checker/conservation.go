@@ -30,7 +30,7 @@ func declareConservation() declaration {
 		},
 		causes: []Cause{
 			{Conservation, causeUnaccounted, "a6c576e5", nil, "acked message neither finished, waiting, dead nor expired"},
-			{Conservation, causeCountedTwice, "8ef24c2d", nil, "message both finished and dead, or dead twice"},
+			{Conservation, causeCountedTwice, "8ef24c2d", nil, "message both finished and dead or expired, or dead twice"},
 			{Conservation, causeStoredTwice, "f93a0e3e", nil, "an idempotent publish or a redrive stored a second copy of a message"},
 			{Conservation, causeSidePhantom, "69a490fd", nil, "delivered or dead message that no producer sent"},
 			{Conservation, causeNeverSettled, "d76004b3", nil, "messages still unfinished long after publishing and faults had stopped"},
@@ -146,9 +146,11 @@ func (p *conservation) counted(ch *sideChannel, e *history.Event) (missed []*sid
 		p.add(newViolation(e, causeNeverSettled, "%s still had %s %s after the last publish and fault", ch, count(int64(e.Size), "unfinished message", "unfinished messages"), duration(e.Defer)))
 	}
 	explained := e.Size
-	if ch.settings[history.SettingTTL] > 0 || ch.topic.name == releasedExpiryTopic {
+	expires := ch.settings[history.SettingTTL] > 0 || ch.topic.name == releasedExpiryTopic
+	if expires {
 		explained += e.Held
 	}
+	p.checkExpired(ch, expires, e)
 	for _, m := range open[:max(0, len(open)-explained)] {
 		if ch.deliveries[m.id] == nil && m.deliveredSomewhere {
 			missed = append(missed, m)
@@ -160,6 +162,31 @@ func (p *conservation) counted(ch *sideChannel, e *history.Event) (missed []*sid
 		p.add(v)
 	}
 	return missed
+}
+
+// checkExpired checks that the target counts no finished message as expired. If messages can
+// expire, a finish that may have been lost or undone does not count.
+func (p *conservation) checkExpired(ch *sideChannel, expires bool, e *history.Event) {
+	if e.Held == 0 || expires && (ch.seeks > 0 || ch.redriven) {
+		return
+	}
+	unfinished, unsure, by := 0, 0, excuseCause(0)
+	for _, m := range ch.topic.messages {
+		d := ch.deliveries[m.id]
+		if d == nil || !d.finished {
+			unfinished++
+			continue
+		}
+		undone := p.uncommitted(d.finishedFrom, d.finishedAt) | p.unrest(d.finishedFrom, e.T, dataDamaged) | d.consumer.during(d.finishedFrom, d.finishedAt+settleTime, lost) |
+			messageTimeout.when(d.finishedAt >= p.earliestTimeout(d.finishedFrom, ch.settings[history.SettingMsgTimeout])) | staleDelivery.when(d.failedAt != 0 || d.finishedFrom != d.consumedAt)
+		if expires && undone != 0 {
+			unsure, by = unsure+1, by|undone
+		}
+	}
+	if e.Held > unfinished {
+		p.addUnless(by.when(e.Held <= unfinished+unsure), newViolation(e, causeCountedTwice,
+			"the target counts %s of %s as expired, but all except %d were finished", count(e.Held, "message", "messages"), ch, unfinished))
+	}
 }
 
 // slowToSettle returns the causes that left a channel too little time to settle before the

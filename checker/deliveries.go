@@ -22,15 +22,15 @@ func (c *Checker) consume(e *history.Event, malformed bool) error {
 	}
 	c.claims.consumed(by, e)
 	c.flow.consumed(by, e)
-	place, isLog := c.placeOf(s.topic, e.Pos)
-	if isLog && (e.Attempts > 0 || malformed) {
-		c.polling.consumed(by, place, e)
+	m := c.lookUpMessage(e.ID)
+	sentHere := m != nil && m.topic == s.topic
+	if place, isLog := c.placeOf(s.topic, e.Pos); isLog && (e.Attempts > 0 || malformed) {
+		c.polling.consumed(s, by, place, sentHere && m.arrivals[s.slot].consumed && !m.arrivals[s.slot].finished, e)
 		c.committing.consumed(s, place)
 	}
-	if isLog && e.ID != "" && !malformed {
-		c.positions.holds(place, e)
+	if !sentHere && e.ID != "" && !malformed {
+		c.positions.stranger(s.topic, e)
 	}
-	m := c.lookUpMessage(e.ID)
 	switch {
 	case m == nil && malformed:
 		c.phantoms.found(causeUnknownDamagedBody, e)
@@ -38,12 +38,6 @@ func (c *Checker) consume(e *history.Event, malformed bool) error {
 	case m == nil:
 		c.phantoms.found(causeNeverSent, e)
 	default:
-		if isLog {
-			c.destination.consumed(m, place, e)
-			place.recordSendTime(m)
-		} else if !malformed && m.topic == s.topic {
-			c.positions.outsideLog(m, e)
-		}
 		c.checkConsume(m, s, by, e, malformed)
 	}
 	return nil
@@ -85,8 +79,10 @@ func (c *Checker) arrive(m *message, s *stream, by *consumer, e *history.Event) 
 		c.recordIdleness(s)
 		c.recoveries.delivered(conn.broker, m.firstAttempt())
 	}
-	isNew, allowed := c.guarantee.appeared(m, position, e)
-	if isNew {
+	c.sight(m, fromRead, e)
+	tracked := slices.Contains(m.positions, position)
+	if !tracked && len(m.positions) < maxPositions {
+		m.positions, tracked = append(m.positions, position), true
 		c.claims.newPosition(m)
 	}
 	if !first {
@@ -97,7 +93,7 @@ func (c *Checker) arrive(m *message, s *stream, by *consumer, e *history.Event) 
 		c.ordering.firstConsume(m, s, by, conn, e)
 		c.recordCatchUp(m, s)
 	}
-	if allowed || len(m.positions) < maxPositions {
+	if tracked {
 		d := m.delivery(position, s.index)
 		c.guarantee.delivered(m, d, s, by, conn, e, !first)
 		if live {
@@ -193,6 +189,9 @@ func (c *Checker) recordResponse(e *history.Event) error {
 	d := m.delivery(position, s.index)
 	if !d.seen(by) && !m.reopened && c.lostLines == 0 {
 		return fmt.Errorf("%s has not consumed this message from position %.80q", e.Src, e.Pos)
+	}
+	if e.Ev == history.Requeue {
+		c.polling.requeued(s, by, e)
 	}
 	if e.Ev != history.Touch {
 		s.worksUntil = min(s.worksUntil, e.T)
@@ -340,7 +339,7 @@ func (c *Checker) reopen(p *producer, counter uint64, t *topic, facts compactMes
 		p.open[counter] = m
 		return m
 	}
-	m.positions = append(m.positions, facts.position)
+	m.positions, m.copies = []uint64{facts.position}, []knownCopy{{position: facts.position, from: fromRead}}
 	for _, s := range t.streams {
 		if facts.missed>>s.slot&1 == 1 {
 			m.arrivals = append(m.arrivals, arrival{notExpected: true})

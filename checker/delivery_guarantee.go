@@ -16,7 +16,7 @@ func declareDeliveryGuarantee() declaration {
 	return declaration{
 		Entry: Entry{
 			Slug: DeliveryGuarantee, Class: Safety,
-			Statement:  "every duplicate is explained by a retry, requeue, timeout or fault, and a refused message is never delivered",
+			Statement:  "every duplicate is explained by a retry, requeue, timeout or fault, and a refused message is never read",
 			Needs:      "the run must deliver a message; with at-least-once delivery, some message must also be retried, redelivered or in flight during a fault; with idempotent delivery, the target must recognize some retry as a duplicate",
 			Exemptions: "a redelivery is allowed if a process, network or clock fault hit the consumer, the delivering broker or their link after the previous delivery; a fault on a follower does not count",
 			Headline:   "Message {id} was delivered more often than any retry, requeue or fault can explain",
@@ -47,8 +47,8 @@ const maxPositions = 64
 // consuming side.
 //
 // Publishing: a message ID occupies at most as many positions as it had tries that were not
-// definitely refused, and only one in at-most-once mode or with idempotency keys. An ID whose
-// tries all failed never appears.
+// definitely refused or acked as duplicates, and only one in at-most-once mode or with
+// idempotency keys. An ID whose tries all failed never appears. See copies.go.
 //
 // Consuming: each redelivery of a position on a channel needs one of these causes, not
 // already used by an earlier redelivery:
@@ -77,64 +77,6 @@ type deliveryGuarantee struct {
 	explained  int64 // Number of duplicates that need no excuse, because of a retry, requeue or timeout.
 	atRisk     int64 // Number of deliveries that a fault or a retry could have duplicated.
 	recognized int64 // Number of acks for which the target had already stored the message.
-}
-
-func (p *deliveryGuarantee) acked(e *history.Event) {
-	if e.What == history.AckDuplicate {
-		p.recognized++
-	}
-}
-
-// appeared checks that m was sent often enough to explain a stored copy at the given
-// position. It reports whether the copy is new and whether it is allowed.
-func (p *deliveryGuarantee) appeared(m *message, position uint64, e *history.Event) (isNew, allowed bool) {
-	if len(m.positions) == 0 {
-		m.firstRead = sighting{at: e.T, consumer: e.Src, broker: e.Target, pos: e.Pos}
-	}
-	if m.everyTryFailed() {
-		p.refusedSeen(m, e)
-	}
-	for _, known := range m.positions {
-		if known == position {
-			return false, true
-		}
-	}
-	most := len(m.tries) - m.failed
-	if p.cfg.AtMostOnce || p.cfg.Idempotent {
-		most = 1
-	}
-	allowed = len(m.positions) < most || m.everyTryFailed()
-	if !allowed {
-		p.tooMany(m, e)
-	} else if len(m.positions) > 0 {
-		p.copies++
-	}
-	if len(m.positions) < maxPositions {
-		m.positions = append(m.positions, position)
-	}
-	return true, allowed
-}
-
-func (p *deliveryGuarantee) tooMany(m *message, e *history.Event) {
-	if p.cfg.Idempotent {
-		p.add(newViolation(e, causeRetryStoredAgain, "%s was stored at a second position (detected at %s), although all its sends had the same idempotency key or sequence number%s", e.ID, p.at(e.T), p.copiesSeen(m, e)))
-		return
-	}
-	p.add(newViolation(e, causeMoreCopiesThanTries,
-		"%s was stored at more than %s (detected at %s), although it had only %s, of which the target refused %d%s",
-		e.ID, count(len(m.positions), "position", "positions"), p.at(e.T), count(len(m.tries), "try", "tries"), m.failed, p.copiesSeen(m, e)))
-}
-
-// failedTry runs when a send of m is refused. A refused send stores nothing, so it rechecks
-// that the other sends explain all stored copies of m.
-func (p *deliveryGuarantee) failedTry(m *message, e *history.Event) {
-	switch {
-	case len(m.positions) == 0:
-	case m.everyTryFailed():
-		p.refusedSeen(m, e)
-	case len(m.positions) == len(m.tries)-m.failed+1:
-		p.tooMany(m, e)
-	}
 }
 
 // delivered checks that a redelivery has a cause. The last argument says whether the

@@ -19,6 +19,7 @@ const (
 	causeValueNotWritten  = "value-not-written"
 	causeValuesDiffer     = "values-differ"
 	causeConditionIgnored = "condition-ignored"
+	causeValueMisplaced   = "value-misplaced"
 	causeStoreStuck       = "store-stuck"
 )
 
@@ -26,9 +27,9 @@ func declareLastValue() declaration {
 	return declaration{
 		Entry: Entry{
 			Slug: LastValue, Class: Safety,
-			Statement:  "at the end of the run, every replica holds the last acked value of each key, and no key whose last acked write deleted it",
+			Statement:  "at the end of the run, every replica holds the last acked value of each key, and no key whose last acked write deleted it; each write has a position of its own, above those that were acked before it began",
 			Needs:      "the plan must have workload.values, a key must be overwritten or deleted, a fault must take effect, and every replica must be read",
-			Exemptions: "a write with an unknown outcome may take effect at any later time, but then on all replicas; damage to a broker's files excuses only that broker's replica",
+			Exemptions: "a write with an unknown outcome may take effect at any later time at which its condition holds, but then on all replicas; damage to a broker's files excuses only that broker's replica",
 			Headline:   "A replica's keys do not match the writes that were acknowledged",
 		},
 		causes: []Cause{
@@ -37,7 +38,8 @@ func declareLastValue() declaration {
 			{LastValue, causeDeletedKeyBack, "7c896ffe", nil, "a replica has a key whose deletion was acked"},
 			{LastValue, causeValueNotWritten, "beddd357", nil, "a replica has a value that was refused or never written"},
 			{LastValue, causeValuesDiffer, "337885a6", nil, "two replicas have different last values of a key"},
-			{LastValue, causeConditionIgnored, "a7feb6fe", nil, "a write with an outdated condition was acked"},
+			{LastValue, causeConditionIgnored, "a7feb6fe", nil, "a write with an outdated condition took effect"},
+			{LastValue, causeValueMisplaced, "38b64581", nil, "the position of a write was reused, went back or changed"},
 			{LastValue, causeStoreStuck, "3514cdae", nil, "a store or replica took no more writes after the faults"},
 		},
 		counters: []Counter{
@@ -56,6 +58,8 @@ func declareLastValue() declaration {
 //   - The result of an earlier write with an unknown outcome, if that was delayed and has a later
 //     position. A compacted deletion has no position, so any such deletion explains a missing key.
 //
+// A write whose condition names a position before the last acked write explains nothing.
+//
 // The replicas must also agree, except on a write that arrived while they were being read. Every
 // write is kept until the end of the run.
 type lastValue struct {
@@ -64,6 +68,9 @@ type lastValue struct {
 	byName map[string]*valueKey
 	keys   []*valueKey                       // In the order of their first mention.
 	found  map[string]map[string]valueRecord // By broker and key, for the replicas that are being read.
+
+	holders map[int64]keyValue // The write that was seen at each position.
+	end     int64              // The position after the highest acked one.
 
 	replicas, replaced, checked int64
 }
@@ -88,6 +95,7 @@ const noPosition = -1
 type valueWrite struct {
 	valueRecord
 	condition int64 // noPosition if the write is unconditional.
+	lowest    int64 // The lowest position that the write can get.
 	ackedAt   int64
 	refused   bool
 }
@@ -111,6 +119,7 @@ func (r valueRecord) String() string {
 func (p *lastValue) key(name string) *valueKey {
 	if p.byName == nil {
 		p.byName, p.found = map[string]*valueKey{}, map[string]map[string]valueRecord{}
+		p.holders = map[int64]keyValue{}
 	}
 	if p.byName[name] == nil {
 		p.byName[name] = &valueKey{name: name}
@@ -133,7 +142,7 @@ func (p *lastValue) note(e *history.Event) (err error) {
 		if e.Try != len(k.writes)+1 || (e.Text == "") != (e.What == history.NoteKeyDelete) {
 			return fmt.Errorf("the key's next write must have try %d, and a text unless it is a deletion", len(k.writes)+1)
 		}
-		k.writes = append(k.writes, valueWrite{valueRecord: valueRecord{value: e.Text}, condition: position})
+		k.writes = append(k.writes, valueWrite{valueRecord: valueRecord{value: e.Text}, condition: position, lowest: p.end})
 	case history.NoteKeyAcked, history.NoteKeyRefused:
 		return p.recordOutcome(p.key(e.ID), position, e)
 	case history.NoteKeyFound:
@@ -166,7 +175,38 @@ func (p *lastValue) recordOutcome(k *valueKey, position int64, e *history.Event)
 		}
 	}
 	w.position, w.ackedAt, k.acked = position, e.T, e.Try
+	if why := p.misplaced(k, w.valueRecord, k.writes[e.Try-1:]); why != "" {
+		damage := p.onMajority(p.origin, dataDamaged) | p.onBrokers.any.since(p.origin, dataDamaged).when(p.clusterSize() == 1)
+		p.addUnless(damage, Violation{T: e.T, Code: causeValueMisplaced, Detail: fmt.Sprintf("for %.80s, %s was acked at %s, but %s", k.name, w.valueRecord, p.at(e.T), why)})
+	}
+	p.holders[position], p.end = keyValue{k.name, w.value}, max(p.end, position+1)
 	return nil
+}
+
+// keyValue is the content of a write.
+type keyValue struct{ key, value string }
+
+// misplaced checks the position of a record, from an ack or a replica, that one of the given writes
+// has made. It returns a clause that says why the position is wrong, or "".
+func (p *lastValue) misplaced(k *valueKey, r valueRecord, writes []valueWrite) (why string) {
+	if r.position == noPosition {
+		return ""
+	}
+	if other, taken := p.holders[r.position]; taken && other != (keyValue{k.name, r.value}) {
+		return fmt.Sprintf("that position had held another write, of %.80s", other.key)
+	}
+	for _, w := range writes {
+		switch {
+		case w.value != r.value || w.refused:
+		case w.ackedAt != 0 && w.position != r.position:
+			why = fmt.Sprint("that write was acked at position ", w.position)
+		case r.position < w.lowest:
+			why = fmt.Sprintf("position %d had been acked before that write began", w.lowest-1)
+		default:
+			return ""
+		}
+	}
+	return why
 }
 
 // damageTo returns the damage that excuses a broker's replica.
@@ -199,14 +239,16 @@ func (p *lastValue) checkReplica(r replicaRead) {
 		if !has {
 			got.position = noPosition
 		}
-		code, why := k.judge(got), ""
+		code, why := k.judge(got), p.misplaced(k, got, k.writes)
 		switch {
 		case code != "":
 			why = p.describeLastWrite(k, code, r.broker)
+		case why != "":
+			code = causeValueMisplaced
 		case damage != 0:
 		case k.agreedBy.broker == "":
-			k.agreed, k.agreedBy = got, r
-		case got.value != k.agreed.value && max(got.position, k.agreed.position) < min(r.marker, k.agreedBy.marker):
+			k.agreed, k.agreedBy, p.holders[got.position] = got, r, keyValue{k.name, got.value}
+		case got != k.agreed && got.value+k.agreed.value != "" && max(got.position, k.agreed.position) < min(r.marker, k.agreedBy.marker):
 			code, why = causeValuesDiffer, fmt.Sprintf("%s held %s", k.agreedBy.broker, k.agreed)
 		}
 		if p.checked++; code != "" {
@@ -222,13 +264,15 @@ func (k *valueKey) judge(got valueRecord) string {
 	if k.acked > 0 {
 		last = k.writes[k.acked-1].valueRecord
 	}
-	written := false
+	written, outdated := false, false
 	for i, w := range k.writes {
 		if w.value != got.value || w.refused {
 			continue
 		}
 		if w.ackedAt == 0 && (i >= k.acked || got.position == noPosition || got.position > last.position) {
-			return ""
+			if outdated = w.condition != noPosition && w.condition < last.position; !outdated {
+				return ""
+			}
 		}
 		written = true
 	}
@@ -237,6 +281,8 @@ func (k *valueKey) judge(got valueRecord) string {
 		return ""
 	case got.value == "":
 		return causeValueLost
+	case outdated:
+		return causeConditionIgnored
 	case !written:
 		return causeValueNotWritten
 	case last.value == "":
@@ -253,6 +299,9 @@ func (p *lastValue) describeLastWrite(k *valueKey, code, broker string) string {
 	}
 	last := k.writes[k.acked-1]
 	text := fmt.Sprintf("%s was acked last, at %s", last.valueRecord, p.at(last.ackedAt))
+	if code == causeConditionIgnored {
+		return "the condition of that write was outdated: " + text
+	}
 	if i := slices.IndexFunc(p.faults.recent, func(f *fault) bool { return (f.target == broker || f.peer == broker) && f.ended >= last.ackedAt }); i >= 0 {
 		f := p.faults.recent[i]
 		text += fmt.Sprintf("; a %s fault affected %s from %s to %s", f.kind, broker, p.at(f.began), p.at(f.ended))

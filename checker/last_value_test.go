@@ -88,6 +88,14 @@ func TestLastValue(t *testing.T) {
 
 		{"a condition that holds", "pass", conditional("2")},
 		{"an outdated condition", causeConditionIgnored, conditional("0")},
+		{"an unknown write whose condition holds", "pass", append(both("pos=4 text=a3"), "+ 700 h key-put id=a try=3 text=a3 pos=2")},
+		{"an unknown write with an outdated condition", causeConditionIgnored, append(second("pos=4 text=a3"), "+ 700 h key-put id=a try=3 text=a3 pos=0")},
+		{"an unknown deletion with an outdated condition", causeValueLost, slices.Concat(missing2, []string{"+ 700 h key-delete id=a try=3 pos=0"})},
+
+		{"an acked position that goes back", causeValueMisplaced, []string{"+ 700 h key-delete id=c try=1", "+ 710 h key-acked id=c try=1 pos=8", "+ 720 h key-delete id=d try=1", "+ 730 h key-acked id=d try=1 pos=6"}},
+		{"concurrent writes in either order", "pass", []string{"+ 700 h key-delete id=c try=1", "+ 710 h key-acked id=c try=1 pos=8", "+ 705 h key-delete id=d try=1", "+ 730 h key-acked id=d try=1 pos=6"}},
+		{"concurrent writes at one position", causeValueMisplaced, []string{"+ 700 h key-delete id=c try=1", "+ 710 h key-acked id=c try=1 pos=8", "+ 705 h key-delete id=d try=1", "+ 730 h key-acked id=d try=1 pos=8"}},
+		{"a value that has moved", causeValueMisplaced, second("pos=5 text=a2")},
 
 		{"damage to that replica", "pass", slices.Concat(missing2, damaged("broker-2"))},
 		{"damage to another replica", causeValueLost, slices.Concat(missing2, damaged("broker-1"))},

@@ -52,19 +52,34 @@ func (r *run) placeOf(t *topic, pos string) (place, bool) {
 // conflict is reported only once. It is stored in place of the message's hash.
 const contested = 1
 
+// uncommitted is added to the hash at an offset that is known only from a transaction's write.
+// Readers may skip such an offset.
+const uncommitted = 1 << 31
+
 // seen records that message id is at this position. It reports whether the position already
 // had a message, and whether that was a different one.
-func (p place) seen(id string) (known, other bool) {
+func (p place) seen(id string, from source) (known, other bool) {
 	b := p.holds[p.offset/blockSize]
 	if b == nil {
 		b = &[blockSize]uint32{}
 		p.holds[p.offset/blockSize] = b
 	}
-	return occupy(&b[p.offset%blockSize], id)
+	here := &b[p.offset%blockSize]
+	visible := from != fromWrite || isVisible(*here)
+	*here &^= uncommitted
+	if known, other = occupy(here, id); !visible {
+		*here |= uncommitted
+	}
+	return known, other
+}
+
+// isVisible reports whether an entry of log.holds is a message that readers must get.
+func isVisible(entry uint32) bool {
+	return entry != 0 && entry&uncommitted == 0
 }
 
 // idPrint returns the hash by which a position remembers a message ID.
-func idPrint(id string) uint32 { return max(contested+1, uint32(fingerprint(id))) }
+func idPrint(id string) uint32 { return max(contested+1, uint32(fingerprint(id))&^uncommitted) }
 
 // occupy stores the hash of a message ID in the entry for one offset or broker-assigned ID.
 // It reports whether the entry already had a message, and whether that was a different one.
@@ -87,7 +102,7 @@ func (l *log) firstIn(from, to uint64) (offset uint64, found bool) {
 		b := l.holds[offset/blockSize]
 		if b == nil {
 			offset |= blockSize - 1 // Skip the rest of the block.
-		} else if b[offset%blockSize] != 0 {
+		} else if isVisible(b[offset%blockSize]) {
 			return offset, true
 		}
 	}

@@ -60,6 +60,7 @@ const (
 type try struct {
 	at      int64 // Start time of the send.
 	outcome outcome
+	batch   *batchOffsets // Shared by the sends of one atomic batch; nil for any other send.
 }
 
 // arrival is the state of one message on one channel.
@@ -124,20 +125,24 @@ type message struct {
 	inBatch  uint32 // 1-based index in the message's publish batch; 0 if it is not checked as part of a batch.
 
 	tries                  []try
-	acked, failed, unknown int   // Number of sends with each outcome.
-	ackedAt, ackedLast     int64 // Times of the first and last ack; valid if acked > 0.
+	acked, failed, unknown int    // Number of sends with each outcome.
+	ackedAt, ackedLast     int64  // Times of the first and last ack; valid if acked > 0.
+	duplicates             int    // Number of the acks that say that their send stored nothing.
+	ackedPos               string // Position in the latest ack.
 	gaveUp                 bool
 	refusal                string    // The target's reason for the latest refusal.
-	firstRead              sighting  // The first delivery.
+	firstRead              sighting  // The first read.
 	written                *sighting // The latest write that a transaction asked to commit; nil if none was reported.
 
 	sentTo, seenIn *log // Partition named in the ack, and partition consumed from; nil if unknown.
-	scattered      bool // Skip the partition check: the acks name several partitions, or a mismatch was reported.
+	misplaced      bool // The message was reported for being read from another partition than it was acked in.
+	scattered      bool // Skip the partition check: the acks name several partitions.
 
-	positions  []uint64   // Hashes of the broker-assigned IDs or offsets of the message's stored copies.
-	deliveries []delivery // One entry per copy and channel.
-	arrivals   []arrival  // one for each channel of the topic
-	missing    int        // Number of channels that still have to finish the message.
+	copies     []knownCopy // The stored copies, from all sightings.
+	positions  []uint64    // Hashes of the positions of the copies that were delivered.
+	deliveries []delivery  // One entry per copy and channel.
+	arrivals   []arrival   // one for each channel of the topic
+	missing    int         // Number of channels that still have to finish the message.
 
 	awaitedSince        int64 // Start of the wait for an ack in the current fault-free window; 0 if no ack is due.
 	anyResponseSuffices bool  // The send started before the fault-free window, so even an error response counts as progress.
@@ -200,7 +205,7 @@ func (m *message) lastDeliveredAt(stream int32) (t int64) {
 // unsettled unless m was sent exactly once, acked, stored at most once and finished on
 // every channel.
 func (m *message) finishCertainty() certainty {
-	if m.acked != 1 || len(m.tries) != 1 || m.missing > 0 || len(m.positions) > 1 {
+	if m.acked != 1 || len(m.tries) != 1 || m.missing > 0 || len(m.copies) > 1 {
 		return unsettled
 	}
 	least := durable

@@ -1,7 +1,9 @@
 package checker
 
 import (
+	"cmp"
 	"fmt"
+	"strings"
 
 	"pestle/history"
 )
@@ -19,9 +21,9 @@ func declareNoPhantomMessages() declaration {
 	return declaration{
 		Entry: Entry{
 			Slug: NoPhantomMessages, Class: Safety,
-			Statement:  "every delivered message was sent to that topic by a producer",
+			Statement:  "every message that is delivered or read back was sent to that topic by a producer",
 			Needs:      "the run must deliver a message",
-			Exemptions: "none",
+			Exemptions: "none for a delivery; other reads are excused after damage to stored data",
 			Headline:   "A consumer received a message that no producer had sent",
 		},
 		causes: []Cause{
@@ -55,8 +57,8 @@ func (p *noPhantomMessages) phantom(code string, e *history.Event) Violation {
 	if e.ID == "" {
 		name = "a message without an ID"
 	}
-	return newViolation(e, code, "%s was consumed from %s/%s at %s, position %.80q: %s",
-		name, e.Topic, e.Channel, p.at(e.T), e.Pos, identifyIn(declareNoPhantomMessages().causes, NoPhantomMessages, code, "").Text)
+	return newViolation(e, code, "%s was consumed from %s at %s, position %.80q: %s",
+		name, cmp.Or(strings.TrimSuffix(e.Topic+"/"+e.Channel, "/"), "the target"), p.at(e.T), e.Pos, identifyIn(declareNoPhantomMessages().causes, NoPhantomMessages, code, "").Text)
 }
 
 func (p *noPhantomMessages) result() rawResult {

@@ -265,24 +265,3 @@ func (c *Checker) recordStatusPoll(e *history.Event) error {
 	}
 	return nil
 }
-
-// recordReadBack records a message found when reading a topic back. An ID that was never
-// attempted is reported only if a consumer receives it.
-func (c *Checker) recordReadBack(e *history.Event) {
-	if place, isLog := c.placeOf(c.topicNamed(e.Topic), e.Pos); isLog {
-		c.positions.holds(place, e)
-	}
-	p, counter := c.sender(e.ID)
-	if p == nil {
-		return
-	}
-	c.loss.kept++
-	if _, topic := p.compactForm(counter); topic >= 0 {
-		p.compacted[counter/blockSize][counter%blockSize].kept = true
-	} else if m := p.open[counter]; m != nil {
-		m.foundInReadBack = true
-		for i := range m.arrivals {
-			m.arrivals[i].stored = e.T
-		}
-	}
-}

@@ -1,6 +1,12 @@
 package checker
 
-import "pestle/history"
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"pestle/history"
+)
 
 // PollMonotonic is the name (slug) of the property poll-monotonic.
 const PollMonotonic = "poll-monotonic"
@@ -16,7 +22,7 @@ func declarePollMonotonic() declaration {
 			Slug: PollMonotonic, Class: Safety,
 			Statement:  "a consumer reads a partition in offset order and skips no message",
 			Needs:      "some consumer must report its starting offset and read a message",
-			Exemptions: "no fault justifies a violation; the check restarts with each partition assignment and each restart of the consumer; on a compacted topic, a consumer may skip a copy of a message that was sent again",
+			Exemptions: "no fault justifies a violation; the check restarts with each partition assignment and each restart of the consumer; a consumer goes back to a message that it requeued; on a compacted topic, a consumer may skip a copy of a message that was sent again",
 			Headline:   "A consumer moved backwards in a partition or skipped a message, at message {id}",
 		},
 		causes: []Cause{
@@ -38,13 +44,34 @@ func declarePollMonotonic() declaration {
 type pollMonotonic struct {
 	*run
 	findings
-	readers map[reading]*uint64 // Next expected offset of each consumer in each partition.
+	readers map[reading]*cursor
+	rewinds map[returnedOffset]rewind
 	gaps    []gapInLog
 	read    int64
 }
 
 // reading identifies a consumer and a partition that it reads, by their indexes.
 type reading struct{ consumer, log int }
+
+// cursor is a consumer's place in a partition.
+type cursor struct {
+	next   uint64 // Next expected offset.
+	end    uint64 // Offset after the highest one that was read.
+	readAt int64  // Time of the latest read.
+}
+
+// returnedOffset is an offset that a channel's consumer gave back, as an aborted transaction does.
+type returnedOffset struct {
+	groupLog
+	offset uint64
+}
+
+// rewind is a consumer's duty to read a returned offset again.
+type rewind struct {
+	cursor    *cursor
+	end       uint64 // The cursor's end when the offset was returned.
+	violation Violation
+}
 
 // keptGaps is the maximum number of gaps kept for a later recheck. A transactional log has
 // one gap per transaction.
@@ -60,10 +87,9 @@ type gapInLog struct {
 // begins records that a consumer was assigned a partition, starting at the given position.
 func (p *pollMonotonic) begins(by *consumer, place place) {
 	if p.readers == nil {
-		p.readers = map[reading]*uint64{}
+		p.readers = map[reading]*cursor{}
 	}
-	next := place.offset
-	p.readers[reading{by.index, place.index}] = &next
+	p.readers[reading{by.index, place.index}] = &cursor{next: place.offset}
 }
 
 // ends forgets the partition assignments of a consumer that has restarted.
@@ -76,20 +102,45 @@ func (p *pollMonotonic) ends(by *consumer) {
 	}
 }
 
-func (p *pollMonotonic) consumed(by *consumer, place place, e *history.Event) {
-	next := p.readers[reading{by.index, place.index}]
-	if next == nil {
+// requeued records that a consumer gave a message back.
+func (p *pollMonotonic) requeued(s *stream, by *consumer, e *history.Event) {
+	place, isLog := p.placeOf(s.topic, e.Pos)
+	if !isLog {
+		return
+	}
+	if p.rewinds == nil {
+		p.rewinds = map[returnedOffset]rewind{}
+	}
+	if c := p.readers[reading{by.index, place.index}]; c != nil {
+		p.rewinds[returnedOffset{groupLog{s.index, place.index}, place.offset}] = rewind{c, c.end, newViolation(e, causeReadSkipped,
+			"%s gave offset %s back at %s, but read on and never returned to it", e.Src, place, p.at(e.T))}
+	}
+}
+
+// consumed checks one read. unfinished says that the channel has read the message before, and has
+// not finished it.
+func (p *pollMonotonic) consumed(s *stream, by *consumer, place place, unfinished bool, e *history.Event) {
+	key, at := reading{by.index, place.index}, returnedOffset{groupLog{s.index, place.index}, place.offset}
+	_, returned := p.rewinds[at]
+	delete(p.rewinds, at)
+	c, inferred := p.readers[key], p.cfg.Streams[s.index].Sequential
+	if inferred && (c == nil || place.offset != c.next && p.onPath(causesRedelivery, deliveryPath{by, p.brokers.of(e.Target), c.readAt - failoverLag}) != 0) { // A disruption may have caused a new assignment.
+		p.begins(by, place)
+		c = p.readers[key]
+	}
+	if c == nil {
 		return
 	}
 	p.read++
-	switch {
-	case place.offset < *next:
-		p.add(newViolation(e, causeReadBackwards, "%s read offset %s at %s, although it had already advanced to %s/%d", e.Src, place, p.at(e.T), place.name, *next))
-	case place.offset > *next:
-		p.skipped(gapInLog{place.log, *next, place.offset, newViolation(e, causeReadSkipped,
-			"%s jumped from offset %s/%d to %s at %s and skipped a message", e.Src, place.name, *next, place, p.at(e.T))})
+	switch from := max(c.next, c.end); {
+	case place.offset > from:
+		p.skipped(gapInLog{place.log, from, place.offset, newViolation(e, causeReadSkipped,
+			"%s jumped from offset %s/%d to %s at %s and skipped a message", e.Src, place.name, from, place, p.at(e.T))})
+	case returned, inferred && unfinished:
+	case place.offset < c.next:
+		p.add(newViolation(e, causeReadBackwards, "%s read offset %s at %s, although it had already advanced to %s/%d", e.Src, place, p.at(e.T), place.name, c.next))
 	}
-	*next = place.offset + 1
+	*c = cursor{next: place.offset + 1, end: max(c.end, place.offset+1), readAt: e.T}
 }
 
 // skipped reports a gap that is known to contain a message. Otherwise it keeps the gap for
@@ -119,6 +170,14 @@ func (p *pollMonotonic) result() rawResult {
 	j := rawResult{findings: p.clone(), checked: p.read, exposure: counts{"messages-read": p.read}}
 	for _, g := range p.gaps {
 		p.recheck(g, &j.findings)
+	}
+	//det:orderfree the keys are sorted by all their fields
+	for _, at := range slices.SortedFunc(maps.Keys(p.rewinds), func(a, b returnedOffset) int {
+		return cmp.Or(cmp.Compare(a.stream, b.stream), cmp.Compare(a.log, b.log), cmp.Compare(a.offset, b.offset))
+	}) {
+		if r, s := p.rewinds[at], p.streams[at.stream]; r.cursor.end > r.end && s.ending.proven && s.ending.left == 0 {
+			j.findings.addUnless(s.since(r.violation.T, discarded)|retentionLimit.when(s.topic.expiry != nil), r.violation)
+		}
 	}
 	switch {
 	case p.readers == nil:

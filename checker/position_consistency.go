@@ -34,7 +34,7 @@ func declarePositionConsistency() declaration {
 // positionConsistency checks that a position always holds the same message for every
 // reader.
 //
-// Every delivery, and some acks, name a position. Each is compared with the first message
+// Every sighting that names a position is compared with the first message
 // seen there, which is kept as a 4-byte hash. A collision can hide a violation but cannot
 // cause a false positive.
 //
@@ -59,10 +59,26 @@ type reuse struct {
 	violation Violation
 }
 
+// sighted checks the position of a message that was first sent to t at the given time.
+func (p *positionConsistency) sighted(t *topic, sent int64, from source, e *history.Event) {
+	if place, isLog := p.placeOf(t, e.Pos); isLog {
+		p.holds(place, from, e)
+	} else if e.Pos != "" {
+		p.outsideLog(t, sent, e)
+	}
+}
+
+// stranger checks the offset of a message that is not known to have been sent to t.
+func (p *positionConsistency) stranger(t *topic, e *history.Event) {
+	if place, isLog := p.placeOf(t, e.Pos); isLog && e.What != history.NoteCommitting {
+		p.holds(place, fromRead, e)
+	}
+}
+
 // holds records the event's message at a partition offset and reports a conflict if another
 // message was there.
-func (p *positionConsistency) holds(place place, e *history.Event) {
-	known, other := place.seen(e.ID)
+func (p *positionConsistency) holds(place place, from source, e *history.Event) {
+	known, other := place.seen(e.ID, from)
 	if other {
 		p.add(newViolation(e, causePositionConflict,
 			"%s was seen at offset %s at %s, although that offset had held a different message", e.ID, place, p.run.at(e.T)))
@@ -70,14 +86,13 @@ func (p *positionConsistency) holds(place place, e *history.Event) {
 	p.count(known)
 }
 
-// outsideLog checks that the broker-assigned ID of m has not been used for another message.
+// outsideLog checks that a broker-assigned ID has not been used for another message.
 // It is for brokers without partition offsets.
-func (p *positionConsistency) outsideLog(m *message, e *history.Event) {
-	t := m.topic
-	if !p.cfg.UniquePositions || m.firstAttempt() < t.deletedAt || strings.HasSuffix(t.name, "#ephemeral") {
+func (p *positionConsistency) outsideLog(t *topic, sent int64, e *history.Event) {
+	if !p.cfg.UniquePositions || sent < t.deletedAt || strings.HasSuffix(t.name, "#ephemeral") {
 		return // the message may belong to an earlier topic of that name
 	}
-	slot, firstUsed := p.recent.slot(t, e.Pos, m.firstAttempt())
+	slot, firstUsed := p.recent.slot(t, e.Pos, sent)
 	known, other := occupy(slot, e.ID)
 	p.count(known)
 	if !other || p.excuse(p.onSource(p.brokers.of(e.Target), firstUsed, dataDamaged)|p.onMajority(firstUsed, dataDamaged)) {

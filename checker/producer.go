@@ -86,7 +86,7 @@ type block [blockSize]compactMessage
 // compactMessage is the 24-byte summary that replaces a message's full state once it is
 // finished and no redelivery is expected.
 type compactMessage struct {
-	position uint64 // Hash of the broker-assigned ID or offset; 0 if no channel had to receive the message.
+	position uint64 // Hash of the broker-assigned ID or offset; 0 if it is unknown.
 	sum      uint32 // Low 32 bits of the hash of the checksum.
 	sent     uint32 // Send time since the first event, in sentUnit, rounded down.
 	inBatch  uint32 // 1-based index in the message's publish batch; 0 if it is not checked as part of a batch.
@@ -116,8 +116,8 @@ func (p *producer) compact(m *message, origin int64) {
 	if !m.reopened {
 		facts.sum = sumPrint(m.sum)
 	}
-	if len(m.positions) > 0 {
-		facts.position = m.positions[0]
+	if len(m.copies) > 0 {
+		facts.position = m.copies[0].position
 	}
 	for slot := range m.arrivals {
 		if !m.arrivals[slot].consumed {
@@ -136,7 +136,7 @@ func (p *producer) blank(counter uint64) *message {
 		m, p.spare = p.spare[last], p.spare[:last]
 	}
 	*m = message{messageID: messageID{producer: p, counter: counter},
-		tries: m.tries[:0], positions: m.positions[:0], deliveries: m.deliveries[:0], arrivals: m.arrivals[:0]}
+		tries: m.tries[:0], copies: m.copies[:0], positions: m.positions[:0], deliveries: m.deliveries[:0], arrivals: m.arrivals[:0]}
 	return m
 }
 
@@ -147,6 +147,17 @@ func (p *producer) compactForm(counter uint64) (facts compactMessage, topic int)
 		facts = b[counter%blockSize]
 	}
 	return facts, int(facts.topic) - 1
+}
+
+// confirmPosition reports whether a compacted message can be at a position, which may be "". It
+// records the position if none was known.
+func (p *producer) confirmPosition(counter uint64, pos string) bool {
+	if pos == "" {
+		return true
+	}
+	facts := &p.compacted[counter/blockSize][counter%blockSize]
+	facts.position = cmp.Or(facts.position, fingerprint(pos))
+	return facts.position == fingerprint(pos)
 }
 
 // dropCompacted clears the compacted entry of the message with the given counter.

@@ -8,12 +8,6 @@ import (
 	"pestle/history"
 )
 
-// sighting is one delivery of a message.
-type sighting struct {
-	at                    int64
-	consumer, broker, pos string
-}
-
 // refusedSeen reports the delivery of a message whose every send was refused. If the producer
 // aborted the message's transaction, that is an aborted read (Adya's G1a).
 func (p *deliveryGuarantee) refusedSeen(m *message, e *history.Event) {
@@ -39,7 +33,19 @@ func (r *run) copiesSeen(m *message, e *history.Event) (text string) {
 	if history.IsAbort(m.refusal) {
 		text = "; a transaction with it was aborted, so this is an aborted read (G1a) or a duplicate"
 	}
-	for _, read := range []sighting{m.firstRead, {broker: e.Target, pos: e.Pos}} {
+	if m.duplicates > 0 {
+		text += "; the target acked a retry as a duplicate, which stores nothing"
+	}
+	if m.ackedPos != "" {
+		text += fmt.Sprintf("; it was acked at position %.80s", m.ackedPos)
+	} else if m.written != nil {
+		text += fmt.Sprintf("; its transaction wrote it at position %.80s", m.written.pos)
+	}
+	reads := []sighting{m.firstRead}
+	if e.Ev != history.Ack && e.What != history.NoteCommitting && e.Pos != m.firstRead.pos {
+		reads = append(reads, sighting{broker: e.Target, pos: e.Pos})
+	}
+	for _, read := range reads {
 		if read.pos != "" {
 			text += fmt.Sprintf("; %s served it from position %.80s", cmp.Or(read.broker, "the target"), read.pos)
 		}

@@ -40,7 +40,7 @@ func (c *Checker) attempt(e *history.Event) error {
 		c.guarantee.retries++
 	}
 	c.joinBatch(m, e)
-	m.tries = append(m.tries, try{at: e.T})
+	m.tries = append(m.tries, try{at: e.T, batch: p.request.offsets})
 	m.topic.sent = e.T
 	m.topic.expiry.attempted(m, e.T)
 	p.openTries++
@@ -139,18 +139,12 @@ func (c *Checker) recordOutcome(e *history.Event, how outcome) error {
 	switch how {
 	case acked:
 		p.lastAck.sent, p.lastAck.at = t.at, e.T
-		c.guarantee.acked(e)
 		c.acked(m, t)
-		if place, isLog := c.placeOf(m.topic, e.Pos); isLog {
-			c.positions.holds(place, e)
-			place.recordSendTime(m)
-			c.ackOrder.acked(p, place, m.firstUnrefusedTry(), e) // A target that deduplicates may ack with the offset of an earlier send.
-			c.destination.acked(m, place, e)
-		} else if e.Pos != "" {
-			c.positions.outsideLog(m, e)
+		c.guarantee.acked(m, e)
+		if c.sight(m, fromAck, e); m.acked == 1 {
+			c.complete(m)
 		}
 	case failed:
-		m.failed++
 		m.refusal = e.Text
 		c.loss.aborted = c.loss.aborted || c.cfg.AtomicBatches && history.IsAbort(e.Text)
 		c.guarantee.failedTry(m, e)
@@ -180,7 +174,6 @@ func (c *Checker) acked(m *message, t *try) {
 	c.consuming.acked(m, c.producing.availableSince)
 	c.consuming.ackedInWindow(m)
 	c.waiting.push(m)
-	c.complete(m)
 }
 
 // complete removes m from the list of outstanding messages once it is acked and finished on

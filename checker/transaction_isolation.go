@@ -82,16 +82,11 @@ func (c *Checker) transactionNote(by *producer, e *history.Event) error {
 	if by == nil || e.ID == "" || e.Pos == "" {
 		return fmt.Errorf("a note about a transaction must come from a producer, and have an id and a position")
 	}
-	var m *message
-	if sender, counter := c.sender(e.ID); sender != nil {
-		m = sender.open[counter]
-	}
 	if e.What == history.NoteCommitting {
-		c.isolation.committing(by, m, e)
-		return nil
-	}
-	if c.isolation.read(by, e); m != nil && m.acked == 0 {
-		c.guarantee.appeared(m, fingerprint(e.Pos), e)
+		c.isolation.committing(by, c.sightInNote(fromWrite, e), e)
+	} else {
+		c.sightInNote(fromRead, e)
+		c.isolation.read(by, e)
 	}
 	return nil
 }

@@ -16,6 +16,7 @@ import (
 // The note proves nothing while a channel has not consumed the producers' last messages,
 // because the message may be part of a backlog that the target fails to report.
 func (c *Checker) leftOver(e *history.Event) {
+	c.sightInNote(fromRead, e)
 	topic := c.topicNamed(e.Topic)
 	var unfinished *stream
 	if p, counter := c.sender(e.ID); p != nil {

@@ -37,30 +37,21 @@ type wrongDestination struct {
 	checked int64
 }
 
-// acked records the partition named in an ack of m.
-func (p *wrongDestination) acked(m *message, place place, e *history.Event) {
-	if m.sentTo != nil && m.sentTo != place.log {
-		m.scattered = true
-	}
-	m.sentTo = place.log
-	p.checkMessage(m, e)
-}
-
-// consumed records the partition from which m was consumed.
-func (p *wrongDestination) consumed(m *message, place place, e *history.Event) {
-	if m.seenIn == nil || m.seenIn == m.sentTo {
+// sighted compares the partitions in which m was acked and read.
+func (p *wrongDestination) sighted(m *message, place place, from source, e *history.Event) {
+	switch {
+	case from == fromAck:
+		m.scattered = m.scattered || m.sentTo != nil && m.sentTo != place.log
+		m.sentTo = place.log
+	case from == fromRead && (m.seenIn == nil || m.seenIn == m.sentTo):
 		m.seenIn = place.log
 	}
-	p.checkMessage(m, e)
-}
-
-func (p *wrongDestination) checkMessage(m *message, e *history.Event) {
-	if m.sentTo == nil || m.seenIn == nil || m.scattered || m.acked+m.failed < len(m.tries) {
+	if m.sentTo == nil || m.seenIn == nil || m.scattered || m.misplaced || m.acked+m.failed < len(m.tries) {
 		return
 	}
 	p.checked++
 	if m.seenIn != m.sentTo {
-		m.scattered = true // Report each message only once.
+		m.misplaced = true
 		p.add(newViolation(e, causeWrongPartition,
 			"%s was consumed from partition %s of %s, but was acked in partition %s (detected at %s)", e.ID, m.seenIn.name, m.topic.name, m.sentTo.name, p.at(e.T)))
 	}

@@ -6,7 +6,7 @@ import (
 	"pestle/checker"
 )
 
-// consequenceNote follows the name of a property that isConsequence holds for.
+// consequenceNote follows the name of a property that is a consequence.
 const consequenceNote = "probably a consequence of " + checker.ComesBack
 
 // isConsequence reports whether a property only failed to make progress, and did so only after a

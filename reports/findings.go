@@ -50,6 +50,7 @@ var idPattern = regexp.MustCompile(`producer-[0-9]+-[0-9]+`)
 // newFindings selects the violations to show, spread evenly over the properties, and builds
 // the event log of each.
 func newFindings(plan scenarios.Plan, verdict checker.Verdict, events []history.Event, list []fault) []group {
+	verdict.Properties = causesFirst(verdict)
 	room := maxFindings
 	take := make([]int, len(verdict.Properties))
 	for progress := true; room > 0 && progress; {

@@ -155,7 +155,7 @@ func (r Run) caveat(v checker.Verdict) string {
 	if r.Outcome(v) != Failed {
 		return ""
 	}
-	return v.Reason
+	return strings.TrimSuffix(strings.Join(append(slices.Clone(r.LeftOut), v.Reason), "; "), "; ")
 }
 
 // ExitCode returns the process exit code for the outcome.
