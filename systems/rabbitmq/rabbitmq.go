@@ -362,7 +362,10 @@ func (s *System) withChannel(ctx context.Context, n systems.Node, do func(*amqp0
 }
 
 // Version implements systems.System.
-func (*System) Version(ctx context.Context, n systems.Node) string {
+func (s *System) Version(ctx context.Context, n systems.Node) string {
+	if n.Call == "" && s.Kind == "rabbitmq-stream" {
+		return versionByStream(ctx, n)
+	}
 	if n.Call == "" {
 		return versionByAMQP(n)
 	}

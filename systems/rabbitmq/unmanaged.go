@@ -68,11 +68,7 @@ func versionByAMQP(n systems.Node) string {
 	return fmt.Sprint(l.conn.Properties["version"])
 }
 
-// Version implements systems.System.
-func (s *Streams) Version(ctx context.Context, n systems.Node) string {
-	if !s.LacksHTTP() {
-		return s.System.Version(ctx, n)
-	}
+func versionByStream(ctx context.Context, n systems.Node) string {
 	c, err := dialStream(ctx, "harness", secure.Node(n))
 	if err != nil {
 		return "unknown: " + err.Error()
