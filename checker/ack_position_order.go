@@ -23,7 +23,7 @@ func declareAckPositionOrder() declaration {
 			Headline:   "Message {id} was stored in another order than it was sent",
 		},
 		causes: []Cause{
-			{AckPositionOrder, causeStoredOutOfOrder, "e3c5c982", nil, "message stored at a lower offset than one that had to precede it"},
+			{AckPositionOrder, causeStoredOutOfOrder, "e3c5c982", nil, "message stored at a lower offset than one that was acked earlier"},
 		},
 		counters: []Counter{
 			{AckPositionOrder, "acks-compared", "acks with one before them", "acks compared with an earlier ack", "ack compared with an earlier ack"},

@@ -30,7 +30,7 @@ func declareConservation() declaration {
 		},
 		causes: []Cause{
 			{Conservation, causeUnaccounted, "a6c576e5", nil, "acked message neither finished, waiting, dead nor expired"},
-			{Conservation, causeCountedTwice, "8ef24c2d", nil, "message both finished and dead or expired, or dead twice"},
+			{Conservation, causeCountedTwice, "8ef24c2d", nil, "message both finished and dead, or dead twice"},
 			{Conservation, causeStoredTwice, "f93a0e3e", nil, "an idempotent publish or a redrive stored a second copy of a message"},
 			{Conservation, causeSidePhantom, "69a490fd", nil, "delivered or dead message that no producer sent"},
 			{Conservation, causeNeverSettled, "d76004b3", nil, "messages still unfinished long after publishing and faults had stopped"},

@@ -38,7 +38,7 @@ func declareLastValue() declaration {
 			{LastValue, causeDeletedKeyBack, "7c896ffe", nil, "a replica has a key whose deletion was acked"},
 			{LastValue, causeValueNotWritten, "beddd357", nil, "a replica has a value that was refused or never written"},
 			{LastValue, causeValuesDiffer, "337885a6", nil, "two replicas have different last values of a key"},
-			{LastValue, causeConditionIgnored, "a7feb6fe", nil, "a write with an outdated condition took effect"},
+			{LastValue, causeConditionIgnored, "a7feb6fe", nil, "a write with an outdated condition was acked"},
 			{LastValue, causeValueMisplaced, "38b64581", nil, "the position of a write was reused, went back or changed"},
 			{LastValue, causeStoreStuck, "3514cdae", nil, "a store or replica took no more writes after the faults"},
 		},

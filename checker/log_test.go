@@ -131,7 +131,7 @@ var logViolations = []struct {
 	{"gone-after-it-was-consumed", NoDataLoss, "acked and consumed message missing when the topic was read back",
 		[]string{"- 400 h kept p1-1 @0/0"}},
 
-	{"stored-in-front", AckPositionOrder, "message stored at a lower offset than one that had to precede it",
+	{"stored-in-front", AckPositionOrder, "message stored at a lower offset than one that was acked earlier",
 		[]string{"- 161 p1 ack 5 pos=0/5", "+ 161 p1 ack 5 pos=0/1"}},
 
 	{"read-backwards", PollMonotonic, "a consumer moved backwards in a partition",
