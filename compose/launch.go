@@ -68,6 +68,8 @@ type launcher struct {
 	task     assignment
 	copy     *stack.Copy // nil without a project
 	networks []string
+
+	runMountpoint string // where the engine keeps the volume of the run directory
 }
 
 // Run executes the plan, and removes its objects from the engine. It uses only the engine's API. If
@@ -142,8 +144,12 @@ func (r *launcher) createShared(ctx context.Context) (err error) {
 	r.project = project{engine: r.engine, run: run, labels: r.owner.labels(run)}
 	p := &r.project
 	for _, v := range r.volumes() {
-		if _, err := r.engine.api.VolumeCreate(ctx, volume.CreateOptions{Name: v.Source, Labels: p.labels}); err != nil {
+		made, err := r.engine.api.VolumeCreate(ctx, volume.CreateOptions{Name: v.Source, Labels: p.labels})
+		if err != nil {
 			return fmt.Errorf("create the volume %s: %w", v.Source, err)
+		}
+		if v.Target == runPath {
+			r.runMountpoint = made.Mountpoint
 		}
 	}
 	if p.image, err = r.engine.importImage(ctx, r.options.Program, p.run, p.labels); err != nil || r.copy != nil {

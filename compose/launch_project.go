@@ -20,6 +20,7 @@ import (
 	"pestle/internal/setup"
 	"pestle/run/driver"
 	"pestle/scenarios"
+	"pestle/systems/target"
 )
 
 // This file creates the private copy of a Compose project.
@@ -65,19 +66,20 @@ func (r *launcher) readProject(ctx context.Context) (err error) {
 	return err
 }
 
-// readCredentials passes the variables and files of target.auth on, and returns the secrets in them.
+// readCredentials passes on the variables and files of target.auth and of the inputs' headers,
+// and returns the secrets in them.
 func (r *launcher) readCredentials(ctx context.Context) (secrets []string, err error) {
 	plan := r.Plan
-	if plan.Target.Auth == nil {
-		return nil, nil
-	}
-	auth := *plan.Target.Auth
-	for _, name := range auth.Variables() {
+	auth := *cmp.Or(plan.Target.Auth, new(target.Auth))
+	for _, name := range append(auth.Variables(), plan.Workload.Application.HeaderVariables()...) {
 		value, err := r.copy.Credential(ctx, name)
 		if err != nil {
 			return nil, err
 		}
 		r.task.Env, secrets = append(r.task.Env, name+"="+value), append(secrets, value)
+	}
+	if plan.Target.Auth == nil {
+		return secrets, nil
 	}
 	r.task.Files = map[string][]byte{}
 	for i, file := range []*string{&auth.PasswordFile, &auth.TokenFile, &auth.CredentialsFile, &auth.Key, &auth.CA, &auth.Cert} {
@@ -104,7 +106,7 @@ func (r *launcher) createProject(ctx context.Context) error {
 		Agent:    []string{"agent", "--subnet=0.0.0.0/0", "--gateway=0.0.0.0"}, // every fault names its peers
 		Producer: []string{programPath, InsideCommand},
 		Program:  stack.Mount{Source: p.programVolume().Source, Target: p.programVolume().Target},
-		Run:      stack.Mount{Source: p.runVolume().Source, Target: runPath},
+		Run:      stack.Mount{Source: p.runVolume().Source, Target: runPath}, RunPath: r.runMountpoint,
 		Trace: func(process scenarios.Process, command []string) []string {
 			return layout.Traced(process, driver.Site{Program: programPath, Dir: runPath}, command)
 		},

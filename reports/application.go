@@ -150,7 +150,7 @@ func (r Run) lossAdvice(v checker.Violation) string {
 	case fault == history.AtStepHoldKill:
 		advice = "Another thread acknowledged the input, or committed an offset beyond it, while its handler stood still. Let it commit only what has been handled."
 	case fault == "outage":
-		advice = "Check that a failed write is retried or fails its input, and that a sender waits for the broker to confirm a durable message."
+		advice = "Check that a failed write is retried or fails its input, that a store syncs each commit, and that a sender waits for the broker to confirm a durable message."
 	}
 	if v.Headline == "" && r.Application != nil && r.Application.Standard {
 		advice = "No fault was aimed at this input, so first check that the application does not filter it out. " + advice

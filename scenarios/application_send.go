@@ -61,7 +61,7 @@ func sendKeys() []form.Key {
 		{Path: httpKey, Shape: form.Map, About: "An HTTP request for each input, with application.input as its body. A 2xx status means accepted. So does 409, if another try of the same input may have arrived. Any other 4xx status and a failure to connect mean refused. Other statuses, timeouts and broken connections mean unknown. Redirects are not followed."},
 		{Path: httpKey + ".url", Shape: form.Text, Hi: form.MaxWord, Required: true, About: "The URL, such as http://{listen}/orders for application.command, or http://{api.listen}/orders/{id} for the process api. Requests go to the instances in turn, and skip one that refuses the connection. It can have the placeholders of the application and of its input."},
 		{Path: httpKey + ".method", Shape: form.Choice, Choices: []string{"POST", "PUT", "PATCH", "DELETE", bodilessMethod}, Default: "POST", About: "The method. A GET request has no body."},
-		{Path: httpKey + ".headers", Shape: form.Any, Form: "a mapping of names to single values", About: "The headers, whose values can have the same placeholders as the URL. If the body is JSON, the default Content-Type is application/json. They are stored in the plan."},
+		{Path: httpKey + ".headers", Shape: form.Any, Form: "a mapping of names to single values", About: "The headers, whose values can have the same placeholders as the URL. If the body is JSON, the default Content-Type is application/json. They are stored in the plan, so write a secret as ${NAME}. That variable comes from your environment or from the Compose project."},
 		statuses("accepted", "Further statuses that mean that the service has taken on the input, such as [303]."),
 		statuses("refused", "Further statuses that mean that the request surely has no effect, such as [503]."),
 		statuses("unknown", "Further statuses that promise nothing. List 409 if it means that an earlier try is still in progress."),
@@ -121,6 +121,21 @@ func (r *systemReader) request(h *SendHTTP, n *form.Node) {
 
 // texts returns the parts of the request that can have placeholders.
 func (h *SendHTTP) texts() []string { return append(slices.Sorted(maps.Values(h.Headers)), h.URL) }
+
+// HeaderVariables lists the variables that the headers of the inputs name. a may be nil.
+func (a *Application) HeaderVariables() (names []string) {
+	if !a.OwnInputs() || a.Send.HTTP == nil {
+		return nil
+	}
+	for _, value := range slices.Sorted(maps.Values(a.Send.HTTP.Headers)) {
+		for _, part := range strings.Split(value, "${")[1:] {
+			if name, _, closed := strings.Cut(part, "}"); closed {
+				names = append(names, name)
+			}
+		}
+	}
+	return names
+}
 
 // inputContradiction returns the first invalid key that describes the inputs, and why.
 func (a *Application) inputContradiction(topic string) (key, why string) {

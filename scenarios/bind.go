@@ -68,7 +68,11 @@ func bind(v form.Values, system *target.Description) Scenario {
 	s.Target.Names, s.Target.Undeclared = literalNames(v, s.most.Application), s.most.Application.OwnInputs()
 	fill(v, "phases", 0, &s.phases, atLeast())
 	if !v.Has("phases.recovery") {
-		s.phases.Recovery = min(8*second, v.Number("phases.quiet.for")*2/3)
+		longest := 8 * second
+		if v.Has("compose.files") || s.Target.Image != "" {
+			longest = composeRecovery
+		}
+		s.phases.Recovery = min(longest, v.Number("phases.quiet.for")*2/3)
 	}
 	s.phases.Quiet = windows(v.Number("phases.quiet.every"), v.Number("phases.quiet.for"), s.phases.Chaos)
 	if s.Target.Address != "" && s.isDefault("faults") { // the default faults do not apply to an already running broker (target.address)

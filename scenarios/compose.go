@@ -54,11 +54,18 @@ const (
 
 	allowPowerLoss = "add power-loss to compose.allow"
 
-	// composeDefaults allow for brokers with their vendors' timeouts, and for an engine's delays.
-	composeDefaults = `
-phases: {warm_up: {within: 90s}}
-`
+	// composeRecovery is the longest default of phases.recovery in a project.
+	composeRecovery = 40 * second
 )
+
+// composeDefaults returns phases that allow for brokers with their vendors' timeouts, and for an
+// engine's delays.
+func composeDefaults(phases *form.Node) string {
+	if phases.At("chaos") != nil || phases.At("quiet") != nil || phases.At("recovery") != nil {
+		return "phases: {warm_up: {within: 90s}}"
+	}
+	return "phases: {warm_up: {within: 90s}, chaos: 90s, quiet: {every: 46s, for: 44s}, recovery: 40s}"
+}
 
 func wordsKey(path, of, about string) form.Key {
 	return form.Key{Path: path, Shape: form.Any, Form: "a list of " + of, About: about}

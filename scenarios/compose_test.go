@@ -84,3 +84,16 @@ func TestMistakesInAProjectsScenario(t *testing.T) {
 		}
 	}
 }
+
+func TestAProjectsBrokersGetTimeToRestart(t *testing.T) {
+	for setting, want := range map[string]int64{
+		"faults=standard":                     40 * second,
+		"faults=[]":                           40 * second,
+		"phases.quiet={every: 40s, for: 30s}": 20 * second,
+		"phases.recovery=5s":                  5 * second,
+	} {
+		if p, err := projectPlan("stack.yaml", setting); err != nil || p.Phases.Recovery != want {
+			t.Errorf("%s: the recovery time is %d, want %d (error: %v)", setting, p.Phases.Recovery, want, err)
+		}
+	}
+}

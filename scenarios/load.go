@@ -189,7 +189,7 @@ func ParseWithSystem(file string, source []byte, settings []string, system *targ
 			err = firstError(err, set(root, setting))
 		}
 	}
-	if err = firstError(err, addStandardDefaults(root), checkMisplacedAuth(root)); err != nil {
+	if err = firstError(err, addLateDefaults(root), checkMisplacedAuth(root)); err != nil {
 		return Scenario{}, err
 	}
 	if system, err = describedSystem(file, root, system); err != nil {
@@ -310,25 +310,30 @@ func addDefaults(root *form.Node) error {
 	if root.At(applicationKey) != nil {
 		rest = defaultChannels + defaultApplicationFaults
 	}
-	if root.At(composeKey) != nil || root.At("target").At("image") != nil {
-		rest += composeDefaults
-	} else if root.At("target").At("running") != nil {
+	if !hasProject(root) && root.At("target").At("running") != nil {
 		rest += defaultProxyFaults
 	}
-	usual, err := form.Parse([]byte(rest), form.In(defaultsName))
-	if err != nil {
-		return err
-	}
-	root.Complete(usual)
-	return nil
+	return complete(root, rest)
 }
 
-// addStandardDefaults completes a scenario that has standard faults.
-func addStandardDefaults(root *form.Node) error {
-	if !root.At("faults").Says(standardKey) {
-		return nil
+// addLateDefaults adds the defaults that depend on keys which --set may change.
+func addLateDefaults(root *form.Node) (err error) {
+	if hasProject(root) {
+		err = complete(root, composeDefaults(root.At("phases")))
 	}
-	usual, err := form.Parse([]byte(standardDefaults), form.In(defaultsName))
+	if root.At("faults").Says(standardKey) {
+		err = firstError(err, complete(root, standardDefaults))
+	}
+	return err
+}
+
+func hasProject(root *form.Node) bool {
+	return root.At(composeKey) != nil || root.At("target").At("image") != nil
+}
+
+// complete adds the keys of defaults that a scenario lacks.
+func complete(root *form.Node, defaults string) error {
+	usual, err := form.Parse([]byte(defaults), form.In(defaultsName))
 	if err == nil {
 		root.Complete(usual)
 	}

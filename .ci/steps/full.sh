@@ -253,7 +253,12 @@ step_docker_faults() {
 }
 
 step project-faults 'a Compose project: every kind of fault, a campaign, and the data of the original'
-step_project_faults() { check_project unsynced faults campaign canaries; }
+step_project_faults() {
+	check_project unsynced faults campaign
+	need_programs gcc:gcc
+	CGO_ENABLED=1 go build -o "$pestle-linked" ./cmd/pestle # as go install links it
+	.ci/check-project "$pestle-linked" canaries
+}
 
 # run_target SCENARIO saves the output and the exit code of one run of a third-party broker.
 run_target() {

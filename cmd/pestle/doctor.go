@@ -125,7 +125,7 @@ func printDiagnosis(out io.Writer, d compose.Diagnosis, failed error) {
 	case missing > 0:
 		fmt.Fprintf(out, "\nTests with --world docker run here, but cannot inject %d of the %d kinds of fault.\n", missing, len(d.Kinds))
 	default:
-		fmt.Fprintln(out, "\nTests with --world docker run here, with every kind of fault.")
+		fmt.Fprintln(out, "\nTests with --world docker run here, and this engine lacks none of their faults.")
 	}
 }
 

@@ -47,12 +47,15 @@ func (l *runner) noteHungSenders() {
 	}
 }
 
-// whyNoEffect returns the indented lines that complete the error of a run without any effect. It
-// returns "" for any other error.
-func (l *runner) whyNoEffect(failure string) (why string) {
+// explainFailure completes the error of a run without any effect. It leaves other errors as they are.
+func (l *runner) explainFailure(failure string) string {
 	const lines = 5
 	if !strings.HasPrefix(failure, "the application had no effect") {
-		return ""
+		return failure
+	}
+	why := failure
+	if l.app.listErr != nil {
+		why = "application.effects.command: " + l.app.listErr.Error() + "; correct it, or find out why the application did not create what it reads\n  " + failure
 	}
 	for _, p := range l.loggers() {
 		switch tail := effects.Tail(rundir.Log(l.Dir, p.Name), lines); {
@@ -65,9 +68,6 @@ func (l *runner) whyNoEffect(failure string) (why string) {
 	}
 	if l.app.refusal != "" {
 		why += "\n  the last input was not accepted: " + l.app.refusal
-	}
-	if l.app.listErr != nil {
-		why += "\n  application.effects.command: " + l.app.listErr.Error()
 	}
 	return why
 }

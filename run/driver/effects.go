@@ -116,7 +116,7 @@ func (l *runner) execute(e *run.Effect) {
 	case run.Done:
 		l.over = true
 		if e.Text != "" {
-			l.check(errors.New(e.Text + l.whyNoEffect(e.Text)))
+			l.check(errors.New(l.explainFailure(e.Text)))
 		}
 	}
 }

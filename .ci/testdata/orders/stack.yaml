@@ -11,4 +11,4 @@ application:
   effects: {service: ledger, command: [redis-cli, -e, smembers, invoices]}
 faults: standard
 standard: {outage: 2s, hold: 1s}
-phases: {drain: 12s}
+phases: {drain: 12s, recovery: 8s}

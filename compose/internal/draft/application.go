@@ -118,6 +118,7 @@ func (d *Draft) applicationPart(kind target.Kind) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "\n## To test whether %s loses work (see docs/guides/compose.md):\n## - Delete the test of the brokers, between the two marks above.\n", name)
 	b.WriteString("## - Uncomment the lines below, check the guesses, and replace each YOUR_ word.\n")
+	b.WriteString("## - If the inputs arrive through an API, add send: {http: {url: \"http://SERVICE:PORT/PATH\"}} to application.\n")
 	if more := d.undeclared(app, store.Service); more != nil {
 		fmt.Fprintf(&b, "## - Add what it needs without depends_on to compose.services, probably %s.\n", strings.Join(more, ", "))
 	}
@@ -128,6 +129,9 @@ func (d *Draft) applicationPart(kind target.Kind) string {
 	}
 	fmt.Fprintf(&b, "# workload: {topic: %s}   # the topic, stream or exchange of the inputs\n", scalar(cmp.Or(nameIn(app, "topic|stream|exchange|tube"), "YOUR_TOPIC")))
 	fmt.Fprintf(&b, "# application:\n#   service: %s\n", scalar(name))
+	if s := d.project.Services[app.Service]; s != nil && s.Replicas() > 1 {
+		fmt.Fprintf(&b, "#   instances: %d\n", s.Replicas())
+	}
 	for _, key := range kind.Names {
 		guess := nameIn(app, strings.Replace(key, "group", "group|durable|channel", 1))
 		if guess != "" || slices.Contains([]string{"group", "queue", "subject", "field"}, key) {

@@ -1,6 +1,7 @@
 package draft
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,13 +39,19 @@ func New(ctx context.Context, source scenarios.Compose, choice string) (*Draft, 
 		return nil, err
 	}
 	d, err := forProject(ctx, p, choice)
+	inactive := inactiveBroker(ctx, p)
 	if errors.Is(err, errNoBroker) {
-		return nil, fmt.Errorf("%w; %s", err, adviceWithoutBroker(ctx, source))
+		return nil, fmt.Errorf("%w; %s", err, cmp.Or(inactive, addBroker))
+	} else if err != nil {
+		return d, err
 	}
-	if err == nil && override != "" {
+	if d.Warnings = append(d.Warnings, p.UnsetNotes()...); inactive != "" {
+		d.Notes = append(d.Notes, "If you meant another broker: "+inactive+".")
+	}
+	if override != "" {
 		d.Notes = append(d.Notes, override+" is included, as it is by docker compose up. To test without it, remove it from compose.files.")
 	}
-	return d, err
+	return d, nil
 }
 
 func isFile(dir, name string) bool {
@@ -70,14 +77,18 @@ func overrideOf(source scenarios.Compose) string {
 	return ""
 }
 
-func adviceWithoutBroker(ctx context.Context, source scenarios.Compose) string {
+// inactiveBroker returns advice on a broker whose profile is not active, or "".
+func inactiveBroker(ctx context.Context, active *stack.Project) string {
+	source := active.Source
 	source.Profiles = []string{"*"}
 	if p, err := stack.Load(ctx, source); err == nil {
 		for _, c := range catalog.Recognize(p.Containers(ctx)) {
-			if profiles := p.Services[c.Nodes[0].Service].Profiles; len(profiles) > 0 {
+			if profiles := p.Services[c.Nodes[0].Service].Profiles; len(profiles) > 0 && active.Services[c.Nodes[0].Service] == nil {
 				return fmt.Sprintf("%s is not active, so add --profile %s", title(c), profiles[0])
 			}
 		}
 	}
-	return "add the file that has the broker with another --compose. If a service does run one of the systems of pestle systems list, name it in target.running, as docs/guides/compose.md shows"
+	return ""
 }
+
+const addBroker = "add the file that has the broker with another --compose. If a service does run one of the systems of pestle systems list, name it in target.running, as docs/guides/compose.md shows"

@@ -69,8 +69,11 @@ func addLibraries(files map[string][]byte, program []byte, libraries map[string]
 		case bytes.Equal(content, loaderContent): // the loader knows its own name
 			continue
 		}
+		// Go's linker repeats a library's name for the table of symbol versions.
+		table, was := program[names.Offset:][:names.Size], []byte("\x00"+string(old)+"\x00")
 		clear(old)
 		copy(old, moved)
+		copy(table, bytes.ReplaceAll(table, was, []byte("\x00"+string(old)+"\x00")))
 		files[moved] = content
 	}
 	return nil

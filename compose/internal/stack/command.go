@@ -2,6 +2,7 @@ package stack
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -27,6 +29,8 @@ const commandVariable = "PESTLE_COMPOSE"
 type Command struct {
 	Words   []string
 	Version string
+
+	warnings *bytes.Buffer // receives the standard error; may be nil
 }
 
 // FindCommand looks for Compose 2 or later.
@@ -52,9 +56,10 @@ func FindCommand(ctx context.Context) (Command, error) {
 
 // run returns the command's standard output. Its error quotes the end of the output.
 func (c Command) run(ctx context.Context, dir string, env []string, input []byte, args ...string) ([]byte, error) {
-	var stdout, stderr bytes.Buffer
+	var stdout bytes.Buffer
+	stderr := cmp.Or(c.warnings, new(bytes.Buffer))
 	cmd := exec.CommandContext(ctx, c.Words[0], slices.Concat(c.Words[1:], args)...)
-	cmd.Dir, cmd.Env, cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = dir, env, bytes.NewReader(input), &stdout, &stderr, time.Second
+	cmd.Dir, cmd.Env, cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = dir, env, bytes.NewReader(input), &stdout, stderr, time.Second
 	cmd.SysProcAttr = platform.KillWithParent(&syscall.SysProcAttr{Setpgid: true}) // docker runs Compose as its child
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	switch err := cmd.Run(); {
@@ -79,18 +84,29 @@ func lastLines(output string) string {
 
 // Load resolves a project's files with the variables of this process. It needs no engine.
 func Load(ctx context.Context, source scenarios.Compose) (*Project, error) {
-	model, err := config(ctx, source, "--format", "json")
+	var warnings bytes.Buffer
+	model, err := config(ctx, source, &warnings, "--format", "json")
 	if err != nil {
 		return nil, err
 	}
-	return Parse(source, model)
+	p, err := Parse(source, model)
+	if err != nil {
+		return nil, err
+	}
+	for _, match := range unsetWarning.FindAllStringSubmatch(warnings.String(), -1) {
+		p.Unset = sortedSet(append(p.Unset, match[1]))
+	}
+	return p, nil
 }
 
-func config(ctx context.Context, source scenarios.Compose, flags ...string) ([]byte, error) {
+var unsetWarning = regexp.MustCompile(`(\w+)\W+variable is not set`)
+
+func config(ctx context.Context, source scenarios.Compose, warnings *bytes.Buffer, flags ...string) ([]byte, error) {
 	c, err := FindCommand(ctx)
 	if err != nil {
 		return nil, err
 	}
+	c.warnings = warnings
 	var args []string
 	for _, file := range source.Files {
 		if _, err := os.Stat(absolute(source.Dir, file)); err != nil {
@@ -124,7 +140,7 @@ func (p *Project) Variable(ctx context.Context, name string) (string, bool) {
 	if value, set := os.LookupEnv(name); set {
 		return value, true
 	}
-	out, _ := config(ctx, p.Source, "--environment") // an older Compose lacks the flag, and the variable counts as unset
+	out, _ := config(ctx, p.Source, nil, "--environment") // an older Compose lacks the flag, and the variable counts as unset
 	for line := range strings.Lines(string(out)) {
 		if value, found := strings.CutPrefix(strings.TrimSuffix(line, "\n"), name+"="); found {
 			return value, true

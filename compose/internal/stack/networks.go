@@ -148,12 +148,8 @@ func (c *Copy) Route(broker, address string) string {
 	if err != nil {
 		return address
 	}
-	for _, s := range c.Selected {
-		for _, e := range s.endpoints() {
-			if e.Address == host || slices.Contains(e.Aliases, host) || slices.Contains(c.Aliases(s), host) {
-				return address
-			}
-		}
+	if slices.ContainsFunc(c.Selected, func(s *Service) bool { return c.answersTo(s, host) }) {
+		return address
 	}
 	owner, inside := c.networkOwner(c.Services[broker]), ""
 	for _, p := range owner.Ports {
@@ -162,4 +158,14 @@ func (c *Copy) Route(broker, address string) string {
 		}
 	}
 	return net.JoinHostPort(owner.Name, cmp.Or(inside, port))
+}
+
+// answersTo reports whether a service has a host name or an address in one of its networks.
+func (p *Project) answersTo(s *Service, host string) bool {
+	for _, e := range s.endpoints() {
+		if e.Address == host || slices.Contains(e.Aliases, host) || slices.Contains(p.Aliases(s), host) {
+			return true
+		}
+	}
+	return false
 }

@@ -26,8 +26,12 @@ type Project struct {
 	Name     string
 	Services map[string]*Service
 	Networks map[string]struct{ IPAM object }
-	Secrets  map[string]Attachment
-	Configs  map[string]Attachment
+	Volumes  map[string]struct {
+		Options map[string]string `json:"driver_opts"`
+	}
+	Secrets map[string]Attachment
+	Configs map[string]Attachment
+	Unset   []string `json:"-"` // the variables that the files use and that have no value
 }
 
 // object is a part of a Compose model that passes through Pestle unread.

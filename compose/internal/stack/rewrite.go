@@ -27,6 +27,7 @@ type Site struct {
 	Producer []string // the command that starts the producer whose name follows it
 	Program  Mount    // the volume with Pestle's program, which every service gets
 	Run      Mount    // the volume with the run directory, which traced services get
+	RunPath  string   // the path of that volume on the engine's machine
 
 	// Trace returns the command with which a process starts under a tracer, or nil.
 	Trace func(p scenarios.Process, command []string) []string

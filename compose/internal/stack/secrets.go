@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/url"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,10 +15,10 @@ import (
 // This file finds a project's secrets, which its services may print.
 
 var (
-	secretName = regexp.MustCompile(`(?i)(PASS(WORD|WD|PHRASE)?S?|PWD|SECRET|TOKEN|CREDENTIALS?|COOKIE|AUTH|SALT|_KEY|APIKEY|KEY_BASE)$|(PASSWORD|SECRET)_`)
-	plainName  = regexp.MustCompile(`(?i)(ROUTING|PARTITION|BINDING|STREAM|QUEUE)_?KEY$|_(FILE|PATH|DIR|LOCATION|NAME|LENGTH|ENABLED)$`)
+	secretName = regexp.MustCompile(`(?i)(PASS(WORD|WD|PHRASE)?S?|PWD|_PW|SECRET|TOKEN|CREDENTIALS?|COOKIE|AUTH|SALT|_KEY|APIKEY|KEY_BASE)$|(PASSWORD|SECRET|TOKEN|API_?KEY)_`)
+	plainName  = regexp.MustCompile(`(?i)(ROUTING|PARTITION|BINDING|STREAM|QUEUE)_?KEY$|_(FILE|PATH|DIR|LOCATION|NAME|LENGTH|ENABLED|URL|TTL|TYPE)$`)
 	// secretInText matches a password in a URL, after a flag or a key, and in a JAAS entry.
-	secretInText = regexp.MustCompile(`(?i)://[^/\s:@]*:([^\s@/]+)@|(?:pass(?:word|wd)?|pwd|secret|token|masterauth|--auth|cli\s.*-a)["']?(?:[ \t]*[=:][ \t]*|[ \t]+)(?:"([^"\n]+)"|'([^'\n]+)'|([^\s"';,}]+))|\buser_\w+="([^"\n]+)"`)
+	secretInText = regexp.MustCompile(`(?i)://[^/\s:@]*:([^\s@/]+)@|://(\w{16,})@|(?:pass(?:word|wd)?|pwd|secret|token|masterauth|--auth|cli\s.*-a)["']?(?:[ \t]*[=:][ \t]*|[ \t]+)(?:"([^"\n]+)"|'([^'\n]+)'|([^\s"';,}]+))|\buser_\w+="([^"\n]+)"`)
 )
 
 // largestConfig is the size of the largest file that is searched for secrets.
@@ -55,14 +56,33 @@ func (c *Copy) SecretValues(ctx context.Context, known ...string) []string {
 			case err == nil && m.isFile() && info.Size() <= largestConfig:
 				data, _ := os.ReadFile(m.Source) // copying the file reports the error
 				content = string(data)
+			case m.Type == bindMount:
+				content = envFilesIn(m.Source)
 			}
 			if isSecret := i >= len(s.Volumes) && i < len(s.Volumes)+len(s.Secrets); isSecret {
 				found = append(found, strings.Split(strings.TrimSpace(content), "\n")...)
 			}
 			search(withoutComments.ReplaceAllString(content, ""))
+			for _, match := range envLine.FindAllStringSubmatch(content, -1) {
+				variable(match[1], strings.Trim(match[2], "\"' \r"))
+			}
 		}
 	}
 	return c.distinctive(found)
+}
+
+var envLine = regexp.MustCompile(`(?m)^(?:export )?(\w+)=(.*)`)
+
+// envFilesIn returns the text of a directory's env files, which a service may load by itself.
+func envFilesIn(dir string) (text string) {
+	entries, _ := os.ReadDir(dir) // copying the directory reports the errors
+	for _, entry := range entries {
+		if info, err := entry.Info(); err == nil && strings.Contains(entry.Name(), ".env") && info.Mode().IsRegular() && info.Size() <= largestConfig {
+			data, _ := os.ReadFile(filepath.Join(dir, entry.Name()))
+			text += string(data) + "\n"
+		}
+	}
+	return text
 }
 
 var withoutComments = regexp.MustCompile(`(?m)^\s*(#|//|--|%).*`)
@@ -93,8 +113,9 @@ func Redactor(secrets []string) *strings.Replacer {
 	return strings.NewReplacer(pairs...)
 }
 
-// Credential returns the value of a variable that target.auth names. It comes from Pestle's own
-// environment, the first broker's, the project's env files, or the broker's configuration.
+// Credential returns the value of a variable that the scenario names. It comes from Pestle's own
+// environment, the first broker's, the project's env files, the broker's configuration, or any
+// other service.
 func (c *Copy) Credential(ctx context.Context, name string) (string, error) {
 	broker := c.Services[c.plan.Target.Running[0].Service]
 	value := cmp.Or(os.Getenv(name), broker.Environment[name])
@@ -104,8 +125,11 @@ func (c *Copy) Credential(ctx context.Context, name string) (string, error) {
 	if value == "" {
 		value = c.recognizedSecret(ctx, name)
 	}
+	for _, s := range c.Selected {
+		value = cmp.Or(value, s.Environment[name])
+	}
 	if value == "" {
-		return "", fmt.Errorf("target.auth names the variable %s, which is set neither in your environment, nor in that of the service %s, nor in an env file; set it", name, broker.Name)
+		return "", fmt.Errorf("the scenario names the variable %s, which is set neither in your environment, nor in that of a service, nor in an env file; set it", name)
 	}
 	return value, nil
 }

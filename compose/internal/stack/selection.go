@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -35,7 +36,11 @@ func (p *Project) Isolate(plan scenarios.Plan) (*Copy, error) {
 	}
 	named := slices.Concat(slices.Collect(maps.Keys(c.processes)), p.Source.Services)
 	if a := plan.Workload.Application; a != nil {
-		named = append(named, a.ListIn, c.sender())
+		called, err := p.called(a)
+		if err != nil {
+			return nil, err
+		}
+		named = append(named, a.ListIn, c.sender(), called)
 	}
 	named = sortedSet(named)
 	for _, name := range slices.Concat(named, p.Source.Without, slices.Sorted(maps.Keys(p.Source.Data))) {
@@ -82,6 +87,29 @@ func (c *Copy) sender() string {
 	return ""
 }
 
+// called returns the service that application.send.http.url names, or "".
+func (p *Project) called(a *scenarios.Application) (string, error) {
+	if !a.OwnInputs() || a.Send.HTTP == nil {
+		return "", nil
+	}
+	to, _ := url.Parse(a.Send.HTTP.URL)
+	if to == nil { // its host is a placeholder
+		return "", nil
+	}
+	example := "api:8080"
+	for _, name := range p.Names() {
+		if p.answersTo(p.Services[name], to.Hostname()) {
+			return name, nil
+		}
+		for _, port := range p.Services[name].Ports {
+			if fmt.Sprint(port.Published) == to.Port() {
+				example = fmt.Sprint(name, ":", port.Target)
+			}
+		}
+	}
+	return "", fmt.Errorf("application.send.http.url has the host %q, which is no service of the project; the copy publishes no ports, so name the service and its own port, such as %s", to.Hostname(), example)
+}
+
 // first returns the first process of a service, or the zero value.
 func (c *Copy) first(service string) (p scenarios.Process) {
 	if list := c.processes[service]; len(list) > 0 {
@@ -115,6 +143,8 @@ func (c *Copy) checkRole(s *Service) error {
 		return fmt.Errorf("the service %s has network_mode: host, where its faults would hit the engine's machine; remove that key in a further file under compose.files, with network_mode: !reset null", s.Name)
 	case role == faults.Broker && s.Replicas() > 1:
 		return fmt.Errorf("the service %s has %d replicas, but each broker needs a name of its own; give each a service", s.Name, s.Replicas())
+	case c.handlesInputs(s) && s.Replicas() > 1 && len(c.processes[s.Name]) == 1:
+		return fmt.Errorf("the service %s has %d replicas, and a single instance would hide the bugs between them; set application.instances to %[2]d or, with several services, write application.processes: [{service: %[1]s, instances: %[2]d}, ...]", s.Name, s.Replicas())
 	case role == faults.Broker && slices.ContainsFunc(needs, c.handlesInputs):
 		return fmt.Errorf("the broker %s depends on %s, which starts after the brokers because it handles the inputs; correct application.service", s.Name, needs[slices.IndexFunc(needs, c.handlesInputs)].Name)
 	}
@@ -152,6 +182,7 @@ func (c *Copy) addReplicas(s *Service) {
 
 // Notes returns sentences on how the copy differs from what the user may expect.
 func (c *Copy) Notes() (notes []string) {
+	notes = c.UnsetNotes()
 	for _, s := range c.Selected {
 		if n := len(c.processes[s.Name]); n < s.Replicas() {
 			notes = append(notes, fmt.Sprintf("the service %s has %d replicas, but the scenario's key instances starts %d.", s.Name, s.Replicas(), n))
@@ -163,4 +194,12 @@ func (c *Copy) Notes() (notes []string) {
 		}
 	}
 	return notes
+}
+
+// UnsetNotes returns a sentence on the variables without a value, if there are any.
+func (p *Project) UnsetNotes() []string {
+	if len(p.Unset) == 0 {
+		return nil
+	}
+	return []string{"Compose found no value for " + strings.Join(p.Unset, ", ") + "; set the variables that you start the project with."}
 }

@@ -36,7 +36,7 @@ func isolated(t *testing.T, dir, keys string, settings ...string) (*Copy, error)
 	}
 	p, err := Parse(*plan.Compose, []byte(strings.ReplaceAll(`{"name": "shop",
 		"networks": {"default": {"name": "real-net", "external": true}},
-		"volumes": {"data": {"name": "real-data", "external": true, "driver_opts": {"device": "/real"}}},
+		"volumes": {"ram": {"driver_opts": {"type": "tmpfs", "o": "size=1m"}}, "data": {"name": "real-data", "external": true, "driver_opts": {"device": "/real"}}},
 		"services": {
 			"queue": {"image": "queue", "ports": [{"target": 6379, "published": "7000"}], "volumes": [{"type": "volume", "source": "data", "target": "/data"}]},
 			"app": {"image": "app", `+keys+`}}}`, "DIR", dir)))
@@ -52,7 +52,7 @@ func rewritten(t *testing.T, dir, keys string, settings ...string) *Model {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return c.Rewrite(Site{Name: "copy", Labels: map[string]string{"run": "1"}, Program: Mount{Source: "copy-program"}, Run: Mount{Source: "copy-run"}})
+	return c.Rewrite(Site{Name: "copy", Labels: map[string]string{"run": "1"}, Program: Mount{Source: "copy-program"}, Run: Mount{Source: "copy-run"}, RunPath: "/volumes/copy-run/_data"})
 }
 
 func binds(sourcesAndTargets ...string) string {
@@ -201,5 +201,63 @@ func TestCommandLine(t *testing.T) {
 		if got := strings.Join(s.commandLine(Image{Entrypoint: []string{"entry"}, Command: []string{"default"}}), " "); got != want {
 			t.Errorf("%s starts %q, want %q", keys, got, want)
 		}
+	}
+}
+
+func TestOverlappingBindsStayShared(t *testing.T) {
+	dir := t.TempDir()
+	write(t, dir, "shared/out/done", "")
+	write(t, dir, "elsewhere/file", "")
+	if err := os.Symlink(dir+"/elsewhere", dir+"/shared/link"); err != nil {
+		t.Fatal(err)
+	}
+	web := `}, "web": {"image": "web", ` + binds("DIR/shared", "/shared")
+	inShared := "/volumes/copy-" + volumeKey("bind", dir+"/shared") + "/_data"
+	for keys, want := range map[string]string{
+		binds("DIR/shared/out", "/x") + web:                 inShared + "/out",
+		binds("DIR/shared/new", "/x") + web:                 inShared + "/new",
+		binds("DIR/shared/out/done", "/x") + web:            inShared + "/out/done",
+		binds("DIR/shared/out/done", "/x") + `, "scale": 2`: "/volumes/copy-" + volumeKey("bind", dir+"/shared/out/done") + "/_data/file",
+		binds("DIR/shared/out/done", "/x"):                  "",
+		binds("DIR/shared", "/x") + web:                     "",
+		binds("DIR/shared/link", "/x") + web:                "",
+	} {
+		m, got := rewritten(t, dir, keys), ""
+		if p := m.privateMounts(m.Services["app"], "service-app")[0]; m.seeded[p.holder] != "" {
+			got = p.keys.(object)["source"].(string)
+		}
+		if got != want {
+			t.Errorf("%s: it binds %q, want %q", keys, got, want)
+		}
+	}
+}
+
+func TestAVolumeInMemoryStaysThere(t *testing.T) {
+	m := rewritten(t, t.TempDir(), `"volumes": [{"type": "volume", "source": "ram", "target": "/x"}]`)
+	if got := m.volumes["volume-ram"].(object)["driver_opts"]; !reflect.DeepEqual(got, object{"type": "tmpfs", "device": "tmpfs", "o": "size=1m"}) {
+		t.Errorf("its options are %v", got)
+	}
+}
+
+func TestAnApplicationMustFitItsServices(t *testing.T) {
+	for setting, want := range map[string]string{
+		"application.instances=1":                           "set application.instances to 2",
+		"application.send.http.url=http://localhost:8/{id}": "such as web:80",
+		"application.send.http.url=http://web/{id}":         "",
+	} {
+		c, err := isolated(t, t.TempDir(), `"scale": 2}, "web": {"image": "web", "ports": [{"target": 80, "published": "8"}]`,
+			"compose.services=[queue]", "faults=standard", "application={service: app, instances: 2, effects: {service: app, command: [list]}}", setting)
+		if err != nil && (want == "" || !strings.Contains(err.Error(), want)) || err == nil && (want != "" || len(c.Selected) != 3) {
+			t.Errorf("%s: got the error %v, want %q, or else three services", setting, err, want)
+		}
+	}
+}
+
+func TestSecretsInLessUsualPlaces(t *testing.T) {
+	dir := t.TempDir()
+	write(t, dir, "src/.env.local", "MODE=fast1\nexport MAIL_API_KEY='hidden4'\n")
+	m := rewritten(t, dir, binds("DIR/src", "/src")+`, "environment": {"DB_PW": "hidden2", "GIT_TOKEN_RO": "hidden3", "DSN": "https://hidden0123456789@host/1"}`)
+	if got := m.SecretValues(t.Context()); !slices.Equal(got, []string{"hidden0123456789", "hidden2", "hidden3", "hidden4"}) {
+		t.Errorf("the secrets are %q", got)
 	}
 }

@@ -20,6 +20,7 @@ type privateMount struct {
 	Mount
 	volume string // its volume in the model, or ""
 	keys   any    // its definition, if it stays as it is
+	holder string // the volume of which it is a part, or ""
 }
 
 func volumeKey(kind string, identity ...string) string {
@@ -31,8 +32,15 @@ func volumeKey(kind string, identity ...string) string {
 func (m *Model) privateMounts(s *Service, process string) (list []privateMount) {
 	mounts, definitions := m.mountsOf(s), s.list("volumes")
 	for i, each := range mounts {
+		if part, overlaps := m.asPart(s, each); overlaps && i < len(s.Volumes) {
+			list, mounts[i] = append(list, part), part.Mount
+		}
+	}
+	for i, each := range mounts {
 		p := privateMount{Mount: each}
 		switch {
+		case each.Type == partMount:
+			continue
 		case each.isFile():
 		case each.Type == volumeMount && each.Source != "":
 			p.volume = "volume-" + each.Source
@@ -102,16 +110,16 @@ func (m *Model) mount(service object, s *Service, container, process string) {
 		}
 	}
 	for _, p := range mounts {
+		if p.holder != "" {
+			m.declare(p.holder, p.Mount)
+		}
 		if p.keys != nil && !holdsFile(p.Target, files) {
 			volumes = append(volumes, p.keys)
 		}
 		if p.volume == "" {
 			continue
 		}
-		if _, err := os.Stat(p.Source); p.Type == bindMount && err == nil {
-			m.seeded[p.volume] = p.Source
-		}
-		m.volumes[p.volume] = object{"name": m.site.Name + "-" + p.volume, "labels": m.site.Labels}
+		m.declare(p.volume, p.Mount)
 		volumes = append(volumes, object{
 			"type": volumeMount, "source": p.volume, "target": p.Target, "read_only": p.ReadOnly && !holdsFile(p.Target, files),
 			"volume": object{"nocopy": m.seeded[p.volume] != ""},
@@ -125,11 +133,32 @@ func (m *Model) mount(service object, s *Service, container, process string) {
 	}
 }
 
+// declare adds the volume that replaces a mount's source.
+func (m *Model) declare(volume string, of Mount) {
+	if _, err := os.Stat(of.Source); of.Type != volumeMount && err == nil {
+		m.seeded[volume] = of.Source
+	}
+	definition := object{"name": m.site.Name + "-" + volume, "labels": m.site.Labels}
+	if m.volumes[volume] = definition; m.inMemory(of) {
+		definition["driver_opts"] = object{"type": "tmpfs", "device": "tmpfs", "o": m.Volumes[of.Source].Options["o"]}
+	}
+}
+
+// inMemory reports whether a volume loses its files when its containers stop.
+func (p *Project) inMemory(m Mount) bool {
+	options := p.Volumes[m.Source].Options
+	return m.Type == volumeMount && options["type"] == "tmpfs" && !strings.Contains(options["o"], "bind")
+}
+
 // addSeed adds a container that never starts, through which the bound directories are copied.
 func (m *Model) addSeed() {
 	seed, volumes := Upload{Container: "seed"}, []any{}
 	for _, volume := range slices.Sorted(maps.Keys(m.seeded)) {
-		seed.Mounts = append(seed.Mounts, Mount{Type: bindMount, Source: m.seeded[volume], Target: "/" + volume})
+		copied := Mount{Type: bindMount, Source: m.seeded[volume], Target: "/" + volume}
+		if copied.isFile() {
+			copied.Target += "/" + sharedFile
+		}
+		seed.Mounts = append(seed.Mounts, copied)
 		volumes = append(volumes, object{"type": volumeMount, "source": volume, "target": "/" + volume})
 	}
 	if len(volumes) > 0 {
@@ -158,11 +187,12 @@ func (m *Model) disksOf(s *Service, process scenarios.Process) map[string]int {
 		for _, p := range m.processes[other.Name] {
 			for _, mount := range m.privateMounts(other, p.Name) {
 				shared[mount.volume] = shared[mount.volume] || p != process && !m.IsJob(other)
+				shared[mount.holder] = true
 			}
 		}
 	}
 	for _, p := range m.privateMounts(s, process.Name) {
-		if !p.ReadOnly && !shared[p.volume] {
+		if !p.ReadOnly && !shared[p.volume] && !m.inMemory(p.Mount) {
 			disks[p.Target], shared[p.volume], m.Disks = len(m.Disks), true, append(m.Disks, p.volume)
 		}
 	}

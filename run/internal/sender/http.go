@@ -6,10 +6,14 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"os"
+	"regexp"
 	"slices"
+	"strings"
 	"sync"
 
 	"pestle/scenarios"
@@ -104,11 +108,19 @@ func (c *caller) request(ctx context.Context, to Request, s workload.Send) (*htt
 		r.SetBasicAuth(r.URL.User.Username(), password)
 	}
 	for name, value := range to.Headers {
-		r.Header.Set(name, fill(value))
+		r.Header.Set(name, variable.ReplaceAllStringFunc(fill(value), func(use string) string {
+			text := os.Getenv(strings.Trim(use, "${}"))
+			if text == "" {
+				err = fmt.Errorf("the header %s has the variable %s, which is not set; set it", name, use)
+			}
+			return text
+		}))
 	}
 	r.Host = cmp.Or(r.Header.Get("Host"), r.Host)
-	return r, nil
+	return r, err
 }
+
+var variable = regexp.MustCompile(`\$\{[^}]*\}`)
 
 // outcomeOf returns what a status means. repeated says whether another try may have arrived.
 func (c *caller) outcomeOf(status int, repeated bool) string {

@@ -129,6 +129,12 @@ func TestHTTPOutcomes(t *testing.T) {
 		c.Carry(try(step.input, step.status, time.Minute))
 		expect(step.input, step.want)
 	}
+	c, expect = open(t, send, Config{Requests: []Request{{server.URL + "/{id}", map[string]string{"Key": "${TEST_ROLE}-1-1"}}}})
+	for value, want := range map[string]workload.EventKind{"": fail, "producer": ack} {
+		t.Setenv("TEST_ROLE", value)
+		c.Carry(try(1, "201", time.Minute))
+		expect(1, want)
+	}
 	c, expect = open(t, send, Config{Requests: []Request{down}})
 	c.Carry(try(1, "201", time.Minute))
 	expect(1, fail)
