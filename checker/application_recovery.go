@@ -3,6 +3,7 @@ package checker
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"pestle/history"
 )
@@ -24,7 +25,13 @@ type recoveryCheck struct {
 	deliveredAt int64  // When one of Pestle's own consumers first received a new input; 0 if none did.
 	readAt      int64  // When the latest reading of the effects began.
 	blamed      bool   // The check has added a violation.
+
+	exits    int // Exits of the process that the trial has hit.
+	lastExit string
 }
+
+// failedStarts is the number of exits from which a process counts as unable to start.
+const failedStarts = 3
 
 func (c *recoveryCheck) acked(in *input) {
 	if c.first == nil && in.sentAt >= c.began {
@@ -42,6 +49,10 @@ func (p *applicationProgress) note(a *application, e *history.Event) {
 	switch e.What {
 	case history.NoteAppChecked:
 		p.check = recoveryCheck{began: e.T}
+	case history.NoteAppExited:
+		if strings.Contains(a.trials.at(e.T).name, "/"+e.Target+"/") {
+			p.check.exits, p.check.lastExit = p.check.exits+1, e.Target+": "+e.Text
+		}
 	case history.NoteAppRecovered:
 		p.recoveries++
 	case history.NoteAppStalled:
@@ -62,6 +73,8 @@ func (p *applicationProgress) whyBlameless(a *application) string {
 	c := &p.check
 	d := p.timeout(c.began, &a.scope)
 	switch {
+	case c.exits >= failedStarts: // A store refuses its own data.
+		return ""
 	case len(p.cfg.Streams) > 0 && (c.deliveredAt == 0 || c.deliveredAt > d.plain()):
 		return "the brokers did not serve Pestle's own clients either"
 	case c.readAt < d.plain():
@@ -82,6 +95,8 @@ func (p *applicationProgress) describeStall(a *application, e *history.Event) Vi
 		v.ID = p.check.first.id
 	}
 	switch {
+	case p.check.exits >= failedStarts:
+		v.Detail = fmt.Sprintf("the process failed to start %d times in the %s until %s; %s", p.check.exits, waited, p.at(e.T), p.check.lastExit)
 	case e.Target != "":
 		v.Code, v.Headline = causeInstanceStopped, "instance "+e.Target+" stops working after "+after
 		v.Detail = fmt.Sprintf("%s handled no input in the %s until %s, while the other instances were stopped", e.Target, waited, p.at(e.T))

@@ -75,6 +75,10 @@ func TestApplicationProperties(t *testing.T) {
 		swapped = moved("3", "901", "903")
 		restart = []string{"+ 910 h fault kill broker-1 effective 2", "+ 920 h fault kill broker-1 ended 2", "+ 930 h ready broker-1"}
 		// The harness waits from 3 s to 19.1 s for the effect of input 8.
+		exits = func(target string) []string {
+			return append(slices.Repeat([]string{"+ 4000 h app-exited target=" + target}, failedStarts), "- 19000 h app-read defer=50",
+				"+ 2700 h app-trial pos=outage/application-db-1/recent", "+ 2800 h app-struck pos=outage/application-db-1/recent")
+		}
 		stall = func(target string) []string {
 			return []string{
 				"- 2000 h phase quiet", "- 20000 h phase quiet-end", "+ 2600 h app-recovered", "+ 3000 h app-checked" + target,
@@ -139,6 +143,8 @@ func TestApplicationProperties(t *testing.T) {
 		{"no recovery of the broker either", "application-progress:inconclusive", "", stall("")},
 		{"no recovery without CPU", "application-progress:inconclusive", "", slices.Concat(stall(""), served, []string{"+ 18000 h app-starved target=application-1 defer=14000"})},
 		{"no recovery as far as the store could be read", "application-progress:inconclusive", "", slices.Concat(stall(""), served, []string{"- 19000 h app-read defer=50"})},
+		{"a store that cannot start", "application-progress:application-stopped-working", "", slices.Concat(stall(""), served, exits("application-db-1"))},
+		{"exits beside a slow store", "application-progress:inconclusive", "", slices.Concat(stall(""), served, exits("application-1"))},
 		{"no recovery of one instance", "application-progress:instance-stopped-working", "", slices.Concat(stall(second), served)},
 		{"an instance that never works alone", "", "", slices.Concat(stall(second), served, []string{"+ 19400 h app-dependent" + second})},
 

@@ -18,7 +18,7 @@ var (
 	secretName = regexp.MustCompile(`(?i)(PASS(WORD|WD|PHRASE)?S?|PWD|_PW|SECRET|TOKEN|CREDENTIALS?|COOKIE|AUTH|SALT|_KEY|APIKEY|KEY_BASE)$|(PASSWORD|SECRET|TOKEN|API_?KEY)_`)
 	plainName  = regexp.MustCompile(`(?i)(ROUTING|PARTITION|BINDING|STREAM|QUEUE)_?KEY$|_(FILE|PATH|DIR|LOCATION|NAME|LENGTH|ENABLED|URL|TTL|TYPE)$`)
 	// secretInText matches a password in a URL, after a flag or a key, and in a JAAS entry.
-	secretInText = regexp.MustCompile(`(?i)://[^/\s:@]*:([^\s@/]+)@|://(\w{16,})@|(?:pass(?:word|wd)?|pwd|secret|token|masterauth|--auth|cli\s.*-a)["']?(?:[ \t]*[=:][ \t]*|[ \t]+)(?:"([^"\n]+)"|'([^'\n]+)'|([^\s"';,}]+))|\buser_\w+="([^"\n]+)"`)
+	secretInText = regexp.MustCompile(`(?i)://[^/\s:@]*:([^\s@/]+)@|://(\w{12,})@|(?:pass(?:word|wd)?|pwd|secret|token|masterauth|--auth|cli\s.*-a)["']?(?:[ \t]*[=:][ \t]*|[ \t]+)(?:"([^"\n]+)"|'([^'\n]+)'|([^\s"';,}]+))|\buser_\w+="([^"\n]+)"`)
 )
 
 // largestConfig is the size of the largest file that is searched for secrets.
