@@ -175,25 +175,54 @@ func decodeExtension(in []byte) (*Extension, error) {
 	if !utf8.Valid(in) {
 		return nil, errors.New("the JSON header is not valid UTF-8")
 	}
-	d := json.NewDecoder(bytes.NewReader(in))
-	d.UseNumber()
-	if first, _ := d.Token(); first != json.Delim('{') || !json.Valid(in) {
+	rest, isObject := bytes.CutPrefix(bytes.TrimSpace(in), []byte("{"))
+	if !isObject || !json.Valid(in) {
 		return nil, errors.New("the JSON header is not one JSON object")
 	}
 	if err := keyvalue.CheckSurrogates(in); err != nil {
 		return nil, err
 	}
-	for d.More() {
-		name, _ := d.Token() // the input is valid JSON
-		value, _ := d.Token()
-		if _, nested := value.(json.Delim); nested || value == nil {
+	for {
+		name, more := nextScalar(&rest)
+		if !more {
+			return x, nil
+		}
+		value, isScalar := nextScalar(&rest)
+		if !isScalar {
 			return nil, fmt.Errorf("the value of %.64q must be a string, a number or a boolean", name)
 		}
-		if err := x.set(fmt.Sprint(name), fmt.Sprint(value)); err != nil {
+		if err := x.set(name, value); err != nil {
 			return nil, err
 		}
 	}
-	return x, nil
+}
+
+// nextScalar consumes the next token inside a valid JSON object, if it is a string, a number or a
+// boolean. A json.Decoder would take a tenth of the CPU time of an idempotent publish.
+func nextScalar(rest *[]byte) (text string, ok bool) {
+	const separators = " \t\r\n:,"
+	in := bytes.TrimLeft(*rest, separators)
+	switch in[0] {
+	case '{', '[', '}', 'n':
+		return "", false
+	case '"':
+	default:
+		end := bytes.IndexAny(in, separators+"}")
+		*rest = in[end:]
+		return string(in[:end]), true
+	}
+	end, escaped := 1, false
+	for ; in[end] != '"'; end++ {
+		if in[end] == '\\' {
+			end, escaped = end+1, true
+		}
+	}
+	if *rest = in[end+1:]; !escaped {
+		return string(in[1:end]), true
+	}
+	var decoded string
+	ok = json.Unmarshal(in[:end+1], &decoded) == nil
+	return decoded, ok
 }
 
 // set stores one member of the JSON object.

@@ -3,10 +3,12 @@ package nsq
 import (
 	"bytes"
 	"encoding/binary"
+	"encoding/json"
 	"fmt"
 	"reflect"
 	"strings"
 	"testing"
+	"unicode/utf8"
 )
 
 // parsePubExtData parses a PUB_EXT with the given parameters and data. It returns the
@@ -80,6 +82,25 @@ func FuzzPubExt(f *testing.F) {
 		got, body, err := splitExtended(AppendExtended(nil, c.Extension, c.Bodies[0]))
 		if err != nil || !reflect.DeepEqual(got, c.Extension) || !bytes.Equal(body, c.Bodies[0]) {
 			t.Errorf("%+v arrives as %+v: %v", c.Extension, got, err)
+		}
+	})
+}
+
+func FuzzScalarsMatchTheJSONDecoder(f *testing.F) {
+	f.Add([]byte(`{ "a\\" : -1.5e3 ,"\u00e9\"":true,"":"},:" , "n":null}`))
+	f.Add([]byte(`{"a":false}`))
+	f.Fuzz(func(t *testing.T, in []byte) {
+		rest, isObject := bytes.CutPrefix(in, []byte("{"))
+		d := json.NewDecoder(bytes.NewReader(in))
+		d.UseNumber()
+		_, _ = d.Token()
+		for more := isObject && json.Valid(in) && utf8.Valid(in); more; {
+			want, _ := d.Token()
+			_, nested := want.(json.Delim)
+			var got string
+			if got, more = nextScalar(&rest); more == (nested || want == nil) || more && got != fmt.Sprint(want) {
+				t.Fatalf("got %q and %v for the token %v", got, more, want)
+			}
 		}
 	})
 }
