@@ -1,6 +1,7 @@
 package server
 
 import (
+	"bytes"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -102,14 +103,17 @@ func (c *conn) read() {
 	defer c.sock.Close()
 	defer c.input.end()
 	block := make([]byte, minRead)
-	for streaming := false; ; {
+	for source, streaming := c.sock, false; ; {
 		if c.reserve(); !c.input.counts && !streaming {
-			poll.Lend(c.sock, c.forwardPolled)
+			poll.Lend(source, c.forwardPolled)
 			c.reserve()
 		}
-		n, err := c.sock.Read(block)
+		n, err := source.Read(block)
 		if c.upgrade.Load() != nil {
-			n, err = 0, c.readUpgraded(block[:n])
+			if source, err = c.switchLayers(bytes.Clone(block[:n])); err == nil {
+				continue
+			}
+			n = 0
 		}
 		if c.input.recordRead(n) && n > 0 {
 			c.forward(block[:n])

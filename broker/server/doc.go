@@ -23,7 +23,7 @@
 // Waking one of these goroutines costs more than the work on a small message, so the loop takes
 // three shortcuts. Each has the goroutine as its fallback:
 //
-//   - On Linux it reads plain TCP connections itself (see package poll).
+//   - On Linux it reads uncompressed connections itself (see package poll).
 //   - It writes small outputs itself, without blocking (see loop.flush).
 //   - While the disk is fast, it writes and syncs small batches itself (see changes). If such a
 //     sync is stuck, another goroutine continues as the loop (see standby).

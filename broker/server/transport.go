@@ -11,6 +11,7 @@ import (
 
 	"pestle/broker/nsq"
 	"pestle/broker/server/internal/compress"
+	"pestle/broker/server/internal/poll"
 	"pestle/broker/server/socket"
 	"pestle/broker/step"
 	"pestle/internal/certs"
@@ -28,7 +29,7 @@ import (
 type layers struct {
 	io.Reader
 	io.Writer
-	tls *tls.Conn // nil with compression alone
+	tls *poll.TLS // nil with compression alone
 }
 
 // pendingUpgrade is an upgrade that the reader goroutine has yet to perform.
@@ -56,7 +57,7 @@ func (c *conn) beginUpgrade(upgrade nsq.Upgrade, data []byte, given time.Time) {
 	c.flush()
 }
 
-// wire is the input below the layers.
+// wire is the input below the compression.
 type wire struct {
 	io.Reader
 	beforeRead func() // called before each read, which may block
@@ -67,19 +68,24 @@ func (w *wire) Read(p []byte) (int, error) {
 	return w.Reader.Read(p)
 }
 
-// readUpgraded adds the layers, and then does the work of read until the input ends with the
-// returned error. The argument early holds the bytes that were read after beginUpgrade, which
-// belong to the new layer.
-//
-// A layer returns one record or chunk for each read, and go-nsq sends each word of a command
-// as a Snappy chunk of its own. So the event loop gets the decoded input only when the block
-// is full or the layers need more from the socket.
-func (c *conn) readUpgraded(early []byte) error {
+// switchLayers adds the pending layers, and returns the connection to go on reading from. With
+// compression, it reads by itself until the input ends with an error. The argument early holds the
+// bytes that were read after beginUpgrade, which belong to the new layer.
+func (c *conn) switchLayers(early []byte) (net.Conn, error) {
 	raw := &wire{io.MultiReader(bytes.NewReader(early), c.sock), func() {}}
-	source, err := c.performUpgrade(raw)
-	if err != nil {
-		return err
+	source, err := c.performUpgrade(raw, early)
+	if secured, alone := source.(*poll.TLS); alone || err != nil {
+		return secured, err
 	}
+	return nil, c.readCompressed(source, raw)
+}
+
+// readCompressed does the work of read until the input ends with the returned error.
+//
+// A layer returns one chunk for each read, and go-nsq sends each word of a command
+// as a Snappy chunk of its own. So the event loop gets the decoded input only when the block
+// is full or the layer needs more from raw.
+func (c *conn) readCompressed(source io.Reader, raw *wire) (err error) {
 	block := make([]byte, minRead)
 	var start, end int // block[start:end] is decoded, but not forwarded yet
 	pass := func() {
@@ -107,8 +113,8 @@ func (c *conn) readUpgraded(early []byte) error {
 	return err
 }
 
-// performUpgrade adds the pending layers on top of raw, and returns the topmost.
-func (c *conn) performUpgrade(raw io.Reader) (io.Reader, error) {
+// performUpgrade adds the pending layers, and returns the topmost. Compression reads from raw.
+func (c *conn) performUpgrade(raw *wire, early []byte) (io.Reader, error) {
 	pending := c.upgrade.Swap(nil)
 	if err := c.setDeadlineUnlessClosing(time.Now().Add(c.security.handshakeTimeout)); err != nil {
 		return nil, err
@@ -121,9 +127,15 @@ func (c *conn) performUpgrade(raw io.Reader) (io.Reader, error) {
 	l := &layers{Reader: raw, Writer: c.sock}
 	transport := nsq.Transport{Snappy: pending.Snappy, Deflate: pending.DeflateLevel > 0}
 	if pending.TLS {
-		if err := c.addTLS(l, &transport); err != nil {
+		if err := c.addTLS(l, early, &transport); err != nil {
 			return nil, err
 		}
+		raw.Reader = l.tls
+	}
+	if pending.TLS && !transport.Snappy && !transport.Deflate {
+		c.mu.Lock()
+		l.Reader, c.inline = l.tls, socket.NewWriter(l.tls)
+		c.mu.Unlock()
 	}
 	if err := l.addCompression(pending.Upgrade); err != nil {
 		return nil, err
@@ -150,22 +162,13 @@ func (c *conn) setDeadlineUnlessClosing(deadline time.Time) error {
 	return c.sock.SetDeadline(deadline)
 }
 
-// redirected is a connection whose input comes from another reader.
-type redirected struct {
-	net.Conn
-	input io.Reader
-}
-
-func (r redirected) Read(p []byte) (int, error) { return r.input.Read(p) }
-
 // addTLS performs the handshake, and records its result in transport.
-func (c *conn) addTLS(l *layers, transport *nsq.Transport) error {
-	l.tls = tls.Server(redirected{c.sock, l.Reader}, c.security.config)
-	if err := l.tls.Handshake(); err != nil {
+func (c *conn) addTLS(l *layers, early []byte, transport *nsq.Transport) (err error) {
+	if l.tls, err = poll.Handshake(tls.Server, c.sock, c.security.config, early); err != nil {
 		c.security.handshakeFailed(&c.security.tcp, c.sock.RemoteAddr().String(), err.Error())
 		return err
 	}
-	l.Reader, l.Writer = l.tls, l.tls
+	l.Writer = l.tls
 	state := l.tls.ConnectionState()
 	transport.TLS, transport.CommonName = true, certs.VerifiedName(&state)
 	transport.TLSVersion = strings.ReplaceAll(tls.VersionName(state.Version), " ", "") // as nsqd writes it

@@ -23,8 +23,8 @@ const (
 	MaxFrame = 96 << 20
 
 	// maxPrealloc is the most memory, in bytes, that is allocated on the basis of a frame's
-	// declared length before any of its data has arrived.
-	maxPrealloc = 1 << 20
+	// declared length before any of its data has arrived. It covers the frames of a busy leader.
+	maxPrealloc = 5 << 20
 )
 
 // hello is the handshake that starts a connection. It holds the IDs of both nodes.

@@ -37,6 +37,10 @@ const (
 	keepOut = 1 << 20
 )
 
+// largeBuffers holds the buffers above keepOut until the next garbage collections. A stream of large
+// messages would otherwise spend more time on allocating them than on sending them.
+var largeBuffers sync.Pool
+
 // link sends frames to one peer, and reconnects when the connection breaks.
 type link struct {
 	node     uint64
@@ -91,6 +95,11 @@ func (l *link) queue(frame []byte, others ...string) {
 	if l.suspended || l.pending+size > l.limits.queue {
 		l.counts.droppedFrames.Add(1)
 		return
+	}
+	if need := len(l.out) + size; need > max(cap(l.out), keepOut) {
+		if large, ok := largeBuffers.Get().(*[]byte); ok && cap(*large) > cap(l.out) {
+			l.out = append((*large)[:0], l.out...)
+		}
 	}
 	l.out = appendFrame(l.out, frame)
 	l.frames++
@@ -268,6 +277,7 @@ func (l *link) sendFrames(sock net.Conn) error {
 			return err
 		}
 		if spare = out; cap(spare) > keepOut {
+			largeBuffers.Put(new(out))
 			spare = nil
 		}
 	}
@@ -293,15 +303,11 @@ func (l *link) writeNow() (all bool) {
 	return true
 }
 
-// setConnection records the link's current connection, or nil if it has none. writeNow
-// bypasses TLS, so it gets only a plaintext connection to write to.
+// setConnection records the link's current connection, or nil if it has none.
 func (l *link) setConnection(sock net.Conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.inline, l.writing, l.state = socket.Writer{}, false, protectionOf(sock)
-	if l.state == Unprotected {
-		l.inline = socket.NewWriter(sock)
-	}
+	l.inline, l.writing, l.state = socket.NewWriter(sock), false, protectionOf(sock)
 }
 
 func (l *link) protection() Protection {

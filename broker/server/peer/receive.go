@@ -210,6 +210,9 @@ func (t *Transport) deliver(from uint64, in *input) error {
 	counts := t.count(from)
 	t.mu.Unlock()
 	checkSender := t.cfg.Sender != nil && protectionOf(in.sock) == Protected
+	forged := func(data []byte) bool {
+		return checkSender && !slices.Contains([]uint64{0, from}, t.cfg.Sender(data))
+	}
 	w := newWindow(t.limits.window)
 	r := bufio.NewReaderSize(in.sock, readSize)
 	pass := func(data []byte) {
@@ -221,7 +224,7 @@ func (t *Transport) deliver(from uint64, in *input) error {
 	passPolled := func(input []byte) (used int) { // leaves incomplete and invalid frames to the loop below
 		for {
 			data, ok := firstFrame(input[used:], t.limits.frame)
-			if !ok || !w.tryAcquire(len(data)) {
+			if !ok || forged(data) || !w.tryAcquire(len(data)) {
 				return used
 			}
 			used += headerSize + len(data)
@@ -236,10 +239,8 @@ func (t *Transport) deliver(from uint64, in *input) error {
 		if err != nil {
 			return err
 		}
-		if checkSender {
-			if sender := t.cfg.Sender(data); sender != 0 && sender != from {
-				return refuse(WrongNode, "node %d sent a frame in the name of node %d", from, sender)
-			}
+		if forged(data) {
+			return refuse(WrongNode, "node %d sent a frame in the name of node %d", from, t.cfg.Sender(data))
 		}
 		if !w.acquire(len(data), t.ctx.Done()) {
 			return context.Cause(t.ctx)

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"pestle/broker/server/internal/poll"
 	"pestle/internal/certs"
 )
 
@@ -99,8 +100,8 @@ func (s *TLS) client(sock net.Conn, address string, node uint64) (*secured, erro
 	}
 	cfg := s.config(check)
 	cfg.ServerName, _, _ = net.SplitHostPort(address) // only for proxies that route by this name
-	c := &secured{Conn: tls.Client(sock, cfg), raw: sock, check: check}
-	return c, c.Handshake()
+	c, err := poll.Handshake(tls.Client, sock, cfg, nil)
+	return &secured{c, check}, err
 }
 
 // server runs the TLS handshake on an incoming connection whose first byte has been read.
@@ -109,8 +110,8 @@ func (s *TLS) server(sock net.Conn) (*secured, error) {
 	cfg := s.config(func(chain []*x509.Certificate) error {
 		return s.current().verify(chain, x509.ExtKeyUsageClientAuth, s.now())
 	})
-	c := &secured{Conn: tls.Server(&afterFirstByte{Conn: sock}, cfg), raw: sock}
-	return c, c.Handshake()
+	c, err := poll.Handshake(tls.Server, sock, cfg, []byte{recordHandshake})
+	return &secured{TLS: c}, err
 }
 
 // bind checks that the certificate of an incoming connection belongs to the given node.
@@ -121,40 +122,22 @@ func (s *TLS) bind(c *secured, node uint64) error {
 	return c.verify()
 }
 
-// secured is a TLS connection to or from a peer.
+// secured is a TLS connection to or from a peer. It closes without TLS's closing message. Frames carry
+// their length, so the peer notices a truncated one anyway.
 type secured struct {
-	*tls.Conn
-	raw   net.Conn
+	*poll.TLS
 	check func([]*x509.Certificate) error
 }
 
 // verify checks the peer's certificate against the current time and authorities.
 func (c *secured) verify() error { return c.check(c.ConnectionState().PeerCertificates) }
 
-// Close closes the socket without TLS's closing message, whose write could block. Frames
-// carry their length, so the peer notices a truncated one anyway.
-func (c *secured) Close() error { return c.raw.Close() }
-
 // rawSocket returns the TCP connection under sock.
 func rawSocket(sock net.Conn) net.Conn {
 	if c, ok := sock.(*secured); ok {
-		return c.raw
+		return c.Conn
 	}
 	return sock
-}
-
-// afterFirstByte is a connection whose first byte, recordHandshake, is put back.
-type afterFirstByte struct {
-	net.Conn
-	restored bool
-}
-
-func (c *afterFirstByte) Read(p []byte) (int, error) {
-	if c.restored || len(p) == 0 {
-		return c.Conn.Read(p)
-	}
-	p[0], c.restored = recordHandshake, true
-	return 1, nil
 }
 
 // watchCertificate closes sock once its peer's certificate has expired or its authority is

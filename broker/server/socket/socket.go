@@ -9,11 +9,20 @@ import (
 )
 
 // Writer writes to one connection without blocking. The zero value writes nothing.
-type Writer struct{ raw controller }
+type Writer struct {
+	raw   controller
+	layer layer
+}
+
+// layer is a connection that encodes its output, and can send it without blocking.
+type layer interface{ TryWrite([]byte) (whole bool) }
 
 // NewWriter returns a Writer for sock. If sock is not an operating system socket, the
 // Writer writes nothing.
-func NewWriter(sock net.Conn) Writer { return Writer{controllerOf(sock)} }
+func NewWriter(sock net.Conn) Writer {
+	l, _ := sock.(layer)
+	return Writer{controllerOf(sock), l}
+}
 
 // controller runs system calls on a socket, as a syscall.RawConn does.
 type controller interface {
@@ -35,8 +44,12 @@ func controllerOf(sock net.Conn) controller {
 
 // Write writes as much of data as fits in the socket's send buffer, and returns the number
 // of bytes written. It must not run concurrently with other writes to the connection. It
-// ignores errors and the write deadline, which the next blocking write reports.
+// ignores errors and the write deadline, which the next blocking write reports. That write must
+// start with the rest of data.
 func (w Writer) Write(data []byte) (n int) {
+	if w.layer != nil && len(data) > 0 && w.layer.TryWrite(data) {
+		return len(data)
+	}
 	if w.raw == nil || len(data) == 0 {
 		return 0
 	}

@@ -23,20 +23,34 @@ type Conn struct {
 	failure error  // the error that ended the input, including io.EOF
 
 	// The remaining fields are guarded by poller.mu.
-	consume     func([]byte) int // not nil during a loan
+	consume     func([]byte) (goOn bool) // not nil during a loan
 	hasDeadline bool
 	closed      bool
 }
 
 // Lend lets a Poller read sock, and blocks until that ends. The caller then continues with
-// Read, which returns whatever the Poller has left. Lend returns at once if sock is not a Conn
-// or cannot be polled now.
+// Read, which returns whatever the Poller has left. Lend returns at once if sock is neither a
+// Conn nor a TLS on one, or cannot be polled now.
 //
 // The Poller passes the input to consume, on the goroutine that calls Wait. That function
 // returns how many bytes it has used; the loan ends if any are left. It must not block, and
 // must not call any method of a Conn.
 func Lend(sock net.Conn, consume func(data []byte) int) {
-	if c, ok := sock.(*Conn); ok && c.beginLoan(consume) {
+	if c, ok := sock.(interface{ lend(func([]byte) int) }); ok {
+		c.lend(consume)
+	}
+}
+
+func (c *Conn) lend(consume func([]byte) int) {
+	c.loan(func(data []byte) bool {
+		c.unread = append([]byte(nil), data[consume(data):]...)
+		return len(c.unread) == 0
+	})
+}
+
+// loan lasts until consume returns false, or the socket is recalled.
+func (c *Conn) loan(consume func([]byte) bool) {
+	if c.beginLoan(consume) {
 		<-c.returned
 	}
 }
@@ -48,7 +62,7 @@ func Recall(sock net.Conn) {
 	}
 }
 
-func (c *Conn) beginLoan(consume func([]byte) int) bool {
+func (c *Conn) beginLoan(consume func([]byte) bool) bool {
 	p := c.poller
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -3,12 +3,11 @@
 //
 // Each connection still has a reader goroutine. That goroutine lends the socket to the Poller
 // for as long as the input needs no special care, and takes over again for everything else:
-// errors, deadlines, backpressure and TLS. A reader that never lends is just as correct, which
+// errors, deadlines, backpressure and handshakes. A reader that never lends is just as correct, which
 // is how systems other than Linux work.
 package poll
 
 import (
-	"bytes"
 	"net"
 	"runtime"
 	"sync"
@@ -26,7 +25,7 @@ const (
 
 	// blockAfter is the number of waits in a row that input must end before Wait blocks its
 	// thread. The kernel then wakes that thread directly, and the Go scheduler stays out of it.
-	// Parking is faster if other goroutines provide the work, as with TLS or a slow disk.
+	// Parking is faster if other goroutines provide the work, as with compression or a slow disk.
 	blockAfter = 4
 
 	// yieldEvery limits how long Wait keeps its thread. After 10 ms the Go runtime would preempt
@@ -177,8 +176,7 @@ func (p *Poller) read(fd int, buffer []byte) int {
 		return 0
 	}
 	if n > 0 {
-		if used := c.consume(buffer[:n:n]); used < n {
-			c.unread = bytes.Clone(buffer[used:n])
+		if !c.consume(buffer[:n:n]) {
 			c.endLoan()
 		} else {
 			c.sock.detachIfBusy(p.move)
