@@ -16,6 +16,9 @@ import (
 // The state that such a step builds up may be gone by the next periodic recount.
 const recountAfter = 200
 
+// fewFrameBytes is the size of a step's frames up to which they are not worth decoding.
+const fewFrameBytes = 2 << 10
+
 // stepMeter holds the sizes that bound a broker's next step.
 type stepMeter struct {
 	of     *core.Core // the incarnation that was measured
@@ -68,6 +71,9 @@ func (b *broker) checkWork(now int64) {
 		Applied: applied.Units, Sweeps: before.sweeps + applied.Sweeps,
 		Objects: max(before.load.Objects, after.Objects), Backlog: max(before.load.Backlog, after.Backlog),
 		Quota: shared + each*max(before.load.Channels, after.Channels),
+	}
+	if len(b.fx.Frames) > fewFrameBytes {
+		s.Repeats, s.RepeatedBytes = core.RepeatedAppends(b.fx.List)
 	}
 	for _, p := range b.fx.Points {
 		if p == step.PointCheckpointWritten || p == step.PointSnapshotInstalled {

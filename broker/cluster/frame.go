@@ -152,15 +152,19 @@ func (p *Peers) Flush(begun bool, fx *step.Effects) {
 			fx.Add(step.Effect{Kind: step.FxTell, Node: to, Text: address, Others: others, Data: slices.Clip(fx.Frames[from:])})
 			items = items[n:]
 		}
+		large := cmp.Or(p.Config.Thresholds.RetainedItemBytes, maxRetainedItemBytes)
+		if len(p.out[to]) > large {
+			p.sentLargeAt = p.Ticks
+		}
 		p.out[to] = p.out[to][:0] // The frames hold copies of the items.
-		if cap(p.out[to]) > cmp.Or(p.Config.Thresholds.RetainedItemBytes, maxRetainedItemBytes) {
+		if cap(p.out[to]) > large && p.Ticks-p.sentLargeAt > retainedTicks {
 			delete(p.out, to)
 		}
 	}
 }
 
-// maxRetainedItemBytes is the largest per-node item buffer that Flush keeps for reuse.
-const maxRetainedItemBytes = 640 << 10
+// Flush keeps an item buffer above maxRetainedItemBytes for retainedTicks after one was last needed.
+const maxRetainedItemBytes, retainedTicks = 640 << 10, 8
 
 // frameBytes is the maximum total size of the items in one frame, unless a single item is
 // larger.

@@ -34,6 +34,8 @@ type Peers struct {
 	Full       map[uint64]bool   // Nodes that cannot create their next journal file.
 	Short      map[uint64]bool   // Nodes that are waiting for their next journal file and have little room left.
 	out        map[uint64][]byte // Encoded items for the next frame to each node.
+
+	sentLargeAt uint64 // Tick at which Flush last needed a large buffer.
 }
 
 // New returns the Peers of a node that knows no other node yet.

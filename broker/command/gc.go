@@ -19,9 +19,9 @@ func tuneBrokerGC(ctx context.Context) {
 		most, small         = 24 << 20, 80 << 20 // garbage allowance, and heap size that is always allowed, in bytes
 		least, begin, usual = 10, 25, 400        // minimum, initial and maximum GC percentage
 		// Memory is returned to the OS when allocation calms down after a burst: 16 MiB
-		// were allocated since memory was last returned, but under 256 KiB in the latest
-		// tick.
-		burst, calm = 16 << 20, 256 << 10
+		// were allocated since memory was last returned, but under 256 KiB in each of the
+		// latest four ticks. One calm tick may be a busy node that got no CPU time.
+		burst, calm, calmTicks = 16 << 20, 256 << 10, 4
 	)
 	if os.Getenv("GOGC") != "" {
 		return
@@ -30,6 +30,7 @@ func tuneBrokerGC(ctx context.Context) {
 	now := begin // start low, because startup reads a lot of data quickly
 	debug.SetGCPercent(now)
 	var before, released uint64 // total bytes allocated at the last tick, and at the last release to the OS
+	calmFor := 0
 	for t := time.NewTicker(250 * time.Millisecond); ; {
 		select {
 		case <-ctx.Done():
@@ -44,7 +45,10 @@ func tuneBrokerGC(ctx context.Context) {
 			debug.SetGCPercent(percent)
 			now = percent
 		}
-		if allocated-before < calm && allocated-released > burst {
+		if calmFor++; allocated-before >= calm {
+			calmFor = 0
+		}
+		if calmFor >= calmTicks && allocated-released > burst {
 			debug.FreeOSMemory()
 			released = allocated
 		}

@@ -226,7 +226,7 @@ func (c *Consensus) receiveState(from uint64, group uint32, d *codec.Decoder, fx
 		if _, from, to := c.missing(s); from < to || a.storing() {
 			return nil // The response is stale.
 		}
-		record := a.groupState.record(state.RecordSnapshot, group, a.index, a.term)
+		record := groupState{conf: a.conf, chain: a.chain, whole: a.whole, shared: [][]byte{a.State}}.record(state.RecordSnapshot, group, a.index, a.term)
 		a.record = &record
 		s.Group.Step(a.message())
 		return nil

@@ -73,6 +73,9 @@ func (t tickTimer) Expire(now step.Time, fx *step.Effects) {
 	if now.Mono > c.ticker.At+replica.ElectionTicks*c.Config.Tick {
 		c.resumedAt = now.Mono
 	}
+	if late := now.Mono - c.ticker.At; late > c.Config.Tick {
+		c.writer.Discount(late)
+	}
 	c.SetTick(now)
 	if c.Quarantine != "" {
 		return

@@ -7,10 +7,16 @@ import "pestle/broker/step"
 // node must tick and hear its peers in between.
 const applyBudget = 2000
 
-// BeginStep renews every group's budget of applied entries.
+// indexBudget is the number of a group's idempotency keys that one step indexes after a snapshot or a
+// restart.
+const indexBudget = 20_000
+
+// BeginStep renews every group's budget of applied entries. A group rests until its keys are indexed.
 func (c *Consensus) BeginStep() {
 	for _, s := range c.Replicas {
-		s.appliedNow = 0
+		if s.appliedNow = 0; s.ID != 0 && int(s.ID) <= len(c.Groups) && !c.Group(s.ID).IndexKeys(indexBudget) {
+			c.countApplied(s, applyBudget)
+		}
 	}
 }
 

@@ -155,7 +155,7 @@ func (c *Consensus) sendRaft(s *Replica, m *pb.Message, fx *step.Effects) {
 	for _, e := range m.GetEntries() {
 		size += len(e.GetData()) + 32
 	}
-	if size > storage.LargeRecord && c.repeatsLargeAppend(s, m) {
+	if c.repeatsAppend(s, m, size) {
 		return
 	}
 	c.peers.Compose(m.GetTo(), cluster.Raft, size, func(dst []byte) []byte {
@@ -191,6 +191,10 @@ func (c *Consensus) receiveRaft(from uint64, group uint32, ns int64, body []byte
 			if s.appendArrivedAt == 0 {
 				s.appendArrivedAt = c.Now.Mono
 			}
+		}
+	case pb.MsgHeartbeatResp:
+		if c.repeatsResponse(s, m) {
+			return nil
 		}
 	case pb.MsgTimeoutNow:
 		if c.Now.Mono < c.resumedAt+replica.ElectionTicks*c.Config.Tick && c.resumedAt != 0 {

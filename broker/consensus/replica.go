@@ -41,7 +41,7 @@ type Replica struct {
 	Incoming        *incoming                  // Snapshot that is being fetched, or nil.
 	laggards        map[uint64]*laggard        // Followers that catch up from a snapshot, by node ID.
 	repairs         []*repair
-	largeSent       map[uint64]largeAppend // The last append of a large entry to each follower, by node ID.
+	contacts        map[uint64]*lastContact // By node ID.
 	Quorum          quorumStatus
 	probe           proposal.Probe
 	appendArrivedAt int64 // Monotonic time at which the oldest unacknowledged entries arrived; 0 if there are none.
@@ -66,7 +66,7 @@ type Replica struct {
 // Replica returns the node's replica of a group, creating it if necessary.
 func (c *Consensus) Replica(id uint32) *Replica {
 	for uint32(len(c.Replicas)) <= id {
-		s := &Replica{ID: uint32(len(c.Replicas)), Log: &replica.Log{}, Streams: map[stream]*proposal.Taken{}}
+		s := &Replica{ID: uint32(len(c.Replicas)), Log: &replica.Log{}, Streams: map[stream]*proposal.Taken{}, contacts: map[uint64]*lastContact{}}
 		s.Proposed = proposal.List{Gathering: map[uint32]*proposal.Proposal{}}
 		if c.Recovered { // The node has just joined the cluster.
 			s.Clock = replica.Clock{Log: c.writer.LogTime(c.Now), Mono: c.Now.Mono}
@@ -310,6 +310,9 @@ func (c *Consensus) hasUnsynced(s *Replica) bool {
 	return false
 }
 
+// uncopiedFrom is the size of an entry from which a write of its own costs less than a copy.
+const uncopiedFrom = 128 << 10
+
 // nextRecord returns the next journal record of an append, or false if none is left. The
 // records come in this order:
 //
@@ -329,7 +332,11 @@ func (c *Consensus) nextRecord(p *unplaced) (journal.Record, bool) {
 		i -= 2
 	}
 	if i < len(p.Entries) {
-		return replica.ToRecord(p.replica.ID, p.Entries[i]), true
+		r := replica.ToRecord(p.replica.ID, p.Entries[i])
+		if len(r.Payload) >= uncopiedFrom {
+			r.Payload, r.Rest = nil, [][]byte{r.Payload}
+		}
+		return r, true
 	}
 	if i == len(p.Entries) && p.Hard != nil {
 		return c.hardRecord(p.replica, *p.Hard, p.replica.Applied), true

@@ -50,14 +50,16 @@ type groupState struct {
 	chain uint64
 	whole uint64 // Messages finished during the snapshot transfer are omitted. The finishes are in the log up to this index.
 	State []byte // Encoded by state.Metadata.Checkpoint or state.Group.Checkpoint.
+
+	shared [][]byte // Takes the place of State in the result of stateOf.
 }
 
 func (c *Consensus) stateOf(s *Replica) groupState {
 	g := groupState{conf: s.Log.Conf, chain: s.Chain, whole: s.whole}
 	if s.ID == 0 {
-		g.State = c.Meta.Checkpoint()
+		g.shared = [][]byte{c.Meta.Checkpoint()}
 	} else {
-		g.State = c.Group(s.ID).Checkpoint()
+		g.shared = c.Group(s.ID).CheckpointParts()
 	}
 	return g
 }
@@ -65,7 +67,17 @@ func (c *Consensus) stateOf(s *Replica) groupState {
 func (g groupState) record(kind uint8, group uint32, index, term uint64) journal.Record {
 	payload := replica.AppendConf([]byte{state.Version}, g.conf)
 	payload = codec.AppendUint(binary.LittleEndian.AppendUint64(payload, g.chain), g.whole)
-	return journal.Record{Group: group, Kind: kind, Index: index, Term: term, Payload: append(payload, g.State...)}
+	return journal.Record{Group: group, Kind: kind, Index: index, Term: term, Payload: append(payload, g.State...), Rest: g.shared}
+}
+
+// appendRange appends up to n bytes of parts, from the given offset on.
+func appendRange(dst []byte, parts [][]byte, from, n int) []byte {
+	for _, part := range parts {
+		skipped := min(from, len(part))
+		taken := min(n, len(part)-skipped)
+		dst, from, n = append(dst, part[skipped:skipped+taken]...), from-skipped, n-taken
+	}
+	return dst
 }
 
 // DecodeGroupState decodes the payload of a checkpoint or snapshot record.
@@ -97,20 +109,19 @@ func (c *Consensus) receiveAskState(from uint64, group uint32, d *codec.Decoder,
 	u := s.laggard(from)
 	u.silent = 0
 	base, _ := s.Log.Base()
-	complete := have == uint64(len(u.State))
-	if u.index == 0 || u.index != index || have > uint64(len(u.State)) || complete && u.index < base {
+	size := uint64(journal.SizeOf(u.shared))
+	complete := have == size
+	if u.index == 0 || u.index != index || have > size || complete && u.index < base {
 		if complete && u.index == index && index != 0 {
 			fx.Info("log outgrew its limit while a follower caught up; sending a newer snapshot",
 				step.Int("group", s.ID), step.Int("peer", from), step.Int("index", index), step.Int("limit_bytes", c.Config.LogBytes+c.catchUpBytes()))
 		}
 		u.index, u.term, u.groupState, have = s.Applied, s.appliedTerm, c.stateOf(s), 0
 	}
-	piece := u.State[have:]
-	piece = piece[:min(len(piece), c.pieceBytes())]
 	body := codec.AppendUint(codec.AppendUint(codec.AppendUint(nil, uint64(s.ID)), u.index), u.term)
 	body = binary.LittleEndian.AppendUint64(replica.AppendConf(body, u.conf), u.chain)
-	body = codec.AppendUint(codec.AppendUint(body, uint64(len(u.State))), have)
-	c.peers.Send(from, cluster.GroupState, append(body, piece...))
+	body = codec.AppendUint(codec.AppendUint(body, uint64(journal.SizeOf(u.shared))), have)
+	c.peers.Send(from, cluster.GroupState, appendRange(body, u.shared, int(have), c.pieceBytes()))
 	return nil
 }
 

@@ -340,7 +340,9 @@ func (r *rig) change(e step.Effect) {
 		r.step(step.Event{Kind: step.EvCreated, Token: e.Token})
 	case step.FxWrite:
 		f.write(e)
-		r.fx.Spare = scribbled(e.Data)
+		if !e.Shared {
+			r.fx.Spare = scribbled(e.Data)
+		}
 	case step.FxSync:
 		f.unsynced = nil
 		r.step(step.Event{Kind: step.EvSynced, Token: e.Token})

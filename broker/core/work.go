@@ -1,8 +1,12 @@
 package core
 
 import (
+	"pestle/broker/cluster"
+	"pestle/broker/codec"
 	"pestle/broker/consensus"
+	"pestle/broker/replica"
 	"pestle/broker/state"
+	"pestle/broker/step"
 )
 
 // TakeWork returns the work done since the previous call: one unit for each event, timer
@@ -85,3 +89,30 @@ func (c *Core) countApplied(o *consensus.Outcome) {
 // StepQuota returns the number of messages that all channels together may handle in one
 // step, and the number that each channel may handle beyond that.
 func (c *Core) StepQuota() (shared, each int64) { return c.delivery.StepQuota() }
+
+// RepeatedAppends returns how often the effects of a step send a follower entries that they already
+// send it, and the bytes of those copies, for the entries with the most copies.
+func RepeatedAppends(effects []step.Effect) (copies, bytes int64) {
+	sent := map[[4]uint64]int64{}
+	for i := range effects {
+		if effects[i].Kind != step.FxTell {
+			continue
+		}
+		f, _ := cluster.DecodeFrame(effects[i].Data) // a malformed frame has no items
+		for d := (codec.Decoder{In: f.Items}); len(d.In) > 0 && d.Err == nil; {
+			kind, body := d.Byte(), codec.Decoder{In: d.Bytes()}
+			if kind != cluster.Raft {
+				continue
+			}
+			group, _ := body.Uint(), body.Uint()
+			if m, _ := replica.DecodeMessage(body.In); len(m.GetEntries()) > 0 {
+				key := [4]uint64{f.To, group, m.GetTerm(), m.GetIndex()}
+				if n := sent[key]; n > copies {
+					copies, bytes = n, n*int64(len(body.In))
+				}
+				sent[key]++
+			}
+		}
+	}
+	return copies, bytes
+}

@@ -289,6 +289,10 @@ func (c *Delivery) enqueue(now step.Time, ch *Channel, offset uint64, eligible i
 		c.setDue(ch)
 		return
 	}
+	if ch.addDormant(newDeferred(eligible, offset, attempts)) {
+		c.Wake(ch)
+		return
+	}
 	it := &item{ch: ch, offset: offset, eligible: eligible, Attempts: attempts}
 	ch.Items[offset] = it
 	c.makeReady(it)
@@ -298,6 +302,7 @@ func (c *Delivery) enqueue(now step.Time, ch *Channel, offset uint64, eligible i
 // the timer if there is none.
 func (c *Delivery) setDue(ch *Channel) {
 	if len(ch.deferred) == 0 {
+		ch.deferred = nil
 		c.Deadlines.Cancel(&ch.due)
 		return
 	}

@@ -158,7 +158,7 @@ func (c *Delivery) Removed(done state.Applied) {
 		if c.Work++; !ch.leads || ch.pending.isDone(offset) {
 			continue
 		}
-		switch it := ch.Items[offset]; {
+		switch it := ch.itemAt(offset); {
 		case it == nil:
 			c.Work.Add(len(ch.deferred) / comparisonsPerWork)
 			ch.deferred.remove(offset)

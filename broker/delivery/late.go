@@ -14,7 +14,7 @@ func (c *Delivery) reclaim(cn *Consumer, id nsq.MessageID) *item {
 	if !ok || ch == nil || ch.ID(offset) != nsq.ID(position) {
 		return nil
 	}
-	last, it := ch.pending.failures.all[offset], ch.Items[offset]
+	last, it := ch.pending.failures.all[offset], ch.itemAt(offset)
 	switch {
 	case last.reason != failedTimeout || last.holder != cn.Member:
 		return nil

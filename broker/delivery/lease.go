@@ -32,7 +32,7 @@ const (
 
 // item tracks a message that the channel's cursor no longer covers: the message is in
 // flight, has returned from a consumer, or was deferred and is now due. A message that is
-// still waiting in the log or in the deferred heap has no item.
+// still waiting in the log or in the deferred heap has no item, and neither has a dormant one.
 type item struct {
 	ch        *Channel
 	offset    uint64

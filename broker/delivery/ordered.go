@@ -158,13 +158,15 @@ func (c *Delivery) switchOrder(ch *Channel, ordered bool) {
 		return
 	}
 	ch.order.active, ch.order.stale = true, true
-	c.Work.Add(len(ch.deferred)/comparisonsPerWork + ch.ready.Len())
+	c.Work.Add(len(ch.deferred) / comparisonsPerWork)
 	for _, x := range ch.deferred {
 		ch.noteRetry(x.offset(), x.attempts())
 	}
-	ready := ch.ready
-	for ch.ready = (readyQueue{}); ready.Len() > 0; {
-		c.makeReady(ready.Pop())
+	again := ch.ready.again
+	for ch.ready.again = (lane{}); again.items.Len() > 0; c.Work++ {
+		it := again.items.Top()
+		again.remove(it)
+		c.makeReady(it)
 	}
 	c.planRebalance(ch, c.Now.Mono+rebalanceDelay)
 }

@@ -32,6 +32,9 @@ func (ch *Channel) StandingOf(m index.Message) Standing {
 	if due = max(due, m.Due); due > ch.core.clock(ch).At(ch.core.Now) {
 		s.State, s.Due = step.MessageDeferred, due
 	}
+	if x, dormant := ch.ready.findDormant(m.Offset); dormant {
+		return Standing{State: step.MessageWaiting, Attempts: x.attempts()}
+	}
 	switch it := ch.Items[m.Offset]; {
 	case !ch.leads:
 		if s.State == step.MessageWaiting && s.Attempts > 0 && !requeued {

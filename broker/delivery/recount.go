@@ -61,10 +61,10 @@ func (ch *Channel) miscounted() string {
 	if wrong := ch.miscountedFailures(); wrong != "" {
 		return wrong
 	}
-	// Every unfinished message must be in exactly one place: in ch.Items, in the deferred
+	// Every unfinished message must be in exactly one place: in ch.Items, dormant, in the deferred
 	// heap, or in the part of the partition that the channel has not read yet. A corrupt
 	// message is in none of them.
-	places := int64(len(ch.Items) + len(ch.deferred))
+	places := int64(len(ch.Items) + ch.ready.dormant() + len(ch.deferred))
 	for o := ch.State.Floor(); o < ch.part.End(); o = ch.State.Finished.Next(o + 1) {
 		m, stored := ch.part.Messages.At(o)
 		switch {

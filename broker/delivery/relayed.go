@@ -95,7 +95,7 @@ func (c *Delivery) Adopt(now step.Time, cn *Consumer, x Lease) bool {
 		return false
 	}
 	m, stored := ch.part.Messages.At(x.Offset)
-	it, ahead := ch.Items[x.Offset], !ch.isParked()
+	it, ahead := ch.itemAt(x.Offset), !ch.isParked()
 	switch {
 	case !stored || m.Corrupt:
 		return false

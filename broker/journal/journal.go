@@ -88,6 +88,7 @@ package journal
 import (
 	"encoding/binary"
 	"hash/crc32"
+	"math"
 )
 
 // Sizes in bytes. The package comment has the layouts.
@@ -132,6 +133,9 @@ type Record struct {
 	Index   uint64
 	Term    uint64
 	Payload []byte
+	// Rest continues the payload of a record that is to be written. Its parts never change, so a
+	// writer need not copy them. Readers return the whole payload in Payload.
+	Rest [][]byte
 
 	At int64 // offset of the payload in its file; set by readers, ignored by AppendBatch
 }
@@ -144,6 +148,17 @@ type Batch struct {
 	Records  []Record
 
 	At int64 // offset of the batch in its file; set by readers, ignored by AppendBatch
+}
+
+// Size returns the encoded size of the record.
+func (r *Record) Size() int64 { return RecordSize(len(r.Payload) + SizeOf(r.Rest)) }
+
+// SizeOf returns the total length of parts.
+func SizeOf(parts [][]byte) (n int) {
+	for _, part := range parts {
+		n += len(part)
+	}
+	return n
 }
 
 // RecordSize returns the encoded size of a record with a payload of n bytes.
@@ -166,21 +181,35 @@ func AppendFileHeader(dst []byte, seq, salt uint64) []byte {
 // AppendBatch appends the encoding of b to dst. The checksums cover the file's salt and the
 // position at which the batch will be written, whose offset must be a multiple of 8.
 func AppendBatch(dst []byte, salt uint64, at Position, b Batch) []byte {
-	start := len(dst)
+	dst, _ = AppendBatchAround(dst, salt, at, b, math.MaxInt)
+	return dst
+}
+
+// Gap is a part of a batch that AppendBatchAround has left out.
+type Gap struct {
+	Before int // index, in the returned bytes, of the byte that follows the part
+	Data   []byte
+}
+
+// AppendBatchAround is like AppendBatch, but leaves out each part of a Record.Rest that has at least
+// the given size.
+func AppendBatchAround(dst []byte, salt uint64, at Position, b Batch, large int) (_ []byte, gaps []Gap) {
+	start, size := len(dst), int64(BatchHeaderSize)
 	dst = append(dst, batchMagic...)
 	dst = append(dst, make([]byte, BatchHeaderSize-len(batchMagic))...)
-	for _, r := range b.Records {
-		dst = appendRecord(dst, salt, Position{at.File, at.Offset + int64(len(dst)-start)}, r)
+	for i := range b.Records {
+		dst, gaps = appendRecord(dst, gaps, salt, Position{at.File, at.Offset + size}, &b.Records[i], large)
+		size += b.Records[i].Size()
 	}
 	header := dst[start : start+BatchHeaderSize]
-	binary.LittleEndian.PutUint32(header[4:], uint32(len(dst)-start))
+	binary.LittleEndian.PutUint32(header[4:], uint32(size))
 	binary.LittleEndian.PutUint32(header[8:], uint32(len(b.Records)))
 	binary.LittleEndian.PutUint64(header[16:], b.Durable.File)
 	binary.LittleEndian.PutUint64(header[24:], uint64(b.Durable.Offset))
 	binary.LittleEndian.PutUint64(header[32:], uint64(b.LogTime))
 	binary.LittleEndian.PutUint64(header[40:], uint64(b.WallTime))
 	binary.LittleEndian.PutUint32(header[12:], sum(salt, at, header[:12], header[16:]))
-	return dst
+	return dst, gaps
 }
 
 // WitnessAt returns the offset for a witness, which is a spare copy of the journal's
@@ -199,21 +228,27 @@ func AppendWitness(dst []byte, salt uint64, at, durable Position) []byte {
 	return dst
 }
 
-func appendRecord(dst []byte, salt uint64, at Position, r Record) []byte {
-	start := len(dst)
-	dst = binary.LittleEndian.AppendUint32(dst, uint32(len(r.Payload)))
+func appendRecord(dst []byte, gaps []Gap, salt uint64, at Position, r *Record, large int) ([]byte, []Gap) {
+	start, size := len(dst), int64(len(r.Payload)+SizeOf(r.Rest))
+	dst = binary.LittleEndian.AppendUint32(dst, uint32(size))
 	dst = binary.LittleEndian.AppendUint32(dst, 0)
 	dst = binary.LittleEndian.AppendUint32(dst, r.Group)
 	dst = append(dst, r.Kind, 0, 0, 0)
 	dst = binary.LittleEndian.AppendUint64(dst, r.Index)
 	dst = binary.LittleEndian.AppendUint64(dst, r.Term)
 	dst = append(dst, r.Payload...)
-	for (len(dst)-start)%align != 0 {
-		dst = append(dst, 0)
+	crc := sum(salt, at, dst[start:start+4], dst[start+8:])
+	for _, part := range r.Rest {
+		if crc = crc32.Update(crc, castagnoli(), part); len(part) >= large {
+			gaps = append(gaps, Gap{len(dst), part})
+		} else {
+			dst = append(dst, part...)
+		}
 	}
-	record := dst[start:]
-	binary.LittleEndian.PutUint32(record[4:], sum(salt, at, record[:4], record[8:]))
-	return dst
+	end := len(dst)
+	dst = append(dst, make([]byte, padded(size)-size)...)
+	binary.LittleEndian.PutUint32(dst[start+4:], crc32.Update(crc, castagnoli(), dst[end:]))
+	return dst, gaps
 }
 
 // Sum returns the CRC-32C of a message body. It verifies a body that is read without the

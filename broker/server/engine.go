@@ -32,6 +32,7 @@ type engine struct {
 	disk        *datadir.Disk
 	diskWorkers sync.WaitGroup // waits for the disk goroutines
 	segments    *segmentTimes
+	watchdog    *watchdog
 	peers       *peer.Transport
 	oldPeers    oldPeers
 }
@@ -39,7 +40,7 @@ type engine struct {
 func newEngine(cfg *Config) *engine {
 	mail := queue.New[message]()
 	return &engine{
-		cfg: cfg, mail: mail, disk: datadir.New(cfg.FS, diskCallback(mail)), segments: newSegmentTimes(),
+		cfg: cfg, mail: mail, disk: datadir.New(cfg.FS, diskCallback(mail)), segments: newSegmentTimes(), watchdog: newWatchdog(cfg.Log),
 		ready: make(chan struct{}), ended: make(chan struct{}), aborted: make(chan struct{}),
 	}
 }
@@ -60,7 +61,7 @@ func (s *engine) recover(ctx context.Context, advertised step.Advertised, regist
 	}
 	l := &loop{
 		clock: s.cfg.Clock, log: s.cfg.Log, mail: s.mail, poller: s.poller, disk: s.disk, peers: s.peers, oldPeers: &s.oldPeers, ready: s.ready, segments: s.segments,
-		conns: map[step.ConnID]*conn{}, replies: map[step.RequestID]chan<- step.Reply{},
+		conns: map[step.ConnID]*conn{}, replies: map[step.RequestID]chan<- step.Reply{}, watchdog: s.watchdog,
 	}
 	var err error
 	if l.core, err = r.Finish(s.cfg.Clock.Now(), &l.fx); err == nil {

@@ -2,6 +2,7 @@ package server
 
 import (
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"pestle/broker/core"
@@ -53,6 +54,7 @@ type message struct {
 	call func(*core.Core, step.Time, *step.Effects) // runs on the event loop; must not block
 
 	written []byte // buffer of a completed disk write
+	shared  bool   // written must not be reused
 	fault   error  // fatal disk error
 }
 
@@ -90,6 +92,8 @@ type loop struct {
 	poller   *poll.Poller // nil if the reader goroutines read all input
 	disk     *datadir.Disk
 	standby  standby
+	watchdog *watchdog
+	steps    atomic.Uint64 // incremented before and after each turn, for the watchdog
 	peers    *peer.Transport
 	oldPeers *oldPeers
 	ready    chan struct{} // closed once the core is ready to serve clients
@@ -131,6 +135,9 @@ func (l *loop) run() error {
 	over := make(chan error, 1)
 	l.standby.takeOver = func() { l.serve(over) }
 	l.standby.schedule = func(check func()) { time.AfterFunc(standbyEvery, check) }
+	ended := make(chan struct{})
+	defer close(ended)
+	go l.watchdog.run(&l.steps, ended)
 	go l.serve(over)
 	return <-over
 }
@@ -172,6 +179,8 @@ func turnLength(batch []message) (n int) {
 // turn feeds a batch of events to the broker's state machine and performs the I/O that it
 // requests. The first result reports whether the broker has stopped.
 func (l *loop) turn(batch []message) (done bool, err error) {
+	l.steps.Add(1)
+	defer l.steps.Add(1)
 	now := l.clock.Now()
 	l.batchStart = time.Now()
 	for i := range batch {
@@ -233,7 +242,7 @@ func (l *loop) handleMessage(now step.Time, m *message) error {
 		l.changes.finished(m.event)
 	}
 	l.queued -= len(m.written)
-	if n := cap(m.written); n > cap(l.fx.Spare) && n <= maxReusedWrite {
+	if n := cap(m.written); n > cap(l.fx.Spare) && n <= maxReusedWrite && !m.shared {
 		l.fx.Spare = m.written
 	}
 	l.unsynced += m.inputSize()
@@ -459,7 +468,7 @@ func diskCallback(mail *queue.Queue[message]) func(...datadir.Done) {
 	return func(list ...datadir.Done) {
 		news := make([]message, len(list))
 		for i, x := range list {
-			news[i] = message{event: x.Event, written: x.Written, fault: x.Fault}
+			news[i] = message{event: x.Event, written: x.Written, shared: x.Shared, fault: x.Fault}
 		}
 		mail.Put(news...)
 	}

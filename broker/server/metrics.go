@@ -17,7 +17,7 @@ import (
 func (s *httpAPI) metricsHandler() http.Handler {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(
-		s.engine.disk.Times.Write, s.engine.disk.Times.Sync, s.engine.segments.vec,
+		s.engine.disk.Times.Write, s.engine.disk.Times.Sync, s.engine.segments.vec, s.engine.watchdog.stalls, s.engine.watchdog.pauses,
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 	)
 	if s.cfg.PeerTLS != nil {

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -60,52 +59,23 @@ func (x Deduplication) grownTo(width int) Deduplication {
 func (p *Partition) hasWindow() bool { return p.deduplication.Window != 0 }
 
 // setDeduplication changes the limits of a partition's keys, and enforces them.
-func (g *Group) setDeduplication(p *Partition, x Deduplication) {
-	if x == p.deduplication {
-		return
-	}
-	runs := p.latestRuns()
-	g.work.Add(len(runs) / valuesPerWork)
+func (p *Partition) setDeduplication(x Deduplication) {
 	if p.deduplication = x; p.hasWindow() {
-		runs = runs[max(0, len(runs)-x.share()):]
+		p.keys.keepNewest(x.share())
 	}
-	p.setProducers(runs)
 }
 
 // expireKeys forgets the keys whose window has ended by the given log time.
 func (p *Partition) expireKeys(now int64) {
-	n := 0
-	for n < len(p.keyOrder) && p.hasExpired(p.producers[p.keyOrder[n]], now) {
-		n++
+	if p.hasWindow() {
+		p.keys.forget(p.keys.count, now-p.deduplication.Window)
 	}
-	p.forgetOldest(n)
-}
-
-func (p *Partition) hasExpired(x latestRun, now int64) bool {
-	return p.hasWindow() && now-x.logTime >= p.deduplication.Window
-}
-
-// forgetOldest forgets the first n keys of a partition that has a window.
-func (p *Partition) forgetOldest(n int) {
-	if n <= 0 {
-		return
-	}
-	p.work.Add(n / valuesPerWork)
-	if n == len(p.keyOrder) {
-		p.setProducers(nil)
-		return
-	}
-	for _, name := range p.keyOrder[:n] {
-		delete(p.producers, name)
-	}
-	clear(p.keyOrder[:n])
-	p.keyOrder = p.keyOrder[n:]
 }
 
 // Remembers reports whether the partition knows an idempotency key at the given log time.
 func (p *Partition) Remembers(s Sequence, now int64) bool {
-	x, known := p.producers[s.Producer]
-	return known && !p.hasExpired(x, now)
+	x, known := p.keys.find(s.Producer)
+	return known && (!p.hasWindow() || now-x.logTime < p.deduplication.Window)
 }
 
 // limitTopics enforces MaxProducers from feature level 3 on. The topic that has the most keys
@@ -114,7 +84,7 @@ func (g *Group) limitTopics() {
 	g.work.Add(len(g.Partitions))
 	total, most, keys := 0, "", map[string]int{}
 	for _, p := range g.Partitions {
-		if n := len(p.producers); n > 0 && !p.hasWindow() {
+		if n := p.keys.count; n > 0 && !p.hasWindow() {
 			total, keys[p.Topic] = total+n, keys[p.Topic]+n
 			if keys[p.Topic] > keys[most] {
 				most = p.Topic
@@ -124,23 +94,23 @@ func (g *Group) limitTopics() {
 	if total <= g.maxProducers() {
 		return
 	}
-	type stored struct {
-		latestRun
-		in *Partition
-	}
-	all := make([]stored, 0, keys[most])
+	var logs []*keyLog
+	times := make([]int64, 0, keys[most])
 	for _, p := range g.Partitions {
 		if p.Topic == most && !p.hasWindow() {
-			for _, x := range p.latestRuns() {
-				all = append(all, stored{x, p})
+			logs = append(logs, &p.keys)
+			for x := range p.keys.all {
+				times = append(times, x.logTime)
 			}
-			p.setProducers(nil)
 		}
 	}
-	g.work.Add(len(all) / valuesPerWork)
-	slices.SortStableFunc(all, func(a, b stored) int { return cmp.Compare(a.logTime, b.logTime) })
-	for _, x := range all[len(all)/2:] {
-		x.in.putProducer(x.latestRun)
+	g.work.Add(len(times) / valuesPerWork)
+	slices.Sort(times)
+	excess := len(times) / 2
+	for _, upTo := range []int64{times[excess] - 1, times[excess]} { // of equal times, the first partition's go first
+		for _, l := range logs {
+			excess -= l.forget(excess, upTo)
+		}
 	}
 }
 
@@ -148,13 +118,13 @@ func (g *Group) limitTopics() {
 // time from now it is certain to know all keys, in ns. Without a Deduplication, that is the age of
 // its oldest key.
 func (p *Partition) KeyWindow(now int64) (keys int, window int64) {
-	switch keys = len(p.producers); {
+	switch keys = p.keys.count; {
 	case p.hasWindow() && keys < p.deduplication.share():
 		return keys, p.deduplication.Window
 	case p.hasWindow():
-		return keys, min(p.deduplication.Window, max(0, now-p.producers[p.keyOrder[0]].logTime))
+		return keys, min(p.deduplication.Window, max(0, now-p.keys.oldest()))
 	case keys == 0:
 		return 0, 0
 	}
-	return keys, max(0, now-p.oldestKey)
+	return keys, max(0, now-p.keys.oldest())
 }

@@ -88,9 +88,9 @@ func (g *Group) Sum(read index.Reader) uint64 {
 		d.addHistory(p)
 		d.addRemovals(&p.removals)
 		d.addReplay(p)
-		for _, x := range p.latestRuns() {
-			d.addString(x.Producer)
-			d.Add(uint64(x.Epoch), x.First, x.count, x.offset, uint64(x.logTime))
+		for x := range p.keys.all {
+			d.addString(string(x.producer))
+			d.Add(uint64(x.epoch), x.first, x.count, x.offset, uint64(x.logTime))
 		}
 		p.Messages.Inspect(read, func(m index.Message) {
 			d.Add(m.Offset, uint64(m.LogTime), uint64(m.Due), uint64(m.Size), uint64(m.Sum))

@@ -199,7 +199,7 @@ func (all Settings) OfTopic(t *Topic) Settings {
 // loadKeyRules derives from a partition's settings how it treats idempotency keys.
 func (g *Group) loadKeyRules(p *Partition) {
 	p.topicWidth = keyvalue.Must(decodeWidthSetting(g.Settings.Get(p.ID, 0, SettingWidth)))
-	g.setDeduplication(p, DeduplicationOf(g.Settings.Get(p.ID, 0, DeduplicationSetting)))
+	p.setDeduplication(DeduplicationOf(g.Settings.Get(p.ID, 0, DeduplicationSetting)))
 }
 
 // FirstUse is the entry that creates a topic because a client has used it. It is a TopicCreate

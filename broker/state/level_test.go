@@ -228,7 +228,7 @@ func TestIdempotentRunsAreStoredOnce(t *testing.T) {
 	}
 	f.do(KindPublish, many)
 	done = f.do(KindPublish, runsOf{run(2, 0, "e"), many[len(many)-1]})
-	if n := len(done.Partition.producers); n > MaxProducers || len(done.Skipped) != 1 || done.Skipped[0].Run != 1 {
+	if n := done.Partition.keys.count; n > MaxProducers || len(done.Skipped) != 1 || done.Skipped[0].Run != 1 {
 		t.Errorf("%d producers are remembered, and skipped are %+v; want only the recent one skipped", n, done.Skipped)
 	}
 }

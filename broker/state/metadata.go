@@ -378,7 +378,8 @@ func (m *Metadata) leaveChannel(e ChannelLeave) {
 
 // Checkpoint returns an encoding of the whole metadata, which LoadMetadata decodes.
 func (m *Metadata) Checkpoint() []byte {
-	dst := codec.AppendUint(codec.AppendUint(checkpointHead(m.Level, m.Settings, m.sections), uint64(m.Partitions)), uint64(m.channels))
+	_, dst := checkpointHead(m.Level, m.Settings, m.sections, nil)
+	dst = codec.AppendUint(codec.AppendUint(dst, uint64(m.Partitions)), uint64(m.channels))
 	dst = codec.AppendUint(codec.AppendUint(dst, uint64(m.Groups)), uint64(len(m.Members)))
 	for _, x := range m.Members {
 		flags := byte(0)

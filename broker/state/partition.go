@@ -1,6 +1,7 @@
 package state
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
@@ -55,20 +56,22 @@ type Group struct {
 	// does not propose one, so the simulator reports it.
 	Anomaly string
 	work    Work
+
+	unindexed []*Partition // see IndexKeys
 }
 
 // Partition is one log of messages and the channels that read it.
 type Partition struct {
-	ID        uint32
-	Topic     string
-	Next      uint64     // offset of the next message
-	Bytes     int64      // total size of all bodies ever stored
-	KeepFrom  uint64     // while there is no channel, messages from this offset on are kept for the first channel
-	Paused    bool       // new messages are not passed to the channels
-	pausedAt  uint64     // while Paused, the offset of the first message published after the pause
-	Channels  []*Channel // in the order in which they were opened
-	Messages  index.Index
-	producers producers
+	ID       uint32
+	Topic    string
+	Next     uint64     // offset of the next message
+	Bytes    int64      // total size of all bodies ever stored
+	KeepFrom uint64     // while there is no channel, messages from this offset on are kept for the first channel
+	Paused   bool       // new messages are not passed to the channels
+	pausedAt uint64     // while Paused, the offset of the first message published after the pause
+	Channels []*Channel // in the order in which they were opened
+	Messages index.Index
+	keys     keyLog
 	History
 	removals tally.Removals // see Removals; zero below feature level 3
 	private  Offsets        // the stored messages that belong to one channel; empty below feature level 3
@@ -79,11 +82,9 @@ type Partition struct {
 	lastNeeder int    // index in Channels of the channel that was last found to need a message
 	work       *Work
 
-	// These fields follow from the partition's settings and producers.
+	// These fields follow from the partition's settings.
 	topicWidth    int // value of SettingWidth
 	deduplication Deduplication
-	keyOrder      []string // with a window, the names of the producers, oldest first
-	oldestKey     int64    // without a window, the log time of the oldest producer
 }
 
 // Channel is the replicated state of a channel: the finished offsets, and the attempt
@@ -449,8 +450,13 @@ func (p *Partition) NextNeeded(from uint64) uint64 {
 
 // Checkpoint returns an encoding of the group's state without its messages, which LoadGroup
 // decodes.
-func (g *Group) Checkpoint() []byte {
-	dst := codec.AppendUint(codec.AppendInt(checkpointHead(g.Level, g.Settings, g.sections), g.LogTime), uint64(len(g.Partitions)))
+func (g *Group) Checkpoint() []byte { return bytes.Join(g.CheckpointParts(), nil) }
+
+// CheckpointParts returns the result of Checkpoint in parts, which never change and which the caller
+// must not modify. It does not copy the idempotency keys.
+func (g *Group) CheckpointParts() [][]byte {
+	parts, dst := checkpointHead(g.Level, g.Settings, g.sections, g.keyRecords())
+	dst = codec.AppendUint(codec.AppendInt(dst, g.LogTime), uint64(len(g.Partitions)))
 	for _, p := range g.Partitions {
 		dst = codec.AppendWord(codec.AppendUint(dst, uint64(p.ID)), p.Topic)
 		dst = codec.AppendUint(codec.AppendInt(codec.AppendUint(dst, p.Next), p.Bytes), p.KeepFrom)
@@ -465,7 +471,7 @@ func (g *Group) Checkpoint() []byte {
 	for _, x := range g.ended {
 		dst = codec.AppendUint(codec.AppendUint(dst, uint64(x.partition)), uint64(x.channel))
 	}
-	return dst
+	return append(parts, dst)
 }
 
 // valuesPerWork is the number of attempt counts or due times whose encoding counts as one

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"slices"
 
 	"pestle/broker/codec"
 )
@@ -80,37 +79,30 @@ const (
 	Rerouted                          // the publish is idempotent, and its topic has grown since it was routed
 )
 
-// latestRun describes the last publish command of a producer that a partition has stored.
-type latestRun struct {
-	Sequence
-	count   uint64
-	offset  uint64 // offset of the publish's first message
-	logTime int64
-}
-
-// producers holds a partition's idempotent producers by name. Duplicates are detected when
-// an entry is applied, so every node and every later leader decides in the same way.
-type producers map[string]latestRun
-
 // admit decides whether an idempotent publish is new. If so, it records that the publish is
-// stored at the end of the partition.
+// stored at the end of the partition. Duplicates are detected when an entry is applied, so every
+// node and every later leader decides in the same way.
 func (g *Group) admit(p *Partition, r Run, logTime int64) (skipped Skipped, isNew bool) {
 	s := r.Sequence
-	last, known := p.producers[s.Producer]
-	next := last.First + last.count
+	last, known := p.keys.find(s.Producer)
+	next := last.first + last.count
 	switch {
-	case !known || s.Epoch > last.Epoch:
-	case s.Epoch < last.Epoch:
+	case !known || s.Epoch > last.epoch:
+	case s.Epoch < last.epoch:
 		return Skipped{Reason: Fenced}, false
 	case s.First+r.Count <= next || s.First == 0: // a repeated idempotency key may come with more messages
 		return Skipped{Reason: Duplicate, Offset: last.offset, Stored: last.count}, false
 	case s.First != next:
 		return Skipped{Reason: OutOfOrder}, false
 	}
-	switch p.putProducer(latestRun{s, r.Count, p.Next, logTime}); {
+	if known {
+		p.keys.remove(s.Producer)
+	}
+	x := keyRecord{p.ID, []byte(s.Producer), s.Epoch, s.First, r.Count, p.Next, logTime}
+	switch p.keys.add(x.append(make([]byte, 0, 64)), logTime, g.keyChunkBytes()); {
 	case p.hasWindow():
-		p.forgetOldest(len(p.keyOrder) - p.deduplication.share())
-	case known || len(p.producers)%max(1, producerStride*g.maxProducers()/MaxProducers) != 0:
+		p.keys.keepNewest(p.deduplication.share())
+	case known || p.keys.count%max(1, producerStride*g.maxProducers()/MaxProducers) != 0:
 	case r.Width != 0:
 		g.limitTopics()
 	default:
@@ -130,63 +122,61 @@ func (g *Group) limitProducers() {
 		if p.hasWindow() {
 			continue
 		}
-		if total += len(p.producers); len(p.producers) > len(most.producers) {
+		if total += p.keys.count; p.keys.count > most.keys.count {
 			most = p
 		}
 	}
-	if total <= g.maxProducers() {
-		return
-	}
-	list := most.producers.sorted()
-	g.work.Add(len(list) / valuesPerWork)
-	most.setProducers(list[len(list)/2:])
-}
-
-// setProducers replaces the partition's producers with a list that has the oldest first.
-func (p *Partition) setProducers(list []latestRun) {
-	p.producers, p.keyOrder = nil, nil // a new map, because a map keeps its memory when keys are deleted
-	for _, x := range list {
-		p.putProducer(x)
+	if total > g.maxProducers() {
+		most.keys.keepNewest(most.keys.count - most.keys.count/2)
 	}
 }
 
-func (p *Partition) putProducer(x latestRun) {
-	if p.producers == nil {
-		p.producers, p.oldestKey = producers{}, x.logTime
-	}
-	if p.hasWindow() {
-		if _, known := p.producers[x.Producer]; known { // never for an idempotency key
-			p.keyOrder = slices.DeleteFunc(p.keyOrder, func(name string) bool { return name == x.Producer })
+// keyChunkBytes returns the size of a chunk of a keyLog. With tuning, it holds about as many keys as
+// a block holds values.
+func (g *Group) keyChunkBytes() int {
+	return cmp.Or(g.tuning().BlockValues*2*KeySequenceSize, keyChunkBytes)
+}
+
+// keyRecords returns the records of the section tagProducers, without copying them.
+func (g *Group) keyRecords() (parts [][]byte) {
+	for _, p := range g.Partitions {
+		for _, c := range p.keys.chunks {
+			parts = append(parts, c.records)
 		}
-		p.keyOrder = append(p.keyOrder, x.Producer)
 	}
-	p.producers[x.Producer] = x
+	return parts
 }
 
-// latestRuns returns each producer's latest publish, oldest first.
-func (p *Partition) latestRuns() []latestRun {
-	if !p.hasWindow() {
-		return p.producers.sorted()
-	}
-	list := make([]latestRun, len(p.keyOrder))
-	for i, name := range p.keyOrder {
-		list[i] = p.producers[name]
-	}
-	return list
-}
-
-// sorted returns each producer's latest publish, oldest first.
-func (all producers) sorted() []latestRun {
-	list := make([]latestRun, 0, len(all))
-	//det:orderfree the result is sorted
-	for _, x := range all {
-		list = append(list, x)
-	}
-	slices.SortFunc(list, func(a, b latestRun) int {
-		if a.offset != b.offset {
-			return cmp.Compare(a.offset, b.offset)
+// loadKeys reads the records of the section tagProducers. It leaves their indexing to IndexKeys.
+func (g *Group) loadKeys(d *codec.Decoder) {
+	for chunkBytes := g.keyChunkBytes(); len(d.In) > 0; {
+		before := d.In
+		x := decodeKeyRecord(d)
+		p := g.Partition(x.partition)
+		switch {
+		case d.Err != nil:
+		case p == nil:
+			d.Fail(fmt.Errorf("partition %d does not exist", x.partition))
+		case len(x.producer) == 0 || len(x.producer) > MaxProducerName:
+			d.Fail(fmt.Errorf("the name of a producer has %d bytes", len(x.producer)))
+		case p.keys.count == 0:
+			g.unindexed = append(g.unindexed, p)
 		}
-		return cmp.Compare(a.Producer, b.Producer)
-	})
-	return list
+		if d.Err != nil {
+			return
+		}
+		p.keys.add(before[:len(before)-len(d.In)], x.logTime, chunkBytes)
+	}
+}
+
+// IndexKeys makes up to the given number of the idempotency keys from a checkpoint searchable, and
+// reports whether none is left. The first search in a partition would otherwise do all of its keys.
+func (g *Group) IndexKeys(most int) (done bool) {
+	for ; len(g.unindexed) > 0; g.unindexed = g.unindexed[1:] {
+		if most -= g.unindexed[0].keys.index(most); most == 0 {
+			return false
+		}
+	}
+	g.unindexed = nil
+	return true
 }

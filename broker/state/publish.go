@@ -278,7 +278,7 @@ func (g *Group) publish(e publish, where journal.Position) Applied {
 		}
 		reason, from := p.refusal(r, limit), p.Next
 		isNew := reason == 0
-		if !isNew && p.producers[r.Sequence.Producer].count == 0 { // a duplicate is reported as one even if the partition is full
+		if !isNew && !p.Remembers(r.Sequence, e.LogTime) { // a duplicate is reported as one even if the partition is full
 			done.Skipped = append(done.Skipped, Skipped{Run: i, Count: r.Count, Reason: reason})
 		} else if r.Sequence.Producer != "" {
 			var skipped Skipped

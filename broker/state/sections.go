@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"pestle/broker/codec"
+	"pestle/broker/journal"
 )
 
 // From feature level 2 on, a checkpoint is the version byte, a list of tagged sections that
@@ -38,22 +39,25 @@ type section struct {
 }
 
 // checkpointHead returns the start of a checkpoint: the version byte and, from feature
-// level 2 on, the tagged sections.
-func checkpointHead(level Level, settings Settings, others func() []section) []byte {
-	dst := []byte{VersionOf(level)}
+// level 2 on, the tagged sections. keys holds the records of tagProducers. The result is parts,
+// which is empty without keys, followed by dst.
+func checkpointHead(level Level, settings Settings, others func() []section, keys [][]byte) (parts [][]byte, dst []byte) {
+	dst = []byte{VersionOf(level)}
 	if level < Level2 {
-		return dst
+		return nil, dst
 	}
 	var encoded []byte
 	for _, x := range settings {
 		encoded = x.append(encoded)
 	}
 	for _, s := range append([]section{{tagLevel, []byte{level}}, {tagSettings, encoded}}, others()...) {
-		if len(s.data) > 0 {
+		if s.tag == tagProducers && len(keys) > 0 {
+			parts, dst = append([][]byte{appendUints(dst, s.tag, uint64(journal.SizeOf(keys)))}, keys...), nil
+		} else if len(s.data) > 0 {
 			dst = codec.AppendBytes(codec.AppendUint(dst, s.tag), s.data)
 		}
 	}
-	return append(dst, 0)
+	return parts, append(dst, 0)
 }
 
 // openCheckpoint returns a checkpoint's tagged sections, and a decoder for the untagged
@@ -145,7 +149,7 @@ func (m *Metadata) loadRecord(tag uint64, d *codec.Decoder) (known bool) {
 }
 
 func (g *Group) sections() []section {
-	var channels, producers []byte
+	var channels []byte
 	for _, p := range g.Partitions {
 		for _, ch := range p.Channels {
 			if ch.Epoch == 0 && ch.Expired == 0 && ch.Dead == 0 && ch.Redriven == 0 && ch.Bypassed == 0 && ch.Failures.Len() == 0 {
@@ -157,11 +161,8 @@ func (g *Group) sections() []section {
 				return codec.AppendInt(codec.AppendUint(dst, uint64(x.Count)), x.First)
 			})
 		}
-		for _, x := range p.latestRuns() {
-			producers = appendUints(x.append(codec.AppendUint(producers, uint64(p.ID))), x.count, x.offset, uint64(x.logTime))
-		}
 	}
-	return []section{{tagChannels, channels}, {tagProducers, producers}, g.tombstoneSection(), g.historySection(), g.removalsSection(), g.replaySection()}
+	return []section{{tagChannels, channels}, {tag: tagProducers}, g.tombstoneSection(), g.historySection(), g.removalsSection(), g.replaySection()}
 }
 
 func (g *Group) loadRecord(tag uint64, d *codec.Decoder) (known bool) {
@@ -181,17 +182,17 @@ func (g *Group) loadRecord(tag uint64, d *codec.Decoder) (known bool) {
 		g.loadRemovals(d)
 		return true
 	}
-	if tag != tagChannels && tag != tagProducers {
+	if tag == tagProducers {
+		g.loadKeys(d)
+		return true
+	}
+	if tag != tagChannels {
 		return false
 	}
 	id := d.Uint32()
 	p := g.Partition(id)
 	if p == nil {
 		d.Fail(fmt.Errorf("partition %d does not exist", id))
-		return true
-	}
-	if tag == tagProducers {
-		p.putProducer(latestRun{decodeSequence(d), d.Uint(), d.Uint(), d.Int()})
 		return true
 	}
 	id = d.Uint32()

@@ -118,7 +118,7 @@ const (
 // Effect is one I/O request of the broker's state machine, such as a write or a send.
 type Effect struct {
 	Kind    EffectKind
-	Shared  bool // For FxSend, other connections may send the same Data, so the driver should keep it instead of a copy. Nobody modifies it.
+	Shared  bool // For FxSend, other connections may send the same Data, so the driver should keep it instead of a copy. Nobody modifies it. For FxWrite, Data must not become Effects.Spare.
 	Upgrade nsq.Upgrade
 	Conn    ConnID
 	Token   uint64
@@ -145,6 +145,8 @@ type Effects struct {
 
 	Frames []byte // Buffer that holds the data of all frames for other nodes.
 	Spare  []byte // Buffer of a completed disk write, returned for reuse.
+
+	smallSteps int
 }
 
 // Room returns an empty buffer with capacity for size bytes, for use in a disk write. It
@@ -160,14 +162,17 @@ func (fx *Effects) Room(size int64) []byte {
 
 // Reset empties the lists and keeps their memory.
 func (fx *Effects) Reset() {
+	if fx.smallSteps++; len(fx.Frames) > maxRetainedFrameBytes {
+		fx.smallSteps = 0
+	}
 	fx.List, fx.Points, fx.Spans, fx.Frames = fx.List[:0], fx.Points[:0], fx.Spans[:0], fx.Frames[:0]
-	if cap(fx.Frames) > maxRetainedFrameBytes {
+	if cap(fx.Frames) > maxRetainedFrameBytes && fx.smallSteps > retainedSteps {
 		fx.Frames = nil
 	}
 }
 
-// maxRetainedFrameBytes is the largest Frames buffer that Reset keeps for reuse.
-const maxRetainedFrameBytes = 1 << 20
+// Reset keeps a Frames buffer above maxRetainedFrameBytes for retainedSteps after it was last needed.
+const maxRetainedFrameBytes, retainedSteps = 1 << 20, 256
 
 // Add appends one I/O request.
 func (fx *Effects) Add(e Effect) { fx.List = append(fx.List, e) }

@@ -177,7 +177,7 @@ func (w *Writer) ReserveParts(sources int) int64 {
 // a record of any size. Any file grows for a RecordMessages larger than half a file,
 // because such a record can arrive at any time, unless it exceeds LargeRecord.
 func (w *Writer) Put(r journal.Record) (journal.Position, bool) {
-	size := journal.RecordSize(len(r.Payload))
+	size := r.Size()
 	grows := w.fresh() || r.Kind == state.RecordMessages && 2*size > w.Config.FileSize && size <= LargeRecord
 	if w.sealing || size > w.Room() && !grows {
 		w.expect(size)
@@ -203,16 +203,23 @@ func (w *Writer) fresh() bool {
 // write encodes the pending records as a batch and requests a write to the current file.
 func (w *Writer) write(now step.Time, fx *step.Effects) {
 	f, from := w.Current(), w.At
-	data := journal.AppendBatch(fx.Room(max(w.openLen, journal.MarkSize)), f.salt, w.end(), journal.Batch{
-		Durable: w.durable, LogTime: w.LogTime(now), WallTime: now.Wall, Records: w.open,
-	})
+	size, large := max(w.openLen, journal.MarkSize), w.Config.Thresholds.Shared()
+	copied := size
 	for _, r := range w.open {
+		for _, part := range r.Rest {
+			if len(part) >= large {
+				copied -= int64(len(part))
+			}
+		}
 		if state.IsStamped(r.Kind) {
 			w.Stamps[r.Group] = w.LogTime(now)
 		}
 	}
-	w.At += int64(len(data))
-	w.compaction.traffic += int64(len(data))
+	data, gaps := journal.AppendBatchAround(fx.Room(copied), f.salt, w.end(), journal.Batch{
+		Durable: w.durable, LogTime: w.LogTime(now), WallTime: now.Wall, Records: w.open,
+	}, large)
+	w.At += size
+	w.compaction.traffic += size
 	w.wallBase = now.Wall - now.Mono
 	w.Batch++
 	w.marked = len(w.open) == 0
@@ -223,7 +230,24 @@ func (w *Writer) write(now step.Time, fx *step.Effects) {
 	clear(w.open)
 	w.open, w.openLen, w.urgent = w.open[:0], 0, false
 	w.Deadlines.Cancel(&w.idle)
-	fx.Add(step.Effect{Kind: step.FxWrite, File: f.Seq, Offset: from, Data: data})
+	addWrites(journal.Position{File: f.Seq, Offset: from}, data, gaps, fx)
+}
+
+// addWrites requests the writes of an encoded batch and of the parts that it lacks, in order.
+func addWrites(at journal.Position, data []byte, gaps []journal.Gap, fx *step.Effects) {
+	add := func(part []byte) {
+		if len(part) > 0 {
+			fx.Add(step.Effect{Kind: step.FxWrite, File: at.File, Offset: at.Offset, Data: part, Shared: len(gaps) > 0})
+			at.Offset += int64(len(part))
+		}
+	}
+	done := 0
+	for _, gap := range gaps {
+		add(data[done:gap.Before])
+		add(gap.Data)
+		done = gap.Before
+	}
+	add(data[done:])
 }
 
 // Writable reports whether there are pending records that should be written now. With no
@@ -267,6 +291,14 @@ func (w *Writer) Waits() int64 {
 		return max(0, w.Now.Mono-w.blockedSince-createGrace)
 	}
 	return 0
+}
+
+// Discount takes a time during which the node itself did not run, in ns, off the result of Waits.
+func (w *Writer) Discount(absence int64) {
+	w.syncStarted = min(w.syncStarted+absence, w.Now.Mono)
+	if w.blockedSince != 0 {
+		w.blockedSince = min(w.blockedSince+absence, w.Now.Mono)
+	}
 }
 
 // Gathers reports whether publishes should wait for the sync in progress, so that more of
@@ -386,7 +418,7 @@ func (w *Writer) IsEmpty() bool { return w.At == journal.FileHeaderSize }
 // file to be replayed without the earlier files, except for the message bodies in those
 // files.
 func (w *Writer) PutHead(r journal.Record) journal.Position {
-	w.checkpointLen = journal.RecordSize(len(r.Payload)) + max(w.openLen, journal.BatchHeaderSize)
+	w.checkpointLen = r.Size() + max(w.openLen, journal.BatchHeaderSize)
 	where, ok := w.Put(r)
 	if !ok {
 		panic("storage: a fresh journal file has no room")

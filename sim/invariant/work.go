@@ -16,12 +16,17 @@ const (
 	freeWork     = 64 // units that any step may use
 	workPerUnit  = 4  // units of work for each unit of input, each object and each message of the quota
 	freeProposed = 16 // entries that any step may propose
+	freeRepeats  = 2  // further copies of an append, which a heartbeat and a rejection may cause
 )
 
 // Step describes the cost of one step of a broker, and the sizes that can justify it.
 type Step struct {
 	Work     int64 // counted events, timers and loop iterations
 	Proposed int64 // entries proposed
+
+	// Further copies of one append to one follower, and their size. Without such copies, Raft's window
+	// bounds the bytes that a step sends.
+	Repeats, RepeatedBytes int64
 
 	Input   int64 // events, plus their bytes in units of BytesPerUnit
 	Applied int64 // size of the applied entries, multiplied by the channels that each affects
@@ -41,6 +46,8 @@ func (s Step) Excess() string {
 	case s.Work > allowed:
 		return fmt.Sprintf("did %d units of work in one step, where %d are allowed for %d units of input, %d objects and a quota of %d messages",
 			s.Work, allowed, s.Input+s.Applied, s.Objects, s.Quota)
+	case s.Repeats > freeRepeats:
+		return fmt.Sprintf("sent a follower the same entries %d more times in one step, which took %d bytes", s.Repeats, s.RepeatedBytes)
 	case s.Proposed > freeProposed+size:
 		return fmt.Sprintf("proposed %d entries in one step, where %d are allowed for %d units of input and %d objects",
 			s.Proposed, freeProposed+size, s.Input+s.Applied, s.Objects)

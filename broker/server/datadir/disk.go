@@ -86,7 +86,8 @@ type Disk struct {
 // Done is the result of a disk effect.
 type Done struct {
 	Event   step.Event // event for the core; Kind is 0 if there is none
-	Written []byte     // buffer of a completed FxWrite, which may now be reused
+	Written []byte     // buffer of a completed FxWrite
+	Shared  bool       // Written must not be reused
 	Fault   error      // fatal disk error for which the core has no event
 }
 
@@ -182,7 +183,7 @@ func (d *Disk) execute(e *step.Effect) Done {
 	case step.FxSync:
 		return newDone(step.EvSynced, e, nil, d.sync(e.File))
 	case step.FxWrite:
-		return Done{Written: e.Data, Fault: d.Write(e.File, e.Offset, e.Data)}
+		return Done{Written: e.Data, Shared: e.Shared, Fault: d.Write(e.File, e.Offset, e.Data)}
 	default:
 		return Done{Fault: d.remove(e.File)}
 	}
