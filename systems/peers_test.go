@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"strconv"
+	"time"
 
 	natsgo "github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
@@ -91,6 +92,7 @@ func (p *nsqPeer) close() { p.sock.Close() }
 
 // natsPeer is a benchmark peer that uses the official NATS client.
 type natsPeer struct {
+	keys
 	payload  []byte
 	conn     *natsgo.Conn
 	js       jetstream.JetStream
@@ -98,18 +100,43 @@ type natsPeer struct {
 	messages jetstream.MessagesContext
 }
 
-func openNATS(address string, payload []byte) (peer, error) {
-	conn, err := natsgo.Connect("nats://"+address, natsgo.DontRandomize(), natsgo.IgnoreDiscoveredServers())
+func openNATS(address string, payload []byte) (peer, error) { return dialNATS(address, payload, "") }
+
+// keys generates idempotency keys, or empty ones if it has no prefix.
+type keys struct {
+	prefix string
+	count  int
+}
+
+func (k *keys) nextKey() string {
+	if k.count++; k.prefix == "" {
+		return ""
+	}
+	return k.prefix + strconv.Itoa(k.count)
+}
+
+func (p *natsPeer) create(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	stream, err := p.js.CreateStream(ctx, jetstream.StreamConfig{Name: "t", Replicas: 3, Storage: jetstream.FileStorage, Duplicates: 2 * time.Minute})
+	if err == nil {
+		_, err = stream.CreateOrUpdateConsumer(ctx, jetstream.ConsumerConfig{Durable: "ch"})
+	}
+	return err
+}
+
+func dialNATS(address string, payload []byte, keyPrefix string, options ...natsgo.Option) (peer, error) {
+	conn, err := natsgo.Connect("nats://"+address, append(options, natsgo.DontRandomize(), natsgo.IgnoreDiscoveredServers())...)
 	if err != nil {
 		return nil, err
 	}
 	js, err := jetstream.New(conn)
-	return &natsPeer{payload: payload, conn: conn, js: js}, err
+	return &natsPeer{keys: keys{prefix: keyPrefix}, payload: payload, conn: conn, js: js}, err
 }
 
 func (p *natsPeer) send(messages int) error {
 	for range messages {
-		future, err := p.js.PublishAsync("t", p.payload)
+		future, err := p.js.PublishAsync("t", p.payload, jetstream.WithMsgID(p.nextKey()))
 		if err != nil {
 			return err
 		}

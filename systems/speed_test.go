@@ -34,6 +34,21 @@ import (
 func BenchmarkBesideNATS(b *testing.B)  { beside(b, 3, []int{smallMessage}, natsSide) }
 func BenchmarkBesideRedis(b *testing.B) { beside(b, 1, []int{smallMessage}, redisSide) }
 
+// BenchmarkBesideKafka alternates between two clusters that keep running, with large pipelined messages.
+func BenchmarkBesideKafka(b *testing.B) {
+	program, found, pipelined := pestleProgram(b), results{}, loads[len(loads)-1:]
+	withServers(b, kafkaSide, 3, program, func(kafka servers) {
+		kafka.warmUp(b)
+		withServers(b, pestleSide, 3, program, func(ours servers) {
+			for b.Loop() {
+				kafka.measure(b, largeMessage, pipelined, found)
+				ours.measure(b, largeMessage, pipelined, found)
+			}
+		})
+	})
+	found.report(b, largeMessage, []side{pestleSide, kafkaSide})
+}
+
 func BenchmarkBesideAll(b *testing.B) {
 	sizes := []int{smallMessage, largeMessage}
 	b.Run("three-nodes", func(b *testing.B) { beside(b, 3, sizes, natsSide, kafkaSide) })
@@ -54,6 +69,8 @@ type side struct {
 	settings map[string]string
 	flags    []string
 	open     func(address string, payload []byte) (peer, error)
+	secure   func(n systems.Node, args []string) ([]string, error) // changes a server's command; may be nil
+	create   func(context.Context, systems.Node) error             // creates the topic in place of the adapter; may be nil
 
 	jvm         bool // it needs a warm-up, and other JVM flags than the harness uses
 	oneConsumer bool // a partition is read by only one consumer, which always connects to the leader
@@ -242,6 +259,9 @@ func withServers(b *testing.B, s side, nodes int, program string, use func(serve
 	var pids []int
 	for _, n := range at.Nodes {
 		command, err := system.Command(n, at)
+		if err == nil && s.secure != nil {
+			command.Args, err = s.secure(n, command.Args)
+		}
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -265,7 +285,14 @@ func withServers(b *testing.B, s side, nodes int, program string, use func(serve
 			}
 		}()
 	}
-	createTopic(ctx, b, system, at.Nodes)
+	if s.create == nil {
+		createTopic(ctx, b, system, at.Nodes)
+	}
+	for _, n := range at.Nodes {
+		for s.create != nil && s.create(ctx, n) != nil {
+			pause(ctx, b, "the topic cannot be created")
+		}
+	}
 	use(servers{s, pids, at.Nodes, func() string { return leaderOf(ctx, b, system, at.Nodes) }})
 }
 
