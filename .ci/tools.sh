@@ -127,11 +127,13 @@ need_conda_packages() {
 	touch "$1/complete"
 }
 
-# need_kubernetes installs etcd, the API server, the controller manager and kubectl,
-# and sets kubernetes_bin to their folder.
+# need_kubernetes puts the programs of a whole cluster on PATH.
 need_kubernetes() {
-	kubernetes_bin=$cache/kubernetes-$kubernetes_version/bin
-	need_conda_packages "${kubernetes_bin%/bin}" "kubernetes-server=$kubernetes_version" "kubernetes-client=$kubernetes_version" etcd
+	local dir=$cache/cluster-$kubernetes_version
+	need_docker_engine # for containerd and the control groups
+	need_programs /usr/lib/cni/bridge:containernetworking-plugins busybox:busybox-static conntrack:conntrack curl:curl ip:iproute2 jq:jq openssl:openssl
+	need_conda_packages "$dir" kubernetes-{server,client,node}="$kubernetes_version" etcd coredns
+	PATH=$dir/bin:$PATH
 }
 
 # need_docker_compose makes "docker compose" work, without changing the user's Docker configuration.

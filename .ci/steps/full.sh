@@ -127,7 +127,7 @@ step_nsq() {
 	.ci/nsq-tools "$pestle"
 }
 
-step deploy 'the systemd unit, the Kubernetes manifest and the alert rules are valid and start a broker'
+step deploy 'the systemd unit and the alert rules are valid and start a broker'
 step_deploy() {
 	need_root
 	need_go
@@ -135,11 +135,19 @@ step_deploy() {
 	.ci/check-deploy "$tmp/pestled"
 }
 
-step kubernetes 'a sharded campaign survives an eviction on a real Job controller'
+step kubernetes "the broker's manifest and sharded campaigns run in real pods, from the release image"
 step_kubernetes() {
+	need_root
 	need_go
 	need_kubernetes
-	PESTLE_TEST_KUBERNETES=$kubernetes_bin go test -count 1 -run '^TestKubernetesCluster$' ./cmd/pestle
+	.ci/release --platforms host --formats image "$tmp/image"
+	.ci/check-kubernetes "$tmp"/image/pestle-image_*.tar
+}
+
+step soak 'three real nodes with most features and long pauses, for PESTLE_CI_SOAK (default 5m)'
+step_soak() {
+	need_pestle
+	go run ./cmd/internal/soak -program "$pestle" -for "${PESTLE_CI_SOAK:-5m}" -seed "$PESTLE_CI_SEED"
 }
 
 step release 'the archive, the .deb and the image for this machine build and run'

@@ -3,21 +3,11 @@ package main
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
-	"net/http"
-	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
-	"syscall"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-	"github.com/google/go-cmp/cmp/cmpopts"
-
-	"pestle/campaign/fleet"
-	"pestle/campaign/result"
 	"pestle/internal/cli"
 	"pestle/internal/testsize"
 )
@@ -57,91 +47,6 @@ func expectExit(t *testing.T, cmd *exec.Cmd, code int) (stdout []byte, stderr st
 
 func manifestArgs(name string, more ...string) []string {
 	return append([]string{"campaign", awkwardFile, "--kubernetes=3", "--image=pestle:dev", "--claim=campaigns", "--policy=gate.yaml", "--name=" + name}, more...)
-}
-
-// TestKubernetesCluster runs a failing and a passing campaign on a real API server and Job
-// controller. In the failing campaign, one pod is evicted and another is deleted.
-func TestKubernetesCluster(t *testing.T) {
-	dir := userFolder(t)
-	node := &kubelet{controlPlane: startControlPlane(t), volume: t.TempDir(), seen: map[string]bool{}, exits: make(chan podExit, 100)}
-	shardDir := func(index string) string { return filepath.Join(node.volume, "red", "shards", index) }
-	pods := map[string]int{} // number of pods started for the failing campaign, by shard index
-	node.started = func(pod kubeObject, process *os.Process) {
-		index := completionIndex(pod)
-		if pod.Metadata.Labels["job-name"] != "red-shards" {
-			return
-		}
-		if pods[index]++; pods[index] > 1 || index == "0" {
-			return
-		}
-		until(t, "the shard has recorded a run", func() bool {
-			_, records, err := fleet.Records(shardDir(index))
-			return err == nil && len(records) > 0
-		})
-		signal := func(s syscall.Signal) {
-			if err := process.Signal(s); err != nil {
-				t.Fatal(err)
-			}
-		}
-		signal(syscall.SIGSTOP) // keep the pod from finishing during the API call
-		if index == "1" {
-			node.call(http.MethodPost, podPath(pod)+"/eviction", fmt.Sprintf(`{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": %q}}`, pod.Metadata.Name), nil)
-		} else {
-			node.call(http.MethodDelete, podPath(pod), "", nil)
-		}
-		signal(syscall.SIGTERM)
-		signal(syscall.SIGCONT)
-	}
-	failing := []string{"--seeds=60", "--set=target.durability=memory", "--set=about=costs $$5 in $(JOB_COMPLETION_INDEX)"}
-	node.apply(pestleIn(t, dir, exitPass, manifestArgs("red", failing...)...))
-	node.apply(pestleIn(t, dir, exitPass, manifestArgs("green", "--seeds=6", "--json")...))
-	waiting := node.kubectl("wait", "--for=jsonpath={.status.conditions[0].status}=True", "--timeout=4m", "job/red-gate", "job/green-gate")
-	if err := waiting.Start(); err != nil {
-		t.Fatal(err)
-	}
-
-	for name, want := range map[string]string{"green-shards": "Complete", "green-gate": "Complete", "red-gate": "Failed"} {
-		if _, end := node.await(name); end != want {
-			t.Errorf("the Job %s is %s, want %s", name, end, want)
-		}
-	}
-	if err := waiting.Wait(); err != nil {
-		t.Errorf("the documented kubectl wait: %v", err)
-	}
-	// All three shards fail because they find a violation. The deleted pod counts as a
-	// fourth failure; the evicted pod does not count.
-	if job, _ := node.await("red-shards"); job.Status.FailedIndexes != "0-2" || job.Status.Failed != 4 {
-		t.Errorf("%d failed pods and the failed indexes %q, want 4 and 0-2", job.Status.Failed, job.Status.FailedIndexes)
-	}
-	if diff := cmp.Diff(map[string]int{"0": 1, "1": 2, "2": 2}, pods); diff != "" {
-		t.Errorf("pods of each index (-want +got):\n%s", diff)
-	}
-	for _, index := range []string{"1", "2"} {
-		if c := readCampaign(t, shardDir(index)); c.Throughput.Runs == 0 || c.Throughput.Runs >= c.Runs.Done {
-			t.Errorf("the second pod of index %s did %d of %d runs; it should have resumed", index, c.Throughput.Runs, c.Runs.Done)
-		}
-	}
-
-	pestleIn(t, dir, exitViolation, slices.Concat([]string{"campaign", awkwardFile, "--out=local"}, failing)...)
-	local, merged := readCampaign(t, filepath.Join(dir, "local")), readCampaign(t, filepath.Join(node.volume, "red", "merged"))
-	if len(local.Findings) == 0 || merged.Runs != local.Runs {
-		t.Errorf("the runs are %+v, and locally %+v with %d findings", merged.Runs, local.Runs, len(local.Findings))
-	}
-	if diff := cmp.Diff(local.Findings, merged.Findings, cmpopts.IgnoreFields(result.Story{}, "Command")); diff != "" {
-		t.Errorf("findings (-local +merged):\n%s", diff)
-	}
-	if decision := mustRead(t, filepath.Join(node.volume, "red", "gate", "gate.json")); !bytes.Contains(decision, []byte(`"rule":"finding"`)) {
-		t.Errorf("the gate did not report the finding: %s", decision)
-	}
-}
-
-func readCampaign(t *testing.T, dir string) result.Campaign {
-	t.Helper()
-	c, err := result.Read(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return c
 }
 
 // TestKubernetesPods runs the manifest's containers as processes, without a cluster.
