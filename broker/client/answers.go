@@ -61,7 +61,7 @@ func (c *httpConsumers) answerAll(now step.Time, r *step.Request, fx *step.Effec
 	reply, remote, p := newBatchReply(r, len(r.Answers)), map[uint64][]int{}, c.pullers[pullerKey(r.Topic, r.Channel)]
 	for i, a := range r.Answers {
 		if node := a.Lease.Node; node == c.Config.Node || c.consensus.Retired(node) {
-			reply.set(i, answerResult(c.applyAnswer(now, p, a)), fx)
+			c.startAnswer(now, p, a, func(code nsq.Code) { c.results = append(c.results, pendingResult{reply, i, code}) })
 		} else {
 			remote[node] = append(remote[node], i)
 		}
@@ -76,6 +76,24 @@ func (c *httpConsumers) answerAll(now step.Time, r *step.Request, fx *step.Effec
 		c.Deadlines.After(&f.timer, now, forwardTimeout, f)
 		c.peers.Send(node, cluster.Answers, f.encode(r))
 	}
+}
+
+// pendingResult is the result of one answer in a step.ReqAnswer.
+type pendingResult struct {
+	reply *batchReply
+	item  int
+	code  nsq.Code
+}
+
+// startAnswer is applyAnswer, but also takes a finish after the end of its lease. Only the leader knows
+// whether that still counts, so done may be called in a later step.
+func (c *httpConsumers) startAnswer(now step.Time, p *puller, a step.LeaseAnswer, done func(nsq.Code)) {
+	if code := c.applyAnswer(now, p, a); code == "" || a.Action != step.Finish || p == nil || a.Lease.Life != c.life {
+		done(code)
+		return
+	}
+	c.Deadlines.After(&p.idle, now, pullerIdle, p)
+	c.relay.FinishLapsed(&p.sub, a.Lease.Position, a.Lease.Serial, done)
 }
 
 // applyAnswer applies an answer to a lease of p, which may be nil. It returns an error code or "".
@@ -155,10 +173,18 @@ func (c *httpConsumers) applyForwarded(now step.Time, from uint64, response []by
 		return err
 	}
 	response = codec.AppendUint(response, uint64(len(list)))
-	for _, a := range list {
-		response = codec.AppendWord(response, string(c.applyAnswer(now, p, a)))
+	codes, missing := make([]nsq.Code, len(list)), len(list)
+	for k, a := range list {
+		c.startAnswer(now, p, a, func(code nsq.Code) {
+			if codes[k], missing = code, missing-1; missing > 0 {
+				return
+			}
+			for _, code := range codes {
+				response = codec.AppendWord(response, string(code))
+			}
+			c.peers.Send(from, cluster.Answered, response)
+		})
 	}
-	c.peers.Send(from, cluster.Answered, response)
 	return nil
 }
 

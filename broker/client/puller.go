@@ -24,8 +24,6 @@ const (
 	// pullerIdle is how long a subscription without messages in flight outlives its last request.
 	// It is longer than a pull can wait.
 	pullerIdle = 30_000 * step.Millisecond
-	// firstPullerID keeps the IDs of those subscriptions apart from those of connections.
-	firstPullerID = 1 << 52
 )
 
 // httpConsumers serves the clients that pull and answer over HTTP.
@@ -39,6 +37,7 @@ type httpConsumers struct {
 	pulls     map[uint64]*httpPull   // by step.Pull.Key
 	ended     []*httpPull            // pulls whose response is due at the end of the step
 	forwarded map[uint64]*forwarding // by token
+	results   []pendingResult        // results of answers that are due at the end of the step
 	recent    recentForwards
 }
 
@@ -54,13 +53,12 @@ func pullerKey(topic, channel string) string { return topic + "/" + channel }
 
 // puller is the subscription that serves a channel's HTTP pulls.
 type puller struct {
-	core      *httpConsumers
-	key       string
-	own       delivery.Consumer
-	sub       relay.Subscription
-	arrived   []step.PulledMessage // messages of the pull that is being served
-	connected int64                // wall time
-	idle      step.Deadline
+	core    *httpConsumers
+	key     string
+	own     delivery.Consumer
+	sub     relay.Subscription
+	arrived []step.PulledMessage // messages of the pull that is being served
+	idle    step.Deadline
 }
 
 // httpPull is a step.ReqPull that has no response yet.
@@ -75,7 +73,7 @@ type httpPull struct {
 
 // startPull handles a step.ReqPull.
 func (c *httpConsumers) startPull(now step.Time, r *step.Request, fx *step.Effects) {
-	x := &httpPull{request: r, Pull: relay.Pull{Count: r.Pull.Count, Bytes: maxPulledBytes, Wait: r.Pull.Wait, Lease: r.Pull.Lease}}
+	x := &httpPull{request: r, Pull: relay.Pull{Count: r.Pull.Count, Bytes: maxPulledBytes, Wait: r.Pull.Wait, Lease: r.Pull.Lease, From: r.Pull.From}}
 	c.pulls[r.Pull.Key] = x
 	op := &operation{kind: opSubscribe, topic: r.Topic, channel: r.Channel, http: true}
 	op.done = func(reply step.Reply, fx *step.Effects) { c.respond(x, reply, fx) }
@@ -111,8 +109,8 @@ func (c *httpConsumers) attachPull(x *httpPull, op *operation, t *state.Topic, c
 	case c.pullers[key] != nil:
 		c.pullers[key].serve(x)
 	case c.ops.admitSubscriber(op, ch, fx):
-		p := &puller{core: c, key: key, connected: c.Now.Wall}
-		id := firstPullerID + c.Token()
+		p := &puller{core: c, key: key}
+		id := delivery.FirstPoolConn + c.Token()
 		p.own = delivery.Consumer{Client: p, Member: delivery.Member{Node: c.Config.Node, Conn: id}, Name: (c.life+id)<<1 | 1}
 		c.pullers[key] = p
 		c.relay.Subscribe(&p.sub, p, &p.own, t, ch)
@@ -148,7 +146,7 @@ func (c *httpConsumers) cancelPull(now step.Time, r *step.Request, fx *step.Effe
 	fx.Reply(r.ID, "", "")
 }
 
-// flushPulls responds to the pulls that have ended in this step.
+// flushPulls responds to the pulls and answers that have ended in this step.
 func (c *httpConsumers) flushPulls(fx *step.Effects) {
 	for _, x := range c.ended {
 		reply := step.Reply{Pulled: x.messages}
@@ -157,7 +155,10 @@ func (c *httpConsumers) flushPulls(fx *step.Effects) {
 		}
 		c.respond(x, reply, fx)
 	}
-	c.ended = nil
+	for _, x := range c.results {
+		x.reply.set(x.item, answerResult(x.code), fx)
+	}
+	c.ended, c.results = nil, nil
 }
 
 // stopPulls ends all pulls, and returns the subscriptions that hold messages.
@@ -185,9 +186,10 @@ func (c *httpConsumers) hangUpAll(now step.Time, fx *step.Effects) {
 
 func (p *puller) held() int64 { return p.sub.Relayed() }
 
-// Expire ends the idle subscription, unless it has messages in flight.
+// Expire ends the idle subscription, unless a worker may still finish a message. An ephemeral channel
+// does not wait for late finishes.
 func (p *puller) Expire(now step.Time, fx *step.Effects) {
-	if p.held() > 0 {
+	if p.held() > 0 || !state.IsEphemeral(p.own.Channel.State.Name) && p.core.relay.ExpectsLateFinish(now, &p.sub) {
 		p.core.Deadlines.After(&p.idle, now, pullerIdle, p)
 		return
 	}
@@ -222,15 +224,17 @@ func (p *puller) Takes(int64) bool { return p.Open() }
 // Timeout returns the default lease, in ns.
 func (p *puller) Timeout() int64 { return step.Nanos(p.core.Config.Limits.MsgTimeoutMS) }
 
-// FinishFailed is never called, because a stale receipt does not reach the relay.
+// FinishFailed is never called, because Relay.FinishLapsed reports its own result.
 func (p *puller) FinishFailed(nsq.MessageID) {}
 
-// Stats describes the subscription as a client.
-func (p *puller) Stats() step.ClientStats {
-	return step.ClientStats{
-		ClientID: "http", Hostname: "http", UserAgent: "POST /channel/pull", State: int(nsq.StateSubscribed),
-		Ready: max(p.sub.Ready(), p.held()), InFlight: p.held(), Relayed: p.held(),
-		MessageCount: p.own.Delivered, FinishCount: p.own.Finished, RequeueCount: p.own.Requeued,
-		ConnectedWall: p.connected, Conn: step.ConnID(p.own.Conn),
+// Stats returns nothing, because the statistics list the Workers instead.
+func (p *puller) Stats() step.ClientStats { return step.ClientStats{} }
+
+// Workers describes each worker as a client.
+func (p *puller) Workers() []step.ClientStats {
+	list := p.core.relay.Workers(&p.sub)
+	for i := range list {
+		list[i].ClientID, list[i].State, list[i].Conn = "http", int(nsq.StateSubscribed), step.ConnID(p.own.Conn)
 	}
+	return list
 }

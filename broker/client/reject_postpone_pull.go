@@ -34,6 +34,8 @@ func explainAnswer(cause nsq.Code) string {
 	switch cause {
 	case nsq.CodeLeaseLost:
 		return leaseLostText
+	case nsq.CodeNoAnswer:
+		return "the lease had run out, and the partition's leader has not confirmed the finish; the message may be delivered again"
 	case nsq.CodeNoDeadLetterTopic:
 		return "the channel has no dead-letter topic, so the message stays in flight; set one with pestle channel policy --max-attempts"
 	}

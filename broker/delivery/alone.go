@@ -42,4 +42,10 @@ func (c *Delivery) noteIsolation(ch *Channel) {
 }
 
 // HoldsSuspect reports whether the consumer has a message that must stay its only one.
-func (cn *Consumer) HoldsSuspect() bool { return cn.first != nil && cn.first.alone }
+func (cn *Consumer) HoldsSuspect() bool { return cn.first != nil && cn.first.alone && !cn.IsPool() }
+
+// takesSuspect reports whether a suspect would be alone at the consumer.
+func (cn *Consumer) takesSuspect() bool { return cn.InFlight == 0 || cn.IsPool() }
+
+// MustBeAlone reports whether the message in flight at an offset is delivered as a suspect.
+func (ch *Channel) MustBeAlone(offset uint64) bool { return ch.Items[offset].alone }

@@ -79,6 +79,9 @@ func (ch *Channel) unusedCredit() (n int64) {
 	if ch.Policy.Ordered {
 		return min(n, max(0, 1-ch.inFlight))
 	}
+	if ch.retryingTooMany() { // the partition asks for no credit, so no home tells it its share
+		return n / int64(max(1, ch.width))
+	}
 	return n
 }
 

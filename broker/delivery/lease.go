@@ -56,7 +56,7 @@ type item struct {
 	holder     *Consumer // consumer that has the message in flight, or had it when the lease expired
 	next, prev *item     // links in the holder's list of in-flight messages
 	alone      bool      // the consumer holds no other message, because this one is a suspect
-	excused    bool      // the consumer has disconnected, but perhaps because of another message
+	excused    bool      // the consumer has gone, but perhaps because of another message
 	framed     bool      // the message was passed to the consumer's connection
 	queued     int64     // bytes that the message adds to Consumer.queued while it is in the outbox
 	reading    uint64
@@ -95,7 +95,7 @@ func (c *Delivery) deliver(now step.Time, it *item, cn *Consumer, fx *step.Effec
 		it.Attempts++
 	}
 	it.state, it.holder, it.framed = itemInFlight, cn, false
-	it.alone, it.excused = it.isSuspect() && cn.InFlight == 0, false
+	it.alone, it.excused = it.isSuspect() && cn.takesSuspect(), false
 	c.inFlight++
 	ch.inFlight++
 	cn.InFlight++
@@ -290,7 +290,7 @@ func (it *item) Expire(now step.Time, fx *step.Effects) {
 	it.ch.timeouts++
 	c.barHolder(it)
 	if it.excused {
-		it.holder, it.excused = nil, false
+		it.excused = false
 	} else if it.ch.Policy.IsSet() {
 		c.retryIn(now, it, c.countFailure(now, it, failedTimeout, 0))
 		return

@@ -68,7 +68,11 @@ func (ch *Channel) addClients(s *step.ChannelStats) {
 		if s.Clients == nil {
 			s.Clients = make([]step.ClientStats, 0, len(ch.consumers))
 		}
-		s.Clients = append(s.Clients, cn.Client.Stats())
+		if p, ok := cn.Client.(pool); ok {
+			s.Clients = append(s.Clients, p.Workers()...)
+		} else {
+			s.Clients = append(s.Clients, cn.Client.Stats())
+		}
 	}
 }
 

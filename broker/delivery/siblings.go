@@ -142,7 +142,7 @@ func (f *siblings) watch() {
 // admits reports whether a consumer may receive the channel's next message, if it has
 // credit.
 func (c *Delivery) admits(ch *Channel, cn *Consumer) bool {
-	if cn.InFlight > 0 && ch.isolates() {
+	if !cn.takesSuspect() && ch.isolates() {
 		return false
 	}
 	if ch.Policy.Ordered {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"net/url"
 	"slices"
@@ -27,6 +28,7 @@ func (s *httpAPI) pull(r *http.Request) (any, error) {
 	if req.Pull, err = s.pullOf(values); err != nil {
 		return nil, err
 	}
+	req.Pull.From = workerOf(r)
 	// net/http notices that a client has left only after the body was read.
 	if body, err := s.readBody(r, smallInput, "BODY_TOO_BIG"); err != nil || len(body) > 0 && string(body) != "{}" {
 		return nil, &httpError{http.StatusBadRequest, "INVALID_BODY", "this request takes no body; put max, wait and lease into the query"}
@@ -41,6 +43,14 @@ func (s *httpAPI) pull(r *http.Request) (any, error) {
 		out.Messages[i] = describePulled(m)
 	}
 	return out, err
+}
+
+// maxUserAgent is the number of characters of a worker's User-Agent that the statistics keep.
+const maxUserAgent = 200
+
+func workerOf(r *http.Request) step.Worker {
+	host, _, _ := net.SplitHostPort(r.RemoteAddr) // empty if the request did not come over TCP
+	return step.Worker{Address: r.RemoteAddr, Host: host, UserAgent: fmt.Sprintf("%.*s", maxUserAgent, r.UserAgent())}
 }
 
 func (s *httpAPI) pullOf(values url.Values) (*step.Pull, error) {

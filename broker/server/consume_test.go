@@ -100,6 +100,13 @@ func TestReceiptIsValidOnlyForItsChannel(t *testing.T) {
 	g.want("root", "POST /channel/answer"+ofChannel, finish, "200")
 }
 
+func TestStatisticsNameTheWorker(t *testing.T) {
+	g := startGuarded(t, nil)
+	g.as("root", "POST /channel/pull"+ofChannel+"&wait=0", "", "User-Agent", "mailer-7")
+	g.want("root", "GET /stats?format=json", "", `"user_agent":"mailer-7"`)
+	g.want("root", "GET /stats?format=json", "", `"remote_address":"127.0.0.1:`)
+}
+
 func TestPullOfADepartedClientTakesNoMessage(t *testing.T) {
 	g := startGuarded(t, nil)
 	ctx, leave := context.WithCancel(t.Context())

@@ -18,7 +18,11 @@ type Pull struct {
 	Key         uint64 // Differs between the pulls that are pending at a node.
 	Count       int64
 	Wait, Lease int64 // In ns.
+	From        Worker
 }
+
+// Worker describes the HTTP connection of a pull, for the statistics.
+type Worker struct{ Address, Host, UserAgent string }
 
 // LeaseID identifies one delivery of a pulled message in the whole cluster. Clients know it as a
 // receipt.

@@ -81,6 +81,12 @@ func (r *Relay) setHungry(t *tap, hungry bool) {
 	} else {
 		s.hungry, s.spare = without(s.hungry, t), s.spare+t.lent
 	}
+	if hungry && len(s.hungry) == 2 {
+		s.hungrySince = r.Now.Mono
+	}
+	if t.told.ready != s.ready {
+		r.review(t)
+	}
 	r.change(s)
 }
 
@@ -106,7 +112,10 @@ func (r *Relay) wanted(s *Subscription) int64 {
 	}
 	most := s.own.Allowed(s.ready)
 	if s.pulled {
-		most = min(s.ready, s.Relayed()+s.demand)
+		most = min(most, s.Relayed()+s.demand)
+	}
+	if s.singly > 0 && s.own.IsPool() {
+		return min(most, s.Relayed()+int64(s.waiting.Len()))
 	}
 	if s.singly > 0 {
 		return min(1, most)
@@ -149,6 +158,7 @@ func (r *Relay) lend(s *Subscription) {
 	} else {
 		r.park(s, free)
 	}
+	r.reviewUnused(s)
 	for _, t := range s.review {
 		if t.reviewed = false; t.open {
 			r.tell(t)
@@ -206,7 +216,7 @@ func (r *Relay) park(s *Subscription, free int64) {
 // tell sends a tap's allowance to its leader if it has changed.
 func (r *Relay) tell(t *tap) {
 	s := t.sub
-	now := allowance{ready: s.ready, messages: t.received + t.lent, bytes: t.told.bytes}
+	now := allowance{ready: r.readyAt(t), messages: t.received + t.lent, bytes: t.told.bytes}
 	if window := int64(max(minTapWindow, min(clientWindow, r.window())/len(s.taps))); now.bytes-t.receivedBytes < window/2 {
 		if s.client.Takes(s.own.Framed) {
 			now.bytes = t.receivedBytes + window

@@ -233,6 +233,7 @@ type proxy struct {
 	cn      delivery.Consumer
 	timeout int64 // the client's message timeout, in ns
 	stalled bool  // the proxy is in guest.stalled
+	inBatch bool  // the home has sent verbAlone for the next timeout
 
 	round    int64
 	credit   int64    // messages that may still be sent
@@ -269,8 +270,15 @@ func (p *proxy) handle(now step.Time, rec *record, fx *step.Effects) {
 		d.GiveBack(now, cn, id, step.Answer{Action: step.Postpone, DelayMS: rec.timeout})
 	case verbReject:
 		d.GiveBack(now, cn, id, step.Answer{Action: step.Reject, Reason: rec.reason})
+	case verbAlone:
+		p.inBatch = true
 	case verbTimeOut:
-		d.TimeOut(now, cn, id, fx)
+		if p.inBatch {
+			d.TimeOutInBatch(now, cn, id, fx)
+		} else {
+			d.TimeOut(now, cn, id, fx)
+		}
+		p.inBatch = false
 	case verbLeave:
 		p.leave(rec.flag, fx)
 	}
@@ -303,7 +311,7 @@ func (p *proxy) Takes(queued int64) bool {
 func (p *proxy) Message(log int64, attempts uint16, id nsq.MessageID, stored []byte, sum uint32) {
 	position, _ := id.Position()
 	p.credit, p.underway = p.credit-1, append(p.underway, position&offsetMask)
-	if p.cn.Shares && p.cn.HoldsSuspect() && p.guest.relay.Meta.Level >= state.Level3 {
+	if (p.cn.Shares || p.cn.IsPool()) && p.cn.Channel.MustBeAlone(position&offsetMask) && p.guest.relay.Meta.Level >= state.Level3 {
 		p.guest.stream.write(&record{verb: verbAlone, tap: p.tap})
 	}
 	p.guest.stream.write(&record{

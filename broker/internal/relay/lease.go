@@ -18,6 +18,7 @@ type lease struct {
 	timeout int64         // in ns
 	size    int64         // stored bytes; 0 if the message was delivered directly
 	serial  uint64        // see Subscription.Serial
+	batch   *batch        // nil outside a pool
 	timer   step.Deadline
 }
 
@@ -25,6 +26,7 @@ type lease struct {
 type answer struct {
 	delivery.Claim
 	timedOut bool
+	inBatch  bool // other messages of its pull were unanswered at the timeout
 	action   step.Action
 	reason   string
 	due      int64 // monotonic time at which a requeued message is due
@@ -33,6 +35,14 @@ type answer struct {
 // delayMS returns the remaining delay of a requeue, rounded up.
 func (x answer) delayMS(now step.Time) int64 {
 	return (max(0, x.due-now.Mono) + step.Millisecond - 1) / step.Millisecond
+}
+
+// send passes the answer to the tap's leader.
+func (x answer) send(now step.Time, t *tap) {
+	if x.inBatch {
+		t.group.stream.write(&record{verb: verbAlone, tap: t.id})
+	}
+	t.group.stream.write(x.record(now, t))
 }
 
 func (x answer) record(now step.Time, t *tap) *record {
@@ -54,6 +64,10 @@ func (r *Relay) arrived(now step.Time, t *tap, x *record) {
 		return
 	}
 	if t.lent == 0 || s.Relayed() >= r.wanted(s) { // the client has just lowered its RDY count or sent CLS
+		r.revokeNow(t)
+		return
+	}
+	if s.lapsed.finishing[positionOf(t.ch, x.claim.Offset)] { // the message has crossed its late finish
 		r.revokeNow(t)
 		return
 	}
@@ -79,7 +93,7 @@ func (r *Relay) arrived(now step.Time, t *tap, x *record) {
 	s.own.Framed += size
 	s.own.Delivered++
 	if pull != nil {
-		r.countPulled(now, pull, l.size)
+		r.countPulled(now, pull, l)
 	}
 }
 
@@ -106,14 +120,22 @@ func (r *Relay) release(l *lease) {
 	t.held.Remove(l.place)
 	delete(t.sub.leases, positionOf(t.ch, l.Offset))
 	t.sub.heldBytes -= l.size
+	if b := l.batch; b != nil {
+		b.worker.stats.InFlight--
+		t.sub.workers.release(r.Now, b.worker, 1)
+	}
 	t.sub.freedAt = t
 	r.change(t.sub)
 }
 
 // Expire returns the message to its leader when the lease has run out.
 func (l *lease) Expire(now step.Time, _ *step.Effects) {
-	l.tap.sub.own.TimedOut(l.tap.sub.ready)
-	l.relay.giveBack(now, l, answer{Claim: l.Claim, timedOut: true})
+	if s := l.tap.sub; l.batch == nil {
+		s.own.TimedOut(s.prefetch())
+	} else { // a smaller window would slow the pool's other workers
+		l.relay.noteLapse(now, l)
+	}
+	l.relay.giveBack(now, l, answer{Claim: l.Claim, timedOut: true, inBatch: l.batch != nil && l.batch.unanswered > 1})
 }
 
 // giveBack ends a lease with a requeue or a timeout.
@@ -123,7 +145,7 @@ func (r *Relay) giveBack(now step.Time, l *lease, x answer) {
 	case t.sub.direct():
 		r.answerDirectly(now, t, x)
 	case t.open:
-		t.group.stream.write(x.record(now, t))
+		x.send(now, t)
 	default:
 		t.owed = append(t.owed, x)
 	}
@@ -165,7 +187,8 @@ func (r *Relay) Finish(now step.Time, s *Subscription, id nsq.MessageID) bool {
 		return r.finishLate(s, id)
 	}
 	t := l.tap
-	s.own.Answered(s.ready, now.Mono-l.started)
+	s.own.Answered(s.prefetch(), now.Mono-l.started)
+	l.batch.countAnswer(step.Finish)
 	r.release(l)
 	s.own.Finished++
 	r.remember(t.group, t.ch, l.Epoch, l.Offset)
@@ -227,7 +250,8 @@ func (r *Relay) requeue(now step.Time, s *Subscription, id nsq.MessageID, a step
 	l := s.leaseOf(id)
 	if l != nil {
 		s.own.Requeued++
-		s.own.Answered(s.ready, now.Mono-l.started)
+		s.own.Answered(s.prefetch(), now.Mono-l.started)
+		l.batch.countAnswer(a.Action)
 		r.giveBack(now, l, answer{Claim: l.Claim, action: a.Action, reason: a.Reason, due: now.Mono + step.Nanos(a.DelayMS)})
 	}
 	return l != nil

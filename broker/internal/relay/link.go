@@ -181,6 +181,7 @@ func (r *Relay) hangUp(g *group, reason string, fx *step.Effects) {
 	r.Work.Add(len(g.taps))
 	for _, id := range slices.Sorted(maps.Keys(g.taps)) {
 		if t := g.taps[id]; t != nil {
+			t.sub.Excuse()
 			t.sub.client.HangUp(fx)
 		}
 	}
@@ -225,10 +226,6 @@ func (r *Relay) handleAsHome(now step.Time, t *tap, x *record) {
 			r.release(t.held.Front().Value.(*lease))
 		}
 	case verbLate:
-		if x.flag {
-			t.sub.own.Finished++
-		} else {
-			t.sub.client.FinishFailed(t.ch.ID(x.claim.Offset))
-		}
+		t.finishedLate(x.claim.Offset, x.flag)
 	}
 }

@@ -26,16 +26,18 @@ const (
 
 // Pull is one request for messages. The caller sets the exported fields.
 type Pull struct {
-	Count int64 // the most messages
-	Bytes int64 // the pull ends once its messages have this size; 0 for no limit
-	Wait  int64 // in ns
-	Lease int64 // message timeout, in ns
+	Count int64       // the most messages
+	Bytes int64       // the pull ends once its messages have this size; 0 for no limit
+	Wait  int64       // in ns
+	Lease int64       // message timeout, in ns
+	From  step.Worker // only in a pool
 	// Ended is called once, after the last message. It must not call the Relay.
 	Ended func(messages int64)
 
 	relay          *Relay
 	sub            *Subscription
 	place          *list.Element // in pulls.waiting; nil once the pull has ended
+	batch          *batch        // nil outside a pool
 	messages, size int64
 	until          int64 // monotonic time at which the pull ends at the latest
 	timer          step.Deadline
@@ -46,7 +48,20 @@ type pulls struct {
 	pulled  bool      // there has been a pull
 	waiting list.List // *Pull; the first one receives the messages
 	demand  int64     // messages that the waiting pulls still need
+	asked   int64     // sum of demand and the messages in flight when the latest pull began
 	unready step.Deadline
+
+	// Only a pool has these.
+	workers workers
+	lapsed  lapses
+}
+
+// prefetch returns the number of messages that the client wants to hold at once.
+func (s *Subscription) prefetch() int64 {
+	if s.pulled {
+		return s.asked
+	}
+	return s.ready
 }
 
 // Ordered reports whether the subscription's channel is ordered, and so must not serve pulls.
@@ -73,8 +88,11 @@ func (r *Relay) StartPull(now step.Time, s *Subscription, p *Pull) {
 	r.Deadlines.Set(&p.timer, p.until, p)
 	r.Deadlines.Cancel(&s.unready)
 	s.demand += p.Count
-	if need := min(s.Relayed()+s.demand, r.Config.Limits.MaxReady); need > s.ready || need < s.ready/2 { // a change costs a record for each partition
-		r.SetReady(s, need)
+	if s.own.IsPool() {
+		p.batch = &batch{worker: s.workers.reserve(now, p.From, p.Count)}
+	}
+	if s.asked = min(s.Relayed()+s.demand, r.Config.Limits.MaxReady); s.asked > s.ready || s.asked < s.ready/2 { // a change costs a record for each partition
+		r.SetReady(s, s.asked)
 	}
 	r.change(s)
 }
@@ -87,11 +105,17 @@ func (s *Subscription) servedPull() *Pull {
 	return nil
 }
 
-// countPulled records that the client has received a message of the given size for a pull.
-func (r *Relay) countPulled(now step.Time, p *Pull, size int64) {
-	p.messages, p.size, p.sub.demand = p.messages+1, p.size+size, p.sub.demand-1
+// countPulled records that the client has received a message for a pull.
+func (r *Relay) countPulled(now step.Time, p *Pull, l *lease) {
+	p.messages, p.size, p.sub.demand = p.messages+1, p.size+l.size, p.sub.demand-1
+	if l.batch = p.batch; l.batch != nil {
+		l.batch.unanswered++
+		l.batch.worker.stats.InFlight++
+		l.batch.worker.stats.MessageCount++
+		p.sub.lapsed.forget(positionOf(l.tap.ch, l.Offset))
+	}
 	switch {
-	case p.messages == p.Count || p.Bytes > 0 && p.size >= p.Bytes:
+	case p.messages == p.Count || p.Bytes > 0 && p.size >= p.Bytes || p.batch != nil && p.sub.singly > 0:
 		r.EndPull(p)
 	case p.messages == 1:
 		p.until = min(p.until, now.Mono+maxPullLinger)
@@ -125,6 +149,9 @@ func (r *Relay) EndPull(p *Pull) {
 		r.Deadlines.After(&s.unready, r.Now, readyAfterPull, unreadyTimer{r, s})
 	}
 	r.change(s)
+	if p.batch != nil {
+		s.workers.release(r.Now, p.batch.worker, p.Count-p.messages)
+	}
 	p.Ended(p.messages)
 }
 

@@ -45,7 +45,13 @@ func (s *Subscription) miscounted() string {
 	for e := s.waiting.Front(); e != nil; e = e.Next() {
 		demand += e.Value.(*Pull).Count - e.Value.(*Pull).messages
 	}
-	switch {
+	reserved := int64(0)
+	for e := s.workers.all.Front(); e != nil; e = e.Next() {
+		reserved += e.Value.(*worker).stats.Ready
+	}
+	switch ws := &s.workers; {
+	case s.own.IsPool() && reserved != demand+s.Relayed() || ws.all.Len() != len(ws.busy)+len(ws.idle):
+		return fmt.Sprintf("its %d workers hold or need %d messages, but the counters say %d and %d", ws.all.Len(), demand+s.Relayed(), len(ws.busy)+len(ws.idle), reserved)
 	case bytes != s.heldBytes || demand != s.demand:
 		return fmt.Sprintf("%d bytes are in flight and its pulls need %d messages, but the counters say %d and %d", bytes, demand, s.heldBytes, s.demand)
 	case lent != s.lent || spare != s.spare || hungry != len(s.hungry):

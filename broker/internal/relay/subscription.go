@@ -37,6 +37,7 @@ type Subscription struct {
 	loans
 	pulls
 	byteCredit
+	sparing
 }
 
 // tap is a subscription's share of one partition.
@@ -49,6 +50,8 @@ type tap struct {
 	held  list.List // *lease, in delivery order
 	owed  []answer  // answers that no leader has been sent
 	loan
+
+	finishing []*lapse // the late finishes of a pool that await the leader's response, in order
 }
 
 // Ready returns the client's RDY count.
@@ -217,7 +220,7 @@ func (r *Relay) connect(now step.Time, t *tap) {
 	r.Work.Add(len(t.owed) + t.held.Len())
 	for _, x := range t.owed {
 		out.write(&record{verb: verbClaim, tap: t.id, claim: x.Claim})
-		out.write(x.record(now, t))
+		x.send(now, t)
 	}
 	t.owed = nil
 	for e := t.held.Front(); e != nil; e = e.Next() {
@@ -246,6 +249,7 @@ func (r *Relay) serveDirectly(now step.Time, t *tap) {
 
 // disconnect takes back a tap's credit when its session ends.
 func (r *Relay) disconnect(t *tap) {
+	t.endLateFinishes(len(t.finishing), nsq.CodeNoAnswer)
 	if t.open {
 		r.setHungry(t, false)
 		r.setLent(t, 0)
@@ -305,6 +309,7 @@ func (r *Relay) Leave(s *Subscription, fx *step.Effects) {
 	}
 	r.EndPulls(s)
 	r.Deadlines.Cancel(&s.unready)
+	r.Deadlines.Cancel(&s.recheck)
 	r.Work.Add(len(s.taps) + len(s.leases))
 	for _, t := range s.taps {
 		if t.open {
@@ -314,6 +319,7 @@ func (r *Relay) Leave(s *Subscription, fx *step.Effects) {
 		for e := t.held.Front(); e != nil; e = e.Next() {
 			r.Deadlines.Cancel(&e.Value.(*lease).timer)
 		}
+		t.endLateFinishes(len(t.finishing), nsq.CodeNoAnswer)
 		delete(t.group.taps, t.id)
 	}
 	id := s.taps[0].ch.State.ID

@@ -72,7 +72,8 @@ const (
 	verbReject                     // tap, claim (offset), reason; needs feature level 3
 )
 
-// The records that a leader sends to a home.
+// The records that a leader sends to a home. A home also sends verbAlone, before the verbTimeOut of a
+// message that may have to be delivered alone; see delivery.TimeOutInBatch. Release 0.4.0 ignores that.
 const (
 	verbMessage verb = iota + 32 // tap, round, claim, reported, logTime, sum, stored
 	verbHungry                   // tap, flag
