@@ -39,17 +39,17 @@ func (t *topic) drawExtensions() (e extensions) {
 	return e
 }
 
-// usableExtensions returns the extensions for the consumer's next connection. All HTTP consumers of a
-// channel are one client to a broker, so a channel has only one.
+// usableExtensions returns the extensions for the consumer's next connection. A broker's HTTP workers
+// share its highest RDY count, so a channel has only one if that is low.
 func (c *consumer) usableExtensions() extensions {
 	if c.level < 3 || c.sampleRate > 0 {
 		return extensions{}
 	}
 	e := c.extensions
-	if e.overHTTP && c.channel.httpConsumer == nil {
-		c.channel.httpConsumer = c
+	if e.overHTTP && c.channel.firstWorker == nil {
+		c.channel.firstWorker = c
 	}
-	e.overHTTP = e.pulls && c.channel.httpConsumer == c
+	e.overHTTP = e.pulls && e.overHTTP && (c.MaxReady == MostReady || c.channel.firstWorker == c)
 	return e
 }
 

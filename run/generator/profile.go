@@ -1,6 +1,7 @@
 package generator
 
 import (
+	"slices"
 	"strconv"
 
 	"pestle/history/queue"
@@ -30,8 +31,8 @@ type channel struct {
 	policy    setting[queue.Policy]
 	consumers []behaviour
 
-	failed       map[int]int // by message number, how many deliveries have failed
-	httpConsumer *consumer
+	failed      map[int]int // by message number, how many deliveries have failed
+	firstWorker *consumer   // the first that has pulled over HTTP
 }
 
 // producer describes a producer. The shares are in permille of its publishes.
@@ -116,7 +117,20 @@ func (t *topic) drawChannel() *channel {
 		}
 		ch.consumers = append(ch.consumers, b)
 	}
+	if slices.ContainsFunc(ch.consumers, func(b behaviour) bool { return b.overHTTP && b.sampleRate == 0 }) {
+		for range r.Below(3) {
+			ch.consumers = append(ch.consumers, t.drawWorker())
+		}
+	}
 	return ch
+}
+
+// drawWorker draws a further HTTP consumer. Half of them pull from every broker, and so surely share one
+// with the others.
+func (t *topic) drawWorker() behaviour {
+	b := t.drawBehaviour()
+	b.pulls, b.overHTTP, b.maxBytes, b.everyNode = true, true, 0, t.draws.Permille(500)
+	return b
 }
 
 // drawProducer draws one of the given number of producers, which share the topic's load.

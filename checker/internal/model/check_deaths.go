@@ -29,6 +29,8 @@ func (k *track) checkLetter(c *storedCopy) {
 	switch {
 	case from > by:
 		ch.report(DeadTooSoon, c.seenAt, "%s was a dead letter by %s, after at most %d failures, which no policy of the channel allows", k, moment(by), k.mostFailuresBy(by))
+	case k.diedInBatch(c):
+		ch.report(DeadTooSoon, c.seenAt, "%s was a dead letter by %s, although it last timed out together with other messages of its pull", k, moment(by))
 	case slices.Index(k.letters(), c) >= len(k.stays):
 		ch.report(CountedTwice, c.seenAt, "%s became a dead letter more often than it came to the channel", k)
 	case !slices.ContainsFunc(k.stays, func(s *stay) bool {

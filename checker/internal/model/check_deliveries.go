@@ -9,6 +9,7 @@ import (
 // checkDeliveries checks that each delivery was allowed when it came.
 func (ch *channel) checkDeliveries() {
 	for _, k := range ch.tracks {
+		k.checkReceipts()
 		for i, l := range k.leases {
 			if ch.Deliveries++; !k.checkPresence(l.decided, l.at, "delivered") {
 				break
@@ -86,6 +87,9 @@ func (l *lease) returnsFrom() int64 {
 		return after(l.answer.from, l.answer)
 	}
 	first := after(l.timeout.from, nil)
+	if l.mayBeSpared() {
+		first = l.timeout.from
+	}
 	if l.conn.ending.from <= l.timeout.to {
 		first = min(first, l.conn.ending.from)
 	}
@@ -133,14 +137,14 @@ func (l *lease) checkRefusals() {
 
 func (l *lease) mustAcceptLate(a *answer) bool {
 	k, ch := l.track, l.track.channel
-	return a.finishes && a.conn == l.conn && !l.conn.OverHTTP && l.timedOut && a.from > l.at && ch.levelAt(l.sent).Least >= 3 &&
+	return a.finishes && a.conn == l.conn && (!l.conn.OverHTTP || ch.protectsPulls(l.sent)) && l.timedOut && a.from > l.at && ch.levelAt(l.sent).Least >= 3 &&
 		k.mustHold(l.at, a.to) != nil && k.mayBeGivenUpFrom(l.sent, anyPolicy) > a.to && k.takenBackFrom(l.decided) > a.to && !ch.isBlind(l.sent, a.to) &&
 		ch.policy.must(l.decided, a.to, hasRetries) &&
 		!slices.ContainsFunc(k.leases, func(o *lease) bool { return o != l && !l.follows(o) && o.sent <= a.to }) &&
 		!slices.ContainsFunc(k.answers, func(o *answer) bool { return o != a && o.ends && o.mayReach(l) && o.from <= a.from })
 }
 
-// checkCredit checks that the connection never holds more messages than its RDY count, and gets
+// checkCredit checks that the connection never holds more messages than its RDY count and window, and gets
 // none while it holds its max_in_flight_bytes.
 func (c *connection) checkCredit() {
 	ch := c.channel
@@ -150,6 +154,10 @@ func (c *connection) checkCredit() {
 		_, most := c.ready.bounds(c.sentAfter(c.sentAfter(l.at)), l.at, func(n int64) int64 { return n })
 		if int64(len(held)) > most {
 			ch.report(OverLimit, l.at, "%s was delivered at %s to connection %d, which then held %d messages with a RDY count of %d", l.track, moment(l.at), c.Conn, len(held), most)
+			return
+		}
+		if len(held) > 1 && int64(len(held)) > l.window() {
+			ch.report(OverLimit, l.at, "%s was delivered at %s to connection %d, which then held %d messages although its timeouts allowed %d", l.track, moment(l.at), c.Conn, len(held), l.window())
 			return
 		}
 		bytes := 0

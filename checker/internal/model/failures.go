@@ -129,7 +129,9 @@ func (k *track) countSureFailures() {
 	}
 }
 
-func (l *lease) hasFailed() bool { return l.timedOut || l.answer != nil && l.answer.fails }
+func (l *lease) hasFailed() bool {
+	return l.timedOut && !l.mayBeSpared() || l.answer != nil && l.answer.fails
+}
 
 // isCommitted reports whether the end of a delivery survives all later faults and seeks.
 func (l *lease) isCommitted() bool {

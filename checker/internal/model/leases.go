@@ -23,6 +23,7 @@ type lease struct {
 	track    *track
 	conn     *connection
 	index    int // in conn.leases
+	pull     int // number of the connection's pulls so far
 	attempts int
 	size     int
 
@@ -62,12 +63,14 @@ func (t *topic) followLeases() {
 }
 
 func (c *connection) addLeases() {
-	ch := c.channel
+	ch, pulls := c.channel, 0
 	for _, e := range c.events {
 		switch r := e.record.(type) {
+		case *queue.Pull:
+			pulls++
 		case *queue.Delivery:
 			if k := ch.trackAt(r.Pos); k != nil {
-				l := &lease{track: k, conn: c, index: len(c.leases), attempts: r.Attempts, size: r.Size, at: e.at}
+				l := &lease{track: k, conn: c, index: len(c.leases), pull: pulls, attempts: r.Attempts, size: r.Size, at: e.at}
 				l.decided = min(e.at, max(c.decidedAfter(e.at), k.stored.from))
 				l.sent = max(l.decided, c.openedAt)
 				c.leases, ch.leases = append(c.leases, l), append(ch.leases, l)

@@ -12,6 +12,9 @@ func TestProtocolExtensions(t *testing.T) {
 		rejected = held + "1020 REJECT 1 1 reason=why; 1020 REQ 1 1;"
 		mortal   = policy + "max_attempts=5;"
 		overHTTP = away + "500 sub 2 t/c over_http=1; 900 pull 2 count=1 wait=1s;"
+		leased   = overHTTP + "1000 pub 1; 1010 get 2 1; 1010 pull-ended 2 count=1;"
+		batch    = "900 pull 2 count=2 wait=1s; 990 pub 1; 1000 pub 2; 1010 get 2 1; 1010 get 2 2; 1010 pull-ended 2 count=2;"
+		lastTry  = away + policy + "max_attempts=1; 500 sub 2 t/c over_http=1;" + batch
 	)
 	for _, test := range []struct {
 		rule         Rule
@@ -33,6 +36,12 @@ func TestProtocolExtensions(t *testing.T) {
 		{WronglyRefused, "a pull waits", "500 pull 1 count=1 wait=1s; ?600 pull 1; 605 pull-ended 1"},
 		{WronglyRefused, "only an ordered channel refuses a pull", "?" + ordered + "1000 pull 1 count=1; 1005 pull-ended 1 code=CHANNEL_ORDERED"},
 		{WronglyAccepted, "an ordered channel serves no pull", "!" + ordered + "900 pull 1 count=1 wait=1s;" + held + "1011 pull-ended 1 count=1"},
+		{WronglyRefused, "a late finish over HTTP", mortal + leased + "4000 FIN 2 1; !4005 rejected 2 verb=FIN pos=@1 code=LEASE_LOST"},
+		{FinishedReturned, "a late finish is final", mortal + leased + "!4000 FIN 2 1; 6000 sub 3 t/c; 6010 done 3 1"},
+		{WronglyAccepted, "a receipt ends with the next delivery", leased + "3500 sub 3 t/c; 3510 get 3 1; 4000 FIN 2 1; ?4005 rejected 2 verb=FIN pos=@1 code=LEASE_LOST; 4500 FIN 3 1"},
+		{DeadTooSoon, "no message dies in a batch", lastTry + "?1020 FIN 2 2; 4000 log dead" + letter + " dead_reason=timeout"},
+		{RetriedTooOften, "the only unanswered message of a batch dies", lastTry + "!1020 FIN 2 2; 3200 sub 3 t/c; 3210 done 3 1"},
+		{OverLimit, "timeouts shrink the window of pulls", away + "!" + mortal + "500 sub 2 t/c;" + batch + "2000 pub 3; 4000 pull 2 count=3 wait=1s; 4010 get 2 1; 4010 get 2 2; 4010 get 2 3; 4010 pull-ended 2 count=3"},
 		{FinishedReturned, "an HTTP answer without a result may be lost", overHTTP + "1000 pub 1; 1010 done 2 1; 1010 pull-ended 2 count=1;" +
 			"?3011 rejected 2 verb=FIN pos=@1 code=NO_ANSWER; 3100 pull 2 count=1; 3110 get 2 1; 3110 pull-ended 2 count=1"},
 	} {
