@@ -47,12 +47,13 @@ func (c *connections) FinishSkipped(now step.Time) bool {
 	for _, cn := range c.samplers {
 		c.Work.Add(len(cn.skipped))
 		finished := cn.Finished
+		cn.Skipping = true
 		for _, m := range cn.skipped {
 			c.relay.Finish(now, &cn.sub, m.id) // has no effect if the consumer has left meanwhile
 			cn.Framed = max(0, cn.Framed-m.size)
 			cn.Delivered--
 		}
-		cn.Finished, cn.skipped = finished, cn.skipped[:0]
+		cn.Finished, cn.skipped, cn.Skipping = finished, cn.skipped[:0], false
 		c.relay.Resume(&cn.sub)
 	}
 	clear(c.samplers)

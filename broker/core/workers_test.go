@@ -140,24 +140,36 @@ func TestTimeoutsShrinkTheWindowOfPulls(t *testing.T) {
 	})
 }
 
+func TestSkippedMessagesDoNotWidenTheWindow(t *testing.T) {
+	withPolicy(t, 1, `{"backoff": "30s"}`, func(c *relayRigs, at uint64) {
+		c.fill(300)
+		cl := c.nodes[at].dialAs(nsq.ClientConfig{MsgTimeoutMS: 1000, SampleRate: 10})
+		cl.Subscribe("t", "ch")
+		cl.Ready(4)
+		c.pass(2500 * step.Millisecond)
+		cl.deliveries()
+		c.pass(3 * second)
+		if got := len(cl.deliveries()); got != 3 {
+			t.Errorf("a consumer that never answers gets %d messages in three timeouts", got)
+		}
+	})
+}
+
 func TestNodeThatDisconnectsAConsumerCausesNoFailure(t *testing.T) {
 	c := newRelayRigs(t, step.Config{}, 2)
 	c.do(1, setPolicy("t", "ch", `{"max_attempts": 1}`))
-	for group := range uint32(2) {
-		if to := uint64(group + 1); c.leader(group+1) != to {
-			c.do(c.leader(group+1), step.Request{Kind: step.ReqTransfer, Group: group + 1, Node: to})
-		}
-	}
+	c.pass(30 * second) // until the groups have different leaders
 	q := publishing(0, "healthy")
 	q.Partition = new(0)
 	c.do(1, q)
-	otherLeader := c.other(c.topicLeader(), 3)
+	home := c.other(c.leader(1), c.leader(2))
+	otherLeader := c.other(c.topicLeader(), home)
 	for attempt := range 3 {
-		cl := c.client(3, "worker", 1)
+		cl := c.client(home, "worker", 1)
 		c.receive(cl, fmt.Sprint("healthy/", attempt+1))
-		c.cut = func(from, to uint64) bool { return from == 3 && to == otherLeader }
+		c.cut = func(from, to uint64) bool { return from == home && to == otherLeader }
 		if c.pass(4 * second); !cl.gone {
-			t.Fatal("the node has kept its consumer")
+			t.Fatalf("node %d has kept consumer %d; the leaders are %d and %d", home, attempt, c.leader(1), c.leader(2))
 		}
 		c.cut = nil
 		c.pass(second)

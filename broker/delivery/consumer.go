@@ -21,6 +21,9 @@ type Consumer struct {
 	// Passive marks a connection's own Consumer while its messages are relayed. It takes no
 	// messages, and only represents the client in statistics and on an ephemeral channel.
 	Passive bool
+	// Skipping is set while the node finishes messages outside the client's sample. Those say
+	// nothing about the client's speed.
+	Skipping bool
 
 	Channel  *Channel // subscribed channel, or nil
 	Ready    int64    // the client's RDY count: the most messages it accepts in flight

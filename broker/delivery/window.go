@@ -34,7 +34,7 @@ func (cn *Consumer) TimedOut(ready int64) {
 // later, so faster growth would overshoot the timeout.
 func (cn *Consumer) Answered(ready, held int64) {
 	w := &cn.window
-	if w.size == 0 {
+	if w.size == 0 || cn.Skipping {
 		return
 	}
 	if w.growth += 2; held < cn.Client.Timeout()/2 {
