@@ -1243,8 +1243,8 @@
 - name: newest-idempotency-keys-forgotten
   class: protocol
   does: >-
-    When a group exceeds its limit of 32,768 idempotency keys, it forgets the newest half of a
-    partition's keys instead of the oldest. A prompt retry of a recent publish is then stored
+    When a group exceeds its limit of 32,768 idempotency keys, it forgets all of a
+    partition's keys instead of the oldest half. A prompt retry of a recent publish is then stored
     twice.
 - name: peer-queue-shrinks-after-broken-writes
   class: replication
