@@ -266,7 +266,7 @@ func (m *medium) truncate(c *cut) {
 	for i := range m.Pending {
 		if o := &m.Pending[i]; !o.isEntry() && o.File == c.File {
 			o.After = o.After[:min(int64(len(o.After)), (end-o.First)*sectorSize)]
-			o.Size = min(o.Size, c.Size)
+			o.Size = c.Size // an earlier write must not undo the new size when it becomes durable
 		}
 	}
 }
