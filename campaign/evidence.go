@@ -33,13 +33,11 @@ func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *repor
 		}
 	}
 	exited := false
-	var chaos int64 // the fault journal counts from the start of this phase
+	times := newFaultTimes()
 	if saved, err := stream.OpenFile(rundir.History(dir, scenarios.Harness)); err == nil {
 		_ = saved.Walk(func(e *history.Event) error { // the checker reports a damaged history
 			about.End = max(about.End, e.T)
-			if e.Ev == history.Phase && e.What == history.PhaseChaos && chaos == 0 {
-				chaos = e.T
-			}
+			times.observe(e)
 			if e.Ev == history.Phase && e.What == history.PhaseVerify {
 				about.Teardown = e.T
 			}
@@ -65,10 +63,8 @@ func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *repor
 	}
 	for _, e := range journal {
 		if e.Kind == faults.ClockJump && e.Effective != faults.Never && e.Ref >= 1 && e.Ref <= len(plan.Faults) {
-			jump := evidence.Jump{Process: e.Target, From: chaos + e.Effective, To: chaos + e.Ended, Offset: plan.Faults[e.Ref-1].Offset}
-			if e.Ended == faults.Never {
-				jump.To = about.End
-			}
+			jump := evidence.Jump{Process: e.Target, Offset: plan.Faults[e.Ref-1].Offset}
+			jump.From, jump.To = times.span(e)
 			about.Jumps = append(about.Jumps, jump)
 		}
 	}

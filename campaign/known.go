@@ -53,12 +53,12 @@ func matchKnownBugs(dir string, run reports.Run, plan scenarios.Plan, verdict ch
 
 // historyTimes holds times on the history's clock.
 type historyTimes struct {
-	chaos, end int64
-	acked      map[string]int64 // of the messages in violations
+	*faultTimes
+	acked map[string]int64 // of the messages in violations
 }
 
 func readTimes(dir string, verdict checker.Verdict) (historyTimes, error) {
-	t := historyTimes{acked: map[string]int64{}}
+	t := historyTimes{faultTimes: newFaultTimes(), acked: map[string]int64{}}
 	for _, p := range verdict.Properties {
 		for _, v := range p.Violations {
 			t.acked[v.ID] = 0
@@ -67,10 +67,8 @@ func readTimes(dir string, verdict checker.Verdict) (historyTimes, error) {
 	err := stream.Walk(dir, func(e *history.Event) error {
 		if _, wanted := t.acked[e.ID]; wanted && e.Ev == history.Ack {
 			t.acked[e.ID] = e.T
-		} else if e.Ev == history.Phase && e.What == history.PhaseChaos {
-			t.chaos = cmp.Or(t.chaos, e.T)
 		}
-		t.end = e.T
+		t.observe(e)
 		return nil
 	})
 	return t, err
@@ -81,10 +79,9 @@ func (t historyTimes) effectiveFaults(plan scenarios.Plan, journal []faults.Entr
 		if e.Effective == faults.Never || e.Ref < 1 || e.Ref > len(plan.Faults) {
 			continue
 		}
-		f := known.Fault{Fault: plan.Faults[e.Ref-1], From: t.chaos + e.Asked, To: t.chaos + e.Ended, Note: e.Note}
-		if f.Target = e.Target; e.Ended == faults.Never {
-			f.To = t.end
-		}
+		from, to := t.span(e)
+		f := known.Fault{Fault: plan.Faults[e.Ref-1], From: from - (e.Effective - e.Asked), To: to, Note: e.Note}
+		f.Target = e.Target
 		list = append(list, f)
 	}
 	slices.SortStableFunc(list, func(a, b known.Fault) int { return cmp.Compare(a.From, b.From) })
