@@ -92,7 +92,7 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 	}
 	if system, err := catalog.Open(plan.Target); err == nil { // always succeeds for a parsed plan
 		promises := system.Promises()
-		c.Order = promises.Order
+		c.Order, c.Duplication = promises.Order, promises.Duplication
 		c.Available = promises.Available && load.Client == "" // third-party clients have long timeouts for a hung broker
 		c.AtomicBatches, c.UniquePositions = promises.AtomicBatches, promises.UniquePositions
 		maps.Copy(c.Unpromised, promises.Not)

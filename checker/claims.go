@@ -18,8 +18,21 @@ const (
 	ClaimProducerKilledBetween = "producer-killed-between-attempt-and-ack" // a producer was killed while waiting for the response to a send
 )
 
-// ClaimNames returns the name of every reachability claim ("sometimes" assertion), in the
-// order in which a verdict lists them.
+// Names of the claims about a broker's own files, after the first fault and before the drain.
+const (
+	ClaimLogRewritten  = "log-rewritten"
+	ClaimSnapshotTaken = "snapshot-taken"
+	ClaimSegmentRolled = "segment-rolled"
+)
+
+// HousekeepingClaims returns the names of the claims that a verdict lists only if the run watched
+// for them or requires them.
+func HousekeepingClaims() []string {
+	return []string{ClaimLogRewritten, ClaimSnapshotTaken, ClaimSegmentRolled}
+}
+
+// ClaimNames returns the name of each reachability claim ("sometimes" assertion) that every
+// verdict lists, in that order.
 func ClaimNames() (names []string) {
 	for _, claim := range new(claims).counts() {
 		names = append(names, claim.Name)
@@ -30,6 +43,18 @@ func ClaimNames() (names []string) {
 // claims counts how often each "sometimes" assertion was satisfied.
 type claims struct {
 	retried, gaveUp, duplicates, unknownSeen, resumed, killedBetween int64
+
+	housekeeping map[string]int64 // By the name of each claim that is watched.
+}
+
+func (c *claims) recordHousekeeping(e *history.Event) {
+	names := HousekeepingClaims()
+	if i := slices.Index(names, e.Text); i >= 0 {
+		if c.housekeeping == nil {
+			c.housekeeping = map[string]int64{}
+		}
+		c.housekeeping[names[i]] += int64(e.Size)
+	}
 }
 
 func (c *claims) gaveUpAfter(tries, allowed int) {
@@ -87,6 +112,11 @@ func (c *claims) counts() []Claim {
 
 func (c *claims) result(cfg *Config) []Claim {
 	list := c.counts()
+	for _, name := range HousekeepingClaims() {
+		if n, watched := c.housekeeping[name]; watched || slices.Contains(cfg.Claims, name) {
+			list = append(list, Claim{Name: name, Count: n})
+		}
+	}
 	for i := range list {
 		claim := &list[i]
 		claim.Required, claim.Reached = slices.Contains(cfg.Claims, claim.Name), claim.Count > 0

@@ -58,6 +58,9 @@ type Config struct {
 	// reason. These properties are reported as not applicable.
 	Unpromised map[string]string
 
+	// Duplication holds the duplicates that the target allows itself.
+	Duplication Duplication
+
 	// HiddenFaults says that faults may have been injected without being recorded, so a history
 	// without faults is no sign of a run without them.
 	HiddenFaults bool

@@ -33,7 +33,7 @@ func (m *message) countCopies(from source) (n int) {
 // never surplus: refusedSeen reports it if there should be none.
 func (p *deliveryGuarantee) surplus(m *message) int {
 	n := m.countCopies(fromWrite|fromAck|fromRead) - max(1, len(m.tries)-m.failed-m.duplicates)
-	if p.cfg.AtMostOnce || p.cfg.Idempotent {
+	if p.cfg.AtMostOnce || p.cfg.Idempotent && !m.keyForgotten {
 		n = max(n, m.countCopies(fromAck|fromRead)-1)
 	}
 	return max(0, n)
@@ -63,6 +63,9 @@ func (p *deliveryGuarantee) sighted(m *message, from source, e *history.Event) b
 	}
 	had := m.copies[i]
 	m.copies[i] = knownCopy{position: position, from: had.from | from}
+	if p.surplus(m) > before {
+		p.excuseForgottenKey(m, e)
+	}
 	switch {
 	case refused:
 		return false
@@ -108,7 +111,7 @@ func (p *deliveryGuarantee) failedTry(m *message, e *history.Event) {
 }
 
 func (p *deliveryGuarantee) tooMany(m *message, e *history.Event) {
-	if p.cfg.Idempotent {
+	if p.deduplicates(e.ID) {
 		p.add(newViolation(e, causeRetryStoredAgain, "%s was stored at a second position (detected at %s), although all its sends had the same idempotency key or sequence number%s", e.ID, p.at(e.T), p.copiesSeen(m, e)))
 		return
 	}

@@ -18,7 +18,7 @@ func declareDeliveryGuarantee() declaration {
 			Slug: DeliveryGuarantee, Class: Safety,
 			Statement:  "every duplicate is explained by a retry, requeue, timeout or fault, and a refused message is never read",
 			Needs:      "the run must deliver a message; with at-least-once delivery, some message must also be retried, redelivered or in flight during a fault; with idempotent delivery, the target must recognize some retry as a duplicate",
-			Exemptions: "a redelivery is allowed if a process, network or clock fault hit the consumer, the delivering broker or their link after the previous delivery; a fault on a follower does not count",
+			Exemptions: "a redelivery is allowed if a process, network or clock fault hit the consumer, the delivering broker or their link after the previous delivery; a fault on a follower does not count; a target that forwards messages between its queues may redeliver without a fault; a retry may be stored again once the target's rules let it forget the idempotency key",
 			Headline:   "Message {id} was delivered more often than any retry, requeue or fault can explain",
 		},
 		causes: []Cause{
@@ -116,6 +116,7 @@ func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *co
 	case p.excuse(p.onPath(causesRedelivery, ways...) | s.since(d.deliveredAt+1, reassignment)):
 	case p.excuse(p.electedInTransit(d)):
 	case !p.cfg.Exact && p.excuse(p.onBrokers.since(d.broker, max(m.firstAttempt(), d.deliveredAt-noticeLag), badClock)): // The message timeout started before the delivery arrived, so a slightly earlier clock fault can explain it.
+	case p.excuse(forwardedAgain.when(p.cfg.Duplication.Forwards)):
 	case d.broker == conn.broker:
 		p.suspectOnPaths(&p.findings, p.lossLag(), violation, lost, ways...)
 	default:
@@ -132,8 +133,8 @@ func (p *deliveryGuarantee) electedInTransit(d *delivery) excuseCause {
 func (p *deliveryGuarantee) result() rawResult {
 	j := rawResult{findings: p.conclude(&p.findings), bounds: Bounds{boundMessageTimeout: p.lease(), boundNoticeLag: p.lossLag()}}
 	excused := j.findings.excused.total()
-	explained := p.explained + excused
-	j.checked = p.consumed - excused
+	explained := p.explained + excused - int64(len(p.forgottenKeys)) // Those excuses are for copies, not deliveries.
+	j.checked = max(0, p.consumed-excused)
 	j.exposure = counts{
 		"messages-consumed":    p.consumed,
 		"retries":              p.retries,

@@ -49,6 +49,8 @@ const (
 	retentionLimit
 	windowEnded
 	copyCompacted
+	keyForgotten
+	forwardedAgain
 
 	excuseCauses = iota
 )
@@ -143,5 +145,7 @@ func Excuses() []Excuse {
 		{"retention", "a message passed a limit of its topic's retention", message, "it does not apply if the message was missing before"},
 		{"window-ended", "a quiet window ended before its bound, without steady progress", "one producer or channel", "with the window"},
 		{"copy-compacted", "compaction may have removed a copy of a message that was sent again", message, "it does not apply before the second send, or to the loss of all copies"},
+		{"key-forgotten", "an idempotency key had expired, or a restarted broker no longer had its message", message, "it does not apply to more copies than sends"},
+		{"forwarded-again", "the target may have forwarded a message between its queues twice", message, "it applies only to redeliveries"},
 	}
 }

@@ -101,6 +101,8 @@ func TestExcuseCodes(t *testing.T) {
 		retentionLimit:  "retention",
 		windowEnded:     "window-ended",
 		copyCompacted:   "copy-compacted",
+		keyForgotten:    "key-forgotten",
+		forwardedAgain:  "forwarded-again",
 	} {
 		if got := list[cause.first()].Code; got != code {
 			t.Errorf("the cause %s has the code %s", code, got)

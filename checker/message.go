@@ -148,6 +148,7 @@ type message struct {
 	anyResponseSuffices bool  // The send started before the fault-free window, so even an error response counts as progress.
 
 	foundInReadBack bool // The message was found when reading the topic back after the drain.
+	keyForgotten    bool // The message is in run.forgottenKeys.
 	covered         bool // The message was already counted as evidence for the no-data-loss property.
 	refused         bool // The message was already reported for being delivered although every send was refused.
 	reopened        bool // The message was rebuilt from a short summary, so its size, checksum and ack time are unknown.

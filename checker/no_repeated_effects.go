@@ -50,7 +50,7 @@ func (p *noRepeatedEffects) result(a *application) rawResult {
 		if in.effects == 1 {
 			continue
 		}
-		by := latePublish.when(a.guarantee == history.EffectsOncePerCopy && in.effects <= in.copies && !p.cfg.Idempotent)
+		by := latePublish.when(a.guarantee == history.EffectsOncePerCopy && in.effects <= in.copies && !p.deduplicates(in.id))
 		if in.unplaced { // The second effect may be a redelivery to the harness.
 			by |= p.onBrokers.during(anyBroker, in.firstAt, a.lastEffectAt, gone)
 		}

@@ -150,6 +150,8 @@ func (c *Checker) note(e *history.Event) error {
 		return c.noteSentinel(e)
 	case history.NoteDrained, history.NoteBacklog, history.NoteStored:
 		return c.recordStatusPoll(e)
+	case history.NoteHousekeeping:
+		c.claims.recordHousekeeping(e)
 	case history.NoteSlowStatus:
 		c.drain.slowStatus = true
 	case history.NoteRetention:

@@ -15,6 +15,8 @@ type run struct {
 	boot           int64 // Duration of the target's first startup; 0 in simulated time.
 	neighbourSetup int64 // Time spent setting up the background clients. It does not count as broker startup time.
 
+	forgottenKeys map[string]bool // IDs of the messages whose second copy was excused.
+
 	lostLines uint64 // Number of lines missing from the history.
 
 	producers      []*producer

@@ -225,10 +225,16 @@ func (s *summary) properties() string {
 	if times := FailoverWords(s.run.Failovers); times != "" && s.Verbose {
 		fmt.Fprintf(&b, "  first ack after %s\n", times)
 	}
+	var housekeeping []string
 	for _, c := range s.verdict.Claims {
 		if c.Required && !c.Reached {
 			fmt.Fprintf(&b, "  claim not reached: %s\n", format.Printable(c.Name))
+		} else if slices.Contains(checker.HousekeepingClaims(), c.Name) {
+			housekeeping = append(housekeeping, c.Name+" "+format.Counted(c.Count, "time"))
 		}
+	}
+	if len(housekeeping) > 0 && s.verdict.Status != checker.Fail {
+		fmt.Fprintf(&b, "  seen among the faults: %s\n", strings.Join(housekeeping, ", "))
 	}
 	return b.String()
 }

@@ -46,8 +46,6 @@ func bind(v form.Values, system *target.Description) Scenario {
 		s.properties = distinct(slices.Concat(v.List("properties", nil), own))
 	}
 	s.Target.ExistingTopic = v.Text(existingTopicKey)
-	s.settings = settingsOf(v, s.Target)
-	s = s.withSettings(func(string) int64 { return 0 })
 	for i := range v.Count("target.running") {
 		at := "target.running." + strconv.Itoa(i) + "."
 		s.Target.Running = append(s.Target.Running, target.Node{
@@ -57,6 +55,8 @@ func bind(v form.Values, system *target.Description) Scenario {
 		})
 		s.nodes = []int64{int64(i) + 1}
 	}
+	s.settings = settingsOf(v, s.Target)
+	s = s.withSettings(func(string) int64 { return 0 })
 	s.Target = s.Target.Complete()
 	if v.Has("target.nodes") {
 		s.nodes = v.Set("target.nodes")
@@ -96,6 +96,7 @@ func settingsOf(v form.Values, t Target) map[string][]string {
 		path := "target.settings." + k
 		switch {
 		case !v.Has(path):
+		case t.Ignores(k):
 		case v.Keys.Must(path).Shape == form.Number:
 			all[k] = []string{form.FormatInt(v.Number(path))}
 		default:

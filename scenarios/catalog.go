@@ -12,3 +12,6 @@ func propertySlugs() []string {
 	}
 	return slugs
 }
+
+// claimNames lists the claims that a scenario can require.
+func claimNames() []string { return append(checker.ClaimNames(), checker.HousekeepingClaims()...) }

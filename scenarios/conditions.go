@@ -12,12 +12,24 @@ import (
 
 // This file handles the key faults[].with, which ties a fault line to the values of a setting.
 
-// condition returns the setting that the line depends on, and the values that enable the line
-// or, if the condition is negated, disable it.
-func (f faultLine) condition() (setting string, values []string, negated bool) {
-	setting, list, _ := strings.Cut(f.with, "=")
-	setting, negated = strings.CutSuffix(setting, "!")
-	return setting, strings.Split(list, "|"), negated
+// condition names a setting, and the values that enable a line or, if it is negated, disable it.
+type condition struct {
+	setting string
+	values  []string
+	negated bool
+}
+
+// conditions returns the conditions that must all hold for the line.
+func (f faultLine) conditions() (list []condition) {
+	if f.with == "" {
+		return nil
+	}
+	for text := range strings.SplitSeq(f.with, " and ") {
+		setting, values, _ := strings.Cut(text, "=")
+		setting, negated := strings.CutSuffix(setting, "!")
+		list = append(list, condition{setting, strings.Split(values, "|"), negated})
+	}
+	return list
 }
 
 // choicesOf returns the values of one of the target's settings, the default first.
@@ -31,29 +43,28 @@ func (s Scenario) choicesOf(setting string) []string {
 
 // meetsCondition reports whether the target's settings enable the line.
 func (s Scenario) meetsCondition(f faultLine) bool {
-	if f.with == "" {
-		return true
+	for _, c := range f.conditions() {
+		value := s.Target.Settings[c.setting]
+		if choices := s.choicesOf(c.setting); value == "" && len(choices) > 0 {
+			value = choices[0]
+		}
+		if slices.Contains(c.values, value) == c.negated {
+			return false
+		}
 	}
-	setting, values, negated := f.condition()
-	value := s.Target.Settings[setting]
-	if choices := s.choicesOf(setting); value == "" && len(choices) > 0 {
-		value = choices[0]
-	}
-	return slices.Contains(values, value) != negated
+	return true
 }
 
 // checkCondition rejects a condition with an unknown setting or value.
 func (s Scenario) checkCondition(f faultLine) error {
-	if f.with == "" {
-		return nil
-	}
-	setting, values, _ := f.condition()
-	choices := s.choicesOf(setting)
-	if len(choices) == 0 {
-		return s.contradiction(f.path+".with", "is %q; write SETTING=VALUE, with a key of target.settings that has a choice of values for %s", f.with, s.Target.Kind)
-	}
-	if wrong := without(values, choices...); len(wrong) > 0 {
-		return s.contradiction(f.path+".with", "gives %s the value %q%s allowed: %s", setting, wrong[0], form.OrSemicolon(form.DidYouMean(wrong[0], choices)), strings.Join(choices, ", "))
+	for _, c := range f.conditions() {
+		choices := s.choicesOf(c.setting)
+		if len(choices) == 0 {
+			return s.contradiction(f.path+".with", "is %q; write SETTING=VALUE, with a key of target.settings that has a choice of values for %s", f.with, s.Target.Kind)
+		}
+		if wrong := without(c.values, choices...); len(wrong) > 0 {
+			return s.contradiction(f.path+".with", "gives %s the value %q%s allowed: %s", c.setting, wrong[0], form.OrSemicolon(form.DidYouMean(wrong[0], choices)), strings.Join(choices, ", "))
+		}
 	}
 	return nil
 }

@@ -9,8 +9,9 @@ import (
 func TestConditionFollowsTheDrawnSetting(t *testing.T) {
 	s := mustParse(t, `target: {kind: nats, settings: {storage: [file, memory]}}
 faults:
-  - {kind: kill, target: broker, for: 1s, with: storage=file}
+  - {kind: kill, target: broker, for: 1s, with: replicas=all and storage=file}
   - {kind: pause, target: broker, for: 1s, with: storage!=file}
+  - {kind: stop, target: broker, for: 1s, with: storage=file and replicas=one}
   - {kind: stop, target: broker, for: 1s, with: source!=none|limits}`)
 	for seed := uint64(1); seed <= 10; seed++ {
 		p := expand(t, s, seed)

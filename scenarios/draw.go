@@ -82,6 +82,7 @@ func (s Scenario) draw(seed uint64) []*occurrence {
 		for _, held := range o.cause.faults() {
 			switch {
 			case faults.IsOperation(held.Kind) || faults.IsOperation(o.fault.Kind): // a procedure such as an upgrade may overlap other faults on its target
+			case s.hitsAllItsTargets(s.faults[o.line], s.faults[o.cause.line]):
 			case !faults.Together(held.Kind, o.fault.Kind):
 				// Avoid the target of the triggering fault. If no other process is
 				// possible, validation has ensured that the two can overlap or that

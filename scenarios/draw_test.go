@@ -311,3 +311,15 @@ properties: [no-data-corruption]
 		}
 	}
 }
+
+func TestATriggeredFaultOnAllBrokersHitsEachOne(t *testing.T) {
+	for trigger, want := range map[string]string{"brokers": "kill kill kill stop stop stop", "broker-2": "kill stop stop stop"} {
+		s := mustParse(t, `target: {kind: nats, nodes: 3}
+faults:
+  - {group: g, name: a, kind: kill, target: `+trigger+`, for: 200ms}
+  - {kind: stop, target: brokers, for: 200ms, after: {fault: a, delay: 5s}}`)
+		if got, _ := kindsAndOmissions(t, s); got != want {
+			t.Errorf("after a kill of %s: got %q, want %q", trigger, got, want)
+		}
+	}
+}

@@ -29,7 +29,7 @@ func (s Scenario) groups() (names []string) {
 
 // usableGroups lists the groups that have a line which a plan can include.
 func (s Scenario) usableGroups() []string {
-	return slices.DeleteFunc(s.groups(), func(name string) bool {
+	return slices.DeleteFunc(without(s.groups(), s.avoidedGroups...), func(name string) bool {
 		return !slices.ContainsFunc(s.faults, func(f faultLine) bool {
 			return f.group == name && f.after == nil && f.chance > 0 && s.externalLineRefusal(f) == "" && !s.omitsLine(f)
 		})

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/checker"
 	"pestle/faults"
 	"pestle/internal/form"
 	"pestle/internal/worlds"
@@ -237,7 +236,7 @@ func faultKeys() []form.Key {
 		{Path: "faults[].kind", Shape: form.Choice, Choices: kinds, Required: true, About: "The kind of fault."},
 		{Path: "faults[].target", Shape: form.Text, Hi: 2 * maxName, About: "The process that the fault hits. It is required, except for operations and command, where the default is broker. Give a process name such as broker-2, or a role (broker, producer, consumer, consumer-<channel> or application) to hit a random process with that role. An entry of application.processes is a target by its name, such as db or worker-2. In a cluster, a Raft role (leader, follower, follower-<n>, metadata-leader or metadata-follower) selects the broker that has it when the fault begins. The values followers, majority and brokers hit several brokers at once. With after.fault, the value same is the process that the triggering fault hit, other is one of the other brokers, and others is all of them."},
 		{Path: "faults[].chance", Shape: form.Percent, Lo: 0, Hi: 1000, Default: "100%", About: "The chance that a seed's plan includes this entry of the faults list. If the chance is below 100%, a fault that does not fit into the chaos phase is left out instead of causing an error."},
-		{Path: "faults[].with", Shape: form.Text, Hi: faults.MaxWord, About: "A condition on a key of target.settings, such as sync_interval=always or sync_interval!=2m. Only the plans that meet it include this entry of the faults list. A vertical bar separates several values."},
+		{Path: "faults[].with", Shape: form.Text, Hi: faults.MaxWord, About: "A condition on a key of target.settings, such as sync_interval=always or sync_interval!=2m. Only the plans that meet it include this entry of the faults list. A vertical bar separates several values, and the word and joins several conditions."},
 		{Path: "faults[].times", Shape: form.Numbers, Lo: 1, Hi: maxTimes, Default: "1", About: "How many times this fault is injected."},
 		{Path: "faults[].for", Shape: form.Durations, Lo: 0, Hi: most, About: "The duration of the fault. Its exact meaning and its limits depend on the kind of fault."},
 	}
@@ -315,6 +314,6 @@ func shapeOf(p faults.Param) form.Shape {
 func requirementKeys() []form.Key {
 	return []form.Key{
 		{Path: "properties", Shape: form.Choices, Lo: 1, Choices: propertySlugs(), About: "The properties that are required for a run to pass. The default is the first seven allowed values. It omits message-ordering if every channel has several consumers, and consumer-progress if every message is deferred. With an application, the properties that follow from its promises are always required, and by default only those."},
-		{Path: "claims", Shape: form.Choices, Choices: checker.ClaimNames(), About: "Situations that the run is meant to exercise. If one of them never occurs, the run is inconclusive. By default there are none."},
+		{Path: "claims", Shape: form.Choices, Choices: claimNames(), About: "Situations that the run is meant to exercise. If one of them never occurs, the run is inconclusive. By default there are none."},
 	}
 }

@@ -170,14 +170,14 @@ func ParseWithSystem(file string, source []byte, settings []string, system *targ
 	}
 	// Apply the --set overrides of the target first, because the defaults depend on them.
 	// Apply the other overrides last, so that they can replace the defaults.
-	// The keys of restored omissions come before both, so that an override can replace them.
+	// The keys of restored and avoided triggers come before both, so that an override can replace them.
 	ofTarget := func(setting string) bool { return strings.HasPrefix(setting, "target") }
 	for _, setting := range settings {
 		if selectsOmissions(setting) {
 			err = firstError(err, set(root, setting))
 		}
 	}
-	err = firstError(err, restoreOmissions(root))
+	err = firstError(err, switchTriggers(root))
 	for _, setting := range settings {
 		if ofTarget(setting) {
 			err = firstError(err, set(root, setting))
@@ -214,6 +214,9 @@ func ParseWithSystem(file string, source []byte, settings []string, system *targ
 		return Scenario{}, err
 	}
 	s.knownOmissions, s.unprivileged = append(omissions, s.knownOmissions...), os.Geteuid() != 0
+	if s, err = s.withAvoidance(root); err != nil {
+		return Scenario{}, err
+	}
 	return s, firstError(s.checkExistingTopic(), s.checkConsistency())
 }
 

@@ -29,39 +29,44 @@ type Omission struct {
 const (
 	omitsKey, restoreKey = "omits", "restore"
 
-	// restoreAll is the value of the key restore that selects every omission.
-	restoreAll = "all"
+	// everyTrigger is the value of the keys restore and avoid that selects every entry.
+	everyTrigger = "all"
 
 	maxOmissions = 32
 	maxReason    = 500 // bytes
 )
 
 func omissionKeys() []form.Key {
-	return []form.Key{
+	return append([]form.Key{
 		{Path: omitsKey, Shape: form.List, Hi: maxOmissions, About: "Known triggers of failures that the scenario leaves out. The plan and the verdict name each one, unless the key restore puts it back."},
 		{Path: "omits[].name", Shape: form.Slug, Required: true, About: "The name of the trigger, for the key restore."},
 		{Path: "omits[].reason", Shape: form.Text, Hi: maxReason, Required: true, About: "What is left out and why, in full sentences."},
 		{Path: "omits[].restores", Shape: form.Any, Form: "a mapping of key paths to single values", Required: true, About: "The keys that put the trigger back, with paths as for --set, such as faults.crash.chance: 100%. A --set flag overrides them."},
 		{Path: restoreKey, Shape: form.Slugs, Hi: maxOmissions, About: "The entries of omits to put back, or all. This key is meant for --set."},
-	}
+	}, avoidanceKeys()...)
 }
 
-// restoreOmissions changes the keys that the selected entries of omits list. It runs before the
-// file is validated, and leaves values of the wrong shape for that step to report.
-func restoreOmissions(root *form.Node) error {
-	selected, isList := root.At(restoreKey).Items()
+// switchTriggers changes the keys that the selected entries of avoidable and omits list. It runs
+// before the file is validated, and leaves values of the wrong shape for that step to report.
+func switchTriggers(root *form.Node) error {
+	return firstError(applySelected(root, avoidKey, avoidableKey, "sets"), applySelected(root, restoreKey, omitsKey, "restores"))
+}
+
+// applySelected applies the changes of those entries of a list that the selector names.
+func applySelected(root *form.Node, selector, list, changesKey string) error {
+	selected, isList := root.At(selector).Items()
 	if !isList {
-		selected = []*form.Node{root.At(restoreKey)}
+		selected = []*form.Node{root.At(selector)}
 	}
-	omissions, _ := root.At(omitsKey).Items()
+	omissions, _ := root.At(list).Items()
 	for _, o := range omissions {
 		name, _ := o.At("name").Scalar()
-		if !slices.ContainsFunc(selected, func(n *form.Node) bool { return n.Says(name) || n.Says(restoreAll) }) {
+		if !slices.ContainsFunc(selected, func(n *form.Node) bool { return n.Says(name) || n.Says(everyTrigger) }) {
 			continue
 		}
-		changes, _ := o.At("restores").Entries()
+		changes, _ := o.At(changesKey).Entries()
 		for _, c := range changes {
-			if _, single := c.Value.Scalar(); !single || selectsOmissions(c.Name) {
+			if _, single := c.Value.Scalar(); !single && list == omitsKey || selectsOmissions(c.Name) {
 				continue
 			}
 			if err := form.Override(root, c.Name, c.Value); err != nil {
@@ -73,18 +78,18 @@ func restoreOmissions(root *form.Node) error {
 }
 
 // selectsOmissions reports whether a path, or a setting written path=value, is within the key
-// omits or restore.
+// omits, restore, avoidable or avoid.
 func selectsOmissions(path string) bool {
 	if end := strings.IndexAny(path, ".="); end >= 0 {
 		path = path[:end]
 	}
-	return path == omitsKey || path == restoreKey
+	return path == omitsKey || path == restoreKey || path == avoidableKey || path == avoidKey
 }
 
 // bindOmissions returns the entries of omits that the key restore does not put back.
 func bindOmissions(v form.Values, root *form.Node) (left []Omission, err error) {
 	r, restored := &systemReader{Values: v}, v.List(restoreKey, nil)
-	names := []string{restoreAll}
+	names := []string{everyTrigger}
 	items, _ := root.At(omitsKey).Items()
 	for i, item := range items {
 		at := form.Join(omitsKey, strconv.Itoa(i))
@@ -104,7 +109,7 @@ func bindOmissions(v form.Values, root *form.Node) (left []Omission, err error) 
 			}
 			o.Restores = append(o.Restores, path+"="+changes[path])
 		}
-		if !slices.Contains(restored, o.Name) && !slices.Contains(restored, restoreAll) {
+		if !slices.Contains(restored, o.Name) && !slices.Contains(restored, everyTrigger) {
 			left = append(left, o)
 		}
 	}

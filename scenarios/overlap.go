@@ -123,6 +123,13 @@ func (s Scenario) sharesTarget(f, cause faultLine) bool {
 	return faults.Together(faults.Kind(f.kind), faults.Kind(cause.kind)) && len(without(s.candidates(cause.target), s.candidates(f.target)...)) == 0
 }
 
+// hitsAllItsTargets reports whether f targets several brokers, and need not spare one for the
+// fault that triggers it.
+func (s Scenario) hitsAllItsTargets(f, cause faultLine) bool {
+	return several(f.target) && (f.after.delay.Lo >= cause.length.Hi+faults.Settle || s.occupied(f, cause) ||
+		faults.Together(faults.Kind(cause.kind), faults.Kind(f.kind)))
+}
+
 // overlaps reports whether f is meant to overlap the fault that triggers it. It is if the
 // scenario says so, or if f could not otherwise start when it is due.
 func (s Scenario) overlaps(f, cause faultLine) bool {

@@ -30,6 +30,7 @@ type Scenario struct {
 	compose    *Compose       // The Compose project, or nil.
 
 	knownOmissions []Omission // The known triggers that the plans leave out.
+	avoidedGroups  []string   // The fault groups that the key avoid leaves out.
 	unprivileged   bool       // Whether the process that loaded the scenario is not root.
 
 	file form.Values // The file's values and their positions.

@@ -58,3 +58,12 @@ func TestImpossibleSettingsAreRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestThresholdsApplyOnlyToInstalledBrokers(t *testing.T) {
+	for keys, want := range map[string]bool{"nodes: 1": true, "running: [{address: '127.0.0.1:1'}]": false} {
+		s := mustParse(t, "target: {kind: redis, settings: {thresholds: low}, "+keys+"}\nfaults: [{kind: kill, target: consumer, for: 1s}]")
+		if got := expand(t, s, 1).Target.LowThresholds(); got != want {
+			t.Errorf("with %s, the thresholds are low: %t", keys, got)
+		}
+	}
+}

@@ -69,7 +69,7 @@ func (p Plan) Validate() error {
 	if err := knownOnce("properties", p.Properties, propertySlugs()); err != nil {
 		return err
 	}
-	return knownOnce("claims", p.Claims, checker.ClaimNames())
+	return knownOnce("claims", p.Claims, claimNames())
 }
 
 // checkFault checks that a fault names only processes of the plan and suits the cluster

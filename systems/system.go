@@ -120,6 +120,9 @@ type Promises struct {
 	// Retention holds the limits beyond which the workload's topic may discard messages.
 	// The zero value says that it discards none that a channel still needs.
 	Retention checker.Retention
+
+	// Duplication holds the duplicates that the system allows itself.
+	Duplication checker.Duplication
 }
 
 // Command is a command line, plus the variables ("NAME=value") to add to the host's

@@ -154,6 +154,7 @@ func Run(ctx context.Context, o Options) (Outcome, error) {
 		return Outcome{Interrupted: interrupted}, errors.Join(err, l.Host.Close(), l.closeDesk())
 	}
 	defer l.recordLogGrowth()()
+	l.watchHousekeeping()
 	l.enqueue(run.Event{})
 	for !l.over && l.failed == nil && ctx.Err() == nil {
 		l.runCycle()

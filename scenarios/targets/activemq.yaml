@@ -6,7 +6,7 @@
 name: activemq
 about: One ActiveMQ Artemis broker under kills, stops, pauses, power losses, and clock, disk and network faults.
 worlds: [process]
-target: {kind: activemq}
+target: {kind: activemq, settings: {thresholds: low}}
 
 workload:
   topic: orders

@@ -7,6 +7,7 @@
 #
 # A seed with compaction and transactions can hit a bug for which no fix is known: a
 # replica that was away misses a transaction's marker, which the others have removed.
+# --set avoid=all leaves out compaction.
 name: kafka
 about: Three Kafka brokers under crashes, partitions, disk faults, topic changes, reassignments, upgrades and resizing.
 worlds: [process]
@@ -24,6 +25,7 @@ target:
     # A seed draws only the protocols that target.version has.
     group_protocol: [classic, consumer, share]
     read_from: [leader, follower]
+    thresholds: [low, default]
   # Frequent metadata snapshots make a restarted broker load one, as it would in an old cluster.
   flags: [--override=metadata.log.max.record.bytes.between.snapshots=4096]
 
@@ -57,6 +59,11 @@ omits:
   - name: synced-writes
     reason: No seed makes the brokers flush every message. That hides what replication must repair, and such a run did not finish its warm-up on two busy cores.
     restores: {target.settings.acks: synced}
+
+avoidable:
+  - name: compaction
+    reason: The workload's topic is not compacted, because on Kafka 4.4.0 a replica can then miss a transaction's marker, and a share group can stay at a removed offset.
+    sets: {target.settings.cleanup: delete}
 
 faults:
   - {kind: kill, target: leader, for: 100ms..3s}
@@ -129,11 +136,11 @@ faults:
   - {group: connections, kind: power-loss, target: broker, for: 100ms..2s}
 
   # One broker loses all that it has not synced, its files are damaged for good, and it leads
-  # again. Kafka checks only the segments that it has not flushed, so a compacted log, which
+  # again. Kafka checks only the segments that it has not flushed, so a log that
   # rolls every few seconds, loses only files that can be rebuilt.
   - {group: damage, kind: power-loss, target: broker-1, model: posix, for: 100ms}
-  - {group: damage, kind: file-damage, target: broker-1, files: "orders-?/*.log", count: 1..3, for: 100ms, with: cleanup=delete}
-  - {group: damage, kind: file-damage, target: broker-1, files: "orders-?/*.index|orders-?/*.snapshot", action: delete, count: 2..8, for: 100ms, with: cleanup=compact}
+  - {group: damage, kind: file-damage, target: broker-1, files: "orders-?/*.log", count: 1..3, for: 100ms, with: cleanup=delete and thresholds=default}
+  - {group: damage, kind: file-damage, target: broker-1, files: "orders-?/*.index|orders-?/*.snapshot", action: delete, count: 2..8, for: 100ms}
   - {group: damage, kind: admin, action: preferred-election}
 
   # The brokers move to the newest installed release. If they run it already, this is a

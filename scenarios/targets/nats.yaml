@@ -4,7 +4,7 @@
 # groups, so seeds 1 to 4 cover all of them.
 #
 # A seed can fail on NATS 2.15.4 because of open bugs. See docs/results/findings.md
-# for their symptoms.
+# for their symptoms. --set avoid=all leaves out their triggers.
 name: nats
 about: Three NATS servers under kills, power losses, partitions, full disks, damaged files and clock faults, while streams are changed and servers are replaced. docs/results/findings.md describes the open bugs that it can hit.
 worlds: [process]
@@ -59,6 +59,20 @@ omits:
   - name: higher-load
     reason: Each producer sends only 3 to 6 messages per second, because a server that is catching up syncs about 30 per second on a busy machine.
     restores: {workload.producers.rate: 20/s..40/s}
+
+avoidable:
+  - name: damaged-files
+    reason: No files are damaged, because NATS 2.15.4 then serves without acknowledged messages, or hangs at its start.
+    groups: [corruption]
+  - name: default-sync-interval
+    reason: The servers sync every write, because with the default interval one power loss can undo acknowledged writes on NATS 2.15.4.
+    sets: {target.settings.sync_interval: best}
+  - name: queue-retention
+    reason: The stream retains every message, because on NATS 2.15.4 a stream with interest retention can lose messages when it gets new replicas, and a work queue can keep finished ones.
+    sets: {target.settings.retention: limits}
+  - name: forward-clock-jump
+    reason: The clock jumps only backward, because NATS 2.15.4 may not redeliver a message that was requeued while its clock was hours ahead.
+    sets: {faults.6.offset: -24h..-1s}
 
 faults:
   - {kind: kill, target: brokers, times: 1..2, for: 100ms..2s}

@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../schema.json
-# The faults that NSQ must survive with its default settings. This is a general
-# scenario. Each seed runs the ungrouped faults and one of the groups, so seeds 1 to
-# 3 cover all groups.
+# The faults that NSQ must survive with its queues in memory or on disk. This is a
+# general scenario. Each seed runs the ungrouped faults and one of the groups, so seeds
+# 1 to 3 cover all groups.
 name: nsq
 about: Three nsqd are stopped gracefully and paused, with nsqlookupd and go-nsq consumers with default settings.
 worlds: [process]
-target: {kind: nsq, nodes: 3, settings: {discovery: nsqlookupd}}
+target: {kind: nsq, nodes: 3, settings: {discovery: nsqlookupd, thresholds: [low, default]}}
 
 workload:
   topic: orders
@@ -53,9 +53,10 @@ faults:
   - {name: again, kind: kill, target: consumer, for: 100ms, after: {fault: first, delay: 1500ms..3s, repeat: 2..4}}
 
   # A broker must save its messages on a slow disk, while another one is paused.
-  - {group: slow-disk, name: slow, kind: disk-slow, target: broker, for: 6s..10s, factor: 5..20}
-  - {kind: stop, target: same, for: 100ms..1s, after: {fault: slow, delay: 1s..2s}}
-  - {kind: pause, target: other, for: 2s..6s, after: {fault: slow, delay: 500ms..2s}}
+  # It may not use its disk before the stop, so the stop cannot wait for the slow disk.
+  - {group: slow-disk, name: paused, kind: pause, target: broker-2, for: 4s..6s}
+  - {name: slow, kind: disk-slow, target: broker-1, for: 6s..10s, factor: 5..20, overlap: on, after: {fault: paused}}
+  - {kind: stop, target: broker-1, for: 100ms..1s, overlap: on, after: {fault: paused, delay: 1s..2s}}
 
   # A broker closes a connection after two missed heartbeats, which take 60 seconds.
   - {group: long-partition, name: silent, kind: silence, target: broker, for: 65s..75s}

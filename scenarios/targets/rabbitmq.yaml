@@ -2,10 +2,11 @@
 # The faults that three nodes must survive with quorum queues, which sync a message
 # before they confirm it. This is a general scenario. Each seed runs the ungrouped
 # faults and two of the ten groups, so seeds 1 to 5 cover all groups.
+# --set avoid=all leaves out the triggers of open bugs.
 name: rabbitmq
 about: Three RabbitMQ nodes under crashes, partitions, disk and clock faults, queue and replica changes, resizing and upgrades.
 worlds: [process]
-target: {kind: rabbitmq, nodes: 3, settings: {dead_lettering: [at-least-once, none]}}
+target: {kind: rabbitmq, nodes: 3, settings: {dead_lettering: [at-least-once, none], thresholds: low}}
 
 workload:
   topic: orders
@@ -35,6 +36,14 @@ omits:
     reason: All nodes lose power only in the groups old-leader, maintenance and crash-loop, because after the group damage the cluster may wait for a node that cannot start.
     restores: {faults.blackout.chance: 100%}
 
+avoidable:
+  - name: redeclared-queue
+    reason: No queue is declared again while a node is down, because on RabbitMQ 4.2.5 that node brings back its old replica.
+    groups: [redeclare]
+  - name: reconnect-in-partition
+    reason: Short partitions run in a group of their own, apart from the faults that make producers reconnect, because RabbitMQ 4.2.5 can block a channel that first publishes in one for 65 s.
+    sets: {faults.isolated.group: partitions, faults.bridged.group: partitions, faults.one-way.group: partitions}
+
 faults:
   - {kind: kill, target: leader, for: 100ms..5s}
   - {kind: power-loss, target: broker, chance: 50%, for: 100ms..5s}
@@ -46,9 +55,9 @@ faults:
   - {kind: clock-jump, target: broker, chance: 50%, for: 1s..6s, offset: -24h..24h, with: dead_lettering=none}
   - {kind: clock-drift, target: broker, chance: 50%, for: 1s..6s, drift: -100000ppm..100000ppm}
   # Network faults between nodes. Clients still reach every node.
-  - {kind: partition, target: leader, shape: minority, for: 5s..15s}
-  - {kind: partition, target: follower, shape: bridge, chance: 40%, for: 5s..15s}
-  - {kind: partition, target: leader, shape: one-way, chance: 40%, for: 5s..15s}
+  - {name: isolated, kind: partition, target: leader, shape: minority, for: 5s..15s}
+  - {name: bridged, kind: partition, target: follower, shape: bridge, chance: 40%, for: 5s..15s}
+  - {name: one-way, kind: partition, target: leader, shape: one-way, chance: 40%, for: 5s..15s}
   - {kind: loss, target: broker, chance: 40%, for: 1s..5s, rate: 5%..40%}
   - {kind: latency, target: leader, chance: 40%, for: 1s..5s, delay: 20ms..400ms, jitter: 0ms..200ms}
   - {kind: reset, target: consumer, chance: 50%, times: 1..3}

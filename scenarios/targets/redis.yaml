@@ -5,7 +5,7 @@
 name: redis
 about: One Redis server under kills, stops, pauses, power losses, and clock, disk and network faults.
 worlds: [process]
-target: {kind: redis, settings: {appendfsync: [always, waitaof]}}
+target: {kind: redis, settings: {appendfsync: [always, waitaof], thresholds: low}}
 
 workload:
   topic: orders

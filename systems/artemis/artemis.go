@@ -99,7 +99,11 @@ func (s System) Prepare(ctx context.Context, at systems.Site) error {
 		if out, err := exec.CommandContext(ctx, program, append(args, s.Flags...)...).CombinedOutput(); err != nil {
 			return fmt.Errorf("configure %s: %w: %s", n.Name, err, out)
 		}
-		if err := removeDiskLimit(filepath.Join(instanceOf(n, at), "etc/broker.xml")); err != nil {
+		config := filepath.Join(instanceOf(n, at), "etc/broker.xml")
+		if err = removeDiskLimit(config); err == nil && s.LowThresholds() {
+			err = lowerThresholds(config)
+		}
+		if err != nil {
 			return fmt.Errorf("configure %s: %w", n.Name, err)
 		}
 	}
@@ -112,11 +116,15 @@ var maxDiskUsage = regexp.MustCompile(`<max-disk-usage>[^<]*</max-disk-usage>`)
 // disk is 90 % full, which would make the verdict depend on the host's other files. It still
 // blocks them on a disk that is completely full, as under the disk-full fault.
 func removeDiskLimit(config string) error {
+	return replaceInFile(config, maxDiskUsage, "<max-disk-usage>100</max-disk-usage>")
+}
+
+func replaceInFile(config string, old *regexp.Regexp, replacement string) error {
 	text, err := os.ReadFile(config)
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(config, maxDiskUsage.ReplaceAll(text, []byte("<max-disk-usage>100</max-disk-usage>")), 0o644)
+	return os.WriteFile(config, old.ReplaceAll(text, []byte(replacement)), 0o644)
 }
 
 // Command implements systems.System. The start script execs the broker, so signals reach it

@@ -26,6 +26,10 @@ func (s *System) chosenProperties(n systems.Node) (list [][2]any) {
 	if s.Settings["acks"] == "synced" { // for the internal topics
 		set("log.flush.interval.messages", 1)
 	}
+	if s.LowThresholds() {
+		set("log.roll.ms", 5000)
+		set("log.index.size.max.bytes", 65536)
+	}
 	if s.Settings["read_from"] == "follower" {
 		set("broker.rack", n.Name)
 		set("replica.selector.class", "org.apache.kafka.common.replica.RackAwareReplicaSelector")

@@ -66,6 +66,9 @@ func (s *System) WriteValue(ctx context.Context, n systems.Node, store string, w
 		return 0, err
 	}
 	_, _, offset, _, err := conn.WriteCompressedMessagesAt(nil, kafka.Message{Key: []byte(w.Key), Value: w.Value})
+	if refused(err, kafka.RequireAll) {
+		err = fmt.Errorf("%w: %w", systems.ErrRefused, err)
+	}
 	return offset, err
 }
 

@@ -41,6 +41,19 @@ func natsBugs() []signature {
 		Bug: damaged, system: "nats", trigger: []step{{kinds: "file-damage"}}, causes: lostValues,
 		evidence: func(s sighting) bool { return strings.Contains(s.Detail, "replica on "+s.last().Target+" ") },
 	}, {
+		Bug:    Bug{"nats-damaged-sequence", "a server hangs at its start if a stored sequence number is damaged", "", "nats-2154-one-damaged-bit-makes-a-server-hang-at-its-start"},
+		system: "nats", trigger: []step{{kinds: "file-damage"}}, causes: notReady + "comes-back/broker-crashed",
+		evidence: func(s sighting) bool {
+			server, log := s.last().Target, s.Logs[s.last().Target]
+			if !strings.HasPrefix(s.Detail, server+" ") || !strings.Contains(s.last().Note, ".blk flipped") {
+				return false
+			}
+			if s.Code == "broker-crashed" {
+				return strings.Contains(s.Detail, "out of memory") && strings.Contains(log, ").indexCacheBuf(")
+			}
+			return stuckInRestore(log)
+		},
+	}, {
 		Bug:    Bug{"nats-7567", "with the default sync interval, one power loss undoes acknowledged writes", issues + "7567", "nats-2154-one-power-loss-undoes-acknowledged-writes"},
 		system: "nats", trigger: []step{{kinds: "partition"}, {kinds: "pause", during: true}, {kinds: "power-loss", during: true}},
 		causes: lost + lostValues + "last-value/condition-ignored last-value/store-stuck position-consistency ack-position-order confirmed-finish",
@@ -48,6 +61,12 @@ func natsBugs() []signature {
 			unsynced := slices.Contains([]string{"default", "2m"}, s.Target.Settings["sync_interval"])
 			// Later messages get the positions of the lost ones.
 			return unsynced && droppedWrites.MatchString(s.last().Note) && s.ackedBetween(s.last().From-2*minute, s.last().To+minute)
+		},
+	}, {
+		Bug:    Bug{"nats-interest-move", "a stream with interest retention loses messages when it gets new replicas", "", "nats-2154-a-stream-with-interest-retention-loses-messages-when-it-moves"},
+		system: "nats", trigger: []step{{kinds: "reassign set-replicas remove replace admin/peer-remove admin/update-stream"}}, causes: lost,
+		evidence: func(s sighting) bool {
+			return s.Target.Settings["retention"] == "interest" && s.loggedBy("All consumers not online") > 0 && s.Acked > 0 && s.ackedBetween(s.last().From, s.last().To)
 		},
 	}, {
 		Bug:    Bug{"nats-scale-up-kill", "a stream that just grew does not survive a kill of all servers", "", "nats-2154-a-stream-that-just-grew-does-not-survive-a-kill"},
@@ -60,6 +79,13 @@ func natsBugs() []signature {
 			return strings.Count(s.Logs[s.last().Target], "Expected first catchup entry to be a snapshot and peerstate") >= 10
 		},
 	}}
+}
+
+// stuckInRestore reports whether a NATS server began to restore a stream at its last start, and
+// neither finished that nor began to serve.
+func stuckInRestore(log string) bool {
+	log = log[max(0, strings.LastIndex(log, "Starting nats-server")):]
+	return strings.Count(log, "Starting restore for stream") > strings.Count(log, " messages for stream") && !strings.Contains(log, "Server is ready")
 }
 
 // storesFewer reports whether a NATS server has fewer messages of the stream than another one.

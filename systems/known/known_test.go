@@ -16,7 +16,10 @@ func TestAMatchNeedsTheTriggerAndTheEvidence(t *testing.T) {
 	for _, c := range []struct{ id, trigger, cause, log string }{
 		{"nats-7549", "file-damage", "no-data-loss/missing-on-read-back", ""},
 		{"nats-7549", "file-damage", "last-value/value-lost", ""},
+		{"nats-damaged-sequence", "file-damage", "comes-back/broker-absent", "Server is ready\nStarting nats-server\nStarting restore for stream"},
+		{"nats-damaged-sequence", "file-damage", "comes-back/broker-crashed", "server.(*msgBlock).indexCacheBuf(0x1)"},
 		{"nats-7567", "partition pause power-loss", "last-value/value-stale", ""},
+		{"nats-interest-move", "reassign", "no-data-loss/requeued-message-lost", "All consumers not online"},
 		{"nats-scale-up-kill", "set-replicas kill", "comes-back/broker-absent", "catchup aborted, no leader for stream"},
 		{"nats-stuck-catchup", "partition", "consumer-progress/backlog-stalled", strings.Repeat("Expected first catchup entry to be a snapshot and peerstate\n", 15)},
 		{"rabbitmq-12366", "stop admin/recreate-queue", "no-data-loss/acked-message-lost", "abdicates term: 1!\nfollower did not have entry at 649"},
@@ -37,15 +40,15 @@ func TestAMatchNeedsTheTriggerAndTheEvidence(t *testing.T) {
 			"no evidence":           func(r *Run, v *Violation) { r.Logs, r.Views, r.Target.Settings, v.Detail = nil, nil, nil, "" },
 		} {
 			r := Run{
-				Target: target.Target{Kind: system, Settings: map[string]string{"sync_interval": "default"}, Flags: []string{"delete.retention.ms=2000"}},
+				Target: target.Target{Kind: system, Settings: map[string]string{"sync_interval": "default", "retention": "interest"}, Flags: []string{"delete.retention.ms=2000"}},
 				Logs:   map[string]string{"broker-1": c.log, "broker-2": c.log, "broker-3": c.log},
 				Views:  map[string]string{"broker-1": "stream orders: 9 messages", "broker-2": "stream orders: 12 messages"},
 			}
 			for _, word := range strings.Fields(c.trigger) {
 				kind, action, _ := strings.Cut(word, "/")
-				r.Faults = append(r.Faults, Fault{faults.Fault{Kind: faults.Kind(kind), Action: action, Target: "broker-1", Model: "posix"}, minute, 2 * minute, "3 dropped"})
+				r.Faults = append(r.Faults, Fault{faults.Fault{Kind: faults.Kind(kind), Action: action, Target: "broker-1", Model: "posix"}, minute, 2 * minute, "3 dropped, 1.blk flipped"})
 			}
-			v := Violation{At: 3 * minute, Acked: minute, Detail: "the replica on broker-1 held nothing"}
+			v := Violation{At: 3 * minute, Acked: minute, Detail: "broker-1 is out of memory, and the replica on broker-1 held nothing"}
 			v.Property, v.Code, _ = strings.Cut(c.cause, "/")
 			second := v
 			spoil(&r, &second)

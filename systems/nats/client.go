@@ -108,7 +108,7 @@ func (s System) connect(name string, brokers []workload.Broker, links *adapter.L
 }
 
 // publish sends a message with id as the JetStream message ID, so the stream drops
-// duplicates for two minutes.
+// duplicates; see duplication.
 func publish(ctx context.Context, js jetstream.JetStream, subject, id string, e workload.Effect) ([]string, error) {
 	ack, err := js.Publish(ctx, subject, e.Sends[0].Body, jetstream.WithMsgID(id), jetstream.WithRetryAttempts(0))
 	if err != nil {
@@ -154,7 +154,7 @@ func (s System) read(ctx context.Context, c *adapter.Consumer, _ workload.Broker
 	if err != nil {
 		return err
 	}
-	consumer, err := js.CreateOrUpdateConsumer(ctx, c.Topic, s.channelConfig(c.Channel, time.Duration(c.MsgTimeout)))
+	consumer, err := openConsumer(ctx, js, c.Topic, s.channelConfig(c.Channel, time.Duration(c.MsgTimeout)))
 	if err != nil {
 		return err
 	}
@@ -165,6 +165,21 @@ func (s System) read(ctx context.Context, c *adapter.Consumer, _ workload.Broker
 	}
 	<-c.Settled()
 	return conn.FlushTimeout(time.Second)
+}
+
+// openConsumer returns a channel's durable consumer, with the lease of config. It changes as little
+// as it can, so that it does not hide the loss of that consumer.
+func openConsumer(ctx context.Context, js jetstream.JetStream, topic string, config jetstream.ConsumerConfig) (jetstream.Consumer, error) {
+	consumer, err := js.Consumer(ctx, topic, config.Durable)
+	if errors.Is(err, jetstream.ErrConsumerNotFound) {
+		config.Description = createdByClient
+		return js.CreateConsumer(ctx, topic, config)
+	}
+	if err != nil || consumer.CachedInfo().Config.AckWait == config.AckWait {
+		return consumer, err
+	}
+	config.Description = consumer.CachedInfo().Config.Description
+	return js.UpdateConsumer(ctx, topic, config)
 }
 
 // fetch requests a batch of messages and delivers them. It waits until the server ends the

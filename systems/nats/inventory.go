@@ -11,6 +11,9 @@ import (
 
 var _ systems.Inventory = System{}
 
+// createdByClient is the description of a durable consumer that a client found missing and created.
+const createdByClient = "created by a client of Pestle"
+
 // Missing implements systems.Inventory. In a cluster only a leader answers "not found". A
 // stream whose servers are down, or a cluster without a leader, gives another error or none.
 func (System) Missing(ctx context.Context, n systems.Node, topic, channel string) (evidence string, err error) {
@@ -22,7 +25,10 @@ func (System) Missing(ctx context.Context, n systems.Node, topic, channel string
 	if channel == "" {
 		_, err = js.Stream(ctx, topic)
 	} else {
-		_, err = js.Consumer(ctx, topic, channel)
+		var consumer jetstream.Consumer
+		if consumer, err = js.Consumer(ctx, topic, channel); err == nil && consumer.CachedInfo().Config.Description == createdByClient {
+			return "the durable consumer was lost and then created again by a client", nil
+		}
 	}
 	switch {
 	case errors.Is(err, jetstream.ErrStreamNotFound):

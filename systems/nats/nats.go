@@ -59,7 +59,10 @@ func (s System) Promises() systems.Promises {
 		checker.AttemptsTruthful: "NATS's delivery count includes deliveries to expired pull (fetch) requests, which no consumer sees",
 		checker.FlowControl:      "NATS limits in-flight messages for each pull request, not for each connection",
 	}
-	promises := systems.Promises{Order: checker.OrderPartition, Not: not, Retention: s.limits()}
+	if s.Settings["double_ack"] == "final" && s.plainStream("").Replicas == 1 {
+		not[checker.ConfirmedFinish] = "with one replica, NATS answers a double ack before it writes it"
+	}
+	promises := systems.Promises{Order: checker.OrderPartition, Not: not, Retention: s.limits(), Duplication: s.duplication()}
 	if s.Size() > 1 { // a new leader does not mark messages that the old leader sent as redeliveries
 		promises.Order = checker.OrderUndisturbed
 	}

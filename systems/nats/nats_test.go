@@ -24,3 +24,7 @@ func TestWorkQueueWithASource(t *testing.T) {
 	settings := map[string]string{"retention": "workqueue", "source": "limits"}
 	systemtest.Run(t, New(target.Target{Kind: "nats", Settings: settings}.Complete()), 1, workload.FxRequeue)
 }
+
+func TestAConsumerDoesNotHideALostChannel(t *testing.T) {
+	systemtest.Recreated(t, System{Target: target.Target{Kind: "nats"}.Complete()})
+}

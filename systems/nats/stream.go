@@ -80,6 +80,21 @@ func (s System) limits() checker.Retention {
 	return checker.Retention{Age: number("max_age_seconds") * int64(time.Second), Messages: number("max_messages")}
 }
 
+// duplicateWindow is how long a stream remembers a message ID, unless its maximum age is shorter.
+const duplicateWindow = 2 * time.Minute
+
+// duplication returns the limits of deduplication in the stream to which producers publish. A
+// server restores the IDs from the messages that the stream still has.
+func (s System) duplication() checker.Duplication {
+	stream := s.streams("")[0]
+	return checker.Duplication{
+		KeyWindow:       int64(min(duplicateWindow, cmp.Or(stream.MaxAge, duplicateWindow))),
+		ForgetsConsumed: stream.Retention != jetstream.LimitsPolicy,
+		// A work queue that is a source removes a message before any consumer has it.
+		ForgetsAny: stream.MaxMsgs > 0 || stream.Storage == jetstream.MemoryStorage || s.Settings["source"] == "workqueue",
+	}
+}
+
 func (s System) retention() jetstream.RetentionPolicy { return retentionNamed(s.Settings["retention"]) }
 
 func retentionNamed(name string) jetstream.RetentionPolicy {

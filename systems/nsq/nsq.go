@@ -66,6 +66,9 @@ func (s System) Command(n systems.Node, at systems.Site) (systems.Command, error
 		nsqd, "--tcp-address=" + n.TCP, "--http-address=" + n.HTTP, "--broadcast-address=" + host, "--data-path=" + at.Data(n),
 		"--node-id=" + strconv.Itoa(n.Number), // nsqd embeds the node ID in message IDs
 	}
+	if s.LowThresholds() {
+		args = append(args, lowThresholds...)
+	}
 	if s.discovers() || at.Discovery != "" {
 		args = append(args, RegisterFlag(at))
 	}

@@ -138,13 +138,16 @@ func (s *System) read(ctx context.Context, c *adapter.Consumer, to workload.Brok
 	lost := l.NotifyClose(make(chan *amqp091.Error, 1))
 	var deliveries <-chan amqp091.Delivery
 	err = l.call(ctx, func(channel *amqp091.Channel) (err error) {
-		if err := s.declare(channel, c.Topic, c.Channel, false); err != nil {
-			return err
+		if s.queueMissing.Load() { // declaring a queue that exists would repair a lost binding
+			if err := s.declare(channel, c.Topic, c.Channel, false); err != nil {
+				return err
+			}
 		}
 		if err := channel.Qos(c.InFlight, 0, false); err != nil {
 			return err
 		}
 		deliveries, err = channel.Consume(s.queueName(c.Topic, c.Channel), c.Name, false, false, false, false, nil)
+		s.queueMissing.Store(hasCode(err, amqp091.NotFound))
 		return err
 	})
 	if err != nil {

@@ -125,6 +125,9 @@ const patience = 2 * time.Minute
 // RabbitMQ cancels a subscription, and keeps the connection, when the queue's node goes down.
 func TestConsumerResubscribesAfterCancel(t *testing.T) {
 	client, await := startConsumer(t, mockNode(t, func(request method, usual []reply) []reply {
+		if request == queueDeclare {
+			t.Error("the consumer declares a queue that exists, which would repair its binding")
+		}
 		if request == basicConsume {
 			return []reply{consumeOK, basicCancel}
 		}
@@ -139,11 +142,11 @@ func TestConsumerResubscribesAfterCancel(t *testing.T) {
 	await(workload.EvStop)
 }
 
-// stalledNode starts a mock node that never answers queue.declare, as if it waited for a
-// quorum. It runs the callback for each such request.
+// stalledNode starts a mock node that never answers queue.declare or basic.consume, as if it
+// waited for a quorum. It runs the callback for each such request.
 func stalledNode(t *testing.T, asked func()) (address string) {
 	return mockNode(t, func(request method, usual []reply) []reply {
-		if request == queueDeclare {
+		if request == queueDeclare || request == basicConsume {
 			asked()
 			return nil
 		}

@@ -15,7 +15,7 @@ var (
 )
 
 // marker is the name of an AMQP argument that only Create sets when it declares an exchange
-// or queue. Consumers declare them too, without it. An exchange or queue that lacks the
+// or queue. Consumers declare missing ones without it. An exchange or queue that lacks the
 // argument was therefore lost and recreated. RabbitMQ stores unknown arguments but ignores
 // them when it compares declarations.
 const marker = "pestle-original"

@@ -51,10 +51,11 @@ type System struct {
 	// call evaluates an Erlang expression on a node. Tests replace it.
 	call func(ctx context.Context, n systems.Node, expression string) ([]byte, error)
 
-	replicas atomic.Int64 // the workload's replica count after the latest action that gave one, or 0
-	shrunk   atomic.Bool  // a node has been removed from the cluster
-	created  sync.Map     // the set of subscriptions
-	deleted  sync.Map     // names of the queues that a fault has deleted
+	replicas     atomic.Int64 // the workload's replica count after the latest action that gave one, or 0
+	shrunk       atomic.Bool  // a node has been removed from the cluster
+	queueMissing atomic.Bool  // in a consumer: its queue was not found, and is not declared again yet
+	created      sync.Map     // the set of subscriptions
+	deleted      sync.Map     // names of the queues that a fault has deleted
 
 	mu      sync.Mutex
 	empty   map[string]span       // period during which each queue was reported as empty, by queue name
@@ -88,7 +89,7 @@ func (s *System) Promises() systems.Promises {
 	}
 	if s.forwards() {
 		p.Order = checker.OrderNone
-		p.Not[checker.DeliveryGuarantee] = "a queue forwards a dead letter again if the confirmation is late, which needs no fault"
+		p.Duplication.Forwards = true // a queue forwards a dead letter again if the confirmation is late
 		p.Not[checker.AttemptsTruthful] = "each queue that a dead letter passes counts its deliveries anew"
 		p.Not[checker.Punctual] = "a rejected message waits in a delay queue"
 	}
@@ -211,7 +212,7 @@ func portFor(purpose string) string {
 
 // Prepare implements systems.System.
 func (s *System) Prepare(_ context.Context, at systems.Site) error {
-	return prepare(at, "rabbitmq_management", func(n systems.Node) string { return "listeners.tcp.1 = " + n.TCP + "\n" })
+	return prepare(at, "rabbitmq_management", func(n systems.Node) string { return "listeners.tcp.1 = " + n.TCP + "\n" + s.thresholdConfig() })
 }
 
 // prepare writes the nodes' configuration files. plugins lists the plugins to enable, and
@@ -284,7 +285,7 @@ func (s *System) Command(n systems.Node, at systems.Site) (c systems.Command, er
 		"RABBITMQ_NODENAME="+nameOf(n), "RABBITMQ_USE_LONGNAME=true", "RABBITMQ_DIST_PORT="+distribution(n),
 		"RABBITMQ_CONFIG_FILE="+configOf(n, at), "RABBITMQ_ENABLED_PLUGINS_FILE="+filepath.Join(homeOf(at), "plugins"),
 		"ERL_CRASH_DUMP="+filepath.Join(data, "erl_crash.dump"), "RABBITMQ_MNESIA_BASE="+data, "RABBITMQ_LOG_BASE="+data, "RABBITMQ_LOGS=-", "RABBITMQ_PID_FILE="+filepath.Join(data, "pid"),
-		"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=-rabbit quorum_tick_interval 500 stream_sac_disconnected_timeout 3000"+forwardingArgs+" -kernel inet_dist_use_interface {"+strings.ReplaceAll(hostOf(n), ".", ",")+"}",
+		"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=-rabbit quorum_tick_interval 500 stream_sac_disconnected_timeout 3000"+forwardingArgs+s.thresholdArgs()+" -kernel inet_dist_use_interface {"+strings.ReplaceAll(hostOf(n), ".", ",")+"}",
 	)}, nil
 }
 
@@ -438,11 +439,16 @@ func (s *System) declareExchange(c *amqp091.Channel, topic string, how amqp091.T
 	return c.ExchangeDeclare(topic, cmp.Or(s.NamesOf(topic).ExchangeType, amqp091.ExchangeFanout), true, false, false, false, how)
 }
 
+// deliveryLimit is a number of redeliveries that no run reaches. By default, RabbitMQ 4 drops a
+// message after 20. Its value for no limit, -1, does not mean that in earlier releases.
+const deliveryLimit = 1_000_000_000
+
 // queueArguments returns the given arguments together with those for the type of the queues.
 func (s *System) queueArguments(more amqp091.Table) amqp091.Table {
 	how := amqp091.Table{}
 	if s.quorum() {
 		how["x-queue-type"], how["x-quorum-initial-group-size"] = "quorum", s.Copies()
+		how["x-delivery-limit"] = deliveryLimit
 	}
 	maps.Copy(how, more)
 	return how

@@ -140,3 +140,7 @@ func TestSurveyOfRunningNodes(t *testing.T) {
 		t.Errorf("they say %+v, want %+v", found, want)
 	}
 }
+
+func TestAConsumerDoesNotHideALostChannel(t *testing.T) {
+	systemtest.Recreated(t, New(target.Target{Kind: "rabbitmq"}.Complete()))
+}

@@ -130,7 +130,11 @@ func (s System) read(ctx context.Context, c *adapter.Consumer, to workload.Broke
 
 func (s server) read(ctx context.Context, c *adapter.Consumer) error {
 	defer s.Close()
-	if err := createGroup(ctx, s.Client, c.Topic, c.Channel); err != nil {
+	created, err := createGroup(ctx, s.Client, c.Topic, c.Channel)
+	if created {
+		err = s.XGroupCreateConsumer(ctx, c.Topic, c.Channel, markerConsumer).Err()
+	}
+	if err != nil {
 		return err
 	}
 	lease := time.Duration(c.MsgTimeout)

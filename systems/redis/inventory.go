@@ -17,6 +17,9 @@ var _ systems.Inventory = System{}
 // was lost.
 const markerGroup = "none"
 
+// markerConsumer is an unused member of each group that a consumer found missing and created.
+const markerConsumer = "created-by-a-consumer"
+
 // Missing implements systems.Inventory.
 func (System) Missing(ctx context.Context, n systems.Node, topic, channel string) (evidence string, err error) {
 	err = withClient(n, func(c *redis.Client) error {
@@ -40,6 +43,12 @@ func (System) Missing(ctx context.Context, n systems.Node, topic, channel string
 			evidence = "the stream was lost and then created again by a consumer"
 		case channel != "" && !has(channel):
 			evidence = "the consumer group does not exist"
+		case channel != "":
+			members, err := c.XInfoConsumers(ctx, topic, channel).Result()
+			if slices.ContainsFunc(members, func(m redis.XInfoConsumer) bool { return m.Name == markerConsumer }) {
+				evidence = "the consumer group was lost and then created again by a consumer"
+			}
+			return err
 		}
 		return nil
 	})

@@ -115,6 +115,9 @@ func (s System) Command(n systems.Node, at systems.Site) (systems.Command, error
 	if s.Settings["appendonly"] == "yes" { // without an AOF, keep snapshots: they are the only persistence, even on a graceful stop
 		c.Args = append(c.Args, "--save", "")
 	}
+	if s.LowThresholds() {
+		c.Args = append(c.Args, lowThresholds...)
+	}
 	for _, flag := range s.Flags { // Redis does not know the form --name=value
 		if name, value, ok := strings.Cut(flag, "="); ok && strings.HasPrefix(name, "--") && !strings.Contains(name, " ") {
 			flag = name + " " + cmp.Or(value, `""`)
@@ -185,7 +188,10 @@ func (System) Create(ctx context.Context, n systems.Node, topic, channel string)
 	if channel == "" {
 		channel = markerGroup
 	}
-	err := withClient(n, func(c *redis.Client) error { return createGroup(ctx, c, topic, channel) })
+	err := withClient(n, func(c *redis.Client) error {
+		_, err := createGroup(ctx, c, topic, channel)
+		return err
+	})
 	if hasCode(err, "NOPERM") {
 		return secure.CreationDenied(topic, err)
 	}
@@ -194,12 +200,12 @@ func (System) Create(ctx context.Context, n systems.Node, topic, channel string)
 
 // createGroup creates a consumer group that reads from the first entry, unless the group
 // exists.
-func createGroup(ctx context.Context, c *redis.Client, topic, group string) error {
-	err := c.XGroupCreateMkStream(ctx, topic, group, "0").Err()
+func createGroup(ctx context.Context, c *redis.Client, topic, group string) (created bool, err error) {
+	err = c.XGroupCreateMkStream(ctx, topic, group, "0").Err()
 	if err != nil && strings.HasPrefix(err.Error(), "BUSYGROUP") {
-		return nil
+		return false, nil
 	}
-	return err
+	return err == nil, err
 }
 
 // Survey implements systems.System. It reports no leader while two servers both claim to be

@@ -37,3 +37,7 @@ func TestSnapshots(t *testing.T) {
 		}
 	}
 }
+
+func TestAConsumerDoesNotHideALostChannel(t *testing.T) {
+	systemtest.Recreated(t, System{Target: target.Target{Kind: "redis"}.Complete()})
+}

@@ -12,6 +12,7 @@ func activemq() Kind {
 		Versions:     true,
 		Settings: []Setting{
 			{Name: "messages", About: "whether messages survive a restart of the broker", Choices: []string{"durable", "transient"}},
+			thresholdsSetting("the journal has files of 1 MiB, and is compacted from two files on"),
 		},
 		Can: []Capability{Requeue},
 		Cannot: clientLibraryLimits().

@@ -45,6 +45,7 @@ func kafka() Kind {
 			{Name: "cleanup", About: "whether the topic keeps its log (delete), or is compacted every few seconds (compact), which removes aborted messages and transaction markers", Choices: []string{"delete", "compact"}, Compacts: "compact", Unlisted: true},
 			{Name: "timeouts", About: "whether the controller fences a silent broker after three seconds (short) or after Kafka's nine (default)", Choices: []string{"short", "default"}, AtStart: true, Unlisted: true},
 			{Name: "side_reader", About: "where the topics fault starts to read its topics: at their first message (start), or at the committed offsets of a consumer group that keeps its name when a topic is re-created (group)", Choices: []string{"start", "group"}, Unlisted: true},
+			thresholdsSetting("a partition rolls its segment every five seconds"),
 		},
 		Actions: []Action{
 			{Name: "preferred-election", About: "makes the first replica of each partition its leader, in the workload's topic and the internal topics", Cluster: true},

@@ -24,6 +24,7 @@ func nsq() Kind {
 		Versions:     true,
 		Settings: []Setting{
 			{Name: "discovery", About: "how go-nsq consumers find the brokers: from a fixed list (none) or through nsqlookupd", Choices: []string{"none", "nsqlookupd"}, AtStart: true, Optional: true},
+			thresholdsSetting("a queue keeps no messages in memory, and starts a new file every 256 KiB"),
 		},
 		Standalone: true,
 		Can:        append(nsqProtocol(), Wipe),

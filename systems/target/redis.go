@@ -15,6 +15,7 @@ func redis() Kind {
 			{Name: "appendonly", About: "whether a server logs every write to an append-only file (AOF)", Choices: []string{"yes", "no"}, AtStart: true},
 			{Name: "appendfsync", About: "how often a server syncs its append-only file; waitaof means everysec with producers that wait for the sync with WAITAOF, and always before Redis 7.2", Choices: []string{"always", "everysec", "no", "waitaof"}, AtStart: true},
 			{Name: "acks", About: "whether a producer waits for all replicas with WAIT (all), or only for the primary (primary)", Choices: []string{"all", "primary"}},
+			thresholdsSetting("a server rewrites its append-only file whenever it has grown by a tenth"),
 		},
 		Can: []Capability{Batch, Lease, Forget, Touch, Credit, LateSubscriber, LateChannel, Leader, MetadataLeader, PeerLinks, Wipe},
 		Cannot: clientLibraryLimits().

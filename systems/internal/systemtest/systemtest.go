@@ -45,25 +45,7 @@ type site struct {
 // FxRequeue, or FxForget (never respond) for a system that redelivers only after a timeout.
 // Pass FxFinish for a Kafka-style log, which does not redeliver.
 func Run(t *testing.T, system systems.System, nodes int, back workload.EffectKind) {
-	testsize.Integration(t)
-	s := &site{T: t, System: system, running: map[string]*exec.Cmd{}}
-	s.Dir = t.TempDir()
-	for number := 1; number <= nodes; number++ {
-		s.Nodes = append(s.Nodes, systems.Node{Name: fmt.Sprintf("broker-%d", number), Number: number, Endpoints: endpoints(t)})
-	}
-	if _, err := system.Command(s.Nodes[0], s.Site); errors.Is(err, systems.ErrMissing) {
-		t.Skip(err)
-	}
-	for _, n := range s.Nodes {
-		s.must(os.MkdirAll(s.Data(n), 0o755))
-	}
-	s.must(system.Prepare(t.Context(), s.Site))
-	companions, err := system.Companions(s.Site)
-	s.must(err)
-	for _, c := range companions {
-		s.start(c.Name, c.Command)
-	}
-	s.up()
+	s := startSite(t, system, nodes)
 	if version := system.Version(t.Context(), s.Nodes[0]); version == "" || strings.Contains(version, "unknown") {
 		t.Errorf("its version is %q", version)
 	}
@@ -118,6 +100,30 @@ func Run(t *testing.T, system systems.System, nodes int, back workload.EffectKin
 	}
 }
 
+// startSite starts the nodes, or skips the test if the system is not installed.
+func startSite(t *testing.T, system systems.System, nodes int) *site {
+	testsize.Integration(t)
+	s := &site{T: t, System: system, running: map[string]*exec.Cmd{}}
+	s.Dir = t.TempDir()
+	for number := 1; number <= nodes; number++ {
+		s.Nodes = append(s.Nodes, systems.Node{Name: fmt.Sprintf("broker-%d", number), Number: number, Endpoints: endpoints(t)})
+	}
+	if _, err := system.Command(s.Nodes[0], s.Site); errors.Is(err, systems.ErrMissing) {
+		t.Skip(err)
+	}
+	for _, n := range s.Nodes {
+		s.must(os.MkdirAll(s.Data(n), 0o755))
+	}
+	s.must(system.Prepare(t.Context(), s.Site))
+	companions, err := system.Companions(s.Site)
+	s.must(err)
+	for _, c := range companions {
+		s.start(c.Name, c.Command)
+	}
+	s.up()
+	return s
+}
+
 // inventory checks that every node of a systems.Inventory distinguishes existing topics and
 // channels from missing ones.
 func (s *site) inventory() {
@@ -143,6 +149,26 @@ func (s *site) inventory() {
 			})
 		}
 	}
+}
+
+// Recreated checks that a channel which only a consumer has created counts as lost, although it works.
+func Recreated(t *testing.T, system interface {
+	systems.System
+	systems.Inventory
+}) {
+	s := startSite(t, system, 1)
+	s.eventually("create the topic", func(ctx context.Context) error { return system.Create(ctx, s.Nodes[0], "orders", "") })
+	consumer := s.connect(workload.ClientConfig{Name: "consumer-1", Topic: "orders", Channel: "lost", InFlight: 2, MsgTimeout: int64(5 * time.Second)})
+	defer consumer.stop()
+	s.connect(workload.ClientConfig{Name: "producer-1"}).publish(1)
+	consumer.finish()
+	s.eventually("find the channel lost", func(ctx context.Context) error {
+		evidence, err := system.Missing(ctx, s.Nodes[0], "orders", "lost")
+		if err == nil && !strings.Contains(evidence, "was lost and then") {
+			err = fmt.Errorf("the evidence is %q", evidence)
+		}
+		return err
+	})
 }
 
 // readBack reads the topic from the start and checks that it holds at least the wanted

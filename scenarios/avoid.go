@@ -1,0 +1,79 @@
+//det:ring0
+
+package scenarios
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"pestle/faults"
+	"pestle/internal/form"
+)
+
+// This file handles the known triggers that a scenario tests unless it is asked not to: the keys
+// avoidable and avoid. An avoided trigger becomes an Omission.
+
+const avoidableKey, avoidKey = "avoidable", "avoid"
+
+func avoidanceKeys() []form.Key {
+	return []form.Key{
+		{Path: avoidableKey, Shape: form.List, Hi: maxOmissions, About: "Known triggers of failures that the scenario tests, unless the key avoid leaves them out."},
+		{Path: "avoidable[].name", Shape: form.Slug, Required: true, About: "The name of the trigger, for the key avoid."},
+		{Path: "avoidable[].reason", Shape: form.Text, Hi: maxReason, Required: true, About: "What is then left out and why, in full sentences."},
+		{Path: "avoidable[].groups", Shape: form.Slugs, Hi: maxOmissions, About: "The fault groups that no seed then runs."},
+		{Path: "avoidable[].sets", Shape: form.Any, Form: "a mapping of key paths to values", About: "The keys that take the trigger out, with paths as for --set. A --set flag overrides them."},
+		{Path: avoidKey, Shape: form.Slugs, Hi: maxOmissions, About: "The entries of avoidable to leave out, or all, which every scenario accepts. The plan and the verdict name each one. This key is meant for --set."},
+	}
+}
+
+// withAvoidance validates the entries of avoidable, and returns the scenario with an omission for
+// each one that the key avoid selects.
+func (s Scenario) withAvoidance(root *form.Node) (Scenario, error) {
+	r, avoided := &systemReader{Values: s.file}, s.file.List(avoidKey, nil)
+	names, taken := []string{everyTrigger}, []string{string(faults.PowerLoss)}
+	for i := range r.Count(omitsKey) {
+		taken = append(taken, r.Text(form.Join(omitsKey, strconv.Itoa(i))+".name"))
+	}
+	items, _ := root.At(avoidableKey).Items()
+	for i, item := range items {
+		at := form.Join(avoidableKey, strconv.Itoa(i))
+		name := r.Text(at + ".name")
+		if slices.Contains(names, name) || slices.Contains(taken, name) {
+			r.fail(at+".name", "is %s, which is reserved or already in use; choose another name", name)
+		}
+		names = append(names, name)
+		r.checkAvoidable(at, item.At("sets"))
+		if !slices.Contains(avoided, name) && !slices.Contains(avoided, everyTrigger) {
+			continue
+		}
+		for _, group := range r.List(at+".groups", nil) {
+			if !slices.Contains(s.groups(), group) {
+				r.fail(at+".groups", "include %q, but no entry of faults belongs to that group", group)
+			} else if slices.Contains(r.List("groups", nil), group) {
+				r.fail("groups", "include %s, which is left out to avoid %s; remove it, or change the key avoid", group, name)
+			}
+			s.avoidedGroups = append(s.avoidedGroups, group)
+		}
+		s.knownOmissions = append(s.knownOmissions, Omission{Name: name, Reason: r.Text(at + ".reason"), Switch: "run without the key " + avoidKey})
+	}
+	for _, name := range without(avoided, names...) {
+		r.fail(avoidKey, "names %q, which the scenario does not list as avoidable%s allowed: %s", name, form.OrSemicolon(form.DidYouMean(name, names)), strings.Join(names, ", "))
+	}
+	return s, r.err
+}
+
+// checkAvoidable checks that an entry of avoidable says how its trigger is avoided.
+func (r *systemReader) checkAvoidable(at string, sets *form.Node) {
+	changes, isMapping := sets.Entries()
+	if sets != nil && !isMapping {
+		r.fail(at+".sets", "must be a mapping of key paths to values")
+	} else if len(changes)+len(r.List(at+".groups", nil)) == 0 {
+		r.fail(at, "changes nothing; give it the key groups or sets")
+	}
+	for _, c := range changes {
+		if selectsOmissions(c.Name) {
+			r.fail(at+".sets", "cannot change %.64s; list the keys that take the trigger out", c.Name)
+		}
+	}
+}

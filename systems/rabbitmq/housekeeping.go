@@ -1,0 +1,30 @@
+package rabbitmq
+
+import (
+	"pestle/checker"
+	"pestle/systems"
+)
+
+// thresholdConfig returns the lines of a node's configuration for the setting "thresholds".
+func (s *System) thresholdConfig() string {
+	if !s.LowThresholds() {
+		return ""
+	}
+	return "raft.wal_max_entries = 1024\nraft.segment_max_entries = 256\n"
+}
+
+// thresholdArgs returns the thresholds that the configuration file has no key for.
+func (s *System) thresholdArgs() string {
+	if !s.LowThresholds() {
+		return ""
+	}
+	return " quorum_snapshot_interval 256"
+}
+
+// Housekeeping implements systems.Housekeeper.
+func (*System) Housekeeping(string) []systems.Housekeeping {
+	return []systems.Housekeeping{
+		{Claim: checker.ClaimSegmentRolled, Files: "*/quorum/*/*/*.segment", First: "*00000001.segment"},
+		{Claim: checker.ClaimSnapshotTaken, Files: "*/quorum/*/*/snapshots/*"},
+	}
+}
