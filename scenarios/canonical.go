@@ -91,8 +91,13 @@ func ParsePlan(data []byte) (Plan, error) {
 	if p.Target.Address != "" {
 		p.Target = p.Target.Complete()
 	}
+	p.markRedeclared()
 	if err := p.Validate(); err != nil {
 		return Plan{}, fmt.Errorf("plan: %w", err)
 	}
 	return p, nil
+}
+
+func (p *Plan) markRedeclared() {
+	p.Target.Redeclared = p.Workload.Application != nil || p.Workload.Program != nil
 }

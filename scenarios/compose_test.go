@@ -55,6 +55,9 @@ func TestAProjectsPlan(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if !p.Target.Redeclared {
+		t.Error("the parsed plan does not say that the application may declare the queues")
+	}
 	if moved, _ := projectPlan("/b/stack.yaml"); moved.Hash() != p.Hash() {
 		t.Error("the hash depends on the directory")
 	}

@@ -44,6 +44,7 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 		Omissions:  s.knownOmissions,
 	}
 	p.preferIdempotence()
+	p.markRedeclared()
 	s = s.withOneChannel(seed, &p)
 	if s.hasKey("network") {
 		p.Network = &Network{}

@@ -178,3 +178,12 @@ func TestCreateEndsWithItsContext(t *testing.T) {
 		t.Error("Create outlives its context")
 	}
 }
+
+func TestQueuesOfAUsersProgramKeepTheirArguments(t *testing.T) {
+	for _, redeclared := range []bool{false, true} {
+		s := New(target.Target{Kind: "rabbitmq", Redeclared: redeclared}.Complete())
+		if _, raised := s.queueArguments(nil)["x-delivery-limit"]; raised == redeclared {
+			t.Errorf("with Redeclared %v, the delivery limit is raised: %v", redeclared, raised)
+		}
+	}
+}

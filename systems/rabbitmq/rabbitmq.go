@@ -448,6 +448,8 @@ func (s *System) queueArguments(more amqp091.Table) amqp091.Table {
 	how := amqp091.Table{}
 	if s.quorum() {
 		how["x-queue-type"], how["x-quorum-initial-group-size"] = "quorum", s.Copies()
+	}
+	if s.quorum() && !s.Redeclared {
 		how["x-delivery-limit"] = deliveryLimit
 	}
 	maps.Copy(how, more)

@@ -9,7 +9,7 @@ func rabbitmq() Kind {
 		Logins:      Logins{Password: true, VHost: true, Advice: "it takes user with password_env or password_file, or cert and key, and a vhost that the user may use"},
 		Names:       []string{"queue", "queue_type", "exchange_type", "routing_key", "content_type"}, Punctuation: "._-:/{}@#+=|", URLPrefix: "amqp://guest:guest@",
 		Model: "RabbitMQ queues, reached over AMQP 0-9-1. A topic is a fanout exchange, and a channel is a queue bound to it. " +
-			"RabbitMQ 4 drops a message of a quorum queue after 20 redeliveries by default, so Pestle declares its own queues with an `x-delivery-limit` of one billion. A queue that an application names keeps the default. " +
+			"RabbitMQ 4 drops a message of a quorum queue after 20 redeliveries by default, so Pestle declares its own queues with an `x-delivery-limit` of one billion. In a run with an application or a client program, which may declare them again, they keep the default. " +
 			"Pestle changes replicas and nodes only with quorum queues. A new node joins through peer discovery, and gets replicas only of the queues that have too few. Before a node is removed, its replicas move to other nodes if there are enough. " +
 			"An upgrade that names no version goes to the newest installed release that RabbitMQ can reach in one step, and `then: finalize` enables all stable feature flags. " +
 			"These operations call the functions behind RabbitMQ's command-line tools through `erl_call`, so they need Erlang 23 or later and nodes that the run starts.",

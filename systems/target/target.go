@@ -43,6 +43,9 @@ type Target struct {
 	Names []Names `json:"names,omitempty"`
 	// Undeclared says that an application brings its own topics, and the workload's is not created.
 	Undeclared bool `json:"undeclared,omitempty"`
+	// Redeclared says that a user's program may declare the workload's queues again, so they keep the
+	// arguments of earlier releases. It follows from the rest of the plan.
+	Redeclared bool `json:"-"`
 
 	// Address and HTTP name a single external broker that gets no faults. Target.Complete
 	// makes that broker the only element of the field Running.
