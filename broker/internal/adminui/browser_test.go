@@ -27,7 +27,8 @@ func TestEveryActionInABrowser(t *testing.T) {
 	node := startBroker(t, "anonymous lookup:public")
 	ui := "http://" + node.address() + "/admin/#/"
 	for _, part := range []func(*browser, *broker, string){
-		signInAndCreate, publishAndPeek, retentionAndReplay, deadLettersAndRedrive, rejectedMessage, pauseEmptyAndDelete, searchByKeyboard, readOnlyToken,
+		signInAndCreate, publishAndPeek, retentionAndReplay, deadLettersAndRedrive, rejectedMessage, pauseEmptyAndDelete, searchByKeyboard,
+		growthWindowAndTokens, readOnlyToken,
 	} {
 		part(b, node, ui)
 	}
@@ -185,6 +186,24 @@ func retentionAndReplay(b *browser, node *broker, ui string) {
 	b.open(ui+"topics/orders?tab=retention", "orders")
 	b.act("Remove limits", "Remove")
 	node.await("/topic/retention?topic=orders", `"retention":null`)
+}
+
+func growthWindowAndTokens(b *browser, node *broker, ui string) {
+	node.post("/topic/create?topic=growing", "")
+	b.open(ui+"topics/growing", "growing")
+	b.act("Add partitions", "Add partitions", "partitions", "3")
+	node.await("/stats?format=json&topic=growing", `"partition_count":3`)
+	b.click("main", "Deduplication")
+	b.act("Set window", "Save", "window", "10m")
+	b.see("main", "holds 0 keys, and recognizes the retries of the last 10")
+	b.act("Remove window", "Remove")
+	node.await("/topic/deduplication?topic=growing", `"deduplication":null`)
+
+	node.post("/access", `{"kind": "certificate", "name": "shop", "allow": ["publish:growing"]}`)
+	b.open(ui+"tokens", "Tokens")
+	b.see("main", "publish:growing")
+	b.act("Revoke", "Revoke")
+	b.see("#toast", "Revoked shop")
 }
 
 func pauseEmptyAndDelete(b *browser, node *broker, ui string) {

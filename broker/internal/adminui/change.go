@@ -32,11 +32,14 @@ var everywhere = map[string]string{
 // targeted lists the requests that do not, with the names of the changes among them.
 var targeted = map[string]string{
 	"GET /log": "", "GET /channel/peek": "", "GET /channel/redrive": "", "GET /topic/retention": "", "GET /channel/seek": "",
+	"GET /topic/deduplication": "", "GET /access": "",
 
 	"POST /pub": "publish", "POST /message/delete": "delete_message", "POST /channel/seek": "seek_channel",
 	"POST /channel/policy": "set_policy", "DELETE /channel/policy": "remove_policy",
 	"POST /channel/redrive": "start_redrive", "DELETE /channel/redrive": "stop_redrive",
 	"POST /topic/retention": "set_retention", "DELETE /topic/retention": "remove_retention",
+	"POST /topic/deduplication": "set_deduplication", "DELETE /topic/deduplication": "remove_deduplication",
+	"POST /topic/grow": "grow_topic", "DELETE /access": "revoke_access",
 	"POST /cluster/drain": "drain_node", "POST /cluster/transfer": "transfer_leadership",
 	"POST /topic/tombstone":  "tombstone_topic_producer",
 	"POST " + unregisterPath: "delete_registration",

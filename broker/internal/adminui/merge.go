@@ -77,6 +77,8 @@ type topic struct {
 	Channels   []*channel   `json:"channels"`
 	Partitions []*partition `json:"partitions"` // in the cluster of Via
 	Hosts      []*host      `json:"hosts"`
+
+	Deduplication *brokerapi.Deduplication `json:"deduplication,omitempty"`
 }
 
 // client is a consumer's connection, with where it is connected.
@@ -267,7 +269,7 @@ func (m *merger) mergeTopic(base *brokerapi.Topic) *topic {
 	t := draft{channels: map[string]*channel{}, topic: &topic{
 		Name: base.Name, Paused: best.Paused, Exact: true, Via: via.key, Pestle: m.status != nil, Copies: 1, Channels: []*channel{},
 	}}
-	t.Stored = best.StoredBytes
+	t.Stored, t.Deduplication = best.StoredBytes, best.Deduplication
 	for _, x := range base.Channels {
 		ch := &channel{Name: x.Name, Policy: x.Policy, Clients: []client{}}
 		t.Channels, t.channels[x.Name] = append(t.Channels, ch), ch

@@ -22,7 +22,7 @@ export const createTopic = () => ask({
   title: "Create a topic", confirm: "Create",
   fields: [
     nameField("topic", "Topic", true),
-    { name: "partitions", label: "Partitions", type: "number", min: 1, max: 1024, placeholder: "1", hint: "The number cannot be changed later." },
+    { name: "partitions", label: "Partitions", type: "number", min: 1, max: 1024, placeholder: "1", hint: "The number can be raised later, but not lowered." },
     { ...nameField("channel", "First channel", false), hint: "Optional." },
   ],
   async run({ topic, partitions, channel }) {
@@ -207,6 +207,43 @@ export const removeRetention = (target) => ask({
   title: `Remove the retention limits of ${target.topic}?`, confirm: "Remove", danger: true,
   text: "The finished messages that are retained for replay are discarded, which cannot be undone. Unfinished messages no longer expire.",
   run: () => unset("/topic/retention", target, "Removed the retention limits."),
+});
+
+export const grow = (target, ordered) => ask({
+  title: `Add partitions to ${target.topic}?`, confirm: "Add partitions", danger: true,
+  text: "Stored messages stay where they are, and many keys move to another partition. The number cannot be lowered again.",
+  fields: [
+    { name: "partitions", label: "Partitions in all", type: "number", min: 2, max: 1024, required: true },
+    ordered && { name: "reorder", label: "Accept reordering", type: "checkbox", hint: "On the ordered channels, a key's new messages can overtake its unfinished ones." },
+  ],
+  run: (values) => post("/topic/grow", { ...target, ...values }, `${target.topic} has ${values.partitions} partitions.`),
+});
+
+export const deduplicationFields = [
+  { name: "window", label: "Window", required: true, hint: "Such as 10m or 24h. Make it longer than producers keep retrying." },
+  { name: "max_keys", label: "Most keys", type: "number", min: 1, max: 1000000, placeholder: "100000", hint: "Beyond it, the oldest keys are forgotten early." },
+];
+
+export const editDeduplication = (target, setting) => ask({
+  title: `Deduplication of ${target.topic}`, confirm: "Save", text: "A publish whose idempotency key was stored within the window is not stored again.",
+  fields: deduplicationFields.map((f) => ({ ...f, value: setting?.[f.name] })),
+  run: (values) => post("/topic/deduplication", target, "Saved the window.", settingJSON(deduplicationFields, values)),
+});
+
+export const removeDeduplication = (target) => ask({
+  title: `Remove the window of ${target.topic}?`, confirm: "Remove", danger: true,
+  text: "The topic then remembers its idempotency keys for no fixed time.",
+  run: () => unset("/topic/deduplication", target, "Removed the window."),
+});
+
+export const revoke = ({ kind, name }, via) => ask({
+  title: `Revoke ${kind} ${name}?`, confirm: "Revoke", danger: true,
+  text: "Its clients are disconnected from this cluster, and their messages are requeued. It cannot be undone.",
+  async run() {
+    const left = await broker("DELETE", "/access", { kind, name, via });
+    const complete = left.entries.length + left.unconfirmed_nodes.length + left.unprotected_nodes.length === 0;
+    return complete ? `Revoked ${name}.` : `Stored the revocation, but some nodes may still admit ${name}.`;
+  },
 });
 
 export const drain = (node, via) => ask({

@@ -17,6 +17,7 @@ import { counterPage, lookupPage } from "./lookup.js";
 import { forgetMessages } from "./messages.js";
 import { nodePage, nodesPage, problemsOf, quorumPage } from "./nodes.js";
 import { link, route } from "./route.js";
+import { tokensPage } from "./tokens.js";
 import { topicPage } from "./topic.js";
 import { topicsPage } from "./topics.js";
 import { button, empty, heading, notice } from "./widgets.js";
@@ -26,14 +27,14 @@ const refreshMs = 2000;
 const restFactor = 4;
 const slowestRefreshMs = 15000;
 
-const sections = [["topics", "Topics"], ["connections", "Clients"], ["nodes", "Nodes"], ["quorum", "Quorum"], ["counter", "Counter"], ["lookup", "Lookup"]];
+const sections = [["topics", "Topics"], ["connections", "Clients"], ["nodes", "Nodes"], ["quorum", "Quorum"], ["tokens", "Tokens"], ["counter", "Counter"], ["lookup", "Lookup"]];
 
 function currentPage() {
   const { parts: [section = "topics", first, second], parameters } = route();
   const pages = {
     topics: () => (second ? channelPage(first, second, parameters) : first ? topicPage(first, parameters) : topicsPage(parameters)),
     nodes: () => (first ? nodePage(first, parameters) : nodesPage()),
-    connections: () => connectionsPage(parameters), quorum: quorumPage, counter: counterPage, lookup: lookupPage,
+    connections: () => connectionsPage(parameters), quorum: quorumPage, tokens: tokensPage, counter: counterPage, lookup: lookupPage,
   };
   const missing = { title: "Not found", draw: () => [heading({ title: "Page not found" }), empty("There is no such page. ", h("a", { href: "#/" }, "Go to the topics."))] };
   return { section, path: link([section, first ?? "", second ?? ""]), ...(Object.hasOwn(pages, section) ? pages[section]() : missing) };

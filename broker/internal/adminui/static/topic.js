@@ -4,7 +4,7 @@ import * as actions from "./actions.js";
 import { broker } from "./api.js";
 import { latestRate, sparkline } from "./charts.js";
 import { h } from "./dom.js";
-import { bytes, duration, number, rate } from "./format.js";
+import { bytes, duration, number, plural, rate } from "./format.js";
 import { loadStored, storedMessages } from "./messages.js";
 import { link } from "./route.js";
 import {
@@ -66,6 +66,16 @@ function retention(view, target, { retention: limits, failure }) {
   ], limits ? settingFacts(actions.retentionFields, set) : empty("The topic has no limits. It keeps each message until every channel has finished it."));
 }
 
+function deduplication(view, target, inForce, { deduplication: setting, failure }) {
+  if (failure) return notice("bad", failure.message);
+  return section("Idempotency keys", [
+    action(view, setting ? "Edit window" : "Set window", () => actions.editDeduplication(target, setting)),
+    setting && action(view, "Remove window", () => actions.removeDeduplication(target), "danger"),
+  ],
+  inForce && h("p.caption", {}, `The topic holds ${plural(inForce.keys, "key")}, and recognizes the retries of the last ${duration(inForce.window_ms)}.`),
+  setting ? settingFacts(actions.deduplicationFields, setting) : empty("The topic has no window. It remembers keys for no fixed time."));
+}
+
 export const topicPage = (name, { tab, partition, from }) => ({
   title: name,
   parameters: { topic: name },
@@ -75,7 +85,7 @@ export const topicPage = (name, { tab, partition, from }) => ({
     await sampleWithHistory(view, `topic ${name}`, topic, { topic: name });
     for (const c of topic.channels.slice(0, 200)) sample(view, `channel ${name} ${c.name}`, c);
     if (tab === "messages" && topic.pestle) return loadStored(topic, partition, from);
-    if (tab === "retention" && topic.pestle) return broker("GET", "/topic/retention", { topic: name, via: topic.via }).catch((failure) => ({ failure }));
+    if (["retention", "deduplication"].includes(tab) && topic.pestle) return broker("GET", `/topic/${tab}`, { topic: name, via: topic.via }).catch((failure) => ({ failure }));
     return null;
   },
   draw(view, data) {
@@ -85,7 +95,7 @@ export const topicPage = (name, { tab, partition, from }) => ({
     const overview = () => [
       trafficCharts(`topic ${name}`, "Published"),
       section("Channels", action(view, "Create channel", () => actions.createChannel(name)), channels(view, topic)),
-      topic.pestle && section("Partitions", null, partitions(view, topic)),
+      topic.pestle && section("Partitions", action(view, "Add partitions", () => actions.grow(routed, topic.channels.some((c) => c.policy?.ordered))), partitions(view, topic)),
       section("Nodes", null, hosts(view, topic)),
     ];
     return [
@@ -105,6 +115,7 @@ export const topicPage = (name, { tab, partition, from }) => ({
         [undefined, "Overview", overview],
         ["messages", "Stored messages", () => storedMessages(topic, data)],
         ["retention", "Retention", () => retention(view, routed, data)],
+        ["deduplication", "Deduplication", () => deduplication(view, routed, topic.deduplication, data)],
       ]) : overview(),
     ];
   },
