@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -49,16 +50,47 @@ func (r backupReport) print(out io.Writer, asJSON bool, headline string) error {
 		format.Counted(r.Messages, "message"), format.Counted(int64(len(r.Topics)), "topic"), format.Counted(int64(channels), "channel"),
 		format.Counted(r.Bytes, "byte"), r.ID, r.Started.Format(time.RFC3339), r.Node, r.Level)
 	if !r.LastWrite.IsZero() {
-		text += "it comes from a data directory that was last written at " + r.LastWrite.Format(time.RFC3339) + ", and lacks what only other nodes had\n"
+		text += "it comes from a data directory, and lacks what only other nodes had\n" + r.describeGroups()
 	}
 	if r.Unreadable > 0 {
 		text += fmt.Sprintf("warning: the node could not read %s, which will never be delivered\n", format.Counted(r.Unreadable, "message"))
 	}
 	if r.Start != "" {
-		text += "start the node with: " + r.Start + "\n"
+		text += r.describeAccess() + "start the node with: " + r.Start + "\n"
 	}
 	_, err := io.WriteString(out, text)
 	return err
+}
+
+// describeGroups says from when on each data group may lack messages.
+func (r backupReport) describeGroups() (text string) {
+	const mostNamed = 5
+	for _, g := range r.Groups {
+		lacks, topics := "everything that was published", strings.Join(g.Topics[:min(len(g.Topics), mostNamed)], ", ")
+		if !g.NewestEntry.IsZero() {
+			lacks = "what was published after " + g.NewestEntry.Format(time.RFC3339)
+		}
+		if more := len(g.Topics) - mostNamed; more > 0 {
+			topics += fmt.Sprintf(" and %d more, which --json lists", more)
+		}
+		text += fmt.Sprintf("  group %d may lack %s to %s\n", g.Group, lacks, topics)
+	}
+	return text
+}
+
+// describeAccess says what the operator must do to protect a restored cluster as the old one was.
+func (r backupReport) describeAccess() string {
+	var text strings.Builder
+	if len(r.AccessRules) > 0 {
+		text.WriteString("these access rules are valid again; repeat pestle token revoke for any that was revoked after the backup:\n")
+	}
+	for _, rule := range r.AccessRules {
+		fmt.Fprintf(&text, "  %s %q %s\n", rule.Kind, rule.Name, strings.Join(rule.Allow, " "))
+	}
+	if r.AccessControl {
+		text.WriteString("warning: the cluster had access control, and a node without --access-file admits everybody; the backup does not include that file\n")
+	}
+	return text.String()
 }
 
 // backupFlags holds the flags of `pestle broker backup`.

@@ -54,7 +54,7 @@ func TestRecoveryRepeatsNoFinishedWork(t *testing.T) {
 	wantCommand(t, cli.ExitHarness, "the journal is empty", "broker", "backup", file, "--data-path", restored)
 	wantCommand(t, cli.ExitUsage, "data-path", "broker", "backup", file, "--data-path", old, "--http", address)
 	wantCommand(t, cli.ExitPass, "4 messages, 1 topic, 3 channels", "broker", "backup", file, "--data-path", old)
-	wantCommand(t, cli.ExitPass, "lacks what only other nodes had", "broker", "restore", file, "--data-path", restored)
+	wantCommand(t, cli.ExitPass, "may lack what was published after", "broker", "restore", file, "--data-path", restored)
 	address, stop = serve(restored)
 	wantDepths(address)
 	stop()

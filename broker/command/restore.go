@@ -103,7 +103,7 @@ func (f *restoreFlags) run(cmd *cobra.Command, path string) error {
 		return err
 	}
 	defer file.Close()
-	report := backupReport{File: path, BackupSummary: b.Summary(), DataPath: f.data, Start: f.startCommand()}
+	report := f.report(path, b.Summary())
 	if f.level != 0 && f.level < report.Level {
 		return fmt.Errorf("--initial-feature-level is %d, but the backup needs feature level %d", f.level, report.Level)
 	}
@@ -116,6 +116,14 @@ func (f *restoreFlags) run(cmd *cobra.Command, path string) error {
 		return cli.Failure(fmt.Errorf("cannot restore %s into %s: %w; remove the cause and run the command again", backupName(path), f.data, err))
 	}
 	return report.print(cmd.OutOrStdout(), f.json, fmt.Sprintf("restored node %d in %s", f.node, f.data))
+}
+
+func (f *restoreFlags) report(path string, summary datadir.BackupSummary) backupReport {
+	r := backupReport{File: path, BackupSummary: summary, DataPath: f.data, Start: f.startCommand()}
+	if r.AccessControl {
+		r.Start += " --access-file ACCESS_FILE"
+	}
+	return r
 }
 
 // startCommand returns the command line that starts the restored node.

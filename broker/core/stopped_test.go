@@ -9,6 +9,7 @@ import (
 
 	"pestle/broker/internal/backup"
 	"pestle/broker/internal/policy"
+	"pestle/broker/state"
 	"pestle/broker/step"
 )
 
@@ -173,5 +174,31 @@ func TestStoppedNodeWithAnUnreadableBody(t *testing.T) {
 	}
 	if s := inspect(t, data).Summary(); s.Messages != 600 || s.Unreadable != 1 {
 		t.Errorf("got %+v", s)
+	}
+}
+
+func TestSurvivorsBackupNamesItsTimesAndAccessRules(t *testing.T) {
+	c := newWideCluster(t, 1)
+	c.must(1, publishing(0, "a"))
+	published := c.peekAll(1, "", 0)[0].LogTime
+	c.pass(5 * second)
+	rule := state.AccessRule{Certificate: true, Name: "shop", Grants: "publish:t"}
+	c.must(1, step.Request{Kind: step.ReqChangeAccess, Value: state.AccessChange{Rule: rule}.Encode()})
+	c.killAll()
+	node := c.stoppedNode(1)
+	cluster, err := NewStoppedCluster(node)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var file bytes.Buffer
+	if err := backup.Take(cluster.Ask, backup.Origin{LastWrite: node.LastWrite}, &file); err != nil {
+		t.Fatal(err)
+	}
+	contents, err := backup.Inspect(&file, func(int64, int64) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if s := contents.Summary(); len(s.Groups) != 1 || s.Groups[0].NewestEntry.UnixNano() != published || !s.AccessControl || len(s.AccessRules) != 1 {
+		t.Errorf("the summary is %+v", s)
 	}
 }

@@ -49,7 +49,7 @@ func (s *httpAPI) serveBackup(w http.ResponseWriter, r *http.Request) {
 	out := &backupStream{ResponseWriter: w, control: http.NewResponseController(w)}
 	w.Header().Set("Content-Type", "application/octet-stream")
 	w.Header().Set("Connection", "close") // the write deadline must not affect a later request
-	origin := backup.Origin{Release: s.cfg.Core.Release, Lossy: flag(r.URL.Query(), "allow_unreadable", false, false)}
+	origin := backup.Origin{Release: s.cfg.Core.Release, Protected: s.cfg.Access != nil, Lossy: flag(r.URL.Query(), "allow_unreadable", false, false)}
 	var refused error // the error of the internal request that made the backup fail
 	err := backup.Take(func(req step.Request) (step.Reply, error) {
 		var reply step.Reply

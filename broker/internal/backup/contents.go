@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"slices"
+	"strings"
 	"time"
 
 	"pestle/broker/codec"
@@ -17,6 +19,7 @@ type Contents struct {
 	origin Origin
 	shared state.Shared
 	walls  []int64 // for each data group, the wall time at which its checkpoint was taken
+	newest []int64 // for each data group, the timestamp of its newest entry, or 0
 	digest []byte
 	size   int64 // bytes of the backup
 	bodies int64 // bytes of the message bodies
@@ -130,6 +133,7 @@ func (c *inspection) readGroup(x record) error {
 		c.copied[p] = &copied{}
 		c.total += p.Lacks()
 	}
+	c.newest = append(c.newest, g.LogTime)
 	g.LogTime = max(g.LogTime, logTime)
 	c.shared.Groups, c.walls = append(c.shared.Groups, g), append(c.walls, wall)
 	return nil
@@ -208,6 +212,41 @@ type Summary struct {
 	Topics     []Topic   `json:"topics"`
 
 	LastWrite time.Time `json:"last_write,omitzero"` // set only for a backup of stopped nodes; see Origin
+	Groups    []Group   `json:"groups,omitempty"`    // set only then too
+
+	AccessControl bool         `json:"access_control,omitempty"` // the cluster is known to have had access control
+	AccessRules   []AccessRule `json:"access_rules,omitempty"`
+}
+
+// Group says how far a stopped node had followed a data group that has topics.
+type Group struct {
+	Group       uint32    `json:"group"`
+	NewestEntry time.Time `json:"newest_entry,omitzero"` // messages with later timestamps are missing; zero if all are
+	Topics      []string  `json:"topics"`
+}
+
+// AccessRule describes a token or certificate that a restore makes valid.
+type AccessRule struct {
+	Kind  string   `json:"kind"`
+	Name  string   `json:"name"`
+	Allow []string `json:"allow"`
+}
+
+func (c *Contents) groups() (list []Group) {
+	for i, g := range c.shared.Groups {
+		x := Group{Group: uint32(i + 1)}
+		if c.newest[i] != 0 {
+			x.NewestEntry = time.Unix(0, c.newest[i]).UTC()
+		}
+		for _, p := range g.Partitions {
+			x.Topics = append(x.Topics, p.Topic)
+		}
+		slices.Sort(x.Topics)
+		if x.Topics = slices.Compact(x.Topics); len(x.Topics) > 0 {
+			list = append(list, x)
+		}
+	}
+	return list
 }
 
 // Topic describes one topic of a backup.
@@ -232,7 +271,15 @@ func (c *Contents) Summary() Summary {
 		Level: c.level(), DataGroups: c.origin.Groups, Bytes: c.size, Unreadable: c.unreadable, Topics: []Topic{},
 	}
 	if c.origin.LastWrite != 0 {
-		s.LastWrite = time.Unix(0, c.origin.LastWrite).UTC()
+		s.LastWrite, s.Groups = time.Unix(0, c.origin.LastWrite).UTC(), c.groups()
+	}
+	s.AccessControl = c.origin.Protected || len(c.shared.Meta.Access.List) > 0
+	for _, r := range c.shared.Meta.Access.List {
+		kind := "token"
+		if r.Certificate {
+			kind = "certificate"
+		}
+		s.AccessRules = append(s.AccessRules, AccessRule{kind, r.Name, strings.Fields(r.Grants)})
 	}
 	for _, t := range c.shared.Meta.Topics {
 		topic := Topic{Name: t.Name, Channels: make([]Channel, len(t.Channels))}

@@ -45,6 +45,8 @@ type Origin struct {
 	// LastWrite is set if the backup comes from stopped nodes. It is the time of their last write,
 	// in ns since the Unix epoch.
 	LastWrite int64 `json:"last_write,omitempty"`
+	// Protected means that the node ran with access control. A stopped node cannot tell.
+	Protected bool `json:"access_control,omitempty"`
 }
 
 // Error describes why a backup cannot be used.
