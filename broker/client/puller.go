@@ -53,12 +53,13 @@ func pullerKey(topic, channel string) string { return topic + "/" + channel }
 
 // puller is the subscription that serves a channel's HTTP pulls.
 type puller struct {
-	core    *httpConsumers
-	key     string
-	own     delivery.Consumer
-	sub     relay.Subscription
-	arrived []step.PulledMessage // messages of the pull that is being served
-	idle    step.Deadline
+	core      *httpConsumers
+	key       string
+	own       delivery.Consumer
+	sub       relay.Subscription
+	arrived   []step.PulledMessage // messages of the pull that is being served
+	handedOut []handedOut
+	idle      step.Deadline
 }
 
 // httpPull is a step.ReqPull that has no response yet.
@@ -124,26 +125,13 @@ func (p *puller) serve(x *httpPull) {
 	x.Ended = func(messages int64) {
 		if messages > 0 {
 			x.messages, p.arrived = p.arrived, nil
+			p.noteHandedOut(x)
 		}
 		x.cutOff = messages == 0 && c.relay.CutOff(&p.sub)
 		c.ended = append(c.ended, x)
 	}
 	c.Deadlines.After(&p.idle, c.Now, pullerIdle, p)
 	c.relay.StartPull(c.Now, &p.sub, &x.Pull)
-}
-
-// cancelPull ends a pull whose client has left. Otherwise the next message would be leased to
-// nobody, and its timeout would count as a failure.
-func (c *httpConsumers) cancelPull(now step.Time, r *step.Request, fx *step.Effects) {
-	if x := c.pulls[r.Pull.Key]; x != nil {
-		x.cancelled = true
-		c.relay.EndPull(&x.Pull)
-		for _, m := range x.messages {
-			c.relay.Answer(now, &x.puller.sub, m.Lease.MessageID(), step.Answer{Action: step.Postpone})
-		}
-		x.messages = nil
-	}
-	fx.Reply(r.ID, "", "")
 }
 
 // flushPulls responds to the pulls and answers that have ended in this step.

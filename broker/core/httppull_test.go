@@ -159,3 +159,17 @@ func FuzzForwardedAnswers(f *testing.F) {
 		}
 	})
 }
+
+func TestCancellationAfterTheResponseReturnsOnlyItsMessages(t *testing.T) {
+	c := newWideCluster(t, 1)
+	c.must(1, publishing(0, "a", "b", "c"))
+	for i := range uint64(3) {
+		q := pullOf(1, 60*second)
+		q.Pull.Key, q.Pull.Caller = 1+i, 11+i
+		c.must(1, q)
+	}
+	for _, x := range []step.Pull{{Key: 1}, {Caller: 13}} {
+		c.must(1, step.Request{Kind: step.ReqCancelPull, Topic: "t", Channel: "ch", Pull: &x})
+	}
+	c.pull(1, 3, second, "a c")
+}

@@ -33,9 +33,13 @@ func (s *httpAPI) pull(r *http.Request) (any, error) {
 	if body, err := s.readBody(r, smallInput, "BODY_TOO_BIG"); err != nil || len(body) > 0 && string(body) != "{}" {
 		return nil, &httpError{http.StatusBadRequest, "INVALID_BODY", "this request takes no body; put max, wait and lease into the query"}
 	}
+	req.Pull.Caller = s.watchPuller(r.Context(), req.Topic, req.Channel)
 	reply, err := s.ask(r.Context(), req)
-	if r.Context().Err() != nil {
-		req.Kind = step.ReqCancelPull
+	if err == nil {
+		_, err = s.recheck(r.Context(), req.Topic, req.Channel)
+	}
+	if r.Context().Err() != nil || err != nil && len(reply.Pulled) > 0 {
+		req.Kind, reply.Pulled = step.ReqCancelPull, nil
 		_, _ = s.ask(context.WithoutCancel(r.Context()), req) // fails only if the broker has stopped
 	}
 	out := brokerapi.Pulled{Messages: make([]brokerapi.PulledMessage, len(reply.Pulled))}

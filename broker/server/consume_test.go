@@ -183,3 +183,19 @@ func FuzzQueueRequests(f *testing.F) {
 		}
 	})
 }
+
+func TestRevocationEndsPullsAndLeases(t *testing.T) {
+	g := startGuarded(t, nil)
+	g.want("root", "POST /access", ruleOf("app", "subscribe:t"), "200")
+	g.want("root", "POST /pub?topic=t", "held", "200")
+	const pull = "POST /channel/pull" + ofChannel + "&wait=20s&lease=15m"
+	g.want("app", pull, "", `"held"`)
+	waiting := make(chan string, 1)
+	go func() { waiting <- g.as("app", pull+"&max=6", "") }()
+	g.until("GET /stats?format=json", "", `"ready_count":7`)
+	g.want("root", "DELETE /access?name=app", "", "200")
+	if got := <-waiting; !strings.HasPrefix(got, "401") {
+		t.Errorf("the waiting pull got %s", got)
+	}
+	g.want("root", pull, "", `"held"`)
+}

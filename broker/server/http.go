@@ -49,6 +49,7 @@ type httpAPI struct {
 	registration *registration
 	catchUp      catchUp
 	caughtUp     atomic.Bool // see awaitCatchUp
+	pullers      pullerWatches
 	nsqadmin     nsqadminWatch
 	history      statsHistory
 	space        spaceGauge

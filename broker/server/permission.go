@@ -106,15 +106,22 @@ func (s *httpAPI) checkWanted(ctx context.Context, wanted []wantedTopic) error {
 // checkStillAllowed returns an error if the client of a long request for all topics, such as
 // a backup, has lost its permission since the request began.
 func (s *httpAPI) checkStillAllowed(ctx context.Context) error {
+	_, err := s.recheck(ctx, "", "")
+	return err
+}
+
+// recheck identifies the client of a request again, and returns an error unless it still has the
+// route's permission on a topic and channel. The identity is nil without access control.
+func (s *httpAPI) recheck(ctx context.Context, topic, channel string) (*access.Identity, error) {
 	c, protected := ctx.Value(callKey{}).(call)
 	if !protected {
-		return nil
+		return nil, nil
 	}
 	who, err := s.cfg.Access.Recheck(ctx, c.credentials)
 	if err != nil {
-		return credentialsError(err)
+		return nil, credentialsError(err)
 	}
-	return require(who, c.need.permission, "", "")
+	return who, require(who, c.need.permission, topic, channel)
 }
 
 // visibleStats returns the statistics without the topics and channels on which the client has

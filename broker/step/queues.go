@@ -6,7 +6,7 @@ import "pestle/broker/nsq"
 const (
 	ReqBatch      RequestKind = iota + 224 // Carry out each ReqPublish in Batch. The reply has Results.
 	ReqPull                                // Lease messages of Channel as Pull says. The reply has Pulled.
-	ReqCancelPull                          // End the ReqPull that has the same Pull.Key, because its client has left.
+	ReqCancelPull                          // End the ReqPull with the same Pull.Key, or without a key all of Pull.Caller, and take back their messages.
 	ReqAnswer                              // Apply Answers to messages of Channel. The reply has Results.
 )
 
@@ -16,6 +16,7 @@ const MaxItems = 1000
 // Pull holds the parameters of a ReqPull.
 type Pull struct {
 	Key         uint64 // Differs between the pulls that are pending at a node.
+	Caller      uint64 // Is the same for the pulls of a channel with the same credentials; 0 without access control.
 	Count       int64
 	Wait, Lease int64 // In ns.
 	From        Worker
