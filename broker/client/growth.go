@@ -75,9 +75,22 @@ func (x *growRequest) check(now step.Time, fx *step.Effects) {
 		x.committed(fx)
 	case ordered != "" && !r.Reorder:
 		fx.Reply(r.ID, codeOrderAtRisk, policy.OrderAtRisk(t.Name, ordered))
+	case c.Meta.Level < state.Level4 && c.outgrowsKeys(t, r.Partitions):
+		fx.Reply(r.ID, CodeLevelTooLow, c.levelAdvice(state.Level4, "keeping the topic's idempotency keys through this growth"))
 	default: // the barrier shows this node what is paused
 		c.proposeAll(now, []proposal.Proposal{barrier(t.Group)}, orReply(r, x.propose), fx)
 	}
+}
+
+// outgrowsKeys reports whether some partition holds more idempotency keys than its share would be
+// with the given partition count.
+func (c *node) outgrowsKeys(t *state.Topic, width int) bool {
+	for _, x := range t.Placements {
+		if p := c.PartitionAt(x); p != nil && p.OutgrowsShare(width) {
+			return true
+		}
+	}
+	return false
 }
 
 // orderedChannel returns the name of one of the topic's ordered channels, or "" if it has none.

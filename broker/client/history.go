@@ -53,6 +53,10 @@ func (c *admin) changeHistory(r *step.Request, fx *step.Effects) {
 		fx.Reply(r.ID, "", "")
 		return
 	}
+	if r.History.Create && channel != 0 {
+		c.createAt(r, nil, replyTo(r), fx)
+		return
+	}
 	var targets []state.Placement
 	var barriers []proposal.Proposal
 	seen := map[uint32]bool{}
@@ -84,7 +88,7 @@ func (c *admin) targetOf(r *step.Request, at step.Position, fx *step.Effects) (*
 	switch {
 	case refusal != nil:
 		fx.Reply(r.ID, refusal.Code, refusal.Text)
-	case r.Channel != "" && !exists:
+	case r.Channel != "" && !exists && !r.History.Create:
 		fx.Reply(r.ID, "CHANNEL_NOT_FOUND", fmt.Sprintf("topic %s has no channel %s", r.Topic, r.Channel))
 	default:
 		return t, info.ID, at

@@ -161,6 +161,9 @@ func (c *admin) ChannelLeft(x state.Change) {
 func (c *admin) Reopen() {
 	c.dropStrays()
 	for _, t := range c.Meta.Topics {
+		if c.isUnusedEphemeral(t) {
+			c.ops.CheckCreationLater(t.Name)
+		}
 		for _, x := range t.Placements {
 			c.Work.Add(1 + len(t.Channels))
 			if c.PartitionAt(x) == nil {
@@ -170,7 +173,7 @@ func (c *admin) Reopen() {
 			for _, info := range t.Channels {
 				if !c.isOpen(x, info.ID) {
 					c.ops.work(t.Name).opensOn(x).channels[info.ID] = true
-					c.consensus.Propose(channelOpenProposal(x, info))
+					c.consensus.Propose(c.channelOpenProposal(x, info))
 				}
 			}
 		}

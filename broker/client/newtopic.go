@@ -55,6 +55,7 @@ func (c *operations) NoteMetadata(now step.Time, kind uint8, topic string, fx *s
 	if deleted := c.Meta.Changed.Topic; kind == state.KindDelete && deleted != nil {
 		c.ReleaseTopic(now, deleted.Name, fx)
 	}
+	c.dropCreationCheck(topic)
 	if !c.holding || kind != state.KindTopicCreate {
 		return
 	}

@@ -131,7 +131,7 @@ func (c *operations) openChannelsUpTo(t *state.Topic, x state.Placement, last ui
 			break
 		}
 		if !c.isOpen(x, info.ID) && !pending.channels[info.ID] {
-			if ok = propose(channelOpenProposal(x, info)); !ok {
+			if ok = propose(c.channelOpenProposal(x, info)); !ok {
 				break
 			}
 			pending.channels[info.ID] = true
@@ -149,17 +149,16 @@ func partitionOpenProposal(t *state.Topic, x state.Placement) proposal.Proposal 
 	return proposal.Proposal{Group: x.Group, Kind: state.KindPartitionOpen, Payload: e.Encode()}
 }
 
-func channelOpenProposal(x state.Placement, info state.ChannelInfo) proposal.Proposal {
-	e := state.ChannelOpen{Partition: x.Partition, Channel: info.ID, Name: info.Name}
-	return proposal.Proposal{Group: x.Group, Kind: state.KindChannelOpen, Payload: e.Encode()}
+func (c *node) channelOpenProposal(x state.Placement, info state.ChannelInfo) proposal.Proposal {
+	return proposal.Proposal{Group: x.Group, Kind: state.KindChannelOpen, Payload: c.Meta.EncodeOpen(x.Partition, info)}
 }
 
 // Created makes the leader of the metadata group open a new topic, or its channel with the
 // given ID, on all partitions if there are several. The node that asked for the creation
 // does the same, but if it crashed halfway, the channel would miss the messages of some
-// partitions.
+// partitions. A channel with a start position must not open late either.
 func (c *operations) Created(topic string, channel uint32) {
-	if t := c.Meta.ByName[topic]; t != nil && t.Width() > 1 {
+	if t := c.Meta.ByName[topic]; t != nil && (t.Width() > 1 || c.Meta.HasStart(t, channel)) {
 		c.openMissing(t, channel)
 	}
 }

@@ -268,7 +268,7 @@ func (c *operations) mayPropose(op *operation, group uint32, size int, essential
 		c.deny(op, consensus.CodeReadOnly, why, fx)
 		return false
 	}
-	if c.consensus.Admits(group, size, essential) == storage.Full {
+	if c.consensus.Admits(group, size, essential) == storage.Full || !essential && c.consensus.FollowsWithFullDisk(group) {
 		c.refuse(op, proposal.Refusal{Cause: proposal.CauseDiskFull, Text: c.consensus.FullText()}, fx)
 		return false
 	}
@@ -312,9 +312,9 @@ func (c *operations) createChannel(op *operation, t *state.Topic, fx *step.Effec
 	return false
 }
 
-func (c *node) channelCreateProposal(topic, name string) proposal.Proposal {
+func (c *node) channelCreateProposal(topic, name string, starts ...state.Start) proposal.Proposal {
 	e := state.ChannelCreate{Topic: topic, Name: name, Node: c.Config.Node, Life: c.Config.Salt}
-	return proposal.Proposal{Kind: state.KindChannelCreate, Payload: e.Encode()}
+	return proposal.Proposal{Kind: state.KindChannelCreate, Payload: state.ChannelCreateAt{ChannelCreate: e, Starts: starts}.Encode()}
 }
 
 // refuse fails an operation because an entry that it needs was refused.

@@ -18,7 +18,9 @@ type operations struct {
 	ending   map[uint32]map[uint32][]*operation // delete requests that are applied to the metadata but not yet to the partition, by partition and channel
 	settling map[string]*settlingCheck          // by topic name
 	newTopics
-	spare spareOperations
+	catchUp   metadataCatchUp
+	creations map[string]*creationCheck // by topic name
+	spare     spareOperations
 
 	arrivals   uint64 // number of operations that have had to wait for a topic
 	unanswered *int64 // Clients.Unanswered

@@ -27,6 +27,9 @@ func (c *operations) advancePublish(op *operation, t *state.Topic, fx *step.Effe
 	if c.isHeld(t.Name) {
 		return false
 	}
+	if c.mayMisroute(op, t) {
+		return c.awaitMetadata(op, fx)
+	}
 	if t.Settling() {
 		c.awaitSettling(t)
 		return false

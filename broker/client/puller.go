@@ -66,7 +66,6 @@ type puller struct {
 type httpPull struct {
 	relay.Pull
 	request   *step.Request
-	puller    *puller // nil while the request waits for its channel
 	messages  []step.PulledMessage
 	cancelled bool
 	cutOff    bool // it has ended without messages on a node that lacks a majority
@@ -121,7 +120,6 @@ func (c *httpConsumers) attachPull(x *httpPull, op *operation, t *state.Topic, c
 
 func (p *puller) serve(x *httpPull) {
 	c := p.core
-	x.puller = p
 	x.Ended = func(messages int64) {
 		if messages > 0 {
 			x.messages, p.arrived = p.arrived, nil

@@ -73,6 +73,8 @@ func (c *Clients) Leftover() string {
 		return fmt.Sprintf("%d messages count as shared by connections", len(c.bodies))
 	case len(c.settling) > 0:
 		return fmt.Sprintf("%d topics count as growing", len(c.settling))
+	case len(c.creations)+len(c.catchUp.topics) > 0:
+		return fmt.Sprintf("%d topics wait for the check of their creation, and %d for current metadata", len(c.creations), len(c.catchUp.topics))
 	case len(c.backups) > 0:
 		return fmt.Sprintf("%d backups count as running", len(c.backups))
 	case c.Unanswered != 0:

@@ -16,7 +16,7 @@ type seek struct {
 	c       *admin
 	request *step.Request
 	at      step.Position
-	channel uint32            // 0 in the preview for a channel that does not exist yet
+	channel uint32            // 0 for a channel that does not exist yet
 	targets []state.Placement // the partitions that are not repositioned yet
 	offsets []uint64          // the new positions in the first partitions of targets
 	result  step.SeekCounts
@@ -78,6 +78,10 @@ func (s *seek) search(x state.Placement, fx *step.Effects) {
 
 // propose proposes the entries, or for a preview responds with what they would do.
 func (s *seek) propose(fx *step.Effects) {
+	if s.request.History.Create && s.channel == 0 {
+		s.create(fx)
+		return
+	}
 	var entries []proposal.Proposal
 	for i, x := range s.targets {
 		p := s.c.PartitionAt(x)
@@ -90,7 +94,9 @@ func (s *seek) propose(fx *step.Effects) {
 			ch = p.NextChannel()
 		}
 		e := state.Seek{Partition: x.Partition, Channel: s.channel, Epoch: ch.Epoch, Offset: s.offsets[i], Level: s.c.consensus.LevelFor(x.Group)}
-		e.Backwards = e.Level >= state.Level3 && s.goesBack(p, ch, e.Offset)
+		if e.Backwards = e.Level >= state.Level3 && s.goesBack(p, ch, e.Offset); e.Backwards {
+			e = p.SpareDelayed(ch, e)
+		}
 		if s.request.Kind == step.ReqPreviewSeek {
 			s.count(p.PreviewSeek(ch, e))
 			continue
@@ -142,7 +148,7 @@ func (s *seek) applied(group uint32, done state.Applied) {
 func (s *seek) finish(code, text string, fx *step.Effects) {
 	switch {
 	case code != "":
-		fx.Reply(s.request.ID, code, text)
+		s.fail(code, text, fx)
 	case len(s.targets) > 0:
 		s.advance(fx)
 	default:

@@ -252,7 +252,10 @@ func (c *admin) copySetting(e state.Setting, to state.Placement) {
 	c.Work++
 	s, g := c.consensus.Replica(to.Group), c.Group(to.Group)
 	e.Partition = to.Partition
-	if s.Leads && e.Name != state.SettingOwners && g.HasOwner(e) && g.Settings.Find(e.Partition, e.Channel, e.Name).Revision < e.Revision {
+	if s.Leads && e.IsCopied() && g.HasOwner(e) && g.Settings.Find(e.Partition, e.Channel, e.Name).Revision < e.Revision {
+		if e.Name == state.DeduplicationSetting { // keys that have expired must not come back under the new value
+			c.delivery.ExpireKeys(to.Group, c.PartitionAt(to))
+		}
 		c.consensus.Propose(proposal.Proposal{Group: to.Group, Kind: state.KindSetting, Payload: e.Encode(), Essential: true, InTerm: s.Serving})
 	}
 }

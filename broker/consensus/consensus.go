@@ -25,6 +25,10 @@ type Consensus struct {
 
 	survey survey
 
+	// Absences counts the times that this node may have missed changes of the metadata, because it was
+	// down, paused or cut off.
+	Absences uint64
+
 	ticker       step.Deadline
 	applyLater   step.Deadline // Set while a group's Raft output waits for the next step.
 	resumedAt    int64         // Monotonic time at which the node last resumed after a long pause. Messages received just after it may be stale.

@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"cmp"
 	"slices"
 
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -56,7 +57,7 @@ func (c *Consensus) updateLeader(now step.Time, s *Replica, fx *step.Effects) {
 		s.Leads = true
 		fx.Point(step.PointLeadGained)
 		fx.LogLead(s.ID, open)
-		s.settled, s.past, s.recent = 0, 0, 0
+		s.settled, s.past, s.recent, s.offeredTo = 0, 0, 0, 0
 		if s.ID != 0 {
 			s.Clock.Lead(now, c.Group(s.ID).LogTime, open)
 		}
@@ -72,6 +73,7 @@ func (t tickTimer) Expire(now step.Time, fx *step.Effects) {
 	c := t.c
 	if now.Mono > c.ticker.At+replica.ElectionTicks*c.Config.Tick {
 		c.resumedAt = now.Mono
+		c.Absences++
 	}
 	if late := now.Mono - c.ticker.At; late > c.Config.Tick {
 		c.writer.Discount(late)
@@ -132,6 +134,9 @@ func (c *Consensus) tickLeader(s *Replica, fx *step.Effects) {
 	peers := s.Group.Peers()
 	if c.Ticks%memberTicks == 0 {
 		c.reconcile(s, peers, fx)
+	}
+	if s.ID != 0 && c.Ticks%lagTicks == 0 {
+		c.relieveFullFollowers(s, peers, fx)
 	}
 	c.handOver(s, peers, fx)
 }
@@ -195,7 +200,8 @@ func (c *Consensus) reconcile(s *Replica, peers []replica.Peer, fx *step.Effects
 func (c *Consensus) handOver(s *Replica, peers []replica.Peer, fx *step.Effects) {
 	want, leaving := c.preferred(s), c.leaving(c.Config.Node) || c.peers.IsFull(c.Config.Node) && 2*c.peers.Others(s.Log.Conf.Voters, c.peers.Full) > len(s.Log.Conf.Voters)
 	if leaving {
-		if to := c.successor(s, peers); to != 0 && !s.Group.Status().Moving {
+		if to := c.nextOffer(s, peers); to != 0 && !s.Group.Status().Moving {
+			s.offeredTo = to
 			if hangs := c.Hangs(); hangs > 0 {
 				fx.Warn("disk is unresponsive; transferring leadership", step.Int("group", s.ID), step.Int("waited_ms", hangs/step.Millisecond), step.Int("peer", to))
 			}
@@ -272,9 +278,19 @@ func (c *Consensus) aboutToLead(s *Replica) bool {
 	return (st.Elects || st.Leader) && 2*c.peers.Others(voters, nil) > len(voters)
 }
 
-// successorOf returns the eligible voter with the most complete log, or 0 if there is none.
-func (c *Consensus) successorOf(s *Replica) uint64 { return c.successor(s, s.Group.Peers()) }
+// nextOffer returns the node to which a leader that should not lead transfers next, or 0. It avoids
+// the one that has not taken the last offer, which may be stopping too. A node that stops settles
+// for a drained voter, because the election would choose one anyway.
+func (c *Consensus) nextOffer(s *Replica, peers []replica.Peer) uint64 {
+	choose := c.successor
+	if c.Stopping != step.Serving {
+		choose = c.heir
+	}
+	others := slices.DeleteFunc(slices.Clone(peers), func(p replica.Peer) bool { return p.Node == s.offeredTo })
+	return cmp.Or(choose(s, others), choose(s, peers))
+}
 
+// successor returns the eligible voter with the most complete log, or 0 if there is none.
 func (c *Consensus) successor(s *Replica, peers []replica.Peer) (best uint64) {
 	match := uint64(0)
 	for _, p := range peers {

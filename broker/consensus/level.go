@@ -33,14 +33,19 @@ func (c *Consensus) raiseLevel() {
 	if level <= c.Meta.Level || !s.Leads || c.Stopping != step.Serving {
 		return
 	}
-	busy := len(s.Proposed.All) > 0 || s.Group.Pending() || s.Log.Last() > s.Applied ||
-		slices.ContainsFunc(c.queue, func(x unplaced) bool { return x.replica == s })
+	busy := c.InProgress(s)
 	for level > c.Meta.Level && !c.peers.AllPrepared(c.Recipients(), level) {
 		level-- // A node of an older release prepares for the highest level that it supports.
 	}
 	if !busy && level > c.Meta.Level {
 		c.Propose(proposal.Proposal{Kind: state.KindLevel, Payload: state.LevelRaise{Level: level}.Encode(), Essential: true, InTerm: s.Serving})
 	}
+}
+
+// InProgress reports whether a group that this node leads may have entries that are not applied yet.
+func (c *Consensus) InProgress(s *Replica) bool {
+	return len(s.Proposed.All) > 0 || s.Group.Pending() || s.Log.Last() > s.Applied ||
+		slices.ContainsFunc(c.queue, func(x unplaced) bool { return x.replica == s })
 }
 
 // LevelFor returns the feature level whose formats new entries of a data group should use.

@@ -32,6 +32,9 @@ func (c *Consensus) updateQuorum(_ step.Time, s *Replica, fx *step.Effects) {
 	level := step.Info
 	switch s.Quorum.State {
 	case step.ReadOnly:
+		if s.ID == 0 {
+			c.Absences++
+		}
 		level = step.Error
 		fx.Point(step.PointReadOnly)
 	case step.Degraded:

@@ -153,6 +153,9 @@ func (s *Replica) lastStampedTerm() uint64 {
 // for its peers to record its identity.
 func (c *Consensus) Start(now step.Time, fx *step.Effects) {
 	c.peers.NameSingleNode()
+	if c.peers.Exist() {
+		c.Absences++
+	}
 	for _, s := range c.Replicas {
 		if s.Clock == (replica.Clock{}) {
 			s.Clock = replica.Clock{Log: c.writer.LogTime(now), Mono: now.Mono}

@@ -46,12 +46,14 @@ type Replica struct {
 	probe           proposal.Probe
 	appendArrivedAt int64 // Monotonic time at which the oldest unacknowledged entries arrived; 0 if there are none.
 
+	relief         relief
 	declinedCommit uint64 // The leader's commit index when this node last declined entries for lack of disk space.
 	declinedSince  uint64 // Tick at which declinedCommit last changed.
 
 	placed         uint64 // Journal batch that holds this group's last record.
 	recordedCommit uint64 // Commit index last recorded in the journal.
 	appliedNow     int    // Entries applied in the current step.
+	offeredTo      uint64 // The node to which this leader last tried to transfer its leadership in order to leave; 0 if none.
 	settled        int    // Consecutive ticks for which the preferred leader has been ready to take over.
 	past           uint64 // The applied index as sampled one to two seconds ago. A follower below it is lagging.
 	recent         uint64 // The latest sample of the applied index, taken every lagTicks.
@@ -504,10 +506,10 @@ func (c *Consensus) cannotApply(o Outcome, err error, fx *step.Effects) {
 }
 
 // Idle reports whether the node can stop cleanly: it has no pending proposals or syncs, it
-// leads no group that another node could take over, and it is not about to become a leader.
+// leads no group that has another voter, and it is not about to become a leader.
 func (c *Consensus) Idle() bool {
 	for _, s := range c.Replicas {
-		if s.Leads && c.peers.Exist() && c.successorOf(s) != 0 {
+		if s.Leads && len(s.Log.Conf.Voters) > 1 { // A voter that is silent or behind now may be ready in a moment.
 			return false
 		}
 		if !s.Leads && c.aboutToLead(s) {

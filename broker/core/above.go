@@ -86,6 +86,7 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 		c.clients.WorkOn(now, o.Topic, c.Meta.Changed.Channel, c.Meta.Changed.Name, fx)
 		if s.Leads && (o.Kind == state.KindTopicCreate || o.Kind == state.KindChannelCreate) {
 			c.clients.Created(o.Topic, c.Meta.Changed.Channel)
+			c.clients.CheckCreationLater(o.Topic)
 		}
 		return
 	}

@@ -94,3 +94,61 @@ func TestBusyTopicDisplacesNoKeys(t *testing.T) {
 		}
 	}
 }
+
+func TestExpiredKeysGoAndStayGone(t *testing.T) {
+	for _, level := range []uint8{state.Level3, state.MaxLevel} {
+		c := newCluster(t, 3, step.Config{InitialLevel: level})
+		c.createChannel("t", "ch")
+		c.must(1, deduplicate("t", `{"window": "2s"}`))
+		c.store(1, idempotent(1), "a")
+		if c.pass(5 * second); c.keyStats(2).Count != 0 {
+			t.Errorf("level %d: an idle topic holds an expired key", level)
+		}
+		c.store(1, idempotent(2), "b")
+		c.pass(2*second + 100*step.Millisecond)
+		c.must(1, deduplicate("t", `{"window": "1h"}`))
+		c.store(1, idempotent(2), "c")
+		c.wantConsumed("a", "b", "c")
+		c.wantConsistent()
+	}
+}
+
+func TestSmallerShareOfKeysAppliesAfterOneWindow(t *testing.T) {
+	c, window := newWideCluster(t, 1), deduplicate("t", `{"window": "10s", "max_keys": 16}`)
+	duplicates := func(from, to int) (n int) {
+		for i := from; i < to; i++ {
+			q := publishing(0, "m")
+			if q.Extension, q.Partition = idempotent(i), new(0); c.call(1, q).Stored.Duplicate {
+				n++
+			}
+		}
+		return n
+	}
+	c.must(1, window)
+	duplicates(0, 12)
+	c.must(1, growTo(8))
+	c.must(1, window)
+	duplicates(12, 14)
+	c = c.restored(c.backup(1, nil))
+	if n := duplicates(0, 14); n != 14 {
+		t.Errorf("%d of 14 keys are remembered", n)
+	}
+	c.pass(10 * second)
+	if duplicates(20, 30); c.keyStats(1).Count != 2 {
+		t.Errorf("a window later, the partition holds %d keys", c.keyStats(1).Count)
+	}
+}
+
+func TestGrowthBeyondTheMostKeysKeepsThemOrIsRefused(t *testing.T) {
+	for level, code := range map[uint8]string{state.Level3: "FEATURE_LEVEL_TOO_LOW", state.Level4: ""} {
+		c := newCluster(t, 1, step.Config{InitialLevel: level, FileSize: 4 << 20})
+		c.createChannel("t", "ch")
+		c.must(1, deduplicate("t", `{"window": "1h", "max_keys": 1000000}`))
+		for i := range 1000 {
+			c.store(1, idempotent(i), "m")
+		}
+		if c.wantCodeAt(1, growTo(1024), code); !c.store(1, idempotent(0), "m").Duplicate {
+			t.Errorf("level %d: the oldest key is forgotten", level)
+		}
+	}
+}

@@ -51,8 +51,9 @@ func (c *Core) hungDisk() string {
 }
 
 // Unready returns why new clients should go to another node, or "" if there is no reason. A full
-// disk is none, because only consumers can free it. Whether the node has caught up since its start
-// is for the caller to establish; see Standing.
+// disk is one only if a majority has room, because consumers must reach some node to free it. Whether
+// the node has caught up since its start is for
+// the caller to establish; see Standing.
 func (c *Core) Unready() string {
 	if why := c.excluded(); why != "" {
 		return why
@@ -65,10 +66,24 @@ func (c *Core) Unready() string {
 			return fmt.Sprintf("this node cannot reach a majority of group %d", s.ID)
 		}
 	}
-	if c.writer.Why != "" {
-		return ""
+	switch {
+	case c.writer.Why == "":
+		return c.hungDisk()
+	case c.majorityHasRoom(c.consensus.Replicas[0]):
+		return "the disk is full, so this node refuses publishes that the other nodes accept"
 	}
-	return c.hungDisk()
+	return ""
+}
+
+// majorityHasRoom reports whether most voters of a group are reachable and have disk space.
+func (c *Core) majorityHasRoom(s *consensus.Replica) bool {
+	withRoom := 0
+	for _, id := range s.Log.Conf.Voters {
+		if !c.peers.IsFull(id) && c.peers.Reachable(id) {
+			withRoom++
+		}
+	}
+	return 2*withRoom > len(s.Log.Conf.Voters)
 }
 
 func (c *Core) anyDiskFull() bool { return c.writer.Why != "" || len(c.peers.Full) > 0 }
@@ -102,13 +117,7 @@ func (c *Core) refusals() step.Refusals {
 	return step.Refusals{
 		NoMajority: slices.ContainsFunc(c.consensus.Replicas, func(s *consensus.Replica) bool { return s.Quorum.State == step.ReadOnly }),
 		DiskFull: slices.ContainsFunc(c.consensus.Replicas[1:], func(s *consensus.Replica) bool {
-			voters, withRoom := s.Log.Conf.Voters, 0
-			for _, id := range voters {
-				if !c.peers.IsFull(id) && c.peers.Reachable(id) {
-					withRoom++
-				}
-			}
-			return c.peers.IsFull(s.Lead) || 2*withRoom <= len(voters) && slices.ContainsFunc(voters, c.peers.IsFull)
+			return c.peers.IsFull(s.Lead) || c.consensus.FollowsWithFullDisk(s.ID) || !c.majorityHasRoom(s) && slices.ContainsFunc(s.Log.Conf.Voters, c.peers.IsFull)
 		}),
 	}
 }

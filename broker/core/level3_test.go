@@ -63,13 +63,16 @@ func TestDiskFullReachesTheClientThroughAFollower(t *testing.T) {
 			c.until("the disks are full", func() bool { return c.ask(c.leader(1), q).Code != "" })
 			c.pass(3 * second)
 			for group, topic := range []string{"new", "t"} { // The metadata group refuses to create the new topic.
-				q.Topic = topic
+				want := test.want
+				if q.Topic = topic; group != 0 {
+					want = "DISK_FULL" // A full follower does not ask the leader of a data group.
+				}
 				for node := uint64(1); node <= 3; node++ {
 					if node == c.leader(uint32(group)) {
 						continue
 					}
-					if reply := c.ask(node, q); reply.Code != test.want || !strings.Contains(reply.Text, "full") {
-						t.Errorf("topic %s at node %d: %s %s; want %s", topic, node, reply.Code, reply.Text, test.want)
+					if reply := c.ask(node, q); reply.Code != want || !strings.Contains(reply.Text, "full") {
+						t.Errorf("topic %s at node %d: %s %s; want %s", topic, node, reply.Code, reply.Text, want)
 					}
 				}
 			}
@@ -100,7 +103,7 @@ func TestUpgradeFromLevel2KeepsPolicies(t *testing.T) {
 	c.pass(3 * second)
 	c.must(1, step.Request{Kind: step.ReqUpgrade})
 	check(7, false)
-	c.wantLevel(3)
+	c.wantLevel(state.MaxLevel)
 	c.must(2, setPolicy("t", "ch", `{"max_attempts": 8}`))
 	c.restartAs(2, 0)
 	check(8, true)

@@ -57,3 +57,18 @@ func TestSeekAtLevel2SkipsAndSaysSo(t *testing.T) {
 	c.wantConsumed("a")
 	c.wantSeek(seekTo(step.AtOffset, 1), step.SeekCounts{Skipped: 1, Replayed: 1})
 }
+
+func TestSeekBackwardsKeepsTheDelayedMessagesOfAReplay(t *testing.T) {
+	for level, want := range map[uint8][]string{3: {"b", "c", "delayed"}, 4: {"c", "delayed"}} {
+		c := retaining(t, 3, step.Config{InitialLevel: level}, `{"max_age": "1h"}`)
+		c.must(1, publishing(0, "a"))
+		c.must(1, publishing(5000, "delayed"))
+		c.must(1, publishing(0, "b", "c"))
+		c.must(1, seekTo(step.AtLatest, 0))
+		c.wantSeek(seekTo(step.AtEarliest, 0), step.SeekCounts{Replayed: 4})
+		c.wantSeek(seekTo(step.AtOffset, 3), step.SeekCounts{Skipped: int64(4 - len(want))})
+		c.pass(6 * second)
+		c.wantConsumed(want...)
+		c.wantConsistent()
+	}
+}

@@ -266,7 +266,7 @@ func (c *Delivery) provideTarget(ch *Channel) {
 		if c.Work++; p != nil && p.Channel(info.ID) != nil {
 			continue
 		}
-		propose(state.KindChannelOpen, state.ChannelOpen{Partition: at.Partition, Channel: info.ID, Name: info.Name}.Encode())
+		propose(state.KindChannelOpen, c.Meta.EncodeOpen(at.Partition, info))
 		if first != nil && first.Channel(info.ID) != nil && first.Channel(info.ID).Paused {
 			propose(state.KindControl, state.Control{Verb: state.ControlPause, Partition: at.Partition, Channel: info.ID}.Encode())
 		}

@@ -21,21 +21,32 @@ type sweeper struct {
 	proposed         uint64 // proposal ID of the uncommitted Trim, or 0
 	more             bool   // the last scan stopped early, so the next one must follow at once
 	loading          bool   // an index page is being read
+	keysSwept        int64  // log time of the last proposal to expire keys
 
-	// oldest remembers the messages at which the two scans last stopped, so that an idle
+	// oldest remembers the messages at which the three scans last stopped, so that an idle
 	// partition needs no disk read.
-	oldest [2]index.Message
-	// excess is the number of bytes by which the history exceeded MaxBytes when the
-	// partition was last measured. It is measured again when its offsets or limit change.
+	oldest [3]index.Message
+	// sizes holds the last measurements of the history, without and with its spared messages.
+	sizes  [2]historySize
+	spared sparedScan
+}
+
+// historySize is the number of bytes by which a partition's messages from some offset on exceeded
+// MaxBytes. It is measured again when the offsets or the limit change.
+type historySize struct {
 	excess   int64
 	measured [3]uint64
+}
+
+func hasLimits(p *state.Partition) bool {
+	return p.Retention != (state.Retention{}) || p.KeyLifetime() != 0
 }
 
 // EnforceLimits makes the leader check the partition's retention limits soon, and from then
 // on regularly. It does nothing on other nodes and for a partition without limits.
 func (c *Delivery) EnforceLimits(now step.Time, group uint32, p *state.Partition) {
 	r := c.consensus.Replica(group)
-	if p == nil || !r.Leads || p.Retention == (state.Retention{}) {
+	if p == nil || !r.Leads || !hasLimits(p) {
 		return
 	}
 	s := c.sweepers[p.ID]
@@ -67,7 +78,7 @@ func (c *Delivery) Trimmed(now step.Time, p *state.Partition, ticket uint64) {
 func (s *sweeper) Expire(now step.Time, fx *step.Effects) {
 	c := s.c
 	r, p := c.consensus.Replica(s.group), c.Group(s.group).Partition(s.partition)
-	if p == nil || !r.Leads || r.Serving != s.term || p.Retention == (state.Retention{}) || c.Stopping != step.Serving {
+	if p == nil || !r.Leads || r.Serving != s.term || !hasLimits(p) || c.Stopping != step.Serving {
 		delete(c.sweepers, s.partition)
 		return
 	}
@@ -77,7 +88,8 @@ func (s *sweeper) Expire(now step.Time, fx *step.Effects) {
 			complete = c.expireWaiting(now, c.Channel(p.ID, shared.ID), fx) && complete
 		}
 	}
-	if s.proposed == 0 && !s.loading {
+	s.sweepKeys(p, r.Clock.At(now))
+	if s.proposed == 0 && !s.loading && p.Retention != (state.Retention{}) {
 		s.trim(p, r.Clock.At(now), fx)
 	}
 	wait := int64(sweepInterval)
@@ -94,14 +106,21 @@ func (s *sweeper) trim(p *state.Partition, now int64, fx *step.Effects) {
 	e := state.Trim{Partition: p.ID, Retention: limits, RetainFrom: p.RetainFrom, TrimmedAt: p.TrimmedAt, KeepFrom: p.KeepFrom}
 	s.more = false
 	if limits.Retains() {
-		excess := s.excessOf(p)
+		e.Released = state.ListOf(s.overdue(p, now, fx))
+		var spared state.Offsets
+		excess, spares := s.excessOf(p, p.RetainFrom, &s.sizes[0]), s.c.consensus.LevelFor(s.group) >= state.Level4
 		e.RetainFrom = s.scan(p, p.RetainFrom, &s.oldest[0], fx, func(m index.Message) bool {
 			if excess <= 0 && (limits.MaxAge == 0 || now-m.LogTime < limits.MaxAge) {
 				return false
 			}
+			if spares && excess <= 0 && m.Due != 0 && now-m.Due < limits.MaxAge {
+				spared.Add(state.Span{Lo: m.Offset, Hi: m.Offset + 1})
+				s.spared.note(m.Due)
+			}
 			excess, e.TrimmedAt = excess-int64(m.Size), m.LogTime
 			return true
 		})
+		e.Spared = state.ListOf(spared.Spans())
 	}
 	if len(p.Channels) == 0 {
 		waiting := p.Length()
@@ -111,23 +130,23 @@ func (s *sweeper) trim(p *state.Partition, now int64, fx *step.Effects) {
 			return exceeded
 		})
 	}
-	if e.RetainFrom > p.RetainFrom || e.KeepFrom > p.KeepFrom {
+	if e.RetainFrom > p.RetainFrom || e.KeepFrom > p.KeepFrom || !e.Released.IsEmpty() {
 		s.proposed = s.c.consensus.Propose(proposal.Proposal{Group: s.group, Kind: state.KindTrim, Payload: e.Encode(), Essential: true, InTerm: s.term}).Ticket
 	}
 }
 
-// excessOf returns by how many bytes the partition's history exceeds its size limit.
-func (s *sweeper) excessOf(p *state.Partition) int64 {
+// excessOf returns by how many bytes the partition's messages from an offset on exceed its size limit.
+func (s *sweeper) excessOf(p *state.Partition, from uint64, last *historySize) int64 {
 	limit := p.Retention.MaxBytes
 	if limit == 0 {
 		return 0
 	}
-	if now := [...]uint64{p.RetainFrom, p.Next, uint64(limit)}; now != s.measured {
-		size, visited := p.Messages.BytesFrom(p.RetainFrom)
+	if now := [...]uint64{from, p.Next, uint64(limit)}; now != last.measured {
+		size, visited := p.Messages.BytesFrom(from)
 		s.c.Work.Add(visited)
-		s.excess, s.measured = size-limit, now
+		last.excess, last.measured = size-limit, now
 	}
-	return s.excess
+	return last.excess
 }
 
 // scan passes over the stored messages from an offset on for as long as discard returns

@@ -100,7 +100,7 @@ func (p *Proposal) AddRouted(w Waiter, bodies [][]byte, x *nsq.Extension, channe
 			run.Sequence = state.KeySequence(x.IdempotencyKey)
 		}
 		if p.Data = run.Append(p.Data); width != 0 {
-			p.Data[head] = state.Version3
+			p.Data[head] = max(p.Data[head], state.Version3)
 		}
 	}
 	for _, body := range bodies {

@@ -141,16 +141,14 @@ func (s *httpAPI) createChannel(r *http.Request) (any, error) {
 	if seek.History.Position, err = positionParam(values, "start"); err != nil {
 		return nil, err
 	}
-	if exists, err := s.checkStart(r.Context(), seek); exists || err != nil {
+	exists, err := s.checkStart(r.Context(), seek)
+	if err != nil {
 		return nil, err
 	}
-	if _, err = s.ask(r.Context(), create); err != nil {
-		return nil, err
-	}
-	var failed *httpError
+	seek.History.Create = true // also if it exists, because an earlier request may not have opened it everywhere
 	reply, err := s.ask(r.Context(), seek)
-	if errors.As(err, &failed) {
-		failed.Detail = "the channel was created, but may not be at the requested position; use /channel/seek. The reason: " + failed.Detail
+	if exists {
+		return nil, err
 	}
 	return brokerapi.Seek(reply.Sought), err
 }

@@ -61,7 +61,7 @@ func (p *Partition) hasWindow() bool { return p.deduplication.Window != 0 }
 // setDeduplication changes the limits of a partition's keys, and enforces them.
 func (p *Partition) setDeduplication(x Deduplication) {
 	if p.deduplication = x; p.hasWindow() {
-		p.keys.keepNewest(x.share())
+		p.keys.keepNewest(p.keyLimit())
 	}
 }
 
@@ -119,7 +119,7 @@ func (g *Group) limitTopics() {
 // its oldest key.
 func (p *Partition) KeyWindow(now int64) (keys int, window int64) {
 	switch keys = p.keys.count; {
-	case p.hasWindow() && keys < p.deduplication.share():
+	case p.hasWindow() && keys < p.keyLimit():
 		return keys, p.deduplication.Window
 	case p.hasWindow():
 		return keys, min(p.deduplication.Window, max(0, now-p.keys.oldest()))

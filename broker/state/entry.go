@@ -90,12 +90,6 @@ func (e ChannelCreate) Encode() []byte {
 	return codec.AppendUint(codec.AppendUint(dst, e.Node), e.Life)
 }
 
-func decodeChannelCreate(in []byte) (ChannelCreate, error) {
-	d := NewDecoder(in)
-	e := ChannelCreate{Topic: d.Word(), Name: d.Word(), Node: d.Uint(), Life: d.Uint()}
-	return e, d.End()
-}
-
 // ChannelLeave is the entry that records that a node no longer has clients on an ephemeral
 // channel. The channel is deleted if no other node has any. Join is the number that the
 // node got when it registered its clients; the entry has no effect if that registration is
@@ -149,12 +143,6 @@ type ChannelOpen struct {
 func (e ChannelOpen) Encode() []byte {
 	dst := codec.AppendUint(codec.AppendUint([]byte{Version}, uint64(e.Partition)), uint64(e.Channel))
 	return codec.AppendWord(dst, e.Name)
-}
-
-func decodeChannelOpen(in []byte) (ChannelOpen, error) {
-	d := NewDecoder(in)
-	e := ChannelOpen{Partition: d.Uint32(), Channel: d.Uint32(), Name: d.Word()}
-	return e, d.End()
 }
 
 // ChannelClose is the entry that removes a channel from a partition and discards the
@@ -281,10 +269,11 @@ const (
 	RecordPages      = 38 // pages of the on-disk message index, with the exact position of each message
 )
 
-// Stamp sets the timestamp of an encoded entry that stores messages, or of a seek at feature
-// level 3, to the time at which the leader accepted it. Other kinds of entries are left unchanged.
+// Stamp sets the timestamp of an encoded entry that stores messages, or that positions a channel
+// from feature level 3 on, to the time at which the leader accepted it. Other kinds of
+// entries are left unchanged.
 func Stamp(kind uint8, payload []byte, log int64) {
-	if (StoresMessages(kind) || kind == KindSeek && LevelOf(payload) >= Level3) && len(payload) >= publishBody {
+	if (StoresMessages(kind) || (kind == KindSeek || kind == KindChannelOpen) && LevelOf(payload) >= Level3) && len(payload) >= publishBody {
 		binary.LittleEndian.PutUint64(payload[1:], uint64(log))
 	}
 }

@@ -186,7 +186,7 @@ func (s *Shared) isReady(t *Topic, number int) bool {
 	}
 	return !slices.ContainsFunc(s.Meta.Settings.OfTopic(t), func(e Setting) bool {
 		s.Work++
-		return e.Name != SettingOwners && s.Group(x.Group).Settings.Find(p.ID, e.Channel, e.Name).Revision < e.Revision
+		return e.IsCopied() && s.Group(x.Group).Settings.Find(p.ID, e.Channel, e.Name).Revision < e.Revision
 	})
 }
 
@@ -198,6 +198,7 @@ func (all Settings) OfTopic(t *Topic) Settings {
 
 // loadKeyRules derives from a partition's settings how it treats idempotency keys.
 func (g *Group) loadKeyRules(p *Partition) {
+	g.loadFormerShare(p)
 	p.topicWidth = keyvalue.Must(decodeWidthSetting(g.Settings.Get(p.ID, 0, SettingWidth)))
 	p.setDeduplication(DeduplicationOf(g.Settings.Get(p.ID, 0, DeduplicationSetting)))
 }

@@ -26,16 +26,21 @@ const (
 	// codes in the refusals that nodes send each other. It is exactly what release 0.4.0 reads
 	// and writes.
 	Level3 Level = 3
+	// Level4 adds the entries that start with Version4: channels that are created at a position, and
+	// seeks and trims that spare delayed messages. A partition keeps its idempotency keys when their
+	// limit is divided anew.
+	Level4 Level = 4
 	// MaxLevel is the highest level that this release supports.
-	MaxLevel = Level3
+	MaxLevel = Level4
 )
 
 // The values of the first byte of an entry or journal record. A number is never reused:
-// 1 belongs to release 0.1.0, and unreleased builds wrote 2 and 4. The next free one is 7.
+// 1 belongs to release 0.1.0, and unreleased builds wrote 2 and 4. The next free one is 8.
 const (
 	Version  = 3 // a payload that is valid at every feature level
 	Version2 = 5 // a payload that needs feature level 2
 	Version3 = 6 // a payload that needs feature level 3
+	Version4 = 7 // a payload that needs feature level 4
 )
 
 // ErrNewer is wrapped by the error for data that only a newer release can read.
@@ -49,6 +54,8 @@ func LevelOf(payload []byte) Level {
 			return Level2
 		case Version3:
 			return Level3
+		case Version4:
+			return Level4
 		}
 	}
 	return Level1
@@ -62,9 +69,18 @@ func NewDecoder(in []byte) *codec.Decoder { return decoderOf(in, Version) }
 // 2.
 func newDecoder2(in []byte) *codec.Decoder { return decoderOf(in, Version2) }
 
-// newLaterDecoder is like newDecoder2, but also accepts the version of feature level 3.
+// newLaterDecoder is like newDecoder2, but also accepts the versions of later feature levels.
 func newLaterDecoder(in []byte) *codec.Decoder {
 	return decoderOf(in, entryVersion(max(LevelOf(in), Level2)))
+}
+
+// newDecoder4 returns a decoder for a payload that has either the given version or the further
+// fields of feature level 4, and reports whether it has those.
+func newDecoder4(in []byte, version byte) (d *codec.Decoder, extended bool) {
+	if LevelOf(in) == Level4 {
+		return decoderOf(in, Version4), true
+	}
+	return decoderOf(in, version), false
 }
 
 // NewLevelDecoder is like NewDecoder for a payload whose format differs between feature
@@ -85,14 +101,17 @@ func readEntryLevel(d *codec.Decoder) Level {
 // entryVersion returns the version byte of the publishes, ledger entries, seeks and redrives of
 // the given feature level. A data group learns the level from them.
 func entryVersion(level Level) byte {
-	if level >= Level3 {
+	switch {
+	case level >= Level4:
+		return Version4
+	case level == Level3:
 		return Version3
 	}
 	return VersionOf(level)
 }
 
 // VersionOf returns the version byte with which a cluster of the given feature level writes
-// identities and checkpoints. Level 3 did not change their formats.
+// identities and checkpoints. Later levels did not change their formats.
 func VersionOf(level Level) byte {
 	if level >= Level2 {
 		return Version2

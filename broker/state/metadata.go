@@ -333,7 +333,7 @@ func (m *Metadata) add(t *Topic) {
 	m.ByName[t.Name] = t
 }
 
-func (m *Metadata) createChannel(e ChannelCreate) {
+func (m *Metadata) createChannel(e ChannelCreateAt) {
 	t := m.ByName[e.Topic]
 	if t == nil {
 		return // the topic was deleted after the entry was proposed
@@ -349,6 +349,9 @@ func (m *Metadata) createChannel(e ChannelCreate) {
 		m.channels++
 		i = len(t.Channels)
 		t.addChannel(ChannelInfo{ID: m.channels, Name: e.Name})
+		if len(e.Starts) > 0 {
+			m.applySetting(Setting{Partition: t.Partition, Channel: m.channels, Name: settingStart, Value: appendStarts(nil, e.Starts)})
+		}
 	}
 	m.Changed = Change{Topic: t, Channel: t.Channels[i].ID, Name: e.Name}
 	ch := &t.Channels[i]

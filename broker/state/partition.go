@@ -85,6 +85,7 @@ type Partition struct {
 	// These fields follow from the partition's settings.
 	topicWidth    int // value of SettingWidth
 	deduplication Deduplication
+	former        formerShare
 }
 
 // Channel is the replicated state of a channel: the finished offsets, and the attempt
@@ -117,7 +118,9 @@ type Channel struct {
 	soughtAt int64          // time of the latest seek, on the group's clock
 	reached  uint64         // value of Reached before the latest seek
 
-	rank uint64 // increases with the channel's position in Partition.Channels; not replicated
+	// Opening is what the start position did when this node opened the channel. It is not replicated.
+	Opening SeekResult
+	rank    uint64 // increases with the channel's position in Partition.Channels; not replicated
 }
 
 // Partition returns the partition with the given ID, or nil if the group does not have it.
@@ -203,8 +206,8 @@ type Applied struct {
 // Apply applies one entry, given the position of its payload in the journal. An entry for a
 // partition that has been dropped has no effect.
 func (g *Group) Apply(kind uint8, payload []byte, where journal.Position) (Applied, error) {
-	if LevelOf(payload) >= Level3 { // the rules of this level hold for the entry itself
-		g.Level = max(g.Level, Level3)
+	if level := LevelOf(payload); level >= Level3 { // the rules of this level hold for the entry itself
+		g.Level = max(g.Level, level)
 	}
 	done, err := g.apply(kind, payload, where)
 	if level := LevelOf(payload); err == nil && level > Level1 {
@@ -229,7 +232,7 @@ func (g *Group) apply(kind uint8, payload []byte, where journal.Position) (Appli
 		if err != nil {
 			return Applied{}, fmt.Errorf("channel-open entry: %w", err)
 		}
-		return g.openChannel(e), nil
+		return g.openChannelAt(e), nil
 	case KindChannelClose:
 		e, err := decodeChannelClose(payload)
 		if err != nil {
@@ -264,6 +267,7 @@ func (g *Group) apply(kind uint8, payload []byte, where journal.Position) (Appli
 		done := g.setting(e)
 		g.applyRetention(e)
 		if p := g.Partition(e.Partition); p != nil && e.Channel == 0 {
+			g.keepFormerShare(p)
 			g.loadKeyRules(p)
 		}
 		return done, nil
@@ -399,6 +403,9 @@ func (p *Partition) Unneeded(lo, hi uint64, do func(lo, hi uint64)) {
 // neededUpTo returns the end of a range of messages that some channel still needs. The
 // range starts at offset, whose message must be needed.
 func (p *Partition) neededUpTo(offset uint64) uint64 {
+	if p.spared.contains(offset) {
+		return p.spared.Next(offset)
+	}
 	if p.nextKept(offset) == offset {
 		return p.gaps.nextIn(offset, p.Next)
 	}

@@ -101,7 +101,7 @@ func (g *Group) admit(p *Partition, r Run, logTime int64) (skipped Skipped, isNe
 	x := keyRecord{p.ID, []byte(s.Producer), s.Epoch, s.First, r.Count, p.Next, logTime}
 	switch p.keys.add(x.append(make([]byte, 0, 64)), logTime, g.keyChunkBytes()); {
 	case p.hasWindow():
-		p.keys.keepNewest(p.deduplication.share())
+		p.keys.keepNewest(p.keyLimit())
 	case known || p.keys.count%max(1, producerStride*g.maxProducers()/MaxProducers) != 0:
 	case r.Width != 0:
 		g.limitTopics()

@@ -20,7 +20,7 @@ import (
 //	message   length · checksum, 4 bytes · stored bytes (see Content)
 //
 // A run holds the messages of one command, which are stored all or not at all. A level 1
-// entry is read as a single run. An entry that has a run with a width starts with Version3.
+// entry is read as a single run. An entry that has a run with a width needs feature level 3.
 type publish struct {
 	Partition uint32
 	LogTime   int64 // the messages' timestamp: the group's clock when the leader accepted the entry, in ns
@@ -270,6 +270,7 @@ func (g *Group) publish(e publish, where journal.Position) Applied {
 		return done
 	}
 	p.expireKeys(e.LogTime)
+	g.endFormerShare(p, e.LogTime)
 	limit := p.Next + p.room()
 	for d, i := e.runs(), 0; len(d.In) > 0; i++ {
 		r := e.nextRun(&d)

@@ -32,7 +32,7 @@ func (s *Shared) Reconcile() error {
 	}
 	for _, t := range m.Topics {
 		for _, x := range t.Placements {
-			if err := s.Group(x.Group).reconcile(x.Partition, t); err != nil {
+			if err := s.Group(x.Group).reconcile(x.Partition, t, m); err != nil {
 				return err
 			}
 		}
@@ -44,7 +44,7 @@ func (s *Shared) Reconcile() error {
 }
 
 // reconcile gives a partition of topic t the channels that the metadata lists.
-func (g *Group) reconcile(partition uint32, t *Topic) error {
+func (g *Group) reconcile(partition uint32, t *Topic, m *Metadata) error {
 	p := g.openPartition(PartitionOpen{partition, t.Name})
 	if p == nil {
 		return fmt.Errorf("topic %q exists, but its partition %d was deleted", t.Name, partition)
@@ -58,7 +58,11 @@ func (g *Group) reconcile(partition uint32, t *Topic) error {
 		}
 	}
 	for _, info := range t.Channels {
-		g.openChannel(ChannelOpen{p.ID, info.ID, info.Name})
+		e := m.opening(p.ID, info)
+		if e.start.Partition != 0 {
+			g.Level = max(g.Level, Level4)
+		}
+		g.openChannelAt(e)
 	}
 	return nil
 }
@@ -98,6 +102,7 @@ func (p *Partition) Discard(spans []Span, level Level) {
 	for _, s := range spans {
 		p.gaps.include(Span{max(s.Lo, p.keptFrom()), s.Hi})
 		p.private.remove(s)
+		p.spared.remove(s)
 	}
 	p.dropOldGaps()
 	for _, ch := range p.Channels {

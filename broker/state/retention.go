@@ -96,6 +96,9 @@ type History struct {
 	// gaps holds the offsets that are not kept although they come after Partition.keptFrom,
 	// because they were removed by ID or finished before retention was enabled.
 	gaps Offsets
+	// spared holds the offsets below RetainFrom that are still retained, because the age of a delayed
+	// message counts from its due time. It is empty below feature level 4.
+	spared Offsets
 }
 
 // keptFrom returns the offset from which messages are kept even if no channel needs them:
@@ -113,7 +116,10 @@ func (p *Partition) keptFrom() uint64 {
 
 // nextKept returns the first offset ≥ o that is kept even if no channel needs it. The
 // result may exceed p.Next.
-func (p *Partition) nextKept(o uint64) uint64 { return p.gaps.Next(max(o, p.keptFrom())) }
+func (p *Partition) nextKept(o uint64) uint64 {
+	next := p.gaps.Next(max(o, p.keptFrom()))
+	return min(next, p.spared.nextIn(o, next))
+}
 
 // dropOldGaps forgets the gaps that no longer matter.
 func (p *Partition) dropOldGaps() {
@@ -182,6 +188,7 @@ func (g *Group) changeRetention(p *Partition, r Retention) {
 	if before.Retains() && !r.Retains() {
 		g.release(p, p.RetainFrom, p.Next)
 		p.RetainFrom = 0
+		g.unspare(p, Span{0, p.Next})
 		p.dropOldGaps()
 	}
 }
@@ -230,6 +237,7 @@ func (d *Digest) addHistory(p *Partition) {
 	r := p.Retention
 	d.Add(uint64(r.MaxAge), uint64(r.MaxBytes), codec.Bit(r.KeepUnfinished), uint64(r.TTL), uint64(r.MaxLength), codec.Bit(r.DropOldest))
 	d.Add(p.RetainFrom, uint64(p.TrimmedAt), p.Unclaimed)
+	d.addOffsets(&p.spared)
 	for _, s := range p.gaps.Spans() {
 		d.Add(s.Lo, s.Hi)
 	}
@@ -244,7 +252,11 @@ func (p *Partition) Retained() (n int64) {
 		return 0
 	}
 	without := *p
-	without.Retention = Retention{}
+	without.Retention, without.spared = Retention{}, Offsets{}
+	for s := range p.spared.within(Span{0, p.Next}) {
+		p.work.Add(1)
+		without.Unneeded(s.Lo, s.Hi, func(lo, hi uint64) { n += int64(hi - lo) })
+	}
 	without.Unneeded(p.RetainFrom, p.Next, func(lo, hi uint64) {
 		p.work.Add(1)
 		n += int64(hi-lo) - p.gaps.countIn(Span{lo, hi})

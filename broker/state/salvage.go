@@ -53,7 +53,9 @@ func Additions(kind uint8, payload []byte, where journal.Position) (partition ui
 	case KindPublish:
 		if e, err := DecodePublish(payload); err == nil {
 			for x := range e.Messages {
-				add(x, e.LogTime)
+				if x.Channel != noChannel {
+					add(x, e.LogTime)
+				}
 			}
 			return e.Partition, list
 		}

@@ -162,7 +162,7 @@ func (g *Group) sections() []section {
 			})
 		}
 	}
-	return []section{{tagChannels, channels}, {tag: tagProducers}, g.tombstoneSection(), g.historySection(), g.removalsSection(), g.replaySection()}
+	return []section{{tagChannels, channels}, {tag: tagProducers}, g.tombstoneSection(), g.historySection(), g.removalsSection(), g.replaySection(), g.sparedSection()}
 }
 
 func (g *Group) loadRecord(tag uint64, d *codec.Decoder) (known bool) {
@@ -172,6 +172,10 @@ func (g *Group) loadRecord(tag uint64, d *codec.Decoder) (known bool) {
 	}
 	if tag == tagHistory {
 		g.loadHistory(d)
+		return true
+	}
+	if tag == tagSpared {
+		g.loadSpared(d)
 		return true
 	}
 	if tag == tagReplay {

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 
 	"pestle/broker/codec"
+	"pestle/broker/index"
 	"pestle/broker/internal/tally"
 )
 
@@ -24,6 +25,8 @@ type Seek struct {
 	// Backwards keeps the unfinished messages before Offset, which are otherwise skipped. The
 	// exception is the part of an earlier replay that the channel has not come to yet.
 	Backwards bool
+	// Spared lists the offsets in that part which are kept too. It is encoded from level 4 on.
+	Spared SpanList
 }
 
 // Encode returns the payload of the entry.
@@ -32,7 +35,11 @@ func (e Seek) Encode() []byte {
 	if e.Level < Level3 {
 		return appendUints([]byte{Version2}, fields...)
 	}
-	return appendUints(binary.LittleEndian.AppendUint64([]byte{Version3}, uint64(e.LogTime)), append(fields, codec.Bit(e.Backwards))...)
+	dst := appendUints(binary.LittleEndian.AppendUint64([]byte{entryVersion(e.Level)}, uint64(e.LogTime)), append(fields, codec.Bit(e.Backwards))...)
+	if e.Level >= Level4 {
+		dst = appendSpans(dst, e.Spared.spans())
+	}
+	return dst
 }
 
 func decodeSeek(in []byte) (Seek, error) {
@@ -42,8 +49,39 @@ func decodeSeek(in []byte) (Seek, error) {
 	}
 	e.Partition, e.Channel, e.Epoch, e.Offset = d.Uint32(), d.Uint32(), d.Uint32(), d.Uint()
 	e.Backwards = e.Level >= Level3 && d.Bool()
+	if e.Level >= Level4 {
+		e.Spared = ListOf(decodeSpans(d))
+	}
 	checkTimestamp(d, e.LogTime)
 	return e, d.End()
+}
+
+// maxSpared is the most ranges in Seek.Spared, which bounds the size of the entry.
+const maxSpared = 4096
+
+// SpareDelayed changes a seek backwards so that it skips no message that was not due yet when an
+// earlier seek gave it to the channel. The proposer decides that, because a node that applies the
+// entry may lack the messages. If the entry cannot list one, the seek goes back to that message:
+// the channel has not come that far, so this only skips less.
+func (p *Partition) SpareDelayed(ch *Channel, e Seek) Seek {
+	var spared []Span
+	visited := 0
+	p.Messages.Deferred(ch.replayed.nextIn(ch.Watermark, MaxOffset), func(m index.Message) bool {
+		visited++
+		switch n := len(spared); {
+		case m.Offset >= e.Offset || m.Due <= ch.soughtAt || !ch.replayed.contains(m.Offset):
+		case n > 0 && ch.replayed.nextIn(spared[n-1].Hi, MaxOffset) == m.Offset:
+			spared[n-1].Hi = m.Offset + 1
+		case e.Level >= Level4 && n < maxSpared:
+			spared = append(spared, Span{m.Offset, m.Offset + 1})
+		default:
+			e.Offset = m.Offset
+		}
+		return m.Offset < e.Offset
+	})
+	p.work.Add(visited / valuesPerWork)
+	e.Spared = ListOf(spared)
+	return e
 }
 
 // SeekResult counts what a Seek does to its channel.
@@ -86,9 +124,15 @@ func (p *Partition) planSeek(ch *Channel, e Seek) seekPlan {
 
 	if floor := ch.Floor(); floor < position && e.Backwards {
 		passed := Span{min(ch.Watermark, position), position}
-		plan.start, plan.Skipped = floor, ch.replayed.countIn(passed)
+		var skipped Offsets
+		skipped.includeFrom(&ch.replayed, passed)
+		for _, s := range e.Spared.spans() {
+			skipped.remove(s)
+			plan.replayed.includeFrom(&ch.replayed, s)
+		}
+		plan.start, plan.Skipped = floor, skipped.Count()
 		plan.finished.includeFrom(&ch.Finished, Span{floor, position})
-		plan.finished.includeFrom(&ch.replayed, passed)
+		plan.finished.includeFrom(&skipped, passed)
 		plan.replayed.includeFrom(&ch.replayed, Span{floor, passed.Lo})
 	} else if floor < position {
 		plan.Skipped = int64(position-floor) - ch.Finished.countIn(Span{floor, position})

@@ -40,10 +40,7 @@ const (
 // Encode returns the payload of the entry. Its version is that of the feature level that the
 // value needs.
 func (e Setting) Encode() []byte {
-	if e.level() >= Level3 {
-		return e.append([]byte{Version3})
-	}
-	return e.append([]byte{Version2})
+	return e.append([]byte{entryVersion(e.level())})
 }
 
 func (e Setting) append(dst []byte) []byte {

@@ -23,6 +23,9 @@ const OwnerSize = 16
 
 // level returns the feature level that is needed to read the setting.
 func (e Setting) level() Level {
+	if e.Name == settingStart || e.Name == settingFormerShare {
+		return Level4
+	}
 	if e.Name == policy.Name && keyvalue.IsTagged(e.Value) || e.Name == SettingWidth || e.Name == DeduplicationSetting {
 		return Level3
 	}
@@ -33,6 +36,9 @@ func (e Setting) level() Level {
 	}
 	return Level2
 }
+
+// IsCopied reports whether the partitions get a copy of a setting of the metadata.
+func (e Setting) IsCopied() bool { return e.Name != SettingOwners && e.Name != settingStart }
 
 // check returns an error unless the setting is readable, and may occur in an entry or checkpoint
 // of the given feature level.
@@ -65,8 +71,12 @@ func (e Setting) checkValue() (err error) {
 		_, err = decodeControlSetting(e)
 	case DeduplicationSetting:
 		_, err = decodeDeduplication(e.Value)
+	case settingFormerShare:
+		_, err = decodeFormerShare(e.Value)
 	case SettingWidth:
 		_, err = decodeWidthSetting(e.Value)
+	case settingStart:
+		_, err = decodeStarts(e.Value)
 	case SettingOwners:
 		if len(e.Value)%OwnerSize != 0 {
 			err = fmt.Errorf("%d bytes are not a whole number of owners", len(e.Value))

@@ -24,16 +24,28 @@ type Trim struct {
 	RetainFrom uint64 // new value of History.RetainFrom
 	TrimmedAt  int64  // new value of History.TrimmedAt
 	KeepFrom   uint64 // if the partition has no channel, the messages below this offset expire
+
+	// Spared lists the delayed messages below RetainFrom that stay retained, and Released those of
+	// earlier entries that no longer do. Both need feature level 4.
+	Spared, Released SpanList
 }
 
 // Encode returns the payload of the entry.
 func (e Trim) Encode() []byte {
-	return appendUints(e.Retention.append(codec.AppendUint([]byte{Version2}, uint64(e.Partition))), e.RetainFrom, uint64(e.TrimmedAt), e.KeepFrom)
+	dst := appendUints(e.Retention.append(codec.AppendUint([]byte{Version2}, uint64(e.Partition))), e.RetainFrom, uint64(e.TrimmedAt), e.KeepFrom)
+	if e.Spared.IsEmpty() && e.Released.IsEmpty() {
+		return dst
+	}
+	dst[0] = Version4
+	return appendSpans(appendSpans(dst, e.Spared.spans()), e.Released.spans())
 }
 
 func decodeTrim(in []byte) (Trim, error) {
-	d := newDecoder2(in)
+	d, extended := newDecoder4(in, Version2)
 	e := Trim{Partition: d.Uint32(), Retention: decodeRetention(d), RetainFrom: d.Uint(), TrimmedAt: d.Int(), KeepFrom: d.Uint()}
+	if extended {
+		e.Spared, e.Released = ListOf(decodeSpans(d)), ListOf(decodeSpans(d))
+	}
 	return e, d.End()
 }
 
@@ -43,6 +55,12 @@ func (g *Group) trim(p *Partition, e Trim) {
 	}
 	from := p.keptFrom()
 	if p.Retention.Retains() {
+		for _, s := range e.Released.spans() {
+			g.unspare(p, s)
+		}
+		for _, s := range e.Spared.spans() {
+			p.spare(Span{s.Lo, min(s.Hi, e.RetainFrom, p.End())})
+		}
 		p.RetainFrom, p.TrimmedAt = max(p.RetainFrom, min(e.RetainFrom, p.End())), max(p.TrimmedAt, e.TrimmedAt)
 	}
 	if upTo := min(e.KeepFrom, p.End()); len(p.Channels) == 0 && upTo > p.KeepFrom {
@@ -58,6 +76,7 @@ func (g *Group) trim(p *Partition, e Trim) {
 func (g *Group) discardHistory(p *Partition) {
 	if from := p.RetainFrom; p.Retention.Retains() {
 		p.RetainFrom = p.Next
+		g.unspare(p, Span{0, from})
 		g.release(p, from, p.Next)
 	}
 	p.dropOldGaps()
@@ -92,6 +111,7 @@ func (g *Group) removeMessage(p *Partition, offset uint64, cause tally.Cause) (a
 		g.count(&p.removals, cause, 1)
 	}
 	s := Span{offset, offset + 1}
+	p.spared.remove(s)
 	if p.nextKept(offset) == offset {
 		p.gaps.Add(s)
 	}

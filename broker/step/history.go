@@ -37,6 +37,7 @@ type HistoryRequest struct {
 	State    MessageState // For ReqPeek, the only state to list, or 0 for all.
 	Count    int          // For ReqPeek, the maximum number of messages.
 	DryRun   bool         // For ReqSeek, only check the feature level, the position and the channel, in this order.
+	Create   bool         // For ReqSeek, create the channel at the position. A channel that exists does not move.
 }
 
 // Position is a place in a topic.

@@ -56,15 +56,8 @@ func (c *storedCopy) checkPartition() bool {
 }
 
 // routedFrom returns the time of the oldest partition count with which a node may have routed the
-// message. A node that has just restarted may have to learn of the topic's growth again.
-func (m *message) routedFrom() int64 {
-	t := m.home
-	from := t.knownFrom(m.tries[0].from)
-	if slices.ContainsFunc(m.tries, func(r *request) bool { return t.Restarted(r.Broker, from, r.to) != 0 }) {
-		return t.requests[0].from
-	}
-	return from
-}
+// message.
+func (m *message) routedFrom() int64 { return m.home.knownFrom(m.tries[0].from) }
 
 // checkKey compares the partition with that of the previous message with the same key.
 func (c *storedCopy) checkKey(previous *storedCopy) {

@@ -111,6 +111,9 @@ func (c *storedCopy) mayBeTrimmedFrom() int64 {
 		at := never
 		if w.value.MaxAge > 0 {
 			at = t.earliest(c.stored.from, w.value.MaxAge)
+			if t.levelAt(at).Least >= 4 {
+				at = max(at, c.dueFrom(w.value.MaxAge))
+			}
 		}
 		if w.value.MaxBytes > 0 {
 			at = min(at, c.displacedFrom(w.value.MaxBytes, func(o *storedCopy) int64 { return int64(o.sent.Size) + storedOverhead }))
@@ -158,7 +161,7 @@ func (c *storedCopy) mayBeStored(at int64) bool {
 	}
 	swept := t.disturbances.before(at, sweepWithin)
 	_, age := t.retention.bounds(swept, at, func(r queue.Retention) int64 { return orNever(r.MaxAge) })
-	return age == never || t.latest(c.visible.to, age) >= swept || t.disturbances.touches(swept, at)
+	return age == never || t.latest(c.visible.to, age) >= swept || t.levelAt(at).Most >= 4 && c.dueBy(age) >= swept || t.disturbances.touches(swept, at)
 }
 
 // isTooOld reports whether the message had surely exceeded a limit on its age throughout an interval.

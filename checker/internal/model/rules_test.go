@@ -81,6 +81,7 @@ var cases = []struct {
 	{PrivateLeaked, "either of two redrives, at level 2", "?2 level 2;" + twoRedrives + "4000 seek t/c to=earliest; 4100 done 1 1 pos=@2"},
 	{PrivateLeaked, "only by a seek, at level 2", "2 level 2;" + twoRedrives + "?4000 seek t/c to=earliest; 4100 done 1 1 pos=@2"},
 	{PrivateLeaked, "not even by a seek", "100 create-channel t/d; !1000 publish t/d first=1 count=1; ?1000 pub 1; 1100 seek t/c to=earliest; 1200 done 1 1"},
+	{Stalled, "a delayed message ages from its due time", "!2 level 4;" + limits + "max_age=3s; 1000 pub 1 delay=4s; 5010 done 1 1; 6500 seek t/c to=earliest" + end},
 	{NotReplayed, "a retained message", "!" + retained + "?" + limits + "max_age=1s; 1000 pub 1; 1010 done 1 1; 3000 seek t/c to=earliest" + end},
 
 	{RemovedDelivered, "a cancelled message", "1000 pub 1 delay=2s; ?1400 stall 2000; 1500 cancel-message t pos=@1; 3010 done 1 1"},

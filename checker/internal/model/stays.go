@@ -177,7 +177,7 @@ func (k *track) findPossibleExits(s *stay) {
 	}
 	for _, seek := range ch.seeks {
 		if seek != s.seek && seek.to >= from && k.placeIn(seek).before && !ch.claimsNoSkips(seek) &&
-			(s.seek != nil || s.mayLeave < seek.from || ch.maySkip(seek, k.storedCopy)) {
+			(s.seek != nil && k.dueFrom(0) <= seek.to || s.mayLeave < seek.from || ch.maySkip(seek, k.storedCopy)) {
 			s.mayBeDiscarded = min(s.mayBeDiscarded, seek.from)
 		}
 	}

@@ -3,6 +3,10 @@ package compat
 // exceptions lists the accepted incompatibilities with earlier releases. docs/upgrading.md
 // or CHANGELOG.md explains each to users.
 var exceptions = []exception{
+	{"0.4.0", []string{
+		"go broker/state.MaxLevel",
+		"go systems/target.MaxLevel",
+	}, "These constants are the broker's highest feature level, so they rise with each new level."},
 	{"0.3.0", []string{
 		"go broker/state.MaxLevel",
 		"go systems/target.MaxLevel",

@@ -33,7 +33,9 @@ func (tr *Tracker) commit(now int64, g *group, f step.Fact) {
 	switch f.Entry {
 	case state.KindPartitionOpen, state.KindChannelClose:
 	case state.KindChannelOpen:
-		if start := max(f.Offset, p.first); f.Channel != 0 {
+		if state.LevelOf(f.Payload) >= state.Level4 { // it includes a seek
+			tr.forget(g, f.Partition)
+		} else if start := max(f.Offset, p.first); f.Channel != 0 {
 			ch := &channel{name: f.Name, partition: p, partitionID: f.Partition, id: f.Channel, start: start, floor: start, first: start}
 			p.channels[f.Channel], g.channels = ch, append(g.channels, ch)
 		}

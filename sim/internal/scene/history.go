@@ -30,7 +30,7 @@ func (w *World) recordEvent(e history.Event) {
 func (w *World) record(r queue.Record) { w.recordEvent(queue.Encode(r)) }
 
 func (w *World) recordLevel() {
-	w.record(&queue.Level{Least: int(state.Level3), Most: int(state.Level3)})
+	w.record(&queue.Level{Least: int(state.MaxLevel), Most: int(state.MaxLevel)})
 }
 
 // recordRequest records a request to a node, and returns its number.

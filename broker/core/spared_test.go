@@ -1,0 +1,39 @@
+package core
+
+import (
+	"testing"
+
+	"pestle/broker/state"
+	"pestle/broker/step"
+)
+
+func TestDelayedMessageIsRetainedFromItsDueTime(t *testing.T) {
+	for name, end := range map[string]func(*rigs){
+		"age":          func(c *rigs) { c.pass(10 * second) },
+		"size":         func(c *rigs) { c.must(1, setRetention(`{"max_age": "10s", "max_bytes": 2}`)) },
+		"emptying":     func(c *rigs) { c.must(1, step.Request{Kind: step.ReqEmpty, Topic: "t"}) },
+		"no retention": func(c *rigs) { c.must(1, setRetention(`{"ttl": "1h"}`)) },
+		"deletion":     func(c *rigs) { c.must(1, removal(step.ReqDeleteMessage, c.peekAll(1, "", 0)[0].ID)) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := retaining(t, 1, step.Config{}, `{"max_age": "10s"}`)
+			partition := func() *state.Partition { return c.partitionsAt(1)[0] }
+			c.must(1, publishing(15_000, "delayed"))
+			c.must(1, publishing(0, "old"))
+			c.wantConsumed("old")
+			c.pass(15 * second)
+			c.wantConsumed("delayed")
+			c = c.restored(c.backup(1, nil))
+			if n := partition().Retained(); n != 1 {
+				t.Errorf("%d messages count as retained", n)
+			}
+			c.wantSeek(seekTo(step.AtEarliest, 0), step.SeekCounts{Replayed: 1})
+			c.wantConsumed("delayed")
+			end(c)
+			if c.pass(second); partition().Messages.Count() != 0 {
+				t.Error("the message is still stored")
+			}
+			c.wantConsistent()
+		})
+	}
+}
