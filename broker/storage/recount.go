@@ -21,7 +21,7 @@ func (w *Writer) Miscounted(indexes iter.Seq2[Key, *index.Index]) string {
 	}
 	open := int64(0)
 	for _, r := range w.open {
-		open += journal.RecordSize(len(r.Payload))
+		open += r.Size()
 	}
 	if open != max(0, w.openLen-journal.BatchHeaderSize) {
 		return fmt.Sprintf("the records of the next batch have %d bytes, but the counter says %d with the header", open, w.openLen)
