@@ -14,6 +14,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"pestle/internal/direct"
 )
 
 // longestPause is the length of the first pause, and the limit of the others.
@@ -94,14 +96,12 @@ func (c *cluster) kill() {
 
 // call sends a request to a node, which must answer within stalledAfter.
 func (c *cluster) call(ctx context.Context, id int, method, path, body string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, stalledAfter)
-	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, method, "http://"+address(id, httpPort)+path, strings.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
 	r.Header.Set("Authorization", "Bearer "+c.token)
-	response, err := http.DefaultClient.Do(r)
+	response, err := direct.Client(stalledAfter).Do(r)
 	if err != nil {
 		return nil, err
 	}
