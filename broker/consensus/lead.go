@@ -101,6 +101,7 @@ func (t tickTimer) Expire(now step.Time, fx *step.Effects) {
 		if s.Applied == c.firstIndex() && s.Lead == 0 && c.Ticks%firstTicks == 0 && c.preferred(s) == c.Config.Node {
 			s.Group.Campaign() // No other node has run long enough to start an election.
 		}
+		c.forgetContacts(s)
 		c.resendForwards(s, fx)
 		c.updateQuorum(now, s, fx)
 		c.fetchAgain(s, fx)

@@ -1,6 +1,8 @@
 package consensus
 
 import (
+	"slices"
+
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"pestle/broker/replica"
@@ -16,6 +18,7 @@ const bytesPerTick = 128 << 10
 // a follower that it probes with the same entries. A follower that resumes sends hundreds of these
 // responses at once, and encoding the copies would stall the leader and fill the link.
 type lastContact struct {
+	node        uint64
 	term, index uint64 // Identify the last large append.
 	arrival     uint64 // Tick by which that append should have arrived.
 
@@ -23,10 +26,16 @@ type lastContact struct {
 }
 
 func (s *Replica) contact(node uint64) *lastContact {
-	if s.contacts[node] == nil {
-		s.contacts[node] = &lastContact{}
+	i := slices.IndexFunc(s.contacts, func(x lastContact) bool { return x.node == node })
+	if i < 0 {
+		i, s.contacts = len(s.contacts), append(s.contacts, lastContact{node: node})
 	}
-	return s.contacts[node]
+	return &s.contacts[i]
+}
+
+// forgetContacts runs on every tick, and keeps only the appends that may still be in transit.
+func (c *Consensus) forgetContacts(s *Replica) {
+	s.contacts = slices.DeleteFunc(s.contacts, func(x lastContact) bool { return x.arrival <= c.Ticks })
 }
 
 // repeatsAppend records that the message m of the given size is about to be sent, and reports

@@ -41,7 +41,7 @@ type Replica struct {
 	Incoming        *incoming                  // Snapshot that is being fetched, or nil.
 	laggards        map[uint64]*laggard        // Followers that catch up from a snapshot, by node ID.
 	repairs         []*repair
-	contacts        map[uint64]*lastContact // By node ID.
+	contacts        []lastContact
 	Quorum          quorumStatus
 	probe           proposal.Probe
 	appendArrivedAt int64 // Monotonic time at which the oldest unacknowledged entries arrived; 0 if there are none.
@@ -68,7 +68,7 @@ type Replica struct {
 // Replica returns the node's replica of a group, creating it if necessary.
 func (c *Consensus) Replica(id uint32) *Replica {
 	for uint32(len(c.Replicas)) <= id {
-		s := &Replica{ID: uint32(len(c.Replicas)), Log: &replica.Log{}, Streams: map[stream]*proposal.Taken{}, contacts: map[uint64]*lastContact{}}
+		s := &Replica{ID: uint32(len(c.Replicas)), Log: &replica.Log{}, Streams: map[stream]*proposal.Taken{}}
 		s.Proposed = proposal.List{Gathering: map[uint32]*proposal.Proposal{}}
 		if c.Recovered { // The node has just joined the cluster.
 			s.Clock = replica.Clock{Log: c.writer.LogTime(c.Now), Mono: c.Now.Mono}
