@@ -34,6 +34,8 @@ func serveDisks(in io.Reader, out io.Writer) error {
 			return disk.Attach(name)
 		case "sync":
 			return "", disk.Sync(name)
+		case "release":
+			return "", disk.AwaitRelease(name)
 		default:
 			written, err := disk.CutPower(name)
 			return strconv.FormatBool(written), err
@@ -138,6 +140,23 @@ func (d *diskInjector) Inject(ctx context.Context, f faults.Fault, _ uint64) (in
 		d.mu.Unlock()
 	}
 	return inject.Effect{Evidence: "unsynced data dropped in " + s.diskPaths()}, d.host.kill(ctx, s.pod)
+}
+
+// awaitPower waits until the next start of a service would recover its disks. The service would
+// otherwise be blamed for their I/O errors.
+func (d *diskInjector) awaitPower(ctx context.Context, s *service) error {
+	d.mu.Lock()
+	_, lostPower := d.written[s]
+	d.mu.Unlock()
+	if !lostPower {
+		return ctx.Err()
+	}
+	for _, number := range s.Disks {
+		if _, err := d.holder.ask(ctx, "release", number); err != nil {
+			return fmt.Errorf("a volume of %s cannot get its power back, because something else on the engine's machine keeps it mounted: %w; during a run, start nothing there that copies all mounts, such as unshare --mount", s.Service, err)
+		}
+	}
+	return nil
 }
 
 // unavailable returns "", because the launcher refuses a run whose disks it cannot provide.

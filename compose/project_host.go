@@ -141,7 +141,7 @@ func (h *projectHost) Start(process string) error {
 	case s == nil:
 		return h.Host.Start(process)
 	case s.supervised.Swap(true):
-		h.launch(s, context.Context.Err)
+		h.launch(s, func(ctx context.Context) error { return h.disks.awaitPower(ctx, s) })
 	default:
 		h.want(s)
 	}

@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -119,4 +120,17 @@ func CutPower(name string) (written bool, err error) {
 		return unix.IoctlSetPointerInt(int(root.Fd()), shutDown, withoutFlush)
 	})
 	return written, err
+}
+
+// AwaitRelease waits until nothing has a disk mounted. Only then does the next mount recover it.
+func AwaitRelease(name string) error {
+	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(10 * time.Millisecond) {
+		fd, err := unix.Open(device(name), unix.O_RDONLY|unix.O_EXCL|unix.O_CLOEXEC, 0)
+		if err == nil {
+			return unix.Close(fd)
+		}
+		if time.Now().After(deadline) {
+			return err
+		}
+	}
 }

@@ -12,3 +12,6 @@ func Sync(string) error { return errors.ErrUnsupported }
 
 // CutPower needs Linux.
 func CutPower(string) (bool, error) { return false, errors.ErrUnsupported }
+
+// AwaitRelease needs Linux.
+func AwaitRelease(string) error { return errors.ErrUnsupported }
