@@ -60,3 +60,17 @@ func (c *Consensus) repeatsResponse(s *Replica, m *pb.Message) bool {
 	last.heardTerm, last.heardTick = m.GetTerm(), c.Ticks
 	return repeats
 }
+
+// withoutCopies drops the appends whose entries an earlier one of the messages has. Queued
+// rejections and acknowledgements in turn make Raft start over for each of them.
+func withoutCopies(messages []*pb.Message) []*pb.Message {
+	entries := map[[3]uint64]int{}
+	return slices.DeleteFunc(messages, func(m *pb.Message) bool {
+		key, n := [3]uint64{m.GetTo(), m.GetTerm(), m.GetIndex()}, len(m.GetEntries())
+		if n > entries[key] {
+			entries[key] = n
+			return false
+		}
+		return n > 0
+	})
+}

@@ -122,7 +122,7 @@ func (c *Consensus) Run(now step.Time, fx *step.Effects) (moved bool) {
 				break
 			}
 			moved = true
-			for _, m := range w.Messages {
+			for _, m := range withoutCopies(w.Messages) {
 				c.sendRaft(s, m, fx)
 			}
 			if w.Append != nil {
