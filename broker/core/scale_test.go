@@ -159,8 +159,11 @@ func (s *scaleRun) observe() {
 		r.collect()
 	})
 	s.limitStep(jobWork + once + 100)
-	s.cell("ping", func() { s.askOne(step.Request{Kind: step.ReqStats, Brief: true}) })
-	s.limitStep(20)
+	s.cell("ping", func() { // The rest of the cell may have the timers of other jobs.
+		if s.askOne(step.Request{Kind: step.ReqStats, Brief: true}); s.meter.largest > 20 {
+			s.t.Errorf("size %d: a ping did %d units of work", s.n, s.meter.largest)
+		}
+	})
 }
 
 // disrupt measures the cost of a leader change and of a restart of all nodes. Both

@@ -191,8 +191,8 @@ func TestRevocationEndsPullsAndLeases(t *testing.T) {
 	const pull = "POST /channel/pull" + ofChannel + "&wait=20s&lease=15m"
 	g.want("app", pull, "", `"held"`)
 	waiting := make(chan string, 1)
-	go func() { waiting <- g.as("app", pull+"&max=6", "") }()
-	g.until("GET /stats?format=json", "", `"ready_count":7`)
+	go func() { waiting <- g.as("app", pull+"&max=6", "", "User-Agent", "another worker") }()
+	g.until("GET /stats?format=json", "", `"ready_count":6`)
 	g.want("root", "DELETE /access?name=app", "", "200")
 	if got := <-waiting; !strings.HasPrefix(got, "401") {
 		t.Errorf("the waiting pull got %s", got)
