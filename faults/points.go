@@ -5,6 +5,7 @@ package faults
 type Point struct {
 	Name string
 	When string // one sentence on when the broker passes the point
+	Step bool   // the point is a step of an operation on a queue, such as a seek or a redrive
 
 	// Recovery is true for a code location that the broker passes only during startup.
 	//
@@ -77,6 +78,27 @@ func Points() []Point {
 		{Name: "learner-asked", When: "a leader proposes adding a new node as a learner"},
 		{Name: "voter-asked", When: "a leader proposes promoting a learner that has caught up to a voter"},
 		{Name: "removal-asked", When: "a leader proposes removing a replaced node"},
+
+		{Name: "dead-letter-read", When: "a leader starts to read a message that has used up its attempts", Step: true},
+		{Name: "dead-letter-proposed", When: "a leader proposes moving a message to its dead-letter topic", Step: true},
+		{Name: "dead-letter-stored", When: "the move of a message to its dead-letter topic is applied", Step: true},
+		{Name: "redrive-stored", When: "the start or cancellation of a redrive is applied to the metadata", Step: true},
+		{Name: "redrive-scanned", When: "a redrive has read its next dead letters", Step: true},
+		{Name: "redrive-moved", When: "the return of a dead letter is applied", Step: true},
+		{Name: "growth-proposed", When: "a node proposes a higher partition count", Step: true},
+		{Name: "growth-stored", When: "a higher partition count is applied to the metadata", Step: true},
+		{Name: "growth-copied", When: "a partition learns the new partition count of its topic", Step: true},
+		{Name: "seek-started", When: "a node asks the leaders to replicate their progress before a seek", Step: true},
+		{Name: "seek-located", When: "a seek has found its offset in every partition", Step: true},
+		{Name: "seek-applied", When: "a seek is applied to one partition", Step: true},
+		{Name: "channel-created", When: "the creation of a channel is applied to the metadata", Step: true},
+		{Name: "deletion-stored", When: "the deletion of a topic or channel is applied to the metadata", Step: true},
+		{Name: "channel-closed", When: "a deleted channel is closed on one partition", Step: true},
+		{Name: "ephemeral-left", When: "the metadata records that a node has no more clients on an ephemeral channel", Step: true},
+		{Name: "setting-stored", When: "a policy, limit or pause is applied to the metadata", Step: true},
+		{Name: "owners-assigned", When: "a new assignment of the partitions of an ordered channel is applied", Step: true},
+		{Name: "history-trimmed", When: "a retention limit is applied to the oldest messages of a partition", Step: true},
+		{Name: "message-removed", When: "the cancellation or deletion of a message is applied", Step: true},
 	}
 }
 

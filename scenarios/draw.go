@@ -314,7 +314,8 @@ func (a afterLine) draw(seed uint64, key []string) *faults.Event {
 	case a.point != "":
 		e.Point, e.Count = a.point, between(r, a.count)
 	}
-	if all := faults.Points(); e.Point == anyPoint {
+	if e.Point == anyPoint || e.Point == anyStep {
+		all := slices.DeleteFunc(faults.Points(), func(p faults.Point) bool { return p.Step != (e.Point == anyStep) })
 		e.Point = all[stream(seed, key, "point").Below(int64(len(all)))].Name
 	}
 	return e
@@ -322,8 +323,9 @@ func (a afterLine) draw(seed uint64, key []string) *faults.Event {
 
 // anyPoint, as the value of the key after.point, triggers each fault at a randomly chosen
 // named point in the broker's code. This covers pairs of fault and point that a scenario's
-// author would not think of.
-const anyPoint = "any"
+// author would not think of. The steps of operations on queues have a value of their own, anyStep,
+// because only side topics reach them.
+const anyPoint, anyStep = "any", "any-step"
 
 // causeOf returns the fault that triggers o. If one scenario entry triggers another, their
 // faults are paired in order. Validation guarantees that the triggering fault exists.

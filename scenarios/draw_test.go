@@ -274,21 +274,24 @@ func TestBrokerPointsTriggerClientFaults(t *testing.T) {
 	}
 }
 
-// TestAnyPoint checks that, over many seeds, the trigger "point: any" picks every named
-// point in the broker's code.
+// Over many seeds, "point: any-step" picks every step of an operation, and "point: any" every other point.
 func TestAnyPoint(t *testing.T) {
-	s, err := Parse("s.yaml", []byte("worlds: [sim]\n"+smallest+"faults: [{kind: kill, target: broker, times: 2, for: 1s, after: {point: any}}]"), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	drawn := map[string]bool{}
-	for seed := uint64(1); seed <= 300; seed++ {
-		for _, f := range expand(t, s, seed).Faults {
-			drawn[f.Anchor.After.Point] = true
+	for _, value := range []string{anyPoint, anyStep} {
+		s, err := Parse("s.yaml", []byte("worlds: [sim]\n"+smallest+"faults: [{kind: kill, target: broker, times: 2, for: 1s, after: {point: "+value+"}}]"), nil)
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	if drawn[anyPoint] || len(drawn) != len(faults.Points()) {
-		t.Errorf("%d of %d points were drawn: %v", len(drawn), len(faults.Points()), drawn)
+		drawn := map[string]bool{}
+		for seed := uint64(1); seed <= 300; seed++ {
+			for _, f := range expand(t, s, seed).Faults {
+				drawn[f.Anchor.After.Point] = true
+			}
+		}
+		for _, p := range faults.Points() {
+			if drawn[p.Name] != (p.Step == (value == anyStep)) {
+				t.Errorf("%s draws %s: %t", value, p.Name, drawn[p.Name])
+			}
+		}
 	}
 }
 

@@ -159,7 +159,7 @@ func fits(s Scenario, f faults.Fault, l faultLine) bool {
 		return after == nil && l.after == nil
 	}
 	return (after.Fault > 0) == (l.after.fault != "") && (in(after.Delay, l.after.delay) || l.after.repeat.Hi > 1 && after.Delay > l.after.delay.Lo) &&
-		(after.Point == l.after.point || l.after.point == anyPoint && after.Point != "") && (after.Point == "" || in(after.Count, l.after.count))
+		(after.Point == l.after.point || (l.after.point == anyPoint || l.after.point == anyStep) && after.Point != "") && (after.Point == "" || in(after.Count, l.after.count))
 }
 
 // expectedFaults returns how many faults of a plan may come from a line, and how many come

@@ -129,6 +129,7 @@ func (b *broker) boot(now int64) {
 	b.restartClock(now)
 	b.net.Listen(b.host)
 	cfg := b.config()
+	cfg.Guards = b.tuning.guards // trial recoveries do not count
 	cfg.Salt, b.limits = b.rng.Uint64(), cfg.Limits
 	b.mountDataDir(now)
 	recovery := core.NewRecovery(cfg)

@@ -62,6 +62,7 @@ type Result struct {
 	Bites    []Bites     // how often each kind of disk fault took effect
 	Met      network.Met // packets between brokers that faults duplicated or corrupted
 	Points   []Count     // how often each named point in the broker's code was reached
+	Guards   []Count     // how often each guard and each lowered threshold of the broker decided something; may be 0
 	WarmedUp bool        // the warm-up phase got as many acks as the plan requires
 	Partial  bool        // the run stopped early at Options.Until
 }

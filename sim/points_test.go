@@ -1,6 +1,8 @@
 package sim_test
 
 import (
+	"maps"
+	"strings"
 	"testing"
 
 	"pestle/broker/step"
@@ -53,4 +55,22 @@ func passed(r sim.Result, point string) bool {
 		}
 	}
 	return false
+}
+
+func TestOnlyLoweredThresholdsAreCounted(t *testing.T) {
+	p := plan(t, "../scenarios/whole-api.yaml", 1, "faults=[]", "features={}", "target.nodes=1")
+	p.Simulation.Thresholds = map[string]int64{"ledger_max_changes": 1, "piece_bytes": 512}
+	result, err := sim.Run(sim.Options{Plan: p})
+	if err != nil {
+		t.Fatal(err)
+	}
+	decided := map[string]bool{}
+	for _, c := range result.Guards {
+		if strings.Contains(c.Name, "_") || c.Name == "seek-overtaken" {
+			decided[c.Name] = c.Times > 0
+		}
+	}
+	if want := (map[string]bool{"ledger_max_changes": true, "piece_bytes": false, "seek-overtaken": false}); !maps.Equal(decided, want) {
+		t.Errorf("got %v, want %v", decided, want)
+	}
 }

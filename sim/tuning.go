@@ -12,8 +12,9 @@ import (
 type tuning struct {
 	thresholds step.Thresholds
 	origins    step.Origins
-	uptime     int64 // reading of a broker's monotonic clock at each start, in ns
-	wall       int64 // wall-clock time at the start of the run, in ns since the Unix epoch
+	guards     *step.GuardCounts // of all brokers together
+	uptime     int64             // reading of a broker's monotonic clock at each start, in ns
+	wall       int64             // wall-clock time at the start of the run, in ns since the Unix epoch
 }
 
 func tuningOf(s scenarios.Simulation) tuning {
@@ -44,8 +45,19 @@ func tuningOf(s scenarios.Simulation) tuning {
 			Offset: o("offset"), Index: o("index"), Term: o("term"), File: o("file"),
 			Partition: uint32(o("partition_id")), Channel: uint32(o("channel_id")), Ticks: o("ticks"), Token: o("token"),
 		},
-		uptime: s.Origins["uptime"], wall: wall,
+		uptime: s.Origins["uptime"], wall: wall, guards: new(step.GuardCounts),
 	}
+}
+
+// guardCounts returns how often each guard has decided something, even if it never has. It omits the
+// thresholds that the plan has not lowered.
+func (w *world) guardCounts() (list []Count) {
+	w.tuning.guards.Each(func(name string, isThreshold bool, times int64) {
+		if !isThreshold || w.plan.Simulation.Thresholds[name] != 0 {
+			list = append(list, Count{name, times})
+		}
+	})
+	return list
 }
 
 // restartClock sets the broker's monotonic clock to its origin.

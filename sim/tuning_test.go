@@ -2,8 +2,10 @@ package sim
 
 import (
 	"reflect"
+	"slices"
 	"testing"
 
+	"pestle/broker/step"
 	"pestle/scenarios"
 )
 
@@ -31,5 +33,19 @@ func TestStaticPlanReachesEveryThresholdAndOrigin(t *testing.T) {
 	}
 	if want := len(s.Thresholds) + len(s.Origins); len(seen) != want {
 		t.Errorf("%d names set %d fields", want, len(seen))
+	}
+}
+
+// A threshold without a guard would never be reported as idle.
+func TestStaticEveryThresholdHasAGuard(t *testing.T) {
+	got := []string{"append_bytes", "max_inflight", "max_unanswered"} // the Raft library applies these
+	new(step.GuardCounts).Each(func(name string, isThreshold bool, _ int64) {
+		if isThreshold || name == "" {
+			got = append(got, name)
+		}
+	})
+	slices.Sort(got)
+	if want := slices.Sorted(slices.Values(scenarios.ThresholdNames())); !slices.Equal(got, want) {
+		t.Errorf("package broker/internal/guard has the thresholds %q, want %q", got, want)
 	}
 }

@@ -287,6 +287,7 @@ func (w *world) result() Result {
 		Elapsed: w.now(), Faults: w.runMachine.Faults(), WarmedUp: w.runMachine.WarmedUp(), Partial: w.stopped,
 	}
 	r.Points, r.Met = w.pointCounts(), w.datagrams.Met()
+	r.Guards = w.guardCounts()
 	for i := range w.record.streams {
 		s := &w.record.streams[i]
 		r.Histories = append(r.Histories, Stream{s.name, s.events()})

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"pestle/broker/internal/guard"
 	"pestle/broker/proposal"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -44,6 +45,7 @@ func (c *admin) backupRequest(now step.Time, r *step.Request, fx *step.Effects) 
 		f := &storage.Fetch{
 			Group: group, Partition: r.Range.Partition, From: r.Range.From, UpTo: r.Range.UpTo,
 			Most: cmp.Or(c.Config.Thresholds.MaxCopyMessages, maxCopyMessages), Bytes: uint64(cmp.Or(c.Config.Thresholds.MaxCopyBytes, maxCopyBytes)),
+			MostGuard: guard.MaxCopyMessages, BytesGuard: guard.MaxCopyBytes,
 		}
 		f.Done = func(fx *step.Effects) {
 			fx.Add(step.Effect{Kind: step.FxReply, Request: r.ID, Reply: c.copied(f, r)})

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"pestle/broker/internal/guard"
 	"pestle/broker/step"
 )
 
@@ -31,6 +32,7 @@ func (c *httpConsumers) cancelPull(now step.Time, r *step.Request, fx *step.Effe
 	}
 	for _, key := range keys {
 		if x := c.pulls[key]; x != nil && meant(x.request.Pull) {
+			c.Config.Guards.Add(guard.PullCancelled)
 			x.cancelled = true
 			c.relay.EndPull(&x.Pull)
 			x.messages = nil
@@ -39,6 +41,7 @@ func (c *httpConsumers) cancelPull(now step.Time, r *step.Request, fx *step.Effe
 	if p := c.pullers[pullerKey(r.Topic, r.Channel)]; p != nil {
 		for _, h := range slices.Clone(p.handedOut) {
 			if meant(h.pull) {
+				c.Config.Guards.Add(guard.PullGivenBack)
 				c.applyAnswer(now, p, step.LeaseAnswer{Lease: h.lease, Answer: step.Answer{Action: step.Postpone}})
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"pestle/broker/delivery"
+	"pestle/broker/internal/guard"
 	"pestle/broker/internal/relay"
 	"pestle/broker/nsq"
 	"pestle/broker/step"
@@ -98,7 +99,7 @@ func (c *connections) Unparsed(id step.ConnID) (held, announced int64) {
 // serve executes the commands that have arrived on a connection.
 func (c *connections) serve(now step.Time, cn *Conn, fx *step.Effects) {
 	c.touch(cn)
-	for !cn.dead && cn.Unsent < int64(cmp.Or(c.Config.Thresholds.MaxUnread, maxUnread)) {
+	for !cn.dead && !c.Config.Guards.AddIf(guard.MaxUnread, cn.Unsent >= int64(cmp.Or(c.Config.Thresholds.MaxUnread, maxUnread))) {
 		command, ok := cn.session.Next()
 		if !ok {
 			break
@@ -162,7 +163,7 @@ func (cn *Conn) notInFlight(code nsq.Code, verb string, id nsq.MessageID) {
 // Takes reports whether the connection can accept another message, given the number of
 // bytes that are already queued for it.
 func (cn *Conn) Takes(queued int64) bool {
-	return cn.Open() && queued+cn.Unsent < int64(cmp.Or(cn.core.Config.Thresholds.OutputWindow, outputWindow))
+	return cn.Open() && !cn.core.Config.Guards.AddIf(guard.OutputWindow, queued+cn.Unsent >= int64(cmp.Or(cn.core.Config.Thresholds.OutputWindow, outputWindow)))
 }
 
 // Message adds a message to the connection's output, unless it is outside the client's sample.

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"pestle/broker/consensus"
+	"pestle/broker/internal/guard"
 	"pestle/broker/internal/policy"
 	"pestle/broker/proposal"
 	"pestle/broker/state"
@@ -105,6 +106,7 @@ func (c *node) orderedChannel(t *state.Topic) string {
 
 func (x *growRequest) propose(fx *step.Effects) {
 	if c, t := x.ops, x.target(fx); t != nil {
+		fx.Point(step.PointGrowthProposed)
 		p := proposal.Proposal{Kind: state.KindGrow, Payload: c.Growth(t, x.request.Partitions).Encode()}
 		c.proposeAll(c.Now, []proposal.Proposal{p}, orReply(x.request, x.committed), fx)
 	}
@@ -245,6 +247,7 @@ func (c *operations) routeRetry(op *operation, t *state.Topic, selected int) (nu
 		x := t.At(n)
 		p := c.PartitionAt(x)
 		if n != selected && p != nil && p.Remembers(sequence, max(c.Group(x.Group).LogTime, c.consensus.Replica(x.Group).Clock.At(c.Now)-clockMargin)) {
+			c.Config.Guards.Add(guard.KeyInEarlierPartition)
 			return n, earlier
 		}
 	}

@@ -3,6 +3,7 @@ package client
 import (
 	"fmt"
 
+	"pestle/broker/internal/guard"
 	"pestle/broker/proposal"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -119,11 +120,13 @@ func (c *admin) DropStray(group uint32, p *state.Partition, channels ...*state.C
 	switch {
 	case !c.consensus.Replicas[0].Leads:
 	case c.Meta.Dropped(p):
+		c.Config.Guards.Add(guard.StrayPartition)
 		c.buryStray(group, p)
 		c.proposeDrop(group, p.ID)
 	case t != nil && t.Owns(p.ID):
 		for _, shared := range channels {
 			if c.Meta.Closed(t, shared.ID) {
+				c.Config.Guards.Add(guard.StrayChannel)
 				if e := t.TombstoneAround(t.NumberOf(p.ID), shared.ID); e.First < e.Last && c.buried[group] != e {
 					c.bury(group, e)
 				}

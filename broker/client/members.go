@@ -8,6 +8,7 @@ import (
 	"pestle/broker/codec"
 	"pestle/broker/consensus"
 	"pestle/broker/index"
+	"pestle/broker/internal/guard"
 	"pestle/broker/nsq"
 	"pestle/broker/proposal"
 	"pestle/broker/state"
@@ -257,6 +258,7 @@ func (c *admin) readStored(r *step.Request, fx *step.Effects) {
 	f := &storage.Fetch{
 		Group: t.At(number).Group, Partition: t.At(number).Partition, From: r.Offset, UpTo: index.End,
 		Most: min(max(r.Count, 1), maxRead), Bytes: uint64(cmp.Or(c.Config.Thresholds.MaxReadBytes, maxReadBytes)), Intact: true,
+		BytesGuard: guard.MaxReadBytes,
 	}
 	f.Done = func(fx *step.Effects) { answerRead(r.ID, f, fx) }
 	c.writer.Fetch(f, fx)

@@ -6,6 +6,7 @@ import (
 
 	"pestle/broker/delivery"
 	"pestle/broker/index"
+	"pestle/broker/internal/guard"
 	"pestle/broker/nsq"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -38,6 +39,7 @@ func (c *admin) peek(r *step.Request, fx *step.Effects) {
 	}
 	run := v.nextRun(p, at.Value)
 	f := &storage.Fetch{Group: x.Group, Partition: x.Partition, From: run.Lo, UpTo: run.Hi, Most: r.History.Count, Bytes: uint64(cmp.Or(c.Config.Thresholds.MaxPeekBytes, maxPeekBytes))}
+	f.BytesGuard = guard.MaxPeekBytes
 	f.Done = func(fx *step.Effects) {
 		if f.UpTo == f.From && run.Lo < run.Hi {
 			fx.Reply(r.ID, step.CodeUnreadable, "this node cannot read the topic's index from its disk; ask another node")

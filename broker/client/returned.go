@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"pestle/broker/internal/guard"
 	"pestle/broker/proposal"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -43,6 +44,7 @@ func (c *operations) awaitMetadata(op *operation, fx *step.Effects) (over bool) 
 		return false
 	}
 	x.topics = map[string]bool{op.topic: true}
+	c.Config.Guards.Add(guard.RoutingAfterAbsence)
 	absences := c.consensus.Absences
 	c.proposeAll(c.Now, []proposal.Proposal{p}, func(code, _ string, fx *step.Effects) {
 		if code == "" {

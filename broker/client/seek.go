@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"pestle/broker/index"
+	"pestle/broker/internal/guard"
 	"pestle/broker/proposal"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -26,6 +27,7 @@ type seek struct {
 // finishes, so that the seek does not take those messages for waiting ones. The caller's barrier
 // comes after that progress in each log.
 func (s *seek) start(barriers []proposal.Proposal, fx *step.Effects) {
+	fx.Point(step.PointSeekStarted)
 	flushes := slices.Clone(barriers)
 	for i := range flushes {
 		flushes[i].Payload = state.Control{Verb: state.ControlResume, Channel: s.channel}.Encode()
@@ -57,6 +59,7 @@ func (s *seek) advance(fx *step.Effects) {
 			return
 		}
 	}
+	fx.Point(step.PointSeekLocated)
 	s.propose(fx)
 }
 
@@ -86,6 +89,7 @@ func (s *seek) propose(fx *step.Effects) {
 	for i, x := range s.targets {
 		p := s.c.PartitionAt(x)
 		if p == nil || s.channel != 0 && p.Channel(s.channel) == nil {
+			s.c.Config.Guards.Add(guard.SeekWithoutChannel)
 			fx.Reply(s.request.ID, codeBehind, "the channel is being created or deleted; try again")
 			return
 		}
@@ -150,6 +154,7 @@ func (s *seek) finish(code, text string, fx *step.Effects) {
 	case code != "":
 		s.fail(code, text, fx)
 	case len(s.targets) > 0:
+		s.c.Config.Guards.Add(guard.SeekOvertaken)
 		s.advance(fx)
 	default:
 		fx.Add(step.Effect{Kind: step.FxReply, Request: s.request.ID, Reply: &step.Reply{Sought: s.result}})

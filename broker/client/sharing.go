@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 
+	"pestle/broker/internal/guard"
 	"pestle/broker/nsq"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -55,6 +56,7 @@ func (cn *Conn) sendShared(log int64, attempts uint16, id nsq.MessageID, stored 
 	if len(stored) < cn.core.Config.Thresholds.Shared() || cn.session.Pending() > 0 || cn.session.Done() {
 		return false
 	}
+	cn.core.Config.Guards.Add(guard.SharedBytes)
 	x := cn.core.share(stored, sum, cn.Passive) // a relayed message is in the buffer of its stream
 	m := state.Open(x.stored, sum)
 	out := cn.session.TakeOutput()

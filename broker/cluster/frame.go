@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"pestle/broker/codec"
+	"pestle/broker/internal/guard"
 	"pestle/broker/state"
 	"pestle/broker/step"
 )
@@ -143,6 +144,7 @@ func (p *Peers) Flush(begun bool, fx *step.Effects) {
 		}
 		for items := p.out[to]; len(items) > 0; {
 			n := cutItems(items, cmp.Or(p.Config.Thresholds.FrameBytes, frameBytes))
+			p.Config.Guards.AddIf(guard.FrameBytes, n < len(items))
 			from := len(fx.Frames)
 			fx.Frames = Frame{
 				Cluster: p.Identity.Cluster, From: p.Config.Node, Instance: p.Identity.Instance,
@@ -158,6 +160,7 @@ func (p *Peers) Flush(begun bool, fx *step.Effects) {
 		}
 		p.out[to] = p.out[to][:0] // The frames hold copies of the items.
 		if cap(p.out[to]) > large && p.Ticks-p.sentLargeAt > retainedTicks {
+			p.Config.Guards.Add(guard.RetainedItemBytes)
 			delete(p.out, to)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"pestle/broker/cluster"
 	"pestle/broker/codec"
+	"pestle/broker/internal/guard"
 	"pestle/broker/state"
 	"pestle/broker/step"
 	"pestle/broker/storage"
@@ -23,6 +24,7 @@ type fetch struct {
 func (c *Consensus) receiveFetch(from uint64, group uint32, d *codec.Decoder, fx *step.Effects) error {
 	f := &fetch{Fetch: c.writer.NewFetch(group, d.Uint32()), to: from}
 	f.From, f.UpTo, f.Bytes, f.Most = d.Uint(), d.Uint(), min(d.Uint(), uint64(c.pieceBytes())), cmp.Or(c.Config.Thresholds.PieceMessages, pieceMessages)
+	f.MostGuard, f.BytesGuard = guard.PieceMessages, guard.PieceBytes
 	f.Done = func(*step.Effects) { c.answerFetch(f) }
 	f.lossy = len(d.In) > 0
 	f.Placeholders = f.lossy && c.Meta.Level >= state.Level2 // A node of the previous release could not repair them.

@@ -12,6 +12,7 @@ import (
 	"pestle/broker/cluster"
 	"pestle/broker/codec"
 	"pestle/broker/index"
+	"pestle/broker/internal/guard"
 	"pestle/broker/journal"
 	"pestle/broker/replica"
 	"pestle/broker/state"
@@ -148,6 +149,7 @@ func (c *Consensus) requestMessages(s *Replica) {
 	a := s.Incoming
 	a.requested = map[uint32]*state.Partition{}
 	room := uint64(min(int64(c.pieceBytes()), c.Config.FileSize/pieceShare))
+	c.Config.Guards.AddIf(guard.PiecePartitions, len(a.parts)-a.at > cmp.Or(c.Config.Thresholds.PiecePartitions, piecePartitions))
 	for i, p := range a.parts[a.at:min(a.at+cmp.Or(c.Config.Thresholds.PiecePartitions, piecePartitions), len(a.parts))] {
 		c.Work++
 		from := c.nextMissing(s, p)
@@ -371,6 +373,7 @@ func (c *Consensus) piecesDurable() {
 	for _, s := range c.Replicas {
 		if a := s.Incoming; a != nil && a.batch != 0 && c.writer.IsDurable(a.batch) {
 			if a.batch, a.busy = 0, a.busy+a.waited; a.sincePause >= cmp.Or(c.Config.Thresholds.BurstBytes, burstBytes) {
+				c.Config.Guards.Add(guard.BurstBytes)
 				a.sincePause, a.busy, a.pause = 0, 0, min(a.busy, fetchTicks)+1
 			}
 			a.waited = 0

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"pestle/broker/internal/guard"
 	"pestle/broker/journal"
 	"pestle/broker/proposal"
 	"pestle/broker/replica"
@@ -71,7 +72,7 @@ func (c *Consensus) encode(p *proposal.Proposal) {
 func (c *Consensus) EntryFor(t state.Placement, delay int64, size int) *proposal.Proposal {
 	o := &c.Replica(t.Group).Proposed
 	p := o.Gathering[t.Partition]
-	if p == nil || p.Delay != delay || state.LevelOf(p.Payload) < c.Meta.Level || int64(len(p.Payload)+size) > min(int64(cmp.Or(c.Config.Thresholds.MaxGathered, maxGathered)), c.Config.FileSize/gatheredShare) {
+	if p == nil || p.Delay != delay || state.LevelOf(p.Payload) < c.Meta.Level || c.Config.Guards.AddIf(guard.MaxGathered, int64(len(p.Payload)+size) > min(int64(cmp.Or(c.Config.Thresholds.MaxGathered, maxGathered)), c.Config.FileSize/gatheredShare)) {
 		p = c.Propose(proposal.Proposal{
 			Group: t.Group, Kind: state.KindPublish, Payload: state.PublishHead(c.LevelFor(t.Group), t.Partition, delay), Partition: t.Partition, Delay: delay,
 		})
@@ -209,6 +210,7 @@ func (c *Consensus) resendBatch(s *Replica, fx *step.Effects) {
 		case p.Term != s.Serving || p.Seq == 0 || p.Accepted:
 			continue
 		case size >= cmp.Or(c.Config.Thresholds.ResendBytes, resendBytes):
+			c.Config.Guards.Add(guard.ResendBytes)
 			o.ResendAfter = last
 			return
 		case p.InTransit > 0:

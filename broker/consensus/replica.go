@@ -8,6 +8,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"pestle/broker/index"
+	"pestle/broker/internal/guard"
 	"pestle/broker/journal"
 	"pestle/broker/proposal"
 	"pestle/broker/replica"
@@ -84,8 +85,8 @@ func (c *Consensus) join(s *Replica) {
 	group, err := replica.New(replica.Config{
 		Node: c.Config.Node, Group: s.ID, Log: s.Log, Applied: s.Applied,
 		AppendBytes: c.Config.Thresholds.AppendBytes, MaxInflight: c.Config.Thresholds.MaxInflight, MaxUnanswered: c.Config.Thresholds.MaxUnanswered,
-		MaxUncommitted: c.Config.Thresholds.MaxUncommitted,
-		Private:        func(kind uint8) bool { return kind == state.KindPublish || kind == state.KindLedger },
+		MaxUncommitted: c.Config.Thresholds.MaxUncommitted, Guards: c.Config.Guards,
+		Private: func(kind uint8) bool { return kind == state.KindPublish || kind == state.KindLedger },
 	})
 	if err != nil {
 		panic("consensus: " + err.Error()) // The configuration is built here, so an error is a bug.
@@ -173,6 +174,7 @@ func (c *Consensus) trimLimit(s *Replica) uint64 {
 	}
 	base, _ := s.Log.Base()
 	hasRoom := s.Log.Size() <= c.Config.LogBytes+c.catchUpBytes()
+	c.Config.Guards.AddIf(guard.CatchUpBytes, !hasRoom)
 	for _, p := range s.Group.Peers() {
 		has, usesLog := p.Match, p.Match >= base && !c.peers.IsFull(p.Node) // a full follower needs a snapshot; see hasRoomFor
 		if u := s.laggards[p.Node]; u != nil {

@@ -11,6 +11,7 @@ import (
 	"pestle/broker/cluster"
 	"pestle/broker/codec"
 	"pestle/broker/index"
+	"pestle/broker/internal/guard"
 	"pestle/broker/journal"
 	"pestle/broker/proposal"
 	"pestle/broker/replica"
@@ -121,6 +122,7 @@ func (c *Consensus) receiveAskState(from uint64, group uint32, d *codec.Decoder,
 	body := codec.AppendUint(codec.AppendUint(codec.AppendUint(nil, uint64(s.ID)), u.index), u.term)
 	body = binary.LittleEndian.AppendUint64(replica.AppendConf(body, u.conf), u.chain)
 	body = codec.AppendUint(codec.AppendUint(body, uint64(journal.SizeOf(u.shared))), have)
+	c.Config.Guards.AddIf(guard.PieceBytes, journal.SizeOf(u.shared)-int(have) > c.pieceBytes())
 	c.peers.Send(from, cluster.GroupState, appendRange(body, u.shared, int(have), c.pieceBytes()))
 	return nil
 }

@@ -64,6 +64,7 @@ func (c above) Repaired(s *consensus.Replica) {
 // clients and starting deliveries.
 func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome, fx *step.Effects) {
 	c.countApplied(&o)
+	passStep(&o, fx)
 	if o.Group == 0 {
 		c.clients.NoteMetadata(now, o.Kind, o.Topic, fx)
 		switch {

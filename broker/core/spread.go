@@ -3,6 +3,7 @@ package core
 import (
 	"cmp"
 
+	"pestle/broker/internal/guard"
 	"pestle/broker/state"
 	"pestle/broker/step"
 )
@@ -100,6 +101,7 @@ func (c *Core) collectStats(job *statsJob, spent func() bool) bool {
 	case job.Topic != "" || len(c.Meta.Topics) <= cmp.Or(c.Config.Thresholds.ManyTopics, manyTopics) || !c.Recovered:
 		job.stats = c.stats(job.Topic, job.Channel)
 	default:
+		c.Config.Guards.Add(guard.ManyTopics)
 		const noTopic = " " // No topic has this name.
 		job.stats, job.rest = c.stats(noTopic, ""), make([]string, len(c.Meta.Topics))
 		job.stats.Topics = make([]step.TopicStats, 0, len(job.rest))

@@ -1,5 +1,7 @@
 package delivery
 
+import "pestle/broker/internal/guard"
+
 // A message that crashes its consumer makes it abandon the other prefetched messages too. If
 // that counted as a failure for all of them, they would become dead letters together. On a
 // channel that has dead letters, a message that was abandoned twice is therefore only a suspect.
@@ -12,6 +14,7 @@ func (it *item) suspect() {
 	if it.ch.Policy.MaxAttempts == 0 {
 		return
 	}
+	it.ch.core.Config.Guards.Add(guard.AbandonedTwice)
 	if l.suspects == nil {
 		l.suspects = map[uint64]struct{}{}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"pestle/broker/consensus"
 	"pestle/broker/index"
+	"pestle/broker/internal/guard"
 	"pestle/broker/replica"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -235,6 +236,8 @@ func (c *Delivery) mayContinue(ch *Channel, done int) bool {
 		c.budget = max(0, c.budget-1)
 		return true
 	}
+	c.Config.Guards.Add(guard.StepBudget)
+	c.Config.Guards.Add(guard.MinBatch)
 	c.Deadlines.Set(&ch.resume, c.Now.Mono+1, retryTimer{c, ch})
 	return false
 }
@@ -248,6 +251,7 @@ func (c *Delivery) parkSome(now step.Time) {
 	for c.refill(); len(c.unparked) > 0; c.unparked = c.unparked[1:] {
 		ch := c.unparked[0]
 		if c.budget = c.parkIn(now, ch, &ch.unparked, c.parkRequeued(now, ch, c.budget)); c.budget == 0 {
+			c.Config.Guards.Add(guard.StepBudget)
 			c.Deadlines.Set(&c.parking, now.Mono+1, parkTimer{c})
 			return
 		}

@@ -3,6 +3,7 @@ package delivery
 import (
 	"cmp"
 
+	"pestle/broker/internal/guard"
 	"pestle/broker/proposal"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -72,23 +73,33 @@ func (m *mover) holdUp(why string, fx *step.Effects) {
 	}
 }
 
+// isBusy reports whether the moves in progress have reached a limit.
+func (m *mover) isBusy() bool {
+	c := m.ch.core
+	return c.Config.Guards.AddIf(guard.MaxMoves, m.moving >= cmp.Or(c.Config.Thresholds.MaxMoves, maxMoves)) ||
+		c.Config.Guards.AddIf(guard.MaxMoveBytes, m.bytes >= int64(cmp.Or(c.Config.Thresholds.MaxMoveBytes, maxMoveBytes)))
+}
+
 // Expire starts the next moves.
 func (m *mover) Expire(_ step.Time, fx *step.Effects) {
 	ch, c := m.ch, m.ch.core
-	for done := 0; len(m.queue) > 0 && m.moving < cmp.Or(c.Config.Thresholds.MaxMoves, maxMoves) && m.bytes < int64(cmp.Or(c.Config.Thresholds.MaxMoveBytes, maxMoveBytes)) && c.Stopping == step.Serving && !m.timer.IsSet(); done++ {
+	for done := 0; len(m.queue) > 0 && !m.isBusy() && c.Stopping == step.Serving && !m.timer.IsSet(); done++ {
 		it := m.queue[0]
 		switch c.Work++; {
 		case done == cmp.Or(c.Config.Thresholds.MaxMoves, maxMoves):
 			m.wake()
 			return
 		case ch.Items[it.offset] != it: // the message was deleted
+			c.Config.Guards.Add(guard.DyingMessageGone)
 			m.queue = m.queue[1:]
 		case !ch.mustDie(ch.failureOf(it.offset)): // the policy has changed
+			c.Config.Guards.Add(guard.DyingMessageRevived)
 			m.queue = m.queue[1:]
 			c.revive(it)
 		case c.consensus.Admits(ch.group, int(it.message().Size), false) == storage.Full:
 			m.holdUp(c.consensus.FullText(), fx)
 		case c.deadLetterTarget(ch) == nil:
+			c.Config.Guards.Add(guard.DeadLetterTopicMissing)
 			c.provideTarget(ch)
 			m.holdUp("", fx)
 		default:
@@ -119,6 +130,7 @@ func (m *mover) start(it *item, fx *step.Effects) {
 	m.moving, m.bytes = m.moving+1, m.bytes+x.size
 	f := &storage.Fetch{Group: ch.group, Partition: ch.part.ID, From: it.offset, UpTo: it.offset + 1, Most: 1}
 	f.Done = func(fx *step.Effects) { x.propose(f.Items, fx) }
+	fx.Point(step.PointDeadLetterRead)
 	ch.core.writer.Fetch(f, fx)
 }
 
@@ -132,6 +144,7 @@ func (x *move) isCurrent() bool {
 func (x *move) propose(read []state.Copy, fx *step.Effects) {
 	it, ch, c := x.it, x.it.ch, x.it.ch.core
 	if !x.isCurrent() {
+		c.Config.Guards.Add(guard.MoveOutdated)
 		x.end()
 		return
 	}
@@ -159,6 +172,7 @@ func (x *move) propose(read []state.Copy, fx *step.Effects) {
 	delete(ch.pending.failures.changed, it.offset)
 	it.moving = true
 	c.proposeAsLeader(ch, state.KindDeadLetter, e.Encode(), x)
+	fx.Point(step.PointDeadLetterProposed)
 }
 
 // proposeAsLeader proposes an entry to the channel's group that is valid only while this
@@ -202,6 +216,7 @@ func (x *move) Failed(why string, fx *step.Effects) {
 			ch.pending.noteAttempts(it)
 			c.noteRequeued(c.Now, it)
 		}
+		c.Config.Guards.Add(guard.MoveRepeated)
 		it.moving = false
 		x.mover.queue = append(x.mover.queue, it)
 		x.mover.holdUp(why, fx)
@@ -314,6 +329,7 @@ func (c *Delivery) countDeath(ch *Channel, fx *step.Effects) {
 	if counter.deaths = nil; !ch.leads || c.inProgress(ch.pausing) {
 		return
 	}
+	c.Config.Guards.Add(guard.TooManyDeaths)
 	fx.Warn("pausing a channel because too many of its messages became dead letters",
 		step.String("topic", t.Name), step.String("channel", ch.State.Name), step.Int("pause_after_dead", limit),
 		step.Advice("fix the consumers, then resume the channel with POST /channel/unpause and redrive the dead letters"))

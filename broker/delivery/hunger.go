@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"container/list"
 
+	"pestle/broker/internal/guard"
 	"pestle/broker/step"
 )
 
@@ -78,7 +79,7 @@ func (c *Delivery) askForCredit(ch *Channel) {
 		}
 		return
 	}
-	for ; h.unasked.Len() > 0 && h.asked.Len() < cmp.Or(c.Config.Thresholds.FirstAsked, firstAsked)+h.extra; c.Work++ {
+	for ; h.unasked.Len() > 0 && !c.Config.Guards.AddIf(guard.FirstAsked, h.asked.Len() >= cmp.Or(c.Config.Thresholds.FirstAsked, firstAsked)+h.extra); c.Work++ {
 		cn := h.unasked.Front().Value.(*Consumer)
 		ch.sate(cn)
 		switch {

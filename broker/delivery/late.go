@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"pestle/broker/internal/guard"
 	"pestle/broker/nsq"
 	"pestle/broker/state"
 )
@@ -28,6 +29,7 @@ func (c *Delivery) reclaim(cn *Consumer, id nsq.MessageID) *item {
 		it = &item{ch: ch, offset: offset, Attempts: last.attempts}
 		ch.Items[offset] = it
 	case it.Attempts != last.attempts || it.state == itemInFlight || it.moving:
+		c.Config.Guards.Add(guard.FinishTooLate)
 		return nil
 	case it.state == itemReady:
 		ch.ready.Remove(it)

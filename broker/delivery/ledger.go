@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"pestle/broker/consensus"
+	"pestle/broker/internal/guard"
 	"pestle/broker/internal/tally"
 	"pestle/broker/proposal"
 	"pestle/broker/state"
@@ -111,7 +112,7 @@ func (c *Delivery) noteChange(now step.Time, ch *Channel) {
 		ch.pending.since, c.unwritten[ch.Key()] = now.Mono, ch
 		c.Deadlines.Set(&ch.pending.timer, now.Mono+ledgerDelay, ledgerTimer{c, ch})
 	}
-	if ch.pending.changes >= c.ledgerMaxChanges() || now.Mono >= ch.pending.since+ledgerDelay { // the delay can already be over if the changes were waiting for journal space
+	if c.Config.Guards.AddIf(guard.LedgerMaxChanges, ch.pending.changes >= c.ledgerMaxChanges()) || now.Mono >= ch.pending.since+ledgerDelay { // the delay can already be over if the changes were waiting for journal space
 		c.proposeLedger(now, ch)
 	}
 }

@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"pestle/broker/internal/guard"
 	"pestle/broker/internal/tally"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -60,6 +61,7 @@ func (c *Delivery) readLifetimes(ch *Channel, from uint64, fx *step.Effects) {
 			c.EnforceLimits(c.Now, ch.group, ch.part)
 		}
 	}
+	c.Config.Guards.Add(guard.LifetimeOnDisk)
 	ch.lifetimes.reading = true
 	c.writer.Fetch(f, fx)
 }

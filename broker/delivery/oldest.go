@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"pestle/broker/index"
+	"pestle/broker/internal/guard"
 	"pestle/broker/state"
 	"pestle/broker/step"
 )
@@ -46,7 +47,7 @@ func (c *Delivery) ReadOldest(topics []*state.Topic, fx *step.Effects) {
 	for _, t := range topics {
 		for _, x := range t.Placements {
 			for _, info := range t.Channels {
-				if ch := c.Channel(x.Partition, info.ID); ch != nil && c.OldestReads < cmp.Or(c.Config.Thresholds.MaxOldestReads, maxOldestReads) {
+				if ch := c.Channel(x.Partition, info.ID); ch != nil && !c.Config.Guards.AddIf(guard.MaxOldestReads, c.OldestReads >= cmp.Or(c.Config.Thresholds.MaxOldestReads, maxOldestReads)) {
 					c.readOldest(ch, fx)
 				}
 			}

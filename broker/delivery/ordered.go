@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"pestle/broker/internal/guard"
 	"pestle/broker/proposal"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -193,9 +194,11 @@ func (c *Delivery) chooseOwner(ch *Channel) {
 	case len(able) == 0:
 		o.owner, o.orphaned = nil, 0
 	case o.bars: // spread the barred consumer's partitions
+		c.Config.Guards.Add(guard.OwnerBarred)
 		o.owner, o.orphaned = able[int(ch.part.ID)%len(able)], 0
 	default:
 		if o.orphaned == 0 {
+			c.Config.Guards.Add(guard.OwnerMissing)
 			o.orphaned = now
 		}
 		if o.owner = nil; now < o.orphaned+orphanWait && o.assigned != (Member{}) {

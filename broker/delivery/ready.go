@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"pestle/broker/internal/guard"
 	"pestle/broker/state"
 	"pestle/broker/step"
 )
@@ -85,7 +86,7 @@ func (l *lane) wake(ch *Channel, x deferred) {
 func (ch *Channel) addDormant(x deferred) bool {
 	l := ch.ready.lane(x.attempts() > 0)
 	_, suspect := ch.pending.suspects[x.offset()]
-	if suspect || ch.order.active && x.attempts() > 0 || l.items.Len() < ch.core.minBatch() || !l.precedes(x) {
+	if suspect || ch.order.active && x.attempts() > 0 || !ch.core.Config.Guards.AddIf(guard.MinBatch, l.items.Len() >= ch.core.minBatch()) || !l.precedes(x) {
 		return false
 	}
 	l.dormant.Set(x.offset(), x)

@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"pestle/broker/internal/guard"
 	"pestle/broker/internal/policy"
 	"pestle/broker/proposal"
 	"pestle/broker/state"
@@ -127,6 +128,7 @@ func (r *redriver) plan() {
 	c := r.core
 	channels, agreed := r.channels()
 	if !agreed {
+		c.Config.Guards.Add(guard.RedriveNotAgreed)
 		r.continueIn(ledgerDelay)
 		return
 	}
@@ -203,6 +205,7 @@ func (r *redriver) rewind(source *state.Partition) uint64 {
 	r.core.Work.Add(len(r.proposed))
 	for _, offset := range r.proposed {
 		if source.Needs(offset) {
+			r.core.Config.Guards.Add(guard.RedriveRewound)
 			r.next = min(r.next, offset)
 		}
 	}
@@ -226,6 +229,7 @@ func (r *redriver) scanned(f *storage.Fetch, fx *step.Effects) {
 		r.continueIn(moveRetry) // unless the redrive was stopped; this node's metadata may be behind
 		return
 	}
+	fx.Point(step.PointRedriveScanned)
 	c.Work.Add(len(f.Items))
 	from, wait := r.next, int64(1)
 	r.next = f.UpTo
@@ -263,6 +267,7 @@ func (r *redriver) destination(t *state.Topic, o state.Origin) *Channel {
 	if n, exists := t.NumberOfMessage(id); exists && t.At(n).Group == r.group {
 		return r.core.Channel(t.At(n).Partition, r.channel)
 	}
+	r.core.Config.Guards.Add(guard.RedrivePartitionGone)
 	first, _ := t.FirstIn(r.group)
 	return r.core.Channel(first.Partition, r.channel)
 }
@@ -279,6 +284,7 @@ func (r *redriver) proposeFound(now step.Time, source *state.Partition) {
 	for ; len(r.found) > 0 && pace.nextAt <= now.Mono; r.found, pace.nextAt = r.found[1:], pace.nextAt+pace.interval {
 		x := r.found[0]
 		if !r.canReturn(x, source) {
+			c.Config.Guards.Add(guard.RedriveHeldUp)
 			r.continueIn(moveRetry)
 			return
 		}

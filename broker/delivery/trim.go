@@ -2,6 +2,7 @@ package delivery
 
 import (
 	"pestle/broker/index"
+	"pestle/broker/internal/guard"
 	"pestle/broker/proposal"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -115,6 +116,7 @@ func (s *sweeper) trim(p *state.Partition, now int64, fx *step.Effects) {
 			}
 			if spares && excess <= 0 && m.Due != 0 && now-m.Due < limits.MaxAge {
 				spared.Add(state.Span{Lo: m.Offset, Hi: m.Offset + 1})
+				s.c.Config.Guards.Add(guard.DelayedMessageSpared)
 				s.spared.note(m.Due)
 			}
 			excess, e.TrimmedAt = excess-int64(m.Size), m.LogTime

@@ -5,6 +5,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"pestle/broker/internal/guard"
 	"pestle/broker/journal"
 )
 
@@ -65,6 +66,7 @@ func (l *Index) open(c *chunk) {
 	}
 	l.hot = append(l.hot, c)
 	for range min(2, len(l.hot)-l.Sizes.hotChunks()) {
+		l.Sizes.Guards.Add(guard.HotChunks)
 		switch cold := l.hot[0]; {
 		case cold.bodies != nil: // the cache needs this chunk decoded, because it has cached bodies
 			l.hot = append(l.hot[1:], cold)

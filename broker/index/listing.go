@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"pestle/broker/codec"
+	"pestle/broker/internal/guard"
 	"pestle/broker/journal"
 )
 
@@ -55,7 +56,7 @@ func (x *Listing) Add(l *Index, key, file uint64) {
 				continue
 			}
 			offset := c.base + uint64(i)
-			if n := len(row); n == l.Sizes.maxSegment() || n > 0 && row[n-1].Offset+1 != offset {
+			if n := len(row); l.Sizes.Guards.AddIf(guard.MaxSegment, n == l.Sizes.maxSegment()) || n > 0 && row[n-1].Offset+1 != offset {
 				end()
 			}
 			row = append(row, slots[i].message(offset))
@@ -126,6 +127,7 @@ func (x *Listing) addPage(row []Message, sizes Sizes) (segment, bool) {
 		return segment{}, false
 	}
 	var slots [chunkSize]slot
+	sizes.Guards.AddIf(guard.MinSegment, count < minSegment)
 	begin, lo := len(x.Pages), row[0].Offset
 	for i := range row {
 		at := row[i].Offset % chunkSize

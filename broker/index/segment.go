@@ -4,6 +4,8 @@ import (
 	"iter"
 	"slices"
 	"sort"
+
+	"pestle/broker/internal/guard"
 )
 
 const (
@@ -70,6 +72,7 @@ func (ss *segments) add(s segment, sizes Sizes) {
 		b, i = b-1, len(list[b-1])
 	}
 	if list[b] = slices.Insert(list[b], i, s); len(list[b]) > sizes.blockSegments() {
+		sizes.Guards.Add(guard.BlockSegments)
 		half := sizes.blockSegments() / 2
 		*ss = slices.Replace(list, b, b+1, slices.Clone(list[b][:half]), slices.Clone(list[b][half:]))
 	}

@@ -1,11 +1,17 @@
 package index
 
-import "cmp"
+import (
+	"cmp"
+
+	"pestle/broker/internal/guard"
+)
 
 // Sizes overrides the thresholds of an Index, for simulation. A zero field selects the
 // constant of the same name.
 type Sizes struct {
 	BlockSegments, MinSegment, MaxSegment, HotChunks uint16
+
+	Guards *guard.Counts // may be nil
 }
 
 func (s Sizes) blockSegments() int { return cmp.Or(int(s.BlockSegments), blockSegments) }

@@ -6,6 +6,8 @@ import (
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
+
+	"pestle/broker/internal/guard"
 )
 
 // Config holds the settings of a Group, which do not change after New.
@@ -20,6 +22,8 @@ type Config struct {
 	// The following fields override the limits on replication if they are not 0. See
 	// step.Thresholds.
 	AppendBytes, MaxInflight, MaxUnanswered, MaxUncommitted int
+
+	Guards *guard.Counts // May be nil.
 
 	// Private reports whether only the proposing node waits for entries of the given kind.
 	// Other followers need not learn of their commit at once.
@@ -143,6 +147,7 @@ func (g *Group) Respond(m *pb.Message) { g.guard(func() { _ = g.node.Step(m) }) 
 // so a stream of small entries could keep a large one out forever.
 func (g *Group) Propose(data []byte) (ok bool) {
 	if g.uncommitted >= cmp.Or(g.cfg.MaxUncommitted, maxUncommitted) {
+		g.cfg.Guards.Add(guard.MaxUncommitted)
 		return false
 	}
 	if g.guard(func() { ok = g.node.Propose(data) == nil }); ok {

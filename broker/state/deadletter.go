@@ -6,6 +6,7 @@ import (
 
 	"pestle/broker/codec"
 	"pestle/broker/index"
+	"pestle/broker/internal/guard"
 	"pestle/broker/journal"
 )
 
@@ -92,6 +93,7 @@ func (g *Group) deadLetter(e DeadLetter, size int, where journal.Position) Appli
 	}
 	ch := p.Channel(e.Channel)
 	if ch == nil || ch.Epoch != e.Epoch || g.finish(p, ch, Span{e.Offset, e.Offset + 1}) == 0 {
+		g.guards().Add(guard.DeadLetterEntryOutdated)
 		return Applied{}
 	}
 	ch.Dead++

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"pestle/broker/internal/guard"
 	"pestle/broker/internal/keyvalue"
 )
 
@@ -94,6 +95,7 @@ func (g *Group) limitTopics() {
 	if total <= g.maxProducers() {
 		return
 	}
+	g.guards().Add(guard.MaxProducers)
 	var logs []*keyLog
 	times := make([]int64, 0, keys[most])
 	for _, p := range g.Partitions {

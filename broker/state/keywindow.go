@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"pestle/broker/codec"
+	"pestle/broker/internal/guard"
 	"pestle/broker/internal/keyvalue"
 )
 
@@ -65,6 +66,7 @@ func (g *Group) keepFormerShare(p *Partition) {
 	case next.MaxKeys < p.deduplication.MaxKeys: // the operator wants fewer keys
 		g.Settings.set(e)
 	case next.share() < p.deduplication.share():
+		g.guards().Add(guard.KeyShareKept)
 		e.Value = codec.AppendInt(codec.AppendInt(nil, int64(p.keyLimit())), g.LogTime)
 		g.Settings.set(e)
 	}

@@ -163,6 +163,7 @@ func (e Ledger) end() uint64 {
 
 // finish marks the unfinished offsets in s as finished, and returns their number.
 func (g *Group) finish(p *Partition, ch *Channel, s Span) (n uint64) {
+	p.countBlocks(ch)
 	for lo := ch.Finished.Next(max(s.Lo, ch.Start)); lo < s.Hi; lo = ch.Finished.Next(lo) {
 		hi := min(s.Hi, ch.Finished.nextIn(lo, s.Hi))
 		ch.Finished.Add(Span{lo, hi})

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"pestle/broker/codec"
+	"pestle/broker/internal/guard"
 )
 
 // Sequence identifies the messages of an idempotent publish, so that a retry is stored only
@@ -127,6 +128,7 @@ func (g *Group) limitProducers() {
 		}
 	}
 	if total > g.maxProducers() {
+		g.guards().Add(guard.MaxProducers)
 		most.keys.keepNewest(most.keys.count - most.keys.count/2)
 	}
 }

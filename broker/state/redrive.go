@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"pestle/broker/codec"
+	"pestle/broker/internal/guard"
 	"pestle/broker/internal/tally"
 	"pestle/broker/journal"
 )
@@ -62,6 +63,7 @@ func (g *Group) redrive(payload []byte, where journal.Position) (Applied, error)
 	g.LogTime = max(g.LogTime, e.LogTime)
 	p, target := g.Partition(e.Partition), g.Partition(e.Target)
 	if p == nil || target == nil || p == target || e.Offset >= p.End() || !p.Needs(e.Offset) || target.Channel(e.Channel) == nil || target.RedriveRoom(target.Channel(e.Channel), e.Level) <= 0 {
+		g.guards().Add(guard.RedriveEntryOutdated)
 		return Applied{}, nil
 	}
 	done := Applied{

@@ -3,6 +3,8 @@ package state
 import (
 	"cmp"
 	"slices"
+
+	"pestle/broker/internal/guard"
 )
 
 // channelKey identifies a channel of a partition, or the partition itself if channel is 0.
@@ -19,6 +21,7 @@ const maxEnded = 256
 func (g *Group) markEnded(x channelKey) {
 	if !g.hasEnded(x) {
 		g.ended = append(g.ended, x)
+		g.guards().AddIf(guard.MaxEnded, len(g.ended) > cmp.Or(g.tuning().MaxEnded, maxEnded))
 		g.ended = slices.Delete(g.ended, 0, max(0, len(g.ended)-cmp.Or(g.tuning().MaxEnded, maxEnded)))
 	}
 }

@@ -1,6 +1,9 @@
 package state
 
-import "pestle/broker/index"
+import (
+	"pestle/broker/index"
+	"pestle/broker/internal/guard"
+)
 
 // Tuning overrides block sizes and the first offset of a partition, for simulation. Zero
 // fields select the defaults.
@@ -21,6 +24,16 @@ func (g *Group) tuning() Tuning {
 		return t.Tuning()
 	}
 	return Tuning{}
+}
+
+// guards returns the simulator's counts, or nil.
+func (g *Group) guards() *guard.Counts { return g.tuning().Index.Guards }
+
+// countBlocks counts the block sizes that have split the sets of one of the partition's channels.
+func (p *Partition) countBlocks(ch *Channel) {
+	counts := p.Messages.Sizes.Guards
+	counts.AddIf(guard.BlockSpans, len(ch.Finished.blocks) > 1)
+	counts.AddIf(guard.BlockValues, max(len(ch.Attempts.blocks), len(ch.Due.blocks), len(ch.Failures.blocks)) > 1)
 }
 
 // tune sets the block sizes of the channel's sets.

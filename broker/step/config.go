@@ -75,8 +75,9 @@ type Config struct {
 	// to FIN for ChannelStats.Latency. Default: they are not measured.
 	LatencyWindow int64
 
-	Thresholds Thresholds // Internal thresholds, for simulation.
-	Origins    Origins    // Starting values of counters, for simulation.
+	Thresholds Thresholds   // Internal thresholds, for simulation.
+	Guards     *GuardCounts // Where decisions are counted, for simulation; may be nil.
+	Origins    Origins      // Starting values of counters, for simulation.
 }
 
 const (

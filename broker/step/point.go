@@ -66,6 +66,26 @@ const (
 	PointLearnerAsked
 	PointVoterAsked
 	PointRemovalAsked
+	PointDeadLetterRead
+	PointDeadLetterProposed
+	PointDeadLetterStored
+	PointRedriveStored
+	PointRedriveScanned
+	PointRedriveMoved
+	PointGrowthProposed
+	PointGrowthStored
+	PointGrowthCopied
+	PointSeekStarted
+	PointSeekLocated
+	PointSeekApplied
+	PointChannelCreated
+	PointDeletionStored
+	PointChannelClosed
+	PointEphemeralLeft
+	PointSettingStored
+	PointOwnersAssigned
+	PointHistoryTrimmed
+	PointMessageRemoved
 	PointCount // Number of fault trigger points.
 )
 
@@ -192,6 +212,46 @@ func (p Point) String() string {
 		return "voter-asked"
 	case PointRemovalAsked: // A leader proposes to remove a replaced node.
 		return "removal-asked"
+	case PointDeadLetterRead: // A leader starts to read a message that has used up its attempts.
+		return "dead-letter-read"
+	case PointDeadLetterProposed: // A leader proposes moving a message to its dead-letter topic.
+		return "dead-letter-proposed"
+	case PointDeadLetterStored: // The move of a message to its dead-letter topic is applied.
+		return "dead-letter-stored"
+	case PointRedriveStored: // The start or cancellation of a redrive is applied to the metadata.
+		return "redrive-stored"
+	case PointRedriveScanned: // A redrive has read its next dead letters.
+		return "redrive-scanned"
+	case PointRedriveMoved: // The return of a dead letter is applied.
+		return "redrive-moved"
+	case PointGrowthProposed: // A node proposes a higher partition count.
+		return "growth-proposed"
+	case PointGrowthStored: // A higher partition count is applied to the metadata.
+		return "growth-stored"
+	case PointGrowthCopied: // A partition learns the new partition count of its topic.
+		return "growth-copied"
+	case PointSeekStarted: // A node asks the leaders to replicate their progress before a seek.
+		return "seek-started"
+	case PointSeekLocated: // A seek has found its offset in every partition.
+		return "seek-located"
+	case PointSeekApplied: // A seek is applied to one partition.
+		return "seek-applied"
+	case PointChannelCreated: // The creation of a channel is applied to the metadata.
+		return "channel-created"
+	case PointDeletionStored: // The deletion of a topic or channel is applied to the metadata.
+		return "deletion-stored"
+	case PointChannelClosed: // A deleted channel is closed on one partition.
+		return "channel-closed"
+	case PointEphemeralLeft: // The metadata records that a node has no more clients on an ephemeral channel.
+		return "ephemeral-left"
+	case PointSettingStored: // A policy, limit or pause is applied to the metadata.
+		return "setting-stored"
+	case PointOwnersAssigned: // A new assignment of the partitions of an ordered channel is applied.
+		return "owners-assigned"
+	case PointHistoryTrimmed: // A retention limit is applied to the oldest messages of a partition.
+		return "history-trimmed"
+	case PointMessageRemoved: // The cancellation or deletion of a message is applied.
+		return "message-removed"
 	}
 	panic("step: unknown point")
 }

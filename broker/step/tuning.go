@@ -1,6 +1,10 @@
 package step
 
-import "cmp"
+import (
+	"cmp"
+
+	"pestle/broker/internal/guard"
+)
 
 // Thresholds overrides the broker's internal block sizes, batch sizes, windows and quotas.
 // They affect speed and memory, but never a guarantee. Production uses the defaults, which
@@ -55,6 +59,9 @@ type Thresholds struct {
 	MaxReadBytes    int // Bytes of messages in one response to ReqRead.
 	ManyTopics      int // Topics above which statistics are collected over several steps.
 }
+
+// GuardCounts counts how often each threshold, and each check for a rare state, has decided something.
+type GuardCounts = guard.Counts
 
 // sharedBytes is the default of Thresholds.SharedBytes. Copying a smaller message costs less than
 // writing it separately.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"pestle/broker/index"
+	"pestle/broker/internal/guard"
 	"pestle/broker/journal"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -182,6 +183,8 @@ func (w *Writer) gather(fx *step.Effects) {
 		w.stall() // the remaining messages belong to a snapshot or cannot be read
 		return
 	}
+	w.Config.Guards.AddIf(guard.MaxRound, v.size >= int64(cmp.Or(w.Config.Thresholds.MaxRound, maxRound)))
+	w.Config.Guards.AddIf(guard.MoveMost, len(v.round) == cmp.Or(w.Config.Thresholds.MoveMost, moveMost))
 	v.ready, v.size, v.traffic = true, 0, 0
 	for rest := v.round; len(rest) > 0; {
 		n := 1
@@ -198,7 +201,7 @@ func (w *Writer) adjacent(list []moving) int {
 	n := 1
 	for ; n < len(list) && list[n].Content == nil; n++ {
 		gap := list[n].Where.Offset - endOf(&list[n-1].Copy)
-		if gap < 0 || gap > w.readGap() || endOf(&list[n].Copy)-list[0].Where.Offset > w.moveBytes() {
+		if gap < 0 || w.Config.Guards.AddIf(guard.ReadGap, gap > w.readGap()) || w.Config.Guards.AddIf(guard.MoveBytes, endOf(&list[n].Copy)-list[0].Where.Offset > w.moveBytes()) {
 			break
 		}
 	}

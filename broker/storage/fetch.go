@@ -2,6 +2,7 @@ package storage
 
 import (
 	"pestle/broker/index"
+	"pestle/broker/internal/guard"
 	"pestle/broker/journal"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -20,6 +21,8 @@ type Fetch struct {
 	// Placeholders replaces the messages of an unreadable index page, at which the fetch would
 	// otherwise stop, with placeholders; see index.Placeholder.
 	Placeholders bool
+	// MostGuard and BytesGuard name the thresholds that Most and Bytes come from, if any.
+	MostGuard, BytesGuard guard.ID
 
 	Items []state.Copy           // the result; Content is nil if a body could not be read
 	Done  func(fx *step.Effects) // called when all reads have completed or failed
@@ -100,7 +103,7 @@ func (w *Writer) collect(f *Fetch, from uint64, tried *index.Page, fx *step.Effe
 			case n < f.Most && f.Placeholders && m.Unread != nil && m.Unread == tried:
 				f.Items = append(f.Items, state.Copy{Message: index.Placeholder(m.Offset, w.Group(f.Group).LogTime), Content: []byte{}})
 				return true
-			case n == f.Most, n > 0 && f.size+uint64(m.Size) > f.Bytes, m.Unread != nil && m.Unread == tried:
+			case w.Config.Guards.AddIf(f.MostGuard, n == f.Most), w.Config.Guards.AddIf(f.BytesGuard, n > 0 && f.size+uint64(m.Size) > f.Bytes), m.Unread != nil && m.Unread == tried:
 				f.UpTo = m.Offset
 			case m.Unread != nil:
 				unread = m
@@ -128,7 +131,7 @@ func (w *Writer) readBodies(f *Fetch, fx *step.Effects) {
 		first, end := i, endOf(&f.Items[i])
 		for i+1 < len(f.Items) && w.needsRead(&f.Items[i+1]) {
 			next := &f.Items[i+1]
-			if gap := next.Where.Offset - end; next.Where.File != f.Items[first].Where.File || gap < 0 || gap > w.readGap() {
+			if gap := next.Where.Offset - end; next.Where.File != f.Items[first].Where.File || gap < 0 || w.Config.Guards.AddIf(guard.ReadGap, gap > w.readGap()) {
 				break
 			}
 			end = endOf(next)

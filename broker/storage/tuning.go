@@ -14,7 +14,7 @@ func (w *Writer) Tuning() state.Tuning {
 		BlockSpans: t.BlockSpans, BlockValues: t.BlockValues, MaxEnded: t.MaxEnded, MaxProducers: t.MaxProducers, FirstOffset: w.Config.Origins.Offset,
 		Index: index.Sizes{
 			BlockSegments: uint16(t.BlockSegments), MinSegment: uint16(t.MinSegment),
-			MaxSegment: uint16(t.MaxSegment), HotChunks: uint16(t.HotChunks),
+			MaxSegment: uint16(t.MaxSegment), HotChunks: uint16(t.HotChunks), Guards: w.Config.Guards,
 		},
 	}
 }

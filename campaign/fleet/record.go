@@ -43,6 +43,10 @@ func simulate(plan scenarios.Plan) result.Record {
 			r.Points = append(r.Points, result.PointCount{Name: p.Name, Times: p.Times})
 		}
 	}
+	r.Guards = map[string]int64{}
+	for _, g := range first.Guards {
+		r.Guards[g.Name] = g.Times
+	}
 	if r.Outcome == reports.Failed || r.Outcome == reports.HarnessError || repeated(plan.Seed) {
 		repeat(plan, first, &r)
 	}

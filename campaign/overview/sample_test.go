@@ -53,11 +53,12 @@ func sample() result.Campaign {
 		HarnessErrors: []result.Reason{{Reason: "the worker died: signal N", Example: "the worker died: signal 9", Runs: 5, Scenario: "first-light", Seed: 12, Command: command("first-light", 12)}},
 		Cover: result.Cover{
 			Points:  []result.Point{{Name: "journal-write", When: "a batch is written", Times: 1_234_567, Runs: 4_000}, {Name: "lease-expired", When: "a lease ran out", Times: 3, Runs: 2}, {Name: "deferral-due", When: "a deferred message is due"}},
+			Guards:  []result.Guard{{Name: "max_moves", Times: 12, Runs: 3}, {Name: "seek-overtaken"}},
 			Reached: 2,
 			Curve:   []result.Step{{Runs: 1, States: 57}, {Runs: 2, States: 81}, {Runs: 5, States: 130}, {Runs: 10, States: 210}, {Runs: 100, States: 700}, {Runs: 1_000, States: 1_205}, {Runs: 2_000, States: 1_300}, {Runs: 4_000, States: 1_340}},
 		},
 		Recoveries:   []result.Recovery{{Scenario: "swarm", Seed: 165, Kind: "power-loss", Took: 1_060_000_000, Command: command("swarm", 165)}},
-		NotExercised: result.NotExercised{FaultKinds: []string{"bit-rot", "clog"}, Planned: []string{"clog"}, Claims: []string{"duplicate-consumed"}, Points: []string{"deferral-due"}},
+		NotExercised: result.NotExercised{FaultKinds: []string{"bit-rot", "clog"}, Planned: []string{"clog"}, Claims: []string{"duplicate-consumed"}, Points: []string{"deferral-due"}, Guards: []string{"seek-overtaken"}},
 		Bound:        result.Bound{Text: "1013 of 3995 judged runs failed: see the findings for their rates"},
 		Determinism:  result.Determinism{Repeated: 1_150, Diverged: 1},
 		Throughput:   result.Throughput{Workers: 2, Runs: 4_000, Elapsed: 600 * second, PerMinute: 400, Events: 900_000_000, Simulated: 120_000 * second, Worked: 1_180 * second},
@@ -123,8 +124,9 @@ func hostile() result.Campaign {
 	reason := []result.Reason{{Reason: bad, Example: bad, Scenario: bad, Command: bad}}
 	c.Inconclusive, c.HarnessErrors = reason, reason
 	c.Cover.Points = []result.Point{{Name: bad, When: bad}}
+	c.Cover.Guards = []result.Guard{{Name: bad}}
 	c.Recoveries = []result.Recovery{{Scenario: bad, Kind: bad, Command: bad}}
-	c.NotExercised = result.NotExercised{FaultKinds: []string{bad}, Planned: []string{bad}, Claims: []string{bad}, Points: []string{bad}}
+	c.NotExercised = result.NotExercised{FaultKinds: []string{bad}, Planned: []string{bad}, Claims: []string{bad}, Points: []string{bad}, Guards: []string{bad}}
 	return c
 }
 

@@ -281,6 +281,8 @@ type Cover struct {
 	Points  []Point `json:"points"`  // all instrumented code locations; empty if no scenario was simulated
 	Reached int64   `json:"reached"` // number of instrumented code locations reached at least once
 	Curve   []Step  `json:"curve"`   // coverage by number of runs; see the package comment
+
+	Guards []Guard `json:"guards,omitempty"` // sorted by name
 }
 
 // Point holds the hit counts of one named point in the broker's code.
@@ -289,6 +291,14 @@ type Point struct {
 	When  string `json:"when"`  // one sentence that describes when the broker reaches the point
 	Times int64  `json:"times"` // total hits over all runs
 	Runs  int64  `json:"runs"`  // number of runs that reached the point
+}
+
+// Guard counts the decisions of one of the broker's checks for a rare state, or of a threshold in the
+// runs that lowered it.
+type Guard struct {
+	Name  string `json:"name"`
+	Times int64  `json:"times"` // decisions in all runs
+	Runs  int64  `json:"runs"`  // number of runs in which it decided something
 }
 
 // Step is one sample of the coverage curve: the number of distinct coverage states seen
@@ -318,6 +328,8 @@ type NotExercised struct {
 	Planned    []string `json:"planned"`     // the subset of FaultKinds that appeared in a plan
 	Claims     []string `json:"claims"`      // reachability claims that no run reached
 	Points     []string `json:"points"`      // named points in the broker's code that no run reached
+
+	Guards []string `json:"guards,omitempty"` // guards and lowered thresholds that never decided anything
 }
 
 // Bound is an upper bound on the failure rate: n runs without a failure put the rate below

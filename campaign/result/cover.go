@@ -1,7 +1,10 @@
 package result
 
 import (
+	"cmp"
+	"maps"
 	"math/bits"
+	"slices"
 
 	"pestle/faults"
 )
@@ -39,6 +42,7 @@ func cover(records []*Record, simulated bool) Cover {
 	if !simulated {
 		return c
 	}
+	c.Guards = sumGuards(records)
 	index := map[string]int{}
 	for i, p := range faults.Points() {
 		index[p.Name] = i
@@ -65,6 +69,17 @@ func cover(records []*Record, simulated bool) Cover {
 		}
 	}
 	return c
+}
+
+// sumGuards adds up the decisions of the guards that any record lists.
+func sumGuards(records []*Record) []Guard {
+	sums := map[string]Guard{}
+	for _, r := range records {
+		for name, times := range r.Guards {
+			sums[name] = Guard{Name: name, Times: sums[name].Times + times, Runs: sums[name].Runs + min(times, 1)}
+		}
+	}
+	return slices.SortedFunc(maps.Values(sums), func(a, b Guard) int { return cmp.Compare(a.Name, b.Name) })
 }
 
 // nextCurveStep returns the first number above n in the series 1, 2, 5, 10, 20, 50, …, at

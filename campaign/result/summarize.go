@@ -344,6 +344,11 @@ func (s *summary) notExercised(c Cover) NotExercised {
 			n.Claims = append(n.Claims, name)
 		}
 	}
+	for _, g := range c.Guards {
+		if g.Runs == 0 {
+			n.Guards = append(n.Guards, g.Name)
+		}
+	}
 	for _, p := range c.Points {
 		if p.Runs == 0 {
 			n.Points = append(n.Points, p.Name)

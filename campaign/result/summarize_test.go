@@ -182,6 +182,7 @@ func TestCover(t *testing.T) {
 	}
 	records[2].Faults = nil
 	records[5].Points = append(records[5].Points, PointCount{Name: "delivery", Times: 2})
+	records[1].Guards, records[2].Guards = map[string]int64{"busy": 3, "idle": 0}, map[string]int64{"busy": 0, "idle": 0}
 	c := Summarize(about(20), records)
 	if diff := cmp.Diff([]Step{{1, 1}, {2, 2}, {5, 4}, {10, 6}, {12, 6}}, c.Cover.Curve); diff != "" {
 		t.Errorf("curve:\n%s", diff)
@@ -194,6 +195,9 @@ func TestCover(t *testing.T) {
 		case p.Name == "ack" && (p.Times != 78 || p.Runs != 12), p.Name == "delivery" && (p.Times != 2 || p.Runs != 1):
 			t.Errorf("%s: %d times in %d runs", p.Name, p.Times, p.Runs)
 		}
+	}
+	if !slices.Equal(c.Cover.Guards, []Guard{{"busy", 3, 1}, {"idle", 0, 0}}) || !slices.Equal(c.NotExercised.Guards, []string{"idle"}) {
+		t.Errorf("of the guards %v, %v never decided anything", c.Cover.Guards, c.NotExercised.Guards)
 	}
 	never := c.NotExercised.Points
 	if len(never) != len(faults.Points())-2 || slices.Contains(never, "ack") {

@@ -223,7 +223,10 @@ func reasons(b *strings.Builder, title string, list []Reason) {
 func coverage(b *strings.Builder, c Campaign, verbose bool) {
 	if n := len(c.Cover.Points); n > 0 {
 		fmt.Fprintf(b, "coverage   %d of %d instrumented points in the broker's code were reached", c.Cover.Reached, n)
-		if !verbose && len(c.NotExercised.Points) > 0 {
+		if all := len(c.Cover.Guards); all > 0 {
+			fmt.Fprintf(b, "\n           %d of %d guards and lowered thresholds decided something", all-len(c.NotExercised.Guards), all)
+		}
+		if !verbose && len(c.NotExercised.Points)+len(c.NotExercised.Guards) > 0 {
 			b.WriteString("; --verbose shows the gaps")
 		}
 		b.WriteByte('\n')
@@ -232,6 +235,7 @@ func coverage(b *strings.Builder, c Campaign, verbose bool) {
 		return
 	}
 	names(b, "points never reached", c.NotExercised.Points)
+	names(b, "guards and lowered thresholds that never decided anything", c.NotExercised.Guards)
 	names(b, "faults that never took effect", c.NotExercised.FaultKinds)
 	names(b, "claims (\"sometimes\" assertions) never reached", c.NotExercised.Claims)
 	if steps := c.Cover.Curve; len(steps) > 0 {

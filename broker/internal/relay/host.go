@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"pestle/broker/delivery"
+	"pestle/broker/internal/guard"
 	"pestle/broker/nsq"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -211,6 +212,7 @@ func (r *Relay) resumeStalled(g *group) (resumed bool) {
 			continue
 		}
 		n := min(cmp.Or(r.Config.Thresholds.WakeBatch, wakeBatch), len(x.stalled))
+		r.Config.Guards.AddIf(guard.WakeBatch, n < len(x.stalled))
 		for _, p := range x.stalled[:n] {
 			p.stalled = false
 			r.delivery.Resume(&p.cn)

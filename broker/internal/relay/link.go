@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"pestle/broker/delivery"
+	"pestle/broker/internal/guard"
 	"pestle/broker/state"
 	"pestle/broker/step"
 )
@@ -93,7 +94,7 @@ func (r *Relay) remember(g *group, ch *delivery.Channel, epoch uint32, offset ui
 		f = &finishes{ch: ch, epoch: epoch}
 		g.finished[ch.Key()] = f
 	}
-	if f.age = 0; f.epoch == epoch && f.offsets.Count() < int64(cmp.Or(r.Config.Thresholds.MaxRemembered, maxRemembered)) && f.offsets.Next(offset) == offset {
+	if f.age = 0; f.epoch == epoch && !r.Config.Guards.AddIf(guard.MaxRemembered, f.offsets.Count() >= int64(cmp.Or(r.Config.Thresholds.MaxRemembered, maxRemembered))) && f.offsets.Next(offset) == offset {
 		f.offsets.Add(state.Span{Lo: offset, Hi: offset + 1})
 	}
 }

@@ -1,5 +1,7 @@
 package relay
 
+import "pestle/broker/internal/guard"
+
 // Each leader sends a message of any size while its byte allowance lasts, so the allowances alone
 // would let every partition add one message to a connection's output. The home therefore lends a
 // subscription only as much credit as messages of its usual size fill two client windows, and
@@ -32,6 +34,7 @@ func (r *Relay) overflows(s *Subscription, size int64) bool {
 	if s.client.Takes(s.own.Framed - 3*r.clientBytes()) {
 		return false
 	}
+	r.Config.Guards.Add(guard.RelayOverflow)
 	s.usualSize = max(s.usualSize, size)
 	return true
 }
