@@ -131,6 +131,10 @@ func (c *storedCopy) returnedBy() int64 {
 			first = min(first, o.stored.to)
 		}
 	}
+	// A dead letter that dies again has successors of its own, and the redrive may have taken one of those.
+	if slices.ContainsFunc(c.tracks, func(k *track) bool { return k.mayBeGivenUpFrom(c.stored.from, anyPolicy) <= first }) {
+		return never
+	}
 	return first
 }
 

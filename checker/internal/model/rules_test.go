@@ -19,7 +19,8 @@ const (
 	ordered  = "200 set-policy t/c policy=1 ordered=1;"
 	fails    = "1000 pub 1; 1010 get 1 1; 1020 REQ 1 1;"
 	dies     = policy + "max_attempts=1;" + fails
-	letter   = " | listed message=1 pos=@@1 dead_topic=t dead_channel=c dead_pos=@1 dead_reason=requeued dead_failures=1"
+	death    = " dead_topic=t dead_channel=c dead_pos=@1 dead_reason=requeued dead_failures=1"
+	letter   = " | listed message=1 pos=@@1" + death
 	stats    = " stats t | counters messages=9 | counters/c "
 	end      = "; 20000 final;"
 )
@@ -64,6 +65,10 @@ var cases = []struct {
 	{WrongDeadLetter, "the reason", dies + "!3000 log dead" + letter + " dead_reason=timeout; ?3000 log dead" + letter},
 	{WrongRedrive, "a later death waits for the next redrive", policy + "max_attempts=1; 300 redrive t/c rate=9;" + fails + "?3000 redrive t/c rate=9; 3100 done 1 1 pos=@2"},
 	{WrongRedrive, "done means all", dies + "2000 log dead" + letter + "; 3000 redrive t/c rate=9; !4000 get-redrive t/c => done=1; 4500 cancel-redrive t/c" + end + "20010 log dead" + letter},
+	{WrongRedrive, "a dead letter that has died again is out of reach", "50 create-channel dead/d; 60 sub 2 dead/d;" + dies +
+		"?300 set-policy dead/d policy=1 retries=1 max_attempts=1 dead_letter_topic=deader; ?1100 get 2 1 pos=@@1" + death + "; ?1110 REQ 2 1 pos=@@1;" +
+		"!70 closed 2; !2000 log dead" + letter + "; 3000 redrive t/c rate=9; 4000 get-redrive t/c => done=1; 4100 cancel-redrive t/c;" +
+		"?7000 redrive dead/d rate=9; ?7100 get 2 1 pos=@@2" + death + "; 8000 redrive t/c rate=9; 8100 done 1 1 pos=@2 timestamp=8100ms; 1015 log t | listed message=1 pos=@1 timestamp=1s"},
 	{WrongRedrive, "a redrive ends", dies + "2000 log dead" + letter + "; ?2500 pause-topic t; 3000 redrive t/c rate=9" + end + "20010 log dead" + letter},
 
 	{KeyOutOfOrder, "a retry holds up its partition", "!" + ordered + fails + "1100 pub 2; 1110 done 1 2; 1200 done 1 1"},
