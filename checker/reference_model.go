@@ -78,17 +78,17 @@ func evidenceOf(slug string, e model.Evidence, used bool) modelEvidence {
 }
 
 // modelRows returns the properties that the reference model judges. The model runs once for all of
-// them. A history of release 0.3.0 has notes in place of the model's records; see sideTopics.
+// them. A history of release 0.3.0 has notes in place of the model's records; see legacyTopics.
 func (c *Checker) modelRows() []propertyRow {
 	var report *model.Report
-	s := &c.side
+	s := &c.side.legacy
 	row := func(shared **run, ofNotes func() rawResult, d declaration) propertyRow {
 		return propertyRow{shared, func() rawResult {
-			if ofNotes != nil && s.records.IsEmpty() {
+			if ofNotes != nil && c.side.records.IsEmpty() {
 				return ofNotes()
 			}
 			if report == nil {
-				report = new(s.records.Judge(c.modelEnvironment()))
+				report = new(c.side.records.Judge(c.modelEnvironment()))
 			}
 			return c.modelResult(d, report)
 		}, d}

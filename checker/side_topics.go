@@ -1,11 +1,7 @@
 package checker
 
 import (
-	"cmp"
 	"errors"
-	"fmt"
-	"strconv"
-	"strings"
 
 	"pestle/checker/internal/model"
 	"pestle/history"
@@ -14,284 +10,31 @@ import (
 
 const mixedForms = "a history must describe its side topics either with queue- records or with side- notes, not both"
 
-// sideTopics keeps what a history says about the side topics until the end of the run.
-//
-// The generator's records go to the reference model. Release 0.3.0 wrote notes instead (see
-// history.NoteSideChannel), which lack the requests, delays and limits that the model needs. The
-// remaining fields, and the checks in the properties' own files, are only for those notes.
+// sideTopics holds what a history says about the side topics.
 type sideTopics struct {
 	records model.History
-
-	topics map[string]*sideTopic
-
-	conservation conservation
-	spacing      retrySpacing
-	keyOrder     orderByKey
-	owners       oneOwner
-	multicast    multicastCompleteness
-	replay       replayCompleteness
-	gone         staysGone
-}
-
-type sideTopic struct {
-	name     string
-	channels map[string]*sideChannel
-	byID     map[string]*sideMessage
-	messages []*sideMessage // in the order in which they were sent
-	keys     map[string]*sideKey
-}
-
-// sideMessage is what all channels share about a message. Its times are 0 until the event
-// has happened.
-type sideMessage struct {
-	id                 string
-	key                *sideKey // nil if the message has no key
-	earlier            int      // the number of messages in key.acked when this one was sent
-	sentAt, ackedAt    int64
-	removing           bool // a request to remove the message was sent
-	removedAt          int64
-	deliveredSomewhere bool
-}
-
-type sideKey struct {
-	name      string
-	acked     []*sideMessage // in the order of their acks
-	partition string         // "" until a message with the key is delivered
-}
-
-type sideChannel struct {
-	topic                  *sideTopic
-	name                   string
-	settings               map[string]int64
-	requestedAt, createdAt int64
-	first                  bool                     // the topic had no channel before, so this one also gets the earlier messages
-	deliveries             map[string]*sideDelivery // by message ID
-
-	changedAt  int64             // when a consumer last joined or left
-	consumers  map[string]*scope // the excuses of each consumer's connections
-	partitions map[string]*ownership
-	reached    map[string]int // for each key, the index in acked of the first message that is owed and was not delivered
-	counted    bool
-	redriven   bool
-
-	seekingAt, requestedSeek int64 // when the first and the latest seek were requested
-	replayFrom, soughtAt     int64 // when the latest confirmed seek was requested and confirmed
-	retention                int64
-	seeks                    int // the number of seeks that were requested
-}
-
-func (ch *sideChannel) String() string { return ch.topic.name + "/" + ch.name }
-
-// owes reports whether the channel must account for a message.
-func (ch *sideChannel) owes(m *sideMessage) bool {
-	return m.ackedAt != 0 && !m.removing && (ch.first || m.sentAt >= ch.createdAt)
-}
-
-// sideDelivery is the state of one message on one channel.
-type sideDelivery struct {
-	pos        string // position of the latest delivery; a redrive changes it
-	positions  []string
-	consumer   *scope     // the consumer of the latest delivery
-	overtaken  *Violation // a later message with its key was delivered while this one was unfinished
-	consumedAt int64      // time of the latest delivery
-	failedAt   int64      // when a consumer failed the latest delivery, or 0
-	ignored    bool       // that failure is a timeout
-	failures   int64      // failures of all copies, including those that the target may have missed
-	counted    int64      // failures at pos that the target has certainly counted
-	finished   bool
-	// finishedFrom and finishedAt are the times of the delivery and the FIN of the last finish.
-	finishedFrom, finishedAt int64
-	dead                     bool
-	replays                  int // returns after a finish that a seek explains
-}
-
-// consumer returns the scope of the consumer that an event names.
-func (ch *sideChannel) consumer(e *history.Event) *scope {
-	if ch.consumers[e.Consumer] == nil {
-		ch.consumers[e.Consumer] = &scope{}
-	}
-	return ch.consumers[e.Consumer]
-}
-
-func (ch *sideChannel) delivery(m *sideMessage) *sideDelivery {
-	d := ch.deliveries[m.id]
-	if d == nil {
-		d = &sideDelivery{}
-		ch.deliveries[m.id] = d
-	}
-	return d
+	legacy  legacyTopics
 }
 
 // note handles a note about a side topic.
 func (s *sideTopics) note(r *run, e *history.Event) error {
-	if queue.IsRecord(e.What) {
-		record, err := queue.Decode(e)
-		if err != nil {
-			return err
-		}
-		if len(s.topics) > 0 {
-			return errors.New(mixedForms)
-		}
-		return s.records.Add(e.T, record)
-	}
-	switch e.What {
-	case history.NoteLeaderChanged:
+	switch isRecord := queue.IsRecord(e.What); {
+	case e.What == history.NoteLeaderChanged:
 		r.onBrokers.of(anyBroker).grant(election, e.T, e.T)
 		return nil
-	case history.NoteSideSlow:
+	case e.What == history.NoteSideSlow:
 		r.onBrokers.of(anyBroker).grant(slowCluster, e.T, e.T)
 		return nil
-	case history.NoteSideChannel:
-		if !s.records.IsEmpty() {
-			return errors.New(mixedForms)
-		}
-		return s.addChannel(e)
+	case isRecord && len(s.legacy.topics) > 0, !isRecord && !s.records.IsEmpty():
+		return errors.New(mixedForms)
+	case !isRecord:
+		return s.legacy.note(e)
 	}
-	t := s.topics[e.Topic]
-	if t == nil {
-		return fmt.Errorf("the side topic %q has no channel yet", e.Topic)
+	record, err := queue.Decode(e)
+	if err != nil {
+		return err
 	}
-	m := t.byID[e.ID]
-	switch e.What {
-	case history.NoteSideSent:
-		if m != nil {
-			return fmt.Errorf("the message was already sent")
-		}
-		t.send(e)
-		return nil
-	case history.NoteSideAcked, history.NoteSideRemoving, history.NoteSideRemoved:
-		if m == nil {
-			return fmt.Errorf("the message was never sent")
-		}
-		m.record(e)
-		s.gone.record(e)
-		return nil
-	}
-	ch := t.channels[e.Channel]
-	if ch == nil {
-		return fmt.Errorf("the side topic %s has no channel %q", t.name, e.Channel)
-	}
-	s.channelNote(ch, m, e)
-	return nil
-}
-
-func (s *sideTopics) addChannel(e *history.Event) error {
-	ch := &sideChannel{
-		name: e.Channel, settings: map[string]int64{}, requestedAt: e.T - e.Defer, createdAt: e.T,
-		deliveries: map[string]*sideDelivery{}, partitions: map[string]*ownership{},
-		consumers: map[string]*scope{}, reached: map[string]int{},
-	}
-	for pair := range strings.FieldsSeq(e.Text) {
-		name, text, _ := strings.Cut(pair, "=")
-		value, err := strconv.ParseInt(text, 10, 64)
-		if err != nil || value < 0 {
-			return fmt.Errorf("the setting %q must have the form name=number", pair)
-		}
-		ch.settings[name] = value
-	}
-	if s.topics == nil {
-		s.topics = map[string]*sideTopic{}
-	}
-	if ch.first = s.topics[e.Topic] == nil; ch.first {
-		s.topics[e.Topic] = &sideTopic{name: e.Topic, channels: map[string]*sideChannel{}, byID: map[string]*sideMessage{}, keys: map[string]*sideKey{}}
-	}
-	ch.topic = s.topics[e.Topic]
-	ch.topic.channels[e.Channel] = ch
-	s.conservation.all = append(s.conservation.all, ch)
-	return nil
-}
-
-func (t *sideTopic) send(e *history.Event) {
-	m := &sideMessage{id: e.ID, sentAt: e.T}
-	if e.Text != "" {
-		if t.keys[e.Text] == nil {
-			t.keys[e.Text] = &sideKey{name: e.Text}
-		}
-		m.key = t.keys[e.Text]
-		m.earlier = len(m.key.acked)
-	}
-	t.byID[e.ID], t.messages = m, append(t.messages, m)
-}
-
-func (m *sideMessage) record(e *history.Event) {
-	switch e.What {
-	case history.NoteSideAcked:
-		if m.ackedAt = e.T; m.key != nil {
-			m.key.acked = append(m.key.acked, m)
-		}
-	case history.NoteSideRemoving:
-		m.removing = true
-	case history.NoteSideRemoved:
-		m.removing, m.removedAt = true, e.T
-	}
-}
-
-// channelNote handles a note about a channel. The message is nil if the note names none, or
-// one that was never sent.
-func (s *sideTopics) channelNote(ch *sideChannel, m *sideMessage, e *history.Event) {
-	switch e.What {
-	case history.NoteSideJoined, history.NoteSideLeft:
-		ch.changedAt = e.T
-		ch.consumer(e).grant(connectionLost, e.T, e.T)
-		s.owners.left(ch, e)
-	case history.NoteSideRedrive:
-		ch.redriven = true
-	case history.NoteSideSeeking:
-		s.replay.used = true
-		ch.seeks++
-		ch.seekingAt, ch.requestedSeek = cmp.Or(ch.seekingAt, e.T), e.T
-	case history.NoteSideSought:
-		if ch.seekingAt != 0 {
-			ch.replayFrom, ch.soughtAt, ch.retention = ch.requestedSeek, e.T, e.Defer
-		}
-	case history.NoteSideCounted:
-		missed := s.conservation.counted(ch, e)
-		s.multicast.counted(ch, missed, e)
-		s.replay.counted(ch, e)
-	case history.NoteSideConsumed, history.NoteSideDead:
-		switch {
-		case m == nil:
-			s.conservation.add(newViolation(e, causeSidePhantom, "%s holds the message %q, which was never sent to its topic", ch, e.ID))
-		case e.What == history.NoteSideDead:
-			s.conservation.dead(ch, m, e)
-			s.spacing.dead(ch, m, e)
-		default:
-			s.consumed(ch, m, e)
-		}
-	case history.NoteSideFinished, history.NoteSideRequeued, history.NoteSideIgnored:
-		if d := ch.deliveries[e.ID]; d != nil {
-			s.owners.answered(ch, e)
-			d.answered(e)
-		}
-	}
-}
-
-func (s *sideTopics) consumed(ch *sideChannel, m *sideMessage, e *history.Event) {
-	d := ch.delivery(m)
-	s.conservation.consumed(ch, d, e)
-	s.spacing.consumed(ch, d, e)
-	s.keyOrder.consumed(ch, m, d, e)
-	s.owners.consumed(ch, e)
-	s.multicast.consumed(ch, m, d, e)
-	s.gone.consumed(ch, m, e)
-	m.deliveredSomewhere = true
-	d.pos, d.consumer, d.consumedAt, d.failedAt = e.Pos, ch.consumer(e), e.T, 0
-}
-
-func (d *sideDelivery) answered(e *history.Event) {
-	if e.What == history.NoteSideFinished {
-		d.finished, d.finishedFrom, d.finishedAt = true, d.consumedAt, e.T
-		return
-	}
-	if d.failures++; e.Pos == d.pos {
-		d.failedAt, d.ignored = e.T, e.What == history.NoteSideIgnored
-	}
-}
-
-// sidePartition returns the partition of a position on a side topic.
-func sidePartition(pos string) string {
-	partition, _, _ := strings.Cut(pos, ":")
-	return partition
+	return s.records.Add(e.T, record)
 }
 
 // sideResult returns the result of a property of side topics. The property is checked if

@@ -6,8 +6,6 @@ package checker
 const (
 	// unrestLingers is how long the brokers may still feel a fault that has ended, in ns.
 	unrestLingers = 2_000_000_000
-	// commitWithin is how long healthy brokers may take to commit a consumer's answer, in ns.
-	commitWithin = 1_000_000_000
 
 	// anyUnrest is everything that can make the brokers forget an answer or move a partition.
 	anyUnrest = anyDisruption&^tcpBackoff | election | procedure | slowCluster
@@ -19,13 +17,6 @@ const (
 // unrest returns those of the given causes that the brokers may have felt between two times.
 func (r *run) unrest(from, to int64, of excuseCause) excuseCause {
 	return r.onBrokers.any.during(from-unrestLingers, to, of)
-}
-
-// uncommitted returns the causes that may have kept the brokers from committing the answer to
-// a delivery, given the times of both. Call it only when the answer has had an effect, or is
-// old enough.
-func (r *run) uncommitted(consumedAt, answeredAt int64) excuseCause {
-	return r.unrest(consumedAt, answeredAt+commitWithin, anyUnrest)
 }
 
 // wrongClock returns the clock faults that may have shortened a wait between two times by the

@@ -1,0 +1,167 @@
+package checker
+
+import (
+	"slices"
+
+	"pestle/history"
+)
+
+// settleWithin is how long a side topic may take to work off its messages once publishing
+// and faults have stopped, in ns.
+const settleWithin = 10_000_000_000
+
+// releasedExpiryTopic is the only side topic of release 0.3.0 that had a time to live. That
+// release did not record it.
+const releasedExpiryTopic = "side-expiry"
+
+// conservation checks, for each channel of a side topic, that
+//
+//	acknowledged = finished + waiting + dead + expired
+//
+// with each message counted once. The target reports only how many messages wait or have
+// expired, so those two are compared by number. Nothing may expire without a time to live.
+type conservation struct {
+	*run
+	findings
+	used                  bool
+	all                   []*sideChannel
+	channels, messages    int64
+	deadLetters, redriven int64
+	expired               int64
+}
+
+// consumed checks that a delivery does not reveal a second copy of a message. Publishes are
+// idempotent, so only the redrive of an unfinished message may give it a new position.
+func (p *conservation) consumed(ch *sideChannel, d *sideDelivery, e *history.Event) {
+	if p.used = true; slices.Contains(d.positions, e.Pos) {
+		p.checkRedelivery(ch, d, e)
+		return
+	}
+	switch d.positions = append(d.positions, e.Pos); {
+	case len(d.positions) == 1:
+	case !ch.redriven:
+		p.add(newViolation(e, causeStoredTwice, "%s was delivered on %s from the positions %s and %s, although its publish was idempotent and the channel had no redrive", e.ID, ch, d.pos, e.Pos))
+	case d.finished && e.T > d.finishedAt+commitWithin && !p.excuse(p.uncommitted(d.finishedFrom, d.finishedAt)):
+		p.add(newViolation(e, causeStoredTwice, "%s was finished on %s at %s, but a redrive delivered another copy from position %s", e.ID, ch, p.at(d.finishedAt), e.Pos))
+	default:
+		p.redriven++
+	}
+}
+
+// checkRedelivery checks that a message whose latest delivery was finished does not come back
+// from the same position, except once for each seek.
+func (p *conservation) checkRedelivery(ch *sideChannel, d *sideDelivery, e *history.Event) {
+	if !d.finished || d.finishedFrom != d.consumedAt || e.Pos != d.pos || e.T < d.finishedAt+settleTime {
+		return
+	}
+	if d.replays < ch.seeks {
+		d.replays++
+		return
+	}
+	if ch.seeks > 0 && (ch.soughtAt < ch.requestedSeek || p.unrest(ch.seekingAt, ch.soughtAt, anyUnrest) != 0) {
+		return // The request may have been repeated, and executed more than once.
+	}
+	timeout := ch.settings[history.SettingMsgTimeout]
+	// Once the FIN is committed, only damaged data or a recent failover can bring the message back.
+	excused := p.unrest(d.consumedAt, d.finishedAt+settleTime, anyUnrest|tcpBackoff) | p.unrest(d.consumedAt, e.T, dataDamaged) |
+		p.unrest(max(d.consumedAt, e.T-settleWithin), e.T, gone|lost|election|procedure) | d.consumer.during(d.consumedAt, d.finishedAt+settleTime, lost) |
+		messageTimeout.when(d.finishedAt >= p.earliestTimeout(d.consumedAt, timeout)) | staleDelivery.when(d.failedAt != 0)
+	p.addUnless(excused, newViolation(e, causeFinishedReturned, "%s was finished on %s at %s, but was delivered again from position %s at %s, without a seek", e.ID, ch, p.at(d.finishedAt), e.Pos, p.at(e.T)))
+}
+
+func (p *conservation) dead(ch *sideChannel, m *sideMessage, e *history.Event) {
+	d := ch.delivery(m)
+	switch {
+	case d.dead:
+		p.add(newViolation(e, causeCountedTwice, "the dead-letter topic holds %s from %s twice", e.ID, ch))
+	case d.finished && !p.excuse(p.uncommitted(d.finishedFrom, d.finishedAt)):
+		p.add(newViolation(e, causeCountedTwice, "%s was finished on %s at %s, but is also a dead letter", e.ID, ch, p.at(d.finishedAt)))
+	}
+	d.dead = true
+	p.deadLetters++
+}
+
+// counted checks the final count of a channel. It returns the lost messages that only other
+// channels delivered, which are for multicastCompleteness to report.
+func (p *conservation) counted(ch *sideChannel, e *history.Event) (missed []*sideMessage) {
+	p.channels, ch.counted = p.channels+1, true
+	p.expired += int64(e.Held)
+	var open []*sideMessage
+	accounted := 0
+	for _, m := range ch.topic.messages {
+		if d := ch.deliveries[m.id]; ch.owes(m) && (d == nil || !d.finished && !d.dead) {
+			open = append(open, m)
+		} else if ch.owes(m) {
+			accounted++
+		}
+	}
+	p.messages += int64(accounted + len(open))
+	switch {
+	case e.Size == 0 || e.Defer < settleWithin:
+	case p.excuse(p.slowToSettle(e)):
+		p.doubt = ch.String() + " still had unfinished messages at the end, but the brokers or the harness were running slowly; use a less loaded machine"
+	default:
+		p.add(newViolation(e, causeNeverSettled, "%s still had %s %s after the last publish and fault", ch, count(int64(e.Size), "unfinished message", "unfinished messages"), duration(e.Defer)))
+	}
+	explained := e.Size
+	expires := ch.settings[history.SettingTTL] > 0 || ch.topic.name == releasedExpiryTopic
+	if expires {
+		explained += e.Held
+	}
+	p.checkExpired(ch, expires, e)
+	for _, m := range open[:max(0, len(open)-explained)] {
+		if ch.deliveries[m.id] == nil && m.deliveredSomewhere {
+			missed = append(missed, m)
+			continue
+		}
+		v := newViolation(e, causeUnaccounted, "%s was acked at %s, but is neither finished nor dead on %s; there are %d such messages, and the target counts %d as waiting and %d as expired",
+			m.id, p.at(m.ackedAt), ch, len(open), e.Size, e.Held)
+		v.ID = m.id
+		p.add(v)
+	}
+	return missed
+}
+
+// checkExpired checks that the target counts no finished message as expired. If messages can
+// expire, a finish that may have been lost or undone does not count.
+func (p *conservation) checkExpired(ch *sideChannel, expires bool, e *history.Event) {
+	if e.Held == 0 || expires && (ch.seeks > 0 || ch.redriven) {
+		return
+	}
+	unfinished, unsure, by := 0, 0, excuseCause(0)
+	for _, m := range ch.topic.messages {
+		d := ch.deliveries[m.id]
+		if d == nil || !d.finished {
+			unfinished++
+			continue
+		}
+		undone := p.uncommitted(d.finishedFrom, d.finishedAt) | p.unrest(d.finishedFrom, e.T, dataDamaged) | d.consumer.during(d.finishedFrom, d.finishedAt+settleTime, lost) |
+			messageTimeout.when(d.finishedAt >= p.earliestTimeout(d.finishedFrom, ch.settings[history.SettingMsgTimeout])) | staleDelivery.when(d.failedAt != 0 || d.finishedFrom != d.consumedAt)
+		if expires && undone != 0 {
+			unsure, by = unsure+1, by|undone
+		}
+	}
+	if e.Held > unfinished {
+		p.addUnless(by.when(e.Held <= unfinished+unsure), newViolation(e, causeCountedTwice,
+			"the target counts %s of %s as expired, but all except %d were finished", count(e.Held, "message", "messages"), ch, unfinished))
+	}
+}
+
+// slowToSettle returns the causes that left a channel too little time to settle before the
+// count e.
+func (p *conservation) slowToSettle(e *history.Event) excuseCause {
+	due, by := p.due(deadline{from: e.T - min(e.Defer, e.T), allowed: settleWithin, on: &p.onBrokers.any, ignores: slowStart})
+	return p.unrest(e.T-settleWithin, e.T, slowCluster) | by.when(due > e.T)
+}
+
+func (p *conservation) result() rawResult {
+	j := p.sideResult(&p.findings, counts{
+		"messages-accounted": p.messages, "channels-counted": p.channels, "dead-letters": p.deadLetters, "messages-redriven": p.redriven, "messages-expired": p.expired,
+	}, p.used, p.messages, "side topic", "the messages of the side topics were not counted at the end of the run")
+	for _, ch := range p.all {
+		if p.channels > 0 && !ch.counted && slices.ContainsFunc(ch.topic.messages, ch.owes) {
+			j.missing = append(j.missing, "the messages of "+ch.String()+" were not counted at the end of the run")
+		}
+	}
+	return j
+}
