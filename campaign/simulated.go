@@ -44,7 +44,13 @@ func simulateInto(ctx context.Context, options sim.Options, check *checker.Check
 // runSim runs the plan in simulation and writes the same history, state and log files that
 // real processes would.
 func runSim(ctx context.Context, plan scenarios.Plan, o Options, check *checker.Checker) (worldResult, error) {
-	result, err := simulateInto(ctx, sim.Options{Plan: plan, Noise: o.Noise, Until: o.Until, Log: o.Log, Observe: o.Observe}, check)
+	histories, err := createHistoryFiles(o.Dir, scenarios.Streams(plan))
+	if err != nil {
+		return worldResult{}, err
+	}
+	result, err := simulateInto(ctx, sim.Options{
+		Plan: plan, Noise: o.Noise, Until: o.Until, Log: o.Log, Observe: o.Observe, Sink: histories.write, DiscardHistories: true,
+	}, check)
 	interrupted := ctx.Err() != nil && errors.Is(err, context.Cause(ctx))
 	if interrupted {
 		err = nil
@@ -54,21 +60,11 @@ func runSim(ctx context.Context, plan scenarios.Plan, o Options, check *checker.
 		interrupted: result.Partial || interrupted,
 		traceHash:   formatTraceHash(result.TraceHash),
 	}
-	return how, errors.Join(err, writeStreams(o.Dir, result))
+	return how, errors.Join(err, histories.close(), writeStatesAndLogs(o.Dir, result))
 }
 
-// writeStreams writes the history, state and log files of a simulated run.
-func writeStreams(dir string, result sim.Result) error {
-	var lines []byte
-	for _, s := range result.Histories {
-		lines = lines[:0]
-		for _, e := range s.Events {
-			lines = history.AppendLine(lines, e)
-		}
-		if err := writeFile(rundir.History(dir, s.Name), lines); err != nil {
-			return err
-		}
-	}
+// writeStatesAndLogs writes the state and log files of a simulated run.
+func writeStatesAndLogs(dir string, result sim.Result) error {
 	for _, s := range result.States {
 		if err := writeFile(rundir.State(dir, s.Name), s.Content); err != nil {
 			return err

@@ -24,7 +24,8 @@ func moments(plan scenarios.Plan, o Options, verdict checker.Verdict, events []h
 		stories = append(stories, sim.NewStory(id))
 	}
 	again, err := sim.Run(sim.Options{
-		Plan: plan, Noise: o.Noise, Until: o.Until,
+		DiscardHistories: true,
+		Plan:             plan, Noise: o.Noise, Until: o.Until,
 		Observe: func(m sim.Moment) {
 			for _, s := range stories {
 				s.Observe(m)

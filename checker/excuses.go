@@ -239,6 +239,24 @@ func (l *brokerScopes) lastEnd(broker int, of excuseCause) int64 {
 type excuses struct {
 	onBrokers   brokerScopes
 	onSideLinks brokerScopes // The links of the side topics' clients to each broker.
+	onPeerLinks []*peerLink  // The network faults of onBrokers again, by link.
 	onPartition scope        // The partitions of the workload's topic, whose leaders the history names.
 	onWorkload  scope        // The service to the main workload. It includes the workload's channels.
+}
+
+// peerLink is the link between two brokers, or all links of a broker if peer is "".
+type peerLink struct {
+	scope
+	broker, peer string
+}
+
+func (x *excuses) linkBetween(broker, peer string) *scope {
+	for _, l := range x.onPeerLinks {
+		if l.broker == broker && l.peer == peer {
+			return &l.scope
+		}
+	}
+	l := &peerLink{broker: broker, peer: peer}
+	x.onPeerLinks = append(x.onPeerLinks, l)
+	return &l.scope
 }

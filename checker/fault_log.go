@@ -162,10 +162,15 @@ func (c *Checker) affectedScopes(f *fault) []*scope {
 		return []*scope{&by.scope}
 	case p != nil:
 		return []*scope{&p.scope}
-	case peer != "":
-		return []*scope{c.onBrokers.of(c.brokers.of(target)), c.onBrokers.of(c.brokers.of(peer))}
 	}
-	return []*scope{c.onBrokers.of(c.brokers.of(target))}
+	list := []*scope{c.onBrokers.of(c.brokers.of(target))}
+	if peer != "" {
+		list = append(list, c.onBrokers.of(c.brokers.of(peer)))
+	}
+	if f.cause == networkDown {
+		list = append(list, c.linkBetween(target, peer))
+	}
+	return list
 }
 
 // mayDisturbBrokers reports whether a fault hits a service that the brokers may need or be reached

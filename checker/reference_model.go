@@ -1,37 +1,63 @@
 package checker
 
 import (
+	"maps"
 	"slices"
 
 	"pestle/checker/internal/model"
+	"pestle/history/queue"
 )
 
 // This file connects the reference model of the broker to the properties and the excuses.
 
-// modelEnvironment tells the model what the excuses allow. The clients of side topics use all
-// brokers and partitions, so an excuse on any broker counts.
-func (r *run) modelEnvironment() model.Environment {
-	periods := func(of excuseCause) (list []model.Period) {
-		for _, s := range []*scope{&r.onBrokers.any, &r.onSideLinks.any} {
-			s.each(of, r.now, func(cause excuseCause, p period) {
-				list = append(list, model.Period{From: p.from, To: p.to, Excuse: model.Excuse(cause)})
+// modelIncidents returns the excuses of the brokers and their links, as the model sees them.
+func (r *run) modelIncidents() (list []model.Incident) {
+	add := func(s *scope, without excuseCause, broker, peer string) {
+		s.each((anyUnrest|tcpBackoff|damagedBroker)&^(clockJump|without), r.now, func(cause excuseCause, p period) {
+			list = append(list, model.Incident{
+				Period: model.Period{From: p.from, To: p.to, Excuse: model.Excuse(cause)}, Kind: incidentKindOf(cause), Broker: broker, Peer: peer,
 			})
-		}
-		return list
+		})
 	}
+	for _, name := range append(slices.Sorted(maps.Keys(r.brokers)), "") {
+		add(r.onBrokers.of(r.brokers[name]), networkFault.when(name != ""), name, "")
+		add(r.onSideLinks.of(r.brokers[name]), 0, name, queue.Clients)
+	}
+	for _, l := range r.onPeerLinks {
+		add(&l.scope, 0, l.broker, l.peer)
+	}
+	return list
+}
+
+func incidentKindOf(cause excuseCause) model.IncidentKind {
+	switch {
+	case cause == tcpBackoff:
+		return model.Backoff
+	case cause == election:
+		return model.Election
+	case cause == damagedBroker:
+		return model.Damage
+	case cause&anyHoldUp != 0:
+		return model.Stall
+	}
+	return model.Crash
+}
+
+// modelEnvironment tells the model what the excuses allow.
+func (r *run) modelEnvironment() model.Environment {
 	onBroker := func(of excuseCause) func(string, int64, int64) model.Excuse {
 		return func(broker string, from, to int64) model.Excuse {
 			return model.Excuse(r.onBrokers.during(r.brokers[broker], from, to, of))
 		}
 	}
 	return model.Environment{
-		Exact:        r.cfg.Exact,
-		Delays:       periods(anyHoldUp&^clockJump | tcpBackoff),
-		Disturbances: periods(anyUnrest&^clockJump | tcpBackoff),
-		WrongClock:   func(from, to, amount int64) model.Excuse { return model.Excuse(r.wrongClock(from, to, amount)) },
-		Restarted:    onBroker(gone | connectionLost | procedure),
-		Withdrawn:    onBroker(damagedBroker),
-		FormatTime:   r.at, FormatDuration: duration,
+		Exact:      r.cfg.Exact,
+		Incidents:  r.modelIncidents(),
+		Elected:    model.Excuse(election),
+		WrongClock: func(from, to, amount int64) model.Excuse { return model.Excuse(r.wrongClock(from, to, amount)) },
+		Restarted:  onBroker(gone | connectionLost | procedure),
+		Withdrawn:  onBroker(damagedBroker),
+		FormatTime: r.at, FormatDuration: duration,
 	}
 }
 
@@ -80,15 +106,15 @@ func evidenceOf(slug string, e model.Evidence, used bool) modelEvidence {
 // modelRows returns the properties that the reference model judges. The model runs once for all of
 // them. A history of release 0.3.0 has notes in place of the model's records; see legacyTopics.
 func (c *Checker) modelRows() []propertyRow {
-	var report *model.Report
+	var report *modelSummary
 	s := &c.side.legacy
 	row := func(shared **run, ofNotes func() rawResult, d declaration) propertyRow {
 		return propertyRow{shared, func() rawResult {
-			if ofNotes != nil && c.side.records.IsEmpty() {
+			if ofNotes != nil && !c.side.rounds.used {
 				return ofNotes()
 			}
 			if report == nil {
-				report = new(c.side.records.Judge(c.modelEnvironment()))
+				report = c.side.rounds.summarize(c.run)
 			}
 			return c.modelResult(d, report)
 		}, d}
@@ -106,18 +132,13 @@ func (c *Checker) modelRows() []propertyRow {
 	}
 }
 
-// modelResult returns the part of the model's report whose causes a property declares.
-func (c *Checker) modelResult(d declaration, report *model.Report) rawResult {
-	var found findings
-	for _, f := range report.Findings {
-		if slices.ContainsFunc(d.causes, func(c Cause) bool { return c.Code == string(f.Rule) }) {
-			found.addUnless(excuseCause(f.Excuse), Violation{ID: f.ID, Channel: f.Channel, Pos: f.Pos, T: f.At, Code: string(f.Rule), Detail: f.Detail})
-		}
-	}
-	e := evidenceOf(d.Slug, report.Evidence, !c.side.records.IsEmpty())
+// modelResult returns the part of the model's report that belongs to a property.
+func (c *Checker) modelResult(d declaration, report *modelSummary) rawResult {
+	found := report.found[d.Slug]
+	e := evidenceOf(d.Slug, report.evidence, c.side.rounds.used)
 	j := c.sideResult(&found, e.exposure, e.used, e.checked, e.feature, e.missing)
 	j.checked = max(e.checked, e.checked+e.exempt-found.excused.total())
-	for _, topic := range report.Unaudited {
+	for _, topic := range report.unaudited {
 		if d.Slug == Conservation && e.checked > 0 {
 			j.missing = append(j.missing, "the messages of "+topic+" were not listed at the end of the run")
 		}

@@ -3,7 +3,6 @@ package checker
 import (
 	"errors"
 
-	"pestle/checker/internal/model"
 	"pestle/history"
 	"pestle/history/queue"
 )
@@ -12,8 +11,8 @@ const mixedForms = "a history must describe its side topics either with queue- r
 
 // sideTopics holds what a history says about the side topics.
 type sideTopics struct {
-	records model.History
-	legacy  legacyTopics
+	rounds modelRounds
+	legacy legacyTopics
 }
 
 // note handles a note about a side topic.
@@ -25,7 +24,7 @@ func (s *sideTopics) note(r *run, e *history.Event) error {
 	case e.What == history.NoteSideSlow:
 		r.onBrokers.of(anyBroker).grant(slowCluster, e.T, e.T)
 		return nil
-	case isRecord && len(s.legacy.topics) > 0, !isRecord && !s.records.IsEmpty():
+	case isRecord && len(s.legacy.topics) > 0, !isRecord && s.rounds.used:
 		return errors.New(mixedForms)
 	case !isRecord:
 		return s.legacy.note(e)
@@ -34,7 +33,7 @@ func (s *sideTopics) note(r *run, e *history.Event) error {
 	if err != nil {
 		return err
 	}
-	return s.records.Add(e.T, record)
+	return s.rounds.add(r, record)
 }
 
 // sideResult returns the result of a property of side topics. The property is checked if

@@ -1,7 +1,6 @@
 package checker
 
-// The clients of side topics use all brokers and partitions, so an excuse on any broker counts
-// for their properties.
+// This file answers the side topics' questions about all brokers together.
 
 const (
 	// unrestLingers is how long the brokers may still feel a fault that has ended, in ns.

@@ -5,6 +5,7 @@ import (
 
 	"pestle/checker"
 	"pestle/history"
+	"pestle/history/queue"
 	"pestle/scenarios"
 )
 
@@ -64,7 +65,7 @@ func (x *Extract) keeps(e *history.Event) bool {
 		return x.keptIDs[e.ID]
 	}
 	return e.What != history.NoteTick && e.What != history.NoteCommitted && e.What != history.NoteStarved && e.What != history.NoteListed &&
-		e.What != history.NoteEffectsRead && e.What != history.NoteAppStarved && e.What != history.NoteEffect
+		e.What != history.NoteEffectsRead && e.What != history.NoteAppStarved && e.What != history.NoteEffect && !queue.IsRecord(e.What)
 }
 
 func (x *Extract) count(e *history.Event) {

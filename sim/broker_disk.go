@@ -16,7 +16,10 @@ func (b *broker) mountDataDir(now int64) {
 	b.dir = b.mount(simdir.Config{
 		Disk: b.disk, FileSize: b.config().FileSize,
 		Rand: random.New(b.seed, "datadir", b.name, strconv.Itoa(b.incarnations)),
-		Wake: func(at int64, w simdir.Worker) { b.post(at, evDisk, uint64(w)) },
+		Wake: func(at int64, w simdir.Worker) {
+			b.measureDisk(w, at-b.now())
+			b.post(at, evDisk, uint64(w))
+		},
 		Loaded: func(file uint64, content []byte) {
 			b.trace.bytes(content)
 			b.traceMoment(now, b.name, Moment{Code: history.MomentFileRecovered, What: fmt.Sprintf("recover %d %d bytes", file, len(content))}, "", file)

@@ -42,6 +42,7 @@ type client struct {
 	nsq          *nsq.Client
 	nsqEffects   nsq.Effects // network I/O that the NSQ client has requested
 	executingNSQ bool        // nsqEffects are being executed
+	forgotten    int         // bytes of the state file whose history events have been discarded
 	links        []uplink    // indexed by the NSQ client's link number
 }
 
@@ -55,7 +56,7 @@ type uplink struct {
 
 // boot reads the state file and resumes the workload where it stopped before the restart.
 func (c *client) boot(now int64) {
-	m, lacking, err := c.config.Resume(c.state, c.record.streams[c.stream].events())
+	m, lacking, err := c.config.Resume(c.state[c.forgotten:], c.record.streams[c.stream].events())
 	if err != nil {
 		c.fail(fmt.Errorf("resume %s from its state file and history: %w", c.name, err))
 		return

@@ -20,7 +20,8 @@ const listingTime = 3 * second
 // treat it like the main workload's first consumer. It implements generator.World.
 type sideClients struct {
 	*process
-	generator *generator.Generator
+	generator *generator.Rounds
+	layout    layout
 
 	timers   map[uint64]func() // by the argument of an evEffect
 	timerIDs uint64
@@ -40,7 +41,8 @@ func (w *world) addSideClients() {
 	}
 	config := generator.ConfigOf(w.plan, w.plan.Workload.SideTopics)
 	config.Process, config.FewKeys = s.name, w.plan.Simulation.Thresholds["max_producers"] > 0
-	s.node, s.generator, w.side = s, generator.New(config, s), s
+	s.node, s.generator, w.side = s, generator.NewRounds(config, s), s
+	w.net.Timed = s.measurePacket
 }
 
 // faultName returns the name by which a network fault decides whether it hits the link between a
@@ -140,8 +142,6 @@ func (s *sideClients) After(delay int64, do func()) {
 	s.timers[s.timerIDs] = do
 	s.post(s.now()+delay, evEffect, s.timerIDs)
 }
-
-func (s *sideClients) Note(e history.Event) { s.world.note(e) }
 
 func (s *sideClients) Brokers() (names []string) {
 	for _, b := range s.brokers {

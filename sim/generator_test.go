@@ -43,3 +43,17 @@ func TestGeneratorRepeatsAndEndsWithAListing(t *testing.T) {
 		t.Errorf("the second run has the trace hash %x instead of %x (error: %v)", again.TraceHash, result.TraceHash, err)
 	}
 }
+
+// Restarted clients resume from their histories, so they must do the same without the discarded events.
+func TestDiscardingHistoriesChangesNoRun(t *testing.T) {
+	p := plan(t, "../scenarios/whole-api.yaml", 2, "target.nodes=1", "phases.chaos=16s",
+		"faults=[{kind: kill, target: producer, times: 2, for: 200ms}, {kind: kill, target: consumer, times: 2, for: 200ms}]")
+	kept, err := sim.Run(sim.Options{Plan: p})
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := sim.Run(sim.Options{Plan: p, DiscardHistories: true})
+	if err != nil || got.TraceHash != kept.TraceHash || len(got.Histories) > 0 {
+		t.Errorf("the run has %d histories, and the trace hash %x instead of %x (error: %v)", len(got.Histories), got.TraceHash, kept.TraceHash, err)
+	}
+}

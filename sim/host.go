@@ -25,6 +25,7 @@ type host struct {
 	machineEvents []run.Event // events not yet delivered to runMachine, in order
 	harness       *random.Stream
 	requests      []*request
+	succeeded     *request // see forgetRequest
 	adminTasks    []adminTask
 	waited        [step.PointCount]bool
 	active        []faults.Fault // faults with a duration that are currently injected
@@ -176,6 +177,7 @@ func (w *world) handleHostEvent(now int64, kind uint8, a, b uint64) {
 		}
 	case evReply:
 		w.handleReply(now, w.requests[a])
+		w.forgetRequest(a)
 	case evAdminTask:
 		w.pollTask(now, a)
 	case evStatistics:

@@ -19,6 +19,8 @@ type Options struct {
 	// Sink receives every history event in merged order and must not retain the pointer. An
 	// error ends the run.
 	Sink func(*history.Event) error
+	// DiscardHistories leaves Result.Histories empty, so that a long run does not keep its events.
+	DiscardHistories bool
 	// Until stops the run early. The zero value runs to the end.
 	Until Limit
 	// Log receives one line of text for every input and output of a simulated process. If

@@ -218,7 +218,9 @@ func (p *process) setTimer(now int64) {
 	}
 	p.timerFor = at
 	p.timer++
-	p.post(max(at, now)+p.timerDelay(), evTimer, p.timer)
+	late := p.timerDelay()
+	p.measureTimer(late)
+	p.post(max(at, now)+late, evTimer, p.timer)
 }
 
 // resetTimer reschedules the timer after the process's clock has changed.

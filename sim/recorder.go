@@ -26,18 +26,21 @@ type stream struct {
 	name   string
 	chunks [][]history.Event
 	lines  uint64
+	keeps  func(history.Event) bool // selects the events to store; nil for all
 }
 
 const chunkSize = 512 // events per chunk
 
 func (s *stream) add(e history.Event) {
+	if s.lines++; s.keeps != nil && !s.keeps(e) {
+		return
+	}
 	last := len(s.chunks) - 1
 	if last < 0 || len(s.chunks[last]) == chunkSize {
 		s.chunks = append(s.chunks, make([]history.Event, 0, chunkSize))
 		last++
 	}
 	s.chunks[last] = append(s.chunks[last], e)
-	s.lines++
 }
 
 func (s *stream) events() []history.Event { return slices.Concat(s.chunks...) }

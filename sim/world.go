@@ -121,6 +121,9 @@ func newWorld(o Options, source *raftRandom) (*world, error) {
 	w.addSideClients()
 	w.watch.disabled = len(w.brokers) == 1 && !w.brokers[0].diskReliable()
 	w.record = newRecorder(scenarios.Streams(w.plan), o.Sink)
+	if o.DiscardHistories {
+		w.discardHistories()
+	}
 	return w, w.checkFaults()
 }
 
@@ -289,8 +292,9 @@ func (w *world) result() Result {
 	r.Points, r.Met = w.pointCounts(), w.datagrams.Met()
 	r.Guards = w.guardCounts()
 	for i := range w.record.streams {
-		s := &w.record.streams[i]
-		r.Histories = append(r.Histories, Stream{s.name, s.events()})
+		if s := &w.record.streams[i]; s.keeps == nil {
+			r.Histories = append(r.Histories, Stream{s.name, s.events()})
+		}
 	}
 	for _, p := range w.processes {
 		switch n := p.node.(type) {

@@ -28,7 +28,7 @@ func repeated(seed uint64) bool { return random.Mix(seed)%100 < repeatPercent }
 // simulate runs a plan in memory and checks its history.
 func simulate(plan scenarios.Plan) result.Record {
 	var w runMetrics
-	first, check, err := campaign.Simulate(context.Background(), sim.Options{Plan: plan, Sink: func(e *history.Event) error {
+	first, check, err := campaign.Simulate(context.Background(), sim.Options{Plan: plan, DiscardHistories: true, Sink: func(e *history.Event) error {
 		w.observe(*e)
 		return nil
 	}})
@@ -60,7 +60,7 @@ func traceText(hash uint64) string { return fmt.Sprintf("%016x", hash) }
 // harness error, because its verdict cannot be reproduced.
 func repeat(plan scenarios.Plan, first sim.Result, r *result.Record) {
 	r.Repeated = true
-	again, err := sim.Run(sim.Options{Plan: plan})
+	again, err := sim.Run(sim.Options{Plan: plan, DiscardHistories: true})
 	if again.TraceHash == first.TraceHash && again.Events == first.Events {
 		return // deterministic, even if both runs returned an error
 	}
@@ -97,7 +97,7 @@ func firstDifference(plan scenarios.Plan) string {
 func newRecord(v checker.Verdict, run reports.Run, w *runMetrics) result.Record {
 	r := result.Record{
 		Outcome: run.Outcome(v), Judged: true, Error: run.HarnessError,
-		Recovery: w.recovery, Acks: w.acks, Latency: w.latency(),
+		Recovery: w.recovery, Acks: w.acks, Latency: w.latency(), ModelChecks: result.ModelChecksOf(v),
 	}
 	if r.Outcome == reports.Inconclusive {
 		r.Missing = missing(v, run)

@@ -140,6 +140,8 @@ type Scenario struct {
 	Recovery *Recovery    `json:"recovery,omitempty"` // slowest recovery of any run; nil if none was measured
 	Latency  *Latency     `json:"latency,omitempty"`  // highest latency of any run; nil if none was measured
 
+	ModelChecks ModelChecks `json:"model_checks,omitzero"`
+
 	// Conclusive holds the totals without the inconclusive runs. It is nil if there are no such
 	// runs, and in the files of earlier releases. Use Evidence to read it.
 	Conclusive *Evidence `json:"conclusive,omitempty"`

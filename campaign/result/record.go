@@ -50,6 +50,8 @@ type Record struct {
 	MissedFaults map[faults.Reason]int64 `json:"missed_faults,omitempty"`  // planned faults that did not take effect, by reason
 	FaultsByRole map[string]int64        `json:"faults_by_role,omitempty"` // faults that took effect; see FaultOnRole
 
+	ModelChecks ModelChecks `json:"model_checks,omitzero"`
+
 	Gaps      []subject.Gap `json:"not_tested,omitempty"` // what the run left out; empty in simulation
 	Rewritten []string      `json:"rewritten,omitempty"`  // parts of the subject that first changed during this run
 

@@ -161,6 +161,7 @@ func table(b *strings.Builder, s Scenario, verbose bool) {
 		}
 		b.WriteByte('\n')
 	}
+	s.ModelChecks.print(b)
 }
 
 func finding(b *strings.Builder, dir string, number int, f Finding) {

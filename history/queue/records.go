@@ -55,6 +55,14 @@ func newRecord(name string) Record {
 		return &Counters{}
 	case "level":
 		return &Level{}
+	case "leader":
+		return &Leader{}
+	case "placement":
+		return &Placement{}
+	case "delays":
+		return &Delays{}
+	case "round-ended":
+		return &RoundEnded{}
 	case "final":
 		return &Final{}
 	case "audited":

@@ -33,6 +33,7 @@ func fill(v reflect.Value, next *int64) {
 
 func TestEveryFieldSurvivesAHistoryLine(t *testing.T) {
 	for _, r := range []Record{
+		&Leader{}, &Placement{}, &Delays{}, &RoundEnded{},
 		&Request{}, &Result{}, &Listed{}, &Counters{}, &Level{}, &Final{}, &Audited{}, &Subscribe{},
 		&Subscribed{}, &Ready{}, &Reading{}, &Delivery{}, &Answer{}, &Rejected{}, &Closed{},
 	} {

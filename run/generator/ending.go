@@ -24,6 +24,8 @@ type ending struct {
 	deadline int64 // when to begin the final listing at the latest
 	activeAt int64 // time of the latest delivery or unknown outcome
 	done     bool
+
+	afterwards func() // runs when the generator is done; may be nil
 }
 
 // Stop ends the drawing of requests. The generator lists what is left once healthy consumers have
@@ -59,6 +61,10 @@ func (g *Generator) Abort() {
 		g.sockets[conn].close(false)
 	}
 	g.done = true
+	if then := g.afterwards; then != nil {
+		g.afterwards = nil
+		then()
+	}
 }
 
 // whenIdle runs the callback once every request has its result.

@@ -7,7 +7,7 @@
 // for the checker's reference model. The simulator and the driver of real processes each provide
 // a World.
 //
-//	g := generator.New(generator.ConfigOf(plan, kinds), world)
+//	g := generator.NewRounds(generator.ConfigOf(plan, kinds), world)
 //	g.Start()
 //	g.Received(conn, data) // and likewise Connected and Closed
 //	g.Stop(deadline)       // works off the backlog and lists what is left
@@ -38,9 +38,6 @@ const (
 	MostReady = 50
 	// largestRequest limits the bytes of one publish.
 	largestRequest = 12 << 10
-	// longestActivity is how long the clients work, because the reference model keeps and compares
-	// all their records. In a longer run, the topics then rest until the end.
-	longestActivity = 180 * second
 )
 
 // Owns reports whether a topic or client name is one of the generator's.
@@ -57,6 +54,8 @@ type Config struct {
 	MaxLevel   int   // the highest feature level that the cluster can reach in this run
 	TrueClocks bool  // no fault changes a broker's clock, so a request may name a time of day
 	FewKeys    bool  // the brokers remember fewer idempotency keys than usual
+
+	round int // how many rounds came before; see Rounds
 }
 
 // ConfigOf returns the configuration for the given side topics of a plan.
@@ -105,14 +104,10 @@ func New(c Config, w World) *Generator {
 // clients.
 func (g *Generator) Start() {
 	for _, kind := range g.Kinds {
-		t := g.addTopic(prefix + kind)
+		t := g.addTopic(g.topicName(kind))
 		t.kind = kind
 	}
 	g.watchLevel()
-	g.later(longestActivity, func() {
-		g.stopped = true
-		g.retireConsumers()
-	})
 }
 
 // watchLevel asks all brokers for the feature level, until it cannot rise any more.

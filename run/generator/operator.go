@@ -258,7 +258,7 @@ func (t *topic) redrive(then func()) {
 		c.with("rate", record.Rate)
 	case 2:
 		if record.From = ch.deadLetterTopic(); record.From == "" || r.Permille(200) {
-			record.From = pick(r, t.name+".dead", prefix+"dead")
+			record.From = pick(r, t.name+".dead", t.topicName("dead"))
 		}
 		if t.level >= 3 && r.Permille(400) {
 			c.with("from", record.From).with("rate", record.Rate)

@@ -96,7 +96,7 @@ func (t *topic) drawDeaths(p *queue.Policy, body *object) {
 		return
 	}
 	if r.Permille(300) {
-		if p.DeadLetterTopic = prefix + "dead"; r.Permille(150) {
+		if p.DeadLetterTopic = t.topicName("dead"); r.Permille(150) {
 			p.DeadLetterTopic = pick(r, t.topics...).name // a topic that is in use, or one that closes a loop
 		}
 		if p.DeadLetterTopic == t.name {

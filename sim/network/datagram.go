@@ -76,6 +76,7 @@ func (d *Datagrams) send(now int64, l *link, p Packet) {
 	}
 	if lost > 0 && l.stream.Permille(lost) {
 		l.markEffective(losing)
+		l.reportTime(Lost)
 		return
 	}
 	if c := l.state.CorruptPermille; c > 0 && len(p.Data) > 0 && l.stream.Permille(c) {
@@ -93,6 +94,7 @@ func (d *Datagrams) send(now int64, l *link, p Packet) {
 	if d.profile.ReorderPermille > 0 && l.stream.Permille(d.profile.ReorderPermille) {
 		at += l.stream.Between(0, d.profile.MaxReorder)
 	}
+	l.reportTime(at - now)
 	slot := uint64(len(d.packets))
 	if last := len(d.free) - 1; last >= 0 {
 		slot, d.free = d.free[last], d.free[:last]

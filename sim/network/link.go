@@ -48,6 +48,7 @@ type link struct {
 	state          Condition // combined effect of all faults on this link
 	pendingEffects effectSet // kinds of injected disturbance (loss, delay, ...) that no packet has met yet
 	onEffect       func(ref int, from, to Host)
+	onTimed        func(from, to Host, took int64)
 }
 
 type injectedCondition struct {
@@ -57,7 +58,7 @@ type injectedCondition struct {
 }
 
 func newLink(n *Network, from, to Host) *link {
-	l := &link{from: from, to: to, onEffect: n.Felt, stream: random.New(n.seed, "link",
+	l := &link{from: from, to: to, onEffect: n.Felt, onTimed: n.Timed, stream: random.New(n.seed, "link",
 		strconv.FormatUint(uint64(from), 10), strconv.FormatUint(uint64(to), 10))}
 	if l.stream.Permille(n.profile.AsymmetryPermille) {
 		l.extra = l.stream.Between(0, n.profile.MaxAsymmetry)
@@ -113,6 +114,7 @@ func (l *link) change(now int64, ref int, c Condition, on bool) {
 // not be cut.
 func (l *link) arrival(now int64, size int, p *Profile) int64 {
 	at := l.departure(now, size, p) + l.latency(p)
+	l.reportTime(at - now)
 	pause := retransmitFirst
 	for range maxRetransmits {
 		if l.state.LossPermille == 0 || !l.stream.Permille(l.state.LossPermille) {
@@ -173,4 +175,13 @@ func (l *link) latency(p *Profile) int64 {
 // resend returns a random time at which data is retransmitted after a cut has healed.
 func (l *link) resend(now int64) int64 {
 	return now + l.stream.Below(min(max(now-l.cutSince, 1), retransmitAfterCut))
+}
+
+// Lost is the time that Network.Timed gets for a datagram that never arrives.
+const Lost = -1
+
+func (l *link) reportTime(took int64) {
+	if l.onTimed != nil && len(l.injected) == 0 {
+		l.onTimed(l.from, l.to, took)
+	}
 }

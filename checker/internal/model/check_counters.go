@@ -97,7 +97,7 @@ func (ch *channel) mostAfterDropping(from, to int64) int {
 		}
 		return int64(r.MaxLength)
 	})
-	if limit == never || len(ch.seeks) > 0 || ch.disturbances.touches(from, to) || ch.policy.may(from, to, isOrdered) ||
+	if limit == never || len(ch.seeks) > 0 || ch.topic.disturbances.touches(from, to) || ch.policy.may(from, to, isOrdered) ||
 		slices.ContainsFunc(ch.connections, func(c *connection) bool { return c.life().overlaps(span{from, to}) }) {
 		return len(ch.tracks)
 	}

@@ -90,6 +90,10 @@ func (k *track) checkReturn() {
 	}
 	deaths, diedFrom, returns, atHome := 0, never, 0, false
 	for _, c := range k.copies {
+		// A dead letter that dies again on one channel can return twice: as itself, and as its own dead letter.
+		for _, o := range c.tracks {
+			deaths += countIf(o.stays, func(s *stay) bool { return c.topic != k.topic && s.mayDie <= k.stored.to })
+		}
 		if c.topic != k.topic || c.placed && c.mayShare(k.storedCopy) && c.pos >= k.pos {
 			continue
 		}
@@ -123,9 +127,9 @@ func (ch *channel) checkRate(w write[*request], returned []*track) {
 	}
 	slices.Sort(times)
 	for i, at := range times {
-		if allowed := 2 + int64(w.value.Rate)*((at-w.from+ch.transit)/millisecond)/1000; int64(i) >= allowed && ch.levelAt(w.from).Least >= 3 {
+		if allowed := 2 + int64(w.value.Rate)*((at-w.from+ch.wakeUp)/millisecond)/1000; int64(i) >= allowed && ch.levelAt(w.from).Least >= 3 {
 			ch.report(WrongRedrive, at, "%s moved %d messages within %s, at a rate of %d a second", w.value, i+1, length(at-w.from), w.value.Rate).
-				Excuse = ch.disturbances.during(w.from, at)
+				Excuse = ch.topic.disturbances.during(w.from, at)
 			return
 		}
 	}
@@ -145,7 +149,7 @@ func (ch *channel) checkRedriveEnds(redrive *request) {
 	_, partitions := ch.topic.partitions(redrive.from, never)
 	letters := ch.countStays(func(_ *track, s *stay) bool { return s.mayDie <= redrive.to })
 	needs := int64((letters+1)*partitions)*second/int64(max(1, redrive.Rate)) + 2*ch.patience
-	for _, calm := range ch.disturbances.gaps(redrive.to, ch.end) {
+	for _, calm := range ch.topic.disturbances.gaps(redrive.to, ch.end) {
 		by := calm.from + needs
 		if by < calm.to && ch.topic.lettersFrom == never && ch.redrive.must(calm.from, by, func(r *request) bool { return r == redrive }) &&
 			ch.topic.retention.must(calm.from, by, func(r queue.Retention) bool { return r.MaxLength == 0 }) &&
@@ -177,5 +181,5 @@ func (c *storedCopy) isLeftAt(at int64) bool {
 	if c.returnedBy() < never {
 		return !c.source().isBlind(c.stored.from, at) && !slices.ContainsFunc(c.copies, func(o *storedCopy) bool { return o.origin == redriven && o.pos > c.death.Pos && o.stored.from <= at })
 	}
-	return at < c.topic.finalAt && slices.ContainsFunc(c.tracks, (*track).isListedAtEnd)
+	return at < c.topic.finalAt && !c.topic.wasListedInUnrest() && slices.ContainsFunc(c.tracks, (*track).isListedAtEnd)
 }

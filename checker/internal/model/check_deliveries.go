@@ -53,7 +53,7 @@ func (l *lease) checkRetry(previous *lease) {
 	if k.mayRestart(previous.decided, l.at) || k.takenBackFrom(previous.decided) <= min(l.at, previous.endsBy+ch.commit) {
 		return
 	}
-	excuse := ch.disturbances.during(previous.sent, min(l.at, previous.endsBy-ch.transit+ch.commit))
+	excuse := k.disturbances.during(previous.sent, min(l.at, previous.endsBy-ch.transit+ch.commit))
 	if a := previous.answer; a != nil && a.finishes && a.from <= l.at {
 		ch.report(FinishedReturned, l.at, "%s was finished at %s, but was delivered again at %s", k, moment(a.from), moment(l.at)).Excuse = excuse
 		return

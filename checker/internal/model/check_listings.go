@@ -57,7 +57,7 @@ func (k *track) mayBeIn(l *queue.Listed, from, to int64) bool {
 	switch {
 	case k.dueFrom(0) > to && k.delay() > 0:
 		return l.State == queue.Deferred
-	case !l.Exact || ch.disturbances.touches(from, to):
+	case !l.Exact || ch.topic.disturbances.touches(from, to):
 		return true
 	case slices.ContainsFunc(k.leases, func(o *lease) bool { return o.excuse == 0 && o.at < from && to < o.heldUntil }):
 		return l.State == queue.InFlight

@@ -25,6 +25,22 @@ func (ch *channel) finalListing() (list []*request) {
 	return list
 }
 
+// wasListedInUnrest reports whether faults may have moved messages between the topics during the
+// final listing of a round.
+func (t *topic) wasListedInUnrest() bool {
+	return t.midRun && t.disturbances.touches(t.finalAt-t.commit, t.end)
+}
+
+// staleListing returns why the final listing of a round may show a state of any age.
+func (t *topic) staleListing() (why Excuse) {
+	for _, r := range t.requests {
+		if r.final && r.sure && t.wasListedInUnrest() {
+			why |= t.Restarted(r.Broker, t.knownFrom(r.from), r.to) | t.Withdrawn(r.Broker, r.from, r.to)
+		}
+	}
+	return why
+}
+
 // checkLoss checks that the final listing has every message that the channel must still hold.
 func (ch *channel) checkLoss() {
 	t := ch.topic
@@ -41,6 +57,7 @@ func (ch *channel) checkLoss() {
 		}
 		if s := k.mustHold(ch.knownFrom(ch.finalAt), ch.end); s != nil && !k.isListedAtEnd() {
 			k.reportLoss(s)
+			ch.Findings[len(ch.Findings)-1].Excuse = t.staleListing()
 		}
 	}
 }

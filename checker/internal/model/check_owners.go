@@ -70,20 +70,22 @@ func (c *connection) unready() (list []Period) {
 // checkOwner compares a delivery with the previous one of its partition.
 func (l *lease) checkOwner(previous *lease, changes periods) {
 	k, ch := l.track, l.track.channel
-	excuse := ch.disturbances.during(min(previous.sent, l.sent), l.at)
-	if excuse != 0 {
+	from := min(previous.sent, l.sent)
+	overlap := k.disturbances.during(from, l.at) | previous.track.disturbances.during(from, l.at)
+	moved, steady := ch.disturbances.during(from, l.at), !changes.touches(previous.sent, l.at) // any consumer's trouble can move the partition
+	if overlap != 0 || moved != 0 && (steady || previous.timedOut) {
 		ch.OwnedExempt++
 	} else if ch.Owned++; l.conn != previous.conn {
 		ch.Moves++
 	}
 	switch {
 	case l.at < previous.heldUntil && (l.follows(previous) || l.heldUntil > previous.at):
-		ch.report(TwoOwners, l.at, "%s was delivered to %s at %s, while %s still held %s of that partition", k, l.conn.Client, moment(l.at), previous.conn.Client, previous.track.storedCopy).Excuse = excuse
-	case l.conn.Client != previous.conn.Client && !changes.touches(previous.sent, l.at):
+		ch.report(TwoOwners, l.at, "%s was delivered to %s at %s, while %s still held %s of that partition", k, l.conn.Client, moment(l.at), previous.conn.Client, previous.track.storedCopy).Excuse = overlap
+	case l.conn.Client != previous.conn.Client && steady:
 		ch.report(OwnerChanged, l.at, "%s was delivered to %s at %s, although its partition belonged to %s and no consumer had come, gone or timed out", k, l.conn.Client, moment(l.at), previous.conn.Client).
 			Excuse = ch.disturbances.during(previous.sent-rebalanceWithin, l.at)
 	case l.conn == previous.conn && previous.barsOwnerUntil(l.at):
-		ch.report(OwnerKept, l.at, "%s was delivered to %s at %s, although that client had let a message of the partition time out and another one was ready", k, l.conn.Client, moment(l.at)).Excuse = excuse
+		ch.report(OwnerKept, l.at, "%s was delivered to %s at %s, although that client had let a message of the partition time out and another one was ready", k, l.conn.Client, moment(l.at)).Excuse = moved
 	}
 }
 

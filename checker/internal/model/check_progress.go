@@ -55,13 +55,12 @@ func (ch *channel) idleTimes() periods {
 
 // freesCreditBy returns when a delivery surely no longer counts against its connection.
 func (l *lease) freesCreditBy() int64 {
-	ch := l.track.channel
 	for _, a := range l.track.answers {
 		if a.conn == l.conn && a.ends && a.from >= l.at && a.to < l.timeout.to {
 			return a.to
 		}
 	}
-	return ch.delays.after(l.at, l.timeout.to-l.at)
+	return l.conn.delays.after(l.at, l.timeout.to-l.at)
 }
 
 // checkWaits checks the times between the deliveries of one stay.

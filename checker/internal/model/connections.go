@@ -10,6 +10,7 @@ import (
 type connection struct {
 	*session
 	channel *channel
+	unrest  // that reaches it or its topic
 
 	subscribedAt, closedAt int64 // never if it did not happen
 	ending                 span  // when the partitions' leaders may have given it up
@@ -33,6 +34,9 @@ func (j *judge) addConnection(s *session) {
 	ch := j.topicNamed(s.Topic).channelNamed(s.Channel)
 	c := &connection{session: s, channel: ch, subscribedAt: never, closedAt: never, servedUntil: never, ending: span{never, never}}
 	ch.connections = append(ch.connections, c)
+	if c.unrest = j.unrest; !c.OverHTTP { // an answer over HTTP may go to any broker
+		c.unrest = ch.topic.unrestThrough(c.Broker)
+	}
 	for _, e := range s.events {
 		switch r := e.record.(type) {
 		case *queue.Subscribed:
@@ -97,12 +101,12 @@ func (c *connection) findEnding() {
 		}
 		return c.sentAfter(c.closedAt)
 	}
-	from, served := cutFrom(ch.disturbances), span{cutFrom(ch.delays), c.closedAt + ch.transit}
-	if ch.delays.touches(c.closedAt, served.to) {
-		served.to = max(ch.arrivesBy(c.closedAt), c.closedAt+longestSilence)
+	from, served := cutFrom(c.disturbances), span{cutFrom(c.delays), c.closedAt + ch.transit}
+	if c.delays.touches(c.closedAt, served.to) {
+		served.to = max(c.delays.after(c.closedAt, ch.transit), c.closedAt+longestSilence)
 	}
 	c.servedUntil = served.to
-	c.ending = span{max(c.openedAt, min(from, ch.disturbances.before(c.closedAt, 0))), max(served.to, ch.disturbances.after(c.closedAt, ch.transit))}
+	c.ending = span{max(c.openedAt, min(from, c.disturbances.before(c.closedAt, 0))), max(served.to, c.disturbances.after(c.closedAt, ch.transit))}
 	if !c.refused {
 		ch.blind = append(ch.blind, blindSpot{span{from, c.ending.to}, c.MsgTimeout, c.shortestTimeout(c.closedAt), served})
 	}
@@ -111,7 +115,7 @@ func (c *connection) findEnding() {
 // shortestTimeout returns how long a timeout that starts at t takes at least. One node measures it
 // with its monotonic clock, which a fault can speed up by at most 10 %.
 func (c *connection) shortestTimeout(t int64) int64 {
-	if c.channel.delays.touches(t, t+c.MsgTimeout) {
+	if c.delays.touches(t, t+c.MsgTimeout) {
 		return c.MsgTimeout / 10 * 9
 	}
 	return c.MsgTimeout - 2*millisecond
@@ -137,12 +141,12 @@ func (c *connection) lastHeard() int64 {
 // was read at the given time.
 func (c *connection) decidedAfter(at int64) int64 {
 	if c.OverHTTP {
-		return c.channel.delays.before(at, c.channel.transit+longestLinger)
+		return c.delays.before(at, c.channel.wakeUp+longestLinger)
 	}
 	for _, p := range c.deaf.within(at, at) {
 		at = p.From
 	}
-	from := c.channel.sentAfter(at)
+	from := c.delays.before(at, c.channel.transit)
 	if earlier := c.deaf.within(from, at-1); len(earlier) > 0 && earlier[0].From < at {
 		return c.decidedAfter(earlier[0].From)
 	}
@@ -155,7 +159,7 @@ func (c *connection) sentAfter(at int64) int64 { return max(c.openedAt, c.decide
 // arrivesBy returns when the broker has handled a command that was sent at the given time. Commands
 // may wait while the consumer does not read.
 func (c *connection) arrivesBy(at int64) int64 {
-	return c.channel.arrivesBy(min(c.deaf.after(at, 0), max(at, c.closedAt)))
+	return c.delays.after(min(c.deaf.after(at, 0), max(at, c.closedAt)), c.channel.transit)
 }
 
 // life returns when the broker may have had the connection.

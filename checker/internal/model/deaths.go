@@ -81,7 +81,7 @@ func (ch *channel) mayLoseLetters(t int64) bool {
 // if its own time to live does not apply.
 func (ch *channel) mayDiscard(t int64, m *message) bool {
 	top := ch.topic
-	return !top.isAudited() || m != nil && m.sent.TTL > 0 || top.retention.may(t, never, discards) ||
+	return !top.isAudited() || top.wasListedInUnrest() || m != nil && m.sent.TTL > 0 || top.retention.may(t, never, discards) ||
 		min(firstPossible(t, ch.deletions, ch.empties, top.empties), ch.sampledFrom(t)) < never ||
 		slices.ContainsFunc(ch.seeks, func(s *request) bool { return s.to >= t && s.To.Kind != queue.AtEarliest && !ch.claimsNoSkips(s) })
 }

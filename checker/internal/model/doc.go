@@ -4,7 +4,7 @@
 //
 //	var h model.History
 //	err := h.Add(at, record) // for each record, in order
-//	report := h.Judge(environment)
+//	report := h.Judge(environment, model.Evidence{})
 //
 // A client never knows the instant at which something took effect, so the model works with spans
 // of time. A request takes effect between its sending and its result, or until the brokers have
@@ -17,8 +17,8 @@
 //
 // The files named check_*.go compare what the clients saw with those bounds. Something is required
 // only if every possible execution has it, and is a violation only if none has it. A fault widens
-// the spans that it touches (timing.go), and switches no rule off.
+// the spans that it touches (incidents.go, timing.go), and switches no rule off.
 //
-// The model judges a history as a whole, because later records often say what an earlier request
-// did. It therefore keeps all records.
+// The model judges the records of a round together, because later records often say what an earlier
+// request did. Rounds share no topic, so a long run needs one History at a time.
 package model

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"errors"
 	"fmt"
 
 	"pestle/history/queue"
@@ -9,7 +10,10 @@ import (
 // mostInBatch limits the memory that one record can claim.
 const mostInBatch = 1 << 16
 
-// History collects the records of a run. The zero value is empty.
+// longestDelay keeps sums of recorded delays from overflowing.
+const longestDelay = 24 * 3600 * second
+
+// History collects the records of one round. The zero value is empty.
 type History struct {
 	calls    []*call    // by Request.N - 1
 	sessions []*session // by Subscribe.Conn - 1
@@ -17,6 +21,11 @@ type History struct {
 	audited  []string
 	finalAt  int64 // 0 until the final listing begins
 	end      int64
+	midRun   bool // the round has ended, and faults may have gone on meanwhile
+
+	leaders    map[int][]timed[*queue.Leader] // by group
+	placements []*queue.Placement
+	measured   *queue.Delays // nil if they are unknown
 }
 
 type timed[T any] struct {
@@ -50,6 +59,20 @@ func (h *History) Add(at int64, record queue.Record) error {
 	switch r := record.(type) {
 	case *queue.Level:
 		h.levels = append(h.levels, timed[*queue.Level]{at, r})
+	case *queue.Leader:
+		if h.leaders == nil {
+			h.leaders = map[int][]timed[*queue.Leader]{}
+		}
+		h.leaders[r.Group] = append(h.leaders[r.Group], timed[*queue.Leader]{at, r})
+	case *queue.Placement:
+		h.placements = append(h.placements, r)
+	case *queue.Delays:
+		if min(r.Client, r.Peer, r.Read, r.Write, r.Timer) < 0 || max(r.Client, r.Peer, r.Read, r.Write, r.Timer) > longestDelay {
+			return errors.New("each delay must be from 0 to 24 hours")
+		}
+		h.measured = r
+	case *queue.RoundEnded:
+		h.midRun = true
 	case *queue.Final:
 		h.finalAt = at
 	case *queue.Audited:

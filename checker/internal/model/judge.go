@@ -13,6 +13,7 @@ type judge struct {
 
 	topics   table[string, topic]
 	messages table[int, message]
+	routes   table[route, []Incident]
 }
 
 // table is a map that lists its values in the order of their creation.
@@ -33,9 +34,10 @@ func (t *table[K, V]) get(key K, create func() *V) *V {
 	return t.byKey[key]
 }
 
-// Judge checks the records so far. It does not change the history.
-func (h *History) Judge(e Environment) Report {
-	j := &judge{History: h, timing: newTiming(e)}
+// Judge checks the records so far, and adds its evidence to that of earlier rounds. It does not
+// change the history.
+func (h *History) Judge(e Environment, earlier Evidence) Report {
+	j := &judge{History: h, timing: newTiming(e, h.measured), Report: Report{Evidence: earlier}}
 	for _, c := range h.calls {
 		j.addRequest(c)
 	}

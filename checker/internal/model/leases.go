@@ -9,11 +9,12 @@ type track struct {
 	*storedCopy
 	channel *channel
 
-	leases   []*lease  // by time
-	answers  []*answer // by time
-	failures []int64   // the earliest times of all failures that it may have had, in order
-	stays    []*stay
-	lost     bool // it has been reported as missing
+	leases       []*lease  // by time
+	answers      []*answer // by time
+	failures     []int64   // the earliest times of all failures that it may have had, in order
+	stays        []*stay
+	disturbances periods // those that can undo its deliveries and their answers
+	lost         bool    // it has been reported as missing
 }
 
 func (k *track) String() string { return k.storedCopy.String() + " on " + k.channel.String() }
@@ -50,6 +51,7 @@ func (t *topic) followLeases() {
 			l.track.leases = append(l.track.leases, l)
 		}
 		for _, k := range ch.tracks {
+			k.findDisturbances()
 			sortBy(k.answers, func(a *answer) int64 { return a.from })
 			for _, l := range k.leases {
 				l.findEnd()
@@ -95,7 +97,7 @@ func (a *answer) mayReach(l *lease) bool {
 // findEnd matches a delivery with its answers. The track's earlier deliveries must have theirs.
 func (l *lease) findEnd() {
 	k, c, ch := l.track, l.conn, l.track.channel
-	l.timeout = span{l.sent + c.shortestTimeout(l.sent), l.at + c.MsgTimeout + ch.transit}
+	l.timeout = span{l.sent + c.shortestTimeout(l.sent), l.at + c.MsgTimeout + ch.wakeUp}
 	l.heldUntil = min(c.ending.from, k.takenBackFrom(l.decided))
 	for _, a := range k.answers {
 		if !a.mayReach(l) || a.from > l.timeout.to {
@@ -106,7 +108,7 @@ func (l *lease) findEnd() {
 			a.reached = l
 		}
 		if !a.ends {
-			if l.timeout.to = max(l.timeout.to, a.to+c.MsgTimeout+ch.transit); timely {
+			if l.timeout.to = max(l.timeout.to, a.to+c.MsgTimeout+ch.wakeUp); timely {
 				l.timeout.from = max(l.timeout.from, a.from+c.shortestTimeout(a.from))
 			}
 			continue
@@ -120,7 +122,7 @@ func (l *lease) findEnd() {
 	if l.heldUntil, l.endsBy = min(l.heldUntil, l.timeout.from), l.timeout.to; l.answer != nil {
 		l.endsBy = l.answer.to
 	}
-	l.excuse = ch.disturbances.during(l.sent, l.endsBy-ch.transit+ch.commit)
+	l.excuse = k.disturbances.during(l.sent, l.endsBy-ch.transit+ch.commit)
 }
 
 // takenBackFrom returns the first time from t on at which a request may take the message away from

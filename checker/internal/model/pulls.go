@@ -55,7 +55,7 @@ func (c *connection) addPulls() {
 // creates the channel.
 func (c *connection) findHTTPEnding() {
 	ch := c.channel
-	c.ending = span{c.closedAt, ch.disturbances.after(c.closedAt, readyAfterPull+c.MsgTimeout+2*ch.transit)}
+	c.ending = span{c.closedAt, c.disturbances.after(c.closedAt, readyAfterPull+c.MsgTimeout+2*ch.wakeUp)}
 	for _, p := range c.pulls {
 		created := effect{p.span, p.end != nil && p.end.Code == ""}
 		if !created.sure {
@@ -64,7 +64,7 @@ func (c *connection) findHTTPEnding() {
 		ch.exists.set(created, true)
 		ch.topic.exists.set(created, true)
 		if p.end == nil {
-			c.ending.to = max(c.ending.to, ch.disturbances.after(created.to, p.Wait+c.MsgTimeout))
+			c.ending.to = max(c.ending.to, c.disturbances.after(created.to, p.Wait+c.MsgTimeout))
 			until := min(c.ending.to, ch.end)
 			ch.blind = append(ch.blind, blindSpot{span{p.from, c.ending.to}, c.MsgTimeout, c.shortestTimeout(until), span{p.from, until}})
 		}
@@ -79,19 +79,19 @@ func (c *connection) checkPulls() {
 		switch until := min(p.to, c.closedAt, ch.end); {
 		case p.messages > p.Count || p.end != nil && p.end.Count != p.messages:
 			ch.report(OverLimit, until, "the pull of %d from %s at %s got %d messages, which is too many or not what its end says", p.Count, ch, moment(p.from), p.messages)
-		case c.sentAfter(until) > ch.disturbances.after(c.arrivesBy(p.from), wait+ch.patience):
+		case c.sentAfter(until) > c.disturbances.after(c.arrivesBy(p.from), wait+ch.patience):
 			stalled := ch.report(Stalled, until, "the pull from %s at %s had not ended by %s, although its wait was %s", ch, moment(p.from), moment(until), length(wait))
 			if p.end == nil { // the broker may have died without closing the connection
-				stalled.Excuse = ch.disturbances.during(min(p.from, c.lastHeard()), until)
+				stalled.Excuse = c.disturbances.during(min(p.from, c.lastHeard()), until)
 			}
 		case p.end == nil:
 		case p.end.Code == "CHANNEL_ORDERED" && !ch.policy.may(from, p.to, isOrdered), p.end.Code == "FEATURE_LEVEL_TOO_LOW" && ch.levelAt(from).Least >= 3:
-			ch.report(WronglyRefused, p.to, "the pull from %s at %s was refused with %s", ch, moment(p.from), p.end.Code).Excuse = ch.disturbances.during(p.from, p.to) | ch.Withdrawn(c.Broker, p.from, p.to)
+			ch.report(WronglyRefused, p.to, "the pull from %s at %s was refused with %s", ch, moment(p.from), p.end.Code).Excuse = c.disturbances.during(p.from, p.to) | ch.Withdrawn(c.Broker, p.from, p.to)
 		case p.messages > 0 && ch.policy.must(from, p.to, isOrdered):
 			ch.report(WronglyAccepted, p.to, "the pull at %s got messages from %s, which is ordered", moment(p.from), ch)
 		case p.end.Code == "" && p.messages == 0 && !p.cancelled && p.to < ch.earliest(p.from, wait) && firstPossible(from, ch.deletions) > p.to:
 			ch.report(WronglyRefused, p.to, "the pull from %s at %s ended without a message at %s, before its wait of %s was over", ch, moment(p.from), moment(p.to), length(wait)).
-				Excuse = ch.disturbances.during(p.from, p.to) | ch.Withdrawn(c.Broker, p.from, p.to)
+				Excuse = c.disturbances.during(p.from, p.to) | ch.Withdrawn(c.Broker, p.from, p.to)
 		}
 	}
 }

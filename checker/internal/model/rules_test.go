@@ -50,6 +50,8 @@ var cases = []struct {
 	{CountedTwice, "redriven and still dead", dies + "3000 redrive t/c rate=9; !3100 done 1 1 pos=@2; 6000 sub 2 dead/d; 6010 done 2 1 pos=@@1 dead_topic=t dead_channel=c dead_pos=@1 dead_reason=requeued dead_failures=1"},
 	{StoredTwice, "a retry within the window", away + "100 set-deduplication t window=2s max_keys=99; 1000 pub 1 idempotency_key==a; !2000 pub 1 idempotency_key==a => pos=@2; ?4000 pub 1 idempotency_key==a => pos=@2"},
 	{StoredTwice, "a redrive moves no message twice", dies + "3000 redrive t/c rate=99; 3100 done 1 1 pos=@2; !3200 done 1 1 pos=@3" + end},
+	{StoredTwice, "only a second death makes a second dead letter", "50 create-channel dead/e; 60 sub 2 dead/d; ?100 set-policy dead/d policy=1 retries=1 max_attempts=1 dead_letter_topic=deader;" + dies +
+		"1100 get 2 1 pos=@@1" + death + "; 1110 REQ 2 1 pos=@@1; 1200 closed 2; 3000 redrive t/c rate=9; 3100 done 1 1 pos=@2; 4000 redrive dead/d rate=9; 5000 redrive t/c rate=9; 5100 done 1 1 pos=@3"},
 	{NeverSent, "a refused publish stores nothing", "!1000 pub 1 => code=DISK_FULL; ?1000 pub 1 => outcome=unknown code=NO_ANSWER; 1010 done 1 1"},
 	{NeverSettled, "a message stays to the end", "!1000 pub 1; ?1000 pub 1 delay=60s" + end + "20010 peek t/c | listed message=1 pos=@1 state=deferred"},
 	{FinishedReturned, "only a recent FIN can be lost", "1000 pub 1; 1010 done 1 1; ?1100 crash 100; 3000 crash 100; 4000 done 1 1"},
@@ -65,10 +67,10 @@ var cases = []struct {
 	{WrongDeadLetter, "the reason", dies + "!3000 log dead" + letter + " dead_reason=timeout; ?3000 log dead" + letter},
 	{WrongRedrive, "a later death waits for the next redrive", policy + "max_attempts=1; 300 redrive t/c rate=9;" + fails + "?3000 redrive t/c rate=9; 3100 done 1 1 pos=@2"},
 	{WrongRedrive, "done means all", dies + "2000 log dead" + letter + "; 3000 redrive t/c rate=9; !4000 get-redrive t/c => done=1; 4500 cancel-redrive t/c" + end + "20010 log dead" + letter},
-	{WrongRedrive, "a dead letter that has died again is out of reach", "50 create-channel dead/d; 60 sub 2 dead/d;" + dies +
-		"?300 set-policy dead/d policy=1 retries=1 max_attempts=1 dead_letter_topic=deader; ?1100 get 2 1 pos=@@1" + death + "; ?1110 REQ 2 1 pos=@@1;" +
+	{WrongRedrive, "a dead letter that has died again is out of reach", "50 create-channel dead/d; 60 sub 2 dead/d; ?100 set-policy dead/d policy=1 retries=1 max_attempts=1 dead_letter_topic=deader;" +
+		dies + "1015 log t | listed message=1 pos=@1 timestamp=1s; ?1100 get 2 1 pos=@@1" + death + "; ?1110 REQ 2 1 pos=@@1;" +
 		"!70 closed 2; !2000 log dead" + letter + "; 3000 redrive t/c rate=9; 4000 get-redrive t/c => done=1; 4100 cancel-redrive t/c;" +
-		"?7000 redrive dead/d rate=9; ?7100 get 2 1 pos=@@2" + death + "; 8000 redrive t/c rate=9; 8100 done 1 1 pos=@2 timestamp=8100ms; 1015 log t | listed message=1 pos=@1 timestamp=1s"},
+		"?7000 redrive dead/d rate=9; ?7100 get 2 1 pos=@@2" + death + "; 8000 redrive t/c rate=9; 8100 done 1 1 pos=@2 timestamp=8100ms"},
 	{WrongRedrive, "a redrive ends", dies + "2000 log dead" + letter + "; ?2500 pause-topic t; 3000 redrive t/c rate=9" + end + "20010 log dead" + letter},
 
 	{KeyOutOfOrder, "a retry holds up its partition", "!" + ordered + fails + "1100 pub 2; 1110 done 1 2; 1200 done 1 1"},

@@ -20,7 +20,8 @@ import (
 //	sub CONNECTION TOPIC/CHANNEL FIELDS
 //	get|done|FIN|REQ|TOUCH|REJECT|POSTPONE CONNECTION MESSAGE FIELDS   (done is get and FIN)
 //	ready|reading|closed|rejected|pull|pull-ended CONNECTION FIELDS
-//	crash|stall|clock MILLISECONDS
+//	crash|stall|damage|clock MILLISECONDS [BROKER [PEER]]
+//	leader|placement|delays|round-ended FIELDS
 //	level FEATURE-LEVEL
 //	final
 //
@@ -52,7 +53,11 @@ func (s *script) add(at int64, name, place string, fields ...string) {
 	e := history.Event{What: "queue-" + name}
 	e.Topic, e.Channel, _ = strings.Cut(place, "/")
 	for _, pair := range pairs.all {
-		e.Text += " " + *pair
+		if broker, ok := strings.CutPrefix(*pair, "broker="); ok {
+			e.Target = broker
+		} else {
+			e.Text += " " + *pair
+		}
 	}
 	e.Text = durations.ReplaceAllStringFunc(e.Text, func(text string) string {
 		d, _ := time.ParseDuration(text) // the pattern has checked it
@@ -91,7 +96,7 @@ func (s *script) step(at int64, verb string, w []string) {
 		s.request(at, "t", "op=publish count=1 first="+strings.Join(w, " "), "partition=1 pos=@"+w[0])
 	case "sub":
 		s.channels[w[0]] = w[1]
-		s.add(at, "subscribe", w[1], conn, "client=client"+w[0], "msg_timeout=2s extended=1", rest)
+		s.add(at, "subscribe", w[1], conn, "client=client"+w[0], "broker=a msg_timeout=2s extended=1", rest)
 		s.add(at, "ready", "", conn, "count=10")
 		s.add(at+millisecond, "subscribed", "", conn)
 	case "get", "done":
@@ -105,13 +110,15 @@ func (s *script) step(at int64, verb string, w []string) {
 		s.add(at, "answer", "", conn, "verb="+verb, "pos=@"+w[1], rest)
 	case "ready", "reading", "closed", "rejected", "pull", "pull-ended":
 		s.add(at, verb, "", conn, w[1], rest)
-	case "crash", "stall", "clock":
+	case "crash", "stall", "damage", "clock":
 		p := Period{at, at + s.milliseconds(w[0]), 1}
 		if verb == "clock" {
 			s.clocks = append(s.clocks, p)
-		} else if s.Disturbances = append(s.Disturbances, p); verb == "stall" {
-			s.Delays = append(s.Delays, p)
+		} else {
+			s.Incidents = append(s.Incidents, Incident{p, map[string]IncidentKind{"crash": Crash, "stall": Stall, "damage": Damage}[verb], w[1], w[2]})
 		}
+	case "leader", "placement", "delays", "round-ended":
+		s.add(at, verb, "t", w...)
 	case "level":
 		s.add(at, verb, "", "least="+w[0], "most="+w[0])
 	case "final":
@@ -137,7 +144,7 @@ func parse(t testing.TB, text, without string) *script {
 	none := func(string, int64, int64) Excuse { return 0 }
 	format := func(ns int64) string { return time.Duration(ns).String() }
 	s.Environment = Environment{
-		Exact: true, Restarted: none, Withdrawn: none, FormatTime: format, FormatDuration: format,
+		Exact: true, Elected: 2, Restarted: none, Withdrawn: none, FormatTime: format, FormatDuration: format,
 		WrongClock: func(from, to, _ int64) Excuse { return s.clocks.during(from, to) },
 	}
 	s.add(1, "level", "", "least=3 most=3")
@@ -158,7 +165,7 @@ func (s *script) violations() (list []Finding, err error) {
 			return nil, err
 		}
 	}
-	for _, f := range h.Judge(s.Environment).Findings {
+	for _, f := range h.Judge(s.Environment, Evidence{}).Findings {
 		if f.Excuse == 0 {
 			list = append(list, f)
 		}

@@ -141,7 +141,7 @@ func (ch *channel) mustSkip(seek *request) bool {
 // claimsNoSkips reports whether the response to a seek says that nothing was skipped. The model
 // holds the broker to that.
 func (ch *channel) claimsNoSkips(seek *request) bool {
-	return seek.result.Discarded == 1 && !ch.disturbances.touches(seek.from, seek.to)
+	return seek.result.Discarded == 1 && !ch.topic.disturbances.touches(seek.from, seek.to)
 }
 
 // unseenFrom returns the time from which the channel may hold copies that no client has seen.

@@ -236,7 +236,7 @@ func (l *lease) finish(s *stay) *answer {
 		heard := l.conn.arrivesBy(a.to)
 		if a.finishes && a.conn == l.conn && a.from >= l.at && !a.mayBeRefused && heard < min(l.conn.ending.from, ch.end) &&
 			(a == l.answer || a.to < l.timeout.from || l.conn.OverHTTP) &&
-			!ch.disturbances.touches(l.sent, max(heard, a.from+ch.commit)) && k.soughtFrom(l.decided-ch.transit, s.seek) > a.to+ch.commit {
+			!k.disturbances.touches(l.sent, max(heard, a.from+ch.commit)) && k.soughtFrom(l.decided-ch.transit, s.seek) > a.to+ch.commit {
 			return a
 		}
 	}

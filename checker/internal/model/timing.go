@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"sort"
+
+	"pestle/history/queue"
 )
 
 const (
@@ -24,13 +26,9 @@ type Period struct {
 
 // Environment is what the checker knows about a run besides the records.
 type Environment struct {
-	Exact bool // time is simulated
-	// Delays are the periods in which data may have been on its way for any length of time, and a
-	// deposed leader may have kept working.
-	Delays []Period
-	// Disturbances are the periods in which the brokers may have forgotten what they had not
-	// committed, or could not commit anything. They include the Delays.
-	Disturbances []Period
+	Exact     bool // time is simulated
+	Incidents []Incident
+	Elected   Excuse // what a change of leader gives
 	// WrongClock returns the faults that may have shortened a wait by the given amount.
 	WrongClock func(from, to, amount int64) Excuse
 	// Restarted returns why a broker may have started from an older state of any age between two
@@ -118,30 +116,48 @@ func (l periods) gaps(from, to int64) (list []span) {
 // timing answers how early or late something may have happened.
 type timing struct {
 	Environment
-	delays, disturbances periods
+	unrest        // of the whole cluster
+	lingers int64 // how long after its end a fault may be felt
 
 	// The longest times that healthy brokers take.
 	transit  int64 // between a client and a partition's leader, in either direction
+	wakeUp   int64 // for a timer to fire and its effect to travel
 	commit   int64 // until all brokers have applied a consumer's answer
 	patience int64 // to give a waiting message to an idle consumer
 }
 
-func newTiming(e Environment) timing {
-	t := timing{Environment: e, transit: 500 * millisecond, commit: second, patience: 3 * second}
-	early, lingers := second, 2*second // how long before and after its record a fault may be felt
+// newTiming returns the timing of a run. Its measured delays may be nil.
+func newTiming(e Environment, measured *queue.Delays) timing {
+	t := timing{Environment: e, transit: 500 * millisecond, commit: second, patience: 3 * second, lingers: 2 * second}
+	early := second // how long before its record a fault may be felt
 	if e.Exact {
-		t.transit, t.commit, t.patience = 100*millisecond, 500*millisecond, second
-		early, lingers = 0, second
+		t.transit, t.commit, t.patience, t.lingers, early = 100*millisecond, 500*millisecond, second, second, 0
 	}
-	t.delays, t.disturbances = merge(e.Delays, early, lingers), merge(e.Disturbances, early, lingers)
+	if t.wakeUp = t.transit; measured != nil {
+		t.shrinkTo(*measured)
+	}
+	t.unrest = unrestOf(e.Incidents, early, t.lingers)
 	return t
 }
 
-// sentAfter returns the earliest time at which data that arrived at the given time was sent.
-func (t *timing) sentAfter(at int64) int64 { return t.delays.before(at, t.transit) }
-
-// arrivesBy returns the latest time at which data that was sent at the given time arrives.
-func (t *timing) arrivesBy(at int64) int64 { return t.delays.after(at, t.transit) }
+// shrinkTo lowers the allowances to what the steps of a broker take if each has its longest delay.
+func (t *timing) shrinkTo(d queue.Delays) {
+	const (
+		handling    = 2 * millisecond   // in the queues of the brokers' event loops
+		ledgerDelay = 20 * millisecond  // for which a leader gathers answers
+		heartbeat   = 75 * millisecond  // after which the followers learn of a commit at the latest
+		creditMoves = 250 * millisecond // to the partition or connection at which messages wait
+	)
+	entry := 3*d.Write + 2*d.Peer // it may wait for the previous sync and for a new file
+	t.transit = min(t.transit, handling+d.Client+2*d.Peer+2*d.Read)
+	t.wakeUp = min(t.wakeUp, t.transit+d.Timer)
+	commit := t.wakeUp + ledgerDelay + 2*entry // a channel has one uncommitted entry at a time
+	if d.Peer > 0 {
+		commit += heartbeat
+	}
+	t.commit = min(t.commit, commit)
+	t.patience = min(t.patience, creditMoves+2*t.commit)
+}
 
 // settledBy returns when all brokers know the effect of something that was sent at the given time,
 // if it ever has one.
@@ -163,7 +179,7 @@ func (t *timing) earliest(from, wait int64) int64 {
 // stand still while the brokers are disturbed, and may go back after it was wrong.
 func (t *timing) latest(from, wait int64) int64 {
 	const jump = 60 * second // more than any drift
-	end := t.disturbances.after(from, wait+t.transit)
+	end := t.disturbances.after(from, wait+t.wakeUp)
 	if t.WrongClock(from, end, jump) != 0 {
 		return never
 	}

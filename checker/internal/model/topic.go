@@ -70,6 +70,8 @@ type channel struct {
 	deletions, empties []effect // the deletions include those of the topic
 	seeks              []*request
 
+	disturbances periods // those of the cluster that reach it
+
 	connections []*connection
 	blind       []blindSpot
 	tracks      []*track
@@ -95,7 +97,7 @@ func (j *judge) topicNamed(name string) *topic {
 }
 
 func (t *topic) channelNamed(name string) *channel {
-	return t.channels.get(name, func() *channel { return &channel{judge: t.judge, topic: t, name: name} })
+	return t.channels.get(name, func() *channel { return &channel{judge: t.judge, topic: t, name: name, disturbances: t.disturbances} })
 }
 
 func (t *topic) namedChannels() []*channel { return t.channels.all[1:] }
@@ -209,6 +211,7 @@ func (t *topic) seal() {
 	t.pauses = merge(t.paused.whenMay(isSet), 0, 0)
 	for _, ch := range t.channels.all {
 		ch.deletions = append(ch.deletions, t.deletions...)
+		ch.findDisturbances()
 		ch.exists.seal(ch.deletions)
 		ch.paused.seal(ch.deletions)
 		ch.policy.seal(ch.deletions)

@@ -59,7 +59,7 @@ type Runner struct {
 	o         Options
 	ctx       context.Context
 	cancel    context.CancelFunc
-	generator *generator.Generator
+	generator *generator.Rounds
 
 	serving  map[string]bool // by broker name
 	conns    map[generator.Conn]*conn
@@ -79,7 +79,7 @@ type conn struct {
 func New(ctx context.Context, o Options) *Runner {
 	r := &Runner{o: o, serving: map[string]bool{}, conns: map[generator.Conn]*conn{}}
 	r.ctx, r.cancel = context.WithCancel(ctx)
-	r.generator = generator.New(generator.ConfigOf(o.Plan, o.Kinds), r)
+	r.generator = generator.NewRounds(generator.ConfigOf(o.Plan, o.Kinds), r)
 	return r
 }
 

@@ -1,0 +1,208 @@
+package model
+
+import (
+	"slices"
+
+	"pestle/history/queue"
+)
+
+// Incident is a fault, or something with a similar effect.
+type Incident struct {
+	Period
+	Kind   IncidentKind
+	Broker string // "" if it may concern any broker
+	Peer   string // if it concerns only a link, the other broker or queue.Clients
+}
+
+// IncidentKind says what an incident can do.
+type IncidentKind int
+
+// The kinds of incidents.
+const (
+	// Crash may make brokers forget what they have not committed, or keep them from committing.
+	Crash IncidentKind = iota
+	// Stall may also keep data on its way for any length of time, and a deposed leader at work.
+	Stall
+	// Backoff is a Stall that follows a network fault, while the senders wait to try again.
+	Backoff
+	// Election is a Crash for a group that only the queue.Leader records name.
+	Election
+	// Damage has no effect of its own, but its broker may be missing from a majority.
+	Damage
+)
+
+const (
+	// takeOverWithin is how long a new leader may wait for the nodes to report their leases.
+	takeOverWithin = 250 * millisecond
+	// longestResend is more than the longest pause between two tries of a simulated broker to reach another.
+	longestResend = 500 * millisecond
+	metadataGroup = 0
+)
+
+// unrest holds the periods in which incidents may have affected a part of the cluster.
+type unrest struct {
+	delays       periods // by a Stall
+	disturbances periods // by any incident
+}
+
+// unrestOf returns the unrest from some incidents, each of which is extended at both ends.
+func unrestOf(list []Incident, before, after int64) unrest {
+	var delays, disturbances []Period
+	for _, x := range list {
+		if x.Kind != Damage {
+			disturbances = append(disturbances, x.Period)
+		}
+		if x.Kind == Stall || x.Kind == Backoff {
+			delays = append(delays, x.Period)
+		}
+	}
+	return unrest{merge(delays, before, after), merge(disturbances, before, after)}
+}
+
+// route is a Raft group, together with the node of a consumer.
+type route struct {
+	group int
+	home  string // "" for no consumer
+	// recovery is how long a Crash or an election counts after its end.
+	recovery int64
+}
+
+// unrestOn returns the unrest that reaches some groups, or the connections to them through some
+// nodes. It is that of the whole cluster if the history does not name the leaders.
+func (j *judge) unrestOn(groups []int, homes []string, recovery int64) unrest {
+	var list []Incident
+	for _, group := range groups {
+		if len(j.leaders[group]) == 0 {
+			return j.unrest
+		}
+		for _, home := range homes {
+			r := route{group, home, recovery}
+			list = append(list, *j.routes.get(r, func() *[]Incident { return new(j.incidentsOn(r)) })...)
+		}
+	}
+	return unrestOf(list, 0, 0)
+}
+
+// incidentsOn returns the incidents that affect a route, each with the period in which it does.
+func (j *judge) incidentsOn(r route) (list []Incident) {
+	terms := j.leaders[r.group]
+	for i, term := range terms {
+		leader, tenure := term.record.Broker, span{-never, never}
+		if i > 0 {
+			tenure.from = term.at
+			list = append(list, Incident{Period: Period{term.at, term.at + r.recovery, j.Elected}, Kind: Election})
+		}
+		if next := slices.IndexFunc(terms[i+1:], func(t timed[*queue.Leader]) bool { return t.record.Broker != "" }); next >= 0 {
+			tenure.to = terms[i+1+next].at + r.recovery
+		}
+		var onFollowers []Incident
+		for _, x := range j.Incidents {
+			if x.Kind == Election || leader == "" && i > 0 {
+				continue
+			}
+			at := x.cutsOff(leader)
+			if x.Broker == "" || at == r.home && at != "" || at == leader && x.Peer == "" {
+				list = append(list, x.within(tenure, j.lingers, r.recovery)...)
+			}
+			if at != "" && at != leader && x.Peer != queue.Clients {
+				x.Broker = at
+				onFollowers = append(onFollowers, x.within(tenure, j.lingers, j.lingers)...)
+			}
+		}
+		list = append(list, withoutMajority(onFollowers, term.record.Voters)...)
+	}
+	return list
+}
+
+// cutsOff returns the broker whose consumers the incident may keep from a leader, or "".
+func (x Incident) cutsOff(leader string) string {
+	switch {
+	case x.Peer == "" || x.Peer == queue.Clients || x.Peer == leader:
+		return x.Broker
+	case x.Broker == leader:
+		return x.Peer
+	}
+	return ""
+}
+
+// within returns the part of a span, if any, in which the incident or its aftermath lasts.
+func (x Incident) within(s span, afterStall, afterCrash int64) []Incident {
+	if x.Kind == Backoff && x.Peer != queue.Clients {
+		x.To = min(x.To, x.From+longestResend)
+	}
+	if x.Kind == Crash {
+		afterStall = afterCrash
+	}
+	if x.From, x.To = max(x.From, s.from), min(x.To+afterStall, s.to); x.From > x.To {
+		return nil
+	}
+	return []Incident{x}
+}
+
+// withoutMajority returns the parts of the followers' incidents in which the unaffected voters are
+// no majority.
+func withoutMajority(onFollowers []Incident, voters int) (list []Incident) {
+	var edges []int64
+	for _, x := range onFollowers {
+		edges = append(edges, x.From, x.To)
+	}
+	slices.Sort(edges)
+	edges = slices.Compact(edges)
+	for i := 1; i < len(edges); i++ {
+		var active []Incident
+		brokers := map[string]bool{}
+		for _, x := range onFollowers {
+			if x.From <= edges[i-1] && edges[i] <= x.To {
+				x.From, x.To = edges[i-1], edges[i]
+				active, brokers[x.Broker] = append(active, x), true
+			}
+		}
+		if 2*len(brokers) >= voters {
+			list = append(list, active...)
+		}
+	}
+	return list
+}
+
+// unrestThrough returns the unrest that reaches the topic, or its consumers at a node.
+func (t *topic) unrestThrough(home string) unrest {
+	groups := []int{metadataGroup}
+	for _, p := range t.placements {
+		if p.Topic == t.name && !slices.Contains(groups, p.Group) {
+			groups = append(groups, p.Group)
+		}
+	}
+	if len(groups) == 1 {
+		return t.unrest
+	}
+	return t.unrestOn(groups, []string{home}, t.lingers)
+}
+
+// findDisturbances narrows the channel's disturbances to those of its topic and its connections.
+func (ch *channel) findDisturbances() {
+	list := slices.Clone(ch.topic.unrestThrough("").disturbances)
+	for _, c := range ch.connections {
+		list = append(list, c.disturbances.within(c.openedAt, c.ending.to)...)
+	}
+	ch.disturbances = merge(list, 0, 0)
+}
+
+// findDisturbances works out what can have undone a delivery of the message or its answer: incidents
+// of its partition, and of the connections that have had it.
+func (k *track) findDisturbances() {
+	ch := k.channel
+	k.disturbances = ch.disturbances
+	i := slices.IndexFunc(ch.placements, func(p *queue.Placement) bool { return uint64(p.Partition) == k.partition() })
+	var homes []string
+	for _, l := range k.leases {
+		if l.conn.OverHTTP { // its answers go to any broker
+			return
+		}
+		if !slices.Contains(homes, l.conn.Broker) {
+			homes = append(homes, l.conn.Broker)
+		}
+	}
+	if i >= 0 && len(homes) > 0 {
+		k.disturbances = ch.unrestOn([]int{ch.placements[i].Group}, homes, takeOverWithin).disturbances
+	}
+}

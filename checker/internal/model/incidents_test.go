@@ -1,0 +1,56 @@
+package model
+
+import "testing"
+
+// In these scripts, the consumer is at broker a, b leads the topic's partition, and c leads the
+// metadata and another group.
+const cluster = "2 leader group=0 broker=c voters=3; 2 leader group=1 broker=b voters=3; 2 leader group=2 broker=c voters=3; 15 placement partition=1 group=1;"
+
+func TestIncidentsExcuseOnlyWhatTheyReach(t *testing.T) {
+	const early = "5000 pub 1; 5010 get 1 1; 5020 REQ 1 1 delay=9s; 5900 done 1 1;"
+	for _, tc := range []struct {
+		name, script string
+		excused      bool
+	}{
+		{"the leader", cluster + "5030 stall 100 b", true},
+		{"the consumer's node", cluster + "5030 stall 100 a", true},
+		{"their link", cluster + "5030 stall 100 b a", true},
+		{"the consumer's link", cluster + "5030 stall 100 a side-clients", true},
+		{"an election", cluster + "5030 leader group=1 broker=c voters=3", true},
+		{"any broker", cluster + "5030 stall 100", true},
+		{"unknown leaders", "5030 stall 100 c", true},
+		{"one of two voters", cluster + "100 leader group=1 broker=b voters=2; 5030 crash 100 c", true},
+		{"a follower beside a damaged one", cluster + "100 damage 9000 a; 5030 crash 100 c", true},
+		{"a follower", cluster + "5030 stall 100 c", false},
+		{"the leader's link to a follower", cluster + "5030 stall 100 b c", false},
+		{"a link between followers", cluster + "5030 stall 100 a c", false},
+		{"another client's link", cluster + "5030 stall 100 b side-clients", false},
+		{"another group's election", cluster + "5030 leader group=2 broker=a voters=3", false},
+		{"an earlier election", cluster + "4500 leader group=1 broker=c voters=3", false},
+		{"a replaced leader", cluster + "2000 crash 9000 b; 2600 leader group=1 broker=c voters=3", false},
+	} {
+		found, err := parse(t, early+tc.script, "?").violations()
+		if err != nil || tc.excused != (len(found) == 0) || !tc.excused && found[0].Rule != RetriedEarly {
+			t.Errorf("%s: the early retry gives %+v (error: %v)", tc.name, found, err)
+		}
+	}
+}
+
+// As in TestRules, "!" marks the steps of the violating history, and "?" those of the legal one.
+func TestAllowancesFollowTheRun(t *testing.T) {
+	const delays = "!5 delays client=3ms write=5ms timer=5ms; ?5 delays client=90ms write=80ms;"
+	for script, rule := range map[string]Rule{
+		delays + "1000 pub 1; 1800 done 1 1":                                          Stalled,
+		delays + "1000 pub 1 delay=90ms; 1040 pause-channel t/c; 1100 get 1 1":        WhilePaused,
+		delays + "1000 pub 1; 1010 done 1 1; 1300 crash 10; 1500 get 1 1":             FinishedReturned,
+		cluster + "!3000 stall 9000 d; ?3000 stall 9000 b; 5000 pub 1; 9000 done 1 1": Stalled,
+		dies + "19900 stall 500" + end + "?21001 round-ended":                         Unaccounted,
+	} {
+		if found, err := parse(t, script, "?").violations(); len(found) == 0 || found[0].Rule != rule {
+			t.Errorf("%s\nthe violating history gives %+v (error: %v)", script, found, err)
+		}
+		if found, err := parse(t, script, "!").violations(); len(found) > 0 || err != nil {
+			t.Errorf("%s\nthe legal history gives %+v (error: %v)", script, found, err)
+		}
+	}
+}
