@@ -191,7 +191,9 @@ func (w *runMetrics) observe(e history.Event) {
 			w.open = map[string]pendingSend{}
 		}
 		w.open[e.ID] = pendingSend{at: e.T, fault: len(w.active) > 0}
+		w.extendRecovery(e.T)
 	case history.Fail:
+		w.extendRecovery(e.T)
 		delete(w.open, e.ID)
 	case history.Ack:
 		w.acks++
@@ -199,12 +201,16 @@ func (w *runMetrics) observe(e history.Event) {
 			w.took = append(w.took, e.T-s.at)
 		}
 		delete(w.open, e.ID)
-		if w.waiting {
-			w.waiting = false
-			if took := e.T - w.since; w.recovery == nil || took > w.recovery.Took {
-				w.recovery = &result.Slowest{Kind: w.kind, Took: took}
-			}
-		}
+		w.extendRecovery(e.T)
+		w.waiting = false
+	}
+}
+
+// extendRecovery records that a recovery in progress has lasted until a send's event. Waiting for
+// the ack would miss the slowest recoveries, which the next fault or the drain cuts short.
+func (w *runMetrics) extendRecovery(at int64) {
+	if took := at - w.since; w.waiting && (w.recovery == nil || took > w.recovery.Took) {
+		w.recovery = &result.Slowest{Kind: w.kind, Took: took}
 	}
 }
 

@@ -49,7 +49,7 @@ func Present(s result.Scenario, settings []string) (hash string, now *subject.Su
 	}
 	parsed, _ := scenarios.Parse(file, text, settings) // a file that has become invalid has another hash
 	source := Source{File: file, Text: string(text), World: s.World, System: parsed.Target.Description}
-	if parsed.Name != s.Name || worlds.IsSimulated(s.World) {
+	if parsed.Name != s.Name {
 		return source.hash(), nil
 	}
 	return source.hash(), source.subject(settings, "")

@@ -249,7 +249,7 @@ func (g *evaluator) checkDuplicateSeeds(s part) {
 	for _, o := range g.counted {
 		same := o.sameAs(s) &&
 			(worlds.Repeats(s.World) || o.in.Started == s.in.Started)
-		if same && o.in.From < s.in.From+s.in.Seeds && s.in.From < o.in.From+o.in.Seeds {
+		if same && s.sharesSeeds(o) {
 			g.addResult(ruleSeeds, reports.Failed, "", s.Name, "leave one of the campaigns out, or run other seeds with --from",
 				"%s and %s ran the same seeds, which would be counted twice", o.in.Dir, s.in.Dir)
 		}

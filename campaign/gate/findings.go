@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"pestle/campaign/rate"
@@ -28,17 +29,51 @@ func (g *evaluator) checkFindings() {
 				continue
 			}
 			r := Result{
-				Rule: ruleFinding, Status: reports.Failed, Subject: fmt.Sprintf("%s %s %s", s.Name, v.property, v.fingerprint), Next: v.command, File: s.File, Bug: v.bug,
+				Rule: ruleFinding, Status: reports.Failed, Subject: v.title(s.Name, v.property), Next: v.command, File: s.File, Bug: v.bug,
 				Text: fmt.Sprintf("%s, in %d of %s", v.cause, v.runs, format.Counted(s.Runs.Done-s.Runs.HarnessError, "run")),
 			}
 			if v.bug != "" {
-				r.Subject, r.Text = r.Subject+" "+v.bug, r.Text+"; known bug "+known.Describe(v.bug).String()
+				r.Text += "; known bug " + known.Describe(v.bug).String()
 			} else if known.Covers(s.Target) && !slices.Contains(s.Unrecorded, measureRoles) {
 				r.Text += "; matches no known bug"
 			}
 			g.results = append(g.results, r)
 		}
+		g.checkEarlierSeeds(s)
 	}
+}
+
+// checkEarlierSeeds reports the violations that an earlier command with other seeds left in the
+// campaign's directory. They are of the same subject, so running other seeds must not clear them.
+func (g *evaluator) checkEarlierSeeds(s part) {
+	reported := map[kind]bool{}
+	for _, v := range s.violations() {
+		reported[v.kind] = true
+	}
+	for _, r := range s.in.records {
+		if r.Scenario != s.Name || r.Outcome != reports.Failed || s.includes(r) {
+			continue
+		}
+		for _, v := range r.Violations {
+			cause := checker.IdentifyCause(v.Property, v.Code, v.Cause)
+			k := kind{cause.Fingerprint, v.Bug}
+			if reported[k] {
+				continue
+			}
+			reported[k] = true
+			allowed := g.allows(s.Name, k)
+			g.check(allowed, ruleFinding, reports.Failed, "", k.title(s.Name, v.Property),
+				"run the campaign with a --from and --seeds that include this seed; after a fix, use a new directory",
+				"%s, in seed %d, which an earlier command ran in %s", cause.Text, r.Seed, s.in.Dir)
+			added := &g.results[len(g.results)-1]
+			added.File, added.Bug, added.Waived = s.File, v.Bug, allowed
+		}
+	}
+}
+
+// title returns the Result.Subject of a violation.
+func (k kind) title(scenario, property string) string {
+	return strings.TrimSpace(fmt.Sprintln(scenario, property, k.fingerprint, k.bug))
 }
 
 // allows reports whether the policy has an exception for a violation in a scenario. The

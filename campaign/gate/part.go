@@ -19,6 +19,8 @@ type part struct {
 
 	old, repeated  int64 // conclusive runs that are no evidence
 	failedRecently bool  // one of the other runs failed
+
+	oldInconclusive int64 // inconclusive runs that are older than the policy allows
 }
 
 // sameAs reports whether two campaigns ran the same scenario in the same way.

@@ -3,6 +3,7 @@ package gate
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"pestle/campaign/fleet"
@@ -20,12 +21,16 @@ func (g *evaluator) newPart(c *Campaign, s *result.Scenario, seen map[string]boo
 	p := part{in: c, Scenario: s, evidence: s.Evidence()}
 	var kept []result.Record
 	for _, r := range c.records {
-		conclusive := r.Outcome == reports.Passed || r.Outcome == reports.Failed
-		if r.Scenario != s.Name || !conclusive || r.Seed < c.From || r.Seed-c.From >= c.Seeds {
+		if !p.includes(r) || r.Outcome == reports.HarnessError {
 			continue
 		}
+		old := r.At != 0 && g.ageOf(time.Unix(r.At, 0)) > g.MaxAge
 		switch key := p.runKey(r); {
-		case r.At != 0 && g.ageOf(time.Unix(r.At, 0)) > g.MaxAge:
+		case r.Outcome == reports.Inconclusive:
+			if old {
+				p.oldInconclusive++
+			}
+		case old:
 			p.old++
 		case seen[key]:
 			p.repeated++
@@ -40,6 +45,27 @@ func (g *evaluator) newPart(c *Campaign, s *result.Scenario, seen map[string]boo
 		p.evidence.Recovery, p.evidence.Latency = all.Recovery, all.Latency // an exceeded limit is like a violation
 	}
 	return p
+}
+
+// includes reports whether the scenario's totals include a run. A campaign's directory also keeps
+// the runs of earlier commands with other seeds.
+func (p part) includes(r result.Record) bool {
+	return r.Scenario == p.Name && r.Seed >= p.in.From && r.Seed-p.in.From < p.in.Seeds
+}
+
+// sharesSeeds reports whether two campaigns may both have run some seed. One that ended early has
+// not run all of its range.
+func (p part) sharesSeeds(o part) bool {
+	if int64(len(p.in.records)) < p.in.Runs.Done || int64(len(o.in.records)) < o.in.Runs.Done {
+		return o.in.From < p.in.From+p.in.Seeds && p.in.From < o.in.From+o.in.Seeds
+	}
+	ran := map[uint64]bool{}
+	for _, r := range p.in.records {
+		if p.includes(r) && o.includes(r) {
+			ran[r.Seed] = true
+		}
+	}
+	return slices.ContainsFunc(o.in.records, func(r result.Record) bool { return ran[r.Seed] && o.includes(r) })
 }
 
 // runKey is equal for two runs if one repeats or copies the other.
@@ -92,6 +118,8 @@ func (g *evaluator) checkScenarios() {
 			g.addResult(ruleScenario, reports.Inconclusive, "", s.label(), s.in.Command, "no run of this scenario finished")
 		case runs.Conclusive() > 0:
 			g.addResult(ruleScenario, reports.Inconclusive, "", s.label(), "run the scenario again in a new directory", "all its conclusive runs are older than max_age_days")
+		case slices.ContainsFunc(same, func(o part) bool { return o.oldInconclusive > 0 }):
+			g.addResult(ruleScenario, reports.Inconclusive, "", s.label(), "run the scenario again in a new directory", "none of its runs was conclusive")
 		}
 	}
 	for _, t := range g.Targets {

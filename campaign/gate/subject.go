@@ -56,6 +56,7 @@ const (
 // drift is how the files on the gate's machine differ from those that a scenario ran with.
 type drift struct {
 	edited            bool // the scenario's file differs
+	unchecked         bool // this machine cannot load the scenario
 	certain, possible subject.Changes
 }
 
@@ -63,16 +64,20 @@ type drift struct {
 // nothing is built or installed, so what is missing proves little.
 func (c *Campaign) driftOf(s result.Scenario) (d drift) {
 	hash, now := fleet.Present(s, c.Settings)
-	if d.edited = differ(hash, c.origin.texts[s.Name]); now == nil || s.Subject == nil {
+	d.edited, d.unchecked = differ(hash, c.origin.texts[s.Name]), now == nil && s.Subject != nil
+	if now == nil || s.Subject == nil {
 		return d
 	}
+	if d.edited { // otherwise only the machine or the build of Pestle can have changed the settings
+		d.certain = now.SettingsChangedSince(*s.Subject)
+	}
 	now.Label = s.Subject.Label
-	comparable := c.origin.machine == fleet.Machine() && !d.edited
+	sameMachine := c.origin.machine == fleet.Machine()
 	for _, change := range now.ChangesSince(*s.Subject) {
 		ownBroker := change.Name == subject.VersionChange && now.Version == campaign.Environment().Pestle
 		switch gone := change.Digest == ""; {
 		case ownBroker, change.Installed && !change.Modified():
-		case change.Modified() && (comparable || !change.Installed), gone && comparable && !change.Writable:
+		case change.Modified() && (sameMachine || !change.Installed), gone && sameMachine && !d.edited && !change.Writable:
 			d.certain = append(d.certain, change)
 		default:
 			d.possible = append(d.possible, change)
@@ -163,6 +168,9 @@ func (g *evaluator) checkDrift(t Target, s part) {
 	if d.edited {
 		g.outdated = true
 		g.warn(s.in, "Warning: %s has changed since %s ran it.", s.File, s.in.Dir)
+	}
+	if d.unchecked {
+		g.warn(s.in, "Pestle cannot tell whether the subject has changed since, because it cannot load the scenario %s from %s here.", s.Name, s.File)
 	}
 	if len(d.possible) > 0 {
 		g.warn(s.in, "Compared with %s, on this machine %s.", s.in.Dir, d.possible)

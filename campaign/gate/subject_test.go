@@ -52,6 +52,11 @@ func TestTheGateKnowsWhatWasTested(t *testing.T) {
 	aged := one(func(_ *subject.Subject, r []result.Record) { r[0].At = 1 })
 	agedWithoutRecords := aged[0]
 	agedWithoutRecords.records = nil
+	failedEarlier := natsCampaign(5, nil)
+	failedEarlier.records = append(failedEarlier.records, losing("nats-7549")[0].records...)
+	endedEarly := natsCampaign(1, nil)
+	endedEarly.Seeds = 1000
+	onceInconclusive := one(func(_ *subject.Subject, r []result.Record) { r[0].At, r[0].Outcome = 1, reports.Inconclusive })
 	const waiver = "allowed: [{scenario: orders, owner: qa, reason: upstream, until: 2027-01-31, "
 	for _, c := range []struct {
 		target, rest string
@@ -75,6 +80,11 @@ func TestTheGateKnowsWhatWasTested(t *testing.T) {
 		{"seeds: 8", "", append(one(nil), natsCampaign(5, nil)), 0, "8 runs"},
 		{"seeds: 8", "", append(one(nil), natsCampaign(5, func(s *subject.Subject, _ []result.Record) { s.Parts[0].Digest = "2" })), 1, "app.py changed"},
 		{"seeds: 8", "", append(one(nil), natsCampaign(5, func(s *subject.Subject, _ []result.Record) { s.Version = "3" })), 1, "from 2.15.4 to 3"},
+		{"seeds: 4", "", []Campaign{failedEarlier}, 1, "in seed 1, which an earlier command ran"},
+		{"seeds: 4", waiver + "bug: nats-7549, one_in: 8}]", []Campaign{failedEarlier}, 0, "with 1 waiver"},
+		{"seeds: 8", "", []Campaign{endedEarly, natsCampaign(5, nil)}, 0, "8 runs"},
+		{"seeds: 4", "", []Campaign{endedEarly, natsCampaign(4, nil)}, 1, "ran the same seeds"},
+		{"seeds: 3", "", onceInconclusive, 0, "3 runs"},
 		{"seeds: 4", "", losing("nats-7549"), 1, "issues/7549"},
 		{"seeds: 4", waiver + "bug: nats-7549}]", losing("nats-7549"), 0, "until 2027-01-31"},
 		{"seeds: 4", waiver + "bug: nats-7549}]", losing("nats-7549", "nats-7549", ""), 1, "1 of 4 runs; matches no known bug"},
@@ -112,4 +122,34 @@ func TestAModuleThatChangedAfterTheCampaignBlocksTheGate(t *testing.T) {
 			t.Errorf("with the %s module: exit code %d: %s", text, d.ExitCode, d.Reason)
 		}
 	}
+}
+
+func TestAnEditedScenarioBlocksTheGateIfItsSubjectDiffers(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const original = "name: orders\ntarget: {kind: nats, nodes: 3, version: 2.11.98}\n"
+	write := func(text string) {
+		if err := os.WriteFile("orders.yaml", []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	write(original)
+	c := natsCampaign(1, nil)
+	c.origin = origin{machine: fleet.Machine(), texts: map[string]string{}}
+	c.origin.texts["orders"], c.Scenarios[0].Subject = fleet.Present(c.Scenarios[0], nil)
+	want := func(code int, text string) {
+		t.Helper()
+		c.drift = map[string]drift{"orders": c.driftOf(c.Scenarios[0])}
+		d := Decide(Policy{Targets: []Target{{Kind: "nats"}}}, []Campaign{c}, today)
+		if got := d.Reason + " " + d.Campaigns[0].Warning; d.ExitCode != code || !strings.Contains(got, text) {
+			t.Errorf("want exit code %d and %q, got %d: %s", code, text, d.ExitCode, got)
+		}
+	}
+	write(original + "# a comment\n")
+	want(0, "a scenario has changed")
+	write(strings.Replace(original, "nodes: 3", "nodes: 1", 1))
+	want(3, "the setting nodes changed")
+	write(strings.Replace(original, "98", "99", 1))
+	want(3, "from 2.11.98 to 2.11.99")
+	t.Chdir(t.TempDir())
+	want(0, "cannot tell whether the subject has changed")
 }

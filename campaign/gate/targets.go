@@ -69,12 +69,12 @@ func (g *evaluator) checkInconclusive(t Target, of []part) {
 	limit := t.MaxInconclusive * (rate.Million / permille)
 	for _, same := range groupParts(of, part.sameAs) {
 		s, runs := same[0], totalRuns(same)
-		if runs.Inconclusive == 0 {
-			continue
+		judged := runs.Conclusive()
+		for _, o := range same { // old runs say nothing about the share of the recent ones
+			judged, runs.Inconclusive = judged-o.old, runs.Inconclusive-o.oldInconclusive
 		}
-		judged := runs.Conclusive() + runs.Inconclusive
-		for _, o := range same { // old runs must not hide that the recent ones are inconclusive
-			judged -= o.old
+		if judged += runs.Inconclusive; runs.Inconclusive <= 0 {
+			continue
 		}
 		example := filter(same, func(o part) bool { return o.Runs.Inconclusive > 0 })[0]
 		why, next := firstReason(example, example.in.Inconclusive)

@@ -3,6 +3,7 @@ package subject
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -80,4 +81,27 @@ func (s Subject) ChangesSince(old Subject) (list Changes) {
 	return slices.DeleteFunc(list, func(c Change) bool {
 		return slices.Contains(s.Rewritten, c.Name) || slices.Contains(old.Rewritten, c.Name)
 	})
+}
+
+// SettingsChangedSince compares the kind of system and its settings.
+func (s Subject) SettingsChangedSince(old Subject) (list Changes) {
+	if s.System != old.System {
+		return Changes{{Part{Name: "the system", Digest: s.System}, old.System}}
+	}
+	now, was := s.settingValues(), old.settingValues()
+	for _, name := range union(slices.Sorted(maps.Keys(now)), slices.Sorted(maps.Keys(was))) {
+		if now[name] != was[name] {
+			list = append(list, Change{Part{Name: "the setting " + name, Digest: now[name]}, was[name]})
+		}
+	}
+	return list
+}
+
+func (s Subject) settingValues() map[string]string {
+	values := map[string]string{}
+	for _, setting := range s.Settings {
+		name, value, _ := strings.Cut(setting, "=")
+		values[name] += value + "\n"
+	}
+	return values
 }
