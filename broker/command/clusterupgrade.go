@@ -90,6 +90,11 @@ func (r *upgradeResult) run(ctx context.Context, node *clusterNode, timeout time
 	if r.TargetLevel == 0 {
 		return &cli.ExitError{Code: cli.ExitViolation, Err: fmt.Errorf("the node at %s runs an older release or is not a member; ask a member, or restart every node with the new release, then run this command again", node.http)}
 	}
+	if i := slices.IndexFunc(r.Members, func(m server.MemberStatus) bool { return m.SupportedLevel > r.TargetLevel }); r.Done && i >= 0 {
+		r.Done, r.TargetLevel = false, r.Members[i].SupportedLevel
+		return &cli.ExitError{Code: cli.ExitViolation, Err: fmt.Errorf("the node at %s supports only feature level %d, but node %d supports level %d; restart every node with the new release, then run this command again",
+			node.http, r.Level, r.Members[i].ID, r.TargetLevel)}
+	}
 	deadline := time.Now().Add(timeout)
 	for reported := ""; !r.Done; {
 		// Repeating the request is harmless, and restarts the upgrade if the node has

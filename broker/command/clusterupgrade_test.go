@@ -56,6 +56,7 @@ func TestClusterUpgrade(t *testing.T) {
 		{"repeated", upgradingNode{before: done}, cli.ExitPass, "already at feature level 2"},
 		{"blocked", upgradingNode{before: ready, refusal: "node 2 is not reachable"}, cli.ExitViolation, "node 2 is not reachable"},
 		{"stuck", upgradingNode{before: ready, after: statusAt(1, [2]int{2, 2}, [2]int{1, 1})}, cli.ExitViolation, "still waiting for node 2 to record"},
+		{"forgotten node", upgradingNode{before: statusAt(3, [2]int{3, 3}, [2]int{4, 3})}, cli.ExitViolation, "node 2 supports level 4"},
 		{"older release", upgradingNode{before: statusAt(0, [2]int{})}, cli.ExitViolation, "runs an older release"},
 	} {
 		t.Run(test.name, func(t *testing.T) {

@@ -88,3 +88,28 @@ func TestCommandsSendTheirToken(t *testing.T) {
 		}
 	}
 }
+
+func TestRepeatedRevocationChecksTheClusterThatLacksTheToken(t *testing.T) {
+	t.Setenv("PESTLE_ACCESS_FILE", "")
+	has := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{}`) }))
+	defer has.Close()
+	for _, c := range []struct {
+		rules string
+		code  int
+		want  string
+	}{
+		{`{"entries": [{"kind": "token", "name": "ops", "source": "file"}]}`, 0, "revoked token ci"},
+		{`{"entries": [{"kind": "token", "name": "ci", "source": "file"}]}`, 3, "may not be in force"},
+		{`{"unconfirmed_nodes": [3]}`, 3, "may not be in force"},
+	} {
+		lacks := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.Method == http.MethodDelete {
+				http.Error(w, `{"message": "RULE_NOT_FOUND"}`, http.StatusNotFound)
+				return
+			}
+			fmt.Fprint(w, c.rules)
+		}))
+		wantCommand(t, c.code, c.want, "token", "revoke", "ci", "--http", lacks.Listener.Addr().String(), "--http", has.Listener.Addr().String())
+		lacks.Close()
+	}
+}

@@ -37,15 +37,19 @@ type clusterRules struct {
 
 // askClusters sends a request for /access to every cluster, even if one of them fails.
 func (f *tokenStore) askClusters(ctx context.Context, r brokerapi.Request) (results []clusterRules) {
-	r.Path = "/access"
 	for _, address := range f.clusters {
-		node, result := clusterNode{http: address, client: f.client, timeout: accessTimeout}, clusterRules{HTTP: address}
-		if _, result.err = node.decode(ctx, r, &result.Access); result.err != nil {
-			result.Error = result.err.Error()
-		}
-		results = append(results, result)
+		results = append(results, f.askCluster(ctx, address, r))
 	}
 	return results
+}
+
+func (f *tokenStore) askCluster(ctx context.Context, address string, r brokerapi.Request) clusterRules {
+	r.Path = "/access"
+	node, result := clusterNode{http: address, client: f.client, timeout: accessTimeout}, clusterRules{HTTP: address}
+	if _, result.err = node.decode(ctx, r, &result.Access); result.err != nil {
+		result.Error = result.err.Error()
+	}
+	return result
 }
 
 // failureOf returns the errors of all clusters, with the exit code of the first.
@@ -121,12 +125,16 @@ func (f *tokenStore) revokeInClusters(cmd *cobra.Command, name string) error {
 		return failureOf(results)
 	}
 	var text strings.Builder
-	open := gaps(results)
+	var open []string
 	for i, r := range results {
 		switch {
 		case brokerapi.CodeOf(r.err) == "RULE_NOT_FOUND":
 			warn(cmd, []string{r.Error})
-			results[i].err = nil
+			// A node may have missed an earlier revocation, or have the entry in its file.
+			now := f.askCluster(cmd.Context(), r.HTTP, brokerapi.Request{Method: http.MethodGet})
+			r.Access, r.err = now.Access, now.err
+			r.Entries = slices.DeleteFunc(r.Entries, func(e brokerapi.AccessRule) bool { return e.Name != name || e.Kind != string(f.kind()) })
+			results[i] = r
 		case r.err == nil:
 			fmt.Fprintf(&text, "revoked %s %s in the cluster of %s\n", f.kind(), name, r.HTTP)
 		}
@@ -134,6 +142,7 @@ func (f *tokenStore) revokeInClusters(cmd *cobra.Command, name string) error {
 			open = append(open, fmt.Sprintf("%s: the node's access file lists %s too; remove it from the file on every node", r.HTTP, name))
 		}
 	}
+	open = append(gaps(results), open...)
 	status, err := "revoked", failureOf(results)
 	if warn(cmd, open); err != nil {
 		status = "failed"
