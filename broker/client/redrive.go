@@ -37,6 +37,8 @@ type redriveStatus struct {
 	Rate   int64  `json:"rate"`
 	Moved  uint64 `json:"moved"`
 	Chosen int    `json:"chosen,omitempty"` // number of dead letters that it is limited to
+	// Unsearched counts the messages of From in the groups in which the channel's topic has no partition.
+	Unsearched int64 `json:"unsearched,omitempty"`
 }
 
 func (c *admin) showRedrive(x settingTarget, value []byte) any {
@@ -49,7 +51,7 @@ func (c *admin) showRedrive(x settingTarget, value []byte) any {
 	if r.Rate == 0 {
 		return shown
 	}
-	shown.Redrive = &redriveStatus{State: "done", From: r.From, Rate: r.Rate, Chosen: r.IDs.Len()}
+	shown.Redrive = &redriveStatus{State: "done", From: r.From, Rate: r.Rate, Chosen: r.IDs.Len(), Unsearched: c.countUnsearched(c.Meta.ByName[r.From], x.topic)}
 	revision := c.Meta.Settings.Find(x.topic.Partition, x.channel.ID, policy.RedriveName).Revision
 	for _, at := range x.topic.Placements {
 		progress := c.delivery.RedriveProgress(at, x.channel.ID, revision)
@@ -61,4 +63,18 @@ func (c *admin) showRedrive(x settingTarget, value []byte) any {
 		}
 	}
 	return shown
+}
+
+// countUnsearched returns how many stored messages of a dead-letter topic, which may be nil, no
+// redrive to a topic can reach. A move is one entry, so it stays within a group.
+func (c *admin) countUnsearched(from, to *state.Topic) (n int64) {
+	if from == nil {
+		return 0
+	}
+	for _, at := range from.Placements {
+		if _, shared := to.FirstIn(at.Group); !shared && c.PartitionAt(at) != nil {
+			n += int64(c.PartitionAt(at).Messages.Count())
+		}
+	}
+	return n
 }

@@ -78,6 +78,7 @@ type redriveStatus struct {
 		State, From    string
 		Moved, Skipped int64
 		Rate           int64
+		Unsearched     int64
 	}
 }
 
@@ -89,6 +90,9 @@ func (s redriveStatus) String() string {
 	text := fmt.Sprintf("redrive from %s is %s: %s moved at up to %d per second", format.Printable(r.From), r.State, format.Counted(r.Moved, "message"), r.Rate)
 	if r.Skipped > 0 {
 		text += fmt.Sprintf(", %d skipped", r.Skipped)
+	}
+	if r.Unsearched > 0 {
+		text += fmt.Sprintf("; it cannot reach %s in other Raft groups, so check what is left with pestle message peek --state dead", format.Counted(r.Unsearched, "message"))
 	}
 	return text
 }

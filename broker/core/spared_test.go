@@ -37,3 +37,39 @@ func TestDelayedMessageIsRetainedFromItsDueTime(t *testing.T) {
 		})
 	}
 }
+
+func TestDelayedMessageDoesNotHoldUpExpiryWithoutChannels(t *testing.T) {
+	for _, x := range []struct {
+		limits string
+		level  uint8
+		left   int64
+	}{
+		{`{"ttl": "2s"}`, 4, 2},
+		{`{"max_age": "2s"}`, 4, 2},
+		{`{"max_length": 1, "when_full": "drop_oldest"}`, 4, 2},
+		{`{"ttl": "2s", "max_age": "1h"}`, 4, 5},
+		{`{"max_age": "2s", "keep_unfinished": true}`, 4, 5},
+		{`{"ttl": "2s"}`, 3, 5},
+	} {
+		c := newCluster(t, 3, step.Config{InitialLevel: x.level})
+		c.must(1, publishing(15_000, "late"))
+		c.must(1, setRetention(x.limits))
+		c.must(1, publishing(0, "old"))
+		c.must(1, publishing(3000, "soon"))
+		c.must(1, publishing(0, "old"))
+		c.pass(10 * second)
+		c.must(1, publishing(0, "new"))
+		c.pass(second + second/5)
+		if p := c.partitionsAt(1)[0]; p.Length() != x.left || int64(p.Messages.Count()) != x.left || int64(p.Unclaimed) != 5-x.left {
+			t.Errorf("%+v: %d messages wait, %d are stored and %d have expired", x, p.Length(), p.Messages.Count(), p.Unclaimed)
+		}
+		c.wantConsistent()
+		if x.left == 2 {
+			c.must(1, setRetention(`{"ttl": "1h"}`))
+			c.createChannel("t", "ch")
+			c.wantConsumed("new")
+			c.pass(5 * second)
+			c.wantConsumed("late")
+		}
+	}
+}

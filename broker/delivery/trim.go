@@ -24,12 +24,13 @@ type sweeper struct {
 	loading          bool   // an index page is being read
 	keysSwept        int64  // log time of the last proposal to expire keys
 
-	// oldest remembers the messages at which the three scans last stopped, so that an idle
+	// oldest remembers the messages at which the four scans last stopped, so that an idle
 	// partition needs no disk read.
-	oldest [3]index.Message
+	oldest [4]index.Message
 	// sizes holds the last measurements of the history, without and with its spared messages.
 	sizes  [2]historySize
 	spared sparedScan
+	behind behindScan
 }
 
 // historySize is the number of bytes by which a partition's messages from some offset on exceeded
@@ -125,14 +126,9 @@ func (s *sweeper) trim(p *state.Partition, now int64, fx *step.Effects) {
 		e.Spared = state.ListOf(spared.Spans())
 	}
 	if len(p.Channels) == 0 {
-		waiting := p.Length()
-		e.KeepFrom = s.scan(p, p.KeepFrom, &s.oldest[1], fx, func(m index.Message) bool {
-			_, exceeded := exceededLimit(p, m, 0, now, waiting)
-			waiting--
-			return exceeded
-		})
+		e.KeepFrom, e.Expired = s.unclaimed(p, now, fx)
 	}
-	if e.RetainFrom > p.RetainFrom || e.KeepFrom > p.KeepFrom || !e.Released.IsEmpty() {
+	if e.RetainFrom > p.RetainFrom || e.KeepFrom > p.KeepFrom || !e.Released.IsEmpty() || !e.Expired.IsEmpty() {
 		s.proposed = s.c.consensus.Propose(proposal.Proposal{Group: s.group, Kind: state.KindTrim, Payload: e.Encode(), Essential: true, InTerm: s.term}).Ticket
 	}
 }

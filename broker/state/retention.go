@@ -94,7 +94,8 @@ type History struct {
 	// Unclaimed counts the messages that expired while the partition had no channel.
 	Unclaimed uint64
 	// gaps holds the offsets that are not kept although they come after Partition.keptFrom,
-	// because they were removed by ID or finished before retention was enabled.
+	// because they were removed by ID, expired behind a delayed message, or were finished before
+	// retention was enabled.
 	gaps Offsets
 	// spared holds the offsets below RetainFrom that are still retained, because the age of a delayed
 	// message counts from its due time. It is empty below feature level 4.
@@ -133,14 +134,20 @@ func (p *Partition) dropOldGaps() {
 // first channel.
 func (p *Partition) Length() (n int64) {
 	if len(p.Channels) == 0 {
-		gaps := p.gaps.Count() - p.gaps.countIn(Span{0, p.KeepFrom})
-		return int64(p.Next-p.KeepFrom) - gaps
+		return p.WaitingFrom(p.KeepFrom)
 	}
 	p.work.Add(len(p.Channels))
 	for _, ch := range p.Channels {
 		n = max(n, p.LengthOf(ch))
 	}
 	return n
+}
+
+// WaitingFrom returns the number of messages that wait for the first channel, from an offset on that
+// is at least KeepFrom.
+func (p *Partition) WaitingFrom(offset uint64) int64 {
+	gaps := p.gaps.Count() - p.gaps.countIn(Span{0, offset})
+	return int64(p.Next-offset) - gaps
 }
 
 // LengthOf returns the number of a channel's messages that count toward Retention.MaxLength.

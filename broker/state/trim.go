@@ -28,23 +28,26 @@ type Trim struct {
 	// Spared lists the delayed messages below RetainFrom that stay retained, and Released those of
 	// earlier entries that no longer do. Both need feature level 4.
 	Spared, Released SpanList
+	// Expired lists messages after KeepFrom that expire too if the partition has no channel. None of
+	// them is retained. It needs feature level 4.
+	Expired SpanList
 }
 
 // Encode returns the payload of the entry.
 func (e Trim) Encode() []byte {
 	dst := appendUints(e.Retention.append(codec.AppendUint([]byte{Version2}, uint64(e.Partition))), e.RetainFrom, uint64(e.TrimmedAt), e.KeepFrom)
-	if e.Spared.IsEmpty() && e.Released.IsEmpty() {
+	if e.Spared.IsEmpty() && e.Released.IsEmpty() && e.Expired.IsEmpty() {
 		return dst
 	}
 	dst[0] = Version4
-	return appendSpans(appendSpans(dst, e.Spared.spans()), e.Released.spans())
+	return appendSpans(appendSpans(appendSpans(dst, e.Spared.spans()), e.Released.spans()), e.Expired.spans())
 }
 
 func decodeTrim(in []byte) (Trim, error) {
 	d, extended := newDecoder4(in, Version2)
 	e := Trim{Partition: d.Uint32(), Retention: decodeRetention(d), RetainFrom: d.Uint(), TrimmedAt: d.Int(), KeepFrom: d.Uint()}
 	if extended {
-		e.Spared, e.Released = ListOf(decodeSpans(d)), ListOf(decodeSpans(d))
+		e.Spared, e.Released, e.Expired = ListOf(decodeSpans(d)), ListOf(decodeSpans(d)), ListOf(decodeSpans(d))
 	}
 	return e, d.End()
 }
@@ -70,6 +73,28 @@ func (g *Group) trim(p *Partition, e Trim) {
 	}
 	g.release(p, from, min(p.keptFrom(), p.Next))
 	p.dropOldGaps()
+	for _, s := range e.Expired.spans() {
+		g.expireUnclaimed(p, Span{max(s.Lo, p.KeepFrom), min(s.Hi, p.UnretainedEnd())})
+	}
+}
+
+// UnretainedEnd returns the offset below which messages are visible, and retained only if spared.
+func (p *Partition) UnretainedEnd() uint64 {
+	if p.Retention.Retains() {
+		return min(p.RetainFrom, p.End())
+	}
+	return p.End()
+}
+
+// expireUnclaimed discards the messages in s, if they wait for the partition's first channel.
+func (g *Group) expireUnclaimed(p *Partition, s Span) {
+	if g.work.Add(1); len(p.Channels) > 0 || s.Lo >= s.Hi {
+		return
+	}
+	before := p.gaps.Count()
+	p.gaps.include(s)
+	p.Unclaimed += uint64(p.gaps.Count() - before)
+	g.release(p, s.Lo, s.Hi)
 }
 
 // discardHistory discards the finished messages that a partition retains.

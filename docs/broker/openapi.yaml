@@ -1027,6 +1027,7 @@ components:
             rate: {type: integer}
             moved: {type: integer}
             chosen: {type: integer, description: The number of IDs in the request.}
+            unsearched: {type: integer, description: The messages of the dead-letter topic in Raft groups that the redrive cannot reach. They may belong to other topics.}
     TopicsFile:
       type: object
       required: [topics]

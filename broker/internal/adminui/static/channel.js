@@ -39,7 +39,8 @@ function deadLetters(view, target, channel, data) {
   const source = channel.policy?.dead_letter_topic;
   return [
     redrive && notice(running ? null : "good", running ? `A redrive is running at ${number(redrive.rate)} a second. It has returned ` : "The last redrive returned ",
-      redrive.chosen ? `${number(redrive.moved)} of ${plural(redrive.chosen, "chosen message")}` : plural(redrive.moved, "message"), " from ", topicLink(redrive.from), "."),
+      redrive.chosen ? `${number(redrive.moved)} of ${plural(redrive.chosen, "chosen message")}` : plural(redrive.moved, "message"), " from ", topicLink(redrive.from), ".",
+      redrive.unsearched > 0 && ` It cannot reach ${plural(redrive.unsearched, "message")} of that topic in other Raft groups.`),
     peekedMessages(view, target, data, {
       title: "Dead letters", none: source ? ["There are no dead letters of this channel in ", topicLink(source), "."] : "The channel has no dead-letter topic. Its policy can give it one.",
       controls: running ? action(view, "Stop redrive", () => actions.stopRedrive(target), "danger")

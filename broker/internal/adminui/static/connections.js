@@ -35,7 +35,7 @@ export const connectionsPage = ({ q, only, sort = "name", offset }) => ({
         [searchBox("Search clients and topics"), choice("Role", "only", roles, only), choice("Order", "sort", orders, sort)],
         rows.length > 0 ? table(columns(view), rows, (c) => `${c.node} ${c.remote_address}`, sort) : empty(total > 0 ? "No connection matches." : "No client is connected over TCP."),
         pager("offset", view.connections.offset, matches)),
-      h("p.caption", {}, faint("An idle connection has neither subscribed nor published. Producers and idle connections need a token that may read all topics. HTTP clients are not listed.")),
+      h("p.caption", {}, faint("An idle connection has neither subscribed nor published. Producers and idle connections need a token that may read all topics. Of the HTTP clients, only those that pull messages are listed.")),
     ];
   },
 });
