@@ -9,8 +9,8 @@ import (
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/internal/worlds"
+	"pestle/run/generator"
 	"pestle/scenarios"
-	"pestle/sim/tenant"
 	"pestle/systems/catalog"
 	"pestle/systems/target"
 )
@@ -46,7 +46,7 @@ func mostEntries(plan scenarios.Plan) int {
 			nodes += max(1, int(f.Count)) // A broker also remembers former peers, so that it can refuse their IDs.
 		}
 	}
-	return 32 + 4*(nodes+len(load.Producers)+len(load.Consumers)) + load.Tenants*tenant.MostMessages
+	return 32 + 4*(nodes+len(load.Producers)+len(load.Consumers)) + load.Tenants*generator.TenantMessages
 }
 
 // moreStorage returns how many bytes of disk a broker may use beyond its live data. Some
@@ -64,7 +64,7 @@ func moreStorage(plan scenarios.Plan) int64 {
 			largest = max(largest, cmp.Or(plan.Target.Knobs.Largest, 1<<20))
 		}
 	}
-	return files * (plan.Target.Knobs.Widest().FileSize + 2*largest + int64(plan.Workload.Tenants)*tenant.MostMessages*tenant.LargestBody)
+	return files * (plan.Target.Knobs.Widest().FileSize + 2*largest + int64(plan.Workload.Tenants)*generator.TenantMessages*generator.TenantBody)
 }
 
 // Config returns the checker configuration for a plan. It holds the guarantees of the

@@ -15,6 +15,9 @@ type request struct {
 	sentReply *step.Reply            // reply that the broker has sent; it may still be in transit
 	reply     *step.Reply            // nil until the reply has arrived
 	broker    *process
+
+	abandons  *request // if it is not nil, this is only the news that the client of that request has left
+	abandoned bool     // its handler has gone on under the ID of that news
 }
 
 const (
@@ -53,7 +56,6 @@ func (w *world) handleReply(now int64, r *request) {
 			w.statistics(now, r.broker.name, r.reply.Stats)
 		}
 		w.brokerOf(r.broker).checkReportedStatistics(now, r.reply.Stats)
-		w.tenants.observeTopics(r.broker.name, r.reply.Stats)
 	}
 }
 

@@ -372,7 +372,7 @@ func (b *broker) stopped(now int64) {
 
 func (b *broker) gone(now int64, power bool) {
 	b.recordDurableState(now)
-	b.tenants.brokerExited(b.name)
+	b.tenants.brokerExited(b)
 	b.side.brokerExited(b)
 	how := disk.Kill
 	if power {

@@ -123,7 +123,7 @@ func (b *broker) close(now int64, id network.ConnID) {
 		return
 	}
 	c.closing = true
-	b.tenants.brokerClosedConn(b, id, c)
+	b.explainClose(id, c)
 	b.post(now+hangUpGrace, evHangUp, uint64(id))
 	b.wakeWriter(now, id, c)
 }

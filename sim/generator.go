@@ -16,33 +16,42 @@ import (
 // half of it is the part that the generator always leaves to the main workload.
 const listingTime = 3 * second
 
-// sideClients is the process that runs the generator (see package generator). Network faults
-// treat it like the main workload's first consumer. It implements generator.World.
+// sideClients is a process that runs a generator, and implements generator.World. Network faults treat
+// the one for the side topics like the main workload's first consumer, and spare the one for the tenants.
 type sideClients struct {
 	*process
 	generator *generator.Rounds
 	layout    layout
 
-	timers   map[uint64]func() // by the argument of an evEffect
-	timerIDs uint64
-	waiting  map[int]func(generator.Response) // by request ID
-	unread   map[network.ConnID]int           // bytes that have arrived on each connection that is not being read
-	giveUpAt int64                            // when the drain phase stops waiting for the generator; 0 before that phase
+	timers       map[uint64]func() // by the argument of an evEffect
+	timerIDs     uint64
+	waiting      map[int]func(generator.Response) // by request ID
+	unread       map[network.ConnID]int           // bytes that have arrived on each connection that is not being read
+	giveUpAt     int64                            // when the drain phase stops waiting for the generator; 0 before that phase
+	restingSince int64                            // when the tenants last stopped; never while they work
 }
 
-// addSideClients adds the generator's process, if the plan has side topics.
+// addSideClients adds the processes for the plan's tenants and side topics.
 func (w *world) addSideClients() {
-	if len(w.plan.Workload.SideTopics) == 0 {
-		return
+	if n := w.plan.Workload.Tenants; n > 0 {
+		w.tenants = w.addGenerator("tenants", generator.Config{Seed: w.plan.Seed, Tenants: n, Inspector: &inspector{world: w}})
 	}
+	if kinds := w.plan.Workload.SideTopics; len(kinds) > 0 {
+		config := generator.ConfigOf(w.plan, kinds)
+		config.Process, config.FewKeys = queue.Clients, w.plan.Simulation.Thresholds["max_producers"] > 0
+		config.Faultless = len(w.plan.Faults) == 0
+		w.side = w.addGenerator(queue.Clients, config)
+		w.net.Timed = w.side.measurePacket
+	}
+}
+
+func (w *world) addGenerator(name string, config generator.Config) *sideClients {
 	s := &sideClients{
-		process: w.add(queue.Clients, "", 0),
+		process: w.add(name, "", 0),
 		timers:  map[uint64]func(){}, waiting: map[int]func(generator.Response){}, unread: map[network.ConnID]int{},
 	}
-	config := generator.ConfigOf(w.plan, w.plan.Workload.SideTopics)
-	config.Process, config.FewKeys = s.name, w.plan.Simulation.Thresholds["max_producers"] > 0
-	s.node, s.generator, w.side = s, generator.NewRounds(config, s), s
-	w.net.Timed = s.measurePacket
+	s.node, s.generator = s, generator.NewRounds(config, s)
+	return s
 }
 
 // faultName returns the name by which a network fault decides whether it hits the link between a
@@ -54,11 +63,21 @@ func (w *world) faultName(p, peer *process) string {
 	return p.name
 }
 
-// enterPhase starts the generator with the warm-up, and stops it with the drain phase. Like the
-// next four methods, it accepts a nil receiver.
+// enterPhase starts the generator with the warm-up, and stops it with the drain phase. Tenants work
+// only in the phases with faults. Like the next five methods, it accepts a nil receiver.
 func (s *sideClients) enterPhase(now int64, phase string) {
 	switch {
 	case s == nil:
+	case s == s.tenants:
+		rest := phase != history.PhaseChaos && phase != history.PhaseQuietEnd
+		if s.restingSince = min(s.restingSince, now); !rest {
+			s.restingSince = never
+		}
+		if s.generator.RestTenants(rest); phase == history.PhaseVerify {
+			s.generator.Abort()
+		} else if !rest && !s.running {
+			s.start(now)
+		}
 	case phase == history.PhaseWarmUp:
 		s.start(now)
 	case phase == history.PhaseDrain:
@@ -69,6 +88,8 @@ func (s *sideClients) enterPhase(now int64, phase string) {
 	}
 }
 
+func (s *sideClients) isHost(h network.Host) bool { return s != nil && s.host == h }
+
 // holdsDrain reports whether the drain phase must go on, because the generator has yet to list
 // what is left.
 func (s *sideClients) holdsDrain() bool {
@@ -77,12 +98,19 @@ func (s *sideClients) holdsDrain() bool {
 
 // mayDelete reports whether the generator may have deleted a topic a moment ago.
 func (s *sideClients) mayDelete(topic string) bool {
+	if s != nil && s == s.tenants {
+		return generator.IsTenant(topic) && s.now()-s.plan.Phases.Recovery < s.restingSince
+	}
 	return s != nil && generator.Owns(topic) && !s.generator.Done()
 }
 
-// reactToPoint records changes of leader, around which a broker may forget a consumer's answer.
+// reactToPoint lets the clients act at a point. It also records changes of leader, around which
+// a broker may forget a consumer's answer.
 func (s *sideClients) reactToPoint(broker string, point step.Point) {
-	if s != nil && !s.generator.Done() && (point == step.PointLeadGained || point == step.PointLeadLost) {
+	if s == nil || !s.running || s.generator.Done() {
+		return
+	}
+	if s.generator.Passed(point.String()); s == s.side && (point == step.PointLeadGained || point == step.PointLeadLost) {
 		s.Note(history.Event{Ev: history.Note, What: history.NoteLeaderChanged, Target: broker})
 	}
 }
@@ -92,6 +120,7 @@ func (s *sideClients) brokerExited(b *broker) {
 	if s == nil {
 		return
 	}
+	s.generator.SentAway(b.name, 0, true)
 	for _, id := range slices.Sorted(maps.Keys(s.waiting)) {
 		if s.requests[id].broker == b.process {
 			s.After(2*maxCallLatency, func() { s.answer(id, generator.Response{Status: generator.NoResponse}) })
@@ -179,7 +208,15 @@ func (s *sideClients) Ask(broker string, r generator.Request, answered func(gene
 	id := len(s.requests)
 	s.waiting[id] = answered
 	s.submit(s.now(), &request{
-		http: (*simhttp.Request)(&r), broker: s.world.process(broker),
+		http: &simhttp.Request{Method: r.Method, Target: r.Target, Header: r.Header, Body: r.Body}, broker: s.world.process(broker),
 		answered: func(response simhttp.Response) { s.answer(id, generator.Response(response)) },
 	})
+	if r.AbandonAfter > 0 {
+		s.After(r.AbandonAfter, func() {
+			if s.waiting[id] != nil {
+				s.submit(s.now(), &request{abandons: s.requests[id], broker: s.world.process(broker)})
+				s.answer(id, generator.Response{Status: generator.NoResponse})
+			}
+		})
+	}
 }

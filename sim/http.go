@@ -22,6 +22,19 @@ const (
 // the core.
 func (b *broker) serve(now int64, id uint64) {
 	r := b.requests[id]
+	if r.abandoned {
+		return
+	}
+	if old := r.abandons; old != nil {
+		if r.abandons = nil; old.call == nil || !old.call.Abandon() {
+			return
+		}
+		r.call, r.answered = old.call, old.answered
+		if *old = (request{abandoned: true}); r.call.Asks() == nil {
+			b.respond(now, id)
+			return
+		}
+	}
 	if r.http != nil && r.call == nil {
 		if b.api == nil {
 			b.api = b.openHTTP(simhttp.Config{Limits: b.limits, Core: b.core, Now: func() step.Time { return b.time(b.now()) }})
@@ -42,6 +55,9 @@ func (b *broker) serve(now int64, id uint64) {
 // harness.
 func (b *broker) replied(now int64, id step.RequestID, reply *step.Reply) {
 	r := b.requests[id]
+	if r.abandoned {
+		return
+	}
 	if r.call == nil {
 		r.sentReply = reply
 	} else if r.call.Resume(*reply); r.call.Asks() != nil {

@@ -15,7 +15,7 @@ func (w *world) recordPoints(now int64, p *process, points []step.Point) {
 		if point == step.PointLeadGained || point == step.PointDelivery { // a topic's first leader is elected before the topic exists
 			w.brokerOf(p).noteLeadership()
 		}
-		w.tenants.reactToPoint(now, point)
+		w.tenants.reactToPoint(p.name, point)
 		w.side.reactToPoint(p.name, point)
 		if w.waited[point] {
 			w.runMachine.Point(now, p.name, point.String())

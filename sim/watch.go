@@ -11,7 +11,6 @@ import (
 	"pestle/history"
 	"pestle/run/generator"
 	"pestle/sim/invariant"
-	"pestle/sim/tenant"
 )
 
 const (
@@ -166,7 +165,7 @@ func (b *broker) checkUnneededMessages(now int64) {
 func (w *world) checkDeletedTopics(now int64) {
 	for _, b := range w.brokers {
 		if !w.watch.over() && b.ready && b.core.TakesPart() {
-			if topic := b.core.Stray(); topic != "" && !isBurstTopic(topic) && !w.side.mayDelete(topic) && (!w.tenants.ownsTopic(topic) || w.tenants.settled(now)) {
+			if topic := b.core.Stray(); topic != "" && !isBurstTopic(topic) && !w.side.mayDelete(topic) && !w.tenants.mayDelete(topic) {
 				b.reportViolation(now, &invariant.Breach{Name: invariant.LetGo, Detail: b.name + " still holds data of the deleted topic " + topic})
 			}
 		}
@@ -205,7 +204,7 @@ func (b *broker) checkStatistics(now int64, s *step.Stats) {
 		if isBurstTopic(t.Name) {
 			continue
 		}
-		if t.Name != b.plan.Workload.Topic && !b.tenants.ownsTopic(t.Name) && t.Depth != t.MessageCount {
+		if t.Name != b.plan.Workload.Topic && !generator.Owns(t.Name) && !generator.IsTenant(t.Name) && !isProbeTopic(t.Name) && t.Depth != t.MessageCount {
 			b.reportViolation(now, &invariant.Breach{Name: invariant.Statistics, Detail: fmt.Sprintf(
 				"%s reports depth %d for topic %s, but the topic has no channel and its message count is %d", b.name, t.Depth, t.Name, t.MessageCount)})
 			return
@@ -310,7 +309,7 @@ func (w *world) maxReady(client string) int64 {
 	if generator.Owns(client) {
 		return generator.MostReady
 	}
-	return tenant.MostReady
+	return generator.TenantReady
 }
 
 // requestStatistics runs the periodic checks on every ready broker, requests its

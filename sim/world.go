@@ -57,7 +57,7 @@ type world struct {
 	steps     uint64
 	processes []*process // indexed by network host
 	brokers   []*broker
-	tenants   *tenants
+	tenants   *sideClients // nil if the plan has none
 	side      *sideClients // nil if the plan has no side topics
 	input     input        // the input being delivered; reused to avoid allocations
 
@@ -117,7 +117,6 @@ func newWorld(o Options, source *raftRandom) (*world, error) {
 		}
 		stream++
 	}
-	w.addTenants()
 	w.addSideClients()
 	w.watch.disabled = len(w.brokers) == 1 && !w.brokers[0].diskReliable()
 	w.record = newRecorder(scenarios.Streams(w.plan), o.Sink)

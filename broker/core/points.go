@@ -25,7 +25,9 @@ func passStep(o *consensus.Outcome, fx *step.Effects) {
 	case state.KindChannelClose:
 		fx.Point(step.PointChannelClosed)
 	case state.KindChannelLeave:
-		fx.Point(step.PointEphemeralLeft)
+		if o.Topic != "" { // otherwise the entry is a barrier
+			fx.Point(step.PointEphemeralLeft)
+		}
 	case state.KindTrim:
 		fx.Point(step.PointHistoryTrimmed)
 	case state.KindRemoval:

@@ -72,7 +72,7 @@ func (p *publisher) addToBatch(x *publish, then func(queue.Result)) bool {
 }
 
 func (p *publisher) batchItem(x *publish) (item object) {
-	item.add("body", string(p.body(x.record.First)))
+	item.add("body", string(x.messages[0].body()))
 	if x.extension.Key != nil {
 		item.add("key", string(x.extension.Key))
 	}

@@ -37,9 +37,9 @@ type subscription struct {
 
 // held is a message that a consumer has received.
 type held struct {
-	on      *subscription
-	id      nsq.MessageID
-	number  int
+	on *subscription
+	id nsq.MessageID
+	message
 	receipt string // "" unless it was pulled over HTTP
 }
 
@@ -170,7 +170,8 @@ func (c *consumer) receive(s *subscription, n nsq.Notice) {
 
 // accept records a message, and passes it to a handler.
 func (c *consumer) accept(s *subscription, n nsq.Notice, key *string, headers []queue.Header) {
-	m := c.describe(n.Body, key, headers)
+	sent := parseBody(n.Body)
+	m := describe(sent, key, headers)
 	m.Pos, m.Timestamp, m.Attempts = positionOf(n.ID.String()), n.Timestamp, int(n.Attempts)
 	delivery := &queue.Delivery{Conn: s.number, Message: m}
 	if s.maxBytes > 0 {
@@ -180,7 +181,7 @@ func (c *consumer) accept(s *subscription, n nsq.Notice, key *string, headers []
 	if c.activeAt = c.world.Now(); m.Attempts == 1 && c.draws.Permille(500) {
 		c.remember(sighting{position: m.Pos, partition: -1, timestamp: m.Timestamp})
 	}
-	h := held{s, n.ID, m.Number, s.receipts[n.ID]}
+	h := held{s, n.ID, sent, s.receipts[n.ID]}
 	if !c.serial {
 		c.handle(h, func() {})
 		return
@@ -228,7 +229,7 @@ func (c *consumer) handle(h held, then func()) {
 // conclude finishes a message, or fails it if it is meant to fail.
 func (c *consumer) conclude(h held) {
 	ways := c.requeues + c.ignores + c.crashes
-	if ways == 0 || h.number == 0 || c.channel.failed[h.number] >= c.messages[h.number-1].failures {
+	if ways == 0 || c.channel.failed[h.number] >= h.failures {
 		h.answer(queue.Finish, 0)
 		return
 	}
@@ -236,6 +237,7 @@ func (c *consumer) conclude(h held) {
 		c.channel.failed = map[int]int{}
 	}
 	c.channel.failed[h.number]++
+	c.lastFailed = positionOf(h.id.String())
 	switch way := c.draws.Below(ways); {
 	case way < c.requeues:
 		// A poison message that returns at once would take most of a run's time.

@@ -1,11 +1,11 @@
 // Package generator is the workload for the broker's whole API. It draws topics, channels,
-// settings, consumers and requests independently of each other, so that every feature meets
-// every other one. Its topics are called side topics, because they run beside the main workload.
+// settings, consumers and requests, either independently or around themes, so that every feature
+// meets every other one. Its topics are called side topics, because they run beside the main workload.
 //
 // The clients use any broker, and keep going during faults. They check only the syntax of what
 // they receive. Everything else goes into the history as the records of package history/queue,
 // for the checker's reference model. The simulator and the driver of real processes each provide
-// a World.
+// a World. The generator also runs the simulator's tenants, which have checks instead of records.
 //
 //	g := generator.NewRounds(generator.ConfigOf(plan, kinds), world)
 //	g.Start()
@@ -46,7 +46,7 @@ func Owns(name string) bool { return strings.HasPrefix(name, prefix) }
 // Config describes the generator's topics, and what it must know about the brokers.
 type Config struct {
 	Seed    uint64
-	Kinds   []string // one entry of scenarios.Workload.SideTopics for each topic
+	Kinds   []string // entries of scenarios.Workload.SideTopics; a drawn one stands for two topics
 	Process string   // the name by which fault events refer to the TCP clients; "" if no fault reaches them
 
 	MaxReady   int64 // the highest RDY count that the brokers allow
@@ -54,8 +54,12 @@ type Config struct {
 	MaxLevel   int   // the highest feature level that the cluster can reach in this run
 	TrueClocks bool  // no fault changes a broker's clock, so a request may name a time of day
 	FewKeys    bool  // the brokers remember fewer idempotency keys than usual
+	Faultless  bool  // nothing disturbs the brokers, so no request may time out
 
 	round int // how many rounds came before; see Rounds
+
+	Tenants   int       // the number of tenants
+	Inspector Inspector // required if there are any
 }
 
 // ConfigOf returns the configuration for the given side topics of a plan.
@@ -86,7 +90,11 @@ type Generator struct {
 	draws *random.Stream // for the choices that belong to no topic
 
 	topics   []*topic // including the dead-letter topics
-	messages []message
+	messages int      // how many there have been
+	undealt  []theme
+	points   map[string]*point
+	tenants  []*tenant
+	resting  bool // the tenants do nothing
 	sockets  map[Conn]*socket
 
 	level                          int // the feature level that every broker has reached; 0 until it is known
@@ -97,15 +105,22 @@ type Generator struct {
 
 // New returns a generator.
 func New(c Config, w World) *Generator {
-	return &Generator{Config: c, world: w, draws: random.New(c.Seed, "generator"), sockets: map[Conn]*socket{}}
+	return &Generator{Config: c, world: w, draws: random.New(c.Seed, "generator"), sockets: map[Conn]*socket{}, points: map[string]*point{}}
 }
 
 // Start finds out the cluster's feature level, and then creates the topics and starts their
 // clients.
 func (g *Generator) Start() {
+	if g.Tenants > 0 {
+		g.startTenants()
+	}
+	if len(g.Kinds) == 0 {
+		return
+	}
 	for _, kind := range g.Kinds {
-		t := g.addTopic(g.topicName(kind))
-		t.kind = kind
+		if g.addTopic(g.topicName(kind)).kind = kind; scenarios.IsDrawnTopic(kind) {
+			g.addTopic(g.topicName(kind + "b")).kind = kind
+		}
 	}
 	g.watchLevel()
 }
@@ -181,10 +196,26 @@ func (g *Generator) record(r queue.Record) { g.world.Note(queue.Encode(r)) }
 
 // complain reports a response that no correct broker sends.
 func (g *Generator) complain(broker, what string) {
+	if g.Inspector != nil {
+		g.Inspector.Report(broker, what)
+		return
+	}
 	g.world.Note(history.Event{Ev: history.Note, What: history.NoteInvariant, Target: broker, Text: history.InvariantNeighbours + ": " + what})
 }
 
 func pick[T any](r *random.Stream, list ...T) T { return list[r.Below(int64(len(list)))] }
+
+// deal removes a random item from those that are left, and starts again with all when none is. A short
+// run thus gets more different items than from pick.
+func deal[T any](r *random.Stream, left *[]T, all []T) T {
+	if len(*left) == 0 {
+		*left = slices.Clone(all)
+	}
+	i := int(r.Below(int64(len(*left))))
+	item := (*left)[i]
+	*left = slices.Delete(*left, i, i+1)
+	return item
+}
 
 // drawDuration returns a whole number of milliseconds that is well below, near or well above the
 // length of an election, which is 0.4 to 0.8 s.

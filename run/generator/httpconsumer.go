@@ -33,6 +33,9 @@ type pulledJSON struct {
 func (c *consumer) pullOverHTTP(s *subscription, count, wait int64) {
 	pull := newCall(post, "/channel/pull", s.target).with("max", count).with("wait", formatDuration(wait)).with("lease", formatDuration(c.msgTimeout))
 	pull.Header = append(pull.Header, [2]string{"User-Agent", c.name})
+	if c.draws.Permille(c.abandons / 2) {
+		pull.AbandonAfter = c.draws.Between(millisecond, max(wait/2, 100*millisecond))
+	}
 	var pulled pulledJSON
 	pull.read = func(body []byte, _ *queue.Result) error { return json.Unmarshal(body, &pulled) }
 	c.exchange(s.broker, pull.Request, func(response Response) {

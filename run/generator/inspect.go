@@ -37,7 +37,7 @@ func (t *topic) drawInspection() *call {
 	case n == 6:
 		return reading("/topic/retention", queue.GetRetention, "", reader(readRetention))
 	case n == 7:
-		return reading("/channel/redrive", queue.GetRedrive, t.withDeadLetters().name, reader(readRedrive))
+		return t.redriveStateCall()
 	case n == 9 && t.level >= 3: // what a seek would do
 		c := t.withPosition(reading("/channel/seek", queue.Seek, ch.name, nil), pick(r, "to", "start"))
 		c.records = nil
@@ -47,6 +47,18 @@ func (t *topic) drawInspection() *call {
 	default:
 		return t.statsCall(nil)
 	}
+}
+
+func (t *topic) redriveStateCall() *call {
+	c := newCall(get, "/channel/redrive", queue.Request{Op: queue.GetRedrive, Topic: t.name, Channel: t.withDeadLetters().name})
+	c.read = reader(readRedrive)
+	return c
+}
+
+func (t *topic) readRedrive(then func()) { t.try(t.redriveStateCall(), then) }
+
+func (t *topic) readLog(then func()) {
+	t.try(t.logCall(t.anyPartition(), 0, nil).with("count", 10), then)
 }
 
 // drawLookup returns a request whose response is not recorded. It only has to succeed.
@@ -95,7 +107,7 @@ func (t *topic) listReader(paged bool, got func(listJSON)) func([]byte, *queue.R
 			}
 		}
 		for _, m := range page.Messages {
-			x := queue.Listed{N: result.N, Message: t.describe(m.Body, m.Key, m.headers()), State: m.State, Exact: page.Exact}
+			x := queue.Listed{N: result.N, Message: describe(parseBody(m.Body), m.Key, m.headers()), State: m.State, Exact: page.Exact}
 			x.Pos, x.Timestamp, x.Attempts = positionOf(m.ID), m.Timestamp, m.Attempts
 			t.record(&x)
 		}

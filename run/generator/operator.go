@@ -17,11 +17,11 @@ const (
 	offsetsPerPartition = 1 << 44
 )
 
-// operation is something that an operator can do to a topic. It calls then once when it is over.
+// operation is something that an operator can do to a topic.
 type operation struct {
 	chance int64 // share of the drawn topics whose operators do it, in permille
 	level  int   // the feature level that it needs
-	do     func(t *topic, then func())
+	do     action
 }
 
 // operations lists what operators do. To cover a new route, add a row.
@@ -52,17 +52,30 @@ func operations() []operation {
 
 // operateLater runs one operator.
 func (t *topic) operateLater() {
-	t.later(t.draws.Below(t.pause), func() {
-		if o := pick(t.draws, t.operations...); t.dares(o.level) {
-			o.do(t, t.operateLater)
-		} else {
-			t.operateLater()
-		}
-	})
+	t.later(t.draws.Below(t.pause), func() { t.operate(t.operateLater) })
+}
+
+// operate does one of the topic's operations.
+func (t *topic) operate(then func()) {
+	if o := deal(t.draws, &t.undone, t.operations); t.dares(o.level) {
+		o.do(t, then)
+	} else {
+		then()
+	}
 }
 
 // try sends a request once.
-func (t *topic) try(c *call, then func()) { t.send(c, func(queue.Result) { then() }) }
+func (t *topic) try(c *call, then func()) {
+	t.send(t.mayAbandon(c, t.abandons), func(queue.Result) { then() })
+}
+
+// mayAbandon makes the client of a change leave within a few commits, with the given probability.
+func (t *topic) mayAbandon(c *call, chance int64) *call {
+	if c.Method != get && t.draws.Permille(chance) {
+		c.AbandonAfter = t.draws.Between(millisecond, pick[int64](t.draws, 3, 10, 40)*millisecond)
+	}
+	return c
+}
 
 func (t *topic) seek(then func()) {
 	t.try(t.withPosition(t.channelCall("seek", queue.Seek, t.anyChannel().name), "to"), then)
@@ -75,9 +88,13 @@ func (t *topic) replayOnce(then func()) {
 		return
 	}
 	t.replayed = true
+	t.insist(t.rewindCall(), then)
+}
+
+func (t *topic) rewindCall() *call {
 	c := t.channelCall("seek", queue.Seek, t.channels[0].name).with("to", queue.AtEarliest)
 	c.records[0].To.Kind = queue.AtEarliest
-	t.insist(c, then)
+	return c
 }
 
 // withPosition adds a random position to a call, as the named parameter.
@@ -195,6 +212,10 @@ func (t *topic) apply(then func()) {
 
 // grow raises the number of partitions, directly or through /topic/apply.
 func (t *topic) grow(then func()) {
+	if t.level < 3 {
+		then()
+		return
+	}
 	count := min(max(1, t.partitions)+int(t.draws.Between(1, 2)), mostPartitions)
 	record := queue.Request{Op: queue.GrowTopic, Topic: t.name, Partitions: count}
 	c := newCall(post, "/topic/grow", record).with("partitions", count)
@@ -205,7 +226,7 @@ func (t *topic) grow(then func()) {
 	if t.draws.Permille(800) {
 		c.with("reorder", true)
 	}
-	t.send(c, func(r queue.Result) {
+	t.send(t.mayAbandon(c, t.abandons), func(r queue.Result) {
 		if r.Outcome == queue.OK {
 			t.partitions = max(t.partitions, count)
 		}
@@ -215,15 +236,19 @@ func (t *topic) grow(then func()) {
 
 // changeDeduplication sets or removes the time for which idempotency keys are remembered.
 func (t *topic) changeDeduplication(then func()) {
+	if t.level < 3 {
+		then()
+		return
+	}
 	record := queue.Request{Op: queue.SetDeduplication, Topic: t.name}
 	if t.draws.Permille(200) {
 		t.try(newCall(remove, "/topic/deduplication", record), then)
 		return
 	}
 	var body object
-	record.Window, record.MaxKeys = pick(t.draws, drawDuration(t.draws), drawDuration(t.draws), hour), 100_000
-	if body.add("window", formatDuration(record.Window)); t.draws.Permille(300) {
-		record.MaxKeys = int(t.draws.Between(1, 20))
+	record.Window, record.MaxKeys = pick(t.draws, drawDuration(t.draws), t.draws.Between(1, 5)*second, hour), 100_000
+	if body.add("window", formatDuration(record.Window)); t.draws.Permille(500) {
+		record.MaxKeys = int(t.draws.Between(1, 40))
 		body.add("max_keys", record.MaxKeys)
 	}
 	t.try(newCall(post, "/topic/deduplication", record).withBody(body), then)
@@ -278,6 +303,10 @@ func (t *topic) redrive(then func()) {
 
 // redriveChosen peeks at a channel's dead letters, and redrives some of them.
 func (t *topic) redriveChosen(then func()) {
+	if t.level < 3 {
+		then()
+		return
+	}
 	ch := t.withDeadLetters()
 	var ids []string
 	t.try(t.peekCall(ch.name, queue.Dead, func(page listJSON) {
@@ -326,7 +355,11 @@ func (t *topic) removeMessage(action string, op queue.Op, delayed int64, then fu
 		then()
 		return
 	}
-	t.try(newCall(post, "/message/"+action, queue.Request{Op: op, Topic: t.name, Pos: position}).with("id", nsq.ID(position)), then)
+	t.try(t.removalCall(action, op, position), then)
+}
+
+func (t *topic) removalCall(action string, op queue.Op, position uint64) *call {
+	return newCall(post, "/message/"+action, queue.Request{Op: op, Topic: t.name, Pos: position}).with("id", nsq.ID(position))
 }
 
 // pauseFor sends a request that pauses, and after a while one that resumes. The operator goes on
@@ -366,15 +399,17 @@ func (t *topic) deleteChannel(then func()) {
 	})
 }
 
+func (t *topic) dropTopic(then func()) { t.try(t.topicCall("delete", queue.DeleteTopic), then) }
+
 // deleteTopic deletes the topic, and soon sets it up again, unless a client is faster.
 func (t *topic) deleteTopic(then func()) {
-	t.try(t.topicCall("delete", queue.DeleteTopic), func() {
+	t.dropTopic(func() {
 		t.later(drawDuration(t.draws)/10, func() { t.setUp(func() { t.rest(then) }) })
 	})
 }
 
 // rest keeps the operator idle after a deletion, around which few outcomes can be ruled out.
-func (t *topic) rest(then func()) { t.later(t.draws.Between(4, 10)*second, then) }
+func (t *topic) rest(then func()) { t.later(t.pause, then) }
 
 // sendInvalid sends a malformed request, which must change nothing.
 func (t *topic) sendInvalid(then func()) {

@@ -94,8 +94,8 @@ func (w *playback) deliver(c Conn) {
 		return
 	}
 	out := appendFrame(nil, nsq.FrameResponse, "_heartbeat_")
-	if len(w.generator.messages) > 0 {
-		out = appendFrame(out, nsq.FrameMessage, "12345678\x00\x010000100000000007"+string(w.generator.body(1)))
+	if w.generator.messages > 0 {
+		out = appendFrame(out, nsq.FrameMessage, "12345678\x00\x010000100000000007"+string(message{number: 1, failures: 3}.body()))
 	}
 	w.generator.Received(c, out)
 	w.After(second, func() { w.deliver(c) })

@@ -15,6 +15,8 @@ import (
 const (
 	// mostTries is how often a producer that is not patient sends one publish.
 	mostTries = 3
+	// mostRepeatable is how many publishes a producer keeps, to repeat them later.
+	mostRepeatable = 12
 	// messageOverhead is more than the bytes of a message beyond its padding, key and headers.
 	messageOverhead = 32
 	// longestDefer is the longest delay that NSQ's defer and DPUB allow.
@@ -26,7 +28,8 @@ type publisher struct {
 	*topic
 	producer
 	name    string
-	lastKey *publish // the latest publish with an idempotency key
+	lastKey *publish   // the latest publish with an idempotency key
+	recent  []*publish // the latest such publishes that are over
 
 	link    *socket // nil if there is no TCP connection
 	number  int     // of that connection in the history
@@ -40,6 +43,7 @@ func (p *publisher) usesExtensions() bool { return p.modern && p.level >= 3 }
 // publish is one request that publishes. A retry repeats all of it.
 type publish struct {
 	record    queue.Request
+	messages  []message
 	extension nsq.Extension
 	overTCP   bool
 	tries     int
@@ -51,33 +55,56 @@ type sentPublish struct {
 	then   func(queue.Result)
 }
 
+func (t *topic) newPublisher(i int) *publisher {
+	return &publisher{topic: t, producer: t.producers[i], name: fmt.Sprintf("%s-producer-%d", t.name, i+1)}
+}
+
 func (t *topic) startProducer(i int) {
-	p := &publisher{topic: t, producer: t.producers[i], name: fmt.Sprintf("%s-producer-%d", t.name, i+1)}
+	p := t.newPublisher(i)
+	t.publishers = append(t.publishers, p)
 	p.produceLater()
 }
 
-// produceLater sends one publish, or a burst of them over TCP, and goes on when all are over.
+// produceLater keeps publishing single messages and bursts.
 func (p *publisher) produceLater() {
 	p.later(p.draws.Below(p.interval), func() {
-		overTCP, messages, requests := p.draws.Permille(p.overTCP), int64(1), int64(1)
+		messages := int64(1)
 		if p.draws.Permille(p.bursts) {
 			messages = p.draws.Between((p.burst+1)/2, p.burst)
 		}
-		if (overTCP || p.usesExtensions()) && p.draws.Permille(500) {
-			messages, requests = 1, messages
-		}
-		open := requests
-		for range requests {
-			p.publish(p.drawPublish(int(messages), overTCP), func() {
-				if open--; open == 0 {
-					p.produceLater()
-				}
-			})
-		}
-		if p.link != nil {
-			p.link.flush()
-		}
+		p.produce(messages, p.produceLater)
 	})
+}
+
+// produce publishes new messages, with one request or with one each.
+func (p *publisher) produce(messages int64, then func()) {
+	overTCP, requests := p.draws.Permille(p.overTCP), int64(1)
+	if (overTCP || p.usesExtensions() || p.themed) && p.draws.Permille(600) {
+		messages, requests = 1, messages
+	}
+	each(make([]struct{}, requests), func(_ struct{}, done func()) {
+		x := p.drawPublish(int(messages), overTCP)
+		p.publish(x, func() {
+			if x.record.IdempotencyKey != "" {
+				p.recent = keepLatest(p.recent, x, mostRepeatable)
+			}
+			done()
+		})
+	}, then)
+	p.flush()
+}
+
+// flush sends the queued commands. A producer that abandons them disconnects after any of their bytes.
+func (p *publisher) flush() {
+	switch link := p.link; {
+	case link == nil:
+	case link.connected && link.client.Unsent() > 0 && p.draws.Permille(p.abandons/3):
+		out := link.client.TakeOutput()
+		p.world.Send(link.conn, out[:min(len(out), 1+int(p.draws.Below(2*int64(len(out)))))])
+		link.close(false)
+	default:
+		link.flush()
+	}
 }
 
 // drawPublish draws a request with at most the given number of new messages. Over TCP, it leaves
@@ -99,10 +126,10 @@ func (p *publisher) drawPublish(messages int, overTCP bool) *publish {
 		p.drawExtension(x)
 	}
 	extra := len(x.extension.AppendJSON(nil)) + messageOverhead
-	x.record.First = len(p.messages) + 1
+	x.record.First = p.messages + 1
 	for room := p.MaxRequest - messageOverhead; x.record.Count < messages && room > extra; x.record.Count++ {
-		m := message{size: min(int(r.Below(p.size+1)), room-extra), failures: pick(r, p.failures...)}
-		x.record.Size = max(x.record.Size, len(p.body(p.addMessage(m)))+extra-messageOverhead)
+		m := p.newMessage(min(int(r.Below(p.size+1)), room-extra), pick(r, p.failures...))
+		x.messages, x.record.Size = append(x.messages, m), max(x.record.Size, len(m.body())+extra-messageOverhead)
 		room -= m.size + extra
 	}
 	return x
@@ -121,7 +148,7 @@ func (p *publisher) drawExtension(x *publish) {
 		record.Partition = p.anyPartition() + 1
 	}
 	if r.Permille(p.idempotent) {
-		e.IdempotencyKey = "i" + strconv.Itoa(len(p.messages)+1)
+		e.IdempotencyKey = "i" + strconv.Itoa(p.messages+1)
 		if old := p.lastKey; old != nil && p.drawn && r.Permille(60) { // another message under a used key
 			e.IdempotencyKey, e.Key, record.Partition = old.extension.IdempotencyKey, old.extension.Key, old.record.Partition
 		}
@@ -134,10 +161,10 @@ func (p *publisher) drawExtension(x *publish) {
 	}
 	var headers []queue.Header
 	for i := 0; i < 3 && r.Permille(p.withHeaders>>i); i++ {
-		headers = append(headers, queue.Header{Name: "h" + strconv.Itoa(i), Value: pick(r, "", "a:b", `"é"\`, strconv.Itoa(len(p.messages)))})
+		headers = append(headers, queue.Header{Name: "h" + strconv.Itoa(i), Value: pick(r, "", "a:b", `"é"\`, strconv.Itoa(p.messages))})
 	}
 	if p.usesExtensions() && r.Permille(p.withHeaders/2) {
-		headers = append(headers, queue.Header{Name: "traceparent", Value: fmt.Sprintf("00-%032x-%016x-01", len(p.messages)+1, 1)})
+		headers = append(headers, queue.Header{Name: "traceparent", Value: fmt.Sprintf("00-%032x-%016x-01", p.messages+1, 1)})
 	}
 	if record.Headers = queue.DigestOf(headers); r.Permille(p.expiring) {
 		record.TTL = drawDuration(r)
@@ -159,7 +186,7 @@ func (p *publisher) publish(x *publish, then func()) {
 	send(x, func(result queue.Result) {
 		if result.Partition > 0 {
 			if p.remember(sighting{position: result.Pos, partition: result.Partition - 1}); x.record.Delay > 0 {
-				p.topic.delayed = append(p.topic.delayed, result.Pos)
+				p.topic.delayed = keepLatest(p.topic.delayed, result.Pos, remembered)
 			}
 		}
 		idempotent, again := x.record.IdempotencyKey != "", false
@@ -176,18 +203,10 @@ func (p *publisher) publish(x *publish, then func()) {
 			return
 		}
 		p.later(p.draws.Between(50*millisecond, 400*millisecond), func() {
-			if p.publish(x, then); p.link != nil {
-				p.link.flush()
-			}
+			p.publish(x, then)
+			p.flush()
 		})
 	})
-}
-
-func (p *publisher) bodies(x *publish) (list [][]byte) {
-	for i := range x.record.Count {
-		list = append(list, p.body(x.record.First+i))
-	}
-	return list
 }
 
 // publishOverHTTP chooses one of the equivalent forms of the request.
@@ -195,7 +214,7 @@ func (p *publisher) publishOverHTTP(x *publish, then func(queue.Result)) {
 	if p.usesExtensions() && p.draws.Permille(700) && p.addToBatch(x, then) {
 		return
 	}
-	r, bodies, path := p.draws, p.bodies(x), "/mpub"
+	r, bodies, path := p.draws, bodiesOf(x.messages), "/mpub"
 	if x.record.Channel != "" {
 		path = "/channel/publish"
 	} else if len(bodies) == 1 && r.Permille(800) {
@@ -216,7 +235,7 @@ func (p *publisher) publishOverHTTP(x *publish, then func(queue.Result)) {
 	c.read = reader(func(v receiptJSON, result *queue.Result) {
 		result.Pos, result.Partition, result.Duplicate = positionOf(v.ID), v.Partition+1, v.Duplicate
 	})
-	p.send(c, then)
+	p.send(p.mayAbandon(c, p.abandons/3), then)
 }
 
 func (p *publisher) addParameters(c *call, x *publish) {
@@ -256,7 +275,7 @@ func (p *publisher) publishOverTCP(x *publish, then func(queue.Result)) {
 		p.later(200*millisecond, func() { then(queue.Result{Outcome: queue.Refused}) })
 		return
 	}
-	record, client, bodies := x.record, p.link.client, p.bodies(x)
+	record, client, bodies := x.record, p.link.client, bodiesOf(x.messages)
 	record.TCP, record.Process = p.number, p.Process
 	number := p.begin(record, p.link.broker)
 	p.waiting = append(p.waiting, sentPublish{number, then})

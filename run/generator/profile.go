@@ -12,6 +12,8 @@ import (
 // topic on which everything happens at once allows almost any outcome.
 type profile struct {
 	drawn      bool // it is not a preset
+	themed     bool // it has themes, which concentrate on the first channel
+	undeclared bool // a publish creates the topic before it is set up
 	partitions int  // 0 omits the parameter
 	retention  setting[queue.Retention]
 	channels   []*channel
@@ -22,7 +24,10 @@ type profile struct {
 
 	operations []operation // what the operators do
 	operators  int
-	pause      int64 // longest time between two operations of an operator
+	pause      int64  // longest time between two operations of an operator
+	opening    action // what an operator does first; may be nil
+	reactions  int64  // share of the rare points at which an operator acts at once, in permille
+	abandons   int64  // share of the operators' requests that they abandon, in permille; other clients abandon fewer
 }
 
 // channel describes a channel and its consumers.
@@ -76,7 +81,8 @@ func (t *topic) drawProfile() profile {
 	r := t.draws
 	p := profile{
 		drawn: true, partitions: pick(r, 0, 1, 2, 2, 3, 4, 4, 6), applied: r.Permille(250),
-		operators: pick(r, 1, 1, 1, 1, 1, 2), pause: pick[int64](r, 2, 4, 8) * second,
+		operators: pick(r, 1, 1, 1, 1, 1, 2), pause: pick[int64](r, 1, 2, 4) * second,
+		reactions: pick[int64](r, 0, 100, 300), abandons: pick[int64](r, 0, 0, 150),
 		failures: pick(r, []int{0, 0, 0, 0, 0, 0, 0, 0, 1, forever}, []int{0, 0, 0, 1, 2, forever}, []int{0, 1, 1, 2, 3}),
 	}
 	if r.Permille(700) {
@@ -178,6 +184,9 @@ func (t *topic) drawBehaviour() behaviour {
 // profileOf returns the profile for a kind of side topic. A preset concentrates on one feature.
 func (t *topic) profileOf(kind string) profile {
 	if scenarios.IsDrawnTopic(kind) {
+		if t.level >= 2 && t.draws.Permille(800) {
+			return t.drawThemedProfile()
+		}
 		return t.drawProfile()
 	}
 	r := t.draws

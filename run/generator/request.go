@@ -12,6 +12,9 @@ import (
 // requestTimeout is how long a client waits for a response. A broker gives up after 5 s.
 const requestTimeout = 6 * second
 
+// abandonedFor delays the result of an abandoned request, whose remaining steps the broker still takes.
+const abandonedFor = 300 * millisecond
+
 // The HTTP methods and statuses.
 const (
 	get, post, remove = "GET", "POST", "DELETE"
@@ -76,7 +79,13 @@ func (g *Generator) exchange(broker string, r Request, answered func(Response)) 
 		g.world.After(100*millisecond, func() { end(Response{Status: NotSent}) })
 		return
 	}
-	g.world.Ask(broker, r, end)
+	g.world.Ask(broker, r, func(response Response) {
+		if r.AbandonAfter > 0 && response.Status == NoResponse {
+			g.world.After(abandonedFor, func() { end(response) })
+			return
+		}
+		end(response)
+	})
 	g.world.After(requestTimeout, func() { end(Response{Status: NoResponse}) })
 }
 
@@ -170,6 +179,9 @@ func (g *Generator) resultOf(c *call, broker string, number int, response Respon
 		if c.isUnexpected(response.Status, failure.Message) {
 			g.complain(broker, fmt.Sprintf("the valid request %s %.200s %.200s got the status %d: %.200s", c.Method, c.Target, c.Body, response.Status, response.Body))
 		}
+	}
+	if g.Faultless && (response.Status == NoResponse && c.AbandonAfter == 0 || result.Code == "QUORUM_LOST") {
+		g.complain(broker, fmt.Sprintf("the request %s %.200s timed out in a run without faults: %.200s", c.Method, c.Target, response.Body))
 	}
 	return result
 }

@@ -28,7 +28,9 @@ func NewRounds(c Config, w World) *Rounds { return &Rounds{Generator: New(c, w)}
 
 // Start starts the first round.
 func (r *Rounds) Start() {
-	r.Generator.Start()
+	if r.Generator.Start(); len(r.Kinds) == 0 { // tenants replace their topics themselves
+		return
+	}
 	r.later(roundLength, func() {
 		r.closing, r.afterwards = true, r.endRound
 		r.Generator.Stop(r.world.Now() + roundSettles)

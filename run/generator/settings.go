@@ -1,6 +1,7 @@
 package generator
 
 import (
+	"cmp"
 	"slices"
 
 	"pestle/history/queue"
@@ -35,6 +36,34 @@ func (t *topic) retryPolicy(attempts int, backoff, maxBackoff int64) setting[que
 	s.body.add("max_attempts", attempts)
 	s.body.add("backoff", formatDuration(backoff))
 	s.body.add("max_backoff", formatDuration(maxBackoff))
+	return s
+}
+
+// policyOf returns the setting that spells out a policy, without the keys that cannot apply.
+func (t *topic) policyOf(p queue.Policy) (s setting[queue.Policy]) {
+	if !p.Retries {
+		if p.Ordered {
+			return orderOnly()
+		}
+		return s
+	}
+	s = t.retryPolicy(p.MaxAttempts, p.Backoff, p.MaxBackoff)
+	if p.DeadLetterTopic = cmp.Or(p.DeadLetterTopic, s.value.DeadLetterTopic); p.MaxAttempts == 0 {
+		p.DeadLetterTopic, p.PauseAfterDead, p.PauseWindow = "", 0, s.value.PauseWindow
+	} else {
+		s.body.add("dead_letter_topic", p.DeadLetterTopic)
+	}
+	if p.PauseAfterDead > 0 {
+		s.body.add("pause_after_dead", p.PauseAfterDead)
+		s.body.add("pause_window", formatDuration(p.PauseWindow))
+	}
+	s.body.add("backoff_multiplier", thousandths(p.Multiplier))
+	s.body.add("jitter", thousandths(p.Jitter))
+	s.body.add("honor_requeue_delay", p.HonorRequeueDelay)
+	s.body.add("max_reported_attempts", p.MaxReportedAttempts)
+	s.body.add("max_retrying", p.MaxRetrying)
+	s.body.add("ordered", p.Ordered)
+	s.value = &p
 	return s
 }
 
@@ -183,6 +212,7 @@ func (t *topic) expectDeadLetters(p *queue.Policy) {
 		t.later(dead.draws.Below(10*second), func() {
 			profile := dead.drawProfile()
 			profile.producers, profile.channels = nil, profile.channels[:min(1, len(profile.channels))]
+			profile.channels = append(profile.channels, dead.channels...) // a sequence may have added some
 			dead.start(profile)
 		})
 	}

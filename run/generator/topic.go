@@ -22,9 +22,13 @@ type topic struct {
 
 	channelsDrawn int
 	clients       []*consumer
-	seen          []sighting // the latest messages whose IDs are known
-	delayed       []uint64   // IDs of delayed messages that no request has named yet
-	redriven      []string   // the channels on which a redrive may be running
+	publishers    []*publisher
+	undone        []operation // those that the operators have not done in this round
+	alert         bool        // an operator is free to react to a point
+	lastFailed    uint64      // ID of the message that a consumer has failed last
+	seen          []sighting  // the latest messages whose IDs are known
+	delayed       []uint64    // IDs of delayed messages that no request has named yet
+	redriven      []string    // the channels on which a redrive may be running
 	replayed      bool
 }
 
@@ -44,12 +48,19 @@ func (g *Generator) addTopic(name string) *topic {
 // start sets the topic up, and then starts its clients.
 func (t *topic) start(p profile) {
 	t.profile, t.started = p, true
-	t.setUp(func() {
+	setUp := (*topic).setUp
+	if t.undeclared {
+		setUp = inTurn(func(t *topic, then func()) { t.newPublisher(0).produce(2, then) }, setUp)
+	}
+	setUp(t, func() {
 		for _, ch := range t.channels {
 			t.startConsumers(ch)
 		}
 		for i := range t.producers {
 			t.startProducer(i)
+		}
+		if t.alert = len(t.operations) > 0; t.opening != nil {
+			t.opening(t, func() {})
 		}
 		for i := 0; i < t.operators && len(t.operations) > 0; i++ {
 			t.operateLater()
@@ -153,16 +164,20 @@ func (t *topic) applyCall(partitions int, prune bool) *call {
 }
 
 // remember keeps a message for later requests.
-func (t *topic) remember(s sighting) {
-	if t.seen = append(t.seen, s); len(t.seen) > remembered {
-		t.seen = slices.Delete(t.seen, 0, 1)
-	}
+func (t *topic) remember(s sighting) { t.seen = keepLatest(t.seen, s, remembered) }
+
+// keepLatest appends an item, and drops the oldest one beyond a limit.
+func keepLatest[T any](list []T, item T, most int) []T {
+	return append(slices.Delete(list, 0, max(0, len(list)+1-most)), item)
 }
 
 // anyChannel returns one of the topic's channels. Without any, it returns one that does not exist.
 func (t *topic) anyChannel() *channel {
 	if len(t.channels) == 0 {
 		return &channel{name: "missing"}
+	}
+	if t.themed && t.draws.Permille(750) {
+		return t.channels[0]
 	}
 	return pick(t.draws, t.channels...)
 }

@@ -35,6 +35,9 @@ type Request struct {
 	Target string      // the path and the encoded query
 	Header [][2]string // names and values
 	Body   []byte
+	// AbandonAfter is the time after which the client closes its connection unless it has the response.
+	// The world then reports NoResponse. 0 means never.
+	AbandonAfter int64
 }
 
 // Response is an HTTP response.

@@ -38,7 +38,7 @@
 //	log-time           a follower's log time matches its entries; a restart never sets it back
 //	vote-with-data     a broker that becomes a voter has most of the committed entries
 //	voter-count        only a removed node loses its vote, and only while enough voters remain
-//	tenants            the tenants' expectations of their topics hold; see package tenant
+//	tenants            the tenants' expectations of their topics hold; see package generator
 //	statistics         a broker's statistics are consistent with each other and with its state
 //	quarantine         a broker whose disk has lost nothing never quarantines itself
 //	valid-entries      no broker proposes a malformed entry, or records a finish late or twice

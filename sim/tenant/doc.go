@@ -22,5 +22,8 @@
 //	wrong := t.Received(conn, data)   // "" if there is no violation
 //	wrong = t.Lacks(stored)
 //
+// Deprecated: The simulator no longer uses this package. Package pestle/run/generator runs its
+// tenants.
+//
 //det:ring0
 package tenant

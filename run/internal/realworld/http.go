@@ -2,6 +2,7 @@ package realworld
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -36,7 +37,7 @@ func (r *Runner) Ask(broker string, request generator.Request, answered func(gen
 
 // exchange sends a request and reads its response. It blocks.
 func (r *Runner) exchange(n systems.Node, q generator.Request) (generator.Response, error) {
-	ctx, cancel := context.WithTimeout(r.ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(r.ctx, cmp.Or(time.Duration(q.AbandonAfter), askTimeout))
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, q.Method, "http://"+n.Call+q.Target, bytes.NewReader(q.Body))
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"pestle/broker/core"
+	"pestle/broker/nsq"
 	"pestle/broker/server"
 	"pestle/broker/step"
 )
@@ -46,6 +47,7 @@ type call struct {
 	api    *api
 	resume func() (*step.Request, bool)
 	stop   func()
+	cancel context.CancelFunc
 	yield  func(*step.Request) bool
 
 	asks     *step.Request
@@ -55,8 +57,9 @@ type call struct {
 }
 
 func (a *api) Begin(r Request) Call {
-	c := &call{api: a, header: http.Header{}, response: Response{Status: http.StatusOK}}
-	request, err := http.NewRequestWithContext(context.Background(), r.Method, "http://broker"+r.Target, bytes.NewReader(r.Body))
+	ctx, cancel := context.WithCancel(context.Background())
+	c := &call{api: a, cancel: cancel, header: http.Header{}, response: Response{Status: http.StatusOK}}
+	request, err := http.NewRequestWithContext(ctx, r.Method, "http://broker"+r.Target, bytes.NewReader(r.Body))
 	if err != nil {
 		c.response = Response{Status: http.StatusBadRequest, Body: []byte(err.Error())} // as net/http's server responds
 		return c
@@ -103,6 +106,15 @@ func (c *call) Resume(reply step.Reply) {
 	if a.running = nil; c.asks == nil {
 		a.waiting = slices.DeleteFunc(a.waiting, func(other *call) bool { return other == c })
 	}
+}
+
+func (c *call) Abandon() bool {
+	if c.asks == nil || c.api.closed {
+		return false
+	}
+	c.cancel()
+	c.Resume(step.Reply{Code: string(nsq.CodeNoAnswer)})
+	return true
 }
 
 func (c *call) Response() Response { return c.response }

@@ -53,6 +53,9 @@ type Call interface {
 	// Resume passes that reply to the handler, and runs it until it needs the core again or has
 	// responded.
 	Resume(step.Reply)
+	// Abandon is like Resume for a handler whose client has left, so that it stops waiting. It reports
+	// whether the handler was still running.
+	Abandon() bool
 	// Response returns what the handler has written.
 	Response() Response
 }

@@ -1,0 +1,66 @@
+package generator
+
+import "slices"
+
+const (
+	// firstCooldown is how long the clients ignore a point after they have had the chance to react to
+	// it. It doubles each time, so that a frequent point gets only a few reactions.
+	firstCooldown = 50 * millisecond
+	// rarePasses is the number of passes after which operators no longer react to a point.
+	rarePasses = 12
+)
+
+// point is a named place in the broker's code.
+type point struct {
+	waiting              []*func()
+	passes               int
+	quietUntil, cooldown int64
+}
+
+func (g *Generator) pointNamed(name string) *point {
+	p := g.points[name]
+	if p == nil {
+		p = &point{cooldown: firstCooldown}
+		g.points[name] = p
+	}
+	return p
+}
+
+// Passed tells the generator that a broker has just passed one of faults.Points, so that clients can
+// act at that moment. A World need not call it.
+func (g *Generator) Passed(name string) {
+	if g.stopped {
+		return
+	}
+	p, now := g.pointNamed(name), g.world.Now()
+	for _, then := range p.waiting {
+		g.later(0, *then)
+	}
+	if p.waiting, p.passes = nil, p.passes+1; now < p.quietUntil {
+		return
+	}
+	p.quietUntil, p.cooldown = now+p.cooldown, 2*p.cooldown
+	for _, t := range g.topics {
+		if p.passes <= rarePasses && t.alert && t.draws.Permille(t.reactions) {
+			t.alert = false
+			g.later(0, func() { t.operate(func() { t.alert = true }) })
+		}
+	}
+	for _, t := range g.tenants {
+		if t.draws.Permille(500) {
+			g.later(0, t.act)
+		}
+	}
+}
+
+// awaitPoint runs the callback when a broker next passes a point, or else after the given time.
+func (g *Generator) awaitPoint(name string, longest int64, then func()) {
+	p := g.pointNamed(name)
+	p.waiting = append(p.waiting, &then)
+	g.later(longest, func() {
+		if i := slices.Index(p.waiting, &then); i >= 0 {
+			p.waiting = slices.Delete(p.waiting, i, i+1)
+			then()
+		}
+	})
+}
