@@ -65,7 +65,7 @@ type settingRequest struct {
 
 	// The remaining fields are used while the request waits for the partitions' copies.
 	setting  state.Setting // the committed original
-	opening  bool          // it has proposed to open the missing partitions and channels
+	opened   int           // number of partitions for which it has proposed the missing opens; the topic may gain more
 	copied   int           // the partitions with lower numbers have the copy
 	deadline int64
 	timer    step.Deadline
@@ -213,8 +213,8 @@ func (x *settingRequest) Expire(now step.Time, fx *step.Effects) {
 		fx.Reply(x.request.ID, consensus.CodeQuorumLost, fmt.Sprintf("the setting is stored, but partition %d has not confirmed it yet; it takes effect there once the partition has a leader", x.copied))
 	default:
 		// Nobody else may open a partition that has never been used, such as one for dead letters.
-		if !x.opening && !c.isOpen(t.At(x.copied), e.Channel) {
-			x.opening = true
+		if x.copied >= x.opened && !c.isOpen(t.At(x.copied), e.Channel) {
+			x.opened = t.Width()
 			c.ops.openMissing(t, math.MaxUint32)
 		}
 		c.Deadlines.Set(&x.timer, now.Mono+c.Config.Tick, x)

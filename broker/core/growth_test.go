@@ -244,3 +244,22 @@ func TestGrowthIsAdoptedFromTheDataGroups(t *testing.T) {
 		t.Errorf("the adopted topic is %+v, want %+v", old.ByName["t"], core.Meta.ByName["t"])
 	}
 }
+
+// Growth adds a partition to the dead-letter topic, which nobody opens until it is needed.
+func TestPauseOfADeadLetterTopicThatGainsAPartition(t *testing.T) {
+	for headStart := range 24 {
+		c := newPolicyRig(t, 1, step.Config{DataGroups: 3}, `{"max_attempts": 1}`)
+		c.must(1, growTo(2))
+		r, grow, pause := c.nodes[1], growTo(3), step.Request{ID: 1001, Kind: step.ReqPause, Topic: "t.dead"}
+		grow.ID = 1000
+		r.step(step.Event{Kind: step.EvRequest, Request: &grow})
+		for range headStart {
+			r.work()
+		}
+		r.step(step.Event{Kind: step.EvRequest, Request: &pause})
+		c.pass(second)
+		if reply := r.replies[pause.ID]; reply == nil || reply.Code != "" {
+			t.Errorf("after a head start of %d, the pause got the reply %v", headStart, reply)
+		}
+	}
+}
