@@ -212,7 +212,7 @@ func (ch *channel) checkSelfPause() {
 		}
 		all := span{never, 0}
 		for _, d := range deaths[len(deaths)-p.PauseAfterDead:] {
-			all = span{min(all.from, d.sent), max(all.to, d.endsBy+ch.commit)}
+			all = span{min(all.from, d.sent), max(all.to, d.movedBy())}
 		}
 		pausedBy := all.to + 2*ch.commit
 		if all.to-all.from >= p.PauseWindow || len(ch.policy.during(all.from, pausedBy)) > 1 || ch.disturbances.touches(all.from, pausedBy) {

@@ -30,6 +30,28 @@ func (k *track) mayBeGivenUpFrom(t int64, meets func(queue.Policy) bool) int64 {
 	return first
 }
 
+// movedBy returns when a message has become a dead letter, if this delivery was its last and no fault
+// interferes. After a deletion or growth, a partition of the dead-letter topic may be missing. The leader
+// then creates and opens it, and tries again after each step and after a move that has failed.
+func (l *lease) movedBy() int64 {
+	const tries, retryAfter = 3, 250 * millisecond
+	ch := l.track.channel
+	by, wait := l.endsBy+ch.commit, tries*(retryAfter+ch.wakeUp)
+	if ch.topic.lettersFrom <= by || slices.ContainsFunc(ch.topic.sizings, func(r *request) bool { return r.from <= by && ch.policy.may(r.from, r.to, hasDeadLetters) }) {
+		by += wait
+	}
+	for _, w := range ch.policy.during(l.decided, by) {
+		if dead := ch.topics.byKey[w.value.DeadLetterTopic]; dead != nil {
+			for _, e := range dead.deletions {
+				if e.from <= by {
+					by = max(by, max(e.to, l.endsBy)+ch.commit+wait)
+				}
+			}
+		}
+	}
+	return by
+}
+
 func anyPolicy(queue.Policy) bool { return true }
 
 // mayDieFrom returns the earliest time from t on at which the message may have become a dead letter.

@@ -13,7 +13,7 @@ func hasDeadLetters(p queue.Policy) bool { return p.MaxAttempts > 0 }
 // which may first have to create the dead-letter topic.
 func (l *lease) isRejected(until int64) bool {
 	ch := l.track.channel
-	return l.answer != nil && l.answer.kills && l.isCommitted() && !ch.disturbances.touches(l.sent, l.endsBy+2*ch.commit) &&
+	return l.answer != nil && l.answer.kills && l.isCommitted() && !ch.disturbances.touches(l.sent, l.movedBy()+ch.commit) &&
 		ch.policy.must(ch.knownFrom(l.decided), max(until, l.endsBy), hasDeadLetters)
 }
 

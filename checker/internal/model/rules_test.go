@@ -63,6 +63,8 @@ var cases = []struct {
 	{RetriedEarly, "a requeue delay survives a later crash", "1000 pub 1; 1010 get 1 1; 1020 REQ 1 1 delay=9s; ?1030 crash 1; 3000 crash 1; 4000 done 1 1"},
 	{RetriedEarly, "TOUCH", "1000 pub 1; 1010 get 1 1; !2000 TOUCH 1 1; 3020 done 1 1"},
 	{RetriedTooOften, "attempts are used up", dies + "?1030 crash 1; 1600 done 1 1"},
+	{RetriedTooOften, "a move waits for a deleted topic", "?100 delete-topic dead;" + dies + "3000 peek t/c | listed message=1 pos=@1"},
+	{RetriedTooOften, "a move does not wait for long", "100 delete-topic dead;" + dies + "!4000 peek t/c | listed message=1 pos=@1"},
 	{DeadTooSoon, "one failure of two", "!" + policy + "max_attempts=2; ?" + policy + "max_attempts=1;" + fails + "1200 log dead" + letter},
 	{WrongDeadLetter, "the reason", dies + "!3000 log dead" + letter + " dead_reason=timeout; ?3000 log dead" + letter},
 	{WrongRedrive, "a later death waits for the next redrive", policy + "max_attempts=1; 300 redrive t/c rate=9;" + fails + "?3000 redrive t/c rate=9; 3100 done 1 1 pos=@2"},

@@ -215,7 +215,7 @@ func (k *track) findSureExit(s *stay) {
 		if a := l.finish(s); a != nil {
 			s.leaves(a.to, FinishedReturned, "finished")
 		}
-		if by := ch.settledBy(l.endsBy + ch.commit); l.isLast(by) && k.soughtFrom(l.decided, nil) > by {
+		if by := ch.settledBy(l.movedBy()); l.isLast(by) && k.soughtFrom(l.decided, nil) > by {
 			s.leaves(by, RetriedTooOften, "given up after its last attempt")
 		}
 	}
