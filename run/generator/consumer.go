@@ -242,7 +242,12 @@ func (c *consumer) conclude(h held) {
 	case way < c.requeues:
 		// A poison message that returns at once would take most of a run's time.
 		least := min(int64(c.channel.failed[h.number]/4)*200*millisecond, 3*second)
-		c.giveBack(h, max(least, c.draws.Below(c.requeueDelay+1)/millisecond*millisecond))
+		delay := max(least, c.draws.Below(c.requeueDelay+1)/millisecond*millisecond)
+		if c.wake(&c.failing) {
+			h.on.after(c.draws.Below(pick[int64](c.draws, 3, 8)*millisecond), func() { c.giveBack(h, delay) })
+		} else {
+			c.giveBack(h, delay)
+		}
 	case way < c.requeues+c.crashes:
 		c.disconnect(c.draws.Below(500 * millisecond))
 	}

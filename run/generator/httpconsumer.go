@@ -35,6 +35,9 @@ func (c *consumer) pullOverHTTP(s *subscription, count, wait int64) {
 	pull.Header = append(pull.Header, [2]string{"User-Agent", c.name})
 	if c.draws.Permille(c.abandons / 2) {
 		pull.AbandonAfter = c.draws.Between(millisecond, max(wait/2, 100*millisecond))
+		if len(c.publishers) > 0 { // messages arrive just as the worker leaves
+			c.later(max(0, pull.AbandonAfter-c.draws.Below(4*millisecond)), func() { c.publishers[0].produce(1, func() {}) })
+		}
 	}
 	var pulled pulledJSON
 	pull.read = func(body []byte, _ *queue.Result) error { return json.Unmarshal(body, &pulled) }

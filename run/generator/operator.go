@@ -249,6 +249,9 @@ func (t *topic) changeDeduplication(then func()) {
 	record.Window, record.MaxKeys = pick(t.draws, drawDuration(t.draws), t.draws.Between(1, 5)*second, hour), 100_000
 	if body.add("window", formatDuration(record.Window)); t.draws.Permille(500) {
 		record.MaxKeys = int(t.draws.Between(1, 40))
+		if t.draws.Permille(300) {
+			record.MaxKeys = 1_000_000 // the most, so that growth must lower the share of each partition
+		}
 		body.add("max_keys", record.MaxKeys)
 	}
 	t.try(newCall(post, "/topic/deduplication", record).withBody(body), then)

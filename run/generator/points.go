@@ -10,7 +10,7 @@ const (
 	rarePasses = 12
 )
 
-// point is a named place in the broker's code.
+// point is a place in the code of the broker or of a consumer.
 type point struct {
 	waiting              []*func()
 	passes               int
@@ -33,10 +33,8 @@ func (g *Generator) Passed(name string) {
 		return
 	}
 	p, now := g.pointNamed(name), g.world.Now()
-	for _, then := range p.waiting {
-		g.later(0, *then)
-	}
-	if p.waiting, p.passes = nil, p.passes+1; now < p.quietUntil {
+	g.wake(p)
+	if p.passes++; now < p.quietUntil {
 		return
 	}
 	p.quietUntil, p.cooldown = now+p.cooldown, 2*p.cooldown
@@ -53,14 +51,23 @@ func (g *Generator) Passed(name string) {
 	}
 }
 
-// awaitPoint runs the callback when a broker next passes a point, or else after the given time.
-func (g *Generator) awaitPoint(name string, longest int64, then func()) {
-	p := g.pointNamed(name)
+// awaitPoint runs the callback when a point is next passed, or else after longestAmbush.
+func (g *Generator) awaitPoint(p *point, then func()) {
 	p.waiting = append(p.waiting, &then)
-	g.later(longest, func() {
+	g.later(longestAmbush, func() {
 		if i := slices.Index(p.waiting, &then); i >= 0 {
 			p.waiting = slices.Delete(p.waiting, i, i+1)
 			then()
 		}
 	})
+}
+
+// wake continues the sequences that wait for a point, and reports whether there are any.
+func (g *Generator) wake(p *point) bool {
+	waiting := p.waiting
+	p.waiting = nil
+	for _, then := range waiting {
+		g.later(0, *then)
+	}
+	return len(waiting) > 0
 }

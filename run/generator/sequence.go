@@ -32,7 +32,13 @@ func oneOf(actions ...action) action {
 // interrupt returns the action that starts one action, and another as soon as a broker passes one of
 // the points. If none does, or the world does not report points, the second comes a little later.
 func interrupt(first, second action, points ...string) action {
-	return atOnce(first, inTurn(func(t *topic, then func()) { t.awaitPoint(pick(t.draws, points...), longestAmbush, then) }, second))
+	return atOnce(first, inTurn(func(t *topic, then func()) { t.awaitPoint(t.pointNamed(pick(t.draws, points...)), then) }, second))
+}
+
+// atFailure returns the action that publishes, and starts another action a few milliseconds before a
+// consumer gives a message back, so that the two race.
+func atFailure(do action) action {
+	return atOnce((*topic).publishBurst, inTurn(func(t *topic, then func()) { t.awaitPoint(&t.failing, then) }, do))
 }
 
 // briefly waits for about as long as a commit, a batch of finishes or a sweep takes.

@@ -100,9 +100,9 @@ func deaths(t *topic, p *profile) []action {
 	kill := inTurn((*topic).resumeChannel, (*topic).publishBurst)
 	return []action{
 		inTurn(kill, awhile, (*topic).publishBurst),
-		interrupt(kill, disturb, "dead-letter-read", "delivery"),
+		inTurn((*topic).resumeChannel, atFailure(disturb), atFailure(disturb)),
 		inTurn(onDeadLetters(oneOf((*topic).pauseTopic, (*topic).addChannel, (*topic).grow)), kill),
-		interrupt(kill, inTurn(onDeadLetters((*topic).dropTopic), briefly, disturb), "delivery", "dead-letter-read"),
+		inTurn(atFailure(onDeadLetters((*topic).dropTopic)), oneOf(disturb, atFailure(disturb), oneConsumer((*consumer).overrun))),
 	}
 }
 
@@ -116,7 +116,7 @@ func redrives(t *topic, p *profile) []action {
 	disturb := oneOf((*topic).cancelRedrive, (*topic).redrive, (*topic).pauseTopic, (*topic).pauseTopic, (*topic).grow, (*topic).publishBurst, (*topic).seek, onDeadLetters((*topic).emptyTopic))
 	return []action{
 		inTurn((*topic).publishBurst, briefly, oneOf((*topic).redrive, (*topic).redrive, (*topic).redriveChosen), awhile, (*topic).readRedrive),
-		inTurn((*topic).publishBurst, briefly, interrupt((*topic).redrive, disturb, "redrive-stored", "redrive-scanned", "redrive-moved")),
+		inTurn((*topic).publishBurst, briefly, oneOf(atOnce((*topic).redrive, disturb), interrupt((*topic).redrive, disturb, "redrive-stored", "redrive-stored", "redrive-scanned", "redrive-moved"))),
 		inTurn(oneOf((*topic).stall, (*topic).stall, (*topic).pauseTopic, onDeadLetters((*topic).pauseTopic), (*topic).grow, (*topic).deleteTopic), (*topic).publishBurst, (*topic).redrive, briefly, (*topic).readRedrive),
 	}
 }
@@ -134,7 +134,7 @@ func retries(t *topic, p *profile) []action {
 	})
 	return []action{
 		inTurn(oneConsumer((*consumer).overrun), (*topic).publishBurst, awhile, (*topic).publishBurst),
-		inTurn((*topic).publishBurst, briefly, oneOf(amendPolicy(changeAttempts), amendPolicy(toggleOrder), (*topic).deleteFailed, (*topic).pauseChannel, (*topic).seek, (*topic).grow), awhile),
+		inTurn(atFailure(inTurn(briefly, oneOf(amendPolicy(changeAttempts), amendPolicy(toggleOrder), (*topic).deleteFailed, (*topic).pauseChannel, (*topic).seek, (*topic).grow))), awhile),
 	}
 }
 

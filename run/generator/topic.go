@@ -26,6 +26,7 @@ type topic struct {
 	undone        []operation // those that the operators have not done in this round
 	alert         bool        // an operator is free to react to a point
 	lastFailed    uint64      // ID of the message that a consumer has failed last
+	failing       point       // a consumer is about to give a message back
 	seen          []sighting  // the latest messages whose IDs are known
 	delayed       []uint64    // IDs of delayed messages that no request has named yet
 	redriven      []string    // the channels on which a redrive may be running
