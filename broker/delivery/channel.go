@@ -574,6 +574,7 @@ func (c *Delivery) targets(p *state.Partition, id uint32) []*state.Channel {
 // restartDelivery rebuilds a channel's delivery state from the replicated state. The
 // consumers stay connected and have no messages in flight afterwards.
 func (c *Delivery) restartDelivery(now step.Time, ch *Channel) {
+	defer c.keepPace(c.redrivers[redriveKey{ch.group, ch.State.ID}])
 	for _, cn := range ch.consumers {
 		c.TakeBackUnsent(cn, 0)
 		for cn.first != nil {

@@ -16,6 +16,17 @@ type redrivePace struct {
 	begun     bool  // that time has come
 }
 
+// keepPace passes the pace of a stopped redriver, which may be nil, to the one that continues its
+// redrive. Otherwise each seek would let a message through at once.
+func (c *Delivery) keepPace(old *redriver) {
+	if old == nil {
+		return
+	}
+	if r := c.redrivers[old.key()]; r != nil && r.revision == old.revision {
+		r.pace = old.pace
+	}
+}
+
 // countSharers updates the redriver's pace, unless it has done so recently.
 func (r *redriver) countSharers() {
 	c, pace := r.core, &r.pace
