@@ -77,6 +77,9 @@ func (l *lease) checkRetry(previous *lease) {
 func (l *lease) returnsFrom() int64 {
 	ch := l.track.channel
 	after := func(at int64, a *answer) int64 {
+		if len(ch.policy.during(l.decided, l.movedBy())) > 1 && l.track.mayBeGivenUpFrom(l.sent, anyPolicy) <= l.endsBy {
+			return at // no backoff follows a last attempt, even if a new policy allows another
+		}
 		least, _ := ch.policy.bounds(l.decided, l.endsBy, func(p queue.Policy) int64 {
 			least, _ := wait(p, a, l.failures)
 			return least

@@ -62,6 +62,9 @@ var cases = []struct {
 	{RetriedEarly, "the backoff grows", policy + ";" + fails + "1530 get 1 1; 1540 REQ 1 1; !2100 done 1 1; ?2600 done 1 1" + end},
 	{RetriedEarly, "a requeue delay survives a later crash", "1000 pub 1; 1010 get 1 1; 1020 REQ 1 1 delay=9s; ?1030 crash 1; 3000 crash 1; 4000 done 1 1"},
 	{RetriedEarly, "TOUCH", "1000 pub 1; 1010 get 1 1; !2000 TOUCH 1 1; 3020 done 1 1"},
+	{RetriedEarly, "a revived message has no backoff", "!" + policy + "max_attempts=2; ?" + policy + "max_attempts=1;" + fails + strings.Replace(policy, "200 ", "1021 ", 1) + "max_attempts=3; 1200 done 1 1"},
+	{DiscardedDelivered, "a seek may skip what a concurrent one has replayed", retained + "1000 pub 1 delay=60s; 1100 pub 2; 1110 done 1 2; 2000 closed 1; 2500 pub 3;" +
+		"3000 seek t/c to=message value=@3 => discarded=2; ?3000 seek t/c to=message value=@2; 5000 peek t/c state=deferred | listed message=1 pos=@1 state=deferred"},
 	{RetriedTooOften, "attempts are used up", dies + "?1030 crash 1; 1600 done 1 1"},
 	{RetriedTooOften, "a move waits for a deleted topic", "?100 delete-topic dead;" + dies + "3000 peek t/c | listed message=1 pos=@1"},
 	{RetriedTooOften, "a move does not wait for long", "100 delete-topic dead;" + dies + "!4000 peek t/c | listed message=1 pos=@1"},

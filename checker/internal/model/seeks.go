@@ -135,7 +135,8 @@ func (ch *channel) maySkip(seek *request, c *storedCopy) bool {
 // mustSkip reports whether a seek surely gives up the unfinished messages before its position.
 func (ch *channel) mustSkip(seek *request) bool {
 	onePartition := seek.Partition > 0 || seek.To.Kind == queue.AtMessage
-	return seek.sure && (seek.To.Kind == queue.AtLatest || ch.levelAt(seek.to).Most < 3 || onePartition && seek == ch.seeks[0] && seek.result.Discarded > 1)
+	first := seek == ch.seeks[0] && (len(ch.seeks) == 1 || ch.seeks[1].from > seek.to)
+	return seek.sure && (seek.To.Kind == queue.AtLatest || ch.levelAt(seek.to).Most < 3 || onePartition && first && seek.result.Discarded > 1)
 }
 
 // claimsNoSkips reports whether the response to a seek says that nothing was skipped. The model
