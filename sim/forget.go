@@ -44,12 +44,13 @@ func (c *client) keepEvent(e history.Event, restarts bool) bool {
 	return e.What == history.NoteStarted
 }
 
-// forgetRequest frees an answered request, unless an admin task may still need its error.
+// forgetRequest replaces an answered request with a shared one that has only its error code, which
+// an admin task may still read.
 func (w *world) forgetRequest(id uint64) {
-	if w.succeeded == nil {
-		w.succeeded = &request{reply: &step.Reply{}}
+	code := w.requests[id].reply.Code
+	i := slices.IndexFunc(w.outcomes, func(r *request) bool { return r.reply.Code == code })
+	if i < 0 {
+		i, w.outcomes = len(w.outcomes), append(w.outcomes, &request{reply: &step.Reply{Code: code}})
 	}
-	if r := w.requests[id]; r.answered != nil || r.reply.Code == "" {
-		w.requests[id] = w.succeeded
-	}
+	w.requests[id] = w.outcomes[i]
 }

@@ -25,7 +25,7 @@ type host struct {
 	machineEvents []run.Event // events not yet delivered to runMachine, in order
 	harness       *random.Stream
 	requests      []*request
-	succeeded     *request // see forgetRequest
+	outcomes      []*request // see forgetRequest
 	adminTasks    []adminTask
 	waited        [step.PointCount]bool
 	active        []faults.Fault // faults with a duration that are currently injected

@@ -49,7 +49,10 @@
 //det:ring0
 package invariant
 
-import "fmt"
+import (
+	"fmt"
+	"maps"
+)
 
 // Invariant names. They are stable identifiers that appear in findings.
 const (
@@ -287,7 +290,16 @@ func (g *group) checkApplied(who place, v View) *Breach {
 	}
 	g.chains[v.Applied] = v.Chain
 	g.applied = max(g.applied, v.Applied)
+	forgetOld(g.chains, g.applied)
 	return nil
+}
+
+// forgetOld removes the observations of old log indexes, once there are many.
+func forgetOld[V any](byIndex map[uint64]V, latest uint64) {
+	if len(byIndex) > 2*remembered {
+		//det:orderfree each entry is kept or deleted on its own
+		maps.DeleteFunc(byIndex, func(index uint64, _ V) bool { return index+remembered < latest })
+	}
 }
 
 // Outvoted reports whether a broker still acts as a group's leader although a later term
@@ -308,6 +320,7 @@ func (w *Watch) Holds(node uint64, number uint32, applied, sum uint64) *Breach {
 			place{node: node, group: number}, known.node, applied)
 	}
 	g.states[applied] = state{node, sum}
+	forgetOld(g.states, g.applied)
 	return nil
 }
 
