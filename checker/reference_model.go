@@ -14,9 +14,11 @@ import (
 func (r *run) modelIncidents() (list []model.Incident) {
 	add := func(s *scope, without excuseCause, broker, peer string) {
 		s.each((anyUnrest|tcpBackoff|damagedBroker)&^(clockJump|without), r.now, func(cause excuseCause, p period) {
-			list = append(list, model.Incident{
-				Period: model.Period{From: p.from, To: p.to, Excuse: model.Excuse(cause)}, Kind: incidentKindOf(cause), Broker: broker, Peer: peer,
-			})
+			x := model.Incident{Period: model.Period{From: p.from, To: p.to, Excuse: model.Excuse(cause)}, Kind: incidentKindOf(cause), Broker: broker, Peer: peer}
+			if list = append(list, x); cause == stopped { // it first stalls the broker, and then ends it
+				x.Kind = model.Crash
+				list = append(list, x)
+			}
 		})
 	}
 	for _, name := range append(slices.Sorted(maps.Keys(r.brokers)), "") {
@@ -37,6 +39,8 @@ func incidentKindOf(cause excuseCause) model.IncidentKind {
 		return model.Election
 	case cause == damagedBroker:
 		return model.Damage
+	case cause&badDisk != 0:
+		return model.DiskStall
 	case cause&anyHoldUp != 0:
 		return model.Stall
 	}

@@ -50,20 +50,21 @@ func (l *lease) checkTime() {
 // checkRetry checks the wait since the previous delivery, and that attempts were left.
 func (l *lease) checkRetry(previous *lease) {
 	k, ch := l.track, l.track.channel
-	if k.mayRestart(previous.decided, l.at) || k.takenBackFrom(previous.decided) <= min(l.at, previous.endsBy+ch.commit) {
+	if k.mayRestart(previous.decided, l.at) || k.takenBackFrom(previous.decided) <= min(l.at, previous.committedBy()+ch.transit) {
 		return
 	}
-	excuse := k.disturbances.during(previous.sent, min(l.at, previous.endsBy-ch.transit+ch.commit))
+	excuse := previous.resets.during(previous.sent, min(l.at, previous.committedBy()))
 	if a := previous.answer; a != nil && a.finishes && a.from <= l.at {
 		ch.report(FinishedReturned, l.at, "%s was finished at %s, but was delivered again at %s", k, moment(a.from), moment(l.at)).Excuse = excuse
 		return
 	}
-	if excuse == 0 {
+	due := previous.returnsFrom()
+	if excuse == 0 || !previous.resets.touches(previous.sent, due) { // a later reset cannot excuse an early retry
 		ch.Retries++
 	} else {
 		ch.RetriesExempt++
 	}
-	switch due := previous.returnsFrom(); {
+	switch {
 	case previous.isLast(l.at):
 		ch.report(RetriedTooOften, l.at, "%s was delivered at %s, although it had used up its attempts with %d failures", k, moment(l.at), previous.failures)
 	case l.at < due:
@@ -72,7 +73,7 @@ func (l *lease) checkRetry(previous *lease) {
 	}
 }
 
-// returnsFrom returns the earliest time at which the message may be delivered again, if no fault or
+// returnsFrom returns the earliest time at which the message may be delivered again, if no reset or
 // request interferes.
 func (l *lease) returnsFrom() int64 {
 	ch := l.track.channel
@@ -80,7 +81,7 @@ func (l *lease) returnsFrom() int64 {
 		if len(ch.policy.during(l.decided, l.movedBy())) > 1 && l.track.mayBeGivenUpFrom(l.sent, anyPolicy) <= l.endsBy {
 			return at // no backoff follows a last attempt, even if a new policy allows another
 		}
-		least, _ := ch.policy.bounds(l.decided, l.endsBy, func(p queue.Policy) int64 {
+		least, _ := ch.policy.bounds(l.decided, l.overBy(), func(p queue.Policy) int64 {
 			least, _ := wait(p, a, l.failures)
 			return least
 		})
@@ -93,7 +94,7 @@ func (l *lease) returnsFrom() int64 {
 	if l.mayBeSpared() {
 		first = l.timeout.from
 	}
-	if l.conn.ending.from <= l.timeout.to {
+	if l.conn.ending.from <= l.overBy() {
 		first = min(first, l.conn.ending.from)
 	}
 	for _, a := range l.track.answers {

@@ -70,8 +70,8 @@ func (c *connection) unready() (list []Period) {
 // checkOwner compares a delivery with the previous one of its partition.
 func (l *lease) checkOwner(previous *lease, changes periods) {
 	k, ch := l.track, l.track.channel
-	from := min(previous.sent, l.sent)
-	overlap := k.disturbances.during(from, l.at) | previous.track.disturbances.during(from, l.at)
+	from, held := min(previous.sent, l.sent), min(l.at, max(previous.at, previous.heldUntil))
+	overlap := k.resets.during(from, held) | previous.track.resets.during(from, held)
 	moved, steady := ch.disturbances.during(from, l.at), !changes.touches(previous.sent, l.at) // any consumer's trouble can move the partition
 	if overlap != 0 || moved != 0 && (steady || previous.timedOut) {
 		ch.OwnedExempt++

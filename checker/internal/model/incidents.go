@@ -23,6 +23,8 @@ const (
 	Crash IncidentKind = iota
 	// Stall may also keep data on its way for any length of time, and a deposed leader at work.
 	Stall
+	// DiskStall is a Stall in which the broker keeps talking to the others.
+	DiskStall
 	// Backoff is a Stall that follows a network fault, while the senders wait to try again.
 	Backoff
 	// Election is a Crash for a group that only the queue.Leader records name.
@@ -36,6 +38,9 @@ const (
 	takeOverWithin = 250 * millisecond
 	// longestResend is more than the longest pause between two tries of a simulated broker to reach another.
 	longestResend = 500 * millisecond
+	// shortestCut is less than the shortest Stall after which a leader gives up a node's consumers: a
+	// second of silence, less the pauses between pings and between tries.
+	shortestCut   = 450 * millisecond
 	metadataGroup = 0
 )
 
@@ -43,6 +48,7 @@ const (
 type unrest struct {
 	delays       periods // by a Stall
 	disturbances periods // by any incident
+	resets       periods // by one that can make a leader forget a delivery or its answer
 }
 
 // unrestOf returns the unrest from some incidents, each of which is extended at both ends.
@@ -52,11 +58,12 @@ func unrestOf(list []Incident, before, after int64) unrest {
 		if x.Kind != Damage {
 			disturbances = append(disturbances, x.Period)
 		}
-		if x.Kind == Stall || x.Kind == Backoff {
+		if x.Kind == Stall || x.Kind == DiskStall || x.Kind == Backoff {
 			delays = append(delays, x.Period)
 		}
 	}
-	return unrest{merge(delays, before, after), merge(disturbances, before, after)}
+	all := merge(disturbances, before, after)
+	return unrest{merge(delays, before, after), all, all}
 }
 
 // route is a Raft group, together with the node of a consumer.
@@ -69,28 +76,31 @@ type route struct {
 
 // unrestOn returns the unrest that reaches some groups, or the connections to them through some
 // nodes. It is that of the whole cluster if the history does not name the leaders.
-func (j *judge) unrestOn(groups []int, homes []string, recovery int64) unrest {
-	var list []Incident
+func (j *judge) unrestOn(groups []int, homes []string, recovery int64) (all unrest) {
 	for _, group := range groups {
 		if len(j.leaders[group]) == 0 {
 			return j.unrest
 		}
 		for _, home := range homes {
 			r := route{group, home, recovery}
-			list = append(list, *j.routes.get(r, func() *[]Incident { return new(j.incidentsOn(r)) })...)
+			u := j.routes.get(r, func() *unrest { return new(j.unrestAlong(r)) })
+			all = unrest{union(all.delays, u.delays), union(all.disturbances, u.disturbances), union(all.resets, u.resets)}
 		}
 	}
-	return unrestOf(list, 0, 0)
+	return all
 }
 
-// incidentsOn returns the incidents that affect a route, each with the period in which it does.
-func (j *judge) incidentsOn(r route) (list []Incident) {
+func union(a, b periods) periods { return merge(slices.Concat(a, b), 0, 0) }
+
+func (j *judge) unrestAlong(r route) unrest {
+	var list, resets, cuts []Incident
 	terms := j.leaders[r.group]
 	for i, term := range terms {
 		leader, tenure := term.record.Broker, span{-never, never}
 		if i > 0 {
 			tenure.from = term.at
-			list = append(list, Incident{Period: Period{term.at, term.at + r.recovery, j.Elected}, Kind: Election})
+			elected := Incident{Period: Period{term.at, term.at + r.recovery, j.Elected}, Kind: Election}
+			list, resets = append(list, elected), append(resets, elected)
 		}
 		if next := slices.IndexFunc(terms[i+1:], func(t timed[*queue.Leader]) bool { return t.record.Broker != "" }); next >= 0 {
 			tenure.to = terms[i+1+next].at + r.recovery
@@ -102,7 +112,13 @@ func (j *judge) incidentsOn(r route) (list []Incident) {
 			}
 			at := x.cutsOff(leader)
 			if x.Broker == "" || at == r.home && at != "" || at == leader && x.Peer == "" {
-				list = append(list, x.within(tenure, j.lingers, r.recovery)...)
+				switch list = append(list, x.within(tenure, j.lingers, r.recovery)...); {
+				case x.Peer == queue.Clients || x.Kind == Damage:
+				case x.Kind == Crash || x.Broker == "":
+					resets = append(resets, x.within(tenure, j.lingers, 0)...)
+				case x.Kind == Stall && leader != r.home:
+					cuts = append(cuts, x.within(tenure, j.lingers, 0)...)
+				}
 			}
 			if at != "" && at != leader && x.Peer != queue.Clients {
 				x.Broker = at
@@ -111,7 +127,14 @@ func (j *judge) incidentsOn(r route) (list []Incident) {
 		}
 		list = append(list, withoutMajority(onFollowers, term.record.Voters)...)
 	}
-	return list
+	for _, p := range unrestOf(cuts, 0, 0).delays {
+		if p.From += shortestCut; p.From <= p.To {
+			resets = append(resets, Incident{Period: p})
+		}
+	}
+	u := unrestOf(list, 0, 0)
+	u.resets = unrestOf(resets, 0, 0).disturbances
+	return u
 }
 
 // cutsOff returns the broker whose consumers the incident may keep from a leader, or "".
@@ -191,18 +214,21 @@ func (ch *channel) findDisturbances() {
 // of its partition, and of the connections that have had it.
 func (k *track) findDisturbances() {
 	ch := k.channel
-	k.disturbances = ch.disturbances
+	k.unrest = unrest{ch.delays, ch.disturbances, ch.disturbances}
 	i := slices.IndexFunc(ch.placements, func(p *queue.Placement) bool { return uint64(p.Partition) == k.partition() })
+	if i < 0 || len(k.leases) == 0 {
+		return
+	}
 	var homes []string
+	group := []int{ch.placements[i].Group}
 	for _, l := range k.leases {
-		if l.conn.OverHTTP { // its answers go to any broker
-			return
-		}
+		l.resets = ch.unrestOn(group, []string{l.conn.Broker}, 0).resets
 		if !slices.Contains(homes, l.conn.Broker) {
 			homes = append(homes, l.conn.Broker)
 		}
 	}
-	if i >= 0 && len(homes) > 0 {
-		k.disturbances = ch.unrestOn([]int{ch.placements[i].Group}, homes, takeOverWithin).disturbances
+	k.unrest = ch.unrestOn(group, homes, takeOverWithin)
+	if slices.ContainsFunc(k.leases, func(l *lease) bool { return l.conn.OverHTTP }) { // its answers go to any broker
+		k.disturbances = ch.disturbances
 	}
 }

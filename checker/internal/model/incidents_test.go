@@ -8,6 +8,7 @@ const cluster = "2 leader group=0 broker=c voters=3; 2 leader group=1 broker=b v
 
 func TestIncidentsExcuseOnlyWhatTheyReach(t *testing.T) {
 	const early = "5000 pub 1; 5010 get 1 1; 5020 REQ 1 1 delay=9s; 5900 done 1 1;"
+	const elected = "5800 leader group=1 broker=a voters=3;"
 	for _, tc := range []struct {
 		name, script string
 		excused      bool
@@ -15,12 +16,13 @@ func TestIncidentsExcuseOnlyWhatTheyReach(t *testing.T) {
 		{"the leader", cluster + "5030 stall 100 b", true},
 		{"the consumer's node", cluster + "5030 stall 100 a", true},
 		{"their link", cluster + "5030 stall 100 b a", true},
-		{"the consumer's link", cluster + "5030 stall 100 a side-clients", true},
+		{"the consumer's link, which loses no answer", cluster + "5030 stall 100 a side-clients", false},
+		{"an election after the commit", cluster + elected + "5030 crash 100 c", false},
 		{"an election", cluster + "5030 leader group=1 broker=c voters=3", true},
 		{"any broker", cluster + "5030 stall 100", true},
 		{"unknown leaders", "5030 stall 100 c", true},
-		{"one of two voters", cluster + "100 leader group=1 broker=b voters=2; 5030 crash 100 c", true},
-		{"a follower beside a damaged one", cluster + "100 damage 9000 a; 5030 crash 100 c", true},
+		{"one of two voters", cluster + elected + "100 leader group=1 broker=b voters=2; 5030 crash 100 c", true},
+		{"a follower beside a damaged one", cluster + elected + "100 damage 9000 a; 5030 crash 100 c", true},
 		{"a follower", cluster + "5030 stall 100 c", false},
 		{"the leader's link to a follower", cluster + "5030 stall 100 b c", false},
 		{"a link between followers", cluster + "5030 stall 100 a c", false},

@@ -13,7 +13,7 @@ type judge struct {
 
 	topics   table[string, topic]
 	messages table[int, message]
-	routes   table[route, []Incident]
+	routes   table[route, unrest]
 }
 
 // table is a map that lists its values in the order of their creation.

@@ -9,12 +9,12 @@ type track struct {
 	*storedCopy
 	channel *channel
 
-	leases       []*lease  // by time
-	answers      []*answer // by time
-	failures     []int64   // the earliest times of all failures that it may have had, in order
-	stays        []*stay
-	disturbances periods // those that can undo its deliveries and their answers
-	lost         bool    // it has been reported as missing
+	leases   []*lease  // by time
+	answers  []*answer // by time
+	failures []int64   // the earliest times of all failures that it may have had, in order
+	stays    []*stay
+	unrest        // that reaches its deliveries and their answers
+	lost     bool // it has been reported as missing
 }
 
 func (k *track) String() string { return k.storedCopy.String() + " on " + k.channel.String() }
@@ -29,6 +29,8 @@ type lease struct {
 	size     int
 
 	decided, sent, at int64 // the earliest state and time at which it was sent, and when it was read
+
+	resets periods // when the leader may have forgotten it, or its answer
 
 	// The remaining fields hold if no fault interfered.
 	timeout   span    // when it times out, unless it ends otherwise
@@ -72,7 +74,7 @@ func (c *connection) addLeases() {
 			pulls++
 		case *queue.Delivery:
 			if k := ch.trackAt(r.Pos); k != nil {
-				l := &lease{track: k, conn: c, index: len(c.leases), pull: pulls, attempts: r.Attempts, size: r.Size, at: e.at}
+				l := &lease{track: k, conn: c, index: len(c.leases), pull: pulls, attempts: r.Attempts, size: r.Size, at: e.at, resets: ch.disturbances}
 				l.decided = min(e.at, max(c.decidedAfter(e.at), k.stored.from))
 				l.sent = max(l.decided, c.openedAt)
 				c.leases, ch.leases = append(c.leases, l), append(ch.leases, l)
@@ -123,6 +125,20 @@ func (l *lease) findEnd() {
 		l.endsBy = l.answer.to
 	}
 	l.excuse = k.disturbances.during(l.sent, l.endsBy-ch.transit+ch.commit)
+}
+
+// overBy returns when a delivery has surely ended, even if faults have held up its timeout.
+func (l *lease) overBy() int64 {
+	if l.answer != nil {
+		return l.endsBy
+	}
+	return l.track.disturbances.after(l.at, l.endsBy-l.at)
+}
+
+// committedBy returns when the end of a delivery is committed, unless a leader has forgotten it.
+func (l *lease) committedBy() int64 {
+	ch := l.track.channel
+	return l.track.disturbances.after(l.overBy()-ch.transit, ch.commit)
 }
 
 // takenBackFrom returns the first time from t on at which a request may take the message away from
