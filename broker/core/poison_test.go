@@ -44,3 +44,18 @@ func TestMessageThatCrashesItsConsumerDiesAlone(t *testing.T) {
 		c.check()
 	}
 }
+
+func TestPrefetchedMessagesDoNotFailWithoutALimitOnAttempts(t *testing.T) {
+	c := policyRig{newOrderedCluster(t, 1, `{"max_attempts": 0}`)}
+	c.send("a", "b")
+	for range 2 {
+		cl := c.joinAs("worker", c.lead(), 50)
+		c.pass(100 * step.Millisecond)
+		cl.hangUp()
+		c.pass(100 * step.Millisecond)
+	}
+	c.pass(2 * second)
+	if s := c.nodes[c.lead()].stats("t", "ch"); s.TimeoutCount != 2 || s.Retrying != 0 {
+		t.Errorf("%d messages have timed out and %d have failed, want 2 and 0", s.TimeoutCount, s.Retrying)
+	}
+}

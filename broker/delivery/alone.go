@@ -11,14 +11,14 @@ import "pestle/broker/internal/guard"
 // unless the consumer held nothing else.
 func (it *item) suspect() {
 	l := &it.ch.pending
-	if it.ch.Policy.MaxAttempts == 0 {
+	if it.excused = !it.alone; it.ch.Policy.MaxAttempts == 0 {
 		return
 	}
 	it.ch.core.Config.Guards.Add(guard.AbandonedTwice)
 	if l.suspects == nil {
 		l.suspects = map[uint64]struct{}{}
 	}
-	l.suspects[it.offset], it.excused = struct{}{}, !it.alone
+	l.suspects[it.offset] = struct{}{}
 }
 
 func (it *item) isSuspect() bool {
