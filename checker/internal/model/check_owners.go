@@ -119,10 +119,14 @@ func (ch *channel) checkShares(steady span) {
 	if !ch.policy.must(steady.from, steady.to, isOrdered) || ch.levelAt(steady.from).Least < 3 {
 		return
 	}
-	owned := map[string][]uint64{}
+	owned, connected := map[string][]uint64{}, map[[2]string]bool{}
 	for _, c := range ch.connections {
 		if c.subscribedAt < steady.from && steady.to <= c.ending.from {
-			owned[c.Client] = nil
+			at := [2]string{c.Client, c.Broker}
+			if connected[at] {
+				return // connections to one node count as different clients
+			}
+			owned[c.Client], connected[at] = nil, true
 		}
 	}
 	_, partitions := ch.topic.partitions(steady.from, steady.to)

@@ -67,6 +67,13 @@ func (j *judge) addConnection(s *session) {
 	if !created.sure {
 		created.to = j.settledBy(j.settledBy(c.closedAt))
 	}
+	ch.addUse(created)
+}
+
+// addUse records that a SUB or a pull creates the channel. A node that has missed a deletion accepts it
+// for the old channel instead, and creates nothing.
+func (ch *channel) addUse(created effect) {
+	created.sure = created.sure && firstPossible(ch.knownFrom(created.from), ch.deletions, ch.topic.deletions) > created.from
 	ch.exists.set(created, true)
 	ch.topic.exists.set(created, true)
 }

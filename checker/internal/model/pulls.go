@@ -61,8 +61,7 @@ func (c *connection) findHTTPEnding() {
 		if !created.sure {
 			created.to = ch.settledBy(ch.settledBy(min(p.to, c.closedAt)))
 		}
-		ch.exists.set(created, true)
-		ch.topic.exists.set(created, true)
+		ch.addUse(created)
 		if p.end == nil {
 			c.ending.to = max(c.ending.to, c.disturbances.after(created.to, p.Wait+c.MsgTimeout))
 			until := min(c.ending.to, ch.end)

@@ -69,6 +69,7 @@ var cases = []struct {
 	{RetriedTooOften, "a move waits for a deleted topic", "?100 delete-topic dead;" + dies + "3000 peek t/c | listed message=1 pos=@1"},
 	{RetriedTooOften, "a move does not wait for long", "100 delete-topic dead;" + dies + "!4000 peek t/c | listed message=1 pos=@1"},
 	{DeadTooSoon, "one failure of two", "!" + policy + "max_attempts=2; ?" + policy + "max_attempts=1;" + fails + "1200 log dead" + letter},
+	{Unaccounted, "a SUB may meet a deleted channel", away + "50 create-channel t/d; !1000 delete-channel t/c; ?2900 delete-channel t/c; 3000 sub 2 t/c; 3050 closed 2; 4000 pub 1; 4500 empty-channel t/d" + end},
 	{WrongDeadLetter, "the reason", dies + "!3000 log dead" + letter + " dead_reason=timeout; ?3000 log dead" + letter},
 	{WrongRedrive, "a later death waits for the next redrive", policy + "max_attempts=1; 300 redrive t/c rate=9;" + fails + "?3000 redrive t/c rate=9; 3100 done 1 1 pos=@2"},
 	{WrongRedrive, "done means all", dies + "2000 log dead" + letter + "; 3000 redrive t/c rate=9; !4000 get-redrive t/c => done=1; 4500 cancel-redrive t/c" + end + "20010 log dead" + letter},
@@ -87,6 +88,7 @@ var cases = []struct {
 	{OwnerChanged, "a move needs a reason", ordered + "300 sub 2 t/c; 5000 pub 1; 5010 done 1 1; ?5500 closed 1; 6000 pub 2; 6010 done 2 2" + end},
 	{OwnerKept, "a timeout moves the partition", ordered + "300 sub 2 t/c; 5000 pub 1; 5010 get 1 1; !7020 get 1 1; ?7020 get 2 1"},
 	{UnevenShares, "two partitions for two clients", "100 create-topic t partitions=2;" + ordered + "300 sub 2 t/c; 6000 pub 1; 6010 done 1 1; 6100 pub 2 => partition=2 pos=@@1; !6110 done 1 2 pos=@@1; ?6110 done 2 2 pos=@@1" + end},
+	{UnevenShares, "two connections to one node are two clients", "100 create-topic t partitions=2;" + ordered + "300 sub 2 t/c; ?400 sub 3 t/c client=client1; 6000 pub 1; 6010 done 1 1; 6100 pub 2 => partition=2 pos=@@1; !6110 done 1 2 pos=@@1; ?6110 done 3 2 pos=@@1" + end},
 
 	{ChannelSkipped, "every channel gets a copy", "!900 create-channel t/d; 1000 pub 1; ?1001 create-channel t/d; 1010 done 1 1" + end},
 	{BeforeChannel, "a later channel does not", away + "1000 pub 1; ?2000 create-channel t/d to=earliest; 3000 sub 2 t/d; 3010 done 2 1"},
