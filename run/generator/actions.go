@@ -42,6 +42,30 @@ func (t *topic) stall(then func()) {
 	t.later(20*millisecond, then)
 }
 
+// withoutChannels returns the action that deletes all channels, so that the topic itself holds the
+// messages during another action. It then creates them again.
+func withoutChannels(do action) action {
+	remove := func(t *topic, then func()) {
+		for _, c := range t.clients {
+			c.disconnect(2500 * millisecond)
+		}
+		each(t.channels, func(ch *channel, done func()) { t.try(t.channelCall("delete", queue.DeleteChannel, ch.name), done) }, then)
+	}
+	return inTurn(remove, do, (*topic).look, (*topic).readLog, (*topic).setUp)
+}
+
+// floodKeys publishes more idempotency keys than a group remembers, if that takes few messages.
+func (t *topic) floodKeys(then func()) {
+	const mostFlooded, perBurst = 400, 16
+	if t.SharedKeys == 0 || t.SharedKeys > mostFlooded {
+		then()
+		return
+	}
+	p := t.publishers[0]
+	burst := func(_ *topic, then func()) { p.produceEach(perBurst, 1, false, then) }
+	inTurn(slices.Repeat([]action{burst, (*topic).publishAgain}, t.SharedKeys/perBurst+1)...)(t, then)
+}
+
 // oneConsumer returns the action that does something to a consumer of the first channel.
 func oneConsumer(do func(*consumer)) action {
 	return func(t *topic, then func()) {
@@ -98,6 +122,9 @@ func (t *topic) scaleRetention(then func()) {
 	if limits.MaxBytes, limits.MaxLength = scale(limits.MaxBytes, 1), int(scale(int64(limits.MaxLength), 1)); halves == 2 {
 		limits.DropOldest = limits.MaxLength > 0 && !limits.DropOldest
 		limits.KeepUnfinished = limits.MaxAge+limits.MaxBytes > 0 && !limits.KeepUnfinished
+	}
+	if limits.MaxAge > 0 && t.draws.Permille(300) {
+		limits.MaxBytes = t.draws.Between(200, 3000)
 	}
 	s := retentionOf(limits)
 	t.try(settingCall("/topic/retention", queue.Request{Op: queue.SetRetention, Topic: t.name, Retention: s.value}, s), then)

@@ -87,7 +87,7 @@ func (c *consumer) keepConnected() {
 				c.subscribe(broker)
 			}
 		}
-	case len(c.links) == 0:
+	case len(c.links) == 0, len(c.links) <= c.spareLinks && !c.pulls:
 		if broker := c.anyBroker(); broker != "" {
 			c.subscribe(broker)
 		}

@@ -54,6 +54,7 @@ type Config struct {
 	MaxLevel   int   // the highest feature level that the cluster can reach in this run
 	TrueClocks bool  // no fault changes a broker's clock, so a request may name a time of day
 	FewKeys    bool  // the brokers remember fewer idempotency keys than usual
+	SharedKeys int   // how many the topics of a group share in that case
 	Faultless  bool  // nothing disturbs the brokers, so no request may time out
 
 	round int // how many rounds came before; see Rounds

@@ -82,6 +82,11 @@ func (p *publisher) produce(messages int64, then func()) {
 	if (overTCP || p.usesExtensions() || p.themed) && p.draws.Permille(600) {
 		messages, requests = 1, messages
 	}
+	p.produceEach(requests, messages, overTCP, then)
+}
+
+// produceEach sends several requests at once, each with the given number of new messages.
+func (p *publisher) produceEach(requests, messages int64, overTCP bool, then func()) {
 	each(make([]struct{}, requests), func(_ struct{}, done func()) {
 		x := p.drawPublish(int(messages), overTCP)
 		p.publish(x, func() {

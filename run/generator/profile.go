@@ -59,6 +59,7 @@ type behaviour struct {
 	heartbeat  int64
 	extended   bool
 	everyNode  bool  // it connects to all brokers, as with discovery
+	spareLinks int   // further connections, to any brokers, if it does not
 	sampleRate int64 // percent
 
 	work    int64 // longest time for which it works on a message

@@ -55,6 +55,7 @@ func (t *topic) staff(p *profile, least int, change func(*behaviour)) {
 		b.msgTimeout, b.work, b.everyNode = second, pick[int64](r, 2, 40, 40, 250)*millisecond, r.Permille(150)
 		b.requeues, b.requeueDelay, b.extensions = 10, pick(r, 0, drawDuration(r)/2), t.drawExtensions()
 		b.pulls = b.pulls && r.Permille(500)
+		b.spareLinks = pick(r, 0, 0, 0, 0, 0, 0, 0, 1, 2)
 		ch.consumers = append(ch.consumers, b)
 	}
 	for i := range ch.consumers {
@@ -101,7 +102,7 @@ func deaths(t *topic, p *profile) []action {
 	return []action{
 		inTurn(kill, awhile, (*topic).publishBurst),
 		inTurn((*topic).resumeChannel, atFailure(disturb), atFailure(disturb)),
-		inTurn(onDeadLetters(oneOf((*topic).pauseTopic, (*topic).addChannel, (*topic).grow)), kill),
+		inTurn(onDeadLetters(oneOf((*topic).pauseTopic, (*topic).addChannel, (*topic).grow)), oneOf((*topic).grow, briefly), kill, oneOf(briefly, onDeadLetters((*topic).redrive))),
 		inTurn(atFailure(onDeadLetters((*topic).dropTopic)), oneOf(disturb, atFailure(disturb), oneConsumer((*consumer).overrun))),
 	}
 }
@@ -110,6 +111,9 @@ func deaths(t *topic, p *profile) []action {
 func redrives(t *topic, p *profile) []action {
 	r := t.draws
 	t.retryQuickly(p, func(x *queue.Policy) { x.MaxAttempts = pick(r, 1, 1, 2) })
+	if r.Permille(300) {
+		p.limit(func(l *queue.Retention) { l.MaxLength, l.DropOldest = int(r.Between(3, 8)), r.Permille(500) })
+	}
 	if r.Permille(400) { // another channel's dead letters are in the same topic
 		p.channels = append(p.channels[:1], &channel{name: "twin", policy: t.policyOf(*p.channels[0].policy.value), consumers: slices.Clone(p.channels[0].consumers[:1])})
 	}
@@ -197,7 +201,8 @@ func replays(t *topic, p *profile) []action {
 		inTurn((*topic).publishBurst, briefly, oneOf((*topic).seek, (*topic).seek, (*topic).addChannel), briefly),
 		inTurn(oneOf((*topic).stall, (*topic).pauseChannel, (*topic).pauseTopic), (*topic).publishBurst, (*topic).rewind, briefly, (*topic).seek, briefly),
 		inTurn(oneOf((*topic).deleteMessage, (*topic).cancelMessage, (*topic).emptyChannel, (*topic).emptyTopic), oneOf((*topic).rewind, (*topic).addChannel), briefly),
-		oneOf(atOnce((*topic).seek, (*topic).seek), interrupt((*topic).seek, oneOf((*topic).publishBurst, (*topic).deleteMessage, (*topic).grow, (*topic).deleteChannel), "seek-started", "seek-located")),
+		atOnce((*topic).seek, oneOf((*topic).seek, (*topic).rewind)),
+		interrupt((*topic).seek, oneOf((*topic).publishBurst, (*topic).deleteMessage, (*topic).grow, (*topic).deleteChannel), "seek-started", "seek-located"),
 	}
 }
 
@@ -229,6 +234,7 @@ func lifetimes(t *topic, p *profile) []action {
 	return []action{
 		inTurn(oneOf((*topic).stall, (*topic).pauseChannel, (*topic).pauseTopic, oneConsumer((*consumer).overrun)), (*topic).publishBurst, awhile),
 		inTurn(oneOf((*topic).stall, (*topic).publishBurst), oneOf((*topic).rewind, (*topic).rewind, (*topic).scaleRetention, (*topic).cancelMessage), awhile),
+		oneOf((*topic).stall, withoutChannels(inTurn((*topic).publishBurst, awhile))),
 	}
 }
 
@@ -237,11 +243,15 @@ func lengths(t *topic, p *profile) []action {
 	r, x := t.draws, &p.producers[0]
 	p.limit(func(l *queue.Retention) { l.MaxLength, l.DropOldest = int(r.Between(3, 9)), r.Permille(500) })
 	p.partitions, x.expiring, x.private = min(p.partitions, 2), pick(r, x.expiring, 400), pick[int64](r, 0, 200)
+	if r.Permille(500) { // a replay can exceed the limit
+		p.limit(func(l *queue.Retention) { l.MaxAge, l.KeepUnfinished = 8*second, true })
+	}
 	fill := inTurn(oneOf((*topic).stall, (*topic).stall, (*topic).pauseChannel, (*topic).pauseTopic, oneConsumer((*consumer).overrun)), (*topic).publishBurst, (*topic).publishBurst)
 	return []action{
 		inTurn(fill, (*topic).publishAgain, awhile, (*topic).publishBurst),
 		inTurn(fill, oneOf((*topic).deleteMessage, (*topic).emptyChannel, (*topic).scaleRetention, (*topic).seek), (*topic).publishBurst),
-		atOnce((*topic).publishBurst, (*topic).publishBurst),
+		inTurn((*topic).publishBurst, briefly, (*topic).stall, (*topic).rewind, (*topic).publishBurst, (*topic).publishBurst, awhile),
+		oneOf(atOnce((*topic).publishBurst, (*topic).publishBurst), withoutChannels(inTurn((*topic).publishBurst, (*topic).publishBurst, awhile))),
 	}
 }
 
@@ -249,7 +259,7 @@ func lengths(t *topic, p *profile) []action {
 func keyWindows(t *topic, p *profile) []action {
 	x := &p.producers[0]
 	p.partitions, x.idempotent, x.modern, x.placed = min(p.partitions, 2), 1000, true, x.placed/4
-	if t.draws.Permille(700) {
+	if p.opening = (*topic).floodKeys; t.draws.Permille(600) {
 		p.opening = (*topic).changeDeduplication
 	}
 	return []action{
@@ -261,11 +271,12 @@ func keyWindows(t *topic, p *profile) []action {
 
 // recreations deletes, empties and pauses things while they are in use.
 func recreations(t *topic, p *profile) []action {
-	p.undeclared = t.draws.Permille(500)
+	p.undeclared, p.producers[0].private = t.draws.Permille(500), pick[int64](t.draws, 0, 300)
 	use := oneOf((*topic).publishBurst, (*topic).addChannel, (*topic).changePolicy, (*topic).seek, (*topic).grow)
 	return []action{
 		inTurn((*topic).publishBurst, interrupt(oneOf((*topic).deleteChannel, (*topic).deleteChannel, (*topic).deleteTopic), use, "deletion-stored", "channel-closed", "journal-write"), (*topic).publishAgain, awhile),
 		inTurn(oneOf((*topic).pauseTopic, (*topic).pauseChannel), (*topic).publishBurst, oneOf((*topic).emptyTopic, (*topic).emptyChannel, (*topic).addChannel, (*topic).grow), (*topic).publishBurst),
 		inTurn((*topic).publishBurst, oneOf((*topic).emptyChannel, (*topic).apply), use),
+		withoutChannels(inTurn((*topic).publishBurst, oneOf((*topic).emptyTopic, (*topic).deleteMessage, (*topic).pauseTopic, (*topic).changeRetention), (*topic).publishBurst, briefly)),
 	}
 }
