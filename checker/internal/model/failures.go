@@ -21,7 +21,9 @@ func (k *track) possibleFailures(since int64) (failures []int64) {
 			failures = append(failures, at)
 		}
 		if (l.answer == nil || l.excuse != 0) && l.conn.ending.from <= ch.settledBy(l.endsBy) {
-			abandoned = append(abandoned, abandonment{l.conn.ending.from, l.timeout.from, at == never && l.at >= since && !l.hadCompany()})
+			// Only the consumer's node may know of a TOUCH, so the first timeout can apply again.
+			timeout := min(l.timeout.from, max(l.conn.ending.from, l.sent+l.conn.shortestTimeout(l.sent)))
+			abandoned = append(abandoned, abandonment{l.conn.ending.from, timeout, at == never && l.at >= since && !l.hadCompany()})
 		}
 	}
 	since = max(since, k.dueFrom(0), k.allSeenUntil())

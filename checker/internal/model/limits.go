@@ -161,7 +161,16 @@ func (c *storedCopy) mayBeStored(at int64) bool {
 	}
 	swept := t.disturbances.before(at, sweepWithin)
 	_, age := t.retention.bounds(swept, at, func(r queue.Retention) int64 { return orNever(r.MaxAge) })
-	return age == never || t.latest(c.visible.to, age) >= swept || t.levelAt(at).Most >= 4 && c.dueBy(age) >= swept || t.disturbances.touches(swept, at)
+	return age == never || t.latest(c.visible.to, age) >= swept || t.levelAt(at).Most >= 4 && c.dueBy(age+c.scanTime(at)) >= swept || t.disturbances.touches(swept, at)
+}
+
+// scanTime returns how much longer than one sweep a leader may take to find an old delayed message.
+// With a small budget, each sweep looks at only one of the partition's delayed messages.
+func (c *storedCopy) scanTime(at int64) int64 {
+	if c.delay() == 0 {
+		return 0
+	}
+	return second * int64(countIf(c.topic.delayed, func(o *storedCopy) bool { return o != c && o.mayShare(c) && o.stored.from <= at }))
 }
 
 // isTooOld reports whether the message had surely exceeded a limit on its age throughout an interval.

@@ -56,6 +56,7 @@ var cases = []struct {
 	{NeverSettled, "a message stays to the end", "!1000 pub 1; ?1000 pub 1 delay=60s" + end + "20010 peek t/c | listed message=1 pos=@1 state=deferred"},
 	{FinishedReturned, "only a recent FIN can be lost", "1000 pub 1; 1010 done 1 1; ?1100 crash 100; 3000 crash 100; 4000 done 1 1"},
 	{FinishedReturned, "a replay needs retention", "?" + retained + "1000 pub 1; 1010 done 1 1; 3000 seek t/c to=earliest; 3010 done 1 1 attempts=1"},
+	{FinishedReturned, "delayed messages are trimmed in turn", "2 level 4;" + limits + "max_age=1s keep_unfinished=1; 1000 pub 1 delay=100ms; 1110 done 1 1; ?1200 pub 2 delay=60s; 5300 seek t/c to=earliest; 5310 done 1 1 attempts=1"},
 	{Altered, "headers", "1000 pub 1 headers=a; !1010 done 1 1; ?1010 done 1 1 headers=a"},
 	{PassedOver, "a young message is skipped", "!1000 pub 1 own_ttl=5s; ?1000 pub 1 own_ttl=1ms; 1100 pub 2; 1110 done 1 2" + end},
 
@@ -70,6 +71,8 @@ var cases = []struct {
 	{RetriedTooOften, "a move does not wait for long", "100 delete-topic dead;" + dies + "!4000 peek t/c | listed message=1 pos=@1"},
 	{DeadTooSoon, "one failure of two", "!" + policy + "max_attempts=2; ?" + policy + "max_attempts=1;" + fails + "1200 log dead" + letter},
 	{Unaccounted, "a SUB may meet a deleted channel", away + "50 create-channel t/d; !1000 delete-channel t/c; ?2900 delete-channel t/c; 3000 sub 2 t/c; 3050 closed 2; 4000 pub 1; 4500 empty-channel t/d" + end},
+	{DeadTooSoon, "a TOUCH ends with its connection", policy + "max_attempts=1; 1000 pub 1; 1010 get 1 1; 1100 closed 1; 1500 sub 2 t/c; 1510 get 2 1; 2500 TOUCH 2 1; 2900 closed 2;" +
+		"!3100 log dead" + letter + " dead_reason=timeout; ?3600 log dead" + letter + " dead_reason=timeout"},
 	{WrongDeadLetter, "the reason", dies + "!3000 log dead" + letter + " dead_reason=timeout; ?3000 log dead" + letter},
 	{WrongRedrive, "a later death waits for the next redrive", policy + "max_attempts=1; 300 redrive t/c rate=9;" + fails + "?3000 redrive t/c rate=9; 3100 done 1 1 pos=@2"},
 	{WrongRedrive, "done means all", dies + "2000 log dead" + letter + "; 3000 redrive t/c rate=9; !4000 get-redrive t/c => done=1; 4500 cancel-redrive t/c" + end + "20010 log dead" + letter},
