@@ -197,7 +197,8 @@ func (k *waitCheck) sync() {
 		s := k.channelStats(waitTopic, waitChannel)
 		k.settle()
 		after, _ := k.progress()
-		return s != nil && s.InFlight <= held && before == after
+		later := k.channelStats(waitTopic, waitChannel) // a message may have become due, and be on its way
+		return s != nil && later != nil && max(s.InFlight, later.InFlight) <= held && before == after
 	})
 	if !synced {
 		k.violate(k.members[0].name, "messages stayed in flight for %d s after their consumer had finished or requeued them", epiloguePatience/second)
