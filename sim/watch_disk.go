@@ -240,6 +240,10 @@ func (b *broker) recordDurableState(now int64) {
 	if b.reportViolation(now, found) {
 		return
 	}
+	if b.core != nil && b.core.TakesPart() && image != nil && !image.TakesPart() && image.Quarantined() == "" {
+		b.reportViolation(now, &invariant.Breach{Name: invariant.Restart, Detail: "the broker has taken part in Raft, but its disk says that it has yet to be accepted"})
+		return
+	}
 	for group := range groupsOf(image) {
 		if b.reportViolation(now, w.Ended(b.number, group, viewOf(image, group))) {
 			return

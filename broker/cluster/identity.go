@@ -44,6 +44,10 @@ type Identity struct {
 	// is persisted because the peers that revealed the problem may exit. After a restart,
 	// this node must still not vote for a leader that lacks entries that this node lost.
 	Quarantine string
+
+	// accepted is set when the record with Born is written. Later records must not take that back
+	// while it is not durable yet.
+	accepted bool
 }
 
 // Acquaintance holds another node's instance number, the random ID of its data directory.
@@ -62,7 +66,7 @@ func (id *Identity) Record() journal.Record {
 	payload = binary.LittleEndian.AppendUint64(codec.AppendUint(payload, id.Node), id.Instance)
 	payload = binary.LittleEndian.AppendUint64(payload, id.Cluster)
 	born := uint64(0)
-	if id.Born {
+	if id.Born || id.accepted {
 		born = 1
 	}
 	payload = codec.AppendUint(codec.AppendUint(payload, born), uint64(len(id.Known)))
@@ -181,7 +185,7 @@ func (p *Peers) addVoucher(node uint64, fx *step.Effects) {
 	born := p.Identity
 	born.Born = true
 	if batch := p.writer.Batch; p.writer.PutUrgent(born.Record()) {
-		p.bootstrapBatch = batch
+		p.bootstrapBatch, p.Identity.accepted = batch, true
 	}
 }
 

@@ -104,7 +104,7 @@ func (p *Peers) Prepare(level state.Level, fx *step.Effects) bool {
 		return true
 	}
 	next := p.Identity
-	next.Level, next.Born = level, next.Born || p.bootstrapBatch != 0
+	next.Level = level
 	batch := p.writer.Batch
 	if !p.writer.PutUrgent(next.Record()) {
 		return false
