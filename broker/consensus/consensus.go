@@ -31,9 +31,12 @@ type Consensus struct {
 
 	ticker       step.Deadline
 	applyLater   step.Deadline // Set while a group's Raft output waits for the next step.
-	resumedAt    int64         // Monotonic time at which the node last resumed after a long pause. Messages received just after it may be stale.
-	awaitingFile []forward     // Forwarded proposals that wait for the next journal file, at most one per sender and group.
-	copies       []state.Copy  // Scratch buffer for decoding fetched messages.
+	sendLater    step.Deadline // Fires when the next postponed appends may be sent.
+	postponed    []raftSend
+	sentNow      int          // Bytes of Raft messages in this step.
+	resumedAt    int64        // Monotonic time at which the node last resumed after a long pause. Messages received just after it may be stale.
+	awaitingFile []forward    // Forwarded proposals that wait for the next journal file, at most one per sender and group.
+	copies       []state.Copy // Scratch buffer for decoding fetched messages.
 }
 
 // Above is the set of callbacks through which a Consensus notifies the layer above it.

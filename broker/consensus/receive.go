@@ -155,11 +155,15 @@ func (c *Consensus) sendRaft(s *Replica, m *pb.Message, fx *step.Effects) {
 	for _, e := range m.GetEntries() {
 		size += len(e.GetData()) + 32
 	}
-	if c.repeatsAppend(s, m, size) {
-		return
+	if x := (raftSend{s, m, size}); !c.repeatsAppend(s, m, size) && !c.postpone(x) {
+		c.encodeRaft(x, ns)
 	}
-	c.peers.Compose(m.GetTo(), cluster.Raft, size, func(dst []byte) []byte {
-		return replica.AppendMessage(codec.AppendInt(codec.AppendUint(dst, uint64(s.ID)), ns), m)
+}
+
+func (c *Consensus) encodeRaft(x raftSend, ns int64) {
+	c.sentNow += x.size
+	c.peers.Compose(x.message.GetTo(), cluster.Raft, x.size, func(dst []byte) []byte {
+		return replica.AppendMessage(codec.AppendInt(codec.AppendUint(dst, uint64(x.replica.ID)), ns), x.message)
 	})
 }
 

@@ -93,3 +93,23 @@ func TestAPauseIsNotBlamedOnTheDisk(t *testing.T) {
 		t.Error("a disk that still hangs a second later is not reported")
 	}
 }
+
+func TestCatchUpIsSpreadOverSteps(t *testing.T) {
+	c := newCluster(t, 3, step.Config{FileSize: 16 << 20, LogBytes: 16 << 20})
+	c.createChannel("t", "ch")
+	c.isolate(c.other(c.topicLeader()))
+	for range 20 {
+		c.store(c.topicLeader(), nil, strings.Repeat("m", 300<<10))
+	}
+	largest := 0
+	c.cut, c.carry = nil, func(_ uint64, told []step.Effect) []step.Effect {
+		for _, e := range told {
+			largest = max(largest, len(e.Data))
+		}
+		return told
+	}
+	if c.pass(second); largest > 2<<20 {
+		t.Errorf("one step sent a frame of %d bytes", largest)
+	}
+	c.same()
+}

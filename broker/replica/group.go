@@ -39,7 +39,7 @@ const (
 const (
 	maxMessage     = 1 << 20 // Maximum bytes of entries in one message to a follower, unless a single entry is larger.
 	maxInflight    = 64      // Maximum number of unacknowledged messages per follower.
-	maxUnanswered  = 4 << 20 // Maximum unacknowledged bytes per follower. The leader may encode this much at once, blocking all other work.
+	maxUnanswered  = 4 << 20 // Maximum unacknowledged bytes per follower.
 	maxUncommitted = 64 << 20
 )
 

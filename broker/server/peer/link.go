@@ -97,9 +97,11 @@ func (l *link) queue(frame []byte, others ...string) {
 		return
 	}
 	if need := len(l.out) + size; need > max(cap(l.out), keepOut) {
-		if large, ok := largeBuffers.Get().(*[]byte); ok && cap(*large) > cap(l.out) {
-			l.out = append((*large)[:0], l.out...)
+		large, ok := largeBuffers.Get().(*[]byte)
+		if !ok || cap(*large) < need { // append would grow in small steps, and copy the queue each time
+			large = new(make([]byte, 0, min(2*need, l.limits.queue)))
 		}
+		l.out = append((*large)[:0], l.out...)
 	}
 	l.out = appendFrame(l.out, frame)
 	l.frames++
