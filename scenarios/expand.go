@@ -20,6 +20,9 @@ import (
 // Expand fails if the faults do not fit into the chaos phase, or if the target cannot carry
 // out the plan (ErrUnsupported).
 func Expand(s Scenario, seed uint64) (Plan, error) {
+	if s.mix != nil {
+		return s.expandMix(seed)
+	}
 	s = s.withFallbacks()
 	s = s.withNodes(s.nodes[stream(seed, []string{"target"}, "nodes").Below(int64(len(s.nodes)))])
 	s = s.withSettings(func(setting string) int64 {

@@ -49,6 +49,9 @@ func TestEverySeedKeepsTheRules(t *testing.T) {
 	for _, file := range shipped(t) {
 		t.Run(file, func(t *testing.T) {
 			s := load(t, file)
+			if s.mix != nil {
+				return // its parts are built in too
+			}
 			s.unprivileged = false // without root, kills would replace the power losses that the file names
 			for seed := uint64(1); seed <= seeds; seed++ {
 				p := expand(t, s, seed)

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -167,6 +168,9 @@ func ParseWithSystem(file string, source []byte, settings []string, system *targ
 	}
 	if root.At("start") != nil && root.At("client") != nil {
 		return Scenario{}, fmt.Errorf("%s is a system file, not a scenario; test it with pestle systems check, or name it in a scenario's target.file", file)
+	}
+	if root.At(mixKey) != nil || slices.ContainsFunc(settings, func(s string) bool { return strings.HasPrefix(s, mixKey) && belongsToMix(s) }) {
+		return parseMix(root, settings)
 	}
 	// Apply the --set overrides of the target first, because the defaults depend on them.
 	// Apply the other overrides last, so that they can replace the defaults.

@@ -15,6 +15,9 @@ import (
 // or that some of its faults and features will not work as written. A warning may have
 // several lines.
 func (s Scenario) Notes() (notes []string) {
+	if s.mix != nil {
+		return s.mixNotes()
+	}
 	if s.isDefault("faults") {
 		notes = s.defaultFaultsNote()
 	} else {

@@ -14,6 +14,8 @@ type Plan struct {
 	Schema   int    `json:"schema"`   // Format version; always PlanSchema.
 	Scenario string `json:"scenario"` // name of the scenario
 	Seed     uint64 `json:"seed"`
+	// Part names the scenario that the seed drew from a mix. It is for display only.
+	Part string `json:"part,omitempty"`
 	// Features names the optional behaviours, such as batching, that the seed enabled. It
 	// is for display only: their settings are stored in the other fields.
 	Features []string `json:"features,omitempty"`

@@ -33,6 +33,8 @@ type Scenario struct {
 	avoidedGroups  []string   // The fault groups that the key avoid leaves out.
 	unprivileged   bool       // Whether the process that loaded the scenario is not root.
 
+	mix []mixPart // The parts of a mix, which has only the exported fields besides.
+
 	file form.Values // The file's values and their positions.
 }
 

@@ -54,6 +54,9 @@ func (p Plan) RunsIn(world string) error {
 // RunsIn returns an error, with the position in the file, if the given world cannot run
 // the scenario. It ignores the scenario's own key "worlds".
 func (s Scenario) RunsIn(world string) error {
+	if s.mix != nil {
+		return s.mixRunsIn(world)
+	}
 	if path, err := s.checkWorld(world); err != nil {
 		return s.contradiction(path, "is not supported: %v", err)
 	}

@@ -35,6 +35,7 @@ func (p *promises) addSkew(ns int64) {
 // witness observes one incarnation of a broker. It implements promise.Node.
 type witness struct {
 	*broker
+	observer  *promise.Observer
 	monoLead  int64 // the last reading of the broker's monotonic clock, minus the true time
 	nextAudit int64
 	breach    *invariant.Breach // first broken promise; reported when the step is over
@@ -44,9 +45,10 @@ type witness struct {
 func (b *broker) watchPromises(now int64) {
 	p := &b.world.promises
 	if p.tracker == nil {
-		p.tracker, p.witnesses = promise.New(), map[uint64]*witness{}
+		p.tracker, p.witnesses = promise.New(b.tuning.thresholds.MaxProducers), map[uint64]*witness{}
 	}
 	w := &witness{broker: b, monoLead: b.clock.Mono(now) - now}
+	w.observer = p.tracker.Watch(w, b.core.Shared)
 	w.readClocks(now)
 	p.addSkew(p.fastest - p.slowest) // only a restart makes a broker trust its wall clock
 	p.witnesses[b.number], b.core.Witness = w, w.observe
@@ -55,7 +57,7 @@ func (b *broker) watchPromises(now int64) {
 func (w *witness) observe(f step.Fact) {
 	if w.breach == nil {
 		w.readClocks(w.now())
-		w.breach = w.world.promises.tracker.Observe(w.now(), w, f)
+		w.breach = w.observer.Observe(w.now(), &f)
 	}
 }
 
@@ -93,7 +95,7 @@ func (b *broker) checkPromises(now int64) {
 	w.readClocks(now)
 	if w.breach == nil && now >= w.nextAudit && b.core.TakesPart() {
 		w.nextAudit = now + auditEvery
-		w.breach = b.world.promises.tracker.Audit(w, !slices.ContainsFunc(b.active, func(f faults.Fault) bool {
+		w.breach = w.observer.Audit(!slices.ContainsFunc(b.active, func(f faults.Fault) bool {
 			spec, _ := faults.Find(f.Kind)
 			return f.Target == b.name && spec.Class != faults.OfNetwork && spec.Class != faults.OfClock
 		}))

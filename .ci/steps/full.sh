@@ -35,15 +35,16 @@ step_race_ring0() {
 	PESTLE_TEST_FULL=1 go test -count 1 -vet off -race -run '^TestHashes$' ./sim
 }
 
-step campaigns 'simulated campaigns: 100 seeds of swarm, 60 of everything, 5 of each other scenario'
+step campaigns 'simulated campaigns: 200 seeds of hunt, 100 of swarm, 60 of everything, 5 of each other scenario'
 step_campaigns() {
 	local file name run_limit=2400
 	need_pestle
+	expect 0 "$pestle" campaign scenarios/hunt.yaml --seeds 200 --from "$PESTLE_CI_SEED" --out "$tmp/hunt"
 	expect 0 "$pestle" campaign scenarios/swarm.yaml --seeds 100 --from "$PESTLE_CI_SEED" --out "$tmp/swarm"
 	expect 0 "$pestle" campaign scenarios/everything.yaml --seeds 60 --from "$PESTLE_CI_SEED" --out "$tmp/everything"
 	for file in scenarios/*.yaml; do
 		name=$(basename "$file" .yaml)
-		case $name in first-light | swarm | everything | over-http | discovery | neighbours* | upgrade) continue ;; esac
+		case $name in first-light | hunt* | swarm | everything | over-http | discovery | neighbours* | upgrade) continue ;; esac
 		expect 0 "$pestle" campaign "$file" --world sim --seeds 5 --from "$PESTLE_CI_SEED" --out "$tmp/cluster-$name"
 	done
 }

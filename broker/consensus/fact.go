@@ -4,5 +4,14 @@ import "pestle/broker/step"
 
 // Fact returns a fact of the given kind with the replica's current position and clock.
 func (s *Replica) Fact(kind step.FactKind, now step.Time) step.Fact {
-	return step.Fact{Kind: kind, Group: s.ID, Index: s.Applied, Term: s.appliedTerm, Leads: s.Leads && s.Serving == s.appliedTerm, Clock: s.Clock.At(now)}
+	return step.Fact{Kind: kind, Group: s.ID, Index: s.Applied, Term: s.appliedTerm, Leads: s.Leads && s.Serving == s.appliedTerm, Clock: s.Clock.At(now), Mono: now.Mono}
+}
+
+// witness reports an entry of a data group to the node's witness, if there is one.
+func (c *Consensus) witness(kind step.FactKind, group uint32, entry uint8, payload []byte) {
+	if c.Witness != nil && group != 0 {
+		f := c.Replica(group).Fact(kind, c.Now)
+		f.Entry, f.Payload = entry, payload
+		c.Witness(f)
+	}
 }

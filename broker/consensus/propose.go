@@ -55,6 +55,9 @@ type stream struct{ node, incarnation uint64 }
 // Propose queues a proposal and returns the queued copy. HandInAll submits it to the
 // leader.
 func (c *Consensus) Propose(p proposal.Proposal) *proposal.Proposal {
+	if p.InTerm != 0 {
+		c.witness(step.FactProposed, p.Group, p.Kind, p.Payload)
+	}
 	p.Ticket = c.Token()
 	c.encode(&p)
 	o := &c.Replica(p.Group).Proposed

@@ -207,6 +207,7 @@ func (c *Consensus) applyEntry(now step.Time, s *Replica, raw *pb.Entry, fx *ste
 	}
 	switch e.Kind {
 	case replica.KindEmpty:
+		c.witness(step.FactApplied, s.ID, e.Kind, nil)
 	case replica.KindConf:
 		fx.Point(step.PointMembersChanged)
 		fx.Info("membership changed", step.Int("group", s.ID), step.IDs("voters", s.Log.Conf.Voters), step.IDs("learners", s.Log.Conf.Learners))

@@ -2,21 +2,17 @@ package core
 
 import (
 	"pestle/broker/consensus"
-	"pestle/broker/state"
 	"pestle/broker/step"
 )
 
 // witnessApplied reports an applied entry of a data group to the node's witness, if there
-// is one. A setting that pauses, resumes or empties is reported as the Control that it stands for.
+// is one.
 func (c *Core) witnessApplied(s *consensus.Replica, o *consensus.Outcome) {
 	if c.Witness == nil {
 		return
 	}
 	f := s.Fact(step.FactApplied, c.Now)
-	f.Entry, f.Payload = o.Kind, o.Payload
-	if o.Kind == state.KindSetting && o.Done.Control.Verb != 0 {
-		f.Entry, f.Payload = state.KindControl, o.Done.Control.Encode()
-	}
+	f.Entry, f.Payload, f.Result = o.Kind, o.Payload, new(o.Done)
 	if p := o.Done.Partition; p != nil {
 		f.Partition, f.Offset, f.Next = p.ID, o.Done.From, p.Next
 		if ch := o.Done.Opened; ch != nil {

@@ -101,6 +101,7 @@ func (c *Delivery) startDelivery(ch *Channel) {
 	ch.unparked = state.Span{Lo: ch.cursor, Hi: ch.part.End()}
 	c.unparked = append(c.unparked, ch)
 	c.startRedrive(ch)
+	c.witnessChannel(step.FactStarted, ch, nil)
 }
 
 // stopDelivery discards a channel's delivery state when this node loses leadership. The
@@ -124,6 +125,7 @@ func (c *Delivery) stopDelivery(ch *Channel, fx *step.Effects) {
 }
 
 func (c *Delivery) cancelDelivery(ch *Channel) {
+	c.witnessChannel(step.FactStopped, ch, nil)
 	c.forgetAbandoned(ch)
 	c.stopMoves(ch)
 	c.forgetOrder(ch)
@@ -425,6 +427,12 @@ func (ch *Channel) take(onlyAgain bool, fx *step.Effects) *item {
 		}
 		if ch.loadPageIfNeeded(top, fx) || ch.loadPageIfNeeded(m, fx) {
 			return nil
+		}
+		if it.eligible == undated {
+			ch.ready.Remove(it)
+			it.eligible = top.LogTime
+			ch.ready.Push(it)
+			continue
 		}
 		if !waits || it.eligible < m.LogTime || it.eligible == m.LogTime && it.offset < m.Offset {
 			ch.ready.Remove(it)

@@ -169,6 +169,7 @@ func (c *Delivery) Leave(cn *Consumer, fx *step.Effects) {
 	}
 	ch := cn.Channel
 	c.TakeBackUnsent(cn, 0)
+	c.witnessChannel(step.FactLeft, ch, cn)
 	if cn.InFlight == 1 && !cn.Shares {
 		cn.first.alone = true
 	}

@@ -39,6 +39,7 @@ func (c *Delivery) giveUp(ch *Channel, offset uint64, attempts uint16) bool {
 	}
 	it := &item{ch: ch, offset: offset, eligible: c.clock(ch).At(c.Now), Attempts: attempts, state: itemDying}
 	ch.Items[offset] = it
+	c.witness(step.FactDying, it, nil, 0)
 	if ch.mover == nil {
 		ch.mover = &mover{ch: ch}
 	}
@@ -218,6 +219,7 @@ func (x *move) Failed(why string, fx *step.Effects) {
 		}
 		c.Config.Guards.Add(guard.MoveRepeated)
 		it.moving = false
+		c.witness(step.FactDying, it, nil, 0)
 		x.mover.queue = append(x.mover.queue, it)
 		x.mover.holdUp(why, fx)
 	}
@@ -330,6 +332,7 @@ func (c *Delivery) countDeath(ch *Channel, fx *step.Effects) {
 		return
 	}
 	c.Config.Guards.Add(guard.TooManyDeaths)
+	c.witnessChannel(step.FactPausing, ch, nil)
 	fx.Warn("pausing a channel because too many of its messages became dead letters",
 		step.String("topic", t.Name), step.String("channel", ch.State.Name), step.Int("pause_after_dead", limit),
 		step.Advice("fix the consumers, then resume the channel with POST /channel/unpause and redrive the dead letters"))

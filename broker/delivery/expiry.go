@@ -112,6 +112,7 @@ func (c *Delivery) outlived(now step.Time, it *item, ttl int64) bool {
 
 // expire gives up an item that is neither in flight nor in the ready heap.
 func (c *Delivery) expire(now step.Time, it *item, cause tally.Cause) {
+	c.witnessExpiry(it, cause)
 	ch, l := it.ch, &it.ch.pending
 	delete(ch.Items, it.offset)
 	ch.done++

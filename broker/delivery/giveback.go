@@ -10,15 +10,16 @@ import (
 func (c *Delivery) GiveBack(now step.Time, cn *Consumer, id nsq.MessageID, a step.Answer) bool {
 	it := c.heldBy(cn, id)
 	if it == nil || it.state != itemInFlight {
+		c.witnessAnswer(step.FactRefused, cn, id, a)
 		return false
 	}
+	c.witnessAnswer(step.FactAnswered, cn, id, a)
 	cn.Answered(cn.Ready, now.Mono-it.started)
 	c.endFlight(it)
 	it.ch.requeues++
 	delete(it.ch.pending.suspects, it.offset)
 	cn.Requeued++
 	delay := c.noteAnswer(now, it, a)
-	c.witness(step.FactRequeued, it, cn, delay)
 	c.retryIn(now, it, delay)
 	return true
 }
@@ -60,6 +61,7 @@ func (ch *Channel) mustDie(x failure) bool {
 // revive returns a dying message to delivery after the policy has changed. Its rejection, if
 // any, becomes an ordinary failure.
 func (c *Delivery) revive(it *item) {
+	c.witness(step.FactRevived, it, nil, 0)
 	if x := it.ch.failureOf(it.offset); x.reason == failedRejected {
 		x.reason, x.text = failedRequeued, ""
 		it.ch.pending.failures.set(it.offset, x)

@@ -67,6 +67,10 @@ type item struct {
 	lease      step.Deadline
 }
 
+// undated is the value of item.eligible until the index page with the message's timestamp is read. It
+// brings the item to the front, where Channel.take reads the page.
+const undated = -1
+
 func (it *item) Before(o *item) bool {
 	return it.eligible < o.eligible || it.eligible == o.eligible && it.offset < o.offset
 }
@@ -249,6 +253,7 @@ func (c *Delivery) undeliver(it *item) {
 	if it.Attempts == 0 {
 		delete(it.ch.pending.due, it.offset)
 	}
+	c.witness(step.FactTakenBack, it, cn, 0)
 }
 
 // TakeBackUnsent requeues messages that were assigned to the consumer but not sent yet,
@@ -265,6 +270,7 @@ func (c *Delivery) TakeBackUnsent(cn *Consumer, allowed int64) {
 // requeueInPlace requeues an in-flight message whose consumer has disconnected. The message
 // keeps its eligibility time, so it precedes messages that became eligible later.
 func (c *Delivery) requeueInPlace(it *item) {
+	c.witness(step.FactReturned, it, it.holder, 0)
 	c.endFlight(it)
 	it.holder = nil
 	c.makeReady(it)
@@ -284,6 +290,7 @@ func (c *Delivery) makeReady(it *item) {
 // message until it is delivered again.
 func (it *item) Expire(now step.Time, fx *step.Effects) {
 	c := it.ch.core
+	c.witness(step.FactTimedOut, it, it.holder, 0)
 	fx.Point(step.PointLeaseExpired)
 	it.holder.TimedOut(it.holder.Ready)
 	c.endFlight(it)
@@ -323,6 +330,7 @@ func (c *Delivery) Finish(now step.Time, cn *Consumer, id nsq.MessageID) bool {
 		it = c.reclaim(cn, id)
 	}
 	if it == nil {
+		c.witnessAnswer(step.FactRefused, cn, id, step.Answer{Action: step.Finish})
 		return false
 	}
 	if it.state == itemInFlight {
@@ -349,6 +357,7 @@ func (c *Delivery) Requeue(now step.Time, cn *Consumer, id nsq.MessageID, delayM
 // retryIn schedules a message that has returned from its consumer for redelivery after a
 // delay, in ns.
 func (c *Delivery) retryIn(now step.Time, it *item, delay int64) {
+	c.witness(step.FactRequeued, it, it.holder, delay)
 	it.holder = nil
 	delete(it.ch.Items, it.offset)
 	at := c.clock(it.ch).At(now)
@@ -363,8 +372,10 @@ func (c *Delivery) retryIn(now step.Time, it *item, delay int64) {
 func (c *Delivery) Extend(now step.Time, cn *Consumer, id nsq.MessageID) bool {
 	it := c.heldBy(cn, id)
 	if it == nil || it.state != itemInFlight {
+		c.witnessAnswer(step.FactRefused, cn, id, step.Answer{Action: step.Extend})
 		return false
 	}
+	c.witnessAnswer(step.FactAnswered, cn, id, step.Answer{Action: step.Extend})
 	until := now.Mono + cn.Client.Timeout()
 	longest := it.started + step.Nanos(c.Config.Limits.MaxMsgTimeoutMS)
 	c.Deadlines.Set(&it.lease, min(until, longest), it)

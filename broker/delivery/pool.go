@@ -27,6 +27,7 @@ func (c *Delivery) TimeOutInBatch(now step.Time, cn *Consumer, id nsq.MessageID,
 		return
 	}
 	it, policy := c.heldBy(cn, id), cn.Channel.Policy
+	c.witness(step.FactBatchOverdue, it, cn, 0)
 	if earlier := it.ch.failureOf(it.offset).count; earlier > 0 || policy.Exhausted(earlier+2) {
 		it.suspect()
 		it.excused = policy.Exhausted(earlier + 1)

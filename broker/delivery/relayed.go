@@ -112,6 +112,9 @@ func (c *Delivery) Adopt(now step.Time, cn *Consumer, x Lease) bool {
 		return false
 	default:
 		it = &item{ch: ch, offset: x.Offset, eligible: m.LogTime}
+		if m.Unread != nil {
+			it.eligible = undated
+		}
 		ch.Items[x.Offset] = it
 		ahead = true
 	}
@@ -175,7 +178,6 @@ func (c *Delivery) TakeBack(cn *Consumer, id nsq.MessageID) {
 	if it := c.heldBy(cn, id); it != nil && it.state == itemInFlight {
 		it.framed, it.queued = false, 0
 		c.undeliver(it)
-		c.witness(step.FactTakenBack, it, cn, 0)
 		c.makeReady(it)
 	}
 }

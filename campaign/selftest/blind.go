@@ -57,6 +57,6 @@ func (b Blind) section(list []bugs.Bug) string {
 		}
 		fmt.Fprintf(&rows, "| `%s` | %s | %s | %s |\n", r.Bug, does, outcome, r.cpuTime())
 	}
-	return section("Planted blind", "A model that had read only the broker and its manual wrote these bugs, and they were frozen before any run. "+
-		"The scenarios `everything` and `swarm` searched for them once, in simulation, on "+b.Date+".\n\n| bug | effect | result | CPU time |\n|---|---|---|---|\n", rows.String())
+	return section("Planted blind", "A model that had read only the broker's source wrote these bugs, the first half in the delivery features, and they were frozen before any run. "+
+		"The scenario `hunt` searched for them once, on two busy cores, on "+b.Date+".\n\n| bug | effect | result | CPU time |\n|---|---|---|---|\n", rows.String())
 }

@@ -35,7 +35,7 @@ func (r Record) page(list []bugs.Bug) string {
 			harmful = append(harmful, measured{b, r.Results[i]})
 		}
 	}
-	return r.introduction(harmful) + classTable(harmful) + reproduceSection + r.Blind.section(list) + missedSection(harmful) +
+	return r.introduction(harmful) + classTable(harmful) + reproduceSection + r.Blind.section(list) + huntSection + missedSection(harmful) +
 		unrepeatableSection(unrepeatable) + harmlessSection(harmless) + ablationTable(r.Ablations) + r.exploredSection() + unmeasuredSection(unmeasured)
 }
 
@@ -55,16 +55,12 @@ To measure what the harness detects, `+"`pestle selftest`"+` plants one bug at a
 
 | bugs | found |
 |---|---|
-| Planted blind, throughout the broker of release 0.4.0 | **5 of 18 (28 %%) within 60 s of CPU time each**; 9 within 63 seeds, which took 194 s |
-| Planted blind, in the features of levels 2 and 3 | **8 of 15 (53 %%) within 60 s of CPU time each**; 11 within 50 seeds, which took up to 97 s |
-| Planted blind in an older build, and [kept in the repository](#planted-blind) | %s |
+| [Planted blind](#planted-blind) | **%s** |
 | Known while the checks were written | %d of %d (%.0f %%) |
 
-The first two rows are the best estimates, with 95 %% confidence intervals of 12 to 51 %% and 30 to 75 %%. A model wrote those bugs from the broker's code or manual alone, and they were frozen before any run. The scenario `+"`everything`"+` searched for each once, on two busy cores. They are not in the repository, so these two figures cannot be repeated. Detection is weakest in the delivery features, where the first row has 1 of 10. The four that 50 seeds missed in the second row concern the deduplication window, a topic that grew twice, failure counts after a failover, and the TTL of a dead letter.
+The first row is the estimate for new code, although so small a sample is uncertain by about 20 percentage points. The second overstates what campaigns find. Many of its results are from before the broker had feature level 2, and many of the patches have since been adapted to changed code.
 
-The last row overstates what campaigns find in new code. Most of its results are from before the broker had feature level 2, and many of the patches have since been adapted to changed code.
-
-These figures say little about other brokers. The property `+"`invariants`"+`, almost all of which exists only in the simulator, found %d of the bugs in the last row, %d in the third, 2 in the second and 4 in the first.
+These figures say little about other brokers. The property `+"`invariants`"+`, almost all of which exists only in the simulator, found %d of the bugs in the second row and %d in the first.
 
 `+"`pestle selftest --record`"+` generates this page from `+"[record.json](../../campaign/selftest/record.json)"+` and the descriptions in [campaign/selftest/bugs](../../campaign/selftest/bugs). The record has the seed, the violated property and the CPU time of each find. It was last updated on %s (%s) by `+"`%s`"+`. An update replaces only the results of the bugs that it searched for, so other results are older and may have had a smaller CPU budget.
 `, r.Blind.summary(), found, len(harmful), 100*float64(found)/float64(max(1, len(harmful))), byInvariants, blindByInvariants, r.Date, r.Machine, r.Command)
@@ -107,8 +103,23 @@ These commands need Pestle's source tree and Go.
 pestle selftest --quick                  # a sample of the bugs, in about three minutes
 pestle selftest --only ack-before-fsync  # one bug
 pestle selftest build ack-before-fsync   # build a binary that has the bug
-./pestle-ack-before-fsync campaign everything --seeds 100 --until-finding
+./pestle-ack-before-fsync campaign hunt --seeds 100 --until-finding
 ` + "```\n"
+
+const huntSection = `
+## The shares of hunt
+
+Each part searched for 65 of the known bugs, from seed 1 until a run ended after 3.5 s of CPU time. One binary held all these bugs behind a switch. Together the parts found 51. Every part found some that no other did, and the lean runs found most.
+
+| part | found | by no other part | CPU time of a seed | weight |
+|---|---|---|---|---|
+| hunt-lean | 38 | 8 | 0.4 s | 12 |
+| hunt-dense | 31 | 3 | 0.8 s | 3 |
+| swarm | 19 | 6 | 0.3 s | 4 |
+| everything | 31 | 3 | 3 s | 1 |
+
+The record's results for these 65 bugs come from the same binary, with 30 s of the whole mix for each.
+`
 
 func missedSection(harmful []measured) string {
 	var rows strings.Builder

@@ -1309,3 +1309,170 @@
   does: >-
     A batch above max_length gets the temporary error TOPIC_FULL, so its producer retries for
     ever. Release 0.3.0 had this defect.
+
+- name: expired-keys-stay
+  class: memory
+  does: >-
+    An idle topic keeps its idempotency keys after their window has ended. Release 0.4.0 had this
+    defect.
+
+- name: second-seek-loses-delayed
+  class: delivery
+  does: >-
+    A seek backwards during a replay discards replayed messages that are not due yet. Release 0.4.0
+    had this defect.
+
+- name: delayed-message-not-retained
+  class: delivery
+  does: >-
+    The retention of a delayed message counts from its publish, so it is gone too early for a
+    replay. Release 0.4.0 had this defect.
+
+- name: growth-forgets-keys
+  class: delivery
+  does: >-
+    When a topic grows, its old partitions forget idempotency keys within their window, and a retry
+    is stored twice. Release 0.4.0 had this defect.
+
+- name: batch-timeout-kills-healthy-messages
+  class: delivery
+  does: >-
+    The messages that an HTTP worker pulled together with one that crashes it become dead letters
+    too. Release 0.4.0 had this defect.
+
+- name: acceptance-overwritten
+  class: liveness
+  does: >-
+    A new node that meets a peer while the record of its acceptance is being synced overwrites that
+    record. After a restart it waits for the founding nodes, which may be gone. Release 0.4.0 had
+    this defect.
+
+- name: adopted-message-overtakes
+  class: delivery
+  does: >-
+    A message that a new leader adopts while its index page is on disk later overtakes older ones.
+    Release 0.4.0 had this defect.
+
+- name: failure-count-skips-replicated-record
+  class: delivery
+  does: >-
+    Once a message has a replicated failure count, later failures do not update it. After a failover
+    or restart, the message gets too many attempts and too short a backoff.
+
+- name: dead-letter-move-leaks-byte-budget
+  class: delivery
+  does: >-
+    A move that was charged an estimated size, because its index page was on disk, frees only the
+    cached size. After about eight such dead letters under one leader, the channel moves no more.
+
+- name: redrive-takes-sibling-channels-letters
+  class: delivery
+  does: >-
+    When two channels of a topic share a dead-letter topic, a redrive of one also takes the other's
+    dead letters. The other channel never gets them back.
+
+- name: order-switch-overlooks-waiting-retries
+  class: delivery
+  does: >-
+    When a leader starts to enforce order, it overlooks messages that already wait for a retry.
+    Later messages overtake them.
+
+- name: max-bytes-expires-kept-unfinished
+  class: delivery
+  does: >-
+    When a topic exceeds its size limit, unfinished messages expire although the topic is set to
+    keep them.
+
+- name: backward-seek-forgets-earlier-retries
+  class: delivery
+  does: >-
+    A seek backwards erases the attempts, due times and failures of the unfinished messages that it
+    keeps before its position. They come back early and with their counts reset.
+
+- name: own-ttl-runs-during-delay
+  class: delivery
+  does: >-
+    A delayed message's own time to live counts from its publish instead of its due time. It expires
+    undelivered if the delay is the longer of the two.
+
+- name: retry-checks-only-last-earlier-width
+  class: delivery
+  does: >-
+    A retried idempotent publish is looked up under only one of the topic's earlier partition
+    counts. After a topic has grown twice, the retry can be stored a second time.
+
+- name: extend-uses-default-lease
+  class: delivery
+  does: >-
+    Extending a message that was pulled over HTTP uses the default timeout instead of the pull's
+    lease. The message is redelivered while its worker still holds it, or much too late.
+
+- name: owed-answers-keep-only-latest
+  class: delivery
+  does: >-
+    While the relay has no session with a partition's leader, it keeps only a consumer's latest
+    requeue, postponement or rejection. The other messages are redelivered without their delay or
+    instead of becoming dead letters.
+
+- name: replay-ignores-vote-in-known-term
+  class: replication
+  does: >-
+    A restart forgets a vote that the node cast after it had already recorded the term. It can vote
+    again in that term, so two leaders can be elected.
+
+- name: resubmitted-forward-stays-accepted
+  class: liveness
+  does: >-
+    A proposal that an old leader accepted still counts as accepted when it is forwarded to the new
+    one. If that frame is lost, it is never resent, and the leader drops the follower's later
+    proposals.
+
+- name: removal-counts-leaving-voter
+  class: liveness
+  does: >-
+    The check before a voter's removal counts that voter among the active ones. Removing a live node
+    while another is down can leave the group without a majority.
+
+- name: snapshot-repeats-uncertain-setting
+  class: replication
+  does: >-
+    A follower that installs a snapshot keeps a forwarded setting that the snapshot may include.
+    After a leader change it is applied again and can overwrite a newer value.
+
+- name: scan-stops-at-damaged-batch-header
+  class: durability
+  does: >-
+    The search past an unreadable batch stops at the first invalid header. A damaged header in the
+    last journal file passes for a torn tail, and the acknowledged batches after it are silently
+    dropped.
+
+- name: compaction-record-mixes-partitions
+  class: durability
+  does: >-
+    Compaction writes the messages of several partitions of a group under the first one's ID. A
+    restart that depends on those records misses messages or takes another partition's bodies.
+
+- name: index-chunk-forgets-delayed-messages
+  class: clock
+  does: >-
+    An index chunk forgets that it has delayed messages when an undelayed one is stored in it.
+    Searches for delayed messages then miss them, so a seek can skip them and their delay may not be
+    honored.
+
+- name: checkpoint-omits-failures-only-channel
+  class: durability
+  does: >-
+    A checkpoint omits the failure counts of a channel whose epoch and totals are still zero. A node
+    that loads it differs from its peers and gives failed messages extra attempts.
+
+- name: message-overtakes-sub-ok
+  class: protocol
+  does: >-
+    When a client pipelines a publish, SUB and RDY, messages can arrive before the OK for the SUB,
+    which still waits for the publish's response.
+
+- name: recycle-syncs-before-header-write
+  class: durability
+  does: >-
+    A recycled journal file is synced before its new header is written. After a power loss it can
+    have the new name and the old header, and the node refuses to start.

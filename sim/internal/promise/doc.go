@@ -1,24 +1,19 @@
-// Package promise checks what a cluster has durably promised about its
-// messages. It lives outside the brokers, so it outlives failovers, restarts, snapshots and
-// compaction, and it shares none of their code for applying entries or writing checkpoints.
+// Package promise checks every change of a message's state, from the facts that the brokers report.
+// It knows the exact order and time of each change, so no fault excuses a wrong one.
 //
-// The tracker learns of publishes, pauses and emptied channels from committed entries. It
-// learns of deliveries, requeues and finishes from the leader at the moment they happen.
-// Those bind the leader at once, and all later leaders as soon as a progress entry that the
-// leader proposed afterwards is committed. The tracker never reads what that entry lists, so
-// it also notices what a leader leaves out. No fault excuses a broken promise:
+// The Tracker has a plain copy of the replicated state, with one record for each message. It applies
+// every committed entry by its own rules, and compares the result with the broker's state. It lives
+// outside the brokers, so it outlives restarts and snapshots. Its memory is bounded by the messages
+// and keys that are still stored.
 //
-//	due-time     a message is not delivered before it is due, nor long after
-//	attempts     the attempt count never goes back, and never exceeds the deliveries
-//	stays-done   a finished or discarded message is not delivered again
-//	stays-paused a paused channel or topic delivers nothing
-//	fair-share   no client or channel with credit starves while others are served
+// An Observer follows what one broker does as a leader. It verifies the reason for each delivery,
+// retry, death and expiry, and that the leader's next progress entry records the change. That entry
+// binds all later leaders, through the Tracker.
 //
-// The caller passes on the facts that the brokers report:
-//
-//	m := promise.New()
-//	breach := m.Observe(now, node, fact) // for every fact of every broker
-//	breach = m.Audit(node, diskWorks)     // several times a second for every broker
+//	tracker := promise.New(0)
+//	o := tracker.Watch(node, shared) // at every start of a broker
+//	breach := o.Observe(now, &fact)  // for each of its facts
+//	breach = o.Audit(diskWorks)      // at most four times a second
 //
 //det:ring0
 package promise

@@ -5,150 +5,57 @@ import (
 
 	"pestle/broker/state"
 	"pestle/broker/step"
-	"pestle/sim/internal/promise"
 	"pestle/sim/invariant"
 )
 
-const ms = step.Millisecond
-
-// cluster plays the leaders of one group with one partition and two channels.
-type cluster struct {
-	tracker     *promise.Tracker
-	now, skew   int64 // the group's clock is now+skew
-	index, term uint64
-	next        uint64
-	channel     uint32
-	ready       []string
-	broken      *invariant.Breach
+// story begins after message 0 was published and delivered once.
+type story struct {
+	name, want string
+	then       func(c *cluster)
 }
 
-func newCluster() *cluster {
-	c := &cluster{tracker: promise.New(), now: 1000 * ms, term: 1, channel: 1, ready: []string{"a"}}
-	c.apply(step.Fact{Entry: state.KindPartitionOpen})
-	c.apply(step.Fact{Entry: state.KindChannelOpen, Channel: 1, Name: "t/one"})
-	c.apply(step.Fact{Entry: state.KindChannelOpen, Channel: 2, Name: "t/two"})
-	return c
-}
-
-func (c *cluster) Position(uint32) step.Fact {
-	return step.Fact{Group: 1, Index: c.index, Term: c.term, Leads: true, Clock: c.now + c.skew}
-}
-
-func (c *cluster) ReadyClients(list []string, _, channel uint32, _ int) []string {
-	if channel != 1 {
-		return list
-	}
-	return append(list, c.ready...)
-}
-
-func (c *cluster) Intact() bool { return true }
-
-func (c *cluster) note(b *invariant.Breach) {
-	if c.broken == nil {
-		c.broken = b
+func check(t *testing.T, stories []story) {
+	t.Helper()
+	for _, s := range stories {
+		c := newCluster()
+		c.publish(0)
+		c.deliver(0, 1)
+		s.then(c)
+		if c.broken == nil && s.want != "" || c.broken != nil && c.broken.Name != s.want {
+			t.Errorf("%s: got the violation %v, want %q", s.name, c.broken, s.want)
+		}
 	}
 }
 
-func (c *cluster) report(f step.Fact) {
-	c.now += ms
-	f.Group, f.Index, f.Term, f.Leads, f.Clock, f.Partition = 1, c.index, c.term, true, c.now+c.skew, 1
-	c.note(c.tracker.Observe(c.now, c, f))
-}
-
-func (c *cluster) apply(f step.Fact) {
-	c.index++
-	f.Kind = step.FactApplied
-	c.report(f)
-}
-
-func (c *cluster) publish(delay int64) {
-	payload := state.AppendMessage(state.PublishHead(state.Level1, 1, delay), []byte("x"))
-	state.Stamp(state.KindPublish, payload, c.now+c.skew)
-	c.next++
-	c.apply(step.Fact{Entry: state.KindPublish, Payload: payload, Offset: c.next - 1, Next: c.next})
-}
-
-func (c *cluster) control(verb uint8, channel uint32) {
-	c.apply(step.Fact{Entry: state.KindControl, Payload: state.Control{Verb: verb, Partition: 1, Channel: channel}.Encode()})
-}
-
-// commit commits a progress entry that lists nothing.
-func (c *cluster) commit() {
-	c.apply(step.Fact{Entry: state.KindLedger, Payload: state.Ledger{Partition: 1, Channel: 1, AsOf: c.now + c.skew + 1}.Encode()})
-}
-
-func (c *cluster) deliver(offset uint64, attempts uint16) {
-	c.report(step.Fact{Kind: step.FactAssigned, Channel: c.channel, Offset: offset, Client: c.ready[0]})
-	c.report(step.Fact{Kind: step.FactSent, Channel: c.channel, Offset: offset, Attempts: attempts})
-}
-
-func (c *cluster) requeue(offset uint64, delay int64) {
-	c.report(step.Fact{Kind: step.FactRequeued, Channel: 1, Offset: offset, Delay: delay})
-}
-
-func (c *cluster) finish(offset uint64) {
-	c.report(step.Fact{Kind: step.FactFinished, Channel: 1, Offset: offset})
-}
-
-// wait lets time pass with regular audits.
-func (c *cluster) wait(d int64, diskWorks bool) {
-	for end := c.now + d; c.now < end; c.now += 100 * ms {
-		c.note(c.tracker.Audit(c, diskWorks))
-	}
-}
-
-func TestPromises(t *testing.T) {
-	// Every case begins after message 0 was published and delivered once.
-	for _, tc := range []struct {
-		name, want string
-		then       func(c *cluster)
-	}{
-		{"a committed requeue binds the next leader", invariant.DueTime, func(c *cluster) { c.requeue(0, 500*ms); c.commit(); c.term++; c.deliver(0, 2) }},
-		{"an uncommitted requeue binds its own leader", invariant.DueTime, func(c *cluster) { c.requeue(0, 500*ms); c.deliver(0, 2) }},
-		{"an uncommitted requeue may be forgotten", "", func(c *cluster) { c.requeue(0, 500*ms); c.term++; c.deliver(0, 1) }},
-		{"a deferral binds the next leader", invariant.DueTime, func(c *cluster) { c.publish(500 * ms); c.term++; c.deliver(1, 1) }},
-		{"a clock that jumps ahead", invariant.DueTime, func(c *cluster) { c.publish(500 * ms); c.term++; c.skew = 600 * ms; c.deliver(1, 1) }},
-		{"a clock that a fault moved ahead", "", func(c *cluster) {
-			c.publish(500 * ms)
-			c.term, c.skew, c.tracker.Skew = 2, 600*ms, 600*ms
-			c.deliver(1, 1)
-		}},
-		{"a clock that loses time", invariant.DueTime, func(c *cluster) { c.now += 5000 * ms; c.term++; c.skew = -3000 * ms; c.deliver(0, 1) }},
-		{"an overtaken requeue", invariant.DueTime, func(c *cluster) {
-			c.requeue(0, 100*ms)
-			c.now += 900 * ms
-			c.publish(0)
-			c.deliver(1, 1)
+func TestDueTimes(t *testing.T) {
+	check(t, []story{
+		{"a committed requeue binds the next leader", invariant.DueTime, func(c *cluster) {
+			c.requeue(500 * ms)
+			c.commit(state.Ledger{Due: []state.DueTime{{At: c.now + 500*ms}}})
+			c.failOver()
 			c.deliver(0, 2)
 		}},
-		{"a requeue that never comes due", invariant.DueTime, func(c *cluster) { c.requeue(0, 100*ms); c.wait(3000*ms, true) }},
-		{"a stuck disk excuses waiting", "", func(c *cluster) { c.requeue(0, 100*ms); c.wait(3000*ms, false) }},
-		{"a FIN that may have been committed", "", func(c *cluster) { c.finish(0); c.term++; c.wait(3000*ms, true) }},
-		{"attempts go back", invariant.Attempts, func(c *cluster) { c.deliver(0, 2); c.commit(); c.term++; c.deliver(0, 2) }},
-		{"a relay takes a delivery back", "", func(c *cluster) {
-			c.commit()
-			c.report(step.Fact{Kind: step.FactTakenBack, Channel: 1})
-			c.deliver(0, 1)
-		}},
-		{"a deposed leader's delivery is adopted", "", func(c *cluster) {
-			c.term++
-			c.report(step.Fact{Kind: step.FactAdopted, Channel: 1, Attempts: 2})
-			c.deliver(0, 3)
-		}},
-		{"attempts skip", invariant.Attempts, func(c *cluster) { c.term++; c.deliver(0, 3) }},
-		{"a committed FIN is forgotten", invariant.StaysDone, func(c *cluster) { c.finish(0); c.commit(); c.term++; c.deliver(0, 2) }},
-		{"a deposed leader delivers", "", func(c *cluster) { c.term++; c.finish(0); c.commit(); c.term--; c.deliver(0, 2) }},
-		{"an emptied channel delivers", invariant.StaysDone, func(c *cluster) { c.control(state.ControlEmpty, 1); c.term++; c.deliver(0, 2) }},
-		{"a paused channel delivers", invariant.StaysPaused, func(c *cluster) { c.control(state.ControlPause, 1); c.term++; c.deliver(0, 2) }},
-		{"a leader has yet to apply the pause", "", func(c *cluster) { c.control(state.ControlPause, 1); c.index--; c.deliver(0, 2) }},
+		{"an uncommitted requeue binds its own leader", invariant.DueTime, func(c *cluster) { c.requeue(500 * ms); c.deliver(0, 2) }},
+		{"an uncommitted requeue may be forgotten", "", func(c *cluster) { c.requeue(500 * ms); c.failOver(); c.deliver(0, 1) }},
+		{"a deferral binds the next leader", invariant.DueTime, func(c *cluster) { c.publish(500 * ms); c.failOver(); c.deliver(1, 1) }},
+		{"a clock that jumps ahead", invariant.DueTime, func(c *cluster) { c.publish(500 * ms); c.skew = 600 * ms; c.deliver(1, 1) }},
+		{"a clock that a fault moved ahead", "", func(c *cluster) { c.publish(500 * ms); c.skew, c.tracker.Skew = 600*ms, 600*ms; c.deliver(1, 1) }},
+		{"a clock that loses time", invariant.DueTime, func(c *cluster) { c.now += 5000 * ms; c.failOver(); c.skew = -3000 * ms; c.deliver(0, 1) }},
+		{"a requeue that never comes due", invariant.DueTime, func(c *cluster) { c.setPolicy(9, false); c.requeue(100 * ms); c.wait(3000*ms, true) }},
+		{"a stuck disk excuses waiting", "", func(c *cluster) { c.requeue(100 * ms); c.wait(3000*ms, false) }},
+	})
+}
+
+func TestTurns(t *testing.T) {
+	check(t, []story{
+		{"an overtaken requeue", invariant.InTurn, func(c *cluster) { c.requeue(100 * ms); c.now += 100 * ms; c.publish(0); c.deliver(1, 1) }},
+		{"a requeue that is not due yet is passed", "", func(c *cluster) { c.requeue(100 * ms); c.publish(0); c.deliver(1, 1) }},
+		{"but not on an ordered channel", invariant.InTurn, func(c *cluster) { c.setPolicy(9, true); c.requeue(100 * ms); c.publish(0); c.deliver(1, 1) }},
+		{"a paused channel delivers", invariant.StaysPaused, func(c *cluster) { c.control(state.ControlPause, 1); c.retry(0) }},
 		{"a paused topic delivers", invariant.StaysPaused, func(c *cluster) { c.control(state.ControlPause, 0); c.publish(0); c.deliver(1, 1) }},
 		{"a client starves", invariant.FairShare, func(c *cluster) { c.serveFirst("a", "b") }},
 		{"one client has two connections", "", func(c *cluster) { c.serveFirst("a", "a") }},
-		{"a message for another channel is not awaited", "", func(c *cluster) {
-			run := state.Run{Count: 1, Channel: 2}.Append(state.PublishHead(state.Level2, 1, 0))
-			c.apply(step.Fact{Entry: state.KindPublish, Payload: state.AppendMessage(run, []byte("x")), Offset: 1, Next: 2})
-			c.wait(3000*ms, true)
-		}},
+		{"a message for another channel is not awaited", "", func(c *cluster) { c.apply(state.KindPublish, publishOf(state.Run{Channel: 2})); c.wait(3000*ms, true) }},
 		{"a channel starves", invariant.FairShare, func(c *cluster) {
 			c.publish(0)
 			c.wait(1000*ms, true)
@@ -156,24 +63,114 @@ func TestPromises(t *testing.T) {
 			c.deliver(0, 1)
 			c.wait(2000*ms, true)
 		}},
-	} {
-		t.Run(tc.name, func(t *testing.T) {
-			c := newCluster()
-			c.publish(0)
-			c.deliver(0, 1)
-			tc.then(c)
-			if c.broken == nil && tc.want != "" || c.broken != nil && c.broken.Name != tc.want {
-				t.Errorf("got the violation %v, want %q", c.broken, tc.want)
-			}
-		})
-	}
+	})
 }
 
-// serveFirst gives many messages to the first of the ready connections.
-func (c *cluster) serveFirst(clients ...string) {
-	c.ready = clients
-	for range 20 {
-		c.publish(0)
-		c.deliver(c.next-1, 1)
-	}
+func TestLeases(t *testing.T) {
+	check(t, []story{
+		{"a timeout", "", func(c *cluster) { c.now += 10_000 * ms; c.do(step.FactTimedOut); c.do(step.FactFinished) }},
+		{"an early timeout", invariant.Leases, func(c *cluster) { c.now += 9999 * ms; c.do(step.FactTimedOut) }},
+		{"a touch is ignored", invariant.Leases, func(c *cluster) {
+			c.now += 10_000 * ms
+			c.report(step.Fact{Kind: step.FactAnswered, Answer: step.Answer{Action: step.Extend}})
+			c.do(step.FactTimedOut)
+		}},
+		{"no timeout", invariant.Leases, func(c *cluster) { c.wait(11_000*ms, true) }},
+		{"two holders", invariant.Leases, func(c *cluster) { c.deliver(0, 2) }},
+		{"a stranger finishes", invariant.Leases, func(c *cluster) { c.consumer++; c.do(step.FactFinished) }},
+		{"the holder is refused", invariant.Leases, func(c *cluster) { c.do(step.FactRefused) }},
+		{"a second disconnect returns the message at once", invariant.Leases, func(c *cluster) { c.do(step.FactLeft); c.deliver(0, 2); c.do(step.FactLeft); c.do(step.FactReturned) }},
+		{"a relay takes a delivery back", "", func(c *cluster) { c.commit(state.Ledger{}); c.do(step.FactTakenBack); c.deliver(0, 1) }},
+		{"a deposed leader's delivery is adopted", "", func(c *cluster) {
+			c.failOver()
+			c.report(step.Fact{Kind: step.FactAdopted, Attempts: 2})
+			c.requeue(0)
+			c.deliver(0, 3)
+		}},
+		{"attempts go back", invariant.Attempts, func(c *cluster) { c.commit(state.Ledger{}); c.failOver(); c.deliver(0, 1) }},
+		{"attempts skip", invariant.Attempts, func(c *cluster) { c.failOver(); c.deliver(0, 3) }},
+	})
+}
+
+func TestFailures(t *testing.T) {
+	check(t, []story{
+		{"backoff and death", "", func(c *cluster) { c.setPolicy(9, false); c.retry(100*ms, 200*ms); c.requeue(0); c.do(step.FactDying) }},
+		{"the backoff does not grow", invariant.DueTime, func(c *cluster) { c.setPolicy(9, false); c.retry(100*ms, 100*ms) }},
+		{"one attempt too many", invariant.Failures, func(c *cluster) { c.setPolicy(9, false); c.retry(100*ms, 200*ms, 0) }},
+		{"a pause without deaths", invariant.Failures, func(c *cluster) { c.do(step.FactPausing) }},
+		{"an early death", invariant.Failures, func(c *cluster) { c.setPolicy(9, false); c.requeue(100 * ms); c.do(step.FactDying) }},
+		{"a timeout without a backoff", invariant.Failures, func(c *cluster) {
+			c.setPolicy(9, false)
+			c.now += 10_000 * ms
+			c.do(step.FactTimedOut)
+			c.deliver(0, 2)
+		}},
+		{"beyond max_retrying", invariant.Failures, func(c *cluster) { c.setPolicy(1, false); c.requeue(100 * ms); c.publish(0); c.deliver(1, 1) }},
+	})
+}
+
+func TestRemovals(t *testing.T) {
+	check(t, []story{
+		{"a TTL ends", "", func(c *cluster) { c.limit(state.Retention{TTL: 100 * ms}); c.now += 100 * ms; c.expire("ttl", 0) }},
+		{"too early", invariant.RemovalReason, func(c *cluster) { c.limit(state.Retention{TTL: 100 * ms}); c.expire("ttl", 0) }},
+		{"for the wrong reason", invariant.RemovalReason, func(c *cluster) { c.limit(state.Retention{TTL: ms}); c.expire("max_age", 0) }},
+		{"too late", invariant.RemovalReason, func(c *cluster) { c.limit(state.Retention{TTL: ms}); c.wait(4000*ms, true) }},
+		{"an old message is delivered", invariant.RemovalReason, func(c *cluster) { c.limit(state.Retention{TTL: ms}); c.retry(0) }},
+		{"the oldest is dropped", "", func(c *cluster) {
+			c.limit(state.Retention{MaxLength: 1, DropOldest: true})
+			c.publish(0)
+			c.expire("max_length", 0)
+		}},
+		{"although a consumer wants it", invariant.RemovalReason, func(c *cluster) {
+			c.limit(state.Retention{MaxLength: 1, DropOldest: true})
+			c.publish(0)
+			c.expire("max_length", 1)
+		}},
+		{"young history is trimmed", invariant.RemovalReason, func(c *cluster) {
+			c.limit(state.Retention{MaxAge: 100 * ms})
+			c.report(step.Fact{Kind: step.FactProposed, Entry: state.KindTrim, Payload: state.Trim{Partition: 1, RetainFrom: 1}.Encode()})
+		}},
+		{"old history stays", invariant.RemovalReason, func(c *cluster) { c.limit(state.Retention{MaxAge: ms, KeepUnfinished: true}); c.wait(4000*ms, true) }},
+		{"an emptied channel delivers", invariant.StaysDone, func(c *cluster) { c.control(state.ControlEmpty, 1); c.failOver(); c.deliver(0, 2) }},
+	})
+}
+
+func TestReplication(t *testing.T) {
+	check(t, []story{
+		{"a committed FIN is forgotten", invariant.StaysDone, func(c *cluster) {
+			c.do(step.FactFinished)
+			c.commit(state.Ledger{Finished: []state.Span{{Hi: 1}}})
+			c.failOver()
+			c.deliver(0, 2)
+		}},
+		{"a FIN is left out", invariant.ProgressRecorded, func(c *cluster) { c.do(step.FactFinished); c.commit(state.Ledger{}) }},
+		{"a FIN is never replicated", invariant.ProgressRecorded, func(c *cluster) { c.do(step.FactFinished); c.wait(4000*ms, true) }},
+		{"a FIN is invented", invariant.ProgressRecorded, func(c *cluster) { c.commit(state.Ledger{Finished: []state.Span{{Hi: 1}}}) }},
+		{"a delay is left out", invariant.ProgressRecorded, func(c *cluster) { c.requeue(ms); c.commit(state.Ledger{}) }},
+		{"a failure is left out", invariant.ProgressRecorded, func(c *cluster) {
+			c.setPolicy(9, false)
+			c.requeue(100 * ms)
+			c.commit(state.Ledger{Due: []state.DueTime{{At: c.now + 100*ms}}})
+		}},
+		{"an attempt is left out", invariant.Attempts, func(c *cluster) { c.retry(0); c.commit(state.Ledger{}) }},
+		{"a restart loses a pause", invariant.EntryEffect, func(c *cluster) {
+			c.control(state.ControlPause, 1)
+			c.group.Partition(1).Channel(1).Paused = false
+			c.failOver()
+		}},
+		{"the wrong message is removed", invariant.EntryEffect, func(c *cluster) {
+			c.publish(0)
+			c.instead = state.Removal{Partition: 1}.Encode()
+			c.apply(state.KindRemoval, state.Removal{Partition: 1, Offset: 1}.Encode())
+		}},
+		{"a seek goes too far", invariant.EntryEffect, func(c *cluster) {
+			c.instead = state.Seek{Partition: 1, Channel: 1, Offset: 1}.Encode()
+			c.apply(state.KindSeek, state.Seek{Partition: 1, Channel: 1}.Encode())
+		}},
+		{"a duplicate is stored", invariant.EntryEffect, func(c *cluster) {
+			c.apply(state.KindPublish, publishOf(state.Run{Sequence: state.KeySequence("k")}))
+			c.instead = publishOf(state.Run{})
+			c.apply(state.KindPublish, publishOf(state.Run{Sequence: state.KeySequence("k")}))
+		}},
+	})
 }

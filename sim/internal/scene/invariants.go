@@ -73,7 +73,7 @@ func (n *node) checkStep(points []step.Point) {
 	}
 	if w.now >= n.auditedAt+auditEvery && c.TakesPart() {
 		n.auditedAt = w.now
-		w.report(w.promises.Audit(n, len(w.faults) == 0))
+		w.report(n.observer.Audit(len(w.faults) == 0))
 	}
 	for group := range uint32(c.GroupCount()) {
 		n.checkGroup(group, points)
@@ -132,7 +132,7 @@ func (n *node) checkMessages(group uint32) {
 	}
 }
 
-func (n *node) checkFact(f step.Fact) { n.world.report(n.world.promises.Observe(n.world.now, n, f)) }
+func (n *node) checkFact(f step.Fact) { n.world.report(n.observer.Observe(n.world.now, &f)) }
 
 // Position implements promise.Node, like the next two methods.
 func (n *node) Position(group uint32) step.Fact {

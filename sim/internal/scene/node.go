@@ -7,6 +7,7 @@ import (
 
 	"pestle/broker/core"
 	"pestle/broker/step"
+	"pestle/sim/internal/promise"
 	"pestle/sim/invariant"
 )
 
@@ -22,11 +23,12 @@ const (
 
 // node is one broker with its disk.
 type node struct {
-	world *World
-	id    int
-	name  string
-	core  *core.Core // nil while the node is down
-	disk  disk
+	world    *World
+	id       int
+	name     string
+	core     *core.Core // nil while the node is down
+	observer *promise.Observer
+	disk     disk
 
 	starts    int
 	leaving   bool  // the script removes the node from the cluster
@@ -106,7 +108,7 @@ func (n *node) start() {
 		w.fail(invariant.Restart, "%s refuses to start: %v", n.name, err)
 		return
 	}
-	n.core.Witness = n.checkFact
+	n.core.Witness, n.observer = n.checkFact, w.promises.Watch(n, n.core.Shared)
 	w.watch.Begin(uint64(n.id))
 	n.completeStep()
 }

@@ -115,7 +115,7 @@ type event struct {
 
 // New sets a scene up and starts its script. If trace is not nil, the steps are added to it.
 func New(s *Scene, shared *Shared, trace *Trace) (w *World) {
-	w = &World{scene: s, shared: shared, now: firstStart, watch: invariant.New(), promises: promise.New()}
+	w = &World{scene: s, shared: shared, now: firstStart, watch: invariant.New(), promises: promise.New(0)}
 	defer w.recoverPanic()
 	w.recordLevel()
 	for range initialNodes {

@@ -1,0 +1,35 @@
+# yaml-language-server: $schema=schema.json
+# A part of hunt. Nearly all CPU time goes to the drawn topics, and hardly any
+# fault widens the bounds by which they are judged.
+name: hunt-lean
+about: One broker with drawn topics, and at most a restart.
+worlds: [sim]
+target:
+  kind: pestle
+  knobs: {file_size: 32KiB..128KiB, cache: 1..64KiB}
+
+network: {latency: 0ms..1ms, spread: 100us..1ms}
+
+workload:
+  topic: orders
+  producers: {count: 1, rate: 1/s, pending: 8}
+  channels:
+    - {name: ordered, consumers: 1, in_flight: 1}
+  msg_timeout: 3s
+
+phases:
+  warm_up: {acks: 1, within: 15s}
+  chaos: 16s
+  drain: 25s
+
+features:
+  drawn-topics: 100%
+  tiny-thresholds: 60%
+  tiny-capacities: 50%
+  old-cluster: 30%
+  tenants: 15%
+
+faults:
+  - {kind: power-loss, target: broker, for: 1ms..100ms, chance: 30%}
+
+properties: [invariants]

@@ -1,0 +1,95 @@
+package promise
+
+import (
+	"slices"
+
+	"pestle/broker/step"
+	"pestle/sim/invariant"
+)
+
+// patience is the number of consecutive audits without a fault for which a leader may leave the same
+// work undone. That is over two of its sweeps.
+const patience = 10
+
+// debt is work that a leader has to do by itself.
+type debt struct {
+	offset uint64
+	audits int
+}
+
+// isOverdue records the message for which the work is owed now, or nil, and reports whether it has
+// been the same for too long.
+func (d *debt) isOverdue(m *message, calm bool) bool {
+	switch {
+	case m == nil || !calm:
+		*d = debt{}
+	case m.offset != d.offset:
+		*d = debt{offset: m.offset}
+	default:
+		d.audits++
+	}
+	return d.audits > patience
+}
+
+// Audit checks that the broker does not neglect the partitions that it leads. The argument says
+// whether its disk can be read at its usual speed; if not, it cannot be blamed for waiting.
+func (o *Observer) Audit(diskWorks bool) *invariant.Breach {
+	diskWorks = diskWorks && o.node.Intact()
+	calm := diskWorks && o.delay == o.tracker.Delay
+	o.delay = o.tracker.Delay
+	for number, g := range o.tracker.groups {
+		if len(g.partitions) == 0 {
+			continue
+		}
+		at := o.node.Position(uint32(number))
+		if !at.Leads || at.Term < g.term {
+			continue
+		}
+		for _, p := range g.partitions {
+			if at.Index == g.index {
+				o.auditPartition(p, &at, calm)
+			}
+			for _, l := range o.leaders.between(leaderKey(p.id, 0), leaderKey(p.id+1, 0)) {
+				l.catchUp(&at)
+				l.auditDelivery(&at, diskWorks)
+				l.audit(&at, calm)
+			}
+		}
+	}
+	return o.breach
+}
+
+func (o *Observer) auditPartition(p *partition, at *step.Fact, calm bool) {
+	if m := p.overdueTrim(o.actual.Group(at.Group).Partition(p.id), at.Clock); p.owedTrim.isOverdue(m, calm) {
+		o.fail(invariant.RemovalReason, "message %d of %s is still kept at the age of %s, although the limits are %+v", m.offset, p.topic, span(at.Clock-m.born()), p.limits)
+	}
+	var keyed *message
+	if p.keys.isOverdue(at.Clock - max(1000*step.Millisecond, p.keys.rules.Window/8)) {
+		keyed = &message{offset: p.keys.list[0].offset}
+	}
+	if p.keys.owedExpiry.isOverdue(keyed, calm) {
+		o.fail(invariant.RemovalReason, "%s keeps idempotency keys long after their window of %s", p.topic, span(p.keys.rules.Window))
+	}
+}
+
+func (l *leader) audit(at *step.Fact, calm bool) {
+	find := func(matches func(*record) bool) *message {
+		if i := slices.IndexFunc(l.records, matches); i >= 0 {
+			return l.records[i].message
+		}
+		return nil
+	}
+	if m := l.overdueExpiry(at.Clock); l.owedExpiry.isOverdue(m, calm) {
+		l.blame(invariant.RemovalReason, m.offset, "does not expire at the age of %s, although the limits are %+v", span(at.Clock-m.born()), l.partition.Retention)
+	}
+	if m := find(func(x *record) bool { return x.phase >= returning }); l.owedExit.isOverdue(m, calm) {
+		l.blame(invariant.ProgressRecorded, m.offset, "has been %s for seconds, but no entry removes it", l.records.get(m.offset).phase)
+	}
+	// A step that has too many timers leaves some to the next, so a lease must be over at two audits.
+	if m := find(func(x *record) bool {
+		return (x.phase == sent || x.phase == abandoned) && !x.holder.Relayed && !x.adopted && x.until < l.auditedAt
+	}); m != nil && calm {
+		l.blame(invariant.Leases, m.offset, "does not time out")
+	}
+	l.auditedAt = at.Mono
+}
