@@ -56,17 +56,18 @@ func (c *Clients) Requested(now step.Time, r *step.Request, fx *step.Effects) {
 }
 
 // needsCurrentMetadata reports whether this node must catch up before it handles a request. Another
-// node may have added partitions, or created a name that the request would be refused without.
+// node may have added partitions, created a name that the request would be refused without, or
+// deleted a name and created it again with a new ID.
 func (c *node) needsCurrentMetadata(r *step.Request) bool {
-	if r.Kind < step.ReqDelete && (r.Kind != step.ReqPublish || r.Channel == "") {
-		return false
+	if r.Kind != step.ReqPublish || r.Channel == "" {
+		return r.Kind >= step.ReqDelete
 	}
 	t := c.Meta.ByName[r.Topic]
-	if t == nil || r.Kind == step.ReqEmpty && c.Meta.Level >= state.Level3 {
+	if t == nil {
 		return true
 	}
 	_, exists := t.Channel(r.Channel)
-	return r.Channel != "" && !exists
+	return !exists
 }
 
 // topicRequest handles a valid request to publish, or to manage a topic or channel.

@@ -113,8 +113,8 @@ func TestRequestReachesAllPartitionsAfterACrash(t *testing.T) {
 				}
 				r := c.nodes[at]
 				before := r.core.View(0).Applied
-				if x.request.Kind == step.ReqEmpty {
-					before++ // a barrier comes first, since the topic may have grown
+				if x.request.Kind != step.ReqCreateChannel {
+					before++ // a barrier comes first, since the node's metadata may be stale
 				}
 				c.cut = func(from, _ uint64) bool { return from == at && r.core.View(0).Applied > before }
 				r.request(x.request)

@@ -50,6 +50,37 @@ func TestStaleLeaderClosesNoNewChannel(t *testing.T) {
 	wantBodies(t, c.finishAll(c.consumer(c.leader(1), 10)), "a")
 }
 
+// A node that has missed the deletion and re-creation of a name must not act on the old ID.
+func TestStaleNodeManagesTheRecreatedName(t *testing.T) {
+	for _, tc := range []struct {
+		name    string
+		request step.Request
+		want    string
+	}{
+		{"delete the channel", step.Request{Kind: step.ReqDelete, Topic: "t", Channel: "ch"}, "topic 1"},
+		{"delete the topic", step.Request{Kind: step.ReqDelete, Topic: "t"}, "topic 1"},
+		{"pause the topic", step.Request{Kind: step.ReqPause, Topic: "t"}, "topic 1, ch 0"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := newCluster(t, 3, step.Config{})
+			create := func() {
+				c.manage(1, step.Request{Kind: step.ReqCreateTopic, Topic: "t"})
+				c.manage(1, step.Request{Kind: step.ReqCreateChannel, Topic: "t", Channel: "ch"})
+			}
+			create()
+			c.cut = func(_, to uint64) bool { return to == 3 }
+			c.manage(1, step.Request{Kind: step.ReqDelete, Topic: "t", Channel: tc.request.Channel})
+			create()
+			c.cut = nil
+			c.manage(3, tc.request)
+			c.publish(1, "OK", "a")
+			if got := c.backlog(1); got != tc.want {
+				t.Errorf("the cluster holds %q, want %q", got, tc.want)
+			}
+		})
+	}
+}
+
 // replaceLeader elects a new leader of the metadata group. The old leader gets no frames
 // from the new one, and so still believes that it leads.
 func (c *rigs) replaceLeader(old, by uint64) {
