@@ -79,7 +79,7 @@ func (ch *channel) checkCounters(r *request, from int64, c *queue.Counters) {
 	ch.checkCount(r, "discarded messages", max(0, c.Discarded-1), 0, may(func(s *stay) int64 { return s.mayBeDiscarded }))
 	mostDead, mostReturned := may(func(s *stay) int64 { return s.mayDie }), 0
 	if ch.unseenFrom() <= r.to { // a copy may die and return any number of times unseen
-		if mostDead, mostReturned = mostDead+c.Redriven, c.Dead; len(ch.deletions) > 0 {
+		if mostDead, mostReturned = mostDead+c.Redriven, c.Dead; len(ch.deletions) > 0 || c.Dead > 0 && ch.mayHaveCopiedLetters(r.to) {
 			mostReturned = c.Redriven
 		}
 	}

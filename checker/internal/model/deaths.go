@@ -99,6 +99,15 @@ func (ch *channel) mayLoseLetters(t int64) bool {
 	})
 }
 
+// mayHaveCopiedLetters reports whether a dead letter of the channel may have been stored again by a
+// time: it has died on a channel of its own topic and was redriven there, while the topic kept the first copy.
+func (ch *channel) mayHaveCopiedLetters(by int64) bool {
+	return ch.policy.may(-never, by, func(p queue.Policy) bool {
+		dead := ch.topics.byKey[p.DeadLetterTopic]
+		return dead != nil && dead.redrivenFrom <= by
+	})
+}
+
 // mayDiscard reports whether a new copy may leave the channel unseen from t on. The message is nil
 // if its own time to live does not apply.
 func (ch *channel) mayDiscard(t int64, m *message) bool {

@@ -127,6 +127,8 @@ var cases = []struct {
 	{WrongDuplicate, "another key", "1000 pub 1 idempotency_key==a; !1100 pub 2 idempotency_key==b => duplicate=1; ?1100 pub 2 idempotency_key==a => duplicate=1 pos=@1"},
 	{WrongSetting, "a policy is forgotten", ordered + "?300 get-policy t/c; !2000 get-policy t/c"},
 	{WrongListing, "a message is missing", away + "1000 pub 1; !3000 peek t/c => done=1; ?3000 peek t/c"},
+	{WrongCount, "only a copied dead letter returns twice", "50 create-channel dead/e; 60 sub 2 dead/d; 100 set-policy dead/d policy=1 retries=1 max_attempts=1 dead_letter_topic=deader;" + dies +
+		"1100 get 2 1 pos=@@1" + death + "; 1110 REQ 2 1 pos=@@1; 1200 closed 2; 2000 closed 1; ?3000 redrive dead/d rate=9; 4000 redrive t/c rate=9; 5000" + stats + "dead=1 redriven=2"},
 	{WrongCount, "nothing can have expired", away + "?" + limits + "ttl=1s; 1000 pub 1; 3000" + stats + "expired=1"},
 	{WrongCount, "a message must have expired", away + limits + "ttl=1s; 1000 pub 1; !9000" + stats + "unfinished=1; ?9000" + stats + "expired=1"},
 }
