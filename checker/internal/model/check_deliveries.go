@@ -109,7 +109,9 @@ func (l *lease) returnsFrom() int64 {
 func (l *lease) checkAttempts() {
 	k, ch := l.track, l.track.channel
 	from := k.restartedBefore(l.decided)
-	least, most := int64(1), int64(0)
+	// A seek that keeps the message may count a delivery that never reached its consumer.
+	keeps := func(s *request) bool { return s.overlaps(span{from, l.at}) && k.placeIn(s).before }
+	least, most := int64(1), int64(countIf(ch.seeks, keeps))
 	for _, o := range k.leases {
 		if o.at >= from && !o.follows(l) {
 			most++

@@ -113,6 +113,8 @@ var cases = []struct {
 	{OverLimit, "RDY", "100 ready 1 count=1; 1000 pub 1; 1010 get 1 1; ?1020 FIN 1 1; 1100 pub 2; 1110 get 1 2"},
 	{OverLimit, "max_retrying", "!" + policy + "backoff=4s max_retrying=1; ?" + policy + "backoff=4s max_retrying=2;" + fails + "3000 pub 2; 3010 done 1 2; 5100 done 1 1"},
 	{WrongAttempts, "max_reported_attempts", "?" + policy + "max_reported_attempts=1;" + fails + "1600 done 1 1 attempts=1"},
+	{WrongAttempts, "a seek that keeps a replayed message adds at most one", retained + "1000 pub 1; 1010 done 1 1; 1100 pub 2; 1110 done 1 2; 3000 seek t/c to=earliest;" +
+		"3200 seek t/c to=message value=@2; !3210 done 1 1 attempts=3; ?3210 done 1 1 attempts=2; 3220 done 1 2 attempts=1" + end},
 	{Stalled, "an early expiry", "!" + limits + "ttl=5s; ?" + limits + "ttl=5ms; 1000 pub 1" + end},
 	{Stalled, "a policy ignores the delay of a REQ", "!" + policy + "; ?" + policy + "honor_requeue_delay=1; 1000 pub 1; 1010 get 1 1; 1020 REQ 1 1 delay=5s; 6030 done 1 1"},
 	{Stalled, "a consumer that does not read", "?900 reading 1 stopped=1; 1000 pub 1; ?5000 reading 1; 5000 done 1 1"},
