@@ -51,7 +51,7 @@ var Pestle = Rings{
 	{Path: "pestle/internal/worlds"},
 	{Path: "pestle/run"},
 	{Path: "pestle/run/internal/trials"},
-	{Path: "pestle/scenarios", Drivers: []string{"load.go"}},
+	{Path: "pestle/scenarios", Drivers: []string{"load.go", "load_mix.go"}},
 	{Path: "pestle/internal/form", Drivers: []string{"expand.go", "repair.go", "source.go", "yaml.go"}},
 	{Path: "pestle/sim", Drivers: []string{"run.go"}}, // run.go replaces crypto/rand.Reader during a run; see pestle/sim/chance
 	{Path: "pestle/faults/clock/skew"},
