@@ -9,8 +9,8 @@ import (
 )
 
 // These fields are not totals. Times: Consensus.resumedAt, Replica.appendArrivedAt,
-// Replica.settled. A budget for each step: Replica.appliedNow. A reused buffer: Consensus.copies.
-// Pruned on every tick: Replica.contacts.
+// Replica.settled. Budgets for each step: Replica.appliedNow, Consensus.sentNow. A reused buffer:
+// Consensus.copies. Pruned on every tick: Replica.contacts. Drained by every step: Consensus.postponed.
 
 // Miscounted checks the running totals of all groups against a recount. It describes the
 // first mismatch, or returns "" if there is none. Call it between steps.
