@@ -3,6 +3,8 @@ package compat
 // exceptions lists the accepted incompatibilities with earlier releases. docs/upgrading.md
 // or CHANGELOG.md explains each to users.
 var exceptions = []exception{
+	{"0.4.0", []string{"go broker/step.PointCount"}, "It is the number of points, which keep their values."},
+	{"0.3.0", []string{"go broker/step.PointCount"}, "It is the number of points, which keep their values."},
 	{"0.4.0", []string{
 		"go broker/state.MaxLevel",
 		"go systems/target.MaxLevel",
