@@ -2,7 +2,7 @@
 # The search for bugs in Pestle's broker. The weights count seeds, not CPU time;
 # docs/results/detection.md has the measurements from which they were chosen.
 name: hunt
-about: The mix of runs that finds the most bugs of Pestle's broker for its CPU time.
+about: A mix of lean, dense and general runs that searches for bugs in Pestle's broker.
 mix:
   - {scenario: hunt-lean, weight: 12}
   - {scenario: hunt-dense, weight: 3}

@@ -25,7 +25,7 @@ type profile struct {
 	operations []operation // what the operators do
 	operators  int
 	pause      int64  // longest time between two operations of an operator
-	opening    action // what an operator does first; may be nil
+	opening    action // an operator's first action; may be nil
 	reactions  int64  // share of the rare points at which an operator acts at once, in permille
 	abandons   int64  // share of the operators' requests that they abandon, in permille; other clients abandon fewer
 }

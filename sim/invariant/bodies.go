@@ -4,7 +4,7 @@ package invariant
 type bodies struct {
 	sent   map[string]uint32 // checksum of each published message, by message id
 	stored map[uint32]bool
-	older  map[uint32]bool // what was in stored when sent was last emptied
+	older  map[uint32]bool // the checksums in stored at the time when sent was last emptied
 }
 
 // remembered bounds the memory of a long run: the messages, and the log indexes of a group, beyond

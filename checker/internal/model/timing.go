@@ -28,7 +28,7 @@ type Period struct {
 type Environment struct {
 	Exact     bool // time is simulated
 	Incidents []Incident
-	Elected   Excuse // what a change of leader gives
+	Elected   Excuse // the excuse for a change of leader
 	// WrongClock returns the faults that may have shortened a wait by the given amount.
 	WrongClock func(from, to, amount int64) Excuse
 	// Restarted returns why a broker may have started from an older state of any age between two

@@ -22,7 +22,7 @@ type cluster struct {
 	channel     uint32
 	consumer    uint64
 	ready       []string
-	instead     []byte // what the broker applies in place of the next entry
+	instead     []byte // the payload that the broker applies in place of the next entry
 	broken      *invariant.Breach
 }
 

@@ -26,7 +26,7 @@ type leader struct {
 	limitedAt   int64 // see wasLimited
 
 	inherited uint64         // the channel's watermark when delivery started
-	watermark uint64         // what the next progress entry must have
+	watermark uint64         // the watermark that the next progress entry must have
 	records   table[*record] // the unfinished messages that have more than their initial state
 
 	turns                []turn
