@@ -40,8 +40,7 @@ func (w *world) addSideClients() {
 		config := generator.ConfigOf(w.plan, kinds)
 		config.Process, config.FewKeys = queue.Clients, w.plan.Simulation.Thresholds["max_producers"] > 0
 		config.SharedKeys = w.tuning.thresholds.MaxProducers
-		// A deletion times out if its group forgets it before the other groups have applied it.
-		config.Faultless = len(w.plan.Faults) == 0 && w.plan.Simulation.Thresholds["max_ended"] == 0
+		config.Faultless = len(w.plan.Faults) == 0
 		w.side = w.addGenerator(queue.Clients, config)
 		w.net.Timed = w.side.measurePacket
 	}

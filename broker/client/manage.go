@@ -27,9 +27,9 @@ func (c *admin) manage(now step.Time, r *step.Request, fx *step.Effects) {
 		return
 	}
 	if r.Kind == step.ReqDelete {
-		op := &operation{kind: opDelete, http: true, request: r.ID, end: state.Deletion{Partition: t.Partition, Channel: info.ID}}
+		op := &operation{kind: opDelete, http: true, request: r.ID, end: state.Deletion{Partition: t.Partition, Channel: info.ID}, rest: map[uint32]uint32{}}
 		for _, x := range t.Placements {
-			op.rest = append(op.rest, x)
+			op.rest[x.Partition] = x.Group
 		}
 		c.ops.startWithProposal(now, op, proposal.Proposal{Kind: state.KindDelete, Payload: op.end.Encode(), Essential: true}, fx)
 		return

@@ -37,7 +37,7 @@ type operation struct {
 	deferMS int64 // delivery delay of a deferred publish, in ms
 	size    int64 // approximate memory of a publish, counted in Unanswered until the response
 	end     state.Deletion
-	rest    []state.Placement // for a deletion, the partitions that may not have applied it yet
+	rest    map[uint32]uint32 // for a deletion, the group of each partition that may not have applied it yet
 	timer   step.Deadline
 	arrival uint64 // sequence number that orders the operations that wait for a topic
 	proposal.Share
@@ -171,7 +171,7 @@ func (op *operation) Committed(fx *step.Effects) {
 	case opDelete:
 		if t := c.Meta.Changed.Topic; t != nil && t.Partition == op.end.Partition {
 			for n := len(op.rest); n < t.Width(); n++ { // the topic has grown since the request began
-				op.rest = append(op.rest, t.At(n))
+				op.rest[t.At(n).Partition] = t.At(n).Group
 			}
 		}
 		c.awaitEnd(op, fx)

@@ -94,16 +94,17 @@ func (c *operations) wait(op *operation) {
 	w.waiting[op.channel] = append(w.waiting[op.channel], op)
 }
 
-// stopWaiting removes an operation that has timed out from the list in which it waits, if any.
+// stopWaiting removes an operation that has timed out from the lists in which it waits.
 func (c *operations) stopWaiting(op *operation) {
 	if w := c.Works[op.topic]; w != nil {
 		if removeOperation(w.waiting, op.channel, op, &c.Work); w.idle() {
 			delete(c.Works, op.topic)
 		}
 	}
-	if byChannel := c.ending[op.end.Partition]; byChannel != nil {
-		if removeOperation(byChannel, op.end.Channel, op, &c.Work); len(byChannel) == 0 {
-			delete(c.ending, op.end.Partition)
+	//det:orderfree each partition has its own lists
+	for partition := range op.rest {
+		if removeOperation(c.ending[partition], op.end.Channel, op, &c.Work); len(c.ending[partition]) == 0 {
+			delete(c.ending, partition)
 		}
 	}
 }
@@ -264,18 +265,23 @@ func (c *operations) noteOpened(w *topicWork, partition, channel uint32) {
 // awaitEnd responds to a delete request once the deletion has been applied to all
 // partitions too. Waiting for that ensures that the deletion cannot discard messages
 // published after the response.
+//
+// It watches all partitions at once. A group remembers only its latest deletions, and could forget this
+// one while the request waits for another group.
 func (c *operations) awaitEnd(op *operation, fx *step.Effects) {
-	for ; len(op.rest) > 0; op.rest = op.rest[1:] {
-		op.end.Partition = op.rest[0].Partition
-		if c.Work++; !c.Group(op.rest[0].Group).Ended(op.end) {
-			break
-		}
+	for _, partition := range slices.Sorted(maps.Keys(op.rest)) {
+		c.awaitEndOn(partition, op, fx)
 	}
-	if len(op.rest) == 0 {
-		c.succeed(op, fx)
+}
+
+func (c *operations) awaitEndOn(partition uint32, op *operation, fx *step.Effects) {
+	e := state.Deletion{Partition: partition, Channel: op.end.Channel}
+	if c.Work++; c.Group(op.rest[partition]).Ended(e) {
+		if delete(op.rest, partition); len(op.rest) == 0 {
+			c.succeed(op, fx)
+		}
 		return
 	}
-	e := op.end
 	if c.ending[e.Partition] == nil {
 		c.ending[e.Partition] = map[uint32][]*operation{}
 	}
@@ -296,7 +302,7 @@ func (c *operations) Ended(e state.Deletion, fx *step.Effects) {
 			delete(c.ending, e.Partition)
 		}
 		for _, op := range list {
-			c.awaitEnd(op, fx)
+			c.awaitEndOn(e.Partition, op, fx)
 		}
 	}
 }

@@ -204,3 +204,25 @@ func TestTopicIsNotMadeAgainForNobody(t *testing.T) {
 		t.Error("a topic that was deleted is there again")
 	}
 }
+
+// One group applies a deletion and forgets it while the request waits for another group.
+func TestDeleteOutlastsAGroupsMemory(t *testing.T) {
+	c := newRelayRigs(t, step.Config{Thresholds: step.Thresholds{MaxEnded: 1}}, 2)
+	c.do(1, step.Request{Kind: step.ReqCreateChannel, Topic: "t", Channel: "other"})
+	at := c.leader(0)
+	if at == c.lead || c.leader(1) == c.leader(2) {
+		t.Fatal("the groups need different leaders")
+	}
+	c.cut = func(from, to uint64) bool { return from == at && to == c.lead }
+	r := c.nodes[at]
+	r.request(step.Request{Kind: step.ReqDelete, Topic: "t", Channel: "ch"})
+	first := r.lastReq
+	r.request(step.Request{Kind: step.ReqDelete, Topic: "t", Channel: "other"})
+	if c.pass(200 * step.Millisecond); r.replies[first] != nil {
+		t.Fatalf("the first partition still has the channel, and the answer is %+v", r.replies[first])
+	}
+	c.cut = nil
+	if c.pass(2 * second); r.replies[first] == nil || r.replies[first].Code != "" {
+		t.Errorf("the answer is %+v", r.replies[first])
+	}
+}
