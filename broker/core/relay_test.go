@@ -232,6 +232,30 @@ func TestRequeueWhileANewLeaderSchedulesIsDeliveredOnce(t *testing.T) {
 	c.wantUnfinished(waiting + 1)
 }
 
+// A new leader adopts a lease while the message's index page is only on disk. When the consumer leaves, the
+// message returns to its place after the older ones.
+func TestAdoptedMessageKeepsItsPlace(t *testing.T) {
+	c := newRelayRigs(t, step.Config{FileSize: 16 << 10, CacheBytes: 1, Thresholds: step.Thresholds{MinSegment: 1, MaxSegment: 2, HotChunks: 1}}, 1)
+	for i := range 60 {
+		c.publish(c.lead, "OK", fmt.Sprint(i))
+		if i >= 10 {
+			c.publish(c.lead, "OK", strings.Repeat("x", 2000))
+		}
+	}
+	c.receive(c.client(c.lead, "a", 4), "0/1 1/1 2/1 3/1")
+	holder := c.client(c.follower, "b", 1)
+	c.receive(holder, "4/1")
+	c.kill(c.lead)
+	c.pass(5 * second)
+	p := c.nodes[c.leader(1)].core.Group(1).Partitions[0]
+	if m, _ := p.Messages.At(4); m.Unread == nil {
+		t.Fatal("the new leader has the index page in memory")
+	}
+	holder.hangUp()
+	c.pass(second)
+	c.receive(c.client(c.leader(1), "c", 6), "0/2 1/2 2/2 3/2 4/2 5/1")
+}
+
 func TestCutOffNodeDisconnectsItsConsumers(t *testing.T) {
 	for name, cut := range map[string]func(home, from, to uint64) bool{
 		"both ways": func(home, from, to uint64) bool { return from == home || to == home },
