@@ -6,5 +6,6 @@ about: A mix of lean, dense and general runs that searches for bugs in Pestle's 
 mix:
   - {scenario: hunt-lean, weight: 12}
   - {scenario: hunt-dense, weight: 3}
+  - {scenario: hunt-members, weight: 3}
   - {scenario: swarm, weight: 4}
   - {scenario: everything, weight: 1}
