@@ -169,7 +169,7 @@ func DescribeInvariant(name string) string {
 		"steps-down":        "a leader did not step down after it lost contact with the majority",
 		"tenants":           "the brokers broke a delivery or protocol guarantee to a simulated client that runs beside the main workload",
 		"used-once":         "a broker that had lost its disk kept voting under the same node ID",
-		"valid-entries":     "a broker proposed a log entry that was malformed or finished a message twice",
+		"valid-entries":     "a broker proposed a log entry that was malformed, repeated an earlier one or finished a message twice",
 		"vote-kept":         "a broker did not persist its vote, so it could vote twice after a restart",
 		"vote-with-data":    "a new broker became a voter before it had the data",
 		"voter-count":       "a group lost a voter that was not removed, or lost it before enough others could vote",

@@ -98,6 +98,9 @@ func (b *broker) checkInvariants(now int64) {
 			return
 		}
 	}
+	if slices.Contains(b.fx.Points, step.PointVoteGranted) || slices.Contains(b.fx.Points, step.PointSnapshotInstalled) {
+		b.checkRestartable(now)
+	}
 }
 
 // reportMembers records which nodes are removed according to the broker's metadata. A node

@@ -249,6 +249,7 @@ func (b *broker) recordDurableState(now int64) {
 			return
 		}
 	}
+	b.reportViolation(now, b.checkDamageIsNoticed(b.mirror.Files, image))
 }
 
 // checkRestartable checks that the broker could restart from the data that is durable now.

@@ -1,6 +1,9 @@
 package consensus
 
-import "pestle/broker/step"
+import (
+	"pestle/broker/replica"
+	"pestle/broker/step"
+)
 
 // Fact returns a fact of the given kind with the replica's current position and clock.
 func (s *Replica) Fact(kind step.FactKind, now step.Time) step.Fact {
@@ -12,6 +15,15 @@ func (c *Consensus) witness(kind step.FactKind, group uint32, entry uint8, paylo
 	if c.Witness != nil && group != 0 {
 		f := c.Replica(group).Fact(kind, c.Now)
 		f.Entry, f.Payload = entry, payload
+		c.Witness(f)
+	}
+}
+
+// witnessOrigin reports which proposal a committed entry comes from.
+func (c *Consensus) witnessOrigin(s *Replica, e *replica.Entry) {
+	if c.Witness != nil {
+		f := s.Fact(step.FactCommitted, c.Now)
+		f.Entry, f.Proposal = e.Kind, step.FactProposal{Node: e.Origin.Node, Life: e.Origin.Life, Ticket: e.Origin.Ticket}
 		c.Witness(f)
 	}
 }

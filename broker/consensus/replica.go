@@ -216,6 +216,7 @@ func (c *Consensus) applyEntry(now step.Time, s *Replica, raw *pb.Entry, fx *ste
 			c.above.Applied(now, s, o, fx)
 		}
 	default:
+		c.witnessOrigin(s, &e)
 		if err := c.apply(now, s, &o); err != nil {
 			c.cannotApply(o, err, fx)
 			return

@@ -24,6 +24,7 @@ type GroupView struct {
 	Vote     uint64 // ID of the node that this node voted for in Term; 0 if none.
 	GaveTerm uint64 // Term of the last vote granted to another node since this node started; 0 if none.
 	Gave     uint64 // ID of the node that this node voted for in GaveTerm.
+	Members  uint64 // Fingerprint of the voters and learners as of Applied.
 }
 
 // GroupCount returns the number of groups that the node knows, including the metadata
@@ -56,6 +57,12 @@ func (c *Core) View(group uint32) GroupView {
 			v.Held = s.Group.Held()
 		}
 		v.Role, v.Term, v.Vote, v.Lead, v.Commit = roleOf(st.Leader, st.Elects, st.Learner), st.Term, st.Vote, st.Lead, st.Commit
+	}
+	for _, id := range s.Log.Conf.Voters {
+		v.Members += 1 << (id % 32)
+	}
+	for _, id := range s.Log.Conf.Learners {
+		v.Members += 1 << (32 + id%32)
 	}
 	v.Agreed, _ = s.Log.Term(v.Commit)
 	return v

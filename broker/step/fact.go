@@ -3,7 +3,7 @@ package step
 // FactKind is the type of a Fact. It determines which fields are set.
 type FactKind uint8
 
-// The facts that a node reports to Loop.Witness. All but the first come from a group's leader.
+// The facts that a node reports to Loop.Witness. All but the first and the last come from a group's leader.
 const (
 	FactApplied   FactKind = iota + 1 // The node applied an entry of a data group.
 	FactAssigned                      // Consumer was chosen for the message at Offset.
@@ -26,7 +26,11 @@ const (
 	FactRevived      // The message no longer does, because the policy has changed.
 	FactExpired      // The message was given up because of the limit Reason.
 	FactPausing      // The channel pauses itself, because too many of its messages have died.
+	FactCommitted    // The node is about to apply the entry of Proposal, in any group.
 )
+
+// FactProposal identifies a proposal: its node, that node's incarnation, and its number there.
+type FactProposal struct{ Ticket, Node, Life uint64 }
 
 // FactConsumer identifies one subscription to a channel of a partition.
 type FactConsumer struct {
@@ -62,6 +66,8 @@ type Fact struct {
 
 	Timeout, MaxTimeout int64 // The length of the consumer's leases, and its limit after TOUCH, in ns.
 	Started, Until      int64 // For FactAdopted, the monotonic times of the lease.
+
+	Proposal FactProposal
 
 	Result  any    // For FactApplied, the *state.Applied. It is valid only during the call.
 	Entry   uint8  // Kind of the entry.

@@ -17,7 +17,7 @@
 //	order              applied ≤ commit and applied ≤ last; on disk also commit ≤ last
 //	no-way-back        term, commit and applied never decrease within an incarnation
 //	same-entries       brokers at the same applied index have applied the same entries
-//	same-state         they also have the same state: messages, channels, FINs, attempts and due times
+//	same-state         they also have the same state: members, messages, channels, FINs, attempts and due times
 //	durable-majority   every applied entry is durable on a majority of disks
 //	used-once          a broker whose disk was wiped never participates under its old ID
 //	no-idling          an idle broker leaves no message queued that a consumer is ready for
@@ -41,7 +41,7 @@
 //	tenants            the tenants' expectations of their topics hold; see package generator
 //	statistics         a broker's statistics are consistent with each other and with its state
 //	quarantine         a broker whose disk has lost nothing never quarantines itself
-//	valid-entries      no broker proposes a malformed entry, or records a finish late or twice
+//	valid-entries      no broker proposes a malformed entry, repeats a proposal, or records a finish late or twice
 //	vote-kept          a granted vote is durable, so no broker votes twice in a term
 //	restart            a restarted broker has all its durable entries, except those truncated by a later term;
 //	                   once it serves, its disk needs no further repair
@@ -111,6 +111,7 @@ type View struct {
 	Vote     uint64 // broker voted for in Term; 0 if none
 	GaveTerm uint64 // term of the last vote granted to another broker since the last restart; 0 if none
 	Gave     uint64 // broker that received the vote in GaveTerm
+	Members  uint64 // fingerprint of the voters and learners as of Applied
 }
 
 // Watch checks invariants against the states that the brokers of one run have reported.
@@ -124,19 +125,22 @@ type Watch struct {
 
 // group holds the observations of one Raft group.
 type group struct {
-	leaders map[uint64]uint64 // leader of each term
-	chains  map[uint64]uint64 // hash of the applied entries at each index that was observed
-	states  map[uint64]state  // state observed at each applied index
-	applied uint64            // highest applied index on any broker
-	newest  uint64            // highest term that had a leader
-	commit  uint64            // highest commit index on any broker
-	term    uint64            // highest term on any broker
-	stable  stableLeader
-	voters  []uint64    // most recent set of voters reported
-	votedAt uint64      // applied index at which the field voters was reported; 0 if it never was
-	sizes   []groupSize // the sizes that the group has had, oldest first
-	brokers []broker    // indexed by node ID - 1
+	leaders  map[uint64]uint64 // leader of each term
+	prefixes map[uint64]prefix // at each applied index that was observed
+	states   map[uint64]state  // state observed at each applied index
+	applied  uint64            // highest applied index on any broker
+	newest   uint64            // highest term that had a leader
+	commit   uint64            // highest commit index on any broker
+	term     uint64            // highest term on any broker
+	stable   stableLeader
+	voters   []uint64    // most recent set of voters reported
+	votedAt  uint64      // applied index at which the field voters was reported; 0 if it never was
+	sizes    []groupSize // the sizes that the group has had, oldest first
+	brokers  []broker    // indexed by node ID - 1
 }
+
+// prefix is the hash of the entries up to an index, and the fingerprint of the members after them.
+type prefix struct{ chain, members uint64 }
 
 // state is the hash of a replicated state and the broker that reported it.
 type state struct{ node, sum uint64 }
@@ -279,18 +283,22 @@ func checkOrder(who place, v View) *Breach {
 	return nil
 }
 
-// checkApplied checks that the hash of the entries applied up to v.Applied matches earlier
-// observations.
+// checkApplied checks that the hash of the entries applied up to v.Applied and the members
+// match earlier observations.
 func (g *group) checkApplied(who place, v View) *Breach {
-	if g.chains == nil {
-		g.chains = map[uint64]uint64{}
+	if g.prefixes == nil {
+		g.prefixes = map[uint64]prefix{}
 	}
-	if known := g.chains[v.Applied]; known != 0 && known != v.Chain {
-		return violation(SameEntries, "%s: the entries applied up to index %d have hash %016x, but another broker or an earlier incarnation had %016x", who, v.Applied, v.Chain, known)
+	switch known := g.prefixes[v.Applied]; {
+	case known.chain == 0:
+	case known.chain != v.Chain:
+		return violation(SameEntries, "%s: the entries applied up to index %d have hash %016x, but another broker or an earlier incarnation had %016x", who, v.Applied, v.Chain, known.chain)
+	case known.members != v.Members:
+		return violation(SameState, "%s: has other voters or learners at applied index %d than another broker or an earlier incarnation had", who, v.Applied)
 	}
-	g.chains[v.Applied] = v.Chain
+	g.prefixes[v.Applied] = prefix{v.Chain, v.Members}
 	g.applied = max(g.applied, v.Applied)
-	forgetOld(g.chains, g.applied)
+	forgetOld(g.prefixes, g.applied)
 	return nil
 }
 
@@ -327,18 +335,17 @@ func (w *Watch) Holds(node uint64, number uint32, applied, sum uint64) *Breach {
 // Ended checks and records the durable state of a broker that has exited. The broker must
 // recover all of it when it restarts.
 func (w *Watch) Ended(node uint64, number uint32, durable View) *Breach {
-	b := w.group(number).broker(node)
-	b.durable = durable
-	if v := b.last; b.alive && v.GaveTerm > 0 && (durable.Term < v.GaveTerm || durable.Term == v.GaveTerm && durable.Vote != v.Gave) {
-		return violation(VoteKept, "%s: voted for broker-%d in term %d, but its disk has term %d and vote %d",
-			place{node: node, group: number}, v.Gave, v.GaveTerm, durable.Term, durable.Vote)
-	}
+	w.group(number).broker(node).durable = durable
 	return w.Durable(node, number, durable)
 }
 
 // Durable checks the state that a broker would recover from its durable data alone.
 func (w *Watch) Durable(node uint64, number uint32, v View) *Breach {
 	who := place{node: node, group: number, disk: true}
+	if b := w.group(number).broker(node); b.alive && b.last.GaveTerm > 0 && (v.Term < b.last.GaveTerm || v.Term == b.last.GaveTerm && v.Vote != b.last.Gave) {
+		return violation(VoteKept, "%s: voted for broker-%d in term %d, but its disk has term %d and vote %d",
+			place{node: node, group: number}, b.last.Gave, b.last.GaveTerm, v.Term, v.Vote)
+	}
 	if found := checkOrder(who, v); found != nil {
 		return found
 	}

@@ -49,3 +49,21 @@ func TestVoterCount(t *testing.T) {
 		}
 	}
 }
+
+func TestDiskMustHaveTheMembersAndTheVote(t *testing.T) {
+	running := View{Term: 2, Commit: 5, Applied: 5, Last: 5, Chain: 7, Members: 0b1110, Vote: 2, GaveTerm: 2, Gave: 2}
+	for want, change := range map[string]func(*View){
+		"":        func(*View) {},
+		SameState: func(v *View) { v.Members = 0b0110 },
+		VoteKept:  func(v *View) { v.Vote = 0 },
+	} {
+		w, disk := New(), running
+		if found := w.Show(1, 0, running); found != nil {
+			t.Fatal(found)
+		}
+		change(&disk)
+		if found := w.Durable(1, 0, disk); (found == nil) != (want == "") || found != nil && found.Name != want {
+			t.Errorf("got %+v, want %q", found, want)
+		}
+	}
+}

@@ -153,3 +153,18 @@ func (c *cluster) serveFirst(clients ...string) {
 		c.deliver(offset+1, 1)
 	}
 }
+
+// proposeTrim proposes to drop message 0 from the history.
+func (c *cluster) proposeTrim() {
+	c.report(step.Fact{Kind: step.FactProposed, Entry: state.KindTrim, Payload: state.Trim{Partition: 1, RetainFrom: 1}.Encode()})
+}
+
+// commitProposals reports an entry for each ticket, as two replicas would.
+func (c *cluster) commitProposals(kind uint8, tickets ...uint64) {
+	for _, ticket := range tickets {
+		c.index++
+		for range 2 {
+			c.report(step.Fact{Kind: step.FactCommitted, Entry: kind, Proposal: step.FactProposal{Node: 1, Ticket: ticket}})
+		}
+	}
+}

@@ -38,6 +38,8 @@ type Tracker struct {
 
 // group is the expected state of one Raft group.
 type group struct {
+	committed committedProposals
+
 	index      uint64 // last entry that the tracker has applied
 	term       uint64 // of that entry
 	lead       int64  // highest reading of a leader's clock, minus the true time
@@ -80,6 +82,8 @@ func (o *Observer) Observe(now int64, f *step.Fact) *invariant.Breach {
 	case o.breach != nil:
 	case f.Kind == step.FactApplied:
 		o.applied(now, f)
+	case f.Kind == step.FactCommitted:
+		o.checkOnce(f)
 	case f.Kind == step.FactProposed:
 		o.proposed(f)
 	case f.Kind == step.FactStarted:

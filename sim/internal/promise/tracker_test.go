@@ -128,7 +128,23 @@ func TestRemovals(t *testing.T) {
 		}},
 		{"young history is trimmed", invariant.RemovalReason, func(c *cluster) {
 			c.limit(state.Retention{MaxAge: 100 * ms})
-			c.report(step.Fact{Kind: step.FactProposed, Entry: state.KindTrim, Payload: state.Trim{Partition: 1, RetainFrom: 1}.Encode()})
+			c.proposeTrim()
+		}},
+		{"history at max_bytes is trimmed", invariant.RemovalReason, func(c *cluster) { c.limit(state.Retention{MaxBytes: 2}); c.publish(0); c.proposeTrim() }},
+		{"a wrong size in memory is no estimate", invariant.RemovalReason, func(c *cluster) {
+			c.limit(state.Retention{MaxBytes: 2})
+			stored := &c.group.Partition(1).Messages
+			m, _ := stored.At(0)
+			m.Size, m.Body = 100, nil
+			stored.Put(m)
+			c.proposeTrim()
+		}},
+		{"history beyond max_bytes", "", func(c *cluster) { c.limit(state.Retention{MaxBytes: 1}); c.publish(0); c.proposeTrim() }},
+		{"history beyond it stays", invariant.RemovalReason, func(c *cluster) {
+			c.limit(state.Retention{MaxBytes: 1, KeepUnfinished: true})
+			c.publish(0)
+			c.deliver(1, 1)
+			c.wait(4000*ms, true)
 		}},
 		{"old history stays", invariant.RemovalReason, func(c *cluster) { c.limit(state.Retention{MaxAge: ms, KeepUnfinished: true}); c.wait(4000*ms, true) }},
 		{"an emptied channel delivers", invariant.StaysDone, func(c *cluster) { c.control(state.ControlEmpty, 1); c.failOver(); c.deliver(0, 2) }},
@@ -143,6 +159,9 @@ func TestReplication(t *testing.T) {
 			c.failOver()
 			c.deliver(0, 2)
 		}},
+		{"a setting is committed twice", invariant.ValidEntries, func(c *cluster) { c.commitProposals(state.KindSetting, 1, 2, 1) }},
+		{"different settings", "", func(c *cluster) { c.commitProposals(state.KindSetting, 1, 2, 3) }},
+		{"a channel may be closed twice", "", func(c *cluster) { c.commitProposals(state.KindChannelClose, 1, 1) }},
 		{"a FIN is left out", invariant.ProgressRecorded, func(c *cluster) { c.do(step.FactFinished); c.commit(state.Ledger{}) }},
 		{"a FIN is never replicated", invariant.ProgressRecorded, func(c *cluster) { c.do(step.FactFinished); c.wait(4000*ms, true) }},
 		{"a FIN is invented", invariant.ProgressRecorded, func(c *cluster) { c.commit(state.Ledger{Finished: []state.Span{{Hi: 1}}}) }},

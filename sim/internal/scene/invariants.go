@@ -55,7 +55,7 @@ func viewOf(c *core.Core, group uint32) invariant.View {
 	v := c.View(group)
 	return invariant.View{
 		Leads: v.Role == step.Leader, Term: v.Term, Commit: v.Commit, Agreed: v.Agreed, Applied: v.Applied, Last: v.Last, LastTerm: v.LastTerm, Held: v.Held, Chain: v.Chain,
-		Vote: v.Vote, GaveTerm: v.GaveTerm, Gave: v.Gave,
+		Vote: v.Vote, GaveTerm: v.GaveTerm, Gave: v.Gave, Members: v.Members,
 	}
 }
 
