@@ -13,8 +13,8 @@ import (
 // The maps are keyed by Excuse.Code.
 type Obligations struct {
 	Checked  int64            `json:"checked"`            // obligations that were met or violated
-	Excused  map[string]int64 `json:"excused,omitempty"`  // obligations that were not met, or could not be judged, and had an excuse
-	Extended map[string]int64 `json:"extended,omitempty"` // deadlines that were met only because an excuse extended them
+	Excused  map[string]int64 `json:"excused,omitempty"`  // by cause, the obligations that were not met, or could not be checked, and had an excuse
+	Extended map[string]int64 `json:"extended,omitempty"` // by cause, the deadlines that were met only because an excuse extended them
 }
 
 // TotalExcused returns the number of excused obligations over all causes.

@@ -38,8 +38,8 @@ const MaxViolations = 50
 // property are counted, not kept.
 type Violation struct {
 	ID      string `json:"id,omitempty"`      // ID of the affected message, if any
-	Channel string `json:"channel,omitempty"` //
-	Pos     string `json:"pos,omitempty"`     //
+	Channel string `json:"channel,omitempty"` // channel of that message
+	Pos     string `json:"pos,omitempty"`     // position of that message
 	T       int64  `json:"t"`                 // time when the violation was proven, in CLOCK_MONOTONIC ns
 	Cause   string `json:"cause"`             // short description without IDs or numbers; the wording may change between releases
 	Code    string `json:"code,omitempty"`    // the cause's stable code; older files lack it, see IdentifyCause
@@ -62,17 +62,17 @@ type Exposure map[string]int64
 
 // Property is the result of checking one property.
 type Property struct {
-	Slug        string           `json:"slug"`
-	Class       Class            `json:"class"`
-	Required    bool             `json:"required"` // whether the property affects the run's status
-	Status      Status           `json:"status"`
-	Reason      string           `json:"reason,omitempty"` // why the status is inconclusive or not applicable
-	Exposure    Exposure         `json:"exposure"`
+	Slug        string           `json:"slug"`                  // name of the property
+	Class       Class            `json:"class"`                 // either safety or liveness
+	Required    bool             `json:"required"`              // whether the scenario requires evidence for the property
+	Status      Status           `json:"status"`                // one of pass, fail, inconclusive and not-applicable
+	Reason      string           `json:"reason,omitempty"`      // why the status is inconclusive or not applicable
+	Exposure    Exposure         `json:"exposure"`              // the coverage counters under the English keys of earlier releases
 	Counters    map[string]int64 `json:"counters,omitempty"`    // coverage counters by code; older files lack them, see Counts
 	Obligations *Obligations     `json:"obligations,omitempty"` // nil in older files, and if the property does not apply
 	Bounds      Bounds           `json:"bounds,omitempty"`      // the limits that were in force
-	Total       int64            `json:"violations_total"`
-	Violations  []Violation      `json:"violations"`
+	Total       int64            `json:"violations_total"`      // number of violations
+	Violations  []Violation      `json:"violations"`            // the first violations
 }
 
 // Claim is the result of a reachability claim: a situation that must occur at least once
@@ -80,7 +80,7 @@ type Property struct {
 type Claim struct {
 	Name     string `json:"name"`
 	Required bool   `json:"required"` // whether the run is inconclusive if this situation never occurs
-	Count    int64  `json:"count"`
+	Count    int64  `json:"count"`    // how often the situation occurred
 	Reached  bool   `json:"reached"`
 }
 

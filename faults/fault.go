@@ -6,7 +6,7 @@
 // reports back:
 //
 //	s := faults.New(plan.Faults, plan.Phases.Quiet, plan.Phases.Chaos)
-//	for now := range ticks { // ns since the start of the chaos phase
+//	for now := range ticks { // time in ns since the start of the chaos phase
 //		if s.Seeks(now) { // a fault on a selector is due
 //			s.Lead(world.Cluster()) // supply the current leaders
 //		}
@@ -154,7 +154,7 @@ type Fault struct {
 // Anchor specifies when a fault is due: at a fixed time, or after an event. At is used only
 // if After is nil.
 type Anchor struct {
-	At    int64  `json:"at"` // ns since the start of the chaos phase
+	At    int64  `json:"at"` // time in ns since the start of the chaos phase
 	After *Event `json:"after,omitempty"`
 }
 
@@ -163,7 +163,7 @@ type Anchor struct {
 type Event struct {
 	Acks     int64  `json:"acks,omitempty"`     // trigger after this many acks, summed over all producers
 	Attempts int64  `json:"attempts,omitempty"` // trigger after this many publish attempts
-	Fault    int    `json:"fault,omitempty"`    // trigger when the fault with this Ref takes effect
+	Fault    int    `json:"fault,omitempty"`    // trigger when the fault with this number takes effect
 	Point    string `json:"point,omitempty"`    // trigger when a broker passes this named point in its code; see Points
 	Count    int64  `json:"count,omitempty"`    // number of times that the named point must be passed; 0 if Point is empty
 	Process  string `json:"process,omitempty"`  // broker that must pass the named point, or AnyProcess; "" if Point is empty
@@ -181,6 +181,6 @@ const AnyProcess = "any"
 // Window is a time interval, in ns since the start of the chaos phase. No fault is active
 // during a quiet window.
 type Window struct {
-	From int64 `json:"from"`
-	To   int64 `json:"to"`
+	From int64 `json:"from"` // start, in ns since the start of the chaos phase
+	To   int64 `json:"to"`   // end, in ns since the start of the chaos phase
 }

@@ -9,30 +9,18 @@ import (
 
 // Entry records the outcome of one fault. It is one line of faults.ndjson.
 //
-//	key        value
-//	ref        position of the fault in the plan, starting at 1
-//	kind       a kind from the catalog
-//	target     the target process
-//	asked      when the world was asked to inject the fault
-//	effective  when the fault first took effect
-//	ended      when the fault ended: the process was restarted, or its disk,
-//	           clock or network was healed
-//	lateness   ns from when the fault was due until it took effect
-//	reason     why the fault did not take effect, as a Reason; absent if it did
-//	note       human-readable evidence of the effect, or why there was none
-//
 // Times are nanoseconds since the start of the chaos phase, as in the plan. -1 (Never)
 // means that the event did not happen.
 type Entry struct {
-	Ref       int    `json:"ref"`
-	Kind      Kind   `json:"kind"`
-	Target    string `json:"target"`
-	Asked     int64  `json:"asked"`
-	Effective int64  `json:"effective"`
-	Ended     int64  `json:"ended"`
-	Lateness  int64  `json:"lateness"`
-	Reason    Reason `json:"reason,omitempty"`
-	Note      string `json:"note,omitempty"`
+	Ref       int    `json:"ref"`              // position of the fault in the plan, starting at 1
+	Kind      Kind   `json:"kind"`             // a kind from the catalog
+	Target    string `json:"target"`           // the process that the fault hit
+	Asked     int64  `json:"asked"`            // when the world was asked to inject the fault
+	Effective int64  `json:"effective"`        // when the fault first took effect
+	Ended     int64  `json:"ended"`            // when the process was restarted, or its disk, clock or network was healed
+	Lateness  int64  `json:"lateness"`         // time from when the fault was due until it took effect, in ns
+	Reason    Reason `json:"reason,omitempty"` // a code for why the fault did not take effect
+	Note      string `json:"note,omitempty"`   // human-readable evidence of the effect, or why there was none
 }
 
 // MaxEntry is the maximum length of a line of faults.ndjson, in bytes.

@@ -30,17 +30,17 @@ type Application struct {
 
 // ApplicationStep is one write that the application makes for an input.
 type ApplicationStep struct {
-	Number     int    `json:"number"`            // from 1
-	Process    string `json:"process,omitempty"` // name in application.processes
-	Name       string `json:"name"`
+	Number     int    `json:"number"`                // from 1
+	Process    string `json:"process,omitempty"`     // name in application.processes
+	Name       string `json:"name"`                  // description of the write
 	Sample     string `json:"sample,omitempty"`      // excerpt of the data
 	ByPosition bool   `json:"by_position,omitempty"` // the data is hidden, so only its destination and order identify the step
 }
 
 // ApplicationTrial is one of the standard faults.
 type ApplicationTrial struct {
-	Name       string `json:"name"` // as in Violation.Trial and the scenario key standard.only
-	What       string `json:"what"`
+	Name       string `json:"name"`            // the fault's name, as in a violation's trial and the scenario key standard.only
+	What       string `json:"what"`            // description of the fault
 	Step       int    `json:"step,omitempty"`  // number of the step that it was aimed at
 	Input      string `json:"input,omitempty"` // the input that it met, if that is known
 	TookEffect bool   `json:"took_effect"`

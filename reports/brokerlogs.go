@@ -16,7 +16,7 @@ import (
 )
 
 // BrokerLogs summarises the warnings and errors in the logs of the system under test.
-// docs/reference/reports.md describes its fields.
+// docs/reference/json-fields.md describes its fields.
 type BrokerLogs = evidence.Logs
 
 // Numbers of log groups that are shown outside the page's table.

@@ -13,7 +13,7 @@ import (
 )
 
 // BrokerState holds what the brokers said about their own state, and how their replicas
-// compared. docs/reference/reports.md describes its fields.
+// compared. docs/reference/json-fields.md describes its fields.
 type BrokerState = evidence.State
 
 // summaryViewLines is the number of lines of one broker's view that the summary shows.

@@ -10,7 +10,7 @@ import (
 // reached the target.
 type ClientProgram struct {
 	Command string `json:"command"`           // command line
-	Version string `json:"version,omitempty"` // from the program's answer to hello
+	Version string `json:"version,omitempty"` // the version in the program's answer to hello
 	Broken  bool   `json:"broken,omitempty"`  // the program could not be started, broke the protocol or never worked
 
 	// DeliveredNothing says that sends were acknowledged, but no consumer received a message.

@@ -16,33 +16,8 @@
 //
 // # verdict.json
 //
-// One JSON object, keys in this order, times in nanoseconds:
-//
-//	schema         1
-//	status         pass, fail, inconclusive or harness-error
-//	exit_code      0, 1, 3 or 2, in that order
-//	reason         why the status is not pass; absent otherwise
-//	caveat         what a failed run did not test well; absent otherwise
-//	run scenario seed plan_hash world command
-//	settings       the --set arguments of the run, or of the run that it was replayed or shrunk from
-//	shrunk         shrinking changed the plan; absent otherwise
-//	started        UTC, as text; elapsed in nanoseconds
-//	origin         CLOCK_MONOTONIC of the first history line: violations' t minus origin is the time into the run
-//	partial        the run was interrupted
-//	left_out       why planned faults were skipped; absent if none was
-//	omissions      known triggers that the plan leaves out; absent if there are none
-//	harness_error  absent unless the harness itself failed
-//	totals         attempts, acks, … counted over the history
-//	faults         fault kind → times it took effect
-//	fault_summary  how many planned faults took effect: see FaultSummary; absent without a plan
-//	failovers      for each leader kill: fault, process, first_ack; absent without any
-//	properties     slug, class, required, status, reason, exposure, counters, obligations, bounds, violations_total, violations; see docs/reference/codes.md
-//	claims         name, count, reached
-//	timeline       the steps that led to a violation: see TimelineEvent; absent without one
-//	broker_logs    warnings and errors in the brokers' logs: see BrokerLogs; absent without any
-//	broker_state   what the brokers said about their own state: see BrokerState; absent if they were not asked
-//	application    the steps, faults and log lines of the user's application: see Application; absent without one
-//	environment    go, os, arch, cpus, pestle, target, build
+// The file is one VerdictFile. docs/reference/json-fields.md is generated from its fields,
+// and docs/reference/codes.md lists the stable codes.
 //
 // # report.html
 //

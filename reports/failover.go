@@ -17,7 +17,7 @@ type Failover struct {
 	Fault   int    `json:"fault"`   // the fault's number in the plan
 	Process string `json:"process"` // name of the killed leader
 	// FirstAck is the time in ns from the kill until the first ack of a send that started
-	// after the kill, from any producer to any broker. It is faults.Never if no such ack
+	// after the kill, from any producer to any broker. It is -1 if no such ack
 	// arrived before the run ended.
 	FirstAck int64 `json:"first_ack"`
 }

@@ -12,8 +12,8 @@ import (
 
 // FaultSummary says how many planned faults took effect, in one run or in several.
 type FaultSummary struct {
-	Planned    int64         `json:"planned"`
-	TookEffect int64         `json:"took_effect"`
+	Planned    int64         `json:"planned"`           // number of faults in the plan
+	TookEffect int64         `json:"took_effect"`       // number of those that took effect
 	Warning    string        `json:"warning,omitempty"` // set when most planned faults did not take effect
 	Kinds      []FaultKind   `json:"kinds"`             // sorted by kind
 	Reasons    []FaultReason `json:"reasons"`           // why faults were missed, most frequent first
@@ -29,8 +29,8 @@ type FaultKind struct {
 
 // FaultReason counts the faults that did not take effect for one reason.
 type FaultReason struct {
-	Reason faults.Reason `json:"reason"`
-	Count  int64         `json:"count"`
+	Reason faults.Reason `json:"reason"` // stable code of the reason
+	Count  int64         `json:"count"`  // number of faults that were missed for it
 	Detail string        `json:"detail"` // the reason as a sentence
 }
 
@@ -39,7 +39,7 @@ type MissedFault struct {
 	Ref    int           `json:"ref"` // the fault's number in the plan
 	Kind   string        `json:"kind"`
 	Target string        `json:"target"`
-	Reason faults.Reason `json:"reason"`
+	Reason faults.Reason `json:"reason"` // stable code of the reason
 	Detail string        `json:"detail"` // the reason as a sentence
 }
 

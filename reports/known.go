@@ -10,8 +10,8 @@ import (
 
 // KnownBug says that a run's violations with one property and cause match a known bug.
 type KnownBug struct {
-	Property string    `json:"property"`
-	Code     string    `json:"code"` // of the cause
+	Property string    `json:"property"` // name of the violated property
+	Code     string    `json:"code"`     // code of the violation's cause
 	Bug      known.Bug `json:"bug"`
 }
 

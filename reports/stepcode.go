@@ -55,8 +55,8 @@ func (c StepCode) look() string {
 
 // TimelineEvent is the JSON form of a Step.
 type TimelineEvent struct {
-	T         int64    `json:"t"` // ns since the run's first event
-	Code      StepCode `json:"code"`
+	T         int64    `json:"t"`            // time in ns since the run's first event
+	Code      StepCode `json:"code"`         // stable code of the step
 	Processes []string `json:"processes"`    // processes in which the step happened
 	To        string   `json:"to,omitempty"` // receiving process, if any
 	Text      string   `json:"text"`         // human-readable description; its wording may change

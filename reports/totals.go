@@ -16,8 +16,8 @@ type Totals struct {
 	Messages int64 `json:"messages"` // distinct messages attempted
 	Acked    int64 `json:"acked"`    // distinct messages acknowledged
 	Consumes int64 `json:"consumes"` // deliveries to a handler, over all channels
-	Finishes int64 `json:"finishes"`
-	Requeues int64 `json:"requeues"`
+	Finishes int64 `json:"finishes"` // finishes, over all channels
+	Requeues int64 `json:"requeues"` // requeues, over all channels
 }
 
 // Tally counts a history one event at a time. It keeps per-message state only while a send

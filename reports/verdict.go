@@ -22,49 +22,49 @@ const VerdictSchema = 1
 // VerdictName is the verdict's file name in a run directory.
 const VerdictName = rundir.VerdictName
 
-// VerdictFile is the content of verdict.json. The package comment describes its keys.
+// VerdictFile is the content of verdict.json.
 type VerdictFile struct {
-	Schema   int     `json:"schema"`
-	Status   Outcome `json:"status"`
-	ExitCode int     `json:"exit_code"`
-	Reason   string  `json:"reason,omitempty"`
-	Caveat   string  `json:"caveat,omitempty"`
+	Schema   int     `json:"schema"`           // version of the format
+	Status   Outcome `json:"status"`           // one of pass, fail, harness-error and inconclusive
+	ExitCode int     `json:"exit_code"`        // 0 for pass, 1 for fail, 2 for harness-error, 3 for inconclusive
+	Reason   string  `json:"reason,omitempty"` // why the run did not pass
+	Caveat   string  `json:"caveat,omitempty"` // a warning that qualifies the result, such as what a failed run did not test well
 
-	Run          string   `json:"run"`
-	Scenario     string   `json:"scenario"`
-	Seed         uint64   `json:"seed"`
-	PlanHash     string   `json:"plan_hash"`
-	World        string   `json:"world"`
-	Noise        uint64   `json:"noise"`
-	TraceHash    string   `json:"trace_hash,omitempty"`
-	Command      string   `json:"command"`
-	Settings     []string `json:"settings,omitzero"`
-	Shrunk       bool     `json:"shrunk,omitempty"`
-	Started      string   `json:"started"`
-	Elapsed      int64    `json:"elapsed"`
-	Origin       int64    `json:"origin"`
-	Partial      bool     `json:"partial"`
-	LeftOut      []string `json:"left_out,omitempty"`
-	Warnings     []string `json:"warnings,omitempty"`
-	HarnessError string   `json:"harness_error,omitempty"`
+	Run          string   `json:"run"`                     // name of the run directory
+	Scenario     string   `json:"scenario"`                // name of the scenario
+	Seed         uint64   `json:"seed"`                    // the seed that produced the plan
+	PlanHash     string   `json:"plan_hash"`               // hash that identifies the plan
+	World        string   `json:"world"`                   // one of sim, process, docker and vm, or history for a single history file
+	Noise        uint64   `json:"noise"`                   // the scheduler seed, in the worlds sim and vm
+	TraceHash    string   `json:"trace_hash,omitempty"`    // hash of a simulation's trace
+	Command      string   `json:"command"`                 // command that reproduces the run
+	Settings     []string `json:"settings,omitzero"`       // the --set arguments of the run, or of the run that it was replayed or shrunk from
+	Shrunk       bool     `json:"shrunk,omitempty"`        // whether shrinking has changed the plan
+	Started      string   `json:"started"`                 // when the run started
+	Elapsed      int64    `json:"elapsed"`                 // the run's wall-clock duration, in ns
+	Origin       int64    `json:"origin"`                  // time of the history's first event; subtract it from a violation's time to get the time since the start
+	Partial      bool     `json:"partial"`                 // whether the run was interrupted
+	LeftOut      []string `json:"left_out,omitempty"`      // the reasons why this machine could not inject some planned faults
+	Warnings     []string `json:"warnings,omitempty"`      // what went wrong without violating a property, such as a slow final shutdown
+	HarnessError string   `json:"harness_error,omitempty"` // the error, if Pestle itself failed
 
-	Omissions []scenarios.Omission `json:"omissions,omitempty"`
-	Subject   *subject.Subject     `json:"subject,omitempty"`
-	KnownBugs []KnownBug           `json:"known_bugs,omitempty"`
+	Omissions []scenarios.Omission `json:"omissions,omitempty"`  // the known triggers that the plan leaves out
+	Subject   *subject.Subject     `json:"subject,omitempty"`    // what was tested
+	KnownBugs []KnownBug           `json:"known_bugs,omitempty"` // the violations that match a known bug
 
 	Totals       Totals             `json:"totals"`
-	Faults       map[string]int64   `json:"faults"`
-	FaultSummary *FaultSummary      `json:"fault_summary,omitempty"`
-	Failovers    []Failover         `json:"failovers,omitempty"`
+	Faults       map[string]int64   `json:"faults"`                  // number of faults that took effect, by kind
+	FaultSummary *FaultSummary      `json:"fault_summary,omitempty"` // nil for a history that is checked without its plan
+	Failovers    []Failover         `json:"failovers,omitempty"`     // one entry for each killed leader
 	Properties   []checker.Property `json:"properties"`
 	Claims       []checker.Claim    `json:"claims"`
-	Timeline     []TimelineEvent    `json:"timeline,omitempty"`
-	BrokerLogs   *BrokerLogs        `json:"broker_logs,omitempty"`
-	BrokerState  *BrokerState       `json:"broker_state,omitempty"`
+	Timeline     []TimelineEvent    `json:"timeline,omitempty"`     // the steps that lead to the violation
+	BrokerLogs   *BrokerLogs        `json:"broker_logs,omitempty"`  // the brokers' warnings, errors and panics; nil if they logged none
+	BrokerState  *BrokerState       `json:"broker_state,omitempty"` // the brokers' own view, and the comparison of replicas; nil if they were not asked
 	Environment  Environment        `json:"environment"`
-	Client       *ClientProgram     `json:"client,omitempty"`
-	Application  *Application       `json:"application,omitempty"`
-	VM           *VM                `json:"vm,omitempty"`
+	Client       *ClientProgram     `json:"client,omitempty"`      // the user's client program
+	Application  *Application       `json:"application,omitempty"` // what was tested of the user's application
+	VM           *VM                `json:"vm,omitempty"`          // the emulated machine, in the vm world
 }
 
 // NewVerdictFile builds the content of verdict.json.

@@ -12,12 +12,12 @@ import (
 // VM identifies the inputs and the history of a run in the vm world. The hashes are SHA-256, in
 // hex.
 type VM struct {
-	QEMU        string `json:"qemu"` // version
-	QEMUHash    string `json:"qemu_hash"`
-	Kernel      string `json:"kernel"` // version
-	KernelHash  string `json:"kernel_hash"`
-	ImageHash   string `json:"image_hash"`   // of vm.json, which lists every input
-	HistoryHash string `json:"history_hash"` // of the history files, concatenated in the order of their names
+	QEMU        string `json:"qemu"`         // version of QEMU
+	QEMUHash    string `json:"qemu_hash"`    // SHA-256 of QEMU
+	Kernel      string `json:"kernel"`       // version of the kernel
+	KernelHash  string `json:"kernel_hash"`  // SHA-256 of the kernel
+	ImageHash   string `json:"image_hash"`   // SHA-256 of vm.json, which lists every input
+	HistoryHash string `json:"history_hash"` // SHA-256 of the history files, concatenated in the order of their names
 
 	GuestTime int64 `json:"guest_time"` // how long the machine ran by its own clock, in ns
 	CPUTime   int64 `json:"cpu_time"`   // CPU time that the emulator used, in ns

@@ -21,7 +21,7 @@ import (
 // and leaves an effect for each message. It speaks no protocol of Pestle's.
 type Application struct {
 	Command   []string          `json:"command"`       // The program and its arguments, with placeholders.
-	Dir       string            `json:"dir"`           // Absolute path of the working directory of all its commands. Plan.Hash ignores it.
+	Dir       string            `json:"dir"`           // Absolute path of the working directory of all its commands. The plan hash ignores it.
 	Env       map[string]string `json:"env,omitempty"` // Variables that are added to the environment of all its commands.
 	Instances int               `json:"instances"`
 	Channel   string            `json:"channel"`
@@ -41,7 +41,7 @@ type Application struct {
 	Output string   `json:"output,omitempty"`  // Topic that gets one message for each effect.
 	ListIn string   `json:"list_in,omitempty"` // The Compose service in which List and Prepare run, or "".
 
-	Guarantee  string `json:"guarantee"`              // A value such as history.EffectsExactlyOnce.
+	Guarantee  string `json:"guarantee"`              // What the application promises, such as exactly-once; see history.EffectsExactlyOnce.
 	OrderByKey bool   `json:"order_by_key,omitempty"` // Whether inputs with one key have their effects in order.
 }
 

@@ -19,10 +19,10 @@ import (
 
 // Service is one program of an application, of which several instances may run.
 type Service struct {
-	Name       string            `json:"name"` // "" stands for Application.Command.
+	Name       string            `json:"name"` // "" stands for the application's own command.
 	Command    []string          `json:"command"`
 	Compose    string            `json:"compose,omitempty"` // The Compose service that runs in place of Command, or "".
-	Env        map[string]string `json:"env,omitempty"`     // Variables in addition to Application.Env.
+	Env        map[string]string `json:"env,omitempty"`     // Variables in addition to those of the application.
 	Instances  int               `json:"instances"`
 	Prepare    []string          `json:"prepare,omitempty"` // Command that runs before the first start of each instance.
 	Ready      *Readiness        `json:"ready,omitempty"`   // nil if an instance is ready once it is started.
@@ -34,7 +34,7 @@ type Service struct {
 // Readiness is the check that an instance has started. Exactly one of its first four fields is
 // set. They can have placeholders.
 type Readiness struct {
-	Port    string   `json:"port,omitempty"` // host:port that accepts connections.
+	Port    string   `json:"port,omitempty"` // A host:port that accepts connections.
 	HTTP    string   `json:"http,omitempty"` // URL that answers with a status below 400.
 	Command []string `json:"command,omitempty"`
 	Log     string   `json:"log,omitempty"`

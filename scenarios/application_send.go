@@ -31,9 +31,9 @@ type SendHTTP struct {
 	Headers map[string]string `json:"headers,omitempty"`
 
 	// These statuses have the named outcome in place of their usual one.
-	Accepted []int `json:"accepted,omitempty"`
-	Refused  []int `json:"refused,omitempty"`
-	Unknown  []int `json:"unknown,omitempty"`
+	Accepted []int `json:"accepted,omitempty"` // Statuses that mean accepted.
+	Refused  []int `json:"refused,omitempty"`  // Statuses that mean refused.
+	Unknown  []int `json:"unknown,omitempty"`  // Statuses that mean unknown.
 }
 
 // OwnInputs reports whether the inputs go through the user's command or HTTP. a may be nil.

@@ -20,7 +20,7 @@ import (
 // docs/reference/client-protocol.md defines what it reads and writes.
 type ClientProgram struct {
 	Command  []string          `json:"command"`            // The program and its arguments, with placeholders.
-	Dir      string            `json:"dir"`                // Absolute path of its working directory. Plan.Hash ignores it.
+	Dir      string            `json:"dir"`                // Absolute path of its working directory. The plan hash ignores it.
 	Env      map[string]string `json:"env,omitempty"`      // Variables that are added to its environment.
 	Settings map[string]string `json:"settings,omitempty"` // Values that it gets in hello, in addition to the target's settings.
 

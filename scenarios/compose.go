@@ -21,7 +21,7 @@ import (
 
 // Compose names a Compose project, of which each run starts a private copy.
 type Compose struct {
-	Dir      string            `json:"dir"` // Absolute path of the directory that the other paths start from. Plan.Hash ignores it.
+	Dir      string            `json:"dir"` // Absolute path of the directory that the other paths start from. The plan hash ignores it.
 	Files    []string          `json:"files,omitempty"`
 	Profiles []string          `json:"profiles,omitempty"`
 	EnvFiles []string          `json:"env_files,omitempty"`

@@ -42,7 +42,7 @@ func kindSections() []byte {
 		fmt.Fprintf(&b, "- **Imitates:** %s.\n- **Expected behaviour:** %s.\n", k.Imitates, k.Survives)
 		switch {
 		case k.Class == faults.OfOperation:
-			b.WriteString("- **Fault model:** it is an [operation](#operations).\n")
+			b.WriteString("- **Fault model:** it is an [operation](fault-model.md#operations).\n")
 		case k.Cluster && !k.Loses():
 			b.WriteString("- **Fault model:** only for clusters, and affects only traffic between brokers.\n")
 		case k.Cluster:

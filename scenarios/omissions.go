@@ -19,8 +19,8 @@ import (
 
 // Omission is a known trigger of failures that a plan leaves out.
 type Omission struct {
-	Name   string `json:"name"`
-	Reason string `json:"reason"`
+	Name   string `json:"name"`   // Name of the trigger.
+	Reason string `json:"reason"` // What is left out, and why.
 	Switch string `json:"switch"` // Command-line flags or an instruction that puts the trigger back.
 	// Restores lists the keys that Switch changes, as path=value in alphabetical order.
 	Restores []string `json:"restores,omitempty"`

@@ -11,9 +11,9 @@ import (
 // Plan is a fully expanded run: every workload choice and every fault. A plan is identified
 // by the hash of its canonical JSON. Times are in nanoseconds.
 type Plan struct {
-	Schema   int    `json:"schema"`   // Format version; always PlanSchema.
+	Schema   int    `json:"schema"`   // Version of the format.
 	Scenario string `json:"scenario"` // name of the scenario
-	Seed     uint64 `json:"seed"`
+	Seed     uint64 `json:"seed"`     // the seed that produced the plan
 	// Part names the scenario that the seed drew from a mix. It is for display only.
 	Part string `json:"part,omitempty"`
 	// Features names the optional behaviours, such as batching, that the seed enabled. It
@@ -30,7 +30,7 @@ type Plan struct {
 	Network  *Network       `json:"network,omitempty"`
 	Workload Workload       `json:"workload"`
 	Phases   Phases         `json:"phases"`
-	Faults   []faults.Fault `json:"faults"` // Sorted by Ref.
+	Faults   []faults.Fault `json:"faults"` // Sorted by their numbers.
 	// Standard is set, in place of Faults, for "faults: standard".
 	Standard *Standard `json:"standard,omitempty"`
 
@@ -66,7 +66,7 @@ type Knobs = target.Knobs
 // Network describes the links of a run when no fault is active. The one-way delay of a
 // packet is Latency plus a random delay with mean Spread.
 type Network struct {
-	Latency   int64 `json:"latency"`
+	Latency   int64 `json:"latency"`   // Base delay of a packet.
 	Spread    int64 `json:"spread"`    // Mean of the extra delay, which is exponentially distributed.
 	Asymmetry int64 `json:"asymmetry"` // Chance, in permille, that a directed link is slower for the whole run.
 	SlowerBy  int64 `json:"slower_by"` // Maximum extra delay of such a slower link.
@@ -74,7 +74,7 @@ type Network struct {
 
 // Workload describes what the producers and consumers do.
 type Workload struct {
-	Topic      string `json:"topic"`
+	Topic      string `json:"topic"`        // The topic that the producers publish to.
 	AtMostOnce bool   `json:"at_most_once"` // Whether producers never retry.
 	Tries      int    `json:"tries"`        // Maximum sends per message; 1 with AtMostOnce.
 	Backoff    int64  `json:"backoff"`      // Delay before the first retry; doubles with each retry.
@@ -89,13 +89,13 @@ type Workload struct {
 	// LateChannels creates each channel when its first consumer starts, instead of before
 	// the first message.
 	LateChannels bool `json:"late_channels,omitempty"`
-	// Client names the client library to use, from target.Kind.Clients. It is "" for
-	// Pestle's own client, and target.ByCommand for the user's Program.
+	// Client names the client library to use; see target.Kind.Clients. It is "" for
+	// Pestle's own client, and "command" for the user's Program.
 	Client  string         `json:"client,omitempty"`
 	Program *ClientProgram `json:"program,omitempty"`
 	// Application is the user's application under test, or nil.
 	Application *Application `json:"application,omitempty"`
-	// Discovery says where consumers look up their brokers, from target.Kind.Discovery, or is
+	// Discovery says where consumers look up their brokers, "built-in" or "lookupd", or is
 	// "" if they are given the address of every broker.
 	Discovery string     `json:"discovery,omitempty"`
 	Producers []Producer `json:"producers"`
@@ -107,7 +107,8 @@ type Workload struct {
 	// own topics, beside the checked workload. It applies only in simulation.
 	Tenants int `json:"tenants,omitempty"`
 	// SideTopics lists the kinds of extra topics that use partitions, retry policies and
-	// retention; see the function SideTopics. Plan.SideTopicsIn says where they run.
+	// retention; see the function SideTopics. The process world runs only the presets that
+	// are also among the plan's features; see Plan.SideTopicsIn.
 	SideTopics []string `json:"side_topics,omitempty"`
 	// Bursts is the number of simultaneous subscriptions in a burst of requests on a separate
 	// topic. The other kinds of burst are multiples of it. It applies only in simulation.
@@ -119,7 +120,7 @@ type Workload struct {
 
 // Deed is an admin operation on the topic, a channel or a broker.
 type Deed struct {
-	Do string `json:"do"`
+	Do string `json:"do"` // The operation: pause, empty, renew (delete and create again) or drain.
 	// Channel is a channel name, EveryChannel, or "" for the topic. For operations that
 	// move leadership (Drain and Serve), it holds a broker name instead.
 	Channel string `json:"channel,omitempty"`

@@ -21,7 +21,7 @@ import (
 type Standard struct {
 	Hold          int64    `json:"hold"`                     // How long a thread is held at a step.
 	Outage        int64    `json:"outage"`                   // Length of a long outage of the brokers.
-	RecoverWithin int64    `json:"recover_within,omitempty"` // See Plan.RecoverWithin; 0 selects the default.
+	RecoverWithin int64    `json:"recover_within,omitempty"` // Time in which each instance must work again; 0 selects the default. See Plan.RecoverWithin.
 	Skip          []string `json:"skip,omitempty"`           // The parts to leave out, such as StandardOutages.
 	Only          string   `json:"only,omitempty"`           // Name of the only fault to inject, or "".
 }

@@ -10,7 +10,7 @@ import (
 	"pestle/systems/target"
 )
 
-// Limits of a system file. docs/reference/system-file.md lists them.
+// Limits of a system file. docs/reference/system-file-keys.md lists them.
 const (
 	maxSystemFile    = 1 << 20 // bytes
 	maxSystemNodes   = 9

@@ -174,8 +174,8 @@ func TestPlaceholderSyntax(t *testing.T) {
 }
 
 func TestGeneratedSystemFileReference(t *testing.T) {
-	formtest.Same(t, *update, "../docs/reference/system-file.md", func(old []byte) []byte {
-		return formtest.Fill(t, old, "keys", formtest.Tables(systemKeys([]string{"NAME"})))
+	formtest.Same(t, *update, "../docs/reference/system-file-keys.md", func(old []byte) []byte {
+		return formtest.Fill(t, old, "keys", []byte(strings.ReplaceAll(string(formtest.Tables(systemKeys([]string{"NAME"}))), "\n### ", "\n## ")))
 	})
 }
 

@@ -11,7 +11,7 @@ import (
 type Input struct {
 	Template string `json:"template"`     // the body, with the placeholders {id}, {key} and {number}
 	Keys     int    `json:"keys"`         // number of different keys, ≥ 1
-	IDForm   string `json:"id,omitempty"` // IDText, IDUUID or IDInteger
+	IDForm   string `json:"id,omitempty"` // form of the id: IDText, IDUUID or IDInteger
 }
 
 // key returns the key of a message, or "" for the zero Input. The checker knows that two

@@ -3,17 +3,17 @@ package workload
 // ProducerPlan is the part of a plan that describes one producer. Times are in nanoseconds,
 // and Permille fields are rates per thousand.
 type ProducerPlan struct {
-	Name     string `json:"name"`     // producer-<n>
+	Name     string `json:"name"`     // of the form producer-<n>
 	Interval int64  `json:"interval"` // time between new messages, ≥ 1, independent of responses (open loop)
 	Pending  int    `json:"pending"`  // maximum unresolved publishes, ≥ 1; 1 keeps strict order
 	MinSize  int    `json:"min_size"` // minimum payload size in bytes, from 0 to MaxSize
-	MaxSize  int    `json:"max_size"` // maximum payload size in bytes, up to MaxPayload
+	MaxSize  int    `json:"max_size"` // maximum payload size in bytes; see MaxPayload
 	Seed     uint64 `json:"seed"`     // combined with the message id, seeds every random choice
 	// DeferPermille is how many messages per thousand are deferred. Each gets a random
 	// delay from DeferMin to DeferMax, in whole milliseconds.
 	DeferPermille int64 `json:"defer_permille,omitempty"`
-	DeferMin      int64 `json:"defer_min,omitempty"`
-	DeferMax      int64 `json:"defer_max,omitempty"`
+	DeferMin      int64 `json:"defer_min,omitempty"` // shortest delay of a deferred message
+	DeferMax      int64 `json:"defer_max,omitempty"` // longest delay of a deferred message
 	// DeferTogether, if set, rounds each deferred message's due time up to a multiple of
 	// this duration, so that many become due at once.
 	DeferTogether int64 `json:"defer_together,omitempty"`
@@ -22,7 +22,7 @@ type ProducerPlan struct {
 	// BatchPermille is the chance, in permille, that a batch is sent at each BatchMax-th
 	// message. A batch has 2 to BatchMax messages and is never deferred.
 	BatchPermille int64 `json:"batch_permille,omitempty"`
-	BatchMax      int64 `json:"batch_max,omitempty"`
+	BatchMax      int64 `json:"batch_max,omitempty"` // most messages in a batch
 	// EdgePermille is how many payloads per thousand have an edge-case size: 0 bytes, 1
 	// byte, or the largest that the target accepts.
 	EdgePermille int64 `json:"edge_permille,omitempty"`
@@ -37,19 +37,19 @@ type ProducerPlan struct {
 	// MistakePermille is how many publishes per thousand are immediately followed, on the
 	// same connection, by an invalid publish that the target must reject.
 	MistakePermille int64 `json:"mistake_permille,omitempty"`
-	// Only, if set, lists the message numbers that the producer sends, in ascending order.
-	// Those messages keep their usual send times. Nil means all messages; an empty list
+	// Only, if set, lists the message numbers that the producer sends, as ascending ranges.
+	// Those messages keep their usual send times. It is nil for all messages; an empty list
 	// means only the end-of-run marker.
 	Only Ranges `json:"only,omitzero"`
-	// OnRequest makes the producer ignore Interval, and start new messages only after EvCredit.
-	// Retries and the messages that follow EvDrain need no credit.
+	// OnRequest makes the producer ignore Interval, and start new messages only when the harness
+	// gives it credit (see EvCredit). Retries and the messages of the drain need no credit.
 	OnRequest bool `json:"on_request,omitempty"`
 }
 
 // ConsumerPlan is the part of a plan that describes one consumer. Times are in nanoseconds,
 // and Permille fields are rates per thousand deliveries.
 type ConsumerPlan struct {
-	Name    string `json:"name"` // consumer-<channel>-<n>
+	Name    string `json:"name"` // of the form consumer-<channel>-<n>
 	Channel string `json:"channel"`
 	// Late is how long after the producers the consumer starts. If 0, it starts before
 	// them.

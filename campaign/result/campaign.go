@@ -75,7 +75,7 @@ const (
 
 // Campaign is the summary of a campaign, as stored in campaign.json.
 type Campaign struct {
-	Schema   int             `json:"schema"`
+	Schema   int             `json:"schema"`           // version of the format
 	Status   reports.Outcome `json:"status"`           // the worst over all runs: fail, harness-error, inconclusive, pass
 	ExitCode int             `json:"exit_code"`        // 1 for fail, 2 for harness-error, 3 for inconclusive, 0 for pass
 	Reason   string          `json:"reason"`           // why the status is not pass; "" for a pass
@@ -84,8 +84,8 @@ type Campaign struct {
 	Newest   string          `json:"newest"`           // when the newest run ended, in UTC; "" if unknown
 	Oldest   string          `json:"oldest,omitempty"` // when the oldest run ended
 	Reused   int64           `json:"reused,omitempty"` // results that the directory had when the campaign was last resumed
-	Ended    Ended           `json:"ended"`
-	Error    string          `json:"error,omitempty"` // the harness error that stopped the campaign, if any
+	Ended    Ended           `json:"ended"`            // why it stopped: done, budget, finding, interrupted or error
+	Error    string          `json:"error,omitempty"`  // the harness error that stopped the campaign, if any
 
 	From     uint64   `json:"from"`     // first seed of each scenario
 	Seeds    uint64   `json:"seeds"`    // number of seeds requested for each scenario
@@ -102,10 +102,10 @@ type Campaign struct {
 	Inconclusive  []Reason  `json:"inconclusive"`   // reasons for inconclusive runs, most frequent first
 	HarnessErrors []Reason  `json:"harness_errors"` // harness errors, including nondeterminism, most frequent first
 
-	Cover        Cover        `json:"cover"`
-	Recoveries   []Recovery   `json:"slowest_recoveries"` // slowest first; at most one per run and MaxRecoveries in total
+	Cover        Cover        `json:"cover"`              // coverage of Pestle's broker in simulation
+	Recoveries   []Recovery   `json:"slowest_recoveries"` // slowest first; at most one per run, and only the slowest; see MaxRecoveries
 	NotExercised NotExercised `json:"not_exercised"`
-	Bound        Bound        `json:"bound"`
+	Bound        Bound        `json:"bound"` // if no run failed, the upper bound of the failure rate with 95 % confidence
 	Determinism  Determinism  `json:"determinism"`
 
 	Throughput  Throughput          `json:"throughput"`
@@ -115,7 +115,7 @@ type Campaign struct {
 // Outcomes counts runs by outcome.
 type Outcomes struct {
 	Done         int64 `json:"done"` // finished runs: the sum of the other fields
-	Passed       int64 `json:"pass"`
+	Passed       int64 `json:"pass"` // number of runs with this result, as in the next three fields
 	Failed       int64 `json:"fail"`
 	Inconclusive int64 `json:"inconclusive"`
 	HarnessError int64 `json:"harness_error"`
@@ -131,7 +131,7 @@ type Scenario struct {
 	Properties []Property `json:"properties"` // verdict counts per property, in catalog order
 
 	Subject      *subject.Subject `json:"subject,omitempty"`        // what was tested; nil in the files of earlier releases
-	FaultsByRole map[string]int64 `json:"faults_by_role,omitempty"` // faults that took effect; see FaultOnRole
+	FaultsByRole map[string]int64 `json:"faults_by_role,omitempty"` // faults that took effect, under keys such as "kill on broker"; see FaultOnRole
 	KnownBugs    map[string]int64 `json:"known_bugs,omitempty"`     // number of runs that match each known bug
 
 	// The load and faults that the target was exposed to, and its performance.
@@ -143,7 +143,7 @@ type Scenario struct {
 	ModelChecks ModelChecks `json:"model_checks,omitzero"`
 
 	// Conclusive holds the totals without the inconclusive runs. It is nil if there are no such
-	// runs, and in the files of earlier releases. Use Evidence to read it.
+	// runs, and in the files of earlier releases. The gate counts these totals; see Evidence.
 	Conclusive *Evidence `json:"conclusive,omitempty"`
 
 	// Unrecorded lists the measurements that the release which ran the scenario did
@@ -169,7 +169,7 @@ type Property struct {
 	Slug          string        `json:"slug"`
 	Class         checker.Class `json:"class"`
 	Required      bool          `json:"required"` // whether the scenario requires evidence for the property
-	Passed        int64         `json:"pass"`
+	Passed        int64         `json:"pass"`     // number of runs with this status, as in the next three fields
 	Failed        int64         `json:"fail"`
 	Inconclusive  int64         `json:"inconclusive"`
 	NotApplicable int64         `json:"not_applicable"`
@@ -182,7 +182,7 @@ type Finding struct {
 	Class       checker.Class `json:"class"`
 	Cause       string        `json:"cause"`
 	Code        string        `json:"code,omitempty"`      // identifier of the cause; missing in older files
-	Bug         string        `json:"known_bug,omitempty"` // ID of the known bug that it matches
+	Bug         string        `json:"known_bug,omitempty"` // ID of the known bug that it matches; runs that do not match are another finding with the same fingerprint
 
 	Rate     rate.Rate `json:"rate"`      // runs with this finding, out of all runs with a verdict
 	PerWhere []Where   `json:"scenarios"` // rate in each scenario where the finding occurred, in scenario order
@@ -261,8 +261,8 @@ type Story struct {
 
 	Timeline []reports.TimelineEvent `json:"timeline,omitempty"` // the steps that lead to the violation
 
-	WasFaults   int `json:"was_faults"` // number of faults before shrinking
-	WasMessages int `json:"was_messages"`
+	WasFaults   int `json:"was_faults"`   // number of faults before shrinking
+	WasMessages int `json:"was_messages"` // number of messages before shrinking
 
 	Error string `json:"error,omitempty"` // why shrinking failed; if set, the other fields are empty
 }
@@ -282,7 +282,7 @@ type Reason struct {
 type Cover struct {
 	Points  []Point `json:"points"`  // all instrumented code locations; empty if no scenario was simulated
 	Reached int64   `json:"reached"` // number of instrumented code locations reached at least once
-	Curve   []Step  `json:"curve"`   // coverage by number of runs; see the package comment
+	Curve   []Step  `json:"curve"`   // coverage by number of runs; while it rises, more seeds add coverage
 
 	Guards []Guard `json:"guards,omitempty"` // sorted by name
 }
@@ -307,7 +307,7 @@ type Guard struct {
 // after a number of runs.
 type Step struct {
 	Runs   int64 `json:"runs"`
-	States int64 `json:"states"`
+	States int64 `json:"states"` // number of distinct states after that many runs; a state combines a fault kind, a point and the magnitude of its hit count
 }
 
 // MaxRecoveries is the maximum length of Campaign.Recoveries.
@@ -319,7 +319,7 @@ type Recovery struct {
 	Scenario string `json:"scenario"`
 	Seed     uint64 `json:"seed"`
 	Kind     string `json:"kind"` // kind of the fault that ended last
-	Took     int64  `json:"took"` // time from the end of the fault to the next ack, in ns
+	Took     int64  `json:"took"` // time in ns from the end of the fault to the next ack, or to the last unacknowledged send before the next fault or the drain
 	Command  string `json:"command"`
 }
 
@@ -337,7 +337,7 @@ type NotExercised struct {
 // Bound is an upper bound on the failure rate: n runs without a failure put the rate below
 // 3/n, at 95 % confidence.
 type Bound struct {
-	Runs       int64  `json:"runs"`        // n, the number of passing runs; 0 if any run failed
+	Runs       int64  `json:"runs"`        // the number n of passing runs; 0 if any run failed
 	PerMillion int64  `json:"per_million"` // 3/n in parts per million, rounded up; 0 if there is no bound
 	Text       string `json:"text"`        // the bound as a sentence
 }
@@ -352,9 +352,9 @@ type Determinism struct {
 type Throughput struct {
 	Workers   int   `json:"workers"`
 	Runs      int64 `json:"runs"`    // runs finished since the last start
-	Elapsed   int64 `json:"elapsed"` // ns since the last start, excluding saving and shrinking failed runs
+	Elapsed   int64 `json:"elapsed"` // time in ns since the last start, excluding saving and shrinking failed runs
 	PerMinute int64 `json:"runs_per_minute"`
 	Events    int64 `json:"events"`    // total trace events of all simulated runs
 	Simulated int64 `json:"simulated"` // total virtual time of all simulated runs, in ns
-	Worked    int64 `json:"worked"`    // ns that workers spent on all runs
+	Worked    int64 `json:"worked"`    // time in ns that workers spent on all runs
 }

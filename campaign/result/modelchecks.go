@@ -11,10 +11,10 @@ import (
 // ModelChecks counts the reference model's checks of retries and of the owners of ordered
 // partitions, and those of them that a fault made exempt.
 type ModelChecks struct {
-	Retries       int64 `json:"retries"`
-	RetriesExempt int64 `json:"retries_exempt"`
-	Owners        int64 `json:"owners"`
-	OwnersExempt  int64 `json:"owners_exempt"`
+	Retries       int64 `json:"retries"`        // the reference model's checks of retries
+	RetriesExempt int64 `json:"retries_exempt"` // those of them that faults made exempt
+	Owners        int64 `json:"owners"`         // its checks of owners
+	OwnersExempt  int64 `json:"owners_exempt"`  // those of them that faults made exempt
 }
 
 // ModelChecksOf returns the counts of one run.

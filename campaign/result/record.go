@@ -80,7 +80,7 @@ func (v Violation) Identified() Violation {
 type FaultCount struct {
 	Kind      string `json:"kind"`
 	Planned   int64  `json:"planned"`
-	Effective int64  `json:"effective"`
+	Effective int64  `json:"effective"` // number of faults that took effect
 }
 
 // PointCount counts how often a run reached a named point in the broker's code.

@@ -9,7 +9,7 @@ import (
 // Shard says that a campaign ran one part of a larger range of seeds.
 type Shard struct {
 	Index uint64 `json:"index"` // from 1 to Count
-	Count uint64 `json:"count"`
+	Count uint64 `json:"count"` // number of shards
 	From  uint64 `json:"from"`  // first seed of the whole range
 	Seeds uint64 `json:"seeds"` // number of seeds in the whole range
 }

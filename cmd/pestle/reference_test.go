@@ -34,7 +34,7 @@ This page lists every command of ` + "`pestle`" + ` with its flags. ` + "`pestle
 | 3 | The result is inconclusive: nothing was violated, but evidence is missing. |
 | 64 | The command line or an input file is invalid. |
 
-With ` + "`--json`" + `, standard output ends with the result as JSON, and progress goes to standard error. [File formats](file-formats.md) describes the main JSON objects.
+With ` + "`--json`" + `, standard output ends with the result as JSON, and progress goes to standard error. [JSON fields](json-fields.md) describes the main JSON objects.
 
 ## Commands
 `

@@ -66,10 +66,10 @@ type Group struct {
 	Severity Severity `json:"severity"`
 	Text     string   `json:"text"`            // the earliest entry's first line, without its time stamp
 	Trace    []string `json:"trace,omitempty"` // its other lines, such as a stack trace
-	Count    int64    `json:"count"`
-	First    int64    `json:"first"`
-	Last     int64    `json:"last"`
-	Sources  []Source `json:"sources"` // ordered by First
+	Count    int64    `json:"count"`           // number of entries
+	First    int64    `json:"first"`           // time of the first entry, in ns since the start of the run
+	Last     int64    `json:"last"`            // time of the last entry
+	Sources  []Source `json:"sources"`         // ordered by First
 }
 
 // repeats returns the highest count of any one process. What each broker logs once is as rare
@@ -81,9 +81,9 @@ func (g *Group) repeats() int64 {
 // Source is the part of a Group that one process logged.
 type Source struct {
 	Process string `json:"process"`
-	Count   int64  `json:"count"`
-	First   int64  `json:"first"`
-	Last    int64  `json:"last"`
+	Count   int64  `json:"count"`          // number of entries in this process's log
+	First   int64  `json:"first"`          // time of the first entry, in ns since the start of the run
+	Last    int64  `json:"last"`           // time of the last entry
 	Line    int    `json:"line,omitempty"` // line of the first entry in the process's log; 0 if unknown
 
 	Times []int64 `json:"-"` // enough of the entries' times to draw them

@@ -18,9 +18,9 @@ const (
 
 // Difference describes replicas that the system considers current although they differ.
 type Difference struct {
-	Of       string         `json:"of"`
-	Kind     DifferenceKind `json:"kind"`
-	Promised bool           `json:"promised"` // the system promises that this cannot happen
+	Of       string         `json:"of"`       // what the replicas are copies of
+	Kind     DifferenceKind `json:"kind"`     // either content or position
+	Promised bool           `json:"promised"` // the system promises that this cannot happen, so it fails the run
 	Copies   []Copy         `json:"replicas"`
 }
 

@@ -26,7 +26,7 @@ const (
 
 // State is what the brokers said about themselves during a run.
 type State struct {
-	Schema    int        `json:"schema,omitempty"` // set only in broker-state.json
+	Schema    int        `json:"schema,omitempty"` // version of the format; set only in broker-state.json
 	Snapshots []Snapshot `json:"snapshots"`        // in the order in which they were completed
 
 	Compared    []string     `json:"compared,omitempty"`    // what had at least two current replicas at the end
@@ -37,7 +37,7 @@ type State struct {
 
 // Snapshot holds the answers of all nodes at one time.
 type Snapshot struct {
-	T      int64      `json:"t"`      // ns; on the history's clock in broker-state.json, and otherwise since the first event
+	T      int64      `json:"t"`      // time in ns; on the history's clock in broker-state.json, and otherwise since the first event
 	Reason string     `json:"reason"` // why the nodes were asked, as a phrase such as "at the end of the run"
 	Nodes  []NodeView `json:"nodes"`
 }
@@ -45,9 +45,9 @@ type Snapshot struct {
 // NodeView is one node's answer.
 type NodeView struct {
 	Process string                     `json:"process"`
-	Summary []string                   `json:"summary"`
+	Summary []string                   `json:"summary"`         // the answer, as lines of text
 	Error   string                     `json:"error,omitempty"` // why the answer is missing or incomplete
-	Raw     map[string]json.RawMessage `json:"raw,omitempty"`   // by query; only in broker-state.json
+	Raw     map[string]json.RawMessage `json:"raw,omitempty"`   // the complete responses, by query; only in broker-state.json
 
 	Replicas []systems.Replica `json:"-"`
 }

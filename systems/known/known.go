@@ -17,7 +17,7 @@ const Page = "docs/results/findings.md"
 
 // Bug is a known bug.
 type Bug struct {
-	ID      string `json:"id"` // stable, because gate policies name it
+	ID      string `json:"id"` // the bug's name, which is stable because gate policies use it
 	Title   string `json:"title"`
 	URL     string `json:"url,omitempty"` // the upstream report; "" if there is none
 	Section string `json:"-"`             // anchor in Page

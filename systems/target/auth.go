@@ -15,12 +15,11 @@ type Auth struct {
 	PasswordFile    string `json:"password_file,omitempty"`
 	TokenEnv        string `json:"token_env,omitempty"`
 	TokenFile       string `json:"token_file,omitempty"`
-	Mechanism       string `json:"mechanism,omitempty"`        // One of Mechanisms; "" means SASLPlain.
+	Mechanism       string `json:"mechanism,omitempty"`        // The SASL mechanism; "" means SASLPlain.
 	CredentialsFile string `json:"credentials_file,omitempty"` // A NATS user's JWT and seed.
 	VHost           string `json:"vhost,omitempty"`            // RabbitMQ's virtual host; "" means /.
 
-	// Any of these fields turns TLS on.
-	TLS        bool   `json:"tls,omitempty"`
+	TLS        bool   `json:"tls,omitempty"`         // Whether clients use TLS. The next five fields imply it.
 	CA         string `json:"ca,omitempty"`          // PEM file of the trusted authorities; "" means the system's.
 	Cert       string `json:"cert,omitempty"`        // PEM file of the client certificate.
 	Key        string `json:"key,omitempty"`         // PEM file of the private key of Cert.

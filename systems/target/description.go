@@ -38,13 +38,13 @@ type Description struct {
 	// User is the name, or UID[:GID], of the user that runs Start and Prepare if Pestle runs as root.
 	User string `json:"user,omitempty"`
 
-	// StopSignal is one of StopSignals; "" means SIGTERM.
+	// StopSignal is the signal of a graceful stop; "" means SIGTERM. See StopSignals.
 	StopSignal string `json:"stop_signal,omitempty"`
 
 	// StopCodes are the additional exit codes of a node that stopped gracefully.
 	StopCodes []int `json:"stop_codes,omitempty"`
 
-	Can      []Capability      `json:"can,omitempty"` // A subset of Describable.
+	Can      []Capability      `json:"can,omitempty"` // The capabilities of the system and its client; see Describable.
 	Promises DescribedPromises `json:"promises"`
 
 	Log DescribedLog `json:"log,omitzero"`

@@ -12,8 +12,8 @@ import (
 // arguments, run without a shell. An empty command means that the action is unavailable.
 type Node struct {
 	Service string   `json:"service,omitempty"` // The broker's service in the plan's Compose project, which needs no commands.
-	Address string   `json:"address"`           // host:port for clients, as the cluster advertises it.
-	HTTP    string   `json:"http,omitempty"`    // host:port of the admin API, if the system has one.
+	Address string   `json:"address"`           // The host:port for clients, as the cluster advertises it.
+	HTTP    string   `json:"http,omitempty"`    // The host:port of the admin API, if the system has one.
 	Start   []string `json:"start,omitempty"`   // Starts the broker; must be harmless if it is running.
 	Kill    []string `json:"kill,omitempty"`    // Kills the broker immediately, like SIGKILL.
 	Stop    []string `json:"stop,omitempty"`    // Stops the broker gracefully, like SIGTERM.

@@ -18,16 +18,16 @@ import (
 
 // Target is the system under test of one run.
 type Target struct {
-	Kind       string            `json:"kind"`                 // Name of a Kind.
+	Kind       string            `json:"kind"`                 // Name of the system under test.
 	Version    string            `json:"version,omitempty"`    // Release to run; "" means the newest installed.
 	Nodes      int               `json:"nodes,omitempty"`      // Number of brokers, named broker-1 and so on; 0 means 1.
-	Durability string            `json:"durability,omitempty"` // One of Kind.Durability.
-	Settings   map[string]string `json:"settings,omitempty"`   // Value of each of Kind.Settings, by name.
+	Durability string            `json:"durability,omitempty"` // One of the system's durability modes.
+	Settings   map[string]string `json:"settings,omitempty"`   // Value of each of the system's settings, by name.
 	Running    []Node            `json:"running,omitempty"`    // External brokers, which Pestle must not start itself.
 	Flags      []string          `json:"flags,omitempty"`      // Extra flags for the target's binary.
 
-	// Image names the container image from which the brokers run. Target.Complete then lists them
-	// in Running.
+	// Image names the container image from which the brokers run. They are then listed
+	// in Running; see Target.Complete.
 	Image string `json:"image,omitempty"`
 
 	// Auth holds the credentials and TLS settings for the brokers in Running, or is nil.
@@ -49,16 +49,16 @@ type Target struct {
 
 	// Address and HTTP name a single external broker that gets no faults. Target.Complete
 	// makes that broker the only element of the field Running.
-	Address string `json:"address,omitempty"` // host:port where clients connect
-	HTTP    string `json:"http,omitempty"`    // host:port of its HTTP interface
+	Address string `json:"address,omitempty"` // Address (host:port) where clients connect to a single external broker, which gets no faults.
+	HTTP    string `json:"http,omitempty"`    // Address (host:port) of its HTTP interface
 
 	// The remaining fields apply only to Pestle's own broker.
 	Program string `json:"program,omitempty"` // Path of another pestle binary to test; "" means this one.
 	Level   int    `json:"level,omitempty"`   // Feature level at which the cluster starts; 0 means the highest.
 	Disk    string `json:"disk,omitempty"`    // DiskSlow, DiskLying, or "" for a normal disk.
-	Plant   string `json:"plant,omitempty"`   // ID of a bug to enable on purpose, to test the harness; "" for none.
+	Plant   string `json:"plant,omitempty"`   // ID of the planted bug that the binary must contain; "" for none.
 	TLS     bool   `json:"tls,omitempty"`     // Whether peers, NSQ clients and HTTP all use mutual TLS.
-	Knobs   *Knobs `json:"knobs,omitempty"`   // Tunable sizes; nil means the broker's defaults.
+	Knobs   *Knobs `json:"knobs,omitempty"`   // Tunable sizes of Pestle's broker; nil means the broker's defaults.
 }
 
 // DiskSlow is a correct disk that takes at least 20 ms per sync, like a spinning disk.

@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-var updateChart = flag.Bool("update", false, "write docs/results/performance.svg again")
+var update = flag.Bool("update", false, "rewrite the generated chart and pages")
 
 // The chart of the performance page is drawn from that page's tables.
 func TestGeneratedPerformanceChart(t *testing.T) {
@@ -22,7 +22,7 @@ func TestGeneratedPerformanceChart(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := drawChart(readComparisons(t, string(text)))
-	if *updateChart {
+	if *update {
 		if err := os.WriteFile(chart, []byte(want), 0o644); err != nil {
 			t.Fatal(err)
 		}
