@@ -43,7 +43,7 @@ func TestStream(t *testing.T) {
 
 // keptStreams wraps Streams so that Create succeeds only once the stream would survive a
 // kill of its node. For the first stream, RabbitMQ 4.2.5 needs several seconds: see
-// docs/results/track-record.md.
+// docs/results/findings.md.
 type keptStreams struct {
 	*Streams
 	data string
