@@ -93,6 +93,12 @@ func TestNumbersInABrowser(t *testing.T) {
 					rows = append(rows, fmt.Sprintf("%s %s %d %d", p.Name, p.When, p.Runs, p.Times))
 				}
 			}
+			if len(c.Cover.Guards) > 0 {
+				rows = append(rows, "guard runs decisions")
+				for _, g := range c.Cover.Guards {
+					rows = append(rows, fmt.Sprintf("%s %d %d", g.Name, g.Runs, g.Times))
+				}
+			}
 			for i, f := range c.Findings {
 				if got, want := plain(seen.Texts("summary"))[i], fmt.Sprintf("%s %s %s, %s", f.Property, f.Cause, f.Class, f.Fingerprint); got != want {
 					t.Errorf("finding %d is %q, want %q", i, got, want)
