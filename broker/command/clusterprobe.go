@@ -29,7 +29,8 @@ func clusterReadyCommand(node *clusterNode) *cobra.Command {
 		Short: "Check, or wait until, a node is ready for clients",
 		Long: `Check whether the node at --http is ready for clients: it is a member, reaches a
 majority, and has caught up with every group once since its start. A full disk
-does not count, because only consumers can free it. No token is needed.
+makes it unready only while a majority has room, because consumers must reach
+some node to free the space. No token is needed.
 
 With --wait, the command keeps asking, also while the node is unreachable.
 

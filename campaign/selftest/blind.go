@@ -50,7 +50,7 @@ func (b Blind) section(list []bugs.Bug) string {
 		}
 		outcome := "missed in " + format.Counted(r.Runs, "run")
 		if r.Found {
-			outcome = fmt.Sprintf("`%s` at seed %d of `%s`", r.Property, r.Seed, r.Scenario)
+			outcome = fmt.Sprintf("`%s` in %s", r.Property, format.Counted(r.Runs, "run"))
 		}
 		if r.Found && !b.foundInTime(r) {
 			outcome = "too late to count: " + outcome
@@ -58,5 +58,7 @@ func (b Blind) section(list []bugs.Bug) string {
 		fmt.Fprintf(&rows, "| `%s` | %s | %s | %s |\n", r.Bug, does, outcome, r.cpuTime())
 	}
 	return section("Planted blind", "A model that had read only the broker's source wrote these bugs, the first half in the delivery features, and they were frozen before any run. "+
-		"The scenario `hunt` searched for them once, on two busy cores, on "+b.Date+".\n\n| bug | effect | result | CPU time |\n|---|---|---|---|\n", rows.String())
+		"The scenario `hunt` searched for them once, on two busy cores, on "+b.Date+". "+
+"It then lacked the part `hunt-members` and four checks of consensus and recovery, which were written with the misses in view. "+
+"They find the forgotten vote and the damaged header, but those finds do not count as blind.\n\n| bug | effect | result | CPU time |\n|---|---|---|---|\n", rows.String())
 }

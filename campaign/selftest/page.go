@@ -109,7 +109,7 @@ pestle selftest build ack-before-fsync   # build a binary that has the bug
 const huntSection = `
 ## The shares of hunt
 
-Each part searched for 65 of the known bugs, from seed 1 until a run ended after 3.5 s of CPU time. One binary held all these bugs behind a switch. Together the parts found 51. Every part found some that no other did, and the lean runs found most.
+Each of these four parts searched for 65 of the known bugs, from seed 1 until a run ended after 3.5 s of CPU time. One binary held all these bugs behind a switch. Together the parts found 51. Every part found some that no other did, and the lean runs found most.
 
 | part | found | by no other part | CPU time of a seed | weight |
 |---|---|---|---|---|
@@ -118,7 +118,11 @@ Each part searched for 65 of the known bugs, from seed 1 until a run ended after
 | swarm | 19 | 6 | 0.3 s | 4 |
 | everything | 31 | 3 | 3 s | 1 |
 
-The record's results for these 65 bugs come from the same binary, with 30 s of the whole mix for each.
+The fifth part, hunt-members, has the weight 3, and a seed takes 0.45 s. Of ten bugs in consensus, recovery and the relay that the other parts had missed, it found five within 9 s each.
+
+The record's results for the 65 bugs also come from a binary with a switch, with 30 to 50 s of the mix for each. A change of the weights changes which part a seed runs, so most of their seeds no longer apply.
+
+No part reaches access rules, backups, restores, salvage, TLS, compression or the sockets. Those have unit tests, and some have scenarios with real processes.
 `
 
 func missedSection(harmful []measured) string {

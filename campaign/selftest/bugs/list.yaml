@@ -1240,18 +1240,24 @@
     A client counts as reading only when its output drains completely. A consumer that reads
     steadily but has unsent output for a whole heartbeat interval is disconnected, and its
     messages are delivered again.
+  missed: >-
+    Rarely triggered: a consumer's output buffer must stay non-empty for a whole heartbeat interval.
 - name: newest-idempotency-keys-forgotten
   class: protocol
   does: >-
     When a group exceeds its limit of 32,768 idempotency keys, it forgets all of a
     partition's keys instead of the oldest half. A prompt retry of a recent publish is then stored
     twice.
+  missed: >-
+    Rarely triggered: a group must exceed its limit of keys, which few seeds lower enough.
 - name: peer-queue-shrinks-after-broken-writes
   class: replication
   does: >-
     When a write to a peer fails, the unsent bytes keep their share of the send queue forever.
     After enough connections have broken under load, the node drops the frames for that peer
     although it is reachable, and replication to it stalls.
+  missed: >-
+    Never triggered: the simulator does not run the sockets between nodes.
 - name: recycled-journal-file-lost-at-power-failure
   class: durability
   does: >-
@@ -1346,12 +1352,18 @@
     A new node that meets a peer while the record of its acceptance is being synced overwrites that
     record. After a restart it waits for the founding nodes, which may be gone. Release 0.4.0 had
     this defect.
+  missed: >-
+    Rarely triggered: a new node must meet a peer during one sync, and restart before its next
+    record.
 
 - name: adopted-message-overtakes
   class: delivery
   does: >-
     A message that a new leader adopts while its index page is on disk later overtakes older ones.
     Release 0.4.0 had this defect.
+  missed: >-
+    Rarely triggered: the page must be on disk at a failover, and the consumer must then leave. A
+    unit test in `broker/core` finds it.
 
 - name: failure-count-skips-replicated-record
   class: delivery
