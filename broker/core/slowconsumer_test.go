@@ -64,6 +64,23 @@ func TestLateFinishCountsUntilTheNextDelivery(t *testing.T) {
 	}
 }
 
+func TestLateFinishAfterARequeueWithoutThePolicy(t *testing.T) {
+	c := newPolicyRig(t, 1, step.Config{}, `{"max_attempts": 3, "backoff": "100ms"}`)
+	c.send("a")
+	slow := c.joinAs("slow", 1, 1)
+	id := slow.deliveries()[0].ID
+	slow.Ready(0)
+	c.pass(1500 * step.Millisecond)
+	other := c.joinAs("other", 1, 1)
+	other.want("a/2")
+	c.must(1, step.Request{Kind: step.ReqUnset, Topic: "t", Channel: "ch", Setting: "policy"})
+	other.Requeue(id, 500)
+	c.settle()
+	slow.Finish(id)
+	c.pass(600 * step.Millisecond)
+	other.want("a/3")
+}
+
 func TestWindowRecoversAfterTimeouts(t *testing.T) {
 	c := newPolicyRig(t, 1, step.Config{}, `{"max_attempts": 0, "backoff": "0s"}`)
 	c.send(messageBodies(200)...)

@@ -27,6 +27,10 @@ func (c *Delivery) GiveBack(now step.Time, cn *Consumer, id nsq.MessageID, a ste
 // noteAnswer updates the failure record of a message that its consumer gives back, and returns how
 // long the message waits, in ns.
 func (c *Delivery) noteAnswer(now step.Time, it *item, a step.Answer) (delay int64) {
+	if x, failed := it.ch.pending.failures.all[it.offset]; failed {
+		x.holder = Member{} // it is too late to finish an earlier delivery, even if the policy is gone
+		it.ch.pending.failures.set(it.offset, x)
+	}
 	switch ch := it.ch; {
 	case a.Action == step.Postpone:
 		ch.notePostponed(it.offset)
@@ -47,9 +51,7 @@ func (ch *Channel) notePostponed(offset uint64) {
 	if !ch.Policy.IsSet() {
 		return
 	}
-	x := ch.failureOf(offset)
-	x.holder = Member{} // it is too late to finish an earlier delivery
-	ch.pending.failures.set(offset, x)
+	ch.pending.failures.set(offset, ch.failureOf(offset))
 	ch.pending.failures.changed[offset] = struct{}{}
 }
 
