@@ -136,3 +136,12 @@ func (l *Index) BytesFrom(offset uint64) (total int64, visited int) {
 	}
 	return total, visited
 }
+
+// HasPagesFrom reports whether a message from an offset on is in an on-disk index page. If none is,
+// BytesFrom is exact.
+func (l *Index) HasPagesFrom(offset uint64) bool {
+	for range l.segments.from(offset) {
+		return true
+	}
+	return false
+}

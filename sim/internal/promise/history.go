@@ -1,8 +1,6 @@
 package promise
 
 import (
-	"slices"
-
 	"pestle/broker/state"
 	"pestle/broker/step"
 	"pestle/sim/invariant"
@@ -59,19 +57,12 @@ func (p *partition) trim(x state.Trim) {
 func (p *partition) estimateError(actual *state.Partition) (under, over int64) {
 	for _, from := range []uint64{actual.RetainFrom, actual.NextSpared(0)} {
 		estimate, _ := actual.Messages.BytesFrom(from)
-		if exact := p.bytesFrom(from); exact != estimate && p.hasUnknownSize(actual, from) {
+		if actual.Messages.HasPagesFrom(from) {
+			exact := p.bytesFrom(from)
 			p.under, p.over = max(p.under, exact-estimate), max(p.over, estimate-exact)
 		}
 	}
 	return p.under, p.over
-}
-
-// hasUnknownSize reports whether the broker lacks the index entry of any message from an offset on.
-func (p *partition) hasUnknownSize(actual *state.Partition, from uint64) bool {
-	return slices.ContainsFunc(p.messages.from(from), func(m *message) bool {
-		entry, stored := actual.Messages.At(m.offset)
-		return !stored || entry.Unread != nil || entry.IsPlaceholder()
-	})
 }
 
 func (p *partition) bytesFrom(offset uint64) (n int64) {
