@@ -59,6 +59,6 @@ func (b Blind) section(list []bugs.Bug) string {
 	}
 	return section("Planted blind", "A model that had read only the broker's source wrote these bugs, the first half in the delivery features, and they were frozen before any run. "+
 		"The scenario `hunt` searched for them once, on two busy cores, on "+b.Date+". "+
-"It then lacked the part `hunt-members` and four checks of consensus and recovery, which were written with the misses in view. "+
-"They find the forgotten vote and the damaged header, but those finds do not count as blind.\n\n| bug | effect | result | CPU time |\n|---|---|---|---|\n", rows.String())
+		"It then lacked the part `hunt-members` and four checks of consensus and recovery, which were written with the misses in view. "+
+		"They find the forgotten vote and the damaged header, but those finds do not count as blind.\n\n| bug | effect | result | CPU time |\n|---|---|---|---|\n", rows.String())
 }
