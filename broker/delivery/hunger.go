@@ -68,7 +68,7 @@ func (c *Delivery) askForCredit(ch *Channel) {
 		h.resting = true
 		c.Deadlines.Set(&h.timer, c.Now.Mono+askAgain, hungerTimer{c, ch})
 	}
-	if !waiting && c.readsForAsked(h) {
+	if (!waiting || h.resting) && c.readsForAsked(h) {
 		return
 	}
 	if !waiting || h.resting {
