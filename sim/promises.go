@@ -93,7 +93,7 @@ func (b *broker) checkPromises(now int64) {
 	}
 	w := b.world.promises.witnesses[b.number]
 	w.readClocks(now)
-	if w.breach == nil && now >= w.nextAudit && b.core.TakesPart() {
+	if w.breach == nil && now >= w.nextAudit && b.core.TakesPart() && !b.stopping { // a stopping broker starts no work
 		w.nextAudit = now + auditEvery
 		w.breach = w.observer.Audit(!slices.ContainsFunc(b.active, func(f faults.Fault) bool {
 			spec, _ := faults.Find(f.Kind)

@@ -60,7 +60,7 @@ func (o *Observer) Audit(diskWorks bool) *invariant.Breach {
 }
 
 func (o *Observer) auditPartition(p *partition, at *step.Fact, calm bool) {
-	if m := p.overdueTrim(o.actual.Group(at.Group).Partition(p.id), at.Clock); p.owedTrim.isOverdue(m, calm) {
+	if m := p.overdueTrim(o.actual.Group(at.Group).Partition(p.id), at.Clock); p.owedTrim.isOverdue(m, calm) && p.owedTrim.audits > patience+p.auditsToReach(m) {
 		o.fail(invariant.RemovalReason, "message %d of %s is still kept at the age of %s, although the limits are %+v", m.offset, p.topic, span(at.Clock-m.born()), p.limits)
 	}
 	var keyed *message
@@ -70,6 +70,16 @@ func (o *Observer) auditPartition(p *partition, at *step.Fact, calm bool) {
 	if p.keys.owedExpiry.isOverdue(keyed, calm) {
 		o.fail(invariant.RemovalReason, "%s keeps idempotency keys long after their window of %s", p.topic, span(p.keys.rules.Window))
 	}
+}
+
+// auditsToReach returns how long a leader may need to come back to a delayed message that an earlier trim
+// has spared. It goes round those messages, and with a tiny quota each sweep visits only one.
+func (p *partition) auditsToReach(m *message) int {
+	const auditsPerSweep = 4
+	if m.offset >= p.trimmed {
+		return 0
+	}
+	return auditsPerSweep * int(count(p.messages, func(x *message) bool { return x.offset < p.trimmed && x.due.clock != 0 }))
 }
 
 func (l *leader) audit(at *step.Fact, calm bool) {

@@ -168,3 +168,12 @@ func (c *cluster) commitProposals(kind uint8, tickets ...uint64) {
 		}
 	}
 }
+
+// spare adds a delayed message that a trim passes over, and that is then too old.
+func (c *cluster) spare() {
+	limits := state.Retention{MaxAge: ms, KeepUnfinished: true}
+	c.limit(limits)
+	c.publish(ms)
+	c.apply(state.KindTrim, state.Trim{Partition: 1, Retention: limits, RetainFrom: 2, Spared: state.ListOf([]state.Span{{Lo: 1, Hi: 2}})}.Encode())
+	c.ready = nil
+}

@@ -146,6 +146,8 @@ func TestRemovals(t *testing.T) {
 			c.deliver(1, 1)
 			c.wait(4000*ms, true)
 		}},
+		{"a spared message waits for its turn", "", func(c *cluster) { c.spare(); c.wait(3500*ms, true) }},
+		{"a spared message stays", invariant.RemovalReason, func(c *cluster) { c.spare(); c.wait(5000*ms, true) }},
 		{"old history stays", invariant.RemovalReason, func(c *cluster) { c.limit(state.Retention{MaxAge: ms, KeepUnfinished: true}); c.wait(4000*ms, true) }},
 		{"an emptied channel delivers", invariant.StaysDone, func(c *cluster) { c.control(state.ControlEmpty, 1); c.failOver(); c.deliver(0, 2) }},
 	})
