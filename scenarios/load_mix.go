@@ -59,7 +59,10 @@ func parsePart(v form.Values, key string, settings []string) (Scenario, error) {
 		return Scenario{}, v.Contradiction(key, "is %q, which is not built in%s (pestle scenarios lists the built-in ones)", name, form.DidYouMean(name, Names()))
 	}
 	part, err := Parse(name, source, settings)
-	if err == nil && part.mix != nil {
+	if err != nil {
+		return Scenario{}, fmt.Errorf("%w (in the part %s; --set changes every part of a mix, but you can run a part by itself)", err, name)
+	}
+	if part.mix != nil {
 		err = v.Contradiction(key, "is %s, which is a mix itself; list its parts instead", name)
 	}
 	return part, err

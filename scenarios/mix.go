@@ -24,13 +24,18 @@ type mixPart struct {
 	weight int64
 }
 
+// SeedsPerRound returns how many consecutive seeds run every part of a mix. It is 1 for other scenarios.
+func (s Scenario) SeedsPerRound() (n int64) {
+	for _, part := range s.mix {
+		n += part.weight
+	}
+	return max(1, n)
+}
+
 // partFor returns the part of a mix that a seed runs. Each part's seeds are spread evenly over a
 // round, so that even a short campaign has the right shares.
 func (s Scenario) partFor(seed uint64) Scenario {
-	var round int64
-	for _, part := range s.mix {
-		round += part.weight
-	}
+	round := s.SeedsPerRound()
 	credit, next := make([]int64, len(s.mix)), 0
 	for range (seed-1)%uint64(round) + 1 {
 		next = 0
@@ -67,8 +72,8 @@ func (s Scenario) mixNotes() (notes []string) {
 	return notes
 }
 
-// title returns the name of the plan's scenario, with the part if that is a mix.
-func (p Plan) title() string {
+// Title returns the name of the plan's scenario, with the part if that is a mix.
+func (p Plan) Title() string {
 	if p.Part == "" {
 		return p.Scenario
 	}

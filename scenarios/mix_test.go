@@ -34,3 +34,9 @@ func TestMistakesInAMix(t *testing.T) {
 		}
 	}
 }
+
+func TestARefusedSettingNamesThePart(t *testing.T) {
+	if _, err := Load("hunt.yaml", []string{"faults.long-away.chance=100%"}); err == nil || !strings.Contains(err.Error(), "part hunt-lean") {
+		t.Errorf("got %v", err)
+	}
+}

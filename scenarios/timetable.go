@@ -16,7 +16,7 @@ import (
 // Fault times are relative to the start of chaos.
 func (p Plan) Timetable() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s, seed %d, plan %s\n\n", p.title(), p.Seed, p.ShortHash())
+	fmt.Fprintf(&b, "%s, seed %d, plan %s\n\n", p.Title(), p.Seed, p.ShortHash())
 	p.writeParts(&b)
 	if p.Standard != nil {
 		p.writeStandard(&b)

@@ -232,16 +232,39 @@ func (f *fleet) addScenario(s Source) error {
 	if err := bugs.Check(plan.Target.Plant); err != nil {
 		return fmt.Errorf("%s: %w", s.File, err)
 	}
-	f.asked = append(f.asked, result.Asked{Name: s.Name, File: s.File, World: s.World, Target: plan.Target.Kind, Required: plan.Properties})
+	required, longest, err := demandsOf(scenario.In(s.World), f.From)
+	if err != nil {
+		return err
+	}
+	f.asked = append(f.asked, result.Asked{Name: s.Name, File: s.File, World: s.World, Target: plan.Target.Kind, Required: required})
 	within := f.within
 	if within == 0 {
-		within = runTimeout(plan.Phases)
+		within = longest
 		if worlds.Has(s.World, worlds.Emulated) {
 			within += time.Hour // a guest's speed depends on the host's load, and package vm detects one that hangs
 		}
 	}
 	f.bounds = append(f.bounds, within)
 	return nil
+}
+
+// demandsOf returns the properties that any part of a scenario requires, or nil for all, and the longest
+// timeout of a part.
+func demandsOf(s scenarios.Scenario, from uint64) (required []string, timeout time.Duration, err error) {
+	for i := range uint64(s.SeedsPerRound()) {
+		plan, err := scenarios.Expand(s, from+i)
+		if err != nil {
+			return nil, 0, err
+		}
+		timeout = max(timeout, runTimeout(plan.Phases))
+		if len(plan.Properties) == 0 {
+			required = nil
+		} else if i == 0 || required != nil {
+			required = append(required, plan.Properties...)
+		}
+	}
+	slices.Sort(required)
+	return slices.Compact(required), timeout, nil
 }
 
 // runTimeout returns how long a worker may be silent during one run: the maximum length of the

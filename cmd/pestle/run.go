@@ -228,7 +228,7 @@ func executePlan(ctx context.Context, show *display, plan scenarios.Plan, o camp
 	// Announce the run, except for a simulation whose output goes to a log: it ends too
 	// soon for that to be useful.
 	if !worlds.IsSimulated(o.World) || show.Terminal || !show.brief {
-		show.status(fmt.Sprintf("running %s, seed %d, plan %s, world %s", plan.Scenario, plan.Seed, plan.ShortHash(), o.World))
+		show.status(fmt.Sprintf("running %s, seed %d, plan %s, world %s", plan.Title(), plan.Seed, plan.ShortHash(), o.World))
 	}
 	o.Progress, o.Line = show.progress, show.status
 	if worlds.IsSimulated(o.World) {
