@@ -98,7 +98,7 @@ func nextAfterFailure(dir string, run Run, verdict checker.Verdict) string {
 		return page.ReplayCommand(dir) + " --times 10"
 	case !run.Shrunk:
 		return "pestle shrink " + format.QuotedPath(dir)
-	case v.ID != "":
+	case v.ID != "" && !isSideMessage(v.ID):
 		return page.ReplayCommand(dir) + " --message " + format.Quoted(v.ID)
 	}
 	return page.ReplayCommand(dir) + " --log debug"

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"pestle/history"
+	"pestle/history/queue"
 	"pestle/internal/format"
 	"pestle/reports/page"
 	"pestle/scenarios"
@@ -74,6 +75,9 @@ func (f *finding) fillEventLog(plan scenarios.Plan, events []history.Event, list
 		first = max(from, origin)
 	}
 	for _, id := range f.ids {
+		if len(plan.Workload.SideTopics) > 0 && isSideMessage(id) {
+			continue
+		}
 		for _, m := range missing(plan, events, lines[id], f.t, end) {
 			if f.Several {
 				m.ID = page.Clip(id)
@@ -161,6 +165,9 @@ func describeNote(e *history.Event) string {
 		return fmt.Sprintf("a transaction of %s reads the message at position %s", e.Src, e.Pos)
 	case history.NoteCommitting:
 		return fmt.Sprintf("%s asks to commit the message at position %s", e.Src, e.Pos)
+	}
+	if queue.IsRecord(e.What) {
+		return e.What
 	}
 	return cmp.Or(describeKeyNote(e), describeApplicationNote(e), string(e.Ev)+" "+e.What+" "+e.Src)
 }

@@ -61,8 +61,8 @@ func (x *Extract) Observe(e *history.Event) {
 }
 
 func (x *Extract) keeps(e *history.Event) bool {
-	if e.ID != "" {
-		return x.keptIDs[e.ID]
+	if id := messageOf(e); id != "" {
+		return x.keptIDs[id]
 	}
 	return e.What != history.NoteTick && e.What != history.NoteCommitted && e.What != history.NoteStarved && e.What != history.NoteListed &&
 		e.What != history.NoteEffectsRead && e.What != history.NoteAppStarved && e.What != history.NoteEffect && !queue.IsRecord(e.What)

@@ -114,8 +114,9 @@ func fillEventLogs(groups []group, plan scenarios.Plan, events []history.Event, 
 	}
 	if len(wanted) > 0 {
 		for i := range events {
-			if lines, ok := wanted[events[i].ID]; ok {
-				wanted[events[i].ID] = append(lines, i)
+			id := messageOf(&events[i])
+			if lines, ok := wanted[id]; ok {
+				wanted[id] = append(lines, i)
 			}
 		}
 	}

@@ -177,7 +177,7 @@ func commands(dir string, run Run, found []finding) (list []fact) {
 	if run.Smallest != nil || !worlds.IsSimulated(run.World) || len(found) == 0 {
 		return list
 	}
-	if dir = format.QuotedPath(dir); found[0].ID != "" {
+	if dir = format.QuotedPath(dir); found[0].ID != "" && !isSideMessage(found[0].ID) {
 		list = append(list, fact{"Trace the message", "pestle replay " + dir + " --message " + format.Quoted(found[0].ID)})
 	}
 	return append(list, fact{"Find the smallest failing run", "pestle shrink " + dir})

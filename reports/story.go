@@ -10,6 +10,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/internal/format"
+	"pestle/internal/worlds"
 	"pestle/reports/page"
 )
 
@@ -129,6 +130,7 @@ func NewStory(run Run, verdict checker.Verdict, events []history.Event) (s Story
 		return Story{}, false
 	}
 	t := storyBuilder{ids: Told(verdict, events), origin: events[0].T, proven: v.T, got: map[string]string{}, holds: map[holder]holding{}}
+	t.ids = slices.DeleteFunc(t.ids, func(id string) bool { return worlds.IsSimulated(run.World) && isSideMessage(id) })
 	t.ofApplication = aboutApplication(slug)
 	t.addClientSteps(events)
 	t.addInstanceExits(events)

@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"pestle/campaign"
+	"pestle/checker"
 	"pestle/history"
 	"pestle/history/stream"
 	"pestle/internal/format"
@@ -172,7 +174,12 @@ func (o RunOptions) updateReports(done *Shrunk, want Fingerprint) error {
 	if err != nil {
 		return err
 	}
-	story, _ := reports.NewStory(done.Final.Run, done.Final.Verdict, events)
+	verdict := done.Final.Verdict // the run may also violate other properties than the one that it was shrunk for
+	verdict.Properties = slices.DeleteFunc(slices.Clone(verdict.Properties), func(p checker.Property) bool { return p.Slug != done.Symptom.Property })
+	story, ok := reports.NewStory(done.Final.Run, verdict, events)
+	if !ok {
+		story, _ = reports.NewStory(done.Final.Run, done.Final.Verdict, events)
+	}
 	s := reports.Smallest{
 		Story: story, Command: done.Report.Command,
 		Faults: done.After.Faults, Messages: done.After.Messages, WasFaults: done.Before.Faults, WasMessages: done.Before.Messages,

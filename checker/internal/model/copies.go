@@ -163,7 +163,7 @@ func (t *topic) see(at int64, seen queue.Message, withHeaders bool, on *channel)
 		t.byPos[c.pos], m.copies = c, append(m.copies, c)
 	}
 	if c.message != m {
-		t.report(Altered, at, "%s of %s has the same ID as m%d", c, t.name, m.number)
+		t.report(Altered, max(at, c.seenAt), "%s of %s has the same ID as m%d", c, t.name, m.number)
 		return nil
 	}
 	if c.seenAt = min(c.seenAt, at); on != nil && on.name != "" && !slices.Contains(c.seenOn, on) {
