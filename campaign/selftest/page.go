@@ -122,7 +122,7 @@ The fifth part, hunt-members, has the weight 3, and a seed takes 0.45 s. Of ten 
 
 The record's results for the 65 bugs also come from a binary with a switch, with 30 to 50 s of the mix for each. A change of the weights changes which part a seed runs, so most of their seeds no longer apply.
 
-No part reaches access rules, backups, restores, salvage, TLS, compression or the sockets. Those have unit tests, and some have scenarios with real processes.
+No part reaches access rules, backups, restores, salvage, TLS, compression or the sockets. Those have Go tests of their own, and some have scenarios with real processes.
 `
 
 func missedSection(harmful []measured) string {
