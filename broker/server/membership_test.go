@@ -47,6 +47,9 @@ func (l *load) attach(n *child) (detach func()) {
 			}
 			if body := fmt.Sprint(n.tcp, " ", i); p.Publish("t", []byte(body)) == nil {
 				l.note(l.acked, body)
+			} else { // go-nsq has a data race when a producer reconnects
+				p.Stop()
+				p = goProducer(l.t, n.tcp)
 			}
 		}
 	})

@@ -110,7 +110,13 @@ func TestSabotageIsDetected(t *testing.T) {
 		{"a topic is gone", checker.Conservation, func(w *World) {
 			w.call(call{home: leader, request: step.Request{Kind: step.ReqDelete}, record: queue.Request{Topic: topic}})
 		}},
-		{"two disks are blank", invariant.DurableMajority, func(w *World) { w.node(1).disk, w.node(2).disk = nil, nil }},
+		{"two disks are blank", invariant.VoteKept, func(w *World) { w.node(1).disk, w.node(2).disk = nil, nil }},
+		{"two blank disks owe no vote", invariant.DurableMajority, func(w *World) {
+			w.node(1).disk, w.node(2).disk = nil, nil
+			w.watch.Begin(1)
+			w.watch.Begin(2)
+			w.checkMajority(1)
+		}},
 		{"a message is never finished", comesToRest, consume(consumer{home: leader, channel: auditChannel, holding: true})},
 		{"the core panics", keepsRunning, func(w *World) { w.node(1).step(step.Event{}) }},
 	} {
