@@ -96,7 +96,7 @@ func (t *activeFaults) ifActive(ref int, do func() error) error {
 
 // brokerFlags returns the flags that every broker gets in addition to the plan's.
 func (h *Host) brokerFlags() []string {
-	if !needsChaosBuild(h.layout.Plan) {
+	if !h.chaosBuild && !needsChaosBuild(h.layout.Plan) {
 		return nil
 	}
 	return []string{"--chaos-address=" + controlAddress().String()}

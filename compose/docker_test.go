@@ -277,8 +277,8 @@ func TestDeadAgentFailsTheRun(t *testing.T) {
 		t.Fatal(err)
 	}
 	e := exitOn(t, h)
-	if e.Process != "broker-1" || e.Err == nil || !strings.Contains(e.Err.Error(), "-broker-1-pod exited unexpectedly (signal: killed)") {
-		t.Errorf("it is told as %+v", e)
+	if e.Process != "broker-1" || e.Err == nil || !strings.Contains(e.Err.Error(), "-broker-1 exited unexpectedly (signal: killed)") {
+		t.Errorf("the exit is reported as %+v", e)
 	}
 }
 

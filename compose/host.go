@@ -66,6 +66,7 @@ type Host struct {
 	powerless  map[string]int // by process name, the number of the power-loss fault that has cut it off the network
 	powerLoss  injector
 	evidence   *eventLog
+	chaosBuild bool // the brokers can inject disk, clock and power faults, even if the plan has none
 }
 
 var _ driver.Host = (*Host)(nil)
@@ -98,6 +99,7 @@ func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 		}
 	}
 	h.layout = l
+	h.chaosBuild = scenarios.Own(l.Plan.Target) && program.Unfit(h.options.Program, h.engine.Facts().Architecture) == nil
 	if err := h.makeProject(ctx); err != nil {
 		return err
 	}
