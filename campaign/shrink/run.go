@@ -167,6 +167,18 @@ func (o RunOptions) write(ctx context.Context, r Result, search Options, lineage
 	return done, done.Report.write(o.Out)
 }
 
+// storyOf returns the failure timeline for the property that a run was shrunk for. If the run violates
+// only other properties, it returns the timeline of the main violation.
+func storyOf(result campaign.Result, property string, events []history.Event) reports.Story {
+	verdict := result.Verdict
+	verdict.Properties = slices.DeleteFunc(slices.Clone(verdict.Properties), func(p checker.Property) bool { return p.Slug != property })
+	story, ok := reports.NewStory(result.Run, verdict, events)
+	if !ok {
+		story, _ = reports.NewStory(result.Run, result.Verdict, events)
+	}
+	return story
+}
+
 // updateReports adds the minimal reproduction's timeline to the top of two reports: its
 // own, and that of the run it was shrunk from.
 func (o RunOptions) updateReports(done *Shrunk, want Fingerprint) error {
@@ -174,12 +186,7 @@ func (o RunOptions) updateReports(done *Shrunk, want Fingerprint) error {
 	if err != nil {
 		return err
 	}
-	verdict := done.Final.Verdict // the run may also violate other properties than the one that it was shrunk for
-	verdict.Properties = slices.DeleteFunc(slices.Clone(verdict.Properties), func(p checker.Property) bool { return p.Slug != done.Symptom.Property })
-	story, ok := reports.NewStory(done.Final.Run, verdict, events)
-	if !ok {
-		story, _ = reports.NewStory(done.Final.Run, done.Final.Verdict, events)
-	}
+	story := storyOf(done.Final, done.Symptom.Property, events)
 	s := reports.Smallest{
 		Story: story, Command: done.Report.Command,
 		Faults: done.After.Faults, Messages: done.After.Messages, WasFaults: done.Before.Faults, WasMessages: done.Before.Messages,

@@ -58,6 +58,7 @@ var cases = []struct {
 	{FinishedReturned, "a replay needs retention", "?" + retained + "1000 pub 1; 1010 done 1 1; 3000 seek t/c to=earliest; 3010 done 1 1 attempts=1"},
 	{FinishedReturned, "delayed messages are trimmed in turn", "2 level 4;" + limits + "max_age=1s keep_unfinished=1; 1000 pub 1 delay=100ms; 1110 done 1 1; ?1200 pub 2 delay=60s; 5300 seek t/c to=earliest; 5310 done 1 1 attempts=1"},
 	{Altered, "headers", "1000 pub 1 headers=a; !1010 done 1 1; ?1010 done 1 1 headers=a"},
+	{Altered, "two messages have one ID", "1000 pub 1; 1010 done 1 1; 1100 pub 2; !1110 done 1 2 pos=@1; ?1110 done 1 2"},
 	{PassedOver, "a young message is skipped", "!1000 pub 1 own_ttl=5s; ?1000 pub 1 own_ttl=1ms; 1100 pub 2; 1110 done 1 2" + end},
 
 	{RetriedEarly, "the backoff grows", policy + ";" + fails + "1530 get 1 1; 1540 REQ 1 1; !2100 done 1 1; ?2600 done 1 1" + end},
