@@ -16,7 +16,7 @@ func powerLoss() Spec {
 	return Spec{
 		Kind:     PowerLoss,
 		Class:    OfProcess,
-		Does:     "the machine loses power, so unsynced data may be lost or torn and peers are not notified; the broker is then restarted",
+		Does:     "the machine loses power, so unsynced data may be lost or torn and peers are not notified; the process is then restarted",
 		Imitates: "a power cut, a kernel panic or a hypervisor crash",
 		Survives: "no acknowledged message is lost",
 		ForIs:    "the time between the power loss and the restart",
