@@ -118,7 +118,7 @@ Each of these four parts searched for 65 of the known bugs, from seed 1 until a 
 | swarm | 19 | 6 | 0.3 s | 4 |
 | everything | 31 | 3 | 3 s | 1 |
 
-The fifth part, hunt-members, has the weight 3, and a seed takes 0.45 s. Of ten bugs in consensus, recovery and the relay that the other parts had missed, it found five within 9 s each.
+The fifth part, hunt-members, has the weight 3, and a seed takes 0.45 s. Of ten bugs in consensus, recovery and the relay that the other parts had missed, it found five within 9 s each. That is no blind result: the part and four checks were written for those bugs. Both figures are without its two disk faults.
 
 The record's results for the 65 bugs also come from a binary with a switch, with 30 to 50 s of the mix for each. A change of the weights changes which part a seed runs, so most of their seeds no longer apply.
 
@@ -137,7 +137,7 @@ func missedSection(harmful []measured) string {
 		}
 		fmt.Fprintf(&rows, "| `%s` | %s | %s | %s, %s |\n", m.Name, m.Does, why, format.Counted(m.Runs, "run"), m.cpuTime())
 	}
-	return section("Missed", "The last column has the runs and the CPU time that were spent on each bug. A longer search might find those that are rarely triggered.\n\n"+
+	return section("Missed", "The last column has the runs and the CPU time that were spent on each bug. Some reasons come from reading the code, not from runs. A longer search might find the bugs that are rarely triggered.\n\n"+
 		"| bug | effect | why it is missed | searched for |\n|---|---|---|---|\n", rows.String())
 }
 

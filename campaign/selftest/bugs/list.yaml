@@ -1172,9 +1172,6 @@
   does: >-
     A publish that has an idempotency key but no message key goes to the partitions in turn. A
     retry reaches a partition that does not know the key, and the message is stored twice.
-  missed: >-
-    Not checked: no simulated producer sends idempotency keys. A unit test in `broker/core`
-    finds it.
 
 - name: former-leader-stores-publish-twice-after-snapshot
   class: replication
