@@ -61,6 +61,18 @@ step_selftest() {
 	"$pestle" selftest --quick --out "$tmp/selftest"
 }
 
+# fuzz_target PACKAGE TARGET prints its output only if it fails. A race in Go's fuzzer sometimes
+# reports the end of -fuzztime as a failure without an input. Only such a run is repeated.
+fuzz_target() {
+	local output=$tmp/fuzz.txt
+	for _ in 1 2 3; do
+		if go test -vet off -run '^$' -fuzz "^$2\$" -fuzztime "${PESTLE_CI_FUZZTIME:-5s}" "$1" >"$output" 2>&1; then return 0; fi
+		if ! grep -qx '    context deadline exceeded' "$output" || grep -q 'Failing input' "$output"; then break; fi
+	done
+	cat "$output"
+	return 1
+}
+
 step fuzz 'every fuzz target for PESTLE_CI_FUZZTIME (default 5s), and the parsers of the Python client'
 step_fuzz() {
 	local packages package targets target failed=0
@@ -71,10 +83,7 @@ step_fuzz() {
 		targets=$(go test -vet off -list '^Fuzz' "$package" | sed -n '/^Fuzz/p')
 		for target in $targets; do
 			echo "$package $target"
-			if ! go test -vet off -run '^$' -fuzz "^$target\$" -fuzztime "${PESTLE_CI_FUZZTIME:-5s}" "$package" >"$tmp/fuzz.txt" 2>&1; then
-				cat "$tmp/fuzz.txt"
-				failed=1
-			fi
+			fuzz_target "$package" "$target" || failed=1
 		done
 	done
 	(cd client/python && FUZZ_ROUNDS=$((30000 + PESTLE_CI_SEED % 9973)) python3 -B -m unittest tests.test_wire)
