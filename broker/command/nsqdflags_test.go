@@ -73,12 +73,12 @@ func TestPrintedDefaultsCanBeUncommented(t *testing.T) {
 }
 
 func TestStaticEveryNSQDFlagIsDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../docs/broker/configuration.md")
+	page, err := os.ReadFile("../../docs/broker/deployment.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, table, _ := strings.Cut(string(page), "\n## The flags of nsqd\n")
-	honoured, ineffective, _ := strings.Cut(table, "\n### Accepted without effect\n")
+	_, table, _ := strings.Cut(string(page), "\n### The flags of nsqd\n")
+	honoured, ineffective, _ := strings.Cut(table, "\n#### Accepted without effect\n")
 	for _, arg := range append(strings.Fields(nsqdArguments), "-config", "-version") {
 		name, _, _ := strings.Cut(arg[1:], "=")
 		section := honoured
@@ -88,7 +88,7 @@ func TestStaticEveryNSQDFlagIsDocumented(t *testing.T) {
 			}
 		}
 		if !strings.Contains(section, "`--"+name+"`") {
-			t.Errorf("configuration.md does not list --%s in the right table", name)
+			t.Errorf("deployment.md does not list --%s in the right table", name)
 		}
 	}
 }
