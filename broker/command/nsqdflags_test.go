@@ -77,8 +77,8 @@ func TestStaticEveryNSQDFlagIsDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, table, _ := strings.Cut(string(page), "\n### The flags of nsqd\n")
-	honoured, ineffective, _ := strings.Cut(table, "\n#### Accepted without effect\n")
+	_, table, _ := strings.Cut(string(page), "\n## The flags of nsqd\n")
+	honoured, ineffective, _ := strings.Cut(table, "\n### Accepted without effect\n")
 	for _, arg := range append(strings.Fields(nsqdArguments), "-config", "-version") {
 		name, _, _ := strings.Cut(arg[1:], "=")
 		section := honoured
