@@ -31,6 +31,16 @@ const (
 // TestContract checks docs/broker/client-contract.md in virtual time. A seed decides the handlers,
 // callers, faults and the shutdown, but not how Go schedules goroutines. The test and its model
 // compile with the library of release 0.4.0 too, which breaks many of the rules.
+//
+// To run more seeds of this test and of its Python counterpart, or to search new ones:
+//
+//	go test ./client -run TestContract -seeds 1000
+//	SEEDS=1000 python3 -m unittest tests.test_seeded   # in client/python
+//	.ci/run client-contract
+//
+// Both libraries also run the tables in client/testdata. The scenarios targets/go-client and
+// client/python/tests/faults.yaml run them under faults, and client/testdata/service/service.yaml
+// and client/python/tests/service.yaml are application tests.
 func TestContract(t *testing.T) {
 	for seed := *firstSeed; seed < *firstSeed+*seedCount; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

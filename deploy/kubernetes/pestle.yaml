@@ -133,8 +133,8 @@ spec:
             - {name: https, containerPort: 4152}
             - {name: peer, containerPort: 4160}
           # The probes and the hook need neither TLS nor a token.
-          # A pod is ready once it has caught up, so updates and drains wait for that. It stays
-          # ready on a full disk, which only consumers can free.
+          # A pod is ready once it has caught up, so updates and drains wait for that. On a full disk,
+          # which only consumers can free, it stays ready unless a majority of the nodes has room.
           readinessProbe:
             httpGet: {path: /readyz, port: http}
             periodSeconds: 2

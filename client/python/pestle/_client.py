@@ -74,7 +74,18 @@ class Client:
         """Wait for the pending publishes, and raise if a submit() has failed.
 
         Another caller's flush never hides a failure from the one who submitted, or from its parent.
+        It raises for these submits:
+
+        - One that it waited for.
+        - One that the calling task, thread or handler made since its own previous flush, even if
+          another flush has raised the failure already.
+        - One whose failure no flush has raised yet.
+        - One that only others than its submitter have raised, if the caller was running when the
+          first of them did. The submitter may be the caller's child task or thread. Each caller
+          gets such a failure once.
+
         In a handler, it leaves out other handlers that still run or whose messages will come again.
+        It covers the with blocks around it.
         """
         await self._publisher.flush(find_calling_task())
 
