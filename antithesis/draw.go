@@ -8,7 +8,8 @@ import (
 
 // Every random decision of a command reads the operating system's randomness at the moment
 // it is made, never in advance or from a PRNG. Antithesis steers and replays the operating
-// system's randomness.
+// system's randomness. Only payloads are derived from the producer's name, so that a restarted
+// producer can verify them.
 
 // below returns a random number from 0 to n-1.
 func below(n int64) int64 {

@@ -9,6 +9,36 @@
 //	system, err := catalog.Open(plan.Target)
 //	command, err := system.Command(node, site)
 //	ready, apart := system.Ready(ctx, node)
+//
+// # Writing an adapter
+//
+// docs/guides/adding-a-system.md lists the files to write. An adapter follows these rules:
+//
+//   - A node must listen on the address that it is given, and accept clients that are not on
+//     loopback. In containers, and under network faults, each node has its own address, and
+//     the harness and the clients connect from other addresses.
+//   - Turn off limits that depend on what else is on the machine, as the Artemis adapter does
+//     with max-disk-usage. RabbitMQ keeps its alarms, because they fire only on a host that is
+//     really exhausted: less than 50 MB of free disk, or a node that uses 40 % of the memory
+//     (60 % from 4.0).
+//   - Make HTTP calls to nodes with internal/direct, which ignores HTTP_PROXY. Downloads do use
+//     the proxy.
+//   - An auxiliary process, such as a name service, is a [Companion]. The docker world starts
+//     none. A system that needs neither files nor companions embeds [Alone].
+//   - Implement [Installer], for which the packages debian, conda and gomodule in
+//     systems/internal do most of the work. Without an installer, look for the program on PATH.
+//     If it is not there, return an error that wraps [ErrMissing] and says how to get it.
+//
+// The other interfaces are optional. Implement one if the system:
+//
+//   - [LogClassifier]: has log entries that are serious or expected.
+//   - [Inspector]: reports a node's own view.
+//   - [Inventory]: can report that a topic or channel has vanished.
+//   - [Reconfigurable]: can add and remove nodes while it runs. Declare the capability Resize.
+//   - [ValueStore]: can store the keys of workload.values. Declare the capability Values.
+//   - [GracefulStopper]: exits with a code other than 0 or 143 after its stop signal.
+//   - [VersionChecker]: has releases that the adapter does not support. target.version may be
+//     empty, so use [Installed] or [ProgramVersion].
 package systems
 
 import (

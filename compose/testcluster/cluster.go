@@ -36,13 +36,18 @@ type Cluster struct {
 
 // Run starts a cluster from an image of Pestle, and returns when the cluster is healthy. If it
 // fails, it removes what it has created, and its error has the end of each broker's log.
+//
+// A missing image is pulled only if its name has a slash, because Docker Hub has no official
+// image of Pestle.
 func Run(ctx context.Context, image string, opts ...testcontainers.ContainerCustomizer) (*Cluster, error) {
 	return run(ctx, opts, func(c *Cluster) (string, error) { return image, c.engine.requireImage(ctx, image) })
 }
 
 // RunBinary is like Run, but needs no image and no registry. It builds an image from the
 // pestle program, which Terminate removes again. program is a path, or a name to find on
-// PATH. The program must be built for Linux and for the engine's architecture.
+// PATH. The program must be built for Linux and for the engine's architecture. If it is
+// dynamically linked, the libraries that ldd lists are copied too. pestled is not enough.
+// The build takes a few seconds for each cluster.
 func RunBinary(ctx context.Context, program string, opts ...testcontainers.ContainerCustomizer) (*Cluster, error) {
 	return run(ctx, opts, func(c *Cluster) (string, error) { return c.importImage(ctx, program) })
 }

@@ -16,7 +16,8 @@ import (
 const defaultTimeout = time.Minute
 
 // Option is a setting of the whole cluster. Run also takes the options of Testcontainers,
-// such as WithEnv and WithFiles, and applies them to the container of every broker.
+// such as WithEnv and WithFiles, and applies them to the container of every broker. Options
+// for a container's network, ports or name do not apply.
 type Option func(*settings) error
 
 // Customize makes Option a testcontainers.ContainerCustomizer. It changes nothing.

@@ -17,6 +17,13 @@
 //		…
 //		return nil, adapter.Refused(err) // definitely not stored; other errors mean unknown
 //	}
+//
+// Several goroutines call [Publish] and [Read], and respond to deliveries, at the same time. If a
+// call's context ends before the response arrives, close the connection, so that the next call
+// does not read that response. If the library does not reconnect by itself, use [Line].
+//
+// If the system confirms a consumer's acknowledgement as durable, call [Consumer.Confirm] and
+// set AskedAt in each delivery, which enables the property confirmed-finish.
 package adapter
 
 import (

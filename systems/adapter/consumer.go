@@ -26,6 +26,12 @@ const (
 // deliveries to c until ctx is done or the connection is lost. After a lost connection it
 // is called again with the next broker. When ctx is done, Read must wait for c.Settled
 // before it closes the connection, so that outstanding deliveries can still be finished.
+// A blocking fetch must not delay those responses. Read must also:
+//
+//   - call c.Up once it is connected
+//   - take no more messages than c.Room returns, and count delivery attempts from 1
+//   - return if the broker ends the subscription but keeps the connection open
+//   - return if ctx ends during a request that the broker does not answer
 type Read func(ctx context.Context, c *Consumer, to workload.Broker) error
 
 // Answer sends the workload's response to a delivery (finish, requeue or touch) to the
