@@ -16,7 +16,10 @@ import (
 
 // This file checks that the system under test supports a scenario or plan. A scenario is
 // checked for everything that any seed could choose, so that errors do not depend on the
-// seed. Plans are checked too, because they may be stored or built by hand.
+// seed. Plans are checked too, because they may be stored or built by hand: replay, shrink
+// and campaign.Run refuse an unsupported plan, but pestle check still reads and checks a stored
+// run that has one. If a client is nevertheless asked for something that it does not implement,
+// it exits before the history records the operation, and the run is a harness error.
 
 // ErrUnsupported means that a plan needs something that its system, its client or its
 // external cluster does not support.

@@ -53,7 +53,15 @@ func (p LogPatterns) Check() error {
 
 // Inspector is a System whose nodes can describe their own state. The harness asks every node
 // at the end of a run, when progress stops, and when a node does not come back. For any other
-// system it records what Ready and Survey return.
+// system it records what Ready and Survey return. The built-in systems ask for:
+//
+//   - NATS: /jsz, /raftz and /healthz, with streams, consumers, leaders and lagging peers
+//   - Kafka: leaders, ISR, the node's log offsets, group state, committed offsets and lag, and
+//     the controller
+//   - RabbitMQ: ready and unacked messages, online members, alarms, and quorum or stream status
+//   - Redis: INFO replication, XINFO GROUPS and XPENDING
+//   - NSQ and Pestle: /stats, with depths, in-flight messages, RDY counts and Pestle's Raft roles
+//   - ActiveMQ and beanstalkd: the statistics of each queue or tube
 type Inspector interface {
 	// Inspect asks one node, and must change nothing. If only some queries fail, it returns
 	// the other answers together with the error.

@@ -7,7 +7,15 @@ import "context"
 //
 // Some systems auto-create any topic or channel that a client names. Such a system can
 // implement Inventory only if it can distinguish the one that Create made from a new one of
-// the same name.
+// the same name. The built-in systems detect these losses:
+//
+//	system                   topic                      channel
+//	NATS                     yes                        unless a restarted consumer created it again
+//	Kafka, RabbitMQ streams  yes                        no: a missing group proves nothing
+//	RabbitMQ queues          even if declared again     even if declared again
+//	Redis                    even if created again      unless a consumer created it again
+//	ActiveMQ Artemis         unless created again       even if created again
+//	NSQ, beanstalkd, Pestle  no                         no
 type Inventory interface {
 	// Missing asks one node whether a topic or, if channel is not "", a channel of the
 	// topic is missing. It returns "" if the object from Create still exists, and otherwise

@@ -20,7 +20,9 @@
 //	deadline, _ := p.NextDeadline() // Step(deadline, EvTimer) is due then
 //
 // A state file is ASCII text with one newline-terminated line per event. A last line
-// without a newline is a torn write and is ignored.
+// without a newline is a torn write and is ignored. Any other damage is an error that names the
+// line. A line has at most 256 bytes, and both numbers of an id count from 1. A position has 1
+// to 128 characters from the set [0-9A-Za-z/._:-]. There is one attempt line for each try.
 //
 //	producer-1-42, attempt            the producer is about to send this id
 //	producer-1-42, ack                the target acknowledged this id
