@@ -62,6 +62,9 @@ type waitCheck struct {
 // checkLongWaits publishes, requeues and holds messages for up to the longest times that the
 // brokers allow. It then skips from deadline to deadline, with restarts and leader changes in
 // between, and checks that each wait ends neither early nor late.
+//
+// The longest time is between an hour and five years. Each delivery must also have the next
+// attempt count. After two restarts, a deferred message may be late by the first downtime.
 func (e *epilogue) checkLongWaits() {
 	e.check = invariant.LongWaits
 	k := &waitCheck{epilogue: e}

@@ -20,7 +20,7 @@ import (
 
 // Each check of a disk runs a recovery, so the frequent ones are sampled. Each kind may read
 // an initial number of bytes, and then recoveryPerEvent more for each event of the run. That
-// keeps it at a small share of the run's CPU time, however much data the brokers store.
+// keeps it at about a twentieth of the run's CPU time, however much data the brokers store.
 const (
 	recoveryPerEvent = 128
 	recoveryOverhead = 32 << 10 // cost of a recovery apart from its reads, in bytes

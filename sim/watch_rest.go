@@ -16,6 +16,11 @@ import (
 // Half of the runs therefore end with a teardown: after the clients have exited, and before
 // the brokers are stopped, it closes all connections and deletes all topics. The other runs
 // stop brokers that still have their data.
+//
+// After a teardown, Leftover must report nothing on any member, and no disk may have a file
+// that its broker has forgotten. A search of the broker's memory by reflection must find no
+// connection, topic, channel, request or proposal. It must also find no entry in a map, except
+// in maps that are keyed by a plain uint64 such as a node ID.
 
 const (
 	// teardownWithin exceeds the longest time for which a broker waits before it gives up a

@@ -500,7 +500,9 @@ var scaleSituations = [][]string{
 }
 
 // Ten times the load takes at most 15 times the work and entries, for every kind of load and in every
-// situation. Run go test -v to print the costs.
+// situation. It may allocate 25 times the memory. Run go test -v to print the costs, and add
+// -scale 10 for ten times the sizes. The count covers only instrumented loops, so add
+// -cpuprofile cpu.out to look for others.
 func TestScale(t *testing.T) {
 	testsize.Slow(t)
 	for _, dimension := range []struct {

@@ -6,6 +6,14 @@ import (
 	"slices"
 )
 
+// This file checks the invariant "tenants":
+//
+//   - A delivered message was published to its topic.
+//   - An acknowledged message stays stored until it is finished or discarded.
+//   - A broker ends a subscription only for a reason.
+//   - An ephemeral channel, and with it an ephemeral topic, is removed once its clients have
+//     left or their brokers have been replaced.
+
 // Inspector shows the tenants' checks what no client can see.
 type Inspector interface {
 	// CurrentBroker returns a broker that has applied every entry, or "" if none can be trusted to.

@@ -12,6 +12,11 @@
 //	}
 //	defer done()
 //
+// While a broker is being stepped, the simulator's reader returns the stream of that broker's
+// incarnation. A draw outside a step panics. Before a run starts, a probe verifies that the
+// library uses the replaced reader, so a library release that does not causes an error instead
+// of a silent divergence.
+//
 // During a run, every other use of crypto/rand in the process also reads from the run's
 // reader. A binary that runs simulations must not do anything at the same time that needs
 // real randomness.

@@ -46,6 +46,20 @@
 //	restart            a restarted broker has all its durable entries, except those truncated by a later term;
 //	                   once it serves, its disk needs no further repair
 //
+// Some of them have conditions or limits:
+//
+//   - same-entries compares hash chains. same-state also applies to the state that a disk would
+//     recover.
+//   - vote-kept runs a recovery when a broker grants a vote, and when it exits.
+//   - valid-entries finds a repeated publish, creation or setting among the group's last 1,024
+//     proposals.
+//   - catches-up expects a lagging voter to make progress within 5 s if no fault affects it,
+//     its leader or the link between them.
+//   - orderly-stop applies if the other brokers are up and no other kind of fault is active. A
+//     follower that needs a snapshot is no successor, and finishes are compared only if the
+//     broker still leads the same groups.
+//   - statistics applies StatisticsRules every second and at every /stats request.
+//
 //det:ring0
 package invariant
 

@@ -6,6 +6,22 @@ import (
 	"pestle/history/queue"
 )
 
+// This file decides which faults widen which checks.
+//
+//   - The wait before a retry, and two messages in flight on an ordered partition, are widened
+//     only by what can make a leader forget a delivery: an election in the partition's group, a
+//     crash or stop of its leader or of the consumer's node, and a fault that separates those
+//     two for long enough. Other faults only lengthen the time until an answer is committed.
+//   - A message's failures and its finish are widened by an election in the partition's group,
+//     and by faults on its leader or on so many followers that the rest are no majority. Faults
+//     on the node of a consumer that had the message count too, as do those on that node's
+//     links to the consumer and the leader.
+//   - A channel's progress, order, attempt counts and moves of owners are widened likewise, for
+//     all groups of its topic, the metadata group, and the consumers that are connected at the
+//     time.
+//   - A request, or an answer over HTTP, is widened by a fault on any broker, because each
+//     request may go to another one.
+
 // Incident is a fault, or something with a similar effect.
 type Incident struct {
 	Period

@@ -15,5 +15,30 @@
 //	breach := o.Observe(now, &fact)  // for each of its facts
 //	breach = o.Audit(diskWorks)      // at most four times a second
 //
+// The checks report these invariants:
+//
+//   - entry-effect: Each entry changes the messages, keys, settings and counters as it changes
+//     the plain copy. A new leader starts from that state.
+//   - progress-recorded: A leader's next progress entry has every finish, expiry, failure and
+//     delay, and removes no other message.
+//   - leases: A message has one holder, whose answers are accepted and nobody else's. Its lease
+//     ends on time.
+//   - failures: A message fails, dies or is delivered alone exactly when the policy says so.
+//     max_retrying holds, and a channel does not pause itself early.
+//   - removal-reason: A message expires or is trimmed only for a limit that it exceeds, and is
+//     not delivered then. Without faults, it is gone within about 3 s. A delayed message may
+//     take a second more for each such message in the history.
+//   - in-turn: The message that has waited longest goes first. On an ordered partition, no
+//     other delivered message is unfinished.
+//   - due-time: A delay is what the policy or the consumer asked for. A message is never early
+//     on its group's clock, and in true time by no more than faults have moved the clocks. It
+//     does not wait for more than 1.5 s while a consumer has credit and the leader's disk
+//     works. A group's clock loses no more time than the faults explain.
+//   - attempts: The attempt count continues from the committed one, and rises by exactly 1.
+//   - fair-share: A client with credit is not passed over for more than four rounds of
+//     deliveries to the channel's other clients. A channel with a waiting message and credit
+//     does not stall for 1.5 s while other channels are served. sim/fair_share.go also checks
+//     this from the clients' side.
+//
 //det:ring0
 package promise

@@ -7,6 +7,9 @@
 // coroutine, which is suspended for the latency of every call. Only one coroutine runs at
 // a time, and only when the simulator resumes it, so runs stay deterministic.
 //
+// Each start of a broker draws its number of open files, its way of preallocating, and whether
+// calls fail with EMFILE.
+//
 // The package also checks the system calls against the rules in rules.go, so that a missing
 // sync or a leaked descriptor is reported without waiting for an unlucky power loss.
 //
