@@ -6,9 +6,7 @@ import "strings"
 type Reason string
 
 // The reasons why a fault did not take effect. Programs read them from verdict.json, so a
-// value never changes. Reason.Sentence explains each one. ReasonTargetStarting applies to the
-// instances of an application, and ReasonRefused to a refusal that the system documents.
-// ReasonUnknown means that the harness was killed, or that an older release ran the campaign.
+// value never changes.
 const (
 	ReasonTriggerNotReached Reason = "trigger-not-reached"
 	ReasonTooManyAway       Reason = "too-many-brokers-away"

@@ -4,28 +4,6 @@ package reports
 type StepCode string
 
 // The kinds of steps. Programs read them from JSON files, so a value never changes.
-//
-//	sent, acked, send-refused,     a producer sends the message, and learns the outcome or does not
-//	send-unknown
-//	delivered, finished, requeued  a consumer receives, finishes or requeues it
-//	note                           another history line about the message
-//	fault-effective, fault-ended   a fault begins or ends
-//	process-exited, -crashed,      a process exits unexpectedly, crashes or does not become ready
-//	-not-ready
-//	application-logged             a log line of an application that names the message
-//	effect                         an effect of the message was found or has disappeared
-//	broker-logged                  the first of a group of crashes or serious entries in a broker's log
-//	violation                      the violation is detected; always the last step
-//
-// A log line that may explain a vanished topic or channel is placed at the end of the run, when
-// the log was read. These steps occur only in simulation:
-//
-//	leader-elected  a broker begins to lead a data group
-//	stored          a broker has synced the message
-//	stored-twice    a broker writes it to a second place
-//	not-replicated  a broker sends it to a peer, and it does not arrive
-//	lost-in-memory  a broker goes down before it has written it
-//	lost-unsynced   a broker goes down before it has synced it
 const (
 	StepSent          StepCode = "sent"
 	StepAcked         StepCode = "acked"

@@ -68,7 +68,7 @@ func sideTopicFeatures() []feature {
 			shuffle(r, kinds)
 			addSideTopics(r, p, kinds[:r.Between(1, 2)]...)
 		}},
-		{name: drawnTopics, stream: drawnTopics, uncounted: true, about: "One or two side topics draw their partitions, limits, channels, policies, producers, consumers and operator's requests independently from the whole API. Some clusters start at feature level 2. It applies in simulation and with --world process, and does not count towards few.features.", apply: func(r *random.Stream, p *Plan) {
+		{name: drawnTopics, stream: drawnTopics, uncounted: true, about: "Two or four side topics draw their partitions, limits, channels, policies, producers, consumers and operator's requests independently from the whole API. Some clusters start at feature level 2. It applies in simulation and with --world process, and does not count towards few.features.", apply: func(r *random.Stream, p *Plan) {
 			addSideTopics(r, p, drawnKinds()[:r.Between(1, mostDrawnTopics)]...)
 			if Own(p.Target) && p.Target.Level == 0 && len(p.Target.Running) == 0 && r.Permille(120) {
 				p.Target.Level = 2

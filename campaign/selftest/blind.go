@@ -41,6 +41,18 @@ func (b Blind) summary() string {
 	return fmt.Sprintf("%d of %d (%.0f %%) within %.0f s of CPU time each", found, len(b.Results), 100*float64(found)/float64(len(b.Results)), time.Duration(b.CPU).Seconds())
 }
 
+// method returns the section that says how the blind rate was measured.
+func (b Blind) method() string {
+	if len(b.Results) == 0 {
+		return ""
+	}
+	return "\n## Planted blind\n\nA model that had read only the broker's source wrote these bugs, the first half in the delivery features, and they were frozen before any run. " +
+		"The scenario `hunt` searched for them once, on two busy cores, on " + b.Date + ". " +
+		"It then lacked the part `hunt-members` and four checks of consensus and recovery, which were written with the misses in view. " +
+		"They find two of the missed bugs, a forgotten vote and a damaged header, but those finds do not count as blind.\n"
+}
+
+// section returns the table of the blind bugs and their results.
 func (b Blind) section(list []bugs.Bug) string {
 	var rows strings.Builder
 	for _, r := range b.Results {
@@ -57,8 +69,5 @@ func (b Blind) section(list []bugs.Bug) string {
 		}
 		fmt.Fprintf(&rows, "| `%s` | %s | %s | %s |\n", r.Bug, does, outcome, r.cpuTime())
 	}
-	return section("Planted blind", "A model that had read only the broker's source wrote these bugs, the first half in the delivery features, and they were frozen before any run. "+
-		"The scenario `hunt` searched for them once, on two busy cores, on "+b.Date+". "+
-		"It then lacked the part `hunt-members` and four checks of consensus and recovery, which were written with the misses in view. "+
-		"They find the forgotten vote and the damaged header, but those finds do not count as blind.\n\n| bug | effect | result | CPU time |\n|---|---|---|---|\n", rows.String())
+	return section("Planted blind", "| bug | effect | result | CPU time |\n|---|---|---|---|\n", rows.String())
 }

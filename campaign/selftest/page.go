@@ -18,8 +18,8 @@ type measured struct {
 	Result
 }
 
-// page returns the content of docs/results/detection.md.
-func (r Record) page(list []bugs.Bug) string {
+// pages returns the content of ratesPage and of bugsPage, by their paths.
+func (r Record) pages(list []bugs.Bug) map[string]string {
 	var harmful, unrepeatable, harmless []measured
 	var unmeasured []bugs.Bug
 	for _, b := range list {
@@ -35,13 +35,24 @@ func (r Record) page(list []bugs.Bug) string {
 			harmful = append(harmful, measured{b, r.Results[i]})
 		}
 	}
-	return r.introduction(harmful) + classTable(harmful) + reproduceSection + r.Blind.section(list) + huntSection + missedSection(harmful) +
-		unrepeatableSection(unrepeatable) + harmlessSection(harmless) + ablationTable(r.Ablations) + r.exploredSection() + unmeasuredSection(unmeasured)
+	return map[string]string{
+		ratesPage: r.introduction(harmful, harmless) + r.Blind.method() + classTable(harmful) + huntSection + reproduceSection,
+		bugsPage: bugsIntroduction + r.Blind.section(list) + missedSection(harmful) + unrepeatableSection(unrepeatable) +
+			harmlessSection(harmless) + ablationTable(r.Ablations) + r.exploredSection() + unmeasuredSection(unmeasured),
+	}
 }
 
+const bugsIntroduction = `# Planted bugs
+
+<!-- Generated from campaign/selftest/record.json by: .ci/run fix -->
+
+These are the results for single bugs. [Detection of planted bugs](../results/detection.md) has the rates and the method, and [list.yaml](../../campaign/selftest/bugs/list.yaml) describes every bug.
+`
+
 // introduction states the detection rate, its limits, and how it was measured.
-func (r Record) introduction(harmful []measured) string {
+func (r Record) introduction(harmful, harmless []measured) string {
 	found := count(harmful, func(m measured) bool { return m.Found })
+	falseAlarms := count(harmless, func(m measured) bool { return m.Found })
 	byInvariants := count(harmful, func(m measured) bool { return m.Found && m.Property == checker.Invariants })
 	blindByInvariants := 0
 	for _, result := range r.Blind.Results {
@@ -62,8 +73,11 @@ The first row is the estimate for new code, although so small a sample is uncert
 
 These figures say little about other brokers. The property `+"`invariants`"+`, almost all of which exists only in the simulator, found %d of the bugs in the second row and %d in the first.
 
-`+"`pestle selftest --record`"+` generates this page from `+"[record.json](../../campaign/selftest/record.json)"+` and the descriptions in [campaign/selftest/bugs](../../campaign/selftest/bugs). The record has the seed, the violated property and the CPU time of each find. It was last updated on %s (%s) by `+"`%s`"+`. An update replaces only the results of the bugs that it searched for, so other results are older and may have had a smaller CPU budget.
-`, r.Blind.summary(), found, len(harmful), 100*float64(found)/float64(max(1, len(harmful))), byInvariants, blindByInvariants, r.Date, r.Machine, r.Command)
+Of %d changes that break no guarantee, %d raised a false alarm. [Planted bugs](../reference/planted-bugs.md) lists these changes, the blind bugs, and each missed bug with the reason.
+
+`+"`pestle selftest --record`"+` generates both pages from [record.json](../../campaign/selftest/record.json). The record has the seed, the violated property and the CPU time of each find. It was last updated on %s (%s) by `+"`%s`"+`. An update replaces only the results of the bugs that it searched for, so other results are older and may have had a smaller CPU budget.
+`, r.Blind.summary(), found, len(harmful), 100*float64(found)/float64(max(1, len(harmful))), byInvariants, blindByInvariants,
+		len(harmless), falseAlarms, r.Date, r.Machine, r.Command)
 }
 
 // classTable returns a Markdown table that counts the harmful planted bugs by class, such
@@ -150,7 +164,7 @@ func unrepeatableSection(list []measured) string {
 		}
 		fmt.Fprintf(&rows, "| `%s` | %s | %s |\n", m.Name, m.Does, outcome)
 	}
-	return section("Nondeterminism", "These changes harm no client, so the figures above leave them out. A campaign detects such a change when it repeats a simulated run and gets a different trace.\n\n"+
+	return section("Nondeterminism", "These changes harm no client, so the detection rates leave them out. A campaign detects such a change when it repeats a simulated run and gets a different trace.\n\n"+
 		"| change | effect | result |\n|---|---|---|\n", rows.String())
 }
 
@@ -171,7 +185,7 @@ func unmeasuredSection(list []bugs.Bug) string {
 	for _, b := range list {
 		fmt.Fprintf(&rows, "| `%s` | %s |\n", b.Name, b.Does)
 	}
-	return section("Not measured yet", "The figures above do not include these bugs.\n\n| bug | effect |\n|---|---|\n", rows.String())
+	return section("Not measured yet", "The detection rates do not include these bugs.\n\n| bug | effect |\n|---|---|\n", rows.String())
 }
 
 // section returns a Markdown section with a table, or "" if the table has no rows.

@@ -21,10 +21,11 @@ type Record struct {
 	Explored  []Result   `json:"explored,omitempty"` // results of exhaustive searches, by name
 }
 
-// Paths, in the source tree, of the record and of the page generated from it.
+// Paths, in the source tree, of the record and of the pages generated from it.
 const (
 	recordFile = "campaign/selftest/record.json"
-	pageFile   = "docs/results/detection.md"
+	ratesPage  = "docs/results/detection.md"
+	bugsPage   = "docs/reference/planted-bugs.md"
 )
 
 // ReadRecord reads the record in the source tree. It returns a zero Record if the file does
@@ -37,7 +38,7 @@ func ReadRecord(source string) (r Record, err error) {
 	return r, err
 }
 
-// Keep merges results into the record, saves it and regenerates docs/results/detection.md. Results
+// Keep merges results into the record, saves it and regenerates its pages. Results
 // for other bugs are preserved.
 func (r Record) Keep(source string, results []Result) error {
 	list, err := bugs.All()
@@ -51,6 +52,9 @@ func (r Record) Keep(source string, results []Result) error {
 			r.Results = append(r.Results, all[i])
 		}
 	}
-	return errors.Join(write(filepath.Join(source, recordFile), r),
-		os.WriteFile(filepath.Join(source, pageFile), []byte(r.page(list)), 0o644))
+	err = write(filepath.Join(source, recordFile), r)
+	for path, text := range r.pages(list) {
+		err = errors.Join(err, os.WriteFile(filepath.Join(source, path), []byte(text), 0o644))
+	}
+	return err
 }

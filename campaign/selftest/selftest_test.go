@@ -54,7 +54,7 @@ func TestRunResumes(t *testing.T) {
 // New results replace old ones for the same bug, and the generated page counts all bugs.
 func TestKeep(t *testing.T) {
 	source := t.TempDir()
-	for _, file := range []string{recordFile, pageFile} {
+	for _, file := range []string{recordFile, ratesPage, bugsPage} {
 		if err := os.MkdirAll(filepath.Dir(filepath.Join(source, file)), 0o755); err != nil {
 			t.Fatal(err)
 		}
@@ -67,7 +67,7 @@ func TestKeep(t *testing.T) {
 	if err != nil || len(r.Results) != 2 || !r.Results[0].Found || !r.Results[1].Found {
 		t.Errorf("kept %+v, error %v", r, err)
 	}
-	page, err := os.ReadFile(filepath.Join(source, pageFile))
+	page, err := os.ReadFile(filepath.Join(source, ratesPage))
 	if want := "| durability | 2 | 2 | 0 | 1 of 1 |\n| **all** | 2 | 2 | 0 | 1 of 1 |"; err != nil || !strings.Contains(string(page), want) {
 		t.Errorf("the page lacks %q, error %v:\n%s", want, err, page)
 	}

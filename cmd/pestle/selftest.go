@@ -210,7 +210,7 @@ func selftestBuildCommand() *cobra.Command {
 		Use:   "build BUG",
 		Short: "Build a binary with a planted bug",
 		Long: `Build compiles a pestle binary whose broker contains one planted bug. The binary
-works in every world. docs/results/detection.md describes each bug.`,
+works in every world. campaign/selftest/bugs/list.yaml describes each bug.`,
 		Example: `  pestle selftest build ack-before-fsync
   ./pestle-ack-before-fsync run everything`,
 		Args: cobra.ExactArgs(1),

@@ -901,7 +901,7 @@ components:
     key: {name: key, in: query, schema: {type: string}, description: "Up to 1,024 bytes. Messages with one key go to one partition."}
     header: {name: header, in: query, schema: {type: array, items: {type: string}, maxItems: 64}, description: "The headers of the message, each as NAME:VALUE."}
     ttl: {name: ttl, in: query, schema: {$ref: "#/components/schemas/Duration"}, description: The duration after which an unfinished message expires.}
-    defer: {name: defer, in: query, schema: {type: integer, minimum: 0}, description: "A delay in milliseconds, of at most --max-req-timeout."}
+    defer: {name: defer, in: query, schema: {type: integer, minimum: 0}, description: "A delay in milliseconds, of at most --max-defer-timeout."}
     delay: {name: delay, in: query, schema: {$ref: "#/components/schemas/Duration"}, description: "A duration of up to 100 years. Give only one of defer, delay and deliver_at."}
     deliverAt: {name: deliver_at, in: query, schema: {type: string, format: date-time}, description: The earliest time of delivery.}
     format: {name: format, in: query, schema: {type: string, enum: [text, json], default: text}, description: The format of the response.}
