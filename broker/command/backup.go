@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pestle/broker/server/datadir"
+	"pestle/broker/state"
 	"pestle/internal/brokerapi"
 	"pestle/internal/cli"
 	"pestle/internal/format"
@@ -35,6 +36,8 @@ type backupReport struct {
 	datadir.BackupSummary
 	DataPath string `json:"data_path,omitempty"`     // only restore
 	Start    string `json:"start_command,omitempty"` // only restore
+	// NewLevel is the feature level of the restored cluster. Only restore sets it.
+	NewLevel uint8 `json:"new_feature_level,omitempty"`
 }
 
 // print writes the report, as JSON or under the given headline.
@@ -56,7 +59,7 @@ func (r backupReport) print(out io.Writer, asJSON bool, headline string) error {
 		text += fmt.Sprintf("warning: the node could not read %s, which will never be delivered\n", format.Counted(r.Unreadable, "message"))
 	}
 	if r.Start != "" {
-		text += r.describeAccess() + "start the node with: " + r.Start + "\n"
+		text += r.describeAccess() + r.describeNewLevel() + "start the node with: " + r.Start + "\n"
 	}
 	_, err := io.WriteString(out, text)
 	return err
@@ -76,6 +79,17 @@ func (r backupReport) describeGroups() (text string) {
 		text += fmt.Sprintf("  group %d may lack %s to %s\n", g.Group, lacks, topics)
 	}
 	return text
+}
+
+// describeNewLevel says how to keep a restored cluster readable by an older release.
+func (r backupReport) describeNewLevel() string {
+	switch {
+	case r.NewLevel < state.MaxLevel:
+		return fmt.Sprintf("the new cluster has feature level %d only if every node also starts with --initial-feature-level %[1]d\n", r.NewLevel)
+	case r.NewLevel > r.Level:
+		return fmt.Sprintf("the new cluster has feature level %d, which older releases cannot open; to keep level %d, restore into an empty directory with --initial-feature-level %[2]d\n", r.NewLevel, r.Level)
+	}
+	return ""
 }
 
 // describeAccess says what the operator must do to protect a restored cluster as the old one was.

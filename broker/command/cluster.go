@@ -283,5 +283,14 @@ func requestError(node string, err error) error {
 	case errors.Is(err, brokerapi.ErrMalformed), errors.Is(err, brokerapi.ErrTooLarge):
 		return cli.Failure(fmt.Errorf("%w; check that --http is the HTTP address of a broker of this release", err))
 	}
-	return cli.Failure(fmt.Errorf("cannot reach the node; choose another one with --http: %w", err))
+	return cli.Failure(&unreachableError{cause: err})
 }
+
+// unreachableError reports that the node at --http did not respond.
+type unreachableError struct{ cause error }
+
+func (e *unreachableError) Error() string {
+	return "cannot reach the node; choose another one with --http: " + e.cause.Error()
+}
+
+func (e *unreachableError) Unwrap() error { return e.cause }

@@ -180,5 +180,8 @@ func reasonOf(err error) string {
 	if refused, ok := errors.AsType[*brokerapi.Error](err); ok && refused.Detail != "" {
 		return strings.Join(strings.Fields(refused.Detail), " ")
 	}
+	if unreachable, ok := errors.AsType[*unreachableError](err); ok { // the question is about this node, so no other will do
+		return "cannot reach the node: " + secret.Hide(unreachable.cause.Error())
+	}
 	return secret.Hide(err.Error())
 }

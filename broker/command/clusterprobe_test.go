@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"pestle/broker/server"
+	"pestle/internal/testport"
 )
 
 // inTurn responds with each answer once, and then repeats the last. An answer is a status, a space
@@ -48,6 +49,14 @@ func TestProbesSucceedOnlyOnAYes(t *testing.T) {
 		if code != test.code || !strings.Contains(out+errors, test.output) {
 			t.Errorf("%s after %q: exit code %d with %q, want %d with %q", test.args, test.answers, code, out+errors, test.code, test.output)
 		}
+	}
+}
+
+func TestProbesDoNotSuggestAnotherNode(t *testing.T) {
+	t.Parallel()
+	code, _, errors := runCluster(t, inTurn("200 OK\n"), "ready", "--http", testport.Address(t))
+	if code != 2 || !strings.Contains(errors, "the node is not ready: cannot reach the node: ") {
+		t.Errorf("exit code %d with %q", code, errors)
 	}
 }
 

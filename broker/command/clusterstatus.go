@@ -100,6 +100,9 @@ func notes(st *server.ClusterStatus, m server.MemberStatus) string {
 	if m.ID == st.Node {
 		notes = append(notes, "queried")
 	}
+	if isSilent(st, m.ID) {
+		notes = append(notes, "silent")
+	}
 	if m.Learner {
 		notes = append(notes, "learner")
 	}
@@ -110,6 +113,13 @@ func notes(st *server.ClusterStatus, m server.MemberStatus) string {
 		notes = append(notes, "leaving")
 	}
 	return strings.Join(notes, ", ")
+}
+
+// isSilent reports whether a node does not respond in a group that the queried node leads.
+func isSilent(st *server.ClusterStatus, node uint64) bool {
+	return slices.ContainsFunc(st.Groups, func(g server.GroupStatus) bool {
+		return g.Role == "leader" && slices.ContainsFunc(g.Peers, func(p server.PeerStatus) bool { return p.Node == node && !p.Active })
+	})
 }
 
 func leader(g server.GroupStatus) string {

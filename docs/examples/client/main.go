@@ -49,8 +49,8 @@ func publish(node string) error {
 	return nil
 }
 
-// consume prints the messages. It connects to every node, because only the leader of a
-// topic delivers its messages.
+// consume prints the messages. It connects to every node, so that it keeps receiving
+// if one of them fails.
 func consume(nodes []string) error {
 	config := nsq.NewConfig()
 	config.MaxInFlight = len(nodes)              // at least one message for each connection
@@ -79,6 +79,7 @@ func consume(nodes []string) error {
 			return errors.New("no message for 30 s; pass the addresses of all nodes")
 		}
 	}
+	consumer.SetLoggerLevel(nsq.LogLevelError) // go-nsq warns when its last connection closes
 	consumer.Stop()
 	<-consumer.StopChan
 	return nil
