@@ -260,12 +260,17 @@ func FuzzDecode(f *testing.F) {
 	f.Add(body)
 	f.Add(body[:30])
 	f.Add([]byte("PSTL\x01\xff"))
+	f.Add([]byte("producer-1-1"))
 	f.Fuzz(func(t *testing.T, body []byte) {
 		m, sum, err := Decode("orders", "", body)
 		if err != nil {
 			return
 		}
-		if again, againSum := m.Encode(); !bytes.Equal(again, body) || againSum != sum {
+		again, againSum := m.Encode()
+		if isText(body) { // an application's input, which has no envelope
+			again = m.Payload
+		}
+		if m.ID == (ID{}) || !bytes.Equal(again, body) || againSum != sum {
 			t.Fatalf("%x decodes, but encodes as %x", body, again)
 		}
 	})
