@@ -14,7 +14,7 @@ import (
 // Outlook is what a campaign knows before its first run.
 type Outlook struct {
 	Runs  int64    // runs that have no result yet
-	Notes []string // parts of the plans that this machine will leave out, one sentence each
+	Notes []string // what this machine will leave out of the plans, or cannot foresee, one sentence each
 	// Duration is the expected time of these runs, whatever the budget. It is 0 if all
 	// scenarios are simulated, because their speed depends only on the machine.
 	Duration time.Duration
@@ -97,6 +97,9 @@ func (f *fleet) preflight() (Outlook, error) {
 		if shared := sharedState(sample); o.Adapts && shared != "" {
 			o.Adapts = false
 			notes = append(notes, "runs could share "+shared+", so they run one at a time. If they do not, set --parallel.")
+		}
+		if sample.Standard != nil {
+			notes = append(notes, "the length of a run depends on the application's steps, so it can be several times the expected duration.")
 		}
 		for _, note := range notes {
 			o.Notes = append(o.Notes, fmt.Sprintf("in %s, %s", s.Name, note))

@@ -32,6 +32,22 @@ func TestExpectedDurationOfRealRuns(t *testing.T) {
 	}
 }
 
+func TestTheStandardFaultsMakeTheDurationUncertain(t *testing.T) {
+	for faults, want := range map[string]bool{"standard": true, "[{kind: kill, target: application, for: 1s}]": false} {
+		o := options(t, "name: tiny\nworlds: [process]\napplication: {command: [sh], effects: {command: [sh]}}\nfaults: "+faults+"\n", 2)
+		o.Scenarios[0].World = "process"
+		f, err := newFleet(o)
+		if err != nil {
+			t.Skip(err) // real processes need Linux
+		}
+		got, err := f.preflight()
+		_ = f.results.close()
+		if err != nil || strings.Contains(strings.Join(got.Notes, " "), "depends on the application's steps") != want {
+			t.Errorf("faults: %s gives %+v, error %v", faults, got, err)
+		}
+	}
+}
+
 func TestProgressCountsFindingsAsTheSummaryDoes(t *testing.T) {
 	var got Progress
 	f := &fleet{Options: Options{From: 1, Seeds: 2, Progress: func(p Progress) { got = p }}, runs: map[run]int{}, shown: map[[3]string]bool{}}

@@ -108,6 +108,8 @@ func (d *Draft) applicationPart(kind target.Kind) string {
 	store := d.storeOf(app)
 	switch {
 	case store.Service != "":
+	case sqliteFileOf(app) != "":
+		store = Store{Service: name, listing: []string{"sqlite3", sqliteFileOf(app), query}}
 	case len(d.Stores) > 0:
 		store = d.Stores[0]
 	case d.chosen.Listing != nil:
@@ -135,7 +137,11 @@ func (d *Draft) applicationPart(kind target.Kind) string {
 	for _, key := range kind.Names {
 		guess := nameIn(app, strings.Replace(key, "group", "group|durable|channel", 1))
 		if guess != "" || slices.Contains([]string{"group", "queue", "subject", "field"}, key) {
-			fmt.Fprintf(&b, "#   %s: %s\n", key, scalar(cmp.Or(guess, "YOUR_"+strings.ToUpper(key))))
+			fmt.Fprintf(&b, "#   %s: %s", key, scalar(cmp.Or(guess, "YOUR_"+strings.ToUpper(key))))
+			if key == "field" {
+				b.WriteString("   # the field of a stream entry that holds the input")
+			}
+			b.WriteString("\n")
 		}
 	}
 	fmt.Fprintf(&b, `#   input: '{"id": "{id}"}'   # a message that the service accepts; Pestle fills in {id}

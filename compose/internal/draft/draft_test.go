@@ -142,6 +142,18 @@ func TestAnOverrideJoinsOnlyADefaultFile(t *testing.T) {
 	}
 }
 
+func TestAMissingFileNamesTheOneThatExists(t *testing.T) {
+	dir := t.TempDir()
+	check(t, os.Mkdir(filepath.Join(dir, "shop"), 0o700))
+	check(t, os.WriteFile(filepath.Join(dir, "shop", "compose.yml"), nil, 0o600))
+	for given, want := range map[string]string{"shop/docker-compose.yml": "shop/compose.yml", "shop": "shop/compose.yml", "other.yaml": "docker-compose.yml"} {
+		_, err := New(t.Context(), scenarios.Compose{Dir: dir, Files: []string{given}}, "")
+		if err == nil || !strings.Contains(err.Error(), "such as "+want+",") {
+			t.Errorf("%s: got %v, want an error that names %s", given, err, want)
+		}
+	}
+}
+
 // FuzzProject changes an example's command lines and variables, and the text of its files.
 func FuzzProject(f *testing.F) {
 	all := examples(f)

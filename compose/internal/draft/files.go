@@ -25,7 +25,7 @@ const giveVariables = "give Pestle the variables that you start the project with
 func New(ctx context.Context, source scenarios.Compose, choice string) (*Draft, error) {
 	for _, name := range slices.Concat(source.Files, source.EnvFiles) {
 		if !isFile(source.Dir, name) {
-			return nil, fmt.Errorf("%q is not a file; --compose takes a file such as docker-compose.yml, and --env-file one such as .env", name)
+			return nil, fmt.Errorf("%q is not a file; --compose takes a file such as %s, and --env-file one such as .env", name, likelyFile(source.Dir, name))
 		}
 	}
 	override := overrideOf(source)
@@ -60,6 +60,19 @@ func isFile(dir, name string) bool {
 	}
 	info, err := os.Stat(name)
 	return err == nil && !info.IsDir()
+}
+
+// likelyFile returns a file that Compose would load by default, in or beside the given path.
+// If there is none, it returns a usual name.
+func likelyFile(dir, given string) string {
+	for _, folder := range []string{given, filepath.Dir(given)} {
+		for _, name := range []string{"compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml"} {
+			if name = filepath.Join(folder, name); isFile(dir, name) {
+				return name
+			}
+		}
+	}
+	return "docker-compose.yml"
 }
 
 var defaultName = regexp.MustCompile(`^(docker-)?compose\.ya?ml$`)

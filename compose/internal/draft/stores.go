@@ -2,6 +2,7 @@ package draft
 
 import (
 	"cmp"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -18,6 +19,19 @@ type Store struct {
 }
 
 const query = "SELECT YOUR_ID_COLUMN FROM YOUR_TABLE"
+
+// sqliteFile matches the path of a SQLite database, alone or in a URL such as sqlite:////data/a.db.
+var sqliteFile = regexp.MustCompile(`^(?:sqlite:///|file:)?([\w./-]*/[\w.-]+\.(?:db|sqlite3?))$`)
+
+// sqliteFileOf returns the SQLite database that a container's variables name, or "".
+func sqliteFileOf(c catalog.Container) string {
+	for _, name := range slices.Sorted(maps.Keys(c.Env)) {
+		if m := sqliteFile.FindStringSubmatch(c.Env[name]); m != nil && !otherUse.MatchString(name) {
+			return m[1]
+		}
+	}
+	return ""
+}
 
 // databases lists the known stores. A listing names the container's variables, never their secrets.
 var databases = []struct {
