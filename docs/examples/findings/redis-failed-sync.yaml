@@ -8,6 +8,9 @@ control: faults.1.kind=kill
 worlds: [process]
 target: {kind: redis, version: 7.0.15, settings: {appendfsync: always}}
 
+# The failed write must cover a whole page, or the next write would sync it again.
+workload: {payload: 16000}
+
 phases: {chaos: 2s, drain: 30s}
 
 faults:
