@@ -48,25 +48,16 @@ func loadAPI(source string) ([]*types.Package, error) {
 	return list, err
 }
 
-// recordAPI writes the export data of the importable packages into dir, one file per package.
-func recordAPI(source, dir string) error {
-	list, err := loadAPI(source)
-	if err != nil {
-		return err
+// writeAPI writes the export data of the packages into dir, as one bundle.
+func writeAPI(list []*types.Package, dir string) error {
+	var data bytes.Buffer
+	if err := gcexportdata.Write(&data, nil, bundle(list)); err != nil {
+		return fmt.Errorf("export the Go API: %w", err)
 	}
-	for _, p := range list {
-		var data bytes.Buffer
-		if err = gcexportdata.Write(&data, nil, p); err != nil {
-			return fmt.Errorf("export %s: %w", p.Path(), err)
-		}
-		if err = writeFile(filepath.Join(dir, p.Path()+exportSuffix), data.Bytes()); err != nil {
-			return err
-		}
-	}
-	return nil
+	return writeFile(filepath.Join(dir, bundlePath+exportSuffix), data.Bytes())
 }
 
-// readAPI reads the packages that recordAPI wrote.
+// readAPI reads the packages that writeAPI wrote. The recordings up to 0.4.0 have a file for each.
 func readAPI(dir string) (list []*types.Package, err error) {
 	files, imports := token.NewFileSet(), map[string]*types.Package{}
 	err = fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
@@ -78,8 +69,15 @@ func readAPI(dir string) (list []*types.Package, err error) {
 			return err
 		}
 		p, err := gcexportdata.Read(bytes.NewReader(data), files, imports, strings.TrimSuffix(name, exportSuffix))
-		list = append(list, p)
-		return err
+		if err != nil {
+			return err
+		}
+		if p.Path() == bundlePath {
+			list = unbundle(p, imports)
+		} else {
+			list = append(list, p)
+		}
+		return nil
 	})
 	return list, err
 }

@@ -21,7 +21,7 @@ const beforeThePromise = "0.1.0"
 
 // checkAPI compares the importable Go packages with the release's.
 func (r *release) checkAPI(t *testing.T) {
-	changed := apiChanges(must(readAPI(r.unpack(t, "api.tgz")))(t), must(apiNow())(t))
+	changed := apiChanges(must(readAPI(r.unpack(t, apiPart)))(t), must(apiNow())(t))
 	var listed []string
 	if r.name == beforeThePromise {
 		listed = documentedNames(t, r.now.Source)
@@ -104,6 +104,36 @@ func TestATypeMayMoveButNotChange(t *testing.T) {
 		changes := apiChanges(then, importable(t, map[string]string{"form": c.form, "internal/form": c.internal, "user": c.user}))
 		if got := strings.Join(slices.Sorted(maps.Keys(changes)), " "); got != c.want {
 			t.Errorf("%s: got %q, want changes of %q", name, changes, c.want)
+		}
+	}
+}
+
+func TestARecordedAPIKeepsEveryKindOfName(t *testing.T) {
+	const (
+		form = `type Field struct{ Name string }; func (*Field) Set(int) {}; type List[T any] []T; const Limit = 3; var Default Field`
+		user = `import "pestle/form"; type Old = form.Field; type Many[T any] = form.List[T]; func First[T any](form.List[T]) (t T) { return }`
+		tool = `func Run(int) {}`
+	)
+	dir := t.TempDir()
+	if err := writeAPI(importable(t, map[string]string{"form": form, "user": user, "tool": tool}), dir); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct{ from, to, want string }{
+		{"", "", ""},
+		{"Name string", "Name int", "form.Field.Name"},
+		{"Set(int)", "Set(uint)", "form.Field.Set"},
+		{"Limit = 3", "Limit = 4", "form.Limit"},
+		{"var Default Field", "var Default int", "form.Default"},
+		{"type Old", "type old", "user.Old"},
+		{"type Many", "type many", "user.Many"},
+		{"(form.List[T])", "(form.List[T], int)", "user.First"},
+		{"Run(int)", "Run()", "tool.Run"},
+	} {
+		edit := strings.NewReplacer(c.from, c.to).Replace
+		now := importable(t, map[string]string{"form": edit(form), "user": edit(user), "tool": edit(tool)})
+		changes := apiChanges(must(readAPI(dir))(t), now)
+		if got := strings.Join(slices.Sorted(maps.Keys(changes)), " "); got != c.want {
+			t.Errorf("%q instead of %q: got %q, want changes of %q", c.to, c.from, changes, c.want)
 		}
 	}
 }

@@ -12,15 +12,11 @@ import (
 	"path/filepath"
 )
 
-// pack writes a .tgz archive of the regular files under dir for which keep returns true.
-func pack(file, dir string, keep func(name string) bool) error {
+// pack returns a tar archive of the regular files under dir for which keep returns true.
+func pack(dir string, keep func(name string) bool) ([]byte, error) {
 	var packed bytes.Buffer
-	zipped, err := gzip.NewWriterLevel(&packed, gzip.BestCompression)
-	if err != nil {
-		return err
-	}
-	w := tar.NewWriter(zipped)
-	err = fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
+	w := tar.NewWriter(&packed)
+	err := fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() || !keep(name) {
 			return err
 		}
@@ -34,41 +30,44 @@ func pack(file, dir string, keep func(name string) bool) error {
 		_, err = w.Write(data)
 		return err
 	})
-	if err = errors.Join(err, w.Close(), zipped.Close()); err != nil {
-		return err
-	}
-	return os.WriteFile(file, packed.Bytes(), 0o644)
+	err = errors.Join(err, w.Close())
+	return packed.Bytes(), err
 }
 
 func everything(string) bool { return true }
 
-// unpack extracts a file that pack wrote.
-func unpack(file, dir string) error {
-	packed, err := os.ReadFile(file)
-	if err != nil {
-		return err
-	}
-	zipped, err := gzip.NewReader(bytes.NewReader(packed))
-	if err != nil {
-		return fmt.Errorf("%s: %w", file, err)
-	}
-	for r := tar.NewReader(zipped); ; {
+// unpack extracts a tar archive of regular files.
+func unpack(archive io.Reader, dir string) error {
+	for r := tar.NewReader(archive); ; {
 		header, err := r.Next()
 		if errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
-			return fmt.Errorf("%s: %w", file, err)
+			return err
 		} else if !filepath.IsLocal(header.Name) {
-			return fmt.Errorf("%s: %q is outside the archive", file, header.Name)
+			return fmt.Errorf("%q is outside the archive", header.Name)
 		}
 		data, err := io.ReadAll(r)
 		if err != nil {
-			return fmt.Errorf("%s: %w", file, err)
+			return err
 		}
 		if err = writeFile(filepath.Join(dir, header.Name), data); err != nil {
 			return err
 		}
 	}
+}
+
+// readGzip returns the decompressed contents of a file.
+func readGzip(file string) ([]byte, error) {
+	packed, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	zipped, err := gzip.NewReader(bytes.NewReader(packed))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	return io.ReadAll(zipped)
 }
 
 // writeFile writes a file and creates the directories above it.

@@ -42,7 +42,7 @@ func makeRecent(t *testing.T, dir string) {
 // checkCampaigns checks that the current build can run pestle gate, merge and serve on the
 // campaign directories that an earlier release wrote.
 func (r *release) checkCampaigns(t *testing.T) {
-	dir := r.unpack(t, "stored.tgz")
+	dir := r.unpack(t, storedPart)
 	merges := map[string]string{"campaigns/green": "campaigns/green", "campaigns/red": "campaigns/red"}
 	if exists(filepath.Join(dir, "shards")) {
 		merges["shards/one shards/two"] = "campaigns/green"
@@ -90,7 +90,7 @@ type historyLine struct {
 // new history.db, and it opens the release's own history.db without the campaign
 // directories.
 func (r *release) checkHistory(t *testing.T) {
-	dir := r.unpack(t, "stored.tgz")
+	dir := r.unpack(t, storedPart)
 	folders := []string{"campaigns"}
 	if r.facts["command pestle history"] != "" {
 		folders = append(folders, "database")

@@ -9,7 +9,7 @@ import (
 	"slices"
 )
 
-// readers has, for each directory in files.tgz, the function that makes a program use the
+// readers has, for each directory in files.tar, the function that makes a program use the
 // files in it and returns what the program found there. A reader may change the files.
 //
 // A reader runs with the release when that is recorded, and with the working tree in the
@@ -44,7 +44,7 @@ func (f Facts) readers() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(readers)), func(name string) bool { return f[readers[name].needs] == "" })
 }
 
-// read runs one reader on a directory that holds the contents of files.tgz. The first word of
+// read runs one reader on a directory that holds the contents of files.tar. The first word of
 // each fact is the reader's name.
 func read(p Program, dir, name string) (Facts, error) {
 	found, err := readers[name].read(p, filepath.Join(dir, name))
@@ -55,10 +55,10 @@ func read(p Program, dir, name string) (Facts, error) {
 	return f, err
 }
 
-// recordFiles saves files.tgz and contents.txt in out. The run directory of the system file
+// recordFiles saves files.tar and contents.txt in out. The run directory of the system file
 // goes into stored.
-func recordFiles(p Program, facts Facts, scratch, stored, out string) error {
-	dir, archive := filepath.Join(scratch, "files"), filepath.Join(out, "files.tgz")
+func recordFiles(p Program, facts Facts, scratch, stored string, out recording) error {
+	dir := filepath.Join(scratch, "files")
 	if err := os.CopyFS(dir, os.DirFS(filepath.Join(p.Testdata, "files"))); err != nil {
 		return err
 	}
@@ -73,14 +73,14 @@ func recordFiles(p Program, facts Facts, scratch, stored, out string) error {
 	if err != nil {
 		return err
 	}
-	if err = pack(archive, dir, everything); err != nil {
+	if err = out.pack(filesPart, dir, everything); err != nil {
 		return err
 	}
 	// Read the files twice, because a fact that varies would fail the tests at random.
 	readings := [2]Facts{{}, {}}
 	for _, all := range readings {
 		for _, name := range facts.readers() {
-			f, err := readWithRelease(p, archive, scratch, name)
+			f, err := readWithRelease(p, out, scratch, name)
 			if err != nil {
 				return fmt.Errorf("the release cannot read its own %s: %w", name, err)
 			}
@@ -90,15 +90,15 @@ func recordFiles(p Program, facts Facts, scratch, stored, out string) error {
 	if varying := append(readings[0].Lost(readings[1]), readings[1].Lost(readings[0])...); len(varying) > 0 {
 		return fmt.Errorf("two readings of the same files differ: %q", varying)
 	}
-	return readings[0].Write(filepath.Join(out, "contents.txt"))
+	return out.writeFacts(contentsPart, readings[0])
 }
 
-// readWithRelease runs a reader on a new copy of the archive, up to three times, because a
+// readWithRelease runs a reader on a new copy of the files, up to three times, because a
 // release's bugs cannot be fixed: 0.3.0 sometimes stalls a redrive after a restart.
-func readWithRelease(p Program, archive, scratch, name string) (f Facts, err error) {
+func readWithRelease(p Program, r recording, scratch, name string) (f Facts, err error) {
 	dir := filepath.Join(scratch, "reading")
 	for range 3 {
-		if err = errors.Join(os.RemoveAll(dir), unpack(archive, dir)); err != nil {
+		if err = errors.Join(os.RemoveAll(dir), r.unpack(filesPart, dir)); err != nil {
 			break
 		}
 		if f, err = read(p, dir, name); err == nil {

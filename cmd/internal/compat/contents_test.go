@@ -2,7 +2,6 @@ package compat
 
 import (
 	"maps"
-	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -62,12 +61,12 @@ func TestRecordingsShowEveryFeature(t *testing.T) {
 	}
 	maps.Copy(level3, features)
 	for _, release := range must(Releases(testdata))(t) {
-		dir := filepath.Join(testdata, "releases", release)
-		facts := must(ReadFacts(filepath.Join(dir, "facts.txt")))(t)
+		r := recordingOf(testdata, release)
+		facts := must(r.readFacts(factsPart))(t)
 		if facts[hasLevel2] == "" {
 			continue
 		}
-		f := must(ReadFacts(filepath.Join(dir, "contents.txt")))(t)
+		f := must(r.readFacts(contentsPart))(t)
 		wanted, copies := features, []string{"cluster", "backup"}
 		if facts[hasLevel3] != "" {
 			wanted, copies = level3, append(copies, "offline-backup")

@@ -12,15 +12,18 @@
 //	facts.txt     what a program can rely on: commands, flags, keys, defaults, plan
 //	              hashes, exit codes, JSON fields, routes, metrics and the Python
 //	              client's names, one per line
-//	scenarios.tgz the release's scenario files
-//	stored.tgz    run, campaign, schedule and broker directories and the history.db that it wrote
-//	causes.tgz    for each cause of a violation, its fingerprint and a history that shows it
-//	api.tgz       type information of the importable Go packages
-//	files.tgz     from 0.3.0 on: the data directories of a cluster that used every
+//	scenarios.tar the release's scenario files
+//	stored.tar    run, campaign, schedule and broker directories and the history.db that it wrote
+//	causes.tar    for each cause of a violation, its fingerprint and a history that shows it
+//	api.tar       type information of the importable Go packages
+//	files.tar     from 0.3.0 on: the data directories of a cluster that used every
 //	              feature, its backup, an access file, a topics file, and a system file
 //	              with its client program and the transcript of their run; from 0.4.0 on
 //	              also an offline backup, and both client libraries with a program each
-//	contents.txt  what the release itself found in the files of files.tgz
+//	contents.txt  what the release itself found in the files of files.tar
+//
+// From 0.5.0 on, each of these parts is a Zstandard patch to the same part of the release that
+// base.txt names. After you record a release again, record all later ones again too.
 //
 // The same code (Observe, and the table readers) collects the facts from a release and from
 // the working tree. The working tree may add facts. It may not lose or change one, unless

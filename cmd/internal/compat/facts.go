@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -52,24 +51,20 @@ func (f Facts) Lost(now Facts) []Difference {
 	return list
 }
 
-// Write saves the facts as sorted lines of key, tab and value.
-func (f Facts) Write(path string) error {
+// format returns the facts as sorted lines of key, tab and value.
+func (f Facts) format() ([]byte, error) {
 	var text strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(f)) {
 		if strings.ContainsAny(key+f[key], "\t\n") {
-			return fmt.Errorf("the fact %q contains a tab or a newline", key)
+			return nil, fmt.Errorf("the fact %q contains a tab or a newline", key)
 		}
 		fmt.Fprintf(&text, "%s\t%s\n", key, f[key])
 	}
-	return os.WriteFile(path, []byte(text.String()), 0o644)
+	return []byte(text.String()), nil
 }
 
-// ReadFacts reads a file that Write saved.
-func ReadFacts(path string) (Facts, error) {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return nil, err
-	}
+// parseFacts reverses format. path names the text in an error.
+func parseFacts(path string, text []byte) (Facts, error) {
 	f := Facts{}
 	for line := range strings.Lines(string(text)) {
 		key, value, ok := strings.Cut(strings.TrimRight(line, "\r\n"), "\t")

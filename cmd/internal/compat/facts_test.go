@@ -1,7 +1,6 @@
 package compat
 
 import (
-	"path/filepath"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -58,11 +57,12 @@ func TestAStructMayBeRenamedButKeepsItsFields(t *testing.T) {
 }
 
 func TestFactsSurviveWritingAndReading(t *testing.T) {
-	path, want := filepath.Join(t.TempDir(), "facts.txt"), Facts{"flag run --seed default": `"1"`, "empty": ""}
-	if err := want.Write(path); err != nil {
+	r := recording(t.TempDir())
+	want := Facts{"flag run --seed default": `"1"`, "empty": ""}
+	if err := r.writeFacts(factsPart, want); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := ReadFacts(path); err != nil || !cmp.Equal(got, want) {
+	if got, err := r.readFacts(factsPart); err != nil || !cmp.Equal(got, want) {
 		t.Errorf("got %v, %v", got, err)
 	}
 }

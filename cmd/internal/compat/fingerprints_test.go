@@ -19,12 +19,12 @@ import (
 // policy exception for the old fingerprint must cover the new finding, and pestle history
 // must treat the old and the new finding as the same.
 func (r *release) checkFingerprints(t *testing.T) {
-	causes := must(readCauses(r.unpack(t, "causes.tgz")))(t)
+	causes := must(readCauses(r.unpack(t, causesPart)))(t)
 	var violations []any
 	for _, c := range causes {
 		violations = append(violations, r.violationNow(t, c))
 	}
-	dir := r.unpack(t, "stored.tgz")
+	dir := r.unpack(t, storedPart)
 	_, _ = factsNow() // writes the template; checkFacts reports its error
 	const template = "campaigns/red/results.ndjson"
 	if err := writeFile(filepath.Join(dir, template), must(os.ReadFile(filepath.Join(scratch, "stored", template)))(t)); err != nil {

@@ -75,7 +75,7 @@ func (f Facts) addProbe(p Program, dir string) error {
 		return err
 	}
 	for _, r := range releases {
-		if err = unpack(filepath.Join(p.Testdata, "releases", r, "scenarios.tgz"), filepath.Join(dir, r)); err != nil {
+		if err = recordingOf(p.Testdata, r).unpack(scenariosPart, filepath.Join(dir, r)); err != nil {
 			return err
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path"
 	"path/filepath"
 	"strings"
@@ -38,13 +37,14 @@ const exploredBug = "vote-sent-before-it-is-durable"
 
 // Record builds a release from the given source tree, and saves in testdata/releases/name
 // what the compatibility tests need: its observed behaviour and the files that it wrote.
+// It stores only what differs from the recorded release base, which may be "".
 // scratch is an empty directory.
-func Record(source, testdata, name, scratch string, progress func(step string)) error {
-	out := filepath.Join(testdata, "releases", name)
-	if err := os.MkdirAll(out, 0o755); err != nil {
+func Record(source, testdata, name, base, scratch string, progress func(step string)) error {
+	out := recordingOf(testdata, name)
+	if err := out.begin(base); err != nil {
 		return err
 	}
-	if err := pack(filepath.Join(out, "scenarios.tgz"), filepath.Join(source, "scenarios"), isScenario); err != nil {
+	if err := out.pack(scenariosPart, filepath.Join(source, "scenarios"), isScenario); err != nil {
 		return err
 	}
 	progress("building")
@@ -73,19 +73,28 @@ func Record(source, testdata, name, scratch string, progress func(step string)) 
 		}
 	}
 	progress("collecting the causes of violations")
-	if err = recordCauses(p, scratch, filepath.Join(out, "causes.tgz")); err != nil {
+	if err = recordCauses(p, scratch, out); err != nil {
 		return err
 	}
 	progress("exporting the Go API")
-	api := filepath.Join(scratch, "api")
-	if err = recordAPI(source, api); err != nil {
+	return errors.Join(
+		recordAPI(source, scratch, out),
+		out.pack(storedPart, stored, worthStoring),
+		out.writeFacts(factsPart, facts),
+	)
+}
+
+// recordAPI saves the types of the importable packages of a source tree.
+func recordAPI(source, scratch string, out recording) error {
+	list, err := loadAPI(source)
+	if err != nil {
 		return err
 	}
-	return errors.Join(
-		pack(filepath.Join(out, "api.tgz"), api, everything),
-		pack(filepath.Join(out, "stored.tgz"), stored, worthStoring),
-		facts.Write(filepath.Join(out, "facts.txt")),
-	)
+	dir := filepath.Join(scratch, "api")
+	if err = writeAPI(list, dir); err != nil {
+		return err
+	}
+	return out.pack(apiPart, dir, everything)
 }
 
 // recordRuns executes recordedRuns in stored, and saves a failing schedule there.
@@ -124,7 +133,7 @@ func worthStoring(name string) bool {
 
 // recordCauses saves each kind of violation that the release can report, with the
 // fingerprint that the release gives it.
-func recordCauses(p Program, scratch, file string) error {
+func recordCauses(p Program, scratch string, out recording) error {
 	causes, err := findCauses(p, scratch)
 	if err != nil {
 		return err
@@ -153,5 +162,5 @@ func recordCauses(p Program, scratch, file string) error {
 			return err
 		}
 	}
-	return pack(file, dir, everything)
+	return out.pack(causesPart, dir, everything)
 }

@@ -42,3 +42,16 @@ func FindRelease(source, name string) (Release, error) {
 	}
 	return Release{name, name}, err
 }
+
+// ReleaseBefore returns the number of the release that precedes the given one in the table of a
+// source tree, or "" for the first. A commit that has no number follows the last release.
+func ReleaseBefore(source string, release Release) (number string, err error) {
+	list, err := listReleases(source)
+	for _, r := range list {
+		if r == release {
+			break
+		}
+		number = r.Number
+	}
+	return number, err
+}

@@ -69,3 +69,13 @@ func TestAReleaseIsFoundByNumberOrCommit(t *testing.T) {
 		}
 	}
 }
+
+func TestTheBaseOfARecordingIsThePreviousRelease(t *testing.T) {
+	all := must(listReleases(source))(t)
+	for name, want := range map[string]string{"0.1.0": "", "0.5.0": "0.4.0", "1a2b3c4": all[len(all)-1].Number} {
+		release := must(FindRelease(source, name))(t)
+		if got := must(ReleaseBefore(source, release))(t); got != want {
+			t.Errorf("%s: got %q, want %q", name, got, want)
+		}
+	}
+}

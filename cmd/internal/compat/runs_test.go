@@ -39,13 +39,14 @@ func readJSON[T any](t *testing.T, path ...string) T {
 
 // checkRuns checks the release's run directories, and replays and shrinks the simulated ones.
 func (r *release) checkRuns(t *testing.T) {
-	dir := r.unpack(t, "stored.tgz")
+	dir := r.unpack(t, storedPart)
 	runs := []string{"process-pass", "process-fail", "sim-pass", "sim-fail", "sim-inconclusive", "cluster-pass", "cluster-fail"}
 	if r.facts[hasLevel2] != "" {
 		runs = append(runs, "sim-side-topics", "process-system-file")
 	}
 	if r.facts[hasApplications] != "" {
-		if err := unpack(filepath.Join(dir, "pack.tar.gz"), filepath.Join(dir, "process-pack")); err != nil {
+		archive := must(readGzip(filepath.Join(dir, "pack.tar.gz")))(t)
+		if err := unpack(bytes.NewReader(archive), filepath.Join(dir, "process-pack")); err != nil {
 			t.Fatal(err)
 		}
 		runs = append(runs, "process-application-pass", "process-application-fail", "process-pack/finding-compat-application-1")
@@ -70,13 +71,13 @@ func (r *release) checkRuns(t *testing.T) {
 }
 
 func (r *release) checkProcessReplay(t *testing.T) {
-	r.replay(t, r.unpack(t, "stored.tgz"), "process-pass", pass, inconclusive) // a busy machine may make it inconclusive
+	r.replay(t, r.unpack(t, storedPart), "process-pass", pass, inconclusive) // a busy machine may make it inconclusive
 }
 
 // checkApplicationReplay replays a run with the release's example service. The plan names the
 // directory in which the service was recorded, so the test puts the present one there.
 func (r *release) checkApplicationReplay(t *testing.T) {
-	dir := r.unpack(t, "stored.tgz")
+	dir := r.unpack(t, storedPart)
 	file := filepath.Join(dir, "process-application-pass", "plan.json")
 	recorded := readJSON[struct {
 		Workload struct{ Application struct{ Dir string } }
@@ -91,7 +92,7 @@ func (r *release) checkApplicationReplay(t *testing.T) {
 // the tens of megabytes that the image lists.
 func (r *release) checkImage(t *testing.T) {
 	const key = "stored vm image "
-	dir := filepath.Join(r.unpack(t, "stored.tgz"), "vm-fail")
+	dir := filepath.Join(r.unpack(t, storedPart), "vm-fail")
 	image, hash, err := vm.ReadImage(dir)
 	if err != nil {
 		r.broken(key+"opens", "%v", err)
@@ -112,7 +113,7 @@ func (r *release) checkImage(t *testing.T) {
 // checkSchedules draws and replays the schedules that pestle explore saved. The failing one passes
 // now, because this build lacks its planted bug.
 func (r *release) checkSchedules(t *testing.T) {
-	dir := r.unpack(t, "stored.tgz")
+	dir := r.unpack(t, storedPart)
 	for _, name := range []string{"default", "lost-frame", "explore-1/" + exploredBug} {
 		saved := "schedules/" + name
 		then := must(os.ReadFile(filepath.Join(dir, saved, "schedule.json")))(t)
@@ -143,7 +144,7 @@ func (r *release) checkProcessShrink(t *testing.T) {
 	if all := must(listReleases(source))(t); r.name != all[len(all)-1].Number {
 		testsize.Full(t)
 	}
-	r.run(r.unpack(t, "stored.tgz"), "shrink process-fail --cpu 100ms --times 3 --accept 1 --out small", pass)
+	r.run(r.unpack(t, storedPart), "shrink process-fail --cpu 100ms --times 3 --accept 1 --out small", pass)
 }
 
 func (r *release) replay(t *testing.T, dir, run string, codes ...int) {
@@ -176,7 +177,7 @@ func (r *release) compareVerdicts(run string, then, now verdict) {
 // checkBrokerData starts a broker on the release's data directory and reads its messages.
 func (r *release) checkBrokerData(t *testing.T) {
 	const key = "stored broker data"
-	s, err := r.now.start(filepath.Join(r.unpack(t, "stored.tgz"), "broker-data"), brokerCommand)
+	s, err := r.now.start(filepath.Join(r.unpack(t, storedPart), "broker-data"), brokerCommand)
 	if err != nil {
 		r.broken(key, "%v", err)
 		return

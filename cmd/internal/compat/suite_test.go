@@ -76,8 +76,8 @@ func TestReleases(t *testing.T) {
 	}
 	var releases []*release
 	for _, name := range names {
-		r := &release{name: name, dir: filepath.Join(testdata, "releases", name), now: program}
-		r.facts = must(ReadFacts(filepath.Join(r.dir, "facts.txt")))(t)
+		r := &release{name: name, recorded: recordingOf(testdata, name), now: program}
+		r.facts = must(r.recorded.readFacts(factsPart))(t)
 		releases = append(releases, r)
 	}
 	t.Run("computed", func(t *testing.T) { runChecks(t, releases, false) })
@@ -149,12 +149,13 @@ func (r *release) checkFacts(t *testing.T) {
 
 // checkContents checks that one reader finds in the release's files what the release found.
 func (r *release) checkContents(t *testing.T, reader string) {
-	then := must(ReadFacts(filepath.Join(r.dir, "contents.txt")))(t)
+	dir := r.unpack(t, filesPart)
+	then := must(r.recorded.readFacts(contentsPart))(t)
 	maps.DeleteFunc(then, func(key, _ string) bool { return !strings.HasPrefix(key, reader+" ") })
 	if len(then) == 0 {
 		t.Fatal("contents.txt has nothing for this reader; record the release again")
 	}
-	now, err := read(r.now, r.unpack(t, "files.tgz"), reader)
+	now, err := read(r.now, dir, reader)
 	if err != nil {
 		t.Error(err)
 		maps.DeleteFunc(then, func(key, _ string) bool { return now[key] == "" }) // the error explains what is missing
@@ -171,9 +172,10 @@ func (r *release) compare(then, now Facts) {
 
 // release collects the differences between one release and the working tree.
 type release struct {
-	name, dir string
-	facts     Facts
-	now       Program // the working tree's build
+	name     string
+	recorded recording
+	facts    Facts
+	now      Program // the working tree's build
 
 	mu          sync.Mutex
 	differences []Difference
@@ -201,10 +203,14 @@ func (r *release) report(t *testing.T) {
 }
 
 // unpack extracts one of the release's archives into a new directory.
-func (r *release) unpack(t *testing.T, archive string) string {
+func (r *release) unpack(t *testing.T, part string) string {
 	t.Helper()
 	dir := t.TempDir()
-	if err := unpack(filepath.Join(r.dir, archive), dir); err != nil {
+	err := r.recorded.unpack(part, dir)
+	if os.IsNotExist(err) {
+		t.Skip("only the names of this release are recorded")
+	}
+	if err != nil {
 		t.Fatal(err)
 	}
 	return dir

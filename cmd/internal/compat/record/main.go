@@ -2,7 +2,7 @@
 // clone, on an idle machine, and commit what it writes under cmd/internal/compat/testdata.
 // The argument is a number from the table in docs/upgrading.md, or a commit.
 //
-//	go run ./cmd/internal/compat/record 0.4.0
+//	go run ./cmd/internal/compat/record 0.5.0
 package main
 
 import (
@@ -38,6 +38,10 @@ func record(name string) (err error) {
 	if err != nil {
 		return err
 	}
+	base, err := compat.ReleaseBefore(".", release)
+	if err != nil {
+		return err
+	}
 	scratch, err := os.MkdirTemp("", "pestle-record-")
 	if err != nil {
 		return err
@@ -47,5 +51,5 @@ func record(name string) (err error) {
 	if err != nil {
 		return err
 	}
-	return compat.Record(source, testdata, release.Number, scratch, func(step string) { fmt.Fprintf(os.Stderr, "%s: %s\n", release.Number, step) })
+	return compat.Record(source, testdata, release.Number, base, scratch, func(step string) { fmt.Fprintf(os.Stderr, "%s: %s\n", release.Number, step) })
 }
