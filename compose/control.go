@@ -95,8 +95,8 @@ func (t *activeFaults) ifActive(ref int, do func() error) error {
 }
 
 // brokerFlags returns the flags that every broker gets in addition to the plan's.
-func (h *Host) brokerFlags() []string {
-	if !h.chaosBuild && !needsChaosBuild(h.layout.Plan) {
+func (g *podGroup) brokerFlags() []string {
+	if !g.chaosBuild && !needsChaosBuild(g.layout.Plan) {
 		return nil
 	}
 	return []string{"--chaos-address=" + controlAddress().String()}
@@ -154,13 +154,13 @@ func reach(ctx context.Context, down func() bool, call func() error) error {
 
 // controlInjector injects disk and clock faults into Pestle's own broker, through the control
 // port that a build with the chaos tag has.
-type controlInjector struct{ host *Host }
+type controlInjector struct{ group *podGroup }
 
-func (c controlInjector) unavailable(f faults.Fault) string { return c.host.onlyOwn(f) }
+func (c controlInjector) unavailable(f faults.Fault) string { return c.group.onlyOwn(f) }
 
 // Inject sends the fault to the control port. If the broker is down, it waits for the restart.
 func (c controlInjector) Inject(ctx context.Context, f faults.Fault, seed uint64) (inject.Effect, error) {
-	pod, err := c.host.pod(f.Target)
+	pod, err := c.group.pod(f.Target)
 	if err != nil {
 		return inject.Effect{}, err
 	}
@@ -175,7 +175,7 @@ func (c controlInjector) Inject(ctx context.Context, f faults.Fault, seed uint64
 // Sample asks the broker's control port whether a disk or clock fault has taken
 // effect.
 func (c controlInjector) Sample(ctx context.Context, f faults.Fault) (inject.Effect, error) {
-	pod, err := c.host.pod(f.Target)
+	pod, err := c.group.pod(f.Target)
 	if err != nil {
 		return inject.Effect{}, err
 	}
@@ -190,21 +190,21 @@ func (c controlInjector) Sample(ctx context.Context, f faults.Fault) (inject.Eff
 
 // reportLoggedEffects reports which faults took effect on a broker that has exited. It
 // reads the broker's log, because the broker can no longer be asked.
-func (h *Host) reportLoggedEffects(p *pod) {
+func (g *podGroup) reportLoggedEffects(p *pod) {
 	p.activeFaults.mu.Lock()
 	list := slices.Clone(p.activeFaults.list)
 	p.activeFaults.mu.Unlock()
 	for _, f := range list {
-		if on := h.loggedEffect(p, f.Ref); on != nil {
-			h.dispatcher.Report(driver.Actuation{Ref: f.Ref, On: on, At: stream.Now()})
+		if on := g.loggedEffect(p, f.Ref); on != nil {
+			g.dispatcher.Report(driver.Actuation{Ref: f.Ref, On: on, At: stream.Now()})
 		}
 	}
 }
 
 // loggedEffect searches a broker's log for evidence that the fault with this number took
 // effect. It returns the broker as the only affected party, or nil if there is no evidence.
-func (h *Host) loggedEffect(p *pod, ref int) []driver.Link {
-	log, err := os.ReadFile(h.project.logPath(p.Name))
+func (g *podGroup) loggedEffect(p *pod, ref int) []driver.Link {
+	log, err := os.ReadFile(g.objects.logPath(p.Name))
 	if err != nil || !bytes.Contains(log, fmt.Appendf(nil, control.Felt, ref)) {
 		return nil
 	}
@@ -214,7 +214,7 @@ func (h *Host) loggedEffect(p *pod, ref int) []driver.Link {
 // Heal heals a disk or clock fault through the broker's fault injection port. If the broker
 // is down, the fault has already ended, and only damage to its files is left to repair.
 func (c controlInjector) Heal(ctx context.Context, f faults.Fault) (inject.Effect, error) {
-	pod, err := c.host.pod(f.Target)
+	pod, err := c.group.pod(f.Target)
 	if err != nil {
 		return inject.Effect{}, err
 	}
@@ -229,8 +229,8 @@ func (c controlInjector) Heal(ctx context.Context, f faults.Fault) (inject.Effec
 			}
 			return err
 		}, func() error {
-			out.Evidence, out.On = "the process had exited before the fault was healed", c.host.loggedEffect(pod, f.Ref)
-			return c.host.healAtRest(f)
+			out.Evidence, out.On = "the process had exited before the fault was healed", c.group.loggedEffect(pod, f.Ref)
+			return c.group.healAtRest(f)
 		})
 		if !isUnreachable(err) {
 			return out, err
@@ -245,16 +245,16 @@ func (c controlInjector) Heal(ctx context.Context, f faults.Fault) (inject.Effec
 
 // healAtRest repairs the files of a stopped broker that a fault damaged, before the broker
 // restarts.
-func (h *Host) healAtRest(f faults.Fault) error {
+func (g *podGroup) healAtRest(f faults.Fault) error {
 	if spec, _ := faults.Find(f.Kind); spec.Class != faults.OfMedia {
 		return nil
 	}
-	return control.Mend(rundir.Data(h.layout.Dir, f.Target), f.Ref)
+	return control.Mend(rundir.Data(g.layout.Dir, f.Target), f.Ref)
 }
 
 // reinject injects the still active faults into a restarting broker. It skips fsync errors
 // and short writes, because those are what made the broker exit.
-func (h *Host) reinject(ctx context.Context, p *pod) error {
+func (g *podGroup) reinject(ctx context.Context, p *pod) error {
 	p.activeFaults.mu.Lock()
 	list := slices.Clone(p.activeFaults.list)
 	p.activeFaults.mu.Unlock()
@@ -263,7 +263,7 @@ func (h *Host) reinject(ctx context.Context, p *pod) error {
 			continue
 		}
 		err := reach(ctx, p.process.isDown, func() error {
-			return p.activeFaults.ifActive(f.Ref, func() error { return p.control().Impose(ctx, f, h.layout.Plan.SeedOf(f)) })
+			return p.activeFaults.ifActive(f.Ref, func() error { return p.control().Impose(ctx, f, g.layout.Plan.SeedOf(f)) })
 		})
 		if errors.Is(err, errDown) {
 			return nil // the broker exited again; it gets the faults at its next start

@@ -60,7 +60,8 @@ func Diagnose(ctx context.Context, o Options) (d Diagnosis, err error) {
 	defer func() { err = errors.Join(err, h.Close()) }()
 	h.layout = driver.Layout{Dir: dir, Plan: scenarios.Plan{Target: scenarios.Target{Kind: target.Kinds()[0].Name}}} // Pestle's own broker
 	err = h.connect(ctx, program.Wanted{Plain: true})
-	if d.Program = h.options.Program; h.engine != nil {
+	d.Program = h.connection.program
+	if h.engine != nil {
 		d.Engine = h.engine.Facts()
 	}
 	if err != nil {
@@ -72,19 +73,22 @@ func Diagnose(ctx context.Context, o Options) (d Diagnosis, err error) {
 // examine starts a single sidecar agent container and fills d with the kernel features that
 // it reports.
 func (h *Host) examine(ctx context.Context, d *Diagnosis) error {
-	err := (&launcher{Launch: Launch{Dir: h.layout.Dir}, Host: h}).createShared(ctx)
+	r := launcher{Launch: Launch{Dir: h.layout.Dir}, connection: h.connection}
+	err := r.createShared(ctx)
+	h.objects = r.objects // Close removes them, even after an error
 	if err != nil {
 		return err
 	}
-	h.project.dir, h.project.network = h.layout.Dir, h.project.name("net")
+	h.objects.dir, h.objects.network = h.layout.Dir, h.objects.name("net")
 	trial := &pod{Process: scenarios.Process{Name: "trial"}}
-	if trial.address, err = h.project.subnet.Pod(0); err != nil {
+	trial.address, err = h.objects.subnet.Pod(0)
+	if err != nil {
 		return err
 	}
 	h.pods = append(h.pods, trial)
 	ctx, cancel := uncancelable(ctx)
 	defer cancel()
-	err = h.project.startAgent(ctx, trial)
+	err = h.objects.startAgent(ctx, trial)
 	if d.Remote = errors.Is(err, errOtherClock); err != nil && !d.Remote {
 		if trial.log == nil { // no container was created, so there is no log
 			return fmt.Errorf("start a network agent: %w", err)
@@ -92,7 +96,7 @@ func (h *Host) examine(ctx context.Context, d *Diagnosis) error {
 		words, _ := driver.LastWords(trial.log.Name())
 		return fmt.Errorf("start a network agent: %w; its log ends: %s", err, words)
 	}
-	if _, err := h.project.startDisks(ctx, 1); err != nil {
+	if _, err := h.objects.startDisks(ctx, 1); err != nil {
 		d.NoDisks = err.Error()
 	}
 	d.Abilities = trial.report.Abilities

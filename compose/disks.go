@@ -44,8 +44,8 @@ func serveDisks(in io.Reader, out io.Writer) error {
 }
 
 // startDisks starts the container that holds the disks, and returns their devices.
-func (p *project) startDisks(ctx context.Context, count int) (devices []string, err error) {
-	host := p.hardened(container.HostConfig{
+func (o *runObjects) startDisks(ctx context.Context, count int) (devices []string, err error) {
+	host := o.hardened(container.HostConfig{
 		NetworkMode: "none", CapAdd: []string{"SYS_ADMIN", "MKNOD", "DAC_OVERRIDE"},
 		Mounts: []mount.Mount{{Type: mount.TypeVolume, Target: disk.Dir}},
 		Resources: container.Resources{
@@ -54,14 +54,14 @@ func (p *project) startDisks(ctx context.Context, count int) (devices []string, 
 		},
 	})
 	host.SecurityOpt = append(host.SecurityOpt, "apparmor=unconfined") // the default profile forbids mounts
-	made, err := p.engine.api.ContainerCreate(ctx, &container.Config{Image: p.image, Cmd: []string{InsideCommand, disksTask}, Labels: p.labels, OpenStdin: true}, host, nil, nil, p.name(disksName))
+	made, err := o.engine.api.ContainerCreate(ctx, &container.Config{Image: o.image, Cmd: []string{InsideCommand, disksTask}, Labels: o.labels, OpenStdin: true}, host, nil, nil, o.name(disksName))
 	if err == nil {
-		err = p.engine.start(ctx, made.ID)
+		err = o.engine.start(ctx, made.ID)
 	}
 	if err != nil {
 		return nil, err
 	}
-	streams, err := p.engine.attach(ctx, made.ID)
+	streams, err := o.engine.attach(ctx, made.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +83,7 @@ func (r *launcher) attachDisks(ctx context.Context, model *stack.Model) error {
 	if len(model.Disks) == 0 {
 		return nil
 	}
-	devices, err := r.project.startDisks(ctx, len(model.Disks))
+	devices, err := r.objects.startDisks(ctx, len(model.Disks))
 	if err != nil {
 		return fmt.Errorf("this engine cannot inject a power loss: %w; it needs loop devices and must not be rootless, so use another engine or remove power-loss from compose.allow", err)
 	}
@@ -108,7 +108,7 @@ func (d *diskInjector) sync(ctx context.Context) error {
 	for _, s := range d.host.services {
 		for _, number := range s.Disks {
 			if d.holder == nil {
-				streams, err := d.host.engine.attach(ctx, d.host.project.name(disksName))
+				streams, err := d.host.engine.attach(ctx, d.host.objects.name(disksName))
 				if err != nil {
 					return fmt.Errorf("attach to the container of the disks: %w", err)
 				}

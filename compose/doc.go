@@ -7,9 +7,15 @@
 // process container joins that namespace, so it can be killed and restarted while the
 // address and the network faults persist.
 //
-// A Launch puts the harness into a container too, and so needs nothing but the engine's API. It runs
-// Pestle's own broker, or the private copy of a Compose project. A Host keeps the harness on this
-// machine and binds the run directory, for brokers that are installed here.
+// A podGroup controls the pods of a run. Three hosts build on it:
+//
+//	host           harness          runs
+//	Host           on this machine  brokers that are installed here; it binds the run directory
+//	containedHost  in a container   Pestle's own broker
+//	projectHost    in a container   the private copy of a Compose project
+//
+// A Launch creates the container of the harness, and needs nothing but the engine's API. A project
+// is always the user's Compose project. Pestle's own image, network and volumes are runObjects.
 //
 // The package touches only Docker objects with the label pestle.run that belong to its own
 // run or to a run whose harness is dead. It checks no properties and does not decide when

@@ -105,7 +105,7 @@ func prepared(t *testing.T, brokers int) (*Host, driver.Layout) {
 		if err := h.Close(); err != nil {
 			t.Error(err)
 		}
-		nothingLeft(t, h.project.run)
+		nothingLeft(t, h.objects.run)
 	})
 	began := time.Now()
 	if err := h.Prepare(t.Context(), l); err != nil {
@@ -306,7 +306,7 @@ func TestCanceledPrepareLeavesNothing(t *testing.T) {
 		t.Error(err)
 	}
 	time.Sleep(settle) // let the engine finish any requests that were still in flight
-	nothingLeft(t, h.project.run)
+	nothingLeft(t, h.objects.run)
 }
 
 func TestSweepRemovesOnlyDeadRuns(t *testing.T) {

@@ -21,29 +21,29 @@ type injector interface {
 
 // injectorOf returns the injector for a kind of fault, or nil if there is none for
 // containers.
-func (h *Host) injectorOf(k faults.Kind) injector {
+func (g *podGroup) injectorOf(k faults.Kind) injector {
 	switch spec, _ := faults.Find(k); {
 	case !spec.In(scenarios.WorldDocker):
 		return nil
 	case k == faults.CPUSlow:
-		return cpuInjector{h}
+		return cpuInjector{g}
 	case k == faults.OutOfMemory:
-		return memoryInjector{host: h}
+		return memoryInjector{group: g}
 	case k == faults.PowerLoss:
-		return h.powerLoss
+		return g.powerLoss
 	case spec.Class == faults.OfNetwork:
-		return h.network()
-	case spec.Class == faults.OfClock && !scenarios.Own(h.layout.Plan.Target):
-		return clockInjector{inject.Clock{Find: h.clocksOf}, h}
+		return g.network()
+	case spec.Class == faults.OfClock && !scenarios.Own(g.layout.Plan.Target):
+		return clockInjector{inject.Clock{Find: g.clocksOf}, g}
 	case control.Carries(k):
-		return controlInjector{h}
+		return controlInjector{g}
 	}
 	return nil
 }
 
 // Can returns the reason why f cannot be injected on this engine, or "" if it can.
-func (h *Host) Can(f faults.Fault) string {
-	by := h.injectorOf(f.Kind)
+func (g *podGroup) Can(f faults.Fault) string {
+	by := g.injectorOf(f.Kind)
 	if by == nil {
 		return unsupported(f).Error()
 	}
@@ -55,27 +55,27 @@ func unsupported(f faults.Fault) error {
 }
 
 // Impose injects a fault in the background.
-func (h *Host) Impose(f faults.Fault) {
+func (g *podGroup) Impose(f faults.Fault) {
 	if f.Kind == faults.PowerLoss {
-		h.powerless[f.Target] = f.Ref
+		g.powerless[f.Target] = f.Ref
 	}
-	h.dispatch(f, driver.Imposed, func(by inject.Injector) { h.dispatcher.Inject(by, f, h.layout.Plan.SeedOf(f)) })
+	g.dispatch(f, driver.Imposed, func(by inject.Injector) { g.dispatcher.Inject(by, f, g.layout.Plan.SeedOf(f)) })
 }
 
 // Lift heals a fault in the background.
-func (h *Host) Lift(f faults.Fault) {
-	h.dispatch(f, driver.Lifted, func(by inject.Injector) { h.dispatcher.Heal(by, f) })
+func (g *podGroup) Lift(f faults.Fault) {
+	g.dispatch(f, driver.Lifted, func(by inject.Injector) { g.dispatcher.Heal(by, f) })
 }
 
 // dispatch calls the callback in the background with the injector for f. If there is no
 // injector, it reports that injecting or healing the fault (as edge says) has failed.
-func (h *Host) dispatch(f faults.Fault, edge driver.Edge, do func(inject.Injector)) {
-	by := h.injectorOf(f.Kind)
-	h.background.Go(func() {
+func (g *podGroup) dispatch(f faults.Fault, edge driver.Edge, do func(inject.Injector)) {
+	by := g.injectorOf(f.Kind)
+	g.background.Go(func() {
 		switch {
 		case by == nil:
-			h.dispatcher.Report(driver.Actuation{Ref: f.Ref, Edge: edge, Err: unsupported(f)})
-		case h.options.Idle:
+			g.dispatcher.Report(driver.Actuation{Ref: f.Ref, Edge: edge, Err: unsupported(f)})
+		case g.options.Idle:
 			do(sampleOnly{by})
 		default:
 			do(by)

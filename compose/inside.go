@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
 
@@ -88,15 +87,16 @@ func (a assignment) run(ctx context.Context, session *yamux.Session, checked fun
 	if err = errors.Join(err, a.unpack()); err != nil {
 		return out, err
 	}
-	h := &containedHost{Host: New(Options{Progress: func(line string) { send(bulletin{Line: line}) }})}
-	h.engine, err = open(context.WithoutCancel(ctx), defaultContext, client.WithDialContext(func(context.Context, string, string) (net.Conn, error) { return session.Open() }))
+	g := newPodGroup(Options{Progress: func(line string) { send(bulletin{Line: line}) }})
+	g.engine, err = open(context.WithoutCancel(ctx), defaultContext, client.WithDialContext(func(context.Context, string, string) (net.Conn, error) { return session.Open() }))
 	if err != nil {
 		return out, err
 	}
-	h.project = project{engine: h.engine, run: a.Run, dir: runPath, labels: a.Labels, image: a.Image, subnet: agent.Subnet{Prefix: a.Subnet}, user: "0:0", contained: true}
-	h.project.network = h.project.name("net")
+	g.objects = runObjects{engine: g.engine, run: a.Run, dir: runPath, labels: a.Labels, image: a.Image, subnet: agent.Subnet{Prefix: a.Subnet}, user: "0:0", contained: true}
+	g.objects.network = g.objects.name("net")
 	o := checked(plan)
-	o.Plan, o.Dir, o.Host = plan, runPath, h
+	o.Plan = plan
+	o.Dir = runPath
 	var sent time.Time
 	o.Progress = func(p driver.Progress) {
 		if time.Since(sent) > 100*time.Millisecond {
@@ -105,9 +105,10 @@ func (a assignment) run(ctx context.Context, session *yamux.Session, checked fun
 		}
 	}
 	if plan.Compose == nil {
+		o.Host = containedHost{podGroup: g, meters: &meters{group: g}}
 		return driver.Run(ctx, o)
 	}
-	services := newProjectHost(h, a)
+	services := newProjectHost(g, a)
 	o.Host = services
 	out, err = driver.Run(ctx, o)
 	out.LeftOut = append(out.LeftOut, services.disks.untested()...)
@@ -129,29 +130,4 @@ func (a assignment) unpack() error {
 		errs = append(errs, os.Setenv(name, value))
 	}
 	return errors.Join(errs...)
-}
-
-// containedHost is a Host in a container. The launcher has created what the containers share, and
-// removes everything afterwards.
-type containedHost struct {
-	*Host
-	meters sync.Map // the *dialogue with the meter of each running process
-}
-
-// Prepare creates the containers, and starts their agents.
-func (h *containedHost) Prepare(ctx context.Context, l driver.Layout) error {
-	return h.prepareWith(ctx, l, h.makePods)
-}
-
-// Pid returns 0, because the harness sees no other container's processes.
-func (h *containedHost) Pid(context.Context, string) int { return 0 }
-
-// Close ends all processes, so that their files are complete.
-func (h *containedHost) Close() error {
-	h.cancel()
-	h.background.Wait() // no container starts after this
-	ctx, cancel := context.WithTimeout(context.Background(), callWithin)
-	defer cancel()
-	_ = parallel(h.pods, func(p *pod) error { return h.engine.api.ContainerKill(ctx, p.process.id, "KILL") }) // most have exited
-	return h.disconnect()
 }

@@ -34,17 +34,17 @@ var inheritedEnv = []string{"PATH", "JAVA_HOME", "LANG"}
 
 // installedMounts returns the mounts for the container that runs an installed system's
 // command.
-func (h *Host) installedMounts(command systems.Command) ([]mount.Mount, error) {
+func (g *podGroup) installedMounts(command systems.Command) ([]mount.Mount, error) {
 	releases, err := systems.Releases()
 	if err != nil {
 		return nil, err
 	}
 	list := []mount.Mount{
-		{Type: mount.TypeBind, Source: h.layout.Dir, Target: h.layout.Dir},
+		{Type: mount.TypeBind, Source: g.layout.Dir, Target: g.layout.Dir},
 		{Type: mount.TypeTmpfs, Target: "/tmp"},
 	}
 	dirs := append([]string{releases}, installedDirs...)
-	dirs = append(dirs, programDirs(command.Args, append([]string{h.layout.Dir}, dirs...))...)
+	dirs = append(dirs, programDirs(command.Args, append([]string{g.layout.Dir}, dirs...))...)
 	for _, dir := range dirs {
 		if _, err := os.Stat(dir); err == nil {
 			list = append(list, mount.Mount{Type: mount.TypeBind, Source: dir, Target: dir, ReadOnly: true})
@@ -55,20 +55,20 @@ func (h *Host) installedMounts(command systems.Command) ([]mount.Mount, error) {
 
 // prepareInstalled lets a third-party system under test create the files its nodes need,
 // and makes the containers' user their owner.
-func (h *Host) prepareInstalled(ctx context.Context, site driver.Site) error {
-	companions, err := h.layout.Prepare(ctx, site)
+func (g *podGroup) prepareInstalled(ctx context.Context, site driver.Site) error {
+	companions, err := g.layout.Prepare(ctx, site)
 	if err != nil {
 		return err
 	}
 	for _, c := range companions {
 		if c.Of == "" {
-			return fmt.Errorf("%s needs the auxiliary process %s, which --world docker does not start; use --world process", h.layout.Plan.Target.Kind, c.Name)
+			return fmt.Errorf("%s needs the auxiliary process %s, which --world docker does not start; use --world process", g.layout.Plan.Target.Kind, c.Name)
 		}
 	}
 	if os.Geteuid() != 0 {
 		return nil // the containers run as this user, who already owns the files
 	}
-	return filepath.WalkDir(h.layout.Dir, func(path string, _ fs.DirEntry, err error) error {
+	return filepath.WalkDir(g.layout.Dir, func(path string, _ fs.DirEntry, err error) error {
 		return errors.Join(err, os.Lchown(path, ordinaryUser, ordinaryUser))
 	})
 }
@@ -94,15 +94,15 @@ func named(env []string, name string) bool {
 
 // isInstalled reports whether p is a broker of a third-party system installed on this
 // machine.
-func (h *Host) isInstalled(p scenarios.Process) bool {
-	return p.Role == faults.Broker && !scenarios.Own(h.layout.Plan.Target)
+func (g *podGroup) isInstalled(p scenarios.Process) bool {
+	return p.Role == faults.Broker && !scenarios.Own(g.layout.Plan.Target)
 }
 
 // onlyOwn returns "" if the target is Pestle's own broker. Otherwise it explains that f,
 // which is implemented inside that broker, cannot be injected.
-func (h *Host) onlyOwn(f faults.Fault) string {
-	if scenarios.Own(h.layout.Plan.Target) {
+func (g *podGroup) onlyOwn(f faults.Fault) string {
+	if scenarios.Own(g.layout.Plan.Target) {
 		return ""
 	}
-	return fmt.Sprintf("with --world docker, %s faults work only with Pestle's own broker, not with %s; use --world process", f.Kind, h.layout.Plan.Target.Kind)
+	return fmt.Sprintf("with --world docker, %s faults work only with Pestle's own broker, not with %s; use --world process", f.Kind, g.layout.Plan.Target.Kind)
 }

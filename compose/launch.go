@@ -13,7 +13,6 @@ import (
 	"github.com/docker/docker/api/types/mount"
 	"github.com/docker/docker/api/types/volume"
 
-	"pestle/compose/internal/relocate"
 	"pestle/compose/internal/stack"
 	"pestle/compose/program"
 	"pestle/faults"
@@ -61,10 +60,12 @@ type assignment struct {
 	Secrets []string          // the texts that must not be stored
 }
 
-// launcher holds the state of Launch.Run. Its Host only creates and removes the run's objects.
+// launcher holds the state of Launch.Run. It creates and removes the run's objects, and the harness
+// in its container does the rest.
 type launcher struct {
 	Launch
-	*Host
+	connection
+	objects  runObjects
 	task     assignment
 	copy     *stack.Copy // nil without a project
 	networks []string
@@ -75,16 +76,26 @@ type launcher struct {
 // Run executes the plan, and removes its objects from the engine. It uses only the engine's API. If
 // complete is false, the history in the run directory ends abruptly, and must not be judged.
 func (l Launch) Run(ctx context.Context) (out driver.Outcome, complete bool, err error) {
-	r := &launcher{Launch: l, Host: New(l.Options)}
+	l.Progress = l.progress()
+	r := &launcher{Launch: l}
 	if err = r.create(ctx); err == nil {
 		out, complete, err = r.attend(ctx)
 	} else if ctx.Err() != nil {
 		out.Interrupted, err = true, nil
 	}
-	if err = errors.Join(err, r.Close()); err != nil {
+	err = errors.Join(err, r.close())
+	if err != nil {
 		err = rewordedError{err, strings.ReplaceAll(stack.Redactor(r.task.Secrets).Replace(err.Error()), runPath+"/", l.Dir+"/")}
 	}
 	return out, complete, err
+}
+
+// close removes every Docker object of the run, and disconnects from the engine.
+func (r *launcher) close() error {
+	if r.engine == nil {
+		return nil
+	}
+	return errors.Join(r.removeRun(r.objects), r.engine.Close())
 }
 
 // rewordedError is an error with another text.
@@ -104,13 +115,13 @@ func (r *launcher) create(ctx context.Context) error {
 			return projectError(err)
 		}
 	}
-	if err := r.connect(ctx, program.Wanted{Plain: !needsChaosBuild(r.Plan)}); err != nil {
+	if err := r.open(ctx, r.Options, program.Wanted{Plain: !needsChaosBuild(r.Plan)}); err != nil {
 		return err
 	}
 	if err := r.createShared(ctx); err != nil {
 		return err
 	}
-	r.task.Run, r.task.Image, r.task.Labels = r.project.run, r.project.image, r.project.labels
+	r.task.Run, r.task.Image, r.task.Labels = r.objects.run, r.objects.image, r.objects.labels
 	if r.copy != nil {
 		if err := r.createProject(ctx); err != nil {
 			return projectError(err)
@@ -119,20 +130,11 @@ func (r *launcher) create(ctx context.Context) error {
 	return r.createHarness(ctx)
 }
 
-func (p *project) runVolume() mount.Mount {
-	return mount.Mount{Type: mount.TypeVolume, Source: p.name("run"), Target: runPath}
-}
-
-// programVolume gives Pestle's program to the services. The engine fills it from the harness's image.
-func (p *project) programVolume() mount.Mount {
-	return mount.Mount{Type: mount.TypeVolume, Source: p.name("program"), Target: relocate.Dir}
-}
-
 func (r *launcher) volumes() []mount.Mount {
 	if r.copy == nil {
-		return []mount.Mount{r.project.runVolume()}
+		return []mount.Mount{r.objects.runVolume()}
 	}
-	return []mount.Mount{r.project.runVolume(), r.project.programVolume()}
+	return []mount.Mount{r.objects.runVolume(), r.objects.programVolume()}
 }
 
 // createShared creates Pestle's image and volumes, and the network of a run without a project.
@@ -141,10 +143,10 @@ func (r *launcher) createShared(ctx context.Context) (err error) {
 	defer cancel()
 	// Machines that share an engine may use the same directory.
 	run := runID(filepath.Join(fmt.Sprint(r.owner), r.Dir))
-	r.project = project{engine: r.engine, run: run, labels: r.owner.labels(run)}
-	p := &r.project
+	r.objects = runObjects{engine: r.engine, run: run, labels: r.owner.labels(run)}
+	o := &r.objects
 	for _, v := range r.volumes() {
-		made, err := r.engine.api.VolumeCreate(ctx, volume.CreateOptions{Name: v.Source, Labels: p.labels})
+		made, err := r.engine.api.VolumeCreate(ctx, volume.CreateOptions{Name: v.Source, Labels: o.labels})
 		if err != nil {
 			return fmt.Errorf("create the volume %s: %w", v.Source, err)
 		}
@@ -152,11 +154,12 @@ func (r *launcher) createShared(ctx context.Context) (err error) {
 			r.runMountpoint = made.Mountpoint
 		}
 	}
-	if p.image, err = r.engine.importImage(ctx, r.options.Program, p.run, p.labels); err != nil || r.copy != nil {
+	o.image, err = r.engine.importImage(ctx, r.program, o.run, o.labels)
+	if err != nil || r.copy != nil {
 		return err
 	}
-	p.subnet, err = r.engine.makeNetwork(ctx, p.name("net"), p.run, p.labels)
-	r.networks, r.task.Subnet = []string{p.name("net")}, p.subnet.Prefix
+	o.subnet, err = r.engine.makeNetwork(ctx, o.name("net"), o.run, o.labels)
+	r.networks, r.task.Subnet = []string{o.name("net")}, o.subnet.Prefix
 	return err
 }
 
@@ -166,14 +169,14 @@ func (r *launcher) createHarness(ctx context.Context) error {
 	}
 	ctx, cancel := uncancelable(ctx)
 	defer cancel()
-	p := &r.project
+	o := &r.objects
 	// The harness completes the files of producers that run as a service's user.
-	host := p.hardened(container.HostConfig{NetworkMode: container.NetworkMode(r.networks[0]), Mounts: r.volumes(), CapAdd: []string{"DAC_OVERRIDE"}})
+	host := o.hardened(container.HostConfig{NetworkMode: container.NetworkMode(r.networks[0]), Mounts: r.volumes(), CapAdd: []string{"DAC_OVERRIDE"}})
 	host.LogConfig = container.LogConfig{Type: "none"} // its output is the traffic to the engine
 	made, err := r.engine.api.ContainerCreate(ctx, &container.Config{
-		Image: p.image, Cmd: []string{InsideCommand, harnessTask}, Labels: p.labels,
+		Image: o.image, Cmd: []string{InsideCommand, harnessTask}, Labels: o.labels,
 		OpenStdin: true, StdinOnce: true, AttachStdin: true, AttachStdout: true, AttachStderr: true,
-	}, host, nil, nil, p.name(scenarios.Harness))
+	}, host, nil, nil, o.name(scenarios.Harness))
 	for _, network := range r.networks[1:] {
 		if err == nil {
 			err = r.engine.api.NetworkConnect(ctx, network, made.ID, nil)

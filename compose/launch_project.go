@@ -100,21 +100,22 @@ func (r *launcher) readCredentials(ctx context.Context) (secrets []string, err e
 
 // createProject creates the containers of the copy, with their files. It starts none of them.
 func (r *launcher) createProject(ctx context.Context) error {
-	p, layout := &r.project, driver.Layout{Plan: r.Plan}
+	o := &r.objects
+	layout := driver.Layout{Plan: r.Plan}
 	site := stack.Site{
-		Name: "pestle-" + p.run, Labels: p.labels, OwnImage: p.image, Images: map[string]stack.Image{},
+		Name: "pestle-" + o.run, Labels: o.labels, OwnImage: o.image, Images: map[string]stack.Image{},
 		Agent:    []string{"agent", "--subnet=0.0.0.0/0", "--gateway=0.0.0.0"}, // every fault names its peers
 		Producer: []string{programPath, InsideCommand},
-		Program:  stack.Mount{Source: p.programVolume().Source, Target: p.programVolume().Target},
-		Run:      stack.Mount{Source: p.runVolume().Source, Target: runPath}, RunPath: r.runMountpoint,
+		Program:  stack.Mount{Source: o.programVolume().Source, Target: o.programVolume().Target},
+		Run:      stack.Mount{Source: o.runVolume().Source, Target: runPath}, RunPath: r.runMountpoint,
 		Trace: func(process scenarios.Process, command []string) []string {
 			return layout.Traced(process, driver.Site{Program: programPath, Dir: runPath}, command)
 		},
 	}
-	err := r.engine.pullMissing(ctx, r.copy, r.options.Progress)
+	err := r.engine.pullMissing(ctx, r.copy, r.Progress)
 	if built := r.copy.Builders(); err == nil && len(built) > 0 {
-		r.options.Progress("building " + strings.Join(built, ", "))
-		err = r.copy.Build(ctx, site.Name, p.labels)
+		r.Progress("building " + strings.Join(built, ", "))
+		err = r.copy.Build(ctx, site.Name, o.labels)
 	}
 	for _, s := range r.copy.Selected {
 		if err == nil {
@@ -124,7 +125,7 @@ func (r *launcher) createProject(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.options.Progress("creating a private copy of the project, " + site.Name)
+	r.Progress("creating a private copy of the project, " + site.Name)
 	model := r.copy.Rewrite(site)
 	r.networks, r.task.Units = model.Networks, model.Units
 	creating, cancel := uncancelable(ctx)
@@ -189,7 +190,7 @@ func (r *launcher) upload(ctx context.Context, model *stack.Model) error {
 			w.CloseWithError(err)
 			written <- err
 		}()
-		err := r.engine.api.CopyToContainer(ctx, r.project.name(u.Container), "/", archive, container.CopyToContainerOptions{})
+		err := r.engine.api.CopyToContainer(ctx, r.objects.name(u.Container), "/", archive, container.CopyToContainerOptions{})
 		archive.CloseWithError(nil)
 		unread := <-written
 		if errors.Is(unread, io.ErrClosedPipe) {

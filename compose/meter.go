@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"sync"
 	"time"
 
 	"github.com/docker/docker/api/types/container"
@@ -13,21 +14,27 @@ import (
 
 // This file measures how long a container waits for a CPU, which the engine does not report.
 
+// meters measures the processes of a group for a harness that is in a container itself.
+type meters struct {
+	group     *podGroup
+	dialogues sync.Map // the *dialogue with the meter of each running process
+}
+
 // Meter implements driver.Metering. It returns zeros while the process is down.
-func (h *containedHost) Meter(ctx context.Context, process string) (ran, waited time.Duration) {
-	meter, running := h.meters.Load(process)
+func (m *meters) Meter(ctx context.Context, process string) (ran, waited time.Duration) {
+	meter, running := m.dialogues.Load(process)
 	if !running {
-		_, streams, err := h.byName[process].process.beginExec(ctx, container.ExecOptions{Cmd: []string{programPath, InsideCommand, meterTask}, AttachStdin: true})
+		_, streams, err := m.group.byName[process].process.beginExec(ctx, container.ExecOptions{Cmd: []string{programPath, InsideCommand, meterTask}, AttachStdin: true})
 		if err != nil {
 			return 0, 0
 		}
 		meter = newDialogue(streams)
-		h.meters.Store(process, meter)
+		m.dialogues.Store(process, meter)
 	}
 	answer, _ := meter.(*dialogue).ask(ctx) // an error leaves nothing to scan
 	if _, err := fmt.Sscan(answer, &ran, &waited); err != nil {
 		meter.(*dialogue).streams.Close()
-		h.meters.Delete(process)
+		m.dialogues.Delete(process)
 	}
 	return ran, waited
 }

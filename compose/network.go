@@ -40,8 +40,8 @@ type networkInjector struct {
 }
 
 // network returns the injector for the run's network faults.
-func (h *Host) network() (n networkInjector) {
-	for _, p := range h.pods {
+func (g *podGroup) network() (n networkInjector) {
+	for _, p := range g.pods {
 		if len(p.addresses) > 0 {
 			n.Agents = append(n.Agents, &agent.Pod{Name: p.Name, Address: p.addresses[0], Further: p.addresses[1:], Agent: p.agent, Abilities: p.report.Abilities})
 		} else {

@@ -43,7 +43,7 @@ func pestles(t *testing.T, brokers int, disk string) *Host {
 		if err := h.Close(); err != nil {
 			t.Error(err)
 		}
-		nothingLeft(t, h.project.run)
+		nothingLeft(t, h.objects.run)
 	})
 	began := time.Now()
 	if err := h.Prepare(t.Context(), l); err != nil {
@@ -226,7 +226,7 @@ func TestDiskAndClockFaultsReachABroker(t *testing.T) {
 func TestClockFaultThroughVDSO(t *testing.T) {
 	h := pestles(t, 1, "")
 	jump := faults.Fault{Ref: 1, Kind: faults.ClockJump, Target: "broker-1", Offset: int64(5 * time.Hour)}
-	clock := clockInjector{inject.Clock{Find: h.clocksOf}, h}
+	clock := clockInjector{inject.Clock{Find: h.clocksOf}, h.podGroup}
 	if why := clock.unavailable(jump); why != "" {
 		t.Fatal(why)
 	}

@@ -19,7 +19,6 @@ import (
 	"pestle/faults/agent"
 	"pestle/faults/clock/vdso"
 	"pestle/history/stream"
-	"pestle/internal/rundir"
 	"pestle/scenarios"
 	"pestle/systems"
 )
@@ -44,46 +43,26 @@ type pod struct {
 	log          *os.File // receives the agent's standard error
 }
 
-// project holds the settings and Docker objects that all containers of a run share.
-type project struct {
-	engine  *Engine
-	run     string // run id used in Docker names and labels
-	dir     string // run directory
-	labels  map[string]string
-	image   string
-	network string
-	subnet  agent.Subnet
-	user    string // uid:gid of the processes
-
-	contained bool // the harness is in a container on the same networks
-}
-
-// name returns the Docker name for one of the run's objects.
-func (p *project) name(of string) string { return "pestle-" + p.run + "-" + of }
-
-// logPath returns the path of a process's log file.
-func (p *project) logPath(process string) string { return rundir.Log(p.dir, process) }
-
 // makePod creates both containers of a pod and starts the agent. After an error, Close
 // removes any containers already created.
-func (p *project) makePod(ctx context.Context, pod *pod, command systems.Command, mounts []mount.Mount) error {
-	if err := p.startAgent(ctx, pod); err != nil {
+func (o *runObjects) makePod(ctx context.Context, pod *pod, command systems.Command, mounts []mount.Mount) error {
+	if err := o.startAgent(ctx, pod); err != nil {
 		return fmt.Errorf("start the network agent of %s: %w", pod.Name, err)
 	}
-	id, err := p.createContainer(ctx, pod, command, mounts)
-	pod.process = process{engine: p.engine, name: pod.Name, id: id, log: p.logPath(pod.Name)}
+	id, err := o.createContainer(ctx, pod, command, mounts)
+	pod.process = process{engine: o.engine, name: pod.Name, id: id, log: o.logPath(pod.Name)}
 	return err
 }
 
 // createContainer creates the container of a process that runs in Pestle's image.
-func (p *project) createContainer(ctx context.Context, pod *pod, command systems.Command, mounts []mount.Mount) (id string, err error) {
-	made, err := p.engine.api.ContainerCreate(ctx, &container.Config{
-		Image: p.image, Entrypoint: command.Args[:1], Cmd: command.Args[1:],
-		Env: command.Env, User: p.user, WorkingDir: runPath, Labels: p.labels,
+func (o *runObjects) createContainer(ctx context.Context, pod *pod, command systems.Command, mounts []mount.Mount) (id string, err error) {
+	made, err := o.engine.api.ContainerCreate(ctx, &container.Config{
+		Image: o.image, Entrypoint: command.Args[:1], Cmd: command.Args[1:],
+		Env: command.Env, User: o.user, WorkingDir: runPath, Labels: o.labels,
 		OpenStdin: true, StdinOnce: true, AttachStdin: true, AttachStdout: true, AttachStderr: true,
-	}, p.hardened(container.HostConfig{
+	}, o.hardened(container.HostConfig{
 		NetworkMode: container.NetworkMode("container:" + pod.owner), Mounts: mounts,
-	}), nil, nil, p.name(pod.Name))
+	}), nil, nil, o.name(pod.Name))
 	if err != nil {
 		return "", fmt.Errorf("create the container of %s: %w", pod.Name, err)
 	}
@@ -91,42 +70,45 @@ func (p *project) createContainer(ctx context.Context, pod *pod, command systems
 }
 
 // startAgent creates and starts the agent's container and waits for the agent's report.
-func (p *project) startAgent(ctx context.Context, pod *pod) error {
+func (o *runObjects) startAgent(ctx context.Context, pod *pod) error {
 	config := &container.Config{
-		Image: p.image, Cmd: p.subnet.Command(), User: "0:0", Hostname: pod.Name, Labels: p.labels,
+		Image: o.image, Cmd: o.subnet.Command(), User: "0:0", Hostname: pod.Name, Labels: o.labels,
 		OpenStdin: true, StdinOnce: true, AttachStdin: true, AttachStdout: true, AttachStderr: true,
 	}
-	host := p.hardened(container.HostConfig{
-		NetworkMode: container.NetworkMode(p.network), CapAdd: []string{"NET_ADMIN", "NET_RAW"},
+	host := o.hardened(container.HostConfig{
+		NetworkMode: container.NetworkMode(o.network), CapAdd: []string{"NET_ADMIN", "NET_RAW"},
 	})
 	port := nat.Port(fmt.Sprintf("%d/tcp", httpPort))
-	publish := pod.Number > 0 && !p.contained // the HTTP port of a broker, for the harness
+	publish := pod.Number > 0 && !o.contained // the HTTP port of a broker, for the harness
 	if publish {
 		config.ExposedPorts = nat.PortSet{port: {}}
 		host.PortBindings = nat.PortMap{port: {{HostIP: "127.0.0.1"}}}
 	}
-	made, err := p.engine.api.ContainerCreate(ctx, config, host, &network.NetworkingConfig{
-		EndpointsConfig: map[string]*network.EndpointSettings{p.network: {
+	made, err := o.engine.api.ContainerCreate(ctx, config, host, &network.NetworkingConfig{
+		EndpointsConfig: map[string]*network.EndpointSettings{o.network: {
 			IPAMConfig: &network.EndpointIPAMConfig{IPv4Address: pod.address.String()},
 			Aliases:    []string{pod.Name},
 		}},
-	}, nil, p.name(pod.Name)+"-pod")
+	}, nil, o.name(pod.Name)+"-pod")
 	if err != nil {
 		return fmt.Errorf("create the container: %w", err)
 	}
 	pod.owner, pod.call = made.ID, netip.AddrPortFrom(pod.address, httpPort).String()
-	if err = p.runAgent(ctx, pod); err == nil && publish {
-		pod.call, err = p.engine.published(ctx, made.ID, port)
+	err = o.runAgent(ctx, pod)
+	if err == nil && publish {
+		pod.call, err = o.engine.published(ctx, made.ID, port)
 	}
 	return err
 }
 
 // runAgent starts the container of a pod's agent, and waits for the agent's report.
-func (p *project) runAgent(ctx context.Context, pod *pod) (err error) {
-	if pod.stream, err = p.engine.attach(ctx, pod.owner); err != nil {
+func (o *runObjects) runAgent(ctx context.Context, pod *pod) (err error) {
+	pod.stream, err = o.engine.attach(ctx, pod.owner)
+	if err != nil {
 		return fmt.Errorf("attach to the container: %w", err)
 	}
-	if pod.log, err = os.Create(filepath.Join(p.dir, "logs", pod.Name+".agent.log")); err != nil {
+	pod.log, err = os.Create(filepath.Join(o.dir, "logs", pod.Name+".agent.log"))
+	if err != nil {
 		return fmt.Errorf("create the log file: %w", err)
 	}
 	out, w := io.Pipe()
@@ -139,10 +121,10 @@ func (p *project) runAgent(ctx context.Context, pod *pod) (err error) {
 		io.Writer
 	}{out, pod.stream.Conn}, func(a agent.Answer) { fmt.Fprintf(pod.log, "%s: %s\n", a.Op, a.Err) })
 	started := stream.Now()
-	if err := p.engine.start(ctx, pod.owner); err != nil {
+	if err := o.engine.start(ctx, pod.owner); err != nil {
 		return fmt.Errorf("start the container: %w", err)
 	}
-	seen, err := p.engine.api.ContainerInspect(ctx, pod.owner)
+	seen, err := o.engine.api.ContainerInspect(ctx, pod.owner)
 	if err != nil {
 		return fmt.Errorf("look up the container's addresses: %w", err)
 	}
@@ -174,7 +156,7 @@ var errOtherClock = errors.New("the containers do not share this machine's monot
 
 // hardened adds the restrictions common to all of the run's containers: no capabilities
 // except those in h.CapAdd, a read-only root file system, and size-limited logs.
-func (p *project) hardened(h container.HostConfig) *container.HostConfig {
+func (o *runObjects) hardened(h container.HostConfig) *container.HostConfig {
 	noInit := false
 	h.Init = &noInit // no init process, so signals go directly to the binary
 	h.ReadonlyRootfs = true
@@ -199,10 +181,10 @@ func (e *Engine) published(ctx context.Context, id string, port nat.Port) (strin
 }
 
 // howItEnded returns a human-readable description of how a container exited.
-func (p *project) howItEnded(ctx context.Context, id string) string {
+func (o *runObjects) howItEnded(ctx context.Context, id string) string {
 	ctx, cancel := context.WithTimeout(ctx, callWithin)
 	defer cancel()
-	ended, failed := p.engine.api.ContainerWait(ctx, id, container.WaitConditionNotRunning)
+	ended, failed := o.engine.api.ContainerWait(ctx, id, container.WaitConditionNotRunning)
 	select {
 	case end := <-ended:
 		return exitOf(int(end.StatusCode), false).How

@@ -11,7 +11,7 @@ import (
 // powerInjector injects power-loss faults into Pestle's own broker.
 type powerInjector struct {
 	inject.OneShot
-	host *Host
+	group *podGroup
 }
 
 // Inject simulates a power loss. It freezes the broker's disk at its synced state, cuts its
@@ -21,7 +21,7 @@ type powerInjector struct {
 // first, a broker that acknowledges too early would have time to persist the messages it
 // had acknowledged.
 func (p powerInjector) Inject(ctx context.Context, f faults.Fault, seed uint64) (inject.Effect, error) {
-	pod, err := p.host.pod(f.Target)
+	pod, err := p.group.pod(f.Target)
 	if err != nil {
 		return inject.Effect{}, err
 	}
@@ -29,34 +29,34 @@ func (p powerInjector) Inject(ctx context.Context, f faults.Fault, seed uint64) 
 	var silence inject.Effect
 	err = parallel([]func() error{
 		func() (err error) { lost, err = pod.loseUnsynced(ctx, seed); return err },
-		func() (err error) { silence, err = p.host.network().Inject(ctx, f, seed); return err },
+		func() (err error) { silence, err = p.group.network().Inject(ctx, f, seed); return err },
 	}, func(step func() error) error { return step() })
 	if err != nil {
 		return inject.Effect{}, err
 	}
-	if err := p.host.kill(ctx, pod); err != nil {
+	if err := p.group.kill(ctx, pod); err != nil {
 		return inject.Effect{}, err
 	}
 	return inject.Effect{Evidence: fmt.Sprintf("%s; %s; docker: kill signal=9", lost, silence.Evidence)}, nil
 }
 
 func (p powerInjector) unavailable(f faults.Fault) string {
-	if why := p.host.onlyOwn(f); why != "" {
+	if why := p.group.onlyOwn(f); why != "" {
 		return why
 	}
-	return p.host.network().unavailable(f)
+	return p.group.network().unavailable(f)
 }
 
 // power returns a function that reconnects a pod's network before its process restarts
 // after a power loss. The function does nothing if there was no power loss.
-func (h *Host) power(p *pod) func(context.Context) error {
-	ref, lost := h.powerless[p.Name]
+func (g *podGroup) power(p *pod) func(context.Context) error {
+	ref, lost := g.powerless[p.Name]
 	if !lost {
 		return func(context.Context) error { return nil }
 	}
-	delete(h.powerless, p.Name)
+	delete(g.powerless, p.Name)
 	return func(ctx context.Context) error {
-		if _, err := h.network().Heal(ctx, faults.Fault{Ref: ref, Kind: faults.PowerLoss, Target: p.Name}); err != nil {
+		if _, err := g.network().Heal(ctx, faults.Fault{Ref: ref, Kind: faults.PowerLoss, Target: p.Name}); err != nil {
 			return fmt.Errorf("reconnect %s to the network after its power loss: %w", p.Name, err)
 		}
 		return nil

@@ -22,7 +22,8 @@ import (
 
 // projectHost runs the copy of a Compose project, whose containers the launcher has created.
 type projectHost struct {
-	*containedHost
+	*podGroup
+	*meters
 	task     assignment
 	services []*service
 	disks    *diskInjector
@@ -36,8 +37,8 @@ type projectHost struct {
 
 var _ driver.Project = (*projectHost)(nil)
 
-func newProjectHost(contained *containedHost, task assignment) *projectHost {
-	h := &projectHost{containedHost: contained, task: task, redactor: stack.Redactor(task.Secrets)}
+func newProjectHost(g *podGroup, task assignment) *projectHost {
+	h := &projectHost{podGroup: g, meters: &meters{group: g}, task: task, redactor: stack.Redactor(task.Secrets)}
 	h.disks = &diskInjector{host: h, written: map[*service]bool{}}
 	h.powerLoss, h.beforeInputs = h.disks, sync.OnceValue(func() error { return h.disks.sync(h.ctx) })
 	h.failure, h.fail = context.WithCancelCause(h.ctx)
@@ -53,11 +54,17 @@ func (h *projectHost) Prepare(ctx context.Context, l driver.Layout) error {
 	return h.bringUp(ctx)
 }
 
+// Pid returns 0, because the harness sees no other container's processes.
+func (h *projectHost) Pid(context.Context, string) int { return 0 }
+
+// Close ends all processes. The launcher removes their containers.
+func (h *projectHost) Close() error { return h.killAll() }
+
 // adoptPods starts the agents of the copy, and creates the containers of Pestle's clients.
 func (h *projectHost) adoptPods(ctx context.Context) error {
 	add := func(p scenarios.Process) *pod {
 		if h.byName[p.Name] == nil {
-			h.byName[p.Name] = &pod{Process: p, owner: h.project.name(p.Name) + stack.PodSuffix}
+			h.byName[p.Name] = &pod{Process: p, owner: h.objects.name(p.Name) + stack.PodSuffix}
 			h.pods = append(h.pods, h.byName[p.Name])
 		}
 		return h.byName[p.Name]
@@ -74,9 +81,9 @@ func (h *projectHost) adoptPods(ctx context.Context) error {
 	return briefly(parallel(h.pods, func(p *pod) error {
 		ctx, cancel := uncancelable(ctx)
 		defer cancel()
-		p.process = process{engine: h.engine, name: p.Name, id: h.project.name(p.Name), log: h.project.logPath(p.Name), redactor: h.redactor}
+		p.process = process{engine: h.engine, name: p.Name, id: h.objects.name(p.Name), log: h.objects.logPath(p.Name), redactor: h.redactor}
 		if p.owner != "" {
-			if err := h.project.runAgent(ctx, p); err != nil {
+			if err := h.objects.runAgent(ctx, p); err != nil {
 				return fmt.Errorf("start the network agent of %s: %w", p.Name, err)
 			}
 		}
@@ -101,7 +108,7 @@ func (h *projectHost) createClient(ctx context.Context, p *pod) error {
 	if a := h.layout.Plan.Workload.Application; a.OwnInputs() && a.Send.Service != "" {
 		return writeStartFile(p.Name, command)
 	}
-	_, err = h.project.createContainer(ctx, p, command, h.mounts(p.Process))
+	_, err = h.objects.createContainer(ctx, p, command, h.mounts(p.Process))
 	return err
 }
 
@@ -139,7 +146,7 @@ func (h *projectHost) Start(process string) error {
 		}
 		fallthrough
 	case s == nil:
-		return h.Host.Start(process)
+		return h.podGroup.Start(process)
 	case s.supervised.Swap(true):
 		h.launch(s, func(ctx context.Context) error { return h.disks.awaitPower(ctx, s) })
 	default:
@@ -153,7 +160,7 @@ func (h *projectHost) Signal(process string, signal syscall.Signal) error {
 	s := h.serviceOf(process)
 	switch {
 	case s == nil || signal == syscall.SIGKILL:
-		return h.Host.Signal(process, signal)
+		return h.podGroup.Signal(process, signal)
 	case signal == syscall.SIGSTOP || signal == syscall.SIGCONT:
 		return s.pod.process.freeze(h.ctx, signal == syscall.SIGSTOP)
 	}

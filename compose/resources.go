@@ -18,21 +18,21 @@ import (
 const oneCPU = int64(1e9) // one CPU, in Docker's NanoCPUs unit
 
 // cpuInjector injects cpu-slow faults through a container's CPU quota.
-type cpuInjector struct{ host *Host }
+type cpuInjector struct{ group *podGroup }
 
 // Inject limits the process's container to 1/f.Factor of one CPU, or of its own lower limit.
 func (c cpuInjector) Inject(ctx context.Context, f faults.Fault, _ uint64) (inject.Effect, error) {
-	pod, err := c.host.pod(f.Target)
+	pod, err := c.group.pod(f.Target)
 	if err != nil {
 		return inject.Effect{}, err
 	}
-	stats, err := c.host.engine.usage(ctx, pod.process.id)
+	stats, err := c.group.engine.usage(ctx, pod.process.id)
 	if err != nil {
 		return inject.Effect{}, err
 	}
 	pod.throttled = stats.CPUStats.ThrottlingData.ThrottledPeriods
-	share := min(oneCPU, c.host.cpuLimit(pod)) / f.Factor
-	if err := c.host.update(ctx, f.Target, pod.withCPU(share)); err != nil {
+	share := min(oneCPU, c.group.cpuLimit(pod)) / f.Factor
+	if err := c.group.update(ctx, f.Target, pod.withCPU(share)); err != nil {
 		return inject.Effect{}, err
 	}
 	return inject.Effect{Evidence: fmt.Sprintf("docker: update NanoCPUs=%d", share)}, nil
@@ -43,8 +43,8 @@ const cpuPeriod, leastQuota = 100_000, 1000
 
 // cpuLimit returns a container's limit without faults. By default that is all CPUs, because the
 // engine does not accept 0 as "no limit" in an update.
-func (h *Host) cpuLimit(p *pod) int64 {
-	return cmp.Or(p.limits.NanoCPUs, max(p.limits.CPUQuota, 0)*oneCPU/cmp.Or(p.limits.CPUPeriod, cpuPeriod), oneCPU*int64(h.engine.info.NCPU))
+func (g *podGroup) cpuLimit(p *pod) int64 {
+	return cmp.Or(p.limits.NanoCPUs, max(p.limits.CPUQuota, 0)*oneCPU/cmp.Or(p.limits.CPUPeriod, cpuPeriod), oneCPU*int64(g.engine.info.NCPU))
 }
 
 // withCPU returns a CPU limit in the unit that the container has, because the engine mixes no two.
@@ -57,12 +57,12 @@ func (p *pod) withCPU(share int64) container.Resources {
 
 // Heal restores the container's own limit.
 func (c cpuInjector) Heal(ctx context.Context, f faults.Fault) (inject.Effect, error) {
-	pod, err := c.host.pod(f.Target)
+	pod, err := c.group.pod(f.Target)
 	if err != nil {
 		return inject.Effect{}, err
 	}
-	all := c.host.cpuLimit(pod)
-	if err := c.host.update(ctx, f.Target, pod.withCPU(all)); err != nil {
+	all := c.group.cpuLimit(pod)
+	if err := c.group.update(ctx, f.Target, pod.withCPU(all)); err != nil {
 		return inject.Effect{}, err
 	}
 	return inject.Effect{Evidence: fmt.Sprintf("docker: update NanoCPUs=%d", all)}, nil
@@ -71,11 +71,11 @@ func (c cpuInjector) Heal(ctx context.Context, f faults.Fault) (inject.Effect, e
 // Sample checks whether the kernel has throttled the container's CPU since the fault was
 // injected.
 func (c cpuInjector) Sample(ctx context.Context, f faults.Fault) (inject.Effect, error) {
-	pod, err := c.host.pod(f.Target)
+	pod, err := c.group.pod(f.Target)
 	if err != nil {
 		return inject.Effect{}, err
 	}
-	stats, err := c.host.engine.usage(ctx, pod.process.id)
+	stats, err := c.group.engine.usage(ctx, pod.process.id)
 	if err != nil || stats.CPUStats.ThrottlingData.ThrottledPeriods <= pod.throttled {
 		return inject.Effect{}, err
 	}
@@ -83,7 +83,7 @@ func (c cpuInjector) Sample(ctx context.Context, f faults.Fault) (inject.Effect,
 }
 
 func (c cpuInjector) unavailable(faults.Fault) string {
-	if !c.host.engine.info.CPUCfsQuota {
+	if !c.group.engine.info.CPUCfsQuota {
 		return "the Docker engine cannot limit a container's CPU time"
 	}
 	return ""
@@ -105,7 +105,7 @@ const hogCommand = "hog"
 // memoryInjector injects out-of-memory faults through a container's memory limit.
 type memoryInjector struct {
 	inject.OneShot
-	host *Host
+	group *podGroup
 }
 
 // Inject limits the process's container to slightly more than its
@@ -113,7 +113,7 @@ type memoryInjector struct {
 // kills the main process. It then restores its own limit for the restart. If the process had
 // already exited, it returns os.ErrProcessDone.
 func (m memoryInjector) Inject(ctx context.Context, f faults.Fault, _ uint64) (out inject.Effect, err error) {
-	pod, err := m.host.pod(f.Target)
+	pod, err := m.group.pod(f.Target)
 	if err != nil {
 		return inject.Effect{}, err
 	}
@@ -121,19 +121,19 @@ func (m memoryInjector) Inject(ctx context.Context, f faults.Fault, _ uint64) (o
 		return inject.Effect{}, os.ErrProcessDone
 	}
 	defer func() {
-		own := container.Resources{Memory: cmp.Or(pod.limits.Memory, m.host.engine.info.MemTotal), MemorySwap: cmp.Or(pod.limits.MemorySwap, -1)}
+		own := container.Resources{Memory: cmp.Or(pod.limits.Memory, m.group.engine.info.MemTotal), MemorySwap: cmp.Or(pod.limits.MemorySwap, -1)}
 		ctx, cancel := uncancelable(ctx) // remove the limit even after a failure: the restarted process needs memory
 		defer cancel()
-		err = errors.Join(err, m.host.update(ctx, f.Target, own))
+		err = errors.Join(err, m.group.update(ctx, f.Target, own))
 	}()
-	limit, err := m.host.squeeze(ctx, pod)
+	limit, err := m.group.squeeze(ctx, pod)
 	if err != nil {
 		return inject.Effect{}, err
 	}
-	if err := m.host.engine.run(ctx, pod.process.id, programPath, hogCommand); err != nil && !isGone(err) { // the process may have hit the limit on its own
+	if err := m.group.engine.run(ctx, pod.process.id, programPath, hogCommand); err != nil && !isGone(err) { // the process may have hit the limit on its own
 		return inject.Effect{}, fmt.Errorf("start the process that exhausts the container's memory: %w", err)
 	}
-	died, err := m.host.awaitDeath(ctx, pod)
+	died, err := m.group.awaitDeath(ctx, pod)
 	if err != nil {
 		return inject.Effect{}, err
 	}
@@ -158,15 +158,15 @@ func (e *Engine) run(ctx context.Context, id string, command ...string) error {
 
 // squeeze sets a container's memory limit just above its current usage and returns the
 // limit.
-func (h *Host) squeeze(ctx context.Context, p *pod) (int64, error) {
+func (g *podGroup) squeeze(ctx context.Context, p *pod) (int64, error) {
 	room := int64(headroom)
 	for try := 1; ; try++ {
-		stats, err := h.engine.usage(ctx, p.process.id)
+		stats, err := g.engine.usage(ctx, p.process.id)
 		if err != nil {
 			return 0, err
 		}
 		limit := max(int64(stats.MemoryStats.Usage), p.limits.MemoryReservation) + room
-		err = h.update(ctx, p.Name, container.Resources{Memory: limit, MemorySwap: limit})
+		err = g.update(ctx, p.Name, container.Resources{Memory: limit, MemorySwap: limit})
 		if err == nil || try == limitTries {
 			return limit, err
 		}
@@ -180,9 +180,9 @@ func (h *Host) squeeze(ctx context.Context, p *pod) (int64, error) {
 // The evidence is the exit by SIGKILL, which has no other source during this fault. The
 // engine's own out-of-memory flag is unreliable: with cgroup v1 the notification can be
 // lost.
-func (h *Host) awaitDeath(ctx context.Context, p *pod) (string, error) {
+func (g *podGroup) awaitDeath(ctx context.Context, p *pod) (string, error) {
 	for {
-		seen, err := h.engine.api.ContainerInspect(ctx, p.process.id)
+		seen, err := g.engine.api.ContainerInspect(ctx, p.process.id)
 		switch {
 		case ctx.Err() != nil:
 			return "", fmt.Errorf("the process is still running although its memory was exhausted: %w", ctx.Err())
@@ -201,19 +201,19 @@ func (h *Host) awaitDeath(ctx context.Context, p *pod) (string, error) {
 }
 
 func (m memoryInjector) unavailable(faults.Fault) string {
-	if !m.host.engine.info.MemoryLimit {
+	if !m.group.engine.info.MemoryLimit {
 		return "the Docker engine cannot limit a container's memory"
 	}
 	return ""
 }
 
 // update changes the resource limits of a process's container.
-func (h *Host) update(ctx context.Context, process string, r container.Resources) error {
-	p, err := h.pod(process)
+func (g *podGroup) update(ctx context.Context, process string, r container.Resources) error {
+	p, err := g.pod(process)
 	if err != nil {
 		return err
 	}
-	if _, err := h.engine.api.ContainerUpdate(ctx, p.process.id, container.UpdateConfig{Resources: r}); err != nil {
+	if _, err := g.engine.api.ContainerUpdate(ctx, p.process.id, container.UpdateConfig{Resources: r}); err != nil {
 		return fmt.Errorf("set the resource limits of %s's container: %w", process, err)
 	}
 	return nil
@@ -237,7 +237,7 @@ func isGone(err error) bool { return errors.Is(err, os.ErrProcessDone) }
 
 // kill sends SIGKILL to a pod's process. It is not an error if the process has already
 // exited.
-func (h *Host) kill(ctx context.Context, p *pod) error {
+func (g *podGroup) kill(ctx context.Context, p *pod) error {
 	if err := p.process.signal(ctx, syscall.SIGKILL); err != nil && !isGone(err) {
 		return err
 	}

@@ -50,7 +50,7 @@ func tunnelConfig() *yamux.Config {
 
 // attend starts the harness, serves it until it ends, and fetches the run's files.
 func (r *launcher) attend(interrupt context.Context) (out driver.Outcome, complete bool, err error) {
-	ctx, harness := context.WithoutCancel(interrupt), r.project.name(scenarios.Harness)
+	ctx, harness := context.WithoutCancel(interrupt), r.objects.name(scenarios.Harness)
 	streams, err := r.engine.attach(ctx, harness)
 	if err != nil {
 		return out, false, fmt.Errorf("attach to the harness: %w", err)
@@ -84,10 +84,12 @@ func (r *launcher) converse(interrupt context.Context, streams io.ReadWriteClose
 	if err != nil {
 		return b, err
 	}
-	defer func() { _ = session.Close() }() // it never fails
+	defer func() { _ = session.Close() }()                                 // it never fails
+	relaying, stop := context.WithCancel(context.WithoutCancel(interrupt)) // an interrupted harness still needs the engine
+	defer stop()
 	go func() {
 		for conn, err := session.Accept(); err == nil; conn, err = session.Accept() {
-			go r.engine.relay(r.ctx, conn)
+			go r.engine.relay(relaying, conn)
 		}
 	}()
 	control, err := session.Open()
@@ -102,7 +104,7 @@ func (r *launcher) converse(interrupt context.Context, streams io.ReadWriteClose
 	for bulletins := gob.NewDecoder(control); err == nil && !b.Done; {
 		b = bulletin{}
 		if err = bulletins.Decode(&b); b.Line != "" {
-			r.options.Progress(b.Line)
+			r.Progress(b.Line)
 		} else if b.Phase != nil && r.Phase != nil {
 			r.Phase(*b.Phase)
 		}

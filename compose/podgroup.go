@@ -1,0 +1,136 @@
+package compose
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"syscall"
+
+	"pestle/faults"
+	"pestle/internal/rundir"
+	"pestle/run/driver"
+	"pestle/run/inject"
+)
+
+// podGroup holds the pods of one run. It starts and signals their processes, and injects their faults.
+// Each host has one, and adds how the pods are prepared and removed.
+type podGroup struct {
+	options Options
+	engine  *Engine
+	objects runObjects
+	layout  driver.Layout
+	pods    []*pod
+	byName  map[string]*pod
+
+	ctx        context.Context // context of all background work
+	cancel     context.CancelFunc
+	background sync.WaitGroup
+	exits      chan driver.Exit
+	dispatcher *inject.Dispatcher
+	powerless  map[string]int // by process name, the number of the power-loss fault that has cut it off the network
+	powerLoss  injector
+	evidence   *eventLog
+	chaosBuild bool // the brokers can inject disk, clock and power faults, even if the plan has none
+}
+
+func newPodGroup(o Options) *podGroup {
+	o.Progress = o.progress()
+	g := &podGroup{
+		options: o, byName: map[string]*pod{}, powerless: map[string]int{},
+		exits: make(chan driver.Exit, 64),
+	}
+	g.ctx, g.cancel = context.WithCancel(context.Background())
+	g.powerLoss = powerInjector{group: g}
+	g.dispatcher = inject.NewDispatcher(g.ctx, callWithin)
+	return g
+}
+
+func (g *podGroup) pod(process string) (*pod, error) {
+	p := g.byName[process]
+	if p == nil || p.process.id == "" {
+		return nil, fmt.Errorf("%s has no container in this run", process)
+	}
+	return p, nil
+}
+
+// Start starts or restarts a process.
+func (g *podGroup) Start(process string) error {
+	p, err := g.pod(process)
+	if err != nil {
+		return err
+	}
+	power := g.power(p)
+	before := func(ctx context.Context) error {
+		p.activeFaults.setLive(true) // blocks while a fault is being healed in the stopped broker's files
+		return power(ctx)
+	}
+	g.background.Add(1)
+	up := p.process.start(g.ctx, before, func(e driver.Exit) {
+		defer g.background.Done()
+		p.activeFaults.setLive(false)
+		g.reportLoggedEffects(p)
+		g.report(e)
+	})
+	if p.Role == faults.Broker {
+		g.background.Go(func() { g.reinjectAfterStart(p, up) })
+	}
+	return nil
+}
+
+// reinjectAfterStart waits until a broker has started and injects its still active faults
+// again.
+func (g *podGroup) reinjectAfterStart(p *pod, up <-chan struct{}) {
+	select {
+	case <-up:
+	case <-g.ctx.Done():
+		return
+	}
+	ctx, cancel := context.WithTimeout(g.ctx, callWithin)
+	defer cancel()
+	if err := g.reinject(ctx, p); err != nil {
+		g.report(driver.Exit{Process: p.Name, Err: err})
+	}
+}
+
+// report passes an exit to the driver, unless the host is closing.
+func (g *podGroup) report(e driver.Exit) {
+	select {
+	case g.exits <- e:
+	case <-g.ctx.Done():
+	}
+}
+
+// LastWords returns the tail of a process's log and reports whether the log shows a crash.
+func (g *podGroup) LastWords(process string) (words string, crash bool) {
+	return driver.LastWords(g.objects.logPath(process))
+}
+
+// Signal sends a signal to a process.
+func (g *podGroup) Signal(process string, s syscall.Signal) error {
+	p, err := g.pod(process)
+	if err != nil {
+		return err
+	}
+	return p.process.signal(g.ctx, s)
+}
+
+// Tell sends one text command to a producer or consumer process.
+func (g *podGroup) Tell(process, line string) error {
+	p, err := g.pod(process)
+	if err != nil {
+		return err
+	}
+	return p.process.sendCommand(g.ctx, line)
+}
+
+// Exits delivers a value each time a process exits.
+func (g *podGroup) Exits() <-chan driver.Exit { return g.exits }
+
+// Actuations delivers the results of injecting and healing faults.
+func (g *podGroup) Actuations() <-chan driver.Actuation { return g.dispatcher.Actuations() }
+
+// LoseData empties the data directory of a broker. The directory itself stays:
+// it is bound into a volume.
+func (g *podGroup) LoseData(broker string) error {
+	return rundir.EmptyData(rundir.Data(g.layout.Dir, broker))
+}
