@@ -1,7 +1,6 @@
 package images
 
 import (
-	"os"
 	"path"
 	"regexp"
 	"slices"
@@ -9,51 +8,15 @@ import (
 	"sync"
 )
 
-// This file reads command lines, shell scripts and simple configuration files. It skips what it
+// This file reads command lines and simple configuration files. It skips what it
 // does not understand.
 
 var (
-	shellToken = regexp.MustCompile(`(?s)#[^\n]*|[;&|\n]|(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|\$\([^)]*\)|[^\s;&|'"\\])+`)
-	wordPart   = regexp.MustCompile(`(?s)'[^']*'|"(?:\\.|[^"\\])*"|\\.|(?:\$\([^)]*\)|[^'"\\])+`)
-	catCall    = regexp.MustCompile(`\$\((?:cat |<) *([^\s)]+)\)`)
 	shellName  = regexp.MustCompile(`^(ba|a|da|z)?sh$`)
 	scriptFlag = regexp.MustCompile(`^-[a-z]*c[a-z]*$`)
 	// wrapper matches a word that only starts the rest of its command line.
-	wrapper = regexp.MustCompile(`^(\w+=.*|--|then|else|do|exec|(.*/)?(env|nohup|tini|dumb-init|(ba|a|da)?sh|(docker-)?entrypoint(\.sh)?)|)$`)
+	wrapper = regexp.MustCompile(`^(\w+=.*|--|exec|(.*/)?(env|nohup|tini|dumb-init|(ba|a|da)?sh|(docker-)?entrypoint(\.sh)?)|)$`)
 )
-
-// split returns the commands of a shell script, with the container's variables in place.
-func (c Container) split(script string) (commands [][]string) {
-	var words []string
-	for _, token := range append(shellToken.FindAllString(strings.ReplaceAll(script, "\\\n", " "), -1), ";") {
-		if !strings.ContainsAny(token[:1], "#;&|\n") {
-			words = append(words, wordPart.ReplaceAllStringFunc(token, c.expand))
-		} else if words != nil {
-			commands, words = append(commands, words), nil
-		}
-	}
-	return commands
-}
-
-// expand returns the value of a match of wordPart.
-func (c Container) expand(part string) string {
-	switch part[0] {
-	case '\\':
-		return part[1:]
-	case '\'':
-		return unquote(part)
-	}
-	text := os.Expand(strings.ReplaceAll(unquote(part), `\"`, `"`), func(reference string) string {
-		name, rest, _ := strings.Cut(reference, ":")
-		if fallback, has := strings.CutPrefix(rest, "-"); has && c.Env[name] == "" {
-			return fallback
-		}
-		return c.Env[name]
-	})
-	return catCall.ReplaceAllStringFunc(text, func(call string) string {
-		return strings.TrimSpace(c.file(catCall.FindStringSubmatch(call)[1]).Text)
-	})
-}
 
 func unquote(s string) string {
 	if len(s) > 1 && (s[0] == '"' || s[0] == '\'') && s[len(s)-1] == s[0] {
@@ -62,44 +25,65 @@ func unquote(s string) string {
 	return s
 }
 
-// commands lists what the container runs, without wrappers, and with the commands of a script in
-// place of its call. An empty command stands for the image's own.
-func (c Container) commands() (list [][]string) {
+// calls lists what the container runs, without wrappers, and with the commands of a script in
+// place of its call. A call without words stands for the image's own command.
+func (c Container) calls() (list []call) {
 	scripts := 16 // the most that are read, because they may call each other
-	var add func(words []string)
-	add = func(words []string) {
+	var add func(words []string, input string)
+	add = func(words []string, input string) {
 		for ; len(words) > 0; words = words[1:] {
-			program, script := path.Base(words[0]), ""
-			if i := slices.IndexFunc(words, scriptFlag.MatchString); shellName.MatchString(program) && i > 0 && i+1 < len(words) {
-				script = words[i+1]
-			} else if strings.HasSuffix(program, ".sh") {
-				script = strings.ReplaceAll(c.file(words[0]).Text, `"$@"`, strings.Join(words[1:], " "))
-			}
-			if script != "" && scripts > 0 && len(script) < 1<<16 {
+			if script := c.scriptRunBy(words, input); script != "" && scripts > 0 && len(script) < 1<<16 {
 				scripts--
 				for _, inner := range c.split(script) {
-					if len(inner) > 1 || !wrapper.MatchString(inner[0]) || matches(`entrypoint|^[^=]*sh$`, inner[0]) {
-						add(inner)
+					if len(inner.words) > 1 || !wrapper.MatchString(inner.words[0]) || matches(`entrypoint|^[^=]*sh$`, inner.words[0]) {
+						add(inner.words, inner.input)
 					}
 				}
 				return
 			}
+			program := path.Base(words[0])
 			if (program == "gosu" || program == "su-exec") && len(words) > 1 {
 				words = words[1:]
 			} else if !wrapper.MatchString(words[0]) || len(words) == 1 && shellName.MatchString(program) {
 				break
 			}
 		}
-		list = append(list, words)
+		list = append(list, call{words, input})
 	}
-	add(c.Command)
+	add(c.Command, "")
 	return list
 }
 
-// script returns the container's commands, one on each line.
+// scriptRunBy returns the text of the script that a command runs, or "" if it runs no known one.
+func (c Container) scriptRunBy(words []string, input string) string {
+	program := path.Base(words[0])
+	isShell := shellName.MatchString(program)
+	flag := slices.IndexFunc(words, scriptFlag.MatchString)
+	isOperand := func(word string) bool { return !strings.HasPrefix(word, "-") }
+	switch {
+	case isShell && flag > 0 && flag+1 < len(words):
+		return words[flag+1]
+	case isShell && !slices.ContainsFunc(words[1:], isOperand):
+		return input
+	case strings.HasSuffix(program, ".sh"):
+		return strings.ReplaceAll(c.file(words[0]).Text, `"$@"`, quoteWords(words[1:]))
+	}
+	return ""
+}
+
+// commands returns the words of each of the container's calls.
+func (c Container) commands() (list [][]string) {
+	for _, one := range c.calls() {
+		list = append(list, one.words)
+	}
+	return list
+}
+
+// script returns the container's commands, one on each line. Each is followed by its heredoc, which
+// often holds settings.
 func (c Container) script() (text string) {
-	for _, words := range c.commands() {
-		text += strings.Join(words, " ") + "\n"
+	for _, one := range c.calls() {
+		text += strings.Join(one.words, " ") + "\n" + one.input
 	}
 	return text
 }
