@@ -101,10 +101,10 @@ func harvestCauses(p Program, scratch, dir string) error {
 	if err = os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	// Skip the memory test: the instrumented checker retains all events, so that test would
+	// Skip the memory tests: the instrumented checker retains all events, so they would
 	// fail.
 	return goWithOverlay(p.Source, scratch, files, []string{"COMPAT_CAUSES=" + dir},
-		"test", "-vet=off", "-count=1", "-short", "-skip", "SettledMessagesAreFolded|FinishedMessagesAreCompacted", "./checker")
+		"test", "-vet=off", "-count=1", "-short", "-skip", "SettledMessagesAreFolded|FinishedMessagesAreCompacted|ModelForgetsEndedRounds", "./checker")
 }
 
 // readCauses reads the files that harvestCauses wrote.

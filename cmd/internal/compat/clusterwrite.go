@@ -117,6 +117,9 @@ func useFeatures(c *cluster, prefix string) {
 	if c.level() >= 3 {
 		useLevel3(c, prefix)
 	}
+	if c.level() >= 4 {
+		useLevel4(c, prefix)
+	}
 }
 
 // script uses features on one topic, through node 1.

@@ -39,6 +39,14 @@ const (
 	hasSchedules    = "command pestle explore"
 )
 
+// Facts that hold from 0.5.0 on.
+const (
+	hasStandard = "scenario-key .standard"
+	hasCompose  = "scenario-key .compose"
+	hasSubjects = "flag pestle campaign --subject type"
+	hasLevel4   = hasCompose // no name shows the level, which came with the same release
+)
+
 // readers returns the names of the readers for the release with these facts.
 func (f Facts) readers() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(readers)), func(name string) bool { return f[readers[name].needs] == "" })
@@ -65,6 +73,9 @@ func recordFiles(p Program, facts Facts, scratch, stored string, out recording) 
 	level := 2
 	if facts[hasLevel3] != "" {
 		level = 3
+	}
+	if facts[hasLevel4] != "" {
+		level = 4
 	}
 	err := errors.Join(writeCluster(p, dir, level), writeAccessFile(p, filepath.Join(dir, "access")), writeSystemFile(p, filepath.Join(dir, "system"), stored))
 	if err == nil && facts[hasClients] != "" {

@@ -60,6 +60,18 @@ func TestRecordingsShowEveryFeature(t *testing.T) {
 		"access-revoked":                       "401",
 	}
 	maps.Copy(level3, features)
+	level4 := map[string]string{
+		"positioned/earliest unfinished":   "6 messages",
+		"positioned/latest unfinished":     "1 messages",
+		"spared history":                   "1 messages",
+		"spared/slow removed":              `{"max_age":2,"skipped":1}`,
+		"shortened/rewound unfinished":     "2 messages", // the delayed one and the last
+		"overtaken history":                "1 messages",
+		"overtaken removed":                `{"expired":2}`,
+		"shared idempotency keys":          "4",
+		"shared publish with the key used": "Duplicate:true",
+	}
+	maps.Copy(level4, level3)
 	for _, release := range must(Releases(testdata))(t) {
 		r := recordingOf(testdata, release)
 		facts := must(r.readFacts(factsPart))(t)
@@ -72,6 +84,12 @@ func TestRecordingsShowEveryFeature(t *testing.T) {
 			wanted, copies = level3, append(copies, "offline-backup")
 			if got, want := f["cluster node 1 cluster"], `{"cluster_number":9,"Joining":[{"Node":7,"Replaces":4}]}`; got != want {
 				t.Errorf("%s: the cluster is %s, want %s", release, got, want)
+			}
+		}
+		if facts[hasLevel4] != "" {
+			wanted = level4
+			if got := f["cluster node 1 members"]; !strings.Contains(got, `"Level":4`) {
+				t.Errorf("%s: the cluster is not at level 4: %s", release, got)
 			}
 		}
 		for _, reader := range copies {

@@ -13,7 +13,9 @@
 //	              hashes, exit codes, JSON fields, routes, metrics and the Python
 //	              client's names, one per line
 //	scenarios.tar the release's scenario files
-//	stored.tar    run, campaign, schedule and broker directories and the history.db that it wrote
+//	stored.tar    run, campaign, schedule and broker directories and the history.db that it wrote;
+//	              from 0.5.0 on also runs with faults: standard, a run of a Compose
+//	              project, and a campaign with its subject and policy
 //	causes.tar    for each cause of a violation, its fingerprint and a history that shows it
 //	api.tar       type information of the importable Go packages
 //	files.tar     from 0.3.0 on: the data directories of a cluster that used every

@@ -27,6 +27,10 @@ var recordedRuns = []struct {
 	{"systems install vm redis", 0, hasVM},
 	{"run lossy.yaml --world vm --out vm-fail --noise " + recordedNoise, 1, hasVM},
 	{"explore --replay publish/2-drop-2 --out schedules/lost-frame", 0, hasSchedules},
+	{"run app.yaml --out process-standard-pass", 0, hasStandard},
+	{"run app.yaml --set application.env.BUG=ack-first --out process-standard-fail", 1, hasStandard},
+	{"campaign application.yaml --seeds 1 --subject release-1 --out labelled/application", 0, hasSubjects},
+	{"gate --policy labelled.yaml labelled/application --out labelled-decision", 0, hasSubjects},
 }
 
 // recordedNoise is the noise of the recorded vm run.
@@ -65,6 +69,12 @@ func Record(source, testdata, name, base, scratch string, progress func(step str
 	progress("running real processes")
 	if err = recordRuns(p, facts, stored); err != nil {
 		return err
+	}
+	if facts[hasCompose] != "" {
+		progress("running a Compose project")
+		if err = recordComposeRun(p, stored); err != nil {
+			return err
+		}
 	}
 	if len(facts.readers()) > 0 {
 		progress("writing and reading a cluster's data and the configuration files")
@@ -119,12 +129,24 @@ func recordRuns(p Program, facts Facts, stored string) error {
 	return nil
 }
 
+// recordComposeRun tests the Compose project of the working tree's CI, and saves the run in stored.
+func recordComposeRun(p Program, stored string) error {
+	script := filepath.Join(p.Testdata, "../../../../.ci/check-project")
+	out := execute(stored, "env", "RECORDING="+filepath.Join(stored, "compose-pass"), script, p.Path, "recording")
+	if out.Code != 0 {
+		return fmt.Errorf("run a Compose project, which needs what the header of .ci/check-project lists: %v", out)
+	}
+	return nil
+}
+
 // worthStoring reports whether to keep a file. It excludes large files that no command
 // reads back.
 func worthStoring(name string) bool {
 	switch {
 	case name == "campaigns/red/report.html": // pestle serve needs this report
 		return true
+	case strings.HasPrefix(name, "labelled/application/runs/"): // the gate reads only the campaign's own files
+		return false
 	case strings.HasPrefix(name, "again/"), strings.Contains(name, "/others/"), strings.HasPrefix(name, "process-") && strings.Contains(name, "/data/"):
 		return false
 	}

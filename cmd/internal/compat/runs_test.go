@@ -54,13 +54,19 @@ func (r *release) checkRuns(t *testing.T) {
 	if r.facts[hasVM] != "" {
 		runs = append(runs, "vm-fail")
 	}
+	if r.facts[hasStandard] != "" {
+		runs = append(runs, "process-standard-pass", "process-standard-fail")
+	}
+	if r.facts[hasCompose] != "" {
+		runs = append(runs, "compose-pass")
+	}
 	for _, run := range runs {
 		then := readJSON[verdict](t, dir, run, "verdict.json")
 		if out, ok := r.run(dir, "check "+run+" --json", then.ExitCode); ok {
 			r.compareVerdicts(run, then, decode[verdict](t, out.JSON()))
 		}
 		switch {
-		case strings.HasPrefix(run, "process"), strings.HasPrefix(run, "vm"):
+		case strings.HasPrefix(run, "process"), strings.HasPrefix(run, "vm"), strings.HasPrefix(run, "compose"):
 		case then.ExitCode == fail:
 			r.replay(t, dir, run, fail)
 			r.run(dir, "shrink "+run+" --cpu 500ms --out small-"+run, pass)
@@ -74,18 +80,28 @@ func (r *release) checkProcessReplay(t *testing.T) {
 	r.replay(t, r.unpack(t, storedPart), "process-pass", pass, inconclusive) // a busy machine may make it inconclusive
 }
 
-// checkApplicationReplay replays a run with the release's example service. The plan names the
-// directory in which the service was recorded, so the test puts the present one there.
+// checkApplicationReplay replays a run with the release's example service.
 func (r *release) checkApplicationReplay(t *testing.T) {
+	r.replayService(t, "process-application-pass", pass, inconclusive) // a busy machine may make it inconclusive
+}
+
+// checkStandardReplay replays the standard fault that made the example service lose an input.
+func (r *release) checkStandardReplay(t *testing.T) {
+	r.replayService(t, "process-standard-fail", fail)
+}
+
+// replayService replays a run of a service. The plan names the directory in which the service was
+// recorded, so the test puts the present one there.
+func (r *release) replayService(t *testing.T, run string, codes ...int) {
 	dir := r.unpack(t, storedPart)
-	file := filepath.Join(dir, "process-application-pass", "plan.json")
+	file := filepath.Join(dir, run, "plan.json")
 	recorded := readJSON[struct {
 		Workload struct{ Application struct{ Dir string } }
 	}](t, file).Workload.Application.Dir
 	if err := writeFile(file, bytes.ReplaceAll(must(os.ReadFile(file))(t), []byte(recorded), []byte(dir))); err != nil {
 		t.Fatal(err)
 	}
-	r.run(dir, "replay process-application-pass --out replayed", pass, inconclusive) // a busy machine may make it inconclusive
+	r.run(dir, "replay "+run+" --out replayed", codes...)
 }
 
 // checkImage reads the records of a vm run as a replay does. A replay itself would need QEMU, and

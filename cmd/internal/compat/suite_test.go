@@ -107,9 +107,11 @@ func (r *release) checks() []check {
 		{name: "go packages", run: r.checkAPI},
 		{name: "vm image", run: r.checkImage, needs: hasVM},
 		{name: "schedules", run: r.checkSchedules, needs: hasSchedules},
+		{name: "subject", run: r.checkSubject, needs: hasSubjects},
 		{name: "process replay", run: r.checkProcessReplay, timed: true},
 		{name: "process shrink", run: r.checkProcessShrink, timed: true},
 		{name: "application replay", run: r.checkApplicationReplay, needs: hasApplications, timed: true},
+		{name: "standard replay", run: r.checkStandardReplay, needs: hasStandard, timed: true},
 	}
 	for _, reader := range r.facts.readers() {
 		run := func(t *testing.T) { r.checkContents(t, reader) }
@@ -149,13 +151,12 @@ func (r *release) checkFacts(t *testing.T) {
 
 // checkContents checks that one reader finds in the release's files what the release found.
 func (r *release) checkContents(t *testing.T, reader string) {
-	dir := r.unpack(t, filesPart)
 	then := must(r.recorded.readFacts(contentsPart))(t)
 	maps.DeleteFunc(then, func(key, _ string) bool { return !strings.HasPrefix(key, reader+" ") })
 	if len(then) == 0 {
 		t.Fatal("contents.txt has nothing for this reader; record the release again")
 	}
-	now, err := read(r.now, dir, reader)
+	now, err := read(r.now, r.unpack(t, filesPart), reader)
 	if err != nil {
 		t.Error(err)
 		maps.DeleteFunc(then, func(key, _ string) bool { return now[key] == "" }) // the error explains what is missing
@@ -206,11 +207,7 @@ func (r *release) report(t *testing.T) {
 func (r *release) unpack(t *testing.T, part string) string {
 	t.Helper()
 	dir := t.TempDir()
-	err := r.recorded.unpack(part, dir)
-	if os.IsNotExist(err) {
-		t.Skip("only the names of this release are recorded")
-	}
-	if err != nil {
+	if err := r.recorded.unpack(part, dir); err != nil {
 		t.Fatal(err)
 	}
 	return dir
