@@ -17,6 +17,7 @@ import (
 	"pestle/compose/program"
 	"pestle/faults"
 	"pestle/faults/control"
+	"pestle/internal/secret"
 	"pestle/run/driver"
 	"pestle/scenarios"
 )
@@ -85,7 +86,7 @@ func (l Launch) Run(ctx context.Context) (out driver.Outcome, complete bool, err
 	}
 	err = errors.Join(err, r.close())
 	if err != nil {
-		err = rewordedError{err, strings.ReplaceAll(stack.Redactor(r.task.Secrets).Replace(err.Error()), runPath+"/", l.Dir+"/")}
+		err = rewordedError{err, strings.ReplaceAll(secret.Replacer(r.task.Secrets).Replace(err.Error()), runPath+"/", l.Dir+"/")}
 	}
 	return out, complete, err
 }

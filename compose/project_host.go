@@ -15,6 +15,7 @@ import (
 
 	"pestle/compose/internal/stack"
 	"pestle/faults"
+	"pestle/internal/secret"
 	"pestle/run/driver"
 	"pestle/scenarios"
 	"pestle/systems"
@@ -38,7 +39,7 @@ type projectHost struct {
 var _ driver.Project = (*projectHost)(nil)
 
 func newProjectHost(g *podGroup, task assignment) *projectHost {
-	h := &projectHost{podGroup: g, meters: &meters{group: g}, task: task, redactor: stack.Redactor(task.Secrets)}
+	h := &projectHost{podGroup: g, meters: &meters{group: g}, task: task, redactor: secret.Replacer(task.Secrets)}
 	h.disks = &diskInjector{host: h, written: map[*service]bool{}}
 	h.powerLoss, h.beforeInputs = h.disks, sync.OnceValue(func() error { return h.disks.sync(h.ctx) })
 	h.failure, h.fail = context.WithCancelCause(h.ctx)

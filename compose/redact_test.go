@@ -10,14 +10,14 @@ import (
 	"strings"
 	"testing"
 
-	"pestle/compose/internal/stack"
+	"pestle/internal/secret"
 )
 
 func TestASecretIsRedactedHoweverItIsSplit(t *testing.T) {
 	const output = "a hunter2\n\nb hunter2"
 	for size := range len(output) {
 		var log strings.Builder
-		w := &redactingWriter{to: &log, redactor: stack.Redactor([]string{"hunter2"})}
+		w := &redactingWriter{to: &log, redactor: secret.Replacer([]string{"hunter2"})}
 		for piece := range slices.Chunk([]byte(output), size+1) {
 			_, _ = w.Write(piece)
 		}

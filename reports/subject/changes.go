@@ -99,7 +99,11 @@ func (s Subject) SettingsChangedSince(old Subject) (list Changes) {
 
 func (s Subject) settingValues() map[string]string {
 	values := map[string]string{}
+	var hidden []string
 	for _, setting := range s.Settings {
+		hidden = append(hidden, HideSecret(setting)) // an earlier release may have recognised fewer secrets
+	}
+	for _, setting := range union(nil, hidden) {
 		name, value, _ := strings.Cut(setting, "=")
 		values[name] += value + "\n"
 	}

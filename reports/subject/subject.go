@@ -11,7 +11,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -171,11 +170,10 @@ func (s Subject) Replaced() (names []string) {
 	return names
 }
 
-var mentionsSecret = regexp.MustCompile(`(?i)pass|pwd|secret|token|credential|auth|api.?key|://[^/\s]*@|\W-[aup]\b`)
-
 // HideSecret returns a setting, written name=value, without its value if that may hold a secret.
 func HideSecret(setting string) string {
-	if name, _, _ := strings.Cut(setting, "="); mentionsSecret.MatchString(setting) || secret.ContainsToken(setting) {
+	if secret.MayBeIn(setting) {
+		name, _, _ := strings.Cut(setting, "=")
 		return name + "=(hidden)"
 	}
 	return setting

@@ -30,7 +30,10 @@ services:
     user: "1000"
     read_only: true
     restart: on-failure
-    environment: {QUEUE_URL: "redis://:${QUEUE_PASSWORD}@${NAME}-queue", BUG: "${BUG:-none}"}
+    environment:
+      QUEUE_URL: "redis://:${QUEUE_PASSWORD}@${NAME}-queue"
+      BUG: "${BUG:-none}"
+      SETTINGS: "${DB_PW:-} ${SECRET_KEY_BASE:-} ${ENCRYPTION_KEY:-} ${ROUTING_KEY:-}"
     networks: [front, back]
     depends_on:
       queue: {condition: service_healthy}

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"pestle/internal/secret"
 )
 
 // class is the purpose of a file, as far as its name and mode tell.
@@ -27,7 +29,6 @@ var (
 	dataSuffixes          = strings.Fields(".json .yaml .yml .xml")
 
 	configurationName = regexp.MustCompile(`^((config|settings|application|appsettings|package|pnpm-lock|tsconfig|composer|pom)\b.*\.(json|ya?ml|xml)|requirements.*\.txt|makefile|gemfile)$`)
-	secretName        = regexp.MustCompile(`(?i)secret|passw|token|credential|^\.env|\.(env|key|pem|p12|pfx|jks|creds)$`)
 )
 
 func classify(info os.FileInfo) class {
@@ -47,5 +48,5 @@ func classify(info os.FileInfo) class {
 
 // looksSecret reports whether only its owner can read a file, or its name suggests a secret.
 func looksSecret(info os.FileInfo) bool {
-	return info.Mode()&0o044 == 0 || secretName.MatchString(info.Name())
+	return info.Mode()&0o044 == 0 || secret.IsFileName(info.Name())
 }

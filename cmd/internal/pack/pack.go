@@ -29,6 +29,7 @@ import (
 	"pestle/campaign"
 	"pestle/internal/document"
 	"pestle/internal/rundir"
+	"pestle/internal/secret"
 	"pestle/internal/worlds"
 	"pestle/reports"
 	"pestle/run/evidence"
@@ -96,7 +97,7 @@ type packer struct {
 	settings  []string // the run's --set arguments
 	scenario  string   // the scenario's name on this machine; "" if it was not found
 	name      string   // of the directory in the archive
-	redactor  redactor
+	redactor  secret.Redactor
 	files     map[string][]byte // by path in that directory
 	size      int
 	contents  []vm.Content // the files of Result.Image
@@ -120,15 +121,15 @@ func Write(o Options) (Result, error) {
 	if _, err := os.Lstat(p.Archive); err == nil {
 		return Result{}, fmt.Errorf("%s exists already; remove it, or name another file with --out", p.Archive)
 	}
-	for _, step := range []func(Options) error{p.measure, p.addRunFiles, p.addImage, p.addScenario, p.addLogs, p.addHistory, p.addReport} {
+	for _, step := range []func(Options) error{p.measure, p.learnSecrets, p.addRunFiles, p.addImage, p.addScenario, p.addLogs, p.addHistory, p.addReport} {
 		if err := step(o); err != nil {
 			return Result{}, err
 		}
 	}
 	p.advise()
 	p.Commands = p.packedCommands()
-	p.Title = p.redactor.text(p.title())
-	p.Readme = p.redactor.text(p.readme())
+	p.Title = p.redactor.Text(p.title())
+	p.Readme = p.redactor.Text(p.readme())
 	p.add(readmeName, []byte(p.Readme))
 	p.Files = slices.Sorted(maps.Keys(p.files))
 	if err := p.writeArchive(); err != nil {
@@ -202,15 +203,10 @@ func (p *packer) measure(o Options) (err error) {
 // addRunFiles adds the plan, the verdict, the faults, the brokers' view and their configuration.
 func (p *packer) addRunFiles(Options) error {
 	f := &p.finding
-	plan, err := document.Line(f.Plan)
-	if err != nil {
-		return err
-	}
-	p.redactor.learn(plan)
 	if logs := f.Run.BrokerLogs; logs != nil { // before reports shorten the lines, which could split a key from its secret
 		for i := range logs.Groups {
 			g := &logs.Groups[i]
-			lines := strings.Split(p.redactor.text(strings.Join(append([]string{g.Text}, g.Trace...), "\n")), "\n")
+			lines := strings.Split(p.redactor.Text(strings.Join(append([]string{g.Text}, g.Trace...), "\n")), "\n")
 			g.Text, g.Trace = lines[0], lines[1:]
 		}
 	}
@@ -218,18 +214,18 @@ func (p *packer) addRunFiles(Options) error {
 	if err != nil {
 		return err
 	}
-	p.add(rundir.VerdictName, p.redactor.json(verdict))
+	p.add(rundir.VerdictName, p.redactor.JSON(verdict))
 	for _, name := range []string{rundir.PlanName, rundir.FaultsName, rundir.BrokerStateName} {
 		data, err := p.read(name, maxTotal/4)
 		if err != nil {
 			return err
 		}
 		if data != nil {
-			p.add(name, p.redactor.json(data))
+			p.add(name, p.redactor.JSON(data))
 		}
 		if name == rundir.PlanName && !bytes.Equal(data, p.files[name]) {
 			p.planRedacted = true
-			p.omit("The secrets that Pestle recognises in the plan are replaced by %s. Put in your own values before you reproduce the run.", hidden)
+			p.omit("The secrets that Pestle recognises in the plan are replaced by %s. Put in your own values before you reproduce the run.", secret.Hidden)
 		}
 	}
 	for _, pattern := range []string{"*.conf", "*.properties", "rabbitmq/*.conf"} {
@@ -240,7 +236,7 @@ func (p *packer) addRunFiles(Options) error {
 				return err
 			}
 			if len(data) > 0 {
-				p.add(path.Join("config", name), []byte(p.redactor.text(string(data))))
+				p.add(path.Join("config", name), []byte(p.redactor.Text(string(data))))
 			}
 		}
 	}
@@ -255,8 +251,8 @@ func (p *packer) addScenario(o Options) error {
 	switch {
 	case err == nil:
 		p.scenario = name
-		p.redactor.learnCommands(string(source))
-		p.add(scenarioName, []byte(p.redactor.text(string(source))))
+		p.learnYAML("", source)
+		p.add(scenarioName, []byte(p.redactor.Text(string(source))))
 	case o.Scenario != "":
 		return fmt.Errorf("--scenario %s: %w", o.Scenario, err)
 	case p.finding.Run.Shrunk:
@@ -292,7 +288,7 @@ func (p *packer) addLogs(Options) error {
 			p.omit("%s is an excerpt with line numbers: its start, its end, and the lines around its errors and the violation.", file)
 		}
 		if len(text) > 0 {
-			p.add(file, []byte(p.redactor.text(string(text))))
+			p.add(file, []byte(p.redactor.Text(string(text))))
 		}
 	}
 	return nil
@@ -317,7 +313,7 @@ func (p *packer) addHistory(Options) error {
 			return err
 		}
 		if data != nil {
-			p.add(name, p.redactor.jsonLines(data))
+			p.add(name, p.redactor.JSONLines(data))
 		}
 	}
 	return nil
@@ -346,7 +342,7 @@ func (p *packer) addReport(Options) error {
 		return nil
 	}
 	content, err := os.ReadFile(file)
-	p.add(reports.ReportName, p.redactor.html(content))
+	p.add(reports.ReportName, p.redactor.HTML(content))
 	return err
 }
 

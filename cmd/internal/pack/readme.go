@@ -191,7 +191,7 @@ func (p *packer) describeFinding(m *markdown) {
 			}
 		}
 	}
-	m.WriteString("\n> " + page.MarkdownCell(page.Clip(p.redactor.text(f.violation.Detail))) + "\n")
+	m.WriteString("\n> " + page.MarkdownCell(page.Clip(p.redactor.Text(f.violation.Detail))) + "\n")
 	if len(others) > 0 {
 		m.paragraph("The run also violated: " + strings.Join(others, ", ") + ".")
 	}
@@ -250,7 +250,7 @@ func (p *packer) describeSetup(m *markdown) {
 		{"Harness", fmt.Sprintf("Pestle %s on %s/%s with %s", env.Pestle, env.OS, env.Arch, format.Counted(int64(env.CPUs), "CPU"))},
 	} {
 		if row[1] != "" { // redact first: escaping could hide a secret's key
-			fmt.Fprintf(m, "| %s | %s |\n", row[0], page.MarkdownCell(page.Clip(p.redactor.text(row[1]))))
+			fmt.Fprintf(m, "| %s | %s |\n", row[0], page.MarkdownCell(page.Clip(p.redactor.Text(row[1]))))
 		}
 	}
 }
@@ -279,7 +279,7 @@ func (p *packer) describeRate(m *markdown) {
 		}
 		return
 	}
-	m.paragraph(p.redactor.text(fmt.Sprintf("Control (scenario %s; version %s; overrides: %s): %s. %s",
+	m.paragraph(p.redactor.Text(fmt.Sprintf("Control (scenario %s; version %s; overrides: %s): %s. %s",
 		c.Scenario, cmp.Or(strings.Join(c.Versions, ", "), "not recorded"), orNone(c.Settings), c, p.controlFlaw())))
 }
 

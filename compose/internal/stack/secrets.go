@@ -4,48 +4,63 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/url"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
+
+	"pestle/internal/secret"
+	"pestle/scenarios"
 )
 
-// This file finds a project's secrets, which its services may print.
-
-var (
-	secretName = regexp.MustCompile(`(?i)(PASS(WORD|WD|PHRASE)?S?|PWD|_PW|SECRET|TOKEN|CREDENTIALS?|COOKIE|AUTH|SALT|_KEY|APIKEY|KEY_BASE)$|(PASSWORD|SECRET|TOKEN|API_?KEY)_`)
-	plainName  = regexp.MustCompile(`(?i)(ROUTING|PARTITION|BINDING|STREAM|QUEUE)_?KEY$|_(FILE|PATH|DIR|LOCATION|NAME|LENGTH|ENABLED|URL|TTL|TYPE)$`)
-	// secretInText matches a password in a URL, after a flag or a key, and in a JAAS entry.
-	secretInText = regexp.MustCompile(`(?i)://[^/\s:@]*:([^\s@/]+)@|://(\w{12,})@|(?:pass(?:word|wd)?|pwd|secret|token|masterauth|--auth|cli\s.*-a)["']?(?:[ \t]*[=:][ \t]*|[ \t]+)(?:"([^"\n]+)"|'([^'\n]+)'|([^\s"';,}]+))|\buser_\w+="([^"\n]+)"`)
-)
+// This file knows where a project keeps secrets, which its services may print.
 
 // largestConfig is the size of the largest file that is searched for secrets.
 const largestConfig = 256 << 10
 
 // SecretValues returns the texts that must not be stored, the longest first. known lists further ones.
 func (c *Copy) SecretValues(ctx context.Context, known ...string) []string {
-	found := slices.Clone(known)
-	search := func(text string) {
-		for _, match := range secretInText.FindAllStringSubmatch(text, -1) {
-			found = append(found, match[1:]...)
-		}
+	var finder secret.Finder
+	finder.Add(known...)
+	c.searchServices(ctx, &finder)
+	for name, value := range c.plan.Compose.Env {
+		finder.SearchVariable(name, value)
 	}
-	variable := func(name, value string) {
-		if search(value); secretName.MatchString(name) && !plainName.MatchString(name) {
-			found = append(found, strings.Split(value, "\n")...)
-		}
+	// The plan has the values of compose.env, but that does not make them ordinary words.
+	source := *c.plan.Compose
+	source.Env = nil
+	plan := c.plan
+	plan.Compose = &source
+	return finder.Values(c.publicText(plan))
+}
+
+// secretsOfDigests returns the texts that digests leave out, the longest first.
+func (c *Copy) secretsOfDigests(ctx context.Context) []string {
+	finder := secret.Finder{ForDigest: true}
+	c.searchServices(ctx, &finder)
+	return finder.Values(c.publicText(c.plan))
+}
+
+// publicText returns the ordinary words of the project.
+func (c *Copy) publicText(plan scenarios.Plan) string {
+	text := string(plan.Canonical())
+	for _, s := range c.Selected {
+		text += " " + s.Name + " " + s.Image
 	}
+	return text
+}
+
+// searchServices shows a finder the variables, commands and files of the services.
+func (c *Copy) searchServices(ctx context.Context, finder *secret.Finder) {
 	for _, s := range c.Selected {
 		for name, value := range s.Environment {
-			variable(name, value)
+			finder.SearchVariable(name, value)
 		}
 		arguments, _ := s.Build["args"].(object)
 		for name, value := range arguments {
-			variable(name, fmt.Sprint(value))
+			finder.SearchVariable(name, fmt.Sprint(value))
 		}
-		search(strings.Join(slices.Concat(s.Entrypoint, s.Command, s.Healthcheck.Test), " "))
+		finder.SearchCommand(slices.Concat(s.Entrypoint, s.Command, s.Healthcheck.Test))
 		for i, m := range c.mountsOf(s) {
 			content := ""
 			switch info, err := os.Stat(m.Source); {
@@ -60,18 +75,12 @@ func (c *Copy) SecretValues(ctx context.Context, known ...string) []string {
 				content = envFilesIn(m.Source)
 			}
 			if isSecret := i >= len(s.Volumes) && i < len(s.Volumes)+len(s.Secrets); isSecret {
-				found = append(found, strings.Split(strings.TrimSpace(content), "\n")...)
+				finder.Add(strings.Split(strings.TrimSpace(content), "\n")...)
 			}
-			search(withoutComments.ReplaceAllString(content, ""))
-			for _, match := range envLine.FindAllStringSubmatch(content, -1) {
-				variable(match[1], strings.Trim(match[2], "\"' \r"))
-			}
+			finder.SearchFile(content)
 		}
 	}
-	return c.distinctive(found)
 }
-
-var envLine = regexp.MustCompile(`(?m)^(?:export )?(\w+)=(.*)`)
 
 // envFilesIn returns the text of a directory's env files, which a service may load by itself.
 func envFilesIn(dir string) (text string) {
@@ -83,34 +92,6 @@ func envFilesIn(dir string) (text string) {
 		}
 	}
 	return text
-}
-
-var withoutComments = regexp.MustCompile(`(?m)^\s*(#|//|--|%).*`)
-
-// distinctive drops the values that are ordinary words of the project, such as a password that is
-// the name of its image. Hiding those would reveal them, and garble the logs.
-func (c *Copy) distinctive(values []string) []string {
-	const shortest = 4
-	public := "true false none required password secret " + string(c.plan.Canonical())
-	for _, s := range c.Selected {
-		public += " " + s.Name + " " + s.Image
-	}
-	for _, value := range values {
-		plain, _ := url.PathUnescape(value) // empty if it is not escaped properly
-		values = append(values, plain)
-	}
-	values = slices.DeleteFunc(sortedSet(values), func(v string) bool { return len(v) < shortest || strings.Contains(public, v) })
-	slices.SortStableFunc(values, func(a, b string) int { return cmp.Compare(len(b), len(a)) })
-	return values
-}
-
-// Redactor returns what replaces secrets, which are ordered as by SecretValues.
-func Redactor(secrets []string) *strings.Replacer {
-	var pairs []string
-	for _, secret := range secrets {
-		pairs = append(pairs, secret, "REDACTED")
-	}
-	return strings.NewReplacer(pairs...)
 }
 
 // Credential returns the value of a variable that the scenario names. It comes from Pestle's own

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/internal/secret"
 	"pestle/scenarios"
 )
 
@@ -164,8 +165,26 @@ func TestSecretsAreFound(t *testing.T) {
 		"DB_PASSWORD": "hidden$$2", "URL": "amqp://me:hidden%403@queue", "JAAS": "Module required user_me=\"hidden4\";",
 		"ROUTING_KEY": "created", "PASSWORD_FILE": "/run/x", "ADMIN_PASS": "queue"}`)
 	const plain = "created /run/x queue below"
-	if got := Redactor(m.SecretValues(t.Context())).Replace("hidden1 hidden$2 hidden@3 hidden4 hidden5 " + plain); got != strings.Repeat("REDACTED ", 5)+plain {
+	if got := secret.Replacer(m.SecretValues(t.Context())).Replace("hidden1 hidden$2 hidden@3 hidden4 hidden5 " + plain); got != strings.Repeat("REDACTED ", 5)+plain {
 		t.Error(got)
+	}
+}
+
+func TestSecretsOfComposeEnvAreFound(t *testing.T) {
+	m := rewritten(t, t.TempDir(), `"environment": {"DB_PW": "hidden1", "OTHER_NAME": "hidden2"}`,
+		"compose.env={DB_PW: hidden1, ENCRYPTION_KEY: hidden2, ROUTING_KEY: created}")
+	if got := m.SecretValues(t.Context()); !slices.Equal(got, []string{"hidden1", "hidden2"}) {
+		t.Errorf("the secrets are %q", got)
+	}
+}
+
+// Stored subjects have this digest. A new rule for secrets must not change it.
+func TestTheDigestOfAServiceIsStable(t *testing.T) {
+	m := rewritten(t, t.TempDir(), `"command": ["mysqladmin", "-phidden5"],
+		"environment": {"DB_PW": "hidden1", "PASSWORD": "hidden2", "PSK": "hidden3", "IDEMPOTENCY_KEY": "hidden4"}`, "compose.env={DB_PW: hidden1}")
+	const want = "85c01734d0f72b19b6a1bcf0061c80901125f4511b3bdf28bdeddff03f4b5b48"
+	if got := m.Contents(t.Context(), nil).Services["app"]; got != want {
+		t.Errorf("the digest is %s", got)
 	}
 }
 

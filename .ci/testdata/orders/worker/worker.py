@@ -30,6 +30,7 @@ def handle(position: str) -> None:
 
 def work() -> None:
     print("connecting to", os.environ["QUEUE_URL"])  # with its password, as many services do
+    print("starting with", os.environ["SETTINGS"])
     while True:
         try:
             handle("0")

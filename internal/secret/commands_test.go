@@ -1,4 +1,4 @@
-package pack
+package secret
 
 import (
 	"encoding/json"
@@ -17,9 +17,9 @@ func TestPasswordsInCommandsAreRedactedInEveryForm(t *testing.T) {
 			words := strings.Fields(line)
 			for _, argv := range [][]string{words, {"sh", "-c", line + " && true"}} {
 				plan, _ := json.Marshal(map[string]any{"run": argv})
-				var r redactor
-				r.learn(plan)
-				for _, got := range []string{string(r.json(plan)), r.text(line), r.text("[" + strings.Join(argv, ", ") + "]"), r.text("- " + strings.Join(argv, "\n- "))} {
+				var r Redactor
+				r.LearnJSON(plan)
+				for _, got := range []string{string(r.JSON(plan)), r.Text(line), r.Text("[" + strings.Join(argv, ", ") + "]"), r.Text("- " + strings.Join(argv, "\n- "))} {
 					if strings.Contains(got, "zq9") || strings.Contains(got, "6379") != strings.Contains(line, "6379") {
 						t.Errorf("%s became %s", line, got)
 					}
@@ -32,9 +32,9 @@ func TestPasswordsInCommandsAreRedactedInEveryForm(t *testing.T) {
 func FuzzLearningCommands(f *testing.F) {
 	f.Add(`["sh", "-c", "redis-cli -a 'x y'; curl -u a:b"]`)
 	f.Fuzz(func(t *testing.T, text string) {
-		var r redactor
-		r.learn([]byte(text))
-		if got := r.json([]byte(text)); json.Valid([]byte(text)) && !json.Valid(got) {
+		var r Redactor
+		r.LearnJSON([]byte(text))
+		if got := r.JSON([]byte(text)); json.Valid([]byte(text)) && !json.Valid(got) {
 			t.Errorf("%s became invalid: %s", text, got)
 		}
 	})

@@ -1,0 +1,73 @@
+package secret
+
+import (
+	"regexp"
+	"strings"
+)
+
+// This file finds the secrets that the text before them marks as secret.
+
+// markers match what may stand before a secret. The first group of each is the name, which may be empty.
+var markers = []struct {
+	pattern *regexp.Regexp
+	marks   func(name, line string) bool
+}{
+	{regexp.MustCompile(`([\w.-]+)\\?["']?[ \t]*=[ \t]*`), func(name, line string) bool {
+		isJAASUser := strings.HasPrefix(name, "user_") && strings.Contains(line, "Module")
+		return isName(name) || isJAASUser
+	}},
+	{regexp.MustCompile(`([\w.-]+)\\?["']?[ \t]*:[ \t]*`), func(name, _ string) bool {
+		return isName(name) && !proseWord.MatchString(name)
+	}},
+	{regexp.MustCompile(`\B--?([\w.-]+)["']?,?[ \t]+`), func(name, _ string) bool { return isName(name) }},
+	{regexp.MustCompile(`(?i)()(?:^[ \t]*(?:requirepass|masterauth)["']?,?|\bbearer|authorization["']?[=:][ \t]*["']?basic)[ \t]+`), func(_, _ string) bool { return true }},
+}
+
+var (
+	// proseWord matches the names that, before a colon, more often start a message or a section.
+	proseWord = regexp.MustCompile(`^(?i:pass|auth)$`)
+	// markedValue matches a quoted text or a word.
+	markedValue = regexp.MustCompile(`^(?:(\\?")(?:[^"\\\n]|\\[^"\n])*\\?"|(')[^'\n]*'|[^\s"',;&\\]+)`)
+	// syntax matches the next flag, or the start of a YAML block.
+	syntax = regexp.MustCompile(`^(--[a-z-]+|[|>][+-]?)$`)
+)
+
+// hideMarked replaces the marked secrets of a line, and passes each to found.
+func hideMarked(line string, found func(secret string)) string {
+	for _, marker := range markers {
+		var out strings.Builder
+		done := 0
+		for _, at := range marker.pattern.FindAllStringSubmatchIndex(line, -1) {
+			start := at[1]
+			if start < done || !marker.marks(line[at[2]:at[3]], line) {
+				continue
+			}
+			value, quote := valueAt(line[start:])
+			secret := strings.Trim(value, `\"'`)
+			if plainValue.MatchString(secret) || syntax.MatchString(value) {
+				continue
+			}
+			found(secret)
+			out.WriteString(line[done:start] + quote + Hidden + quote)
+			done = start + len(value)
+		}
+		line = out.String() + line[done:]
+	}
+	return line
+}
+
+// valueAt returns the value with which a text starts, and its quotation mark. The value excludes
+// the brackets that close a surrounding list or mapping.
+func valueAt(text string) (value, quote string) {
+	match := markedValue.FindStringSubmatch(text)
+	if match == nil {
+		return "", ""
+	}
+	value = match[0]
+	closing := strings.Count(value, "}") + strings.Count(value, "]")
+	opening := strings.Count(value, "{") + strings.Count(value, "[")
+	for ; closing > opening && strings.ContainsAny(value[len(value)-1:], "}]"); closing-- {
+		value = value[:len(value)-1]
+	}
+	return value, match[1] + match[2]
+}

@@ -1,0 +1,63 @@
+package secret
+
+import (
+	"regexp"
+	"strings"
+)
+
+// This file decides from a name whether its value is a secret.
+
+// Stored subjects depend on these two patterns; see Finder.ForDigest. Add new words below them.
+var (
+	secretName = regexp.MustCompile(`(?i)(PASS(WORD|WD|PHRASE)?S?|PWD|_PW|SECRET|TOKEN|CREDENTIALS?|COOKIE|AUTH|SALT|_KEY|APIKEY|KEY_BASE)$|(PASSWORD|SECRET|TOKEN|API_?KEY)_`)
+	plainName  = regexp.MustCompile(`(?i)(ROUTING|PARTITION|BINDING|STREAM|QUEUE)_?KEY$|_(FILE|PATH|DIR|LOCATION|NAME|LENGTH|ENABLED|URL|TTL|TYPE)$`)
+)
+
+// These patterns apply to a name whose words are joined by underscores.
+var (
+	furtherSecretName = regexp.MustCompile(`(?i)(^|_)(PW|PSK|PEPPER|PASSCODE|SECRETS|JAAS_CONFIG)$|_KEY(_BASE)?$|` +
+		`(ACCESS|SECRET|PRIVATE|ENCRYPTION|SIGNING|MASTER)KEY$|(ENCRYPTION|SIGNING|PRIVATE|API)_KEYS$|(_PW|_PASS|_PWD|_KEY)_?\d+$`)
+	furtherPlainName = regexp.MustCompile(`(?i)(^|_)(IDEMPOTENCY|IDEMPOTENT|DEDUP|DEDUPE|DEDUPLICATION|MESSAGE|RECORD|ORDER|ORDERING|SORT|SHARD|SHARDING|` +
+		`GROUP|CORRELATION|CACHE|LOCK|LIST|SET|OBJECT|FOREIGN|PUBLIC|BY|PER)_?KEY$|(^|_)BYPASS$|` +
+		`_(ENV|HEADER|ENDPOINT|URI|ISSUER|AUDIENCE|ALGORITHM|MODE|PREFIX|SIZE|COUNT|LIMIT|TIMEOUT|INTERVAL|EXPIRY|SECONDS|MS)$`)
+
+	wordBoundary = regexp.MustCompile(`([a-z0-9])([A-Z])|[.-]`)
+)
+
+// isName reports whether a variable, key or flag holds a secret, as DB_PW does and ROUTING_KEY does not.
+func isName(name string) bool {
+	if !mentionsWord(name) {
+		return false
+	}
+	words := wordBoundary.ReplaceAllString(name, "${1}_${2}")
+	if plainName.MatchString(words) || furtherPlainName.MatchString(words) {
+		return false
+	}
+	return secretName.MatchString(name) || furtherSecretName.MatchString(words)
+}
+
+// plainValue matches a switch, a variable, a placeholder of a scenario, or the name of a key file.
+var plainValue = regexp.MustCompile(`^(|(?i:true|false|yes|no|on|off|none)|\$\{\w+\}|\{[a-z_.-]+\}|[\w{}./-]+\.(key|pem)|` + Hidden + `)$`)
+
+// isVariable reports whether a variable's name marks its value as a secret.
+func isVariable(name, value string) bool { return isName(name) && !plainValue.MatchString(value) }
+
+// Stored subjects depend on this pattern too, because they have no digest of such a file.
+var fileName = regexp.MustCompile(`(?i)secret|passw|token|credential|^\.env|\.(env|key|pem|p12|pfx|jks|creds)$`)
+
+// IsFileName reports whether the name of a file suggests that it holds a secret.
+func IsFileName(name string) bool { return fileName.MatchString(name) }
+
+var mention = regexp.MustCompile(`(?i)pass|pwd|secret|token|credential|auth|api.?key|://[^/\s]*@|\W-[aup]\b`)
+
+// MayBeIn reports whether a setting, written name=value, may hold a secret. It errs towards true,
+// for callers that can leave out the whole value.
+func MayBeIn(setting string) bool {
+	name, value, _ := strings.Cut(setting, "=")
+	if mention.MatchString(setting) || isVariable(name, value) {
+		return true
+	}
+	var r Redactor
+	r.LearnCommands(value)
+	return r.Text(value) != value
+}

@@ -1,0 +1,127 @@
+package secret
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+)
+
+const secretNames = `password DB_PASSWORD DB_PASSWORDS passwd PASSPHRASE requirepass masterauth SSHPASS MYSQL_PWD db.pwd ADMIN_PASS db-pass
+	REDIS_AUTH x.auth secret CLIENT_SECRET token GIT_TOKEN_RO ERLANG_COOKIE credential CREDENTIALS api_key apikey API-KEY accessKey
+	secret.key PRIVATEKEY sasl.jaas.config DB_PW HASH_SALT STRIPE_KEY SECRET_KEY_BASE ENCRYPTION_KEY PASSWORD_ADMIN API_KEY_RO
+	PW dbPw db.pw encryptionKey encryption-key secretKeyBase SIGNINGKEY DB_PW2 ENCRYPTION_KEY_2 ENCRYPTION_KEYS WIFI_PSK AWS_SECRET_ACCESS_KEY`
+
+const plainNames = `ROUTING_KEY routing_key routingKey PARTITION_KEY BINDING_KEY STREAM_KEY QUEUE_KEY IDEMPOTENCY_KEY Idempotency-Key
+	DEDUP_KEY MESSAGE_KEY SORT_KEY CACHE_KEY PUBLIC_KEY order_by_key key KEY_PREFIX MONKEY PASSWORD_FILE token-file password_env
+	SECRET_NAME TOKEN_TTL TOKEN_TIMEOUT TOKEN_URL auth_timeout PASSWORD_LENGTH CACHE_BYPASS AUTHOR`
+
+// forms returns a variable as users and programs write it.
+func forms(name, value string) []string {
+	inJSON, _ := json.Marshal(map[string]string{name: value})
+	return []string{name + "=" + value, name + ": " + value, "tool -v --" + name + " " + value, string(inJSON), "env: {" + name + ": " + value + "}"}
+}
+
+func TestEveryUseKnowsEverySecretName(t *testing.T) {
+	const value = "zq9-value"
+	for name := range strings.FieldsSeq(secretNames) {
+		for _, text := range forms(name, value) {
+			got := new(Redactor).Text(text)
+			if want := strings.Replace(text, value, Hidden, 1); got != want {
+				t.Errorf("%s became %s", text, got)
+			}
+		}
+		var f Finder
+		f.SearchVariable(name, value)
+		if !slices.Contains(f.Values(""), value) {
+			t.Errorf("a Finder misses %s", name)
+		}
+		if !MayBeIn("application.env." + name + "=" + value) {
+			t.Errorf("MayBeIn misses %s", name)
+		}
+	}
+}
+
+func TestWhatAReplayNeedsIsKept(t *testing.T) {
+	variables := [][2]string{{"REQUIRE_AUTH", "true"}, {"API_TOKEN", "${API_TOKEN}"}, {"REQUEST_KEY", "{id}"}, {"TLS_KEY", "certs/a.key"}}
+	for name := range strings.FieldsSeq(plainNames) {
+		variables = append(variables, [2]string{name, "created"})
+	}
+	for _, v := range variables {
+		var r Redactor
+		r.LearnVariable(v[0], v[1])
+		for _, text := range forms(v[0], v[1]) {
+			if got := r.Text(text); got != text {
+				t.Errorf("%s became %s", text, got)
+			}
+			if got := string(r.JSON([]byte(text))); got != text {
+				t.Errorf("as JSON, %s became %s", text, got)
+			}
+		}
+		var f Finder
+		f.SearchVariable(v[0], v[1])
+		if found := f.Values(""); len(found) > 0 {
+			t.Errorf("a Finder takes %s for the secrets %q", v[0], found)
+		}
+	}
+}
+
+func TestAFinderKnowsEveryFormOfConfiguration(t *testing.T) {
+	for _, text := range []string{
+		"amqp://me:hunter2-value@queue", "amqp://me:hunter2%2Dvalue@queue", "server pass hunter2-value", "passwd: 'hunter2-value'", `pwd = "hunter2-value"`,
+		"secret hunter2-value", "token=hunter2-value", "masterauth hunter2-value", "server --auth hunter2-value", "my-cli -h a -a hunter2-value",
+		`user_me="hunter2-value"`, "export DB_PW='hunter2-value'",
+	} {
+		for _, f := range []Finder{{}, {ForDigest: true}} {
+			f.SearchFile(text)
+			if !slices.Contains(f.Values(""), "hunter2-value") {
+				t.Errorf("with ForDigest=%v, the secrets of %s are %q", f.ForDigest, text, f.Values(""))
+			}
+		}
+	}
+}
+
+func TestAFinderKnowsThePasswordsOfCommands(t *testing.T) {
+	var f Finder
+	f.SearchCommand([]string{"mysqladmin", "-phunter2", "ping"})
+	if got := f.Values(""); !slices.Equal(got, []string{"hunter2"}) {
+		t.Errorf("the secrets are %q", got)
+	}
+}
+
+func TestDigestsLeaveOutWhatTheyAlwaysDid(t *testing.T) {
+	f := Finder{ForDigest: true}
+	for name, value := range map[string]string{"DB_PW": "a&b c", "IDEMPOTENCY_KEY": "order", "PSK": "newer", "ROUTING_KEY": "created", "DSN": "me:newer2@tcp(db)/"} {
+		f.SearchVariable(name, value)
+	}
+	f.SearchCommand([]string{"mysqladmin", "-pnewer3"})
+	if got := f.Values(""); !slices.Equal(got, []string{"a&b c", "order"}) {
+		t.Errorf("the secrets are %q", got)
+	}
+}
+
+func TestSettingsThatMayHoldASecret(t *testing.T) {
+	for setting, want := range map[string]bool{
+		"a=pass": true, "pwd=a": true, "a=my-secret": true, "tokens=a": true, "credential=a": true, "oauth=a": true, "api-key=a": true,
+		"a=amqp://me@queue": true, "flags=x -a b": true, "flags=x -u b": true, "flags=x -p b": true,
+		"a=" + TokenPrefix + strings.Repeat("A", 26): true, "compose.env={DB_PW: a}": true,
+		"acks=all": false, "flags=--max-keys 3": false, "application.env.ROUTING_KEY=created": false,
+	} {
+		if got := MayBeIn(setting); got != want {
+			t.Errorf("MayBeIn(%q) = %v", setting, got)
+		}
+	}
+}
+
+func TestNamesOfSecretFiles(t *testing.T) {
+	for name := range strings.FieldsSeq("Secrets.yaml passwd token.json credentials.ini .env.local a.env a.key a.pem a.p12 a.pfx a.jks a.creds") {
+		if !IsFileName(name) {
+			t.Errorf("%s is not recognised", name)
+		}
+	}
+	for name := range strings.FieldsSeq("config.yaml keys.json environment.toml") {
+		if IsFileName(name) {
+			t.Errorf("%s counts as a secret", name)
+		}
+	}
+}
