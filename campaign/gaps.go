@@ -4,24 +4,18 @@ import (
 	"slices"
 
 	"pestle/checker"
+	"pestle/reports/subject"
 	"pestle/scenarios"
 )
 
-// Gap describes evidence that a property needs in order to pass, and that a plan is
-// unlikely to produce.
-type Gap struct {
-	Property string
-	Why      string // why the evidence will be missing, as a clause
-	Add      string // YAML line to add to the scenario to get the evidence
-}
-
-// Gaps predicts which required properties of a plan are likely to be inconclusive.
-func Gaps(plan scenarios.Plan, world string) (gaps []Gap) {
+// LikelyGaps predicts which required properties of a plan will be inconclusive. Each gap has the
+// name of a property, and its Switch is a YAML line to add to the scenario.
+func LikelyGaps(plan scenarios.Plan, world string) (gaps []subject.Gap) {
 	c := Config(plan, world)
 	needs := func(add, why string, slugs ...string) {
 		for _, slug := range slugs {
 			if _, unpromised := c.Unpromised[slug]; slices.Contains(c.Required, slug) && !unpromised {
-				gaps = append(gaps, Gap{slug, why, add})
+				gaps = append(gaps, subject.Gap{Name: slug, Reason: why, Switch: add})
 			}
 		}
 	}
@@ -30,12 +24,12 @@ func Gaps(plan scenarios.Plan, world string) (gaps []Gap) {
 		if t := plan.Target.Settings["transactions"]; t != "" && t != "no" { // aborted transactions put messages at risk
 			slugs = slices.Delete(slugs, 1, 2)
 		}
-		needs(someFaults(plan.Target), "the plan has no faults, and this property needs evidence from a period with faults", slugs...)
+		needs(someFaults(plan.Target), "The plan has no faults, and this property needs evidence from a period with faults.", slugs...)
 		return gaps
 	}
 	alone := func(s checker.Stream) bool { return len(s.Consumers) == 1 }
 	if c.Order != checker.OrderNone && !slices.ContainsFunc(c.Streams, alone) {
-		needs("workload.channels: [{name: ordered, consumers: 1}]", "every channel has several consumers, and order can be checked only on a channel with one consumer", checker.MessageOrdering)
+		needs("workload.channels: [{name: ordered, consumers: 1}]", "Every channel has several consumers, and order can be checked only on a channel with one consumer.", checker.MessageOrdering)
 	}
 	return gaps
 }

@@ -30,11 +30,30 @@ func TestGaps(t *testing.T) {
 			t.Fatalf("%s: %v", c.what, err)
 		}
 		var got []string
-		for _, g := range Gaps(plan, WorldProcess) {
-			got = append(got, g.Property)
+		for _, g := range LikelyGaps(plan, WorldProcess) {
+			got = append(got, g.Name)
 		}
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: gaps in %v, want %v", c.what, got, c.want)
 		}
+	}
+}
+
+func TestTheReleasedFormOfAGapHasAClause(t *testing.T) {
+	scenario, err := scenarios.Load("../scenarios/usual.yaml", []string{"faults=[]"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	plan, err := scenarios.Expand(scenario, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := Gap{
+		Property: "no-data-loss",
+		Why:      "the plan has no faults, and this property needs evidence from a period with faults",
+		Add:      "faults: [{kind: kill, target: broker, times: 3, for: 500ms}]",
+	}
+	if got := Gaps(plan, WorldProcess); !slices.Contains(got, want) {
+		t.Errorf("the gaps are %q", got)
 	}
 }

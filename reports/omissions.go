@@ -14,7 +14,8 @@ func (s *summary) omissions() string {
 	var names, lines []string
 	for _, o := range s.run.Omissions {
 		names = append(names, o.Name)
-		lines = append(lines, labelled(label, o.Name+": "+o.Reason+" To test it: "+o.Switch))
+		gap := subject.Gap{Name: o.Name, Reason: o.Reason, Switch: o.Switch}
+		lines = append(lines, labelled(label, gap.String()))
 	}
 	if s.dense && len(names) > 1 {
 		return labelled(label, strings.Join(names, ", ")+"; the report says why, and how to test them")

@@ -42,25 +42,6 @@ type Part struct {
 	Writable  bool `json:"writable,omitempty"`  // a run may write it, as a build step or a store does
 }
 
-// Gap is something that was not tested.
-type Gap struct {
-	Name     string `json:"name"`               // stable identifier, which a gate policy can accept
-	Replaced bool   `json:"replaced,omitempty"` // a weaker fault ran in place of the one that the scenario asks for
-	Reason   string `json:"reason"`             // full sentences
-	Switch   string `json:"switch,omitempty"`   // the ways to test it
-}
-
-// StepFaults names the gap of an application that got timed faults in place of faults at its steps.
-const StepFaults = "step-faults"
-
-// String returns the gap's name, its reason and the ways to test it.
-func (g Gap) String() string {
-	if g.Switch == "" {
-		return g.Name + ": " + g.Reason
-	}
-	return g.Name + ": " + g.Reason + " To test it: " + g.Switch
-}
-
 // AddParts adds the parts whose names are new.
 func (s *Subject) AddParts(parts ...Part) {
 	for _, p := range parts {
@@ -72,15 +53,6 @@ func (s *Subject) AddParts(parts ...Part) {
 
 func (s Subject) findPart(name string) (int, bool) {
 	return slices.BinarySearchFunc(s.Parts, name, func(p Part, name string) int { return cmp.Compare(p.Name, name) })
-}
-
-// AddGaps adds the gaps whose names are new.
-func (s *Subject) AddGaps(gaps ...Gap) {
-	for _, g := range gaps {
-		if !slices.ContainsFunc(s.Gaps, func(o Gap) bool { return o.Name == g.Name && o.Replaced == g.Replaced }) {
-			s.Gaps = append(slices.Clip(s.Gaps), g)
-		}
-	}
 }
 
 // AddUnverified records that Pestle cannot tell whether these things change.
@@ -158,16 +130,6 @@ func (s *Subject) AddReportedVersion(version string) {
 	if s.Version == "" && !strings.HasPrefix(version, "unknown") {
 		s.Version = version
 	}
-}
-
-// Replaced names the gaps in which a weaker fault ran.
-func (s Subject) Replaced() (names []string) {
-	for _, g := range s.Gaps {
-		if g.Replaced {
-			names = append(names, g.Name)
-		}
-	}
-	return names
 }
 
 // HideSecret returns a setting, written name=value, without its value if that may hold a secret.
