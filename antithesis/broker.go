@@ -8,6 +8,7 @@ import (
 
 	"pestle/internal/brokerapi"
 	"pestle/internal/direct"
+	"pestle/internal/wait"
 )
 
 const (
@@ -36,7 +37,7 @@ func (g *commandEnv) anyBroker(ctx context.Context, path string, query url.Value
 		if ctx.Err() != nil {
 			return last
 		}
-		pause(ctx, askEvery)
+		wait.Sleep(ctx, askEvery)
 	}
 }
 
@@ -65,7 +66,7 @@ func (g *commandEnv) ready(ctx context.Context) error {
 			if ctx.Err() != nil {
 				return fmt.Errorf("wait for the brokers: %w; start them, or correct %s", err, VariableHTTP)
 			}
-			pause(ctx, askEvery)
+			wait.Sleep(ctx, askEvery)
 		}
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 
 	"pestle/history"
 	"pestle/history/stream"
+	"pestle/internal/wait"
 	"pestle/run"
 	"pestle/run/client"
 )
@@ -72,7 +73,7 @@ func (g *commandEnv) reconcile(ctx context.Context) (dead []history.Event, err e
 	for _, name := range names {
 		a, err := g.take(name)
 		for errors.Is(err, errLocked) && ctx.Err() == nil {
-			pause(ctx, pollEvery)
+			wait.Sleep(ctx, pollEvery)
 			a, err = g.take(name)
 		}
 		if err != nil {
@@ -315,7 +316,7 @@ func (d *drainer) watch(ctx context.Context) (left []string, err error) {
 			})
 			return left, err
 		}
-		pause(ctx, askEvery)
+		wait.Sleep(ctx, askEvery)
 	}
 }
 

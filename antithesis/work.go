@@ -9,6 +9,7 @@ import (
 
 	"pestle/history"
 	"pestle/history/stream"
+	"pestle/internal/wait"
 	"pestle/run/client"
 	"pestle/systems/catalog"
 	"pestle/systems/target"
@@ -47,12 +48,12 @@ func (g *commandEnv) publish(ctx context.Context, a *actor, work, bound time.Dur
 		return false, err
 	}
 	err = g.runActor(ctx, a, func(ctx context.Context, send func(string)) error {
-		pause(ctx, work)
+		wait.Sleep(ctx, work)
 		send("drain")
 		ctx, cancel := context.WithTimeout(ctx, bound)
 		defer cancel()
 		for !acked && ctx.Err() == nil {
-			pause(ctx, pollEvery)
+			wait.Sleep(ctx, pollEvery)
 			_, err := g.drainTail(tail, func(e history.Event) {
 				acked = acked || e.Ev == history.Note && e.What == history.NoteSentinel
 			})
@@ -77,7 +78,7 @@ func (g *commandEnv) consume(ctx context.Context) error {
 		return err
 	}
 	err = g.runActor(ctx, a, func(ctx context.Context, _ func(string)) error {
-		pause(ctx, between(200*time.Millisecond, 5*time.Second))
+		wait.Sleep(ctx, between(200*time.Millisecond, 5*time.Second))
 		return nil
 	})
 	count := 0
@@ -144,13 +145,5 @@ func (g *commandEnv) drainTail(tail *stream.Tail, take func(history.Event)) (n i
 				take(e)
 			}
 		}
-	}
-}
-
-// pause waits for d or until ctx is done.
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
 	}
 }

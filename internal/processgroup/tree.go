@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"slices"
 	"sync"
 	"syscall"
@@ -40,26 +39,24 @@ type Tree struct {
 	closed   bool
 }
 
-// Start calls start, which must start cmd. cmd.SysProcAttr must have Setsid. The caller waits
-// for cmd, and then calls Close.
-func Start(cmd *exec.Cmd, start func() error) (*Tree, error) {
-	t := &Tree{marker: "PESTLE_PROCESS_TREE=" + rand.Text(), tethers: map[int]io.Closer{}}
-	cmd.Env = append(cmd.Environ(), t.marker)
-	if err := start(); err != nil {
-		return nil, err
-	}
-	t.leader = cmd.Process.Pid
-	tether, err := platform.TetherGroup(t.leader)
+// newTree returns a Tree without a leader. The leader must have the marker in its environment.
+func newTree() *Tree {
+	return &Tree{marker: "PESTLE_PROCESS_TREE=" + rand.Text(), tethers: map[int]io.Closer{}}
+}
+
+// follow sets the leader, which has just been started in a new session.
+func (t *Tree) follow(pid int) error {
+	tether, err := platform.TetherGroup(pid)
 	if err != nil {
-		_, _ = syscall.Kill(-t.leader, syscall.SIGKILL), cmd.Wait() // err says what went wrong
-		return nil, err
+		return err
 	}
-	t.tethers[t.leader] = tether
-	if leader, err := procfs.NewProc(t.leader); err == nil {
+	t.leader = pid
+	t.tethers[pid] = tether
+	if leader, err := procfs.NewProc(pid); err == nil {
 		stat, _ := leader.Stat() // without a start time, a scan only examines more processes
 		t.born = stat.Starttime
 	}
-	return t, nil
+	return nil
 }
 
 // Signal sends SIGKILL, SIGSTOP and SIGCONT to every process. Any other signal asks for a

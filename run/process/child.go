@@ -2,6 +2,7 @@ package process
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"os"
@@ -11,7 +12,6 @@ import (
 
 	"pestle/faults"
 	"pestle/faults/clock/vdso"
-	"pestle/internal/platform"
 	"pestle/internal/processgroup"
 	"pestle/systems"
 )
@@ -63,9 +63,9 @@ func (n *spawner) do(what func() error) error {
 	return <-done
 }
 
-// start starts or restarts c, with its output appended to its log. The caller must Wait for
-// the returned command.
-func (n *spawner) start(c *child, at *bridge) (*exec.Cmd, error) {
+// start starts or restarts c, with its output appended to its log. The caller must close
+// c.tree after the program's exit.
+func (n *spawner) start(c *child, at *bridge) (*processgroup.Program, error) {
 	if c.process != nil {
 		return nil, fmt.Errorf("start %s: it is already running (pid %d)", c.name, c.process.Pid)
 	}
@@ -74,31 +74,26 @@ func (n *spawner) start(c *child, at *bridge) (*exec.Cmd, error) {
 		return nil, fmt.Errorf("start %s: open its log: %w", c.name, err)
 	}
 	defer log.Close()
-	args := limited(c.Args, c.openFiles)
-	cmd := exec.Command(args[0], args[1:]...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = c.Dir, log, log
-	cmd.Env = append(cmd.Environ(), c.Env...)
-	// Use a new session, so that Ctrl-C reaches only the harness, which then stops its
-	// children gracefully. With autogroup scheduling, its own session also keeps the
-	// child from being starved of CPU by a parallel build.
-	cmd.SysProcAttr = platform.KillWithParent(&syscall.SysProcAttr{Setsid: true, Credential: c.User})
-	stdin, err := cmd.StdinPipe()
-	if err != nil {
-		return nil, fmt.Errorf("start %s: %w", c.name, err)
-	}
-	c.tree, err = processgroup.Start(cmd, func() error {
-		return n.do(func() error { return at.within(c.pod, cmd.Start) })
+	program, err := processgroup.Start(context.Background(), processgroup.Command{
+		Args: limited(c.Args, c.openFiles), Env: c.Env, Dir: c.Dir, User: c.User,
+		Scope: processgroup.OwnTree, DiesWithThread: true,
+		PipeStdin: true, Stdout: log, Stderr: log,
+		Via: func(cmd *exec.Cmd) error {
+			return n.do(func() error { return at.within(c.pod, cmd.Start) })
+		},
 	})
 	if err != nil {
 		return nil, fmt.Errorf("start %s: %w", c.name, err)
 	}
 	c.stopping, c.killed = false, false
 	if c.openFiles > 0 {
-		awaitExec(cmd.Process.Pid)
+		awaitExec(program.Process.Pid)
 	}
-	c.process, c.stdin = cmd.Process, stdin
+	c.process = program.Process
+	c.tree = program.Tree
+	c.stdin = program.Stdin
 	c.incarnations++
-	return cmd, nil
+	return program, nil
 }
 
 // gone records that c's process has exited.

@@ -17,6 +17,7 @@ import (
 	"pestle/faults/clock/vdso"
 	"pestle/faults/disk"
 	"pestle/faults/proxy"
+	"pestle/internal/processgroup"
 	"pestle/internal/rundir"
 	"pestle/run/driver"
 	"pestle/run/inject"
@@ -200,13 +201,13 @@ func (h *Host) Start(process string) error {
 	defer h.mu.Unlock()
 	c := h.children[process]
 	h.volumes[process].idle(false)
-	cmd, err := h.spawner.start(c, h.bridge)
+	program, err := h.spawner.start(c, h.bridge)
 	if err != nil {
 		return err
 	}
 	h.living.Add(1)
-	go h.await(c, c.incarnations, cmd)
-	if _, err := c.clocks.Follow(cmd.Process.Pid); err != nil {
+	go h.await(c, c.incarnations, program)
+	if _, err := c.clocks.Follow(program.Process.Pid); err != nil {
 		return err
 	}
 	if _, broker := h.volumes[process]; !broker && !c.companion && !h.synced {
@@ -227,20 +228,20 @@ func (h *Host) syncVolumes() {
 }
 
 // await waits for a child process to exit, cleans up and reports the exit.
-func (h *Host) await(c *child, incarnation int, cmd *exec.Cmd) {
-	err := cmd.Wait()
+func (h *Host) await(c *child, incarnation int, program *processgroup.Program) {
+	err := program.Wait()
 	var status *exec.ExitError
 	if errors.As(err, &status) {
-		err = nil // ProcessState has the exit status
+		err = nil // State has the exit status
 	}
-	killedLater := h.endTree(c, cmd)
+	killedLater := h.endTree(c, program.State())
 	h.mu.Lock()
 	c.gone()
 	closing, crashedBy, stopping := h.closing, c.crashedBy, c.stopping
 	c.crashedBy = nil
 	h.mu.Unlock()
 	h.reportDiskEffects(c.name)
-	e := exitOf(c.name, incarnation, cmd.ProcessState, err)
+	e := exitOf(c.name, incarnation, program.State(), err)
 	if killedLater {
 		e.Code, e.Signal, e.How = -1, syscall.SIGKILL, "signal: killed"
 	} else if stopping && e.Signal != 0 && e.Signal == c.StopSignal {
@@ -268,14 +269,14 @@ func (h *Host) await(c *child, incarnation int, cmd *exec.Cmd) {
 //
 // A script that does not exec its broker dies from SIGTERM at once, so the broker is first
 // given time for its graceful shutdown. endTree reports whether a kill cut that short.
-func (h *Host) endTree(c *child, leader *exec.Cmd) (killedLater bool) {
+func (h *Host) endTree(c *child, leader *os.ProcessState) (killedLater bool) {
 	const pollEvery = 20 * time.Millisecond
 	signals := func() (stopping, killed bool) {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		return c.stopping, c.killed
 	}
-	if stopping, _ := signals(); stopping && (leader.ProcessState == nil || !leader.ProcessState.Success()) {
+	if stopping, _ := signals(); stopping && (leader == nil || !leader.Success()) {
 		c.tree.ForwardStop()
 		for alive := true; alive && !killedLater; {
 			if alive = c.tree.Alive(); alive {

@@ -3,7 +3,6 @@ package process
 import (
 	"errors"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -91,17 +90,15 @@ func TestExitReportsSignalOrCode(t *testing.T) {
 // Signalling a process that has just exited returns os.ErrProcessDone, so that the caller
 // can wait for its Exit.
 func TestSignalToAProcessThatIsGone(t *testing.T) {
-	cmd := exec.Command("/bin/true")
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	tree, err := processgroup.Start(cmd, cmd.Start)
+	p, err := processgroup.Start(t.Context(), processgroup.Command{Args: []string{"/bin/true"}, Scope: processgroup.OwnTree})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer tree.Close()
-	if err := cmd.Wait(); err != nil {
+	defer p.Kill()
+	if err := p.Wait(); err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range []*child{{process: cmd.Process, tree: tree}, {process: cmd.Process, workload: true}, {name: "broker-1"}} {
+	for _, c := range []*child{{process: p.Process, tree: p.Tree}, {process: p.Process, workload: true}, {name: "broker-1"}} {
 		if err := c.signal(syscall.SIGTERM); !errors.Is(err, os.ErrProcessDone) {
 			t.Errorf("error %v, want os.ErrProcessDone", err)
 		}

@@ -9,10 +9,10 @@ import (
 	"io"
 	"net"
 	"os"
-	"os/exec"
 	"sync"
-	"syscall"
 	"time"
+
+	"pestle/internal/processgroup"
 )
 
 const (
@@ -83,15 +83,13 @@ func (d brokerCommand) start() (ended <-chan error, err error) {
 	if err != nil {
 		return nil, err
 	}
-	cmd := exec.Command(d.Args[0], d.Args[1:]...)
-	cmd.Stdout, cmd.Stderr = log, log
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	if err := cmd.Start(); err != nil {
+	program, err := processgroup.Start(context.Background(), processgroup.Command{Args: d.Args, Scope: processgroup.Detached, Stdout: log, Stderr: log})
+	if err != nil {
 		return nil, fmt.Errorf("%s: %w", d.Key, err)
 	}
 	done := make(chan error, 1)
 	go func() {
-		err := cmd.Wait()
+		err := program.Wait()
 		if err != nil {
 			output, _ := os.ReadFile(d.Log) // if the log is unreadable, the error simply quotes no output
 			err = fmt.Errorf("%s %q: %w: %.300s", d.Key, d.Args, err, bytes.TrimSpace(output[min(int(info.Size()), len(output)):]))

@@ -1,11 +1,10 @@
 package described
 
 import (
+	"context"
 	"io"
 	"os"
-	"os/exec"
 	"strings"
-	"syscall"
 	"unicode"
 
 	"pestle/internal/processgroup"
@@ -16,9 +15,8 @@ import (
 // or a node under "pestle systems check". Its Tree includes its descendants.
 type Process struct {
 	*processgroup.Tree
-	cmd    *exec.Cmd
-	stdin  io.Closer // open as long as the process runs, as in a run
-	exited chan struct{}
+	program *processgroup.Program // its input is open as long as it runs, as in a run
+	exited  chan struct{}
 }
 
 // Start starts a command, and appends its output to the file log.
@@ -28,19 +26,16 @@ func Start(c systems.Command, log string) (*Process, error) {
 		return nil, err
 	}
 	defer out.Close()
-	cmd := exec.Command(c.Args[0], c.Args[1:]...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = c.Dir, out, out
-	cmd.Env = append(cmd.Environ(), c.Env...)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Credential: c.User}
-	p := &Process{cmd: cmd, exited: make(chan struct{})}
-	if p.stdin, err = cmd.StdinPipe(); err != nil {
+	program, err := processgroup.Start(context.Background(), processgroup.Command{
+		Args: c.Args, Env: c.Env, Dir: c.Dir, User: c.User, Scope: processgroup.OwnTree,
+		PipeStdin: true, Stdout: out, Stderr: out,
+	})
+	if err != nil {
 		return nil, err
 	}
-	if p.Tree, err = processgroup.Start(cmd, cmd.Start); err != nil {
-		return nil, err
-	}
+	p := &Process{Tree: program.Tree, program: program, exited: make(chan struct{})}
 	go func() {
-		_ = cmd.Wait() // ProcessState has the exit status
+		<-program.Exited()
 		p.ForwardStop()
 		close(p.exited)
 	}()
@@ -51,14 +46,13 @@ func Start(c systems.Command, log string) (*Process, error) {
 func (p *Process) Exited() <-chan struct{} { return p.exited }
 
 // State returns the exit status. Call it only after Exited is closed.
-func (p *Process) State() *os.ProcessState { return p.cmd.ProcessState }
+func (p *Process) State() *os.ProcessState { return p.program.State() }
 
 // Kill kills the command and its descendants, and waits until they are gone. It may be called
 // again.
 func (p *Process) Kill() {
-	_ = p.Signal(syscall.SIGKILL) // fails if they have exited
+	p.program.Kill()
 	<-p.exited
-	p.Close()
 }
 
 // LogEnd returns the last lines of a log file, indented and under a heading, to be appended

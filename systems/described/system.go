@@ -157,7 +157,7 @@ func (s *System) runPrepare(ctx context.Context, n systems.Node, at systems.Site
 		return fmt.Errorf("%s: run the prepare command of %s: %w", target.SetupFailure, n.Name, err)
 	}
 	defer p.Kill()
-	_ = p.stdin.Close() // the command must not wait for input
+	_ = p.program.Stdin.Close() // the command must not wait for input
 	problem := ""
 	select {
 	case <-ctx.Done():

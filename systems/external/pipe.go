@@ -290,12 +290,12 @@ func (p *Pipe) watch() {
 			}
 			continue
 		case <-p.drained:
-		case <-p.process.exited:
+		case <-p.process.Exited():
 			closedWithin(p.drained, outputWithin) // a bad last line explains more than the exit
 		}
 		problem := "it closed its standard output"
 		if p.process.exitsWithin(2 * outputWithin) {
-			problem = "it exited before Pestle closed its standard input (" + p.process.cmd.ProcessState.String() + ")"
+			problem = "it exited before Pestle closed its standard input (" + p.process.State().String() + ")"
 		}
 		_ = p.Fail(Answer{}, problem)
 		return

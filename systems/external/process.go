@@ -1,14 +1,14 @@
 package external
 
 import (
+	"context"
 	"errors"
 	"io"
 	"os"
-	"os/exec"
 	"syscall"
 	"time"
 
-	"pestle/internal/platform"
+	"pestle/internal/processgroup"
 )
 
 // Program says how to start a client program.
@@ -49,17 +49,12 @@ const (
 
 // process is a running program.
 type process struct {
-	cmd           *exec.Cmd
+	*processgroup.Program
 	stdin, stdout *os.File
 	stderr        tail
-	exited        chan struct{} // closed when the program has exited and its standard error has been read
-	tether        io.Closer     // nil unless the program has its own process group
 }
 
 func startProcess(program Program) (*process, error) {
-	if len(program.Command) == 0 {
-		return nil, errors.New("the command is empty")
-	}
 	childIn, stdin, err := os.Pipe()
 	if err != nil {
 		return nil, err
@@ -70,30 +65,23 @@ func startProcess(program Program) (*process, error) {
 		return nil, errors.Join(err, stdin.Close())
 	}
 	defer childOut.Close()
-	cmd := exec.Command(program.Command[0], program.Command[1:]...)
-	p := &process{cmd: cmd, stdin: stdin, stdout: stdout, stderr: tail{log: program.Stderr}, exited: make(chan struct{})}
-	cmd.Dir = program.Dir
-	cmd.Env = append(cmd.Environ(), program.Env...)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = childIn, childOut, &p.stderr, outputWithin
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: program.OwnGroup}
-	if err := cmd.Start(); err != nil {
-		return nil, errors.Join(err, stdin.Close(), stdout.Close())
+	p := &process{stdin: stdin, stdout: stdout, stderr: tail{log: program.Stderr}}
+	command := processgroup.Command{
+		Args: program.Command, Env: program.Env, Dir: program.Dir,
+		Stdin: childIn, Stdout: childOut, Stderr: &p.stderr,
 	}
-	go func() {
-		_ = cmd.Wait() // ProcessState has the exit status
-		close(p.exited)
-	}()
 	if program.OwnGroup {
-		if p.tether, err = platform.TetherGroup(cmd.Process.Pid); err != nil {
-			p.kill()
-			return nil, err
-		}
+		command.Scope = processgroup.OwnGroup
+	}
+	p.Program, err = processgroup.Start(context.Background(), command)
+	if err != nil {
+		return nil, errors.Join(err, stdin.Close(), stdout.Close())
 	}
 	return p, nil
 }
 
 // exitsWithin reports whether the program exits within the given time.
-func (p *process) exitsWithin(d time.Duration) bool { return closedWithin(p.exited, d) }
+func (p *process) exitsWithin(d time.Duration) bool { return closedWithin(p.Exited(), d) }
 
 func closedWithin(c <-chan struct{}, d time.Duration) bool {
 	select {
@@ -108,17 +96,13 @@ func closedWithin(c <-chan struct{}, d time.Duration) bool {
 func (p *process) stop() {
 	_ = p.stdin.Close()
 	if !p.exitsWithin(closeWithin) {
-		_ = p.cmd.Process.Signal(syscall.SIGTERM) // fails only if the program has just exited
+		_ = p.Process.Signal(syscall.SIGTERM) // fails only if the program has just exited
 		p.exitsWithin(terminateWithin)
 	}
 }
 
 // kill ends the program, waits for it and closes the pipes. It may be called more than once.
 func (p *process) kill() {
-	if p.tether != nil {
-		_ = p.tether.Close()
-	}
-	_ = p.cmd.Process.Kill()
-	<-p.exited
+	p.Kill()
 	_, _ = p.stdin.Close(), p.stdout.Close()
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"pestle/internal/wait"
 	"pestle/systems"
 	"pestle/workload"
 )
@@ -48,7 +49,7 @@ func (s *System) Copy(ctx context.Context, config workload.ClientConfig, output 
 		}
 		time.AfterFunc(requestTimeout, abandon)
 		session.Close()
-		sleep(ctx, joinPause)
+		wait.Sleep(ctx, joinPause)
 	}
 	return nil
 }
@@ -94,7 +95,7 @@ func copyOnce(ctx context.Context, session *kgo.GroupTransactSession, records []
 			return ctx.Err()
 		}
 	}
-	if !sleep(ctx, copyPause) {
+	if !wait.Sleep(ctx, copyPause) {
 		return ctx.Err()
 	}
 	_, err := session.End(ctx, kgo.TransactionEndTry(commit))

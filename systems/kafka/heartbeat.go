@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"pestle/internal/wait"
 	"pestle/workload"
 )
 
@@ -91,7 +92,7 @@ func (m *member) beat(ctx, stopping context.Context, s *session) error {
 				}
 			}
 		}
-		if !sleep(stopping, heartbeatEvery) {
+		if !wait.Sleep(stopping, heartbeatEvery) {
 			return errStopped
 		}
 	}

@@ -10,6 +10,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"pestle/internal/wait"
 )
 
 // retryBackoff is the delay before repeating a request that found its broker busy or moving.
@@ -78,17 +80,7 @@ func (s *session) changeContact() {
 }
 
 // backOff waits before a retry. It reports false if ctx has ended.
-func backOff(ctx context.Context) bool { return sleep(ctx, retryBackoff) }
-
-// sleep waits for the given time. It reports false if ctx has ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
+func backOff(ctx context.Context) bool { return wait.Sleep(ctx, retryBackoff) }
 
 // askCoordinator sends a request to the coordinator of a group or transactional ID, and retries
 // while the coordinator is busy or moving. The error includes the response's error code.

@@ -13,6 +13,7 @@ import (
 
 	wire "pestle/broker/nsq"
 	"pestle/broker/nsq/nsqconn"
+	"pestle/internal/wait"
 	"pestle/systems"
 )
 
@@ -49,7 +50,7 @@ type bulk struct {
 func startBulk(ctx context.Context, nodes []systems.Node, size, ready int64) *bulk {
 	b := &bulk{size: max(int(size), 8), readers: map[string]bool{}, received: map[uint64]bool{}}
 	b.read = func(node systems.Node) {
-		for ; ctx.Err() == nil; sleep(ctx, retryDelay) {
+		for ; ctx.Err() == nil; wait.Sleep(ctx, retryDelay) {
 			b.consume(ctx, node, ready)
 		}
 	}
@@ -74,9 +75,9 @@ func (b *bulk) body(number uint64) []byte {
 
 func (b *bulk) publish(ctx context.Context, nodes []systems.Node) {
 	number := uint64(0)
-	for turn := 0; !b.ending.Load() && sleep(ctx, retryDelay); turn++ {
+	for turn := 0; !b.ending.Load() && wait.Sleep(ctx, retryDelay); turn++ {
 		withNSQConn(ctx, nodes[turn%len(nodes)], func(conn *nsqconn.Conn) {
-			for sleep(ctx, bulkEvery) && !b.ending.Load() {
+			for wait.Sleep(ctx, bulkEvery) && !b.ending.Load() {
 				number++
 				conn.Send(func(c *wire.Client) { c.Publish(bulkTopic, b.body(number)) })
 				if _, err := conn.Receive(ackTimeout); err != nil {
@@ -109,7 +110,7 @@ func (b *bulk) consume(ctx context.Context, node systems.Node, ready int64) {
 				return
 			}
 			if time.Since(since) > readFor && !b.ending.Load() {
-				sleep(ctx, blockFor)
+				wait.Sleep(ctx, blockFor)
 				since = time.Now()
 			}
 			n, err := socket.Read(block)

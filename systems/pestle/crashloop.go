@@ -7,6 +7,7 @@ import (
 
 	wire "pestle/broker/nsq"
 	"pestle/broker/nsq/nsqconn"
+	"pestle/internal/wait"
 	"pestle/systems"
 )
 
@@ -57,6 +58,6 @@ func crashOnce(ctx context.Context, node systems.Node) (attempts uint16) {
 			attempts = max(attempts, delivery.Attempts)
 		}
 	})
-	sleep(ctx, retryDelay) // the time that the consumer takes to restart
+	wait.Sleep(ctx, retryDelay) // the time that the consumer takes to restart
 	return attempts
 }

@@ -8,6 +8,7 @@ import (
 
 	wire "pestle/broker/nsq"
 	"pestle/broker/nsq/nsqconn"
+	"pestle/internal/wait"
 	"pestle/systems"
 	"pestle/systems/internal/secure"
 )
@@ -68,21 +69,11 @@ func succeeds(ctx context.Context, conn *nsqconn.Conn, command func(*wire.Client
 // stall repeatedly sends an incomplete upload and waits for the node to close the
 // connection, until ctx is done.
 func stall(ctx context.Context, node systems.Node, upload []byte) {
-	for ; ctx.Err() == nil; sleep(ctx, stallEvery) {
+	for ; ctx.Err() == nil; wait.Sleep(ctx, stallEvery) {
 		withSocket(ctx, node, func(socket net.Conn) {
 			if _, err := socket.Write(upload); err == nil {
 				_, _ = io.Copy(io.Discard, socket) // wait for the connection to close, for any reason
 			}
 		})
-	}
-}
-
-// sleep waits for d and returns true, or returns false as soon as ctx is done.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	wire "pestle/broker/nsq"
 	"pestle/broker/nsq/nsqconn"
+	"pestle/internal/wait"
 	"pestle/systems"
 	"pestle/systems/target"
 )
@@ -70,7 +71,7 @@ func (s System) Settle(ctx context.Context, nodes []systems.Node, who target.Nei
 			l := &listener{node: node}
 			n.listeners = append(n.listeners, l)
 			go l.listen(ctx)
-			for !l.subscribed.Load() && sleep(ctx, retryDelay) {
+			for !l.subscribed.Load() && wait.Sleep(ctx, retryDelay) {
 			}
 		}
 		n.publish(ctx, listenerTopic, 1)
@@ -81,7 +82,7 @@ func (s System) Settle(ctx context.Context, nodes []systems.Node, who target.Nei
 // fill publishes the background clients' backlog: messages that nobody consumes.
 func (n *neighbours) fill(ctx context.Context) {
 	for n.Create(ctx, n.nodes[0], backlogTopic, "") != nil || n.Create(ctx, n.nodes[0], backlogTopic, unread) != nil {
-		if !sleep(ctx, retryDelay) {
+		if !wait.Sleep(ctx, retryDelay) {
 			return
 		}
 	}
@@ -92,7 +93,7 @@ func (n *neighbours) fill(ctx context.Context) {
 // nodes in turn.
 func (n *neighbours) publish(ctx context.Context, topic string, left int64) {
 	batch := slices.Repeat([][]byte{[]byte("wait")}, int(min(backlogBatch, n.largestBatch()/batchCost-1)))
-	for turn := 0; left > 0 && sleep(ctx, retryDelay); turn++ {
+	for turn := 0; left > 0 && wait.Sleep(ctx, retryDelay); turn++ {
 		withNSQConn(ctx, n.nodes[turn%len(n.nodes)], func(conn *nsqconn.Conn) {
 			for left > 0 {
 				size := min(left, int64(len(batch)))
@@ -114,7 +115,7 @@ func (n *neighbours) largestBatch() int64 {
 }
 
 func (l *listener) listen(ctx context.Context) {
-	for left := time.Now(); ctx.Err() == nil; sleep(ctx, retryDelay) {
+	for left := time.Now(); ctx.Err() == nil; wait.Sleep(ctx, retryDelay) {
 		withNSQConn(ctx, l.node, func(conn *nsqconn.Conn) {
 			if !succeeds(ctx, conn, func(c *wire.Client) { c.Subscribe(listenerTopic, l.channel()) }) {
 				return
@@ -155,7 +156,7 @@ func (n *neighbours) Disturb(ctx context.Context) {
 // publishDeferred periodically publishes messages deferred by 1 to 8 hours. The node is
 // free to reject delays above its limit.
 func publishDeferred(ctx context.Context, node systems.Node) {
-	for turn := 0; sleep(ctx, deferEvery); turn++ {
+	for turn := 0; wait.Sleep(ctx, deferEvery); turn++ {
 		withNSQConn(ctx, node, func(conn *nsqconn.Conn) {
 			succeeds(ctx, conn, func(c *wire.Client) {
 				c.DeferredPublish(deferralTopic, time.Hour.Milliseconds()<<(turn%4), []byte("later"))

@@ -18,6 +18,7 @@ import (
 	"pestle/broker/step"
 	"pestle/history/stream"
 	"pestle/internal/certs"
+	"pestle/internal/wait"
 	"pestle/systems"
 	"pestle/systems/internal/secure"
 	"pestle/systems/target"
@@ -67,7 +68,7 @@ func TestEveryClientReachesABrokerThatRequiresTLS(t *testing.T) {
 	// The clients have short timeouts of their own, so a busy machine needs several tries.
 	eventually := func(what string, try func() bool) {
 		for !try() {
-			if !sleep(ctx, 10*time.Millisecond) {
+			if !wait.Sleep(ctx, 10*time.Millisecond) {
 				t.Fatalf("%s never succeeds", what)
 			}
 		}

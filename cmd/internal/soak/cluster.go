@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"pestle/internal/direct"
+	"pestle/internal/wait"
 )
 
 // longestPause is the length of the first pause, and the limit of the others.
@@ -115,7 +116,7 @@ func (c *cluster) call(ctx context.Context, id int, method, path, body string) (
 
 func (c *cluster) awaitReady(ctx context.Context) {
 	for _, n := range c.nodes {
-		for began := time.Now(); sleep(ctx, 100*time.Millisecond); {
+		for began := time.Now(); wait.Sleep(ctx, 100*time.Millisecond); {
 			if _, err := c.call(ctx, n.id, http.MethodGet, "/readyz", ""); err == nil {
 				break
 			} else if time.Since(began) > time.Minute {
@@ -128,7 +129,7 @@ func (c *cluster) awaitReady(ctx context.Context) {
 // injectFaults never restarts node 1, whose memory would show a leak.
 func (c *cluster) injectFaults(ctx context.Context, r *rand.Rand) {
 	upTo := func(d time.Duration) time.Duration { return time.Duration(r.Int64N(int64(d))).Round(time.Millisecond) }
-	for round := 0; sleep(ctx, 5*time.Second+upTo(15*time.Second)); round++ {
+	for round := 0; wait.Sleep(ctx, 5*time.Second+upTo(15*time.Second)); round++ {
 		switch one := c.nodes[1+r.IntN(2):][:1]; round % 6 {
 		case 0, 2:
 			c.inject(ctx, c.nodes[r.IntN(3):][:1], syscall.SIGSTOP, longestPause)
@@ -150,7 +151,7 @@ func (c *cluster) inject(ctx context.Context, nodes []*node, signal syscall.Sign
 		n.faults.Add(1)
 		n.signal(signal)
 	}
-	sleep(ctx, length)
+	wait.Sleep(ctx, length)
 	for _, n := range nodes {
 		if n.signal(syscall.SIGCONT); signal == syscall.SIGSTOP {
 			continue

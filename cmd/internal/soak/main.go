@@ -14,6 +14,8 @@ import (
 	"os/signal"
 	"sync"
 	"time"
+
+	"pestle/internal/wait"
 )
 
 // drainWithin is the time that the consumers get after the last fault.
@@ -61,7 +63,7 @@ func soak(program, dir string, length time.Duration, seed uint64) error {
 	busy.Go(func() { w.administer(chaos) })
 	c.injectFaults(chaos, rand.New(rand.NewPCG(seed, 0)))
 	busy.Wait()
-	for began := time.Now(); w.missing() != nil && sleep(ctx, time.Second); {
+	for began := time.Now(); w.missing() != nil && wait.Sleep(ctx, time.Second); {
 		if time.Since(began) > drainWithin {
 			fail(w.missing())
 		}
@@ -69,13 +71,4 @@ func soak(program, dir string, length time.Duration, seed uint64) error {
 	fmt.Println(w.summary())
 	c.checkMemory()
 	return context.Cause(ctx)
-}
-
-// sleep reports whether the time has passed before ctx was done.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
 }

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"pestle/internal/wait"
 )
 
 const (
@@ -23,7 +25,7 @@ func (c *cluster) watch(ctx context.Context, n *node) {
 	var seen int64 // the value of n.faults when stalls was read
 	var stalls, peak float64
 	var slowest time.Duration
-	for sleep(ctx, 500*time.Millisecond) {
+	for wait.Sleep(ctx, 500*time.Millisecond) {
 		faults, began := n.faults.Load(), time.Now()
 		text, err := c.call(ctx, n.id, http.MethodGet, "/metrics", "")
 		if faults%2 == 1 || faults != n.faults.Load() || ctx.Err() != nil {

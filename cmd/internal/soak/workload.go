@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"pestle/client"
+	"pestle/internal/wait"
 )
 
 const (
@@ -86,7 +87,7 @@ func (w *workload) consume(ctx context.Context, c *client.Client, topic, channel
 
 // fetch and pullOverHTTP ignore the errors that faults cause. The ledger notices a lasting one.
 func (w *workload) fetch(ctx context.Context, c *client.Client) {
-	for sleep(ctx, 200*time.Millisecond) {
+	for wait.Sleep(ctx, 200*time.Millisecond) {
 		deliveries, _ := c.Channel("mixed", pulled).Fetch(ctx, 20, time.Second)
 		for _, d := range deliveries {
 			w.handle(pulled, d.ID, d.Body)
@@ -96,7 +97,7 @@ func (w *workload) fetch(ctx context.Context, c *client.Client) {
 }
 
 func (w *workload) pullOverHTTP(ctx context.Context) {
-	for sleep(ctx, 200*time.Millisecond) {
+	for wait.Sleep(ctx, 200*time.Millisecond) {
 		var got struct {
 			Messages []struct{ ID, Receipt, Body string }
 		}
@@ -122,7 +123,7 @@ func (w *workload) produce(ctx context.Context, producer int) {
 			size = rand.IntN(largestBody)
 		}
 		number, body := w.add(message{due: time.Now().Add(m.Delay), key: m.Key, channels: channels}, size)
-		for m.Body, m.IdempotencyKey = body, fmt.Sprint(number); sleep(ctx, 80*time.Millisecond); {
+		for m.Body, m.IdempotencyKey = body, fmt.Sprint(number); wait.Sleep(ctx, 80*time.Millisecond); {
 			if receipt, err := w.clients[producer%len(w.clients)].Publish(ctx, m); err == nil {
 				if w.acked(number, receipt.ID); rand.IntN(20) > 0 {
 					break
@@ -150,7 +151,7 @@ func (w *workload) administer(ctx context.Context) {
 		},
 	}
 	failures, worked := make([]error, len(requests)), make([]int, len(requests))
-	for i := 0; sleep(ctx, 4*time.Second); i = (i + 1) % len(requests) {
+	for i := 0; wait.Sleep(ctx, 4*time.Second); i = (i + 1) % len(requests) {
 		if failures[i] = requests[i](); failures[i] == nil {
 			worked[i]++
 		}

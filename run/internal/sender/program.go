@@ -7,17 +7,17 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"time"
 
 	"pestle/history/stream"
+	"pestle/internal/processgroup"
+	"pestle/internal/wait"
 	"pestle/workload"
 )
 
 const (
 	restartPause   = 100 * time.Millisecond
-	exitWithin     = time.Second // time for a program to exit after the end of its input
-	maxSilentExits = 3           // exits after which a program that has never answered is given up
+	maxSilentExits = 3 // exits after which a program that has never answered is given up
 )
 
 // program runs application.send.command. The program has one input at a time, however long it
@@ -37,7 +37,7 @@ type input struct {
 
 func (p *program) send(ctx context.Context, e workload.Effect) error {
 	// Give up just before the deadline, at which the try would count as unknown.
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(e.Deadline-stream.Now())*9/10)
+	ctx, cancel := wait.WithTimeout(ctx, time.Duration(e.Deadline-stream.Now())*9/10)
 	defer cancel()
 	in := input{string(e.Sends[0].Body) + "\n", make(chan answer, 1)}
 	select {
@@ -68,10 +68,8 @@ func (p *program) supervise(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, restartPause) {
 			return nil
-		case <-time.After(restartPause):
 		}
 		if exits >= maxSilentExits && !p.hasAnswered() {
 			return fmt.Errorf("exited %d times without an answer (%s); it must keep reading lines, and answer each with accepted, refused or unknown", exits, status)
@@ -85,29 +83,25 @@ func (p *program) runOnce(ctx context.Context) (*os.ProcessState, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	output, stdout := io.Pipe()
-	cmd := exec.CommandContext(ctx, p.Command.Args[0], p.Command.Args[1:]...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = p.Command.Dir, stdout, p.log, exitWithin
-	cmd.Env = append(cmd.Environ(), p.Command.Env...)
-	stdin, err := cmd.StdinPipe()
-	if err == nil {
-		cmd.Cancel = stdin.Close
-		err = cmd.Start()
-	}
+	running, err := processgroup.Start(ctx, processgroup.Command{
+		Args: p.Command.Args, Env: p.Command.Env, Dir: p.Command.Dir, Scope: processgroup.CallersGroup,
+		PipeStdin: true, Stdout: stdout, Stderr: p.log,
+	})
 	if err != nil {
 		return nil, fmt.Errorf("cannot be started: %w", err)
 	}
 	go func() {
-		_ = cmd.Wait()     // ProcessState has the exit status
+		<-running.Exited()
 		_ = stdout.Close() // cannot fail
 	}()
 	answers := make(chan answer)
 	go p.readAnswers(output, answers)
-	err = p.serve(ctx, stdin, answers)
+	err = p.serve(ctx, running.Stdin, answers)
 	cancel()
 	for open := true; open; {
 		_, open = <-answers
 	}
-	return cmd.ProcessState, err
+	return running.State(), err
 }
 
 // readAnswers separates the answers from other output, and closes the channel at its end.
@@ -139,7 +133,9 @@ func (p *program) serve(ctx context.Context, stdin io.Writer, answers <-chan ans
 	for inputs := p.inputs; ; {
 		select {
 		case in := <-inputs:
-			inputs, waiting, overdue = nil, in.answer, time.After(p.within)
+			inputs = nil
+			waiting = in.answer
+			overdue = wait.After(p.within)
 			go func() { _, _ = io.WriteString(stdin, in.line) }() // a failure shows as an exit or as silence
 		case a, open := <-answers:
 			if !open {

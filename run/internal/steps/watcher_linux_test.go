@@ -2,11 +2,11 @@ package steps
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -29,8 +29,7 @@ type bench struct {
 	dir      string
 	broker   *net.TCPListener
 	conn     net.Conn
-	cmd      *exec.Cmd
-	tree     *processgroup.Tree
+	program  *processgroup.Program
 	output   *bufio.Scanner
 	untraced sync.Map
 }
@@ -57,13 +56,12 @@ func (b *bench) start(args ...string) {
 	must(0, err)
 	defer input.Close()
 	must(0, output.SetDeadline(time.Now().Add(patience)))
-	b.cmd, b.output = exec.Command(args[0], args[1:]...), bufio.NewScanner(output)
-	b.cmd.Dir, b.cmd.Stdin, b.cmd.Stdout, b.cmd.Stderr = b.dir, strings.NewReader("typed\n"), input, os.Stderr
-	b.cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	b.tree = must(processgroup.Start(b.cmd, b.cmd.Start))
+	b.output = bufio.NewScanner(output)
+	b.program = must(processgroup.Start(context.Background(), processgroup.Command{
+		Args: args, Dir: b.dir, Scope: processgroup.OwnTree, Stdin: strings.NewReader("typed\n"), Stdout: input, Stderr: os.Stderr,
+	}))
 	b.t.Cleanup(func() {
-		_, _ = b.tree.Signal(syscall.SIGKILL), b.cmd.Wait() // the test may have ended it
-		b.tree.Close()
+		b.program.Kill()
 		output.Close()
 	})
 }
@@ -149,7 +147,8 @@ func TestLauncherIsTransparent(t *testing.T) {
 		b := newBench(t)
 		b.start("sh", "-c", c.script)
 		b.wantLine(c.prints)
-		if err := b.cmd.Wait(); b.cmd.ProcessState.String() != c.ends {
+		err := b.program.Wait()
+		if b.program.State().String() != c.ends {
 			t.Errorf("%s: ended with %v, want %s", c.script, err, c.ends)
 		}
 	}
@@ -173,7 +172,7 @@ func TestStopSignalArrivesOnceAndOutlastsTheShell(t *testing.T) {
 	b.start("sh", "-c", `"$0" signals; true`, self())
 	b.wantLine("ready")
 	for _, sig := range []syscall.Signal{syscall.SIGTERM, syscall.SIGWINCH, syscall.SIGTERM, syscall.SIGWINCH} {
-		must(0, b.tree.Signal(sig))
+		must(0, b.program.Tree.Signal(sig))
 		b.wantLine(sig.String())
 	}
 }
@@ -181,10 +180,10 @@ func TestStopSignalArrivesOnceAndOutlastsTheShell(t *testing.T) {
 func TestHoldStopsOneThreadAndSurvivesAPause(t *testing.T) {
 	b := newBench(t)
 	input := b.holdBeforeStore(false, "sh", "-c", `"$0" worker "$1"; true`, self())
-	must(0, b.tree.Signal(syscall.SIGSTOP))
-	must(0, b.tree.AwaitStopped())
+	must(0, b.program.Tree.Signal(syscall.SIGSTOP))
+	must(0, b.program.Tree.AwaitStopped())
 	for _, p := range processgroup.List() {
-		if p.Session != b.cmd.Process.Pid || p.PID == p.Session {
+		if p.Session != b.program.Process.Pid || p.PID == p.Session {
 			continue
 		}
 		for _, thread := range must(procfs.AllThreads(p.PID)) {
@@ -193,7 +192,7 @@ func TestHoldStopsOneThreadAndSurvivesAPause(t *testing.T) {
 			}
 		}
 	}
-	must(0, b.tree.Signal(syscall.SIGCONT))
+	must(0, b.program.Tree.Signal(syscall.SIGCONT))
 	if b.OthersWrote() {
 		t.Error("OthersWrote is true for an idle service")
 	}
@@ -208,8 +207,8 @@ func TestHoldStopsOneThreadAndSurvivesAPause(t *testing.T) {
 
 func TestHeldWriteNeverHappensAfterAKill(t *testing.T) {
 	for name, kill := range map[string]func(*bench) error{
-		"tree":     func(b *bench) error { return b.tree.Signal(syscall.SIGKILL) },
-		"launcher": func(b *bench) error { return b.cmd.Process.Kill() },
+		"tree":     func(b *bench) error { return b.program.Tree.Signal(syscall.SIGKILL) },
+		"launcher": func(b *bench) error { return b.program.Process.Kill() },
 		"process":  (*bench).KillProcess,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -217,8 +216,9 @@ func TestHeldWriteNeverHappensAfterAKill(t *testing.T) {
 			input := b.holdBeforeStore(false, self(), "worker")
 			must(0, kill(b))
 			b.Release()
-			b.await("the service's end", func() bool { return !b.tree.Alive() })
-			if err := b.cmd.Wait(); fmt.Sprint(err) != "signal: killed" || b.stored(input) {
+			b.await("the service's end", func() bool { return !b.program.Tree.Alive() })
+			err := b.program.Wait()
+			if fmt.Sprint(err) != "signal: killed" || b.stored(input) {
 				t.Errorf("ended with %v; stored: %v", err, b.stored(input))
 			}
 		})

@@ -19,6 +19,7 @@ import (
 
 	"pestle/history"
 	"pestle/history/random"
+	"pestle/internal/wait"
 	"pestle/scenarios"
 	"pestle/systems"
 )
@@ -64,7 +65,7 @@ func (w Workload) Write(ctx context.Context) {
 	n := min(writers, w.Keys)
 	for i := range n {
 		all.Go(func() {
-			if sleep(ctx, time.Duration(int64(i)*w.Interval)) {
+			if wait.Sleep(ctx, time.Duration(int64(i)*w.Interval)) {
 				w.runWriter(ctx, i+1, make([]key, (w.Keys+i)/n), time.Duration(int64(n)*w.Interval))
 			}
 		})
@@ -84,7 +85,7 @@ func (w Workload) runWriter(ctx context.Context, writer int, keys []key, every t
 		if draw.Below(writesPerKey) == 0 {
 			*k = key{}
 		}
-		sleep(ctx, every-time.Since(began))
+		wait.Sleep(ctx, every-time.Since(began))
 	}
 }
 
@@ -147,17 +148,8 @@ func (w Workload) retry(ctx context.Context, try func(systems.Node) error) (last
 		if last == nil || ctx.Err() == nil {
 			last = err
 		}
-		if !sleep(ctx, retryPause) {
+		if !wait.Sleep(ctx, retryPause) {
 			return last
 		}
 	}
-}
-
-// sleep waits, and reports whether ctx is still active.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
 }
