@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/wait"
 	"pestle/run"
 	"pestle/scenarios"
 	"pestle/systems"
@@ -174,16 +174,16 @@ func describeLags(lags []systems.Lag) string {
 // pollReplicas is a status poll that also reports the brokers whose replicas of the
 // workload's topic are behind. If the system cannot tell now, that is all of them.
 func (l *runner) pollReplicas(nodes []systems.Node) {
-	ctx, cancel := context.WithTimeout(l.ctx, attemptWithin)
+	ctx, cancel := wait.WithTimeout(l.ctx, attemptWithin)
 	defer cancel()
 	lags, err := l.system.(systems.CatchUpReporter).Lagging(ctx, nodes, l.Plan.Workload.Topic)
 	if errors.Is(err, systems.ErrUnsupported) {
 		err = nil
 	}
 	if err != nil || len(lags) > 0 {
-		time.Sleep(attemptEvery)
+		wait.Sleep(l.ctx, attemptEvery)
 	}
-	surveying, stop := context.WithTimeout(l.ctx, slowSurvey)
+	surveying, stop := wait.WithTimeout(l.ctx, slowSurvey)
 	defer stop()
 	s := l.system.Survey(surveying, nodes, l.Plan.Workload.Topic)
 	for _, n := range nodes {

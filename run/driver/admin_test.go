@@ -17,6 +17,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/run"
+	"pestle/run/internal/app"
 	"pestle/scenarios"
 	"pestle/systems"
 )
@@ -92,6 +93,7 @@ func recording(t *testing.T, system systems.System, host Host) (*runner, func() 
 	t.Helper()
 	l := &runner{system: system, nodes: threeNodes, callbacks: make(chan func(), 64), ctx: t.Context(), activeFaults: map[int]faults.Fault{}}
 	l.Options = Options{Dir: t.TempDir(), Host: host, Plan: scenarios.Plan{Workload: scenarios.Workload{Topic: "orders"}}}
+	l.runtime = app.RuntimeOf(l.Plan, host)
 	l.shareCluster()
 	for _, n := range l.nodes {
 		l.cluster.started(n.Name, "")

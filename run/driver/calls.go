@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"pestle/history"
+	"pestle/internal/wait"
 	"pestle/run"
 	"pestle/systems"
 )
@@ -144,7 +145,7 @@ func (t *task) perform(c call) error {
 		t.enqueue(run.Event{Kind: run.Accepted, Ref: t.ref})
 	})
 	for c.pending != nil && t.ctx.Err() == nil {
-		ctx, cancel := context.WithTimeout(t.ctx, attemptWithin)
+		ctx, cancel := wait.WithTimeout(t.ctx, attemptWithin)
 		why := c.pending(ctx)
 		if cancel(); why == "" {
 			break
@@ -165,7 +166,7 @@ func (t *task) request(c call) (done history.Event, err error) {
 	for t.ctx.Err() == nil {
 		n := t.ask[done.Attempts%len(t.ask)]
 		done.Attempts, done.Target = done.Attempts+1, n.Name
-		ctx, cancel := context.WithTimeout(t.ctx, attemptWithin)
+		ctx, cancel := wait.WithTimeout(t.ctx, attemptWithin)
 		err := c.request(ctx, n)
 		if err != nil && (ctx.Err() != nil || isTimeout(err)) {
 			done.Held++
@@ -191,8 +192,5 @@ func isTimeout(err error) bool {
 // retryLater records why the call in progress has not succeeded, and pauses.
 func (t *task) retryLater(why string) {
 	t.onLoop(func() { t.problem = why })
-	select {
-	case <-time.After(attemptEvery):
-	case <-t.ctx.Done():
-	}
+	wait.Sleep(t.ctx, attemptEvery)
 }

@@ -7,44 +7,28 @@ import (
 	"io"
 	"math"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
-	"syscall"
-	"time"
 
 	"pestle/faults"
 	"pestle/history"
-	"pestle/internal/platform"
 	"pestle/internal/rundir"
+	"pestle/run/internal/app"
 	"pestle/systems"
 )
-
-// quotedOutput is the number of bytes, from the end of a program's output, that the history
-// and the fault log quote.
-const quotedOutput = 400
-
-// CommandStarter is a Host that can run the user's programs. Faults of the kind "command"
-// need it.
-type CommandStarter interface {
-	// StartCommand starts cmd so that it sees the brokers' files and can reach their
-	// addresses. It must be safe for concurrent use.
-	StartCommand(cmd *exec.Cmd) error
-}
 
 // userCommand is an active command fault. One goroutine at a time uses it.
 type userCommand struct {
 	fault  faults.Fault
-	groups []io.Closer // closing one kills the process group of a program
+	kills  []func() // each kills what one program has left running
 	idle   chan struct{}
 	healed bool // the heal command has been started
 }
 
 // cannotRunCommands returns why the host cannot run a command fault, or "" if it can.
 func (l *runner) cannotRunCommands() string {
-	if _, ok := l.Host.(CommandStarter); !ok && l.project() == nil {
+	if l.runtime.FaultRunner() == nil {
 		return "the selected --world cannot run your programs"
 	}
 	return ""
@@ -95,8 +79,8 @@ func (l *runner) heal(c *userCommand) (text string, err error) {
 			err = fmt.Errorf("the heal command of fault %d failed, so the fault may still be active: %s; see %s", f.Ref, text, l.commandLog(f))
 		}
 	}
-	for _, group := range c.groups {
-		_ = group.Close() // never fails
+	for _, kill := range c.kills {
+		kill()
 	}
 	return text, err
 }
@@ -139,17 +123,11 @@ func (l *runner) runProgram(ctx context.Context, c *userCommand, words []string)
 	}
 	from, _ := log.Seek(0, io.SeekEnd) // if this fails, the quoted output only starts earlier
 
-	if l.project() != nil {
-		var output []byte
-		if output, err = l.runToEnd(ctx, c.fault.Target, systems.Command{Args: args, Env: env}, time.Duration(c.fault.CommandTimeout())); err != nil {
-			return err.Error(), err
-		}
-		_, err = log.WriteString(l.redact(string(output)))
-	} else {
-		cmd := exec.Command(args[0], args[1:]...)
-		cmd.Stdout, cmd.Stderr, cmd.Env = log, log, append(os.Environ(), env...)
-		cmd.SysProcAttr = platform.KillWithParent(&syscall.SysProcAttr{Setsid: true})
-		err = l.awaitProgram(ctx, c, cmd)
+	runFault := l.runtime.FaultRunner() // cannotRunCommands has checked that there is one
+	kill, err := runFault(ctx, c.fault, systems.Command{Args: args, Env: env}, log)
+	c.kills = append(c.kills, kill)
+	if _, described := errors.AsType[*app.CommandError](err); described {
+		return err.Error(), err
 	}
 	status := "succeeded"
 	if err != nil {
@@ -162,32 +140,10 @@ func (l *runner) runProgram(ctx context.Context, c *userCommand, words []string)
 	return text, err
 }
 
-// awaitProgram starts a program and waits for it. It kills the program's process group if the
-// time limit passes or ctx is done.
-func (l *runner) awaitProgram(ctx context.Context, c *userCommand, cmd *exec.Cmd) error {
-	if err := l.Host.(CommandStarter).StartCommand(cmd); err != nil { // checked by cannotRunCommands
-		return err
-	}
-	group, err := platform.TetherGroup(cmd.Process.Pid)
-	if err != nil {
-		return errors.Join(err, cmd.Process.Kill(), cmd.Wait())
-	}
-	c.groups = append(c.groups, group)
-	limit := time.Duration(c.fault.CommandTimeout())
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("still running after its timeout of %v", limit))
-	defer cancel()
-	spare := context.AfterFunc(ctx, func() { _ = group.Close() })
-	err = cmd.Wait()
-	if !spare() {
-		return context.Cause(ctx)
-	}
-	return err
-}
-
 // lastOutput returns the end of what was written to log after an offset, on one line.
 func lastOutput(log *os.File, from int64) string {
 	end, _ := log.Seek(0, io.SeekEnd) // if the log cannot be read, nothing is quoted
-	from = min(end, max(from, end-quotedOutput))
+	from = min(end, max(from, end-app.QuotedOutput))
 	tail := make([]byte, end-from)
 	n, _ := log.ReadAt(tail, from)
 	return strings.Join(strings.Fields(strings.ToValidUTF8(string(tail[:n]), "")), " ")
@@ -210,12 +166,12 @@ func (l *runner) expandCommand(ctx context.Context, f faults.Fault, words []stri
 		dataDir = filepath.Clean(rundir.Data(l.Dir, f.Target))
 	}
 	var ofProcesses [][2]string
-	if l.Plan.Workload.Application != nil {
-		p := l.instance(f.Target)
-		s := l.scope(p)
-		ofProcesses = slices.DeleteFunc(s.values(), func(v [2]string) bool { return !strings.Contains(v[0], ".") })
-		if at := s.place(s.service, s.number); p.Name != "" {
-			n.Name, n.Number, n.TCP, dataDir = p.Name, p.Number, at.Address, at.Dir
+	if l.app != nil {
+		p, at, named := l.app.FaultScope(f.Target)
+		ofProcesses = named
+		if p.Name != "" {
+			n = systems.Node{Name: p.Name, Number: p.Number, Endpoints: systems.Endpoints{TCP: at.Address}}
+			dataDir = at.Dir
 		}
 	}
 	values := [][2]string{
@@ -226,7 +182,7 @@ func (l *runner) expandCommand(ctx context.Context, f faults.Fault, words []stri
 	for _, v := range values {
 		env = append(env, "PESTLE_FAULT_"+strings.ToUpper(v[0])+"="+v[1])
 	}
-	replacer := replacerOf(append(values, ofProcesses...))
+	replacer := app.Replacer(append(values, ofProcesses...))
 	for _, word := range words {
 		args = append(args, replacer.Replace(word))
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"pestle/internal/setup"
+	"pestle/internal/wait"
 	"pestle/systems"
 	"pestle/systems/catalog"
 	"pestle/systems/target"
@@ -48,14 +49,39 @@ func Rejected(err error) bool {
 // AwaitConnection repeats CheckConnection until it succeeds or is rejected. It starts no attempt
 // after the given time, and then returns the last error.
 func AwaitConnection(ctx context.Context, t target.Target, n systems.Node, within time.Duration) error {
-	var last error
-	_ = readinessCheck(func(ctx context.Context) error { // its result is in last
-		if last = CheckConnection(ctx, t, n); Rejected(last) {
+	err := wait.Ready(ctx, wait.Limits{Within: within}, func(ctx context.Context) error {
+		return checkLogin(ctx, t, n)
+	})
+	return cmp.Or(ctx.Err(), err)
+}
+
+// checkLogin is CheckConnection as a wait.Check, so a rejection ends the wait.
+func checkLogin(ctx context.Context, t target.Target, n systems.Node) error {
+	err := CheckConnection(ctx, t, n)
+	if Rejected(err) {
+		return wait.Final(err)
+	}
+	return err
+}
+
+// awaitRunning waits for the brokers of target.running, if the host has only just started them. The
+// checks of an existing cluster follow, and report a broker that is still not ready.
+func (l *runner) awaitRunning(ctx context.Context) error {
+	for _, n := range l.nodes {
+		err := l.runtime.AwaitBroker(ctx, func(ctx context.Context) error {
+			if err := checkLogin(ctx, l.Plan.Target, n); err != nil {
+				return err
+			}
+			if ready, _ := l.system.Ready(ctx, n); !ready {
+				return errNotReady
+			}
 			return nil
+		})
+		if err != nil {
+			return err
 		}
-		return last
-	}).await(ctx, within)
-	return cmp.Or(ctx.Err(), last)
+	}
+	return nil
 }
 
 // loginWithin is how long a run keeps trying a broker that should be running already.

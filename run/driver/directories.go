@@ -8,6 +8,7 @@ import (
 
 	"pestle/history"
 	"pestle/history/stream"
+	"pestle/internal/wait"
 	"pestle/systems"
 )
 
@@ -45,7 +46,7 @@ func (l *runner) noteMember(n systems.Node) {
 
 // watchDirectory records a directory's answers until the run ends.
 func (l *runner) watchDirectory(system systems.Discoverable, d systems.Directory) {
-	for ; l.ctx.Err() == nil; time.Sleep(directoryEvery) {
+	for ; l.ctx.Err() == nil; wait.Sleep(l.ctx, directoryEvery) {
 		asked := stream.Now()
 		listed, err := system.List(l.ctx, d, l.Plan.Workload.Topic)
 		if err != nil {

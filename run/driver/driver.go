@@ -3,7 +3,7 @@
 // system under test, and writes the harness's own history.
 //
 // A Host starts the processes and injects the faults. The driver checks no properties: it
-// passes events to the caller's sink in merged order.
+// passes events to the caller's sink in merged order. Package app owns the service under test.
 //
 //	outcome, err := driver.Run(ctx, driver.Options{Plan: plan, Dir: dir, Host: host, Sink: check.Observe})
 package driver
@@ -23,8 +23,10 @@ import (
 	"pestle/history/stream"
 	"pestle/internal/rundir"
 	"pestle/internal/setup"
+	"pestle/internal/wait"
 	"pestle/run"
 	"pestle/run/client"
+	"pestle/run/internal/app"
 	"pestle/run/internal/realworld"
 	"pestle/run/quiet"
 	"pestle/scenarios"
@@ -89,9 +91,9 @@ type Outcome struct {
 type runner struct {
 	Options
 	administration
-	startup      startup
 	firstStart   firstStart
 	system       systems.System
+	runtime      app.Runtime  // where the user's programs run
 	scripted     *scriptedRun // nil unless a file describes the system
 	nodes        []systems.Node
 	incarnations map[string]int // number of times that each process was started, by name
@@ -112,9 +114,8 @@ type runner struct {
 	neighbours     systems.Neighbours // background clients that use their own topics; nil until they have been set up
 	endPhase       context.CancelFunc // ends the background work of the current phase or quiet window; nil before the first
 	side           *realworld.Runner  // nil if the run has no side topics
-	app            *application       // nil if the run has no application under test
-	tracing        tracing
-	storeOnce      sync.Once // creates the store of workload.values
+	app            *app.App           // nil if the run has no application under test
+	storeOnce      sync.Once          // creates the store of workload.values
 	values         valueWriters
 	replaced       []systems.Node
 	sighted        []string         // sorted names of the channels that a broker has reported; "" is the topic
@@ -183,6 +184,7 @@ func (l *runner) prepare(ctx context.Context) error {
 		return err
 	}
 	l.use(system)
+	l.runtime = app.RuntimeOf(l.Plan, l.Host)
 	if l.desk, err = quiet.Open(filepath.Join(l.Dir, quiet.Dir)); err != nil {
 		return err
 	}
@@ -194,7 +196,7 @@ func (l *runner) prepare(ctx context.Context) error {
 		return err
 	}
 	l.shareCluster()
-	if err := l.awaitProject(ctx); err != nil {
+	if err := l.awaitRunning(ctx); err != nil {
 		return err
 	}
 	for i := range l.Plan.Target.Running {
@@ -213,10 +215,10 @@ func (l *runner) prepare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := l.prepareApplication(ctx); err != nil {
+	if err := l.openApplication(ctx); err != nil {
 		return errors.Join(err, l.history.file.Close())
 	}
-	return errors.Join(l.startTracing(), l.declareRetention())
+	return l.declareRetention()
 }
 
 // use sets the system under test.
@@ -230,13 +232,13 @@ func (l *runner) use(system systems.System) {
 // checkExternal checks that an external broker (scenario key target.running) is ready and
 // has a supported version.
 func (l *runner) checkExternal(ctx context.Context, n systems.Node) error {
-	ctx, cancel := context.WithTimeout(ctx, findWithin)
+	ctx, cancel := wait.WithTimeout(ctx, findWithin)
 	defer cancel()
 	ready, _ := l.awaitReady(ctx, n)
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return ctx.Err()
 	}
-	asking, stop := context.WithTimeout(l.ctx, findWithin)
+	asking, stop := wait.WithTimeout(l.ctx, findWithin)
 	defer stop()
 	version := l.system.Version(asking, n)
 	if err := systems.CheckVersion(l.system, version); err != nil {
@@ -253,8 +255,7 @@ func (l *runner) checkExternal(ctx context.Context, n systems.Node) error {
 // runCycle runs one iteration of the main loop: it collects new events, steps the machine
 // and executes the effects.
 func (l *runner) runCycle() {
-	l.followApplicationLogs()
-	l.noteOvertaking()
+	l.app.Poll()
 	l.collectReports()
 	l.check(l.checkScripted())
 	l.check(l.inbox.read(l.observe))
@@ -354,7 +355,7 @@ func (l *runner) observe(e history.Event) {
 	if e.Ev == history.Fail || e.Ev == history.Unknown {
 		l.firstStart.refusal = e.Text
 	}
-	l.app.observe(e)
+	l.app.Observe(e)
 }
 
 // check records the first harness error, which ends the run.
@@ -399,8 +400,8 @@ func (l *runner) closeDesk() error {
 // errors so that nothing is left behind. Once the clients have exited, it completes their
 // histories from their state files.
 func (l *runner) shutDown() error {
-	l.app.stopWatching()
-	errs := []error{l.healCommands(), l.Host.Close(), l.leaveExistingTopic(), l.tracing.close()}
+	l.app.StopReading()
+	errs := []error{l.healCommands(), l.Host.Close(), l.leaveExistingTopic(), l.app.Close()}
 	for _, name := range scenarios.Streams(l.Plan) {
 		if l.incarnations[name] > 0 {
 			errs = append(errs, client.Reconcile(l.Plan, l.Dir, name))

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strconv"
 	"syscall"
-	"time"
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/wait"
 	"pestle/run"
 	"pestle/scenarios"
 	"pestle/systems"
@@ -29,7 +29,7 @@ func (l *runner) execute(e *run.Effect) {
 		verify := e.Line.Ev == history.Phase && e.Line.What == history.PhaseVerify
 		if verify {
 			l.verifying = true
-			l.finishEffects()
+			l.app.Finish()
 			l.finishSideTopics()
 			l.readValues()
 			l.readBack()
@@ -45,7 +45,7 @@ func (l *runner) execute(e *run.Effect) {
 			e.Line.Text = l.describeAbsence(e.Line)
 		}
 		if e.Line.What == history.NoteAppStalled {
-			l.noteLogTails(e.Line.Target)
+			l.app.NoteLogTails(e.Line.Target)
 		}
 		l.check(l.history.note(e.Line))
 		if e.Line.Ev == history.Note && e.Line.What == history.NoteAbsent {
@@ -55,7 +55,7 @@ func (l *runner) execute(e *run.Effect) {
 			l.watchDirectories()
 		}
 		if e.Line.Ev == history.Phase && e.Line.What == history.PhaseChaos {
-			l.check(l.checkNoContainerScript())
+			l.check(l.app.CheckNoContainerScript())
 		}
 		if verify {
 			l.noteVanished()
@@ -108,15 +108,15 @@ func (l *runner) execute(e *run.Effect) {
 	case run.Abandon:
 		l.abandonCall(e.Waited, e.Process)
 	case run.AwaitEffects:
-		l.app.draining.Store(true)
+		l.app.AwaitEffects()
 	case run.Instruct:
-		l.instruct(e.Command)
+		l.app.Instruct(e.Command)
 	case run.Grant:
 		l.grant(e.Until)
 	case run.Done:
 		l.over = true
 		if e.Text != "" {
-			l.check(errors.New(l.explainFailure(e.Text)))
+			l.check(errors.New(l.app.ExplainFailure(e.Text)))
 		}
 	}
 }
@@ -145,13 +145,16 @@ func (l *runner) members(not string) (list []systems.Node) {
 // reports readiness in its history.
 func (l *runner) start(process string) {
 	l.incarnations[process]++
-	if isService(process) {
-		l.startService(process)
+	if isService(process) { // the run does not wait for it, but judges what depends on it
+		l.check(l.Host.Start(process))
+		l.enqueue(run.Event{Kind: run.Ready, Process: process})
 		return
 	}
 	if isInstance(process) {
-		if l.prepareInstance(process) {
-			l.startInstance(process)
+		life := l.incarnations[process]
+		started := l.app.Start(process, life)
+		if started && life == 1 {
+			go l.watchStarvation(process, history.NoteAppStarved)
 		}
 		return
 	}
@@ -296,6 +299,7 @@ func (l *runner) exited(e Exit) {
 	if stopProbing := l.probing[e.Process]; stopProbing != nil {
 		stopProbing()
 	}
+	l.app.Exited(e.Process)
 	words, crash := l.Host.LastWords(e.Process)
 	end := endOf(e, crash)
 	if end == run.ByItself && broker && l.stopping[e.Process] && slices.Contains(l.graceful, e.Code) {
@@ -359,11 +363,11 @@ func (l *runner) create(nodes []systems.Node, channels []string) {
 				return true
 			}
 			l.firstStart.createErr.Store(&err)
-			time.Sleep(createEvery)
+			wait.Sleep(l.ctx, createEvery)
 		}
 		return false
 	}
-	if output := l.Plan.OutputTopic(); output != "" && (refused(output, "") || refused(output, outputChannel)) {
+	if output := l.Plan.OutputTopic(); output != "" && (refused(output, "") || refused(output, scenarios.OutputChannel)) {
 		return
 	}
 	if !l.Plan.Target.Undeclared {
@@ -411,7 +415,7 @@ func (l *runner) operate(nodes []systems.Node, d scenarios.Deed, again []string)
 			l.post(func() { l.enqueue(run.Event{Kind: run.Operated}) })
 			return
 		}
-		time.Sleep(createEvery)
+		wait.Sleep(l.ctx, createEvery)
 	}
 }
 

@@ -1,10 +1,10 @@
 package driver
 
 import (
-	"context"
 	"time"
 
 	"pestle/history"
+	"pestle/internal/wait"
 	"pestle/systems"
 )
 
@@ -22,12 +22,10 @@ func (l *runner) watchLeadership(n systems.Node) {
 	}
 	noted := map[systems.Leadership]bool{}
 	for {
-		select {
-		case <-time.After(leadershipEvery):
-		case <-l.ctx.Done():
+		if !wait.Sleep(l.ctx, leadershipEvery) {
 			return
 		}
-		ctx, cancel := context.WithTimeout(l.ctx, leadershipTimeout)
+		ctx, cancel := wait.WithTimeout(l.ctx, leadershipTimeout)
 		led := system.Leads(ctx, n, l.Plan.Workload.Topic)
 		cancel()
 		for _, x := range led {

@@ -1,9 +1,8 @@
 package driver
 
 import (
-	"time"
-
 	"pestle/history"
+	"pestle/internal/wait"
 	"pestle/run"
 	"pestle/run/internal/realworld"
 )
@@ -51,7 +50,7 @@ func (l *runner) finishSideTopics() {
 	if l.side == nil {
 		return
 	}
-	for ; l.side.Listing() && l.failed == nil; time.Sleep(cycle) {
+	for ; l.side.Listing() && l.failed == nil; wait.Sleep(l.ctx, cycle) {
 		l.collectReports()
 	}
 	l.side.Shutdown()

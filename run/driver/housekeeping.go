@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"pestle/history"
+	"pestle/internal/wait"
 	"pestle/systems"
 )
 
@@ -27,7 +28,7 @@ func (l *runner) watchHousekeeping() {
 			watches = append(watches, &fileWatch{Housekeeping: h})
 		}
 		go func() {
-			for l.sleep(max(housekeepingEvery, 50*l.Cycle)) {
+			for wait.Sleep(l.ctx, max(housekeepingEvery, 50*l.Cycle)) {
 				if pid := l.Host.Pid(l.ctx, n.Name); pid != 0 {
 					l.post(func() { l.noteHousekeeping(n, pid, watches) })
 				}

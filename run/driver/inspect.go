@@ -9,6 +9,7 @@ import (
 
 	"pestle/history"
 	"pestle/history/stream"
+	"pestle/internal/wait"
 	"pestle/run/evidence"
 	"pestle/systems"
 )
@@ -106,7 +107,7 @@ func (l *runner) inspectAbsent(broker string) {
 		return
 	}
 	l.inspections.started++
-	ctx, cancel := context.WithTimeout(l.ctx, inspectAbsentWithin)
+	ctx, cancel := wait.WithTimeout(l.ctx, inspectAbsentWithin)
 	defer cancel()
 	l.saveSnapshot(l.snapshot(ctx, l.cluster.Members(), l.inspection(false), "when "+broker+" had not come back"))
 	l.inspections.absentUntil = stream.Now() + int64(absentTogether)
@@ -119,7 +120,7 @@ func (l *runner) saveSnapshot(s evidence.Snapshot) {
 
 // snapshot asks all nodes at once.
 func (l *runner) snapshot(ctx context.Context, nodes []systems.Node, of systems.Inspection, reason string) evidence.Snapshot {
-	ctx, cancel := context.WithTimeout(ctx, inspectWithin)
+	ctx, cancel := wait.WithTimeout(ctx, inspectWithin)
 	defer cancel()
 	of.Nodes = nodes
 	s := evidence.Snapshot{T: stream.Now(), Reason: reason, Nodes: make([]evidence.NodeView, len(nodes))}
@@ -165,7 +166,7 @@ func (l *runner) inspectAtEnd() {
 	l.whileTicking(func() {
 		final, compared, differences = compareReplicas(
 			func() evidence.Snapshot { return l.snapshot(l.ctx, nodes, of, "at the end of the run") },
-			func() bool { return l.sleep(comparePause) })
+			func() bool { return wait.Sleep(l.ctx, comparePause) })
 	})
 	for _, e := range replicaNotes(differences) {
 		l.check(l.history.note(e))

@@ -9,6 +9,7 @@ import (
 
 	"pestle/faults"
 	"pestle/internal/rundir"
+	"pestle/run/internal/app"
 	"pestle/run/quiet"
 	"pestle/scenarios"
 	"pestle/systems"
@@ -96,8 +97,7 @@ func (l Layout) Command(p scenarios.Process, at Site) (systems.Command, error) {
 		return system.Command(site.Nodes[p.Number-1], site)
 	}
 	if p.Role == faults.Application && l.Plan.Workload.Application.Builtin == "" {
-		s := scopeOf(l.Plan, site, at.Placer, p)
-		return l.traced(p, at, s.command(s.service.Command)), nil
+		return app.InstanceCommand(l.Plan, site, at.Placer, p), nil
 	}
 	args := []string{
 		at.Program, "workload", string(p.Role),
@@ -111,7 +111,12 @@ func (l Layout) Command(p scenarios.Process, at Site) (systems.Command, error) {
 		quiet.DirVariable + "=" + path.Join(at.Dir, quiet.Dir),
 	}
 	if l.Plan.Workload.Application.OwnInputs() {
-		env = append(env, scopeOf(l.Plan, site, at.Placer, scenarios.Process{}).sender().Environment())
+		env = append(env, app.SenderVariable(l.Plan, site, at.Placer))
 	}
 	return systems.Command{Args: args, Env: env}, nil
+}
+
+// Traced returns the command line that starts an instance under a tracer, or nil if it needs none.
+func (l Layout) Traced(p scenarios.Process, at Site, args []string) []string {
+	return app.Traced(l.Plan, systems.Site{Program: at.Program, Dir: at.Dir}, p, args)
 }

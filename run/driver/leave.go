@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"pestle/internal/wait"
 	"pestle/systems"
 )
 
@@ -19,7 +20,7 @@ func (l *runner) leaveExistingTopic() error {
 	for _, channel := range l.Plan.Workload.Channels() {
 		var err error
 		for _, n := range l.nodes {
-			ctx, cancel := context.WithTimeout(context.Background(), findWithin)
+			ctx, cancel := wait.WithTimeout(context.Background(), findWithin)
 			err = leaver.Leave(ctx, n, l.Plan.Workload.Topic, channel)
 			if cancel(); err == nil {
 				break

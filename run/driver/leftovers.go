@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"pestle/history"
+	"pestle/internal/wait"
 	"pestle/systems"
 )
 
@@ -31,7 +32,7 @@ func (l *runner) noteLeftovers() {
 				l.check(l.history.note(history.Event{Ev: history.Note, What: history.NoteLeftOver, Topic: topic, ID: m.ID, Pos: m.Position, Text: m.Place}))
 			}
 			return
-		case <-time.After(tickEvery):
+		case <-wait.After(tickEvery):
 			l.check(l.history.note(history.Event{Ev: history.Note, What: history.NoteTick}))
 		}
 	}
@@ -44,7 +45,7 @@ func awaitRemoval(ctx context.Context, queue systems.WorkQueue, nodes []systems.
 	deadline := time.Now().Add(queue.RemovalTime())
 	for failures := 0; failures < leftoverErrors; {
 		overdue := time.Now().After(deadline)
-		listing, cancel := context.WithTimeout(ctx, leftoverTimeout)
+		listing, cancel := wait.WithTimeout(ctx, leftoverTimeout)
 		list, err := queue.Leftovers(listing, nodes, topic)
 		cancel()
 		if failures++; err == nil {
@@ -53,9 +54,7 @@ func awaitRemoval(ctx context.Context, queue systems.WorkQueue, nodes []systems.
 			}
 			failures = 0
 		}
-		select {
-		case <-time.After(leftoverPause):
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, leftoverPause) {
 			return nil
 		}
 	}

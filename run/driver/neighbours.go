@@ -2,13 +2,13 @@ package driver
 
 import (
 	"cmp"
-	"context"
 	"math"
 	"strings"
 	"time"
 
 	"pestle/faults/proctree"
 	"pestle/history"
+	"pestle/internal/wait"
 	"pestle/systems"
 	"pestle/systems/target"
 )
@@ -47,10 +47,10 @@ func (l *runner) checkNeighbours() {
 	}
 	l.recordMemory()
 	l.check(l.history.note(history.Event{Ev: history.Note, What: history.NoteWatched, Text: history.InvariantNeighbours}))
-	ctx, cancel := context.WithTimeout(l.ctx, complaintFor)
+	ctx, cancel := wait.WithTimeout(l.ctx, complaintFor)
 	defer cancel()
 	var previous string
-	for ; ; time.Sleep(complaintEvery) {
+	for ; ; wait.Sleep(l.ctx, complaintEvery) {
 		complaint := strings.Join(l.neighbours.Complaints(ctx, l.members(""), l.replaced), "; ")
 		if complaint == "" {
 			return

@@ -3,13 +3,13 @@ package driver
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"errors"
 	"os"
 	"slices"
 	"time"
 
 	"pestle/faults"
+	"pestle/internal/wait"
 	"pestle/run"
 	"pestle/scenarios"
 	"pestle/systems"
@@ -139,7 +139,7 @@ func (l *runner) reconfigure(nodes []systems.Node, ref int, c systems.Change) {
 			return
 		}
 		if n := nodes[turn%len(nodes)]; !accepted && n != c.New {
-			ctx, cancel := context.WithTimeout(l.ctx, answerWithin)
+			ctx, cancel := wait.WithTimeout(l.ctx, answerWithin)
 			err := system.RequestChange(ctx, n, c)
 			cancel()
 			if errors.Is(err, systems.ErrUnsupported) {
@@ -151,6 +151,6 @@ func (l *runner) reconfigure(nodes []systems.Node, ref int, c systems.Change) {
 				continue
 			}
 		}
-		time.Sleep(changeEvery)
+		wait.Sleep(l.ctx, changeEvery)
 	}
 }

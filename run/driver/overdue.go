@@ -1,7 +1,6 @@
 package driver
 
 import (
-	"context"
 	"fmt"
 	"io/fs"
 	"os"
@@ -9,6 +8,7 @@ import (
 	"time"
 
 	"pestle/history"
+	"pestle/internal/wait"
 	"pestle/run"
 	"pestle/systems"
 )
@@ -59,7 +59,7 @@ func (l *runner) storedBytes(n systems.Node) (size int64) {
 	if len(l.activeFaults) > 0 { // a disk fault could block the reading
 		return 0
 	}
-	ctx, cancel := context.WithTimeout(l.ctx, overdueEvery)
+	ctx, cancel := wait.WithTimeout(l.ctx, overdueEvery)
 	defer cancel()
 	dir := fmt.Sprintf("/proc/%d/root%s", l.Host.Pid(ctx, n.Name), l.dataDir(n)) // it may be a mount that only the broker sees
 	if _, err := os.Stat(dir); err != nil {
@@ -80,9 +80,9 @@ func (l *runner) storedBytes(n systems.Node) (size int64) {
 // ready responds, because that tells a refusal to serve from a hang.
 func (l *runner) describeAbsence(e history.Event) string {
 	if n := l.node(e.Target); n.Name != "" && l.probing[n.Name] != nil {
-		ctx, cancel := context.WithTimeout(l.ctx, findWithin)
+		ctx, cancel := wait.WithTimeout(l.ctx, findWithin)
 		defer cancel()
-		if portCheck(n.TCP)(ctx) == nil && !strings.HasPrefix(l.system.Version(ctx, n), "unknown") {
+		if wait.Port(n.TCP)(ctx) == nil && !strings.HasPrefix(l.system.Version(ctx, n), "unknown") {
 			e.Text = history.AbsentButResponds + e.Text
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"pestle/history/stream"
+	"pestle/internal/wait"
 )
 
 // cyclesPerPoll is the least number of Options.Cycle between the starts of two status polls.
@@ -13,15 +14,12 @@ const cyclesPerPoll = 4
 // awaitCycle waits until the main loop's next iteration is due.
 func (l *runner) awaitCycle(ctx context.Context) {
 	if l.Cycle == 0 || l.over {
-		select {
-		case <-ctx.Done():
-		case <-time.After(cycle):
-		}
+		wait.Sleep(ctx, cycle)
 		return
 	}
 	select {
 	case <-ctx.Done():
-	case <-time.After(untilNextCycle(stream.Now(), l.machine.NextDeadline(), l.Cycle)):
+	case <-wait.After(untilNextCycle(stream.Now(), l.machine.NextDeadline(), l.Cycle)):
 	case e := <-l.Host.Exits():
 		l.handleExit(e)
 	case a := <-l.Host.Actuations():
@@ -39,7 +37,7 @@ func untilNextCycle(now, deadline int64, every time.Duration) time.Duration {
 
 // schedulePoll runs a status poll in the background, as soon as Options.Cycle allows.
 func (l *runner) schedulePoll(poll func()) {
-	wait := max(time.Until(l.nextPoll), 0)
-	l.nextPoll = time.Now().Add(wait + cyclesPerPoll*l.Cycle)
-	time.AfterFunc(wait, poll)
+	delay := max(time.Until(l.nextPoll), 0)
+	l.nextPoll = time.Now().Add(delay + cyclesPerPoll*l.Cycle)
+	wait.AfterFunc(delay, poll)
 }

@@ -2,20 +2,15 @@ package driver
 
 import (
 	"context"
-	"time"
+	"errors"
 
+	"pestle/internal/wait"
 	"pestle/run"
 	"pestle/systems"
 )
 
-// The pause between two readiness probes is an eighth of the time waited so far, within these
-// limits. A quick start is seen at once, and a slow one does not fill the broker's log with
-// failed health checks.
-const (
-	minProbePause   = 10 * time.Millisecond
-	maxProbePause   = 500 * time.Millisecond
-	probePauseShare = 8
-)
+// errNotReady is the result of a check of a broker that is not ready.
+var errNotReady = errors.New("the broker is not ready")
 
 // probe notifies the state machine when a starting broker becomes ready. It gives up if the
 // broker exits first.
@@ -38,14 +33,15 @@ func (l *runner) probe(n systems.Node) {
 // awaitReady polls a broker until it is ready or ctx is done. If the broker responds but
 // has excluded itself from the cluster, the second result is the reason.
 func (l *runner) awaitReady(ctx context.Context, n systems.Node) (ready bool, apart string) {
-	for began := time.Now(); ; {
-		if ready, apart := l.system.Ready(ctx, n); ready {
-			return true, apart
+	err := wait.Ready(ctx, wait.Limits{Within: wait.Forever}, func(ctx context.Context) error {
+		ready, apart = l.system.Ready(ctx, n)
+		if !ready {
+			return errNotReady
 		}
-		select {
-		case <-time.After(min(max(time.Since(began)/probePauseShare, minProbePause), maxProbePause)):
-		case <-ctx.Done():
-			return false, ""
-		}
+		return nil
+	})
+	if err != nil {
+		return false, ""
 	}
+	return true, apart
 }

@@ -8,6 +8,7 @@ import (
 
 	"pestle/faults"
 	"pestle/run/client"
+	"pestle/run/internal/app"
 	"pestle/scenarios"
 	"pestle/systems"
 	"pestle/systems/catalog"
@@ -37,7 +38,7 @@ func CheckPrograms(plan scenarios.Plan) error {
 			return err
 		}
 	}
-	if err := checkApplicationPrograms(plan); err != nil {
+	if err := app.CheckPrograms(plan); err != nil {
 		return err
 	}
 	return client.CheckProgram(plan)

@@ -1,11 +1,11 @@
 package driver
 
 import (
-	"context"
 	"time"
 
 	"pestle/checker"
 	"pestle/history"
+	"pestle/internal/wait"
 	"pestle/systems"
 )
 
@@ -35,7 +35,7 @@ func (l *runner) readBack() {
 	if !keeps {
 		return
 	}
-	ctx, cancel := context.WithTimeout(l.ctx, readBackWithin)
+	ctx, cancel := wait.WithTimeout(l.ctx, readBackWithin)
 	defer cancel()
 	note := func(e history.Event) {
 		e.Ev, e.Topic = history.Note, l.Plan.Workload.Topic
@@ -57,6 +57,6 @@ func (l *runner) readBack() {
 			note(history.Event{What: history.NoteUnreadable, Text: err.Error()})
 			return
 		}
-		time.Sleep(time.Second) // leadership may be changing
+		wait.Sleep(l.ctx, time.Second) // leadership may be changing
 	}
 }

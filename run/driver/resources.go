@@ -14,6 +14,7 @@ import (
 	"pestle/faults/proctree"
 	"pestle/history"
 	"pestle/internal/rundir"
+	"pestle/internal/wait"
 	"pestle/scenarios"
 	"pestle/systems"
 )
@@ -125,7 +126,7 @@ func lasting(ctx context.Context, times int, every time.Duration, measure func()
 		if found == "" || times == 0 {
 			return found
 		}
-		time.Sleep(every)
+		wait.Sleep(ctx, every)
 	}
 }
 
@@ -162,7 +163,7 @@ func (l *runner) leakedDisk(n systems.Node, pid int) leak {
 	if !ok || slices.Contains(l.replaced, n) {
 		return ""
 	}
-	ctx, cancel := context.WithTimeout(l.ctx, findWithin)
+	ctx, cancel := wait.WithTimeout(l.ctx, findWithin)
 	defer cancel()
 	messages, err := system.StoredMessages(ctx, n)
 	if err != nil {

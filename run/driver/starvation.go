@@ -6,6 +6,7 @@ import (
 
 	"pestle/faults/proctree"
 	"pestle/history"
+	"pestle/internal/wait"
 )
 
 const (
@@ -14,6 +15,12 @@ const (
 	// machine makes a process wait a little.
 	starvedShare = 4
 )
+
+// Metering is a Host that measures its processes itself, because they have no Pid here.
+type Metering interface {
+	// Meter returns how long a process ran and how long it waited for a CPU since the last call.
+	Meter(ctx context.Context, process string) (ran, waited time.Duration)
+}
 
 // watchStarvation records for how long a process was starved of CPU in each interval, until the
 // run ends. what names the notes.
@@ -26,9 +33,7 @@ func (l *runner) watchStarvation(process, what string) {
 		read = host.Meter
 	}
 	for last := time.Now(); ; {
-		select {
-		case <-time.After(meterEvery):
-		case <-l.ctx.Done():
+		if !wait.Sleep(l.ctx, meterEvery) {
 			return
 		}
 		ran, waited := read(l.ctx, process)

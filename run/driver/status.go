@@ -1,12 +1,12 @@
 package driver
 
 import (
-	"context"
 	"slices"
 	"time"
 
 	"pestle/history"
 	"pestle/internal/direct"
+	"pestle/internal/wait"
 	"pestle/run"
 	"pestle/systems"
 )
@@ -29,7 +29,7 @@ func (l *runner) statusTimeout() time.Duration {
 // pollStatus polls the brokers' status.
 func (l *runner) pollStatus(nodes []systems.Node, within time.Duration) {
 	began := time.Now()
-	ctx, cancel := context.WithTimeout(direct.Patient(l.ctx), within)
+	ctx, cancel := wait.WithTimeout(direct.Patient(l.ctx), within)
 	defer cancel()
 	s := l.system.Survey(ctx, nodes, l.Plan.Workload.Topic)
 	took := time.Since(began)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"pestle/history"
+	"pestle/internal/wait"
 	"pestle/run/internal/values"
 	"pestle/systems"
 )
@@ -58,13 +59,13 @@ func (l *runner) readValues() {
 		w.ReadBack(l.ctx, max(valuesWithin, 2*time.Duration(l.Plan.Phases.Recovery)))
 		l.post(func() { read = true })
 	}()
-	ticks := time.NewTicker(tickEvery)
-	defer ticks.Stop()
+	tick := wait.After(tickEvery)
 	for !read {
 		select {
 		case callback := <-l.callbacks:
 			callback()
-		case <-ticks.C:
+		case <-tick:
+			tick = wait.After(tickEvery)
 			l.reportProgress()
 			l.check(l.history.note(history.Event{Ev: history.Note, What: history.NoteTick}))
 		}

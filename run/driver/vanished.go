@@ -2,7 +2,6 @@ package driver
 
 import (
 	"bufio"
-	"context"
 	"errors"
 	"io"
 	"math"
@@ -13,6 +12,7 @@ import (
 
 	"pestle/history"
 	"pestle/internal/rundir"
+	"pestle/internal/wait"
 	"pestle/systems"
 )
 
@@ -52,7 +52,7 @@ func (l *runner) confirmExists(inventory systems.Inventory, nodes []systems.Node
 			})
 			return
 		}
-		if errors.Is(err, errors.ErrUnsupported) || !l.sleep(sightingPause) {
+		if errors.Is(err, errors.ErrUnsupported) || !wait.Sleep(l.ctx, sightingPause) {
 			return
 		}
 	}
@@ -99,7 +99,7 @@ func (l *runner) whileTicking(work func()) {
 		select {
 		case <-done:
 			return
-		case <-time.After(tickEvery):
+		case <-wait.After(tickEvery):
 			l.check(l.history.note(history.Event{Ev: history.Note, What: history.NoteTick}))
 		}
 	}
@@ -140,7 +140,7 @@ func (l *runner) vanished(inventory systems.Inventory, nodes []systems.Node) (no
 // does not respond may hold the only copy while the others lag.
 func (l *runner) confirmAbsence(inventory systems.Inventory, nodes []systems.Node, channel string) (evidence string) {
 	for round := range absenceRounds {
-		if round > 0 && !l.sleep(absencePause) {
+		if round > 0 && !wait.Sleep(l.ctx, absencePause) {
 			return ""
 		}
 		for _, n := range nodes {
@@ -154,19 +154,9 @@ func (l *runner) confirmAbsence(inventory systems.Inventory, nodes []systems.Nod
 }
 
 func (l *runner) missing(inventory systems.Inventory, n systems.Node, channel string) (evidence string, err error) {
-	ctx, cancel := context.WithTimeout(l.ctx, inventoryTimeout)
+	ctx, cancel := wait.WithTimeout(l.ctx, inventoryTimeout)
 	defer cancel()
 	return inventory.Missing(ctx, n, l.Plan.Workload.Topic, channel)
-}
-
-// sleep waits for d and reports whether the run is still active.
-func (l *runner) sleep(d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-l.ctx.Done():
-		return false
-	}
 }
 
 // matchingLines returns, for each keyword, the last line of the log that contains it. The

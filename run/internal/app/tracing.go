@@ -1,8 +1,8 @@
-package driver
+package app
 
 import (
 	"fmt"
-	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -17,7 +17,7 @@ import (
 // This file carries out the commands of package trials, and writes what the tracer reports to
 // the history.
 
-// tracing is the driver's side of the instances' tracers. Only the main loop uses its fields.
+// tracing is the harness's side of the instances' tracers. Only the main loop uses its fields.
 type tracing struct {
 	watcher *steps.Watcher    // nil unless the plan has standard faults
 	names   map[string]string // the names of the steps, by key
@@ -26,34 +26,38 @@ type tracing struct {
 }
 
 // Traced returns the command line that starts an instance under a tracer, or nil if it needs none.
-func (l Layout) Traced(p scenarios.Process, at Site, args []string) []string {
-	if l.Plan.Standard == nil || p.Store {
+// Of the site, it uses only Program and Dir.
+func Traced(plan scenarios.Plan, site systems.Site, p scenarios.Process, args []string) []string {
+	if plan.Standard == nil || p.Store {
 		return nil
 	}
-	return steps.Command(at.Program, at.Dir, p.Name, p.Service, args)
+	return steps.Command(site.Program, site.Dir, p.Name, p.Service, args)
 }
 
-// traced returns an instance's command, under a tracer if the plan has standard faults.
-func (l Layout) traced(p scenarios.Process, at Site, c systems.Command) systems.Command {
-	if args := l.Traced(p, at, c.Args); args != nil {
-		c.Args = args
-		if c.User != nil {
-			c.Env, c.User = append(c.Env, tracer.AsUser(*c.User)), nil
-		}
+// underTracer returns an instance's command, under a tracer if the plan has standard faults.
+func underTracer(plan scenarios.Plan, site systems.Site, p scenarios.Process, c systems.Command) systems.Command {
+	args := Traced(plan, site, p, c.Args)
+	if args == nil {
+		return c
+	}
+	c.Args = args
+	if c.User != nil { // the tracer changes the user itself
+		c.Env = append(c.Env, tracer.AsUser(*c.User))
+		c.User = nil
 	}
 	return c
 }
 
 // startTracing begins to listen to the tracers, which the instances are started under.
-func (l *runner) startTracing() (err error) {
-	if l.Plan.Standard == nil {
+func (a *App) startTracing() (err error) {
+	if a.Plan.Standard == nil {
 		return nil
 	}
-	note := func(e history.Event) { l.post(func() { l.noteApplication(e) }) }
-	l.tracing.watcher, err = steps.Listen(steps.Config{
-		Dir: l.Dir, NameOf: l.nameOfPeer,
+	note := func(e history.Event) { a.post(a.background, func() { a.note(e) }) }
+	a.tracing.watcher, err = steps.Listen(steps.Config{
+		Dir: a.site.Dir, NameOf: a.nameOfPeer,
 		FindIDs: func(data []byte) (ids []string) {
-			for _, id := range l.Plan.Workload.Application.Input.FindIDs(data) {
+			for _, id := range a.spec.Input.FindIDs(data) {
 				ids = append(ids, id.String())
 			}
 			return ids
@@ -69,57 +73,47 @@ func (l *runner) startTracing() (err error) {
 	return nil
 }
 
-func (t *tracing) close() error {
-	if t.watcher == nil {
-		return nil
-	}
-	return t.watcher.Close()
-}
-
 // nameOfPeer returns the name of the run's process at an address, or "". All brokers share a
 // name, because a step must stay the same when a client moves to another one.
-func (l *runner) nameOfPeer(address string) string {
-	if at, err := netip.ParseAddrPort(address); err == nil && l.project() != nil {
-		process, service := l.project().ProcessAt(at.Addr())
-		if l.node(process).Name != "" {
-			return brokerTitle(l.Plan.Target)
-		}
-		return service
+func (a *App) nameOfPeer(address string) string {
+	process, name := a.Runtime.PeerAt(address)
+	isBroker := slices.ContainsFunc(a.site.Nodes, func(n systems.Node) bool {
+		return n.Name == process || n.TCP == address || n.HTTP == address
+	})
+	if isBroker {
+		return brokerTitle(a.Plan.Target)
 	}
-	for _, n := range l.nodes {
-		if address == n.TCP || address == n.HTTP {
-			return brokerTitle(l.Plan.Target)
-		}
-	}
-	return l.processAt(address)
+	return name
 }
 
 // brokerTitle returns a system's name as its description spells it, or else "the broker".
 func brokerTitle(t scenarios.Target) string {
 	kind, _ := t.Describe() // the plan is valid
 	for _, word := range strings.Fields(kind.About) {
-		if word = strings.Trim(word, ",:"); strings.EqualFold(word, kind.Name) && !kind.Own {
+		word = strings.Trim(word, ",:")
+		if strings.EqualFold(word, kind.Name) && !kind.Own {
 			return word
 		}
 	}
 	return "the broker"
 }
 
-// instruct carries out a command for a producer or the tracer.
-func (l *runner) instruct(c *trials.Command) {
-	switch t := &l.tracing; c.Kind {
+// Instruct carries out a command for a producer or the tracer.
+func (a *App) Instruct(c *trials.Command) {
+	t := &a.tracing
+	switch c.Kind {
 	case trials.Send:
-		l.check(l.Host.Tell(c.Name, "send "+strconv.Itoa(c.Count)))
+		a.Loop.Check(a.Host.Tell(c.Name, "send "+strconv.Itoa(c.Count)))
 	case trials.BeginSample:
 		t.watcher.BeginSample()
 	case trials.EndSample:
 		t.watcher.EndSample(c.Name)
 	case trials.Learn:
-		l.noteSteps(t.watcher.Learn())
+		a.noteSteps(t.watcher.Learn())
 	case trials.Expect:
 		t.watcher.Expect(c.Name)
 	case trials.Arm:
-		l.arm(c.Name)
+		a.arm(c.Name)
 	case trials.Pass:
 		t.watcher.Pass()
 	case trials.Release:
@@ -128,45 +122,46 @@ func (l *runner) instruct(c *trials.Command) {
 		t.watcher.Release()
 	case trials.KillProcess:
 		if err := t.watcher.KillProcess(); err == nil { // otherwise the trial is reported as missed
-			l.noteApplication(history.Event{What: history.NoteAppChildKilled})
+			a.note(history.Event{What: history.NoteAppChildKilled})
 		}
 	}
 }
 
-func (l *runner) noteSteps(list []steps.Step) {
-	l.tracing.names = map[string]string{}
+func (a *App) noteSteps(list []steps.Step) {
+	a.tracing.names = map[string]string{}
 	for i, s := range list {
-		l.tracing.names[s.Key] = s.Name
-		e := history.Event{What: history.NoteAppStep, Try: i + 1, Target: s.Service, Pos: s.Key, Text: s.Name, Peer: s.Sample}
+		a.tracing.names[s.Key] = s.Name
+		e := history.Event{What: history.NoteAppStep, Try: i + 1, Target: s.Service, Pos: s.Key, Text: s.Name, Peer: a.Runtime.Redact(s.Sample)}
 		if s.Child {
 			e.Held = 1
 		}
 		if s.ByPosition {
 			e.Size = 1
 		}
-		l.noteApplication(e)
+		a.note(e)
 	}
-	l.noteApplication(history.Event{What: history.NoteAppLearned, Size: len(list)})
+	a.note(history.Event{What: history.NoteAppLearned, Size: len(list)})
 }
 
-func (l *runner) arm(key string) {
-	t := &l.tracing
+func (a *App) arm(key string) {
+	t := &a.tracing
 	t.armings++
 	arming := t.armings
 	t.watcher.Arm(key, func(hit steps.Hit) {
-		l.post(func() {
+		a.post(a.background, func() {
 			if arming == t.armings {
 				t.held = hit.Instance
-				l.noteApplication(history.Event{What: history.NoteAppHeld, Target: hit.Instance, ID: hit.Input, Pos: key, Text: t.names[key]})
+				a.note(history.Event{What: history.NoteAppHeld, Target: hit.Instance, ID: hit.Input, Pos: key, Text: t.names[key]})
 			}
 		})
 	})
 }
 
 // noteOvertaking records once that other threads have written while one is held.
-func (l *runner) noteOvertaking() {
-	if t := &l.tracing; t.held != "" && t.watcher.OthersWrote() {
-		l.noteApplication(history.Event{What: history.NoteAppOvertaken, Target: t.held})
+func (a *App) noteOvertaking() {
+	t := &a.tracing
+	if t.held != "" && t.watcher.OthersWrote() {
+		a.note(history.Event{What: history.NoteAppOvertaken, Target: t.held})
 		t.held = ""
 	}
 }

@@ -1,4 +1,4 @@
-package driver
+package app
 
 import (
 	"fmt"
@@ -10,7 +10,6 @@ import (
 
 	"github.com/prometheus/procfs"
 
-	"pestle/faults"
 	"pestle/faults/proctree"
 	"pestle/internal/form"
 	"pestle/internal/setup"
@@ -43,21 +42,23 @@ func checkNoContainerCommand(a *scenarios.Application) error {
 	return nil
 }
 
-// checkNoContainerScript looks at the working instances, to find the scripts that start one.
-func (l *runner) checkNoContainerScript() error {
-	for _, p := range scenarios.Cast(l.Plan) {
-		if p.Role != faults.Application {
-			continue
-		}
+// CheckNoContainerScript looks at the working instances, and refuses a script that starts a
+// container. a may be nil.
+func (a *App) CheckNoContainerScript() error {
+	if a == nil {
+		return nil
+	}
+	for _, p := range instancesOf(a.Plan) {
 		var running [][]string
-		for _, pid := range proctree.Of(l.Host.Pid(l.ctx, p.Name)) {
+		for _, pid := range proctree.Of(a.Host.Pid(a.background, p.Name)) {
 			if process, err := procfs.NewProc(pid); err == nil {
-				if words, _ := process.CmdLine(); len(words) > 0 && words[0] != l.cluster.site.Program { // which is the tracer
+				if words, _ := process.CmdLine(); len(words) > 0 && words[0] != a.site.Program { // which is the tracer
 					running = append(running, words)
 				}
 			}
 		}
-		if s := l.scope(p); onlyControlsContainer(s.command(s.service.Command).Args, l.app.Dir, running) {
+		s := a.scope(p)
+		if onlyControlsContainer(s.command(s.service.Command).Args, a.spec.Dir, running) {
 			return containerCommandError(s.service.Command)
 		}
 	}

@@ -1,4 +1,4 @@
-package driver
+package app
 
 import (
 	"cmp"
@@ -14,14 +14,13 @@ import (
 
 	"pestle/faults"
 	"pestle/internal/rundir"
-	"pestle/run/internal/sender"
 	"pestle/scenarios"
 	"pestle/systems"
 )
 
 // This file puts a run's addresses and paths into the commands of an application.
 
-// Placer is a Host that can run an application.
+// Placer is a host that can run an application.
 type Placer interface {
 	// Place describes an instance. It is known after Prepare, and stays the same across restarts.
 	// It must be safe for concurrent use.
@@ -56,9 +55,25 @@ func scopeOf(plan scenarios.Plan, site systems.Site, placer Placer, p scenarios.
 	return scope{plan, site, placer, plan.Workload.Application.Service(p.Service), max(p.Number, 1)}
 }
 
-func (l *runner) scope(p scenarios.Process) scope {
-	placer, _ := l.Host.(Placer)
-	return scopeOf(l.Plan, l.cluster.site, placer, p)
+func (a *App) scope(p scenarios.Process) scope {
+	placer, _ := a.Host.(Placer)
+	return scopeOf(a.Plan, a.site, placer, p)
+}
+
+// InstanceCommand returns the command that starts an instance, under a tracer if it needs one.
+func InstanceCommand(plan scenarios.Plan, site systems.Site, placer Placer, p scenarios.Process) systems.Command {
+	s := scopeOf(plan, site, placer, p)
+	return underTracer(plan, site, p, s.command(s.service.Command))
+}
+
+// FaultScope returns what a command fault knows of the service: the instance that is its target, or
+// the zero Process, that instance's place, and the placeholders that name a process, such as
+// {db.port}. Any goroutine may call it.
+func (a *App) FaultScope(target string) (p scenarios.Process, at Place, values [][2]string) {
+	p = a.instance(target)
+	s := a.scope(p)
+	values = slices.DeleteFunc(s.values(), func(v [2]string) bool { return !strings.Contains(v[0], ".") })
+	return p, s.place(s.service, s.number), values
 }
 
 // place describes instance n of a service. The numbers wrap around.
@@ -109,7 +124,8 @@ func (s scope) values() [][2]string {
 	return list
 }
 
-func replacerOf(values [][2]string) *strings.Replacer {
+// Replacer replaces each {name} with its value, given as pairs of a name and a value.
+func Replacer(values [][2]string) *strings.Replacer {
 	var pairs []string
 	for _, v := range values {
 		variable := "${" + v[0] + "}" // belongs to a shell script
@@ -118,7 +134,7 @@ func replacerOf(values [][2]string) *strings.Replacer {
 	return strings.NewReplacer(pairs...)
 }
 
-func (s scope) expand(text string) string { return replacerOf(s.values()).Replace(text) }
+func (s scope) expand(text string) string { return Replacer(s.values()).Replace(text) }
 
 // command replaces the placeholders in a command. The values are also in its environment:
 // {db.port} is PESTLE_APP_DB_PORT.
@@ -131,7 +147,7 @@ func (s scope) command(words []string) systems.Command {
 	if ready := s.service.Ready; ready != nil && ready.Log != "" {
 		c.Env = append(c.Env, unbuffered)
 	}
-	replacer, underscores := replacerOf(values), strings.NewReplacer(".", "_", "-", "_")
+	replacer, underscores := Replacer(values), strings.NewReplacer(".", "_", "-", "_")
 	for _, v := range values {
 		c.Env = append(c.Env, "PESTLE_APP_"+strings.ToUpper(underscores.Replace(v[0]))+"="+v[1])
 	}
@@ -141,28 +157,6 @@ func (s scope) command(words []string) systems.Command {
 	for _, env := range []map[string]string{a.Env, s.service.Env} {
 		for _, name := range slices.Sorted(maps.Keys(env)) {
 			c.Env = append(c.Env, name+"="+replacer.Replace(env[name]))
-		}
-	}
-	return c
-}
-
-// sender returns what a producer needs to send the application's own inputs.
-func (s scope) sender() (c sender.Config) {
-	a := s.plan.Workload.Application
-	if a.Send.HTTP == nil {
-		c.Command, c.Answered = s.command(a.Send.Command), filepath.Join(s.site.Dir, rundir.DataDir, "sender-answered")
-		c.Command.Env = append([]string{unbuffered}, c.Command.Env...)
-		return c
-	}
-	for _, service := range a.Services() {
-		for s.number = 1; s.number <= service.Instances; s.number++ {
-			r := sender.Request{URL: s.expand(a.Send.HTTP.URL), Headers: map[string]string{}}
-			for name, value := range a.Send.HTTP.Headers {
-				r.Headers[name] = s.expand(value)
-			}
-			if !slices.ContainsFunc(c.Requests, func(o sender.Request) bool { return o.URL == r.URL }) {
-				c.Requests = append(c.Requests, r)
-			}
 		}
 	}
 	return c

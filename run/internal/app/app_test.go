@@ -1,10 +1,11 @@
-package driver
+package app
 
 import (
 	"os"
 	"path/filepath"
 	"testing"
 
+	"pestle/internal/wait"
 	"pestle/scenarios"
 	"pestle/systems"
 )
@@ -17,23 +18,24 @@ type placingHost struct {
 func (h placingHost) Place(process string) Place { return Place{Address: h.addresses[process]} }
 
 func TestAddressesOfNamedProcesses(t *testing.T) {
-	l := &runner{}
-	l.Host = placingHost{addresses: map[string]string{"application-db-1": "127.0.0.1:10", "application-api-1": "127.0.0.1:21", "application-api-2": "127.0.0.1:22"}}
-	l.cluster.site.Nodes = []systems.Node{{Endpoints: systems.Endpoints{TCP: "broker:1"}}}
-	l.Plan.Target.Kind = "redis"
-	l.Plan.Workload.Application = &scenarios.Application{
+	host := placingHost{addresses: map[string]string{"application-db-1": "127.0.0.1:10", "application-api-1": "127.0.0.1:21", "application-api-2": "127.0.0.1:22"}}
+	a := &App{Options: Options{Host: host}}
+	a.site.Nodes = []systems.Node{{Name: "broker-1", Endpoints: systems.Endpoints{TCP: "broker:1"}}}
+	a.Plan.Target.Kind = "redis"
+	a.Plan.Workload.Application = &scenarios.Application{
 		Processes: []scenarios.Service{{Name: "api", Instances: 2}, {Name: "db", Instances: 1, Store: true}},
 		Send:      &scenarios.Send{HTTP: &scenarios.SendHTTP{URL: "http://{api.listen}/{id}"}},
 	}
-	got := l.scope(l.instance("application-api-2")).expand("{listen} {db.port} {api-1.port} {url} ${url}")
+	a.Runtime = RuntimeOf(a.Plan, host)
+	got := a.scope(a.instance("application-api-2")).expand("{listen} {db.port} {api-1.port} {url} ${url}")
 	if want := "127.0.0.1:22 10 21 redis://broker:1 ${url}"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if r := l.scope(scenarios.Process{}).sender().Requests; len(r) != 2 || r[1].URL != "http://127.0.0.1:22/{id}" {
+	if r := a.scope(scenarios.Process{}).sender().Requests; len(r) != 2 || r[1].URL != "http://127.0.0.1:22/{id}" {
 		t.Errorf("requests %v, want one for each instance of api", r)
 	}
-	for address, want := range map[string]string{"127.0.0.1:10": "db", "[::1]:22": "api", "192.0.2.1:10": "", "127.0.0.1:11": "", "file": ""} {
-		if got := l.processAt(address); got != want {
+	for address, want := range map[string]string{"127.0.0.1:10": "db", "[::1]:22": "api", "192.0.2.1:10": "", "127.0.0.1:11": "", "file": "", "broker:1": "Redis"} {
+		if got := a.nameOfPeer(address); got != want {
 			t.Errorf("at %s is %q, want %q", address, got, want)
 		}
 	}
@@ -41,7 +43,7 @@ func TestAddressesOfNamedProcesses(t *testing.T) {
 
 func TestLogCheckIgnoresEarlierStarts(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "log")
-	var check readinessCheck
+	var check wait.Check
 	for i, content := range []string{"ready\n", "ready\nnow it is rea", "ready\nnow it is ready"} {
 		if err := os.WriteFile(path, []byte(content), 0o644); err != nil {
 			t.Fatal(err)

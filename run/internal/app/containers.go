@@ -1,0 +1,98 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"net/netip"
+	"os"
+	"time"
+
+	"pestle/faults"
+	"pestle/internal/wait"
+	"pestle/systems"
+)
+
+// Project is a host whose brokers and application are the services of a Compose project. Its
+// Prepare starts the brokers. These methods may block, and must be safe for concurrent use.
+type Project interface {
+	Placer
+
+	// Exec runs a command to its end in the container of a process. With a name from
+	// scenarios.ServiceProcess, that is any running container of the service.
+	Exec(ctx context.Context, process string, c systems.Command, stdout, stderr io.Writer) error
+
+	// Healthy returns nil if a process has started and passes the project's own health check.
+	Healthy(ctx context.Context, process string) error
+
+	// Failure returns the reason why the project will not come up, or nil.
+	Failure() error
+
+	// ProcessAt returns the process that has an address, and its service.
+	ProcessAt(netip.Addr) (process, service string)
+
+	// Redact removes the project's secrets from a text.
+	Redact(string) string
+}
+
+const (
+	healthyWithin    = 110 * time.Second // for an instance to pass the project's health check at its first start
+	brokerWithin     = 2 * healthyWithin // for a broker of the project to accept clients
+	checkBrokerEvery = 500 * time.Millisecond
+)
+
+// containers is the Runtime of a Compose project.
+type containers struct{ project Project }
+
+func (r containers) Exec(ctx context.Context, process string, c systems.Command) (stdout, complaint []byte, err error) {
+	var output, errorOutput cappedBuffer
+	err = r.project.Exec(ctx, process, c, &output, &errorOutput)
+	if err == nil {
+		return output.data, nil, nil
+	}
+	complaint = errorOutput.data
+	if len(complaint) == 0 { // the engine says on standard output that there is no such program
+		complaint = output.data
+	}
+	return nil, []byte(r.Redact(string(complaint))), err
+}
+
+func (r containers) FaultRunner() FaultRunner { return r.runFault }
+
+// runFault runs a program in the container of the fault's target. What it leaves running stays.
+func (r containers) runFault(ctx context.Context, f faults.Fault, c systems.Command, log *os.File) (kill func(), err error) {
+	output, err := outputOf(ctx, r, f.Target, c, time.Duration(f.CommandTimeout()))
+	if err == nil {
+		_, err = log.WriteString(r.Redact(string(output)))
+	}
+	return func() {}, err
+}
+
+func (r containers) Health(process string) wait.Check {
+	return func(ctx context.Context) error { return r.project.Healthy(ctx, process) }
+}
+
+func (r containers) AwaitBroker(ctx context.Context, check wait.Check) error {
+	failure := func() error { return cmp.Or(ctx.Err(), r.project.Failure()) }
+	limits := wait.Limits{Within: brokerWithin, MinPause: checkBrokerEvery, MaxPause: checkBrokerEvery}
+	err := wait.Ready(ctx, limits, func(ctx context.Context) error {
+		if err := failure(); err != nil {
+			return wait.Final(err)
+		}
+		return check(ctx)
+	})
+	if err != nil {
+		return failure()
+	}
+	return nil
+}
+
+func (r containers) PeerAt(address string) (process, name string) {
+	at, err := netip.ParseAddrPort(address)
+	if err != nil {
+		return "", ""
+	}
+	return r.project.ProcessAt(at.Addr())
+}
+
+func (r containers) Redact(text string) string { return r.project.Redact(text) }

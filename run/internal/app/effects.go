@@ -1,0 +1,191 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"pestle/history"
+	"pestle/internal/wait"
+	"pestle/run"
+	"pestle/run/internal/effects"
+	"pestle/scenarios"
+)
+
+// This file observes the effects of an application under test.
+
+const (
+	readEffectsEvery   = 500 * time.Millisecond
+	readEffectsSoonest = 50 * time.Millisecond
+	lastListingTries   = 3
+	listWithin         = 20 * time.Second
+	surveyWithin       = 5 * time.Second
+)
+
+// reading is the state of the search for effects. Only the main loop uses its fields, unless they
+// say otherwise.
+type reading struct {
+	ledger  *effects.Ledger
+	links   map[string]bool // the brokers to which the reader of the output is connected
+	backlog effects.Backlog
+	listErr error // why the latest listing failed, or nil
+	closed  bool  // the effects were read for the last time
+
+	draining atomic.Bool        // the backlog is to be polled too; the poller reads this field
+	stop     context.CancelFunc // nil until the reading has begun
+	readers  sync.WaitGroup
+}
+
+// startReading begins the search for effects, unless that has been done.
+func (a *App) startReading() {
+	r := &a.reading
+	if r.stop != nil {
+		return
+	}
+	ctx, stop := context.WithCancel(a.background)
+	r.stop = stop
+	r.readers.Go(func() { a.pollEffects(ctx) })
+	if a.spec.Output != "" {
+		r.readers.Go(func() { a.readOutput(ctx) })
+	}
+}
+
+// AwaitEffects says that the last input has been sent. The state machine gets run.EffectsSettled
+// when no further effect is to be expected.
+func (a *App) AwaitEffects() { a.reading.draining.Store(true) }
+
+// StopReading ends the search for effects, and waits until no command of it runs. a may be nil.
+func (a *App) StopReading() {
+	if a == nil || a.reading.stop == nil {
+		return
+	}
+	a.reading.closed = true
+	a.reading.stop()
+	a.reading.readers.Wait()
+}
+
+// list runs the command that lists the effects.
+func (a *App) list(ctx context.Context) ([]byte, error) {
+	return a.runCommand(ctx, a.spec.List, listWithin)
+}
+
+// postWhileOpen is like post, but drops results that arrive after the last reading.
+func (a *App) postWhileOpen(ctx context.Context, do func()) {
+	a.post(ctx, func() {
+		if !a.reading.closed {
+			do()
+		}
+	})
+}
+
+// poll is the result of one look at the effects.
+type poll struct {
+	began    time.Time
+	listing  []byte
+	draining bool
+	backlog  effects.Backlog // unknown unless draining is set
+}
+
+// pollEffects reads the effects at intervals, and after the last input also the backlog.
+func (a *App) pollEffects(ctx context.Context) {
+	lists := len(a.spec.List) > 0
+	pause := readEffectsEvery
+	for wait.Sleep(ctx, pause) {
+		pause = readEffectsEvery
+		p := poll{draining: a.reading.draining.Load()}
+		if p.draining {
+			p.backlog = a.askBacklog(ctx)
+		}
+		p.began = time.Now()
+		var err error
+		if lists {
+			p.listing, err = a.list(ctx)
+		}
+		if err != nil {
+			a.postWhileOpen(ctx, func() { a.reading.listErr = err })
+			continue // a fault may have locked the store; only the last listing must succeed
+		}
+		// Standard faults wait for effects, so they are read as often as a quarter of the time allows.
+		if a.Plan.Standard != nil && lists && !p.draining {
+			pause = min(max(3*time.Since(p.began), readEffectsSoonest), readEffectsEvery)
+		}
+		a.postWhileOpen(ctx, func() { a.recordPoll(p) })
+	}
+}
+
+// recordPoll notes the new effects, and tells the state machine if they have settled.
+func (a *App) recordPoll(p poll) {
+	r := &a.reading
+	r.listErr = nil
+	if a.outputUnreadable() {
+		return
+	}
+	if len(a.spec.List) > 0 {
+		r.ledger.Listed(time.Now(), p.listing, false)
+	}
+	a.note(history.Event{What: history.NoteEffectsRead, Defer: int64(time.Since(p.began))})
+	if p.backlog.Known {
+		r.backlog = p.backlog
+	}
+	if p.draining && r.ledger.Settled(time.Now(), p.backlog) {
+		a.Loop.Enqueue(run.Event{Kind: run.EffectsSettled})
+	}
+}
+
+// askBacklog asks the brokers how many messages they hold for the service, and for the reader of
+// its output.
+func (a *App) askBacklog(ctx context.Context) effects.Backlog {
+	ctx, cancel := wait.WithTimeout(ctx, surveyWithin)
+	defer cancel()
+	messages, known := a.System.Survey(ctx, a.Cluster.Members(), a.Plan.Workload.Topic).Left[a.spec.Channel]
+	if topic := a.Plan.OutputTopic(); topic != "" {
+		unread, unreadKnown := a.System.Survey(ctx, a.Cluster.Members(), topic).Left[scenarios.OutputChannel]
+		messages += unread
+		known = known && unreadKnown
+	}
+	return effects.Backlog{Messages: messages, Known: known}
+}
+
+// Finish reads the effects for the last time. It blocks the run, which is harmless because the
+// service has finished. a may be nil.
+func (a *App) Finish() {
+	if a == nil {
+		return
+	}
+	a.StopReading()
+	a.NoteLogTails("")
+	a.noteHungSenders()
+	err := a.listLastTime()
+	if a.outputUnreadable() {
+		err = errors.New("the reader of " + a.Plan.OutputTopic() + " has no connection")
+	}
+	if err != nil {
+		a.note(history.Event{What: history.NoteEffectsUnknown, Text: err.Error()})
+		return
+	}
+	r := &a.reading
+	final := history.Event{What: history.NoteEffectsFinal, Size: int(r.backlog.Messages), Defer: int64(r.ledger.SteadyFor(time.Now()))}
+	if !r.backlog.Known {
+		final.Text = "the backlog is unknown"
+	}
+	a.note(final)
+}
+
+// listLastTime records the last listing, if the service has a command for that.
+func (a *App) listLastTime() (err error) {
+	if len(a.spec.List) == 0 {
+		return nil
+	}
+	for range lastListingTries {
+		var listing []byte
+		listing, err = a.list(a.background)
+		if err == nil {
+			a.reading.ledger.Listed(time.Now(), listing, true)
+			return nil
+		}
+		wait.Sleep(a.background, readEffectsEvery)
+	}
+	return err
+}

@@ -1,0 +1,149 @@
+package app
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"pestle/faults"
+	"pestle/history"
+	"pestle/internal/rundir"
+	"pestle/internal/wait"
+	"pestle/run"
+	"pestle/scenarios"
+)
+
+// This file prepares and starts the processes of an application.
+
+const prepareWithin = 2 * time.Minute // limit of one prepare command
+
+// instancesOf lists the processes of the plan's service, in the order in which they start.
+func instancesOf(plan scenarios.Plan) []scenarios.Process {
+	return slices.DeleteFunc(scenarios.Cast(plan), func(p scenarios.Process) bool { return p.Role != faults.Application })
+}
+
+// instance returns the instance with the given name, or the zero value.
+func (a *App) instance(name string) scenarios.Process {
+	for _, p := range instancesOf(a.Plan) {
+		if p.Name == name {
+			return p
+		}
+	}
+	return scenarios.Process{}
+}
+
+// Start starts an instance, and tells the state machine when the instance is ready. life counts the
+// instance's starts, from 1. Start reports false if the instance could not be prepared.
+func (a *App) Start(name string, life int) bool {
+	p := a.instance(name)
+	first := life == 1
+	if first && !a.prepare(p) {
+		return false
+	}
+	a.note(history.Event{What: history.NoteAppStarted, Target: name, Try: life})
+	a.launch(p, first)
+	if first {
+		a.addLog(name)
+	}
+	if first && !p.Store {
+		a.startReading()
+	}
+	return true
+}
+
+// Exited ends the wait for the readiness of a process that has exited. a may be nil.
+func (a *App) Exited(process string) {
+	if a != nil && a.starting[process] != nil {
+		a.starting[process]()
+	}
+}
+
+// launch starts an instance's process, and waits in the background until it is ready. If the first
+// start does not get that far, the service is set up wrongly, and the run ends.
+func (a *App) launch(p scenarios.Process, first bool) {
+	check, within := a.readiness(p, first)
+	a.Loop.Check(a.Host.Start(p.Name))
+	ready := run.Event{Kind: run.Ready, Process: p.Name}
+	if check == nil {
+		a.Loop.Enqueue(ready)
+		return
+	}
+	running, cancel := context.WithCancel(a.background)
+	a.starting[p.Name] = cancel
+	go func() {
+		err := wait.Ready(running, wait.Limits{Within: within}, check)
+		a.post(a.background, func() {
+			exited := running.Err() != nil
+			switch {
+			case !exited && err == nil:
+				a.Loop.Enqueue(ready)
+			case first && exited:
+				a.failStart(p.Name, "exited before it was ready")
+			case first:
+				a.failStart(p.Name, fmt.Sprintf("was not ready after %v (ready.within): %v", within, err))
+			}
+		})
+	}()
+}
+
+// failStart ends the run, because an instance has never been ready.
+func (a *App) failStart(name, problem string) {
+	words, _ := a.Host.LastWords(name)
+	a.Loop.Check(fmt.Errorf("%s %s; its log, %s, ends: %s", name, problem, rundir.Log(a.site.Dir, name), words))
+}
+
+// prepare runs the commands that precede an instance's first start, and reports whether the instance
+// may start. It blocks the run, which is harmless because no input has been sent.
+func (a *App) prepare(p scenarios.Process) bool {
+	var err error
+	if !p.Store && !a.prepared {
+		a.Loop.Block(func() { err = a.emptyStore() })
+	}
+	s := a.scope(p)
+	if err == nil && len(s.service.Prepare) > 0 {
+		a.Loop.Block(func() {
+			_, err = outputOf(a.interrupt, a.Runtime, p.Name, s.command(s.service.Prepare), prepareWithin)
+		})
+		if err != nil {
+			err = fmt.Errorf("prepare the process %s: %w", p.Service, err)
+		}
+	}
+	if a.interrupt.Err() == nil { // an interruption is no error
+		a.Loop.Check(err)
+	}
+	return err == nil
+}
+
+// hasStore reports whether one of the service's processes is its store.
+func (a *App) hasStore() bool {
+	return slices.ContainsFunc(a.spec.Processes, func(s scenarios.Service) bool { return s.Store })
+}
+
+// emptyStore runs application.prepare, and makes sure that there are no effects yet.
+func (a *App) emptyStore() error {
+	a.prepared = true
+	if len(a.spec.Prepare) > 0 {
+		if _, err := a.runCommand(a.interrupt, a.spec.Prepare, prepareWithin); err != nil {
+			return fmt.Errorf("application.prepare: %w", err)
+		}
+	}
+	if len(a.spec.List) == 0 {
+		return nil
+	}
+	// Every run uses the same ids, so an old effect would hide a loss. The command may fail here,
+	// because the service has not created its store yet.
+	old, _ := a.list(a.interrupt)
+	first, _, _ := bytes.Cut(bytes.TrimSpace(old), []byte("\n"))
+	if len(first) > 0 {
+		return fmt.Errorf("application.effects.command printed %.100q before the application was started; it must print only effects, so keep the store in {data}, or empty it with application.prepare", first)
+	}
+	return nil
+}
+
+// runCommand runs a command that belongs to no instance, and returns its standard output.
+func (a *App) runCommand(ctx context.Context, words []string, limit time.Duration) ([]byte, error) {
+	command := a.scope(scenarios.Process{}).command(words)
+	return outputOf(ctx, a.Runtime, scenarios.ServiceProcess(a.spec.ListIn), command, limit)
+}

@@ -1,0 +1,106 @@
+package app
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"pestle/faults"
+	"pestle/internal/wait"
+	"pestle/scenarios"
+	"pestle/systems"
+)
+
+const (
+	// QuotedOutput is the number of bytes, from the end of a program's output, that an error or a
+	// note quotes.
+	QuotedOutput = 400
+	// maxOutput is the most that a command may print, in bytes.
+	maxOutput = 256 << 20
+)
+
+// Runtime is where the user's programs run: on this machine, or in the containers of a Compose
+// project. It hides every difference between the two. Its methods are safe for concurrent use.
+type Runtime interface {
+	// Exec runs a command to its end beside a process. If the command fails, complaint is the
+	// output that says why, without secrets.
+	Exec(ctx context.Context, process string, c systems.Command) (stdout, complaint []byte, err error)
+
+	// FaultRunner returns the function that runs the programs of command faults, or nil if the
+	// host cannot run them.
+	FaultRunner() FaultRunner
+
+	// Health returns the check of an instance for which the scenario has none, or nil if such an
+	// instance is ready as soon as it is started.
+	Health(process string) wait.Check
+
+	// AwaitBroker gives a broker that was started with the runtime the time to pass a check. It
+	// fails only if ctx is done or the runtime will not come up.
+	AwaitBroker(ctx context.Context, check wait.Check) error
+
+	// PeerAt returns the process at host:port and the user's name for it, or two empty strings.
+	PeerAt(address string) (process, name string)
+
+	// Redact removes the secrets that the runtime knows from a text.
+	Redact(text string) string
+}
+
+// FaultRunner runs one program of a command fault to its end or to the fault's timeout, and appends
+// its output to log. kill ends what the program has left running, and is never nil.
+type FaultRunner func(ctx context.Context, f faults.Fault, c systems.Command, log *os.File) (kill func(), err error)
+
+// RuntimeOf returns the Runtime of a host.
+func RuntimeOf(plan scenarios.Plan, host Host) Runtime {
+	if project, ok := host.(Project); ok {
+		return containers{project}
+	}
+	here := local{plan: plan}
+	here.placer, _ = host.(Placer)
+	here.starter, _ = host.(CommandStarter)
+	return here
+}
+
+// CommandError is the failure of a command. Its text has the command line and the end of the output.
+type CommandError struct {
+	args      []string
+	cause     error
+	complaint []byte
+}
+
+func (e *CommandError) Error() string {
+	text := fmt.Sprintf("%.200q failed: %v", strings.Join(e.args, " "), e.cause)
+	end := e.complaint[max(0, len(e.complaint)-QuotedOutput):]
+	if words := strings.Fields(string(end)); len(words) > 0 {
+		text += ": " + strings.ToValidUTF8(strings.Join(words, " "), "")
+	}
+	return text
+}
+
+func (e *CommandError) Unwrap() error { return e.cause }
+
+// outputOf runs a command beside a process, and returns its standard output or a *CommandError.
+func outputOf(ctx context.Context, r Runtime, process string, c systems.Command, limit time.Duration) ([]byte, error) {
+	ctx, cancel := wait.WithTimeoutCause(ctx, limit, fmt.Errorf("still running after %v", limit))
+	defer cancel()
+	stdout, complaint, err := r.Exec(ctx, process, c)
+	if err == nil {
+		return stdout, nil
+	}
+	if ctx.Err() != nil {
+		err = context.Cause(ctx)
+	}
+	return nil, &CommandError{args: c.Args, cause: err, complaint: complaint}
+}
+
+// cappedBuffer is a buffer that fails instead of growing beyond maxOutput.
+type cappedBuffer struct{ data []byte }
+
+func (b *cappedBuffer) Write(p []byte) (int, error) {
+	if len(b.data)+len(p) > maxOutput {
+		return 0, fmt.Errorf("it printed more than %d MiB", maxOutput>>20)
+	}
+	b.data = append(b.data, p...)
+	return len(p), nil
+}
