@@ -7,6 +7,7 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/appnote"
 )
 
 // application is what the history says about an application under test: its promises, its
@@ -63,11 +64,12 @@ type input struct {
 
 // observe passes an event to the properties about effects.
 func (a *application) observe(r *run, e *history.Event) error {
-	if e.Ev == history.Note && e.What == history.NoteApplication {
-		return a.declare(e)
+	note := e.AppNote()
+	if declared, ok := note.(appnote.Declared); ok {
+		return a.declare(declared)
 	}
 	if !a.declared {
-		if e.Ev == history.Note && e.What == history.NoteEffect {
+		if _, ok := note.(appnote.Effect); ok {
 			return fmt.Errorf("an effect must follow the note %q", history.NoteApplication)
 		}
 		return nil
@@ -78,9 +80,9 @@ func (a *application) observe(r *run, e *history.Event) error {
 	}
 	switch {
 	case e.Ev == history.Note:
-		a.note(in, e)
-		a.trials.note(e)
-		a.progress.note(a, e)
+		a.note(e, note)
+		a.trials.note(e.T, note)
+		a.progress.note(a, e.T, note)
 	case e.Ev == history.Phase && e.What == history.PhaseHeal:
 		a.trials.ended = e.T
 	case e.Ev == history.Fault:
@@ -110,59 +112,85 @@ func (a *application) observe(r *run, e *history.Event) error {
 	return nil
 }
 
-func (a *application) declare(e *history.Event) error {
-	switch e.Text {
+func (a *application) declare(n appnote.Declared) error {
+	switch n.Guarantee {
 	case history.EffectsAtLeastOnce, history.EffectsExactlyOnce, history.EffectsOncePerCopy:
 	default:
-		return fmt.Errorf("an application's guarantee must be at-least-once, exactly-once or once-per-copy, not %.40q", e.Text)
+		return fmt.Errorf("an application's guarantee must be at-least-once, exactly-once or once-per-copy, not %.40q", n.Guarantee)
 	}
-	a.declared, a.guarantee, a.keys, a.output = true, e.Text, uint64(e.Size), e.Topic
+	a.declared = true
+	a.guarantee = n.Guarantee
+	a.keys = uint64(n.OrderedKeys)
+	a.output = n.OutputTopic
 	a.byID, a.order.latest = map[string]*input{}, map[effectLane]*input{}
 	return nil
 }
 
-func (a *application) note(in *input, e *history.Event) {
-	switch e.What {
-	case history.NoteAppStarted:
-		if a.started = cmp.Or(a.started, e.T); e.Try > 1 {
+// note takes in a note, and the line that stores it.
+func (a *application) note(e *history.Event, note appnote.Note) {
+	switch n := note.(type) {
+	case appnote.Started:
+		a.started = cmp.Or(a.started, e.T)
+		if n.Life > 1 {
 			a.restarted = e.T
 		}
-	case history.NoteAppLogged, history.NoteAppHandled:
-		if in != nil && in.handler == "" {
-			in.handler, in.handledAt = e.Target, e.T
-		}
-	case history.NoteAppStarved:
-		a.grant(cpuStarved, e.T-min(e.Defer, e.T), e.T)
-	case history.NoteEffect:
-		if a.effects++; a.effects == 1 && a.started > 0 {
-			a.startup = e.T - a.started
-		}
-		if a.lastEffectAt = e.T; in == nil {
-			a.phantoms.found(e)
-			return
-		}
-		if in.effects++; in.firstAt == 0 {
-			in.firstAt = e.T
-			a.order.found(a, in, e)
-			a.progress.found()
-		} else {
-			if in.againAt == 0 && e.Pos != "" {
-				in.againFrom = fmt.Sprintf(", when %s served it from position %.80s of %s", cmp.Or(e.Target, "the target"), e.Pos, a.output)
-			}
-			in.againAt, in.unplaced = cmp.Or(in.againAt, e.T), in.unplaced || a.output != "" && e.Pos == ""
-		}
-	case history.NoteEffectGone:
-		if in != nil {
+	case appnote.Logged:
+		a.handled(e.T, n.Instance, n.Input)
+	case appnote.Handled:
+		a.handled(e.T, n.Instance, n.Input)
+	case appnote.Starved:
+		a.grant(cpuStarved, e.T-min(n.For, e.T), e.T)
+	case appnote.Effect:
+		a.found(e, n)
+	case appnote.EffectGone:
+		if in := a.byID[n.Input]; in != nil {
 			in.effects--
-			in.goneAt = e.T - e.Defer
+			in.goneAt = e.T - n.MissingFor
 		}
-	case history.NoteEffectsRead:
-		a.progress.read(a, e.T-e.Defer)
-	case history.NoteEffectsFinal:
-		a.finalAt, a.backlog, a.noBacklog, a.steady = e.T, e.Size, e.Text != "", e.Defer
-	case history.NoteEffectsUnknown:
-		a.unreadable = e.Text
+	case appnote.EffectsRead:
+		a.progress.read(a, e.T-n.Took)
+	case appnote.EffectsFinal:
+		a.finalAt = e.T
+		a.backlog = n.Backlog
+		a.noBacklog = n.BacklogUnknown
+		a.steady = n.SteadyFor
+	case appnote.EffectsUnknown:
+		a.unreadable = n.Why
 	}
+}
+
+// handled records the first instance that is seen with an input.
+func (a *application) handled(at int64, instance, id string) {
+	if in := a.byID[id]; in != nil && in.handler == "" {
+		in.handler = instance
+		in.handledAt = at
+	}
+}
+
+// found records an effect, which the line e stores.
+func (a *application) found(e *history.Event, n appnote.Effect) {
+	a.effects++
+	if a.effects == 1 && a.started > 0 {
+		a.startup = e.T - a.started
+	}
+	a.lastEffectAt = e.T
+	in := a.byID[n.Input]
+	if in == nil {
+		a.phantoms.found(e)
+		return
+	}
+	in.effects++
+	if in.firstAt == 0 {
+		in.firstAt = e.T
+		a.order.found(a, in, e)
+		a.progress.found()
+		return
+	}
+	if in.againAt == 0 && n.Position != "" {
+		in.againFrom = fmt.Sprintf(", when %s served it from position %.80s of %s", cmp.Or(n.Broker, "the target"), n.Position, a.output)
+	}
+	in.againAt = cmp.Or(in.againAt, e.T)
+	in.unplaced = in.unplaced || a.output != "" && n.Position == ""
 }
 
 // looksStopped reports whether the application's newest inputs have no effect, which a single

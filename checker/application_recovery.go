@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"pestle/history"
+	"pestle/internal/appnote"
 )
 
 // This file judges the checks in which the harness waits for an application, or for one instance
@@ -45,23 +45,25 @@ func (c *recoveryCheck) delivered(in *input, at int64) {
 	}
 }
 
-func (p *applicationProgress) note(a *application, e *history.Event) {
-	switch e.What {
-	case history.NoteAppChecked:
-		p.check = recoveryCheck{began: e.T}
-	case history.NoteAppExited:
-		if strings.Contains(a.trials.at(e.T).name, "/"+e.Target+"/") {
-			p.check.exits, p.check.lastExit = p.check.exits+1, e.Target+": "+e.Text
+func (p *applicationProgress) note(a *application, at int64, note appnote.Note) {
+	switch n := note.(type) {
+	case appnote.Checked:
+		p.check = recoveryCheck{began: at}
+	case appnote.Exited:
+		if strings.Contains(a.trials.at(at).name, "/"+n.Instance+"/") {
+			p.check.exits++
+			p.check.lastExit = n.Instance + ": " + n.How
 		}
-	case history.NoteAppRecovered:
+	case appnote.Recovered:
 		p.recoveries++
-	case history.NoteAppStalled:
+	case appnote.Stalled:
 		if why := p.whyBlameless(a); why != "" {
-			p.doubt = cmp.Or(p.doubt, fmt.Sprintf("%s had not recovered by %s, but %s", cmp.Or(e.Target, "the application"), p.at(e.T), why))
+			p.doubt = cmp.Or(p.doubt, fmt.Sprintf("%s had not recovered by %s, but %s", cmp.Or(n.Instance, "the application"), p.at(at), why))
 		} else {
-			p.stalls, p.check.blamed = append(p.stalls, p.describeStall(a, e)), true
+			p.stalls = append(p.stalls, p.describeStall(a, at, n))
+			p.check.blamed = true
 		}
-	case history.NoteAppDependent:
+	case appnote.Dependent:
 		if p.check.blamed {
 			p.stalls, p.check.blamed = p.stalls[:len(p.stalls)-1], false
 		}
@@ -87,24 +89,24 @@ func (p *applicationProgress) whyBlameless(a *application) string {
 	return ""
 }
 
-func (p *applicationProgress) describeStall(a *application, e *history.Event) Violation {
-	t := a.trials.at(e.T)
-	after, waited := cmp.Or(t.what, "an outage"), duration(e.T-p.check.began)
-	v := Violation{T: e.T, Code: causeStoppedWorking, Trial: t.name, Headline: "the application stops working after " + after}
+func (p *applicationProgress) describeStall(a *application, at int64, n appnote.Stalled) Violation {
+	t := a.trials.at(at)
+	after, waited := cmp.Or(t.what, "an outage"), duration(at-p.check.began)
+	v := Violation{T: at, Code: causeStoppedWorking, Trial: t.name, Headline: "the application stops working after " + after}
 	if p.check.first != nil {
 		v.ID = p.check.first.id
 	}
 	switch {
 	case p.check.exits >= failedStarts:
-		v.Detail = fmt.Sprintf("the process failed to start %d times in the %s until %s; %s", p.check.exits, waited, p.at(e.T), p.check.lastExit)
-	case e.Target != "":
-		v.Code, v.Headline = causeInstanceStopped, "instance "+e.Target+" stops working after "+after
-		v.Detail = fmt.Sprintf("%s handled no input in the %s until %s, while the other instances were stopped", e.Target, waited, p.at(e.T))
+		v.Detail = fmt.Sprintf("the process failed to start %d times in the %s until %s; %s", p.check.exits, waited, p.at(at), p.check.lastExit)
+	case n.Instance != "":
+		v.Code, v.Headline = causeInstanceStopped, "instance "+n.Instance+" stops working after "+after
+		v.Detail = fmt.Sprintf("%s handled no input in the %s until %s, while the other instances were stopped", n.Instance, waited, p.at(at))
 	case v.ID == "":
-		v.Detail = fmt.Sprintf("no input was accepted in the %s until %s, although no fault was active; the last answer was: %.200s", waited, p.at(e.T), cmp.Or(a.refusal, "none"))
+		v.Detail = fmt.Sprintf("no input was accepted in the %s until %s, although no fault was active; the last answer was: %.200s", waited, p.at(at), cmp.Or(a.refusal, "none"))
 		v.Headline = "no input is accepted after " + after
 	default:
-		v.Detail = fmt.Sprintf("no new input had an effect in the %s until %s, although no fault was active; the last effect was at %s", waited, p.at(e.T), p.at(a.lastEffectAt))
+		v.Detail = fmt.Sprintf("no new input had an effect in the %s until %s, although no fault was active; the last effect was at %s", waited, p.at(at), p.at(a.lastEffectAt))
 	}
 	return v
 }

@@ -7,6 +7,7 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/appnote"
 )
 
 // This file finds the fault that explains what happened to an input of an application.
@@ -26,12 +27,12 @@ type trialLog struct {
 	ended int64 // When the last trial was over; 0 until then.
 }
 
-func (l *trialLog) note(e *history.Event) {
-	switch e.What {
-	case history.NoteAppTrial:
-		l.began = e.T
-	case history.NoteAppStruck:
-		l.list = append(l.list, trial{name: e.Pos, what: e.Text, began: l.began, struck: e.T, input: e.ID, step: e.Try})
+func (l *trialLog) note(at int64, note appnote.Note) {
+	switch n := note.(type) {
+	case appnote.TrialBegan:
+		l.began = at
+	case appnote.Struck:
+		l.list = append(l.list, trial{name: n.Name, what: n.What, began: l.began, struck: at, input: n.Input, step: n.Step})
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"pestle/checker"
 	"pestle/history"
+	"pestle/internal/appnote"
 	"pestle/internal/format"
 	"pestle/workload"
 )
@@ -39,22 +40,22 @@ func aboutApplication(slug string) bool {
 // describeApplicationNote describes a note about one input, without the note's text. It
 // returns "" for any other event.
 func describeApplicationNote(e *history.Event) string {
-	switch e.What {
-	case history.NoteAppLogged:
-		return e.Target + " logs"
-	case history.NoteAppHandled:
-		return e.Target + " handles " + e.ID
-	case history.NoteAppHeld:
-		return "Pestle holds a thread of " + e.Target + " before a step"
-	case history.NoteAppStruck:
+	switch n := e.AppNote().(type) {
+	case appnote.Logged:
+		return n.Instance + " logs"
+	case appnote.Handled:
+		return n.Instance + " handles " + n.Input
+	case appnote.Held:
+		return "Pestle holds a thread of " + n.Instance + " before a step"
+	case appnote.Struck:
 		return "fault"
-	case history.NoteEffectGone:
-		return "an effect of " + e.ID + " is no longer in the store"
-	case history.NoteEffect:
-		if e.Pos != "" {
-			return "Pestle finds an effect of " + e.ID + " in the output topic, position " + e.Pos
+	case appnote.EffectGone:
+		return "an effect of " + n.Input + " is no longer in the store"
+	case appnote.Effect:
+		if n.Position != "" {
+			return "Pestle finds an effect of " + n.Input + " in the output topic, position " + n.Position
 		}
-		return "Pestle finds an effect of " + e.ID
+		return "Pestle finds an effect of " + n.Input
 	}
 	return ""
 }
@@ -62,20 +63,22 @@ func describeApplicationNote(e *history.Event) string {
 // addApplicationStep adds the step for a note about an input of the timeline. It reports false
 // if the event is no such note.
 func (t *storyBuilder) addApplicationStep(e *history.Event) bool {
-	switch text := describeApplicationNote(e); {
-	case text == "":
+	text := describeApplicationNote(e)
+	if text == "" {
 		return false
-	case e.What == history.NoteAppLogged:
-		t.add(e.T, StepAppLogged, e.Target, "", "%s: %s", text, e.Text)
-	case e.What == history.NoteAppStruck:
+	}
+	switch n := e.AppNote().(type) {
+	case appnote.Logged:
+		t.add(e.T, StepAppLogged, n.Instance, "", "%s: %s", text, n.Line)
+	case appnote.Struck:
 		// The other faults have events of their own.
-		if action, _, _ := strings.Cut(e.Pos, "/"); action == history.AtStepKillProcess || action == history.AtStepHold {
-			t.add(e.T, StepFaultBegan, e.Target, "", "%s: %s", text, e.Text)
+		if action, _, _ := strings.Cut(n.Name, "/"); action == history.AtStepKillProcess || action == history.AtStepHold {
+			t.add(e.T, StepFaultBegan, n.Instance, "", "%s: %s", text, n.What)
 		}
-	case e.What == history.NoteAppHeld:
-		t.add(e.T, StepNote, e.Target, "", "%s: %s", text, e.Text)
-	case e.What == history.NoteAppHandled:
-		t.add(e.T, StepNote, e.Target, "", "%s", text)
+	case appnote.Held:
+		t.add(e.T, StepNote, n.Instance, "", "%s: %s", text, n.StepName)
+	case appnote.Handled:
+		t.add(e.T, StepNote, n.Instance, "", "%s", text)
 	default:
 		t.add(e.T, StepEffect, effectsLane, "", "%s", text)
 	}
@@ -85,14 +88,18 @@ func (t *storyBuilder) addApplicationStep(e *history.Event) bool {
 // addInstanceExits adds steps for the instances that exited by themselves while the timeline's
 // inputs were under way.
 func (t *storyBuilder) addInstanceExits(events []history.Event) {
-	var exits []*history.Event
+	var times []int64
+	var exits []appnote.Exited
 	for i := range events {
-		if e := &events[i]; e.What == history.NoteAppExited && t.overlapsMessages(&effectiveFault{from: e.T, to: e.T}) {
-			exits = append(exits, e)
+		at := events[i].T
+		exit, ok := events[i].AppNote().(appnote.Exited)
+		if ok && t.overlapsMessages(&effectiveFault{from: at, to: at}) {
+			times = append(times, at)
+			exits = append(exits, exit)
 		}
 	}
-	for _, e := range exits[:min(len(exits), few)] {
-		t.add(e.T, StepExited, e.Target, "", "%s exits by itself: %s", e.Target, e.Text)
+	for i, exit := range exits[:min(len(exits), few)] {
+		t.add(times[i], StepExited, exit.Instance, "", "%s exits by itself: %s", exit.Instance, exit.How)
 	}
 }
 

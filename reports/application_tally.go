@@ -8,6 +8,7 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/appnote"
 	"pestle/scenarios"
 	"pestle/workload"
 )
@@ -80,33 +81,46 @@ func newApplicationTally(plan scenarios.Plan) *applicationTally {
 }
 
 func (t *applicationTally) observe(e *history.Event) {
-	switch e.What {
-	case history.NoteAppUntraced:
-		t.Untraced = cmp.Or(t.Untraced, e.Text)
-	case history.NoteAppStep:
-		t.Steps = append(t.Steps, ApplicationStep{Number: e.Try, Process: e.Target, Name: e.Text, Sample: e.Peer, ByPosition: e.Size > 0})
-	case history.NoteAppSenderHung:
+	switch n := e.AppNote().(type) {
+	case appnote.Untraced:
+		t.Untraced = cmp.Or(t.Untraced, n.Why)
+	case appnote.Step:
+		t.Steps = append(t.Steps, ApplicationStep{Number: n.Number, Process: n.Service, Name: n.Name, Sample: n.Sample, ByPosition: n.ByPosition})
+	case appnote.SenderHung:
 		t.senderHung = true
-	case history.NoteAppLearned:
+	case appnote.Learned:
 		t.learned = true
-	case history.NoteAppStruck, history.NoteAppMissed:
-		t.Trials = append(t.Trials, ApplicationTrial{Name: e.Pos, What: e.Text, Step: e.Try, Input: e.ID, TookEffect: e.What == history.NoteAppStruck})
-	case history.NoteAppDependent:
-		t.instance(e.Target).Unchecked = true
-	case history.NoteAppLogTail:
-		if in := t.instance(e.Target); in.Log == nil && e.Text != "" {
-			in.Log = strings.Split(e.Text, "\n")
+	case appnote.Struck:
+		t.addTrial(n.Trial, true)
+	case appnote.Missed:
+		t.addTrial(n.Trial, false)
+	case appnote.Dependent:
+		t.instance(n.Instance).Unchecked = true
+	case appnote.LogTail:
+		if in := t.instance(n.Process); in.Log == nil && n.Lines != "" {
+			in.Log = strings.Split(n.Lines, "\n")
 		}
-	case history.NoteAppHandled, history.NoteAppLogged:
-		if service, works := t.service[e.Target]; works {
-			others := slices.DeleteFunc(t.handlers[e.ID], func(name string) bool { return t.service[name] == service })
-			t.handlers[e.ID] = append(others, e.Target)
-		}
-	case history.NoteEffect:
-		for _, name := range append(t.handlers[e.ID], "") {
+	case appnote.Handled:
+		t.addHandler(n.Input, n.Instance)
+	case appnote.Logged:
+		t.addHandler(n.Input, n.Instance)
+	case appnote.Effect:
+		for _, name := range append(t.handlers[n.Input], "") {
 			t.effects[name] = append(t.effects[name], e.T)
 		}
-		delete(t.handlers, e.ID)
+		delete(t.handlers, n.Input)
+	}
+}
+
+func (t *applicationTally) addTrial(trial appnote.Trial, tookEffect bool) {
+	t.Trials = append(t.Trials, ApplicationTrial{Name: trial.Name, What: trial.What, Step: trial.Step, Input: trial.Input, TookEffect: tookEffect})
+}
+
+// addHandler records that an instance is the latest of its program to have handled an input.
+func (t *applicationTally) addHandler(input, instance string) {
+	if service, works := t.service[instance]; works {
+		others := slices.DeleteFunc(t.handlers[input], func(name string) bool { return t.service[name] == service })
+		t.handlers[input] = append(others, instance)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"pestle/history"
+	"pestle/internal/appnote"
 )
 
 // This file supervises an application under test. The application says nothing about itself,
@@ -49,7 +50,7 @@ func (m *Machine) warmUpTimedOut() {
 // instanceExited records an exit of an instance that no fault caused. Many services exit when
 // they lose their broker, and rely on a supervisor, so the instance is restarted.
 func (m *Machine) instanceExited(p *process, words string) {
-	m.note(history.NoteAppExited, p, words)
+	m.record(history.AppNote(appnote.Exited{Instance: p.Name, How: words}))
 	if !m.awaitsFirstEffect() {
 		return
 	}

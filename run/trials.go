@@ -5,6 +5,7 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/appnote"
 	"pestle/run/internal/trials"
 )
 
@@ -129,10 +130,7 @@ func (w trialWorld) MayInject() bool      { return !w.m.quiet.wants(w.m.now) }
 
 func (w trialWorld) Ready(role faults.Role) bool { return len(w.m.actions) == 0 && w.m.settled(role) }
 
-func (w trialWorld) Note(e history.Event) {
-	e.Ev = history.Note
-	w.m.record(e)
-}
+func (w trialWorld) Note(n appnote.Note) { w.m.record(history.AppNote(n)) }
 
 func (w trialWorld) Inject(kind faults.Kind, target, trial string) int {
 	m := w.m

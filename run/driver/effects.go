@@ -11,6 +11,7 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/appnote"
 	"pestle/internal/wait"
 	"pestle/run"
 	"pestle/scenarios"
@@ -44,8 +45,8 @@ func (l *runner) execute(e *run.Effect) {
 		if e.Line.Ev == history.Note && e.Line.What == history.NoteAbsent {
 			e.Line.Text = l.describeAbsence(e.Line)
 		}
-		if e.Line.What == history.NoteAppStalled {
-			l.app.NoteLogTails(e.Line.Target)
+		if stalled, ok := e.Line.AppNote().(appnote.Stalled); ok {
+			l.app.NoteLogTails(stalled.Instance)
 		}
 		l.check(l.history.note(e.Line))
 		if e.Line.Ev == history.Note && e.Line.What == history.NoteAbsent {
@@ -154,7 +155,7 @@ func (l *runner) start(process string) {
 		life := l.incarnations[process]
 		started := l.app.Start(process, life)
 		if started && life == 1 {
-			go l.watchStarvation(process, history.NoteAppStarved)
+			go l.watchStarvation(process)
 		}
 		return
 	}
@@ -166,7 +167,7 @@ func (l *runner) start(process string) {
 	if n.Name != "" {
 		l.probe(n)
 		if l.incarnations[process] == 1 {
-			go l.watchStarvation(process, history.NoteStarved)
+			go l.watchStarvation(process)
 			go l.watchLeadership(n)
 		}
 	}

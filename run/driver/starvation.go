@@ -6,6 +6,7 @@ import (
 
 	"pestle/faults/proctree"
 	"pestle/history"
+	"pestle/internal/appnote"
 	"pestle/internal/wait"
 )
 
@@ -23,8 +24,8 @@ type Metering interface {
 }
 
 // watchStarvation records for how long a process was starved of CPU in each interval, until the
-// run ends. what names the notes.
-func (l *runner) watchStarvation(process, what string) {
+// run ends.
+func (l *runner) watchStarvation(process string) {
 	var m proctree.Meter
 	read := func(ctx context.Context, process string) (ran, waited time.Duration) {
 		return m.Read(l.Host.Pid(ctx, process))
@@ -41,10 +42,17 @@ func (l *runner) watchStarvation(process, what string) {
 		last = last.Add(length)
 		if starved := starvedFor(length, ran, waited); starved > 0 {
 			l.post(func() {
-				l.check(l.history.note(history.Event{Ev: history.Note, What: what, Target: process, Defer: int64(starved)}))
+				l.check(l.history.note(starvationNote(process, starved)))
 			})
 		}
 	}
+}
+
+func starvationNote(process string, starved time.Duration) history.Event {
+	if isInstance(process) {
+		return history.AppNote(appnote.Starved{Instance: process, For: int64(starved)})
+	}
+	return history.Event{Ev: history.Note, What: history.NoteStarved, Target: process, Defer: int64(starved)}
 }
 
 // starvedFor returns the part of an interval in which a broker waited for a CPU and had none.

@@ -46,6 +46,7 @@ var Pestle = Rings{
 	{Path: "pestle/faults"},
 	{Path: "pestle/history"},
 	{Path: "pestle/history/queue"},
+	{Path: "pestle/internal/appnote"},
 	{Path: "pestle/internal/nsqframe"},
 	{Path: "pestle/run/generator"},
 	{Path: "pestle/internal/worlds"},

@@ -18,6 +18,7 @@ import (
 	"context"
 
 	"pestle/history"
+	"pestle/internal/appnote"
 	"pestle/run"
 	"pestle/run/internal/effects"
 	"pestle/scenarios"
@@ -86,9 +87,9 @@ func Open(interrupt, background context.Context, o Options) (*App, error) {
 			return nil, err
 		}
 	}
-	declared := history.Event{What: history.NoteApplication, Text: a.spec.Guarantee, Topic: o.Plan.OutputTopic()}
+	declared := appnote.Declared{Guarantee: a.spec.Guarantee, OutputTopic: o.Plan.OutputTopic()}
 	if a.spec.OrderByKey {
-		declared.Size = a.spec.Input.Keys
+		declared.OrderedKeys = a.spec.Input.Keys
 	}
 	a.note(declared)
 	if err := a.startTracing(); err != nil {
@@ -128,10 +129,7 @@ func (a *App) Close() error {
 }
 
 // note writes a note about the service.
-func (a *App) note(e history.Event) {
-	e.Ev = history.Note
-	a.Loop.Note(e)
-}
+func (a *App) note(n appnote.Note) { a.Loop.Note(history.AppNote(n)) }
 
 // post runs a function on the main loop, unless ctx is done first. Any goroutine may call it.
 func (a *App) post(ctx context.Context, do func()) {

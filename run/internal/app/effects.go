@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"pestle/history"
+	"pestle/internal/appnote"
 	"pestle/internal/wait"
 	"pestle/run"
 	"pestle/run/internal/effects"
@@ -125,7 +125,7 @@ func (a *App) recordPoll(p poll) {
 	if len(a.spec.List) > 0 {
 		r.ledger.Listed(time.Now(), p.listing, false)
 	}
-	a.note(history.Event{What: history.NoteEffectsRead, Defer: int64(time.Since(p.began))})
+	a.note(appnote.EffectsRead{Took: int64(time.Since(p.began))})
 	if p.backlog.Known {
 		r.backlog = p.backlog
 	}
@@ -162,15 +162,13 @@ func (a *App) Finish() {
 		err = errors.New("the reader of " + a.Plan.OutputTopic() + " has no connection")
 	}
 	if err != nil {
-		a.note(history.Event{What: history.NoteEffectsUnknown, Text: err.Error()})
+		a.note(appnote.EffectsUnknown{Why: err.Error()})
 		return
 	}
 	r := &a.reading
-	final := history.Event{What: history.NoteEffectsFinal, Size: int(r.backlog.Messages), Defer: int64(r.ledger.SteadyFor(time.Now()))}
-	if !r.backlog.Known {
-		final.Text = "the backlog is unknown"
-	}
-	a.note(final)
+	a.note(appnote.EffectsFinal{
+		Backlog: int(r.backlog.Messages), BacklogUnknown: !r.backlog.Known, SteadyFor: int64(r.ledger.SteadyFor(time.Now())),
+	})
 }
 
 // listLastTime records the last listing, if the service has a command for that.

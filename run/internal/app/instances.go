@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"pestle/faults"
-	"pestle/history"
+	"pestle/internal/appnote"
 	"pestle/internal/rundir"
 	"pestle/internal/wait"
 	"pestle/run"
@@ -42,7 +42,7 @@ func (a *App) Start(name string, life int) bool {
 	if first && !a.prepare(p) {
 		return false
 	}
-	a.note(history.Event{What: history.NoteAppStarted, Target: name, Try: life})
+	a.note(appnote.Started{Instance: name, Life: life})
 	a.launch(p, first)
 	if first {
 		a.addLog(name)

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"pestle/faults"
-	"pestle/history"
+	"pestle/internal/appnote"
 	"pestle/internal/rundir"
 	"pestle/run/internal/effects"
 	"pestle/run/internal/sender"
@@ -48,7 +48,8 @@ func (a *App) NoteLogTails(instance string) {
 	const lines = 10
 	for _, p := range a.loggers() {
 		if instance == "" || instance == p.Name {
-			a.note(history.Event{What: history.NoteAppLogTail, Target: p.Name, Text: strings.Join(effects.Tail(rundir.Log(a.site.Dir, p.Name), lines), "\n")})
+			tail := effects.Tail(rundir.Log(a.site.Dir, p.Name), lines)
+			a.note(appnote.LogTail{Process: p.Name, Lines: strings.Join(tail, "\n")})
 		}
 	}
 }
@@ -57,7 +58,7 @@ func (a *App) NoteLogTails(instance string) {
 func (a *App) noteHungSenders() {
 	for _, p := range a.Plan.Workload.Producers {
 		if log, err := os.ReadFile(rundir.Log(a.site.Dir, p.Name)); err == nil && bytes.Contains(log, []byte(sender.HungLine)) {
-			a.note(history.Event{What: history.NoteAppSenderHung, Target: p.Name})
+			a.note(appnote.SenderHung{Producer: p.Name})
 		}
 	}
 }

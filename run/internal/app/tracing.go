@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"pestle/history"
+	"pestle/internal/appnote"
 	"pestle/run/internal/steps"
 	"pestle/run/internal/tracer"
 	"pestle/run/internal/trials"
@@ -53,7 +53,7 @@ func (a *App) startTracing() (err error) {
 	if a.Plan.Standard == nil {
 		return nil
 	}
-	note := func(e history.Event) { a.post(a.background, func() { a.note(e) }) }
+	note := func(n appnote.Note) { a.post(a.background, func() { a.note(n) }) }
 	a.tracing.watcher, err = steps.Listen(steps.Config{
 		Dir: a.site.Dir, NameOf: a.nameOfPeer,
 		FindIDs: func(data []byte) (ids []string) {
@@ -62,10 +62,8 @@ func (a *App) startTracing() (err error) {
 			}
 			return ids
 		},
-		Handled: func(instance, id string) { note(history.Event{What: history.NoteAppHandled, Target: instance, ID: id}) },
-		Untraced: func(instance, why string) {
-			note(history.Event{What: history.NoteAppUntraced, Target: instance, Text: why})
-		},
+		Handled:  func(instance, id string) { note(appnote.Handled{Instance: instance, Input: id}) },
+		Untraced: func(instance, why string) { note(appnote.Untraced{Instance: instance, Why: why}) },
 	})
 	if err != nil {
 		return fmt.Errorf("listen to the application's tracers: %w", err)
@@ -122,7 +120,7 @@ func (a *App) Instruct(c *trials.Command) {
 		t.watcher.Release()
 	case trials.KillProcess:
 		if err := t.watcher.KillProcess(); err == nil { // otherwise the trial is reported as missed
-			a.note(history.Event{What: history.NoteAppChildKilled})
+			a.note(appnote.ChildKilled{})
 		}
 	}
 }
@@ -131,16 +129,12 @@ func (a *App) noteSteps(list []steps.Step) {
 	a.tracing.names = map[string]string{}
 	for i, s := range list {
 		a.tracing.names[s.Key] = s.Name
-		e := history.Event{What: history.NoteAppStep, Try: i + 1, Target: s.Service, Pos: s.Key, Text: s.Name, Peer: a.Runtime.Redact(s.Sample)}
-		if s.Child {
-			e.Held = 1
-		}
-		if s.ByPosition {
-			e.Size = 1
-		}
-		a.note(e)
+		a.note(appnote.Step{
+			Number: i + 1, Service: s.Service, Key: s.Key, Name: s.Name,
+			Sample: a.Runtime.Redact(s.Sample), Child: s.Child, ByPosition: s.ByPosition,
+		})
 	}
-	a.note(history.Event{What: history.NoteAppLearned, Size: len(list)})
+	a.note(appnote.Learned{Steps: len(list)})
 }
 
 func (a *App) arm(key string) {
@@ -151,7 +145,7 @@ func (a *App) arm(key string) {
 		a.post(a.background, func() {
 			if arming == t.armings {
 				t.held = hit.Instance
-				a.note(history.Event{What: history.NoteAppHeld, Target: hit.Instance, ID: hit.Input, Pos: key, Text: t.names[key]})
+				a.note(appnote.Held{Instance: hit.Instance, Input: hit.Input, StepKey: key, StepName: t.names[key]})
 			}
 		})
 	})
@@ -161,7 +155,7 @@ func (a *App) arm(key string) {
 func (a *App) noteOvertaking() {
 	t := &a.tracing
 	if t.held != "" && t.watcher.OthersWrote() {
-		a.note(history.Event{What: history.NoteAppOvertaken, Target: t.held})
+		a.note(appnote.Overtaken{Instance: t.held})
 		t.held = ""
 	}
 }

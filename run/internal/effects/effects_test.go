@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"pestle/history"
+	"pestle/internal/appnote"
 	"pestle/scenarios"
 	"pestle/workload"
 )
@@ -15,7 +16,8 @@ import (
 // transcript collects notes as text.
 type transcript []string
 
-func (tr *transcript) note(e history.Event) {
+func (tr *transcript) note(n appnote.Note) {
+	e := history.AppNote(n)
 	*tr = append(*tr, strings.Join(strings.Fields(e.What+" "+e.ID+" "+e.Pos+" "+e.Text), " "))
 }
 
@@ -98,7 +100,7 @@ func TestSettled(t *testing.T) {
 		"an open delivery changes nothing":        {often, Backlog{1, true}, false, 2},
 		"the backlog is unknown":                  {once, Backlog{}, false, 8},
 	} {
-		l := NewLedger(planWith(test.guarantee), func(history.Event) {})
+		l := NewLedger(planWith(test.guarantee), func(appnote.Note) {})
 		l.Acked("producer-1-1")
 		if !test.missing {
 			l.Listed(time.Unix(0, 0), []byte("producer-1-1"), false)
@@ -133,12 +135,12 @@ func TestLogReportsWholeLinesThatNameAnInput(t *testing.T) {
 }
 
 func TestDisappearanceHasTheTimeSinceWhichTheEffectIsMissing(t *testing.T) {
-	var last history.Event
-	l := NewLedger(planWith(history.EffectsAtLeastOnce), func(e history.Event) { last = e })
+	var last appnote.Note
+	l := NewLedger(planWith(history.EffectsAtLeastOnce), func(n appnote.Note) { last = n })
 	for i, listing := range []string{"producer-1-1", "", "producer-1-1", "", "", ""} {
 		l.Listed(time.Unix(int64(i), 0), []byte(listing), i == 5)
 	}
-	if last.What != history.NoteEffectGone || last.Defer != 2e9 {
+	if last != (appnote.EffectGone{Input: "producer-1-1", MissingFor: 2e9}) {
 		t.Errorf("got %+v", last)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"pestle/history"
+	"pestle/internal/appnote"
 	"pestle/scenarios"
 	"pestle/workload"
 )
@@ -31,7 +32,7 @@ type Ledger struct {
 	drain        time.Duration // time for which a missing effect is awaited
 	watch        time.Duration // time for which a late repeat is awaited
 	repeatsCount bool
-	note         func(history.Event)
+	note         func(appnote.Note)
 
 	copies     map[effect]int
 	absentFrom map[effect]time.Time // since when the listings have had fewer copies than before
@@ -61,9 +62,9 @@ type Backlog struct {
 	Known    bool
 }
 
-// NewLedger returns an empty Ledger for a plan with an application. It passes its history events
-// to note.
-func NewLedger(plan scenarios.Plan, note func(history.Event)) *Ledger {
+// NewLedger returns an empty Ledger for a plan with an application. It passes its notes to the
+// given function.
+func NewLedger(plan scenarios.Plan, note func(appnote.Note)) *Ledger {
 	a := plan.Workload.Application
 	l := &Ledger{
 		input: a.Input, repeatsCount: a.Guarantee != history.EffectsAtLeastOnce, note: note,
@@ -112,7 +113,7 @@ func (l *Ledger) found(e effect, d workload.Delivery) {
 	l.copies[e]++
 	l.changed = true
 	delete(l.missing, e.id)
-	l.note(history.Event{What: history.NoteEffect, ID: e.id, Text: e.text, Pos: d.Position, Attempts: d.Attempts, Target: d.Target})
+	l.note(appnote.Effect{Input: e.id, Text: e.text, Broker: d.Target, Position: d.Position, Deliveries: d.Attempts})
 }
 
 // Listed records the effects in a complete listing of the store that earlier listings did not
@@ -138,7 +139,7 @@ func (l *Ledger) Listed(now time.Time, output []byte, last bool) {
 	}
 	for _, e := range slices.SortedFunc(maps.Keys(l.copies), func(a, b effect) int { return strings.Compare(a.id, b.id) }) {
 		for ; e.id != "" && l.copies[e] > listed[e]; l.copies[e]-- {
-			l.note(history.Event{What: history.NoteEffectGone, ID: e.id, Defer: int64(now.Sub(l.absentFrom[e]))})
+			l.note(appnote.EffectGone{Input: e.id, MissingFor: int64(now.Sub(l.absentFrom[e]))})
 		}
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"os"
 	"slices"
 
-	"pestle/history"
+	"pestle/internal/appnote"
 	"pestle/workload"
 )
 
@@ -31,9 +31,9 @@ func NewLog(instance, path string, input workload.Input) *Log {
 	return &Log{instance: instance, path: path, input: input, lines: map[workload.ID]int{}, buffer: make([]byte, readAtOnce)}
 }
 
-// Read passes a history event to note for each new line that names an input. The lines only
+// Read calls note for each new line that names an input. The lines only
 // explain a violation, so a file that cannot be read counts as empty.
-func (l *Log) Read(note func(history.Event)) {
+func (l *Log) Read(note func(appnote.Note)) {
 	file, err := os.Open(l.path)
 	if err != nil {
 		return
@@ -51,7 +51,7 @@ func (l *Log) Read(note func(history.Event)) {
 	for line := range bytes.Lines(whole) {
 		for _, id := range distinctIDs(l.input, line) {
 			if l.lines[id]++; l.lines[id] <= linesPerInput {
-				note(history.Event{What: history.NoteAppLogged, Target: l.instance, ID: id.String(), Text: quote(line)})
+				note(appnote.Logged{Instance: l.instance, Input: id.String(), Line: quote(line)})
 			}
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"pestle/history"
+	"pestle/internal/appnote"
 )
 
 // This file follows the inputs and their effects, and paces the producers.
@@ -43,29 +43,52 @@ type input struct {
 	handlers         []*instance
 }
 
-func (r *Runner) observeInput(e *history.Event) {
-	now := r.world.Now()
-	switch in := r.byID[e.ID]; {
-	case e.Ev == history.Attempt && in == nil:
-		r.sent++
-		r.sentBy[e.Src]++
-		r.latest, r.activeAt = &input{id: e.ID, number: r.sent, sentAt: now}, now
-		r.byID[e.ID] = r.latest
-	case in == nil:
-	case e.What == history.NoteAppHandled:
-		if by := r.instance(e.Target); by != nil && !slices.Contains(in.handlers, by) {
+// addInput records the first attempt to send an input.
+func (r *Runner) addInput(producer, id string) {
+	r.sent++
+	r.sentBy[producer]++
+	r.activeAt = r.world.Now()
+	r.latest = &input{id: id, number: r.sent, sentAt: r.activeAt}
+	r.byID[id] = r.latest
+}
+
+// observeInput takes in the notes about an input that has been sent.
+func (r *Runner) observeInput(note appnote.Note) {
+	switch n := note.(type) {
+	case appnote.Handled:
+		in, by := r.byID[n.Input], r.instance(n.Instance)
+		if in != nil && by != nil && !slices.Contains(in.handlers, by) {
 			r.addHandler(in, by)
 		}
-	case in.effectAt > 0:
-	case e.What == history.NoteAppLogged:
-		if by := r.instance(e.Target); by != nil && in.sentAt > by.startedAt {
+	case appnote.Logged:
+		in, by := r.unfinished(n.Input), r.instance(n.Instance)
+		if in != nil && by != nil && in.sentAt > by.startedAt {
 			by.working = true
 		}
-	case e.What == history.NoteEffect:
-		in.effectAt, r.effectAt, r.activeAt, r.done = now, now, now, max(r.done, in.number)
-		r.effects++
-		r.credit(in)
+	case appnote.Effect:
+		if in := r.unfinished(n.Input); in != nil {
+			r.finish(in)
+		}
 	}
+}
+
+// unfinished returns an input that has been sent and has no effect yet, or nil.
+func (r *Runner) unfinished(id string) *input {
+	if in := r.byID[id]; in != nil && in.effectAt == 0 {
+		return in
+	}
+	return nil
+}
+
+// finish records the first effect of an input.
+func (r *Runner) finish(in *input) {
+	now := r.world.Now()
+	in.effectAt = now
+	r.effectAt = now
+	r.activeAt = now
+	r.done = max(r.done, in.number)
+	r.effects++
+	r.credit(in)
 }
 
 func (r *Runner) addHandler(in *input, by *instance) {

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"pestle/faults"
-	"pestle/history"
+	"pestle/internal/appnote"
 )
 
 // This file checks that each instance works again after a fault, without a restart.
@@ -51,12 +51,12 @@ func (r *Runner) checkRecovery(thorough bool) task {
 		var works bool
 		before := r.sent
 		r.disturbed = false
-		return inOrder(r.note(history.NoteAppChecked, ""), r.awaitWork(r.patience(), &works), decide(func() task {
+		return inOrder(r.note(appnote.Checked{}), r.awaitWork(r.patience(), &works), decide(func() task {
 			if works {
-				return inOrder(r.note(history.NoteAppRecovered, ""), r.checkInstances(before, thorough))
+				return inOrder(r.note(appnote.Recovered{}), r.checkInstances(before, thorough))
 			}
 			r.stalled = true
-			return inOrder(r.note(history.NoteAppStalled, ""), r.restart(r.instances...)) // which shows the inputs that were only waiting
+			return inOrder(r.note(appnote.Stalled{}), r.restart(r.instances...)) // which shows the inputs that were only waiting
 		}))
 	}))
 }
@@ -101,15 +101,15 @@ func (r *Runner) checkAlone(in *instance) task {
 	others := r.rivals(in)
 	stopped := r.inject(faults.Stop, "", namesOf(others)...)
 	return inOrder(
-		stopped.begun, r.note(history.NoteAppChecked, in.name), r.awaitWork(r.patience(), &works),
+		stopped.begun, r.note(appnote.Checked{Instance: in.name}), r.awaitWork(r.patience(), &works),
 		decide(func() task {
 			for _, each := range append(others, in) {
 				each.standby, each.proven = true, r.sent // the others are restarted, which leaves nothing to check
 			}
 			if works {
-				return r.note(history.NoteAppRecovered, in.name)
+				return r.note(appnote.Recovered{Instance: in.name})
 			}
-			return inOrder(r.note(history.NoteAppStalled, in.name), r.restart(in), r.awaitWork(r.patience(), &works), stopped.heal, decide(func() task {
+			return inOrder(r.note(appnote.Stalled{Instance: in.name}), r.restart(in), r.awaitWork(r.patience(), &works), stopped.heal, decide(func() task {
 				if r.stalled = works; works {
 					return nil
 				}
@@ -129,7 +129,7 @@ func (r *Runner) checkDependence(in *instance) task {
 		if in.dependent, r.stalled = excused(), !excused(); r.stalled {
 			return nil
 		}
-		return r.note(history.NoteAppDependent, in.name)
+		return r.note(appnote.Dependent{Instance: in.name})
 	}))
 }
 
@@ -140,6 +140,6 @@ func (r *Runner) restart(list ...*instance) task {
 	})
 }
 
-func (r *Runner) note(what, target string) task {
-	return do(func() { r.world.Note(history.Event{What: what, Target: target}) })
+func (r *Runner) note(n appnote.Note) task {
+	return do(func() { r.world.Note(n) })
 }

@@ -7,6 +7,7 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/appnote"
 	"pestle/internal/form"
 	"pestle/scenarios"
 )
@@ -32,8 +33,8 @@ type trial struct {
 	needless func() bool // reports whether earlier trials have made this one unnecessary; may be nil
 	thorough bool        // the check after it includes standbys
 
-	hit  history.Event // the note about the thread that was held, if one was
-	done bool          // the fault took effect
+	hit  appnote.Held // the note about the thread that was held, if one was
+	done bool         // the fault took effect
 }
 
 // WarmUp sends inputs until the given function reports true.
@@ -86,9 +87,9 @@ func (r *Runner) begin(t *trial) task {
 	}
 	r.trials++
 	r.current, r.aimed = t.what, r.aimed || t.step > 0
-	return inOrder(r.idle(), r.rest, do(func() { r.world.Note(t.note(history.NoteAppTrial)) }), t.run, decide(func() task {
+	return inOrder(r.idle(), r.rest, do(func() { r.world.Note(appnote.TrialBegan{Trial: t.describe()}) }), t.run, decide(func() task {
 		if !t.done {
-			r.world.Note(t.note(history.NoteAppMissed))
+			r.world.Note(appnote.Missed{Trial: t.describe()})
 		}
 		return r.checkRecovery(t.thorough)
 	}))
@@ -107,14 +108,15 @@ func (r *Runner) Current() string {
 	return r.current
 }
 
-func (t *trial) note(what string) history.Event {
-	return history.Event{What: what, Pos: t.name, Text: t.what, Try: t.step, Target: t.hit.Target, ID: t.hit.ID}
+// describe returns what the history says about the trial.
+func (t *trial) describe() appnote.Trial {
+	return appnote.Trial{Name: t.name, What: t.what, Step: t.step, Instance: t.hit.Instance, Input: t.hit.Input}
 }
 
 // struck records that a trial's fault has taken effect.
 func (r *Runner) struck(t *trial) {
 	t.done = true
-	r.world.Note(t.note(history.NoteAppStruck))
+	r.world.Note(appnote.Struck{Trial: t.describe()})
 }
 
 // strike injects a trial's fault now, and returns the task that runs meanwhile and then heals it.
@@ -225,7 +227,7 @@ func (r *Runner) restartTrials() (list []*trial) {
 			t.needless = func() bool { return n > timedKills && slices.Contains(r.covered, in.service) }
 			t.run = inOrder(r.getBusy(t, steps), decide(func() task {
 				all := append(r.siblings(in), in)
-				return r.strike(t, kind, inOrder(), cmp.Or(t.hit.Target, all[n%len(all)].name))
+				return r.strike(t, kind, inOrder(), cmp.Or(t.hit.Instance, all[n%len(all)].name))
 			}))
 			list = append(list, t)
 		}

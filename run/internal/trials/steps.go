@@ -7,6 +7,7 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/appnote"
 	"pestle/internal/form"
 )
 
@@ -32,12 +33,12 @@ const (
 type tracing struct {
 	steps       []step
 	learned     bool
-	traced      bool           // the tracer has seen an instance handle an input
-	held        *history.Event // the note about the thread that is being held, or nil
-	overtaken   bool           // other threads of the held instance have written since
-	childKilled bool           // the process of the held thread has been killed
-	aimed       bool           // a trial at a step has begun
-	covered     []string       // the services that have had a fault at a step
+	traced      bool          // the tracer has seen an instance handle an input
+	held        *appnote.Held // the note about the thread that is being held, or nil
+	overtaken   bool          // other threads of the held instance have written since
+	childKilled bool          // the process of the held thread has been killed
+	aimed       bool          // a trial at a step has begun
+	covered     []string      // the services that have had a fault at a step
 }
 
 type step struct {
@@ -46,20 +47,21 @@ type step struct {
 	child              bool
 }
 
-func (r *Runner) observeTracer(e *history.Event) {
-	switch e.What {
-	case history.NoteAppHandled:
+func (r *Runner) observeTracer(note appnote.Note) {
+	switch n := note.(type) {
+	case appnote.Handled:
 		r.traced = true
-	case history.NoteAppStep:
-		r.steps = append(r.steps, step{number: e.Try, key: e.Pos, service: e.Target, name: e.Text, child: e.Held > 0})
-	case history.NoteAppLearned:
+	case appnote.Step:
+		r.steps = append(r.steps, step{number: n.Number, key: n.Key, service: n.Service, name: n.Name, child: n.Child})
+	case appnote.Learned:
 		r.learned = true
-	case history.NoteAppHeld:
-		held := *e
-		r.held, r.overtaken, r.childKilled = &held, false, false
-	case history.NoteAppChildKilled:
+	case appnote.Held:
+		r.held = &n
+		r.overtaken = false
+		r.childKilled = false
+	case appnote.ChildKilled:
 		r.childKilled = true
-	case history.NoteAppOvertaken:
+	case appnote.Overtaken:
 		r.overtaken = true
 	}
 }
@@ -102,7 +104,7 @@ func (r *Runner) reach(s step, n int) task {
 		before := r.sent
 		// A fault would prove little on a repeated delivery, whose effect may exist already.
 		fresh := func() bool {
-			return r.held != nil && (r.held.ID == "" || r.byID[r.held.ID] == nil || r.byID[r.held.ID].number > before)
+			return r.held != nil && (r.held.Input == "" || r.byID[r.held.Input] == nil || r.byID[r.held.Input].number > before)
 		}
 		tries := repeat(func(try int) task {
 			if try == reachTries || fresh() {
@@ -229,7 +231,7 @@ func (r *Runner) atStep(s step, action, what string, strike func(*trial) task) *
 }
 
 func (r *Runner) killHeld(t *trial) task {
-	return decide(func() task { return r.strike(t, faults.Kill, inOrder(), t.hit.Target) })
+	return decide(func() task { return r.strike(t, faults.Kill, inOrder(), t.hit.Instance) })
 }
 
 // of returns the words that name a service after a noun, or "" for application.command.

@@ -22,6 +22,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/history/random"
+	"pestle/internal/appnote"
 	"pestle/scenarios"
 )
 
@@ -52,7 +53,7 @@ type World interface {
 	// Do passes a command to the host.
 	Do(Command)
 	// Note writes a note to the history.
-	Note(history.Event)
+	Note(appnote.Note)
 	// LeaveOut records why the run could not do what its plan says.
 	LeaveOut(why string)
 }
@@ -82,12 +83,12 @@ const (
 	Send        CommandKind = iota + 1 // the producer Name may send Count inputs
 	BeginSample                        // record what the instances write
 	EndSample                          // the record is that of the input Name, or of idle time if Name is ""
-	Learn                              // -> NoteAppStep for each step, then NoteAppLearned
+	Learn                              // -> appnote.Step for each step, then appnote.Learned
 	Expect                             // the input Name is about to be sent, and no other is under way
-	Arm                                // hold the next thread that reaches the step Name -> NoteAppHeld
+	Arm                                // hold the next thread that reaches the step Name -> appnote.Held
 	Pass                               // hold that thread just after its step instead
 	Release                            // undo Arm
-	KillProcess                        // kill only the process of the held thread -> NoteAppChildKilled
+	KillProcess                        // kill only the process of the held thread -> appnote.ChildKilled
 )
 
 // Runner runs the trials of one run.
@@ -155,15 +156,27 @@ func (r *Runner) Advance() {
 
 // Observe takes in a line of the history.
 func (r *Runner) Observe(e *history.Event) {
-	r.observeInput(e)
-	r.observeTracer(e)
-	switch in := r.instance(e.Target); {
-	case e.What == history.NoteAppStarted && in != nil:
-		in.startedAt, in.working = r.world.Now(), false
+	note := e.AppNote()
+	r.observeInput(note)
+	r.observeTracer(note)
+	if started, ok := note.(appnote.Started); ok {
+		r.observeStart(r.instance(started.Instance))
+	}
+	switch {
+	case e.Ev == history.Attempt && r.byID[e.ID] == nil:
+		r.addInput(e.Src, e.ID)
 	case e.Ev == history.Fault && e.Edge == history.EdgeEffective:
 		role, _ := faults.RoleOf(e.Target)
 		spec, _ := faults.Find(faults.Kind(e.What))
 		r.disturbed = r.disturbed || role == faults.Broker || r.isStore(e.Target) || spec.Class == faults.OfNetwork
+	}
+}
+
+// observeStart records the start of an instance. in is nil for a store.
+func (r *Runner) observeStart(in *instance) {
+	if in != nil {
+		in.startedAt = r.world.Now()
+		in.working = false
 	}
 }
 

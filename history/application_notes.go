@@ -1,0 +1,150 @@
+package history
+
+import "pestle/internal/appnote"
+
+// This file converts between the typed notes about an application and the lines that store them.
+
+// AppNote returns the line that stores a note about an application. It is for Pestle's own
+// packages; other programs use the Note… constants.
+func AppNote(note appnote.Note) Event {
+	var e Event
+	switch n := note.(type) {
+	case appnote.Declared:
+		e = Event{What: NoteApplication, Text: n.Guarantee, Size: n.OrderedKeys, Topic: n.OutputTopic}
+	case appnote.Started:
+		e = Event{What: NoteAppStarted, Target: n.Instance, Try: n.Life}
+	case appnote.Exited:
+		e = Event{What: NoteAppExited, Target: n.Instance, Text: n.How}
+	case appnote.SenderHung:
+		e = Event{What: NoteAppSenderHung, Target: n.Producer}
+	case appnote.Starved:
+		e = Event{What: NoteAppStarved, Target: n.Instance, Defer: n.For}
+	case appnote.Logged:
+		e = Event{What: NoteAppLogged, Target: n.Instance, ID: n.Input, Text: n.Line}
+	case appnote.LogTail:
+		e = Event{What: NoteAppLogTail, Target: n.Process, Text: n.Lines}
+	case appnote.Effect:
+		e = Event{What: NoteEffect, ID: n.Input, Text: n.Text, Target: n.Broker, Pos: n.Position, Attempts: n.Deliveries}
+	case appnote.EffectGone:
+		e = Event{What: NoteEffectGone, ID: n.Input, Defer: n.MissingFor}
+	case appnote.EffectsRead:
+		e = Event{What: NoteEffectsRead, Defer: n.Took}
+	case appnote.EffectsFinal:
+		e = Event{What: NoteEffectsFinal, Size: n.Backlog, Defer: n.SteadyFor}
+		if n.BacklogUnknown {
+			e.Text = "the backlog is unknown"
+		}
+	case appnote.EffectsUnknown:
+		e = Event{What: NoteEffectsUnknown, Text: n.Why}
+	case appnote.Handled:
+		e = Event{What: NoteAppHandled, Target: n.Instance, ID: n.Input}
+	case appnote.Untraced:
+		e = Event{What: NoteAppUntraced, Target: n.Instance, Text: n.Why}
+	case appnote.Step:
+		e = Event{What: NoteAppStep, Try: n.Number, Target: n.Service, Pos: n.Key, Text: n.Name, Peer: n.Sample, Held: oneIf(n.Child), Size: oneIf(n.ByPosition)}
+	case appnote.Learned:
+		e = Event{What: NoteAppLearned, Size: n.Steps}
+	case appnote.Held:
+		e = Event{What: NoteAppHeld, Target: n.Instance, ID: n.Input, Pos: n.StepKey, Text: n.StepName}
+	case appnote.Overtaken:
+		e = Event{What: NoteAppOvertaken, Target: n.Instance}
+	case appnote.ChildKilled:
+		e = Event{What: NoteAppChildKilled}
+	case appnote.TrialBegan:
+		e = trialNote(NoteAppTrial, n.Trial)
+	case appnote.Struck:
+		e = trialNote(NoteAppStruck, n.Trial)
+	case appnote.Missed:
+		e = trialNote(NoteAppMissed, n.Trial)
+	case appnote.Checked:
+		e = Event{What: NoteAppChecked, Target: n.Instance}
+	case appnote.Recovered:
+		e = Event{What: NoteAppRecovered, Target: n.Instance}
+	case appnote.Stalled:
+		e = Event{What: NoteAppStalled, Target: n.Instance}
+	case appnote.Dependent:
+		e = Event{What: NoteAppDependent, Target: n.Instance}
+	default:
+		panic("history: a note about an application has no line")
+	}
+	e.Ev = Note
+	return e
+}
+
+// AppNote returns the note about an application that a line stores, or nil for any other line. It
+// is for Pestle's own packages; other programs use the Note… constants.
+func (e *Event) AppNote() appnote.Note {
+	if e.Ev != Note {
+		return nil
+	}
+	switch e.What {
+	case NoteApplication:
+		return appnote.Declared{Guarantee: e.Text, OrderedKeys: e.Size, OutputTopic: e.Topic}
+	case NoteAppStarted:
+		return appnote.Started{Instance: e.Target, Life: e.Try}
+	case NoteAppExited:
+		return appnote.Exited{Instance: e.Target, How: e.Text}
+	case NoteAppSenderHung:
+		return appnote.SenderHung{Producer: e.Target}
+	case NoteAppStarved:
+		return appnote.Starved{Instance: e.Target, For: e.Defer}
+	case NoteAppLogged:
+		return appnote.Logged{Instance: e.Target, Input: e.ID, Line: e.Text}
+	case NoteAppLogTail:
+		return appnote.LogTail{Process: e.Target, Lines: e.Text}
+	case NoteEffect:
+		return appnote.Effect{Input: e.ID, Text: e.Text, Broker: e.Target, Position: e.Pos, Deliveries: e.Attempts}
+	case NoteEffectGone:
+		return appnote.EffectGone{Input: e.ID, MissingFor: e.Defer}
+	case NoteEffectsRead:
+		return appnote.EffectsRead{Took: e.Defer}
+	case NoteEffectsFinal:
+		return appnote.EffectsFinal{Backlog: e.Size, SteadyFor: e.Defer, BacklogUnknown: e.Text != ""}
+	case NoteEffectsUnknown:
+		return appnote.EffectsUnknown{Why: e.Text}
+	case NoteAppHandled:
+		return appnote.Handled{Instance: e.Target, Input: e.ID}
+	case NoteAppUntraced:
+		return appnote.Untraced{Instance: e.Target, Why: e.Text}
+	case NoteAppStep:
+		return appnote.Step{Number: e.Try, Service: e.Target, Key: e.Pos, Name: e.Text, Sample: e.Peer, Child: e.Held > 0, ByPosition: e.Size > 0}
+	case NoteAppLearned:
+		return appnote.Learned{Steps: e.Size}
+	case NoteAppHeld:
+		return appnote.Held{Instance: e.Target, Input: e.ID, StepKey: e.Pos, StepName: e.Text}
+	case NoteAppOvertaken:
+		return appnote.Overtaken{Instance: e.Target}
+	case NoteAppChildKilled:
+		return appnote.ChildKilled{}
+	case NoteAppTrial:
+		return appnote.TrialBegan{Trial: e.trial()}
+	case NoteAppStruck:
+		return appnote.Struck{Trial: e.trial()}
+	case NoteAppMissed:
+		return appnote.Missed{Trial: e.trial()}
+	case NoteAppChecked:
+		return appnote.Checked{Instance: e.Target}
+	case NoteAppRecovered:
+		return appnote.Recovered{Instance: e.Target}
+	case NoteAppStalled:
+		return appnote.Stalled{Instance: e.Target}
+	case NoteAppDependent:
+		return appnote.Dependent{Instance: e.Target}
+	}
+	return nil
+}
+
+func trialNote(what string, t appnote.Trial) Event {
+	return Event{What: what, Pos: t.Name, Text: t.What, Try: t.Step, Target: t.Instance, ID: t.Input}
+}
+
+func (e *Event) trial() appnote.Trial {
+	return appnote.Trial{Name: e.Pos, What: e.Text, Step: e.Try, Instance: e.Target, Input: e.ID}
+}
+
+func oneIf(condition bool) int {
+	if condition {
+		return 1
+	}
+	return 0
+}

@@ -1,0 +1,75 @@
+package history
+
+import (
+	"testing"
+
+	"pestle/internal/appnote"
+)
+
+// The lines are those that release 0.5.0 writes, so they never change.
+func TestNotesAboutAnApplicationKeepTheirBytes(t *testing.T) {
+	const (
+		start       = `{"seq":1,"t":2,"src":"harness","ev":"note",`
+		input       = "producer-1-1"
+		trialFields = `"id":"producer-1-1","try":2,"pos":"kill/db",`
+	)
+	trial := appnote.Trial{Name: "kill/db", What: "a crash", Step: 2, Instance: "a-1", Input: input}
+	for _, c := range []struct {
+		note   appnote.Note
+		fields string
+	}{
+		{appnote.Declared{Guarantee: EffectsExactlyOnce, OrderedKeys: 4, OutputTopic: "out"}, `"topic":"out","size":4,"what":"app","text":"exactly-once"`},
+		{appnote.Started{Instance: "a-1", Life: 3}, `"try":3,"what":"app-started","target":"a-1"`},
+		{appnote.Exited{Instance: "a-1", How: "exit status 1"}, `"what":"app-exited","target":"a-1","text":"exit status 1"`},
+		{appnote.SenderHung{Producer: "producer-1"}, `"what":"app-sender-hung","target":"producer-1"`},
+		{appnote.Starved{Instance: "a-1", For: 5}, `"defer":5,"what":"app-starved","target":"a-1"`},
+		{appnote.Logged{Instance: "a-1", Input: input, Line: "got it"}, `"id":"producer-1-1","what":"app-logged","target":"a-1","text":"got it"`},
+		{appnote.LogTail{Process: "a-1", Lines: "bye"}, `"what":"app-log-tail","target":"a-1","text":"bye"`},
+		{appnote.Effect{Input: input, Broker: "broker-1", Position: "7", Deliveries: 2}, `"id":"producer-1-1","pos":"7","attempts":2,"what":"app-effect","target":"broker-1"`},
+		{appnote.Effect{Text: "NULL"}, `"what":"app-effect","text":"NULL"`},
+		{appnote.EffectGone{Input: input, MissingFor: 5}, `"id":"producer-1-1","defer":5,"what":"app-effect-gone"`},
+		{appnote.EffectsRead{Took: 5}, `"defer":5,"what":"app-read"`},
+		{appnote.EffectsFinal{Backlog: 3, SteadyFor: 5}, `"size":3,"defer":5,"what":"app-final"`},
+		{appnote.EffectsFinal{BacklogUnknown: true}, `"what":"app-final","text":"the backlog is unknown"`},
+		{appnote.EffectsUnknown{Why: "locked"}, `"what":"app-unreadable","text":"locked"`},
+		{appnote.Handled{Instance: "a-1", Input: input}, `"id":"producer-1-1","what":"app-handled","target":"a-1"`},
+		{appnote.Untraced{Instance: "a-1", Why: "no ptrace"}, `"what":"app-untraced","target":"a-1","text":"no ptrace"`},
+		{appnote.Step{Number: 2, Service: "api", Key: "db", Name: "the write", Sample: "INSERT", Child: true}, `"try":2,"pos":"db","held":1,"what":"app-step","target":"api","peer":"INSERT","text":"the write"`},
+		{appnote.Step{Number: 2, ByPosition: true}, `"try":2,"size":1,"what":"app-step"`},
+		{appnote.Learned{Steps: 2}, `"size":2,"what":"app-learned"`},
+		{appnote.Held{Instance: "a-1", Input: input, StepKey: "db", StepName: "the write"}, `"id":"producer-1-1","pos":"db","what":"app-held","target":"a-1","text":"the write"`},
+		{appnote.Overtaken{Instance: "a-1"}, `"what":"app-overtaken","target":"a-1"`},
+		{appnote.ChildKilled{}, `"what":"app-child-killed"`},
+		{appnote.TrialBegan{Trial: trial}, trialFields + `"what":"app-trial","target":"a-1","text":"a crash"`},
+		{appnote.Struck{Trial: trial}, trialFields + `"what":"app-struck","target":"a-1","text":"a crash"`},
+		{appnote.Missed{Trial: trial}, trialFields + `"what":"app-missed","target":"a-1","text":"a crash"`},
+		{appnote.Checked{Instance: "a-1"}, `"what":"app-checked","target":"a-1"`},
+		{appnote.Recovered{Instance: "a-1"}, `"what":"app-recovered","target":"a-1"`},
+		{appnote.Stalled{Instance: "a-1"}, `"what":"app-stalled","target":"a-1"`},
+		{appnote.Dependent{Instance: "a-1"}, `"what":"app-dependent","target":"a-1"`},
+	} {
+		line := start + c.fields + "}"
+		e := AppNote(c.note)
+		e.Seq = 1
+		e.T = 2
+		e.Src = "harness"
+		if got := string(AppendLine(nil, e)); got != line+"\n" {
+			t.Errorf("%T is written as\n%swant\n%s", c.note, got, line)
+		}
+		stored, err := ParseLine([]byte(line))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := stored.AppNote(); got != c.note {
+			t.Errorf("%s is read as %#v", line, got)
+		}
+	}
+}
+
+func TestOtherLinesAreNoNotesAboutAnApplication(t *testing.T) {
+	for _, e := range []Event{{Ev: Note, What: NoteTick}, {Ev: Ack, What: NoteEffect}} {
+		if got := e.AppNote(); got != nil {
+			t.Errorf("%+v is read as %#v", e, got)
+		}
+	}
+}

@@ -1,0 +1,39 @@
+package appnote
+
+// Effect says that one more effect was found.
+type Effect struct {
+	isNote
+	Input string // "" if the effect names no input
+	Text  string // the effect, if it names no input
+
+	// These fields describe an effect in a topic, as far as the broker tells them.
+	Broker, Position string
+	Deliveries       int
+}
+
+// EffectGone says that an effect of an input was missing from the last listing.
+type EffectGone struct {
+	isNote
+	Input      string
+	MissingFor int64 // for how long the listings have lacked the effect
+}
+
+// EffectsRead says that the effects have been read.
+type EffectsRead struct {
+	isNote
+	Took int64 // every effect that existed this long before the note has been recorded
+}
+
+// EffectsFinal says that the effects were read for the last time.
+type EffectsFinal struct {
+	isNote
+	Backlog        int // the messages that the brokers held for the service and its output
+	BacklogUnknown bool
+	SteadyFor      int64 // for how long neither the effects nor the backlog had changed
+}
+
+// EffectsUnknown says that the effects could not be read at the end of the run.
+type EffectsUnknown struct {
+	isNote
+	Why string
+}

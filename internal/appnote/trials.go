@@ -1,0 +1,53 @@
+package appnote
+
+// Trial describes one fault of "faults: standard". It is a part of three notes.
+type Trial struct {
+	Name     string // stable across runs; at a step, it starts with a history.AtStep… value and a slash
+	What     string // a noun phrase, such as "a crash before the write to Redis"
+	Step     int    // the number of the step that the trial is aimed at, or 0
+	Instance string // the instance whose thread was held, or ""
+	Input    string // the input that this thread was handling, or ""
+}
+
+// TrialBegan says that a trial begins.
+type TrialBegan struct {
+	isNote
+	Trial
+}
+
+// Struck says that a trial's fault has taken effect.
+type Struck struct {
+	isNote
+	Trial
+}
+
+// Missed says that a trial's step was not reached, or that its target was not running.
+type Missed struct {
+	isNote
+	Trial
+}
+
+// Checked says that a check of the recovery from a fault begins.
+type Checked struct {
+	isNote
+	Instance string // the instance that is checked while the others are stopped; "" is the whole service
+}
+
+// Recovered says that a new input has had its effect, which ends the check.
+type Recovered struct {
+	isNote
+	Instance string // as in Checked
+}
+
+// Stalled says that the harness has stopped waiting for an effect, and restarts the instances.
+type Stalled struct {
+	isNote
+	Instance string // as in Checked
+}
+
+// Dependent says that an instance does not work alone even after a restart. It may need the others,
+// so its check shows nothing.
+type Dependent struct {
+	isNote
+	Instance string
+}
