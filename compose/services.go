@@ -2,6 +2,7 @@ package compose
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +18,7 @@ import (
 	"pestle/faults"
 	"pestle/internal/rundir"
 	"pestle/internal/setup"
+	"pestle/internal/wait"
 	"pestle/run/driver"
 	"pestle/run/evidence"
 )
@@ -130,29 +132,49 @@ func (h *projectHost) await(s *service, condition string) error {
 	case <-s.started:
 	case <-h.failure.Done():
 	}
-	for began := time.Now(); condition != stack.Started && h.Failure() == nil; {
-		unmet := errors.New("it is still running")
-		switch ended := isClosed(s.ended); {
-		case condition == stack.Completed && (ended && s.exit.Code == 0 || !s.Job && (ended || s.restarts.Load() > earlyRestarts || time.Since(began) > setUpWithin)):
-			return nil
-		case condition == stack.Healthy && s.wasHealthy.Load():
-			return nil
-		case ended:
-			return h.startError(s, "exited ("+s.exit.How+")")
-		case s.restarts.Load() > earlyRestarts:
-			return h.startError(s, "keeps exiting")
-		case condition == stack.Healthy:
-			if unmet = h.Healthy(h.failure, s.Process); unmet == nil {
-				return nil
-			}
-		}
-		if time.Since(began) > upWithin {
-			return h.startError(s, fmt.Sprintf("is not up after %v: %v", upWithin, unmet))
-		}
-		h.announce(s, time.Since(began), unmet)
-		time.Sleep(min(checkEvery+time.Since(began)/8, 8*checkEvery))
+	if condition == stack.Started {
+		return h.Failure()
 	}
-	return h.Failure()
+	began := time.Now()
+	limits := wait.Limits{Within: wait.Forever, MinPause: checkEvery, MaxPause: 8 * checkEvery}
+	err := wait.Ready(h.failure, limits, func(context.Context) error { return h.check(s, condition, began) })
+	if err != nil {
+		return cmp.Or(h.Failure(), err)
+	}
+	return nil
+}
+
+// check returns nil if a service is healthy or has completed, as the condition asks. Its error is
+// wait.Final if the wait, which has lasted since began, is in vain.
+func (h *projectHost) check(s *service, condition string, began time.Time) error {
+	unmet := errors.New("it is still running")
+	ended := isClosed(s.ended)
+	keepsExiting := s.restarts.Load() > earlyRestarts
+	succeeded := ended && s.exit.Code == 0
+	// A service that only seems to be a job may fail, or turn out to be a server.
+	hadItsChance := !s.Job && (ended || keepsExiting || time.Since(began) > setUpWithin)
+	switch {
+	case h.Failure() != nil:
+		return wait.Final(h.Failure())
+	case condition == stack.Completed && (succeeded || hadItsChance):
+		return nil
+	case condition == stack.Healthy && s.wasHealthy.Load():
+		return nil
+	case ended:
+		return wait.Final(h.startError(s, "exited ("+s.exit.How+")"))
+	case keepsExiting:
+		return wait.Final(h.startError(s, "keeps exiting"))
+	case condition == stack.Healthy:
+		unmet = h.Healthy(h.failure, s.Process)
+	}
+	if unmet == nil {
+		return nil
+	}
+	if time.Since(began) > upWithin {
+		return wait.Final(h.startError(s, fmt.Sprintf("is not up after %v: %v", upWithin, unmet)))
+	}
+	h.announce(s, time.Since(began), unmet)
+	return unmet
 }
 
 // announce reports a wait, once for every half a minute.
@@ -217,7 +239,7 @@ func (h *projectHost) exited(s *service, e driver.Exit) {
 			h.fail(h.startError(s, "keeps exiting"))
 		}
 		h.launch(s, func(ctx context.Context) error {
-			time.Sleep(restartAfter)
+			wait.Sleep(ctx, restartAfter)
 			return ctx.Err()
 		})
 	default:
