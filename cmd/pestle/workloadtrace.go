@@ -10,18 +10,21 @@ import (
 const exitNotStarted = 127
 
 func traceCommand() *cobra.Command {
-	var dir, instance, service string
+	var launcher client.Launcher
 	cmd := &cobra.Command{
 		Use:   "trace --dir DIR --instance NAME --service NAME -- COMMAND...",
 		Short: "Run a service and report its reads and writes to the harness",
 		Args:  cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return &exitError{Code: exitNotStarted, Err: client.Trace(cmd.Context(), dir, instance, service, args)}
+			launcher.Args = args
+			return &exitError{Code: exitNotStarted, Err: client.Launch(cmd.Context(), launcher)}
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&dir, "dir", "", "directory of the harness's socket")
-	flags.StringVar(&instance, "instance", "", "name of the process in the plan")
-	flags.StringVar(&service, "service", "", "name that all instances of the program share")
+	flags.StringVar(&launcher.Dir, "dir", "", "directory of the harness's socket")
+	flags.StringVar(&launcher.Instance, "instance", "", "name of the process in the plan")
+	flags.StringVar(&launcher.Service, "service", "", "name that all instances of the program share")
+	flags.StringVar((*string)(&launcher.Clock), "clock", "", "lead or follow the run's clock, which skips idle time")
+	flags.BoolVar(&launcher.ClockOnly, "clock-only", false, "report no reads and writes")
 	return cmd
 }

@@ -10,5 +10,11 @@ import (
 // harness that listens in dir. It ends this process as the command ends, and returns only if the
 // command could not be started.
 func Trace(ctx context.Context, dir, instance, service string, args []string) error {
-	return tracer.Run(ctx, tracer.Options{Dir: dir, Instance: instance, Service: service, Args: args})
+	return Launch(ctx, Launcher{Dir: dir, Instance: instance, Service: service, Args: args})
 }
+
+// Launcher describes a command that runs under Pestle's tracer.
+type Launcher = tracer.Options
+
+// Launch is Trace with all options, such as those of the run's clock.
+func Launch(ctx context.Context, l Launcher) error { return tracer.Run(ctx, l) }

@@ -38,10 +38,10 @@ func (l *launcher) markHandled(input string) bool {
 }
 
 func (l *launcher) writeOrders(done <-chan struct{}) {
-	for out := gob.NewEncoder(l.conn); ; {
+	for {
 		select {
 		case order := <-l.orders:
-			_ = out.Encode(order) // the reader notices a broken connection
+			_, _ = l.conn.Write(order.Encode()) // the reader notices a broken connection
 		case <-done:
 			return
 		}

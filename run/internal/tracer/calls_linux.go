@@ -4,18 +4,22 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"pestle/run/internal/tracer/internal/seccomp"
 )
 
-type arguments [6]uint64
+type arguments = [6]uint64
 
 // handler handles a thread that is stopped before a call.
-type handler func(*tracer, *thread, arguments)
+type handler func(*service, *thread, arguments)
 
 // noDirectory stands for the directory argument of a call that has none.
 const noDirectory = -1
@@ -41,13 +45,25 @@ var calls = map[int64]handler{
 	unix.SYS_RENAMEAT2:       changesName(Rename, 2, 3),
 	unix.SYS_LINKAT:          changesName(Link, 2, 3),
 	unix.SYS_UNLINKAT:        changesName(Unlink, 0, 1),
-	unix.SYS_FSYNC:           (*tracer).enterSync,
-	unix.SYS_FDATASYNC:       (*tracer).enterSync,
-	unix.SYS_FCNTL:           (*tracer).enterLock,
-	unix.SYS_CONNECT:         (*tracer).enterConnect,
-	unix.SYS_LISTEN:          func(_ *tracer, th *thread, _ arguments) { th.process.networked = true },
-	unix.SYS_ACCEPT:          (*tracer).enterAccept,
-	unix.SYS_ACCEPT4:         (*tracer).enterAccept,
+	unix.SYS_FSYNC:           (*service).enterSync,
+	unix.SYS_FDATASYNC:       (*service).enterSync,
+	unix.SYS_FCNTL:           (*service).enterLock,
+	unix.SYS_CONNECT:         (*service).enterConnect,
+	unix.SYS_LISTEN:          func(_ *service, th *thread, _ arguments) { th.process.networked = true },
+	unix.SYS_ACCEPT:          (*service).enterAccept,
+	unix.SYS_ACCEPT4:         (*service).enterAccept,
+}
+
+// serviceRules returns the rules of the filter that stops a service at the calls in the table.
+func serviceRules() (rules []seccomp.Rule) {
+	for _, number := range slices.Sorted(maps.Keys(calls)) {
+		rule := seccomp.Rule{Call: number}
+		if number == unix.SYS_FCNTL {
+			rule.If = append(rule.If, seccomp.OneOf(1, math.MaxUint32, unix.F_SETLK, unix.F_SETLKW, unix.F_OFD_SETLK, unix.F_OFD_SETLKW))
+		}
+		rules = append(rules, rule)
+	}
+	return rules
 }
 
 // callInfo is the start of the kernel's struct ptrace_syscall_info.
@@ -62,71 +78,53 @@ func inspectCall(tid int) (info callInfo, errno unix.Errno) {
 	return info, errno
 }
 
-func (t *tracer) enterCall(th *thread) {
-	info, errno := inspectCall(th.tid)
-	if handle := calls[info.value]; errno == 0 && handle != nil && t.started {
-		handle(t, th, info.args)
-	} else if errno == unix.EIO {
-		t.reportBlind(errors.New("tracing needs Linux 5.3 or later"))
-	}
-}
-
-func (t *tracer) leaveCall(th *thread) {
-	if info, errno := inspectCall(th.tid); errno == 0 && info.value >= 0 && th.atExit != nil {
-		th.atExit(int(info.value))
-	}
-	th.atExit = nil
-}
-
-func (t *tracer) reportBlind(why error) {
-	if !t.blind {
-		t.blind = true
-		t.sendUntraced(why)
+func (s *service) reportBlind(why error) {
+	if !s.blind {
+		s.blind = true
+		s.send(untraced(why))
 	}
 }
 
 // report completes and sends an event, and decides whether the thread waits.
-func (t *tracer) report(th *thread, op Op, e Event) {
-	var now unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &now) // this clock always exists
-	e.Op, e.At, e.PID, e.TID = op, now.Nano(), th.process.pid, th.tid
+func (s *service) report(th *thread, op Op, e Event) {
+	e.Op, e.At, e.PID, e.TID = op, s.tracer.clock.Now(), th.process.pid, th.tid
 	if op.Changes() {
-		e.Child, e.Waiting = t.isChild(th.process), t.asking
+		e.Child, e.Waiting = s.tracer.isChild(th.process), s.mustWait()
 	}
-	th.waiting = t.send(e) && e.Waiting
+	th.waiting = s.send(e) && e.Waiting
 }
 
 func reads(buffers layout) handler {
 	const wakeUpSize = 8 // a pipe that carries no more than this only wakes a thread
-	return func(t *tracer, th *thread, args arguments) {
-		e := t.describe(th.tid, args[0])
+	return func(s *service, th *thread, args arguments) {
+		e := s.describe(th.tid, args[0])
 		if e.Medium == 0 || e.Medium == File {
 			return
 		}
 		th.atExit = func(size int) {
 			if size > wakeUpSize || size > 0 && e.Medium != Pipe {
-				e.Size, e.Data = size, gather(th.tid, buffers(th.tid, args), t.buffer[:min(size, maxData)])
-				t.report(th, Read, e)
+				e.Size, e.Data = size, gather(th.tid, buffers(th.tid, args), s.tracer.buffer[:min(size, maxData)])
+				s.report(th, Read, e)
 			}
 		}
 	}
 }
 
 func writes(descriptor int, buffers layout) handler {
-	return func(t *tracer, th *thread, args arguments) {
-		t.reportWrite(th, t.describe(th.tid, args[descriptor]), buffers, args)
+	return func(s *service, th *thread, args arguments) {
+		s.reportWrite(th, s.describe(th.tid, args[descriptor]), buffers, args)
 	}
 }
 
 func writesAt(buffers layout) handler {
-	return func(t *tracer, th *thread, args arguments) {
-		e := t.describe(th.tid, args[0])
+	return func(s *service, th *thread, args arguments) {
+		e := s.describe(th.tid, args[0])
 		e.Paged = args[3] != math.MaxUint64 // an offset of -1 is the current position
-		t.reportWrite(th, e, buffers, args)
+		s.reportWrite(th, e, buffers, args)
 	}
 }
 
-func (t *tracer) reportWrite(th *thread, e Event, buffers layout, args arguments) {
+func (s *service) reportWrite(th *thread, e Event, buffers layout, args arguments) {
 	if e.Medium == 0 || e.Medium == Pipe {
 		return
 	}
@@ -135,14 +133,14 @@ func (t *tracer) reportWrite(th *thread, e Event, buffers layout, args arguments
 		e.Size += part.Len
 	}
 	if e.Size > 0 || parts == nil {
-		e.Data = gather(th.tid, parts, t.buffer)
-		t.report(th, Write, e)
+		e.Data = gather(th.tid, parts, s.tracer.buffer)
+		s.report(th, Write, e)
 	}
 }
 
 // changesName handles a call that creates or removes the name in the given arguments.
 func changesName(op Op, directory, name int) handler {
-	return func(t *tracer, th *thread, args arguments) {
+	return func(s *service, th *thread, args arguments) {
 		path := unix.ByteSliceToString(peek(th.tid, args[name], unix.PathMax))
 		if !filepath.IsAbs(path) {
 			base := fmt.Sprintf("/proc/%d/cwd", th.tid)
@@ -152,43 +150,44 @@ func changesName(op Op, directory, name int) handler {
 			base, _ = os.Readlink(base) // on an error, the path stays relative and is not reported
 			path = filepath.Join(base, path)
 		}
-		if t.isStored(path) {
-			t.report(th, op, Event{Medium: File, Target: path})
+		if s.isStored(path) {
+			s.report(th, op, Event{Medium: File, Target: path})
 		}
 	}
 }
 
-func (t *tracer) enterSync(th *thread, args arguments) {
-	if e := t.describe(th.tid, args[0]); e.Medium == File {
-		t.report(th, Sync, e)
+func (s *service) enterSync(th *thread, args arguments) {
+	if e := s.describe(th.tid, args[0]); e.Medium == File {
+		s.report(th, Sync, e)
 	}
 }
 
-func (t *tracer) enterLock(th *thread, args arguments) {
-	e, kind := t.describe(th.tid, args[0]), peek(th.tid, args[2], 2)
+func (s *service) enterLock(th *thread, args arguments) {
+	e, kind := s.describe(th.tid, args[0]), peek(th.tid, args[2], 2)
 	if e.Medium != File || len(kind) < 2 {
 		return
 	}
 	switch binary.NativeEndian.Uint16(kind) {
 	case unix.F_WRLCK:
-		t.report(th, Lock, e)
+		s.report(th, Lock, e)
 	case unix.F_UNLCK:
-		t.report(th, Unlock, e)
+		s.report(th, Unlock, e)
 	}
 }
 
-func (t *tracer) enterConnect(th *thread, args arguments) {
+func (s *service) enterConnect(th *thread, args arguments) {
 	if _, err := os.Readlink(descriptorPath(th.tid, args[0])); errors.Is(err, os.ErrPermission) {
-		t.reportBlind(errors.New("a process of the service has changed its user or forbids inspection; start it as its final user, or allow CAP_SYS_PTRACE"))
+		s.reportBlind(errors.New("a process of the service has changed its user or forbids inspection; start it as its final user, or allow CAP_SYS_PTRACE"))
 	}
-	var s socket
+	var peer socket
 	address := parseAddress(peek(th.tid, args[1], int(min(uint32(args[2]), unix.SizeofSockaddrAny))))
 	if isPeer(address) && !isUDP(th.tid, args[0]) {
-		s, th.process.networked = socket{Outgoing, address}, true
+		peer = socket{Outgoing, address}
+		th.process.networked = true
 	}
-	t.addSocket(th.tid, args[0], s, t.processes)
+	s.addSocket(th.tid, args[0], peer, s.tracer.processes)
 }
 
-func (t *tracer) enterAccept(th *thread, _ arguments) {
-	th.atExit = func(fd int) { t.addSocket(th.tid, uint64(fd), socket{medium: Incoming}, t.processes) }
+func (s *service) enterAccept(th *thread, _ arguments) {
+	th.atExit = func(fd int) { s.addSocket(th.tid, uint64(fd), socket{medium: Incoming}, s.tracer.processes) }
 }

@@ -31,9 +31,9 @@ type descriptors struct {
 	added   int
 }
 
-func newDescriptors() descriptors {
-	stdout, _ := os.Readlink("/proc/self/fd/1") // without /proc, the service is not traced
-	stderr, _ := os.Readlink("/proc/self/fd/2")
+func newDescriptors(root int) descriptors {
+	stdout, _ := os.Readlink(descriptorPath(root, 1)) // without /proc, the service is not traced
+	stderr, _ := os.Readlink(descriptorPath(root, 2))
 	return descriptors{logs: [2]string{stdout, stderr}, sockets: map[uint64]socket{}}
 }
 

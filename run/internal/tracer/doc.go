@@ -1,21 +1,42 @@
-// Package tracer runs an unmodified service under ptrace. It reports the service's reads and
-// writes to the harness, and holds a thread before a write when the harness says so. It never
-// interprets the data; package steps does.
+// Package tracer runs unmodified programs under ptrace, for two purposes. It reports a service's
+// reads and writes to the harness, and holds a thread before a write when the harness says so. It
+// never interprets the data; package steps does. It also puts programs on a clock that skips idle
+// time; package timekeeper keeps that clock.
 //
 //	err := tracer.Run(ctx, tracer.Options{Dir: dir, Instance: "worker-1", Service: "worker", Args: args})
-//	// Run returns only if the service could not be started.
+//	// Run returns only if the program could not be started.
 //
-// The process that calls Run is the launcher. It is the parent of the service, so it needs no
-// privilege. A seccomp filter stops the service only at the calls of interest. The service has a
+// The process that calls Run is the launcher. It is the parent of the program, so it needs no
+// privilege. A seccomp filter stops the program only at the calls of interest. The program has a
 // process group of its own, to which the launcher forwards signals, so a signal arrives once
 // whether it was sent to the launcher or to the launcher's group. If the launcher dies, the
-// kernel kills the service, and skips the calls at which its threads were stopped.
+// kernel kills the program, and skips the calls at which its threads were stopped.
+//
+// A thread has only one tracer. A launcher that is itself on a clock therefore asks its own
+// tracer to report the service's calls, and then becomes the service.
 package tracer
 
-// Options describes one start of an instance.
+// Options describes one start of a program.
 type Options struct {
-	Dir      string   // the directory of the harness's socket
-	Instance string   // the name of the instance
+	Dir      string   // the directory of the harness's sockets
+	Instance string   // the name of the process in the plan
 	Service  string   // the name that all instances of the same program share
-	Args     []string // the service's command, which must not be empty
+	Args     []string // the program's command, which must not be empty
+
+	Clock     ClockRole
+	ClockOnly bool // the program is no instance of the service under test, so its calls are not reported
 }
+
+// ClockRole says how a launcher takes part in a run's clock.
+type ClockRole string
+
+// A run that skips idle time has one leader, whose program is the harness.
+const (
+	RealTime    ClockRole = ""
+	LeadClock   ClockRole = "lead"   // if Options.Dir is not empty, followers may join there
+	FollowClock ClockRole = "follow" // for a program that the harness does not start itself
+)
+
+// UnskippedVariable is set for the program of a leader that cannot keep a clock. It holds the
+// reason as a clause.
+const UnskippedVariable = "PESTLE_TRACE_UNSKIPPED"

@@ -10,8 +10,9 @@ import (
 
 type process struct {
 	pid, parent int
-	executed    bool // it runs another program than the one that it was forked from
-	networked   bool // it has connected or listened
+	executed    bool     // it runs another program than the one that it was forked from
+	networked   bool     // it has connected or listened
+	service     *service // the instance that it belongs to, or nil if its calls are not reported
 }
 
 type thread struct {
@@ -21,18 +22,19 @@ type thread struct {
 	atExit  func(result int) // what to do if its current call succeeds, or nil
 }
 
-// family holds the living threads and processes of the service.
+// family holds the living threads and processes of a tracer.
 type family struct {
 	root      int // the process that the launcher started
 	threads   map[int]*thread
 	processes map[int]*process
+	clock     clock
 }
 
-func newFamily(root int) family {
-	return family{root: root, threads: map[int]*thread{}, processes: map[int]*process{}}
+func newFamily(c clock) family {
+	return family{clock: c, threads: map[int]*thread{}, processes: map[int]*process{}}
 }
 
-// thread returns a stopped thread, and adds it if it is new.
+// thread returns a thread that has not been reaped, and adds it if it is new.
 func (f *family) thread(tid int) *thread {
 	if th := f.threads[tid]; th != nil {
 		return th
@@ -45,30 +47,60 @@ func (f *family) thread(tid int) *thread {
 	}
 	pid := field("Tgid", tid)
 	if f.processes[pid] == nil {
-		f.processes[pid] = &process{pid: pid, parent: field("PPid", 0)}
+		f.addProcess(pid, field("PPid", 0))
 	}
 	f.threads[tid] = &thread{tid: tid, process: f.processes[pid]}
+	f.clock.Add(tid, pid, f.processes[pid].parent)
 	return f.threads[tid]
+}
+
+func (f *family) addProcess(pid, parent int) {
+	p := &process{pid: pid, parent: parent}
+	f.processes[pid] = p
+	if from := f.processes[parent]; from != nil && from.service != nil {
+		from.service.adopt(p)
+	}
+}
+
+// noteClone adds the thread that another has just created, because it counts as running from now on.
+func (f *family) noteClone(th *thread) {
+	child, err := unix.PtraceGetEventMsg(th.tid)
+	if err != nil || f.threads[int(child)] != nil {
+		return
+	}
+	var info unix.Siginfo
+	reaped := unix.Waitid(unix.P_PID, int(child), &info, unix.WEXITED|unix.WNOHANG|unix.WNOWAIT|unix.WALL, nil)
+	if reaped == nil { // a short-lived thread may have been reported first
+		f.thread(int(child))
+	}
 }
 
 // forget removes a thread that has exited. The kernel reports a process's first thread last.
 func (f *family) forget(tid int) {
+	if p := f.processes[tid]; p != nil && p.service != nil {
+		p.service.release()
+	}
 	delete(f.threads, tid)
 	delete(f.processes, tid)
+	f.clock.Forget(tid)
 }
 
 // noteExec records an exec, in which the calling thread takes the place of the first thread.
 func (f *family) noteExec(th *thread) {
 	if former, err := unix.PtraceGetEventMsg(th.tid); err == nil && int(former) != th.tid {
-		delete(f.threads, int(former))
+		f.forget(int(former))
 	}
 	th.process.executed, th.waiting, th.atExit = true, false, nil
+	if s := th.process.service; s != nil {
+		s.started = true
+	}
+	f.clock.Exec(th.tid)
 }
 
 // isChild reports whether p has an ancestor that is more than a wrapper. A wrapper starts one
 // other program and does not use the network.
 func (f *family) isChild(p *process) bool {
-	for p.pid != f.root {
+	for root := p.service.root; p.pid != root; {
 		parent := f.processes[p.parent]
 		if parent == nil || parent.networked || !p.executed {
 			return true

@@ -6,45 +6,42 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"pestle/internal/runclock"
+	"pestle/run/internal/tracer/internal/timekeeper"
+	"pestle/run/internal/tracer/internal/wake"
 )
 
-// tracer follows the threads of one service. Only the tracing thread changes its fields; other
-// goroutines go through interrupt.
+// stopsInARow is the number of stops after which timers and sockets get their turn.
+const stopsInARow = 32
+
+// tracer follows the threads of one program and its descendants. Only the tracing thread changes
+// its fields; other goroutines go through interrupt.
 type tracer struct {
-	*link
 	family
-	descriptors
-	tid     int // the tracing thread
+	loop    *wake.Loop
 	tasks   chan func()
 	signals <-chan os.Signal
-	stop    unix.Signal // the signal that asked the service to stop, or 0
-	started bool        // the service's program has been executed
-	blind   bool        // the harness has been told that calls cannot be inspected
+	stop    unix.Signal // the signal that asked the program to stop, or 0
+	started bool        // the program has been executed
+	begin   func()      // is called at that moment
 	buffer  []byte      // holds the data of the current event
 }
 
-func newTracer(l *link, root int, signals <-chan os.Signal) *tracer {
-	return &tracer{
-		link: l, family: newFamily(root), descriptors: newDescriptors(),
-		tid: unix.Gettid(), tasks: make(chan func(), 1), signals: signals, buffer: make([]byte, maxData),
-	}
-}
-
-// follow handles stops until the service has ended, and returns the status of its first process.
+// follow handles stops until the program has ended, and returns the status of its first process.
 func (t *tracer) follow() (result unix.WaitStatus) {
 	_ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) // if it fails, init reaps the orphans
-	for {
-		select {
-		case task := <-t.tasks:
-			task()
-		default:
+	for stops := 0; ; stops++ {
+		var pause time.Duration
+		if stops%stopsInARow == 0 {
+			pause = t.attend()
 		}
-		var status unix.WaitStatus
-		tid, err := unix.Wait4(-1, &status, unix.WALL, nil)
+		tid, status, err := t.loop.Wait(pause)
 		switch {
-		case errors.Is(err, unix.EINTR):
 		case err != nil:
 			return result
+		case tid == 0:
+			stops = -1
 		case status.Stopped():
 			t.handleStop(t.thread(tid), status)
 		case tid != t.root:
@@ -59,35 +56,89 @@ func (t *tracer) follow() (result unix.WaitStatus) {
 	}
 }
 
+// attend does all that is no stop, and returns for how long the tracer may then wait.
+func (t *tracer) attend() time.Duration {
+	select {
+	case task := <-t.tasks:
+		task()
+	default:
+	}
+	t.loop.Exchange()
+	return time.Duration(t.clock.Advance())
+}
+
 // handleStop handles one stop of a thread, and resumes the thread unless it must wait.
 func (t *tracer) handleStop(th *thread, status unix.WaitStatus) {
 	const callExit = unix.SIGTRAP | 0x80
 	request, deliver := unix.PTRACE_CONT, unix.Signal(0)
 	switch event, sig := int(status>>16), status.StopSignal(); {
 	case event == unix.PTRACE_EVENT_SECCOMP:
-		if t.enterCall(th); th.waiting {
-			return
-		}
-		if th.atExit != nil {
+		if followExit := t.enterCall(th); followExit {
 			request = unix.PTRACE_SYSCALL
 		}
 	case sig == callExit && th.waiting: // after the order Pass
-		return
 	case sig == callExit:
 		t.leaveCall(th)
 	case event == unix.PTRACE_EVENT_EXEC:
 		t.noteExec(th)
 		if !t.started {
 			t.started = true
+			t.begin()
 			go t.forwardSignals()
-			go t.receiveOrders()
 		}
 	case event == unix.PTRACE_EVENT_STOP && sig != unix.SIGTRAP:
+		t.clock.Stopped(th.tid, timekeeper.Signalled, 0)
 		request = unix.PTRACE_LISTEN // stays stopped until SIGCONT
+	case event == unix.PTRACE_EVENT_STOP:
+		t.clock.Stopped(th.tid, timekeeper.Interrupted, 0)
 	case event == 0:
+		t.clock.Stopped(th.tid, timekeeper.Signalled, 0)
 		deliver = sig
+	default:
+		t.noteClone(th)
 	}
+	if th.waiting && (status>>16 == unix.PTRACE_EVENT_SECCOMP || status.StopSignal() == callExit) {
+		t.clock.Park(th.tid, true)
+	} else {
+		t.resume(th, request, deliver)
+	}
+}
+
+func (t *tracer) resume(th *thread, request int, deliver unix.Signal) {
+	t.clock.Park(th.tid, request == unix.PTRACE_LISTEN)
 	_ = ptrace(request, th.tid, uintptr(deliver)) // fails if the thread has been killed
+}
+
+// enterCall handles a thread that is stopped before a call. It reports whether the thread must
+// stop again when the call returns.
+func (t *tracer) enterCall(th *thread) (followExit bool) {
+	info, errno := inspectCall(th.tid)
+	s := th.process.service
+	if errno == unix.EIO && s != nil {
+		s.reportBlind(errors.New("tracing needs Linux 5.3 or later"))
+	}
+	if errno != 0 {
+		return false
+	}
+	followExit = t.clock.Enter(th.tid, info.value, info.args)
+	if info.value == unix.SYS_GETPPID && runclock.Request(info.args[1]) == runclock.AskWatch {
+		t.answerWatch(th, info.args)
+	}
+	if handle := calls[info.value]; handle != nil && s != nil && s.started {
+		handle(s, th, info.args)
+	}
+	return followExit || th.atExit != nil
+}
+
+func (t *tracer) leaveCall(th *thread) {
+	info, errno := inspectCall(th.tid)
+	if errno == 0 {
+		t.clock.Stopped(th.tid, timekeeper.Returned, info.value)
+	}
+	if errno == 0 && info.value >= 0 && th.atExit != nil {
+		th.atExit(int(info.value))
+	}
+	th.atExit = nil
 }
 
 // interrupt hands a task to the tracing thread. The signal is repeated, because it has no effect
@@ -96,44 +147,11 @@ func (t *tracer) interrupt(task func()) {
 	taken := make(chan struct{})
 	t.tasks <- func() { close(taken); task() }
 	for {
-		_ = unix.Tgkill(os.Getpid(), t.tid, wakeSignal) // the thread lives as long as the process
+		t.loop.Interrupt()
 		select {
 		case <-taken:
 			return
 		case <-time.After(time.Millisecond):
 		}
-	}
-}
-
-// receiveOrders obeys the harness. When the harness is gone, no thread waits any longer.
-func (t *tracer) receiveOrders() {
-	for {
-		var o Order
-		if t.orders.Decode(&o) != nil {
-			break
-		}
-		t.interrupt(func() { t.obey(o) })
-	}
-	t.interrupt(func() {
-		t.asking = false
-		for tid := range t.threads {
-			t.obey(Order{Verb: Resume, TID: tid})
-		}
-	})
-}
-
-func (t *tracer) obey(o Order) {
-	switch th := t.threads[o.TID]; {
-	case o.Verb == Ask || o.Verb == Report:
-		t.asking = o.Verb == Ask
-	case th == nil || !th.waiting:
-	case o.Verb == Kill:
-		th.waiting = false
-		_ = unix.Kill(th.process.pid, unix.SIGKILL) // fails if the process is already dead
-	case o.Verb == Pass:
-		_ = ptrace(unix.PTRACE_SYSCALL, th.tid, 0) // fails if the thread has been killed
-	case o.Verb == Resume:
-		th.waiting = false
-		_ = ptrace(unix.PTRACE_CONT, th.tid, 0) // fails if the thread has been killed
 	}
 }

@@ -3,51 +3,103 @@ package tracer
 import (
 	"context"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"runtime"
 	"strconv"
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"pestle/internal/runclock"
+	"pestle/run/internal/tracer/internal/seccomp"
+	"pestle/run/internal/tracer/internal/wake"
 )
 
-// gateVariable marks the copy of the launcher that becomes the service, and holds the descriptor
+// gateVariable marks the copy of the launcher that becomes the program, and holds the descriptor
 // of a socket to the launcher. Go cannot install a filter between fork and exec.
 const gateVariable = "PESTLE_TRACE_GATE"
+
+// The bits of the byte that opens the gate. They say which filters the program gets.
+const serviceFilter, clockFilter, fileTimeFilter = 1, 2, 4
 
 const traceOptions = unix.PTRACE_O_EXITKILL | unix.PTRACE_O_TRACESECCOMP | unix.PTRACE_O_TRACESYSGOOD |
 	unix.PTRACE_O_TRACECLONE | unix.PTRACE_O_TRACEFORK | unix.PTRACE_O_TRACEVFORK | unix.PTRACE_O_TRACEEXEC
 
-// Run runs the service, and ends this process with the service's exit code or signal. It returns
-// only if the service could not be started. It starts this program again with the same arguments,
+// Run runs the program, and ends this process with the program's exit code or signal. It returns
+// only if the program could not be started. It starts this program again with the same arguments,
 // which must lead to the same call. A ctx that is done at the start stands for an early SIGTERM.
 func Run(ctx context.Context, o Options) error {
 	runtime.LockOSThread() // a tracer, a tracee and a filter are each one thread
 	if fd, err := strconv.Atoi(os.Getenv(gateVariable)); err == nil {
-		return becomeService(fd, o.Args)
+		return passGate(fd, o.Args)
 	}
-	user := os.Getuid()
-	return launch(o, func(l *link) error {
-		if os.Getuid() != user { // the change has cleared the signal with which the harness started this process
-			_ = unix.Prctl(unix.PR_SET_PDEATHSIG, uintptr(unix.SIGKILL), 0, 0, 0) // it fails only for an invalid signal
-		}
-		return trace(ctx, l)
-	})
+	if runclock.Active() {
+		return joinOwnTracer(ctx, o)
+	}
+	harness := dialHarness(o)
+	if err := becomeUser(); err != nil {
+		return err
+	}
+	return runUntraced(o, harness, trace(ctx, o, harness))
 }
 
-// becomeService waits until this thread is traced, installs the filter and executes the service.
-func becomeService(fd int, args []string) error {
+// becomeUser carries out AsUser.
+func becomeUser() error {
+	user := os.Getuid()
+	err := changeUser()
+	if os.Getuid() != user { // the change has cleared the signal with which the harness started this process
+		_ = unix.Prctl(unix.PR_SET_PDEATHSIG, uintptr(unix.SIGKILL), 0, 0, 0) // it fails only for an invalid signal
+	}
+	return err
+}
+
+// joinOwnTracer replaces a launcher that is on a clock with the program.
+func joinOwnTracer(ctx context.Context, o Options) error {
+	if ctx.Err() != nil {
+		dieBy(unix.SIGTERM)
+	}
+	description, _ := json.Marshal(Options{Dir: o.Dir, Instance: o.Instance, Service: o.Service}) // it has only strings
+	filters := byte(fileTimeFilter)
+	if !o.ClockOnly && runclock.Watch(description) {
+		filters |= serviceFilter
+	}
+	if err := errors.Join(becomeUser(), installFilters(filters)); err != nil {
+		return err
+	}
+	return execute(o.Args)
+}
+
+// installFilters installs one filter with the rules that the bits select.
+func installFilters(filters byte) error {
+	var rules []seccomp.Rule
+	if filters&serviceFilter != 0 {
+		rules = append(rules, serviceRules()...)
+	}
+	if filters&clockFilter != 0 {
+		rules = append(rules, clockRules()...)
+	}
+	if filters&fileTimeFilter != 0 {
+		rules = append(rules, fileTimeRules()...)
+	}
+	return seccomp.Install(rules)
+}
+
+// passGate waits until this thread is traced, installs the filters and executes the program.
+func passGate(fd int, args []string) error {
 	unix.CloseOnExec(fd)
 	gate := os.NewFile(uintptr(fd), "gate")
+	var filters byte
 	err := errors.Join(os.Unsetenv(gateVariable), binary.Write(gate, binary.NativeEndian, int32(unix.Gettid())))
 	if err == nil {
-		_, err = gate.Read(make([]byte, 1))
+		err = binary.Read(gate, binary.NativeEndian, &filters)
 	}
 	if err == nil {
-		err = installFilter()
+		err = installFilters(filters)
 	}
 	if err != nil {
 		fmt.Fprint(gate, err)
@@ -56,29 +108,35 @@ func becomeService(fd int, args []string) error {
 	return execute(args)
 }
 
-// trace starts the service and follows it. It returns only if the service has not run.
-func trace(ctx context.Context, l *link) error {
-	signals := catchSignals()
+// trace starts the program and follows it. It returns only if the program has not run, and then
+// has not used the connection to the harness, which may be nil.
+func trace(ctx context.Context, o Options, harness *net.UnixConn) error {
+	t := &tracer{signals: catchSignals(), tasks: make(chan func(), 1), buffer: make([]byte, maxData)}
 	if ctx.Err() != nil {
 		dieBy(unix.SIGTERM)
+	}
+	filters, err := t.prepare(o, harness)
+	if err != nil {
+		return err
 	}
 	pid, gate, err := startCopy()
 	if err != nil {
 		return fmt.Errorf("the launcher cannot start a copy of itself: %w", err)
 	}
 	defer gate.Close()
-	if err = seize(gate); err != nil {
+	t.root = pid
+	if err := seize(gate, filters); err != nil {
 		_ = unix.Kill(pid, unix.SIGKILL) // err says what went wrong
 		_, _ = unix.Wait4(pid, nil, 0, nil)
 		return fmt.Errorf("ptrace is not allowed (%w); check kernel.yama.ptrace_scope, the container's seccomp profile, and that no debugger is attached", err)
 	}
-	t := newTracer(l, pid, signals)
 	status := t.follow()
 	if !t.started {
 		if why, _ := io.ReadAll(gate); len(why) > 0 {
 			return errors.New(string(why))
 		}
 	}
+	t.loop.Flush()
 	if status.Signaled() {
 		dieBy(status.Signal())
 	}
@@ -86,7 +144,48 @@ func trace(ctx context.Context, l *link) error {
 	return nil
 }
 
-// startCopy starts the process that becomes the service.
+// prepare opens the tracer's clock, and returns the filters that its program needs. An instance
+// whose clock cannot be kept is still traced, in real time.
+func (t *tracer) prepare(o Options, harness *net.UnixConn) (filters byte, err error) {
+	t.family = newFamily(realTime{})
+	t.begin = func() {}
+	t.loop, err = wake.NewLoop()
+	if err != nil {
+		return 0, err
+	}
+	err = errors.New("there is nothing to trace")
+	if o.Clock != RealTime {
+		var kept clock
+		kept, err = openClock(o, t.loop)
+		if err == nil {
+			t.clock = kept
+			filters |= clockFilter
+		}
+	}
+	if filters != 0 && o.Clock == FollowClock {
+		filters |= fileTimeFilter
+	}
+	if harness != nil {
+		filters |= serviceFilter
+		t.begin = func() { t.watchRoot(o, harness) }
+	}
+	if filters == 0 {
+		return 0, err
+	}
+	return filters, nil
+}
+
+// watchRoot reports the calls of a program that has just been executed.
+func (t *tracer) watchRoot(o Options, harness *net.UnixConn) {
+	root := t.processes[t.root]
+	if err := t.watch(root, Hello{Instance: o.Instance, Service: o.Service}, harness); err != nil {
+		fmt.Fprintf(os.Stderr, "pestle: %s is not traced: %v\n", o.Instance, err)
+		return
+	}
+	root.service.started = true
+}
+
+// startCopy starts the process that becomes the program.
 func startCopy() (pid int, gate *os.File, err error) {
 	ends, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM, 0)
 	if err != nil {
@@ -103,7 +202,7 @@ func startCopy() (pid int, gate *os.File, err error) {
 }
 
 // seize attaches to the thread that waits at the gate, and lets it go on.
-func seize(gate *os.File) error {
+func seize(gate *os.File, filters byte) error {
 	var tid int32
 	if err := binary.Read(gate, binary.NativeEndian, &tid); err != nil {
 		return err
@@ -111,7 +210,7 @@ func seize(gate *os.File) error {
 	if err := ptrace(unix.PTRACE_SEIZE, int(tid), traceOptions); err != nil {
 		return err
 	}
-	_, err := gate.Write([]byte{1})
+	_, err := gate.Write([]byte{filters})
 	return err
 }
 

@@ -7,7 +7,11 @@ import (
 	"errors"
 )
 
-// Run tells the harness that tracing is impossible, and replaces this process with the service.
+// Run tells the harness that tracing is impossible, and replaces this process with the program.
 func Run(_ context.Context, o Options) error {
-	return launch(o, func(*link) error { return errors.New("tracing needs Linux") })
+	harness := dialHarness(o)
+	if err := changeUser(); err != nil {
+		return err
+	}
+	return runUntraced(o, harness, errors.New("tracing needs Linux"))
 }

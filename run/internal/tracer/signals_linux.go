@@ -6,10 +6,9 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
-)
 
-// wakeSignal interrupts the tracing thread's wait. Go handles and ignores this real-time signal.
-const wakeSignal = unix.Signal(50)
+	"pestle/run/internal/tracer/internal/wake"
+)
 
 // action is the kernel's struct sigaction. Its zero value is the default action.
 type action struct{ handler, flags, restorer, mask uint64 }
@@ -23,10 +22,10 @@ func sigaction(sig unix.Signal, set, old *action) {
 // catchSignals sets up the launcher's signals, and returns those that are meant for the service.
 func catchSignals() <-chan os.Signal {
 	const restart = 0x10000000 // SA_RESTART
-	var wake action
-	sigaction(wakeSignal, nil, &wake)
-	wake.flags &^= restart
-	sigaction(wakeSignal, &wake, nil)
+	var interrupting action
+	sigaction(wake.Signal, nil, &interrupting)
+	interrupting.flags &^= restart
+	sigaction(wake.Signal, &interrupting, nil)
 	sigaction(unix.SIGCHLD, &action{}, nil) // Go's handler would run at every stop
 
 	signals := make(chan os.Signal, 16)

@@ -1,6 +1,7 @@
 package tracer
 
 import (
+	"encoding/binary"
 	"fmt"
 	"net"
 	"os"
@@ -40,11 +41,13 @@ const (
 	Pipe            // a pipe or socket pair, of which only reads are reported
 )
 
+func untraced(why error) Event { return Event{Op: Untraced, Data: []byte(why.Error())} }
+
 // Event is one system call of the service.
 type Event struct {
 	Op       Op
 	Medium   Medium
-	At       int64  // nanoseconds on the machine's monotonic clock
+	At       int64  // nanoseconds on the run's monotonic clock
 	PID, TID int    // in the launcher's namespace
 	Child    bool   // the process is one of several that make up the service
 	Target   string // the path of a File, or the peer's address for Outgoing
@@ -67,35 +70,50 @@ const (
 	Pass                   // let a waiting thread make its call, and then wait again
 )
 
-// Order is a value of the harness's gob stream.
+// Order is an instruction from the harness.
 type Order struct {
 	Verb Verb
 	TID  int // the thread, for Resume, Kill and Pass
 }
 
+// An encoded order is its verb, and then the thread in 4 bytes.
+const orderSize = 5
+
+// Encode returns the order as the harness sends it.
+func (o Order) Encode() []byte {
+	return binary.LittleEndian.AppendUint32([]byte{byte(o.Verb)}, uint32(o.TID))
+}
+
+func decodeOrder(raw []byte) Order {
+	return Order{Verb: Verb(raw[0]), TID: int(binary.LittleEndian.Uint32(raw[1:]))}
+}
+
 // SocketName is the name of the harness's socket in its directory.
 const SocketName = "steps.sock"
 
+// clockSocketName is the name of the socket of the clock's leader, in the same directory.
+const clockSocketName = "clock.sock"
+
 // Listen creates the harness's socket in dir. The caller removes the file after closing it.
 func Listen(dir string) (*net.UnixListener, error) {
-	listener, err := atSocket(dir, net.ListenUnix)
+	listener, err := atSocket(dir, SocketName, net.ListenUnix)
 	if err == nil {
 		listener.SetUnlinkOnClose(false) // the address may name a descriptor that is closed by now
 	}
 	return listener, err
 }
 
-// atSocket calls open with an address of the socket in dir, however long dir is.
-func atSocket[T any](dir string, open func(string, *net.UnixAddr) (*T, error)) (*T, error) {
+// atSocket calls open with an address of a socket in dir, however long dir is.
+func atSocket[T any](dir, name string, open func(string, *net.UnixAddr) (*T, error)) (*T, error) {
 	const longestAddress = 100
-	path := filepath.Join(dir, SocketName)
+	path := filepath.Join(dir, name)
 	if len(path) > longestAddress {
 		folder, err := os.Open(dir)
 		if err != nil {
 			return nil, err
 		}
 		defer folder.Close()
-		path = fmt.Sprintf("/proc/self/fd/%d/%s", folder.Fd(), SocketName)
+		path = fmt.Sprintf("/proc/self/fd/%d/%s", folder.Fd(), name)
 	}
 	return open("unix", &net.UnixAddr{Net: "unix", Name: path})
 }

@@ -1,0 +1,18 @@
+//go:build linux && !amd64
+
+package tracer
+
+import (
+	"errors"
+	"runtime"
+
+	"pestle/run/internal/tracer/internal/seccomp"
+	"pestle/run/internal/tracer/internal/wake"
+)
+
+func clockRules() []seccomp.Rule    { return nil }
+func fileTimeRules() []seccomp.Rule { return nil }
+
+func openClock(Options, *wake.Loop) (clock, error) {
+	return nil, errors.New("skipping needs amd64, not " + runtime.GOARCH)
+}

@@ -1,0 +1,269 @@
+package timekeeper
+
+import (
+	"encoding/json"
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"pestle/internal/runclock"
+	"pestle/run/internal/tracer/internal/wake"
+)
+
+// This file decides when and how far the clock jumps.
+
+const (
+	// After the time for exact jumps, the grain of a jump is this fraction of the quiet time so far.
+	// A timer that is no longer than the grain may be late by the grain. A longer one is never late.
+	grainDivisor, largestGrain = 8, second
+	// smallestJump leaves a timer that is about to fire to the kernel, so that no thread wakes
+	// during a jump.
+	smallestJump = 300 * microsecond
+	// retryAfter is the real time between two attempts while something other than a thread is in the way.
+	retryAfter = 2 * millisecond
+	// confirmWithin is the real time after which timers fire although a follower has not confirmed a jump.
+	confirmWithin = 500 * millisecond
+)
+
+// leader is the part of a Keeper that decides.
+type leader struct {
+	*Keeper
+	members []*member
+
+	holds      int
+	exactUntil int64
+	coarse     int                 // number of jumps that made a timer late
+	late       int                 // number of those that made a timer of the service under test noticeably late
+	retryAt    int64               // the machine's time before which no jump is attempted
+	inside     map[connection]bool // the connections whose two ends have been seen in the run
+
+	round     int    // number of the latest survey that the followers were asked for
+	asking    bool   // that survey is in progress
+	grain     int64  // of that survey
+	own       report // the leader's part of it
+	cpuTime   int64  // the sum in the previous survey
+	confirmBy int64  // the machine's time until which the followers may confirm a jump, or 0
+
+	obstacles map[string]int64 // for how long each has prevented jumps since the latest status
+	lastTry   int64
+}
+
+// connection is a TCP connection, as one of its ends sees it.
+type connection struct{ local, peer netip.AddrPort }
+
+// Lead returns the Keeper that decides the jumps. Followers connect to the listening socket, unless
+// that is -1.
+func Lead(loop *wake.Loop, listener int) (*Keeper, error) {
+	k, err := newKeeper(loop)
+	if err != nil {
+		return nil, err
+	}
+	k.leader = &leader{Keeper: k, obstacles: map[string]int64{}, lastTry: realNow()}
+	if listener >= 0 {
+		err = loop.AddListener(listener, k.leader.admit)
+	}
+	return k, err
+}
+
+func (l *leader) advance() {
+	if !l.finishJump() || l.endDueWaits() || l.stopped != "" || realNow() < l.retryAt {
+		return
+	}
+	if !l.asking && !l.beginSurvey() {
+		return
+	}
+	if i := slices.IndexFunc(l.members, func(m *member) bool { return m.report == nil }); i >= 0 {
+		l.blame(l.members[i].obstacle())
+		return
+	}
+	l.asking = false
+	l.backoff = 0
+	reports := []report{l.own}
+	for _, m := range l.members {
+		reports = append(reports, *m.report)
+	}
+	l.decide(reports)
+}
+
+// beginSurvey asks the followers for their reports, and reports whether the leader's own threads sleep.
+func (l *leader) beginSurvey() bool {
+	l.grain = min(max(l.Now()-l.exactUntil, 0)/grainDivisor, largestGrain)
+	own, awake, idle := l.survey(l.grain)
+	if !idle {
+		l.blame(keptRunning(awake))
+		return false
+	}
+	l.own = own
+	l.round++
+	l.asking = true
+	for _, m := range l.members {
+		m.report = nil
+		m.send(message{Kind: askReport, Round: l.round, Grain: l.grain})
+	}
+	return true
+}
+
+func keptRunning(process string) string {
+	if process == "" {
+		return ""
+	}
+	return process + " hardly ever slept"
+}
+
+// blame attributes the real time since the previous attempt to an obstacle, unless that is "".
+func (l *leader) blame(obstacle string) {
+	now := realNow()
+	if obstacle != "" {
+		l.obstacles[obstacle] += now - l.lastTry
+	}
+	l.lastTry = now
+}
+
+// decide makes the clock jump, if the reports of all tracers allow it.
+func (l *leader) decide(reports []report) {
+	all := report{Next: noTimers}
+	for _, r := range reports {
+		all.CPUTime += r.CPUTime
+		all.Next = all.Next.earlier(r.Next)
+		all.Ends = append(all.Ends, r.Ends...)
+		if r.Obstacle != "" {
+			all.Obstacle = r.Obstacle
+		}
+		if r.Stopped != "" {
+			l.stop(r.Stopped)
+		}
+	}
+	// The tracers report at different moments. All slept at once if two surveys in a row agree.
+	unchanged := all.CPUTime == l.cpuTime
+	l.cpuTime = all.CPUTime
+	if len(reports) > 1 && !unchanged {
+		return
+	}
+	if obstacle := l.checkConnections(all.Ends); obstacle != "" {
+		all.Obstacle = obstacle
+	}
+	l.blame(all.Obstacle)
+	if all.Obstacle != "" || l.stopped != "" || l.holds > 0 || all.Next.Any == never {
+		l.retryAt = realNow() + retryAfter
+		return
+	}
+	l.jumpToNext(all.Next)
+}
+
+// jumpToNext jumps to the next timer, or by the grain if only short timers come before that.
+func (l *leader) jumpToNext(next timers) {
+	const noticeable = 100 * millisecond
+	now := l.Now()
+	if next.Any-now < smallestJump {
+		l.retryAt = next.Any - l.offset
+		return
+	}
+	to := max(next.Any, min(now+l.grain, next.Long))
+	if to > next.Any {
+		l.coarse++
+	}
+	if to-noticeable > next.UnderTest {
+		l.late++
+	}
+	l.jumpBy(to - now)
+}
+
+// checkConnections returns a clause about a connection that forbids a jump now, or "". It stops the
+// skipping if a process has connected to a peer that is not on the clock.
+func (l *leader) checkConnections(ends []end) (obstacle string) {
+	received := make(map[connection]uint64, len(ends))
+	for _, e := range ends {
+		received[connection{e.Local, e.Peer}] = e.Received
+	}
+	inside := make(map[connection]bool, len(ends))
+	for _, e := range ends {
+		c := connection{e.Local, e.Peer}
+		arrived, seen := received[connection{e.Peer, e.Local}]
+		inside[c] = seen || l.inside[c]
+		switch {
+		case e.Sending || seen && e.Established && arrived < e.Sent:
+			obstacle = "data to " + e.Peer.String() + " was in transit"
+		case inside[c] || !e.Established:
+		case e.Dialer != "":
+			l.stop(outsidePeer(e.Dialer, e.Peer.String()))
+		default:
+			obstacle = "a client outside the run was connected to " + e.Local.String()
+		}
+	}
+	l.inside = inside
+	return obstacle
+}
+
+// jumpBy sets the clock of every tracer. No timer fires until all have confirmed it, because a
+// process must not get a request from its future.
+func (l *leader) jumpBy(length int64) {
+	j := jump{At: machineTime(unix.CLOCK_REALTIME), Offset: l.offset + length}
+	for _, m := range l.members {
+		m.confirmed = false
+		m.send(message{Kind: setClock, Jumps: []jump{j}})
+	}
+	l.setOffset(j)
+	l.confirmBy = realNow() + confirmWithin
+	if l.finishJump() {
+		l.endDueWaits()
+	}
+}
+
+// finishJump lets the followers go on once all have confirmed a jump. It reports whether no jump
+// is in progress any more.
+func (l *leader) finishJump() bool {
+	if l.confirmBy == 0 {
+		return true
+	}
+	if slices.ContainsFunc(l.members, func(m *member) bool { return !m.confirmed }) && realNow() < l.confirmBy {
+		return false
+	}
+	l.confirmBy = 0
+	for _, m := range l.members {
+		m.send(message{Kind: goOn})
+	}
+	return true
+}
+
+// enterRequest answers a request of package runclock. Only the leader's processes steer the clock.
+func (k *Keeper) enterRequest(th *thread, args Arguments) {
+	result := 0
+	switch l, request := k.leader, runclock.Request(args[1]); {
+	case request == runclock.AskWatch: // the tracer answers it
+		return
+	case l == nil:
+	case request == runclock.AskHold:
+		l.holds++
+	case request == runclock.AskRelease:
+		l.holds--
+	case request == runclock.AskExact:
+		l.exactUntil = l.Now() + min(int64(args[2]), longestWait)
+	case request == runclock.AskStatus:
+		text, _ := json.Marshal(l.status()) // it has only numbers and strings
+		result = min(len(text), int(args[3]))
+		th.process.write(args[2], text[:result])
+	}
+	k.Answer(th.tid, result)
+}
+
+// Answer completes the request of package runclock at which a thread is stopped.
+func (k *Keeper) Answer(tid, result int) { setResult(tid, int64(runclock.Answered+result)) }
+
+func (l *leader) status() runclock.Status {
+	s := runclock.Status{Skipped: time.Duration(l.offset), CoarseJumps: l.coarse, LateJumps: l.late, Stopped: l.stopped, Privileged: l.privileged}
+	for _, obstacle := range slices.Sorted(maps.Keys(l.obstacles)) {
+		if l.obstacles[obstacle] > l.obstacles[s.Obstacle] {
+			s.Obstacle = obstacle
+		}
+	}
+	clear(l.obstacles)
+	for _, m := range l.members {
+		if m.name != "" {
+			s.Members = append(s.Members, m.name)
+		}
+	}
+	return s
+}

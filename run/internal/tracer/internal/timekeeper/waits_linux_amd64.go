@@ -1,0 +1,236 @@
+package timekeeper
+
+import (
+	"cmp"
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"pestle/run/internal/tracer/internal/seccomp"
+)
+
+// This file ends the system calls that wait with a time limit.
+//
+// A thread stops when it begins such a wait, but usually not when the wait ends, which halves the
+// cost. A recorded wait is therefore still going on only if the thread is found in the same call.
+
+// waitCall describes a system call with a time limit.
+type waitCall struct {
+	limit   int        // the argument that has the limit
+	unit    int64      // timespec, timeval, or millisecond for a number instead of a pointer
+	timeout unix.Errno // the error at the limit, or 0 for the result 0
+	left    int        // the argument that points to where the kernel writes the time left, or 0
+	selects bool       // arguments 1 to 3 are sets of descriptors, which a timeout clears
+	only    seccomp.Condition
+	// clock returns the clock on which the limit is a point in time, relative, or unshifted.
+	// If it is nil, the limit is relative.
+	clock func(Arguments) int32
+}
+
+// Results of waitCall.clock that are no clocks.
+const relative, unshifted = -1, -2
+
+// The operations of futex, and its flag for the wall clock.
+const (
+	futexWait, futexLockPI, futexWaitBitset, futexWaitRequeuePI, futexLockPI2 = 0, 6, 9, 11, 13
+	futexOperation, futexWallClock                                            = 127, 256
+)
+
+var waitCalls = map[int64]*waitCall{
+	// Go's runtime backs off many times with a nanosleep that has no second argument. The scan
+	// finds the few such calls that last.
+	unix.SYS_NANOSLEEP:       {limit: 0, unit: timespec, left: 1, only: seccomp.NotNull(1)},
+	unix.SYS_CLOCK_NANOSLEEP: {limit: 2, unit: timespec, left: 3, clock: sleepClock},
+	unix.SYS_POLL:            {limit: 2, unit: millisecond},
+	unix.SYS_PPOLL:           {limit: 2, unit: timespec, left: 2},
+	unix.SYS_SELECT:          {limit: 4, unit: timeval, left: 4, selects: true},
+	unix.SYS_PSELECT6:        {limit: 4, unit: timespec, left: 4, selects: true},
+	unix.SYS_EPOLL_WAIT:      {limit: 3, unit: millisecond},
+	unix.SYS_EPOLL_PWAIT:     {limit: 3, unit: millisecond},
+	unix.SYS_EPOLL_PWAIT2:    {limit: 3, unit: timespec},
+	unix.SYS_IO_GETEVENTS:    {limit: 4, unit: timespec},
+	unix.SYS_IO_PGETEVENTS:   {limit: 4, unit: timespec},
+	unix.SYS_RT_SIGTIMEDWAIT: {limit: 2, unit: timespec, timeout: unix.EAGAIN},
+	unix.SYS_SEMTIMEDOP:      {limit: 3, unit: timespec, timeout: unix.EAGAIN},
+	unix.SYS_MQ_TIMEDRECEIVE: {limit: 4, unit: timespec, timeout: unix.ETIMEDOUT, clock: wallClock},
+	unix.SYS_MQ_TIMEDSEND:    {limit: 4, unit: timespec, timeout: unix.ETIMEDOUT, clock: wallClock},
+	unix.SYS_FUTEX_WAITV:     {limit: 3, unit: timespec, timeout: unix.ETIMEDOUT, clock: func(args Arguments) int32 { return int32(args[4]) }},
+	unix.SYS_FUTEX: {
+		limit: 3, unit: timespec, timeout: unix.ETIMEDOUT, clock: futexClock,
+		only: seccomp.OneOf(1, futexOperation, futexWait, futexLockPI, futexWaitBitset, futexWaitRequeuePI, futexLockPI2),
+	},
+}
+
+func wallClock(Arguments) int32 { return unix.CLOCK_REALTIME }
+
+func sleepClock(args Arguments) int32 {
+	switch {
+	case !isShifted(int32(args[0])):
+		return unshifted
+	case args[1]&unix.TIMER_ABSTIME == 0:
+		return relative
+	}
+	return int32(args[0])
+}
+
+func futexClock(args Arguments) int32 {
+	switch operation := args[1] & futexOperation; {
+	case operation == futexWait:
+		return relative
+	case operation == futexLockPI, args[1]&futexWallClock != 0:
+		return unix.CLOCK_REALTIME
+	}
+	return unix.CLOCK_MONOTONIC
+}
+
+func (c *waitCall) conditions() []seccomp.Condition {
+	if c.unit == millisecond {
+		return []seccomp.Condition{seccomp.Positive(c.limit)}
+	}
+	return []seccomp.Condition{c.only, seccomp.NotNull(c.limit)}
+}
+
+// wait is one call of a thread that has a time limit.
+type wait struct {
+	call     *waitCall
+	number   int64
+	args     Arguments
+	length   int64
+	deadline int64 // on the run's clock
+	absolute bool
+	// kernelOffset is the clock's offset with which the kernel itself ends the wait in time.
+	kernelOffset int64
+	interrupted  bool   // the keeper has interrupted the thread to end the wait
+	restarts     bool   // the thread is about to make the call again
+	wakeUps      uint64 // for a wait that a scan has found, how often the thread had run before it
+}
+
+// is reports whether a call in progress is this wait. The kernel continues some calls as
+// restart_syscall after a signal.
+func (w *wait) is(number int64, args Arguments) bool {
+	return (number == w.number || number == unix.SYS_RESTART_SYSCALL) && args == w.args
+}
+
+func byDeadline(threads []*thread) []*thread {
+	slices.SortFunc(threads, func(a, b *thread) int { return cmp.Compare(a.wait.deadline, b.wait.deadline) })
+	return threads
+}
+
+func (k *Keeper) enterWait(th *thread, number int64, args Arguments, call *waitCall, previous *wait) {
+	w := &wait{call: call, number: number, args: args, kernelOffset: k.offset}
+	valid := true
+	if call.unit == millisecond {
+		w.length = int64(int32(args[call.limit])) * millisecond
+	} else {
+		w.length, valid = th.process.readTime(args[call.limit], call.unit)
+	}
+	clock := int32(relative)
+	if call.clock != nil {
+		clock = call.clock(args)
+	}
+	if !valid || w.length == 0 || clock != relative && !isShifted(clock) {
+		return
+	}
+	if clock != relative {
+		w.length = k.until(clock, w.length)
+		w.absolute = true
+		w.kernelOffset = 0
+	}
+	if w.length >= longestWait {
+		return
+	}
+	w.deadline = k.Now() + w.length
+	if previous != nil && previous.restarts && previous.is(number, args) {
+		w.deadline = previous.deadline
+		w.kernelOffset = -1
+	}
+	k.setWait(th, w)
+	if call.selects { // programs rely on the time left, even if a descriptor ends the wait
+		th.atExit = func(int64) { k.writeTimeLeft(th.process, w) }
+	}
+}
+
+func (k *Keeper) setWait(th *thread, w *wait) {
+	th.wait = w
+	k.nextDue = min(k.nextDue, w.deadline)
+}
+
+func (k *Keeper) writeTimeLeft(p *process, w *wait) {
+	if w.call.left != 0 && w.args[w.call.left] != 0 && !w.absolute {
+		p.write(w.args[w.call.left], encodeTime(max(w.deadline-k.Now(), 0), w.call.unit))
+	}
+}
+
+// interrupt begins to end a wait that is due, and reports whether the thread was still in it.
+func (k *Keeper) interrupt(th *thread) bool {
+	w := th.wait
+	if w.interrupted {
+		return false
+	}
+	switch state := th.inspect(); {
+	case state.running: // it may have yet to fall asleep
+		k.nextDue = min(k.nextDue, k.Now()+k.backoff)
+		return false
+	case !th.isIn(w, state):
+		th.wait = nil
+		return false
+	case w.kernelOffset == k.offset:
+		k.nextDue = min(k.nextDue, k.Now()+millisecond)
+		return false
+	}
+	w.interrupted = true
+	_ = unix.PtraceInterrupt(th.tid) // fails if the thread has been killed
+	return true
+}
+
+// The kernel's own errors for a call that a signal has interrupted.
+const (
+	firstRestartError     = 512
+	restartWithoutHandler = 514
+	continueAsRestartCall = 516 // the last; the call goes on as restart_syscall, which is not trapped
+)
+
+// settleWait makes a wait that the keeper has interrupted return a timeout. It makes a call that
+// was interrupted for nothing start again, and corrects the time left after a signal.
+func (k *Keeper) settleWait(th *thread, stop Stop) {
+	regs, err := registers(th.tid)
+	errno := unix.Errno(-regs.Rax)
+	inCall := err == nil && int64(regs.Orig_rax) >= 0
+	cutShort := inCall && (errno == unix.EINTR || errno >= firstRestartError && errno <= continueAsRestartCall)
+	w := th.wait
+	if w != nil && !(cutShort && w.is(int64(regs.Orig_rax), Arguments{regs.Rdi, regs.Rsi, regs.Rdx, regs.R10, regs.R8, regs.R9})) {
+		w = nil
+		th.wait = nil
+	}
+	if w != nil && w.interrupted && stop != Signalled {
+		k.timeOut(th, w)
+		return
+	}
+	if cutShort && errno == unix.EINTR && stop == Interrupted {
+		regs.Rax = uint64(failure(restartWithoutHandler))
+		_ = unix.PtraceSetRegs(th.tid, &regs) // fails if the thread has been killed
+	}
+	if w != nil {
+		w.interrupted = false
+		w.restarts = stop == Interrupted && errno != continueAsRestartCall
+		k.writeTimeLeft(th.process, w)
+		k.setWait(th, w)
+	}
+}
+
+func (k *Keeper) timeOut(th *thread, w *wait) {
+	th.wait = nil
+	if w.call.selects {
+		const wordBits, mostDescriptors = 64, 1 << 20
+		words := (min(int(int32(w.args[0])), mostDescriptors) + wordBits - 1) / wordBits
+		for _, set := range w.args[1:4] {
+			if set != 0 && words > 0 {
+				th.process.write(set, make([]byte, words*wordBits/8))
+			}
+		}
+	}
+	if w.call.left == w.call.limit {
+		k.writeTimeLeft(th.process, w)
+	}
+	setResult(th.tid, failure(w.call.timeout))
+}

@@ -1,0 +1,129 @@
+package tracer
+
+import (
+	"encoding/gob"
+	"encoding/json"
+	"io"
+	"net"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"pestle/run/internal/tracer/internal/wake"
+)
+
+// maxBacklog limits the bytes of events that wait for the harness. A thread whose change exceeds
+// it waits for an order, which slows the service down to the harness's pace.
+const maxBacklog = 16 << 20
+
+// service is one start of an instance whose calls are reported to the harness.
+type service struct {
+	descriptors
+	tracer    *tracer
+	root      int // its first process
+	processes int // the number of its living processes
+	socket    *wake.Socket
+	events    *gob.Encoder
+	asking    bool // threads wait for an order before each change
+	started   bool // the service's program has been executed
+	blind     bool // the harness has been told that calls cannot be inspected
+}
+
+// watch begins to report the calls of a process and its descendants, over a connection that it closes.
+func (t *tracer) watch(root *process, hello Hello, harness *net.UnixConn) error {
+	s := &service{descriptors: newDescriptors(root.pid), tracer: t, root: root.pid, asking: true}
+	fd, err := takeDescriptor(harness)
+	if err == nil {
+		s.socket, err = t.loop.Add(fd, s.receiveOrder)
+	}
+	if err != nil {
+		return err
+	}
+	s.events = gob.NewEncoder(s.socket)
+	s.adopt(root)
+	t.clock.MarkUnderTest(root.pid)
+	return s.events.Encode(hello)
+}
+
+// answerWatch handles the request of a launcher that is on this tracer's clock. It leaves a request
+// that it cannot fulfil unanswered.
+func (t *tracer) answerWatch(th *thread, args arguments) {
+	var o Options
+	if json.Unmarshal(peek(th.tid, args[2], int(min(args[3], maxData))), &o) != nil {
+		return
+	}
+	harness, err := dial(o.Dir, SocketName)
+	if err == nil && t.watch(th.process, Hello{Instance: o.Instance, Service: o.Service}, harness) == nil {
+		t.clock.Answer(th.tid, 0)
+	}
+}
+
+type socketOwner interface {
+	syscall.Conn
+	io.Closer
+}
+
+// takeDescriptor closes a connection or a listener, and returns a descriptor of its socket that Go's
+// runtime does not poll.
+func takeDescriptor(owner socketOwner) (fd int, err error) {
+	defer owner.Close()
+	raw, err := owner.SyscallConn()
+	if err != nil {
+		return -1, err
+	}
+	failed := raw.Control(func(original uintptr) { fd, err = unix.FcntlInt(original, unix.F_DUPFD_CLOEXEC, 0) })
+	if failed != nil {
+		return -1, failed
+	}
+	return fd, err
+}
+
+func (s *service) adopt(p *process) {
+	p.service = s
+	s.processes++
+}
+
+// release records that one of the service's processes has exited.
+func (s *service) release() {
+	s.processes--
+	if s.processes == 0 {
+		s.socket.CloseWhenSent()
+	}
+}
+
+// send reports whether the event was sent. The service keeps running without a harness.
+func (s *service) send(e Event) bool { return s.events.Encode(&e) == nil }
+
+// mustWait reports whether a thread waits for an order before a change.
+func (s *service) mustWait() bool { return s.asking || s.socket.Backlog() > maxBacklog }
+
+// receiveOrder obeys the harness. When the harness is gone, no thread waits any longer.
+func (s *service) receiveOrder(input []byte) (used int) {
+	if len(input) >= orderSize {
+		s.obey(decodeOrder(input))
+		return orderSize
+	}
+	if input == nil {
+		s.asking = false
+		for tid := range s.tracer.threads {
+			s.obey(Order{Verb: Resume, TID: tid})
+		}
+	}
+	return 0
+}
+
+func (s *service) obey(o Order) {
+	switch th := s.tracer.threads[o.TID]; {
+	case o.Verb == Ask || o.Verb == Report:
+		s.asking = o.Verb == Ask
+	case th == nil || !th.waiting || th.process.service != s:
+	case o.Verb == Kill:
+		th.waiting = false
+		_ = unix.Kill(th.process.pid, unix.SIGKILL) // fails if the process is already dead
+	case o.Verb == Pass:
+		s.tracer.resume(th, unix.PTRACE_SYSCALL, 0)
+	case o.Verb == Resume:
+		th.waiting = false
+		s.tracer.resume(th, unix.PTRACE_CONT, 0)
+	}
+}
