@@ -2,6 +2,7 @@ package campaign
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,6 +16,9 @@ import (
 	"pestle/systems"
 	"pestle/systems/catalog"
 )
+
+// noticedJump matches the warning of a broker that takes a coarse jump of the clock for a pause.
+const noticedJump = `did not run for a while`
 
 // addEvidence adds to run what the brokers logged and said about their state. The verdict
 // does not depend on it, so it returns a warning for what it cannot read.
@@ -31,6 +35,9 @@ func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *repor
 		if classifier, ok := system.(systems.LogClassifier); ok {
 			about.Patterns = classifier.LogPatterns()
 		}
+	}
+	if a := run.Application; a != nil && a.Clock != nil && a.Clock.Skipped > 0 {
+		about.Patterns.Ignore = append(slices.Clone(about.Patterns.Ignore), noticedJump)
 	}
 	exited := false
 	times := newFaultTimes()
@@ -56,6 +63,9 @@ func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *repor
 	}
 	if started, err := time.Parse(time.RFC3339, run.Started); err == nil {
 		about.Ended = started.UnixNano() + int64(time.Second/2) + run.Elapsed // Started is rounded down to a second
+		if a := run.Application; a != nil && a.Clock != nil {
+			about.Ended += a.Clock.Skipped
+		}
 	}
 	journal := run.FaultLog
 	if journal == nil {

@@ -58,6 +58,8 @@ type Options struct {
 	// Replay is the directory of an earlier run in WorldVM, or "". The run then gets that run's
 	// image instead of this machine's present files. With the same plan and noise, it repeats exactly.
 	Replay string
+
+	repeating bool // the run repeats the fault of another one, and is not repeated itself
 }
 
 // Result holds the verdict and metadata of one run.
@@ -124,6 +126,13 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 	}
 	if run.Client != nil {
 		run.Client.SideEffectsChecked = plan.Workload.Application != nil && !run.BuiltinApplication
+	}
+	if err == nil && !how.interrupted {
+		repeat, jumpCaused := repeatExactly(ctx, plan, o, check.Verdict())
+		if jumpCaused {
+			return runAgainExactly(ctx, plan, o)
+		}
+		run.ExactRepeat = repeat
 	}
 	run.Elapsed = int64(time.Since(began))
 	run.Environment = environment(how.target)

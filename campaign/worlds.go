@@ -11,7 +11,6 @@ import (
 	"pestle/internal/platform"
 	"pestle/internal/worlds"
 	"pestle/run/driver"
-	"pestle/run/process"
 	"pestle/scenarios"
 )
 
@@ -20,24 +19,27 @@ type runner func(context.Context, scenarios.Plan, Options, *checker.Checker) (wo
 
 // runners has the runner of each world that package worlds describes.
 var runners = map[string]runner{
-	worlds.Sim: runSim,
-	worlds.Process: func(ctx context.Context, plan scenarios.Plan, o Options, check *checker.Checker) (worldResult, error) {
-		return runHosted(ctx, process.NewHost(o.Program), plan, o, check)
-	},
-	worlds.Docker: runInDocker,
-	worlds.VM:     runEmulated,
+	worlds.Sim:     runSim,
+	worlds.Process: runInProcesses,
+	worlds.Docker:  runInDocker,
+	worlds.VM:      runEmulated,
 }
 
-// runHosted runs the plan with real processes on the host.
-func runHosted(ctx context.Context, host driver.Host, plan scenarios.Plan, o Options, check *checker.Checker) (worldResult, error) {
+// runHosted runs the plan with real processes on the host, in real time. unskipped is a clause that
+// says why, for a plan that skips time.
+func runHosted(ctx context.Context, host driver.Host, unskipped string, plan scenarios.Plan, o Options, check *checker.Checker) (worldResult, error) {
 	dir, err := filepath.Abs(o.Dir) // the user's programs run in other working directories
 	if err != nil {
 		return worldResult{}, err
 	}
-	outcome, err := driver.Run(ctx, driver.Options{
-		Plan: plan, Dir: dir, Host: host, Progress: o.Progress, Sink: check.Observe, Overdue: check.Overdue, Broken: check.Broken,
-		SideTopics: plan.SideTopicsIn(o.World),
-	})
+	options := driver.Checked(check)
+	options.Plan = plan
+	options.Dir = dir
+	options.Host = host
+	options.Progress = o.Progress
+	options.SideTopics = plan.SideTopicsIn(o.World)
+	options.Unskipped = unskipped
+	outcome, err := driver.Run(ctx, options)
 	return resultOf(outcome), err
 }
 
@@ -53,7 +55,7 @@ func resultOf(outcome driver.Outcome) worldResult {
 func runInDocker(ctx context.Context, plan scenarios.Plan, o Options, check *checker.Checker) (worldResult, error) {
 	options := compose.Options{Progress: o.Line}
 	if !compose.Launchable(plan) {
-		return runHosted(ctx, compose.New(options), plan, o, check)
+		return runHosted(ctx, compose.New(options), "", plan, o, check)
 	}
 	outcome, complete, err := compose.Launch{Options: options, Plan: plan, Dir: o.Dir, Version: release, Phase: o.Progress}.Run(ctx)
 	if complete {

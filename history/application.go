@@ -24,7 +24,7 @@ const (
 const (
 	NoteAppHandled     = "app-handled"      // the instance Target read or wrote the input ID
 	NoteAppUntraced    = "app-untraced"     // the instance Target cannot be traced; Text says why
-	NoteAppStep        = "app-step"         // step number Try, made by the named process Target, has the key Pos, the name Text and the excerpt Peer; Held is 1 if a child process makes it, and Size is 1 if its data is hidden
+	NoteAppStep        = "app-step"         // step number Try, made by the named process Target, has the key Pos, the name Text and the excerpt Peer; Held is 1 if a child process makes it, Size is 1 if its data is hidden, and Attempts is 1 if the thread of its process's previous step makes it
 	NoteAppLearned     = "app-learned"      // all Size steps have been listed
 	NoteAppHeld        = "app-held"         // a thread of the instance Target is held before the step Pos, which is named Text, of the input ID if that is known
 	NoteAppOvertaken   = "app-overtaken"    // other threads of the instance Target have written while one was held
@@ -56,6 +56,12 @@ const (
 	NoteAppRecovered = "app-recovered" // a new input has had its effect
 	NoteAppStalled   = "app-stalled"   // the harness has stopped waiting, and restarts the instances
 	NoteAppDependent = "app-dependent" // Target does not work alone even after that restart, and may need the others, so the check shows nothing
+)
+
+// Values of Event.What in the notes about the clock of a run that skips idle time.
+const (
+	NoteAppClock   = "app-clock"    // Defer ns have been skipped so far, and Size jumps have made a short timer late, Attempts of them one of the application's; Text says why no more time is skipped, if that is so
+	NoteAppWaitCut = "app-wait-cut" // the long wait Pos, which is outage, hold, recovery or drain, was ended after Defer ns instead of Size s; Text says why
 )
 
 // What an application promises about the number of effects of one input.

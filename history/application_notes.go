@@ -41,7 +41,7 @@ func AppNote(note appnote.Note) Event {
 	case appnote.Untraced:
 		e = Event{What: NoteAppUntraced, Target: n.Instance, Text: n.Why}
 	case appnote.Step:
-		e = Event{What: NoteAppStep, Try: n.Number, Target: n.Service, Pos: n.Key, Text: n.Name, Peer: n.Sample, Held: oneIf(n.Child), Size: oneIf(n.ByPosition)}
+		e = Event{What: NoteAppStep, Try: n.Number, Target: n.Service, Pos: n.Key, Text: n.Name, Peer: n.Sample, Held: oneIf(n.Child), Size: oneIf(n.ByPosition), Attempts: oneIf(n.Continues)}
 	case appnote.Learned:
 		e = Event{What: NoteAppLearned, Size: n.Steps}
 	case appnote.Held:
@@ -64,6 +64,10 @@ func AppNote(note appnote.Note) Event {
 		e = Event{What: NoteAppStalled, Target: n.Instance}
 	case appnote.Dependent:
 		e = Event{What: NoteAppDependent, Target: n.Instance}
+	case appnote.Clock:
+		e = Event{What: NoteAppClock, Defer: n.Skipped, Size: n.CoarseJumps, Attempts: n.LateJumps, Text: n.Stopped}
+	case appnote.WaitCut:
+		e = Event{What: NoteAppWaitCut, Pos: string(n.Wait), Defer: n.Waited, Size: n.Planned, Text: n.Why}
 	default:
 		panic("history: a note about an application has no line")
 	}
@@ -107,7 +111,7 @@ func (e *Event) AppNote() appnote.Note {
 	case NoteAppUntraced:
 		return appnote.Untraced{Instance: e.Target, Why: e.Text}
 	case NoteAppStep:
-		return appnote.Step{Number: e.Try, Service: e.Target, Key: e.Pos, Name: e.Text, Sample: e.Peer, Child: e.Held > 0, ByPosition: e.Size > 0}
+		return appnote.Step{Number: e.Try, Service: e.Target, Key: e.Pos, Name: e.Text, Sample: e.Peer, Child: e.Held > 0, ByPosition: e.Size > 0, Continues: e.Attempts > 0}
 	case NoteAppLearned:
 		return appnote.Learned{Steps: e.Size}
 	case NoteAppHeld:
@@ -130,6 +134,10 @@ func (e *Event) AppNote() appnote.Note {
 		return appnote.Stalled{Instance: e.Target}
 	case NoteAppDependent:
 		return appnote.Dependent{Instance: e.Target}
+	case NoteAppClock:
+		return appnote.Clock{Skipped: e.Defer, CoarseJumps: e.Size, LateJumps: e.Attempts, Stopped: e.Text}
+	case NoteAppWaitCut:
+		return appnote.WaitCut{Wait: appnote.Wait(e.Pos), Waited: e.Defer, Planned: e.Size, Why: e.Text}
 	}
 	return nil
 }

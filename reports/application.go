@@ -140,7 +140,7 @@ func (r Run) applicationAdvice(verdict checker.Verdict) string {
 
 // lossAdvice returns the usual mistake behind a missing effect, which depends on the fault.
 func (r Run) lossAdvice(v checker.Violation) string {
-	const slowRetry = " If the input only waits for a slow retry or redelivery, make phases.drain longer than that."
+	const slowRetry = " If the input only waits for a retry or redelivery that takes longer than this run waited, raise phases.drain."
 	fault, _, _ := strings.Cut(v.Trial, "/")
 	// The sender got no answer, so the process that accepts the inputs was hit.
 	resent := slices.ContainsFunc(r.Timeline, func(e TimelineEvent) bool { return e.Code == StepSendUnknown })

@@ -118,6 +118,9 @@ func (a *Application) Warnings() (list []string) {
 	if !a.Standard {
 		list = append(list, "Only timed faults were used, which rarely hit the gap between two writes. Use faults: standard for a fault at each step.")
 	}
+	if text := a.unskipped(); text != "" {
+		list = append(list, text)
+	}
 	if a.senderHung {
 		list = append(list, "application.send.command stopped answering and was restarted, which is no violation. If it is your production code, give its calls a timeout.")
 	}

@@ -22,6 +22,7 @@ type Application struct {
 	Steps     []ApplicationStep     `json:"steps"`
 	Trials    []ApplicationTrial    `json:"trials"`
 	Instances []ApplicationInstance `json:"instances"`
+	Clock     *ApplicationClock     `json:"clock,omitempty"` // nil unless the plan skips idle time
 
 	input      workload.Input
 	programs   []string // names of the processes that are no stores
@@ -45,6 +46,10 @@ type ApplicationTrial struct {
 	Step       int    `json:"step,omitempty"`  // number of the step that it was aimed at
 	Input      string `json:"input,omitempty"` // the input that it met, if that is known
 	TookEffect bool   `json:"took_effect"`
+
+	Delay          int64  `json:"delay,omitempty"`           // the longest time in ns for which an input waited for its effect after the fault's end
+	DelayedInput   string `json:"delayed_input,omitempty"`   // that input
+	DelayUncertain bool   `json:"delay_uncertain,omitempty"` // whether the delay may have been over a tenth longer
 }
 
 // ApplicationInstance is one process of the application, or the one that sends its inputs.
@@ -60,6 +65,7 @@ type applicationTally struct {
 	service  map[string]string   // the program of each instance that is no store
 	handlers map[string][]string // by input, the last instance of each program that handled it
 	effects  map[string][]int64  // times of the effects by instance; "" has all of them
+	delays   delays
 }
 
 func newApplicationTally(plan scenarios.Plan) *applicationTally {
@@ -72,6 +78,10 @@ func newApplicationTally(plan scenarios.Plan) *applicationTally {
 		Standard: plan.Standard != nil, input: a.Input,
 		Steps: []ApplicationStep{}, Trials: []ApplicationTrial{}, Instances: []ApplicationInstance{},
 	}
+	t.delays.pending = map[string]*pendingInput{}
+	if plan.SkipsTime() {
+		t.Clock = &ApplicationClock{}
+	}
 	for _, p := range scenarios.Cast(plan) {
 		if p.Role == faults.Application && !p.Store {
 			t.service[p.Name], t.programs = p.Service, slices.Compact(append(t.programs, p.Service))
@@ -81,6 +91,10 @@ func newApplicationTally(plan scenarios.Plan) *applicationTally {
 }
 
 func (t *applicationTally) observe(e *history.Event) {
+	if t.Clock != nil {
+		t.Clock.observe(e)
+	}
+	t.addDelay(t.delays.observe(e))
 	switch n := e.AppNote().(type) {
 	case appnote.Untraced:
 		t.Untraced = cmp.Or(t.Untraced, n.Why)
@@ -114,6 +128,17 @@ func (t *applicationTally) observe(e *history.Event) {
 
 func (t *applicationTally) addTrial(trial appnote.Trial, tookEffect bool) {
 	t.Trials = append(t.Trials, ApplicationTrial{Name: trial.Name, What: trial.What, Step: trial.Step, Input: trial.Input, TookEffect: tookEffect})
+}
+
+// addDelay keeps a delay if it is the longest of its trial.
+func (t *applicationTally) addDelay(found ApplicationTrial) {
+	for i := range t.Trials {
+		if trial := &t.Trials[i]; trial.Name == found.Name && found.Delay > trial.Delay {
+			trial.Delay = found.Delay
+			trial.DelayedInput = found.DelayedInput
+			trial.DelayUncertain = found.DelayUncertain
+		}
+	}
 }
 
 // addHandler records that an instance is the latest of its program to have handled an input.

@@ -243,7 +243,8 @@ func facts(run Run, plan scenarios.Plan) []fact {
 	list := []fact{
 		{"run", run.ID},
 		{"started", run.Started},
-		{"duration", format.Span(run.Elapsed)},
+		{"duration", run.duration()},
+		{"longest delay", run.Application.longestDelay()},
 		{"scenario", run.Scenario},
 		{"seed", strconv.FormatUint(run.Seed, 10)},
 		{"plan hash", run.PlanHash},

@@ -36,6 +36,7 @@ type Run struct {
 	BuiltinApplication bool // the application is Pestle's own, so its violations are the target's
 
 	Application *Application // see Tally.Application
+	ExactRepeat *ExactRepeat // nil unless the failure was repeated with exact jumps of the clock
 
 	Environment Environment
 	Client      *ClientProgram  // the user's client program; nil if the run had none

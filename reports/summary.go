@@ -155,7 +155,7 @@ func (s *summary) header() string {
 		if run.VM != nil {
 			identity += fmt.Sprintf("history %.16s, ", run.VM.HistoryHash)
 		}
-		identity += format.Span(run.Elapsed)
+		identity += run.duration()
 	}
 	b.WriteString(paragraph(identity))
 	if run.Client != nil && run.Outcome(s.verdict) != Failed { // the reason for a failure names it
@@ -308,6 +308,12 @@ func (s *summary) footer() string {
 	var b strings.Builder
 	for _, warning := range slices.Concat(s.run.Warnings, s.Warnings) {
 		b.WriteString(s.paint(string(Inconclusive), "warning") + strings.TrimPrefix(labelled("warning", warning), "warning"))
+	}
+	if delay := s.run.Application.longestDelay(); delay != "" {
+		b.WriteString(labelled("delay", delay))
+	}
+	if repeat := s.run.ExactRepeat; repeat != nil {
+		b.WriteString(labelled("repeated", repeat.sentence()))
 	}
 	b.WriteString(s.omissions() + s.knownBugs())
 	for _, note := range s.Notes {

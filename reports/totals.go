@@ -60,6 +60,9 @@ func (t *Tally) Observe(e *history.Event) {
 		t.Origin, t.any = e.T, true
 	}
 	t.failovers.observe(e)
+	if t.application != nil {
+		t.application.observe(e)
+	}
 	switch e.Ev {
 	case history.Attempt:
 		t.Totals.Attempts++
@@ -77,10 +80,6 @@ func (t *Tally) Observe(e *history.Event) {
 		t.Totals.Finishes++
 	case history.Requeue:
 		t.Totals.Requeues++
-	case history.Note:
-		if t.application != nil {
-			t.application.observe(e)
-		}
 	case history.Fault:
 		if e.Edge == history.EdgeEffective {
 			t.Faults[e.What]++

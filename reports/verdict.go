@@ -62,9 +62,10 @@ type VerdictFile struct {
 	BrokerLogs   *BrokerLogs        `json:"broker_logs,omitempty"`  // the brokers' warnings, errors and panics; nil if they logged none
 	BrokerState  *BrokerState       `json:"broker_state,omitempty"` // the brokers' own view, and the comparison of replicas; nil if they were not asked
 	Environment  Environment        `json:"environment"`
-	Client       *ClientProgram     `json:"client,omitempty"`      // the user's client program
-	Application  *Application       `json:"application,omitempty"` // what was tested of the user's application
-	VM           *VM                `json:"vm,omitempty"`          // the emulated machine, in the vm world
+	Client       *ClientProgram     `json:"client,omitempty"`       // the user's client program
+	Application  *Application       `json:"application,omitempty"`  // what was tested of the user's application
+	ExactRepeat  *ExactRepeat       `json:"exact_repeat,omitempty"` // the repeat of a failure that rests on a deadline, in a run that skips idle time
+	VM           *VM                `json:"vm,omitempty"`           // the emulated machine, in the vm world
 }
 
 // NewVerdictFile builds the content of verdict.json.
@@ -88,6 +89,7 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 		Shrunk:       run.Shrunk,
 		Started:      run.Started,
 		Elapsed:      run.Elapsed,
+		ExactRepeat:  run.ExactRepeat,
 		Partial:      run.Partial,
 		LeftOut:      run.LeftOut,
 		Omissions:    run.Omissions,

@@ -17,6 +17,9 @@ type application struct {
 	inWindow   int64 // the number of effects when the open quiet window began
 	settled    bool  // the host expects no further effect
 	earlyExits int   // number of exits before the first effect
+
+	longWaitOver func() bool // reports whether the long wait for an effect has ended; nil if there is none
+	waitsLong    bool        // only that wait keeps the run from ending
 }
 
 // awaitsFirstEffect reports whether the run has an application that has done no work yet.
@@ -33,10 +36,39 @@ func (m *Machine) applicationWorksInWindow() bool {
 // effectsStage returns the stage after the drain in which the application finishes its work.
 func (m *Machine) effectsStage() stage {
 	return stage{
-		skip:  func() bool { return m.application.effects == 0 },
-		enter: func() { m.do(Effect{Kind: AwaitEffects}) },
-		done:  func() bool { return m.application.settled }, timeout: m.plan.Phases.DrainWithin + m.plan.Phases.Recovery,
+		skip: func() bool { return m.application.effects == 0 },
+		enter: func() {
+			if m.plan.Standard != nil {
+				m.application.longWaitOver = m.trials.runner.BeginDrain()
+			}
+			m.do(Effect{Kind: AwaitEffects})
+		},
+		done: m.effectsAreFinal, timeout: m.plan.Phases.DrainWithin + m.plan.Phases.Recovery,
 	}
+}
+
+// effectsSettled handles the host's report that the usual wait for effects is over.
+func (m *Machine) effectsSettled(mayChange bool) {
+	a := &m.application
+	a.waitsLong = mayChange && a.longWaitOver != nil && !a.longWaitOver()
+	a.settled = !a.waitsLong
+}
+
+// effectsAreFinal reports whether no further effect is awaited. The stage's own timeout only begins
+// when the long wait has ended.
+func (m *Machine) effectsAreFinal() bool {
+	a := &m.application
+	usualWaitOver := a.waitsLong || m.timedOut(m.entered, m.stages[m.stage].timeout)
+	switch {
+	case a.settled || a.longWaitOver == nil || !usualWaitOver:
+	case !a.longWaitOver():
+		a.waitsLong = true
+		m.entered = m.activeTime()
+	case a.waitsLong:
+		a.waitsLong = false
+		m.do(Effect{Kind: AwaitEffects})
+	}
+	return a.settled
 }
 
 // warmUpTimedOut ends a run whose application has had no effect, unless the brokers have not

@@ -255,7 +255,7 @@ func (m *Machine) handleEvent(ev *Event) {
 	case Broken:
 		m.broken = true
 	case EffectsSettled:
-		m.application.settled = true
+		m.effectsSettled(ev.Slow)
 	case Stood:
 		m.stalled += ev.For
 	case Touched, Imposed, Missed, Lifted:
@@ -304,6 +304,12 @@ func (m *Machine) Point(now int64, broker, name string) {
 	if m.scheduler != nil && m.scheduler.Point(m.planTime(now), broker, name) {
 		m.deadline = now
 	}
+}
+
+// SetClock says how much idle time has been skipped so far, and whether more can be.
+func (m *Machine) SetClock(skipped int64, skips bool) {
+	m.trials.skipped = skipped
+	m.trials.skips = skips
 }
 
 // NextDeadline returns the time at which Step must be called if no event arrives earlier.
@@ -394,11 +400,15 @@ type Progress struct {
 	Faults         int    // number of faults that took effect
 	Waiting        string // description of a long wait, such as "broker-1 to become ready"; "" if there is none
 	Trial          string // description of the standard fault in progress, or ""
+	TrialsLeft     int    // number of standard faults that are expected to follow it
 }
 
 // Progress returns the run's current phase and counters.
 func (m *Machine) Progress() Progress {
-	return Progress{Phase: m.phase, Acks: m.acks, Consumes: m.consumes, Faults: m.effective, Waiting: m.waiting(), Trial: m.trials.runner.Current()}
+	return Progress{
+		Phase: m.phase, Acks: m.acks, Consumes: m.consumes, Faults: m.effective, Waiting: m.waiting(),
+		Trial: m.trials.runner.Current(), TrialsLeft: m.trials.runner.Left(),
+	}
 }
 
 // WarmedUp reports whether the run reached the number of acks that the plan requires for

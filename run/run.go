@@ -99,7 +99,7 @@ const (
 
 	Overdue // the starting broker Process is certain to have missed its deadline, so the run need not wait for it
 
-	EffectsSettled // the application under test has finished its work
+	EffectsSettled // the application under test has finished its work; Slow is set if a long lease could still add an effect
 
 	Broken // the run has failed, because a broker did not come back or an administrative call did not succeed
 )

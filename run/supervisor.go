@@ -235,7 +235,8 @@ func (m *Machine) supervise(p *process) {
 	}
 	switch {
 	case !p.running:
-		if p.restartAt != never && m.reached(p.restartAt) {
+		deferred := p.Role == faults.Application && m.trials.runner.DefersRestarts()
+		if p.restartAt != never && !deferred && m.reached(p.restartAt) {
 			m.start(p)
 		}
 	case p.asked && p.by == InOrder:

@@ -19,6 +19,8 @@ const untilHealed = 24 * 60 * minute
 type trialState struct {
 	runner  *trials.Runner // nil unless the run has an application of the user's
 	journal []faults.Entry // the standard faults so far
+	skipped int64          // the idle time that has been skipped so far
+	skips   bool           // idle time is being skipped
 
 	delayed   []faults.Fault // listed faults that are due, and wait for the application
 	prepared  bool           // the runner has been asked about the first of them
@@ -122,6 +124,8 @@ func (t *trialState) complete(listed []faults.Entry) []faults.Entry {
 type trialWorld struct{ m *Machine }
 
 func (w trialWorld) Now() int64           { return w.m.activeTime() }
+func (w trialWorld) RealNow() int64       { return w.Now() - w.m.trials.skipped }
+func (w trialWorld) Skips() bool          { return w.m.trials.skips }
 func (w trialWorld) Reached(t int64) bool { return w.m.timedOut(t, 0) }
 func (w trialWorld) Do(c trials.Command)  { w.m.do(Effect{Kind: Instruct, Command: &c}) }
 func (w trialWorld) LeaveOut(why string)  { w.m.leftOut = append(w.m.leftOut, why) }

@@ -56,7 +56,7 @@ const (
 	minRecovery   = 100 * millisecond
 	maxRecovery   = 10 * minute
 	minDrain      = second
-	maxDrain      = hour
+	maxDrain      = 24 * hour
 
 	// minFileSize is large enough for a few messages. With smaller journal files the broker
 	// would create new ones constantly.

@@ -24,6 +24,9 @@ type Standard struct {
 	RecoverWithin int64    `json:"recover_within,omitempty"` // Time in which each instance must work again; 0 selects the default. See Plan.RecoverWithin.
 	Skip          []string `json:"skip,omitempty"`           // The parts to leave out, such as StandardOutages.
 	Only          string   `json:"only,omitempty"`           // Name of the only fault to inject, or "".
+
+	Time string    `json:"time,omitempty"` // How time passes, such as TimeSkipped; "" is TimeReal.
+	Long LongWaits `json:"long,omitzero"`
 }
 
 // The parts of the standard faults, in the order in which they run.
@@ -36,7 +39,7 @@ const (
 
 const (
 	standardKey    = "standard"
-	longestTrial   = 5 * minute
+	longestTrial   = 24 * hour
 	maxTrialName   = 400
 	longestOwnHold = 31 * second // the default hold does not outlast a longer message timeout
 
@@ -53,10 +56,11 @@ func standardParts() []string {
 
 func standardKeys() []form.Key {
 	return []form.Key{
-		{Path: standardKey, Shape: form.Map, About: "Options of faults: standard. Those faults set the pace of the inputs and the length of the run, so workload.producers.rate, phases.chaos and phases.quiet do not apply. They change the defaults of workload.producers.pending to 16, phases.warm_up.acks to 10, and phases.drain to 70s."},
-		{Path: "standard.hold", Shape: form.Duration, Lo: millisecond, Hi: longestTrial, About: "How long a thread is held at a step. It should outlast the application's commit interval and the lease of a delivery. The default is 6s or, if repeats count, one second more than workload.msg_timeout, within 6s..31s. A seed draws as many steps for a hold as fit into 36s, and at least two."},
-		{Path: "standard.outage", Shape: form.Duration, Lo: millisecond, Hi: longestTrial, Default: "10s", About: "The length of a long outage of the brokers. Make it longer than your client library keeps trying to reconnect."},
-		{Path: "standard.recover_within", Shape: form.Duration, Lo: second, Hi: maxDrain, About: "The time in which each instance must work again after a fault. Twice the application's start time is added. The default is phases.drain, and at least 1m."},
+		{Path: standardKey, Shape: form.Map, About: "Options of faults: standard. Those faults set the pace of the inputs and the length of the run, so workload.producers.rate, phases.chaos and phases.quiet do not apply. They change the defaults of workload.producers.pending to 16, phases.warm_up.acks to 10, and phases.drain to 65m, or to 70s if time cannot be skipped."},
+		timeKey(),
+		{Path: "standard.hold", Shape: form.Duration, Lo: millisecond, Hi: longestTrial, About: "How long a thread is held at a step. The default is 6s. If repeats count, it is one second more than workload.msg_timeout, within 6s..31s, and with skipped time the hold goes on until the input is delivered again, for at most 65m. A seed draws as many steps for a hold as fit into 36s, and at least two."},
+		{Path: "standard.outage", Shape: form.Duration, Lo: millisecond, Hi: longestTrial, About: "The length of a long outage of the brokers. The default is 15m, or 10s if time cannot be skipped."},
+		{Path: "standard.recover_within", Shape: form.Duration, Lo: second, Hi: maxDrain, About: "The time in which each instance must work again after a fault. Twice the application's start time is added. The default is 65m. If time cannot be skipped, it is phases.drain, and at least 1m."},
 		{Path: "standard.skip", Shape: form.Choices, Choices: standardParts(), About: "The parts to leave out. The verdict names them."},
 		{Path: "standard.only", Shape: form.Text, Hi: maxTrialName, About: "The name of the only fault to inject, such as outage/long-idle. A violation in verdict.json has it as trial, and pestle replay sets it."},
 	}
@@ -84,16 +88,21 @@ func (s Scenario) addStandard(p *Plan) {
 		return
 	}
 	const shortestHold = 6 * second // Kafka's clients commit every 5 s
+	const usualOutage = 10 * second
 	v := s.file
-	p.Standard = &Standard{Hold: shortestHold, Outage: v.Number("standard.outage")}
+	p.Standard = &Standard{Hold: shortestHold, Outage: usualOutage}
+	if v.Has("standard.outage") {
+		p.Standard.Outage = v.Number("standard.outage")
+	}
 	if v.Has("standard.hold") {
 		p.Standard.Hold = v.Number("standard.hold")
-	} else if p.Workload.Application.Guarantee != history.EffectsAtLeastOnce { // an expired lease causes a repeat
+	} else if p.repeatsCount() { // an expired lease causes a repeat
 		p.Standard.Hold = min(max(p.Workload.MsgTimeout+second, shortestHold), longestOwnHold)
 	}
 	if v.Has("standard.recover_within") {
 		p.Standard.RecoverWithin = v.Number("standard.recover_within")
 	}
+	s.addTime(p)
 	p.Phases.Quiet = nil
 	for i := range p.Workload.Producers {
 		p.Workload.Producers[i].OnRequest = true
@@ -111,6 +120,11 @@ func (s Scenario) addStandard(p *Plan) {
 		})
 	}
 	*p = p.WithOnlyTrial(v.Text("standard.only"))
+}
+
+// repeatsCount reports whether the plan's application promises not to repeat an effect.
+func (p Plan) repeatsCount() bool {
+	return p.Workload.Application.Guarantee != history.EffectsAtLeastOnce
 }
 
 // StoreCrash returns the kind of fault with which the standard faults crash a store.
@@ -173,19 +187,22 @@ func (p Plan) validateStandard() error {
 	case min(s.Hold, s.Outage) < millisecond || max(s.Hold, s.Outage) > longestTrial || s.RecoverWithin < 0 || s.RecoverWithin > maxDrain:
 		return fmt.Errorf("standard: hold and outage must be in %d..%d ns, and recover_within in 0..%d ns", millisecond, longestTrial, maxDrain)
 	}
-	return knownOnce("standard.skip", s.Skip, standardParts())
+	return errors.Join(s.validateTime(), knownOnce("standard.skip", s.Skip, standardParts()))
 }
 
 // writeStandard writes the standard faults of a timetable.
 func (p Plan) writeStandard(b *strings.Builder) {
 	s := p.Standard
-	fmt.Fprintf(b, "\nstandard faults; after each, every instance must work again within %s\n", form.FormatDuration(p.RecoverWithin()))
+	fmt.Fprintf(b, "\nstandard faults; after each, every instance must work again within %s\n", form.FormatDuration(max(p.RecoverWithin(), s.Long.Recovery)))
+	if p.SkipsTime() {
+		b.WriteString("  the time in which every process sleeps is skipped\n")
+	}
 	if s.Only != "" {
 		fmt.Fprintf(b, "  only %q\n", s.Only)
 		return
 	}
 	for _, part := range [][2]string{
-		{StandardOutages, "the brokers are away for 1s and for " + form.FormatDuration(s.Outage) + ", while the application is idle and while it is busy"},
+		{StandardOutages, "the brokers are away for 1s and for " + form.FormatDuration(max(s.Outage, s.Long.Outage)) + ", while the application is idle and while it is busy"},
 		{StandardStores, "each store gets a " + string(p.StoreCrash()) + " after an effect, and under load"},
 		{StandardSteps, "at each write for an input: a kill before it and after it, a kill of its child process, and a hold of " + form.FormatDuration(s.Hold)},
 		{StandardRestarts, "each program is stopped and killed under load"},

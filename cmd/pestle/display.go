@@ -118,10 +118,17 @@ func (d *display) progress(p driver.Progress) {
 
 // waitingFor says what holds up a run, or else which standard fault is in progress. It may return "".
 func waitingFor(p driver.Progress) string {
-	if p.Waiting == "" {
-		return p.Trial
+	doing := p.Trial
+	switch {
+	case p.Waiting != "":
+		doing = "waiting for " + p.Waiting
+	case p.Trial != "":
+		doing = fmt.Sprintf("%d more after %s", p.TrialsLeft, p.Trial)
 	}
-	return "waiting for " + p.Waiting
+	if p.Failed != "" {
+		return strings.TrimSuffix("FAILS "+p.Failed+"; "+doing, "; ")
+	}
+	return doing
 }
 
 // campaign shows a campaign's progress. Updates are rate-limited.

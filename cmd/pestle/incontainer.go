@@ -4,10 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pestle/campaign"
-	"pestle/checker"
 	"pestle/compose"
-	"pestle/run/driver"
-	"pestle/scenarios"
 )
 
 func inContainerCommand() *cobra.Command {
@@ -17,10 +14,7 @@ func inContainerCommand() *cobra.Command {
 		Hidden: true,
 		Args:   cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			err := compose.Inside(cmd.Context(), args[0], campaign.ThisBuild().Version, func(plan scenarios.Plan) driver.Options {
-				check := checker.New(campaign.Config(plan, campaign.WorldDocker))
-				return driver.Options{Sink: check.Observe, Overdue: check.Overdue, Broken: check.Broken}
-			})
+			err := compose.Inside(cmd.Context(), args[0], campaign.ThisBuild().Version, checkedIn(campaign.WorldDocker))
 			if err != nil {
 				return harness(err)
 			}

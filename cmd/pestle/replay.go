@@ -26,15 +26,16 @@ import (
 
 // replayFlags holds the flags of `pestle replay`.
 type replayFlags struct {
-	times   int
-	until   string
-	log     string
-	message string
-	out     string
-	at      string
-	exec    string
-	current bool
-	all     bool
+	times    int
+	until    string
+	log      string
+	message  string
+	out      string
+	at       string
+	exec     string
+	current  bool
+	all      bool
+	realTime bool
 	outputFlags
 }
 
@@ -79,6 +80,7 @@ its violation, unless you pass --all-faults. In the vm world, that needs --curre
 	flags.StringVar(&f.exec, "exec", "", "the shell `command` to run in the guest at the time --at (vm only)")
 	flags.BoolVar(&f.current, "current", false, "use this machine's present files and this build instead of the recorded ones (vm only)")
 	flags.BoolVar(&f.all, "all-faults", false, "with faults: standard, inject all faults instead of only the one that failed")
+	flags.BoolVar(&f.realTime, "real-time", false, "with faults: standard, skip no idle time; the waits keep their lengths, which can be an hour")
 	flags.StringVar(&f.out, "out", "", "run directory (default runs/<scenario>-<seed>-<time>)")
 	f.register(cmd)
 	return cmd
@@ -133,6 +135,9 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 		o.Replay = run
 	} else if _, v, _ := reports.Subject(checker.Verdict{Properties: recorded.Properties}); !f.all {
 		plan = plan.WithOnlyTrial(v.Trial)
+	}
+	if f.realTime && recorded.VM == nil {
+		plan = plan.WithTime(scenarios.TimeReal)
 	}
 	if err := preflightRun(cmd, cmd.ErrOrStderr(), plan, o, f.json); err != nil {
 		return err

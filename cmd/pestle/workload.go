@@ -21,7 +21,7 @@ starts it. If you run it by hand, keep standard input open, because the process
 exits when its input closes. It accepts the commands "drain" and "quit" there.`,
 	}
 	cmd.AddCommand(
-		traceCommand(),
+		traceCommand(), harnessCommand(),
 		clientCommand("producer", "Publish numbered messages to the target", runClient),
 		clientCommand("consumer", "Consume, verify and record the target's messages", runClient),
 		clientCommand("application", "Run the plan's built-in application", client.RunCopier))

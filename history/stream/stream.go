@@ -18,11 +18,18 @@
 // history, a complete last line counts without a newline, and a torn line is reported.
 package stream
 
-import "golang.org/x/sys/unix"
+import (
+	"golang.org/x/sys/unix"
+
+	"pestle/internal/runclock"
+)
 
 // Now returns CLOCK_MONOTONIC in nanoseconds. All processes of a run share this clock,
-// which never decreases while the machine is up.
+// which never decreases while the machine is up. It includes the idle time that a run has skipped.
 func Now() int64 {
+	if runclock.Active() {
+		return runclock.Monotonic()
+	}
 	var ts unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_MONOTONIC, &ts); err != nil {
 		panic("CLOCK_MONOTONIC cannot be read: " + err.Error()) // Linux and macOS always have it

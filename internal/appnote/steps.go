@@ -22,6 +22,7 @@ type Step struct {
 	Sample     string // an excerpt of the data
 	Child      bool   // a child process makes the write
 	ByPosition bool   // the data is hidden, so the step is known by its destination, size and order
+	Continues  bool   // the thread that has made the previous step of its service makes it
 }
 
 // Learned says that all steps have been listed.

@@ -128,7 +128,7 @@ func (t *Tree) AwaitStopped() error {
 	// A shell that waits for a stopped child in vfork stays in state D. It cannot run either,
 	// because its SIGSTOP is pending.
 	running := func(p Process) bool { return p.State == "R" || p.State == "S" }
-	stopped := func(p Process) bool { return p.State == "T" }
+	stopped := func(p Process) bool { return p.State == "T" || p.State == "t" }
 	for began := time.Now(); time.Since(began) < stoppedWithin; time.Sleep(pollEvery) {
 		t.mu.Lock()
 		members := t.scan()

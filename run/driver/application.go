@@ -29,6 +29,7 @@ type (
 func (l *runner) openApplication(ctx context.Context) (err error) {
 	l.app, err = app.Open(ctx, l.ctx, app.Options{
 		Plan: l.Plan, Host: l.Host, Runtime: l.runtime, System: l.system, Cluster: &l.cluster,
+		ReleaseClock: l.releaseClock, Unskipped: l.unskipped(),
 		Loop: app.Loop{
 			Callbacks: l.callbacks, Enqueue: l.enqueue, Check: l.check, Block: l.whileTicking,
 			Note: func(e history.Event) { l.check(l.history.note(e)) },

@@ -18,9 +18,12 @@ import (
 	"sync"
 	"time"
 
+	"pestle/checker"
 	"pestle/faults"
 	"pestle/history"
 	"pestle/history/stream"
+	"pestle/internal/filewatch"
+	"pestle/internal/runclock"
 	"pestle/internal/rundir"
 	"pestle/internal/setup"
 	"pestle/internal/wait"
@@ -56,6 +59,11 @@ type Options struct {
 	// Broken reports whether the events so far prove that the cluster is broken; see run.Broken.
 	// It may be nil, and is used only together with Overdue.
 	Broken func() bool
+	// Verdict returns the verdict on the events so far, for Progress.Failed. It may be nil.
+	Verdict func() checker.Verdict
+
+	// Unskipped is a clause that says why a plan that skips time runs without such a clock.
+	Unskipped string
 
 	// SideTopics lists the kinds of side topics to run; see scenarios.Plan.SideTopicsIn. The
 	// brokers' client ports must be reachable from this process.
@@ -73,6 +81,8 @@ type Progress struct {
 	Elapsed, Total time.Duration // Total is the sum of the plan's phases, or 0 with standard faults; a run that waits for its brokers can exceed it
 	Planned        int           // number of faults in the plan
 	Starved        time.Duration // time for which brokers have waited for a CPU, summed over the brokers
+	Skipped        time.Duration // idle time that has been skipped; Elapsed is real time, and does not have it
+	Failed         string        // with standard faults, a property that is certain to be violated, or ""
 }
 
 // Outcome holds the results of a run that are not in its history.
@@ -85,6 +95,9 @@ type Outcome struct {
 	// LeftOut holds the distinct reasons why planned faults were skipped, each as a clause.
 	// A run that skipped any fault cannot pass.
 	LeftOut []string
+
+	// Privileged names a program that could not gain its privileges because time is skipped, or is "".
+	Privileged string
 }
 
 // runner holds the state of one call of Run.
@@ -129,9 +142,12 @@ type runner struct {
 	lastRequestPoll time.Time            // when the workload's requests to pause fault injection were last checked
 	activeFaults    map[int]faults.Fault // active faults, by Ref
 	surveyWithin    time.Duration        // what the latest status poll suggests as the timeout of the next
-	awake           time.Time            // when the main loop last looked for a stall
+	awake           time.Duration        // the real time at which the main loop last looked for a stall
 	nextPoll        time.Time            // earliest start of the next status poll
-	began           time.Time
+	began           time.Duration        // in real time
+	releaseClock    func()
+	written         <-chan struct{} // has a value after a history or a log was written; nil unless time is skipped
+	failure         certainFailure
 	version         string
 	failed          error
 	booted          bool // the boot phase is over
@@ -145,16 +161,24 @@ type runner struct {
 func Run(ctx context.Context, o Options) (Outcome, error) {
 	inside, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
-	l := &runner{Options: o, incarnations: map[string]int{}, callbacks: make(chan func(), 64), ctx: inside, activeFaults: map[int]faults.Fault{}, began: time.Now()}
+	l := &runner{Options: o, incarnations: map[string]int{}, callbacks: make(chan func(), 64), ctx: inside, activeFaults: map[int]faults.Fault{}, began: runclock.Real()}
+	// A peer outside the run shows itself by the first effect, and then never sees a wrong time.
+	l.releaseClock = runclock.Hold()
+	defer l.releaseClock()
 	defer func() { l.scripted.stop() }()
 	if err := l.prepare(ctx); err != nil {
 		interrupted := ctx.Err() != nil && errors.Is(err, ctx.Err())
 		if interrupted {
 			err = nil
 		}
-		return Outcome{Interrupted: interrupted}, errors.Join(err, l.Host.Close(), l.closeDesk())
+		return Outcome{Interrupted: interrupted, Privileged: runclock.Read().Privileged}, errors.Join(err, l.Host.Close(), l.closeDesk())
 	}
 	defer l.recordLogGrowth()()
+	if runclock.Active() {
+		written, stop := filewatch.Watch(filepath.Join(l.Dir, rundir.HistoryDir), filepath.Dir(rundir.Log(l.Dir, scenarios.Harness)))
+		defer stop()
+		l.written = written
+	}
 	l.watchHousekeeping()
 	l.enqueue(run.Event{})
 	for !l.over && l.failed == nil && ctx.Err() == nil {
@@ -164,7 +188,7 @@ func Run(ctx context.Context, o Options) (Outcome, error) {
 	cancel()
 	out := Outcome{
 		TargetVersion: l.version, Faults: l.machine.Faults(), WarmedUp: l.machine.WarmedUp(),
-		Interrupted: !l.over && l.failed == nil, LeftOut: l.machine.LeftOut(),
+		Interrupted: !l.over && l.failed == nil, LeftOut: l.machine.LeftOut(), Privileged: runclock.Read().Privileged,
 	}
 	return out, errors.Join(l.failed, l.shutDown())
 }
@@ -261,16 +285,17 @@ func (l *runner) runCycle() {
 	l.check(l.inbox.read(l.observe))
 	l.pollQuietRequests()
 	l.giveUpOverdue(time.Now())
-	l.noteStall(time.Now())
+	l.noteStall(runclock.Real())
 	if len(l.pending) == 0 && stream.Now() >= l.machine.NextDeadline() {
 		l.enqueue(run.Event{})
 	}
 	for len(l.pending) > 0 && !l.over && l.failed == nil {
-		l.noteStall(time.Now())
+		l.noteStall(runclock.Real())
 		ev := l.pending[0]
 		l.pending = l.pending[1:]
 		l.trackSideBrokers(ev)
 		l.fx.Reset()
+		l.machine.SetClock(int64(skipped()), l.app.Skips())
 		l.machine.Step(stream.Now(), ev, &l.fx)
 		for i := 0; i < len(l.fx.List) && l.failed == nil; i++ {
 			l.execute(&l.fx.List[i])
@@ -283,25 +308,24 @@ func (l *runner) runCycle() {
 // noteStall tells the state machine if the main loop has stood still, because the machine was
 // stalled or an effect blocked. That comes before any other event, whose step would count the
 // time against every timeout.
-func (l *runner) noteStall(now time.Time) {
-	if took := now.Sub(l.awake); took > longestCycle && !l.awake.IsZero() {
+func (l *runner) noteStall(now time.Duration) {
+	if took := now - l.awake; took > longestCycle && l.awake != 0 {
 		l.pending = slices.Insert(l.pending, 0, run.Event{Kind: run.Stood, For: int64(took)})
 	}
 	l.awake = now
 }
 
 func (l *runner) reportProgress() {
-	if l.Progress != nil {
-		p := l.Plan.Phases
-		total := time.Duration(p.WarmUpWithin + p.Chaos + p.DrainWithin)
-		if l.Plan.Standard != nil {
-			total = 0
-		}
-		l.Progress(Progress{
-			Progress: l.machine.Progress(), Elapsed: time.Since(l.began), Planned: len(l.Plan.Faults), Starved: l.starved,
-			Total: total,
-		})
+	if l.Progress == nil {
+		return
 	}
+	p := Progress{Progress: l.machine.Progress(), Elapsed: runclock.RealSince(l.began), Planned: len(l.Plan.Faults), Starved: l.starved, Skipped: skipped()}
+	if phases := l.Plan.Phases; l.Plan.Standard == nil {
+		p.Total = time.Duration(phases.WarmUpWithin + phases.Chaos + phases.DrainWithin)
+	} else {
+		p.Failed = l.failure.find(p.Phase+p.Trial, l.Verdict)
+	}
+	l.Progress(p)
 }
 
 // collectReports handles all pending exits, fault reports and background callbacks without

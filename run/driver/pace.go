@@ -13,13 +13,24 @@ const cyclesPerPoll = 4
 
 // awaitCycle waits until the main loop's next iteration is due.
 func (l *runner) awaitCycle(ctx context.Context) {
-	if l.Cycle == 0 || l.over {
+	var pause time.Duration
+	switch {
+	case l.over || l.Cycle == 0 && l.written == nil:
 		wait.Sleep(ctx, cycle)
 		return
+	case l.written != nil: // each cycle would end a jump of the clock
+		pause = time.Duration(l.machine.NextDeadline() - stream.Now())
+	default:
+		pause = untilNextCycle(stream.Now(), l.machine.NextDeadline(), l.Cycle)
+	}
+	written := l.written
+	if l.app.Quiet() { // each jump ends the pause anyway
+		written = nil
 	}
 	select {
 	case <-ctx.Done():
-	case <-wait.After(untilNextCycle(stream.Now(), l.machine.NextDeadline(), l.Cycle)):
+	case <-wait.After(pause):
+	case <-written:
 	case e := <-l.Host.Exits():
 		l.handleExit(e)
 	case a := <-l.Host.Actuations():

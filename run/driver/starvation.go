@@ -7,6 +7,7 @@ import (
 	"pestle/faults/proctree"
 	"pestle/history"
 	"pestle/internal/appnote"
+	"pestle/internal/runclock"
 	"pestle/internal/wait"
 )
 
@@ -33,13 +34,13 @@ func (l *runner) watchStarvation(process string) {
 	if host, ok := l.Host.(Metering); ok {
 		read = host.Meter
 	}
-	for last := time.Now(); ; {
-		if !wait.Sleep(l.ctx, meterEvery) {
-			return
+	for last := runclock.Real(); wait.Sleep(l.ctx, meterEvery); {
+		length := runclock.RealSince(last)
+		if length < meterEvery/starvedShare { // most of the interval was skipped
+			continue
 		}
 		ran, waited := read(l.ctx, process)
-		length := time.Since(last)
-		last = last.Add(length)
+		last += length
 		if starved := starvedFor(length, ran, waited); starved > 0 {
 			l.post(func() {
 				l.check(l.history.note(starvationNote(process, starved)))

@@ -50,6 +50,9 @@ type Options struct {
 	System  systems.System
 	Cluster systems.Cluster
 	Loop    Loop
+
+	ReleaseClock func() // lets the clock begin to skip; it may be called again
+	Unskipped    string // a clause that says why the harness has no such clock, if that is known
 }
 
 // App is the service under test. Only the main loop may call its methods. In a run without a
@@ -68,6 +71,7 @@ type App struct {
 	refusal  string // why the latest input was not accepted, or ""
 	reading  reading
 	tracing  tracing
+	clock    clock
 }
 
 // Open returns the plan's service, or nil if it has none. It makes sure that the service's store is
@@ -82,6 +86,7 @@ func Open(interrupt, background context.Context, o Options) (*App, error) {
 	}
 	a.reading.ledger = effects.NewLedger(o.Plan, a.note)
 	a.reading.links = map[string]bool{}
+	a.reading.stirred = make(chan struct{}, 1)
 	if !a.hasStore() { // otherwise the run has to start that store first
 		if err := a.emptyStore(); err != nil {
 			return nil, err
@@ -92,6 +97,7 @@ func Open(interrupt, background context.Context, o Options) (*App, error) {
 		declared.OrderedKeys = a.spec.Input.Keys
 	}
 	a.note(declared)
+	a.openClock()
 	if err := a.startTracing(); err != nil {
 		return nil, err
 	}
@@ -106,7 +112,7 @@ func (a *App) Poll() {
 	}
 }
 
-// Observe records the outcome of a send, and ignores other lines. a may be nil.
+// Observe takes in a line of the history. a may be nil.
 func (a *App) Observe(e history.Event) {
 	if a == nil {
 		return
@@ -118,6 +124,7 @@ func (a *App) Observe(e history.Event) {
 	case history.Fail, history.Unknown:
 		a.refusal = e.Text
 	}
+	a.observeWork(&e)
 }
 
 // Close stops listening to the tracers. Call it after the instances have exited. a may be nil.

@@ -17,11 +17,9 @@ import (
 // This file observes the effects of an application under test.
 
 const (
-	readEffectsEvery   = 500 * time.Millisecond
-	readEffectsSoonest = 50 * time.Millisecond
-	lastListingTries   = 3
-	listWithin         = 20 * time.Second
-	surveyWithin       = 5 * time.Second
+	lastListingTries = 3
+	listWithin       = 20 * time.Second
+	surveyWithin     = 5 * time.Second
 )
 
 // reading is the state of the search for effects. Only the main loop uses its fields, unless they
@@ -32,6 +30,12 @@ type reading struct {
 	backlog effects.Backlog
 	listErr error // why the latest listing failed, or nil
 	closed  bool  // the effects were read for the last time
+
+	lazy        bool          // nothing waits for an effect, so signs of work cause no reading
+	checking    bool          // a check of the recovery has begun, and has not ended
+	latestInput string        // the input that was last accepted or handled
+	stirredAt   time.Time     // when there was last a sign of work
+	stirred     chan struct{} // has a value if the poller has not seen that sign
 
 	draining atomic.Bool        // the backlog is to be polled too; the poller reads this field
 	stop     context.CancelFunc // nil until the reading has begun
@@ -54,7 +58,12 @@ func (a *App) startReading() {
 
 // AwaitEffects says that the last input has been sent. The state machine gets run.EffectsSettled
 // when no further effect is to be expected.
-func (a *App) AwaitEffects() { a.reading.draining.Store(true) }
+// Each further call has the effects read at once.
+func (a *App) AwaitEffects() {
+	a.reading.draining.Store(true)
+	a.noteClock()
+	a.stirReading("")
+}
 
 // StopReading ends the search for effects, and waits until no command of it runs. a may be nil.
 func (a *App) StopReading() {
@@ -88,37 +97,37 @@ type poll struct {
 	backlog  effects.Backlog // unknown unless draining is set
 }
 
-// pollEffects reads the effects at intervals, and after the last input also the backlog.
+// pollEffects reads the effects again and again, and after the last input also the backlog.
 func (a *App) pollEffects(ctx context.Context) {
-	lists := len(a.spec.List) > 0
-	pause := readEffectsEvery
-	for wait.Sleep(ctx, pause) {
-		pause = readEffectsEvery
+	pauses := make(chan time.Duration, 1)
+	for pause := readEffectsEvery; a.reading.awaitReading(ctx, pause); {
 		p := poll{draining: a.reading.draining.Load()}
 		if p.draining {
 			p.backlog = a.askBacklog(ctx)
 		}
 		p.began = time.Now()
 		var err error
-		if lists {
+		if len(a.spec.List) > 0 {
 			p.listing, err = a.list(ctx)
 		}
-		if err != nil {
-			a.postWhileOpen(ctx, func() { a.reading.listErr = err })
-			continue // a fault may have locked the store; only the last listing must succeed
+		took := time.Since(p.began)
+		a.postWhileOpen(ctx, func() {
+			a.reading.listErr = err
+			if err == nil { // a fault may have locked the store; only the last listing must succeed
+				a.recordPoll(p)
+			}
+			pauses <- a.nextPause(took, err != nil)
+		})
+		select {
+		case pause = <-pauses:
+		case <-ctx.Done():
 		}
-		// Standard faults wait for effects, so they are read as often as a quarter of the time allows.
-		if a.Plan.Standard != nil && lists && !p.draining {
-			pause = min(max(3*time.Since(p.began), readEffectsSoonest), readEffectsEvery)
-		}
-		a.postWhileOpen(ctx, func() { a.recordPoll(p) })
 	}
 }
 
 // recordPoll notes the new effects, and tells the state machine if they have settled.
 func (a *App) recordPoll(p poll) {
 	r := &a.reading
-	r.listErr = nil
 	if a.outputUnreadable() {
 		return
 	}
@@ -130,7 +139,7 @@ func (a *App) recordPoll(p poll) {
 		r.backlog = p.backlog
 	}
 	if p.draining && r.ledger.Settled(time.Now(), p.backlog) {
-		a.Loop.Enqueue(run.Event{Kind: run.EffectsSettled})
+		a.Loop.Enqueue(run.Event{Kind: run.EffectsSettled, Slow: r.ledger.MayChange()})
 	}
 }
 
@@ -155,6 +164,7 @@ func (a *App) Finish() {
 		return
 	}
 	a.StopReading()
+	a.noteClock()
 	a.NoteLogTails("")
 	a.noteHungSenders()
 	err := a.listLastTime()

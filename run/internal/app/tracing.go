@@ -5,8 +5,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"pestle/internal/appnote"
+	"pestle/internal/runclock"
 	"pestle/run/internal/steps"
 	"pestle/run/internal/tracer"
 	"pestle/run/internal/trials"
@@ -28,6 +30,9 @@ type tracing struct {
 // Traced returns the command line that starts an instance under a tracer, or nil if it needs none.
 // Of the site, it uses only Program and Dir.
 func Traced(plan scenarios.Plan, site systems.Site, p scenarios.Process, args []string) []string {
+	if p.Store && runclock.Active() { // the launcher makes the times of its files follow the clock
+		return append([]string{site.Program, "workload", "trace", "--clock-only", "--"}, args...)
+	}
 	if plan.Standard == nil || p.Store {
 		return nil
 	}
@@ -118,6 +123,15 @@ func (a *App) Instruct(c *trials.Command) {
 		t.armings++
 		t.held = ""
 		t.watcher.Release()
+	case trials.SetPace:
+		a.setPace(time.Duration(c.Length))
+	case trials.ReadLazily:
+		a.reading.lazy = true
+	case trials.ReadPromptly:
+		a.reading.lazy = false
+		a.stirReading("")
+	case trials.CutWait:
+		a.noteCutWait(c)
 	case trials.KillProcess:
 		if err := t.watcher.KillProcess(); err == nil { // otherwise the trial is reported as missed
 			a.note(appnote.ChildKilled{})
@@ -131,7 +145,7 @@ func (a *App) noteSteps(list []steps.Step) {
 		a.tracing.names[s.Key] = s.Name
 		a.note(appnote.Step{
 			Number: i + 1, Service: s.Service, Key: s.Key, Name: s.Name,
-			Sample: a.Runtime.Redact(s.Sample), Child: s.Child, ByPosition: s.ByPosition,
+			Sample: a.Runtime.Redact(s.Sample), Child: s.Child, ByPosition: s.ByPosition, Continues: s.Continues,
 		})
 	}
 	a.note(appnote.Learned{Steps: len(list)})

@@ -202,6 +202,15 @@ func (l *Ledger) Settled(now time.Time, b Backlog) bool {
 	}
 }
 
+// MayChange reports whether a long lease or a slow retry could still add an effect that matters,
+// although the effects have settled.
+func (l *Ledger) MayChange() bool {
+	return len(l.missing) > 0 || l.repeatsCount && (l.backlog.Messages > 0 || !l.backlog.Known)
+}
+
+// Awaits reports whether an input has had no effect yet. It reports false for "".
+func (l *Ledger) Awaits(id string) bool { return id != "" && l.copies[effect{id: id}] == 0 }
+
 // SteadyFor returns for how long Settled has seen no change of the effects or the backlog.
 func (l *Ledger) SteadyFor(now time.Time) time.Duration {
 	if l.changed || l.steadyFrom.IsZero() {

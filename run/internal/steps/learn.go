@@ -127,6 +127,9 @@ func (m *model) order() {
 			if p.countAfter(other, true) == p.support() {
 				p.after = append(p.after, other)
 			}
+			if other.place.service == p.place.service {
+				p.Continues = p.continues(other)
+			}
 		}
 	}
 }

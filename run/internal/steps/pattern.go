@@ -80,6 +80,15 @@ func (p *pattern) countAfter(other *pattern, sameLife bool) int {
 	})
 }
 
+// continues reports whether, in every sample, one thread made the previous step and then this one.
+func (p *pattern) continues(previous *pattern) bool {
+	return p.support() == previous.support() && p.always(func(e example) bool {
+		return slices.ContainsFunc(previous.examples, func(o example) bool {
+			return o.sample == e.sample && o.At < e.At && o.thread() == e.thread()
+		})
+	})
+}
+
 // leads reports whether the step is the first sign of an input whose id is hidden.
 func (p *pattern) leads() bool { return p.ByPosition && len(p.after) == 0 }
 

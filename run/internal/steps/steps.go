@@ -37,6 +37,7 @@ type Step struct {
 	Sample     string // the first words of the data, or "" if it is encrypted or may be a login
 	Child      bool   // it is made by a process whose death differs from the instance's
 	ByPosition bool   // the id was hidden, so the step is known by its destination, size and order
+	Continues  bool   // the thread that has made the previous step of its service makes it
 }
 
 // Hit says that a thread is held before a step.

@@ -31,7 +31,8 @@ type inputs struct {
 	effects  int   // number of inputs with an effect
 	activeAt int64 // when an input was last sent, or had its first effect
 	effectAt int64
-	turn     int // counts the Send commands, which go to the producers in turn
+	readAt   int64 // every effect that existed at this time has been found
+	turn     int   // counts the Send commands, which go to the producers in turn
 }
 
 type pair struct{ one, other string }
@@ -41,6 +42,7 @@ type input struct {
 	number           int
 	sentAt, effectAt int64 // effectAt is 0 until the input has an effect
 	handlers         []*instance
+	effects          int
 }
 
 // addInput records the first attempt to send an input.
@@ -55,6 +57,8 @@ func (r *Runner) addInput(producer, id string) {
 // observeInput takes in the notes about an input that has been sent.
 func (r *Runner) observeInput(note appnote.Note) {
 	switch n := note.(type) {
+	case appnote.EffectsRead:
+		r.readAt = r.world.Now() - n.Took
 	case appnote.Handled:
 		in, by := r.byID[n.Input], r.instance(n.Instance)
 		if in != nil && by != nil && !slices.Contains(in.handlers, by) {
@@ -66,10 +70,23 @@ func (r *Runner) observeInput(note appnote.Note) {
 			by.working = true
 		}
 	case appnote.Effect:
+		if in := r.byID[n.Input]; in != nil {
+			in.effects++
+		}
 		if in := r.unfinished(n.Input); in != nil {
 			r.finish(in)
 		}
 	}
+}
+
+// handledBy returns the number of a service's instances that have handled the input.
+func (in *input) handledBy(service string) (count int) {
+	for _, by := range in.handlers {
+		if by.service == service {
+			count++
+		}
+	}
+	return count
 }
 
 // unfinished returns an input that has been sent and has no effect yet, or nil.
@@ -151,15 +168,63 @@ func (r *Runner) feeding(t task) task {
 			return true
 		}
 		if answered := r.done >= awaited; answered || r.world.Reached(next) {
-			if interval = min(interval*5/4, lastInterval); answered {
-				interval = firstInterval
-			}
+			interval = r.nextInterval(interval, answered)
 			r.send(1)
 			awaited, next = r.sent+1, r.world.Now()+max(interval, r.handling)
 			r.world.Reached(next)
 		}
 		return false
 	}
+}
+
+// pacing returns the task that sends an input at each interval while t runs.
+func (r *Runner) pacing(interval int64, t task) task {
+	var next int64
+	return func() bool {
+		if t() {
+			return true
+		}
+		if r.world.Reached(next) {
+			r.send(1)
+			next = r.world.Now() + interval
+			r.world.Reached(next)
+		}
+		return false
+	}
+}
+
+// nextInterval returns the longest time between two inputs. If time is skipped, it grows without a
+// limit, because each input makes the jumps exact for a while.
+func (r *Runner) nextInterval(previous int64, answered bool) int64 {
+	switch {
+	case answered:
+		return firstInterval
+	case r.world.Skips():
+		return previous * 3 / 2
+	}
+	return min(previous*5/4, lastInterval)
+}
+
+// lazily returns the task that runs t, which waits for no effect. The check that follows each trial
+// has the effects read promptly again.
+func (r *Runner) lazily(t task) task {
+	return inOrder(r.command(ReadLazily, ""), t)
+}
+
+// untilAsleep returns the task that waits until the clock has skipped, which shows that the processes
+// that were just started have nothing more to do.
+func (r *Runner) untilAsleep() task {
+	const step = 10 * millisecond
+	skipped := func() int64 { return r.world.Now() - r.world.RealNow() }
+	return r.within(second+r.startup, decide(func() task {
+		before := skipped()
+		return repeat(func(int) task {
+			if !r.world.Skips() || skipped() > before+step {
+				return nil
+			}
+			return r.sleep(step)
+		})
+	}))
 }
 
 // streaming returns the task that sends inputs without waiting for their effects while t runs, until

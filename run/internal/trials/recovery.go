@@ -39,19 +39,32 @@ func (r *Runner) awaitWork(limit int64, works *bool) task {
 	})
 }
 
+// awaitRecovery is awaitWork with the patience that a service gets after a fault. That outlasts the
+// back-off that a long outage may have caused.
+func (r *Runner) awaitRecovery(works *bool) task {
+	return decide(func() task {
+		before := r.sent
+		wait := r.beginWait(appnote.RecoveryWait, r.patience(), r.longWaits().Recovery)
+		return inOrder(r.awaitWork(wait.usual, works), r.feeding(func() bool {
+			*works = *works || r.done > before
+			return *works || wait.over()
+		}))
+	})
+}
+
 // checkRecovery returns the task that checks the application, and then each instance. Standbys
 // take long to check, so only a thorough check includes them.
 func (r *Runner) checkRecovery(thorough bool) task {
 	brokersBack := func() bool { return r.world.Ready(faults.Broker) } // the run gives up on a broker that stays away
 	processesBack := r.within(r.patience(), func() bool { return r.world.Ready(faults.Application) })
-	return inOrder(brokersBack, processesBack, decide(func() task {
+	return inOrder(brokersBack, processesBack, r.untilAsleep(), r.command(ReadPromptly, ""), decide(func() task {
 		if r.stalled = r.world.Broken(); r.stalled {
 			return nil
 		}
 		var works bool
 		before := r.sent
 		r.disturbed = false
-		return inOrder(r.note(appnote.Checked{}), r.awaitWork(r.patience(), &works), decide(func() task {
+		return inOrder(r.note(appnote.Checked{}), r.awaitRecovery(&works), decide(func() task {
 			if works {
 				return inOrder(r.note(appnote.Recovered{}), r.checkInstances(before, thorough))
 			}
@@ -101,7 +114,7 @@ func (r *Runner) checkAlone(in *instance) task {
 	others := r.rivals(in)
 	stopped := r.inject(faults.Stop, "", namesOf(others)...)
 	return inOrder(
-		stopped.begun, r.note(appnote.Checked{Instance: in.name}), r.awaitWork(r.patience(), &works),
+		stopped.begun, r.note(appnote.Checked{Instance: in.name}), r.awaitRecovery(&works),
 		decide(func() task {
 			for _, each := range append(others, in) {
 				each.standby, each.proven = true, r.sent // the others are restarted, which leaves nothing to check

@@ -16,6 +16,8 @@ import (
 
 const (
 	shortOutage = second
+	// untilLong stands for the length of a long outage, which depends on whether time can be skipped.
+	untilLong = -1
 	// longestFreeze bounds the pause of the brokers that makes a send time out.
 	longestFreeze = 6 * second
 	// holdOver is the longest time for which a thread stays held while a graceful stop begins.
@@ -38,7 +40,16 @@ type trial struct {
 }
 
 // WarmUp sends inputs until the given function reports true.
-func (r *Runner) WarmUp(warm func() bool) { r.task = r.feeding(warm) }
+func (r *Runner) WarmUp(warm func() bool) {
+	rest := do(func() { r.send(int(r.plan.Phases.WarmUpAcks) - r.sent) })
+	works := func() bool { return warm() || r.effects > 0 }
+	r.task = inOrder(r.feeding(works), decide(func() task {
+		if int(r.plan.Phases.WarmUpAcks) <= r.sent {
+			return nil
+		}
+		return inOrder(rest, r.within(second, warm))
+	}), r.feeding(warm))
+}
 
 // RunStandard makes the Runner busy with all trials. The outages come first, because a restart
 // would hide that an instance has not recovered from one.
@@ -49,10 +60,7 @@ func (r *Runner) RunStandard() {
 	}))
 	r.task = inOrder(
 		started, r.learn(),
-		r.part(scenarios.StandardOutages, r.outageTrials),
-		r.part(scenarios.StandardStores, r.storeTrials),
-		r.part(scenarios.StandardSteps, r.stepTrials),
-		r.part(scenarios.StandardRestarts, r.restartTrials),
+		do(r.listTrials), repeat(r.nextTrial),
 		do(func() {
 			if only := r.plan.Standard.Only; only != "" && r.trials == 0 {
 				r.world.LeaveOut("this run has no fault " + strconv.Quote(only) + " (standard.only); if the application's steps have changed, run all faults")
@@ -65,26 +73,54 @@ func (r *Runner) RunStandard() {
 	)
 }
 
-// part returns the task that runs one group of trials.
-func (r *Runner) part(name string, list func() []*trial) task {
-	return decide(func() task {
-		if slices.Contains(r.plan.Standard.Skip, name) {
-			return nil
+// listTrials sets the trials of the parts that the plan does not skip.
+func (r *Runner) listTrials() {
+	add := func(part string, list func() []*trial) {
+		if !slices.Contains(r.plan.Standard.Skip, part) {
+			r.upcoming = append(r.upcoming, list()...)
 		}
-		var tasks []task
-		for _, t := range list() {
-			tasks = append(tasks, decide(func() task { return r.begin(t) }))
-		}
-		return inOrder(tasks...)
-	})
+	}
+	add(scenarios.StandardOutages, r.outageTrials)
+	add(scenarios.StandardStores, r.storeTrials)
+	add(scenarios.StandardSteps, r.stepTrials)
+	add(scenarios.StandardRestarts, r.restartTrials)
 }
 
-// begin returns the task that runs a trial and checks the recovery, or nil to skip the trial.
-func (r *Runner) begin(t *trial) task {
-	only := r.plan.Standard.Only
-	if r.stalled || only != "" && only != t.name || only == "" && t.needless != nil && t.needless() {
-		return nil
+// skips reports whether a trial would be left out if its turn came now.
+func (r *Runner) skips(t *trial) bool {
+	if only := r.plan.Standard.Only; only != "" {
+		return r.stalled || only != t.name
 	}
+	return r.stalled || t.needless != nil && t.needless()
+}
+
+// Left returns the number of trials that are expected to follow the current one. r may be nil.
+func (r *Runner) Left() (count int) {
+	if r == nil {
+		return 0
+	}
+	for _, t := range r.upcoming {
+		if !r.skips(t) {
+			count++
+		}
+	}
+	return count
+}
+
+// nextTrial returns the task of the next trial that is not left out, or nil.
+func (r *Runner) nextTrial(int) task {
+	for len(r.upcoming) > 0 {
+		t := r.upcoming[0]
+		r.upcoming = r.upcoming[1:]
+		if !r.skips(t) {
+			return r.begin(t)
+		}
+	}
+	return nil
+}
+
+// begin returns the task that runs a trial and checks the recovery.
+func (r *Runner) begin(t *trial) task {
 	r.trials++
 	r.current, r.aimed = t.what, r.aimed || t.step > 0
 	return inOrder(r.idle(), r.rest, do(func() { r.world.Note(appnote.TrialBegan{Trial: t.describe()}) }), t.run, decide(func() task {
@@ -155,15 +191,23 @@ func (r *Runner) getBusy(t *trial, steps []step) task {
 	}))
 }
 
-// outage returns the trial that takes processes away for some time.
+// outage returns the trial that takes processes away for some time, or with untilLong for as long
+// as a long outage lasts.
 func (r *Runner) outage(name, whose string, kind faults.Kind, length int64, busy bool, targets ...string) *trial {
-	t := &trial{name: "outage/" + name, what: "an outage of " + whose + " (" + string(kind) + ", " + form.FormatDuration(length) + ") while the application is "}
-	before, meanwhile, state := inOrder(), r.sleep(length), "idle"
+	t := &trial{name: "outage/" + name}
+	before, state := inOrder(), "idle"
+	during := func(wait task) task { return wait }
 	if busy {
-		before, meanwhile, state = r.getBusy(t, r.steps), r.feeding(meanwhile), "busy"
+		before, state = r.getBusy(t, r.steps), "busy"
+		during = r.feeding
 	}
-	t.what += state
-	t.run = inOrder(before, decide(func() task { return r.strike(t, kind, meanwhile, targets...) }))
+	meanwhile := during(r.sleep(length))
+	if length == untilLong {
+		meanwhile = r.longOutage(during)
+		length = r.expectedLength(r.plan.Standard.Outage, r.plan.Standard.Long.Outage)
+	}
+	t.what = "an outage of " + whose + " (" + string(kind) + ", " + form.FormatDuration(length) + ") while the application is " + state
+	t.run = r.lazily(inOrder(before, decide(func() task { return r.strike(t, kind, meanwhile, targets...) })))
 	return t
 }
 
@@ -180,8 +224,8 @@ func (r *Runner) outageTrials() []*trial {
 	}
 	add("short-idle", other, shortOutage, false)
 	add("short-busy", one, shortOutage, true)
-	add("long-idle", one, r.plan.Standard.Outage, false)
-	add("long-busy", other, r.plan.Standard.Outage, true)
+	add("long-idle", one, untilLong, false)
+	add("long-busy", other, untilLong, true)
 	if r.plan.Workload.Application.Guarantee != history.EffectsAtLeastOnce { // a retried send stores an input twice
 		add("freeze", faults.Pause, min(r.plan.Workload.Timeout+shortOutage/2, longestFreeze), true)
 	}
@@ -224,11 +268,11 @@ func (r *Runner) restartTrials() (list []*trial) {
 		}
 		add := func(n int, kind faults.Kind, what string, steps []step) {
 			t := &trial{name: "restart/" + cmp.Or(in.service, string(faults.Application)) + "/" + strconv.Itoa(n), what: what + of(in.service) + " under load"}
-			t.needless = func() bool { return n > timedKills && slices.Contains(r.covered, in.service) }
-			t.run = inOrder(r.getBusy(t, steps), decide(func() task {
+			t.needless = func() bool { return n > timedKills && r.coversSteps(in.service) }
+			t.run = r.lazily(inOrder(r.getBusy(t, steps), decide(func() task {
 				all := append(r.siblings(in), in)
 				return r.strike(t, kind, inOrder(), cmp.Or(t.hit.Instance, all[n%len(all)].name))
-			}))
+			})))
 			list = append(list, t)
 		}
 		add(0, faults.Stop, "a graceful stop", r.stepsOf(in.service))
@@ -237,4 +281,10 @@ func (r *Runner) restartTrials() (list []*trial) {
 		}
 	}
 	return list
+}
+
+// coversSteps reports whether a service has had a fault at a step, or can still get one.
+func (r *Runner) coversSteps(service string) bool {
+	aimedAtService := func(t *trial) bool { return t.step > 0 && r.steps[t.step-1].service == service }
+	return slices.Contains(r.covered, service) || slices.ContainsFunc(r.upcoming, aimedAtService)
 }

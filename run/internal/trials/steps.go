@@ -8,13 +8,13 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/internal/form"
 )
 
 // This file learns the steps of an input, and injects faults at them.
 
 const (
-	idleSample = 1500 * millisecond
+	// The longer sample is for skipped time. It has the heartbeats and polls of most libraries.
+	idleSample, skippedIdleSample = 1500 * millisecond, 65 * second
 	// Sampling ends after enoughSamples inputs, or after fewestSamples if they have taken sampleTime.
 	enoughSamples, fewestSamples, sampleTries = 5, 3, 8
 	sampleTime                                = 10 * second
@@ -31,20 +31,23 @@ const (
 
 // tracing is what the tracer has reported.
 type tracing struct {
-	steps       []step
-	learned     bool
-	traced      bool          // the tracer has seen an instance handle an input
-	held        *appnote.Held // the note about the thread that is being held, or nil
-	overtaken   bool          // other threads of the held instance have written since
-	childKilled bool          // the process of the held thread has been killed
-	aimed       bool          // a trial at a step has begun
-	covered     []string      // the services that have had a fault at a step
+	steps        []step
+	learned      bool
+	traced       bool             // the tracer has seen an instance handle an input
+	held         *appnote.Held    // the note about the thread that is being held, or nil
+	overtaken    bool             // other threads of the held instance have written since
+	childKilled  bool             // the process of the held thread has been killed
+	aimed        bool             // a trial at a step has begun
+	effectBefore map[int]bool     // by step, whether an input had its effect before it, if that is known
+	leases       map[string]int64 // by service, the result of hold.lease for its first hold
+	covered      []string         // the services that have had a fault at a step
 }
 
 type step struct {
 	number             int
 	key, service, name string
 	child              bool
+	continues          bool // the thread of its service's previous step makes it
 }
 
 func (r *Runner) observeTracer(note appnote.Note) {
@@ -52,7 +55,7 @@ func (r *Runner) observeTracer(note appnote.Note) {
 	case appnote.Handled:
 		r.traced = true
 	case appnote.Step:
-		r.steps = append(r.steps, step{number: n.Number, key: n.Key, service: n.Service, name: n.Name, child: n.Child})
+		r.steps = append(r.steps, step{number: n.Number, key: n.Key, service: n.Service, name: n.Name, child: n.Child, continues: n.Continues})
 	case appnote.Learned:
 		r.learned = true
 	case appnote.Held:
@@ -72,7 +75,7 @@ func (r *Runner) learn() task {
 	var times []int64
 	var total int64
 	return inOrder(
-		r.idle(), r.command(BeginSample, ""), r.sleep(idleSample), r.command(EndSample, ""),
+		r.idle(), r.command(BeginSample, ""), r.sampleIdleTime(), r.command(EndSample, ""),
 		repeat(func(try int) task {
 			if try == sampleTries || len(times) == enoughSamples || len(times) >= fewestSamples && total > sampleTime {
 				return nil
@@ -90,10 +93,23 @@ func (r *Runner) learn() task {
 		do(func() {
 			if slices.Sort(times); len(times) > 0 {
 				r.handling = times[len(times)/2]
+				r.world.Do(Command{Kind: SetPace, Length: r.slowInput()})
 			}
 		}),
 		r.command(Learn, ""), func() bool { return r.learned },
 	)
+}
+
+// sampleIdleTime returns the task that lasts as long as the record of what an idle service does. It
+// is longer if time is skipped, but takes no more real time.
+func (r *Runner) sampleIdleTime() task {
+	return decide(func() task {
+		realEnd := r.world.RealNow() + idleSample
+		r.world.Do(Command{Kind: SetPace})
+		return inOrder(r.sleep(idleSample), r.within(skippedIdleSample-idleSample, func() bool {
+			return !r.world.Skips() || r.world.RealNow() >= realEnd
+		}), do(func() { r.world.Do(Command{Kind: SetPace, Length: r.slowInput()}) }))
+	})
 }
 
 // reach returns the task that sends inputs, n at a time, until a thread is held before a step.
@@ -158,25 +174,13 @@ func (r *Runner) nameOf(s step) string {
 // stepTrials returns the trials at the steps, the quick ones first.
 func (r *Runner) stepTrials() (list []*trial) {
 	for _, s := range r.steps {
-		list = append(list, r.atStep(s, history.AtStepKill, "a crash"+of(s.service), func(t *trial) task {
-			return inOrder(r.sleep(headStart), r.killHeld(t))
-		}))
-		// This also comes before whatever the tracer cannot see, such as a write through mmap.
-		after := r.atStep(s, history.AtStepKillAfter, "", func(t *trial) task {
-			return inOrder(r.command(Pass, ""), r.sleep(headStart), r.killHeld(t))
-		})
-		after.what = "a crash" + of(s.service) + " just after " + r.nameOf(s)
-		list = append(list, after)
+		list = append(list, r.killBefore(s))
 		if s.child {
-			list = append(list, r.atStep(s, history.AtStepKillProcess, "a crash of one child process"+of(s.service), func(t *trial) task {
-				return inOrder(r.sleep(headStart), r.command(KillProcess, ""), r.within(second, func() bool {
-					if r.childKilled {
-						r.struck(t)
-					}
-					return r.childKilled
-				}))
-			}))
+			list = append(list, r.killChild(s))
 		}
+	}
+	for _, s := range r.steps {
+		list = append(list, r.killAfter(s))
 	}
 	drawn, rng := slices.Clone(r.steps), r.stream("holds")
 	for int64(len(drawn)) > max(fewestHolds, holdBudget/r.plan.Standard.Hold) && r.plan.Standard.Only == "" {
@@ -190,43 +194,61 @@ func (r *Runner) stepTrials() (list []*trial) {
 	return list
 }
 
-// holds returns the trials that hold a thread while further inputs arrive. Meanwhile other
-// threads may commit the input's offset, which a kill turns into a loss. Or the broker may deliver
-// the input again, which becomes a repeat when the thread goes on.
-func (r *Runner) holds(s step, repeats *int) []*trial {
-	stall := "a stall of one thread" + of(s.service) + " for " + form.FormatDuration(r.plan.Standard.Hold)
-	hold := func() task { return r.feeding(r.sleep(r.plan.Standard.Hold)) }
-	resumed := r.atStep(s, history.AtStepHold, stall, func(t *trial) task {
-		*repeats++
-		return inOrder(hold(), do(func() { r.struck(t) }))
-	})
-	killed := r.atStep(s, history.AtStepHoldKill, stall+" and then a crash", func(t *trial) task {
-		return inOrder(hold(), decide(func() task {
-			if r.overtaken || r.plan.Standard.Only != "" {
-				return r.killHeld(t)
+// killBefore returns the trial that kills an instance just before a step. It finds out whether
+// the input has had its effect by then.
+func (r *Runner) killBefore(s step) *trial {
+	return r.atStep(s, history.AtStepKill, "a crash"+of(s.service), func(t *trial) task {
+		heldAt := r.world.Now()
+		read := r.within(r.slowInput(), func() bool { return r.readAt >= heldAt || !r.world.Skips() })
+		return inOrder(r.command(ReadPromptly, ""), r.sleep(headStart), read, do(func() {
+			if in := r.byID[t.hit.Input]; in != nil && (in.effectAt > 0 || r.readAt >= heldAt) {
+				r.effectBefore[s.number] = in.effectAt > 0
 			}
-			// Nothing has changed, so a kill would only repeat an earlier trial.
-			resumed.hit, t.done = t.hit, true
-			r.struck(resumed)
-			return nil
+		}), r.killHeld(t))
+	})
+}
+
+// killAfter returns the trial that kills an instance just after a step. That also comes before
+// whatever the tracer cannot see, such as a write through mmap. It equals the kill before the next
+// step if the same thread makes that step, and the effect does not appear between the two.
+func (r *Runner) killAfter(s step) *trial {
+	t := r.atStep(s, history.AtStepKillAfter, "", func(t *trial) task {
+		return inOrder(r.command(Pass, ""), r.sleep(headStart), r.killHeld(t))
+	})
+	t.what = "a crash" + of(s.service) + " just after " + r.nameOf(s)
+	own := r.stepsOf(s.service)
+	if i := slices.Index(own, s) + 1; i < len(own) && own[i].continues {
+		t.needless = func() bool {
+			before, knownBefore := r.effectBefore[s.number]
+			after, knownAfter := r.effectBefore[own[i].number]
+			return knownBefore && knownAfter && before == after
+		}
+	}
+	return t
+}
+
+// killChild returns the trial that kills only the process that makes a step.
+func (r *Runner) killChild(s step) *trial {
+	return r.atStep(s, history.AtStepKillProcess, "a crash of one child process"+of(s.service), func(t *trial) task {
+		return inOrder(r.sleep(headStart), r.command(KillProcess, ""), r.within(second, func() bool {
+			if r.childKilled {
+				r.struck(t)
+			}
+			return r.childKilled
 		}))
 	})
-	resumed.needless = func() bool {
-		return resumed.done || *repeats == mostRepeatedHolds || r.plan.Workload.Application.Guarantee == history.EffectsAtLeastOnce
-	}
-	return []*trial{killed, resumed}
 }
 
 // atStep returns the trial that holds a thread before a step, and then runs strike.
 func (r *Runner) atStep(s step, action, what string, strike func(*trial) task) *trial {
 	t := &trial{name: action + "/" + strings.TrimPrefix(s.key, "/"), what: what + " " + r.place(s), step: s.number}
-	t.run = inOrder(r.reach(s, 1), decide(func() task {
+	t.run = r.lazily(inOrder(r.reach(s, 1), decide(func() task {
 		if r.held == nil {
 			return nil
 		}
 		t.hit, r.covered = *r.held, append(r.covered, s.service)
 		return inOrder(strike(t), do(r.release))
-	}))
+	})))
 	return t
 }
 

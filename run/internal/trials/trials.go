@@ -35,6 +35,10 @@ const (
 type World interface {
 	// Now returns the time in ns, without the stalls of the machine.
 	Now() int64
+	// RealNow is like Now, without the idle time that has been skipped.
+	RealNow() int64
+	// Skips reports whether idle time is being skipped.
+	Skips() bool
 	// Reached reports whether the time t has come, and otherwise has Advance called by then.
 	Reached(t int64) bool
 	// Ready reports whether no fault is active, and all processes of a role are ready.
@@ -70,9 +74,10 @@ const (
 
 // Command is an instruction for the producers or the tracer.
 type Command struct {
-	Kind  CommandKind
-	Name  string
-	Count int
+	Kind   CommandKind
+	Name   string
+	Count  int
+	Length int64
 }
 
 // CommandKind identifies a Command. The notes after "->" are the host's response.
@@ -80,15 +85,19 @@ type CommandKind uint8
 
 // The kinds of commands.
 const (
-	Send        CommandKind = iota + 1 // the producer Name may send Count inputs
-	BeginSample                        // record what the instances write
-	EndSample                          // the record is that of the input Name, or of idle time if Name is ""
-	Learn                              // -> appnote.Step for each step, then appnote.Learned
-	Expect                             // the input Name is about to be sent, and no other is under way
-	Arm                                // hold the next thread that reaches the step Name -> appnote.Held
-	Pass                               // hold that thread just after its step instead
-	Release                            // undo Arm
-	KillProcess                        // kill only the process of the held thread -> appnote.ChildKilled
+	Send         CommandKind = iota + 1 // the producer Name may send Count inputs
+	BeginSample                         // record what the instances write
+	EndSample                           // the record is that of the input Name, or of idle time if Name is ""
+	Learn                               // -> appnote.Step for each step, then appnote.Learned
+	Expect                              // the input Name is about to be sent, and no other is under way
+	Arm                                 // hold the next thread that reaches the step Name -> appnote.Held
+	Pass                                // hold that thread just after its step instead
+	Release                             // undo Arm
+	KillProcess                         // kill only the process of the held thread -> appnote.ChildKilled
+	SetPace                             // the work on one input is over after Length
+	ReadLazily                          // nothing waits for an effect from now on
+	ReadPromptly                        // undo ReadLazily, and read the effects soon
+	CutWait                             // the long wait Name of Count s has ended after Length -> appnote.WaitCut
 )
 
 // Runner runs the trials of one run.
@@ -104,13 +113,16 @@ type Runner struct {
 	inputs
 	tracing
 
-	startup   int64  // time from the last first start of an instance to the first effect
-	handling  int64  // median time from the send of an input until its effect is found
-	disturbed bool   // a fault may have cost the instances their connections since the last check
-	stalled   bool   // the application, an instance or a broker did not recover
-	resting   bool   // the next trial waits for World.MayInject
-	current   string // description of the latest trial
-	trials    int    // number of trials that have begun
+	startup   int64    // time from the last first start of an instance to the first effect
+	handling  int64    // median time from the send of an input until its effect is found
+	disturbed bool     // a fault may have cost the instances their connections since the last check
+	stalled   bool     // the application, an instance or a broker did not recover
+	resting   bool     // the next trial waits for World.MayInject
+	current   string   // description of the latest trial
+	trials    int      // number of trials that have begun
+	upcoming  []*trial // the trials that have yet to get their turn
+
+	backingOff bool // see DefersRestarts
 }
 
 // instance is one process of the application.
@@ -128,6 +140,8 @@ type instance struct {
 func New(plan scenarios.Plan, w World) *Runner {
 	r := &Runner{world: w, plan: plan}
 	r.byID, r.sentBy, r.together = map[string]*input{}, map[string]int{}, map[pair]bool{}
+	r.effectBefore = map[int]bool{}
+	r.leases = map[string]int64{}
 	for _, p := range scenarios.Cast(plan) {
 		switch {
 		case p.Role == faults.Broker && !p.Spare:

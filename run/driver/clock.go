@@ -1,0 +1,55 @@
+package driver
+
+import (
+	"os"
+	"time"
+
+	"pestle/checker"
+	"pestle/history/stream"
+	"pestle/internal/runclock"
+	"pestle/run/internal/tracer"
+)
+
+// This file adapts the driver to a clock that skips idle time.
+
+// Checked returns the Options that connect a run with a checker.
+func Checked(check *checker.Checker) Options {
+	return Options{Sink: check.Observe, Overdue: check.Overdue, Broken: check.Broken, Verdict: check.Verdict}
+}
+
+// unskipped returns a clause that says why this process has no clock that skips time, if that is known.
+func (l *runner) unskipped() string {
+	if l.Unskipped != "" {
+		return l.Unskipped
+	}
+	return os.Getenv(tracer.UnskippedVariable)
+}
+
+// skipped returns the time that the clock has skipped so far.
+func skipped() time.Duration {
+	if !runclock.Active() {
+		return 0
+	}
+	return time.Duration(stream.Now()) - runclock.Real()
+}
+
+// certainFailure remembers the first violation that the checker has found.
+type certainFailure struct {
+	checkedAt string // the phase and the standard fault of the latest look
+	property  string
+}
+
+// find returns the name of a violated property, or "". A check of an instance can take a violation
+// back, so it looks only between two standard faults.
+func (f *certainFailure) find(moment string, verdict func() checker.Verdict) string {
+	if f.property != "" || moment == f.checkedAt || verdict == nil {
+		return f.property
+	}
+	f.checkedAt = moment
+	for _, p := range verdict().Properties {
+		if p.Total > 0 && f.property == "" {
+			f.property = p.Slug
+		}
+	}
+	return f.property
+}

@@ -1,0 +1,88 @@
+package app
+
+import (
+	"context"
+	"time"
+
+	"pestle/internal/runclock"
+	"pestle/internal/wait"
+)
+
+// This file decides when the effects are read.
+//
+// In real time, they are read at short intervals. With skipped time, the command that lists them
+// would take most of the run's real time. They are then read when the processes have gone to sleep
+// after a sign of work, and more and more rarely afterwards.
+
+const (
+	readEffectsEvery   = 500 * time.Millisecond
+	readEffectsSoonest = 50 * time.Millisecond
+
+	// The pauses with skipped time are at least the first of these while an effect is awaited, and
+	// otherwise the second.
+	awaitedPause, idlePause = 100 * time.Millisecond, 30 * time.Second
+	longestPause            = 10 * time.Minute
+)
+
+// stirReading has the effects read soon, because of a sign of work on an input that may be "".
+func (a *App) stirReading(input string) {
+	r := &a.reading
+	if input != "" {
+		r.latestInput = input
+	}
+	if r.lazy || !a.Skips() {
+		return
+	}
+	r.stirredAt = time.Now()
+	select {
+	case r.stirred <- struct{}{}:
+	default:
+	}
+}
+
+// nextPause returns the pause after a reading that took the given time. It runs on the main loop.
+func (a *App) nextPause(took time.Duration, failed bool) time.Duration {
+	r := &a.reading
+	draining := r.draining.Load()
+	quiet := time.Since(r.stirredAt)
+	switch {
+	case !a.Skips() && a.Plan.Standard != nil && len(a.spec.List) > 0 && !draining && !failed:
+		// Standard faults wait for effects, so they are read as often as a quarter of the time allows.
+		return min(max(3*took, readEffectsSoonest), readEffectsEvery)
+	case !a.Skips() || len(a.spec.List) == 0 && !draining:
+		return readEffectsEvery
+	case r.lazy:
+		return longestPause
+	case draining || r.checking || r.ledger.Awaits(r.latestInput):
+		return min(max(quiet, 3*took, awaitedPause), longestPause)
+	}
+	return max(2*quiet, idlePause)
+}
+
+// awaitReading waits for a pause or a sign of work, and reports whether ctx is still active.
+func (r *reading) awaitReading(ctx context.Context, pause time.Duration) bool {
+	select {
+	case <-ctx.Done():
+	case <-wait.After(pause):
+	case <-r.stirred:
+		awaitSleep(ctx)
+		select {
+		case <-r.stirred: // the reading covers it too
+		default:
+		}
+	}
+	return ctx.Err() == nil
+}
+
+// awaitSleep waits until the clock has skipped a little, which shows that the processes have slept.
+// It waits no longer than a reading in real time would.
+func awaitSleep(ctx context.Context) {
+	const step, enough = 10 * time.Millisecond, 15 * time.Millisecond
+	began, realBegan := time.Now(), runclock.Real()
+	for wait.Sleep(ctx, step) {
+		spent := runclock.RealSince(realBegan)
+		if time.Since(began)-spent >= enough || spent >= readEffectsEvery/2 {
+			return
+		}
+	}
+}

@@ -1,0 +1,94 @@
+package trials
+
+import (
+	"pestle/internal/appnote"
+	"pestle/scenarios"
+)
+
+// This file extends waits to the lengths of scenarios.LongWaits, as long as skipping makes them cheap.
+
+const (
+	// A long wait may take its usual length in real time, and this fraction of the time so far.
+	// With a process that never sleeps, it therefore ends soon after the usual one would.
+	slowestSkipping = 10
+	// exactAllowance is the real time that a long wait may take if all jumps are exact.
+	exactAllowance = 10 * second
+)
+
+// expectedLength returns how long a wait will be, unless something prevents the skipping meanwhile.
+func (r *Runner) expectedLength(usual, long int64) int64 {
+	if r.world.Skips() || r.plan.Standard.Time == scenarios.TimeReal {
+		return max(usual, long)
+	}
+	return usual
+}
+
+// longWait is a wait that may go on after its usual length.
+type longWait struct {
+	runner           *Runner
+	kind             appnote.Wait
+	usual, long      int64
+	began, realBegan int64
+	cut              bool // it has ended early
+}
+
+func (r *Runner) beginWait(kind appnote.Wait, usual, long int64) *longWait {
+	return &longWait{runner: r, kind: kind, usual: usual, long: long, began: r.world.Now(), realBegan: r.world.RealNow()}
+}
+
+// over reports whether the extension has ended. Call it only after the usual wait has.
+func (w *longWait) over() bool {
+	r := w.runner
+	if w.cut || w.long <= w.usual || r.world.Reached(w.began+w.long) {
+		return true
+	}
+	if w.affordable() {
+		return false
+	}
+	w.cut = true
+	r.world.Do(Command{Kind: CutWait, Name: string(w.kind), Length: r.world.Now() - w.began, Count: int(w.long / second)})
+	return true
+}
+
+func (w *longWait) affordable() bool {
+	r := w.runner
+	spent := r.world.RealNow() - w.realBegan
+	switch {
+	case r.plan.Standard.Time == scenarios.TimeReal: // a replay keeps the waits of the run that it repeats
+		return true
+	case !r.world.Skips():
+		return false
+	case r.plan.Standard.Time == scenarios.TimeExact:
+		return spent <= exactAllowance
+	}
+	return spent <= w.usual+(r.world.Now()-w.began)/slowestSkipping
+}
+
+// longWaits returns the plan's extensions, which a plan with listed faults does not have.
+func (r *Runner) longWaits() (none scenarios.LongWaits) {
+	if r.plan.Standard == nil {
+		return none
+	}
+	return r.plan.Standard.Long
+}
+
+// longOutage returns the task that lasts as long as a long outage. first runs during its usual length.
+func (r *Runner) longOutage(first func(task) task) task {
+	return decide(func() task {
+		wait := r.beginWait(appnote.OutageWait, r.plan.Standard.Outage, r.plan.Standard.Long.Outage)
+		return inOrder(first(r.sleep(wait.usual)), func() bool {
+			r.backingOff = !wait.over()
+			return !r.backingOff
+		})
+	})
+}
+
+// DefersRestarts reports whether an instance that has exited stays down for now. A supervisor backs
+// off in a long outage too, and a service that is restarted all the time would never sleep. r may be nil.
+func (r *Runner) DefersRestarts() bool { return r != nil && r.backingOff }
+
+// BeginDrain returns the function that reports whether the wait for a missing effect is over. Call
+// that function only once the usual wait is.
+func (r *Runner) BeginDrain() (over func() bool) {
+	return r.beginWait(appnote.DrainWait, r.plan.Phases.DrainWithin, r.longWaits().Drain).over
+}
