@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"pestle/checker"
@@ -95,21 +96,26 @@ func repeatExactly(ctx context.Context, plan scenarios.Plan, o Options, verdict 
 		return nil, false
 	}
 	repeat = &reports.ExactRepeat{Dir: exactDir, Status: exact.Outcome}
-	if exact.Outcome != reports.Passed || !neededQuietWait(exact.Run.Application) {
+	if a := exact.Run.Application; exact.Outcome == reports.Passed && len(a.Clock.Cuts) > 0 {
+		repeat.Status = reports.Inconclusive
+	}
+	if !mayBlameJumps(exact) {
 		return repeat, false
 	}
 	coarse, err := alone(coarseDir, scenarios.TimeSkipped)
 	return repeat, err == nil && coarse.Outcome == reports.Failed
 }
 
-// neededQuietWait reports whether some input waited for longer than jumps stay exact.
-func neededQuietWait(a *reports.Application) bool {
-	for _, t := range a.Trials {
-		if t.Delay > int64(time.Second) {
-			return true
-		}
+// mayBlameJumps reports whether a run with exact jumps had the whole fault, and passed only after a
+// wait that coarse jumps could stretch beyond a deadline.
+func mayBlameJumps(exact Result) bool {
+	// The shortest timers that a jump stretches are of a millisecond, and they become a second.
+	const stretchable = 3 * time.Second
+	a := exact.Run.Application
+	if exact.Outcome != reports.Passed || len(a.Clock.Cuts) > 0 {
+		return false
 	}
-	return false
+	return slices.ContainsFunc(a.Trials, func(t reports.ApplicationTrial) bool { return t.Delay > int64(stretchable) })
 }
 
 // runAgainExactly replaces a run whose failure a jump has caused by one with exact jumps.

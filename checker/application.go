@@ -33,6 +33,8 @@ type application struct {
 	lastEffectAt int64
 	trials       trialLog
 
+	waitedInRealTime bool // A wait with a deadline could not skip time.
+
 	finalAt    int64  // When the effects were read for the last time; 0 if they were not.
 	backlog    int    // Messages that the brokers still held at that time.
 	noBacklog  bool   // The brokers could not say how many messages they held.
@@ -138,6 +140,13 @@ func (a *application) note(e *history.Event, note appnote.Note) {
 		a.handled(e.T, n.Instance, n.Input)
 	case appnote.Handled:
 		a.handled(e.T, n.Instance, n.Input)
+	case appnote.Clock:
+		a.coarseJumps = n.Skipped > 0 && n.Stopped == "" && !a.waitedInRealTime
+	case appnote.WaitCut:
+		if n.Wait == appnote.RecoveryWait || n.Wait == appnote.DrainWait {
+			a.waitedInRealTime = true
+			a.coarseJumps = false
+		}
 	case appnote.Starved:
 		a.grant(cpuStarved, e.T-min(n.For, e.T), e.T)
 	case appnote.Effect:

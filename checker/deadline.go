@@ -18,7 +18,7 @@ func (d deadline) plain() int64 { return d.from + d.allowed }
 
 // due returns the extended deadline, and the causes of its extension.
 func (r *run) due(d deadline) (int64, excuseCause) {
-	at, by := r.unexcusedUntil(d.from, d.allowed+d.slack, (slowMachine|slowStart)&^d.ignores, r.onBrokers.of(anyBroker), d.on)
+	at, by := r.unexcusedUntil(d.from, d.allowed+d.slack, (slowMachine|slowStart)&^(d.ignores|d.on.ignored()), r.onBrokers.of(anyBroker), d.on)
 	return at, by | slowStart.when(d.slack > 0)
 }
 

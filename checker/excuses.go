@@ -18,9 +18,10 @@ import (
 // scope is something that an excuse can affect: a broker, a client, a link, a channel or a
 // partition.
 type scope struct {
-	within *scope      // A wider scope, which also gets every excuse of this one; nil if none.
-	seen   excuseCause // Causes that have ever applied.
-	causes *[excuseCauses]timeline
+	coarseJumps bool        // The gaps in the harness's heartbeats are jumps of the clock, and extend no deadline of this scope.
+	within      *scope      // A wider scope, which also gets every excuse of this one; nil if none.
+	seen        excuseCause // Causes that have ever applied.
+	causes      *[excuseCauses]timeline
 
 	silent *fault // Active fault that should stop all activity in the scope; nil if there is none.
 }
@@ -70,6 +71,9 @@ func (s *scope) timeline(cause excuseCause) *timeline {
 	s.seen |= cause
 	return &s.causes[cause.first()]
 }
+
+// ignored returns the causes that do not stop the clock of the scope's deadlines. s may be nil.
+func (s *scope) ignored() excuseCause { return machineStall.when(s != nil && s.coarseJumps) }
 
 // grant records an excuse with one cause and a known end.
 func (s *scope) grant(cause excuseCause, from, until int64) {

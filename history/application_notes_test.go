@@ -6,7 +6,7 @@ import (
 	"pestle/internal/appnote"
 )
 
-// The lines are those that release 0.5.0 writes, so they never change.
+// Releases have written these lines, so they never change.
 func TestNotesAboutAnApplicationKeepTheirBytes(t *testing.T) {
 	const (
 		start       = `{"seq":1,"t":2,"src":"harness","ev":"note",`
@@ -46,6 +46,9 @@ func TestNotesAboutAnApplicationKeepTheirBytes(t *testing.T) {
 		{appnote.Checked{Instance: "a-1"}, `"what":"app-checked","target":"a-1"`},
 		{appnote.Recovered{Instance: "a-1"}, `"what":"app-recovered","target":"a-1"`},
 		{appnote.Stalled{Instance: "a-1"}, `"what":"app-stalled","target":"a-1"`},
+		{appnote.Step{Number: 2, Continues: true}, `"try":2,"attempts":1,"what":"app-step"`},
+		{appnote.Clock{Skipped: 5, CoarseJumps: 4, LateJumps: 3, Stopped: "why"}, `"attempts":3,"size":4,"defer":5,"what":"app-clock","text":"why"`},
+		{appnote.WaitCut{Wait: appnote.DrainWait, Waited: 5, Planned: 4, Why: "why"}, `"pos":"drain","size":4,"defer":5,"what":"app-wait-cut","text":"why"`},
 		{appnote.Dependent{Instance: "a-1"}, `"what":"app-dependent","target":"a-1"`},
 	} {
 		line := start + c.fields + "}"

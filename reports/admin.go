@@ -67,7 +67,7 @@ func isRoutine(call string) bool {
 // mark returns the call's marker on the timeline chart.
 func (c adminCall) mark(s scale, kind key) mark {
 	return mark{
-		at: c.from, X: s.at(c.from), W: s.percent(c.to - c.from), Class: kind.Class, Label: kind.Letter,
+		at: c.from, X: s.at(c.from), W: s.span(c.from, c.to), Class: kind.Class, Label: kind.Letter,
 		Title: page.Clip(fmt.Sprintf("%s: %s", format.Clock(c.from-s.origin), c.text)),
 	}
 }

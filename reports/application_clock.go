@@ -20,7 +20,9 @@ type ApplicationClock struct {
 	Stopped string    `json:"stopped,omitempty"` // why time passed normally from some point on
 	Cuts    []WaitCut `json:"cuts,omitempty"`    // the long waits that were ended early
 
-	began int64
+	began  int64
+	workAt int64 // the time of the latest event that the overview chart shows
+	quiet  []fold
 }
 
 // WaitCut is a long wait that was ended early, because too little of it could be skipped.
@@ -34,20 +36,25 @@ type WaitCut struct {
 // ExactRepeat says what happened when a failure that rests on a deadline was repeated with exact jumps.
 type ExactRepeat struct {
 	Dir    string  `json:"dir"`    // the directory of that run, within this run's
-	Status Outcome `json:"status"` // its outcome
+	Status Outcome `json:"status"` // its outcome; inconclusive if it passed only with a wait that was cut
 }
 
 func (r *ExactRepeat) sentence() string {
-	if r.Status == Failed {
-		return "The failure recurs when its fault is repeated with exact jumps of the clock (" + r.Dir + "/)."
+	const counts = " The failure still counts, because nothing shows that a jump caused it. pestle replay --real-time repeats it without jumps."
+	repeat := " with exact jumps of the clock (" + r.Dir + "/)."
+	switch r.Status {
+	case Failed:
+		return "The failure recurs" + repeat
+	case Passed:
+		return "The failure did not recur" + repeat + counts
 	}
-	return "The failure did not recur when its fault was repeated with exact jumps of the clock (" + r.Dir +
-		"/). It still counts, because nothing shows that a jump caused it. pestle replay --real-time repeats it without jumps."
+	return "The fault could not be repeated in full" + repeat + counts
 }
 
 func (c *ApplicationClock) observe(e *history.Event) {
 	c.began = cmp.Or(c.began, e.T)
 	c.RunTime = e.T - c.began
+	c.findQuietWait(e)
 	switch n := e.AppNote().(type) {
 	case appnote.Clock:
 		c.Skipped = n.Skipped

@@ -197,13 +197,13 @@ func (t *timeline) logLanes(s scale, logs *BrokerLogs) {
 	for i, g := range logs.Groups {
 		for _, source := range g.Sources {
 			for _, at := range source.Times {
-				cell := fmt.Sprint(source.Process, " ", at/(s.length()/cells+1))
+				cell := fmt.Sprint(source.Process, " ", s.offset(s.origin+at)/(s.length()/cells+1))
 				if taken[cell] {
 					continue
 				}
 				taken[cell] = true
 				marks[source.Process] = append(marks[source.Process], mark{
-					X: s.percent(at), Class: string(g.Severity), Href: "#" + logAnchor(i),
+					X: s.at(s.origin + at), Class: string(g.Severity), Href: "#" + logAnchor(i),
 					Title: fmt.Sprintf("%s at %s: %s", g.Severity, format.Clock(at), elide(logLine(g), 160)),
 				})
 			}

@@ -131,7 +131,7 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 	}
 	if len(events) > 0 {
 		t := newTimeline(x, rows, found)
-		t.logLanes(newScale(events), run.BrokerLogs)
+		t.logLanes(newScale(events, x.application.quietWaits()...), run.BrokerLogs)
 		v.Timeline = &t
 	}
 	if run.Smallest != nil {

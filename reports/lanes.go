@@ -29,7 +29,7 @@ func (t *timeline) lanes(s scale, events []history.Event, list []fault) {
 		drawn++
 		byTarget[target] = append(byTarget[target], m)
 	}
-	end := s.origin + s.length()
+	end := s.origin + s.elapsed(s.length())
 	for _, f := range list {
 		if !f.effective {
 			continue
@@ -40,7 +40,7 @@ func (t *timeline) lanes(s scale, events []history.Event, list []fault) {
 		}
 		kind := look(f.Kind)
 		add(f.Target, mark{
-			at: f.from, X: s.at(f.from), W: s.percent(to - f.from), Class: kind.Class, Label: kind.Letter + strconv.Itoa(f.Ref),
+			at: f.from, X: s.at(f.from), W: s.span(f.from, to), Class: kind.Class, Label: kind.Letter + strconv.Itoa(f.Ref),
 			Title: page.Clip(fmt.Sprintf("%s (fault %d) on %s at %s, duration: %s", f.Kind, f.Ref, f.Target, format.Clock(f.from-s.origin), f.Length)),
 			Href:  "#" + f.Anchor,
 		})
@@ -134,7 +134,7 @@ func (s scale) legible(marks []mark) []mark {
 			marks[i].Label = ""
 			continue
 		}
-		free = marks[i].at + s.length()/labels
+		free = s.origin + s.elapsed(s.offset(marks[i].at)+s.length()/labels)
 	}
 	return marks
 }

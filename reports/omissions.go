@@ -48,6 +48,9 @@ func (r Run) Gaps() (gaps []subject.Gap) {
 	default:
 		gaps = append(gaps, subject.Gap{Name: "some-steps", Reason: sentence(clause)})
 	}
+	if a.Clock != nil && len(a.Clock.Cuts) > 0 {
+		gaps = append(gaps, subject.Gap{Name: "long-waits", Reason: a.unskipped()})
+	}
 	for _, in := range a.Instances {
 		if in.Unchecked {
 			gaps = append(gaps, subject.Gap{Name: "instance-recovery", Reason: in.Name + " does not work alone, so its recovery was not checked."})

@@ -41,7 +41,8 @@ type timeline struct {
 	Ticks  []mark
 	Kinds  []key // legend of the fault kinds drawn
 
-	Left string // note about markers that were omitted; empty if all are drawn
+	Folded bool   // long quiet waits are drawn short
+	Left   string // note about markers that were omitted; empty if all are drawn
 }
 
 // band is a named time interval.
@@ -94,15 +95,16 @@ type scale struct {
 	origin int64 // time of the first event, in ns
 	width  int64 // bucket width, in ns
 	cells  int
+	folds  folds
 }
 
-func newScale(events []history.Event) scale {
+func newScale(events []history.Event, quiet ...fold) scale {
 	first, last := events[0].T, events[0].T
 	for i := range events {
 		first = min(first, events[i].T)
 		last = max(last, events[i].T)
 	}
-	length := last - first + 1
+	length := folds(quiet).drawn(last) - first + 1
 	width := length/maxBuckets + 1
 	for _, s := range steps {
 		if s >= width {
@@ -110,13 +112,13 @@ func newScale(events []history.Event) scale {
 			break
 		}
 	}
-	return scale{origin: first, width: width, cells: int((length + width - 1) / width)}
+	return scale{origin: first, width: width, cells: int((length + width - 1) / width), folds: quiet}
 }
 
 func (s scale) length() int64 { return int64(s.cells) * s.width }
 
 func (s scale) cell(t int64) int {
-	return max(0, min(s.cells-1, int((t-s.origin)/s.width)))
+	return max(0, min(s.cells-1, int(s.offset(t)/s.width)))
 }
 
 // percent formats a duration as a percentage of the timeline's length.
@@ -124,18 +126,27 @@ func (s scale) percent(ns int64) string {
 	return strconv.FormatFloat(100*float64(ns)/float64(s.length()), 'f', 3, 64)
 }
 
-func (s scale) at(t int64) string { return s.percent(t - s.origin) }
+// offset returns how far from the start a time is drawn.
+func (s scale) offset(t int64) int64 { return s.folds.drawn(t) - s.origin }
+
+// elapsed returns the time since the start that is drawn at an offset.
+func (s scale) elapsed(offset int64) int64 { return s.folds.actual(s.origin+offset) - s.origin }
+
+func (s scale) at(t int64) string { return s.percent(s.offset(t)) }
+
+// span returns the width of the time between two events.
+func (s scale) span(from, to int64) string { return s.percent(s.offset(to) - s.offset(from)) }
 
 func (s scale) band(from, to int64, name string) band {
 	// A name of up to eight letters needs about a twelfth of a narrow page.
-	return band{X: s.at(from), W: s.percent(to - from), Name: name, Long: (to-from)*12 >= s.length()}
+	return band{X: s.at(from), W: s.span(from, to), Name: name, Long: (s.offset(to)-s.offset(from))*12 >= s.length()}
 }
 
 // newTimeline draws a history that has at least one event.
 func newTimeline(x *Extract, list []fault, found []finding) timeline {
 	events := x.Lines
-	s := newScale(events)
-	t := timeline{}
+	s := newScale(events, x.application.quietWaits()...)
+	t := timeline{Folded: len(s.folds) > 0}
 	t.Bands, t.Quiet = phases(s, events)
 	t.Charts = charts(s, x)
 	t.lanes(s, events, list)
@@ -155,9 +166,16 @@ func newTimeline(x *Extract, list []fault, found []finding) timeline {
 		}
 	}
 	for at := int64(0); at < s.length(); at += step {
-		t.Ticks = append(t.Ticks, mark{X: s.percent(at), Label: tickLabel(at)})
+		t.Ticks = append(t.Ticks, mark{X: s.percent(at), Label: s.tickLabel(at)})
 	}
 	return t
+}
+
+func (s scale) tickLabel(offset int64) string {
+	if len(s.folds) == 0 {
+		return tickLabel(offset)
+	}
+	return strconv.FormatInt(s.elapsed(offset)/second, 10) + " s"
 }
 
 func tickLabel(ns int64) string {
@@ -267,7 +285,7 @@ func (s scale) chart(class, name string, counts, against []int64, againstName st
 		sum += n
 		peak = max(peak, rate(n))
 		from := int64(i) * s.width
-		text := fmt.Sprintf("%s to %s: %s %s", format.Clock(from), format.Clock(from+s.width), format.Number(rate(n)), name)
+		text := fmt.Sprintf("%s to %s: %s %s", format.Clock(s.elapsed(from)), format.Clock(s.elapsed(from+s.width)), format.Number(rate(n)), name)
 		if against != nil {
 			text += fmt.Sprintf(", %s %s", format.Number(rate(against[i])), againstName)
 		}

@@ -8,6 +8,7 @@ import (
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/appnote"
 	"pestle/run/internal/trials"
 	"pestle/scenarios"
 )
@@ -15,17 +16,21 @@ import (
 // serviceModel is a host in virtual time, with one broker and an application. Each instance
 // takes one input from a shared queue at a time.
 type serviceModel struct {
-	steps     []string // "store" is the effect, and "ack" removes the input from the broker
-	instances int
-	startup   int64
-	untraced  bool
-	hangs     []string // the instances that never reconnect
-	standby   bool     // only the oldest instance gets inputs
-	useless   string   // an instance that never takes an input
-	locked    bool     // an instance never works again after a kill
-	named     bool     // each instance is a program with its own name
-	unseen    string   // a step that the tracer does not see
-	timer     bool     // another thread acknowledges an input that has been held for 5 s
+	steps        []string // "store" is the effect, and "ack" removes the input from the broker
+	instances    int
+	startup      int64
+	untraced     bool
+	hangs        []string // the instances that never reconnect
+	standby      bool     // only the oldest instance gets inputs
+	useless      string   // an instance that never takes an input
+	locked       bool     // an instance never works again after a kill
+	named        bool     // each instance is a program with its own name
+	unseen       string   // a step that the tracer does not see
+	timer        bool     // another thread acknowledges an input that has been held for 5 s
+	oneThread    bool     // the tracer sees that one thread makes all steps
+	lease        int64    // time after which the input of a killed instance is delivered again
+	givesUpAfter int64    // an instance never reconnects after an outage of this length, unless that is 0
+	clock        modelClock
 
 	t        *testing.T
 	m        *Machine
@@ -43,6 +48,24 @@ type serviceModel struct {
 	settleAt int64
 	killed   []string
 	wasted   int // kills of an instance that was starting
+
+	awaySince int64
+	leased    []leasedInput
+	cuts      []string // the long waits that were ended early
+}
+
+// modelClock says how much of the model's time is skipped.
+type modelClock uint8
+
+const (
+	noClock modelClock = iota
+	allSkipped
+	neverIdle // the run has a clock, but some process never sleeps
+)
+
+type leasedInput struct {
+	id    string
+	until int64
 }
 
 type modelInstance struct {
@@ -68,7 +91,7 @@ func (s *serviceModel) run(t *testing.T, standard *scenarios.Standard, listed ..
 	s.t, s.m, s.settleAt = t, New(Config{Plan: plan, RealTime: true}), never
 	s.note(history.Event{What: history.NoteApplication, Text: history.EffectsAtLeastOnce})
 	for s.now = modelTick; !s.m.Over(); s.now += modelTick {
-		if s.now > 20*minute {
+		if s.now > 5*60*minute {
 			t.Fatalf("the run does not end: %+v", s.m.Progress())
 		}
 		s.tick()
@@ -94,11 +117,20 @@ func (s *serviceModel) tick() {
 	for _, in := range s.up {
 		s.work(in)
 	}
+	for len(s.leased) > 0 && s.leased[0].until <= s.now {
+		s.queue = append(s.queue, s.leased[0].id)
+		s.leased = s.leased[1:]
+	}
 	s.deliver()
 	if s.now >= s.settleAt {
-		s.note(history.Event{What: history.NoteEffectsFinal})
-		s.settleAt, s.events = never, append(s.events, Event{Kind: EffectsSettled})
+		s.settleAt = s.now + second
+		s.events = append(s.events, Event{Kind: EffectsSettled, Slow: len(s.leased) > 0})
 	}
+	skipped := int64(0)
+	if s.clock == allSkipped {
+		skipped = s.now
+	}
+	s.m.SetClock(skipped, s.clock != noClock)
 	for ; s.observed < len(s.lines); s.observed++ {
 		s.m.Observe(s.now, s.lines[s.observed])
 	}
@@ -187,11 +219,21 @@ func (s *serviceModel) execute(e Effect) {
 	}
 	switch e.Kind {
 	case Write:
-		s.write(scenarios.Harness, e.Line)
+		if e.Line.What == history.PhaseVerify {
+			s.note(history.Event{What: history.NoteEffectsFinal})
+		}
+		if e.Line.What != history.NoteTick {
+			s.write(scenarios.Harness, e.Line)
+		}
 	case Start:
 		if role, _ := faults.RoleOf(e.Process); role == faults.Application {
 			s.note(history.Event{What: history.NoteAppStarted, Target: e.Process})
 			s.up = append(s.up, &modelInstance{name: e.Process, readyAt: s.now + s.startup, hung: s.locked && slices.Contains(s.killed, e.Process)})
+		}
+		if s.away && s.givesUpAfter > 0 && s.now-s.awaySince >= s.givesUpAfter {
+			for _, in := range s.up {
+				in.hung = true
+			}
 		}
 		s.away = s.away && e.Process != "broker-1"
 		answer(Ready)
@@ -212,7 +254,7 @@ func (s *serviceModel) execute(e Effect) {
 		s.draining = true
 		s.write("producer-1", history.Event{Ev: history.Note, What: history.NoteSentinel, ID: s.send()})
 	case AwaitEffects:
-		s.settleAt = s.now + s.m.plan.Phases.DrainWithin
+		s.settleAt = min(s.settleAt, s.now+s.m.plan.Phases.DrainWithin)
 	case Instruct:
 		s.instruct(e.Command)
 	case Done:
@@ -224,13 +266,16 @@ func (s *serviceModel) execute(e Effect) {
 
 func (s *serviceModel) exit(process string, how End) {
 	s.events, s.away = append(s.events, Event{Kind: Exited, Process: process, End: how}), s.away || process == "broker-1"
+	if process == "broker-1" {
+		s.awaySince = s.now
+	}
 	if how == Killed {
 		s.killed = append(s.killed, process)
 	}
 	s.up = slices.DeleteFunc(s.up, func(in *modelInstance) bool {
 		in.hung = in.hung || s.away && slices.Contains(s.hangs, in.name)
 		if in.name == process && in.input != "" && !in.acked {
-			s.queue = append(s.queue, in.input)
+			s.leased = append(s.leased, leasedInput{in.input, s.now + s.lease})
 		}
 		if in.name == process && how == Killed && s.now < in.readyAt {
 			s.wasted++
@@ -246,12 +291,16 @@ func (s *serviceModel) instruct(c *trials.Command) {
 			s.send()
 		}
 	case trials.Learn:
+		number := 0
 		for i, name := range s.steps {
 			if !s.untraced && name != s.unseen {
-				s.note(history.Event{What: history.NoteAppStep, Try: i + 1, Pos: name, Text: "the " + name})
+				number++
+				s.note(history.AppNote(appnote.Step{Number: number, Key: name, Name: "the " + name, Continues: s.oneThread && i > 0}))
 			}
 		}
 		s.note(history.Event{What: history.NoteAppLearned})
+	case trials.CutWait:
+		s.cuts = append(s.cuts, c.Name)
 	case trials.Pass:
 		for _, in := range s.up {
 			if in.heldAt > 0 {

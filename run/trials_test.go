@@ -66,7 +66,7 @@ func TestStandardFaults(t *testing.T) {
 func TestStandardFaultsComeInOrder(t *testing.T) {
 	s := serviceModel{steps: storeThenAck}
 	s.run(t, standard(""))
-	const want = "outage/short-idle outage/short-busy outage/long-idle outage/long-busy kill/store kill-after/store kill/ack kill-after/ack hold/store hold/ack " +
+	const want = "outage/short-idle outage/short-busy outage/long-idle outage/long-busy kill/store kill/ack kill-after/store kill-after/ack hold/store hold/ack " +
 		"restart/application/0 restart/application/1 restart/application/2"
 	if got := strings.Join(s.struck(), " "); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)

@@ -21,10 +21,10 @@ const (
 // LongWaits says to which lengths a run extends its waits, in ns. A length of 0 extends nothing,
 // because the scenario has set that wait. A run that cannot skip time leaves the extensions out.
 type LongWaits struct {
-	Outage   int64 `json:"outage,omitempty"`   // Extends Standard.Outage.
-	Hold     int64 `json:"hold,omitempty"`     // Extends Standard.Hold, until the held input is delivered again.
-	Recovery int64 `json:"recovery,omitempty"` // Extends Plan.RecoverWithin.
-	Drain    int64 `json:"drain,omitempty"`    // Extends the wait for an effect that is missing, or that may be repeated.
+	Outage   int64 `json:"outage,omitempty"`   // Length of a long outage.
+	Hold     int64 `json:"hold,omitempty"`     // Longest hold. A hold ends earlier if its input is delivered again.
+	Recovery int64 `json:"recovery,omitempty"` // Time in which each instance must work again.
+	Drain    int64 `json:"drain,omitempty"`    // Length of the wait for an effect that is missing, or that may be repeated.
 }
 
 const (

@@ -320,7 +320,8 @@ func (l *runner) reportProgress() {
 		return
 	}
 	p := Progress{Progress: l.machine.Progress(), Elapsed: runclock.RealSince(l.began), Planned: len(l.Plan.Faults), Starved: l.starved, Skipped: skipped()}
-	if phases := l.Plan.Phases; l.Plan.Standard == nil {
+	if l.Plan.Standard == nil {
+		phases := l.Plan.Phases
 		p.Total = time.Duration(phases.WarmUpWithin + phases.Chaos + phases.DrainWithin)
 	} else {
 		p.Failed = l.failure.find(p.Phase+p.Trial, l.Verdict)

@@ -18,6 +18,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/history/stream"
+	"pestle/internal/runclock"
 	"pestle/internal/setup"
 	"pestle/run"
 	"pestle/scenarios"
@@ -109,7 +110,7 @@ func begun(t *testing.T, host *scripted, list ...faults.Fault) *runner {
 			Plan: scenarios.Plan{Target: scenarios.Target{Kind: "pestle", Nodes: 3}, Faults: list, Phases: scenarios.Phases{Chaos: int64(time.Hour), WarmUpWithin: int64(time.Hour)}},
 			Dir:  t.TempDir(), Host: host, Sink: func(*history.Event) error { return nil },
 		},
-		incarnations: map[string]int{}, callbacks: make(chan func(), 64), ctx: ctx, activeFaults: map[int]faults.Fault{}, began: time.Now(),
+		incarnations: map[string]int{}, callbacks: make(chan func(), 64), ctx: ctx, activeFaults: map[int]faults.Fault{}, began: runclock.Real(),
 	}
 	if err := l.prepare(ctx); err != nil {
 		t.Fatal(err)
@@ -292,8 +293,9 @@ func TestStatusPollsGetTheTimeThatTheyNeed(t *testing.T) {
 }
 
 func TestAStallIsReportedBeforeOtherEvents(t *testing.T) {
-	l := &runner{awake: time.Now(), pending: []run.Event{{Kind: run.Surveyed}}}
-	if l.noteStall(l.awake.Add(time.Minute)); l.pending[0].Kind != run.Stood || l.pending[0].For != int64(time.Minute) {
+	l := &runner{awake: runclock.Real(), pending: []run.Event{{Kind: run.Surveyed}}}
+	l.noteStall(l.awake + time.Minute)
+	if l.pending[0].Kind != run.Stood || l.pending[0].For != int64(time.Minute) {
 		t.Errorf("the events are %+v", l.pending)
 	}
 }

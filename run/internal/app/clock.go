@@ -13,12 +13,10 @@ import (
 
 // This file tells the run's clock when work is in flight, and records what the clock has done.
 
-// firstExactTime is how long jumps stay exact after a sign of work, until the service's pace is known.
-const firstExactTime = 30 * time.Second
-
 // clock is the App's view of the clock that skips idle time.
 type clock struct {
-	exactTime  time.Duration // how long jumps stay exact after a sign of work
+	coarse     bool          // a long quiet wait is in progress
+	exactTime  time.Duration // how long its jumps stay exact after a sign of work
 	exactUntil time.Time
 	stopped    string // a clause that says why no time is skipped, or ""
 }
@@ -28,7 +26,7 @@ func (a *App) openClock() {
 	if !a.Plan.SkipsTime() {
 		return
 	}
-	a.clock.exactTime = firstExactTime
+	a.allowCoarse(false)
 	if !runclock.Active() {
 		a.clock.stopped = cmp.Or(a.Unskipped, "this world keeps real time")
 		a.note(appnote.Clock{Stopped: a.clock.stopped})
@@ -83,19 +81,23 @@ func (a *App) expectEffect(input string) {
 	a.stirReading(input)
 }
 
-// setPace says for how long jumps stay exact after a sign of work, and counts as such a sign.
-func (a *App) setPace(exactTime time.Duration) {
-	a.clock.exactTime = exactTime
-	a.clock.exactUntil = time.Time{}
-	a.keepExact()
+// allowCoarse begins or ends a long quiet wait.
+func (a *App) allowCoarse(allowed bool) {
+	if a.Plan.SkipsTime() {
+		a.clock.coarse = allowed && a.Plan.Standard.Time != scenarios.TimeExact
+		a.clock.exactUntil = time.Time{}
+		a.keepExact()
+	}
 }
 
 func (a *App) keepExact() {
-	if a.Plan.Standard.Time == scenarios.TimeExact {
-		a.clock.exactTime = 24 * time.Hour
-	}
 	const slack = 100 * time.Millisecond // saves most requests, each of which stops this process
-	if c := &a.clock; time.Until(c.exactUntil) < c.exactTime {
+	const endless = 1000 * time.Hour
+	c := &a.clock
+	if !c.coarse && c.exactUntil.IsZero() {
+		c.exactUntil = time.Now().Add(endless)
+		runclock.KeepExact(endless)
+	} else if c.coarse && time.Until(c.exactUntil) < c.exactTime {
 		c.exactUntil = time.Now().Add(c.exactTime + slack)
 		runclock.KeepExact(c.exactTime + slack)
 	}

@@ -62,6 +62,7 @@ func (a *App) startReading() {
 func (a *App) AwaitEffects() {
 	a.reading.draining.Store(true)
 	a.noteClock()
+	a.allowCoarse(true)
 	a.stirReading("")
 }
 
@@ -164,6 +165,7 @@ func (a *App) Finish() {
 		return
 	}
 	a.StopReading()
+	a.allowCoarse(false)
 	a.noteClock()
 	a.NoteLogTails("")
 	a.noteHungSenders()

@@ -45,6 +45,10 @@ func (a *App) nextPause(took time.Duration, failed bool) time.Duration {
 	r := &a.reading
 	draining := r.draining.Load()
 	quiet := time.Since(r.stirredAt)
+	slowInput := max(a.clock.exactTime, 8*took)
+	if !a.clock.coarse {
+		slowInput = idlePause
+	}
 	switch {
 	case !a.Skips() && a.Plan.Standard != nil && len(a.spec.List) > 0 && !draining && !failed:
 		// Standard faults wait for effects, so they are read as often as a quarter of the time allows.
@@ -53,10 +57,10 @@ func (a *App) nextPause(took time.Duration, failed bool) time.Duration {
 		return readEffectsEvery
 	case r.lazy:
 		return longestPause
-	case draining || r.checking || r.ledger.Awaits(r.latestInput):
+	case draining || quiet < slowInput && (r.checking || r.ledger.Awaits(r.latestInput)):
 		return min(max(quiet, 3*took, awaitedPause), longestPause)
 	}
-	return max(2*quiet, idlePause)
+	return max(2*quiet, min(4*slowInput, idlePause))
 }
 
 // awaitReading waits for a pause or a sign of work, and reports whether ctx is still active.

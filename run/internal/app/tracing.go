@@ -124,7 +124,9 @@ func (a *App) Instruct(c *trials.Command) {
 		t.held = ""
 		t.watcher.Release()
 	case trials.SetPace:
-		a.setPace(time.Duration(c.Length))
+		a.clock.exactTime = time.Duration(c.Length)
+	case trials.AllowCoarse, trials.KeepExact:
+		a.allowCoarse(c.Kind == trials.AllowCoarse)
 	case trials.ReadLazily:
 		a.reading.lazy = true
 	case trials.ReadPromptly:

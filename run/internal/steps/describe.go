@@ -20,6 +20,7 @@ func describe(patterns []*pattern) {
 		p.Step = Step{
 			Key: fmt.Sprintf("%s/%d", kind, counts[kind]), Service: p.place.service, Name: name, Sample: p.excerpt(),
 			Child:      p.always(func(e example) bool { return e.Child }),
+			Continues:  p.Continues,
 			ByPosition: 2*p.count(func(e example) bool { return e.input == "" }) > p.support(),
 		}
 	}

@@ -83,7 +83,7 @@ func (h *hold) redelivered() bool {
 // needed to be. If the input never comes again, they are not extended at all.
 func (h *hold) untilLeaseEnds(t *trial) task {
 	r := h.runner
-	extension := inOrder(r.command(ReadPromptly, ""), func() bool { return h.redelivered() || h.over() }, decide(func() task {
+	extension := inOrder(r.command(ReadPromptly, ""), r.quietly(func() bool { return h.redelivered() || h.over() }), decide(func() task {
 		t.what = describeStall(h.step, (r.world.Now()-h.began)/second*second) + " " + r.place(h.step)
 		if !h.redelivered() {
 			return nil

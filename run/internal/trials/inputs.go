@@ -200,7 +200,7 @@ func (r *Runner) nextInterval(previous int64, answered bool) int64 {
 	case answered:
 		return firstInterval
 	case r.world.Skips():
-		return previous * 3 / 2
+		return previous * 2
 	}
 	return min(previous*5/4, lastInterval)
 }
@@ -209,6 +209,19 @@ func (r *Runner) nextInterval(previous int64, answered bool) int64 {
 // has the effects read promptly again.
 func (r *Runner) lazily(t task) task {
 	return inOrder(r.command(ReadLazily, ""), t)
+}
+
+// readEffects returns the task that waits for a new reading of the effects, which is otherwise rare if
+// time is skipped.
+func (r *Runner) readEffects() task {
+	const listWithin = 20 * second
+	return decide(func() task {
+		asked := r.world.Now()
+		if !r.world.Skips() {
+			return nil
+		}
+		return inOrder(r.command(ReadPromptly, ""), r.within(listWithin, func() bool { return r.readAt >= asked }))
+	})
 }
 
 // untilAsleep returns the task that waits until the clock has skipped, which shows that the processes

@@ -10,8 +10,12 @@ import (
 const (
 	// A long wait may take its usual length in real time, and this fraction of the time so far.
 	// With a process that never sleeps, it therefore ends soon after the usual one would.
-	slowestSkipping = 10
-	// exactAllowance is the real time that a long wait may take if all jumps are exact.
+	slowestSkipping = 8
+	// rampTime is the least real time that an extension gets, because its first jumps are short.
+	rampTime = 5 * second
+	// backOffAfter is the time in a long outage from which an instance that exits stays down.
+	backOffAfter = 2 * second
+	// exactAllowance is the real time for which the exact repeat of one fault waits for a late effect.
 	exactAllowance = 10 * second
 )
 
@@ -29,7 +33,8 @@ type longWait struct {
 	kind             appnote.Wait
 	usual, long      int64
 	began, realBegan int64
-	cut              bool // it has ended early
+	allowance        int64 // the real time that it may take apart from a fraction of its length; 0 until the extension begins
+	cut              bool  // it has ended early
 }
 
 func (r *Runner) beginWait(kind appnote.Wait, usual, long int64) *longWait {
@@ -53,16 +58,22 @@ func (w *longWait) over() bool {
 func (w *longWait) affordable() bool {
 	r := w.runner
 	spent := r.world.RealNow() - w.realBegan
+	if w.allowance == 0 {
+		w.allowance = max(w.usual, spent+rampTime)
+	}
 	switch {
 	case r.plan.Standard.Time == scenarios.TimeReal: // a replay keeps the waits of the run that it repeats
 		return true
 	case !r.world.Skips():
 		return false
-	case r.plan.Standard.Time == scenarios.TimeExact:
+	case r.plan.Standard.Time == scenarios.TimeExact && r.plan.Standard.Only != "" && !w.isFault():
 		return spent <= exactAllowance
 	}
-	return spent <= w.usual+(r.world.Now()-w.began)/slowestSkipping
+	return spent <= w.allowance+(r.world.Now()-w.began)/slowestSkipping
 }
+
+// isFault reports whether the wait is the length of a fault, and no deadline.
+func (w *longWait) isFault() bool { return w.kind == appnote.OutageWait || w.kind == appnote.HoldWait }
 
 // longWaits returns the plan's extensions, which a plan with listed faults does not have.
 func (r *Runner) longWaits() (none scenarios.LongWaits) {
@@ -72,14 +83,18 @@ func (r *Runner) longWaits() (none scenarios.LongWaits) {
 	return r.plan.Standard.Long
 }
 
+// quietly returns the task that runs t, which is a long quiet wait. All other jumps are exact.
+func (r *Runner) quietly(t task) task {
+	return inOrder(r.command(AllowCoarse, ""), t, r.command(KeepExact, ""))
+}
+
 // longOutage returns the task that lasts as long as a long outage. first runs during its usual length.
 func (r *Runner) longOutage(first func(task) task) task {
 	return decide(func() task {
 		wait := r.beginWait(appnote.OutageWait, r.plan.Standard.Outage, r.plan.Standard.Long.Outage)
-		return inOrder(first(r.sleep(wait.usual)), func() bool {
-			r.backingOff = !wait.over()
-			return !r.backingOff
-		})
+		backOff := do(func() { r.backingOff = r.world.Skips() })
+		usual := inOrder(r.sleep(min(backOffAfter, wait.usual)), backOff, r.sleep(wait.usual-backOffAfter))
+		return r.quietly(inOrder(first(usual), wait.over, do(func() { r.backingOff = false })))
 	})
 }
 

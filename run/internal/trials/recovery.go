@@ -45,10 +45,15 @@ func (r *Runner) awaitRecovery(works *bool) task {
 	return decide(func() task {
 		before := r.sent
 		wait := r.beginWait(appnote.RecoveryWait, r.patience(), r.longWaits().Recovery)
-		return inOrder(r.awaitWork(wait.usual, works), r.feeding(func() bool {
-			*works = *works || r.done > before
-			return *works || wait.over()
-		}))
+		recovered := func() bool { return *works || r.done > before }
+		extension := r.feeding(func() bool { return recovered() || wait.over() })
+		lastLook := decide(func() task {
+			if recovered() {
+				return nil
+			}
+			return r.readEffects()
+		})
+		return inOrder(r.quietly(inOrder(r.awaitWork(wait.usual, works), extension)), lastLook, do(func() { *works = recovered() }))
 	})
 }
 

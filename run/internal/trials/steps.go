@@ -93,8 +93,8 @@ func (r *Runner) learn() task {
 		do(func() {
 			if slices.Sort(times); len(times) > 0 {
 				r.handling = times[len(times)/2]
-				r.world.Do(Command{Kind: SetPace, Length: r.slowInput()})
 			}
+			r.world.Do(Command{Kind: SetPace, Length: r.slowInput()})
 		}),
 		r.command(Learn, ""), func() bool { return r.learned },
 	)
@@ -106,9 +106,8 @@ func (r *Runner) sampleIdleTime() task {
 	return decide(func() task {
 		realEnd := r.world.RealNow() + idleSample
 		r.world.Do(Command{Kind: SetPace})
-		return inOrder(r.sleep(idleSample), r.within(skippedIdleSample-idleSample, func() bool {
-			return !r.world.Skips() || r.world.RealNow() >= realEnd
-		}), do(func() { r.world.Do(Command{Kind: SetPace, Length: r.slowInput()}) }))
+		rest := r.within(skippedIdleSample-idleSample, func() bool { return !r.world.Skips() || r.world.RealNow() >= realEnd })
+		return r.quietly(inOrder(r.sleep(idleSample), rest))
 	})
 }
 
@@ -199,8 +198,7 @@ func (r *Runner) stepTrials() (list []*trial) {
 func (r *Runner) killBefore(s step) *trial {
 	return r.atStep(s, history.AtStepKill, "a crash"+of(s.service), func(t *trial) task {
 		heldAt := r.world.Now()
-		read := r.within(r.slowInput(), func() bool { return r.readAt >= heldAt || !r.world.Skips() })
-		return inOrder(r.command(ReadPromptly, ""), r.sleep(headStart), read, do(func() {
+		return inOrder(r.readEffects(), r.sleep(headStart), do(func() {
 			if in := r.byID[t.hit.Input]; in != nil && (in.effectAt > 0 || r.readAt >= heldAt) {
 				r.effectBefore[s.number] = in.effectAt > 0
 			}

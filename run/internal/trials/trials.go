@@ -95,6 +95,8 @@ const (
 	Release                             // undo Arm
 	KillProcess                         // kill only the process of the held thread -> appnote.ChildKilled
 	SetPace                             // the work on one input is over after Length
+	AllowCoarse                         // a long quiet wait begins, in which jumps may be coarse
+	KeepExact                           // undo AllowCoarse
 	ReadLazily                          // nothing waits for an effect from now on
 	ReadPromptly                        // undo ReadLazily, and read the effects soon
 	CutWait                             // the long wait Name of Count s has ended after Length -> appnote.WaitCut

@@ -16,11 +16,6 @@ application:
     command: [python3, app.py, "{data}/orders.db"] # prints the id of each stored order
   guarantee: exactly-once
 
-workload:
-  topic: orders
-  msg_timeout: 3s # the same as in app.py
-
-# The time after which an order without an effect counts as lost. It must outlast your slowest retry.
-phases: {drain: 20s}
+workload: {topic: orders}
 
 faults: standard

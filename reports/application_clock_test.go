@@ -1,0 +1,76 @@
+package reports
+
+import (
+	"testing"
+
+	"pestle/history"
+	"pestle/internal/appnote"
+)
+
+func TestTheLongestDelayIsALowerBound(t *testing.T) {
+	const input, minute = "producer-1-1", 60 * second
+	crash := appnote.Trial{Name: "kill/db", What: "a crash", Input: input}
+	outage := appnote.Trial{Name: "outage/long-idle", What: "an outage"}
+	type timed struct {
+		at   int64
+		note appnote.Note
+	}
+	for name, test := range map[string]struct {
+		then []timed
+		want string
+	}{
+		"a lease of an hour": {
+			[]timed{{50 * minute, appnote.EffectsRead{}}, {60 * minute, appnote.Handled{Input: input}}},
+			"After a crash, input producer-1-1 waits 60 minutes for its effect.",
+		},
+		"the id is hidden": {
+			[]timed{{50 * minute, appnote.EffectsRead{}}},
+			"After a crash, input producer-1-1 waits at least 50 minutes for its effect.",
+		},
+		"another fault came between": {
+			[]timed{{minute, appnote.TrialBegan{Trial: outage}}, {31 * minute, appnote.Checked{}}, {60 * minute, appnote.Handled{Input: input}}},
+			"After a crash, input producer-1-1 waits at least 30 minutes for its effect.",
+		},
+		"the effect was only read late": {nil, ""},
+	} {
+		tally := &applicationTally{handlers: map[string][]string{}, effects: map[string][]int64{}, delays: delays{pending: map[string]*pendingInput{}}}
+		observe := func(each timed) {
+			e := history.AppNote(each.note)
+			e.T = each.at
+			tally.observe(&e)
+		}
+		observe(timed{1, appnote.TrialBegan{Trial: crash}})
+		tally.observe(&history.Event{T: 2, Ev: history.Attempt, ID: input, Try: 1})
+		observe(timed{3, appnote.Struck{Trial: crash}})
+		observe(timed{4, appnote.Checked{}})
+		for _, each := range test.then {
+			observe(each)
+		}
+		observe(timed{60*minute + 1, appnote.Effect{Input: input}})
+		if got := tally.longestDelay(); got != test.want {
+			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		}
+	}
+}
+
+func TestAWarningNamesTheReasonAndEachKindOfCutWait(t *testing.T) {
+	const why = "app is connected to 10.0.0.1:5432, which is outside the run"
+	outage := WaitCut{Wait: "outage", Waited: 10 * second, Planned: 900 * second, Why: why}
+	a := &Application{Clock: &ApplicationClock{Stopped: why, Cuts: []WaitCut{outage, outage, {Wait: "drain", Waited: 70 * second, Planned: 3900 * second, Why: why}}}}
+	want := "Time passed normally, because " + why + ". So a long outage lasted 10 seconds instead of 15 minutes, and the drain lasted 70 seconds instead of 65 minutes."
+	if got := a.unskipped(); got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
+
+func TestALongWaitIsDrawnShort(t *testing.T) {
+	list := folds{{10 * second, 910 * second}, {920 * second, 4520 * second}}
+	for actual, drawn := range map[int64]int64{5: 5, 310: 11, 910: 13, 915: 18, 4520: 26, 4530: 36} {
+		if got := list.drawn(actual * second); (got+millisecond)/second != drawn {
+			t.Errorf("%d s is drawn at %d ns, want %d s", actual, got, drawn)
+		}
+		if got := list.actual(drawn * second); (got+millisecond)/second != actual {
+			t.Errorf("%d s shows %d ns, want %d s", drawn, got, actual)
+		}
+	}
+}

@@ -1,0 +1,64 @@
+package run
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"pestle/scenarios"
+)
+
+func withLongWaits(time, only string) *scenarios.Standard {
+	s := standard(only)
+	s.Time = time
+	s.Long = scenarios.LongWaits{Outage: 15 * minute, Recovery: 65 * minute, Drain: 65 * minute}
+	return s
+}
+
+func TestLongWaitsLastAsLongAsTimeIsSkipped(t *testing.T) {
+	const givesUp = "application-stopped-working: the application stops working after an outage of the broker (stop, 15m) while the application is idle"
+	const lost = "input-without-effect: a crash before the store loses"
+	for name, test := range map[string]struct {
+		service    serviceModel
+		time, only string
+		want, cuts string
+	}{
+		"a client that gives up":         {serviceModel{givesUpAfter: 2 * minute, clock: allSkipped}, scenarios.TimeSkipped, "outage/long-idle", givesUp, ""},
+		"the same without a clock":       {serviceModel{givesUpAfter: 2 * minute}, scenarios.TimeSkipped, "outage/long-idle", "", "outage"},
+		"the same beside a spinner":      {serviceModel{givesUpAfter: 2 * minute, clock: neverIdle}, scenarios.TimeSkipped, "outage/long-idle", "", "outage"},
+		"the same replayed in real time": {serviceModel{givesUpAfter: 2 * minute}, scenarios.TimeReal, "outage/long-idle", givesUp, ""},
+		"a lease of an hour":             {serviceModel{lease: 60 * minute, clock: allSkipped}, scenarios.TimeSkipped, "kill/store", "", ""},
+		"a lease without an end":         {serviceModel{lease: 600 * minute, clock: allSkipped}, scenarios.TimeSkipped, "kill/store", lost, ""},
+		"a lease beside a spinner":       {serviceModel{lease: 60 * minute, clock: neverIdle}, scenarios.TimeSkipped, "kill/store", lost, "drain"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := test.service
+			s.steps = storeThenAck
+			if got := firstFinding(s.run(t, withLongWaits(test.time, test.only))); got != test.want {
+				t.Errorf("got  %q\nwant %q", got, test.want)
+			}
+			if got := strings.Join(s.cuts, " "); got != test.cuts {
+				t.Errorf("the waits %q were cut, want %q", got, test.cuts)
+			}
+		})
+	}
+}
+
+func TestAKillAfterAStepRunsUnlessItEqualsTheNextKill(t *testing.T) {
+	steps := []string{"lock", "begin", "store", "ack"}
+	for name, test := range map[string]struct {
+		service serviceModel
+		want    string
+	}{
+		"one thread":      {serviceModel{steps: steps, oneThread: true}, "kill-after/store kill-after/ack"},
+		"an unseen store": {serviceModel{steps: steps, oneThread: true, unseen: "store"}, "kill-after/begin kill-after/ack"},
+		"several threads": {serviceModel{steps: steps}, "kill-after/lock kill-after/begin kill-after/store kill-after/ack"},
+	} {
+		s := test.service
+		s.run(t, standard(""))
+		got := slices.DeleteFunc(s.struck(), func(name string) bool { return !strings.HasPrefix(name, "kill-after/") })
+		if strings.Join(got, " ") != test.want {
+			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		}
+	}
+}
