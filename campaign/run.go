@@ -112,13 +112,15 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 		return Result{}, err
 	}
 	check := checker.New(Config(plan, o.World))
+	tested, finishSubject := subjectOfRun(ctx, plan, o)
 	run := reports.Run{
 		ID: filepath.Base(o.Dir), Scenario: plan.Scenario, Seed: plan.Seed, PlanHash: plan.Hash(),
-		World: o.World, Noise: o.Noise, Command: o.Command, Settings: o.Lineage.Settings, Shrunk: o.Lineage.Shrunk,
-		Started: began.UTC().Format(time.RFC3339), Omissions: plan.Omissions, Subject: subjectOfRun(ctx, plan, o),
+		World: o.World, Noise: o.Noise, Command: commandOnRelease(o.Command, plan.Target), Settings: o.Lineage.Settings, Shrunk: o.Lineage.Shrunk,
+		Started: began.UTC().Format(time.RFC3339), Omissions: plan.Omissions, Subject: tested,
 		BuiltinApplication: plan.Workload.Application != nil && plan.Workload.Application.Builtin != "",
 	}
 	how, err := runners[o.World](ctx, plan, o, check) // plan.RunsIn refused an unknown world
+	finishSubject()
 	run.Client, err = clientProgramOf(o.Dir, err)
 	if run.Client != nil && err == nil && !how.interrupted {
 		err = unusableClient(o.Dir, plan, check.Verdict())

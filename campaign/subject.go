@@ -23,12 +23,19 @@ import (
 
 // SubjectOf returns what a plan would test on this machine now. It starts nothing. A program that
 // is missing is left out, because the run reports it. The plans of other seeds, if any, add the
-// settings and faults that they draw.
+// settings and faults that they draw. Of the user's files it has only those that the commands name: a
+// run adds those that it uses, and RefreshSubject finds them again.
 //
 // It is called before each run, before a campaign's first run and after each of its runs, and
 // by the gate, which may be on a machine that cannot run the plan.
 func SubjectOf(plan scenarios.Plan, world string, otherSeeds ...scenarios.Plan) subject.Subject {
-	s := subject.Subject{System: plan.Target.Kind}
+	s, _ := subjectOf(plan, world, otherSeeds)
+	return s
+}
+
+// subjectOf also reports whether a Compose project's containers get files that the subject lacks.
+func subjectOf(plan scenarios.Plan, world string, otherSeeds []scenarios.Plan) (s subject.Subject, sharesProject bool) {
+	s.System = plan.Target.Kind
 	var planned []faults.Fault
 	for _, p := range append([]scenarios.Plan{plan}, otherSeeds...) {
 		s.AddSettings(settingsOf(p.Target)...)
@@ -37,30 +44,29 @@ func SubjectOf(plan scenarios.Plan, world string, otherSeeds ...scenarios.Plan) 
 	}
 	if worlds.IsSimulated(world) {
 		s.Version = release
-		return s
+		return s, false
 	}
-	scan := programs.Scan{Subject: &s, Secrets: plan.Target.Auth.Files()}
 	if plan.Compose != nil {
-		addProject(scan, plan)
-		return s
+		return s, addProject(&s, plan)
 	}
-	addBrokers(scan, plan.Target)
-	addSystemFile(scan, plan.Target)
-	addWorkloadPrograms(scan, plan.Workload)
-	addFaultPrograms(scan, plan.Target, planned)
-	return s
+	addBrokers(&s, plan.Target)
+	addSystemFile(&s, plan.Target)
+	addPrograms(&s, plan)
+	addFaultPrograms(&s, plan.Target, planned)
+	return s, false
 }
 
-// subjectOfRun returns the subject of a run that is about to start.
-func subjectOfRun(ctx context.Context, plan scenarios.Plan, o Options) *subject.Subject {
+// subjectOfRun returns the subject of a run that is about to start. finish adds the files that the
+// run has used since.
+func subjectOfRun(ctx context.Context, plan scenarios.Plan, o Options) (tested *subject.Subject, finish func()) {
 	if o.Replay != "" { // the files come from that run's image
 		earlier, _ := reports.ReadVerdict(o.Replay) // without a verdict, the subject is not known
-		return earlier.Subject
+		return earlier.Subject, func() {}
 	}
 	_ = compose.PullImages(ctx, plan, o.Line) // the run tries again, and reports the error
-	s := SubjectOf(plan, o.World)
+	s, sharesProject := subjectOf(plan, o.World, nil)
 	s.Label = o.Subject
-	return &s
+	return &s, observePrograms(&s, plan, o, sharesProject)
 }
 
 // completeSubject adds what only the finished run knows.
@@ -106,9 +112,8 @@ func PlannedGaps(plan scenarios.Plan) (gaps []subject.Gap) {
 }
 
 // addBrokers adds the release and the program of the brokers.
-func addBrokers(scan programs.Scan, t scenarios.Target) {
+func addBrokers(s *subject.Subject, t scenarios.Target) {
 	const self, anywhere = "/pestle", "127.0.0.1:1"
-	s := scan.Subject
 	if len(t.Running) > 0 {
 		s.AddUnverified("the software and configuration of the existing cluster")
 		return
@@ -117,7 +122,7 @@ func addBrokers(scan programs.Scan, t scenarios.Target) {
 	if dir, ok := systems.Installed(t.Kind, t.Version); ok {
 		s.Version = filepath.Base(dir)
 	}
-	scan.Owner = "broker "
+	scan := programs.NewScan(s, "", brokerOwner, t.Auth.Files())
 	scan.AddCommands(nil, append([]string{t.Program}, t.Flags...))
 	if t.Program != "" { // the broker reports only the version of its protocol
 		s.Version = "(" + filepath.Base(t.Program) + ")"
@@ -136,56 +141,23 @@ func addBrokers(scan programs.Scan, t scenarios.Target) {
 	case err != nil || len(command.Args) == 0:
 	case command.Args[0] == self: // the run's environment identifies this binary
 		s.Version = release
-	case t.Description == nil || !strings.Contains(t.Description.Start[0], "/"): // addSystemFile adds a path
+	case t.Description == nil || !strings.Contains(t.Description.Start[0], "/"): // addPrograms adds a path
 		scan.AddInstalled(command.Args[0])
 	}
 }
 
-// beyondFiles is what a user's program depends on besides the files that are hashed.
-const beyondFiles = "the installed libraries, data files, environment variables and services that your programs use"
-
-func addSystemFile(scan programs.Scan, t scenarios.Target) {
+func addSystemFile(s *subject.Subject, t scenarios.Target) {
 	if t.Description == nil {
 		return
 	}
 	d := *t.Description
-	scan.Dir, scan.Owner, scan.Sources, scan.Builds = d.Dir, "system ", true, d.Prepare != nil
-	scan.AddCommands(d.Env, d.Start, d.Prepare, d.Client)
 	d.Dir = ""
 	encoded, _ := json.Marshal(d) // cannot fail: it has only strings, numbers and lists
-	scan.Subject.AddParts(subject.Part{Name: "the system file", Digest: fmt.Sprintf("%x", sha256.Sum256(encoded))})
-	scan.Subject.AddUnverified(beyondFiles)
-}
-
-func addWorkloadPrograms(scan programs.Scan, load scenarios.Workload) {
-	scan.Sources = true
-	if p := load.Program; p != nil {
-		scan.Dir, scan.Owner = p.Dir, "client "
-		scan.AddCommands(p.Env, p.Command)
-		scan.Subject.AddUnverified(beyondFiles)
-	}
-	a := load.Application
-	if a == nil || a.Builtin != "" {
-		return
-	}
-	scan.Dir, scan.Owner, scan.Builds = a.Dir, "", a.Prepare != nil
-	commands, env := [][]string{a.Prepare, a.List}, map[string]string{}
-	maps.Copy(env, a.Env)
-	if a.Send != nil {
-		commands = append(commands, a.Send.Command)
-	}
-	for _, service := range a.Services() {
-		commands, scan.Builds = append(commands, service.Command, service.Prepare), scan.Builds || service.Prepare != nil
-		for name, value := range service.Env {
-			env[name] += ":" + value
-		}
-	}
-	scan.AddCommands(env, commands...)
-	scan.Subject.AddUnverified(beyondFiles)
+	s.AddParts(subject.Part{Name: "the system file", Digest: fmt.Sprintf("%x", sha256.Sum256(encoded))})
 }
 
 // addFaultPrograms adds the commands of faults, and what upgrades start.
-func addFaultPrograms(scan programs.Scan, t scenarios.Target, planned []faults.Fault) {
+func addFaultPrograms(s *subject.Subject, t scenarios.Target, planned []faults.Fault) {
 	var commands [][]string
 	for _, f := range planned {
 		commands = append(commands, f.Run, f.Heal, []string{f.Program})
@@ -193,10 +165,9 @@ func addFaultPrograms(scan programs.Scan, t scenarios.Target, planned []faults.F
 			continue
 		}
 		if dir, ok := systems.Installed(t.Kind, ""); ok {
-			scan.Subject.AddParts(subject.Part{Name: "the release after an upgrade", Digest: filepath.Base(dir), Installed: true})
+			s.AddParts(subject.Part{Name: upgradeRelease, Digest: filepath.Base(dir), Installed: true})
 		}
 	}
 	slices.SortFunc(commands, slices.Compare)
-	scan.Owner = "fault "
-	scan.AddCommands(nil, slices.CompactFunc(commands, slices.Equal)...)
+	programs.NewScan(s, "", faultOwner, t.Auth.Files()).AddCommands(nil, slices.CompactFunc(commands, slices.Equal)...)
 }

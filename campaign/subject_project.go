@@ -3,15 +3,14 @@ package campaign
 import (
 	"context"
 
-	"pestle/campaign/internal/programs"
 	"pestle/compose"
 	"pestle/reports/subject"
 	"pestle/scenarios"
 )
 
-// addProject adds the services, files and images of a plan's Compose project.
-func addProject(scan programs.Scan, plan scenarios.Plan) {
-	s := scan.Subject
+// addProject adds the services, files and images of a plan's Compose project. It reports whether
+// a container gets the directory that holds the scenario, whose files it leaves out.
+func addProject(s *subject.Subject, plan scenarios.Plan) (sharesProject bool) {
 	id, err := compose.Identify(context.Background(), plan)
 	if err != nil { // a run reports why
 		s.AddUnverified("the Compose project or its images, which cannot be read here")
@@ -25,11 +24,8 @@ func addProject(scan programs.Scan, plan scenarios.Plan) {
 	for name, digest := range id.Images {
 		s.AddParts(subject.Part{Name: "image " + name, Digest: digest, Installed: true})
 	}
-	for _, dir := range id.Shared {
-		scan.Dir, scan.Sources = dir, true
-		scan.AddCommands(nil)
-	}
 	if len(id.Paths)+len(id.Shared) > 0 {
 		s.AddUnverified("libraries that the project's builds download")
 	}
+	return len(id.Shared) > 0
 }

@@ -53,10 +53,14 @@ func readCampaign(dir string) (importedDir, error) {
 	if err != nil {
 		return importedDir{}, err
 	}
-	if len(records) == 0 {
+	_, attempts, err := fleet.AllRecords(dir)
+	if err != nil {
+		return importedDir{}, err
+	}
+	if len(records) == 0 || len(attempts) == 0 {
 		return importedDir{}, errNotYet
 	}
-	first := records[0]
+	first := attempts[0] // a later attempt may replace the first result
 	t := importedDir{
 		// The first run's timing distinguishes two campaigns with the same seeds.
 		key:    uniqueKey(identityText(id), first.Scenario, first.Seed, first.At, first.Worked),

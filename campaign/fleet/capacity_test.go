@@ -75,12 +75,21 @@ func TestOnlyAStarvedInconclusiveRunIsRepeated(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		f := &fleet{capacity: newCapacity(cost{}, 2), bounds: []time.Duration{time.Hour}}
+		f := &fleet{Options: Options{Scenarios: []Source{{}}}, capacity: newCapacity(cost{}, 2), bounds: []time.Duration{time.Hour}}
 		s := f.capacity.request(0, false)
 		s.shared = true
-		a, err := f.runOn(t.Context(), &worker{stdin: file, log: file, lines: bufio.NewReader(&script)}, job{}, s)
-		if file.Close(); err != nil || a.Record.Outcome != want {
-			t.Errorf("after a starved run that is %v: %+v, %v; want %v", first, a.Record, err, want)
+		done := make(chan jobResult, 2)
+		f.runOn(t.Context(), &worker{stdin: file, log: file, lines: bufio.NewReader(&script)}, job{}, s, done)
+		close(done)
+		file.Close()
+		for attempt := range done {
+			f.enter(*attempt.record)
+		}
+		if got := f.records[0].Outcome; got != want {
+			t.Errorf("after a starved run that is %v: %v, want %v", first, got, want)
+		}
+		if repeated := len(f.attempts) == 1; repeated != (first != want) {
+			t.Errorf("after a starved run that is %v, the attempts are %v", first, f.attempts)
 		}
 	}
 }

@@ -13,7 +13,7 @@
 //
 // # The directory
 //
-//	results.ndjson  the campaign's identity, then one record per run, in completion order
+//	results.ndjson  the campaign's identity, then one record per attempt at a run, in completion order
 //	campaign.json   the summary; see package result
 //	report.html     the summary as a web page; see package overview
 //	runs/           run directories: all real runs; the first, shortest and shrunk simulated run of each finding
@@ -21,7 +21,8 @@
 //
 // Each line of results.ndjson is appended with a single write when its run finishes, and
 // there is no other state. Restarting the same campaign in the directory, after an
-// interrupt or a kill, runs the seeds that have no line. A torn last line is truncated. A
+// interrupt or a kill, runs the seeds that have no final result. A run that was cut off is
+// checked as far as it got, and a failure is always final. A torn last line is truncated. A
 // lock on the file excludes a second campaign and is released when the process exits.
 //
 // # The workers

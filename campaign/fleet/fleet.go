@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"os"
 	"path/filepath"
 	"slices"
@@ -34,7 +35,7 @@ type Options struct {
 	Parts        *Parts                             // if Merged is set, the campaigns that were copied into Dir
 	Parallel     int                                // number of workers, at least 1
 	Adapt        bool                               // use more workers than Parallel if the runs are isolated real processes, and their cost allows it
-	Budget       time.Duration                      // time limit, after which unfinished runs are abandoned; 0 means none
+	Budget       time.Duration                      // time limit, after which unfinished runs are cut off; 0 means none
 	UntilFinding bool                               // stop at the first failing run
 	Merged       bool                               // run no seeds; only summarize the records that Merge copied into Dir
 	Shrink       time.Duration                      // CPU time for minimizing each distinct failure; 0 disables it
@@ -115,8 +116,8 @@ type fleet struct {
 	// without the binary or the scenario files that produced them.
 	recordsOnly bool
 
-	records  []result.Record
-	runs     map[run]int // each run's index in records
+	ledger
+	reused   int64 // results of earlier commands that are kept
 	began    time.Time
 	elapsed  time.Duration // time spent running seeds
 	progress Progress
@@ -129,19 +130,13 @@ type fleet struct {
 	regroupAt int64 // number of failed runs at which Progress.Findings is computed again
 }
 
-// run identifies one run of the campaign.
-type run struct {
-	scenario string
-	seed     uint64
-}
-
 func newFleet(o Options) (*fleet, error) {
 	dir, err := filepath.Abs(o.Dir)
 	if err != nil {
 		return nil, fmt.Errorf("resolve %s: %w", o.Dir, err)
 	}
 	f := &fleet{
-		Options: o, began: time.Now(), runs: map[run]int{},
+		Options: o, began: time.Now(),
 		shown: map[[3]string]bool{}, smallest: map[string]*result.Story{},
 		setup: setup{Scenarios: o.Scenarios, Settings: o.Settings, Subject: o.Subject, Dir: dir},
 	}
@@ -168,15 +163,25 @@ func newFleet(o Options) (*fleet, error) {
 	for _, r := range had {
 		f.addRecord(r)
 	}
+	if !o.Merged {
+		err := f.checkUsedFiles()
+		if err == nil {
+			err = f.accountForKilled(had)
+		}
+		if err != nil {
+			return nil, errors.Join(err, f.results.close())
+		}
+	}
+	f.reused = f.finalRuns()
 	return f, nil
 }
 
 // identity returns the build, scenarios and overrides that identify the campaign described
 // by o.
 func (o Options) identity() (Identity, error) {
-	id := Identity{Schema: recordSchema, Pestle: campaign.Version(), Settings: append([]string{}, o.Settings...), Shard: o.Shard, Machine: Machine()}
+	id := Identity{Schema: recordSchema, Pestle: campaign.Version(), Settings: append([]string{}, o.Settings...), Shard: o.Shard}
 	for _, s := range o.Scenarios {
-		id.Scenarios = append(id.Scenarios, sameScenario{Name: s.Name, World: s.World, Text: s.hash(), File: s.File, Subject: s.subject(o.Settings, o.Subject)})
+		id.Scenarios = append(id.Scenarios, sameScenario{Name: s.Name, World: s.World, Text: s.hash(), File: s.File, Release: s.releaseFlag(o.Settings), Subject: s.subject(o.Settings, o.Subject, nil)})
 	}
 	binary, err := os.ReadFile(o.Worker[0])
 	if err != nil {
@@ -274,11 +279,11 @@ func runTimeout(p scenarios.Phases) time.Duration {
 	return time.Duration(p.WarmUpWithin+p.Chaos+p.DrainWithin) + beside
 }
 
-// runSeeds runs every seed that has no record yet.
+// runSeeds runs every seed that has no final result yet.
 func (f *fleet) runSeeds(ctx context.Context) error {
 	limited, cancel := ctx, context.CancelFunc(func() {})
 	if f.Budget > 0 {
-		limited, cancel = context.WithTimeout(ctx, f.Budget)
+		limited, cancel = context.WithTimeoutCause(ctx, f.Budget, stopCause(result.CutByBudget))
 	}
 	defer cancel()
 	if f.UntilFinding && f.progress.Failed > 0 {
@@ -312,21 +317,7 @@ func (f *fleet) runSeeds(ctx context.Context) error {
 		workers = f.capacity.most
 		defer f.capacity.update(func() { f.Parallel = max(1, f.capacity.peak) })
 	}
-	err = f.runJobs(limited, workers, f.jobs, func(j job, r result.Record) (bool, error) {
-		if err := f.confirmSubject(j.Scenario, &r); err != nil {
-			return false, err
-		}
-		r.At = time.Now().Unix()
-		if err := f.results.add(r); err != nil {
-			return false, err
-		}
-		f.addRecord(r)
-		f.progress.Now++
-		f.pace.last, f.pace.oneRun = time.Since(f.began), time.Duration(r.Worked)
-		f.pace.perRun = f.pace.last / time.Duration(f.progress.Now)
-		f.progress.PerRun = f.pace.perRun
-		return !f.UntilFinding || r.Outcome != reports.Failed, nil
-	})
+	err = f.runJobs(limited, workers, f.jobs(), f.takeResult)
 	switch {
 	case err != nil:
 		return err
@@ -342,6 +333,34 @@ func (f *fleet) runSeeds(ctx context.Context) error {
 	return nil
 }
 
+// takeResult records an attempt at a seed, and reports whether the campaign goes on.
+func (f *fleet) takeResult(j job, r result.Record) (more bool, err error) {
+	changed := f.confirmSubject(j.Scenario, &r)
+	if changed != nil && r.Outcome != reports.Failed { // the change may have nothing to do with a failure
+		r = result.Record{Scenario: r.Scenario, Seed: r.Seed, Outcome: reports.Inconclusive, CutOff: result.CutByError, Elapsed: r.Elapsed, Worked: r.Worked, Dir: r.Dir}
+	}
+	if err := errors.Join(changed, f.save(r)); err != nil {
+		return false, err
+	}
+	if r.Counts() {
+		f.progress.Now++
+		f.pace.last, f.pace.oneRun = time.Since(f.began), time.Duration(r.Worked)
+		f.pace.perRun = f.pace.last / time.Duration(f.progress.Now)
+		f.progress.PerRun = f.pace.perRun
+	}
+	return !f.UntilFinding || r.Outcome != reports.Failed, nil
+}
+
+// save appends a record to the campaign's file and adds it to the totals.
+func (f *fleet) save(r result.Record) error {
+	r.At = time.Now().Unix()
+	if err := f.results.add(r); err != nil {
+		return err
+	}
+	f.addRecord(r)
+	return nil
+}
+
 // removeSummary deletes campaign.json before more runs are added. If the campaign were then
 // killed, the release gate would otherwise accept the stale summary and never see the new
 // runs.
@@ -352,28 +371,31 @@ func removeSummary(dir string) error {
 	return nil
 }
 
-// jobs yields the runs that have no record yet. It covers all scenarios for one seed before
+// jobs yields the runs that have no final result yet. It covers all scenarios for one seed before
 // moving to the next seed.
-func (f *fleet) jobs(give func(job) bool) {
-	known := make(map[run]bool, len(f.runs))
-	for r := range f.runs {
-		known[r] = true
+func (f *fleet) jobs() iter.Seq[job] {
+	final := make(map[run]bool, len(f.runs)) // a copy, because results arrive while the jobs are read
+	for at := range f.runs {
+		final[at] = f.isFinal(at)
 	}
-	for n := range f.Seeds {
-		for i, s := range f.Scenarios {
-			seed := f.From + n
-			if known[run{s.Name, seed}] {
-				continue
-			}
-			j := job{Scenario: i, Seed: seed, Command: f.Reproduce(s, seed)}
-			if !worlds.IsSimulated(s.World) {
-				j.Keep = runDir(s.Name, seed)
-			}
-			if !give(j) {
-				return
+	return func(give func(job) bool) {
+		for n := range f.Seeds {
+			for i, s := range f.Scenarios {
+				if !final[run{s.Name, f.From + n}] && !give(f.newJob(i, f.From+n)) {
+					return
+				}
 			}
 		}
 	}
+}
+
+func (f *fleet) newJob(scenario int, seed uint64) job {
+	s := f.Scenarios[scenario]
+	j := job{Scenario: scenario, Seed: seed, Command: f.Reproduce(s, seed)}
+	if !worlds.IsSimulated(s.World) {
+		j.Keep = runDir(s.Name, seed)
+	}
+	return j
 }
 
 // runDir returns a run's directory, relative to the campaign's directory.
@@ -384,13 +406,10 @@ func runDir(scenario string, seed uint64) string {
 // addRecord adds a record to the campaign's totals. It ignores duplicates and seeds outside
 // the requested range.
 func (f *fleet) addRecord(r result.Record) {
-	at := run{r.Scenario, r.Seed}
-	if _, twice := f.runs[at]; twice || r.Seed < f.From || r.Seed-f.From >= f.Seeds {
+	if r.Seed < f.From || r.Seed-f.From >= f.Seeds || !f.enter(r) {
 		return
 	}
-	f.runs[at] = len(f.records)
-	f.records = append(f.records, r)
-	f.progress.Done++
+	f.progress.Done = int64(len(f.records))
 	if r.Outcome != reports.Failed {
 		return
 	}
@@ -415,7 +434,11 @@ func (f *fleet) scenarioIndex(name string) int {
 }
 
 func (f *fleet) reproduce(scenario int, seed uint64) string {
-	return f.Reproduce(f.Scenarios[scenario], seed)
+	command := f.Reproduce(f.Scenarios[scenario], seed)
+	if f.results == nil {
+		return command
+	}
+	return command + f.results.id.Scenarios[scenario].Release
 }
 
 func (f *fleet) show(doing, detail string) {
@@ -445,10 +468,11 @@ func (f *fleet) summarize() result.Campaign {
 		Environment: campaign.Environment(),
 	}, f.records)
 	c.Shard = f.Shard
+	c.Attempts = f.attempts
 	if f.Parts != nil {
 		f.Parts.describe(&c)
 	} else if !f.Merged {
-		c.Reused = f.progress.Done - f.progress.Now
+		c.Reused = f.reused
 	}
 	for i := range c.Findings {
 		c.Findings[i].Story = f.smallest[c.Findings[i].Fingerprint]

@@ -145,7 +145,7 @@ func sameFindings(t *testing.T, what string, want, got result.Campaign) {
 	for _, c := range []*result.Campaign{&want, &got} {
 		c.Throughput.Worked, c.Throughput.Runs, c.Throughput.Elapsed, c.Throughput.PerMinute = 0, 0, 0, 0
 	}
-	diff := cmp.Diff(want, got, cmpopts.IgnoreFields(result.Campaign{}, "Started", "Newest", "Oldest", "Reused"), cmpopts.IgnoreFields(result.Evidence{}, "Newest"),
+	diff := cmp.Diff(want, got, cmpopts.IgnoreFields(result.Campaign{}, "Started", "Newest", "Oldest", "Reused", "Attempts"), cmpopts.IgnoreFields(result.Evidence{}, "Newest"),
 		cmpopts.IgnoreFields(result.Story{}, "Command"))
 	if diff != "" {
 		t.Errorf("%s:\n%s", what, diff)
@@ -393,7 +393,10 @@ func TestShrink(t *testing.T) {
 // harness error.
 func TestSavingARunDetectsNondeterminism(t *testing.T) {
 	plan := planOf(t, losing, 1)
-	judged := simulate(plan)
+	judged, err := simulate(t.Context(), plan)
+	if err != nil {
+		t.Fatal(err)
+	}
 	for _, c := range []struct {
 		trace    string
 		diverged bool

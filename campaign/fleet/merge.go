@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"pestle/campaign/result"
+	"pestle/reports"
 )
 
 // Merge is ReadParts followed by CopyTo.
@@ -43,6 +44,11 @@ func (p *Parts) CopyTo(out string) (err error) {
 	if err := removeSummary(out); err != nil {
 		return err
 	}
+	for _, r := range missing { // an earlier merge may have copied an earlier attempt
+		if err := os.RemoveAll(filepath.Join(out, "runs", filepath.Base(runDir(r.Scenario, r.Seed)))); err != nil {
+			return fmt.Errorf("replace a run in %s: %w", out, err)
+		}
+	}
 	for _, part := range p.List {
 		if err := p.copyRuns(part.Dir, out); err != nil {
 			return err
@@ -72,8 +78,9 @@ func (p *Parts) recordsBeyond(had []result.Record) ([]result.Record, bool) {
 	type execution struct {
 		run
 		at, worked int64
+		outcome    reports.Outcome
 	}
-	key := func(r result.Record) execution { return execution{run{r.Scenario, r.Seed}, r.At, r.Worked} }
+	key := func(r result.Record) execution { return execution{run{r.Scenario, r.Seed}, r.At, r.Worked, r.Outcome} }
 	inParts := map[execution]bool{} // whether each existing record is in one of the campaigns being merged
 	for _, r := range had {
 		inParts[key(r)] = false
@@ -95,6 +102,13 @@ func (p *Parts) recordsBeyond(had []result.Record) ([]result.Record, bool) {
 // Records reads a campaign's identity and the record of each finished run. The campaign may
 // still be running.
 func Records(dir string) (*Identity, []result.Record, error) {
+	id, lines, err := AllRecords(dir)
+	return id, ledgerOf(lines).records, err
+}
+
+// AllRecords is like Records, but also returns the attempts that were cut off or replaced. It keeps
+// the order of the file.
+func AllRecords(dir string) (*Identity, []result.Record, error) {
 	file, err := os.Open(filepath.Join(dir, ResultsName))
 	if err != nil {
 		return nil, nil, fmt.Errorf("read the campaign's records: %w", err)

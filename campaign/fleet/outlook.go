@@ -13,7 +13,7 @@ import (
 
 // Outlook is what a campaign knows before its first run.
 type Outlook struct {
-	Runs  int64    // runs that have no result yet
+	Runs  int64    // runs that have no final result yet
 	Notes []string // what this machine will leave out of the plans, or cannot foresee, one sentence each
 	// Duration is the expected time of these runs, whatever the budget. It is 0 if all
 	// scenarios are simulated, because their speed depends only on the machine.
@@ -55,7 +55,7 @@ func sharedState(plan scenarios.Plan) string {
 
 // preflight checks that this machine can run the seeds that have no result yet.
 func (f *fleet) preflight() (Outlook, error) {
-	o := Outlook{Runs: f.progress.Total - f.progress.Done, Notes: f.subjectNotes()}
+	o := Outlook{Runs: f.progress.Total - f.finalRuns(), Notes: f.subjectNotes()}
 	// Only the processes of the process world are descendants of a worker, which measures them.
 	o.Adapts = f.Adapt && o.Runs > 1 && !slices.ContainsFunc(f.Scenarios, func(s Source) bool { return s.World != worlds.Process })
 	for _, s := range f.Scenarios {
@@ -69,7 +69,7 @@ func (f *fleet) preflight() (Outlook, error) {
 		var sample scenarios.Plan // the first plan, with the faults of all sampled ones
 		var open, sampled, chaos int64
 		for n := range f.Seeds {
-			if _, done := f.runs[run{s.Name, f.From + n}]; done {
+			if f.isFinal(run{s.Name, f.From + n}) {
 				continue
 			}
 			if open++; sampled == sampledPlans {

@@ -9,6 +9,7 @@ import (
 
 	"pestle/campaign/result"
 	"pestle/internal/worlds"
+	"pestle/reports"
 )
 
 // Part is one of the campaigns that are merged.
@@ -25,7 +26,7 @@ type Parts struct {
 
 	id      Identity
 	records []result.Record
-	leftOut map[string]bool // run directories to skip, because their seeds are outside their campaign's range
+	leftOut map[string]bool // run directories to skip, because another campaign has the result of their seed
 }
 
 // ReadParts reads campaigns and checks that they can be merged into one.
@@ -39,7 +40,7 @@ func ReadParts(dirs []string) (*Parts, error) {
 		if err != nil {
 			return nil, err
 		}
-		id, records, err := Records(dir)
+		id, records, err := AllRecords(dir)
 		if err != nil {
 			return nil, err
 		}
@@ -48,23 +49,15 @@ func ReadParts(dirs []string) (*Parts, error) {
 			p.id.Shard = nil
 		} else if why := p.id.differs(*id); why != "" {
 			return nil, fmt.Errorf("%s does not belong to the same campaign as %s: %s", dir, dirs[0], why)
-		} else if len(p.records) == 0 { // a shard without runs has tested nothing
-			p.id.Scenarios, p.id.Machine = id.Scenarios, id.Machine
-		} else if why := id.With(records).subjectDiffers(p.id.With(p.records)); why != "" && len(records) > 0 {
+		} else if len(ledgerOf(p.records).records) == 0 { // a shard without runs has tested nothing
+			p.id.Scenarios = id.Scenarios
+		} else if why := id.With(records).subjectDiffers(p.id.With(p.records)); why != "" && len(ledgerOf(records).records) > 0 {
 			return nil, fmt.Errorf("%s cannot be merged with %s, because %s; run all shards on one subject", dir, dirs[0], why)
 		}
 		if err := p.add(Part{Dir: dir, Campaign: c}); err != nil {
 			return nil, err
 		}
-		for _, r := range records {
-			// Skip seeds left over from an earlier use of the directory. Another campaign
-			// of the merge now covers them.
-			if r.Seed < c.From || r.Seed-c.From >= c.Seeds {
-				p.leftOut[filepath.Join(dir, runDir(r.Scenario, r.Seed))] = true
-				continue
-			}
-			p.records = append(p.records, r)
-		}
+		p.addRecords(dir, c.Range(), records, dirs)
 	}
 	if err := p.checkCovered(); err != nil {
 		return nil, err
@@ -73,6 +66,26 @@ func ReadParts(dirs []string) (*Parts, error) {
 		return nil, fmt.Errorf("these campaigns have %d seeds in total, but a campaign is limited to %d: pass them to pestle gate without merging", p.Range.Seeds, MaxSeeds)
 	}
 	return p, nil
+}
+
+// addRecords adds the records of one of the campaigns in dirs. It skips the seeds that are left over
+// from an earlier use of the directory, because another campaign covers them. A failure is never
+// skipped, and its run takes the place of the other campaign's.
+func (p *Parts) addRecords(dir string, own result.Range, records []result.Record, dirs []string) {
+	for _, r := range slices.Concat(records, UnrecordedFailures(dir)) {
+		kept := runDir(r.Scenario, r.Seed)
+		leftOver := r.Seed < own.From || r.Seed-own.From >= own.Seeds
+		if leftOver && r.Outcome != reports.Failed {
+			p.leftOut[filepath.Join(dir, kept)] = true
+			continue
+		}
+		if leftOver {
+			for _, other := range dirs {
+				p.leftOut[filepath.Join(other, kept)] = other != dir
+			}
+		}
+		p.records = append(p.records, r)
+	}
 }
 
 // add appends a campaign to the merge, or returns an error if its seeds overlap those of

@@ -1,34 +1,37 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"runtime"
 	"sync"
 	"time"
 
 	"pestle/campaign/result"
+	"pestle/internal/worlds"
 	"pestle/reports"
 )
 
-// jobResult is the outcome of one job. A non-nil err aborts the whole campaign.
+// jobResult is one attempt at a job. A non-nil err aborts the whole campaign.
 type jobResult struct {
 	job    job
-	record result.Record
+	record *result.Record // nil if there is nothing to account for
 	err    error
 }
 
 // runJobs runs jobs on a pool of workers until none are left, the result callback returns
 // false, or ctx is done. Jobs are dispatched in order, and the callback gets their results
-// in completion order.
+// in completion order, including those of the jobs that were cut off.
 func (f *fleet) runJobs(ctx context.Context, workers int, jobs func(give func(job) bool), took func(job, result.Record) (more bool, err error)) error {
 	if f.recordsOnly {
 		return nil
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
 	open, done := make(chan job), make(chan jobResult)
 	go func() {
 		defer close(open)
@@ -51,9 +54,8 @@ func (f *fleet) runJobs(ctx context.Context, workers int, jobs func(give func(jo
 
 // collect receives job results until all workers have exited. It cancels the workers on the
 // first error, or when the result callback returns false.
-func (f *fleet) collect(cancel context.CancelFunc, done <-chan jobResult, took func(job, result.Record) (bool, error)) error {
+func (f *fleet) collect(cancel context.CancelCauseFunc, done <-chan jobResult, took func(job, result.Record) (bool, error)) error {
 	var failed error
-	over := false // set after cancelling; later results are discarded
 	ticks := time.NewTicker(time.Second)
 	defer ticks.Stop()
 	for {
@@ -62,22 +64,20 @@ func (f *fleet) collect(cancel context.CancelFunc, done <-chan jobResult, took f
 			if !ok {
 				return failed
 			}
-			if over {
-				continue
+			more := true
+			var err error
+			if t.record != nil {
+				more, err = took(t.job, *t.record)
 			}
-			more, err := false, t.err
-			if err == nil {
-				more, err = took(t.job, t.record)
-			}
-			if failed = err; !more {
-				over = true
-				cancel()
+			failed = cmp.Or(failed, t.err, err)
+			if failed != nil {
+				cancel(stopCause(result.CutByError))
+			} else if !more {
+				cancel(stopCause(result.CutByFinding))
 			}
 		case <-ticks.C:
 		}
-		if !over {
-			f.show(f.progress.Doing, "")
-		}
+		f.show(f.progress.Doing, "")
 	}
 }
 
@@ -108,27 +108,10 @@ func (f *fleet) driveWorker(ctx context.Context, number int, jobs <-chan job, do
 				return
 			}
 		}
-		began := time.Now()
-		a, err := f.runOn(ctx, w, j, s)
-		t := jobResult{job: j}
-		switch {
-		case ctx.Err() != nil:
-			return
-		case errors.Is(err, errLost):
+		if lost := f.runOn(ctx, w, j, s, done); lost {
 			w.close()
 			w = nil
-			t.record = result.Record{
-				Scenario: f.Scenarios[j.Scenario].Name, Seed: j.Seed, Outcome: reports.HarnessError,
-				Error: err.Error(), Worked: int64(time.Since(began)),
-			}
-		case err != nil:
-			t.err = err
-		case a.Record == nil:
-			t.err = fmt.Errorf("run %s, seed %d: %s", f.Scenarios[j.Scenario].Name, j.Seed, a.Error)
-		default:
-			t.record = *a.Record
 		}
-		done <- t
 	}
 }
 
@@ -143,15 +126,58 @@ func (f *fleet) nextJob(jobs <-chan job) (job, *seat) {
 	return j, f.capacity.request(j.Scenario, false)
 }
 
-// runOn has a worker do a job, and releases the job's seat. An inconclusive run that other runs
-// may have starved is repeated alone. A failed run never is, because it is a finding.
-func (f *fleet) runOn(ctx context.Context, w *worker, j job, s *seat) (response, error) {
+// runOn has a worker do a job, releases the job's seat, and reports whether the worker is lost. An
+// inconclusive run that other runs may have starved is repeated alone. A failed run never is,
+// because it is a finding.
+func (f *fleet) runOn(ctx context.Context, w *worker, j job, s *seat, done chan<- jobResult) (lost bool) {
+	t, lost := f.attempt(ctx, w, j, s)
+	disturbed := f.capacity.release(s)
+	again := disturbed && t.record != nil && t.record.Counts() && t.record.Outcome == reports.Inconclusive
+	if again {
+		t.record.Overloaded = true
+	}
+	done <- t
+	if !again {
+		return lost
+	}
+	s = f.capacity.request(j.Scenario, true)
+	return s.await(ctx) && f.runOn(ctx, w, j, s, done)
+}
+
+// attempt has a worker do a job once. However the job ends, what it has recorded is checked.
+func (f *fleet) attempt(ctx context.Context, w *worker, j job, s *seat) (t jobResult, lost bool) {
+	source := f.Scenarios[j.Scenario]
+	if j.Keep != "" { // an earlier attempt has been accounted for, and must not be taken for this one
+		if err := os.RemoveAll(filepath.Join(f.setup.Dir, j.Keep)); err != nil {
+			return jobResult{job: j, err: fmt.Errorf("remove the files of an earlier attempt: %w", err)}, false
+		}
+	}
+	began := time.Now()
 	a, err := w.ask(ctx, j, f.bounds[j.Scenario], func(p pulse) { f.capacity.observe(s, p) })
-	if disturbed := f.capacity.release(s); !disturbed || a.Record == nil || a.Record.Outcome != reports.Inconclusive {
-		return a, err
+	if err != nil {
+		w.stop()
 	}
-	if s = f.capacity.request(j.Scenario, true); !s.await(ctx) {
-		return response{}, ctx.Err()
+	lost = err != nil
+	t = jobResult{job: j, record: a.Record}
+	why := result.CutByError
+	switch {
+	case ctx.Err() != nil && j.Keep != "" && worlds.IsSimulated(source.World): // it only saves a run that has its record
+		return jobResult{job: j}, lost
+	case a.Record != nil && (a.Record.Final() || a.Record.Outcome != reports.HarnessError):
+		return t, lost
+	case a.Record != nil:
+	case ctx.Err() != nil:
+		why = cutBy(ctx)
+	case errors.Is(err, errLost):
+		t.record = &result.Record{Scenario: source.Name, Seed: j.Seed, Outcome: reports.HarnessError, Error: err.Error(), Worked: int64(time.Since(began))}
+	default:
+		t.err = cmp.Or(err, fmt.Errorf("run %s, seed %d: %s", source.Name, j.Seed, a.Error))
 	}
-	return f.runOn(ctx, w, j, s)
+	cut := f.checkCutOff(j, why)
+	cut.Worked = int64(time.Since(began))
+	if t.record == nil || cut.Outcome == reports.Failed {
+		t.record = &cut
+	}
+	t.record.Elapsed = cmp.Or(t.record.Elapsed, cut.Elapsed)
+	return t, lost
 }

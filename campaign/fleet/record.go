@@ -12,7 +12,9 @@ import (
 	"pestle/history"
 	"pestle/history/random"
 	"pestle/history/stream"
+	"pestle/internal/appnote"
 	"pestle/reports"
+	"pestle/reports/subject"
 	"pestle/scenarios"
 	"pestle/sim"
 )
@@ -25,13 +27,21 @@ const repeatPercent = 5
 // seed, so a resumed campaign makes the same choice.
 func repeated(seed uint64) bool { return random.Mix(seed)%100 < repeatPercent }
 
-// simulate runs a plan in memory and checks its history.
-func simulate(plan scenarios.Plan) result.Record {
+// simulate runs a plan in memory and checks its history. If ctx ends it early, it returns an error,
+// unless the run has a violation by then: that run is completed, so that it can be repeated.
+func simulate(ctx context.Context, plan scenarios.Plan) (result.Record, error) {
 	var w runMetrics
-	first, check, err := campaign.Simulate(context.Background(), sim.Options{Plan: plan, DiscardHistories: true, Sink: func(e *history.Event) error {
+	first, check, err := campaign.Simulate(ctx, sim.Options{Plan: plan, DiscardHistories: true, Sink: func(e *history.Event) error {
 		w.observe(*e)
 		return nil
 	}})
+	switch {
+	case err == nil || ctx.Err() == nil:
+	case check.Verdict().Status == checker.Fail:
+		return simulate(context.WithoutCancel(ctx), plan)
+	default:
+		return result.Record{}, fmt.Errorf("interrupted: %w", err)
+	}
 	run := reports.Run{FaultLog: first.Faults, Faults: reports.NewFaultSummary(plan.Faults, first.Faults, check.ContradictedFaults())}
 	if err != nil {
 		run.HarnessError = err.Error()
@@ -50,7 +60,7 @@ func simulate(plan scenarios.Plan) result.Record {
 	if r.Outcome == reports.Failed || r.Outcome == reports.HarnessError || repeated(plan.Seed) {
 		repeat(plan, first, &r)
 	}
-	return r
+	return r, nil
 }
 
 // traceText formats a trace hash as the reports do.
@@ -128,6 +138,27 @@ func newRecord(v checker.Verdict, run reports.Run, w *runMetrics) result.Record 
 	return r
 }
 
+// recordOfReal builds the record of a run of real processes.
+func recordOfReal(carried campaign.Result, w *runMetrics) result.Record {
+	r := newRecord(carried.Verdict, carried.Run, w)
+	r.Elapsed, r.Version = carried.Run.Elapsed, carried.Run.Environment.Target
+	r.Overloaded = r.Outcome == reports.Inconclusive && w.starved
+	if s := carried.Run.Subject; s != nil {
+		r.Gaps, r.Version = s.Gaps, s.Version
+		r.Rewritten = s.Rewritten
+		r.Unverified = s.Unverified
+		if r.Outcome == reports.Passed || r.Outcome == reports.Failed { // another run may not have got to writing its files
+			r.Used = slices.DeleteFunc(slices.Clone(s.Parts), func(p subject.Part) bool { return !p.Observed })
+		}
+	}
+	for i := range r.Violations {
+		if v := &r.Violations[i]; carried.Run.Client.MayExplain(v.Property) {
+			v.Detail += carried.Run.Client.Suspicion()
+		}
+	}
+	return r
+}
+
 // missing returns the reasons why a run is inconclusive: one clause for each property or
 // reachability claim that lacks evidence.
 func missing(v checker.Verdict, run reports.Run) []string {
@@ -148,6 +179,7 @@ type runMetrics struct {
 	kind     string
 	since    int64
 	recovery *result.Slowest
+	starved  bool // a process waited for a CPU
 
 	acks int64
 	open map[string]pendingSend // sends awaiting a response, by message ID
@@ -165,6 +197,9 @@ func (w *runMetrics) observe(e history.Event) {
 		w.any, w.origin = true, e.T
 	}
 	switch e.Ev {
+	case history.Note:
+		_, instanceStarved := e.AppNote().(appnote.Starved)
+		w.starved = w.starved || instanceStarved || e.What == history.NoteStarved
 	case history.Fault:
 		if e.Edge == history.EdgeEffective {
 			// A fault on several links has one start event per link but only one end event,

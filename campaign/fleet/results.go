@@ -21,7 +21,7 @@ import (
 )
 
 // ResultsName is the name of the file in a campaign's directory that holds one record per
-// run.
+// attempt at a run.
 const ResultsName = rundir.CampaignResultsName
 
 // ErrInUse means that the output directory holds another campaign or unrelated files.
@@ -38,7 +38,7 @@ type Identity struct {
 	Scenarios []sameScenario `json:"scenarios"`
 	// Shard is the shard with which the campaign was first started. It is not compared.
 	Shard *result.Shard `json:"shard,omitempty"`
-	// Machine identifies the host on which the campaign was first started. It is not compared.
+	// Machine identified the host in release 0.5.0. It is neither written nor compared.
 	Machine string `json:"machine,omitempty"`
 }
 
@@ -49,6 +49,8 @@ type sameScenario struct {
 	// File is the scenario as it was named on the command line. It is only used to print
 	// commands, is not compared, and is empty in the records of older releases.
 	File string `json:"file,omitempty"`
+	// Release is the flag that selects the broker's release in a command; see campaign.ReleaseFlag.
+	Release string `json:"release,omitempty"`
 	// Subject is what the scenario tested, as known before its first run; nil in older releases.
 	Subject *subject.Subject `json:"subject,omitempty"`
 }
@@ -135,7 +137,7 @@ func (l *resultsFile) load(dir string, id Identity) ([]result.Record, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", l.file.Name(), err)
 	}
-	if had != nil && len(records) == 0 && id.differs(*had) == "" { // the system may have been installed since
+	if had != nil && id.startsAfresh(dir, *had, records) {
 		had, whole = nil, 0
 	}
 	if err := l.prepareToAppend(whole); err != nil {
@@ -155,6 +157,16 @@ func (l *resultsFile) load(dir string, id Identity) ([]result.Record, error) {
 	}
 	l.id = *had
 	return records, nil
+}
+
+// startsAfresh reports whether the campaign in dir has tested nothing that would keep it from taking
+// another subject. The system may have been installed since.
+func (a Identity) startsAfresh(dir string, old Identity, lines []result.Record) bool {
+	if a.differs(old) != "" || len(ledgerOf(lines).records) > 0 {
+		return false
+	}
+	noneToKeep := len(lines) == 0 || a.subjectDiffers(old.With(lines)) != ""
+	return noneToKeep && len(UnrecordedFailures(dir)) == 0
 }
 
 // prepareToAppend truncates the file's text to the given length, which removes the torn

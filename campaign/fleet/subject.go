@@ -16,29 +16,44 @@ import (
 
 // This file keeps the results of different subjects out of one campaign.
 
-// subject returns what the scenario would test now, or nil if it is invalid. It samples the same
-// seeds whatever the campaign's are, so that all shards get the same subject.
-func (s Source) subject(settings []string, label string) *subject.Subject {
+// samplePlans returns the plans of the same seeds whatever the campaign's are, so that all shards get
+// the same subject. It returns nil if the scenario is invalid.
+func (s Source) samplePlans(settings []string) (plans []scenarios.Plan) {
 	scenario, err := scenarios.ParseWithSystem(s.File, []byte(s.Text), settings, s.System)
 	if err != nil {
 		return nil
 	}
-	var plans []scenarios.Plan
 	for seed := range uint64(sampledPlans) {
 		if plan, err := scenarios.Expand(scenario.In(s.World), seed+1); err == nil {
 			plans = append(plans, plan)
 		}
 	}
+	return plans
+}
+
+// subject returns what the scenario would test now, or nil if it is invalid. It includes the files of
+// an earlier subject, which may be nil, and names those that it cannot compare in Unverified.
+func (s Source) subject(settings []string, label string, earlier *subject.Subject) *subject.Subject {
+	plans := s.samplePlans(settings)
 	if plans == nil {
 		return nil
 	}
 	now := campaign.SubjectOf(plans[0], s.World, plans[1:]...)
 	now.Label = label
+	if earlier != nil && !worlds.IsSimulated(s.World) {
+		now.AddUnverified(campaign.RefreshSubject(&now, plans[0], *earlier)...)
+	}
 	return &now
 }
 
+// releaseFlag returns campaign.ReleaseFlag of the scenario.
+func (s Source) releaseFlag(settings []string) string {
+	scenario, _ := scenarios.ParseWithSystem(s.File, []byte(s.Text), settings, s.System) // the zero scenario has no release
+	return campaign.ReleaseFlag(scenario.Target)
+}
+
 // Present reads the file of a campaign's scenario again. It returns the file's hash, as in
-// Identity, and what it would test now. Both are empty if this machine has no such scenario.
+// Identity, and what it would test now, with the files that its runs used. Both are empty if this machine has no such scenario.
 func Present(s result.Scenario, settings []string) (hash string, now *subject.Subject) {
 	if info, err := os.Stat(s.File); err == nil && !info.Mode().IsRegular() {
 		return "", nil // a pipe cannot be read twice
@@ -52,13 +67,7 @@ func Present(s result.Scenario, settings []string) (hash string, now *subject.Su
 	if parsed.Name != s.Name {
 		return source.hash(), nil
 	}
-	return source.hash(), source.subject(settings, "")
-}
-
-// Machine returns an identifier of this host that does not show its name.
-func Machine() string {
-	name, _ := os.Hostname() // hosts without a name count as one
-	return hashOf([]byte(name))[:8]
+	return source.hash(), source.subject(settings, "", s.Subject)
 }
 
 // With returns the identity with what the records add to its subjects.
@@ -102,28 +111,54 @@ func replacedInPlans(s *subject.Subject) []string {
 	return slices.DeleteFunc(s.Replaced(), func(name string) bool { return name == subject.StepFaults })
 }
 
+// checkUsedFiles returns ErrInUse if a file that the campaign's earlier runs used has changed since.
+func (f *fleet) checkUsedFiles() error {
+	for i, source := range f.Scenarios {
+		known := f.asked[i].Subject
+		if known == nil || worlds.IsSimulated(source.World) {
+			continue
+		}
+		now := source.subject(f.Settings, f.Subject, known)
+		if now == nil {
+			continue
+		}
+		if changes := now.ChangesSince(*known); len(changes) > 0 {
+			return fmt.Errorf("the results in %s cannot be reused, because the subject of %s is not the same: %s; %w", f.Dir, source.Name, changes, ErrInUse)
+		}
+	}
+	return nil
+}
+
 // confirmSubject returns an error if the subject changed before a run had ended. It lists in the
-// record the changed parts that the run itself may have written.
+// record the changed parts that the run itself may have written. Those are the files that git does
+// not track, unless they have lasted through an earlier run.
 func (f *fleet) confirmSubject(scenario int, r *result.Record) error {
 	source, known := f.Scenarios[scenario], f.asked[scenario].Subject
 	if known == nil || worlds.IsSimulated(source.World) {
 		return nil
 	}
-	now := source.subject(f.Settings, f.Subject)
+	hasRun := slices.ContainsFunc(f.records, func(o result.Record) bool { return o.Scenario == source.Name && o.Final() })
+	lasted := func(name string) bool {
+		return hasRun && slices.ContainsFunc(known.Parts, func(p subject.Part) bool { return p.Name == name })
+	}
+	r.Rewritten = slices.DeleteFunc(r.Rewritten, lasted)
+	tested := *known
+	r.AddTo(&tested)
+	now := source.subject(f.Settings, f.Subject, &tested)
 	if now == nil {
 		return fmt.Errorf("a file that the scenario %s names became invalid during the campaign; restore it and resume", source.Name)
 	}
 	r.AddTo(now)
 	var changes subject.Changes
-	for _, c := range now.ChangesSince(*known) {
-		if c.Writable || c.Was == "" {
+	for _, c := range now.ChangesSince(tested) {
+		if c.Was == "" || c.Writable && !lasted(c.Name) {
 			r.Rewritten = append(r.Rewritten, c.Name)
 		} else {
 			changes = append(changes, c)
 		}
 	}
 	if len(changes) > 0 {
-		return fmt.Errorf("the subject of %s changed during the campaign, so seed %d is not counted: %s; undo the change and resume, or start again with another --out", source.Name, r.Seed, changes)
+		return fmt.Errorf("the subject of %s changed during the campaign, so seed %d counts only if it failed: %s; undo the change and resume, or start again with another --out; a file that runs write belongs in {data}", source.Name, r.Seed, changes)
 	}
 	r.AddTo(known)
 	return nil

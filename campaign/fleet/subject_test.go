@@ -40,7 +40,7 @@ func TestARunMayChangeItsDataButNotTheCode(t *testing.T) {
 	}
 	write("module.sh", "1")
 	write("store.db", "1")
-	o := campaignOf("name: tiny\napplication: {command: [sh, app.sh, store.db], effects: {command: ['true']}}\n", 2, "out")
+	o := campaignOf("name: tiny\napplication: {command: [sh, module.sh, store.db], effects: {command: ['true']}}\n", 2, "out")
 	o.Scenarios[0].World = "process"
 	f, err := newFleet(o)
 	must(err)

@@ -98,7 +98,7 @@ func (b *jobRunner) run(ctx context.Context, j job) (result.Record, error) {
 	case j.Keep != "" && worlds.IsSimulated(b.Scenarios[j.Scenario].World):
 		r, err = b.keep(ctx, plan, j)
 	case worlds.IsSimulated(b.Scenarios[j.Scenario].World):
-		r = simulate(plan)
+		r, err = simulate(ctx, plan)
 	default:
 		r, err = b.runReal(ctx, plan, j)
 	}
@@ -123,17 +123,20 @@ func (b *jobRunner) keep(ctx context.Context, plan scenarios.Plan, j job) (resul
 	return result.Record{Outcome: carried.Outcome, TraceHash: j.Trace, Dir: j.Keep}, nil
 }
 
-// inDir runs a plan in the job's run directory, first removing any leftovers from an
-// unfinished attempt.
-func (b *jobRunner) inDir(ctx context.Context, plan scenarios.Plan, j job, world string, progress func(driver.Progress)) (campaign.Result, error) {
-	dir := filepath.Join(b.Dir, j.Keep)
-	if err := os.RemoveAll(dir); err != nil {
-		return campaign.Result{}, fmt.Errorf("remove the files of an unfinished run: %w", err)
+// optionsOf returns the options of a job that has a run directory.
+func (s setup) optionsOf(j job, world string) campaign.Options {
+	return campaign.Options{
+		World: world, Dir: filepath.Join(s.Dir, j.Keep), Command: j.Command, Subject: s.Subject,
+		Lineage: campaign.Lineage{Settings: append([]string{}, s.Settings...)},
 	}
-	return campaign.Run(ctx, plan, campaign.Options{
-		World: world, Dir: dir, Command: j.Command, Program: b.program, Progress: progress, Subject: b.Subject,
-		Lineage: campaign.Lineage{Settings: append([]string{}, b.Settings...)},
-	})
+}
+
+// inDir runs a plan in the job's run directory.
+func (b *jobRunner) inDir(ctx context.Context, plan scenarios.Plan, j job, world string, progress func(driver.Progress)) (campaign.Result, error) {
+	o := b.optionsOf(j, world)
+	o.Program = b.program
+	o.Progress = progress
+	return campaign.Run(ctx, plan, o)
 }
 
 // runReal runs a plan with real processes or containers.
@@ -144,7 +147,7 @@ func (b *jobRunner) runReal(ctx context.Context, plan scenarios.Plan, j job) (re
 	if err != nil {
 		return result.Record{}, err
 	}
-	if ctx.Err() != nil {
+	if ctx.Err() != nil { // the campaign checks the directory
 		return result.Record{}, fmt.Errorf("interrupted: %w", ctx.Err())
 	}
 	var w runMetrics
@@ -154,16 +157,8 @@ func (b *jobRunner) runReal(ctx context.Context, plan scenarios.Plan, j job) (re
 		}
 		return result.Record{}, err
 	}
-	r := newRecord(carried.Verdict, carried.Run, &w)
-	r.Elapsed, r.Dir, r.Version = carried.Run.Elapsed, j.Keep, carried.Run.Environment.Target
-	if s := carried.Run.Subject; s != nil {
-		r.Gaps, r.Version = s.Gaps, s.Version
-	}
-	for i := range r.Violations {
-		if v := &r.Violations[i]; carried.Run.Client.MayExplain(v.Property) {
-			v.Detail += carried.Run.Client.Suspicion()
-		}
-	}
+	r := recordOfReal(carried, &w)
+	r.Dir = j.Keep
 	if carried.Run.VM != nil && r.Outcome == reports.Failed {
 		r.Repeated = true
 		r.Diverged, err = b.diverges(ctx, plan, carried, progress)

@@ -35,6 +35,9 @@ type worker struct {
 const (
 	startWithin = time.Minute     // timeout for a worker to become ready
 	endWithin   = 5 * time.Minute // timeout for graceful shutdown; a busy Docker engine takes minutes
+
+	// concludeWithin is the time in which a simulation that is cut off may complete a failing run.
+	concludeWithin = 30 * time.Second
 )
 
 // start starts a worker process. The calling goroutine must stay locked to its thread until
@@ -94,10 +97,10 @@ func (w *worker) ask(ctx context.Context, question any, within time.Duration, on
 		w.logOffset = info.Size()
 	}
 	var late atomic.Bool
-	expire := func() { late.Store(true); w.terminate() }
+	expire := func() { late.Store(true); w.terminate(w.gracePeriod) }
 	stop := afterSilence(within, w.simulationTime, expire)
 	defer func() { stop() }()
-	defer context.AfterFunc(ctx, w.terminate)()
+	defer context.AfterFunc(ctx, func() { w.terminate(max(w.gracePeriod, concludeWithin)) })()
 	var a response
 	err := send(w.stdin, question)
 	for err == nil {
@@ -129,14 +132,13 @@ func (w *worker) simulationTime() time.Duration {
 	return proctree.CPUTime(w.cmd.Process.Pid)
 }
 
-// terminate sends SIGTERM to the worker and kills it after the grace period. A worker that
-// only simulates has nothing to clean up and is killed at once.
-func (w *worker) terminate() {
-	if w.gracePeriod == 0 || w.cmd.Process.Signal(syscall.SIGTERM) != nil {
+// terminate sends SIGTERM to the worker and kills it after a grace period, which may be 0.
+func (w *worker) terminate(grace time.Duration) {
+	if grace == 0 || w.cmd.Process.Signal(syscall.SIGTERM) != nil {
 		w.kill()
 		return
 	}
-	time.AfterFunc(w.gracePeriod, w.kill)
+	time.AfterFunc(grace, w.kill)
 }
 
 func (w *worker) kill() {

@@ -69,7 +69,7 @@ func (g *evaluator) checkControl(k Control, of []part) {
 	})
 	switch {
 	case caused >= 0 && !slices.ContainsFunc(of, func(s part) bool { return s.Runs.Failed > 0 && s.old == 0 || s.failedRecently }):
-		g.addResult(ruleControl, reports.Inconclusive, k.At, k.subject(), "run the control again in a new directory", "%s, but only in runs older than max_age_days", text)
+		g.addResult(ruleControl, reports.Inconclusive, k.At, k.subject(), of[len(of)-1].in.afresh(), "%s, but only in runs older than max_age_days", text)
 	case caused >= 0:
 		g.addResult(ruleControl, reports.Passed, k.At, k.subject(), "", "%s: %s (%s)", text, expected[caused].cause, expected[caused].fingerprint)
 	case len(expected) > 0:

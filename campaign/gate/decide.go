@@ -9,6 +9,7 @@ import (
 
 	"pestle/campaign/fleet"
 	"pestle/campaign/result"
+	"pestle/internal/format"
 	"pestle/internal/worlds"
 	"pestle/reports"
 )
@@ -21,6 +22,9 @@ type Campaign struct {
 	origin  origin
 	records []result.Record
 	drift   map[string]drift // by scenario name
+
+	unrecorded []result.Record    // failed runs that the campaign has no result of
+	kept       map[string]keptRun // by directory within the campaign's
 }
 
 // Read reads the campaign in a directory, and compares its scenarios and subjects with the files
@@ -33,10 +37,15 @@ func Read(dir string) (Campaign, error) {
 		c.SeparateEvidence(c.records)
 	}
 	c.origin = originOf(c)
+	c.unrecorded = fleet.UnrecordedFailures(dir)
+	c.readKeptRuns()
 	for _, s := range c.Scenarios {
 		c.drift[s.Name] = c.driftOf(s)
 	}
 	c.deriveSubjects()
+	if failed := c.uncountedFailures(); err != nil && len(failed) > 0 { // it has no summary, so it counts none
+		err = fmt.Errorf("%w; %s already failed, such as %s with seed %d", err, format.Counted(int64(len(failed)), "run"), format.Printable(failed[0].Scenario), failed[0].Seed)
+	}
 	return c, err
 }
 
@@ -67,10 +76,12 @@ type Judged struct {
 	Failed       int64 `json:"failed"`       // number of failed runs
 	Inconclusive int64 `json:"inconclusive"` // number of inconclusive runs
 
+	Attempts []result.Attempt `json:"attempts,omitempty"` // the runs that were cut off or repeated
+
 	FaultsPlanned    int64 `json:"faults_planned"`
 	FaultsTookEffect int64 `json:"faults_took_effect"`
 	// Warning is set if most planned faults of a scenario did not take effect, if the
-	// campaigns were run by different binaries, if files have changed since, or if the campaign's records are needed and missing.
+	// campaigns were run by different binaries, if files have changed since, if runs were cut off or repeated, or if the campaign's records are needed and missing.
 	Warning string `json:"warning,omitempty"`
 }
 
@@ -78,6 +89,10 @@ func (g *evaluator) newJudged(c *Campaign) Judged {
 	j := Judged{Dir: c.Dir, Runs: c.Runs.Done, Newest: c.Newest, Pestle: c.Environment.Pestle}
 	j.Warning = strings.TrimSpace(c.FaultWarning() + " " + g.warnings[c])
 	j.Failed, j.Inconclusive = c.Runs.Failed, c.Runs.Inconclusive
+	j.Attempts = c.Attempts
+	if note := c.AttemptsNote(); note != "" {
+		j.Warning = strings.TrimSpace(fmt.Sprintf("%s In %s, %s", j.Warning, c.Dir, note))
+	}
 	if c.MixesEvidence() {
 		j.Warning = strings.TrimSpace(fmt.Sprintf("%s %s has inconclusive runs and lacks its %s, so its messages, faults and times do not count.", j.Warning, c.Dir, fleet.ResultsName))
 	}
@@ -105,16 +120,35 @@ type Result struct {
 
 	Waived bool   `json:"waived,omitempty"`    // the check passed only because the policy allows or accepts what it found
 	Bug    string `json:"known_bug,omitempty"` // ID of the known bug that the check is about
+
+	Diagnosis string `json:"diagnosis,omitempty"` // for a violation, what happened in one run that has it
+	Report    string `json:"report,omitempty"`    // path of that run's page
+	Waiver    string `json:"waiver,omitempty"`    // the lines to add under the policy's key allowed, if the fix can wait
 }
 
-// withNext returns the result's text and, on a second line, the suggested action.
+// details returns the lines that follow a result's text, each as a label and its content.
+func (r Result) details() (lines [][2]string) {
+	for _, line := range [][2]string{{"cause", r.Diagnosis}, {"report", r.Report}, {"next", r.Next}} {
+		if line[1] != "" {
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
+
+// withNext returns the result's text and, on further lines, its details and its waiver.
 func (r Result) withNext() string {
 	text := r.Subject + ": " + r.Text
-	if r.Next != "" {
-		text += "\nNext: " + r.Next
+	for _, line := range r.details() {
+		text += "\n" + format.UpperFirst(line[0]) + ": " + line[1]
+	}
+	if r.Waiver != "" {
+		text += "\n" + format.UpperFirst(waiverLabel) + "\n" + r.Waiver
 	}
 	return text
 }
+
+const waiverLabel = "if the fix can wait, add under allowed: in the policy"
 
 // Decide evaluates campaigns against a policy as of the given day. The time of day is
 // ignored.

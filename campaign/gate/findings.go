@@ -8,9 +8,11 @@ import (
 	"time"
 
 	"pestle/campaign/rate"
+	"pestle/campaign/result"
 	"pestle/checker"
 	"pestle/internal/format"
 	"pestle/reports"
+	"pestle/reports/subject"
 	"pestle/systems/known"
 )
 
@@ -18,18 +20,20 @@ import (
 // below which the finding counts as fixed.
 const goneBelow = 50_000
 
+// unstatedOneIn is how rare a finding is taken to be, as one in this many runs, before it counts as
+// fixed although its exception states no rate.
+const unstatedOneIn = 100
+
 // checkFindings fails the gate for each violation that has no exception. An exception covers
 // one fingerprint or one known bug: another violation in the same runs may be another bug.
 func (g *evaluator) checkFindings() {
 	for _, s := range g.counted {
 		for _, v := range s.violations() {
-			// The report of a finding stands for the violations that were seen only beside it.
-			beside := !slices.ContainsFunc(v.findings, func(f kind) bool { return f == v.kind || f.bug != v.bug || g.allows(s.Name, f) })
-			if beside || g.allows(s.Name, v.kind) {
+			if g.standsFor(s, v) || g.allows(s.Name, v.kind) {
 				continue
 			}
 			r := Result{
-				Rule: ruleFinding, Status: reports.Failed, Subject: v.title(s.Name, v.property), Next: v.command, File: s.File, Bug: v.bug,
+				Rule: ruleFinding, Status: reports.Failed, Subject: v.title(s.Name, v.property), File: s.File, Bug: v.bug,
 				Text: fmt.Sprintf("%s, in %d of %s", v.cause, v.runs, format.Counted(s.Runs.Done-s.Runs.HarnessError, "run")),
 			}
 			if v.bug != "" {
@@ -37,39 +41,88 @@ func (g *evaluator) checkFindings() {
 			} else if known.Covers(s.Target) && !slices.Contains(s.Unrecorded, measureRoles) {
 				r.Text += "; matches no known bug"
 			}
+			s.in.pointTo(&r, v.kind, v.example)
+			r.Waiver = g.waiversBeside(s, v.kind)
 			g.results = append(g.results, r)
 		}
-		g.checkEarlierSeeds(s)
+		g.checkUncounted(s)
 	}
 }
 
-// checkEarlierSeeds reports the violations that an earlier command with other seeds left in the
-// campaign's directory. They are of the same subject, so running other seeds must not clear them.
-func (g *evaluator) checkEarlierSeeds(s part) {
+// waiversBeside returns the waivers for a violation and for those that its report stands for, which
+// would otherwise make the gate red next.
+func (g *evaluator) waiversBeside(s part, k kind) string {
+	lines := []string{g.waiver(s.Name, k)}
+	for _, v := range s.violations() {
+		line := g.waiver(s.Name, v.kind)
+		beside := v.findings[0] == k && g.standsFor(s, v)
+		if beside && !g.allows(s.Name, v.kind) && !slices.Contains(lines, line) {
+			lines = append(lines, line)
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// standsFor reports whether the reports of other findings stand for a violation, because it was seen
+// only beside them.
+func (g *evaluator) standsFor(s part, v violation) bool {
+	return !slices.ContainsFunc(v.findings, func(f kind) bool { return f == v.kind || f.bug != v.bug || g.allows(s.Name, f) })
+}
+
+// uncountedFailures returns the failed runs in the campaign's directory that its totals lack.
+func (c *Campaign) uncountedFailures() []result.Record {
+	list := slices.Clone(c.unrecorded)
+	for _, r := range c.records {
+		if r.Outcome == reports.Failed && (r.Seed < c.From || r.Seed-c.From >= c.Seeds) {
+			list = append(list, r)
+		}
+	}
+	return list
+}
+
+// checkUncounted reports the violations of runs that an earlier command with other seeds left in the
+// campaign's directory, or that an earlier release cut off. They are of the same subject, so running
+// other seeds must not clear them.
+func (g *evaluator) checkUncounted(s part) {
 	reported := map[kind]bool{}
 	for _, v := range s.violations() {
 		reported[v.kind] = true
 	}
-	for _, r := range s.in.records {
-		if r.Scenario != s.Name || r.Outcome != reports.Failed || s.includes(r) {
-			continue
-		}
+	for _, r := range s.in.uncountedFailures() {
 		for _, v := range r.Violations {
-			cause := checker.IdentifyCause(v.Property, v.Code, v.Cause)
-			k := kind{cause.Fingerprint, v.Bug}
-			if reported[k] {
+			k := kindOf(v)
+			if r.Scenario != s.Name || reported[k] {
 				continue
 			}
 			reported[k] = true
-			allowed := g.allows(s.Name, k)
-			g.check(allowed, ruleFinding, reports.Failed, "", k.title(s.Name, v.Property),
-				"run the campaign with a --from and --seeds that include this seed; after a fix, use a new directory",
-				"%s, in seed %d, which an earlier command ran in %s", cause.Text, r.Seed, s.in.Dir)
-			added := &g.results[len(g.results)-1]
-			added.File, added.Bug, added.Waived = s.File, v.Bug, allowed
+			g.results = append(g.results, g.resultOfUncounted(s, r, v))
 		}
 	}
 }
+
+func (g *evaluator) resultOfUncounted(s part, run result.Record, v result.Violation) Result {
+	k, which := kindOf(v), "an earlier command ran"
+	if s.includes(run) {
+		which = "was cut off"
+	}
+	r := Result{
+		Rule: ruleFinding, Status: reports.Passed, Subject: k.title(s.Name, v.Property), File: s.File, Bug: v.Bug, Waived: g.allows(s.Name, k),
+		Text: fmt.Sprintf("%s, in seed %d, which %s in %s", v.Identified().Cause, run.Seed, which, s.in.Dir),
+	}
+	if !r.Waived {
+		r.Status = reports.Failed
+		r.Waiver = g.waiver(s.Name, k)
+		s.in.pointTo(&r, k, result.Example{Detail: v.Detail, Dir: run.Dir, Command: result.RunCommand(s.File, s.World, run.Seed, s.in.Settings)})
+	}
+	return r
+}
+
+func kindOf(v result.Violation) kind {
+	return kind{checker.IdentifyCause(v.Property, v.Code, v.Cause).Fingerprint, v.Bug}
+}
+
+// isNamed reports whether a name is the fingerprint or the known bug.
+func (k kind) isNamed(name string) bool { return name == k.fingerprint || name == k.bug }
 
 // title returns the Result.Subject of a violation.
 func (k kind) title(scenario, property string) string {
@@ -80,7 +133,7 @@ func (k kind) title(scenario, property string) string {
 // exception may use the fingerprint that any release of Pestle gave the violation.
 func (g *evaluator) allows(scenario string, k kind) bool {
 	return slices.ContainsFunc(g.Allowed, func(e Exception) bool {
-		return e.Scenario == scenario && (e.name() == k.fingerprint || e.name() == k.bug)
+		return e.Scenario == scenario && k.isNamed(e.name())
 	})
 }
 
@@ -112,7 +165,7 @@ func (g *evaluator) checkExceptions() {
 	for _, e := range g.Allowed {
 		of := filter(g.counted, func(s part) bool { return s.Name == e.Scenario })
 		runs := totalRuns(of)
-		seen, clean := rateOf(of, e.name()), cleanRuns(of, e.Finding)
+		seen, clean := rateOf(of, e.name()), cleanRuns(filter(of, e.canOccurIn), e.Finding)
 		subject, remove := e.Scenario+" "+cmp.Or(e.Bug, e.Finding), "delete "+e.Lines+" of "+g.File
 		where := fmt.Sprintf("seen in %d of %s", seen.K, format.Counted(seen.N, "run"))
 		if seen.K == 0 {
@@ -122,7 +175,7 @@ func (g *evaluator) checkExceptions() {
 		case runs.Done == runs.HarnessError && stopped(of):
 		case runs.Done == runs.HarnessError:
 			g.addResult(ruleEvaluated, reports.Failed, e.At, "exception "+subject, "run the scenario, or "+remove, "the exception's scenario was not run")
-		case seen.K == 0 && rate.Still(1, e.OneIn, clean) <= goneBelow:
+		case seen.K == 0 && rate.Still(1, e.rarest(), clean) <= goneBelow && !slices.ContainsFunc(of, e.coversUncounted):
 			g.addResult(ruleUnneeded, reports.Failed, e.At, subject, remove, "%s, so the finding is considered fixed and the exception is no longer needed", where)
 		case !e.Until.IsZero() && g.day.After(e.Until):
 			g.addResult(ruleExpired, reports.Failed, e.At, subject, "fix the bug, or agree on a new end date with "+e.Owner,
@@ -135,9 +188,31 @@ func (g *evaluator) checkExceptions() {
 			g.results[len(g.results)-1].Waived, g.results[len(g.results)-1].Bug = true, e.Bug
 		default:
 			g.addResult(ruleException, reports.Passed, e.At, subject, "", "%s; the finding counts as fixed after %s", where,
-				format.Counted(rate.Clean(1, e.OneIn, goneBelow), "clean run"))
+				format.Counted(rate.Clean(1, e.rarest(), goneBelow), "clean run"))
 		}
 	}
+}
+
+// rarest returns in how many runs the finding may occur only once.
+func (e Exception) rarest() int64 {
+	if e.rateUnstated {
+		return unstatedOneIn
+	}
+	return e.OneIn
+}
+
+// canOccurIn reports whether a scenario has the trigger of the exception's known bug, if any.
+func (e Exception) canOccurIn(s part) bool {
+	avoids := slices.ContainsFunc(s.in.Settings, func(setting string) bool { return strings.HasPrefix(setting, "avoid=") })
+	omits := slices.ContainsFunc(s.tested().Gaps, func(g subject.Gap) bool { return g.Name == e.Bug })
+	return e.Bug == "" || !avoids && !omits
+}
+
+// coversUncounted reports whether the finding occurred in a run that the scenario's totals lack.
+func (e Exception) coversUncounted(s part) bool {
+	return slices.ContainsFunc(s.in.uncountedFailures(), func(r result.Record) bool {
+		return r.Scenario == s.Name && slices.ContainsFunc(r.Violations, func(v result.Violation) bool { return kindOf(v).isNamed(e.name()) })
+	})
 }
 
 // name returns the known bug or the current fingerprint that the exception covers.

@@ -4,6 +4,7 @@ import (
 	_ "embed" // the page's template
 	"fmt"
 	"io"
+	"path/filepath"
 	"strings"
 
 	"pestle/internal/format"
@@ -46,6 +47,12 @@ type row struct {
 	Glyph, Word, About string
 	URL                string // upstream report of the known bug, or ""
 	IsCommand          bool   // Next is a command and nothing else
+	Page               string // relative path of the page of the run that Diagnosis is about, or ""
+}
+
+// Waivers returns the lines of the row's waiver.
+func (r row) Waivers() []string {
+	return strings.FieldsFunc(r.Waiver, func(c rune) bool { return c == '\n' })
 }
 
 // judgedRow is one campaign on the page.
@@ -54,7 +61,7 @@ type judgedRow struct {
 	Report string // relative path of the campaign's page; "" if there is none
 }
 
-// HTML writes a decision as a self-contained page. report returns the path of a campaign's
+// HTML writes a decision as a self-contained page. report returns the path of a campaign's or a run's
 // report relative to the page, or "" if there is none to link to.
 func HTML(w io.Writer, d Decision, report func(dir string) string) error {
 	v := view{Look: page.NewLook(), Decision: d, Glyph: page.Glyph(string(d.Status)), Headline: format.UpperFirst(headline(d)), Faults: faultLine(d), Untested: d.untested()}
@@ -66,6 +73,9 @@ func HTML(w io.Writer, d Decision, report func(dir string) string) error {
 		one := row{Result: r, Glyph: page.Glyph(string(r.Status)), Word: page.StatusWord(string(r.Status)), About: about[r.Rule], IsCommand: strings.HasPrefix(r.Next, "pestle ")}
 		if one.URL = known.Describe(r.Bug).URL; one.URL != "" {
 			one.Text = strings.TrimSuffix(r.Text, one.URL) // the page makes it a link
+		}
+		if r.Report != "" {
+			one.Page = report(filepath.Dir(r.Report))
 		}
 		if r.Waived {
 			one.Glyph, one.Word, one.Status = "!", "waived", reports.Inconclusive

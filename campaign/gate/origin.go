@@ -15,8 +15,7 @@ type origin struct {
 	binary string            // SHA-256 of the pestle binary
 	texts  map[string]string // SHA-256 of each scenario's file, by the scenario's name
 
-	machine    string // see fleet.Machine
-	otherBuild bool   // another binary than the running one ran the campaign
+	otherBuild bool // another binary than the running one ran the campaign
 }
 
 // commitInVersion finds the commit in the line that campaign.Version returns.
@@ -29,7 +28,7 @@ func originOf(c Campaign) origin {
 	if err != nil {
 		return origin{binary: c.Environment.Build}
 	}
-	o := origin{binary: id.Binary, machine: id.Machine, texts: map[string]string{}, otherBuild: id.Binary != campaign.Environment().Build}
+	o := origin{binary: id.Binary, texts: map[string]string{}, otherBuild: id.Binary != campaign.Environment().Build}
 	if match := commitInVersion.FindStringSubmatch(id.Pestle); match != nil {
 		o.commit = match[1]
 	}

@@ -31,14 +31,27 @@ const summaryLines = 10
 // fitting returns how many of the results fit into a number of lines.
 func fitting(results []Result, lines int) int {
 	for i, r := range results {
-		if lines--; r.Next != "" {
-			lines--
-		}
+		lines -= strings.Count(r.lines(), "\n")
 		if lines < 0 {
 			return i
 		}
 	}
 	return len(results)
+}
+
+// lines returns a result as the summary prints it.
+func (r Result) lines() string {
+	text := fmt.Sprintf("  %s %s: %s\n", page.Glyph(string(r.Status)), format.Printable(r.Subject), format.Printable(r.Text))
+	for _, line := range r.details() {
+		text += fmt.Sprintf("    %s: %s\n", line[0], format.Printable(line[1]))
+	}
+	if r.Waiver != "" {
+		text += "    " + waiverLabel + "\n"
+	}
+	for entry := range strings.Lines(r.Waiver) {
+		text += "      " + format.Printable(strings.TrimSpace(entry)) + "\n"
+	}
+	return text
 }
 
 // word returns the display label of a gate outcome.
@@ -99,7 +112,7 @@ func faultLine(d Decision) string {
 // Summary is SummaryWithReport for a decision that was not written to files.
 func Summary(w io.Writer, d Decision) error { return SummaryWithReport(w, d, "") }
 
-// SummaryWithReport prints a decision in at most ten lines. If the gate is green, it lists
+// SummaryWithReport prints a decision in ten lines, or as many as its first check needs. If the gate is green, it lists
 // the first checks. Otherwise it ends with the most severe checks that did not pass, each
 // with its next step. report is the file that lists all checks, or "".
 func SummaryWithReport(w io.Writer, d Decision, report string) error {
@@ -119,17 +132,14 @@ func SummaryWithReport(w io.Writer, d Decision, report string) error {
 	}
 	room := summaryLines - strings.Count(b.String(), "\n")
 	switch all := len(shown); {
-	case fitting(shown, room) < all:
-		shown = shown[:min(fitting(shown, room-1), all-2)] // a line that hides one check would save nothing
+	case fitting(shown, room) < all && all > 1:
+		shown = shown[:max(1, min(fitting(shown, room-1), all-2))] // a line that hides one check would save nothing
 		fmt.Fprintf(&b, "Showing %d of these %d checks; %s\n", len(shown), all, where)
 	case report != "" && fitting(shown, room-1) == all:
 		fmt.Fprintf(&b, "%s\n", format.UpperFirst(where))
 	}
 	for _, r := range shown {
-		fmt.Fprintf(&b, "  %s %s: %s\n", page.Glyph(string(r.Status)), format.Printable(r.Subject), format.Printable(r.Text))
-		if r.Next != "" {
-			fmt.Fprintf(&b, "    next: %s\n", format.Printable(r.Next))
-		}
+		b.WriteString(r.lines())
 	}
 	if _, err := io.WriteString(w, b.String()); err != nil {
 		return fmt.Errorf("print the decision: %w", err)
@@ -141,22 +151,41 @@ func SummaryWithReport(w io.Writer, d Decision, report string) error {
 func Markdown(w io.Writer, d Decision) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "### Pestle: %s\n\n%s\n\n", d.Title(), page.MarkdownCell(format.UpperFirst(headline(d)))+".")
-	markdownTested(&b, d)
-	fmt.Fprintf(&b, "%s\n\n", page.MarkdownCell(faultLine(d)))
 	b.WriteString("| | check | result | next step |\n|---|---|---|---|\n")
 	held := 0
+	var waivers []string
 	for _, r := range d.Results {
 		if r.Status == reports.Passed && r.Rule != ruleException && !r.Waived {
 			held++
 			continue
 		}
-		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", page.Glyph(string(r.Status)), page.MarkdownCell(r.Subject), page.MarkdownCell(r.Text), page.MarkdownCodeCell(r.Next))
+		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", page.Glyph(string(r.Status)), page.MarkdownCell(r.Subject), markdownResult(r), page.MarkdownCodeCell(r.Next))
+		if r.Waiver != "" {
+			waivers = append(waivers, r.Waiver)
+		}
 	}
 	if held > 0 {
 		fmt.Fprintf(&b, "| ✓ | %s | passed | |\n", format.Counted(int64(held), "check"))
 	}
+	if waivers != nil { // every line starts with a dash, so none can end the block
+		fmt.Fprintf(&b, "\n%s\n\n```yaml\n%s\n```\n", format.UpperFirst(waiverLabel), strings.Join(waivers, "\n"))
+	}
+	b.WriteByte('\n')
+	markdownTested(&b, d)
+	fmt.Fprintf(&b, "%s\n", page.MarkdownCell(faultLine(d)))
 	if _, err := io.WriteString(w, b.String()); err != nil {
 		return fmt.Errorf("write Markdown: %w", err)
 	}
 	return nil
+}
+
+func markdownResult(r Result) string {
+	text := page.MarkdownCell(r.Text)
+	if r.Diagnosis != "" {
+		text += ". " + page.MarkdownCell(format.UpperFirst(page.Clip(r.Diagnosis)))
+	}
+	if r.Report != "" {
+		text += " " + page.MarkdownCodeCell(r.Report)
+	}
+	return text
 }

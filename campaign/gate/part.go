@@ -1,13 +1,11 @@
 package gate
 
 import (
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"pestle/campaign/result"
 	"pestle/checker"
-	"pestle/internal/format"
 )
 
 // part is one scenario of a campaign. Rules count its evidence, which leaves out the
@@ -53,8 +51,8 @@ type kind struct{ fingerprint, bug string }
 type violation struct {
 	kind
 	property, cause string
-	runs            int64  // at most this many runs showed it
-	command         string // reproduces one of them
+	runs            int64 // at most this many runs showed it
+	example         result.Example
 
 	// findings has the findings under which the campaign lists the
 	// violation. It includes the violation's own if that is a finding.
@@ -79,28 +77,35 @@ func (p part) violations() (list []violation) {
 			continue
 		}
 		finding, runs := kind{checker.CurrentFingerprint(f.Fingerprint), f.Bug}, f.PerWhere[i].Rate.K
-		add(violation{kind: finding, property: f.Property, cause: f.Cause, runs: runs, command: p.reproduce(f)}, finding)
+		add(violation{kind: finding, property: f.Property, cause: f.Cause, runs: runs, example: p.exampleOf(f)}, finding)
 		for _, s := range f.AlsoSeen {
 			// Earlier releases did not list the scenarios, so it may have been in any.
 			if s.Scenarios == nil || slices.Contains(s.Scenarios, p.Name) {
 				fingerprint := checker.IdentifyCause(s.Property, s.Code, s.Cause).Fingerprint
-				add(violation{kind: kind{fingerprint, s.Bug}, property: s.Property, cause: s.Cause, runs: min(s.Runs, runs), command: s.Command}, finding)
+				add(violation{kind: kind{fingerprint, s.Bug}, property: s.Property, cause: s.Cause, runs: min(s.Runs, runs), example: p.exampleOfSymptom(s)}, finding)
 			}
 		}
 	}
 	return list
 }
 
-// reproduce returns the command of a run that shows the finding, preferably in this scenario.
-func (p part) reproduce(f result.Finding) string {
-	e := f.First
-	if e.Scenario != p.Name && f.Shortest.Scenario == p.Name {
-		e = f.Shortest
+// exampleOf returns a run that shows the finding, preferably in this scenario.
+func (p part) exampleOf(f result.Finding) result.Example {
+	if f.First.Scenario != p.Name && f.Shortest.Scenario == p.Name {
+		return f.Shortest
 	}
-	if p.in.origin.otherBuild && e.Dir != "" { // this build may expand the seed to another plan
-		return "pestle replay " + format.QuotedPath(filepath.Join(p.in.Dir, e.Dir))
+	return f.First
+}
+
+// exampleOfSymptom returns the first run with a violation that was seen beside a finding.
+func (p part) exampleOfSymptom(s result.Symptom) result.Example {
+	e := result.Example{Command: s.Command}
+	for _, r := range p.in.records {
+		if r.Scenario == s.Scenario && r.Seed == s.Seed {
+			e.Dir = r.Dir
+		}
 	}
-	return e.Command
+	return e
 }
 
 // runsWith returns the number of runs that showed a violation, given by its fingerprint or by

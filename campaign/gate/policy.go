@@ -80,6 +80,8 @@ type Exception struct {
 	Until         time.Time // last valid day; zero means until the finding is fixed
 	OneIn         int64     // the finding is expected in one of this many runs
 	Bug           string    // ID of the allowed known bug, in place of Finding
+
+	rateUnstated bool // the policy has no one_in, so the finding may be rare
 }
 
 // untilFixed is the value of the policy key "until" for an exception without an expiry
@@ -132,7 +134,7 @@ func Keys() form.Table {
 		{Path: "allowed[].owner", Shape: form.Text, Hi: 100, Required: true, About: "who is responsible for the fix"},
 		{Path: "allowed[].reason", Shape: form.Text, Hi: 2000, Required: true, About: "why the fix can wait"},
 		{Path: "allowed[].until", Shape: form.Text, Hi: 100, Required: true, About: "the last day on which the exception is valid, such as 2027-01-31; or the word fixed, which keeps the exception until the finding stops occurring"},
-		{Path: "allowed[].one_in", Shape: form.Number, Lo: 1, Hi: million, Default: "1", About: "expected rate of the finding, as one in this many runs; the gate fails if the finding occurs significantly more often or has stopped occurring"},
+		{Path: "allowed[].one_in", Shape: form.Number, Lo: 1, Hi: million, Default: "1", About: "expected rate of the finding, as one in this many runs; the gate fails if the finding occurs significantly more often or has stopped occurring. Without this key, it may occur at any rate, and counts as fixed only after enough clean runs for a rate of 1 in 100"},
 	}
 }
 
@@ -227,6 +229,7 @@ func bindException(v form.Values, at string) (Exception, error) {
 		At: v.Where[at], Lines: lines(v, at), Finding: v.Text(at + ".finding"), Scenario: v.Text(at + ".scenario"),
 		Owner: v.Text(at + ".owner"), Reason: v.Text(at + ".reason"), OneIn: v.Number(at + ".one_in"), Bug: v.Text(at + ".bug"),
 	}
+	e.rateUnstated = v.Where[at+".one_in"] == ""
 	if (e.Bug == "") == (e.Finding == "") {
 		return e, v.Contradiction(at, "must have exactly one of the keys finding (a fingerprint) and bug (a known bug)")
 	}

@@ -117,9 +117,9 @@ func (g *evaluator) checkScenarios() {
 		case runs.Done == 0:
 			g.addResult(ruleScenario, reports.Inconclusive, "", s.label(), s.in.Command, "no run of this scenario finished")
 		case runs.Conclusive() > 0:
-			g.addResult(ruleScenario, reports.Inconclusive, "", s.label(), "run the scenario again in a new directory", "all its conclusive runs are older than max_age_days")
+			g.addResult(ruleScenario, reports.Inconclusive, "", s.label(), s.in.afresh(), "all its conclusive runs are older than max_age_days")
 		case slices.ContainsFunc(same, func(o part) bool { return o.oldInconclusive > 0 }):
-			g.addResult(ruleScenario, reports.Inconclusive, "", s.label(), "run the scenario again in a new directory", "none of its runs was conclusive")
+			g.addResult(ruleScenario, reports.Inconclusive, "", s.label(), s.in.afresh(), "none of its runs was conclusive")
 		}
 	}
 	for _, t := range g.Targets {

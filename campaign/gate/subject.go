@@ -2,6 +2,7 @@ package gate
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"pestle/campaign"
 	"pestle/campaign/fleet"
 	"pestle/campaign/result"
+	"pestle/internal/form"
 	"pestle/internal/rundir"
 	"pestle/reports"
 	"pestle/reports/subject"
@@ -58,10 +60,11 @@ type drift struct {
 	edited            bool // the scenario's file differs
 	unchecked         bool // this machine cannot load the scenario
 	certain, possible subject.Changes
+	unknown           []string // parts that cannot be compared
 }
 
 // driftOf compares a scenario of the campaign with the present files. The gate may run where
-// nothing is built or installed, so what is missing proves little.
+// nothing is built or installed, so what is missing proves little, and what is installed nothing.
 func (c *Campaign) driftOf(s result.Scenario) (d drift) {
 	hash, now := fleet.Present(s, c.Settings)
 	d.edited, d.unchecked = differ(hash, c.origin.texts[s.Name]), now == nil && s.Subject != nil
@@ -72,18 +75,42 @@ func (c *Campaign) driftOf(s result.Scenario) (d drift) {
 		d.certain = now.SettingsChangedSince(*s.Subject)
 	}
 	now.Label = s.Subject.Label
-	sameMachine := c.origin.machine == fleet.Machine()
+	for _, p := range s.Subject.Parts {
+		if slices.Contains(now.Unverified, p.Name) {
+			d.unknown = append(d.unknown, p.Name)
+		}
+	}
 	for _, change := range now.ChangesSince(*s.Subject) {
 		ownBroker := change.Name == subject.VersionChange && now.Version == campaign.Environment().Pestle
+		chosenRelease := change.Name == subject.VersionChange && d.edited
+		if strings.Contains(change.Name, "file ../") { // release 0.5.0 took the project's other folders for installed
+			change.Installed = false
+		}
 		switch gone := change.Digest == ""; {
-		case ownBroker, change.Installed && !change.Modified():
-		case change.Modified() && (sameMachine || !change.Installed), gone && sameMachine && !d.edited && !change.Writable:
+		case ownBroker, change.Installed && !change.Modified(), isAbout(change, s.File):
+		case change.Modified() && (chosenRelease || !change.Installed), gone && !d.edited && !change.Writable:
 			d.certain = append(d.certain, change)
 		default:
 			d.possible = append(d.possible, change)
 		}
 	}
 	return d
+}
+
+// isAbout reports whether a change is that of a scenario's or policy's file, which git's list has too.
+func isAbout(c subject.Change, file string) bool {
+	name := filepath.Base(file)
+	if !strings.HasSuffix(c.Name, " "+name) && !strings.HasSuffix(c.Name, "/"+name) {
+		return false
+	}
+	text, err := form.ReadBounded(file, maxPolicy)
+	digest := fmt.Sprintf("%x", sha256.Sum256(text))
+	return err == nil && (c.Digest == digest || c.Was == digest)
+}
+
+// withoutPolicy leaves out an edit of the policy, such as a new waiver.
+func (g *evaluator) withoutPolicy(changes subject.Changes) subject.Changes {
+	return slices.DeleteFunc(slices.Clone(changes), func(c subject.Change) bool { return isAbout(c, g.File) })
 }
 
 // tested returns the scenario's subject.
@@ -144,7 +171,7 @@ func (g *evaluator) checkUnmixed(s part, earlier []part) {
 		g.warn(s.in, "%s mixes runs of %s %s.", s.in.Dir, s.Target, version)
 	}
 	for _, o := range earlier {
-		changes := s.tested().ChangesSince(o.tested())
+		changes := g.withoutPolicy(s.tested().ChangesSince(o.tested()))
 		recorded := !slices.Contains(s.Unrecorded, measureRoles) && !slices.Contains(o.Unrecorded, measureRoles)
 		if !recorded || !s.sameAs(o) || s.originDiffers(o) != "" {
 			changes = slices.DeleteFunc(changes, func(c subject.Change) bool {
@@ -165,6 +192,7 @@ func (g *evaluator) checkUnmixed(s part, earlier []part) {
 // checkDrift reports what has changed since the campaign.
 func (g *evaluator) checkDrift(t Target, s part) {
 	d := s.in.drift[s.Name]
+	d.certain = g.withoutPolicy(d.certain)
 	if d.edited {
 		g.outdated = true
 		g.warn(s.in, "Warning: %s has changed since %s ran it.", s.File, s.in.Dir)
@@ -172,11 +200,14 @@ func (g *evaluator) checkDrift(t Target, s part) {
 	if d.unchecked {
 		g.warn(s.in, "Pestle cannot tell whether the subject has changed since, because it cannot load the scenario %s from %s here.", s.Name, s.File)
 	}
+	if len(d.unknown) > 0 {
+		g.warn(s.in, "Pestle cannot tell whether these have changed since %s: %s.", s.in.Dir, strings.Join(d.unknown, ", "))
+	}
 	if len(d.possible) > 0 {
 		g.warn(s.in, "Compared with %s, on this machine %s.", s.in.Dir, d.possible)
 	}
 	if len(d.certain) > 0 {
-		g.blockUnlessAccepted(t, changedSubject, ruleSubject, s.Name+" since "+s.in.Dir, "run the campaign again in an empty directory",
+		g.blockUnlessAccepted(t, changedSubject, ruleSubject, s.Name+" since "+s.in.Dir, s.in.afresh(),
 			"The subject has changed since the campaign: "+d.certain.String()+".")
 	}
 }

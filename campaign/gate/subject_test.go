@@ -111,7 +111,7 @@ func TestAModuleThatChangedAfterTheCampaignBlocksTheGate(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	write("orders.yaml", "name: orders\ntarget: {kind: nats}\napplication: {command: [sh, app.sh], effects: {command: ['true']}}\n")
+	write("orders.yaml", "name: orders\ntarget: {kind: nats}\napplication: {command: [sh, module.sh], effects: {command: ['true']}}\n")
 	write("module.sh", "old")
 	c := natsCampaign(1, nil)
 	_, c.Scenarios[0].Subject = fleet.Present(c.Scenarios[0], nil)
@@ -134,7 +134,7 @@ func TestAnEditedScenarioBlocksTheGateIfItsSubjectDiffers(t *testing.T) {
 	}
 	write(original)
 	c := natsCampaign(1, nil)
-	c.origin = origin{machine: fleet.Machine(), texts: map[string]string{}}
+	c.origin = origin{texts: map[string]string{}}
 	c.origin.texts["orders"], c.Scenarios[0].Subject = fleet.Present(c.Scenarios[0], nil)
 	want := func(code int, text string) {
 		t.Helper()

@@ -25,7 +25,7 @@ func (g *evaluator) checkTargets() {
 		}
 		g.checkInconclusive(t, of)
 		counted, others := countRuns(of)
-		g.check(counted >= t.Seeds, ruleSeeds, reports.Inconclusive, t.At, t.Kind, "run more seeds",
+		g.check(counted >= t.Seeds, ruleSeeds, reports.Inconclusive, t.At, t.Kind, moreSeeds(of, t.Seeds-counted),
 			"%s (minimum %s)%s", format.Counted(counted, "conclusive run"), format.Number(t.Seeds), others)
 		for _, slug := range t.Properties {
 			g.checkProperty(t, slug, of, max(1, min(counted, t.Seeds)))
@@ -49,6 +49,9 @@ func (g *evaluator) checkHarness(s part) {
 		return
 	}
 	why, next := firstReason(s, s.in.HarnessErrors)
+	if s.repeatsOnResume(reports.HarnessError) {
+		next = "fix the cause, then resume the campaign, which repeats these runs: " + s.in.Command
+	}
 	g.addResult(ruleHarness, reports.HarnessError, "", s.Name, next, "the harness failed in %d of %s%s", s.Runs.HarnessError, format.Counted(s.Runs.Done, "run"), why)
 }
 
@@ -78,6 +81,9 @@ func (g *evaluator) checkInconclusive(t Target, of []part) {
 		}
 		example := filter(same, func(o part) bool { return o.Runs.Inconclusive > 0 })[0]
 		why, next := firstReason(example, example.in.Inconclusive)
+		if example.repeatsOnResume(reports.Inconclusive) {
+			next = "the machine lacked CPU time; when it has more, resume the campaign, which repeats these runs: " + example.in.Command
+		}
 		g.check(runs.Inconclusive*permille <= t.MaxInconclusive*judged, ruleInconclusive, reports.Inconclusive, t.At, s.label(), next,
 			"inconclusive in %s of %s (limit %s)%s", format.Number(runs.Inconclusive), format.Counted(judged, "run"), format.Share(limit), why)
 	}
@@ -130,7 +136,7 @@ func (g *evaluator) checkExposure(t Target, of []part) {
 		where = " in conclusive runs"
 	}
 	if t.Acks > 0 && (acks >= t.Acks || !g.unrecorded(ruleExposure, result.MeasureAcks, t, of)) {
-		g.check(acks >= t.Acks, ruleExposure, reports.Inconclusive, t.At, t.Kind+" acks", "run more seeds",
+		g.check(acks >= t.Acks, ruleExposure, reports.Inconclusive, t.At, t.Kind+" acks", moreSeeds(of, (t.Acks-acks)*totalRuns(of).Conclusive()/max(acks, 1)+1),
 			"%s acknowledged%s (minimum %s)", format.Counted(acks, "message"), where, format.Number(t.Acks))
 	}
 	for _, f := range t.Faults {

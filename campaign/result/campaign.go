@@ -96,6 +96,8 @@ type Campaign struct {
 	Runs      Outcomes   `json:"runs"`      // run counts over all scenarios
 	Scenarios []Scenario `json:"scenarios"` // per-scenario results, in command-line order
 
+	Attempts []Attempt `json:"attempts,omitempty"` // the runs that were cut off, and those that a later run of their seed replaced
+
 	FaultSummary reports.FaultSummary `json:"fault_summary"` // fault counts over all runs that have a verdict
 
 	Findings      []Finding `json:"findings"`       // distinct failures, most frequent first

@@ -22,6 +22,9 @@ type Record struct {
 	Diverged bool            `json:"diverged,omitempty"`
 	Repeated bool            `json:"repeated,omitempty"` // whether the seed was run twice to check determinism
 
+	CutOff     CutOff `json:"cut_off,omitempty"`    // what ended the run early, if anything; see Counts
+	Overloaded bool   `json:"overloaded,omitempty"` // the run is inconclusive, and its processes waited for a CPU
+
 	PlanHash  string `json:"plan_hash,omitempty"`
 	TraceHash string `json:"trace_hash,omitempty"` // hash of the trace; simulation only
 	Events    uint64 `json:"events,omitempty"`     // number of trace events; simulation only
@@ -52,8 +55,11 @@ type Record struct {
 
 	ModelChecks ModelChecks `json:"model_checks,omitzero"`
 
-	Gaps      []subject.Gap `json:"not_tested,omitempty"` // what the run left out; empty in simulation
-	Rewritten []string      `json:"rewritten,omitempty"`  // parts of the subject that first changed during this run
+	Gaps      []subject.Gap  `json:"not_tested,omitempty"` // what the run left out; empty in simulation
+	Used      []subject.Part `json:"used,omitempty"`       // the files that the run added to the subject
+	Rewritten []string       `json:"rewritten,omitempty"`  // parts of the subject that first changed during this run
+
+	Unverified []string `json:"unverified,omitempty"` // what can change without a change in the run's subject
 
 	Dir string `json:"dir,omitempty"` // run directory, relative to the campaign directory; "" if not kept
 }

@@ -15,6 +15,8 @@ import (
 func (r *Record) AddTo(s *subject.Subject) {
 	s.AddReportedVersion(r.Version)
 	s.AddGaps(r.Gaps...)
+	s.AddParts(r.Used...)
+	s.AddUnverified(r.Unverified...)
 	s.AddRewritten(r.Rewritten...)
 }
 

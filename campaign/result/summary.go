@@ -51,7 +51,7 @@ func printSummary(w io.Writer, dir string, c Campaign, color, verbose bool) erro
 	if c.Shard != nil {
 		fmt.Fprintf(&b, "shard      %s, %s; combine all shards with pestle merge\n", c.Shard, c.Range())
 	}
-	if c.Ended == EndedInterrupted || c.Ended == EndedBudget {
+	if c.Ended == EndedInterrupted || c.Ended == EndedBudget || c.Runs.HarnessError > c.Determinism.Diverged {
 		fmt.Fprintf(&b, "resume     %s\n", format.Printable(c.Command))
 	}
 	if cause, next := mainCause(c); cause != "" {
@@ -105,8 +105,10 @@ func headline(b *strings.Builder, c Campaign, color bool) {
 		fmt.Fprintf(b, ", %s per minute with %s", format.Number(c.Throughput.PerMinute), format.Counted(int64(c.Throughput.Workers), "worker"))
 	}
 	b.WriteString("\n")
-	if note := c.ReuseNote(); note != "" {
-		fmt.Fprintf(b, "%s\n", reports.Wrap(format.Printable(note), 0))
+	for _, note := range []string{c.AttemptsNote(), c.ReuseNote()} {
+		if note != "" {
+			fmt.Fprintf(b, "%s\n", reports.Wrap(format.Printable(note), 0))
+		}
 	}
 	b.WriteString(c.FaultSummary.Text())
 }

@@ -73,7 +73,10 @@ campaign measures that on its first runs.
 
 To resume an interrupted or killed campaign, run the same command with the same
 --out. It reuses the finished runs, and refuses to if the system's version, your
-programs or --subject have changed. See docs/reference/subject.md.
+programs or --subject have changed. See docs/reference/subject.md. It repeats the
+runs that had a harness error or were inconclusive for lack of CPU, and never a
+failed one. A run that is cut off is checked as far as it got, and its violations
+count.
 
 In the process world, the first run measures its CPU time and memory, and as many
 others start as fit. Fewer run at once after a broker has waited for a CPU. Runs
@@ -100,7 +103,7 @@ interrupted, 0 all runs passed. A usage error exits with 64.`,
 	f.kubernetes.define(flags)
 	flags.IntVar(&f.parallel, "parallel", 0, "number of concurrent runs (default: in sim and vm, one per available CPU; in process, as many as fit; otherwise 1)")
 	flags.IntVar(&f.interruptedCode, "interrupted-code", 0, "exit with this `code` when interrupted, so that a scheduler can distinguish an interruption from a verdict")
-	flags.DurationVar(&f.budget, "budget", 0, "stop after this time, such as 30m, and report the finished runs")
+	flags.DurationVar(&f.budget, "budget", 0, "stop after this time, such as 30m; the runs in progress are checked as far as they got")
 	flags.BoolVar(&f.untilFinding, "until-finding", false, "stop at the first failing run")
 	flags.StringVar(&f.shard, "shard", "", "run only shard `i/n` of the seeds, such as 1/4; see pestle merge")
 	flags.StringVar(&f.out, "out", "", "output directory of the campaign (default runs/campaign-<scenario>-<time>)")

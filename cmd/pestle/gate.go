@@ -130,7 +130,7 @@ func decisionFiles(dir string) map[string]func(io.Writer, gate.Decision) error {
 	}
 }
 
-// reportFrom returns the path of a campaign's report relative to dir, or "" if it has none.
+// reportFrom returns the path of a campaign's or a run's report relative to dir, or "" if it has none.
 func reportFrom(dir, campaign string) string {
 	from, err := filepath.Abs(dir)
 	to, failed := filepath.Abs(filepath.Join(campaign, reports.ReportName))

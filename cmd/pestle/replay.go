@@ -60,6 +60,9 @@ the guest's run directory; it then exits with 0, or with 2 if the command failed
 
 A run of the process or docker world never repeats exactly. Use --times to measure
 how often it fails; the output gives the rate with its 95 % confidence interval.
+Replay uses the broker's recorded release, or says how to install it; --current
+uses the newest installed one. It looks for your programs in the checkout that
+holds the run, at their recorded path, and in the current checkout.
 
 If a run with faults: standard failed, replay injects only the fault that caused
 its violation, unless you pass --all-faults. In the vm world, that needs --current.`,
@@ -78,7 +81,7 @@ its violation, unless you pass --all-faults. In the vm world, that needs --curre
 	flags.StringVar(&f.message, "message", "", "trace this message ID through client, network, journal and delivery (sim only)")
 	flags.StringVar(&f.at, "at", "", "the `time` at which to run --exec, such as 12.5s after the first event (vm only)")
 	flags.StringVar(&f.exec, "exec", "", "the shell `command` to run in the guest at the time --at (vm only)")
-	flags.BoolVar(&f.current, "current", false, "use this machine's present files and this build instead of the recorded ones (vm only)")
+	flags.BoolVar(&f.current, "current", false, "use the newest installed release of the broker; in vm, also this machine's present files and this build")
 	flags.BoolVar(&f.all, "all-faults", false, "with faults: standard, inject all faults instead of only the one that failed")
 	flags.BoolVar(&f.realTime, "real-time", false, "with faults: standard, skip no idle time; the waits keep their lengths, which can be an hour")
 	flags.StringVar(&f.out, "out", "", "run directory (default runs/<scenario>-<seed>-<time>)")
@@ -138,6 +141,11 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 	}
 	if f.realTime && recorded.VM == nil {
 		plan = plan.WithTime(scenarios.TimeReal)
+	}
+	if o.Replay == "" && !worlds.IsSimulated(recorded.World) {
+		if plan, err = planOnThisMachine(cmd.ErrOrStderr(), plan, run, recorded, f.current); err != nil {
+			return err
+		}
 	}
 	if err := preflightRun(cmd, cmd.ErrOrStderr(), plan, o, f.json); err != nil {
 		return err

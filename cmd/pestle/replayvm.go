@@ -14,6 +14,7 @@ import (
 	"pestle/internal/document"
 	"pestle/internal/format"
 	"pestle/internal/rundir"
+	"pestle/internal/worlds"
 	"pestle/reports"
 	"pestle/run/vm"
 	"pestle/scenarios"
@@ -32,10 +33,12 @@ func (f replayFlags) checkEmulated(run string, recorded reports.VerdictFile) err
 	switch {
 	case recorded.VM != nil && !f.current && !hasFile(run, rundir.ImageName):
 		return fmt.Errorf("%s has no %s, so it cannot be replayed exactly; add --current to use this machine's files", run, rundir.ImageName)
-	case f.at == "" && f.exec == "" && !f.current:
+	case f.at == "" && f.exec == "" && (!f.current || !worlds.IsSimulated(recorded.World)):
 		return nil
+	case recorded.VM == nil && f.current && f.at+f.exec == "":
+		return fmt.Errorf("--current needs a run of real processes, but %s is simulated", run)
 	case recorded.VM == nil:
-		return fmt.Errorf("--at, --exec and --current need a run that started a guest with --world vm, but %s did not", run)
+		return fmt.Errorf("--at and --exec need a run that started a guest with --world vm, but %s did not", run)
 	case (f.at == "") != (f.exec == ""):
 		return errors.New("--at and --exec must be used together, as in --at 12.5s --exec 'ls -lR data'")
 	case f.exec != "" && (f.times > 1 || f.current):

@@ -100,7 +100,8 @@ func systemsInstallCommand() *cobra.Command {
 		Use:   "install NAME[@VERSION]…",
 		Short: "Install a release of a system for the current user",
 		Long: `Download a release of a system into your cache directory, and print its path.
-Without @VERSION, the newest release is installed. No service is started.
+Without @VERSION, the newest release of the system's default source is installed.
+For a system that comes from apt, that can be an old one. No service is started.
 
 A run uses the newest installed release, unless target.version selects another.
 

@@ -55,7 +55,7 @@ func (list Changes) String() string {
 }
 
 // ChangesSince compares the label, the version and the parts. It skips a version that either
-// subject does not know, and the parts that runs have rewritten.
+// subject does not know, the parts that runs have rewritten, and those that only the runs of one subject have used.
 func (s Subject) ChangesSince(old Subject) (list Changes) {
 	if s.Label != old.Label {
 		list = append(list, Change{Part{Name: LabelChange, Digest: s.Label}, old.Label})
@@ -68,13 +68,15 @@ func (s Subject) ChangesSince(old Subject) (list Changes) {
 		c.Digest = ""
 		if i, found := s.findPart(p.Name); found {
 			c.Digest = s.Parts[i].Digest
+		} else if p.Observed {
+			continue
 		}
 		if c.Digest != c.Was {
 			list = append(list, c)
 		}
 	}
 	for _, p := range s.Parts {
-		if _, found := old.findPart(p.Name); !found {
+		if _, found := old.findPart(p.Name); !found && !p.Observed {
 			list = append(list, Change{Part: p})
 		}
 	}

@@ -26,6 +26,9 @@ type Subject struct {
 	Parts    []Part   `json:"parts,omitempty"`    // sorted by name
 	Gaps     []Gap    `json:"not_tested,omitempty"`
 
+	// Dir is the path from a run's directory to the one in which the user's programs ran.
+	Dir string `json:"dir,omitempty"`
+
 	// Unverified names what can change without a change in Parts, as noun phrases.
 	Unverified []string `json:"unverified,omitempty"`
 	// Rewritten names the parts that changed during runs, which probably write them. They are
@@ -40,6 +43,7 @@ type Part struct {
 
 	Installed bool `json:"installed,omitempty"` // it belongs to the machine, not to the user's checkout
 	Writable  bool `json:"writable,omitempty"`  // a run may write it, as a build step or a store does
+	Observed  bool `json:"observed,omitempty"`  // a run found it, so a subject without it need not differ
 }
 
 // AddParts adds the parts whose names are new.

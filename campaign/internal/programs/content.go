@@ -8,22 +8,19 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"sync"
 )
 
 const (
-	maxText = 1 << 20 // bytes of the largest file that is searched for names
+	maxText = 1 << 20 // bytes of the largest file that is read into memory
 	maxFile = 1 << 30 // bytes of the largest file that is hashed
 )
 
 // content is what a scan needs to know of a file.
 type content struct {
 	digest      string
-	interpreter string   // the program in its #! line, or ""
-	mentions    []string // names of data files in its text
-	pestles     bool     // it is a scenario, a policy, a result or a script that starts a campaign, or is still empty
+	interpreter string // the program in its #! line, or ""
 }
 
 // largeFiles maps a fileVersion to its content, because a campaign scans after every run.
@@ -34,11 +31,10 @@ type fileVersion struct {
 	size, modified int64
 }
 
-var pestleDocument = regexp.MustCompile(`\A\s*(\z|\{\s*"schema": ?\d)|(?m)^(targets:(?s:.*)\bproperties|target:(?s:.*)\b(kind|file)):`)
-
-var pestleCall = regexp.MustCompile(`(?m)^[^#\n]* (campaign .*--seeds|gate .*--policy)`)
-
 func readContent(path string) (content, error) {
+	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() { // opening a pipe would block
+		return content{}, errors.New("it is not a regular file")
+	}
 	file, err := os.Open(path)
 	if err != nil {
 		return content{}, err
@@ -54,11 +50,8 @@ func readContent(path string) (content, error) {
 		return hashLarge(file, fileVersion{path, info.Size(), info.ModTime().UnixNano()})
 	}
 	text, err := io.ReadAll(io.LimitReader(file, info.Size())) // a file in /proc has the size 0, and may never end
-	sum, class := sha256.Sum256(text), classify(info)
-	return content{
-		digest: hex.EncodeToString(sum[:]), interpreter: interpreterOf(text), mentions: mentionsIn(text),
-		pestles: (class == data || class == configuration) && pestleDocument.Match(text) || filepath.Ext(path) == ".sh" && pestleCall.Match(text),
-	}, err
+	sum := sha256.Sum256(text)
+	return content{digest: hex.EncodeToString(sum[:]), interpreter: interpreterOf(text)}, err
 }
 
 func hashLarge(file io.Reader, version fileVersion) (content, error) {
@@ -84,14 +77,4 @@ func interpreterOf(text []byte) string {
 		}
 	}
 	return ""
-}
-
-func mentionsIn(text []byte) (names []string) {
-	for _, suffix := range dataSuffixes {
-		pieces := bytes.Split(text, []byte(suffix))
-		for _, before := range pieces[:len(pieces)-1] {
-			names = append(names, string(before[bytes.LastIndexAny(before, "/\"'`=<( \t\n")+1:])+suffix)
-		}
-	}
-	return names
 }

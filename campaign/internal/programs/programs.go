@@ -1,9 +1,12 @@
-// Package programs finds and hashes the files that decide what a command does: its program, its
-// interpreter, the files that it names, and the code and configuration beside them. It runs
-// nothing, so it goes by names and not by what a program opens. It never reads a secret file.
+// Package programs finds and hashes the files that decide what a user's commands do. The evidence
+// is the files that a command names, and the files of its project that are opened during a run.
+// Where those cannot be observed, it is git's list of files. It never reads a private file.
 //
-//	scan := programs.Scan{Subject: &s, Dir: application.Dir, Sources: true}
+//	scan := programs.NewScan(&s, application.Dir, "", secrets)
 //	scan.AddCommands(application.Env, application.Command, application.List)
+//	finish := scan.Observe(runDir)
+//	// … the run …
+//	finish()
 package programs
 
 import (
@@ -15,38 +18,44 @@ import (
 	"slices"
 	"strings"
 
+	"pestle/internal/secret"
 	"pestle/reports/subject"
 )
 
-// Scan adds the files of commands to a subject.
-type Scan struct {
-	Subject *subject.Subject
-	Dir     string   // working directory of the commands
-	Owner   string   // starts the name of each file, to tell the files of several directories apart
-	Sources bool     // also hash the code and configuration in Dir, and beside each script
-	Builds  bool     // a preparing command may write programs and generate code
-	Secrets []string // paths of files that must not be read
-
-	roots     []string        // directories with sources
-	mentioned map[string]bool // names of the data files that occur in the code
-}
-
-var (
-	interpreter = regexp.MustCompile(`^(python|pypy|node|deno|bun|ruby|php|perl|java|dotnet|lua|elixir|bash)[0-9.]*$`)
-	separators  = regexp.MustCompile(`[\s=:,;&|<>()'"]+`)
-
-	// searchPaths are the variables that tell interpreters where modules are.
-	searchPaths = []string{"PYTHONPATH", "NODE_PATH", "CLASSPATH", "RUBYLIB", "PERL5LIB"}
+// The kinds of parts, each of which follows the owner in a part's name.
+const (
+	fileKind    = "file "
+	groupKind   = "files in "
+	programKind = "program "
 )
 
-// AddCommands adds the files of commands that run with these additional variables.
+// Scan adds the files of the commands of one working directory to a subject.
+type Scan struct {
+	Builds bool // a preparing command may write programs and generate code
+
+	subject *subject.Subject
+	dir     string   // working directory of the commands
+	owner   string   // starts the name of each file, to tell the files of several directories apart
+	secrets []string // paths of files that must not be read
+	project *project
+	named   []string // paths of the user's files and directories that the commands name
+}
+
+// NewScan returns a scan of commands that run in dir, or in the working directory if dir is "".
+func NewScan(s *subject.Subject, dir, owner string, secrets []string) *Scan {
+	dir, _ = filepath.Abs(dir) // without a working directory, no relative name is found
+	return &Scan{subject: s, dir: dir, owner: owner, secrets: secrets, project: findProject(dir)}
+}
+
+var separators = regexp.MustCompile(`[\s=:,;&|<>()'"]+`)
+
+// AddCommands adds the programs of commands that run with these additional variables, and the files
+// that their arguments and variables name.
 func (s *Scan) AddCommands(env map[string]string, commands ...[]string) {
-	s.Dir, _ = filepath.Abs(s.Dir) // without a working directory, no relative name is found
-	s.roots, s.mentioned = []string{s.Dir}, map[string]bool{}
 	for _, words := range commands {
 		for i, word := range words {
-			if i == 0 {
-				s.addProgram(word)
+			if i == 0 && !strings.Contains(word, "/") {
+				s.AddInstalled(word)
 			} else {
 				s.addArgument(word)
 			}
@@ -54,36 +63,6 @@ func (s *Scan) AddCommands(env map[string]string, commands ...[]string) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(env)) {
 		s.addArgument(env[name])
-	}
-	if !s.Sources {
-		return
-	}
-	for _, name := range searchPaths {
-		for _, dir := range slices.Concat(filepath.SplitList(env[name]), filepath.SplitList(os.Getenv(name))) {
-			s.addRoot(s.resolve(dir))
-		}
-	}
-	for _, root := range s.roots {
-		s.addTree(root)
-	}
-}
-
-func (s *Scan) resolve(word string) string {
-	if word = strings.ReplaceAll(word, "{here}", s.Dir); filepath.IsAbs(word) {
-		return filepath.Clean(word)
-	}
-	return filepath.Join(s.Dir, word)
-}
-
-// addProgram adds the first word of a command.
-func (s *Scan) addProgram(word string) {
-	switch path := s.resolve(word); {
-	case !strings.Contains(word, "/"), interpreter.MatchString(filepath.Base(word)) && filepath.IsAbs(word):
-		s.AddInstalled(word)
-	case interpreter.MatchString(filepath.Base(word)): // as in a virtual environment
-		s.AddInstalled(path)
-	default:
-		s.addNamed(path)
 	}
 }
 
@@ -93,90 +72,152 @@ func (s *Scan) AddInstalled(program string) {
 	if err != nil {
 		return // the run reports it
 	}
-	name := "program " + filepath.Base(program)
+	name := programKind + filepath.Base(program)
 	if c, err := readContent(path); err != nil {
-		s.Subject.AddUnverified(name + ", which cannot be read")
+		s.subject.AddUnverified(name + ", which cannot be read")
 	} else {
-		s.Subject.AddParts(subject.Part{Name: name, Digest: c.digest, Installed: true})
+		s.subject.AddParts(subject.Part{Name: name, Digest: c.digest, Installed: true})
 	}
 }
 
-// addArgument adds what an argument names. It may be a flag with a value, a list of paths, or a
+// WordsOf returns what an argument may name. It may be a flag with a value, a list of paths, or a
 // line for a shell.
+func WordsOf(argument string) []string {
+	argument = strings.ReplaceAll(argument, "{here}", ".")
+	words := slices.Compact(append(separators.Split(argument, -1), argument))
+	return slices.DeleteFunc(words, func(word string) bool { return word == "" })
+}
+
 func (s *Scan) addArgument(argument string) {
-	for _, word := range slices.Compact(append(separators.Split(argument, -1), argument)) {
+	for _, word := range WordsOf(argument) {
+		path := s.resolve(strings.TrimSuffix(word, "/*"))
+		info, err := os.Stat(path)
 		switch {
-		case interpreter.MatchString(filepath.Base(word)):
-			s.addProgram(word)
-		case strings.HasPrefix(strings.TrimPrefix(word, "{here}/"), ".."):
-			s.addRoot(s.resolve(strings.TrimSuffix(word, "*")))
+		case err != nil:
+			continue
+		case info.Mode().IsRegular() && s.isInstalled(path):
+			s.AddInstalled(path)
+			continue
+		case !filepath.IsAbs(word):
+			s.project.include(path)
 		}
-		s.addNamed(s.resolve(word))
+		s.named = append(s.named, path)
+		if part, c, ok := s.hash(path); ok {
+			s.subject.AddParts(part)
+			s.AddInstalled(c.interpreter)
+		}
 	}
 }
 
-// addNamed adds a file that a command names, if it exists.
-func (s *Scan) addNamed(path string) {
-	info, err := os.Stat(path)
-	if err != nil || !info.Mode().IsRegular() || interpreter.MatchString(info.Name()) {
-		return
+// isInstalled reports whether a file is, or links to, one of the machine's programs.
+func (s *Scan) isInstalled(path string) bool {
+	target, _ := filepath.EvalSymlinks(path) // the file exists
+	for _, dir := range filepath.SplitList(os.Getenv("PATH")) {
+		holdsIt := dir == filepath.Dir(path) || dir == filepath.Dir(target)
+		if holdsIt && !within(s.project.root, target) {
+			return true
+		}
 	}
-	class := classify(info)
-	c, ok := s.read(path, info, class)
-	if !ok {
-		return
-	}
-	s.Subject.AddParts(subject.Part{
-		Name: s.Owner + "file " + s.relative(path), Digest: c.digest, Installed: !within(s.Dir, path),
-		Writable: class != code && (class != binary || s.Builds),
-	})
-	s.noteMentions(c)
-	if c.interpreter != "" {
-		s.AddInstalled(c.interpreter)
-	}
-	if class == code || c.interpreter != "" && filepath.Base(filepath.Dir(path)) != "bin" {
-		s.addRoot(filepath.Dir(path))
-	}
+	return false
 }
 
-func (s *Scan) noteMentions(c content) {
-	for _, name := range c.mentions {
-		s.mentioned[name] = true
+func (s *Scan) resolve(name string) string {
+	if filepath.IsAbs(name) {
+		return filepath.Clean(name)
 	}
+	return filepath.Join(s.dir, name)
 }
 
-// read hashes a file, or records why it does not. A digest of a short secret could be reversed
-// by guessing.
-func (s *Scan) read(path string, info os.FileInfo, class class) (content, bool) {
-	declared := slices.ContainsFunc(s.Secrets, func(secret string) bool {
-		other, err := os.Stat(secret)
-		return err == nil && os.SameFile(info, other)
-	})
-	if declared || class != code && class != binary && looksSecret(info) {
-		s.Subject.AddUnverified("private files")
-		return content{}, false
-	}
-	c, err := readContent(path)
-	if err != nil {
-		s.Subject.AddUnverified("files that are unreadable or very large")
-	}
-	return c, err == nil
-}
-
-func (s *Scan) addRoot(dir string) {
-	info, err := os.Stat(dir)
-	if err == nil && info.IsDir() && !slices.Contains(s.roots, dir) {
-		s.roots = append(s.roots, dir)
-	}
-}
-
-// relative returns a name for a path that does not depend on where the checkout is.
-func (s *Scan) relative(path string) string {
-	top, _, _ := strings.Cut(strings.TrimPrefix(s.Dir, "/"), "/")
-	if relative, err := filepath.Rel(s.Dir, path); err == nil && within("/"+top, path) {
+// nameOf returns a name for a path that does not depend on where the project is.
+func (s *Scan) nameOf(path string) string {
+	if relative, err := filepath.Rel(s.dir, path); err == nil && within(s.project.root, path) {
 		return relative
 	}
 	return path
+}
+
+// hash returns the part of a regular file, or records why it has none.
+func (s *Scan) hash(path string) (subject.Part, content, bool) {
+	info, err := os.Stat(path)
+	if err != nil || !info.Mode().IsRegular() || isPestle(info) {
+		return subject.Part{}, content{}, false
+	}
+	if s.isPrivate(path, info) {
+		s.subject.AddUnverified("private files (" + s.nameOf(path) + ")")
+		return subject.Part{}, content{}, false
+	}
+	c, err := readContent(path)
+	if err != nil {
+		s.subject.AddUnverified("files that are unreadable or very large")
+	}
+	return subject.Part{Name: s.owner + fileKind + s.nameOf(path), Digest: c.digest, Writable: s.Builds || !s.project.tracks(path)}, c, err == nil
+}
+
+// isPrivate reports whether a file may hold a secret, whose digest could be reversed by guessing.
+func (s *Scan) isPrivate(path string, info os.FileInfo) bool {
+	const guessable = 256 // bytes
+	if slices.ContainsFunc(s.secrets, func(other string) bool { return isSameFile(info, other) }) {
+		return true
+	}
+	if s.project.tracks(path) {
+		return info.Size() <= guessable && secret.IsFileName(info.Name())
+	}
+	ownerOnly := info.Mode()&0o144 == 0 && info.Size() <= guessable
+	return ownerOnly || secret.IsFileName(info.Name())
+}
+
+// isPestle reports whether a file is this program, or takes its output.
+func isPestle(info os.FileInfo) bool {
+	for _, output := range []*os.File{os.Stdout, os.Stderr} {
+		if other, err := output.Stat(); err == nil && os.SameFile(info, other) {
+			return true
+		}
+	}
+	self, _ := os.Executable() // "" is no file
+	return isSameFile(info, self)
+}
+
+func isPestlePath(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && isPestle(info)
+}
+
+func isSameFile(info os.FileInfo, path string) bool {
+	other, err := os.Stat(path)
+	return err == nil && os.SameFile(info, other)
+}
+
+// FileOf returns the path, from the commands' directory, of a part that is one file of an owner.
+func FileOf(p subject.Part, owner string) (path string, ok bool) {
+	return strings.CutPrefix(p.Name, owner+fileKind)
+}
+
+// Refresh adds the present state of the parts of an earlier subject that belong to the scan. A
+// missing file gets an empty digest. It adds nothing for a part that it cannot read.
+func (s *Scan) Refresh(earlier []subject.Part) {
+	var groups []subject.Part
+	for _, p := range earlier {
+		file, isFile := FileOf(p, s.owner)
+		program, isProgram := strings.CutPrefix(p.Name, programKind)
+		switch {
+		case isFile && isPestlePath(s.resolve(file)):
+		case isFile:
+			c, err := readContent(s.resolve(file))
+			p.Digest = c.digest
+			if err == nil || os.IsNotExist(err) {
+				s.subject.AddParts(p)
+			}
+		case isProgram:
+			s.AddInstalled(program)
+		case strings.HasPrefix(p.Name, s.owner+groupKind):
+			if groups == nil {
+				groups = s.fold(s.listFiles(""))
+			}
+			if i := slices.IndexFunc(groups, func(g subject.Part) bool { return g.Name == p.Name }); i >= 0 {
+				s.subject.AddParts(groups[i])
+			}
+		}
+	}
 }
 
 func within(dir, path string) bool {

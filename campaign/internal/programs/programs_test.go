@@ -2,75 +2,128 @@ package programs
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"pestle/reports/subject"
 )
 
 func write(t *testing.T, path, text string) {
 	t.Helper()
-	mode := os.FileMode(0o644)
-	if strings.Contains(path, "/bin/") {
-		mode = 0o755
-	}
-	if os.MkdirAll(filepath.Dir(path), 0o755) != nil || os.WriteFile(path, []byte(text), mode) != nil || os.Chmod(path, mode) != nil {
+	if os.MkdirAll(filepath.Dir(path), 0o755) != nil || os.WriteFile(path, []byte(text), 0o644) != nil || os.Chmod(path, 0o644) != nil {
 		t.Fatalf("cannot write %s", path)
 	}
 }
 
-// scanCheckout scans a new checkout in which one file has an additional line.
-func scanCheckout(t *testing.T, edited string) (s subject.Subject) {
-	dir := filepath.Join(t.TempDir(), "app")
-	files := map[string]string{
-		"app.py": `open("rules.json"), "gate.yaml"`, "store.py": "x", "lib/deep/db.py": "x", "rules.json": "{}", "app.toml": "x", "prices.dat": "x",
-		"../shared/util.py": "x", "../tools/list": "#!/usr/bin/env ruby\n", "../tools/rows.rb": "x", "../bin/python3": "x", "../bin/ruby": "x",
-		"gate.yaml": "targets: [{properties: []}]", "runs/1/plan.json": "{}", "login.conf": "x", "db-password": "x",
+func execute(t *testing.T, dir, line string) {
+	t.Helper()
+	cmd := exec.Command("sh", "-c", line)
+	cmd.Dir = dir
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v: %s", line, err, out)
 	}
-	files[edited] += "\n# edited"
-	for name, text := range files {
-		write(t, filepath.Join(dir, name), text)
+}
+
+var checkoutFiles = strings.Fields(`README.md app/main.sh app/unused.py app/rules/plan.json app/config.yaml app/.hidden app/db-password
+	app/store.db lib/util.py lib/__pycache__/util.cpython-310.pyc`)
+
+// newCheckout returns the directory of an application, in a project that is the working directory.
+func newCheckout(t *testing.T) string {
+	root := t.TempDir()
+	t.Chdir(root)
+	for _, name := range checkoutFiles {
+		write(t, filepath.Join(root, name), name)
 	}
-	if err := os.Symlink("..", filepath.Join(dir, "lib/cycle")); err != nil {
-		t.Fatal(err)
+	return filepath.Join(root, "app")
+}
+
+// observe returns the subject of a shell line.
+func observe(t *testing.T, dir, line string) (s subject.Subject) {
+	if runtime.GOOS != "linux" {
+		t.Skip("opened files are observed on Linux")
 	}
-	t.Setenv("PATH", filepath.Join(dir, "../bin"))
-	for _, name := range searchPaths {
-		t.Setenv(name, "")
-	}
-	scan := Scan{Subject: &s, Dir: dir, Sources: true, Secrets: []string{filepath.Join(dir, "login.conf")}}
-	scan.AddCommands(map[string]string{"PYTHONPATH": "{here}/../shared"},
-		[]string{"sh", "-c", "exec python3 app.py --prices=prices.dat login.conf db-password"}, []string{"../tools/list"})
+	scan := NewScan(&s, dir, "", nil)
+	scan.AddCommands(nil, []string{"sh", "main.sh"})
+	finish := scan.Observe("")
+	time.Sleep(20 * time.Millisecond) // the times of files are this coarse
+	execute(t, dir, line)
+	finish()
 	return s
 }
 
-func TestOnlyFilesThatDecideWhatACommandDoesAreHashed(t *testing.T) {
-	before := scanCheckout(t, "README.md")
-	for edited, want := range map[string]string{
-		"app.py": "file app.py changed", "store.py": "file store.py changed", "new.py": "file new.py was added",
-		"lib/deep/db.py": "code in lib/ changed", "rules.json": "file rules.json changed", "app.toml": "file app.toml changed",
-		"prices.dat": "file prices.dat changed", "../shared/util.py": "file ../shared/util.py changed", "../tools/rows.rb": "file ../tools/rows.rb changed",
-		"../bin/python3": "program python3 changed", "../bin/ruby": "program ruby changed",
-
-		"gate.yaml": "", "out.txt": "", "result.json": "", "runs/1/broker.conf": "", ".git/hook.sh": "", "login.conf": "", "db-password": "",
-	} {
-		if got := scanCheckout(t, edited).ChangesSince(before).String(); got != want {
-			t.Errorf("after an edit of %s: %q, want %q", edited, got, want)
+// noticed returns the files whose edit changes the subject.
+func noticed(t *testing.T, dir string, before subject.Subject) string {
+	var list []string
+	for _, name := range checkoutFiles {
+		path := filepath.Join(dir, "..", name)
+		write(t, path, "edited")
+		var now subject.Subject
+		NewScan(&now, dir, "", nil).Refresh(before.Parts)
+		if len(now.ChangesSince(before)) > 0 {
+			list = append(list, name)
 		}
+		write(t, path, name)
 	}
-	if !strings.Contains(before.Caveat(), "private files") {
-		t.Errorf("the caveat does not name the files that were not read: %q", before.Caveat())
+	return strings.Join(list, " ")
+}
+
+const service = "cat main.sh rules/plan.json config.yaml .hidden db-password ../lib/__pycache__/* store.db >out.log; echo 1 >>store.db"
+
+func TestTheSubjectIsWhatARunHasRead(t *testing.T) {
+	dir := newCheckout(t)
+	s := observe(t, dir, service)
+	if got, want := noticed(t, dir, s), "app/main.sh app/rules/plan.json app/config.yaml app/.hidden lib/util.py"; got != want {
+		t.Errorf("edits of %q are noticed, want %q", got, want)
+	}
+	if !strings.Contains(s.Caveat(), "db-password") {
+		t.Errorf("the caveat does not name the file that was not read: %q", s.Caveat())
+	}
+	if elsewhere := observe(t, newCheckout(t), service); elsewhere.Digest() != s.Digest() {
+		t.Errorf("another checkout has the parts %v, and this one %v", elsewhere.Parts, s.Parts)
 	}
 }
 
-func FuzzNamesComeFromTheText(f *testing.F) {
+func TestGitsListStandsForWhatCannotBeObserved(t *testing.T) {
+	dir := newCheckout(t)
+	execute(t, ".", "git init -q && git add app/main.sh app/unused.py lib/util.py")
+	var listed subject.Subject
+	NewScan(&listed, dir, "", nil).AddListed("")
+	write(t, filepath.Join(dir, "built"), "program")
+	const all = "app/main.sh app/unused.py lib/util.py"
+	for _, c := range []struct {
+		subject subject.Subject
+		want    string
+	}{{listed, all}, {observe(t, dir, "cat built"), all}, {observe(t, dir, "cat main.sh"), "app/main.sh"}} {
+		if got := noticed(t, dir, c.subject); got != c.want {
+			t.Errorf("edits of %q are noticed, want %q", got, c.want)
+		}
+	}
+}
+
+func TestALongListIsFoldedAndStillNoticesAnEdit(t *testing.T) {
+	dir := newCheckout(t)
+	for i := range maxParts {
+		write(t, filepath.Join("many", strings.Repeat("d/", i%10), time.Duration(i).String()), "x")
+	}
+	var s subject.Subject
+	NewScan(&s, dir, "", nil).AddListed("")
+	if len(s.Parts) > len(checkoutFiles) {
+		t.Errorf("the subject has %d parts", len(s.Parts))
+	}
+	if got := noticed(t, dir, s); !strings.HasSuffix(got, "app/store.db lib/util.py") {
+		t.Errorf("edits of %q are noticed", got)
+	}
+}
+
+func FuzzTheInterpreterComesFromTheText(f *testing.F) {
 	f.Add("#!/usr/bin/env -S A=1 python3 -u\nopen('a/b.json')")
 	f.Fuzz(func(t *testing.T, text string) {
-		for _, name := range append(mentionsIn([]byte(text)), interpreterOf([]byte(text))) {
-			if !strings.Contains(text, name) {
-				t.Errorf("%q is not in %q", name, text)
-			}
+		if name := interpreterOf([]byte(text)); !strings.Contains(text, name) {
+			t.Errorf("%q is not in %q", name, text)
 		}
 	})
 }

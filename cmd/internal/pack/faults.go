@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"pestle/faults"
 	"pestle/history"
 	"pestle/history/stream"
 	"pestle/internal/format"
@@ -66,11 +67,25 @@ func (p *packer) describeFaults(m *markdown) {
 		if one.to != 0 {
 			to = format.Clock(one.to)
 		}
-		lines = append(lines, format.Printable(fmt.Sprintf("%10s to %10s  %s: %s", format.Clock(one.from), to, one.kind, strings.Join(one.on, ", "))))
+		lines = append(lines, format.Printable(fmt.Sprintf("%10s to %10s  %s: %s", format.Clock(one.from), to, p.nameOf(one), strings.Join(one.on, ", "))))
 	}
 	if more := len(all) - len(shown); more > 0 {
 		lines = append(lines, "(report.html has "+format.Counted(int64(more), "other fault")+")")
 	}
 	m.heading("Faults")
 	m.code("text", lines...)
+	if slices.ContainsFunc(shown, func(one injected) bool { return one.kind == string(faults.PowerLoss) }) {
+		m.paragraph("A power loss kills the broker, and takes from its files what it had not synced. Pestle imitates it with a file system of its own under the data directory.")
+	}
+}
+
+// nameOf returns a fault's kind with what the plan says that it does.
+func (p *packer) nameOf(one injected) string {
+	for _, f := range p.finding.Plan.Faults {
+		if f.Ref == one.ref && string(f.Kind) == one.kind {
+			words := slices.Concat([]string{one.kind, f.Action, f.Argument, f.Version}, f.Run)
+			return p.redactor.Text(strings.Join(slices.DeleteFunc(words, func(word string) bool { return word == "" }), " "))
+		}
+	}
+	return one.kind
 }

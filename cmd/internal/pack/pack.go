@@ -16,6 +16,7 @@ import (
 	"compress/gzip"
 	"errors"
 	"fmt"
+	"html"
 	"io/fs"
 	"maps"
 	"os"
@@ -28,6 +29,7 @@ import (
 
 	"pestle/campaign"
 	"pestle/internal/document"
+	"pestle/internal/format"
 	"pestle/internal/rundir"
 	"pestle/internal/secret"
 	"pestle/internal/worlds"
@@ -271,7 +273,7 @@ func (p *packer) addLogs(Options) error {
 		names = evidence.ProjectLogs(f.Dir)
 	}
 	if f.Plan.Compose != nil && f.Plan.Target.Image == "" {
-		p.omit("The Compose project and its images are not packed. A replay needs them at the path compose.dir of plan.json.")
+		p.omit("The Compose project and its images are not packed. Replay the run in a checkout of the project.")
 	}
 	if info, err := os.Lstat(filepath.Join(f.Dir, rundir.LogsDir)); err != nil || !info.IsDir() || len(names) == 0 {
 		p.omit("The run has no logs of the brokers.")
@@ -342,6 +344,9 @@ func (p *packer) addReport(Options) error {
 		return nil
 	}
 	content, err := os.ReadFile(file)
+	if dir != p.finding.Dir { // the reader runs the page's commands in the unpacked archive
+		content = bytes.ReplaceAll(content, []byte(html.EscapeString(format.QuotedPath(dir))), []byte("."))
+	}
 	p.add(reports.ReportName, p.redactor.HTML(content))
 	return err
 }

@@ -9,12 +9,15 @@ import (
 	"slices"
 	"strings"
 
+	"pestle/campaign"
 	"pestle/checker"
 	"pestle/internal/format"
 	"pestle/internal/worlds"
 	"pestle/reports"
 	"pestle/reports/page"
 	"pestle/run/evidence"
+	"pestle/systems"
+	"pestle/systems/catalog"
 )
 
 // Limits that keep the README short enough for an issue.
@@ -240,6 +243,7 @@ func (p *packer) describeSetup(m *markdown) {
 		{"System", p.system() + ", " + format.Counted(int64(t.Size()), "node")},
 		{"Settings", strings.Join(settings, ", ")},
 		{"Flags", strings.Join(t.Flags, " ")},
+		{"Command line", p.commandLine()},
 		{"Scenario", fmt.Sprintf("%s, seed %d, world %s", f.Run.Scenario, f.Run.Seed, f.Run.World)},
 		{"Overrides", strings.Join(p.settings, ", ")},
 		{"Clients", fmt.Sprintf("%s and %s; %s acknowledged", format.Counted(int64(len(f.Plan.Workload.Producers)), "producer"),
@@ -255,9 +259,42 @@ func (p *packer) describeSetup(m *markdown) {
 	}
 }
 
-// packedScenario returns the scenario's name in the archive, or "" if it has none.
+// neededFiles returns the user's files that a replay needs.
+func (p *packer) neededFiles() []string {
+	if p.finding.Run.Subject == nil {
+		return nil
+	}
+	return campaign.NeededFiles(p.finding.Plan, *p.finding.Run.Subject)
+}
+
+// commandLine returns how Pestle started the first broker of a third-party system, or "". Some
+// systems have all their configuration there.
+func (p *packer) commandLine() string {
+	t := campaign.OnRecordedRelease(p.finding.Plan, p.finding.File).Target
+	system, err := catalog.Open(t)
+	if err != nil || p.release() == "" || p.finding.Plan.Compose != nil {
+		return ""
+	}
+	site := systems.Site{Dir: "RUN"}
+	for n := 1; n <= t.Size(); n++ {
+		const address = "HOST:PORT"
+		at := systems.Endpoints{Call: address, TCP: address, HTTP: address, Peer: address}
+		site.Nodes = append(site.Nodes, systems.Node{Name: fmt.Sprint("broker-", n), Number: n, Endpoints: at})
+	}
+	command, err := system.Command(site.Nodes[0], site)
+	if err != nil || len(command.Args) == 0 { // it is not installed here
+		return ""
+	}
+	words := []string{filepath.Base(command.Args[0])}
+	for _, word := range command.Args[1:] {
+		words = append(words, format.Quoted(word))
+	}
+	return strings.Join(words, " ")
+}
+
+// packedScenario returns the scenario's name in the archive, or "" if it has none that runs there.
 func (p *packer) packedScenario() string {
-	if p.scenario == "" {
+	if p.scenario == "" || len(p.neededFiles()) > 0 {
 		return ""
 	}
 	return scenarioName
@@ -274,7 +311,7 @@ func (p *packer) describeRate(m *markdown) {
 	c := p.Control
 	if c == nil {
 		m.paragraph("No control was run, so nothing here shows that another version or setting avoids the finding.")
-		if p.scenario != "" {
+		if p.packedScenario() != "" {
 			m.code("sh", p.controlCommand(scenarioName))
 		}
 		return
@@ -331,9 +368,14 @@ func (p *packer) describeReproduction(m *markdown) {
 			lines = append(lines, "pestle systems install "+format.Quoted(f.Plan.Target.Kind+"@"+release))
 		}
 	}
-	if p.scenario == "" && f.Run.VM != nil {
+	needed := p.neededFiles()
+	if len(needed) > 0 {
+		m.paragraph(p.redactor.Text("The archive lacks the programs that the run used. Unpack it in a checkout that has them: " + strings.Join(needed, ", ") + "."))
+	}
+	byPlan := p.scenario == "" || len(needed) > 0 // the scenario's paths start at its own directory
+	if byPlan && f.Run.VM != nil {
 		lines = append(lines, "pestle replay . --current")
-	} else if p.scenario == "" {
+	} else if byPlan {
 		lines = append(lines, "pestle replay .")
 	} else {
 		command := fmt.Sprintf("pestle run %s --seed %d%s", scenarioName, f.Run.Seed, p.flags(p.release()))
@@ -343,6 +385,7 @@ func (p *packer) describeReproduction(m *markdown) {
 		lines = append(lines, command)
 	}
 	m.code("sh", lines...)
+	m.paragraph("The command pestle is one program without dependencies. Ask the sender for release " + f.Run.Environment.Pestle + " or later, or build it from Pestle's source with: go build ./cmd/pestle")
 	if !worlds.Repeats(f.Run.World) {
 		m.paragraph("The faults repeat, but the timing of real processes does not, so it can take several runs. Network, disk and power faults need root.")
 	}

@@ -1,0 +1,113 @@
+package gate
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"pestle/campaign"
+	"pestle/campaign/result"
+	"pestle/checker"
+	"pestle/internal/format"
+	"pestle/internal/rundir"
+	"pestle/reports"
+	"pestle/reports/page"
+)
+
+// This file says what to do about a check that did not pass.
+
+// keptRun is a failed run whose directory the gate has.
+type keptRun struct {
+	diagnosis   string
+	fingerprint string // of the violation that the diagnosis is about
+}
+
+// readKeptRuns reads the runs that the gate may point to.
+func (c *Campaign) readKeptRuns() {
+	const most = 50 // each is read whole
+	var dirs []string
+	for _, f := range c.Findings {
+		dirs = append(dirs, f.First.Dir, f.Shortest.Dir)
+	}
+	for _, r := range c.uncountedFailures() {
+		dirs = append(dirs, r.Dir)
+	}
+	c.kept = map[string]keptRun{}
+	for _, dir := range dirs {
+		_, known := c.kept[dir]
+		if known || !filepath.IsLocal(dir) || !campaign.IsRunDir(filepath.Join(c.Dir, dir)) {
+			continue
+		}
+		c.kept[dir] = keptRun{}
+		if len(c.kept) > most {
+			continue
+		}
+		saved, err := campaign.OpenSaved(filepath.Join(c.Dir, dir))
+		if slug, v, failed := reports.Subject(saved.Verdict); err == nil && failed {
+			diagnosis := reports.Headline(saved.Run, saved.Verdict)
+			if onlyLists := strings.Contains(diagnosis, slug); onlyLists {
+				diagnosis = v.Detail
+			}
+			c.kept[dir] = keptRun{page.Clip(diagnosis), checker.IdentifyCause(slug, v.Code, v.Cause).Fingerprint}
+		}
+	}
+}
+
+// pointTo adds to a violation's result what a run with that violation shows, and how to repeat it.
+func (c *Campaign) pointTo(r *Result, k kind, e result.Example) {
+	r.Diagnosis = e.Detail
+	r.Next = e.Command
+	run, kept := c.kept[e.Dir]
+	onlyThePlanRepeats := c.origin.otherBuild && e.Dir != "" // this build may expand the seed to another plan
+	if !kept && !onlyThePlanRepeats {
+		return
+	}
+	r.Next = page.ReplayCommand(filepath.Join(c.Dir, e.Dir))
+	if run.fingerprint == k.fingerprint {
+		r.Diagnosis = run.diagnosis
+	}
+	if run.fingerprint != "" {
+		r.Report = filepath.Join(c.Dir, e.Dir, rundir.ReportName)
+	}
+}
+
+// waiver returns the entry of the policy's list of exceptions that allows a violation. It has no
+// rate, because a few runs cannot measure one.
+func (g *evaluator) waiver(scenario string, k kind) string {
+	const days = 30
+	what := fmt.Sprintf("finding: %q", k.fingerprint)
+	if k.bug != "" {
+		what = "bug: " + k.bug
+	}
+	return fmt.Sprintf("- {scenario: %s, %s, until: %s, owner: NAME, reason: WHY}", format.Printable(scenario), format.Printable(what), g.day.AddDate(0, 0, days).Format(time.DateOnly))
+}
+
+// afresh returns the step that runs a campaign again without its results.
+func (c *Campaign) afresh() string {
+	return "move " + format.QuotedPath(c.Dir) + " away, then run: " + c.Command
+}
+
+// moreSeeds returns the step that adds runs to the last of some campaigns.
+func moreSeeds(of []part, runs int64) string {
+	c := of[len(of)-1].in
+	seeds := func(n uint64) string { return fmt.Sprintf(" --seeds %d ", n) }
+	switch {
+	case c.Shard != nil || c.origin.otherBuild || runs <= 0 || !strings.Contains(c.Command, seeds(c.Seeds)):
+		return "run more seeds"
+	case c.Planned()-c.Runs.Done >= runs:
+		return "run more seeds: " + c.Command
+	}
+	return "run more seeds: " + strings.Replace(c.Command, seeds(c.Seeds), seeds(c.Seeds+uint64(runs)), 1)
+}
+
+// repeatsOnResume reports whether resuming the campaign runs a seed of the scenario again that had
+// this outcome.
+func (p part) repeatsOnResume(outcome reports.Outcome) bool {
+	for _, r := range p.in.records {
+		if p.includes(r) && r.Outcome == outcome && !r.Final() {
+			return !p.in.origin.otherBuild
+		}
+	}
+	return false
+}

@@ -1,0 +1,72 @@
+package gate
+
+import (
+	"strings"
+	"testing"
+
+	"pestle/campaign/result"
+	"pestle/checker"
+	"pestle/reports"
+	"pestle/reports/subject"
+)
+
+func decideOn(t *testing.T, allowed string, campaigns ...Campaign) Decision {
+	t.Helper()
+	p, err := Parse("gate.yaml", []byte("targets: [{kind: nats, properties: [no-data-loss], seeds: 4}]\n"+allowed))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return Decide(p, campaigns, today)
+}
+
+func TestThePrintedWaiverMakesTheGateGreenAndOutlastsCleanRuns(t *testing.T) {
+	failing := natsCampaign(1, func(_ *subject.Subject, r []result.Record) {
+		r[0].Outcome = reports.Failed
+		r[0].Violations = []result.Violation{{Property: checker.NoDataLoss, Code: "acked-message-lost", Detail: "order 7 is gone"}, {Property: checker.ComesBack, Code: "broker-crashed"}}
+	})
+	red := decideOn(t, "", failing).Results[0]
+	if red.Diagnosis != "order 7 is gone" {
+		t.Errorf("the diagnosis is %q", red.Diagnosis)
+	}
+	allowed := "allowed:\n" + red.Waiver
+	if d := decideOn(t, allowed, failing); d.Status != reports.Passed {
+		t.Errorf("with the waiver %s: %s", red.Waiver, d.Reason)
+	}
+	clean := []Campaign{natsCampaign(1, nil), natsCampaign(5, nil), natsCampaign(9, nil)}
+	if d := decideOn(t, allowed, clean...); d.Status != reports.Passed {
+		t.Errorf("after 12 clean runs: %s", d.Reason)
+	}
+	if d := decideOn(t, strings.ReplaceAll(allowed, "}", ", one_in: 1}"), clean...); d.Results[0].Rule != ruleUnneeded {
+		t.Errorf("a finding of every run is not fixed after 12 clean ones: %s", d.Reason)
+	}
+}
+
+func TestRunsThatAvoidAKnownBugDoNotShowThatItIsFixed(t *testing.T) {
+	avoid := func(s *subject.Subject, _ []result.Record) { s.AddGaps(subject.Gap{Name: "nats-7549"}) }
+	const allowed = "allowed: [{scenario: orders, bug: nats-7549, one_in: 1, owner: qa, reason: upstream, until: fixed}]"
+	if d := decideOn(t, allowed, natsCampaign(1, avoid), natsCampaign(5, avoid)); d.Status != reports.Passed {
+		t.Error(d.Reason)
+	}
+}
+
+func TestTheNextStepResumesACampaignThatCanRecover(t *testing.T) {
+	const command = "pestle campaign orders.yaml --seeds 4 --out from-1"
+	for want, first := range map[string]result.Record{
+		"repeats these runs: " + command:                     {Outcome: reports.HarnessError},
+		"when it has more, resume the campaign":              {Outcome: reports.Inconclusive, Overloaded: true},
+		"pestle campaign orders.yaml --seeds 5 --out from-1": {Outcome: reports.Inconclusive},
+	} {
+		c := natsCampaign(1, func(_ *subject.Subject, r []result.Record) {
+			r[0].Outcome = first.Outcome
+			r[0].Overloaded = first.Overloaded
+		})
+		c.Command = command
+		var steps []string
+		for _, r := range decideOn(t, "", c).Results {
+			steps = append(steps, r.Next)
+		}
+		if !strings.Contains(strings.Join(steps, "\n"), want) {
+			t.Errorf("no step has %q: %q", want, steps)
+		}
+	}
+}
