@@ -1,7 +1,6 @@
 package wake
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -51,6 +50,7 @@ func (l *Loop) Interrupt() {
 // Wait returns the next change of a tracee. It returns the thread id 0 if the time limit passes
 // or a socket needs Exchange. The error is ECHILD if no tracee is left.
 func (l *Loop) Wait(limit time.Duration) (tid int, status unix.WaitStatus, err error) {
+	const anyChild = ^uintptr(0)
 	options := unix.WALL | unix.WNOHANG
 	if limit > 0 {
 		l.setTimer(limit)
@@ -58,11 +58,16 @@ func (l *Loop) Wait(limit time.Duration) (tid int, status unix.WaitStatus, err e
 			options = unix.WALL
 		}
 	}
-	tid, err = unix.Wait4(-1, &status, options, nil)
-	if errors.Is(err, unix.EINTR) {
+	// Go's runtime would answer each blocking call with a dozen wake-ups of its own threads. The timer
+	// bounds the time for which a raw call keeps the runtime waiting.
+	changed, _, errno := unix.RawSyscall6(unix.SYS_WAIT4, anyChild, uintptr(unsafe.Pointer(&status)), uintptr(options), 0, 0, 0)
+	switch errno {
+	case 0:
+		return int(changed), status, nil
+	case unix.EINTR:
 		return 0, 0, nil
 	}
-	return tid, status, err
+	return 0, 0, errno
 }
 
 func (l *Loop) setTimer(after time.Duration) {
