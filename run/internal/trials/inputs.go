@@ -33,6 +33,8 @@ type inputs struct {
 	effectAt int64
 	readAt   int64 // every effect that existed at this time has been found
 	turn     int   // counts the Send commands, which go to the producers in turn
+
+	sleepless bool // the processes did not sleep during the latest untilAsleep
 }
 
 type pair struct{ one, other string }
@@ -225,19 +227,23 @@ func (r *Runner) readEffects() task {
 }
 
 // untilAsleep returns the task that waits until the clock has skipped, which shows that the processes
-// that were just started have nothing more to do.
+// that were just started have nothing more to do. After a wait in vain, as on a busy machine, the next is short.
 func (r *Runner) untilAsleep() task {
 	const step = 10 * millisecond
 	skipped := func() int64 { return r.world.Now() - r.world.RealNow() }
-	return r.within(second+r.startup, decide(func() task {
-		before := skipped()
-		return repeat(func(int) task {
-			if !r.world.Skips() || skipped() > before+step {
+	return decide(func() task {
+		before, limit := skipped(), second+r.startup
+		if r.sleepless {
+			limit = second
+		}
+		return r.within(limit, repeat(func(int) task {
+			r.sleepless = r.world.Skips() && skipped() <= before+step
+			if !r.sleepless {
 				return nil
 			}
 			return r.sleep(step)
-		})
-	}))
+		}))
+	})
 }
 
 // streaming returns the task that sends inputs without waiting for their effects while t runs, until
