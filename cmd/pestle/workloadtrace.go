@@ -26,5 +26,7 @@ func traceCommand() *cobra.Command {
 	flags.StringVar(&launcher.Service, "service", "", "name that all instances of the program share")
 	flags.StringVar((*string)(&launcher.Clock), "clock", "", "lead or follow the run's clock, which skips idle time")
 	flags.BoolVar(&launcher.ClockOnly, "clock-only", false, "report no reads and writes")
+	flags.StringVar(&launcher.ClockDir, "clock-dir", "", "directory of the clock's socket, if it is not --dir")
+	flags.BoolVar(&launcher.DropPtrace, "drop-ptrace", false, "take CAP_SYS_PTRACE from the command")
 	return cmd
 }

@@ -34,6 +34,8 @@ const (
 	AskExact  // with a duration in ns
 	AskStatus // with a buffer, which gets a Status as JSON; the result is its length
 	AskWatch  // with a buffer that describes an instance of the service under test
+	AskExpect // with a buffer that has the name of a follower
+	AskDismiss
 )
 
 // Status is what the clock has done so far.
@@ -57,6 +59,13 @@ var Active = sync.OnceValue(func() bool {
 func Hold() (release func()) {
 	ask(AskHold, 0, nil)
 	return sync.OnceFunc(func() { ask(AskRelease, 0, nil) })
+}
+
+// Expect makes time pass normally whenever the tracer with a name does not follow the clock, until
+// dismiss is called. That covers its program's start, and the time until the caller has seen its exit.
+func Expect(follower string) (dismiss func()) {
+	ask(AskExpect, 0, []byte(follower))
+	return sync.OnceFunc(func() { ask(AskDismiss, 0, []byte(follower)) })
 }
 
 // KeepExact makes each jump end at the next timer, for the given time from now. Afterwards the

@@ -1,6 +1,7 @@
 package tracer
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"os"
@@ -14,20 +15,22 @@ import (
 func clockRules() []seccomp.Rule    { return timekeeper.Rules() }
 func fileTimeRules() []seccomp.Rule { return timekeeper.FileRules() }
 
+func (o Options) clockDir() string { return cmp.Or(o.ClockDir, o.Dir) }
+
 // openClock leads or follows a run's clock.
 func openClock(o Options, loop *wake.Loop) (clock, error) {
 	if o.Clock == FollowClock {
 		return followClock(o, loop)
 	}
-	if o.Dir == "" {
+	if o.clockDir() == "" {
 		return timekeeper.Lead(loop, -1)
 	}
-	listener, err := atSocket(o.Dir, clockSocketName, net.ListenUnix)
+	listener, err := atSocket(o.clockDir(), clockSocketName, net.ListenUnix)
 	if err != nil {
 		return nil, fmt.Errorf("create the socket of the clock: %w", err)
 	}
 	listener.SetUnlinkOnClose(false)
-	if err := os.Chmod(filepath.Join(o.Dir, clockSocketName), 0o666); err != nil { // followers run as any user
+	if err := os.Chmod(filepath.Join(o.clockDir(), clockSocketName), 0o666); err != nil { // followers run as any user
 		return nil, err
 	}
 	fd, err := takeDescriptor(listener)
@@ -38,7 +41,7 @@ func openClock(o Options, loop *wake.Loop) (clock, error) {
 }
 
 func followClock(o Options, loop *wake.Loop) (clock, error) {
-	leader, err := dial(o.Dir, clockSocketName)
+	leader, err := dial(o.clockDir(), clockSocketName)
 	if err != nil {
 		return nil, err
 	}
@@ -47,4 +50,15 @@ func followClock(o Options, loop *wake.Loop) (clock, error) {
 		return nil, err
 	}
 	return timekeeper.Follow(loop, fd, o.Instance)
+}
+
+// declineClock tells a follower's leader, if there is one, why the program runs in real time.
+func declineClock(o Options, why error) {
+	if o.Clock != FollowClock {
+		return
+	}
+	if leader, err := dial(o.clockDir(), clockSocketName); err == nil {
+		timekeeper.Decline(leader, fmt.Sprintf("%s cannot be traced (%v)", o.Instance, why))
+		leader.Close()
+	}
 }

@@ -13,6 +13,8 @@ import (
 func clockRules() []seccomp.Rule    { return nil }
 func fileTimeRules() []seccomp.Rule { return nil }
 
+func declineClock(Options, error) {}
+
 func openClock(Options, *wake.Loop) (clock, error) {
 	return nil, errors.New("skipping needs amd64, not " + runtime.GOARCH)
 }

@@ -24,7 +24,10 @@ type Options struct {
 	Args     []string // the program's command, which must not be empty
 
 	Clock     ClockRole
-	ClockOnly bool // the program is no instance of the service under test, so its calls are not reported
+	ClockOnly bool   // the program is no instance of the service under test, so its calls are not reported
+	ClockDir  string // the directory of the clock's socket, if that is not Dir
+
+	DropPtrace bool // the launcher's container has CAP_SYS_PTRACE only for the launcher
 }
 
 // ClockRole says how a launcher takes part in a run's clock.
@@ -33,7 +36,7 @@ type ClockRole string
 // A run that skips idle time has one leader, whose program is the harness.
 const (
 	RealTime    ClockRole = ""
-	LeadClock   ClockRole = "lead"   // if Options.Dir is not empty, followers may join there
+	LeadClock   ClockRole = "lead"   // followers may join in its directory, if it has one
 	FollowClock ClockRole = "follow" // for a program that the harness does not start itself
 )
 

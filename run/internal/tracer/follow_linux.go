@@ -26,6 +26,8 @@ type tracer struct {
 	started bool        // the program has been executed
 	begin   func()      // is called at that moment
 	buffer  []byte      // holds the data of the current event
+
+	signalsRoot bool // signals go to the program's first process, as a container engine's do, and not to its group
 }
 
 // follow handles stops until the program has ended, and returns the status of its first process.

@@ -29,6 +29,7 @@ func TestMain(m *testing.M) {
 	switch args := append(os.Args[1:], ""); args[0] {
 	case string(LeadClock), string(FollowClock), "file-times":
 		o := Options{Clock: ClockRole(args[0]), Dir: args[1], Instance: "follower", ClockOnly: true, Args: os.Args[3:]}
+		o.DropPtrace = os.Getenv(dropPtraceVariable) != ""
 		fmt.Println(Run(context.Background(), o))
 		os.Exit(127)
 	case "program":
@@ -41,7 +42,7 @@ func TestMain(m *testing.M) {
 var programs = map[string]func(argument string){
 	"timers": runTimers, "socket timeout": runSocketTimeout, "timerfd": runTimerFile, "posix timer": runPOSIXTimer,
 	"pause": runPause, "file": runFile, "spin": runSpinner, "hold": runHold, "dial": runDialer, "ticks": runTicks,
-	"nanosleep": runNanosleep, "serve": runServer, "ask": runAsker,
+	"nanosleep": runNanosleep, "serve": runServer, "ask": runAsker, "obey": runObeyer, "listen": runListener,
 }
 
 func must[T any](value T, err error) T {

@@ -36,7 +36,7 @@ const traceOptions = unix.PTRACE_O_EXITKILL | unix.PTRACE_O_TRACESECCOMP | unix.
 func Run(ctx context.Context, o Options) error {
 	runtime.LockOSThread() // a tracer, a tracee and a filter are each one thread
 	if fd, err := strconv.Atoi(os.Getenv(gateVariable)); err == nil {
-		return passGate(fd, o.Args)
+		return passGate(fd, o)
 	}
 	if runclock.Active() {
 		return joinOwnTracer(ctx, o)
@@ -45,7 +45,12 @@ func Run(ctx context.Context, o Options) error {
 	if err := becomeUser(); err != nil {
 		return err
 	}
-	return runUntraced(o, harness, trace(ctx, o, harness))
+	why := trace(ctx, o, harness)
+	declineClock(o, why)
+	if err := dropPtrace(o); err != nil {
+		return err
+	}
+	return runUntraced(o, harness, why)
 }
 
 // becomeUser carries out AsUser.
@@ -90,7 +95,7 @@ func installFilters(filters byte) error {
 }
 
 // passGate waits until this thread is traced, installs the filters and executes the program.
-func passGate(fd int, args []string) error {
+func passGate(fd int, o Options) error {
 	unix.CloseOnExec(fd)
 	gate := os.NewFile(uintptr(fd), "gate")
 	var filters byte
@@ -99,13 +104,13 @@ func passGate(fd int, args []string) error {
 		err = binary.Read(gate, binary.NativeEndian, &filters)
 	}
 	if err == nil {
-		err = installFilters(filters)
+		err = errors.Join(installFilters(filters), dropPtrace(o))
 	}
 	if err != nil {
 		fmt.Fprint(gate, err)
 		os.Exit(1)
 	}
-	return execute(args)
+	return execute(o.Args)
 }
 
 // trace starts the program and follows it. It returns only if the program has not run, and then
@@ -125,6 +130,7 @@ func trace(ctx context.Context, o Options, harness *net.UnixConn) error {
 	}
 	defer gate.Close()
 	t.root = pid
+	t.signalsRoot = os.Getpid() == 1 || o.Clock == FollowClock && o.ClockOnly
 	if err := seize(gate, filters); err != nil {
 		_ = unix.Kill(pid, unix.SIGKILL) // err says what went wrong
 		_, _ = unix.Wait4(pid, nil, 0, nil)
@@ -160,6 +166,8 @@ func (t *tracer) prepare(o Options, harness *net.UnixConn) (filters byte, err er
 		if err == nil {
 			t.clock = kept
 			filters |= clockFilter
+		} else if harness != nil {
+			declineClock(o, err)
 		}
 	}
 	if filters != 0 && o.Clock == FollowClock {
@@ -195,10 +203,17 @@ func startCopy() (pid int, gate *os.File, err error) {
 	pid, err = syscall.ForkExec("/proc/self/exe", os.Args, &syscall.ProcAttr{
 		Env:   append(os.Environ(), gateVariable+"="+strconv.Itoa(ends[1])),
 		Files: []uintptr{0, 1, 2},
-		Sys:   &syscall.SysProcAttr{Setpgid: true},
+		Sys:   &syscall.SysProcAttr{Setpgid: true, Foreground: ownsTerminal()},
 	})
 	_ = unix.Close(ends[1]) // nothing was written to it
 	return pid, os.NewFile(uintptr(ends[0]), "gate"), err
+}
+
+// ownsTerminal reports whether the launcher is in the foreground of a terminal on its standard
+// input. A program in the background would be stopped when it reads there.
+func ownsTerminal() bool {
+	group, err := unix.IoctlGetUint32(0, unix.TIOCGPGRP)
+	return err == nil && int(group) == os.Getpid()
 }
 
 // seize attaches to the thread that waits at the gate, and lets it go on.

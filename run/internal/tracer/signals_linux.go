@@ -36,8 +36,8 @@ func catchSignals() <-chan os.Signal {
 // forwardSignals passes signals on to the processes that would have got them without a launcher.
 func (t *tracer) forwardSignals() {
 	target := -t.root
-	if os.Getpid() == 1 {
-		target = t.root // a container engine signals only the first process
+	if t.signalsRoot {
+		target = t.root
 	}
 	for caught := range t.signals {
 		sig := caught.(unix.Signal)

@@ -2,9 +2,11 @@ package timekeeper
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"encoding/gob"
 	"errors"
+	"io"
 	"slices"
 
 	"pestle/run/internal/tracer/internal/wake"
@@ -20,6 +22,7 @@ import (
 //	             <-  setClock
 //	confirm      ->
 //	             <-  goOn         when all have confirmed
+//	notice       ->               at any time, and in place of join if it cannot trace its program
 
 type messageKind uint8
 
@@ -30,6 +33,7 @@ const (
 	goOn
 	askReport
 	answerReport
+	notice
 )
 
 type message struct {
@@ -38,7 +42,10 @@ type message struct {
 	Jumps  []jump
 	Round  int
 	Grain  int64
+	Relist bool // the report must have every connection, also one that no process has accepted
 	Report report
+
+	Stopped, Privileged string // see Keeper
 }
 
 // peer is a connection to another tracer. Each message is its length and then a part of a gob stream.
@@ -61,12 +68,17 @@ func (p *peer) open(loop *wake.Loop, fd int) (err error) {
 }
 
 func (p *peer) send(m message) {
+	_, _ = p.socket.Write(p.frame(m)) // receive notices a broken connection
+}
+
+// frame encodes a message. The result is valid until the next call.
+func (p *peer) frame(m message) []byte {
 	p.out.Reset()
 	p.out.Write(make([]byte, lengthSize))
 	_ = p.encoder.Encode(&m) // the type can be encoded, and the buffer never fails
 	frame := p.out.Bytes()
 	binary.LittleEndian.PutUint32(frame, uint32(len(frame)))
-	_, _ = p.socket.Write(frame) // receive notices a broken connection
+	return frame
 }
 
 func (p *peer) receive(input []byte) (used int) {
@@ -86,6 +98,17 @@ func (p *peer) receive(input []byte) (used int) {
 	return used
 }
 
+// messagePause limits the wait for a message, whose signal is lost if it comes just before the wait.
+const messagePause = 10 * millisecond
+
+// awaitsMessage reports whether a scan is of no use until another tracer has said something.
+func (k *Keeper) awaitsMessage() bool {
+	if k.follower != nil {
+		return k.follower.asked == nil
+	}
+	return k.leader.asking || k.leader.confirmBy != 0
+}
+
 // member is the leader's view of a follower.
 type member struct {
 	peer
@@ -103,6 +126,10 @@ func (l *leader) admit(fd int) {
 		switch {
 		case said.Kind == join:
 			m.name = said.Name
+			l.noteJoined(m.name)
+		case said.Kind == notice:
+			l.stop(said.Stopped)
+			l.privileged = cmp.Or(l.privileged, said.Privileged)
 		case said.Kind == confirm:
 			m.confirmed = said.Round == len(l.files.jumps)
 		case said.Kind == answerReport && said.Round == l.round:
@@ -129,6 +156,7 @@ type follower struct {
 	asked   *message // the request for a report that is still open, or nil
 	jumping bool     // the leader waits for the other followers, so no timer may fire
 	joined  bool
+	told    string // what the latest notice said
 }
 
 // Follow returns a Keeper that follows the leader at the other end of a socket. It waits for the
@@ -157,6 +185,14 @@ func Follow(loop *wake.Loop, fd int, name string) (*Keeper, error) {
 	return k, nil
 }
 
+// Decline tells the leader at the other end of a socket why a program runs in real time. The reason
+// is a clause.
+func Decline(leader io.Writer, why string) {
+	var p peer
+	p.encoder = gob.NewEncoder(&p.out)
+	_, _ = leader.Write(p.frame(message{Kind: notice, Stopped: why})) // a leader that has gone skips nothing
+}
+
 func (f *follower) obey(m message) {
 	f.backoff = 0
 	switch m.Kind {
@@ -172,18 +208,29 @@ func (f *follower) obey(m message) {
 		f.joined = true
 	case askReport:
 		f.asked = &m
+		if m.Relist {
+			f.network.listedAt = 0
+		}
+	}
+}
+
+// tellLeader passes on what concerns the whole run.
+func (f *follower) tellLeader() {
+	if news := f.stopped + f.privileged; news != f.told {
+		f.told = news
+		f.send(message{Kind: notice, Stopped: f.stopped, Privileged: f.privileged})
 	}
 }
 
 func (f *follower) advance() {
+	f.tellLeader()
 	if f.jumping || f.endDueWaits() || f.asked == nil {
 		return
 	}
 	r, _, idle := f.survey(f.asked.Grain)
-	if !idle && f.stopped == "" {
+	if !idle {
 		return
 	}
-	r.Stopped = f.stopped
 	f.send(message{Kind: answerReport, Round: f.asked.Round, Report: r})
 	f.asked = nil
 }

@@ -106,6 +106,9 @@ func (k *Keeper) Advance() (pause int64) {
 	}
 	pause = max(k.backoff, shortestPause)
 	k.backoff = min(2*pause, longestPause)
+	if k.awaitsMessage() {
+		pause = messagePause
+	}
 	return min(pause, max(k.nextDue-k.Now(), shortestPause))
 }
 

@@ -24,6 +24,8 @@ const (
 	smallestJump = 300 * microsecond
 	// retryAfter is the real time between two attempts while something other than a thread is in the way.
 	retryAfter = 2 * millisecond
+	// heldRetryAfter takes its place during a hold, when a survey only looks for peers outside the run.
+	heldRetryAfter = 100 * millisecond
 	// confirmWithin is the real time after which timers fire although a follower has not confirmed a jump.
 	confirmWithin = 500 * millisecond
 )
@@ -31,7 +33,8 @@ const (
 // leader is the part of a Keeper that decides.
 type leader struct {
 	*Keeper
-	members []*member
+	members  []*member
+	expected map[string]*expectation // by the follower's name
 
 	holds      int
 	exactUntil int64
@@ -39,6 +42,7 @@ type leader struct {
 	late       int                 // number of those that made a timer of the service under test noticeably late
 	retryAt    int64               // the machine's time before which no jump is attempted
 	inside     map[connection]bool // the connections whose two ends have been seen in the run
+	unmatched  map[connection]bool // the outgoing connections that had no other end in the previous survey
 
 	round     int    // number of the latest survey that the followers were asked for
 	asking    bool   // that survey is in progress
@@ -61,7 +65,7 @@ func Lead(loop *wake.Loop, listener int) (*Keeper, error) {
 	if err != nil {
 		return nil, err
 	}
-	k.leader = &leader{Keeper: k, obstacles: map[string]int64{}, lastTry: realNow()}
+	k.leader = &leader{Keeper: k, expected: map[string]*expectation{}, obstacles: map[string]int64{}, lastTry: realNow()}
 	if listener >= 0 {
 		err = loop.AddListener(listener, k.leader.admit)
 	}
@@ -70,6 +74,10 @@ func Lead(loop *wake.Loop, listener int) (*Keeper, error) {
 
 func (l *leader) advance() {
 	if !l.finishJump() || l.endDueWaits() || l.stopped != "" || realNow() < l.retryAt {
+		return
+	}
+	if absent := l.findAbsent(); absent != "" {
+		l.blame(absent + " was not on the clock")
 		return
 	}
 	if !l.asking && !l.beginSurvey() {
@@ -91,6 +99,10 @@ func (l *leader) advance() {
 // beginSurvey asks the followers for their reports, and reports whether the leader's own threads sleep.
 func (l *leader) beginSurvey() bool {
 	l.grain = min(max(l.Now()-l.exactUntil, 0)/grainDivisor, largestGrain)
+	relist := len(l.unmatched) > 0
+	if relist {
+		l.network.listedAt = 0
+	}
 	own, awake, idle := l.survey(l.grain)
 	if !idle {
 		l.blame(keptRunning(awake))
@@ -101,7 +113,7 @@ func (l *leader) beginSurvey() bool {
 	l.asking = true
 	for _, m := range l.members {
 		m.report = nil
-		m.send(message{Kind: askReport, Round: l.round, Grain: l.grain})
+		m.send(message{Kind: askReport, Round: l.round, Grain: l.grain, Relist: relist})
 	}
 	return true
 }
@@ -146,11 +158,14 @@ func (l *leader) decide(reports []report) {
 		all.Obstacle = obstacle
 	}
 	l.blame(all.Obstacle)
-	if all.Obstacle != "" || l.stopped != "" || l.holds > 0 || all.Next.Any == never {
+	switch {
+	case l.holds > 0 && len(l.members) > 0 && len(l.unmatched) == 0:
+		l.retryAt = realNow() + heldRetryAfter
+	case all.Obstacle != "" || l.stopped != "" || l.holds > 0 || all.Next.Any == never:
 		l.retryAt = realNow() + retryAfter
-		return
+	default:
+		l.jumpToNext(all.Next)
 	}
-	l.jumpToNext(all.Next)
 }
 
 // jumpToNext jumps to the next timer, or by the grain if only short timers come before that.
@@ -172,13 +187,15 @@ func (l *leader) jumpToNext(next timers) {
 }
 
 // checkConnections returns a clause about a connection that forbids a jump now, or "". It stops the
-// skipping if a process has connected to a peer that is not on the clock.
+// skipping if a process has connected to a peer that is not on the clock. A follower learns of a
+// connection that its program has yet to accept only from a new listing, so that takes a second survey.
 func (l *leader) checkConnections(ends []end) (obstacle string) {
 	received := make(map[connection]uint64, len(ends))
 	for _, e := range ends {
 		received[connection{e.Local, e.Peer}] = e.Received
 	}
 	inside := make(map[connection]bool, len(ends))
+	unmatched := map[connection]bool{}
 	for _, e := range ends {
 		c := connection{e.Local, e.Peer}
 		arrived, seen := received[connection{e.Peer, e.Local}]
@@ -187,6 +204,9 @@ func (l *leader) checkConnections(ends []end) (obstacle string) {
 		case e.Sending || seen && e.Established && arrived < e.Sent:
 			obstacle = "data to " + e.Peer.String() + " was in transit"
 		case inside[c] || !e.Established:
+		case e.Dialer != "" && len(l.members) > 0 && !l.unmatched[c]:
+			unmatched[c] = true
+			obstacle = outsidePeer(e.Dialer, e.Peer.String())
 		case e.Dialer != "":
 			l.stop(outsidePeer(e.Dialer, e.Peer.String()))
 		default:
@@ -194,6 +214,7 @@ func (l *leader) checkConnections(ends []end) (obstacle string) {
 		}
 	}
 	l.inside = inside
+	l.unmatched = unmatched
 	return obstacle
 }
 
@@ -239,6 +260,11 @@ func (k *Keeper) enterRequest(th *thread, args Arguments) {
 		l.holds++
 	case request == runclock.AskRelease:
 		l.holds--
+		l.retryAt = 0
+	case request == runclock.AskExpect:
+		l.expect(th.process.readName(args), 1)
+	case request == runclock.AskDismiss:
+		l.expect(th.process.readName(args), -1)
 	case request == runclock.AskExact:
 		l.exactUntil = l.Now() + min(int64(args[2]), longestWait)
 	case request == runclock.AskStatus:

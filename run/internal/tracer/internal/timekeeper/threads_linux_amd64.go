@@ -102,7 +102,7 @@ func (k *Keeper) Exec(pid int) {
 
 // notePrivileges records a program that runs without the privileges of its file.
 func (k *Keeper) notePrivileges(p *process) {
-	if os.Geteuid() == 0 || k.privileged != "" {
+	if k.privileged != "" || !k.losesPrivileges(p) {
 		return
 	}
 	path := fmt.Sprintf("/proc/%d/exe", p.pid)
@@ -112,6 +112,16 @@ func (k *Keeper) notePrivileges(p *process) {
 	if setsID || noCapabilities == nil || errors.Is(err, os.ErrPermission) {
 		k.privileged = p.name
 	}
+}
+
+// losesPrivileges reports whether the clock is what keeps a process from gaining privileges.
+func (k *Keeper) losesPrivileges(p *process) bool {
+	if k.follower == nil {
+		return os.Geteuid() != 0
+	}
+	// Root in a container cannot install a filter without giving them up. An instance has a filter anyway.
+	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.pid))
+	return !p.underTest && bytes.Contains(status, []byte("\nNoNewPrivs:\t1")) && !bytes.Contains(status, []byte("\nUid:\t0\t"))
 }
 
 // Park records whether the tracer keeps a thread stopped. Such a thread counts as asleep.
