@@ -16,6 +16,7 @@ import (
 	"pestle/compose/internal/disk"
 	"pestle/compose/internal/stack"
 	"pestle/faults"
+	"pestle/internal/runclock"
 	"pestle/run/inject"
 	"pestle/scenarios"
 )
@@ -105,6 +106,7 @@ type diskInjector struct {
 
 // sync makes the files of the services' first start durable, as time would have in production.
 func (d *diskInjector) sync(ctx context.Context) error {
+	defer runclock.Hold()()
 	for _, s := range d.host.services {
 		for _, number := range s.Disks {
 			if d.holder == nil {

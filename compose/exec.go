@@ -14,12 +14,16 @@ import (
 	"github.com/docker/docker/api/types"
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/pkg/stdcopy"
+
+	"pestle/internal/runclock"
 )
 
-// This file runs further programs in a process's container.
+// This file runs further programs in a process's container. They are outside the run's clock, so
+// time passes normally while the harness waits for one.
 
 // beginExec starts a program in the container, and returns its id and its streams.
 func (p *process) beginExec(ctx context.Context, o container.ExecOptions) (id string, streams types.HijackedResponse, err error) {
+	defer runclock.Hold()()
 	p.freezing.RLock()
 	defer p.freezing.RUnlock()
 	// A start that is abandoned would still be under way after the lock is released.
@@ -44,6 +48,7 @@ func (p *process) beginExec(ctx context.Context, o container.ExecOptions) (id st
 // exec runs a program in the container to its end. The engine cannot end such a program, so it
 // outlives ctx.
 func (p *process) exec(ctx context.Context, o container.ExecOptions, stdout, stderr io.Writer) error {
+	defer runclock.Hold()()
 	id, streams, err := p.beginExec(ctx, o)
 	if err != nil {
 		return err
@@ -73,6 +78,7 @@ func (p *process) freeze(ctx context.Context, frozen bool) error {
 	if err := p.await(ctx); err != nil {
 		return err
 	}
+	defer runclock.Hold()()
 	p.freezing.Lock()
 	defer p.freezing.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, callWithin)
@@ -115,6 +121,7 @@ func newDialogue(streams types.HijackedResponse) *dialogue {
 
 // ask returns the answer to a line. If ctx ends first, so does the dialogue.
 func (d *dialogue) ask(ctx context.Context, words ...any) (string, error) {
+	defer runclock.Hold()()
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	defer context.AfterFunc(ctx, d.streams.Close)()

@@ -78,7 +78,7 @@ func (g *podGroup) dispatch(f faults.Fault, edge driver.Edge, do func(inject.Inj
 		case g.options.Idle:
 			do(sampleOnly{by})
 		default:
-			do(by)
+			do(heldInjector{by})
 		}
 	})
 }

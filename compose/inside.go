@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"cmp"
 	"context"
 	"encoding/gob"
 	"errors"
@@ -18,6 +19,7 @@ import (
 
 	"pestle/faults"
 	"pestle/faults/agent"
+	"pestle/internal/runclock"
 	"pestle/internal/rundir"
 	"pestle/run/driver"
 	"pestle/scenarios"
@@ -28,7 +30,7 @@ import (
 // InsideCommand is the hidden subcommand of Pestle that calls Inside.
 const InsideCommand = "in-container"
 
-// The tasks of InsideCommand, besides the name of a producer.
+// The tasks of InsideCommand, besides the name of a client.
 const (
 	harnessTask = "harness"
 	meterTask   = "meter"
@@ -38,9 +40,6 @@ const (
 // Inside does a task that Launch.Run starts in a container. checked returns the options that
 // connect a run with a checker, which tells the harness when to stop waiting for a broker.
 func Inside(ctx context.Context, task, version string, checked func(scenarios.Plan) driver.Options) error {
-	if role, _ := faults.RoleOf(task); role == faults.Producer {
-		return becomeProducer(task)
-	}
 	switch task {
 	case harnessTask:
 		return serveHarness(ctx, version, checked)
@@ -49,10 +48,14 @@ func Inside(ctx context.Context, task, version string, checked func(scenarios.Pl
 	case disksTask:
 		return serveDisks(os.Stdin, os.Stdout)
 	}
+	if role, _ := faults.RoleOf(task); role != "" {
+		return becomeClient(task)
+	}
 	return fmt.Errorf("there is no task %q; only pestle run starts this command", task)
 }
 
 func serveHarness(ctx context.Context, version string, checked func(scenarios.Plan) driver.Options) error {
+	release := runclock.Hold() // the launcher and the engine are outside the clock
 	session, err := yamux.Server(duplex{os.Stdin, os.Stdout}, tunnelConfig())
 	if err != nil {
 		return err
@@ -75,14 +78,22 @@ func serveHarness(ctx context.Context, version string, checked func(scenarios.Pl
 	}()
 	bulletins := gob.NewEncoder(control)
 	last := bulletin{Done: true}
-	last.Outcome, err = task.run(ctx, session, checked, func(b bulletin) { _ = bulletins.Encode(b) }) // the last bulletin fails too
+	last.Outcome, err = task.run(ctx, session, release, checked, func(b bulletin) {
+		defer runclock.Hold()()
+		_ = bulletins.Encode(b) // the last bulletin fails too
+	})
 	if err != nil {
 		last.Err = err.Error()
+	}
+	var refusal clockRefusal
+	if errors.As(err, &refusal) {
+		last.Refusal = refusal.why
 	}
 	return bulletins.Encode(last)
 }
 
-func (a assignment) run(ctx context.Context, session *yamux.Session, checked func(scenarios.Plan) driver.Options, send func(bulletin)) (out driver.Outcome, err error) {
+// run executes the plan. It calls begun when the driver has taken over the clock.
+func (a assignment) run(ctx context.Context, session *yamux.Session, begun func(), checked func(scenarios.Plan) driver.Options, send func(bulletin)) (out driver.Outcome, err error) {
 	plan, err := scenarios.ParsePlan(a.Plan)
 	if err = errors.Join(err, a.unpack()); err != nil {
 		return out, err
@@ -97,10 +108,12 @@ func (a assignment) run(ctx context.Context, session *yamux.Session, checked fun
 	o := checked(plan)
 	o.Plan = plan
 	o.Dir = runPath
-	var sent time.Time
+	o.Unskipped = a.Unskipped
+	var sent time.Duration
 	o.Progress = func(p driver.Progress) {
-		if time.Since(sent) > 100*time.Millisecond {
-			sent = time.Now()
+		begun()
+		if runclock.RealSince(sent) > 100*time.Millisecond {
+			sent = runclock.Real()
 			send(bulletin{Phase: &p})
 		}
 	}
@@ -112,7 +125,7 @@ func (a assignment) run(ctx context.Context, session *yamux.Session, checked fun
 	o.Host = services
 	out, err = driver.Run(ctx, o)
 	out.LeftOut = append(out.LeftOut, services.disks.untested()...)
-	return out, err
+	return out, cmp.Or(services.refusal(), err)
 }
 
 // unpack writes the plan and the credentials where the harness and the clients look for them.

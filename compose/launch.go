@@ -59,6 +59,9 @@ type assignment struct {
 	Env     []string          // the variables of target.auth
 	Files   map[string][]byte // the files of target.auth, by their path in the containers
 	Secrets []string          // the texts that must not be stored
+
+	OnClock   bool   // the containers start under the tracers of a clock that skips idle time
+	Unskipped string // a clause that says why they do not, although the plan asks for it
 }
 
 // launcher holds the state of Launch.Run. It creates and removes the run's objects, and the harness
@@ -78,7 +81,20 @@ type launcher struct {
 // complete is false, the history in the run directory ends abruptly, and must not be judged.
 func (l Launch) Run(ctx context.Context) (out driver.Outcome, complete bool, err error) {
 	l.Progress = l.progress()
+	out, complete, err = l.attempt(ctx, "")
+	var refusal clockRefusal
+	if errors.As(err, &refusal) {
+		l.Progress("note: starting again in real time, because " + refusal.why)
+		return l.attempt(ctx, refusal.why)
+	}
+	return out, complete, err
+}
+
+// attempt is Run in real time if unskipped says why, and otherwise as the plan asks.
+func (l Launch) attempt(ctx context.Context, unskipped string) (out driver.Outcome, complete bool, err error) {
 	r := &launcher{Launch: l}
+	r.task = assignment{Version: l.Version, Plan: l.Plan.Canonical(), Unskipped: unskipped}
+	r.task.OnClock = l.Plan.Compose != nil && l.Plan.SkipsTime() && unskipped == ""
 	if err = r.create(ctx); err == nil {
 		out, complete, err = r.attend(ctx)
 	} else if ctx.Err() != nil {
@@ -110,7 +126,6 @@ func (e rewordedError) Unwrap() error { return e.cause }
 
 // create creates all that the harness finds when it starts.
 func (r *launcher) create(ctx context.Context) error {
-	r.task = assignment{Version: r.Version, Plan: r.Plan.Canonical()}
 	if r.Plan.Compose != nil {
 		if err := r.readProject(ctx); err != nil {
 			return projectError(err)
@@ -174,8 +189,12 @@ func (r *launcher) createHarness(ctx context.Context) error {
 	// The harness completes the files of producers that run as a service's user.
 	host := o.hardened(container.HostConfig{NetworkMode: container.NetworkMode(r.networks[0]), Mounts: r.volumes(), CapAdd: []string{"DAC_OVERRIDE"}})
 	host.LogConfig = container.LogConfig{Type: "none"} // its output is the traffic to the engine
+	command := []string{programPath, InsideCommand, harnessTask}
+	if r.task.OnClock {
+		command = leading(command)
+	}
 	made, err := r.engine.api.ContainerCreate(ctx, &container.Config{
-		Image: o.image, Cmd: []string{InsideCommand, harnessTask}, Labels: o.labels,
+		Image: o.image, Cmd: command[1:], Labels: o.labels,
 		OpenStdin: true, StdinOnce: true, AttachStdin: true, AttachStdout: true, AttachStderr: true,
 	}, host, nil, nil, o.name(scenarios.Harness))
 	for _, network := range r.networks[1:] {

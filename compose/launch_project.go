@@ -18,7 +18,6 @@ import (
 
 	"pestle/compose/internal/stack"
 	"pestle/internal/setup"
-	"pestle/run/driver"
 	"pestle/scenarios"
 	"pestle/systems/target"
 )
@@ -101,16 +100,13 @@ func (r *launcher) readCredentials(ctx context.Context) (secrets []string, err e
 // createProject creates the containers of the copy, with their files. It starts none of them.
 func (r *launcher) createProject(ctx context.Context) error {
 	o := &r.objects
-	layout := driver.Layout{Plan: r.Plan}
 	site := stack.Site{
 		Name: "pestle-" + o.run, Labels: o.labels, OwnImage: o.image, Images: map[string]stack.Image{},
 		Agent:    []string{"agent", "--subnet=0.0.0.0/0", "--gateway=0.0.0.0"}, // every fault names its peers
 		Producer: []string{programPath, InsideCommand},
 		Program:  stack.Mount{Source: o.programVolume().Source, Target: o.programVolume().Target},
 		Run:      stack.Mount{Source: o.runVolume().Source, Target: runPath}, RunPath: r.runMountpoint,
-		Trace: func(process scenarios.Process, command []string) []string {
-			return layout.Traced(process, driver.Site{Program: programPath, Dir: runPath}, command)
-		},
+		Trace: r.traced,
 	}
 	err := r.engine.pullMissing(ctx, r.copy, r.Progress)
 	if built := r.copy.Builders(); err == nil && len(built) > 0 {

@@ -24,7 +24,11 @@ type meters struct {
 func (m *meters) Meter(ctx context.Context, process string) (ran, waited time.Duration) {
 	meter, running := m.dialogues.Load(process)
 	if !running {
-		_, streams, err := m.group.byName[process].process.beginExec(ctx, container.ExecOptions{Cmd: []string{programPath, InsideCommand, meterTask}, AttachStdin: true})
+		p := &m.group.byName[process].process
+		if p.isDown() {
+			return 0, 0
+		}
+		_, streams, err := p.beginExec(ctx, container.ExecOptions{Cmd: []string{programPath, InsideCommand, meterTask}, AttachStdin: true})
 		if err != nil {
 			return 0, 0
 		}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"strings"
 	"sync"
@@ -18,6 +17,7 @@ import (
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/pkg/stdcopy"
 
+	"pestle/internal/runclock"
 	"pestle/run/driver"
 )
 
@@ -33,6 +33,7 @@ type process struct {
 	name   string // process name, as in the plan
 	id     string // container id
 	log    string // path of the log file
+	pipe   string // path of the named pipe that is its standard input, or "" for the engine's stream
 
 	terminal  bool              // the container has a TTY, whose output is one plain stream
 	powerless atomic.Bool       // its output is dropped, because a child may outlive its disk by a moment
@@ -46,7 +47,13 @@ type process struct {
 	over        bool          // the process has exited since its latest start
 	starved     bool          // an out-of-memory fault is being injected into the running process
 	terminated  bool          // the running process was sent SIGTERM
-	stdin       net.Conn      // standard input of the process; nil while it is down
+	stdin       input         // nil while the process is down
+}
+
+// input is the standard input of a process.
+type input interface {
+	io.WriteCloser
+	SetWriteDeadline(time.Time) error
 }
 
 // start runs a preparation callback and then starts the process, both in the background. It
@@ -60,7 +67,14 @@ func (p *process) start(ctx context.Context, first func(context.Context) error, 
 	p.up, p.over, p.starved, p.terminated = up, false, false, false
 	p.mu.Unlock()
 	go func() {
-		end := p.runIncarnation(ctx, first, up)
+		var end driver.Exit
+		if err := first(ctx); err != nil {
+			close(up)
+			end.Err = fmt.Errorf("start %s: %w", p.name, err)
+		} else {
+			defer runclock.Expect(p.name)()
+			end = p.runIncarnation(ctx, up)
+		}
 		end.Process, end.Life = p.name, number
 		p.mu.Lock()
 		p.over = true
@@ -79,12 +93,13 @@ func (p *process) isDown() bool {
 
 // runIncarnation starts the container, copies its output to the log and waits for it to
 // exit.
-func (p *process) runIncarnation(ctx context.Context, first func(context.Context) error, up chan struct{}) driver.Exit {
-	begun := sync.OnceFunc(func() { close(up) })
+func (p *process) runIncarnation(ctx context.Context, up chan struct{}) driver.Exit {
+	release := runclock.Hold()
+	begun := sync.OnceFunc(func() {
+		close(up)
+		release()
+	})
 	defer begun()
-	if err := first(ctx); err != nil {
-		return driver.Exit{Err: fmt.Errorf("start %s: %w", p.name, err)}
-	}
 	log, err := os.OpenFile(p.log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
 		return driver.Exit{Err: fmt.Errorf("start %s: open its log: %w", p.name, err)}
@@ -97,6 +112,14 @@ func (p *process) runIncarnation(ctx context.Context, first func(context.Context
 		return driver.Exit{Err: fmt.Errorf("start %s: attach to its container: %w", p.name, err)}
 	}
 	defer stream.Close()
+	var stdin input = stream.Conn
+	if p.pipe != "" {
+		stdin, err = createPipe(p.pipe)
+		if err != nil {
+			return driver.Exit{Err: fmt.Errorf("start %s: %w", p.name, err)}
+		}
+		defer stdin.Close()
+	}
 	ended, failed := p.engine.api.ContainerWait(ctx, p.id, container.WaitConditionNextExit)
 	if err := p.engine.start(ctx, p.id); err != nil {
 		return driver.Exit{Err: fmt.Errorf("start %s: %w", p.name, err)}
@@ -107,7 +130,7 @@ func (p *process) runIncarnation(ctx context.Context, first func(context.Context
 		defer close(copied)
 		p.copyOutput(log, stream.Reader)
 	}()
-	p.setInput(stream.Conn)
+	p.setInput(stdin)
 	begun()
 	defer p.setInput(nil)
 
@@ -199,6 +222,7 @@ func (p *process) signal(ctx context.Context, s syscall.Signal) error {
 	if err := p.await(ctx); err != nil {
 		return fmt.Errorf("send %v to %s: %w", s, p.name, err)
 	}
+	defer runclock.Hold()()
 	ctx, cancel := context.WithTimeout(ctx, callWithin)
 	defer cancel()
 	p.mu.Lock()
@@ -250,7 +274,7 @@ func (p *process) sendCommand(ctx context.Context, line string) error {
 	return nil
 }
 
-func (p *process) setInput(stdin net.Conn) {
+func (p *process) setInput(stdin input) {
 	p.mu.Lock()
 	p.stdin = stdin
 	p.mu.Unlock()

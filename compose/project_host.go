@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -9,12 +10,14 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 
 	"github.com/docker/docker/api/types/container"
 
 	"pestle/compose/internal/stack"
 	"pestle/faults"
+	"pestle/internal/runclock"
 	"pestle/internal/secret"
 	"pestle/run/driver"
 	"pestle/scenarios"
@@ -31,7 +34,8 @@ type projectHost struct {
 	redactor *strings.Replacer
 
 	beforeInputs func() error // runs once, before the first producer starts
-	announced    sync.Map     // the waits that the user has been told of
+	refused      atomic.Pointer[clockRefusal]
+	announced    sync.Map // the waits that the user has been told of
 	failure      context.Context
 	fail         context.CancelCauseFunc // ends failure with the reason why the project did not come up
 }
@@ -41,7 +45,7 @@ var _ driver.Project = (*projectHost)(nil)
 func newProjectHost(g *podGroup, task assignment) *projectHost {
 	h := &projectHost{podGroup: g, meters: &meters{group: g}, task: task, redactor: secret.Replacer(task.Secrets)}
 	h.disks = &diskInjector{host: h, written: map[*service]bool{}}
-	h.powerLoss, h.beforeInputs = h.disks, sync.OnceValue(func() error { return h.disks.sync(h.ctx) })
+	h.powerLoss, h.beforeInputs = h.disks, sync.OnceValue(func() error { return cmp.Or(h.refusal(), h.disks.sync(h.ctx)) })
 	h.failure, h.fail = context.WithCancelCause(h.ctx)
 	return h
 }
@@ -59,7 +63,10 @@ func (h *projectHost) Prepare(ctx context.Context, l driver.Layout) error {
 func (h *projectHost) Pid(context.Context, string) int { return 0 }
 
 // Close ends all processes. The launcher removes their containers.
-func (h *projectHost) Close() error { return h.killAll() }
+func (h *projectHost) Close() error {
+	runclock.Hold() // for good, because all that follows goes through the engine
+	return h.killAll()
+}
 
 // adoptPods starts the agents of the copy, and creates the containers of Pestle's clients.
 func (h *projectHost) adoptPods(ctx context.Context) error {
@@ -106,10 +113,23 @@ func (h *projectHost) createClient(ctx context.Context, p *pod) error {
 		return err
 	}
 	command.Env = append(command.Env, h.task.Env...)
+	if h.task.OnClock {
+		p.process.pipe = commandPipe(p.Name)
+	}
 	if a := h.layout.Plan.Workload.Application; a.OwnInputs() && a.Send.Service != "" {
 		return writeStartFile(p.Name, command)
 	}
-	_, err = h.objects.createContainer(ctx, p, command, h.mounts(p.Process))
+	mounts := h.mounts(p.Process)
+	if h.task.OnClock {
+		if err := writeStartFile(p.Name, systems.Command{Args: command.Args}); err != nil {
+			return err
+		}
+		command.Args = following(p.Name, []string{programPath, InsideCommand, p.Name})
+		clock := h.objects.programVolume()
+		clock.ReadOnly = true
+		mounts = append(mounts, clock)
+	}
+	_, err = h.objects.createContainer(ctx, p, command, mounts)
 	return err
 }
 
@@ -169,7 +189,11 @@ func (h *projectHost) Signal(process string, signal syscall.Signal) error {
 		return err
 	}
 	s.stopping.Store(true)
-	go func() { _ = h.engine.api.ContainerStop(h.ctx, s.pod.process.id, container.StopOptions{}) }() // the driver notices a service that does not exit
+	release := runclock.Hold() // the engine measures the grace period in real time
+	go func() {
+		defer release()
+		_ = h.engine.api.ContainerStop(h.ctx, s.pod.process.id, container.StopOptions{}) // the driver notices a service that does not exit
+	}()
 	return nil
 }
 

@@ -47,6 +47,7 @@ type service struct {
 	supervised atomic.Bool // the driver gets its exits, and restarts it
 	stopping   atomic.Bool
 	wasHealthy atomic.Bool
+	lasted     atomic.Bool // one of its starts has shown that it works under its tracer
 	restarts   atomic.Int32
 	since      atomic.Int64 // the time of its latest start, in Unix ns
 }
@@ -191,6 +192,7 @@ func (h *projectHost) announce(s *service, waited time.Duration, why error) {
 }
 
 func (h *projectHost) startError(s *service, problem string) error {
+	h.blameTracer(s)
 	log := strings.Join(evidence.StartupLines(s.pod.process.log), "\n    ")
 	if log == "" {
 		log, _ = h.LastWords(s.Process)
@@ -224,19 +226,26 @@ func (h *projectHost) launch(s *service, first func(context.Context) error) {
 
 // exited passes an exit to the driver, or else applies the service's restart policy.
 func (h *projectHost) exited(s *service, e driver.Exit) {
+	s.noteExit(e)
 	switch {
 	case h.ctx.Err() != nil:
 	case e.Err != nil:
 		h.fail(projectError(e.Err))
 		h.report(driver.Exit{Process: s.Process, Err: h.Failure()})
 	case s.supervised.Load():
+		if s.failedAtOnce(e) {
+			h.blameTracer(s)
+		}
 		if s.stopping.Load() { // the engine has done what it does in production, if need be with a kill
 			e.Code, e.Signal = 0, 0
 		}
 		h.report(e)
 	case s.Restart == "always" && !s.Job || s.Restart == "on-failure" && e.Code != 0:
-		if s.restarts.Add(1) > earlyRestarts && s.pod.Role != "" {
+		keepsExiting := s.restarts.Add(1) > earlyRestarts
+		if keepsExiting && s.pod.Role != "" {
 			h.fail(h.startError(s, "keeps exiting"))
+		} else if keepsExiting {
+			h.blameTracer(s)
 		}
 		h.launch(s, func(ctx context.Context) error {
 			wait.Sleep(ctx, restartAfter)
@@ -247,7 +256,7 @@ func (h *projectHost) exited(s *service, e driver.Exit) {
 		if close(s.ended); s.pod.Role != "" {
 			h.fail(h.startError(s, "exited ("+e.How+")"))
 			h.report(driver.Exit{Process: s.Process, Err: h.Failure()})
-		} else if e.Code != 0 {
+		} else if e.Code != 0 && !h.blameTracer(s) {
 			h.options.Progress(fmt.Sprintf("note: the service %s has exited (%s), and has no restart policy", s.Service, e.How))
 		}
 	}

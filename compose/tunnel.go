@@ -34,6 +34,7 @@ type bulletin struct {
 	Done    bool
 	Outcome driver.Outcome
 	Err     string
+	Refusal string // a clause that says why the run must be repeated in real time, or ""
 }
 
 type duplex struct {
@@ -41,10 +42,11 @@ type duplex struct {
 	io.Writer
 }
 
-// tunnelConfig has no timeout that a busy or sleeping machine could trip.
+// tunnelConfig has no timeout that a busy or sleeping machine, or skipped time, could trip.
 func tunnelConfig() *yamux.Config {
+	const century = 100 * 365 * 24 * time.Hour
 	c := yamux.DefaultConfig()
-	c.EnableKeepAlive, c.ConnectionWriteTimeout, c.StreamOpenTimeout, c.StreamCloseTimeout, c.LogOutput = false, time.Hour, 0, 0, io.Discard
+	c.EnableKeepAlive, c.ConnectionWriteTimeout, c.StreamOpenTimeout, c.StreamCloseTimeout, c.LogOutput = false, century, 0, 0, io.Discard
 	return c
 }
 
@@ -71,6 +73,8 @@ func (r *launcher) attend(interrupt context.Context) (out driver.Outcome, comple
 	streams.Close()
 	if <-ended; err != nil {
 		err = fmt.Errorf("lost the harness in the container %s: %w; %.2000s", harness, err, stderr.String())
+	} else if last.Refusal != "" && interrupt.Err() == nil {
+		return out, false, clockRefusal{last.Refusal}
 	} else if last.Err != "" {
 		err = errors.New(last.Err)
 	}

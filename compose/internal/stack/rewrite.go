@@ -29,8 +29,15 @@ type Site struct {
 	Run      Mount    // the volume with the run directory, which traced services get
 	RunPath  string   // the path of that volume on the engine's machine
 
-	// Trace returns the command with which a process starts under a tracer, or nil.
-	Trace func(p scenarios.Process, command []string) []string
+	// Trace returns the command with which a container starts under a tracer, or nil. It may be nil.
+	Trace func(Tracee) []string
+}
+
+// Tracee is the program of a container.
+type Tracee struct {
+	scenarios.Process
+	Command    []string
+	DropPtrace bool // the container would have SYS_PTRACE only for its tracer
 }
 
 // Unit is one container of a copy. It is named Site.Name-Process.
@@ -138,16 +145,49 @@ func (m *Model) addUnit(s *Service, p scenarios.Process) {
 		u.Ports = append(u.Ports, strconv.Itoa(port.Target))
 	}
 	u.Ports = append(u.Ports, image.Ports...)
-	if p.Role == faults.Application {
-		if traced := m.site.Trace(p, s.commandLine(image)); traced != nil {
-			service["entrypoint"], service["command"] = traced[:1], traced[1:]
-			if s.text("pid") != "host" { // an entry point often changes to another user
-				service["cap_add"] = sortedSet(append([]string{"SYS_PTRACE"}, s.CapAdd...))
-			}
-			service["volumes"] = append(service["volumes"].([]any), ownMount(m.site.Run))
-		}
+	traced := m.trace(service, s, p, s.commandLine(image))
+	if traced && p.Role == faults.Application && !p.Store { // its tracer reports to the harness
+		service["volumes"] = append(service["volumes"].([]any), ownMount(m.site.Run))
 	}
 	m.Units = append(m.Units, u)
+}
+
+// trace puts a container's command under a tracer if the run wants that, and reports whether it does.
+func (m *Model) trace(service object, s *Service, p scenarios.Process, command []string) bool {
+	if m.site.Trace == nil || len(command) == 0 {
+		return false
+	}
+	// An entry point often changes to another user, whom only this capability lets the tracer inspect.
+	lends := !m.sharesHostProcesses(s) && !s.canTrace()
+	traced := m.site.Trace(Tracee{Process: p, Command: command, DropPtrace: lends})
+	if traced == nil {
+		return false
+	}
+	service["entrypoint"] = traced[:1]
+	service["command"] = traced[1:]
+	if lends {
+		service["cap_add"] = sortedSet(append([]string{"SYS_PTRACE"}, s.CapAdd...))
+	}
+	return true
+}
+
+// sharesHostProcesses reports whether a service is in the PID namespace of the engine's machine,
+// also through another service.
+func (c *Copy) sharesHostProcesses(s *Service) bool {
+	for range c.Services {
+		if name, shares := strings.CutPrefix(s.text("pid"), "service:"); shares && c.Services[name] != nil {
+			s = c.Services[name]
+		}
+	}
+	return s.text("pid") == "host"
+}
+
+// canTrace reports whether the project itself gives a service SYS_PTRACE.
+func (s *Service) canTrace() bool {
+	return s.has("privileged") || slices.ContainsFunc(s.CapAdd, func(c string) bool {
+		name := strings.TrimPrefix(strings.ToUpper(c), "CAP_")
+		return name == "SYS_PTRACE" || name == "ALL"
+	})
 }
 
 // addSenders adds the producers that run application.send.command, as containers of its service.
@@ -164,6 +204,7 @@ func (m *Model) addSenders() {
 			"entrypoint": m.site.Producer, "command": []string{p.Name}, "network_mode": "service:" + p.Name + PodSuffix,
 			"stdin_open": true, "tty": false, "init": false, "volumes": append(service["volumes"].([]any), run),
 		})
+		m.trace(service, s, scenarios.Process{Name: p.Name, Role: faults.Producer}, append(slices.Clone(m.site.Producer), p.Name))
 	}
 }
 

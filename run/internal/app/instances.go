@@ -73,6 +73,7 @@ func (a *App) launch(p scenarios.Process, first bool) {
 	running, cancel := context.WithCancel(a.background)
 	a.starting[p.Name] = cancel
 	go func() {
+		defer a.holdForLog(p)()
 		err := wait.Ready(running, wait.Limits{Within: within}, check)
 		a.post(a.background, func() {
 			exited := running.Err() != nil

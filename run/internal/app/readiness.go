@@ -10,6 +10,7 @@ import (
 	"os"
 	"time"
 
+	"pestle/internal/runclock"
 	"pestle/internal/rundir"
 	"pestle/internal/wait"
 	"pestle/scenarios"
@@ -37,6 +38,15 @@ func (a *App) readiness(p scenarios.Process, first bool) (check wait.Check, with
 		within = wait.Forever
 	}
 	return check, within
+}
+
+// holdForLog makes time pass normally if an instance is ready by a line that comes through a
+// container engine, where the clock cannot see it.
+func (a *App) holdForLog(p scenarios.Process) (release func()) {
+	if ready := a.scope(p).service.Ready; a.Plan.Compose != nil && ready != nil && ready.Log != "" {
+		return runclock.Hold()
+	}
+	return func() {}
 }
 
 // scenarioCheck returns the check that the scenario gives for an instance.
