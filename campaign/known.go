@@ -38,8 +38,12 @@ func matchKnownBugs(dir string, run reports.Run, plan scenarios.Plan, verdict ch
 		Logs: readSystemLogs(dir), Views: lastViews(run.BrokerState),
 	}
 	for _, p := range verdict.Properties {
+		all := slices.Concat(p.Violations, p.Unlisted)
+		if int64(len(all)) < p.Total { // a violation that cannot be examined may be a new bug
+			continue
+		}
 		byCode := map[string][]known.Violation{}
-		for _, v := range p.Violations {
+		for _, v := range all {
 			byCode[v.Code] = append(byCode[v.Code], known.Violation{Property: p.Slug, Code: v.Code, Detail: v.Detail, At: v.T, Acked: times.acked[v.ID]})
 		}
 		for _, code := range slices.Sorted(maps.Keys(byCode)) {
@@ -60,7 +64,7 @@ type historyTimes struct {
 func readTimes(dir string, verdict checker.Verdict) (historyTimes, error) {
 	t := historyTimes{faultTimes: newFaultTimes(), acked: map[string]int64{}}
 	for _, p := range verdict.Properties {
-		for _, v := range p.Violations {
+		for _, v := range slices.Concat(p.Violations, p.Unlisted) {
 			t.acked[v.ID] = 0
 		}
 	}

@@ -59,6 +59,7 @@ type brokerRecovery struct {
 	down     bool                         // Whether the broker went down.
 	since    int64                        // Time of the restart; 0 if not restarted yet.
 	starting *excuse                      // The workload's excuse while the broker starts.
+	joining  *excuse                      // The broker's excuse until it is ready.
 	overdue  func(until string) Violation // Describes a deadline that passed before a later disruption; nil if none did.
 }
 
@@ -72,6 +73,7 @@ func (p *comesBack) of(broker int) *brokerRecovery {
 // any, with a clause that says what came of it.
 func (p *comesBack) reset(broker int, outcome string) {
 	b := p.of(broker)
+	b.joining.end(p.now)
 	if b.starting.end(p.now); b.overdue != nil {
 		p.add(b.overdue(outcome))
 	}
@@ -98,6 +100,9 @@ func (p *comesBack) started(broker int, noEffect bool) {
 // start explains why the workload does not recover.
 func (p *comesBack) restarted(broker int) {
 	p.started(broker, false)
+	if b := p.of(broker); b.down && p.recordsReady && !b.joining.isOpen() {
+		b.joining = p.onBrokers.of(broker).open(rejoining, p.now)
+	}
 	if b := p.of(broker); b.down && p.boot > 0 && !b.starting.isOpen() {
 		b.starting = p.onWorkload.open(slowStart, p.now)
 	}
@@ -236,7 +241,10 @@ func (p *comesBack) failed(broker int, e *history.Event) {
 	}
 	v := Violation{
 		T: e.T, Code: code,
-		Detail: fmt.Sprintf("%s %s at %s, and no fault explains it: %s", e.Target, what, p.at(e.T), e.Text),
+		Detail: fmt.Sprintf("%s %s at %s, which no fault justifies: %s", e.Target, what, p.at(e.T), e.Text),
+	}
+	if b.since > 0 {
+		v.Detail = fmt.Sprintf("%s %s at %s, after its restart at %s: %s", e.Target, what, p.at(e.T), p.at(b.since), e.Text)
 	}
 	if e.What == history.NoteExited && !p.cfg.Exact {
 		p.suspect(&p.findings, noticeLag, v, func() excuseCause { return p.recordedLate(p.onBrokers.of(broker), v.T, diskError|dataDamaged) })
@@ -250,7 +258,7 @@ func (p *comesBack) failed(broker int, e *history.Event) {
 	d := p.timeout(max(p.origin, e.T-shortestWait), &p.onBrokers.any)
 	if b.since > 0 {
 		if d = p.timeout(b.since, p.onBrokers.of(broker)); p.cfg.Recovery > 0 {
-			d.allowed = min(d.allowed, p.cfg.Recovery)
+			d.allowed = min(d.allowed, p.cfg.Recovery+restartAllowance(p.boot))
 		}
 	}
 	if b.overdue != nil { // This violation reports the same absence, which was proven at the deadline.

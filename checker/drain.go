@@ -20,7 +20,7 @@ func declareDrain() declaration {
 			Slug: Drain, Class: Liveness,
 			Statement:  "after the producers stop, the backlog reaches zero before the drain phase ends, and a work queue then stores no message",
 			Needs:      "a completed drain phase",
-			Exemptions: "no fault justifies a violation; the result is inconclusive if the consumers were busy throughout, the status queries were slow and every message was finished, or the machine held up the brokers for half of the phase; a target that cannot count its backlog must have every acked message finished",
+			Exemptions: "no fault justifies a violation; a work queue keeps a message that may have reached its limit of deliveries; the result is inconclusive if the consumers were busy throughout, the status queries were slow and every message was finished, or the machine held up the brokers for half of the phase; a target that cannot count its backlog must have every acked message finished",
 			Headline:   "Messages were left in the backlog although there was time to deliver them all",
 		},
 		causes: []Cause{
@@ -30,6 +30,7 @@ func declareDrain() declaration {
 		},
 		counters: []Counter{
 			{Drain, "channels-drained", "channels drained", "channels drained", "channel drained"},
+			{Drain, "messages-at-delivery-limit", "", "messages kept after their last allowed delivery", "message kept after its last allowed delivery"},
 		},
 	}
 }
@@ -53,6 +54,7 @@ type drain struct {
 	work    []int64  // Total processing time of the messages that each channel finished in the drain.
 	slow    *stream  // A channel that did not drain because its consumers were busy; nil if none.
 	drained int64
+	parked  int64 // Number of messages that a work queue keeps after their last allowed delivery.
 
 	slowStatus bool // The target's statistics came too late to prove a backlog.
 }
@@ -161,6 +163,9 @@ func (p *drain) result() rawResult {
 	j := rawResult{findings: p.conclude(&p.findings), exposure: counts{"channels-drained": p.drained}}
 	if p.drained < int64(len(p.streams)) { // Otherwise the drain ended before its bound.
 		j.bounds = Bounds{boundDrain: p.ended - p.began}
+	}
+	if p.parked > 0 {
+		j.exposure["messages-at-delivery-limit"] = p.parked
 	}
 	j.checked = p.drained + j.findings.total
 	switch {

@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"slices"
 
 	"pestle/history"
@@ -20,7 +21,7 @@ func declareMessageOrdering() declaration {
 			Slug: MessageOrdering, Class: Safety,
 			Statement:  "within one partition with a single consumer, a message that was acked before another was sent is delivered first",
 			Needs:      "the run must check the order of two messages, with a fault that took effect between them",
-			Exemptions: "order is not required of deferred and requeued messages, or of a message whose first delivery may have been lost to a fault or a message timeout",
+			Exemptions: "order is not required of deferred and requeued messages, or of a message whose first delivery may have been lost to a fault, a rejoining broker or a message timeout",
 			Headline:   "Message {id} was delivered after a message that was sent later",
 		},
 		causes: []Cause{
@@ -45,6 +46,8 @@ func declareMessageOrdering() declaration {
 //   - A message that first arrives with attempts > 1, if there was a disruption since
 //     shortly before it was sent. An earlier delivery never reached a handler, so its order
 //     is unknown. With OrderUndisturbed this holds for any value of attempts.
+//   - The same while a restarted broker rejoins a cluster that does not promise availability.
+//     RabbitMQ then offers messages to the dead consumers of that broker, and takes them back.
 //   - An event recovered from a killed client's state file, which lacks the attempts field.
 //   - A requeued message, because it was consumed before.
 //   - A message that was reopened after compaction, because too little is known about it.
@@ -105,7 +108,11 @@ func (p *messageOrdering) firstConsume(m *message, s *stream, by *consumer, conn
 	overtaken := m.acked > 0 && m.ackedAt < o.newest
 	o.newest = max(o.newest, m.firstUnrefusedTry())
 	if e.Attempts > 1 || p.cfg.Order == OrderUndisturbed {
-		if excused := p.onStream(s, conn, sent-failoverLag, anyDisruption) | messageTimeout.when(p.leaseOver(sent, e.T)); excused != 0 {
+		excused := p.onStream(s, conn, sent-failoverLag, anyDisruption) | messageTimeout.when(p.leaseOver(sent, e.T))
+		if e.Attempts > 1 && !p.cfg.Available {
+			excused |= p.onBrokers.any.since(sent-noticeLag, rejoining)
+		}
+		if excused != 0 {
 			p.excusable++
 			if overtaken {
 				p.excuse(excused)
@@ -185,6 +192,22 @@ func (p *messageOrdering) separate(o *partitionOrder, m *message) {
 	}
 	if m.fullyAckedBefore(p.now) && (o.firstAcked == 0 || m.ackedAt < o.firstAcked) {
 		o.firstAcked = m.ackedAt
+	}
+}
+
+// recordAck handles the ack of a message that was delivered first, as nearly all are if acks wait
+// for a periodic sync. Such a message must precede the later ones too. Its partition is not
+// known here, so this applies only to a channel with one.
+func (p *messageOrdering) recordAck(m *message) {
+	if m.deferral > 0 || m.reopened || !m.fullyAckedBefore(p.now+1) {
+		return
+	}
+	for _, s := range m.topic.streams {
+		delivered := s.slot < len(m.arrivals) && m.arrivals[s.slot].consumed
+		if delivered && int(s.index) < len(p.streams) && len(p.streams[s.index]) == 1 {
+			o := &p.streams[s.index][0]
+			o.firstAcked = cmp.Or(o.firstAcked, p.now)
+		}
 	}
 }
 

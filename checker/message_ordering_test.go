@@ -20,3 +20,55 @@ func TestTouchMayBeLostWithItsConnection(t *testing.T) {
 		}
 	}
 }
+
+// broker-2 is restarted at 1 s. At 20 s, a message arrives after one that was sent later.
+func TestARejoiningBrokerExcusesOnlyMarkedRedeliveries(t *testing.T) {
+	for name, c := range map[string]struct {
+		readyAt, attempts int
+		available         bool
+		want              int64
+	}{
+		"marked, while the broker rejoins":    {readyAt: 20100, attempts: 2},
+		"not marked":                          {readyAt: 20100, attempts: 1, want: 1},
+		"long after the broker was ready":     {readyAt: 2000, attempts: 2, want: 1},
+		"a system that promises availability": {readyAt: 20100, attempts: 2, available: true, want: 1},
+	} {
+		cfg := testConfig()
+		cfg.Available = c.available
+		events := script(fmt.Sprintf(`
+			0 h ready broker-1
+			0 h ready broker-2
+			100 h fault kill broker-2 effective 1
+			1000 h restarted broker-2
+			1001 h fault kill broker-2 ended 1
+			%d h ready broker-2
+			20000 p1 attempt 1
+			20001 p1 ack 1
+			20002 p1 attempt 2
+			20003 p1 ack 2
+			20004 o1 consume p1-2 @2
+			20010 o1 consume p1-1 @1 attempts=%d`, c.readyAt, c.attempts)).events(t)
+		if got := verdictOf(t, cfg, events).property(t, MessageOrdering).Total; got != c.want {
+			t.Errorf("%s: %d violations, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestAMessageThatIsDeliveredBeforeItsAckCountsForOrder(t *testing.T) {
+	const lateAcks script = `
+		100 p1 attempt 1
+		101 o1 consume p1-1 @1
+		900 p1 ack 1
+		1000 h fault pause broker-1 effective 1
+		1100 h fault pause broker-1 ended 1
+		1200 p1 attempt 2
+		1201 o1 consume p1-2 @2
+		1900 p1 ack 2`
+	if p := verdictOf(t, testConfig(), lateAcks.events(t)).property(t, MessageOrdering); p.Status != Pass {
+		t.Errorf("%s: %s", p.Status, p.Reason)
+	}
+	neverAcked := lateAcks.edit(t, "- 900 p1 ack 1")
+	if p := verdictOf(t, testConfig(), neverAcked.events(t)).property(t, MessageOrdering); p.Status != Inconclusive {
+		t.Errorf("without the first ack: %s", p.Status)
+	}
+}

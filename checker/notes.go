@@ -156,6 +156,8 @@ func (c *Checker) note(e *history.Event) error {
 		c.drain.slowStatus = true
 	case history.NoteRetention:
 		return c.declareRetention(e)
+	case history.NoteDeliveryLimit:
+		return c.declareDeliveryLimit(e)
 	case history.NoteKept:
 		c.recordReadBack(e)
 	case history.NoteReadBack:

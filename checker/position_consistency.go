@@ -48,7 +48,7 @@ type positionConsistency struct {
 	known, compared int64
 
 	recent recentPositions // Messages seen under recent broker-assigned IDs. Partition offsets are tracked elsewhere.
-	reused []reuse         // Cases of one broker-assigned ID naming two messages, up to MaxViolations.
+	reused []reuse         // Cases of one broker-assigned ID naming two messages, up to maxUnlisted.
 	reuses int64           // Total number of times that one broker-assigned ID named two messages.
 }
 
@@ -98,7 +98,8 @@ func (p *positionConsistency) outsideLog(t *topic, sent int64, e *history.Event)
 	if !other || p.excuse(p.onSource(p.brokers.of(e.Target), firstUsed, dataDamaged)|p.onMajority(firstUsed, dataDamaged)) {
 		return
 	}
-	if p.reuses++; len(p.reused) < MaxViolations {
+	p.reuses++
+	if len(p.reused) < maxUnlisted {
 		p.reused = append(p.reused, reuse{t, newViolation(e, causePositionConflict,
 			"%s was seen at position %.80q of %s at %s, although that position had held a different message", e.ID, e.Pos, t.name, p.run.at(e.T))})
 	}

@@ -62,6 +62,8 @@ type topic struct {
 
 	readAt int64   // Time when the topic had been read completely; 0 if it was not.
 	expiry *expiry // State of the topic's retention; nil if it discards nothing.
+
+	deliveryLimit int // Most deliveries of a message on one channel; 0 if there is no limit.
 }
 
 // stream is one channel of one topic.

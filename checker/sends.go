@@ -171,6 +171,7 @@ func (c *Checker) acked(m *message, t *try) {
 	}
 	m.ackedAt = c.now
 	c.loss.recordAck(m)
+	c.ordering.recordAck(m)
 	c.consuming.acked(m, c.producing.availableSince)
 	c.consuming.ackedInWindow(m)
 	c.waiting.push(m)

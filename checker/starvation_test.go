@@ -67,6 +67,26 @@ func TestStarvationExtendsADeadlineByItsLength(t *testing.T) {
 	}
 }
 
+// The first start takes 20 s, so a restart may take 41 s. The harness gives up after 120 s.
+func TestAnAbsentBrokerGetsTheAllowanceOfASlowStart(t *testing.T) {
+	const restart script = `
+		0      h phase boot
+		19000  h ready broker-1
+		20000  h phase warm-up
+		20100  h fault kill broker-1 effective 1
+		21000  h restarted broker-1
+		21001  h fault kill broker-1 ended 1
+		141000 h absent broker-1`
+	cfg := testConfig()
+	cfg.Exact = false
+	for starved, want := range map[string]Status{"100000": Inconclusive, "60000": Fail} {
+		p := verdictOf(t, cfg, restart.edit(t, "+ 130000 h starved broker-1 defer="+starved).events(t)).property(t, ComesBack)
+		if p.Status != want {
+			t.Errorf("starved for %s ms: got %s, want %s", starved, p.Status, want)
+		}
+	}
+}
+
 func TestDeadlineMetDuringStarvationPasses(t *testing.T) {
 	if v := verdictOf(t, testConfig(), clean.edit(t, starvedFor(100)...).events(t)); v.Status != Pass {
 		t.Error(explain(v))

@@ -34,6 +34,9 @@ const (
 // are only counted, because a broken target can produce thousands.
 const MaxViolations = 50
 
+// maxUnlisted limits Property.Unlisted, and with it the checker's memory.
+const maxUnlisted = 50_000
+
 // Violation is one proven failure of a property. Violations beyond MaxViolations per
 // property are counted, not kept.
 type Violation struct {
@@ -73,6 +76,9 @@ type Property struct {
 	Bounds      Bounds           `json:"bounds,omitempty"`      // the limits that were in force
 	Total       int64            `json:"violations_total"`      // number of violations
 	Violations  []Violation      `json:"violations"`            // the first violations
+
+	// Unlisted holds the violations for which Violations has no room, up to 50,000. They are not stored.
+	Unlisted []Violation `json:"-"`
 }
 
 // Claim is the result of a reachability claim: a situation that must occur at least once
@@ -94,9 +100,10 @@ type Verdict struct {
 
 // findings are the violations and the excused obligations of one property so far.
 type findings struct {
-	list  []Violation
-	total int64
-	doubt string // Description of the first missed deadline whose extension was not observed to its end.
+	list     []Violation
+	unlisted []Violation // Those for which list has no room.
+	total    int64
+	doubt    string // Description of the first missed deadline whose extension was not observed to its end.
 
 	excused, extended tally
 	excusedLater      int64 // Number of the excused obligations whose excuse was recorded after the anomaly.
@@ -117,6 +124,7 @@ func (f *findings) keep(v Violation) {
 	if len(f.list) == MaxViolations && firstOf(v.Code) < 0 {
 		for i, old := range slices.Backward(f.list) {
 			if firstOf(old.Code) < i {
+				f.keepUnlisted(old)
 				f.list = slices.Delete(f.list, i, i+1)
 				break
 			}
@@ -124,6 +132,14 @@ func (f *findings) keep(v Violation) {
 	}
 	if len(f.list) < MaxViolations {
 		f.list = append(f.list, v)
+	} else {
+		f.keepUnlisted(v)
+	}
+}
+
+func (f *findings) keepUnlisted(v Violation) {
+	if len(f.unlisted) < maxUnlisted {
+		f.unlisted = append(f.unlisted, v)
 	}
 }
 
@@ -131,6 +147,7 @@ func (f *findings) keep(v Violation) {
 func (f *findings) clone() findings {
 	found := *f
 	found.list = slices.Clone(f.list)
+	found.unlisted = slices.Clip(f.unlisted)
 	return found
 }
 
@@ -159,6 +176,7 @@ func newProperty(entry declaration, cfg *Config, j rawResult) Property {
 		Bounds:      j.boundsInForce(),
 		Total:       j.findings.total,
 		Violations:  j.findings.list,
+		Unlisted:    j.findings.unlisted,
 	}
 	p.Exposure = legacyExposure(p.countsIn(entry.counters))
 	if len(cfg.Required) == 0 {
@@ -185,6 +203,7 @@ func newProperty(entry declaration, cfg *Config, j rawResult) Property {
 	case unpromised:
 		p.Status, p.Reason = NotApplicable, reason
 		p.Required, p.Total, p.Violations, p.Obligations, p.Bounds = false, 0, nil, nil, nil
+		p.Unlisted = nil
 	case p.Total > 0:
 		p.Status = Fail
 	case len(j.missing) > 0:

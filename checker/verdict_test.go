@@ -90,6 +90,9 @@ func TestOnlyTheFirstViolationsAreKept(t *testing.T) {
 		}
 	}
 	p := c.Verdict().property(t, NoPhantomMessages)
+	if len(p.Unlisted) != min(phantoms-MaxViolations, maxUnlisted) {
+		t.Errorf("%d of %d violations are unlisted", len(p.Unlisted), phantoms)
+	}
 	if p.Total != phantoms || len(p.Violations) != MaxViolations || len(c.early.held) != maxHeld {
 		t.Errorf("%d violations of %d kept and %d consumes held, want %d of %d and %d",
 			len(p.Violations), p.Total, len(c.early.held), MaxViolations, phantoms, maxHeld)

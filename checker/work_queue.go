@@ -11,7 +11,8 @@ import (
 // property drain in one of two ways:
 //
 //   - Every channel finished the message, so the queue should have removed it.
-//   - A channel did not finish it, and will not get it. It is stuck, but not lost.
+//   - A channel did not finish it, and will not get it. It is stuck, but not lost. That is
+//     allowed for a message that has reached the limit of deliveries; see delivery_limit.go.
 //
 // The note proves nothing while a channel has not consumed the producers' last messages,
 // because the message may be part of a backlog that the target fails to report.
@@ -19,17 +20,28 @@ func (c *Checker) leftOver(e *history.Event) {
 	c.sightInNote(fromRead, e)
 	topic := c.topicNamed(e.Topic)
 	var unfinished *stream
+	parked := false
 	if p, counter := c.sender(e.ID); p != nil {
 		if m := p.open[counter]; m != nil && m.topic == topic {
 			for _, s := range topic.streams {
 				a := &m.arrivals[s.slot]
-				if a.stored = e.T; a.expected() {
+				a.stored = e.T
+				if !a.expected() {
+					continue
+				}
+				if c.mayHaveReachedLimit(m, s) {
+					parked = true
+				} else {
 					unfinished = s
 				}
 			}
 		}
 	}
 	if slices.ContainsFunc(topic.streams, func(s *stream) bool { return len(c.loss.unseenSentinels(s)) > 0 }) {
+		return
+	}
+	if unfinished == nil && parked {
+		c.drain.parked++
 		return
 	}
 	if unfinished == nil {

@@ -106,6 +106,10 @@ const AbsentButResponds = "it responds, but "
 // finish of message ID at Pos on Channel, and promises that the finish is durable.
 const NoteFinishConfirmed = "finish-confirmed"
 
+// NoteDeliveryLimit is the Event.What of the note that the channels of Topic may stop delivering a
+// message after Attempts deliveries. They must keep the message.
+const NoteDeliveryLimit = "delivery-limit"
+
 // Values of Event.Edge, which mark the start and end of a fault. See the package comment.
 const (
 	EdgeEffective = "effective" // the fault first took effect on one process or link

@@ -116,3 +116,10 @@ type Cluster interface {
 	// Workload returns the workload's topic and channels.
 	Workload() (topic string, channels []string)
 }
+
+// DeliveryLimiter is an Administrator with an action that can limit how often a message is
+// delivered. A message that reaches the limit must stay stored.
+type DeliveryLimiter interface {
+	// DeliveryLimit returns the limit that an action sets, or 0 if it sets none.
+	DeliveryLimit(a Action) int
+}

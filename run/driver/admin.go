@@ -90,7 +90,19 @@ func (t *task) act(f faults.Fault, todo run.Task, members []systems.Node) error 
 	if a.Name == target.ActionSetReplicas {
 		c.replicas = a.Replicas
 	}
+	t.declareDeliveryLimit(a)
 	return t.perform(c)
+}
+
+// declareDeliveryLimit records the limit of deliveries that an action sets, if any. The note
+// precedes the call, because a call without an answer may take effect too.
+func (t *task) declareDeliveryLimit(a systems.Action) {
+	limiter, ok := t.system.(systems.DeliveryLimiter)
+	if !ok || limiter.DeliveryLimit(a) == 0 {
+		return
+	}
+	note := history.Event{Ev: history.Note, What: history.NoteDeliveryLimit, Topic: a.Topic, Attempts: limiter.DeliveryLimit(a)}
+	t.onLoop(func() { t.check(t.history.note(note)) })
 }
 
 // requestChange asks for a cluster change, such as adding a broker, in the background. For a

@@ -33,14 +33,19 @@ omits:
     reason: No sync fails, because a power loss after a failed sync leaves a file that Redis 7.0.15 cannot read.
     restores: {faults.failed-sync.chance: 100%}
   - name: torn-write
-    reason: No power loss tears a write, because Redis then refuses to start until an operator repairs its file.
+    reason: No power loss has the model posix, which tears most unsynced writes, because Redis then refuses to start until an operator repairs its file.
     restores: {faults.strict.model: posix, faults.strict.chance: 100%}
   - name: forward-clock-jump
     reason: The clock jumps only backward. Leases use the wall clock, so one that begins while the clock is hours ahead lasts for hours.
     restores: {faults.ahead.chance: 100%, workload.channels.shared.forget: 3%}
 
+avoidable:
+  - name: zero-filled-tail
+    reason: Every power loss drops unsynced writes whole, because ext4 can keep a file's new size without its data, and Redis does not start if its file ends in zeros (redis-torn-write).
+    sets: {faults.plain.model: untorn, faults.during-slow.model: untorn}
+
 faults:
-  - {kind: power-loss, target: broker, times: 3..6, for: 100ms..1s}
+  - {name: plain, kind: power-loss, target: broker, times: 3..6, for: 100ms..1s}
   - {name: strict, kind: power-loss, target: broker, model: untorn, chance: 70%, times: 1..2, for: 100ms..1s}
   - {kind: kill, target: broker, times: 3..6, for: 100ms..1s}
   - {kind: stop, target: broker, chance: 50%, times: 1..2, for: 100ms..1s}
@@ -69,7 +74,7 @@ faults:
   - {group: bad-disk, name: full, kind: disk-full, target: broker, for: 4s..6s}
   - {kind: kill, target: same, for: 100ms..500ms, after: {fault: full, delay: 0ms..1s}}
   - {group: bad-disk, name: slow, kind: disk-slow, target: broker, for: 4s..6s, factor: 5..20}
-  - {kind: power-loss, target: same, for: 100ms..500ms, after: {fault: slow, delay: 500ms..2s}}
+  - {name: during-slow, kind: power-loss, target: same, for: 100ms..500ms, after: {fault: slow, delay: 500ms..2s}}
 
   # Longer than a lease and than the clients' timeouts. The server restarts meanwhile.
   - {group: long-partition, name: cut-off, kind: silence, target: broker, for: 20s..25s}

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"pestle/faults"
 )
 
 // The violations that follow from a stall, and from stored data that is gone.
@@ -148,16 +150,41 @@ func kafkaBugs() []signature {
 
 func redisBugs() []signature {
 	const cannotStart = stalled + notReady + "comes-back/broker-exited"
+	torn := Bug{"redis-torn-write", "a torn write prevents the start", "", "redis-880-a-torn-write-prevents-the-start"}
 	badFormat := func(s sighting) bool { return strings.Contains(s.Logs[s.last().Target], "Bad file format") }
 	return []signature{{
 		Bug:    Bug{"redis-failed-sync", "the server cannot start after a failed sync and a power loss", "", "redis-7015-the-server-cannot-start-after-a-failed-sync-and-a-power-loss"},
 		system: "redis", trigger: []step{{kinds: "fsync-error"}, {kinds: "power-loss"}}, causes: cannotStart,
 		evidence: func(s sighting) bool { return s.trigger[0].Target == s.last().Target && badFormat(s) },
 	}, {
-		Bug:    Bug{"redis-torn-write", "a torn write prevents the start", "", "redis-880-a-torn-write-prevents-the-start"},
-		system: "redis", trigger: []step{{kinds: "power-loss"}}, causes: cannotStart,
+		Bug: torn, system: "redis", trigger: []step{{kinds: "power-loss"}}, causes: cannotStart,
 		evidence: func(s sighting) bool {
-			return s.last().Model == "posix" && droppedWrites.MatchString(s.last().Note) && badFormat(s)
+			return s.last().Model == faults.ModelPOSIX && droppedWrites.MatchString(s.last().Note) && badFormat(s)
+		},
+	}, {
+		// ext4 can keep the new size of a file without the appended data, so that the file ends in zeros.
+		Bug: torn, system: "redis", trigger: []step{{kinds: "power-loss"}}, causes: cannotStart,
+		evidence: func(s sighting) bool {
+			return s.last().Model == "" && badFormat(s) && s.lastToEnd(s.last()) && !s.damagedOtherwise(s.last().Target)
 		},
 	}}
+}
+
+// lastToEnd reports whether no other fault ended the target of f between f and the violation.
+// The broker may have started well after f if one did.
+func (s sighting) lastToEnd(f Fault) bool {
+	return !slices.ContainsFunc(s.Faults, func(other Fault) bool {
+		return other.Target == f.Target && lists(down, string(other.Kind), "") && f.From < other.From && other.From <= s.At && other.From > f.To+restartTime
+	})
+}
+
+// restartTime is how long after its restart a broker may still be reading its files, in ns.
+const restartTime = int64(time.Second)
+
+// damagedOtherwise reports whether a fault has damaged the files of a broker before the violation.
+func (s sighting) damagedOtherwise(broker string) bool {
+	return slices.ContainsFunc(s.Faults, func(f Fault) bool {
+		spec, _ := faults.Find(f.Kind)
+		return f.Target == broker && f.From <= s.At && (spec.Class == faults.OfMedia || f.Kind == faults.FileDamage || f.Kind == faults.FsyncError)
+	})
 }

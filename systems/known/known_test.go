@@ -80,3 +80,23 @@ func TestStaticBugsAreDocumentedAndNameRealCauses(t *testing.T) {
 		}
 	}
 }
+
+func TestAPlainPowerLossCanTearTheFileOfRedis(t *testing.T) {
+	fault := func(kind faults.Kind, model string, at int64) Fault {
+		return Fault{Fault: faults.Fault{Kind: kind, Model: model, Target: "broker-1"}, From: at * minute, To: at*minute + 1}
+	}
+	for name, c := range map[string]struct {
+		faults []Fault
+		want   string
+	}{
+		"alone":                         {[]Fault{fault(faults.PowerLoss, "", 1)}, "redis-torn-write"},
+		"with whole writes dropped":     {[]Fault{fault(faults.PowerLoss, faults.ModelUntorn, 1)}, ""},
+		"if Redis ran again afterwards": {[]Fault{fault(faults.PowerLoss, "", 1), fault(faults.Kill, "", 2)}, ""},
+		"after damage to its files":     {[]Fault{fault(faults.FileDamage, "", 1), fault(faults.PowerLoss, "", 2)}, ""},
+	} {
+		r := Run{Target: target.Target{Kind: "redis"}, Faults: c.faults, Logs: map[string]string{"broker-1": "Bad file format"}}
+		if bug, _ := r.Match([]Violation{{Property: "comes-back", Code: "broker-exited", At: 3 * minute}}); bug.ID != c.want {
+			t.Errorf("%s: matches %q, want %q", name, bug.ID, c.want)
+		}
+	}
+}

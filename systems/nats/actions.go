@@ -13,7 +13,10 @@ import (
 	"pestle/systems/target"
 )
 
-var _ systems.Administrator = System{}
+var (
+	_ systems.Administrator   = System{}
+	_ systems.DeliveryLimiter = System{}
+)
 
 // The names of the actions in the Kind of NATS.
 const (
@@ -75,6 +78,17 @@ func (s System) RequestAction(ctx context.Context, n systems.Node, a systems.Act
 		}
 	}
 	return nil
+}
+
+// DeliveryLimit implements systems.DeliveryLimiter.
+func (System) DeliveryLimit(a systems.Action) int {
+	var changed struct {
+		MaxDeliver int `json:"max_deliver"` // -1 means no limit
+	}
+	if a.Name != actionUpdateConsumer || json.Unmarshal([]byte(a.Value), &changed) != nil {
+		return 0
+	}
+	return max(0, changed.MaxDeliver)
 }
 
 // withFields binds an update to the fields in the action's value. Without a value, the update

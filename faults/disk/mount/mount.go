@@ -6,6 +6,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"log"
 	"maps"
 	"os"
 	"slices"
@@ -71,8 +73,9 @@ func (m *Mount) serve() error {
 	always := time.Hour // long caching is safe: the files change only through this mount
 	m.server, err = fuse.NewServer(fs.NewNodeFS(&node{root.(*fs.LoopbackNode), m}, &fs.Options{EntryTimeout: &always, AttrTimeout: &always}),
 		fmt.Sprintf("/dev/fd/%d", fd), &fuse.MountOptions{
-			ExplicitDataCacheControl: true, // this package invalidates cached data itself
-			DisableXAttrs:            true, // otherwise the kernel requests an xattr before every write
+			ExplicitDataCacheControl: true,                       // this package invalidates cached data itself
+			DisableXAttrs:            true,                       // otherwise the kernel requests an xattr before every write
+			Logger:                   log.New(io.Discard, "", 0), // the library reports every forced unmount, which a power loss needs
 			DisabledCapabilities:     fuse.CAP_PASSTHROUGH,
 		})
 	if err != nil {
