@@ -374,6 +374,7 @@ func checkHistory(dir string, run reports.Run, plan scenarios.Plan, config check
 	run.Failovers = failovers(run.World, tally)
 	found.Warnings = append(found.Warnings, addEvidence(dir, &run, plan, tally)...)
 	run.KnownBugs = matchKnownBugs(dir, run, plan, verdict)
+	diagnose(dir, &run, plan, verdict)
 	found.Result = newResult(dir, run, verdict, tally)
 	return found, nil
 }

@@ -177,6 +177,7 @@ func conclude(o Options, run reports.Run, plan scenarios.Plan, verdict checker.V
 	addEvidence(dir, &run, plan, extract.Tally) // pestle check prints the warnings
 	completeSubject(&run)
 	run.KnownBugs = matchKnownBugs(dir, run, plan, verdict)
+	diagnose(dir, &run, plan, verdict)
 	if story, ok := reports.NewStory(run, verdict, extract.Lines); ok {
 		run.Timeline = story.Timeline()
 	}

@@ -47,6 +47,8 @@ func OpenSaved(dir string) (Saved, error) {
 	run.Failovers, run.Faults = file.Failovers, file.FaultSummary
 	s.Warnings = addEvidence(dir, &run, plan, s.extract.Tally)
 	run.KnownBugs = matchKnownBugs(dir, run, plan, verdict)
+	diagnose(dir, &run, plan, verdict)
+	keepRecordedDiagnosis(&run, file)
 	file.BrokerLogs, file.BrokerState = run.BrokerLogs, run.BrokerState
 	s.Result = Result{Dir: dir, Run: run, Verdict: verdict, Outcome: file.Status, File: file}
 	return s, nil

@@ -92,6 +92,9 @@ func (s *summary) logs() string {
 	}
 	var shown []evidence.Group
 	for _, g := range logs.Groups {
+		if !s.Verbose && s.run.Diagnosis.quotes(g.Text) {
+			continue
+		}
 		if s.Verbose || len(shown) < limit && g.Severity != evidence.Expected && (!passed || g.Severity != evidence.Warning) {
 			shown = append(shown, g)
 		}

@@ -19,7 +19,7 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 	case Passed:
 		return ""
 	case Failed:
-		text, next = failureCause(run, verdict), nextAfterFailure(dir, run, verdict)
+		text, next = failureCause(run, verdict)+run.Diagnosis.lines(), nextAfterFailure(dir, run, verdict)
 		if advice := cmp.Or(run.applicationAdvice(verdict), run.Client.advice(verdict)); advice != "" {
 			text += labelled("hint", advice)
 		}
@@ -75,6 +75,9 @@ func failureCause(run Run, verdict checker.Verdict) string {
 		cause += " (message " + v.ID + ")"
 	}
 	text := labelled("cause", cause)
+	if d := run.Diagnosis; d != nil {
+		text += labelled("", d.Sentence)
+	}
 	if small != nil {
 		text += labelled("", "In simulation the same plan fails differently: "+small.Story.What)
 	}

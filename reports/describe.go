@@ -78,7 +78,7 @@ func headline(run Run, v checker.Verdict) string {
 		if _, first, _ := Subject(v); first.Headline != "" {
 			return run.Application.sentence(first) + " " + format.UpperFirst(run.Reason(v)) + "."
 		}
-		return format.UpperFirst(run.Reason(v)) + "."
+		return strings.TrimSpace(run.Diagnosis.sentence() + " " + format.UpperFirst(run.Reason(v)) + ".")
 	case Inconclusive:
 		return inconclusiveHeadline + ": " + strings.TrimRight(run.Reason(v), ".") + "."
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"pestle/history"
 	"pestle/history/queue"
@@ -258,7 +259,7 @@ func faultMoments(list []fault, from, to int64) []moment {
 		}
 		log = append(log, moment{
 			t: f.from, rank: rankFault, Class: "fault", Glyph: "▼",
-			Text: page.Clip(fmt.Sprintf("%s (fault %d) takes effect on %s", f.Kind, f.Ref, f.Target)),
+			Text: page.Clip(fmt.Sprintf("%s (fault %d) takes effect on %s", strings.TrimSpace(f.Kind+" "+f.Call), f.Ref, f.Target)),
 		})
 		if f.ended {
 			log = append(log, moment{

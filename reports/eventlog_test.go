@@ -14,7 +14,7 @@ import (
 )
 
 func lives(s *synthetic) []group {
-	return newFindings(s.plan, s.verdict, s.events, faultRows(s.plan, s.run, s.events))
+	return newFindings(s.plan, s.verdict, nil, s.events, faultRows(s.plan, s.run, s.events))
 }
 
 // transcript formats a violation's event log as text.
@@ -158,7 +158,7 @@ func TestFindingsAreShared(t *testing.T) {
 			})
 		}
 		got := make([]int, len(row.kept))
-		for _, g := range newFindings(scenarios.Plan{}, v, nil, nil) {
+		for _, g := range newFindings(scenarios.Plan{}, v, nil, nil, nil) {
 			var i int
 			if _, err := fmt.Sscanf(g.Slug, "property-%d", &i); err != nil {
 				t.Fatal(err)

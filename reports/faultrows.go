@@ -20,6 +20,7 @@ const maxFaultRows = 500
 type fault struct {
 	Ref      int
 	Kind     string
+	Call     string // arguments of an administrative call or a command
 	Target   string
 	Anchor   string // URL fragment of the row
 	Asked    string // planned time or trigger, as text
@@ -57,7 +58,8 @@ func faultRows(plan scenarios.Plan, run Run, events []history.Event) []fault {
 		return f
 	}
 	for _, p := range plan.Faults {
-		row(p.Ref, string(p.Kind), p.Target).Asked = describeSchedule(p)
+		f := row(p.Ref, string(p.Kind), p.Target)
+		f.Asked, f.Call = describeSchedule(p), page.Clip(describeCall(p))
 	}
 	for i := range events {
 		e := &events[i]

@@ -66,12 +66,13 @@ func (t *storyBuilder) overlapsMessages(f *effectiveFault) bool {
 type effectiveFault struct {
 	ref      int
 	kind     string
-	from, to int64 // to is 0 if the fault never ended
+	call     string // see Run.Calls
+	from, to int64  // to is 0 if the fault never ended
 	links    [][2]string
 }
 
 // effectiveFaults returns the faults that took effect, in order.
-func effectiveFaults(events []history.Event) (list []effectiveFault) {
+func effectiveFaults(events []history.Event, calls map[int]string) (list []effectiveFault) {
 	for i := range events {
 		e := &events[i]
 		if e.Ev != history.Fault {
@@ -83,7 +84,7 @@ func effectiveFaults(events []history.Event) (list []effectiveFault) {
 			list[at].to = e.T
 		case e.Edge == history.EdgeEffective:
 			if at < 0 {
-				at, list = len(list), append(list, effectiveFault{ref: e.Ref, kind: e.What, from: e.T})
+				at, list = len(list), append(list, effectiveFault{ref: e.Ref, kind: e.What, call: calls[e.Ref], from: e.T})
 			}
 			list[at].links = append(list[at].links, [2]string{e.Target, e.Peer})
 		}
@@ -94,6 +95,9 @@ func effectiveFaults(events []history.Event) (list []effectiveFault) {
 // beginning returns the step at which the fault took effect.
 func (f *effectiveFault) beginning() Step {
 	spec, _ := faults.Find(faults.Kind(f.kind))
+	if f.call != "" && (spec.Kind == faults.Admin || spec.Kind == faults.Command) { // the arguments say what it does
+		return newStep(f.from, StepFaultBegan, f.processes(), f.name())
+	}
 	return newStep(f.from, StepFaultBegan, f.processes(), f.name()+": "+spec.Does)
 }
 
@@ -119,7 +123,6 @@ func (f *effectiveFault) processes() (list []string) {
 // name describes the fault and its targets, such as "power loss of broker-1" or "partition
 // between broker-1 and broker-2, broker-3".
 func (f *effectiveFault) name() string {
-	what := cmp.Or(nouns[faults.Kind(f.kind)], strings.ReplaceAll(f.kind, "-", " "))
 	left := slices.Clone(f.links)
 	var parts []string
 	for len(left) > 0 {
@@ -164,5 +167,28 @@ func (f *effectiveFault) name() string {
 		}
 		parts = append(parts, "between "+hub+" and "+others)
 	}
-	return what + " " + strings.Join(parts, ", ")
+	return f.noun() + " " + strings.Join(parts, ", ")
+}
+
+// noun describes the fault without its targets, such as "power loss".
+func (f *effectiveFault) noun() string {
+	return strings.TrimSpace(cmp.Or(nouns[faults.Kind(f.kind)], strings.ReplaceAll(f.kind, "-", " ")) + " " + f.call)
+}
+
+// indefiniteName returns the fault's noun with its article, short enough for a headline.
+func (f *effectiveFault) indefiniteName() string {
+	const longest = 90 // characters
+	noun := shorten(f.noun(), longest)
+	switch kind := faults.Kind(f.kind); {
+	case f.call != "" && kind == faults.Command:
+		program, _, _ := strings.Cut(f.call, " ")
+		return "the command " + shorten(program, longest)
+	case f.call != "" && kind == faults.Admin:
+		return "the " + noun
+	case slices.Contains([]faults.Kind{faults.Latency, faults.Loss, faults.Reorder, faults.Duplicate, faults.Corrupt, faults.FileDamage, faults.BitRot}, kind):
+		return noun
+	case kind == faults.FsyncError || strings.IndexAny(noun, "aeiou") == 0:
+		return "an " + noun
+	}
+	return "a " + noun
 }

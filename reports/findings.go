@@ -49,7 +49,7 @@ var idPattern = regexp.MustCompile(`producer-[0-9]+-[0-9]+`)
 
 // newFindings selects the violations to show, spread evenly over the properties, and builds
 // the event log of each.
-func newFindings(plan scenarios.Plan, verdict checker.Verdict, events []history.Event, list []fault) []group {
+func newFindings(plan scenarios.Plan, verdict checker.Verdict, d *Diagnosis, events []history.Event, list []fault) []group {
 	verdict.Properties = causesFirst(verdict)
 	room := maxFindings
 	take := make([]int, len(verdict.Properties))
@@ -74,7 +74,7 @@ func newFindings(plan scenarios.Plan, verdict checker.Verdict, events []history.
 			shown++
 			f := finding{
 				Anchor: fmt.Sprintf("violation-%d", shown), Slug: p.Slug, ID: page.Clip(v.ID),
-				Cause: page.Clip(describeCause(p.Slug, v)), Detail: page.Clip(v.Detail), Open: len(g.Findings) < openOnes, t: v.T,
+				Cause: page.Clip(describeCause(p.Slug, v)), Detail: page.Clip(d.withoutQuoted(v.Detail)), Open: len(g.Findings) < openOnes, t: v.T,
 			}
 			f.ids = messagesOf(v)
 			f.Several = len(f.ids) > 1

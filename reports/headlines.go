@@ -27,7 +27,7 @@ var nouns = map[faults.Kind]string{
 	faults.Replace: "replacement", faults.OutOfMemory: "out-of-memory kill", faults.CPUSlow: "CPU slowdown",
 	faults.RollingRestart: "rolling restart", faults.Add: "addition of a broker", faults.Remove: "removal of a broker",
 	faults.Topics: "change of other topics", faults.Reassign: "reassignment of replicas",
-	faults.SetReplicas: "change of the replica count", faults.Admin: "administrative action",
+	faults.SetReplicas: "change of the replica count", faults.Admin: "administrative call",
 	faults.DiskFull: "full disk", faults.DiskSlow: "slow disk", faults.DiskStuck: "stuck disk", faults.DiskReadError: "disk read error",
 	faults.DiskWriteShort: "short write", faults.FsyncError: "fsync error",
 	faults.Latency: "network latency", faults.Loss: "packet loss", faults.Reorder: "packet reordering",
@@ -61,5 +61,6 @@ func (t *storyBuilder) describeViolation(slug string, v checker.Violation) strin
 		words = format.UpperFirst(checker.DescribeInvariant(checker.IdentifyCause(slug, v.Code, v.Cause).Code))
 	}
 	words = strings.Replace(words, "{id}", v.ID, 1)
-	return page.Clip(cmp.Or(words, v.Detail)) + "."
+	detail, _ := cutLog(v.Detail)
+	return page.Clip(cmp.Or(words, detail)) + "."
 }

@@ -53,6 +53,8 @@ type view struct {
 	Word     string
 	Glyph    string
 	Headline string
+	Release  string   // name and version of the system under test
+	Violated string   // the violated properties, if the headline is a diagnosis
 	Warnings []string // see Run.Warnings; also the limits of a client program
 	Known    knownView
 	Caveat   string // what a failed run did not test well
@@ -101,22 +103,24 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 	events := x.Lines
 	outcome := string(run.Outcome(verdict))
 	rows := faultRows(plan, run, events)
+	logs := run.Diagnosis.unquotedLogs(run.BrokerLogs)
 	v := view{
 		Look: page.NewLook(),
 		Run:  run, Outcome: outcome, Word: page.StatusWord(outcome), Glyph: page.Glyph(outcome), Headline: page.Clip(headline(run, verdict)),
 		Tiles:  tiles(x.Totals, events, rows, run.Faults),
 		Claims: verdict.Claims, Excuses: usedExcuses(verdict.Properties),
-		Groups: newFindings(plan, verdict, events, rows),
+		Groups: newFindings(plan, verdict, run.Diagnosis, events, rows),
 		Faults: rows[:min(len(rows), maxFaultRows)], MoreFaults: max(0, len(rows)-maxFaultRows),
 		Facts: facts(run, plan),
 		Files: files, Application: run.Application.view(verdict),
-		Logs:  newLogsView(run.BrokerLogs),
+		Logs:  newLogsView(logs),
 		State: newStateView(run, verdict),
 	}
 	if v.Warnings = slices.Clone(run.Warnings); run.Client.limit() != "" {
 		v.Warnings = append(v.Warnings, run.Client.limit())
 	}
 	v.Known = run.knownView(verdict)
+	v.Release = page.Clip(run.release())
 	v.Caveat = page.Clip(run.caveat(verdict))
 	if outcome == string(Passed) {
 		v.Warning = run.Faults.warning()
@@ -131,7 +135,7 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 	}
 	if len(events) > 0 {
 		t := newTimeline(x, rows, found)
-		t.logLanes(newScale(events, x.application.quietWaits()...), run.BrokerLogs)
+		t.logLanes(newScale(events, x.application.quietWaits()...), logs)
 		v.Timeline = &t
 	}
 	if run.Smallest != nil {
@@ -145,6 +149,10 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 		} else {
 			v.Properties = append(v.Properties, one)
 		}
+	}
+	if d := run.Diagnosis; d != nil {
+		v.Headline, v.Violated = page.Clip(d.Sentence), page.Clip(format.UpperFirst(run.Reason(verdict))+".")
+		d.removeQuoted(&v)
 	}
 	v.Commands = commands(dir, run, found)
 	if _, first, _ := Subject(verdict); first.Trial != "" && run.VM == nil {
@@ -173,6 +181,9 @@ func commands(dir string, run Run, found []finding) (list []fact) {
 			list = append(list, fact{"Run a command before the fault or the violation", run.VM.inspectCommand(dir, found[0].t, run.Timeline)},
 				fact{"Find a smaller failing run", "pestle shrink " + format.QuotedPath(dir) + " --cpu 20m"})
 		}
+	}
+	if run.Diagnosis != nil && run.Smallest == nil && run.VM == nil && run.Application == nil {
+		list = append(list, fact{"Find a smaller failing run", "pestle shrink " + format.QuotedPath(dir)})
 	}
 	if run.Smallest != nil || !worlds.IsSimulated(run.World) || len(found) == 0 {
 		return list

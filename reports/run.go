@@ -6,6 +6,7 @@ import (
 
 	"pestle/checker"
 	"pestle/faults"
+	"pestle/internal/worlds"
 	"pestle/reports/subject"
 	"pestle/scenarios"
 	"pestle/sim"
@@ -32,6 +33,9 @@ type Run struct {
 
 	Subject   *subject.Subject // what was tested; nil if it was not recorded
 	KnownBugs []KnownBug       // the violations that match a known bug of the system
+
+	Diagnosis *Diagnosis     // how a real broker failed; nil for other runs; see Explain
+	Calls     map[int]string // the arguments of the administrative calls and commands, by the number of their fault
 
 	BuiltinApplication bool // the application is Pestle's own, so its violations are the target's
 
@@ -156,7 +160,21 @@ func (r Run) caveat(v checker.Verdict) string {
 	if r.Outcome(v) != Failed {
 		return ""
 	}
-	return strings.TrimSuffix(strings.Join(append(slices.Clone(r.LeftOut), v.Reason), "; "), "; ")
+	var clauses []string
+	for clause := range strings.SplitSeq(strings.Join(append(slices.Clone(r.LeftOut), v.Reason), "; "), "; ") {
+		if clause != "" && !slices.Contains(clauses, clause) {
+			clauses = append(clauses, clause)
+		}
+	}
+	return strings.Join(clauses, "; ")
+}
+
+// release returns the name and version of the system under test, or "" if they are unknown.
+func (r Run) release() string {
+	if r.Subject == nil || r.Subject.Version == "" || worlds.IsSimulated(r.World) {
+		return ""
+	}
+	return r.Subject.Release()
 }
 
 // ExitCode returns the process exit code for the outcome.

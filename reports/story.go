@@ -54,7 +54,8 @@ type Smallest struct {
 	Command string // command line that replays the shrunk run
 	Other   string // the failure that the shrunk run shows, if it differs from the full run's; otherwise ""
 
-	Worth bool // shrinking added faults to turn a premature ack into data loss
+	Worth    bool // shrinking added faults to turn a premature ack into data loss
+	Unproven bool // shrinking did not show that every remaining fault is needed
 
 	Faults, Messages       int // faults planned and messages sent in the shrunk run
 	WasFaults, WasMessages int // faults planned and messages sent in the original run
@@ -63,6 +64,9 @@ type Smallest struct {
 // Takes returns a sentence that lists the faults needed to reproduce the failure.
 func (s Smallest) Takes() string {
 	sentence := "Minimal reproduction: " + format.Counted(int64(s.Faults), "fault")
+	if s.Unproven {
+		sentence = "Smallest reproduction found, which may not need every fault: " + format.Counted(int64(s.Faults), "fault")
+	}
 	switch {
 	case s.Faults == 0:
 		return "Minimal reproduction: no faults are needed."
@@ -134,7 +138,7 @@ func NewStory(run Run, verdict checker.Verdict, events []history.Event) (s Story
 	t.ofApplication = aboutApplication(slug)
 	t.addClientSteps(events)
 	t.addInstanceExits(events)
-	effective := effectiveFaults(events)
+	effective := effectiveFaults(events, run.Calls)
 	for i := range effective {
 		t.addFault(&effective[i], len(effective) <= few)
 	}
@@ -238,10 +242,10 @@ func (t *storyBuilder) addClientSteps(events []history.Event) {
 			t.resolvePendingSends(e)
 		case history.NoteExited, history.NoteCrashed, history.NoteAbsent:
 			why := ": " + e.Text
-			if ended[e.Target] == why {
+			if same := variable.ReplaceAllString(why, ""); ended[e.Target] == same {
 				why = " again"
 			} else {
-				ended[e.Target] = why
+				ended[e.Target] = same
 			}
 			code, what := StepExited, "exits unexpectedly"
 			switch e.What {

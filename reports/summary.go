@@ -149,6 +149,9 @@ func (s *summary) header() string {
 	identity := run.ID + ", a history without a plan"
 	if run.PlanHash != "" {
 		identity = fmt.Sprintf("%s, seed %d, world %s, plan %s, ", run.Scenario, run.Seed, run.World, shortHash(run.PlanHash))
+		if release := run.release(); release != "" {
+			identity += release + ", "
+		}
 		if run.TraceHash != "" && !s.Verbose {
 			identity += "trace " + run.TraceHash + ", "
 		}
@@ -289,7 +292,7 @@ func (s *summary) violations() string {
 		}
 		b.WriteByte('\n')
 		for _, v := range shown {
-			fmt.Fprintf(&b, "  - %s\n", Wrap(format.Printable(v.Detail), 4))
+			fmt.Fprintf(&b, "  - %s\n", Wrap(format.Printable(s.run.Diagnosis.withoutQuoted(v.Detail)), 4))
 		}
 	}
 	return b.String()

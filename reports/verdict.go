@@ -50,6 +50,7 @@ type VerdictFile struct {
 
 	Omissions []scenarios.Omission `json:"omissions,omitempty"`  // the known triggers that the plan leaves out
 	Subject   *subject.Subject     `json:"subject,omitempty"`    // what was tested
+	Diagnosis string               `json:"diagnosis,omitempty"`  // how a real broker failed, in one sentence
 	KnownBugs []KnownBug           `json:"known_bugs,omitempty"` // the violations that match a known bug
 
 	Totals       Totals             `json:"totals"`
@@ -95,6 +96,7 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 		Omissions:    run.Omissions,
 		Subject:      run.Subject,
 		KnownBugs:    run.KnownBugs,
+		Diagnosis:    run.Diagnosis.sentence(),
 		Warnings:     run.Warnings,
 		HarnessError: run.HarnessError,
 		Origin:       tally.Origin,

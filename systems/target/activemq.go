@@ -5,6 +5,10 @@ package target
 func activemq() Kind {
 	return Kind{
 		Name: "activemq", port: 61616, About: "ActiveMQ Artemis",
+		product: "Artemis",
+		risks: []risk{
+			{setting: "messages", values: []string{"transient"}, after: BrokerEnded, why: "keeps messages only in memory", remedy: "durable"},
+		},
 		Logins:       Logins{Password: true, Advice: "it takes user with password_env or password_file, or cert and key"},
 		Model:        "A single ActiveMQ Artemis broker, reached over AMQP 1.0. A topic is a multicast address, and a channel is a queue on it.",
 		Installation: "`pestle systems install` downloads a release from Maven Central (2.40.0 by default), so it requires `mvn` and Java. If no release is installed, Pestle uses the `artemis` on `PATH`.",

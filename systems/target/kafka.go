@@ -15,6 +15,13 @@ const kafkaModel = "Apache Kafka 3.3 or later in KRaft mode. A channel is a cons
 func kafka() Kind {
 	return Kind{
 		Name: "kafka", port: 9092, About: "Apache Kafka", SharesTopics: true,
+		product: "Kafka",
+		risks: []risk{
+			{setting: "acks", values: []string{"leader"}, after: BrokerEnded, cluster: true, why: "acknowledges a message before the followers have it, so a change of leader can lose it", remedy: "all"},
+			{setting: "acks", values: []string{"none"}, after: BrokerEnded, why: "counts a message as acknowledged once it is sent", remedy: "all"},
+			{setting: "acks", values: []string{"all", "leader"}, after: Blackout, why: "acknowledges a message before it is synced, so a power loss of all brokers can lose it", remedy: "synced"},
+			{setting: "positions", values: []string{"early"}, after: NoOutage, why: "commits an offset before its message is processed, so a consumer that crashes skips it", remedy: "group"},
+		},
 		Logins: Logins{Password: true, SCRAM: true, Advice: "it takes user with password_env or password_file and the listener's mechanism, or cert and key"},
 		Names:  []string{"group"}, Punctuation: "._-", URLPrefix: "kafka://",
 		Model:        kafkaModel,

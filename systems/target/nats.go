@@ -6,6 +6,12 @@ func nats() Kind {
 	const oneConsumer = "a work queue allows only one durable consumer for a subject"
 	return Kind{
 		Name: "nats", port: 4222, httpPort: 8222, About: "NATS with JetStream", SharesTopics: true,
+		product: "NATS",
+		risks: []risk{
+			{setting: "storage", values: []string{"memory"}, after: BrokerEnded, why: "keeps the stream only in memory", remedy: "file"},
+			{setting: "sync_interval", values: []string{"2m", "default"}, after: PowerWasLost, why: "acknowledges a message before it is synced, so a power loss can lose it", remedy: "always"},
+			{setting: "replicas", values: []string{"one"}, after: BrokerEnded, cluster: true, why: "keeps the stream on a single server", remedy: "all"},
+		},
 		WithoutHTTP: Reasons{}.and("only the monitoring port shows the metadata leader and the replicas", MetadataLeader, Reassign, SetReplicas),
 		Logins:      Logins{Password: true, Token: true, CredentialsFile: true, Advice: "it takes user with password_env or password_file, token_env or token_file, credentials_file, or cert and key"},
 		Names:       []string{"group", "subject"}, Punctuation: "_-", URLPrefix: "nats://",

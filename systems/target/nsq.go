@@ -13,6 +13,10 @@ const OverHTTP = "http"
 func nsq() Kind {
 	return Kind{
 		Name: "nsq", port: 4150, httpPort: 4151, About: "NSQ (nsqd)",
+		product: "NSQ",
+		risks: []risk{
+			{setting: "thresholds", values: []string{"default"}, after: BrokerEnded, unless: "mem-queue-size=0", why: "By default, nsqd keeps its queues in memory, so a kill loses them", remedy: "The flags --mem-queue-size=0 and --sync-every=1 in target.flags protect the queued messages, but not those in flight."},
+		},
 		Logins:       Logins{Token: true, Advice: "it takes the secret for AUTH from token_env or token_file"},
 		Names:        []string{"group"},
 		Model:        "One or more independent nsqd processes, without replication. Configure them with `target.flags`.",

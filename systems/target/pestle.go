@@ -8,6 +8,7 @@ const GoLibrary = "pestle-go"
 func pestle() Kind {
 	return Kind{
 		Name: "pestle", port: 4150, httpPort: 4151, About: "Pestle's own broker", Own: true,
+		product:      "Pestle",
 		Logins:       Logins{Token: true, Advice: "it takes token_env or token_file, or cert and key"},
 		Names:        []string{"group"},
 		Model:        "A replicated, durable broker that speaks the NSQ protocol. `target.durability` is `fsync` by default; with `memory`, the broker acknowledges messages that are not on disk yet.",

@@ -5,6 +5,11 @@ package target
 func rabbitmq() Kind {
 	return Kind{
 		Name: "rabbitmq", port: 5672, httpPort: 15672, About: "RabbitMQ", SharesTopics: true,
+		product: "RabbitMQ",
+		risks: []risk{
+			{setting: "messages", values: []string{"transient"}, after: BrokerEnded, why: "lets a classic queue drop its messages in a restart", remedy: "persistent"},
+			{setting: "queues", values: []string{"mirrored"}, after: BrokerEnded, cluster: true, why: "can promote a mirror that lacks confirmed messages", remedy: "quorum"},
+		},
 		WithoutHTTP: Reasons{}.and("only the management API lists the queues and their leaders", Leader, MetadataLeader, TopicAdmin),
 		Logins:      Logins{Password: true, VHost: true, Advice: "it takes user with password_env or password_file, or cert and key, and a vhost that the user may use"},
 		Names:       []string{"queue", "queue_type", "exchange_type", "routing_key", "content_type"}, Punctuation: "._-:/{}@#+=|", URLPrefix: "amqp://guest:guest@",
@@ -48,6 +53,7 @@ func rabbitmq() Kind {
 func rabbitmqStream() Kind {
 	return Kind{
 		Name: "rabbitmq-stream", port: 5552, httpPort: 15672, About: "RabbitMQ streams",
+		product:      "RabbitMQ",
 		WithoutHTTP:  Reasons{},
 		Logins:       Logins{Password: true, VHost: true, Advice: "it takes user with password_env or password_file, or cert and key, and a vhost that the user may use"},
 		URLPrefix:    "rabbitmq-stream://guest:guest@",

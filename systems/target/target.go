@@ -131,6 +131,9 @@ type Neighbours struct {
 // Kind describes one system under test, such as Kafka. Its descriptions are phrases for
 // help and error messages.
 type Kind struct {
+	product string // See Target.Product.
+	risks   []risk // See Target.LossySettings.
+
 	Name, About string
 
 	// Model says how topics and channels map to the system, and Installation says where its

@@ -1,0 +1,68 @@
+//det:ring0
+
+package target
+
+import (
+	"slices"
+	"strings"
+)
+
+// Outage is the worst that happened to the brokers of a run.
+type Outage int
+
+// Values of an Outage. Each includes the earlier ones.
+const (
+	NoOutage     Outage = iota
+	BrokerEnded         // a broker was killed, stopped or cut off
+	PowerWasLost        // a broker lost power
+	Blackout            // all brokers were without power at the same time
+)
+
+// risk is a configuration that is known to lose acknowledged messages.
+type risk struct {
+	setting string
+	values  []string
+	after   Outage // the mildest outage that loses messages
+	cluster bool   // it matters only with several brokers
+	unless  string // a flag that removes the risk, or ""
+
+	// remedy is a value of the setting, and why is then a clause whose subject is the setting.
+	// Otherwise both are sentences.
+	why, remedy string
+}
+
+// LossySettings returns a sentence or two for each setting that is known to lose acknowledged
+// messages in an outage. They name the setting and its remedy.
+func (t Target) LossySettings(outage Outage) (list []string) {
+	k, _ := Find(t.Kind) // an unknown kind has no risks
+	if t.Durability == "memory" && outage >= BrokerEnded {
+		list = append(list, "The setting durability=memory acknowledges a message before it is on disk. Use --set target.durability=fsync.")
+	}
+	for _, r := range k.risks {
+		value := t.Settings[r.setting]
+		at := slices.IndexFunc(k.Settings, func(s Setting) bool { return s.Name == r.setting })
+		if value == "" {
+			value = k.Settings[at].Choices[0]
+		}
+		unknown := (k.Settings[at].AtStart || r.unless != "") && t.configuredElsewhere()
+		removed := r.unless != "" && strings.Contains(strings.Join(t.Flags, "="), r.unless)
+		if !slices.Contains(r.values, value) || outage < r.after || r.cluster && t.Size() == 1 || unknown || removed {
+			continue
+		}
+		if slices.Contains(k.Settings[at].Choices, r.remedy) {
+			list = append(list, "The setting "+r.setting+"="+value+" "+r.why+". Use --set target.settings."+r.setting+"="+r.remedy+".")
+		} else {
+			list = append(list, r.why+". "+r.remedy)
+		}
+	}
+	return list
+}
+
+// Product returns the system's name for use in a sentence, such as "Redis".
+func (t Target) Product() string {
+	k, _ := Find(t.Kind)
+	if k.product != "" {
+		return k.product
+	}
+	return strings.TrimPrefix(t.Kind, FilePrefix)
+}
