@@ -37,7 +37,12 @@
 //   - Use smaller and rounder numbers, an earlier start, fixed-size payloads and constant
 //     network latency.
 //
-// The steps repeat for as long as they make the plan smaller.
+// The steps repeat for as long as they make the plan smaller. The result is minimal only if
+// removing any one of its faults then ends the failure.
+//
+// With real processes, the search begins without the faults that had no effect in the recorded
+// run or came after its violation. It then tries the few faults closest to the harm, and removes
+// faults before anything else.
 //
 // # Noise
 //

@@ -44,6 +44,7 @@ const ReportSchema = 1
 //	repeated      number of duplicate plans that were skipped
 //	cpu           CPU time used, in ns
 //	complete      false if the search ran out of time
+//	minimal       true if every remaining fault was shown to be needed
 //	others        other failures found during the search
 //	broken        number of runs that ended in a harness error
 //	broken_first  the first harness error; absent if there was none
@@ -67,6 +68,7 @@ type Report struct {
 	Repeated    int           `json:"repeated"`
 	CPU         int64         `json:"cpu"`
 	Complete    bool          `json:"complete"`
+	Minimal     bool          `json:"minimal"`
 	Others      []ReportOther `json:"others"`
 	Broken      int           `json:"broken"`
 	BrokenFirst string        `json:"broken_first,omitempty"`
@@ -91,7 +93,7 @@ func newReport(run, command, world string, r Result) Report {
 		Property: r.Symptom.Property, Cause: r.Symptom.Cause, Code: r.Symptom.Violation.Code, Detail: r.Symptom.Violation.Detail, Worth: r.Worth,
 		PlanHash: r.Plan.Hash(), Noise: r.Noise, TraceHash: r.TraceHash, Command: command,
 		Before: r.Before, After: r.After,
-		Runs: r.Runs, Candidates: r.Candidates, Repeated: r.Repeated, CPU: int64(r.CPU), Complete: r.Complete,
+		Runs: r.Runs, Candidates: r.Candidates, Repeated: r.Repeated, CPU: int64(r.CPU), Complete: r.Complete, Minimal: r.Minimal,
 		Others: []ReportOther{}, Broken: r.Broken, BrokenFirst: r.BrokenFirst,
 	}
 	for i, o := range r.Others {
@@ -130,6 +132,8 @@ func (s Shrunk) Tell(out io.Writer, dir string) error {
 	fmt.Fprintf(&b, "tried %s in %s, using %.1f s of CPU time", format.Counted(int64(s.Candidates), "candidate plan"), format.Counted(int64(s.Runs), "run"), s.CPU.Seconds())
 	if !s.Complete {
 		b.WriteString("; the search stopped early, so a larger --cpu may find a smaller plan")
+	} else if !s.Minimal {
+		b.WriteString("; the runs did not agree, so a larger --times may find a smaller plan")
 	}
 	b.WriteString("\n")
 	for i, o := range s.Report.Others {
@@ -146,6 +150,9 @@ func (s Shrunk) Tell(out io.Writer, dir string) error {
 		fmt.Fprintf(&b, "scheduler seed (--noise) %d, trace hash %s\n", s.Noise, s.TraceHash)
 	}
 	fmt.Fprintf(&b, "report     %s\nreproduce  %s\n", format.Path(filepath.Join(dir, reports.ReportName)), s.Report.Command)
+	if !s.Complete {
+		fmt.Fprintf(&b, "continue   pestle shrink %s --cpu 10m\n", format.QuotedPath(dir))
+	}
 	_, err := io.WriteString(out, b.String())
 	return err
 }

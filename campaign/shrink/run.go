@@ -91,6 +91,13 @@ func Run(ctx context.Context, o RunOptions) (Shrunk, error) {
 		search.Coarse = true
 		search.Oracle = Processes{World: search.World, Program: o.Program, image: o.imageFor(search)}.Try
 	}
+	if search.Coarse && !search.Elsewhere && !worlds.Repeats(search.World) {
+		search.Recorded = recordedTrial(o.Run)
+		if _, err := campaign.Relocate(&plan, o.Run, recorded.Subject); err != nil {
+			return Shrunk{}, fmt.Errorf("shrink %s: %w", o.Run, err)
+		}
+		search.Plan = campaign.OnRecordedRelease(plan, recorded)
+	}
 	if o.Accept == (Acceptance{}) {
 		search.Accept = Simulated()
 		if worlds.Has(search.World, worlds.Emulated) {
@@ -125,7 +132,8 @@ func (o RunOptions) write(ctx context.Context, r Result, search Options, lineage
 	ctx = context.WithoutCancel(ctx) // cancellation stops the search but must not lose its result
 	done := Shrunk{Result: r, Report: newReport(o.Run, o.Command(o.Out), search.World, r)}
 	var err error
-	for range search.Accept.Runs {
+	attempts := 2 * search.Accept.Runs // a plan that fails only now and then must not cost the whole search
+	for range attempts {
 		done.Final, err = campaign.Run(ctx, r.Plan, campaign.Options{
 			World: search.World, Noise: r.Noise, Dir: o.Out, Command: done.Report.Command, Program: o.Program, Lineage: lineage,
 			Replay: o.imageFor(search),
@@ -133,7 +141,7 @@ func (o RunOptions) write(ctx context.Context, r Result, search Options, lineage
 		if err != nil {
 			return done, err
 		}
-		if done.Final.Outcome == reports.Failed || worlds.Repeats(search.World) {
+		if _, same := findSymptom(done.Final.Verdict, r.Symptom.Fingerprint); same || worlds.Repeats(search.World) {
 			break
 		}
 		if err := os.RemoveAll(o.Out); err != nil {
@@ -141,10 +149,10 @@ func (o RunOptions) write(ctx context.Context, r Result, search Options, lineage
 		}
 	}
 	if problem := done.Final.Run.HarnessError; problem != "" {
-		return done, fmt.Errorf("run the minimal plan again: %s", problem)
+		return done, fmt.Errorf("run the smallest plan again: %s", problem)
 	}
 	if _, same := findSymptom(done.Final.Verdict, r.Symptom.Fingerprint); !same {
-		return done, fmt.Errorf("the minimal plan did not fail when it was run again (output directory %s, up to %d attempts)", o.Out, search.Accept.Runs)
+		return done, fmt.Errorf("the smallest plan did not fail when it was run again (output directory %s, up to %d attempts)", o.Out, attempts)
 	}
 	for i, other := range done.Others {
 		if done.Report.Others[i].Dir == "" {
@@ -190,7 +198,7 @@ func (o RunOptions) updateReports(done *Shrunk, want Fingerprint) error {
 	s := reports.Smallest{
 		Story: story, Command: done.Report.Command,
 		Faults: done.After.Faults, Messages: done.After.Messages, WasFaults: done.Before.Faults, WasMessages: done.Before.Messages,
-		Worth: done.Worth,
+		Worth: done.Worth, Unproven: !done.Minimal,
 	}
 	done.Report.Told, done.Report.Timeline = story.What+" "+s.Takes(), story.Timeline()
 	if len(story.IDs) > 0 && done.TraceHash != "" {
@@ -242,13 +250,38 @@ func (p Processes) Try(ctx context.Context, plan scenarios.Plan, noise uint64) (
 	if result.Run.HarnessError != "" {
 		return Trial{}, errors.New(result.Run.HarnessError)
 	}
-	var events []history.Event
-	if events, err = stream.ReadDir(dir); err != nil {
-		return Trial{}, err
+	return readTrial(dir, result)
+}
+
+// recordedTrial returns the outcome of a saved run, or nil if its history cannot be read.
+func recordedTrial(dir string) *Trial {
+	saved, err := campaign.OpenSaved(dir)
+	if err != nil {
+		return nil
+	}
+	trial, err := readTrial(dir, saved.Result)
+	if err != nil {
+		return nil
+	}
+	return &trial
+}
+
+// readTrial reads the history of a run of real processes.
+func readTrial(dir string, result campaign.Result) (Trial, error) {
+	named := map[string]bool{}
+	for _, symptom := range Symptoms(result.Verdict) {
+		named[symptom.Violation.ID] = true
 	}
 	var watch Watch
-	for _, e := range events {
-		watch.Observe(e)
-	}
-	return watch.Trial(result.Verdict, result.Run.FaultLog, ""), nil
+	acked := map[string]int64{}
+	err := stream.Walk(dir, func(e *history.Event) error {
+		watch.Observe(*e)
+		if e.Ev == history.Ack && named[e.ID] {
+			acked[e.ID] = e.T
+		}
+		return nil
+	})
+	trial := watch.Trial(result.Verdict, result.Run.FaultLog, "")
+	trial.Acked = acked
+	return trial, err
 }

@@ -38,6 +38,9 @@ type Options struct {
 	// in the simulator. The search then tries several scheduler seeds to reproduce the
 	// failure, and accepts a failure other than Want.
 	Elsewhere bool
+	// Recorded is the run in which Plan failed, or nil. The search then begins without the faults
+	// that had no effect in that run, or came after its violation.
+	Recorded *Trial
 
 	CPU      time.Duration        // CPU time budget, including child processes; 0 means no limit
 	Spent    func() time.Duration // returns CPU time used so far; nil measures this process and its children
@@ -67,6 +70,7 @@ type Result struct {
 	Repeated    int           // number of duplicate plans skipped
 	CPU         time.Duration // CPU time used
 	Complete    bool          // false if the CPU budget ran out or the context was canceled
+	Minimal     bool          // every fault of Plan was shown to be needed
 	Others      []Other       // other failures, in the order found
 	Broken      int           // number of runs that ended in a harness error
 	BrokenFirst string        // text of the first harness error
@@ -89,13 +93,14 @@ var ErrNoFailure = errors.New("the run violates no required property")
 // search holds the state of one call of Shrink.
 type search struct {
 	Options
-	want  Fingerprint
-	best  best
-	known map[string]bool // whether a candidate was accepted, by plan hash
-	step  string
-	since time.Duration // CPU time used before the search started
-	over  bool          // the CPU budget ran out or the context was canceled
-	res   Result
+	want    Fingerprint
+	best    best
+	known   map[string]bool  // whether a candidate was accepted, by plan hash
+	tallies map[string]tally // the runs of each candidate, by plan hash
+	step    string
+	since   time.Duration // CPU time used before the search started
+	over    bool          // the CPU budget ran out or the context was canceled
+	res     Result
 }
 
 // best is the smallest plan so far.
@@ -117,13 +122,18 @@ func Shrink(ctx context.Context, o Options) (Result, error) {
 	if o.Spent == nil {
 		o.Spent = cpuTime
 	}
-	s := &search{Options: o, known: map[string]bool{}, since: o.Spent()}
-	if err := s.runOriginal(ctx); err != nil {
-		return Result{}, err
+	s := &search{Options: o, known: map[string]bool{}, tallies: map[string]tally{}, since: o.Spent()}
+	if s.startFromRecording(ctx) {
+		s.res.Before = sizeOf(s.Plan, *s.Recorded)
+	} else {
+		if err := s.runOriginal(ctx); err != nil {
+			return Result{}, err
+		}
+		s.res.Before = sizeOf(s.best.plan, s.best.trial)
 	}
-	s.res.Before = sizeOf(s.best.plan, s.best.trial)
 	s.escalateToDataLoss(ctx)
 	s.runSteps(ctx)
+	s.res.Minimal = s.proveMinimal(ctx)
 	b := s.best
 	s.res.Plan, s.res.Noise, s.res.TraceHash, s.res.Symptom = b.plan, b.noise, b.trial.TraceHash, b.symptom
 	s.res.Sent, s.res.After = b.trial.Sent, sizeOf(b.plan, b.trial)
@@ -153,7 +163,7 @@ func (s *search) runOriginal(ctx context.Context) error {
 		}
 		symptoms := Symptoms(trial.Verdict)
 		for _, symptom := range symptoms {
-			if s.Want == (Fingerprint{}) || NewFingerprint(s.Want.Property, "", s.Want.Cause) == symptom.Fingerprint {
+			if s.isWanted(symptom) {
 				s.want = symptom.Fingerprint
 				s.best = best{plan: s.Plan, noise: noise, trial: trial, symptom: symptom}
 				s.recordOthers(s.Plan, noise, symptoms)
@@ -176,6 +186,11 @@ func (s *search) runOriginal(ctx context.Context) error {
 		return fmt.Errorf("shrink: %w of the kind %q", ErrNoFailure, s.Want)
 	}
 	return fmt.Errorf("shrink: %w", ErrNoFailure)
+}
+
+// isWanted reports whether the options allow a symptom to be the one that is shrunk.
+func (s *search) isWanted(symptom Symptom) bool {
+	return s.Want == (Fingerprint{}) || NewFingerprint(s.Want.Property, "", s.Want.Cause) == symptom.Fingerprint
 }
 
 // canRun reports whether p is valid and can run in the search's world.
@@ -214,27 +229,43 @@ func (s *search) repeat(ctx context.Context, p scenarios.Plan) (found best, ok b
 		if s.exhausted(ctx) {
 			return best{}, false
 		}
-		noise := noises.next()
-		trial, err := s.Oracle(ctx, p, noise)
-		s.res.Runs++
-		s.reportProgress()
-		if err != nil {
-			s.recordHarnessError(ctx, err)
+		run, failed := s.runOnce(ctx, p, noises.next())
+		if !failed {
 			continue
 		}
-		symptom, same := findSymptom(trial.Verdict, s.want)
-		s.recordOthers(p, noise, Symptoms(trial.Verdict))
-		if !same {
-			continue
-		}
-		if hits++; hits == 1 {
-			found = best{plan: p, noise: noise, trial: trial, symptom: symptom}
+		hits++
+		if hits == 1 {
+			found = run
 		}
 		if hits == s.Accept.Hits {
 			return found, true
 		}
 	}
 	return best{}, false
+}
+
+// runOnce runs a candidate, and reports whether the run showed the failure.
+func (s *search) runOnce(ctx context.Context, p scenarios.Plan, noise uint64) (run best, failed bool) {
+	trial, err := s.Oracle(ctx, p, noise)
+	s.res.Runs++
+	s.reportProgress()
+	hash := p.Hash()
+	t := s.tallies[hash]
+	t.runs++
+	run = best{plan: p, noise: noise, trial: trial}
+	if err != nil {
+		s.recordHarnessError(ctx, err)
+	} else {
+		run.symptom, failed = findSymptom(trial.Verdict, s.want)
+		s.recordOthers(p, noise, Symptoms(trial.Verdict))
+	}
+	if failed {
+		t.hits++
+	} else if err == nil {
+		t.passes++
+	}
+	s.tallies[hash] = t
+	return run, failed
 }
 
 // schedulerSeeds generates the scheduler seeds to try: a preferred seed, then 0, 1, 2, …

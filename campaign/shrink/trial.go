@@ -23,6 +23,8 @@ type Trial struct {
 	WarmUp     int64          // duration of the warm-up, in ns
 	ChaosBegan int64          // history timestamp of the start of the chaos phase
 	TraceHash  string         // set only in the simulation
+
+	Acked map[string]int64 // history timestamps of the acks of the messages in violations; not set in the simulation
 }
 
 // Watch extracts from a run's history the facts that shrinking needs (a Trial). The zero

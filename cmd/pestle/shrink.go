@@ -35,6 +35,11 @@ violation: in simulation with any of 20 scheduler seeds, in the vm world with on
 of 2, and otherwise in at least --accept of --times runs. In the vm world, each run
 takes many seconds, so raise --cpu.
 
+With real processes, shrink first drops the faults that never took effect or came
+after the violation, whatever the budget. It then tries the few faults closest to
+the violation. The result is called minimal only if removing any one of its faults
+ends the failure; with real processes, it must also fail in all of --times runs.
+
 The result is saved as a new run directory, with search statistics in shrink.json
 and the failure timeline in sequence.txt. The timeline is also added to the HTML
 reports of both runs.
