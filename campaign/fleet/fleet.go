@@ -86,6 +86,7 @@ func Run(ctx context.Context, o Options) (c result.Campaign, err error) {
 		return c, err
 	}
 	defer func() { err = errors.Join(err, f.results.close()) }()
+	defer f.withdrawStatus()
 	err = f.runSeeds(ctx)
 	f.elapsed = time.Since(f.began)
 	if err == nil && (f.ended != result.EndedInterrupted || f.Merged && ctx.Err() == nil) {
@@ -127,6 +128,7 @@ type fleet struct {
 
 	stopError string // the harness error that stopped the campaign
 	pace      pace
+	published Status
 	regroupAt int64 // number of failed runs at which Progress.Findings is computed again
 }
 
@@ -443,9 +445,6 @@ func (f *fleet) reproduce(scenario int, seed uint64) string {
 
 func (f *fleet) show(doing, detail string) {
 	f.progress.Elapsed, f.progress.Doing, f.progress.Detail = time.Since(f.began), doing, detail
-	if f.Progress == nil {
-		return
-	}
 	p := &f.progress
 	p.Running, p.Left = f.capacity.active(), f.pace.left(p.Total-p.Done, p.Elapsed)
 	if p.Running > 1 {
@@ -453,6 +452,10 @@ func (f *fleet) show(doing, detail string) {
 	}
 	if f.Budget > 0 {
 		p.Left = min(p.Left, max(0, f.Budget-p.Elapsed))
+	}
+	f.publishStatus()
+	if f.Progress == nil {
+		return
 	}
 	if p.Failed >= f.regroupAt { // grouping reads every record, so a large campaign does it less often
 		p.Findings, f.regroupAt = len(result.File(f.records)), p.Failed+1+p.Failed/50

@@ -127,7 +127,7 @@ func openResults(dir string, id Identity) (*resultsFile, []result.Record, error)
 }
 
 func (l *resultsFile) load(dir string, id Identity) ([]result.Record, error) {
-	if err := syscall.Flock(int(l.file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
+	if err := lockResults(l.file); err != nil {
 		if errors.Is(err, syscall.EWOULDBLOCK) {
 			return nil, fmt.Errorf("another campaign is running in %s: wait for it, or %w", dir, ErrInUse)
 		}

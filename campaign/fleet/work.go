@@ -103,6 +103,7 @@ func (b *jobRunner) run(ctx context.Context, j job) (result.Record, error) {
 		r, err = b.runReal(ctx, plan, j)
 	}
 	r.Scenario, r.Seed, r.PlanHash = plan.Scenario, plan.Seed, plan.Hash()
+	r.SetDrawn(plan)
 	r.Worked = int64(time.Since(began))
 	return r, err
 }

@@ -4,6 +4,7 @@ import (
 	_ "embed" // the page's template
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"pestle/campaign/rate"
@@ -27,7 +28,7 @@ var campaignPage = page.ParseLazily("campaign", campaignText)
 
 // Write atomically writes report.html into the campaign's directory.
 func Write(dir string, c result.Campaign) error {
-	content, err := render(c)
+	content, err := render(c, diagnoses(dir, c))
 	if err != nil {
 		return fmt.Errorf("write the report of the campaign in %s: %w", dir, err)
 	}
@@ -59,13 +60,23 @@ type fact struct{ Name, Text string }
 // finding is a result.Finding with its display text.
 type finding struct {
 	result.Finding
-	Anchor string
-	Rate   string
-	Where  []string // the rate in each scenario; empty when there is only one
-	Also   []result.Symptom
-	More   int // number of accompanying violations omitted from the page
-	Shrunk string
-	Runs   []example
+	Anchor   string
+	Rate     string
+	Where    []string // the rate in each scenario; empty when there is only one
+	Also     []result.Symptom
+	More     int // number of accompanying violations omitted from the page
+	Shrunk   string
+	Examples []example
+
+	Diagnosis string // that of its first run, or ""
+	Seeds     []seeds
+	MoreRuns  int64 // number of its runs that Seeds omits
+}
+
+// seeds holds the runs of a finding in one scenario.
+type seeds struct {
+	Scenario string
+	Runs     []result.FailedRun
 }
 
 // example is an example run of a finding, with its display text.
@@ -82,7 +93,22 @@ type reasons struct {
 	More    int
 }
 
-func render(c result.Campaign) ([]byte, error) {
+// diagnoses returns the diagnosis of the first run of each finding, by run directory. Only a kept
+// run of a real broker has one.
+func diagnoses(dir string, c result.Campaign) map[string]string {
+	found := map[string]string{}
+	for _, f := range c.Findings[:min(len(c.Findings), maxFindings)] {
+		if f.First.Dir == "" {
+			continue
+		}
+		if verdict, err := reports.ReadVerdict(filepath.Join(dir, f.First.Dir)); err == nil {
+			found[f.First.Dir] = verdict.Diagnosis
+		}
+	}
+	return found
+}
+
+func render(c result.Campaign, diagnoses map[string]string) ([]byte, error) {
 	outcome := string(c.Status)
 	v := view{
 		Look: page.NewLook(), Campaign: c,
@@ -96,7 +122,9 @@ func render(c result.Campaign) ([]byte, error) {
 		Facts:               facts(c),
 	}
 	for i, f := range c.Findings[:min(len(c.Findings), maxFindings)] {
-		v.Shown = append(v.Shown, newFinding(i, f))
+		shown := newFinding(i, f)
+		shown.Diagnosis = diagnoses[f.First.Dir]
+		v.Shown = append(v.Shown, shown)
 	}
 	if n := int64(len(c.Cover.Points)); n > 0 {
 		v.ReachedShare = c.Cover.Reached * 1_000_000 / n
@@ -173,18 +201,25 @@ func newFinding(i int, f result.Finding) finding {
 		Finding: f, Anchor: fmt.Sprintf("finding-%d", i+1),
 		Rate: rateWords(f.Rate),
 		Also: f.AlsoSeen[:min(len(f.AlsoSeen), maxSymptoms)], More: max(0, len(f.AlsoSeen)-maxSymptoms),
-		Shrunk: shrunkWords(f.Story),
-		Runs:   []example{{Example: f.First, Name: "First", Size: sizeWords(f.First)}},
+		Shrunk:   shrunkWords(f.Story),
+		Examples: []example{{Example: f.First, Name: "First", Size: sizeWords(f.First)}},
 	}
+	for _, w := range f.PerWhere {
+		runs := slices.DeleteFunc(slices.Clone(f.Runs), func(r result.FailedRun) bool { return r.Scenario != w.Scenario })
+		if len(runs) > 0 {
+			shown.Seeds = append(shown.Seeds, seeds{w.Scenario, runs})
+		}
+	}
+	shown.MoreRuns = f.Rate.K - int64(len(f.Runs))
 	if len(f.PerWhere) > 1 {
 		for _, w := range f.PerWhere {
 			shown.Where = append(shown.Where, page.Clip(w.Scenario)+": "+rateWords(w.Rate))
 		}
 	}
 	if f.Shortest.Scenario != f.First.Scenario || f.Shortest.Seed != f.First.Seed {
-		shown.Runs = append(shown.Runs, example{Example: f.Shortest, Name: "Shortest", Size: sizeWords(f.Shortest)})
+		shown.Examples = append(shown.Examples, example{Example: f.Shortest, Name: "Shortest", Size: sizeWords(f.Shortest)})
 	} else {
-		shown.Runs[0].Name = "First and shortest"
+		shown.Examples[0].Name = "First and shortest"
 	}
 	return shown
 }

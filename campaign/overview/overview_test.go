@@ -20,7 +20,7 @@ var update = flag.Bool("update", false, "write the golden file anew: .ci/run fix
 
 func renderPage(t *testing.T, c result.Campaign) []byte {
 	t.Helper()
-	content, err := render(c)
+	content, err := render(c, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -190,6 +190,9 @@ type Finding struct {
 	PerWhere []Where   `json:"scenarios"` // rate in each scenario where the finding occurred, in scenario order
 	AlsoSeen []Symptom `json:"also_seen"` // other violations in the same runs, most frequent first
 
+	Runs   []FailedRun `json:"runs,omitempty"`   // its runs by seed, at most 1,000; missing in older files
+	Common []Trait     `json:"common,omitempty"` // what its runs have more often than passing runs, clearest first
+
 	// First is the run with the lowest seed in the first scenario that has the finding.
 	First Example `json:"first"`
 	// Shortest is the shortest run that shows the finding's most severe violation (see

@@ -48,6 +48,8 @@ type Record struct {
 	Acks     int64        `json:"acks,omitempty"`    // messages that the target acknowledged
 	Latency  int64        `json:"latency,omitempty"` // p99 latency of acked sends that overlapped a fault, in ns
 
+	Drawn []string `json:"drawn,omitempty"` // the settings, features and fault groups of the plan; see SetDrawn
+
 	Guards map[string]int64 `json:"guards,omitempty"` // decisions of each guard and lowered threshold of the broker; may be 0
 
 	MissedFaults map[faults.Reason]int64 `json:"missed_faults,omitempty"`  // planned faults that did not take effect, by reason

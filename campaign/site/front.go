@@ -31,9 +31,12 @@ const (
 	minSlots     = 12 // a trend chart has room for at least this many campaigns
 )
 
-// idle is how long an unfinished campaign may go without a new record before it is shown as
-// interrupted.
-const idle = 5 * time.Minute
+// The lock of a campaign on another machine may not be visible here. Such a campaign counts as
+// running for these times.
+const (
+	statusLasts = 30 * time.Second // after it published its status
+	recordLasts = 5 * time.Minute  // after its last record, if its release publishes no status
+)
 
 //go:embed front.html.tmpl
 var frontText string
@@ -63,6 +66,10 @@ type campaign struct {
 	When                            string
 	Error                           string // the harness error that stopped the campaign, if any
 	Findings                        []campaignFinding
+
+	Total int64  // number of runs that it was asked for; 0 if unknown
+	Left  string // expected time until its last run ends; "" if unknown
+	Doing string // what it does after its last run
 
 	at time.Time
 }
@@ -160,20 +167,48 @@ func (v *front) addError(err error) {
 	}
 }
 
-// campaign adds the campaign in dir to the page. A campaign counts as unfinished until its
-// report is at least as new as its records.
+// stateOf returns running, interrupted or done. A campaign that does not run is unfinished until
+// its report is at least as new as its records, which last changed at the given time.
+func stateOf(dir string, changed time.Time, status fleet.Status, now time.Time) string {
+	if fleet.IsRunning(dir) {
+		return "running"
+	}
+	report, err := os.Stat(filepath.Join(dir, reports.ReportName))
+	finished := err == nil && !report.ModTime().Before(changed) && !report.ModTime().Before(status.At)
+	active := now.Sub(status.At) <= statusLasts || status.At.IsZero() && now.Sub(changed) <= recordLasts
+	switch {
+	case finished:
+		return "done"
+	case active:
+		return "running"
+	}
+	return "interrupted"
+}
+
+// roughly formats a time that is only an estimate.
+func roughly(d time.Duration) string {
+	switch minutes := int64(d.Round(time.Minute) / time.Minute); {
+	case d < 90*time.Second:
+		return fmt.Sprintf("%d s", (d+time.Second-1)/time.Second)
+	case minutes < 60:
+		return fmt.Sprintf("%d min", minutes)
+	default:
+		return fmt.Sprintf("%d h %d min", minutes/60, minutes%60)
+	}
+}
+
+// campaign adds the campaign in dir to the page.
 func (v *front) campaign(dir string, changed, now time.Time) {
 	id, records, err := fleet.Records(dir)
 	if err != nil {
 		v.addError(err)
 		return
 	}
-	c := &campaign{Dir: filepath.Base(dir), State: "done", at: changed, When: when(changed)}
-	if report, err := os.Stat(filepath.Join(dir, reports.ReportName)); err != nil || report.ModTime().Before(changed) {
-		c.State = "running"
-		if now.Sub(changed) > idle {
-			c.State = "interrupted"
-		}
+	status := fleet.ReadStatus(dir)
+	c := &campaign{Dir: filepath.Base(dir), State: stateOf(dir, changed, status, now), at: changed, When: when(changed)}
+	c.Total, c.Doing = status.Total, status.Doing
+	if left := status.Left - now.Sub(status.At); status.Doing == "" && left > 0 {
+		c.Left = roughly(left)
 	}
 	for i, s := range id.Scenarios {
 		if i > 0 {
