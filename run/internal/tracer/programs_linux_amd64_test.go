@@ -87,9 +87,9 @@ func replySlowly(listener net.Listener) {
 
 // ask sends requests in two writes. Nagle's algorithm holds the second back, in real time.
 func ask(address string) {
-	conn := must(net.Dial("tcp", address)).(*net.TCPConn)
+	conn := must(net.Dial("tcp", address))
 	defer conn.Close()
-	must(0, conn.SetNoDelay(false))
+	must(0, conn.(*net.TCPConn).SetNoDelay(false))
 	for range 5 {
 		must(0, conn.SetDeadline(time.Now().Add(7*time.Second)))
 		must(conn.Write([]byte("a")))

@@ -105,7 +105,7 @@ func (k *Keeper) checkLocalPeers() {
 		k.borrow(c.process, c.fd, func(socket int) {
 			peer, err := unix.GetsockoptUcred(socket, unix.SOL_SOCKET, unix.SO_PEERCRED)
 			outside := err == nil && peer.Pid > 0 && k.processes[int(peer.Pid)] == nil && int(peer.Pid) != unix.Getpid()
-			if outside && unix.Kill(int(peer.Pid), 0) != unix.ESRCH { //nolint:errorlint // the error is not wrapped
+			if outside && unix.Kill(int(peer.Pid), 0) != unix.ESRCH {
 				k.stop(outsidePeer(c.process.name, c.path))
 			}
 		})
