@@ -71,3 +71,28 @@ func valueAt(text string) (value, quote string) {
 	}
 	return value, match[1] + match[2]
 }
+
+// These patterns match a whole value, in which a secret may have characters that end it in running text.
+var (
+	wholeURL       = regexp.MustCompile(`^\w[\w+.-]*://[^\s/@:]*:(\S+)@[^\s@]*$`)
+	portAndPath    = regexp.MustCompile(`^\d+/`)
+	connectionPart = regexp.MustCompile(`(?:^|;) *([\w.-]+)=([^;]+)`)
+	javaProperty   = regexp.MustCompile(`(?:^|\s)-D([\w.-]+)=(\S+)`)
+)
+
+// wholeSecrets returns the secrets in a value that is a URL, a connection string or Java's options.
+func wholeSecrets(value string) (secrets []string) {
+	if match := wholeURL.FindStringSubmatch(value); match != nil && strings.Contains(match[1], "/") && !portAndPath.MatchString(match[1]) {
+		secrets = append(secrets, match[1])
+	}
+	settings := javaProperty.FindAllStringSubmatch(value, -1)
+	if strings.Contains(value, ";") {
+		settings = append(settings, connectionPart.FindAllStringSubmatch(value, -1)...)
+	}
+	for _, setting := range settings {
+		if isVariable(setting[1], setting[2]) {
+			secrets = append(secrets, setting[2])
+		}
+	}
+	return secrets
+}

@@ -16,7 +16,8 @@ var (
 // These patterns apply to a name whose words are joined by underscores.
 var (
 	furtherSecretName = regexp.MustCompile(`(?i)(^|_)(PW|PSK|PEPPER|PASSCODE|SECRETS|JAAS_CONFIG)$|_KEY(_BASE)?$|` +
-		`(ACCESS|SECRET|PRIVATE|ENCRYPTION|SIGNING|MASTER)KEY$|(ENCRYPTION|SIGNING|PRIVATE|API)_KEYS$|(_PW|_PASS|_PWD|_KEY)_?\d+$`)
+		`(ACCESS|SECRET|PRIVATE|ENCRYPTION|SIGNING|MASTER)KEY$|(ENCRYPTION|SIGNING|PRIVATE|API)_KEYS$|(_PW|_PASS|_PWD|_KEY)_?\d+$|` +
+		`_(PW|PASS|PWD)_|(ENCRYPTION|SIGNING|PRIVATE|MASTER)_?KEY_|DBPW$`)
 	furtherPlainName = regexp.MustCompile(`(?i)(^|_)(IDEMPOTENCY|IDEMPOTENT|DEDUP|DEDUPE|DEDUPLICATION|MESSAGE|RECORD|ORDER|ORDERING|SORT|SHARD|SHARDING|` +
 		`GROUP|CORRELATION|CACHE|LOCK|LIST|SET|OBJECT|FOREIGN|PUBLIC|BY|PER)_?KEY$|(^|_)BYPASS$|` +
 		`_(ENV|HEADER|ENDPOINT|URI|ISSUER|AUDIENCE|ALGORITHM|MODE|PREFIX|SIZE|COUNT|LIMIT|TIMEOUT|INTERVAL|EXPIRY|SECONDS|MS)$`)
@@ -36,8 +37,8 @@ func isName(name string) bool {
 	return secretName.MatchString(name) || furtherSecretName.MatchString(words)
 }
 
-// plainValue matches a switch, a variable, a placeholder of a scenario, or the name of a key file.
-var plainValue = regexp.MustCompile(`^(|(?i:true|false|yes|no|on|off|none)|\$\{\w+\}|\{[a-z_.-]+\}|[\w{}./-]+\.(key|pem)|` + Hidden + `)$`)
+// plainValue matches a switch, a variable, a placeholder of a scenario, or the path of a key file.
+var plainValue = regexp.MustCompile(`^(|(?i:true|false|yes|no|on|off|none)|\$\{\w+\}|\{[a-z_.-]+\}|[\w{}.-]*/[\w{}./-]+\.(key|pem)|` + Hidden + `)$`)
 
 // isVariable reports whether a variable's name marks its value as a secret.
 func isVariable(name, value string) bool { return isName(name) && !plainValue.MatchString(value) }

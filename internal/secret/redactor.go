@@ -2,12 +2,15 @@ package secret
 
 import (
 	"encoding/json"
+	"fmt"
 	"maps"
 	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf16"
+	"unicode/utf8"
 )
 
 var (
@@ -68,6 +71,9 @@ func (r *Redactor) learnValue(value string) {
 	r.Text(value)
 	r.learning = false
 	r.LearnCommands(value)
+	for _, secret := range wholeSecrets(value) {
+		r.remember(secret)
+	}
 }
 
 func (r *Redactor) rememberArgument(a argument) {
@@ -106,10 +112,26 @@ func spellings(secret string) []string {
 	for _, apostrophe := range []string{`''`, `\'`, `'\''`} {
 		list = append(list, strings.ReplaceAll(secret, "'", apostrophe))
 	}
+	inPython := strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(secret)
+	inASCII := escapeNonASCII(inGo[1 : len(inGo)-1])
+	list = append(list, inPython, inASCII, strings.ReplaceAll(inASCII, "/", `\/`))
 	if plain, _ := url.PathUnescape(secret); len(plain) >= minKnown { // empty if it is not escaped properly
 		list = append(list, plain)
 	}
 	return list
+}
+
+// escapeNonASCII writes each character outside ASCII as the JSON of Python and PHP does.
+func escapeNonASCII(text string) string {
+	var out strings.Builder
+	for _, unit := range utf16.Encode([]rune(text)) {
+		if unit < utf8.RuneSelf {
+			out.WriteByte(byte(unit))
+		} else {
+			fmt.Fprintf(&out, `\u%04x`, unit)
+		}
+	}
+	return out.String()
 }
 
 // suspect reports whether text may contain a secret.

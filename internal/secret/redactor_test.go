@@ -110,3 +110,21 @@ func FuzzRedact(f *testing.F) {
 		}
 	})
 }
+
+func TestASecretWithAwkwardCharactersIsRedactedWhole(t *testing.T) {
+	for _, c := range []struct{ name, value, printed string }{
+		{"APP_SECRET_KEY", "zq1.secret.key", "saw zq1.secret.key"},
+		{"BROKER", "amqp://u:zq1a/zq1b@mq:5672/", "dial amqp://u:zq1a/zq1b@mq:5672/"},
+		{"DATABASE", "Host=db;Password=zq1a zq1b;", "open Host=db;Password=zq1a zq1b;"},
+		{"JAVA_OPTS", "-Xmx1g -Ddb.password=zq1a&zq1b", "java -Xmx1g -Ddb.password=zq1a&zq1b"},
+		{"DB_PW", `zq1'zq2"zq3\zq4`, `saw 'zq1\'zq2"zq3\\zq4'`},
+		{"DB_PW", "zq1äzq2/zq3", `saw "zq1\u00e4zq2/zq3"`},
+		{"DB_PW", "zq1äzq2/zq3", `saw "zq1\u00e4zq2\/zq3"`},
+	} {
+		var r Redactor
+		r.LearnVariable(c.name, c.value)
+		if got := r.Text(c.printed); strings.Contains(got, "zq") {
+			t.Errorf("%q became %q", c.printed, got)
+		}
+	}
+}

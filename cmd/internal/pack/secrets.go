@@ -30,7 +30,11 @@ func (p *packer) learnSecrets(Options) error {
 func (p *packer) learnSettings(settings []string) {
 	for _, setting := range settings {
 		path, value, _ := strings.Cut(setting, "=")
-		p.learnYAML(path[strings.LastIndex(path, ".")+1:], []byte(value))
+		key := path[strings.LastIndex(path, ".")+1:]
+		p.learnYAML(key, []byte(value))
+		if strings.Contains(value, " #") { // YAML takes the rest for a comment, but the reports quote it
+			p.redactor.LearnVariable(key, value)
+		}
 	}
 }
 
