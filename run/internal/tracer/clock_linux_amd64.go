@@ -59,6 +59,6 @@ func declineClock(o Options, why error) {
 	}
 	if leader, err := dial(o.clockDir(), clockSocketName); err == nil {
 		timekeeper.Decline(leader, fmt.Sprintf("%s cannot be traced (%v)", o.Instance, why))
-		leader.Close()
+		_ = leader.Close() // the program starts either way
 	}
 }
