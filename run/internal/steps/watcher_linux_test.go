@@ -116,7 +116,11 @@ func (b *bench) holdBeforeStore(child bool, args ...string) (input string) {
 		{Key: "app/file:orders.txt/write/1", Service: "app", Name: "the write to the file orders.txt", Child: child},
 		{Key: "app/file:*.done/link/1", Service: "app", Name: "the link to the file *.done", Child: child},
 	}
-	if got := b.Learn(); !slices.Equal(got, want) {
+	got := b.Learn()
+	for i := range got {
+		got[i].Continues = false // Go moves goroutines between threads
+	}
+	if !slices.Equal(got, want) {
 		b.t.Fatalf("learned %+v, want %+v", got, want)
 	}
 	hits := make(chan Hit, 1)

@@ -57,7 +57,7 @@ func (th *thread) wakeUps() (count uint64) {
 
 // isIn reports whether a blocked thread is still in a wait.
 func (th *thread) isIn(w *wait, s threadState) bool {
-	return w.is(s.number, s.args) && (w.wakeUps == 0 || w.wakeUps == th.wakeUps())
+	return w.is(s.number, s.args) && (w.wakeUps == 0 || w.interrupted || w.wakeUps == th.wakeUps())
 }
 
 // sleepCalls lists the calls without a time limit that wait for another process. In any other

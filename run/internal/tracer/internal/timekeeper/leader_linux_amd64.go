@@ -44,12 +44,13 @@ type leader struct {
 	inside     map[connection]bool // the connections whose two ends have been seen in the run
 	unmatched  map[connection]bool // the outgoing connections that had no other end in the previous survey
 
-	round     int    // number of the latest survey that the followers were asked for
-	asking    bool   // that survey is in progress
-	grain     int64  // of that survey
-	own       report // the leader's part of it
-	cpuTime   int64  // the sum in the previous survey
-	confirmBy int64  // the machine's time until which the followers may confirm a jump, or 0
+	round      int    // number of the latest survey that the followers were asked for
+	asking     bool   // that survey is in progress
+	grain      int64  // of that survey
+	own        report // the leader's part of it
+	cpuTime    int64  // the sum in the previous survey
+	stillSince int64  // the machine's time at which that sum was first seen
+	confirmBy  int64  // the machine's time until which the followers may confirm a jump, or 0
 
 	obstacles map[string]int64 // for how long each has prevented jumps since the latest status
 	lastTry   int64
@@ -151,6 +152,9 @@ func (l *leader) decide(reports []report) {
 	// The tracers report at different moments. All slept at once if two surveys in a row agree.
 	unchanged := all.CPUTime == l.cpuTime
 	l.cpuTime = all.CPUTime
+	if !unchanged {
+		l.stillSince = realNow()
+	}
 	if len(reports) > 1 && !unchanged {
 		return
 	}
@@ -177,6 +181,12 @@ func (l *leader) jumpToNext(next timers) {
 		return
 	}
 	to := max(next.Any, min(now+l.grain, next.Long))
+	// The kernel would give the files from before and after a long jump the same time.
+	settled := l.stillSince + stampLag
+	if to-now > 2*largestGrain && realNow() < settled {
+		l.retryAt = settled
+		return
+	}
 	if to > next.Any {
 		l.coarse++
 	}
