@@ -59,7 +59,7 @@ func standardKeys() []form.Key {
 		{Path: standardKey, Shape: form.Map, About: "Options of faults: standard. Those faults set the pace of the inputs and the length of the run, so workload.producers.rate, phases.chaos and phases.quiet do not apply. They change the defaults of workload.producers.pending to 16, phases.warm_up.acks to 10, and phases.drain to 65m, or to 70s if time cannot be skipped."},
 		timeKey(),
 		{Path: "standard.hold", Shape: form.Duration, Lo: millisecond, Hi: longestTrial, About: "How long a thread is held at a step. The default is 6s. If repeats count, it is one second more than workload.msg_timeout, within 6s..31s, and with skipped time the hold goes on until the input is delivered again, for at most 65m. A seed draws as many steps for a hold as fit into 36s, and at least two."},
-		{Path: "standard.outage", Shape: form.Duration, Lo: millisecond, Hi: longestTrial, About: "The length of a long outage of the brokers. The default is 15m, or 10s if time cannot be skipped."},
+		{Path: "standard.outage", Shape: form.Duration, Lo: millisecond, Hi: longestTrial, Default: "10s", About: "The length of a long outage of the brokers. Unless the scenario sets it, a run that skips time extends the outage to 15m."},
 		{Path: "standard.recover_within", Shape: form.Duration, Lo: second, Hi: maxDrain, About: "The time in which each instance must work again after a fault. Twice the application's start time is added. The default is 65m. If time cannot be skipped, it is phases.drain, and at least 1m."},
 		{Path: "standard.skip", Shape: form.Choices, Choices: standardParts(), About: "The parts to leave out. The verdict names them."},
 		{Path: "standard.only", Shape: form.Text, Hi: maxTrialName, About: "The name of the only fault to inject, such as outage/long-idle. A violation in verdict.json has it as trial, and pestle replay sets it."},
@@ -88,12 +88,8 @@ func (s Scenario) addStandard(p *Plan) {
 		return
 	}
 	const shortestHold = 6 * second // Kafka's clients commit every 5 s
-	const usualOutage = 10 * second
 	v := s.file
-	p.Standard = &Standard{Hold: shortestHold, Outage: usualOutage}
-	if v.Has("standard.outage") {
-		p.Standard.Outage = v.Number("standard.outage")
-	}
+	p.Standard = &Standard{Hold: shortestHold, Outage: v.Number("standard.outage")}
 	if v.Has("standard.hold") {
 		p.Standard.Hold = v.Number("standard.hold")
 	} else if p.repeatsCount() { // an expired lease causes a repeat

@@ -181,7 +181,7 @@ func newFleet(o Options) (*fleet, error) {
 // identity returns the build, scenarios and overrides that identify the campaign described
 // by o.
 func (o Options) identity() (Identity, error) {
-	id := Identity{Schema: recordSchema, Pestle: campaign.Version(), Settings: append([]string{}, o.Settings...), Shard: o.Shard}
+	id := Identity{Schema: recordSchema, Pestle: campaign.Version(), Settings: append([]string{}, o.Settings...), Shard: o.Shard, Machine: Machine()}
 	for _, s := range o.Scenarios {
 		id.Scenarios = append(id.Scenarios, sameScenario{Name: s.Name, World: s.World, Text: s.hash(), File: s.File, Release: s.releaseFlag(o.Settings), Subject: s.subject(o.Settings, o.Subject, nil)})
 	}

@@ -38,7 +38,7 @@ type Identity struct {
 	Scenarios []sameScenario `json:"scenarios"`
 	// Shard is the shard with which the campaign was first started. It is not compared.
 	Shard *result.Shard `json:"shard,omitempty"`
-	// Machine identified the host in release 0.5.0. It is neither written nor compared.
+	// Machine identifies the host on which the campaign was first started. No result depends on it.
 	Machine string `json:"machine,omitempty"`
 }
 

@@ -76,8 +76,6 @@ type Judged struct {
 	Failed       int64 `json:"failed"`       // number of failed runs
 	Inconclusive int64 `json:"inconclusive"` // number of inconclusive runs
 
-	Attempts []result.Attempt `json:"attempts,omitempty"` // the runs that were cut off or repeated
-
 	FaultsPlanned    int64 `json:"faults_planned"`
 	FaultsTookEffect int64 `json:"faults_took_effect"`
 	// Warning is set if most planned faults of a scenario did not take effect, if the
@@ -89,7 +87,6 @@ func (g *evaluator) newJudged(c *Campaign) Judged {
 	j := Judged{Dir: c.Dir, Runs: c.Runs.Done, Newest: c.Newest, Pestle: c.Environment.Pestle}
 	j.Warning = strings.TrimSpace(c.FaultWarning() + " " + g.warnings[c])
 	j.Failed, j.Inconclusive = c.Runs.Failed, c.Runs.Inconclusive
-	j.Attempts = c.Attempts
 	if note := c.AttemptsNote(); note != "" {
 		j.Warning = strings.TrimSpace(fmt.Sprintf("%s In %s, %s", j.Warning, c.Dir, note))
 	}
