@@ -81,7 +81,7 @@ func (r *reading) awaitReading(ctx context.Context, pause time.Duration) bool {
 // awaitSleep waits until the clock has skipped a little, which shows that the processes have slept.
 // It waits no longer than a reading in real time would.
 func awaitSleep(ctx context.Context) {
-	const step, enough = 10 * time.Millisecond, 15 * time.Millisecond
+	const step, enough = 40 * time.Millisecond, 10 * time.Millisecond
 	began, realBegan := time.Now(), runclock.Real()
 	for wait.Sleep(ctx, step) {
 		spent := runclock.RealSince(realBegan)

@@ -229,7 +229,7 @@ func (r *Runner) readEffects() task {
 // untilAsleep returns the task that waits until the clock has skipped, which shows that the processes
 // that were just started have nothing more to do. After a wait in vain, as on a busy machine, the next is short.
 func (r *Runner) untilAsleep() task {
-	const step = 10 * millisecond
+	const step, enough = 40 * millisecond, 10 * millisecond
 	skipped := func() int64 { return r.world.Now() - r.world.RealNow() }
 	return decide(func() task {
 		before, limit := skipped(), second+r.startup
@@ -237,7 +237,7 @@ func (r *Runner) untilAsleep() task {
 			limit = second
 		}
 		return r.within(limit, repeat(func(int) task {
-			r.sleepless = r.world.Skips() && skipped() <= before+step
+			r.sleepless = r.world.Skips() && skipped() <= before+enough
 			if !r.sleepless {
 				return nil
 			}

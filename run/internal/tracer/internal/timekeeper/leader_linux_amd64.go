@@ -46,6 +46,7 @@ type leader struct {
 
 	round      int    // number of the latest survey that the followers were asked for
 	asking     bool   // that survey is in progress
+	askedAt    int64  // the machine's time at which it began
 	grain      int64  // of that survey
 	own        report // the leader's part of it
 	cpuTime    int64  // the sum in the previous survey
@@ -111,6 +112,7 @@ func (l *leader) beginSurvey() bool {
 	}
 	l.own = own
 	l.round++
+	l.askedAt = realNow()
 	l.asking = true
 	for _, m := range l.members {
 		m.report = nil
@@ -176,7 +178,7 @@ func (l *leader) decide(reports []report) {
 func (l *leader) jumpToNext(next timers) {
 	const noticeable = 100 * millisecond
 	now := l.Now()
-	if next.Any-now < smallestJump {
+	if next.Any-now < l.shortestJump() {
 		l.retryAt = next.Any - l.offset
 		return
 	}
@@ -194,6 +196,16 @@ func (l *leader) jumpToNext(next timers) {
 		l.late++
 	}
 	l.jumpBy(to - now)
+}
+
+// shortestJump returns how far ahead the next timer must be. The kernel must not fire it before every
+// follower has made the jump, which takes about as long as the survey that has just ended.
+func (l *leader) shortestJump() int64 {
+	const withFollowers, surveys = 15 * millisecond, 4
+	if len(l.members) == 0 {
+		return smallestJump
+	}
+	return max(withFollowers, surveys*(realNow()-l.askedAt))
 }
 
 // checkConnections returns a clause about a connection that forbids a jump now, or "". It stops the
