@@ -64,6 +64,8 @@ func TestUnfinishedInputSharesOneBudget(t *testing.T) {
 			t.Fatal(err)
 		}
 		socks = append(socks, sock)
+		// The broker serves connections in any order, and the test relies on the first being idle first.
+		b.input.waitUntil(t, "the first client holds memory", func() bool { return b.input.used >= part })
 	}
 	b.input.waitUntil(t, "somebody waits", func() bool { return b.input.waiting >= 3 })
 	b.input.mu.Lock()
