@@ -101,6 +101,7 @@ type diskInjector struct {
 	holder *dialogue
 
 	mu      sync.Mutex
+	dark    map[*service]bool // the service has not been started since it lost power
 	written map[*service]bool // whether a service that lost power had ever written to a disk
 }
 
@@ -139,6 +140,7 @@ func (d *diskInjector) Inject(ctx context.Context, f faults.Fault, _ uint64) (in
 		}
 		d.mu.Lock()
 		d.written[s] = d.written[s] || written == "true"
+		d.dark[s] = true
 		d.mu.Unlock()
 	}
 	return inject.Effect{Evidence: "unsynced data dropped in " + s.diskPaths()}, d.host.kill(ctx, s.pod)
@@ -148,7 +150,8 @@ func (d *diskInjector) Inject(ctx context.Context, f faults.Fault, _ uint64) (in
 // otherwise be blamed for their I/O errors.
 func (d *diskInjector) awaitPower(ctx context.Context, s *service) error {
 	d.mu.Lock()
-	_, lostPower := d.written[s]
+	lostPower := d.dark[s]
+	delete(d.dark, s)
 	d.mu.Unlock()
 	if !lostPower {
 		return ctx.Err()

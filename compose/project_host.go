@@ -44,7 +44,7 @@ var _ driver.Project = (*projectHost)(nil)
 
 func newProjectHost(g *podGroup, task assignment) *projectHost {
 	h := &projectHost{podGroup: g, meters: &meters{group: g}, task: task, redactor: secret.Replacer(task.Secrets)}
-	h.disks = &diskInjector{host: h, written: map[*service]bool{}}
+	h.disks = &diskInjector{host: h, dark: map[*service]bool{}, written: map[*service]bool{}}
 	h.powerLoss, h.beforeInputs = h.disks, sync.OnceValue(func() error { return cmp.Or(h.refusal(), h.disks.sync(h.ctx)) })
 	h.failure, h.fail = context.WithCancelCause(h.ctx)
 	return h
