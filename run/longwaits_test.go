@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/history"
 	"pestle/scenarios"
 )
 
@@ -41,6 +42,18 @@ func TestLongWaitsLastAsLongAsTimeIsSkipped(t *testing.T) {
 				t.Errorf("the waits %q were cut, want %q", got, test.cuts)
 			}
 		})
+	}
+}
+
+func TestACrashLoopIsWaitedForOnlyOnce(t *testing.T) {
+	s := serviceModel{steps: storeThenAck, crashes: true}
+	s.run(t, standard("kill/store"))
+	at := map[string]int64{}
+	for _, e := range s.lines {
+		at[e.What] = e.T
+	}
+	if waited := at[history.NoteAppStalled] - at[history.NoteAppStruck]; waited < minute || waited > 90*second {
+		t.Errorf("the service counted as stalled after %d s, want a little over a minute", waited/second)
 	}
 }
 

@@ -24,6 +24,7 @@ type serviceModel struct {
 	standby      bool     // only the oldest instance gets inputs
 	useless      string   // an instance that never takes an input
 	locked       bool     // an instance never works again after a kill
+	crashes      bool     // an instance exits at each start after a kill
 	named        bool     // each instance is a program with its own name
 	unseen       string   // a step that the tracer does not see
 	timer        bool     // another thread acknowledges an input that has been held for 5 s
@@ -226,6 +227,10 @@ func (s *serviceModel) execute(e Effect) {
 			s.write(scenarios.Harness, e.Line)
 		}
 	case Start:
+		if s.crashes && slices.Contains(s.killed, e.Process) {
+			s.exit(e.Process, Crashed)
+			return
+		}
 		if role, _ := faults.RoleOf(e.Process); role == faults.Application {
 			s.note(history.Event{What: history.NoteAppStarted, Target: e.Process})
 			s.up = append(s.up, &modelInstance{name: e.Process, readyAt: s.now + s.startup, hung: s.locked && slices.Contains(s.killed, e.Process)})

@@ -19,6 +19,8 @@ const (
 	shareWithin = 3 * second
 	// staleEffects is the time for which effects of earlier work may still be found.
 	staleEffects = 2 * second
+	// crashLoop is the number of exits after which a check begins although a process is not ready.
+	crashLoop = 5
 	// backlogRounds limits, in multiples of the usual wait, the wait for a backlog to be worked off.
 	backlogRounds = 4
 )
@@ -61,7 +63,7 @@ func (r *Runner) awaitRecovery(works *bool) task {
 // take long to check, so only a thorough check includes them.
 func (r *Runner) checkRecovery(thorough bool) task {
 	brokersBack := func() bool { return r.world.Ready(faults.Broker) } // the run gives up on a broker that stays away
-	processesBack := r.within(r.patience(), func() bool { return r.world.Ready(faults.Application) })
+	processesBack := r.within(r.patience(), func() bool { return r.world.Ready(faults.Application) || r.exits >= crashLoop })
 	return inOrder(brokersBack, processesBack, r.untilAsleep(), r.command(ReadPromptly, ""), decide(func() task {
 		if r.stalled = r.world.Broken(); r.stalled {
 			return nil

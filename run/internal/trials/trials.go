@@ -122,6 +122,7 @@ type Runner struct {
 	resting   bool     // the next trial waits for World.MayInject
 	current   string   // description of the latest trial
 	trials    int      // number of trials that have begun
+	exits     int      // number of exits that no fault caused, since the latest fault or recovery
 	upcoming  []*trial // the trials that have yet to get their turn
 
 	backingOff bool // see DefersRestarts
@@ -175,8 +176,13 @@ func (r *Runner) Observe(e *history.Event) {
 	note := e.AppNote()
 	r.observeInput(note)
 	r.observeTracer(note)
-	if started, ok := note.(appnote.Started); ok {
-		r.observeStart(r.instance(started.Instance))
+	switch n := note.(type) {
+	case appnote.Started:
+		r.observeStart(r.instance(n.Instance))
+	case appnote.Exited:
+		r.exits++
+	case appnote.Struck, appnote.Recovered:
+		r.exits = 0
 	}
 	switch {
 	case e.Ev == history.Attempt && r.byID[e.ID] == nil:
