@@ -3,6 +3,7 @@
 package scenarios
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 
@@ -15,11 +16,13 @@ import (
 // bind builds a Scenario from the validated values of a scenario file. system is the content
 // of the file that target.file names, or nil.
 func bind(v form.Values, system *target.Description) Scenario {
+	baseline := cmp.Or(v.Text("baseline"), v.Text("control"))
 	s := Scenario{
-		Name:    v.Text("name"),
-		About:   v.Text("about"),
-		Control: v.Text("control"),
-		General: v.Text("general"),
+		Name:     v.Text("name"),
+		About:    v.Text("about"),
+		Baseline: baseline,
+		Control:  baseline,
+		General:  v.Text("general"),
 		Target: Target{
 			Kind:       v.Text("target.kind"),
 			Version:    v.Text("target.version"),

@@ -16,6 +16,7 @@ import (
 // valid on their own.
 func (s Scenario) checkConsistency() error {
 	return firstError(
+		s.checkBaseline(),
 		s.checkCompose(),
 		s.checkTarget(),
 		s.checkApplication(),
@@ -33,6 +34,13 @@ func (s Scenario) checkConsistency() error {
 func (s Scenario) hasKey(path string) bool {
 	_, given := s.file.Where[path]
 	return given
+}
+
+func (s Scenario) checkBaseline() error {
+	if s.hasKey("baseline") && s.hasKey("control") {
+		return s.contradiction("control", "is the earlier name of the key baseline; remove one of them")
+	}
+	return nil
 }
 
 func (s Scenario) checkTarget() error {

@@ -37,7 +37,8 @@ func scenarioKeys() []form.Key {
 	return []form.Key{
 		{Path: "name", Shape: form.Slug, Required: true, About: "The name of the scenario, which appears in runs and reports."},
 		{Path: "about", Shape: form.Text, Hi: 2000, About: "A description of what the scenario tests."},
-		{Path: "control", Shape: form.Text, Hi: 200, About: "For a scenario that reproduces a known bug: a setting that avoids the bug, written as for --set. With this setting, the scenario is expected to pass."},
+		{Path: "baseline", Shape: form.Text, Hi: 200, About: "For a scenario that reproduces a known bug: a setting that avoids the bug, written as for --set. With this setting, the scenario is expected to pass."},
+		{Path: "control", Shape: form.Text, Hi: 200, About: "The earlier name of the key baseline."},
 		{Path: "general", Shape: form.Text, Hi: 200, About: "For a scenario that reproduces a known bug: a general-purpose scenario that finds the same bug in this target."},
 		{Path: "worlds", Shape: form.Choices, Lo: 1, Choices: worlds.Names(), About: "The environments in which the scenario can run (the values of --world), with the preferred one first. The default is every environment that supports the scenario."},
 	}

@@ -10,12 +10,13 @@ import (
 // Scenario is a validated scenario file with its defaults filled in. Expand draws values
 // from its ranges. Times are in nanoseconds.
 type Scenario struct {
-	Name    string
-	About   string   // One-sentence description.
-	Control string   // For a scenario that reproduces a known bug: the setting that avoids the bug, so that it must pass.
-	General string   // For a known-bug scenario: a general scenario that also finds the bug, or "".
-	Worlds  []string // Worlds in which the scenario can run, the preferred one first.
-	Target  Target
+	Name     string
+	About    string   // One-sentence description.
+	Baseline string   // For a scenario that reproduces a known bug: the setting that avoids the bug, so that it must pass.
+	Control  string   // The same as Baseline, under its earlier name.
+	General  string   // For a known-bug scenario: a general scenario that also finds the bug, or "".
+	Worlds   []string // Worlds in which the scenario can run, the preferred one first.
+	Target   Target
 
 	world      string              // The world that In selected, or "" for the first of Worlds.
 	nodes      []int64             // Possible cluster sizes; each seed draws one.

@@ -25,14 +25,6 @@ func TestGeneratedSchema(t *testing.T) {
 	formtest.Same(t, *update, "schema.json", func([]byte) []byte { return schema(t) })
 }
 
-// TestGeneratedKeyReference checks that docs/reference/scenario-keys.md matches the key
-// table.
-func TestGeneratedKeyReference(t *testing.T) {
-	formtest.Same(t, *update, "../docs/reference/scenario-keys.md", func(old []byte) []byte {
-		return formtest.Fill(t, old, "keys", bytes.ReplaceAll(formtest.Tables(keys()), []byte("\n### "), []byte("\n## ")))
-	})
-}
-
 // TestGeneratedFaultsPage checks that the fault documentation matches the fault catalog.
 func TestGeneratedFaultsPage(t *testing.T) {
 	formtest.Same(t, *update, "../docs/reference/faults.md", func(old []byte) []byte {
@@ -109,7 +101,7 @@ func mappingSchema(pattern string) object {
 	var required []string
 	for _, name := range keys().Children(pattern) {
 		k := keys().Must(form.Join(pattern, name))
-		properties = append(properties, field{name, append(object{{"description", k.About + limits(k)}}, valueSchema(k)...)})
+		properties = append(properties, field{name, append(object{{"description", editorPrefix(k.Path) + k.About + limits(k)}}, valueSchema(k)...)})
 		if k.Required {
 			required = append(required, name)
 		}

@@ -223,14 +223,14 @@ step_discovery() {
 	expect 0 "$pestle" run scenarios/discovery.yaml --seed 1 --out "$tmp/discovery"
 }
 
-step known-bug 'a known data loss in a released broker is still reported, and its control passes'
+step known-bug 'a known data loss in a released broker is still reported, and its baseline passes'
 step_known_bug() {
 	need_root
 	need_pestle
 	"$pestle" systems install redis
 	expect_violation no-data-loss "$pestle" run known-bugs/redis-everysec --seed 1 --shrink 0 --out "$tmp/known-bug"
 	grep -q '"code": "acked-message-lost"' "$tmp/known-bug/verdict.json"
-	expect 0 "$pestle" run known-bugs/redis-everysec --seed 1 --set target.settings.appendfsync=always --out "$tmp/known-bug-control"
+	expect 0 "$pestle" run known-bugs/redis-everysec --seed 1 --set target.settings.appendfsync=always --out "$tmp/known-bug-baseline"
 }
 
 step vm 'the vm world: a failing run, its identical replay and a command in its past, as the guide shows them'

@@ -18,7 +18,7 @@ func doctorCommand() *cobra.Command {
 	var world string
 	cmd := &cobra.Command{
 		Use:   "doctor",
-		Short: "Check whether this machine can run tests in Docker or in the vm world",
+		Short: "Check whether this machine can use Docker or the vm world",
 		Long: `Doctor connects to the Docker engine as docker does (DOCKER_HOST, or else the
 current Docker context), starts one container and checks which faults the kernel
 supports. A run skips any fault that cannot be injected here, which makes the

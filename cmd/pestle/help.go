@@ -1,6 +1,8 @@
 package main
 
 import (
+	"fmt"
+	"io"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -8,7 +10,7 @@ import (
 	"pestle/broker/command"
 )
 
-// commandGroup is one section of the command list in `pestle --help`.
+// commandGroup is one section of the command list in `pestle help --all`.
 type commandGroup struct {
 	id, title string
 	commands  []string // in the order in which they are listed
@@ -16,7 +18,7 @@ type commandGroup struct {
 
 // commandGroups lists every visible top-level command, the most used first.
 var commandGroups = []commandGroup{
-	{"test", "Test a message queue:", []string{"run", "init", "scenarios", "plan", "check", "report", "replay", "shrink", "pack", "systems", "doctor", "down"}},
+	{"test", "Test a service or a message queue:", []string{"run", "init", "scenarios", "plan", "check", "report", "replay", "shrink", "pack", "systems", "doctor", "down"}},
 	{"campaigns", "Run campaigns and gate releases:", []string{"campaign", "gate", "merge", "history", "serve"}},
 	{"broker", "Operate Pestle's broker:", command.Names()},
 	{"maintainers", "For maintainers:", []string{"bench", "explore", "selftest", "track-record", "antithesis"}},
@@ -42,4 +44,38 @@ func groupCommands(root *cobra.Command) {
 			}
 		}
 	}
+}
+
+// mainCommands lists the commands that `pestle --help` shows, in the order in which a new user
+// needs them. They must fit on one screen.
+var mainCommands = []string{"init", "run", "replay", "campaign", "gate", "history", "plan", "shrink", "pack", "doctor", "broker"}
+
+const exitCodes = "Exit codes: 0 pass, 1 violation, 2 error, 3 inconclusive, 64 usage error."
+
+// shortenHelp limits the help of root to mainCommands, and gives its help command the flag --all.
+func shortenHelp(root *cobra.Command) {
+	help, _, _ := root.Find([]string{"help"}) // rootCommand has added it
+	help.Example += "\n  pestle help --all"
+	all := help.Flags().Bool("all", false, "list every command, instead of only the main ones")
+	fullHelp := root.HelpFunc()
+	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
+		switch {
+		case cmd != root:
+			fullHelp(cmd, args)
+		case *all:
+			fullHelp(cmd, args)
+			fmt.Fprintln(cmd.OutOrStdout(), exitCodes)
+		default:
+			writeShortHelp(cmd.OutOrStdout(), root)
+		}
+	})
+}
+
+func writeShortHelp(out io.Writer, root *cobra.Command) {
+	fmt.Fprintf(out, "%s\n\nExamples:\n%s\n\nMain commands:\n", root.Long, root.Example)
+	for _, name := range mainCommands {
+		cmd, _, _ := root.Find([]string{name}) // a test checks the names
+		fmt.Fprintf(out, "  %-10s %s\n", name, cmd.Short)
+	}
+	fmt.Fprintf(out, "\n%s\nSee pestle COMMAND --help, or pestle help --all for the other commands.\n", exitCodes)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
@@ -32,10 +33,44 @@ func visibleCommands(parent *cobra.Command) (list []*cobra.Command) {
 	return list
 }
 
-func TestRootHelpListsCoreCommandsFirstAndHidesInternalOnes(t *testing.T) {
-	_, help := executeLine(t, "--help")
-	if !strings.Contains(help, "Test a message queue:\n  run ") {
-		t.Errorf("the list of commands does not start with run:\n%s", help)
+// checkFits fails the test unless text fits into a terminal of the given size.
+func checkFits(t *testing.T, text string, columns, rows int) {
+	t.Helper()
+	if n := strings.Count(text, "\n"); n > rows {
+		t.Errorf("the text has %d lines, want at most %d:\n%s", n, rows, text)
+	}
+	for line := range strings.SplitSeq(text, "\n") {
+		if utf8.RuneCountInString(line) > columns {
+			t.Errorf("a line has more than %d columns: %s", columns, line)
+		}
+	}
+}
+
+func TestRootHelpFitsOnOneScreen(t *testing.T) {
+	for _, args := range [][]string{{}, {"--help"}, {"-h"}, {"help"}} {
+		code, help := executeLine(t, args...)
+		if code != exitPass {
+			t.Errorf("pestle %v: exit code %d", args, code)
+		}
+		checkFits(t, help, 80, 23) // one row is left for the prompt
+		if !strings.Contains(help, "pestle help --all") {
+			t.Errorf("pestle %v does not say where the other commands are:\n%s", args, help)
+		}
+	}
+	root := rootCommand()
+	for _, name := range mainCommands {
+		if cmd, _, _ := root.Find([]string{name}); cmd.Name() != name {
+			t.Errorf("the main command %s does not exist", name)
+		}
+	}
+}
+
+func TestFullHelpListsEveryCommandExceptInternalOnes(t *testing.T) {
+	_, help := executeLine(t, "help", "--all")
+	for _, cmd := range rootCommand().Commands() {
+		if !cmd.Hidden && !strings.Contains(help, "\n  "+cmd.Name()+" ") {
+			t.Errorf("the full help lacks %s", cmd.Name())
+		}
 	}
 	if strings.Contains(help, "Additional Commands") {
 		t.Errorf("a command has no group:\n%s", help)
@@ -95,6 +130,7 @@ func TestCompletion(t *testing.T) {
 	// 8 offers files with the listed extensions, and 16 offers directories.
 	for line, want := range map[string]string{
 		"camp":                                 "campaign :4",
+		"track":                                "track-record :4",
 		"run first-":                           "first-light first-try.yaml :4",
 		"run ./":                               "yaml yml json :8",
 		"campaign swarm --world ":              "sim process docker vm :4",

@@ -14,6 +14,13 @@ import (
 	"pestle/systems/target"
 )
 
+// waysToStart is the error of pestle init without arguments and without a Compose file.
+const waysToStart = `this directory has no Compose file, so say what to test:
+
+  pestle init --compose FILE   your Compose project, with its broker and services
+  pestle init --app go         a service, from an example: go, python, java, celery or outbox
+  pestle init kafka            a broker; pestle init --help lists the others`
+
 func initCommand() *cobra.Command {
 	list := ""
 	for _, k := range target.Kinds() {
@@ -23,11 +30,13 @@ func initCommand() *cobra.Command {
 	var client, application string
 	var project projectFlags
 	cmd := &cobra.Command{
-		Use:   "init SYSTEM",
-		Short: "Create a commented starter scenario for a system",
-		Long: `Init creates SYSTEM.yaml in the current directory. It is a scenario that the
-system should pass, with comments that explain what you can change. An existing
-file is never overwritten.
+		Use:   "init [SYSTEM]",
+		Short: "Write a scenario for your Compose project, service or broker",
+		Long: `Init writes a commented scenario into the current directory. An existing file is
+never overwritten. Without arguments, it uses the Compose file in that directory,
+as with --compose. If there is none, it lists the ways to start.
+
+With SYSTEM, it creates SYSTEM.yaml, a scenario that this broker should pass.
 
 With --compose, it finds the brokers, their credentials and the stores in a
 Compose project, prints these guesses, and creates the scenario stack.yaml.
@@ -39,6 +48,7 @@ examples use Pestle's broker, and the Java example uses Kafka.
 
 With --app, it creates an example application and the scenario app.yaml, as a
 start for testing whether your own service loses or repeats work:
+  go       a consumer that stores orders in a file, with the tutorial's bug
   python   a consumer that stores orders in SQLite, with no dependencies
   java     a service that copies a Kafka topic in transactions
   celery   a Celery worker on RabbitMQ, with its own sender
@@ -49,22 +59,24 @@ two scenarios, as a start for testing a broker that Pestle does not know.
 
 Systems:
 ` + list,
-		Example: `  pestle init pestle
-  pestle run pestle.yaml
+		Example: `  pestle init
+  pestle init kafka
   pestle init --compose docker-compose.yml
   pestle init --app python
   pestle init --client python
   pestle init --system-file`,
-		Args: func(cmd *cobra.Command, args []string) error {
-			if err := project.check(cmd, args); err != nil || project.Files != nil {
+		Args: cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			chosen := len(args) > 0 || project.Files != nil || systemFile || cmd.Flags().Changed("client") || cmd.Flags().Changed("app")
+			if !chosen {
+				project.findFile(cmd.ErrOrStderr())
+			}
+			if err := project.check(cmd, args); err != nil {
 				return err
 			}
-			if cmd.Flags().Changed("client") || cmd.Flags().Changed("app") || systemFile {
-				return cobra.MaximumNArgs(1)(cmd, args)
+			if !chosen && project.Files == nil {
+				return errors.New(waysToStart)
 			}
-			return cobra.ExactArgs(1)(cmd, args)
-		},
-		RunE: func(cmd *cobra.Command, args []string) error {
 			if project.Files != nil {
 				return project.write(cmd, asJSON)
 			}
@@ -102,7 +114,7 @@ Systems:
 	}
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the name of the created file, and any guesses, as one JSON object")
 	cmd.Flags().StringVar(&client, "client", "", "create an example client program in this `language`: python, node or java")
-	cmd.Flags().StringVar(&application, "app", "", "create the example application with this `name`: python, java, celery or outbox")
+	cmd.Flags().StringVar(&application, "app", "", "create the example application with this `name`: go, python, java, celery or outbox")
 	cmd.Flags().BoolVar(&systemFile, "system-file", false, "create an example system file")
 	project.register(cmd)
 	cmd.MarkFlagsMutuallyExclusive("compose", "client", "app", "system-file")

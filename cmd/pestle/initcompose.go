@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"os"
 
 	"github.com/spf13/cobra"
@@ -24,6 +25,18 @@ func (p *projectFlags) register(cmd *cobra.Command) {
 	f.StringArrayVar(&p.EnvFiles, "env-file", nil, "with --compose, read variables from this `file` in place of .env; may be repeated")
 	f.StringArrayVar(&p.Allow, "allow", nil, "with --compose, add this `entry` to compose.allow; may be repeated")
 	f.StringVar(&p.broker, "broker", "", "with --compose, test the service or the system with this `name` (default: the likeliest)")
+}
+
+// findFile selects the Compose file of the current directory, if there is one. It prefers the
+// names in the same order as Compose does.
+func (p *projectFlags) findFile(notes io.Writer) {
+	for _, name := range []string{"compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"} {
+		if info, err := os.Stat(name); err == nil && !info.IsDir() {
+			fmt.Fprintf(notes, "Using the Compose file %s.\n", name)
+			p.Files = []string{name}
+			return
+		}
+	}
 }
 
 func (p *projectFlags) check(cmd *cobra.Command, args []string) error {

@@ -31,16 +31,12 @@ func main() { cli.Main(rootCommand(), arguments(os.Args)) }
 func rootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "pestle",
-		Short: "Chaos testing for message queues",
-		Long: `Pestle runs a message queue under load, injects faults, and checks the recorded
-history for lost, corrupted, reordered and stuck messages. It also includes a
-durable, replicated broker that speaks the NSQ protocol.
-
-Exit codes: 0 pass, 1 violation, 2 harness error, 3 inconclusive, 64 usage error.`,
-		Example: `  pestle run first-light --world sim         # test Pestle's own broker in simulation
-  pestle init kafka                          # write a scenario for another system
-  pestle campaign swarm --seeds 200          # run many seeds and group the failures
-  pestle broker --data-path /var/lib/pestle  # run the broker`,
+		Short: "Chaos testing for message queues and their services",
+		Long: `Pestle finds out whether your service, or its message queue, loses or repeats
+work. It runs them under crashes and outages, and checks every message.`,
+		Example: `  pestle init           # start from your Compose project, service or broker
+  pestle run app.yaml   # inject faults, and name the one that loses work
+  pestle scenarios      # list the built-in tests of brokers`,
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
@@ -53,6 +49,7 @@ Exit codes: 0 pass, 1 violation, 2 harness error, 3 inconclusive, 64 usage error
 	cli.AddHelpCommand(root)
 	cli.AddCompletionCommand(root)
 	groupCommands(root)
+	shortenHelp(root)
 	cli.ExplainUsageErrors(root)
 	cli.RegisterCompletions(root, argumentCompletion, flagCompletion)
 	return root

@@ -21,10 +21,10 @@ func packCommand() *cobra.Command {
 		Short: "Pack a finding into an archive for a bug report",
 		Long: `Pack writes one finding into a .tar.gz file of at most 25 MB. Its README.md can be
 pasted into an issue. It says what was violated, with which version and settings, how
-often, what the control showed, and how to reproduce it. The archive also has the
+often, what the baseline showed, and how to reproduce it. The archive also has the
 scenario, the plan, the report, the brokers' own view, their configuration and logs.
 
-The rate comes from a campaign. The control is a run or campaign that should not show
+The rate comes from a campaign. The baseline is a run or campaign that should not show
 the finding, such as the same scenario on a fixed release. If either is missing, the
 README says so, and pack prints the commands that measure it.
 
@@ -41,7 +41,7 @@ does not write it if one of them is private, unless you add --include-private.
 Exit codes: 0 packed, 2 the archive cannot be written, 64 the input has no such
 finding or cannot be read.`,
 		Example: `  pestle pack runs/nats-1
-  pestle pack campaigns/nats-old --control campaigns/nats-new --out nats-bug.tar.gz
+  pestle pack campaigns/nats-old --baseline campaigns/nats-new --out nats-bug.tar.gz
   pestle pack campaigns/nats-old --finding 87c7977c --json | jq -r .readme`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -66,7 +66,9 @@ finding or cannot be read.`,
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&o.Control, "control", "", "the `directory` of a run or campaign that should not show the finding")
+	cmd.Flags().StringVar(&o.Baseline, "baseline", "", "the `directory` of a run or campaign that should not show the finding")
+	cmd.Flags().StringVar(&o.Baseline, "control", "", "the earlier name of --baseline, which takes a `directory`")
+	cmd.MarkFlagsMutuallyExclusive("baseline", "control")
 	cmd.Flags().StringVar(&o.Finding, "finding", "", "the `fingerprint` of the finding (default: the most frequent one, or a run's main violation)")
 	cmd.Flags().StringVar(&o.Scenario, "scenario", "", "the scenario's `file`, if it has moved since the run")
 	cmd.Flags().StringVar(&o.Out, "out", "", "the `file` to write (default: finding-SCENARIO-SEED.tar.gz)")
@@ -89,7 +91,7 @@ func printPacked(w io.Writer, r pack.Result) {
 	}
 	wrapped("finding", r.Title)
 	wrapped("rate", measured(r.Rate))
-	wrapped("control", measured(r.Control))
+	wrapped("baseline", measured(r.Baseline))
 	for _, sentence := range r.Omitted {
 		wrapped("note", sentence)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pestle/internal/cli"
 	"pestle/scenarios"
 	"pestle/systems/target"
 )
@@ -22,8 +23,8 @@ type scenarioEntry struct {
 
 func scenariosCommand() *cobra.Command {
 	var (
-		system string
-		asJSON bool
+		system      string
+		asJSON, all bool
 	)
 	cmd := &cobra.Command{
 		Use:   "scenarios",
@@ -31,8 +32,11 @@ func scenariosCommand() *cobra.Command {
 		Long: `List the scenarios that are built into this binary. Pass a name to pestle run,
 plan or campaign.
 
-SYSTEM is the system under test. WORLDS are the values that --world accepts for the
-scenario, and the first one is the default.`,
+In a terminal, the list has only the scenarios to start with, in groups. With --all
+or --system, it has every scenario. Piped output is always one table of all of them.
+
+In that table, SYSTEM is the system under test. WORLDS are the values that --world
+accepts for the scenario, and the first one is the default.`,
 		Example: `  pestle scenarios
   pestle scenarios --system kafka
   pestle scenarios --json | jq -r '.scenarios[] | select(.worlds[0] == "sim").name'`,
@@ -50,6 +54,10 @@ scenario, and the first one is the default.`,
 			if asJSON {
 				return json.NewEncoder(cmd.OutOrStdout()).Encode(map[string]any{"scenarios": list})
 			}
+			if width, isTerminal := cli.TerminalWidth(cmd.OutOrStdout()); isTerminal {
+				writeScenarioGroups(cmd.OutOrStdout(), list, all || system != "", width)
+				return nil
+			}
 			table := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
 			fmt.Fprintln(table, "NAME\tSYSTEM\tWORLDS\tDESCRIPTION")
 			for _, s := range list {
@@ -59,6 +67,7 @@ scenario, and the first one is the default.`,
 		},
 	}
 	cmd.Flags().StringVar(&system, "system", "", "list only the scenarios that test this `system`")
+	cmd.Flags().BoolVar(&all, "all", false, "in a terminal, list every scenario")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the list as one JSON object")
 	return cmd
 }

@@ -28,7 +28,7 @@ const sourceTreeTable = "docs/results/track-record.md"
 const (
 	tableBegins = "<!-- known-bugs: begin -->\n"
 	tableEnds   = "<!-- known-bugs: end -->\n"
-	tableHead   = `| bug | system | violated property | seeds | reproduced | fix | passed with the fix | found by a general scenario |
+	tableHead   = `| bug | system | violated property | seeds | reproduced | baseline | passed with the baseline | found by a general scenario |
 |---|---|---|---|---|---|---|---|
 `
 )
@@ -40,12 +40,12 @@ func trackRecordCommand() *cobra.Command {
 		Use:   "track-record [BUG…]",
 		Short: "Reproduce known bugs in other systems and record the results",
 		Long: `Run the scenario of each known bug with a range of seeds, first as it is and then with
-the setting that fixes the bug. A run reproduces the bug if it violates the scenario's
+its baseline, which avoids the bug. A run reproduces the bug if it violates the scenario's
 first property. The counts are written to a Markdown table; the rows of other bugs are
 left unchanged. Without arguments, all known bugs are run.
 
 If a bug's file also names a general scenario (one not written for that bug), that
-scenario is run against the same target until a seed fails without the fix and passes
+scenario is run against the same target until a seed fails without the baseline and passes
 with it.
 
 In Pestle's source tree, the table is in ` + sourceTreeTable + `. Elsewhere, name a
@@ -107,11 +107,11 @@ func checkBugs(names []string) error {
 		if err != nil {
 			return err
 		}
-		control, err := scenarios.Load(knownBugs+name, []string{bug.Control})
+		baseline, err := scenarios.Load(knownBugs+name, []string{bug.Baseline})
 		if err != nil {
 			return err
 		}
-		for _, t := range slices.CompactFunc([]scenarios.Target{bug.Target, control.Target}, func(a, b scenarios.Target) bool { return a.Version == b.Version }) {
+		for _, t := range slices.CompactFunc([]scenarios.Target{bug.Target, baseline.Target}, func(a, b scenarios.Target) bool { return a.Version == b.Version }) {
 			if err := checkInstalled(t); err != nil {
 				missing = append(missing, fmt.Errorf("%s: %w", name, err))
 			}
@@ -153,7 +153,7 @@ func reproduceBug(cmd *cobra.Command, name string, first, last uint64) (bugResul
 	if err != nil {
 		return bugResult{}, err
 	}
-	out := bugResult{Bug: name, About: bug.About, System: bug.Target.Kind, FirstSeed: first, LastSeed: last, Fix: bug.Control}
+	out := bugResult{Bug: name, About: bug.About, System: bug.Target.Kind, FirstSeed: first, LastSeed: last, Fix: bug.Baseline}
 	count := func(set []string, counts func(campaign.Result) bool) (times int, err error) {
 		for seed := first; seed <= last; seed++ {
 			plan, result, err := runSeed(cmd, knownBugs+name, set, seed)
@@ -175,7 +175,7 @@ func reproduceBug(cmd *cobra.Command, name string, first, last uint64) (bugResul
 	if err != nil {
 		return out, err
 	}
-	out.PassedWithFix, err = count([]string{bug.Control}, func(r campaign.Result) bool { return r.Outcome == reports.Passed })
+	out.PassedWithFix, err = count([]string{bug.Baseline}, func(r campaign.Result) bool { return r.Outcome == reports.Passed })
 	if err != nil {
 		return out, err
 	}
@@ -200,7 +200,7 @@ func findWithGeneralScenario(cmd *cobra.Command, bug scenarios.Scenario, first, 
 		if len(violated) == 0 {
 			continue
 		}
-		if _, result, err = runSeed(cmd, bug.General, append(settingsOf(bug.Target), bug.Control), seed); err != nil {
+		if _, result, err = runSeed(cmd, bug.General, append(settingsOf(bug.Target), bug.Baseline), seed); err != nil {
 			return "", err
 		}
 		held := propertiesWithStatus(result, checker.Pass)

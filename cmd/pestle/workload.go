@@ -5,7 +5,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pestle/internal/runclock"
 	"pestle/run/client"
 	"pestle/scenarios"
 	"pestle/systems"
@@ -30,7 +29,6 @@ exits when its input closes. It accepts the commands "drain" and "quit" there.`,
 }
 
 func runClient(ctx context.Context, system systems.System, options client.Options) error {
-	runclock.AllowLateTimers()
 	options.Connect = system.Connect
 	return client.Run(ctx, options)
 }

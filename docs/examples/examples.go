@@ -9,6 +9,7 @@ const DescribedSystem = "beanstalkd"
 
 // Applications lists each example application's file and system, by name.
 var Applications = map[string]struct{ Program, System string }{
+	"go":     {"main.go", "pestle"},
 	"python": {"app.py", "pestle"},
 	"celery": {"tasks.py", "rabbitmq"},
 	"outbox": {"shop.py", "redis"},
@@ -17,6 +18,6 @@ var Applications = map[string]struct{ Program, System string }{
 
 // Files holds the examples, by their paths below this directory.
 //
-//go:embed application/*/*.py application/*/*.java application/*/app.yaml application/*/requirements.txt
+//go:embed application/*/*.go application/*/*.py application/*/*.java application/*/app.yaml application/*/requirements.txt
 //go:embed beanstalkd/client.py beanstalkd/*.yaml
 var Files embed.FS

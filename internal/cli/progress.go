@@ -28,6 +28,20 @@ func IsTerminal(w io.Writer) bool {
 	return ok && term.IsTerminal(int(file.Fd()))
 }
 
+// TerminalWidth returns the number of columns of w, and reports whether w is a terminal. A
+// terminal of unknown size has 80 columns.
+func TerminalWidth(w io.Writer) (columns int, isTerminal bool) {
+	file, ok := w.(*os.File)
+	if !ok || !IsTerminal(w) {
+		return 0, false
+	}
+	columns, _, err := term.GetSize(int(file.Fd()))
+	if err != nil || columns == 0 {
+		return 80, true
+	}
+	return columns, true
+}
+
 // Interval returns the minimum time between two progress updates.
 func (p *Progress) Interval() time.Duration {
 	if p.Terminal {

@@ -2,8 +2,5 @@
 
 package filewatch
 
-// Watch returns nil, because directories are watched only on Linux.
-func Watch(...string) *Watcher { return nil }
-
-// Mute does nothing.
-func (w *Watcher) Mute(string, bool) {}
+// Watch returns a nil channel, because directories are watched only on Linux.
+func Watch(...string) (changes <-chan struct{}, stop func()) { return nil, func() {} }

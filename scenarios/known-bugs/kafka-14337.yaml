@@ -4,7 +4,7 @@
 # later request for a colliding name fails with UNKNOWN_SERVER_ERROR.
 name: kafka-14337
 about: Kafka cannot create a topic after a topic with a colliding name was deleted.
-control: target.version=3.3.2
+baseline: target.version=3.3.2
 general: targets/kafka
 worlds: [process]
 target: {kind: kafka, version: 3.3.1, nodes: 1}

@@ -4,7 +4,7 @@
 # message with the producer's next transaction.
 name: kafka-14402
 about: Kafka accepts a message that arrives after its transaction was aborted.
-control: target.version=3.9.1
+baseline: target.version=3.9.1
 general: targets/kafka-alone
 worlds: [process]
 target: {kind: kafka, version: 3.3.1, settings: {transactions: late-messages, partitions: 4}}

@@ -3,7 +3,7 @@
 # does not match the new topic's, so the broker never replicates the new topic.
 name: kafka-14616
 about: A Kafka broker never catches up with a topic that was re-created while the broker was down.
-control: target.version=3.7.2
+baseline: target.version=3.7.2
 general: targets/kafka
 worlds: [process]
 target: {kind: kafka, version: 3.6.1, nodes: 3}

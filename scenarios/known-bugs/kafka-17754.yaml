@@ -4,7 +4,7 @@
 # the rest is committed.
 name: kafka-17754
 about: Kafka ends a transaction because of a delayed request that was meant for the previous one.
-control: target.version=4.4.0
+baseline: target.version=4.4.0
 general: targets/kafka-alone
 worlds: [process]
 target: {kind: kafka, version: 3.9.1, settings: {transactions: late-ends, partitions: 16}}

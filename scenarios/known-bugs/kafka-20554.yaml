@@ -3,7 +3,7 @@
 # that it acknowledged last. The producers see no error.
 name: kafka-20554
 about: Kafka with acks=1 loses acknowledged messages when leadership is moved gracefully.
-control: target.settings.acks=all
+baseline: target.settings.acks=all
 worlds: [process]
 target: {kind: kafka, nodes: 3, settings: {acks: leader}}
 

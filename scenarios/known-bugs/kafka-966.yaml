@@ -4,7 +4,7 @@
 # clusters created with Kafka 4.1 or later.
 name: kafka-966
 about: Kafka elects the last in-sync replica although it lost data in a power loss, and the other replicas truncate their logs.
-control: target.version=4.4.0
+baseline: target.version=4.4.0
 general: targets/kafka
 worlds: [process]
 target: {kind: kafka, version: 4.0.0, nodes: 3, settings: {controller: apart}}

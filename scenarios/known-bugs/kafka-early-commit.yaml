@@ -4,7 +4,7 @@
 # never redelivered.
 name: kafka-early-commit
 about: A Kafka consumer commits messages before processing them, and would lose them if it crashed.
-control: target.settings.positions=group
+baseline: target.settings.positions=group
 worlds: [process]
 target: {kind: kafka, settings: {positions: early}}
 

@@ -3,7 +3,7 @@
 # here.
 name: kafka-fsync
 about: Kafka acknowledges messages before they are on disk, and leaves flushing to the kernel.
-control: target.flags=[--override=log.flush.interval.messages=1]
+baseline: target.flags=[--override=log.flush.interval.messages=1]
 worlds: [process]
 target: {kind: kafka}
 

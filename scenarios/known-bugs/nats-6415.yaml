@@ -4,7 +4,7 @@
 # so a retry is acknowledged as a duplicate.
 name: nats-6415
 about: NATS acknowledges a retried message as a duplicate of the first attempt, which was never stored.
-control: target.version=2.11.4
+baseline: target.version=2.11.4
 general: targets/nats
 worlds: [process]
 target: {kind: nats, version: 2.10.25, nodes: 3}

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 name: nats-6888
 about: NATS loses a stream if all its servers are killed soon after it was created.
-control: target.version=2.10.23
+baseline: target.version=2.10.23
 general: targets/nats
 worlds: [process]
 target: {kind: nats, version: 2.10.22, nodes: 3}

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 name: nats-7564
 about: NATS acknowledges before it syncs, which it does every two minutes, so a power loss destroys all three copies.
-control: target.settings.sync_interval=always
+baseline: target.settings.sync_interval=always
 general: targets/nats
 worlds: [process]
 target: {kind: nats, nodes: 3, settings: {sync_interval: 2m}}

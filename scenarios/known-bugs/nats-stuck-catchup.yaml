@@ -7,7 +7,7 @@
 # reproduce it; see docs/results/track-record.md.
 name: nats-stuck-catchup
 about: A NATS server that was cut off while it was leader does not catch up after a restart.
-control: target.version=2.12.1
+baseline: target.version=2.12.1
 worlds: [process]
 target: {kind: nats, version: 2.15.4, nodes: 3}
 

@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../schema.json
 # https://github.com/rabbitmq/rabbitmq-server/issues/12366
 # A node that is down misses the deletion of a quorum queue. When it returns, its old
-# replica joins the new queue of the same name. The control keeps the queue.
+# replica joins the new queue of the same name. The baseline keeps the queue.
 name: rabbitmq-12366
 about: RabbitMQ lets the replica of a deleted queue take over a new queue of the same name.
-control: faults.2.action=rebalance
+baseline: faults.2.action=rebalance
 worlds: [process]
 target: {kind: rabbitmq, version: 4.2.5, nodes: 3}
 

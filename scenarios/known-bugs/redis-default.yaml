@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 name: redis-default
 about: Redis with Debian's default configuration saves nothing for minutes, and restarts empty after a kill.
-control: target.settings.appendonly=yes
+baseline: target.settings.appendonly=yes
 general: targets/redis
 worlds: [process]
 target: {kind: redis, settings: {appendonly: "no"}}

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 name: redis-everysec
 about: Redis with the default appendfsync everysec loses the last second of writes in a power loss.
-control: target.settings.appendfsync=always
+baseline: target.settings.appendfsync=always
 general: targets/redis
 worlds: [process]
 target: {kind: redis, settings: {appendonly: "yes", appendfsync: everysec}}

@@ -4,7 +4,7 @@
 # discards them.
 name: redis-failover
 about: A Redis primary acknowledges writes that no replica has, and a failover loses them.
-control: target.settings.acks=all
+baseline: target.settings.acks=all
 worlds: [process]
 target: {kind: redis, nodes: 3, settings: {acks: primary}}
 

@@ -152,7 +152,7 @@ func (f *finding) chooseRun(fingerprint string) (dir, chosen string, err error) 
 	}
 	switch {
 	case len(c.Findings) == 0:
-		return "", "", fmt.Errorf("the campaign in %s has no finding; to use it as a control, pass it to --control", f.campaign)
+		return "", "", fmt.Errorf("the campaign in %s has no finding; to use it as a baseline, pass it to --baseline", f.campaign)
 	case found == nil:
 		return "", "", fmt.Errorf("the campaign in %s has no finding %s; it has: %s", f.campaign, fingerprint, orNone(f.others))
 	}
@@ -200,7 +200,7 @@ func (f finding) shownBy(run campaign.Saved) bool {
 }
 
 // errNotCounted means that a campaign cannot say how often a finding occurred.
-var errNotCounted = errors.New("a campaign counts only violations, and this finding is not one; use a single run as the control")
+var errNotCounted = errors.New("a campaign counts only violations, and this finding is not one; use a single run as the baseline")
 
 // sample counts the finding in a run or campaign. Of a campaign with several scenarios, it
 // counts the runs of the finding's scenario.

@@ -5,7 +5,7 @@
 // their configuration. Pack copies only files that it knows by name, so data directories and
 // keys are never included, and it redacts every file.
 //
-//	result, err := pack.Write(pack.Options{Dir: "campaigns/nats", Control: "campaigns/fixed"})
+//	result, err := pack.Write(pack.Options{Dir: "campaigns/nats", Baseline: "campaigns/fixed"})
 //	fmt.Println(result.Archive)
 package pack
 
@@ -57,7 +57,7 @@ const (
 type Options struct {
 	Dir      string // a run or a campaign
 	Finding  string // fingerprint of the finding; "" for the main one
-	Control  string // a run or campaign that should not show the finding; may be ""
+	Baseline string // a run or campaign that should not show the finding; may be ""
 	Scenario string // the scenario of the run; "" to look for it
 	Out      string // path of the archive; "" for a name in the current directory
 
@@ -73,7 +73,7 @@ type Result struct {
 	Property    string   `json:"property,omitempty"` // absent if the finding is not a violation
 	Fingerprint string   `json:"fingerprint,omitempty"`
 	Rate        *Sample  `json:"rate"`    // nil if it was not measured
-	Control     *Sample  `json:"control"` // nil if there is none
+	Baseline    *Sample  `json:"control"` // the baseline; nil if there is none
 	Files       []string `json:"files"`
 	Omitted     []string `json:"omitted"`  // messages that name the files that were left out or shortened
 	Warnings    []string `json:"warnings"` // warnings to read before sending the archive
@@ -181,7 +181,7 @@ func (p *packer) read(name string, limit int64) ([]byte, error) {
 	return root.ReadFile(name)
 }
 
-// measure counts the finding in the run's campaign and in the control.
+// measure counts the finding in the run's campaign and in the baseline.
 func (p *packer) measure(o Options) (err error) {
 	if f := p.finding; f.campaign != "" && f.violated() {
 		if p.Rate, err = f.sample(f.campaign); err != nil {
@@ -190,14 +190,15 @@ func (p *packer) measure(o Options) (err error) {
 			p.Rate = nil // one run gives no rate, and a campaign does not count every violation
 		}
 	}
-	if o.Control == "" {
+	if o.Baseline == "" {
 		return nil
 	}
-	if p.Control, err = p.finding.sample(o.Control); err != nil {
-		return fmt.Errorf("--control: %w", err)
+	p.Baseline, err = p.finding.sample(o.Baseline)
+	if err != nil {
+		return fmt.Errorf("--baseline: %w", err)
 	}
-	if p.Control.Rate.N == 0 {
-		return fmt.Errorf("--control: %s has no run of the scenario %s that reached a verdict", o.Control, p.finding.Run.Scenario)
+	if p.Baseline.Rate.N == 0 {
+		return fmt.Errorf("--baseline: %s has no run of the scenario %s that reached a verdict", o.Baseline, p.finding.Run.Scenario)
 	}
 	return nil
 }

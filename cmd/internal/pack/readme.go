@@ -92,16 +92,16 @@ func (p *packer) rateCommand(scenario, run string) string {
 	return fmt.Sprintf("pestle campaign %s --seeds %d%s --out finding", format.Quoted(scenario), suggestedSeeds, p.flags(p.release()))
 }
 
-// controlCommand returns the command that runs a control, with a placeholder for what differs.
-func (p *packer) controlCommand(scenario string) string {
+// baselineCommand returns the command that runs a baseline, with a placeholder for what differs.
+func (p *packer) baselineCommand(scenario string) string {
 	flags := p.flags("") + " --set KEY=VALUE"
 	if p.release() != "" {
 		flags = p.flags("OTHER_VERSION")
 	}
 	if scenario = format.Quoted(cmp.Or(scenario, "SCENARIO")); !p.finding.violated() {
-		return fmt.Sprintf("pestle run %s --seed %d%s --out control", scenario, p.finding.Run.Seed, flags)
+		return fmt.Sprintf("pestle run %s --seed %d%s --out baseline", scenario, p.finding.Run.Seed, flags)
 	}
-	return fmt.Sprintf("pestle campaign %s --seeds %d%s --out control", scenario, suggestedSeeds, flags)
+	return fmt.Sprintf("pestle campaign %s --seeds %d%s --out baseline", scenario, suggestedSeeds, flags)
 }
 
 // advise tells the user what would make the report more convincing.
@@ -113,9 +113,9 @@ func (p *packer) advise() {
 			again = "finding"
 		}
 	}
-	if p.Control == nil {
-		p.Next = append(p.Next, p.controlCommand(p.scenario), "pestle pack "+format.QuotedPath(again)+" --control control --out "+p.name+"-2.tar.gz")
-	} else if flaw := p.controlFlaw(); flaw != "" {
+	if p.Baseline == nil {
+		p.Next = append(p.Next, p.baselineCommand(p.scenario), "pestle pack "+format.QuotedPath(again)+" --baseline baseline --out "+p.name+"-2.tar.gz")
+	} else if flaw := p.baselineFlaw(); flaw != "" {
 		p.Warnings = append(p.Warnings, flaw)
 	}
 	if len(f.others) > 0 {
@@ -123,13 +123,13 @@ func (p *packer) advise() {
 	}
 }
 
-// controlFlaw says why the control does not support the finding. It is "" if it does.
-func (p *packer) controlFlaw() string {
-	switch c := p.Control; {
+// baselineFlaw says why the baseline does not support the finding. It is "" if it does.
+func (p *packer) baselineFlaw() string {
+	switch c := p.Baseline; {
 	case c.Rate.K > 0:
-		return "The control shows the finding too, so it does not isolate the cause."
+		return "The baseline shows the finding too, so it does not isolate the cause."
 	case c.Passed == 0:
-		return "No run of the control passed, so it is weak evidence."
+		return "No run of the baseline passed, so it is weak evidence."
 	}
 	return ""
 }
@@ -301,23 +301,23 @@ func (p *packer) packedScenario() string {
 }
 
 func (p *packer) describeRate(m *markdown) {
-	m.heading("Rate and control")
+	m.heading("Rate and baseline")
 	if p.Rate != nil {
 		m.paragraph("Rate over the scenario's seeds: " + p.Rate.String() + ".")
 	} else {
 		m.paragraph("The rate was not measured: this report rests on one run. To measure it:")
 		m.code("sh", p.rateCommand(p.packedScenario(), "."))
 	}
-	c := p.Control
+	c := p.Baseline
 	if c == nil {
-		m.paragraph("No control was run, so nothing here shows that another version or setting avoids the finding.")
+		m.paragraph("No baseline was run, so nothing here shows that another version or setting avoids the finding.")
 		if p.packedScenario() != "" {
-			m.code("sh", p.controlCommand(scenarioName))
+			m.code("sh", p.baselineCommand(scenarioName))
 		}
 		return
 	}
-	m.paragraph(p.redactor.Text(fmt.Sprintf("Control (scenario %s; version %s; overrides: %s): %s. %s",
-		c.Scenario, cmp.Or(strings.Join(c.Versions, ", "), "not recorded"), orNone(c.Settings), c, p.controlFlaw())))
+	m.paragraph(p.redactor.Text(fmt.Sprintf("Baseline (scenario %s; version %s; overrides: %s): %s. %s",
+		c.Scenario, cmp.Or(strings.Join(c.Versions, ", "), "not recorded"), orNone(c.Settings), c, p.baselineFlaw())))
 }
 
 func (p *packer) describeEvidence(m *markdown) {

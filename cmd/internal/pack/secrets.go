@@ -10,7 +10,7 @@ import (
 
 // This file shows the redactor the places in which users write secrets.
 
-// learnSecrets learns the secrets of the plan and of the --set arguments. The control's arguments
+// learnSecrets learns the secrets of the plan and of the --set arguments. The baseline's arguments
 // are in the README too.
 func (p *packer) learnSecrets(Options) error {
 	plan := p.finding.Plan
@@ -21,8 +21,8 @@ func (p *packer) learnSecrets(Options) error {
 	}
 	p.redactor.LearnJSON(encoded)
 	p.learnSettings(p.settings)
-	if p.Control != nil {
-		p.learnSettings(p.Control.Settings)
+	if p.Baseline != nil {
+		p.learnSettings(p.Baseline.Settings)
 	}
 	return nil
 }

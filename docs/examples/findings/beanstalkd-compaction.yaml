@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../../../scenarios/schema.json
 # Small binlog files and requeued jobs make the server compact often. A kill loses a job
-# only between two steps of a compaction, so this needs many seeds. The control has the
+# only between two steps of a compaction, so this needs many seeds. The baseline has the
 # default file size of 10 MB, which a run does not fill.
 name: beanstalkd-compaction
 about: beanstalkd loses an acknowledged job if it is killed while it compacts its binlog.
-control: target.flags=[]
+baseline: target.flags=[]
 worlds: [process]
 target: {kind: beanstalkd, settings: {binlog: always}, flags: [-s16384]}
 

@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../../../scenarios/schema.json
 # Messages are requeued with a delay while the server's clock is hours ahead. The server is
-# then killed, and the clock is corrected. The control sets the clock back instead.
+# then killed, and the clock is corrected. The baseline sets the clock back instead.
 name: nats-clock-jump
 about: NATS does not redeliver a message that was requeued while its clock was ahead.
-control: faults.0.offset=-19h
+baseline: faults.0.offset=-19h
 worlds: [process]
 target: {kind: nats, version: 2.15.4}
 

@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../../../scenarios/schema.json
 # One bit is set in the sequence number of the second stored message, and the server
-# restarts. The control writes the byte's own value, 0. The server that hangs allocates
+# restarts. The baseline writes the byte's own value, 0. The server that hangs allocates
 # gigabytes of memory until the run ends.
 name: nats-damaged-sequence
 about: A NATS server hangs at its start if one bit of a stored sequence number is wrong.
-control: faults.0.run.4=0
+baseline: faults.0.run.4=0
 worlds: [process]
 target: {kind: nats, version: 2.15.4}
 

@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../../../scenarios/schema.json
 # The disks of two servers are full for 2 s each, ten seconds apart. A server disables
-# JetStream when it runs out of space, so the stream loses its majority. The control
+# JetStream when it runs out of space, so the stream loses its majority. The baseline
 # fills only one disk.
 name: nats-full-disks
 about: Publishing to a NATS stream stops after the disks of two of its three servers were briefly full.
-control: faults.1.chance=0%
+baseline: faults.1.chance=0%
 worlds: [process]
 target: {kind: nats, version: 2.15.4, nodes: 3}
 

@@ -3,7 +3,7 @@
 # consumers requeue half of the messages. No server fails.
 name: nats-interest-move
 about: A NATS stream with interest retention loses unacknowledged messages when it moves to another server.
-control: target.settings.retention=limits
+baseline: target.settings.retention=limits
 worlds: [process]
 target: {kind: nats, version: 2.15.4, nodes: 3, settings: {retention: interest, replicas: one}}
 

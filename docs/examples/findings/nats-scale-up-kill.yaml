@@ -2,10 +2,10 @@
 # A stream grows from one replica to three while producers publish, and then all
 # servers are killed. Each truncates the stream to its first Raft snapshot, which
 # removes messages that are in no Raft log. Each then waits for a leader that has
-# them. A graceful stop writes a newer snapshot, and is the control.
+# them. A graceful stop writes a newer snapshot, and is the baseline.
 name: nats-scale-up-kill
 about: A NATS stream loses acknowledged messages and never recovers if all servers are killed soon after it grew.
-control: faults.1.kind=stop
+baseline: faults.1.kind=stop
 worlds: [process]
 target: {kind: nats, version: 2.15.4, nodes: 3}
 

@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../../../scenarios/schema.json
 # nsqd derives message IDs from the time, and refuses publishes while its clock is behind
 # an earlier reading. Progress is not required during a fault, so look for the gap in the
-# report's chart of acknowledgements. The control has a negligible jump.
+# report's chart of acknowledgements. The baseline has a negligible jump.
 name: nsq-clock-jump
 about: nsqd acknowledges no publish while its clock is set back.
-control: faults.0.offset=1ms
+baseline: faults.0.offset=1ms
 worlds: [process]
 target: {kind: nsq, version: 1.3.0}
 

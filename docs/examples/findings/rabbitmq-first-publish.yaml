@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../../../scenarios/schema.json
 # The producers restart while the queue's leader is cut off. The first publish of
 # a new AMQP channel then blocks that channel for 65 s, although the partition
-# lasts only 9 s. In the control, the producers keep their channels.
+# lasts only 9 s. In the baseline, the producers keep their channels.
 name: rabbitmq-first-publish
 about: A RabbitMQ channel that first publishes during a short partition gets no confirmation for 65 s.
-control: "faults=[{kind: partition, target: leader, shape: minority, for: 9s}]"
+baseline: "faults=[{kind: partition, target: leader, shape: minority, for: 9s}]"
 worlds: [process]
 target: {kind: rabbitmq, version: 4.2.5, nodes: 3}
 

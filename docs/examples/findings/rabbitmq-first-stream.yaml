@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../../../scenarios/schema.json
 # The only node is killed just after its first stream has confirmed some messages. It has
-# not yet recorded on disk that it runs the stream coordinator. The control kills it later.
+# not yet recorded on disk that it runs the stream coordinator. The baseline kills it later.
 name: rabbitmq-first-stream
 about: A RabbitMQ node loses its first stream if it is killed soon after the declaration.
-control: phases.warm_up.acks=600
+baseline: phases.warm_up.acks=600
 worlds: [process]
 target: {kind: rabbitmq-stream, version: 4.2.5}
 

@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=../../../scenarios/schema.json
-# A node is killed while it declares a quorum queue. The control kills it 10 s later.
+# A node is killed while it declares a quorum queue. The baseline kills it 10 s later.
 name: rabbitmq-killed-declaration
 about: A RabbitMQ queue has no leader if a node is killed while it declares that queue.
-control: faults.1.after.delay=10s
+baseline: faults.1.after.delay=10s
 worlds: [process]
 target: {kind: rabbitmq, version: 4.2.5, nodes: 3}
 

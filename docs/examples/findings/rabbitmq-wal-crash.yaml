@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../../../scenarios/schema.json
 # The queue's leader is cut off three times. No property is violated: look for
-# "cannot_extend" in the brokers' logs. The control cuts off a follower instead.
+# "cannot_extend" in the brokers' logs. The baseline cuts off a follower instead.
 name: rabbitmq-wal-crash
 about: The write-ahead log of a former RabbitMQ leader crashes after a partition, and recovers.
-control: faults.0.target=follower
+baseline: faults.0.target=follower
 worlds: [process]
 target: {kind: rabbitmq, version: 4.2.5, nodes: 3}
 

@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../../../scenarios/schema.json
 # A sync fails, and the server exits and restarts with the unsynced data in the page
 # cache. A power loss then leaves zeros in the middle of its append-only file. The
-# control kills the server instead, which keeps the page cache.
+# baseline kills the server instead, which keeps the page cache.
 name: redis-failed-sync
 about: Redis cannot start after a failed sync and a later power loss.
-control: faults.1.kind=kill
+baseline: faults.1.kind=kill
 worlds: [process]
 target: {kind: redis, version: 7.0.15, settings: {appendfsync: always}}
 

@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../../../scenarios/schema.json
 # A power loss leaves part of an unsynced write at the end of the append-only file. Large
-# messages make that likely. The control drops unsynced writes whole.
+# messages make that likely. The baseline drops unsynced writes whole.
 name: redis-torn-write
 about: Redis does not start after a power loss has torn a write.
-control: faults.0.model=untorn
+baseline: faults.0.model=untorn
 worlds: [process]
 target: {kind: redis, version: 8.8.0, settings: {appendfsync: always}}
 

@@ -5,7 +5,7 @@
 name: franz-go-686
 about: A franz-go consumer stops reading partitions when its group changes from eager to cooperative.
 worlds: [process]
-control: workload.client.env.GOFLAGS=-modfile=fixed.mod
+baseline: workload.client.env.GOFLAGS=-modfile=fixed.mod
 target: {kind: kafka, nodes: 1, settings: {partitions: 4}}
 workload:
   client:

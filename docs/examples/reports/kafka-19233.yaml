@@ -5,7 +5,7 @@
 # until its session ends, so this scenario has Kafka's default session of 45 seconds.
 name: kafka-19233
 about: A member of a KIP-848 group cannot join again with epoch 0.
-control: target.version=4.4.0
+baseline: target.version=4.4.0
 worlds: [process]
 target:
   kind: kafka

@@ -5,7 +5,7 @@
 # still succeeds. Here the producer sends the late copy in the coordinator's place.
 name: kafka-19446
 about: Kafka accepts a late transaction marker during the next transaction.
-control: target.version=4.4.0
+baseline: target.version=4.4.0
 worlds: [process]
 target: {kind: kafka, version: 4.1.0, settings: {transactions: late-markers, partitions: 2}}
 

@@ -1,10 +1,10 @@
 # https://github.com/segmentio/kafka-go/issues/1398
 # The Reader of kafka-go 0.4.47 keeps its queue of fetched messages over a rebalance, and so
-# delivers offsets again that it has already committed. The control uses franz-go.
+# delivers offsets again that it has already committed. The baseline uses franz-go.
 name: kafka-go-1398
 about: A kafka-go Reader goes back before its committed offset after a rebalance.
 worlds: [process]
-control: workload.client.settings.library=franz-go
+baseline: workload.client.settings.library=franz-go
 target: {kind: kafka, nodes: 1, settings: {partitions: 2}}
 workload:
   client:

@@ -2,10 +2,10 @@
 # https://www.redpanda.com/blog/kafka-log-compaction-bug-fix-streaming
 # Keys are deleted while a broker is down, and the other brokers compact the
 # tombstones away before it returns. Tombstones stay for 2 s instead of a day, so
-# that the outage can be short. The control keeps them.
+# that the outage can be short. The baseline keeps them.
 name: kafka-tombstones
 about: A Kafka replica that misses compacted tombstones keeps the deleted keys.
-control: target.flags=[--override=log.cleaner.backoff.ms=1000]
+baseline: target.flags=[--override=log.cleaner.backoff.ms=1000]
 worlds: [process]
 target:
   kind: kafka

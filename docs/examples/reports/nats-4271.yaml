@@ -4,7 +4,7 @@
 # first, because 2.10.20 does not move its replicas to another server.
 name: nats-4271
 about: A NATS stream and its consumer stop working after all servers were replaced.
-control: target.version=2.15.4
+baseline: target.version=2.15.4
 worlds: [process]
 target: {kind: nats, version: 2.10.20, nodes: 3}
 

@@ -5,7 +5,7 @@
 # the leader does not subscribe to it.
 name: nats-7996
 about: A NATS stream ignores a subject that is added while the stream grows from one replica to three.
-control: target.version=2.15.4
+baseline: target.version=2.15.4
 worlds: [process]
 target: {kind: nats, version: 2.12.5, nodes: 3}
 

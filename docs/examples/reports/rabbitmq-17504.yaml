@@ -5,7 +5,7 @@
 # flag rabbitmq_4.0.0 then makes clients send commands that the queue cannot apply.
 name: rabbitmq-17504
 about: After an upgrade from 3.13, a feature flag makes RabbitMQ confirm and drop messages.
-control: faults.0.count=3
+baseline: faults.0.count=3
 worlds: [process]
 target: {kind: rabbitmq, version: 3.13.7, nodes: 3}
 

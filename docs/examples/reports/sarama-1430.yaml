@@ -5,7 +5,7 @@
 name: sarama-1430
 about: An idempotent sarama producer cannot send again after its broker was down.
 worlds: [process]
-control: workload.client.env.GOFLAGS=-modfile=fixed.mod
+baseline: workload.client.env.GOFLAGS=-modfile=fixed.mod
 target: {kind: kafka, nodes: 1, settings: {partitions: 1}}
 workload:
   client:

@@ -49,26 +49,46 @@ func Same(t *testing.T, update bool, path string, want func(old []byte) []byte) 
 // mapping.
 func Tables(table form.Table) []byte {
 	var b bytes.Buffer
-	b.WriteString("\n### Top level\n")
-	writeKeys(&b, table, "")
-	for _, k := range table {
-		switch {
-		case k.Shape == form.Map, k.Mapping != "":
-			fmt.Fprintf(&b, "\n### `%s`\n", k.Path)
-			writeKeys(&b, table, k.Path)
-		case k.Shape == form.List:
-			fmt.Fprintf(&b, "\n### `%s`: each item\n", k.Path)
-			writeKeys(&b, table, k.Path+"[]")
-		}
+	for _, m := range Mappings(table) {
+		fmt.Fprintf(&b, "\n### %s\n", m.Title)
+		WriteKeys(&b, m.Keys)
 	}
 	b.WriteByte('\n')
 	return b.Bytes()
 }
 
-func writeKeys(b *bytes.Buffer, table form.Table, pattern string) {
+// Mapping is the top level of a file, or a mapping inside it.
+type Mapping struct {
+	Title string // in Markdown
+	Keys  []form.Key
+}
+
+// Mappings returns the top level of a key table, followed by each of its mappings.
+func Mappings(table form.Table) []Mapping {
+	mapping := func(title, pattern string) Mapping {
+		m := Mapping{Title: title}
+		for _, name := range table.Children(pattern) {
+			m.Keys = append(m.Keys, table.Must(form.Join(pattern, name)))
+		}
+		return m
+	}
+	all := []Mapping{mapping("Top level", "")}
+	for _, k := range table {
+		switch {
+		case k.Shape == form.Map, k.Mapping != "":
+			all = append(all, mapping("`"+k.Path+"`", k.Path))
+		case k.Shape == form.List:
+			all = append(all, mapping("`"+k.Path+"`: each item", k.Path+"[]"))
+		}
+	}
+	return all
+}
+
+// WriteKeys writes the Markdown table of some keys of one mapping.
+func WriteKeys(b *bytes.Buffer, keys []form.Key) {
 	b.WriteString("\n| key | value | default | meaning |\n|---|---|---|---|\n")
-	for _, name := range table.Children(pattern) {
-		k := table.Must(form.Join(pattern, name))
+	for _, k := range keys {
+		name := k.Path[strings.LastIndexByte(k.Path, '.')+1:]
 		byDefault := ""
 		switch {
 		case k.Required:

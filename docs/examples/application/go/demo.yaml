@@ -1,0 +1,17 @@
+# A short form of app.yaml, for the README. It fails, because main.go has a bug.
+name: orders
+about: An order service stores every order, at whichever step it crashes.
+target: {kind: pestle}
+
+application:
+  prepare: [go, build, -o, "{data}/orders", main.go]
+  command: ["{data}/orders", "{data}/orders.txt", "{address}", "{topic}", "{channel}"]
+  input: "order {id}"
+  effects:
+    command: ["{data}/orders", "{data}/orders.txt"]
+
+workload: {topic: orders}
+
+faults: standard
+standard: {skip: [outages, restarts]} # only the crash at each step
+phases: {drain: 3m} # wait three of the broker's leases for a missing order, instead of 65 minutes
