@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -340,41 +339,20 @@ func TestGeneratedPolicyPage(t *testing.T) {
 	})
 }
 
-// TestPipelines checks the examples in docs/guides/ci.md and docs/guides/sharding.md against the
-// schemas of GitHub and GitLab. TestDocumentedPipelines in cmd/pestle executes them.
+// TestPipelines checks the examples in docs/examples/pipelines against the schemas of GitHub and
+// GitLab. TestDocumentedPipelines in cmd/pestle executes them.
 func TestPipelines(t *testing.T) {
 	testsize.Full(t)
 	gitHub := []string{"check-jsonschema", "--builtin-schema", "vendor.github-workflows"}
 	gitLab := []string{"check-jsonschema", "--builtin-schema", "vendor.gitlab-ci", "--data-transform", "gitlab-ci"}
-	for _, c := range []struct {
-		page, part string
-		command    []string
-	}{
-		{"ci", "GitHub Actions", gitHub},
-		{"ci", "GitLab", gitLab},
-		{"sharding", "GitHub Actions", gitHub},
-		{"sharding", "GitLab", gitLab},
-	} {
-		t.Run(c.page+"/"+c.part, func(t *testing.T) {
-			program, err := exec.LookPath(c.command[0])
+	for name, command := range map[string][]string{"github.yml": gitHub, "gitlab.yml": gitLab, "sharded-github.yml": gitHub, "sharded-gitlab.yml": gitLab} {
+		t.Run(name, func(t *testing.T) {
+			program, err := exec.LookPath(command[0])
 			if err != nil {
-				t.Fatalf("this test needs %s on PATH: pip install %[1]s", c.command[0])
+				t.Fatalf("this test needs %s on PATH: pip install %[1]s", command[0])
 			}
-			text, err := os.ReadFile("../../docs/guides/" + c.page + ".md")
-			if err != nil {
-				t.Fatal(err)
-			}
-			_, rest, _ := strings.Cut(string(text), "## "+c.part+"\n")
-			_, rest, _ = strings.Cut(rest, "```yaml\n")
-			example, _, ok := strings.Cut(rest, "```\n")
-			if !ok {
-				t.Fatal("there is no example")
-			}
-			file := filepath.Join(t.TempDir(), "pipeline.yml")
-			if err := os.WriteFile(file, []byte(example), 0o644); err != nil {
-				t.Fatal(err)
-			}
-			if said, err := exec.Command(program, append(c.command[1:], file)...).CombinedOutput(); err != nil {
+			file := "../../docs/examples/pipelines/" + name
+			if said, err := exec.Command(program, append(command[1:], file)...).CombinedOutput(); err != nil {
 				t.Errorf("%v\n%s", err, said)
 			}
 		})

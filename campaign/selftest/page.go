@@ -123,18 +123,15 @@ pestle selftest build ack-before-fsync   # build a binary that has the bug
 const huntSection = `
 ## The shares of hunt
 
-Each of these four parts searched for 65 of the known bugs, from seed 1 until a run ended after 3.5 s of CPU time. One binary held all these bugs behind a switch. Together the parts found 51. Every part found some that no other did, and the lean runs found most.
+The scenario hunt mixes five parts, because each finds bugs that the others miss. Their weights were chosen with known bugs in view, and a change of the weights changes what a recorded seed runs.
 
-| part | found | by no other part | CPU time of a seed | weight |
-|---|---|---|---|---|
-| hunt-lean | 38 | 8 | 0.4 s | 12 |
-| hunt-dense | 31 | 3 | 0.8 s | 3 |
-| swarm | 19 | 6 | 0.3 s | 4 |
-| everything | 31 | 3 | 3 s | 1 |
-
-The fifth part, hunt-members, has the weight 3, and a seed takes 0.45 s. Of ten bugs in consensus, recovery and the relay that the other parts had missed, it found five within 9 s each. That is no blind result: the part and four checks were written for those bugs. Both figures are without its two disk faults.
-
-The record's results for the 65 bugs also come from a binary with a switch, with 30 to 50 s of the mix for each. A change of the weights changes which part a seed runs, so most of their seeds no longer apply.
+| part | CPU time of a seed | weight |
+|---|---|---|
+| hunt-lean | 0.4 s | 12 |
+| hunt-dense | 0.8 s | 3 |
+| hunt-members | 0.45 s | 3 |
+| swarm | 0.3 s | 4 |
+| everything | 3 s | 1 |
 
 No part reaches access rules, backups, restores, salvage, TLS, compression or the sockets. Those have Go tests of their own, and some have scenarios with real processes.
 `

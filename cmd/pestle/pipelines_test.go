@@ -34,7 +34,7 @@ func TestDocumentedPipelines(t *testing.T) {
 	for _, page := range []string{"ci", "sharding"} {
 		text := string(mustRead(t, filepath.Join("..", "..", "docs", "guides", page+".md")))
 		for service, execute := range map[string]func(*ciRunner, string) bool{"GitHub Actions": (*ciRunner).gitHub, "GitLab": (*ciRunner).gitLab} {
-			pipeline := regexp.MustCompile(`--seeds \d+`).ReplaceAllString(yamlAfter(t, text, "### "+service+"\n"), "--seeds 4")
+			pipeline := regexp.MustCompile(`--seeds \d+`).ReplaceAllString(examplePipeline(t, page, service), "--seeds 4")
 			for durability, want := range map[string]string{"fsync": "green", "memory": "red"} {
 				t.Run(page+"/"+service+"/"+want, func(t *testing.T) {
 					r := newCIRunner(t, workspace, os.Getenv(installVariable) == "1")
@@ -84,7 +84,7 @@ func TestDocumentedPipelinesFitTheirTimeLimit(t *testing.T) {
 		text := string(mustRead(t, filepath.Join("..", "..", "docs", "guides", page+".md")))
 		minimum, _ := strconv.Atoi(policySeeds.FindStringSubmatch(yamlAfter(t, text, "## Pipelines\n"))[1])
 		for _, service := range []string{"GitHub Actions", "GitLab"} {
-			flags := regexp.MustCompile(`--seeds (\d+) --budget (\w+)`).FindStringSubmatch(yamlAfter(t, text, "### "+service+"\n"))
+			flags := regexp.MustCompile(`--seeds (\d+) --budget (\w+)`).FindStringSubmatch(examplePipeline(t, page, service))
 			if flags == nil {
 				t.Fatalf("%s, %s: the campaign has no budget", page, service)
 			}
@@ -114,6 +114,14 @@ faults:
   - {kind: kill, target: broker, for: 100ms, after: {fault: absence, delay: 300ms}}
 properties: [no-data-corruption, no-phantom-messages, no-data-loss]
 `
+
+// examplePipeline returns the pipeline for a CI service that a page links to.
+func examplePipeline(t *testing.T, page, service string) string {
+	t.Helper()
+	prefix := map[string]string{"sharding": "sharded-"}[page]
+	name := map[string]string{"GitHub Actions": "github.yml", "GitLab": "gitlab.yml"}[service]
+	return string(mustRead(t, filepath.Join("..", "..", "docs", "examples", "pipelines", prefix+name)))
+}
 
 // yamlAfter returns the first YAML block after a line of a page.
 func yamlAfter(t *testing.T, page, line string) string {

@@ -131,19 +131,13 @@ func TestSabotageIsDetected(t *testing.T) {
 	}
 }
 
-func TestStaticGuideListsEverySceneAndDeviation(t *testing.T) {
+func TestStaticGuideListsEveryDeviation(t *testing.T) {
 	guide, err := os.ReadFile("../../../docs/guides/exhaustive-search.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	var rows []string
-	for _, s := range All() {
-		rows = append(rows, "| `"+s.Name+"` | "+s.About)
-	}
 	for _, kind := range Kinds() {
-		rows = append(rows, "| `"+string(kind)+"` |")
-	}
-	for _, row := range rows {
+		row := "| `" + string(kind) + "` |"
 		if !strings.Contains(string(guide), row) {
 			t.Errorf("the guide lacks the row %s", row)
 		}

@@ -1,0 +1,51 @@
+# Copy this file to .github/workflows/chaos.yml. Pestle's docs/guides/ci.md explains it.
+name: chaos
+on:
+  pull_request:
+  schedule:
+    - cron: "0 2 * * *"
+permissions:
+  contents: read
+  actions: read # upload-sarif needs it in a private repository
+  security-events: write # to list findings under "Code scanning"
+env:
+  PESTLE_REPOSITORY: ${{ vars.PESTLE_REPOSITORY }}
+  PESTLE_REF: HEAD # pin a tag or a commit
+  SYSTEM: "" # the broker to install, such as kafka; empty for Pestle's own
+jobs:
+  gate:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v6
+      - name: Fetch Pestle
+        run: |
+          git clone "$PESTLE_REPOSITORY" .pestle
+          git -C .pestle checkout "$PESTLE_REF"
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: .pestle/go.mod
+          cache-dependency-path: .pestle/go.sum
+      - name: Build Pestle
+        run: go build -C .pestle -o ../pestle ./cmd/pestle
+      - name: Install the broker
+        run: test -z "$SYSTEM" || (sudo apt-get update && ./pestle systems install "$SYSTEM")
+      - name: Campaign
+        run: ./pestle campaign scenarios/*.yaml --seeds 200 --budget 45m --from $((GITHUB_RUN_NUMBER * 1000 + 1)) --subject "$GITHUB_SHA" --out campaigns/all || test $? -le 3
+      - name: Gate
+        run: ./pestle gate --policy gate.yaml --subject "$GITHUB_SHA" campaigns/* --out gate
+      - name: Summary
+        if: always()
+        run: cat gate/summary.md >> "$GITHUB_STEP_SUMMARY"
+      - uses: github/codeql-action/upload-sarif@v4
+        if: always()
+        continue-on-error: true # the upload fails where code scanning is not enabled
+        with:
+          sarif_file: gate/gate.sarif
+      - uses: actions/upload-artifact@v6
+        if: always()
+        with:
+          name: results
+          path: |
+            campaigns
+            gate
