@@ -23,11 +23,15 @@ import (
 // The directories, within a failed run's, of its fault alone with exact jumps and with coarse ones.
 const exactDir, coarseDir = "exact", "coarse"
 
+// harmlessCoarseJumps is the number of jumps of up to a second that cannot explain a missed deadline.
+const harmlessCoarseJumps = 3
+
 // clockEvidence is what a run's history says about its jumps and its last wait.
 type clockEvidence struct {
-	clock       appnote.Clock
-	lateInDrain int  // the jumps of the drain that made a timer of the service late
-	queueEmpty  bool // the brokers were known to hold nothing for the service at the end
+	clock        appnote.Clock
+	coarseBefore map[string]int // by trial, the number of coarse jumps before it
+	lateInDrain  int            // the jumps of the drain that made a timer of the service late
+	queueEmpty   bool           // the brokers were known to hold nothing for the service at the end
 }
 
 func readClockEvidence(dir string) (found clockEvidence) {
@@ -35,11 +39,19 @@ func readClockEvidence(dir string) (found clockEvidence) {
 	if err != nil {
 		return found
 	}
+	found.coarseBefore = map[string]int{}
 	drainBegan, draining := false, false
+	beginning := ""                               // the trial whose note about the clock comes next
 	_ = saved.Walk(func(e *history.Event) error { // the checker reports a damaged history
 		drainBegan = drainBegan || e.Ev == history.Phase && e.What == history.PhaseDrain
 		switch n := e.AppNote().(type) {
+		case appnote.TrialBegan:
+			beginning = n.Name
 		case appnote.Clock:
+			if beginning != "" {
+				found.coarseBefore[beginning] = n.CoarseJumps
+				beginning = ""
+			}
 			if draining {
 				found.lateInDrain += n.LateJumps - found.clock.LateJumps
 			}
@@ -68,7 +80,7 @@ func (c clockEvidence) onDeadline(verdict checker.Verdict) (trial string, all bo
 		}
 	}
 	_, first, _ := reports.Subject(verdict)
-	return first.Trial, verdict.Status == checker.Fail && c.clock.CoarseJumps > 0
+	return first.Trial, verdict.Status == checker.Fail && c.clock.CoarseJumps-c.coarseBefore[first.Trial] > harmlessCoarseJumps
 }
 
 // repeatExactly repeats a failure that rests on a deadline, or else returns nil. A jump has caused

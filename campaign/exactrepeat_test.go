@@ -24,6 +24,7 @@ func TestOnlyAFailureThatRestsOnADeadlineIsRepeated(t *testing.T) {
 	}{
 		"a stall":                            {clockEvidence{clock: coarse}, []checker.Property{stall}, true},
 		"a stall without coarse jumps":       {clockEvidence{}, []checker.Property{stall}, false},
+		"a stall with only earlier ones":     {clockEvidence{clock: coarse, coarseBefore: map[string]int{"kill/db": 4000}}, []checker.Property{stall}, false},
 		"a stall beside a repeated effect":   {clockEvidence{clock: coarse}, []checker.Property{stall, repeat}, false},
 		"a loss that a queue may still hold": {clockEvidence{clock: coarse}, []checker.Property{loss}, true},
 		"a loss with an empty queue":         {clockEvidence{clock: coarse, queueEmpty: true}, []checker.Property{loss}, false},

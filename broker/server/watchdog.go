@@ -17,6 +17,8 @@ const (
 	stallChecks = 4
 	// pausedAfter is the time between two checks from which the whole process counts as paused.
 	pausedAfter = time.Second
+	// pausesEvery is the shortest time between two log lines about an unbroken series of pauses.
+	pausesEvery = time.Minute
 	// stackEvery is the shortest time between two logged stacks, because taking one stops the process.
 	stackEvery = time.Minute
 )
@@ -30,6 +32,8 @@ type watchdog struct {
 	seen             uint64 // the loop's count of steps at the previous check
 	stuck            int    // checks since that count changed
 	checked, stacked time.Time
+
+	paused, pauseLogged time.Time // the ends of the latest pause, and of the latest one that was logged
 }
 
 func newWatchdog(log *slog.Logger) *watchdog {
@@ -61,7 +65,7 @@ func (w *watchdog) run(steps *atomic.Uint64, ended <-chan struct{}) {
 func (w *watchdog) check(now time.Time, steps uint64) {
 	if gap := now.Sub(w.checked); gap >= pausedAfter && !w.checked.IsZero() {
 		w.pauses.Inc()
-		w.log.Warn("the process did not run for a while; check whether it was stopped, swapped out or short of CPU time", "paused_ms", gap.Milliseconds())
+		w.logPause(now, gap)
 	}
 	if w.checked = now; steps != w.seen || steps%2 == 0 {
 		w.seen, w.stuck = steps, 0
@@ -74,6 +78,17 @@ func (w *watchdog) check(now time.Time, steps uint64) {
 		w.stacked = now
 		w.log.Warn("the event loop is stalled; unless the machine is overloaded, report this stack", "stack", loopStack())
 	}
+}
+
+// logPause logs a pause, unless it only continues a series of pauses that has just been logged.
+func (w *watchdog) logPause(now time.Time, gap time.Duration) {
+	inSeries := w.checked.Equal(w.paused)
+	w.paused = now
+	if inSeries && now.Sub(w.pauseLogged) < pausesEvery {
+		return
+	}
+	w.pauseLogged = now
+	w.log.Warn("the process did not run for a while; check whether it was stopped, swapped out or short of CPU time", "paused_ms", gap.Milliseconds())
 }
 
 // loopStack returns the stack of the goroutine that is in a step.

@@ -43,3 +43,24 @@ func TestTheWatchdogTellsAStallFromAPause(t *testing.T) {
 		t.Errorf("two stalls count as %v, and should log one stack: %s", value(w.stalls), &log)
 	}
 }
+
+func TestTheWatchdogLogsASeriesOfPausesOnceAMinute(t *testing.T) {
+	var log strings.Builder
+	w := newWatchdog(slog.New(slog.NewTextHandler(&log, nil)))
+	now := time.Now()
+	check := func(times int, every time.Duration) (lines int) {
+		log.Reset()
+		for range times {
+			now = now.Add(every)
+			w.check(now, 0)
+		}
+		return strings.Count(log.String(), "\n")
+	}
+	if lines := check(100, time.Second); lines != 2 {
+		t.Errorf("a series of 100 s has %d log lines, want 2", lines)
+	}
+	check(1, watchEvery)
+	if lines := check(1, time.Second); lines != 1 {
+		t.Errorf("a new pause has %d log lines, want 1", lines)
+	}
+}

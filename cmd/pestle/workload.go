@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pestle/internal/runclock"
 	"pestle/run/client"
 	"pestle/scenarios"
 	"pestle/systems"
@@ -29,6 +30,7 @@ exits when its input closes. It accepts the commands "drain" and "quit" there.`,
 }
 
 func runClient(ctx context.Context, system systems.System, options client.Options) error {
+	runclock.AllowLateTimers()
 	options.Connect = system.Connect
 	return client.Run(ctx, options)
 }

@@ -6,32 +6,37 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Watch returns a channel that has a value after a file in one of the directories was written. The
-// channel is nil if the directories cannot be watched.
-func Watch(dirs ...string) (changes <-chan struct{}, stop func()) {
+// Watch begins to watch directories. It returns nil if it cannot.
+func Watch(dirs ...string) *Watcher {
 	fd, err := unix.InotifyInit1(unix.IN_CLOEXEC | unix.IN_NONBLOCK)
 	if err != nil {
-		return nil, func() {}
+		return nil
 	}
-	events := os.NewFile(uintptr(fd), "inotify")
-	stop = func() { events.Close() }
+	w := &Watcher{events: os.NewFile(uintptr(fd), "inotify"), fd: fd, watches: map[string]int{}, changes: make(chan struct{}, 1)}
 	for _, dir := range dirs {
-		if _, err := unix.InotifyAddWatch(fd, dir, unix.IN_MODIFY); err != nil {
-			return nil, stop
+		w.Mute(dir, false)
+	}
+	if len(w.watches) < len(dirs) {
+		w.Close()
+		return nil
+	}
+	go w.forward()
+	return w
+}
+
+// Mute says whether the writes in a directory are ignored. Those do not even wake this process.
+func (w *Watcher) Mute(dir string, muted bool) {
+	if w == nil {
+		return
+	}
+	watch, watched := w.watches[dir]
+	switch {
+	case muted && watched:
+		_, _ = unix.InotifyRmWatch(w.fd, uint32(watch)) // fails if the directory is gone
+		delete(w.watches, dir)
+	case !muted && !watched:
+		if watch, err := unix.InotifyAddWatch(w.fd, dir, unix.IN_MODIFY); err == nil {
+			w.watches[dir] = watch
 		}
 	}
-	changed := make(chan struct{}, 1)
-	go func() {
-		buffer := make([]byte, 4096)
-		for {
-			if _, err := events.Read(buffer); err != nil {
-				return
-			}
-			select {
-			case changed <- struct{}{}:
-			default:
-			}
-		}
-	}()
-	return changed, stop
 }

@@ -2,5 +2,8 @@
 
 package filewatch
 
-// Watch returns a nil channel, because directories are watched only on Linux.
-func Watch(...string) (changes <-chan struct{}, stop func()) { return nil, func() {} }
+// Watch returns nil, because directories are watched only on Linux.
+func Watch(...string) *Watcher { return nil }
+
+// Mute does nothing.
+func (w *Watcher) Mute(string, bool) {}

@@ -36,6 +36,7 @@ const (
 	AskWatch  // with a buffer that describes an instance of the service under test
 	AskExpect // with a buffer that has the name of a follower
 	AskDismiss
+	AskPatience
 )
 
 // Status is what the clock has done so far.
@@ -71,6 +72,10 @@ func Expect(follower string) (dismiss func()) {
 // KeepExact makes each jump end at the next timer, for the given time from now. Afterwards the
 // jumps grow with the length of the quiet period.
 func KeepExact(length time.Duration) { ask(AskExact, uintptr(length), nil) }
+
+// AllowLateTimers lets this process's timers of up to a second be several seconds late in a long quiet
+// wait. It is for a process whose ticks only keep records: waking it at each jump would double the cost.
+func AllowLateTimers() { ask(AskPatience, 0, nil) }
 
 // Read returns the clock's status, which is zero unless Active.
 func Read() (status Status) {

@@ -146,7 +146,7 @@ type runner struct {
 	nextPoll        time.Time            // earliest start of the next status poll
 	began           time.Duration        // in real time
 	releaseClock    func()
-	written         <-chan struct{} // has a value after a history or a log was written; nil unless time is skipped
+	written         *filewatch.Watcher // has a value after a history or a log was written; nil unless time is skipped
 	failure         certainFailure
 	version         string
 	failed          error
@@ -164,6 +164,7 @@ func Run(ctx context.Context, o Options) (Outcome, error) {
 	l := &runner{Options: o, incarnations: map[string]int{}, callbacks: make(chan func(), 64), ctx: inside, activeFaults: map[int]faults.Fault{}, began: runclock.Real()}
 	// A peer outside the run shows itself by the first effect, and then never sees a wrong time.
 	l.releaseClock = runclock.Hold()
+	runclock.AllowLateTimers()
 	defer l.releaseClock()
 	defer func() { l.scripted.stop() }()
 	if err := l.prepare(ctx); err != nil {
@@ -175,9 +176,8 @@ func Run(ctx context.Context, o Options) (Outcome, error) {
 	}
 	defer l.recordLogGrowth()()
 	if runclock.Active() {
-		written, stop := filewatch.Watch(filepath.Join(l.Dir, rundir.HistoryDir), filepath.Dir(rundir.Log(l.Dir, scenarios.Harness)))
-		defer stop()
-		l.written = written
+		l.written = filewatch.Watch(filepath.Join(l.Dir, rundir.HistoryDir), l.logDir())
+		defer l.written.Close()
 	}
 	l.watchHousekeeping()
 	l.enqueue(run.Event{})

@@ -2,10 +2,13 @@ package driver
 
 import (
 	"context"
+	"path/filepath"
 	"time"
 
 	"pestle/history/stream"
+	"pestle/internal/rundir"
 	"pestle/internal/wait"
+	"pestle/scenarios"
 )
 
 // cyclesPerPoll is the least number of Options.Cycle between the starts of two status polls.
@@ -23,14 +26,11 @@ func (l *runner) awaitCycle(ctx context.Context) {
 	default:
 		pause = untilNextCycle(stream.Now(), l.machine.NextDeadline(), l.Cycle)
 	}
-	written := l.written
-	if l.app.Quiet() { // each jump ends the pause anyway
-		written = nil
-	}
+	l.written.Mute(l.logDir(), l.app.Quiet()) // a service that logs each failed reconnection would wake the harness at each jump
 	select {
 	case <-ctx.Done():
 	case <-wait.After(pause):
-	case <-written:
+	case <-l.written.Changes():
 	case e := <-l.Host.Exits():
 		l.handleExit(e)
 	case a := <-l.Host.Actuations():
@@ -39,6 +39,8 @@ func (l *runner) awaitCycle(ctx context.Context) {
 		callback()
 	}
 }
+
+func (l *runner) logDir() string { return filepath.Dir(rundir.Log(l.Dir, scenarios.Harness)) }
 
 // untilNextCycle returns the time until the next multiple of every, or until the state machine's
 // deadline if that comes first. A deadline that has passed does not make the loop spin.

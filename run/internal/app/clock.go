@@ -107,6 +107,9 @@ func (a *App) keepExact() {
 func (a *App) noteClock() runclock.Status {
 	status := runclock.Read()
 	if runclock.Active() {
+		if a.clock.stopped != status.Stopped {
+			a.reading.wake() // its pause was chosen for skipped time
+		}
 		a.clock.stopped = status.Stopped
 		a.note(appnote.Clock{Skipped: int64(status.Skipped), CoarseJumps: status.CoarseJumps, LateJumps: status.LateJumps, Stopped: status.Stopped})
 	}

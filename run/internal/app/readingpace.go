@@ -34,6 +34,11 @@ func (a *App) stirReading(input string) {
 		return
 	}
 	r.stirredAt = time.Now()
+	r.wake()
+}
+
+// wake ends the poller's pause.
+func (r *reading) wake() {
 	select {
 	case r.stirred <- struct{}{}:
 	default:

@@ -100,6 +100,19 @@ func TestOnlyQuietWaitsStretchShortTimers(t *testing.T) {
 	}
 }
 
+func TestOnlyShortTimersOfAPatientProcessAreSecondsLate(t *testing.T) {
+	got := outputOnClock(t, program("patient", "")...)
+	if got[0] != "0" {
+		t.Errorf("with exact jumps, a short timer was %s s late", got[0])
+	}
+	if got[1] != "7" && got[1] != "8" {
+		t.Errorf("in a quiet wait, a short timer was %s s late, want about 8", got[1])
+	}
+	if got[2] != "0" {
+		t.Errorf("in a quiet wait, a long timer was %s s late", got[2])
+	}
+}
+
 func TestTimePassesNormally(t *testing.T) {
 	tcp := must(net.Listen("tcp", "127.0.0.1:0"))
 	defer tcp.Close()

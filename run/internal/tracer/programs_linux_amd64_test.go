@@ -43,6 +43,7 @@ var programs = map[string]func(argument string){
 	"timers": runTimers, "socket timeout": runSocketTimeout, "timerfd": runTimerFile, "posix timer": runPOSIXTimer,
 	"pause": runPause, "file": runFile, "spin": runSpinner, "hold": runHold, "dial": runDialer, "ticks": runTicks,
 	"nanosleep": runNanosleep, "serve": runServer, "ask": runAsker, "obey": runObeyer, "listen": runListener,
+	"patient": runPatient,
 }
 
 func must[T any](value T, err error) T {
@@ -230,4 +231,21 @@ func runTicks(string) {
 	fmt.Println(stretched())
 	time.Sleep(2 * time.Hour)
 	fmt.Println(stretched())
+}
+
+// runPatient prints by how many whole seconds some timers are late: a short one with exact jumps, and
+// then a short and a long one in a quiet wait.
+func runPatient(string) {
+	sleep := func(length time.Duration) {
+		before := runclock.Read().Skipped
+		time.Sleep(length)
+		fmt.Println(int(max(runclock.Read().Skipped-before-length, 0).Round(time.Second).Seconds()))
+	}
+	runclock.AllowLateTimers()
+	runclock.KeepExact(time.Hour)
+	time.Sleep(30 * time.Minute)
+	sleep(900 * time.Millisecond)
+	time.Sleep(2 * time.Hour)
+	sleep(900 * time.Millisecond)
+	sleep(30 * time.Second)
 }

@@ -48,9 +48,12 @@ def handle(db: sqlite3.Connection, body: bytes, ack: Callable[[], None]) -> None
 
 
 def consume(db: sqlite3.Connection, address: str, topic: str, channel: str) -> None:
-    """Handle messages until the connection fails. This stands in for your client library."""
+    """Handle messages until the connection fails. This stands in for your client library.
+
+    The broker's defaults apply: a heartbeat every 30 s, and a lease of 60 s on each message.
+    """
     host, port = address.rsplit(":", 1)
-    with socket.create_connection((host, int(port)), timeout=3) as conn, conn.makefile("rb") as stream:
+    with socket.create_connection((host, int(port)), timeout=65) as conn, conn.makefile("rb") as stream:
 
         def read(size: int) -> bytes:
             data = stream.read(size)
@@ -59,9 +62,7 @@ def consume(db: sqlite3.Connection, address: str, topic: str, channel: str) -> N
             return data
 
         conn.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        options = json.dumps({"heartbeat_interval": 1000, "msg_timeout": 3000}).encode()
-        conn.sendall(b"  V2IDENTIFY\n" + len(options).to_bytes(4, "big") + options)
-        conn.sendall(f"SUB {topic} {channel}\nRDY 1\n".encode())
+        conn.sendall(f"  V2SUB {topic} {channel}\nRDY 1\n".encode())
         while True:
             frame = read(int.from_bytes(read(4), "big"))
             kind, data = int.from_bytes(frame[:4], "big"), frame[4:]

@@ -41,8 +41,8 @@ type message struct {
 	Name   string
 	Jumps  []jump
 	Round  int
-	Grain  int64
-	Relist bool // the report must have every connection, also one that no process has accepted
+	Quiet  int64 // see Keeper
+	Relist bool  // the report must have every connection, also one that no process has accepted
 	Report report
 
 	Stopped, Privileged string // see Keeper
@@ -208,6 +208,7 @@ func (f *follower) obey(m message) {
 		f.joined = true
 	case askReport:
 		f.asked = &m
+		f.setQuiet(m.Quiet)
 		if m.Relist {
 			f.network.listedAt = 0
 		}
@@ -227,7 +228,7 @@ func (f *follower) advance() {
 	if f.jumping || f.endDueWaits() || f.asked == nil {
 		return
 	}
-	r, _, idle := f.survey(f.asked.Grain)
+	r, _, idle := f.survey()
 	if !idle {
 		return
 	}

@@ -181,7 +181,7 @@ type report struct {
 
 // survey returns a report if all threads sleep, and otherwise the name of a process that does not.
 // The threads are read one by one, so the result counts only if no process has run meanwhile.
-func (k *Keeper) survey(grain int64) (r report, awake string, idle bool) {
+func (k *Keeper) survey() (r report, awake string, idle bool) {
 	if th := k.suspect; th != nil && k.threads[th.tid] == th && !k.sleeps(th) {
 		return r, th.process.name, false
 	}
@@ -193,7 +193,7 @@ func (k *Keeper) survey(grain int64) (r report, awake string, idle bool) {
 	if !k.loop.Settled() || k.cpuTime() != r.CPUTime {
 		return r, "", false
 	}
-	r.Next = k.nextTimers(grain)
+	r.Next = k.nextTimers()
 	if r.Next.Any-k.Now() < smallestJump {
 		return r, "", false
 	}
@@ -216,11 +216,11 @@ func (t timers) earlier(other timers) timers {
 	return timers{min(t.Any, other.Any), min(t.Long, other.Long), min(t.UnderTest, other.UnderTest)}
 }
 
-func (k *Keeper) nextTimers(grain int64) timers {
+func (k *Keeper) nextTimers() timers {
 	next := noTimers
 	add := func(p *process, deadline, length int64) {
 		next.Any = min(next.Any, deadline)
-		if length > grain {
+		if length > k.grain() {
 			next.Long = min(next.Long, deadline)
 		}
 		if p.underTest {
@@ -229,7 +229,7 @@ func (k *Keeper) nextTimers(grain int64) timers {
 	}
 	for _, th := range k.threads {
 		if th.wait != nil && !th.parked {
-			add(th.process, th.wait.deadline, th.wait.length)
+			add(th.process, k.dueAt(th), th.wait.length)
 		}
 	}
 	now := k.Now()

@@ -16,9 +16,6 @@ import (
 // This file decides when and how far the clock jumps.
 
 const (
-	// After the time for exact jumps, the grain of a jump is this fraction of the quiet time so far.
-	// A timer that is no longer than the grain may be late by the grain. A longer one is never late.
-	grainDivisor, largestGrain = 8, second
 	// smallestJump leaves a timer that is about to fire to the kernel, so that no thread wakes
 	// during a jump.
 	smallestJump = 300 * microsecond
@@ -47,7 +44,6 @@ type leader struct {
 	round      int    // number of the latest survey that the followers were asked for
 	asking     bool   // that survey is in progress
 	askedAt    int64  // the machine's time at which it began
-	grain      int64  // of that survey
 	own        report // the leader's part of it
 	cpuTime    int64  // the sum in the previous survey
 	stillSince int64  // the machine's time at which that sum was first seen
@@ -100,12 +96,12 @@ func (l *leader) advance() {
 
 // beginSurvey asks the followers for their reports, and reports whether the leader's own threads sleep.
 func (l *leader) beginSurvey() bool {
-	l.grain = min(max(l.Now()-l.exactUntil, 0)/grainDivisor, largestGrain)
+	l.setQuiet(max(l.Now()-l.exactUntil, 0))
 	relist := len(l.unmatched) > 0
 	if relist {
 		l.network.listedAt = 0
 	}
-	own, awake, idle := l.survey(l.grain)
+	own, awake, idle := l.survey()
 	if !idle {
 		l.blame(keptRunning(awake))
 		return false
@@ -116,7 +112,7 @@ func (l *leader) beginSurvey() bool {
 	l.asking = true
 	for _, m := range l.members {
 		m.report = nil
-		m.send(message{Kind: askReport, Round: l.round, Grain: l.grain, Relist: relist})
+		m.send(message{Kind: askReport, Round: l.round, Quiet: l.quiet, Relist: relist})
 	}
 	return true
 }
@@ -182,7 +178,7 @@ func (l *leader) jumpToNext(next timers) {
 		l.retryAt = next.Any - l.offset
 		return
 	}
-	to := max(next.Any, min(now+l.grain, next.Long))
+	to := max(next.Any, min(now+l.grain(), next.Long))
 	// The kernel would give the files from before and after a long jump the same time.
 	settled := l.stillSince + stampLag
 	if to-now > 2*largestGrain && realNow() < settled {
@@ -277,6 +273,8 @@ func (k *Keeper) enterRequest(th *thread, args Arguments) {
 	switch l, request := k.leader, runclock.Request(args[1]); {
 	case request == runclock.AskWatch: // the tracer answers it
 		return
+	case request == runclock.AskPatience:
+		th.process.patient = true
 	case l == nil:
 	case request == runclock.AskHold:
 		l.holds++
@@ -289,6 +287,8 @@ func (k *Keeper) enterRequest(th *thread, args Arguments) {
 		l.expect(th.process.readName(args), -1)
 	case request == runclock.AskExact:
 		l.exactUntil = l.Now() + min(int64(args[2]), longestWait)
+		l.setQuiet(0)
+		l.asking = false // a survey in progress may count on late timers
 	case request == runclock.AskStatus:
 		text, _ := json.Marshal(l.status()) // it has only numbers and strings
 		result = min(len(text), int(args[3]))

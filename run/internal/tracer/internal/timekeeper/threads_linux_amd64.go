@@ -18,6 +18,7 @@ type process struct {
 	pid        int
 	name       string
 	underTest  bool   // it belongs to the service under test
+	patient    bool   // see runclock.AllowLateTimers
 	memory     int    // descriptor of /proc/PID/mem, or -1
 	vdso       uint64 // address of the patched vDSO, or 0
 	alarms     map[int32]*alarm
@@ -88,6 +89,7 @@ func (k *Keeper) Exec(pid int) {
 	th.wait = nil
 	th.atExit = nil
 	p := th.process
+	p.patient = false
 	name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)) // fails if the process has been killed
 	p.name = strings.TrimSpace(string(name))
 	closeProc(p.memory)
