@@ -32,7 +32,8 @@ func (l *runner) openApplication(ctx context.Context) (err error) {
 		ReleaseClock: l.releaseClock, Unskipped: l.unskipped(),
 		Loop: app.Loop{
 			Callbacks: l.callbacks, Enqueue: l.enqueue, Check: l.check, Block: l.whileTicking,
-			Note: func(e history.Event) { l.check(l.history.note(e)) },
+			Failed: func() bool { return l.failure.find(history.PhaseDrain, l.Verdict) != "" },
+			Note:   func(e history.Event) { l.check(l.history.note(e)) },
 		},
 	})
 	return err

@@ -40,6 +40,7 @@ type Loop struct {
 	Enqueue   func(run.Event)     // passes an event to the run's state machine
 	Check     func(error)         // ends the run with an error, unless that is nil
 	Block     func(work func())   // runs slow work to its end, and meanwhile keeps the history alive
+	Failed    func() bool         // reports whether a violation is certain by now
 }
 
 // Options configures an App.

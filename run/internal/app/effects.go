@@ -140,7 +140,7 @@ func (a *App) recordPoll(p poll) {
 		r.backlog = p.backlog
 	}
 	if p.draining && r.ledger.Settled(time.Now(), p.backlog) {
-		a.Loop.Enqueue(run.Event{Kind: run.EffectsSettled, Slow: r.ledger.MayChange()})
+		a.Loop.Enqueue(run.Event{Kind: run.EffectsSettled, Slow: r.ledger.MayChange(a.Loop.Failed())})
 	}
 }
 

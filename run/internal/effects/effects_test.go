@@ -117,6 +117,21 @@ func TestSettled(t *testing.T) {
 	}
 }
 
+func TestAFailedRunWaitsLongOnlyForAMissingEffect(t *testing.T) {
+	l := NewLedger(planWith(history.EffectsExactlyOnce), func(appnote.Note) {})
+	l.Settled(time.Unix(0, 0), Backlog{Messages: 1, Known: true})
+	if !l.MayChange(false) {
+		t.Error("a run that may still pass does not wait for a repeat")
+	}
+	if l.MayChange(true) {
+		t.Error("a failed run waits for a repeat")
+	}
+	l.Acked("producer-1-1")
+	if !l.MayChange(true) {
+		t.Error("a failed run does not wait for a missing effect")
+	}
+}
+
 func TestLogReportsWholeLinesThatNameAnInput(t *testing.T) {
 	var tr transcript
 	path := filepath.Join(t.TempDir(), "application-1.log")

@@ -203,9 +203,10 @@ func (l *Ledger) Settled(now time.Time, b Backlog) bool {
 }
 
 // MayChange reports whether a long lease or a slow retry could still add an effect that matters,
-// although the effects have settled.
-func (l *Ledger) MayChange() bool {
-	return len(l.missing) > 0 || l.repeatsCount && (l.backlog.Messages > 0 || !l.backlog.Known)
+// although the effects have settled. A further repeat does not matter once the run has failed.
+func (l *Ledger) MayChange(failed bool) bool {
+	mayRepeat := l.repeatsCount && (l.backlog.Messages > 0 || !l.backlog.Known)
+	return len(l.missing) > 0 || mayRepeat && !failed
 }
 
 // Awaits reports whether an input has had no effect yet. It reports false for "".
