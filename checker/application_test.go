@@ -85,7 +85,10 @@ func TestApplicationProperties(t *testing.T) {
 				"+ 3100 p1 attempt 8", "+ 3101 p1 ack 8", "+ 19100 h app-stalled" + target, "+ 19500 h app-effect id=producer-1-8",
 			}
 		}
-		served     = []string{"+ 3102 o1 consume p1-8 @7"}
+		served = []string{"+ 3102 o1 consume p1-8 @7"}
+		// The harness writes no heartbeat from 3 s on, because the machine stands still or the clock jumps.
+		silent     = slices.Concat(stall(""), served, []string{"+ 2900 h tick"})
+		skipping   = []string{"+ 2650 h app-clock defer=1000"}
 		second     = " target=application-2"
 		slow       = moved("1", "200", "299") // the start takes 289 ms
 		barelyLate = slices.Concat(late, slow, []string{"- 19000 h app-read defer=50", "+ 7300 h app-read defer=50"})
@@ -142,6 +145,14 @@ func TestApplicationProperties(t *testing.T) {
 		{"no recovery", "application-progress:application-stopped-working", "", slices.Concat(stall(""), served)},
 		{"no recovery of the broker either", "application-progress:inconclusive", "", stall("")},
 		{"no recovery without CPU", "application-progress:inconclusive", "", slices.Concat(stall(""), served, []string{"+ 18000 h app-starved target=application-1 defer=14000"})},
+		{"no recovery on a machine that stands still", "application-progress:inconclusive", "", silent},
+		{"no recovery while the clock jumps", "application-progress:application-stopped-working", "", slices.Concat(silent, skipping)},
+		{"no recovery without CPU while the clock jumps", "application-progress:inconclusive", "",
+			slices.Concat(silent, skipping, []string{"+ 18000 h app-starved target=application-1 defer=14000"})},
+		{"a machine that stands still after the last jump", "application-progress:inconclusive", "",
+			slices.Concat(silent, skipping, []string{"+ 2700 h app-clock defer=1000 text=peer"})},
+		{"a machine that stands still in a wait that was cut", "application-progress:inconclusive", "",
+			slices.Concat(silent, skipping, []string{"+ 19050 h app-wait-cut pos=recovery"})},
 		{"no recovery as far as the store could be read", "application-progress:inconclusive", "", slices.Concat(stall(""), served, []string{"- 19000 h app-read defer=50"})},
 		{"a store that cannot start", "application-progress:application-stopped-working", "", slices.Concat(stall(""), served, exits("application-db-1"))},
 		{"exits beside a slow store", "application-progress:inconclusive", "", slices.Concat(stall(""), served, exits("application-1"))},

@@ -32,6 +32,10 @@ func (l *trialLog) note(at int64, note appnote.Note) {
 	case appnote.TrialBegan:
 		l.began = at
 	case appnote.Struck:
+		if last := len(l.list) - 1; last >= 0 && l.list[last].name == n.Name && l.list[last].began == l.began {
+			l.list[last].what = n.What
+			return
+		}
 		l.list = append(l.list, trial{name: n.Name, what: n.What, began: l.began, struck: at, input: n.Input, step: n.Step})
 	}
 }

@@ -127,6 +127,10 @@ func (t *applicationTally) observe(e *history.Event) {
 }
 
 func (t *applicationTally) addTrial(trial appnote.Trial, tookEffect bool) {
+	if last := len(t.Trials) - 1; last >= 0 && t.Trials[last].Name == trial.Name {
+		t.Trials[last].What = trial.What // the note corrects an earlier one
+		return
+	}
 	t.Trials = append(t.Trials, ApplicationTrial{Name: trial.Name, What: trial.What, Step: trial.Step, Input: trial.Input, TookEffect: tookEffect})
 }
 

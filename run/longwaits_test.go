@@ -18,6 +18,7 @@ func withLongWaits(time, only string) *scenarios.Standard {
 
 func TestLongWaitsLastAsLongAsTimeIsSkipped(t *testing.T) {
 	const givesUp = "application-stopped-working: the application stops working after an outage of the broker (stop, 15m) while the application is idle"
+	const givesUpSoon = "application-stopped-working: the application stops working after an outage of the broker (stop, 17s) while the application is idle"
 	const lost = "input-without-effect: a crash before the store loses"
 	for name, test := range map[string]struct {
 		service    serviceModel
@@ -28,6 +29,8 @@ func TestLongWaitsLastAsLongAsTimeIsSkipped(t *testing.T) {
 		"the same without a clock":       {serviceModel{givesUpAfter: 2 * minute}, scenarios.TimeSkipped, "outage/long-idle", "", "outage"},
 		"the same beside a spinner":      {serviceModel{givesUpAfter: 2 * minute, clock: neverIdle}, scenarios.TimeSkipped, "outage/long-idle", "", "outage"},
 		"the same replayed in real time": {serviceModel{givesUpAfter: 2 * minute}, scenarios.TimeReal, "outage/long-idle", givesUp, ""},
+		"one that gives up in 5 s":       {serviceModel{givesUpAfter: 5 * second, clock: allSkipped}, scenarios.TimeSkipped, "outage/long-idle", givesUp, ""},
+		"its outage is cut short":        {serviceModel{givesUpAfter: 5 * second, clock: neverIdle}, scenarios.TimeSkipped, "outage/long-idle", givesUpSoon, "outage recovery"},
 		"a lease of an hour":             {serviceModel{lease: 60 * minute, clock: allSkipped}, scenarios.TimeSkipped, "kill/store", "", ""},
 		"a lease without an end":         {serviceModel{lease: 600 * minute, clock: allSkipped}, scenarios.TimeSkipped, "kill/store", lost, ""},
 		"a lease beside a spinner":       {serviceModel{lease: 60 * minute, clock: neverIdle}, scenarios.TimeSkipped, "kill/store", lost, "drain"},

@@ -15,7 +15,8 @@ type TrialBegan struct {
 	Trial
 }
 
-// Struck says that a trial's fault has taken effect.
+// Struck says that a trial's fault has taken effect. A second note for the same trial corrects
+// its description.
 type Struck struct {
 	isNote
 	Trial

@@ -89,12 +89,18 @@ func (r *Runner) quietly(t task) task {
 }
 
 // longOutage returns the task that lasts as long as a long outage. first runs during its usual length.
-func (r *Runner) longOutage(first func(task) task) task {
+// If the outage ends early, cut is called with its length in whole seconds.
+func (r *Runner) longOutage(first func(task) task, cut func(lasted int64)) task {
 	return decide(func() task {
 		wait := r.beginWait(appnote.OutageWait, r.plan.Standard.Outage, r.plan.Standard.Long.Outage)
 		backOff := do(func() { r.backingOff = r.world.Skips() })
 		usual := inOrder(r.sleep(min(backOffAfter, wait.usual)), backOff, r.sleep(wait.usual-backOffAfter))
-		return r.quietly(inOrder(first(usual), wait.over, do(func() { r.backingOff = false })))
+		return r.quietly(inOrder(first(usual), wait.over, do(func() {
+			r.backingOff = false
+			if wait.cut {
+				cut((r.world.Now() - wait.began) / second * second)
+			}
+		})))
 	})
 }
 

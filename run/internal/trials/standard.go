@@ -33,6 +33,7 @@ type trial struct {
 	step     int    // number of the step that the trial covers, or 0
 	run      task
 	needless func() bool // reports whether earlier trials have made this one unnecessary; may be nil
+	reword   func()      // brings what up to date when the trial's turn comes; may be nil
 	thorough bool        // the check after it includes standbys
 
 	hit  appnote.Held // the note about the thread that was held, if one was
@@ -122,6 +123,9 @@ func (r *Runner) nextTrial(int) task {
 // begin returns the task that runs a trial and checks the recovery.
 func (r *Runner) begin(t *trial) task {
 	r.trials++
+	if t.reword != nil {
+		t.reword()
+	}
 	r.current, r.aimed = t.what, r.aimed || t.step > 0
 	return inOrder(r.idle(), r.rest, do(func() { r.world.Note(appnote.TrialBegan{Trial: t.describe()}) }), t.run, decide(func() task {
 		if !t.done {
@@ -153,6 +157,18 @@ func (t *trial) describe() appnote.Trial {
 func (r *Runner) struck(t *trial) {
 	t.done = true
 	r.world.Note(appnote.Struck{Trial: t.describe()})
+}
+
+// correct replaces the description of the trial in progress, also in the history.
+func (r *Runner) correct(t *trial, what string) {
+	if what == t.what {
+		return
+	}
+	t.what = what
+	r.current = what
+	if t.done {
+		r.struck(t)
+	}
 }
 
 // strike injects a trial's fault now, and returns the task that runs meanwhile and then heals it.
@@ -201,12 +217,16 @@ func (r *Runner) outage(name, whose string, kind faults.Kind, length int64, busy
 		before, state = r.getBusy(t, r.steps), "busy"
 		during = r.feeding
 	}
+	lasting := func(length int64) string {
+		return "an outage of " + whose + " (" + string(kind) + ", " + form.FormatDuration(length) + ") while the application is " + state
+	}
 	meanwhile := during(r.sleep(length))
 	if length == untilLong {
-		meanwhile = r.longOutage(during)
-		length = r.expectedLength(r.plan.Standard.Outage, r.plan.Standard.Long.Outage)
+		meanwhile = r.longOutage(during, func(lasted int64) { r.correct(t, lasting(lasted)) })
+		t.reword = func() { t.what = lasting(r.expectedLength(r.plan.Standard.Outage, r.plan.Standard.Long.Outage)) }
+	} else {
+		t.what = lasting(length)
 	}
-	t.what = "an outage of " + whose + " (" + string(kind) + ", " + form.FormatDuration(length) + ") while the application is " + state
 	t.run = r.lazily(inOrder(before, decide(func() task { return r.strike(t, kind, meanwhile, targets...) })))
 	return t
 }
