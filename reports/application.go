@@ -130,11 +130,15 @@ func (r Run) applicationAdvice(verdict checker.Verdict) string {
 	if slug == checker.NoLostEffects {
 		return r.lossAdvice(v)
 	}
+	patience := "phases.drain and phases.recovery"
+	if r.Application != nil && r.Application.Standard {
+		patience = "standard.recover_within"
+	}
 	return map[string]string{
 		checker.NoRepeatedEffects:   "A broker repeats a delivery whose acknowledgement it did not get. Record the input's id, or commit its offset, in the same transaction as the effect.",
 		checker.NoPhantomEffects:    "Check that application.effects yields only effects, each with its input's id, and that the application reads only committed messages.",
 		checker.EffectOrder:         "A redelivery, a second instance or a pool of workers lets one input overtake another. Finish each key's inputs one at a time.",
-		checker.ApplicationProgress: "Check in logs/application-*.log that the application reconnects and subscribes again, or else exits, and that its calls have timeouts. If it only needs longer, raise phases.drain and phases.recovery.",
+		checker.ApplicationProgress: "Check in logs/application-*.log that the application reconnects and subscribes again, or else exits, and that its calls have timeouts. If it only needs longer, raise " + patience + ".",
 	}[slug]
 }
 

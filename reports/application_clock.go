@@ -20,6 +20,7 @@ type ApplicationClock struct {
 	Stopped string    `json:"stopped,omitempty"` // why time passed normally from some point on
 	Cuts    []WaitCut `json:"cuts,omitempty"`    // the long waits that were ended early
 
+	late   bool // a jump has made a timer of the application late
 	began  int64
 	workAt int64 // the time of the latest event that the overview chart shows
 	quiet  []fold
@@ -37,6 +38,8 @@ type WaitCut struct {
 type ExactRepeat struct {
 	Dir    string  `json:"dir"`    // the directory of that run, within this run's
 	Status Outcome `json:"status"` // its outcome; inconclusive if it passed only with a wait that was cut
+
+	Waited int64 `json:"waited,omitempty"` // if it failed after a wait for the application that was cut, the length of that wait in ns
 }
 
 func (r *ExactRepeat) sentence() string {
@@ -44,6 +47,9 @@ func (r *ExactRepeat) sentence() string {
 	repeat := " with exact jumps of the clock (" + r.Dir + "/)."
 	switch r.Status {
 	case Failed:
+		if r.Waited > 0 {
+			return "The failure recurs" + repeat + " That run waited only " + roughly(r.Waited) + " for the application; pestle replay --real-time waits in full."
+		}
 		return "The failure recurs" + repeat
 	case Passed:
 		return "The failure did not recur" + repeat + counts
@@ -59,6 +65,7 @@ func (c *ApplicationClock) observe(e *history.Event) {
 	case appnote.Clock:
 		c.Skipped = n.Skipped
 		c.Stopped = n.Stopped
+		c.late = n.LateJumps > 0
 	case appnote.WaitCut:
 		c.Cuts = append(c.Cuts, WaitCut{Wait: string(n.Wait), Waited: n.Waited, Planned: int64(n.Planned) * second, Why: n.Why})
 	}
@@ -122,7 +129,11 @@ func (a *Application) longestDelay() string {
 	if t.Delay < mentionedDelay {
 		return ""
 	}
-	return fmt.Sprintf("After %s, input %s waits %s for its effect.", t.What, t.DelayedInput, t.delay())
+	text := fmt.Sprintf("After %s, input %s waits %s for its effect.", t.What, t.DelayedInput, t.delay())
+	if a.Clock != nil && a.Clock.late {
+		text += " If the application counts short sleeps, it waits less in real time."
+	}
+	return text
 }
 
 func (t ApplicationTrial) delay() string {
@@ -170,6 +181,8 @@ func (d *delays) observe(e *history.Event) (delayed ApplicationTrial) {
 		if last >= 0 {
 			d.spans[last].to = cmp.Or(d.spans[last].to, e.T)
 		}
+	case appnote.Stalled:
+		clear(d.pending) // only the harness's restart gives these inputs their effects
 	case appnote.EffectsRead:
 		d.readAt = e.T - n.Took
 	case appnote.Handled:

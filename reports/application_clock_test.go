@@ -1,8 +1,10 @@
 package reports
 
 import (
+	"strings"
 	"testing"
 
+	"pestle/checker"
 	"pestle/history"
 	"pestle/internal/appnote"
 )
@@ -31,9 +33,15 @@ func TestTheLongestDelayIsALowerBound(t *testing.T) {
 			[]timed{{minute, appnote.TrialBegan{Trial: outage}}, {31 * minute, appnote.Checked{}}, {60 * minute, appnote.Handled{Input: input}}},
 			"After a crash, input producer-1-1 waits at least 30 minutes for its effect.",
 		},
+		"jumps made timers late": {
+			[]timed{{60 * minute, appnote.Handled{Input: input}}, {60 * minute, appnote.Clock{LateJumps: 1}}},
+			"After a crash, input producer-1-1 waits 60 minutes for its effect. If the application counts short sleeps, it waits less in real time.",
+		},
+		"only a restart ended the wait": {[]timed{{59 * minute, appnote.Stalled{}}, {60 * minute, appnote.Handled{Input: input}}}, ""},
 		"the effect was only read late": {nil, ""},
 	} {
 		tally := &applicationTally{handlers: map[string][]string{}, effects: map[string][]int64{}, delays: delays{pending: map[string]*pendingInput{}}}
+		tally.Clock = &ApplicationClock{}
 		observe := func(each timed) {
 			e := history.AppNote(each.note)
 			e.T = each.at
@@ -60,6 +68,38 @@ func TestAWarningNamesTheReasonAndEachKindOfCutWait(t *testing.T) {
 	want := "Time passed normally, because " + why + ". So a long outage lasted 10 seconds instead of 15 minutes, and the drain lasted 70 seconds instead of 65 minutes."
 	if got := a.unskipped(); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
+
+func TestASecondNoteCorrectsATrial(t *testing.T) {
+	tally := &applicationTally{}
+	for _, what := range []string{"an outage of 15m", "an outage of 17s"} {
+		e := history.AppNote(appnote.Struck{Trial: appnote.Trial{Name: "outage/long-idle", What: what}})
+		tally.observe(&e)
+	}
+	if len(tally.Trials) != 1 || tally.Trials[0].What != "an outage of 17s" {
+		t.Errorf("got %+v", tally.Trials)
+	}
+}
+
+func TestARepeatThatFailedInAShortWaitSaysSo(t *testing.T) {
+	repeat := &ExactRepeat{Dir: "exact", Status: Failed, Waited: 180 * second}
+	const want = "The failure recurs with exact jumps of the clock (exact/). That run waited only 3 minutes for the application; pestle replay --real-time waits in full."
+	if got := repeat.sentence(); got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
+
+func TestTheAdviceOnAStallNamesTheKeyThatSetsItsDeadline(t *testing.T) {
+	stall := checker.Violation{Code: "application-stopped-working", ID: "producer-1-1"}
+	verdict := checker.Verdict{Status: checker.Fail, Properties: []checker.Property{
+		{Slug: checker.ApplicationProgress, Status: checker.Fail, Total: 1, Violations: []checker.Violation{stall}},
+	}}
+	for standard, want := range map[bool]string{true: "raise standard.recover_within.", false: "raise phases.drain and phases.recovery."} {
+		run := Run{Application: &Application{Standard: standard}}
+		if got := run.applicationAdvice(verdict); !strings.HasSuffix(got, want) {
+			t.Errorf("got %q, want it to end with %q", got, want)
+		}
 	}
 }
 
