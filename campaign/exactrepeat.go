@@ -2,23 +2,27 @@ package campaign
 
 import (
 	"context"
-	"fmt"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"pestle/checker"
 	"pestle/history"
 	"pestle/history/stream"
 	"pestle/internal/appnote"
+	"pestle/internal/format"
 	"pestle/internal/rundir"
 	"pestle/reports"
 	"pestle/scenarios"
 )
 
 // This file finds out whether coarse jumps of the clock have caused a failure. They make short
-// timers late, so a program that counts ticks needs more of the run's time than it would in real time.
+// timers late, so a program that counts ticks needs more of the run's time than it would in real
+// time, and a heartbeat can miss its lease.
 
 // The directories, within a failed run's, of its fault alone with exact jumps and with coarse ones.
 const exactDir, coarseDir = "exact", "coarse"
@@ -28,45 +32,82 @@ const harmlessCoarseJumps = 3
 
 // clockEvidence is what a run's history says about its jumps and its last wait.
 type clockEvidence struct {
-	clock        appnote.Clock
-	coarseBefore map[string]int // by trial, the number of coarse jumps before it
-	lateInDrain  int            // the jumps of the drain that made a timer of the service late
-	queueEmpty   bool           // the brokers were known to hold nothing for the service at the end
+	clock       appnote.Clock
+	lateInDrain int  // the jumps of the drain that made a timer of the service late
+	queueEmpty  bool // the brokers were known to hold nothing for the service at the end
+
+	coarseBefore map[string]int  // by trial, the number of coarse jumps before it
+	lateInTrial  map[string]bool // by a trial's name, whether a jump made a timer of the service late in it
 }
 
-func readClockEvidence(dir string) (found clockEvidence) {
-	saved, err := stream.OpenFile(rundir.History(dir, scenarios.Harness))
-	if err != nil {
-		return found
+func readClockEvidence(dir string) clockEvidence {
+	reader := newEvidenceReader()
+	if saved, err := stream.OpenFile(rundir.History(dir, scenarios.Harness)); err == nil {
+		_ = saved.Walk(reader.observe) // the checker reports a damaged history
 	}
-	found.coarseBefore = map[string]int{}
-	drainBegan, draining := false, false
-	beginning := ""                               // the trial whose note about the clock comes next
-	_ = saved.Walk(func(e *history.Event) error { // the checker reports a damaged history
-		drainBegan = drainBegan || e.Ev == history.Phase && e.What == history.PhaseDrain
-		switch n := e.AppNote().(type) {
-		case appnote.TrialBegan:
-			beginning = n.Name
-		case appnote.Clock:
-			if beginning != "" {
-				found.coarseBefore[beginning] = n.CoarseJumps
-				beginning = ""
-			}
-			if draining {
-				found.lateInDrain += n.LateJumps - found.clock.LateJumps
-			}
-			draining = drainBegan // the first note of the drain is written as it begins
-			found.clock = n
-		case appnote.EffectsFinal:
-			found.queueEmpty = n.Backlog == 0 && !n.BacklogUnknown
-		}
-		return nil
-	})
-	return found
+	return reader.clockEvidence
+}
+
+// evidenceReader collects a clockEvidence. The harness notes the clock just after each trial has
+// begun, and just after the drain has.
+type evidenceReader struct {
+	clockEvidence
+	trial                string // the latest trial whose fault has taken effect, until the next one begins
+	beginning            string // the trial whose note about the clock comes next
+	lateBefore           int    // the late jumps before the trial in progress
+	trialEnded           bool   // the next note of the clock ends that trial
+	drainBegan, draining bool
+}
+
+func newEvidenceReader() *evidenceReader {
+	return &evidenceReader{clockEvidence: clockEvidence{coarseBefore: map[string]int{}, lateInTrial: map[string]bool{}}}
+}
+
+func (r *evidenceReader) observe(e *history.Event) error {
+	if e.Ev == history.Phase && e.What == history.PhaseDrain {
+		r.drainBegan = true
+		r.trialEnded = true
+	}
+	switch n := e.AppNote().(type) {
+	case appnote.TrialBegan:
+		r.beginning = n.Name
+		r.trialEnded = true
+	case appnote.Struck:
+		r.trial = n.Name
+	case appnote.Clock:
+		r.observeClock(n)
+	case appnote.EffectsFinal:
+		r.queueEmpty = n.Backlog == 0 && !n.BacklogUnknown
+	}
+	return nil
+}
+
+func (r *evidenceReader) observeClock(n appnote.Clock) {
+	if r.draining {
+		r.lateInDrain += n.LateJumps - r.clock.LateJumps
+	}
+	r.draining = r.drainBegan
+	r.clock = n
+	if r.beginning != "" {
+		r.coarseBefore[r.beginning] = n.CoarseJumps
+		r.beginning = ""
+	}
+	if !r.trialEnded {
+		return
+	}
+	// A kill at a step decides the fate of its input before any timer is late.
+	isKill := strings.HasPrefix(r.trial, history.AtStepKill)
+	if r.trial != "" && !isKill && n.LateJumps > r.lateBefore {
+		r.lateInTrial[r.trial] = true
+	}
+	r.trial = ""
+	r.trialEnded = false
+	r.lateBefore = n.LateJumps
 }
 
 // onDeadline returns the trial of the first violation, and reports whether every violation rests on
-// a deadline that coarse jumps may have shortened.
+// a deadline that coarse jumps may have shortened. That can be a deadline of the service's own, such
+// as a lease, if a jump made one of its timers late in the violation's trial.
 func (c clockEvidence) onDeadline(verdict checker.Verdict) (trial string, all bool) {
 	// A jump is at most a second, so these few take a negligible part of the drain from the service.
 	const harmlessLateJumps = 100
@@ -74,7 +115,8 @@ func (c clockEvidence) onDeadline(verdict checker.Verdict) (trial string, all bo
 	for _, p := range verdict.Properties {
 		for _, v := range p.Violations {
 			missing := p.Slug == checker.NoLostEffects && v.Code != "effect-disappeared"
-			if p.Class != checker.Liveness && (!missing || lossIsCertain) {
+			onPestlesDeadline := p.Class == checker.Liveness || missing && !lossIsCertain
+			if !onPestlesDeadline && !c.lateInTrial[v.Trial] {
 				return "", false
 			}
 		}
@@ -83,9 +125,7 @@ func (c clockEvidence) onDeadline(verdict checker.Verdict) (trial string, all bo
 	return first.Trial, verdict.Status == checker.Fail && c.clock.CoarseJumps-c.coarseBefore[first.Trial] > harmlessCoarseJumps
 }
 
-// repeatExactly repeats a failure that rests on a deadline, or else returns nil. A jump has caused
-// the failure if its fault alone passes with exact jumps, needs a long quiet wait to do so, and
-// fails again with coarse ones.
+// repeatExactly repeats a failure that late timers may have caused, or else returns nil.
 func repeatExactly(ctx context.Context, plan scenarios.Plan, o Options, verdict checker.Verdict) (repeat *reports.ExactRepeat, jumpCaused bool) {
 	if !plan.SkipsTime() || o.repeating || ctx.Err() != nil {
 		return nil, false
@@ -94,49 +134,125 @@ func repeatExactly(ctx context.Context, plan scenarios.Plan, o Options, verdict 
 	if !onDeadline {
 		return nil, false
 	}
-	alone := func(dir, mode string) (Result, error) {
+	return compareJumps(plan.WithOnlyTrial(trial), func(dir string, alone scenarios.Plan) (Result, error) {
+		if ctx.Err() != nil {
+			return Result{}, ctx.Err()
+		}
 		inner := o
 		inner.Dir = filepath.Join(o.Dir, dir)
 		inner.repeating = true
 		if o.Line != nil {
-			o.Line("repeating the fault with " + dir + " jumps of the clock, because the failure rests on a deadline")
+			o.Line("repeating the fault in " + dir + "/, to see whether coarse jumps of the clock caused the failure")
 		}
-		return Run(ctx, plan.WithOnlyTrial(trial).WithTime(mode), inner)
-	}
-	exact, err := alone(exactDir, scenarios.TimeExact)
-	if err != nil {
-		return nil, false
-	}
-	repeat = &reports.ExactRepeat{Dir: exactDir, Status: exact.Outcome}
-	if a := exact.Run.Application; exact.Outcome == reports.Passed && len(a.Clock.Cuts) > 0 {
-		repeat.Status = reports.Inconclusive
-	}
-	if !mayBlameJumps(exact) {
-		return repeat, false
-	}
-	coarse, err := alone(coarseDir, scenarios.TimeSkipped)
-	return repeat, err == nil && coarse.Outcome == reports.Failed
+		return Run(ctx, alone, inner)
+	})
 }
 
-// mayBlameJumps reports whether a run with exact jumps had the whole fault, and passed only after a
-// wait that coarse jumps could stretch beyond a deadline.
-func mayBlameJumps(exact Result) bool {
+// compareJumps runs a plan with exact jumps and with coarse ones, in turn. A jump has caused the
+// failure if every exact run passes, and every coarse run fails.
+func compareJumps(plan scenarios.Plan, run func(dir string, plan scenarios.Plan) (Result, error)) (repeat *reports.ExactRepeat, jumpCaused bool) {
+	// A race that fails at random imitates this many rounds in at most one case of 64.
+	const rounds = 3
+	for round := 1; round <= rounds; round++ {
+		suffix := ""
+		if round > 1 {
+			suffix = "-" + strconv.Itoa(round)
+		}
+		exact, err := run(exactDir+suffix, plan.WithTime(scenarios.TimeExact))
+		if err != nil {
+			return repeat, false
+		}
+		if repeat == nil || exact.Outcome == reports.Failed {
+			repeat = describeRepeat(exactDir+suffix, exact)
+		}
+		if exact.Outcome != reports.Passed {
+			return repeat, false
+		}
+		var alike bool
+		plan, alike = withFaultsAsCut(plan, cutsOf(exact))
+		if !alike {
+			return repeat, false
+		}
+		coarse, err := run(coarseDir+suffix, plan)
+		if err != nil || coarse.Outcome != reports.Failed {
+			return repeat, false
+		}
+		if passedSlowly(exact) {
+			break
+		}
+	}
+	return repeat, true
+}
+
+func cutsOf(r Result) []reports.WaitCut {
+	if a := r.Run.Application; a != nil && a.Clock != nil {
+		return a.Clock.Cuts
+	}
+	return nil
+}
+
+// isFault reports whether a wait is the length of a fault, and no deadline.
+func isFault(cut reports.WaitCut) bool {
+	return appnote.Wait(cut.Wait) == appnote.OutageWait || appnote.Wait(cut.Wait) == appnote.HoldWait
+}
+
+func describeRepeat(dir string, exact Result) *reports.ExactRepeat {
+	repeat := &reports.ExactRepeat{Dir: dir, Status: exact.Outcome}
+	for _, cut := range cutsOf(exact) {
+		switch {
+		case exact.Outcome == reports.Passed:
+			repeat.Status = reports.Inconclusive
+		case exact.Outcome == reports.Failed && !isFault(cut):
+			repeat.Waited = max(repeat.Waited, cut.Waited)
+		}
+	}
+	return repeat
+}
+
+// withFaultsAsCut returns the plan whose faults last as long as they did in a run with the given
+// cuts. It reports false if a deadline was cut, because no run can then be compared with that one.
+func withFaultsAsCut(plan scenarios.Plan, cuts []reports.WaitCut) (shortened scenarios.Plan, alike bool) {
+	standard := *plan.Standard
+	for _, cut := range cuts {
+		switch {
+		case !isFault(cut):
+			return plan, false
+		case appnote.Wait(cut.Wait) == appnote.HoldWait:
+			standard.Long.Hold = min(standard.Long.Hold, cut.Waited)
+		default:
+			standard.Long.Outage = min(standard.Long.Outage, cut.Waited)
+		}
+	}
+	plan.Standard = &standard
+	return plan, true
+}
+
+// passedSlowly reports whether a run with exact jumps had the whole fault, and passed only after a
+// wait that coarse jumps could stretch beyond a deadline. That explains a failure without more rounds.
+func passedSlowly(exact Result) bool {
 	// The shortest timers that a jump stretches are of a millisecond, and they become a second.
 	const stretchable = 3 * time.Second
-	a := exact.Run.Application
-	if exact.Outcome != reports.Passed || len(a.Clock.Cuts) > 0 {
-		return false
-	}
-	return slices.ContainsFunc(a.Trials, func(t reports.ApplicationTrial) bool { return t.Delay > int64(stretchable) })
+	slow := func(t reports.ApplicationTrial) bool { return t.Delay > int64(stretchable) }
+	return len(cutsOf(exact)) == 0 && slices.ContainsFunc(exact.Run.Application.Trials, slow)
 }
 
 // runAgainExactly replaces a run whose failure a jump has caused by one with exact jumps.
-func runAgainExactly(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
+func runAgainExactly(ctx context.Context, plan scenarios.Plan, o Options, began time.Time) (Result, error) {
 	if o.Line != nil {
-		o.Line("note: coarse jumps of the clock caused that failure, so the run starts again with exact ones; standard.time: exact saves the detour")
+		o.Line("note: coarse jumps of the clock caused that failure, so the run starts again with exact ones")
 	}
-	if err := os.RemoveAll(o.Dir); err != nil {
-		return Result{}, fmt.Errorf("empty the run directory, to start again with exact jumps: %w", err)
+	if err := errors.Join(clearRun(o.Dir), os.Remove(rundir.Plan(o.Dir))); err != nil {
+		return Result{}, err
 	}
+	o.detour = time.Since(began)
 	return Run(ctx, plan.WithTime(scenarios.TimeExact), o)
+}
+
+// detourWarnings returns the warning of a run that has replaced one with coarse jumps, if it has.
+func detourWarnings(detour time.Duration) []string {
+	if detour == 0 {
+		return nil
+	}
+	return []string{"A first run failed only because coarse jumps of the clock made short timers late, so this run has exact jumps. " +
+		"Set standard.time: exact to save that detour of " + format.Span(int64(detour)) + "."}
 }

@@ -1,12 +1,16 @@
 package campaign
 
 import (
+	"fmt"
+	"maps"
 	"testing"
 	"time"
 
 	"pestle/checker"
+	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/reports"
+	"pestle/scenarios"
 )
 
 func TestOnlyAFailureThatRestsOnADeadlineIsRepeated(t *testing.T) {
@@ -26,6 +30,8 @@ func TestOnlyAFailureThatRestsOnADeadlineIsRepeated(t *testing.T) {
 		"a stall without coarse jumps":       {clockEvidence{}, []checker.Property{stall}, false},
 		"a stall with only earlier ones":     {clockEvidence{clock: coarse, coarseBefore: map[string]int{"kill/db": 4000}}, []checker.Property{stall}, false},
 		"a stall beside a repeated effect":   {clockEvidence{clock: coarse}, []checker.Property{stall, repeat}, false},
+		"a repeat after a late heartbeat":    {clockEvidence{clock: coarse, lateInTrial: map[string]bool{"kill/db": true}}, []checker.Property{repeat}, true},
+		"the same in another trial":          {clockEvidence{clock: coarse, lateInTrial: map[string]bool{"hold/db": true}}, []checker.Property{repeat}, false},
 		"a loss that a queue may still hold": {clockEvidence{clock: coarse}, []checker.Property{loss}, true},
 		"a loss with an empty queue":         {clockEvidence{clock: coarse, queueEmpty: true}, []checker.Property{loss}, false},
 		"the same in a service that ticks":   {clockEvidence{clock: coarse, queueEmpty: true, lateInDrain: 3000}, []checker.Property{loss}, true},
@@ -36,22 +42,77 @@ func TestOnlyAFailureThatRestsOnADeadlineIsRepeated(t *testing.T) {
 	}
 }
 
-func TestOnlyAWholeRepeatThatPassedSlowlyCanBlameTheJumps(t *testing.T) {
-	const second = int64(time.Second)
-	for name, test := range map[string]struct {
-		outcome reports.Outcome
-		delay   int64
-		cuts    []reports.WaitCut
-		want    bool
-	}{
-		"it passed after a minute":  {reports.Passed, 60 * second, nil, true},
-		"it passed at once":         {reports.Passed, second, nil, false},
-		"it failed":                 {reports.Failed, 60 * second, nil, false},
-		"its long outage was short": {reports.Passed, 60 * second, []reports.WaitCut{{Wait: "outage"}}, false},
+func TestLateTimersBelongToTheTrialInWhichTheyWereLate(t *testing.T) {
+	reader := newEvidenceReader()
+	struck := func(name string) appnote.Note { return appnote.Struck{Trial: appnote.Trial{Name: name}} }
+	var events []history.Event
+	for _, note := range []appnote.Note{
+		appnote.TrialBegan{}, appnote.Clock{LateJumps: 5}, struck("outage/short"),
+		appnote.TrialBegan{}, appnote.Clock{LateJumps: 5}, appnote.Clock{LateJumps: 9}, appnote.WaitCut{}, struck("hold/first"),
+		appnote.TrialBegan{}, appnote.Clock{LateJumps: 9}, struck("kill/second"),
+		appnote.TrialBegan{}, appnote.Clock{LateJumps: 10}, struck("hold/second"),
 	} {
-		a := &reports.Application{Clock: &reports.ApplicationClock{Cuts: test.cuts}, Trials: []reports.ApplicationTrial{{Delay: test.delay}}}
-		if got := mayBlameJumps(Result{Outcome: test.outcome, Run: reports.Run{Application: a}}); got != test.want {
-			t.Errorf("%s: got %v", name, got)
+		events = append(events, history.AppNote(note))
+	}
+	events = append(events, history.Event{Ev: history.Phase, What: history.PhaseDrain})
+	events = append(events, history.AppNote(appnote.Clock{LateJumps: 11}), history.AppNote(appnote.Clock{LateJumps: 18}))
+	for i := range events {
+		if err := reader.observe(&events[i]); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if want := map[string]bool{"hold/first": true, "hold/second": true}; !maps.Equal(reader.lateInTrial, want) {
+		t.Errorf("timers were late in %v, want %v", reader.lateInTrial, want)
+	}
+	if reader.lateInDrain != 7 {
+		t.Errorf("%d jumps of the drain were late, want 7", reader.lateInDrain)
+	}
+}
+
+func TestJumpsAreBlamedOnlyIfEveryComparisonAgrees(t *testing.T) {
+	result := func(outcome reports.Outcome, delay time.Duration, cuts ...appnote.Wait) Result {
+		a := &reports.Application{Clock: &reports.ApplicationClock{}, Trials: []reports.ApplicationTrial{{Delay: int64(delay)}}}
+		for _, wait := range cuts {
+			a.Clock.Cuts = append(a.Clock.Cuts, reports.WaitCut{Wait: string(wait), Waited: int64(40 * time.Second)})
+		}
+		return Result{Outcome: outcome, Run: reports.Run{Application: a}}
+	}
+	pass := result(reports.Passed, 0)
+	fail := result(reports.Failed, 0)
+	slow := result(reports.Passed, time.Minute)
+	short := result(reports.Passed, time.Minute, appnote.OutageWait)
+	for name, test := range map[string]struct {
+		results []Result // of exact and coarse runs in turn
+		want    string
+	}{
+		"it recurs":                    {[]Result{fail}, "blamed false; exact fail, waited 0s; outage 15m0s"},
+		"it recurs in a short drain":   {[]Result{result(reports.Failed, 0, appnote.DrainWait)}, "blamed false; exact fail, waited 40s; outage 15m0s"},
+		"a loop counts ticks":          {[]Result{slow, fail}, "blamed true; exact pass, waited 0s; outage 15m0s"},
+		"it never recurs":              {[]Result{slow, pass}, "blamed false; exact pass, waited 0s; outage 15m0s"},
+		"a heartbeat is late":          {[]Result{pass, fail, pass, fail, pass, fail}, "blamed true; exact pass, waited 0s; outage 15m0s"},
+		"a race passes when coarse":    {[]Result{pass, fail, pass, fail, pass, pass}, "blamed false; exact pass, waited 0s; outage 15m0s"},
+		"a race fails when exact":      {[]Result{pass, fail, fail}, "blamed false; exact-2 fail, waited 0s; outage 15m0s"},
+		"it needs the whole outage":    {[]Result{short, pass}, "blamed false; exact inconclusive, waited 0s; outage 40s"},
+		"a heartbeat on a busy host":   {[]Result{short, fail, pass, fail, pass, fail}, "blamed true; exact inconclusive, waited 0s; outage 40s"},
+		"the wait for repeats was cut": {[]Result{result(reports.Passed, time.Minute, appnote.DrainWait)}, "blamed false; exact inconclusive, waited 0s; outage 15m0s"},
+	} {
+		plan := scenarios.Plan{Standard: &scenarios.Standard{Time: scenarios.TimeSkipped, Long: scenarios.LongWaits{Outage: int64(15 * time.Minute)}}}
+		runs := 0
+		var outage time.Duration // of the latest run
+		repeat, blamed := compareJumps(plan, func(dir string, alone scenarios.Plan) (Result, error) {
+			if want := []string{scenarios.TimeExact, scenarios.TimeSkipped}[runs%2]; alone.Standard.Time != want || runs == len(test.results) {
+				t.Fatalf("%s: unexpected run %s with the time %s", name, dir, alone.Standard.Time)
+			}
+			outage = time.Duration(alone.Standard.Long.Outage)
+			runs++
+			return test.results[runs-1], nil
+		})
+		got := fmt.Sprintf("blamed %v; %s %s, waited %v; outage %v", blamed, repeat.Dir, repeat.Status, time.Duration(repeat.Waited), outage)
+		if got != test.want {
+			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		}
+		if runs != len(test.results) {
+			t.Errorf("%s: got %d runs, want %d", name, runs, len(test.results))
 		}
 	}
 }

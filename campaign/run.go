@@ -59,7 +59,8 @@ type Options struct {
 	// image instead of this machine's present files. With the same plan and noise, it repeats exactly.
 	Replay string
 
-	repeating bool // the run repeats the fault of another one, and is not repeated itself
+	repeating bool          // the run repeats the fault of another one, and is not repeated itself
+	detour    time.Duration // the real time of the runs with coarse jumps that this one replaces, or 0
 }
 
 // Result holds the verdict and metadata of one run.
@@ -132,10 +133,11 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 	if err == nil && !how.interrupted {
 		repeat, jumpCaused := repeatExactly(ctx, plan, o, check.Verdict())
 		if jumpCaused {
-			return runAgainExactly(ctx, plan, o)
+			return runAgainExactly(ctx, plan, o, began)
 		}
 		run.ExactRepeat = repeat
 	}
+	run.Warnings = detourWarnings(o.detour)
 	run.Elapsed = int64(time.Since(began))
 	run.Environment = environment(how.target)
 	run.Partial, run.LeftOut, run.FaultLog, run.TraceHash = how.interrupted, how.leftOut, how.faults, how.traceHash

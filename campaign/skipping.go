@@ -57,7 +57,7 @@ func clearRun(dir string) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("empty the run directory, to start again in real time: %w", err)
+		return fmt.Errorf("empty the run directory, to start again: %w", err)
 	}
 	return nil
 }
