@@ -123,7 +123,7 @@ func waitingFor(p driver.Progress) string {
 	case p.Waiting != "":
 		doing = "waiting for " + p.Waiting
 	case p.Trial != "":
-		doing = fmt.Sprintf("%d more after %s", p.TrialsLeft, p.Trial)
+		doing = format.Counted(int64(p.TrialsLeft)+1, "fault") + " left, now " + p.Trial
 	}
 	if p.Failed != "" {
 		return strings.TrimSuffix("FAILS "+p.Failed+"; "+doing, "; ")
