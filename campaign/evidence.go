@@ -20,6 +20,13 @@ import (
 // noticedJump matches the warning of a broker that takes a coarse jump of the clock for a pause.
 const noticedJump = `did not run for a while`
 
+// mayHaveJumped reports whether a run's clock may have skipped time. A run that was cut off may not
+// have recorded its latest jumps.
+func mayHaveJumped(run reports.Run) bool {
+	a := run.Application
+	return a != nil && a.Clock != nil && (a.Clock.Skipped > 0 || run.Partial)
+}
+
 // addEvidence adds to run what the brokers logged and said about their state. The verdict
 // does not depend on it, so it returns a warning for what it cannot read.
 func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *reports.Tally) (warnings []string) {
@@ -36,7 +43,7 @@ func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *repor
 			about.Patterns = classifier.LogPatterns()
 		}
 	}
-	if a := run.Application; a != nil && a.Clock != nil && a.Clock.Skipped > 0 {
+	if mayHaveJumped(*run) {
 		about.Patterns.Ignore = append(slices.Clone(about.Patterns.Ignore), noticedJump)
 	}
 	exited := false

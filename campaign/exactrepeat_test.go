@@ -116,3 +116,14 @@ func TestJumpsAreBlamedOnlyIfEveryComparisonAgrees(t *testing.T) {
 		}
 	}
 }
+
+func TestAnInterruptedRunMayHaveJumpedWithoutANote(t *testing.T) {
+	run := reports.Run{Application: &reports.Application{Clock: &reports.ApplicationClock{}}}
+	if mayHaveJumped(run) {
+		t.Error("a whole run that skipped nothing has jumped")
+	}
+	run.Partial = true
+	if !mayHaveJumped(run) {
+		t.Error("an interrupted run cannot have jumped")
+	}
+}
