@@ -158,7 +158,7 @@ func compareJumps(plan scenarios.Plan, run func(dir string, plan scenarios.Plan)
 		if round > 1 {
 			suffix = "-" + strconv.Itoa(round)
 		}
-		exact, err := run(exactDir+suffix, plan.WithTime(scenarios.TimeExact))
+		exact, err := run(exactDir+suffix, exactlyAndBriefly(plan))
 		if err != nil {
 			return repeat, false
 		}
@@ -182,6 +182,15 @@ func compareJumps(plan scenarios.Plan, run func(dir string, plan scenarios.Plan)
 		}
 	}
 	return repeat, true
+}
+
+// exactlyAndBriefly returns the plan of an exact repeat.
+func exactlyAndBriefly(plan scenarios.Plan) scenarios.Plan {
+	standard := *plan.Standard
+	standard.Time = scenarios.TimeExact
+	standard.Long.Brief = true
+	plan.Standard = &standard
+	return plan
 }
 
 func cutsOf(r Result) []reports.WaitCut {

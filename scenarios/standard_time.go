@@ -25,6 +25,8 @@ type LongWaits struct {
 	Hold     int64 `json:"hold,omitempty"`     // Longest hold. A hold ends earlier if its input is delivered again.
 	Recovery int64 `json:"recovery,omitempty"` // Time in which each instance must work again.
 	Drain    int64 `json:"drain,omitempty"`    // Length of the wait for an effect that is missing, or that may be repeated.
+
+	Brief bool `json:"brief,omitempty"` // The run only repeats a failure, so a deadline gets little real time.
 }
 
 const (

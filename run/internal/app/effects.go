@@ -3,11 +3,13 @@ package app
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"pestle/internal/appnote"
+	"pestle/internal/runclock"
 	"pestle/internal/wait"
 	"pestle/run"
 	"pestle/run/internal/effects"
@@ -25,11 +27,13 @@ const (
 // reading is the state of the search for effects. Only the main loop uses its fields, unless they
 // say otherwise.
 type reading struct {
-	ledger  *effects.Ledger
-	links   map[string]bool // the brokers to which the reader of the output is connected
-	backlog effects.Backlog
-	listErr error // why the latest listing failed, or nil
-	closed  bool  // the effects were read for the last time
+	ledger   *effects.Ledger
+	links    map[string]bool // the brokers to which the reader of the output is connected
+	backlog  effects.Backlog
+	listErr  error // why the latest listing failed, or nil
+	listed   bool  // some listing has succeeded
+	failures int   // the listings that failed before that
+	closed   bool  // the effects were read for the last time
 
 	lazy        bool          // nothing waits for an effect, so signs of work cause no reading
 	checking    bool          // a check of the recovery has begun, and has not ended
@@ -113,7 +117,7 @@ func (a *App) pollEffects(ctx context.Context) {
 		}
 		took := time.Since(p.began)
 		a.postWhileOpen(ctx, func() {
-			a.reading.listErr = err
+			a.noteListing(err)
 			if err == nil { // a fault may have locked the store; only the last listing must succeed
 				a.recordPoll(p)
 			}
@@ -123,6 +127,22 @@ func (a *App) pollEffects(ctx context.Context) {
 		case pause = <-pauses:
 		case <-ctx.Done():
 		}
+	}
+}
+
+// noteListing records the outcome of a listing. If none has ever worked and a program could not gain its
+// privileges, it ends the run, which is then repeated in real time.
+func (a *App) noteListing(err error) {
+	const patience = 10 // the first listings may come before the service has created its store
+	r := &a.reading
+	r.listErr = err
+	r.listed = r.listed || err == nil
+	if r.listed {
+		return
+	}
+	r.failures++
+	if r.failures == patience && runclock.Read().Privileged != "" {
+		a.Loop.Check(fmt.Errorf("application.effects.command: %w", err))
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"pestle/internal/appnote"
@@ -14,6 +15,7 @@ import (
 	"pestle/run/internal/trials"
 	"pestle/scenarios"
 	"pestle/systems"
+	"pestle/workload"
 )
 
 // This file carries out the commands of package trials, and writes what the tracer reports to
@@ -25,6 +27,8 @@ type tracing struct {
 	names   map[string]string // the names of the steps, by key
 	armings int               // counts the commands that arm or release a step, so that a late hit is ignored
 	held    string            // the instance with a held thread that no other thread has overtaken, or ""
+
+	requested atomic.Uint64 // the number of inputs that the producers were asked for; the watcher reads it
 }
 
 // Traced returns the command line that starts an instance under a tracer, or nil if it needs none.
@@ -61,12 +65,7 @@ func (a *App) startTracing() (err error) {
 	note := func(n appnote.Note) { a.post(a.background, func() { a.note(n) }) }
 	a.tracing.watcher, err = steps.Listen(steps.Config{
 		Dir: a.site.Dir, NameOf: a.nameOfPeer,
-		FindIDs: func(data []byte) (ids []string) {
-			for _, id := range a.spec.Input.FindIDs(data) {
-				ids = append(ids, id.String())
-			}
-			return ids
-		},
+		FindIDs:  func(data []byte) []string { return sentIDs(a.spec.Input, data, a.tracing.requested.Load()) },
 		Handled:  func(instance, id string) { note(appnote.Handled{Instance: instance, Input: id}) },
 		Untraced: func(instance, why string) { note(appnote.Untraced{Instance: instance, Why: why}) },
 	})
@@ -74,6 +73,23 @@ func (a *App) startTracing() (err error) {
 		return fmt.Errorf("listen to the application's tracers: %w", err)
 	}
 	return nil
+}
+
+// sentIDs returns the ids in traced data, of which at most the given number have been requested. In
+// binary data, a byte that follows an id can look like one more digit.
+func sentIDs(input workload.Input, data []byte, requested uint64) (ids []string) {
+	const base = 10
+	highest := requested + 1 // a producer adds one input of its own for the drain
+	isText := input.IDForm != workload.IDUUID && input.IDForm != workload.IDInteger
+	for _, id := range input.FindIDs(data) {
+		for isText && id.Counter > highest {
+			id.Counter /= base
+		}
+		if id.Counter > 0 {
+			ids = append(ids, id.String())
+		}
+	}
+	return ids
 }
 
 // nameOfPeer returns the name of the run's process at an address, or "". All brokers share a
@@ -106,6 +122,7 @@ func (a *App) Instruct(c *trials.Command) {
 	t := &a.tracing
 	switch c.Kind {
 	case trials.Send:
+		t.requested.Add(uint64(c.Count))
 		a.Loop.Check(a.Host.Tell(c.Name, "send "+strconv.Itoa(c.Count)))
 	case trials.BeginSample:
 		t.watcher.BeginSample()

@@ -66,7 +66,7 @@ func (w *longWait) affordable() bool {
 		return true
 	case !r.world.Skips():
 		return false
-	case r.plan.Standard.Time == scenarios.TimeExact && r.plan.Standard.Only != "" && !w.isFault():
+	case r.plan.Standard.Long.Brief && !w.isFault():
 		return spent <= exactAllowance
 	}
 	return spent <= w.allowance+(r.world.Now()-w.began)/slowestSkipping
