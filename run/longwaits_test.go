@@ -60,6 +60,14 @@ func TestACrashLoopIsWaitedForOnlyOnce(t *testing.T) {
 	}
 }
 
+func TestTheNextFaultDoesNotHideThatAParentDropsItsChildsInput(t *testing.T) {
+	s := serviceModel{steps: storeThenAck, dropsAfter: 15 * second}
+	const want = "input-without-effect: a crash of one child process before the store loses"
+	if got := firstFinding(s.run(t, standard(""))); got != want {
+		t.Errorf("got  %q\nwant %q", got, want)
+	}
+}
+
 func TestAKillAfterAStepRunsUnlessItEqualsTheNextKill(t *testing.T) {
 	steps := []string{"lock", "begin", "store", "ack"}
 	for name, test := range map[string]struct {

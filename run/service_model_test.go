@@ -25,6 +25,7 @@ type serviceModel struct {
 	useless      string   // an instance that never takes an input
 	locked       bool     // an instance never works again after a kill
 	crashes      bool     // an instance exits at each start after a kill
+	dropsAfter   int64    // a child makes the steps, and its parent acknowledges its input this long after its death
 	named        bool     // each instance is a program with its own name
 	unseen       string   // a step that the tracer does not see
 	timer        bool     // another thread acknowledges an input that has been held for 5 s
@@ -72,6 +73,8 @@ type leasedInput struct {
 type modelInstance struct {
 	name                string
 	readyAt, heldAt     int64
+	orphan              string // the input of a child that has been killed
+	dropAt              int64
 	paused, hung, acked bool
 	input               string
 	next                int
@@ -192,6 +195,9 @@ func (s *serviceModel) work(in *modelInstance) {
 		in.acked = true
 		s.note(history.Event{What: history.NoteAppOvertaken})
 	}
+	if s.now >= in.dropAt {
+		in.orphan = ""
+	}
 	for in.input != "" && !in.paused && in.heldAt == 0 {
 		if s.steps[in.next] == s.armed {
 			s.note(history.Event{What: history.NoteAppHeld, Target: in.name, ID: in.input})
@@ -282,6 +288,9 @@ func (s *serviceModel) exit(process string, how End) {
 		if in.name == process && in.input != "" && !in.acked {
 			s.leased = append(s.leased, leasedInput{in.input, s.now + s.lease})
 		}
+		if in.name == process && in.orphan != "" {
+			s.queue = append(s.queue, in.orphan)
+		}
 		if in.name == process && how == Killed && s.now < in.readyAt {
 			s.wasted++
 		}
@@ -300,12 +309,19 @@ func (s *serviceModel) instruct(c *trials.Command) {
 		for i, name := range s.steps {
 			if !s.untraced && name != s.unseen {
 				number++
-				s.note(history.AppNote(appnote.Step{Number: number, Key: name, Name: "the " + name, Continues: s.oneThread && i > 0}))
+				s.note(history.AppNote(appnote.Step{Number: number, Key: name, Name: "the " + name, Continues: s.oneThread && i > 0, Child: s.dropsAfter > 0}))
 			}
 		}
 		s.note(history.Event{What: history.NoteAppLearned})
 	case trials.CutWait:
 		s.cuts = append(s.cuts, c.Name)
+	case trials.KillProcess:
+		in := s.up[slices.IndexFunc(s.up, func(in *modelInstance) bool { return in.heldAt > 0 })]
+		in.orphan = in.input
+		in.dropAt = s.now + s.dropsAfter
+		in.input = ""
+		in.heldAt = 0
+		s.note(history.AppNote(appnote.ChildKilled{}))
 	case trials.Pass:
 		for _, in := range s.up {
 			if in.heldAt > 0 {

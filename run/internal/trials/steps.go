@@ -23,6 +23,8 @@ const (
 	// headStart lets other threads send what the held thread has passed to them, such as an
 	// acknowledgement, before a kill.
 	headStart = 250 * millisecond
+	// reactionTime outlasts the time in which a pool notices a dead child. Celery takes 10 to 15 s.
+	reactionTime = 30 * second
 	// A hold takes seconds, so a seed draws as many steps for it as fit into holdBudget. It repeats
 	// a few of the holds that ended in a kill, and then lets the thread go on.
 	holdBudget                     = 36 * second
@@ -233,7 +235,20 @@ func (r *Runner) killChild(s step) *trial {
 				r.struck(t)
 			}
 			return r.childKilled
-		}))
+		}), r.awaitReaction(t))
+	})
+}
+
+// awaitReaction returns the task that gives an instance time to deal with the failed work on a trial's
+// input. The next trial may restart the instance, and the redelivery would hide that it drops such work.
+func (r *Runner) awaitReaction(t *trial) task {
+	return decide(func() task {
+		in := r.byID[t.hit.Input]
+		if !t.done || in == nil {
+			return nil
+		}
+		hasEffect := func() bool { return in.effectAt > 0 }
+		return inOrder(r.command(ReadPromptly, ""), r.quietly(r.within(reactionTime, hasEffect)))
 	})
 }
 
