@@ -95,6 +95,7 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 		c.Order, c.Duplication = promises.Order, promises.Duplication
 		c.Available = promises.Available && load.Client == "" // third-party clients have long timeouts for a hung broker
 		c.AtomicBatches, c.UniquePositions = promises.AtomicBatches, promises.UniquePositions
+		c.RevivesConsumers = promises.RevivesConsumers
 		maps.Copy(c.Unpromised, promises.Not)
 	}
 	if !worlds.IsSimulated(world) {

@@ -61,6 +61,10 @@ type Config struct {
 	// Duplication holds the duplicates that the target allows itself.
 	Duplication Duplication
 
+	// RevivesConsumers says that the cluster may offer messages to the dead consumers of a broker
+	// that rejoins it, and then deliver them as repeats.
+	RevivesConsumers bool
+
 	// HiddenFaults says that faults may have been injected without being recorded, so a history
 	// without faults is no sign of a run without them.
 	HiddenFaults bool

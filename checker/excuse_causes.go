@@ -139,7 +139,7 @@ func Excuses() []Excuse {
 		{"cpu-starvation", "a broker waited for CPU", "the broker, and the workload if it depends on that broker", "after the time that the broker waited"},
 		{"slow-start", "the brokers' first start was slow, so a recovery may be slow too", "the workload after a fault, and a restarted broker", "after twice the time of the first start; for the workload, at most one recovery bound after the fault or the broker's readiness"},
 		{"cluster-slow", "the brokers or the harness were too slow for checks that depend on time", "the side topics", atOnce},
-		{"broker-rejoining", "a restarted broker was rejoining its cluster, which may offer messages to the consumers that it had before", "the order of messages that are marked as redelivered", "when the broker is ready"},
+		{"broker-rejoining", "a restarted broker was rejoining a cluster that then offers messages to its dead consumers, as a quorum queue does", "the order of marked redeliveries on the channels that the broker had served", "when the broker is ready"},
 		{"message-timeout", "a delivery may have timed out", message, "at its next delivery"},
 		{"stale-delivery", "a delivery or response may have crossed a newer one", message, "at its next delivery"},
 		{"backlog", "a message waited behind others", message, "when the channel is idle or delivers a newer message; for a send, when the earlier sends are acked"},

@@ -21,7 +21,7 @@ func declareMessageOrdering() declaration {
 			Slug: MessageOrdering, Class: Safety,
 			Statement:  "within one partition with a single consumer, a message that was acked before another was sent is delivered first",
 			Needs:      "the run must check the order of two messages, with a fault that took effect between them",
-			Exemptions: "order is not required of deferred and requeued messages, or of a message whose first delivery may have been lost to a fault, a rejoining broker or a message timeout",
+			Exemptions: "order is not required of deferred and requeued messages, or of a message whose first delivery may have been lost to a fault, a message timeout or a dead consumer that a rejoining broker revived",
 			Headline:   "Message {id} was delivered after a message that was sent later",
 		},
 		causes: []Cause{
@@ -46,8 +46,8 @@ func declareMessageOrdering() declaration {
 //   - A message that first arrives with attempts > 1, if there was a disruption since
 //     shortly before it was sent. An earlier delivery never reached a handler, so its order
 //     is unknown. With OrderUndisturbed this holds for any value of attempts.
-//   - The same while a restarted broker rejoins a cluster that does not promise availability.
-//     RabbitMQ then offers messages to the dead consumers of that broker, and takes them back.
+//   - With Config.RevivesConsumers, a message that first arrives with attempts > 1 while a broker
+//     rejoins to which a consumer of the channel had been connected.
 //   - An event recovered from a killed client's state file, which lacks the attempts field.
 //   - A requeued message, because it was consumed before.
 //   - A message that was reopened after compaction, because too little is known about it.
@@ -109,8 +109,8 @@ func (p *messageOrdering) firstConsume(m *message, s *stream, by *consumer, conn
 	o.newest = max(o.newest, m.firstUnrefusedTry())
 	if e.Attempts > 1 || p.cfg.Order == OrderUndisturbed {
 		excused := p.onStream(s, conn, sent-failoverLag, anyDisruption) | messageTimeout.when(p.leaseOver(sent, e.T))
-		if e.Attempts > 1 && !p.cfg.Available {
-			excused |= p.onBrokers.any.since(sent-noticeLag, rejoining)
+		if e.Attempts > 1 && p.cfg.RevivesConsumers {
+			excused |= p.revivedSince(s, sent-noticeLag)
 		}
 		if excused != 0 {
 			p.excusable++
@@ -137,6 +137,19 @@ func (p *messageOrdering) firstConsume(m *message, s *stream, by *consumer, conn
 	if begun := m.firstUnrefusedTry(); begun > o.attempted {
 		o.latest, o.attempted, o.broker, o.delivered = m.messageID, begun, conn.broker, e.T
 	}
+}
+
+// revivedSince returns rejoining if a broker that had served a consumer of s was rejoining its
+// cluster at or after time t.
+func (p *messageOrdering) revivedSince(s *stream, t int64) (found excuseCause) {
+	for _, by := range s.consumers {
+		for broker, conn := range by.connections {
+			if conn != nil {
+				found |= p.onBrokers.since(broker, t, rejoining)
+			}
+		}
+	}
+	return found
 }
 
 // stalledConnection is the shortest time for which a leader waits for a consumer's answer

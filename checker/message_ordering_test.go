@@ -25,19 +25,23 @@ func TestTouchMayBeLostWithItsConnection(t *testing.T) {
 func TestARejoiningBrokerExcusesOnlyMarkedRedeliveries(t *testing.T) {
 	for name, c := range map[string]struct {
 		readyAt, attempts int
-		available         bool
+		served            string // the broker to which the consumer was connected at first
+		revives           bool
 		want              int64
 	}{
-		"marked, while the broker rejoins":    {readyAt: 20100, attempts: 2},
-		"not marked":                          {readyAt: 20100, attempts: 1, want: 1},
-		"long after the broker was ready":     {readyAt: 2000, attempts: 2, want: 1},
-		"a system that promises availability": {readyAt: 20100, attempts: 2, available: true, want: 1},
+		"marked, while the broker rejoins":   {readyAt: 20100, attempts: 2, served: "broker-2", revives: true},
+		"not marked":                         {readyAt: 20100, attempts: 1, served: "broker-2", revives: true, want: 1},
+		"long after the broker was ready":    {readyAt: 2000, attempts: 2, served: "broker-2", revives: true, want: 1},
+		"the broker had no consumer":         {readyAt: 20100, attempts: 2, served: "broker-1", revives: true, want: 1},
+		"a system that revives no consumers": {readyAt: 20100, attempts: 2, served: "broker-2", want: 1},
 	} {
 		cfg := testConfig()
-		cfg.Available = c.available
+		cfg.Available = false
+		cfg.RevivesConsumers = c.revives
 		events := script(fmt.Sprintf(`
 			0 h ready broker-1
 			0 h ready broker-2
+			10 o1 connected target=%s
 			100 h fault kill broker-2 effective 1
 			1000 h restarted broker-2
 			1001 h fault kill broker-2 ended 1
@@ -46,8 +50,8 @@ func TestARejoiningBrokerExcusesOnlyMarkedRedeliveries(t *testing.T) {
 			20001 p1 ack 1
 			20002 p1 attempt 2
 			20003 p1 ack 2
-			20004 o1 consume p1-2 @2
-			20010 o1 consume p1-1 @1 attempts=%d`, c.readyAt, c.attempts)).events(t)
+			20004 o1 consume p1-2 @2 target=broker-1
+			20010 o1 consume p1-1 @1 attempts=%d target=broker-1`, c.served, c.readyAt, c.attempts)).events(t)
 		if got := verdictOf(t, cfg, events).property(t, MessageOrdering).Total; got != c.want {
 			t.Errorf("%s: %d violations, want %d", name, got, c.want)
 		}
@@ -70,5 +74,10 @@ func TestAMessageThatIsDeliveredBeforeItsAckCountsForOrder(t *testing.T) {
 	neverAcked := lateAcks.edit(t, "- 900 p1 ack 1")
 	if p := verdictOf(t, testConfig(), neverAcked.events(t)).property(t, MessageOrdering); p.Status != Inconclusive {
 		t.Errorf("without the first ack: %s", p.Status)
+	}
+	overtaken := lateAcks.edit(t, "+ 2000 p1 attempt 3", "+ 2001 p1 ack 3", "+ 2002 p1 attempt 4",
+		"+ 2003 o1 consume p1-4 @4", "+ 2004 o1 consume p1-3 @3", "+ 2900 p1 ack 4")
+	if p := verdictOf(t, testConfig(), overtaken.events(t)).property(t, MessageOrdering); p.Total != 1 {
+		t.Errorf("a message that overtakes an acked one before its own ack gives %d violations", p.Total)
 	}
 }

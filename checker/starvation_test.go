@@ -85,6 +85,10 @@ func TestAnAbsentBrokerGetsTheAllowanceOfASlowStart(t *testing.T) {
 			t.Errorf("starved for %s ms: got %s, want %s", starved, p.Status, want)
 		}
 	}
+	hasty := restart.edit(t, "- 141000 h absent broker-1", "+ 51000 h absent broker-1")
+	if p := verdictOf(t, cfg, hasty.events(t)).property(t, ComesBack); p.Status != Fail {
+		t.Errorf("a slow first start alone makes an absence %s", p.Status)
+	}
 }
 
 func TestDeadlineMetDuringStarvationPasses(t *testing.T) {

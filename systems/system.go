@@ -146,6 +146,9 @@ type Promises struct {
 	// PublisherPositions says that a message's position is a name that its publisher gives it.
 	// The messages of an application under test may then have none, or share one.
 	PublisherPositions bool
+	// RevivesConsumers says that the cluster may offer messages to the dead consumers of a node that
+	// rejoins it. Those messages arrive later and out of order, marked as repeats.
+	RevivesConsumers bool
 
 	// Retention holds the limits beyond which the workload's topic may discard messages.
 	// The zero value says that it discards none that a channel still needs.
