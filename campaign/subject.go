@@ -33,8 +33,8 @@ func SubjectOf(plan scenarios.Plan, world string, otherSeeds ...scenarios.Plan) 
 	return s
 }
 
-// subjectOf also reports whether a Compose project's containers get files that the subject lacks.
-func subjectOf(plan scenarios.Plan, world string, otherSeeds []scenarios.Plan) (s subject.Subject, sharesProject bool) {
+// subjectOf also returns the directories whose files a Compose project's containers get, and the subject lacks.
+func subjectOf(plan scenarios.Plan, world string, otherSeeds []scenarios.Plan) (s subject.Subject, shared []string) {
 	s.System = plan.Target.Kind
 	var planned []faults.Fault
 	for _, p := range append([]scenarios.Plan{plan}, otherSeeds...) {
@@ -44,7 +44,7 @@ func subjectOf(plan scenarios.Plan, world string, otherSeeds []scenarios.Plan) (
 	}
 	if worlds.IsSimulated(world) {
 		s.Version = release
-		return s, false
+		return s, nil
 	}
 	if plan.Compose != nil {
 		return s, addProject(&s, plan)
@@ -53,7 +53,7 @@ func subjectOf(plan scenarios.Plan, world string, otherSeeds []scenarios.Plan) (
 	addSystemFile(&s, plan.Target)
 	addPrograms(&s, plan)
 	addFaultPrograms(&s, plan.Target, planned)
-	return s, false
+	return s, nil
 }
 
 // subjectOfRun returns the subject of a run that is about to start. finish adds the files that the
@@ -64,9 +64,9 @@ func subjectOfRun(ctx context.Context, plan scenarios.Plan, o Options) (tested *
 		return earlier.Subject, func() {}
 	}
 	_ = compose.PullImages(ctx, plan, o.Line) // the run tries again, and reports the error
-	s, sharesProject := subjectOf(plan, o.World, nil)
+	s, shared := subjectOf(plan, o.World, nil)
 	s.Label = o.Subject
-	return &s, observePrograms(&s, plan, o, sharesProject)
+	return &s, observePrograms(&s, plan, o, shared)
 }
 
 // completeSubject adds what only the finished run knows.

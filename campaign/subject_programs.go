@@ -76,7 +76,7 @@ func addPrograms(s *subject.Subject, plan scenarios.Plan) (scans []*programs.Sca
 }
 
 // observePrograms begins to add to a run's subject the files that its programs use.
-func observePrograms(s *subject.Subject, plan scenarios.Plan, o Options, sharesProject bool) (finish func()) {
+func observePrograms(s *subject.Subject, plan scenarios.Plan, o Options, shared []string) (finish func()) {
 	places := workplacesOf(plan)
 	if len(places) == 0 {
 		return func() {}
@@ -86,8 +86,11 @@ func observePrograms(s *subject.Subject, plan scenarios.Plan, o Options, sharesP
 	var finishers []func()
 	for i, scan := range addPrograms(s, plan) {
 		switch {
-		case plan.Compose != nil && (i > 0 || !sharesProject):
+		case plan.Compose != nil && (i > 0 || len(shared) == 0):
 		case plan.Compose != nil || worlds.Has(o.World, worlds.Emulated): // the programs open copies of the files
+			for _, dir := range shared {
+				scan.Include(dir)
+			}
 			scan.AddListed(runDir)
 		default:
 			finishers = append(finishers, scan.Observe(runDir))

@@ -8,9 +8,9 @@ import (
 	"pestle/scenarios"
 )
 
-// addProject adds the services, files and images of a plan's Compose project. It reports whether
-// a container gets the directory that holds the scenario, whose files it leaves out.
-func addProject(s *subject.Subject, plan scenarios.Plan) (sharesProject bool) {
+// addProject adds the services, files and images of a plan's Compose project. It returns the
+// directories that hold the scenario and that a container gets, whose files it leaves out.
+func addProject(s *subject.Subject, plan scenarios.Plan) (shared []string) {
 	id, err := compose.Identify(context.Background(), plan)
 	if err != nil { // a run reports why
 		s.AddUnverified("the Compose project or its images, which cannot be read here")
@@ -27,5 +27,5 @@ func addProject(s *subject.Subject, plan scenarios.Plan) (sharesProject bool) {
 	if len(id.Paths)+len(id.Shared) > 0 {
 		s.AddUnverified("libraries that the project's builds download")
 	}
-	return len(id.Shared) > 0
+	return id.Shared
 }

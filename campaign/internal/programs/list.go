@@ -42,6 +42,7 @@ func (s *Scan) AddListed(runDir string) {
 			s.subject.AddParts(part)
 		}
 	}
+	s.addSets(files)
 }
 
 // isAtTop reports whether a file is directly in the project's or the commands' directory.

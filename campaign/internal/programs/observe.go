@@ -31,7 +31,7 @@ func (s *Scan) Observe(runDir string) (finish func()) {
 	return func() {
 		complete := stop() && whole && len(o.opened) <= maxOpened
 		installedFromSource := len(o.opened) == 0 && len(s.project.gitFiles()) > 0
-		if !complete || installedFromSource || o.addInputs() {
+		if !complete || installedFromSource || o.addInputs() || s.cachesElsewhere {
 			s.AddListed(runDir)
 		}
 	}
@@ -56,7 +56,6 @@ func (o *observation) note(path string) {
 	}
 	if part, _, ok := o.scan.hash(path); ok {
 		part.Observed = true
-		part.Installed = !within(o.scan.project.root, path)
 		o.opened[path] = part
 	}
 }
@@ -70,6 +69,7 @@ func (o *observation) isChanged(path string) bool {
 // been built from files of git's list, which a build that is up to date does not open.
 func (o *observation) addInputs() (built bool) {
 	s := o.scan
+	var inputs []string
 	for _, path := range slices.Sorted(maps.Keys(o.opened)) {
 		part, tracked := o.opened[path], s.project.tracks(path)
 		input := part.Name != "" && (tracked || !o.isChanged(path))
@@ -77,10 +77,12 @@ func (o *observation) addInputs() (built bool) {
 		switch {
 		case input && !s.isCached(path):
 			s.subject.AddParts(part)
+			inputs = append(inputs, path)
 		case !input && part.Name != "":
 			s.subject.AddRewritten(part.Name)
 		}
 	}
+	s.addSets(inputs)
 	if s.Builds && len(s.project.gitFiles()) == 0 {
 		s.subject.AddUnverified("sources that prepare did not open, because the project is not in git")
 	}

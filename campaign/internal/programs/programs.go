@@ -26,6 +26,7 @@ import (
 const (
 	fileKind    = "file "
 	groupKind   = "files in "
+	setKind     = "the set of files "
 	programKind = "program "
 )
 
@@ -39,6 +40,9 @@ type Scan struct {
 	secrets []string // paths of files that must not be read
 	project *project
 	named   []string // paths of the user's files and directories that the commands name
+	beside  []string // directories that the commands reach by relative paths
+
+	cachesElsewhere bool // Python runs compiled modules from a directory that is not watched
 }
 
 // NewScan returns a scan of commands that run in dir, or in the working directory if dir is "".
@@ -64,6 +68,8 @@ func (s *Scan) AddCommands(env map[string]string, commands ...[]string) {
 	for _, name := range slices.Sorted(maps.Keys(env)) {
 		s.addArgument(env[name])
 	}
+	const cacheVariable = "PYTHONPYCACHEPREFIX"
+	s.cachesElsewhere = env[cacheVariable] != "" || os.Getenv(cacheVariable) != ""
 }
 
 // AddInstalled adds a program of the machine, given by its path or by its name on PATH.
@@ -100,6 +106,7 @@ func (s *Scan) addArgument(argument string) {
 			continue
 		case !filepath.IsAbs(word):
 			s.project.include(path)
+			s.beside = append(s.beside, directoryOf(path))
 		}
 		s.named = append(s.named, path)
 		if part, c, ok := s.hash(path); ok {
@@ -130,7 +137,8 @@ func (s *Scan) resolve(name string) string {
 
 // nameOf returns a name for a path that does not depend on where the project is.
 func (s *Scan) nameOf(path string) string {
-	if relative, err := filepath.Rel(s.dir, path); err == nil && within(s.project.root, path) {
+	movesAlong := within(s.project.root, path) || slices.ContainsFunc(s.beside, func(dir string) bool { return within(dir, path) })
+	if relative, err := filepath.Rel(s.dir, path); err == nil && movesAlong {
 		return relative
 	}
 	return path
@@ -153,16 +161,23 @@ func (s *Scan) hash(path string) (subject.Part, content, bool) {
 	return subject.Part{Name: s.owner + fileKind + s.nameOf(path), Digest: c.digest, Writable: s.Builds || !s.project.tracks(path)}, c, err == nil
 }
 
+// sourceCode matches the files whose names say what they do, as in tokenizer.py, not what they hold.
+var sourceCode = regexp.MustCompile(`(?i)\.(py|[cm]?js|ts|rb|php|sh|go|java|class|jar)$`)
+
 // isPrivate reports whether a file may hold a secret, whose digest could be reversed by guessing.
 func (s *Scan) isPrivate(path string, info os.FileInfo) bool {
 	const guessable = 256 // bytes
 	if slices.ContainsFunc(s.secrets, func(other string) bool { return isSameFile(info, other) }) {
 		return true
 	}
+	short := info.Size() <= guessable
 	if s.project.tracks(path) {
-		return info.Size() <= guessable && secret.IsFileName(info.Name())
+		return short && secret.IsFileName(info.Name())
 	}
-	ownerOnly := info.Mode()&0o144 == 0 && info.Size() <= guessable
+	if !short && sourceCode.MatchString(path) {
+		return false
+	}
+	ownerOnly := info.Mode()&0o144 == 0 && short
 	return ownerOnly || secret.IsFileName(info.Name())
 }
 
@@ -199,7 +214,11 @@ func (s *Scan) Refresh(earlier []subject.Part) {
 	for _, p := range earlier {
 		file, isFile := FileOf(p, s.owner)
 		program, isProgram := strings.CutPrefix(p.Name, programKind)
+		set, isSet := strings.CutPrefix(p.Name, s.owner+setKind)
 		switch {
+		case isSet:
+			p.Digest = digestOfNames(membersOf(s.resolve(set)))
+			s.subject.AddParts(p)
 		case isFile && isPestlePath(s.resolve(file)):
 		case isFile:
 			c, err := readContent(s.resolve(file))
@@ -223,4 +242,12 @@ func (s *Scan) Refresh(earlier []subject.Part) {
 func within(dir, path string) bool {
 	relative, err := filepath.Rel(dir, path)
 	return err == nil && filepath.IsLocal(relative)
+}
+
+// directoryOf returns the directory of a regular file, and any other path as it is.
+func directoryOf(path string) string {
+	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
+		return filepath.Dir(path)
+	}
+	return path
 }

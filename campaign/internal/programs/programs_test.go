@@ -127,3 +127,73 @@ func FuzzTheInterpreterComesFromTheText(f *testing.F) {
 		}
 	})
 }
+
+// changesAfter returns what a shell line changes in the subject.
+func changesAfter(t *testing.T, dir, line string, before subject.Subject) string {
+	execute(t, dir, line)
+	var now subject.Subject
+	NewScan(&now, dir, "", nil).Refresh(before.Parts)
+	return now.ChangesSince(before).String()
+}
+
+func TestANewFileCountsWhereARunHasReadAllOfItsKind(t *testing.T) {
+	dir := newCheckout(t)
+	execute(t, dir, "mkdir plugins some && touch plugins/a.py some/used.py some/unused.py")
+	s := observe(t, dir, "cat main.sh plugins/*.py some/used.py")
+	if got := changesAfter(t, dir, "touch other.sh plugins/README.md some/new.py", s); got != "" {
+		t.Errorf("after unrelated files were added: %s", got)
+	}
+	if got := changesAfter(t, dir, "touch plugins/b.py", s); got != "the set of files plugins/*.py changed" {
+		t.Errorf("after a plugin was added: %q", got)
+	}
+}
+
+func TestAProjectIsObservedAlthoughItHoldsOutput(t *testing.T) {
+	for _, marker := range []string{"../gate.sarif", "pyvenv.cfg"} {
+		dir := newCheckout(t)
+		write(t, filepath.Join(dir, marker), "")
+		if got, want := noticed(t, dir, observe(t, dir, "cat config.yaml ../lib/util.py")), "app/main.sh app/config.yaml lib/util.py"; got != want {
+			t.Errorf("with %s, edits of %q are noticed, want %q", marker, got, want)
+		}
+	}
+}
+
+func TestModulesThatAreCachedElsewhereCount(t *testing.T) {
+	dir := newCheckout(t)
+	t.Setenv("PYTHONPYCACHEPREFIX", t.TempDir())
+	if got := noticed(t, dir, observe(t, dir, "cat main.sh")); !strings.Contains(got, "lib/util.py") {
+		t.Errorf("only edits of %q are noticed", got)
+	}
+}
+
+func TestAProgramBesideTheCheckoutIsTheUsersOwn(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("opened files are observed on Linux")
+	}
+	dir := newCheckout(t)
+	execute(t, dir, "git init -q && echo >../lib/main.py")
+	var s subject.Subject
+	scan := NewScan(&s, dir, "", nil)
+	scan.AddCommands(nil, []string{"../lib/main.py"})
+	finish := scan.Observe("")
+	execute(t, dir, "cat ../lib/util.py")
+	finish()
+	var names []string
+	for _, p := range s.Parts {
+		if !p.Installed {
+			names = append(names, p.Name)
+		}
+	}
+	if got, want := strings.Join(names, ", "), "file ../lib/main.py, file ../lib/util.py"; got != want {
+		t.Errorf("the user's parts are %q, want %q", got, want)
+	}
+}
+
+func TestCodeIsNoSecretBecauseOfItsName(t *testing.T) {
+	dir := newCheckout(t)
+	write(t, filepath.Join(dir, "password_reset.py"), strings.Repeat("pass\n", 100))
+	s := observe(t, dir, "cat password_reset.py")
+	if got := changesAfter(t, dir, "echo >>password_reset.py", s); got != "file password_reset.py changed" {
+		t.Errorf("after an edit: %q", got)
+	}
+}

@@ -34,6 +34,9 @@ func findProject(dir string) *project {
 	return &project{root: dir}
 }
 
+// Include adds a path to a project that is not in git.
+func (s *Scan) Include(path string) { s.project.include(path) }
+
 // include widens a project without git, so that it holds a path.
 func (p *project) include(path string) {
 	top := p.root
@@ -78,6 +81,7 @@ func (p *project) tracks(path string) bool {
 type tree struct {
 	dirs, files []string
 	links       []string        // the files that are symbolic links
+	own         []string        // the directories that hold the user's programs, whatever else they hold
 	visited     map[string]bool // real paths, because links may form a cycle
 	entries     int
 }
@@ -91,13 +95,11 @@ func (s *Scan) walk(runDir string) (t *tree, whole bool) {
 	}
 	roots := []string{s.project.root}
 	for _, path := range s.named {
-		if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
-			path = filepath.Dir(path)
-		}
-		if !isGeneral(path) {
-			roots = append(roots, path)
+		if dir := directoryOf(path); !isGeneral(dir) {
+			roots = append(roots, dir)
 		}
 	}
+	t.own = slices.Concat(roots, []string{s.dir})
 	if isShared(s.project.root) {
 		t.addDir(s.project.root, false)
 		roots = roots[1:]
@@ -111,7 +113,8 @@ func (s *Scan) walk(runDir string) (t *tree, whole bool) {
 // addDir adds a directory, and returns the links to directories that it has not followed.
 func (t *tree) addDir(dir string, recurse bool) (linked []string) {
 	target, err := filepath.EvalSymlinks(dir)
-	if err != nil || t.visited[target] || t.entries > maxEntries || isForeign(dir) {
+	foreign := isForeign(dir) && !slices.Contains(t.own, dir)
+	if err != nil || t.visited[target] || t.entries > maxEntries || foreign {
 		return nil
 	}
 	t.visited[target] = true
