@@ -304,6 +304,7 @@ func (f *fleet) runSeeds(ctx context.Context) error {
 	if err := removeSummary(f.Dir); err != nil {
 		return err
 	}
+	f.publishStatus()
 	outlook, err := f.preflight()
 	if err != nil {
 		return err

@@ -97,7 +97,7 @@ func checkEnded(dir string) error {
 	case !info.IsDir():
 		return fmt.Errorf("%s is a file, not a campaign: pass the directories that pestle campaign --out wrote", dir)
 	case exists(filepath.Join(dir, ResultsName)):
-		return fmt.Errorf("the campaign in %s has not finished: it is still running or was killed; wait for it, or run its command again to resume it", dir)
+		return fmt.Errorf("the campaign in %s %w: it is still running or was killed; wait for it, or run its command again to resume it", dir, ErrUnfinished)
 	case exists(filepath.Join(dir, "history.db")):
 		return fmt.Errorf("%s is a folder of campaigns, not a campaign: pass the directories in it, as in %s", dir, filepath.Join(dir, "*"))
 	}

@@ -25,6 +25,8 @@ type Status struct {
 	Total int64         `json:"total"`           // number of runs that the campaign was asked for
 	Left  time.Duration `json:"left"`            // see Progress.Left
 	Doing string        `json:"doing,omitempty"` // see Progress.Doing
+
+	Command string `json:"command,omitempty"` // see Options.Command
 }
 
 // ReadStatus returns the status of the campaign in dir. It returns the zero Status if the
@@ -44,7 +46,7 @@ func (f *fleet) publishStatus() {
 	if recent || f.results == nil { // without the lock, the directory is not this campaign's
 		return
 	}
-	f.published = Status{At: time.Now(), Total: p.Total, Left: p.Left, Doing: p.Doing}
+	f.published = Status{At: time.Now(), Total: p.Total, Left: p.Left, Doing: p.Doing, Command: f.Command}
 	if text, err := json.Marshal(f.published); err == nil {
 		_ = page.Replace(filepath.Join(f.Dir, statusName), text)
 	}

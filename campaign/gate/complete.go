@@ -17,6 +17,34 @@ func (g *evaluator) checkStopped(c Campaign) {
 	}
 }
 
+// stillRunning is the value of Campaign.unfinished while a process holds the campaign's lock.
+const stillRunning = "is still running"
+
+// isStopped reports whether the campaign had an error or has not finished.
+func (c *Campaign) isStopped() bool { return c.Error != "" || c.unfinished != "" }
+
+// markFailedAttempts notes which of the runs that were killed had proved a violation.
+func (c *Campaign) markFailedAttempts() {
+	for i, a := range c.Attempts {
+		failed := slices.ContainsFunc(c.unrecorded, func(r result.Record) bool { return r.Scenario == a.Scenario && r.Seed == a.Seed })
+		if failed && a.CutOff == result.CutByKill {
+			c.Attempts[i].Outcome = reports.Failed
+		}
+	}
+}
+
+// checkFinished reports a campaign that has no summary. Its violations count like any others.
+func (g *evaluator) checkFinished(c Campaign) {
+	if c.unfinished == "" {
+		return
+	}
+	next := "resume it: " + c.Command
+	if c.unfinished == stillRunning {
+		next = "wait for it to end"
+	}
+	g.addResult(ruleComplete, reports.Inconclusive, "", c.Dir, next, "the campaign %s, after %s", c.unfinished, format.Counted(c.Runs.Done, "finished run"))
+}
+
 // checkComplete reports runs that are missing, since any of them might have failed. Runs
 // are missing if a campaign was interrupted, or if a shard is absent or stopped early.
 // Scenarios that are meant to fail (controls) are exempt, because they need only one
@@ -25,7 +53,7 @@ func (g *evaluator) checkComplete() {
 	for i, s := range g.counted {
 		c := s.in
 		partial := c.Ended == result.EndedInterrupted || c.Shard != nil && c.Runs.Done < c.Planned()
-		if partial && c.Error == "" && !slices.ContainsFunc(g.counted[:i], func(o part) bool { return o.in == c }) {
+		if partial && !c.isStopped() && !slices.ContainsFunc(g.counted[:i], func(o part) bool { return o.in == c }) {
 			g.addResult(ruleComplete, reports.Inconclusive, "", c.Dir, c.Command,
 				"the campaign is incomplete: %s of %s finished", format.Number(c.Runs.Done), format.Counted(c.Planned(), "run"))
 		}

@@ -2,6 +2,7 @@ package gate
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -24,6 +25,7 @@ type Campaign struct {
 	drift   map[string]drift // by scenario name
 
 	unrecorded []result.Record    // failed runs that the campaign has no result of
+	unfinished string             // why the campaign has no summary; "" if it has one
 	kept       map[string]keptRun // by directory within the campaign's
 }
 
@@ -31,21 +33,27 @@ type Campaign struct {
 // that this machine has now.
 func Read(dir string) (Campaign, error) {
 	read, err := fleet.Read(dir)
-	c := Campaign{Dir: dir, Campaign: read, drift: map[string]drift{}}
+	c := Campaign{Dir: dir, drift: map[string]drift{}}
+	if errors.Is(err, fleet.ErrUnfinished) {
+		c.unfinished = "was killed"
+		if fleet.IsRunning(dir) {
+			c.unfinished = stillRunning
+		}
+		read, err = fleet.ReadUnfinished(dir)
+	}
+	c.Campaign = read
 	_, c.records, _ = fleet.Records(dir) // the decision says so if it needs records that are missing
 	if c.MixesEvidence() {
 		c.SeparateEvidence(c.records)
 	}
 	c.origin = originOf(c)
 	c.unrecorded = fleet.UnrecordedFailures(dir)
+	c.markFailedAttempts()
 	c.readKeptRuns()
 	for _, s := range c.Scenarios {
 		c.drift[s.Name] = c.driftOf(s)
 	}
 	c.deriveSubjects()
-	if failed := c.uncountedFailures(); err != nil && len(failed) > 0 { // it has no summary, so it counts none
-		err = fmt.Errorf("%w; %s already failed, such as %s with seed %d", err, format.Counted(int64(len(failed)), "run"), format.Printable(failed[0].Scenario), failed[0].Seed)
-	}
 	return c, err
 }
 
@@ -155,6 +163,7 @@ func Decide(p Policy, campaigns []Campaign, day time.Time) Decision {
 	decision := Decision{Schema: Schema, Policy: p.File, Day: g.day.Format(time.DateOnly), Campaigns: []Judged{}}
 	for _, c := range campaigns {
 		g.checkStopped(c)
+		g.checkFinished(c)
 		g.checkFresh(c)
 		g.checkRecords(c)
 	}
@@ -218,7 +227,7 @@ func (g *evaluator) checkFresh(c Campaign) {
 	newest, err := time.Parse(time.RFC3339, newestEvidence(c))
 	age := g.ageOf(newest)
 	switch {
-	case c.Runs.Done == 0 && c.Error != "":
+	case c.Runs.Done == 0 && c.isStopped():
 	case c.Runs.Done == 0:
 		g.addResult(ruleNewRun, reports.Failed, "", c.Dir, next, "no run finished")
 	case err != nil:
@@ -268,7 +277,7 @@ func (g *evaluator) classifyScenarios() {
 			g.checkDuplicateSeeds(s)
 			g.counted = append(g.counted, g.newPart(c, s.Scenario, seen))
 		}
-		if before < len(g.counted) {
+		if before < len(g.counted) && c.unfinished == "" && g.counted[0].in.unfinished == "" { // only a summary names its build
 			g.checkSameBuild(c, g.counted[0].in)
 		}
 	}

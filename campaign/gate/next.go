@@ -93,7 +93,7 @@ func moreSeeds(of []part, runs int64) string {
 	c := of[len(of)-1].in
 	seeds := func(n uint64) string { return fmt.Sprintf(" --seeds %d ", n) }
 	switch {
-	case c.Shard != nil || c.origin.otherBuild || runs <= 0 || !strings.Contains(c.Command, seeds(c.Seeds)):
+	case c.Shard != nil || c.unfinished != "" || c.origin.otherBuild || runs <= 0 || !strings.Contains(c.Command, seeds(c.Seeds)):
 		return "run more seeds"
 	case c.Planned()-c.Runs.Done >= runs:
 		return "run more seeds: " + c.Command

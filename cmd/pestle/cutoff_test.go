@@ -79,9 +79,13 @@ func (c *cutter) cutOff(line, out string, signal syscall.Signal) {
 	until(c.T, "the run's processes have ended", func() bool { return len(mentioning(c.T, filepath.Join(c.dir, out))) == 0 })
 }
 
-// checkGate requires that the gate is not green once a run has failed.
-func (c *cutter) checkGate(dirs ...string) int {
+// checkGate requires that the gate is red once a run has failed.
+func (c *cutter) checkGate(dirs ...string) {
+	want := exitViolation
 	for _, dir := range dirs {
+		if _, err := fleet.ReadIdentity(filepath.Join(c.dir, dir)); err != nil { // it was killed before it became a campaign
+			want = exitUsage
+		}
 		runs, _ := filepath.Glob(filepath.Join(c.dir, dir, "runs", "*"))
 		for _, run := range runs {
 			checked, err := campaign.Check(run)
@@ -89,10 +93,9 @@ func (c *cutter) checkGate(dirs ...string) int {
 		}
 	}
 	code := c.exitCode("gate --policy gate.yaml " + strings.Join(dirs, " "))
-	if c.failed && code == exitPass {
-		c.Fatalf("the gate is green on %s, although pestle check has failed a run", dirs)
+	if c.failed && code != want {
+		c.Fatalf("the gate exits with %d on %s, although pestle check has failed a run", code, dirs)
 	}
-	return code
 }
 
 // checkListed requires that a campaign has a record of every run that it started.
@@ -135,11 +138,8 @@ func TestTheGateCountsEveryRunOfCampaignsThatAreCutOff(t *testing.T) {
 			}
 			c.exitCode("merge shards/1 shards/2 --out merged")
 			c.checkListed("merged")
-			for _, dirs := range [][]string{shards, {"merged"}} {
-				if code := c.checkGate(dirs...); c.failed && code != exitViolation {
-					t.Errorf("the gate exits with %d on %s, although a run has failed", code, dirs)
-				}
-			}
+			c.checkGate(shards...)
+			c.checkGate("merged")
 		})
 	}
 }

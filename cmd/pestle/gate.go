@@ -31,7 +31,7 @@ func gateCommand() *cobra.Command {
 properties, minimum numbers of runs, messages and faults, time limits, controls
 (unsafe configurations that must fail) and temporarily allowed findings. The gate
 runs no tests. It ignores history.db among its arguments, so campaigns/* works. A
-campaign that was interrupted or lacks a shard counts as not enough evidence.
+campaign that has not finished or lacks a shard counts as not enough evidence.
 An inconclusive run is no evidence, and by default at most 10 % of a scenario's
 runs may be inconclusive.
 
