@@ -2,6 +2,8 @@ package reports
 
 import (
 	"cmp"
+	"regexp"
+	"slices"
 	"strings"
 
 	"pestle/checker"
@@ -45,6 +47,8 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 			text, next = text+labelled("hint", commandAdvice), run.Command
 		case strings.Contains(verdict.Reason, "no effect was found"):
 			text, next = text+labelled("hint", noEffectAdvice), run.Command
+		case !worlds.IsSimulated(run.World) && slices.ContainsFunc(run.inconclusiveReasons(verdict), aboutLoad.MatchString):
+			text, next = text+labelled("hint", loadAdvice), run.Command
 		case dir != "":
 			text += labelled("hint", cmp.Or(o.Hint, "Try other seeds, a longer phases.chaos or more faults."))
 			next = "pestle check " + format.QuotedPath(dir) + " --verbose"
@@ -83,6 +87,11 @@ func failureCause(run Run, verdict checker.Verdict) string {
 	}
 	return text
 }
+
+// aboutLoad matches the reasons for an inconclusive run that more faults cannot remove.
+var aboutLoad = regexp.MustCompile(`the warm-up never ended|use a less loaded machine`)
+
+const loadAdvice = "The system was too slow for this scenario. If the machine was busy, run it again when it is quiet; otherwise see the logs."
 
 // nextAfterFailure returns the command that best helps to investigate a failed run, or ""
 // if there is no run directory.

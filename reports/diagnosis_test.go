@@ -1,6 +1,8 @@
 package reports
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -148,5 +150,30 @@ func TestThePageQuotesTheLogOnceAndWarnsAfterTheCause(t *testing.T) {
 	}
 	if n := strings.Count(summary.String(), "Bad file format"); n != 1 {
 		t.Errorf("the log line appears %d times in the summary:\n%s", n, &summary)
+	}
+}
+
+func TestThePagesCommandsWorkInAnotherCheckout(t *testing.T) {
+	root := t.TempDir()
+	t.Chdir(root)
+	dir := filepath.Join(root, "runs", "orders-1")
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	c := newBrokerCase("redis", nil).outage(2, faults.PowerLoss).note(4, history.NoteExited, badFile)
+	run, verdict := c.fails(checker.ComesBack, checker.Violation{T: 4 * second, Code: "broker-exited", Detail: badFile})
+	if err := WriteHTML(dir, run, c.plan, verdict, NewExtract(c.plan, verdict)); err != nil {
+		t.Fatal(err)
+	}
+	text, _ := os.ReadFile(filepath.Join(dir, ReportName))
+	if !strings.Contains(string(text), "pestle shrink runs/orders-1") {
+		t.Error("the page has no command with a relative path")
+	}
+}
+
+func TestARunWithoutAWarmUpIsNotAdvisedMoreFaults(t *testing.T) {
+	verdict := checker.Verdict{Status: checker.Inconclusive, Reason: "the warm-up never ended"}
+	if text := Conclusion("run", Run{World: "process"}, verdict, SummaryOptions{}); !strings.Contains(text, "too slow") {
+		t.Errorf("the conclusion is:\n%s", text)
 	}
 }

@@ -3,6 +3,7 @@ package reports
 import (
 	_ "embed" // the page's template
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -154,6 +155,7 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 		v.Headline, v.Violated = page.Clip(d.Sentence), page.Clip(format.UpperFirst(run.Reason(verdict))+".")
 		d.removeQuoted(&v)
 	}
+	dir = fromHere(dir)
 	v.Commands = commands(dir, run, found)
 	if _, first, _ := Subject(verdict); first.Trial != "" && run.VM == nil {
 		v.Commands = append(v.Commands, fact{"Repeat only this fault", page.ReplayCommand(dir)})
@@ -165,6 +167,16 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 		}
 	}
 	return page.Render(runPage(), v)
+}
+
+// fromHere makes a path below the working directory relative, so that a command with it works in
+// every checkout.
+func fromHere(dir string) string {
+	here, _ := os.Getwd() // "" has nothing below it
+	if relative, err := filepath.Rel(here, dir); err == nil && filepath.IsAbs(dir) && filepath.IsLocal(relative) {
+		return relative
+	}
+	return dir
 }
 
 // commands returns the commands that help the reader to investigate the run.

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log"
 	"maps"
 	"os"
@@ -73,9 +72,9 @@ func (m *Mount) serve() error {
 	always := time.Hour // long caching is safe: the files change only through this mount
 	m.server, err = fuse.NewServer(fs.NewNodeFS(&node{root.(*fs.LoopbackNode), m}, &fs.Options{EntryTimeout: &always, AttrTimeout: &always}),
 		fmt.Sprintf("/dev/fd/%d", fd), &fuse.MountOptions{
-			ExplicitDataCacheControl: true,                       // this package invalidates cached data itself
-			DisableXAttrs:            true,                       // otherwise the kernel requests an xattr before every write
-			Logger:                   log.New(io.Discard, "", 0), // the library reports every forced unmount, which a power loss needs
+			ExplicitDataCacheControl: true, // this package invalidates cached data itself
+			DisableXAttrs:            true, // otherwise the kernel requests an xattr before every write
+			Logger:                   log.New(libraryLog{os.Stderr}, "fuse: ", 0),
 			DisabledCapabilities:     fuse.CAP_PASSTHROUGH,
 		})
 	if err != nil {
