@@ -42,7 +42,11 @@ func (g *evaluator) checkFinished(c Campaign) {
 	if c.unfinished == stillRunning {
 		next = "wait for it to end"
 	}
-	g.addResult(ruleComplete, reports.Inconclusive, "", c.Dir, next, "the campaign %s, after %s", c.unfinished, format.Counted(c.Runs.Done, "finished run"))
+	listed := ""
+	if note := c.AttemptsNote(); note != "" {
+		listed = "; " + strings.TrimSuffix(note, ".")
+	}
+	g.addResult(ruleComplete, reports.Inconclusive, "", c.Dir, next, "the campaign %s, after %s%s", c.unfinished, format.Counted(c.Runs.Done, "finished run"), listed)
 }
 
 // checkComplete reports runs that are missing, since any of them might have failed. Runs
