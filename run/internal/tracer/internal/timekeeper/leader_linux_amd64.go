@@ -174,7 +174,7 @@ func (l *leader) decide(reports []report) {
 func (l *leader) jumpToNext(next timers) {
 	const noticeable = 100 * millisecond
 	now := l.Now()
-	if next.Any-now < l.shortestJump() {
+	if next.Any-now < l.shortestJump(realNow()-l.askedAt) {
 		l.retryAt = next.Any - l.offset
 		return
 	}
@@ -195,13 +195,17 @@ func (l *leader) jumpToNext(next timers) {
 }
 
 // shortestJump returns how far ahead the next timer must be. The kernel must not fire it before every
-// follower has made the jump, which takes about as long as the survey that has just ended.
-func (l *leader) shortestJump() int64 {
+// follower has made the jump, which takes about as long as the survey that has just ended. A
+// long quiet wait has no work whose times could disagree, and a wide margin would prevent most of its jumps.
+func (l *leader) shortestJump(surveyTook int64) int64 {
 	const withFollowers, surveys = 15 * millisecond, 4
-	if len(l.members) == 0 {
+	switch {
+	case len(l.members) == 0:
 		return smallestJump
+	case l.quiet > 0:
+		return withFollowers
 	}
-	return max(withFollowers, surveys*(realNow()-l.askedAt))
+	return max(withFollowers, surveys*surveyTook)
 }
 
 // checkConnections returns a clause about a connection that forbids a jump now, or "". It stops the
