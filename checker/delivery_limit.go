@@ -23,16 +23,28 @@ func (c *Checker) declareDeliveryLimit(e *history.Event) error {
 }
 
 // mayHaveReachedLimit reports whether a consumer of s saw the last delivery of m that the limit
-// allows, or a disruption may have swallowed that delivery.
+// allows, or disruptions may have swallowed the deliveries up to that one.
 func (r *run) mayHaveReachedLimit(m *message, s *stream) bool {
 	limit := m.topic.deliveryLimit
 	if limit == 0 {
 		return false
 	}
+	seen := 0
 	for _, d := range m.deliveries {
-		if d.stream == s.index && int(d.attempts) >= limit {
-			return true
+		if d.stream == s.index {
+			seen = max(seen, int(d.attempts))
 		}
 	}
-	return r.disrupted(s, m.firstAttempt()-noticeLag, r.now)&causesRedelivery&^disruptiveCall != 0
+	if seen >= limit {
+		return true
+	}
+	disrupted := r.disrupted(s, m.firstAttempt()-noticeLag, r.now)&causesRedelivery&^disruptiveCall != 0
+	return disrupted && int64(limit-seen) <= r.mostUnseenDeliveries(m)
+}
+
+// mostUnseenDeliveries bounds the deliveries of m that no consumer saw. Each one after the first
+// needs a fault or an expired lease.
+func (r *run) mostUnseenDeliveries(m *message) int64 {
+	leases := (r.now - m.firstAttempt()) / max(r.cfg.MsgTimeout, 1)
+	return 1 + int64(r.faults.effective) + leases
 }

@@ -9,17 +9,24 @@ import (
 // Consumer o1 never answers its one delivery of a message, which is sent long after the last fault.
 func TestAMessageAtItsDeliveryLimitMustStayStored(t *testing.T) {
 	for name, c := range map[string]struct {
-		limit       int
-		stored      bool
-		stuck, lost int64
+		limit          int
+		stored, killed bool
+		stuck, lost    int64
 	}{
-		"at the limit":           {limit: 1, stored: true},
-		"at the limit, and gone": {limit: 1, lost: 1},
-		"below the limit":        {limit: 2, stored: true, stuck: 1},
+		"at the limit":               {limit: 1, stored: true},
+		"at the limit, and gone":     {limit: 1, lost: 1},
+		"below the limit":            {limit: 2, stored: true, stuck: 1},
+		"near the limit, and a kill": {limit: 2, stored: true, killed: true},
+		"far below it, and a kill":   {limit: 100, stored: true, killed: true, stuck: 1},
 	} {
-		events := clean.edit(t,
+		edits := []string{
 			"+ 7700 h tick", "+ 7800 p1 attempt 70", "+ 7801 p1 ack 70", "+ 7802 s1 consume p1-70 @50", "+ 7802 o1 consume p1-70 @50",
-			"+ 7803 o1 forgot p1-70 @50", "+ 9001 h tick").events(t)
+			"+ 7803 o1 forgot p1-70 @50", "+ 9001 h tick",
+		}
+		if c.killed {
+			edits = append(edits, "+ 7810 h fault kill broker-1 effective 9", "+ 7820 h restarted broker-1", "+ 7830 h fault kill broker-1 ended 9")
+		}
+		events := clean.edit(t, edits...).events(t)
 		for i := range events {
 			switch e := &events[i]; {
 			case e.What != history.NoteTick:
