@@ -69,8 +69,19 @@ func start(t testing.TB, cfg Config) *broker {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	b := &broker{Server: s, stop: cancel, over: make(chan error, 1)}
-	go func() { b.over <- s.Run(ctx) }()
-	t.Cleanup(cancel)
+	returned := make(chan struct{})
+	go func() {
+		defer close(returned)
+		b.over <- s.Run(ctx)
+	}()
+	t.Cleanup(func() {
+		cancel()
+		select {
+		case <-returned: // a stopping server still writes to its directory, which is removed next
+		case <-time.After(patience):
+			t.Error("the server does not end")
+		}
+	})
 	select {
 	case <-s.Ready():
 	case err := <-b.over:
