@@ -14,12 +14,23 @@ import (
 	"pestle/broker/step"
 )
 
-// The least and the longest pause before the AUTH hook is asked again about an open
-// connection, after it has failed.
+// The least and the longest pause before the AUTH hook is asked again about a
+// consumer, after it has failed.
 const (
 	minHookRetry = time.Second
 	maxHookRetry = 16 * time.Second
 )
+
+// nextHookRetry returns the pause that follows the given one, which is 0 after a success.
+func nextHookRetry(last time.Duration) time.Duration {
+	return min(max(2*last, minHookRetry), maxHookRetry)
+}
+
+// outlastsOutage reports whether a consumer keeps its last identity, which may be nil, although
+// identifying it again has failed with err. As in nsqd, an outage of the hook does not stop consumers.
+func outlastsOutage(last *access.Identity, err error) bool {
+	return errors.Is(err, access.ErrHookFailed) && last != nil && last.Kind == access.FromHook
+}
 
 // connAccess keeps the core informed of what the client on one connection may do. It
 // identifies the client again when its credentials expire or the access rules change.
@@ -105,8 +116,9 @@ func (a *connAccess) identify(find func(context.Context, access.Credentials) (*a
 		if a.retry = 0; !who.Expires.IsZero() {
 			a.expiry.Reset(time.Until(who.Expires))
 		}
-	case errors.Is(err, access.ErrHookFailed) && a.who.Load().Kind == access.FromHook: // as in nsqd, an outage of the hook does not stop consumers
-		who, a.retry = a.who.Load(), min(max(2*a.retry, minHookRetry), maxHookRetry)
+	case outlastsOutage(a.who.Load(), err):
+		who = a.who.Load()
+		a.retry = nextHookRetry(a.retry)
 		a.expiry.Reset(a.retry)
 	}
 	if who != nil {

@@ -12,6 +12,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"pestle/broker/internal/access"
 	"pestle/broker/internal/keyvalue"
 	"pestle/broker/nsq"
 	"pestle/broker/state"
@@ -36,7 +37,7 @@ func (s *httpAPI) pull(r *http.Request) (any, error) {
 	req.Pull.Caller = s.watchPuller(r.Context(), req.Topic, req.Channel)
 	reply, err := s.ask(r.Context(), req)
 	if err == nil {
-		_, err = s.recheck(r.Context(), req.Topic, req.Channel)
+		_, err = s.recheck(r.Context(), access.From(r.Context()), req.Topic, req.Channel)
 	}
 	if r.Context().Err() != nil || err != nil && len(reply.Pulled) > 0 {
 		req.Kind, reply.Pulled = step.ReqCancelPull, nil

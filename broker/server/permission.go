@@ -106,19 +106,22 @@ func (s *httpAPI) checkWanted(ctx context.Context, wanted []wantedTopic) error {
 // checkStillAllowed returns an error if the client of a long request for all topics, such as
 // a backup, has lost its permission since the request began.
 func (s *httpAPI) checkStillAllowed(ctx context.Context) error {
-	_, err := s.recheck(ctx, "", "")
+	_, err := s.recheck(ctx, nil, "", "")
 	return err
 }
 
 // recheck identifies the client of a request again, and returns an error unless it still has the
-// route's permission on a topic and channel. The identity is nil without access control.
-func (s *httpAPI) recheck(ctx context.Context, topic, channel string) (*access.Identity, error) {
+// route's permission on a topic and channel. The identity is nil without access control. A
+// consumer passes its last identity, which is returned again if it outlasts an outage of the AUTH hook.
+func (s *httpAPI) recheck(ctx context.Context, last *access.Identity, topic, channel string) (*access.Identity, error) {
 	c, protected := ctx.Value(callKey{}).(call)
 	if !protected {
 		return nil, nil
 	}
 	who, err := s.cfg.Access.Recheck(ctx, c.credentials)
-	if err != nil {
+	if outlastsOutage(last, err) {
+		who = last
+	} else if err != nil {
 		return nil, credentialsError(err)
 	}
 	return who, require(who, c.need.permission, topic, channel)

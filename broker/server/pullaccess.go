@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"pestle/broker/internal/access"
 	"pestle/broker/nsq"
 	"pestle/broker/step"
 )
@@ -45,17 +46,18 @@ func (s *httpAPI) watchPuller(ctx context.Context, topic, channel string) uint64
 			s.pullers.all = map[pullerName]*pullerWatch{}
 		}
 		s.pullers.all[name] = w
-		go s.runPullerWatch(context.WithValue(context.Background(), callKey{}, c), name, w)
+		go s.runPullerWatch(context.WithValue(context.Background(), callKey{}, c), access.From(ctx), name, w)
 	}
 	w.until = time.Now().Add(time.Duration(step.Nanos(2*nsq.MaxPullWaitMS) + step.Nanos(s.limits.MaxMsgTimeoutMS))) // a pull may first wait for its channel
 	return w.caller
 }
 
 // runPullerWatch ends the client's pulls and leases as soon as it may no longer consume.
-func (s *httpAPI) runPullerWatch(ctx context.Context, name pullerName, w *pullerWatch) {
+func (s *httpAPI) runPullerWatch(ctx context.Context, last *access.Identity, name pullerName, w *pullerWatch) {
+	var retry time.Duration
 	for {
 		changed := s.cfg.Access.Changed() // before the check, so that no change is missed
-		who, err := s.recheck(ctx, name.topic, name.channel)
+		who, err := s.recheck(ctx, last, name.topic, name.channel)
 		s.pullers.mu.Lock()
 		left := time.Until(w.until)
 		if err != nil || left <= 0 {
@@ -68,9 +70,14 @@ func (s *httpAPI) runPullerWatch(ctx context.Context, name pullerName, w *puller
 			return
 		case left <= 0:
 			return
+		case who == last: // the hook has failed
+			retry = nextHookRetry(retry)
+			left = min(left, retry)
 		case !who.Expires.IsZero():
+			retry = 0
 			left = min(left, time.Until(who.Expires))
 		}
+		last = who
 		select {
 		case <-changed:
 		case <-time.After(left):
