@@ -20,6 +20,15 @@ const (
 	maxSealed = 1 << 20
 )
 
+// recordBuffers holds empty buffers for unsent records. A connection has one only while it has
+// such records, so that an idle connection keeps none.
+var recordBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
+
+func releaseRecords(b *bytes.Buffer) {
+	b.Reset()
+	recordBuffers.Put(b)
+}
+
 // TLS is a TLS connection that can be lent to a Poller, and written to without blocking. After the
 // handshake, package tls writes only to memory, so no lock of it is held while a write blocks. Like a
 // Conn, it has one reader and one writer at a time.
@@ -29,10 +38,10 @@ type TLS struct {
 	records  records
 	inline   socket.Writer
 
-	unread  []byte // decrypted input that was not consumed
-	failure error  // what ended the input after unread
-	unsent  []byte // records that the socket has not taken
-	ahead   int    // bytes of the next writes that TryWrite has encrypted already
+	unread  []byte        // decrypted input that was not consumed
+	failure error         // what ended the input after unread
+	unsent  *bytes.Buffer // records that the socket has not taken; nil if there are none
+	ahead   int           // bytes of the next writes that TryWrite has encrypted already
 }
 
 // Handshake runs tls.Client or tls.Server on sock, from which early was read already.
@@ -54,8 +63,8 @@ type records struct {
 	onlyFed     bool   // a read must not block
 	established bool
 
-	mu     sync.Mutex // a read may write too
-	sealed []byte
+	mu     sync.Mutex    // a read may write too
+	sealed *bytes.Buffer // nil if there are no new records
 }
 
 func (r *records) Read(p []byte) (int, error) {
@@ -75,11 +84,13 @@ func (r *records) Write(p []byte) (int, error) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if len(r.sealed) > maxSealed {
+	if r.sealed == nil {
+		r.sealed = recordBuffers.Get().(*bytes.Buffer)
+	}
+	if r.sealed.Len() > maxSealed {
 		return 0, errors.New("the other side requests TLS messages, but does not read them")
 	}
-	r.sealed = append(r.sealed, p...)
-	return len(p), nil
+	return r.sealed.Write(p)
 }
 
 // SetWriteDeadline does nothing, because the writes of package tls do not block.
@@ -89,6 +100,9 @@ func (*records) SetWriteDeadline(time.Time) error { return nil }
 func (t *TLS) Read(p []byte) (n int, err error) {
 	if n = copy(p, t.unread); n > 0 {
 		t.unread = t.unread[n:]
+		if len(t.unread) == 0 {
+			t.unread = nil
+		}
 	} else if t.failure != nil {
 		return 0, t.failure
 	} else if n, err = t.session.Read(p); err != nil {
@@ -157,8 +171,8 @@ func (t *TLS) TryWrite(p []byte) (whole bool) {
 	if _, err := t.session.Write(p); err != nil {
 		return false // the next write repeats the error
 	}
-	t.collect()
-	if t.unsent = slices.Delete(t.unsent, 0, t.inline.Write(t.unsent)); len(t.unsent) > 0 {
+	t.markSent(t.inline.Write(t.collect()))
+	if t.unsent != nil {
 		t.ahead = len(p)
 	}
 	return t.ahead == 0
@@ -182,21 +196,39 @@ func (t *TLS) Write(p []byte) (n int, err error) {
 // CloseWrite tells the other side that the output is complete. Close does not, because it could block.
 func (t *TLS) CloseWrite() error { return errors.Join(t.session.CloseWrite(), t.flush()) }
 
-// collect moves the new records to unsent.
-func (t *TLS) collect() {
+// collect moves the new records to unsent, and returns all unsent records.
+func (t *TLS) collect() []byte {
 	r := &t.records
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if len(t.unsent) == 0 {
-		t.unsent, r.sealed = r.sealed, t.unsent
-	} else {
-		t.unsent, r.sealed = append(t.unsent, r.sealed...), r.sealed[:0]
+	if t.unsent == nil {
+		t.unsent = r.sealed
+	} else if r.sealed != nil {
+		t.unsent.Write(r.sealed.Bytes())
+		releaseRecords(r.sealed)
+	}
+	r.sealed = nil
+	if t.unsent == nil {
+		return nil
+	}
+	return t.unsent.Bytes()
+}
+
+// markSent removes the first n bytes of unsent.
+func (t *TLS) markSent(n int) {
+	if t.unsent == nil {
+		return
+	}
+	t.unsent.Next(n)
+	if t.unsent.Len() == 0 {
+		releaseRecords(t.unsent)
+		t.unsent = nil
 	}
 }
 
 func (t *TLS) flush() error {
-	t.collect()
-	_, err := t.Conn.Write(t.unsent)
-	t.unsent = t.unsent[:0]
+	unsent := t.collect()
+	_, err := t.Conn.Write(unsent)
+	t.markSent(len(unsent))
 	return err
 }
