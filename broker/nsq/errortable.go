@@ -47,7 +47,7 @@ var errorTable = []ErrorInfo{
 	{Code: "UNKNOWN_NODE", Status: 404, Meaning: "The cluster has no such node."},
 	{Code: "UNKNOWN_GROUP", Status: 404, Meaning: "The cluster has no such group."},
 	{Code: "METHOD_NOT_ALLOWED", Status: 405, Meaning: "The route takes another method."},
-	{Code: CodeBatchIncomplete, Status: 409, Unknown: true, Meaning: "Some items of a batch failed. Each has its own result."},
+	{Code: CodeBatchIncomplete, Status: 409, Unknown: true, Meaning: "Some items of a batch failed. Each has its own result. The status is 503 if every item has a code with status 503 that has no effect and allows a retry."},
 	{Code: CodeLeaseLost, Status: 409, Meaning: "The consumer does not hold the message any more."},
 	{Code: CodeNoDeadLetterTopic, Status: 409, Meaning: "The message cannot be rejected, because its channel has no dead-letter topic."},
 	{Code: CodeChannelOrdered, Status: 409, Meaning: "An ordered channel does not serve pulls."},

@@ -167,3 +167,19 @@ func describeResults(results []step.Reply) brokerapi.BatchResults {
 	}
 	return out
 }
+
+// incompleteStatus returns the status of a batch in which an item has failed. Proxies and HTTP
+// libraries repeat a request after 503, so that status requires that no item can have taken effect.
+func incompleteStatus(batch brokerapi.BatchResults) int {
+	for _, r := range batch.Results {
+		if r.Error == nil || !isUnavailable(nsq.Code(r.Error.Code).Info()) {
+			return nsq.CodeBatchIncomplete.Info().Status
+		}
+	}
+	return http.StatusServiceUnavailable
+}
+
+// isUnavailable reports whether an error is a temporary refusal with status 503 that had no effect.
+func isUnavailable(e nsq.ErrorInfo) bool {
+	return e.Status == http.StatusServiceUnavailable && e.Retry && !e.Unknown
+}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -50,6 +51,34 @@ func TestBatchHasAResultForEachMessage(t *testing.T) {
 	}
 	if m := g.pullOne(t, "t"); string(m.BodyBase64) != "\xff" || m.Body != "" || m.Key != nil {
 		t.Errorf("got %+v", m)
+	}
+}
+
+func TestBatchGets503OnlyIfNothingWasStored(t *testing.T) {
+	for _, test := range []struct {
+		codes []string // of the items; empty for a success
+		want  int
+	}{
+		{[]string{"", ""}, 200},
+		{[]string{"READ_ONLY_DEGRADED"}, 503},
+		{[]string{"READ_ONLY_DEGRADED", "DISK_FULL"}, 503},
+		{[]string{"READ_ONLY_DEGRADED", ""}, 409},
+		{[]string{"READ_ONLY_DEGRADED", "QUORUM_LOST"}, 409},
+		{[]string{"READ_ONLY_DEGRADED", "PARTITION_NOT_FOUND"}, 409},
+		{[]string{"TOPIC_FULL"}, 409},
+	} {
+		var replies []step.Reply
+		for _, code := range test.codes {
+			replies = append(replies, step.Reply{Code: code})
+		}
+		w := httptest.NewRecorder()
+		respond(w, describeResults(replies), nil)
+		if w.Code != test.want {
+			t.Errorf("%q: the status is %d, want %d", test.codes, w.Code, test.want)
+		}
+		if !strings.Contains(w.Body.String(), `"results":[`) {
+			t.Errorf("%q: the body has no results: %s", test.codes, w.Body)
+		}
 	}
 }
 

@@ -178,7 +178,7 @@ func respond(w http.ResponseWriter, data any, err error) {
 		data = x.data
 	}
 	if batch, ok := data.(brokerapi.BatchResults); ok && batch.Code != "" {
-		status = nsq.Code(batch.Code).Info().Status
+		status = incompleteStatus(batch)
 	}
 	var known *httpError
 	switch {

@@ -106,6 +106,7 @@ paths:
           description: Every message is stored.
           content: {application/json: {schema: {$ref: "#/components/schemas/BatchResults"}}}
         "409": {$ref: "#/components/responses/Incomplete"}
+        "503": {$ref: "#/components/responses/Incomplete"}
         default: {$ref: "#/components/responses/Error"}
   /channel/pull:
     post:
@@ -139,6 +140,7 @@ paths:
           description: Every answer was accepted.
           content: {application/json: {schema: {$ref: "#/components/schemas/BatchResults"}}}
         "409": {$ref: "#/components/responses/Incomplete"}
+        "503": {$ref: "#/components/responses/Incomplete"}
         default: {$ref: "#/components/responses/Error"}
   /channel/peek:
     get:
