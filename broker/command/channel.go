@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -79,6 +80,7 @@ type redriveStatus struct {
 		Moved, Skipped int64
 		Rate           int64
 		Unsearched     int64
+		Chosen         int64
 	}
 }
 
@@ -95,6 +97,41 @@ func (s redriveStatus) String() string {
 		text += fmt.Sprintf("; it cannot reach %s in other Raft groups, so check what is left with pestle message peek --state dead", format.Counted(r.Unsearched, "message"))
 	}
 	return text
+}
+
+// checkNothingLeft returns an error unless it is certain that a finished redrive has missed none of
+// the channel's dead letters. Its unsearched messages may all belong to other channels.
+func (s redriveStatus) checkNothingLeft(ctx context.Context, node *clusterNode, topic, channel string) error {
+	r := s.Redrive
+	if r == nil || r.Unsearched == 0 {
+		return nil
+	}
+	movedAllChosen := r.Chosen > 0 && r.Moved >= r.Chosen
+	if movedAllChosen || hasNoDeadLetters(ctx, node, topic, channel, r.From) {
+		return nil
+	}
+	return &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("dead letters of %s/%s may be left in Raft groups in which the topic has no partition; "+
+		"add partitions to the topic, or consume them from %s", topic, channel, format.Printable(r.From))}
+}
+
+// hasNoDeadLetters reports whether a peek shows that the topic from has no dead letter of a channel.
+// A peek searches only the dead-letter topic of the channel's policy.
+func hasNoDeadLetters(ctx context.Context, node *clusterNode, topic, channel, from string) bool {
+	r := brokerapi.Request{Method: http.MethodGet, Path: "/channel/policy", Query: queueNames(topic, channel)}
+	var shown struct {
+		Policy struct {
+			DeadLetterTopic string `json:"dead_letter_topic"`
+		}
+	}
+	if _, err := node.decode(ctx, r, &shown); err != nil || shown.Policy.DeadLetterTopic != from {
+		return false
+	}
+	r.Path = "/channel/peek"
+	r.Query.Set("state", "dead")
+	r.Query.Set("limit", "1")
+	var page brokerapi.Peek
+	_, err := node.decode(ctx, r, &page)
+	return err == nil && len(page.Messages) == 0 && page.Next == ""
 }
 
 func channelRedriveCommand(node *clusterNode) *cobra.Command {
@@ -128,7 +165,11 @@ failover.`,
 					return err
 				}
 				if !wait || s.Redrive == nil || s.Redrive.State != "running" {
-					return node.show(cmd, body, func(out io.Writer) { fmt.Fprintln(out, s) })
+					err = node.show(cmd, body, func(out io.Writer) { fmt.Fprintln(out, s) })
+					if err != nil || !wait {
+						return err
+					}
+					return s.checkNothingLeft(cmd.Context(), node, args[0], args[1])
 				}
 				fmt.Fprintln(cmd.ErrOrStderr(), s)
 				select {
