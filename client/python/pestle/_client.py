@@ -71,21 +71,14 @@ class Client:
         return await self._publisher.wait_for_room(publish)
 
     async def flush(self) -> None:
-        """Wait for the pending publishes, and raise if a submit() has failed.
+        """Wait for the pending publishes, and raise if a submit() of the caller has failed.
 
-        Another caller's flush never hides a failure from the one who submitted, or from its parent.
-        It raises for these submits:
+        In a handler or a with block, it waits and raises only for the submits of that handler, of
+        its tasks, and of the blocks around and inside it.
 
-        - One that it waited for.
-        - One that the calling task, thread or handler made since its own previous flush, even if
-          another flush has raised the failure already.
-        - One whose failure no flush has raised yet.
-        - One that only others than its submitter have raised, if the caller was running when the
-          first of them did. The submitter may be the caller's child task or thread. Each caller
-          gets such a failure once.
-
-        In a handler, it leaves out other handlers that still run or whose messages will come again.
-        It covers the with blocks around it.
+        Elsewhere, it raises for the submits of the calling task or thread, and for an unreported
+        failure whose submitter has ended. A caller that has submitted nothing since its previous
+        flush is taken to flush for the others, and gets each of their failures once.
         """
         await self._publisher.flush(find_calling_task())
 

@@ -115,7 +115,7 @@ class Delivery(wire.Message):
                 lease.retry()
             return False
         finally:
-            lease.blocks.pop().end(repeats=lease.state in ("retried", "postponed", "lost"))
+            lease.blocks.pop().end()
 
     async def _obey(self, raised: Reject | Postpone) -> None:
         try:

@@ -9,10 +9,10 @@ from contextvars import ContextVar
 from dataclasses import dataclass
 from functools import partial
 from typing import Any, NamedTuple
-from weakref import ref
+from weakref import WeakSet, ref
 
 from ._errors import Error
-from ._handling import Handling, moments
+from ._handling import Handling, current, moments
 
 _calling_task: ContextVar[object] = ContextVar("pestle.calling_task", default=None)
 
@@ -42,19 +42,41 @@ def find_calling_task() -> object:
     return _calling_task.get() or asyncio.current_task()
 
 
-class Caller(NamedTuple):
-    actor: object  # a task or a thread
+class Origin(NamedTuple):
+    """Who made a submit."""
+
+    actor: ref[object] | None  # a task or a thread
     handling: Handling | None
+    left_by_handler: bool = False  # its handler has ended, and is forgotten
 
-    def answers_for(self, other: Handling | None) -> bool:
-        """Report whether this caller's flush() covers another's publishes.
-
-        A handler leaves out those of another handler that still runs, or whose message will come again.
-        """
-        own = self.handling
-        if not (other and own and own.running) or own.is_within(other) or other.is_within(own):
+    def is_orphan(self) -> bool:
+        """Report whether the submitter has ended, and so cannot flush."""
+        if self.left_by_handler:
             return True
-        return not (other.running or other.repeats)
+        if self.handling:
+            return not self.handling.running
+        actor = self.actor() if self.actor else None
+        if isinstance(actor, threading.Thread):
+            return not actor.is_alive()
+        return not isinstance(actor, asyncio.Task) or actor.done()
+
+
+class Caller(NamedTuple):
+    """Who calls flush()."""
+
+    actor: object
+    handling: Handling | None  # a running one
+    delegates: bool  # it has submitted nothing, so other tasks or threads must have done that for it
+
+    def answers_for(self, origin: Origin) -> bool:
+        own = self.handling
+        if own and origin.handling:
+            return own.is_within(origin.handling) or origin.handling.is_within(own)
+        if own and origin.left_by_handler:
+            return False
+        if self.delegates or origin.actor == ref(self.actor):
+            return True
+        return not own and origin.is_orphan()
 
 
 @dataclass(slots=True)
@@ -72,45 +94,57 @@ class _Failure:
         self.raised_at, self.handled = max(self.raised_at, other.raised_at), self.handled and other.handled
 
 
-class _Origin(NamedTuple):
-    actor: ref[object] | None
-    handling: Handling | None
-    repeats: bool = False  # its handler has ended, and the message will come again
-
-
 class Failures:
     """A failure is kept until its submitter has flushed.
 
-    The submitter may work for any other task or thread, and Python does not say for which. So when
-    somebody else raises the failure first, all that are alive at that moment get it once too.
+    The submitter may work for any caller that delegates, and Python does not say for which. So when
+    somebody else raises the failure first, those that are alive at that moment get it once too.
     """
 
     def __init__(self) -> None:
-        self._open: dict[_Origin, _Failure] = {}
+        self._open: dict[Origin, _Failure] = {}
         self._merged = 0  # the size of _open after the latest merge
+        self._submitters: WeakSet[object] = WeakSet()  # the actors and handlers that have submitted since their flush
 
-    def add(self, caller: Caller, error: Error) -> None:
+    def note_submit(self, actor: object) -> Origin:
+        origin = Origin(ref(actor), current.get())
+        self._submitters.add(actor)
+        if origin.handling:
+            self._submitters.add(origin.handling)
+        return origin
+
+    def note_flush(self, actor: object) -> Caller:
+        handling = current.get()
+        own = handling if handling and handling.running else None
+        has_submitted = (own or actor) in self._submitters
+        self._submitters.discard(actor)
+        # A handler's tasks inherit its context, so their submits are its own. Those of its threads are not.
+        may_delegate = not own or isinstance(actor, threading.Thread)
+        return Caller(actor, own, may_delegate and not has_submitted)
+
+    def add(self, origin: Origin, error: Error) -> None:
+        if origin.actor and not origin.actor():  # A dead reference cannot be hashed.
+            origin = origin._replace(actor=None)
         # The traceback of the original error would keep the actor alive.
-        self._insert(_Origin(ref(caller.actor), caller.handling), _Failure(copy.copy(error)))
+        self._insert(origin, _Failure(copy.copy(error)))
         if len(self._open) > 2 * self._merged:
             self._merge_ended()
 
     def take(self, caller: Caller) -> Error | None:
         self._merge_ended()
-        actor, own = ref(caller.actor), caller.handling if caller.handling and caller.handling.running else None
+        actor, own = ref(caller.actor), caller.handling
         error, alive = None, set[ref[object]]()
         for origin, failure in list(self._open.items()):
-            if not caller.answers_for(origin.handling) or (own and origin.repeats):
+            if not caller.answers_for(origin):
                 continue
             within = bool(own and origin.handling)
+            concerned = within or (caller.delegates and (not own or own.began < failure.raised_at))
             if origin.actor == actor:
                 del self._open[origin]
             elif failure.owed is None:
                 alive = alive or {ref(each) for each in _list_peers(caller.actor)}
                 failure.owed, failure.raised_at = alive - {actor}, next(moments)
-            elif (within and not failure.handled) or (
-                actor in failure.owed and (within or not own or own.began < failure.raised_at)
-            ):
+            elif (within and not failure.handled) or (concerned and actor in failure.owed):
                 failure.owed.discard(actor)
             else:
                 continue
@@ -118,19 +152,19 @@ class Failures:
             error = error or failure.error
         return error
 
-    def _insert(self, origin: _Origin, failure: _Failure) -> None:
+    def _insert(self, origin: Origin, failure: _Failure) -> None:
         if (earlier := self._open.setdefault(origin, failure)) is not failure:
             earlier.absorb(failure)
 
     def _merge_ended(self) -> None:
         """Combine the failures of actors and handlers that have ended, so that they do not pile up."""
         before, self._open = self._open, {}
-        for (actor, handling, repeats), failure in before.items():
+        for (actor, handling, left), failure in before.items():
             if handling and not handling.running and failure.handled:
                 continue
             while handling and not handling.running:
-                repeats, handling = handling.repeats, handling.outer
-            self._insert(_Origin(actor if actor and actor() else None, handling, repeats and not handling), failure)
+                left, handling = True, handling.outer
+            self._insert(Origin(actor if actor and actor() else None, handling, left and not handling), failure)
         self._merged = len(self._open)
 
 

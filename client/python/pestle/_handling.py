@@ -31,13 +31,12 @@ class Handlers:
 class Handling:
     """One run of a handler. Creating it, on any thread, makes it current for the caller and its new tasks."""
 
-    __slots__ = ("_handlers", "began", "headers", "outer", "repeats")
+    __slots__ = ("__weakref__", "_handlers", "began", "headers", "outer")
 
     def __init__(self, handlers: Handlers, headers: Mapping[str, str]) -> None:
         self._handlers, self.headers = handlers, headers
         self.outer: Handling | None = current.get()
         self.began = next(moments)
-        self.repeats = False  # it has ended, and its message will be delivered again
         handlers.running.add(self)
         current.set(self)
 
@@ -52,8 +51,7 @@ class Handling:
             handling = handling.outer
         return handling is other
 
-    def end(self, repeats: bool) -> None:
-        self.repeats = repeats
+    def end(self) -> None:
         self._handlers.running.discard(self)
         self._handlers.ended.set()
 

@@ -10,13 +10,12 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Literal
 
-from . import _handling
 from . import _trace as trace
 from . import _wire as wire
 from ._buffer import Buffer, Share
 from ._connection import DENIALS, Connection
 from ._errors import Error, NotStored, OutcomeUnknown, log, look_up
-from ._failures import Caller, Failures
+from ._failures import Failures, Origin
 from ._link import Link, backoff, explain
 from ._options import PublishOptions, check_range
 from ._shared import Shared
@@ -50,7 +49,7 @@ class Publish:
     idempotent: bool
     share: "Share[Publish]"
     outcome: _Outcome
-    caller: Caller | None  # of submit(); flush() does not report the failure of a publish()
+    origin: Origin | None  # of submit(); flush() does not report the failure of a publish()
     stage: Literal["wants room", "queued", "offline", "sent", "backing off", "over"] = "wants room"
     admission: asyncio.Future[bool] | None = None  # tells a waiting submit() whether it is accepted
     held_up: bool = False
@@ -105,8 +104,8 @@ class Publisher:
         if len(links) > 1 and (text := once if key is None else key) is not None:
             links = [self._clusters[cluster := choose_cluster(self._clusters, text)]]
         order, share = None if key is None else (topic, key), self._buffer.share_of((topic, cluster))
-        caller = Caller(submitter, _handling.current.get()) if submitter else None
-        publish = Publish(heads, body, links, order, bool(once), share, _Outcome(loop=loop), caller)
+        origin = self._failures.note_submit(submitter) if submitter else None
+        publish = Publish(heads, body, links, order, bool(once), share, _Outcome(loop=loop), origin)
         publish.outcome.on_cancel = partial(self._give_up, publish, "cancelled")
         self._undecided[publish] = loop.call_later(timeout or self._config.timeout, self._give_up, publish, "timed out")
         if not self._watch or self._watch.done():
@@ -263,9 +262,9 @@ class Publisher:
         error = kind(f"the message {outcome} stored: {cause}", cause.code, cause.retryable)
         publish.outcome.set_exception(error)
         publish.outcome.exception()  # Otherwise asyncio would log it again.
-        if publish.caller and publish.stage != "wants room":
+        if publish.origin and publish.stage != "wants room":
             log.warning("a submitted publish failed: %s", error)
-            self._failures.add(publish.caller, error)
+            self._failures.add(publish.origin, error)
 
     def _retire(self, publish: Publish) -> None:
         """End the last stage of a publish, and start those that wait for its room or its key."""
@@ -292,14 +291,10 @@ class Publisher:
 
     async def flush(self, actor: object) -> None:
         self._shared.check_caller()
-        caller = Caller(actor, _handling.current.get())
-        covered = [
-            publish
-            for publish in self._undecided
-            if (caller.answers_for(publish.caller.handling) if publish.caller else not caller.handling)
-        ]
-        await self._wait(covered, None)
-        seen = (each.outcome.exception() for each in covered if each.caller and not each.outcome.cancelled())
+        caller = self._failures.note_flush(actor)
+        own = [publish for publish in self._undecided if publish.origin and caller.answers_for(publish.origin)]
+        await self._wait(own if caller.handling else self._undecided, None)
+        seen = (publish.outcome.exception() for publish in own if not publish.outcome.cancelled())
         if error := self._failures.take(caller) or next(filter(None, seen), None):
             raise copy.copy(error)
 

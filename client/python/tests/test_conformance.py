@@ -194,6 +194,46 @@ class ConformanceTest(unittest.TestCase):
 
         self.check(test)
 
+    def test_the_failure_of_a_background_task_fails_no_handler(self) -> None:
+        async def test(api: Api, model: Model, client: Any) -> None:
+            async def handle(_: object) -> None:
+                await call(client.submit, "t", f"out {len(model.offsets)}")
+                await call(client.flush)
+
+            await api.spawn(call(client.submit, "forbidden", "x"))
+            await until(lambda: client.stats().not_stored)
+            await api.spawn(call(client.submit, "full", "x", timeout=50))
+            api.consume(client, handle)
+            await until(lambda: len(model.commands) == 3)
+            self.assertEqual(model.commands, ["RDY 1", "FIN", "FIN"])
+            self.assertEqual(client.stats().not_stored, 1)
+
+        self.check(test)
+
+    def test_a_submitter_does_not_get_the_failure_of_a_running_one(self) -> None:
+        async def test(api: Api, model: Model, client: Any) -> None:
+            async def fail() -> None:
+                await call(client.submit, "forbidden", "x")
+                while not flushed:
+                    await api.sleep(0.1)
+                with self.assertRaises(pestle.NotStored):
+                    await call(client.flush)
+
+            async def succeed() -> None:
+                await call(client.submit, "t", "x")
+                await call(client.flush)
+
+            flushed = False
+            failing = api.spawn(fail())
+            await until(lambda: client.stats().not_stored)
+            try:
+                await api.spawn(succeed())
+            finally:
+                flushed = True
+            await failing
+
+        self.check(test)
+
     def test_a_flush_does_not_hide_the_failure_of_a_child_from_its_parent(self) -> None:
         async def test(api: Api, model: Model, client: Any) -> None:
             async def flush_twice() -> None:
