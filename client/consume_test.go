@@ -160,6 +160,8 @@ func TestFetch(t *testing.T) {
 		wantNoError(w, batch[0].Extend())
 		n.expect(nsq.CmdTouch)
 		n.expectNothing()
+		wantNoError(w, batch[0].Finish())
+		n.expect(nsq.CmdFin)
 		wantError(w, batch[0].Finish(), ErrLeaseLost)
 
 		// An outage does not look like an empty channel.
@@ -241,5 +243,27 @@ func TestAStuckHandlerLeavesCreditForOtherPartitions(t *testing.T) {
 			})
 		}
 		n.expectNothing() // with RDY 1, that copy would use all the credit
+	})
+}
+
+func TestALateFinishAnswersTheWaitingCopy(t *testing.T) {
+	simulate(t, Config{}, all, func(w *world) {
+		n, _ := w.consume(w.Context(), func(context.Context, *Delivery) error { time.Sleep(time.Second / 2); return nil })
+		n.deliver(1)
+		n.deliver(1)
+		want(w, "the commands", strings.Join(n.recordAnswers(""), ", "), "RDY 0, FIN, RDY 1")
+		want(w, "the messages in flight", w.Stats().InFlight, 0)
+	})
+}
+
+func TestALateRetryIsNotFollowedByAFinish(t *testing.T) {
+	simulate(t, Config{}, all, func(w *world) {
+		n, _ := w.consume(w.Context(), func(ctx context.Context, d *Delivery) error {
+			<-ctx.Done()
+			_ = d.Retry(0) // the lease is lost
+			return nil
+		})
+		n.deliver(1)
+		want(w, "the commands", strings.Join(n.recordAnswers("TOUCH"), ", "), "RDY 0, RDY 1")
 	})
 }

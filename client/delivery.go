@@ -58,7 +58,8 @@ func newDelivery(l *lease, n *nsq.Notice) *Delivery {
 	return d
 }
 
-// Finish removes the message from its channel. It does not wait for the broker.
+// Finish removes the message from its channel. It does not wait for the broker. After the lease has
+// expired, the broker decides whether it is too late, and Stats.LateAnswers counts the refusals.
 func (d *Delivery) Finish() error {
 	return d.answerNow(finished, func(c *nsq.Client) { c.Finish(d.id) })
 }

@@ -54,12 +54,13 @@ type lease struct {
 	id                 nsq.MessageID
 	state              leaseState
 	received, extended time.Time
+	mayFinish          bool // it has expired in the application's hands, and the broker may still accept a FIN
 }
 
 // hold starts a lease. It replaces an earlier one for the same message.
 func (s *subscription) hold(id nsq.MessageID) *lease {
 	if earlier := s.held[id]; earlier != nil {
-		earlier.lose(errExpired)
+		earlier.expire(errExpired)
 	}
 	now := time.Now()
 	l := &lease{from: s, id: id, received: now, extended: now}
@@ -86,23 +87,35 @@ func (l *lease) become(to leaseState) bool {
 
 // answer sends a command if it is not too late for the new state.
 func (l *lease) answer(to leaseState, command func(*nsq.Client)) error {
-	if !l.become(to) {
+	isLateFinish := to == finished && l.mayFinish && !l.from.hasEnded()
+	l.mayFinish = false
+	if !isLateFinish && !l.become(to) {
 		return ErrLeaseLost
+	}
+	if next := l.from.held[l.id]; next != nil && next.state == waiting {
+		next.lose(errExpired) // the late FIN answers this copy too
 	}
 	l.from.conn.Send(command)
 	return nil
 }
 
+// expire ends a lease whose time is up. The broker decides whether a finish is then too late.
+func (l *lease) expire(reason error) {
+	l.mayFinish = l.state == handling
+	l.lose(reason)
+}
+
 // lose ends a lease without an answer, and tells the application if that has seen the message.
 func (l *lease) lose(reason error) {
 	if seen := l.state != waiting; l.become(lost) && seen {
-		l.from.warn("pestle: a message has lost its lease, and will be delivered again", reason, "id", l.id.String())
+		l.from.warn("pestle: a message has lost its lease, and may be delivered again", reason, "id", l.id.String())
 		l.from.to.interrupt(l)
 	}
 }
 
 // giveBack returns an unanswered message without counting a failure, as far as the broker can.
 func (l *lease) giveBack() {
+	l.mayFinish = false
 	if l.state == handling {
 		l.lose(fmt.Errorf("%w: the consumer has stopped", ErrAbandoned))
 	} else if !l.become(givenBack) {
@@ -126,7 +139,7 @@ func (s *subscription) requeueUnwanted(id nsq.MessageID) {
 // isLive reports whether the message still needs an answer. It first ends a lease that has expired.
 func (l *lease) isLive() bool {
 	if l.state <= handling && (time.Since(l.extended) >= l.from.timeout || time.Since(l.received) >= l.from.maxTimeout) {
-		l.lose(errExpired)
+		l.expire(errExpired)
 	}
 	return l.state <= handling
 }

@@ -99,6 +99,15 @@ func (s *subscription) end(reason error) {
 	close(s.ended)
 }
 
+func (s *subscription) hasEnded() bool {
+	select {
+	case <-s.ended:
+		return true
+	default:
+		return false
+	}
+}
+
 func (s *subscription) endPull(err error) {
 	select {
 	case s.pullEnded <- err:
@@ -194,7 +203,7 @@ func (s *subscription) handleRefusal(f nsq.Failure) {
 	switch f.Code {
 	case nsq.CodeTouchFailed:
 		if l := s.held[f.ID]; l != nil {
-			l.lose(err)
+			l.expire(err)
 		}
 	case nsq.CodeRejectFailed, nsq.CodePostponeFailed:
 		if i := slices.IndexFunc(s.unconfirmed, func(c *confirmation) bool { return c.lease != nil && c.lease.id == f.ID }); i >= 0 {

@@ -36,12 +36,14 @@ class Delivery(wire.Message):
 
     async def finish(self) -> None:
         """Report success. It does not wait for the broker, and a failover can still repeat the message."""
-        self._check_lease().finish()
+        self._lease.connection.shared.check_caller()
+        if not self._lease.finish():
+            self._check_lease()
         await self._share_loop()
 
     async def retry(self, delay: float | None = None) -> None:
         """Report a failure. The channel's policy, if it has one, chooses the delay."""
-        self._check_lease().retry(delay)
+        self._decline().retry(delay)
         await self._share_loop()
 
     async def postpone(self, delay: float) -> None:
@@ -67,8 +69,13 @@ class Delivery(wire.Message):
             raise ValueError(f"message {lease.id} has been answered already")
         return lease
 
+    def _decline(self) -> Lease:
+        """Like _check_lease(), for an answer that a late finish must not replace."""
+        self._lease.may_finish = False
+        return self._check_lease()
+
     async def _confirm(self, answer: LeaseState, command: bytes) -> None:
-        refusal = await self._check_lease().confirm(answer, command)
+        refusal = await self._decline().confirm(answer, command)
         if self.lost:
             self._check_lease()
         if refusal:
@@ -103,6 +110,8 @@ class Delivery(wire.Message):
         lease = self._lease
         while isinstance(raised, BaseExceptionGroup) and len(raised.exceptions) == 1:  # as from a TaskGroup
             raised = raised.exceptions[0]
+        if raised is not None:
+            lease.may_finish = False
         try:
             if raised is None:
                 lease.finish()

@@ -58,7 +58,7 @@ class Leases:
         error = parse_error(frame)
         if code == "E_TOUCH_FAILED":
             if message_id in self.held:
-                self.held[message_id].lose(_EXPIRED)
+                self.held[message_id].expire()
         elif code in ("E_FIN_FAILED", "E_REQ_FAILED"):
             self.connection.shared.stats.late_answers += 1
             log.warning("a lease had ended, so its message may be delivered again: %s", error)
@@ -75,6 +75,7 @@ class Lease:
     state: LeaseState = "waiting"
     reason = ""  # why it is lost
     refusal: Error | None = None  # of the answer that is being confirmed
+    may_finish = False  # it has expired in the application's hands, and the broker may still accept a FIN
     alone = True  # the application got it by itself, and not in a batch
     on_loss: Callable[["Lease"], None] | None = None
 
@@ -84,7 +85,7 @@ class Lease:
         self.received = self._extended = self.connection.loop.time()
         self.blocks: list[Handling] = []  # the handlers and "with" blocks that work on it
         if earlier := table.held.get(self.id):
-            earlier.lose(_EXPIRED)
+            earlier.expire()
         table.held[self.id] = self
         stats = self.connection.shared.stats
         stats.received += 1
@@ -110,9 +111,17 @@ class Lease:
         self.expire_if_due()
         return self.become("handling")
 
-    def finish(self) -> None:
-        if self.become("finished"):
-            self.connection.send(f"FIN {self.id}\n".encode(), now=not self.table.held)
+    def finish(self) -> bool:
+        """Send a FIN, and report whether that was possible. The broker decides whether it is too late."""
+        is_late = self.may_finish and not self.connection.error
+        self.may_finish = False
+        if not is_late and not self.become("finished"):
+            return False
+        copy = self.table.held.get(self.id)
+        if copy and copy.state == "waiting":  # The FIN answers it too.
+            copy.lose(_EXPIRED)
+        self.connection.send(f"FIN {self.id}\n".encode(), now=not self.table.held)
+        return True
 
     def retry(self, delay: float | None = None) -> None:
         command = self._encode_retry(delay)
@@ -157,7 +166,7 @@ class Lease:
         seen = self.state != "waiting"
         if self.become("lost") and seen:
             self.reason = reason
-            log.warning("message %s has lost its lease, and will be delivered again: %s", self.id, reason)
+            log.warning("message %s has lost its lease, and may be delivered again: %s", self.id, reason)
             if self.on_loss:
                 self.on_loss(self)
 
@@ -172,7 +181,12 @@ class Lease:
     def expire_if_due(self) -> None:
         deadline = min(self._extended + self.table.timeout, self.received + self.table.longest)
         if self.connection.loop.time() >= deadline and self.state != "confirming":
-            self.lose(_EXPIRED)
+            self.expire()
+
+    def expire(self) -> None:
+        if self.state == "handling":
+            self.may_finish = True
+        self.lose(_EXPIRED)
 
     def review(self) -> None:
         """Do what the passing of time requires. A message never expires while it only waits."""

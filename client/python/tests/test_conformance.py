@@ -97,6 +97,8 @@ class ConformanceTest(unittest.TestCase):
             if case["handler"] == "outlast the lease":
                 model.longest_lease = 3 * LEASE
             want = case["commands"].split(", ")
+            if case["handler"] == "outlast the lease" and not api.blocking:
+                want.remove("FIN")  # The handler is cancelled.
             api.consume(client, partial(behave, api, client, case["handler"]))
             await until(lambda: len(model.commands) > len(want))
             model.inputs.append(second)  # It shows that the consumer has survived.
@@ -146,6 +148,23 @@ class ConformanceTest(unittest.TestCase):
 
         for want in (["REQ 1s"], ["POSTPONE", "POSTPONE"]):
             self.check(partial(test, want), want)
+
+    def test_only_a_finish_is_sent_after_the_lease_has_expired(self) -> None:
+        async def test(api: Api, model: Model, client: Any) -> None:
+            async def work() -> None:
+                done, failed = await call(client.channel("t", "c", auto_extend=False).fetch, 2)
+                while not failed.lost:
+                    await api.sleep(0.1)
+                await call(done.finish)
+                for answer in (done.finish, failed.retry, failed.finish):
+                    with self.assertRaises(pestle.LeaseLost):
+                        await call(answer)
+
+            await api.spawn(work())
+            await asyncio.sleep(1)
+            self.assertEqual(model.commands, ["FIN"])
+
+        self.check(test)
 
     def test_a_fetch_without_a_majority_fails(self) -> None:
         async def test(api: Api, model: Model, client: Any) -> None:
