@@ -267,3 +267,47 @@ func TestALateRetryIsNotFollowedByAFinish(t *testing.T) {
 		want(w, "the commands", strings.Join(n.recordAnswers("TOUCH"), ", "), "RDY 0, RDY 1")
 	})
 }
+
+// fetchOneFrom makes the calling goroutine fetch a message from a new connection.
+func (w *world) fetchOneFrom() (*node, *Delivery) {
+	w.accept() // the connection for publishing
+	nodes := make(chan *node, 1)
+	go func() {
+		n := w.acceptSubscriber()
+		n.expect(nsq.CmdPull)
+		n.deliver(1)
+		n.do(func(s *nsq.Session) { s.EndPull(1) })
+		nodes <- n
+	}()
+	batch, err := w.Channel("t", "c").Fetch(w.Context(), 1, time.Minute)
+	wantNoError(w, err)
+	return <-nodes, batch[0]
+}
+
+func TestCloseWaitsForAFetchedMessage(t *testing.T) {
+	simulate(t, Config{}, all, func(w *world) {
+		n, d := w.fetchOneFrom()
+		closed := start(w.Close)
+		n.expect(nsq.CmdCls)
+		n.expectNothing()
+		wantNoError(w, d.Finish())
+		n.expect(nsq.CmdFin)
+		wantNoError(w, await(w, closed))
+	})
+}
+
+func TestCloseReportsAFetchedMessageThatItAbandons(t *testing.T) {
+	simulate(t, Config{ShutdownTimeout: time.Second}, all, func(w *world) {
+		w.fetchOneFrom()
+		wantError(w, await(w, start(w.Close)), ErrAbandoned)
+	})
+}
+
+func TestCloseDoesNotWaitForTheBatchOfItsCaller(t *testing.T) {
+	simulate(t, Config{}, all, func(w *world) {
+		w.fetchOneFrom()
+		began := time.Now()
+		wantNoError(w, w.Close())
+		want(w, "the wait", time.Since(began), 0)
+	})
+}

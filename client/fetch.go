@@ -18,6 +18,8 @@ const (
 	clusterTurn = 100 * time.Millisecond
 	// minPullInterval prevents a busy loop at a node that ends every pull at once, as it may while it stops.
 	minPullInterval = 10 * time.Millisecond
+	// answerPoll is how often a shutdown looks whether the fetched messages are answered.
+	answerPoll = 10 * time.Millisecond
 )
 
 // Fetch returns up to count messages as soon as there are any, or none after the wait. An empty
@@ -32,6 +34,8 @@ func (ch Channel) Fetch(ctx context.Context, count int, wait time.Duration) ([]*
 		return nil, fmt.Errorf("%w: Fetch needs a count of at least 1 and a wait of at least 0, not %d and %v", ErrInvalid, count, wait)
 	}
 	deadline, f := time.Now().Add(wait), ch.fetcher()
+	caller := goroutineID()
+	f.noteTaken(caller, nil)
 	for pulls := 1; ; pulls++ {
 		s, connected, err := f.acquire(ctx, deadline)
 		if s == nil {
@@ -43,6 +47,7 @@ func (ch Channel) Fetch(ctx context.Context, count int, wait time.Duration) ([]*
 		began := time.Now()
 		batch, err := f.pull(ctx, s, count, wait)
 		if len(batch) > 0 || err != nil {
+			f.noteTaken(caller, batch)
 			return batch, err
 		} else if pulls >= connected && !time.Now().Before(deadline) {
 			return nil, f.outage()
@@ -51,13 +56,15 @@ func (ch Channel) Fetch(ctx context.Context, count int, wait time.Duration) ([]*
 	}
 }
 
-// StopFetching closes the subscription of Fetch, and gives back its unanswered messages. A Fetch
-// that is waiting returns ErrClosed, and a later one subscribes again.
+// StopFetching closes the subscription of Fetch. It waits up to Config.ShutdownTimeout for the answers
+// to fetched messages, except those of the calling goroutine's latest Fetch, and gives back the
+// rest. A Fetch that is waiting returns ErrClosed, and a later one subscribes again.
 func (ch Channel) StopFetching() {
 	ch.client.mu.Lock()
 	f := ch.client.fetchers[ch]
 	ch.client.mu.Unlock()
 	if f != nil {
+		f.leaveLatest(goroutineID())
 		f.stop()
 		<-f.stopped
 	}
@@ -65,6 +72,7 @@ func (ch Channel) StopFetching() {
 
 // fetcher is the subscriber behind a channel's calls of Fetch.
 type fetcher struct {
+	client  *Client
 	stop    context.CancelFunc
 	stopped chan struct{}
 	err     error // why it has stopped
@@ -75,6 +83,9 @@ type fetcher struct {
 	problems    map[string]error       // why a cluster could not be reached, or its latest pull has failed
 	unreachable bool                   // all nodes of a cluster have failed since the latest connection
 	changed     chan struct{}          // closed and replaced after every change
+
+	// taken holds the leases that a shutdown waits for. Each has the ID of its goroutine, until that fetches again.
+	taken map[*lease]string
 }
 
 func (ch Channel) fetcher() *fetcher {
@@ -86,8 +97,8 @@ func (ch Channel) fetcher() *fetcher {
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	f := &fetcher{
-		problems: map[string]error{},
-		stop:     stop, stopped: make(chan struct{}), open: map[*subscription]bool{}, changed: make(chan struct{}),
+		client: c, problems: map[string]error{}, taken: map[*lease]string{},
+		stop: stop, stopped: make(chan struct{}), open: map[*subscription]bool{}, changed: make(chan struct{}),
 	}
 	c.fetchers[ch] = f
 	go func() {
@@ -200,7 +211,51 @@ func (f *fetcher) collect(s *subscription, problem error) []*Delivery {
 	defer f.Unlock()
 	defer f.release(s)
 	f.problems[s.cluster] = problem
-	return slices.DeleteFunc(s.batch, func(d *Delivery) bool { return !d.isLive() || !d.become(handling) })
+	batch := slices.DeleteFunc(s.batch, func(d *Delivery) bool { return !d.isLive() || !d.become(handling) })
+	for _, d := range batch {
+		f.taken[d.lease] = ""
+	}
+	return batch
+}
+
+// noteTaken records a goroutine's latest batch.
+func (f *fetcher) noteTaken(caller string, batch []*Delivery) {
+	f.Lock()
+	defer f.Unlock()
+	for l, taker := range f.taken {
+		if l.state > confirming {
+			delete(f.taken, l)
+		} else if taker == caller {
+			f.taken[l] = ""
+		}
+	}
+	for _, d := range batch {
+		f.taken[d.lease] = caller
+	}
+}
+
+// leaveLatest keeps a shutdown from waiting for the latest batch of the goroutine that waits for the shutdown.
+func (f *fetcher) leaveLatest(caller string) {
+	f.Lock()
+	defer f.Unlock()
+	maps.DeleteFunc(f.taken, func(_ *lease, taker string) bool { return taker == caller })
+}
+
+func (f *fetcher) countUnanswered() int {
+	f.Lock()
+	defer f.Unlock()
+	maps.DeleteFunc(f.taken, func(l *lease, _ string) bool { return l.state > confirming })
+	return len(f.taken)
+}
+
+func (f *fetcher) drain() {
+	deadline := time.Now().Add(f.client.cfg.ShutdownTimeout)
+	for f.countUnanswered() > 0 && time.Now().Before(deadline) {
+		time.Sleep(answerPoll)
+	}
+	if f.client.open.Err() != nil {
+		f.client.counters.abandoned.Add(int64(f.countUnanswered()))
+	}
 }
 
 // release lets a subscription take another pull. It needs the lock.
@@ -227,9 +282,8 @@ func (f *fetcher) detach(s *subscription) {
 
 func (f *fetcher) receive(d *Delivery) { d.from.batch = append(d.from.batch, d) }
 
-// The caller of Fetch has no handler that could be interrupted or waited for.
+// The caller of Fetch has no handler that could be interrupted.
 func (f *fetcher) interrupt(*lease) {}
-func (f *fetcher) drain()           {}
 
 func (f *fetcher) wantsMessages() bool { return true }
 func (f *fetcher) extendsLeases() bool { return false }

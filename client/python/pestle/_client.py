@@ -15,6 +15,7 @@ from ._delivery import Delivery
 from ._errors import Error
 from ._failures import ForCallingTask, find_calling_task
 from ._fetcher import Fetcher
+from ._handling import find_caller
 from ._link import unreachable
 from ._options import (
     ChannelConfig,
@@ -113,7 +114,7 @@ class Client:
         raise unreachable(failures)
 
     async def close(self) -> None:
-        """Wait for running handlers, then for pending publishes, each up to shutdown_timeout, and disconnect.
+        """Wait for handlers and answers, then for pending publishes, each up to shutdown_timeout, and disconnect.
 
         It logs what it abandons. In a handler, it starts the shutdown and waits only for publishes.
         """
@@ -125,6 +126,8 @@ class Client:
 
     def _start_closing(self) -> asyncio.Task[None]:
         loop = self._shared.bind()
+        for consumer in self._consumers:
+            consumer._leave_latest(find_caller())
         if not self._closing:
             consumers = [consumer._start_closing() for consumer in self._consumers]
             self._closing = loop.create_task(self._drain(consumers), context=contextvars.Context())

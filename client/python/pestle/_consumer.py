@@ -4,16 +4,19 @@ import asyncio
 import contextvars
 from collections.abc import Callable
 from functools import partial
+from weakref import WeakKeyDictionary
 
 from ._delivery import Delivery
 from ._errors import log
-from ._handling import Handlers
+from ._handling import Handlers, find_caller
+from ._lease import Lease
 from ._link import Link, explain
 from ._options import ChannelConfig
 from ._session import Session
 from ._shared import Shared
 
 RETURN_TIMEOUT = 1.0  # the seconds after shutdown_timeout for cancelled handlers and the last answers
+_ANSWER_POLL = 0.01  # seconds; a shutdown polls, because nothing announces that a delivery is dropped
 
 
 class Consumer:
@@ -33,6 +36,7 @@ class Consumer:
         self._links = [
             Link(shared, nodes, partial(create, name), self._update) for name, nodes in shared.clusters.items()
         ]
+        self._latest: WeakKeyDictionary[object, list[Lease]] = WeakKeyDictionary()  # what each caller took last
         self._workers: set[asyncio.Task[None]] = set()
         self._closing: asyncio.Task[None] | None = None
         self._on_closed: Callable[[asyncio.Task[None]], None] = lambda _: None
@@ -50,12 +54,21 @@ class Consumer:
             if link.fatal:
                 raise explain([link])
 
+    def _note_taken(self, deliveries: list[Delivery]) -> None:
+        self._latest[find_caller()] = [delivery._lease for delivery in deliveries]
+
+    def _leave_latest(self, caller: object) -> None:
+        """Keep a shutdown from waiting for the deliveries of a caller that cannot answer them."""
+        for lease in self._latest.pop(caller, []):
+            lease.left = True
+
     async def close(self) -> None:
-        """Stop the deliveries, wait up to shutdown_timeout for running handlers, and disconnect.
+        """Stop the deliveries, wait up to shutdown_timeout for handlers and answers, and disconnect.
 
         In one of those handlers, it only starts that.
         """
         self._shared.check_caller()
+        self._leave_latest(find_caller())
         closing = self._start_closing()
         if not self._handlers.include_caller():
             await asyncio.wait([closing])
@@ -76,8 +89,12 @@ class Consumer:
         try:
             async with asyncio.timeout_at(deadline):
                 await self._handlers.wait()
+                while self._count_running(sessions):
+                    await asyncio.sleep(_ANSWER_POLL)
+                    await self._handlers.wait()
         except TimeoutError:
-            log.error("shutdown_timeout has passed; handlers that are abandoned: %d", len(self._handlers.running))
+            count = max(len(self._handlers.running), self._count_running(sessions))
+            log.error("shutdown_timeout has passed; handlers that are abandoned: %d", count)
         for session in sessions:
             session.give_back_all()
         for worker in self._workers:
@@ -87,6 +104,14 @@ class Consumer:
             await asyncio.wait(tasks, timeout=max(deadline - self._loop.time(), RETURN_TIMEOUT))
         if not all(confirmation.done() for confirmation in confirmations):
             log.warning("the broker did not confirm the last answers, so their messages may be delivered again")
+
+    def _count_running(self, sessions: list[Session]) -> int:
+        for caller in list(self._latest):
+            if isinstance(caller, asyncio.Task) and caller.cancelled():
+                self._leave_latest(caller)
+        tables = [session.leases for session in sessions]
+        held = sum(lease.is_running() for table in tables for lease in table.held.values())
+        return held + sum(len(table.confirming) for table in tables)
 
     def _disconnect(self, sessions: list[Session]) -> None:
         for session in sessions:

@@ -25,6 +25,7 @@ class Fetcher(Consumer):
 
     async def fetch(self, count: int, wait: float) -> list[Delivery]:
         deadline = self._loop.time() + wait
+        self._note_taken([])
         try:
             async with asyncio.timeout_at(deadline):
                 await self._lock.acquire()
@@ -37,6 +38,7 @@ class Fetcher(Consumer):
                 self._lock.release()
         if not batch and not self._closing:
             self._check_outage()
+        self._note_taken(batch)
         return batch
 
     async def _pull_until(self, deadline: float, count: int) -> list[Delivery]:

@@ -57,3 +57,9 @@ class Handling:
 
 
 current: ContextVar[Handling | None] = ContextVar("pestle.handling", default=None)
+calling_thread: ContextVar[object] = ContextVar("pestle.calling_thread", default=None)  # of a blocking call
+
+
+def find_caller() -> object:
+    """Return the application's thread or task."""
+    return calling_thread.get() or asyncio.current_task()

@@ -76,6 +76,7 @@ class Lease:
     reason = ""  # why it is lost
     refusal: Error | None = None  # of the answer that is being confirmed
     may_finish = False  # it has expired in the application's hands, and the broker may still accept a FIN
+    left = False  # the task or thread that took it has stopped working on it
     alone = True  # the application got it by itself, and not in a batch
     on_loss: Callable[["Lease"], None] | None = None
 
@@ -105,6 +106,10 @@ class Lease:
             stats.in_flight -= 1
             setattr(stats, state, getattr(stats, state) + 1)
         return True
+
+    def is_running(self) -> bool:
+        """Report whether the application may still be working on the message."""
+        return self.state == "handling" and not self.left and self._message() is not None
 
     def hand_over(self) -> bool:
         """Pass a waiting message to the application, and report whether it was not too late."""

@@ -58,6 +58,8 @@ class Subscription(Consumer):
     async def __anext__(self) -> Delivery:
         self._shared.check_caller()
         woken = False
+        if not self._workers:  # Their handlers are waited for in any case.
+            self._note_taken([])
         while not self._closing:
             if not (delivery := self._find_next()):
                 async with self._waiting:
@@ -69,6 +71,8 @@ class Subscription(Consumer):
             else:
                 self._queue.remove(delivery)
                 if delivery._lease.hand_over():
+                    if not self._workers:
+                        self._note_taken([delivery])
                     return delivery
         raise StopAsyncIteration
 

@@ -13,6 +13,7 @@ from collections.abc import Callable, Coroutine
 from typing import Any, Generic, TypeVar
 
 from ._errors import Error
+from ._handling import calling_thread
 
 T = TypeVar("T")
 
@@ -93,8 +94,10 @@ class LoopThread:
         if threading.current_thread() is self._thread:
             raise RuntimeError("a callback must not call the client, because it runs on the client's thread")
         call: Call[T] = Call(closed)
+        caller = threading.current_thread()
 
         async def run() -> T:
+            calling_thread.set(caller)
             return await function()
 
         def end(_: object = None) -> None:

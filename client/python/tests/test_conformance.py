@@ -188,6 +188,43 @@ class ConformanceTest(unittest.TestCase):
 
         self.check(test)
 
+    def test_a_shutdown_waits_for_a_delivery_outside_a_block(self) -> None:
+        async def test(fetches: bool, api: Api, model: Model, client: Any) -> None:
+            async def work() -> None:
+                channel = client.channel("t", "c")
+                if fetches:
+                    [delivery] = await call(channel.fetch)
+                else:
+                    subscription = channel.subscribe()
+                    delivery = next(subscription) if api.blocking else await anext(subscription)
+                taken.append(delivery.id)
+                while any(peer.ready for peer in model.peers):
+                    await api.sleep(0.1)
+                await api.sleep(LEASE)
+                await call(delivery.finish)
+
+            taken: list[str] = []
+            working = api.spawn(work())
+            await until(lambda: taken)
+            await api.spawn(call(client.close))
+            await working
+            self.assertEqual(model.commands[-1], "FIN")
+
+        for fetches in (False, True):
+            self.check(partial(test, fetches), fetches)
+
+    def test_a_shutdown_does_not_wait_for_the_batch_of_its_caller(self) -> None:
+        async def test(api: Api, model: Model, client: Any) -> None:
+            async def leave() -> None:
+                [delivery] = await call(client.channel("t", "c").fetch)
+                await call(client.close)
+                self.assertTrue(delivery.lost)
+
+            await api.spawn(leave())
+            self.assertLess(api.clock.now, 1000)
+
+        self.check(test)
+
     def test_a_handler_may_close_its_client(self) -> None:
         async def test(api: Api, model: Model, client: Any) -> None:
             async def handle(_: object) -> None:
