@@ -25,6 +25,7 @@ NEXT: dict[LeaseState, tuple[LeaseState, ...]] = {
 
 _FIRST_RETRY, _LONGEST_RETRY = 1.0, 30.0  # as in a channel's default policy
 _EXTENSIONS_PER_LEASE, _REVIEWS_PER_LEASE, _LONGEST_REVIEW_INTERVAL = 4, 8, 1.0
+_MAX_SUSPECTS = 10_000
 _EXPIRED = "the lease has expired"
 
 
@@ -36,6 +37,8 @@ class Leases:
         self.held: dict[str, Lease] = {}  # those in the states waiting and handling, by ID
         self.confirming: list[Lease] = []
         self.timeout = self.longest = 0.0  # the length of a lease, without and with extensions
+        self.suspects: dict[str, None] = {}  # the IDs of the latest messages that were dropped in a batch
+        self.pulls = False  # a waiting message needs another fetch, which may never come
         self.wanted = True  # waiting messages are kept
         self.closing = False
         self.turn = Turn()
@@ -199,7 +202,8 @@ class Lease:
         table, now, waits = self.table, self.connection.loop.time(), self.state == "waiting"
         if not waits and not (self.state == "handling" and table.auto_extend):
             return
-        if waits and (not table.wanted or now >= self.received + table.longest / 2):
+        longest_wait = min(table.timeout, table.longest / 2) if table.pulls else table.longest / 2
+        if waits and (not table.wanted or now >= self.received + longest_wait):
             self.give_back()
         elif not self._message():
             self._return_forgotten()
@@ -207,10 +211,14 @@ class Lease:
             self.extend()
 
     def _return_forgotten(self) -> None:
-        """Count a failure, unless another message of its batch may be why the application dropped it."""
+        """Count a failure, unless another message of its batch may be the cause. It then comes alone next time."""
         reason = "the application has dropped it without an answer"
         if self.alone:
             self.lose(reason)
             self.connection.send(self._encode_retry(None))
         else:
+            suspects = self.table.suspects
+            suspects[self.id] = None
+            if len(suspects) > _MAX_SUSPECTS:
+                del suspects[next(iter(suspects))]
             self.give_back(reason)

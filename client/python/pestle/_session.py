@@ -32,7 +32,9 @@ class Session(Connection):
         super().__init__(shared, address)
         self.client_id, self.cluster, self._channel = client_id, cluster, channel
         self.leases = Leases(self, handlers, channel.auto_extend)
+        self.leases.pulls = deliver is None
         self._credit = 0
+        self._spare: list[Delivery] = []  # pulled, but kept for a later fetch because of a suspect
         self._pulled: list[Delivery] = []
         self._deliver = deliver or self._pulled.append
         self._pull: asyncio.Future[list[Delivery] | Error] | None = None
@@ -58,6 +60,8 @@ class Session(Connection):
             await asyncio.shield(self._pull)
         if self.error:
             return self.error
+        if batch := self._take_batch(count):
+            return batch
         pull = self._pull = self.loop.create_future()
         self.send(b"PULL %d %d\n" % (min(count, self.limits["max_rdy_count"]), wait_ms))
         try:
@@ -68,9 +72,26 @@ class Session(Connection):
             raise
         if isinstance(result, Error):
             return result
-        for delivery in result:
-            delivery._lease.alone = len(result) == 1
-        return self.error or [delivery for delivery in result if delivery._lease.hand_over()]
+        self._spare += result
+        return self.error or self._take_batch(count)
+
+    def _take_batch(self, count: int) -> list[Delivery]:
+        """Hand over pulled messages in their order. A suspect is a batch of its own, so its failure counts."""
+        batch: list[Delivery] = []
+        used = 0
+        for delivery in self._spare:
+            is_suspect = delivery.id in self.leases.suspects
+            if len(batch) == count or (batch and is_suspect):
+                break
+            used += 1
+            if delivery._lease.hand_over():
+                batch.append(delivery)
+                if is_suspect:
+                    break
+        del self._spare[:used]
+        for delivery in batch:
+            delivery._lease.alone = len(batch) == 1
+        return batch
 
     def _discard_pull(self, pull: asyncio.Future[list[Delivery] | Error]) -> None:
         if not isinstance(result := pull.result(), Error):

@@ -149,6 +149,21 @@ class ConformanceTest(unittest.TestCase):
         for want in (["REQ 1s"], ["POSTPONE", "POSTPONE"]):
             self.check(partial(test, want), want)
 
+    def test_the_messages_of_a_dropped_batch_come_alone(self) -> None:
+        async def test(api: Api, model: Model, client: Any) -> None:
+            async def drop_batch() -> int:
+                return len(await call(client.channel("t", "c").fetch, 2))
+
+            model.redelivers = True
+            sizes = [await api.spawn(drop_batch())]
+            await until(lambda: len(model.commands) == 2)
+            sizes += [await api.spawn(drop_batch()) for _ in range(2)]
+            self.assertEqual(sizes, [2, 1, 1])
+            await until(lambda: len(model.commands) == 4)
+            self.assertEqual([command.split()[0] for command in model.commands[:3]], ["POSTPONE", "POSTPONE", "REQ"])
+
+        self.check(test)
+
     def test_only_a_finish_is_sent_after_the_lease_has_expired(self) -> None:
         async def test(api: Api, model: Model, client: Any) -> None:
             async def work() -> None:
