@@ -74,6 +74,7 @@ class Workers:
         return self._owner.cancelling() > self._earlier_cancellations
 
     async def _work(self) -> None:
+        await asyncio.sleep(0)  # An eager task starts before _start_worker() has counted it.
         subscription, task = self._subscription, _current_task()
         async for delivery in subscription:
             lease, lane = delivery._lease, delivery._lane

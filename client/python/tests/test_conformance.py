@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import sys
 import unittest
 from collections.abc import Callable, Coroutine
 from functools import partial
@@ -186,6 +187,22 @@ class ConformanceTest(unittest.TestCase):
             model.inputs, model.refusal = [], "READ_ONLY_DEGRADED"
             with self.assertRaisesRegex(pestle.Error, model.refusal):
                 await api.spawn(call(client.channel("t", "c").fetch, wait=0))
+
+        self.check(test)
+
+    @unittest.skipIf(sys.version_info < (3, 12), "eager tasks need Python 3.12")
+    def test_eager_tasks_reach_the_concurrency(self) -> None:
+        async def test(api: Api, model: Model, client: Any) -> None:
+            async def handle(delivery: Any) -> None:
+                started.append(delivery.id)
+                await api.sleep(5 * LEASE)
+
+            started: list[str] = []
+            model.inputs = Model(inputs=10).inputs
+            api.loop.set_task_factory(vars(asyncio)["eager_task_factory"])
+            api.consume(client, handle, concurrency=10)
+            await until(lambda: "FIN" in model.commands)
+            self.assertEqual(len(started), 10)
 
         self.check(test)
 
