@@ -76,6 +76,7 @@ func (c *Client) submit(p *publish, m *Message) error {
 		p.partition = *m.Partition
 	}
 	p.traced, p.size, p.returned = TraceOf(p.ctx).appendHeaders(p.extension.Headers), len(m.Body), make(chan error, 1)
+	p.size += len(m.Key) + len(m.IdempotencyKey)
 	for _, h := range p.traced {
 		p.size += len(h.Name) + len(h.Value)
 	}

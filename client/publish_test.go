@@ -104,7 +104,7 @@ func TestTheBackoffStartsAfterAllNodesHaveFailed(t *testing.T) {
 }
 
 func TestPublishAsyncIsBoundedAndCloseGivesEveryPublishAResult(t *testing.T) {
-	for _, cfg := range []Config{{MaxPending: 2}, {MaxPendingBytes: 2}} {
+	for _, cfg := range []Config{{MaxPending: 2}, {MaxPendingBytes: 4}} {
 		simulate(t, cfg, all, func(w *world) {
 			n, results := w.accept(), make(chan error, 3)
 			publish := func() error {
@@ -220,5 +220,13 @@ func TestAFrozenNodeCostsLittleMoreMemoryThanTheLimit(t *testing.T) {
 		if wantError(w, err, ErrOutcomeUnknown); used > limit {
 			w.Errorf("the client holds %d MiB with a limit of %d MiB", used>>20, limit>>20)
 		}
+	})
+}
+
+func TestKeysCountTowardTheLimitInBytes(t *testing.T) {
+	simulate(t, Config{}, all, func(w *world) {
+		m := Message{Topic: "t", Body: []byte("1"), Key: "22", IdempotencyKey: "4444"}
+		wantNoError(w, w.PublishAsync(w.Context(), m, nil))
+		want(w, "the pending bytes", w.Stats().PendingBytes, 7)
 	})
 }
