@@ -199,7 +199,25 @@ func TestADeliveryHasItsPartitionOffsetAndTTL(t *testing.T) {
 		_, err := c.Publish(t.Context(), Message{Topic: "t", Body: make([]byte, size), Partition: new(2), TTL: time.Hour})
 		wantNoError(t, err)
 		d := fetchOne(t, c, "t")
-		want(t, "the delivery", fmt.Sprint(d.Partition, d.Offset, d.TTL, d.Headers, len(d.Body)), fmt.Sprintf("2 %d 1h0m0s map[] %d", offset, size))
+		want(t, "the delivery", fmt.Sprint(d.Partition, d.Offset, d.TTL, d.Headers, len(d.Body)), fmt.Sprintf("2 %d 1h0m0s map[##ttl:3600000ms] %d", offset, size))
 		wantNoError(t, d.Finish())
 	}
+}
+
+func TestForwardedHeadersDoNotMakeAMessageExpire(t *testing.T) {
+	b := startBroker(t)
+	b.create("t")
+	c := connect(t, Config{}, b)
+	relay := func(headers map[string]string) *Delivery {
+		_, err := c.Publish(t.Context(), Message{Topic: "t", Body: []byte("x"), Headers: headers})
+		wantNoError(t, err)
+		d := fetchOne(t, c, "t")
+		wantNoError(t, d.Finish())
+		return d
+	}
+	own := map[string]string{"##ttl": "1h", "a": "b"}
+	first := relay(own)
+	want(t, "the delivered headers", fmt.Sprint(first.Headers), fmt.Sprint(own))
+	want(t, "the forwarded headers", fmt.Sprint(relay(first.Headers).Headers), "map[a:b]")
+	want(t, "the TTL of the program's own header", relay(own).TTL, time.Hour)
 }

@@ -47,10 +47,16 @@ func newDelivery(l *lease, n *nsq.Notice) *Delivery {
 	if x := n.Extension; x != nil {
 		d.Key, d.TTL = string(x.Key), time.Duration(x.TTL())
 		for _, h := range x.Headers {
-			if name := string(h.Name); name != nsq.TTLHeader && name != nsq.DelayField {
-				if d.Headers == nil {
-					d.Headers = make(map[string]string, len(x.Headers))
-				}
+			name := string(h.Name)
+			if name == nsq.DelayField {
+				continue
+			}
+			if d.Headers == nil {
+				d.Headers = make(map[string]string, len(x.Headers))
+			}
+			if name == nsq.TTLHeader {
+				d.Headers[name] = markDelivered(h.Value)
+			} else {
 				d.Headers[name] = string(h.Value)
 			}
 		}

@@ -97,7 +97,7 @@ func (m *Message) extension() nsq.Extension {
 	}
 	if len(m.Headers) > 0 {
 		for _, name := range slices.Sorted(maps.Keys(m.Headers)) {
-			if name != nsq.TTLHeader || m.TTL == 0 {
+			if name != nsq.TTLHeader || m.TTL == 0 && !isDelivered(m.Headers[name]) {
 				x.Headers = append(x.Headers, header(name, m.Headers[name]))
 			}
 		}

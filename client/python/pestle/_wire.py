@@ -27,6 +27,12 @@ _encode_json = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encod
 _decode_json = json.JSONDecoder().raw_decode
 
 
+class _DeliveredTTL(str):
+    """A publish leaves out this value, so that forwarding a delivery's headers does not make the output expire."""
+
+    __slots__ = ()
+
+
 class Receipt(NamedTuple):
     """The proof that a message is on the disks of a majority."""
 
@@ -123,7 +129,9 @@ def parse_message(frame: bytes, address: str, with_origin: bool) -> tuple[_Field
         if end > len(frame):
             raise ValueError("a message ends within its headers")
         headers, start = parse_object(frame[start + 2 : end]), end
-        key, ttl = headers.pop("##key", None), parse_duration(headers.pop("##ttl", None))
+        key, ttl = headers.pop("##key", None), parse_duration(headers.get("##ttl"))
+        if "##ttl" in headers:
+            headers["##ttl"] = _DeliveredTTL(headers["##ttl"])
         headers.pop("##delay_ms", None)
     name, number = message_id.decode(), None if partition < 0 else partition
     fields = name, frame[start:], key, headers, attempts, timestamp / 1e9, address, number, offset, ttl
@@ -171,6 +179,8 @@ def encode_publish(
     """
     check_name("topic", topic)
     fields = dict(headers)
+    if isinstance(fields.get("##ttl"), _DeliveredTTL):
+        del fields["##ttl"]
     if ttl is not None:
         fields["##ttl"] = f"{milliseconds('ttl', ttl, 0.001)}ms"
     elif "##ttl" in fields:

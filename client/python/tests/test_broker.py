@@ -61,10 +61,19 @@ class OneNodeTest(TestCase):
 
     async def test_a_delivery_has_its_partition_offset_and_ttl(self) -> None:
         self.set_policy()
+        ttl = {"##ttl": "3600000ms"}
         for offset in range(2):
             await self.client.publish(self.topic, "x", partition=3, ttl=3600)
             async with await self.take() as got:
-                self.assertEqual((got.partition, got.offset, got.ttl, got.headers), (3, offset, 3600, {}))
+                self.assertEqual((got.partition, got.offset, got.ttl, got.headers), (3, offset, 3600, ttl))
+
+    async def test_forwarded_headers_do_not_make_a_message_expire(self) -> None:
+        await self.client.publish(self.topic, "x", headers={"##ttl": "1h", "a": "b"})
+        async with await self.take() as got:
+            self.assertEqual(got.headers, {"##ttl": "1h", "a": "b"})
+            await self.client.publish(self.topic, "x", headers={**got.headers})
+        async with await self.take() as got:
+            self.assertEqual((got.ttl, got.headers), (None, {"a": "b"}))
 
     async def test_table_of_traces(self) -> None:
         for case in read_table("traces"):
