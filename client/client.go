@@ -39,6 +39,7 @@ type Client struct {
 	closed      chan struct{} // closed when closeErr is final
 	closeErr    error
 	selfClosed  atomic.Bool // a handler or a callback has called Close
+	life        lifetime
 
 	mu          sync.Mutex
 	subscribers int // number of subscribers that have started
@@ -64,6 +65,7 @@ func Dial(ctx context.Context, cfg Config) (*Client, error) {
 	c := &Client{cfg: cfg, fetchers: map[Channel]*fetcher{}, consumers: map[*consumer]Channel{}, paused: map[Channel]bool{}}
 	c.token.Store(newToken(cfg.Token))
 	c.open, c.markClosing = context.WithCancel(context.Background())
+	c.life.ctx, c.life.cancel = context.WithCancelCause(context.Background())
 	c.closed = make(chan struct{})
 	attempts := make(chan error, len(cfg.Clusters))
 	c.publisher = startPublisher(c, attempts)
@@ -118,6 +120,7 @@ func (c *Client) startClosing() {
 	go func() {
 		defer close(c.closed)
 		c.closeErr = c.shutDown()
+		c.life.end()
 	}()
 }
 

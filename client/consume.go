@@ -19,7 +19,8 @@ const (
 //
 // Its context has the values of the one given to Consume, and the message's trace. It ends, with
 // the cause ErrLeaseLost, when the lease ends without an answer or a shutdown gives up the handler.
-// It does not end when the handler returns, so PublishAsync may use it.
+// It does not end when the handler returns, so PublishAsync may use it. At the latest, it ends
+// with the cause ErrClosed when the client has closed.
 type Handler func(ctx context.Context, d *Delivery) error
 
 type rejection struct{ error }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -310,4 +311,42 @@ func TestCloseDoesNotWaitForTheBatchOfItsCaller(t *testing.T) {
 		wantNoError(w, w.Close())
 		want(w, "the wait", time.Since(began), 0)
 	})
+}
+
+func TestAHandlersContextEndsWhenTheClientHasClosed(t *testing.T) {
+	simulate(t, Config{}, all, func(w *world) {
+		ended, causes := make(chan struct{}, 1), make(chan error, 1)
+		n, _ := w.consume(w.Context(), func(ctx context.Context, d *Delivery) error {
+			if d.id == nsq.ID(1) {
+				go func(done <-chan struct{}) { ended <- <-done }(ctx.Done())
+			} else {
+				context.AfterFunc(ctx, func() { causes <- context.Cause(ctx) })
+			}
+			return nil
+		})
+		for id := range uint64(2) {
+			n.deliver(1 + id)
+			n.expect(nsq.CmdFin)
+		}
+		n.expectNothing()
+		runtime.GC()
+		want(w, "the contexts that have ended before Close", len(ended)+len(causes), 0)
+		wantNoError(w, w.Close())
+		await(w, ended)
+		wantError(w, await(w, causes), ErrClosed)
+	})
+}
+
+func TestTheClientForgetsTheContextsThatNothingUses(t *testing.T) {
+	var life lifetime
+	life.ctx = t.Context()
+	for i := range 10_000 {
+		(&handlerContext{Context: context.Background(), life: &life}).Done()
+		if i%1000 == 0 {
+			runtime.GC()
+		}
+	}
+	if kept := len(life.channels); kept > 4000 {
+		t.Errorf("the client keeps %d of 10,000 channels", kept)
+	}
 }

@@ -71,7 +71,7 @@ func (c *consumer) take() (context.Context, *Delivery) {
 			if c.running[d.lease] = cancel; d.lane != (lane{}) {
 				c.busy[d.lane] = true
 			}
-			return ctx, d
+			return &handlerContext{Context: ctx, life: &c.client.life}, d
 		}
 	}
 	return nil, nil
