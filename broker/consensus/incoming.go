@@ -424,6 +424,11 @@ func (c *Consensus) fetchAgain(s *Replica, fx *step.Effects) {
 	if a.waited < fetchTicks || a.storing() {
 		return
 	}
+	if a.needed.GetTerm() < s.Log.Hard.Term {
+		// Raft would ignore this snapshot. The present leader's announcement may be lost, and the
+		// leader repeats it only if this node makes no requests.
+		return
+	}
 	fx.Point(step.PointFetchedAgain)
 	if c.peers.Active(a.source) {
 		a.asked++
