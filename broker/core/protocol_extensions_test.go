@@ -168,6 +168,16 @@ func TestPostponeCountsNoFailure(t *testing.T) {
 	})
 }
 
+func TestAMessageThatIsGivenBackAfterCLSKeepsItsPlace(t *testing.T) {
+	atLeaderAndFollower(t, 1, func(c *relayRigs, at uint64) {
+		cl := c.subscribeRaw(at)
+		c.fill(3)
+		cl.say("RDY 2\n", "0/1; 1/1")
+		cl.say("CLS\nPOSTPONE "+cl.ids[1]+" 0\nPOSTPONE "+cl.ids[0]+" 0\n", "CLOSE_WAIT")
+		c.subscribeRaw(at).say("RDY 3\n", "0/2; 1/2; 2/1")
+	})
+}
+
 func TestPullIsCreditThatIsNotRenewed(t *testing.T) {
 	atLeaderAndFollower(t, 1, func(c *relayRigs, at uint64) {
 		cl := c.subscribeRaw(at)

@@ -13,6 +13,12 @@ func (c *Delivery) GiveBack(now step.Time, cn *Consumer, id nsq.MessageID, a ste
 		c.witnessAnswer(step.FactRefused, cn, id, a)
 		return false
 	}
+	if a.InPlace {
+		it.ch.requeues++
+		cn.Requeued++
+		c.requeueInPlace(it)
+		return true
+	}
 	c.witnessAnswer(step.FactAnswered, cn, id, a)
 	cn.Answered(cn.Ready, now.Mono-it.started)
 	c.endFlight(it)

@@ -267,7 +267,7 @@ func (c *Delivery) TakeBackUnsent(cn *Consumer, allowed int64) {
 	}
 }
 
-// requeueInPlace requeues an in-flight message whose consumer has disconnected. The message
+// requeueInPlace requeues an in-flight message whose consumer has gone or is stopping. The message
 // keeps its eligibility time, so it precedes messages that became eligible later.
 func (c *Delivery) requeueInPlace(it *item) {
 	c.witness(step.FactReturned, it, it.holder, 0)

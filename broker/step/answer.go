@@ -17,4 +17,5 @@ type Answer struct {
 	Action  Action
 	DelayMS int64  // For Retry and Postpone.
 	Reason  string // For Reject.
+	InPlace bool   // For Postpone without a delay: the message keeps its place in line.
 }

@@ -235,7 +235,7 @@ type proxy struct {
 	cn      delivery.Consumer
 	timeout int64 // the client's message timeout, in ns
 	stalled bool  // the proxy is in guest.stalled
-	inBatch bool  // the home has sent verbAlone for the next timeout
+	marked  bool  // a verbAlone has come, which applies to the next record
 
 	round    int64
 	credit   int64    // messages that may still be sent
@@ -269,18 +269,19 @@ func (p *proxy) handle(now step.Time, rec *record, fx *step.Effects) {
 	case verbRequeue:
 		d.Requeue(now, cn, id, rec.timeout)
 	case verbPostpone:
-		d.GiveBack(now, cn, id, step.Answer{Action: step.Postpone, DelayMS: rec.timeout})
+		d.GiveBack(now, cn, id, step.Answer{Action: step.Postpone, DelayMS: rec.timeout, InPlace: p.marked})
+		p.marked = false
 	case verbReject:
 		d.GiveBack(now, cn, id, step.Answer{Action: step.Reject, Reason: rec.reason})
 	case verbAlone:
-		p.inBatch = true
+		p.marked = true
 	case verbTimeOut:
-		if p.inBatch {
+		if p.marked {
 			d.TimeOutInBatch(now, cn, id, fx)
 		} else {
 			d.TimeOut(now, cn, id, fx)
 		}
-		p.inBatch = false
+		p.marked = false
 	case verbLeave:
 		p.leave(rec.flag, fx)
 	}

@@ -27,6 +27,7 @@ type answer struct {
 	delivery.Claim
 	timedOut bool
 	inBatch  bool // other messages of its pull were unanswered at the timeout
+	inPlace  bool // see step.Answer
 	action   step.Action
 	reason   string
 	due      int64 // monotonic time at which a requeued message is due
@@ -39,7 +40,7 @@ func (x answer) delayMS(now step.Time) int64 {
 
 // send passes the answer to the tap's leader.
 func (x answer) send(now step.Time, t *tap) {
-	if x.inBatch {
+	if x.inBatch || x.inPlace {
 		t.group.stream.write(&record{verb: verbAlone, tap: t.id})
 	}
 	t.group.stream.write(x.record(now, t))
@@ -155,7 +156,7 @@ func (r *Relay) giveBack(now step.Time, l *lease, x answer) {
 func (r *Relay) answerDirectly(now step.Time, t *tap, x answer) {
 	own := t.sub.own
 	if r.delivery.Adopt(now, own, delivery.Lease{Claim: x.Claim, Started: now.Mono, Until: now.Mono}) && !x.timedOut {
-		r.delivery.GiveBack(now, own, t.ch.ID(x.Offset), step.Answer{Action: x.action, DelayMS: x.delayMS(now), Reason: x.reason})
+		r.delivery.GiveBack(now, own, t.ch.ID(x.Offset), step.Answer{Action: x.action, DelayMS: x.delayMS(now), Reason: x.reason, InPlace: x.inPlace})
 		own.Requeued-- // Relay.requeue has counted it
 	}
 }
@@ -252,7 +253,7 @@ func (r *Relay) requeue(now step.Time, s *Subscription, id nsq.MessageID, a step
 		s.own.Requeued++
 		s.own.Answered(s.prefetch(), now.Mono-l.started)
 		l.batch.countAnswer(a.Action)
-		r.giveBack(now, l, answer{Claim: l.Claim, action: a.Action, reason: a.Reason, due: now.Mono + step.Nanos(a.DelayMS)})
+		r.giveBack(now, l, answer{Claim: l.Claim, action: a.Action, inPlace: a.InPlace, reason: a.Reason, due: now.Mono + step.Nanos(a.DelayMS)})
 	}
 	return l != nil
 }
