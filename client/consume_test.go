@@ -259,8 +259,8 @@ func TestALateFinishAnswersTheWaitingCopy(t *testing.T) {
 
 func TestALateRetryIsNotFollowedByAFinish(t *testing.T) {
 	simulate(t, Config{}, all, func(w *world) {
-		n, _ := w.consume(w.Context(), func(ctx context.Context, d *Delivery) error {
-			<-ctx.Done()
+		n, _ := w.consume(w.Context(), func(_ context.Context, d *Delivery) error {
+			time.Sleep(90 * time.Second)
 			_ = d.Retry(0) // the lease is lost
 			return nil
 		})
@@ -349,4 +349,15 @@ func TestTheClientForgetsTheContextsThatNothingUses(t *testing.T) {
 	if kept := len(life.channels); kept > 4000 {
 		t.Errorf("the client keeps %d of 10,000 channels", kept)
 	}
+}
+
+func TestAHandlerWhoseOutputWasCancelledSendsNoLateFinish(t *testing.T) {
+	simulate(t, Config{}, all, func(w *world) {
+		n, _ := w.consume(w.Context(), func(ctx context.Context, d *Delivery) error {
+			defer time.Sleep(90 * time.Second)
+			return w.PublishAsync(ctx, Message{Topic: "out", Body: d.Body}, nil)
+		})
+		n.deliver(1)
+		want(w, "the commands", strings.Join(n.recordAnswers("TOUCH"), ", "), "RDY 0, RDY 1")
+	})
 }

@@ -71,7 +71,8 @@ func (c *consumer) take() (context.Context, *Delivery) {
 			if c.running[d.lease] = cancel; d.lane != (lane{}) {
 				c.busy[d.lane] = true
 			}
-			return &handlerContext{Context: ctx, life: &c.client.life}, d
+			d.context = &handlerContext{Context: ctx, life: &c.client.life}
+			return d.context, d
 		}
 	}
 	return nil, nil

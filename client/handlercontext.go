@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"unsafe"
 	"weak"
 )
@@ -15,12 +16,14 @@ type handlerContext struct {
 	context.Context // ends with the loss of the lease
 	life            *lifetime
 
+	used atomic.Bool // something has asked whether it has ended, so its end may have cut work short
 	once sync.Once
 	done chan struct{}
 }
 
 func (h *handlerContext) Done() <-chan struct{} {
 	h.once.Do(func() {
+		h.used.Store(true)
 		done, life := make(chan struct{}), h.life
 		h.done = done
 		life.watch(done)
@@ -33,7 +36,10 @@ func (h *handlerContext) Done() <-chan struct{} {
 	return h.done
 }
 
-func (h *handlerContext) Err() error { return cmp.Or(h.Context.Err(), h.life.ctx.Err()) }
+func (h *handlerContext) Err() error {
+	h.used.Store(true)
+	return cmp.Or(h.Context.Err(), h.life.ctx.Err())
+}
 
 // Value also serves context.Cause, which asks for the context that was cancelled.
 func (h *handlerContext) Value(key any) any {

@@ -54,7 +54,8 @@ type lease struct {
 	id                 nsq.MessageID
 	state              leaseState
 	received, extended time.Time
-	mayFinish          bool // it has expired in the application's hands, and the broker may still accept a FIN
+	mayFinish          bool            // it has expired in the application's hands, and the broker may still accept a FIN
+	context            *handlerContext // nil unless a handler has it
 }
 
 // hold starts a lease. It replaces an earlier one for the same message.
@@ -87,7 +88,8 @@ func (l *lease) become(to leaseState) bool {
 
 // answer sends a command if it is not too late for the new state.
 func (l *lease) answer(to leaseState, command func(*nsq.Client)) error {
-	isLateFinish := to == finished && l.mayFinish && !l.from.hasEnded()
+	mayBeCutShort := l.context != nil && l.context.used.Load()
+	isLateFinish := to == finished && l.mayFinish && !mayBeCutShort && !l.from.hasEnded()
 	l.mayFinish = false
 	if !isLateFinish && !l.become(to) {
 		return ErrLeaseLost
