@@ -361,3 +361,16 @@ func TestAHandlerWhoseOutputWasCancelledSendsNoLateFinish(t *testing.T) {
 		want(w, "the commands", strings.Join(n.recordAnswers("TOUCH"), ", "), "RDY 0, RDY 1")
 	})
 }
+
+func TestALateFinishDoesNotAnswerARunningCopy(t *testing.T) {
+	simulate(t, Config{}, all|nsq.CapOrigin, func(w *world) {
+		n, _ := w.consume(w.Context(), func(context.Context, *Delivery) error { time.Sleep(5 * time.Second); return nil }, Concurrency(2))
+		for range 2 {
+			n.do(func(s *nsq.Session) {
+				s.Message(0, 1, nsq.ID(1), nsq.AppendExtended(nsq.AppendOrigin(nil, nsq.Origin{}), nil, []byte("body")))
+			})
+			time.Sleep(2 * time.Second)
+		}
+		want(w, "the commands", strings.Join(n.recordAnswers(""), ", "), "RDY 1, RDY 2, FIN")
+	})
+}

@@ -88,8 +88,7 @@ func (l *lease) become(to leaseState) bool {
 
 // answer sends a command if it is not too late for the new state.
 func (l *lease) answer(to leaseState, command func(*nsq.Client)) error {
-	mayBeCutShort := l.context != nil && l.context.used.Load()
-	isLateFinish := to == finished && l.mayFinish && !mayBeCutShort && !l.from.hasEnded()
+	isLateFinish := to == finished && l.allowsLateFinish()
 	l.mayFinish = false
 	if !isLateFinish && !l.become(to) {
 		return ErrLeaseLost
@@ -99,6 +98,15 @@ func (l *lease) answer(to leaseState, command func(*nsq.Client)) error {
 	}
 	l.from.conn.Send(command)
 	return nil
+}
+
+// allowsLateFinish reports whether a FIN after the expiry is safe. The broker would take it for the
+// answer to a later copy, so the application must not be working on one.
+func (l *lease) allowsLateFinish() bool {
+	next := l.from.held[l.id]
+	copyRuns := next != nil && next.state == handling
+	mayBeCutShort := l.context != nil && l.context.used.Load()
+	return l.mayFinish && !copyRuns && !mayBeCutShort && !l.from.hasEnded()
 }
 
 // expire ends a lease whose time is up. The broker decides whether a finish is then too late.

@@ -121,11 +121,12 @@ class Lease:
 
     def finish(self) -> bool:
         """Send a FIN, and report whether that was possible. The broker decides whether it is too late."""
-        is_late = self.may_finish and not self.connection.error
+        copy = self.table.held.get(self.id)
+        copy_runs = copy is not None and copy.state == "handling"  # The broker would take the FIN for its answer.
+        is_late = self.may_finish and not copy_runs and not self.connection.error
         self.may_finish = False
         if not is_late and not self.become("finished"):
             return False
-        copy = self.table.held.get(self.id)
         if copy and copy.state == "waiting":  # The FIN answers it too.
             copy.lose(_EXPIRED)
         self.connection.send(f"FIN {self.id}\n".encode(), now=not self.table.held)

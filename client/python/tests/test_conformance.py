@@ -182,6 +182,22 @@ class ConformanceTest(unittest.TestCase):
 
         self.check(test)
 
+    def test_a_late_finish_does_not_answer_a_running_copy(self) -> None:
+        async def test(api: Api, model: Model, client: Any) -> None:
+            async def work() -> None:
+                channel = client.channel("t", "c", auto_extend=False)
+                [first] = await call(channel.fetch)
+                await api.sleep(2 * LEASE)
+                [second] = await call(channel.fetch)
+                with self.assertRaises(pestle.LeaseLost):
+                    await call(first.finish)
+                await call(second.finish)
+
+            model.redelivers = True
+            await api.spawn(work())
+
+        self.check(test)
+
     def test_a_fetch_without_a_majority_fails(self) -> None:
         async def test(api: Api, model: Model, client: Any) -> None:
             model.inputs, model.refusal = [], "READ_ONLY_DEGRADED"
