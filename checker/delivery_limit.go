@@ -46,5 +46,5 @@ func (r *run) mayHaveReachedLimit(m *message, s *stream) bool {
 // needs a fault or an expired lease.
 func (r *run) mostUnseenDeliveries(m *message) int64 {
 	leases := (r.now - m.firstAttempt()) / max(r.cfg.MsgTimeout, 1)
-	return 1 + int64(r.faults.effective) + leases
+	return 1 + r.faults.effective + leases
 }
