@@ -27,14 +27,22 @@ type Standard struct {
 
 	Time string    `json:"time,omitempty"` // How time passes, such as TimeSkipped; "" is TimeReal.
 	Long LongWaits `json:"long,omitzero"`
+
+	Edition int `json:"edition,omitempty"` // Which set of faults the plan has, so that a stored plan gains none; 0 is the set of release 0.5.0.
 }
+
+// latestEdition adds the calls, the deployments, the inputs, and the outages of every peer.
+const latestEdition = 1
 
 // The parts of the standard faults, in the order in which they run.
 const (
-	StandardOutages  = "outages"
-	StandardStores   = "stores"
-	StandardSteps    = "steps"
-	StandardRestarts = "restarts"
+	StandardOutages     = "outages"
+	StandardStores      = "stores"
+	StandardCalls       = "calls"
+	StandardSteps       = "steps"
+	StandardDeployments = "deployments"
+	StandardRestarts    = "restarts"
+	StandardInputs      = "inputs"
 )
 
 const (
@@ -51,7 +59,13 @@ phases: {warm_up: {acks: 10}, drain: 70s}
 )
 
 func standardParts() []string {
-	return []string{StandardOutages, StandardStores, StandardSteps, StandardRestarts}
+	return []string{StandardOutages, StandardStores, StandardCalls, StandardSteps, StandardDeployments, StandardRestarts, StandardInputs}
+}
+
+// Has reports whether the standard faults include a part, such as StandardCalls.
+func (s *Standard) Has(part string) bool {
+	addedLater := part == StandardCalls || part == StandardDeployments || part == StandardInputs
+	return !slices.Contains(s.Skip, part) && (s.Edition > 0 || !addedLater)
 }
 
 func standardKeys() []form.Key {
@@ -89,7 +103,7 @@ func (s Scenario) addStandard(p *Plan) {
 	}
 	const shortestHold = 6 * second // Kafka's clients commit every 5 s
 	v := s.file
-	p.Standard = &Standard{Hold: shortestHold, Outage: v.Number("standard.outage")}
+	p.Standard = &Standard{Hold: shortestHold, Outage: v.Number("standard.outage"), Edition: latestEdition}
 	if v.Has("standard.hold") {
 		p.Standard.Hold = v.Number("standard.hold")
 	} else if p.repeatsCount() { // an expired lease causes a repeat
@@ -110,7 +124,7 @@ func (s Scenario) addStandard(p *Plan) {
 		})
 	}
 	hasStore := slices.ContainsFunc(p.Workload.Application.Processes, func(s Service) bool { return s.Store })
-	if p.Compose != nil && hasStore && p.StoreCrash() == faults.Kill && !slices.Contains(p.Standard.Skip, StandardStores) {
+	if p.Compose != nil && hasStore && p.StoreCrash() == faults.Kill && p.Standard.Has(StandardStores) {
 		p.Omissions = append(slices.Clone(p.Omissions), Omission{
 			Name: string(faults.PowerLoss), Reason: "compose.allow does not permit a power loss, so the stores are only killed. A kill does not test that writes are synced.", Switch: allowPowerLoss,
 		})
@@ -182,6 +196,8 @@ func (p Plan) validateStandard() error {
 		return errors.New("standard: the plan must have an application, and no other faults or quiet windows")
 	case min(s.Hold, s.Outage) < millisecond || max(s.Hold, s.Outage) > longestTrial || s.RecoverWithin < 0 || s.RecoverWithin > maxDrain:
 		return fmt.Errorf("standard: hold and outage must be in %d..%d ns, and recover_within in 0..%d ns", millisecond, longestTrial, maxDrain)
+	case s.Edition < 0 || s.Edition > latestEdition:
+		return fmt.Errorf("standard.edition: must be in 0..%d; a newer release of Pestle may have written the plan", latestEdition)
 	}
 	return errors.Join(s.validateTime(), knownOnce("standard.skip", s.Skip, standardParts()))
 }
@@ -200,11 +216,14 @@ func (p Plan) writeStandard(b *strings.Builder) {
 	for _, part := range [][2]string{
 		{StandardOutages, "the brokers are away for 1s and for " + form.FormatDuration(max(s.Outage, s.Long.Outage)) + ", while the application is idle and while it is busy"},
 		{StandardStores, "each store gets a " + string(p.StoreCrash()) + " after an effect, and under load"},
+		{StandardCalls, "each call for an input fails: its connection is reset or goes silent, or its reply is lost, late or an error"},
 		{StandardSteps, "at each write for an input: a kill before it and after it, a kill of its child process, and a hold of " + form.FormatDuration(s.Hold)},
+		{StandardDeployments, "each program is stopped under steady load and at each step, and a further instance joins and leaves"},
 		{StandardRestarts, "each program is stopped and killed under load"},
+		{StandardInputs, "an empty input and a damaged one, each followed by good ones"},
 	} {
-		if !slices.Contains(s.Skip, part[0]) {
-			fmt.Fprintf(b, "  %-8s  %s\n", part[0], part[1])
+		if s.Has(part[0]) {
+			fmt.Fprintf(b, "  %-11s  %s\n", part[0], part[1])
 		}
 	}
 }

@@ -77,14 +77,17 @@ func (r *Runner) RunStandard() {
 // listTrials sets the trials of the parts that the plan does not skip.
 func (r *Runner) listTrials() {
 	add := func(part string, list func() []*trial) {
-		if !slices.Contains(r.plan.Standard.Skip, part) {
+		if r.plan.Standard.Has(part) {
 			r.upcoming = append(r.upcoming, list()...)
 		}
 	}
 	add(scenarios.StandardOutages, r.outageTrials)
 	add(scenarios.StandardStores, r.storeTrials)
+	add(scenarios.StandardCalls, r.callTrials)
 	add(scenarios.StandardSteps, r.stepTrials)
+	add(scenarios.StandardDeployments, r.deploymentTrials)
 	add(scenarios.StandardRestarts, r.restartTrials)
+	add(scenarios.StandardInputs, r.badInputTrials)
 }
 
 // skips reports whether a trial would be left out if its turn came now.

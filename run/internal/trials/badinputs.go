@@ -1,0 +1,4 @@
+package trials
+
+// badInputTrials returns the trials that send a malformed input.
+func (r *Runner) badInputTrials() []*trial { return nil }

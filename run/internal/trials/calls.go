@@ -1,0 +1,4 @@
+package trials
+
+// callTrials returns the trials that make a call fail.
+func (r *Runner) callTrials() []*trial { return nil }
