@@ -29,6 +29,7 @@ const (
 	NoteAppHeld        = "app-held"         // a thread of the instance Target is held before the step Pos, which is named Text, of the input ID if that is known
 	NoteAppOvertaken   = "app-overtaken"    // other threads of the instance Target have written while one was held
 	NoteAppChildKilled = "app-child-killed" // the process of the held thread was killed
+	NoteAppSetAside    = "app-set-aside"    // the instance Target wrote to the peer or file Peer that it gives the input ID up; Text is an excerpt
 )
 
 // Values of Event.What in the notes about trials. A trial is one fault of "faults: standard". It

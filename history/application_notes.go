@@ -36,6 +36,8 @@ func AppNote(note appnote.Note) Event {
 		}
 	case appnote.EffectsUnknown:
 		e = Event{What: NoteEffectsUnknown, Text: n.Why}
+	case appnote.SetAside:
+		e = Event{What: NoteAppSetAside, Target: n.Instance, ID: n.Input, Peer: n.Where, Text: n.Sample}
 	case appnote.Handled:
 		e = Event{What: NoteAppHandled, Target: n.Instance, ID: n.Input}
 	case appnote.Untraced:
@@ -106,6 +108,8 @@ func (e *Event) AppNote() appnote.Note {
 		return appnote.EffectsFinal{Backlog: e.Size, SteadyFor: e.Defer, BacklogUnknown: e.Text != ""}
 	case NoteEffectsUnknown:
 		return appnote.EffectsUnknown{Why: e.Text}
+	case NoteAppSetAside:
+		return appnote.SetAside{Instance: e.Target, Input: e.ID, Where: e.Peer, Sample: e.Text}
 	case NoteAppHandled:
 		return appnote.Handled{Instance: e.Target, Input: e.ID}
 	case NoteAppUntraced:

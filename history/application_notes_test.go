@@ -33,6 +33,7 @@ func TestNotesAboutAnApplicationKeepTheirBytes(t *testing.T) {
 		{appnote.EffectsFinal{BacklogUnknown: true}, `"what":"app-final","text":"the backlog is unknown"`},
 		{appnote.EffectsUnknown{Why: "locked"}, `"what":"app-unreadable","text":"locked"`},
 		{appnote.Handled{Instance: "a-1", Input: input}, `"id":"producer-1-1","what":"app-handled","target":"a-1"`},
+		{appnote.SetAside{Instance: "a-1", Input: input, Where: "Redis", Sample: "ZADD failed"}, `"id":"producer-1-1","what":"app-set-aside","target":"a-1","peer":"Redis","text":"ZADD failed"`},
 		{appnote.Untraced{Instance: "a-1", Why: "no ptrace"}, `"what":"app-untraced","target":"a-1","text":"no ptrace"`},
 		{appnote.Step{Number: 2, Service: "api", Key: "db", Name: "the write", Sample: "INSERT", Child: true}, `"try":2,"pos":"db","held":1,"what":"app-step","target":"api","peer":"INSERT","text":"the write"`},
 		{appnote.Step{Number: 2, ByPosition: true}, `"try":2,"size":1,"what":"app-step"`},

@@ -43,6 +43,10 @@ type Application struct {
 
 	Guarantee  string `json:"guarantee"`              // What the application promises, such as exactly-once; see history.EffectsExactlyOnce.
 	OrderByKey bool   `json:"order_by_key,omitempty"` // Whether inputs with one key have their effects in order.
+
+	// Promises lists, by class of faults, all that the application promises for that class. A class
+	// that is missing has its defaults.
+	Promises map[string][]string `json:"promises,omitempty"`
 }
 
 const (
@@ -142,7 +146,7 @@ func (a *Application) properties() []string {
 		return nil
 	}
 	list := []string{checker.NoLostEffects}
-	if a.Guarantee != history.EffectsAtLeastOnce {
+	if a.repeatsCount() {
 		list = append(list, checker.NoRepeatedEffects)
 	}
 	list = append(list, checker.NoPhantomEffects)

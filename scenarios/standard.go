@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"pestle/faults"
-	"pestle/history"
 	"pestle/internal/form"
 )
 
@@ -106,7 +105,7 @@ func (s Scenario) addStandard(p *Plan) {
 	p.Standard = &Standard{Hold: shortestHold, Outage: v.Number("standard.outage"), Edition: latestEdition}
 	if v.Has("standard.hold") {
 		p.Standard.Hold = v.Number("standard.hold")
-	} else if p.repeatsCount() { // an expired lease causes a repeat
+	} else if p.RepeatsCount() { // an expired lease causes a repeat
 		p.Standard.Hold = min(max(p.Workload.MsgTimeout+second, shortestHold), longestOwnHold)
 	}
 	if v.Has("standard.recover_within") {
@@ -130,11 +129,6 @@ func (s Scenario) addStandard(p *Plan) {
 		})
 	}
 	*p = p.WithOnlyTrial(v.Text("standard.only"))
-}
-
-// repeatsCount reports whether the plan's application promises not to repeat an effect.
-func (p Plan) repeatsCount() bool {
-	return p.Workload.Application.Guarantee != history.EffectsAtLeastOnce
 }
 
 // StoreCrash returns the kind of fault with which the standard faults crash a store.

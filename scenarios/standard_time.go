@@ -76,7 +76,7 @@ func (s Scenario) addTime(p *Plan) {
 		Recovery: unlessSet("standard.recover_within", outlastsLease),
 		Drain:    unlessSet("phases.drain", outlastsLease),
 	}
-	if p.repeatsCount() {
+	if p.RepeatsCount() {
 		long.Hold = unlessSet("standard.hold", max(outlastsLease, p.Workload.MsgTimeout+second))
 	}
 	switch {

@@ -37,3 +37,12 @@ type EffectsUnknown struct {
 	isNote
 	Why string
 }
+
+// SetAside says that the tracer saw an instance give an input up: on an error path, it made a write
+// with a word such as "failed" or "dead".
+type SetAside struct {
+	isNote
+	Instance, Input string
+	Where           string // the peer or file that got the write, such as "Redis"
+	Sample          string // an excerpt of the data
+}

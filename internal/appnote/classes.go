@@ -1,0 +1,70 @@
+package appnote
+
+import "strings"
+
+// Class is a kind of fault about which a service can make promises. It is a row of the verdict's table.
+type Class string
+
+// The classes, in the order of the table.
+const (
+	Deployment Class = "deployment"  // an instance is stopped gracefully, or joins
+	Crash      Class = "crash"       // an instance or one of its processes is killed or stands still
+	Outage     Class = "outage"      // a broker, store or other peer is away
+	FailedCall Class = "failed-call" // one call gets an error, or its reply is lost or late
+	SilentPeer Class = "silent-peer" // a connection stays open, and carries nothing
+	BadInput   Class = "bad-input"   // an input is malformed
+)
+
+// Classes returns all classes, in the order of the table.
+func Classes() []Class {
+	return []Class{Deployment, Crash, Outage, FailedCall, SilentPeer, BadInput}
+}
+
+// ClassOf returns the class of the trial with a name, or "" if the name is unknown. The name alone
+// decides, so the trials of stored runs have classes too.
+func ClassOf(trial string) Class {
+	action, _, _ := strings.Cut(trial, "/")
+	switch action {
+	case "deploy", "stop":
+		return Deployment
+	case "restart":
+		if strings.HasSuffix(trial, "/0") { // the first restart of a service is graceful
+			return Deployment
+		}
+		return Crash
+	case "kill", "kill-after", "kill-process", "kill-error", "hold", "hold-kill":
+		return Crash
+	case "outage":
+		return Outage
+	case "reset", "lost-reply", "late-reply", "http-503", "http-429", "disk-full", "idle-reset":
+		return FailedCall
+	case "silence", "idle-silence":
+		return SilentPeer
+	case "input":
+		return BadInput
+	}
+	return ""
+}
+
+// Promise is something that a service can promise for a class of faults.
+type Promise string
+
+// The promises. The first three are the columns of the verdict's table.
+const (
+	NoLoss       Promise = "no-loss"        // each accepted input has its effect, or is set aside as failed
+	NoRepeat     Promise = "no-repeat"      // no input has its effect twice
+	Recovery     Promise = "recovery"       // each instance works again without a restart
+	NoDeadLetter Promise = "no-dead-letter" // no input ends in a dead-letter queue or a list of failed jobs
+)
+
+// Promises returns all promises.
+func Promises() []Promise { return []Promise{NoLoss, NoRepeat, Recovery, NoDeadLetter} }
+
+// ByDefault reports whether a service makes the promise for a class of which its scenario says
+// nothing. once says whether application.guarantee forbids repeats.
+func (p Promise) ByDefault(class Class, once bool) bool {
+	if class == BadInput {
+		return false
+	}
+	return p == NoLoss || p == Recovery || p == NoRepeat && once
+}
