@@ -15,7 +15,6 @@ import (
 	"strings"
 	"time"
 
-	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/scenarios"
 	"pestle/workload"
@@ -67,7 +66,7 @@ type Backlog struct {
 func NewLedger(plan scenarios.Plan, note func(appnote.Note)) *Ledger {
 	a := plan.Workload.Application
 	l := &Ledger{
-		input: a.Input, repeatsCount: a.Guarantee != history.EffectsAtLeastOnce, note: note,
+		input: a.Input, repeatsCount: plan.RepeatsCount(), note: note,
 		recovery: time.Duration(plan.Phases.Recovery), lease: time.Duration(plan.Workload.MsgTimeout), drain: time.Duration(plan.Phases.DrainWithin),
 		copies: map[effect]int{}, positions: map[placed]bool{}, missing: map[string]bool{}, absentFrom: map[effect]time.Time{},
 	}

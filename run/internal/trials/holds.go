@@ -30,7 +30,7 @@ func (r *Runner) holds(s step, repeats *int) []*trial {
 		}))
 	})
 	resumed.needless = func() bool {
-		return resumed.done || *repeats == mostRepeatedHolds || r.plan.Workload.Application.Guarantee == history.EffectsAtLeastOnce
+		return resumed.done || *repeats == mostRepeatedHolds || !r.plan.RepeatsCount()
 	}
 	return []*trial{killed, resumed}
 }

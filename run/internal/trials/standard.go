@@ -6,7 +6,6 @@ import (
 	"strconv"
 
 	"pestle/faults"
-	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/internal/form"
 	"pestle/scenarios"
@@ -249,7 +248,7 @@ func (r *Runner) outageTrials() []*trial {
 	add("short-busy", one, shortOutage, true)
 	add("long-idle", one, untilLong, false)
 	add("long-busy", other, untilLong, true)
-	if r.plan.Workload.Application.Guarantee != history.EffectsAtLeastOnce { // a retried send stores an input twice
+	if r.plan.RepeatsCount() { // a retried send stores an input twice
 		add("freeze", faults.Pause, min(r.plan.Workload.Timeout+shortOutage/2, longestFreeze), true)
 	}
 	list[len(list)-1].thorough = true
