@@ -36,6 +36,7 @@ func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *repor
 	run.Application, run.ServiceLogs = tally.Application(), serviceLogs(dir, plan)
 	if run.HarnessError == "" {
 		run.Warnings = append(run.Warnings, run.Application.Warnings()...)
+		run.Warnings = append(run.Warnings, unusedBroker(plan, run.Application)...)
 	}
 	about := evidence.Run{Dir: dir, Origin: tally.Origin, End: tally.Origin, Restarts: map[string][]int64{}}
 	if system, err := catalog.Open(plan.Target); err == nil { // otherwise the general patterns apply
@@ -117,4 +118,18 @@ func serviceLogs(dir string, plan scenarios.Plan) (logs []reports.ServiceLog) {
 		}
 	}
 	return logs
+}
+
+// unusedBroker returns a warning if the run has started Pestle's broker for a service that sends its
+// own inputs, and none of whose steps goes to that broker. a may be nil.
+func unusedBroker(plan scenarios.Plan, a *reports.Application) []string {
+	spec := plan.Workload.Application
+	ownBroker := scenarios.Own(plan.Target) && len(plan.Target.Running) == 0
+	if a == nil || len(a.Steps) == 0 || !ownBroker || !spec.OwnInputs() || spec.Output != "" {
+		return nil
+	}
+	if slices.ContainsFunc(a.Steps, func(s reports.ApplicationStep) bool { return strings.Contains(s.Name, "the broker") }) {
+		return nil
+	}
+	return []string{"No step of the application uses the broker that Pestle started; target: none would leave it out."}
 }

@@ -78,6 +78,9 @@ func completeSubject(run *reports.Run) {
 }
 
 func settingsOf(t scenarios.Target) (list []string) {
+	if t.Absent() {
+		return nil
+	}
 	values := map[string]string{
 		"nodes": fmt.Sprint(t.Size()), "durability": t.Durability, "disk": t.Disk, "plant": t.Plant, "flags": strings.Join(t.Flags, " "),
 	}
@@ -114,6 +117,9 @@ func PlannedGaps(plan scenarios.Plan) (gaps []subject.Gap) {
 // addBrokers adds the release and the program of the brokers.
 func addBrokers(s *subject.Subject, t scenarios.Target) {
 	const self, anywhere = "/pestle", "127.0.0.1:1"
+	if t.Absent() {
+		return
+	}
 	if len(t.Running) > 0 {
 		s.AddUnverified("the software and configuration of the existing cluster")
 		return

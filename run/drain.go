@@ -159,7 +159,7 @@ func (m *Machine) handleStatus(s history.Survey) {
 // drained reports whether every channel is proven empty and no broker lags behind the
 // others. A lagging broker could lose data in the next failure.
 func (m *Machine) drained() bool {
-	if !m.polling && m.reached(m.nextPoll) {
+	if !m.polling && !m.plan.Target.Absent() && m.reached(m.nextPoll) {
 		m.pollStatus()
 	}
 	return m.drain.Done() && !slices.ContainsFunc(m.processes, func(p *process) bool { return p.lagPolls > 0 })

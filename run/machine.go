@@ -126,7 +126,7 @@ func (m *Machine) timetable() []stage {
 	producers, sending := all(faults.Producer)
 	return []stage{
 		{phase: history.PhaseBoot, enter: func() { brokers(); m.startAll(faults.Service); m.boot = -m.activeTime() }, done: served},
-		{enter: m.create, done: func() bool { return m.created }, timeout: createWithin + fillEach*m.plan.Workload.Neighbours.Backlog, onTimeout: m.createTimedOut},
+		{skip: m.plan.Target.Absent, enter: m.create, done: func() bool { return m.created }, timeout: createWithin + fillEach*m.plan.Workload.Neighbours.Backlog, onTimeout: m.createTimedOut},
 		{skip: func() bool { return late }, enter: consumers, done: reading},
 		{done: m.startNextService},
 		{enter: func() { producers(); m.scheduleLate() }, done: sending},
@@ -292,6 +292,9 @@ func (m *Machine) Observe(now int64, e history.Event) {
 	}
 	if m.drain != nil {
 		m.drain.Observe(e)
+		if m.plan.Target.Absent() && m.phase == history.PhaseDrain && m.drain.Done() { // no status poll causes a step
+			m.deadline = now
+		}
 	}
 	if m.scheduler != nil && e.T >= m.chaosBegan && m.scheduler.Observe(m.planTime(now), e) {
 		m.deadline = now

@@ -61,7 +61,9 @@ const (
 faults:
   - {kind: kill, target: application, times: 10, for: 100ms..300ms, aim: 0ms..50ms, chance: 99.9%}
   - {kind: stop, target: application, times: 2, for: 100ms..300ms, aim: 0ms..50ms, chance: 99.9%}
-  - {kind: pause, target: broker, times: 2, for: 1200ms..1500ms, chance: 99.9%}
+`
+	// defaultBrokerOutages are added to those unless the target is absent.
+	defaultBrokerOutages = `  - {kind: pause, target: broker, times: 2, for: 1200ms..1500ms, chance: 99.9%}
   - {kind: kill, target: broker, times: 3, for: 200ms..500ms, aim: 0ms..50ms, chance: 99.9%}
 `
 )

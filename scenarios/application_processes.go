@@ -260,24 +260,42 @@ func (s Scenario) checkServices() error {
 			return s.contradiction(path, "belongs to application.command; move it into an entry of application.processes")
 		}
 	}
-	var err error
-	check := func(path string, listens bool, texts ...[]string) {
-		if why := a.unknownPlaceholder(strings.Join(slices.Concat(texts...), " "), listens); why != "" && err == nil {
-			err = s.contradiction(path, "%s", why)
+	for _, use := range a.placeholderUses() {
+		if why := a.unknownPlaceholder(strings.Join(use.texts, " "), use.listens); why != "" {
+			return s.contradiction(use.path, "%s", why)
 		}
 	}
-	check("application.command", true, a.Command)
-	check("application.ready", true, a.Ready.texts())
-	check("application.env", true, slices.Sorted(maps.Values(a.Env)))
-	check("application.prepare", len(a.Command) > 0, a.Prepare)
-	check("application.effects.command", len(a.Command) > 0, a.List)
+	return nil
+}
+
+// placeholderUse is a key whose texts can have placeholders.
+type placeholderUse struct {
+	path    string
+	listens bool // the texts can have {listen}
+	texts   []string
+}
+
+func (a *Application) placeholderUses() []placeholderUse {
+	hasCommand := len(a.Command) > 0
+	list := []placeholderUse{
+		{"application.command", true, a.Command},
+		{"application.ready", true, a.Ready.texts()},
+		{"application.env", true, slices.Sorted(maps.Values(a.Env))},
+		{"application.prepare", hasCommand, a.Prepare},
+		{"application.effects.command", hasCommand, a.List},
+	}
 	for i, p := range a.Processes {
-		check(servicesKey+"."+strconv.Itoa(i), true, p.Command, p.Prepare, p.Ready.texts(), slices.Sorted(maps.Values(p.Env)))
+		texts := slices.Concat(p.Command, p.Prepare, p.Ready.texts(), slices.Sorted(maps.Values(p.Env)))
+		list = append(list, placeholderUse{servicesKey + "." + strconv.Itoa(i), true, texts})
 	}
-	if a.OwnInputs() {
-		check(sendKey, len(a.Command) > 0, a.Send.Command, cmp.Or(a.Send.HTTP, &SendHTTP{}).texts())
+	switch {
+	case !a.OwnInputs():
+	case a.Send.HTTP != nil:
+		list = append(list, placeholderUse{sendKey, hasCommand, a.Send.HTTP.texts()})
+	default:
+		list = append(list, placeholderUse{sendKey, hasCommand, a.Send.Command})
 	}
-	return err
+	return list
 }
 
 // unknownPlaceholder returns a clause about a placeholder such as {db.prot}, or "". listens says

@@ -41,6 +41,9 @@ func bind(v form.Values, system *target.Description) Scenario {
 		claims:     v.List("claims", nil),
 		file:       v,
 	}
+	if v.Text("target") == target.None {
+		s.Target = Target{Kind: target.None, Project: v.Has("compose.files")}
+	}
 	if system != nil {
 		s.Target.Kind, s.Target.Description = target.FilePrefix+system.Name, system
 		s.nodes = []int64{int64(system.Nodes[0])}

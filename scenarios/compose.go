@@ -214,8 +214,8 @@ func (c *Compose) contradiction(t Target, a *Application) (key, why string) {
 		return imageKey, "cannot be used with compose.files, which name the images; remove one of them"
 	case t.Image == "" && len(c.Files) == 0:
 		return "compose.files", "is missing or empty; list the Compose files"
-	case len(brokers) == 0:
-		return "target.running", "is missing; list the project's brokers, such as [{service: queue, address: \"queue:5672\"}], or let pestle init --compose find them"
+	case len(brokers) == 0 && !t.Absent():
+		return "target.running", "is missing; list the project's brokers, such as [{service: queue, address: \"queue:5672\"}], or let pestle init --compose find them; for a queue that Pestle does not know, write target: none"
 	case slices.ContainsFunc(c.Others, func(name string) bool { return !validService(name) }):
 		return "faults", "name an invalid service"
 	}

@@ -17,6 +17,7 @@ import (
 func (s Scenario) checkConsistency() error {
 	return firstError(
 		s.checkBaseline(),
+		s.checkAbsentTarget(),
 		s.checkCompose(),
 		s.checkTarget(),
 		s.checkApplication(),

@@ -317,6 +317,9 @@ func addDefaults(root *form.Node) error {
 	if root.At(applicationKey) != nil {
 		rest = defaultChannels + defaultApplicationFaults
 	}
+	if root.At(applicationKey) != nil && !root.At("target").Says(target.None) {
+		rest += defaultBrokerOutages
+	}
 	if !hasProject(root) && root.At("target").At("running") != nil {
 		rest += defaultProxyFaults
 	}

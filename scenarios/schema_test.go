@@ -127,17 +127,25 @@ func limits(k form.Key) string {
 	return out
 }
 
+// orWords also allows the given words. Each keyword of a schema applies only to values of its own type.
+func orWords(schema object, words []string) object {
+	schema[0].value = []any{schema[0].value, "string"}
+	return append(schema, field{"pattern", "^(" + strings.Join(words, "|") + ")$"})
+}
+
 func valueSchema(k form.Key) object {
 	text := func(form string) object { return object{{"type", "string"}, {"pattern", form}} }
 	whole := object{{"type", "integer"}, {"minimum", k.Lo}, {"maximum", k.Hi}}
 	switch k.Shape {
 	case form.Map:
+		if k.Choices != nil {
+			return orWords(mappingSchema(k.Path), k.Choices)
+		}
 		return mappingSchema(k.Path)
 	case form.List:
 		list := object{{"type", "array"}, {"minItems", k.Lo}, {"maxItems", k.Hi}, {"items", mappingSchema(k.Path + "[]")}}
-		if k.Choices != nil { // each keyword applies only to values of its own type
-			list[0].value = []string{"array", "string"}
-			list = append(list, field{"pattern", "^(" + strings.Join(k.Choices, "|") + ")$"})
+		if k.Choices != nil {
+			return orWords(list, k.Choices)
 		}
 		return list
 	case form.Text:

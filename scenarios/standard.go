@@ -216,7 +216,7 @@ func (p Plan) writeStandard(b *strings.Builder) {
 		{StandardRestarts, "each program is stopped and killed under load"},
 		{StandardInputs, "an empty input and a damaged one, each followed by good ones"},
 	} {
-		if s.Has(part[0]) {
+		if s.Has(part[0]) && (part[0] != StandardOutages || !p.Target.Absent()) {
 			fmt.Fprintf(b, "  %-11s  %s\n", part[0], part[1])
 		}
 	}

@@ -161,7 +161,7 @@ func (s Scenario) targetWords() []string {
 	}
 	words = slices.DeleteFunc(words, func(word string) bool {
 		c, selects := selectorNeed(word)
-		return selects && !s.supports(c) || word == anyConsumer && len(s.most.Consumers) == 0
+		return selects && !s.supports(c) || word == anyConsumer && len(s.most.Consumers) == 0 || word == anyBroker && s.Target.Absent()
 	})
 	return append(words, s.processes()...)
 }

@@ -209,7 +209,7 @@ step_application() {
 	python3 -m venv "$libraries"
 	"$libraries/bin/pip" install --quiet celery==5.7.0 'psycopg[binary]==3.3.11' redis==8.2.1
 	PATH=$libraries/bin:$(printf '%s:' /usr/lib/postgresql/*/bin)$PATH
-	for example in python celery outbox java; do
+	for example in python celery outbox jobs java; do
 		.ci/application "$pestle" "$example"
 	done
 	expect 0 "$pestle" run client/testdata/service/service.yaml --out "$tmp/go-service"

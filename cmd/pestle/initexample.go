@@ -98,7 +98,7 @@ func (e example) write(cmd *cobra.Command, args []string, asJSON bool) error {
 		return json.NewEncoder(out).Encode(map[string]string{"file": e.scenario, e.role: e.sources[0]})
 	}
 	fmt.Fprintf(out, "Created %s. To run them:\n", joinWithAnd(names))
-	if e.system != "pestle" {
+	if e.system != "pestle" && e.system != "none" {
 		fmt.Fprintf(out, "  pestle systems install %s\n", e.system)
 	}
 	if e.check != "" {

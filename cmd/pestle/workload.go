@@ -64,7 +64,6 @@ func clientCommand(use, short string, run func(context.Context, systems.System, 
 	flags.StringVar(&options.Dir, "dir", "", "run directory, where state/ and history/ are written")
 	flags.StringArrayVar(&options.Addresses, "address", nil, "host:port of a broker; repeat it for each broker, in order")
 	flags.StringArrayVar(&options.Addresses, "nsqd-tcp-address", nil, "older name of --address")
-	cmd.MarkFlagsOneRequired("address", "nsqd-tcp-address")
 	cmd.MarkFlagsMutuallyExclusive("address", "nsqd-tcp-address")
 	for _, name := range []string{"plan", "name", "dir"} {
 		if err := cmd.MarkFlagRequired(name); err != nil {

@@ -13,6 +13,7 @@ var Applications = map[string]struct{ Program, System string }{
 	"python": {"app.py", "pestle"},
 	"celery": {"tasks.py", "rabbitmq"},
 	"outbox": {"shop.py", "redis"},
+	"jobs":   {"jobs.py", "none"},
 	"java":   {"Copier.java", "kafka"},
 }
 

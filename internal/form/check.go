@@ -103,6 +103,10 @@ func (v Values) checkKey(n *Node, path string, k Key) error {
 		v.of[path] = value{text: k.Mapping}
 		return v.checkMapping(n, path, k.Path)
 	}
+	if (k.Shape == Map || k.Shape == List) && slices.ContainsFunc(k.Choices, n.Says) {
+		v.of[path] = value{text: n.text}
+		return nil
+	}
 	switch k.Shape {
 	case Any:
 		v.of[path] = value{}
@@ -114,10 +118,6 @@ func (v Values) checkKey(n *Node, path string, k Key) error {
 		v.of[path] = value{span: n.lines}
 		return v.checkMapping(n, path, k.Path)
 	case List:
-		if slices.ContainsFunc(k.Choices, n.Says) {
-			v.of[path] = value{text: n.text}
-			return nil
-		}
 		if n.kind != sequence {
 			return wrongShapeError(n, path, k)
 		}

@@ -45,7 +45,7 @@ type Key struct {
 	Path     string // Dotted path from the top level; [] stands for the items of a list.
 	Shape    Shape
 	Lo, Hi   int64    // Bounds of a number in base units (ns, permille, bytes), or of a list's length.
-	Choices  []string // Allowed values for the shapes Choice, Choices and Drawn, and words that can replace a List.
+	Choices  []string // Allowed values for the shapes Choice, Choices and Drawn, and words that can replace a List or a Map.
 	Set      []int64  // Allowed numbers for the shape OneOf.
 	Required bool     // Whether the key must be present when its parent mapping is.
 	Default  string   // Default value in file syntax, or "" for none.
@@ -147,7 +147,7 @@ func (s Shape) longest() int {
 func (k Key) Wanted() string {
 	switch k.Shape {
 	case Map:
-		return "a mapping of keys"
+		return strings.Join(append([]string{"a mapping of keys"}, k.Choices...), ", or ")
 	case List:
 		return strings.Join(append([]string{"a list of mappings"}, k.Choices...), ", or ")
 	case Literal:

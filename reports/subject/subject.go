@@ -90,7 +90,12 @@ func (s Subject) Digest() string {
 }
 
 // Release returns the system with its version.
-func (s Subject) Release() string { return s.System + " " + cmp.Or(s.Version, "(version unknown)") }
+func (s Subject) Release() string {
+	if s.System == "none" { // the scenario has target: none
+		return "no broker"
+	}
+	return s.System + " " + cmp.Or(s.Version, "(version unknown)")
+}
 
 // String returns the release, the label and the digest.
 func (s Subject) String() string {

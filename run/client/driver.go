@@ -130,6 +130,9 @@ func (o Options) brokers() ([]workload.Broker, error) {
 			list = append(list, one)
 		}
 	}
+	if o.Plan.Target.Absent() {
+		return nil, nil
+	}
 	if len(list) == 0 {
 		return nil, fmt.Errorf("%s: at least one broker address is required", o.Name)
 	}

@@ -114,6 +114,9 @@ func (l *runner) inspectAbsent(broker string) {
 }
 
 func (l *runner) saveSnapshot(s evidence.Snapshot) {
+	if l.Plan.Target.Absent() {
+		return
+	}
 	l.inspections.state.Snapshots = append(l.inspections.state.Snapshots, s)
 	l.check(evidence.WriteState(l.Dir, l.inspections.state))
 }

@@ -8,6 +8,7 @@ import (
 	"pestle/systems/artemis"
 	"pestle/systems/beanstalkd"
 	"pestle/systems/described"
+	"pestle/systems/internal/absent"
 	"pestle/systems/internal/existing"
 	"pestle/systems/kafka"
 	"pestle/systems/nats"
@@ -36,6 +37,8 @@ func open(t target.Target) (systems.System, error) {
 		return described.New(t), nil
 	}
 	switch t.Kind {
+	case target.None:
+		return absent.System{}, nil
 	case "pestle":
 		return pestle.New(t), nil
 	case "nsq":

@@ -106,6 +106,9 @@ func (t Target) Describe() (Kind, error) {
 	if t.Description != nil {
 		return t.Description.Kind(), nil
 	}
+	if t.Absent() {
+		return none(), nil
+	}
 	return Find(t.Kind)
 }
 

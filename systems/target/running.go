@@ -22,7 +22,9 @@ type Node struct {
 }
 
 // InProject reports whether the brokers are services of a Compose project, which the run owns.
-func (t Target) InProject() bool { return len(t.Running) > 0 && t.Running[0].Service != "" }
+func (t Target) InProject() bool {
+	return t.Project || len(t.Running) > 0 && t.Running[0].Service != ""
+}
 
 // Existing reports whether the brokers run before and after the run, and may hold real data.
 func (t Target) Existing() bool { return len(t.Running) > 0 && !t.InProject() }

@@ -30,6 +30,9 @@ type Target struct {
 	// in Running; see Target.Complete.
 	Image string `json:"image,omitempty"`
 
+	// Project says that the application of a target of the kind None runs in a Compose project.
+	Project bool `json:"project,omitempty"`
+
 	// Auth holds the credentials and TLS settings for the brokers in Running, or is nil.
 	Auth *Auth `json:"auth,omitempty"`
 	// ExistingTopic names a topic of those brokers that the run uses instead of creating one.
@@ -273,8 +276,13 @@ const versionLetters = "0123456789.-abcdefghijklmnopqrstuvwxyz"
 // ValidVersion reports whether a version has only the characters that versions may have.
 func ValidVersion(version string) bool { return strings.Trim(version, versionLetters) == "" }
 
-// Size returns the initial number of brokers, which is at least 1.
-func (t Target) Size() int { return max(1, t.Nodes) }
+// Size returns the initial number of brokers, which is at least 1 unless the target is absent.
+func (t Target) Size() int {
+	if t.Absent() {
+		return 0
+	}
+	return max(1, t.Nodes)
+}
 
 // Copies returns the replication factor for systems that replicate: the number of brokers,
 // up to three.

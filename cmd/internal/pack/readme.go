@@ -272,7 +272,7 @@ func (p *packer) neededFiles() []string {
 func (p *packer) commandLine() string {
 	t := campaign.OnRecordedRelease(p.finding.Plan, p.finding.File).Target
 	system, err := catalog.Open(t)
-	if err != nil || p.release() == "" || p.finding.Plan.Compose != nil {
+	if err != nil || t.Absent() || p.release() == "" || p.finding.Plan.Compose != nil {
 		return ""
 	}
 	site := systems.Site{Dir: "RUN"}

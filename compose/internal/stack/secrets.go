@@ -98,8 +98,10 @@ func envFilesIn(dir string) (text string) {
 // environment, the first broker's, the project's env files, the broker's configuration, or any
 // other service.
 func (c *Copy) Credential(ctx context.Context, name string) (string, error) {
-	broker := c.Services[c.plan.Target.Running[0].Service]
-	value := cmp.Or(os.Getenv(name), broker.Environment[name])
+	value := os.Getenv(name)
+	if brokers := c.plan.Target.Running; value == "" && len(brokers) > 0 {
+		value = c.Services[brokers[0].Service].Environment[name]
+	}
 	if value == "" {
 		value, _ = c.Variable(ctx, name)
 	}

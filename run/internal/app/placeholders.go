@@ -84,9 +84,11 @@ func (s scope) place(of scenarios.Service, n int) Place {
 	return s.placer.Place(of.Instance((n-1)%of.Instances + 1).Name)
 }
 
-// values lists the placeholders by name.
-func (s scope) values() [][2]string {
-	a := s.plan.Workload.Application
+// brokerValues lists the placeholders that describe the brokers, if the run has any.
+func (s scope) brokerValues() [][2]string {
+	if s.plan.Target.Absent() {
+		return nil
+	}
 	nodes := slices.DeleteFunc(slices.Clone(s.site.Nodes), func(n systems.Node) bool { return n.Spare })
 	first := (s.number - 1) % len(nodes) // so that the instances do not all start with one broker
 	var addresses []string
@@ -95,22 +97,29 @@ func (s scope) values() [][2]string {
 	}
 	release, _ := systems.Installed(s.plan.Target.Kind, s.plan.Target.Version)
 	kind, _ := s.plan.Target.Describe() // the plan is valid
-	list := [][2]string{
+	return append(addressValues("address", "", addresses[0]), [][2]string{
 		{"addresses", strings.Join(addresses, ",")}, {"http", nodes[first].HTTP}, {"url", cmp.Or(kind.URLPrefix, "tcp://") + addresses[0]},
-		{"topic", s.plan.Workload.Topic}, {"channel", a.Channel}, {"output", s.plan.OutputTopic()}, {"instance", strconv.Itoa(s.number)},
-		{"data", filepath.Clean(rundir.Data(s.site.Dir, string(faults.Application)))}, {"here", a.Dir}, {"release", release},
-	}
-	addAddress := func(name, prefix, address string) {
-		host, port, _ := net.SplitHostPort(address) // an address is valid or empty
-		list = append(list, [][2]string{{name, address}, {prefix + "host", host}, {prefix + "port", port}}...)
-	}
+		{"topic", s.plan.Workload.Topic}, {"channel", s.plan.Workload.Application.Channel}, {"output", s.plan.OutputTopic()}, {"release", release},
+	}...)
+}
+
+func addressValues(name, prefix, address string) [][2]string {
+	host, port, _ := net.SplitHostPort(address) // an address is valid or empty
+	return [][2]string{{name, address}, {prefix + "host", host}, {prefix + "port", port}}
+}
+
+// values lists the placeholders by name.
+func (s scope) values() [][2]string {
+	a := s.plan.Workload.Application
+	list := append(s.brokerValues(), [][2]string{
+		{"instance", strconv.Itoa(s.number)}, {"data", filepath.Clean(rundir.Data(s.site.Dir, string(faults.Application)))}, {"here", a.Dir},
+	}...)
 	addPlace := func(name string, at Place) {
-		addAddress(name+".listen", name+".", at.Address)
+		list = append(list, addressValues(name+".listen", name+".", at.Address)...)
 		list = append(list, [2]string{name + ".dir", at.Dir})
 	}
 	own := s.place(s.service, s.number)
-	addAddress("address", "", addresses[0])
-	addAddress("listen", "listen.", own.Address)
+	list = append(list, addressValues("listen", "listen.", own.Address)...)
 	if s.service.Name != "" {
 		list = append(list, [2]string{"dir", own.Dir})
 	}

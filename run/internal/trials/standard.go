@@ -236,6 +236,9 @@ func (r *Runner) outage(name, whose string, kind faults.Kind, length int64, busy
 // outageTrials returns the outages of all brokers at once. A client sees a crash and a graceful
 // stop differently, so two consecutive seeds have each in every situation.
 func (r *Runner) outageTrials() []*trial {
+	if len(r.brokers) == 0 {
+		return nil
+	}
 	one, other := faults.Kill, faults.Stop
 	if r.plan.Seed%2 == 0 {
 		one, other = other, one
