@@ -24,12 +24,21 @@ const (
 const (
 	NoteAppHandled     = "app-handled"      // the instance Target read or wrote the input ID
 	NoteAppUntraced    = "app-untraced"     // the instance Target cannot be traced; Text says why
-	NoteAppStep        = "app-step"         // step number Try, made by the named process Target, has the key Pos, the name Text and the excerpt Peer; Held is 1 if a child process makes it, Size is 1 if its data is hidden, and Attempts is 1 if the thread of its process's previous step makes it
+	NoteAppStep        = "app-step"         // step number Try, made by the named process Target, has the key Pos, the name Text and the excerpt Peer; Held is 1 if a child process makes it, Size is 1 if its data is hidden, and Attempts is 1 if the thread of its process's previous step makes it; Channel is tcp, http, unix, caller or file
 	NoteAppLearned     = "app-learned"      // all Size steps have been listed
 	NoteAppHeld        = "app-held"         // a thread of the instance Target is held before the step Pos, which is named Text, of the input ID if that is known
 	NoteAppOvertaken   = "app-overtaken"    // other threads of the instance Target have written while one was held
 	NoteAppChildKilled = "app-child-killed" // the process of the held thread was killed
 	NoteAppSetAside    = "app-set-aside"    // the instance Target wrote to the peer or file Peer that it gives the input ID up; Text is an excerpt
+)
+
+// Values of Event.What in the notes about calls that are made to fail.
+const (
+	NoteAppPeer      = "app-peer"       // the instances connect to the peer with the name Text and the key Pos
+	NoteAppImpaired  = "app-impaired"   // Size connections or files of the instance Target have a fault, unless Text says why that is impossible
+	NoteAppRestored  = "app-restored"   // the instance Target has no such fault any more; TCP would have ended a silence after Defer ns, if that is set
+	NoteAppErrorStep = "app-error-step" // write number Try after a failed call is one that only a failure causes; it is named Text, and Size is 1 if it contains the input
+	NoteAppHung      = "app-hung"       // the application did not work during a silence of Defer ns, which hit the instance Target and the input ID if these are known, and went on after a reset
 )
 
 // Values of Event.What in the notes about trials. A trial is one fault of "faults: standard". It
@@ -48,6 +57,21 @@ const (
 	AtStepKillProcess = "kill-process" // only the process that makes the step is killed
 	AtStepHold        = "hold"         // the thread is held, and then goes on
 	AtStepHoldKill    = "hold-kill"    // the thread is held, and then the instance is killed
+
+	AtStepReset           = "reset"      // the connection is reset before the write
+	AtStepLostReply       = "lost-reply" // the write arrives, and the connection is reset in place of the reply
+	AtStepLateReply       = "late-reply" // the write, and so its reply, is held back
+	AtStepSilence         = "silence"    // the connection goes silent
+	AtStepUnavailable     = "http-503"   // the request does not arrive, and gets this status
+	AtStepTooManyRequests = "http-429"   // as above
+	AtStepFullDisk        = "disk-full"  // the write to a file fails
+	AtStepKillError       = "kill-error" // one of these faults, and then a kill before a write that only a failure causes
+)
+
+// The faults on the idle connections to a peer. A trial's name continues with a slash and the peer's key.
+const (
+	IdleReset   = "idle-reset"
+	IdleSilence = "idle-silence"
 )
 
 // Values of Event.What in the notes about a check that the application works after a fault. If

@@ -43,7 +43,7 @@ func AppNote(note appnote.Note) Event {
 	case appnote.Untraced:
 		e = Event{What: NoteAppUntraced, Target: n.Instance, Text: n.Why}
 	case appnote.Step:
-		e = Event{What: NoteAppStep, Try: n.Number, Target: n.Service, Pos: n.Key, Text: n.Name, Peer: n.Sample, Held: oneIf(n.Child), Size: oneIf(n.ByPosition), Attempts: oneIf(n.Continues)}
+		e = Event{What: NoteAppStep, Try: n.Number, Target: n.Service, Pos: n.Key, Text: n.Name, Peer: n.Sample, Held: oneIf(n.Child), Size: oneIf(n.ByPosition), Attempts: oneIf(n.Continues), Channel: string(n.Medium)}
 	case appnote.Learned:
 		e = Event{What: NoteAppLearned, Size: n.Steps}
 	case appnote.Held:
@@ -52,6 +52,16 @@ func AppNote(note appnote.Note) Event {
 		e = Event{What: NoteAppOvertaken, Target: n.Instance}
 	case appnote.ChildKilled:
 		e = Event{What: NoteAppChildKilled}
+	case appnote.Peer:
+		e = Event{What: NoteAppPeer, Text: n.Name, Pos: n.Key}
+	case appnote.Impaired:
+		e = Event{What: NoteAppImpaired, Target: n.Instance, Size: n.Count, Text: n.Why}
+	case appnote.Restored:
+		e = Event{What: NoteAppRestored, Target: n.Instance, Defer: n.TCPLimit}
+	case appnote.ErrorStep:
+		e = Event{What: NoteAppErrorStep, Try: n.Number, Text: n.Name, Size: oneIf(n.Named)}
+	case appnote.Hung:
+		e = Event{What: NoteAppHung, Target: n.Instance, ID: n.Input, Defer: n.For}
 	case appnote.TrialBegan:
 		e = trialNote(NoteAppTrial, n.Trial)
 	case appnote.Struck:
@@ -115,7 +125,7 @@ func (e *Event) AppNote() appnote.Note {
 	case NoteAppUntraced:
 		return appnote.Untraced{Instance: e.Target, Why: e.Text}
 	case NoteAppStep:
-		return appnote.Step{Number: e.Try, Service: e.Target, Key: e.Pos, Name: e.Text, Sample: e.Peer, Child: e.Held > 0, ByPosition: e.Size > 0, Continues: e.Attempts > 0}
+		return appnote.Step{Number: e.Try, Service: e.Target, Key: e.Pos, Name: e.Text, Sample: e.Peer, Child: e.Held > 0, ByPosition: e.Size > 0, Continues: e.Attempts > 0, Medium: appnote.Medium(e.Channel)}
 	case NoteAppLearned:
 		return appnote.Learned{Steps: e.Size}
 	case NoteAppHeld:
@@ -124,6 +134,16 @@ func (e *Event) AppNote() appnote.Note {
 		return appnote.Overtaken{Instance: e.Target}
 	case NoteAppChildKilled:
 		return appnote.ChildKilled{}
+	case NoteAppPeer:
+		return appnote.Peer{Name: e.Text, Key: e.Pos}
+	case NoteAppImpaired:
+		return appnote.Impaired{Instance: e.Target, Count: e.Size, Why: e.Text}
+	case NoteAppRestored:
+		return appnote.Restored{Instance: e.Target, TCPLimit: e.Defer}
+	case NoteAppErrorStep:
+		return appnote.ErrorStep{Number: e.Try, Name: e.Text, Named: e.Size > 0}
+	case NoteAppHung:
+		return appnote.Hung{Instance: e.Target, Input: e.ID, For: e.Defer}
 	case NoteAppTrial:
 		return appnote.TrialBegan{Trial: e.trial()}
 	case NoteAppStruck:

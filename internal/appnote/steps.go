@@ -20,9 +20,10 @@ type Step struct {
 	Key        string // identifies the step across restarts and runs
 	Name       string // a noun phrase, such as "the write to PostgreSQL"
 	Sample     string // an excerpt of the data
-	Child      bool   // a child process makes the write
-	ByPosition bool   // the data is hidden, so the step is known by its destination, size and order
-	Continues  bool   // the thread that has made the previous step of its service makes it
+	Medium     Medium
+	Child      bool // a child process makes the write
+	ByPosition bool // the data is hidden, so the step is known by its destination, size and order
+	Continues  bool // the thread that has made the previous step of its service makes it
 }
 
 // Learned says that all steps have been listed.

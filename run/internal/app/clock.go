@@ -56,7 +56,7 @@ func (a *App) observeWork(e *history.Event) {
 		if a.reading.ledger.Awaits(n.Input) {
 			a.expectEffect(n.Input)
 		}
-	case appnote.Held, appnote.Started:
+	case appnote.Held, appnote.Started, appnote.Impaired, appnote.Restored:
 		a.keepExact()
 	case appnote.Checked:
 		a.reading.checking = true

@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -64,7 +65,7 @@ func (a *App) startTracing() (err error) {
 	}
 	note := func(n appnote.Note) { a.post(a.background, func() { a.note(n) }) }
 	a.tracing.watcher, err = steps.Listen(steps.Config{
-		Dir: a.site.Dir, NameOf: a.nameOfPeer,
+		Dir: a.site.Dir, NameOf: a.nameOfPeer, Note: note,
 		FindIDs:  func(data []byte) []string { return sentIDs(a.spec.Input, data, a.tracing.requested.Load()) },
 		Handled:  func(instance, id string) { note(appnote.Handled{Instance: instance, Input: id}) },
 		Untraced: func(instance, why string) { note(appnote.Untraced{Instance: instance, Why: why}) },
@@ -133,7 +134,16 @@ func (a *App) Instruct(c *trials.Command) {
 	case trials.Expect:
 		t.watcher.Expect(c.Name)
 	case trials.Arm:
-		a.arm(c.Name)
+		t.watcher.Arm(c.Name, a.awaitHit(c.Name))
+	case trials.FailCall:
+		t.held = ""
+		t.watcher.FailHeld(impairment(c), c.Count, a.awaitHit(""))
+	case trials.FailPeer:
+		t.watcher.FailPeer(c.Name, impairment(c))
+	case trials.Restore:
+		t.watcher.Restore()
+	case trials.EndFailure:
+		t.watcher.EndFailure()
 	case trials.Pass:
 		t.watcher.Pass()
 	case trials.Release:
@@ -164,24 +174,32 @@ func (a *App) noteSteps(list []steps.Step) {
 		a.tracing.names[s.Key] = s.Name
 		a.note(appnote.Step{
 			Number: i + 1, Service: s.Service, Key: s.Key, Name: s.Name,
-			Sample: a.Runtime.Redact(s.Sample), Child: s.Child, ByPosition: s.ByPosition, Continues: s.Continues,
+			Sample: a.Runtime.Redact(s.Sample), Child: s.Child, ByPosition: s.ByPosition, Continues: s.Continues, Medium: s.Medium,
 		})
+	}
+	for _, peer := range a.tracing.watcher.Peers() {
+		a.note(peer)
 	}
 	a.note(appnote.Learned{Steps: len(list)})
 }
 
-func (a *App) arm(key string) {
+func impairment(c *trials.Command) steps.Impairment {
+	return steps.Impairment{Fault: tracer.Fault(c.Fault), Longest: time.Duration(c.Length)}
+}
+
+// awaitHit returns the function that notes a hold before the step with a key, or on an error path.
+func (a *App) awaitHit(key string) func(steps.Hit) {
 	t := &a.tracing
 	t.armings++
 	arming := t.armings
-	t.watcher.Arm(key, func(hit steps.Hit) {
+	return func(hit steps.Hit) {
 		a.post(a.background, func() {
 			if arming == t.armings {
 				t.held = hit.Instance
-				a.note(appnote.Held{Instance: hit.Instance, Input: hit.Input, StepKey: key, StepName: t.names[key]})
+				a.note(appnote.Held{Instance: hit.Instance, Input: hit.Input, StepKey: key, StepName: cmp.Or(hit.Name, t.names[key])})
 			}
 		})
-	})
+	}
 }
 
 // noteOvertaking records once that other threads have written while one is held.

@@ -28,6 +28,8 @@ type call struct {
 	opens   bool     // it is the first write on an outgoing connection
 	control bool     // it sets up or ends a TLS session
 	shape   shape
+
+	failureWords []string // for a write to a peer; see setaside.go
 }
 
 // channel identifies a connection or a thread among those of all instances.

@@ -3,9 +3,12 @@ package steps
 import (
 	"cmp"
 	"fmt"
+	"net/netip"
 	"path/filepath"
+	"regexp"
 	"slices"
 
+	"pestle/internal/appnote"
 	"pestle/run/internal/tracer"
 )
 
@@ -20,10 +23,31 @@ func describe(patterns []*pattern) {
 		p.Step = Step{
 			Key: fmt.Sprintf("%s/%d", kind, counts[kind]), Service: p.place.service, Name: name, Sample: p.excerpt(),
 			Child:      p.always(func(e example) bool { return e.Child }),
+			Medium:     p.medium(),
 			Continues:  p.Continues,
 			ByPosition: 2*p.count(func(e example) bool { return e.input == "" }) > p.support(),
 		}
 	}
+}
+
+var requestLine = regexp.MustCompile(`^[A-Z]+ \S+ HTTP/1\.[01]\r\n`)
+
+func (p *pattern) medium() appnote.Medium {
+	first := p.examples[0]
+	_, notTCP := netip.ParseAddrPort(first.Target)
+	switch {
+	case first.Op != tracer.Write:
+		return ""
+	case first.Medium == tracer.File:
+		return appnote.FileData
+	case first.Medium == tracer.Incoming:
+		return appnote.Caller
+	case notTCP != nil:
+		return appnote.UnixConnection
+	case p.always(func(e example) bool { return requestLine.Match(e.Data) }):
+		return appnote.HTTPRequest
+	}
+	return appnote.TCPConnection
 }
 
 func (p *pattern) kindAndName() (kind, name string) {

@@ -1,15 +1,25 @@
 package steps
 
-import "pestle/run/internal/tracer"
+import (
+	"pestle/internal/appnote"
+	"pestle/run/internal/tracer"
+)
 
 // dispatch handles one event of an instance.
 func (w *Watcher) dispatch(l *launcher, e tracer.Event) {
-	if e.Op == tracer.Untraced {
+	switch e.Op {
+	case tracer.Untraced:
 		w.config.Untraced(l.life.instance, string(e.Data))
-		return
+	case tracer.Impaired, tracer.Restored:
+		w.noteImpairment(l, e)
+	default:
+		w.dispatchCall(l, l.observe(e))
 	}
-	c := l.observe(e)
+}
+
+func (w *Watcher) dispatchCall(l *launcher, c *call) {
 	w.mu.Lock()
+	w.notePeer(c)
 	handled := w.noteInputs(l, c)
 	if poll := l.polls.find(c); poll != nil && len(w.model.patterns) == 0 { // a learned step stays one
 		w.idle.polls.add(poll)
@@ -20,17 +30,25 @@ func (w *Watcher) dispatch(l *launcher, e tracer.Event) {
 	if w.held != nil && w.held.launcher == l && c.Op.Changes() {
 		w.held.othersWrote = true
 	}
-	armed := w.armed
-	hit, held := w.holdAtStep(l, c)
-	if c.Waiting && !held {
+	aside := w.asides.observe(c, !w.learned)
+	errorStep, reached := w.followFailure(l, c)
+	if reached == nil {
+		reached = w.holdAtStep(l, c)
+	}
+	if c.Waiting && reached == nil {
 		l.send(tracer.Resume, c.TID)
 	}
 	w.mu.Unlock()
 	for _, input := range handled {
 		w.config.Handled(l.life.instance, input)
 	}
-	if held {
-		armed.reached(hit)
+	for _, note := range []appnote.Note{aside, errorStep} {
+		if note != nil {
+			w.config.Note(note)
+		}
+	}
+	if reached != nil {
+		reached()
 	}
 }
 
@@ -57,19 +75,21 @@ func (w *Watcher) noteInputs(l *launcher, c *call) (handled []string) {
 	return handled
 }
 
-// holdAtStep begins a hold if the call is the armed step, and reports whether it did.
-func (w *Watcher) holdAtStep(l *launcher, c *call) (Hit, bool) {
-	if w.armed == nil {
-		return Hit{}, false
+// holdAtStep begins a hold if the call is the armed step. It then returns the function that says so.
+func (w *Watcher) holdAtStep(l *launcher, c *call) (reached func()) {
+	armed := w.armed
+	if armed == nil {
+		return nil
 	}
-	step, input := w.armed.match(c)
-	if step == nil || step.Key != w.armed.key || !c.Waiting {
-		return Hit{}, false
+	step, input := armed.match(c)
+	if step == nil || step.Key != armed.key || !c.Waiting {
+		return nil
 	}
 	if input == "" && w.expected != nil && l.handled[w.expected.input] {
 		input = w.expected.input
 	}
-	w.held, w.expected = &hold{launcher: l, tid: c.TID}, nil
+	w.held = &hold{launcher: l, tid: c.TID, step: step, input: input}
+	w.expected = nil
 	w.setTrap(nil)
-	return Hit{Instance: l.life.instance, Input: input}, true
+	return func() { armed.reached(Hit{Instance: l.life.instance, Input: input}) }
 }

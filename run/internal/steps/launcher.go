@@ -19,12 +19,16 @@ type launcher struct {
 	orders  chan tracer.Order
 	polls   pollFinder
 	handled map[string]bool // the inputs for which Config.Handled has been called
+
+	impaired bool // a fault on its calls is in force; only the goroutine that serves it uses this
 }
 
-// send queues an order. A launcher that has stopped reading is cut off, which frees its threads.
-func (l *launcher) send(verb tracer.Verb, tid int) {
+func (l *launcher) send(verb tracer.Verb, tid int) { l.sendOrder(tracer.Order{Verb: verb, TID: tid}) }
+
+// sendOrder queues an order. A launcher that has stopped reading is cut off, which frees its threads.
+func (l *launcher) sendOrder(order tracer.Order) {
 	select {
-	case l.orders <- tracer.Order{Verb: verb, TID: tid}:
+	case l.orders <- order:
 	default:
 		l.conn.Close()
 	}
@@ -74,6 +78,9 @@ func (w *Watcher) addLauncher(conn net.Conn) *launcher {
 	}
 	w.launchers[l.life] = l
 	w.sendMode(l)
+	if w.refusal != nil {
+		l.sendOrder(*w.refusal)
+	}
 	return l
 }
 
@@ -97,6 +104,7 @@ func (w *Watcher) serve(conn net.Conn) {
 			w.dispatch(l, e)
 		}
 	}
+	w.noteImpairment(l, tracer.Event{Op: tracer.Restored})
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.launchers, l.life)

@@ -40,6 +40,9 @@ func (o *observer) observe(e tracer.Event) *call {
 	switch {
 	case e.Medium == tracer.Outgoing:
 		c.place.name = o.namePeer(e.Target)
+		if e.Op == tracer.Write {
+			c.failureWords = failureWords(c.Data)
+		}
 	case e.Medium == tracer.File && e.Op.Changes():
 		inName := o.findIDs([]byte(e.Target))
 		c.place.name, c.ids = filePattern(e.Target, inName), slices.Concat(c.ids, inName)

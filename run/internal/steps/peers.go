@@ -3,10 +3,14 @@ package steps
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 
 	"github.com/prometheus/procfs"
+
+	"pestle/internal/appnote"
+	"pestle/run/internal/tracer"
 )
 
 // Brokers are missing from these tables, because the run names its own.
@@ -14,6 +18,33 @@ var (
 	serverByPort    = map[uint16]string{25: "the mail server", 1433: "SQL Server", 3306: "MySQL", 5432: "PostgreSQL", 6379: "Redis", 9042: "Cassandra", 9200: "Elasticsearch", 11211: "Memcached", 27017: "MongoDB"}
 	serverByProgram = map[string]string{"mysqld": "MySQL", "postgres": "PostgreSQL", "redis-server": "Redis", "memcached": "Memcached", "mongod": "MongoDB"}
 )
+
+// notePeer records the address of a call's peer.
+func (w *Watcher) notePeer(c *call) {
+	if c.Medium != tracer.Outgoing {
+		return
+	}
+	if w.addresses[c.place.name] == nil {
+		w.addresses[c.place.name] = map[string]bool{}
+	}
+	w.addresses[c.place.name][c.Target] = true
+}
+
+// Peers returns the peers that the instances have exchanged data with, by name.
+func (w *Watcher) Peers() (peers []appnote.Peer) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	unnamed := 0
+	for _, name := range slices.Sorted(maps.Keys(w.addresses)) {
+		peer := appnote.Peer{Name: name, Key: name}
+		if w.addresses[name][name] { // an address differs between runs
+			unnamed++
+			peer.Key = fmt.Sprint("peer-", unnamed)
+		}
+		peers = append(peers, peer)
+	}
+	return peers
+}
 
 // guessPeer names the peer at an address by its port or its program, or else returns the address.
 func guessPeer(address string) string {

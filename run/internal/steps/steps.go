@@ -1,5 +1,5 @@
 // Package steps learns the writes that a service makes for one input, and holds a thread before
-// one of them. It gets the service's calls from package tracer, and knows no broker's or
+// one of them or makes it fail. It gets the service's calls from package tracer, and knows no broker's or
 // database's protocol. It never decides when to inject a fault.
 //
 //	w, err := steps.Listen(config)
@@ -15,7 +15,11 @@
 // service does too and merges the writes of one transaction. What remains in most samples is a step.
 package steps
 
-import "path/filepath"
+import (
+	"path/filepath"
+
+	"pestle/internal/appnote"
+)
 
 // Config connects a Watcher to a run. All functions are required. They are called concurrently,
 // with no lock held, and may call the Watcher's methods except Close.
@@ -27,6 +31,8 @@ type Config struct {
 	// start of the instance. A hidden id is reported only if EndSample or Expect has named it.
 	Handled  func(instance, input string)
 	Untraced func(instance, why string) // says that an instance runs without being watched
+	// Note passes on what the faults on calls bring about.
+	Note func(appnote.Note)
 }
 
 // Step is a write that handling an input causes.
@@ -35,15 +41,17 @@ type Step struct {
 	Service    string
 	Name       string // a noun phrase, such as "the write to PostgreSQL"
 	Sample     string // the first words of the data, or "" if it is encrypted or may be a login
-	Child      bool   // it is made by a process whose death differs from the instance's
-	ByPosition bool   // the id was hidden, so the step is known by its destination, size and order
-	Continues  bool   // the thread that has made the previous step of its service makes it
+	Medium     appnote.Medium
+	Child      bool // it is made by a process whose death differs from the instance's
+	ByPosition bool // the id was hidden, so the step is known by its destination, size and order
+	Continues  bool // the thread that has made the previous step of its service makes it
 }
 
 // Hit says that a thread is held before a step.
 type Hit struct {
 	Instance string
 	Input    string // "" if unknown
+	Name     string // for a step of an error path, its name
 }
 
 // Command returns a command that runs args under the launcher in program, which is pestle.

@@ -35,6 +35,13 @@ type Watcher struct {
 	armed     *trap
 	held      *hold
 	expected  *expectation
+
+	learned    bool
+	addresses  map[string]map[string]bool // the addresses of each peer, by its name
+	refusal    *tracer.Order              // the order that each new launcher gets, or nil
+	failure    *failure                   // nil unless a held call has been made to fail
+	errorSteps shapes                     // the steps of error paths that have been noted
+	asides     *asides
 }
 
 // trap waits for a step.
@@ -48,6 +55,8 @@ type trap struct {
 type hold struct {
 	launcher    *launcher
 	tid         int
+	step        *pattern // nil on an error path
+	input       string   // "" if unknown
 	othersWrote bool
 }
 
@@ -71,7 +80,10 @@ func Listen(config Config) (*Watcher, error) {
 }
 
 func newWatcher(config Config) *Watcher {
-	return &Watcher{config: config, launchers: map[*life]*launcher{}, seen: map[string]bool{}, idle: newBackground(), model: &model{}}
+	return &Watcher{
+		config: config, launchers: map[*life]*launcher{}, seen: map[string]bool{}, idle: newBackground(), model: &model{},
+		addresses: map[string]map[string]bool{}, errorSteps: shapes{}, asides: newAsides(),
+	}
 }
 
 // Close removes the socket, lets a held thread go on, and waits for the callbacks in progress.
@@ -127,6 +139,7 @@ func (w *Watcher) Learn() (steps []Step) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.model = learn(w.idle, w.samples)
+	w.learned = true
 	for _, p := range w.model.patterns {
 		steps = append(steps, p.Step)
 	}
@@ -211,9 +224,9 @@ func (w *Watcher) setTrap(t *trap) {
 	}
 }
 
-// sendMode makes an instance ask before each write for as long as a step is armed.
+// sendMode makes an instance ask before each write for as long as a thread is to be held.
 func (w *Watcher) sendMode(l *launcher) {
-	if w.armed != nil {
+	if w.armed != nil || w.failure != nil && w.failure.holdAt > 0 {
 		l.send(tracer.Ask, 0)
 	} else {
 		l.send(tracer.Report, 0)

@@ -134,7 +134,7 @@ func (b *bench) holdBeforeStore(child bool, args ...string) (input string) {
 		}
 		b.wantLine("stored " + input)
 	}
-	if hit := <-hits; hit != (Hit{"app-1", input}) {
+	if hit := <-hits; hit != (Hit{Instance: "app-1", Input: input}) {
 		b.t.Fatalf("hit %+v, want one for %s", hit, input)
 	}
 	return input

@@ -102,6 +102,9 @@ func reads(buffers layout) handler {
 			return
 		}
 		th.atExit = func(size int) {
+			if size > 0 && s.interceptReply(th, e.Conn) {
+				return
+			}
 			if size > wakeUpSize || size > 0 && e.Medium != Pipe {
 				e.Size, e.Data = size, gather(th.tid, buffers(th.tid, args), s.tracer.buffer[:min(size, maxData)])
 				s.report(th, Read, e)
@@ -112,7 +115,7 @@ func reads(buffers layout) handler {
 
 func writes(descriptor int, buffers layout) handler {
 	return func(s *service, th *thread, args arguments) {
-		s.reportWrite(th, s.describe(th.tid, args[descriptor]), buffers, args)
+		s.reportWrite(th, pendingWrite{Event: s.describe(th.tid, args[descriptor]), fd: int(int32(args[descriptor]))}, buffers, args)
 	}
 }
 
@@ -120,21 +123,26 @@ func writesAt(buffers layout) handler {
 	return func(s *service, th *thread, args arguments) {
 		e := s.describe(th.tid, args[0])
 		e.Paged = args[3] != math.MaxUint64 // an offset of -1 is the current position
-		s.reportWrite(th, e, buffers, args)
+		s.reportWrite(th, pendingWrite{Event: e, fd: int(int32(args[0]))}, buffers, args)
 	}
 }
 
-func (s *service) reportWrite(th *thread, e Event, buffers layout, args arguments) {
-	if e.Medium == 0 || e.Medium == Pipe {
+func (s *service) reportWrite(th *thread, w pendingWrite, buffers layout, args arguments) {
+	if w.Medium == 0 || w.Medium == Pipe {
 		return
 	}
-	parts := buffers(th.tid, args)
-	for _, part := range parts {
-		e.Size += part.Len
+	w.parts = buffers(th.tid, args)
+	for _, part := range w.parts {
+		w.Size += part.Len
 	}
-	if e.Size > 0 || parts == nil {
-		e.Data = gather(th.tid, parts, s.tracer.buffer)
-		s.report(th, Write, e)
+	isEmpty := w.Size <= 0 && w.parts != nil
+	if isEmpty || s.interceptWrite(th, &w) {
+		return
+	}
+	w.Data = gather(th.tid, w.parts, s.tracer.buffer)
+	s.report(th, Write, w.Event)
+	if th.waiting {
+		th.write = &w
 	}
 }
 
@@ -184,6 +192,7 @@ func (s *service) enterConnect(th *thread, args arguments) {
 	if isPeer(address) && !isUDP(th.tid, args[0]) {
 		peer = socket{Outgoing, address}
 		th.process.networked = true
+		s.interceptConnect(th, address)
 	}
 	s.addSocket(th.tid, args[0], peer, s.tracer.processes)
 }

@@ -13,6 +13,7 @@ type clock interface {
 	Now() int64
 	Add(tid, pid, parent int)
 	MarkUnderTest(pid int)
+	AddStandIn(fd int)
 	Forget(tid int)
 	Exec(pid int)
 	Park(tid int, parked bool)
@@ -27,6 +28,7 @@ type realTime struct{}
 
 func (realTime) Add(int, int, int)                   {}
 func (realTime) MarkUnderTest(int)                   {}
+func (realTime) AddStandIn(int)                      {}
 func (realTime) Forget(int)                          {}
 func (realTime) Exec(int)                            {}
 func (realTime) Park(int, bool)                      {}

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"net/netip"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -72,15 +71,11 @@ func (d *descriptors) isStored(path string) bool {
 
 func (d *descriptors) addSocket(tid int, fd uint64, s socket, living map[int]*process) {
 	if d.added++; d.added%sweepEvery == 0 {
-		open := map[uint64]bool{}
+		open := map[uint64]connection{}
 		for pid := range living {
-			paths, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid)) // the pattern is valid
-			for _, path := range paths {
-				_, inode := resolve(path)
-				open[inode] = true
-			}
+			addOpenSockets(open, pid)
 		}
-		maps.DeleteFunc(d.sockets, func(inode uint64, _ socket) bool { return !open[inode] })
+		maps.DeleteFunc(d.sockets, func(inode uint64, _ socket) bool { return open[inode].inode == 0 })
 	}
 	if _, inode := resolve(descriptorPath(tid, fd)); inode != 0 {
 		d.sockets[inode] = s

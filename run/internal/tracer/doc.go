@@ -1,5 +1,5 @@
 // Package tracer runs unmodified programs under ptrace, for two purposes. It reports a service's
-// reads and writes to the harness, and holds a thread before a write when the harness says so. It
+// reads and writes to the harness, and holds a thread or makes a call fail when the harness says so. It
 // never interprets the data; package steps does. It also puts programs on a clock that skips idle
 // time; package timekeeper keeps that clock.
 //

@@ -19,6 +19,7 @@ type thread struct {
 	tid     int
 	process *process
 	waiting bool             // it is stopped before a change, until the harness answers
+	write   *pendingWrite    // the write before which it waits, or nil
 	atExit  func(result int) // what to do if its current call succeeds, or nil
 }
 
@@ -27,11 +28,12 @@ type family struct {
 	root      int // the process that the launcher started
 	threads   map[int]*thread
 	processes map[int]*process
+	services  map[*service]bool
 	clock     clock
 }
 
 func newFamily(c clock) family {
-	return family{clock: c, threads: map[int]*thread{}, processes: map[int]*process{}}
+	return family{clock: c, threads: map[int]*thread{}, processes: map[int]*process{}, services: map[*service]bool{}}
 }
 
 // thread returns a thread that has not been reaped, and adds it if it is new.

@@ -66,6 +66,9 @@ func (t *tracer) attend() time.Duration {
 	default:
 	}
 	t.loop.Exchange()
+	for s := range t.services {
+		s.endDueImpairments()
+	}
 	return time.Duration(t.clock.Advance())
 }
 

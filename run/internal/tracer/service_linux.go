@@ -1,6 +1,7 @@
 package tracer
 
 import (
+	"bytes"
 	"encoding/gob"
 	"encoding/json"
 	"io"
@@ -19,6 +20,7 @@ const maxBacklog = 16 << 20
 // service is one start of an instance whose calls are reported to the harness.
 type service struct {
 	descriptors
+	impairments
 	tracer    *tracer
 	root      int // its first process
 	processes int // the number of its living processes
@@ -39,6 +41,8 @@ func (t *tracer) watch(root *process, hello Hello, harness *net.UnixConn) error 
 	if err != nil {
 		return err
 	}
+	s.impaired = map[uint64]*impairment{}
+	t.services[s] = true
 	s.events = gob.NewEncoder(s.socket)
 	s.adopt(root)
 	t.clock.MarkUnderTest(root.pid)
@@ -87,6 +91,8 @@ func (s *service) adopt(p *process) {
 func (s *service) release() {
 	s.processes--
 	if s.processes == 0 {
+		s.restoreAll()
+		delete(s.tracer.services, s)
 		s.socket.CloseWhenSent()
 	}
 }
@@ -99,12 +105,15 @@ func (s *service) mustWait() bool { return s.asking || s.socket.Backlog() > maxB
 
 // receiveOrder obeys the harness. When the harness is gone, no thread waits any longer.
 func (s *service) receiveOrder(input []byte) (used int) {
-	if len(input) >= orderSize {
-		s.obey(decodeOrder(input))
-		return orderSize
+	if line, _, complete := bytes.Cut(input, []byte("\n")); complete {
+		var o Order
+		_ = json.Unmarshal(line, &o) // the harness is the same program
+		s.obey(o)
+		return len(line) + 1
 	}
 	if input == nil {
 		s.asking = false
+		s.restoreAll()
 		for tid := range s.tracer.threads {
 			s.obey(Order{Verb: Resume, TID: tid})
 		}
@@ -116,14 +125,20 @@ func (s *service) obey(o Order) {
 	switch th := s.tracer.threads[o.TID]; {
 	case o.Verb == Ask || o.Verb == Report:
 		s.asking = o.Verb == Ask
+	case o.Verb == Impair:
+		s.impair(o)
+	case o.Verb == Restore:
+		s.restoreAll()
 	case th == nil || !th.waiting || th.process.service != s:
 	case o.Verb == Kill:
 		th.waiting = false
 		_ = unix.Kill(th.process.pid, unix.SIGKILL) // fails if the process is already dead
 	case o.Verb == Pass:
+		th.write = nil
 		s.tracer.resume(th, unix.PTRACE_SYSCALL, 0)
 	case o.Verb == Resume:
 		th.waiting = false
+		th.write = nil
 		s.tracer.resume(th, unix.PTRACE_CONT, 0)
 	}
 }

@@ -1,10 +1,10 @@
 package tracer
 
 import (
+	"bufio"
 	"encoding/gob"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"os/exec"
@@ -37,7 +37,7 @@ func dialHarness(o Options) *net.UnixConn {
 func runUntraced(o Options, harness *net.UnixConn, why error) error {
 	if harness != nil {
 		events := gob.NewEncoder(harness)
-		_, err := io.ReadFull(harness, make([]byte, orderSize))
+		_, err := bufio.NewReader(harness).ReadBytes('\n')                                                                 // the first order
 		_ = errors.Join(err, events.Encode(Hello{Instance: o.Instance, Service: o.Service}), events.Encode(untraced(why))) // the service runs without a harness too
 	}
 	if o.Clock == LeadClock {

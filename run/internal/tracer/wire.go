@@ -1,11 +1,12 @@
 package tracer
 
 import (
-	"encoding/binary"
+	"encoding/json"
 	"fmt"
 	"net"
 	"os"
 	"path/filepath"
+	"time"
 )
 
 // Hello is the first value of a launcher's gob stream. Events follow it.
@@ -25,6 +26,12 @@ const (
 	Lock
 	Unlock
 	Untraced // the service runs without being watched, and Data says why
+	// Impaired answers the order Impair. Size is the number of connections or files with the fault.
+	// If the fault is impossible, Data says why.
+	Impaired
+	// Restored says that no fault is in force any more. If the tracer has ended a silence in TCP's
+	// place, Size is the number of seconds after which TCP would have done so.
+	Restored
 )
 
 // Changes reports whether the operation sends data or changes a file.
@@ -63,29 +70,45 @@ type Verb uint8
 
 // The harness answers a Hello with Report or Ask.
 const (
-	Report Verb = iota + 1 // report changes without waiting
-	Ask                    // make each thread wait before a change
-	Resume                 // let a waiting thread go on
-	Kill                   // kill the process of a waiting thread
-	Pass                   // let a waiting thread make its call, and then wait again
+	Report  Verb = iota + 1 // report changes without waiting
+	Ask                     // make each thread wait before a change
+	Resume                  // let a waiting thread go on
+	Kill                    // kill the process of a waiting thread
+	Pass                    // let a waiting thread make its call, and then wait again
+	Impair                  // begin a fault on the write of a waiting thread, and let the thread go on
+	Restore                 // end all faults
+)
+
+// Fault says how calls fail.
+type Fault string
+
+// FullDisk is for a file, and the other faults are for a connection.
+const (
+	Reset           Fault = "reset"      // the connection is reset
+	LoseReply       Fault = "lost-reply" // the connection is reset in place of the next data that arrives
+	Delay           Fault = "late-reply" // writes arrive only after Restore, or when the service closes the connection
+	Silence         Fault = "silence"    // nothing arrives at either end, until TCP would give up
+	Unavailable     Fault = "http-503"   // the request does not arrive, and gets this status
+	TooManyRequests Fault = "http-429"   // as above
+	FullDisk        Fault = "disk-full"  // writes to the file fail until Restore
+	Refuse          Fault = "refuse"     // connections are reset, and new ones are refused until Restore
 )
 
 // Order is an instruction from the harness.
 type Order struct {
 	Verb Verb
-	TID  int // the thread, for Resume, Kill and Pass
+	TID  int // the thread, for Resume, Kill, Pass and Impair
+
+	// These fields are for Impair.
+	Fault   Fault         `json:",omitempty"`
+	Peers   []string      `json:",omitempty"` // without a thread, the fault is on all connections to these addresses
+	Longest time.Duration `json:",omitempty"` // a silence that TCP would end lasts no longer than this
 }
 
-// An encoded order is its verb, and then the thread in 4 bytes.
-const orderSize = 5
-
-// Encode returns the order as the harness sends it.
+// Encode returns the order as the harness sends it, which is one line.
 func (o Order) Encode() []byte {
-	return binary.LittleEndian.AppendUint32([]byte{byte(o.Verb)}, uint32(o.TID))
-}
-
-func decodeOrder(raw []byte) Order {
-	return Order{Verb: Verb(raw[0]), TID: int(binary.LittleEndian.Uint32(raw[1:]))}
+	line, _ := json.Marshal(o) // it has only numbers and strings
+	return append(line, '\n')
 }
 
 // SocketName is the name of the harness's socket in its directory.

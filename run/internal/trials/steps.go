@@ -1,6 +1,7 @@
 package trials
 
 import (
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -48,16 +49,20 @@ type tracing struct {
 type step struct {
 	number             int
 	key, service, name string
+	medium             appnote.Medium
 	child              bool
 	continues          bool // the thread of its service's previous step makes it
 }
+
+// destination identifies the service of a step, and the peer or file that it writes to.
+func (s step) destination() string { return path.Dir(path.Dir(s.key)) }
 
 func (r *Runner) observeTracer(note appnote.Note) {
 	switch n := note.(type) {
 	case appnote.Handled:
 		r.traced = true
 	case appnote.Step:
-		r.steps = append(r.steps, step{number: n.Number, key: n.Key, service: n.Service, name: n.Name, child: n.Child, continues: n.Continues})
+		r.steps = append(r.steps, step{number: n.Number, key: n.Key, service: n.Service, name: n.Name, medium: n.Medium, child: n.Child, continues: n.Continues})
 	case appnote.Learned:
 		r.learned = true
 	case appnote.Held:
@@ -254,7 +259,7 @@ func (r *Runner) awaitReaction(t *trial) task {
 
 // atStep returns the trial that holds a thread before a step, and then runs strike.
 func (r *Runner) atStep(s step, action, what string, strike func(*trial) task) *trial {
-	t := &trial{name: action + "/" + strings.TrimPrefix(s.key, "/"), what: what + " " + r.place(s), step: s.number}
+	t := &trial{name: stepTrialName(action, s), what: what + " " + r.place(s), step: s.number}
 	t.run = r.lazily(inOrder(r.reach(s, 1), decide(func() task {
 		if r.held == nil {
 			return nil
@@ -263,6 +268,10 @@ func (r *Runner) atStep(s step, action, what string, strike func(*trial) task) *
 		return inOrder(strike(t), do(r.release))
 	})))
 	return t
+}
+
+func stepTrialName(action string, s step) string {
+	return action + "/" + strings.TrimPrefix(s.key, "/")
 }
 
 func (r *Runner) killHeld(t *trial) task {

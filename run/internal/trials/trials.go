@@ -76,6 +76,7 @@ const (
 type Command struct {
 	Kind   CommandKind
 	Name   string
+	Fault  string // for FailCall and FailPeer, the tracer's name for the fault
 	Count  int
 	Length int64
 }
@@ -94,6 +95,10 @@ const (
 	Pass                                // hold that thread just after its step instead
 	Release                             // undo Arm
 	KillProcess                         // kill only the process of the held thread -> appnote.ChildKilled
+	FailCall                            // make the held call fail, and hold the write number Count of the error path -> appnote.Impaired, appnote.Restored
+	FailPeer                            // make the connections to the peer Name fail -> as above
+	Restore                             // undo FailCall and FailPeer
+	EndFailure                          // undo them, and stop following the error path
 	SetPace                             // the work on one input is over after Length
 	AllowCoarse                         // a long quiet wait begins, in which jumps may be coarse
 	KeepExact                           // undo AllowCoarse
@@ -114,6 +119,7 @@ type Runner struct {
 
 	inputs
 	tracing
+	failing
 
 	startup   int64    // time from the last first start of an instance to the first effect
 	handling  int64    // median time from the send of an input until its effect is found
@@ -145,6 +151,7 @@ func New(plan scenarios.Plan, w World) *Runner {
 	r.byID, r.sentBy, r.together = map[string]*input{}, map[string]int{}, map[pair]bool{}
 	r.effectBefore = map[int]bool{}
 	r.leases = map[string]int64{}
+	r.failing = newFailing()
 	for _, p := range scenarios.Cast(plan) {
 		switch {
 		case p.Role == faults.Broker && !p.Spare:
@@ -176,6 +183,7 @@ func (r *Runner) Observe(e *history.Event) {
 	note := e.AppNote()
 	r.observeInput(note)
 	r.observeTracer(note)
+	r.observeCalls(note)
 	switch n := note.(type) {
 	case appnote.Started:
 		r.observeStart(r.instance(n.Instance))

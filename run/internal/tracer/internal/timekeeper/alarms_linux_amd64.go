@@ -9,6 +9,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"pestle/run/internal/tracer/internal/tracee"
 )
 
 // This file keeps the timers that are no waits: those that send a signal, and timer descriptors.
@@ -71,7 +73,7 @@ func (k *Keeper) enterAlarm(th *thread, args Arguments) {
 	a := th.process.intervalTimer()
 	left := k.left(a).value
 	k.arm(a, schedule{value: int64(uint32(args[0])) * second})
-	setResult(th.tid, max((left+second/2)/second, min(left, 1)))
+	tracee.SetResult(th.tid, max((left+second/2)/second, min(left, 1)))
 }
 
 func (k *Keeper) enterSetitimer(th *thread, args Arguments) {
@@ -82,12 +84,12 @@ func (k *Keeper) enterSetitimer(th *thread, args Arguments) {
 	}
 	p.writeSchedule(args[2], k.left(p.intervalTimer()), timeval)
 	k.arm(p.intervalTimer(), s)
-	setResult(th.tid, 0)
+	tracee.SetResult(th.tid, 0)
 }
 
 func (k *Keeper) enterGetitimer(th *thread, args Arguments) {
 	th.process.writeSchedule(args[1], k.left(th.process.intervalTimer()), timeval)
-	setResult(th.tid, 0)
+	tracee.SetResult(th.tid, 0)
 }
 
 // enterTimerCreate lets the kernel create a POSIX timer, which is then never armed there.
@@ -137,13 +139,13 @@ func (k *Keeper) enterTimerSettime(th *thread, args Arguments) {
 	}
 	p.writeSchedule(args[3], k.left(a), timespec)
 	k.arm(a, s)
-	setResult(th.tid, 0)
+	tracee.SetResult(th.tid, 0)
 }
 
 func (k *Keeper) enterTimerGettime(th *thread, args Arguments) {
 	if a := th.process.posixTimer(args); a != nil {
 		th.process.writeSchedule(args[1], k.left(a), timespec)
-		setResult(th.tid, 0)
+		tracee.SetResult(th.tid, 0)
 	}
 }
 
@@ -231,7 +233,7 @@ func (k *Keeper) enterTimerfdSettime(th *thread, args Arguments) {
 			old, err := setTimerFile(copied, s)
 			if err == nil {
 				p.writeSchedule(args[3], old, timespec)
-				setResult(th.tid, 0)
+				tracee.SetResult(th.tid, 0)
 			}
 		})
 	}

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"pestle/internal/runclock"
+	"pestle/run/internal/tracer/internal/tracee"
 	"pestle/run/internal/tracer/internal/wake"
 )
 
@@ -302,7 +303,7 @@ func (k *Keeper) enterRequest(th *thread, args Arguments) {
 }
 
 // Answer completes the request of package runclock at which a thread is stopped.
-func (k *Keeper) Answer(tid, result int) { setResult(tid, int64(runclock.Answered+result)) }
+func (k *Keeper) Answer(tid, result int) { tracee.SetResult(tid, int64(runclock.Answered+result)) }
 
 func (l *leader) status() runclock.Status {
 	s := runclock.Status{Skipped: time.Duration(l.offset), CoarseJumps: l.coarse, LateJumps: l.late, Stopped: l.stopped, Privileged: l.privileged}

@@ -95,6 +95,12 @@ func (k *Keeper) enterAccept(th *thread, _ Arguments) {
 	}
 }
 
+// AddStandIn records that a socket of the tracer is the peer of one of its processes.
+func (k *Keeper) AddStandIn(fd int) {
+	k.network.owned[socketInode(unix.Getpid(), uint64(fd))] = ""
+	k.network.listedAt = 0
+}
+
 // checkLocalPeers stops the skipping if a process is connected to a Unix socket of an untraced one.
 // A listener in another container has the process id 0 here, and is taken to have its own tracer.
 func (k *Keeper) checkLocalPeers() {

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"pestle/run/internal/tracer/internal/tracee"
 )
 
 // This file follows the traced threads and processes, and reaches their memory and descriptors.
@@ -180,12 +182,7 @@ func (p *process) readTime(address uint64, unit int64) (t int64, ok bool) {
 // borrow calls use with a copy of one of the process's descriptors. A copy that was kept would
 // keep the file open after the process has closed it.
 func (k *Keeper) borrow(p *process, fd int, use func(copied int)) {
-	handle, err := unix.PidfdOpen(p.pid, 0)
-	copied := -1
-	if err == nil {
-		copied, err = unix.PidfdGetfd(handle, fd, 0)
-		closeProc(handle)
-	}
+	copied, err := tracee.Borrow(p.pid, fd)
 	switch {
 	case err == nil:
 		use(copied)
@@ -210,14 +207,6 @@ func socketInode(tid int, fd uint64) (inode uint32) {
 func registers(tid int) (regs unix.PtraceRegs, err error) {
 	err = unix.PtraceGetRegs(tid, &regs)
 	return regs, err
-}
-
-// setResult makes the call at which a thread is stopped return a value, without running it further.
-func setResult(tid int, value int64) {
-	const resultAt, numberAt = 80, 120 // rax and orig_rax in struct user_regs_struct
-	for offset, word := range map[uintptr]int64{resultAt: value, numberAt: -1} {
-		_, _, _ = unix.RawSyscall6(unix.SYS_PTRACE, unix.PTRACE_POKEUSR, uintptr(tid), offset, uintptr(word), 0, 0) // fails if the thread has been killed
-	}
 }
 
 func failure(errno unix.Errno) int64 { return -int64(errno) }

@@ -12,6 +12,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"pestle/run/internal/tracer/internal/tracee"
 )
 
 // This file makes the clocks that a process reads show the run's time.
@@ -128,7 +130,7 @@ func (v *vdsoPatch) publish(p *process, offset int64) {
 
 func (k *Keeper) enterClockGettime(th *thread, args Arguments) {
 	if clock := int32(args[0]); isShifted(clock) && th.process.write(args[1], encodeTime(machineTime(clock)+k.offset, timespec)) {
-		setResult(th.tid, 0)
+		tracee.SetResult(th.tid, 0)
 	}
 }
 
@@ -143,6 +145,6 @@ func (k *Keeper) enterGettimeofday(th *thread, args Arguments) {
 func (k *Keeper) enterTime(th *thread, args Arguments) {
 	now := machineTime(unix.CLOCK_REALTIME) + k.offset
 	if args[0] == 0 || th.process.write(args[0], encodeTime(now, timespec)[:8]) {
-		setResult(th.tid, now/second)
+		tracee.SetResult(th.tid, now/second)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"pestle/run/internal/tracer/internal/seccomp"
+	"pestle/run/internal/tracer/internal/tracee"
 )
 
 // This file ends the system calls that wait with a time limit.
@@ -232,5 +233,5 @@ func (k *Keeper) timeOut(th *thread, w *wait) {
 	if w.call.left == w.call.limit {
 		k.writeTimeLeft(th.process, w)
 	}
-	setResult(th.tid, failure(w.call.timeout))
+	tracee.SetResult(th.tid, failure(w.call.timeout))
 }

@@ -1,0 +1,51 @@
+package appnote
+
+// Medium says what a step writes to, and so how the write can fail.
+type Medium string
+
+// The media. A step that changes the name of a file has none.
+const (
+	TCPConnection  Medium = "tcp"
+	HTTPRequest    Medium = "http" // the write begins a request of plain HTTP/1 on a TCP connection
+	UnixConnection Medium = "unix"
+	Caller         Medium = "caller" // a connection that the service has accepted
+	FileData       Medium = "file"
+)
+
+// Peer names something that the instances connect to. All brokers are one peer.
+type Peer struct {
+	isNote
+	Name string
+	Key  string // identifies the peer across runs
+}
+
+// Impaired says that calls of an instance have been made to fail, or why they could not be.
+type Impaired struct {
+	isNote
+	Instance string
+	Count    int    // the number of connections or files
+	Why      string // a clause, if the fault is impossible
+}
+
+// Restored says that no fault is left on the calls of an instance.
+type Restored struct {
+	isNote
+	Instance string
+	TCPLimit int64 // if a silence was ended in TCP's place, the time after which TCP would have ended it
+}
+
+// ErrorStep describes a write that a service makes only after a failed call, such as a retry.
+type ErrorStep struct {
+	isNote
+	Number int    // its position among such writes after that call, from 1
+	Name   string // a noun phrase, such as "the retry of the write to Redis"
+	Named  bool   // the data contains the input
+}
+
+// Hung says that the service did not work for as long as a connection was silent, which was for the
+// whole time that it has to recover. It went on when the connection was reset.
+type Hung struct {
+	isNote
+	Instance, Input string // "" if the silence was not aimed at a step
+	For             int64
+}

@@ -1,0 +1,79 @@
+package trials
+
+import (
+	"pestle/internal/appnote"
+	"pestle/internal/form"
+)
+
+// This file waits for an application to notice a silent connection.
+//
+// The tracer ends a silence that TCP would end. Any other lasts for ever, so the application must get
+// by without the connection. It has hung if it does not, and then goes on once the connection is reset.
+
+// untilNoticed returns the task that lasts until the silent connections have ended, or the
+// application works in spite of them, or its time to recover is over.
+func (r *Runner) untilNoticed(t *trial) task {
+	wait := r.beginWait(appnote.RecoveryWait, r.plan.Standard.Outage, max(r.longWaits().Recovery, r.plan.Standard.RecoverWithin))
+	works := r.worksAgain(t)
+	noticed := func() bool { return r.restored() || works() }
+	over := func() bool { return r.world.Reached(wait.began+wait.usual) && wait.over() }
+	silence := r.probing(func() bool { return noticed() || over() })
+	return inOrder(r.command(ReadPromptly, ""), r.quietly(silence), decide(func() task {
+		if limit := r.calls.tcpLimit; limit > longestDelay {
+			r.correct(t, t.what+" (ended early; TCP would take "+form.FormatDuration(limit)+")")
+		}
+		waitedInFull := !wait.cut && wait.long > 0
+		if noticed() || !waitedInFull {
+			return r.command(Restore, "")
+		}
+		return r.checkHang(t, works, r.world.Now()-wait.began)
+	}))
+}
+
+// worksAgain returns the function that reports whether a new input has had its effect. If the trial
+// has hit an input, that needs its effect too, and its instance must have handled a new one.
+func (r *Runner) worksAgain(t *trial) func() bool {
+	before := r.sent
+	hit := r.instance(t.hit.Instance)
+	return func() bool {
+		instanceWorks := hit == nil || hit.handled == 0 || hit.handled > before
+		return r.done > before && r.unfinished(t.hit.Input) == nil && instanceWorks
+	}
+}
+
+// probing returns the task that sends inputs at growing intervals while t runs.
+func (r *Runner) probing(t task) task {
+	var next int64
+	interval := firstInterval
+	return func() bool {
+		if t() {
+			return true
+		}
+		if r.world.Reached(next) {
+			r.send(1)
+			next = r.world.Now() + max(interval, r.handling)
+			interval *= 2
+			r.world.Reached(next)
+		}
+		return false
+	}
+}
+
+// checkHang returns the task that resets the silent connections, and notes a hang if that helps.
+func (r *Runner) checkHang(t *trial, works func() bool, waited int64) task {
+	lastLook := r.readEffects()
+	return inOrder(lastLook, decide(func() task {
+		if works() {
+			return r.command(Restore, "")
+		}
+		return inOrder(r.command(Restore, ""), r.quietly(r.feeding(r.within(r.patience(), works))), do(func() {
+			if !works() {
+				return
+			}
+			r.world.Note(appnote.Hung{Instance: t.hit.Instance, Input: t.hit.Input, For: waited})
+			if t.step > 0 {
+				r.hung[r.steps[t.step-1].destination()] = true
+			}
+		}))
+	}))
+}
