@@ -17,6 +17,7 @@ import (
 
 	"github.com/prometheus/procfs"
 
+	"pestle/internal/appnote"
 	"pestle/internal/processgroup"
 )
 
@@ -32,16 +33,19 @@ type bench struct {
 	program  *processgroup.Program
 	output   *bufio.Scanner
 	untraced sync.Map
+	notes    chan appnote.Note
 }
 
 func newBench(t *testing.T) *bench {
 	b := &bench{t: t, dir: filepath.Join(t.TempDir(), strings.Repeat("long", 30))}
+	b.notes = make(chan appnote.Note, 100)
 	must(0, os.Mkdir(b.dir, 0o755))
 	b.broker = must(net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}))
 	b.Watcher = must(Listen(Config{
 		Dir: b.dir, FindIDs: findOrders,
 		NameOf:   func(address string) string { return map[string]string{b.broker.Addr().String(): "queue"}[address] },
 		Handled:  func(string, string) {},
+		Note:     func(n appnote.Note) { b.notes <- n },
 		Untraced: func(instance, why string) { b.untraced.Store(instance, why) },
 	}))
 	t.Cleanup(func() { must(0, errors.Join(b.broker.Close(), b.Close())) })
@@ -112,8 +116,8 @@ func (b *bench) holdBeforeStore(child bool, args ...string) (input string) {
 		b.EndSample(id)
 	}
 	want := []Step{
-		{Key: "app/queue/write/1", Service: "app", Name: "the write to queue", Child: child},
-		{Key: "app/file:orders.txt/write/1", Service: "app", Name: "the write to the file orders.txt", Child: child},
+		{Key: "app/queue/write/1", Service: "app", Name: "the write to queue", Medium: appnote.TCPConnection, Child: child},
+		{Key: "app/file:orders.txt/write/1", Service: "app", Name: "the write to the file orders.txt", Medium: appnote.FileData, Child: child},
 		{Key: "app/file:*.done/link/1", Service: "app", Name: "the link to the file *.done", Child: child},
 	}
 	got := b.Learn()

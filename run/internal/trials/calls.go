@@ -63,7 +63,7 @@ func callFaults() []callFault {
 	sockets := []appnote.Medium{appnote.HTTPRequest, appnote.TCPConnection, appnote.UnixConnection, appnote.Caller}
 	return []callFault{
 		{history.AtStepReset, sockets, "a reset of the connection before ", (*Runner).briefly},
-		{history.AtStepLostReply, outgoing, "the loss of the reply to ", (*Runner).briefly},
+		{history.AtStepLostReply, outgoing, "a lost reply to ", (*Runner).briefly},
 		{history.AtStepUnavailable, requests, "the answer 503 to ", (*Runner).briefly},
 		{history.AtStepTooManyRequests, requests, "the answer 429 to ", (*Runner).briefly},
 		{history.AtStepFullDisk, []appnote.Medium{appnote.FileData}, "a full disk at ", (*Runner).briefly},

@@ -43,6 +43,7 @@ func (r *Runner) worksAgain(t *trial) func() bool {
 
 // probing returns the task that sends inputs at growing intervals while t runs.
 func (r *Runner) probing(t task) task {
+	const growth = 4 // each input makes the jumps of the clock exact for a while
 	var next int64
 	interval := firstInterval
 	return func() bool {
@@ -52,7 +53,7 @@ func (r *Runner) probing(t task) task {
 		if r.world.Reached(next) {
 			r.send(1)
 			next = r.world.Now() + max(interval, r.handling)
-			interval *= 2
+			interval *= growth
 			r.world.Reached(next)
 		}
 		return false
@@ -61,7 +62,7 @@ func (r *Runner) probing(t task) task {
 
 // checkHang returns the task that resets the silent connections, and notes a hang if that helps.
 func (r *Runner) checkHang(t *trial, works func() bool, waited int64) task {
-	lastLook := r.readEffects()
+	lastLook := inOrder(r.feeding(r.within(shareWithin+r.startup+4*r.handling, works)), r.readEffects())
 	return inOrder(lastLook, decide(func() task {
 		if works() {
 			return r.command(Restore, "")
