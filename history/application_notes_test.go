@@ -50,6 +50,12 @@ func TestNotesAboutAnApplicationKeepTheirBytes(t *testing.T) {
 		{appnote.Step{Number: 2, Continues: true}, `"try":2,"attempts":1,"what":"app-step"`},
 		{appnote.Clock{Skipped: 5, CoarseJumps: 4, LateJumps: 3, Stopped: "why"}, `"attempts":3,"size":4,"defer":5,"what":"app-clock","text":"why"`},
 		{appnote.WaitCut{Wait: appnote.DrainWait, Waited: 5, Planned: 4, Why: "why"}, `"pos":"drain","size":4,"defer":5,"what":"app-wait-cut","text":"why"`},
+		{appnote.Step{Number: 2, Medium: appnote.HTTPRequest}, `"try":2,"channel":"http","what":"app-step"`},
+		{appnote.Peer{Name: "Redis", Key: "peer-1"}, `"pos":"peer-1","what":"app-peer","text":"Redis"`},
+		{appnote.Impaired{Instance: "a-1", Count: 2, Why: "why"}, `"size":2,"what":"app-impaired","target":"a-1","text":"why"`},
+		{appnote.Restored{Instance: "a-1", TCPLimit: 5}, `"defer":5,"what":"app-restored","target":"a-1"`},
+		{appnote.ErrorStep{Number: 2, Name: "the retry", Named: true}, `"try":2,"size":1,"what":"app-error-step","text":"the retry"`},
+		{appnote.Hung{Instance: "a-1", Input: input, For: 5}, `"id":"producer-1-1","defer":5,"what":"app-hung","target":"a-1"`},
 		{appnote.Dependent{Instance: "a-1"}, `"what":"app-dependent","target":"a-1"`},
 	} {
 		line := start + c.fields + "}"
