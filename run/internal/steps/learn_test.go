@@ -172,7 +172,8 @@ func TestLoneHiddenInputIsNamed(t *testing.T) {
 	var got Hit
 	p.Arm(step.Key, func(hit Hit) { got = hit })
 	p.Expect("order-6")
-	if p.play(work, "order-6"); got != (Hit{Instance: "app-1", Input: "order-6"}) || len(p.handled) != 6 {
+	p.play(work, "order-6")
+	if got != (Hit{Instance: "app-1", Input: "order-6"}) || len(p.handled) != 6 {
 		t.Errorf("hit %+v, with %d inputs handled", got, len(p.handled))
 	}
 }

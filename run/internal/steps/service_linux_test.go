@@ -22,6 +22,8 @@ func TestMain(m *testing.M) {
 		os.Exit(127)
 	case "worker":
 		runWorker(args[1])
+	case "caller":
+		runCaller(args[1], args[2])
 	case "pool":
 		defer must(net.Listen("tcp", "127.0.0.1:0")).Close()
 		for {

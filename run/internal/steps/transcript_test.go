@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"pestle/internal/appnote"
 	"pestle/run/internal/tracer"
 )
 
@@ -27,6 +28,7 @@ type player struct {
 	inputs    int
 	now       time.Duration
 	handled   chan string
+	notes     []appnote.Note
 }
 
 func newPlayer() *player {
@@ -34,6 +36,7 @@ func newPlayer() *player {
 	p.Watcher = newWatcher(Config{
 		FindIDs: findOrders, NameOf: func(address string) string { return strings.TrimSuffix(address, ":1") },
 		Handled: func(instance, input string) { p.handled <- instance + " " + input },
+		Note:    func(n appnote.Note) { p.notes = append(p.notes, n) },
 	})
 	return p
 }
@@ -88,7 +91,7 @@ func (p *player) event(line, id string) tracer.Event {
 	case strings.HasPrefix(target, "tls"):
 		data = "\x17\x03\x03\x00\x00" + strings.Repeat("\xff", len(data))
 	}
-	e.Data, e.Size, e.Waiting = []byte(data), len(data), p.armed != nil && e.Op.Changes()
+	e.Data, e.Size, e.Waiting = []byte(data), len(data), p.holdsSoon() && e.Op.Changes()
 	return e
 }
 

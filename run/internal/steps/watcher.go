@@ -224,9 +224,12 @@ func (w *Watcher) setTrap(t *trap) {
 	}
 }
 
+// holdsSoon reports whether a step, or one of an error path, is armed.
+func (w *Watcher) holdsSoon() bool { return w.armed != nil || w.failure != nil && w.failure.holdAt > 0 }
+
 // sendMode makes an instance ask before each write for as long as a thread is to be held.
 func (w *Watcher) sendMode(l *launcher) {
-	if w.armed != nil || w.failure != nil && w.failure.holdAt > 0 {
+	if w.holdsSoon() {
 		l.send(tracer.Ask, 0)
 	} else {
 		l.send(tracer.Report, 0)
