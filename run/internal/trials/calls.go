@@ -28,13 +28,13 @@ type failing struct {
 	peers        []string          // the names of the peers that the instances connect to
 	peerKeys     map[string]string // by name
 	calls        impairments
-	hung         map[string]bool // by step.destination, whether a silence has made the service hang
-	leftOut      map[string]bool // the reasons for which a fault was impossible
+	hung         map[string][]string // by the key of a peer, the services that its silence has made hang
+	leftOut      map[string]bool     // the reasons for which a fault was impossible
 	errorCrashes int
 }
 
 func newFailing() failing {
-	return failing{peerKeys: map[string]string{}, calls: impairments{impaired: map[string]bool{}}, hung: map[string]bool{}, leftOut: map[string]bool{}}
+	return failing{peerKeys: map[string]string{}, calls: impairments{impaired: map[string]bool{}}, hung: map[string][]string{}, leftOut: map[string]bool{}}
 }
 
 // impairments is what the tracer has reported about the faults on calls since the latest began.
@@ -170,7 +170,7 @@ func (r *Runner) failCall(f callFault, s step) *trial {
 	})
 	t.what = f.what + r.nameOf(s) + of(s.service)
 	if f.action == history.AtStepSilence {
-		t.needless = func() bool { return r.hung[s.destination()] }
+		t.needless = func() bool { return slices.Contains(r.hung[s.peer()], s.service) }
 	}
 	return t
 }
@@ -258,6 +258,7 @@ func (r *Runner) failIdle(action, fault, peer string) *trial {
 	if fault == history.AtStepSilence {
 		t.what = "a silence of the idle connections to " + peer
 		lasts = (*Runner).untilNoticed
+		t.needless = func() bool { return len(r.hung[r.peerKeys[peer]]) > 0 }
 	}
 	handle := r.ifImpaired(t, func() task { return lasts(r, t) })
 	t.run = inOrder(r.impair(t, Command{Kind: FailPeer, Fault: fault, Name: peer}), handle, r.mend(), do(func() {

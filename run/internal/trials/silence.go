@@ -73,7 +73,8 @@ func (r *Runner) checkHang(t *trial, works func() bool, waited int64) task {
 			}
 			r.world.Note(appnote.Hung{Instance: t.hit.Instance, Input: t.hit.Input, For: waited})
 			if t.step > 0 {
-				r.hung[r.steps[t.step-1].destination()] = true
+				s := r.steps[t.step-1]
+				r.hung[s.peer()] = append(r.hung[s.peer()], s.service)
 			}
 		}))
 	}))

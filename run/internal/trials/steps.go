@@ -54,8 +54,8 @@ type step struct {
 	continues          bool // the thread of its service's previous step makes it
 }
 
-// destination identifies the service of a step, and the peer or file that it writes to.
-func (s step) destination() string { return path.Dir(path.Dir(s.key)) }
+// peer returns the key of the peer or file that a step writes to.
+func (s step) peer() string { return path.Base(path.Dir(path.Dir(s.key))) }
 
 func (r *Runner) observeTracer(note appnote.Note) {
 	switch n := note.(type) {
