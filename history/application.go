@@ -9,6 +9,7 @@ const (
 	NoteAppStarted     = "app-started"     // the instance Target was started; Try counts its starts, from 1
 	NoteAppExited      = "app-exited"      // the instance Target exited without a fault that ended it; Text has the log tail
 	NoteAppSenderHung  = "app-sender-hung" // the producer Target had to restart application.send.command, which had stopped answering
+	NoteAppMalformed   = "app-malformed"   // a producer has sent a malformed input, which has no id; Pos is empty, blank or damaged, and Text is ack, fail or unknown
 	NoteAppStarved     = "app-starved"     // the instance Target waited for a CPU, and had none, for Defer ns just before this line
 	NoteAppLogged      = "app-logged"      // the instance Target wrote the line Text, which names the input ID
 	NoteAppLogTail     = "app-log-tail"    // Text has the last lines of the log of Target, when it has stalled or at the end of the run
@@ -55,6 +56,7 @@ const (
 	AtStepKill        = "kill"         // the instance is killed
 	AtStepKillAfter   = "kill-after"   // the instance is killed just after the step; the other faults come before it
 	AtStepKillProcess = "kill-process" // only the process that makes the step is killed
+	AtStepStop        = "stop"         // the instance is told to stop, and the thread then goes on
 	AtStepHold        = "hold"         // the thread is held, and then goes on
 	AtStepHoldKill    = "hold-kill"    // the thread is held, and then the instance is killed
 

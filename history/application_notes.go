@@ -17,6 +17,8 @@ func AppNote(note appnote.Note) Event {
 		e = Event{What: NoteAppExited, Target: n.Instance, Text: n.How}
 	case appnote.SenderHung:
 		e = Event{What: NoteAppSenderHung, Target: n.Producer}
+	case appnote.SentMalformed:
+		e = Event{What: NoteAppMalformed, Pos: n.Body, Text: n.Outcome}
 	case appnote.Starved:
 		e = Event{What: NoteAppStarved, Target: n.Instance, Defer: n.For}
 	case appnote.Logged:
@@ -102,6 +104,8 @@ func (e *Event) AppNote() appnote.Note {
 		return appnote.Exited{Instance: e.Target, How: e.Text}
 	case NoteAppSenderHung:
 		return appnote.SenderHung{Producer: e.Target}
+	case NoteAppMalformed:
+		return appnote.SentMalformed{Body: e.Pos, Outcome: e.Text}
 	case NoteAppStarved:
 		return appnote.Starved{Instance: e.Target, For: e.Defer}
 	case NoteAppLogged:

@@ -22,6 +22,7 @@ func TestNotesAboutAnApplicationKeepTheirBytes(t *testing.T) {
 		{appnote.Started{Instance: "a-1", Life: 3}, `"try":3,"what":"app-started","target":"a-1"`},
 		{appnote.Exited{Instance: "a-1", How: "exit status 1"}, `"what":"app-exited","target":"a-1","text":"exit status 1"`},
 		{appnote.SenderHung{Producer: "producer-1"}, `"what":"app-sender-hung","target":"producer-1"`},
+		{appnote.SentMalformed{Body: "empty", Outcome: "ack"}, `"pos":"empty","what":"app-malformed","text":"ack"`},
 		{appnote.Starved{Instance: "a-1", For: 5}, `"defer":5,"what":"app-starved","target":"a-1"`},
 		{appnote.Logged{Instance: "a-1", Input: input, Line: "got it"}, `"id":"producer-1-1","what":"app-logged","target":"a-1","text":"got it"`},
 		{appnote.LogTail{Process: "a-1", Lines: "bye"}, `"what":"app-log-tail","target":"a-1","text":"bye"`},

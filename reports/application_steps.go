@@ -124,12 +124,22 @@ func (a *Application) Warnings() (list []string) {
 	if a.senderHung {
 		list = append(list, "application.send.command stopped answering and was restarted, which is no violation. If it is your production code, give its calls a timeout.")
 	}
+	if a.missedJoin() {
+		list = append(list, "A further instance could not start beside the others, so its arrival was not tested. If the service cannot run twice, set standard.skip: [joins].")
+	}
 	for _, in := range a.Instances {
 		if in.Unchecked {
 			list = append(list, in.Name+" does not work while the other instances are stopped, even after a restart, so its recovery was not checked.")
 		}
 	}
 	return list
+}
+
+// missedJoin reports whether a spare instance could not start.
+func (a *Application) missedJoin() bool {
+	return slices.ContainsFunc(a.Trials, func(t ApplicationTrial) bool {
+		return !t.TookEffect && strings.HasPrefix(t.Name, "deploy/") && strings.HasSuffix(t.Name, "/join")
+	})
 }
 
 // applicationSteps returns the steps of an input, and the faults at each.

@@ -84,7 +84,10 @@ func newApplicationTally(plan scenarios.Plan) *applicationTally {
 	}
 	for _, p := range scenarios.Cast(plan) {
 		if p.Role == faults.Application && !p.Store {
-			t.service[p.Name], t.programs = p.Service, slices.Compact(append(t.programs, p.Service))
+			t.service[p.Name] = p.Service
+			if !slices.Contains(t.programs, p.Service) {
+				t.programs = append(t.programs, p.Service)
+			}
 		}
 	}
 	return t

@@ -51,6 +51,9 @@ func (r Run) Gaps() (gaps []subject.Gap) {
 	if a.Clock != nil && len(a.Clock.Cuts) > 0 {
 		gaps = append(gaps, subject.Gap{Name: "long-waits", Reason: a.unskipped()})
 	}
+	if a.missedJoin() {
+		gaps = append(gaps, subject.Gap{Name: "standard-joins", Reason: "A further instance could not start beside the others."})
+	}
 	for _, in := range a.Instances {
 		if in.Unchecked {
 			gaps = append(gaps, subject.Gap{Name: "instance-recovery", Reason: in.Name + " does not work alone, so its recovery was not checked."})

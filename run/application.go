@@ -38,6 +38,8 @@ func (m *Machine) effectsStage() stage {
 	return stage{
 		skip: func() bool { return m.application.effects == 0 },
 		enter: func() {
+			m.application.settled = false
+			m.application.waitsLong = false
 			if m.plan.Standard != nil {
 				m.application.longWaitOver = m.trials.runner.BeginDrain()
 			}

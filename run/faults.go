@@ -200,6 +200,9 @@ func (m *Machine) healDue(a *action) bool {
 // startSuccessor restarts the process that a fault ended or, for a Replace fault, starts a
 // new broker in its place.
 func (m *Machine) startSuccessor(a *action) {
+	if a.on.isSpareInstance() {
+		return
+	}
 	next := a.on
 	if a.fault.Kind == faults.Replace {
 		next = m.nextSpare()

@@ -133,6 +133,8 @@ func (m *Machine) timetable() []stage {
 		// A run that fails to warm up skips chaos and ends as inconclusive.
 		{phase: history.PhaseWarmUp, enter: m.beginWarmUp, done: func() bool { return !cold() }, timeout: p.WarmUpWithin, onTimeout: m.warmUpTimedOut},
 		{phase: history.PhaseChaos, skip: cold, enter: m.beginChaos, done: m.chaosOver},
+		m.settleStage(),
+		m.badInputsStage(),
 		{phase: history.PhaseHeal, skip: cold, done: func() bool {
 			return len(m.actions) == 0 && m.operation == nil && m.operatorIdle() && served() && reading() && sending()
 		}},

@@ -33,6 +33,14 @@ type serviceModel struct {
 	lease        int64    // time after which the input of a killed instance is delivered again
 	givesUpAfter int64    // an instance never reconnects after an outage of this length, unless that is 0
 	clock        modelClock
+	abrupt       bool     // a graceful stop drops the input in progress
+	slow         int64    // the time between the delivery of an input and its steps
+	single       bool     // a further instance exits at its start
+	poisoned     bool     // an instance exits when it gets a malformed input
+	forgetful    bool     // the queue loses its inputs when its process is killed
+	queueStore   string   // "disk" or "memory" if the run has no broker, and a store is the queue
+	peers        []string // the peers that the tracer reports
+	promises     map[string][]string
 
 	t        *testing.T
 	m        *Machine
@@ -51,9 +59,11 @@ type serviceModel struct {
 	killed   []string
 	wasted   int // kills of an instance that was starting
 
-	awaySince int64
-	leased    []leasedInput
-	cuts      []string // the long waits that were ended early
+	cutOff     bool // the instances cannot reach the queue
+	awaySince  int64
+	leased     []leasedInput
+	everLeased []string
+	cuts       []string // the long waits that were ended early
 }
 
 // modelClock says how much of the model's time is skipped.
@@ -73,6 +83,7 @@ type leasedInput struct {
 type modelInstance struct {
 	name                string
 	readyAt, heldAt     int64
+	busyUntil           int64
 	orphan              string // the input of a child that has been killed
 	dropAt              int64
 	paused, hung, acked bool
@@ -80,7 +91,18 @@ type modelInstance struct {
 	next                int
 }
 
-const modelTick = 10 * millisecond
+const (
+	modelTick = 10 * millisecond
+	poison    = "poison" // the entry of the queue for a malformed input
+)
+
+// queueProcess returns the name of the process that holds the queue.
+func (s *serviceModel) queueProcess() string {
+	if s.queueStore != "" {
+		return "application-queue-1"
+	}
+	return "broker-1"
+}
 
 // run executes the given faults or, without any, the standard faults.
 func (s *serviceModel) run(t *testing.T, standard *scenarios.Standard, listed ...faults.Fault) checker.Verdict {
@@ -91,6 +113,13 @@ func (s *serviceModel) run(t *testing.T, standard *scenarios.Standard, listed ..
 	plan.Workload.Application = &scenarios.Application{Command: []string{"service"}, Instances: max(s.instances, 1), Guarantee: history.EffectsAtLeastOnce}
 	if a := plan.Workload.Application; s.named {
 		a.Processes = []scenarios.Service{{Name: "other", Command: a.Command, Instances: 1}}
+	}
+	a := plan.Workload.Application
+	a.Promises = s.promises
+	if s.queueStore != "" {
+		plan.Target = scenarios.Target{Kind: "none"}
+		a.Send = &scenarios.Send{Command: []string{"send"}}
+		a.Processes = []scenarios.Service{{Name: "queue", Store: true, Instances: 1, InMemory: s.queueStore == "memory"}}
 	}
 	s.t, s.m, s.settleAt = t, New(Config{Plan: plan, RealTime: true}), never
 	s.note(history.Event{What: history.NoteApplication, Text: history.EffectsAtLeastOnce})
@@ -118,7 +147,7 @@ func (s *serviceModel) tick() {
 			s.send()
 		}
 	}
-	for _, in := range s.up {
+	for _, in := range slices.Clone(s.up) {
 		s.work(in)
 	}
 	for len(s.leased) > 0 && s.leased[0].until <= s.now {
@@ -175,7 +204,7 @@ func (s *serviceModel) send() (id string) {
 
 func (s *serviceModel) deliver() {
 	for range s.up {
-		if len(s.queue) == 0 || s.away {
+		if len(s.queue) == 0 || s.away || s.cutOff {
 			return
 		}
 		s.turn++
@@ -183,7 +212,12 @@ func (s *serviceModel) deliver() {
 		if in.input != "" || in.paused || in.hung || s.now < in.readyAt || s.standby && in != s.up[0] || in.name == s.useless {
 			continue
 		}
-		if in.input, in.next, in.acked, s.queue = s.queue[0], 0, false, s.queue[1:]; !s.untraced {
+		in.busyUntil = s.now + s.slow
+		in.input = s.queue[0]
+		in.next = 0
+		in.acked = false
+		s.queue = s.queue[1:]
+		if !s.untraced && in.input != poison {
 			s.note(history.Event{What: history.NoteAppHandled, Target: in.name, ID: in.input})
 		}
 	}
@@ -198,7 +232,14 @@ func (s *serviceModel) work(in *modelInstance) {
 	if s.now >= in.dropAt {
 		in.orphan = ""
 	}
-	for in.input != "" && !in.paused && in.heldAt == 0 {
+	if in.input == poison {
+		in.input = ""
+		if s.poisoned {
+			s.queue = slices.Insert(s.queue, 0, poison)
+			s.exit(in.name, ByItself)
+		}
+	}
+	for in.input != "" && !in.paused && in.heldAt == 0 && s.now >= in.busyUntil {
 		if s.steps[in.next] == s.armed {
 			s.note(history.Event{What: history.NoteAppHeld, Target: in.name, ID: in.input})
 			s.armed, in.heldAt = "", s.now
@@ -233,11 +274,11 @@ func (s *serviceModel) execute(e Effect) {
 			s.write(scenarios.Harness, e.Line)
 		}
 	case Start:
-		if s.crashes && slices.Contains(s.killed, e.Process) {
+		if s.crashes && slices.Contains(s.killed, e.Process) || s.single && s.m.process(e.Process).Spare {
 			s.exit(e.Process, Crashed)
 			return
 		}
-		if role, _ := faults.RoleOf(e.Process); role == faults.Application {
+		if role, _ := faults.RoleOf(e.Process); role == faults.Application && e.Process != s.queueProcess() {
 			s.note(history.Event{What: history.NoteAppStarted, Target: e.Process})
 			s.up = append(s.up, &modelInstance{name: e.Process, readyAt: s.now + s.startup, hung: s.locked && slices.Contains(s.killed, e.Process)})
 		}
@@ -246,7 +287,7 @@ func (s *serviceModel) execute(e Effect) {
 				in.hung = true
 			}
 		}
-		s.away = s.away && e.Process != "broker-1"
+		s.away = s.away && e.Process != s.queueProcess()
 		answer(Ready)
 	case Stop:
 		s.exit(e.Process, InOrder)
@@ -276,16 +317,23 @@ func (s *serviceModel) execute(e Effect) {
 }
 
 func (s *serviceModel) exit(process string, how End) {
-	s.events, s.away = append(s.events, Event{Kind: Exited, Process: process, End: how}), s.away || process == "broker-1"
-	if process == "broker-1" {
+	s.events, s.away = append(s.events, Event{Kind: Exited, Process: process, End: how}), s.away || process == s.queueProcess()
+	if process == s.queueProcess() {
 		s.awaySince = s.now
+	}
+	if process == s.queueProcess() && s.forgetful && how == Killed {
+		s.queue = nil
 	}
 	if how == Killed {
 		s.killed = append(s.killed, process)
 	}
 	s.up = slices.DeleteFunc(s.up, func(in *modelInstance) bool {
 		in.hung = in.hung || s.away && slices.Contains(s.hangs, in.name)
-		if in.name == process && in.input != "" && !in.acked {
+		for in.name == process && in.input != "" && how == InOrder && !s.abrupt {
+			s.step(in)
+		}
+		if in.name == process && in.input != "" && !in.acked && how != InOrder {
+			s.everLeased = append(s.everLeased, in.input)
 			s.leased = append(s.leased, leasedInput{in.input, s.now + s.lease})
 		}
 		if in.name == process && in.orphan != "" {
@@ -312,7 +360,25 @@ func (s *serviceModel) instruct(c *trials.Command) {
 				s.note(history.AppNote(appnote.Step{Number: number, Key: name, Name: "the " + name, Continues: s.oneThread && i > 0, Child: s.dropsAfter > 0}))
 			}
 		}
+		for _, name := range s.peers {
+			s.note(history.AppNote(appnote.Peer{Name: name, Key: name}))
+		}
 		s.note(history.Event{What: history.NoteAppLearned})
+	case trials.FailPeer:
+		s.cutOff = true
+		s.awaySince = s.now
+		s.note(history.AppNote(appnote.Impaired{Instance: "application-1", Count: 1}))
+	case trials.EndFailure:
+		s.cutOff = false
+		for _, in := range s.up {
+			in.hung = in.hung || s.givesUpAfter > 0 && s.now-s.awaySince >= s.givesUpAfter
+		}
+		s.note(history.AppNote(appnote.Restored{Instance: "application-1"}))
+	case trials.SendMalformed:
+		s.queue = append(s.queue, poison)
+		s.write("producer-1", history.AppNote(appnote.SentMalformed{Outcome: string(history.Ack)}))
+	case trials.ResumeInputs:
+		s.settleAt = never
 	case trials.CutWait:
 		s.cuts = append(s.cuts, c.Name)
 	case trials.KillProcess:

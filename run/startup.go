@@ -14,13 +14,13 @@ func (m *Machine) startNextService() bool {
 	if !m.settled(faults.Application) {
 		return false
 	}
-	next := slices.IndexFunc(m.processes, func(p *process) bool { return p.Role == faults.Application && p.incarnations == 0 })
+	next := slices.IndexFunc(m.processes, func(p *process) bool { return p.Role == faults.Application && p.incarnations == 0 && !p.Spare })
 	if next < 0 {
 		return true
 	}
 	m.madeProgress()
 	for _, p := range m.processes[next:] {
-		if p.Service == m.processes[next].Service {
+		if p.Service == m.processes[next].Service && !p.Spare {
 			m.start(p)
 		}
 	}

@@ -41,6 +41,8 @@ type process struct {
 	mayExitUntil int64 // until when a command fault that has ended may still make the broker exit
 }
 
+func (p *process) isSpareInstance() bool { return p.Spare && p.Role == faults.Application }
+
 func newProcesses(plan scenarios.Plan) []*process {
 	var list []*process
 	for _, p := range scenarios.Cast(plan) {
@@ -177,7 +179,9 @@ func (m *Machine) exited(p *process, how End, words string) {
 	if unasked && m.exitIsExplained(p, how, words) {
 		return
 	}
-	if p.Role == faults.Application || p.Role == faults.Service {
+	if p.isSpareInstance() { // it may be unable to run beside the others
+		p.retired = true
+	} else if p.Role == faults.Application || p.Role == faults.Service {
 		if unasked && p.Role == faults.Application {
 			m.instanceExited(p, words)
 		}
@@ -262,7 +266,7 @@ func (m *Machine) supervise(p *process) {
 			return
 		}
 		m.giveUp(a, faults.ReasonNoEffect)
-	case !p.ready && p.Role == faults.Application && p.incarnations > 1: // the check of its recovery reports this
+	case !p.ready && p.Role == faults.Application && (p.incarnations > 1 || p.Spare): // the check of its recovery reports this
 	case !p.ready && !p.retired && (p.overdue && len(m.actions) == 0 || m.timedOut(p.since, readyWithin)):
 		if p.Role != faults.Broker {
 			m.fail(p.Name + " did not start in time")

@@ -40,6 +40,25 @@ func (m *Machine) chaosOver() bool {
 	return !m.trials.runner.Busy() && (m.plan.Standard != nil || m.reached(m.chaosBegan+m.plan.Phases.Chaos))
 }
 
+// settleStage returns the stage that gives every input its full time before the malformed inputs.
+func (m *Machine) settleStage() stage {
+	s := m.effectsStage()
+	s.skip = func() bool { return !m.trials.runner.HasBadInputs() }
+	return s
+}
+
+// badInputsStage returns the stage that sends the malformed inputs.
+func (m *Machine) badInputsStage() stage {
+	return stage{
+		skip: func() bool { return !m.trials.runner.HasBadInputs() },
+		enter: func() {
+			m.application.longWaitOver = nil
+			m.trials.runner.RunBadInputs()
+		},
+		done: func() bool { return !m.trials.runner.Busy() },
+	}
+}
+
 // lastCheckStage returns the stage that checks each instance after a plan's listed faults.
 func (m *Machine) lastCheckStage() stage {
 	return stage{
@@ -151,6 +170,18 @@ func (w trialWorld) Inject(kind faults.Kind, target, trial string) int {
 		m.trials.entry(f.Ref).Reason = faults.ReasonTargetAbsent
 	}
 	return f.Ref
+}
+
+func (w trialWorld) Join(process string) { w.m.start(w.m.process(process)) }
+
+func (w trialWorld) Presence(process string) trials.Presence {
+	switch p := w.m.process(process); {
+	case !p.running:
+		return trials.Gone
+	case !p.ready:
+		return trials.Starting
+	}
+	return trials.Running
 }
 
 func (w trialWorld) Heal(ref int) {

@@ -130,6 +130,7 @@ func (s Scenario) withApplicationFiles(dir string, root *form.Node) (Scenario, e
 		r.request(a.Send.HTTP, n.At("send").At("http"))
 	}
 	r.addProjectServices(&a, n, s.Target)
+	r.markInMemory(&a, n.At("in_memory"))
 	s.most.Application = &a
 	return s, r.err
 }
@@ -237,7 +238,7 @@ func (s Scenario) checkBuiltin() error {
 	if kind, _ := s.Target.Describe(); !kind.Copier {
 		return s.contradiction("application.builtin", "cannot be used with %s, for which Pestle has no copier; name a program in application.command", s.Target.Kind)
 	}
-	for _, key := range []string{"command", "env", "input", "keys", "prepare", "order", "effects.command", "id", "send", "ready", "processes", "service", "stores", "effects.service"} {
+	for _, key := range []string{"command", "env", "input", "keys", "prepare", "order", "effects.command", "id", "send", "ready", "processes", "service", "stores", "in_memory", "effects.service"} {
 		if path := form.Join(applicationKey, key); s.hasKey(path) {
 			return s.contradiction(path, "cannot be used with application.builtin; remove one of them")
 		}
@@ -281,6 +282,8 @@ func (a *Application) describe(b *strings.Builder) {
 		switch {
 		case a.Builtin != "":
 			program = "the built-in " + a.Builtin
+		case s.InMemory:
+			program = "the in-memory store " + s.Name + ": " + program
 		case s.Store:
 			program = "the store " + s.Name + ": " + program
 		case s.Name != "":

@@ -27,6 +27,7 @@ type Service struct {
 	Prepare    []string          `json:"prepare,omitempty"` // Command that runs before the first start of each instance.
 	Ready      *Readiness        `json:"ready,omitempty"`   // nil if an instance is ready once it is started.
 	Store      bool              `json:"store,omitempty"`
+	InMemory   bool              `json:"in_memory,omitempty"`   // Whether the store keeps nothing on disk, so that the standard faults never end it.
 	User       string            `json:"user,omitempty"`        // The user that runs it if Pestle is root.
 	StopSignal string            `json:"stop_signal,omitempty"` // "" means SIGTERM.
 }
@@ -43,6 +44,7 @@ type Readiness struct {
 
 const (
 	servicesKey = "application.processes"
+	inMemoryKey = "application.in_memory"
 	maxServices = 12
 	maxReady    = 110 * second // below the time that a run allows any process for its start
 )
@@ -50,6 +52,7 @@ const (
 func serviceKeys() []form.Key {
 	const at = servicesKey + "[]."
 	return slices.Concat(readinessKeys("application.ready", "application.command"), []form.Key{
+		wordsKey(inMemoryKey, "stores", "The stores that keep nothing on disk, such as an emulator or a cache, by the name of their process or Compose service. The standard faults never end them. Their outages only cut the instances' connections."),
 		{Path: servicesKey, Shape: form.List, Lo: 1, Hi: maxServices, About: "Named programs, such as an API, a worker and a database, beside or in place of application.command. The stores start first, then application.prepare runs, and then the others start, with application.command last. Each waits until the one before it is ready."},
 		{Path: at + "name", Shape: form.Slug, About: "The name, such as db. It is required unless service is set. As a fault's target, db is a random instance and db-2 is the second, whose log is application-db-2.log. Every command can use {db.listen}, {db.host}, {db.port} and {db.dir}, or {db-2.port} and so on for a particular instance."},
 		{Path: at + "command", Shape: form.Command, Lo: 1, Hi: maxClientWords, About: "The command that runs one instance in the foreground. It is required unless service is set. It has the placeholders of application.command, and {dir}, a directory of the instance's own that starts empty."},
@@ -96,6 +99,18 @@ func (r *systemReader) services(list *form.Node) (all []Service) {
 		all = append(all, s)
 	}
 	return all
+}
+
+// markInMemory reads application.in_memory.
+func (r *systemReader) markInMemory(a *Application, list *form.Node) {
+	for _, name := range r.names(inMemoryKey, list) {
+		i := slices.IndexFunc(a.Processes, func(s Service) bool { return s.Store && (s.Name == name || s.Compose == name) })
+		if i < 0 {
+			r.fail(inMemoryKey, "has %.64q, which is no store; name a process with store: true, or a service of application.stores", name)
+			continue
+		}
+		a.Processes[i].InMemory = true
+	}
 }
 
 // readiness reads a check, and expands its short forms. It returns nil if there is none.

@@ -52,7 +52,7 @@ func (p Plan) Client(name string) (workload.Config, error) {
 	}
 	for _, consumer := range w.Consumers {
 		if consumer.Name == name {
-			return workload.ConsumerConfig{ConsumerPlan: consumer, Topic: w.Topic, MsgTimeout: w.MsgTimeout, Once: w.AtMostOnce}, nil
+			return workload.ConsumerConfig{ConsumerPlan: consumer, Topic: w.Topic, MsgTimeout: w.MsgTimeout, Once: w.AtMostOnce, SkipsMalformed: p.SendsMalformed()}, nil
 		}
 	}
 	return nil, fmt.Errorf("plan: there is no producer or consumer %q", name)

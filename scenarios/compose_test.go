@@ -64,7 +64,7 @@ func TestAProjectsPlan(t *testing.T) {
 	if topic := p.Apart("x").Workload.Topic; topic != "orders" {
 		t.Errorf("the topic is %s, which the services do not read", topic)
 	}
-	if allowed, _ := projectPlan("stack.yaml", "compose.allow=power-loss"); len(p.Omissions) != 1 || len(allowed.Omissions) != 0 {
+	if allowed, _ := projectPlan("stack.yaml", "compose.allow=power-loss"); len(p.Omissions) != len(allowed.Omissions)+1 {
 		t.Errorf("the omissions are %v without a power loss, and %v with one", p.Omissions, allowed.Omissions)
 	}
 }

@@ -3,6 +3,7 @@
 package scenarios
 
 import (
+	"slices"
 	"strconv"
 
 	"pestle/faults"
@@ -13,14 +14,15 @@ type Process struct {
 	Name   string
 	Role   faults.Role
 	Number int  // Node ID of a broker or number of an application's instance, from 1; 0 for clients.
-	Spare  bool // Whether this is a spare broker, which joins the cluster during the run.
+	Spare  bool // Whether this is a spare broker or instance, which joins during the run.
 
 	Service string // Name of an entry of application.processes; "" for application.command and the other roles.
 	Store   bool   // Whether the process handles no inputs and stops last: a store of the application, or another service.
 }
 
 // Cast lists the processes of a plan: the brokers by number, with the spares last, then the
-// consumers, the producers, the other services that get faults, and the instances of the application.
+// consumers, the producers, the other services that get faults, and the instances of the application,
+// with its spares last.
 func Cast(plan Plan) []Process {
 	var list []Process
 	size := plan.Target.Size()
@@ -36,7 +38,7 @@ func Cast(plan Plan) []Process {
 	for _, name := range plan.Compose.processes() {
 		list = append(list, Process{Name: name, Role: faults.Service, Store: true})
 	}
-	return append(list, plan.Workload.Application.cast()...)
+	return slices.Concat(list, plan.Workload.Application.cast(), plan.spareInstances())
 }
 
 // BrokerName returns the name of broker n, counting from 1.

@@ -30,7 +30,7 @@ type Standard struct {
 	Edition int `json:"edition,omitempty"` // Which set of faults the plan has, so that a stored plan gains none; 0 is the set of release 0.5.0.
 }
 
-// latestEdition adds the calls, the deployments, the inputs, and the outages of every peer.
+// latestEdition adds the calls, the deployments, the joins, the inputs, and the outages of every peer.
 const latestEdition = 1
 
 // The parts of the standard faults, in the order in which they run.
@@ -40,6 +40,7 @@ const (
 	StandardCalls       = "calls"
 	StandardSteps       = "steps"
 	StandardDeployments = "deployments"
+	StandardJoins       = "joins"
 	StandardRestarts    = "restarts"
 	StandardInputs      = "inputs"
 )
@@ -58,12 +59,12 @@ phases: {warm_up: {acks: 10}, drain: 70s}
 )
 
 func standardParts() []string {
-	return []string{StandardOutages, StandardStores, StandardCalls, StandardSteps, StandardDeployments, StandardRestarts, StandardInputs}
+	return []string{StandardOutages, StandardStores, StandardCalls, StandardSteps, StandardDeployments, StandardJoins, StandardRestarts, StandardInputs}
 }
 
 // Has reports whether the standard faults include a part, such as StandardCalls.
 func (s *Standard) Has(part string) bool {
-	addedLater := part == StandardCalls || part == StandardDeployments || part == StandardInputs
+	addedLater := part == StandardCalls || part == StandardDeployments || part == StandardJoins || part == StandardInputs
 	return !slices.Contains(s.Skip, part) && (s.Edition > 0 || !addedLater)
 }
 
@@ -72,7 +73,7 @@ func standardKeys() []form.Key {
 		{Path: standardKey, Shape: form.Map, About: "Options of faults: standard. Those faults set the pace of the inputs and the length of the run, so workload.producers.rate, phases.chaos and phases.quiet do not apply. They change the defaults of workload.producers.pending to 16, phases.warm_up.acks to 10, and phases.drain to 65m, or to 70s if time cannot be skipped."},
 		timeKey(),
 		{Path: "standard.hold", Shape: form.Duration, Lo: millisecond, Hi: longestTrial, About: "How long a thread is held at a step. The default is 6s. If repeats count, it is one second more than workload.msg_timeout, within 6s..31s, and with skipped time the hold goes on until the input is delivered again, for at most 65m. A seed draws as many steps for a hold as fit into 36s, and at least two."},
-		{Path: "standard.outage", Shape: form.Duration, Lo: millisecond, Hi: longestTrial, Default: "10s", About: "The length of a long outage of the brokers. Unless the scenario sets it, a run that skips time extends the outage to 15m."},
+		{Path: "standard.outage", Shape: form.Duration, Lo: millisecond, Hi: longestTrial, Default: "10s", About: "The length of a long outage of the brokers or another peer. Unless the scenario sets it, a run that skips time extends the outage to 15m."},
 		{Path: "standard.recover_within", Shape: form.Duration, Lo: second, Hi: maxDrain, About: "The time in which each instance must work again after a fault. Twice the application's start time is added. The default is 65m. If time cannot be skipped, it is phases.drain, and at least 1m."},
 		{Path: "standard.skip", Shape: form.Choices, Choices: standardParts(), About: "The parts to leave out. The verdict names them."},
 		{Path: "standard.only", Shape: form.Text, Hi: maxTrialName, About: "The name of the only fault to inject, such as outage/long-idle. A violation in verdict.json has it as trial, and pestle replay sets it."},
@@ -122,13 +123,38 @@ func (s Scenario) addStandard(p *Plan) {
 			Name: "standard-" + part, Reason: "The key standard.skip leaves out the " + part + " of the standard faults.", Switch: "--set 'standard.skip=[]'",
 		})
 	}
-	hasStore := slices.ContainsFunc(p.Workload.Application.Processes, func(s Service) bool { return s.Store })
+	hasStore := slices.ContainsFunc(p.Workload.Application.Processes, func(s Service) bool { return s.Store && !s.InMemory })
 	if p.Compose != nil && hasStore && p.StoreCrash() == faults.Kill && p.Standard.Has(StandardStores) {
 		p.Omissions = append(slices.Clone(p.Omissions), Omission{
 			Name: string(faults.PowerLoss), Reason: "compose.allow does not permit a power loss, so the stores are only killed. A kill does not test that writes are synced.", Switch: allowPowerLoss,
 		})
 	}
+	single := slices.ContainsFunc(p.Workload.Application.Processes, func(s Service) bool { return !s.Store && s.Instances == 1 })
+	if p.Compose != nil && single && p.Standard.Has(StandardJoins) {
+		p.Omissions = append(slices.Clone(p.Omissions), Omission{
+			Name: "standard-" + StandardJoins, Reason: "No instance is added to a Compose project, so a service with one instance never runs beside a second.", Switch: "give the service two instances",
+		})
+	}
 	*p = p.WithOnlyTrial(v.Text("standard.only"))
+}
+
+// SendsMalformed reports whether the plan's producers send inputs without an id.
+func (p Plan) SendsMalformed() bool { return p.Standard != nil && p.Standard.Has(StandardInputs) }
+
+// spareInstances lists one further instance of each program that handles inputs, if the plan lets
+// one join. In a Compose project, the name of a service would also lead to its stopped spare.
+func (p Plan) spareInstances() (list []Process) {
+	if p.Standard == nil || !p.Standard.Has(StandardJoins) || p.Compose != nil {
+		return nil
+	}
+	for _, s := range p.Workload.Application.Services() {
+		if !s.Store {
+			spare := s.Instance(s.Instances + 1)
+			spare.Spare = true
+			list = append(list, spare)
+		}
+	}
+	return list
 }
 
 // StoreCrash returns the kind of fault with which the standard faults crash a store.
@@ -207,16 +233,22 @@ func (p Plan) writeStandard(b *strings.Builder) {
 		fmt.Fprintf(b, "  only %q\n", s.Only)
 		return
 	}
+	peerOutages := ""
+	if s.Edition > 0 {
+		peerOutages = "; it and every other peer get short and long outages"
+	}
 	for _, part := range [][2]string{
 		{StandardOutages, "the brokers are away for 1s and for " + form.FormatDuration(max(s.Outage, s.Long.Outage)) + ", while the application is idle and while it is busy"},
-		{StandardStores, "each store gets a " + string(p.StoreCrash()) + " after an effect, and under load"},
+		{StandardStores, "each store gets a " + string(p.StoreCrash()) + " after an effect, and under load" + peerOutages},
 		{StandardCalls, "each call for an input fails: its connection is reset or goes silent, or its reply is lost, late or an error"},
 		{StandardSteps, "at each write for an input: a kill before it and after it, a kill of its child process, and a hold of " + form.FormatDuration(s.Hold)},
-		{StandardDeployments, "each program is stopped under steady load and at each step, and a further instance joins and leaves"},
+		{StandardDeployments, "each program is stopped under steady load and at each step"},
+		{StandardJoins, "a further instance of each program joins and leaves under load"},
 		{StandardRestarts, "each program is stopped and killed under load"},
 		{StandardInputs, "an empty input and a damaged one, each followed by good ones"},
 	} {
-		if s.Has(part[0]) && (part[0] != StandardOutages || !p.Target.Absent()) {
+		impossible := part[0] == StandardOutages && p.Target.Absent() || part[0] == StandardJoins && p.Compose != nil
+		if s.Has(part[0]) && !impossible {
 			fmt.Fprintf(b, "  %-11s  %s\n", part[0], part[1])
 		}
 	}

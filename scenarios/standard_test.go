@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
@@ -40,5 +41,39 @@ func TestStandardMistakes(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("with %s: got %v, want %q", test.replacement, err, test.want)
 		}
+	}
+}
+
+func TestAStoredPlanGainsNoPart(t *testing.T) {
+	s, err := Parse("s.yaml", []byte(standardScenario), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, err := Expand(s, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.Standard.Edition = 0
+	parts := slices.DeleteFunc(standardParts(), func(part string) bool { return !p.Standard.Has(part) })
+	if got := strings.Join(parts, " "); got != "outages stores steps restarts" {
+		t.Errorf("the parts are %s", got)
+	}
+	if slices.ContainsFunc(Cast(p), func(p Process) bool { return p.Spare }) {
+		t.Error("the plan has a spare instance")
+	}
+}
+
+func TestOnlyAStoreCanBeInMemory(t *testing.T) {
+	const store = "application.processes=[{name: cache, store: true, command: [cache], ready: {port: true}}]"
+	s, err := Parse("s.yaml", []byte(standardScenario), []string{store, "application.in_memory=[cache]"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !s.most.Application.Service("cache").InMemory {
+		t.Error("the store is not marked")
+	}
+	_, err = Parse("s.yaml", []byte(standardScenario), []string{store, "application.in_memory=[db]"})
+	if err == nil || !strings.Contains(err.Error(), `has "db", which is no store`) {
+		t.Errorf("got %v", err)
 	}
 }

@@ -16,6 +16,8 @@ type ConsumerConfig struct {
 	Topic      string
 	MsgTimeout int64 // in-flight timeout of a delivery, in ns; required if the plan lets deliveries time out or touches them
 	Once       bool  // request at-most-once delivery, if the target supports it
+
+	SkipsMalformed bool // finish a Malformed body without a record, because the run sends them on purpose
 }
 
 // Consumer is the state machine of a consumer. It verifies and records each message that it
@@ -112,6 +114,10 @@ func (c *Consumer) Step(now int64, e Event, fx *Effects) {
 func (c *Consumer) NextDeadline() (int64, bool) { return min(c.recorder.deadline(), c.due()), !c.done }
 
 func (c *Consumer) deliver(now int64, d Delivery, fx *Effects) {
+	if c.cfg.SkipsMalformed && IsMalformed(d.Body) {
+		fx.add(Effect{Kind: FxFinish, Token: d.Token})
+		return
+	}
 	line := history.Event{Topic: c.cfg.Topic, Channel: c.cfg.Channel, Consumer: c.cfg.Name, Pos: d.Position, Target: d.Target}
 	m, sum, err := Decode(c.cfg.Topic, "", d.Body)
 	if m.ID != (ID{}) {

@@ -27,7 +27,9 @@ const (
 	EvTransactionRead // producer: its transaction number Try read message ID at Position from the broker Target
 	EvCommitting      // producer: its transaction number Try is about to commit message ID, which Target stored at Position
 
-	EvCredit // producer with OnRequest: start Count new messages, in place of any that were requested earlier
+	EvCredit    // producer with OnRequest: start Count new messages, in place of any that were requested earlier
+	EvMalformed // producer: send the valid Malformed with the number Count
+	EvTwice     // producer: send one new message twice
 )
 
 // Event is an input to a Producer or Consumer.

@@ -75,6 +75,7 @@ type Producer struct {
 	nextStart int64
 	credit    int // number of requested messages that have not been started
 	silent    silence
+	malformed malformedSends
 	phase     producerPhase
 	pause     int64 // current backoff between attempts to send the end-of-run marker
 	sentinel  int64 // earliest time to send the next sentinel message
@@ -172,6 +173,10 @@ func (p *Producer) Step(now int64, e Event, fx *Effects) {
 		p.nextStart = p.silent.adjustStart(p.nextStart, p.number == 1)
 	case EvCredit:
 		p.credit = e.Count
+	case EvMalformed:
+		p.sendMalformed(now, Malformed(e.Count), fx)
+	case EvTwice:
+		p.sendTwice(now, fx)
 	case EvDrain:
 		if p.phase == producing {
 			p.phase = draining
@@ -344,6 +349,10 @@ func (p *Producer) send(now int64, batch []*outgoing, fx *Effects) {
 // handleOutcome records the outcome of an attempt, and then retries, completes or gives up
 // on the message. The event may be a late response to an attempt that already timed out.
 func (p *Producer) handleOutcome(now int64, e Event, fx *Effects) {
+	if e.ID.Producer == 0 {
+		p.noteMalformed(now, e, fx)
+		return
+	}
 	m := p.find(e.ID)
 	waits := m != nil && m.sending && m.try == e.Try
 	if !waits && (e.Kind == EvUnknown || !p.wasSent(e, m)) {

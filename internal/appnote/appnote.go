@@ -47,6 +47,13 @@ type SenderHung struct {
 	Producer string
 }
 
+// SentMalformed says that a producer has sent an input without an id. The producer writes this note.
+type SentMalformed struct {
+	isNote
+	Body    string // the name of a workload.Malformed
+	Outcome string // ack, fail or unknown
+}
+
 // Starved says that an instance waited for a CPU, and had none, just before the note.
 type Starved struct {
 	isNote

@@ -24,6 +24,8 @@
 //     halfway.
 //   - "send N": a producer with OnRequest starts N new messages, in place of any that were
 //     requested earlier.
+//   - "malformed N": a producer sends the workload.Malformed with that number.
+//   - "twice": a producer sends one new message twice.
 //   - "drain": send no new messages, resolve the pending ones, publish the sentinel and
 //     keep running. A consumer just continues.
 //   - "quit": shut down gracefully, as on SIGTERM.
@@ -196,12 +198,20 @@ func run(ctx context.Context, m workload.Machine, c workload.Client, b *clientFi
 					return fmt.Errorf("standard input: invalid count %.40q in a send command: must be a whole number", argument)
 				}
 				pending = append(pending, workload.Event{Kind: workload.EvCredit, Count: n})
+			case "malformed":
+				n, err := strconv.Atoi(argument)
+				if err != nil || !workload.Malformed(n).Valid() {
+					return fmt.Errorf("standard input: invalid body %.40q in a malformed command: must be 0, 1 or 2", argument)
+				}
+				pending = append(pending, workload.Event{Kind: workload.EvMalformed, Count: n})
+			case "twice":
+				pending = append(pending, workload.Event{Kind: workload.EvTwice})
 			case "drain":
 				pending = append(pending, workload.Event{Kind: workload.EvDrain})
 			case "quit":
 				c.Stop()
 			default:
-				return fmt.Errorf("standard input: unknown command %.40q: must be hush, send, drain or quit", command)
+				return fmt.Errorf("standard input: unknown command %.40q: must be hush, send, malformed, twice, drain or quit", command)
 			}
 		case err := <-problems:
 			return err

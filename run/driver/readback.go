@@ -7,6 +7,7 @@ import (
 	"pestle/history"
 	"pestle/internal/wait"
 	"pestle/systems"
+	"pestle/workload"
 )
 
 // Reading a topic back gets up to readBackTries attempts, within a total of readBackWithin.
@@ -44,6 +45,9 @@ func (l *runner) readBack() {
 	seen := map[[2]string]bool{} // a retry reads the topic from the start again
 	for try := 1; ; try++ {
 		err := keeper.Kept(ctx, l.members(""), l.Plan.Workload.Topic, func(id, position string) {
+			if _, err := workload.ParseID(id); err != nil && l.Plan.SendsMalformed() {
+				return
+			}
 			if key := [2]string{id, position}; !seen[key] {
 				seen[key] = true
 				note(history.Event{What: history.NoteKept, ID: id, Pos: position})

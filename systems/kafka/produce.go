@@ -122,6 +122,9 @@ func recordOf(topic string, s workload.Send) (kafka.Record, error) {
 
 // valueOf returns a message's payload. It is never nil, which compaction takes for a deletion.
 func valueOf(topic string, s workload.Send) ([]byte, error) {
+	if workload.IsMalformed(s.Body) {
+		return append([]byte{}, s.Body...), nil
+	}
 	m, _, err := workload.Decode(topic, "", s.Body)
 	if m.Payload == nil {
 		return []byte{}, err

@@ -170,7 +170,8 @@ func (m *Model) addSeed() {
 // LosesPower reports whether a plan can cut the power of a process.
 func LosesPower(plan scenarios.Plan, p scenarios.Process) bool {
 	if s := plan.Standard; s != nil {
-		return p.Store && plan.StoreCrash() == faults.PowerLoss && !slices.Contains(s.Skip, scenarios.StandardStores)
+		crashes := p.Store && !plan.Workload.Application.Service(p.Service).InMemory
+		return crashes && plan.StoreCrash() == faults.PowerLoss && s.Has(scenarios.StandardStores)
 	}
 	return plan.Compose.Allows(scenarios.AllowPowerLoss) &&
 		slices.ContainsFunc(plan.Faults, func(f faults.Fault) bool { return f.Kind == faults.PowerLoss && faults.MayMeet(f.Target, p.Name) })

@@ -125,6 +125,9 @@ func (a *App) Observe(e history.Event) {
 	case history.Fail, history.Unknown:
 		a.refusal = e.Text
 	}
+	if n, ok := e.AppNote().(appnote.SentMalformed); ok && n.Outcome != string(history.Fail) {
+		a.reading.ledger.SentMalformed()
+	}
 	a.observeWork(&e)
 }
 

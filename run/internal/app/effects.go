@@ -70,6 +70,13 @@ func (a *App) AwaitEffects() {
 	a.stirReading("")
 }
 
+// resumeInputs undoes AwaitEffects. The next wait is only for the inputs that are yet to be sent.
+func (a *App) resumeInputs() {
+	a.reading.draining.Store(false)
+	a.allowCoarse(false)
+	a.reading.ledger.Resume(a.Plan.Promises(appnote.BadInput, appnote.NoRepeat))
+}
+
 // StopReading ends the search for effects, and waits until no command of it runs. a may be nil.
 func (a *App) StopReading() {
 	if a == nil || a.reading.stop == nil {
@@ -157,9 +164,10 @@ func (a *App) recordPoll(p poll) {
 	}
 	a.note(appnote.EffectsRead{Took: int64(time.Since(p.began))})
 	if p.backlog.Known {
+		p.backlog = r.ledger.WithoutMalformed(p.backlog)
 		r.backlog = p.backlog
 	}
-	if p.draining && r.ledger.Settled(time.Now(), p.backlog) {
+	if p.draining && r.draining.Load() && r.ledger.Settled(time.Now(), p.backlog) {
 		a.Loop.Enqueue(run.Event{Kind: run.EffectsSettled, Slow: r.ledger.MayChange(a.Loop.Failed())})
 	}
 }

@@ -43,7 +43,7 @@ func (a *App) Start(name string, life int) bool {
 		return false
 	}
 	a.note(appnote.Started{Instance: name, Life: life})
-	a.launch(p, first)
+	a.launch(p, first && !p.Spare)
 	if first {
 		a.addLog(name)
 	}
@@ -96,7 +96,8 @@ func (a *App) failStart(name, problem string) {
 }
 
 // prepare runs the commands that precede an instance's first start, and reports whether the instance
-// may start. It blocks the run, which is harmless because no input has been sent.
+// may start. It blocks the run, which is harmless because no input has been sent or, for a
+// spare, no fault is active.
 func (a *App) prepare(p scenarios.Process) bool {
 	var err error
 	if !p.Store && !a.prepared {
@@ -111,7 +112,10 @@ func (a *App) prepare(p scenarios.Process) bool {
 			err = fmt.Errorf("prepare the process %s: %w", p.Service, err)
 		}
 	}
-	if a.interrupt.Err() == nil { // an interruption is no error
+	switch {
+	case err != nil && p.Spare: // the service may be unable to run twice
+		a.Loop.Enqueue(run.Event{Kind: run.Exited, Process: p.Name, End: run.ByItself, Text: err.Error()})
+	case a.interrupt.Err() == nil: // an interruption is no error
 		a.Loop.Check(err)
 	}
 	return err == nil

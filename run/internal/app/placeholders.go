@@ -47,12 +47,13 @@ type scope struct {
 	site    systems.Site
 	placer  Placer // nil before the run has a host
 	service scenarios.Service
-	number  int // of the instance, from 1
+	number  int  // of the instance, from 1
+	spare   bool // the instance is one more than its service has
 }
 
 // scopeOf returns the scope of an instance or, for the zero Process, of the other commands.
 func scopeOf(plan scenarios.Plan, site systems.Site, placer Placer, p scenarios.Process) scope {
-	return scope{plan, site, placer, plan.Workload.Application.Service(p.Service), max(p.Number, 1)}
+	return scope{plan, site, placer, plan.Workload.Application.Service(p.Service), max(p.Number, 1), p.Spare}
 }
 
 func (a *App) scope(p scenarios.Process) scope {
@@ -80,6 +81,9 @@ func (a *App) FaultScope(target string) (p scenarios.Process, at Place, values [
 func (s scope) place(of scenarios.Service, n int) Place {
 	if s.placer == nil || of.Instances == 0 {
 		return Place{}
+	}
+	if s.spare && of.Name == s.service.Name && n == s.number {
+		return s.placer.Place(of.Instance(n).Name)
 	}
 	return s.placer.Place(of.Instance((n-1)%of.Instances + 1).Name)
 }

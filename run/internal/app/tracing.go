@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -101,21 +100,9 @@ func (a *App) nameOfPeer(address string) string {
 		return n.Name == process || n.TCP == address || n.HTTP == address
 	})
 	if isBroker {
-		return brokerTitle(a.Plan.Target)
+		return trials.BrokerTitle(a.Plan.Target)
 	}
 	return name
-}
-
-// brokerTitle returns a system's name as its description spells it, or else "the broker".
-func brokerTitle(t scenarios.Target) string {
-	kind, _ := t.Describe() // the plan is valid
-	for _, word := range strings.Fields(kind.About) {
-		word = strings.Trim(word, ",:")
-		if strings.EqualFold(word, kind.Name) && !kind.Own {
-			return word
-		}
-	}
-	return "the broker"
 }
 
 // Instruct carries out a command for a producer or the tracer.
@@ -125,6 +112,15 @@ func (a *App) Instruct(c *trials.Command) {
 	case trials.Send:
 		t.requested.Add(uint64(c.Count))
 		a.Loop.Check(a.Host.Tell(c.Name, "send "+strconv.Itoa(c.Count)))
+	case trials.SendTwice:
+		t.requested.Add(1)
+		a.Loop.Check(a.Host.Tell(c.Name, "twice"))
+	case trials.SendMalformed:
+		a.Loop.Check(a.Host.Tell(c.Name, "malformed "+strconv.Itoa(c.Count)))
+	case trials.ResumeInputs:
+		a.resumeInputs()
+	case trials.ExpectNothing:
+		a.reading.ledger.GiveUp()
 	case trials.BeginSample:
 		t.watcher.BeginSample()
 	case trials.EndSample:

@@ -43,6 +43,13 @@ type Ledger struct {
 	drainFrom  time.Time // when Settled was first called
 	steadyFrom time.Time // since when the effects and the backlog have not changed
 	steady     int       // number of calls of Settled since then
+
+	// These fields concern the wait after the malformed inputs.
+	malformed     int64 // number of those that a broker may hold
+	earlier       int64 // the backlog before them
+	overdue       bool  // some input has had its full wait in vain
+	repeatsWaited bool  // the late repeats that count have had their full wait
+	givenUp       bool
 }
 
 // effect identifies the effects of one input or, with an empty id, the effects with one text.
@@ -190,11 +197,15 @@ func (l *Ledger) Settled(now time.Time, b Backlog) bool {
 	switch idle := l.SteadyFor(now); {
 	case l.steady < polls:
 		return false
-	case len(l.missing) > 0, l.repeatsCount && l.backlog.Messages > 0:
+	case l.givenUp:
+		return idle >= l.recovery
+	case len(l.missing) > 0, l.awaitsRepeats() && l.backlog.Messages > 0:
 		return now.Sub(l.drainFrom) >= l.drain && idle >= l.recovery
+	case l.overdue: // an input counts as lost only if the application is idle
+		return idle >= l.recovery
 	case !l.repeatsCount:
 		return true
-	case !l.backlog.Known: // a redelivery may still repeat an effect
+	case l.awaitsRepeats() && !l.backlog.Known: // a redelivery may still repeat an effect
 		return idle >= l.lease+l.recovery
 	default:
 		return idle >= l.watch
@@ -204,9 +215,33 @@ func (l *Ledger) Settled(now time.Time, b Backlog) bool {
 // MayChange reports whether a long lease or a slow retry could still add an effect that matters,
 // although the effects have settled. A further repeat does not matter once the run has failed.
 func (l *Ledger) MayChange(failed bool) bool {
-	mayRepeat := l.repeatsCount && (l.backlog.Messages > 0 || !l.backlog.Known)
-	return len(l.missing) > 0 || mayRepeat && !failed
+	mayRepeat := l.awaitsRepeats() && (l.backlog.Messages > 0 || !l.backlog.Known)
+	return !l.givenUp && (len(l.missing) > 0 || mayRepeat && !failed)
 }
+
+func (l *Ledger) awaitsRepeats() bool { return l.repeatsCount && !l.repeatsWaited }
+
+// Resume says that the effects have settled, and that malformed inputs follow. What has been awaited
+// in vain is not awaited again. repeatsCount says whether those inputs must not cause a repeat.
+func (l *Ledger) Resume(repeatsCount bool) {
+	l.overdue = len(l.missing) > 0
+	clear(l.missing)
+	l.repeatsWaited = !repeatsCount
+	l.earlier = l.backlog.Messages
+	l.drainFrom = time.Time{}
+}
+
+// SentMalformed records that a broker may hold one more malformed input.
+func (l *Ledger) SentMalformed() { l.malformed++ }
+
+// WithoutMalformed returns a backlog without the malformed inputs, which a service may leave in its queue.
+func (l *Ledger) WithoutMalformed(b Backlog) Backlog {
+	b.Messages = max(b.Messages-l.malformed, min(b.Messages, l.earlier))
+	return b
+}
+
+// GiveUp says that the application has stalled for good, so that no missing effect is awaited.
+func (l *Ledger) GiveUp() { l.givenUp = true }
 
 // Awaits reports whether an input has had no effect yet. It reports false for "".
 func (l *Ledger) Awaits(id string) bool { return id != "" && l.copies[effect{id: id}] == 0 }

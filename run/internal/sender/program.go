@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"time"
 
 	"pestle/history/stream"
@@ -125,6 +126,7 @@ func (p *program) readAnswers(output io.Reader, answers chan<- answer) {
 func (p *program) serve(ctx context.Context, stdin io.Writer, answers <-chan answer) error {
 	var waiting chan answer // nil while the program has no input
 	var overdue <-chan time.Time
+	var malformed bool
 	defer func() {
 		if waiting != nil {
 			waiting <- answer{unknown, "application.send.command ended without an answer"}
@@ -135,6 +137,7 @@ func (p *program) serve(ctx context.Context, stdin io.Writer, answers <-chan ans
 		case in := <-inputs:
 			inputs = nil
 			waiting = in.answer
+			malformed = workload.IsMalformed([]byte(strings.TrimSuffix(in.line, "\n")))
 			overdue = wait.After(p.within)
 			go func() { _, _ = io.WriteString(stdin, in.line) }() // a failure shows as an exit or as silence
 		case a, open := <-answers:
@@ -153,7 +156,9 @@ func (p *program) serve(ctx context.Context, stdin io.Writer, answers <-chan ans
 			}
 		case <-overdue:
 			if p.hasAnswered() {
-				fmt.Fprintln(p.log, HungLine)
+				if !malformed { // a sender may ignore such a line
+					fmt.Fprintln(p.log, HungLine)
+				}
 				return nil
 			}
 			return fmt.Errorf("did not answer its first input in %v; it must read line by line, print accepted, refused or unknown, and flush its output; if it only starts slowly, raise application.send.answer_within", p.within)

@@ -1,4 +1,108 @@
 package trials
 
-// badInputTrials returns the trials that send a malformed input.
-func (r *Runner) badInputTrials() []*trial { return nil }
+import (
+	"slices"
+
+	"pestle/history"
+	"pestle/internal/appnote"
+	"pestle/workload"
+)
+
+// This file sends malformed inputs. They can stop a service for good, so the run first waits for the
+// effects of all other faults, as it does at its end.
+
+const (
+	malformedTries = 3
+	// A crash loop is not waited out. A promise to recover gets more exits than the usual limits on
+	// the deliveries of one message.
+	exitsOfLoop, exitsOfPromisedLoop = 6, 25
+	// mostFollowers bounds the good inputs that follow a malformed one.
+	mostFollowers = 16
+)
+
+// badInputTrials returns the trials with an empty and with a damaged input.
+func (r *Runner) badInputTrials() []*trial {
+	if a := r.plan.Workload.Application; a.OwnInputs() && a.Send.HTTP != nil && a.Send.HTTP.Method == "GET" {
+		return nil // a request has no body
+	}
+	return endThoroughly(
+		r.badInput("input/empty", "an empty input", workload.Empty, workload.Blank),
+		r.badInput("input/damaged", "a damaged input", workload.Damaged, workload.Damaged),
+	)
+}
+
+// badInput returns the trial that sends a malformed input, and then a good one with each key. If the
+// first body is refused, as an empty one is by NSQ, the second takes its place.
+func (r *Runner) badInput(name, what string, first, second workload.Malformed) *trial {
+	a := r.plan.Workload.Application
+	t := &trial{name: name, what: what}
+	arrived := func() bool { // a service that refuses a request has seen it
+		return r.malformed == string(history.Ack) || r.malformed != "" && a.OwnInputs() && a.Send.HTTP != nil
+	}
+	tries := repeat(func(try int) task {
+		switch {
+		case try == 0:
+			return r.sendMalformed(first)
+		case try == malformedTries || a.OwnInputs() || r.malformed != string(history.Fail):
+			return nil
+		}
+		return inOrder(r.sleep(shortOutage), r.sendMalformed(second)) // the refusal may have cost the connection
+	})
+	t.run = r.lazily(inOrder(tries, decide(func() task {
+		if !arrived() {
+			return nil
+		}
+		r.struck(t)
+		all := r.sent + min(max(a.Input.Keys, smallestBurst), mostFollowers)
+		r.send(all - r.sent)
+		return r.within(r.slowInput(), func() bool { return r.accepted >= all })
+	})))
+	return t
+}
+
+// sendMalformed returns the task that sends one malformed input, and waits for its outcome.
+func (r *Runner) sendMalformed(body workload.Malformed) task {
+	return inOrder(do(func() {
+		r.malformed = ""
+		r.world.Do(Command{Kind: SendMalformed, Name: r.plan.Workload.Producers[0].Name, Count: int(body)})
+	}), r.within(r.patience(), func() bool { return r.malformed != "" }))
+}
+
+// HasBadInputs reports whether trials with malformed inputs are still to come. r may be nil.
+func (r *Runner) HasBadInputs() bool {
+	return r != nil && slices.ContainsFunc(r.last, func(t *trial) bool { return !r.skips(t) })
+}
+
+// repeatInput returns the task that sends one input twice. The drain does that too, but a malformed
+// input may have stopped the service by then.
+func (r *Runner) repeatInput() task {
+	return decide(func() task {
+		if !r.HasBadInputs() || !r.plan.RepeatsCount() || r.plan.Workload.Tries == 1 {
+			return nil
+		}
+		before := r.sent
+		return inOrder(r.command(SendTwice, r.plan.Workload.Producers[0].Name), r.within(r.slowInput(), func() bool { return r.accepted > before }))
+	})
+}
+
+// RunBadInputs makes the Runner busy with the malformed inputs. Call it when the effects have settled.
+func (r *Runner) RunBadInputs() {
+	r.upcoming = r.last
+	r.last = nil
+	r.task = inOrder(r.command(ResumeInputs, ""), repeat(r.nextTrial), do(func() {
+		if r.stalled {
+			r.world.Do(Command{Kind: ExpectNothing})
+		}
+	}))
+}
+
+// loopsOnBadInput reports whether a malformed input has caused so many exits that no recovery is awaited.
+func (r *Runner) loopsOnBadInput() bool {
+	switch {
+	case r.class != appnote.BadInput:
+		return false
+	case r.plan.Promises(appnote.BadInput, appnote.Recovery):
+		return r.exits >= exitsOfPromisedLoop
+	}
+	return r.exits >= exitsOfLoop
+}

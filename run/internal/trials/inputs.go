@@ -13,6 +13,8 @@ const (
 	// An input follows the effect of the previous one. While that effect is missing, the interval
 	// grows from firstInterval to lastInterval, so that an outage leaves only a short backlog.
 	firstInterval, lastInterval = 200 * millisecond, second
+	// streamInterval is the shortest time between the inputs of a steady load.
+	streamInterval = 25 * millisecond
 	// afterglow is the time for the steps that follow an effect, such as an acknowledgement.
 	afterglow = 300 * millisecond
 	// A burst has as many inputs as take burstTime to handle, within these bounds.
@@ -29,10 +31,13 @@ type inputs struct {
 	sent     int   // number of inputs, which also numbers them
 	done     int   // the highest number of an input with an effect
 	effects  int   // number of inputs with an effect
+	accepted int   // the highest number of an accepted input
 	activeAt int64 // when an input was last sent, or had its first effect
 	effectAt int64
 	readAt   int64 // every effect that existed at this time has been found
 	turn     int   // counts the Send commands, which go to the producers in turn
+
+	malformed string // the outcome of the latest malformed input, or "" while it has none
 
 	sleepless bool // the processes did not sleep during the latest untilAsleep
 }
@@ -66,6 +71,11 @@ func (r *Runner) observeInput(note appnote.Note) {
 		if in != nil && by != nil && !slices.Contains(in.handlers, by) {
 			r.addHandler(in, by)
 		}
+		for _, s := range r.spares {
+			s.handled = s.handled || s.name == n.Instance
+		}
+	case appnote.SentMalformed:
+		r.malformed = n.Outcome
 	case appnote.Logged:
 		in, by := r.unfinished(n.Input), r.instance(n.Instance)
 		if in != nil && by != nil && in.sentAt > by.startedAt {
@@ -249,13 +259,12 @@ func (r *Runner) untilAsleep() task {
 // streaming returns the task that sends inputs without waiting for their effects while t runs, until
 // enough reports true. A slow application gets only a few.
 func (r *Runner) streaming(enough func() bool, t task) task {
-	const interval = 25 * millisecond
 	var next int64
 	left := r.burst() * r.burst()
 	return func() bool {
 		if left > 0 && !enough() && r.world.Reached(next) {
 			r.send(1)
-			left, next = left-1, r.world.Now()+max(interval, r.handling/largestBurst/2)
+			left, next = left-1, r.world.Now()+max(streamInterval, r.handling/largestBurst/2)
 			r.world.Reached(next)
 		}
 		return t()

@@ -36,7 +36,7 @@ func (r *Runner) awaitWork(limit int64, works *bool) task {
 		return r.feeding(r.within(backlogRounds*limit, func() bool {
 			// At a fixed rate of inputs, a slow application may never reach the new ones.
 			*works = r.done > before || r.plan.Standard == nil && r.effectAt > began+staleEffects
-			return *works || r.world.Reached(max(began, r.effectAt)+limit)
+			return *works || r.loopsOnBadInput() || r.world.Reached(max(began, r.effectAt)+limit)
 		}))
 	})
 }
@@ -48,7 +48,7 @@ func (r *Runner) awaitRecovery(works *bool) task {
 		before := r.sent
 		wait := r.beginWait(appnote.RecoveryWait, r.patience(), r.longWaits().Recovery)
 		recovered := func() bool { return *works || r.done > before }
-		extension := r.feeding(func() bool { return recovered() || wait.over() })
+		extension := r.feeding(func() bool { return recovered() || r.loopsOnBadInput() || wait.over() })
 		lastLook := decide(func() task {
 			if recovered() {
 				return nil
@@ -62,6 +62,22 @@ func (r *Runner) awaitRecovery(works *bool) task {
 // checkRecovery returns the task that checks the application, and then each instance. Standbys
 // take long to check, so only a thorough check includes them.
 func (r *Runner) checkRecovery(thorough bool) task {
+	return inOrder(r.checkOnce(thorough), decide(func() task {
+		if !r.stalled || r.world.Broken() || !r.mayNeedRestart() {
+			return nil
+		}
+		r.stalled = false // the instances have been restarted, and the next trials can follow if that has helped
+		return r.checkOnce(thorough)
+	}))
+}
+
+// mayNeedRestart reports whether the service does not promise to recover from the latest trial by
+// itself. A restart is no cure for a malformed input, which is delivered again.
+func (r *Runner) mayNeedRestart() bool {
+	return r.class != "" && r.class != appnote.BadInput && !r.plan.Promises(r.class, appnote.Recovery)
+}
+
+func (r *Runner) checkOnce(thorough bool) task {
 	brokersBack := func() bool { return r.world.Ready(faults.Broker) } // the run gives up on a broker that stays away
 	processesBack := r.within(r.patience(), func() bool { return r.world.Ready(faults.Application) || r.exits >= crashLoop })
 	return inOrder(brokersBack, processesBack, r.untilAsleep(), r.command(ReadPromptly, ""), decide(func() task {
@@ -71,6 +87,7 @@ func (r *Runner) checkRecovery(thorough bool) task {
 		var works bool
 		before := r.sent
 		r.disturbed = false
+		r.exits = 0
 		return inOrder(r.note(appnote.Checked{}), r.awaitRecovery(&works), decide(func() task {
 			if works {
 				return inOrder(r.note(appnote.Recovered{}), r.checkInstances(before, thorough))

@@ -7,18 +7,12 @@ import (
 
 	"pestle/faults"
 	"pestle/internal/appnote"
-	"pestle/internal/form"
 	"pestle/scenarios"
 )
 
 // This file lists the trials of "faults: standard", and runs them.
 
 const (
-	shortOutage = second
-	// untilLong stands for the length of a long outage, which depends on whether time can be skipped.
-	untilLong = -1
-	// longestFreeze bounds the pause of the brokers that makes a send time out.
-	longestFreeze = 6 * second
 	// holdOver is the longest time for which a thread stays held while a graceful stop begins.
 	holdOver = 500 * millisecond
 	// A service gets more kills under load if none could be aimed at its steps.
@@ -60,9 +54,9 @@ func (r *Runner) RunStandard() {
 	}))
 	r.task = inOrder(
 		started, r.learn(),
-		do(r.listTrials), repeat(r.nextTrial),
+		do(r.listTrials), repeat(r.nextTrial), r.repeatInput(),
 		do(func() {
-			if only := r.plan.Standard.Only; only != "" && r.trials == 0 {
+			if only := r.plan.Standard.Only; only != "" && r.trials == 0 && !r.HasBadInputs() {
 				r.world.LeaveOut("this run has no fault " + strconv.Quote(only) + " (standard.only); if the application's steps have changed, run all faults")
 			} else if r.stalled {
 				r.world.LeaveOut("the remaining faults were not injected, because the application or a broker had not recovered")
@@ -85,8 +79,11 @@ func (r *Runner) listTrials() {
 	add(scenarios.StandardCalls, r.callTrials)
 	add(scenarios.StandardSteps, r.stepTrials)
 	add(scenarios.StandardDeployments, r.deploymentTrials)
+	add(scenarios.StandardJoins, r.joinTrials)
 	add(scenarios.StandardRestarts, r.restartTrials)
-	add(scenarios.StandardInputs, r.badInputTrials)
+	if r.plan.Standard.Has(scenarios.StandardInputs) {
+		r.last = r.badInputTrials()
+	}
 }
 
 // skips reports whether a trial would be left out if its turn came now.
@@ -102,7 +99,7 @@ func (r *Runner) Left() (count int) {
 	if r == nil {
 		return 0
 	}
-	for _, t := range r.upcoming {
+	for _, t := range slices.Concat(r.upcoming, r.last) {
 		if !r.skips(t) {
 			count++
 		}
@@ -125,6 +122,7 @@ func (r *Runner) nextTrial(int) task {
 // begin returns the task that runs a trial and checks the recovery.
 func (r *Runner) begin(t *trial) task {
 	r.trials++
+	r.class = appnote.ClassOf(t.name)
 	if t.reword != nil {
 		t.reword()
 	}
@@ -209,82 +207,6 @@ func (r *Runner) getBusy(t *trial, steps []step) task {
 	}))
 }
 
-// outage returns the trial that takes processes away for some time, or with untilLong for as long
-// as a long outage lasts.
-func (r *Runner) outage(name, whose string, kind faults.Kind, length int64, busy bool, targets ...string) *trial {
-	t := &trial{name: "outage/" + name}
-	before, state := inOrder(), "idle"
-	during := func(wait task) task { return wait }
-	if busy {
-		before, state = r.getBusy(t, r.steps), "busy"
-		during = r.feeding
-	}
-	lasting := func(length int64) string {
-		return "an outage of " + whose + " (" + string(kind) + ", " + form.FormatDuration(length) + ") while the application is " + state
-	}
-	meanwhile := during(r.sleep(length))
-	if length == untilLong {
-		meanwhile = r.longOutage(during, func(lasted int64) { r.correct(t, lasting(lasted)) })
-		t.reword = func() { t.what = lasting(r.expectedLength(r.plan.Standard.Outage, r.plan.Standard.Long.Outage)) }
-	} else {
-		t.what = lasting(length)
-	}
-	t.run = r.lazily(inOrder(before, decide(func() task { return r.strike(t, kind, meanwhile, targets...) })))
-	return t
-}
-
-// outageTrials returns the outages of all brokers at once. A client sees a crash and a graceful
-// stop differently, so two consecutive seeds have each in every situation.
-func (r *Runner) outageTrials() []*trial {
-	if len(r.brokers) == 0 {
-		return nil
-	}
-	one, other := faults.Kill, faults.Stop
-	if r.plan.Seed%2 == 0 {
-		one, other = other, one
-	}
-	var list []*trial
-	add := func(name string, kind faults.Kind, length int64, busy bool) {
-		list = append(list, r.outage(name, "the broker", r.plan.OutageBy(kind), length, busy, r.brokers...))
-	}
-	add("short-idle", other, shortOutage, false)
-	add("short-busy", one, shortOutage, true)
-	add("long-idle", one, untilLong, false)
-	add("long-busy", other, untilLong, true)
-	if r.plan.RepeatsCount() { // a retried send stores an input twice
-		add("freeze", faults.Pause, min(r.plan.Workload.Timeout+shortOutage/2, longestFreeze), true)
-	}
-	list[len(list)-1].thorough = true
-	return list
-}
-
-// storeTrials returns crashes of each store just after an effect, which it may not have written
-// out yet, and one while the application is busy.
-func (r *Runner) storeTrials() (list []*trial) {
-	for _, store := range r.stores {
-		for _, name := range []string{"recent", "recent-2", "recent-3"} { // a crash may just follow a flush
-			list = append(list, r.crashAfterEffect(name, store.name, store.service))
-		}
-		busy := r.outage(store.name+"/busy", store.service, r.plan.StoreCrash(), shortOutage, true, store.name)
-		busy.thorough = true
-		list = append(list, busy)
-	}
-	return list
-}
-
-// crashAfterEffect returns the trial that crashes a store while effects keep arriving. A single
-// effect would not do: listing it can take longer than the store's next flush.
-func (r *Runner) crashAfterEffect(name, store, service string) *trial {
-	t := &trial{name: "outage/" + store + "/" + name, what: "a crash of " + service + " just after an effect"}
-	t.run = decide(func() task {
-		before := r.sent
-		return r.streaming(func() bool { return t.done }, inOrder(r.within(r.patience(), func() bool { return r.done > before }), decide(func() task {
-			return r.strike(t, r.plan.StoreCrash(), r.sleep(shortOutage), store)
-		})))
-	})
-	return t
-}
-
 // restartTrials returns a graceful stop and some kills of each service under load.
 func (r *Runner) restartTrials() (list []*trial) {
 	for i, in := range r.instances {
@@ -293,7 +215,8 @@ func (r *Runner) restartTrials() (list []*trial) {
 		}
 		add := func(n int, kind faults.Kind, what string, steps []step) {
 			t := &trial{name: "restart/" + cmp.Or(in.service, string(faults.Application)) + "/" + strconv.Itoa(n), what: what + of(in.service) + " under load"}
-			t.needless = func() bool { return n > timedKills && r.coversSteps(in.service) }
+			deployed := kind == faults.Stop && r.plan.Standard.Has(scenarios.StandardDeployments)
+			t.needless = func() bool { return deployed || n > timedKills && r.coversSteps(in.service) }
 			t.run = r.lazily(inOrder(r.getBusy(t, steps), decide(func() task {
 				all := append(r.siblings(in), in)
 				return r.strike(t, kind, inOrder(), cmp.Or(t.hit.Instance, all[n%len(all)].name))

@@ -54,6 +54,10 @@ type World interface {
 	Heal(ref int)
 	// State returns how far a fault has come.
 	State(ref int) FaultState
+	// Join starts a spare instance. It is never restarted, not even when a fault is healed.
+	Join(process string)
+	// Presence returns how far a process has come.
+	Presence(process string) Presence
 	// Do passes a command to the host.
 	Do(Command)
 	// Note writes a note to the history.
@@ -72,6 +76,16 @@ const (
 	Over
 )
 
+// Presence says how far a process has come.
+type Presence uint8
+
+// The states of a process.
+const (
+	Gone Presence = iota
+	Starting
+	Running
+)
+
 // Command is an instruction for the producers or the tracer.
 type Command struct {
 	Kind   CommandKind
@@ -86,25 +100,29 @@ type CommandKind uint8
 
 // The kinds of commands.
 const (
-	Send         CommandKind = iota + 1 // the producer Name may send Count inputs
-	BeginSample                         // record what the instances write
-	EndSample                           // the record is that of the input Name, or of idle time if Name is ""
-	Learn                               // -> appnote.Step for each step, then appnote.Learned
-	Expect                              // the input Name is about to be sent, and no other is under way
-	Arm                                 // hold the next thread that reaches the step Name -> appnote.Held
-	Pass                                // hold that thread just after its step instead
-	Release                             // undo Arm
-	KillProcess                         // kill only the process of the held thread -> appnote.ChildKilled
-	FailCall                            // make the held call fail, and hold the write number Count of the error path -> appnote.Impaired, appnote.Restored
-	FailPeer                            // make the connections to the peer Name fail -> as above
-	Restore                             // undo FailCall and FailPeer
-	EndFailure                          // undo them, and stop following the error path
-	SetPace                             // the work on one input is over after Length
-	AllowCoarse                         // a long quiet wait begins, in which jumps may be coarse
-	KeepExact                           // undo AllowCoarse
-	ReadLazily                          // nothing waits for an effect from now on
-	ReadPromptly                        // undo ReadLazily, and read the effects soon
-	CutWait                             // the long wait Name of Count s has ended after Length -> appnote.WaitCut
+	Send          CommandKind = iota + 1 // the producer Name may send Count inputs
+	BeginSample                          // record what the instances write
+	EndSample                            // the record is that of the input Name, or of idle time if Name is ""
+	Learn                                // -> appnote.Step for each step, then appnote.Learned
+	Expect                               // the input Name is about to be sent, and no other is under way
+	Arm                                  // hold the next thread that reaches the step Name -> appnote.Held
+	Pass                                 // hold that thread just after its step instead
+	Release                              // undo Arm
+	KillProcess                          // kill only the process of the held thread -> appnote.ChildKilled
+	FailCall                             // make the held call fail, and hold the write number Count of the error path -> appnote.Impaired, appnote.Restored
+	FailPeer                             // make the connections to the peer Name fail -> as above
+	Restore                              // undo FailCall and FailPeer
+	EndFailure                           // undo them, and stop following the error path
+	SetPace                              // the work on one input is over after Length
+	AllowCoarse                          // a long quiet wait begins, in which jumps may be coarse
+	KeepExact                            // undo AllowCoarse
+	ReadLazily                           // nothing waits for an effect from now on
+	ReadPromptly                         // undo ReadLazily, and read the effects soon
+	CutWait                              // the long wait Name of Count s has ended after Length -> appnote.WaitCut
+	SendTwice                            // the producer Name sends one input twice
+	SendMalformed                        // the producer Name sends the workload.Malformed with the number Count -> appnote.SentMalformed
+	ResumeInputs                         // the wait for effects is over, and further inputs follow
+	ExpectNothing                        // the application has stalled for good, so no effect is to be awaited
 )
 
 // Runner runs the trials of one run.
@@ -115,21 +133,24 @@ type Runner struct {
 
 	instances []*instance
 	stores    []*instance
+	spares    []*spare
 	brokers   []string
 
 	inputs
 	tracing
 	failing
 
-	startup   int64    // time from the last first start of an instance to the first effect
-	handling  int64    // median time from the send of an input until its effect is found
-	disturbed bool     // a fault may have cost the instances their connections since the last check
-	stalled   bool     // the application, an instance or a broker did not recover
-	resting   bool     // the next trial waits for World.MayInject
-	current   string   // description of the latest trial
-	trials    int      // number of trials that have begun
-	exits     int      // number of exits that no fault caused, since the latest fault or recovery
-	upcoming  []*trial // the trials that have yet to get their turn
+	startup   int64         // time from the last first start of an instance to the first effect
+	handling  int64         // median time from the send of an input until its effect is found
+	disturbed bool          // a fault may have cost the instances their connections since the last check
+	stalled   bool          // the application, an instance or a broker did not recover
+	resting   bool          // the next trial waits for World.MayInject
+	current   string        // description of the latest trial
+	trials    int           // number of trials that have begun
+	exits     int           // number of exits that no fault caused, since the latest fault or recovery
+	upcoming  []*trial      // the trials that have yet to get their turn
+	last      []*trial      // the trials that follow those, once the effects have settled
+	class     appnote.Class // of the latest trial
 
 	backingOff bool // see DefersRestarts
 }
@@ -158,6 +179,8 @@ func New(plan scenarios.Plan, w World) *Runner {
 			r.brokers = append(r.brokers, p.Name)
 		case p.Store && p.Role == faults.Application:
 			r.stores = append(r.stores, &instance{name: p.Name, service: p.Service})
+		case p.Spare && p.Role == faults.Application:
+			r.spares = append(r.spares, &spare{name: p.Name, service: p.Service})
 		case p.Role == faults.Application:
 			r.instances = append(r.instances, &instance{name: p.Name, service: p.Service})
 		}
@@ -195,6 +218,8 @@ func (r *Runner) Observe(e *history.Event) {
 	switch {
 	case e.Ev == history.Attempt && r.byID[e.ID] == nil:
 		r.addInput(e.Src, e.ID)
+	case e.Ev == history.Ack && r.byID[e.ID] != nil:
+		r.accepted = max(r.accepted, r.byID[e.ID].number)
 	case e.Ev == history.Fault && e.Edge == history.EdgeEffective:
 		role, _ := faults.RoleOf(e.Target)
 		spec, _ := faults.Find(faults.Kind(e.What))

@@ -32,7 +32,12 @@ def log(text: str) -> None:
 
 
 def handle(db: sqlite3.Connection, body: bytes, ack: Callable[[], None]) -> None:
-    order = json.loads(body)
+    try:
+        order = json.loads(body)
+    except ValueError:  # A crash would only bring the same message back.
+        log(f"dropped the malformed message {body!r}")
+        ack()
+        return
     log(f"received {order['id']}")
     if BUG == "ack-first":
         ack()
