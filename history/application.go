@@ -38,7 +38,7 @@ const (
 	NoteAppPeer      = "app-peer"       // the instances connect to the peer with the name Text and the key Pos
 	NoteAppImpaired  = "app-impaired"   // Size connections or files of the instance Target have a fault, unless Text says why that is impossible
 	NoteAppRestored  = "app-restored"   // the instance Target has no such fault any more; TCP would have ended a silence after Defer ns, if that is set
-	NoteAppErrorStep = "app-error-step" // write number Try after a failed call is one that only a failure causes; it is named Text, and Size is 1 if it contains the input
+	NoteAppErrorStep = "app-error-step" // write number Try after a failed call is one that only a failure causes; it is named Text, and Size is 1 if it contains the input or records it as failed
 	NoteAppHung      = "app-hung"       // the application did not work during a silence of Defer ns, which hit the instance Target and the input ID if these are known, and went on after a reset
 )
 

@@ -61,7 +61,7 @@ func AppNote(note appnote.Note) Event {
 	case appnote.Restored:
 		e = Event{What: NoteAppRestored, Target: n.Instance, Defer: n.TCPLimit}
 	case appnote.ErrorStep:
-		e = Event{What: NoteAppErrorStep, Try: n.Number, Text: n.Name, Size: oneIf(n.Named)}
+		e = Event{What: NoteAppErrorStep, Try: n.Number, Text: n.Name, Size: oneIf(n.Keeps)}
 	case appnote.Hung:
 		e = Event{What: NoteAppHung, Target: n.Instance, ID: n.Input, Defer: n.For}
 	case appnote.TrialBegan:
@@ -145,7 +145,7 @@ func (e *Event) AppNote() appnote.Note {
 	case NoteAppRestored:
 		return appnote.Restored{Instance: e.Target, TCPLimit: e.Defer}
 	case NoteAppErrorStep:
-		return appnote.ErrorStep{Number: e.Try, Name: e.Text, Named: e.Size > 0}
+		return appnote.ErrorStep{Number: e.Try, Name: e.Text, Keeps: e.Size > 0}
 	case NoteAppHung:
 		return appnote.Hung{Instance: e.Target, Input: e.ID, For: e.Defer}
 	case NoteAppTrial:

@@ -55,7 +55,7 @@ func TestNotesAboutAnApplicationKeepTheirBytes(t *testing.T) {
 		{appnote.Peer{Name: "Redis", Key: "peer-1"}, `"pos":"peer-1","what":"app-peer","text":"Redis"`},
 		{appnote.Impaired{Instance: "a-1", Count: 2, Why: "why"}, `"size":2,"what":"app-impaired","target":"a-1","text":"why"`},
 		{appnote.Restored{Instance: "a-1", TCPLimit: 5}, `"defer":5,"what":"app-restored","target":"a-1"`},
-		{appnote.ErrorStep{Number: 2, Name: "the retry", Named: true}, `"try":2,"size":1,"what":"app-error-step","text":"the retry"`},
+		{appnote.ErrorStep{Number: 2, Name: "the retry", Keeps: true}, `"try":2,"size":1,"what":"app-error-step","text":"the retry"`},
 		{appnote.Hung{Instance: "a-1", Input: input, For: 5}, `"id":"producer-1-1","defer":5,"what":"app-hung","target":"a-1"`},
 		{appnote.Dependent{Instance: "a-1"}, `"what":"app-dependent","target":"a-1"`},
 	} {

@@ -39,7 +39,7 @@ type ErrorStep struct {
 	isNote
 	Number int    // its position among such writes after that call, from 1
 	Name   string // a noun phrase, such as "the retry of the write to Redis"
-	Named  bool   // the data contains the input
+	Keeps  bool   // the write contains the input, or records it as failed
 }
 
 // Hung says that the service did not work for as long as a connection was silent, which was for the

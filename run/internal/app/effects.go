@@ -197,6 +197,7 @@ func (a *App) Finish() {
 	a.noteClock()
 	a.NoteLogTails("")
 	a.noteHungSenders()
+	a.noteSetAside()
 	err := a.listLastTime()
 	if a.outputUnreadable() {
 		err = errors.New("the reader of " + a.Plan.OutputTopic() + " has no connection")

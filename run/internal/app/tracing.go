@@ -198,6 +198,16 @@ func (a *App) awaitHit(key string) func(steps.Hit) {
 	}
 }
 
+// noteSetAside records the inputs that the tracers have seen end as failed.
+func (a *App) noteSetAside() {
+	if a.tracing.watcher == nil {
+		return
+	}
+	for _, n := range a.tracing.watcher.SetAside() {
+		a.note(n)
+	}
+}
+
 // noteOvertaking records once that other threads have written while one is held.
 func (a *App) noteOvertaking() {
 	t := &a.tracing

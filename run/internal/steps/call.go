@@ -29,7 +29,8 @@ type call struct {
 	control bool     // it sets up or ends a TLS session
 	shape   shape
 
-	failureWords []string // for a write to a peer; see setaside.go
+	failurePhrases []string // for a write to a peer; see setaside.go
+	setsAside      bool
 }
 
 // channel identifies a connection or a thread among those of all instances.

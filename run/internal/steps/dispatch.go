@@ -1,9 +1,6 @@
 package steps
 
-import (
-	"pestle/internal/appnote"
-	"pestle/run/internal/tracer"
-)
+import "pestle/run/internal/tracer"
 
 // dispatch handles one event of an instance.
 func (w *Watcher) dispatch(l *launcher, e tracer.Event) {
@@ -30,7 +27,7 @@ func (w *Watcher) dispatchCall(l *launcher, c *call) {
 	if w.held != nil && w.held.launcher == l && c.Op.Changes() {
 		w.held.othersWrote = true
 	}
-	aside := w.asides.observe(c, !w.learned)
+	c.setsAside = w.asides.observe(c, !w.learned)
 	errorStep, reached := w.followFailure(l, c)
 	if reached == nil {
 		reached = w.holdAtStep(l, c)
@@ -42,10 +39,8 @@ func (w *Watcher) dispatchCall(l *launcher, c *call) {
 	for _, input := range handled {
 		w.config.Handled(l.life.instance, input)
 	}
-	for _, note := range []appnote.Note{aside, errorStep} {
-		if note != nil {
-			w.config.Note(note)
-		}
+	if errorStep != nil {
+		w.config.Note(errorStep)
 	}
 	if reached != nil {
 		reached()
@@ -88,7 +83,7 @@ func (w *Watcher) holdAtStep(l *launcher, c *call) (reached func()) {
 	if input == "" && w.expected != nil && l.handled[w.expected.input] {
 		input = w.expected.input
 	}
-	w.held = &hold{launcher: l, tid: c.TID, step: step, input: input}
+	w.held = &hold{launcher: l, tid: c.TID, step: step, input: input, at: c.At}
 	w.expected = nil
 	w.setTrap(nil)
 	return func() { armed.reached(Hit{Instance: l.life.instance, Input: input}) }

@@ -3,6 +3,7 @@ package steps
 import (
 	"path/filepath"
 	"slices"
+	"time"
 
 	"pestle/internal/appnote"
 	"pestle/run/internal/tracer"
@@ -10,8 +11,13 @@ import (
 
 // This file finds the steps of an error path: the writes that an instance makes only after a failed call.
 
-// mostErrorSteps limits the writes that count after one failed call.
-const mostErrorSteps = 4
+const (
+	// mostErrorSteps limits the writes that count after one failed call.
+	mostErrorSteps = 4
+	// reactionTime is how long after the failure a write without the input counts. A later one may be
+	// housekeeping that is too rare for the idle sample.
+	reactionTime = int64(3 * time.Second)
+)
 
 // failure follows an instance after one of its calls has failed.
 type failure struct {
@@ -36,8 +42,10 @@ func (f *failure) follow(c *call) (step appnote.ErrorStep, found bool) {
 	if w.named && w.Op == tracer.Read && w.Medium != tracer.Pipe {
 		f.redelivered = true
 	}
+	step.Keeps = w.named || w.setsAside
+	isReaction := step.Keeps || c.At-f.at < reactionTime
 	sameWrite := func(earlier write) bool { return earlier.place == w.place && likeness(earlier, w) == identical }
-	if !kept || w.setup || w.routine || len(f.made) == mostErrorSteps || slices.ContainsFunc(f.made, sameWrite) {
+	if !kept || !isReaction || w.setup || w.routine || len(f.made) == mostErrorSteps || slices.ContainsFunc(f.made, sameWrite) {
 		return step, false
 	}
 	switch usual := f.model.usualStep(w); {
@@ -51,7 +59,6 @@ func (f *failure) follow(c *call) (step appnote.ErrorStep, found bool) {
 	}
 	f.made = append(f.made, w)
 	step.Number = len(f.made)
-	step.Named = w.named
 	return step, true
 }
 
@@ -95,6 +102,7 @@ func (w *Watcher) followFailure(l *launcher, c *call) (note appnote.Note, reache
 	case step.Number == f.holdAt && c.Waiting:
 		w.held = &hold{launcher: l, tid: c.TID, input: f.input}
 		w.failure = nil
+		delete(w.asides.found, f.input) // the crash that follows leaves that record unfinished
 		w.sendMode(l)
 		return nil, func() { f.reached(Hit{Instance: l.life.instance, Input: f.input, Name: step.Name}) }
 	case f.holdAt == 0 && !w.errorSteps.has(c):

@@ -74,14 +74,16 @@ func TestAnInputIsSetAside(t *testing.T) {
 		{charging, "< queue JOB $; > sentry failed to charge $", ""},
 		{charging, "< queue JOB $; > queue EXTEND deadline $", ""},
 		{charging + " failed 0", "< queue JOB $; > queue ACK receipt failed 0", ""},
+		{charging + " failed 0", "< queue JOB $; > queue SET status failed", "queue"},
+		{charging, "< queue JOB $; > queue SET status failed; < queue JOB $", ""},
 	} {
 		p := newPlayer()
 		p.learn(idlePolls, c.usual)
 		id := p.nextInput()
 		p.play(c.handling, id)
 		where := ""
-		for _, n := range p.notes {
-			if aside, ok := n.(appnote.SetAside); ok && aside.Input == id {
+		for _, aside := range p.SetAside() {
+			if aside.Input == id {
 				where = aside.Where
 			}
 		}

@@ -41,7 +41,7 @@ func (o *observer) observe(e tracer.Event) *call {
 	case e.Medium == tracer.Outgoing:
 		c.place.name = o.namePeer(e.Target)
 		if e.Op == tracer.Write {
-			c.failureWords = failureWords(c.Data)
+			c.failurePhrases = failurePhrases(c.Data)
 		}
 	case e.Medium == tracer.File && e.Op.Changes():
 		inName := o.findIDs([]byte(e.Target))

@@ -2,6 +2,7 @@ package steps
 
 import (
 	"bytes"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -11,21 +12,33 @@ import (
 )
 
 // This file notices that a service puts an input into a dead-letter queue or a list of failed jobs.
-// No protocol says so. The sign is a word such as "failed" that the service never wrote while all
-// went well. Logs and error reports have such words too, so it counts only in a write to the place
-// where the inputs come from, or in the name of a file that gets the input.
+//
+// No protocol says so. The sign is a phrase such as "status failed" that the service never wrote while
+// all went well. Logs and error reports have such phrases too, so it counts only in a write to a place
+// that inputs come from, or in the name of a file that gets the input. A failed attempt that is
+// followed by another does not count.
 
-// failureWords returns the words of a text that speak of a failure, in lower case.
-func failureWords(text []byte) (words []string) {
-	for token := range bytes.FieldsFuncSeq(text, func(r rune) bool { return !isLetter(r) }) {
-		if word := strings.ToLower(string(token)); isFailureWord(word) && !slices.Contains(words, word) {
-			words = append(words, word)
+// failurePhrases returns the words of a text that speak of a failure, each with the word before it.
+func failurePhrases(text []byte) (phrases []string) {
+	const shortestWord = 3 // binary data is full of shorter ones
+	previous := ""
+	for token := range bytes.FieldsFuncSeq(text, func(r rune) bool { return !isLetter(r) && !isDigit(r) }) {
+		if len(token) < shortestWord || bytes.ContainsFunc(token, isDigit) || isHex(token) && !isFailureWord(token) {
+			continue
 		}
+		if isFailureWord(token) {
+			phrases = append(phrases, strings.TrimSpace(previous+" "+string(token)))
+		}
+		previous = string(token)
 	}
-	return words
+	return phrases
 }
 
-func isFailureWord(word string) bool {
+// isHex reports whether a token may be a part of a random id.
+func isHex(token []byte) bool { return len(bytes.Trim(token, "abcdef")) == 0 }
+
+func isFailureWord(token []byte) bool {
+	word := strings.ToLower(string(token))
 	switch word {
 	case "dead", "dlq", "dlx", "dlt", "poison", "discarded", "parked":
 		return true
@@ -33,50 +46,55 @@ func isFailureWord(word string) bool {
 	return strings.HasPrefix(word, "failed") || strings.HasPrefix(word, "failure") || strings.HasPrefix(word, "deadletter")
 }
 
-type placedWord struct {
-	place place
-	word  string
+type placedPhrase struct {
+	place  place
+	phrase string
 }
 
 // asides finds the inputs that are set aside.
 type asides struct {
-	usual   map[placedWord]bool // the words that were written before the first fault
-	sources map[place]bool      // the places from which inputs have been read
-	latest  map[channel]string  // the input that each thread, and under the id 0 each life, has named last
-	noted   map[string]bool
+	usual   map[placedPhrase]bool // the phrases that were written before the first fault
+	sources map[place]bool        // the places from which inputs have been read
+	latest  map[channel]string    // the input that each thread, and under the id 0 each life, has named last
+	found   map[string]appnote.SetAside
 }
 
 func newAsides() *asides {
-	return &asides{usual: map[placedWord]bool{}, sources: map[place]bool{}, latest: map[channel]string{}, noted: map[string]bool{}}
+	return &asides{usual: map[placedPhrase]bool{}, sources: map[place]bool{}, latest: map[channel]string{}, found: map[string]appnote.SetAside{}}
 }
 
-// observe takes the next call, and returns a note if it sets an input aside, or nil. learning says that
-// no fault has been injected yet.
-func (a *asides) observe(c *call, learning bool) appnote.Note {
+// observe takes the next call, and reports whether it sets an input aside. learning says that no fault
+// has been injected yet.
+func (a *asides) observe(c *call, learning bool) bool {
 	if len(c.ids) == 1 && !c.Paged {
 		a.latest[c.thread()] = c.ids[0]
 		a.latest[channel{life: c.life}] = c.ids[0]
 	}
 	if c.Op == tracer.Read && c.Medium == tracer.Outgoing && len(c.ids) > 0 {
 		a.sources[c.place] = true
-	}
-	words, where := c.failureWords, c.place.name
-	if c.Medium == tracer.File && len(c.ids) == 1 {
-		where = "the file " + filepath.Base(c.Target)
-		words = failureWords([]byte(filepath.Base(c.Target)))
-	} else if !a.sources[c.place] && !learning {
-		return nil
-	}
-	for _, word := range words {
-		placed := placedWord{c.place, word}
-		a.usual[placed] = a.usual[placed] || learning
-		input := a.inputOf(c)
-		if !a.usual[placed] && input != "" && !a.noted[input] {
-			a.noted[input] = true
-			return appnote.SetAside{Instance: c.life.instance, Input: input, Where: where, Sample: word}
+		for _, id := range c.ids {
+			delete(a.found, id)
 		}
 	}
-	return nil
+	phrases, where := c.failurePhrases, c.place.name
+	if c.Medium == tracer.File && len(c.ids) == 1 {
+		where = "the file " + filepath.Base(c.Target)
+		phrases = failurePhrases([]byte(filepath.Base(c.Target)))
+	} else if !a.sources[c.place] && !learning {
+		return false
+	}
+	input := a.inputOf(c)
+	for _, phrase := range phrases {
+		placed := placedPhrase{c.place, phrase}
+		if learning {
+			a.usual[placed] = true
+		} else if !a.usual[placed] && input != "" {
+			word := phrase[strings.LastIndex(phrase, " ")+1:] // the word before it may be the user's data
+			a.found[input] = appnote.SetAside{Instance: c.life.instance, Input: input, Where: where, Sample: word}
+			return true
+		}
+	}
+	return false
 }
 
 // inputOf returns the one input that a write is about, or "".
@@ -88,4 +106,14 @@ func (a *asides) inputOf(c *call) string {
 		return input
 	}
 	return a.latest[channel{life: c.life}]
+}
+
+// SetAside returns the inputs that have been set aside, and have not been read again since.
+func (w *Watcher) SetAside() (notes []appnote.SetAside) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, input := range slices.Sorted(maps.Keys(w.asides.found)) {
+		notes = append(notes, w.asides.found[input])
+	}
+	return notes
 }

@@ -57,6 +57,7 @@ type hold struct {
 	tid         int
 	step        *pattern // nil on an error path
 	input       string   // "" if unknown
+	at          int64    // when the thread reached the step
 	othersWrote bool
 }
 

@@ -181,6 +181,10 @@ func (s *service) interceptWrite(th *thread, w *pendingWrite) bool {
 		tracee.SetResult(th.tid, -int64(unix.ENOSPC))
 		return true
 	}
+	if s.fullFile != "" && w.Medium != File { // a lasting failure would use up all retries at once
+		s.fullFile = ""
+		s.reportRestored()
+	}
 	i := s.impaired[w.Conn]
 	if i == nil || i.fault != Delay {
 		return false

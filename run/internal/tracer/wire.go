@@ -90,7 +90,7 @@ const (
 	Silence         Fault = "silence"    // nothing arrives at either end, until TCP would give up
 	Unavailable     Fault = "http-503"   // the request does not arrive, and gets this status
 	TooManyRequests Fault = "http-429"   // as above
-	FullDisk        Fault = "disk-full"  // writes to the file fail until Restore
+	FullDisk        Fault = "disk-full"  // writes to the file fail until the next write to a socket
 	Refuse          Fault = "refuse"     // connections are reset, and new ones are refused until Restore
 )
 

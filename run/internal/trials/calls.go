@@ -45,7 +45,6 @@ type impairments struct {
 	tcpLimit   int64           // see appnote.Restored
 	impossible string          // why the fault could not begin, or ""
 	errorSteps []appnote.ErrorStep
-	setAside   bool // an input has been recorded as failed
 }
 
 // callFault is one way in which a call can fail.
@@ -90,8 +89,6 @@ func (r *Runner) observeCalls(note appnote.Note) {
 		c.tcpLimit = max(c.tcpLimit, n.TCPLimit)
 	case appnote.ErrorStep:
 		c.errorSteps = append(c.errorSteps, n)
-	case appnote.SetAside:
-		c.setAside = true
 	}
 }
 
@@ -198,7 +195,7 @@ func (r *Runner) untilLate(t *trial) task {
 // addErrorCrashes makes the next trials crash the service at each new step with which it has handled a
 // failed call. If the failure itself has lost the input, a crash can show nothing more.
 func (r *Runner) addErrorCrashes(failed *trial, f callFault, s step) {
-	kept := r.unfinished(failed.hit.Input) == nil || r.calls.setAside || slices.ContainsFunc(r.calls.errorSteps, func(e appnote.ErrorStep) bool { return e.Named })
+	kept := r.unfinished(failed.hit.Input) == nil || slices.ContainsFunc(r.calls.errorSteps, func(e appnote.ErrorStep) bool { return e.Keeps })
 	if !kept || r.plan.Standard.Only != "" {
 		return
 	}
