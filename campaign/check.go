@@ -372,7 +372,7 @@ func checkHistory(dir string, run reports.Run, plan scenarios.Plan, config check
 		found.Invalid, run.HarnessError = invalid, invalid.Error()
 	}
 	run.Failovers = failovers(run.World, tally)
-	found.Warnings = append(found.Warnings, addEvidence(dir, &run, plan, tally)...)
+	found.Warnings = append(found.Warnings, addEvidence(dir, &run, plan, tally, verdict)...)
 	run.KnownBugs = matchKnownBugs(dir, run, plan, verdict)
 	diagnose(dir, &run, plan, verdict)
 	found.Result = newResult(dir, run, verdict, tally)

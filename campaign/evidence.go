@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"pestle/checker"
 	"pestle/faults"
 	"pestle/history"
 	"pestle/history/stream"
@@ -29,13 +30,13 @@ func mayHaveJumped(run reports.Run) bool {
 
 // addEvidence adds to run what the brokers logged and said about their state. The verdict
 // does not depend on it, so it returns a warning for what it cannot read.
-func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *reports.Tally) (warnings []string) {
+func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *reports.Tally, verdict checker.Verdict) (warnings []string) {
 	if dir == "" {
 		return nil
 	}
 	run.Application, run.ServiceLogs = tally.Application(), serviceLogs(dir, plan)
 	if run.HarnessError == "" {
-		run.Warnings = append(run.Warnings, run.Application.Warnings()...)
+		run.Warnings = slices.Concat(run.Warnings, run.Application.ToleratedWarnings(verdict), run.Application.Warnings())
 		run.Warnings = append(run.Warnings, unusedBroker(plan, run.Application)...)
 	}
 	about := evidence.Run{Dir: dir, Origin: tally.Origin, End: tally.Origin, Restarts: map[string][]int64{}}
@@ -61,7 +62,7 @@ func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *repor
 			}
 			if e.Ev == history.Note && e.What == history.NoteAppExited && !exited {
 				exited = true
-				run.Warnings = append(run.Warnings, e.Target+" exited by itself and was restarted, which is no violation. The first such exit: "+e.Text)
+				run.Warnings = append(run.Warnings, e.Target+" exited by itself and was restarted. An exit alone is no violation. The first one: "+e.Text)
 			}
 			if e.Ev == history.Note && e.What == history.NoteRestarted {
 				about.Restarts[e.Target] = append(about.Restarts[e.Target], e.T)

@@ -114,7 +114,7 @@ func (c clockEvidence) onDeadline(verdict checker.Verdict) (trial string, all bo
 	lossIsCertain := c.queueEmpty && c.lateInDrain <= harmlessLateJumps
 	for _, p := range verdict.Properties {
 		for _, v := range p.Violations {
-			missing := p.Slug == checker.NoLostEffects && v.Code != "effect-disappeared"
+			missing := p.Slug == checker.NoLostEffects && v.Code != "effect-disappeared" && v.Code != "input-set-aside"
 			onPestlesDeadline := p.Class == checker.Liveness || missing && !lossIsCertain
 			if !onPestlesDeadline && !c.lateInTrial[v.Trial] {
 				return "", false

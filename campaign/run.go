@@ -176,7 +176,7 @@ func conclude(o Options, run reports.Run, plan scenarios.Plan, verdict checker.V
 		run.VM.Origin = extract.Tally.Origin
 	}
 	run.Failovers = failovers(run.World, extract.Tally)
-	addEvidence(dir, &run, plan, extract.Tally) // pestle check prints the warnings
+	addEvidence(dir, &run, plan, extract.Tally, verdict) // pestle check prints the warnings
 	completeSubject(&run)
 	run.KnownBugs = matchKnownBugs(dir, run, plan, verdict)
 	diagnose(dir, &run, plan, verdict)

@@ -45,7 +45,7 @@ func OpenSaved(dir string) (Saved, error) {
 		return Saved{}, err
 	}
 	run.Failovers, run.Faults = file.Failovers, file.FaultSummary
-	s.Warnings = addEvidence(dir, &run, plan, s.extract.Tally)
+	s.Warnings = addEvidence(dir, &run, plan, s.extract.Tally, verdict)
 	run.KnownBugs = matchKnownBugs(dir, run, plan, verdict)
 	diagnose(dir, &run, plan, verdict)
 	keepRecordedDiagnosis(&run, file)

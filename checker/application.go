@@ -20,6 +20,7 @@ type application struct {
 	keys      uint64 // Number of keys; 0 if order is not promised.
 	output    string // Topic that holds the effects; "" if a command lists them.
 	scope            // Excuses of the instances.
+	promises  promises
 
 	byID    map[string]*input
 	inputs  []*input // In the order of their first sends.
@@ -31,15 +32,20 @@ type application struct {
 	startup      int64 // Time from then to the first effect.
 	restarted    int64 // When an instance was last restarted; 0 if none was.
 	lastEffectAt int64
+	lastNewAt    int64 // When an input last had its first effect.
 	trials       trialLog
+
+	traced bool // The tracer has seen an instance handle an input.
+	blind  bool // The tracer misses some of that.
 
 	waitedInRealTime bool // A wait with a deadline could not skip time.
 
-	finalAt    int64  // When the effects were read for the last time; 0 if they were not.
-	backlog    int    // Messages that the brokers still held at that time.
-	noBacklog  bool   // The brokers could not say how many messages they held.
-	steady     int64  // For how long the effects and the backlog had not changed by then; 0 if that is unknown.
-	unreadable string // Why the effects could not be read at the end.
+	finalAt        int64  // When the effects were read for the last time; 0 if they were not.
+	backlog        int    // Messages that the brokers still held at that time.
+	noBacklog      bool   // The brokers could not say how many messages they held.
+	steady         int64  // For how long the effects and the backlog had not changed by then; 0 if that is unknown.
+	earlierBacklog *int   // The backlog before the malformed inputs; nil if it is unknown.
+	unreadable     string // Why the effects could not be read at the end.
 
 	lost     noLostEffects
 	repeated noRepeatedEffects
@@ -57,11 +63,20 @@ type input struct {
 	handler          string // The instance that first read it or named it in its log, if any did.
 	goneAt           int64  // Since when an effect has been missing from the listings; 0 if none has.
 	handledAt        int64
-	againFrom        string // A clause with the position and broker of its second effect, if a topic gave it one.
-	copies           int32  // Sends that were neither refused nor acked as duplicates.
+	touches          []int64  // When instances were seen with it.
+	appeared         []period // For each effect, from the last reading without it to the time at which it was found.
+	kept             *keeping // Where it is if it has no effect; nil if that is unknown.
+	againFrom        string   // A clause with the position and broker of its second effect, if a topic gave it one.
+	copies           int32    // Sends that were neither refused nor acked as duplicates.
 	effects          int32
 	delivered        bool // One of Pestle's own consumers received it.
 	unplaced         bool // A repeated effect was read from a topic without a position.
+}
+
+// keeping is the evidence of where an input is.
+type keeping struct {
+	as     appnote.Keeping
+	clause string // Such as: it is in the list "jobs" of Redis.
 }
 
 // observe passes an event to the properties about effects.
@@ -86,8 +101,9 @@ func (a *application) observe(r *run, e *history.Event) error {
 		a.trials.note(e.T, note)
 		a.progress.note(a, e.T, note)
 	case e.Ev == history.Phase && e.What == history.PhaseHeal:
-		a.trials.ended = e.T
+		a.trials.end(e.T)
 	case e.Ev == history.Fault:
+		a.trials.fault(e)
 		if role, _ := faults.RoleOf(e.Target); role == faults.Application {
 			a.progress.closeWindow()
 		}
@@ -121,6 +137,8 @@ func (a *application) declare(n appnote.Declared) error {
 		return fmt.Errorf("an application's guarantee must be at-least-once, exactly-once or once-per-copy, not %.40q", n.Guarantee)
 	}
 	a.declared = true
+	a.promises.declare(n)
+	a.progress.workedAt = map[string]int64{}
 	a.guarantee = n.Guarantee
 	a.keys = uint64(n.OrderedKeys)
 	a.output = n.OutputTopic
@@ -139,7 +157,21 @@ func (a *application) note(e *history.Event, note appnote.Note) {
 	case appnote.Logged:
 		a.handled(e.T, n.Instance, n.Input)
 	case appnote.Handled:
+		a.traced = true
 		a.handled(e.T, n.Instance, n.Input)
+	case appnote.Untraced:
+		a.blind = true
+	case appnote.Step:
+		a.blind = a.blind || n.ByPosition
+	case appnote.Promised:
+		a.promises.state(n)
+	case appnote.SetAside:
+		clause := fmt.Sprintf("%s wrote the word %.40q to %s after it had last read the input", n.Instance, n.Sample, n.Where)
+		a.keep(n.Input, keeping{as: appnote.Failed, clause: clause})
+	case appnote.Backlog:
+		a.earlierBacklog = &n.Messages
+	case appnote.Located:
+		a.keep(n.Input, located(n))
 	case appnote.Clock:
 		a.coarseJumps = n.Skipped > 0 && n.Stopped == "" && !a.waitedInRealTime
 	case appnote.WaitCut:
@@ -168,12 +200,42 @@ func (a *application) note(e *history.Event, note appnote.Note) {
 	}
 }
 
-// handled records the first instance that is seen with an input.
+// handled records that an instance is seen with an input.
 func (a *application) handled(at int64, instance, id string) {
-	if in := a.byID[id]; in != nil && in.handler == "" {
+	in := a.byID[id]
+	if in == nil {
+		return
+	}
+	in.touches = append(in.touches, at)
+	if in.handler == "" {
 		in.handler = instance
 		in.handledAt = at
 	}
+}
+
+func located(n appnote.Located) keeping {
+	if n.As == appnote.Recorded {
+		return keeping{as: n.As, clause: "only a record of it remains, in " + n.Where}
+	}
+	return keeping{as: n.As, clause: "it is in " + n.Where}
+}
+
+// keep records where an input is. A queue counts for more than a list of failed jobs, which may name the
+// input because of an earlier try, and that list for more than a record.
+func (a *application) keep(id string, k keeping) {
+	weights := []appnote.Keeping{appnote.Recorded, appnote.Failed, appnote.Queued}
+	in := a.byID[id]
+	if in != nil && slices.Index(weights, k.as) >= slices.Index(weights, in.keptAs()) {
+		in.kept = &k
+	}
+}
+
+// keptAs returns how a queue or store keeps the input, or "" if that is unknown.
+func (in *input) keptAs() appnote.Keeping {
+	if in.kept == nil {
+		return ""
+	}
+	return in.kept.as
 }
 
 // found records an effect, which the line e stores.
@@ -185,12 +247,14 @@ func (a *application) found(e *history.Event, n appnote.Effect) {
 	a.lastEffectAt = e.T
 	in := a.byID[n.Input]
 	if in == nil {
-		a.phantoms.found(e)
+		a.phantoms.found(a, e)
 		return
 	}
 	in.effects++
+	in.appeared = append(in.appeared, period{a.progress.check.readAt, e.T})
 	if in.firstAt == 0 {
 		in.firstAt = e.T
+		a.lastNewAt = e.T
 		a.order.found(a, in, e)
 		a.progress.found()
 		return
@@ -200,6 +264,15 @@ func (a *application) found(e *history.Event, n appnote.Effect) {
 	}
 	in.againAt = cmp.Or(in.againAt, e.T)
 	in.unplaced = in.unplaced || a.output != "" && n.Position == ""
+}
+
+// backlogOf returns how many of the messages that the brokers held at the end may be of a class's inputs.
+// A malformed input may stay there, and keep the later ones waiting.
+func (a *application) backlogOf(class appnote.Class) int {
+	if a.earlierBacklog != nil && class != appnote.BadInput {
+		return min(a.backlog, *a.earlierBacklog)
+	}
+	return a.backlog
 }
 
 // looksStopped reports whether the application's newest inputs have no effect, which a single

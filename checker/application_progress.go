@@ -1,6 +1,12 @@
 package checker
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"pestle/internal/appnote"
+)
 
 // ApplicationProgress is the name (slug) of the property application-progress.
 const ApplicationProgress = "application-progress"
@@ -9,6 +15,7 @@ const (
 	causeNoEffectInWindow = "no-effect-in-quiet-window"
 	causeStoppedWorking   = "application-stopped-working"
 	causeInstanceStopped  = "instance-stopped-working"
+	causeHung             = "waits-on-silent-connection"
 )
 
 func declareApplicationProgress() declaration {
@@ -17,13 +24,14 @@ func declareApplicationProgress() declaration {
 			Slug: ApplicationProgress, Class: Liveness,
 			Statement:  "once faults have stopped, an application with waiting inputs has a new effect within the recovery bound, and each instance works again without a restart",
 			Needs:      "the application must have an effect after a fault, in a quiet window (fault-free period) or in a check of its recovery",
-			Exemptions: "the bound grows by twice the time that the application took to its first effect if an instance was just restarted, and by the time for which an instance waited for CPU",
+			Exemptions: "application.promises can allow a stall for a class of faults; the bound grows by twice the time that the application took to its first effect if an instance was just restarted, and by the time for which an instance waited for CPU",
 			Headline:   "The application stopped working although no fault was active",
 		},
 		causes: []Cause{
 			{ApplicationProgress, causeNoEffectInWindow, "7fb4797b", nil, "no new effect within the recovery bound while no fault was active"},
 			{ApplicationProgress, causeStoppedWorking, "f0cc505b", nil, "application had no more effects although inputs were waiting"},
 			{ApplicationProgress, causeInstanceStopped, "be0517d9", nil, "one instance stopped working while others went on"},
+			{ApplicationProgress, causeHung, "61f1bb4d", nil, "application waited on a silent connection until it was reset"},
 		},
 		counters: []Counter{
 			{ApplicationProgress, "quiet-windows", "", "quiet windows with effects after a fault", "quiet window with effects after a fault"},
@@ -62,6 +70,7 @@ func (p *applicationProgress) closeWindow() { p.closed = p.quiet.start }
 // found records the first effect of an input.
 func (p *applicationProgress) found() {
 	p.owed = nil
+	p.exits = nil
 	if p.quiet.open && p.faults.effective > 0 && p.counted != p.quiet.start {
 		p.counted = p.quiet.start
 		p.windows++
@@ -88,34 +97,65 @@ func (p *applicationProgress) read(a *application, began int64) {
 	}
 	if d := p.effectBy(a, in.ackedAt); p.passed(d, began) {
 		p.closeWindow()
+		exits := p.crashLoop(p.quiet.start, began)
 		p.metAt(&p.findings, d, began, func(due int64) Violation {
-			return Violation{
+			v := Violation{
 				ID: in.id, T: due, Code: causeNoEffectInWindow,
 				Detail: fmt.Sprintf("%s was acked at %s, in a quiet window, but the application had no new effect by %s", in.id, p.at(in.ackedAt), p.at(due)),
 			}
+			return p.asCrashLoop(v, exits, "")
 		})
 	}
 }
 
 func (p *applicationProgress) result(a *application) rawResult {
 	j := rawResult{findings: p.conclude(&p.findings), exposure: counts{"quiet-windows": p.windows, "recoveries": p.recoveries}, checked: p.windows + p.recoveries}
-	for _, v := range p.stalls {
-		j.findings.add(v)
+	var stalls []stall
+	for _, v := range slices.Concat(j.findings.list, j.findings.unlisted) {
+		stalls = append(stalls, stall{Violation: v, workedAt: v.T})
+	}
+	j.findings.list = nil
+	j.findings.unlisted = nil
+	j.findings.total = 0
+	suspects := p.lineup(a)
+	for _, s := range slices.Concat(stalls, p.stalls, p.finalStall(a)) {
+		a.weigh(&j, a.promises.blame(appnote.Recovery, suspects.ofStall(s)), s.Violation)
+	}
+	for _, s := range p.unproven {
+		b := a.promises.blame(appnote.Recovery, suspects.ofStall(s))
+		j.leaveOpen(b)
+		if !j.findings.excuse(notPromised.when(!b.promised)) {
+			j.findings.doubt = cmp.Or(j.findings.doubt, s.Detail)
+		}
 	}
 	if a.declared {
 		j.bounds = Bounds{boundRecovery: p.cfg.Recovery, boundSlowStart: restartAllowance(a.startup)}
 	}
-	if in := a.newest; a.looksStopped() && len(p.stalls) == 0 && p.cfg.Recovery > 0 {
-		d := p.effectBy(a, max(in.ackedAt, a.lastEffectAt))
-		if d.allowed += p.cfg.MsgTimeout; p.passed(d, a.finalAt) {
-			j.findings.add(Violation{
-				ID: in.id, T: a.finalAt, Code: causeStoppedWorking,
-				Detail: fmt.Sprintf("the application's last effect was at %s; at %s its newest inputs, such as %s, still had none", p.at(a.lastEffectAt), p.at(a.finalAt), in.id),
-			})
-		}
-	}
-	if p.windows+p.recoveries == 0 {
+	if p.windows+p.recoveries == 0 && len(p.stalls) == 0 {
 		j.missing = append(j.missing, "the application had no effect in a quiet window (fault-free period) after a fault; make phases.quiet.for longer than it needs to recover")
 	}
 	return p.effectsResult(a, j, "")
+}
+
+// finalStall returns the stall at the end of the run, unless there is none or a check has found it.
+func (p *applicationProgress) finalStall(a *application) []stall {
+	checked := len(p.stalls) > 0 && a.trials.stalled
+	if !a.looksStopped() || checked || p.cfg.Recovery == 0 {
+		return nil
+	}
+	in := a.newest
+	exits := p.crashLoop(p.faults.lastEnded, a.finalAt)
+	d := p.effectBy(a, max(in.ackedAt, a.lastEffectAt))
+	if len(exits) > 0 { // Each life may repeat old effects.
+		d = p.effectBy(a, max(in.ackedAt, a.lastNewAt))
+	}
+	d.allowed += p.cfg.MsgTimeout
+	if !p.passed(d, a.finalAt) {
+		return nil
+	}
+	v := Violation{
+		ID: in.id, T: a.finalAt, Code: causeStoppedWorking,
+		Detail: fmt.Sprintf("the application's last effect was at %s; at %s its newest inputs, such as %s, still had none", p.at(a.lastEffectAt), p.at(a.finalAt), in.id),
+	}
+	return []stall{{Violation: p.asCrashLoop(v, exits, ""), workedAt: v.T}}
 }

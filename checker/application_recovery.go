@@ -15,7 +15,23 @@ import (
 type recoveryChecks struct {
 	check      recoveryCheck // The latest check.
 	recoveries int64
-	stalls     []Violation
+	stalls     []stall
+	unproven   []stall          // The checks that have failed without proving anything.
+	exits      []exit           // The exits since an input last had its first effect.
+	workedAt   map[string]int64 // By instance, when it last started or handled an input.
+}
+
+// stall is a time at which the application, or one instance, did not work.
+type stall struct {
+	Violation
+	workedAt  int64 // Faults before this time are not to blame.
+	unfaulted bool  // The trouble had begun before the trial's fault.
+}
+
+// exit is an exit of a process that no fault has caused.
+type exit struct {
+	appnote.Exited
+	at int64
 }
 
 // recoveryCheck is the evidence of one check.
@@ -25,12 +41,9 @@ type recoveryCheck struct {
 	deliveredAt int64  // When one of Pestle's own consumers first received a new input; 0 if none did.
 	readAt      int64  // When the latest reading of the effects began.
 	blamed      bool   // The check has added a violation.
-
-	exits    int // Exits of the process that the trial has hit.
-	lastExit string
 }
 
-// failedStarts is the number of exits from which a process counts as unable to start.
+// failedStarts is the number of exits from which a process counts as being in a crash loop.
 const failedStarts = 3
 
 func (c *recoveryCheck) acked(in *input) {
@@ -48,21 +61,28 @@ func (c *recoveryCheck) delivered(in *input, at int64) {
 func (p *applicationProgress) note(a *application, at int64, note appnote.Note) {
 	switch n := note.(type) {
 	case appnote.Checked:
-		p.check = recoveryCheck{began: at}
+		p.check = recoveryCheck{began: at, readAt: p.check.readAt}
 	case appnote.Exited:
-		if strings.Contains(a.trials.at(at).name, "/"+n.Instance+"/") {
-			p.check.exits++
-			p.check.lastExit = n.Instance + ": " + n.How
-		}
+		p.exits = append(p.exits, exit{n, at})
+	case appnote.Started:
+		p.workedAt[n.Instance] = at
+	case appnote.Handled:
+		p.workedAt[n.Instance] = at
 	case appnote.Recovered:
+		p.workedAt[n.Instance] = at
 		p.recoveries++
 	case appnote.Stalled:
+		s := p.describeStall(a, at, n)
 		if why := p.whyBlameless(a); why != "" {
-			p.doubt = cmp.Or(p.doubt, fmt.Sprintf("%s had not recovered by %s, but %s", cmp.Or(n.Instance, "the application"), p.at(at), why))
+			s.Detail = fmt.Sprintf("%s had not recovered by %s, but %s", cmp.Or(n.Instance, "the application"), p.at(at), why)
+			p.unproven = append(p.unproven, s)
 		} else {
-			p.stalls = append(p.stalls, p.describeStall(a, at, n))
+			p.stalls = append(p.stalls, s)
 			p.check.blamed = true
 		}
+	case appnote.Hung:
+		p.stalls = append(p.stalls, p.describeHang(a, at, n))
+		p.check.blamed = false
 	case appnote.Dependent:
 		if p.check.blamed {
 			p.stalls, p.check.blamed = p.stalls[:len(p.stalls)-1], false
@@ -74,11 +94,15 @@ func (p *applicationProgress) note(a *application, at int64, note appnote.Note) 
 func (p *applicationProgress) whyBlameless(a *application) string {
 	c := &p.check
 	d := p.timeout(c.began, &a.scope)
+	looping := p.crashLoop(c.began, p.now)
+	storeLoops := len(looping) > 0 && strings.Contains(a.trials.at(p.now).name, "/"+looping[0].Instance+"/")
 	switch {
-	case c.exits >= failedStarts: // A store refuses its own data.
+	case storeLoops: // It refuses its own data.
 		return ""
 	case len(p.cfg.Streams) > 0 && (c.deliveredAt == 0 || c.deliveredAt > d.plain()):
 		return "the brokers did not serve Pestle's own clients either"
+	case len(looping) > 0:
+		return ""
 	case c.readAt < d.plain():
 		return "its effects could not be read"
 	case a.lastEffectAt > p.now-d.allowed/4:
@@ -89,7 +113,56 @@ func (p *applicationProgress) whyBlameless(a *application) string {
 	return ""
 }
 
-func (p *applicationProgress) describeStall(a *application, at int64, n appnote.Stalled) Violation {
+// crashLoop returns the exits in a period of the process that has had most, if they make a crash loop.
+func (p *applicationProgress) crashLoop(from, to int64) (most []exit) {
+	byProcess := map[string][]exit{}
+	for _, x := range p.exits {
+		if x.at < from || x.at > to {
+			continue
+		}
+		byProcess[x.Instance] = append(byProcess[x.Instance], x)
+		if own := byProcess[x.Instance]; len(own) >= max(failedStarts, len(most)) {
+			most = own
+		}
+	}
+	return most
+}
+
+// asCrashLoop returns a violation reworded as the crash loop with the given exits, if there are any.
+func (p *applicationProgress) asCrashLoop(v Violation, exits []exit, after string) Violation {
+	if len(exits) == 0 {
+		return v
+	}
+	last := exits[len(exits)-1]
+	v.Headline = last.Instance + " is in a crash loop" + after
+	v.Detail = fmt.Sprintf("%s exited %d times from %s to %s, and no new input had an effect; its last exit: %s", last.Instance, len(exits), p.at(exits[0].at), p.at(last.at), last.How)
+	return v
+}
+
+func (p *applicationProgress) describeStall(a *application, at int64, n appnote.Stalled) stall {
+	t := a.trials.at(at)
+	s := stall{Violation: p.stallViolation(a, at, n), workedAt: at}
+	if n.Instance != "" {
+		s.workedAt = p.workedAt[n.Instance]
+	}
+	exits := p.crashLoop(p.check.began, at)
+	s.unfaulted = len(exits) > 0 && len(p.crashLoop(0, t.began)) > 0
+	if s.unfaulted || t.what == "" {
+		s.Violation = p.asCrashLoop(s.Violation, exits, "")
+	} else {
+		s.Violation = p.asCrashLoop(s.Violation, exits, " after "+t.what)
+	}
+	return s
+}
+
+func (p *applicationProgress) describeHang(a *application, at int64, n appnote.Hung) stall {
+	t := a.trials.at(at)
+	v := Violation{ID: n.Input, T: at, Code: causeHung, Trial: t.name, Headline: "the application hangs after " + cmp.Or(t.what, "a connection goes silent")}
+	v.Detail = fmt.Sprintf("%s did not work for the %s in which the connection was silent, and went on when it was reset", cmp.Or(n.Instance, "the application"), duration(n.For))
+	return stall{Violation: v, workedAt: at}
+}
+
+func (p *applicationProgress) stallViolation(a *application, at int64, n appnote.Stalled) Violation {
 	t := a.trials.at(at)
 	after, waited := cmp.Or(t.what, "an outage"), duration(at-p.check.began)
 	v := Violation{T: at, Code: causeStoppedWorking, Trial: t.name, Headline: "the application stops working after " + after}
@@ -97,8 +170,7 @@ func (p *applicationProgress) describeStall(a *application, at int64, n appnote.
 		v.ID = p.check.first.id
 	}
 	switch {
-	case p.check.exits >= failedStarts:
-		v.Detail = fmt.Sprintf("the process failed to start %d times in the %s until %s; %s", p.check.exits, waited, p.at(at), p.check.lastExit)
+	case len(p.crashLoop(p.check.began, at)) > 0:
 	case n.Instance != "":
 		v.Code, v.Headline = causeInstanceStopped, "instance "+n.Instance+" stops working after "+after
 		v.Detail = fmt.Sprintf("%s handled no input in the %s until %s, while the other instances were stopped", n.Instance, waited, p.at(at))

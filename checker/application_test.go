@@ -155,7 +155,8 @@ func TestApplicationProperties(t *testing.T) {
 			slices.Concat(silent, skipping, []string{"+ 19050 h app-wait-cut pos=recovery"})},
 		{"no recovery as far as the store could be read", "application-progress:inconclusive", "", slices.Concat(stall(""), served, []string{"- 19000 h app-read defer=50"})},
 		{"a store that cannot start", "application-progress:application-stopped-working", "", slices.Concat(stall(""), served, exits("application-db-1"))},
-		{"exits beside a slow store", "application-progress:inconclusive", "", slices.Concat(stall(""), served, exits("application-1"))},
+		{"a crash loop beside a slow store", "application-progress:application-stopped-working", "", slices.Concat(stall(""), served, exits("application-1"))},
+		{"a crash loop without a broker", "application-progress:inconclusive", "", slices.Concat(stall(""), exits("application-1"))},
 		{"no recovery of one instance", "application-progress:instance-stopped-working", "", slices.Concat(stall(second), served)},
 		{"an instance that never works alone", "", "", slices.Concat(stall(second), served, []string{"+ 19400 h app-dependent" + second})},
 
@@ -197,14 +198,14 @@ func TestLossThatATrialWasAimedAtComesFirstAndNamesIt(t *testing.T) {
 	events := applicationRun.edit(t, "- 900 h app-effect id=producer-1-2", "- 901 h app-effect id=producer-1-3",
 		"+ 350 h app-trial", "+ 510 h app-struck try=2 pos=kill/second id=producer-1-3 text=crash").events(t)
 	list := verdictOf(t, applicationConfig(), events).property(t, NoLostEffects).Violations
-	if len(list) != 2 || list[0].Headline != "crash loses input producer-1-3" || list[1].Headline != "" || list[0].Trial != "kill/second" || list[1].Trial != "kill/second" {
+	if len(list) != 2 || list[0].Headline != "crash loses input producer-1-3" || list[1].Headline != "input producer-1-2 is lost after crash" || list[0].Trial != "kill/second" || list[1].Trial != "kill/second" {
 		t.Errorf("got %+v", list)
 	}
 }
 
 func TestRepeatIsNotBlamedOnATrialThatTheInputSurvived(t *testing.T) {
 	events := applicationRun.edit(t, "- 900 h app-effect id=producer-1-2", "+ 350 h app-trial", "+ 420 h app-struck try=1 pos=kill/first id=producer-1-2",
-		"+ 5000 h app-effect id=producer-1-2", "+ 6000 h app-trial", "+ 6100 h app-struck try=2 pos=kill/second", "+ 7000 h app-effect id=producer-1-2").events(t)
+		"+ 1000 h app-checked", "+ 4000 h app-read", "+ 5000 h app-effect id=producer-1-2", "+ 6000 h app-trial", "+ 6100 h app-struck try=2 pos=kill/second", "+ 7000 h app-effect id=producer-1-2").events(t)
 	if list := verdictOf(t, applicationConfig(), events).property(t, NoRepeatedEffects).Violations; len(list) != 1 || list[0].Trial != "kill/second" {
 		t.Errorf("got %+v", list)
 	}

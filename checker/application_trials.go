@@ -1,7 +1,9 @@
 package checker
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -12,32 +14,149 @@ import (
 
 // This file finds the fault that explains what happened to an input of an application.
 
-// trial is one fault of "faults: standard" that has taken effect. Trials do not overlap.
+// trial is one fault that has taken effect. Those of "faults: standard" do not overlap. A listed fault,
+// or one with which the harness checks an instance, has no name.
 type trial struct {
 	name, what    string
+	class         appnote.Class
 	began, struck int64
+	over          int64  // When the fault had ended; 0 until then.
+	until         int64  // When the application had recovered, and the next trial began; 0 until then.
 	step          int    // Number of the step that it was aimed at, or 0.
 	input         string // The input that was being handled, if that is known.
+	ref           int    // Number of a fault without a name.
+	recovered     bool   // A check has shown that the application worked again.
 }
 
-// trialLog holds the trials of a run, in order.
+// trialLog holds the faults of a run, in order.
 type trialLog struct {
-	list  []trial
-	began int64 // When the latest trial began.
-	ended int64 // When the last trial was over; 0 until then.
+	list   []trial
+	others []trial // The faults without a name.
+	stores []string
+	drains []int64 // When the harness had waited for all earlier inputs.
+
+	began     int64 // When the latest trial began.
+	faultAt   int64 // When a fault of that trial last began or ended; 0 if none has.
+	checking  bool  // The check after that trial has begun.
+	stalled   bool  // The latest check has failed.
+	malformed bool  // A malformed input may have been sent.
+	ended     int64 // When the last trial was over; 0 until then.
 }
 
 func (l *trialLog) note(at int64, note appnote.Note) {
+	t := l.current()
 	switch n := note.(type) {
+	case appnote.Store:
+		l.stores = append(l.stores, n.Process)
+	case appnote.Drained:
+		l.drains = append(l.drains, at)
 	case appnote.TrialBegan:
+		t.until = at
 		l.began = at
+		l.faultAt = 0
+		l.checking = false
+		l.malformed = l.malformed || appnote.ClassOf(n.Name) == appnote.BadInput
 	case appnote.Struck:
-		if last := len(l.list) - 1; last >= 0 && l.list[last].name == n.Name && l.list[last].began == l.began {
-			l.list[last].what = n.What
+		if t.struck > 0 && t.name == n.Name {
+			t.what = n.What
 			return
 		}
-		l.list = append(l.list, trial{name: n.Name, what: n.What, began: l.began, struck: at, input: n.Input, step: n.Step})
+		t.until = at
+		l.list = append(l.list, trial{name: n.Name, what: n.What, class: appnote.ClassOf(n.Name), began: l.began, struck: at, input: n.Input, step: n.Step})
+	case appnote.Checked:
+		t.over = cmp.Or(t.over, l.faultAt, at)
+		l.checking = true
+	case appnote.Recovered:
+		t.recovered = true
+		l.stalled = false
+	case appnote.Stalled:
+		l.stalled = true
+	case appnote.Dependent:
+		l.stalled = false
 	}
+}
+
+// current returns the trial in progress, or a throwaway value if its fault has not taken effect.
+func (l *trialLog) current() *trial {
+	if last := len(l.list) - 1; last >= 0 && l.list[last].began == l.began {
+		return &l.list[last]
+	}
+	return &trial{}
+}
+
+// end records that no further fault comes. A trial from which the application has not recovered lasts.
+func (l *trialLog) end(at int64) {
+	l.ended = at
+	if !l.stalled {
+		l.current().until = at
+	}
+}
+
+// listed reports whether the run has no standard faults.
+func (l *trialLog) listed() bool { return l.began == 0 }
+
+// fault records that a fault has begun or ended.
+func (l *trialLog) fault(e *history.Event) {
+	role, _ := faults.RoleOf(e.Target)
+	i := slices.IndexFunc(l.others, func(t trial) bool { return t.ref == e.Ref })
+	switch {
+	case i >= 0 && e.Edge == history.EdgeEnded:
+		l.others[i].over = e.T
+	case !l.listed() && !l.checking:
+		l.faultAt = e.T
+	case i >= 0 || e.Edge == history.EdgeEnded || role == faults.Consumer:
+	case l.stalled && role == faults.Application: // The restart belongs to the fault that caused the stall.
+	default:
+		what := fmt.Sprintf("a %s fault on %s", e.What, e.Target)
+		l.others = append(l.others, trial{what: what, class: l.classOf(faults.Kind(e.What), e.Target), began: e.T, struck: e.T, ref: e.Ref})
+	}
+}
+
+// classOf returns the class of a listed fault, or "" if it has none.
+func (l *trialLog) classOf(kind faults.Kind, target string) appnote.Class {
+	spec, _ := faults.Find(kind)
+	role, _ := faults.RoleOf(target)
+	onInstance := role == faults.Application && !slices.Contains(l.stores, target)
+	switch {
+	case role == faults.Producer || spec.Class == faults.OfClock || kind == faults.Command:
+		return ""
+	case kind == faults.HalfOpen || kind == faults.CutConnection:
+		return appnote.SilentPeer
+	case kind == faults.Reset || onInstance && spec.Class == faults.OfDisk:
+		return appnote.FailedCall
+	case onInstance && kind == faults.Stop:
+		return appnote.Deployment
+	case onInstance && spec.Class == faults.OfProcess:
+		return appnote.Crash
+	}
+	return appnote.Outage
+}
+
+// count returns the number of a class's faults, and of those after which the application worked.
+func (l *trialLog) count(class appnote.Class, order timeOrder) (struck, recovered int) {
+	list := l.list
+	if l.listed() {
+		list = l.others
+	}
+	for _, t := range list {
+		if t.class != class {
+			continue
+		}
+		struck++
+		workedLater := t.name == "" && t.over > 0 && order.overtaken(t.over) < math.MaxInt64
+		if t.recovered || workedLater {
+			recovered++
+		}
+	}
+	return struck, recovered
+}
+
+// drainAfter returns when the harness had first waited for what existed at a time, or math.MaxInt64.
+func (l *trialLog) drainAfter(t int64) int64 {
+	if i, _ := slices.BinarySearch(l.drains, t); i < len(l.drains) {
+		return l.drains[i]
+	}
+	return math.MaxInt64
 }
 
 // last returns the latest trial that matches, or the zero trial.
@@ -83,19 +202,22 @@ func (a *application) clearestFirst() []*input {
 	return append(aimed, others...)
 }
 
-// explain adds the likely fault to a violation about an input. verb says what a fault that was
-// aimed at the input does to it, such as "loses". Otherwise the suspect is the trial at the time
-// at, or a listed fault up to the time until.
-func (r *run) explain(a *application, v Violation, in *input, verb string, at, until int64) Violation {
-	if t := a.trials.aimedAt(in); t.name != "" {
-		v.Trial, v.Headline = t.name, fmt.Sprintf("%s %s input %s", t.what, verb, in.id)
-		v.Detail += fmt.Sprintf("; it met %s at %s", t.what, r.at(t.struck))
-	} else if t := a.trials.at(at); t.name != "" && (a.trials.ended == 0 || in.sentAt < a.trials.ended) {
-		v.Trial = t.name
-		v.Detail += fmt.Sprintf("; the nearest fault was %s, at %s", t.what, r.at(t.struck))
-	} else if len(a.trials.list) > 0 {
+// explain adds the blamed fault to a violation about an input. does says what a fault that was aimed at
+// the input does, such as "loses input producer-1-2", and state what the input is like after another
+// fault. A listed fault is sought up to the time until.
+func (r *run) explain(a *application, v Violation, in *input, b blame, does, state string, until int64) Violation {
+	switch {
+	case b.name != "" && b.input == in.id:
+		v.Trial = b.name
+		v.Headline = b.what + " " + does
+		v.Detail += fmt.Sprintf("; it met %s at %s", b.what, r.at(b.struck))
+	case b.struck > 0 && !a.trials.listed():
+		v.Trial = cmp.Or(b.name, a.trials.at(b.struck).name)
+		v.Headline = fmt.Sprintf("input %s %s after %s", in.id, state, b.what)
+		v.Detail += fmt.Sprintf("; the nearest fault was %s, at %s", b.what, r.at(b.struck))
+	case !a.trials.listed():
 		v.Detail += "; no fault was near"
-	} else {
+	default:
 		v.Detail += r.faultOnInput(in, until)
 	}
 	return v

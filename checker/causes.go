@@ -5,6 +5,8 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"slices"
+
+	"pestle/internal/appnote"
 )
 
 // Cause is one way in which a property can be violated. Only Text may change
@@ -15,6 +17,41 @@ type Cause struct {
 	Fingerprint string   // Eight hex digits that identify the finding in policies and trend reports.
 	Aliases     []string // Fingerprints that earlier releases gave to the same cause.
 	Text        string   // Short human-readable description, without IDs or numbers.
+}
+
+// After returns the cause as it is after a class of faults in an application, with a fingerprint and a
+// description of its own. It returns c for the class "".
+func (c Cause) After(class string) Cause {
+	if class == "" {
+		return c
+	}
+	c.Fingerprint = HashCause(c.Property, c.Code+"\n"+class)
+	c.Aliases = nil
+	c.Text += ", after " + appnote.Class(class).Noun()
+	return c
+}
+
+// Covers reports whether a fingerprint in a policy names a finding with a current fingerprint. That of a
+// cause without a class names the cause in every class.
+func Covers(named, fingerprint string) bool {
+	isIt := func(c Cause) bool { return c.Fingerprint == fingerprint }
+	for _, c := range Causes() {
+		if c.hasFingerprint(named) {
+			return isIt(c) || slices.ContainsFunc(c.inEachClass(), isIt)
+		}
+	}
+	return named == fingerprint
+}
+
+// inEachClass returns the cause after each class of faults, if its violations can have one.
+func (c Cause) inEachClass() (list []Cause) {
+	if c.Property != NoLostEffects && c.Property != NoRepeatedEffects && c.Property != ApplicationProgress {
+		return nil
+	}
+	for _, class := range appnote.Classes() {
+		list = append(list, c.After(string(class)))
+	}
+	return list
 }
 
 // Causes returns every cause that the checker and the simulator report, in the order of the
@@ -56,11 +93,13 @@ func identifyIn(causes []Cause, property, code, sentence string) Cause {
 }
 
 // CauseByFingerprint returns the listed cause that has this fingerprint, or had
-// it in an earlier release.
+// it in an earlier release. The cause may be one after a class of faults.
 func CauseByFingerprint(fingerprint string) (Cause, bool) {
 	for _, c := range Causes() {
-		if c.hasFingerprint(fingerprint) {
-			return c, true
+		for _, each := range append(c.inEachClass(), c) {
+			if each.hasFingerprint(fingerprint) {
+				return each, true
+			}
 		}
 	}
 	return Cause{}, false

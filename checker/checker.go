@@ -199,9 +199,14 @@ func (c *Checker) checkEvent(e *history.Event) error {
 // checker, so more events may follow. Equal histories give equal verdicts.
 func (c *Checker) Verdict() Verdict {
 	v := Verdict{Claims: c.claims.result(&c.cfg)}
+	var anomalies []anomaly
 	for _, p := range c.properties() {
-		v.Properties = append(v.Properties, newProperty(p.declaration, &c.cfg, p.evaluate()))
+		j := p.evaluate()
+		v.Properties = append(v.Properties, newProperty(p.declaration, &c.cfg, j))
+		anomalies = append(anomalies, j.anomalies...)
 	}
+	v.Classes = c.application.classResults(anomalies)
+	v.Tolerated = tolerated(anomalies)
 	v.Status, v.Reason = overall(&c.cfg, v.Properties, v.Claims, c.runWideProblems())
 	return v
 }

@@ -52,6 +52,8 @@ const (
 	copyCompacted
 	keyForgotten
 	forwardedAgain
+	notPromised
+	malformedInput
 
 	excuseCauses = iota
 )
@@ -149,5 +151,7 @@ func Excuses() []Excuse {
 		{"copy-compacted", "compaction may have removed a copy of a message that was sent again", message, "it does not apply before the second send, or to the loss of all copies"},
 		{"key-forgotten", "an idempotency key had expired, or a restarted broker no longer had its message", message, "it does not apply to more copies than sends"},
 		{"forwarded-again", "the target may have forwarded a message between its queues twice", message, "it applies only to redeliveries"},
+		{"not-promised", "the application does not make the promise for the class of any fault that could have broken it", "the input or the check", "it does not apply if no fault was near"},
+		{"malformed-input", "the application got an input without a valid id", "effects without an id", "with the run"},
 	}
 }

@@ -2,6 +2,9 @@ package checker
 
 import (
 	"fmt"
+	"math"
+
+	"pestle/internal/appnote"
 )
 
 // NoLostEffects is the name (slug) of the property no-lost-effects.
@@ -11,6 +14,7 @@ const (
 	causeNoEffect   = "input-without-effect"
 	causeEffectGone = "effect-disappeared"
 	causeStranded   = "input-stranded"
+	causeSetAside   = "input-set-aside"
 )
 
 func declareNoLostEffects() declaration {
@@ -19,13 +23,14 @@ func declareNoLostEffects() declaration {
 			Slug: NoLostEffects, Class: Safety,
 			Statement:  "every acked input of an application has its effect at the end of the run",
 			Needs:      "a fault must take effect, the application must have an effect, and the effects must be readable after the drain",
-			Exemptions: "a missing effect makes the result inconclusive if the application is still working or has stopped, or if the brokers have held the input for less than two message timeouts",
-			Headline:   "Input {id} was accepted, but the application lost its effect",
+			Exemptions: "application.promises can allow a loss for a class of faults, and by default allows dead letters; a missing effect makes the result inconclusive if the application is still working or has stopped, or if the brokers have held the input for less than two message timeouts",
+			Headline:   "Input {id} was accepted, but it has no effect",
 		},
 		causes: []Cause{
 			{NoLostEffects, causeNoEffect, "4363f891", nil, "acked input never had an effect"},
 			{NoLostEffects, causeEffectGone, "f9856845", nil, "effect of an acked input disappeared from the store"},
 			{NoLostEffects, causeStranded, "3d076fe5", nil, "acked input stays in the broker, and no instance takes it"},
+			{NoLostEffects, causeSetAside, "4798cd5a", nil, "acked input ended in a dead-letter queue or a list of failed jobs"},
 		},
 		counters: []Counter{
 			{NoLostEffects, "inputs-with-effect", "", "acked inputs had their effect", "acked input had its effect"},
@@ -36,40 +41,84 @@ func declareNoLostEffects() declaration {
 // noLostEffects checks that every acked input has an effect in the last reading. An input whose
 // send had no known outcome need not have one.
 //
-// A missing effect has one of four explanations. The application may still be working, or may have
-// stopped, which application-progress reports. If it has handled later inputs and has then been
-// idle, the input is stranded if the brokers still hold messages for it, and otherwise lost.
+// A missing effect has one of five explanations. The application may have set the input aside as failed.
+// It may still be working, or may have stopped, which application-progress reports. If it has handled
+// later inputs and has then been idle, the input is stranded if a queue still holds it. It is lost if
+// the queue is known to be empty, and otherwise it is only known to have no effect.
 type noLostEffects struct{ *run }
 
 func (p *noLostEffects) result(a *application) rawResult {
 	var j rawResult
 	var had, waiting int64
-	unfinished := p.whyUnfinished(a)
+	var whyWaiting string
+	suspects := p.lineup(a)
 	for _, in := range a.clearestFirst() {
 		switch {
 		case in.ackedAt == 0 || a.finalAt == 0 || a.effects == 0:
 		case in.effects > 0:
 			had++
 		case in.firstAt > 0:
-			j.findings.add(p.disappeared(a, in))
-		case j.findings.excuse(backlog.when(unfinished != "")):
-			waiting++
+			b := a.promises.blame(appnote.NoLoss, suspects.ofDisappearance(in))
+			a.weigh(&j, b, p.disappeared(a, in, b))
+		case in.keptAs() == appnote.Failed:
+			b := a.promises.blame(appnote.NoDeadLetter, suspects.ofLoss(in))
+			a.weigh(&j, b, p.setAside(a, in, b))
 		default:
-			j.findings.add(p.missing(a, in))
+			if why := p.weighMissing(a, &j, in, suspects.ofLoss(in)); why != "" {
+				waiting++
+				whyWaiting = why
+			}
 		}
 	}
 	if waiting > 0 {
-		j.findings.doubt = count(waiting, "acked input", "acked inputs") + " had no effect yet, but " + unfinished
+		j.findings.doubt = count(waiting, "acked input", "acked inputs") + " had no effect yet, but " + whyWaiting
 	}
 	j.exposure, j.checked = counts{"inputs-with-effect": had}, had+j.findings.total
 	return p.effectsResult(a, j, "")
 }
 
-// whyUnfinished returns a clause that says why a missing effect may still come, or "".
-func (p *noLostEffects) whyUnfinished(a *application) string {
+// weighMissing judges an input without an effect. If that leaves a promise in doubt, it returns a clause
+// that says why.
+func (p *noLostEffects) weighMissing(a *application, j *rawResult, in *input, suspects []trial) (doubt string) {
+	b := a.promises.blame(appnote.NoLoss, suspects)
+	why := p.whyUnfinished(a, in)
+	if why == "" {
+		a.weigh(j, b, p.missing(a, in, b))
+		return ""
+	}
+	j.leaveOpen(b)
+	if j.findings.excuse(notPromised.when(!b.promised)) {
+		return ""
+	}
+	j.findings.excuse(backlog)
+	return why
+}
+
+// awaited reports whether the harness has waited long enough for an input between two trials, and no
+// instance has taken the input up since.
+func (p *noLostEffects) awaited(a *application, in *input) bool {
+	seenAt := in.ackedAt
+	if len(in.touches) > 0 {
+		seenAt = max(seenAt, in.touches[len(in.touches)-1])
+	}
+	drainedAt := a.trials.drainAfter(seenAt)
+	return drainedAt < math.MaxInt64 && (a.backlogOf("") == 0 || p.passed(p.redeliveryBy(a, seenAt), drainedAt))
+}
+
+// redeliveryBy returns the deadline for the brokers to deliver again what they held at a time.
+func (p *noLostEffects) redeliveryBy(a *application, from int64) deadline {
+	return deadline{from: from, allowed: 2*p.cfg.MsgTimeout + p.cfg.Recovery, on: &a.scope}
+}
+
+// whyUnfinished returns a clause that says why an input's effect may still come, or "".
+func (p *noLostEffects) whyUnfinished(a *application, in *input) string {
 	idle := deadline{from: a.lastEffectAt, allowed: p.cfg.Recovery / 2, on: &a.scope} // The harness waits for twice that time.
-	redelivery := deadline{from: a.finalAt - a.steady, allowed: 2*p.cfg.MsgTimeout + p.cfg.Recovery, on: &a.scope}
+	redelivery := p.redeliveryBy(a, a.finalAt-a.steady)
 	switch {
+	case in.keptAs() == appnote.Queued && a.waitedInRealTime:
+		return "a queue still holds work, and the wait for its leases was cut short; for " + in.id + ", " + in.kept.clause
+	case p.awaited(a, in):
+		return ""
 	case !p.passed(idle, a.finalAt):
 		return "the application was still working; make phases.drain longer, or send fewer inputs"
 	case a.looksStopped():
@@ -80,34 +129,52 @@ func (p *noLostEffects) whyUnfinished(a *application) string {
 	return ""
 }
 
-func (p *noLostEffects) disappeared(a *application, in *input) Violation {
+func (p *noLostEffects) disappeared(a *application, in *input, b blame) Violation {
 	v := Violation{
 		ID: in.id, T: a.finalAt, Code: causeEffectGone,
 		Detail: fmt.Sprintf("%s had its effect at %s, but the effect was gone at %s", in.id, p.at(in.firstAt), p.at(in.goneAt)),
 	}
-	if t := a.trials.at(in.goneAt); t.name != "" {
-		v.Trial, v.Headline = t.name, "the effect of input "+in.id+" disappears after "+t.what
+	if b.name != "" {
+		v.Trial = b.name
+		v.Headline = "the effect of input " + in.id + " disappears after " + b.what
 	} else {
 		v.Detail += p.faultOnInput(in, a.finalAt)
 	}
 	return v
 }
 
-// missing describes an input that is lost or stranded.
-func (p *noLostEffects) missing(a *application, in *input) Violation {
-	v, verb := Violation{ID: in.id, T: a.finalAt, Code: causeNoEffect}, "loses"
+func (p *noLostEffects) setAside(a *application, in *input, b blame) Violation {
+	v := Violation{ID: in.id, T: a.finalAt, Code: causeSetAside, Headline: "input " + in.id + " is set aside as failed"}
+	v.Detail = in.id + " has no effect; " + in.kept.clause
+	return p.explain(a, v, in, b, "leaves input "+in.id+" set aside as failed", "is set aside as failed", in.ackedAt+noticeLag)
+}
+
+// missing describes an input that is lost or stranded, or of which only the lack of an effect is known.
+func (p *noLostEffects) missing(a *application, in *input, b blame) Violation {
+	v := Violation{ID: in.id, T: a.finalAt, Code: causeNoEffect}
 	v.Detail = fmt.Sprintf("%s was acked at %s and had no effect by %s, when the application had been idle for %s", in.id, p.at(in.ackedAt), p.at(a.finalAt), duration(a.finalAt-a.lastEffectAt))
+	does, state := "loses input "+in.id, "is lost"
+	held := a.backlogOf(b.class)
 	switch {
-	case a.backlog > 0:
-		v.Code, verb, v.Headline = causeStranded, "strands", "input "+in.id+" is stranded in the broker, and no instance takes it"
-		v.Detail += "; it handled later inputs, but the brokers still held " + count(a.backlog, "message", "messages") + " for it"
+	case in.keptAs() == appnote.Queued || held > 0:
+		v.Code = causeStranded
+		v.Headline = "input " + in.id + " is stranded in the broker, and no instance takes it"
+		does, state = "strands input "+in.id, "is stranded in the broker"
+		if in.kept == nil {
+			v.Detail += "; it handled later inputs, but the brokers still held " + count(held, "message", "messages") + " for it"
+		}
+	case a.noBacklog:
+		does, state = "leaves input "+in.id+" without an effect", "has no effect"
+		v.Detail += "; Pestle does not know whether a queue still holds it"
+	}
+	switch {
+	case in.kept != nil:
+		v.Detail += "; " + in.kept.clause
+	case v.Code == causeStranded:
 	case in.delivered:
 		v.Detail += "; Pestle's own consumer received it"
 	case len(p.cfg.Streams) > 0:
 		v.Detail += "; Pestle's own consumers did not receive it either, so the broker may have lost it"
 	}
-	if a.noBacklog {
-		v.Detail += "; Pestle does not know whether a queue still holds it"
-	}
-	return p.explain(a, v, in, verb, in.sentAt, in.ackedAt+noticeLag)
+	return p.explain(a, v, in, b, does, state, in.ackedAt+noticeLag)
 }

@@ -20,7 +20,7 @@ func declareNoPhantomEffects() declaration {
 			Slug: NoPhantomEffects, Class: Safety,
 			Statement:  "every effect of an application belongs to an input that was sent and not refused",
 			Needs:      "the same as no-lost-effects",
-			Exemptions: "none",
+			Exemptions: "a malformed input may have an effect without an id",
 			Headline:   "The application had an effect without a valid input",
 		},
 		causes: []Cause{
@@ -41,8 +41,9 @@ type noPhantomEffects struct {
 }
 
 // found reports an effect whose input is not known.
-func (p *noPhantomEffects) found(e *history.Event) {
+func (p *noPhantomEffects) found(a *application, e *history.Event) {
 	switch {
+	case p.excuse(malformedInput.when(e.ID == "" && a.trials.malformed)):
 	case e.ID == "":
 		p.add(newViolation(e, causeEffectWithoutInput, "the effect %q, found at %s, contains no input's id", e.Text, p.at(e.T)))
 	case p.lostLines == 0: // Otherwise the send may be among the missing lines.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"pestle/history"
+	"pestle/internal/appnote"
 )
 
 // NoRepeatedEffects is the name (slug) of the property no-repeated-effects.
@@ -17,7 +18,7 @@ func declareNoRepeatedEffects() declaration {
 			Slug: NoRepeatedEffects, Class: Safety,
 			Statement:  "no input has its effect twice, if the application promises that",
 			Needs:      "the same as no-lost-effects",
-			Exemptions: "with once-per-copy, each send that may have been stored can have an effect, unless the producers are idempotent; in an output topic without positions, a broker's restart may repeat a message",
+			Exemptions: "application.promises can allow repeats for a class of faults; with once-per-copy, each send that may have been stored can have an effect, unless the producers are idempotent; in an output topic without positions, a broker's restart may repeat a message",
 			Headline:   "The application applied input {id} more than once",
 		},
 		causes: []Cause{
@@ -36,10 +37,8 @@ type noRepeatedEffects struct{ *run }
 
 func (p *noRepeatedEffects) result(a *application) rawResult {
 	var j rawResult
-	if a.guarantee == history.EffectsAtLeastOnce {
-		return p.effectsResult(a, j, "the application promises only at-least-once")
-	}
 	var resent int64
+	suspects := p.lineup(a)
 	for _, in := range a.clearestFirst() {
 		if in.effects == 0 {
 			continue
@@ -54,16 +53,30 @@ func (p *noRepeatedEffects) result(a *application) rawResult {
 		if in.unplaced { // The second effect may be a redelivery to the harness.
 			by |= p.onBrokers.during(anyBroker, in.firstAt, a.lastEffectAt, gone)
 		}
-		v := Violation{
-			ID: in.id, T: in.againAt, Code: causeEffectRepeated,
-			Detail: fmt.Sprintf("%s was sent %s and has %d effects; the first was found at %s and the second at %s%s",
-				in.id, count(int(in.copies), "time", "times"), in.effects, p.at(in.firstAt), p.at(in.againAt), in.againFrom),
+		if !j.findings.excuse(by) {
+			b := a.promises.blame(appnote.NoRepeat, suspects.ofRepeat(in))
+			a.weigh(&j, b, p.repeated(a, in, b))
 		}
-		j.findings.addUnless(by, p.explain(a, v, in, "repeats the effect of", in.againAt, max(in.firstAt+noticeLag, in.againAt)))
 	}
 	j.exposure = counts{"inputs-checked": j.checked, "inputs-resent": resent}
-	if a.backlog > 0 {
-		j.missing = append(j.missing, fmt.Sprintf("the brokers still held %s for the application, whose effects could repeat; make phases.drain longer than its message timeout", count(a.backlog, "message", "messages")))
+	if a.declared && !a.promises.made("", appnote.NoRepeat) {
+		return p.effectsResult(a, rawResult{anomalies: j.anomalies}, "the application promises only at-least-once")
+	}
+	held := a.backlogOf("")
+	if a.promises.made(appnote.BadInput, appnote.NoRepeat) {
+		held = a.backlog
+	}
+	if held > 0 {
+		j.missing = append(j.missing, fmt.Sprintf("the brokers still held %s for the application, whose effects could repeat; make phases.drain longer than its message timeout", count(held, "message", "messages")))
 	}
 	return p.effectsResult(a, j, "")
+}
+
+func (p *noRepeatedEffects) repeated(a *application, in *input, b blame) Violation {
+	v := Violation{
+		ID: in.id, T: in.againAt, Code: causeEffectRepeated,
+		Detail: fmt.Sprintf("%s was sent %s and has %d effects; the first was found at %s and the second at %s%s",
+			in.id, count(int(in.copies), "time", "times"), in.effects, p.at(in.firstAt), p.at(in.againAt), in.againFrom),
+	}
+	return p.explain(a, v, in, b, "repeats the effect of input "+in.id, "has its effect again", max(in.firstAt+noticeLag, in.againAt))
 }

@@ -50,6 +50,13 @@ type Violation struct {
 
 	Trial    string `json:"trial,omitempty"`    // name of the standard fault that most likely caused it, for the scenario key standard.only
 	Headline string `json:"headline,omitempty"` // a clause that says what happened, if it is more exact than the property's headline
+
+	FaultClass string `json:"fault_class,omitempty"` // class of the fault that caused it in an application, such as crash; it is a part of the fingerprint
+}
+
+// Identify returns the cause of a violation of the given property, with the fingerprint of its class.
+func (v Violation) Identify(property string) Cause {
+	return IdentifyCause(property, v.Code, v.Cause).After(v.FaultClass)
 }
 
 // newViolation returns a violation that the event e proves. The code names its cause. The
@@ -96,6 +103,9 @@ type Verdict struct {
 	Reason     string     `json:"reason,omitempty"` // why the run is inconclusive; for a failed run, only run-wide problems such as gaps in the history
 	Properties []Property `json:"properties"`       // in catalog order
 	Claims     []Claim    `json:"claims"`
+
+	Classes   []ClassResult `json:"classes,omitempty"`   // what an application has survived of each class of faults
+	Tolerated []Tolerated   `json:"tolerated,omitempty"` // what went wrong in it without breaking a promise
 }
 
 // findings are the violations and the excused obligations of one property so far.
@@ -118,12 +128,12 @@ func (f *findings) add(v Violation) {
 // keep lists a violation if there is room. The first violation of a cause always gets room, at
 // the expense of a repeated cause: otherwise a known finding could hide a new one.
 func (f *findings) keep(v Violation) {
-	firstOf := func(code string) int {
-		return slices.IndexFunc(f.list, func(o Violation) bool { return o.Code == code })
+	firstOf := func(like Violation) int {
+		return slices.IndexFunc(f.list, func(o Violation) bool { return o.Code == like.Code && o.FaultClass == like.FaultClass })
 	}
-	if len(f.list) == MaxViolations && firstOf(v.Code) < 0 {
+	if len(f.list) == MaxViolations && firstOf(v) < 0 {
 		for i, old := range slices.Backward(f.list) {
-			if firstOf(old.Code) < i {
+			if firstOf(old) < i {
 				f.keepUnlisted(old)
 				f.list = slices.Delete(f.list, i, i+1)
 				break
@@ -158,8 +168,9 @@ type rawResult struct {
 	exposure    counts
 	checked     int64 // Number of obligations that were met or violated.
 	bounds      Bounds
-	missing     []string // Descriptions of the missing coverage; empty if coverage is sufficient.
-	uncheckable string   // Why this run cannot check the property at all; empty if it can.
+	missing     []string  // Descriptions of the missing coverage; empty if coverage is sufficient.
+	uncheckable string    // Why this run cannot check the property at all; empty if it can.
+	anomalies   []anomaly // What went wrong in an application, for the table of its verdict.
 }
 
 // newProperty converts a raw result into a Property. A property that the target does not
@@ -186,7 +197,8 @@ func newProperty(entry declaration, cfg *Config, j rawResult) Property {
 	if j.findings.doubt != "" {
 		p.Required, j.missing = true, append([]string{j.findings.doubt}, j.missing...)
 	}
-	if o := p.Obligations; o.TotalExcused() > o.Checked && j.findings.doubt == "" {
+	unowed := j.findings.excused[notPromised.first()]
+	if o := p.Obligations; o.TotalExcused()-unowed > o.Checked && j.findings.doubt == "" {
 		j.missing = append(j.missing, "most obligations were excused: "+o.String())
 	}
 	if j.uncheckable != "" && p.Required {
@@ -210,7 +222,7 @@ func newProperty(entry declaration, cfg *Config, j rawResult) Property {
 		p.Status, p.Reason = Inconclusive, strings.Join(j.missing, "; ")
 	}
 	for i := range p.Violations {
-		p.Violations[i].Cause = identifyIn(entry.causes, p.Slug, p.Violations[i].Code, "").Text
+		p.Violations[i].Cause = identifyIn(entry.causes, p.Slug, p.Violations[i].Code, "").After(p.Violations[i].FaultClass).Text
 	}
 	if p.Violations == nil {
 		p.Violations = []Violation{} // verdict.json must contain an empty list, not null.

@@ -6,6 +6,11 @@ package history
 // notes. The comments refer to the fields of Event.
 const (
 	NoteApplication    = "app"             // an application is under test and promises Text, an Effects… value; Size is the number of keys if it keeps order by key; Topic holds its effects, if a topic does
+	NoteAppPromised    = "app-promised"    // for the class of faults Pos, the application makes the promises in Text, which spaces separate
+	NoteAppStore       = "app-store"       // the process Target is a store
+	NoteAppLocated     = "app-located"     // the input ID has no effect, and was found in the place Text; Pos is queued, failed or recorded
+	NoteAppBacklog     = "app-backlog"     // the brokers held Size messages for the application before its malformed inputs
+	NoteAppDrained     = "app-drained"     // the harness has waited for all inputs so far, as long as at the end of a run
 	NoteAppStarted     = "app-started"     // the instance Target was started; Try counts its starts, from 1
 	NoteAppExited      = "app-exited"      // the instance Target exited without a fault that ended it; Text has the log tail
 	NoteAppSenderHung  = "app-sender-hung" // the producer Target had to restart application.send.command, which had stopped answering

@@ -11,6 +11,16 @@ func AppNote(note appnote.Note) Event {
 	switch n := note.(type) {
 	case appnote.Declared:
 		e = Event{What: NoteApplication, Text: n.Guarantee, Size: n.OrderedKeys, Topic: n.OutputTopic}
+	case appnote.Promised:
+		e = Event{What: NoteAppPromised, Pos: string(n.Class), Text: n.Promises}
+	case appnote.Store:
+		e = Event{What: NoteAppStore, Target: n.Process}
+	case appnote.Located:
+		e = Event{What: NoteAppLocated, ID: n.Input, Pos: string(n.As), Text: n.Where}
+	case appnote.Backlog:
+		e = Event{What: NoteAppBacklog, Size: n.Messages}
+	case appnote.Drained:
+		e = Event{What: NoteAppDrained}
 	case appnote.Started:
 		e = Event{What: NoteAppStarted, Target: n.Instance, Try: n.Life}
 	case appnote.Exited:
@@ -98,6 +108,16 @@ func (e *Event) AppNote() appnote.Note {
 	switch e.What {
 	case NoteApplication:
 		return appnote.Declared{Guarantee: e.Text, OrderedKeys: e.Size, OutputTopic: e.Topic}
+	case NoteAppPromised:
+		return appnote.Promised{Class: appnote.Class(e.Pos), Promises: e.Text}
+	case NoteAppStore:
+		return appnote.Store{Process: e.Target}
+	case NoteAppLocated:
+		return appnote.Located{Input: e.ID, As: appnote.Keeping(e.Pos), Where: e.Text}
+	case NoteAppBacklog:
+		return appnote.Backlog{Messages: e.Size}
+	case NoteAppDrained:
+		return appnote.Drained{}
 	case NoteAppStarted:
 		return appnote.Started{Instance: e.Target, Life: e.Try}
 	case NoteAppExited:

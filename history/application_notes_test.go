@@ -19,6 +19,11 @@ func TestNotesAboutAnApplicationKeepTheirBytes(t *testing.T) {
 		fields string
 	}{
 		{appnote.Declared{Guarantee: EffectsExactlyOnce, OrderedKeys: 4, OutputTopic: "out"}, `"topic":"out","size":4,"what":"app","text":"exactly-once"`},
+		{appnote.Promised{Class: appnote.Crash, Promises: "no-loss recovery"}, `"pos":"crash","what":"app-promised","text":"no-loss recovery"`},
+		{appnote.Store{Process: "a-1"}, `"what":"app-store","target":"a-1"`},
+		{appnote.Located{Input: input, As: appnote.Failed, Where: "a list"}, `"id":"producer-1-1","pos":"failed","what":"app-located","text":"a list"`},
+		{appnote.Backlog{Messages: 2}, `"size":2,"what":"app-backlog"`},
+		{appnote.Drained{}, `"what":"app-drained"`},
 		{appnote.Started{Instance: "a-1", Life: 3}, `"try":3,"what":"app-started","target":"a-1"`},
 		{appnote.Exited{Instance: "a-1", How: "exit status 1"}, `"what":"app-exited","target":"a-1","text":"exit status 1"`},
 		{appnote.SenderHung{Producer: "producer-1"}, `"what":"app-sender-hung","target":"producer-1"`},

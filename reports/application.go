@@ -117,58 +117,6 @@ func inputTimeline(run Run, verdict checker.Verdict) string {
 	return "Timeline of " + cmp.Or(v.ID, "the violation") + ":\n" + s.wrappedLines()
 }
 
-// applicationAdvice returns the usual mistake behind the verdict's main violation, or "" if that
-// violation is not the application's.
-func (r Run) applicationAdvice(verdict checker.Verdict) string {
-	slug, v, _ := Subject(verdict)
-	if r.BuiltinApplication && aboutApplication(slug) {
-		return "The application is Pestle's own copier, which commits its offsets in its transactions, so look for the cause in the brokers. The copier's errors are in logs/application-*.log."
-	}
-	if slug == checker.ApplicationProgress && v.Code == "application-stopped-working" && v.ID == "" {
-		return "Check that the program that accepts the inputs reconnects after an error. The output of application.send.command is in logs/producer-*.log."
-	}
-	if slug == checker.NoLostEffects {
-		return r.lossAdvice(v)
-	}
-	patience := "phases.drain and phases.recovery"
-	if r.Application != nil && r.Application.Standard {
-		patience = "standard.recover_within"
-	}
-	return map[string]string{
-		checker.NoRepeatedEffects:   "A broker repeats a delivery whose acknowledgement it did not get. Record the input's id, or commit its offset, in the same transaction as the effect.",
-		checker.NoPhantomEffects:    "Check that application.effects yields only effects, each with its input's id, and that the application reads only committed messages.",
-		checker.EffectOrder:         "A redelivery, a second instance or a pool of workers lets one input overtake another. Finish each key's inputs one at a time.",
-		checker.ApplicationProgress: "Check in logs/application-*.log that the application reconnects and subscribes again, or else exits, and that its calls have timeouts. If it only needs longer, raise " + patience + ".",
-	}[slug]
-}
-
-// lossAdvice returns the usual mistake behind a missing effect, which depends on the fault.
-func (r Run) lossAdvice(v checker.Violation) string {
-	const slowRetry = " If the input only waits for a retry or redelivery that takes longer than this run waited, raise phases.drain."
-	fault, _, _ := strings.Cut(v.Trial, "/")
-	// The sender got no answer, so the process that accepts the inputs was hit.
-	resent := slices.ContainsFunc(r.Timeline, func(e TimelineEvent) bool { return e.Code == StepSendUnknown })
-	advice := "Acknowledge a message, or commit its offset, only after its effect is durable."
-	switch {
-	case v.Code == "effect-disappeared":
-		return "The store dropped an effect that it had shown. Make it write each commit to disk before it confirms it, and check that nothing overwrites or deletes effects."
-	case v.Code == "input-stranded":
-		advice = "Nothing takes over a delivery whose consumer has gone. Claim pending messages, or give deliveries a timeout."
-	case resent && v.Headline != "":
-		advice = "The first try did only part of the work, and the retry was accepted without the rest. Make the writes in one transaction, for example with an outbox, or let a retry repeat all of them. If an HTTP status of 409 means \"still in progress\" for you, list it in application.send.http.unknown."
-	case fault == history.AtStepKillProcess:
-		advice = "The instance outlived its child process, and gave up that process's input. Make it requeue the input of a child that dies."
-	case fault == history.AtStepHoldKill:
-		advice = "Another thread acknowledged the input, or committed an offset beyond it, while its handler stood still. Let it commit only what has been handled."
-	case fault == "outage":
-		advice = "Check that a failed write is retried or fails its input, that a store syncs each commit, and that a sender waits for the broker to confirm a durable message."
-	}
-	if v.Headline == "" && r.Application != nil && r.Application.Standard {
-		advice = "No fault was aimed at this input, so first check that the application does not filter it out. " + advice
-	}
-	return advice + slowRetry
-}
-
 // sentence returns the headline of a violation, with the input's id also as the application
 // knows it. a may be nil.
 func (a *Application) sentence(v checker.Violation) string {

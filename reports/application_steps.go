@@ -17,9 +17,11 @@ import (
 
 // applicationView is an Application together with its verdict.
 type applicationView struct {
-	Steps  []stepView
-	Others []trialView // the trials that were not aimed at a step
-	Logs   []ApplicationInstance
+	Classes  []classView
+	Findings []string // the distinct findings besides the main one
+	Steps    []stepView
+	Others   []trialView // the trials that were not aimed at a step
+	Logs     []ApplicationInstance
 }
 
 type stepView struct {
@@ -32,11 +34,12 @@ type trialView struct {
 	Label  string
 	After  bool    // the fault came after its step, not before
 	Status Outcome // Inconclusive if the fault did not take effect
+	Result string  // what follows the label, or "" for a pass
 }
 
 // Text returns the label, with the result unless that is a pass.
 func (t trialView) Text() string {
-	return t.Label + map[Outcome]string{Failed: " FAILS", Inconclusive: " (not reached)"}[t.Status]
+	return strings.TrimSpace(t.Label + " " + t.Result)
 }
 
 // Glyph returns the symbol of the result.
@@ -51,37 +54,86 @@ func (a *Application) view(verdict checker.Verdict) *applicationView {
 	for _, s := range a.Steps {
 		v.Steps = append(v.Steps, stepView{ApplicationStep: s})
 	}
-	failed := failedTrials(verdict)
+	v.Classes = viewClasses(verdict)
+	v.Findings = a.otherFindings(verdict)
 	for _, t := range a.Trials {
-		shown := trialView{Label: t.What, Status: Passed}
-		if !t.TookEffect {
-			shown.Status = Inconclusive
-		} else if failed[t.Name] {
-			shown.Status = Failed
-		}
+		shown := viewTrial(t, verdict)
 		if t.Step < 1 || t.Step > len(v.Steps) {
 			v.Others = append(v.Others, shown)
 			continue
 		}
 		action, _, _ := strings.Cut(t.Name, "/")
-		shown.Label = cmp.Or(map[string]string{
-			history.AtStepKill: "kill before", history.AtStepKillAfter: "kill after", history.AtStepKillProcess: "kill of the child", history.AtStepHoldKill: "hold and kill",
-		}[action], action)
+		shown.Label = labelOf(action)
 		shown.After = action == history.AtStepKillAfter
 		s := &v.Steps[t.Step-1]
-		s.Trials, s.Failed = append(s.Trials, shown), s.Failed || shown.Status == Failed
+		s.Failed = s.Failed || shown.Result == failsHere
+		if !slices.Contains(s.Trials, shown) {
+			s.Trials = append(s.Trials, shown)
+		}
 	}
 	return v
 }
 
-func failedTrials(verdict checker.Verdict) map[string]bool {
-	failed := map[string]bool{}
+// failsHere is the result of a trial whose own input, or whose check, shows a violation.
+const failsHere = "FAILS"
+
+// viewTrial returns a trial with its result. Another input that a fault at a step has hit was not at
+// that step, so its violation says nothing about the step.
+func viewTrial(t ApplicationTrial, verdict checker.Verdict) trialView {
+	inputs := failedTrials(verdict)[t.Name]
+	elsewhere := t.Step > 0 && t.Input != "" && !slices.Contains(inputs, t.Input) && !slices.Contains(inputs, "")
+	switch {
+	case !t.TookEffect:
+		return trialView{Label: t.What, Status: Inconclusive, Result: "(not reached)"}
+	case inputs == nil:
+		return trialView{Label: t.What, Status: Passed}
+	case elsewhere:
+		return trialView{Label: t.What, Status: Failed, Result: "(fails for another input)"}
+	}
+	return trialView{Label: t.What, Status: Failed, Result: failsHere}
+}
+
+// labelOf returns the short name of a fault at a step.
+func labelOf(action string) string {
+	return cmp.Or(map[string]string{
+		history.AtStepKill: "kill before", history.AtStepKillAfter: "kill after", history.AtStepKillProcess: "kill of the child", history.AtStepHoldKill: "hold and kill",
+		history.AtStepUnavailable: "503", history.AtStepTooManyRequests: "429", history.AtStepFullDisk: "full disk", history.AtStepKillError: "kill on the error path",
+	}[action], strings.ReplaceAll(action, "-", " "))
+}
+
+// failedTrials returns, by trial, the inputs of its violations. A failure to recover has the input "".
+func failedTrials(verdict checker.Verdict) map[string][]string {
+	failed := map[string][]string{}
 	for _, p := range verdict.Properties {
 		for _, v := range p.Violations {
-			failed[v.Trial] = true
+			if p.Slug == checker.ApplicationProgress {
+				v.ID = ""
+			}
+			failed[v.Trial] = append(failed[v.Trial], v.ID)
 		}
 	}
 	return failed
+}
+
+// struck returns the number of standard faults that took effect. a may be nil.
+func (a *Application) struck() (count int64) {
+	if a == nil {
+		return 0
+	}
+	for _, t := range a.Trials {
+		if t.TookEffect {
+			count++
+		}
+	}
+	return count
+}
+
+// trialCount returns the summary's line about the standard faults, or "" if none has begun. a may be nil.
+func (a *Application) trialCount() string {
+	if a == nil || len(a.Trials) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s of %s took effect", format.Number(a.struck()), format.Counted(int64(len(a.Trials)), "standard fault"))
 }
 
 // gap returns a clause that says what the faults at steps left out, or "". a may be nil.

@@ -72,3 +72,66 @@ func TestPassSaysWhichStepsHadNoFault(t *testing.T) {
 		wantParts(t, html, want)
 	}
 }
+
+func lossIn(class, trial, id string) checker.Violation {
+	return checker.Violation{ID: id, Code: "input-without-effect", FaultClass: class, Trial: trial, Headline: "<" + trial + "> loses input " + id}
+}
+
+func losing(list ...checker.Violation) checker.Verdict {
+	p := checker.Property{Slug: checker.NoLostEffects, Status: checker.Fail, Total: int64(len(list)), Violations: list}
+	return checker.Verdict{Status: checker.Fail, Properties: []checker.Property{p}}
+}
+
+func TestReportsShowTheTableAndEachDistinctFinding(t *testing.T) {
+	verdict := losing(lossIn("failed-call", "http-503/a", "a"), lossIn("failed-call", "http-429/a", "b"), lossIn("outage", "outage/long", "c"))
+	verdict.Classes = []checker.ClassResult{{
+		Class: "failed-call", Promises: []string{"no-loss", "recovery"}, SetAside: 2, NoLoss: checker.Cell{Status: checker.CellViolated, Faults: 4},
+		NoRepeat: checker.Cell{Status: checker.CellNotPromised, Faults: 4}, Recovery: checker.Cell{Status: checker.CellHeld, Faults: 3},
+	}, {Class: "bad-input"}}
+	summary, html := applicationReports(t, verdict)
+	wantParts(t, summary, "FAIL <http-503/a> loses input a.", "also <outage/long> loses input c.",
+		"failed-call VIOLATED (4), 2 set aside violated, not promised (4) held (3) bad-input not tested not tested not tested",
+		"If a failed call may lose work: --set 'application.promises.failed-call=[recovery]'")
+	wantParts(t, html, "<li>&lt;outage/long&gt; loses input c.</li>", `<td class="fail">VIOLATED (4), 2 set aside</td>`)
+	if strings.Contains(summary, "http-429") {
+		t.Errorf("one finding is shown twice: %s", summary)
+	}
+}
+
+func TestDeadLetterWarningSaysHowToMakeItFail(t *testing.T) {
+	verdict := checker.Verdict{
+		Classes: []checker.ClassResult{{Class: "crash", Promises: []string{"no-loss"}}},
+		Tolerated: []checker.Tolerated{
+			{Class: "crash", Promise: "no-repeat", Total: 1},
+			{Class: "crash", Promise: "no-dead-letter", Total: 2, Example: checker.Violation{Headline: "input a is set aside", Detail: "it is in a list"}},
+		},
+	}
+	const want = "Input a is set aside: it is in a list. There are 2 such cases. To make this fail the run: --set 'application.promises.crash=[no-loss,no-dead-letter]'"
+	if got := strings.Join(new(Application).ToleratedWarnings(verdict), "\n"); got != want {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestHintFollowsFromTheSteps(t *testing.T) {
+	a := &Application{Standard: true, Steps: []ApplicationStep{{Number: 1, Name: "the ack"}, {Number: 2, Name: "the insert"}}, Trials: []ApplicationTrial{
+		{Name: "kill/ack", Step: 1, Input: "a"}, {Name: "kill/insert", Step: 2, Input: "b"}, {Name: "hold-kill/insert", Step: 2, Input: "c"},
+	}}
+	for want, verdict := range map[string]checker.Verdict{
+		"The crash came before the first traced write": losing(lossIn("crash", "kill/ack", "a")),
+		"The input did not come back after step 1":     losing(lossIn("crash", "kill/insert", "b")),
+		"Other threads wrote":                          losing(lossIn("crash", "hold-kill/insert", "c")),
+		"If the input only waits for a retry":          losing(lossIn("crash", "hold-kill/insert", "c"), lossIn("crash", "kill/insert", "b")),
+		"If the input only waits":                      losing(lossIn("crash", "kill/insert", "another")),
+	} {
+		if got := (Run{Application: a}).applicationAdvice(verdict); !strings.HasPrefix(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestErrorAfterSomeFaultsDoesNotSayThatNothingWasTested(t *testing.T) {
+	run := Run{HarnessError: "application.send.command exited", Application: &Application{Trials: []ApplicationTrial{{TookEffect: true}}}}
+	if got := headline(run, checker.Verdict{}); got != "The run ended with an error after 1 fault: application.send.command exited" {
+		t.Errorf("got %q", got)
+	}
+}

@@ -25,6 +25,7 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 		if advice := cmp.Or(run.applicationAdvice(verdict), run.Client.advice(verdict)); advice != "" {
 			text += labelled("hint", advice)
 		}
+		text += promiseAdvice(verdict)
 	case HarnessError:
 		// The error text is not line-wrapped, because it may contain a path or a command.
 		text, next = verbatim("cause", run.HarnessError), run.doctorCommand()

@@ -32,7 +32,7 @@ func describeCount(c checker.Count) (value, label string) {
 // describeCause returns the cause of a violation in a few words. For an invariant, that is
 // its name and description.
 func describeCause(slug string, v checker.Violation) string {
-	cause := checker.IdentifyCause(slug, v.Code, v.Cause)
+	cause := v.Identify(slug)
 	if description := checker.DescribeInvariant(cause.Code); slug == checker.Invariants && description != "" {
 		return cause.Code + ": " + description
 	}
@@ -73,7 +73,7 @@ func headline(run Run, v checker.Verdict) string {
 		} else if ok {
 			return e.headline + ": " + e.cause
 		}
-		return harnessErrorHeadline + ": " + run.HarnessError
+		return run.errorHeadline() + ": " + run.HarnessError
 	case Failed:
 		if _, first, _ := Subject(v); first.Headline != "" {
 			return run.Application.sentence(first) + " " + format.UpperFirst(run.Reason(v)) + "."

@@ -3,6 +3,7 @@ package reports
 import (
 	"strings"
 
+	"pestle/internal/format"
 	"pestle/internal/setup"
 	"pestle/internal/worlds"
 	"pestle/systems/target"
@@ -22,6 +23,8 @@ type setupError struct{ headline, cause, advice string }
 func (r Run) setupError() (setupError, bool) {
 	text := r.HarnessError
 	switch p, marked := setup.Parse(text); {
+	case r.Application.struck() > 0 && (marked || applicationError.MatchString(text)): // the run had got beyond its setup
+		return setupError{}, false
 	case r.Client.broken():
 		return setupError{brokenClientHeadline, text, ""}, true
 	case marked && p.Part == setup.Application:
@@ -44,6 +47,9 @@ func (r Run) setupError() (setupError, bool) {
 func (r Run) errorHeadline() string {
 	if e, ok := r.setupError(); ok {
 		return e.headline
+	}
+	if struck := r.Application.struck(); struck > 0 {
+		return "The run ended with an error after " + format.Counted(struck, "fault")
 	}
 	return harnessErrorHeadline
 }

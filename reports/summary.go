@@ -102,7 +102,7 @@ func (s *summary) render() string {
 	}
 	var sections []string
 	for _, section := range []string{
-		s.header(), s.properties(), s.applicationSteps(), s.violations(), s.brokerState(), s.logs(), s.timeline(), s.applicationLogs(), s.footer(),
+		s.header(), s.classTable(), s.properties(), s.applicationSteps(), s.violations(), s.brokerState(), s.logs(), s.timeline(), s.applicationLogs(), s.footer(),
 	} {
 		if section != "" {
 			sections = append(sections, section)
@@ -146,6 +146,7 @@ func (s *summary) header() string {
 		sentence = short + "." // omit the reason, which can be long and is printed at the end of the summary
 	}
 	fmt.Fprintf(&b, "%s  %s\n", s.paint(outcome, word), Wrap(format.Printable(sentence), len(word)+2))
+	b.WriteString(s.otherFindings())
 	identity := run.ID + ", a history without a plan"
 	if run.PlanHash != "" {
 		identity = fmt.Sprintf("%s, seed %d, world %s, plan %s, ", run.Scenario, run.Seed, run.World, shortHash(run.PlanHash))
@@ -167,7 +168,9 @@ func (s *summary) header() string {
 	if limit := run.Client.limit(); limit != "" {
 		b.WriteString(paragraph(limit))
 	}
-	if run.Faults != nil {
+	if count := run.Application.trialCount(); count != "" {
+		b.WriteString(paragraph(count))
+	} else if run.Faults != nil {
 		b.WriteString(run.Faults.text(s.shortMissed))
 	}
 	if caveat := run.caveat(s.verdict); caveat != "" {
@@ -280,6 +283,9 @@ func (s *summary) violations() string {
 	var b strings.Builder
 	for _, p := range causesFirst(s.verdict) {
 		shown := p.Violations[:min(len(p.Violations), limit)]
+		if aboutApplication(p.Slug) && !s.Verbose {
+			shown = distinctViolations(p)
+		}
 		if len(shown) == 0 {
 			continue
 		}

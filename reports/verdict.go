@@ -53,20 +53,22 @@ type VerdictFile struct {
 	Diagnosis string               `json:"diagnosis,omitempty"`  // how a real broker failed, in one sentence
 	KnownBugs []KnownBug           `json:"known_bugs,omitempty"` // the violations that match a known bug
 
-	Totals       Totals             `json:"totals"`
-	Faults       map[string]int64   `json:"faults"`                  // number of faults that took effect, by kind
-	FaultSummary *FaultSummary      `json:"fault_summary,omitempty"` // nil for a history that is checked without its plan
-	Failovers    []Failover         `json:"failovers,omitempty"`     // one entry for each killed leader
-	Properties   []checker.Property `json:"properties"`
-	Claims       []checker.Claim    `json:"claims"`
-	Timeline     []TimelineEvent    `json:"timeline,omitempty"`     // the steps that lead to the violation
-	BrokerLogs   *BrokerLogs        `json:"broker_logs,omitempty"`  // the brokers' warnings, errors and panics; nil if they logged none
-	BrokerState  *BrokerState       `json:"broker_state,omitempty"` // the brokers' own view, and the comparison of replicas; nil if they were not asked
-	Environment  Environment        `json:"environment"`
-	Client       *ClientProgram     `json:"client,omitempty"`       // the user's client program
-	Application  *Application       `json:"application,omitempty"`  // what was tested of the user's application
-	ExactRepeat  *ExactRepeat       `json:"exact_repeat,omitempty"` // the repeat of a failure that rests on a deadline, in a run that skips idle time
-	VM           *VM                `json:"vm,omitempty"`           // the emulated machine, in the vm world
+	Totals       Totals                `json:"totals"`
+	Faults       map[string]int64      `json:"faults"`                  // number of faults that took effect, by kind
+	FaultSummary *FaultSummary         `json:"fault_summary,omitempty"` // nil for a history that is checked without its plan
+	Failovers    []Failover            `json:"failovers,omitempty"`     // one entry for each killed leader
+	Properties   []checker.Property    `json:"properties"`
+	Claims       []checker.Claim       `json:"claims"`
+	Timeline     []TimelineEvent       `json:"timeline,omitempty"`     // the steps that lead to the violation
+	BrokerLogs   *BrokerLogs           `json:"broker_logs,omitempty"`  // the brokers' warnings, errors and panics; nil if they logged none
+	BrokerState  *BrokerState          `json:"broker_state,omitempty"` // the brokers' own view, and the comparison of replicas; nil if they were not asked
+	Environment  Environment           `json:"environment"`
+	Client       *ClientProgram        `json:"client,omitempty"`       // the user's client program
+	Application  *Application          `json:"application,omitempty"`  // what was tested of the user's application
+	Classes      []checker.ClassResult `json:"classes,omitempty"`      // what that application has survived of each class of faults
+	Tolerated    []checker.Tolerated   `json:"tolerated,omitempty"`    // what went wrong in it without breaking a promise
+	ExactRepeat  *ExactRepeat          `json:"exact_repeat,omitempty"` // the repeat of a failure that rests on a deadline, in a run that skips idle time
+	VM           *VM                   `json:"vm,omitempty"`           // the emulated machine, in the vm world
 }
 
 // NewVerdictFile builds the content of verdict.json.
@@ -114,6 +116,10 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 		Application:  run.Application,
 		VM:           run.VM,
 	}
+	if run.Application != nil {
+		file.Classes = verdict.Classes
+		file.Tolerated = verdict.Tolerated
+	}
 	if outcome == Passed {
 		file.Caveat = cmp.Or(run.Client.limit(), run.Application.gap())
 	}
@@ -135,7 +141,7 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 
 // Verdict returns the checker's verdict stored in the file.
 func (f VerdictFile) Verdict() checker.Verdict {
-	v := checker.Verdict{Status: checker.Status(f.Status), Reason: f.Caveat, Properties: f.Properties, Claims: f.Claims}
+	v := checker.Verdict{Status: checker.Status(f.Status), Reason: f.Caveat, Properties: f.Properties, Claims: f.Claims, Classes: f.Classes, Tolerated: f.Tolerated}
 	if f.Status == Passed { // the caveat of a pass is no reason
 		v.Reason = ""
 	}

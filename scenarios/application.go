@@ -47,6 +47,8 @@ type Application struct {
 	// Promises lists, by class of faults, all that the application promises for that class. A class
 	// that is missing has its defaults.
 	Promises map[string][]string `json:"promises,omitempty"`
+
+	DeadLetters *DeadLetters `json:"dead_letters,omitempty"` // Where the inputs that it gives up are, or nil.
 }
 
 const (
@@ -92,7 +94,7 @@ func applicationKeys() []form.Key {
 	}, nameKeys(), sendKeys(), serviceKeys(), projectApplicationKeys(), []form.Key{
 		{Path: "application.guarantee", Shape: form.Choice, Choices: guarantees(), Default: history.EffectsAtLeastOnce, About: "How many effects an input may have. With exactly-once it has one, even if a producer's retry stored it twice. With once-per-copy, such an input may have one effect for each copy, as with Kafka's transactions."},
 		{Path: "application.order", Shape: form.Choice, Choices: []string{"none", "by-key"}, Default: "none", About: "With by-key, inputs with the same key must have their first effects in the order in which they were published."},
-	})
+	}, promiseKeys())
 }
 
 // applicationOf returns the application of a scenario, or nil. Its directory and environment
@@ -113,7 +115,7 @@ func applicationOf(v form.Values) *Application {
 	}
 	return &Application{
 		Command: v.List("application.command", nil), Instances: int(v.Number("application.instances")), Channel: cmp.Or(v.Text("application.group"), v.Text("application.channel")),
-		Input: inputOf(v), Send: sendOf(v),
+		Input: inputOf(v), Send: sendOf(v), DeadLetters: deadLettersOf(v),
 		Prepare: v.List("application.prepare", nil), List: v.List("application.effects.command", nil), Output: v.Text("application.effects.topic"),
 		Guarantee: v.Text("application.guarantee"), OrderByKey: v.Text("application.order") == "by-key",
 	}
@@ -129,9 +131,11 @@ func (s Scenario) withApplicationFiles(dir string, root *form.Node) (Scenario, e
 	if a.OwnInputs() && a.Send.HTTP != nil {
 		r.request(a.Send.HTTP, n.At("send").At("http"))
 	}
+	a.Promises = r.promises(n.At("promises"))
 	r.addProjectServices(&a, n, s.Target)
 	r.markInMemory(&a, n.At("in_memory"))
 	s.most.Application = &a
+	s.properties = distinct(slices.Concat(s.properties, a.properties()))
 	return s, r.err
 }
 
@@ -167,6 +171,9 @@ func (w Workload) applicationContradiction() (key, why string) {
 		return "", ""
 	}
 	if key, why := a.servicesContradiction(); key != "" {
+		return key, why
+	}
+	if key, why := a.promisesContradiction(w.Topic); key != "" {
 		return key, why
 	}
 	switch {
@@ -229,7 +236,7 @@ func (s Scenario) checkApplication() error {
 	if s.most.ConsumeAfterChaos {
 		return s.contradiction("workload.consume", "is after-chaos, but an application reads the topic throughout the run; remove it")
 	}
-	return firstError(s.checkInputs(), s.checkLiteralNames(), s.checkServices())
+	return firstError(s.checkInputs(), s.checkLiteralNames(), s.checkServices(), s.checkDeadLetters())
 }
 
 // checkBuiltin rejects a built-in application that the target lacks, and the keys that describe
@@ -238,7 +245,7 @@ func (s Scenario) checkBuiltin() error {
 	if kind, _ := s.Target.Describe(); !kind.Copier {
 		return s.contradiction("application.builtin", "cannot be used with %s, for which Pestle has no copier; name a program in application.command", s.Target.Kind)
 	}
-	for _, key := range []string{"command", "env", "input", "keys", "prepare", "order", "effects.command", "id", "send", "ready", "processes", "service", "stores", "in_memory", "effects.service"} {
+	for _, key := range []string{"command", "env", "input", "keys", "prepare", "order", "effects.command", "id", "send", "ready", "processes", "service", "stores", "in_memory", "effects.service", "promises", "dead_letters"} {
 		if path := form.Join(applicationKey, key); s.hasKey(path) {
 			return s.contradiction(path, "cannot be used with application.builtin; remove one of them")
 		}

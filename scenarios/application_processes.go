@@ -223,10 +223,12 @@ func (a *Application) servicesContradiction() (key, why string) {
 func (s Service) contradiction() (key, why string) {
 	role, hasRole := faults.RoleOf(s.Name + "-1")
 	_, numbered := form.ParseInt(s.Name[strings.LastIndexByte(s.Name, '-')+1:])
+	// As a fault's target, such a name then means the process and not Pestle's clients.
+	hidesClients := s.Name == string(faults.Consumer) || s.Name == string(faults.Producer)
 	switch {
 	case !form.ValidSlug(s.Name) || numbered || strings.HasSuffix(s.Name, "-"):
 		return "name", fmt.Sprintf("is %.64q; it must be a name from a-z, 0-9 and - that does not end like an instance's, in - or -NUMBER", s.Name)
-	case hasRole && role != faults.Service || slices.Contains(reservedNames(), s.Name):
+	case hasRole && role != faults.Service && !hidesClients || slices.Contains(reservedNames(), s.Name):
 		return "name", "is " + s.Name + ", which already has a meaning as a fault's target or a placeholder; choose another, such as my-" + s.Name
 	case s.Instances < 1 || s.Instances > maxInstances:
 		return "instances", fmt.Sprintf("must be in 1..%d", maxInstances)
@@ -298,6 +300,7 @@ func (a *Application) placeholderUses() []placeholderUse {
 		{"application.env", true, slices.Sorted(maps.Values(a.Env))},
 		{"application.prepare", hasCommand, a.Prepare},
 		{"application.effects.command", hasCommand, a.List},
+		{deadLettersKey + ".command", hasCommand, a.DeadLetterCommand()},
 	}
 	for i, p := range a.Processes {
 		texts := slices.Concat(p.Command, p.Prepare, p.Ready.texts(), slices.Sorted(maps.Values(p.Env)))

@@ -49,7 +49,7 @@ func TestNamedProcessesWithOwnInputs(t *testing.T) {
 func TestMistakesInProcessesAndInputs(t *testing.T) {
 	for setting, want := range map[string]string{
 		"processes.0.name=db":                "earlier process",
-		"processes.0.name=consumer":          "already has a meaning",
+		"processes.0.name=broker":            "already has a meaning",
 		"processes.0.name=api-1":             "-NUMBER",
 		"processes.0.store=true":             "not a store",
 		"processes.0.ready.log=up":           "exactly one of",

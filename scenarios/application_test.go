@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"pestle/checker"
+	"pestle/internal/appnote"
 )
 
 const withApplication = `
@@ -77,5 +78,49 @@ func TestMistakesInAnApplication(t *testing.T) {
 		if _, err := Parse("app.yaml", []byte(withApplication), []string{setting}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v; want an error with %q", setting, err, want)
 		}
+	}
+}
+
+func TestPromisesByClassOfFault(t *testing.T) {
+	settings := []string{"application.guarantee=at-least-once", "application.promises.crash=[]", "application.promises.deployment=[no-loss, no-repeat, recovery]"}
+	p, err := ParsePlan(applicationPlan(t, "/a/app.yaml", settings...).Canonical())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for class, want := range map[appnote.Class]string{
+		appnote.Crash: "", appnote.Deployment: "no-loss no-repeat recovery", appnote.Outage: "no-loss recovery", appnote.BadInput: "",
+	} {
+		if got := strings.Join(p.PromisesFor(class), " "); got != want {
+			t.Errorf("%s promises %q, want %q", class, got, want)
+		}
+	}
+	if !slices.Contains(p.Properties, checker.NoRepeatedEffects) {
+		t.Errorf("repeats do not count: %v", p.Properties)
+	}
+	if len(p.Omissions) != 1 || p.Omissions[0].Switch != "--set 'application.promises.crash=[no-loss, recovery]'" {
+		t.Errorf("the omissions are %+v", p.Omissions)
+	}
+}
+
+func TestMistakesInPromisesAndDeadLetters(t *testing.T) {
+	for setting, want := range map[string]string{
+		"application.promises=[crash]":                       "must be a mapping",
+		"application.promises.crashes=[]":                    "is no class of faults",
+		"application.promises.crash=recovery":                "must be a list of promises",
+		"application.promises.crash=[no-los]":                `unknown promise "no-los"`,
+		"application.dead_letters={}":                        "exactly one of",
+		"application.dead_letters={topic: a, command: [ls]}": "exactly one of",
+		"application.dead_letters.topic=out":                 "a topic other than",
+	} {
+		if _, err := Parse("/a/app.yaml", []byte(withApplication), []string{setting}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", setting, err, want)
+		}
+	}
+}
+
+func TestProcessMayBeNamedConsumer(t *testing.T) {
+	p := applicationPlan(t, "/a/app.yaml", "application.processes=[{name: consumer, command: [./worker]}]", "faults=[{kind: kill, target: consumer, for: 1s}]")
+	if len(p.Faults) != 1 || p.Faults[0].Target != "application-consumer-1" {
+		t.Errorf("the faults are %+v", p.Faults)
 	}
 }

@@ -80,6 +80,7 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 	p.Workload.Program, p.Omitted = s.program, append(p.Omitted, s.clientOmissions()...)
 	p.Workload.Application = s.most.Application
 	s.addStandard(&p)
+	p.Omissions = append(slices.Clip(p.Omissions), p.Workload.Application.relaxedPromises()...)
 	if err := p.Supported(); err != nil {
 		return Plan{}, fmt.Errorf("%s: seed %d: %w", s.file.Where[""], seed, err)
 	}

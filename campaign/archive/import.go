@@ -117,7 +117,7 @@ func readRun(dir string) (importedDir, error) {
 			r.NotPassed[p.Slug] = p.Status
 		}
 		for _, violation := range p.Violations {
-			r.Violations = append(r.Violations, result.Violation{Property: p.Slug, Cause: violation.Cause, Code: violation.Code}.Identified())
+			r.Violations = append(r.Violations, result.Violation{Property: p.Slug, Cause: violation.Cause, Code: violation.Code, FaultClass: violation.FaultClass}.Identified())
 		}
 	}
 	t := importedDir{
@@ -180,7 +180,7 @@ func (t importedDir) write(tx *sql.Tx, dir, stamp string) error {
 		return err
 	}
 	for _, f := range result.File(t.records) {
-		fingerprint := checker.IdentifyCause(f.Property, f.Code, f.Cause).Fingerprint
+		fingerprint := checker.IdentifyCause(f.Property, f.Code, f.Cause).After(f.FaultClass).Fingerprint
 		if _, err := tx.Exec("INSERT OR IGNORE INTO finding VALUES (?, ?, ?)", fingerprint, f.Property, f.Cause); err != nil {
 			return err
 		}

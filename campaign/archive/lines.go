@@ -162,7 +162,9 @@ func trackFindings(runs []run, causes map[string]checker.Cause) (parts []Part, f
 // classify sets the finding's counts and state. Only the rounds that began after its last
 // round had ended can show that it is gone. The runs of all others count towards its rate.
 func (f *Finding) classify(list []*round) {
-	shows := func(r run) bool { return slices.Contains(r.findings, f.Fingerprint) }
+	// A finding from before the classes of faults is not resolved while it occurs in some class.
+	isIt := func(name string) bool { return name == f.Fingerprint || checker.Covers(f.Fingerprint, name) }
+	shows := func(r run) bool { return slices.ContainsFunc(r.findings, isIt) }
 	last, affected := 0, 0
 	for i, r := range list {
 		if slices.ContainsFunc(r.runs, shows) {

@@ -121,10 +121,12 @@ func newRecord(v checker.Verdict, run reports.Run, w *runMetrics) result.Record 
 		}
 	}
 	for _, s := range shrink.Symptoms(v) {
-		r.Violations = append(r.Violations, result.Violation{
-			Property: s.Property, Cause: s.Cause, Code: s.Violation.Code, At: s.Violation.T - w.origin, Detail: s.Violation.Detail,
-			Bug: run.KnownBugOf(s.Property, s.Violation.Code),
-		})
+		for _, first := range firstInEachClass(v, s) {
+			r.Violations = append(r.Violations, result.Violation{
+				Property: s.Property, Cause: first.Identify(s.Property).Text, Code: first.Code, At: first.T - w.origin, Detail: first.Detail,
+				Bug: run.KnownBugOf(s.Property, first.Code), FaultClass: first.FaultClass,
+			})
+		}
 	}
 	for _, c := range v.Claims {
 		if c.Reached {
@@ -269,4 +271,18 @@ func (w *runMetrics) observeSaved(dir string) error {
 		w.observe(e)
 	}
 	return nil
+}
+
+// firstInEachClass returns a symptom's violation, and one with its cause for each other class of faults.
+func firstInEachClass(verdict checker.Verdict, s shrink.Symptom) []checker.Violation {
+	list := []checker.Violation{s.Violation}
+	for _, p := range verdict.Properties {
+		for _, v := range p.Violations {
+			listed := slices.ContainsFunc(list, func(o checker.Violation) bool { return o.FaultClass == v.FaultClass })
+			if p.Slug == s.Property && v.Code == s.Violation.Code && !listed {
+				list = append(list, v)
+			}
+		}
+	}
+	return list
 }

@@ -49,7 +49,7 @@ func (g *evaluator) checkControl(k Control, of []part) {
 	for _, s := range of {
 		caught += s.property(k.Property).Failed
 		for _, v := range s.violations() {
-			if v.property == k.Property && (k.Finding == "" || v.fingerprint == checker.CurrentFingerprint(k.Finding)) {
+			if v.property == k.Property && (k.Finding == "" || checker.Covers(k.Finding, v.fingerprint)) {
 				expected = append(expected, v)
 			} else {
 				other = append(other, v)

@@ -118,11 +118,11 @@ func (g *evaluator) resultOfUncounted(s part, run result.Record, v result.Violat
 }
 
 func kindOf(v result.Violation) kind {
-	return kind{checker.IdentifyCause(v.Property, v.Code, v.Cause).Fingerprint, v.Bug}
+	return kind{v.Fingerprint(), v.Bug}
 }
 
-// isNamed reports whether a name is the fingerprint or the known bug.
-func (k kind) isNamed(name string) bool { return name == k.fingerprint || name == k.bug }
+// isNamed reports whether a name covers the fingerprint, or is the known bug.
+func (k kind) isNamed(name string) bool { return checker.Covers(name, k.fingerprint) || name == k.bug }
 
 // title returns the Result.Subject of a violation.
 func (k kind) title(scenario, property string) string {

@@ -8,7 +8,6 @@ import (
 
 	"pestle/campaign"
 	"pestle/campaign/result"
-	"pestle/checker"
 	"pestle/internal/format"
 	"pestle/internal/rundir"
 	"pestle/reports"
@@ -49,7 +48,7 @@ func (c *Campaign) readKeptRuns() {
 			if onlyLists := strings.Contains(diagnosis, slug); onlyLists {
 				diagnosis = v.Detail
 			}
-			c.kept[dir] = keptRun{page.Clip(diagnosis), checker.IdentifyCause(slug, v.Code, v.Cause).Fingerprint}
+			c.kept[dir] = keptRun{page.Clip(diagnosis), v.Identify(slug).Fingerprint}
 		}
 	}
 }

@@ -81,7 +81,7 @@ func (p part) violations() (list []violation) {
 		for _, s := range f.AlsoSeen {
 			// Earlier releases did not list the scenarios, so it may have been in any.
 			if s.Scenarios == nil || slices.Contains(s.Scenarios, p.Name) {
-				fingerprint := checker.IdentifyCause(s.Property, s.Code, s.Cause).Fingerprint
+				fingerprint := checker.IdentifyCause(s.Property, s.Code, s.Cause).After(s.FaultClass).Fingerprint
 				add(violation{kind: kind{fingerprint, s.Bug}, property: s.Property, cause: s.Cause, runs: min(s.Runs, runs), example: p.exampleOfSymptom(s)}, finding)
 			}
 		}
@@ -113,11 +113,14 @@ func (p part) exampleOfSymptom(s result.Symptom) result.Example {
 func runsWith(parts []part, name string) (runs int64) {
 	for _, s := range parts {
 		runs += s.KnownBugs[name]
+		var sum, most int64
 		for _, v := range s.violations() {
-			if v.fingerprint == name {
-				runs += v.runs
+			if checker.Covers(name, v.fingerprint) {
+				sum += v.runs
+				most = max(most, v.runs)
 			}
 		}
+		runs += max(most, min(sum, s.Runs.Failed)) // one run may show the violation in several classes
 	}
 	return runs
 }

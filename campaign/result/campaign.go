@@ -183,8 +183,9 @@ type Finding struct {
 	Property    string        `json:"property"`    // slug of the violated property
 	Class       checker.Class `json:"class"`
 	Cause       string        `json:"cause"`
-	Code        string        `json:"code,omitempty"`      // identifier of the cause; missing in older files
-	Bug         string        `json:"known_bug,omitempty"` // ID of the known bug that it matches; runs that do not match are another finding with the same fingerprint
+	Code        string        `json:"code,omitempty"`        // identifier of the cause; missing in older files
+	Bug         string        `json:"known_bug,omitempty"`   // ID of the known bug that it matches; runs that do not match are another finding with the same fingerprint
+	FaultClass  string        `json:"fault_class,omitempty"` // class of the fault that caused it in an application
 
 	Rate     rate.Rate `json:"rate"`      // runs with this finding, out of all runs with a verdict
 	PerWhere []Where   `json:"scenarios"` // rate in each scenario where the finding occurred, in scenario order
@@ -207,16 +208,19 @@ type Finding struct {
 // symptom. Otherwise it returns the failure's own violation.
 func (f Finding) Worst() (property, cause string) {
 	worst := f.worst()
+	if worst.faultClass != "" { // shrinking removes faults, which may change the class
+		return worst.property, checker.IdentifyCause(worst.property, worst.code, "").Text
+	}
 	return worst.property, worst.cause
 }
 
 func (f Finding) worst() fingerprint {
 	for _, s := range f.AlsoSeen {
 		if s.Property == checker.NoDataLoss && s.Alone == 0 && f.Property != checker.NoDataLoss {
-			return fingerprint{s.Property, s.Code, s.Cause, s.Bug}
+			return fingerprint{s.Property, s.Code, s.Cause, s.Bug, s.FaultClass}
 		}
 	}
-	return fingerprint{f.Property, f.Code, f.Cause, f.Bug}
+	return fingerprint{f.Property, f.Code, f.Cause, f.Bug, f.FaultClass}
 }
 
 // Where holds the rate of a finding in one scenario.
@@ -227,15 +231,16 @@ type Where struct {
 
 // Symptom is an additional violation seen in the runs of a finding.
 type Symptom struct {
-	Property string `json:"property"`
-	Cause    string `json:"cause"`
-	Code     string `json:"code,omitempty"`      // identifier of the cause; missing in older files
-	Bug      string `json:"known_bug,omitempty"` // ID of the known bug that it matches
-	Runs     int64  `json:"runs"`
-	Alone    int64  `json:"alone"`    // runs that show this violation but not the main one that it is grouped under
-	Scenario string `json:"scenario"` // scenario of the first run with this symptom
-	Seed     uint64 `json:"seed"`     // seed of the first run with this symptom
-	Command  string `json:"command"`  // command that reproduces the first run with this symptom
+	Property   string `json:"property"`
+	Cause      string `json:"cause"`
+	Code       string `json:"code,omitempty"`        // identifier of the cause; missing in older files
+	Bug        string `json:"known_bug,omitempty"`   // ID of the known bug that it matches
+	FaultClass string `json:"fault_class,omitempty"` // class of the fault that caused it in an application
+	Runs       int64  `json:"runs"`
+	Alone      int64  `json:"alone"`    // runs that show this violation but not the main one that it is grouped under
+	Scenario   string `json:"scenario"` // scenario of the first run with this symptom
+	Seed       uint64 `json:"seed"`     // seed of the first run with this symptom
+	Command    string `json:"command"`  // command that reproduces the first run with this symptom
 
 	Scenarios []string `json:"scenarios,omitempty"` // all scenarios with this symptom; missing in older files
 }

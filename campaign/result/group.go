@@ -10,18 +10,18 @@ import (
 
 // fingerprint identifies a kind of violation by property and cause. The cause always has
 // its current wording, whichever release recorded the run.
-type fingerprint struct{ property, code, cause, bug string }
+type fingerprint struct{ property, code, cause, bug, faultClass string }
 
 func (v Violation) fingerprint() fingerprint {
 	if v.Code == "" {
 		v = v.Identified()
 	}
-	return fingerprint{v.Property, v.Code, v.Cause, v.Bug}
+	return fingerprint{v.Property, v.Code, v.Cause, v.Bug, v.FaultClass}
 }
 
 // name returns the fingerprint's 8 hex digits, for file names and tables.
 func (f fingerprint) name() string {
-	return checker.IdentifyCause(f.property, f.code, f.cause).Fingerprint
+	return checker.IdentifyCause(f.property, f.code, f.cause).After(f.faultClass).Fingerprint
 }
 
 // Fingerprint returns the 8 hex digits that identify a failure, given the violated property
@@ -49,6 +49,7 @@ func fingerprints(r *Record) []fingerprint {
 type Filed struct {
 	Property, Cause string
 	Code            string // identifier of the cause
+	FaultClass      string // see Violation
 	Runs            []*Record
 }
 
@@ -61,7 +62,7 @@ func File(records []Record) []Filed {
 	}
 	var list []Filed
 	for _, g := range groupFailures(all) {
-		list = append(list, Filed{Property: g.property, Cause: g.cause, Code: g.code, Runs: g.runs})
+		list = append(list, Filed{Property: g.property, Cause: g.cause, Code: g.code, FaultClass: g.faultClass, Runs: g.runs})
 	}
 	return list
 }
@@ -113,7 +114,7 @@ func sideEffects(main fingerprint, failing []*Record) []fingerprint {
 	var list []fingerprint
 	for _, f := range ranked(beside) {
 		kin := f.property == main.property || classOf(f.property) == checker.Liveness
-		if f != main && f.bug == main.bug && kin && 2*beside[f] >= total[f] {
+		if f != main && f.bug == main.bug && f.faultClass == main.faultClass && kin && 2*beside[f] >= total[f] {
 			list = append(list, f)
 		}
 	}
@@ -184,7 +185,7 @@ func (g group) alsoSeen() []Symptom {
 		if f == g.fingerprint {
 			continue
 		}
-		s := Symptom{Property: f.property, Cause: f.cause, Code: f.code, Bug: f.bug}
+		s := Symptom{Property: f.property, Cause: f.cause, Code: f.code, Bug: f.bug, FaultClass: f.faultClass}
 		for _, r := range g.runs {
 			if !shows(r, f) {
 				continue

@@ -74,12 +74,17 @@ type Violation struct {
 	At       int64  `json:"at"`             // time since the run started, in ns
 	Detail   string `json:"detail"`
 	Bug      string `json:"known_bug,omitempty"` // ID of the known bug that it matches
+
+	FaultClass string `json:"fault_class,omitempty"` // class of the fault that caused it in an application
 }
+
+// Fingerprint returns the 8 hex digits that identify the violation.
+func (v Violation) Fingerprint() string { return v.fingerprint().name() }
 
 // Identified returns the violation with its cause's code and description as this release
 // defines them, even if an older release recorded it.
 func (v Violation) Identified() Violation {
-	c := checker.IdentifyCause(v.Property, v.Code, v.Cause)
+	c := checker.IdentifyCause(v.Property, v.Code, v.Cause).After(v.FaultClass)
 	v.Code, v.Cause = c.Code, c.Text
 	return v
 }

@@ -232,7 +232,7 @@ func (s *summary) findings() []Finding {
 			return cmp.Compare(s.index[a.Scenario], s.index[b.Scenario])
 		})
 		f := Finding{
-			Fingerprint: g.name(), Property: g.property, Class: classOf(g.property), Cause: g.cause, Code: g.code, Bug: g.bug,
+			Fingerprint: g.name(), Property: g.property, Class: classOf(g.property), Cause: g.cause, Code: g.code, Bug: g.bug, FaultClass: g.faultClass,
 			Rate: rate.Of(int64(len(g.runs)), withVerdict), PerWhere: []Where{}, AlsoSeen: g.alsoSeen(),
 			First: s.example(g, first), Runs: g.failedRuns(), Common: g.commonTraits(s.records),
 		}

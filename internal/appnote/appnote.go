@@ -27,6 +27,19 @@ type Declared struct {
 	OutputTopic string // the topic that holds its effects, or ""
 }
 
+// Promised lists all that the service promises for one class of faults.
+type Promised struct {
+	isNote
+	Class    Class
+	Promises string // separated by spaces
+}
+
+// Store says that a process is a store of the service, and no instance.
+type Store struct {
+	isNote
+	Process string
+}
+
 // Started says that an instance was started.
 type Started struct {
 	isNote

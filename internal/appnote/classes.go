@@ -68,3 +68,14 @@ func (p Promise) ByDefault(class Class, once bool) bool {
 	}
 	return p == NoLoss || p == Recovery || p == NoRepeat && once
 }
+
+// Noun returns a noun phrase for one fault of the class, such as "a crash".
+func (c Class) Noun() string {
+	switch c {
+	case Outage:
+		return "an outage"
+	case BadInput:
+		return "a malformed input"
+	}
+	return "a " + strings.ReplaceAll(string(c), "-", " ")
+}

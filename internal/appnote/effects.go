@@ -32,6 +32,12 @@ type EffectsFinal struct {
 	SteadyFor      int64 // for how long neither the effects nor the backlog had changed
 }
 
+// Backlog says what the brokers held for the service before the malformed inputs, which may stay there.
+type Backlog struct {
+	isNote
+	Messages int
+}
+
 // EffectsUnknown says that the effects could not be read at the end of the run.
 type EffectsUnknown struct {
 	isNote
@@ -46,3 +52,21 @@ type SetAside struct {
 	Where           string // the peer or file that got the write, such as "Redis"
 	Sample          string // an excerpt of the data
 }
+
+// Located says where an input without an effect was found at the end of the run.
+type Located struct {
+	isNote
+	Input string
+	Where string // a noun phrase, such as `the list "jobs" of Redis`
+	As    Keeping
+}
+
+// Keeping says how a queue or store keeps an input.
+type Keeping string
+
+// The ways to keep an input.
+const (
+	Queued   Keeping = "queued"   // it waits for a worker, or one has claimed it
+	Failed   Keeping = "failed"   // it is in a dead-letter queue or a list of failed jobs
+	Recorded Keeping = "recorded" // only a record of it remains, which no queue refers to
+)

@@ -46,6 +46,9 @@ type Stalled struct {
 	Instance string // as in Checked
 }
 
+// Drained says that the harness has waited for all inputs so far, as long as at the end of a run.
+type Drained struct{ isNote }
+
 // Dependent says that an instance does not work alone even after a restart. It may need the others,
 // so its check shows nothing.
 type Dependent struct {

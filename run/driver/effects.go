@@ -368,8 +368,10 @@ func (l *runner) create(nodes []systems.Node, channels []string) {
 		}
 		return false
 	}
-	if output := l.Plan.OutputTopic(); output != "" && (refused(output, "") || refused(output, scenarios.OutputChannel)) {
-		return
+	for _, read := range []string{l.Plan.OutputTopic(), l.Plan.Workload.Application.DeadLetterTopic()} {
+		if read != "" && (refused(read, "") || refused(read, scenarios.OutputChannel)) {
+			return
+		}
 	}
 	if !l.Plan.Target.Undeclared {
 		channels = append([]string{""}, channels...)

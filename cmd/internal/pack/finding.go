@@ -104,7 +104,7 @@ func openFinding(dir, fingerprint string) (f finding, err error) {
 		f.campaign = parent
 	}
 	if slug, v, failed := reports.Subject(f.Verdict); failed && fingerprint == "" {
-		fingerprint = checker.IdentifyCause(slug, v.Code, v.Cause).Fingerprint
+		fingerprint = v.Identify(slug).Fingerprint
 	}
 	if fingerprint == "" {
 		if !f.remarkable() {
@@ -115,8 +115,8 @@ func openFinding(dir, fingerprint string) (f finding, err error) {
 	var known []string
 	for _, p := range f.Verdict.Properties {
 		for _, v := range p.Violations {
-			cause := checker.IdentifyCause(p.Slug, v.Code, v.Cause)
-			if cause.Fingerprint == fingerprint || slices.Contains(cause.Aliases, fingerprint) {
+			cause := v.Identify(p.Slug)
+			if checker.Covers(fingerprint, cause.Fingerprint) {
 				f.cause, f.violation = cause, v
 				return f, nil
 			}
@@ -144,7 +144,7 @@ func (f *finding) chooseRun(fingerprint string) (dir, chosen string, err error) 
 	}
 	var found *result.Finding
 	for i, one := range c.Findings {
-		if found == nil && (fingerprint == "" || one.Fingerprint == fingerprint) {
+		if found == nil && (fingerprint == "" || checker.Covers(fingerprint, one.Fingerprint)) {
 			found = &c.Findings[i]
 		} else {
 			f.others = append(f.others, one.Fingerprint+" ("+one.Property+")")
@@ -191,7 +191,7 @@ func (f finding) shownBy(run campaign.Saved) bool {
 	}
 	for _, p := range run.Verdict.Properties {
 		for _, v := range p.Violations {
-			if checker.IdentifyCause(p.Slug, v.Code, v.Cause).Fingerprint == f.cause.Fingerprint {
+			if v.Identify(p.Slug).Fingerprint == f.cause.Fingerprint {
 				return true
 			}
 		}
@@ -235,7 +235,7 @@ func (f finding) sample(dir string) (*Sample, error) {
 	for _, r := range records {
 		if r.Scenario == s.Scenario {
 			s.add(r.Outcome, r.Version, slices.ContainsFunc(r.Violations, func(v result.Violation) bool {
-				return checker.IdentifyCause(v.Property, v.Code, v.Cause).Fingerprint == f.cause.Fingerprint
+				return v.Fingerprint() == f.cause.Fingerprint
 			}))
 		}
 	}

@@ -98,6 +98,7 @@ func Open(interrupt, background context.Context, o Options) (*App, error) {
 		declared.OrderedKeys = a.spec.Input.Keys
 	}
 	a.note(declared)
+	a.notePromises()
 	a.openClock()
 	if err := a.startTracing(); err != nil {
 		return nil, err

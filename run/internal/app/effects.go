@@ -35,6 +35,8 @@ type reading struct {
 	failures int   // the listings that failed before that
 	closed   bool  // the effects were read for the last time
 
+	deadLetters []byte // the messages of the dead-letter topic so far, one on each line
+
 	lazy        bool          // nothing waits for an effect, so signs of work cause no reading
 	checking    bool          // a check of the recovery has begun, and has not ended
 	latestInput string        // the input that was last accepted or handled
@@ -58,6 +60,9 @@ func (a *App) startReading() {
 	if a.spec.Output != "" {
 		r.readers.Go(func() { a.readOutput(ctx) })
 	}
+	if a.spec.DeadLetterTopic() != "" {
+		r.readers.Go(func() { a.readDeadLetters(ctx) })
+	}
 }
 
 // AwaitEffects says that the last input has been sent. The state machine gets run.EffectsSettled
@@ -72,6 +77,9 @@ func (a *App) AwaitEffects() {
 
 // resumeInputs undoes AwaitEffects. The next wait is only for the inputs that are yet to be sent.
 func (a *App) resumeInputs() {
+	if b := a.reading.backlog; b.Known {
+		a.note(appnote.Backlog{Messages: int(b.Messages)})
+	}
 	a.reading.draining.Store(false)
 	a.allowCoarse(false)
 	a.reading.ledger.Resume(a.Plan.Promises(appnote.BadInput, appnote.NoRepeat))
@@ -201,6 +209,9 @@ func (a *App) Finish() {
 	err := a.listLastTime()
 	if a.outputUnreadable() {
 		err = errors.New("the reader of " + a.Plan.OutputTopic() + " has no connection")
+	}
+	if err == nil {
+		err = a.locateMissing()
 	}
 	if err != nil {
 		a.note(appnote.EffectsUnknown{Why: err.Error()})

@@ -134,6 +134,9 @@ func (a *App) emptyStore() error {
 			return fmt.Errorf("application.prepare: %w", err)
 		}
 	}
+	if err := a.checkNoDeadLetters(); err != nil {
+		return err
+	}
 	if len(a.spec.List) == 0 {
 		return nil
 	}

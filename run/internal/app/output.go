@@ -12,7 +12,7 @@ import (
 	"pestle/workload"
 )
 
-// This file reads the effects that an application publishes to a topic.
+// This file reads the effects and the dead letters that an application publishes to topics.
 
 const (
 	outputInFlight = 100
@@ -22,10 +22,33 @@ const (
 // outputUnreadable reports whether the effects are in a topic whose reader has no connection.
 func (a *App) outputUnreadable() bool { return a.spec.Output != "" && len(a.reading.links) == 0 }
 
-// readOutput consumes the application's output topic with the system's own client.
+// readOutput consumes the application's output topic.
 func (a *App) readOutput(ctx context.Context) {
 	topic := a.Plan.OutputTopic()
 	positioned := !a.System.Promises().PublisherPositions
+	a.readTopic(ctx, topic, func(e workload.Event) {
+		switch e.Kind {
+		case workload.EvDelivery:
+			a.reading.ledger.Delivered(topic, e.Delivery, positioned && e.Delivery.Position != "")
+		case workload.EvConnected:
+			a.reading.links[e.Target] = true
+		case workload.EvDisconnected:
+			delete(a.reading.links, e.Target)
+		}
+	})
+}
+
+// readDeadLetters consumes the application's dead-letter topic.
+func (a *App) readDeadLetters(ctx context.Context) {
+	a.readTopic(ctx, a.spec.DeadLetterTopic(), func(e workload.Event) {
+		if e.Kind == workload.EvDelivery {
+			a.reading.deadLetters = fmt.Appendf(a.reading.deadLetters, "%s\n", e.Delivery.Body)
+		}
+	})
+}
+
+// readTopic consumes a topic with the system's own client, and calls handle on the main loop.
+func (a *App) readTopic(ctx context.Context, topic string, handle func(workload.Event)) {
 	config := workload.ClientConfig{
 		Name: scenarios.Harness, Topic: topic, Channel: scenarios.OutputChannel, InFlight: outputInFlight, MsgTimeout: int64(outputLease),
 		Certificates: systems.CertificateDir(a.Plan.Target, a.site.Dir), Committed: true,
@@ -63,14 +86,7 @@ func (a *App) readOutput(ctx context.Context) {
 		mu.Unlock()
 		a.postWhileOpen(ctx, func() {
 			for _, e := range events {
-				switch e.Kind {
-				case workload.EvDelivery:
-					a.reading.ledger.Delivered(topic, e.Delivery, positioned && e.Delivery.Position != "")
-				case workload.EvConnected:
-					a.reading.links[e.Target] = true
-				case workload.EvDisconnected:
-					delete(a.reading.links, e.Target)
-				}
+				handle(e)
 			}
 		})
 		for _, e := range events {

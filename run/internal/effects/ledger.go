@@ -253,3 +253,16 @@ func (l *Ledger) SteadyFor(now time.Time) time.Duration {
 	}
 	return now.Sub(l.steadyFrom)
 }
+
+// Misses reports whether an acked input may have had no effect.
+func (l *Ledger) Misses() bool { return len(l.missing) > 0 || l.overdue }
+
+// MissingIn returns the inputs without an effect that a text names.
+func (l *Ledger) MissingIn(text []byte) (ids []string) {
+	for _, id := range distinctIDs(l.input, text) {
+		if l.Awaits(id.String()) {
+			ids = append(ids, id.String())
+		}
+	}
+	return ids
+}

@@ -89,7 +89,8 @@ func (r *Runner) repeatInput() task {
 func (r *Runner) RunBadInputs() {
 	r.upcoming = r.last
 	r.last = nil
-	r.task = inOrder(r.command(ResumeInputs, ""), repeat(r.nextTrial), do(func() {
+	r.settling = settling{class: appnote.BadInput}
+	r.task = inOrder(r.note(appnote.Drained{}), r.command(ResumeInputs, ""), repeat(r.nextTrial), do(func() {
 		if r.stalled {
 			r.world.Do(Command{Kind: ExpectNothing})
 		}

@@ -127,7 +127,7 @@ func (r *Runner) begin(t *trial) task {
 		t.reword()
 	}
 	r.current, r.aimed = t.what, r.aimed || t.step > 0
-	return inOrder(r.idle(), r.rest, do(func() { r.world.Note(appnote.TrialBegan{Trial: t.describe()}) }), t.run, decide(func() task {
+	return inOrder(r.idle(), r.settle(t), r.rest, do(func() { r.world.Note(appnote.TrialBegan{Trial: t.describe()}) }), t.run, decide(func() task {
 		if !t.done {
 			r.world.Note(appnote.Missed{Trial: t.describe()})
 		}

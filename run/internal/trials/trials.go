@@ -138,6 +138,7 @@ type Runner struct {
 
 	inputs
 	tracing
+	settling settling
 	failing
 
 	startup   int64         // time from the last first start of an instance to the first effect

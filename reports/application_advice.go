@@ -1,0 +1,98 @@
+package reports
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"pestle/checker"
+	"pestle/history"
+	"pestle/internal/appnote"
+)
+
+// This file gives the hint about an application's main violation. A hint states only what the run has
+// shown. A cause that the run has not shown is a condition, or is left out.
+
+// applicationAdvice returns the hint for the verdict's main violation, or "".
+func (r Run) applicationAdvice(verdict checker.Verdict) string {
+	slug, v, _ := Subject(verdict)
+	switch {
+	case r.BuiltinApplication && aboutApplication(slug):
+		return "The application is Pestle's own copier, which commits its offsets in its transactions, so look for the cause in the brokers. The copier's errors are in logs/application-*.log."
+	case slug == checker.ApplicationProgress:
+		return r.stallAdvice(v)
+	case slug == checker.NoLostEffects:
+		return r.lossAdvice(verdict, v)
+	}
+	return map[string]string{
+		checker.NoRepeatedEffects: "To make a second delivery or a retry harmless, record the input's id, or commit its offset, in the same transaction as the effect.",
+		checker.NoPhantomEffects:  "Check that application.effects yields only effects, each with its input's id, and that the application reads only committed messages.",
+		checker.EffectOrder:       "A redelivery, a second instance or a pool of workers can let one input overtake another. Finish each key's inputs one at a time.",
+	}[slug]
+}
+
+func (r Run) stallAdvice(v checker.Violation) string {
+	patience := "phases.drain and phases.recovery"
+	if r.Application != nil && r.Application.Standard {
+		patience = "standard.recover_within"
+	}
+	switch {
+	case strings.Contains(v.Headline, "crash loop"):
+		return "Restarts did not help. The log of each life is in logs/application-*.log."
+	case v.Code == "waits-on-silent-connection":
+		return "The application went on once the connection was reset. Give the call a timeout, or the socket a keepalive."
+	case v.Code == "application-stopped-working" && v.ID == "":
+		return "Check that the program that accepts the inputs reconnects after an error. The output of application.send.command is in logs/producer-*.log."
+	}
+	return "Check in logs/application-*.log that the application reconnects and subscribes again, or else exits, and that its calls have timeouts. If it only needs longer, raise " + patience + "."
+}
+
+// lossAdvice returns the hint for a missing effect, or "".
+func (r Run) lossAdvice(verdict checker.Verdict, v checker.Violation) string {
+	const slowRetry = "If the input only waits for a retry or redelivery that takes longer than this run waited, raise phases.drain."
+	a := r.Application
+	switch {
+	case v.Code == "effect-disappeared":
+		return "The store dropped an effect that it had shown. Check that it writes each commit to disk before it confirms it, and that nothing overwrites or deletes effects."
+	case v.Code == setAsideCode:
+		return ""
+	case v.Code == "input-stranded":
+		return "No instance took the input from its queue. Check that deliveries have a timeout, or that an instance claims the work of one that has gone. " + slowRetry
+	case a == nil || !a.Standard:
+		return slowRetry
+	case v.Trial == "":
+		return "No fault was near this input, so check that the application does not filter it out. " + slowRetry
+	}
+	// The sender got no answer, so the process that accepts the inputs was hit.
+	resent := slices.ContainsFunc(r.Timeline, func(e TimelineEvent) bool { return e.Code == StepSendUnknown })
+	return strings.TrimSpace(a.stepAdvice(verdict, v, resent) + " " + slowRetry)
+}
+
+// stepAdvice returns what follows from the step at which a fault met the input of a violation, or "".
+func (a *Application) stepAdvice(verdict checker.Verdict, v checker.Violation, resent bool) string {
+	i := slices.IndexFunc(a.Trials, func(t ApplicationTrial) bool { return t.Name == v.Trial && t.Input == v.ID })
+	if i < 0 || a.Trials[i].Step < 1 || a.Trials[i].Step > len(a.Steps) {
+		return ""
+	}
+	step := a.Steps[a.Trials[i].Step-1]
+	action, key, _ := strings.Cut(v.Trial, "/")
+	plainKillLoses := failedTrials(verdict)[history.AtStepKill+"/"+key] != nil
+	switch {
+	case resent:
+		return "The input was sent again and accepted, but the retry did not finish the work. Make the writes in one transaction, for example with an outbox, or let a retry repeat all of them. If an HTTP status of 409 means \"still in progress\" for you, list it in application.send.http.unknown."
+	case appnote.ClassOf(v.Trial) == appnote.FailedCall || appnote.ClassOf(v.Trial) == appnote.SilentPeer:
+		return fmt.Sprintf("Step %d failed for this input, and no later try had an effect. Check that the application notices this failure, and retries or gives the input back.", step.Number)
+	case action == history.AtStepKillProcess && !plainKillLoses:
+		return "The instance outlived its child process, and did not finish that process's input. Make it requeue the input of a child that dies."
+	case action == history.AtStepHoldKill && !plainKillLoses:
+		return "Other threads wrote while the input's handler stood still. Check whether they acknowledge the input, or commit an offset beyond it."
+	case action != history.AtStepKill:
+		return ""
+	}
+	earlier := slices.DeleteFunc(slices.Clone(a.Steps[:step.Number-1]), func(s ApplicationStep) bool { return s.Process != step.Process })
+	if len(earlier) == 0 {
+		return "The crash came before the first traced write for the input. Check whether receiving an input already removes it from its queue."
+	}
+	last := earlier[len(earlier)-1]
+	return fmt.Sprintf("The input did not come back after step %d, %s. If that step acknowledges or claims the input for good, make it after step %d, or in one transaction with it.", last.Number, last.Name, step.Number)
+}

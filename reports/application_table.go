@@ -1,0 +1,167 @@
+package reports
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"pestle/checker"
+	"pestle/internal/appnote"
+	"pestle/internal/format"
+)
+
+// This file shows what an application has survived of each class of faults, and its distinct findings.
+
+// classView is one row of the table.
+type classView struct {
+	Class string
+	Cells []cellView // no loss, no repeat and recovery
+}
+
+type cellView struct {
+	Text string
+	Tone string // the status whose colour the cell has
+}
+
+func viewClasses(verdict checker.Verdict) (rows []classView) {
+	for _, c := range verdict.Classes {
+		loss := viewCell(c.NoLoss)
+		if c.SetAside > 0 {
+			loss.Text += ", " + format.Number(c.SetAside) + " set aside"
+		}
+		rows = append(rows, classView{Class: c.Class, Cells: []cellView{loss, viewCell(c.NoRepeat), viewCell(c.Recovery)}})
+	}
+	return rows
+}
+
+func viewCell(c checker.Cell) cellView {
+	faults := fmt.Sprintf(" (%d)", c.Faults)
+	switch c.Status {
+	case checker.CellHeld:
+		return cellView{"held" + faults, string(Passed)}
+	case checker.CellViolated:
+		return cellView{"VIOLATED" + faults, string(Failed)}
+	case checker.CellNotPromised:
+		return cellView{"violated, not promised" + faults, string(Inconclusive)}
+	case checker.CellInconclusive:
+		return cellView{"inconclusive" + faults, string(Inconclusive)}
+	}
+	return cellView{"not tested", string(checker.NotApplicable)}
+}
+
+// classTable returns the table for a terminal, or "" if the run has no application of the user's.
+func (s *summary) classTable() (text string) {
+	rows := viewClasses(s.verdict)
+	if s.run.Application == nil || rows == nil {
+		return ""
+	}
+	rows = slices.Insert(rows, 0, classView{Class: "class (faults)", Cells: []cellView{{Text: "no loss"}, {Text: "no repeat"}, {Text: "recovery"}}})
+	widths := make([]int, len(rows[0].Cells))
+	for _, row := range rows {
+		for i, c := range row.Cells {
+			widths[i] = max(widths[i], len(c.Text))
+		}
+	}
+	for _, row := range rows {
+		line := fmt.Sprintf("  %-*s", len(rows[0].Class), format.Printable(row.Class))
+		for i, c := range row.Cells {
+			line += "  " + s.paint(c.Tone, c.Text) + strings.Repeat(" ", widths[i]-len(c.Text))
+		}
+		text += strings.TrimRight(line, " ") + "\n"
+	}
+	return text
+}
+
+// distinctViolations returns the first violation of each cause and class of faults.
+func distinctViolations(p checker.Property) (list []checker.Violation) {
+	for _, v := range p.Violations {
+		alike := func(o checker.Violation) bool { return o.Code == v.Code && o.FaultClass == v.FaultClass }
+		if !slices.ContainsFunc(list, alike) {
+			list = append(list, v)
+		}
+	}
+	return list
+}
+
+// otherFindings returns a sentence for each distinct finding of an application besides the main one.
+func (a *Application) otherFindings(verdict checker.Verdict) (list []string) {
+	_, main, _ := Subject(verdict)
+	for _, p := range verdict.Properties {
+		if !aboutApplication(p.Slug) {
+			continue
+		}
+		for _, v := range distinctViolations(p) {
+			if v.Code != main.Code || v.FaultClass != main.FaultClass {
+				v.Headline = cmp.Or(v.Headline, describeCause(p.Slug, v))
+				list = append(list, a.sentence(v))
+			}
+		}
+	}
+	return list
+}
+
+// otherFindings returns the lines that follow the outcome, aligned with its sentence.
+func (s *summary) otherFindings() (text string) {
+	const label = "also  "
+	if s.run.Application == nil {
+		return ""
+	}
+	for _, sentence := range s.run.Application.otherFindings(s.verdict) {
+		text += s.paint(string(Failed), label) + Wrap(format.Printable(sentence), len(label)) + "\n"
+	}
+	return text
+}
+
+// promisesSetting returns the flag that adds a promise to those of a class, or removes it.
+func promisesSetting(verdict checker.Verdict, class string, promise appnote.Promise) string {
+	var list []string
+	for _, c := range verdict.Classes {
+		if c.Class == class {
+			list = slices.Clone(c.Promises)
+		}
+	}
+	if i := slices.Index(list, string(promise)); i >= 0 {
+		list = slices.Delete(list, i, i+1)
+	} else {
+		list = append(list, string(promise))
+	}
+	return fmt.Sprintf("--set 'application.promises.%s=[%s]'", class, strings.Join(list, ","))
+}
+
+// promiseAdvice returns the line that says how to declare that the service does not promise what the main
+// violation breaks, or "". That is a usual choice only for a loss after a crash or a failed call.
+func promiseAdvice(verdict checker.Verdict) string {
+	slug, v, _ := Subject(verdict)
+	class := appnote.Class(v.FaultClass)
+	isLoss := slug == checker.NoLostEffects && v.Code != setAsideCode
+	if !isLoss || class != appnote.Crash && class != appnote.FailedCall {
+		return ""
+	}
+	return verbatim("promise", fmt.Sprintf("If %s may lose work: %s", class.Noun(), promisesSetting(verdict, v.FaultClass, appnote.NoLoss)))
+}
+
+// setAsideCode is the cause of an input in a dead-letter queue or a list of failed jobs.
+const setAsideCode = "input-set-aside"
+
+// ToleratedWarnings returns sentences about what went wrong without breaking a promise. Repeats need
+// none, because most services allow them and the table shows them. a may be nil.
+func (a *Application) ToleratedWarnings(verdict checker.Verdict) (list []string) {
+	if a == nil {
+		return nil
+	}
+	for _, t := range verdict.Tolerated {
+		promise, v := appnote.Promise(t.Promise), t.Example
+		if promise == appnote.NoRepeat {
+			continue
+		}
+		v.Headline = cmp.Or(v.Headline, v.Cause)
+		text := strings.TrimSuffix(a.sentence(v), ".") + ": " + strings.TrimRight(v.Detail, ".") + "."
+		if t.Total > 1 {
+			text += " There are " + format.Number(t.Total) + " such cases."
+		}
+		class := cmp.Or(t.Class, string(appnote.FailedCall)) // without a fault, any class's promise counts
+		list = append(list, text+" To make this fail the run: "+promisesSetting(verdict, class, promise))
+	}
+	return list
+}

@@ -1,0 +1,104 @@
+package app
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"pestle/faults"
+	"pestle/internal/appnote"
+	"pestle/internal/wait"
+	"pestle/scenarios"
+	"pestle/systems"
+)
+
+// This file records what a service promises, and where the inputs without an effect are at the end.
+
+const locateWithin = 20 * time.Second
+
+// notePromises records what the checker needs to judge each class of faults.
+func (a *App) notePromises() {
+	if a.spec.Builtin != "" { // its violations are the broker's
+		return
+	}
+	for _, class := range appnote.Classes() {
+		a.note(appnote.Promised{Class: class, Promises: strings.Join(a.Plan.PromisesFor(class), " ")})
+	}
+	for _, p := range scenarios.Cast(a.Plan) {
+		if p.Store && p.Role == faults.Application {
+			a.note(appnote.Store{Process: p.Name})
+		}
+	}
+}
+
+// checkNoDeadLetters makes sure that no dead letter of an earlier run can hide a loss. The command may
+// fail, because the service has not created its store yet.
+func (a *App) checkNoDeadLetters() error {
+	command := a.spec.DeadLetterCommand()
+	if command == nil {
+		return nil
+	}
+	old, _ := a.runCommand(a.interrupt, command, listWithin)
+	if ids := a.spec.Input.FindIDs(old); len(ids) > 0 {
+		return fmt.Errorf("application.dead_letters.command printed the input %s before the application was started; keep the dead letters in {data}, or remove them with application.prepare", a.spec.Input.Text(ids[0]))
+	}
+	return nil
+}
+
+// locateMissing notes where the inputs without an effect are. It fails if the dead letters that the
+// scenario names cannot be read.
+func (a *App) locateMissing() error {
+	ledger := a.reading.ledger
+	if !ledger.Misses() {
+		return nil
+	}
+	a.searchBrokers()
+	where, letters := "the dead-letter topic "+a.spec.DeadLetterTopic(), a.reading.deadLetters
+	if command := a.spec.DeadLetterCommand(); command != nil {
+		listing, err := a.runCommand(a.background, command, listWithin)
+		if err != nil {
+			return fmt.Errorf("application.dead_letters.command: %w", err)
+		}
+		where = "the list of application.dead_letters.command"
+		letters = listing
+	}
+	for _, id := range ledger.MissingIn(letters) {
+		a.note(appnote.Located{Input: id, Where: where, As: appnote.Failed})
+	}
+	return nil
+}
+
+// searchBrokers looks for the missing inputs in brokers that hold only this run's data.
+func (a *App) searchBrokers() {
+	locator, ok := a.System.(systems.Locator)
+	if !ok || a.Plan.Target.Existing() {
+		return
+	}
+	ctx, cancel := wait.WithTimeout(a.background, locateWithin)
+	defer cancel()
+	noted := map[appnote.Located]bool{}
+	for _, l := range a.locations(ctx, locator) {
+		note := appnote.Located{Input: l.Input, Where: l.Where, As: appnote.Recorded}
+		if l.Queued {
+			note.As = appnote.Queued
+		} else if l.Failed {
+			note.As = appnote.Failed
+		}
+		if !noted[note] {
+			noted[note] = true
+			a.note(note)
+		}
+	}
+}
+
+// locations returns the answer of the first broker that gives one. Without any, the verdict only
+// says less.
+func (a *App) locations(ctx context.Context, locator systems.Locator) []systems.Location {
+	for _, n := range a.Cluster.Members() {
+		if found, err := locator.Locate(ctx, n, a.reading.ledger.MissingIn); err == nil {
+			return found
+		}
+	}
+	return nil
+}
