@@ -18,7 +18,7 @@ func (r *Runner) untilNoticed(t *trial) task {
 	noticed := func() bool { return r.restored() || works() }
 	over := func() bool { return r.world.Reached(wait.began+wait.usual) && wait.over() }
 	silence := r.probing(func() bool { return noticed() || over() })
-	return inOrder(r.command(ReadPromptly, ""), r.quietly(silence), decide(func() task {
+	return inOrder(r.quietly(silence), r.command(ReadPromptly, ""), decide(func() task {
 		if limit := r.calls.tcpLimit; limit > longestDelay {
 			r.correct(t, t.what+" (ended early; TCP would take "+form.FormatDuration(limit)+")")
 		}
@@ -41,23 +41,18 @@ func (r *Runner) worksAgain(t *trial) func() bool {
 	}
 }
 
-// probing returns the task that sends inputs at growing intervals while t runs.
+// probing returns the task that sends inputs at growing intervals while t runs. It reads the effects
+// only once for each input, because that takes longer than the skipping of the time in between.
 func (r *Runner) probing(t task) task {
-	const growth = 4 // each input makes the jumps of the clock exact for a while
-	var next int64
-	interval := firstInterval
-	return func() bool {
-		if t() {
-			return true
-		}
-		if r.world.Reached(next) {
-			r.send(1)
-			next = r.world.Now() + max(interval, r.handling)
-			interval *= growth
-			r.world.Reached(next)
-		}
-		return false
-	}
+	const growth = 3
+	pause := r.slowInput()
+	probes := repeat(func(int) task {
+		rest := r.sleep(pause)
+		pause *= growth
+		r.send(1)
+		return inOrder(r.sleep(r.slowInput()), r.readEffects(), r.lazily(rest))
+	})
+	return r.lazily(func() bool { return t() || probes() })
 }
 
 // checkHang returns the task that resets the silent connections, and notes a hang if that helps.
