@@ -41,6 +41,7 @@ type serviceModel struct {
 	queueStore   string   // "disk" or "memory" if the run has no broker, and a store is the queue
 	peers        []string // the peers that the tracer reports
 	promises     map[string][]string
+	calls        *callModel // nil if no step is a call
 
 	t        *testing.T
 	m        *Machine
@@ -146,6 +147,9 @@ func (s *serviceModel) tick() {
 		if s.note(history.Event{What: history.NoteEffectsRead}); s.m.plan.Standard == nil && !s.draining {
 			s.send()
 		}
+	}
+	if s.calls != nil && s.now >= s.calls.until {
+		s.endCall()
 	}
 	for _, in := range slices.Clone(s.up) {
 		s.work(in)
@@ -357,13 +361,21 @@ func (s *serviceModel) instruct(c *trials.Command) {
 		for i, name := range s.steps {
 			if !s.untraced && name != s.unseen {
 				number++
-				s.note(history.AppNote(appnote.Step{Number: number, Key: name, Name: "the " + name, Continues: s.oneThread && i > 0, Child: s.dropsAfter > 0}))
+				step := appnote.Step{Number: number, Key: name, Name: "the " + name, Continues: s.oneThread && i > 0, Child: s.dropsAfter > 0}
+				if s.calls != nil && name == "store" {
+					step.Medium = appnote.HTTPRequest
+				}
+				s.note(history.AppNote(step))
 			}
 		}
 		for _, name := range s.peers {
 			s.note(history.AppNote(appnote.Peer{Name: name, Key: name}))
 		}
 		s.note(history.Event{What: history.NoteAppLearned})
+	case trials.FailCall:
+		s.failCall(c)
+	case trials.Restore:
+		s.endCall()
 	case trials.FailPeer:
 		s.cutOff = true
 		s.awaySince = s.now
