@@ -272,7 +272,7 @@ step_docker_faults() {
 
 step project-faults 'a Compose project: every kind of fault, a campaign, and the data of the original'
 step_project_faults() {
-	check_project unsynced faults campaign real_time
+	check_project unsynced no_target faults campaign real_time
 	need_programs gcc:gcc
 	CGO_ENABLED=1 go build -o "$pestle-linked" ./cmd/pestle # as go install links it
 	.ci/check-project "$pestle-linked" canaries

@@ -108,7 +108,7 @@ func Keys() form.Table {
 		{Path: "max_age_days", Shape: form.Number, Lo: 0, Hi: 366, Default: "1", About: "maximum age of a run, in days; older runs count towards no minimum"},
 		{Path: "subject", Shape: form.Text, Hi: 200, About: "the label that every campaign except the controls must have been given with --subject; pestle gate --subject overrides it"},
 		{Path: "targets", Shape: form.List, Lo: 1, Hi: 100, Required: true, About: "the requirements for each kind of system under test"},
-		{Path: "targets[].kind", Shape: form.Choice, Choices: systems, Prefix: target.FilePrefix, Required: true, About: "the system under test; matches target.kind in the scenarios. For a system in a file, write file:NAME with the name from that file"},
+		{Path: "targets[].kind", Shape: form.Choice, Choices: append(systems, target.None), Prefix: target.FilePrefix, Required: true, About: "the system under test; matches target.kind in the scenarios, or none. For a system in a file, write file:NAME with the name from that file"},
 		{Path: "targets[].properties", Shape: form.Choices, Lo: 1, Choices: slugs, Required: true, About: "properties that must be checked and must hold"},
 		{Path: "targets[].version", Shape: form.Text, Hi: 100, About: "the release that every run must have tested, in quotes; 7.0 matches 7.0.15"},
 		{Path: "targets[].scenarios", Shape: form.Slugs, Hi: 1000, About: "names of the scenarios that must each have a recent conclusive run"},

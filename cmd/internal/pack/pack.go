@@ -277,7 +277,9 @@ func (p *packer) addLogs(Options) error {
 		p.omit("The Compose project and its images are not packed. Replay the run in a checkout of the project.")
 	}
 	if info, err := os.Lstat(filepath.Join(f.Dir, rundir.LogsDir)); err != nil || !info.IsDir() || len(names) == 0 {
-		p.omit("The run has no logs of the brokers.")
+		if !f.Plan.Target.Absent() {
+			p.omit("The run has no logs of the brokers.")
+		}
 		return nil
 	}
 	limit := min(maxLog, int(min(maxLogs, p.room()))/len(names))

@@ -43,6 +43,9 @@ func (p *packer) release() string {
 
 // system names the system under test with its version.
 func (p *packer) system() string {
+	if p.finding.Plan.Target.Absent() {
+		return "an application"
+	}
 	name, version := strings.TrimPrefix(p.finding.Plan.Target.Kind, "file:"), versionOf(p.finding.Run)
 	if version == "" || strings.HasPrefix(version, "unknown") {
 		return name
@@ -56,6 +59,9 @@ func (p *packer) title() string {
 	case f.violated() && f.cause.Property == checker.Invariants: // the cause is only the invariant's name
 		return format.Printable(p.system() + ": " + cmp.Or(checker.DescribeInvariant(f.cause.Code), f.cause.Text))
 	case f.violated():
+		if f.Plan.Target.Absent() {
+			return format.Printable("An application: " + f.cause.Text)
+		}
 		if f.Run.Application != nil {
 			return format.Printable("An application on " + p.system() + ": " + f.cause.Text)
 		}
@@ -177,7 +183,11 @@ func (p *packer) readme() string {
 
 func (p *packer) describeFinding(m *markdown) {
 	f := p.finding
-	m.paragraph("Pestle, a test harness for message queues, ran producers and consumers against " + p.system() + " while it injected faults, and checked what they recorded.")
+	clients := "producers and consumers"
+	if len(f.Plan.Workload.Consumers) == 0 {
+		clients = "producers"
+	}
+	m.paragraph("Pestle, a test harness for message queues, ran " + clients + " against " + p.system() + " while it injected faults, and checked what they recorded.")
 	if !f.violated() {
 		m.paragraph("No property was violated (the run's result is " + string(f.Outcome) + "). This report is about the evidence from the brokers below.")
 		return
@@ -237,10 +247,14 @@ func (p *packer) describeSetup(m *markdown) {
 			client = cmp.Or(strings.Join(a.Send.Command, " "), "HTTP requests to the application")
 		}
 	}
+	system := p.system() + ", " + format.Counted(int64(t.Size()), "node")
+	if t.Absent() {
+		system = ""
+	}
 	m.heading("Setup")
 	m.WriteString("\n| | |\n|---|---|\n")
 	for _, row := range [][2]string{
-		{"System", p.system() + ", " + format.Counted(int64(t.Size()), "node")},
+		{"System", system},
 		{"Settings", strings.Join(settings, ", ")},
 		{"Flags", strings.Join(t.Flags, " ")},
 		{"Command line", p.commandLine()},

@@ -169,7 +169,15 @@ func (r *Runner) burst() int {
 }
 
 // feeding returns the task that sends inputs one by one while t runs.
-func (r *Runner) feeding(t task) task {
+func (r *Runner) feeding(t task) task { return r.feedingIf(func() bool { return true }, t) }
+
+// feedingWhileAccepted is like feeding, but sends no input while the previous one is being retried.
+// Each of a caller's many retries keeps the clock from skipping.
+func (r *Runner) feedingWhileAccepted(t task) task {
+	return r.feedingIf(func() bool { return r.accepted == r.sent }, t)
+}
+
+func (r *Runner) feedingIf(may func() bool, t task) task {
 	var next int64
 	interval, awaited := firstInterval, 0
 	return func() bool {
@@ -179,7 +187,7 @@ func (r *Runner) feeding(t task) task {
 			}
 			return true
 		}
-		if answered := r.done >= awaited; answered || r.world.Reached(next) {
+		if answered := r.done >= awaited; may() && (answered || r.world.Reached(next)) {
 			interval = r.nextInterval(interval, answered)
 			r.send(1)
 			awaited, next = r.sent+1, r.world.Now()+max(interval, r.handling)

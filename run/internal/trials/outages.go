@@ -54,6 +54,9 @@ func (r *Runner) outage(name string, away absence, length int64, busy bool) *tri
 		before, state = r.getBusy(t, r.steps), "busy"
 		during = r.feeding
 	}
+	if busy && length == untilLong && r.plan.Standard.Edition > 0 && r.plan.Workload.Application.OwnInputs() {
+		during = r.feedingWhileAccepted
+	}
 	lasting := func(length int64) string {
 		return "an outage of " + away.whose + " (" + away.how + ", " + form.FormatDuration(length) + ") while the application is " + state
 	}

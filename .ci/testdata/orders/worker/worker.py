@@ -6,7 +6,7 @@ import sys
 import time
 
 redis = importlib.import_module("redis")  # only the image has it
-queue = redis.Redis.from_url(os.environ["QUEUE_URL"], socket_timeout=1, decode_responses=True)
+queue = redis.Redis.from_url(os.environ["QUEUE_URL"], socket_timeout=1, decode_responses=True, encoding_errors="replace")
 ledger = redis.Redis("ledger", socket_timeout=1)
 
 
