@@ -201,3 +201,20 @@ func TestStatisticsListEachWorker(t *testing.T) {
 	c.pass(31 * second)
 	want("host:1 holds 3, finished 0")
 }
+
+func TestLateFinishOfASuspectEndsItsIsolation(t *testing.T) {
+	withPolicy(t, 1, `{"max_attempts": 1}`, func(c *relayRigs, at uint64) {
+		c.fill(4)
+		held := c.pull(at, 2, second, "0 1")
+		busy := c.consumer(at, 1)
+		c.pass(2 * second) // both become suspects, which the busy consumer cannot take
+		busy.deliveries()
+		busy.Ready(2)
+		c.pass(second / 5)
+		c.answerPulled(at, step.Finish, ",", held...)
+		c.pass(second / 5)
+		if got := busy.deliveries(); len(got) != 1 {
+			t.Errorf("the consumer with free credit got %d messages", len(got))
+		}
+	})
+}

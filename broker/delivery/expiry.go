@@ -119,10 +119,7 @@ func (c *Delivery) expire(now step.Time, it *item, cause tally.Cause) {
 	l.watermark = max(l.watermark, it.offset+1)
 	l.expired.Add(state.Span{Lo: it.offset, Hi: it.offset + 1})
 	l.expiredBy[cause]++
-	if ch.retryingTooMany() {
-		c.Wake(ch) // the channel may be allowed to deliver new messages again
-	}
-	l.forget(it.offset)
+	c.forgetMessage(it)
 	c.noteChange(now, ch)
 }
 

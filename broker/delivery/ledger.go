@@ -85,11 +85,17 @@ func (c *Delivery) noteDelivery(now step.Time, it *item, due int64) {
 func (c *Delivery) noteFinished(now step.Time, it *item) {
 	l := &it.ch.pending
 	l.finished.Add(state.Span{Lo: it.offset, Hi: it.offset + 1})
-	if it.ch.retryingTooMany() {
-		c.Wake(it.ch) // the channel may be allowed to deliver new messages again
-	}
-	l.forget(it.offset)
+	c.forgetMessage(it)
 	c.noteChange(now, it.ch)
+}
+
+// forgetMessage drops what the leader knows about a message that has left its channel. The message
+// may have held others back, by counting toward max_retrying or as a suspect.
+func (c *Delivery) forgetMessage(it *item) {
+	if it.ch.retryingTooMany() || it.isSuspect() {
+		c.Wake(it.ch)
+	}
+	it.ch.pending.forget(it.offset)
 }
 
 // forget drops the pending changes of a message that no longer needs them, because it is
