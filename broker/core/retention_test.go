@@ -431,3 +431,17 @@ func TestStatsShowTheAgeAndSizeOfABacklogThatIsOnlyOnDisk(t *testing.T) {
 		t.Errorf("the topic has %d bytes, and the journal needs %d of %d", topic.StoredBytes, stats.NeededBytes, stats.JournalBytes)
 	}
 }
+
+func TestSizeLimitMeasuresThePartlyTrimmedIndexPage(t *testing.T) {
+	c := retaining(t, 1, step.Config{}, `{"max_bytes": "1GiB"}`)
+	c.must(1, publishing(0, slices.Repeat([]string{strings.Repeat("x", 1000)}, 8)...))
+	c.must(1, publishing(0, numbered(0, 40)...))
+	for file := c.nodes[1].core.writer.Current().Seq; c.nodes[1].core.writer.Current().Seq < file+2; {
+		c.must(1, step.Request{Kind: step.ReqPublish, Topic: "other", Bodies: [][]byte{make([]byte, 1000)}})
+	}
+	c.nodes[1].restart()
+	c.pass(second)
+	c.must(1, setRetention(`{"max_bytes": 4500}`)) // the small messages take 4,000 bytes
+	c.pass(3 * second)
+	c.wantConsumed(numbered(0, 40)...)
+}

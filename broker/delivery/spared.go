@@ -25,7 +25,7 @@ func (s *sweeper) overdue(p *state.Partition, now int64, fx *step.Effects) []sta
 	if first == state.MaxOffset {
 		return nil
 	}
-	if excess := s.excessOf(p, first, &s.sizes[1]); excess > 0 {
+	if excess := s.excessOf(p, first, &s.sizes[1], fx); excess > 0 {
 		end := s.scan(p, first, &s.oldest[2], fx, func(m index.Message) bool {
 			over := excess > 0 && m.Offset < p.RetainFrom
 			excess -= int64(m.Size)

@@ -110,7 +110,7 @@ func (s *sweeper) trim(p *state.Partition, now int64, fx *step.Effects) {
 	if limits.Retains() {
 		e.Released = state.ListOf(s.overdue(p, now, fx))
 		var spared state.Offsets
-		excess, spares := s.excessOf(p, p.RetainFrom, &s.sizes[0]), s.c.consensus.LevelFor(s.group) >= state.Level4
+		excess, spares := s.excessOf(p, p.RetainFrom, &s.sizes[0], fx), s.c.consensus.LevelFor(s.group) >= state.Level4
 		e.RetainFrom = s.scan(p, p.RetainFrom, &s.oldest[0], fx, func(m index.Message) bool {
 			if excess <= 0 && (limits.MaxAge == 0 || now-m.LogTime < limits.MaxAge) {
 				return false
@@ -134,18 +134,37 @@ func (s *sweeper) trim(p *state.Partition, now int64, fx *step.Effects) {
 }
 
 // excessOf returns by how many bytes the partition's messages from an offset on exceed its size limit.
-func (s *sweeper) excessOf(p *state.Partition, from uint64, last *historySize) int64 {
+// It returns 0 while it reads an index page.
+//
+// Messages in on-disk index pages count with the mean size of their page, which is right only for a
+// whole page. The rest of a partly trimmed page may be far smaller, so it is measured before anything
+// is discarded.
+func (s *sweeper) excessOf(p *state.Partition, from uint64, last *historySize, fx *step.Effects) int64 {
 	limit := p.Retention.MaxBytes
 	if limit == 0 {
 		return 0
 	}
-	if now := [...]uint64{from, p.Next, uint64(limit)}; now != last.measured {
-		size, visited := p.Messages.BytesFrom(from)
-		s.c.Work.Add(visited)
-		last.excess, last.measured = size-limit, now
+	now := [...]uint64{from, p.Next, uint64(limit)}
+	if now == last.measured {
+		return last.excess
 	}
+	size, visited := p.Messages.BytesFrom(from)
+	s.c.Work.Add(visited)
+	if size > limit {
+		surplus, visited, unread := p.Messages.Overestimate(p.RetainFrom, p.Messages.FirstPageEnd(p.RetainFrom))
+		s.c.Work.Add(visited / sizesPerWork)
+		if unread != nil {
+			s.load(unread, fx)
+			return 0
+		}
+		size -= surplus
+	}
+	*last = historySize{excess: size - limit, measured: now}
 	return last.excess
 }
+
+// sizesPerWork is the number of index entries whose sizes are added up in one unit of Work.
+const sizesPerWork = 64
 
 // scan passes over the stored messages from an offset on for as long as discard returns
 // true, and returns the offset after the last of them. It sets s.more if it stops early,

@@ -145,3 +145,38 @@ func (l *Index) HasPagesFrom(offset uint64) bool {
 	}
 	return false
 }
+
+// FirstPageEnd returns the offset after the first on-disk index page that has messages from the given
+// offset on. Without such a page, it returns its argument.
+func (l *Index) FirstPageEnd(offset uint64) uint64 {
+	var first *Page
+	for s := range l.segments.from(offset) {
+		if first != nil && s.Page != first {
+			break
+		}
+		first = s.Page
+		offset = s.hi
+	}
+	return offset
+}
+
+// Overestimate returns by how many bytes BytesFrom overstates the messages with offsets in [lo, hi),
+// and the number of messages that it visited. It stops at a page that is not in memory, and returns it.
+func (l *Index) Overestimate(lo, hi uint64) (bytes int64, visited int, unread *Page) {
+	for s := range l.segments.from(lo) {
+		if s.lo >= hi {
+			break
+		}
+		for o := max(s.lo, lo); o < min(s.hi, hi); o++ {
+			visited++
+			if i, found := l.find(o); found && l.chunks[i].has(o) {
+				continue
+			}
+			if !s.IsLoaded() {
+				return 0, visited, s.Page
+			}
+			bytes += int64(s.mean) - int64(s.message(s.loaded, o).Size)
+		}
+	}
+	return bytes, visited, nil
+}

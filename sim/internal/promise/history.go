@@ -55,7 +55,7 @@ func (p *partition) trim(x state.Trim) {
 // estimateError returns by how much the broker can misjudge the size of the history. For a message whose
 // index page is only on disk, it uses the page's mean size, and it keeps a result until the next publish.
 func (p *partition) estimateError(actual *state.Partition) (under, over int64) {
-	for _, from := range []uint64{actual.RetainFrom, actual.NextSpared(0)} {
+	for _, from := range []uint64{actual.RetainFrom, actual.Messages.FirstPageEnd(actual.RetainFrom), actual.NextSpared(0)} {
 		estimate, _ := actual.Messages.BytesFrom(from)
 		if actual.Messages.HasPagesFrom(from) {
 			exact := p.bytesFrom(from)
