@@ -1,6 +1,7 @@
 package model
 
 import (
+	"maps"
 	"slices"
 
 	"pestle/history/queue"
@@ -80,6 +81,20 @@ func unrestOf(list []Incident, before, after int64) unrest {
 	}
 	all := merge(disturbances, before, after)
 	return unrest{merge(delays, before, after), all, all}
+}
+
+// vacancies returns the periods between two leaders of a group. No broker catches up in them, however
+// long the election takes.
+func (h *History) vacancies(excuse Excuse) (list []Incident) {
+	for _, group := range slices.Sorted(maps.Keys(h.leaders)) {
+		terms := h.leaders[group]
+		for i := 1; i < len(terms); i++ {
+			if terms[i-1].record.Broker == "" {
+				list = append(list, Incident{Period: Period{terms[i-1].at, terms[i].at, excuse}, Kind: Election})
+			}
+		}
+	}
+	return list
 }
 
 // route is a Raft group, together with the node of a consumer.

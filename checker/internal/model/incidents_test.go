@@ -56,3 +56,13 @@ func TestAllowancesFollowTheRun(t *testing.T) {
 		}
 	}
 }
+
+func TestListingMayBeStaleUntilItsGroupHasALeader(t *testing.T) {
+	const script = cluster + away + "2990 pub 1; 3000 leader group=1; !3500 leader group=1 broker=c voters=3; ?7900 leader group=1 broker=c voters=3; 8000 peek t/c => done=1"
+	if found, err := parse(t, script, "?").violations(); len(found) == 0 || found[0].Rule != WrongListing {
+		t.Errorf("the violating history gives %+v (error: %v)", found, err)
+	}
+	if found, err := parse(t, script, "!").violations(); len(found) > 0 || err != nil {
+		t.Errorf("the legal history gives %+v (error: %v)", found, err)
+	}
+}

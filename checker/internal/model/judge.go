@@ -37,6 +37,7 @@ func (t *table[K, V]) get(key K, create func() *V) *V {
 // Judge checks the records so far, and adds its evidence to that of earlier rounds. It does not
 // change the history.
 func (h *History) Judge(e Environment, earlier Evidence) Report {
+	e.Incidents = slices.Concat(e.Incidents, h.vacancies(e.Elected))
 	j := &judge{History: h, timing: newTiming(e, h.measured), Report: Report{Evidence: earlier}}
 	for _, c := range h.calls {
 		j.addRequest(c)
