@@ -16,7 +16,7 @@ const (
 func burstsFeature() feature {
 	return feature{
 		name: "bursts", stream: "bursts", uncounted: true,
-		about: "In simulation, background clients send many requests at the same instant: subscriptions to separate channels, requeues, and pipelined publishes. In half of these seeds, a follower is cut off at the end of the chaos phase until the publishes time out. The feature does not count towards few.features.",
+		about: "In simulation, background clients send many requests at the same instant: subscriptions to separate channels, requeues, pipelined publishes, and delayed ones that seeks follow. In half of these seeds, a follower is cut off at the end of the chaos phase until the publishes time out. The feature does not count towards few.features.",
 		apply: func(r *random.Stream, p *Plan) {
 			if Own(p.Target) {
 				p.Workload.Bursts = r.Between(60, 100)

@@ -50,7 +50,14 @@ type burst struct {
 	topic   string
 	until   int64 // time at which the connections are closed and the topic is deleted
 	conns   []*burstConn
+	later   []laterRequest
 	dialing int // connections that are not established yet; nothing is sent until it is 0
+}
+
+// laterRequest is a request that needs the state that its burst builds up.
+type laterRequest struct {
+	at int64
+	step.Request
 }
 
 type burstConn struct {
@@ -75,7 +82,7 @@ func (w *world) enterBurstPhase(now int64, phase string) {
 		return
 	}
 	if phase == history.PhaseChaos {
-		for _, begin := range []func(*burst){s.subscribe, s.requeue, s.publishAfterLarge} {
+		for _, begin := range []func(*burst){s.subscribe, s.requeue, s.publishAfterLarge, s.seekOverDelayed} {
 			s.planned = append(s.planned, plannedBurst{now + s.draws.Below(s.plan.Phases.Chaos/2+1), begin})
 		}
 		s.start(now)
@@ -136,6 +143,7 @@ func (s *bursts) handle(now int64, in *input) {
 		return
 	}
 	s.endBursts(now, now)
+	s.sendLaterRequests(now)
 	s.planned = slices.DeleteFunc(s.planned, func(p plannedBurst) bool {
 		if p.at <= now {
 			s.begin(now, p.begin)
@@ -145,6 +153,15 @@ func (s *bursts) handle(now int64, in *input) {
 	if i := slices.IndexFunc(s.world.active, func(f faults.Fault) bool { return f.For >= longOutage && f.Ref > s.outage }); i >= 0 {
 		s.outage = s.world.active[i].Ref
 		s.begin(now, s.publishIntoOutage)
+	}
+}
+
+func (s *bursts) sendLaterRequests(now int64) {
+	for _, x := range s.open {
+		if len(x.later) > 0 && x.later[0].at <= now {
+			s.sendRequest(now, s.anyBroker().process, x.later[0].Request)
+			x.later = x.later[1:]
+		}
 	}
 }
 
@@ -263,6 +280,34 @@ func (s *bursts) publishAfterLarge(x *burst) {
 			c.client.DeferredPublish(x.topic, 1+i, []byte("small"))
 		}
 	}
+}
+
+// seekOverDelayed leaves many delayed messages between finished ones, so that the channel's sets of
+// offsets have a range for each. It then starts a second channel at the earliest message, and moves both.
+func (s *bursts) seekOverDelayed(x *burst) {
+	const pause = 400 * millisecond
+	b := s.anyBroker()
+	producer, consumer := s.dial(x, b), s.dial(x, b)
+	for range 4 * s.size {
+		producer.client.Publish(x.topic, []byte("now"))
+		producer.client.DeferredPublish(x.topic, 60_000, []byte("later"))
+	}
+	consumer.client.Subscribe(x.topic, "c")
+	consumer.client.Ready(min(burstReady, b.config().Limits.MaxReady))
+	consumer.onNotice = func(n nsq.Notice) {
+		if n.Kind == nsq.NoticeDelivered {
+			consumer.client.Finish(n.ID)
+		}
+	}
+	seek := func(channel string, to step.HistoryRequest) {
+		x.until += pause
+		x.later = append(x.later, laterRequest{x.until, step.Request{Kind: step.ReqSeek, Topic: x.topic, Channel: channel, History: to}})
+	}
+	x.until += 2 * pause
+	seek("c", step.HistoryRequest{Position: step.Position{Kind: step.AtEarliest}})
+	seek("d", step.HistoryRequest{Position: step.Position{Kind: step.AtEarliest}, Create: true})
+	seek("d", step.HistoryRequest{Position: step.Position{Kind: step.AtAge, Value: uint64(pause)}})
+	x.until += pause
 }
 
 // publishIntoOutage sends many pipelined publishes to every broker as a long fault begins.

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"pestle/broker/index"
 	"pestle/broker/internal/guard"
 	"pestle/broker/proposal"
 	"pestle/broker/state"
@@ -20,6 +19,8 @@ type seek struct {
 	channel uint32            // 0 for a channel that does not exist yet
 	targets []state.Placement // the partitions that are not repositioned yet
 	offsets []uint64          // the new positions in the first partitions of targets
+	drafts  []*draft          // the entries for the first partitions of targets; the last may be incomplete
+	timer   step.Deadline     // set while the drafts wait for the next step
 	result  step.SeekCounts
 }
 
@@ -79,33 +80,37 @@ func (s *seek) search(x state.Placement, fx *step.Effects) {
 	}}, fx)
 }
 
-// propose proposes the entries, or for a preview responds with what they would do.
+// creates reports whether the request's channel has yet to be created.
+func (s *seek) creates() bool { return s.request.History.Create && s.channel == 0 }
+
+// propose completes the drafts, in as many steps as that takes, and then proposes the entries. For a
+// preview, it responds with what they would do.
 func (s *seek) propose(fx *step.Effects) {
-	if s.request.History.Create && s.channel == 0 {
-		s.create(fx)
-		return
-	}
-	var entries []proposal.Proposal
-	for i, x := range s.targets {
-		p := s.c.PartitionAt(x)
-		if p == nil || s.channel != 0 && p.Channel(s.channel) == nil {
+	shared, each := s.c.delivery.StepQuota()
+	quota := int(shared + each)
+	for i := max(0, len(s.drafts)-1); i < len(s.targets); i++ {
+		p := s.c.PartitionAt(s.targets[i])
+		if !s.creates() && (p == nil || s.channel != 0 && p.Channel(s.channel) == nil) {
 			s.c.Config.Guards.Add(guard.SeekWithoutChannel)
 			fx.Reply(s.request.ID, codeBehind, "the channel is being created or deleted; try again")
 			return
 		}
-		ch := p.Channel(s.channel)
-		if ch == nil {
-			ch = p.NextChannel()
+		if !s.continueDraft(i, p, &quota) {
+			s.c.Deadlines.Set(&s.timer, s.c.Now.Mono+1, s)
+			return
 		}
-		e := state.Seek{Partition: x.Partition, Channel: s.channel, Epoch: ch.Epoch, Offset: s.offsets[i], Level: s.c.consensus.LevelFor(x.Group)}
-		if e.Backwards = e.Level >= state.Level3 && s.goesBack(p, ch, e.Offset); e.Backwards {
-			e = p.SpareDelayed(ch, e)
+	}
+	drafts := s.drafts
+	s.drafts = nil
+	if s.creates() {
+		s.create(drafts, fx)
+		return
+	}
+	var entries []proposal.Proposal
+	for i, d := range drafts {
+		if s.request.Kind != step.ReqPreviewSeek {
+			entries = append(entries, proposal.Proposal{Group: s.targets[i].Group, Kind: state.KindSeek, Payload: d.Encode(), Essential: true})
 		}
-		if s.request.Kind == step.ReqPreviewSeek {
-			s.count(p.PreviewSeek(ch, e))
-			continue
-		}
-		entries = append(entries, proposal.Proposal{Group: x.Group, Kind: state.KindSeek, Payload: e.Encode(), Essential: true})
 	}
 	s.targets, s.offsets = nil, nil
 	if whole := s.c.ops.proposeAll(s.c.Now, entries, s.finish, fx); whole != nil {
@@ -113,28 +118,8 @@ func (s *seek) propose(fx *step.Effects) {
 	}
 }
 
-// messagesPerWork is the number of index entries whose search counts as one unit of Work.
-const messagesPerWork = 16
-
-// goesBack reports whether the seek moves a channel backwards, given its offset in the
-// partition. A time is ahead of the channel only if a message from before that time still
-// waits for its first delivery. A delayed message says nothing about where the channel is.
-func (s *seek) goesBack(p *state.Partition, ch *state.Channel, offset uint64) bool {
-	switch s.at.Kind {
-	case step.AtEarliest:
-		return true
-	case step.AtLatest, step.AtOffset:
-		return offset < ch.Reached()
-	}
-	passes, visited := false, 0
-	p.Messages.From(ch.Reached(), func(m index.Message) bool {
-		visited++
-		passes = m.Offset < min(offset, p.End()) && m.Due == 0 && ch.Unfinished(m.Offset)
-		return !passes && m.Offset < offset
-	})
-	s.c.Work.Add(visited / messagesPerWork)
-	return !passes
-}
+// Expire continues the drafts in the next step.
+func (s *seek) Expire(_ step.Time, fx *step.Effects) { s.propose(fx) }
 
 func (s *seek) count(r state.SeekResult) {
 	s.result.Skipped += r.Skipped

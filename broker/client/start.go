@@ -15,12 +15,12 @@ func (c *admin) createAt(r *step.Request, starts []state.Start, done responder, 
 
 // create creates the request's channel at the offsets that the seek has found. Below feature level
 // 4 that takes two steps, which do not depend on the client but do on this node.
-func (s *seek) create(fx *step.Effects) {
+func (s *seek) create(drafts []*draft, fx *step.Effects) {
 	c, r := s.c, s.request
 	var starts []state.Start
-	for i, x := range s.targets {
-		if p := c.PartitionAt(x); c.Meta.Level >= state.Level4 {
-			starts = append(starts, state.Start{Partition: x.Partition, Offset: s.offsets[i], Backwards: p != nil && s.goesBack(p, p.NextChannel(), s.offsets[i])})
+	for _, d := range drafts {
+		if c.Meta.Level >= state.Level4 {
+			starts = append(starts, state.Start{Partition: d.Partition, Offset: d.Offset, Backwards: d.Backwards})
 		}
 	}
 	c.createAt(r, starts, orReply(r, func(fx *step.Effects) {

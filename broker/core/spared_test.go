@@ -73,3 +73,32 @@ func TestDelayedMessageDoesNotHoldUpExpiryWithoutChannels(t *testing.T) {
 		}
 	}
 }
+
+func TestSeekOverDelayedMessagesIsSpreadOverSteps(t *testing.T) {
+	const delayed = 1500
+	c := retaining(t, 1, step.Config{Thresholds: step.Thresholds{StepBudget: 50}}, `{"max_age": "1s"}`)
+	for range delayed {
+		c.must(1, publishing(0, "now"))
+		c.must(1, publishing(3_000_000, "later"))
+	}
+	c.pass(5 * second)
+	create, back := seekTo(step.AtEarliest, 0), seekTo(step.AtAge, uint64(second))
+	create.Channel, create.History.Create = "late", true
+	back.Channel = create.Channel
+
+	r := c.nodes[1]
+	r.core.TakeWork()
+	r.meter = &meter{}
+	if reply := c.call(1, create); reply.Sought.Replayed != delayed {
+		t.Fatalf("the new channel gives %+v", reply)
+	}
+	c.wantSeek(back, step.SeekCounts{})
+	if r.meter.largest > delayed/5 {
+		t.Errorf("a step did %d units of work", r.meter.largest)
+	}
+	r.meter = nil
+	c.pass(second)
+	if r.stats("t", "late").Deferred != delayed {
+		t.Errorf("the channel has %+v", r.stats("t", "late"))
+	}
+}

@@ -17,7 +17,7 @@ func (c *Core) TakeWork() int64 { return c.Shared.TakeWork() }
 
 // Load holds the sizes on which the work of a step may depend.
 type Load struct {
-	Objects  int64 // Topics, partitions, channels, connections, requests, timers and messages in flight.
+	Objects  int64 // Topics, partitions, channels, settings, connections, requests, timers and messages in flight.
 	Channels int64
 	Backlog  int64  // Unfinished messages, counted once for each channel.
 	Buffered int64  // Bytes of input that are not parsed yet.
@@ -30,7 +30,9 @@ func (c *Core) Load() Load {
 	for _, t := range c.Meta.Topics {
 		l.Objects += int64(len(t.Channels))
 	}
+	l.Objects += int64(len(c.Meta.Settings))
 	for _, g := range c.Groups {
+		l.Objects += int64(len(g.Settings))
 		for _, p := range g.Partitions {
 			l.Objects += int64(1 + len(p.Channels))
 			l.Channels += int64(len(p.Channels))
@@ -75,6 +77,8 @@ func (c *Core) countApplied(o *consensus.Outcome) {
 		if p != nil && o.Done.Deferred {
 			units += int64(p.Next - o.Done.From)
 		}
+	case state.KindSeek: // A seek may not visit the messages that it keeps.
+		units += o.Done.Sought.Skipped
 	case state.KindLedger:
 		units += int64(len(o.Payload) / 2)
 	default:

@@ -320,10 +320,7 @@ func (g *Group) openChannel(e ChannelOpen) Applied {
 		ch.Start = p.KeepFrom
 	}
 	ch.tune(g.tuning())
-	gaps := p.gaps.from(ch.Start)
-	for _, s := range gaps.Spans() {
-		ch.Finished.Add(s)
-	}
+	ch.Finished = p.gaps.stream(Span{ch.Start, MaxOffset}, p.work).collect(ch.Finished.block)
 	p.addChannel(ch)
 	p.dropOldGaps()
 	return Applied{Partition: p, Opened: ch}

@@ -59,29 +59,41 @@ func decodeSeek(in []byte) (Seek, error) {
 // maxSpared is the most ranges in Seek.Spared, which bounds the size of the entry.
 const maxSpared = 4096
 
-// SpareDelayed changes a seek backwards so that it skips no message that was not due yet when an
-// earlier seek gave it to the channel. The proposer decides that, because a node that applies the
-// entry may lack the messages. If the entry cannot list one, the seek goes back to that message:
-// the channel has not come that far, so this only skips less.
-func (p *Partition) SpareDelayed(ch *Channel, e Seek) Seek {
-	var spared []Span
-	visited := 0
-	p.Messages.Deferred(ch.replayed.nextIn(ch.Watermark, MaxOffset), func(m index.Message) bool {
-		visited++
-		switch n := len(spared); {
+// Sparing changes a seek backwards so that it skips no message that was not due yet when an earlier
+// seek gave it to the channel. The proposer decides that, because a node that applies the entry may
+// lack the messages. If the entry cannot list one, the seek goes back to that message: the channel
+// has not come that far, so this only skips less. The zero value has visited no message.
+type Sparing struct {
+	next   uint64 // offset at which the search continues
+	spared []Span
+}
+
+// Continue visits further delayed messages, and takes their number off the quota. It reports whether
+// it has visited all, and e is complete.
+func (s *Sparing) Continue(p *Partition, ch *Channel, e *Seek, quota *int) (done bool) {
+	done, before := true, *quota
+	p.Messages.Deferred(ch.replayed.nextIn(max(s.next, ch.Watermark), MaxOffset), func(m index.Message) bool {
+		if *quota == 0 {
+			s.next, done = m.Offset, false
+			return false
+		}
+		*quota--
+		switch n := len(s.spared); {
 		case m.Offset >= e.Offset || m.Due <= ch.soughtAt || !ch.replayed.contains(m.Offset):
-		case n > 0 && ch.replayed.nextIn(spared[n-1].Hi, MaxOffset) == m.Offset:
-			spared[n-1].Hi = m.Offset + 1
+		case n > 0 && ch.replayed.nextIn(s.spared[n-1].Hi, MaxOffset) == m.Offset:
+			s.spared[n-1].Hi = m.Offset + 1
 		case e.Level >= Level4 && n < maxSpared:
-			spared = append(spared, Span{m.Offset, m.Offset + 1})
+			s.spared = append(s.spared, Span{m.Offset, m.Offset + 1})
 		default:
 			e.Offset = m.Offset
 		}
 		return m.Offset < e.Offset
 	})
-	p.work.Add(visited / valuesPerWork)
-	e.Spared = ListOf(spared)
-	return e
+	p.work.Add((before - *quota) / valuesPerWork)
+	if done {
+		e.Spared = ListOf(s.spared)
+	}
+	return done
 }
 
 // SeekResult counts what a Seek does to its channel.
@@ -112,47 +124,60 @@ func (p *Partition) NextChannel() *Channel {
 
 func (p *Partition) planSeek(ch *Channel, e Seek) seekPlan {
 	position := min(p.NextNeeded(min(e.Offset, p.Next)), p.End())
-	plan := seekPlan{position: position, start: position, finished: p.withheld(ch, position)}
+	plan := seekPlan{position: position, start: position}
+	ahead, behind := Span{position, MaxOffset}, Span{ch.Floor(), position}
+	finished, stillReplayed := p.withheld(ch, position), ch.replayed.stream(ahead, p.work)
 
-	plan.replayed = ch.Finished.from(position)
-	plan.replayed.include(Span{position, ch.Start})
-	for _, s := range plan.finished.Spans() {
-		plan.replayed.remove(s)
+	switch {
+	case behind.Lo >= behind.Hi:
+	case e.Backwards:
+		passed, spared := Span{min(ch.Watermark, position), position}, offsetsOf(e.Spared.spans(), 0)
+		skipped := ch.replayed.stream(passed, p.work).without(spared.stream(passed, p.work)).counted(&plan.Skipped)
+		finished = finished.or(ch.Finished.stream(behind, p.work).or(skipped))
+		all := Span{0, MaxOffset}
+		kept := only(Span{behind.Lo, passed.Lo}).or(spared.stream(all, p.work))
+		stillReplayed = stillReplayed.or(ch.replayed.stream(all, p.work).and(kept))
+		plan.start = behind.Lo
+	default:
+		plan.Skipped = int64(behind.Hi-behind.Lo) - ch.Finished.stream(behind, p.work).count()
 	}
-	plan.Replayed = plan.replayed.Count()
-	plan.replayed.includeFrom(&ch.replayed, Span{position, MaxOffset})
 
-	if floor := ch.Floor(); floor < position && e.Backwards {
-		passed := Span{min(ch.Watermark, position), position}
-		var skipped Offsets
-		skipped.includeFrom(&ch.replayed, passed)
-		for _, s := range e.Spared.spans() {
-			skipped.remove(s)
-			plan.replayed.includeFrom(&ch.replayed, s)
-		}
-		plan.start, plan.Skipped = floor, skipped.Count()
-		plan.finished.includeFrom(&ch.Finished, Span{floor, position})
-		plan.finished.includeFrom(&skipped, passed)
-		plan.replayed.includeFrom(&ch.replayed, Span{floor, passed.Lo})
-	} else if floor < position {
-		plan.Skipped = int64(position-floor) - ch.Finished.countIn(Span{floor, position})
-	}
+	plan.finished = finished.collect(ch.Finished.block)
+	returned := p.doneIn(ch, ahead).without(plan.finished.stream(ahead, p.work)).counted(&plan.Replayed)
+	plan.replayed = returned.or(stillReplayed).collect(ch.Finished.block)
 	return plan
 }
 
 // withheld returns the offsets from the given one on that a seek cannot give to a channel: their
 // messages are gone, or belong to another channel.
-func (p *Partition) withheld(ch *Channel, from uint64) (set Offsets) {
-	p.Unneeded(from, p.Next, func(lo, hi uint64) { set.Add(Span{lo, hi}) })
+func (p *Partition) withheld(ch *Channel, from uint64) *spanStream {
+	stored, ahead := Span{from, p.Next}, Span{from, MaxOffset}
 	// At feature level 2, a gap that is still stored is the only sign of a private message.
-	private := p.gaps.from(from)
-	private.includeFrom(&p.private, Span{from, p.Next})
-	for _, s := range private.Spans() {
-		p.work.Add(1)
-		set.include(Span{s.Lo, min(s.Hi, ch.Start)})
-		set.includeFrom(&ch.Finished, s)
+	private := p.gaps.stream(ahead, p.work).or(p.private.stream(stored, p.work))
+	return p.unneededIn(stored).or(private.and(p.doneIn(ch, ahead)))
+}
+
+// releaseSkipped is release for a seek, given the offsets that its channel had finished before it.
+func (g *Group) releaseSkipped(p *Partition, x Span, finished *Offsets) {
+	if x.Lo >= x.Hi {
+		return
 	}
-	return set
+	if p.private.overlaps(x) {
+		p.private = p.private.stream(Span{0, MaxOffset}, p.work).without(p.unneededIn(x)).collect(0)
+	}
+	givenUp := only(x).without(finished.stream(x, p.work))
+	for unneeded := p.unneededIn(x); !unneeded.isEmpty() && !givenUp.isEmpty(); {
+		switch {
+		case givenUp.head.Hi <= unneeded.head.Lo:
+			givenUp.pop()
+		case unneeded.head.Hi <= givenUp.head.Lo:
+			unneeded.pop() // these messages were released earlier
+		default:
+			s := unneeded.pop()
+			g.work.Add(1)
+			g.Keep.Forget(&p.Messages, s.Lo, s.Hi)
+		}
+	}
 }
 
 func (g *Group) seek(e Seek) Applied {
@@ -164,7 +189,7 @@ func (g *Group) seek(e Seek) Applied {
 	if ch == nil || ch.Epoch != e.Epoch {
 		return Applied{Partition: p}
 	}
-	floor, plan := ch.Floor(), p.planSeek(ch, e)
+	floor, finished, plan := ch.Floor(), ch.Finished, p.planSeek(ch, e)
 	if g.count(&ch.removals, tally.Skipped, plan.Skipped); g.Level >= Level3 {
 		ch.reached, ch.replayed, ch.soughtAt = ch.Reached(), plan.replayed, max(e.LogTime, g.LogTime)
 	}
@@ -173,7 +198,7 @@ func (g *Group) seek(e Seek) Applied {
 	ch.forgetDeliveries(Span{0, plan.start})
 	ch.forgetDeliveries(Span{ch.Watermark, MaxOffset})
 	ch.Bypassed = 0
-	g.release(p, floor, plan.position)
+	g.releaseSkipped(p, Span{floor, plan.position}, &finished)
 	return Applied{Partition: p, From: plan.position, Affected: []*Channel{ch}, Sought: plan.SeekResult}
 }
 

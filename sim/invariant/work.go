@@ -31,7 +31,7 @@ type Step struct {
 	Input   int64 // events, plus their bytes in units of BytesPerUnit
 	Applied int64 // size of the applied entries, multiplied by the channels that each affects
 	Sweeps  int64 // requests and entries that may visit everything once, such as /stats or a deletion
-	Objects int64 // topics, channels, connections, timers and messages in flight
+	Objects int64 // topics, channels, settings, connections, timers and messages in flight
 	Backlog int64 // unfinished messages, counted once for each channel
 	Quota   int64 // messages of the backlog that the broker means to handle in one step
 }
