@@ -241,6 +241,9 @@ func (c *Consensus) receiveState(from uint64, group uint32, d *codec.Decoder, fx
 		return nil
 	}
 	a.State = append(a.State, d.In...)
+	if group != 0 {
+		a.keys.Read(a.State, c.writer)
+	}
 	if a.complete() {
 		if err := a.parseState(group); err != nil {
 			a.index, a.size, a.State = 0, 0, nil
@@ -260,7 +263,7 @@ func (a *incoming) parseState(group uint32) error {
 		_, err := state.LoadMetadata(a.State)
 		return err
 	}
-	g, err := state.LoadGroup(a.State, nil)
+	g, err := a.keys.LoadGroup(a.State, nil)
 	if err == nil {
 		a.parts = g.Partitions
 	}

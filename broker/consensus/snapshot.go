@@ -52,7 +52,8 @@ type groupState struct {
 	whole uint64 // Messages finished during the snapshot transfer are omitted. The finishes are in the log up to this index.
 	State []byte // Encoded by state.Metadata.Checkpoint or state.Group.Checkpoint.
 
-	shared [][]byte // Takes the place of State in the result of stateOf.
+	shared [][]byte      // Takes the place of State in the result of stateOf.
+	keys   state.Preload // The idempotency keys of an incoming State.
 }
 
 func (c *Consensus) stateOf(s *Replica) groupState {
@@ -171,7 +172,7 @@ func (c *Consensus) load(s *Replica, st groupState) error {
 		}
 		return err
 	}
-	g, err := state.LoadGroup(st.State, c.writer)
+	g, err := st.keys.LoadGroup(st.State, c.writer)
 	if err != nil {
 		return err
 	}

@@ -493,7 +493,12 @@ func (ch *Channel) Encode(dst []byte) []byte {
 
 // LoadGroup decodes the output of Group.Checkpoint. A checkpoint has no messages, so the
 // caller must restore them.
-func LoadGroup(in []byte, keep Keeper) (*Group, error) {
+func LoadGroup(in []byte, keep Keeper) (*Group, error) { return new(Preload).LoadGroup(in, keep) }
+
+// LoadGroup is like the function LoadGroup, for the checkpoint of which x has read a part. If it is called
+// more than once, entries may be applied to only one of the results.
+func (x *Preload) LoadGroup(in []byte, keep Keeper) (*Group, error) {
+	x.Read(in, keep)
 	g := &Group{Keep: keep}
 	d, sections := openCheckpoint(in)
 	g.LogTime = d.Int()
@@ -516,7 +521,13 @@ func LoadGroup(in []byte, keep Keeper) (*Group, error) {
 	for len(d.In) > 0 && d.Err == nil {
 		g.ended = append(g.ended, channelKey{d.Uint32(), d.Uint32()})
 	}
-	loadSections(d, sections, &g.Level, &g.Settings, g.loadRecord)
+	loadSections(d, sections, &g.Level, &g.Settings, func(tag uint64, d *codec.Decoder) (known bool) {
+		if tag != tagProducers {
+			return g.loadRecord(tag, d)
+		}
+		x.giveKeys(g, d)
+		return true
+	})
 	if err := d.End(); err != nil {
 		return nil, fmt.Errorf("checkpoint of a data group: %w", err)
 	}

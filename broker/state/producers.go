@@ -149,28 +149,6 @@ func (g *Group) keyRecords() (parts [][]byte) {
 	return parts
 }
 
-// loadKeys reads the records of the section tagProducers. It leaves their indexing to IndexKeys.
-func (g *Group) loadKeys(d *codec.Decoder) {
-	for chunkBytes := g.keyChunkBytes(); len(d.In) > 0; {
-		before := d.In
-		x := decodeKeyRecord(d)
-		p := g.Partition(x.partition)
-		switch {
-		case d.Err != nil:
-		case p == nil:
-			d.Fail(fmt.Errorf("partition %d does not exist", x.partition))
-		case len(x.producer) == 0 || len(x.producer) > MaxProducerName:
-			d.Fail(fmt.Errorf("the name of a producer has %d bytes", len(x.producer)))
-		case p.keys.count == 0:
-			g.unindexed = append(g.unindexed, p)
-		}
-		if d.Err != nil {
-			return
-		}
-		p.keys.add(before[:len(before)-len(d.In)], x.logTime, chunkBytes)
-	}
-}
-
 // IndexKeys makes up to the given number of the idempotency keys from a checkpoint searchable, and
 // reports whether none is left. The first search in a partition would otherwise do all of its keys.
 func (g *Group) IndexKeys(most int) (done bool) {

@@ -186,10 +186,6 @@ func (g *Group) loadRecord(tag uint64, d *codec.Decoder) (known bool) {
 		g.loadRemovals(d)
 		return true
 	}
-	if tag == tagProducers {
-		g.loadKeys(d)
-		return true
-	}
 	if tag != tagChannels {
 		return false
 	}
