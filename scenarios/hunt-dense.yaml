@@ -48,6 +48,7 @@ faults:
   - {kind: duplicate, target: broker, for: 500ms..2s, rate: 10%..50%, chance: 20%}
   - {kind: disk-stuck, target: broker, for: 100ms..1s, chance: 30%}
   - {kind: disk-full, target: broker, for: 500ms..2s, chance: 20%}
+  - {name: long-full, kind: disk-full, target: follower, for: 7s..9s, chance: 25%}
   - {kind: replace, target: broker, for: 50ms..300ms, chance: 15%}
 
   # Faults at the steps of an operation.

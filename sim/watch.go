@@ -387,8 +387,7 @@ func (w *world) checkCatchUp(group uint32) {
 	lead := w.process(w.leaderOf(group))
 	for _, b := range w.brokers {
 		has, wants := uint64(0), uint64(0) // zero means unknown
-		if lead != nil && w.healthyWith(w.brokerOf(lead), w.brokerOf(lead)) && w.healthyWith(w.brokerOf(lead), b) &&
-			slices.Contains(w.brokerOf(lead).core.Voters(group), b.number) && group < groupsOf(b.core) {
+		if lead != nil && w.mustFollow(w.brokerOf(lead), b, group) {
 			has, wants = b.core.View(group).Applied, w.brokerOf(lead).core.View(group).Applied
 		}
 		if found := w.watch.Follows(b.number, group, has, wants); !w.watch.over() {
@@ -397,12 +396,28 @@ func (w *world) checkCatchUp(group uint32) {
 	}
 }
 
+// mustFollow reports whether nothing keeps b from following the leader of a group. A follower with a full
+// disk declines publishes, but must follow the metadata for as long as its journal file has room.
+func (w *world) mustFollow(leader, b *broker, group uint32) bool {
+	if !w.healthyWith(leader, leader) || !b.ready || group >= groupsOf(b.core) || !slices.Contains(leader.core.Voters(group), b.number) {
+		return false
+	}
+	if group == 0 && !b.core.LacksRoom(group) {
+		return w.healthyExcept(faults.DiskFull, leader, b)
+	}
+	return w.healthyWith(leader, b)
+}
+
 // healthyWith reports whether b is serving and no active fault affects b or its links to
 // and from leader.
-func (w *world) healthyWith(leader, b *broker) bool {
+func (w *world) healthyWith(leader, b *broker) bool { return w.healthyExcept("", leader, b) }
+
+// healthyExcept is like healthyWith, but ignores one kind of fault.
+func (w *world) healthyExcept(ignored faults.Kind, leader, b *broker) bool {
 	return b.ready && b.core.TakesPart() && !slices.ContainsFunc(w.active, func(f faults.Fault) bool {
 		spec, _ := faults.Find(f.Kind)
-		return spec.Class != faults.OfNetwork && f.Target == b.name || f.Hits(leader.name, b.name) || f.Hits(b.name, leader.name)
+		affects := spec.Class != faults.OfNetwork && f.Target == b.name || f.Hits(leader.name, b.name) || f.Hits(b.name, leader.name)
+		return affects && f.Kind != ignored
 	})
 }
 

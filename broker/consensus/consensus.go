@@ -23,7 +23,8 @@ type Consensus struct {
 	queued   int64 // Bytes of the entries in c.queue that are not in the journal yet.
 	handed   int64 // Bytes of the entries just proposed to Raft that have not reached c.queue yet.
 
-	survey survey
+	survey    survey
+	measureAt uint64 // Tick at which keepRoomForSnapshots next measures the groups.
 
 	// Absences counts the times that this node may have missed changes of the metadata, because it was
 	// down, paused or cut off.

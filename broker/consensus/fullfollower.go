@@ -1,6 +1,8 @@
 package consensus
 
 import (
+	"slices"
+
 	"pestle/broker/replica"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -69,4 +71,16 @@ func (s *Replica) mayFreeAfter(index uint64) bool {
 		}
 	}
 	return false
+}
+
+// LacksRoom reports whether the group waits for a snapshot, or for a record of its own that the current
+// journal file has no room for. It is for the simulator.
+func (c *Consensus) LacksRoom(group uint32) bool {
+	s := c.Replica(group)
+	i := slices.IndexFunc(c.queue, func(p unplaced) bool { return p.replica == s })
+	if i < 0 || s.Incoming != nil {
+		return s.Incoming != nil
+	}
+	record, _ := c.nextRecord(&c.queue[i])
+	return record.Size() > c.writer.Room()
 }

@@ -28,10 +28,11 @@ import (
 // capacity to clients. Partitions that lack only a few messages are requested together, so
 // that they share a round trip and a sync.
 type incoming struct {
-	needed *pb.Message // The MsgSnap that announced the snapshot.
-	source uint64      // ID of the node from which messages are requested.
-	waited int         // Ticks since the last request.
-	asked  int         // Number of requests for messages that got no response.
+	needed  *pb.Message // The MsgSnap that announced the snapshot.
+	source  uint64      // ID of the node from which messages are requested.
+	waited  int         // Ticks since the last request.
+	asked   int         // Number of requests for messages that got no response.
+	cramped int         // Number of times that the complete state has not fitted in the journal.
 
 	index, term uint64 // Last log entry that the snapshot includes; 0 until its first chunk arrives.
 	size        uint64 // Total size of the encoded state in bytes, including the part not yet received.
@@ -229,6 +230,10 @@ func (c *Consensus) receiveState(from uint64, group uint32, d *codec.Decoder, fx
 			return nil // The response is stale.
 		}
 		record := groupState{conf: a.conf, chain: a.chain, whole: a.whole, shared: [][]byte{a.State}}.record(state.RecordSnapshot, group, a.index, a.term)
+		if !c.takeRoomForSnapshot(s, record.Size()) {
+			a.waitForRoom()
+			return nil
+		}
 		a.record = &record
 		s.Group.Step(a.message())
 		return nil
@@ -255,6 +260,15 @@ func (c *Consensus) receiveState(from uint64, group uint32, d *codec.Decoder, fx
 	}
 	c.fetchNext(s)
 	return nil
+}
+
+// waitForRoom is called when the complete snapshot does not fit in the journal. The last request is
+// repeated after fetchTicks. After roomTicks it asks for a newer state, which may free more messages.
+func (a *incoming) waitForRoom() {
+	a.cramped++
+	if a.cramped%(roomTicks/fetchTicks) == 0 {
+		a.index, a.size, a.State = 0, 0, nil
+	}
 }
 
 // parseState validates the completely received state and extracts its partitions.

@@ -20,6 +20,7 @@ const indexBudget = 20_000
 // BeginStep renews every group's budget of applied entries. A group rests until its keys are indexed.
 func (c *Consensus) BeginStep() {
 	c.sendPostponed()
+	c.keepRoomForSnapshots()
 	for _, s := range c.Replicas {
 		if s.appliedNow = 0; s.ID != 0 && int(s.ID) <= len(c.Groups) && !c.Group(s.ID).IndexKeys(indexBudget) {
 			c.countApplied(s, applyBudget)

@@ -48,6 +48,7 @@ type Replica struct {
 	appendArrivedAt int64 // Monotonic time at which the oldest unacknowledged entries arrived; 0 if there are none.
 
 	relief         relief
+	room           snapshotRoom
 	declinedCommit uint64 // The leader's commit index when this node last declined entries for lack of disk space.
 	declinedSince  uint64 // Tick at which declinedCommit last changed.
 
@@ -257,15 +258,25 @@ func extendChain(chain uint64, e replica.Entry) uint64 {
 }
 
 // place puts the queued appends into the journal, in order, while the current file has
-// room. It reports whether any Raft responses were released.
+// room. On a full disk the wait may be long, so other groups overtake an append that does not
+// fit. It reports whether any Raft responses were released.
 func (c *Consensus) place(fx *step.Effects) (released bool) {
-	n := 0
-	for n < len(c.queue) && c.placeOne(&c.queue[n], fx, &released) {
-		n++
+	var blocked []*Replica
+	waiting := 0
+	for i := 0; i < len(c.queue); i++ {
+		p := &c.queue[i]
+		mayGo := waiting == 0 || c.writer.Why != "" && !slices.Contains(blocked, p.replica)
+		if mayGo && c.placeOne(p, fx, &released) {
+			continue
+		}
+		if mayGo && c.writer.Why != "" {
+			blocked = append(blocked, p.replica)
+		}
+		c.queue[waiting], c.queue[i] = c.queue[i], c.queue[waiting]
+		waiting++
 	}
-	rest := copy(c.queue, c.queue[n:])
-	clear(c.queue[rest:])
-	c.queue = c.queue[:rest]
+	clear(c.queue[waiting:])
+	c.queue = c.queue[:waiting]
 	return released
 }
 

@@ -31,6 +31,9 @@ type GroupView struct {
 // group.
 func (c *Core) GroupCount() int { return len(c.consensus.Replicas) }
 
+// LacksRoom reports whether a full disk explains that the node does not follow a group.
+func (c *Core) LacksRoom(group uint32) bool { return c.consensus.LacksRoom(group) }
+
 // NeedsSnapshot reports whether this node leads a group, and a follower can catch up only from a
 // snapshot.
 func (c *Core) NeedsSnapshot(group uint32, follower uint64) bool {

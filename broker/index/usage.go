@@ -180,3 +180,27 @@ func (l *Index) Overestimate(lo, hi uint64) (bytes int64, visited int, unread *P
 	}
 	return bytes, visited, nil
 }
+
+// BytesIn returns the total size of a journal file's messages for which counts returns true. It estimates
+// sizes in the same way as Usage, and may stop once the total exceeds enough.
+func (l *Index) BytesIn(file uint64, enough int64, counts func(offset uint64) bool) (total int64) {
+	for s := range l.segments.from(0) {
+		for o := s.lo; o < s.hi && s.file() == file && total <= enough; o++ {
+			if counts(o) {
+				total += int64(s.mean)
+			}
+		}
+	}
+	var unpacked [chunkSize]slot
+	for _, c := range l.chunks {
+		if c.oldest > file || total > enough {
+			continue
+		}
+		for i, s := range c.readSlots(&unpacked) {
+			if o := c.base + uint64(i); s.flag&slotUsed != 0 && s.file == file && l.segments.page(o) == nil && counts(o) {
+				total += int64(s.size)
+			}
+		}
+	}
+	return total
+}

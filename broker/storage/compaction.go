@@ -58,9 +58,9 @@ func (w *Writer) needsCompaction() bool {
 // diskFull reports whether the last attempt to create the next file failed.
 func (w *Writer) diskFull() bool { return w.Why != "" }
 
-// moveRoom returns the number of bytes, in addition to the reserve, that publishes leave
+// MoveRoom returns the number of bytes, in addition to the reserve, that publishes leave
 // free on a full disk so that compaction can empty the oldest file.
-func (w *Writer) moveRoom() int64 {
+func (w *Writer) MoveRoom() int64 {
 	if !w.diskFull() || len(w.Files) == 1 {
 		return 0
 	}

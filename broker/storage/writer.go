@@ -51,6 +51,10 @@ type Writer struct {
 	// bodies or the node's identity, is waiting for the next file.
 	WantsFile bool
 
+	// ForSnapshots is the number of bytes that publishes and fetched messages leave free on a full
+	// disk, besides the reserve.
+	ForSnapshots int64
+
 	OmittedListing bool             // a listing was too large to be written; see listingQuarters
 	OnStore        func(sum uint32) // if not nil, is called with the checksum of every newly stored message
 
@@ -503,16 +507,22 @@ func (w *Writer) Freed(batch uint64) {
 
 // Short reports whether the current file is nearly full and the next file does not exist
 // yet. Creating that file may still fail.
-func (w *Writer) Short() bool { return w.next == nil && w.Room() < 2*w.reserve()+w.moveRoom() }
+func (w *Writer) Short() bool {
+	return w.next == nil && w.Room() < 2*w.reserve()+w.MoveRoom()+w.ForSnapshots
+}
 
 // Fits reports whether the journal has room for size bytes received from another node. It
 // always has, unless the next journal file cannot be created (for example, on a full disk).
 // In that case the write must leave halves/2 of the current file's emergency reserve free:
 // none of it for 0, half for 1, and for 2 all of it plus the room that compaction needs.
+// For 1 and 2, it must also leave ForSnapshots.
 func (w *Writer) Fits(size, halves int64) bool {
 	keep := halves * w.reserve() / 2
+	if halves >= 1 {
+		keep += w.ForSnapshots
+	}
 	if halves >= 2 {
-		keep += w.moveRoom()
+		keep += w.MoveRoom()
 	}
 	return w.next != nil || w.Why == "" || w.Room()-size >= keep
 }
@@ -532,7 +542,7 @@ const (
 // and need no such check.
 func (w *Writer) Admits(size int64) Admission {
 	switch {
-	case w.next != nil || w.Room()-size >= w.reserve()+w.moveRoom():
+	case w.next != nil || w.Room()-size >= w.reserve()+w.MoveRoom()+w.ForSnapshots:
 		return Admitted
 	case w.Why != "":
 		return Full

@@ -45,7 +45,7 @@ func (w *Watch) Follows(node uint64, number uint32, applied, leader uint64) *Bre
 	if w.Now <= l.since+stuckAfter {
 		return nil
 	}
-	return violation(CatchesUp, "%s: follower is stuck at applied index %d; its leader reached %d at least %d ms ago, and no fault affects either broker or their link",
+	return violation(CatchesUp, "%s: follower is stuck at applied index %d; its leader reached %d at least %d ms ago, and no fault explains that",
 		place{node: node, group: number}, applied, l.wanted, (w.Now-l.since)/1_000_000)
 }
 
