@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"pestle/broker/proposal"
 	"pestle/broker/state"
 	"pestle/broker/step"
 )
@@ -282,10 +283,22 @@ func (c *operations) awaitEndOn(partition uint32, op *operation, fx *step.Effect
 		}
 		return
 	}
+	if c.Group(op.rest[partition]).MayHaveForgotten(e) {
+		c.repeatDeletion(op.rest[partition], e)
+	}
 	if c.ending[e.Partition] == nil {
 		c.ending[e.Partition] = map[uint32][]*operation{}
 	}
 	c.ending[e.Partition][e.Channel] = append(c.ending[e.Partition][e.Channel], op)
+}
+
+// repeatDeletion proposes a deletion again, which is harmless, so that this node sees it applied.
+func (c *operations) repeatDeletion(group uint32, e state.Deletion) {
+	p := proposal.Proposal{Group: group, Kind: state.KindChannelClose, Payload: state.ChannelClose(e).Encode(), Essential: true}
+	if e.Channel == 0 {
+		p.Kind, p.Payload = state.KindControl, state.Control{Verb: state.ControlDrop, Partition: e.Partition}.Encode()
+	}
+	c.consensus.Propose(p)
 }
 
 // Ended responds to the delete requests that were waiting for a data group to apply the

@@ -226,3 +226,26 @@ func TestDeleteOutlastsAGroupsMemory(t *testing.T) {
 		t.Errorf("the answer is %+v", r.replies[first])
 	}
 }
+
+// A node learns of its own deletion only after its data group has applied it, and has forgotten it.
+func TestDeleteAtANodeWhoseGroupHasForgottenIt(t *testing.T) {
+	for _, channel := range []string{"", "ch"} {
+		c := newCluster(t, 3, step.Config{Thresholds: step.Thresholds{MaxEnded: 1}})
+		c.createChannel("t", "ch")
+		c.createChannel("u", "ch")
+		lead := c.leader(0)
+		at := c.other(lead, c.leader(1))
+		c.cut = func(from, to uint64) bool { return from == lead && to == at }
+		r := c.nodes[at]
+		r.request(step.Request{Kind: step.ReqDelete, Topic: "t", Channel: channel})
+		first := r.lastReq
+		c.pass(50 * step.Millisecond)
+		c.must(lead, step.Request{Kind: step.ReqDelete, Topic: "u"})
+		c.pass(50 * step.Millisecond)
+		c.cut = nil
+		c.pass(2 * second)
+		if r.replies[first] == nil || r.replies[first].Code != "" {
+			t.Errorf("channel %q: the answer is %+v", channel, r.replies[first])
+		}
+	}
+}

@@ -34,6 +34,13 @@ func (g *Group) Ended(e Deletion) bool {
 		e.Channel != 0 && (p == nil || p.Channel(e.Channel) == nil) && g.hasEnded(channelKey{e.Partition, e.Channel})
 }
 
+// MayHaveForgotten reports whether the group may have applied a deletion too long ago for Ended to show it.
+func (g *Group) MayHaveForgotten(e Deletion) bool {
+	p := g.Partition(e.Partition)
+	isAbsent := p == nil || e.Channel != 0 && p.Channel(e.Channel) == nil
+	return isAbsent && len(g.ended) >= cmp.Or(g.tuning().MaxEnded, maxEnded)
+}
+
 func (g *Group) hasEnded(x channelKey) bool {
 	return slices.ContainsFunc(g.endedRanges, func(e Tombstone) bool { return e.Covers(x.partition, x.channel) }) || slices.Contains(g.ended, x)
 }
