@@ -93,7 +93,7 @@ func (b *broker) checkPromises(now int64) {
 	}
 	w := b.world.promises.witnesses[b.number]
 	w.readClocks(now)
-	if w.breach == nil && now >= w.nextAudit && b.core.TakesPart() && !b.stopping { // a stopping broker starts no work
+	if w.breach == nil && now >= w.nextAudit && b.core.TakesPart() {
 		w.nextAudit = now + auditEvery
 		w.breach = w.observer.Audit(!slices.ContainsFunc(b.active, func(f faults.Fault) bool {
 			spec, _ := faults.Find(f.Kind)
@@ -115,3 +115,5 @@ func (w *witness) ReadyClients(list []string, partition, channel uint32, limit i
 }
 
 func (w *witness) Intact() bool { return !w.mediaFaulted }
+
+func (w *witness) Stopping() bool { return w.core.Stopping != step.Serving }

@@ -32,10 +32,12 @@ func (d *debt) isOverdue(m *message, calm bool) bool {
 }
 
 // Audit checks that the broker does not neglect the partitions that it leads. The argument says
-// whether its disk can be read at its usual speed; if not, it cannot be blamed for waiting.
+// whether its disk can be read at its usual speed; if not, it cannot be blamed for waiting. A broker that
+// is stopping starts no removal of messages or keys, but its leases must still end.
 func (o *Observer) Audit(diskWorks bool) *invariant.Breach {
 	diskWorks = diskWorks && o.node.Intact()
 	calm := diskWorks && o.delay == o.tracker.Delay
+	removes := calm && !o.node.Stopping()
 	o.delay = o.tracker.Delay
 	for number, g := range o.tracker.groups {
 		if len(g.partitions) == 0 {
@@ -47,12 +49,13 @@ func (o *Observer) Audit(diskWorks bool) *invariant.Breach {
 		}
 		for _, p := range g.partitions {
 			if at.Index == g.index {
-				o.auditPartition(p, &at, calm)
+				o.auditPartition(p, &at, removes)
 			}
 			for _, l := range o.leaders.between(leaderKey(p.id, 0), leaderKey(p.id+1, 0)) {
 				l.catchUp(&at)
 				l.auditDelivery(&at, diskWorks)
-				l.audit(&at, calm)
+				l.auditRemovals(&at, removes)
+				l.auditLeases(&at, calm)
 			}
 		}
 	}
@@ -82,21 +85,26 @@ func (p *partition) auditsToReach(m *message) int {
 	return auditsPerSweep * int(count(p.messages, func(x *message) bool { return x.offset < p.trimmed && x.due.clock != 0 }))
 }
 
-func (l *leader) audit(at *step.Fact, calm bool) {
-	find := func(matches func(*record) bool) *message {
-		if i := slices.IndexFunc(l.records, matches); i >= 0 {
-			return l.records[i].message
-		}
-		return nil
+// find returns the message of the first record that matches, or nil.
+func (l *leader) find(matches func(*record) bool) *message {
+	if i := slices.IndexFunc(l.records, matches); i >= 0 {
+		return l.records[i].message
 	}
+	return nil
+}
+
+func (l *leader) auditRemovals(at *step.Fact, calm bool) {
 	if m := l.overdueExpiry(at.Clock); l.owedExpiry.isOverdue(m, calm) {
 		l.blame(invariant.RemovalReason, m.offset, "does not expire at the age of %s, although the limits are %+v", span(at.Clock-m.born()), l.partition.Retention)
 	}
-	if m := find(func(x *record) bool { return x.phase >= returning }); l.owedExit.isOverdue(m, calm) {
+	if m := l.find(func(x *record) bool { return x.phase >= returning }); l.owedExit.isOverdue(m, calm) {
 		l.blame(invariant.ProgressRecorded, m.offset, "has been %s for seconds, but no entry removes it", l.records.get(m.offset).phase)
 	}
+}
+
+func (l *leader) auditLeases(at *step.Fact, calm bool) {
 	// A step that has too many timers leaves some to the next, so a lease must be over at two audits.
-	if m := find(func(x *record) bool {
+	if m := l.find(func(x *record) bool {
 		return (x.phase == sent || x.phase == abandoned) && !x.holder.Relayed && !x.adopted && x.until < l.auditedAt
 	}); m != nil && calm {
 		l.blame(invariant.Leases, m.offset, "does not time out")

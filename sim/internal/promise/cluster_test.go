@@ -22,6 +22,7 @@ type cluster struct {
 	channel     uint32
 	consumer    uint64
 	ready       []string
+	stopping    bool
 	instead     []byte // the payload that the broker applies in place of the next entry
 	broken      *invariant.Breach
 }
@@ -57,6 +58,8 @@ func (c *cluster) ReadyClients(list []string, _, channel uint32, _ int) []string
 }
 
 func (c *cluster) Intact() bool { return true }
+
+func (c *cluster) Stopping() bool { return c.stopping }
 
 func (c *cluster) report(f step.Fact) {
 	f.Group, f.Index, f.Term, f.Leads, f.Clock, f.Mono = 1, c.index, c.term, true, c.now+c.skew, c.now

@@ -20,6 +20,8 @@ type Node interface {
 	// Intact reports whether the broker's disk has kept all data. A broker may skip a
 	// damaged message.
 	Intact() bool
+	// Stopping reports whether the broker has begun to shut down, and starts no new work.
+	Stopping() bool
 }
 
 // Tracker holds the expected state of one cluster. All times are in ns.

@@ -195,3 +195,15 @@ func TestReplication(t *testing.T) {
 		}},
 	})
 }
+
+func TestStoppingBrokerIsExcusedOnlyFromRemovals(t *testing.T) {
+	keepOldMessage := func(c *cluster) {
+		c.limit(state.Retention{MaxAge: 100 * ms, KeepUnfinished: true})
+		c.wait(4000*ms, true)
+	}
+	check(t, []story{
+		{"a serving broker does not trim", invariant.RemovalReason, keepOldMessage},
+		{"a stopping broker does not trim", "", func(c *cluster) { c.stopping = true; keepOldMessage(c) }},
+		{"a stopping broker lets a lease run on", invariant.Leases, func(c *cluster) { c.stopping = true; c.wait(11_000*ms, true) }},
+	})
+}

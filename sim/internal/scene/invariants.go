@@ -147,3 +147,5 @@ func (n *node) ReadyClients(list []string, partition, channel uint32, limit int)
 }
 
 func (n *node) Intact() bool { return true }
+
+func (n *node) Stopping() bool { return n.core.Stopping != step.Serving }
