@@ -28,6 +28,7 @@ phases:
 
 features:
   drawn-topics: 100%
+  aimed-requests: 70%
   tiny-thresholds: 60%
   tiny-capacities: 40%
   old-cluster: 30%
@@ -57,5 +58,6 @@ faults:
   - {name: anywhere, kind: power-loss, target: broker, times: 2, for: 10ms..200ms, chance: 40%, after: {point: any, count: 1..3}}
   - {name: dark-at-a-step, kind: power-loss, target: broker, times: 3, for: 10ms..200ms, chance: 70%, after: {point: any-step, count: 1..3, delay: 0ms..3ms}}
   - {name: alone-at-a-step, kind: partition, target: broker, shape: isolate, times: 2, for: 300ms..1200ms, chance: 40%, after: {point: any-step, count: 1..3}}
+  - {name: swap-at-a-step, kind: remove, target: broker, then: replace, chance: 15%, after: {point: any-step, count: 1..3}}
 
 properties: [no-data-loss, drain, invariants]

@@ -24,6 +24,7 @@ phases:
 
 features:
   drawn-topics: 100%
+  aimed-requests: 60%
   tiny-thresholds: 60%
   tiny-capacities: 50%
   old-cluster: 30%

@@ -29,7 +29,8 @@ phases:
 
 features:
   runbooks: 70%
-  drawn-topics: 20%
+  drawn-topics: 30%
+  aimed-requests: 100%
   tiny-thresholds: 50%
   old-cluster: 30%
 few: {faults: 4..8}
@@ -53,5 +54,10 @@ faults:
   - {name: after-a-snapshot, kind: stop, target: leader, for: 10ms..200ms, chance: 40%, after: {point: snapshot-installed, process: any, delay: 0ms..200ms}}
   - {name: at-a-change, kind: power-loss, target: broker, times: 2, for: 10ms..1500ms, chance: 50%, after: {point: members-changed, count: 1..6, delay: 0ms..5ms}}
   - {name: anywhere, kind: power-loss, target: broker, times: 2, for: 10ms..200ms, chance: 40%, after: {point: any, count: 1..3}}
+
+  # Membership changes while a snapshot or an election is under way.
+  - {name: add-at-a-snapshot, kind: add, target: broker, chance: 20%, after: {point: snapshot-sent, count: 1..2, process: any}}
+  - {name: swap-at-a-snapshot, kind: remove, target: broker, then: replace, chance: 15%, after: {point: snapshot-received, count: 1..2}}
+  - {name: swap-at-a-vote, kind: remove, target: broker, then: replace, chance: 15%, after: {point: vote-asked, count: 1..3}}
 
 properties: [no-data-loss, drain, invariants]

@@ -25,6 +25,9 @@ type Simulation struct {
 	// OneBroker makes each consumer subscribe at one broker at a time, usually a follower.
 	// It has no effect in a cluster that starts at feature level 1.
 	OneBroker bool `json:"one_broker,omitempty"`
+	// AimedRequests makes the clients of drawn topics act when a broker passes a point in its code
+	// or meets a rare state.
+	AimedRequests bool `json:"aimed_requests,omitempty"`
 
 	// The remaining fields select the checks of the epilogue, which follows the workload.
 
@@ -178,6 +181,9 @@ func simulationFeatures() []feature {
 		{name: "one-broker", stream: "one-broker", about: "Each consumer subscribes at one broker, usually a follower, and moves to the next only when that connection fails.", apply: func(_ *random.Stream, p *Plan) {
 			p.Simulation.OneBroker = true
 		}},
+		{name: "aimed-requests", stream: "aimed-requests", about: "The clients of drawn topics answer, change settings and repeat publishes when a broker passes a named point, and follow up its rare states.", apply: func(_ *random.Stream, p *Plan) {
+			p.Simulation.AimedRequests = true
+		}},
 	}
 	for i := range list {
 		list[i].about += " It applies only in simulation, and does not count towards few.features."
@@ -224,7 +230,7 @@ func drawOrigins(r *random.Stream, p *Plan) {
 func (s Simulation) HasEpilogue() bool { return s.Limits || s.LongWaits > 0 || s.WrongStarts }
 
 func (s Simulation) isSet() bool {
-	return len(s.Thresholds)+len(s.Origins) > 0 || s.OneBroker || s.HasEpilogue()
+	return len(s.Thresholds)+len(s.Origins) > 0 || s.OneBroker || s.AimedRequests || s.HasEpilogue()
 }
 
 // validate returns an error for the first setting that is unknown or out of range.
@@ -256,6 +262,9 @@ func (s Simulation) describe(b *strings.Builder) {
 	writeSettings(b, "origins", s.Origins)
 	if s.OneBroker {
 		b.WriteString("consumers subscribe at one broker at a time\n")
+	}
+	if s.AimedRequests {
+		b.WriteString("requests are aimed at the brokers' points\n")
 	}
 	var checks []string
 	if s.WrongStarts {

@@ -27,8 +27,9 @@ type sideClients struct {
 	timerIDs     uint64
 	waiting      map[int]func(generator.Response) // by request ID
 	unread       map[network.ConnID]int           // bytes that have arrived on each connection that is not being read
-	giveUpAt     int64                            // when the drain phase stops waiting for the generator; 0 before that phase
-	restingSince int64                            // when the tenants last stopped; never while they work
+	guardsSeen   step.GuardCounts
+	giveUpAt     int64 // when the drain phase stops waiting for the generator; 0 before that phase
+	restingSince int64 // when the tenants last stopped; never while they work
 }
 
 // addSideClients adds the processes for the plan's tenants and side topics.
@@ -40,6 +41,7 @@ func (w *world) addSideClients() {
 		config := generator.ConfigOf(w.plan, kinds)
 		config.Process, config.FewKeys = queue.Clients, w.plan.Simulation.Thresholds["max_producers"] > 0
 		config.SharedKeys = w.tuning.thresholds.MaxProducers
+		config.Aims = w.plan.Simulation.AimedRequests
 		config.Faultless = len(w.plan.Faults) == 0
 		w.side = w.addGenerator(queue.Clients, config)
 		w.net.Timed = w.side.measurePacket
@@ -65,7 +67,7 @@ func (w *world) faultName(p, peer *process) string {
 }
 
 // enterPhase starts the generator with the warm-up, and stops it with the drain phase. Tenants work
-// only in the phases with faults. Like the next five methods, it accepts a nil receiver.
+// only in the phases with faults. Like the next six methods, it accepts a nil receiver.
 func (s *sideClients) enterPhase(now int64, phase string) {
 	switch {
 	case s == nil:
@@ -111,8 +113,16 @@ func (s *sideClients) reactToPoint(broker string, point step.Point) {
 	if s == nil || !s.running || s.generator.Done() {
 		return
 	}
+	s.generator.PassedAt(broker, point.String())
 	if s.generator.Passed(point.String()); s == s.side && (point == step.PointLeadGained || point == step.PointLeadLost) {
 		s.Note(history.Event{Ev: history.Note, What: history.NoteLeaderChanged, Target: broker})
+	}
+}
+
+// reactToGuards lets the clients follow up the rare states that a broker has met in its last step.
+func (s *sideClients) reactToGuards(broker string) {
+	if s != nil && s.running && s.generator.Aims {
+		s.tuning.guards.EachNewState(&s.guardsSeen, func(name string) { s.generator.PassedAt(broker, name) })
 	}
 }
 

@@ -21,6 +21,7 @@ func (w *world) recordPoints(now int64, p *process, points []step.Point) {
 			w.runMachine.Point(now, p.name, point.String())
 		}
 	}
+	w.side.reactToGuards(p.name)
 }
 
 // waitedPoints returns the named points in the broker's code that trigger one of the given

@@ -41,6 +41,7 @@ type held struct {
 	id nsq.MessageID
 	message
 	receipt string // "" unless it was pulled over HTTP
+	arrived int64
 }
 
 func (t *topic) startConsumers(ch *channel) {
@@ -181,7 +182,7 @@ func (c *consumer) accept(s *subscription, n nsq.Notice, key *string, headers []
 	if c.activeAt = c.world.Now(); m.Attempts == 1 && c.draws.Permille(500) {
 		c.remember(sighting{position: m.Pos, partition: -1, timestamp: m.Timestamp})
 	}
-	h := held{s, n.ID, sent, s.receipts[n.ID]}
+	h := held{s, n.ID, sent, s.receipts[n.ID], c.world.Now()}
 	if !c.serial {
 		c.handle(h, func() {})
 		return
@@ -214,6 +215,9 @@ func (c *consumer) handle(h held, then func()) {
 		case now < doneAt:
 			h.answer(queue.Touch, 0)
 			c.world.After(min(doneAt-now, c.msgTimeout/2), step)
+		case c.heldShare > 0 && !c.stopped && c.aimDraws.Permille(c.heldShare):
+			c.concludeAtPoint(h, h.arrived+c.msgTimeout)
+			then()
 		default:
 			c.conclude(h)
 			then()

@@ -56,6 +56,7 @@ type Config struct {
 	FewKeys    bool  // the brokers remember fewer idempotency keys than usual
 	SharedKeys int   // how many the topics of a group share in that case
 	Faultless  bool  // nothing disturbs the brokers, so no request may time out
+	Aims       bool  // the clients of drawn topics act on what the world reports to PassedAt
 
 	round int // how many rounds came before; see Rounds
 
@@ -90,13 +91,14 @@ type Generator struct {
 	world World
 	draws *random.Stream // for the choices that belong to no topic
 
-	topics   []*topic // including the dead-letter topics
-	messages int      // how many there have been
-	undealt  []theme
-	points   map[string]*point
-	tenants  []*tenant
-	resting  bool // the tenants do nothing
-	sockets  map[Conn]*socket
+	topics    []*topic // including the dead-letter topics
+	messages  int      // how many there have been
+	undealt   []theme
+	points    map[string]*point
+	tenants   []*tenant
+	resting   bool   // the tenants do nothing
+	preferred string // the broker to which requests go while an aimed action starts; "" for any
+	sockets   map[Conn]*socket
 
 	level                          int // the feature level that every broker has reached; 0 until it is known
 	requests, subscribers, writers int // how many requests, consumer connections and producer connections there have been
@@ -178,10 +180,14 @@ func (g *Generator) reach(level int) {
 
 // anyBroker returns a random broker that is serving, or "" if there is none.
 func (g *Generator) anyBroker() string {
-	if brokers := g.world.Brokers(); len(brokers) > 0 {
-		return pick(g.draws, brokers...)
+	brokers := g.world.Brokers()
+	switch {
+	case len(brokers) == 0:
+		return ""
+	case slices.Contains(brokers, g.preferred):
+		return g.preferred
 	}
-	return ""
+	return pick(g.draws, brokers...)
 }
 
 // later starts new work after a delay, unless the generator has been stopped by then.

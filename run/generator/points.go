@@ -10,11 +10,19 @@ const (
 	rarePasses = 12
 )
 
-// point is a place in the code of the broker or of a consumer.
+// waiters holds what continues at a place in the code of the broker or of a consumer.
+type waiters struct{ waiting []*func() }
+
+// point is a named place in the broker's code.
 type point struct {
-	waiting              []*func()
+	sequences            waiters
 	passes               int
 	quietUntil, cooldown int64
+
+	// The remaining fields belong to Config.Aims.
+	answers     waiters
+	requests    []action // see aims
+	aimedPasses int64
 }
 
 func (g *Generator) pointNamed(name string) *point {
@@ -33,7 +41,7 @@ func (g *Generator) Passed(name string) {
 		return
 	}
 	p, now := g.pointNamed(name), g.world.Now()
-	g.wake(p)
+	g.wake(&p.sequences)
 	if p.passes++; now < p.quietUntil {
 		return
 	}
@@ -52,7 +60,7 @@ func (g *Generator) Passed(name string) {
 }
 
 // awaitPoint runs the callback when a point is next passed, or else after longestAmbush.
-func (g *Generator) awaitPoint(p *point, then func()) {
+func (g *Generator) awaitPoint(p *waiters, then func()) {
 	p.waiting = append(p.waiting, &then)
 	g.later(longestAmbush, func() {
 		if i := slices.Index(p.waiting, &then); i >= 0 {
@@ -63,7 +71,7 @@ func (g *Generator) awaitPoint(p *point, then func()) {
 }
 
 // wake continues the sequences that wait for a point, and reports whether there are any.
-func (g *Generator) wake(p *point) bool {
+func (g *Generator) wake(p *waiters) bool {
 	waiting := p.waiting
 	p.waiting = nil
 	for _, then := range waiting {

@@ -32,7 +32,7 @@ func oneOf(actions ...action) action {
 // interrupt returns the action that starts one action, and another as soon as a broker passes one of
 // the points. If none does, or the world does not report points, the second comes a little later.
 func interrupt(first, second action, points ...string) action {
-	return atOnce(first, inTurn(func(t *topic, then func()) { t.awaitPoint(t.pointNamed(pick(t.draws, points...)), then) }, second))
+	return atOnce(first, inTurn(func(t *topic, then func()) { t.awaitPoint(&t.pointNamed(pick(t.draws, points...)).sequences, then) }, second))
 }
 
 // atFailure returns the action that publishes, and starts another action a few milliseconds before a

@@ -26,11 +26,16 @@ type topic struct {
 	undone        []operation // those that the operators have not done in this round
 	alert         bool        // an operator is free to react to a point
 	lastFailed    uint64      // ID of the message that a consumer has failed last
-	failing       point       // a consumer is about to give a message back
+	failing       waiters     // a consumer is about to give a message back
 	seen          []sighting  // the latest messages whose IDs are known
 	delayed       []uint64    // IDs of delayed messages that no request has named yet
 	redriven      []string    // the channels on which a redrive may be running
 	replayed      bool
+
+	aimDraws  *random.Stream
+	aimShare  int64 // share of the first passes of a point that an aimed request follows, in permille
+	heldShare int64 // share of the answers that wait for a point, in permille
+	aimsFrom  int64 // no aimed request starts before this time
 }
 
 // sighting is what a client has learnt about a stored message.
@@ -41,7 +46,7 @@ type sighting struct {
 }
 
 func (g *Generator) addTopic(name string) *topic {
-	t := &topic{Generator: g, name: name, draws: random.New(g.Seed, "generator", name)}
+	t := &topic{Generator: g, name: name, draws: random.New(g.Seed, "generator", name), aimDraws: random.New(g.Seed, "generator", name, "aims")}
 	g.topics = append(g.topics, t)
 	return t
 }
@@ -67,6 +72,7 @@ func (t *topic) start(p profile) {
 			t.operateLater()
 		}
 		t.inspectLater()
+		t.startAiming()
 	})
 }
 

@@ -184,3 +184,14 @@ func (c *Counts) Each(visit func(name string, isThreshold bool, times int64)) {
 		visit(all[id], id < firstCheck, c[id])
 	}
 }
+
+// EachNewState calls visit for every check of a rare state that has decided something since the counts
+// were seen, and updates those.
+func (c *Counts) EachNewState(seen *Counts, visit func(name string)) {
+	for id := firstCheck; id < end; id++ {
+		if c[id] != seen[id] {
+			seen[id] = c[id]
+			visit(names()[id])
+		}
+	}
+}
