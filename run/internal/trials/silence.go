@@ -22,7 +22,7 @@ func (r *Runner) untilNoticed(t *trial) task {
 		if limit := r.calls.tcpLimit; limit > longestDelay {
 			r.correct(t, t.what+" (ended early; TCP would take "+form.FormatDuration(limit)+")")
 		}
-		waitedInFull := !wait.cut && wait.long > 0
+		waitedInFull := wait.long > 0 && (!wait.cut || r.plan.Standard.Long.Brief) // a brief run only confirms a hang
 		if noticed() || !waitedInFull {
 			return r.command(Restore, "")
 		}
