@@ -64,7 +64,7 @@ func TestAFailureRepeatsAtAnotherPathForAnotherUser(t *testing.T) {
 	ci, developer := visitor{t, home, false}, visitor{t, home, true}
 	ci.want(0, "", `chmod 777 . && mkdir -p ci/service ci/lib && p=$(command -v pestle) && install -D -m 755 "$p" bin/pestle`, "")
 	ci.want(0, "ci/service", `pestle init --app python && echo 'LAST = "7"' >../lib/drop.py &&
-		sed -i 's/^    order = json.loads(body)$/&\n    sys.path.append("..\/lib"); import drop\n    if order["id"].endswith(drop.LAST): return ack()/' app.py`, "")
+		sed -i 's/^    log(f"received .*$/&\n    sys.path.append("..\/lib"); import drop\n    if order["id"].endswith(drop.LAST): return ack()/' app.py`, "")
 	write(t, filepath.Join(home, "ci/service/app.yaml"), losingService)
 	write(t, filepath.Join(home, "ci/gate.yaml"), "targets: [{kind: pestle, seeds: 1, properties: [no-lost-effects]}]")
 	ci.want(1, "ci", "pestle campaign service/app.yaml --seeds 1 --out campaigns/all", "")

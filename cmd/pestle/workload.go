@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 
 	"github.com/spf13/cobra"
 
@@ -46,6 +47,9 @@ func clientCommand(use, short string, run func(context.Context, systems.System, 
 			var err error
 			if options.Plan, err = scenarios.ReadPlan(plan); err != nil {
 				return &exitError{Code: exitHarness, Err: err}
+			}
+			if len(options.Addresses) == 0 && !options.Plan.Target.Absent() {
+				return errors.New("give --address or --nsqd-tcp-address")
 			}
 			system, err := catalog.Open(options.Plan.Target)
 			if err != nil {
