@@ -124,9 +124,10 @@ type ClassResult struct {
 
 // Tolerated sums up the violations of one promise that an application does not make for a class.
 type Tolerated struct {
-	Class   string    `json:"class,omitempty"` // the class of faults; empty if no fault was near
-	Promise string    `json:"promise"`         // one of no-loss, no-repeat, recovery and no-dead-letter
-	Total   int64     `json:"total"`           // number of violations
+	Class   string    `json:"class,omitempty"`  // the class of faults; empty if no fault was near
+	Promise string    `json:"promise"`          // one of no-loss, no-repeat, recovery and no-dead-letter
+	Total   int64     `json:"total"`            // number of violations
+	Trials  []string  `json:"trials,omitempty"` // names of the standard faults that caused them
 	Example Violation `json:"example"`
 }
 
@@ -207,6 +208,9 @@ func tolerated(anomalies []anomaly) (list []Tolerated) {
 			list = append(list, Tolerated{Class: string(x.class), Promise: string(x.promise), Example: x.Violation})
 		}
 		list[i].Total++
+		if x.name != "" && !slices.Contains(list[i].Trials, x.name) {
+			list[i].Trials = append(list[i].Trials, x.name)
+		}
 	}
 	return list
 }

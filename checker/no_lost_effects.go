@@ -152,7 +152,10 @@ func (p *noLostEffects) setAside(a *application, in *input, b blame) Violation {
 // missing describes an input that is lost or stranded, or of which only the lack of an effect is known.
 func (p *noLostEffects) missing(a *application, in *input, b blame) Violation {
 	v := Violation{ID: in.id, T: a.finalAt, Code: causeNoEffect}
-	v.Detail = fmt.Sprintf("%s was acked at %s and had no effect by %s, when the application had been idle for %s", in.id, p.at(in.ackedAt), p.at(a.finalAt), duration(a.finalAt-a.lastEffectAt))
+	v.Detail = fmt.Sprintf("%s was acked at %s and had no effect by %s", in.id, p.at(in.ackedAt), p.at(a.finalAt))
+	if !p.awaited(a, in) {
+		v.Detail += ", when the application had been idle for " + duration(a.finalAt-a.lastEffectAt)
+	}
 	does, state := "loses input "+in.id, "is lost"
 	held := a.backlogOf(b.class)
 	switch {

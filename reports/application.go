@@ -107,7 +107,7 @@ func (t *storyBuilder) addInstanceExits(events []history.Event) {
 // It returns "" if that violation is not the application's.
 func inputTimeline(run Run, verdict checker.Verdict) string {
 	slug, v, _ := Subject(verdict)
-	if !aboutApplication(slug) || len(run.Timeline) == 0 {
+	if !aboutApplication(slug) || len(run.Timeline) < 2 {
 		return ""
 	}
 	var s Story

@@ -9,6 +9,7 @@ import (
 
 	"pestle/checker"
 	"pestle/history"
+	"pestle/internal/appnote"
 	"pestle/internal/format"
 	"pestle/reports/page"
 )
@@ -33,7 +34,7 @@ type stepView struct {
 type trialView struct {
 	Label  string
 	After  bool    // the fault came after its step, not before
-	Status Outcome // Inconclusive if the fault did not take effect
+	Status Outcome // Inconclusive if the fault did not take effect, or did harm that the promises allow
 	Result string  // what follows the label, or "" for a pass
 }
 
@@ -81,10 +82,14 @@ const failsHere = "FAILS"
 // that step, so its violation says nothing about the step.
 func viewTrial(t ApplicationTrial, verdict checker.Verdict) trialView {
 	inputs := failedTrials(verdict)[t.Name]
+	allowed := slices.IndexFunc(verdict.Tolerated, func(x checker.Tolerated) bool { return slices.Contains(x.Trials, t.Name) })
 	elsewhere := t.Step > 0 && t.Input != "" && !slices.Contains(inputs, t.Input) && !slices.Contains(inputs, "")
 	switch {
 	case !t.TookEffect:
 		return trialView{Label: t.What, Status: Inconclusive, Result: "(not reached)"}
+	case inputs == nil && allowed >= 0:
+		harm := map[appnote.Promise]string{appnote.NoLoss: "loss", appnote.NoRepeat: "repeat", appnote.Recovery: "stall", appnote.NoDeadLetter: "dead letter"}
+		return trialView{Label: t.What, Status: Inconclusive, Result: "(allowed " + harm[appnote.Promise(verdict.Tolerated[allowed].Promise)] + ")"}
 	case inputs == nil:
 		return trialView{Label: t.What, Status: Passed}
 	case elsewhere:

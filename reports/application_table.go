@@ -129,30 +129,34 @@ func promisesSetting(verdict checker.Verdict, class string, promise appnote.Prom
 	return fmt.Sprintf("--set 'application.promises.%s=[%s]'", class, strings.Join(list, ","))
 }
 
-// promiseAdvice returns the line that says how to declare that the service does not promise what the main
-// violation breaks, or "". That is a usual choice only for a loss after a crash or a failed call.
-func promiseAdvice(verdict checker.Verdict) string {
-	slug, v, _ := Subject(verdict)
-	class := appnote.Class(v.FaultClass)
-	isLoss := slug == checker.NoLostEffects && v.Code != setAsideCode
-	if !isLoss || class != appnote.Crash && class != appnote.FailedCall {
-		return ""
+// promiseAdvice returns the lines that say how to declare that the service does not promise what it has
+// violated. That is a usual choice only for a loss after a crash or a failed call.
+func promiseAdvice(verdict checker.Verdict) (text string) {
+	for _, class := range []appnote.Class{appnote.Crash, appnote.FailedCall} {
+		isLoss := func(v checker.Violation) bool { return v.FaultClass == string(class) && v.Code != setAsideCode }
+		loses := func(p checker.Property) bool {
+			return p.Slug == checker.NoLostEffects && slices.ContainsFunc(p.Violations, isLoss)
+		}
+		if slices.ContainsFunc(verdict.Properties, loses) {
+			text += verbatim("promise", fmt.Sprintf("If %s may lose work: %s", class.Noun(), promisesSetting(verdict, string(class), appnote.NoLoss)))
+		}
 	}
-	return verbatim("promise", fmt.Sprintf("If %s may lose work: %s", class.Noun(), promisesSetting(verdict, v.FaultClass, appnote.NoLoss)))
+	return text
 }
 
 // setAsideCode is the cause of an input in a dead-letter queue or a list of failed jobs.
 const setAsideCode = "input-set-aside"
 
-// ToleratedWarnings returns sentences about what went wrong without breaking a promise. Repeats need
-// none, because most services allow them and the table shows them. a may be nil.
+// ToleratedWarnings returns sentences about dead letters, and about trouble after a malformed input.
+// Anything else that is tolerated was the user's choice, and only the table shows it. a may be nil.
 func (a *Application) ToleratedWarnings(verdict checker.Verdict) (list []string) {
 	if a == nil {
 		return nil
 	}
 	for _, t := range verdict.Tolerated {
 		promise, v := appnote.Promise(t.Promise), t.Example
-		if promise == appnote.NoRepeat {
+		afterBadInput := t.Class == string(appnote.BadInput) && promise != appnote.NoRepeat
+		if promise != appnote.NoDeadLetter && !afterBadInput {
 			continue
 		}
 		v.Headline = cmp.Or(v.Headline, v.Cause)

@@ -135,3 +135,14 @@ func TestErrorAfterSomeFaultsDoesNotSayThatNothingWasTested(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestStepsShowHarmThatIsAllowedOrCameElsewhere(t *testing.T) {
+	verdict := losing(lossIn("crash", "hold/a", "producer-1-9"))
+	verdict.Tolerated = []checker.Tolerated{{Promise: "no-loss", Trials: []string{"reset/a"}}}
+	summary, _ := applicationReports(t, verdict,
+		history.Event{What: history.NoteAppStep, Try: 1, Text: "the ack"},
+		history.Event{What: history.NoteAppStruck, Try: 1, Pos: "reset/a", ID: "producer-1-1"},
+		history.Event{What: history.NoteAppStruck, Try: 1, Pos: "hold/a", ID: "producer-1-2"},
+	)
+	wantParts(t, summary, "each: 1 the ack: reset (allowed loss), hold (fails for another input)", "2 of 2 standard faults took effect")
+}
