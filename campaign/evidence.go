@@ -10,6 +10,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/history/stream"
+	"pestle/internal/appnote"
 	"pestle/internal/rundir"
 	"pestle/reports"
 	"pestle/run/evidence"
@@ -48,7 +49,7 @@ func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *repor
 	if mayHaveJumped(*run) {
 		about.Patterns.Ignore = append(slices.Clone(about.Patterns.Ignore), noticedJump)
 	}
-	exited := false
+	exited := namesCrashLoop(verdict) // which says more than a warning about one exit
 	times := newFaultTimes()
 	if saved, err := stream.OpenFile(rundir.History(dir, scenarios.Harness)); err == nil {
 		_ = saved.Walk(func(e *history.Event) error { // the checker reports a damaged history
@@ -133,4 +134,10 @@ func unusedBroker(plan scenarios.Plan, a *reports.Application) []string {
 		return nil
 	}
 	return []string{"No step of the application uses the broker that Pestle started; target: none would leave it out."}
+}
+
+func namesCrashLoop(verdict checker.Verdict) bool {
+	violated := func(p checker.Property) bool { return slices.ContainsFunc(p.Violations, checker.Violation.IsCrashLoop) }
+	tolerated := func(t checker.Tolerated) bool { return t.Class == string(appnote.BadInput) && t.Example.IsCrashLoop() }
+	return slices.ContainsFunc(verdict.Properties, violated) || slices.ContainsFunc(verdict.Tolerated, tolerated)
 }

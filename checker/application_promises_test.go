@@ -205,7 +205,7 @@ func TestInputIsCalledLostOnlyIfItsQueueIsVisible(t *testing.T) {
 
 func TestCrashLoopIsNamedWithItsExit(t *testing.T) {
 	v := verdictOfTrials(t, slices.Concat(stallIn("outage/short"), crashLoop)...).property(t, ApplicationProgress).Violations[0]
-	if v.Headline != "application-1 is in a crash loop after trouble" || !strings.HasSuffix(v.Detail, "exit 1: bad JSON") {
+	if v.Headline != "the process application-1 is in a crash loop after trouble" || !strings.HasSuffix(v.Detail, "exit 1: bad JSON") {
 		t.Errorf("got %+v", v)
 	}
 }

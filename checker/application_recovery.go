@@ -128,13 +128,18 @@ func (p *applicationProgress) crashLoop(from, to int64) (most []exit) {
 	return most
 }
 
+const inCrashLoop = " is in a crash loop"
+
+// IsCrashLoop reports whether the violation is about a process of an application that keeps exiting.
+func (v Violation) IsCrashLoop() bool { return strings.Contains(v.Headline, inCrashLoop) }
+
 // asCrashLoop returns a violation reworded as the crash loop with the given exits, if there are any.
 func (p *applicationProgress) asCrashLoop(v Violation, exits []exit, after string) Violation {
 	if len(exits) == 0 {
 		return v
 	}
 	last := exits[len(exits)-1]
-	v.Headline = last.Instance + " is in a crash loop" + after
+	v.Headline = "the process " + last.Instance + inCrashLoop + after
 	v.Detail = fmt.Sprintf("%s exited %d times from %s to %s, and no new input had an effect; its last exit: %s", last.Instance, len(exits), p.at(exits[0].at), p.at(last.at), last.How)
 	return v
 }

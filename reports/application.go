@@ -49,6 +49,12 @@ func describeApplicationNote(e *history.Event) string {
 		return "Pestle holds a thread of " + n.Instance + " before a step"
 	case appnote.Struck:
 		return "fault"
+	case appnote.Hung:
+		return "the application has gone on, after Pestle reset the silent connection"
+	case appnote.SetAside:
+		return n.Instance + " has set " + n.Input + " aside as failed"
+	case appnote.Located:
+		return "Pestle finds " + n.Input + " without an effect"
 	case appnote.EffectGone:
 		return "an effect of " + n.Input + " is no longer in the store"
 	case appnote.Effect:
@@ -79,6 +85,9 @@ func (t *storyBuilder) addApplicationStep(e *history.Event) bool {
 		t.add(e.T, StepNote, n.Instance, "", "%s: %s", text, n.StepName)
 	case appnote.Handled:
 		t.add(e.T, StepNote, n.Instance, "", "%s", text)
+	case appnote.Hung:
+		t.add(e.T, StepNote, n.Instance, "", "%s", text)
+	case appnote.SetAside, appnote.Located: // the violation says that, and a step at the end would bring in every fault
 	default:
 		t.add(e.T, StepEffect, effectsLane, "", "%s", text)
 	}

@@ -37,7 +37,7 @@ func (r Run) stallAdvice(v checker.Violation) string {
 		patience = "standard.recover_within"
 	}
 	switch {
-	case strings.Contains(v.Headline, "crash loop"):
+	case v.IsCrashLoop():
 		return "Restarts did not help. The log of each life is in logs/application-*.log."
 	case v.Code == "waits-on-silent-connection":
 		return "The application went on once the connection was reset. Give the call a timeout, or the socket a keepalive."
@@ -75,8 +75,8 @@ func (a *Application) stepAdvice(verdict checker.Verdict, v checker.Violation, r
 		return ""
 	}
 	step := a.Steps[a.Trials[i].Step-1]
-	action, key, _ := strings.Cut(v.Trial, "/")
-	plainKillLoses := failedTrials(verdict)[history.AtStepKill+"/"+key] != nil
+	action, _, _ := strings.Cut(v.Trial, "/")
+	plainKillLoses := a.killLoses(verdict, step)
 	switch {
 	case resent:
 		return "The input was sent again and accepted, but the retry did not finish the work. Make the writes in one transaction, for example with an outbox, or let a retry repeat all of them. If an HTTP status of 409 means \"still in progress\" for you, list it in application.send.http.unknown."
@@ -90,9 +90,21 @@ func (a *Application) stepAdvice(verdict checker.Verdict, v checker.Violation, r
 		return ""
 	}
 	earlier := slices.DeleteFunc(slices.Clone(a.Steps[:step.Number-1]), func(s ApplicationStep) bool { return s.Process != step.Process })
+	for len(earlier) > 0 && a.killLoses(verdict, earlier[len(earlier)-1]) { // the input was already in danger there
+		step = earlier[len(earlier)-1]
+		earlier = earlier[:len(earlier)-1]
+	}
 	if len(earlier) == 0 {
-		return "The crash came before the first traced write for the input. Check whether receiving an input already removes it from its queue."
+		return "A crash does this even before the first traced write for the input. Check whether receiving an input already removes it from its queue."
 	}
 	last := earlier[len(earlier)-1]
 	return fmt.Sprintf("The input did not come back after step %d, %s. If that step acknowledges or claims the input for good, make it after step %d, or in one transaction with it.", last.Number, last.Name, step.Number)
+}
+
+// killLoses reports whether the kill before a step has caused a violation.
+func (a *Application) killLoses(verdict checker.Verdict, step ApplicationStep) bool {
+	failed := failedTrials(verdict)
+	return slices.ContainsFunc(a.Trials, func(t ApplicationTrial) bool {
+		return t.Step == step.Number && strings.HasPrefix(t.Name, history.AtStepKill+"/") && failed[t.Name] != nil
+	})
 }

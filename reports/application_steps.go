@@ -87,8 +87,10 @@ func viewTrial(t ApplicationTrial, verdict checker.Verdict) trialView {
 	switch {
 	case !t.TookEffect:
 		return trialView{Label: t.What, Status: Inconclusive, Result: "(not reached)"}
+	case inputs == nil && allowed >= 0 && verdict.Tolerated[allowed].Promise == string(appnote.NoRepeat):
+		return trialView{Label: t.What, Status: Passed, Result: "(allowed repeat)"}
 	case inputs == nil && allowed >= 0:
-		harm := map[appnote.Promise]string{appnote.NoLoss: "loss", appnote.NoRepeat: "repeat", appnote.Recovery: "stall", appnote.NoDeadLetter: "dead letter"}
+		harm := map[appnote.Promise]string{appnote.NoLoss: "loss", appnote.Recovery: "stall", appnote.NoDeadLetter: "dead letter"}
 		return trialView{Label: t.What, Status: Inconclusive, Result: "(allowed " + harm[appnote.Promise(verdict.Tolerated[allowed].Promise)] + ")"}
 	case inputs == nil:
 		return trialView{Label: t.What, Status: Passed}

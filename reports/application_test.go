@@ -117,11 +117,11 @@ func TestHintFollowsFromTheSteps(t *testing.T) {
 		{Name: "kill/ack", Step: 1, Input: "a"}, {Name: "kill/insert", Step: 2, Input: "b"}, {Name: "hold-kill/insert", Step: 2, Input: "c"},
 	}}
 	for want, verdict := range map[string]checker.Verdict{
-		"The crash came before the first traced write": losing(lossIn("crash", "kill/ack", "a")),
-		"The input did not come back after step 1":     losing(lossIn("crash", "kill/insert", "b")),
-		"Other threads wrote":                          losing(lossIn("crash", "hold-kill/insert", "c")),
-		"If the input only waits for a retry":          losing(lossIn("crash", "hold-kill/insert", "c"), lossIn("crash", "kill/insert", "b")),
-		"If the input only waits":                      losing(lossIn("crash", "kill/insert", "another")),
+		"A crash does this even before the first":  losing(lossIn("crash", "kill/insert", "b"), lossIn("crash", "kill/ack", "a")),
+		"The input did not come back after step 1": losing(lossIn("crash", "kill/insert", "b")),
+		"Other threads wrote":                      losing(lossIn("crash", "hold-kill/insert", "c")),
+		"If the input only waits for a retry":      losing(lossIn("crash", "hold-kill/insert", "c"), lossIn("crash", "kill/insert", "b")),
+		"If the input only waits":                  losing(lossIn("crash", "kill/insert", "another")),
 	} {
 		if got := (Run{Application: a}).applicationAdvice(verdict); !strings.HasPrefix(got, want) {
 			t.Errorf("got %q, want %q", got, want)

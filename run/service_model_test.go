@@ -3,6 +3,7 @@ package run
 import (
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"pestle/checker"
@@ -124,6 +125,9 @@ func (s *serviceModel) run(t *testing.T, standard *scenarios.Standard, listed ..
 	}
 	s.t, s.m, s.settleAt = t, New(Config{Plan: plan, RealTime: true}), never
 	s.note(history.Event{What: history.NoteApplication, Text: history.EffectsAtLeastOnce})
+	for _, class := range appnote.Classes() {
+		s.note(history.AppNote(appnote.Promised{Class: class, Promises: strings.Join(plan.PromisesFor(class), " ")}))
+	}
 	for s.now = modelTick; !s.m.Over(); s.now += modelTick {
 		if s.now > 5*60*minute {
 			t.Fatalf("the run does not end: %+v", s.m.Progress())

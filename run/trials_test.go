@@ -6,6 +6,7 @@ import (
 
 	"pestle/checker"
 	"pestle/faults"
+	"pestle/history"
 	"pestle/scenarios"
 )
 
@@ -117,6 +118,32 @@ func TestListedFaultsDoNotHideAnInstanceThatHangs(t *testing.T) {
 		s := serviceModel{steps: storeThenAck, instances: 2, hangs: secondInstance, untraced: true}
 		if got := firstFinding(s.run(t, nil, list...)); got != "instance-stopped-working: instance application-2 stops working after an outage" {
 			t.Errorf("%s: got %q", name, got)
+		}
+	}
+}
+
+func TestLossCountsOnlyInTheClassesThatPromiseNone(t *testing.T) {
+	s := serviceModel{steps: ackThenStore, promises: map[string][]string{"crash": {"recovery"}}}
+	v := s.run(t, standard(""))
+	for _, p := range v.Properties {
+		for _, each := range p.Violations {
+			if each.FaultClass == "crash" {
+				t.Errorf("a crash is blamed: %+v", each)
+			}
+		}
+	}
+	if got := v.Classes[1].NoLoss.Status; got != checker.CellNotPromised {
+		t.Errorf("the losses after a crash are %s", got)
+	}
+	var order []string
+	for _, e := range s.lines {
+		if e.What == history.NoteAppDrained || e.What == history.NoteAppTrial {
+			order = append(order, e.Pos)
+		}
+	}
+	for _, want := range []string{"outage/long-busy||kill/ack|kill/store", "hold-kill/store||restart/application/0||restart/application/1"} {
+		if got := strings.Join(order, "|"); !strings.Contains(got, want) {
+			t.Errorf("the waits between the classes lack %s: %s", want, got)
 		}
 	}
 }

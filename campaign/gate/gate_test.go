@@ -365,3 +365,25 @@ func TestExample(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestExceptionCoversOneClassOfFaultsOrAll(t *testing.T) {
+	plain := checker.IdentifyCause(checker.NoLostEffects, "input-without-effect", "")
+	crash, outage := plain.After("crash").Fingerprint, plain.After("outage").Fingerprint
+	c := swarm(loses(3))
+	f := &c.Findings[0]
+	f.Property = checker.NoLostEffects
+	f.Fingerprint = crash
+	f.AlsoSeen = []result.Symptom{{Property: f.Property, Code: plain.Code, FaultClass: "outage", Runs: 2, Scenario: "swarm"}}
+	for allowed, want := range map[string]string{plain.Fingerprint: "", crash: "swarm no-lost-effects " + outage} {
+		p := Policy{Targets: []Target{{Kind: "pestle", Seeds: 1}}, Allowed: []Exception{{Finding: allowed, Scenario: "swarm", OneIn: 1}}}
+		var failed []string
+		for _, r := range Decide(p, []Campaign{c}, today).Results {
+			if r.Status == reports.Failed {
+				failed = append(failed, r.Subject)
+			}
+		}
+		if got := strings.Join(failed, ", "); got != want {
+			t.Errorf("with an exception for %s, the gate fails for %q, want %q", allowed, got, want)
+		}
+	}
+}
