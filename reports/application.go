@@ -77,10 +77,7 @@ func (t *storyBuilder) addApplicationStep(e *history.Event) bool {
 	case appnote.Logged:
 		t.add(e.T, StepAppLogged, n.Instance, "", "%s: %s", text, n.Line)
 	case appnote.Struck:
-		// The other faults have events of their own.
-		if action, _, _ := strings.Cut(n.Name, "/"); action == history.AtStepKillProcess || action == history.AtStepHold {
-			t.add(e.T, StepFaultBegan, n.Instance, "", "%s: %s", text, n.What)
-		}
+		t.addTrial(e.T, n.Trial)
 	case appnote.Held:
 		t.add(e.T, StepNote, n.Instance, "", "%s: %s", text, n.StepName)
 	case appnote.Handled:
@@ -92,6 +89,22 @@ func (t *storyBuilder) addApplicationStep(e *history.Event) bool {
 		t.add(e.T, StepEffect, effectsLane, "", "%s", text)
 	}
 	return true
+}
+
+// addTrial adds the step for a standard fault, or rewords it after a correction.
+func (t *storyBuilder) addTrial(at int64, trial appnote.Trial) {
+	action, _, _ := strings.Cut(trial.Name, "/")
+	hasOwnEvent := []string{history.AtStepKill, history.AtStepKillAfter, history.AtStepHoldKill, "restart"}
+	if slices.Contains(hasOwnEvent, action) || appnote.ClassOf(trial.Name) == appnote.Deployment {
+		return
+	}
+	if t.trial != trial.Name {
+		t.trialStep = len(t.steps)
+		t.add(at, StepFaultBegan, trial.Instance, "", "fault: %s", trial.What)
+	} else {
+		t.steps[t.trialStep].Text = "fault: " + trial.What
+	}
+	t.trial = trial.Name
 }
 
 // addInstanceExits adds steps for the instances that exited by themselves while the timeline's

@@ -146,3 +146,15 @@ func TestStepsShowHarmThatIsAllowedOrCameElsewhere(t *testing.T) {
 	)
 	wantParts(t, summary, "each: 1 the ack: reset (allowed loss), hold (fails for another input)", "2 of 2 standard faults took effect")
 }
+
+func TestTimelineHasAFailedCallOnce(t *testing.T) {
+	var b storyBuilder
+	for _, e := range []history.Event{{Pos: "kill/a", Text: "a crash"}, {Pos: "silence/a", Text: "a silence"}, {Pos: "silence/a", Text: "a long silence"}} {
+		e.Ev = history.Note
+		e.What = history.NoteAppStruck
+		b.addApplicationStep(&e)
+	}
+	if len(b.steps) != 1 || b.steps[0].Text != "fault: a long silence" {
+		t.Errorf("got %+v", b.steps)
+	}
+}

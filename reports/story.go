@@ -207,6 +207,9 @@ type storyBuilder struct {
 	twice    bool // the timeline already shows a message being stored twice
 
 	ofApplication bool // the violation is that of an application under test
+
+	trial     string // the latest standard fault that has a step
+	trialStep int    // the index of that step
 }
 
 func (t *storyBuilder) add(at int64, code StepCode, in, to, format string, args ...any) {
