@@ -6,6 +6,7 @@
 //
 // The recorder builds a release once and saves what it observes under
 // testdata/releases/NUMBER. The tests need neither that build nor the git history, except
+// TestClientSuites, which runs a release's client tests, and
 // TestRollingUpgrade, which runs a release's brokers and keeps their binary in the user's
 // cache directory. The table in docs/upgrading.md gives the commit of each number.
 //
