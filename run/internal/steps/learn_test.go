@@ -177,3 +177,14 @@ func TestLoneHiddenInputIsNamed(t *testing.T) {
 		t.Errorf("hit %+v, with %d inputs handled", got, len(p.handled))
 	}
 }
+
+func TestAWriteWithTheIDIsFoundAfterEarlierStepsHaveChanged(t *testing.T) {
+	p := newPlayer()
+	steps := p.learn("", "< db job $; > db UPDATE jobs SET taken; < db ok; > db COMMIT now; < db ok; > db INSERT INTO invoices $")
+	p.Arm(steps[2].Key, func(Hit) {})
+	const changed = "< db job $; > db COMMIT now; < db ok; !> db INSERT INTO invoices $"
+	p.play(changed, p.nextInput())
+	if hit := p.play(changed, p.nextInput()); hit != 1 {
+		t.Errorf("held step %d of the second input, want the insert", hit)
+	}
+}

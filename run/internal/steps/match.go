@@ -11,6 +11,7 @@ import (
 // A service's bytes change when it restarts or prepares a statement. The matcher therefore asks
 // for less after these numbers of inputs have passed without a hit.
 const (
+	missesToTrustID     = 1 // a write with the input's id need not follow the usual steps
 	missesToIgnoreShape = 2
 	missesToIgnoreOrder = 3
 )
@@ -118,7 +119,8 @@ func (m *matcher) nextStep(w write) (*pattern, int) {
 			return false
 		}
 		due := !slices.ContainsFunc(p.after, func(earlier *pattern) bool { return made[earlier] == unrelated })
-		return due || grade >= similar && m.misses >= missesToIgnoreOrder
+		anyOrder := m.misses >= missesToIgnoreOrder || w.named && m.misses >= missesToTrustID
+		return due || grade >= similar && anyOrder
 	})
 }
 
