@@ -180,11 +180,15 @@ func TestLoneHiddenInputIsNamed(t *testing.T) {
 
 func TestAWriteWithTheIDIsFoundAfterEarlierStepsHaveChanged(t *testing.T) {
 	p := newPlayer()
+	p.play("> db login; < db welcome; > db LISTEN", "")
 	steps := p.learn("", "< db job $; > db UPDATE jobs SET taken; < db ok; > db COMMIT now; < db ok; > db INSERT INTO invoices $")
 	p.Arm(steps[2].Key, func(Hit) {})
 	const changed = "< db job $; > db COMMIT now; < db ok; !> db INSERT INTO invoices $"
-	p.play(changed, p.nextInput())
-	if hit := p.play(changed, p.nextInput()); hit != 1 {
+	if p.play(changed, p.nextInput()) != 0 {
+		t.Fatal("the first input was held, so the change does not mislead the matcher")
+	}
+	hit := p.play(changed, p.nextInput())
+	if hit != 1 {
 		t.Errorf("held step %d of the second input, want the insert", hit)
 	}
 }
