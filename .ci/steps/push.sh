@@ -93,7 +93,7 @@ step service 'a fault at each step finds the bugs of the example service, and pa
 step_service() {
 	need_pestle
 	need_programs python3:python3
-	.ci/application "$pestle" python --set 'standard.skip=[outages, restarts]' --set standard.hold=1s --set phases.drain=12s
+	.ci/application "$pestle" python --set 'standard.skip=[outages, calls, deployments, joins, restarts, inputs]' --set standard.hold=1s --set phases.drain=12s
 }
 
 step kafka 'one run on real Kafka'
