@@ -33,10 +33,11 @@ features:
   aimed-requests: 100%
   tiny-thresholds: 50%
   old-cluster: 30%
-few: {faults: 4..8}
+few: {faults: 4..7}
 
 faults:
-  - {kind: power-loss, target: leader, for: 10ms..400ms, chance: 50%}
+  # Every seed has this fault, because a run in which all faults wait for points in vain tests nothing.
+  - {kind: power-loss, target: leader, for: 10ms..400ms}
   - {kind: kill, target: metadata-leader, for: 10ms..400ms, chance: 30%}
   - {name: long-away, kind: kill, target: follower, for: 1s..3s, chance: 50%}
   - {kind: partition, target: leader, shape: minority, for: 1s..2s, chance: 50%}
