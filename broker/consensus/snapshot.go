@@ -139,11 +139,17 @@ func (s *Replica) laggard(node uint64) *laggard {
 }
 
 // watchLaggards checks the followers that need a snapshot, on every tick of a leader. It
-// stops tracking those that have caught up or are unreachable, and reports a failed
-// snapshot to Raft when a follower stops requesting chunks.
+// stops tracking those that have caught up, are unreachable or were removed, and reports a
+// failed snapshot to Raft when a follower stops requesting chunks.
 func (c *Consensus) watchLaggards(s *Replica, fx *step.Effects) {
 	if s.Lead != c.Config.Node {
 		return
+	}
+	//det:orderfree the loop only deletes keys
+	for node := range s.laggards {
+		if !s.Log.Conf.Has(node) {
+			delete(s.laggards, node)
+		}
 	}
 	for _, p := range s.Group.Peers() {
 		if !p.Behind {

@@ -352,3 +352,27 @@ func TestJoiningNodeReportsProgress(t *testing.T) {
 		t.Errorf("reported as left to copy: %v", pending)
 	}
 }
+
+func TestLeaderForgetsTheSnapshotOfARemovedNode(t *testing.T) {
+	c := newCluster(t, 3, step.Config{LogBytes: 1 << 10})
+	c.createChannel("t", "ch")
+	lead := c.topicLeader()
+	lags := c.other(lead, c.leader(0))
+	c.kill(lags)
+	c.pass(2 * second)
+	for range 20 {
+		c.must(lead, publishing(0, numbered(0, 10)...))
+	}
+	c.pass(2 * second)
+	isSending := func() bool { return c.nodes[lead].points[step.PointSnapshotSent] > 0 }
+	c.cut = func(_, to uint64) bool { return to == lags && isSending() }
+	c.start(lags)
+	c.until("the leader sends a snapshot", isSending)
+	c.kill(lags)
+	c.change(lead, removeRequest(lags))
+	c.must(lead, step.Request{Kind: step.ReqDelete, Topic: "t"})
+	c.pass(10 * second)
+	if what := c.nodes[lead].core.Leftover(); what != "" {
+		t.Error(what)
+	}
+}
