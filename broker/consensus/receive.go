@@ -215,13 +215,25 @@ func (c *Consensus) receiveRaft(from uint64, group uint32, ns int64, body []byte
 	s.probe.Answered(c.Now, m, ns, fx)
 	s.Group.Step(m)
 	if m.GetType() == pb.MsgHeartbeat && group != 0 && s.Group.Status().Lead == from {
-		s.Clock.Hear(c.Now, max(ns, c.Group(group).LogTime)) // The heartbeat may have been delayed.
-		s.Clock.Keep(m.GetTerm())
+		s.hearClock(c.Now, m, max(ns, c.Group(group).LogTime)) // The heartbeat may have been delayed.
 	}
 	if m.GetType() == pb.MsgHeartbeat {
 		c.confirmSnapshotAgain(s, m, fx)
 	}
 	return nil
+}
+
+// hearClock sets a follower's clock to the reading in a heartbeat of its leader.
+//
+// Until a leader has committed an entry of its term, it may still apply an earlier leader's entries, which
+// can set its clock back. Such a reading counts for the previous term, so that the leader's first
+// timestamp replaces it. This node would otherwise lead with a clock that is ahead of that timestamp.
+func (s *Replica) hearClock(now step.Time, heartbeat *pb.Message, log int64) {
+	term := heartbeat.GetTerm()
+	if committed, _ := s.Log.Term(heartbeat.GetCommit()); committed != term {
+		term--
+	}
+	s.Clock.HearInTerm(now, log, term)
 }
 
 // hasRoomFor reports whether the journal has room for the entries in a leader's MsgApp. If

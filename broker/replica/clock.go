@@ -31,6 +31,14 @@ func (k Clock) MonoAt(log int64) int64 { return k.Mono + log - k.Log }
 // Hear sets the group's clock to a reading received from the leader.
 func (k *Clock) Hear(now step.Time, log int64) { k.Log, k.Mono = log, now.Mono }
 
+// HearInTerm is Hear followed by Keep. It does nothing if a reading of a later term is saved.
+func (k *Clock) HearInTerm(now step.Time, log int64, term uint64) {
+	if term >= k.term {
+		k.Hear(now, log)
+		k.Keep(term)
+	}
+}
+
 // Keep saves the clock's reading as the best known current time in the given term. If this
 // node later becomes the leader, its clock never starts from an earlier time.
 func (k *Clock) Keep(term uint64) { k.savedOffset, k.term = k.Log-k.Mono, term }
