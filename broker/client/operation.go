@@ -38,6 +38,7 @@ type operation struct {
 	size    int64 // approximate memory of a publish, counted in Unanswered until the response
 	end     state.Deletion
 	rest    map[uint32]uint32 // for a deletion, the group of each partition that may not have applied it yet
+	turn    int               // for a publish without a key, 1 plus the number of its partition; 0 until that is chosen
 	timer   step.Deadline
 	arrival uint64 // sequence number that orders the operations that wait for a topic
 	proposal.Share

@@ -73,7 +73,14 @@ func (op *operation) route(t *state.Topic) (number int, ok bool) {
 	if op.partition != nil {
 		return *op.partition, *op.partition >= 0 && *op.partition < t.PublishWidth()
 	}
-	return t.Route(op.routingKey()), true
+	if key := op.routingKey(); key != nil {
+		return t.Route(key), true
+	}
+	// A publish that waits keeps its partition. It could otherwise land behind a later one of its connection.
+	if op.turn == 0 || op.turn > t.PublishWidth() {
+		op.turn = 1 + t.Route(nil)
+	}
+	return op.turn - 1, true
 }
 
 // routingKey returns the key that selects the partition of a publish, or nil. Without a message
