@@ -270,6 +270,17 @@ step_docker_faults() {
 	"$pestle" down
 }
 
+step compose 'the commands in the header of docker-compose.yml, in a fresh copy of the checkout'
+step_compose() {
+	need_go
+	need_programs curl:curl busybox:busybox-static
+	need_docker_engine
+	need_docker_compose
+	mkdir "$tmp/fresh"
+	source_files | tar -c --null -T - | tar -x -C "$tmp/fresh"
+	.ci/check-compose "$tmp/fresh"
+}
+
 step project-faults 'a Compose project: every kind of fault, a campaign, and the data of the original'
 step_project_faults() {
 	check_project unsynced no_target faults campaign real_time

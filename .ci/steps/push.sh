@@ -126,17 +126,6 @@ check_project() {
 	.ci/check-project "$pestle" "$@"
 }
 
-step compose 'the commands in the header of docker-compose.yml, in a fresh copy of the checkout'
-step_compose() {
-	need_go
-	need_programs curl:curl busybox:busybox-static
-	need_docker_engine
-	need_docker_compose
-	mkdir "$tmp/fresh"
-	source_files | tar -c --null -T - | tar -x -C "$tmp/fresh"
-	.ci/check-compose "$tmp/fresh"
-}
-
 step leftovers 'the steps left no process, container, network, volume or image behind'
 step_leftovers() {
 	local pids objects
