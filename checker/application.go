@@ -70,6 +70,7 @@ type input struct {
 	copies           int32    // Sends that were neither refused nor acked as duplicates.
 	effects          int32
 	delivered        bool // One of Pestle's own consumers received it.
+	doubled          bool // Its producer sent it twice on purpose.
 	unplaced         bool // A repeated effect was read from a topic without a position.
 }
 
@@ -120,6 +121,7 @@ func (a *application) observe(r *run, e *history.Event) error {
 		a.refusal = e.Text
 	case e.Ev == history.Unknown:
 		a.refusal = e.Text
+		in.doubled = in.doubled || e.Text == history.NotWaitedFor
 	case e.Ev == history.Consume:
 		in.delivered = true
 		a.progress.check.delivered(in, e.T)

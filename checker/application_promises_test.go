@@ -111,6 +111,7 @@ func TestPromisesByClass(t *testing.T) {
 		foundAs           = func(how string) []string {
 			return []string{"+ 59999 h app-located id=producer-1-2 text=jobs pos=" + how}
 		}
+		sentTwice   = []string{"+ 4000 p1 attempt 9", "+ 4001 p1 unknown 9 text=not,waited,for", "+ 4002 p1 attempt 9 try=2", "+ 4003 p1 ack 9 try=2", "+ 4100 h app-effect id=producer-1-9", "+ 4200 h app-effect id=producer-1-9"}
 		lastOfCrash = []string{"+ 1600 p1 attempt 9", "+ 1601 p1 ack 9"}
 	)
 	for _, test := range []struct {
@@ -137,6 +138,8 @@ func TestPromisesByClass(t *testing.T) {
 		{"a repeat without a promise", "pass crash/repeat=violated-not-promised", []string{"+ 1360 h app-effect id=producer-1-2"}},
 		{"a repeat of a crash that is delivered during a deployment", "pass crash/repeat=violated-not-promised",
 			slices.Concat(onceInDeployments, takenUpAgain, []string{"+ 3360 h app-effect id=producer-1-2"})},
+		{"a repeat of an input that was sent twice on purpose", "pass", slices.Concat(onceInDeployments, sentTwice)},
+		{"a third effect of that input", "fail effect-repeated@deployment deployment/repeat=violated", slices.Concat(onceInDeployments, sentTwice, []string{"+ 4300 h app-effect id=producer-1-9"})},
 		{"a repeat of a deployment", "fail effect-repeated@deployment deployment/repeat=violated", slices.Concat(onceInDeployments, []string{"+ 3360 h app-effect id=producer-1-4"})},
 		{"a deployment that repeats finished work", "fail effect-repeated@deployment deployment/repeat=violated", slices.Concat(onceInDeployments, []string{"+ 3360 h app-effect id=producer-1-3"})},
 		{"a third effect in a deployment", "fail effect-repeated@deployment deployment/repeat=violated crash/repeat=inconclusive",

@@ -46,7 +46,8 @@ func (p *noRepeatedEffects) result(a *application) rawResult {
 		if j.checked++; in.copies > 1 {
 			resent++
 		}
-		if in.effects == 1 {
+		onlyDoubled := in.doubled && in.effects <= in.copies && !a.promises.once // No class of faults has caused that.
+		if in.effects == 1 || onlyDoubled {
 			continue
 		}
 		by := latePublish.when(a.guarantee == history.EffectsOncePerCopy && in.effects <= in.copies && !p.deduplicates(in.id))

@@ -21,7 +21,7 @@ const (
 	NoteEffect         = "app-effect"      // one more effect of the input ID was found, at Pos of the broker Target if a topic gives it a position; Text is the effect if it names no input
 	NoteEffectGone     = "app-effect-gone" // an effect of the input ID was missing from the last listing, and from those of the last Defer ns
 	NoteEffectsRead    = "app-read"        // every effect that existed Defer ns ago has been recorded
-	NoteEffectsFinal   = "app-final"       // the effects were read for the last time; the brokers held Size messages for the application and its output, unless Text says that this is unknown; neither had changed for Defer ns
+	NoteEffectsFinal   = "app-final"       // the effects were read for the last time; the brokers held Size messages for the application and its output, unless Text says that this is unknown, and Held malformed inputs; neither had changed for Defer ns
 	NoteEffectsUnknown = "app-unreadable"  // the effects could not be read at the end of the run; Text says why
 )
 
@@ -95,6 +95,9 @@ const (
 	NoteAppClock   = "app-clock"    // Defer ns have been skipped so far, and Size jumps have made a short timer late, Attempts of them one of the application's; Text says why no more time is skipped, if that is so
 	NoteAppWaitCut = "app-wait-cut" // the long wait Pos, which is outage, hold, recovery or drain, was ended after Defer ns instead of Size s; Text says why
 )
+
+// NotWaitedFor is the text of the unknown outcome of a send that a producer repeats on purpose.
+const NotWaitedFor = "not waited for"
 
 // What an application promises about the number of effects of one input.
 const (

@@ -42,7 +42,7 @@ func AppNote(note appnote.Note) Event {
 	case appnote.EffectsRead:
 		e = Event{What: NoteEffectsRead, Defer: n.Took}
 	case appnote.EffectsFinal:
-		e = Event{What: NoteEffectsFinal, Size: n.Backlog, Defer: n.SteadyFor}
+		e = Event{What: NoteEffectsFinal, Size: n.Backlog, Defer: n.SteadyFor, Held: n.Malformed}
 		if n.BacklogUnknown {
 			e.Text = "the backlog is unknown"
 		}
@@ -139,7 +139,7 @@ func (e *Event) AppNote() appnote.Note {
 	case NoteEffectsRead:
 		return appnote.EffectsRead{Took: e.Defer}
 	case NoteEffectsFinal:
-		return appnote.EffectsFinal{Backlog: e.Size, SteadyFor: e.Defer, BacklogUnknown: e.Text != ""}
+		return appnote.EffectsFinal{Backlog: e.Size, SteadyFor: e.Defer, Malformed: e.Held, BacklogUnknown: e.Text != ""}
 	case NoteEffectsUnknown:
 		return appnote.EffectsUnknown{Why: e.Text}
 	case NoteAppSetAside:

@@ -36,6 +36,7 @@ func TestNotesAboutAnApplicationKeepTheirBytes(t *testing.T) {
 		{appnote.EffectGone{Input: input, MissingFor: 5}, `"id":"producer-1-1","defer":5,"what":"app-effect-gone"`},
 		{appnote.EffectsRead{Took: 5}, `"defer":5,"what":"app-read"`},
 		{appnote.EffectsFinal{Backlog: 3, SteadyFor: 5}, `"size":3,"defer":5,"what":"app-final"`},
+		{appnote.EffectsFinal{Malformed: 2}, `"held":2,"what":"app-final"`},
 		{appnote.EffectsFinal{BacklogUnknown: true}, `"what":"app-final","text":"the backlog is unknown"`},
 		{appnote.EffectsUnknown{Why: "locked"}, `"what":"app-unreadable","text":"locked"`},
 		{appnote.Handled{Instance: "a-1", Input: input}, `"id":"producer-1-1","what":"app-handled","target":"a-1"`},

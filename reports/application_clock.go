@@ -110,7 +110,11 @@ func (a *Application) unskipped() string {
 			waits = append(waits, fmt.Sprintf("%s lasted %s instead of %s", names[appnote.Wait(cut.Wait)], roughly(cut.Waited), roughly(cut.Planned)))
 		}
 	}
-	text := "Time passed normally, because " + strings.Join(reasons, ", and because ") + "."
+	when := ""
+	if a.Clock.Stopped == "" && 2*a.Clock.Skipped > a.Clock.RunTime {
+		when = " in parts of the run"
+	}
+	text := "Time passed normally" + when + ", because " + strings.Join(reasons, ", and because ") + "."
 	if len(waits) > 0 {
 		text += " So " + strings.Join(waits, ", and ") + "."
 	}

@@ -169,6 +169,9 @@ func (a *Application) gap() string {
 	return ""
 }
 
+// mentionedTCPLimit is the time from which the summary warns that only TCP ends a silence.
+const mentionedTCPLimit = 6 * minute
+
 // Warnings returns sentences about what the run did not test. a may be nil.
 func (a *Application) Warnings() (list []string) {
 	if a == nil {
@@ -182,6 +185,14 @@ func (a *Application) Warnings() (list []string) {
 	}
 	if a.senderHung {
 		list = append(list, "application.send.command stopped answering and was restarted, which is no violation. If it is your production code, give its calls a timeout.")
+	}
+	if a.tcpLimit > mentionedTCPLimit {
+		what, _, _ := strings.Cut(a.Trials[a.silence].What, " (ended early")
+		list = append(list, "After "+what+", the application waited until Pestle ended the silence in TCP's place. TCP would take "+roughly(a.tcpLimit)+
+			". Give the call a timeout, or shorten the socket's keepalive. To make this fail the run: --set standard.recover_within=5m")
+	}
+	if a.malformed > 0 {
+		list = append(list, "The queue still held "+format.Counted(int64(a.malformed), "malformed input")+" at the end. Unless a limit on deliveries removes such an input, the application gets it again for ever.")
 	}
 	if a.missedJoin() {
 		list = append(list, "A further instance could not start beside the others, so its arrival was not tested. If the service cannot run twice, set standard.skip: [joins].")

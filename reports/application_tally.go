@@ -27,7 +27,10 @@ type Application struct {
 	input      workload.Input
 	programs   []string // names of the processes that are no stores
 	senderHung bool
-	learned    bool // the run got as far as looking for steps
+	tcpLimit   int64 // the longest time for which the application would have left it to TCP to end a silence
+	silence    int   // the index of that trial
+	malformed  int   // number of malformed inputs that were still in the queue at the end
+	learned    bool  // the run got as far as looking for steps
 }
 
 // ApplicationStep is one write that the application makes for an input.
@@ -105,6 +108,13 @@ func (t *applicationTally) observe(e *history.Event) {
 		t.Steps = append(t.Steps, ApplicationStep{Number: n.Number, Process: n.Service, Name: n.Name, Sample: n.Sample, ByPosition: n.ByPosition})
 	case appnote.SenderHung:
 		t.senderHung = true
+	case appnote.Restored:
+		if n.TCPLimit > t.tcpLimit && len(t.Trials) > 0 {
+			t.tcpLimit = n.TCPLimit
+			t.silence = len(t.Trials) - 1
+		}
+	case appnote.EffectsFinal:
+		t.malformed = n.Malformed
 	case appnote.Learned:
 		t.learned = true
 	case appnote.Struck:

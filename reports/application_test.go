@@ -6,6 +6,7 @@ import (
 
 	"pestle/checker"
 	"pestle/history"
+	"pestle/internal/appnote"
 	"pestle/scenarios"
 	"pestle/workload"
 )
@@ -156,5 +157,28 @@ func TestTimelineHasAFailedCallOnce(t *testing.T) {
 	}
 	if len(b.steps) != 1 || b.steps[0].Text != "fault: a long silence" {
 		t.Errorf("got %+v", b.steps)
+	}
+}
+
+func warningsAfter(notes ...appnote.Note) string {
+	plan := scenarios.Plan{Standard: &scenarios.Standard{}}
+	plan.Workload.Application = &scenarios.Application{Command: []string{"service"}, Instances: 1}
+	x := NewExtract(plan, checker.Verdict{})
+	for _, note := range notes {
+		e := history.AppNote(note)
+		x.Observe(&e)
+	}
+	return strings.Join(x.Application().Warnings(), "\n")
+}
+
+func TestAMalformedInputThatStaysInTheQueueGetsAWarning(t *testing.T) {
+	wantParts(t, warningsAfter(appnote.EffectsFinal{Malformed: 2}), "The queue still held 2 malformed inputs")
+}
+
+func TestASilenceThatOnlyTCPEndsGetsAWarning(t *testing.T) {
+	silence := appnote.Struck{Trial: appnote.Trial{Name: "idle-silence/db", What: "a silence of db"}}
+	wantParts(t, warningsAfter(silence, appnote.Restored{TCPLimit: 7875 * second}), "After a silence of db", "TCP would take 131 minutes")
+	if got := warningsAfter(silence, appnote.Restored{TCPLimit: 90 * second}); got != "" {
+		t.Errorf("a short keepalive gets the warning %q", got)
 	}
 }

@@ -341,7 +341,12 @@ func (s Story) Lines() []string {
 func (s Story) wrappedLines() string {
 	var b strings.Builder
 	for _, line := range s.Lines() {
-		b.WriteString(line[:timeWidth] + Wrap(line[timeWidth:], timeWidth) + "\n")
+		_, text, _ := strings.Cut(strings.TrimLeft(line, " "), "  ")
+		width := timeWidth
+		if text != "" { // a late time is wider than its column
+			width = len(line) - len(text)
+		}
+		b.WriteString(line[:width] + Wrap(line[width:], width) + "\n")
 	}
 	return b.String()
 }

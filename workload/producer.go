@@ -302,7 +302,7 @@ func (p *Producer) startNext(now int64, fx *Effects) {
 func (p *Producer) sendTwice(now int64, fx *Effects) {
 	p.startNext(now, fx)
 	m := p.open[len(p.open)-1]
-	p.recorder.write(now, history.Event{Ev: history.Unknown, ID: m.id.String(), Try: m.try, Topic: p.cfg.Topic, Text: "not waited for"}, fx)
+	p.recorder.write(now, history.Event{Ev: history.Unknown, ID: m.id.String(), Try: m.try, Topic: p.cfg.Topic, Text: history.NotWaitedFor}, fx)
 	p.send(now, []*outgoing{m}, fx)
 }
 

@@ -29,6 +29,7 @@ type EffectsFinal struct {
 	isNote
 	Backlog        int // the messages that the brokers held for the service and its output
 	BacklogUnknown bool
+	Malformed      int   // the malformed inputs that they held beside those
 	SteadyFor      int64 // for how long neither the effects nor the backlog had changed
 }
 

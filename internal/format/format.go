@@ -95,7 +95,7 @@ func Signed(ns int64) string {
 
 // Printable returns s as a single line without control characters.
 func Printable(s string) string {
-	return strings.Map(SanitizeRune, strings.ReplaceAll(s, "\n", " "))
+	return strings.Map(SanitizeRune, strings.NewReplacer("\n", " ", "\t", " ").Replace(s))
 }
 
 // SanitizeRune replaces control characters other than newline, including bidirectional

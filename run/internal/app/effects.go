@@ -27,13 +27,14 @@ const (
 // reading is the state of the search for effects. Only the main loop uses its fields, unless they
 // say otherwise.
 type reading struct {
-	ledger   *effects.Ledger
-	links    map[string]bool // the brokers to which the reader of the output is connected
-	backlog  effects.Backlog
-	listErr  error // why the latest listing failed, or nil
-	listed   bool  // some listing has succeeded
-	failures int   // the listings that failed before that
-	closed   bool  // the effects were read for the last time
+	ledger    *effects.Ledger
+	links     map[string]bool // the brokers to which the reader of the output is connected
+	backlog   effects.Backlog
+	malformed int   // the malformed inputs that the brokers hold beside it
+	listErr   error // why the latest listing failed, or nil
+	listed    bool  // some listing has succeeded
+	failures  int   // the listings that failed before that
+	closed    bool  // the effects were read for the last time
 
 	deadLetters []byte // the messages of the dead-letter topic so far, one on each line
 
@@ -172,7 +173,9 @@ func (a *App) recordPoll(p poll) {
 	}
 	a.note(appnote.EffectsRead{Took: int64(time.Since(p.began))})
 	if p.backlog.Known {
+		held := p.backlog.Messages
 		p.backlog = r.ledger.WithoutMalformed(p.backlog)
+		r.malformed = int(held - p.backlog.Messages)
 		r.backlog = p.backlog
 	}
 	if p.draining && r.draining.Load() && r.ledger.Settled(time.Now(), p.backlog) {
@@ -220,6 +223,7 @@ func (a *App) Finish() {
 	r := &a.reading
 	a.note(appnote.EffectsFinal{
 		Backlog: int(r.backlog.Messages), BacklogUnknown: !r.backlog.Known, SteadyFor: int64(r.ledger.SteadyFor(time.Now())),
+		Malformed: r.malformed,
 	})
 }
 

@@ -77,7 +77,7 @@ func (r *Runner) HasBadInputs() bool {
 // input may have stopped the service by then.
 func (r *Runner) repeatInput() task {
 	return decide(func() task {
-		if !r.HasBadInputs() || !r.plan.RepeatsCount() || r.plan.Workload.Tries == 1 {
+		if !r.HasBadInputs() || r.plan.Workload.Application.Guarantee == history.EffectsAtLeastOnce || r.plan.Workload.Tries == 1 {
 			return nil
 		}
 		before := r.sent

@@ -45,7 +45,7 @@ func (r *Runner) deploymentTrials() (list []*trial) {
 // further inputs arrive. No thread is held, so this also reaches work that makes no write.
 func (r *Runner) stopUnderLoad(service string) *trial {
 	t := &trial{name: deploymentName(service, "load"), what: "a graceful stop" + of(service) + " under steady load"}
-	t.run = r.lazily(r.streaming(func() bool { return t.done }, inOrder(r.getHalfWay(t), decide(func() task {
+	t.run = r.lazily(r.streaming(func() bool { return t.done }, inOrder(r.getHalfWay(t, service), decide(func() task {
 		own := slices.DeleteFunc(slices.Clone(r.instances), func(in *instance) bool { return in.service != service })
 		busiest := slices.MaxFunc(own, func(a, b *instance) int { return cmp.Compare(a.handled, b.handled) })
 		return r.strike(t, faults.Stop, inOrder(), busiest.name)
@@ -54,17 +54,39 @@ func (r *Runner) stopUnderLoad(service string) *trial {
 }
 
 // getHalfWay returns the task that lasts until a stream of inputs is under way, and its first input
-// is unlikely to be finished. It ends when the next input is accepted, so that fast work is met too.
-func (r *Runner) getHalfWay(t *trial) task {
-	accepted := func(limit int64) task {
-		return decide(func() task {
-			before := r.accepted
-			return r.within(limit, func() bool { return r.accepted > before })
-		})
-	}
-	return inOrder(accepted(r.slowInput()), decide(func() task {
+// is unlikely to be finished. It ends when a program takes up a further input.
+func (r *Runner) getHalfWay(t *trial, service string) task {
+	return inOrder(r.untilAccepted(r.slowInput()), decide(func() task {
 		return r.sleep(r.stream(t.name).Between(r.handling/4, r.handling/2))
-	}), accepted(2*streamInterval))
+	}), r.untilTakenUp(service))
+}
+
+func (r *Runner) untilAccepted(limit int64) task {
+	return decide(func() task {
+		before := r.accepted
+		return r.within(limit, func() bool { return r.accepted > before })
+	})
+}
+
+// untilTakenUp returns the task that lasts until a program begins to work on an input. If the tracer
+// cannot see that, it lasts until the next input is accepted.
+func (r *Runner) untilTakenUp(service string) task {
+	latest := func() (number int) {
+		for _, in := range r.instances {
+			if in.service == service {
+				number = max(number, in.handled)
+			}
+		}
+		return number
+	}
+	return decide(func() task {
+		before := latest()
+		showsIDs := slices.ContainsFunc(r.stepsOf(service), func(s step) bool { return !s.hidden })
+		if !showsIDs {
+			return r.untilAccepted(2 * streamInterval)
+		}
+		return r.within(r.slowInput(), func() bool { return latest() > before })
+	})
 }
 
 // joinTrials returns, for each program, the trial in which a spare instance joins and leaves under load.
@@ -85,7 +107,8 @@ func (r *Runner) join(s *spare) task {
 	start := do(func() { r.world.Join(s.name) })
 	isStarting := func() bool { return r.world.Presence(s.name) == Starting }
 	return decide(func() task {
-		return r.pacing(max(pace, r.handling), inOrder(start,
+		r.send(r.burst()) // a start can disturb the work that other instances are doing
+		return r.pacing(max(pace, r.handling/2), inOrder(r.untilTakenUp(s.service), start,
 			r.within(shareWithin+2*r.startup, func() bool { return settled() || !isStarting() }),
 			r.within(shareWithin+r.startup+4*r.handling, settled)))
 	})
@@ -97,7 +120,7 @@ func (r *Runner) leave(t *trial, s *spare) task {
 	if s.handled || r.world.Presence(s.name) == Running {
 		r.struck(t)
 	}
-	return r.streaming(func() bool { return r.world.Presence(s.name) == Gone }, inOrder(r.getHalfWay(t), decide(func() task {
+	return r.streaming(func() bool { return r.world.Presence(s.name) == Gone }, inOrder(r.getHalfWay(t, s.service), decide(func() task {
 		switch {
 		case r.world.Presence(s.name) == Gone:
 			return nil

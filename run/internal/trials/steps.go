@@ -51,6 +51,7 @@ type step struct {
 	key, service, name string
 	medium             appnote.Medium
 	child              bool
+	hidden             bool // its data does not show the input
 	continues          bool // the thread of its service's previous step makes it
 }
 
@@ -62,7 +63,7 @@ func (r *Runner) observeTracer(note appnote.Note) {
 	case appnote.Handled:
 		r.traced = true
 	case appnote.Step:
-		r.steps = append(r.steps, step{number: n.Number, key: n.Key, service: n.Service, name: n.Name, medium: n.Medium, child: n.Child, continues: n.Continues})
+		r.steps = append(r.steps, step{number: n.Number, key: n.Key, service: n.Service, name: n.Name, medium: n.Medium, child: n.Child, hidden: n.ByPosition, continues: n.Continues})
 	case appnote.Learned:
 		r.learned = true
 	case appnote.Held:
