@@ -129,6 +129,19 @@ func TestPublishAsyncIsBoundedAndCloseGivesEveryPublishAResult(t *testing.T) {
 	}
 }
 
+func TestFlushWaitsForAnotherGoroutinesPublishButDoesNotReportItsFailure(t *testing.T) {
+	simulate(t, Config{}, all, func(w *world) {
+		n, result := w.accept(), make(chan error, 1)
+		message := Message{Topic: "t", Body: []byte("x")}
+		wantNoError(w, w.PublishAsync(w.Context(), message, func(_ Receipt, err error) { result <- err }))
+		flushed := start(func() error { return w.Flush(w.Context()) })
+		want(w, "the number of flushes that returned early", len(flushed), 0)
+		n.refuse(n.expectPublish("x"), nsq.CodePubFailed, "TOPIC_NOT_FOUND text")
+		wantError(w, await(w, result), ErrNotStored)
+		wantNoError(w, await(w, flushed))
+	})
+}
+
 func TestInvalidMessagesAreNotSent(t *testing.T) {
 	simulate(t, Config{}, all, func(w *world) {
 		x := []byte("x")
