@@ -18,11 +18,11 @@ const leaseLostText = "the message is not in flight to this consumer: it has tim
 // rejectOrPostpone handles REJECT or POSTPONE. The code is that of the command's error frame.
 func (c *connections) rejectOrPostpone(now step.Time, cn *Conn, command nsq.Command, action step.Action, code nsq.Code) {
 	cause, text := nsq.CodeLevelTooLow, c.levelAdvice(state.Level3, "rejecting or postponing a message")
-	givesBack := action == step.Postpone && command.DelayMS == 0 && cn.session.State() == nsq.StateClosing
+	givesBack := action == step.Postpone && command.DelayMS == 0 && cn.session.Withdrawn()
 	if text == "" {
 		cause = c.relay.Answer(now, &cn.sub, command.ID, step.Answer{Action: action, DelayMS: command.DelayMS, Reason: command.Reason, InPlace: givesBack})
 		text = explainAnswer(cause)
-	} else if givesBack {
+	} else if givesBack && cn.session.State() == nsq.StateClosing {
 		cn.sub.Excuse() // below level 3, only the end of the connection can give the message back
 	}
 	if cause != "" {

@@ -178,6 +178,29 @@ func TestAMessageThatIsGivenBackAfterCLSKeepsItsPlace(t *testing.T) {
 	})
 }
 
+func TestAMessageThatIsGivenBackInAPauseKeepsItsPlace(t *testing.T) {
+	atLeaderAndFollower(t, 1, func(c *relayRigs, at uint64) {
+		cl := c.subscribeRaw(at)
+		c.fill(3)
+		cl.say("RDY 2\n", "0/1; 1/1")
+		cl.say("RDY 0\nPOSTPONE "+cl.ids[1]+" 0\nPOSTPONE "+cl.ids[0]+" 0\n", "")
+		cl.say("RDY 2\n", "0/2; 1/2")
+		cl.say("POSTPONE "+cl.ids[0]+" 0\n", "2/1")
+	})
+}
+
+func TestAMessageOfACancelledPullKeepsItsPlace(t *testing.T) {
+	atLeaderAndFollower(t, 1, func(c *relayRigs, at uint64) {
+		cl := c.subscribeRaw(at)
+		c.fill(3)
+		cl.say("PULL 2\n", "0/1; 1/1; PULL_END 2")
+		cl.say("PULL 0\nPOSTPONE "+cl.ids[1]+" 0\nPOSTPONE "+cl.ids[0]+" 0\n", "")
+		cl.say("PULL 2\n", "0/2; 1/2; PULL_END 2")
+		cl.say("POSTPONE "+cl.ids[0]+" 0\n", "")
+		cl.say("PULL 1\n", "2/1; PULL_END 1")
+	})
+}
+
 func TestPullIsCreditThatIsNotRenewed(t *testing.T) {
 	atLeaderAndFollower(t, 1, func(c *relayRigs, at uint64) {
 		cl := c.subscribeRaw(at)

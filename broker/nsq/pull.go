@@ -58,6 +58,7 @@ func numberUpTo(name string, word []byte, most int64) (int64, *refusal) {
 
 // noteCredit records how the consumer asks for messages, given its RDY or PULL.
 func (s *Session) noteCredit(c *Command) {
+	s.withdrawn = c.Count == 0
 	switch {
 	case c.Count == 0:
 	case c.Kind == CmdRdy:
@@ -66,6 +67,10 @@ func (s *Session) noteCredit(c *Command) {
 		s.credit = pulling
 	}
 }
+
+// Withdrawn reports whether the consumer has said that it wants no messages: it has sent CLS, or its
+// latest RDY or PULL had the count 0.
+func (s *Session) Withdrawn() bool { return s.withdrawn || s.state == StateClosing }
 
 // EndPull ends the client's PULL, for which the given number of messages were sent.
 func (s *Session) EndPull(messages int64) { s.endPull(FrameResponse, pullEnd+decimal(messages)) }

@@ -52,6 +52,7 @@ type Session struct {
 	offered    Capabilities
 	identified Slot // position of the latest IDENTIFY in the response order
 	credit     creditMode
+	withdrawn  bool // the latest RDY or PULL had the count 0
 
 	transport Transport
 	upgrade   Upgrade // layers that IDENTIFY has added but that are not in place yet
