@@ -130,6 +130,7 @@ func (b *broker) boot(now int64) {
 	b.net.Listen(b.host)
 	cfg := b.config()
 	cfg.Guards = b.tuning.guards // trial recoveries do not count
+	cfg.PoisonBuffers = true
 	cfg.Salt, b.limits = b.rng.Uint64(), cfg.Limits
 	b.mountDataDir(now)
 	recovery := core.NewRecovery(cfg)
@@ -222,13 +223,22 @@ func (b *broker) stepCore(now int64, batch []step.Event) (alive bool) {
 	b.discardWork()
 	at := b.time(now)
 	for i := range batch {
-		b.core.Take(at, batch[i], &b.fx)
+		b.take(at, batch[i])
 		if batch[i].Kind == step.EvRead {
 			b.dir.Release(batch[i].Data)
 		}
 	}
 	b.core.Settle(at, &b.fx)
 	return true
+}
+
+// take passes an event to the core. Like the real server, it reuses the buffer of a peer's frame.
+func (b *broker) take(at step.Time, ev step.Event) {
+	if ev.Kind == step.EvTold {
+		ev.Data = bytes.Clone(ev.Data) // the network may deliver the frame again
+		defer step.Poison(ev.Data)
+	}
+	b.core.Take(at, ev, &b.fx)
 }
 
 // recoverPanic turns a panic in the broker's state machine into a crash of the simulated

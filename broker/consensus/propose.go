@@ -75,13 +75,19 @@ func (c *Consensus) encode(p *proposal.Proposal) {
 func (c *Consensus) EntryFor(t state.Placement, delay int64, size int) *proposal.Proposal {
 	o := &c.Replica(t.Group).Proposed
 	p := o.Gathering[t.Partition]
-	if p == nil || p.Delay != delay || state.LevelOf(p.Payload) < c.Meta.Level || c.Config.Guards.AddIf(guard.MaxGathered, int64(len(p.Payload)+size) > min(int64(cmp.Or(c.Config.Thresholds.MaxGathered, maxGathered)), c.Config.FileSize/gatheredShare)) {
-		p = c.Propose(proposal.Proposal{
-			Group: t.Group, Kind: state.KindPublish, Payload: state.PublishHead(c.LevelFor(t.Group), t.Partition, delay), Partition: t.Partition, Delay: delay,
-		})
-		p.Hold(slices.Grow(p.Data, max(size, min(o.Usual, maxGathered))), len(p.Payload))
-		o.Gathering[t.Partition], o.Usual = p, 0
+	if p != nil && p.Delay == delay && state.LevelOf(p.Payload) >= c.Meta.Level {
+		if len(p.Payload)+size <= c.gatherLimit() {
+			c.makeRoom(p, size)
+			return p
+		}
+		c.Config.Guards.Add(guard.MaxGathered)
+		o.Close(p) // The next proposal will probably be as full.
 	}
+	p = c.Propose(proposal.Proposal{
+		Group: t.Group, Kind: state.KindPublish, Payload: state.PublishHead(c.LevelFor(t.Group), t.Partition, delay), Partition: t.Partition, Delay: delay,
+	})
+	c.makeRoom(p, max(size, min(o.Usual, c.gatherLimit())-len(p.Payload)))
+	o.Gathering[t.Partition], o.Usual = p, 0
 	return p
 }
 
@@ -137,7 +143,7 @@ func (c *Consensus) submit(s *Replica, gather bool, fx *step.Effects) {
 	o := &s.Proposed
 	for c.Quarantine == "" && s.Serving != 0 && o.Handed < len(o.All) {
 		p := o.All[o.Handed]
-		if gather && s.Leads && p.Kind == state.KindPublish && c.writer.Gathers() {
+		if gather && s.Leads && p.Kind == state.KindPublish && c.holdsPublishes(s) {
 			return
 		}
 		if p.Term != 0 {
@@ -147,6 +153,11 @@ func (c *Consensus) submit(s *Replica, gather bool, fx *step.Effects) {
 			return
 		}
 	}
+}
+
+// holdsPublishes reports whether a leader's own publishes wait for its followers or its disk.
+func (c *Consensus) holdsPublishes(s *Replica) bool {
+	return s.Group.IsFarAhead() || c.writer.Gathers()
 }
 
 // submitOne submits p, the group's next queued proposal. It returns false if p has to wait.
@@ -291,12 +302,17 @@ type forward struct {
 	proposal.Proposal
 	from             stream
 	term, seq, known uint64
+	held             bool // The payload is a copy, and no longer part of a frame.
 }
 
 // holdUntilNextFile queues a forwarded proposal until the next journal file exists. Relying
 // on the sender's retries could starve the proposal: each retry might find the file full.
 func (c *Consensus) holdUntilNextFile(f forward) {
 	same := func(other forward) bool { return other.from == f.from && other.Group == f.Group }
+	if !f.held {
+		f.Payload = slices.Clone(f.Payload) // The frame's buffer is reused.
+		f.held = true
+	}
 	c.awaitingFile = append(slices.DeleteFunc(c.awaitingFile, same), f)
 }
 

@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 
@@ -16,7 +17,7 @@ import (
 	"pestle/broker/storage"
 )
 
-// Receive handles a frame from another node.
+// Receive handles a frame from another node. It keeps no reference to data.
 func (c *Consensus) Receive(now step.Time, data []byte, fx *step.Effects) {
 	if !c.Recovered || c.Quarantine != "" {
 		return
@@ -34,6 +35,9 @@ func (c *Consensus) Receive(now step.Time, data []byte, fx *step.Effects) {
 	for len(d.In) > 0 && c.Quarantine == "" {
 		kind := d.Byte()
 		body := d.Bytes()
+		if !copiesWhatItKeeps(kind) {
+			body = bytes.Clone(body)
+		}
 		err := d.Err
 		if err == nil {
 			err = c.receiveItem(now, from, kind, body, fx)
@@ -43,6 +47,12 @@ func (c *Consensus) Receive(now step.Time, data []byte, fx *step.Effects) {
 			return
 		}
 	}
+}
+
+// copiesWhatItKeeps reports whether the handler of an item may read it in the frame's buffer.
+// These items carry the steady traffic. Every other handler gets a copy.
+func copiesWhatItKeeps(kind byte) bool {
+	return kind == cluster.Raft || kind == cluster.Forward || kind == cluster.Relay
 }
 
 // Retired reports whether a node was replaced and no group needs it any more. This requires

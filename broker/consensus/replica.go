@@ -204,6 +204,7 @@ func (c *Consensus) applyEntry(now step.Time, s *Replica, raw *pb.Entry, fx *ste
 		o.Ticket = e.Origin.Ticket
 		if p := s.Proposed.Remove(o.Ticket); p != nil {
 			o.Waiting = p.Waiting
+			c.reclaimBuffer(p)
 		}
 	}
 	switch e.Kind {
@@ -218,7 +219,10 @@ func (c *Consensus) applyEntry(now step.Time, s *Replica, raw *pb.Entry, fx *ste
 		}
 	default:
 		c.witnessOrigin(s, &e)
-		if err := c.apply(now, s, &o); err != nil {
+		c.writer.BeginEntry(cap(raw.GetData()))
+		err := c.apply(now, s, &o)
+		c.writer.EndEntry()
+		if err != nil {
 			c.cannotApply(o, err, fx)
 			return
 		}
@@ -330,6 +334,15 @@ func (c *Consensus) hasUnsynced(s *Replica) bool {
 // uncopiedFrom is the size of an entry from which a write of its own costs less than a copy.
 const uncopiedFrom = 128 << 10
 
+// uncopied lets the journal write a large entry straight from the log, whose entries never change.
+func uncopied(r journal.Record) journal.Record {
+	if len(r.Payload) >= uncopiedFrom {
+		r.Rest = [][]byte{r.Payload}
+		r.Payload = nil
+	}
+	return r
+}
+
 // nextRecord returns the next journal record of an append, or false if none is left. The
 // records come in this order:
 //
@@ -349,11 +362,7 @@ func (c *Consensus) nextRecord(p *unplaced) (journal.Record, bool) {
 		i -= 2
 	}
 	if i < len(p.Entries) {
-		r := replica.ToRecord(p.replica.ID, p.Entries[i])
-		if len(r.Payload) >= uncopiedFrom {
-			r.Payload, r.Rest = nil, [][]byte{r.Payload}
-		}
-		return r, true
+		return uncopied(replica.ToRecord(p.replica.ID, p.Entries[i])), true
 	}
 	if i == len(p.Entries) && p.Hard != nil {
 		return c.hardRecord(p.replica, *p.Hard, p.replica.Applied), true
@@ -443,7 +452,7 @@ func (c *Consensus) PlaceHead() {
 		w.PutHead(c.stateOf(s).record(state.RecordCheckpoint, s.ID, s.Applied, s.appliedTerm))
 		w.PutHead(c.hardRecord(s, s.Log.Hard, s.Applied))
 		for i := s.Applied + 1; i <= s.Log.Last(); i++ {
-			s.Log.Move(i, w.PutHead(s.Log.Record(s.ID, i)))
+			s.Log.Move(i, w.PutHead(uncopied(s.Log.Record(s.ID, i))))
 		}
 		s.placed, s.recordedCommit = w.Batch, s.Applied
 	}

@@ -513,20 +513,20 @@ func TestClusterInMemory(t *testing.T) {
 	}
 }
 
-// Each cached body has its own allocation, so it keeps neither its frame nor its entry in
+// A small cached body has its own allocation, so it keeps neither its frame nor its entry in
 // memory.
-func TestABodyKeepsNothingElse(t *testing.T) {
+func TestASmallBodyKeepsNothingElse(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
-	c.nodes[c.leader(1)].dial().MultiPublish("t", slices.Repeat([][]byte{make([]byte, 4000)}, 60))
+	c.nodes[c.leader(1)].dial().MultiPublish("t", slices.Repeat([][]byte{make([]byte, 1000)}, 60))
 	c.pass(second)
 	for id, n := range c.nodes {
 		at := func(offset uint64) uintptr {
 			m, _ := n.core.Group(1).Partitions[0].Messages.At(offset)
 			return uintptr(unsafe.Pointer(unsafe.SliceData(m.Body)))
 		}
-		for i := range uint64(59) { // A separately allocated body takes 4096 bytes.
-			if next := at(i+2) - at(i+1); at(i+1) == 0 || next < 4096 {
+		for i := range uint64(59) { // A separately allocated body takes 1024 bytes.
+			if next := at(i+2) - at(i+1); at(i+1) == 0 || next < 1024 {
 				t.Errorf("node %d: bodies %d and %d are %d bytes apart", id, i+1, i+2, next)
 			}
 		}

@@ -116,6 +116,7 @@ func (r *rig) start() {
 
 func (r *rig) tryStart() error {
 	r.cfg.Salt++ // Each start needs a different random seed for the journal's checksums.
+	r.cfg.PoisonBuffers = true
 	recovery := NewRecovery(r.cfg)
 	if err := recovery.Load(r.files(), r.content); err != nil {
 		return err
@@ -186,6 +187,10 @@ func (r *rig) step(ev step.Event) {
 		r.meter.step(r, ev)
 		r.collect()
 		return
+	}
+	if ev.Kind == step.EvTold {
+		ev.Data = bytes.Clone(ev.Data) // The test may deliver the frame again.
+		defer step.Poison(ev.Data)
 	}
 	r.core.Step(r.now, ev, &r.fx)
 	if what := r.core.Anomaly(); what != "" {

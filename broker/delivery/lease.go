@@ -111,9 +111,11 @@ func (c *Delivery) deliver(now step.Time, it *item, cn *Consumer, fx *step.Effec
 	it.queued = int64(m.Size) + int64(nsq.MessageFrame)
 	cn.addQueued(it.queued)
 	c.noteDelivery(now, it, m.Due)
-	it.body = m.Body
-	if it.body == nil {
+	if m.Body == nil {
+		it.body = nil
 		c.readBody(it, fx)
+	} else {
+		it.body = c.writer.OwnBody(&ch.part.Messages, it.offset)
 	}
 	c.flushOutbox(now, cn, fx)
 }
@@ -267,7 +269,7 @@ func (c *Delivery) TakeBackUnsent(cn *Consumer, allowed int64) {
 	}
 }
 
-// requeueInPlace requeues an in-flight message whose consumer has gone or is stopping. The message
+// requeueInPlace requeues an in-flight message whose consumer has gone or wants no messages. The message
 // keeps its eligibility time, so it precedes messages that became eligible later.
 func (c *Delivery) requeueInPlace(it *item) {
 	c.witness(step.FactReturned, it, it.holder, 0)

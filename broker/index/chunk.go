@@ -38,14 +38,14 @@ const (
 type chunk struct {
 	slot   *[chunkSize]slot // the index entries, or nil while they are delta-encoded in packed
 	packed []byte
-	bodies *[chunkSize][]byte // cached message bodies, or nil if there are none
-	base   uint64             // message offset of the first entry, a multiple of chunkSize
-	oldest uint64             // lower bound on the journal file numbers of the messages
-	newest uint64             // upper bound on the journal file numbers of the messages
-	used   uint64             // bitmap of the offsets that have a message
-	kept   uint8              // number of cached bodies
-	defers bool               // the chunk may have messages that were published with a delay
-	listed bool               // some entries may also be stored on disk, so Index.Shed can free them
+	bodies *[chunkSize]keptBody // cached message bodies, or nil if there are none
+	base   uint64               // message offset of the first entry, a multiple of chunkSize
+	oldest uint64               // lower bound on the journal file numbers of the messages
+	newest uint64               // upper bound on the journal file numbers of the messages
+	used   uint64               // bitmap of the offsets that have a message
+	kept   uint8                // number of cached bodies
+	defers bool                 // the chunk may have messages that were published with a delay
+	listed bool                 // some entries may also be stored on disk, so Index.Shed can free them
 }
 
 func (c *chunk) has(offset uint64) bool { return c.used>>(offset%chunkSize)&1 != 0 }

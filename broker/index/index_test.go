@@ -1,6 +1,7 @@
 package index
 
 import (
+	"bytes"
 	"maps"
 	"reflect"
 	"slices"
@@ -209,6 +210,41 @@ func TestTinyBodiesFillTheCache(t *testing.T) {
 	}
 	if s.cache.Size != 10 {
 		t.Errorf("%d bodies are in memory, want 10", s.cache.Size)
+	}
+}
+
+// cacheWithLender returns an index whose cache has borrowed two bodies of 10 bytes from a buffer of 1000.
+func cacheWithLender() (s *testIndex, buffer []byte) {
+	s = newTestIndex()
+	s.cache.Limit = 1500
+	buffer = bytes.Repeat([]byte{'x'}, 1000)
+	lender := &Lender{Size: 1000}
+	for o := range uint64(2) {
+		s.store(Message{Offset: o, Size: 10})
+		s.cache.Borrow(&s.Index, o, buffer[10*o:][:10], lender, journal.Position{File: 2})
+	}
+	return s, buffer
+}
+
+func TestALenderCountsUntilItsLastBodyIsCopied(t *testing.T) {
+	s, buffer := cacheWithLender()
+	for o, want := range []int64{1010, 20} {
+		body := s.cache.Own(&s.Index, uint64(o), journal.Position{File: 2})
+		if &body[0] == &buffer[10*o] {
+			t.Errorf("body %d is still part of the lender", o)
+		}
+		if s.cache.Size != want {
+			t.Errorf("with %d copies, the cache has %d bytes, want %d", o+1, s.cache.Size, want)
+		}
+	}
+}
+
+func TestAllBodiesOfALenderMakeRoomForAnother(t *testing.T) {
+	s, buffer := cacheWithLender()
+	s.store(Message{Offset: 2, Size: 10})
+	s.cache.Borrow(&s.Index, 2, buffer[:10], &Lender{Size: 900}, journal.Position{File: 2})
+	if s.cache.Size != 900 {
+		t.Errorf("the cache has %d bytes, want the 900 of the second lender", s.cache.Size)
 	}
 }
 

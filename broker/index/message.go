@@ -57,7 +57,7 @@ func (s *slot) message(offset uint64) Message {
 func (c *chunk) message(offset uint64, s *slot) Message {
 	m := s.message(offset)
 	if c.bodies != nil {
-		m.Body = c.bodies[offset%chunkSize]
+		m.Body = c.bodies[offset%chunkSize].data
 	}
 	return m
 }

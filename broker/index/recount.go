@@ -10,15 +10,17 @@ import (
 // there is none.
 func (c *Cache) Miscounted(indexes iter.Seq[*Index]) string {
 	size, live := int64(0), 0
+	lenders := map[*Lender]bool{}
 	for l := range indexes {
 		for _, in := range l.chunks {
 			kept := 0
 			for i := 0; in.bodies != nil && i < chunkSize; i++ {
-				if in.bodies[i] != nil {
+				if in.bodies[i].data != nil {
 					kept++
 				}
 				if (cached{in, i}).evictable() {
-					size, live = size+int64(len(in.bodies[i])), live+1
+					size += in.bodies[i].sizeBeyond(lenders)
+					live++
 				}
 			}
 			if kept != int(in.kept) || kept == 0 && in.bodies != nil {
@@ -37,4 +39,16 @@ func (c *Cache) Miscounted(indexes iter.Seq[*Index]) string {
 		return fmt.Sprintf("the cached index pages take %d bytes, but the counter says %d and the limit is %d", pageBytes, c.pageBytes, c.Limit/pageShare)
 	}
 	return ""
+}
+
+// sizeBeyond returns the bytes that a body occupies besides the counted lenders, and adds its lender to those.
+func (b keptBody) sizeBeyond(counted map[*Lender]bool) int64 {
+	if b.lender == nil {
+		return int64(len(b.data))
+	}
+	if counted[b.lender] {
+		return 0
+	}
+	counted[b.lender] = true
+	return b.lender.Size
 }

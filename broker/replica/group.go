@@ -30,6 +30,11 @@ type Config struct {
 	Private func(kind uint8) bool
 }
 
+// window returns the most unacknowledged bytes per follower.
+func (cfg *Config) window() int {
+	return max(cmp.Or(cfg.AppendBytes, maxMessage), cmp.Or(cfg.MaxUnanswered, maxUnanswered))
+}
+
 // Raft timeouts, in ticks.
 const (
 	ElectionTicks  = 16 // A follower starts an election after one to two times this many ticks without a leader.
@@ -92,7 +97,7 @@ func New(cfg Config) (*Group, error) {
 		AsyncStorageWrites:        true,
 		MaxSizePerMsg:             appendBytes,
 		MaxCommittedSizePerReady:  min(appendBytes, maxApplied),
-		MaxInflightBytes:          max(appendBytes, uint64(cmp.Or(cfg.MaxUnanswered, maxUnanswered))),
+		MaxInflightBytes:          uint64(cfg.window()),
 		MaxInflightMsgs:           cmp.Or(cfg.MaxInflight, maxInflight),
 		CheckQuorum:               true,
 		PreVote:                   true,
@@ -141,7 +146,7 @@ func (g *Group) Step(m *pb.Message) { g.guard(func() { _ = g.node.Step(m) }) }
 // Respond passes to Raft a message from Append.Responses that is addressed to this node.
 func (g *Group) Respond(m *pb.Message) { g.guard(func() { _ = g.node.Step(m) }) }
 
-// Propose proposes an entry. It returns false if Raft cannot accept the entry now.
+// Propose proposes a copy of an entry. It returns false if Raft cannot accept the entry now.
 //
 // One entry may cross the limit on uncommitted bytes. Raft's own limit accepts only what fits,
 // so a stream of small entries could keep a large one out forever.
@@ -154,6 +159,12 @@ func (g *Group) Propose(data []byte) (ok bool) {
 		g.uncommitted += len(data)
 	}
 	return ok
+}
+
+// IsFarAhead reports whether the leader has more uncommitted bytes than it may send to a follower at
+// once. Further entries would not commit any sooner, and each new journal file would have to repeat them.
+func (g *Group) IsFarAhead() bool {
+	return g.uncommitted >= g.cfg.window() && !g.cfg.Log.Conf.isAlone()
 }
 
 // ProposeConf proposes a membership change. It returns false if Raft cannot accept the

@@ -81,7 +81,7 @@ func DecodeConf(in *codec.Decoder) Conf {
 }
 
 // DecodeMessage decodes a message from another node, or returns an error that describes why
-// it is malformed. The message's Context aliases the input; its entries are copies.
+// it is malformed. The message does not refer to the input.
 func DecodeMessage(in []byte) (*pb.Message, error) {
 	d := decoder{codec.Decoder{In: in}}
 	kind, flags := pb.MessageType(d.Byte()), d.Byte()
@@ -91,7 +91,7 @@ func DecodeMessage(in []byte) (*pb.Message, error) {
 	m := &pb.Message{
 		Type: kind.Enum(), From: new(d.Uint()), To: new(d.Uint()), Term: new(d.Uint()), LogTerm: new(d.Uint()),
 		Index: new(d.Uint()), Commit: new(d.Uint()), Vote: new(d.Uint()), RejectHint: new(d.Uint()),
-		Reject: new(flags&flagReject != 0), Context: d.Bytes(),
+		Reject: new(flags&flagReject != 0), Context: slices.Clone(d.Bytes()),
 	}
 	if len(m.Context) == 0 {
 		m.Context = nil
@@ -132,8 +132,7 @@ func (d *decoder) entry() *pb.Entry {
 	if d.Err == nil && kind != pb.EntryNormal && kind != pb.EntryConfChangeV2 {
 		d.Fail(fmt.Errorf("unknown Raft entry type %d", kind))
 	}
-	// Copy the data: the log keeps entries for a long time, and they must not keep the
-	// whole frame alive.
+	// Copy the data: the log keeps entries for a long time, and the frame's buffer is reused.
 	e.Type, e.Data = kind.Enum(), slices.Clone(d.Bytes())
 	if len(e.Data) == 0 {
 		e.Data = nil

@@ -265,6 +265,7 @@ func (l *loop) handleMessage(now step.Time, m *message) error {
 		}
 	case step.EvTold:
 		defer l.releaseOrPause(m.frame)
+		defer m.frame.Recycle()
 	case step.EvSynced:
 		l.syncing = false
 	case step.EvRead:

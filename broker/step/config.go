@@ -78,6 +78,9 @@ type Config struct {
 	Thresholds Thresholds   // Internal thresholds, for simulation.
 	Guards     *GuardCounts // Where decisions are counted, for simulation; may be nil.
 	Origins    Origins      // Starting values of counters, for simulation.
+
+	// PoisonBuffers makes the node overwrite each buffer that it releases for reuse, for tests.
+	PoisonBuffers bool
 }
 
 const (

@@ -41,7 +41,7 @@ const (
 	EvSynced                        // The sync with this Token completed or failed. On success, every earlier write to the file is durable.
 	EvRead                          // The disk read with this Token returned Data or failed. The caller may reuse Data after Step.
 	EvRequest                       // Request arrived.
-	EvTold                          // A frame, in Data, arrived from another node. Frames may be lost, delayed, duplicated or reordered.
+	EvTold                          // A frame, in Data, arrived from another node. Frames may be lost, delayed, duplicated or reordered. The caller may reuse Data after Step.
 	EvStop                          // A graceful stop was requested, with N ms for consumers to finish their messages. No new connections follow.
 	EvReached                       // A connection to the peer Node succeeded at the address in Text. Reporting this is optional.
 	EvUpgraded                      // The FxUpgrade of Conn is complete, and resulted in Transport. A failure is reported as EvClosed.

@@ -23,11 +23,37 @@ func (w *Writer) Keep(l *index.Index, m index.Message, body []byte) {
 	if m.Due > m.LogTime+maxCachedDelay && m.Where.Before(w.durable) {
 		return // the body is read from the journal when the message is due
 	}
-	if w.Recovered && body != nil {
-		// Clone the body, so that the cache does not retain the whole entry or network
-		// frame.
-		w.Cache.Add(l, m.Offset, bytes.Clone(body), w.durable)
+	if !w.Recovered || body == nil {
+		return
 	}
+	if w.entrySize == 0 || len(body) < w.Config.Thresholds.Shared()/borrowedShare {
+		w.Cache.Add(l, m.Offset, bytes.Clone(body), w.durable)
+		return
+	}
+	if w.entry == nil {
+		w.entry = &index.Lender{Size: int64(w.entrySize)}
+	}
+	w.Cache.Borrow(l, m.Offset, body, w.entry, w.durable)
+}
+
+// The cache refers to a body in its log entry, instead of copying it, if the body has at least
+// 1/borrowedShare of Thresholds.SharedBytes.
+const borrowedShare = 16
+
+// BeginEntry says that the bodies that Keep gets until EndEntry lie in one log entry, which never
+// changes and occupies size bytes.
+func (w *Writer) BeginEntry(size int) { w.entrySize = size }
+
+// EndEntry ends what BeginEntry began.
+func (w *Writer) EndEntry() {
+	w.entrySize = 0
+	w.entry = nil
+}
+
+// OwnBody returns the cached body of a message, or nil. Unlike index.Message.Body, the result keeps
+// no log entry in memory, so a slow consumer may hold it.
+func (w *Writer) OwnBody(l *index.Index, offset uint64) []byte {
+	return w.Cache.Own(l, offset, w.durable)
 }
 
 // Forget implements state.Keeper. It removes the offsets in [lo, hi) from an index, evicts

@@ -83,6 +83,9 @@ type Writer struct {
 	clockCheck   step.Deadline // fires when an idle node should look at the wall clock
 	gathered     step.Deadline // fires when publishes should stop waiting for the sync; see Gathers
 
+	entrySize int           // see BeginEntry; 0 between entries
+	entry     *index.Lender // that entry, once the cache has borrowed from it
+
 	checkpointLen int64 // size in bytes of the checkpoint at the start of the current file
 
 	reads      map[uint64]func(step.Event, *step.Effects) // callbacks of the outstanding disk reads, by request ID

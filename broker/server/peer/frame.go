@@ -22,8 +22,8 @@ const (
 	// MiB, but that level has no publishes above 8 MiB.
 	MaxFrame = 96 << 20
 
-	// maxPrealloc is the most memory, in bytes, that is allocated on the basis of a frame's
-	// declared length before any of its data has arrived. It covers the frames of a busy leader.
+	// maxPrealloc is the most bytes for which room is made on the basis of a frame's declared
+	// length before any of its data has arrived. It covers the frames of a busy leader.
 	maxPrealloc = 5 << 20
 )
 
@@ -113,7 +113,7 @@ func firstFrame(b []byte, limit int) ([]byte, bool) {
 
 // readExactly reads size bytes, growing the buffer only as data arrives.
 func readExactly(r io.Reader, size int) ([]byte, error) {
-	out := make([]byte, 0, min(size, maxPrealloc))
+	out := takeBuffer(min(size, maxPrealloc))
 	for len(out) < size {
 		out = slices.Grow(out, min(size-len(out), max(len(out), maxPrealloc)))
 		n, err := io.ReadFull(r, out[len(out):min(size, cap(out))])

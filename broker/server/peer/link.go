@@ -37,10 +37,6 @@ const (
 	keepOut = 1 << 20
 )
 
-// largeBuffers holds the buffers above keepOut until the next garbage collections. A stream of large
-// messages would otherwise spend more time on allocating them than on sending them.
-var largeBuffers sync.Pool
-
 // link sends frames to one peer, and reconnects when the connection breaks.
 type link struct {
 	node     uint64
@@ -96,16 +92,20 @@ func (l *link) queue(frame []byte, others ...string) {
 		l.counts.droppedFrames.Add(1)
 		return
 	}
-	if need := len(l.out) + size; need > max(cap(l.out), keepOut) {
-		large, ok := largeBuffers.Get().(*[]byte)
-		if !ok || cap(*large) < need { // append would grow in small steps, and copy the queue each time
-			large = new(make([]byte, 0, min(2*need, l.limits.queue)))
-		}
-		l.out = append((*large)[:0], l.out...)
-	}
+	l.grow(len(l.out) + size)
 	l.out = appendFrame(l.out, frame)
 	l.frames++
 	l.pending += size
+}
+
+// grow moves a large queue to a buffer with room for size bytes. The caller holds l.mu.
+func (l *link) grow(size int) {
+	if size <= cap(l.out) || size < minPooled {
+		return
+	}
+	old := l.out
+	l.out = append(takeBuffer(max(size, min(2*size, l.limits.queue))), old...) // append would grow in small steps, and copy the queue each time
+	returnBuffer(old)
 }
 
 // flush wakes the writer goroutine to send the queued frames.
@@ -279,7 +279,7 @@ func (l *link) sendFrames(sock net.Conn) error {
 			return err
 		}
 		if spare = out; cap(spare) > keepOut {
-			largeBuffers.Put(new(out))
+			returnBuffer(out)
 			spare = nil
 		}
 	}

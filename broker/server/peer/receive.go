@@ -36,11 +36,19 @@ type Frame struct {
 	From   uint64 // node ID that the sender gave in its handshake
 	Data   []byte // frame content, owned by the receiver
 	window *window
+	size   int // bytes of the window that the frame takes
 }
 
 // Release marks the frame as processed, which lets the connection deliver more frames. It
 // must be called exactly once.
-func (f *Frame) Release() { f.window.release(len(f.Data)) }
+func (f *Frame) Release() { f.window.release(f.size) }
+
+// Recycle lets a later frame use the memory of Data, to which nothing may refer any more.
+// Calling it is optional.
+func (f *Frame) Recycle() {
+	returnBuffer(f.Data)
+	f.Data = nil
+}
 
 // Serve starts accepting connections and delivering their frames in the background, until
 // Close is called.
@@ -219,7 +227,7 @@ func (t *Transport) deliver(from uint64, in *input) error {
 		in.lastFrame.Store(max(1, int64(time.Since(in.opened))))
 		counts.receivedFrames.Add(1)
 		counts.receivedBytes.Add(uint64(headerSize + len(data)))
-		t.cfg.Deliver(&Frame{From: from, Data: data, window: w})
+		t.cfg.Deliver(&Frame{From: from, Data: data, window: w, size: len(data)})
 	}
 	passPolled := func(input []byte) (used int) { // leaves incomplete and invalid frames to the loop below
 		for {
