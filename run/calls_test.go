@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/checker"
 	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/run/internal/trials"
@@ -102,5 +103,26 @@ func TestEachCallFailsInEveryWay(t *testing.T) {
 	want := []string{"reset/store", "lost-reply/store", "http-503/store", "http-429/store", "late-reply/store", "silence/store"}
 	if got := slices.Compact(s.struck()); !slices.Equal(got, want) {
 		t.Errorf("got the faults %q, want %q", got, want)
+	}
+}
+
+func TestHangIsFoundAlthoughTheResetCostsTheInput(t *testing.T) {
+	for name, test := range map[string]struct {
+		timeout int64
+		want    checker.CellStatus
+	}{
+		"no timeout": {0, checker.CellViolated},
+		"a timeout":  {minute, checker.CellHeld},
+	} {
+		for _, instances := range []int{1, 2} {
+			s := serviceModel{
+				steps: storeThenAck, instances: instances, calls: &callModel{timeout: test.timeout, drops: true}, clock: allSkipped,
+				promises: map[string][]string{string(appnote.SilentPeer): {string(appnote.Recovery)}},
+			}
+			rows := s.run(t, callsOnly("silence/store")).Classes
+			if got := rows[slices.Index(appnote.Classes(), appnote.SilentPeer)].Recovery.Status; got != test.want {
+				t.Errorf("%s, %d instances: the recovery is %s, want %s", name, instances, got, test.want)
+			}
+		}
 	}
 }

@@ -14,7 +14,8 @@ import (
 // application works in spite of them, or its time to recover is over.
 func (r *Runner) untilNoticed(t *trial) task {
 	wait := r.beginWait(appnote.RecoveryWait, r.plan.Standard.Outage, max(r.longWaits().Recovery, r.plan.Standard.RecoverWithin))
-	works := r.worksAgain(t)
+	goesOn := r.takesNewWork(t)
+	works := func() bool { return goesOn() && r.unfinished(t.hit.Input) == nil }
 	noticed := func() bool { return r.restored() || works() }
 	over := func() bool { return r.world.Reached(wait.began+wait.usual) && wait.over() }
 	silence := r.probing(func() bool { return noticed() || over() })
@@ -26,18 +27,18 @@ func (r *Runner) untilNoticed(t *trial) task {
 		if noticed() || !waitedInFull {
 			return r.command(Restore, "")
 		}
-		return r.checkHang(t, works, r.world.Now()-wait.began)
+		return r.checkHang(t, goesOn, works, r.world.Now()-wait.began)
 	}))
 }
 
-// worksAgain returns the function that reports whether a new input has had its effect. If the trial
-// has hit an input, that needs its effect too, and its instance must have handled a new one.
-func (r *Runner) worksAgain(t *trial) func() bool {
+// takesNewWork returns the function that reports whether a new input has had its effect. If the trial
+// has hit an instance, that must have handled a new one too.
+func (r *Runner) takesNewWork(t *trial) func() bool {
 	before := r.sent
 	hit := r.instance(t.hit.Instance)
 	return func() bool {
 		instanceWorks := hit == nil || hit.handled == 0 || hit.handled > before
-		return r.done > before && r.unfinished(t.hit.Input) == nil && instanceWorks
+		return r.done > before && instanceWorks
 	}
 }
 
@@ -56,14 +57,20 @@ func (r *Runner) probing(t task) task {
 }
 
 // checkHang returns the task that resets the silent connections, and notes a hang if that helps.
-func (r *Runner) checkHang(t *trial, works func() bool, waited int64) task {
+// goesOn is about new inputs, and works also about the input that was hit. The reset may make the
+// application give that input up, so it is enough if the new ones get going.
+func (r *Runner) checkHang(t *trial, goesOn, works func() bool, waited int64) task {
 	lastLook := inOrder(r.feeding(r.within(shareWithin+r.startup+4*r.handling, works)), r.readEffects())
 	return inOrder(lastLook, decide(func() task {
 		if works() {
 			return r.command(Restore, "")
 		}
-		return inOrder(r.command(Restore, ""), r.quietly(r.feeding(r.within(r.patience(), works))), do(func() {
-			if !works() {
+		helped := works
+		if !goesOn() {
+			helped = goesOn
+		}
+		return inOrder(r.command(Restore, ""), r.quietly(r.feeding(r.within(r.patience(), helped))), do(func() {
+			if !helped() {
 				return
 			}
 			r.world.Note(appnote.Hung{Instance: t.hit.Instance, Input: t.hit.Input, For: waited})
