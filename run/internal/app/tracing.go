@@ -64,7 +64,7 @@ func (a *App) startTracing() (err error) {
 	}
 	note := func(n appnote.Note) { a.post(a.background, func() { a.note(n) }) }
 	a.tracing.watcher, err = steps.Listen(steps.Config{
-		Dir: a.site.Dir, NameOf: a.nameOfPeer, Note: note,
+		Dir: a.site.Dir, NameOf: a.nameOfPeer, Note: note, ReadsDeadLetters: a.spec.DeadLetters != nil,
 		FindIDs:  func(data []byte) []string { return sentIDs(a.spec.Input, data, a.tracing.requested.Load()) },
 		Handled:  func(instance, id string) { note(appnote.Handled{Instance: instance, Input: id}) },
 		Untraced: func(instance, why string) { note(appnote.Untraced{Instance: instance, Why: why}) },

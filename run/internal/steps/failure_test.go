@@ -92,3 +92,13 @@ func TestAnInputIsSetAside(t *testing.T) {
 		}
 	}
 }
+
+func TestAWriteDoesNotOverruleTheDeadLetters(t *testing.T) {
+	p := newPlayer()
+	p.config.ReadsDeadLetters = true
+	p.learn(idlePolls, charging)
+	p.play("< queue JOB $; > queue PUBLISH jobs.DLT $; < queue ERROR; > queue ACK receipt", p.nextInput())
+	if got := p.SetAside(); got != nil {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -108,8 +108,12 @@ func (a *asides) inputOf(c *call) string {
 	return a.latest[channel{life: c.life}]
 }
 
-// SetAside returns the inputs that have been set aside, and have not been read again since.
+// SetAside returns the inputs that have been set aside, and have not been read again since. A write
+// may fail, so it returns none if the dead letters themselves can tell.
 func (w *Watcher) SetAside() (notes []appnote.SetAside) {
+	if w.config.ReadsDeadLetters {
+		return nil
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, input := range slices.Sorted(maps.Keys(w.asides.found)) {
