@@ -126,3 +126,17 @@ func TestHangIsFoundAlthoughTheResetCostsTheInput(t *testing.T) {
 		}
 	}
 }
+
+func TestFailedCallCountsIfItsErrorPathIsNotReached(t *testing.T) {
+	s := serviceModel{
+		steps: storeThenAck, calls: &callModel{timeout: minute, drops: true}, clock: allSkipped,
+		promises: map[string][]string{string(appnote.FailedCall): {string(appnote.Recovery)}},
+	}
+	v := s.run(t, callsOnly("kill-error/reset/store/1"))
+	if got := firstFinding(v); got != "" {
+		t.Errorf("got the finding %q", got)
+	}
+	if got := v.Classes[slices.Index(appnote.Classes(), appnote.FailedCall)].NoLoss.Status; got != checker.CellNotPromised {
+		t.Errorf("the loss after a failed call is %s", got)
+	}
+}

@@ -237,6 +237,7 @@ func (r *Runner) errorCrash(f callFault, s step, number int) *trial {
 		reach := inOrder(r.within(inForce, func() bool { return isHeld() || r.restored() }), r.command(Restore, ""), r.within(reactionTime, isHeld))
 		return inOrder(r.impair(t, Command{Kind: FailCall, Fault: f.action, Count: number}), r.quietly(reach), decide(func() task {
 			if !isHeld() {
+				r.noteFailedCall(t, f, s)
 				return nil
 			}
 			t.what = "a crash" + of(s.service) + " before " + r.held.StepName + " that follows " + failure
@@ -246,6 +247,13 @@ func (r *Runner) errorCrash(f callFault, s step, number int) *trial {
 	t.name = errorCrashPrefix(f, s) + strconv.Itoa(number)
 	t.what = "a crash" + of(s.service) + " while it handles " + failure
 	return t
+}
+
+// noteFailedCall records the failed call of a trial whose crash was not reached. It may have done harm by itself.
+func (r *Runner) noteFailedCall(t *trial, f callFault, s step) {
+	if r.calls.took {
+		r.struck(&trial{name: stepTrialName(f.action, s), what: f.what + r.nameOf(s) + of(s.service), step: s.number, hit: t.hit})
+	}
 }
 
 // failIdle returns the trial with a fault on the connections of the idle application to a peer.
