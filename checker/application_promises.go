@@ -140,6 +140,7 @@ func (a *application) classResults(anomalies []anomaly) (table []ClassResult) {
 	effectsKnown := a.effects > 0 && a.finalAt > 0 && a.unreadable == ""
 	for _, class := range appnote.Classes() {
 		faults, recoveries := a.trials.count(class, order)
+		cutShort := slices.ContainsFunc(a.trials.list, func(t trial) bool { return t.class == class && t.cutShort })
 		cell := func(promise appnote.Promise, conclusive bool) Cell {
 			c := Cell{Status: CellHeld, Promised: a.promises.made(class, promise), Faults: faults}
 			if faults == 0 {
@@ -154,7 +155,7 @@ func (a *application) classResults(anomalies []anomaly) (table []ClassResult) {
 			Promises: a.promises.of(class),
 			NoLoss:   cell(appnote.NoLoss, effectsKnown),
 			NoRepeat: cell(appnote.NoRepeat, effectsKnown && a.backlogOf(class) == 0),
-			Recovery: cell(appnote.Recovery, recoveries > 0),
+			Recovery: cell(appnote.Recovery, recoveries > 0 && !cutShort),
 		}
 		queueEmpty := a.backlogOf(class) == 0 && !a.noBacklog
 		awaitedRepeats := queueEmpty || a.promises.made("", appnote.NoRepeat)

@@ -135,6 +135,10 @@ func TestPromisesByClass(t *testing.T) {
 			slices.Concat(crashMayLose, lastOfCrash, []string{"+ 1700 h fault stop application-2 effective 7", "+ 1800 h fault stop application-2 ended 7", "+ 2900 h app-drained"})},
 		{"a loss before any fault", "fail input-without-effect@", slices.Concat(crashMayLose, []string{"- 200 h app-effect id=producer-1-1", "+ 150 p1 attempt 9", "+ 151 p1 ack 9", "+ 250 h app-effect id=producer-1-9"})},
 
+		{"a silence that was cut short", "pass silent-peer/recovery=inconclusive", []string{
+			"+ 5000 h app-trial pos=silence/db", "+ 5100 h app-struck pos=silence/db", "+ 5200 h app-wait-cut pos=recovery", "+ 5300 h app-checked", "+ 5400 h app-recovered",
+		}},
+
 		{"a repeat without a promise", "pass crash/repeat=violated-not-promised", []string{"+ 1360 h app-effect id=producer-1-2"}},
 		{"a repeat of a crash that is delivered during a deployment", "pass crash/repeat=violated-not-promised",
 			slices.Concat(onceInDeployments, takenUpAgain, []string{"+ 3360 h app-effect id=producer-1-2"})},

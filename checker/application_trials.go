@@ -25,6 +25,7 @@ type trial struct {
 	step          int    // Number of the step that it was aimed at, or 0.
 	input         string // The input that was being handled, if that is known.
 	ref           int    // Number of a fault without a name.
+	cutShort      bool   // The run could not afford to wait until the application noticed a silence.
 	recovered     bool   // A check has shown that the application worked again.
 }
 
@@ -66,6 +67,8 @@ func (l *trialLog) note(at int64, note appnote.Note) {
 	case appnote.Checked:
 		t.over = cmp.Or(t.over, l.faultAt, at)
 		l.checking = true
+	case appnote.WaitCut:
+		t.cutShort = t.cutShort || t.class == appnote.SilentPeer && !l.checking
 	case appnote.Recovered:
 		t.recovered = true
 		l.stalled = false

@@ -67,15 +67,17 @@ func TestAnInputIsSetAside(t *testing.T) {
 		usual, handling string
 		where           string // "" if the input is not set aside
 	}{
-		{charging, "< queue JOB $; > queue ZADD jobs:failed 7f3a", "queue"},
+		{charging, "< queue JOB 8edf40be-453f-465a-95d8 $; > queue ZADD jobs:failed 8edf40be-453f-465a-95d8", "queue"},
+		{charging, "< queue JOB $; > queue INCR stats:failed; > queue ACK receipt", ""},
+		{charging, "< queue JOB $; > queue UPDATE $ SET failed_attempts = 1", ""},
 		{charging, "< queue JOB $; > queue PUBLISH jobs.DLT $", "queue"},
 		{charging, "< queue JOB $; > /data/dead-letters.txt $", "the file dead-letters.txt"},
 		{charging, "< queue JOB $; > /data/service.log failed to charge $", ""},
 		{charging, "< queue JOB $; > sentry failed to charge $", ""},
 		{charging, "< queue JOB $; > queue EXTEND deadline $", ""},
-		{charging + " failed 0", "< queue JOB $; > queue ACK receipt failed 0", ""},
-		{charging + " failed 0", "< queue JOB $; > queue SET status failed", "queue"},
-		{charging, "< queue JOB $; > queue SET status failed; < queue JOB $", ""},
+		{charging + " failed 0", "< queue JOB $; > queue ACK $ receipt failed 0", ""},
+		{charging + " failed 0", "< queue JOB $; > queue SET $ status failed", "queue"},
+		{charging, "< queue JOB $; > queue SET $ status failed; < queue JOB $", ""},
 	} {
 		p := newPlayer()
 		p.learn(idlePolls, c.usual)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"maps"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -15,12 +16,18 @@ import (
 //
 // No protocol says so. The sign is a phrase such as "status failed" that the service never wrote while
 // all went well. Logs and error reports have such phrases too, so it counts only in a write to a place
-// that inputs come from, or in the name of a file that gets the input. A failed attempt that is
-// followed by another does not count.
+// that inputs come from, or in the name of a file that gets the input. The write must name the input or
+// its job, which a counter of failures does not. A failed attempt that is followed by another does not count.
+
+// failureCounter matches the name of a count of failures, such as failed_attempts.
+var failureCounter = regexp.MustCompile(`(?i)fail(ed|ure)s?[a-z_]*(attempts|count|total)`)
 
 // failurePhrases returns the words of a text that speak of a failure, each with the word before it.
 func failurePhrases(text []byte) (phrases []string) {
-	const shortestWord = 3 // binary data is full of shorter ones
+	const shortestWord = 3                   // binary data is full of shorter ones
+	if bytes.Contains(text, []byte("ail")) { // the expression is slow, and most writes do not need it
+		text = failureCounter.ReplaceAll(text, nil)
+	}
 	previous := ""
 	for token := range bytes.FieldsFuncSeq(text, func(r rune) bool { return !isLetter(r) && !isDigit(r) }) {
 		if len(token) < shortestWord || bytes.ContainsFunc(token, isDigit) || isHex(token) && !isFailureWord(token) {
@@ -55,32 +62,32 @@ type placedPhrase struct {
 type asides struct {
 	usual   map[placedPhrase]bool // the phrases that were written before the first fault
 	sources map[place]bool        // the places from which inputs have been read
-	latest  map[channel]string    // the input that each thread, and under the id 0 each life, has named last
+	jobs    map[string]string     // the input that was read together with a job's id, or "" if several were
 	found   map[string]appnote.SetAside
 }
 
 func newAsides() *asides {
-	return &asides{usual: map[placedPhrase]bool{}, sources: map[place]bool{}, latest: map[channel]string{}, found: map[string]appnote.SetAside{}}
+	return &asides{usual: map[placedPhrase]bool{}, sources: map[place]bool{}, jobs: map[string]string{}, found: map[string]appnote.SetAside{}}
 }
 
 // observe takes the next call, and reports whether it sets an input aside. learning says that no fault
 // has been injected yet.
 func (a *asides) observe(c *call, learning bool) bool {
-	if len(c.ids) == 1 && !c.Paged {
-		a.latest[c.thread()] = c.ids[0]
-		a.latest[channel{life: c.life}] = c.ids[0]
-	}
 	if c.Op == tracer.Read && c.Medium == tracer.Outgoing && len(c.ids) > 0 {
 		a.sources[c.place] = true
 		for _, id := range c.ids {
 			delete(a.found, id)
 		}
+		a.addJobs(c)
 	}
 	phrases, where := c.failurePhrases, c.place.name
 	if c.Medium == tracer.File && len(c.ids) == 1 {
 		where = "the file " + filepath.Base(c.Target)
 		phrases = failurePhrases([]byte(filepath.Base(c.Target)))
 	} else if !a.sources[c.place] && !learning {
+		return false
+	}
+	if len(phrases) == 0 {
 		return false
 	}
 	input := a.inputOf(c)
@@ -97,15 +104,32 @@ func (a *asides) observe(c *call, learning bool) bool {
 	return false
 }
 
-// inputOf returns the one input that a write is about, or "".
+// jobID matches what may be a UUID or a similar random id.
+var jobID = regexp.MustCompile(`[0-9A-Za-z-]{20,}`)
+
+// addJobs records the ids of the jobs that a read has delivered.
+func (a *asides) addJobs(c *call) {
+	for _, job := range jobID.FindAllString(string(c.Data), -1) {
+		input, known := a.jobs[job]
+		if len(c.ids) > 1 || known && input != c.ids[0] {
+			a.jobs[job] = ""
+		} else {
+			a.jobs[job] = c.ids[0]
+		}
+	}
+}
+
+// inputOf returns the one input that a write names, or whose job it names, or "".
 func (a *asides) inputOf(c *call) string {
-	if len(c.ids) > 1 {
-		return ""
+	if len(c.ids) == 1 {
+		return c.ids[0]
 	}
-	if input := a.latest[c.thread()]; input != "" {
-		return input
+	for _, job := range jobID.FindAllString(string(c.Data), -1) {
+		if input := a.jobs[job]; input != "" && len(c.ids) == 0 {
+			return input
+		}
 	}
-	return a.latest[channel{life: c.life}]
+	return ""
 }
 
 // SetAside returns the inputs that have been set aside, and have not been read again since. A write

@@ -24,6 +24,9 @@ func (r *Runner) settle(t *trial) task {
 	return decide(func() task {
 		before, class := r.settling.class, appnote.ClassOf(t.name)
 		r.settling.class = class
+		if before == "" && !r.plan.Promises(class, appnote.NoLoss) { // no promise excuses a loss before the first fault
+			return inOrder(r.awaitMissing(), r.note(appnote.Drained{}))
+		}
 		if before == "" || slices.Equal(r.plan.PromisesFor(before), r.plan.PromisesFor(class)) {
 			return nil
 		}
