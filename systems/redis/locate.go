@@ -31,7 +31,7 @@ type container struct {
 func (System) Locate(ctx context.Context, n systems.Node, idsIn func([]byte) []string) (found []systems.Location, err error) {
 	err = withClient(n, func(c *redis.Client) error {
 		conn := c.Conn()
-		defer conn.Close()
+		defer func() { _ = conn.Close() }() // it was only read from
 		keyspace, err := conn.Info(ctx, "keyspace").Result()
 		if err != nil {
 			return err
@@ -65,8 +65,11 @@ func readDatabase(ctx context.Context, conn *redis.Conn, db int) (list []contain
 	}
 	var keys []string
 	scan := conn.Scan(ctx, 0, "", 1000).Iterator()
-	for len(keys) < searched && scan.Next(ctx) {
-		keys = append(keys, scan.Val())
+	for key := range scan.Vals(ctx) {
+		keys = append(keys, key)
+		if len(keys) == searched {
+			break
+		}
 	}
 	slices.Sort(keys)
 	for _, key := range slices.Compact(keys) {

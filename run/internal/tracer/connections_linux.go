@@ -36,7 +36,7 @@ func divert(socket int) (standIn int, err error) {
 	if err != nil {
 		return -1, err
 	}
-	defer unix.Close(listener)
+	defer func() { _ = unix.Close(listener) }() // it has no data
 	if err := disconnect(socket); err != nil {
 		return -1, err
 	}

@@ -161,7 +161,7 @@ func (s *service) impairConnection(c connection, o Order) (err error) {
 		s.impaired[c.inode] = i
 		return nil
 	}
-	defer unix.Close(copied)
+	defer func() { _ = unix.Close(copied) }() // the service still has the socket
 	switch o.Fault {
 	case Reset, Refuse:
 		reset(copied)

@@ -22,8 +22,9 @@ const (
 
 // badInputTrials returns the trials with an empty and with a damaged input.
 func (r *Runner) badInputTrials() []*trial {
-	if a := r.plan.Workload.Application; a.OwnInputs() && a.Send.HTTP != nil && a.Send.HTTP.Method == "GET" {
-		return nil // a request has no body
+	const withoutBody = "GET" // ring 0 does not import net/http
+	if a := r.plan.Workload.Application; a.OwnInputs() && a.Send.HTTP != nil && a.Send.HTTP.Method == withoutBody {
+		return nil
 	}
 	return endThoroughly(
 		r.badInput("input/empty", "an empty input", workload.Empty, workload.Blank),

@@ -9,6 +9,6 @@ func Borrow(pid, fd int) (copied int, err error) {
 	if err != nil {
 		return -1, err
 	}
-	defer unix.Close(handle)
+	defer func() { _ = unix.Close(handle) }() // it has no data
 	return unix.PidfdGetfd(handle, fd, 0)
 }
