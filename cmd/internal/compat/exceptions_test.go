@@ -3,6 +3,7 @@ package compat
 // exceptions lists the accepted incompatibilities with earlier releases. docs/upgrading.md
 // or CHANGELOG.md explains each to users.
 var exceptions = []exception{
+	{"0.5.0", []string{"plan 0.5.0/hunt.yaml"}, "This file only names built-in scenarios, which search for more. The release's own files of those keep their plans."},
 	{"0.4.0", []string{"go broker/step.PointCount"}, "It is the number of points, which keep their values."},
 	{"0.3.0", []string{"go broker/step.PointCount"}, "It is the number of points, which keep their values."},
 	{"0.4.0", []string{
