@@ -3,6 +3,7 @@ package index
 import (
 	"fmt"
 	"iter"
+	"slices"
 )
 
 // Miscounted checks the cache's totals against the bodies that the given indexes hold, which
@@ -10,7 +11,7 @@ import (
 // there is none.
 func (c *Cache) Miscounted(indexes iter.Seq[*Index]) string {
 	size, live := int64(0), 0
-	lenders := map[*Lender]bool{}
+	var lenders []*Lender
 	for l := range indexes {
 		for _, in := range l.chunks {
 			kept := 0
@@ -19,7 +20,7 @@ func (c *Cache) Miscounted(indexes iter.Seq[*Index]) string {
 					kept++
 				}
 				if (cached{in, i}).evictable() {
-					size += in.bodies[i].sizeBeyond(lenders)
+					size += in.bodies[i].sizeBeyond(&lenders)
 					live++
 				}
 			}
@@ -42,13 +43,13 @@ func (c *Cache) Miscounted(indexes iter.Seq[*Index]) string {
 }
 
 // sizeBeyond returns the bytes that a body occupies besides the counted lenders, and adds its lender to those.
-func (b keptBody) sizeBeyond(counted map[*Lender]bool) int64 {
+func (b keptBody) sizeBeyond(counted *[]*Lender) int64 {
 	if b.lender == nil {
 		return int64(len(b.data))
 	}
-	if counted[b.lender] {
+	if slices.Contains(*counted, b.lender) {
 		return 0
 	}
-	counted[b.lender] = true
+	*counted = append(*counted, b.lender)
 	return b.lender.Size
 }
