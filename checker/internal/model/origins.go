@@ -120,10 +120,11 @@ func (c *storedCopy) mayBeRedrivenBy(ch *channel) bool {
 }
 
 // hasUnknownOwner reports whether the copy may belong to any of several channels. At feature level
-// 2, a seek can have given it to the others.
+// 2, a seek can have given it to the others, also if its owner has never shown it.
 func (c *storedCopy) hasUnknownOwner() bool {
 	sought := func(ch *channel) bool { return len(ch.seeks) > 0 }
-	return c.topic.levelAt(c.stored.from).Least < 3 && countIf(c.seenOn, c.mayBeRedrivenBy) > 1 && slices.ContainsFunc(c.seenOn, sought)
+	mayHaveLeaked := c.topic.levelAt(c.stored.from).Least < 3 && slices.ContainsFunc(c.seenOn, sought)
+	return mayHaveLeaked && countIf(c.topic.channels.all, c.mayBeRedrivenBy) > 1
 }
 
 // mayFollowDeath reports whether another copy of the message may have failed on a channel before

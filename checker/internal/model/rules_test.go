@@ -29,6 +29,10 @@ const (
 var twoRedrives = "50 create-channel t/d; 60 sub 2 t/d;" + strings.Replace(policy, "t/c", "t/d", 1) + "max_attempts=1;" + dies +
 	"1010 get 2 1; 1020 REQ 2 1; 3000 redrive t/c rate=9; 3010 redrive t/d rate=9; 3100 get 2 1 pos=@2;"
 
+// unseenRedrive redrives a message on the channel c, which never shows the copy. The channel d has finished the original.
+var unseenRedrive = "50 create-channel t/d; 60 sub 2 t/d;" + strings.Replace(policy, "t/c", "t/d", 1) + "max_attempts=1;" + dies +
+	"1030 done 2 1; 2000 closed 1; 3000 redrive t/c rate=9;"
+
 // Each case is two histories. The one with the steps that are marked "!" breaks the rule, and the one
 // with the steps that are marked "?" is legal.
 var cases = []struct {
@@ -98,6 +102,7 @@ var cases = []struct {
 	{BeforeChannel, "a later channel does not", away + "1000 pub 1; ?2000 create-channel t/d to=earliest; 3000 sub 2 t/d; 3010 done 2 1"},
 	{PrivateLeaked, "either of two redrives, at level 2", "?2 level 2;" + twoRedrives + "4000 seek t/c to=earliest; 4100 done 1 1 pos=@2"},
 	{PrivateLeaked, "only by a seek, at level 2", "2 level 2;" + twoRedrives + "?4000 seek t/c to=earliest; 4100 done 1 1 pos=@2"},
+	{StoredTwice, "a copy that its owner has not seen, at level 2", "?2 level 2;" + unseenRedrive + "?3500 seek t/d to=earliest; 3600 redrive t/d rate=9; 3700 done 2 1 pos=@2"},
 	{PrivateLeaked, "not even by a seek", "100 create-channel t/d; !1000 publish t/d first=1 count=1; ?1000 pub 1; 1100 seek t/c to=earliest; 1200 done 1 1"},
 	{Stalled, "a delayed message ages from its due time", "!2 level 4;" + limits + "max_age=3s; 1000 pub 1 delay=4s; 5010 done 1 1; 6500 seek t/c to=earliest" + end},
 	{NotReplayed, "a retained message", "!" + retained + "?" + limits + "max_age=1s; 1000 pub 1; 1010 done 1 1; 3000 seek t/c to=earliest" + end},
