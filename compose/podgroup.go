@@ -7,6 +7,7 @@ import (
 	"syscall"
 
 	"pestle/faults"
+	"pestle/internal/logtail"
 	"pestle/internal/rundir"
 	"pestle/run/driver"
 	"pestle/run/inject"
@@ -102,7 +103,11 @@ func (g *podGroup) report(e driver.Exit) {
 
 // LastWords returns the tail of a process's log and reports whether the log shows a crash.
 func (g *podGroup) LastWords(process string) (words string, crash bool) {
-	return driver.LastWords(g.objects.logPath(process))
+	var start int64
+	if p := g.byName[process]; p != nil {
+		start = p.process.logStart.Load()
+	}
+	return logtail.Since(g.objects.logPath(process), start)
 }
 
 // Signal sends a signal to a process.

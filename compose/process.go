@@ -35,6 +35,7 @@ type process struct {
 	log    string // path of the log file
 	pipe   string // path of the named pipe that is its standard input, or "" for the engine's stream
 
+	logStart  atomic.Int64      // the size of the log at the latest start
 	terminal  bool              // the container has a TTY, whose output is one plain stream
 	powerless atomic.Bool       // its output is dropped, because a child may outlive its disk by a moment
 	redactor  *strings.Replacer // removes secrets from the log; may be nil
@@ -125,6 +126,7 @@ func (p *process) runIncarnation(ctx context.Context, up chan struct{}) driver.E
 		return driver.Exit{Err: fmt.Errorf("start %s: %w", p.name, err)}
 	}
 	logged, _ := log.Seek(0, io.SeekEnd)
+	p.logStart.Store(logged)
 	copied := make(chan struct{})
 	go func() {
 		defer close(copied)

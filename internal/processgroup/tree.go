@@ -34,6 +34,7 @@ type Tree struct {
 	known    map[int]uint64    // start time of each member at the latest scan, by PID
 	tethers  map[int]io.Closer // by process group; each kills its group if this process dies
 	stop     syscall.Signal    // the signal of a graceful stop in progress, or 0
+	alone    bool              // only the leader has got that signal
 	paused   bool
 	adopting bool
 	closed   bool
@@ -83,6 +84,7 @@ func (t *Tree) Signal(sig syscall.Signal) error {
 	default:
 		t.adopt()
 		t.stop, members = sig, t.scan()
+		t.alone = false
 	}
 	err := syscall.Kill(-t.leader, sig)
 	switch {
@@ -90,6 +92,26 @@ func (t *Tree) Signal(sig syscall.Signal) error {
 		return err
 	case len(members) == 0:
 		return os.ErrProcessDone
+	}
+	return nil
+}
+
+// StopLeader is like Signal for a graceful stop, but only the leader gets the signal.
+func (t *Tree) StopLeader(sig syscall.Signal) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.closed {
+		return os.ErrProcessDone
+	}
+	t.adopt()
+	t.stop = sig
+	t.alone = true
+	members := t.scan()
+	if len(members) == 0 && errors.Is(syscall.Kill(-t.leader, 0), syscall.ESRCH) {
+		return os.ErrProcessDone
+	}
+	if err := syscall.Kill(t.leader, sig); !errors.Is(err, syscall.ESRCH) {
+		return err
 	}
 	return nil
 }
@@ -158,14 +180,14 @@ func (t *Tree) Alive() bool {
 }
 
 // ForwardStop passes a graceful stop on to the process groups that the leader's exit has left
-// without a parent. A script that started its server in another session dies without doing so.
+// without a parent. A script that started its server dies without doing so.
 func (t *Tree) ForwardStop() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.stop == 0 {
 		return
 	}
-	sent := map[int]bool{t.leader: true}
+	sent := map[int]bool{t.leader: !t.alone}
 	for _, p := range t.scan() {
 		if _, hasParent := t.known[p.PPID]; !hasParent && !sent[p.PGRP] {
 			sent[p.PGRP] = true

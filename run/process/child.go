@@ -24,6 +24,7 @@ type child struct {
 	log             string        // path of the log file
 	companion       bool          // an auxiliary process of the system under test, not listed in the plan
 	workload        bool          // a producer or consumer
+	instance        bool          // an instance of the application
 	crashedBy       *faults.Fault // the fault that has killed the process and has yet to change its files, or nil
 	openFiles       int64         // limit on open files, or 0 for the harness's own limit
 	clocks          vdso.Clocks
@@ -33,6 +34,7 @@ type child struct {
 	stdin        io.WriteCloser     // carries control commands; EOF tells the child that the harness is gone
 	stopping     bool               // the tree has been asked to stop gracefully
 	killed       bool               // the tree has been sent SIGKILL
+	logStart     int64              // the size of the log at the latest start
 	incarnations int                // number of times that the process was started
 }
 
@@ -74,6 +76,7 @@ func (n *spawner) start(c *child, at *bridge) (*processgroup.Program, error) {
 		return nil, fmt.Errorf("start %s: open its log: %w", c.name, err)
 	}
 	defer log.Close()
+	c.logStart, _ = log.Seek(0, io.SeekEnd) // 0 after an error
 	program, err := processgroup.Start(context.Background(), processgroup.Command{
 		Args: limited(c.Args, c.openFiles), Env: c.Env, Dir: c.Dir, User: c.User,
 		Scope: processgroup.OwnTree, DiesWithThread: true,
@@ -109,7 +112,8 @@ func (c *child) gone() {
 // signal. It returns os.ErrProcessDone if the tree has exited.
 //
 // A workload process alone gets SIGTERM. It still needs its client program to finish the
-// open deliveries, and then stops the program itself.
+// open deliveries, and then stops the program itself. Of an application's instance, only the
+// main process gets it, as in Docker and Kubernetes.
 func (c *child) signal(sig syscall.Signal) error {
 	if c.process == nil {
 		return fmt.Errorf("send %v to %s: %w", sig, c.name, os.ErrProcessDone)
@@ -120,6 +124,8 @@ func (c *child) signal(sig syscall.Signal) error {
 		err = c.tree.Signal(sig)
 	case c.workload:
 		err = c.process.Signal(sig)
+	case c.instance:
+		err = c.tree.StopLeader(cmp.Or(c.StopSignal, sig))
 	default:
 		err = c.tree.Signal(cmp.Or(c.StopSignal, sig))
 	}

@@ -17,6 +17,7 @@ import (
 	"pestle/faults/clock/vdso"
 	"pestle/faults/disk"
 	"pestle/faults/proxy"
+	"pestle/internal/logtail"
 	"pestle/internal/processgroup"
 	"pestle/internal/rundir"
 	"pestle/run/driver"
@@ -107,7 +108,8 @@ func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 		if c := h.add(p.Name, command); p.Role == faults.Broker {
 			c.openFiles = l.Plan.OpenFiles
 		} else {
-			c.workload = p.Role != faults.Application
+			c.instance = p.Role == faults.Application
+			c.workload = !c.instance
 		}
 	}
 	var companions []systems.Companion
@@ -344,7 +346,13 @@ func (h *Host) Exits() <-chan driver.Exit { return h.exits }
 
 // LastWords implements driver.Host.
 func (h *Host) LastWords(process string) (words string, crash bool) {
-	return driver.LastWords(h.logOf(process))
+	var start int64
+	h.mu.Lock()
+	if c := h.children[process]; c != nil {
+		start = c.logStart
+	}
+	h.mu.Unlock()
+	return logtail.Since(h.logOf(process), start)
 }
 
 // LoseData implements driver.Host.

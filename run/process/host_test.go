@@ -373,3 +373,16 @@ func TestLoopbackAddressesDiffer(t *testing.T) {
 		}
 	}
 }
+
+func TestLastWordsAreThoseOfTheLatestStart(t *testing.T) {
+	h := newHost(t, `[ -e "$0.ran" ] || echo "panic: first life"; touch "$0.ran"`)
+	for _, want := range []bool{true, false} {
+		if err := h.Start("broker-1"); err != nil {
+			t.Fatal(err)
+		}
+		next(t, h)
+		if words, _ := h.LastWords("broker-1"); strings.Contains(words, "first life") != want {
+			t.Errorf("got %q; quotes the first start: want %v", words, want)
+		}
+	}
+}

@@ -185,6 +185,14 @@ func TestStopSignalArrivesOnceAndOutlastsTheShell(t *testing.T) {
 	}
 }
 
+func TestStopSignalGoesOnlyToTheMainProcess(t *testing.T) {
+	b := newBench(t)
+	b.start("sh", "-c", `trap 'kill -WINCH $!' TERM; "$0" signals & while :; do wait; done`, self())
+	b.wantLine("ready")
+	must(0, b.program.Tree.Signal(syscall.SIGTERM))
+	b.wantLine(syscall.SIGWINCH.String())
+}
+
 func TestHoldStopsOneThreadAndSurvivesAPause(t *testing.T) {
 	b := newBench(t)
 	input := b.holdBeforeStore(false, "sh", "-c", `"$0" worker "$1"; true`, self())

@@ -28,6 +28,7 @@ type tracer struct {
 	buffer  []byte      // holds the data of the current event
 
 	signalsRoot bool // signals go to the program's first process, as a container engine's do, and not to its group
+	inContainer bool // the launcher stands for a container's first process
 }
 
 // follow handles stops until the program has ended, and returns the status of its first process.

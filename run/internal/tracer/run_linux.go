@@ -130,7 +130,8 @@ func trace(ctx context.Context, o Options, harness *net.UnixConn) error {
 	}
 	defer gate.Close()
 	t.root = pid
-	t.signalsRoot = os.Getpid() == 1 || o.Clock == FollowClock && o.ClockOnly
+	t.inContainer = os.Getpid() == 1 || o.Clock == FollowClock && o.ClockOnly
+	t.signalsRoot = t.inContainer || harness != nil
 	if err := seize(gate, filters); err != nil {
 		_ = unix.Kill(pid, unix.SIGKILL) // err says what went wrong
 		_, _ = unix.Wait4(pid, nil, 0, nil)

@@ -35,24 +35,26 @@ func catchSignals() <-chan os.Signal {
 
 // forwardSignals passes signals on to the processes that would have got them without a launcher.
 func (t *tracer) forwardSignals() {
-	target := -t.root
-	if t.signalsRoot {
-		target = t.root
-	}
 	for caught := range t.signals {
 		sig := caught.(unix.Signal)
 		t.interrupt(func() {
 			if sig == unix.SIGTERM || sig == unix.SIGINT || sig == unix.SIGQUIT {
 				t.stop = sig
 			}
+			target := -t.root
+			scriptHasDied := t.processes[t.root] == nil && !t.inContainer
+			if t.signalsRoot && !scriptHasDied {
+				target = t.root
+			}
 			_ = unix.Kill(target, sig) // fails if the service has just exited
 		})
 	}
 }
 
-// stopOrphans passes the stop signal on to the other process groups that have lost their parent.
+// stopOrphans passes the stop signal on to the process groups that have lost their parent. In a
+// container, the first process's own group does not get it, as it would not without a launcher.
 func (t *tracer) stopOrphans() {
-	sent := map[int]bool{t.root: true}
+	sent := map[int]bool{t.root: t.inContainer || !t.signalsRoot}
 	for pid, p := range t.processes {
 		if group, err := unix.Getpgid(pid); err == nil && t.processes[p.parent] == nil && !sent[group] {
 			sent[group] = true
