@@ -17,7 +17,11 @@ import (
 // No protocol says so. The sign is a phrase such as "status failed" that the service never wrote while
 // all went well. Logs and error reports have such phrases too, so it counts only in a write to a place
 // that inputs come from, or in the name of a file that gets the input. The write must name the input or
-// its job, which a counter of failures does not. A failed attempt that is followed by another does not count.
+// its job, which a counter of failures does not. A failed attempt that is followed by another does not count,
+// and neither does a write that the peer refuses.
+
+// refusal matches an error reply in the common protocols of queues and databases.
+var refusal = regexp.MustCompile(`^HTTP/1\.[01] [45]|(^|\r\n)-[A-Z]{3,} |SERROR\x00|^ERROR|#[0-9A-Z]{5}[A-Z][a-z]|NOT_FOUND|NO_ROUTE|ACCESS_REFUSED`)
 
 // failureCounter matches the name of a count of failures, such as failed_attempts.
 var failureCounter = regexp.MustCompile(`(?i)fail(ed|ure)s?[a-z_]*(attempts|count|total)`)
@@ -64,15 +68,22 @@ type asides struct {
 	sources map[place]bool        // the places from which inputs have been read
 	jobs    map[string]string     // the input that was read together with a job's id, or "" if several were
 	found   map[string]appnote.SetAside
+	pending map[channel]string // by connection, the input that a write without a reply has set aside
 }
 
 func newAsides() *asides {
-	return &asides{usual: map[placedPhrase]bool{}, sources: map[place]bool{}, jobs: map[string]string{}, found: map[string]appnote.SetAside{}}
+	return &asides{
+		usual: map[placedPhrase]bool{}, sources: map[place]bool{}, jobs: map[string]string{},
+		found: map[string]appnote.SetAside{}, pending: map[channel]string{},
+	}
 }
 
 // observe takes the next call, and reports whether it sets an input aside. learning says that no fault
 // has been injected yet.
 func (a *asides) observe(c *call, learning bool) bool {
+	if c.Op == tracer.Read && c.Medium == tracer.Outgoing {
+		a.checkReply(c)
+	}
 	if c.Op == tracer.Read && c.Medium == tracer.Outgoing && len(c.ids) > 0 {
 		a.sources[c.place] = true
 		for _, id := range c.ids {
@@ -98,10 +109,22 @@ func (a *asides) observe(c *call, learning bool) bool {
 		} else if !a.usual[placed] && input != "" {
 			word := phrase[strings.LastIndex(phrase, " ")+1:] // the word before it may be the user's data
 			a.found[input] = appnote.SetAside{Instance: c.life.instance, Input: input, Where: where, Sample: word}
+			if c.Medium == tracer.Outgoing {
+				a.pending[c.connection()] = input
+			}
 			return true
 		}
 	}
 	return false
+}
+
+// checkReply forgets that an input was set aside if the reply to that write is an error.
+func (a *asides) checkReply(c *call) {
+	input, awaited := a.pending[c.connection()]
+	delete(a.pending, c.connection())
+	if awaited && refusal.Match(c.Data) {
+		delete(a.found, input)
+	}
 }
 
 // jobID matches what may be a UUID or a similar random id.
