@@ -36,6 +36,7 @@ func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *repor
 		return nil
 	}
 	run.Application, run.ServiceLogs = tally.Application(), serviceLogs(dir, plan)
+	addCallFaults(run.Faults, run.Application)
 	if run.HarnessError == "" {
 		run.Warnings = slices.Concat(run.Warnings, run.Application.ToleratedWarnings(verdict), run.Application.Warnings())
 		run.Warnings = append(run.Warnings, unusedBroker(plan, run.Application)...)

@@ -7,9 +7,12 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"pestle/checker"
 	"pestle/faults"
+	"pestle/internal/appnote"
 	"pestle/internal/textfile"
 	"pestle/reports"
 	"pestle/scenarios"
@@ -36,6 +39,36 @@ func savedFaultSummary(dir string, plan scenarios.Plan, tally *reports.Tally, ch
 		}
 	}
 	return reports.NewFaultSummary(plan.Faults, journal, check.ContradictedFaults()), warnings
+}
+
+// addCallFaults counts the standard faults that the journal of faults does not have, because they act
+// on a call or an input and not on a process. Either argument may be nil.
+func addCallFaults(summary *reports.FaultSummary, application *reports.Application) {
+	if summary == nil || application == nil {
+		return
+	}
+	counted := slices.Clone(summary.Kinds) // a saved summary has them already
+	for _, trial := range application.Trials {
+		kind, _, _ := strings.Cut(trial.Name, "/")
+		class := appnote.ClassOf(trial.Name)
+		inJournal := class != appnote.FailedCall && class != appnote.SilentPeer && class != appnote.BadInput
+		if inJournal || slices.ContainsFunc(counted, func(k reports.FaultKind) bool { return k.Kind == callKind(kind) }) {
+			continue
+		}
+		if trial.TookEffect {
+			summary.Add([]reports.FaultKind{{Kind: callKind(kind), Planned: 1, TookEffect: 1}}, nil)
+		} else {
+			summary.Add([]reports.FaultKind{{Kind: callKind(kind), Planned: 1}}, []reports.FaultReason{{Reason: faults.ReasonTriggerNotReached, Count: 1}})
+		}
+	}
+}
+
+// callKind keeps a fault on one call apart from a listed fault of the same name, such as silence.
+func callKind(action string) string {
+	if action == "input" {
+		return "bad-input"
+	}
+	return "call-" + action
 }
 
 // readFaults reads faults.ndjson, the outcome of each planned fault, from a run directory.
