@@ -16,6 +16,7 @@ const (
 	causeStoppedWorking   = "application-stopped-working"
 	causeInstanceStopped  = "instance-stopped-working"
 	causeHung             = "waits-on-silent-connection"
+	causeNeedsInputs      = "waits-for-further-inputs"
 )
 
 func declareApplicationProgress() declaration {
@@ -32,6 +33,7 @@ func declareApplicationProgress() declaration {
 			{ApplicationProgress, causeStoppedWorking, "f0cc505b", nil, "application had no more effects although inputs were waiting"},
 			{ApplicationProgress, causeInstanceStopped, "be0517d9", nil, "one instance stopped working while others went on"},
 			{ApplicationProgress, causeHung, "61f1bb4d", nil, "application waited on a silent connection until it was reset"},
+			{ApplicationProgress, causeNeedsInputs, "ac089c85", nil, "application took up interrupted work only when further inputs came"},
 		},
 		counters: []Counter{
 			{ApplicationProgress, "quiet-windows", "", "quiet windows with effects after a fault", "quiet window with effects after a fault"},

@@ -50,7 +50,7 @@ func describeApplicationNote(e *history.Event) string {
 	case appnote.Struck:
 		return "fault"
 	case appnote.Hung:
-		return "the application has gone on, after Pestle reset the silent connection"
+		return "the application has gone on, after Pestle ended the silence"
 	case appnote.SetAside:
 		return n.Instance + " has set " + n.Input + " aside as failed"
 	case appnote.Located:
@@ -94,7 +94,7 @@ func (t *storyBuilder) addApplicationStep(e *history.Event) bool {
 // addTrial adds the step for a standard fault, or rewords it after a correction.
 func (t *storyBuilder) addTrial(at int64, trial appnote.Trial) {
 	action, _, _ := strings.Cut(trial.Name, "/")
-	hasOwnEvent := []string{history.AtStepKill, history.AtStepKillAfter, history.AtStepHoldKill, "restart"}
+	hasOwnEvent := []string{history.AtStepKill, history.AtStepKillAfter, history.AtStepHoldKill, appnote.QuietKill, "restart"}
 	if slices.Contains(hasOwnEvent, action) || appnote.ClassOf(trial.Name) == appnote.Deployment {
 		return
 	}
@@ -143,6 +143,9 @@ func inputTimeline(run Run, verdict checker.Verdict) string {
 // knows it. a may be nil.
 func (a *Application) sentence(v checker.Violation) string {
 	text := v.Headline
+	if v.ID != "" && strings.HasPrefix(text, "input had ") {
+		text = "input " + v.ID + strings.TrimPrefix(text, "input")
+	}
 	if id, err := workload.ParseID(v.ID); err == nil && a != nil && a.input.Text(id) != v.ID {
 		text = strings.Replace(text, v.ID, a.input.Text(id)+" ("+v.ID+")", 1)
 	}

@@ -105,6 +105,7 @@ func labelOf(action string) string {
 	return cmp.Or(map[string]string{
 		history.AtStepKill: "kill before", history.AtStepKillAfter: "kill after", history.AtStepKillProcess: "kill of the child", history.AtStepHoldKill: "hold and kill",
 		history.AtStepUnavailable: "503", history.AtStepTooManyRequests: "429", history.AtStepFullDisk: "full disk", history.AtStepKillError: "kill on the error path",
+		appnote.QuietKill: "kill on a quiet queue",
 	}[action], strings.ReplaceAll(action, "-", " "))
 }
 

@@ -239,7 +239,7 @@ func (s *summary) properties() string {
 			housekeeping = append(housekeeping, c.Name+" "+format.Counted(c.Count, "time"))
 		}
 	}
-	if len(housekeeping) > 0 && s.verdict.Status != checker.Fail {
+	if len(housekeeping) > 0 && s.verdict.Status != checker.Fail && s.run.Application == nil {
 		fmt.Fprintf(&b, "  seen among the faults: %s\n", strings.Join(housekeeping, ", "))
 	}
 	return b.String()

@@ -86,3 +86,16 @@ func TestAKillAfterAStepRunsUnlessItEqualsTheNextKill(t *testing.T) {
 		}
 	}
 }
+
+func TestWorkThatOnlyFurtherInputsFreeIsFound(t *testing.T) {
+	for _, needsInput := range []bool{false, true} {
+		s := serviceModel{steps: storeThenAck, clock: allSkipped, lease: second, slow: 200 * millisecond, needsInput: needsInput}
+		plan := latest(scenarios.StandardOutages, scenarios.StandardSteps)
+		plan.Time = scenarios.TimeSkipped
+		plan.Long = scenarios.LongWaits{Drain: 10 * minute}
+		got := firstFinding(s.run(t, plan))
+		if found := strings.HasPrefix(got, "waits-for-further-inputs"); found != needsInput || !needsInput && got != "" {
+			t.Errorf("needs an input: %v; got the finding %q", needsInput, got)
+		}
+	}
+}

@@ -128,3 +128,15 @@ func TestAMalformedInputComesAfterTheWaitForALease(t *testing.T) {
 		t.Errorf("%s came back only behind the malformed input", s.queue[i])
 	}
 }
+
+func TestAStopUnderLoadWaitsUntilAPollingServiceHasWork(t *testing.T) {
+	for _, only := range []string{"deploy/application/load", "deploy/application/join"} {
+		s := serviceModel{steps: storeThenAck, abrupt: true, slow: 100 * millisecond, pollEvery: second}
+		plan := latest()
+		plan.Only = only
+		s.run(t, plan)
+		if s.dropped == 0 {
+			t.Errorf("%s: the stop met no work in progress", only)
+		}
+	}
+}

@@ -32,10 +32,12 @@ type serviceModel struct {
 	timer        bool     // another thread acknowledges an input that has been held for 5 s
 	oneThread    bool     // the tracer sees that one thread makes all steps
 	lease        int64    // time after which the input of a killed instance is delivered again
+	needsInput   bool     // that input is delivered again only when a new one is sent
 	givesUpAfter int64    // an instance never reconnects after an outage of this length, unless that is 0
 	clock        modelClock
 	abrupt       bool     // a graceful stop drops the input in progress
 	slow         int64    // the time between the delivery of an input and its steps
+	pollEvery    int64    // inputs are delivered only at multiples of this time, unless it is 0
 	single       bool     // a further instance exits at its start
 	poisoned     bool     // an instance exits when it gets a malformed input
 	forgetful    bool     // the queue loses its inputs when its process is killed
@@ -59,6 +61,7 @@ type serviceModel struct {
 	armed    string
 	settleAt int64
 	killed   []string
+	dropped  int // inputs that a graceful stop has dropped
 	wasted   int // kills of an instance that was starting
 
 	cutOff     bool // the instances cannot reach the queue
@@ -158,7 +161,7 @@ func (s *serviceModel) tick() {
 	for _, in := range slices.Clone(s.up) {
 		s.work(in)
 	}
-	for len(s.leased) > 0 && s.leased[0].until <= s.now {
+	for len(s.leased) > 0 && s.leased[0].until <= s.now && (!s.needsInput || len(s.queue) > 0) {
 		s.queue = append(s.queue, s.leased[0].id)
 		s.leased = s.leased[1:]
 	}
@@ -211,6 +214,9 @@ func (s *serviceModel) send() (id string) {
 }
 
 func (s *serviceModel) deliver() {
+	if s.pollEvery > 0 && s.now%s.pollEvery != 0 {
+		return
+	}
 	for range s.up {
 		if len(s.queue) == 0 || s.away || s.cutOff {
 			return
@@ -343,6 +349,9 @@ func (s *serviceModel) exit(process string, how End) {
 		if in.name == process && in.input != "" && !in.acked && how != InOrder {
 			s.everLeased = append(s.everLeased, in.input)
 			s.leased = append(s.leased, leasedInput{in.input, s.now + s.lease})
+		}
+		if in.name == process && in.input != "" && how == InOrder && !s.draining {
+			s.dropped++
 		}
 		if in.name == process && in.orphan != "" {
 			s.queue = append(s.queue, in.orphan)

@@ -43,7 +43,8 @@ type ErrorStep struct {
 }
 
 // Hung says that the service did not work for as long as a connection was silent, which was for the
-// whole time that it has to recover. It went on when the connection was reset.
+// whole time that it has to recover. It went on when the connection was reset. After a QuietKill, it says
+// that the input had its effect only when further inputs came.
 type Hung struct {
 	isNote
 	Instance, Input string // "" if the silence was not aimed at a step

@@ -15,6 +15,9 @@ const (
 	BadInput   Class = "bad-input"   // an input is malformed
 )
 
+// QuietKill begins the name of a trial that sends no further input after a crash.
+const QuietKill = "kill-quiet"
+
 // Classes returns all classes, in the order of the table.
 func Classes() []Class {
 	return []Class{Deployment, Crash, Outage, FailedCall, SilentPeer, BadInput}
@@ -32,7 +35,7 @@ func ClassOf(trial string) Class {
 			return Deployment
 		}
 		return Crash
-	case "kill", "kill-after", "kill-process", "kill-error", "hold", "hold-kill":
+	case "kill", "kill-after", "kill-process", "kill-error", QuietKill, "hold", "hold-kill":
 		return Crash
 	case "outage":
 		return Outage

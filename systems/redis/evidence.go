@@ -61,7 +61,7 @@ func (System) Inspect(ctx context.Context, n systems.Node, of systems.Inspection
 		} else if err != nil {
 			return err
 		}
-		content := fmt.Sprintf("%d entries", length.Val())
+		content := fmt.Sprintf("length %d", length.Val())
 		for _, last := range newest.Val() {
 			content += ", the last is " + last.ID
 		}

@@ -31,7 +31,7 @@ func inspectKeys(ctx context.Context, c *redis.Client, v *systems.View) error {
 			if err != nil {
 				return err
 			}
-			if v.Addf("%s %q: %d entries", kind[0], key, length); kind[0] != "stream" {
+			if v.Addf("%s %q: length %d", kind[0], key, length); kind[0] != "stream" {
 				continue
 			}
 			for _, g := range c.XInfoGroups(ctx, key).Val() {

@@ -213,10 +213,14 @@ func (r *Runner) restartTrials() (list []*trial) {
 		if i > 0 && r.instances[i-1].service == in.service {
 			continue
 		}
+		quiet := &trial{}
 		add := func(n int, kind faults.Kind, what string, steps []step) {
 			t := &trial{name: "restart/" + cmp.Or(in.service, string(faults.Application)) + "/" + strconv.Itoa(n), what: what + of(in.service) + " under load"}
 			deployed := kind == faults.Stop && r.plan.Standard.Has(scenarios.StandardDeployments)
-			t.needless = func() bool { return deployed || n > timedKills && r.coversSteps(in.service) }
+			t.needless = func() bool {
+				replaced := n == timedKills && quiet.done
+				return deployed || replaced || n > timedKills && r.coversSteps(in.service)
+			}
 			t.run = r.lazily(inOrder(r.getBusy(t, steps), decide(func() task {
 				all := append(r.siblings(in), in)
 				return r.strike(t, kind, inOrder(), cmp.Or(t.hit.Instance, all[n%len(all)].name))
@@ -224,6 +228,10 @@ func (r *Runner) restartTrials() (list []*trial) {
 			list = append(list, t)
 		}
 		add(0, faults.Stop, "a graceful stop", r.stepsOf(in.service))
+		if steps := r.stepsOf(in.service); len(steps) > 0 && r.plan.Standard.Edition > 0 && r.longWaits().Drain > 0 {
+			quiet = r.quietCrash(steps[0])
+			list = append(list, quiet)
+		}
 		for n := 1; n <= timedKillsWithoutSteps; n++ {
 			add(n, faults.Kill, "a crash", nil)
 		}
