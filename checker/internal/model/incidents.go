@@ -241,6 +241,18 @@ func (ch *channel) findDisturbances() {
 	ch.disturbances = merge(list, 0, 0)
 }
 
+// hangUps returns the periods in which a node may have given up its consumers, because its disk has kept
+// it from following some group. A consumer over HTTP has no connection whose end would show that.
+func (j *judge) hangUps(home string) periods {
+	var list []Period
+	for _, x := range j.Incidents {
+		if x.Kind == DiskStall && x.Broker == home && x.From+shortestCut <= x.To {
+			list = append(list, Period{x.From + shortestCut, x.To, x.Excuse})
+		}
+	}
+	return merge(list, 0, 0)
+}
+
 // findDisturbances works out what can have undone a delivery of the message or its answer: incidents
 // of its partition, and of the connections that have had it.
 func (k *track) findDisturbances() {
@@ -254,6 +266,9 @@ func (k *track) findDisturbances() {
 	group := []int{ch.placements[i].Group}
 	for _, l := range k.leases {
 		l.resets = ch.unrestOn(group, []string{l.conn.Broker}, 0).resets
+		if l.conn.OverHTTP {
+			l.resets = union(l.resets, ch.hangUps(l.conn.Broker))
+		}
 		if !slices.Contains(homes, l.conn.Broker) {
 			homes = append(homes, l.conn.Broker)
 		}

@@ -1,6 +1,9 @@
 package model
 
-import "testing"
+import (
+	"slices"
+	"testing"
+)
 
 // In these scripts, the consumer is at broker a, b leads the topic's partition, and c leads the
 // metadata and another group.
@@ -34,6 +37,19 @@ func TestIncidentsExcuseOnlyWhatTheyReach(t *testing.T) {
 		found, err := parse(t, early+tc.script, "?").violations()
 		if err != nil || tc.excused != (len(found) == 0) || !tc.excused && found[0].Rule != RetriedEarly {
 			t.Errorf("%s: the early retry gives %+v (error: %v)", tc.name, found, err)
+		}
+	}
+}
+
+// A node whose disk keeps it from following a group gives up its consumers. Only one over HTTP does not see that.
+func TestALongDiskFaultOfItsNodeEndsALeaseOverHTTP(t *testing.T) {
+	const early = "40 closed 1; 500 sub 2 t/c over_http=1; 4990 pull 2 count=1 wait=1s; 5000 pub 1; 5010 get 2 1; 5011 pull-ended 2 count=1;" +
+		"5100 pull 2 count=1 wait=1s; 5110 get 2 1; 5111 pull-ended 2 count=1;"
+	for fault, excused := range map[string]bool{"3000 disk-stall 9000 a": true, "5000 disk-stall 100 a": false, "3000 disk-stall 9000 d": false} {
+		found, err := parse(t, cluster+early+fault, "?").violations()
+		retriedEarly := slices.ContainsFunc(found, func(f Finding) bool { return f.Rule == RetriedEarly })
+		if err != nil || retriedEarly == excused {
+			t.Errorf("%s: the early retry gives %+v (error: %v)", fault, found, err)
 		}
 	}
 }

@@ -110,12 +110,12 @@ func (s *script) step(at int64, verb string, w []string) {
 		s.add(at, "answer", "", conn, "verb="+verb, "pos=@"+w[1], rest)
 	case "ready", "reading", "closed", "rejected", "pull", "pull-ended":
 		s.add(at, verb, "", conn, w[1], rest)
-	case "crash", "stall", "damage", "clock":
+	case "crash", "stall", "disk-stall", "damage", "clock":
 		p := Period{at, at + s.milliseconds(w[0]), 1}
 		if verb == "clock" {
 			s.clocks = append(s.clocks, p)
 		} else {
-			s.Incidents = append(s.Incidents, Incident{p, map[string]IncidentKind{"crash": Crash, "stall": Stall, "damage": Damage}[verb], w[1], w[2]})
+			s.Incidents = append(s.Incidents, Incident{p, map[string]IncidentKind{"crash": Crash, "stall": Stall, "disk-stall": DiskStall, "damage": Damage}[verb], w[1], w[2]})
 		}
 	case "leader", "placement", "delays", "round-ended":
 		s.add(at, verb, "t", w...)
