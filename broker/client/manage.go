@@ -2,6 +2,7 @@ package client
 
 import (
 	"fmt"
+	"math"
 
 	"pestle/broker/internal/guard"
 	"pestle/broker/proposal"
@@ -44,6 +45,9 @@ func (c *admin) manage(now step.Time, r *step.Request, fx *step.Effects) {
 	if t.Width() > 1 || verb != state.ControlEmpty && c.Meta.Level >= state.Level3 { // a topic that can grow must not miss a pause
 		c.controlAll(now, r, verb, fx)
 		return
+	}
+	if !c.isOpen(t.At(0), info.ID) { // the entry would find nothing to change
+		c.ops.openMissing(t, math.MaxUint32)
 	}
 	e := state.Control{Verb: verb, Partition: t.Partition, Channel: info.ID}
 	c.ops.proposeAll(now, []proposal.Proposal{{Group: t.Group, Kind: state.KindControl, Payload: e.Encode(), Essential: true}}, replyTo(r), fx)

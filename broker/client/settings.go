@@ -65,6 +65,7 @@ type settingRequest struct {
 
 	// The remaining fields are used while the request waits for the partitions' copies.
 	setting  state.Setting // the committed original
+	owner    settingTarget // its topic and channel, which may have been deleted since
 	opened   int           // number of partitions for which it has proposed the missing opens; the topic may gain more
 	copied   int           // the partitions with lower numbers have the copy
 	deadline int64
@@ -126,7 +127,10 @@ func (x *settingRequest) respond(fx *step.Effects) {
 	if !exists {
 		return
 	}
-	value := x.admin.Meta.Settings.Get(target.topic.Partition, target.channel.ID, x.request.Setting)
+	x.reply(target, x.admin.Meta.Settings.Get(target.topic.Partition, target.channel.ID, x.request.Setting), fx)
+}
+
+func (x *settingRequest) reply(target settingTarget, value []byte, fx *step.Effects) {
 	shown, err := json.Marshal(x.kind.show(target, value))
 	if err != nil {
 		panic("client: " + err.Error()) // unreachable: settings hold only numbers, strings and bools
@@ -141,6 +145,7 @@ func (x *settingRequest) entry(fx *step.Effects) (e state.Setting, valid bool) {
 	if !exists {
 		return e, false
 	}
+	x.owner = target
 	e = state.Setting{Partition: target.topic.Partition, Channel: target.channel.ID, Name: r.Setting}
 	if r.Kind == step.ReqUnset {
 		return e, true
@@ -207,7 +212,9 @@ func (x *settingRequest) Expire(now step.Time, fx *step.Effects) {
 		}
 	}
 	switch {
-	case deleted || x.copied == t.Width():
+	case deleted: // the setting may have had an effect before that, so the request is not refused
+		x.reply(x.owner, e.Value, fx)
+	case x.copied == t.Width():
 		x.respond(fx)
 	case now.Mono >= x.deadline || c.Stopping != step.Serving:
 		fx.Reply(x.request.ID, consensus.CodeQuorumLost, fmt.Sprintf("the setting is stored, but partition %d has not confirmed it yet; it takes effect there once the partition has a leader", x.copied))

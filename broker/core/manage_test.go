@@ -358,3 +358,32 @@ func TestCreateAtANodeThatMissedTheDeletion(t *testing.T) {
 		}
 	}
 }
+
+// A refusal would claim that the pause never had an effect.
+func TestAPauseSucceedsAlthoughADeletionFollowsIt(t *testing.T) {
+	for _, channel := range []string{"", "ch"} {
+		c := newCluster(t, 3, step.Config{})
+		c.manage(1, step.Request{Kind: step.ReqCreateTopic, Topic: "t"})
+		c.manage(1, step.Request{Kind: step.ReqCreateChannel, Topic: "t", Channel: "ch"})
+		r := c.nodes[1]
+		r.request(step.Request{Kind: step.ReqPause, Topic: "t", Channel: channel})
+		pause := r.lastReq
+		c.manage(1, step.Request{Kind: step.ReqDelete, Topic: "t", Channel: channel})
+		if reply := r.replies[pause]; reply == nil || reply.Code != "" {
+			t.Errorf("the pause of %q got %+v", "t/"+channel, reply)
+		}
+	}
+}
+
+// A refused publish creates its topic, but opens no partition.
+func TestAPauseReachesAPartitionThatIsNotOpenYet(t *testing.T) {
+	c := newCluster(t, 3, step.Config{InitialLevel: 2})
+	c.nodes[2].request(step.Request{Kind: step.ReqPublish, Topic: "t", Bodies: [][]byte{[]byte("refused")}, Partition: new(3)})
+	c.settle()
+	c.manage(2, step.Request{Kind: step.ReqPause, Topic: "t"})
+	c.manage(1, step.Request{Kind: step.ReqCreateChannel, Topic: "t", Channel: "ch"})
+	c.publish(1, "OK", "a")
+	if got, want := c.backlog(1), "topic 1, ch 0"; got != want {
+		t.Errorf("the cluster holds %q, want %q", got, want)
+	}
+}
