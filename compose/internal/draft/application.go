@@ -56,8 +56,8 @@ func (d *Draft) findApplication() {
 	for _, c := range d.containers {
 		s := d.project.Services[c.Service]
 		built := d.project.Builder(s) != nil
-		ofVendor := slices.ContainsFunc(d.clusters, func(o catalog.Cluster) bool { return o.Has(c.Service) }) ||
-			tool.MatchString(c.Repository()) || !built && c.Image == d.container(d.Brokers[0].Service).Image
+		ofVendor := d.isInfrastructure(c) ||
+			!built && c.Image == d.container(d.Brokers[0].Service).Image
 		if ofVendor || slices.Contains(below, s) || d.endsByItself(c) || d.isStore(c.Service) || len(d.project.Hazards(s)) > 0 || !built && !d.usesBrokers(c) {
 			continue
 		}
