@@ -163,8 +163,8 @@ func (e *Engine) describeImage(ctx context.Context, name string) (stack.Image, e
 	image := stack.Image{ID: seen.ID}
 	if c := seen.Config; c != nil {
 		image.Entrypoint, image.Command, image.Volumes = c.Entrypoint, c.Cmd, slices.Sorted(maps.Keys(c.Volumes))
-		if c.Healthcheck != nil {
-			image.HealthCheck = c.Healthcheck.Test
+		if h := c.Healthcheck; h != nil {
+			image.HealthCheck = stack.HealthCheck{Test: h.Test, Interval: h.Interval, StartPeriod: h.StartPeriod, StartInterval: h.StartInterval, Timeout: h.Timeout, Retries: h.Retries}
 		}
 		for _, exposed := range slices.Sorted(maps.Keys(c.ExposedPorts)) {
 			if port, isTCP := strings.CutSuffix(exposed, "/tcp"); isTCP {

@@ -36,6 +36,7 @@ type process struct {
 	pipe   string // path of the named pipe that is its standard input, or "" for the engine's stream
 
 	logStart  atomic.Int64      // the size of the log at the latest start
+	startedAt atomic.Int64      // the time of the latest start, in Unix ns
 	terminal  bool              // the container has a TTY, whose output is one plain stream
 	powerless atomic.Bool       // its output is dropped, because a child may outlive its disk by a moment
 	redactor  *strings.Replacer // removes secrets from the log; may be nil
@@ -85,6 +86,9 @@ func (p *process) start(ctx context.Context, first func(context.Context) error, 
 	return up
 }
 
+// startTime returns when the container last started.
+func (p *process) startTime() time.Time { return time.Unix(0, p.startedAt.Load()) }
+
 // isDown reports whether the process is neither running nor starting.
 func (p *process) isDown() bool {
 	p.mu.Lock()
@@ -125,6 +129,7 @@ func (p *process) runIncarnation(ctx context.Context, up chan struct{}) driver.E
 	if err := p.engine.start(ctx, p.id); err != nil {
 		return driver.Exit{Err: fmt.Errorf("start %s: %w", p.name, err)}
 	}
+	p.startedAt.Store(time.Now().UnixNano())
 	logged, _ := log.Seek(0, io.SeekEnd)
 	p.logStart.Store(logged)
 	copied := make(chan struct{})

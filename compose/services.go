@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -27,9 +26,7 @@ import (
 // that the driver does not control.
 
 const (
-	upWithin      = 5 * time.Minute  // for a service to become healthy, and for a job to end
-	setUpWithin   = time.Minute      // for the end of a service that only seems to be a job
-	listenWithin  = 30 * time.Second // for a store without a health check to open a port
+	setUpWithin   = time.Minute // for the end of a service that only seems to be a job
 	checkEvery    = 250 * time.Millisecond
 	restartAfter  = time.Second
 	earlyRestarts = 10 // restarts of a service that the project waits for
@@ -46,10 +43,12 @@ type service struct {
 	exit       driver.Exit
 	supervised atomic.Bool // the driver gets its exits, and restarts it
 	stopping   atomic.Bool
+	launched   atomic.Bool
 	wasHealthy atomic.Bool
 	lasted     atomic.Bool // one of its starts has shown that it works under its tracer
 	restarts   atomic.Int32
-	since      atomic.Int64 // the time of its latest start, in Unix ns
+
+	firstChecks firstChecks
 }
 
 func newService(u stack.Unit, p *pod) *service {
@@ -171,8 +170,8 @@ func (h *projectHost) check(s *service, condition string, began time.Time) error
 	if unmet == nil {
 		return nil
 	}
-	if time.Since(began) > upWithin {
-		return wait.Final(h.startError(s, fmt.Sprintf("is not up after %v: %v", upWithin, unmet)))
+	if time.Since(began) > s.upWithin() {
+		return wait.Final(h.startError(s, fmt.Sprintf("is not up after %v: %v", s.upWithin(), unmet)))
 	}
 	h.announce(s, time.Since(began), unmet)
 	return unmet
@@ -209,12 +208,11 @@ func (h *projectHost) launch(s *service, first func(context.Context) error) {
 		defer h.background.Done()
 		h.exited(s, e)
 	})
-	isFirst := s.since.Swap(time.Now().UnixNano()) == 0
+	isFirst := !s.launched.Swap(true)
 	go func() {
 		<-up
-		s.since.Store(time.Now().UnixNano())
 		for _, hook := range s.PostStart {
-			if err := h.runHook(h.ctx, s, hook); err != nil && isFirst {
+			if err := h.runHook(h.ctx, s, hook, callWithin); err != nil && isFirst {
 				h.fail(h.startError(s, "failed its post_start hook: "+err.Error()))
 			}
 		}
@@ -262,35 +260,9 @@ func (h *projectHost) exited(s *service, e driver.Exit) {
 	}
 }
 
-// Healthy implements driver.Project.
-func (h *projectHost) Healthy(ctx context.Context, process string) error {
-	s := h.serviceOf(process)
-	if s == nil {
-		return nil
-	}
-	err := s.pod.process.await(ctx)
-	switch {
-	case err != nil:
-	case s.Health != nil:
-		if err = h.runHook(ctx, s, stack.Hook{Command: s.Health}); err != nil {
-			err = fmt.Errorf("its health check fails: %w", err)
-		}
-	case s.pod.Store && time.Since(time.Unix(0, s.since.Load())) < listenWithin:
-		for _, port := range s.Ports {
-			var conn net.Conn
-			if conn, err = (&net.Dialer{Timeout: time.Second}).DialContext(ctx, "tcp", net.JoinHostPort(stack.HostOf(s.Pod), port)); err == nil {
-				conn.Close()
-				break
-			}
-		}
-	}
-	s.wasHealthy.CompareAndSwap(false, err == nil)
-	return err
-}
-
 // runHook runs a command of the project. Its error quotes the command's output.
-func (h *projectHost) runHook(ctx context.Context, s *service, hook stack.Hook) error {
-	ctx, cancel := context.WithTimeout(ctx, callWithin)
+func (h *projectHost) runHook(ctx context.Context, s *service, hook stack.Hook, within time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	o := container.ExecOptions{Cmd: hook.Command, User: hook.User, WorkingDir: hook.WorkingDir}
 	for name, value := range hook.Environment {

@@ -69,7 +69,7 @@ func (r clockRefusal) Error() string { return r.why }
 // noteExit records whether a service has succeeded, or has run for long enough to have started.
 func (s *service) noteExit(e driver.Exit) {
 	const startsWithin = 10 * time.Second
-	if e.Code == 0 || time.Since(time.Unix(0, s.since.Load())) > startsWithin {
+	if e.Code == 0 || time.Since(s.pod.process.startTime()) > startsWithin {
 		s.lasted.Store(true)
 	}
 }

@@ -53,7 +53,7 @@ func TestAServiceThatFailsAsItStartsOnAClockIsTriedInRealTime(t *testing.T) {
 			h := newProjectHost(newPodGroup(Options{}), assignment{OnClock: c.onClock})
 			s := newService(stack.Unit{Service: "app", Restart: "no"}, &pod{Process: c.process})
 			h.byName[s.Process] = s.pod
-			s.since.Store(time.Now().Add(-c.ranFor).UnixNano())
+			s.pod.process.startedAt.Store(time.Now().Add(-c.ranFor).UnixNano())
 			h.exited(s, driver.Exit{Code: c.code})
 			if refused := h.refusal() != nil; refused != c.want {
 				t.Errorf("the refusal is %v", h.refusal())

@@ -14,7 +14,7 @@ import (
 type Image struct {
 	ID                  string
 	Entrypoint, Command []string
-	HealthCheck         []string
+	HealthCheck         HealthCheck
 	Volumes             []string
 	Ports               []string // the exposed TCP ports
 }

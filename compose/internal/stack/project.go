@@ -58,15 +58,12 @@ type Service struct {
 	Secrets       []Mount
 	Configs       []Mount
 	DependsOn     map[string]Dependency `json:"depends_on"`
-	Healthcheck   struct {
-		Test    []string
-		Disable bool
-	}
-	PostStart []Hook   `json:"post_start"`
-	CapAdd    []string `json:"cap_add"`
-	Restart   string
-	Scale     *int
-	Deploy    struct {
+	Healthcheck   healthKeys
+	PostStart     []Hook   `json:"post_start"`
+	CapAdd        []string `json:"cap_add"`
+	Restart       string
+	Scale         *int
+	Deploy        struct {
 		Replicas      *int
 		RestartPolicy struct{ Condition string } `json:"restart_policy"`
 	}

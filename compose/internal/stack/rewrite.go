@@ -51,7 +51,7 @@ type Unit struct {
 	Job       bool              // another service waits for its end
 	SetsUp    bool              // it seems to prepare other services and then end
 	Restart   string            // no, on-failure or always
-	Health    []string          // the command of its health check, or nil
+	Health    *HealthCheck      // nil if it has none
 	PostStart []Hook
 	Ports     []string
 	Disks     map[string]int // the number of the disk at each path that can lose power
@@ -112,8 +112,7 @@ func (m *Model) add(name string, service object) object {
 func (m *Model) addContainer(s *Service, name, process string) object {
 	service := s.only(keptKeys...)
 	service["image"] = m.ImageName(m.site.Name, s)
-	// The harness runs the health check, because a container can hang if it is paused as one starts.
-	service["healthcheck"] = object{"disable": true}
+	service["healthcheck"] = object{"disable": true} // the harness runs it
 	if deploy, _ := s.keys["deploy"].(object); deploy["resources"] != nil {
 		if resources, _ := deploy["resources"].(object); resources["limits"] != nil {
 			service["deploy"] = object{"resources": object{"limits": resources["limits"]}}
@@ -133,7 +132,7 @@ func (m *Model) addUnit(s *Service, p scenarios.Process) {
 	u := Unit{
 		Process: p.Name, Service: s.Name, Pod: m.connect(service, s, p), Needs: map[string]string{},
 		Late: slices.ContainsFunc(m.WithDependencies(s.Name), m.handlesInputs), Job: m.IsJob(s), Restart: s.restartPolicy(),
-		Health: s.healthCommand(image), PostStart: s.PostStart, Disks: m.disksOf(s, p),
+		Health: s.healthCheck(image.HealthCheck), PostStart: s.PostStart, Disks: m.disksOf(s, p),
 	}
 	u.SetsUp = p.Role == "" && s.SetsUp()
 	for name, d := range s.DependsOn {
@@ -217,20 +216,6 @@ func (s *Service) commandLine(image Image) []string {
 		return slices.Concat(image.Entrypoint, s.Command)
 	}
 	return slices.Concat(image.Entrypoint, image.Command)
-}
-
-func (s *Service) healthCommand(image Image) []string {
-	test := s.Healthcheck.Test
-	if len(test) == 0 {
-		test = image.HealthCheck
-	}
-	switch {
-	case s.Healthcheck.Disable || len(test) < 2:
-		return nil
-	case test[0] == "CMD-SHELL":
-		return append([]string{"/bin/sh", "-c"}, test[1:]...)
-	}
-	return test[1:]
 }
 
 func (s *Service) restartPolicy() string {

@@ -1,0 +1,125 @@
+package compose
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"sync"
+	"time"
+
+	"pestle/compose/internal/stack"
+	"pestle/faults"
+)
+
+// This file finds out whether a service is healthy. Until a service has passed its check once, the
+// check runs when the engine would run it, because images rely on that: RabbitMQ's check takes the
+// server's cookie if it comes first. After a fault, the check runs as often as it is asked for.
+
+const (
+	listenWithin      = 30 * time.Second // for a store without a health check to open a port
+	firstListenWithin = time.Minute      // for a server to open a port before its first health check
+	// unawaitedPause limits the pause between the checks of a service that Compose would not wait for.
+	unawaitedPause = 30 * time.Second
+)
+
+// firstChecks spaces the health checks of a service that has not yet passed one.
+type firstChecks struct {
+	mu      sync.Mutex
+	ended   time.Time // the end of the latest check
+	failure error     // the result of that check
+}
+
+// errNotDue is the state of a service before its first check.
+var errNotDue = errors.New("its first health check is not yet due")
+
+// runIfDue runs a check if its pause has passed, and otherwise returns the latest result.
+func (f *firstChecks) runIfDue(started time.Time, now func() time.Time, pauseAt func(age time.Duration) time.Duration, check func() error) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.ended.Before(started) {
+		f.ended = started
+		f.failure = errNotDue
+	}
+	due := f.ended.Add(pauseAt(f.ended.Sub(started)))
+	if f.failure != nil && !now().Before(due) {
+		f.failure = check()
+		f.ended = now()
+	}
+	return f.failure
+}
+
+// Healthy implements driver.Project.
+func (h *projectHost) Healthy(ctx context.Context, process string) error {
+	s := h.serviceOf(process)
+	if s == nil {
+		return nil
+	}
+	err := s.pod.process.await(ctx)
+	switch {
+	case err != nil:
+	case s.Health != nil && s.wasHealthy.Load():
+		err = h.runHealthCheck(ctx, s)
+	case s.Health != nil:
+		err = h.checkFirstStart(ctx, s)
+	case s.pod.Store:
+		err = s.checkPorts(ctx, listenWithin)
+	}
+	s.wasHealthy.CompareAndSwap(false, err == nil)
+	return err
+}
+
+// checkFirstStart checks a service that has never been healthy. A server must also have opened a
+// port, because a busy machine or a tracer stretches its start beyond the interval that its project
+// allows for. PostgreSQL's check, for one, passes on the temporary server that sets up the database.
+func (h *projectHost) checkFirstStart(ctx context.Context, s *service) error {
+	pauseAt := s.Health.PauseAt
+	awaited := slices.ContainsFunc(h.services, func(other *service) bool { return other.Needs[s.Service] == stack.Healthy })
+	if !awaited {
+		pauseAt = func(age time.Duration) time.Duration { return min(s.Health.PauseAt(age), unawaitedPause) }
+	}
+	return s.firstChecks.runIfDue(s.pod.process.startTime(), time.Now, pauseAt, func() error {
+		if s.pod.Role != faults.Application || s.pod.Store {
+			if err := s.checkPorts(ctx, firstListenWithin); err != nil {
+				return err
+			}
+		}
+		return h.runHealthCheck(ctx, s)
+	})
+}
+
+func (h *projectHost) runHealthCheck(ctx context.Context, s *service) error {
+	// The engine cannot end a check that is late, so giving up on it early would only pile up checks.
+	err := h.runHook(ctx, s, stack.Hook{Command: s.Health.Command()}, max(s.Health.Timeout, callWithin))
+	if err != nil {
+		return fmt.Errorf("its health check fails: %w", err)
+	}
+	return nil
+}
+
+// checkPorts returns an error if a service has opened none of the ports that it declares, unless it
+// has been running for longer than patience.
+func (s *service) checkPorts(ctx context.Context, patience time.Duration) error {
+	if len(s.Ports) == 0 || s.Pod == "" || time.Since(s.pod.process.startTime()) > patience {
+		return nil
+	}
+	dialer := net.Dialer{Timeout: time.Second}
+	for _, port := range s.Ports {
+		if conn, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(stack.HostOf(s.Pod), port)); err == nil {
+			conn.Close()
+			return nil
+		}
+	}
+	return errors.New("it has opened none of its ports")
+}
+
+// upWithin returns the time that a service has to become healthy or to end. It is never less than
+// the engine would allow.
+func (s *service) upWithin() time.Duration {
+	const usual = 5 * time.Minute
+	if s.Health == nil {
+		return usual
+	}
+	return max(usual, s.Health.GivesUpAfter())
+}
