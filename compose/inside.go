@@ -17,6 +17,7 @@ import (
 	"github.com/docker/docker/client"
 	"github.com/hashicorp/yamux"
 
+	"pestle/compose/internal/learn"
 	"pestle/faults"
 	"pestle/faults/agent"
 	"pestle/internal/runclock"
@@ -37,7 +38,11 @@ const (
 	disksTask   = "disks"
 )
 
-// Inside does a task that Launch.Run starts in a container. checked returns the options that
+// argumentSeparator separates the name of a task from its arguments.
+const argumentSeparator = "\x00"
+
+// Inside does a task that Launch.Run starts in a container. A NUL precedes each of the task's arguments.
+// checked returns the options that
 // connect a run with a checker, which tells the harness when to stop waiting for a broker.
 func Inside(ctx context.Context, task, version string, checked func(scenarios.Plan) driver.Options) error {
 	switch task {
@@ -47,6 +52,10 @@ func Inside(ctx context.Context, task, version string, checked func(scenarios.Pl
 		return serveMeter(os.Stdin, os.Stdout)
 	case disksTask:
 		return serveDisks(os.Stdin, os.Stdout)
+	}
+	if arguments, isQuery := strings.CutPrefix(task, learn.SQLiteTask+argumentSeparator); isQuery {
+		file, query, _ := strings.Cut(arguments, argumentSeparator)
+		return learn.PrintSQLite(ctx, os.Stdout, file, query)
 	}
 	if role, _ := faults.RoleOf(task); role != "" {
 		return becomeClient(task)
@@ -122,6 +131,9 @@ func (a assignment) run(ctx context.Context, session *yamux.Session, begun func(
 		return driver.Run(ctx, o)
 	}
 	services := newProjectHost(g, a)
+	if a.Lesson != nil {
+		return out, services.followExample(ctx, plan, *a.Lesson)
+	}
 	o.Host = services
 	out, err = driver.Run(ctx, o)
 	out.LeftOut = append(out.LeftOut, services.disks.untested()...)

@@ -13,6 +13,7 @@ import (
 	"github.com/docker/docker/api/types/mount"
 	"github.com/docker/docker/api/types/volume"
 
+	"pestle/compose/internal/learn"
 	"pestle/compose/internal/stack"
 	"pestle/compose/program"
 	"pestle/faults"
@@ -32,6 +33,8 @@ type Launch struct {
 	Dir     string                // absolute path of the run directory, which gets the run's files at its end
 	Version string                // the release that the program in the containers must have
 	Phase   func(driver.Progress) // receives the run's progress; may be nil
+
+	lesson *learn.Task // if it is set, the harness follows an example instead of running the plan
 }
 
 // Launchable reports whether a plan needs nothing of this machine. Any other plan starts programs
@@ -59,6 +62,8 @@ type assignment struct {
 	Env     []string          // the variables of target.auth
 	Files   map[string][]byte // the files of target.auth, by their path in the containers
 	Secrets []string          // the texts that must not be stored
+
+	Lesson *learn.Task // see Launch
 
 	OnClock   bool   // the containers start under the tracers of a clock that skips idle time
 	Unskipped string // a clause that says why they do not, although the plan asks for it
@@ -93,7 +98,7 @@ func (l Launch) Run(ctx context.Context) (out driver.Outcome, complete bool, err
 // attempt is Run in real time if unskipped says why, and otherwise as the plan asks.
 func (l Launch) attempt(ctx context.Context, unskipped string) (out driver.Outcome, complete bool, err error) {
 	r := &launcher{Launch: l}
-	r.task = assignment{Version: l.Version, Plan: l.Plan.Canonical(), Unskipped: unskipped}
+	r.task = assignment{Version: l.Version, Plan: l.Plan.Canonical(), Unskipped: unskipped, Lesson: l.lesson}
 	r.task.OnClock = l.Plan.Compose != nil && l.Plan.SkipsTime() && unskipped == ""
 	if err = r.create(ctx); err == nil {
 		out, complete, err = r.attend(ctx)

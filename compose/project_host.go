@@ -197,7 +197,7 @@ func (h *projectHost) Signal(process string, signal syscall.Signal) error {
 	return nil
 }
 
-// Exec implements driver.Project.
+// Exec implements driver.Project. The command also gets the variables of target.auth.
 func (h *projectHost) Exec(ctx context.Context, in string, c systems.Command, stdout, stderr io.Writer) error {
 	i := slices.IndexFunc(h.services, func(s *service) bool {
 		return (in == s.Process || in == scenarios.ServiceProcess(s.Service)) && !s.pod.process.isDown()
@@ -205,7 +205,7 @@ func (h *projectHost) Exec(ctx context.Context, in string, c systems.Command, st
 	if i < 0 {
 		return fmt.Errorf("%s is not running", strings.TrimPrefix(in, scenarios.ServiceProcess("")))
 	}
-	return h.services[i].pod.process.exec(ctx, container.ExecOptions{Cmd: c.Args, Env: c.Env}, stdout, stderr)
+	return h.services[i].pod.process.exec(ctx, container.ExecOptions{Cmd: c.Args, Env: slices.Concat(h.task.Env, c.Env)}, stdout, stderr)
 }
 
 // ProcessAt implements driver.Project.

@@ -29,6 +29,8 @@ type SendHTTP struct {
 	URL     string            `json:"url"`
 	Method  string            `json:"method"`
 	Headers map[string]string `json:"headers,omitempty"`
+	Before  []string          `json:"before,omitempty"`  // The curl commands of the requests that prepare the inputs.
+	Returns string            `json:"returns,omitempty"` // The field of the answer with the id that the effects have, or "".
 
 	// These statuses have the named outcome in place of their usual one.
 	Accepted []int `json:"accepted,omitempty"` // Statuses that mean accepted.
@@ -39,11 +41,17 @@ type SendHTTP struct {
 // OwnInputs reports whether the inputs go through the user's command or HTTP. a may be nil.
 func (a *Application) OwnInputs() bool { return a != nil && a.Send != nil }
 
+// ReturnsID reports whether the effects have an id from the service's answer, in place of the input's.
+func (a *Application) ReturnsID() bool {
+	return a.OwnInputs() && a.Send.HTTP != nil && a.Send.HTTP.Returns != ""
+}
+
 const (
 	sendKey = "application.send"
 	httpKey = sendKey + ".http"
 
 	bodilessMethod = "GET"
+	mostBefore     = 8
 
 	// callerTimeout is the default of workload.send.timeout with application.send.
 	callerTimeout = 5 * second
@@ -62,6 +70,8 @@ func sendKeys() []form.Key {
 		{Path: httpKey + ".url", Shape: form.Text, Hi: form.MaxWord, Required: true, About: "The URL, such as http://{listen}/orders for application.command, or http://{api.listen}/orders/{id} for the process api. Requests go to the instances in turn, and skip one that refuses the connection. It can have the placeholders of the application and of its input."},
 		{Path: httpKey + ".method", Shape: form.Choice, Choices: []string{"POST", "PUT", "PATCH", "DELETE", bodilessMethod}, Default: "POST", About: "The method. A GET request has no body."},
 		{Path: httpKey + ".headers", Shape: form.Any, Form: "a mapping of names to single values", About: "The headers, whose values can have the same placeholders as the URL. If the body is JSON, the default Content-Type is application/json. They are stored in the plan, so write a secret as ${NAME}. That variable comes from your environment or from the Compose project."},
+		{Path: httpKey + ".before", Shape: form.Command, Lo: 1, Hi: mostBefore, About: "The curl commands that prepare the inputs, such as a login. They are made once, and again after a 401. The first one that has {id}, and those after it, are made for each input. Later requests and the input get their cookies, and {answer.FIELD} is a field of their JSON answers. They are stored in the plan."},
+		{Path: httpKey + ".returns", Shape: form.Text, Hi: form.MaxWord, About: "The field of the JSON answer, such as data.id, with an id that the service gives to the input. The effects are then found by that id, and the request needs no {id}. An id of fewer than 8 characters must be a whole record. A record without a returned id is ignored."},
 		statuses("accepted", "Further statuses that mean that the service has taken on the input, such as [303]."),
 		statuses("refused", "Further statuses that mean that the request surely has no effect, such as [503]."),
 		statuses("unknown", "Further statuses that promise nothing. List 409 if it means that an earlier try is still in progress."),
@@ -94,6 +104,8 @@ func sendOf(v form.Values) *Send {
 	}
 	if v.Has(httpKey + ".url") {
 		s.HTTP = &SendHTTP{URL: v.Text(httpKey + ".url"), Method: v.Text(httpKey + ".method")}
+		s.HTTP.Before = v.List(httpKey+".before", nil)
+		s.HTTP.Returns = v.Text(httpKey + ".returns")
 	}
 	return s
 }
@@ -127,7 +139,7 @@ func (a *Application) HeaderVariables() (names []string) {
 	if !a.OwnInputs() || a.Send.HTTP == nil {
 		return nil
 	}
-	for _, value := range slices.Sorted(maps.Values(a.Send.HTTP.Headers)) {
+	for _, value := range append(slices.Sorted(maps.Values(a.Send.HTTP.Headers)), a.Send.HTTP.Before...) {
 		for _, part := range strings.Split(value, "${")[1:] {
 			if name, _, closed := strings.Cut(part, "}"); closed {
 				names = append(names, name)
@@ -150,8 +162,11 @@ func (a *Application) inputContradiction(topic string) (key, why string) {
 		if a.Send.HTTP.Method == bodilessMethod {
 			in.Template = ""
 		}
-		if in.Template += " " + strings.Join(a.Send.HTTP.texts(), " "); !strings.Contains(in.Template, "{id}") {
-			return "send.http", "must have {id} in its URL, a header or its body"
+		if a.ReturnsID() {
+			return a.returnsContradiction()
+		}
+		if in.Template += " " + strings.Join(append(a.Send.HTTP.texts(), a.Send.HTTP.Before...), " "); !strings.Contains(in.Template, "{id}") {
+			return "send.http", "must have {id} in its URL, a header or its body, or else the key returns"
 		}
 	} else if a.OwnInputs() && strings.ContainsAny(in.Template, "\r\n") {
 		return "input", "must be one line, because application.send.command reads one input on each line"
@@ -160,6 +175,13 @@ func (a *Application) inputContradiction(topic string) (key, why string) {
 		if m, _, err := workload.Decode(topic, "", in.Body(id)); err != nil || m.ID != id || a.Input.Template == "" || len(a.Input.Template) > maxInput {
 			return "input", "must be text that contains {id}, with no digit next to it and no other message id"
 		}
+	}
+	return "", ""
+}
+
+func (a *Application) returnsContradiction() (key, why string) {
+	if a.Output != "" { // a message may arrive before the answer, and is read only once
+		return "send.http.returns", "cannot be used with application.effects.topic; put {id} into the request"
 	}
 	return "", ""
 }

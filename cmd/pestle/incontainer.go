@@ -1,6 +1,8 @@
 package main
 
 import (
+	"strings"
+
 	"github.com/spf13/cobra"
 
 	"pestle/campaign"
@@ -12,9 +14,9 @@ func inContainerCommand() *cobra.Command {
 		Use:    compose.InsideCommand + " TASK",
 		Short:  "Run inside a container of --world docker",
 		Hidden: true,
-		Args:   cobra.ExactArgs(1),
+		Args:   cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			err := compose.Inside(cmd.Context(), args[0], campaign.ThisBuild().Version, checkedIn(campaign.WorldDocker))
+			err := compose.Inside(cmd.Context(), strings.Join(args, "\x00"), campaign.ThisBuild().Version, checkedIn(campaign.WorldDocker))
 			if err != nil {
 				return harness(err)
 			}

@@ -32,15 +32,22 @@ func initCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "init [SYSTEM]",
 		Short: "Write a scenario for your Compose project, service or broker",
-		Long: `Init writes a commented scenario into the current directory. An existing file is
-never overwritten. Without arguments, it uses the Compose file in that directory,
+		Long: `Init writes a commented scenario into the current directory. It never
+overwrites your file. Without arguments, it uses the Compose file in that directory,
 as with --compose. If there is none, it lists the ways to start.
 
 With SYSTEM, it creates SYSTEM.yaml, a scenario that this broker should pass.
 
-With --compose, it finds the brokers, their credentials and the stores in a
-Compose project, prints these guesses, and creates the scenario stack.yaml.
-It needs Docker Compose, but starts nothing.
+With --compose and --example, it starts a private copy of a Compose project,
+sends one piece of work, and follows it to its effect. It prints that path, and
+creates the scenario stack.yaml, which tests your own code. {id} stands for the
+id of the work. An example has one of these forms:
+  curl -d '{"order": "{id}"}' http://SERVICE:PORT/PATH
+  docker compose exec SERVICE COMMAND {id}
+  publish TOPIC '{"order": "{id}"}'
+
+Without --example, it starts nothing. It proposes an example, and its stack.yaml
+tests only the broker. An example replaces that file if you have not edited it.
 
 With --client, it creates an example client program and the scenario
 own-client.yaml, as a start for testing your own client. The Python and Node.js
@@ -63,6 +70,7 @@ Systems:
 		Example: `  pestle init
   pestle init kafka
   pestle init --compose docker-compose.yml
+  pestle init --example 'curl -d "email={id}@example.org" http://api:8000/signup'
   pestle init --app python
   pestle init --client python
   pestle init --system-file`,

@@ -1,21 +1,26 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"pestle/campaign"
 	"pestle/compose"
+	"pestle/internal/format"
 	"pestle/scenarios"
 )
 
 // projectFlags holds the flags of init --compose.
 type projectFlags struct {
 	scenarios.Compose
-	broker string
+	broker   string
+	examples []string
 }
 
 func (p *projectFlags) register(cmd *cobra.Command) {
@@ -24,6 +29,7 @@ func (p *projectFlags) register(cmd *cobra.Command) {
 	f.StringArrayVar(&p.Profiles, "profile", nil, "with --compose, activate the profile with this `name`; may be repeated")
 	f.StringArrayVar(&p.EnvFiles, "env-file", nil, "with --compose, read variables from this `file` in place of .env; may be repeated")
 	f.StringArrayVar(&p.Allow, "allow", nil, "with --compose, add this `entry` to compose.allow; may be repeated")
+	f.StringArrayVar(&p.examples, "example", nil, "with --compose, follow this `work` through the project, and test your code with it; earlier examples prepare the last one")
 	f.StringVar(&p.broker, "broker", "", "with --compose, test the service or the system with this `name` (default: the likeliest)")
 }
 
@@ -40,7 +46,7 @@ func (p *projectFlags) findFile(notes io.Writer) {
 }
 
 func (p *projectFlags) check(cmd *cobra.Command, args []string) error {
-	for _, name := range []string{"profile", "env-file", "allow", "broker"} {
+	for _, name := range []string{"profile", "env-file", "allow", "broker", "example"} {
 		if p.Files == nil && cmd.Flags().Changed(name) {
 			return fmt.Errorf("--%s needs --compose FILE", name)
 		}
@@ -55,6 +61,9 @@ func (p *projectFlags) write(cmd *cobra.Command, asJSON bool) (err error) {
 	if p.Dir, err = os.Getwd(); err != nil {
 		return harness(fmt.Errorf("find the current directory: %w", err))
 	}
+	if p.examples != nil {
+		return p.learn(cmd, asJSON)
+	}
 	d, err := compose.Draft(cmd.Context(), p.Compose, p.broker)
 	if err != nil {
 		return err
@@ -67,4 +76,39 @@ func (p *projectFlags) write(cmd *cobra.Command, asJSON bool) (err error) {
 	}
 	fmt.Fprintf(cmd.OutOrStdout(), "%s\nCreated %s from these guesses. To run it:\n  pestle run %[2]s\n", d.Guesses(), d.File)
 	return nil
+}
+
+// learn follows the example, and writes the scenario that tests its path.
+func (p *projectFlags) learn(cmd *cobra.Command, asJSON bool) error {
+	const file = "stack.yaml"
+	if _, err := os.Lstat(file); err == nil && !p.isUneditedDraft(cmd, file) {
+		return existsError(file)
+	}
+	progress := func(line string) { fmt.Fprintln(cmd.ErrOrStderr(), format.Printable(line)) }
+	launch := compose.Launch{Options: compose.Options{Progress: progress}, Version: campaign.ThisBuild().Version}
+	d, err := launch.Learn(cmd.Context(), p.Compose, p.broker, p.examples)
+	if err != nil {
+		return err
+	}
+	if p.isUneditedDraft(cmd, file) {
+		_ = os.Remove(file) // createFile reports a file that is still there
+	}
+	if err := createFile(d.File, d.Text); err != nil {
+		return err
+	}
+	if asJSON {
+		return json.NewEncoder(cmd.OutOrStdout()).Encode(d)
+	}
+	fmt.Fprintf(cmd.OutOrStdout(), "\n%s\nCreated %s, which tests this path. To run it:\n  pestle run %[2]s\n", strings.Map(format.SanitizeRune, d.Guesses()), d.File)
+	return nil
+}
+
+// isUneditedDraft reports whether a file is what init writes without an example.
+func (p *projectFlags) isUneditedDraft(cmd *cobra.Command, file string) bool {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return false
+	}
+	d, err := compose.Draft(cmd.Context(), p.Compose, p.broker)
+	return err == nil && bytes.Equal(d.Text, text)
 }

@@ -120,3 +120,11 @@ func (l Layout) Command(p scenarios.Process, at Site) (systems.Command, error) {
 func (l Layout) Traced(p scenarios.Process, at Site, args []string) []string {
 	return app.Traced(l.Plan, systems.Site{Program: at.Program, Dir: at.Dir}, p, args)
 }
+
+// Follow creates the run's directories, and watches the instances of a project without running the plan.
+func (l Layout) Follow(project Project) (*app.Follower, error) {
+	if err := l.makeDirs(); err != nil {
+		return nil, err
+	}
+	return app.Follow(l.Dir, project)
+}

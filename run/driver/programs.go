@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"pestle/faults"
+	"pestle/internal/curl"
 	"pestle/run/client"
 	"pestle/run/internal/app"
 	"pestle/scenarios"
@@ -26,6 +27,11 @@ func CheckPrograms(plan scenarios.Plan) error {
 	}
 	if err := systems.CheckVersion(system, plan.Target.Version); err != nil {
 		return fmt.Errorf("target.version: %w", err)
+	}
+	if a := plan.Workload.Application; a.OwnInputs() && a.Send.HTTP != nil {
+		if _, err := curl.ParseAll(a.Send.HTTP.Before); err != nil {
+			return fmt.Errorf("application.send.http.before: %w", err)
+		}
 	}
 	if plan.Compose != nil { // its programs are in its images
 		return nil

@@ -35,6 +35,7 @@ type Draft struct {
 	Without     []string      `json:"without,omitempty"`
 	Stores      []Store       `json:"stores,omitempty"`
 	Application string        `json:"application,omitempty"` // the service that seems to handle the inputs
+	Learned     *Learned      `json:"learned,omitempty"`     // nil without an example
 	Notes       []string      `json:"notes,omitempty"`
 	Warnings    []string      `json:"warnings,omitempty"`
 
@@ -55,17 +56,22 @@ func forProject(ctx context.Context, p *stack.Project, choice string) (*Draft, e
 	if err := d.choose(choice); err != nil {
 		return nil, err
 	}
-	d.Kind, d.Brokers, d.Auth, d.Warnings = d.chosen.Kind, d.chosen.Nodes, d.chosen.Auth, d.chosen.Warnings
-	for _, file := range []*string{&d.Auth.CA, &d.Auth.Cert, &d.Auth.Key, &d.Auth.CredentialsFile} {
-		if relative, err := filepath.Rel(p.Source.Dir, *file); err == nil {
-			*file = relative
-		}
-	}
+	d.adoptChosen()
 	d.findStores()
 	d.findApplication()
 	d.leaveOutHazards()
 	d.Text = []byte(d.scenario())
 	return d, d.check()
+}
+
+// adoptChosen copies what the user is told of the chosen cluster.
+func (d *Draft) adoptChosen() {
+	d.Kind, d.Brokers, d.Auth, d.Warnings = d.chosen.Kind, d.chosen.Nodes, d.chosen.Auth, d.chosen.Warnings
+	for _, file := range []*string{&d.Auth.CA, &d.Auth.Cert, &d.Auth.Key, &d.Auth.CredentialsFile} {
+		if relative, err := filepath.Rel(d.project.Source.Dir, *file); err == nil {
+			*file = relative
+		}
+	}
 }
 
 func servicesOf(c catalog.Cluster) (names []string) {
@@ -173,6 +179,12 @@ func (d *Draft) Guesses() string {
 		}
 	}
 	row("project", strings.Join(d.Files, ", "))
+	if d.Learned != nil {
+		d.Learned.describe(row)
+		row("note", d.Notes...)
+		row("warning", d.Warnings...)
+		return b.String()
+	}
 	row("system", d.Kind)
 	for _, n := range d.Brokers {
 		row("broker", strings.TrimSuffix(n.Service+" at "+n.Address+", HTTP at "+n.HTTP, ", HTTP at "))

@@ -23,19 +23,8 @@ const giveVariables = "give Pestle the variables that you start the project with
 // New drafts the scenario for a project. choice is a broker's service, a system, or "" for the
 // likeliest. If nothing can be tested, the error gives the cause and the remedy.
 func New(ctx context.Context, source scenarios.Compose, choice string) (*Draft, error) {
-	for _, name := range slices.Concat(source.Files, source.EnvFiles) {
-		if !isFile(source.Dir, name) {
-			return nil, fmt.Errorf("%q is not a file; --compose takes a file such as %s, and --env-file one such as .env", name, likelyFile(source.Dir, name))
-		}
-	}
-	override := overrideOf(source)
-	if override != "" {
-		source.Files = []string{source.Files[0], override}
-	}
-	p, err := stack.Load(ctx, source)
-	if cause := errors.Unwrap(err); cause != nil { // the outer error names the keys of a scenario
-		return nil, fmt.Errorf("read the Compose project %s: %w; correct the file, or %s", strings.Join(source.Files, ", "), cause, giveVariables)
-	} else if err != nil {
+	p, notes, err := load(ctx, source)
+	if err != nil {
 		return nil, err
 	}
 	d, err := forProject(ctx, p, choice)
@@ -48,10 +37,29 @@ func New(ctx context.Context, source scenarios.Compose, choice string) (*Draft, 
 	if d.Warnings = append(d.Warnings, p.UnsetNotes()...); inactive != "" {
 		d.Notes = append(d.Notes, "If you meant another broker: "+inactive+".")
 	}
-	if override != "" {
-		d.Notes = append(d.Notes, override+" is included, as it is by docker compose up. To test without it, remove it from compose.files.")
-	}
+	d.Notes = append(d.Notes, notes...)
 	return d, nil
+}
+
+// load reads the project that docker compose up would start. The notes are sentences for the user.
+func load(ctx context.Context, source scenarios.Compose) (p *stack.Project, notes []string, err error) {
+	for _, name := range slices.Concat(source.Files, source.EnvFiles) {
+		if !isFile(source.Dir, name) {
+			return nil, nil, fmt.Errorf("%q is not a file; --compose takes a file such as %s, and --env-file one such as .env", name, likelyFile(source.Dir, name))
+		}
+	}
+	override := overrideOf(source)
+	if override != "" {
+		source.Files = []string{source.Files[0], override}
+		notes = []string{override + " is included, as it is by docker compose up. To test without it, remove it from compose.files."}
+	}
+	p, err = stack.Load(ctx, source)
+	if cause := errors.Unwrap(err); cause != nil { // the outer error names the keys of a scenario
+		return nil, nil, fmt.Errorf("read the Compose project %s: %w; correct the file, or %s", strings.Join(source.Files, ", "), cause, giveVariables)
+	} else if err != nil {
+		return nil, nil, err
+	}
+	return p, notes, nil
 }
 
 func isFile(dir, name string) bool {

@@ -67,7 +67,23 @@ func (d *Draft) scenario() string {
 	for _, warning := range d.Warnings {
 		b.WriteString("# Warning: " + warning + "\n")
 	}
-	fmt.Fprintf(&b, "name: %s\n\ntarget:\n  kind: %s\n  running:\n", strings.Trim(notSlug.ReplaceAllString(fmt.Sprintf("%.40s-stack", d.project.Name), "-"), "-"), d.Kind)
+	fmt.Fprintf(&b, "name: %s\n\n%s", d.slug("stack"), d.targetKeys())
+	b.WriteString("\n" + beginMark + d.loadAndFaults(kind) + d.properties() + endMark + "\ncompose:\n" + d.composeKeys(d.needed()))
+	return b.String() + d.applicationPart(kind)
+}
+
+// slug returns a scenario's name: that of the project, and a suffix.
+func (d *Draft) slug(suffix string) string {
+	return strings.Trim(notSlug.ReplaceAllString(fmt.Sprintf("%.40s-%s", d.project.Name, suffix), "-"), "-")
+}
+
+// targetKeys returns the key target.
+func (d *Draft) targetKeys() string {
+	if d.Kind == "" {
+		return "target: none\n"
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "target:\n  kind: %s\n  running:\n", d.Kind)
 	for _, n := range d.Brokers {
 		fmt.Fprintf(&b, "    - {%s}\n", strings.Join(pairs("service", n.Service, "address", n.Address, "http", n.HTTP), ", "))
 	}
@@ -77,7 +93,12 @@ func (d *Draft) scenario() string {
 	if keys := d.authKeys(); keys != nil {
 		b.WriteString("  auth:\n    " + strings.Join(keys, "\n    ") + "\n")
 	}
-	b.WriteString("\n" + beginMark + d.loadAndFaults(kind) + d.properties() + endMark + "\ncompose:\n")
+	return b.String()
+}
+
+// composeKeys returns the keys below compose, for a test that starts some services.
+func (d *Draft) composeKeys(services []string) string {
+	var b strings.Builder
 	key := func(name string, values []string, comment string) {
 		if len(values) > 0 {
 			fmt.Fprintf(&b, "  %s: %s%s\n", name, list(values), comment)
@@ -86,10 +107,10 @@ func (d *Draft) scenario() string {
 	key("files", d.Files, "")
 	key("profiles", d.project.Source.Profiles, "")
 	key("env_files", d.project.Source.EnvFiles, "")
-	key("services", d.needed(), "   # their dependencies start too")
+	key("services", services, "   # their dependencies start too")
 	key("without", d.Without, "   # they would reach beyond the copy")
 	key("allow", d.project.Source.Allow, "")
-	return b.String() + d.applicationPart(kind)
+	return b.String()
 }
 
 func (d *Draft) loadAndFaults(kind target.Kind) string {

@@ -123,6 +123,9 @@ func (a *App) Observe(e history.Event) {
 	case history.Ack:
 		a.refusal = ""
 		a.reading.ledger.Acked(e.ID)
+		if a.spec.ReturnsID() {
+			a.reading.ledger.Returned(e.ID, e.Pos)
+		}
 	case history.Fail, history.Unknown:
 		a.refusal = e.Text
 	}

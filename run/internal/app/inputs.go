@@ -25,6 +25,9 @@ func (s scope) sender() (c sender.Config) {
 		c.Command.Env = append([]string{unbuffered}, c.Command.Env...)
 		return c
 	}
+	for _, command := range a.Send.HTTP.Before {
+		c.Before = append(c.Before, s.expand(command))
+	}
 	for _, service := range a.Services() {
 		for s.number = 1; s.number <= service.Instances; s.number++ {
 			r := sender.Request{URL: s.expand(a.Send.HTTP.URL), Headers: map[string]string{}}

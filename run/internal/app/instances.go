@@ -137,7 +137,7 @@ func (a *App) emptyStore() error {
 	if err := a.checkNoDeadLetters(); err != nil {
 		return err
 	}
-	if len(a.spec.List) == 0 {
+	if len(a.spec.List) == 0 || a.spec.ReturnsID() { // an old record has none of the ids that are yet to be returned
 		return nil
 	}
 	// Every run uses the same ids, so an old effect would hide a loss. The command may fail here,

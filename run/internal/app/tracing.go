@@ -168,15 +168,19 @@ func (a *App) noteSteps(list []steps.Step) {
 	a.tracing.names = map[string]string{}
 	for i, s := range list {
 		a.tracing.names[s.Key] = s.Name
-		a.note(appnote.Step{
-			Number: i + 1, Service: s.Service, Key: s.Key, Name: s.Name,
-			Sample: a.Runtime.Redact(s.Sample), Child: s.Child, ByPosition: s.ByPosition, Continues: s.Continues, Medium: s.Medium,
-		})
+		a.note(stepNote(i+1, s, a.Runtime))
 	}
 	for _, peer := range a.tracing.watcher.Peers() {
 		a.note(peer)
 	}
 	a.note(appnote.Learned{Steps: len(list)})
+}
+
+func stepNote(number int, s steps.Step, runtime Runtime) appnote.Step {
+	return appnote.Step{
+		Number: number, Service: s.Service, Key: s.Key, Name: s.Name,
+		Sample: runtime.Redact(s.Sample), Child: s.Child, ByPosition: s.ByPosition, Continues: s.Continues, Medium: s.Medium,
+	}
 }
 
 func impairment(c *trials.Command) steps.Impairment {

@@ -38,6 +38,9 @@ type Ledger struct {
 	positions  map[placed]bool
 	missing    map[string]bool // the acked inputs without an effect
 
+	returned map[string]string // the input of each id that the service has returned; nil if the plan has no such ids
+	searched []string          // those of the ids that count anywhere in a record
+
 	changed    bool // an effect was found since the last call of Settled
 	backlog    Backlog
 	drainFrom  time.Time // when Settled was first called
@@ -77,6 +80,9 @@ func NewLedger(plan scenarios.Plan, note func(appnote.Note)) *Ledger {
 		recovery: time.Duration(plan.Phases.Recovery), lease: time.Duration(plan.Workload.MsgTimeout), drain: time.Duration(plan.Phases.DrainWithin),
 		copies: map[effect]int{}, positions: map[placed]bool{}, missing: map[string]bool{}, absentFrom: map[effect]time.Time{},
 	}
+	if a.ReturnsID() {
+		l.returned = map[string]string{}
+	}
 	if a.Builtin == "" { // Pestle's own program has no timers
 		l.watch = l.recovery
 	}
@@ -86,6 +92,9 @@ func NewLedger(plan scenarios.Plan, note func(appnote.Note)) *Ledger {
 // effectsIn returns one effect for each input that a record names, however often it does: an id
 // can be both a record's key and one of its fields.
 func (l *Ledger) effectsIn(record []byte) (list []effect) {
+	if l.returned != nil {
+		return l.returnedIn(record)
+	}
 	for _, id := range distinctIDs(l.input, record) {
 		list = append(list, effect{id: id.String()})
 	}
@@ -259,8 +268,15 @@ func (l *Ledger) Misses() bool { return len(l.missing) > 0 || l.overdue }
 
 // MissingIn returns the inputs without an effect that a text names.
 func (l *Ledger) MissingIn(text []byte) (ids []string) {
+	for line := range bytes.Lines(text) {
+		for _, e := range l.returnedIn(line) {
+			if l.Awaits(e.id) && !slices.Contains(ids, e.id) {
+				ids = append(ids, e.id)
+			}
+		}
+	}
 	for _, id := range distinctIDs(l.input, text) {
-		if l.Awaits(id.String()) {
+		if l.Awaits(id.String()) && !slices.Contains(ids, id.String()) {
 			ids = append(ids, id.String())
 		}
 	}

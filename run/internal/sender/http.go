@@ -1,29 +1,20 @@
 package sender
 
 import (
-	"bytes"
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"net/http"
-	"os"
-	"regexp"
 	"slices"
-	"strings"
 	"sync"
 
+	"pestle/internal/curl"
 	"pestle/scenarios"
 	"pestle/workload"
 )
 
-const (
-	quotedBytes = 200     // length up to which an outcome quotes the service
-	maxResponse = 1 << 20 // bytes of a response that are read, so that the service can finish writing it
-)
+const quotedBytes = 200 // length up to which an outcome quotes the service
 
 // Request addresses one instance. It still has the placeholders of an input.
 type Request struct {
@@ -40,12 +31,17 @@ type caller struct {
 	// make the transport repeat the request without a record.
 	transport http.Transport
 
+	preparation *curl.Preparation
+	prepared    sync.Map // the curl.Answers of each input
+
 	mu      sync.Mutex
 	arrived map[workload.ID]int // number of each input's tries that were not refused
 }
 
-func newCaller(h scenarios.SendHTTP, in workload.Input, requests []Request) *caller {
-	return &caller{SendHTTP: h, input: in, requests: requests, transport: http.Transport{DisableKeepAlives: true}, arrived: map[workload.ID]int{}}
+func newCaller(h scenarios.SendHTTP, in workload.Input, requests []Request, before []curl.Request) *caller {
+	c := &caller{SendHTTP: h, input: in, requests: requests, transport: http.Transport{DisableKeepAlives: true}, arrived: map[workload.ID]int{}}
+	c.preparation = curl.NewPreparation(before, &c.transport)
+	return c
 }
 
 // count changes and returns the number of an input's tries that may have arrived.
@@ -56,22 +52,60 @@ func (c *caller) count(id workload.ID, change int) int {
 	return c.arrived[id]
 }
 
-func (c *caller) send(ctx context.Context, e workload.Effect) error {
+// send makes one try. Its result is the id that the service has returned, if the plan asks for one.
+func (c *caller) send(ctx context.Context, e workload.Effect) ([]string, error) {
 	s := e.Sends[0]
+	earlier, err := c.prepare(ctx, s.ID)
+	if err != nil {
+		return nil, answer{refused, err.Error()}.err()
+	}
 	c.count(s.ID, 1)
-	a := c.try(ctx, s)
+	a, body := c.try(ctx, s, earlier)
 	if a.outcome == refused {
 		c.count(s.ID, -1)
 	}
-	return a.err()
+	if a.outcome != accepted || c.Returns == "" {
+		return nil, a.err()
+	}
+	returned := curl.Fields(body)[c.Returns]
+	if returned == "" || len(returned) > quotedBytes {
+		return nil, answer{unknown, "no id in the field " + c.Returns + " of " + a.reason}.err()
+	}
+	return []string{returned}, nil
+}
+
+// fill returns the function that replaces the placeholders of an input.
+func (c *caller) fill(id workload.ID) func(string) string {
+	return func(text string) string {
+		in := c.input
+		in.Template = text
+		return string(in.Body(id))
+	}
+}
+
+// prepare returns the answers to the requests before an input. All its tries use the same ones.
+func (c *caller) prepare(ctx context.Context, id workload.ID) (curl.Answers, error) {
+	if known, found := c.prepared.Load(id); found {
+		return known.(curl.Answers), nil
+	}
+	answers, err := c.preparation.Run(ctx, c.fill(id))
+	if err == nil && len(c.Before) > 0 {
+		c.prepared.Store(id, answers)
+	}
+	return answers, err
 }
 
 // try sends one request, to the next instance that takes a connection.
-func (c *caller) try(ctx context.Context, s workload.Send) (a answer) {
+func (c *caller) try(ctx context.Context, s workload.Send, earlier curl.Answers) (a answer, body []byte) {
+	if c.Method == http.MethodGet {
+		s.Body = nil
+	}
 	for skipped := range c.requests {
-		request, err := c.request(ctx, c.requests[(int(s.ID.Counter)+s.Try+skipped)%len(c.requests)], s)
+		to := c.requests[(int(s.ID.Counter)+s.Try+skipped)%len(c.requests)]
+		request, err := curl.Request{Method: c.Method, URL: to.URL, Headers: to.Headers, Body: string(s.Body)}.Build(ctx, c.fill(s.ID), earlier)
 		if err != nil {
-			return answer{refused, err.Error()}
+			c.forget(s.ID)
+			return answer{refused, err.Error()}, nil
 		}
 		response, err := c.transport.RoundTrip(request)
 		if failure, ok := errors.AsType[*net.OpError](err); ok && failure.Op == "dial" {
@@ -79,48 +113,23 @@ func (c *caller) try(ctx context.Context, s workload.Send) (a answer) {
 			continue
 		}
 		if err != nil {
-			return answer{unknown, "no response from " + request.URL.Host + ": " + err.Error()}
+			return answer{unknown, "no response from " + request.URL.Host + ": " + err.Error()}, nil
 		}
-		body, _ := io.ReadAll(io.LimitReader(response.Body, maxResponse)) // the status alone decides
+		body, _ = io.ReadAll(io.LimitReader(response.Body, curl.MaxResponse)) // the status decides, unless an id is missing
 		response.Body.Close()
-		return answer{c.outcomeOf(response.StatusCode, c.count(s.ID, 0) > 1), "HTTP " + response.Status + " " + string(body)}
+		if response.StatusCode == http.StatusUnauthorized {
+			c.forget(s.ID)
+		}
+		return answer{c.outcomeOf(response.StatusCode, c.count(s.ID, 0) > 1), "HTTP " + response.Status + " " + string(body)}, body
 	}
-	return a
+	return a, nil
 }
 
-func (c *caller) request(ctx context.Context, to Request, s workload.Send) (*http.Request, error) {
-	fill := func(text string) string {
-		in := c.input
-		in.Template = text
-		return string(in.Body(s.ID))
-	}
-	if c.Method == http.MethodGet {
-		s.Body = nil
-	}
-	r, err := http.NewRequestWithContext(ctx, c.Method, fill(to.URL), bytes.NewReader(s.Body))
-	if err != nil {
-		return nil, err
-	}
-	if json.Valid(s.Body) {
-		r.Header.Set("Content-Type", "application/json")
-	}
-	if password, has := r.URL.User.Password(); has {
-		r.SetBasicAuth(r.URL.User.Username(), password)
-	}
-	for name, value := range to.Headers {
-		r.Header.Set(name, variable.ReplaceAllStringFunc(fill(value), func(use string) string {
-			text := os.Getenv(strings.Trim(use, "${}"))
-			if text == "" {
-				err = fmt.Errorf("the header %s has the variable %s, which is not set; set it", name, use)
-			}
-			return text
-		}))
-	}
-	r.Host = cmp.Or(r.Header.Get("Host"), r.Host)
-	return r, err
+// forget makes the next try of an input repeat all requests before it.
+func (c *caller) forget(id workload.ID) {
+	c.preparation.Forget()
+	c.prepared.Delete(id)
 }
-
-var variable = regexp.MustCompile(`\$\{[^}]*\}`)
 
 // outcomeOf returns what a status means. repeated says whether another try may have arrived.
 func (c *caller) outcomeOf(status int, repeated bool) string {

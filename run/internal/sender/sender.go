@@ -17,6 +17,7 @@ import (
 	"sync"
 	"time"
 
+	"pestle/internal/curl"
 	"pestle/scenarios"
 	"pestle/systems"
 	"pestle/systems/adapter"
@@ -29,6 +30,7 @@ const Variable = "PESTLE_SENDER"
 // Config is application.send with the run's values in place of the application's placeholders.
 type Config struct {
 	Requests []Request // one for each instance that takes requests
+	Before   []string  // the commands of application.send.http.before
 	Command  systems.Command
 	Answered string // path of a file that exists once the command has answered any producer
 }
@@ -54,14 +56,18 @@ func Open(a *scenarios.Application, variable string, report func(workload.Event)
 	if json.Unmarshal([]byte(variable), &config) != nil || len(config.Requests)+len(config.Command.Args) == 0 {
 		return nil, fmt.Errorf("%s does not say how to send inputs; start this plan with pestle run", Variable)
 	}
+	before, err := curl.ParseAll(config.Before)
+	if err != nil {
+		return nil, fmt.Errorf("application.send.http.before: %w", err)
+	}
 	ctx, stop := context.WithCancel(context.Background())
 	c := &Client{stop: stop, failed: make(chan struct{})}
-	var send func(context.Context, workload.Effect) error
+	var send func(context.Context, workload.Effect) ([]string, error)
 	if a.Send.HTTP != nil {
-		send = newCaller(*a.Send.HTTP, a.Input, config.Requests).send
+		send = newCaller(*a.Send.HTTP, a.Input, config.Requests, before).send
 	} else {
 		p := &program{Config: config, within: time.Duration(a.Send.AnswerWithin), log: os.Stderr, inputs: make(chan input)}
-		send = p.send
+		send = func(ctx context.Context, e workload.Effect) ([]string, error) { return nil, p.send(ctx, e) }
 		c.running.Go(func() {
 			if c.err = p.supervise(ctx); c.err != nil {
 				close(c.failed)
@@ -72,7 +78,7 @@ func Open(a *scenarios.Application, variable string, report func(workload.Event)
 		try, cancel := context.WithCancel(try)
 		defer cancel()
 		defer context.AfterFunc(ctx, cancel)()
-		return nil, send(try, e)
+		return send(try, e)
 	})
 	return c, nil
 }

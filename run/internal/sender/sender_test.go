@@ -2,6 +2,7 @@ package sender
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"pestle/history/stream"
+	"pestle/internal/curl"
 	"pestle/internal/testport"
 	"pestle/scenarios"
 	"pestle/systems"
@@ -148,4 +150,33 @@ func FuzzParseAnswer(f *testing.F) {
 			t.Errorf("%q reads as %+v", line, a)
 		}
 	})
+}
+
+func TestAnExpiredLoginIsRenewedAndTheReturnedIDIsReported(t *testing.T) {
+	logins := 0
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.URL.Path == "/login":
+			logins++
+			io.WriteString(w, `{"token": `+strconv.Itoa(logins)+`}`)
+		case r.Header.Get("Token") == "1":
+			w.WriteHeader(http.StatusUnauthorized)
+		default:
+			io.Copy(w, r.Body)
+		}
+	}))
+	defer server.Close()
+	before, _ := curl.ParseAll([]string{"curl " + server.URL + "/login"})
+	h := scenarios.SendHTTP{Method: "POST", Before: []string{"login"}, Returns: "job.id"}
+	c := newCaller(h, workload.Input{}, []Request{{server.URL, map[string]string{"Token": "{answer.token}"}}}, before)
+	for _, step := range []struct{ body, want string }{
+		{`{"job": {"id": 7}}`, "[] HTTP 401 Unauthorized"},
+		{`{"job": {"id": 7}}`, "[7] <nil>"},
+		{`{}`, "[] no id in the field job.id of HTTP 200 OK {}"},
+	} {
+		ids, err := c.send(t.Context(), try(1, step.body, time.Minute))
+		if got := fmt.Sprint(ids, " ", err); got != step.want {
+			t.Errorf("got %q, want %q", got, step.want)
+		}
+	}
 }

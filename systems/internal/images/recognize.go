@@ -23,6 +23,7 @@ type Cluster struct {
 	Needs    []string // further services without which it does not work, such as its controllers
 	Warnings []string // sentences
 	Refusal  string   // why it cannot be tested and what to do, or ""
+	Client   string   // if it can be an application's store, the start of a shell command that logs in to it
 	Listing  []string // if it can be an application's store, a command that lists the effects
 }
 

@@ -84,6 +84,7 @@ func readRedis(b *broker) bool {
 	if name := b.Auth.PasswordEnv; name != "" {
 		client += ` --no-auth-warning -a "$` + strings.Replace(name, secretVariable, "YOUR_PASSWORD_VARIABLE", 1) + `"`
 	}
+	b.Client = strings.Replace(client, "YOUR_PASSWORD_VARIABLE", secretVariable, 1) + " -e"
 	b.Listing = []string{"sh", "-c", client + " LRANGE YOUR_LIST 0 -1"}
 	return true
 }

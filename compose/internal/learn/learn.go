@@ -1,0 +1,109 @@
+// Package learn follows an example of a piece of work through a running copy of a Compose project. It
+// finds the services that handle the work, and the effect that the work leaves behind.
+//
+//	example, err := learn.ParseExample(texts, os.ReadFile)
+//	path, err := learn.Follow(ctx, learn.Task{Example: example, Services: own, Stores: stores}, world)
+//
+// The effect is what appears only after the workers have been released. The package reaches the copy
+// only through a World.
+package learn
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"pestle/internal/appnote"
+	"pestle/systems/target"
+)
+
+// Task is what Follow must know of a project.
+type Task struct {
+	Example  Example
+	Services []string // the team's own services, which are traced
+	Stores   []Store
+	Brokers  []string // the services of the broker that World can publish to and read from
+	Queues   []string // all services that are brokers of some kind
+	Program  string   // the path of Pestle's program in the containers
+}
+
+// World is a running copy of a project.
+type World interface {
+	Tracer
+	http.RoundTripper
+
+	// Exec runs a command in a service's container, and returns its output.
+	Exec(ctx context.Context, service string, command []string) ([]byte, error)
+	// ExecSender does the same in the further container in which an example's command runs.
+	ExecSender(ctx context.Context, command []string) ([]byte, error)
+	// Hold pauses or resumes some services.
+	Hold(ctx context.Context, services []string, held bool) error
+	// Publish sends a message to the example's topic.
+	Publish(ctx context.Context, number uint64, body string) error
+	// Subscribe begins to read a topic. The function returns the messages so far.
+	Subscribe(ctx context.Context, name string) (target.Names, func() []string, error)
+	// Calls returns the calls to outside hosts so far.
+	Calls() []Call
+	// Failure returns the reason why the copy cannot work any longer, or nil.
+	Failure() error
+	// Now and Sleep are the clock.
+	Now() time.Time
+	Sleep(ctx context.Context, length time.Duration)
+	// Progress tells the user what is happening.
+	Progress(line string)
+}
+
+// Tracer reports what the team's services read and write.
+type Tracer interface {
+	BeginSample()
+	EndSample(input string)
+	Contacts() []appnote.Contact
+	Steps() []appnote.Step
+}
+
+// Call is a request or a mail to an outside host.
+type Call struct {
+	Method, Host, Path string
+	Text               string // all of it, decoded
+}
+
+// Path is the way that an input has taken.
+type Path struct {
+	IDForm   string // see workload.Input
+	Handlers []Handler
+	Effect   Effect
+	Others   []string // describes the further effects that were seen
+}
+
+// Handler is a service that does a part of the work.
+type Handler struct {
+	Service string
+	Entry   bool     // it answers the request
+	Queue   string   // the service from which it gets the work, or ""
+	Steps   []string // its writes
+	Peers   []string // the services and outside hosts that it exchanges data with
+}
+
+// Effect says where the result of an input is. Exactly one of Command, Calls and Topic is set.
+type Effect struct {
+	What    string // a noun phrase
+	Returns string // the field of the answer whose id the effect has, or "" if it has the input's
+	Once    bool   // a repeat would do harm outside the project
+
+	Service string // where Command runs
+	Command []string
+	Calls   string
+	Topic   target.Names
+
+	rank int // lower for an effect that says more about the work
+}
+
+// The ranks of effects.
+const (
+	rankCall = iota
+	rankRow
+	rankKey
+	rankNotification
+	rankMessage
+	rankBookkeeping
+)

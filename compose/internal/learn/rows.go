@@ -1,0 +1,185 @@
+package learn
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"pestle/workload"
+)
+
+// This file finds an effect among the rows of a table.
+
+// history holds the records with one mark in one place: first with the workers held, and then after each reading.
+type history [][]record
+
+func (h history) held() []record { return h[0] }
+func (h history) last() []record { return h[len(h)-1] }
+
+var (
+	stateColumn = regexp.MustCompile(`(?i)status|state|stage|phase`)
+	timeColumn  = regexp.MustCompile(`(?i)updated|modified|start|lock|claim|lease|heartbeat|attempt|pick|reserv|visible`)
+	word        = regexp.MustCompile(`^[\w. -]{1,40}$`)
+	bookkeeping = regexp.MustCompile(`(?i)outbox|inbox|queue|idempoten|dedup|processed_|(^|[\W_])(logs?|audit|celery|django_q|procrastinate|pgboss|oban|river|solid|good_jobs?|graphile|bull|rq|sidekiq|asynq|arq|dramatiq|unacked|kombu)($|[\W_])`)
+)
+
+// markedColumn returns the column that best shows a mark in a row, or "".
+func (m mark) markedColumn(r record) string {
+	var columns []string
+	for name, value := range r.fields {
+		if m.in(value) && (!m.isShort() || idName.MatchString(name)) {
+			columns = append(columns, name)
+		}
+	}
+	if len(columns) == 0 {
+		return ""
+	}
+	return slices.MinFunc(columns, func(a, b string) int {
+		// Among equal numbers, a reference is likelier than the table's own serial.
+		return cmp.Or(len(r.fields[a])-len(r.fields[b]), byLength(b, a))
+	})
+}
+
+// rowEffect returns the effect that the history of a table shows, if it shows a finished one.
+func (m mark) rowEffect(h history) (e Effect, found bool) {
+	var conditions []string
+	var row record
+	switch {
+	case len(h.last()) > len(h.held()):
+		row, conditions, found = newRow(h)
+		e.What = "a new row of "
+	case len(h.last()) == 1 && len(h.held()) == 1:
+		row = h.last()[0]
+		var change string
+		change, conditions = changeOf(h)
+		found = conditions != nil
+		e.What = "a change of " + change + " in a row of "
+	}
+	if !found {
+		return e, false
+	}
+	s, column := row.store, m.markedColumn(row)
+	if _, hasID := row.fields["id"]; hasID && m.isShort() && m.in(row.fields["id"]) && len(h.held()) > 0 {
+		column = "id"
+	}
+	selected := s.identifier(column)
+	if s.Kind == PostgreSQL && strings.Contains(row.fields[column], "\n") { // the other clients print a value on one line
+		selected = "replace(" + s.asText(column) + ", chr(10), ' ')"
+	}
+	if filter := m.filter(s, column, row.fields[column]); filter != "" {
+		conditions = append([]string{filter}, conditions...)
+	}
+	sql := "SELECT " + selected + " FROM " + row.table
+	if len(conditions) > 0 {
+		sql += " WHERE " + strings.Join(conditions, " AND ")
+	}
+	e.What += strings.Trim(row.table, "\"`") + " in " + s.Service
+	e.Service = s.Service
+	e.Command = s.query(row.database, sql)
+	e.rank = rankRow
+	if bookkeeping.MatchString(row.table) {
+		e.rank = rankBookkeeping
+	}
+	return e, true
+}
+
+// filter returns the condition that leaves out the rows which no input has caused, or "".
+func (m mark) filter(s *Store, column, value string) string {
+	switch {
+	case m.prefix() == "":
+		return ""
+	case m.form == workload.IDInteger && value == m.text:
+		return s.asText(column) + " LIKE '121_______'"
+	}
+	return s.asText(column) + " LIKE " + literal("%"+m.prefix()+"%")
+}
+
+// newRow returns a row that has appeared, and the conditions that tell it from the other rows of its input.
+func newRow(h history) (row record, conditions []string, finished bool) {
+	rows := h.last()
+	i := slices.IndexFunc(rows, func(r record) bool {
+		return !slices.ContainsFunc(h.held(), func(old record) bool { return maps.Equal(old.fields, r.fields) })
+	})
+	if i < 0 {
+		return row, nil, false
+	}
+	row = rows[i]
+	if len(rows) > 1 {
+		column := kindColumn(row, slices.Delete(slices.Clone(rows), i, i+1))
+		if column == "" {
+			return row, nil, len(h.held()) == 0
+		}
+		return row, []string{row.store.asText(column) + " = " + literal(row.fields[column])}, !isInProgress(row.fields[column])
+	}
+	for _, column := range slices.Sorted(maps.Keys(row.fields)) {
+		if stateColumn.MatchString(column) && word.MatchString(row.fields[column]) {
+			return row, []string{notInProgress(h, column)}, !isInProgress(row.fields[column])
+		}
+	}
+	return row, nil, true
+}
+
+var kindValue = regexp.MustCompile(`^[A-Za-z][A-Za-z._ -]{1,40}$`)
+
+// kindColumn returns a column whose word no other row has, or "".
+func kindColumn(row record, others []record) string {
+	for _, column := range slices.Sorted(maps.Keys(row.fields)) {
+		value := row.fields[column]
+		if kindValue.MatchString(value) && !slices.ContainsFunc(others, func(o record) bool { return o.fields[column] == value }) {
+			return column
+		}
+	}
+	return ""
+}
+
+// changeOf returns the column that shows best that a row's work is done, and the condition for that.
+// The conditions are nil if nothing has changed, or if the work is still in progress.
+func changeOf(h history) (column string, conditions []string) {
+	before, after := h.held()[0], h.last()[0]
+	var flag, filled string
+	for _, name := range slices.Sorted(maps.Keys(after.fields)) {
+		value := after.fields[name]
+		old, had := before.fields[name]
+		switch {
+		case stateColumn.MatchString(name) && isInProgress(value):
+			return name, nil
+		case had && old == value, timeColumn.MatchString(name):
+		case !had:
+			filled = cmp.Or(filled, name)
+		case stateColumn.MatchString(name) && word.MatchString(old):
+			column = cmp.Or(column, name)
+		case old == "false" || old == "0" || old == "":
+			flag = cmp.Or(flag, name)
+		}
+	}
+	switch s := after.store; {
+	case column != "":
+		return column, []string{notInProgress(h, column)}
+	case flag != "":
+		return flag, []string{s.asText(flag) + " NOT IN ('', '0', 'false')"}
+	case filled != "":
+		return filled, []string{s.identifier(filled) + " IS NOT NULL"}
+	}
+	return "", nil
+}
+
+// notInProgress returns the condition that a state is none of the earlier ones, and none of the usual
+// ones of unfinished work. It does not demand the last one, because work may also end in a refusal.
+func notInProgress(h history, column string) string {
+	final := h.last()[0]
+	var states []string
+	for _, rows := range h {
+		for _, r := range rows {
+			if state := r.fields[column]; state != final.fields[column] && word.MatchString(state) {
+				states = append(states, literal(strings.ToLower(state)))
+			}
+		}
+	}
+	for _, state := range inProgress {
+		states = append(states, literal(state))
+	}
+	return fmt.Sprintf("lower(%s) NOT IN (%s)", final.store.asText(column), strings.Join(slices.Compact(slices.Sorted(slices.Values(states))), ", "))
+}

@@ -1,0 +1,154 @@
+package compose
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"sync"
+	"time"
+
+	"pestle/history/stream"
+	"pestle/internal/wait"
+	"pestle/scenarios"
+	"pestle/systems"
+	"pestle/systems/catalog"
+	"pestle/systems/target"
+	"pestle/workload"
+)
+
+// This file publishes and reads messages for pestle init --example.
+
+const brokerWithin = 4 * time.Minute // for a broker to be ready
+
+// lessonBroker is the target of a plan, which may have no nodes.
+type lessonBroker struct {
+	plan  scenarios.Plan
+	nodes []systems.Node
+}
+
+// openBroker waits until the plan's brokers are ready, and creates the topic of a message as a run does.
+func (h *projectHost) openBroker(ctx context.Context) (*lessonBroker, error) {
+	b := &lessonBroker{plan: h.layout.Plan}
+	for n := 1; n <= len(b.plan.Target.Running); n++ {
+		b.nodes = append(b.nodes, systems.Node{Name: scenarios.BrokerName(n), Number: n, Endpoints: h.Address(n), Auth: b.plan.Target.Auth})
+	}
+	if len(b.nodes) == 0 {
+		return b, nil
+	}
+	system, err := catalog.Open(b.plan.Target)
+	if err != nil {
+		return nil, err
+	}
+	w := b.plan.Workload
+	h.options.Progress("waiting for " + b.plan.Target.Running[0].Service)
+	err = wait.Ready(ctx, wait.Limits{Within: brokerWithin, MinPause: checkEvery, MaxPause: 4 * checkEvery}, func(ctx context.Context) error {
+		if err := h.Failure(); err != nil {
+			return wait.Final(err)
+		}
+		if ready, _ := system.Ready(ctx, b.nodes[0]); !ready {
+			return fmt.Errorf("the broker %s is not ready", b.plan.Target.Running[0].Service)
+		}
+		if w.Application.OwnInputs() {
+			return nil
+		}
+		return b.create(ctx, system, w.Topic, w.Application.Channel)
+	})
+	return b, err
+}
+
+func (b *lessonBroker) create(ctx context.Context, system systems.System, topic, channel string) error {
+	err := system.Create(ctx, b.nodes[0], topic, "")
+	if err == nil {
+		err = system.Create(ctx, b.nodes[0], topic, channel)
+	}
+	if errors.Is(err, systems.ErrRefused) {
+		return wait.Final(err)
+	}
+	return err
+}
+
+func (b *lessonBroker) clientConfig() workload.ClientConfig {
+	config := workload.ClientConfig{Name: scenarios.Harness, MsgTimeout: int64(time.Minute)}
+	for _, n := range b.nodes {
+		config.Brokers = append(config.Brokers, workload.Broker{Name: n.Name, Address: n.TCP})
+	}
+	return config
+}
+
+// Publish implements learn.World.
+func (b *lessonBroker) Publish(ctx context.Context, number uint64, body string) error {
+	const within = 10 * time.Second
+	system, err := catalog.Open(b.plan.Target)
+	if err != nil {
+		return err
+	}
+	config := b.clientConfig()
+	config.Topic = b.plan.Workload.Topic
+	config.Channels = []string{b.plan.Workload.Application.Channel}
+	outcomes := make(chan workload.Event, 2) // a late outcome can follow the first
+	client, err := system.Connect("", config, func(e workload.Event) {
+		if e.Kind == workload.EvAck || e.Kind == workload.EvFail || e.Kind == workload.EvUnknown {
+			outcomes <- e
+		}
+	})
+	if err != nil {
+		return err
+	}
+	defer client.Stop()
+	send := workload.Send{ID: workload.ID{Producer: 1, Counter: number}, Try: 1, Body: []byte(body)}
+	client.Carry(workload.Effect{Kind: workload.FxSend, Topic: config.Topic, Sends: []workload.Send{send}, Deadline: stream.Now() + int64(within)})
+	select {
+	case e := <-outcomes:
+		if e.Kind != workload.EvAck {
+			return fmt.Errorf("publish to %s: %s", config.Topic, e.Text)
+		}
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+var notInAnyName = regexp.MustCompile(`[^\w-]`)
+
+// Subscribe implements learn.World. A system that routes messages to its topics gets the name as the
+// route of a new topic.
+func (b *lessonBroker) Subscribe(ctx context.Context, name string) (target.Names, func() []string, error) {
+	names := target.Names{Topic: name, Channel: scenarios.OutputChannel}
+	t := b.plan.Target
+	kind, _ := t.Describe()
+	switch own := "pestle-" + notInAnyName.ReplaceAllString(name, "-"); {
+	case slices.Contains(kind.Names, "subject"):
+		names.Topic, names.Subject = own, name
+	case slices.Contains(kind.Names, "queue"):
+		names.Topic, names.Queue = own, name
+	}
+	if names.Topic != name {
+		t.Names = append(slices.Clone(t.Names), names)
+	}
+	system, err := catalog.Open(t)
+	if err == nil {
+		err = b.create(ctx, system, names.Topic, names.Channel)
+	}
+	if err != nil {
+		return names, nil, err
+	}
+	config := b.clientConfig()
+	config.Topic = names.Topic
+	config.Channel = names.Channel
+	config.InFlight = 100 // no message is finished
+	config.Committed = true
+	var mu sync.Mutex
+	var bodies []string
+	_, err = system.Connect("", config, func(e workload.Event) { // the client ends with the harness
+		mu.Lock()
+		defer mu.Unlock()
+		bodies = append(bodies, string(e.Delivery.Body))
+	})
+	return names, func() []string {
+		mu.Lock()
+		defer mu.Unlock()
+		return slices.Clone(bodies)
+	}, err
+}

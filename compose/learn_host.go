@@ -1,0 +1,171 @@
+package compose
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/docker/docker/api/types/container"
+
+	"pestle/compose/internal/learn"
+	"pestle/compose/internal/stack"
+	"pestle/faults"
+	"pestle/internal/wait"
+	"pestle/run/driver"
+	"pestle/scenarios"
+	"pestle/systems"
+)
+
+// This file is the harness's side of pestle init --example. It runs a project without a driver.
+
+// classroom is a learn.World.
+type classroom struct {
+	learn.Tracer
+	*http.Transport
+	*lessonBroker
+	host *projectHost
+}
+
+// followExample starts the project, follows the example, and stores its path.
+func (h *projectHost) followExample(ctx context.Context, plan scenarios.Plan, task learn.Task) (err error) {
+	layout := driver.Layout{Plan: plan, Dir: runPath, Processes: scenarios.Cast(plan)}
+	tracer, err := layout.Follow(h)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, h.Close(), tracer.Close()) }()
+	if err := h.Prepare(ctx, layout); err != nil {
+		return err
+	}
+	c := &classroom{Tracer: tracer, Transport: &http.Transport{DisableKeepAlives: true}, host: h}
+	c.lessonBroker, err = h.openBroker(ctx)
+	if err != nil {
+		return err
+	}
+	if err := c.startServices(ctx, task); err != nil {
+		return err
+	}
+	path, err := learn.Follow(ctx, task, c)
+	if err != nil {
+		return err
+	}
+	text, _ := json.Marshal(path) // texts cannot fail
+	return os.WriteFile(filepath.Join(runPath, pathName), text, 0o644)
+}
+
+// startServices starts the team's services, and the container for an example's command.
+func (c *classroom) startServices(ctx context.Context, task learn.Task) error {
+	h := c.host
+	go c.restartExited(ctx)
+	for _, p := range h.layout.Processes {
+		if isInstance(p) {
+			if err := h.Start(p.Name); err != nil {
+				return err
+			}
+		}
+	}
+	for _, s := range h.services {
+		if isInstance(s.pod.Process) {
+			if err := h.await(s, stack.Started); err != nil {
+				return err
+			}
+		}
+	}
+	if task.Example.Command == nil {
+		return nil
+	}
+	idle := systems.Command{Args: []string{programPath, InsideCommand, meterTask}} // it only waits for its input
+	if err := writeStartFile(c.sender().Name, idle); err != nil {
+		return err
+	}
+	return h.podGroup.Start(c.sender().Name)
+}
+
+func (c *classroom) sender() *pod {
+	return c.host.byName[c.host.layout.Plan.Workload.Producers[0].Name]
+}
+
+// restartExited restarts the team's services, as a run does.
+func (c *classroom) restartExited(ctx context.Context) {
+	h := c.host
+	for {
+		select {
+		case <-h.ctx.Done():
+			return
+		case e := <-h.Exits():
+			s := h.serviceOf(e.Process)
+			switch {
+			case e.Err != nil:
+				h.fail(e.Err)
+			case s == nil || s.pod.Role != faults.Application:
+			case e.Life > earlyRestarts:
+				h.fail(h.startError(s, "keeps exiting"))
+			default:
+				time.AfterFunc(2*restartAfter, func() {
+					if ctx.Err() == nil && h.ctx.Err() == nil {
+						_ = h.Start(e.Process) // a service's start reports its failure as an exit
+					}
+				})
+			}
+		}
+	}
+}
+
+func (c *classroom) Exec(ctx context.Context, service string, command []string) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, callWithin/3)
+	defer cancel()
+	var output, complaint bytes.Buffer
+	err := c.host.Exec(ctx, scenarios.ServiceProcess(service), systems.Command{Args: command}, &output, &complaint)
+	return output.Bytes(), withComplaint(err, cmp.Or(complaint.String(), output.String()))
+}
+
+func (c *classroom) ExecSender(ctx context.Context, command []string) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, callWithin)
+	defer cancel()
+	var output bytes.Buffer
+	err := c.sender().process.await(ctx)
+	if err == nil {
+		err = c.sender().process.exec(ctx, container.ExecOptions{Cmd: command}, &output, &output)
+	}
+	return output.Bytes(), withComplaint(err, output.String())
+}
+
+// withComplaint adds the end of a command's output to its error, which may be nil.
+func withComplaint(err error, output string) error {
+	const quoted = 300
+	if err == nil {
+		return nil
+	}
+	output = strings.Join(strings.Fields(output), " ")
+	return fmt.Errorf("%w: %s", err, strings.ToValidUTF8(output[max(0, len(output)-quoted):], ""))
+}
+
+func (c *classroom) Hold(ctx context.Context, services []string, held bool) error {
+	for _, s := range c.host.services {
+		if !slices.Contains(services, s.Service) {
+			continue
+		}
+		if err := s.pod.process.freeze(ctx, held); err != nil && !errors.Is(err, os.ErrProcessDone) {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *classroom) Calls() (calls []learn.Call) {
+	return calls
+}
+
+func (c *classroom) Failure() error                                  { return c.host.Failure() }
+func (c *classroom) Now() time.Time                                  { return time.Now() }
+func (c *classroom) Sleep(ctx context.Context, length time.Duration) { wait.Sleep(ctx, length) }
+func (c *classroom) Progress(line string)                            { c.host.options.Progress(c.host.Redact(line)) }
