@@ -137,7 +137,7 @@ func (a assignment) run(ctx context.Context, session *yamux.Session, begun func(
 	o.Host = services
 	out, err = driver.Run(ctx, o)
 	out.LeftOut = append(out.LeftOut, services.disks.untested()...)
-	return out, cmp.Or(services.refusal(), err)
+	return out, cmp.Or(services.refusal(), services.explainRefusals(err))
 }
 
 // unpack writes the plan and the credentials where the harness and the clients look for them.

@@ -58,6 +58,7 @@ type assignment struct {
 	Subnet     netip.Prefix // of a run without a project
 
 	Units   []stack.Unit
+	Outside *stack.Outside    // nil if the harness does not stand in for outside hosts
 	Routes  map[string]string // where clients reach each address of a broker, by "BROKER ADDRESS"
 	Env     []string          // the variables of target.auth
 	Files   map[string][]byte // the files of target.auth, by their path in the containers
@@ -191,8 +192,7 @@ func (r *launcher) createHarness(ctx context.Context) error {
 	ctx, cancel := uncancelable(ctx)
 	defer cancel()
 	o := &r.objects
-	// The harness completes the files of producers that run as a service's user.
-	host := o.hardened(container.HostConfig{NetworkMode: container.NetworkMode(r.networks[0]), Mounts: r.volumes(), CapAdd: []string{"DAC_OVERRIDE"}})
+	host := o.hardened(container.HostConfig{NetworkMode: container.NetworkMode(r.networks[0]), Mounts: r.volumes(), CapAdd: r.harnessCapabilities()})
 	host.LogConfig = container.LogConfig{Type: "none"} // its output is the traffic to the engine
 	command := []string{programPath, InsideCommand, harnessTask}
 	if r.task.OnClock {

@@ -124,6 +124,7 @@ func (r *launcher) createProject(ctx context.Context) error {
 	r.Progress("creating a private copy of the project, " + site.Name)
 	model := r.copy.Rewrite(site)
 	r.networks, r.task.Units = model.Networks, model.Units
+	r.task.Outside = model.Outside
 	creating, cancel := uncancelable(ctx)
 	defer cancel()
 	if err := r.attachDisks(creating, model); err != nil {
@@ -162,6 +163,7 @@ func (e *Engine) describeImage(ctx context.Context, name string) (stack.Image, e
 	}
 	image := stack.Image{ID: seen.ID}
 	if c := seen.Config; c != nil {
+		image.Env = c.Env
 		image.Entrypoint, image.Command, image.Volumes = c.Entrypoint, c.Cmd, slices.Sorted(maps.Keys(c.Volumes))
 		if h := c.Healthcheck; h != nil {
 			image.HealthCheck = stack.HealthCheck{Test: h.Test, Interval: h.Interval, StartPeriod: h.StartPeriod, StartInterval: h.StartInterval, Timeout: h.Timeout, Retries: h.Retries}

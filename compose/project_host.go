@@ -15,6 +15,7 @@ import (
 
 	"github.com/docker/docker/api/types/container"
 
+	"pestle/compose/internal/outside"
 	"pestle/compose/internal/stack"
 	"pestle/faults"
 	"pestle/internal/runclock"
@@ -32,6 +33,7 @@ type projectHost struct {
 	services []*service
 	disks    *diskInjector
 	redactor *strings.Replacer
+	outside  *outside.StandIn // answers the calls to outside hosts, or is nil
 
 	beforeInputs func() error // runs once, before the first producer starts
 	refused      atomic.Pointer[clockRefusal]
@@ -56,6 +58,9 @@ func (h *projectHost) Prepare(ctx context.Context, l driver.Layout) error {
 	if err := h.prepareWith(ctx, l, h.adoptPods); err != nil {
 		return err
 	}
+	if err := h.startStandIn(ctx); err != nil {
+		return err
+	}
 	return h.bringUp(ctx)
 }
 
@@ -65,6 +70,7 @@ func (h *projectHost) Pid(context.Context, string) int { return 0 }
 // Close ends all processes. The launcher removes their containers.
 func (h *projectHost) Close() error {
 	runclock.Hold() // for good, because all that follows goes through the engine
+	defer h.outside.Close()
 	return h.killAll()
 }
 
@@ -215,7 +221,7 @@ func (h *projectHost) ProcessAt(address netip.Addr) (process, service string) {
 			return s.Process, s.Service
 		}
 	}
-	return "", ""
+	return "", h.outside.HostAt(address)
 }
 
 // Redact implements driver.Project.

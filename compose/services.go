@@ -110,7 +110,14 @@ func (h *projectHost) want(s *service) {
 
 // begin starts a service as soon as its dependencies allow it.
 func (h *projectHost) begin(s *service) {
-	s.wanted.Do(func() { h.launch(s, func(context.Context) error { return h.awaitNeeds(s, true) }) })
+	s.wanted.Do(func() {
+		h.launch(s, func(ctx context.Context) error {
+			if err := h.awaitNeeds(s, true); err != nil {
+				return err
+			}
+			return h.mergeTrust(ctx, s)
+		})
+	})
 }
 
 // awaitNeeds waits for the dependencies of a service, with or without those that start late.

@@ -13,6 +13,7 @@ const (
 	NoteAppDrained     = "app-drained"     // the harness has waited for all inputs so far, as long as at the end of a run
 	NoteAppStarted     = "app-started"     // the instance Target was started; Try counts its starts, from 1
 	NoteAppExited      = "app-exited"      // the instance Target exited without a fault that ended it; Text has the log tail
+	NoteAppUnanswered  = "app-unanswered"  // Pestle could not answer the calls of a service to an outside host; Text says which and why
 	NoteAppSenderHung  = "app-sender-hung" // the producer Target had to restart application.send.command, which had stopped answering
 	NoteAppMalformed   = "app-malformed"   // a producer has sent a malformed input, which has no id; Pos is empty, blank or damaged, and Text is ack, fail or unknown
 	NoteAppStarved     = "app-starved"     // the instance Target waited for a CPU, and had none, for Defer ns just before this line

@@ -25,6 +25,8 @@ func AppNote(note appnote.Note) Event {
 		e = Event{What: NoteAppStarted, Target: n.Instance, Try: n.Life}
 	case appnote.Exited:
 		e = Event{What: NoteAppExited, Target: n.Instance, Text: n.How}
+	case appnote.Unanswered:
+		e = Event{What: NoteAppUnanswered, Text: n.Why}
 	case appnote.SenderHung:
 		e = Event{What: NoteAppSenderHung, Target: n.Producer}
 	case appnote.SentMalformed:
@@ -122,6 +124,8 @@ func (e *Event) AppNote() appnote.Note {
 		return appnote.Started{Instance: e.Target, Life: e.Try}
 	case NoteAppExited:
 		return appnote.Exited{Instance: e.Target, How: e.Text}
+	case NoteAppUnanswered:
+		return appnote.Unanswered{Why: e.Text}
 	case NoteAppSenderHung:
 		return appnote.SenderHung{Producer: e.Target}
 	case NoteAppMalformed:

@@ -26,6 +26,7 @@ func TestNotesAboutAnApplicationKeepTheirBytes(t *testing.T) {
 		{appnote.Drained{}, `"what":"app-drained"`},
 		{appnote.Started{Instance: "a-1", Life: 3}, `"try":3,"what":"app-started","target":"a-1"`},
 		{appnote.Exited{Instance: "a-1", How: "exit status 1"}, `"what":"app-exited","target":"a-1","text":"exit status 1"`},
+		{appnote.Unanswered{Why: "refused"}, `"what":"app-unanswered","text":"refused"`},
 		{appnote.SenderHung{Producer: "producer-1"}, `"what":"app-sender-hung","target":"producer-1"`},
 		{appnote.SentMalformed{Body: "empty", Outcome: "ack"}, `"pos":"empty","what":"app-malformed","text":"ack"`},
 		{appnote.Starved{Instance: "a-1", For: 5}, `"defer":5,"what":"app-starved","target":"a-1"`},

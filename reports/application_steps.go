@@ -178,6 +178,7 @@ func (a *Application) Warnings() (list []string) {
 	if a == nil {
 		return nil
 	}
+	list = slices.Clone(a.unanswered)
 	if !a.Standard {
 		list = append(list, "Only timed faults were used, which rarely hit the gap between two writes. Use faults: standard for a fault at each step.")
 	}

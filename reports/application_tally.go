@@ -27,10 +27,11 @@ type Application struct {
 	input      workload.Input
 	programs   []string // names of the processes that are no stores
 	senderHung bool
-	tcpLimit   int64 // the longest time for which the application would have left it to TCP to end a silence
-	silence    int   // the index of that trial
-	malformed  int   // number of malformed inputs that were still in the queue at the end
-	learned    bool  // the run got as far as looking for steps
+	unanswered []string // sentences about the outside calls that got no answer
+	tcpLimit   int64    // the longest time for which the application would have left it to TCP to end a silence
+	silence    int      // the index of that trial
+	malformed  int      // number of malformed inputs that were still in the queue at the end
+	learned    bool     // the run got as far as looking for steps
 }
 
 // ApplicationStep is one write that the application makes for an input.
@@ -106,6 +107,8 @@ func (t *applicationTally) observe(e *history.Event) {
 		t.Untraced = cmp.Or(t.Untraced, n.Why)
 	case appnote.Step:
 		t.Steps = append(t.Steps, ApplicationStep{Number: n.Number, Process: n.Service, Name: n.Name, Sample: n.Sample, ByPosition: n.ByPosition})
+	case appnote.Unanswered:
+		t.unanswered = append(t.unanswered, n.Why)
 	case appnote.SenderHung:
 		t.senderHung = true
 	case appnote.Restored:

@@ -36,10 +36,13 @@ type Application struct {
 	// the workload's usual messages, so it has no Input.
 	Builtin string `json:"builtin,omitempty"`
 
-	// Exactly one of List and Output is set.
+	// Exactly one of List, Output and Calls is set.
 	List   []string `json:"list,omitempty"`    // Command that prints one line for each effect.
 	Output string   `json:"output,omitempty"`  // Topic that gets one message for each effect.
 	ListIn string   `json:"list_in,omitempty"` // The Compose service in which List and Prepare run, or "".
+
+	Calls   CallPattern       `json:"calls,omitempty"`   // The calls to outside hosts that are the effects, such as "POST api.stripe.com/v1/charges".
+	Outside []OutsideResponse `json:"outside,omitempty"` // The responses to calls to outside hosts. The first match applies.
 
 	Guarantee  string `json:"guarantee"`              // What the application promises, such as exactly-once; see history.EffectsExactlyOnce.
 	OrderByKey bool   `json:"order_by_key,omitempty"` // Whether inputs with one key have their effects in order.
@@ -88,10 +91,10 @@ func applicationKeys() []form.Key {
 		{Path: "application.input", Shape: form.Text, Hi: maxInput, Default: `{"id":"{id}","key":"{key}"}`, About: "The body of each message, in place of workload.payload. Pestle replaces {id} with the message's id, {key} with its key, and {number} with its producer's counter. It must contain {id}."},
 		{Path: "application.keys", Shape: form.Number, Lo: 1, Hi: maxInputKeys, Default: "8", About: "The number of different keys. With Kafka, the key is also the record's key, and selects the partition."},
 		command("application.prepare", false, "A command that runs once before the brokers start, for example to empty the application's store. If application.processes has stores, it runs when they are ready. It must succeed within two minutes."),
-		{Path: "application.effects", Shape: form.Map, Required: true, About: "Where the application's effects appear. Set exactly one of command and topic."},
+		{Path: "application.effects", Shape: form.Map, Required: true, About: "Where the application's effects appear. Set exactly one of command, topic and calls."},
 		command("application.effects.command", false, "A command that prints one line for each effect in the store, oldest first. Each line contains the ids of its inputs. The command runs twice a second, and with faults: standard as often as a quarter of the time allows."),
 		{Path: "application.effects.topic", Shape: form.Text, Hi: maxLiteralName, About: "A topic to which the application publishes one message for each input. Each message contains the id of its input. Pestle creates the topic, and reads only committed messages."},
-	}, nameKeys(), sendKeys(), serviceKeys(), projectApplicationKeys(), []form.Key{
+	}, outsideKeys(), nameKeys(), sendKeys(), serviceKeys(), projectApplicationKeys(), []form.Key{
 		{Path: "application.guarantee", Shape: form.Choice, Choices: guarantees(), Default: history.EffectsAtLeastOnce, About: "How many effects an input may have. With exactly-once it has one, even if a producer's retry stored it twice. With once-per-copy, such an input may have one effect for each copy, as with Kafka's transactions."},
 		{Path: "application.order", Shape: form.Choice, Choices: []string{"none", "by-key"}, Default: "none", About: "With by-key, inputs with the same key must have their first effects in the order in which they were published."},
 	}, promiseKeys())
@@ -115,7 +118,7 @@ func applicationOf(v form.Values) *Application {
 	}
 	return &Application{
 		Command: v.List("application.command", nil), Instances: int(v.Number("application.instances")), Channel: cmp.Or(v.Text("application.group"), v.Text("application.channel")),
-		Input: inputOf(v), Send: sendOf(v), DeadLetters: deadLettersOf(v),
+		Input: inputOf(v), Send: sendOf(v), DeadLetters: deadLettersOf(v), Calls: CallPattern(v.Text(effectCallsKey)),
 		Prepare: v.List("application.prepare", nil), List: v.List("application.effects.command", nil), Output: v.Text("application.effects.topic"),
 		Guarantee: v.Text("application.guarantee"), OrderByKey: v.Text("application.order") == "by-key",
 	}
@@ -131,6 +134,7 @@ func (s Scenario) withApplicationFiles(dir string, root *form.Node) (Scenario, e
 	if a.OwnInputs() && a.Send.HTTP != nil {
 		r.request(a.Send.HTTP, n.At("send").At("http"))
 	}
+	a.Outside = r.outsideResponses(n.At("outside"))
 	a.Promises = r.promises(n.At("promises"))
 	r.addProjectServices(&a, n, s.Target)
 	r.markInMemory(&a, n.At("in_memory"))
@@ -177,8 +181,8 @@ func (w Workload) applicationContradiction() (key, why string) {
 		return key, why
 	}
 	switch {
-	case (len(a.List) == 0) == (a.Output == ""):
-		return "effects", "must have exactly one of the keys command and topic"
+	case a.effectKinds() != 1:
+		return "effects", "must have exactly one of the keys command, topic and calls"
 	case a.Output == w.Topic && !a.OwnInputs():
 		return "effects.topic", fmt.Sprintf("is %.64q; it must be a topic other than workload.topic, which the application reads", a.Output)
 	case slices.ContainsFunc(w.Consumers, func(c Consumer) bool { return c.Channel == a.Channel }):
@@ -245,7 +249,7 @@ func (s Scenario) checkBuiltin() error {
 	if kind, _ := s.Target.Describe(); !kind.Copier {
 		return s.contradiction("application.builtin", "cannot be used with %s, for which Pestle has no copier; name a program in application.command", s.Target.Kind)
 	}
-	for _, key := range []string{"command", "env", "input", "keys", "prepare", "order", "effects.command", "id", "send", "ready", "processes", "service", "stores", "in_memory", "effects.service", "promises", "dead_letters"} {
+	for _, key := range []string{"command", "env", "input", "keys", "prepare", "order", "effects.command", "id", "send", "ready", "processes", "service", "stores", "in_memory", "effects.service", "promises", "dead_letters", "effects.calls", "outside"} {
 		if path := form.Join(applicationKey, key); s.hasKey(path) {
 			return s.contradiction(path, "cannot be used with application.builtin; remove one of them")
 		}
@@ -305,6 +309,9 @@ func (a *Application) describe(b *strings.Builder) {
 	where := fmt.Sprintf("listed by %q", strings.Join(a.List, " "))
 	if a.Output != "" {
 		where = "in topic " + a.Output
+	}
+	if a.Calls != "" {
+		where = fmt.Sprintf("in the calls %q", a.Calls)
 	}
 	fmt.Fprintf(b, "          effects %s, %s", where, a.Guarantee)
 	if a.OrderByKey {

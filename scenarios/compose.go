@@ -204,6 +204,9 @@ func (c *Compose) contradiction(t Target, a *Application) (key, why string) {
 		}
 		brokers = append(brokers, n.Service)
 	}
+	if key, why := a.outsideContradiction(c); key != "" {
+		return key, why
+	}
 	if key, why := a.projectContradiction(c != nil, brokers); key != "" {
 		return form.Join(applicationKey, key), why
 	}

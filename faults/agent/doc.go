@@ -23,6 +23,9 @@
 // affected. Traffic from the harness, which uses the gateway's address, is affected only by
 // Silence.
 //
+// In the copy of a Compose project, a Resolve request also makes the agent relay the pod's
+// lookups of names, so that the harness can stand in for outside hosts.
+//
 // Both sides send JSON lines of at most MaxLine bytes:
 //
 //	agent → harness   {"op":"report","at":…,"abilities":[{"name":"nft","ok":true},…]}   first, once

@@ -26,6 +26,7 @@ const (
 	Counters Op = "counters" // return the packet counters of every active fault
 	Probe    Op = "probe"    // probe the kernel's features again; those missing at startup stay unusable
 	Control  Op = "control"  // relay one HTTP request to the process in the agent's network namespace
+	Resolve  Op = "resolve"  // from now on, look up the outside names at the harness; see Names
 
 	Report  Op = "report"  // response only: the agent's first message
 	Trouble Op = "trouble" // response only: an unsolicited report of a failure in the agent
@@ -51,6 +52,7 @@ type Request struct {
 
 	Shaping *Shaping `json:"shaping,omitempty"` // parameters of a Shape request
 	Relay   *Relay   `json:"relay,omitempty"`   // the HTTP request to forward if Op is Control
+	Names   *Names   `json:"names,omitempty"`   // parameters of a Resolve request
 }
 
 // Shaping specifies how incoming packets are delayed, dropped or altered. The zero value
@@ -134,7 +136,7 @@ type Ability struct {
 // check them before sending it.
 func (r Request) Needs() []string {
 	switch r.Op {
-	case Block, Silence, Cut:
+	case Block, Silence, Cut, Resolve:
 		return []string{NFT}
 	case Refuse:
 		return []string{NFT, Rejects, Destroy}
@@ -175,6 +177,8 @@ func (r Request) Validate() error {
 			return fmt.Errorf("%s: ref is %d; it must be a fault number of at least 1", r.Op, r.Ref)
 		}
 	case Reset, Counters, Probe, Control:
+	case Resolve:
+		return r.Names.validate()
 	default:
 		return fmt.Errorf("unknown operation %q", r.Op)
 	}

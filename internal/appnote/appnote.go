@@ -60,6 +60,12 @@ type SenderHung struct {
 	Producer string
 }
 
+// Unanswered says that the stand-in for outside hosts could not answer the calls of a service.
+type Unanswered struct {
+	isNote
+	Why string // a sentence that names the service, the host and a remedy
+}
+
 // SentMalformed says that a producer has sent an input without an id. The producer writes this note.
 type SentMalformed struct {
 	isNote

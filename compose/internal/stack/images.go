@@ -15,6 +15,7 @@ type Image struct {
 	ID                  string
 	Entrypoint, Command []string
 	HealthCheck         HealthCheck
+	Env                 []string // its variables, as NAME=VALUE
 	Volumes             []string
 	Ports               []string // the exposed TCP ports
 }

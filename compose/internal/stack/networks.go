@@ -83,6 +83,7 @@ func (m *Model) addPod(process string, agent object, networks map[string]Endpoin
 		"image": m.site.OwnImage, "command": m.site.Agent, "networks": networks, "stdin_open": true, "init": false,
 		"read_only": true, "cap_drop": []string{"ALL"}, "cap_add": []string{"NET_ADMIN", "NET_RAW"}, "security_opt": []string{"no-new-privileges"},
 	})
+	m.dropMachineDomains(agent)
 	m.add(process+PodSuffix, agent)
 }
 

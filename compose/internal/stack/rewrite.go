@@ -64,6 +64,7 @@ type Model struct {
 	Networks []string // their names on the engine
 	Uploads  []Upload
 	Disks    []string // the volumes that need a disk, which SetDisk gives them
+	Outside  *Outside // nil if no stand-in answers the calls to outside hosts
 
 	site              Site
 	services, volumes object
@@ -84,6 +85,7 @@ var setUpName = regexp.MustCompile(`(?i)(^|[-_.])(init\w*|set-?up|creat(e|or)|mi
 // Rewrite returns the model of the copy for one run.
 func (c *Copy) Rewrite(site Site) *Model {
 	m := &Model{Copy: c, site: site, services: object{}, volumes: object{}, seeded: map[string]string{}}
+	m.Outside = c.outside(site)
 	for _, own := range []Mount{site.Program, site.Run} {
 		m.volumes[own.Source] = object{"name": own.Source, "external": true}
 	}
@@ -123,6 +125,7 @@ func (m *Model) addContainer(s *Service, name, process string) object {
 			service[key] = "service:" + m.first(other).Name
 		}
 	}
+	m.trustStandIn(service, s)
 	m.mount(service, s, name, process)
 	return m.add(name, service)
 }

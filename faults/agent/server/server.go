@@ -25,6 +25,7 @@ type server struct {
 	table     *rules.Table // nil if nftables is unavailable
 	pump      *pump        // nil if the netfilter queue is unavailable
 	pumpErr   error        // why pump is nil
+	lookups   *lookups     // nil until a Resolve request
 
 	parts  []rules.Part  // active faults, sorted by Ref
 	resets map[int]int64 // number of connections reset, by fault number
@@ -72,6 +73,9 @@ func (s *server) close() error {
 	if s.pump != nil {
 		err = errors.Join(err, s.pump.close())
 	}
+	if s.lookups != nil {
+		err = errors.Join(err, s.lookups.close())
+	}
 	return err
 }
 
@@ -98,6 +102,8 @@ func (s *server) execute(r agent.Request, a *agent.Answer) (err error) {
 		a.Counters, err = s.heal(r.Ref)
 	case agent.Counters:
 		a.Counters, err = s.counters()
+	case agent.Resolve:
+		err = s.resolve(*r.Names)
 	case agent.Probe:
 		a.Abilities = s.probe()
 	default:

@@ -28,8 +28,15 @@ type Project interface {
 	// Failure returns the reason why the project will not come up, or nil.
 	Failure() error
 
-	// ProcessAt returns the process that has an address, and its service.
+	// ProcessAt returns the process that has an address, and its service. For an outside host, it
+	// returns no process and the host's name.
 	ProcessAt(netip.Addr) (process, service string)
+
+	// OutsideEffects returns a line for each effect among the calls to outside hosts, oldest first.
+	OutsideEffects() []byte
+
+	// OutsideRefusals returns a sentence for each service and outside host whose calls get no answer.
+	OutsideRefusals() []string
 
 	// Redact removes the project's secrets from a text.
 	Redact(string) string
@@ -94,5 +101,9 @@ func (r containers) PeerAt(address string) (process, name string) {
 	}
 	return r.project.ProcessAt(at.Addr())
 }
+
+func (r containers) OutsideEffects() []byte { return r.project.OutsideEffects() }
+
+func (r containers) OutsideRefusals() []string { return r.project.OutsideRefusals() }
 
 func (r containers) Redact(text string) string { return r.project.Redact(text) }

@@ -96,8 +96,14 @@ func (a *App) StopReading() {
 	a.reading.readers.Wait()
 }
 
-// list runs the command that lists the effects.
+// listsEffects reports whether the effects come as listings, and not as messages.
+func (a *App) listsEffects() bool { return len(a.spec.List) > 0 || a.spec.Calls != "" }
+
+// list returns a line for each effect.
 func (a *App) list(ctx context.Context) ([]byte, error) {
+	if a.spec.Calls != "" {
+		return a.Runtime.OutsideEffects(), nil
+	}
 	return a.runCommand(ctx, a.spec.List, listWithin)
 }
 
@@ -128,7 +134,7 @@ func (a *App) pollEffects(ctx context.Context) {
 		}
 		p.began = time.Now()
 		var err error
-		if len(a.spec.List) > 0 {
+		if a.listsEffects() {
 			p.listing, err = a.list(ctx)
 		}
 		took := time.Since(p.began)
@@ -168,7 +174,7 @@ func (a *App) recordPoll(p poll) {
 	if a.outputUnreadable() {
 		return
 	}
-	if len(a.spec.List) > 0 {
+	if a.listsEffects() {
 		r.ledger.Listed(time.Now(), p.listing, false)
 	}
 	a.note(appnote.EffectsRead{Took: int64(time.Since(p.began))})
@@ -208,6 +214,9 @@ func (a *App) Finish() {
 	a.noteClock()
 	a.NoteLogTails("")
 	a.noteHungSenders()
+	for _, why := range a.Runtime.OutsideRefusals() {
+		a.note(appnote.Unanswered{Why: why})
+	}
 	a.noteSetAside()
 	err := a.listLastTime()
 	if a.outputUnreadable() {
@@ -227,9 +236,9 @@ func (a *App) Finish() {
 	})
 }
 
-// listLastTime records the last listing, if the service has a command for that.
+// listLastTime records the last listing, if the effects come as listings.
 func (a *App) listLastTime() (err error) {
-	if len(a.spec.List) == 0 {
+	if !a.listsEffects() {
 		return nil
 	}
 	for range lastListingTries {

@@ -55,10 +55,10 @@ func (a *App) nextPause(took time.Duration, failed bool) time.Duration {
 		slowInput = idlePause
 	}
 	switch {
-	case !a.Skips() && a.Plan.Standard != nil && len(a.spec.List) > 0 && !draining && !failed:
+	case !a.Skips() && a.Plan.Standard != nil && a.listsEffects() && !draining && !failed:
 		// Standard faults wait for effects, so they are read as often as a quarter of the time allows.
 		return min(max(3*took, readEffectsSoonest), readEffectsEvery)
-	case !a.Skips() || len(a.spec.List) == 0 && !draining:
+	case !a.Skips() || !a.listsEffects() && !draining:
 		return readEffectsEvery
 	case r.lazy:
 		return longestPause

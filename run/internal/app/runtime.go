@@ -43,6 +43,12 @@ type Runtime interface {
 	// PeerAt returns the process at host:port and the user's name for it, or two empty strings.
 	PeerAt(address string) (process, name string)
 
+	// OutsideEffects returns a line for each call that application.effects.calls selects, oldest first.
+	OutsideEffects() []byte
+
+	// OutsideRefusals returns a sentence for each service and outside host whose calls get no answer.
+	OutsideRefusals() []string
+
 	// Redact removes the secrets that the runtime knows from a text.
 	Redact(text string) string
 }

@@ -31,6 +31,7 @@ type Ledger struct {
 	drain        time.Duration // time for which a missing effect is awaited
 	watch        time.Duration // time for which a late repeat is awaited
 	repeatsCount bool
+	callsOnly    bool // the records are outgoing calls, which need not belong to an input
 	note         func(appnote.Note)
 
 	copies     map[effect]int
@@ -76,7 +77,7 @@ type Backlog struct {
 func NewLedger(plan scenarios.Plan, note func(appnote.Note)) *Ledger {
 	a := plan.Workload.Application
 	l := &Ledger{
-		input: a.Input, repeatsCount: plan.RepeatsCount(), note: note,
+		input: a.Input, repeatsCount: plan.RepeatsCount(), callsOnly: a.Calls != "", note: note,
 		recovery: time.Duration(plan.Phases.Recovery), lease: time.Duration(plan.Workload.MsgTimeout), drain: time.Duration(plan.Phases.DrainWithin),
 		copies: map[effect]int{}, positions: map[placed]bool{}, missing: map[string]bool{}, absentFrom: map[effect]time.Time{},
 	}
@@ -137,6 +138,9 @@ func (l *Ledger) Listed(now time.Time, output []byte, last bool) {
 	listed := make(map[effect]int, len(l.copies))
 	for line := range bytes.Lines(output) {
 		for _, e := range l.effectsIn(line) {
+			if l.callsOnly && e.id == "" {
+				continue
+			}
 			if listed[e]++; listed[e] > l.copies[e] {
 				l.found(e, workload.Delivery{})
 			}

@@ -1,0 +1,100 @@
+package compose
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"strings"
+
+	"pestle/compose/internal/outside"
+	"pestle/compose/internal/stack"
+	"pestle/faults/agent"
+	"pestle/internal/runclock"
+	"pestle/internal/setup"
+)
+
+// This file lets the harness stand in for the hosts outside the copy of a project.
+
+// harnessCapabilities returns the capabilities of the harness's container.
+func (r *launcher) harnessCapabilities() []string {
+	list := []string{"DAC_OVERRIDE"} // it completes the files of producers that run as a service's user
+	if r.task.Outside != nil {
+		list = append(list, "NET_ADMIN", "NET_BIND_SERVICE")
+	}
+	return list
+}
+
+// startStandIn begins to answer the calls to outside hosts, if the copy has a stand-in. The agents must
+// be running, and no service yet.
+func (h *projectHost) startStandIn(ctx context.Context) (err error) {
+	if h.task.Outside == nil {
+		return nil
+	}
+	defer runclock.Hold()()
+	a := h.layout.Plan.Workload.Application
+	h.outside, err = outside.New(outside.Options{Responses: a.Outside, Effects: a.Calls, ServiceAt: h.serviceAt, TrustDir: stack.TrustDir})
+	if err == nil {
+		err = h.writeTrust()
+	}
+	if err != nil {
+		return fmt.Errorf("prepare the stand-in for outside hosts: %w", err)
+	}
+	err = h.connectStandIn(ctx)
+	switch {
+	case err == nil:
+	case a.Calls != "" || len(a.Outside) > 0:
+		return setup.Error(setup.Target, fmt.Errorf("answer the calls to outside hosts: %w", err), "The engine's kernel needs nftables with NAT.")
+	default:
+		h.options.Progress("note: calls to outside hosts will fail, because Pestle cannot answer them here: " + err.Error())
+	}
+	return nil
+}
+
+// connectStandIn makes every pod look up the outside hosts at the stand-in.
+func (h *projectHost) connectStandIn(ctx context.Context) error {
+	var taken []netip.Addr
+	for _, p := range h.pods {
+		taken = append(taken, p.addresses...)
+	}
+	if err := h.outside.Listen(taken); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, callWithin)
+	defer cancel()
+	return briefly(parallel(h.pods, func(p *pod) error {
+		server, connected := h.outside.NameServerFor(p.addresses)
+		if !connected {
+			return nil
+		}
+		names := &agent.Names{Server: server, Inside: h.task.Outside.Names, Domains: h.task.Outside.Domains}
+		_, err := p.agent.Call(ctx, agent.Request{Op: agent.Resolve, Names: names})
+		return err
+	}))
+}
+
+// serviceAt names the service at an address, or all services that share its network namespace.
+func (h *projectHost) serviceAt(address netip.Addr) string {
+	owner, _ := h.ProcessAt(address)
+	var names []string
+	for _, s := range h.services {
+		if owner != "" && s.Pod == owner {
+			names = append(names, s.Service)
+		}
+	}
+	return strings.Join(names, " or ")
+}
+
+// OutsideEffects implements driver.Project.
+func (h *projectHost) OutsideEffects() []byte { return h.outside.Effects() }
+
+// OutsideRefusals implements driver.Project.
+func (h *projectHost) OutsideRefusals() []string { return h.outside.Refusals() }
+
+// explainRefusals adds to an error what the stand-in knows of calls that it could not answer.
+func (h *projectHost) explainRefusals(err error) error {
+	refusals := h.outside.Refusals()
+	if err == nil || len(refusals) == 0 {
+		return err
+	}
+	return fmt.Errorf("%w\n  %s", err, strings.Join(refusals, "\n  "))
+}
