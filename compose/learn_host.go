@@ -56,7 +56,7 @@ func (h *projectHost) followExample(ctx context.Context, plan scenarios.Plan, ta
 	}
 	path, err := learn.Follow(ctx, task, c)
 	if err != nil {
-		return err
+		return errors.New(strings.Join(append([]string{err.Error()}, h.outside.Refusals()...), "\n  "))
 	}
 	text, _ := json.Marshal(path) // texts cannot fail
 	return os.WriteFile(filepath.Join(runPath, pathName), text, 0o644)
@@ -162,6 +162,9 @@ func (c *classroom) Hold(ctx context.Context, services []string, held bool) erro
 }
 
 func (c *classroom) Calls() (calls []learn.Call) {
+	for _, call := range c.host.outside.Calls() {
+		calls = append(calls, learn.Call{Method: call.Method, Host: call.Host, Path: call.Path, Text: call.Text})
+	}
 	return calls
 }
 
