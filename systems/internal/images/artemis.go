@@ -48,7 +48,7 @@ func readArtemis(b *broker) bool {
 		b.useTLS(find(`keyStorePath=([^;&]+)`, parameters), strings.Contains(parameters, "needClientAuth=true"))
 	}
 	if strings.Contains(config, "<persistence-enabled>false") || strings.Contains(b.Text(), "--disable-persistence") {
-		b.warn("Persistence is off, so a kill loses messages; expect the run to fail. Set persistence-enabled to true.")
+		b.losesInKill("Persistence is off, so a kill loses messages, which fails the test. Set persistence-enabled to true.")
 	}
 	if strings.Contains(config, "<cluster-connection") || strings.Contains(b.Text(), "--clustered") {
 		b.warn("Pestle tests one Artemis broker, and not its cluster.")

@@ -18,7 +18,7 @@ func beanstalkdImages() system {
 func readBeanstalkd(b *broker) bool {
 	line := " " + strings.Join(b.args, " ")
 	if b.node.Address = b.at(find(` -p *(\d+)`, line), "11300"); !strings.Contains(line, " -b") {
-		b.warn("The command has no -b, and without a binlog a kill loses all jobs; expect the run to fail. Start " + b.Service + " with -b DIRECTORY.")
+		b.losesInKill("The command has no -b, and without a binlog a kill loses all jobs, which fails the test. Start " + b.Service + " with -b DIRECTORY.")
 	}
 	return true
 }

@@ -48,6 +48,11 @@ func repository(image string) string {
 	return name
 }
 
+// isOfficial reports whether an image is Docker's official one of a name, from Docker Hub or a mirror.
+func isOfficial(image, name string) bool {
+	return matches(`^([\w-]+[.:][\w.:-]+/|(.*/)?library/)?`+name+`([:@][^/]*)?$`, image)
+}
+
 func isBitnami(image string) bool { return strings.Contains(image, "bitnami") }
 
 // Text returns the command and the values of the variables, one on each line.

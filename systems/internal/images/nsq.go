@@ -70,7 +70,7 @@ func readPestle(b *broker) bool {
 	}
 	o := readNSQListeners(b)
 	if b.peers += " " + o.get("cluster"); o.get("durability") == "memory" {
-		b.warn("With --durability=memory, a kill can lose messages. Remove that flag to keep them.")
+		b.losesInKill("With --durability=memory, a kill can lose messages. Remove that flag to keep them.")
 	}
 	return true
 }

@@ -66,7 +66,7 @@ func readRabbit(b *broker) bool {
 	}
 	// The official images without "management" in their tag collect no statistics, even with the plugin.
 	managed := strings.Contains(b.Image, "management") || isOn(b.Env["RABBITMQ_MANAGEMENT_ALLOW_WEB_ACCESS"]) ||
-		!matches(`^(docker.io/)?(library/)?rabbitmq(:|$)|bitnami`, b.Image) && strings.Contains(plugins, "rabbitmq_management")
+		!isOfficial(b.Image, "rabbitmq") && !isBitnami(b.Image) && strings.Contains(plugins, "rabbitmq_management")
 	port := o.get("management.tcp.port", "management.listener.port")
 	if monitors := logInToRabbit(b, o); monitors && managed && o.get("management.path_prefix") == "" && (port != "" || o.get("management.ssl.port") == "") {
 		b.node.HTTP, b.Auth.PlainHTTP = b.at(port, "15672"), onlyTLS

@@ -22,9 +22,16 @@ type Cluster struct {
 	Secret   string   // the password or token, which must not be stored or printed
 	Needs    []string // further services without which it does not work, such as its controllers
 	Warnings []string // sentences
+	Losses   []Loss   // the settings that lose acknowledged data
 	Refusal  string   // why it cannot be tested and what to do, or ""
 	Client   string   // if it can be an application's store, the start of a shell command that logs in to it
-	Listing  []string // if it can be an application's store, a command that lists the effects
+	Listing  []string // if it can be an application's store, the outline of a command that lists the effects; Pestle itself uses Client
+}
+
+// Loss is a setting that loses acknowledged data in an outage.
+type Loss struct {
+	After  target.Outage // the mildest outage that does so
+	Remedy string        // sentences that name the setting and the change
 }
 
 // Traits holds what a scenario must know of a system with its vendor's defaults.
@@ -71,6 +78,12 @@ func (b *broker) refuse(format string, args ...any) {
 }
 
 func (b *broker) warn(sentence string) { b.Warnings = append(b.Warnings, sentence) }
+
+// losesInKill warns of a setting that loses data in a kill, and keeps it for the run's diagnosis.
+func (b *broker) losesInKill(sentences string) {
+	b.warn(sentences)
+	b.Losses = append(b.Losses, Loss{target.BrokerEnded, sentences})
+}
 
 // Recognize returns the clusters among a project's containers, the likeliest system first.
 func Recognize(project []Container) (clusters []Cluster) {
@@ -173,6 +186,11 @@ func join(members []*broker) Cluster {
 		for _, other := range b.project {
 			if other.NamedIn(b.peers) {
 				c.Needs = append(c.Needs, other.Service)
+			}
+		}
+		for _, loss := range b.Losses {
+			if !slices.Contains(c.Losses, loss) {
+				c.Losses = append(c.Losses, loss)
 			}
 		}
 		c.Nodes, c.Refusal = append(c.Nodes, b.node), cmp.Or(c.Refusal, b.Refusal)

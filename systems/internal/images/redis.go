@@ -24,7 +24,9 @@ func redisSettings(b *broker) options {
 	o := options{}
 	variable := func(name string) string { return b.variable("REDIS_"+name, "VALKEY_"+name) }
 	// Other images ignore Bitnami's variables, which projects often set nevertheless.
-	if (isBitnami(b.Image) || variable("AOF_ENABLED") != "") && !matches(`(?m)^\S*-server\b`, b.script()) {
+	official := isOfficial(b.Image, "redis") || matches(`(^|/)valkey/valkey([:@]|$)`, b.Image)
+	likeBitnami := isBitnami(b.Image) || variable("AOF_ENABLED") != "" && !official
+	if likeBitnami && !matches(`(?m)^\S*-server\b`, b.script()) {
 		o.add("appendonly", cmp.Or(variable("AOF_ENABLED"), "yes"))
 		o.add("requirepass", variable("PASSWORD"))
 		o.add("port", variable("PORT_NUMBER"))
@@ -48,9 +50,9 @@ func redisSettings(b *broker) options {
 			b.warn("The configuration file is not among the project's files, so the port, the login and the persistence are guesses.")
 		}
 	}
-	extra := variable("EXTRA_FLAGS")
-	if !matches(`^(docker.io/)?(library/)?redis(:|$)`, b.Image) {
-		extra += " " + variable("ARGS")
+	extra := ""
+	if !isOfficial(b.Image, "redis") {
+		extra = variable("EXTRA_FLAGS") + " " + variable("ARGS")
 	}
 	return o.addLines(strings.ReplaceAll(" "+extra+" "+strings.Join(b.args, " "), " --", " \n"))
 }
@@ -69,8 +71,8 @@ func readRedis(b *broker) bool {
 	if isOn(o.get("cluster-enabled")) || strings.HasSuffix(b.Repository(), "-cluster") {
 		b.refuse("is part of a sharded Redis Cluster, which Pestle does not support; test one primary, with or without replicas")
 	}
-	if b.peers == "" && !isOn(o.get("appendonly")) {
-		b.warn("Without appendonly, a kill loses the messages since the last snapshot, so expect the run to fail. Start " + b.Service + " with --appendonly yes.")
+	if b.peers == "" {
+		findRedisLosses(b, o)
 	}
 	for _, c := range b.project {
 		if strings.Contains(c.Repository()+c.script(), "sentinel") && matches(`redis|valkey`, c.Image+c.script()) && b.NamedIn(c.Text()+"\n"+c.textOf(`sentinel`)) {
@@ -87,6 +89,23 @@ func readRedis(b *broker) bool {
 	b.Client = strings.Replace(client, "YOUR_PASSWORD_VARIABLE", secretVariable, 1) + " -e"
 	b.Listing = []string{"sh", "-c", client + " LRANGE YOUR_LIST 0 -1"}
 	return true
+}
+
+func findRedisLosses(b *broker, o options) {
+	switch {
+	case !isOn(o.get("appendonly")):
+		ignored := ""
+		if isOn(b.variable("REDIS_AOF_ENABLED", "VALKEY_AOF_ENABLED")) {
+			ignored = " Only Bitnami's image reads the variable AOF_ENABLED."
+		}
+		b.losesInKill("Without appendonly, a kill of " + b.Service + " loses the data since its last snapshot, which fails the test. Start " + b.Service + " with --appendonly yes." + ignored)
+		fallthrough
+	case !strings.EqualFold(o.get("appendfsync"), "always"):
+		b.Losses = append(b.Losses, Loss{target.PowerWasLost, "Without appendfsync always, a power loss of " + b.Service + " loses its last writes. Start " + b.Service + " with --appendonly yes --appendfsync always."})
+	}
+	if policy := strings.ToLower(o.get("maxmemory-policy")); matches(`^allkeys-\w+$`, policy) {
+		b.warn("With maxmemory-policy " + policy + ", " + b.Service + " deletes waiting messages when it reaches maxmemory. The test does not fill it. For a queue, set noeviction.")
+	}
 }
 
 func logInToRedis(b *broker, o options) {

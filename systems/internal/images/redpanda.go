@@ -60,7 +60,13 @@ func readRedpanda(b *broker) bool {
 		b.peers += " " + textAt(cmp.Or(seed.At("host"), seed), "address")
 	}
 	if flags.get("mode") == "dev-container" || isOn(settings.get("write_caching_default")) {
-		b.warn("With --mode dev-container or write caching, Redpanda acknowledges a message before it is on disk, so a kill can lose it. To prevent that, set write_caching_default to false.")
+		b.losesInKill("With --mode dev-container or write caching, Redpanda acknowledges a message before it is on disk, so a kill can lose it. To prevent that, set write_caching_default to false.")
+	}
+	if bypassesFsync(flags, settings, text != "") {
+		const remedy = "Redpanda's image starts in development mode, which bypasses fsync, so a power loss can lose messages that production mode keeps. " +
+			"To test production's durability, start it with --unsafe-bypass-fsync=false, and set write_caching_default to false."
+		b.warn(remedy)
+		b.Losses = append(b.Losses, Loss{target.PowerWasLost, remedy})
 	}
 	advertised := listeners("advertise-kafka-addr", "REDPANDA_ADVERTISE_KAFKA_ADDRESS", "advertised_kafka_api")
 	if advertised == nil {
@@ -68,6 +74,18 @@ func readRedpanda(b *broker) bool {
 	}
 	b.chooseListener(advertised, listeners("kafka-addr", "REDPANDA_KAFKA_ADDRESS", "kafka_api"), func(b *broker, name string) { secureRedpanda(b, node, settings, name) })
 	return true
+}
+
+// bypassesFsync reports whether Redpanda runs in development mode. The image's own redpanda.yaml selects
+// that mode, and a project's file replaces it.
+func bypassesFsync(flags, settings options, ownFile bool) bool {
+	if given := cmp.Or(flags.get("unsafe-bypass-fsync"), settings.get("unsafe_bypass_fsync")); given != "" {
+		return isOn(given)
+	}
+	if given := settings.get("developer_mode"); given != "" {
+		return isOn(given)
+	}
+	return flags.get("mode") == "dev-container" || !ownFile
 }
 
 func secureRedpanda(b *broker, node *form.Node, settings options, listener string) {
@@ -110,6 +128,7 @@ func redpandaRecipe(t target.Target, n systems.Node, at systems.Site) (Recipe, e
 	}
 	command := []string{
 		"redpanda", "start", "--overprovisioned", "--check=false", "--smp=1", "--memory=1G", "--reserve-memory=0M",
+		"--unsafe-bypass-fsync=false", // the image starts in development mode
 		"--kafka-addr=0.0.0.0:" + portOf(n.TCP), "--advertise-kafka-addr=" + n.TCP, "--rpc-addr=" + n.Peer, "--advertise-rpc-addr=" + n.Peer,
 	}
 	if n.Number > 1 {
