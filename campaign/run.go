@@ -180,6 +180,7 @@ func conclude(o Options, run reports.Run, plan scenarios.Plan, verdict checker.V
 	completeSubject(&run)
 	run.KnownBugs = matchKnownBugs(dir, run, plan, verdict)
 	diagnose(dir, &run, plan, verdict)
+	run.Remedies = projectRemedies(dir, plan, verdict)
 	if story, ok := reports.NewStory(run, verdict, extract.Lines); ok {
 		run.Timeline = story.Timeline()
 	}

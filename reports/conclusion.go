@@ -22,6 +22,9 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 		return ""
 	case Failed:
 		text, next = failureCause(run, verdict)+run.Diagnosis.lines(), nextAfterFailure(dir, run, verdict)
+		for _, remedy := range run.Remedies {
+			text += labelled("hint", remedy)
+		}
 		if advice := cmp.Or(run.applicationAdvice(verdict), run.Client.advice(verdict)); advice != "" {
 			text += labelled("hint", advice)
 		}
@@ -107,6 +110,8 @@ func nextAfterFailure(dir string, run Run, verdict checker.Verdict) string {
 		return run.VM.inspectCommand(dir, v.T, run.Timeline)
 	case v.Trial != "":
 		return page.ReplayCommand(dir)
+	case len(run.Remedies) > 0: // the cause is known, so try the remedy
+		return run.Command
 	case !worlds.IsSimulated(run.World):
 		return page.ReplayCommand(dir) + " --times 10"
 	case !run.Shrunk:

@@ -43,7 +43,7 @@ func (r Run) knownView(verdict checker.Verdict) (view knownView) {
 			others = append(others, p.Slug)
 		}
 	}
-	if others != nil && (view.Bugs != nil || r.Subject != nil && known.Covers(r.Subject.System)) {
+	if others != nil && len(r.Remedies) == 0 && (view.Bugs != nil || r.Subject != nil && known.Covers(r.Subject.System)) {
 		view.New = "Violations of " + strings.Join(others, ", ") + " match no bug that Pestle recognises."
 	}
 	return view

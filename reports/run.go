@@ -37,6 +37,8 @@ type Run struct {
 	Diagnosis *Diagnosis     // how a real broker failed; nil for other runs; see Explain
 	Calls     map[int]string // the arguments of the administrative calls and commands, by the number of their fault
 
+	Remedies []string // the settings of a Compose project that may explain a loss, each with its remedy
+
 	BuiltinApplication bool // the application is Pestle's own, so its violations are the target's
 
 	Application *Application // see Tally.Application

@@ -51,6 +51,7 @@ type VerdictFile struct {
 	Omissions []scenarios.Omission `json:"omissions,omitempty"`  // the known triggers that the plan leaves out
 	Subject   *subject.Subject     `json:"subject,omitempty"`    // what was tested
 	Diagnosis string               `json:"diagnosis,omitempty"`  // how a real broker failed, in one sentence
+	Remedies  []string             `json:"remedies,omitempty"`   // the settings of a Compose project that may explain a loss, each with its remedy
 	KnownBugs []KnownBug           `json:"known_bugs,omitempty"` // the violations that match a known bug
 
 	Totals       Totals                `json:"totals"`
@@ -99,6 +100,7 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 		Subject:      run.Subject,
 		KnownBugs:    run.KnownBugs,
 		Diagnosis:    run.Diagnosis.sentence(),
+		Remedies:     run.Remedies,
 		Warnings:     run.Warnings,
 		HarnessError: run.HarnessError,
 		Origin:       tally.Origin,
