@@ -68,13 +68,15 @@ func (p *projectFlags) write(cmd *cobra.Command, asJSON bool) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := createFile(d.File, d.Text); err != nil {
-		return err
+	if d.Text != nil {
+		if err := createFile(d.File, d.Text); err != nil {
+			return err
+		}
 	}
 	if asJSON {
 		return json.NewEncoder(cmd.OutOrStdout()).Encode(d)
 	}
-	fmt.Fprintf(cmd.OutOrStdout(), "%s\nCreated %s from these guesses. To run it:\n  pestle run %[2]s\n", d.Guesses(), d.File)
+	fmt.Fprintf(cmd.OutOrStdout(), "%s\n%s", d.Guesses(), d.Next(p.words()))
 	return nil
 }
 
@@ -110,5 +112,22 @@ func (p *projectFlags) isUneditedDraft(cmd *cobra.Command, file string) bool {
 		return false
 	}
 	d, err := compose.Draft(cmd.Context(), p.Compose, p.broker)
-	return err == nil && bytes.Equal(d.Text, text)
+	return err == nil && d.Text != nil && bytes.Equal(d.Text, text)
+}
+
+// words returns the flags that select the project, as the words of a command line.
+func (p *projectFlags) words() (words []string) {
+	add := func(flag string, values ...string) {
+		for _, value := range values {
+			if value != "" {
+				words = append(words, flag, value)
+			}
+		}
+	}
+	add("--compose", p.Files...)
+	add("--profile", p.Profiles...)
+	add("--env-file", p.EnvFiles...)
+	add("--allow", p.Allow...)
+	add("--broker", p.broker)
+	return words
 }

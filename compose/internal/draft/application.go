@@ -1,25 +1,26 @@
 package draft
 
 import (
-	"cmp"
-	"fmt"
 	"maps"
 	"regexp"
 	"slices"
 	"strings"
 
-	"pestle/scenarios"
 	"pestle/systems/catalog"
 	"pestle/systems/target"
 )
 
-// This file guesses the application, and writes its commented part of the scenario.
+// This file guesses the application.
 
 var (
 	tool      = regexp.MustCompile(`(?i)[-_]ui\b|exporter|console|admin|registry|connect\b|ksql|-rest\b|control-center|akhq|kafdrop|k(afka)?cat|commander|insight|proxy|bouncer|nginx|envoy|traefik|prometheus|grafana|collector|flink|flower|-box\b`)
-	handler   = regexp.MustCompile(`(?i)consum|worker|process|handler|subscri|listener|sink`)
+	handler   = regexp.MustCompile(`(?i)consum|worker|process|handler|subscri|listener|sink|sidekiq|dramatiq|good_job|jobs?\b`)
 	plainName = regexp.MustCompile(`^[A-Za-z][\w.:-]{0,63}$`)
 	otherUse  = regexp.MustCompile(`(?i)(^|_)(OUT|OUTPUT|DLQ|DEAD|RETRY|RESULT)_|PASS|SECRET|TOKEN`)
+
+	scheduler    = regexp.MustCompile(`(?i)^\S*(scheduler?|cron|clock|beat)\b|\bcelery\b.* beat\b|\b(rq-?scheduler|crond?|clockwork|supercronic)\b`)
+	alsoWorks    = regexp.MustCompile(` (rq)?worker\b|\bsidekiq\b`)
+	serverOption = regexp.MustCompile(`--(worker|process)\S*|\S*UvicornWorker`) // a web server has workers too
 )
 
 func (d *Draft) container(service string) (c catalog.Container) {
@@ -51,25 +52,63 @@ func (d *Draft) storeOf(c catalog.Container) (s Store) {
 	return s
 }
 
+// mayHandleWork reports whether a container keeps running, and may run the team's code.
+func (d *Draft) mayHandleWork(c catalog.Container) bool {
+	s := d.project.Services[c.Service]
+	if d.isInfrastructure(c) || d.endsByItself(c) || len(d.project.Hazards(s)) > 0 || slices.Contains(d.project.WithDependencies(d.needed()...), s) {
+		return false
+	}
+	if d.project.Builder(s) != nil {
+		return true
+	}
+	isBrokersTool := slices.ContainsFunc(d.clusters, func(o catalog.Cluster) bool { return d.container(o.Nodes[0].Service).Image == c.Image })
+	return !isBrokersTool && (d.usesQueue(c) || d.storeOf(c).Service != "")
+}
+
+// usesQueue reports whether a container uses a broker, even one that Pestle cannot test.
+func (d *Draft) usesQueue(c catalog.Container) bool {
+	return slices.ContainsFunc(d.containers, func(o catalog.Container) bool {
+		isKnown := slices.ContainsFunc(d.clusters, func(cluster catalog.Cluster) bool { return cluster.Has(o.Service) })
+		return (isKnown || foreignBroker(o) != "") && d.uses(c, o.Service)
+	})
+}
+
+// isScheduler reports whether a container only enqueues work at set times.
+func isScheduler(c catalog.Container) bool {
+	text := c.Service + " " + startup(c)
+	return scheduler.MatchString(text) && !alsoWorks.MatchString(text)
+}
+
+// isWorker reports whether a container's name or command says that it takes work from a queue.
+func isWorker(c catalog.Container) bool {
+	return handler.MatchString(serverOption.ReplaceAllString(c.Service+" "+startup(c), ""))
+}
+
 func (d *Draft) findApplication() {
-	best, below := 0, d.project.WithDependencies(d.needed()...)
+	best := 0
+	var schedulers []string
 	for _, c := range d.containers {
-		s := d.project.Services[c.Service]
-		built := d.project.Builder(s) != nil
-		ofVendor := d.isInfrastructure(c) ||
-			!built && c.Image == d.container(d.Brokers[0].Service).Image
-		if ofVendor || slices.Contains(below, s) || d.endsByItself(c) || d.isStore(c.Service) || len(d.project.Hazards(s)) > 0 || !built && !d.usesBrokers(c) {
+		if !d.mayHandleWork(c) {
 			continue
 		}
+		if isScheduler(c) {
+			schedulers = append(schedulers, c.Service)
+			continue
+		}
+		s := d.project.Services[c.Service]
 		score := 0 // each sign outweighs all later ones
-		for _, sign := range []bool{d.usesBrokers(c), handler.MatchString(c.Service + " " + strings.Join(c.Command, " ")), nameIn(c, "group") != "", d.storeOf(c).Service != "", built, len(s.Ports) == 0} {
-			if score *= 2; sign {
+		for _, sign := range []bool{d.usesBrokers(c), d.usesQueue(c), isWorker(c), nameIn(c, "group") != "", d.storeOf(c).Service != "", d.project.Builder(s) != nil, len(s.Ports) == 0} {
+			score *= 2
+			if sign {
 				score++
 			}
 		}
 		if score > best {
 			d.Application, best = c.Service, score
 		}
+	}
+	for _, name := range schedulers {
+		d.Notes = append(d.Notes, name+" seems to be a scheduler, so it is not taken for the worker.")
 	}
 }
 
@@ -86,71 +125,4 @@ func nameIn(c catalog.Container, what string) string {
 		return m[1]
 	}
 	return ""
-}
-
-// undeclared lists the services that the application seems to need without depending on them.
-func (d *Draft) undeclared(app catalog.Container, store string) (names []string) {
-	started := d.project.WithDependencies(append(d.needed(), app.Service, store)...)
-	for _, c := range d.containers {
-		s := d.project.Services[c.Service]
-		if !slices.Contains(started, s) && len(d.project.Hazards(s)) == 0 && (d.uses(app, c.Service) || s.SetsUp() && (d.usesBrokers(c) || d.uses(c, store))) {
-			names = append(names, c.Service)
-		}
-	}
-	return names
-}
-
-// applicationPart returns comments that continue the key compose. Its instructions start with ##, so
-// they stay comments when the part is uncommented.
-func (d *Draft) applicationPart(kind target.Kind) string {
-	app := d.container(d.Application)
-	name := cmp.Or(app.Service, "YOUR_SERVICE")
-	store := d.storeOf(app)
-	switch {
-	case store.Service != "":
-	case sqliteFileOf(app) != "":
-		store = Store{Service: name, listing: []string{"sqlite3", sqliteFileOf(app), query}}
-	case len(d.Stores) > 0:
-		store = d.Stores[0]
-	case d.chosen.Listing != nil:
-		store = Store{Service: d.Brokers[0].Service, listing: d.chosen.Listing}
-	default:
-		store = Store{Service: name, listing: []string{"cat", "YOUR_FILE"}}
-	}
-	var b strings.Builder
-	fmt.Fprintf(&b, "\n## To test whether %s loses work (see docs/guides/compose.md):\n## - Delete the test of the brokers, between the two marks above.\n", name)
-	b.WriteString("## - Uncomment the lines below, check the guesses, and replace each YOUR_ word.\n")
-	b.WriteString("## - If the inputs arrive through an API, add send: {http: {url: \"http://SERVICE:PORT/PATH\"}} to application.\n")
-	if more := d.undeclared(app, store.Service); more != nil {
-		fmt.Fprintf(&b, "## - Add what it needs without depends_on to compose.services, probably %s.\n", strings.Join(more, ", "))
-	}
-	if source := d.project.Source; len(source.Allow) == 0 {
-		b.WriteString("#   allow: [power-loss]   # of the store; a container with CAP_SYS_ADMIN attaches a loop device\n")
-	} else if !source.Allows(scenarios.AllowPowerLoss) {
-		b.WriteString("## - Add power-loss to compose.allow, so that the store can lose power.\n")
-	}
-	fmt.Fprintf(&b, "# workload: {topic: %s}   # the topic, stream or exchange of the inputs\n", scalar(cmp.Or(nameIn(app, "topic|stream|exchange|tube"), "YOUR_TOPIC")))
-	fmt.Fprintf(&b, "# application:\n#   service: %s\n", scalar(name))
-	if s := d.project.Services[app.Service]; s != nil && s.Replicas() > 1 {
-		fmt.Fprintf(&b, "#   instances: %d\n", s.Replicas())
-	}
-	for _, key := range kind.Names {
-		guess := nameIn(app, strings.Replace(key, "group", "group|durable|channel", 1))
-		if guess != "" || slices.Contains([]string{"group", "queue", "subject", "field"}, key) {
-			fmt.Fprintf(&b, "#   %s: %s", key, scalar(cmp.Or(guess, "YOUR_"+strings.ToUpper(key))))
-			if key == "field" {
-				b.WriteString("   # the field of a stream entry that holds the input")
-			}
-			b.WriteString("\n")
-		}
-	}
-	fmt.Fprintf(&b, `#   input: '{"id": "{id}"}'   # a message that the service accepts; Pestle fills in {id}
-#   effects:   # the command prints a line with the id of each input that was handled
-#     service: %s
-#     command: %s
-#   guarantee: at-least-once   # or exactly-once
-# faults: standard
-# phases: {recovery: %s}   # the time that a broker may take to restart
-`, scalar(store.Service), list(store.listing), d.chosen.Recovery)
-	return b.String()
 }

@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strings"
 
+	"pestle/compose/internal/propose"
 	"pestle/compose/internal/stack"
 	"pestle/scenarios"
 	"pestle/systems/catalog"
@@ -24,7 +25,7 @@ import (
 
 // Draft is a scenario, with the guesses that led to it.
 type Draft struct {
-	File string `json:"file"` // its name, in the directory that the project's paths start from
+	File string `json:"file"` // its name, in the directory that the project's paths start from; "" if there is no broker to test
 	Text []byte `json:"-"`
 
 	Files       []string      `json:"compose_files"`
@@ -39,6 +40,9 @@ type Draft struct {
 	Notes       []string      `json:"notes,omitempty"`
 	Warnings    []string      `json:"warnings,omitempty"`
 
+	JobLibrary string             `json:"job_library,omitempty"` // that of Application
+	Proposals  []propose.Proposal `json:"proposals,omitempty"`   // the examples that would test the team's code, the best first
+
 	project    *stack.Project
 	containers []catalog.Container
 	clusters   []catalog.Cluster
@@ -50,15 +54,17 @@ var errNoBroker = errors.New("no service of the project runs a broker that Pestl
 // forProject drafts the scenario for a resolved project. choice is a broker's service, a system, or "".
 func forProject(ctx context.Context, p *stack.Project, choice string) (*Draft, error) {
 	d := &Draft{File: "stack.yaml", Files: p.Source.Files, project: p, containers: p.Containers(ctx)}
-	if d.clusters = catalog.Recognize(d.containers); len(d.clusters) == 0 {
-		return nil, errNoBroker
+	d.clusters = catalog.Recognize(d.containers)
+	if len(d.clusters) == 0 {
+		return d.withoutBroker(choice, errNoBroker)
 	}
 	if err := d.choose(choice); err != nil {
-		return nil, err
+		return d.withoutBroker(choice, err)
 	}
 	d.adoptChosen()
 	d.findStores()
 	d.findApplication()
+	d.findProposals()
 	d.leaveOutHazards()
 	d.Text = []byte(d.scenario())
 	return d, d.check()
@@ -72,6 +78,28 @@ func (d *Draft) adoptChosen() {
 			*file = relative
 		}
 	}
+}
+
+// withoutBroker returns a draft that only proposes examples. It returns the reason why no broker can be
+// tested if the user has asked for one, or if the project has no code to test either.
+func (d *Draft) withoutBroker(choice string, reason error) (*Draft, error) {
+	if choice != "" || d.hazardOfBrokers() != "" {
+		return nil, reason
+	}
+	if d.chosen.Refusal != "" {
+		d.Notes = append(d.Notes, "Pestle cannot test the broker by itself: "+d.chosen.Refusal+".")
+	}
+	d.chosen = catalog.Cluster{}
+	d.File = ""
+	d.Brokers = []target.Node{}
+	d.Starts = []string{}
+	d.findStores()
+	d.findApplication()
+	if d.Application == "" {
+		return nil, reason
+	}
+	d.findProposals()
+	return d, nil
 }
 
 func servicesOf(c catalog.Cluster) (names []string) {
@@ -134,9 +162,9 @@ func (d *Draft) hazardOfBrokers() string {
 	return ""
 }
 
-// leaveOutHazards fills in compose.without, also for the application.
+// leaveOutHazards fills in compose.without.
 func (d *Draft) leaveOutHazards() {
-	for _, s := range d.project.WithDependencies(append(d.needed(), d.Application)...) {
+	for _, s := range d.project.WithDependencies(d.needed()...) {
 		if hazards := d.project.Hazards(s); len(hazards) > 0 {
 			d.Without, d.Notes = append(d.Without, s.Name), append(d.Notes, fmt.Sprintf("The service %s is left out, because it %s.", s.Name, hazards[0].Does))
 		}
@@ -185,17 +213,19 @@ func (d *Draft) Guesses() string {
 		row("warning", d.Warnings...)
 		return b.String()
 	}
-	row("system", d.Kind)
-	for _, n := range d.Brokers {
-		row("broker", strings.TrimSuffix(n.Service+" at "+n.Address+", HTTP at "+n.HTTP, ", HTTP at "))
+	if d.Kind != "" {
+		row("system", d.Kind)
+		for _, n := range d.Brokers {
+			row("broker", strings.TrimSuffix(n.Service+" at "+n.Address+", HTTP at "+n.HTTP, ", HTTP at "))
+		}
+		row("credentials", cmp.Or(strings.Join(d.authKeys(), ", "), "none, or the system's default"))
+		row("starts", fmt.Sprintf("%s (%d of the project's %d)", strings.Join(d.Starts, ", "), len(d.Starts), len(d.containers)))
 	}
-	row("credentials", cmp.Or(strings.Join(d.authKeys(), ", "), "none, or the system's default"))
-	row("starts", fmt.Sprintf("%s (%d of the project's %d)", strings.Join(d.Starts, ", "), len(d.Starts), len(d.containers)))
 	for _, s := range d.Stores {
 		row("store", s.Service+" ("+s.Kind+")")
 	}
 	if d.Application != "" {
-		row("application", d.Application+"; to test it, follow the comments at the end of "+d.File)
+		row("application", d.Application)
 	}
 	row("note", d.Notes...)
 	row("warning", d.Warnings...)

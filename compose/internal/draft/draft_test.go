@@ -8,7 +8,6 @@ import (
 	"encoding/pem"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -97,19 +96,14 @@ func TestProjects(t *testing.T) {
 			}
 			check(t, err)
 			e.compare(t, d)
+			if d.Kind == "" {
+				return
+			}
 			private := copyFor(t, d, string(d.Text), "restore=all")
 			for _, name := range d.Auth.Variables() {
 				t.Setenv(name, "")
 				if got, err := private.Credential(t.Context(), name); got != secret {
 					t.Errorf("a run finds %q in %s: %v", got, name, err)
-				}
-			}
-			if d.Application != "" { // follow the instructions
-				head, _, _ := strings.Cut(string(d.Text), beginMark)
-				_, tail, _ := strings.Cut(string(d.Text), endMark)
-				private = copyFor(t, d, head+regexp.MustCompile(`(?m)^# ?`).ReplaceAllString(tail, ""))
-				if !private.Source.Allows(scenarios.AllowPowerLoss) {
-					t.Error("the application's store cannot lose power")
 				}
 			}
 		})
@@ -119,15 +113,15 @@ func TestProjects(t *testing.T) {
 func (e example) compare(t *testing.T, d *Draft) {
 	encoded, err := json.Marshal(d)
 	check(t, err)
-	output := strings.Join(strings.Fields(d.Guesses()+string(d.Text)+string(encoded)), " ")
+	output := strings.Join(strings.Fields(d.Guesses()+d.Next([]string{"--compose", "my file.yaml"})+string(d.Text)+string(encoded)), " ")
 	for _, part := range e.Want {
 		if !strings.Contains(output, part) {
-			t.Errorf("the output lacks %q:\n%s", part, d.Guesses())
+			t.Errorf("the output lacks %q:\n%s", part, d.Guesses()+d.Next(nil))
 		}
 	}
 	for _, part := range append(e.Lacks, secret) {
 		if strings.Contains(output, part) {
-			t.Errorf("the output has %q:\n%s", part, d.Guesses())
+			t.Errorf("the output has %q:\n%s", part, d.Guesses()+d.Next(nil))
 		}
 	}
 }

@@ -14,12 +14,6 @@ import (
 
 // This file writes the text of the scenario.
 
-// The marks around the keys that the test of an application replaces.
-const (
-	beginMark = "# ---- The test of the brokers ----\n"
-	endMark   = "# ---- End of the test of the brokers ----\n"
-)
-
 var (
 	plainScalar = regexp.MustCompile(`^-?[A-Za-z_/][\w./-]*$`)
 	notSlug     = regexp.MustCompile(`[^a-z0-9]+`)
@@ -64,12 +58,13 @@ func (d *Draft) scenario() string {
 	kind, _ := target.Find(d.Kind) // it came from the catalog
 	var b strings.Builder
 	fmt.Fprintf(&b, "# Tests a private copy of the Compose project: pestle run %s\n# docs/reference/scenario-keys.md describes every key.\n", d.File)
+	b.WriteString("# It tests only the broker. To test your own code, run pestle init --example; see docs/guides/compose.md.\n")
 	for _, warning := range d.Warnings {
 		b.WriteString("# Warning: " + warning + "\n")
 	}
 	fmt.Fprintf(&b, "name: %s\n\n%s", d.slug("stack"), d.targetKeys())
-	b.WriteString("\n" + beginMark + d.loadAndFaults(kind) + d.properties() + endMark + "\ncompose:\n" + d.composeKeys(d.needed()))
-	return b.String() + d.applicationPart(kind)
+	b.WriteString("\n" + d.loadAndFaults(kind) + d.properties() + "\ncompose:\n" + d.composeKeys(d.needed()))
+	return b.String()
 }
 
 // slug returns a scenario's name: that of the project, and a suffix.
