@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -27,9 +28,13 @@ var _ systems.LoginChecker = (*System)(nil)
 
 // CheckLogin implements systems.LoginChecker.
 func (s *System) CheckLogin(ctx context.Context, n systems.Node) error {
-	return secure.Node(n).Check(ctx, func(ctx context.Context) error {
+	to := secure.Node(n)
+	return to.Check(ctx, func(ctx context.Context) error {
 		_, err := describe(ctx, s.direct(), n.TCP)
-		if err == nil || secure.Node(n).User != "" {
+		if !to.UsesTLS() && isSilence(err) {
+			return &systems.LoginError{Cause: err} // or Check would try TLS, which a broker that is starting logs as an error
+		}
+		if err == nil || to.User != "" {
 			return err
 		}
 		// A broker hangs up on a client that skips SASL. Asked for no mechanism, it lists its own.
@@ -40,6 +45,14 @@ func (s *System) CheckLogin(ctx context.Context, n systems.Node) error {
 		}
 		return err
 	})
+}
+
+// isSilence reports whether a port was closed or gave no answer in time. A port that expects TLS
+// rejects a request in plain text at once.
+func isSilence(err error) bool {
+	failure, ofNetwork := errors.AsType[*net.OpError](err)
+	late := errors.Is(err, context.DeadlineExceeded) || errors.Is(err, net.ErrClosed)
+	return late || ofNetwork && (failure.Timeout() || errors.Is(err, syscall.ECONNREFUSED))
 }
 
 func mechanismOf(to secure.Endpoint) (sasl.Mechanism, error) {

@@ -2,13 +2,17 @@ package kafka
 
 import (
 	"errors"
+	"io"
+	"net"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"pestle/internal/testsize"
 	"pestle/systems"
 	"pestle/systems/internal/existing"
 	"pestle/systems/target"
@@ -27,6 +31,42 @@ func TestEveryMechanismLogsIn(t *testing.T) {
 				t.Errorf("%s with the %s password: ready is %t", mechanism, password, ready)
 			}
 		}
+	}
+}
+
+func TestOnlyAPortThatRejectsPlainTextIsOfferedTLS(t *testing.T) {
+	const tlsHandshake = 0x16
+	for name, hangsUp := range map[string]bool{"a broker that is starting": false, "a port that hangs up": true} {
+		t.Run(name, func(t *testing.T) {
+			testsize.Slow(t)
+			listener, err := net.Listen("tcp", "127.0.0.1:0")
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer listener.Close()
+			var offered atomic.Bool
+			go func() {
+				for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
+					var first [1]byte
+					_, _ = conn.Read(first[:])
+					offered.CompareAndSwap(false, first[0] == tlsHandshake)
+					if !hangsUp {
+						_, _ = io.Copy(io.Discard, conn)
+					}
+					conn.Close()
+				}
+			}()
+			address := listener.Addr().String()
+			s := New(target.Target{Kind: "kafka", Running: []target.Node{{Address: address}}}.Complete())
+			var n systems.Node
+			n.TCP = address
+			if s.CheckLogin(t.Context(), n) == nil {
+				t.Error("the login succeeded")
+			}
+			if offered.Load() != hangsUp {
+				t.Errorf("TLS was offered: %t", offered.Load())
+			}
+		})
 	}
 }
 
