@@ -1,17 +1,21 @@
 package compose
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
+	"strconv"
 	"syscall"
 	"time"
 
 	"github.com/docker/docker/api/types/container"
 
 	"pestle/faults"
+	"pestle/history/stream"
+	"pestle/run/driver"
 	"pestle/run/inject"
 )
 
@@ -130,7 +134,7 @@ func (m memoryInjector) Inject(ctx context.Context, f faults.Fault, _ uint64) (o
 	if err != nil {
 		return inject.Effect{}, err
 	}
-	if err := m.group.engine.run(ctx, pod.process.id, programPath, hogCommand); err != nil && !isGone(err) { // the process may have hit the limit on its own
+	if err := m.starve(ctx, f, pod); err != nil {
 		return inject.Effect{}, fmt.Errorf("start the process that exhausts the container's memory: %w", err)
 	}
 	died, err := m.group.awaitDeath(ctx, pod)
@@ -140,20 +144,28 @@ func (m memoryInjector) Inject(ctx context.Context, f faults.Fault, _ uint64) (o
 	return inject.Effect{Evidence: fmt.Sprintf("docker: update Memory=%d; %s", limit, died)}, nil
 }
 
-// run starts a second process in a container. It returns os.ErrProcessDone if the container
-// is not running.
-func (e *Engine) run(ctx context.Context, id string, command ...string) error {
-	second, err := e.api.ContainerExecCreate(ctx, id, container.ExecOptions{Cmd: command})
-	if err == nil {
-		err = e.api.ContainerExecStart(ctx, second.ID, container.ExecStartOptions{Detach: true})
+// starve runs the process that uses up a container's memory, until that process ends. The fault is
+// dated to the last moment at which that process saw its victim unharmed.
+func (m memoryInjector) starve(ctx context.Context, f faults.Fault, p *pod) error {
+	known := stream.Now()
+	_, streams, err := p.process.beginExec(ctx, container.ExecOptions{Cmd: []string{programPath, hogCommand}})
+	if err != nil {
+		seen, unseen := m.group.engine.api.ContainerInspect(ctx, p.process.id)
+		if unseen == nil && !seen.State.Running { // the process may have hit the limit on its own
+			return nil
+		}
+		return err
 	}
-	if err == nil {
-		return nil
+	defer streams.Close()
+	defer context.AfterFunc(ctx, streams.Close)()
+	for lines := bufio.NewScanner(newDialogue(streams).answers); lines.Scan(); {
+		unharmed, _ := strconv.ParseInt(lines.Text(), 10, 64) // a torn line gives an earlier time
+		if unharmed > known {
+			known = unharmed
+			m.group.dispatcher.Report(driver.Actuation{Ref: f.Ref, Edge: driver.Looked, At: known})
+		}
 	}
-	if seen, inspect := e.api.ContainerInspect(ctx, id); inspect == nil && !seen.State.Running {
-		return os.ErrProcessDone
-	}
-	return err
+	return nil
 }
 
 // squeeze sets a container's memory limit just above its current usage and returns the
