@@ -261,7 +261,7 @@ func removeWithRetry(ctx context.Context, what string, remove func(context.Conte
 		switch {
 		case err == nil || errdefs.IsNotFound(err):
 			return nil
-		case !errdefs.IsConflict(err) && !strings.Contains(err.Error(), "has active endpoints"):
+		case !isInUse(err):
 			return fmt.Errorf("remove %s: %w", what, err)
 		}
 		select {
@@ -270,6 +270,12 @@ func removeWithRetry(ctx context.Context, what string, remove func(context.Conte
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
+}
+
+// isInUse reports whether an object cannot be removed until another one is. Podman keeps a container
+// while another has one of its namespaces.
+func isInUse(err error) bool {
+	return errdefs.IsConflict(err) || strings.Contains(err.Error(), "has active endpoints") || strings.Contains(err.Error(), "has dependent containers")
 }
 
 // Words returns a one-line summary of the run's objects, such as "id: 2 containers, 1

@@ -133,6 +133,9 @@ func (e *Engine) relay(ctx context.Context, conn net.Conn) {
 
 // fetch copies the run's files from a container into the run directory.
 func (r *launcher) fetch(ctx context.Context, container string) error {
+	// Podman cannot copy from a container that exits meanwhile.
+	_ = r.engine.api.ContainerKill(ctx, container, "KILL") // it has usually exited
+	r.objects.howItEnded(ctx, container)
 	archive, _, err := r.engine.api.CopyFromContainer(ctx, container, runPath)
 	if err == nil {
 		err = errors.Join(extractRun(archive, r.Dir), archive.Close())
