@@ -23,7 +23,10 @@ const defaultContext = "default"
 // then the default socket. It returns the context's name and the client options.
 func endpoint() (name string, options []client.Opt, err error) {
 	fromEnv := []client.Opt{client.FromEnv}
-	if os.Getenv(client.EnvOverrideHost) != "" {
+	if host := os.Getenv(client.EnvOverrideHost); host != "" {
+		if !isSupported(host) {
+			return "", nil, fmt.Errorf("DOCKER_HOST is %q, and %s, and set DOCKER_HOST to that", host, onlySockets)
+		}
 		return defaultContext, fromEnv, nil
 	}
 	home, _ := os.UserHomeDir() // without a home directory there is no configuration to find
@@ -43,6 +46,13 @@ func endpoint() (name string, options []client.Opt, err error) {
 	return name, options, err
 }
 
+const onlySockets = "only unix:// and tcp:// engines are supported; forward its socket with ssh -L"
+
+// isSupported reports whether the client can reach an address. It would send HTTP to any other.
+func isSupported(host string) bool {
+	return strings.HasPrefix(host, "unix://") || strings.HasPrefix(host, "tcp://")
+}
+
 // contextOptions reads a context from the store in Docker's configuration directory.
 func contextOptions(dir, name string) ([]client.Opt, error) {
 	id := fmt.Sprintf("%x", sha256.Sum256([]byte(name)))
@@ -53,8 +63,8 @@ func contextOptions(dir, name string) ([]client.Opt, error) {
 		return nil, fmt.Errorf("read the Docker context %q: %w; choose one that `docker context ls` lists, or set DOCKER_HOST", name, err)
 	}
 	host := meta.Endpoints.Docker.Host
-	if !strings.HasPrefix(host, "unix://") && !strings.HasPrefix(host, "tcp://") {
-		return nil, fmt.Errorf("the Docker context %q points to %q, and only unix:// and tcp:// engines are supported; forward its socket with ssh -L, choose another with `docker context use`, or set DOCKER_HOST", name, host)
+	if !isSupported(host) {
+		return nil, fmt.Errorf("the Docker context %q points to %q, and %s, choose another with `docker context use`, or set DOCKER_HOST", name, host, onlySockets)
 	}
 	options := []client.Opt{client.WithHost(host), client.WithVersionFromEnv()}
 	tlsFile := func(file string) string {

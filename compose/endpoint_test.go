@@ -56,6 +56,7 @@ func TestConnectFollowsDockerContexts(t *testing.T) {
 		{name: "stopped engine", context: "stopped", failure: `no.sock (Docker context "stopped")`},
 		{name: "unknown context", context: "gone", failure: `read the Docker context "gone"`},
 		{name: "ssh", context: "remote", failure: "only unix:// and tcp://"},
+		{name: "ssh in DOCKER_HOST", host: strings.Replace(hostOf(secure), "tcp", "ssh", 1), failure: "only unix:// and tcp://"},
 		{name: "damaged configuration", config: "{", failure: "config.json: unexpected end"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
