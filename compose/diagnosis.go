@@ -104,12 +104,18 @@ func (h *Host) examine(ctx context.Context, d *Diagnosis) error {
 		if !spec.In(scenarios.WorldDocker) {
 			continue
 		}
-		k := KindHere{Kind: spec.Kind, OK: true}
-		if h.injectorOf(spec.Kind) != nil { // faults without an injector are signals, which always work
-			k.Why = h.Can(faults.Fault{Kind: spec.Kind})
-			k.OK = k.Why == ""
-		}
-		d.Kinds = append(d.Kinds, k)
+		d.Kinds = append(d.Kinds, h.judgeKind(spec.Kind))
 	}
 	return nil
+}
+
+// judgeKind says whether the engine can inject a kind of fault.
+func (h *Host) judgeKind(kind faults.Kind) KindHere {
+	why := "" // other faults without an injector are signals, which always work
+	if kind == faults.Pause {
+		why = h.engine.cannotFreeze()
+	} else if h.injectorOf(kind) != nil {
+		why = h.Can(faults.Fault{Kind: kind})
+	}
+	return KindHere{Kind: kind, OK: why == "", Why: why}
 }

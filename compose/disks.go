@@ -2,6 +2,7 @@ package compose
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -11,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/docker/docker/api/types/container"
+	"github.com/docker/docker/api/types/filters"
 	"github.com/docker/docker/api/types/mount"
 
 	"pestle/compose/internal/disk"
@@ -29,22 +31,23 @@ const disksName = "loop.disks"
 
 // serveDisks runs in that container.
 func serveDisks(in io.Reader, out io.Writer) error {
-	return answerLines(in, out, func(line string) (string, error) {
+	disks := map[string]*disk.Disk{}
+	return answerLines(in, out, func(line string) (answer string, err error) {
 		switch verb, name, _ := strings.Cut(line, " "); verb {
 		case "attach":
-			return disk.Attach(name)
+			disks[name], err = disk.New(name)
+			return "", err
 		case "sync":
-			return "", disk.Sync(name)
-		case "release":
-			return "", disk.AwaitRelease(name)
+			return "", disks[name].Sync()
 		default:
-			written, err := disk.CutPower(name)
+			written, err := disks[name].CutPower()
 			return strconv.FormatBool(written), err
 		}
 	})
 }
 
-// startDisks starts the container that holds the disks, and returns their devices.
+// startDisks starts the container that holds the disks, and returns the paths of their devices on
+// the engine's machine.
 func (o *runObjects) startDisks(ctx context.Context, count int) (devices []string, err error) {
 	host := o.hardened(container.HostConfig{
 		NetworkMode: "none", CapAdd: []string{"SYS_ADMIN", "MKNOD", "DAC_OVERRIDE"},
@@ -67,11 +70,22 @@ func (o *runObjects) startDisks(ctx context.Context, count int) (devices []strin
 		return nil, err
 	}
 	defer streams.Close()
-	holder, devices := newDialogue(streams), make([]string, count)
-	for i := 0; i < count && err == nil; i++ {
-		devices[i], err = holder.ask(ctx, "attach", i)
+	seen, err := o.engine.api.ContainerInspect(ctx, made.ID)
+	if err != nil {
+		return nil, err
 	}
-	return devices, err
+	volume := slices.IndexFunc(seen.Mounts, func(m container.MountPoint) bool { return m.Destination == disk.Dir })
+	if volume < 0 {
+		return nil, errors.New("the engine does not say where it keeps a volume")
+	}
+	holder := newDialogue(streams)
+	for number := range count {
+		if _, err := holder.ask(ctx, "attach", number); err != nil {
+			return nil, err
+		}
+		devices = append(devices, disk.Link(seen.Mounts[volume].Source, strconv.Itoa(number)))
+	}
+	return devices, nil
 }
 
 // attachDisks gives a disk to each volume that can lose power.
@@ -146,9 +160,10 @@ func (d *diskInjector) Inject(ctx context.Context, f faults.Fault, _ uint64) (in
 	return inject.Effect{Evidence: "unsynced data dropped in " + s.diskPaths()}, d.host.kill(ctx, s.pod)
 }
 
-// awaitPower waits until the next start of a service would recover its disks. The service would
-// otherwise be blamed for their I/O errors.
-func (d *diskInjector) awaitPower(ctx context.Context, s *service) error {
+// checkPower returns an error unless the next start of a service would recover its disks. The engine
+// mounts a volume anew only if no container is using it, and the service would be blamed for the
+// I/O errors of the old mount.
+func (d *diskInjector) checkPower(ctx context.Context, s *service) error {
 	d.mu.Lock()
 	lostPower := d.dark[s]
 	delete(d.dark, s)
@@ -156,9 +171,24 @@ func (d *diskInjector) awaitPower(ctx context.Context, s *service) error {
 	if !lostPower {
 		return ctx.Err()
 	}
-	for _, number := range s.Disks {
-		if _, err := d.holder.ask(ctx, "release", number); err != nil {
-			return fmt.Errorf("a volume of %s cannot get its power back, because something else on the engine's machine keeps it mounted: %w; during a run, start nothing there that copies all mounts, such as unshare --mount", s.Service, err)
+	defer runclock.Hold()()
+	api := d.host.engine.api
+	seen, err := api.ContainerInspect(ctx, s.pod.process.id)
+	if err != nil {
+		return err
+	}
+	for _, m := range seen.Mounts {
+		if _, isDisk := s.Disks[m.Destination]; !isDisk {
+			continue
+		}
+		users, err := api.ContainerList(ctx, container.ListOptions{Filters: filters.NewArgs(filters.Arg("volume", m.Name))})
+		if err != nil {
+			return err
+		}
+		for _, user := range users {
+			if user.ID != seen.ID {
+				return fmt.Errorf("the volume %s cannot get its power back, because the container %.12s is using it; start no container on the volumes of a run", m.Name, user.ID)
+			}
 		}
 	}
 	return nil

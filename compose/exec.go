@@ -16,6 +16,7 @@ import (
 	"github.com/docker/docker/pkg/stdcopy"
 
 	"pestle/internal/runclock"
+	"pestle/run/driver"
 )
 
 // This file runs further programs in a process's container. They are outside the run's clock, so
@@ -73,8 +74,21 @@ func (p *process) exec(ctx context.Context, o container.ExecOptions, stdout, std
 	}
 }
 
+// cannotFreeze returns a clause that says why the engine cannot pause a container, or "" if it can.
+func (e *Engine) cannotFreeze() string {
+	rootlessOnV1 := e.hasSecurityOption("rootless") && e.info.CgroupVersion == "1"
+	if e.info.CgroupDriver == "none" || rootlessOnV1 {
+		return "the engine has no control groups, so it cannot pause the services of a Compose project"
+	}
+	return ""
+}
+
 // freeze pauses or resumes all processes of the container. A signal would reach only the first.
 func (p *process) freeze(ctx context.Context, frozen bool) error {
+	if why := p.engine.cannotFreeze(); why != "" {
+		p.unfrozen.Store(true)
+		return fmt.Errorf("%w: %s", driver.ErrNoEffect, why)
+	}
 	if err := p.await(ctx); err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"os"
 	"path"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +18,7 @@ import (
 	"github.com/docker/docker/api/types/container"
 
 	"pestle/compose/internal/stack"
+	"pestle/faults"
 	"pestle/internal/setup"
 	"pestle/scenarios"
 	"pestle/systems/target"
@@ -54,6 +56,7 @@ func (r *launcher) readProject(ctx context.Context) (err error) {
 	if r.copy, err = copyOf(ctx, r.Plan); err != nil {
 		return err
 	}
+	r.copy.ApplyDefaultPlatform(ctx)
 	r.task.Routes = map[string]string{}
 	for i, n := range r.Plan.Target.Running {
 		for _, address := range []string{n.Address, n.HTTP} {
@@ -108,6 +111,7 @@ func (r *launcher) createProject(ctx context.Context) error {
 		Run:      stack.Mount{Source: o.runVolume().Source, Target: runPath}, RunPath: r.runMountpoint,
 		Trace: r.traced,
 	}
+	r.warnOfPauses()
 	err := r.engine.pullMissing(ctx, r.copy, r.Progress)
 	if built := r.copy.Builders(); err == nil && len(built) > 0 {
 		r.Progress("building " + strings.Join(built, ", "))
@@ -134,6 +138,14 @@ func (r *launcher) createProject(ctx context.Context) error {
 		return err
 	}
 	return r.upload(ctx, model)
+}
+
+// warnOfPauses says before the run that the engine cannot inject its pauses.
+func (r *launcher) warnOfPauses() {
+	pauses := r.Plan.Standard != nil || slices.ContainsFunc(r.Plan.Faults, func(f faults.Fault) bool { return f.Kind == faults.Pause })
+	if why := r.engine.cannotFreeze(); pauses && why != "" {
+		r.Progress("note: " + why + "; a run that needs such a pause cannot pass")
+	}
 }
 
 // pullMissing pulls the images that the engine lacks. A tag that exists is never updated.
@@ -180,11 +192,12 @@ func (e *Engine) describeImage(ctx context.Context, name string) (stack.Image, e
 // upload copies the bound files into the copy.
 func (r *launcher) upload(ctx context.Context, model *stack.Model) error {
 	var copied int64
+	view := r.engine.viewOfBinds(runtime.GOOS, func(container string) stack.Account { return r.engine.accountIn(ctx, r.objects.name(container)) })
 	for _, u := range model.Uploads {
 		archive, w := io.Pipe()
 		written := make(chan error)
 		go func() {
-			err := model.WriteUpload(ctx, w, u, &copied)
+			err := model.WriteUpload(ctx, w, u, view, &copied)
 			w.CloseWithError(err)
 			written <- err
 		}()

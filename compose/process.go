@@ -39,6 +39,7 @@ type process struct {
 	startedAt atomic.Int64      // the time of the latest start, in Unix ns
 	terminal  bool              // the container has a TTY, whose output is one plain stream
 	powerless atomic.Bool       // its output is dropped, because a child may outlive its disk by a moment
+	unfrozen  atomic.Bool       // it was to be paused, which the engine cannot do
 	redactor  *strings.Replacer // removes secrets from the log; may be nil
 	// freezing keeps a pause from meeting the start of a further program, which can hang the container.
 	freezing sync.RWMutex

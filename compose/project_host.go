@@ -175,7 +175,7 @@ func (h *projectHost) Start(process string) error {
 	case s == nil:
 		return h.podGroup.Start(process)
 	case s.supervised.Swap(true):
-		h.launch(s, func(ctx context.Context) error { return h.disks.awaitPower(ctx, s) })
+		h.launch(s, func(ctx context.Context) error { return h.disks.checkPower(ctx, s) })
 	default:
 		h.want(s)
 	}
@@ -201,6 +201,15 @@ func (h *projectHost) Signal(process string, signal syscall.Signal) error {
 		_ = h.engine.api.ContainerStop(h.ctx, s.pod.process.id, container.StopOptions{}) // the driver notices a service that does not exit
 	}()
 	return nil
+}
+
+// untested returns a clause for each kind of fault that did less than the plan says.
+func (h *projectHost) untested() []string {
+	list := h.disks.untested()
+	if slices.ContainsFunc(h.services, func(s *service) bool { return s.pod.process.unfrozen.Load() }) {
+		list = append(list, "pause faults were not injected: "+h.engine.cannotFreeze())
+	}
+	return list
 }
 
 // Exec implements driver.Project. The command also gets the variables of target.auth.

@@ -5,7 +5,6 @@ import (
 	"compress/gzip"
 	_ "embed"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -22,47 +21,59 @@ var empty []byte
 
 const size = 8 << 30
 
-func device(name string) string { return "/dev/disk-" + name }
+// Disk is a block device with an ext4 file system, at Link(Dir, name). It is not safe for concurrent use.
+type Disk struct {
+	name   string
+	medium *os.File // the image of the file system that holds image
+	cache  *os.File // the loop device of medium
+	image  *os.File // the content of the disk; nil until there is one
+	device *os.File // the loop device of image
+	synced time.Time
+}
 
-// syncMark is a file whose modification time is that of the latest Sync.
-func syncMark(name string) string { return filepath.Join(Dir, name+".synced") }
+// New creates an empty disk. Its devices are released when this process has exited and no volume has
+// it mounted.
+func New(name string) (*Disk, error) {
+	medium, err := os.Create(filepath.Join(Dir, name))
+	if err != nil {
+		return nil, err
+	}
+	if err := format(medium); err != nil {
+		return nil, err
+	}
+	d := &Disk{name: name, medium: medium}
+	if err := d.powerOn(); err != nil {
+		return nil, err
+	}
+	// A service that has no volume for its data directory expects to be able to create it.
+	return d, withRoot(d.device, "", func(root *os.File) error { return root.Chmod(0o777) })
+}
 
-// Attach creates a disk, and returns its device on the engine's machine. The device is released when
-// this process has exited and no volume has it mounted.
-func Attach(name string) (string, error) {
-	const loopMajor, tries = 7, 100
-	image, err := os.Create(filepath.Join(Dir, name))
+// powerOn gives the disk new devices. The old ones would not do, because the kernel recovers a file
+// system only after its last unmount, and any copy of the engine's mounts delays that.
+func (d *Disk) powerOn() (err error) {
+	isNew := d.image == nil
+	d.cache, err = attach(d.medium)
 	if err != nil {
-		return "", err
+		return err
 	}
-	defer image.Close()
-	if err := format(image); err != nil {
-		return "", err
+	// The medium never loses a write, so it needs no flush.
+	err = withRoot(d.cache, "barrier=0", func(root *os.File) (err error) {
+		d.image, err = os.OpenFile(filepath.Join(root.Name(), "image"), os.O_RDWR|os.O_CREATE, 0o600)
+		return err
+	})
+	if err == nil && isNew {
+		err = errors.Join(format(d.image), d.image.Sync())
 	}
-	control, err := os.OpenFile("/dev/loop-control", os.O_RDWR, 0)
 	if err != nil {
-		return "", err
+		return err
 	}
-	defer control.Close()
-	for try := 1; ; try++ {
-		number, err := unix.IoctlRetInt(int(control.Fd()), unix.LOOP_CTL_GET_FREE)
-		if err != nil {
-			return "", fmt.Errorf("find a free loop device: %w", err)
-		}
-		made := unix.Mknod(device(name), unix.S_IFBLK|0o600, int(unix.Mkdev(loopMajor, uint32(number))))
-		fd, err := unix.Open(device(name), unix.O_RDWR|unix.O_CLOEXEC, 0) // stays open
-		if err != nil {
-			return "", fmt.Errorf("open a loop device: %w", errors.Join(made, err))
-		}
-		err = unix.IoctlLoopConfigure(fd, &unix.LoopConfig{Fd: uint32(image.Fd()), Info: unix.LoopInfo64{Flags: unix.LO_FLAGS_AUTOCLEAR}})
-		if err == nil {
-			// A service that has no volume for its data directory expects to be able to create it.
-			return fmt.Sprintf("/dev/loop%d", number), mounted(name, func(root *os.File) error { return root.Chmod(0o777) })
-		}
-		if again := errors.Join(unix.Close(fd), os.Remove(device(name))); again != nil || !errors.Is(err, unix.EBUSY) || try == tries { // another run may have taken it
-			return "", fmt.Errorf("attach a loop device: %w", errors.Join(err, again))
-		}
+	d.device, err = attach(d.image)
+	if err != nil {
+		return err
 	}
+	link := Link(Dir, d.name)
+	return errors.Join(os.Symlink(d.device.Name(), link+".new"), os.Rename(link+".new", link))
 }
 
 // format writes an empty file system as a sparse file.
@@ -80,57 +91,45 @@ func format(image *os.File) error {
 	return err
 }
 
-// mounted mounts a disk for one call. A lasting mount would keep the kernel from recovering the file
-// system when its service restarts.
-func mounted(name string, use func(root *os.File) error) error {
-	dir, err := os.MkdirTemp(Dir, "mount")
+// Sync makes everything on the disk durable.
+func (d *Disk) Sync() error {
+	mark := filepath.Join(Dir, d.name+".synced") // its time comes from the same clock as that of other files
+	if err := os.WriteFile(mark, nil, 0o600); err != nil {
+		return err
+	}
+	info, err := os.Stat(mark)
 	if err != nil {
 		return err
 	}
-	if err := unix.Mount(device(name), dir, "ext4", 0, ""); err != nil {
-		return fmt.Errorf("mount an ext4 file system: %w", err)
-	}
-	root, err := os.Open(dir)
-	if err == nil {
-		err = errors.Join(use(root), root.Close())
-	}
-	return errors.Join(err, unix.Unmount(dir, unix.MNT_DETACH))
-}
-
-// Sync makes everything on a disk durable.
-func Sync(name string) error {
-	return errors.Join(os.WriteFile(syncMark(name), nil, 0o600), mounted(name, func(root *os.File) error { return unix.Syncfs(int(root.Fd())) }))
+	d.synced = info.ModTime()
+	return errors.Join(withRoot(d.device, "", func(root *os.File) error { return unix.Syncfs(int(root.Fd())) }), d.image.Sync())
 }
 
 // CutPower drops what has not been synced, and fails all further I/O until the disk is mounted anew.
 // It reports whether any file has been written since Sync.
-func CutPower(name string) (written bool, err error) {
-	const shutDown, withoutFlush = 0x8004587d, 2 // EXT4_IOC_SHUTDOWN, EXT4_GOING_FLAGS_NOLOGFLUSH
-	synced, err := os.Stat(syncMark(name))
-	if err != nil {
-		return false, err
-	}
-	err = mounted(name, func(root *os.File) error {
-		_ = filepath.Walk(root.Name(), func(_ string, info fs.FileInfo, err error) error { // the callback never fails
-			if written = err == nil && info.Mode().IsRegular() && !info.ModTime().Before(synced.ModTime()); written {
-				return fs.SkipAll
-			}
-			return nil
-		})
-		return unix.IoctlSetPointerInt(int(root.Fd()), shutDown, withoutFlush)
+func (d *Disk) CutPower() (written bool, err error) {
+	err = withRoot(d.device, "", func(root *os.File) error {
+		written = hasFileSince(root.Name(), d.synced)
+		// The write cache goes first, because a file system flushes its disk as it shuts down.
+		return errors.Join(shutDown(d.image), shutDown(root))
 	})
-	return written, err
+	if err != nil {
+		return written, err
+	}
+	if err := errors.Join(fence(d.cache), d.device.Close(), d.image.Close(), d.cache.Close()); err != nil {
+		return written, err
+	}
+	return written, d.powerOn()
 }
 
-// AwaitRelease waits until nothing has a disk mounted. Only then does the next mount recover it.
-func AwaitRelease(name string) error {
-	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(10 * time.Millisecond) {
-		fd, err := unix.Open(device(name), unix.O_RDONLY|unix.O_EXCL|unix.O_CLOEXEC, 0)
-		if err == nil {
-			return unix.Close(fd)
+// hasFileSince reports whether a regular file below a directory was written at or after a time.
+func hasFileSince(dir string, since time.Time) (found bool) {
+	_ = filepath.Walk(dir, func(_ string, info fs.FileInfo, err error) error { // the callback never fails
+		found = err == nil && info.Mode().IsRegular() && !info.ModTime().Before(since)
+		if found {
+			return fs.SkipAll
 		}
-		if time.Now().After(deadline) {
-			return err
-		}
-	}
+		return nil
+	})
+	return found
 }

@@ -4,14 +4,14 @@ package disk
 
 import "errors"
 
-// Attach needs Linux.
-func Attach(string) (string, error) { return "", errors.ErrUnsupported }
+// Disk needs Linux.
+type Disk struct{}
+
+// New needs Linux.
+func New(string) (*Disk, error) { return nil, errors.ErrUnsupported }
 
 // Sync needs Linux.
-func Sync(string) error { return errors.ErrUnsupported }
+func (*Disk) Sync() error { return errors.ErrUnsupported }
 
 // CutPower needs Linux.
-func CutPower(string) (bool, error) { return false, errors.ErrUnsupported }
-
-// AwaitRelease needs Linux.
-func AwaitRelease(string) error { return errors.ErrUnsupported }
+func (*Disk) CutPower() (bool, error) { return false, errors.ErrUnsupported }

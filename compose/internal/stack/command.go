@@ -85,7 +85,7 @@ func lastLines(output string) string {
 // Load resolves a project's files with the variables of this process. It needs no engine.
 func Load(ctx context.Context, source scenarios.Compose) (*Project, error) {
 	var warnings bytes.Buffer
-	model, err := config(ctx, source, &warnings, "--format", "json")
+	model, err := config(ctx, source, &warnings, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -101,7 +101,8 @@ func Load(ctx context.Context, source scenarios.Compose) (*Project, error) {
 
 var unsetWarning = regexp.MustCompile(`(\w+)\W+variable is not set`)
 
-func config(ctx context.Context, source scenarios.Compose, warnings *bytes.Buffer, flags ...string) ([]byte, error) {
+// config returns the project as JSON. last is the content of a further Compose file, or nil.
+func config(ctx context.Context, source scenarios.Compose, warnings *bytes.Buffer, last []byte) ([]byte, error) {
 	c, err := FindCommand(ctx)
 	if err != nil {
 		return nil, err
@@ -114,6 +115,9 @@ func config(ctx context.Context, source scenarios.Compose, warnings *bytes.Buffe
 		}
 		args = append(args, "--file="+absolute(source.Dir, file))
 	}
+	if last != nil {
+		args = append(args, "--file=-")
+	}
 	for _, file := range source.EnvFiles {
 		args = append(args, "--env-file="+absolute(source.Dir, file))
 	}
@@ -124,7 +128,7 @@ func config(ctx context.Context, source scenarios.Compose, warnings *bytes.Buffe
 	for name, value := range source.Env {
 		env = append(env, name+"="+value)
 	}
-	out, err := c.run(ctx, source.Dir, env, nil, slices.Concat(args, []string{"config"}, flags)...)
+	out, err := c.run(ctx, source.Dir, env, last, append(args, "config", "--format", "json")...)
 	if err != nil {
 		return nil, fmt.Errorf("read the Compose project %s: %w; give it the variables and profiles that you start it with, in your environment or in compose.env, compose.env_files and compose.profiles", strings.Join(source.Files, ", "), err)
 	}
@@ -140,17 +144,24 @@ func (p *Project) Variable(ctx context.Context, name string) (string, bool) {
 	if value, set := os.LookupEnv(name); set {
 		return value, true
 	}
-	out, _ := config(ctx, p.Source, nil, "--environment") // an older Compose lacks the flag, and the variable counts as unset
-	for line := range strings.Lines(string(out)) {
-		if value, found := strings.CutPrefix(strings.TrimSuffix(line, "\n"), name+"="); found {
-			return value, true
-		}
+	if len(p.Source.Files) == 0 {
+		return "", false
 	}
-	return "", false
+	// Compose reads the env files. Its own list of variables is ambiguous if a value has several lines.
+	question, _ := json.Marshal(object{"x-pestle": object{"value": "${" + name + "-}", "set": "${" + name + "+set}"}}) // texts cannot fail
+	model, err := config(ctx, p.Source, nil, question)
+	var answer struct {
+		Variable struct{ Value, Set string } `json:"x-pestle"`
+	}
+	if err != nil || json.Unmarshal(unescaped(model), &answer) != nil { // it is no variable's name
+		return "", false
+	}
+	return answer.Variable.Value, answer.Variable.Set != ""
 }
 
-// apply runs a subcommand on a rewritten model, which is passed on standard input.
-func apply(ctx context.Context, name string, model object, args ...string) error {
+// apply runs a subcommand on a rewritten model, which is passed on standard input. variables lists
+// the NAME=VALUE pairs that the model refers to.
+func apply(ctx context.Context, name string, model object, variables []string, args ...string) error {
 	c, err := FindCommand(ctx)
 	if err != nil {
 		return err
@@ -160,8 +171,10 @@ func apply(ctx context.Context, name string, model object, args ...string) error
 		return err
 	}
 	// The user's settings, such as COMPOSE_REMOVE_ORPHANS, are meant for the original.
-	env := slices.DeleteFunc(os.Environ(), func(pair string) bool { return strings.HasPrefix(pair, "COMPOSE_") })
-	_, err = c.run(ctx, "", env, bytes.ReplaceAll(input, []byte("$"), []byte("$$")),
+	env := slices.DeleteFunc(os.Environ(), func(pair string) bool {
+		return strings.HasPrefix(pair, "COMPOSE_") || strings.HasPrefix(pair, platformVariable+"=")
+	})
+	_, err = c.run(ctx, "", append(env, variables...), bytes.ReplaceAll(input, []byte("$"), []byte("$$")),
 		append([]string{"--ansi=never", "--project-name=" + name, "--env-file=" + os.DevNull, "--file=-"}, args...)...)
 	return err
 }

@@ -12,7 +12,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -125,20 +124,32 @@ func (c *Copy) startsEmpty(dir string) bool {
 type Upload struct {
 	Container string
 	Mounts    []Mount
+
+	users map[string][]string // the containers that see each Target, if they are not Container
+}
+
+// usersOf lists the containers that see the files of a mount.
+func (u Upload) usersOf(m Mount) []string {
+	if users, shared := u.users[m.Target]; shared {
+		return users
+	}
+	return []string{u.Container}
 }
 
 // WriteUpload writes an upload as a tar archive, to be extracted at /. It adds the size of the files
 // to copied, which compose.max_copy limits.
-func (c *Copy) WriteUpload(ctx context.Context, w io.Writer, u Upload, copied *int64) error {
+func (c *Copy) WriteUpload(ctx context.Context, w io.Writer, u Upload, view View, copied *int64) error {
 	archive := tar.NewWriter(w)
 	for _, m := range u.Mounts {
 		var err error
 		if m.Type == bindMount {
+			show := view(u.usersOf(m))
 			err = c.walk(m.Source, func(file, relative string, info fs.FileInfo) error {
-				if *copied += info.Size(); *copied > c.Source.MaxCopy {
+				*copied += info.Size()
+				if *copied > c.Source.MaxCopy {
 					return fmt.Errorf("the bound files exceed compose.max_copy (%d MiB); raise it", c.Source.MaxCopy>>20)
 				}
-				return cmp.Or(ctx.Err(), writeFile(archive, file, path.Join(m.Target, relative), info))
+				return cmp.Or(ctx.Err(), writeFile(archive, file, path.Join(m.Target, relative), info, show))
 			})
 			if err != nil {
 				err = fmt.Errorf("copy %s: %w; a directory can also start empty, with compose.binds", m.Source, err)
@@ -183,20 +194,14 @@ func isResult(dir string) bool {
 	return holdsAny(dir, "results.ndjson") || holdsAny(dir, rundir.PlanName) && holdsAny(dir, rundir.HistoryDir)
 }
 
-func writeFile(archive *tar.Writer, file, name string, info fs.FileInfo) error {
+func writeFile(archive *tar.Writer, file, name string, info fs.FileInfo, show func(*tar.Header)) error {
 	link, _ := os.Readlink(file) // empty for other files
 	header, err := tar.FileInfoHeader(info, link)
 	if err != nil {
 		return err
 	}
 	header.Name, header.Uname, header.Gname = strings.TrimPrefix(name, "/"), "", ""
-	if runtime.GOOS != "linux" { // Docker Desktop gives every user in a container the owner's access
-		owner := header.Mode >> 6 & 0o5
-		if info.IsDir() {
-			owner = header.Mode >> 6 & 0o7
-		}
-		header.Mode |= owner<<3 | owner
-	}
+	show(header)
 	if err := archive.WriteHeader(header); err != nil || !info.Mode().IsRegular() {
 		return err
 	}
@@ -218,10 +223,22 @@ func (c *Copy) writeContent(ctx context.Context, archive *tar.Writer, m Mount) e
 	if !set {
 		return fmt.Errorf("the file %s comes from the variable %s, which is not set; set it", m.Target, m.Source)
 	}
-	mode, _ := strconv.ParseInt(fmt.Sprint(m.Mode), 0, 32) // 0 if there is none
-	if err := archive.WriteHeader(&tar.Header{Name: strings.TrimPrefix(m.Target, "/"), Mode: mode | 0o444, Size: int64(len(content))}); err != nil {
+	header := &tar.Header{
+		Name: strings.TrimPrefix(m.Target, "/"), Size: int64(len(content)),
+		Mode: numberOr(m.Mode, 0o444), Uid: int(numberOr(m.UID, 0)), Gid: int(numberOr(m.GID, 0)),
+	}
+	if err := archive.WriteHeader(header); err != nil {
 		return err
 	}
 	_, err := io.WriteString(archive, content)
 	return err
+}
+
+// numberOr reads a key that Compose prints as a number or a text, depending on its version.
+func numberOr(key any, absent int64) int64 {
+	number, err := strconv.ParseInt(fmt.Sprint(key), 0, 32)
+	if err != nil {
+		return absent
+	}
+	return number
 }

@@ -41,6 +41,20 @@ func (p *Project) ImageName(copyName string, s *Service) string {
 	return s.Image
 }
 
+// platformVariable names the platform of the services that have none.
+const platformVariable = "DOCKER_DEFAULT_PLATFORM"
+
+// ApplyDefaultPlatform writes the user's default platform into the services. The commands that make
+// the copy do not get that variable, because Pestle's own containers have the engine's platform.
+func (p *Project) ApplyDefaultPlatform(ctx context.Context) {
+	platform, _ := p.Variable(ctx, platformVariable)
+	for _, s := range p.Services {
+		if platform != "" && !s.has("platform") {
+			s.keys["platform"] = platform
+		}
+	}
+}
+
 // Pull downloads the images of services, which the engine must not have.
 func Pull(ctx context.Context, missing []*Service) error {
 	services := object{}
@@ -48,7 +62,7 @@ func Pull(ctx context.Context, missing []*Service) error {
 	for _, s := range missing {
 		services[s.Name], names = s.only("image", "platform"), append(names, s.Image)
 	}
-	if err := apply(ctx, "pestle", object{"services": services}, "pull", "--quiet"); err != nil {
+	if err := apply(ctx, "pestle", object{"services": services}, nil, "pull", "--quiet"); err != nil {
 		return fmt.Errorf("the engine does not have %s, and could not pull it: %w; pull or build it, or leave its service out with compose.without", strings.Join(sortedSet(names), ", "), err)
 	}
 	return nil
@@ -87,7 +101,7 @@ func (c *Copy) Build(ctx context.Context, copyName string, labels map[string]str
 		}
 	}
 	// The project's name becomes a label, so a fixed one keeps the build cache valid.
-	if err := apply(ctx, "pestle", object{"services": services, "secrets": secrets}, append([]string{"build"}, c.Builders()...)...); err != nil {
+	if err := apply(ctx, "pestle", object{"services": services, "secrets": secrets}, c.secretVariables(ctx), append([]string{"build"}, c.Builders()...)...); err != nil {
 		return fmt.Errorf("build %s:\n  %w", strings.Join(c.Builders(), ", "), err)
 	}
 	return nil

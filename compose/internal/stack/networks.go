@@ -2,7 +2,6 @@ package stack
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"net"
@@ -60,7 +59,7 @@ func (m *Model) connect(service object, s *Service, p scenarios.Process) (pod st
 		agent, networks := s.only("hostname", "domainname", "dns", "dns_opt", "dns_search", "extra_hosts"), map[string]Endpoint{}
 		for name, e := range s.endpoints() {
 			e.Aliases = sortedSet(slices.Concat(e.Aliases, m.Aliases(s), []string{HostOf(pod)}))
-			if !m.needsFixedAddresses() || p != m.first(s.Name) {
+			if !m.keepsAddresses || p != m.first(s.Name) {
 				e.Address = ""
 			}
 			networks[name] = e
@@ -116,30 +115,12 @@ func (m *Model) networks() object {
 			// the original project publishes.
 			n["internal"], n["driver_opts"] = true, object{"com.docker.network.bridge.inhibit_ipv4": "true"}
 		}
-		if pools := m.Project.Networks[name].IPAM["config"]; pools != nil && m.needsFixedAddresses() {
-			n["ipam"] = object{"config": pools}
+		if pools := m.Project.Networks[name].IPAM.Config; pools != nil && m.keepsAddresses {
+			n["ipam"] = object{"config": m.reserveAddresses(name, pools)}
 		}
 		all[name] = n
 	}
 	return all
-}
-
-// needsFixedAddresses reports whether a service refers to another by its ipv4_address. Otherwise the
-// copy does without them, and can run beside the original.
-func (c *Copy) needsFixedAddresses() bool {
-	var texts []any
-	for _, s := range c.Selected {
-		texts = append(texts, s.only("environment", "command", "entrypoint", "extra_hosts", "dns", "healthcheck"))
-	}
-	all, _ := json.Marshal(append(texts, c.plan.Target.Running)) // texts cannot fail
-	for _, s := range c.Selected {
-		for _, e := range s.Networks {
-			if e.Address != "" && strings.Contains(string(all), e.Address) {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // Route returns where Pestle's clients reach an address that a broker's service advertises. A broker that is

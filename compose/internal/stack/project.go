@@ -25,8 +25,10 @@ type Project struct {
 	Source   scenarios.Compose `json:"-"`
 	Name     string
 	Services map[string]*Service
-	Networks map[string]struct{ IPAM object }
-	Volumes  map[string]struct {
+	Networks map[string]struct {
+		IPAM struct{ Config []addressPool }
+	}
+	Volumes map[string]struct {
 		Options map[string]string `json:"driver_opts"`
 	}
 	Secrets map[string]Attachment
@@ -87,7 +89,7 @@ type Port struct {
 type Mount struct {
 	Type, Source, Target string
 	ReadOnly             bool `json:"read_only"`
-	Mode                 any  // of a secret or a config
+	Mode, UID, GID       any  // of a secret or a config
 }
 
 // Attachment is the definition of a secret or a config.
@@ -119,7 +121,7 @@ type Hook struct {
 
 // Parse reads the output of "compose config --format json".
 func Parse(source scenarios.Compose, model []byte) (*Project, error) {
-	model = bytes.ReplaceAll(model, []byte("$$"), []byte("$")) // the output is itself a Compose file
+	model = unescaped(model)
 	p := &Project{Source: source}
 	var all struct{ Services map[string]object }
 	exact := json.NewDecoder(bytes.NewReader(model))
@@ -133,6 +135,9 @@ func Parse(source scenarios.Compose, model []byte) (*Project, error) {
 	}
 	return p, nil
 }
+
+// unescaped undoes the escapes in the output of "compose config", which is itself a Compose file.
+func unescaped(model []byte) []byte { return bytes.ReplaceAll(model, []byte("$$"), []byte("$")) }
 
 // Names lists the services in alphabetical order.
 func (p *Project) Names() []string { return slices.Sorted(maps.Keys(p.Services)) }

@@ -68,7 +68,9 @@ type Model struct {
 
 	site              Site
 	services, volumes object
-	seeded            map[string]string // the directory that each volume starts as
+	seeded            map[string]string   // the directory that each volume starts as
+	users             map[string][]string // the containers that mount each volume, or a part of it
+	keepsAddresses    bool                // the services have their fixed addresses
 }
 
 // keptKeys are the keys that a service keeps. They concern only its own container, or Hazards has
@@ -84,7 +86,8 @@ var setUpName = regexp.MustCompile(`(?i)(^|[-_.])(init\w*|set-?up|creat(e|or)|mi
 
 // Rewrite returns the model of the copy for one run.
 func (c *Copy) Rewrite(site Site) *Model {
-	m := &Model{Copy: c, site: site, services: object{}, volumes: object{}, seeded: map[string]string{}}
+	m := &Model{Copy: c, site: site, services: object{}, volumes: object{}, seeded: map[string]string{}, users: map[string][]string{}}
+	m.keepsAddresses = c.needsFixedAddresses()
 	m.Outside = c.outside(site)
 	for _, own := range []Mount{site.Program, site.Run} {
 		m.volumes[own.Source] = object{"name": own.Source, "external": true}
@@ -237,7 +240,7 @@ func (m *Model) document() object {
 
 // Create creates the copy's networks, volumes and containers, and starts nothing.
 func (m *Model) Create(ctx context.Context) error {
-	err := apply(ctx, m.site.Name, m.document(), "create", "--no-build")
+	err := apply(ctx, m.site.Name, m.document(), nil, "create", "--no-build")
 	if err != nil && strings.Contains(err.Error(), "overlaps") {
 		err = fmt.Errorf("%w; the services refer to each other by fixed addresses, so only one copy can run; stop the other one, or use host names", err)
 	}

@@ -23,6 +23,10 @@ func (c *Copy) SecretValues(ctx context.Context, known ...string) []string {
 	var finder secret.Finder
 	finder.Add(known...)
 	c.searchServices(ctx, &finder)
+	for _, pair := range c.secretVariables(ctx) { // a build that fails may print them
+		_, value, _ := strings.Cut(pair, "=")
+		finder.Add(strings.Split(strings.TrimSpace(value), "\n")...)
+	}
 	for name, value := range c.plan.Compose.Env {
 		finder.SearchVariable(name, value)
 	}
@@ -32,6 +36,19 @@ func (c *Copy) SecretValues(ctx context.Context, known ...string) []string {
 	plan := c.plan
 	plan.Compose = &source
 	return finder.Values(c.publicText(plan))
+}
+
+// secretVariables returns a NAME=VALUE pair for each secret that comes from a variable.
+func (p *Project) secretVariables(ctx context.Context) (pairs []string) {
+	for _, a := range p.Secrets {
+		if a.Environment == "" {
+			continue
+		}
+		if value, set := p.Variable(ctx, a.Environment); set {
+			pairs = append(pairs, a.Environment+"="+value)
+		}
+	}
+	return pairs
 }
 
 // secretsOfDigests returns the texts that digests leave out, the longest first.

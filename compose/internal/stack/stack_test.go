@@ -133,7 +133,7 @@ func TestBoundFilesAreCopiedWithoutData(t *testing.T) {
 		m := rewritten(t, dir, binds("DIR", "/src", "DIR/pg", "/pg"), setting)
 		var archive bytes.Buffer
 		var got []string
-		if m.WriteUpload(t.Context(), &archive, m.Uploads[0], new(int64)) != nil {
+		if m.WriteUpload(t.Context(), &archive, m.Uploads[0], NativeView, new(int64)) != nil {
 			got = []string{"error"}
 		}
 		files := tar.NewReader(&archive)

@@ -112,6 +112,7 @@ func (m *Model) mount(service object, s *Service, container, process string) {
 	for _, p := range mounts {
 		if p.holder != "" {
 			m.declare(p.holder, p.Mount)
+			m.users[p.holder] = append(m.users[p.holder], container)
 		}
 		if p.keys != nil && !holdsFile(p.Target, files) {
 			volumes = append(volumes, p.keys)
@@ -120,6 +121,7 @@ func (m *Model) mount(service object, s *Service, container, process string) {
 			continue
 		}
 		m.declare(p.volume, p.Mount)
+		m.users[p.volume] = append(m.users[p.volume], container)
 		volumes = append(volumes, object{
 			"type": volumeMount, "source": p.volume, "target": p.Target, "read_only": p.ReadOnly && !holdsFile(p.Target, files),
 			"volume": object{"nocopy": m.seeded[p.volume] != ""},
@@ -129,7 +131,7 @@ func (m *Model) mount(service object, s *Service, container, process string) {
 		// The engine copies a file only to a writable place, and a tmpfs would hide it.
 		service["read_only"] = false
 		service["tmpfs"] = slices.DeleteFunc(append([]any{}, s.list("tmpfs")...), func(entry any) bool { return holdsFile(tmpfsPath(entry), files) })
-		m.Uploads = append(m.Uploads, Upload{container, files})
+		m.Uploads = append(m.Uploads, Upload{Container: container, Mounts: files})
 	}
 }
 
@@ -152,13 +154,14 @@ func (p *Project) inMemory(m Mount) bool {
 
 // addSeed adds a container that never starts, through which the bound directories are copied.
 func (m *Model) addSeed() {
-	seed, volumes := Upload{Container: "seed"}, []any{}
+	seed, volumes := Upload{Container: "seed", users: map[string][]string{}}, []any{}
 	for _, volume := range slices.Sorted(maps.Keys(m.seeded)) {
 		copied := Mount{Type: bindMount, Source: m.seeded[volume], Target: "/" + volume}
 		if copied.isFile() {
 			copied.Target += "/" + sharedFile
 		}
 		seed.Mounts = append(seed.Mounts, copied)
+		seed.users[copied.Target] = m.users[volume]
 		volumes = append(volumes, object{"type": volumeMount, "source": volume, "target": "/" + volume})
 	}
 	if len(volumes) > 0 {

@@ -1,0 +1,82 @@
+package disk
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+
+	"golang.org/x/sys/unix"
+)
+
+// attach returns a new loop device for a file. The device has the same path on the engine's machine.
+// It is released when it is closed and nothing has it mounted.
+func attach(image *os.File) (*os.File, error) {
+	const loopMajor, tries = 7, 100
+	control, err := os.OpenFile("/dev/loop-control", os.O_RDWR, 0)
+	if err != nil {
+		return nil, err
+	}
+	defer control.Close()
+	for try := 1; ; try++ {
+		number, err := unix.IoctlRetInt(int(control.Fd()), unix.LOOP_CTL_GET_FREE)
+		if err != nil {
+			return nil, fmt.Errorf("find a free loop device: %w", err)
+		}
+		path := fmt.Sprintf("/dev/loop%d", number)
+		err = unix.Mknod(path, unix.S_IFBLK|0o600, int(unix.Mkdev(loopMajor, uint32(number))))
+		if err != nil && !errors.Is(err, fs.ErrExist) {
+			return nil, fmt.Errorf("create %s: %w", path, err)
+		}
+		device, err := os.OpenFile(path, os.O_RDWR, 0)
+		if err != nil {
+			return nil, err
+		}
+		err = unix.IoctlLoopConfigure(int(device.Fd()), &unix.LoopConfig{Fd: uint32(image.Fd()), Info: unix.LoopInfo64{Flags: unix.LO_FLAGS_AUTOCLEAR}})
+		if err == nil {
+			return device, nil
+		}
+		device.Close()
+		if !errors.Is(err, unix.EBUSY) || try == tries { // another run may have taken it
+			return nil, fmt.Errorf("attach a loop device: %w", err)
+		}
+	}
+}
+
+// fence shrinks a loop device to less than a superblock. A file system that has been shut down still
+// writes its superblock when it is unmounted, and by then another device may have the image.
+func fence(device *os.File) error {
+	const sector = 512
+	status, err := unix.IoctlLoopGetStatus64(int(device.Fd()))
+	if err == nil {
+		status.Sizelimit = sector
+		err = unix.IoctlLoopSetStatus64(int(device.Fd()), status)
+	}
+	if err != nil {
+		return fmt.Errorf("disconnect a loop device: %w", err)
+	}
+	return nil
+}
+
+// withRoot mounts the ext4 file system of a device for one call. The file system stays in use while
+// a file in it is open.
+func withRoot(device *os.File, options string, use func(root *os.File) error) error {
+	dir, err := os.MkdirTemp(Dir, "mount")
+	if err != nil {
+		return err
+	}
+	if err := unix.Mount(device.Name(), dir, "ext4", 0, options); err != nil {
+		return fmt.Errorf("mount an ext4 file system: %w", err)
+	}
+	root, err := os.Open(dir)
+	if err == nil {
+		err = errors.Join(use(root), root.Close())
+	}
+	return errors.Join(err, unix.Unmount(dir, unix.MNT_DETACH))
+}
+
+// shutDown drops what a file's file system has not written to its device, and fails all further I/O.
+func shutDown(file *os.File) error {
+	const request, withoutFlush = 0x8004587d, 2 // EXT4_IOC_SHUTDOWN, EXT4_GOING_FLAGS_NOLOGFLUSH
+	return unix.IoctlSetPointerInt(int(file.Fd()), request, withoutFlush)
+}
