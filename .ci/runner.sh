@@ -97,12 +97,12 @@ stop_step() {
 
 # finish stops what the steps started. Unless all passed, it keeps their logs and run directories.
 finish() {
-	local code=$? pid
+	local code=$? pid file
 	set +e
 	stop_step
 	for pid in $(stray_processes); do kill -KILL "$pid" 2>/dev/null; done
-	stop_docker_engine
+	for file in "$tmp"/engines/*.pid "$tmp/engine.pid"; do stop_engine "$file"; done
 	print_results
-	if ((code != 0)); then rm -rf "$tmp/docker" "$pestle"; else rm -rf "$tmp"; fi
+	if ((code != 0)); then rm -rf "$tmp/docker" "$tmp"/engines/*/ "$pestle"; else rm -rf "$tmp"; fi
 	exit "$code"
 }

@@ -8,6 +8,7 @@ golangci_version=2.12.2
 kafka_version=4.4.0
 kubernetes_version=1.34.3
 nsq_version=1.3.0
+runc_version=1.4.1
 cache=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/pestle-ci
 # Checkouts share tools, but not the linters' results. golangci-lint saves each finding with its
 # absolute path, and would look for the nolint comment in the other checkout's file.
@@ -200,19 +201,26 @@ start_docker_engine() {
 	# In its own session, so that Ctrl-C reaches only .ci/run, which then stops the engine.
 	setsid dockerd --config-file "$tmp/docker.json" </dev/null >"$tmp/docker.log" 2>&1 &
 	echo $! >"$tmp/engine.pid"
+	await_engine "$tmp/docker.log"
+}
+
+# await_engine LOG waits up to a minute for an engine that has just been started.
+await_engine() {
 	for _ in {1..60}; do
 		if docker info >/dev/null 2>&1; then return 0; fi
 		sleep 1
 	done
-	tail -n 20 "$tmp/docker.log" >&2
-	missing_tool 'the Docker engine did not start; the end of its log is above'
+	tail -n 20 "$1" >&2
+	missing_tool 'the engine did not start; the end of its log is above'
 }
 
-# stop_docker_engine stops the engine if .ci/run started it, and waits up to 30 s for its exit.
-stop_docker_engine() {
+# stop_engine FILE stops the engine whose process id .ci/run wrote to a file, if there is such a
+# file, and waits up to 30 s for its exit.
+stop_engine() {
 	local pid
-	[[ -e $tmp/engine.pid ]] || return 0
-	pid=$(<"$tmp/engine.pid")
+	[[ -e $1 ]] || return 0
+	pid=$(<"$1")
+	rm "$1"
 	kill "$pid" 2>/dev/null || true
 	for _ in {1..150}; do
 		[[ -e /proc/$pid/exe ]] || return 0

@@ -289,6 +289,23 @@ step_project_faults() {
 	.ci/check-project "$pestle-linked" canaries
 }
 
+step project-alike "what the services of a Compose project see, under Compose and under Pestle"
+step_project_alike() { check_project alike_process alike_files alike_order; }
+
+step project-engines 'a Compose project on Docker Engine 28 or later with cgroup v2, and on Podman'
+step_project_engines() {
+	(
+		need_modern_engine
+		check_project engine alike_build
+	)
+	stop_engine "$tmp/engines/modern.pid"
+	(
+		need_podman
+		check_project engine_without_disks
+	)
+	stop_engine "$tmp/engines/podman.pid"
+}
+
 # run_target SCENARIO saves the output and the exit code of one run of a third-party broker.
 run_target() {
 	local code=0
