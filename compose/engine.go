@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"strings"
 
+	"github.com/docker/docker/api/types"
 	"github.com/docker/docker/api/types/system"
 	"github.com/docker/docker/client"
 )
@@ -19,6 +21,7 @@ type Engine struct {
 	api         *client.Client
 	info        system.Info
 	contextName string // name of the Docker context that selected the engine
+	podman      bool   // the engine is Podman, through its imitation of Docker's API
 }
 
 // Facts is an engine's description of itself, for display.
@@ -67,6 +70,8 @@ func open(ctx context.Context, contextName string, options ...client.Opt) (*Engi
 	if info.OSType != "linux" {
 		return nil, errors.Join(fmt.Errorf("the Docker engine at %s runs %s containers; switch it to Linux containers", api.DaemonHost(), info.OSType), api.Close())
 	}
+	version, _ := api.ServerVersion(ctx) // an engine that does not say counts as Docker
+	e.podman = slices.ContainsFunc(version.Components, func(c types.ComponentVersion) bool { return strings.HasPrefix(c.Name, "Podman") })
 	return e, nil
 }
 

@@ -38,7 +38,8 @@ func (p *process) beginExec(ctx context.Context, o container.ExecOptions) (id st
 	if streams, err = p.engine.api.ContainerExecAttach(ctx, made.ID, container.ExecAttachOptions{}); err != nil {
 		return "", streams, err
 	}
-	for ; !p.isDown(); time.Sleep(2 * pollEvery) {
+	// Podman itself keeps a pause from meeting the start, and forgets the pid of a program that has ended.
+	for ; !p.isDown() && !p.engine.podman; time.Sleep(2 * pollEvery) {
 		if seen, err := p.engine.api.ContainerExecInspect(ctx, made.ID); err != nil || seen.Pid != 0 || seen.ExitCode != 0 {
 			break
 		}
@@ -66,7 +67,7 @@ func (p *process) exec(ctx context.Context, o container.ExecOptions, stdout, std
 		case seen.Running:
 		case seen.ExitCode != 0:
 			return errors.New(exitOf(seen.ExitCode, false).How)
-		case seen.Pid == 0:
+		case seen.Pid == 0 && !p.engine.podman:
 			return errors.New("its container is not running")
 		default:
 			return nil
