@@ -37,7 +37,12 @@ func (d *Draft) uses(c catalog.Container, service string) bool {
 		return false
 	}
 	_, depends := s.DependsOn[service]
-	return depends || d.container(service).NamedIn(strings.ReplaceAll(c.Text(), "://", "-scheme ")) // a URL's scheme is no host
+	return depends || d.names(c, service)
+}
+
+// names reports whether a container's command or variables name a service.
+func (d *Draft) names(c catalog.Container, service string) bool {
+	return d.container(service).NamedIn(strings.ReplaceAll(c.Text(), "://", "-scheme ")) // a URL's scheme is no host
 }
 
 func (d *Draft) usesBrokers(c catalog.Container) bool {

@@ -119,7 +119,11 @@ func (d *Draft) choose(choice string) error {
 		fit = slices.DeleteFunc(slices.Clone(d.clusters), func(c catalog.Cluster) bool { return c.Kind != cmp.Or(choice, d.clusters[0].Kind) })
 	}
 	doubt := func(c catalog.Cluster) int {
-		return 100*min(1, len(c.Refusal)) + 10*min(1, strings.Count(title(c), "cache")) + len(c.Warnings)
+		points := 100*min(1, len(c.Refusal)) + 10*min(1, strings.Count(title(c), "cache")) + len(c.Warnings)
+		if !d.isInSettings(c) {
+			points += 5
+		}
+		return points
 	}
 	if len(fit) > 0 {
 		d.chosen = slices.MinFunc(fit, func(a, b catalog.Cluster) int { return doubt(a) - doubt(b) })
@@ -143,6 +147,13 @@ func (d *Draft) choose(choice string) error {
 		return errors.New(strings.Join(append([]string{why, "A change to a service can go into a further file, with another --compose."}, d.Notes...), "\n  "))
 	}
 	return nil
+}
+
+// isInSettings reports whether the command or the variables of another service name one of the brokers.
+func (d *Draft) isInSettings(c catalog.Cluster) bool {
+	return slices.ContainsFunc(d.containers, func(o catalog.Container) bool {
+		return !c.Has(o.Service) && slices.ContainsFunc(servicesOf(c), func(service string) bool { return d.names(o, service) })
+	})
 }
 
 // needed lists the brokers and the services without which they do not work.

@@ -134,9 +134,10 @@ func (d *Draft) isRedisQueue(library propose.Library, services []propose.Service
 	if strings.Contains(redis.Service, "cache") {
 		return false
 	}
-	if library.Queue == propose.InRedis || queueName.MatchString(redis.Service) {
+	if queueName.MatchString(redis.Service) {
 		return true
 	}
+	isOnlyRedis := !slices.ContainsFunc(d.clusters, func(c catalog.Cluster) bool { return c.Kind == d.Kind && !c.Has(redis.Service) })
 	return slices.ContainsFunc(services, func(s propose.Service) bool {
 		for name, value := range s.Env {
 			address, _ := url.Parse(value)
@@ -145,7 +146,7 @@ func (d *Draft) isRedisQueue(library propose.Library, services []propose.Service
 				return true
 			}
 		}
-		return s.QueuesInRedis()
+		return isOnlyRedis && (library.Queue == propose.InRedis || s.QueuesInRedis()) // code does not say which Redis it means
 	})
 }
 
