@@ -113,8 +113,11 @@ step_docker() {
 	"$pestle" down
 }
 
-step project 'a Compose project with a correct and a faulty service, as if on a remote engine'
-step_project() { check_project correct faulty; }
+step project 'a Compose project with a correct and a faulty service, as if on a remote engine, and one that init learns'
+step_project() {
+	check_project correct faulty
+	.ci/check-learning "$pestle" lost_reply
+}
 
 check_project() {
 	need_root

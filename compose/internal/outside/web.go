@@ -32,7 +32,7 @@ var defaultResponse = scenarios.OutsideResponse{Status: http.StatusOK, Body: `{"
 var omittedHeaders = regexp.MustCompile(`(?i)^(accept.*|(proxy-)?authorization|baggage|connection|content-(encoding|length|type)|cookie|.*date|expect|keep-alive|.*time(stamp)?|.*trace.*|.*user-agent|.*version|.*api-?key|.*telemetry|.*retry.*|amz-sdk-.*|x-stainless-.*)$`)
 
 // keyName matches the names of the headers, parameters and JSON fields that hold an idempotency key.
-var keyName = regexp.MustCompile(`(?i)idempoten(cy|ce|t)[-_]?(key|token|id)?$|^(paypal-request-id|repeatability-request-id|client(request)?token|messagededuplicationid)$`)
+var keyName = regexp.MustCompile(`(?i)idempoten(cy|ce|t)[-_]?(key|token|id)$|^(paypal-request-id|repeatability-request-id|client(request)?token|messagededuplicationid)$`)
 
 func (s *StandIn) newWebServer() *http.Server {
 	return &http.Server{ //nolint:gosec // it has no timeout, because a fault may hold a client for any time

@@ -76,15 +76,15 @@ func openLookups(names agent.Names, engine []netip.AddrPort) (*lookups, error) {
 		return nil, errors.Join(fmt.Errorf("open a socket for lookups: %w", err), clients.Close())
 	}
 	l := &lookups{names: names, engine: engine, clients: clients, servers: servers, pending: map[uint16]query{}}
-	l.relays.Go(func() { receive(clients, l.passQuery) })
-	l.relays.Go(func() { receive(servers, l.passAnswer) })
+	l.relays.Go(func() { handleMessages(clients, l.passQuery) })
+	l.relays.Go(func() { handleMessages(servers, l.passAnswer) })
 	return l, nil
 }
 
 func portOf(socket *net.UDPConn) uint16 { return socket.LocalAddr().(*net.UDPAddr).AddrPort().Port() }
 
-// receive handles the messages of a socket until it is closed.
-func receive(socket *net.UDPConn, handle func(message []byte, from netip.AddrPort)) {
+// handleMessages reads the messages of a socket until it is closed.
+func handleMessages(socket *net.UDPConn, handle func(message []byte, from netip.AddrPort)) {
 	buffer := make([]byte, largestDatagram)
 	for {
 		size, from, err := socket.ReadFromUDPAddrPort(buffer)

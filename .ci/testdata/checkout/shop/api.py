@@ -25,4 +25,4 @@ class Orders(BaseHTTPRequestHandler):
         self.end_headers()
 
 
-HTTPServer(("", 8000), Orders).serve_forever()
+HTTPServer(("", 8000), Orders).serve_forever(poll_interval=60)
