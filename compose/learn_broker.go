@@ -118,11 +118,14 @@ func (b *lessonBroker) Subscribe(ctx context.Context, name string) (target.Names
 	names := target.Names{Topic: name, Channel: scenarios.OutputChannel}
 	t := b.plan.Target
 	kind, _ := t.Describe()
-	switch own := "pestle-" + notInAnyName.ReplaceAllString(name, "-"); {
+	own := "pestle-" + notInAnyName.ReplaceAllString(name, "-")
+	switch {
 	case slices.Contains(kind.Names, "subject"):
-		names.Topic, names.Subject = own, name
+		names.Topic = own
+		names.Subject = name
 	case slices.Contains(kind.Names, "queue"):
-		names.Topic, names.Queue = own, name
+		names.Topic = own
+		names.Queue = name
 	}
 	if names.Topic != name {
 		t.Names = append(slices.Clone(t.Names), names)

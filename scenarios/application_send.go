@@ -165,7 +165,8 @@ func (a *Application) inputContradiction(topic string) (key, why string) {
 		if a.ReturnsID() {
 			return a.returnsContradiction()
 		}
-		if in.Template += " " + strings.Join(append(a.Send.HTTP.texts(), a.Send.HTTP.Before...), " "); !strings.Contains(in.Template, "{id}") {
+		in.Template += " " + strings.Join(append(a.Send.HTTP.texts(), a.Send.HTTP.Before...), " ")
+		if !strings.Contains(in.Template, "{id}") {
 			return "send.http", "must have {id} in its URL, a header or its body, or else the key returns"
 		}
 	} else if a.OwnInputs() && strings.ContainsAny(in.Template, "\r\n") {

@@ -31,7 +31,8 @@ func inspectKeys(ctx context.Context, c *redis.Client, v *systems.View) error {
 			if err != nil {
 				return err
 			}
-			if v.Addf("%s %q: length %d", kind[0], key, length); kind[0] != "stream" {
+			v.Addf("%s %q: length %d", kind[0], key, length)
+			if kind[0] != "stream" {
 				continue
 			}
 			for _, g := range c.XInfoGroups(ctx, key).Val() {

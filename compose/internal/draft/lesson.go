@@ -30,7 +30,6 @@ type Lesson struct {
 
 	draft   *Draft
 	started []string
-	entries []string // the services that the example names
 }
 
 // NewLesson returns the Lesson for an example. choice is as for New.
@@ -88,7 +87,7 @@ func (l *Lesson) useBroker(choice string) error {
 func (l *Lesson) resolveExample() error {
 	d, e := l.draft, &l.Task.Example
 	if e.Command != nil {
-		l.entries = []string{e.Service}
+		l.Task.Entries = []string{e.Service}
 		if d.project.Services[e.Service] == nil {
 			return fmt.Errorf("--example names the service %q, but the project has only %s", e.Service, strings.Join(d.project.Names(), ", "))
 		}
@@ -117,7 +116,7 @@ func (l *Lesson) resolve(r *curl.Request) error {
 	var served []string
 	for _, c := range l.draft.containers {
 		if slices.Contains(c.Hosts, to.Hostname()) {
-			l.entries = append(l.entries, c.Service)
+			l.Task.Entries = append(l.Task.Entries, c.Service)
 			return nil
 		}
 		for _, port := range l.draft.project.Services[c.Service].Ports {
@@ -125,7 +124,7 @@ func (l *Lesson) resolve(r *curl.Request) error {
 			served = append(served, inside)
 			if isLocal && fmt.Sprint(port.Published) == cmp.Or(to.Port(), "80") {
 				r.URL = r.URL[:at[2]] + inside + r.URL[at[3]:]
-				l.entries = append(l.entries, c.Service)
+				l.Task.Entries = append(l.Task.Entries, c.Service)
 				return nil
 			}
 		}
@@ -139,7 +138,7 @@ var frontEnd = regexp.MustCompile(`(?i)front|dashboard|docs|storybook|(^|[-_.])(
 // tools and the front ends that nothing needs.
 func (l *Lesson) chooseServices() {
 	d := l.draft
-	wanted := slices.Concat(d.needed(), l.entries)
+	wanted := slices.Concat(d.needed(), l.Task.Entries)
 	for _, c := range d.containers {
 		isFrontEnd := frontEnd.MatchString(c.Service) && !l.usesData(c)
 		isTool := d.isInfrastructure(c) && !l.keepsData(c)
@@ -149,7 +148,7 @@ func (l *Lesson) chooseServices() {
 		}
 	}
 	for _, s := range d.project.WithDependencies(wanted...) {
-		if hazards := d.project.Hazards(s); len(hazards) > 0 && !slices.Contains(l.entries, s.Name) {
+		if hazards := d.project.Hazards(s); len(hazards) > 0 && !slices.Contains(l.Task.Entries, s.Name) {
 			d.Without = append(d.Without, s.Name)
 			d.Notes = append(d.Notes, fmt.Sprintf("The service %s is left out, because it %s.", s.Name, hazards[0].Does))
 			continue
@@ -188,7 +187,7 @@ func (l *Lesson) isOwn(c catalog.Container) bool {
 	if s == nil || d.isInfrastructure(c) || d.endsByItself(c) || slices.Contains(d.needed(), c.Service) {
 		return false
 	}
-	return d.project.Builder(s) != nil || l.usesData(c) || slices.Contains(l.entries, c.Service)
+	return d.project.Builder(s) != nil || l.usesData(c) || slices.Contains(l.Task.Entries, c.Service)
 }
 
 // topicNames returns the literal names of the example's topic, as keys of application. Those that the

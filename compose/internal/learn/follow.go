@@ -57,8 +57,7 @@ func Follow(ctx context.Context, task Task, world World) (Path, error) {
 	if _, err := f.sendFirst(ctx); err != nil {
 		return Path{}, err
 	}
-	f.noteContacts()
-	f.workers = slices.DeleteFunc(slices.Clone(task.Services), f.isEntry)
+	f.findWorkers(ctx)
 	var t *trace
 	var found []Effect
 	for i := 0; i < len(patience) && len(found) == 0; i++ {
@@ -87,6 +86,24 @@ func (f *follower) noteContacts() {
 		isKnown := func(s *Store) bool { return s.Kind == SQLite && s.Client[len(s.Client)-1] == c.File }
 		if c.File != "" && !slices.ContainsFunc(f.stores, isKnown) {
 			f.stores = append(f.stores, &Store{Service: c.Service, Kind: SQLite, Client: []string{f.Program, "in-container", SQLiteTask, c.File}})
+		}
+	}
+}
+
+// findWorkers takes each service for a worker that has not answered the first request. A tracer's report
+// can arrive after the answer.
+func (f *follower) findWorkers(ctx context.Context) {
+	for end := f.world.Now().Add(quietTime); ; {
+		f.world.Sleep(ctx, readEvery)
+		f.noteContacts()
+		f.workers = slices.DeleteFunc(slices.Clone(f.Services), f.isEntry)
+		isAnswered := f.Example.Request == nil || len(f.workers) < len(f.Services)
+		if isAnswered || ctx.Err() != nil {
+			return
+		}
+		if f.world.Now().After(end) { // nothing is traced, so holding a service might block the request
+			f.workers = slices.DeleteFunc(f.workers, func(service string) bool { return slices.Contains(f.Entries, service) })
+			return
 		}
 	}
 }
@@ -158,14 +175,22 @@ func (f *follower) explore(ctx context.Context, within time.Duration) (t *trace,
 		t.readings = append(t.readings, f.read(ctx, nil, t.readings[len(t.readings)-1]))
 		now := append(t.effects(), f.publishedTo()...)
 		if len(now) > len(found) {
-			end = f.world.Now().Add(quietTime)
-			if now[0].rank >= rankMessage { // that is rarely the end of the work
-				end = end.Add(2 * quietTime)
-			}
+			end = f.world.Now().Add(timeForMore(now[0]))
 		}
 		found = now
 	}
 	return t, found, nil
+}
+
+// timeForMore returns how long to wait for a further stage of the work, given its best effect so far.
+func timeForMore(best Effect) time.Duration {
+	switch {
+	case best.rank == rankCall: // nothing would be preferred to it
+		return idleSample
+	case best.rank >= rankMessage: // that is rarely the end of the work
+		return 3 * quietTime
+	}
+	return quietTime
 }
 
 func withHeld(workers []string) string {

@@ -21,6 +21,7 @@ import (
 type Task struct {
 	Example  Example
 	Services []string // the team's own services, which are traced
+	Entries  []string // the services that the example names
 	Stores   []Store
 	Brokers  []string // the services of the broker that World can publish to and read from
 	Queues   []string // all services that are brokers of some kind

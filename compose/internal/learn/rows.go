@@ -155,7 +155,8 @@ func changeOf(h history) (column string, conditions []string) {
 			flag = cmp.Or(flag, name)
 		}
 	}
-	switch s := after.store; {
+	s := after.store
+	switch {
 	case column != "":
 		return column, []string{notInProgress(h, column)}
 	case flag != "":

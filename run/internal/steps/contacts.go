@@ -32,7 +32,8 @@ func (w *Watcher) Contacts() (list []appnote.Contact) {
 			i = len(list)
 			list = append(list, found)
 		}
-		switch named := len(c.ids) > 0; {
+		named := len(c.ids) > 0
+		switch {
 		case c.Op == tracer.Read:
 			list[i].ReadID = list[i].ReadID || named
 		case c.Op == tracer.Write:
