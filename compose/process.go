@@ -18,6 +18,7 @@ import (
 	"github.com/docker/docker/pkg/stdcopy"
 
 	"pestle/internal/runclock"
+	"pestle/internal/wait"
 	"pestle/run/driver"
 )
 
@@ -293,7 +294,13 @@ func (p *process) setInput(stdin input) {
 func (e *Engine) attach(ctx context.Context, id string) (types.HijackedResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, callWithin)
 	defer cancel()
-	return e.api.ContainerAttach(ctx, id, container.AttachOptions{Stream: true, Stdin: true, Stdout: true, Stderr: true})
+	for {
+		streams, err := e.api.ContainerAttach(ctx, id, container.AttachOptions{Stream: true, Stdin: true, Stdout: true, Stderr: true})
+		// Podman reports an exit before it has cleaned up after it, and refuses to attach until then.
+		if err == nil || !e.podman || !wait.Sleep(ctx, checkEvery) {
+			return streams, err
+		}
+	}
 }
 
 func (e *Engine) start(ctx context.Context, id string) error {
