@@ -83,7 +83,7 @@ func (r *Runner) learn() task {
 	var times []int64
 	var total int64
 	return inOrder(
-		r.idle(), r.command(BeginSample, ""), r.sampleIdleTime(), r.command(EndSample, ""),
+		r.caughtUp, r.idle(), r.command(BeginSample, ""), r.sampleIdleTime(), r.command(EndSample, ""),
 		repeat(func(try int) task {
 			if try == sampleTries || len(times) == enoughSamples || len(times) >= fewestSamples && total > sampleTime {
 				return nil
@@ -106,6 +106,13 @@ func (r *Runner) learn() task {
 		}),
 		r.command(Learn, ""), func() bool { return r.learned },
 	)
+}
+
+// caughtUp reports whether every input has had its effect, or the effects have stopped. The newest input
+// may overtake others, whose writes would then be taken for those of an idle service.
+func (r *Runner) caughtUp() bool {
+	const longestGap = 3 * second
+	return r.effects == r.sent || r.world.Reached(r.activeAt+longestGap)
 }
 
 // sampleIdleTime returns the task that lasts as long as the record of what an idle service does. It
