@@ -60,8 +60,14 @@ func (c serverEnd) LocalAddr() net.Addr  { return net.TCPAddrFromAddrPort(c.loca
 func (c serverEnd) RemoteAddr() net.Addr { return &net.TCPAddr{IP: worker.AsSlice(), Port: 50000} }
 
 func (c serverEnd) Write(p []byte) (int, error) {
-	c.written <- bytes.Clone(p)
+	c.written <- append([]byte{}, p...)
 	return len(p), nil
+}
+
+// Close closes the pipe after all that has been written.
+func (c serverEnd) Close() error {
+	c.written <- nil
+	return nil
 }
 
 func (w *world) dial(_ context.Context, _, address string) (net.Conn, error) {
@@ -75,6 +81,9 @@ func (w *world) dial(_ context.Context, _, address string) (net.Conn, error) {
 		for {
 			select {
 			case data := <-end.written:
+				if data == nil {
+					server.Close()
+				}
 				_, _ = server.Write(data)
 			case <-w.t.Context().Done():
 				return
