@@ -64,6 +64,9 @@ func (c serverEnd) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
+// SetWriteDeadline does nothing. TLS calls it as it closes, which would drop the data that is still queued.
+func (c serverEnd) SetWriteDeadline(time.Time) error { return nil }
+
 // Close closes the pipe after all that has been written.
 func (c serverEnd) Close() error {
 	c.written <- nil
