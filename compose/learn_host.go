@@ -56,10 +56,21 @@ func (h *projectHost) followExample(ctx context.Context, plan scenarios.Plan, ta
 	}
 	path, err := learn.Follow(ctx, task, c)
 	if err != nil {
-		return errors.New(strings.Join(append([]string{err.Error()}, h.outside.Refusals()...), "\n  "))
+		return errors.New(strings.Join(slices.Concat([]string{err.Error()}, h.outside.Refusals(), h.logEndings()), "\n  "))
 	}
 	text, _ := json.Marshal(path) // texts cannot fail
 	return os.WriteFile(filepath.Join(runPath, pathName), text, 0o644)
+}
+
+// logEndings quotes the end of the log of each of the team's services.
+func (h *projectHost) logEndings() (lines []string) {
+	for _, s := range h.services {
+		if isInstance(s.pod.Process) {
+			words, _ := h.LastWords(s.Process)
+			lines = append(lines, fmt.Sprintf("The log of %s ends: %.400s", s.Service, words))
+		}
+	}
+	return lines
 }
 
 // startServices starts the team's services, and the container for an example's command.

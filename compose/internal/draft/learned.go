@@ -90,10 +90,21 @@ func (l *Lesson) scenario(path learn.Path) string {
 	for _, line := range slices.Concat(l.serviceKeys(path), l.inputKeys(path), effectKeys(path)) {
 		b.WriteString("  " + line + "\n")
 	}
-	if d.Kind != "" {
-		fmt.Fprintf(&b, "\nphases: {recovery: %s}   # the time that the broker may take to restart", d.chosen.Recovery)
+	return b.String() + l.phaseKeys() + "\nfaults: standard\n"
+}
+
+// phaseKeys returns the key phases, or "" if the defaults suit.
+func (l *Lesson) phaseKeys() (keys string) {
+	if l.draft.Kind != "" {
+		keys += fmt.Sprintf("  recovery: %s   # the time that the broker may take to restart\n", l.draft.chosen.Recovery)
 	}
-	return b.String() + "\nfaults: standard\n"
+	if l.Task.Example.Command != nil {
+		keys += "  warm_up: {acks: 2, within: 3m}\n"
+	}
+	if keys == "" {
+		return ""
+	}
+	return "\nphases:\n" + keys
 }
 
 // serviceKeys returns the lines that name the handlers and the stores that they use.
