@@ -24,7 +24,8 @@ app.conf.update(
 )
 
 
-@app.task(name="bill")  # type: ignore
+# Celery acknowledges a task that raises, so an error such as a full disk needs a retry.
+@app.task(name="bill", autoretry_for=(OSError,), retry_backoff=True, max_retries=None)  # type: ignore
 def bill(order: str) -> None:
     with open(os.environ["INVOICES"], "a") as invoices:
         print(order, file=invoices)
