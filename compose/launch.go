@@ -64,7 +64,8 @@ type assignment struct {
 	Files   map[string][]byte // the files of target.auth, by their path in the containers
 	Secrets []string          // the texts that must not be stored
 
-	Lesson *learn.Task // see Launch
+	Networks []string    // those of a project
+	Lesson   *learn.Task // see Launch
 
 	OnClock   bool   // the containers start under the tracers of a clock that skips idle time
 	Unskipped string // a clause that says why they do not, although the plan asks for it
@@ -148,6 +149,7 @@ func (r *launcher) create(ctx context.Context) error {
 		if err := r.createProject(ctx); err != nil {
 			return projectError(err)
 		}
+		r.task.Networks = r.networks
 	}
 	return r.createHarness(ctx)
 }

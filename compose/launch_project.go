@@ -112,9 +112,6 @@ func (r *launcher) createProject(ctx context.Context) error {
 		Trace: r.traced,
 	}
 	r.warnOfPauses()
-	if r.engine.podman && !r.Plan.Compose.Allows(scenarios.AllowNetwork) {
-		r.Progress("note: on Podman, the copy can reach the ports that are open on the engine's machine")
-	}
 	err := r.engine.pullMissing(ctx, r.copy, r.Progress)
 	if built := r.copy.Builders(); err == nil && len(built) > 0 {
 		r.Progress("building " + strings.Join(built, ", "))

@@ -58,6 +58,9 @@ func (h *projectHost) Prepare(ctx context.Context, l driver.Layout) error {
 	if err := h.prepareWith(ctx, l, h.adoptPods); err != nil {
 		return err
 	}
+	if err := h.fenceOffMachine(ctx); err != nil {
+		return err
+	}
 	if err := h.startStandIn(ctx); err != nil {
 		return err
 	}

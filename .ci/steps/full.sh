@@ -302,7 +302,7 @@ step_project_engines() {
 	stop_engine "$tmp/engines/modern.pid"
 	(
 		need_podman
-		check_project engine_without_disks
+		check_project fenced engine_without_disks
 	)
 	stop_engine "$tmp/engines/podman.pid"
 }

@@ -27,6 +27,7 @@ const (
 	Probe    Op = "probe"    // probe the kernel's features again; those missing at startup stay unusable
 	Control  Op = "control"  // relay one HTTP request to the process in the agent's network namespace
 	Resolve  Op = "resolve"  // from now on, look up the outside names at the harness; see Names
+	Fence    Op = "fence"    // from now on, drop all packets to the peers, except the lookups of names
 
 	Report  Op = "report"  // response only: the agent's first message
 	Trouble Op = "trouble" // response only: an unsolicited report of a failure in the agent
@@ -136,7 +137,7 @@ type Ability struct {
 // check them before sending it.
 func (r Request) Needs() []string {
 	switch r.Op {
-	case Block, Silence, Cut, Resolve:
+	case Block, Silence, Cut, Resolve, Fence:
 		return []string{NFT}
 	case Refuse:
 		return []string{NFT, Rejects, Destroy}
@@ -176,7 +177,7 @@ func (r Request) Validate() error {
 		if r.Ref < 1 {
 			return fmt.Errorf("%s: ref is %d; it must be a fault number of at least 1", r.Op, r.Ref)
 		}
-	case Reset, Counters, Probe, Control:
+	case Reset, Counters, Probe, Control, Fence:
 	case Resolve:
 		return r.Names.validate()
 	default:

@@ -104,6 +104,8 @@ func (s *server) execute(r agent.Request, a *agent.Answer) (err error) {
 		a.Counters, err = s.counters()
 	case agent.Resolve:
 		err = s.resolve(*r.Names)
+	case agent.Fence:
+		err = s.table.Fence(r.Peers)
 	case agent.Probe:
 		a.Abilities = s.probe()
 	default:
