@@ -19,6 +19,7 @@ import (
 	"pestle/compose/internal/learn"
 	"pestle/compose/internal/stack"
 	"pestle/faults"
+	"pestle/internal/appnote"
 	"pestle/internal/wait"
 	"pestle/run/driver"
 	"pestle/scenarios"
@@ -60,6 +61,28 @@ func (h *projectHost) followExample(ctx context.Context, plan scenarios.Plan, ta
 	}
 	text, _ := json.Marshal(path) // texts cannot fail
 	return os.WriteFile(filepath.Join(runPath, pathName), text, 0o644)
+}
+
+// Contacts and Steps give each service its name in the project, in place of that of its process.
+func (c *classroom) Contacts() []appnote.Contact {
+	contacts := c.Tracer.Contacts()
+	for i := range contacts {
+		contacts[i].Service = c.serviceRunBy(contacts[i].Service)
+	}
+	return contacts
+}
+
+func (c *classroom) Steps() []appnote.Step {
+	steps := c.Tracer.Steps()
+	for i := range steps {
+		steps[i].Service = c.serviceRunBy(steps[i].Service)
+	}
+	return steps
+}
+
+func (c *classroom) serviceRunBy(process string) string {
+	all := c.host.layout.Plan.Workload.Application.Processes
+	return all[slices.IndexFunc(all, func(s scenarios.Service) bool { return s.Name == process })].Compose
 }
 
 // logEndings quotes the end of the log of each of the team's services.

@@ -11,7 +11,7 @@ services:
     volumes: ["./shop:/shop:ro"]
     ports: ["8000:8000"]
     depends_on: [queue]
-  worker:
+  charge_worker: # its process has another name
     image: ${NAME}/redis:7
     command: [python3, -u, /shop/worker.py]
     environment:

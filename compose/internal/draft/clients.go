@@ -26,7 +26,7 @@ func (d *Draft) readable(service string) (store learn.Store, found bool) {
 	case learn.MySQL, learn.MariaDB:
 		client = v.mysqlClient(strings.ToLower(store.Kind))
 	}
-	if i := slices.IndexFunc(d.clusters, func(c catalog.Cluster) bool { return c.Has(service) && c.Client != "" }); i >= 0 {
+	if i := slices.IndexFunc(d.clusters, func(c catalog.Cluster) bool { return c.Has(service) && isKeyValue(c) }); i >= 0 {
 		store.Kind = learn.KeyValue
 		client = d.clusters[i].Client + " "
 	}
@@ -42,3 +42,6 @@ func (v variables) mysqlClient(program string) string {
 	}
 	return password + program + " -NB " + user
 }
+
+// isKeyValue reports whether a broker also stores keys, so that it may be a cache or hold a job library's queues.
+func isKeyValue(c catalog.Cluster) bool { return c.Client != "" }

@@ -40,7 +40,7 @@ func (d *Draft) describeService(c catalog.Container, trees map[string]*propose.T
 		s.Topic = nameIn(c, "topic|stream|tube")
 	}
 	for _, cluster := range d.clusters {
-		if n := cluster.Nodes[0]; cluster.Kind == "redis" && d.uses(c, n.Service) {
+		if n := cluster.Nodes[0]; isKeyValue(cluster) && d.uses(c, n.Service) {
 			s.Redis = cmp.Or(s.Redis, n.Address)
 		}
 	}
@@ -120,10 +120,10 @@ func (d *Draft) explainQueue(services []propose.Service) {
 	switch {
 	case library.Queue == propose.InDatabase:
 		d.Notes = append(d.Notes, fmt.Sprintf("%s uses %s, whose queue is in the database.", d.Application, library.Name))
-	case library.Name != "" && d.Kind == "redis":
+	case library.Name != "" && isKeyValue(d.chosen):
 		d.Notes = append(d.Notes, fmt.Sprintf("%s uses %s. The test of the broker uses Redis streams, and not that library's queues.", d.Application, library.Name))
 	}
-	if d.Kind == "redis" && d.Application != "" && !d.isRedisQueue(library, services) {
+	if isKeyValue(d.chosen) && d.Application != "" && !d.isRedisQueue(library, services) {
 		d.Notes = append(d.Notes, "Nothing shows that "+d.Brokers[0].Service+" is a queue. If it is a cache, the verdict of "+d.File+" says nothing about your work.")
 	}
 }

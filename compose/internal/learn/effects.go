@@ -19,6 +19,7 @@ type reading struct {
 type trace struct {
 	id       string // as the history of a run writes it
 	marks    []mark
+	example  string    // the text of the input
 	readings []reading // the first is from before the workers could work on the input
 }
 
@@ -121,7 +122,8 @@ func (t *trace) callEffects(m mark) (list []candidate) {
 		}
 		c := candidate{Effect: Effect{What: "the call " + pattern, Calls: pattern, Returns: m.returns, Once: call.Method == "POST", rank: rankCall}}
 		c.reading = slices.IndexFunc(t.readings, func(r reading) bool { return len(r.calls) > held+i })
-		if notification.MatchString(pattern) {
+		isCallback := strings.Contains(t.example, "//"+call.Host)
+		if isCallback || notification.MatchString(pattern) {
 			c.rank = rankNotification
 			c.Once = false
 		}

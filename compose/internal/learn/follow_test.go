@@ -134,16 +134,17 @@ func TestFollowFindsTheEffect(t *testing.T) {
 		worker       []string
 		want         string // the effect, the field of its id, and whether it must be unique
 	}{
-		"a new row":              {order, withID, []string{"INSERT INTO invoices (order_id) VALUES ('for $1')"}, "a new row of invoices in api"},
-		"a status":               {order, withID, []string{setOrder("status = 'claimed'"), setOrder("status = 'paid'")}, "a change of status in a row of orders in api"},
-		"a slow status":          {order, withID, append(append([]string{setOrder("status = 'running'")}, strings.Fields(strings.Repeat("SELECT(1) ", 9))...), setOrder("status = 'paid'")), "a change of status in a row of orders in api"},
-		"a flag":                 {order, withID, []string{setOrder("started_at = 'now'"), setOrder("paid = 1")}, "a change of paid in a row of orders in api"},
-		"a time":                 {order, withID, []string{setOrder("started_at = 'now'"), setOrder("sent_at = 'now'")}, "a change of sent_at in a row of orders in api"},
-		"a further event":        {"INSERT INTO events VALUES ('$1', 'placed')", withID, []string{"INSERT INTO events VALUES ('$1', 'billed')"}, "a new row of events in api"},
-		"the returned id":        {order, "curl api -d x", []string{noEffect, "INSERT INTO invoices (order_id) VALUES ($2)"}, "a new row of invoices in api id"},
-		"not the outbox":         {order + "INSERT INTO outbox VALUES ('$1', 'new')", withID, []string{setOrder("paid = 1"), "UPDATE outbox SET status = 'sent'"}, "a change of paid in a row of orders in api"},
-		"a charge before a row":  {order, withID, []string{"call GET bank /rates $1", "call POST bank /v1/cards/$2/charges $1", setOrder("paid = 1")}, "the call POST bank/v1/cards/*/charges once"},
-		"a row before a webhook": {order, withID, []string{setOrder("paid = 1"), "call POST shop /webhook $1"}, "a change of paid in a row of orders in api"},
+		"a new row":               {order, withID, []string{"INSERT INTO invoices (order_id) VALUES ('for $1')"}, "a new row of invoices in api"},
+		"a status":                {order, withID, []string{setOrder("status = 'claimed'"), setOrder("status = 'paid'")}, "a change of status in a row of orders in api"},
+		"a slow status":           {order, withID, append(append([]string{setOrder("status = 'running'")}, strings.Fields(strings.Repeat("SELECT(1) ", 9))...), setOrder("status = 'paid'")), "a change of status in a row of orders in api"},
+		"a flag":                  {order, withID, []string{setOrder("started_at = 'now'"), setOrder("paid = 1")}, "a change of paid in a row of orders in api"},
+		"a time":                  {order, withID, []string{setOrder("started_at = 'now'"), setOrder("sent_at = 'now'")}, "a change of sent_at in a row of orders in api"},
+		"a further event":         {"INSERT INTO events VALUES ('$1', 'placed')", withID, []string{"INSERT INTO events VALUES ('$1', 'billed')"}, "a new row of events in api"},
+		"the returned id":         {order, "curl api -d x", []string{noEffect, "INSERT INTO invoices (order_id) VALUES ($2)"}, "a new row of invoices in api id"},
+		"not the outbox":          {order + "INSERT INTO outbox VALUES ('$1', 'new')", withID, []string{setOrder("paid = 1"), "UPDATE outbox SET status = 'sent'"}, "a change of paid in a row of orders in api"},
+		"a charge before a row":   {order, withID, []string{"call GET bank /rates $1", "call POST bank /v1/cards/$2/charges $1", setOrder("paid = 1")}, "the call POST bank/v1/cards/*/charges once"},
+		"a row before a callback": {order, "curl api -d http://shop/{id}", []string{setOrder("paid = 1"), "call POST shop /x $1"}, "a change of paid in a row of orders in api"},
+		"a row before a webhook":  {order, withID, []string{setOrder("paid = 1"), "call POST shop /webhook $1"}, "a change of paid in a row of orders in api"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := &shop{api: test.api, worker: test.worker}

@@ -31,6 +31,7 @@ func (f *follower) send(ctx context.Context) (*trace, error) {
 	switch e := f.Example; {
 	case e.Request != nil:
 		var answer []byte
+		t.example = e.Request.Body
 		answer, err = f.request(ctx, fill)
 		t.marks = append(t.marks, returnedMarks(answer, f.answer, t.marks[0].text)...)
 		f.answer = answer

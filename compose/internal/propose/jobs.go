@@ -223,7 +223,7 @@ func (s Service) redisVariable() string {
 }
 
 var (
-	bullQueue  = regexp.MustCompile(`(?:new (?:\w+\.)?(?:Queue|Bull|Worker)(?:<[^()]*>)?|@Processor)\(`)
+	bullQueue  = regexp.MustCompile(`(?:new\s+(?:\w+\.)?(?:Queue|Bull|Worker)(?:<[^()]*>)?|@Processor)\(`)
 	bullFields = regexp.MustCompile(`\{([^{}]*)\}\s*=\s*job\.data\b`)
 	bullField  = regexp.MustCompile(`\bjob\.data\.(\w+)`)
 	bullName   = regexp.MustCompile(`(?:\.process|@Process)\(\s*["']([\w.:-]+)`)
