@@ -14,7 +14,7 @@ var foreignBrokers = []struct {
 	product string
 	images  *regexp.Regexp
 }{
-	{"Mosquitto (MQTT)", imageNamed(`(eclipse-)?mosquitto(-go-auth)?`)},
+	{"Mosquitto (MQTT)", imageNamed(`(eclipse-)?mosquitto(-go-auth)?`)}, //nolint:misspell // the product is spelled so
 	{"EMQX (MQTT)", imageNamed(`emqx(-enterprise)?`)},
 	{"an MQTT broker", imageNamed(`hivemq(4|-ce|-edge)?|vernemq|nanomq|mochimqtt/server`)},
 	{"ElasticMQ (SQS)", imageNamed(`elasticmq(-native)?|alpine-sqs`)},

@@ -2,6 +2,7 @@ package learn
 
 import (
 	"maps"
+	"net/http"
 	"regexp"
 	"slices"
 	"strings"
@@ -113,14 +114,14 @@ func (t *trace) callEffects(m mark) (list []candidate) {
 	calls := t.readings[len(t.readings)-1].calls
 	for i, call := range calls[held:] {
 		pattern := strings.TrimSuffix(call.Method+" "+call.Host+m.pattern(call.Path), "/")
-		if m.isShort() || !m.in(call.Text) || call.Method == "GET" || call.Method == "HEAD" || telemetry.MatchString(pattern) {
+		if m.isShort() || !m.in(call.Text) || call.Method == http.MethodGet || call.Method == http.MethodHead || telemetry.MatchString(pattern) {
 			continue
 		}
 		if at := slices.IndexFunc(list, func(c candidate) bool { return c.Calls == pattern }); at >= 0 {
 			list[at].Once = false // it is repeated without any fault
 			continue
 		}
-		c := candidate{Effect: Effect{What: "the call " + pattern, Calls: pattern, Returns: m.returns, Once: call.Method == "POST", rank: rankCall}}
+		c := candidate{Effect: Effect{What: "the call " + pattern, Calls: pattern, Returns: m.returns, Once: call.Method == http.MethodPost, rank: rankCall}}
 		c.reading = slices.IndexFunc(t.readings, func(r reading) bool { return len(r.calls) > held+i })
 		isCallback := strings.Contains(t.example, "//"+call.Host)
 		if isCallback || notification.MatchString(pattern) {

@@ -44,7 +44,7 @@ func (s *shop) follow(t *testing.T, schema, example string) (Path, error) {
 	t.Helper()
 	s.file = filepath.Join(t.TempDir(), "shop.db")
 	s.db, _ = sql.Open("sqlite", s.file+"?_pragma=synchronous(off)")
-	t.Cleanup(func() { s.db.Close() })
+	t.Cleanup(func() { _ = s.db.Close() })
 	if _, err := s.db.Exec(schema); err != nil {
 		t.Fatal(err)
 	}
@@ -69,11 +69,11 @@ func (s *shop) RoundTrip(r *http.Request) (*http.Response, error) {
 	body, _ := io.ReadAll(r.Body)
 	j := &job{body: string(body), id: fmt.Sprint(len(s.jobs) + 40)}
 	if s.accepts != nil && !s.accepts(j.body) {
-		return &http.Response{StatusCode: 422, Status: "422 Invalid", Body: io.NopCloser(strings.NewReader("bad " + j.body))}, nil
+		return &http.Response{StatusCode: http.StatusUnprocessableEntity, Status: "422 Invalid", Body: io.NopCloser(strings.NewReader("bad " + j.body))}, nil
 	}
 	s.jobs = append(s.jobs, j)
 	s.run(s.api, j)
-	return &http.Response{StatusCode: 201, Body: io.NopCloser(strings.NewReader(`{"shop_id": 1, "id": ` + j.id + `}`))}, nil
+	return &http.Response{StatusCode: http.StatusCreated, Body: io.NopCloser(strings.NewReader(`{"shop_id": 1, "id": ` + j.id + `}`))}, nil
 }
 
 func (s *shop) Sleep(_ context.Context, length time.Duration) {

@@ -403,7 +403,7 @@ func FuzzAnAnswerHasItsQuerysID(f *testing.F) {
 func TestANilStandInHasNothing(t *testing.T) {
 	var s *StandIn
 	s.Close()
-	if got := fmt.Sprint(s.Calls(), s.Effects(), s.Refusals(), s.HostAt(worker)); got != "[] [] []" {
+	if got := fmt.Sprint(s.Calls(), len(s.Effects()), s.Refusals(), s.HostAt(worker)); got != "[] 0 []" {
 		t.Errorf("got %s", got)
 	}
 }

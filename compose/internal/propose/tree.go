@@ -161,9 +161,6 @@ func (t *Tree) describe(p place) string {
 	return fmt.Sprintf("%s:%d", name, 1+strings.Count(p.file.text[:p.offset], "\n"))
 }
 
-// stem returns the name by which other files import a file.
-func (f *file) stem() string { return path.Base(f.module()) }
-
 // module returns the file's path without its extension, or its directory if it stands for that.
 func (f *file) module() string {
 	name := strings.TrimSuffix(f.path, path.Ext(f.path))

@@ -20,7 +20,7 @@ func nameServer(t *testing.T, name string) netip.AddrPort {
 	t.Helper()
 	socket, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 11)})
 	must(err)
-	t.Cleanup(func() { socket.Close() })
+	t.Cleanup(func() { _ = socket.Close() })
 	go handleMessages(socket, func(query []byte, from netip.AddrPort) {
 		_, _ = socket.WriteToUDPAddrPort(append(query, name...), from)
 	})
@@ -32,15 +32,15 @@ func TestOnlyOutsideNamesGoToTheHarness(t *testing.T) {
 	engine := []netip.AddrPort{nameServer(t, "engine")}
 	l, err := openLookups(agent.Names{Server: nameServer(t, "harness")}, engine)
 	must(err)
-	defer l.close()
+	defer func() { _ = l.close() }()
 	table, err := rules.Open(rules.Network{Subnet: subnet, Gateway: gateway, Own: pod}, rules.NoQueue)
 	must(err)
-	defer table.Close()
+	defer func() { _ = table.Close() }()
 	must(table.RedirectLookups(engine, portOf(l.clients), portOf(l.servers)))
 
 	client, err := net.DialUDP("udp4", nil, net.UDPAddrFromAddrPort(engine[0]))
 	must(err)
-	defer client.Close()
+	defer func() { _ = client.Close() }()
 	must(client.SetDeadline(time.Now().Add(time.Minute)))
 	for name, want := range map[string]string{"db.": "engine", "api.stripe.com.": "harness"} {
 		m := dnsmessage.Message{Header: dnsmessage.Header{ID: 4711}, Questions: []dnsmessage.Question{{Name: dnsmessage.MustNewName(name)}}}

@@ -158,11 +158,11 @@ func TestAnExpiredLoginIsRenewedAndTheReturnedIDIsReported(t *testing.T) {
 		switch {
 		case r.URL.Path == "/login":
 			logins++
-			io.WriteString(w, `{"token": `+strconv.Itoa(logins)+`}`)
+			_, _ = io.WriteString(w, `{"token": `+strconv.Itoa(logins)+`}`)
 		case r.Header.Get("Token") == "1":
 			w.WriteHeader(http.StatusUnauthorized)
 		default:
-			io.Copy(w, r.Body)
+			_, _ = io.Copy(w, r.Body)
 		}
 	}))
 	defer server.Close()
