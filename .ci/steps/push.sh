@@ -113,9 +113,9 @@ step_docker() {
 	"$pestle" down
 }
 
-step project 'a Compose project with a correct and a faulty service, as if on a remote engine, and one that init learns'
+step project 'a faulty Compose project, as if on a remote engine, and one that init learns, correct and faulty'
 step_project() {
-	check_project correct faulty
+	check_project faulty
 	.ci/check-learning "$pestle" lost_reply
 }
 
