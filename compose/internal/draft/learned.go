@@ -195,7 +195,7 @@ func (l *Learned) describe(row func(label string, lines ...string)) {
 			row("queue", h.Queue)
 		}
 		row("service", h.Service)
-		for _, step := range slices.Compact(slices.Clone(h.Steps)) {
+		for _, step := range h.Steps {
 			row("", "  "+step)
 		}
 	}

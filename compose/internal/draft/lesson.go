@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"pestle/compose/internal/learn"
+	"pestle/compose/internal/stack"
 	"pestle/internal/curl"
 	"pestle/scenarios"
 	"pestle/systems/catalog"
@@ -38,13 +39,21 @@ func NewLesson(ctx context.Context, source scenarios.Compose, choice string, exa
 	if err != nil {
 		return nil, err
 	}
+	l, err := lessonFor(ctx, p, choice, example)
+	if err != nil {
+		return nil, err
+	}
+	l.draft.Notes = append(l.draft.Notes, notes...)
+	return l, nil
+}
+
+func lessonFor(ctx context.Context, p *stack.Project, choice string, example learn.Example) (*Lesson, error) {
 	d := &Draft{File: "stack.yaml", Files: p.Source.Files, project: p, containers: p.Containers(ctx)}
 	d.clusters = catalog.Recognize(d.containers)
 	l := &Lesson{draft: d, Task: learn.Task{Example: example}}
 	if err := l.useBroker(choice); err != nil && (choice != "" || example.Topic != "") {
 		return nil, err
 	}
-	d.Notes = notes
 	d.findStores()
 	if err := l.resolveExample(); err != nil {
 		return nil, err

@@ -101,7 +101,7 @@ func (s *shop) Contacts() []appnote.Contact {
 	}
 }
 
-func (s *shop) Steps() []appnote.Step { return []appnote.Step{{Service: "api"}, {Service: "worker"}} }
+func (s *shop) Steps() []appnote.Step { return []appnote.Step{{Service: "worker"}, {Service: "api"}} }
 
 func (s *shop) Hold(_ context.Context, _ []string, held bool) error { s.held = held; return nil }
 func (s *shop) Calls() []Call                                       { return s.calls }

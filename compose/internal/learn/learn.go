@@ -81,7 +81,7 @@ type Handler struct {
 	Service string
 	Entry   bool     // it answers the request
 	Queue   string   // the service from which it gets the work, or ""
-	Steps   []string // its writes
+	Steps   []string // its kinds of writes
 	Peers   []string // the services and outside hosts that it exchanges data with
 }
 

@@ -62,7 +62,7 @@ func returnedMarks(answer, earlier []byte, own string) (marks []mark) {
 func byLength(a, b string) int { return cmp.Or(len(a)-len(b), cmp.Compare(a, b)) }
 
 // varying matches the parts of a name that differ between inputs.
-var varying = regexp.MustCompile(`(?i)[0-9a-f]{8}-[0-9a-f-]{27}|[a-z]*_?[0-9a-z]*[0-9][0-9a-z]{11,}|\b[0-9]+\b`)
+var varying = regexp.MustCompile(`(?i)producer-\d+-\d+|[0-9a-f]{8}-[0-9a-f-]{27}|[a-z]*_?[0-9a-z]*[0-9][0-9a-z]{11,}|\b[0-9]+\b`)
 
 var stars = regexp.MustCompile(`\*+`)
 

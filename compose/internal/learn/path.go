@@ -26,11 +26,9 @@ func (f *follower) handlers(steps []appnote.Step) (list []Handler) {
 	}
 	for _, s := range steps {
 		h := add(s.Service)
-		step := s.Name
-		if s.Sample != "" {
-			step += " (" + s.Sample + ")"
+		if !slices.Contains(h.Steps, s.Name) {
+			h.Steps = append(h.Steps, s.Name)
 		}
-		h.Steps = append(h.Steps, step)
 	}
 	for _, service := range f.Services {
 		readsInput := slices.ContainsFunc(f.contacts, func(c appnote.Contact) bool { return c.Service == service && c.ReadID })
@@ -38,8 +36,12 @@ func (f *follower) handlers(steps []appnote.Step) (list []Handler) {
 			add(service)
 		}
 	}
+	// A worker that polls writes before the request arrives.
+	isWorker := func(h Handler) bool { return !h.Entry }
+	entries := slices.DeleteFunc(slices.Clone(list), isWorker)
+	list = append(entries, slices.DeleteFunc(list, func(h Handler) bool { return h.Entry })...)
 	for i := range list {
-		if !list[i].Entry {
+		if isWorker(list[i]) {
 			list[i].Queue = f.queueOf(list[i], list[:i])
 		}
 	}
