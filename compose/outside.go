@@ -84,10 +84,10 @@ func (h *projectHost) serviceAt(address netip.Addr) string {
 	return strings.Join(names, " or ")
 }
 
-// OutsideEffects implements driver.Project.
+// OutsideEffects returns a line for each effect among the calls to outside hosts. The driver looks for this method.
 func (h *projectHost) OutsideEffects() []byte { return h.outside.Effects() }
 
-// OutsideRefusals implements driver.Project.
+// OutsideRefusals returns a sentence for each service and outside host whose calls get no answer.
 func (h *projectHost) OutsideRefusals() []string { return h.outside.Refusals() }
 
 // explainRefusals adds to an error what the stand-in knows of calls that it could not answer.

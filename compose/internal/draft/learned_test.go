@@ -13,11 +13,11 @@ import (
 )
 
 const lessonProject = `{"name": "shop", "services": {
-	"mosquitto": {"image": "eclipse-mosquitto:2"},
+	"mqtt": {"image": "emqx:5"},
 	"kafka": {"image": "apache/kafka:4.0.0", "environment": {"KAFKA_LISTENERS": "PLAINTEXT://:9092", "KAFKA_ADVERTISED_LISTENERS": "PLAINTEXT://kafka:9092"}},
 	"db": {"image": "postgres:16"},
 	"api": {"image": "shop", "depends_on": {"db": {}}, "ports": [{"target": 8000, "published": "8010"}]},
-	"job_worker": {"image": "shop", "scale": 2, "depends_on": {"db": {}, "kafka": {}, "mosquitto": {}}, "environment": {"KAFKA_GROUP_ID": "billing"}},
+	"job_worker": {"image": "shop", "scale": 2, "depends_on": {"db": {}, "kafka": {}, "mqtt": {}}, "environment": {"KAFKA_GROUP_ID": "billing"}},
 	"frontend": {"image": "shop-ui", "depends_on": {"api": {}}}}}`
 
 func newTestLesson(t *testing.T, text string) (*Lesson, error) {
@@ -47,7 +47,7 @@ func TestALearnedScenarioIsValid(t *testing.T) {
 		want           []string
 	}{
 		"a queue in the database":    {"curl -d {id} localhost:8010/orders", "db", row, []string{"target: none", "http://api:8000/orders", "stores: [db]", "{service: job_worker, instances: 2}"}},
-		"a queue without an adapter": {"curl -X POST api:8000/orders", "mosquitto", returned, []string{"target: none", "returns: id", "services: [api, db, job_worker, kafka, mosquitto]"}},
+		"a queue without an adapter": {"curl -X POST api:8000/orders", "mqtt", returned, []string{"target: none", "returns: id", "services: [api, db, job_worker, kafka, mqtt]"}},
 		"a command and a call":       {"docker compose exec api enqueue {id}", "kafka", learn.Effect{What: "a call", Calls: "POST bank.example/*", Once: true}, []string{"kind: kafka", `enqueue "$id"`, "guarantee: once-per-copy"}},
 		"a message and a message":    {"publish orders {id}", "kafka", learn.Effect{What: "a message", Topic: target.Names{Topic: "bills"}}, []string{"topic: orders", "group: billing", "topic: bills"}},
 	} {

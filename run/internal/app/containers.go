@@ -32,14 +32,14 @@ type Project interface {
 	// returns no process and the host's name.
 	ProcessAt(netip.Addr) (process, service string)
 
-	// OutsideEffects returns a line for each effect among the calls to outside hosts, oldest first.
-	OutsideEffects() []byte
-
-	// OutsideRefusals returns a sentence for each service and outside host whose calls get no answer.
-	OutsideRefusals() []string
-
 	// Redact removes the project's secrets from a text.
 	Redact(string) string
+}
+
+// standIn is a Project that answers the calls to outside hosts. Its methods are those of a Runtime.
+type standIn interface {
+	OutsideEffects() []byte
+	OutsideRefusals() []string
 }
 
 const (
@@ -102,8 +102,18 @@ func (r containers) PeerAt(address string) (process, name string) {
 	return r.project.ProcessAt(at.Addr())
 }
 
-func (r containers) OutsideEffects() []byte { return r.project.OutsideEffects() }
+func (r containers) OutsideEffects() []byte {
+	if s, answers := r.project.(standIn); answers {
+		return s.OutsideEffects()
+	}
+	return nil
+}
 
-func (r containers) OutsideRefusals() []string { return r.project.OutsideRefusals() }
+func (r containers) OutsideRefusals() []string {
+	if s, answers := r.project.(standIn); answers {
+		return s.OutsideRefusals()
+	}
+	return nil
+}
 
 func (r containers) Redact(text string) string { return r.project.Redact(text) }
