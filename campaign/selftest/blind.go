@@ -47,9 +47,9 @@ func (b Blind) method() string {
 		return ""
 	}
 	return "\n## Planted blind\n\nA model that had read only the broker's source wrote these bugs, the first half in the delivery features, and they were frozen before any run. " +
-		"The scenario `hunt` searched for them once, on two busy cores, on " + b.Date + ". " +
-		"It then lacked the part `hunt-members` and four checks of consensus and recovery, which were written with the misses in view. " +
-		"They find two of the missed bugs, a forgotten vote and a damaged header, but those finds do not count as blind.\n"
+		"`pestle selftest --scenarios hunt` searched for them once, with 0.5.0-dev on two busy cores, on " + b.Date + ". " +
+		"Today's `hunt` also finds a forgotten vote and a damaged header. " +
+		"Those finds do not count, because their checks were written with the misses in view.\n"
 }
 
 // section returns the table of the blind bugs and their results.

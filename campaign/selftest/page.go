@@ -69,7 +69,7 @@ To measure what the harness detects, `+"`pestle selftest`"+` plants one bug at a
 | [Planted blind](#planted-blind) | **%s** |
 | Known while the checks were written | %d of %d (%.0f %%) |
 
-The first row is the estimate for new code, although so small a sample is uncertain by about 20 percentage points. Models tend to plant the same bugs again, so it holds for bugs that a model thinks of, and the [track record](track-record.md#open-findings) has a figure for real ones. The second overstates what campaigns find. Many of its results are from before the broker had feature level 2, and many of the patches have since been adapted to changed code.
+The first row is the estimate for new code, although so small a sample is uncertain by about 20 percentage points. Models tend to plant the same bugs again, so it holds for bugs that a model thinks of, and the [track record](track-record.md#open-findings) has a figure for real ones. The second overstates what campaigns find. Its results are of builds up to 0.5.0-dev, often from before the broker had feature level 2, and many of the patches have since been adapted to changed code.
 
 These figures say little about other brokers. The property `+"`invariants`"+`, almost all of which exists only in the simulator, found %d of the bugs in the second row and %d in the first.
 
