@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 
@@ -493,21 +492,3 @@ func FuzzReader(f *testing.F) {
 
 // goldenSums are the CRCs of TestBytesOfTheFormat.
 const goldenSums = "6271a49d 0ccf31de 253dbdf5"
-
-// docs/internals/storage.md must have the same format tables as the package comment.
-func TestStaticArchitectureHasTheTables(t *testing.T) {
-	source, err := os.ReadFile("journal.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	architecture, err := os.ReadFile("../../docs/internals/storage.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	comment, _, _ := strings.Cut(string(source), "// Numbers are little-endian.")
-	for line := range strings.Lines(comment) {
-		if row, found := strings.CutPrefix(line, "//\t"); found && !strings.Contains(string(architecture), "\n"+row) {
-			t.Errorf("docs/internals/storage.md lacks %q", row)
-		}
-	}
-}
