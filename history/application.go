@@ -57,6 +57,9 @@ const (
 	NoteAppMissed = "app-missed" // its step was not reached, or its target was not running
 )
 
+// NoteAppOverBudget is the value of Event.What in the note that Size trials are left out to save time.
+const NoteAppOverBudget = "app-over-budget"
+
 // The faults at a step.
 const (
 	AtStepKill        = "kill"         // the instance is killed

@@ -82,6 +82,8 @@ func AppNote(note appnote.Note) Event {
 		e = trialNote(NoteAppStruck, n.Trial)
 	case appnote.Missed:
 		e = trialNote(NoteAppMissed, n.Trial)
+	case appnote.OverBudget:
+		e = Event{What: NoteAppOverBudget, Size: n.Trials}
 	case appnote.Checked:
 		e = Event{What: NoteAppChecked, Target: n.Instance}
 	case appnote.Recovered:
@@ -178,6 +180,8 @@ func (e *Event) AppNote() appnote.Note {
 		return appnote.Struck{Trial: e.trial()}
 	case NoteAppMissed:
 		return appnote.Missed{Trial: e.trial()}
+	case NoteAppOverBudget:
+		return appnote.OverBudget{Trials: e.Size}
 	case NoteAppChecked:
 		return appnote.Checked{Instance: e.Target}
 	case NoteAppRecovered:

@@ -182,6 +182,9 @@ func (a *Application) Warnings() (list []string) {
 	if !a.Standard {
 		list = append(list, "Only timed faults were used, which rarely hit the gap between two writes. Use faults: standard for a fault at each step.")
 	}
+	if a.OverBudget > 0 {
+		list = append(list, a.overBudget()+" To inject all: "+largerBudget)
+	}
 	if text := a.unskipped(); text != "" {
 		list = append(list, text)
 	}
@@ -205,6 +208,14 @@ func (a *Application) Warnings() (list []string) {
 		}
 	}
 	return list
+}
+
+// largerBudget is the switch that gives a run time for all standard faults.
+const largerBudget = "--set standard.budget=2h"
+
+// overBudget returns the sentence about the faults for which the run had no time.
+func (a *Application) overBudget() string {
+	return "To save time, the run left out " + format.Counted(int64(a.OverBudget), "optional fault") + "."
 }
 
 // missedJoin reports whether a spare instance could not start.

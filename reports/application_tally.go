@@ -24,6 +24,8 @@ type Application struct {
 	Instances []ApplicationInstance `json:"instances"`
 	Clock     *ApplicationClock     `json:"clock,omitempty"` // nil unless the plan skips idle time
 
+	OverBudget int `json:"over_budget,omitempty"` // number of standard faults that were left out, because standard.budget was spent
+
 	input      workload.Input
 	programs   []string // names of the processes that are no stores
 	senderHung bool
@@ -124,6 +126,8 @@ func (t *applicationTally) observe(e *history.Event) {
 		t.addTrial(n.Trial, true)
 	case appnote.Missed:
 		t.addTrial(n.Trial, false)
+	case appnote.OverBudget:
+		t.OverBudget += n.Trials
 	case appnote.Dependent:
 		t.instance(n.Instance).Unchecked = true
 	case appnote.LogTail:

@@ -23,6 +23,7 @@ type Standard struct {
 	RecoverWithin int64    `json:"recover_within,omitempty"` // Time in which each instance must work again; 0 selects the default. See Plan.RecoverWithin.
 	Skip          []string `json:"skip,omitempty"`           // The parts to leave out, such as StandardOutages.
 	Only          string   `json:"only,omitempty"`           // Name of the only fault to inject, or "".
+	Budget        int64    `json:"budget,omitempty"`         // Real time into which the optional faults must fit; 0 is no limit.
 
 	Time string    `json:"time,omitempty"` // How time passes, such as TimeSkipped; "" is TimeReal.
 	Long LongWaits `json:"long,omitzero"`
@@ -75,6 +76,7 @@ func standardKeys() []form.Key {
 		{Path: "standard.hold", Shape: form.Duration, Lo: millisecond, Hi: longestTrial, About: "How long a thread is held at a step. The default is 6s. If repeats count, it is one second more than workload.msg_timeout, within 6s..31s, and with skipped time the hold goes on until the input is delivered again, for at most 65m. A seed draws as many steps for a hold as fit into 36s, and at least two."},
 		{Path: "standard.outage", Shape: form.Duration, Lo: millisecond, Hi: longestTrial, Default: "10s", About: "The length of a long outage of the brokers or another peer. Unless the scenario sets it, a run that skips time extends the outage to 15m."},
 		{Path: "standard.recover_within", Shape: form.Duration, Lo: second, Hi: maxDrain, About: "The time in which each instance must work again after a fault. Twice the application's start time is added. The default is 65m. If time cannot be skipped, it is phases.drain, and at least 1m."},
+		{Path: "standard.budget", Shape: form.Duration, Lo: second, Hi: longestTrial, Default: "2m", About: "The real time for the faults. The essential faults run even if they take longer. The seed draws as many of the others as fit, and the verdict counts the rest."},
 		{Path: "standard.skip", Shape: form.Choices, Choices: standardParts(), About: "The parts to leave out. The verdict names them."},
 		{Path: "standard.only", Shape: form.Text, Hi: maxTrialName, About: "The name of the only fault to inject, such as outage/long-idle. A violation in verdict.json has it as trial, and pestle replay sets it."},
 	}
@@ -103,7 +105,7 @@ func (s Scenario) addStandard(p *Plan) {
 	}
 	const shortestHold = 6 * second // Kafka's clients commit every 5 s
 	v := s.file
-	p.Standard = &Standard{Hold: shortestHold, Outage: v.Number("standard.outage"), Edition: latestEdition}
+	p.Standard = &Standard{Hold: shortestHold, Outage: v.Number("standard.outage"), Budget: v.Number("standard.budget"), Edition: latestEdition}
 	if v.Has("standard.hold") {
 		p.Standard.Hold = v.Number("standard.hold")
 	} else if p.RepeatsCount() { // an expired lease causes a repeat
@@ -216,6 +218,8 @@ func (p Plan) validateStandard() error {
 		return errors.New("standard: the plan must have an application, and no other faults or quiet windows")
 	case min(s.Hold, s.Outage) < millisecond || max(s.Hold, s.Outage) > longestTrial || s.RecoverWithin < 0 || s.RecoverWithin > maxDrain:
 		return fmt.Errorf("standard: hold and outage must be in %d..%d ns, and recover_within in 0..%d ns", millisecond, longestTrial, maxDrain)
+	case s.Budget < 0 || s.Budget > longestTrial:
+		return fmt.Errorf("standard.budget: must be in 0..%d ns", longestTrial)
 	case s.Edition < 0 || s.Edition > latestEdition:
 		return fmt.Errorf("standard.edition: must be in 0..%d; a newer release of Pestle may have written the plan", latestEdition)
 	}
@@ -232,6 +236,9 @@ func (p Plan) writeStandard(b *strings.Builder) {
 	if s.Only != "" {
 		fmt.Fprintf(b, "  only %q\n", s.Only)
 		return
+	}
+	if s.Budget > 0 {
+		fmt.Fprintf(b, "  beyond %s of real time, only the essential ones\n", form.FormatDuration(s.Budget))
 	}
 	peerOutages := ""
 	if s.Edition > 0 {

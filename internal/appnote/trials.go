@@ -28,6 +28,12 @@ type Missed struct {
 	Trial
 }
 
+// OverBudget says that some optional trials are left out, because the budget of time is spent.
+type OverBudget struct {
+	isNote
+	Trials int
+}
+
 // Checked says that a check of the recovery from a fault begins.
 type Checked struct {
 	isNote

@@ -19,8 +19,8 @@ const (
 	longestDelay = 6 * 60 * second
 	// impairWithin is the time in which a tracer answers the order to make a call fail.
 	impairWithin = 5 * second
-	// mostErrorSteps limits the crashes on error paths, each of which costs a restart.
-	mostErrorSteps = 8
+	// These limit the crashes on error paths, each of which costs a restart.
+	mostErrorSteps, essentialErrorSteps = 8, 2
 )
 
 // failing is what the trials have found out about the application's calls.
@@ -100,15 +100,25 @@ func (r *Runner) callTrials() (list []*trial) {
 	for _, f := range callFaults() {
 		for _, s := range r.steps {
 			if slices.Contains(f.media, s.medium) {
-				list = append(list, r.failCall(f, s))
+				list = append(list, r.failCall(f, s).optionalIf(!r.showsMost(f, s)))
 				list = append(list, r.requestedErrorCrash(f, s)...)
 			}
 		}
 	}
 	for _, peer := range r.peers {
-		list = append(list, r.failIdle(history.IdleReset, history.AtStepReset, peer), r.failIdle(history.IdleSilence, history.AtStepSilence, peer))
+		list = append(list, r.failIdle(history.IdleReset, history.AtStepReset, peer).optionalIf(true))
+		list = append(list, r.failIdle(history.IdleSilence, history.AtStepSilence, peer))
 	}
 	return list
+}
+
+// showsMost reports whether a fault shows more at a step than at the other writes to its peer. A call
+// that fails loses most at the first write. A call that arrives after all repeats most at the last.
+func (r *Runner) showsMost(f callFault, s step) bool {
+	if f.action == history.AtStepLostReply || f.action == history.AtStepLateReply {
+		return r.isLast(s, samePeer)
+	}
+	return r.isFirst(s, samePeer)
 }
 
 // impair returns the task that begins a fault on calls, and records whether it took effect.
@@ -203,7 +213,7 @@ func (r *Runner) addErrorCrashes(failed *trial, f callFault, s step) {
 	for _, e := range r.calls.errorSteps {
 		if r.errorCrashes < mostErrorSteps {
 			r.errorCrashes++
-			crashes = append(crashes, r.errorCrash(f, s, e.Number))
+			crashes = append(crashes, r.errorCrash(f, s, e.Number).optionalIf(r.errorCrashes > essentialErrorSteps))
 		}
 	}
 	r.upcoming = append(crashes, r.upcoming...)

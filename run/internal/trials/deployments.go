@@ -34,9 +34,10 @@ func (r *Runner) deploymentTrials() (list []*trial) {
 		list = append(list, r.stopUnderLoad(service))
 	}
 	for _, s := range r.steps {
-		list = append(list, r.atStep(s, history.AtStepStop, "a graceful stop"+of(s.service), func(t *trial) task {
+		stop := r.atStep(s, history.AtStepStop, "a graceful stop"+of(s.service), func(t *trial) task {
 			return r.strike(t, faults.Stop, inOrder(), t.hit.Instance)
-		}))
+		})
+		list = append(list, stop.optionalIf(!r.isFirst(s, sameService)))
 	}
 	return list
 }

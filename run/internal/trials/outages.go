@@ -78,8 +78,11 @@ func (r *Runner) usualOutages(prefix string, crash, stop absence) (shortIdle, sh
 	if r.plan.Seed%2 == 0 {
 		one, other = other, one
 	}
-	return r.outage(prefix+"short-idle", other, shortOutage, false), r.outage(prefix+"short-busy", one, shortOutage, true),
-		r.outage(prefix+"long-idle", one, untilLong, false), r.outage(prefix+"long-busy", other, untilLong, true)
+	shortIdle = r.outage(prefix+"short-idle", other, shortOutage, false)
+	shortBusy = r.outage(prefix+"short-busy", one, shortOutage, true).optionalIf(true)
+	longIdle = r.outage(prefix+"long-idle", one, untilLong, false).optionalIf(true)
+	longBusy = r.outage(prefix+"long-busy", other, untilLong, true)
+	return shortIdle, shortBusy, longIdle, longBusy
 }
 
 // endThoroughly makes the check after the last of some trials include the standbys.
@@ -132,12 +135,12 @@ func (r *Runner) cutsOf(peer string) []*trial {
 // crashesOf returns crashes of a store just after an effect, which it may not have written out yet,
 // and then the outages that a broker gets.
 func (r *Runner) crashesOf(store *instance) (list []*trial) {
-	for _, name := range []string{"recent", "recent-2", "recent-3"} { // a crash may just follow a flush
-		list = append(list, r.crashAfterEffect(name, store.name, store.service))
+	for i, name := range []string{"recent", "recent-2", "recent-3"} { // a crash may just follow a flush
+		list = append(list, r.crashAfterEffect(name, store.name, store.service).optionalIf(i > 0))
 	}
 	prefix := store.name + "/"
 	crash := r.byFault(store.service, r.plan.StoreCrash(), store.name)
-	list = append(list, r.outage(prefix+"busy", crash, shortOutage, true))
+	list = append(list, r.outage(prefix+"busy", crash, shortOutage, true).optionalIf(true))
 	if r.plan.Standard.Edition > 0 {
 		shortIdle, _, longIdle, longBusy := r.usualOutages(prefix, crash, r.byFault(store.service, faults.Stop, store.name))
 		list = slices.Concat(list, []*trial{shortIdle, longIdle, longBusy}, r.crashWithWaitingWork(prefix, crash))

@@ -28,6 +28,7 @@ type trial struct {
 	needless func() bool // reports whether earlier trials have made this one unnecessary; may be nil
 	reword   func()      // brings what up to date when the trial's turn comes; may be nil
 	thorough bool        // the check after it includes standbys
+	optional bool        // it runs only if the budget allows
 
 	hit  appnote.Held // the note about the thread that was held, if one was
 	done bool         // the fault took effect
@@ -94,33 +95,11 @@ func (r *Runner) skips(t *trial) bool {
 	return r.stalled || t.needless != nil && t.needless()
 }
 
-// Left returns the number of trials that are expected to follow the current one. r may be nil.
-func (r *Runner) Left() (count int) {
-	if r == nil {
-		return 0
-	}
-	for _, t := range slices.Concat(r.upcoming, r.last) {
-		if !r.skips(t) {
-			count++
-		}
-	}
-	return count
-}
-
-// nextTrial returns the task of the next trial that is not left out, or nil.
-func (r *Runner) nextTrial(int) task {
-	for len(r.upcoming) > 0 {
-		t := r.upcoming[0]
-		r.upcoming = r.upcoming[1:]
-		if !r.skips(t) {
-			return r.begin(t)
-		}
-	}
-	return nil
-}
-
 // begin returns the task that runs a trial and checks the recovery.
 func (r *Runner) begin(t *trial) task {
+	if r.trials == 0 {
+		r.firstTrialAt = r.world.RealNow()
+	}
 	r.trials++
 	r.class = appnote.ClassOf(t.name)
 	if t.reword != nil {
@@ -225,7 +204,8 @@ func (r *Runner) restartTrials() (list []*trial) {
 				all := append(r.siblings(in), in)
 				return r.strike(t, kind, inOrder(), cmp.Or(t.hit.Instance, all[n%len(all)].name))
 			})))
-			list = append(list, t)
+			hasSteps := len(r.stepsOf(in.service)) > 0
+			list = append(list, t.optionalIf(kind == faults.Kill && hasSteps))
 		}
 		add(0, faults.Stop, "a graceful stop", r.stepsOf(in.service))
 		if steps := r.stepsOf(in.service); len(steps) > 0 && r.plan.Standard.Edition > 0 && r.longWaits().Drain > 0 {

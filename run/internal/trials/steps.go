@@ -190,11 +190,11 @@ func (r *Runner) stepTrials() (list []*trial) {
 	for _, s := range r.steps {
 		list = append(list, r.killBefore(s))
 		if s.child {
-			list = append(list, r.killChild(s))
+			list = append(list, r.killChild(s).optionalIf(!r.isFirst(s, samePeer)))
 		}
 	}
 	for _, s := range r.steps {
-		list = append(list, r.killAfter(s))
+		list = append(list, r.killAfter(s).optionalIf(!r.isLast(s, sameService)))
 	}
 	drawn, rng := slices.Clone(r.steps), r.stream("holds")
 	for int64(len(drawn)) > max(fewestHolds, holdBudget/r.plan.Standard.Hold) && r.plan.Standard.Only == "" {
@@ -202,8 +202,11 @@ func (r *Runner) stepTrials() (list []*trial) {
 		drawn = slices.Delete(drawn, i, i+1)
 	}
 	repeats := 0
-	for _, s := range drawn {
-		list = append(list, r.holds(s, &repeats)...)
+	for i, s := range drawn {
+		heldBefore := slices.ContainsFunc(drawn[:i], func(other step) bool { return sameService(s, other) })
+		for _, t := range r.holds(s, &repeats) {
+			list = append(list, t.optionalIf(heldBefore))
+		}
 	}
 	return list
 }

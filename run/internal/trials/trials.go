@@ -140,6 +140,7 @@ type Runner struct {
 	tracing
 	settling settling
 	failing
+	budgeting
 
 	startup   int64         // time from the last first start of an instance to the first effect
 	handling  int64         // median time from the send of an input until its effect is found

@@ -1,0 +1,85 @@
+package run
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"pestle/internal/appnote"
+	"pestle/scenarios"
+)
+
+func withBudget(budget int64) *scenarios.Standard {
+	s := standard("")
+	s.Budget = budget
+	return s
+}
+
+// overBudget returns the number of trials for which a run had no time.
+func (s *serviceModel) overBudget() (count int) {
+	for _, e := range s.lines {
+		if note, is := e.AppNote().(appnote.OverBudget); is {
+			count += note.Trials
+		}
+	}
+	return count
+}
+
+func TestSpentBudgetLeavesTheEssentialFaults(t *testing.T) {
+	s := serviceModel{steps: storeThenAck}
+	s.run(t, withBudget(second))
+	const want = "outage/short-idle outage/long-busy kill/store kill/ack kill-after/ack hold/store restart/application/0"
+	if got := strings.Join(s.struck(), " "); got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+	if got := s.overBudget(); got != 6 {
+		t.Errorf("%d faults are counted as left out, want 6", got)
+	}
+}
+
+func TestAmpleBudgetChangesNothing(t *testing.T) {
+	limited := serviceModel{steps: storeThenAck}
+	limited.run(t, withBudget(60*minute))
+	unlimited := serviceModel{steps: storeThenAck}
+	unlimited.run(t, withBudget(0))
+	if got, want := limited.struck(), unlimited.struck(); !slices.Equal(got, want) {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+	if got := limited.overBudget(); got != 0 {
+		t.Errorf("%d faults are counted as left out", got)
+	}
+}
+
+func TestEachFaultRunsOrIsCounted(t *testing.T) {
+	unlimited := serviceModel{steps: storeThenAck}
+	unlimited.run(t, withBudget(0))
+	all := len(unlimited.struck())
+	counts := map[int]bool{}
+	for budget := 10 * second; budget < 60*second; budget += 2 * second {
+		s := serviceModel{steps: storeThenAck}
+		s.run(t, withBudget(budget))
+		counts[len(s.struck())] = true
+		if got := len(s.struck()) + s.overBudget(); got != all {
+			t.Errorf("budget of %d s: %d faults ran or were counted, want %d", budget/second, got, all)
+		}
+	}
+	if len(counts) < 3 {
+		t.Errorf("the budgets gave only these numbers of faults: %v", counts)
+	}
+}
+
+func TestSpentBudgetStillFindsLosses(t *testing.T) {
+	for name, service := range map[string]serviceModel{
+		"acknowledges first":             {steps: ackThenStore},
+		"the same, with an unseen write": {steps: ackThenStore, unseen: "store"},
+		"commits on a timer":             {steps: storeThenAck, timer: true},
+		"never reconnects":               {steps: storeThenAck, hangs: []string{"application-1"}},
+		"gives up after a while":         {steps: storeThenAck, givesUpAfter: 5 * second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if firstFinding(service.run(t, withBudget(second))) == "" {
+				t.Error("the service passes")
+			}
+		})
+	}
+}
