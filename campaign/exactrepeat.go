@@ -72,6 +72,9 @@ func (r *evidenceReader) observe(e *history.Event) error {
 	case appnote.TrialBegan:
 		r.beginning = n.Name
 		r.trialEnded = true
+	case appnote.Outlook: // the wait for a missing effect may come before the drain
+		r.draining = r.draining || n.Missing != ""
+		r.drainBegan = r.draining
 	case appnote.Struck:
 		r.trial = n.Name
 	case appnote.Clock:

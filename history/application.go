@@ -57,8 +57,11 @@ const (
 	NoteAppMissed = "app-missed" // its step was not reached, or its target was not running
 )
 
-// NoteAppOverBudget is the value of Event.What in the note that Size trials are left out to save time.
-const NoteAppOverBudget = "app-over-budget"
+// Values of Event.What in the notes of a run that has spent its budget of time.
+const (
+	NoteAppOutlook    = "app-outlook"     // Size is 1 if a property is violated; the accepted input Pos, if set, has no effect and is not set aside
+	NoteAppOverBudget = "app-over-budget" // Size trials are left out
+)
 
 // The faults at a step.
 const (

@@ -82,6 +82,8 @@ func AppNote(note appnote.Note) Event {
 		e = trialNote(NoteAppStruck, n.Trial)
 	case appnote.Missed:
 		e = trialNote(NoteAppMissed, n.Trial)
+	case appnote.Outlook:
+		e = Event{What: NoteAppOutlook, Size: oneIf(n.Failed), Pos: n.Missing}
 	case appnote.OverBudget:
 		e = Event{What: NoteAppOverBudget, Size: n.Trials}
 	case appnote.Checked:
@@ -180,6 +182,8 @@ func (e *Event) AppNote() appnote.Note {
 		return appnote.Struck{Trial: e.trial()}
 	case NoteAppMissed:
 		return appnote.Missed{Trial: e.trial()}
+	case NoteAppOutlook:
+		return appnote.Outlook{Failed: e.Size > 0, Missing: e.Pos}
 	case NoteAppOverBudget:
 		return appnote.OverBudget{Trials: e.Size}
 	case NoteAppChecked:

@@ -51,6 +51,7 @@ func TestNotesAboutAnApplicationKeepTheirBytes(t *testing.T) {
 		{appnote.ChildKilled{}, `"what":"app-child-killed"`},
 		{appnote.TrialBegan{Trial: trial}, trialFields + `"what":"app-trial","target":"a-1","text":"a crash"`},
 		{appnote.Struck{Trial: trial}, trialFields + `"what":"app-struck","target":"a-1","text":"a crash"`},
+		{appnote.Outlook{Failed: true, Missing: input}, `"pos":"producer-1-1","size":1,"what":"app-outlook"`},
 		{appnote.OverBudget{Trials: 7}, `"size":7,"what":"app-over-budget"`},
 		{appnote.Missed{Trial: trial}, trialFields + `"what":"app-missed","target":"a-1","text":"a crash"`},
 		{appnote.Checked{Instance: "a-1"}, `"what":"app-checked","target":"a-1"`},

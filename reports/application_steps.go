@@ -215,7 +215,7 @@ const largerBudget = "--set standard.budget=2h"
 
 // overBudget returns the sentence about the faults for which the run had no time.
 func (a *Application) overBudget() string {
-	return "To save time, the run left out " + format.Counted(int64(a.OverBudget), "optional fault") + "."
+	return "To save time, the run left out " + format.Counted(int64(a.OverBudget), "fault") + "."
 }
 
 // missedJoin reports whether a spare instance could not start.

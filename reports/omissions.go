@@ -49,7 +49,7 @@ func (r Run) Gaps() (gaps []subject.Gap) {
 		gaps = append(gaps, subject.Gap{Name: "some-steps", Reason: sentence(clause)})
 	}
 	if a.OverBudget > 0 {
-		gaps = append(gaps, subject.Gap{Name: "optional-faults", Reason: a.overBudget(), Switch: largerBudget})
+		gaps = append(gaps, subject.Gap{Name: "standard-budget", Reason: a.overBudget(), Switch: largerBudget})
 	}
 	if a.Clock != nil && len(a.Clock.Cuts) > 0 {
 		gaps = append(gaps, subject.Gap{Name: "long-waits", Reason: a.unskipped()})

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/scenarios"
 )
@@ -25,10 +26,56 @@ func (s *serviceModel) overBudget() (count int) {
 	return count
 }
 
+// outlook is the model's answer to trials.Assess.
+func (s *serviceModel) outlook() (o appnote.Outlook) {
+	var missing []string
+	for _, e := range s.lines {
+		if e.Ev == history.Ack {
+			missing = append(missing, e.ID)
+		}
+		switch note := e.AppNote().(type) {
+		case appnote.Effect:
+			missing = slices.DeleteFunc(missing, func(id string) bool { return id == note.Input })
+		case appnote.Hung:
+			o.Failed = true
+		}
+	}
+	if len(missing) > 0 {
+		o.Missing = missing[0]
+	}
+	return o
+}
+
+func TestSlowFaultsAreLeftOutOnlyAfterAFailure(t *testing.T) {
+	for name, test := range map[string]struct {
+		service serviceModel
+		leftOut bool
+	}{
+		"correct":                   {serviceModel{steps: storeThenAck}, false},
+		"delayed by a lease":        {serviceModel{steps: storeThenAck, lease: 15 * second}, false},
+		"loses an input":            {serviceModel{steps: ackThenStore}, true},
+		"a loss that it may suffer": {serviceModel{steps: ackThenStore, promises: map[string][]string{"crash": {"recovery"}}}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := test.service
+			finding := firstFinding(s.run(t, withBudget(second)))
+			if got := !slices.Contains(s.struck(), "outage/long-busy"); got != test.leftOut {
+				t.Errorf("the long outage is left out: %v, want %v", got, test.leftOut)
+			}
+			if got := len(s.m.LeftOut()) > 0; got != test.leftOut {
+				t.Errorf("the run is barred from passing: %v, want %v", got, test.leftOut)
+			}
+			if got := finding != ""; got != test.leftOut {
+				t.Errorf("the finding is %q", finding)
+			}
+		})
+	}
+}
+
 func TestSpentBudgetLeavesTheEssentialFaults(t *testing.T) {
 	s := serviceModel{steps: storeThenAck}
 	s.run(t, withBudget(second))
-	const want = "outage/short-idle outage/long-busy kill/store kill/ack kill-after/ack hold/store restart/application/0"
+	const want = "outage/short-idle kill/store kill/ack kill-after/ack hold/store restart/application/0 outage/long-busy"
 	if got := strings.Join(s.struck(), " "); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}

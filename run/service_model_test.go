@@ -404,6 +404,8 @@ func (s *serviceModel) instruct(c *trials.Command) {
 		s.write("producer-1", history.AppNote(appnote.SentMalformed{Outcome: string(history.Ack)}))
 	case trials.ResumeInputs:
 		s.settleAt = never
+	case trials.Assess:
+		s.note(history.AppNote(s.outlook()))
 	case trials.CutWait:
 		s.cuts = append(s.cuts, c.Name)
 	case trials.KillProcess:

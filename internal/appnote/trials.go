@@ -28,7 +28,14 @@ type Missed struct {
 	Trial
 }
 
-// OverBudget says that some optional trials are left out, because the budget of time is spent.
+// Outlook says how the run stands, when it has spent its budget of time.
+type Outlook struct {
+	isNote
+	Failed  bool   // a property is violated
+	Missing string // an accepted input that has had no effect and has not been set aside, or ""
+}
+
+// OverBudget says that some trials are left out, because the budget of time is spent.
 type OverBudget struct {
 	isNote
 	Trials int

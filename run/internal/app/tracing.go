@@ -121,6 +121,8 @@ func (a *App) Instruct(c *trials.Command) {
 		a.resumeInputs()
 	case trials.ExpectNothing:
 		a.reading.ledger.GiveUp()
+	case trials.Assess:
+		a.noteOutlook(c.Name)
 	case trials.BeginSample:
 		t.watcher.BeginSample()
 	case trials.EndSample:
@@ -204,12 +206,16 @@ func (a *App) awaitHit(key string) func(steps.Hit) {
 
 // noteSetAside records the inputs that the tracers have seen end as failed.
 func (a *App) noteSetAside() {
-	if a.tracing.watcher == nil {
-		return
-	}
-	for _, n := range a.tracing.watcher.SetAside() {
+	for _, n := range a.seenSetAside() {
 		a.note(n)
 	}
+}
+
+func (a *App) seenSetAside() []appnote.SetAside {
+	if a.tracing.watcher == nil {
+		return nil
+	}
+	return a.tracing.watcher.SetAside()
 }
 
 // noteOvertaking records once that other threads have written while one is held.

@@ -3,6 +3,7 @@ package app
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -49,35 +50,65 @@ func (a *App) checkNoDeadLetters() error {
 // locateMissing notes where the inputs without an effect are. It fails if the dead letters that the
 // scenario names cannot be read.
 func (a *App) locateMissing() error {
+	found, err := a.findMissing()
+	for _, note := range found {
+		a.note(note)
+	}
+	return err
+}
+
+// findMissing returns what locateMissing notes.
+func (a *App) findMissing() ([]appnote.Located, error) {
 	ledger := a.reading.ledger
 	if !ledger.Misses() {
-		return nil
+		return nil, nil
 	}
-	a.searchBrokers()
+	found := a.searchBrokers()
 	where, letters := "the dead-letter topic "+a.spec.DeadLetterTopic(), a.reading.deadLetters
 	if command := a.spec.DeadLetterCommand(); command != nil {
 		listing, err := a.runCommand(a.background, command, listWithin)
 		if err != nil {
-			return fmt.Errorf("application.dead_letters.command: %w", err)
+			return found, fmt.Errorf("application.dead_letters.command: %w", err)
 		}
 		where = "the list of application.dead_letters.command"
 		letters = listing
 	}
 	for _, id := range ledger.MissingIn(letters) {
-		a.note(appnote.Located{Input: id, Where: where, As: appnote.Failed})
+		found = append(found, appnote.Located{Input: id, Where: where, As: appnote.Failed})
 	}
-	return nil
+	return found, nil
+}
+
+// noteOutlook notes whether the run has failed, and an input that may be lost. That is the preferred
+// one, if it still may be. It blocks the run, which is harmless because no fault is active.
+func (a *App) noteOutlook(preferred string) {
+	a.noteClock()
+	var located []appnote.Located
+	var err error
+	a.Loop.Block(func() { located, err = a.findMissing() })
+	setAside := map[string]bool{}
+	for _, l := range located {
+		setAside[l.Input] = setAside[l.Input] || l.As == appnote.Failed
+	}
+	for _, seen := range a.seenSetAside() {
+		setAside[seen.Input] = true
+	}
+	missing := slices.DeleteFunc(a.reading.ledger.Missing(), func(id string) bool { return setAside[id] })
+	outlook := appnote.Outlook{Failed: a.Loop.Failed()}
+	if err == nil && len(missing) > 0 {
+		outlook.Missing = missing[max(slices.Index(missing, preferred), 0)]
+	}
+	a.note(outlook)
 }
 
 // searchBrokers looks for the missing inputs in brokers that hold only this run's data.
-func (a *App) searchBrokers() {
+func (a *App) searchBrokers() (found []appnote.Located) {
 	locator, ok := a.System.(systems.Locator)
 	if !ok || a.Plan.Target.Existing() {
-		return
+		return nil
 	}
 	ctx, cancel := wait.WithTimeout(a.background, locateWithin)
 	defer cancel()
-	noted := map[appnote.Located]bool{}
 	for _, l := range a.locations(ctx, locator) {
 		note := appnote.Located{Input: l.Input, Where: l.Where, As: appnote.Recorded}
 		if l.Queued {
@@ -85,11 +116,11 @@ func (a *App) searchBrokers() {
 		} else if l.Failed {
 			note.As = appnote.Failed
 		}
-		if !noted[note] {
-			noted[note] = true
-			a.note(note)
+		if !slices.Contains(found, note) {
+			found = append(found, note)
 		}
 	}
+	return found
 }
 
 // locations returns the answer of the first broker that gives one. Without any, the verdict only

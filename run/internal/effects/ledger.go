@@ -253,7 +253,7 @@ func (l *Ledger) WithoutMalformed(b Backlog) Backlog {
 	return b
 }
 
-// GiveUp says that the application has stalled for good, so that no missing effect is awaited.
+// GiveUp says that no missing effect is to be awaited any longer.
 func (l *Ledger) GiveUp() { l.givenUp = true }
 
 // Awaits reports whether an input has had no effect yet. It reports false for "".
@@ -269,6 +269,9 @@ func (l *Ledger) SteadyFor(now time.Time) time.Duration {
 
 // Misses reports whether an acked input may have had no effect.
 func (l *Ledger) Misses() bool { return len(l.missing) > 0 || l.overdue }
+
+// Missing returns the acked inputs whose effect is still awaited, sorted as text.
+func (l *Ledger) Missing() []string { return slices.Sorted(maps.Keys(l.missing)) }
 
 // MissingIn returns the inputs without an effect that a text names.
 func (l *Ledger) MissingIn(text []byte) (ids []string) {

@@ -9,15 +9,23 @@ import (
 
 // This file keeps the trials near their budget of real time.
 //
-// The essential trials always run: they have each kind of fault for each program and peer, and a crash
-// before each step. An optional trial repeats such a fault in another place. It runs in its turn if
-// all trials seem to fit into the budget. Otherwise it waits until the essential ones are done, and
-// the seed then draws among those that wait, for as long as time is left.
+// The essential trials have each kind of fault for each program and peer, and a crash before each
+// step. An optional trial repeats such a fault in another place. Every trial runs in its turn if all
+// seem to fit into the budget. Otherwise the quick essential trials come first. The slow ones follow,
+// unless the run has failed by then and has no time left. Last, the seed draws among the optional
+// trials, for as long as there is time.
 
 // budgeting is the state of that.
 type budgeting struct {
 	firstTrialAt int64 // in real time
 	postponed    []*trial
+	outlook      *appnote.Outlook // the host's answer to the latest Assess, or nil
+}
+
+// slowIf marks a trial as one with a long wait if the condition holds, and returns it.
+func (t *trial) slowIf(condition bool) *trial {
+	t.slow = condition
+	return t
 }
 
 // optionalIf marks a trial as optional if the condition holds, and returns it.
@@ -80,7 +88,7 @@ func (r *Runner) Left() int {
 func (r *Runner) nextTrial(int) task {
 	for len(r.upcoming) > 0 {
 		t := r.upcoming[0]
-		mustWait := t.optional && !r.allFit()
+		mustWait := (t.optional || t.slow) && !r.allFit()
 		r.upcoming = r.upcoming[1:]
 		switch {
 		case r.skips(t):
@@ -90,24 +98,71 @@ func (r *Runner) nextTrial(int) task {
 			return r.begin(t)
 		}
 	}
-	return r.drawPostponed()
+	return r.nextPostponed()
 }
 
-// drawPostponed returns the task of a trial that has had to wait. If no time is left for one, it
-// notes how many there are, and returns nil.
-func (r *Runner) drawPostponed() task {
-	waiting := r.pending(r.postponed)
+// nextPostponed returns the task of a trial that has had to wait, or nil if no further one is to run.
+func (r *Runner) nextPostponed() task {
+	r.postponed = r.pending(r.postponed)
+	essential := slices.IndexFunc(r.postponed, func(t *trial) bool { return !t.optional })
+	hasTime := r.fitsBudget(1)
+	switch {
+	case len(r.postponed) == 0:
+		return nil
+	case essential >= 0 && hasTime:
+		return r.beginPostponed(essential)
+	case essential >= 0:
+		return r.unlessFailed("", func() task { return r.beginPostponed(essential) })
+	case hasTime:
+		rng := r.stream("postponed/" + strconv.Itoa(len(r.postponed)))
+		return r.beginPostponed(int(rng.Below(int64(len(r.postponed)))))
+	}
+	r.world.Note(appnote.OverBudget{Trials: len(r.postponed)})
 	r.postponed = nil
-	if len(waiting) == 0 {
-		return nil
-	}
-	if !r.fitsBudget(1) {
-		r.world.Note(appnote.OverBudget{Trials: len(waiting)})
-		return nil
-	}
-	rng := r.stream("postponed/" + strconv.Itoa(len(waiting)))
-	drawn := int(rng.Below(int64(len(waiting))))
-	t := waiting[drawn]
-	r.postponed = slices.Delete(waiting, drawn, drawn+1)
+	return nil
+}
+
+func (r *Runner) beginPostponed(i int) task {
+	t := r.postponed[i]
+	r.postponed = slices.Delete(r.postponed, i, i+1)
 	return r.begin(t)
+}
+
+// unlessFailed returns the task that finds out whether the run has failed. It then ends the trials, and
+// otherwise runs the task that next returns. An input without an effect counts only after the wait that
+// it would get at the end of the run. awaited is the input that has just had that wait, or "".
+func (r *Runner) unlessFailed(awaited string, next func() task) task {
+	ask := do(func() {
+		r.outlook = nil
+		r.world.Do(Command{Kind: Assess, Name: awaited})
+	})
+	answered := func() bool { return r.outlook != nil }
+	return inOrder(r.idle(), r.readEffects(), ask, answered, decide(func() task {
+		missing := r.unfinished(r.outlook.Missing)
+		switch {
+		case r.outlook.Failed:
+			return do(r.leaveOutTheRest)
+		case missing == nil || !r.promisesNoLoss():
+			return next()
+		case missing.id == awaited:
+			return inOrder(do(r.leaveOutTheRest), r.command(ExpectNothing, ""))
+		}
+		r.current = "the wait for the effect of " + missing.id
+		return inOrder(r.awaitEffects([]*input{missing}), r.unlessFailed(missing.id, next))
+	}))
+}
+
+// promisesNoLoss reports whether a loss fails the run, whichever of the faults so far has caused it.
+func (r *Runner) promisesNoLoss() bool {
+	return !slices.ContainsFunc(appnote.Classes(), func(class appnote.Class) bool {
+		return class != appnote.BadInput && !r.plan.Promises(class, appnote.NoLoss)
+	})
+}
+
+// leaveOutTheRest ends the trials of a run that has failed. Should the checker disagree, the run cannot pass.
+func (r *Runner) leaveOutTheRest() {
+	r.world.Note(appnote.OverBudget{Trials: len(r.pending(r.postponed, r.last))})
+	r.world.LeaveOut("some essential faults were not injected, because the run seemed to have failed and had spent its standard.budget")
+	r.postponed = nil
+	r.last = nil
 }

@@ -55,6 +55,10 @@ type callFault struct {
 	lasts  func(*Runner, *trial) task // returns the task during which the fault is in force
 }
 
+func (f callFault) lastsLong() bool {
+	return f.action == history.AtStepLateReply || f.action == history.AtStepSilence
+}
+
 func callFaults() []callFault {
 	requests := []appnote.Medium{appnote.HTTPRequest}
 	overTCP := []appnote.Medium{appnote.HTTPRequest, appnote.TCPConnection}
@@ -176,6 +180,7 @@ func (r *Runner) failCall(f callFault, s step) *trial {
 		return inOrder(r.impair(t, Command{Kind: FailCall, Fault: f.action}), handle, r.mend())
 	})
 	t.what = f.what + r.nameOf(s) + of(s.service)
+	t.slow = f.lastsLong()
 	if f.action == history.AtStepSilence {
 		t.needless = func() bool { return slices.Contains(r.hung[s.peer()], s.service) }
 	}
@@ -241,7 +246,7 @@ func (r *Runner) errorCrash(f callFault, s step, number int) *trial {
 		isHeld := func() bool { return r.held != nil }
 		longest := r.expectedLength(r.plan.Standard.Outage, r.longestDelay())
 		inForce := r.slowInput()
-		if f.action == history.AtStepLateReply || f.action == history.AtStepSilence {
+		if f.lastsLong() {
 			inForce = longest
 		}
 		reach := inOrder(r.within(inForce, func() bool { return isHeld() || r.restored() }), r.command(Restore, ""), r.within(reactionTime, isHeld))
@@ -256,6 +261,7 @@ func (r *Runner) errorCrash(f callFault, s step, number int) *trial {
 	})
 	t.name = errorCrashPrefix(f, s) + strconv.Itoa(number)
 	t.what = "a crash" + of(s.service) + " while it handles " + failure
+	t.slow = f.lastsLong()
 	return t
 }
 
@@ -272,6 +278,7 @@ func (r *Runner) failIdle(action, fault, peer string) *trial {
 	lasts := (*Runner).briefly
 	if fault == history.AtStepSilence {
 		t.what = "a silence of the idle connections to " + peer
+		t.slow = true
 		lasts = (*Runner).untilNoticed
 		t.needless = func() bool { return len(r.hung[r.peerKeys[peer]]) > 0 }
 	}

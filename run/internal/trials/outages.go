@@ -47,7 +47,7 @@ func (r *Runner) byFault(whose string, kind faults.Kind, targets ...string) abse
 // outage returns the trial that takes a peer away for some time, or with untilLong for as long as a
 // long outage lasts.
 func (r *Runner) outage(name string, away absence, length int64, busy bool) *trial {
-	t := &trial{name: "outage/" + name}
+	t := &trial{name: "outage/" + name, slow: length == untilLong}
 	before, state := inOrder(), "idle"
 	during := func(wait task) task { return wait }
 	if busy {

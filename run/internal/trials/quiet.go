@@ -13,6 +13,7 @@ func (r *Runner) quietCrash(s step) *trial {
 	})
 	// Work that is missing by now waits for a long lease, or is lost. The wait would show nothing new.
 	t.needless = r.hasOverdueInput
+	t.slow = true
 	return t
 }
 

@@ -48,6 +48,11 @@ func (r *Runner) awaitMissing() task {
 		}
 	}
 	r.settling.awaited = r.sent
+	return r.awaitEffects(missing)
+}
+
+// awaitEffects returns the task that waits like a drain for the effects of some inputs.
+func (r *Runner) awaitEffects(missing []*input) task {
 	done := func() bool { return !slices.ContainsFunc(missing, func(in *input) bool { return in.effectAt == 0 }) }
 	if done() {
 		return inOrder()

@@ -29,6 +29,7 @@ type trial struct {
 	reword   func()      // brings what up to date when the trial's turn comes; may be nil
 	thorough bool        // the check after it includes standbys
 	optional bool        // it runs only if the budget allows
+	slow     bool        // it has a long wait, so it comes late if time is short
 
 	hit  appnote.Held // the note about the thread that was held, if one was
 	done bool         // the fault took effect

@@ -205,7 +205,7 @@ func (r *Runner) stepTrials() (list []*trial) {
 	for i, s := range drawn {
 		heldBefore := slices.ContainsFunc(drawn[:i], func(other step) bool { return sameService(s, other) })
 		for _, t := range r.holds(s, &repeats) {
-			list = append(list, t.optionalIf(heldBefore))
+			list = append(list, t.optionalIf(heldBefore).slowIf(r.plan.RepeatsCount()))
 		}
 	}
 	return list

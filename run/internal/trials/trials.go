@@ -122,7 +122,8 @@ const (
 	SendTwice                            // the producer Name sends one input twice
 	SendMalformed                        // the producer Name sends the workload.Malformed with the number Count -> appnote.SentMalformed
 	ResumeInputs                         // the wait for effects is over, and further inputs follow
-	ExpectNothing                        // the application has stalled for good, so no effect is to be awaited
+	ExpectNothing                        // no missing effect is to be awaited any longer
+	Assess                               // -> appnote.Outlook, which names the input Name if that is still missing
 )
 
 // Runner runs the trials of one run.
@@ -212,6 +213,8 @@ func (r *Runner) Observe(e *history.Event) {
 	switch n := note.(type) {
 	case appnote.Started:
 		r.observeStart(r.instance(n.Instance))
+	case appnote.Outlook:
+		r.outlook = &n
 	case appnote.Exited:
 		r.exits++
 	case appnote.Struck, appnote.Recovered:
