@@ -121,24 +121,42 @@ func (l *Lesson) resolve(r *curl.Request) error {
 		return fmt.Errorf("--example has the URL %.100q; it must start with http:// or https://", r.URL)
 	}
 	to := url.URL{Host: r.URL[at[2]:at[3]]}
+	wanted := cmp.Or(to.Port(), "80")
 	isLocal := slices.Contains([]string{"localhost", "127.0.0.1", "0.0.0.0", "::1"}, to.Hostname())
 	var served []string
 	for _, c := range l.draft.containers {
-		if slices.Contains(c.Hosts, to.Hostname()) {
-			l.Task.Entries = append(l.Task.Entries, c.Service)
-			return nil
-		}
+		isNamed := slices.Contains(c.Hosts, to.Hostname())
 		for _, port := range l.draft.project.Services[c.Service].Ports {
 			inside := net.JoinHostPort(c.Service, strconv.Itoa(port.Target))
 			served = append(served, inside)
-			if isLocal && fmt.Sprint(port.Published) == cmp.Or(to.Port(), "80") {
+			published := fmt.Sprint(port.Published)
+			switch {
+			case isLocal && published == wanted:
 				r.URL = r.URL[:at[2]] + inside + r.URL[at[3]:]
+				keepHost(r, to.Host)
 				l.Task.Entries = append(l.Task.Entries, c.Service)
 				return nil
+			case isNamed && strconv.Itoa(port.Target) == wanted && isPort.MatchString(published):
+				keepHost(r, net.JoinHostPort("localhost", published))
 			}
+		}
+		if isNamed {
+			l.Task.Entries = append(l.Task.Entries, c.Service)
+			return nil
 		}
 	}
 	return fmt.Errorf("--example calls %s, which is no service of the project and no port that one publishes; write SERVICE:PORT, such as %s", to.Host, cmp.Or(strings.Join(served, " or "), "api:8000"))
+}
+
+var isPort = regexp.MustCompile(`^[0-9]+$`)
+
+// keepHost gives a request the Host header that it has from the developer's machine, unless it has its
+// own. Django and Rails refuse the name of the service.
+func keepHost(r *curl.Request, host string) {
+	if r.Headers == nil {
+		r.Headers = map[string]string{}
+	}
+	r.Headers["Host"] = cmp.Or(r.Headers["Host"], host)
 }
 
 var frontEnd = regexp.MustCompile(`(?i)front|dashboard|docs|storybook|(^|[-_.])(ui|gui|spa|web-?app|client|tests?|e2e)($|[-_.])`)
