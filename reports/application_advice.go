@@ -42,7 +42,7 @@ func (r Run) stallAdvice(v checker.Violation) string {
 	case v.Code == "waits-on-silent-connection":
 		return "The application went on once the connection was reset. Give the call a timeout, or the socket a keepalive."
 	case v.Code == "application-stopped-working" && v.ID == "":
-		return "Check that the program that accepts the inputs reconnects after an error. The output of application.send.command is in logs/producer-*.log."
+		return "Check that the program that accepts the inputs reconnects after an error. Its output is in logs/application-*.log or, for application.send.command, in logs/producer-*.log."
 	}
 	return "Check in logs/application-*.log that the application reconnects and subscribes again, or else exits, and that its calls have timeouts. If it only needs longer, raise " + patience + "."
 }

@@ -64,6 +64,25 @@ func TestStandardFaults(t *testing.T) {
 	}
 }
 
+func TestCrashesFollowAnOutageThatNeededARestart(t *testing.T) {
+	s := serviceModel{steps: ackThenStore, givesUpAfter: 1}
+	plan := standard("")
+	plan.Edition = 1
+	plan.Skip = []string{scenarios.StandardJoins}
+	var failed []string
+	for _, p := range s.run(t, plan).Properties {
+		if p.Status == checker.Fail {
+			failed = append(failed, p.Slug+" "+p.Violations[0].Trial)
+		}
+	}
+	if got, want := strings.Join(failed, ", "), "no-lost-effects kill/store, application-progress outage/short-idle"; got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+	if got := strings.Count(strings.Join(s.struck(), " "), "outage/"); got != 1 {
+		t.Errorf("the service got %d outages, want 1", got)
+	}
+}
+
 func TestStandardFaultsComeInOrder(t *testing.T) {
 	s := serviceModel{steps: storeThenAck}
 	s.run(t, standard(""))

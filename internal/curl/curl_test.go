@@ -99,3 +99,14 @@ func TestPreparationPassesOnAnswersAndCookies(t *testing.T) {
 		t.Errorf("got the requests %q, want %q", got, want)
 	}
 }
+
+func TestTheGistOfAPageIsItsTitle(t *testing.T) {
+	for body, want := range map[string]string{
+		"<html><TITLE>DisallowedHost\n at /orders</TITLE><p>…": "DisallowedHost at /orders",
+		"{\n  \"error\": \"no\"\n}":                            `{ "error": "no" }`,
+	} {
+		if got := Gist([]byte(body)); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -49,6 +49,16 @@ func (a Answers) fill(text string) (filled string, err error) {
 	return filled, err
 }
 
+var pageTitle = regexp.MustCompile(`(?is)<title>(.+?)</title>`)
+
+// Gist returns the body of a refusal on one line. Of an HTML page, it returns the title.
+func Gist(body []byte) string {
+	if title := pageTitle.FindSubmatch(body); title != nil {
+		body = title[1]
+	}
+	return strings.Join(strings.Fields(string(body)), " ")
+}
+
 // Fields returns the texts and numbers of a JSON document by their paths, such as data.0.id. The path
 // of a document that is only a text or a number is ".".
 func Fields(document []byte) map[string]string {
@@ -184,7 +194,7 @@ func (p *Preparation) send(ctx context.Context, requests []Request, fill func(st
 			return Answers{}, fmt.Errorf("%w: %s", ErrUnanswered, all.last)
 		}
 		if response.StatusCode >= http.StatusBadRequest { // any other body may have a token
-			all.last += ": " + string(body)
+			all.last += ": " + Gist(body)
 			continue
 		}
 		all.bodies = append(all.bodies, body)

@@ -72,7 +72,7 @@ func (f *follower) request(ctx context.Context, fill func(string) string) (answe
 	if response.StatusCode < http.StatusMultipleChoices {
 		return answer, err
 	}
-	err = fmt.Errorf("%s answered HTTP %s %.300s", request.URL.Host, response.Status, strings.Join(strings.Fields(response.Header.Get("Location")+" "+string(answer)), " "))
+	err = fmt.Errorf("%s answered HTTP %s %.300s", request.URL.Host, response.Status, strings.TrimSpace(response.Header.Get("Location")+" "+curl.Gist(answer)))
 	if response.StatusCode < http.StatusInternalServerError && response.StatusCode != http.StatusTooManyRequests {
 		return nil, refusal{err}
 	}

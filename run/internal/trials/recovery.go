@@ -2,8 +2,10 @@ package trials
 
 import (
 	"slices"
+	"strings"
 
 	"pestle/faults"
+	"pestle/history"
 	"pestle/internal/appnote"
 )
 
@@ -63,8 +65,14 @@ func (r *Runner) awaitRecovery(works *bool) task {
 // take long to check, so only a thorough check includes them.
 func (r *Runner) checkRecovery(thorough bool) task {
 	return inOrder(r.checkOnce(thorough), decide(func() task {
-		if !r.stalled || r.world.Broken() || !r.mayNeedRestart() {
+		if !r.stalled || r.world.Broken() {
 			return nil
+		}
+		if !r.mayNeedRestart() {
+			r.needsRestarts = r.crashesMayFollow()
+			if !r.needsRestarts {
+				return nil
+			}
 		}
 		r.stalled = false // the instances have been restarted, and the next trials can follow if that has helped
 		return r.checkOnce(thorough)
@@ -75,6 +83,24 @@ func (r *Runner) checkRecovery(thorough bool) task {
 // itself. A restart is no cure for a malformed input, which is delivered again.
 func (r *Runner) mayNeedRestart() bool {
 	return r.class != "" && r.class != appnote.BadInput && !r.plan.Promises(r.class, appnote.Recovery)
+}
+
+// crashesMayFollow reports whether the run goes on after the service has not recovered as it promises.
+// Many services never reconnect, and that must not hide what their crashes lose.
+func (r *Runner) crashesMayFollow() bool {
+	hasCrashes := slices.ContainsFunc(slices.Concat(r.upcoming, r.postponed), (*trial).sparesPeers)
+	return hasCrashes && r.plan.Standard.Edition > 0 && r.plan.Standard.Only == "" && troublesPeers(r.class)
+}
+
+// troublesPeers reports whether the faults of a class come between a service and its peers.
+func troublesPeers(class appnote.Class) bool {
+	return class == appnote.Outage || class == appnote.FailedCall || class == appnote.SilentPeer
+}
+
+// sparesPeers reports whether a trial can be run on a service that does not get over a lost peer.
+func (t *trial) sparesPeers() bool {
+	failsCall := strings.HasPrefix(t.name, history.AtStepKillError)
+	return !failsCall && !troublesPeers(appnote.ClassOf(t.name))
 }
 
 func (r *Runner) checkOnce(thorough bool) task {

@@ -62,6 +62,8 @@ func (r *Runner) RunStandard() {
 				r.world.LeaveOut("this run has no fault " + strconv.Quote(only) + " (standard.only); if the application's steps have changed, run all faults")
 			} else if r.stalled {
 				r.world.LeaveOut("the remaining faults were not injected, because the application or a broker had not recovered")
+			} else if r.needsRestarts {
+				r.world.LeaveOut("the remaining outages and failed calls were not injected, because the application had needed a restart after one")
 			} else if r.aimed && len(r.covered) == 0 {
 				r.world.LeaveOut("no fault reached a step of the application, which no longer made the writes that it made at first")
 			}
@@ -92,6 +94,9 @@ func (r *Runner) listTrials() {
 func (r *Runner) skips(t *trial) bool {
 	if only := r.plan.Standard.Only; only != "" {
 		return r.stalled || only != t.name
+	}
+	if r.needsRestarts && !t.sparesPeers() {
+		return true
 	}
 	return r.stalled || t.needless != nil && t.needless()
 }

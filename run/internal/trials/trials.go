@@ -155,7 +155,8 @@ type Runner struct {
 	last      []*trial      // the trials that follow those, once the effects have settled
 	class     appnote.Class // of the latest trial
 
-	backingOff bool // see DefersRestarts
+	backingOff    bool // see DefersRestarts
+	needsRestarts bool // the application has stalled after trouble with a peer, so it gets no more of that
 }
 
 // instance is one process of the application.
