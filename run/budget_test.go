@@ -84,6 +84,15 @@ func TestSpentBudgetLeavesTheEssentialFaults(t *testing.T) {
 	}
 }
 
+func TestSpentBudgetLeavesOutTheKillsThatShowNothingNew(t *testing.T) {
+	s := serviceModel{steps: []string{"claim", "SELECT", "store", "ack", "count"}, clock: neverIdle}
+	s.run(t, withBudget(second))
+	kills := slices.DeleteFunc(s.struck(), func(name string) bool { return !strings.HasPrefix(name, "kill/") })
+	if got, want := strings.Join(kills, " "), "kill/claim kill/store kill/ack"; got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
+
 func TestAmpleBudgetChangesNothing(t *testing.T) {
 	limited := serviceModel{steps: storeThenAck}
 	limited.run(t, withBudget(60*minute))

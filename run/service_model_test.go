@@ -374,7 +374,7 @@ func (s *serviceModel) instruct(c *trials.Command) {
 		for i, name := range s.steps {
 			if !s.untraced && name != s.unseen {
 				number++
-				step := appnote.Step{Number: number, Key: name, Name: "the " + name, Continues: s.oneThread && i > 0, Child: s.dropsAfter > 0}
+				step := appnote.Step{Number: number, Key: name, Name: "the " + name, Sample: name, Continues: s.oneThread && i > 0, Child: s.dropsAfter > 0}
 				if s.calls != nil && name == "store" {
 					step.Medium = appnote.HTTPRequest
 				}

@@ -1,19 +1,21 @@
 package trials
 
 import (
+	"path"
 	"slices"
 	"strconv"
+	"strings"
 
 	"pestle/internal/appnote"
 )
 
 // This file keeps the trials near their budget of real time.
 //
-// The essential trials have each kind of fault for each program and peer, and a crash before each
-// step. An optional trial repeats such a fault in another place. Every trial runs in its turn if all
-// seem to fit into the budget. Otherwise the quick essential trials come first. The slow ones follow,
-// unless the run has failed by then and has no time left. Last, the seed draws among the optional
-// trials, for as long as there is time.
+// The essential trials have each kind of fault for each program and peer, and a crash before each step
+// that changes something, up to the effect. An optional trial repeats such a fault in another place.
+// Every trial runs in its turn if all seem to fit into the budget. Otherwise the quick essential
+// trials come first. The slow ones follow, unless the run has failed by then and has no time left.
+// Last, the seed draws among the optional trials, for as long as there is time.
 
 // budgeting is the state of that.
 type budgeting struct {
@@ -32,6 +34,28 @@ func (t *trial) slowIf(condition bool) *trial {
 func (t *trial) optionalIf(condition bool) *trial {
 	t.optional = condition
 	return t
+}
+
+// inertVerbs are the first words of the requests that usually only read, or prepare a connection.
+var inertVerbs = []string{"BEGIN", "GET", "HEAD", "PING", "ROLLBACK", "SELECT", "SHOW", "SUBSCRIBE", "UNSUBSCRIBE"}
+
+// isInert guesses whether a crash before a step leaves the same state as a crash after it. A wrong guess
+// only makes a trial optional.
+func isInert(s appnote.Step) bool {
+	verb, _, _ := strings.Cut(s.Sample, " ")
+	opensConnection := path.Base(path.Dir(s.Key)) == "open" && s.Medium != appnote.HTTPRequest
+	isLog := s.Medium == appnote.FileData && strings.HasSuffix(s.Name, ".log")
+	return slices.Contains(inertVerbs, strings.ToUpper(verb)) || opensConnection || isLog
+}
+
+// makeOptionalAfter is called for a step that follows the effect. Its service's later steps cannot lose
+// the effect, and a crash at this one has already shown whether it is repeated.
+func (r *Runner) makeOptionalAfter(s step) {
+	for _, t := range r.upcoming {
+		if t.step > s.number && sameService(s, r.steps[t.step-1]) {
+			t.optional = true
+		}
+	}
 }
 
 // isFirst reports whether no earlier step is in the same group as s.

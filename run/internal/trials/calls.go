@@ -117,10 +117,11 @@ func (r *Runner) callTrials() (list []*trial) {
 }
 
 // showsMost reports whether a fault shows more at a step than at the other writes to its peer. A call
-// that fails loses most at the first write. A call that arrives after all repeats most at the last.
+// that fails loses most at the first write. A call that arrives after all repeats most at the last
+// write that changes something.
 func (r *Runner) showsMost(f callFault, s step) bool {
 	if f.action == history.AtStepLostReply || f.action == history.AtStepLateReply {
-		return r.isLast(s, samePeer)
+		return !s.inert && r.isLast(s, func(a, b step) bool { return samePeer(a, b) && !b.inert })
 	}
 	return r.isFirst(s, samePeer)
 }

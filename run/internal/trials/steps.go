@@ -53,6 +53,7 @@ type step struct {
 	child              bool
 	hidden             bool // its data does not show the input
 	continues          bool // the thread of its service's previous step makes it
+	inert              bool // it seems to change nothing that outlasts a crash
 }
 
 // peer returns the key of the peer or file that a step writes to.
@@ -63,7 +64,7 @@ func (r *Runner) observeTracer(note appnote.Note) {
 	case appnote.Handled:
 		r.traced = true
 	case appnote.Step:
-		r.steps = append(r.steps, step{number: n.Number, key: n.Key, service: n.Service, name: n.Name, medium: n.Medium, child: n.Child, hidden: n.ByPosition, continues: n.Continues})
+		r.steps = append(r.steps, step{number: n.Number, key: n.Key, service: n.Service, name: n.Name, medium: n.Medium, child: n.Child, hidden: n.ByPosition, continues: n.Continues, inert: isInert(n)})
 	case appnote.Learned:
 		r.learned = true
 	case appnote.Held:
@@ -188,9 +189,10 @@ func (r *Runner) nameOf(s step) string {
 // stepTrials returns the trials at the steps, the quick ones first.
 func (r *Runner) stepTrials() (list []*trial) {
 	for _, s := range r.steps {
-		list = append(list, r.killBefore(s))
+		isLikeNext := s.inert && !r.isFirst(s, sameService)
+		list = append(list, r.killBefore(s).optionalIf(isLikeNext))
 		if s.child {
-			list = append(list, r.killChild(s).optionalIf(!r.isFirst(s, samePeer)))
+			list = append(list, r.killChild(s).optionalIf(isLikeNext || !r.isFirst(s, samePeer)))
 		}
 	}
 	for _, s := range r.steps {
@@ -219,6 +221,9 @@ func (r *Runner) killBefore(s step) *trial {
 		return inOrder(r.readEffects(), r.sleep(headStart), do(func() {
 			if in := r.byID[t.hit.Input]; in != nil && (in.effectAt > 0 || r.readAt >= heldAt) {
 				r.effectBefore[s.number] = in.effectAt > 0
+			}
+			if r.effectBefore[s.number] {
+				r.makeOptionalAfter(s)
 			}
 		}), r.killHeld(t))
 	})
