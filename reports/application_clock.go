@@ -135,7 +135,7 @@ func (a *Application) longestDelay() string {
 	}
 	text := fmt.Sprintf("After %s, input %s waits %s for its effect.", t.What, t.DelayedInput, t.delay())
 	if a.Clock != nil && a.Clock.late {
-		text += " If the application counts short sleeps, it waits less in real time."
+		text += " Skipped time made short timers late, so the real delay may be shorter."
 	}
 	return text
 }

@@ -35,7 +35,7 @@ func TestTheLongestDelayIsALowerBound(t *testing.T) {
 		},
 		"jumps made timers late": {
 			[]timed{{60 * minute, appnote.Handled{Input: input}}, {60 * minute, appnote.Clock{LateJumps: 1}}},
-			"After a crash, input producer-1-1 waits 60 minutes for its effect. If the application counts short sleeps, it waits less in real time.",
+			"After a crash, input producer-1-1 waits 60 minutes for its effect. Skipped time made short timers late, so the real delay may be shorter.",
 		},
 		"only a restart ended the wait": {[]timed{{59 * minute, appnote.Stalled{}}, {60 * minute, appnote.Handled{Input: input}}}, ""},
 		"the effect was only read late": {nil, ""},

@@ -145,6 +145,9 @@ func (s *summary) header() string {
 	if short, ok := map[Outcome]string{Inconclusive: inconclusiveHeadline, HarnessError: run.errorHeadline()}[Outcome(outcome)]; ok {
 		sentence = short + "." // omit the reason, which can be long and is printed at the end of the summary
 	}
+	if Outcome(outcome) == Inconclusive && run.Partial {
+		sentence = "The run was interrupted before it had found a violation."
+	}
 	fmt.Fprintf(&b, "%s  %s\n", s.paint(outcome, word), Wrap(format.Printable(sentence), len(word)+2))
 	b.WriteString(s.otherFindings())
 	identity := run.ID + ", a history without a plan"

@@ -8,6 +8,7 @@ package format
 
 import (
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
@@ -96,6 +97,16 @@ func Signed(ns int64) string {
 // Printable returns s as a single line without control characters.
 func Printable(s string) string {
 	return strings.Map(SanitizeRune, strings.NewReplacer("\n", " ", "\t", " ").Replace(s))
+}
+
+var colorCode = regexp.MustCompile(`\x1b\[[0-9;]*[A-Za-z]`)
+
+// WithoutColors returns a program's output without the escape sequences that color it.
+func WithoutColors(s string) string {
+	if !strings.Contains(s, "\x1b") {
+		return s
+	}
+	return colorCode.ReplaceAllString(s, "")
 }
 
 // SanitizeRune replaces control characters other than newline, including bidirectional

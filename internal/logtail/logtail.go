@@ -7,6 +7,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"pestle/internal/format"
 )
 
 // Since returns the last lines of a log file that follow an offset. If they show that a Go program
@@ -28,7 +30,7 @@ func Since(log string, offset int64) (words string, crash bool) {
 		if err != nil {
 			return "cannot read the log: " + err.Error(), false
 		}
-		all = strings.Split(strings.TrimSpace(string(text)), "\n")
+		all = strings.Split(strings.TrimSpace(format.WithoutColors(string(text))), "\n")
 		for i, line := range all {
 			all[i] = strings.TrimSpace(line)
 		}

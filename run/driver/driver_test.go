@@ -258,6 +258,7 @@ func TestLastWords(t *testing.T) {
 		crash           bool
 	}{
 		{"nothing", "", "(the log is empty)", false},
+		{"colors", "\x1b[32mINF\x1b[0m started\n", "INF started", false},
 		{"the last three lines", "a\nb\n\tc\nd\n", "b | c | d", false},
 		{"a crash says why far above its end", "up\npanic: core: two syncs\n\ngoroutine 1 [running]:\n" + strings.Repeat("\tcore.go:1\n", 500), "panic: core: two syncs", true},
 		{"also above the stacks of many goroutines", "fatal error: stack overflow\n" + strings.Repeat("\ngoroutine 7 [select]:\n\tserver.go:1\n", 5000), "fatal error: stack overflow", true},

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"pestle/internal/format"
 )
 
 // Limits on what is kept of one log entry.
@@ -53,8 +55,6 @@ type entry struct {
 }
 
 var (
-	escapes = regexp.MustCompile(`\x1b\[[0-9;]*[A-Za-z]`)
-
 	// A time stamp follows at most a short prefix, such as "[nsqd] ", "time=" or a JSON key.
 	numericStamp = regexp.MustCompile(`^(\S.{0,39}?)??(\d{4})[-/](\d\d)[-/](\d\d)[T ](\d\d):(\d\d):(\d\d)(?:[.,](\d{1,9}))?(Z| ?[+-]\d\d:?\d\d)?[\]"]?`)
 	redisStamp   = regexp.MustCompile(`^\d+:[A-Z] (\d\d? [A-Z][a-z]{2} \d{4} \d\d:\d\d:\d\d\.\d{3})`)
@@ -242,8 +242,6 @@ func readLine(r *bufio.Reader) (line string, size int64, err error) {
 		part, err = r.ReadSlice('\n')
 		size += int64(len(part))
 	}
-	if strings.Contains(line, "\x1b") {
-		line = escapes.ReplaceAllString(line, "")
-	}
+	line = format.WithoutColors(line)
 	return strings.ToValidUTF8(strings.TrimRight(line, "\r\n"), "\uFFFD"), size, err
 }

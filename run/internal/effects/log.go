@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"pestle/internal/appnote"
+	"pestle/internal/format"
 	"pestle/workload"
 )
 
@@ -48,7 +49,7 @@ func (l *Log) Read(note func(appnote.Note)) {
 		whole = l.buffer
 	}
 	l.offset += int64(len(whole))
-	for line := range bytes.Lines(whole) {
+	for line := range bytes.Lines(withoutColors(whole)) {
 		for _, id := range distinctIDs(l.input, line) {
 			if l.lines[id]++; l.lines[id] <= linesPerInput {
 				note(appnote.Logged{Instance: l.instance, Input: id.String(), Line: quote(line)})
@@ -68,7 +69,7 @@ func Tail(path string, most int) (lines []string) {
 	_, _ = file.Seek(-readAtOnce, io.SeekEnd) // a shorter file is read from its start
 	text, _ := io.ReadAll(io.LimitReader(file, readAtOnce))
 	room := tailBytes
-	for _, raw := range slices.Backward(bytes.Split(text, []byte("\n"))) {
+	for _, raw := range slices.Backward(bytes.Split(withoutColors(text), []byte("\n"))) {
 		line := quote(raw)
 		if line == "" {
 			continue
@@ -80,3 +81,5 @@ func Tail(path string, most int) (lines []string) {
 	}
 	return lines
 }
+
+func withoutColors(text []byte) []byte { return []byte(format.WithoutColors(string(text))) }
