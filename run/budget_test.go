@@ -85,11 +85,16 @@ func TestSpentBudgetLeavesTheEssentialFaults(t *testing.T) {
 }
 
 func TestSpentBudgetLeavesOutTheKillsThatShowNothingNew(t *testing.T) {
-	s := serviceModel{steps: []string{"claim", "SELECT", "store", "ack", "count"}, clock: neverIdle}
-	s.run(t, withBudget(second))
-	kills := slices.DeleteFunc(s.struck(), func(name string) bool { return !strings.HasPrefix(name, "kill/") })
-	if got, want := strings.Join(kills, " "), "kill/claim kill/store kill/ack"; got != want {
-		t.Errorf("got  %s\nwant %s", got, want)
+	for oneThread, want := range map[bool]string{
+		true:  "kill/claim kill/store kill/ack",
+		false: "kill/claim kill/store kill/ack kill/count",
+	} {
+		s := serviceModel{steps: []string{"claim", "SELECT", "store", "ack", "count"}, oneThread: oneThread, clock: neverIdle}
+		s.run(t, withBudget(second))
+		kills := slices.DeleteFunc(s.struck(), func(name string) bool { return !strings.HasPrefix(name, "kill/") })
+		if got := strings.Join(kills, " "); got != want {
+			t.Errorf("got  %s\nwant %s", got, want)
+		}
 	}
 }
 

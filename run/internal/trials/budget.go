@@ -48,12 +48,17 @@ func isInert(s appnote.Step) bool {
 	return slices.Contains(inertVerbs, strings.ToUpper(verb)) || opensConnection || isLog
 }
 
-// makeOptionalAfter is called for a step that follows the effect. Its service's later steps cannot lose
-// the effect, and a crash at this one has already shown whether it is repeated.
+// makeOptionalAfter is called for a step that follows the effect. The further steps of its thread cannot
+// lose the effect, and a crash at this one has already shown whether it is repeated. Another thread's
+// steps may be the very ones that made the effect while this step was held.
 func (r *Runner) makeOptionalAfter(s step) {
-	for _, t := range r.upcoming {
-		if t.step > s.number && sameService(s, r.steps[t.step-1]) {
-			t.optional = true
+	own := r.stepsOf(s.service)
+	for _, later := range own[slices.Index(own, s)+1:] {
+		if !later.continues {
+			return
+		}
+		for _, t := range r.upcoming {
+			t.optional = t.optional || t.step == later.number
 		}
 	}
 }
