@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 )
@@ -80,6 +81,11 @@ func (c *Copy) Builders() (names []string) {
 
 // Build builds the images from today's sources, under the copy's own tags and with the labels.
 func (c *Copy) Build(ctx context.Context, copyName string, labels map[string]string) error {
+	scratch, err := os.MkdirTemp("", "pestle-build-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(scratch)
 	services, secrets := object{}, object{}
 	for _, s := range c.Services { // one build may use another as a context
 		if s.Build == nil {
@@ -90,6 +96,9 @@ func (c *Copy) Build(ctx context.Context, copyName string, labels map[string]str
 			return slices.Contains([]string{"tags", "cache_to", "pull", "platforms"}, key)
 		})
 		build["labels"] = labels
+		if slices.Contains(c.Builders(), s.Name) {
+			c.cleanContext(ctx, build, scratch)
+		}
 		service := s.only("platform")
 		service["build"], service["image"], services[s.Name] = build, c.ImageName(copyName, s), service
 	}
