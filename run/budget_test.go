@@ -98,6 +98,15 @@ func TestSpentBudgetLeavesOutTheKillsThatShowNothingNew(t *testing.T) {
 	}
 }
 
+func TestSpentBudgetLeavesOneKillInATransaction(t *testing.T) {
+	s := serviceModel{steps: []string{"claim", "BEGIN", "insert", "COMMIT", "store", "ack"}}
+	s.run(t, withBudget(second))
+	kills := slices.DeleteFunc(s.struck(), func(name string) bool { return !strings.HasPrefix(name, "kill/") })
+	if got, want := strings.Join(kills, " "), "kill/claim kill/COMMIT kill/store kill/ack"; got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
+
 func TestAmpleBudgetChangesNothing(t *testing.T) {
 	limited := serviceModel{steps: storeThenAck}
 	limited.run(t, withBudget(60*minute))

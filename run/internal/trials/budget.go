@@ -1,10 +1,8 @@
 package trials
 
 import (
-	"path"
 	"slices"
 	"strconv"
-	"strings"
 
 	"pestle/internal/appnote"
 )
@@ -34,51 +32,6 @@ func (t *trial) slowIf(condition bool) *trial {
 func (t *trial) optionalIf(condition bool) *trial {
 	t.optional = condition
 	return t
-}
-
-// inertVerbs are the first words of the requests that usually only read, or prepare a connection.
-var inertVerbs = []string{"BEGIN", "GET", "HEAD", "PING", "ROLLBACK", "SELECT", "SHOW", "SUBSCRIBE", "UNSUBSCRIBE"}
-
-// isInert guesses whether a crash before a step leaves the same state as a crash after it. A wrong guess
-// only makes a trial optional.
-func isInert(s appnote.Step) bool {
-	verb, _, _ := strings.Cut(s.Sample, " ")
-	opensConnection := path.Base(path.Dir(s.Key)) == "open" && s.Medium != appnote.HTTPRequest
-	isLog := s.Medium == appnote.FileData && strings.HasSuffix(s.Name, ".log")
-	return slices.Contains(inertVerbs, strings.ToUpper(verb)) || opensConnection || isLog
-}
-
-// makeOptionalAfter is called for a step that follows the effect. The further steps of its thread cannot
-// lose the effect, and a crash at this one has already shown whether it is repeated. Another thread's
-// steps may be the very ones that made the effect while this step was held.
-func (r *Runner) makeOptionalAfter(s step) {
-	own := r.stepsOf(s.service)
-	for _, later := range own[slices.Index(own, s)+1:] {
-		if !later.continues {
-			return
-		}
-		for _, t := range r.upcoming {
-			t.optional = t.optional || t.step == later.number
-		}
-	}
-}
-
-// isFirst reports whether no earlier step is in the same group as s.
-func (r *Runner) isFirst(s step, together func(a, b step) bool) bool {
-	return !slices.ContainsFunc(r.steps[:s.number-1], func(other step) bool { return together(s, other) })
-}
-
-// isLast reports whether no later step is in the same group as s.
-func (r *Runner) isLast(s step, together func(a, b step) bool) bool {
-	return !slices.ContainsFunc(r.steps[s.number:], func(other step) bool { return together(s, other) })
-}
-
-func sameService(a, b step) bool { return a.service == b.service }
-
-// samePeer reports whether two steps are writes of one program to one peer or file. Each HTTP request
-// stands alone, because any of them may be the one that must not be repeated.
-func samePeer(a, b step) bool {
-	return sameService(a, b) && a.peer() == b.peer() && a.medium == b.medium && a.medium != appnote.HTTPRequest
 }
 
 // fitsBudget reports whether the trials so far and count further ones are expected to fit into the budget.

@@ -49,6 +49,7 @@ type tracing struct {
 type step struct {
 	number             int
 	key, service, name string
+	verb               string // the first word of its data, or ""
 	medium             appnote.Medium
 	child              bool
 	hidden             bool // its data does not show the input
@@ -64,7 +65,8 @@ func (r *Runner) observeTracer(note appnote.Note) {
 	case appnote.Handled:
 		r.traced = true
 	case appnote.Step:
-		r.steps = append(r.steps, step{number: n.Number, key: n.Key, service: n.Service, name: n.Name, medium: n.Medium, child: n.Child, hidden: n.ByPosition, continues: n.Continues, inert: isInert(n)})
+		r.steps = append(r.steps, step{number: n.Number, key: n.Key, service: n.Service, name: n.Name, medium: n.Medium, child: n.Child, hidden: n.ByPosition, continues: n.Continues, inert: isInert(n), verb: verbOf(n.Sample)})
+		r.markTransaction()
 	case appnote.Learned:
 		r.learned = true
 	case appnote.Held:

@@ -1,0 +1,83 @@
+package trials
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"pestle/internal/appnote"
+)
+
+// This file guesses at which steps a fault would show the same as at another.
+
+// inertVerbs are the first words of the requests that usually only read, or prepare a connection.
+var inertVerbs = []string{"BEGIN", "GET", "HEAD", "PING", "ROLLBACK", "SELECT", "SHOW", "SUBSCRIBE", "UNSUBSCRIBE"}
+
+// isInert guesses whether a crash before a step leaves the same state as a crash after it. A wrong guess
+// only makes a trial optional.
+func isInert(s appnote.Step) bool {
+	opensConnection := path.Base(path.Dir(s.Key)) == "open" && s.Medium != appnote.HTTPRequest
+	isLog := s.Medium == appnote.FileData && strings.HasSuffix(s.Name, ".log")
+	return slices.Contains(inertVerbs, verbOf(s.Sample)) || opensConnection || isLog
+}
+
+func verbOf(sample string) string {
+	verb, _, _ := strings.Cut(sample, " ")
+	return strings.ToUpper(verb)
+}
+
+// markTransaction is called for each new step. If that ends a transaction, the steps within are inert.
+func (r *Runner) markTransaction() {
+	end := r.steps[len(r.steps)-1]
+	if end.verb != "COMMIT" && end.verb != "ROLLBACK" {
+		return
+	}
+	var within []int
+	for i, s := range slices.Backward(r.steps[:len(r.steps)-1]) {
+		switch {
+		case !samePeer(s, end):
+		case s.verb == "COMMIT" || s.verb == "ROLLBACK":
+			return
+		case s.verb == "BEGIN":
+			for _, inner := range within {
+				r.steps[inner].inert = true
+			}
+			return
+		default:
+			within = append(within, i)
+		}
+	}
+}
+
+// makeOptionalAfter is called for a step that follows the effect. The further steps of its thread cannot
+// lose the effect, and a crash at this one has already shown whether it is repeated. Another thread's
+// steps may be the very ones that made the effect while this step was held.
+func (r *Runner) makeOptionalAfter(s step) {
+	own := r.stepsOf(s.service)
+	for _, later := range own[slices.Index(own, s)+1:] {
+		if !later.continues {
+			return
+		}
+		for _, t := range r.upcoming {
+			t.optional = t.optional || t.step == later.number
+		}
+	}
+}
+
+// isFirst reports whether no earlier step is in the same group as s.
+func (r *Runner) isFirst(s step, together func(a, b step) bool) bool {
+	return !slices.ContainsFunc(r.steps[:s.number-1], func(other step) bool { return together(s, other) })
+}
+
+// isLast reports whether no later step is in the same group as s.
+func (r *Runner) isLast(s step, together func(a, b step) bool) bool {
+	return !slices.ContainsFunc(r.steps[s.number:], func(other step) bool { return together(s, other) })
+}
+
+func sameService(a, b step) bool { return a.service == b.service }
+
+// samePeer reports whether two steps are writes of one program to one peer or file. Each HTTP request
+// stands alone, because any of them may be the one that must not be repeated.
+func samePeer(a, b step) bool {
+	return sameService(a, b) && a.peer() == b.peer() && a.medium == b.medium && a.medium != appnote.HTTPRequest
+}
