@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,11 +25,13 @@ const brokerWithin = 4 * time.Minute // for a broker to be ready
 
 // lessonBroker is the target of a plan, which may have no nodes.
 type lessonBroker struct {
-	plan  scenarios.Plan
-	nodes []systems.Node
+	plan   scenarios.Plan
+	nodes  []systems.Node
+	system systems.System
 }
 
-// openBroker waits until the plan's brokers are ready, and creates the topic of a message as a run does.
+// openBroker waits until the plan's brokers are ready, and creates the topic of a message unless the
+// services come first.
 func (h *projectHost) openBroker(ctx context.Context) (*lessonBroker, error) {
 	b := &lessonBroker{plan: h.layout.Plan}
 	for n := 1; n <= len(b.plan.Target.Running); n++ {
@@ -41,21 +44,58 @@ func (h *projectHost) openBroker(ctx context.Context) (*lessonBroker, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := b.plan.Workload
+	b.system = system
 	h.options.Progress("waiting for " + b.plan.Target.Running[0].Service)
-	err = wait.Ready(ctx, wait.Limits{Within: brokerWithin, MinPause: checkEvery, MaxPause: 4 * checkEvery}, func(ctx context.Context) error {
-		if err := h.Failure(); err != nil {
-			return wait.Final(err)
-		}
+	return b, h.whenBrokerServes(ctx, func(ctx context.Context) error {
 		if ready, _ := system.Ready(ctx, b.nodes[0]); !ready {
 			return fmt.Errorf("the broker %s is not ready", b.plan.Target.Running[0].Service)
 		}
-		if w.Application.OwnInputs() {
+		if b.plan.Target.Adopted {
 			return nil
 		}
-		return b.create(ctx, system, w.Topic, w.Application.Channel)
+		return b.createInput(ctx)
 	})
-	return b, err
+}
+
+// whenBrokerServes repeats a request until it succeeds, or the project has failed.
+func (h *projectHost) whenBrokerServes(ctx context.Context, request wait.Check) error {
+	return wait.Ready(ctx, wait.Limits{Within: brokerWithin, MinPause: checkEvery, MaxPause: 4 * checkEvery}, func(ctx context.Context) error {
+		if err := h.Failure(); err != nil {
+			return wait.Final(err)
+		}
+		return request(ctx)
+	})
+}
+
+// createInput creates the topic of the example's message, as a run does. It prefers the topic in which
+// the services already store the message's subject.
+func (b *lessonBroker) createInput(ctx context.Context) error {
+	w := &b.plan.Workload
+	if w.Application.OwnInputs() {
+		return nil
+	}
+	names := b.plan.Target.NamesOf(w.Topic)
+	if own := b.topicWithSubject(ctx, names.Subject); own != "" {
+		names.Topic = own
+		w.Topic = own
+		b.plan.Target.Names = []target.Names{names}
+	}
+	system, err := catalog.Open(b.plan.Target)
+	if err != nil {
+		return wait.Final(err)
+	}
+	return b.create(ctx, system, w.Topic, w.Application.Channel)
+}
+
+// topicWithSubject returns the services' own topic for a subject, or "".
+func (b *lessonBroker) topicWithSubject(ctx context.Context, subject string) string {
+	router, routes := b.system.(interface {
+		TopicWithSubject(context.Context, systems.Node, string) string
+	})
+	if !routes || subject == "" {
+		return ""
+	}
+	return router.TopicWithSubject(ctx, b.nodes[0], subject)
 }
 
 func (b *lessonBroker) create(ctx context.Context, system systems.System, topic, channel string) error {
@@ -121,11 +161,14 @@ func (b *lessonBroker) Subscribe(ctx context.Context, name string) (target.Names
 	own := "pestle-" + notInAnyName.ReplaceAllString(name, "-")
 	switch {
 	case slices.Contains(kind.Names, "subject"):
-		names.Topic = own
+		names.Topic = cmp.Or(b.topicWithSubject(ctx, name), own)
 		names.Subject = name
 	case slices.Contains(kind.Names, "queue"):
 		names.Topic = own
 		names.Queue = name
+	}
+	if names.Topic == b.plan.Workload.Topic {
+		return names, nil, fmt.Errorf("%s also holds the inputs", names.Topic)
 	}
 	if names.Topic != name {
 		t.Names = append(slices.Clone(t.Names), names)

@@ -52,10 +52,18 @@ func (h *projectHost) followExample(ctx context.Context, plan scenarios.Plan, ta
 	if err != nil {
 		return err
 	}
+	tracer.BeginSample()
 	if err := c.startServices(ctx, task); err != nil {
 		return err
 	}
+	if plan.Target.Adopted && !plan.Workload.Application.OwnInputs() {
+		c.awaitDeclarations(ctx, task.Brokers)
+		if err := h.whenBrokerServes(ctx, c.createInput); err != nil {
+			return err
+		}
+	}
 	path, err := learn.Follow(ctx, task, c)
+	path.Topic = c.plan.Workload.Topic
 	if err != nil {
 		return errors.New(strings.Join(slices.Concat([]string{err.Error()}, h.outside.Refusals(), h.logEndings()), "\n  "))
 	}
@@ -122,6 +130,19 @@ func (c *classroom) startServices(ctx context.Context, task learn.Task) error {
 		return err
 	}
 	return h.podGroup.Start(c.sender().Name)
+}
+
+// awaitDeclarations waits until a service has written to a broker, and has had time to create its topics.
+func (c *classroom) awaitDeclarations(ctx context.Context, brokers []string) {
+	const connectWithin, declareTime = time.Minute, 4 * time.Second
+	wroteToBroker := func(contact appnote.Contact) bool { return contact.Wrote && slices.Contains(brokers, contact.Peer) }
+	end := time.Now().Add(connectWithin)
+	for time.Now().Before(end) && c.Failure() == nil && !slices.ContainsFunc(c.Contacts(), wroteToBroker) {
+		if !wait.Sleep(ctx, checkEvery) {
+			return
+		}
+	}
+	wait.Sleep(ctx, declareTime)
 }
 
 func (c *classroom) sender() *pod {

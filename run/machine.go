@@ -124,8 +124,11 @@ func (m *Machine) timetable() []stage {
 	brokers, served := all(faults.Broker)
 	consumers, reading := m.startReaders, func() bool { return m.settled(faults.Consumer) }
 	producers, sending := all(faults.Producer)
+	pestleDeclares := func() bool { return !m.plan.Target.Adopted }
 	return []stage{
 		{phase: history.PhaseBoot, enter: func() { brokers(); m.startAll(faults.Service); m.boot = -m.activeTime() }, done: served},
+		{skip: pestleDeclares, done: m.startNextService},
+		{skip: pestleDeclares, done: func() bool { return false }, timeout: declareWithin},
 		{skip: m.plan.Target.Absent, enter: m.create, done: func() bool { return m.created }, timeout: createWithin + fillEach*m.plan.Workload.Neighbours.Backlog, onTimeout: m.createTimedOut},
 		{skip: func() bool { return late }, enter: consumers, done: reading},
 		{done: m.startNextService},

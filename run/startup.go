@@ -27,6 +27,9 @@ func (m *Machine) startNextService() bool {
 	return false
 }
 
+// declareWithin is the time that an application gets to create its topics; see target.Target.Adopted.
+const declareWithin = 30 * second
+
 // storesStage returns the stage that stops the stores, after the processes that use them.
 func (m *Machine) storesStage() stage {
 	return stage{

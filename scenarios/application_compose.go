@@ -20,6 +20,7 @@ func projectApplicationKeys() []form.Key {
 		wordsKey("application.service", "services", "The service or services of the Compose project that handle the inputs, in place of application.command. With one service, application.instances and application.ready apply to it. By default, a service is ready when its health check passes."),
 		wordsKey("application.stores", "services", "The services of the project that keep the application's data. The default is application.effects.service, unless that is a broker or handles inputs."),
 		serviceKey("application.effects.service", "The service of the project in whose container application.effects.command and application.prepare run, as with docker compose exec. The default is the first service that handles inputs."),
+		declaredByKeyOf(),
 		serviceKey(sendKey+".service", "The service of the project whose image, variables and volumes the command gets, in a container of its own. The default is the first service that handles inputs."),
 		serviceKey(servicesKey+"[].service", "The service of the Compose project that this process runs, in place of command. Only name, instances, store and ready apply to it."),
 	}

@@ -20,6 +20,15 @@ const OutputChannel = "pestle"
 
 const maxLiteralName = 249 // Kafka's limit, and just below AMQP's
 
+const declaredByKey, declaredByService = "application.declared_by", "service"
+
+func declaredByKeyOf() form.Key {
+	return form.Key{
+		Path: declaredByKey, Shape: form.Choice, Choices: []string{"pestle", declaredByService}, Default: "pestle",
+		About: "Who creates the topics and queues first. With service, Pestle starts the application, waits 30s, and creates only what is missing. Choose that if the service declares a NATS stream or a RabbitMQ queue with its own settings.",
+	}
+}
+
 func nameKeys() []form.Key {
 	text := func(name, about string) form.Key {
 		return form.Key{Path: "application." + name, Shape: form.Text, Hi: maxLiteralName, About: about}

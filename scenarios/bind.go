@@ -72,6 +72,7 @@ func bind(v form.Values, system *target.Description) Scenario {
 	}
 	s.least, s.most = workloadOf(v, 0, atLeast), workloadOf(v, 0, atMost)
 	s.Target.Names, s.Target.Undeclared = literalNames(v, s.most.Application), s.most.Application.OwnInputs()
+	s.Target.Adopted = s.most.Application != nil && v.Text(declaredByKey) == declaredByService
 	fill(v, "phases", 0, &s.phases, atLeast())
 	if !v.Has("phases.recovery") {
 		longest := 8 * second

@@ -154,7 +154,9 @@ func (s System) read(ctx context.Context, c *adapter.Consumer, _ workload.Broker
 	if err != nil {
 		return err
 	}
-	consumer, err := openConsumer(ctx, js, c.Topic, s.channelConfig(c.Channel, time.Duration(c.MsgTimeout)))
+	config := s.channelConfig(c.Channel, time.Duration(c.MsgTimeout))
+	config.FilterSubject = s.filterOf(c.Topic)
+	consumer, err := openConsumer(ctx, js, c.Topic, config)
 	if err != nil {
 		return err
 	}

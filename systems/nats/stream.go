@@ -21,8 +21,13 @@ import (
 // Create implements systems.System.
 func (s System) Create(ctx context.Context, n systems.Node, topic, channel string) error {
 	err := withJetStream(ctx, n, func(ctx context.Context, js jetstream.JetStream) error {
+		if s.Adopted && exists(ctx, js, topic, channel) {
+			return nil
+		}
 		if channel != "" {
-			_, err := js.CreateOrUpdateConsumer(ctx, topic, consumerConfig(channel, 0))
+			config := consumerConfig(channel, 0)
+			config.FilterSubject = s.filterOf(topic)
+			_, err := js.CreateOrUpdateConsumer(ctx, topic, config)
 			return err
 		}
 		for _, config := range s.streams(topic) {
@@ -39,6 +44,33 @@ func (s System) Create(ctx context.Context, n systems.Node, topic, channel strin
 		return fmt.Errorf("%w: create %s %s: %w", systems.ErrRefused, topic, channel, err)
 	}
 	return err
+}
+
+// exists reports whether a stream or, if channel is not "", its consumer is known to exist.
+func exists(ctx context.Context, js jetstream.JetStream, topic, channel string) bool {
+	stream, err := js.Stream(ctx, topic)
+	if err == nil && channel != "" {
+		_, err = stream.Consumer(ctx, channel)
+	}
+	return err == nil || errors.Is(err, jetstream.ErrNotPullConsumer)
+}
+
+// filterOf returns the subject to which Pestle's consumers of a topic are limited, or "". An
+// application's own stream may have other subjects too.
+func (s System) filterOf(topic string) string {
+	if !s.Adopted {
+		return ""
+	}
+	return s.NamesOf(topic).Subject
+}
+
+// TopicWithSubject returns the name of the stream that stores a subject, or "" if none is known to.
+func (System) TopicWithSubject(ctx context.Context, n systems.Node, subject string) (topic string) {
+	_ = withJetStream(ctx, n, func(ctx context.Context, js jetstream.JetStream) (err error) { // an error leaves the name empty
+		topic, err = js.StreamNameBySubject(ctx, subject)
+		return err
+	})
+	return topic
 }
 
 // streams returns the streams of the workload's topic. Producers publish to the first, and

@@ -390,6 +390,9 @@ func (s *System) Create(ctx context.Context, n systems.Node, topic, channel stri
 	if channel != "" {
 		s.created.Store(subscription{topic, channel}, true)
 	}
+	if s.Adopted && s.isLiteral(topic, channel) && s.bindOwnQueue(ctx, n, topic) == nil {
+		return nil
+	}
 	return s.withChannel(ctx, n, func(c *amqp091.Channel) error {
 		if err := s.declare(c, topic, channel, true); hasCode(err, amqp091.AccessRefused) {
 			return secure.CreationDenied(cmp.Or(channel, topic), err)
@@ -397,6 +400,14 @@ func (s *System) Create(ctx context.Context, n systems.Node, topic, channel stri
 			return err
 		}
 		return s.flushMetadata(c, topic)
+	})
+}
+
+// bindOwnQueue binds the application's queue to a topic's exchange. It fails if either is missing.
+func (s *System) bindOwnQueue(ctx context.Context, n systems.Node, topic string) error {
+	names := s.NamesOf(topic)
+	return s.withChannel(ctx, n, func(c *amqp091.Channel) error {
+		return c.QueueBind(names.Queue, bindingKey(names), topic, false, nil)
 	})
 }
 

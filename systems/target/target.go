@@ -46,6 +46,8 @@ type Target struct {
 	Names []Names `json:"names,omitempty"`
 	// Undeclared says that an application brings its own topics, and the workload's is not created.
 	Undeclared bool `json:"undeclared,omitempty"`
+	// Adopted says that an application creates its topics and channels first, and that they keep its settings.
+	Adopted bool `json:"adopted,omitempty"`
 	// Redeclared says that a user's program may declare the workload's queues again, so they keep the
 	// arguments of earlier releases. It follows from the rest of the plan.
 	Redeclared bool `json:"-"`

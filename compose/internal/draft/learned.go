@@ -11,6 +11,7 @@ import (
 	"pestle/compose/internal/learn"
 	"pestle/history"
 	"pestle/systems/catalog"
+	"pestle/systems/target"
 )
 
 // This file writes the scenario that tests the path of an example.
@@ -82,12 +83,12 @@ func (l *Lesson) scenario(path learn.Path) string {
 	fmt.Fprintf(&b, "name: %s\n\n%s\ncompose:\n%s", d.slug("work"), d.targetKeys(), d.composeKeys(l.started))
 	switch e := l.Task.Example; {
 	case e.Topic != "":
-		fmt.Fprintf(&b, "\nworkload: {topic: %s}\n", scalar(l.topic()))
+		fmt.Fprintf(&b, "\nworkload: {topic: %s}\n", scalar(cmp.Or(path.Topic, l.topic())))
 	case e.Command != nil:
 		b.WriteString("\nworkload: {send: {timeout: 30s}}   # the command starts once for each input\n")
 	}
 	b.WriteString("\napplication:\n")
-	for _, line := range slices.Concat(l.serviceKeys(path), l.inputKeys(path), effectKeys(path)) {
+	for _, line := range slices.Concat(l.serviceKeys(path), l.declarationKeys(path), l.inputKeys(path), effectKeys(path)) {
 		b.WriteString("  " + line + "\n")
 	}
 	return b.String() + l.phaseKeys() + "\nfaults: standard\n"
@@ -129,6 +130,18 @@ func (l *Lesson) serviceKeys(path learn.Path) (lines []string) {
 		lines = append(lines, "stores: "+list(stores))
 	}
 	return lines
+}
+
+// declarationKeys returns the line that lets the services create their topics first, for a system that
+// refuses a second declaration with other settings.
+func (l *Lesson) declarationKeys(path learn.Path) []string {
+	kind, _ := target.Find(l.draft.Kind) // without a broker, it has no names
+	hasSettings := slices.Contains(kind.Names, "subject") || slices.Contains(kind.Names, "queue")
+	mayUseTopic := l.Task.Example.Topic != "" || path.Effect.Topic.Topic != "" || path.Effect.What == ""
+	if !hasSettings || !mayUseTopic {
+		return nil
+	}
+	return []string{"declared_by: service"}
 }
 
 // inputKeys returns the lines that say how an input is sent.

@@ -71,6 +71,7 @@ type Call struct {
 // Path is the way that an input has taken.
 type Path struct {
 	IDForm   string // see workload.Input
+	Topic    string // the topic to which the example was published, which the services may have named
 	Handlers []Handler
 	Effect   Effect
 	Others   []string // describes the further effects that were seen
