@@ -40,7 +40,7 @@ func (l Launch) Learn(ctx context.Context, project scenarios.Compose, broker str
 	var path learn.Path
 	out, _, err := l.Run(ctx)
 	if out.Interrupted || ctx.Err() != nil {
-		return nil, errors.Join(ctx.Err(), os.RemoveAll(l.Dir))
+		return nil, errors.Join(errors.New("interrupted, so no scenario was written"), os.RemoveAll(l.Dir))
 	}
 	if err == nil {
 		err = readJSON(filepath.Join(l.Dir, pathName), &path)

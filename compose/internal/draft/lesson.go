@@ -71,7 +71,7 @@ func lessonFor(ctx context.Context, p *stack.Project, choice string, example lea
 		l.Plan, err = scenarios.Expand(s, 1)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the scenario for this example would be invalid: %w", err)
+		return nil, fmt.Errorf("the scenario for this example would be invalid, so it was not written; check the example's names: %w", err)
 	}
 	return l, nil
 }

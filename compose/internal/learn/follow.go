@@ -70,6 +70,9 @@ func Follow(ctx context.Context, task Task, world World) (Path, error) {
 	if len(found) == 0 {
 		return Path{}, f.explainMiss(t, "found no effect of the example")
 	}
+	if slices.ContainsFunc(found, func(e Effect) bool { return e.failed }) && found[0].rank == rankBookkeeping {
+		return Path{}, errors.New("the example's job has failed, so it shows no finished work; correct the example by the worker's log")
+	}
 	world.EndSample(t.id)
 	return f.confirm(ctx, found)
 }

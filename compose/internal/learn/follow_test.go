@@ -135,8 +135,8 @@ func TestFollowFindsTheEffect(t *testing.T) {
 		want         string // the effect, the field of its id, and whether it must be unique
 	}{
 		"a new row":               {order, withID, []string{"INSERT INTO invoices (order_id) VALUES ('for $1')"}, "a new row of invoices in api"},
-		"a status":                {order, withID, []string{setOrder("status = 'claimed'"), setOrder("status = 'paid'")}, "a change of status in a row of orders in api"},
-		"a slow status":           {order, withID, append(append([]string{setOrder("status = 'running'")}, strings.Fields(strings.Repeat("SELECT(1) ", 9))...), setOrder("status = 'paid'")), "a change of status in a row of orders in api"},
+		"a status":                {order, withID, []string{setOrder("status = 'claimed'"), setOrder("status = 'paid'")}, "a change of status to paid in a row of orders in api"},
+		"a slow status":           {order, withID, append(append([]string{setOrder("status = 'running'")}, strings.Fields(strings.Repeat("SELECT(1) ", 9))...), setOrder("status = 'paid'")), "a change of status to paid in a row of orders in api"},
 		"a flag":                  {order, withID, []string{setOrder("started_at = 'now'"), setOrder("paid = 1")}, "a change of paid in a row of orders in api"},
 		"a time":                  {order, withID, []string{setOrder("started_at = 'now'"), setOrder("sent_at = 'now'")}, "a change of sent_at in a row of orders in api"},
 		"a further event":         {"INSERT INTO events VALUES ('$1', 'placed')", withID, []string{"INSERT INTO events VALUES ('$1', 'billed')"}, "a new row of events in api"},
@@ -181,6 +181,21 @@ func (s *shop) checkListing(t *testing.T, e Effect) {
 	listing, err := s.Exec(t.Context(), "", e.Command)
 	if got := len(strings.Split(strings.TrimSpace(string(listing)), "\n")); err != nil || got != finished {
 		t.Errorf("%q lists %q for %d finished inputs (error: %v)", e.Command[4], listing, finished, err)
+	}
+}
+
+func TestAStatusThatWasTooBriefToBeSeenIsUnfinished(t *testing.T) {
+	s := &shop{api: order, worker: []string{setOrder("status = 'taken'") + ";" + setOrder("status = 'paid'")}}
+	path, err := s.follow(t, schema, withID)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for status, finished := range map[string]bool{"taken": false, "PAID": true, "declined": true} {
+		s.run(order+setOrder("status = '"+status+"'"), &job{body: "producer-1-" + status, id: fmt.Sprint(70 + len(status))})
+		listing, _ := s.Exec(t.Context(), "", path.Effect.Command)
+		if got := strings.Contains(string(listing), "producer-1-"+status); got != finished {
+			t.Errorf("the status %s counts as finished: %v, want %v", status, got, finished)
+		}
 	}
 }
 

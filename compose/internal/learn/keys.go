@@ -3,7 +3,6 @@ package learn
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -49,16 +48,27 @@ func (m mark) keyEffect(h history) (e Effect, found bool) {
 	if r.table == "string" {
 		e.What = "a key " + pattern + " in " + r.store.Service
 	}
+	script := m.listingScript(h) + "return lines"
 	if bookkeeping.MatchString(pattern) {
 		e.rank = rankBookkeeping
+		e.failed = failedJobs.MatchString(pattern)
+		script = m.listingScript(h) + rememberLines
 	}
-	e.Command = r.store.command("-n", r.database, "EVAL", m.listingScript(h), "0", globEscapes.Replace(pattern))
+	e.Command = r.store.command("-n", r.database, "EVAL", script, "0", globEscapes.Replace(pattern))
 	return e, true
 }
 
+// rememberLines ends a script for a job library's own records. The library removes those after some
+// minutes, which would look like a loss.
+const rememberLines = "local seen = 'pestle:seen:' .. ARGV[1] for _, line in ipairs(lines) do redis.call('SADD', seen, line) end return redis.call('SMEMBERS', seen)"
+
+// failedJobs matches the keys in which job libraries keep the jobs that have raised an error.
+var failedJobs = regexp.MustCompile(`(^|:)(failed|dead|archived)(:|$)`)
+
 var globEscapes = strings.NewReplacer(`\`, `\\`, "?", `\?`, "[", `\[`)
 
-// listingScript returns the script that lists the finished entries of the keys that its argument matches.
+// listingScript returns the start of a script, which sets lines to the finished entries of the keys that
+// its argument matches.
 func (m mark) listingScript(h history) string {
 	r := h.last()[0]
 	each := map[string]string{
@@ -87,23 +97,15 @@ func (m mark) listingScript(h history) string {
 		conditions = append(conditions, fmt.Sprintf("%s:find(%s, 1, true)", shown, luaText(m.prefix())))
 	}
 	if stateOf(r) != "" && stateOf(r) != strings.ToLower(m.text) {
-		conditions = append(conditions, fmt.Sprintf(`not (%s):find(' ' .. (value:match('"stat%%a+": ?"([%%w_]+)"') or value):lower() .. ' ', 1, true)`, luaText(" "+strings.Join(earlierStates(h), " ")+" ")))
-	}
-	return fmt.Sprintf("local lines = {} for _, key in ipairs(redis.call('KEYS', ARGV[1])) do if redis.call('TYPE', key).ok == '%s' then for %s do %sif %s then lines[#lines + 1] = (%s:gsub('%%c', ' ')) end end end end return lines",
-		r.table, each, value, strings.Join(append(conditions, "true")[:max(1, len(conditions))], " and "), shown)
-}
-
-// earlierStates returns the states that do not show finished work.
-func earlierStates(h history) []string {
-	states := slices.Clone(inProgress)
-	for _, records := range h {
-		for _, r := range records {
-			if state := stateOf(r); state != "" && state != stateOf(h.last()[0]) {
-				states = append(states, state)
-			}
+		states, finished := judgeStates(h, stateOf)
+		isListed := fmt.Sprintf(`(%s):find(' ' .. (value:match('"stat%%a+": ?"([%%w_]+)"') or value):lower() .. ' ', 1, true)`, luaText(" "+strings.Join(states, " ")+" "))
+		if !finished {
+			isListed = "not " + isListed
 		}
+		conditions = append(conditions, isListed)
 	}
-	return slices.Compact(slices.Sorted(slices.Values(states)))
+	return fmt.Sprintf("local lines = {} for _, key in ipairs(redis.call('KEYS', ARGV[1])) do if redis.call('TYPE', key).ok == '%s' then for %s do %sif %s then lines[#lines + 1] = (%s:gsub('%%c', ' ')) end end end end ",
+		r.table, each, value, strings.Join(append(conditions, "true")[:max(1, len(conditions))], " and "), shown)
 }
 
 // luaText returns a text as a constant of Lua.

@@ -97,7 +97,8 @@ type Effect struct {
 	Calls   string
 	Topic   target.Names
 
-	rank int // lower for an effect that says more about the work
+	rank   int  // lower for an effect that says more about the work
+	failed bool // it only shows that a job library has given the work up
 }
 
 // The ranks of effects.

@@ -73,8 +73,3 @@ func (m mark) pattern(name string) string {
 	}
 	return stars.ReplaceAllString(varying.ReplaceAllString(name, "*"), "*")
 }
-
-// inProgress lists the usual states of work that is not done.
-var inProgress = strings.Fields("pending queued waiting processing running started in_progress retry retrying")
-
-func isInProgress(state string) bool { return slices.Contains(inProgress, strings.ToLower(state)) }

@@ -116,7 +116,7 @@ func newRow(h history) (row record, conditions []string, finished bool) {
 	}
 	for _, column := range slices.Sorted(maps.Keys(row.fields)) {
 		if stateColumn.MatchString(column) && word.MatchString(row.fields[column]) {
-			return row, []string{notInProgress(h, column)}, !isInProgress(row.fields[column])
+			return row, []string{isFinished(h, column)}, !isInProgress(row.fields[column])
 		}
 	}
 	return row, nil, true
@@ -135,11 +135,11 @@ func kindColumn(row record, others []record) string {
 	return ""
 }
 
-// changeOf returns the column that shows best that a row's work is done, and the condition for that.
+// changeOf describes the column that shows best that a row's work is done, and the condition for that.
 // The conditions are nil if nothing has changed, or if the work is still in progress.
-func changeOf(h history) (column string, conditions []string) {
+func changeOf(h history) (change string, conditions []string) {
 	before, after := h.held()[0], h.last()[0]
-	var flag, filled string
+	var column, flag, filled string
 	for _, name := range slices.Sorted(maps.Keys(after.fields)) {
 		value := after.fields[name]
 		old, had := before.fields[name]
@@ -149,7 +149,7 @@ func changeOf(h history) (column string, conditions []string) {
 		case had && old == value, timeColumn.MatchString(name):
 		case !had:
 			filled = cmp.Or(filled, name)
-		case stateColumn.MatchString(name) && word.MatchString(old):
+		case stateColumn.MatchString(name) && word.MatchString(old) && word.MatchString(value):
 			column = cmp.Or(column, name)
 		case old == "false" || old == "0" || old == "":
 			flag = cmp.Or(flag, name)
@@ -158,7 +158,7 @@ func changeOf(h history) (column string, conditions []string) {
 	s := after.store
 	switch {
 	case column != "":
-		return column, []string{notInProgress(h, column)}
+		return column + " to " + after.fields[column], []string{isFinished(h, column)}
 	case flag != "":
 		return flag, []string{s.asText(flag) + " NOT IN ('', '0', 'false')"}
 	case filled != "":
@@ -167,20 +167,16 @@ func changeOf(h history) (column string, conditions []string) {
 	return "", nil
 }
 
-// notInProgress returns the condition that a state is none of the earlier ones, and none of the usual
-// ones of unfinished work. It does not demand the last one, because work may also end in a refusal.
-func notInProgress(h history, column string) string {
-	final := h.last()[0]
-	var states []string
-	for _, rows := range h {
-		for _, r := range rows {
-			if state := r.fields[column]; state != final.fields[column] && word.MatchString(state) {
-				states = append(states, literal(strings.ToLower(state)))
-			}
-		}
+// isFinished returns the condition that a row's state shows finished work.
+func isFinished(h history, column string) string {
+	states, finished := judgeStates(h, func(r record) string { return r.fields[column] })
+	var literals []string
+	for _, state := range states {
+		literals = append(literals, literal(state))
 	}
-	for _, state := range inProgress {
-		states = append(states, literal(state))
+	operator := "NOT IN"
+	if finished {
+		operator = "IN"
 	}
-	return fmt.Sprintf("lower(%s) NOT IN (%s)", final.store.asText(column), strings.Join(slices.Compact(slices.Sorted(slices.Values(states))), ", "))
+	return fmt.Sprintf("lower(%s) %s (%s)", h.last()[0].store.asText(column), operator, strings.Join(literals, ", "))
 }

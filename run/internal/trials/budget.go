@@ -127,7 +127,7 @@ func (r *Runner) unlessFailed(awaited string, next func() task) task {
 		case missing == nil || !r.promisesNoLoss():
 			return next()
 		case missing.id == awaited:
-			return inOrder(do(r.leaveOutTheRest), r.command(ExpectNothing, ""))
+			return inOrder(r.note(appnote.Drained{}), do(r.leaveOutTheRest), r.command(ExpectNothing, ""))
 		}
 		r.current = "the wait for the effect of " + missing.id
 		return inOrder(r.awaitEffects([]*input{missing}), r.unlessFailed(missing.id, next))
