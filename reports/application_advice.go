@@ -90,6 +90,9 @@ func (a *Application) stepAdvice(verdict checker.Verdict, v checker.Violation, r
 		return ""
 	}
 	earlier := slices.DeleteFunc(slices.Clone(a.Steps[:step.Number-1]), func(s ApplicationStep) bool { return s.Process != step.Process })
+	if killed := slices.DeleteFunc(slices.Clone(earlier), a.sparedAKill); len(killed) > 0 {
+		earlier = killed // the budget leaves out the kills at steps that change nothing
+	}
 	for len(earlier) > 0 && a.killLoses(verdict, earlier[len(earlier)-1]) { // the input was already in danger there
 		step = earlier[len(earlier)-1]
 		earlier = earlier[:len(earlier)-1]
@@ -101,10 +104,19 @@ func (a *Application) stepAdvice(verdict checker.Verdict, v checker.Violation, r
 	return fmt.Sprintf("The input did not come back after step %d, %s. If that step acknowledges or claims the input for good, make it after step %d, or in one transaction with it.", last.Number, last.Name, step.Number)
 }
 
+// sparedAKill reports whether the run had no kill before a step.
+func (a *Application) sparedAKill(step ApplicationStep) bool {
+	return !slices.ContainsFunc(a.Trials, func(t ApplicationTrial) bool { return t.isKillBefore(step) })
+}
+
+func (t ApplicationTrial) isKillBefore(step ApplicationStep) bool {
+	return t.Step == step.Number && strings.HasPrefix(t.Name, history.AtStepKill+"/")
+}
+
 // killLoses reports whether the kill before a step has caused a violation.
 func (a *Application) killLoses(verdict checker.Verdict, step ApplicationStep) bool {
 	failed := failedTrials(verdict)
 	return slices.ContainsFunc(a.Trials, func(t ApplicationTrial) bool {
-		return t.Step == step.Number && strings.HasPrefix(t.Name, history.AtStepKill+"/") && failed[t.Name] != nil
+		return t.isKillBefore(step) && failed[t.Name] != nil
 	})
 }

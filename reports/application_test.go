@@ -114,8 +114,8 @@ func TestDeadLetterWarningSaysHowToMakeItFail(t *testing.T) {
 }
 
 func TestHintFollowsFromTheSteps(t *testing.T) {
-	a := &Application{Standard: true, Steps: []ApplicationStep{{Number: 1, Name: "the ack"}, {Number: 2, Name: "the insert"}}, Trials: []ApplicationTrial{
-		{Name: "kill/ack", Step: 1, Input: "a"}, {Name: "kill/insert", Step: 2, Input: "b"}, {Name: "hold-kill/insert", Step: 2, Input: "c"},
+	a := &Application{Standard: true, Steps: []ApplicationStep{{Number: 1, Name: "the ack"}, {Number: 2, Name: "a read without a kill"}, {Number: 3, Name: "the insert"}}, Trials: []ApplicationTrial{
+		{Name: "kill/ack", Step: 1, Input: "a"}, {Name: "kill/insert", Step: 3, Input: "b"}, {Name: "hold-kill/insert", Step: 3, Input: "c"},
 	}}
 	for want, verdict := range map[string]checker.Verdict{
 		"A crash does this even before the first":  losing(lossIn("crash", "kill/insert", "b"), lossIn("crash", "kill/ack", "a")),

@@ -140,6 +140,9 @@ func (f *follower) explainMiss(t *trace, problem string) error {
 			lines = append(lines, fmt.Sprintf("The store %s could not be read: %.200s", service, err))
 		}
 	}
+	if f.Example.Topic != "" {
+		lines = append(lines, "If a worker has refused the message, give the names that it expects after the topic, such as field=payload or routing_key=created.")
+	}
 	lines = append(lines, "Put {id} into a value that reaches a row, a key, a message or an outgoing call. Otherwise write application.effects yourself, as docs/guides/compose.md shows.")
 	return errors.New(strings.Join(lines, "\n  "))
 }
