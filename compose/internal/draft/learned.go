@@ -195,6 +195,9 @@ func effectKeys(path learn.Path) []string {
 	if e.Once {
 		return append(lines, "guarantee: "+history.EffectsOncePerCopy+"   # with "+history.EffectsAtLeastOnce+", the call may be repeated")
 	}
+	if e.Single {
+		return append(lines, "guarantee: "+history.EffectsAtLeastOnce+"   # this listing cannot show a repeat, so a stricter guarantee would test nothing")
+	}
 	return append(lines, "guarantee: "+history.EffectsAtLeastOnce+"   # with "+history.EffectsExactlyOnce+", a repeated effect fails too")
 }
 

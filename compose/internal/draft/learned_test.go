@@ -41,13 +41,14 @@ func TestALearnedScenarioIsValid(t *testing.T) {
 	row := learn.Effect{What: "a row", Service: "db", Command: []string{"list", "it's"}}
 	returned := row
 	returned.Returns = "id"
+	returned.Single = true
 	for name, test := range map[string]struct {
 		example, queue string
 		effect         learn.Effect
 		want           []string
 	}{
 		"a queue in the database":    {"curl -d {id} localhost:8010/orders", "db", row, []string{"target: none", "http://api:8000/orders", `Host: "localhost:8010"`, "stores: [db]", "{service: job_worker, instances: 2}"}},
-		"a queue without an adapter": {"curl -X POST api:8000/orders", "mqtt", returned, []string{"target: none", "returns: id", "services: [api, db, job_worker, kafka, mqtt]"}},
+		"a queue without an adapter": {"curl -X POST api:8000/orders", "mqtt", returned, []string{"target: none", "returns: id", "cannot show a repeat", "services: [api, db, job_worker, kafka, mqtt]"}},
 		"a command and a call":       {"docker compose exec api enqueue {id}", "kafka", learn.Effect{What: "a call", Calls: "POST bank.example/*", Once: true}, []string{"kind: kafka", `enqueue "$id"`, "guarantee: once-per-copy"}},
 		"a message and a message":    {"publish orders {id}", "kafka", learn.Effect{What: "a message", Topic: target.Names{Topic: "bills"}}, []string{"topic: orders", "group: billing", "topic: bills"}},
 	} {

@@ -48,6 +48,7 @@ func (m mark) keyEffect(h history) (e Effect, found bool) {
 	if r.table == "string" {
 		e.What = "a key " + pattern + " in " + r.store.Service
 	}
+	e.Single = r.table != "list" && r.table != "stream" || bookkeeping.MatchString(pattern)
 	script := m.listingScript(h) + "return lines"
 	if bookkeeping.MatchString(pattern) {
 		e.rank = rankBookkeeping

@@ -91,6 +91,7 @@ type Effect struct {
 	What    string // a noun phrase
 	Returns string // the field of the answer whose id the effect has, or "" if it has the input's
 	Once    bool   // a repeat would do harm outside the project
+	Single  bool   // its listing has each input once, however often the work is done
 
 	Service string // where Command runs
 	Command []string

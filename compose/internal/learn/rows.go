@@ -57,6 +57,7 @@ func (m mark) rowEffect(h history) (e Effect, found bool) {
 		change, conditions = changeOf(h)
 		found = conditions != nil
 		e.What = "a change of " + change + " in a row of "
+		e.Single = true
 	}
 	if !found {
 		return e, false
