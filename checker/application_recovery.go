@@ -94,6 +94,8 @@ func (p *applicationProgress) note(a *application, at int64, note appnote.Note) 
 func (p *applicationProgress) whyBlameless(a *application) string {
 	c := &p.check
 	d := p.timeout(c.began, &a.scope)
+	unstarved := d
+	unstarved.allowed = min(d.allowed, appnote.EnoughCPU)
 	looping := p.crashLoop(c.began, p.now)
 	storeLoops := len(looping) > 0 && strings.Contains(a.trials.at(p.now).name, "/"+looping[0].Instance+"/")
 	switch {
@@ -107,7 +109,7 @@ func (p *applicationProgress) whyBlameless(a *application) string {
 		return "its effects could not be read"
 	case a.lastEffectAt > p.now-d.allowed/4:
 		return "it was still working on older inputs"
-	case !p.passed(d, c.readAt):
+	case !p.passed(unstarved, c.readAt):
 		return "it was waiting for CPU; use a less loaded machine"
 	}
 	return ""

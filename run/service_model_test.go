@@ -42,6 +42,7 @@ type serviceModel struct {
 	poisoned     bool     // an instance exits when it gets a malformed input
 	forgetful    bool     // the queue loses its inputs when its process is killed
 	queueStore   string   // "disk" or "memory" if the run has no broker, and a store is the queue
+	starved      int64    // the part of each second for which an instance that hangs waits for a CPU
 	peers        []string // the peers that the tracer reports
 	promises     map[string][]string
 	calls        *callModel // nil if no step is a call
@@ -154,6 +155,9 @@ func (s *serviceModel) tick() {
 		if s.note(history.Event{What: history.NoteEffectsRead}); s.m.plan.Standard == nil && !s.draining {
 			s.send()
 		}
+	}
+	if s.starved > 0 && s.now%second == 0 && slices.ContainsFunc(s.up, func(in *modelInstance) bool { return in.hung }) {
+		s.note(history.AppNote(appnote.Starved{Instance: "application-1", For: s.starved}))
 	}
 	if s.calls != nil && s.now >= s.calls.until {
 		s.endCall()

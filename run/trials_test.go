@@ -64,6 +64,18 @@ func TestStandardFaults(t *testing.T) {
 	}
 }
 
+func TestStarvationExcusesAStallOnlyIfHardlyAnyTimeIsLeft(t *testing.T) {
+	for starved, want := range map[int64]string{
+		650 * millisecond: "the application stops working",
+		950 * millisecond: "it was waiting for CPU",
+	} {
+		s := serviceModel{steps: storeThenAck, hangs: []string{"application-1"}, starved: starved}
+		if got := firstFinding(s.run(t, standard(""))); !strings.Contains(got, want) {
+			t.Errorf("starved for %d ms of a second: got %q, want %q", starved/millisecond, got, want)
+		}
+	}
+}
+
 func TestCrashesFollowAnOutageThatNeededARestart(t *testing.T) {
 	s := serviceModel{steps: ackThenStore, givesUpAfter: 1}
 	plan := standard("")

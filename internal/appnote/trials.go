@@ -53,6 +53,9 @@ type Recovered struct {
 	Instance string // as in Checked
 }
 
+// EnoughCPU is the time in ns without starvation after which a stall is the application's own.
+const EnoughCPU = int64(60_000_000_000)
+
 // Stalled says that the harness has stopped waiting for an effect, and restarts the instances.
 type Stalled struct {
 	isNote

@@ -140,6 +140,7 @@ type Runner struct {
 	inputs
 	tracing
 	settling settling
+	starved  starvation
 	failing
 	budgeting
 
@@ -214,6 +215,8 @@ func (r *Runner) Observe(e *history.Event) {
 	switch n := note.(type) {
 	case appnote.Started:
 		r.observeStart(r.instance(n.Instance))
+	case appnote.Starved:
+		r.starved.add(r.world.Now(), n.For)
 	case appnote.Outlook:
 		r.outlook = &n
 	case appnote.Exited:
@@ -222,6 +225,8 @@ func (r *Runner) Observe(e *history.Event) {
 		r.exits = 0
 	}
 	switch {
+	case e.Ev == history.Note && e.What == history.NoteStarved:
+		r.starved.add(r.world.Now(), e.Defer)
 	case e.Ev == history.Attempt && r.byID[e.ID] == nil:
 		r.addInput(e.Src, e.ID)
 	case e.Ev == history.Ack && r.byID[e.ID] != nil:
