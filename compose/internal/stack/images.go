@@ -85,7 +85,7 @@ func (c *Copy) Build(ctx context.Context, copyName string, labels map[string]str
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(scratch)
+	defer func() { _ = os.RemoveAll(scratch) }() // a leftover in the temporary directory must not fail the run
 	services, secrets := object{}, object{}
 	for _, s := range c.Services { // one build may use another as a context
 		if s.Build == nil {

@@ -11,6 +11,8 @@ import (
 // This file guesses at which steps a fault would show the same as at another.
 
 // inertVerbs are the first words of the requests that usually only read, or prepare a connection.
+//
+//det:table
 var inertVerbs = []string{"BEGIN", "GET", "HEAD", "PING", "ROLLBACK", "SELECT", "SHOW", "SUBSCRIBE", "UNSUBSCRIBE"}
 
 // isInert guesses whether a crash before a step leaves the same state as a crash after it. A wrong guess
