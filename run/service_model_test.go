@@ -157,6 +157,7 @@ func (s *serviceModel) tick() {
 		}
 	}
 	if s.starved > 0 && s.now%second == 0 && slices.ContainsFunc(s.up, func(in *modelInstance) bool { return in.hung }) {
+		s.note(history.AppNote(appnote.Starved{Instance: "application-1", For: s.starved / 2})) // the notes of processes overlap
 		s.note(history.AppNote(appnote.Starved{Instance: "application-1", For: s.starved}))
 	}
 	if s.calls != nil && s.now >= s.calls.until {

@@ -12,7 +12,7 @@ import (
 
 // inertVerbs are the first words of the requests that usually only read, or prepare a connection.
 //
-//det:table
+//det:table never written
 var inertVerbs = []string{"BEGIN", "GET", "HEAD", "PING", "ROLLBACK", "SELECT", "SHOW", "SUBSCRIBE", "UNSUBSCRIBE"}
 
 // isInert guesses whether a crash before a step leaves the same state as a crash after it. A wrong guess
