@@ -36,8 +36,8 @@ func newDisplay(out io.Writer) *display {
 const (
 	maxStatusLines = 3 // lines about slow steps and progress, if the output is not a terminal
 	maxNoteLines   = 6
-	// In a log file, a run without --verbose reports its progress once in each briefDelay.
-	// The interval of a campaign grows to briefInterval.
+	// In a log file, a run without --verbose reports its progress after briefDelay, and then
+	// once in each briefInterval. The output of a typical run therefore stays short.
 	briefDelay    = time.Minute
 	briefInterval = 3 * time.Minute
 )
@@ -86,7 +86,7 @@ func (d *display) progress(p driver.Progress) {
 	if d.brief && !d.Terminal {
 		if p.Elapsed < briefDelay { // a new run of the same command starts over
 			d.reported = 0
-		} else if p.Elapsed >= time.Duration(d.reported+1)*briefDelay {
+		} else if p.Elapsed >= briefDelay+time.Duration(d.reported)*briefInterval {
 			d.reported++
 			d.line("%s phase, %.0f s elapsed; %s", p.Phase, p.Elapsed.Seconds(), cmp.Or(waitingFor(p), "--verbose shows continuous progress"))
 		}
