@@ -292,6 +292,24 @@ func (a *application) looksStopped() bool {
 	return a.effects > 0 && (waiting >= several || waiting > 0 && a.backlog > 0)
 }
 
+// withoutEffectSoFar returns a clause, with its comma, about the acked inputs that a later one has
+// overtaken. It returns "" if there are none.
+func (a *application) withoutEffectSoFar() string {
+	var waiting, overtaken []*input
+	for _, in := range a.inputs {
+		switch {
+		case in.effects > 0:
+			overtaken = waiting
+		case in.ackedAt > 0:
+			waiting = append(waiting, in)
+		}
+	}
+	if len(overtaken) == 0 {
+		return ""
+	}
+	return ", when " + count(len(overtaken), "acked input", "acked inputs") + " had no effect although later ones had, such as " + overtaken[0].id
+}
+
 // effectsResult completes the result of a property about effects. unpromised is the reason why
 // the application does not promise the property, or "".
 func (r *run) effectsResult(a *application, j rawResult, unpromised string) rawResult {
@@ -305,7 +323,7 @@ func (r *run) effectsResult(a *application, j rawResult, unpromised string) rawR
 	case a.effects == 0:
 		j.missing = []string{"no effect was found; check the application's log and application.effects"}
 	case a.finalAt == 0:
-		j.missing = []string{"the run ended before the effects were read for the last time"}
+		j.missing = []string{"the run ended before the effects were read for the last time" + a.withoutEffectSoFar()}
 	case r.faults.effective == 0 && len(a.trials.list) == 0:
 		j.missing = append(j.missing, "no fault took effect")
 	}

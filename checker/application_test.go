@@ -194,6 +194,14 @@ func TestApplicationWithoutAnyEffectIsInconclusive(t *testing.T) {
 	}
 }
 
+func TestARunThatEndsEarlyNamesAnInputWithoutAnEffect(t *testing.T) {
+	events := applicationRun.edit(t, "- 900 h app-effect id=producer-1-2", "- 20500 h app-effect id=producer-1-7", "- 40000 h app-final").events(t)
+	const want = "1 acked input had no effect although later ones had, such as producer-1-2"
+	if got := verdictOf(t, applicationConfig(), events).property(t, NoLostEffects).Reason; !strings.Contains(got, want) {
+		t.Errorf("the reason is %q", got)
+	}
+}
+
 func TestLossThatATrialWasAimedAtComesFirstAndNamesIt(t *testing.T) {
 	events := applicationRun.edit(t, "- 900 h app-effect id=producer-1-2", "- 901 h app-effect id=producer-1-3",
 		"+ 350 h app-trial", "+ 510 h app-struck try=2 pos=kill/second id=producer-1-3 text=crash").events(t)

@@ -141,7 +141,11 @@ func (a *Application) trialCount() string {
 	if a == nil || len(a.Trials) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s of %s took effect", format.Number(a.struck()), format.Counted(int64(len(a.Trials)), "standard fault"))
+	line := fmt.Sprintf("%s of %s took effect", format.Number(a.struck()), format.Counted(int64(len(a.Trials)), "standard fault"))
+	if a.OverBudget > 0 {
+		line += fmt.Sprintf("; the budget left out %s more", format.Number(int64(a.OverBudget)))
+	}
+	return line
 }
 
 // gap returns a clause that says what the faults at steps left out, or "". a may be nil.

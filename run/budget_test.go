@@ -72,6 +72,21 @@ func TestSlowFaultsAreLeftOutOnlyAfterAFailure(t *testing.T) {
 	}
 }
 
+// Without the note, the checker would take the lost input for one that the service is still working on.
+func TestAnEarlyEndRecordsTheWaitForTheMissingEffect(t *testing.T) {
+	s := serviceModel{steps: ackThenStore}
+	s.run(t, withBudget(second))
+	var notes []string
+	for _, e := range s.lines {
+		if e.What == history.NoteAppDrained || e.What == history.NoteAppOverBudget {
+			notes = append(notes, e.What)
+		}
+	}
+	if want := []string{history.NoteAppDrained, history.NoteAppOverBudget}; !slices.Equal(notes, want) {
+		t.Errorf("got the notes %q, want %q", notes, want)
+	}
+}
+
 func TestSpentBudgetLeavesTheEssentialFaults(t *testing.T) {
 	s := serviceModel{steps: storeThenAck}
 	s.run(t, withBudget(second))

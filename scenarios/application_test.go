@@ -63,6 +63,14 @@ func TestPlanWithAnApplication(t *testing.T) {
 	}
 }
 
+func TestDeclaredBySaysWhoCreatesTheTopics(t *testing.T) {
+	for who, adopted := range map[string]bool{"pestle": false, "service": true} {
+		if got := applicationPlan(t, "app.yaml", "application.declared_by="+who).Target.Adopted; got != adopted {
+			t.Errorf("with %s, the topics are adopted: %t", who, got)
+		}
+	}
+}
+
 func TestMistakesInAnApplication(t *testing.T) {
 	for setting, want := range map[string]string{
 		"application.effects.command=[ls]": "application.effects must have exactly one",

@@ -76,3 +76,10 @@ func TestAnExampleMustCallAService(t *testing.T) {
 		t.Errorf("got the error %v", err)
 	}
 }
+
+func TestAWrongNameInAnExampleCitesNoFile(t *testing.T) {
+	_, err := newTestLesson(t, "publish orders subject=new {id}")
+	if err == nil || strings.Contains(err.Error(), "stack.yaml") {
+		t.Errorf("got the error %v", err)
+	}
+}

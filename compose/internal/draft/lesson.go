@@ -66,12 +66,14 @@ func lessonFor(ctx context.Context, p *stack.Project, choice string, example lea
 	for _, service := range l.Task.Services {
 		exploring.Handlers = append(exploring.Handlers, learn.Handler{Service: service, Peers: l.started})
 	}
-	s, err := scenarios.Parse(filepath.Join(p.Source.Dir, d.File), []byte(l.scenario(exploring)+"standard: {time: real}\n"), nil)
+	file := filepath.Join(p.Source.Dir, d.File)
+	s, err := scenarios.Parse(file, []byte(l.scenario(exploring)+"standard: {time: real}\n"), nil)
 	if err == nil {
 		l.Plan, err = scenarios.Expand(s, 1)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the scenario for this example would be invalid, so it was not written; check the example's names: %w", err)
+		placeInFile := regexp.MustCompile(regexp.QuoteMeta(file) + `(:\d+)*: `) // the file does not exist
+		return nil, fmt.Errorf("the scenario for this example would be invalid, so it was not written; check the example's names: %s", placeInFile.ReplaceAllString(err.Error(), ""))
 	}
 	return l, nil
 }

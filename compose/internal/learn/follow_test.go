@@ -42,6 +42,12 @@ type job struct {
 
 func (s *shop) follow(t *testing.T, schema, example string) (Path, error) {
 	t.Helper()
+	return Follow(t.Context(), s.open(t, schema, example), s)
+}
+
+// open creates the database, and returns the task for an example.
+func (s *shop) open(t *testing.T, schema, example string) Task {
+	t.Helper()
 	s.file = filepath.Join(t.TempDir(), "shop.db")
 	s.db, _ = sql.Open("sqlite", s.file+"?_pragma=synchronous(off)")
 	t.Cleanup(func() { _ = s.db.Close() })
@@ -52,7 +58,7 @@ func (s *shop) follow(t *testing.T, schema, example string) (Path, error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Follow(t.Context(), Task{Example: e, Services: []string{"api", "worker"}, Queues: []string{"queue"}}, s)
+	return Task{Example: e, Services: []string{"api", "worker"}, Queues: []string{"queue"}}
 }
 
 func (s *shop) run(statement string, j *job) {
@@ -199,6 +205,37 @@ func TestAStatusThatWasTooBriefToBeSeenIsUnfinished(t *testing.T) {
 	}
 }
 
+// jobLibrary is a shop whose worker leaves only an entry in one of its library's sorted sets in Redis.
+type jobLibrary struct {
+	*shop
+	registry string
+}
+
+func (l jobLibrary) Exec(ctx context.Context, service string, command []string) ([]byte, error) {
+	if service != "redis" {
+		return l.shop.Exec(ctx, service, command)
+	}
+	var dump bytes.Buffer
+	for _, j := range l.jobs {
+		if j.done > 0 {
+			fmt.Fprintf(&dump, "0\tzset\t"+`{"key": %q, "name": "", "value": %q, "ttl": -1}`+"\n", l.registry, j.body)
+		}
+	}
+	return dump.Bytes(), nil
+}
+
+func TestAFailedJobIsNoEffect(t *testing.T) {
+	for registry, refused := range map[string]bool{"rq:finished:default": false, "rq:failed:default": true} {
+		s := &shop{api: noEffect, worker: []string{noEffect}}
+		task := s.open(t, schema, withID)
+		task.Stores = []Store{{Service: "redis", Kind: KeyValue, Client: []string{"redis-cli"}}}
+		_, err := Follow(t.Context(), task, jobLibrary{s, registry})
+		if (err != nil) != refused {
+			t.Errorf("%s: got the error %v", registry, err)
+		}
+	}
+}
+
 func TestFollowTriesTheFormsOfAnID(t *testing.T) {
 	s := &shop{api: order, worker: []string{setOrder("paid = 1")}, accepts: func(body string) bool { return len(body) == 36 }}
 	if path, err := s.follow(t, schema, withID); err != nil || path.IDForm != "uuid" {
@@ -208,7 +245,7 @@ func TestFollowTriesTheFormsOfAnID(t *testing.T) {
 
 func TestFollowSaysHowFarAnInputGot(t *testing.T) {
 	for want, s := range map[string]*shop{
-		"HTTP 422 Invalid bad producer-1-1": {accepts: func(string) bool { return false }},
+		"answered POST / with HTTP 422 Invalid bad producer-1-1":                                                           {accepts: func(string) bool { return false }},
 		"api wrote it to queue.\n  worker read it from queue.\n  It is in orders in api, where no worker has finished it.": {api: order, worker: []string{setOrder("status = 'running'")}},
 	} {
 		if _, err := s.follow(t, schema, withID); err == nil || !strings.Contains(err.Error(), want) {

@@ -1,6 +1,7 @@
 package learn
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -72,7 +73,8 @@ func (f *follower) request(ctx context.Context, fill func(string) string) (answe
 	if response.StatusCode < http.StatusMultipleChoices {
 		return answer, err
 	}
-	err = fmt.Errorf("%s answered HTTP %s %.300s", request.URL.Host, response.Status, strings.TrimSpace(response.Header.Get("Location")+" "+curl.Gist(answer)))
+	said := strings.TrimSpace(response.Header.Get("Location") + " " + curl.Gist(answer))
+	err = fmt.Errorf("%s answered %s %s with HTTP %s %.300s", request.URL.Host, request.Method, cmp.Or(request.URL.Path, "/"), response.Status, said)
 	if response.StatusCode < http.StatusInternalServerError && response.StatusCode != http.StatusTooManyRequests {
 		return nil, refusal{err}
 	}

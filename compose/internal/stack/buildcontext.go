@@ -27,6 +27,8 @@ import (
 const (
 	runsDir    = "runs" // the default parent of run directories
 	ignoreName = ".dockerignore"
+
+	largestContext = 1 << 30 // bytes; copying more could fill the temporary directory
 )
 
 // composeKey matches the key that tells a scenario from other YAML files.
@@ -56,7 +58,7 @@ func (p *Project) hasOwnFiles(dir string) bool {
 }
 
 // cleanContext points a build at a copy of its context without Pestle's files, if it has any. The copy
-// is in scratch. If a file cannot be copied, the build stays as it is.
+// is in scratch. If the files are too large or one cannot be copied, the build stays as it is.
 func (p *Project) cleanContext(ctx context.Context, build object, scratch string) {
 	dir := resolved(fmt.Sprint(build["context"]))
 	client, _ := exec.LookPath("docker")
@@ -66,7 +68,11 @@ func (p *Project) cleanContext(ctx context.Context, build object, scratch string
 	}
 	dockerfile := absolute(dir, fmt.Sprint(cmp.Or(build["dockerfile"], "Dockerfile")))
 	clean, err := os.MkdirTemp(scratch, "context-")
-	if err != nil || p.copyContext(ctx, dir, dockerfile, clean) != nil {
+	if err != nil {
+		return
+	}
+	if err := p.copyContext(ctx, dir, dockerfile, clean); err != nil {
+		_ = os.RemoveAll(clean) // the rest goes with scratch
 		return
 	}
 	build["context"] = clean
@@ -81,6 +87,7 @@ func (p *Project) copyContext(ctx context.Context, dir, dockerfile, to string) e
 	if err != nil {
 		return err
 	}
+	room := int64(largestContext)
 	err = filepath.WalkDir(dir, func(file string, entry fs.DirEntry, err error) error {
 		if err != nil || ctx.Err() != nil {
 			return cmp.Or(err, ctx.Err())
@@ -92,7 +99,7 @@ func (p *Project) copyContext(ctx context.Context, dir, dockerfile, to string) e
 		isNeeded := steersBuild || !p.isOwn(file, entry.IsDir()) && (!isIgnored || mayHaveExceptions)
 		switch {
 		case isNeeded:
-			return copyEntry(file, filepath.Join(to, relative), entry)
+			return copyEntry(file, filepath.Join(to, relative), entry, &room)
 		case entry.IsDir():
 			return fs.SkipDir
 		}
@@ -123,8 +130,8 @@ func readIgnored(dir, dockerfile string) (*patternmatcher.PatternMatcher, error)
 }
 
 // copyEntry copies a file, a link or a directory without its entries. The mode is a part of a layer's
-// cache key.
-func copyEntry(from, to string, entry fs.DirEntry) error {
+// cache key. room is the number of bytes that may still be copied.
+func copyEntry(from, to string, entry fs.DirEntry, room *int64) error {
 	const ownerMayRemove = 0o700
 	info, err := entry.Info()
 	if err != nil {
@@ -138,6 +145,10 @@ func copyEntry(from, to string, entry fs.DirEntry) error {
 		return errors.Join(err, os.Symlink(target, to))
 	case !info.Mode().IsRegular():
 		return nil
+	}
+	*room -= info.Size()
+	if *room < 0 {
+		return errors.New("the build context is too large to copy")
 	}
 	source, err := os.Open(from)
 	if err != nil {

@@ -78,3 +78,21 @@ func TestAContextWithoutPestlesFilesIsNotCopied(t *testing.T) {
 		t.Error("the build uses a copy")
 	}
 }
+
+func TestALargeContextIsNotCopied(t *testing.T) {
+	dir := resolved(t.TempDir())
+	for _, name := range []string{runsDir, "model.bin"} {
+		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := os.Truncate(filepath.Join(dir, "model.bin"), largestContext+1); err != nil {
+		t.Fatal(err)
+	}
+	build := object{"context": dir}
+	p := &Project{Source: scenarios.Compose{Dir: dir}}
+	p.cleanContext(t.Context(), build, t.TempDir())
+	if build["context"] != dir {
+		t.Errorf("the build uses the copy %s", build["context"])
+	}
+}
