@@ -12,6 +12,7 @@ import (
 
 	"pestle/checker"
 	"pestle/faults"
+	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/internal/textfile"
 	"pestle/reports"
@@ -51,7 +52,7 @@ func addCallFaults(summary *reports.FaultSummary, application *reports.Applicati
 	for _, trial := range application.Trials {
 		kind, _, _ := strings.Cut(trial.Name, "/")
 		class := appnote.ClassOf(trial.Name)
-		inJournal := class != appnote.FailedCall && class != appnote.SilentPeer && class != appnote.BadInput
+		inJournal := class != appnote.FailedCall && class != appnote.SilentPeer && class != appnote.BadInput && kind != history.AtStepHold
 		if inJournal || slices.ContainsFunc(counted, func(k reports.FaultKind) bool { return k.Kind == callKind(kind) }) {
 			continue
 		}

@@ -171,6 +171,11 @@ func (p *applicationProgress) describeHang(a *application, at int64, n appnote.H
 		v.Headline = "work stays undone until further inputs come, after " + t.what
 		v.Detail = fmt.Sprintf("%s had no effect in the %s without a new input, and had one when new inputs came", n.Input, duration(n.For))
 	}
+	if t.class == appnote.BadInput {
+		v.Code = causeStoppedWorking
+		v.Detail = "the application exited again and again in the " + duration(n.For) + " after " + t.what
+		v = p.asCrashLoop(v, p.crashLoop(t.began, at), " after "+t.what)
+	}
 	return stall{Violation: v, workedAt: at}
 }
 

@@ -107,6 +107,20 @@ func (t *storyBuilder) addTrial(at int64, trial appnote.Trial) {
 	t.trial = trial.Name
 }
 
+// withoutLaterTrials returns the faults that began before the trial after the one with a name, which may
+// be "". The later ones are not to blame, and would hide the one that is.
+func withoutLaterTrials(all []effectiveFault, events []history.Event, blamed string) []effectiveFault {
+	hasBegun := false
+	for i := range events {
+		next, begins := events[i].AppNote().(appnote.TrialBegan)
+		if begins && hasBegun {
+			return slices.DeleteFunc(slices.Clone(all), func(f effectiveFault) bool { return f.from >= events[i].T })
+		}
+		hasBegun = hasBegun || begins && blamed != "" && next.Name == blamed
+	}
+	return all
+}
+
 // addInstanceExits adds steps for the instances that exited by themselves while the timeline's
 // inputs were under way.
 func (t *storyBuilder) addInstanceExits(events []history.Event) {

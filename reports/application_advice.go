@@ -65,7 +65,23 @@ func (r Run) lossAdvice(verdict checker.Verdict, v checker.Violation) string {
 	}
 	// The sender got no answer, so the process that accepts the inputs was hit.
 	resent := slices.ContainsFunc(r.Timeline, func(e TimelineEvent) bool { return e.Code == StepSendUnknown })
+	if appnote.ClassOf(v.Trial) == appnote.Crash && !resent && r.wasHandledAfterItsFault(v.ID) {
+		return "An instance got the input again after the fault, and that had no effect. If the service marks an input as seen before it does the work, make the mark and the effect in one transaction."
+	}
 	return strings.TrimSpace(a.stepAdvice(verdict, v, resent) + " " + slowRetry)
+}
+
+// wasHandledAfterItsFault reports whether the timeline shows an instance with an input, then a fault, and
+// then that instance with the input again. Another instance may be a later stage of the work.
+func (r Run) wasHandledAfterItsFault(input string) bool {
+	fault := slices.IndexFunc(r.Timeline, func(e TimelineEvent) bool { return e.Code == StepFaultEnded })
+	if fault < 0 {
+		return false
+	}
+	return slices.ContainsFunc(r.Timeline[:fault], func(before TimelineEvent) bool {
+		isRepeated := func(after TimelineEvent) bool { return after.Text == before.Text }
+		return strings.HasSuffix(before.Text, " handles "+input) && slices.ContainsFunc(r.Timeline[fault:], isRepeated)
+	})
 }
 
 // stepAdvice returns what follows from the step at which a fault met the input of a violation, or "".

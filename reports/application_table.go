@@ -41,7 +41,7 @@ func viewCell(c checker.Cell) cellView {
 	case checker.CellHeld:
 		return cellView{"held" + faults, string(Passed)}
 	case checker.CellViolated:
-		return cellView{"VIOLATED" + faults, string(Failed)}
+		return cellView{fmt.Sprintf("VIOLATED (%d tried)", c.Faults), string(Failed)}
 	case checker.CellNotPromised:
 		return cellView{"violated, not promised" + faults, string(Inconclusive)}
 	case checker.CellInconclusive:

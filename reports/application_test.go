@@ -91,9 +91,9 @@ func TestReportsShowTheTableAndEachDistinctFinding(t *testing.T) {
 	}, {Class: "bad-input"}}
 	summary, html := applicationReports(t, verdict)
 	wantParts(t, summary, "FAIL <http-503/a> loses input a.", "also <outage/long> loses input c.",
-		"failed-call VIOLATED (4), 2 set aside violated, not promised (4) held (3) bad-input not tested not tested not tested",
+		"failed-call VIOLATED (4 tried), 2 set aside violated, not promised (4) held (3) bad-input not tested not tested not tested",
 		"If a failed call may lose work: --set 'application.promises.failed-call=[recovery]'")
-	wantParts(t, html, "<li>&lt;outage/long&gt; loses input c.</li>", `<td class="fail">VIOLATED (4), 2 set aside</td>`)
+	wantParts(t, html, "<li>&lt;outage/long&gt; loses input c.</li>", `<td class="fail">VIOLATED (4 tried), 2 set aside</td>`)
 	if strings.Contains(summary, "http-429") {
 		t.Errorf("one finding is shown twice: %s", summary)
 	}
@@ -127,6 +127,29 @@ func TestHintFollowsFromTheSteps(t *testing.T) {
 		if got := (Run{Application: a}).applicationAdvice(verdict); !strings.HasPrefix(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
+	}
+}
+
+func TestHintSaysThatAnInputCameBack(t *testing.T) {
+	for again, cameBack := range map[string]bool{"worker-1 handles b": true, "relay-1 handles b": false} {
+		run := Run{Application: &Application{Standard: true}, Timeline: []TimelineEvent{{Text: "worker-1 handles b"}, {Code: StepFaultEnded}, {Text: again}}}
+		hint := run.applicationAdvice(losing(lossIn("crash", "kill/insert", "b")))
+		if strings.Contains(hint, "got the input again") != cameBack {
+			t.Errorf("after %q, the hint is %q", again, hint)
+		}
+	}
+}
+
+func TestTimelineLeavesOutTheFaultsOfLaterTrials(t *testing.T) {
+	trial := func(at int64, name string) history.Event {
+		e := history.AppNote(appnote.TrialBegan{Trial: appnote.Trial{Name: name}})
+		e.T = at
+		return e
+	}
+	events := []history.Event{trial(1, "kill/a"), trial(10, "kill/b"), trial(20, "kill/c")}
+	got := withoutLaterTrials([]effectiveFault{{from: 2}, {from: 11}, {from: 21}}, events, "kill/b")
+	if len(got) != 2 {
+		t.Errorf("got %+v", got)
 	}
 }
 

@@ -163,6 +163,7 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 	if a := x.application; a != nil { // Pestle's own deliveries say little about it
 		v.Tiles[1] = countedTile(int64(len(a.effects[""])), "effect", "")
 		if a.Standard {
+			v.Tiles[len(v.Tiles)-2] = tile{format.Number(run.Application.struck()) + " of " + format.Number(int64(len(a.Trials))), "faults took effect"}
 			v.Tiles[len(v.Tiles)-1] = countedTile(int64(len(a.Steps)), "step", " for each input")
 		}
 	}

@@ -139,8 +139,9 @@ func NewStory(run Run, verdict checker.Verdict, events []history.Event) (s Story
 	t.addClientSteps(events)
 	t.addInstanceExits(events)
 	effective := effectiveFaults(events, run.Calls)
-	for i := range effective {
-		t.addFault(&effective[i], len(effective) <= few)
+	shown := withoutLaterTrials(effective, events, v.Trial)
+	for i := range shown {
+		t.addFault(&shown[i], len(effective) <= few)
 	}
 	room := maxSteps
 	if slug == checker.NoDataLoss && len(effective) > few {
@@ -262,7 +263,8 @@ func (t *storyBuilder) addClientSteps(events []history.Event) {
 		if e.What == history.NoteInvariant && e.T == t.proven {
 			t.culprits = []string{e.Target}
 		}
-		if !slices.Contains(t.ids, e.ID) || e.What == history.NoteSentinel || t.addApplicationStep(e) || t.ofApplication && (e.What == history.NoteKept || e.Ev == history.Finish) {
+		isBookkeeping := e.What == history.NoteKept || e.Ev == history.Finish || e.What == history.NoteFinishConfirmed
+		if !slices.Contains(t.ids, e.ID) || e.What == history.NoteSentinel || t.addApplicationStep(e) || t.ofApplication && isBookkeeping {
 			continue
 		}
 		name := t.name(e.ID)
@@ -282,7 +284,11 @@ func (t *storyBuilder) addClientSteps(events []history.Event) {
 				copied = "another copy of "
 			}
 			t.got[e.Channel], t.got[e.Channel+" "+e.ID] = e.Pos, e.Pos
-			t.add(e.T, StepDelivered, e.Target, e.Src, "%s receives %s%s%s", e.Src, copied, name, again("delivery", e.Attempts))
+			receiver := e.Src
+			if t.ofApplication {
+				receiver = "Pestle's own " + receiver
+			}
+			t.add(e.T, StepDelivered, e.Target, e.Src, "%s receives %s%s%s", receiver, copied, name, again("delivery", e.Attempts))
 		case history.Finish:
 			t.add(e.T, StepFinished, e.Src, e.Target, "%s finishes %s", e.Src, name)
 		case history.Requeue:

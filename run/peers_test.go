@@ -116,6 +116,18 @@ func TestACrashLoopOnAMalformedInputIsNotWaitedOut(t *testing.T) {
 	}
 }
 
+func TestAMalformedInputThatEndsEachLeaseWithAnExitIsACrashLoop(t *testing.T) {
+	for exits, loops := range map[int]bool{5: false, 1000: true} {
+		s := serviceModel{steps: storeThenAck, leasedExits: exits, lease: 30 * second, clock: allSkipped, promises: map[string][]string{"bad-input": {"recovery"}}}
+		plan := withLongWaits(scenarios.TimeSkipped, "input/damaged")
+		plan.Edition = 1
+		finding := firstFinding(s.run(t, plan))
+		if got := strings.Contains(finding, "crash loop after a damaged input"); got != loops {
+			t.Errorf("with at most %d exits, the finding is %q", exits, finding)
+		}
+	}
+}
+
 func TestAMalformedInputComesAfterTheWaitForALease(t *testing.T) {
 	s := serviceModel{steps: storeThenAck, poisoned: true, lease: 60 * minute, clock: allSkipped}
 	plan := withLongWaits(scenarios.TimeSkipped, "")

@@ -39,6 +39,7 @@ type serviceModel struct {
 	slow         int64    // the time between the delivery of an input and its steps
 	pollEvery    int64    // inputs are delivered only at multiples of this time, unless it is 0
 	single       bool     // a further instance exits at its start
+	leasedExits  int      // for this many times, a malformed input ends an instance and returns after the lease
 	poisoned     bool     // an instance exits when it gets a malformed input
 	forgetful    bool     // the queue loses its inputs when its process is killed
 	queueStore   string   // "disk" or "memory" if the run has no broker, and a store is the queue
@@ -255,6 +256,11 @@ func (s *serviceModel) work(in *modelInstance) {
 		in.input = ""
 		if s.poisoned {
 			s.queue = slices.Insert(s.queue, 0, poison)
+			s.exit(in.name, ByItself)
+		}
+		if s.leasedExits > 0 {
+			s.leasedExits--
+			s.leased = append(s.leased, leasedInput{poison, s.now + s.lease})
 			s.exit(in.name, ByItself)
 		}
 	}

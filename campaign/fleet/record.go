@@ -145,6 +145,9 @@ func recordOfReal(carried campaign.Result, w *runMetrics) result.Record {
 	r := newRecord(carried.Verdict, carried.Run, w)
 	r.Elapsed, r.Version = carried.Run.Elapsed, carried.Run.Environment.Target
 	r.Overloaded = r.Outcome == reports.Inconclusive && w.starved
+	if r.Outcome == reports.Passed {
+		r.SetWarnings(carried.Run.Warnings)
+	}
 	if s := carried.Run.Subject; s != nil {
 		r.Gaps, r.Version = s.Gaps, s.Version
 		r.Rewritten = s.Rewritten

@@ -10,6 +10,7 @@ import (
 	"pestle/campaign/rate"
 	"pestle/campaign/result"
 	"pestle/checker"
+	"pestle/faults"
 	"pestle/internal/format"
 	"pestle/reports"
 	"pestle/reports/subject"
@@ -36,9 +37,10 @@ func (g *evaluator) checkFindings() {
 				Rule: ruleFinding, Status: reports.Failed, Subject: v.title(s.Name, v.property), File: s.File, Bug: v.bug,
 				Text: fmt.Sprintf("%s, in %d of %s", v.cause, v.runs, format.Counted(s.Runs.Done-s.Runs.HarnessError, "run")),
 			}
+			isOwnService := s.FaultsByRole[result.FaultOnRole(string(faults.Kill), string(faults.Application))] > 0
 			if v.bug != "" {
 				r.Text += "; known bug " + known.Describe(v.bug).String()
-			} else if known.Covers(s.Target) && !slices.Contains(s.Unrecorded, measureRoles) {
+			} else if known.Covers(s.Target) && !isOwnService && !slices.Contains(s.Unrecorded, measureRoles) {
 				r.Text += "; matches no known bug"
 			}
 			s.in.pointTo(&r, v.kind, v.example)
@@ -56,8 +58,9 @@ func (g *evaluator) waiversBeside(s part, k kind) string {
 	for _, v := range s.violations() {
 		line := g.waiver(s.Name, v.kind)
 		beside := v.findings[0] == k && g.standsFor(s, v)
-		if beside && !g.allows(s.Name, v.kind) && !slices.Contains(lines, line) {
-			lines = append(lines, line)
+		isListed := slices.ContainsFunc(lines, func(listed string) bool { return strings.HasPrefix(listed, line) })
+		if beside && !g.allows(s.Name, v.kind) && !isListed {
+			lines = append(lines, line+" # in the same runs: "+format.Printable(v.cause))
 		}
 	}
 	return strings.Join(lines, "\n")

@@ -50,6 +50,7 @@ func TestTheGateKnowsWhatWasTested(t *testing.T) {
 		r[3].Gaps = []subject.Gap{{Name: "power-loss", Replaced: true, Switch: "run as root"}}
 	})
 	aged := one(func(_ *subject.Subject, r []result.Record) { r[0].At = 1 })
+	warned := one(func(_ *subject.Subject, r []result.Record) { r[1].Warnings = []string{"It exited."} })
 	agedWithoutRecords := aged[0]
 	agedWithoutRecords.records = nil
 	failedEarlier := natsCampaign(5, nil)
@@ -65,6 +66,7 @@ func TestTheGateKnowsWhatWasTested(t *testing.T) {
 		want         string
 	}{
 		{"seeds: 4, version: '2.15', scenarios: [orders], faults: [{kind: kill, role: producer}]", "subject: abc", plain, 0, "Tested: nats 2.15.4, subject abc"},
+		{"seeds: 4", "", warned, 0, "Warning: orders: It exited. (seed 2)"},
 		{"seeds: 4, version: '2.1'", "", plain, 1, "but 2.1 is required"},
 		{"seeds: 4", "subject: abd", plain, 1, "but abd is required"},
 		{"seeds: 4, scenarios: [deleted]", "", plain, 3, "scenario deleted"},

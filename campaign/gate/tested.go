@@ -19,6 +19,7 @@ type Tested struct {
 	Runs      int64            `json:"runs"`                // recent and distinct conclusive runs
 	Faults    map[string]int64 `json:"faults,omitempty"`    // faults that took effect in them, by kind and role
 	Subject   subject.Subject  `json:"subject"`
+	Warnings  []string         `json:"warnings,omitempty"` // of one passed run
 }
 
 // listTested returns an entry for each scenario and subject, apart from the controls.
@@ -32,6 +33,9 @@ func (g *evaluator) listTested() (list []Tested) {
 		t.Runs, _ = countRuns(same)
 		for _, s := range same {
 			t.Subject.AddGaps(s.tested().Gaps...)
+			if len(s.Warnings.Texts) > len(t.Warnings) {
+				t.Warnings = s.Warnings.Lines()
+			}
 			for name, times := range s.evidence.FaultsByRole {
 				t.Faults[name] += times
 			}
@@ -75,7 +79,17 @@ func (d Decision) untested() (all subject.Subject) {
 	return all
 }
 
-// printTested prints what was tested and what was not, in at most three lines.
+// warnings returns the warnings of passed runs, each after its scenario's name.
+func (d Decision) warnings() (list []string) {
+	for _, t := range d.Tested {
+		for _, warning := range t.Warnings {
+			list = append(list, t.Scenario+": "+warning)
+		}
+	}
+	return list
+}
+
+// printTested prints what was tested and what was not, in at most three lines, and the warnings of passed runs.
 func printTested(b *strings.Builder, d Decision) {
 	const shown = 3
 	var tested, gaps []string
@@ -97,6 +111,9 @@ func printTested(b *strings.Builder, d Decision) {
 			fmt.Fprintf(b, "%s%s\n", line[0], format.Printable(line[1]))
 		}
 	}
+	for _, warning := range d.warnings() {
+		fmt.Fprintf(b, "Warning: %s\n", format.Printable(warning))
+	}
 }
 
 func markdownTested(b *strings.Builder, d Decision) {
@@ -114,6 +131,9 @@ func markdownTested(b *strings.Builder, d Decision) {
 	}
 	if caveat := all.Caveat(); caveat != "" {
 		fmt.Fprintf(b, "\n%s\n", page.MarkdownCell(caveat))
+	}
+	for _, warning := range d.warnings() {
+		fmt.Fprintf(b, "\n**Warning:** %s\n", page.MarkdownCell(warning))
 	}
 	b.WriteByte('\n')
 }

@@ -143,6 +143,7 @@ type Scenario struct {
 	Latency  *Latency     `json:"latency,omitempty"`  // highest latency of any run; nil if none was measured
 
 	ModelChecks ModelChecks `json:"model_checks,omitzero"`
+	Warnings    Warnings    `json:"warnings,omitzero"`
 
 	// Conclusive holds the totals without the inconclusive runs. It is nil if there are no such
 	// runs, and in the files of earlier releases. The gate counts these totals; see Evidence.

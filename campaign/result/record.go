@@ -63,6 +63,8 @@ type Record struct {
 
 	Unverified []string `json:"unverified,omitempty"` // what can change without a change in the run's subject
 
+	Warnings []string `json:"warnings,omitempty"` // of a passed run of real processes
+
 	Dir string `json:"dir,omitempty"` // run directory, relative to the campaign directory; "" if not kept
 }
 

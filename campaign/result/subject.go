@@ -31,6 +31,11 @@ func (r *Record) SetFaultRoles(journal []faults.Entry, s *reports.FaultSummary) 
 			r.FaultsByRole = addCount(r.FaultsByRole, FaultOnRole(string(e.Kind), string(role)), 1)
 		}
 	}
+	for _, k := range s.Kinds {
+		if _, actsOnProcess := faults.Find(faults.Kind(k.Kind)); !actsOnProcess && k.TookEffect > 0 {
+			r.FaultsByRole = addCount(r.FaultsByRole, FaultOnRole(k.Kind, string(faults.Application)), k.TookEffect)
+		}
+	}
 }
 
 func addCount(counts map[string]int64, key string, n int64) map[string]int64 {

@@ -158,6 +158,7 @@ func (s *Scenario) count(r *Record) {
 		return
 	}
 	s.Acks += r.Acks
+	s.Warnings.add(r)
 	s.ModelChecks.add(r.ModelChecks)
 	for name, times := range r.FaultsByRole {
 		s.FaultsByRole = addCount(s.FaultsByRole, name, times)

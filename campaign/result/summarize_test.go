@@ -129,6 +129,16 @@ func TestScenarioTotals(t *testing.T) {
 	}
 }
 
+func TestTheRunWithTheMostWarningsStandsForAll(t *testing.T) {
+	records := failing([]string{"", "", ""})
+	records[0].SetWarnings([]string{"It exited."})
+	records[2].SetWarnings([]string{"It exited.", "It loops."})
+	want := []string{"It exited. (seed 3, one of 2 runs with warnings)", "It loops. (seed 3, one of 2 runs with warnings)"}
+	if diff := cmp.Diff(want, Summarize(about(3), records).Scenarios[0].Warnings.Lines()); diff != "" {
+		t.Error(diff)
+	}
+}
+
 func TestProperties(t *testing.T) {
 	a := about(10)
 	a.Scenarios[0].Required = []string{checker.NoDataLoss}

@@ -148,6 +148,9 @@ func table(b *strings.Builder, s Scenario, verbose bool) {
 	if s.Runs.Done > 0 {
 		printSubject(b, s.Subject)
 	}
+	for _, line := range s.Warnings.Lines() {
+		fmt.Fprintf(b, "  %s\n", reports.Wrap("warning: "+format.Printable(line), 4))
+	}
 	var rows []Property
 	width := 0
 	for _, p := range s.Properties {

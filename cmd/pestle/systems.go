@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"strings"
 	"text/tabwriter"
 
@@ -124,6 +125,10 @@ Exit codes: 0 installed, 2 the installation failed, 64 usage error.`,
 				dir, err := systems.Install(cmd.Context(), name, installer, version, cmd.ErrOrStderr())
 				if err != nil {
 					return harness(err)
+				}
+				newest, _ := systems.Installed(name, "")
+				if newest != dir && name != kernel.Name {
+					fmt.Fprintf(cmd.ErrOrStderr(), "note: runs use the newer %s %s, unless they have --set target.version=%s\n", name, filepath.Base(newest), filepath.Base(dir))
 				}
 				if installed[arg] = dir; !asJSON {
 					fmt.Fprintln(cmd.OutOrStdout(), dir)

@@ -44,7 +44,8 @@ type ErrorStep struct {
 
 // Hung says that the service did not work for as long as a connection was silent, which was for the
 // whole time that it has to recover. It went on when the connection was reset. After a QuietKill, it says
-// that the input had its effect only when further inputs came.
+// that the input had its effect only when further inputs came. After a malformed input, it says that the
+// service kept exiting.
 type Hung struct {
 	isNote
 	Instance, Input string // "" if the silence was not aimed at a step

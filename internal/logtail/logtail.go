@@ -48,6 +48,7 @@ func Since(log string, offset int64) (words string, crash bool) {
 			break
 		}
 	}
+	all = slices.DeleteFunc(all, underlines)
 	if len(all) > lines {
 		all = all[len(all)-lines:]
 	}
@@ -60,3 +61,6 @@ func Since(log string, offset int64) (words string, crash bool) {
 	}
 	return "(the log is empty)", false
 }
+
+// underlines reports whether a line only marks a part of the line above it, as in Python's tracebacks.
+func underlines(line string) bool { return line != "" && strings.Trim(line, "^~") == "" }

@@ -91,20 +91,61 @@ func (r *Runner) RunBadInputs() {
 	r.upcoming = r.last
 	r.last = nil
 	r.settling = settling{class: appnote.BadInput}
-	r.task = inOrder(r.note(appnote.Drained{}), r.command(ResumeInputs, ""), repeat(r.nextTrial), do(func() {
+	r.task = inOrder(r.note(appnote.Drained{}), r.command(ResumeInputs, ""), repeat(r.nextBadInput), do(func() {
 		if r.stalled {
 			r.world.Do(Command{Kind: ExpectNothing})
 		}
 	}))
 }
 
+// nextBadInput returns the task of the next trial with a malformed input, or nil.
+func (r *Runner) nextBadInput(i int) task {
+	next := r.nextTrial(i)
+	if next == nil {
+		return nil
+	}
+	earlierExits := r.allExits
+	return inOrder(next, decide(func() task {
+		isWorthTheWait := r.world.Skips() || r.plan.Promises(appnote.BadInput, appnote.Recovery)
+		if r.stalled || r.allExits == earlierExits || !isWorthTheWait {
+			return nil
+		}
+		return r.outlastRedeliveries(earlierExits)
+	}))
+}
+
+// outlastRedeliveries returns the task that waits until a malformed input causes no further exit, and
+// otherwise notes a crash loop. A service that gets the input again only after a lease works between
+// its exits, so it passes the check of its recovery.
+func (r *Runner) outlastRedeliveries(earlierExits int) task {
+	began := r.world.Now()
+	loops := func() bool { return r.allExits-earlierExits >= r.exitsOfALoop() }
+	seen := earlierExits
+	nextExit := func(int) task {
+		if r.allExits == seen || loops() {
+			return nil
+		}
+		seen = r.allExits
+		wait := r.beginWait(appnote.DrainWait, r.plan.Phases.DrainWithin, r.longWaits().Drain)
+		return func() bool { return r.allExits > seen || wait.overSilently() }
+	}
+	return inOrder(r.command(ReadLazily, ""), r.quietly(repeat(nextExit)), r.command(ReadPromptly, ""), do(func() {
+		r.stalled = loops()
+		if r.stalled {
+			r.world.Note(appnote.Hung{For: r.world.Now() - began})
+		}
+	}))
+}
+
 // loopsOnBadInput reports whether a malformed input has caused so many exits that no recovery is awaited.
 func (r *Runner) loopsOnBadInput() bool {
-	switch {
-	case r.class != appnote.BadInput:
-		return false
-	case r.plan.Promises(appnote.BadInput, appnote.Recovery):
-		return r.exits >= exitsOfPromisedLoop
+	return r.class == appnote.BadInput && r.exits >= r.exitsOfALoop()
+}
+
+// exitsOfALoop returns the number of exits from which a malformed input counts as causing a crash loop.
+func (r *Runner) exitsOfALoop() int {
+	if r.plan.Promises(appnote.BadInput, appnote.Recovery) {
+		return exitsOfPromisedLoop
 	}
-	return r.exits >= exitsOfLoop
+	return exitsOfLoop
 }

@@ -55,6 +55,13 @@ func (w *longWait) over() bool {
 	return true
 }
 
+// overSilently reports whether the usual wait and its extension have ended. It records no cut, so it is
+// for a wait whose end proves nothing.
+func (w *longWait) overSilently() bool {
+	world := w.runner.world
+	return world.Reached(w.began+w.usual) && (world.Reached(w.began+w.long) || !w.affordable())
+}
+
 func (w *longWait) affordable() bool {
 	r := w.runner
 	spent := r.world.RealNow() - w.realBegan

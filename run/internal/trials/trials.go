@@ -152,6 +152,7 @@ type Runner struct {
 	current   string        // description of the latest trial
 	trials    int           // number of trials that have begun
 	exits     int           // number of exits that no fault caused, since the latest fault or recovery
+	allExits  int           // the same, since the run began
 	upcoming  []*trial      // the trials that have yet to get their turn
 	last      []*trial      // the trials that follow those, once the effects have settled
 	class     appnote.Class // of the latest trial
@@ -221,6 +222,7 @@ func (r *Runner) Observe(e *history.Event) {
 		r.outlook = &n
 	case appnote.Exited:
 		r.exits++
+		r.allExits++
 	case appnote.Struck, appnote.Recovered:
 		r.exits = 0
 	}
