@@ -34,5 +34,5 @@ const (
 const (
 	NoteCommand       = "command"        // a program of the fault on Target succeeded; Text has its command line and the end of its output
 	NoteCommandFailed = "command-failed" // it failed or timed out; Text also says how
-	NoteTakenDown     = "taken-down"     // the broker Target exited, as the fault had declared
+	NoteTakenDown     = "taken-down"     // the broker Target exited, as its fault had declared or allows
 )

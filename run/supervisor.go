@@ -39,6 +39,7 @@ type process struct {
 	runs        string // binary or version that the broker is running now
 
 	mayExitUntil int64 // until when a command fault that has ended may still make the broker exit
+	staleUntil   int64 // until when a start may fail because of a kill; see staleSession
 }
 
 func (p *process) isSpareInstance() bool { return p.Spare && p.Role == faults.Application }
@@ -144,6 +145,7 @@ func (m *Machine) ready(p *process, apart string) {
 		return
 	}
 	p.ready, p.failures = true, 0
+	p.staleUntil = 0
 	switch {
 	case p.Role != faults.Broker: // a client records its readiness in its own history
 	case apart != "":
@@ -176,8 +178,11 @@ func (m *Machine) exited(p *process, how End, words string) {
 	}
 	unasked := !p.asked
 	p.running, p.ready, p.asked = false, false, false
-	if unasked && m.exitIsExplained(p, how, words) {
+	if unasked && (m.exitIsExplained(p, how, words) || m.retriesStart(p, how, words)) {
 		return
+	}
+	if asAsked && how == Killed {
+		m.noteKill(p)
 	}
 	if p.isSpareInstance() { // it may be unable to run beside the others
 		p.retired = true
