@@ -38,6 +38,10 @@ func (s *serviceModel) outlook() (o appnote.Outlook) {
 			missing = slices.DeleteFunc(missing, func(id string) bool { return id == note.Input })
 		case appnote.Hung:
 			o.Failed = true
+		case appnote.Outlook:
+			if s.setsAsideLate {
+				missing = slices.DeleteFunc(missing, func(id string) bool { return id == note.Missing })
+			}
 		}
 	}
 	if len(missing) > 0 {
@@ -84,6 +88,14 @@ func TestAnEarlyEndRecordsTheWaitForTheMissingEffect(t *testing.T) {
 	}
 	if want := []string{history.NoteAppDrained, history.NoteAppOverBudget}; !slices.Equal(notes, want) {
 		t.Errorf("got the notes %q, want %q", notes, want)
+	}
+}
+
+func TestOneWaitCountsForAllMissingEffects(t *testing.T) {
+	s := serviceModel{steps: ackThenStore, abrupt: true, setsAsideLate: true}
+	s.run(t, withBudget(second))
+	if got := len(s.timesOf(history.NoteAppOutlook)); got != 2 {
+		t.Errorf("the run took stock %d times, want once before the wait and once after it", got)
 	}
 }
 

@@ -17,36 +17,37 @@ import (
 // serviceModel is a host in virtual time, with one broker and an application. Each instance
 // takes one input from a shared queue at a time.
 type serviceModel struct {
-	steps        []string // "store" is the effect, and "ack" removes the input from the broker
-	instances    int
-	startup      int64
-	untraced     bool
-	hangs        []string // the instances that never reconnect
-	standby      bool     // only the oldest instance gets inputs
-	useless      string   // an instance that never takes an input
-	locked       bool     // an instance never works again after a kill
-	crashes      bool     // an instance exits at each start after a kill
-	dropsAfter   int64    // a child makes the steps, and its parent acknowledges its input this long after its death
-	named        bool     // each instance is a program with its own name
-	unseen       string   // a step that the tracer does not see
-	timer        bool     // another thread acknowledges an input that has been held for 5 s
-	oneThread    bool     // the tracer sees that one thread makes all steps
-	lease        int64    // time after which the input of a killed instance is delivered again
-	needsInput   bool     // that input is delivered again only when a new one is sent
-	givesUpAfter int64    // an instance never reconnects after an outage of this length, unless that is 0
-	clock        modelClock
-	abrupt       bool     // a graceful stop drops the input in progress
-	slow         int64    // the time between the delivery of an input and its steps
-	pollEvery    int64    // inputs are delivered only at multiples of this time, unless it is 0
-	single       bool     // a further instance exits at its start
-	leasedExits  int      // for this many times, a malformed input ends an instance and returns after the lease
-	poisoned     bool     // an instance exits when it gets a malformed input
-	forgetful    bool     // the queue loses its inputs when its process is killed
-	queueStore   string   // "disk" or "memory" if the run has no broker, and a store is the queue
-	starved      int64    // the part of each second for which an instance that hangs waits for a CPU
-	peers        []string // the peers that the tracer reports
-	promises     map[string][]string
-	calls        *callModel // nil if no step is a call
+	steps         []string // "store" is the effect, and "ack" removes the input from the broker
+	instances     int
+	startup       int64
+	untraced      bool
+	hangs         []string // the instances that never reconnect
+	standby       bool     // only the oldest instance gets inputs
+	useless       string   // an instance that never takes an input
+	locked        bool     // an instance never works again after a kill
+	crashes       bool     // an instance exits at each start after a kill
+	dropsAfter    int64    // a child makes the steps, and its parent acknowledges its input this long after its death
+	named         bool     // each instance is a program with its own name
+	unseen        string   // a step that the tracer does not see
+	timer         bool     // another thread acknowledges an input that has been held for 5 s
+	oneThread     bool     // the tracer sees that one thread makes all steps
+	lease         int64    // time after which the input of a killed instance is delivered again
+	needsInput    bool     // that input is delivered again only when a new one is sent
+	givesUpAfter  int64    // an instance never reconnects after an outage of this length, unless that is 0
+	clock         modelClock
+	abrupt        bool     // a graceful stop drops the input in progress
+	slow          int64    // the time between the delivery of an input and its steps
+	pollEvery     int64    // inputs are delivered only at multiples of this time, unless it is 0
+	single        bool     // a further instance exits at its start
+	setsAsideLate bool     // an input that the run waits for is set aside meanwhile
+	leasedExits   int      // for this many times, a malformed input ends an instance and returns after the lease
+	poisoned      bool     // an instance exits when it gets a malformed input
+	forgetful     bool     // the queue loses its inputs when its process is killed
+	queueStore    string   // "disk" or "memory" if the run has no broker, and a store is the queue
+	starved       int64    // the part of each second for which an instance that hangs waits for a CPU
+	peers         []string // the peers that the tracer reports
+	promises      map[string][]string
+	calls         *callModel // nil if no step is a call
 
 	t        *testing.T
 	m        *Machine

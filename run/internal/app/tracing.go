@@ -122,7 +122,7 @@ func (a *App) Instruct(c *trials.Command) {
 	case trials.ExpectNothing:
 		a.reading.ledger.GiveUp()
 	case trials.Assess:
-		a.noteOutlook(c.Name)
+		a.noteOutlook()
 	case trials.BeginSample:
 		t.watcher.BeginSample()
 	case trials.EndSample:

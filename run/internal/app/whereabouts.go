@@ -79,9 +79,9 @@ func (a *App) findMissing() ([]appnote.Located, error) {
 	return found, nil
 }
 
-// noteOutlook notes whether the run has failed, and an input that may be lost. That is the preferred
-// one, if it still may be. It blocks the run, which is harmless because no fault is active.
-func (a *App) noteOutlook(preferred string) {
+// noteOutlook notes whether the run has failed, and an input that may be lost.
+// It blocks the run, which is harmless because no fault is active.
+func (a *App) noteOutlook() {
 	a.noteClock()
 	var located []appnote.Located
 	var err error
@@ -96,7 +96,7 @@ func (a *App) noteOutlook(preferred string) {
 	missing := slices.DeleteFunc(a.reading.ledger.Missing(), func(id string) bool { return setAside[id] })
 	outlook := appnote.Outlook{Failed: a.Loop.Failed()}
 	if err == nil && len(missing) > 0 {
-		outlook.Missing = missing[max(slices.Index(missing, preferred), 0)]
+		outlook.Missing = missing[0]
 	}
 	a.note(outlook)
 }

@@ -112,11 +112,12 @@ func (r *Runner) beginPostponed(i int) task {
 
 // unlessFailed returns the task that finds out whether the run has failed. It then ends the trials, and
 // otherwise runs the task that next returns. An input without an effect counts only after the wait that
-// it would get at the end of the run. awaited is the input that has just had that wait, or "".
+// it would get at the end of the run. awaited is the input for which the run has just waited, or "". If it
+// still has no effect, that wait was complete, and counts for all inputs.
 func (r *Runner) unlessFailed(awaited string, next func() task) task {
 	ask := do(func() {
 		r.outlook = nil
-		r.world.Do(Command{Kind: Assess, Name: awaited})
+		r.world.Do(Command{Kind: Assess})
 	})
 	answered := func() bool { return r.outlook != nil }
 	return inOrder(r.idle(), r.readEffects(), ask, answered, decide(func() task {
@@ -126,7 +127,7 @@ func (r *Runner) unlessFailed(awaited string, next func() task) task {
 			return do(r.leaveOutTheRest)
 		case missing == nil || !r.promisesNoLoss():
 			return next()
-		case missing.id == awaited:
+		case r.unfinished(awaited) != nil:
 			return inOrder(r.note(appnote.Drained{}), do(r.leaveOutTheRest), r.command(ExpectNothing, ""))
 		}
 		r.current = "the wait for the effect of " + missing.id

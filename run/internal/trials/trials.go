@@ -123,7 +123,7 @@ const (
 	SendMalformed                        // the producer Name sends the workload.Malformed with the number Count -> appnote.SentMalformed
 	ResumeInputs                         // the wait for effects is over, and further inputs follow
 	ExpectNothing                        // no missing effect is to be awaited any longer
-	Assess                               // -> appnote.Outlook, which names the input Name if that is still missing
+	Assess                               // -> appnote.Outlook
 )
 
 // Runner runs the trials of one run.
