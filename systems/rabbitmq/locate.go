@@ -20,6 +20,7 @@ const searched = 2_000
 // listedQueue is a queue as the management API lists it.
 type listedQueue struct {
 	Name, Type string
+	Exclusive  bool // reading it would put an error into the broker's log
 	Arguments  map[string]any
 	Policy     map[string]any `json:"effective_policy_definition"`
 }
@@ -36,7 +37,7 @@ func (s *System) Locate(ctx context.Context, n systems.Node, idsIn func([]byte) 
 		}
 		messages, err := s.peekUnattended(ctx, n, q.Name)
 		if err != nil {
-			continue // it is exclusive, or has just been deleted
+			continue // it has just been deleted
 		}
 		found = append(found, deadLettersIn(q.Name, messages, idsIn)...)
 	}
@@ -47,7 +48,7 @@ func (s *System) Locate(ctx context.Context, n systems.Node, idsIn func([]byte) 
 // messages only delays a retry.
 func (q listedQueue) keepsMessages() bool {
 	forwards := q.Arguments["x-dead-letter-exchange"] != nil || q.Policy["dead-letter-exchange"] != nil
-	return q.Type != "stream" && !forwards
+	return q.Type != "stream" && !q.Exclusive && !forwards
 }
 
 // peekUnattended returns the first messages of a queue, unless it has a consumer. They go back to the

@@ -32,10 +32,11 @@ func TestOnlyAMessageThatWasGivenUpIsADeadLetter(t *testing.T) {
 	}
 }
 
-func TestAQueueThatForwardsOrAStreamIsNotSearched(t *testing.T) {
+func TestOnlyAQueueThatKeepsMessagesIsSearched(t *testing.T) {
 	for name, q := range map[string]listedQueue{
 		"by argument": {Arguments: map[string]any{"x-dead-letter-exchange": ""}},
 		"by policy":   {Policy: map[string]any{"dead-letter-exchange": "work"}},
+		"exclusive":   {Exclusive: true},
 		"a stream":    {Type: "stream"},
 	} {
 		if q.keepsMessages() {
