@@ -14,7 +14,8 @@ const staleSession = 60 * second
 
 // noteKill begins the time in which a broker that was killed may fail to start.
 func (m *Machine) noteKill(p *process) {
-	if p.Role == faults.Broker && m.plan.Compose != nil && m.plan.Target.Kind == "kafka" {
+	kind, _ := m.plan.Target.Describe()
+	if p.Role == faults.Broker && m.plan.Compose != nil && kind.SessionOutlivesKill {
 		p.staleUntil = m.now + staleSession
 	}
 }

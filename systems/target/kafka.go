@@ -14,7 +14,7 @@ const kafkaModel = "Apache Kafka 3.3 or later in KRaft mode. A channel is a cons
 
 func kafka() Kind {
 	return Kind{
-		Name: "kafka", port: 9092, About: "Apache Kafka", SharesTopics: true,
+		Name: "kafka", port: 9092, About: "Apache Kafka", SharesTopics: true, SessionOutlivesKill: true,
 		product: "Kafka",
 		risks: []risk{
 			{setting: "acks", values: []string{"leader"}, after: BrokerEnded, cluster: true, why: "acknowledges a message before the followers have it, so a change of leader can lose it", remedy: "all"},

@@ -175,6 +175,10 @@ type Kind struct {
 	// SharesTopics reports whether the adapter supports target.existing_topic.
 	SharesTopics bool
 
+	// SessionOutlivesKill reports whether a broker of a Compose project may refuse to start until the
+	// session of its earlier life has expired at a coordinator.
+	SessionOutlivesKill bool
+
 	// Logins lists the credentials that target.auth can give.
 	Logins Logins
 
