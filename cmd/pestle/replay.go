@@ -110,9 +110,6 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 		return err
 	}
 	plan, err := scenarios.ReadPlan(rundir.Plan(run))
-	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%w; if the run is from CI, first unpack the job's artifact here", err)
-	}
 	if err != nil {
 		return err
 	}

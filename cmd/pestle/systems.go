@@ -127,7 +127,8 @@ Exit codes: 0 installed, 2 the installation failed, 64 usage error.`,
 					return harness(err)
 				}
 				newest, _ := systems.Installed(name, "")
-				if newest != dir && name != kernel.Name {
+				isOvertaken := version == "" && newest != dir && name != kernel.Name
+				if isOvertaken {
 					fmt.Fprintf(cmd.ErrOrStderr(), "note: runs use the newer %s %s, unless they have --set target.version=%s\n", name, filepath.Base(newest), filepath.Base(dir))
 				}
 				if installed[arg] = dir; !asJSON {
