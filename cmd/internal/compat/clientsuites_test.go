@@ -18,20 +18,16 @@ type leftOutTest struct {
 }
 
 var leftOutTests = []leftOutTest{
-	{[]string{"0.4.0", "0.5.0"}, []string{"TestFetch"},
+	{[]string{"0.5.0"}, []string{"TestFetch"},
 		"A finish after the end of the lease was withheld, although the broker would have accepted it."},
 	{[]string{"0.5.0"}, []string{"TestTableOfHandlers/outlast_the_lease/", "TestTableOfHandlers/outlast_the_timeout/TOUCH"},
 		"The same corrected result."},
 	{[]string{"0.5.0"}, []string{"test_handlers [{'handler': 'outlast the lease', 'refusal': ''", "test_handlers [{'handler': 'outlast the timeout', 'refusal': 'TOUCH'"},
 		"The same corrected result."},
-	{[]string{"0.4.0", "0.5.0"}, []string{"TestPublishAsyncIsBoundedAndCloseGivesEveryPublishAResult"},
+	{[]string{"0.5.0"}, []string{"TestPublishAsyncIsBoundedAndCloseGivesEveryPublishAResult"},
 		"MaxPendingBytes did not count keys, so it did not bound the memory."},
 	{[]string{"0.5.0"}, []string{"TestADeliveryHasItsPartitionOffsetAndTTL", "test_a_delivery_has_its_partition_offset_and_ttl"},
 		"0.5.0 dropped the header ##ttl, on which programs written against 0.4.0 rely."},
-	{[]string{"0.4.0"}, []string{"TestAShutdownWaitsForHandlersAndGivesTheRestBack"},
-		"A stopping consumer kept its prefetched messages from other consumers until its handlers had returned."},
-	{[]string{"0.4.0"}, []string{"test_parsers_raise_only_value_error", "test_invalid_publishes_are_not_encoded"},
-		"These test no result: they call private functions of pestle._wire, whose parameters have changed."},
 }
 
 // TestClientSuites runs the tests of the two latest releases' client libraries against today's

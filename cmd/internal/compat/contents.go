@@ -29,6 +29,9 @@ var readers = map[string]struct {
 	"python-client":  {readPythonClient, hasClients},
 }
 
+// hasRuns is a fact of every release.
+const hasRuns = "command pestle run"
+
 // Facts that show what a release can do. The first holds from 0.3.0 on, the others from 0.4.0 on.
 const (
 	hasLevel2       = "command pestle topic apply"
@@ -45,6 +48,11 @@ const (
 	hasCompose  = "scenario-key .compose"
 	hasSubjects = "flag pestle campaign --subject type"
 	hasLevel4   = hasCompose // no name shows the level, which came with the same release
+)
+
+// Facts that hold from 0.6.0 on.
+const (
+	hasPromises = "scenario-key .application.promises"
 )
 
 // readers returns the names of the readers for the release with these facts.

@@ -74,7 +74,7 @@ func TestRecordingsShowEveryFeature(t *testing.T) {
 	maps.Copy(level4, level3)
 	for _, release := range must(Releases(testdata))(t) {
 		r := recordingOf(testdata, release)
-		facts := must(r.readFacts(factsPart))(t)
+		facts := must(r.selectStored(must(r.readFacts(factsPart))(t)))(t)
 		if facts[hasLevel2] == "" {
 			continue
 		}

@@ -27,11 +27,13 @@
 //
 // From 0.5.0 on, each of these parts is a Zstandard patch to the same part of the release that
 // base.txt names. After you record a release again, record all later ones again too.
+// From 0.6.0 on, a recording has all names, but stored data only for the facts that its base lacks.
 //
 // The same code (Observe, and the table readers) collects the facts from a release and from
 // the working tree. The working tree may add facts. It may not lose or change one, unless
 // exceptions_test.go lists the difference with a reason. An exception that matches no
 // difference fails the suite too.
 //
-// Before you record a release that stores something new, make useFeatures use it.
+// Before you record a release that stores something new, add a run to recordedRuns, or make
+// useFeatures use it. The run or the reader must need a fact that is new in the release.
 package compat

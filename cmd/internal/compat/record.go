@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"path"
 	"path/filepath"
 	"strings"
@@ -17,8 +18,8 @@ var recordedRuns = []struct {
 	code      int
 	needs     string // a fact
 }{
-	{"run kill.yaml --world process --out process-pass", 0, "command pestle run"},
-	{"run kill.yaml --world process --set target.durability=memory --out process-fail", 1, "command pestle run"},
+	{"run kill.yaml --world process --out process-pass", 0, hasRuns},
+	{"run kill.yaml --world process --set target.durability=memory --out process-fail", 1, hasRuns},
 	{"run side.yaml --out sim-side-topics", 0, "scenario-key .features.redrive"},
 	{"init --app python", 0, hasApplications},
 	{"run application.yaml --out process-application-pass", 0, hasApplications},
@@ -65,33 +66,47 @@ func Record(source, testdata, name, base, scratch string, progress func(step str
 	maps.DeleteFunc(facts, func(key, value string) bool {
 		return strings.HasPrefix(key, "plan ") && strings.Contains(value, "refused") || key == "exit pestle plan running.yaml" && value != "0"
 	})
-	stored := filepath.Join(scratch, "stored")
-	progress("running real processes")
-	if err = recordRuns(p, facts, stored); err != nil {
-		return err
-	}
-	if facts[hasCompose] != "" {
-		progress("running a Compose project")
-		if err = recordComposeRun(p, stored); err != nil {
-			return err
-		}
-	}
-	if len(facts.readers()) > 0 {
-		progress("writing and reading a cluster's data and the configuration files")
-		if err = recordFiles(p, facts, scratch, stored, out); err != nil {
-			return err
-		}
-	}
-	progress("collecting the causes of violations")
-	if err = recordCauses(p, scratch, out); err != nil {
+	// What the built-in hunt scenarios draw may change, and hunt.yaml only names them.
+	maps.DeleteFunc(facts, func(key, _ string) bool { return strings.HasPrefix(key, "plan ") && path.Base(key) == "hunt.yaml" })
+	toStore, err := out.selectStored(facts)
+	if err != nil {
 		return err
 	}
 	progress("exporting the Go API")
-	return errors.Join(
-		recordAPI(source, scratch, out),
-		out.pack(storedPart, stored, worthStoring),
-		out.writeFacts(factsPart, facts),
-	)
+	if err = errors.Join(recordAPI(source, scratch, out), out.writeFacts(factsPart, facts)); err != nil {
+		return err
+	}
+	return recordData(p, toStore, scratch, out, progress)
+}
+
+// recordData saves the stored data that belongs to the given facts.
+func recordData(p Program, facts Facts, scratch string, out recording, progress func(step string)) error {
+	stored := filepath.Join(scratch, "stored")
+	if facts[hasRuns] == "" { // an earlier recording has the files that Observe wrote
+		stored = filepath.Join(scratch, "added")
+		if err := os.Mkdir(stored, 0o755); err != nil {
+			return err
+		}
+	}
+	for _, step := range []struct {
+		about  string
+		needed bool
+		record func() error
+	}{
+		{"running real processes", true, func() error { return recordRuns(p, facts, stored) }},
+		{"running a Compose project", facts[hasCompose] != "", func() error { return recordComposeRun(p, stored) }},
+		{"writing and reading a cluster's data and the configuration files", len(facts.readers()) > 0, func() error { return recordFiles(p, facts, scratch, stored, out) }},
+		{"collecting the causes of violations", facts[hasRuns] != "", func() error { return recordCauses(p, scratch, out) }},
+	} {
+		if !step.needed {
+			continue
+		}
+		progress(step.about)
+		if err := step.record(); err != nil {
+			return err
+		}
+	}
+	return out.pack(storedPart, stored, worthStoring)
 }
 
 // recordAPI saves the types of the importable packages of a source tree.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -159,4 +160,20 @@ func (r recording) readFacts(part string) (Facts, error) {
 		return nil, err
 	}
 	return parseFacts(r.path(part), text)
+}
+
+// selectStored returns those facts of the release for which the recording has stored data. From 0.6.0
+// on, these are the facts that the base lacks, because an earlier recording has the data of the others.
+func (r recording) selectStored(all Facts) (Facts, error) {
+	if all[hasPromises] == "" {
+		return all, nil
+	}
+	text, err := r.readBase(factsPart)
+	if err != nil {
+		return nil, err
+	}
+	base, err := parseFacts(r.path(baseFile), text)
+	added := maps.Clone(all)
+	maps.DeleteFunc(added, func(key, _ string) bool { return base[key] != "" })
+	return added, err
 }

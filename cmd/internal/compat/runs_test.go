@@ -157,7 +157,8 @@ func (r *release) compareJSON(t *testing.T, key string, stored, read []byte) {
 // repeats it first. The small CPU budget then stops the search. The runs of earlier releases are
 // shrunk only at full size, because so many processes at once would starve each other.
 func (r *release) checkProcessShrink(t *testing.T) {
-	if all := must(listReleases(source))(t); r.name != all[len(all)-1].Number {
+	const latestWithThisRun = "0.5.0"
+	if r.name != latestWithThisRun {
 		testsize.Full(t)
 	}
 	r.run(r.unpack(t, storedPart), "shrink process-fail --cpu 100ms --times 3 --accept 1 --out small", pass)

@@ -78,6 +78,7 @@ func TestReleases(t *testing.T) {
 	for _, name := range names {
 		r := &release{name: name, recorded: recordingOf(testdata, name), now: program}
 		r.facts = must(r.recorded.readFacts(factsPart))(t)
+		r.stored = must(r.recorded.selectStored(r.facts))(t)
 		releases = append(releases, r)
 	}
 	t.Run("computed", func(t *testing.T) { runChecks(t, releases, false) })
@@ -92,32 +93,32 @@ func TestReleases(t *testing.T) {
 type check struct {
 	name  string
 	run   func(*testing.T)
-	needs string // a fact of the releases to which it applies, or "" for all
+	needs string // the fact whose stored data it reads, or "" if it applies to all releases
 	timed bool   // it mostly waits for real processes, which must meet deadlines
 }
 
 func (r *release) checks() []check {
 	list := []check{
 		{name: "facts", run: r.checkFacts},
-		{name: "fingerprints", run: r.checkFingerprints},
-		{name: "broker data", run: r.checkBrokerData},
-		{name: "runs", run: r.checkRuns},
-		{name: "campaigns", run: r.checkCampaigns},
-		{name: "history", run: r.checkHistory},
+		{name: "fingerprints", run: r.checkFingerprints, needs: hasRuns},
+		{name: "broker data", run: r.checkBrokerData, needs: hasRuns},
+		{name: "runs", run: r.checkRuns, needs: hasRuns},
+		{name: "campaigns", run: r.checkCampaigns, needs: hasRuns},
+		{name: "history", run: r.checkHistory, needs: hasRuns},
 		{name: "go packages", run: r.checkAPI},
 		{name: "vm image", run: r.checkImage, needs: hasVM},
 		{name: "schedules", run: r.checkSchedules, needs: hasSchedules},
 		{name: "subject", run: r.checkSubject, needs: hasSubjects},
-		{name: "process replay", run: r.checkProcessReplay, timed: true},
-		{name: "process shrink", run: r.checkProcessShrink, timed: true},
+		{name: "process replay", run: r.checkProcessReplay, needs: hasRuns, timed: true},
+		{name: "process shrink", run: r.checkProcessShrink, needs: hasRuns, timed: true},
 		{name: "application replay", run: r.checkApplicationReplay, needs: hasApplications, timed: true},
 		{name: "standard replay", run: r.checkStandardReplay, needs: hasStandard, timed: true},
 	}
-	for _, reader := range r.facts.readers() {
+	for _, reader := range r.stored.readers() {
 		run := func(t *testing.T) { r.checkContents(t, reader) }
 		list = append(list, check{name: "files " + reader, run: run, timed: reader == "system"})
 	}
-	return slices.DeleteFunc(list, func(c check) bool { return c.needs != "" && r.facts[c.needs] == "" })
+	return slices.DeleteFunc(list, func(c check) bool { return c.needs != "" && r.stored[c.needs] == "" })
 }
 
 // runChecks runs either all timed checks at once, or the others with one on each core.
@@ -176,6 +177,7 @@ type release struct {
 	name     string
 	recorded recording
 	facts    Facts
+	stored   Facts   // the facts for which the recording has stored data
 	now      Program // the working tree's build
 
 	mu          sync.Mutex
