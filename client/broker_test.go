@@ -199,7 +199,7 @@ func TestADeliveryHasItsPartitionOffsetAndTTL(t *testing.T) {
 		_, err := c.Publish(t.Context(), Message{Topic: "t", Body: make([]byte, size), Partition: new(2), TTL: time.Hour})
 		wantNoError(t, err)
 		d := fetchOne(t, c, "t")
-		want(t, "the delivery", fmt.Sprint(d.Partition, d.Offset, d.TTL, d.Headers, len(d.Body)), fmt.Sprintf("2 %d 1h0m0s map[##ttl:3600000ms] %d", offset, size))
+		want(t, "the delivery", fmt.Sprint(d.Partition, d.Offset, d.TTL, d.Headers, len(d.Body)), fmt.Sprintf("2 %d 1h0m0s map[##delivered_ttl:3600000ms ##ttl:3600000ms] %d", offset, size))
 		wantNoError(t, d.Finish())
 	}
 }
@@ -217,7 +217,9 @@ func TestForwardedHeadersDoNotMakeAMessageExpire(t *testing.T) {
 	}
 	own := map[string]string{"##ttl": "1h", "a": "b"}
 	first := relay(own)
-	want(t, "the delivered headers", fmt.Sprint(first.Headers), fmt.Sprint(own))
+	want(t, "the delivered headers", fmt.Sprint(first.Headers), "map[##delivered_ttl:1h ##ttl:1h a:b]")
 	want(t, "the forwarded headers", fmt.Sprint(relay(first.Headers).Headers), "map[a:b]")
 	want(t, "the TTL of the program's own header", relay(own).TTL, time.Hour)
+	first.Headers["##ttl"] = "2h"
+	want(t, "the TTL of a changed header", relay(first.Headers).TTL, 2*time.Hour)
 }

@@ -87,7 +87,8 @@ func Dial(ctx context.Context, cfg Config) (*Client, error) {
 // publishes, and disconnects. Each of the two waits lasts at most Config.ShutdownTimeout. It
 // returns ErrAbandoned if one was too short, and the first error of a PublishAsync without a
 // callback that failed meanwhile. An unanswered message of Fetch counts as a running handler, unless
-// it came from the calling goroutine's latest Fetch.
+// it came from the calling goroutine's latest Fetch. One that the program no longer refers to is
+// abandoned without the wait.
 //
 // On the goroutine of a handler, Close starts the shutdown and waits only for pending publishes. On
 // that of a callback, it does not wait. Consume, and a Close from elsewhere, then wait for the end
@@ -128,7 +129,7 @@ func (c *Client) shutDown() error {
 	c.subscribed.Wait() // handlers may still publish
 	err := c.publisher.close()
 	if n := c.counters.abandoned.Load(); n > 0 {
-		err = errors.Join(fmt.Errorf("%w: handlers and fetched messages without an answer after %v: %d", ErrAbandoned, c.cfg.ShutdownTimeout, n), err)
+		err = errors.Join(fmt.Errorf("%w: handlers and fetched messages without an answer: %d", ErrAbandoned, n), err)
 	}
 	if err != nil {
 		return fmt.Errorf("close the client: %w", err)

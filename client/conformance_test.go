@@ -38,6 +38,24 @@ var tableHandlers = map[string]func(*Delivery) error{
 	"retry, then succeed":      func(d *Delivery) error { return d.Retry(5 * time.Second) },
 	"outlast the timeout":      func(*Delivery) error { time.Sleep(90 * time.Second); return nil },
 	"outlast the lease":        func(*Delivery) error { time.Sleep(16 * time.Minute); return nil },
+	"give up when lost": func(d *Delivery) error {
+		sleepUntil(d.Lost)
+		return nil
+	},
+	"give up when it cannot extend": func(d *Delivery) error {
+		sleepUntil(func() bool { return d.Extend() != nil })
+		return nil
+	},
+	"finish when lost": func(d *Delivery) error {
+		sleepUntil(d.Lost)
+		return d.Finish()
+	},
+}
+
+func sleepUntil(condition func() bool) {
+	for !condition() {
+		time.Sleep(time.Second)
+	}
 }
 
 // recordAnswers returns a consumer's commands until it falls silent, and refuses some of them.

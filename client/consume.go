@@ -15,12 +15,13 @@ const (
 
 // Handler processes a message. It returns nil to finish the message, the result of Reject or
 // Postpone, or any other error to have it retried. If it has answered the delivery itself, its
-// result has no effect. A panic is logged, and counts as an error.
+// result has no effect. A panic is logged, and counts as an error. After a lost lease, nil finishes
+// nothing if the handler has used its context, or has learnt of the loss from the Delivery.
 //
 // Its context has the values of the one given to Consume, and the message's trace. It ends, with
 // the cause ErrLeaseLost, when the lease ends without an answer or a shutdown gives up the handler.
 // It does not end when the handler returns, so PublishAsync may use it. At the latest, it ends
-// with the cause ErrClosed when the client has closed.
+// with the cause ErrClosed when the client has closed; docs/broker/go-client.md has the one exception.
 type Handler func(ctx context.Context, d *Delivery) error
 
 type rejection struct{ error }
@@ -114,7 +115,7 @@ func (ch Channel) setPaused(paused bool) {
 // the handler has answered, or the loss has been reported.
 func answerWith(d *Delivery, result error) {
 	if result == nil {
-		_ = d.Finish()
+		d.finishImplicitly()
 		return
 	}
 	delay := backoff(firstRequeueDelay, max(0, d.Attempts-1), maxRequeueDelay)

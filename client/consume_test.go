@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"runtime"
 	"strings"
 	"testing"
@@ -299,8 +300,41 @@ func TestCloseWaitsForAFetchedMessage(t *testing.T) {
 
 func TestCloseReportsAFetchedMessageThatItAbandons(t *testing.T) {
 	simulate(t, Config{ShutdownTimeout: time.Second}, all, func(w *world) {
-		w.fetchOneFrom()
+		_, d := w.fetchOneFrom()
 		wantError(w, await(w, start(w.Close)), ErrAbandoned)
+		want(w, "whether the message is lost", d.Lost(), true)
+	})
+}
+
+func TestCloseSaysAtOnceWhatItWaitsFor(t *testing.T) {
+	var log strings.Builder
+	simulate(t, Config{Log: slog.New(slog.NewTextHandler(&log, nil))}, all, func(w *world) {
+		_, d := w.fetchOneFrom()
+		start(w.Close)
+		if !strings.Contains(log.String(), "count=1 topic=t channel=c") {
+			w.Errorf("the log is %q", &log)
+		}
+		wantNoError(w, d.Finish())
+	})
+}
+
+func TestCloseDoesNotWaitForADroppedMessage(t *testing.T) {
+	simulate(t, Config{}, all, func(w *world) {
+		w.fetchOneFrom()
+		began := time.Now()
+		wantError(w, await(w, start(w.Close)), ErrAbandoned)
+		want(w, "whether Close took under a second", time.Since(began) < time.Second, true)
+	})
+}
+
+func TestCloseWaitsForACopyOfAFetchedMessage(t *testing.T) {
+	simulate(t, Config{}, all, func(w *world) {
+		_, d := w.fetchOneFrom()
+		copied := *d
+		closed := start(w.Close)
+		time.Sleep(time.Second)
+		wantNoError(w, copied.Finish())
+		wantNoError(w, await(w, closed))
 	})
 }
 
@@ -337,17 +371,41 @@ func TestAHandlersContextEndsWhenTheClientHasClosed(t *testing.T) {
 	})
 }
 
-func TestTheClientForgetsTheContextsThatNothingUses(t *testing.T) {
+func TestTheClientKeepsOnlyTheOldContextsThatAreInUse(t *testing.T) {
 	var life lifetime
-	life.ctx = t.Context()
-	for i := range 10_000 {
-		(&handlerContext{Context: context.Background(), life: &life}).Done()
+	life.ctx, life.cancel = context.WithCancelCause(context.Background())
+	derive := func() (context.Context, context.CancelFunc) {
+		ctx, cancel := context.WithCancelCause(context.Background())
+		return context.WithCancel(&handlerContext{Context: ctx, cancel: cancel, life: &life})
+	}
+	inUse, cancel := derive()
+	defer cancel()
+	for i := range keptContexts + 10_000 {
+		derive()
 		if i%1000 == 0 {
 			runtime.GC()
 		}
 	}
 	if kept := len(life.channels); kept > 4000 {
-		t.Errorf("the client keeps %d of 10,000 channels", kept)
+		t.Errorf("the client keeps %d of 10,000 old contexts", kept)
+	}
+	life.end()
+	wantError(t, context.Cause(inUse), ErrClosed)
+}
+
+func TestAnExplicitLateFinishNeedsTheHandlersOutput(t *testing.T) {
+	for publishes, commands := range map[bool]string{false: "RDY 0, FIN, RDY 1", true: "RDY 0, RDY 1"} {
+		simulate(t, Config{}, all, func(w *world) {
+			n, _ := w.consume(w.Context(), func(ctx context.Context, d *Delivery) error {
+				if publishes {
+					wantNoError(w, w.PublishAsync(ctx, Message{Topic: "out", Body: d.Body}, nil))
+				}
+				<-ctx.Done()
+				return d.Finish()
+			})
+			n.deliver(1)
+			want(w, "the commands", strings.Join(n.recordAnswers("TOUCH"), ", "), commands)
+		})
 	}
 }
 

@@ -71,7 +71,9 @@ func (c *consumer) take() (context.Context, *Delivery) {
 			if c.running[d.lease] = cancel; d.lane != (lane{}) {
 				c.busy[d.lane] = true
 			}
-			d.context = &handlerContext{Context: ctx, life: &c.client.life}
+			d.context = &handlerContext{Context: ctx, cancel: cancel, life: &c.client.life}
+			d.outputs = &d.context.outputs
+			d.outputs.began = moments.Load()
 			return d.context, d
 		}
 	}
@@ -105,6 +107,7 @@ func (c *consumer) conclude(d *Delivery, result error) (context.Context, *Delive
 	if c.ctx.Err() != nil {
 		d.from.change(c.updateCredit) // or the answer would make room for another message
 	}
+	d.outputs.ended.Store(true)
 	answerWith(d, result)
 	c.Lock()
 	defer c.Unlock()

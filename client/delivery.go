@@ -1,6 +1,7 @@
 package client
 
 import (
+	"runtime"
 	"strings"
 	"time"
 
@@ -27,7 +28,8 @@ type Delivery struct {
 	TTL       time.Duration // as it was published; 0 for none
 
 	*lease
-	lane lane
+	lane  lane
+	claim *claim // nil unless it is fetched
 }
 
 // partitionDigits is the length of the part of an ID that the messages of a partition share.
@@ -54,11 +56,10 @@ func newDelivery(l *lease, n *nsq.Notice) *Delivery {
 			if d.Headers == nil {
 				d.Headers = make(map[string]string, len(x.Headers))
 			}
-			if name == nsq.TTLHeader {
-				d.Headers[name] = markDelivered(h.Value)
-			} else {
-				d.Headers[name] = string(h.Value)
-			}
+			d.Headers[name] = string(h.Value)
+		}
+		if ttl, expires := d.Headers[nsq.TTLHeader]; expires {
+			d.Headers[deliveredTTLHeader] = ttl
 		}
 	}
 	return d
@@ -96,21 +97,35 @@ func (d *Delivery) Extend() error {
 	d.from.to.Lock()
 	defer d.from.to.Unlock()
 	if !d.isLive() {
+		d.lossSeen = true
 		return ErrLeaseLost
 	}
 	d.extend()
 	return nil
 }
 
-// Lost reports whether the lease is known to have ended without an answer.
+// Lost reports whether the lease is known to have ended without an answer. Once it has, a Handler
+// that returns nil no longer finishes the message; call Finish if the work is done.
 func (d *Delivery) Lost() bool {
 	d.from.to.Lock()
 	defer d.from.to.Unlock()
-	return !d.isLive() && d.state == lost
+	d.lossSeen = !d.isLive() && d.state == lost
+	return d.lossSeen
+}
+
+// finishImplicitly answers for a handler that has returned nil. After seeing a loss, it may have given up.
+func (d *Delivery) finishImplicitly() {
+	d.from.to.Lock()
+	defer d.from.to.Unlock()
+	mayHaveGivenUp := d.state == lost && (d.lossSeen || d.context.used.Load())
+	if !mayHaveGivenUp {
+		_ = d.answer(finished, func(c *nsq.Client) { c.Finish(d.id) }) // it is answered, or the loss is reported
+	}
 }
 
 func (d *Delivery) answerNow(to leaseState, command func(*nsq.Client)) (err error) {
 	d.from.change(func() { err = d.answer(to, command) })
+	runtime.KeepAlive(d.claim)
 	return err
 }
 
@@ -125,6 +140,7 @@ func (d *Delivery) answerAndWait(to leaseState, needs nsq.Capabilities, name str
 			result = s.request((*nsq.Client).Ping, &confirmation{lease: d.lease, answer: to})
 		}
 	})
+	runtime.KeepAlive(d.claim)
 	if err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -46,7 +47,7 @@ func simulate(t *testing.T, cfg Config, offered nsq.Capabilities, test func(*wor
 		if cfg.Clusters == nil {
 			cfg.Addresses = []string{"a:1", "b:1"}
 		}
-		cfg.Dial, cfg.Heartbeat, cfg.Log = w.dial, time.Minute, slog.New(slog.DiscardHandler)
+		cfg.Dial, cfg.Heartbeat, cfg.Log = w.dial, time.Minute, cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))
 		cfg.OnState = func(c StateChange) { w.states <- c.State }
 		var err error
 		if w.Client, err = Dial(t.Context(), cfg); err != nil {

@@ -18,8 +18,6 @@ const (
 	clusterTurn = 100 * time.Millisecond
 	// minPullInterval prevents a busy loop at a node that ends every pull at once, as it may while it stops.
 	minPullInterval = 10 * time.Millisecond
-	// answerPoll is how often a shutdown looks whether the fetched messages are answered.
-	answerPoll = 10 * time.Millisecond
 )
 
 // Fetch returns up to count messages as soon as there are any, or none after the wait. An empty
@@ -57,8 +55,8 @@ func (ch Channel) Fetch(ctx context.Context, count int, wait time.Duration) ([]*
 }
 
 // StopFetching closes the subscription of Fetch. It waits up to Config.ShutdownTimeout for the answers
-// to fetched messages, except those of the calling goroutine's latest Fetch, and gives back the
-// rest. A Fetch that is waiting returns ErrClosed, and a later one subscribes again.
+// to fetched messages, as Close does, and gives back the rest. A Fetch that is waiting
+// returns ErrClosed, and a later one subscribes again.
 func (ch Channel) StopFetching() {
 	ch.client.mu.Lock()
 	f := ch.client.fetchers[ch]
@@ -72,7 +70,7 @@ func (ch Channel) StopFetching() {
 
 // fetcher is the subscriber behind a channel's calls of Fetch.
 type fetcher struct {
-	client  *Client
+	Channel
 	stop    context.CancelFunc
 	stopped chan struct{}
 	err     error // why it has stopped
@@ -84,8 +82,7 @@ type fetcher struct {
 	unreachable bool                   // all nodes of a cluster have failed since the latest connection
 	changed     chan struct{}          // closed and replaced after every change
 
-	// taken holds the leases that a shutdown waits for. Each has the ID of its goroutine, until that fetches again.
-	taken map[*lease]string
+	taken map[*lease]*loan // the unanswered messages that the application has, and some answered ones
 }
 
 func (ch Channel) fetcher() *fetcher {
@@ -97,7 +94,7 @@ func (ch Channel) fetcher() *fetcher {
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	f := &fetcher{
-		client: c, problems: map[string]error{}, taken: map[*lease]string{},
+		Channel: ch, problems: map[string]error{}, taken: map[*lease]*loan{},
 		stop: stop, stopped: make(chan struct{}), open: map[*subscription]bool{}, changed: make(chan struct{}),
 	}
 	c.fetchers[ch] = f
@@ -212,50 +209,8 @@ func (f *fetcher) collect(s *subscription, problem error) []*Delivery {
 	defer f.release(s)
 	f.problems[s.cluster] = problem
 	batch := slices.DeleteFunc(s.batch, func(d *Delivery) bool { return !d.isLive() || !d.become(handling) })
-	for _, d := range batch {
-		f.taken[d.lease] = ""
-	}
+	f.lend(batch)
 	return batch
-}
-
-// noteTaken records a goroutine's latest batch.
-func (f *fetcher) noteTaken(caller string, batch []*Delivery) {
-	f.Lock()
-	defer f.Unlock()
-	for l, taker := range f.taken {
-		if l.state > confirming {
-			delete(f.taken, l)
-		} else if taker == caller {
-			f.taken[l] = ""
-		}
-	}
-	for _, d := range batch {
-		f.taken[d.lease] = caller
-	}
-}
-
-// leaveLatest keeps a shutdown from waiting for the latest batch of the goroutine that waits for the shutdown.
-func (f *fetcher) leaveLatest(caller string) {
-	f.Lock()
-	defer f.Unlock()
-	maps.DeleteFunc(f.taken, func(_ *lease, taker string) bool { return taker == caller })
-}
-
-func (f *fetcher) countUnanswered() int {
-	f.Lock()
-	defer f.Unlock()
-	maps.DeleteFunc(f.taken, func(l *lease, _ string) bool { return l.state > confirming })
-	return len(f.taken)
-}
-
-func (f *fetcher) drain() {
-	deadline := time.Now().Add(f.client.cfg.ShutdownTimeout)
-	for f.countUnanswered() > 0 && time.Now().Before(deadline) {
-		time.Sleep(answerPoll)
-	}
-	if f.client.open.Err() != nil {
-		f.client.counters.abandoned.Add(int64(f.countUnanswered()))
-	}
 }
 
 // release lets a subscription take another pull. It needs the lock.

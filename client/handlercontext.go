@@ -1,128 +1,101 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"sync"
 	"sync/atomic"
-	"unsafe"
 	"weak"
 )
 
 // handlerContext ends when its lease is lost or the client has closed. It outlives its handler, so
 // as a child of a context of the client it would cost memory for every message until Close.
 type handlerContext struct {
-	context.Context // ends with the loss of the lease
-	life            *lifetime
+	context.Context
+	cancel  context.CancelCauseFunc
+	life    *lifetime
+	outputs outputs
 
-	used atomic.Bool // something has asked whether it has ended, so its end may have cut work short
-	once sync.Once
-	done chan struct{}
+	used    atomic.Bool // something has asked whether it has ended, so its end may have cut work short
+	watched sync.Once
 }
 
 func (h *handlerContext) Done() <-chan struct{} {
-	h.once.Do(func() {
-		h.used.Store(true)
-		done, life := make(chan struct{}), h.life
-		h.done = done
-		life.watch(done)
-		if h.Context.Err() != nil {
-			life.signal(done)
-		} else {
-			context.AfterFunc(h.Context, func() { life.signal(done) })
-		}
-	})
-	return h.done
+	h.watched.Do(func() { h.life.watch(h) })
+	h.noteUse()
+	return h.Context.Done()
 }
 
 func (h *handlerContext) Err() error {
-	h.used.Store(true)
-	return cmp.Or(h.Context.Err(), h.life.ctx.Err())
+	h.noteUse()
+	return h.Context.Err()
 }
 
-// Value also serves context.Cause, which asks for the context that was cancelled.
 func (h *handlerContext) Value(key any) any {
-	if h.Context.Err() == nil && h.life.ctx.Err() != nil {
-		if value := h.life.ctx.Value(key); value != nil {
-			return value
-		}
+	if key == (outputsKey{}) {
+		return &h.outputs
 	}
-	return h.Context.Value(key)
+	value := h.Context.Value(key)
+	if value == h.Context { // context.Cause asks for the context that can be cancelled
+		h.noteUse()
+	}
+	return value
 }
 
-// AfterFunc lets the package context derive a context without a goroutine.
-func (h *handlerContext) AfterFunc(f func()) (stop func() bool) {
-	either, cancel := context.WithCancel(h.life.ctx)
-	stopWatching := context.AfterFunc(h.Context, cancel)
-	stopCall := context.AfterFunc(either, f)
-	return func() bool {
-		defer cancel()
-		stopWatching()
-		return stopCall()
+// noteUse precedes every look at the context's state, and brings that state up to date.
+func (h *handlerContext) noteUse() {
+	h.used.Store(true)
+	if h.life.ctx.Err() != nil {
+		h.cancel(ErrClosed)
 	}
 }
 
-// lifetime ends when the client has closed. It then closes the channels that something still refers to.
+// keptContexts is how many contexts a client keeps alive, at a few hundred bytes each. A goroutine
+// may wait for a Done channel without referring to its context, and Go has no weak reference to a channel.
+const keptContexts = 4096
+
+// lifetime ends when the client has closed. It then ends the contexts whose Done channels are in use.
 type lifetime struct {
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 
 	mu       sync.Mutex
-	channels []weakChannel
-	kept     int // the length of channels after the latest cleaning
+	latest   []*handlerContext              // the owners of the latest Done channels, the oldest first
+	channels []weak.Pointer[handlerContext] // the owners of the earlier ones
+	kept     int                            // the length of channels after the latest cleaning
 }
 
-// weakChannel does not keep its channel alive. A waiting goroutine may hold nothing but the channel,
-// so this points to the channel itself, which the runtime represents as a pointer.
-type weakChannel struct{ pointer weak.Pointer[byte] }
-
-func weaken(channel chan struct{}) weakChannel {
-	return weakChannel{weak.Make(*(**byte)(unsafe.Pointer(&channel)))}
-}
-
-// get returns nil if the channel is gone.
-func (w weakChannel) get() chan struct{} {
-	pointer := w.pointer.Value()
-	return *(*chan struct{})(unsafe.Pointer(&pointer))
-}
-
-func (l *lifetime) watch(done chan struct{}) {
+func (l *lifetime) watch(h *handlerContext) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.ctx.Err() != nil {
-		close(done)
+	l.latest = append(l.latest, h)
+	if len(l.latest) <= keptContexts {
 		return
 	}
 	if len(l.channels) > 2*l.kept {
-		l.channels = slices.DeleteFunc(l.channels, func(w weakChannel) bool { return w.get() == nil })
+		l.channels = slices.DeleteFunc(l.channels, func(w weak.Pointer[handlerContext]) bool { return w.Value() == nil })
 		l.kept = len(l.channels)
 	}
-	l.channels = append(l.channels, weaken(done))
-}
-
-func (l *lifetime) signal(done chan struct{}) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	closeIfOpen(done)
+	l.channels = append(l.channels, weak.Make(l.latest[0]))
+	l.latest = without(l.latest, l.latest[0])
 }
 
 func (l *lifetime) end() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
 	l.cancel(ErrClosed)
-	for _, w := range l.channels {
-		if done := w.get(); done != nil {
-			closeIfOpen(done)
-		}
+	for _, h := range l.takeAll() {
+		h.cancel(ErrClosed)
 	}
-	l.channels = nil
 }
 
-func closeIfOpen(done chan struct{}) {
-	select {
-	case <-done:
-	default:
-		close(done)
+func (l *lifetime) takeAll() []*handlerContext {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	all := l.latest
+	for _, w := range l.channels {
+		if h := w.Value(); h != nil {
+			all = append(all, h)
+		}
 	}
+	l.latest, l.channels = nil, nil
+	return all
 }

@@ -55,6 +55,8 @@ type lease struct {
 	state              leaseState
 	received, extended time.Time
 	mayFinish          bool            // it has expired in the application's hands, and the broker may still accept a FIN
+	lossSeen           bool            // Lost or Extend has told the application that the lease has ended
+	outputs            *outputs        // nil until the application has it
 	context            *handlerContext // nil unless a handler has it
 }
 
@@ -101,12 +103,16 @@ func (l *lease) answer(to leaseState, command func(*nsq.Client)) error {
 }
 
 // allowsLateFinish reports whether a FIN after the expiry is safe. The broker would take it for the
-// answer to a later copy, so the application must not be working on one.
+// answer to a later copy, so the application must not be working on one. No output may be missing
+// either: the loss cancels a handler's publishes, and Flush keeps no failure for a lost message.
 func (l *lease) allowsLateFinish() bool {
+	if !l.mayFinish || l.from.hasEnded() {
+		return false
+	}
 	next := l.from.held[l.id]
 	copyRuns := next != nil && next.state == handling
-	mayBeCutShort := l.context != nil && l.context.used.Load()
-	return l.mayFinish && !copyRuns && !mayBeCutShort && !l.from.hasEnded()
+	mayLackOutput := l.outputs.unstored.Load() > 0 || l.from.client.publisher.failures.findUnowned(l.outputs) != nil
+	return !copyRuns && !mayLackOutput
 }
 
 // expire ends a lease whose time is up. The broker decides whether a finish is then too late.

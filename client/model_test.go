@@ -22,10 +22,11 @@ const (
 )
 
 // model is a broker with one channel, which records the rules that its client breaks. It refuses
-// publishes to the topics "full" and "forbidden".
+// publishes to the topics "full", "missing" and "forbidden".
 type model struct {
 	sync.Mutex
 	ordered    bool
+	pulled     bool // the client fetches, and so extends no lease
 	inputs     []*input
 	peers      []*peer
 	offsets    map[string]int    // of the stored messages, by body
@@ -158,6 +159,11 @@ func (m *model) execute(p *peer, c nsq.Command) {
 	case nsq.CmdCls:
 		p.ready = 0
 		p.session.Reply(c.Slot, nsq.CloseWait)
+	case nsq.CmdPull:
+		m.pulled = true
+		if c.Count > 0 { // every pull ends at once, so there is none to cancel
+			p.session.EndPull(m.deliver(p, c.Count))
+		}
 	case nsq.CmdPub:
 		m.publish(p, c)
 	case nsq.CmdFin, nsq.CmdReq, nsq.CmdReject, nsq.CmdPostpone, nsq.CmdTouch:
@@ -170,11 +176,14 @@ func (m *model) publish(p *peer, c nsq.Command) {
 		p.ignored++
 		m.require(p.ignored <= maxPending, "a silent node gets no more than the buffer holds")
 	}
+	m.require(c.Extension == nil || c.Extension.TTL() == 0, "an output does not expire with its input", string(c.Bodies[0]))
 	switch body := string(c.Bodies[0]); {
 	case c.Topic == "forbidden":
 		p.session.Fail(c.Slot, nsq.CodeUnauthorized, "") // as nsqd does, which is the harder case
 	case c.Topic == "full":
 		p.session.Fail(c.Slot, nsq.CodePubFailed, "TOPIC_FULL")
+	case c.Topic == "missing":
+		p.session.Fail(c.Slot, nsq.CodePubFailed, "TOPIC_NOT_FOUND")
 	case p.fault == "no majority":
 		p.session.Fail(c.Slot, nsq.CodePubFailed, "READ_ONLY_DEGRADED")
 	default:
@@ -198,8 +207,10 @@ func (m *model) answer(p *peer, c nsq.Command) {
 	if c.Kind != nsq.CmdTouch {
 		p.unanswered[c.ID]--
 	}
-	switch a := in.inFlight(); {
-	case a == nil || a.to != p:
+	a := in.attempts[len(in.attempts)-1]
+	isLateFinish := c.Kind == nsq.CmdFin && a.expired && !in.done
+	switch {
+	case a.to != p, a.ended && !isLateFinish:
 		p.session.Fail(0, refusals[c.Kind], "LEASE_LOST "+c.ID.String()+" failed")
 	case c.Kind == nsq.CmdTouch:
 		a.deadline = time.Now().Add(leaseTime)
@@ -214,6 +225,22 @@ func (m *model) answer(p *peer, c nsq.Command) {
 	}
 }
 
+// serveDuring runs the broker until a function has returned.
+func (m *model) serveDuring(f func()) {
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		f()
+	}()
+	for waiting := true; waiting; m.do(m.step) {
+		select {
+		case <-ended:
+			waiting = false
+		case <-time.After(tick):
+		}
+	}
+}
+
 // step ends leases, delivers messages and sends heartbeats.
 func (m *model) step() {
 	held := map[*peer]int64{}
@@ -224,8 +251,8 @@ func (m *model) step() {
 			a.ended = true
 		case time.Now().After(a.deadline) || time.Since(a.began) > longestLease:
 			a.ended, a.expired = true, true
-			m.require(a.seen || a.to.fault != "", "a message that no handler has seen does not time out", in.number)
-			m.require(time.Since(a.began) > longestLease || a.to.fault != "", "leases are extended", in.number)
+			m.require(m.pulled || a.seen || a.to.fault != "", "a message that no handler has seen does not time out", in.number)
+			m.require(m.pulled || time.Since(a.began) > longestLease || a.to.fault != "", "leases are extended", in.number)
 		default:
 			held[a.to]++
 		}
@@ -242,7 +269,9 @@ func (m *model) step() {
 	}
 }
 
-func (m *model) deliver(p *peer, room int64) {
+var inputHeaders = &nsq.Extension{Headers: []nsq.Header{{Name: []byte(nsq.TTLHeader), Value: []byte("1h")}}}
+
+func (m *model) deliver(p *peer, room int64) (count int64) {
 	var blocked [partitions]bool
 	for _, in := range m.inputs {
 		if in.done || blocked[in.number%partitions] {
@@ -252,6 +281,7 @@ func (m *model) deliver(p *peer, room int64) {
 			continue
 		}
 		room--
+		count++
 		p.unanswered[in.id()]++
 		in.attempts = append(in.attempts, &attempt{to: p, began: time.Now(), deadline: time.Now().Add(leaseTime)})
 		var origin []byte
@@ -259,6 +289,7 @@ func (m *model) deliver(p *peer, room int64) {
 			origin = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32(nil, uint32(in.number%partitions)), uint64(in.number))
 			origin = append(origin, map[bool]byte{true: 1}[m.ordered])
 		}
-		p.session.Message(0, uint16(len(in.attempts)), in.id(), nsq.AppendExtended(origin, nil, []byte{byte(in.number)}))
+		p.session.Message(0, uint16(len(in.attempts)), in.id(), nsq.AppendExtended(origin, inputHeaders, []byte{byte(in.number)}))
 	}
+	return count
 }

@@ -13,6 +13,7 @@ type outcomes struct {
 	unreported int        // accepted publishes whose callers do not have their results
 	due        []*publish // those whose callbacks must run; a goroutine works on the first
 	flushes    []*flush
+	failures   failures
 
 	stopping bool  // Close was called
 	unheard  error // the first failure since then that had no callback
@@ -43,6 +44,12 @@ func (pub *publisher) decide(p *publish, reason error) {
 		p.returned <- p.err
 		pub.markReported(p)
 	default:
+		if p.err == nil && p.owner != nil {
+			p.owner.unstored.Add(-1)
+		}
+		if p.err != nil && p.callback == nil {
+			pub.failures.add(p)
+		}
 		if p.callback == nil && pub.stopping && pub.unheard == nil {
 			pub.unheard = p.err
 		}

@@ -56,14 +56,14 @@ func (c *Client) Publish(ctx context.Context, m Message) (Receipt, error) {
 //
 // Unless PublishAsync returns an error, it passes the result to done exactly once. Callbacks run
 // one at a time, and must not wait for another publish or Flush. If done is nil, a failure
-// is logged.
+// is logged, and Flush returns it.
 func (c *Client) PublishAsync(ctx context.Context, m Message, done func(Receipt, error)) error {
-	return c.submit(&publish{ctx: ctx, async: true, callback: done}, &m)
+	owner := outputsOf(ctx)
+	if owner != nil {
+		owner.unstored.Add(1)
+	}
+	return c.submit(&publish{ctx: ctx, async: true, owner: owner, moment: moments.Add(1), callback: done}, &m)
 }
-
-// Flush waits until all earlier publishes have succeeded or failed, and their callbacks have
-// returned. It returns only the context's error.
-func (c *Client) Flush(ctx context.Context) error { return c.publisher.flush(ctx) }
 
 // submit validates a message, starts its publish, and waits until the caller may return.
 func (c *Client) submit(p *publish, m *Message) error {
@@ -97,7 +97,7 @@ func (m *Message) extension() nsq.Extension {
 	}
 	if len(m.Headers) > 0 {
 		for _, name := range slices.Sorted(maps.Keys(m.Headers)) {
-			if name != nsq.TTLHeader || m.TTL == 0 && !isDelivered(m.Headers[name]) {
+			if m.sendsHeader(name) {
 				x.Headers = append(x.Headers, header(name, m.Headers[name]))
 			}
 		}
@@ -183,6 +183,8 @@ type publish struct {
 	ctx          context.Context
 	stopWatching func() bool // ends the watch on the context; may be nil
 	async        bool
+	moment       uint64     // of the call of PublishAsync
+	owner        *outputs   // nil unless PublishAsync had the context of a running handler
 	returned     chan error // receives what Publish or PublishAsync returns
 	callback     func(Receipt, error)
 	decided      bool // receipt and err are final

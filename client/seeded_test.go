@@ -41,12 +41,14 @@ const (
 // Both libraries also run the tables in client/testdata. The scenarios targets/go-client and
 // client/python/tests/faults.yaml run them under faults, and client/testdata/service/service.yaml
 // and client/python/tests/service.yaml are application tests.
-func TestContract(t *testing.T) {
+func TestContract(t *testing.T) { playSeeds(t, (*run).play) }
+
+func playSeeds(t *testing.T, play func(*run, *testing.T)) {
 	for seed := *firstSeed; seed < *firstSeed+*seedCount; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := &run{seed: seed, outcomes: map[string][]outcome{}, model: model{offsets: map[string]int{}, violations: map[string]string{}}}
-				r.play(t)
+				play(r, t)
 				for rule, example := range r.violations {
 					t.Errorf("broken rule: %s: %srepeat with: go test ./client -run TestContract -seed %d -seeds 1 -count 20", rule, example, seed)
 				}
@@ -83,20 +85,25 @@ func sleepUpTo(draws *rand.Rand, limit time.Duration) {
 	time.Sleep(time.Duration(draws.Int64N(int64(limit))))
 }
 
-func (r *run) play(t *testing.T) {
-	draws := r.draws(0)
-	r.ordered, r.lossy, r.concurrency = pick(draws, true, false), pick(draws, true, false), pick(draws, 1, 2, 4)
+// connect fills the channel, and creates a client for one or two nodes.
+func (r *run) connect(t *testing.T, nodes int) {
 	for i := range 12 {
 		r.inputs = append(r.inputs, &input{number: i})
 	}
 	var err error
 	r.client, err = client.Dial(t.Context(), client.Config{
-		Addresses: []string{"a:1", "b:1"}[:pick(draws, 1, 2)], Dial: r.dial, Log: slog.New(slog.DiscardHandler),
+		Addresses: []string{"a:1", "b:1"}[:nodes], Dial: r.dial, Log: slog.New(slog.DiscardHandler),
 		Heartbeat: heartbeat, MaxBackoff: time.Second, ShutdownTimeout: shutdownTimeout, MaxPending: maxPending,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+func (r *run) play(t *testing.T) {
+	draws := r.draws(0)
+	r.ordered, r.lossy, r.concurrency = pick(draws, true, false), pick(draws, true, false), pick(draws, 1, 2, 4)
+	r.connect(t, pick(draws, 1, 2))
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	var tasks sync.WaitGroup
@@ -111,18 +118,7 @@ func (r *run) play(t *testing.T) {
 	for caller := range 3 {
 		tasks.Go(func() { r.call(caller) })
 	}
-	ended := make(chan struct{})
-	go func() {
-		r.shutDown(draws, stop)
-		close(ended)
-	}()
-	for waiting := true; waiting; r.do(r.step) {
-		select {
-		case <-ended:
-			waiting = false
-		case <-time.After(tick):
-		}
-	}
+	r.serveDuring(func() { r.shutDown(draws, stop) })
 	tasks.Wait()
 	time.Sleep(2 * longestHandler)
 	r.do(r.checkOutcomes)
@@ -244,14 +240,20 @@ func (r *run) setFault(fault string, consumer bool) {
 	}
 }
 
-func (r *run) shutDown(draws *rand.Rand, stop func()) {
-	sleepUpTo(draws, 15*time.Second)
-	for left, wait := 600, pick(draws, true, false); wait; left-- {
+func (r *run) awaitInputs() {
+	for left, wait := 600, true; wait; left-- {
 		time.Sleep(time.Second)
 		r.do(func() {
 			r.require(left > 0, "every message is handled in the end")
 			wait = left > 0 && slices.ContainsFunc(r.inputs, func(in *input) bool { return !in.done })
 		})
+	}
+}
+
+func (r *run) shutDown(draws *rand.Rand, stop func()) {
+	sleepUpTo(draws, 15*time.Second)
+	if pick(draws, true, false) {
+		r.awaitInputs()
 	}
 	r.setFault("no majority", false) // so that the last outputs are pending
 	r.do(func() { r.closing = true })

@@ -1,33 +1,17 @@
 package client
 
-import (
-	"runtime"
-	"sync"
-	"unsafe"
-)
+import "pestle/broker/nsq"
 
-// A delivery has its TTL among its headers, and a publish takes a TTL from that header. Forwarding
-// a delivery's headers must not make the output expire, though. A map of strings has no room for a
-// mark, so a delivered value is known by the address of its bytes.
+// deliveredTTLHeader repeats the header nsq.TTLHeader in a delivery. It tells a publish that the TTL
+// is that of another message, however the headers were copied. The Python client uses the same name.
+const deliveredTTLHeader = "##delivered_ttl"
 
-// deliveredTTLs holds those addresses, until nothing else refers to the bytes.
-var deliveredTTLs sync.Map
-
-// ownAllocation is a size at which the runtime does not combine objects, so that their finalizers run.
-const ownAllocation = 16
-
-// markDelivered returns a text for which isDelivered is true.
-func markDelivered(value []byte) string {
-	text := make([]byte, max(len(value), ownAllocation))
-	copy(text, value)
-	deliveredTTLs.Store(addressOf(&text[0]), nil)
-	runtime.SetFinalizer(&text[0], func(first *byte) { deliveredTTLs.Delete(addressOf(first)) })
-	return unsafe.String(&text[0], len(value))
+// sendsHeader reports whether a publish includes one of the message's headers.
+func (m *Message) sendsHeader(name string) bool {
+	if name != nsq.TTLHeader {
+		return name != deliveredTTLHeader
+	}
+	delivered, isMarked := m.Headers[deliveredTTLHeader]
+	isForwarded := isMarked && delivered == m.Headers[name]
+	return m.TTL == 0 && !isForwarded
 }
-
-func isDelivered(value string) bool {
-	_, found := deliveredTTLs.Load(addressOf(unsafe.StringData(value)))
-	return found
-}
-
-func addressOf(b *byte) uintptr { return uintptr(unsafe.Pointer(b)) }

@@ -72,14 +72,11 @@ class Client:
         return await self._publisher.wait_for_room(publish)
 
     async def flush(self) -> None:
-        """Wait for the pending publishes, and raise if a submit() of the caller has failed.
+        """Wait for the pending publishes, and raise if a submit() has failed that may be the caller's.
 
-        In a handler or a with block, it waits and raises only for the submits of that handler, of
-        its tasks, and of the blocks around and inside it.
-
-        Elsewhere, it raises for the submits of the calling task or thread, and for an unreported
-        failure whose submitter has ended. A caller that has submitted nothing since its previous
-        flush is taken to flush for the others, and gets each of their failures once.
+        In a handler or a with block, it waits and raises for the submits of that handler, of its
+        tasks and of the blocks around and inside it, and for those outside all handlers since its
+        message was delivered. Elsewhere, any submit may be the caller's.
         """
         await self._publisher.flush(find_calling_task())
 
@@ -124,6 +121,10 @@ class Client:
         if not await self._wait_until_closed():
             await self._publisher.wait_for_pending()
 
+    def _abandon_taken(self) -> None:
+        for consumer in self._consumers:
+            consumer._abandon_taken()
+
     def _start_closing(self) -> asyncio.Task[None]:
         loop = self._shared.bind()
         for consumer in self._consumers:
@@ -152,6 +153,8 @@ class Client:
         return self
 
     async def __aexit__(self, *exception: object) -> None:
+        if any(exception):
+            self._abandon_taken()
         await self.close()
 
 

@@ -4,11 +4,11 @@ import asyncio
 import contextvars
 from collections.abc import Callable
 from functools import partial
-from weakref import WeakKeyDictionary
+from weakref import WeakKeyDictionary, ref
 
 from ._delivery import Delivery
 from ._errors import log
-from ._handling import Handlers, find_caller
+from ._handling import Handlers, find_caller, is_alive
 from ._lease import Lease
 from ._link import Link, explain
 from ._options import ChannelConfig
@@ -30,6 +30,7 @@ class Consumer:
         deliver: Callable[[Delivery], None] | None = None,
     ) -> None:
         self._shared, self._loop, self._open_consumers = shared, shared.bind(), open_consumers
+        self._channel = channel
         self._changed = asyncio.Event()
         self._handlers = Handlers()
         create = partial(Session, shared, channel, shared.name_consumer(), self._handlers, deliver)
@@ -39,6 +40,7 @@ class Consumer:
         self._latest: WeakKeyDictionary[object, list[Lease]] = WeakKeyDictionary()  # what each caller took last
         self._workers: set[asyncio.Task[None]] = set()
         self._closing: asyncio.Task[None] | None = None
+        self._draining: list[Session] = []  # the sessions that were open when the shutdown began
         self._on_closed: Callable[[asyncio.Task[None]], None] = lambda _: None
         for link in self._links:
             link.start()
@@ -55,7 +57,19 @@ class Consumer:
                 raise explain([link])
 
     def _note_taken(self, deliveries: list[Delivery]) -> None:
-        self._latest[find_caller()] = [delivery._lease for delivery in deliveries]
+        caller = find_caller()
+        self._latest[caller] = [delivery._lease for delivery in deliveries]
+        for delivery in deliveries:
+            delivery._lease.taker = ref(caller)
+
+    def _abandon_taken(self) -> None:
+        """Note that an exception has left the caller's block. Only other tasks and threads are still at work."""
+        self._shared.check_caller()
+        caller = find_caller()
+        for session in self._draining or [link.connection for link in self._links if link.connection]:
+            for lease in session.leases.held.values():
+                if lease.taker and (lease.taker() is caller or not is_alive(lease.taker())):
+                    lease.left = True
 
     def _leave_latest(self, caller: object) -> None:
         """Keep a shutdown from waiting for the deliveries of a caller that cannot answer them."""
@@ -76,6 +90,7 @@ class Consumer:
     def _start_closing(self) -> asyncio.Task[None]:
         if not self._closing:
             sessions = [session for link in self._links if (session := link.stop())]
+            self._draining = sessions
             for session in sessions:
                 session.stop_deliveries()
             self._closing = asyncio.create_task(self._drain(sessions), context=contextvars.Context())
@@ -86,6 +101,7 @@ class Consumer:
 
     async def _drain(self, sessions: list[Session]) -> None:
         deadline = self._loop.time() + self._shared.config.shutdown_timeout
+        self._log_wait(sessions)
         try:
             async with asyncio.timeout_at(deadline):
                 await self._handlers.wait()
@@ -105,13 +121,24 @@ class Consumer:
         if not all(confirmation.done() for confirmation in confirmations):
             log.warning("the broker did not confirm the last answers, so their messages may be delivered again")
 
-    def _count_running(self, sessions: list[Session]) -> int:
+    def _log_wait(self, sessions: list[Session]) -> None:
+        if count := sum(not lease.blocks for lease in self._list_running(sessions)):
+            log.warning(
+                "the shutdown waits up to %g s for unanswered deliveries of %s/%s: %d",
+                self._shared.config.shutdown_timeout,
+                self._channel.topic,
+                self._channel.name,
+                count,
+            )
+
+    def _list_running(self, sessions: list[Session]) -> list[Lease]:
         for caller in list(self._latest):
             if isinstance(caller, asyncio.Task) and caller.cancelled():
                 self._leave_latest(caller)
-        tables = [session.leases for session in sessions]
-        held = sum(lease.is_running() for table in tables for lease in table.held.values())
-        return held + sum(len(table.confirming) for table in tables)
+        return [lease for session in sessions for lease in session.leases.held.values() if lease.is_running()]
+
+    def _count_running(self, sessions: list[Session]) -> int:
+        return len(self._list_running(sessions)) + sum(len(session.leases.confirming) for session in sessions)
 
     def _disconnect(self, sessions: list[Session]) -> None:
         for session in sessions:

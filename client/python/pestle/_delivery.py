@@ -31,8 +31,14 @@ class Delivery(wire.Message):
 
     @property
     def lost(self) -> bool:
-        """Whether the lease is known to have ended without an answer, for example with its connection."""
-        return self._lease.state == "lost"
+        """Whether the lease is known to have ended without an answer, for example with its connection.
+
+        Once this was true, the end of a handler or block finishes nothing. Call finish() if the work is done.
+        """
+        is_lost = self._lease.state == "lost"
+        if is_lost:
+            self._lease.loss_seen = True
+        return is_lost
 
     async def finish(self) -> None:
         """Report success. It does not wait for the broker, and a failover can still repeat the message."""
@@ -100,7 +106,7 @@ class Delivery(wire.Message):
 
     def _enter(self) -> None:
         """Start a handler. The same task or thread must call _leave(), and then have _settle() called."""
-        self._lease.blocks.append(_handling.Handling(self._lease.table.handlers, self.headers))
+        self._lease.blocks.append(_handling.Handling(self._lease.table.handlers, self.headers, self._lease.handed_over))
 
     def _leave(self) -> None:
         _handling.current.set(self._lease.blocks[-1].outer)
@@ -114,7 +120,8 @@ class Delivery(wire.Message):
             lease.may_finish = False
         try:
             if raised is None:
-                lease.finish()
+                if not self._may_have_given_up():
+                    lease.finish()
             elif isinstance(raised, Reject | Postpone):
                 await self._obey(raised)
                 return True
@@ -125,6 +132,13 @@ class Delivery(wire.Message):
             return False
         finally:
             lease.blocks.pop().end()
+
+    def _may_have_given_up(self) -> bool:
+        """Report whether the handler has learnt of a loss, from the delivery or by being cancelled."""
+        if self._lease.state != "lost":
+            return False
+        task = asyncio.current_task()
+        return self._lease.loss_seen or bool(task and task.cancelling())
 
     async def _obey(self, raised: Reject | Postpone) -> None:
         try:

@@ -2,10 +2,11 @@
 
 import asyncio
 import itertools
+import threading
 from collections.abc import Mapping
 from contextvars import ContextVar
 
-moments = itertools.count()  # It orders events, even within one tick of a clock.
+moments = itertools.count(1)  # It orders events, even within one tick of a clock.
 
 
 class Handlers:
@@ -31,12 +32,12 @@ class Handlers:
 class Handling:
     """One run of a handler. Creating it, on any thread, makes it current for the caller and its new tasks."""
 
-    __slots__ = ("__weakref__", "_handlers", "began", "headers", "outer")
+    __slots__ = ("__weakref__", "_handlers", "delivered", "headers", "outer")
 
-    def __init__(self, handlers: Handlers, headers: Mapping[str, str]) -> None:
+    def __init__(self, handlers: Handlers, headers: Mapping[str, str], delivered: int) -> None:
         self._handlers, self.headers = handlers, headers
         self.outer: Handling | None = current.get()
-        self.began = next(moments)
+        self.delivered = delivered  # the moment at which the application got the message
         handlers.running.add(self)
         current.set(self)
 
@@ -58,6 +59,23 @@ class Handling:
 
 current: ContextVar[Handling | None] = ContextVar("pestle.handling", default=None)
 calling_thread: ContextVar[object] = ContextVar("pestle.calling_thread", default=None)  # of a blocking call
+
+
+def list_running() -> list[Handling]:
+    """Return the caller's handlers and blocks, the innermost first. A task may have outlived some of them."""
+    running, handling = [], current.get()
+    while handling:
+        if handling.running:
+            running.append(handling)
+        handling = handling.outer
+    return running
+
+
+def is_alive(caller: object) -> bool:
+    """Report whether a result of find_caller() still runs."""
+    if isinstance(caller, threading.Thread):
+        return caller.is_alive()
+    return isinstance(caller, asyncio.Task) and not caller.done()
 
 
 def find_caller() -> object:

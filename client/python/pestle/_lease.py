@@ -8,7 +8,7 @@ from typing import Literal
 from . import _wire as wire
 from ._connection import Connection
 from ._errors import Error, log, parse_error
-from ._handling import Handlers, Handling
+from ._handling import Handlers, Handling, moments
 from ._link import backoff
 from ._turn import Turn
 
@@ -79,6 +79,9 @@ class Lease:
     reason = ""  # why it is lost
     refusal: Error | None = None  # of the answer that is being confirmed
     may_finish = False  # it has expired in the application's hands, and the broker may still accept a FIN
+    loss_seen = False  # the application has been told that it is lost
+    handed_over = 0  # the moment at which the application got it
+    taker: weakref.ref[object] | None = None  # the task or thread that got it from a loop or a fetch
     left = False  # the task or thread that took it has stopped working on it
     alone = True  # the application got it by itself, and not in a batch
     on_loss: Callable[["Lease"], None] | None = None
@@ -107,8 +110,16 @@ class Lease:
         if state not in NEXT:
             stats = self.connection.shared.stats
             stats.in_flight -= 1
+            self._end_answering()
             setattr(stats, state, getattr(stats, state) + 1)
         return True
+
+    def _end_answering(self) -> None:
+        unanswered = self.connection.shared.unanswered
+        if self.may_finish:  # A late finish is possible for as long as the application has the delivery.
+            weakref.finalize(self, unanswered.discard, self.handed_over)
+        else:
+            unanswered.discard(self.handed_over)
 
     def is_running(self) -> bool:
         """Report whether the application may still be working on the message."""
@@ -117,7 +128,11 @@ class Lease:
     def hand_over(self) -> bool:
         """Pass a waiting message to the application, and report whether it was not too late."""
         self.expire_if_due()
-        return self.become("handling")
+        if not self.become("handling"):
+            return False
+        self.handed_over = next(moments)
+        self.connection.shared.unanswered.add(self.handed_over)
+        return True
 
     def finish(self) -> bool:
         """Send a FIN, and report whether that was possible. The broker decides whether it is too late."""

@@ -15,7 +15,7 @@ from . import _wire as wire
 from ._buffer import Buffer, Share
 from ._connection import DENIALS, Connection
 from ._errors import Error, NotStored, OutcomeUnknown, log, look_up
-from ._failures import Failures, Origin
+from ._failures import Caller, Failures, Submit, note_submit
 from ._link import Link, backoff, explain
 from ._options import PublishOptions, check_range
 from ._shared import Shared
@@ -49,7 +49,7 @@ class Publish:
     idempotent: bool
     share: "Share[Publish]"
     outcome: _Outcome
-    origin: Origin | None  # of submit(); flush() does not report the failure of a publish()
+    submit: Submit | None  # flush() does not report the failure of a publish()
     stage: Literal["wants room", "queued", "offline", "sent", "backing off", "over"] = "wants room"
     admission: asyncio.Future[bool] | None = None  # tells a waiting submit() whether it is accepted
     held_up: bool = False
@@ -77,7 +77,7 @@ class Publisher:
         self._undecided: dict[Publish, asyncio.TimerHandle] = {}  # each with the timer of its deadline
         self._offline: dict[Publish, None] = {}  # in order
         self._queues: dict[tuple[str, str], deque[Publish]] = {}  # only the first of each key is sent
-        self._failures = Failures()
+        self._failures = Failures(shared.unanswered)
         self._turn = Turn()
         self._watch: asyncio.Task[None] | None = None
         self._admitting = self._closed = False
@@ -104,8 +104,8 @@ class Publisher:
         if len(links) > 1 and (text := once if key is None else key) is not None:
             links = [self._clusters[cluster := choose_cluster(self._clusters, text)]]
         order, share = None if key is None else (topic, key), self._buffer.share_of((topic, cluster))
-        origin = self._failures.note_submit(submitter) if submitter else None
-        publish = Publish(heads, body, links, order, bool(once), share, _Outcome(loop=loop), origin)
+        submit = note_submit(submitter) if submitter else None
+        publish = Publish(heads, body, links, order, bool(once), share, _Outcome(loop=loop), submit)
         publish.outcome.on_cancel = partial(self._give_up, publish, "cancelled")
         self._undecided[publish] = loop.call_later(timeout or self._config.timeout, self._give_up, publish, "timed out")
         if not self._watch or self._watch.done():
@@ -262,9 +262,9 @@ class Publisher:
         error = kind(f"the message {outcome} stored: {cause}", cause.code, cause.retryable)
         publish.outcome.set_exception(error)
         publish.outcome.exception()  # Otherwise asyncio would log it again.
-        if publish.origin and publish.stage != "wants room":
+        if publish.submit and publish.stage != "wants room":
             log.warning("a submitted publish failed: %s", error)
-            self._failures.add(publish.origin, error)
+            self._failures.add(publish.submit, error)
 
     def _retire(self, publish: Publish) -> None:
         """End the last stage of a publish, and start those that wait for its room or its key."""
@@ -291,9 +291,9 @@ class Publisher:
 
     async def flush(self, actor: object) -> None:
         self._shared.check_caller()
-        caller = self._failures.note_flush(actor)
-        own = [publish for publish in self._undecided if publish.origin and caller.answers_for(publish.origin)]
-        await self._wait(own if caller.handling else self._undecided, None)
+        caller = Caller(actor)
+        own = [publish for publish in self._undecided if publish.submit and caller.may_own(publish.submit)]
+        await self._wait(own if caller.blocks else self._undecided, None)
         seen = (publish.outcome.exception() for publish in own if not publish.outcome.cancelled())
         if error := self._failures.take(caller) or next(filter(None, seen), None):
             raise copy.copy(error)

@@ -41,6 +41,7 @@ class Shared:
         self.token = clean_token(config.token)
         self.stats = Stats()
         self.paused: set[tuple[str, str]] = set()  # topic and channel
+        self.unanswered: set[int] = set()  # when the application got each delivery that it may still finish
         self.loop: asyncio.AbstractEventLoop | None = None
         self.client_id = config.client_id or socket.gethostname()
         self._process = self._consumers = 0

@@ -80,4 +80,6 @@ class Subscription(Consumer):
         return self
 
     async def __aexit__(self, *exception: object) -> None:
+        if any(exception):
+            self._abandon_taken()
         await self.close()

@@ -88,6 +88,14 @@ class LoopThread:
 
         return self.call(run, closed)
 
+    def post(self, function: Callable[[], None]) -> None:
+        """Run a plain function before the caller's later calls, without waiting. After stop(), it does nothing."""
+
+        async def run() -> None:
+            function()
+
+        self.start(run)
+
     def start(self, function: Callable[[], Coroutine[Any, Any, T]], closed: type[Error] = Error) -> Call[T]:
         if os.getpid() != self._process:
             raise RuntimeError("a client does not survive fork(); create it in the child process")

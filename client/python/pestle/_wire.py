@@ -26,11 +26,9 @@ _DURATION = re.compile(f"(?:{_DURATION_PART.pattern})+")
 _encode_json = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
 _decode_json = json.JSONDecoder().raw_decode
 
-
-class _DeliveredTTL(str):
-    """A publish leaves out this value, so that forwarding a delivery's headers does not make the output expire."""
-
-    __slots__ = ()
+# This header repeats ##ttl in a delivery. It tells a publish that the TTL is that of another message,
+# however the headers were copied. The Go client uses the same name.
+_DELIVERED_TTL = "##delivered_ttl"
 
 
 class Receipt(NamedTuple):
@@ -131,7 +129,7 @@ def parse_message(frame: bytes, address: str, with_origin: bool) -> tuple[_Field
         headers, start = parse_object(frame[start + 2 : end]), end
         key, ttl = headers.pop("##key", None), parse_duration(headers.get("##ttl"))
         if "##ttl" in headers:
-            headers["##ttl"] = _DeliveredTTL(headers["##ttl"])
+            headers[_DELIVERED_TTL] = headers["##ttl"]
         headers.pop("##delay_ms", None)
     name, number = message_id.decode(), None if partition < 0 else partition
     fields = name, frame[start:], key, headers, attempts, timestamp / 1e9, address, number, offset, ttl
@@ -179,7 +177,8 @@ def encode_publish(
     """
     check_name("topic", topic)
     fields = dict(headers)
-    if isinstance(fields.get("##ttl"), _DeliveredTTL):
+    delivered = fields.pop(_DELIVERED_TTL, None)
+    if delivered is not None and delivered == fields.get("##ttl"):
         del fields["##ttl"]
     if ttl is not None:
         fields["##ttl"] = f"{milliseconds('ttl', ttl, 0.001)}ms"

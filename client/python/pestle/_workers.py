@@ -130,6 +130,7 @@ class Workers:
     def _cancel(self, lease: Lease) -> None:
         log.error("the handler of message %s has outlasted the broker's --max-msg-timeout", lease.id)
         if self._cancellable:
+            lease.loss_seen = True
             self._running[lease].cancel()
 
     def _count_stuck(self) -> None:

@@ -108,6 +108,8 @@ class Subscription:
         return self
 
     def __exit__(self, *exception: object) -> None:
+        if any(exception):
+            self._thread.post(self._inner._abandon_taken)
         self.close()
 
 
@@ -278,6 +280,8 @@ class Client:
         return self
 
     def __exit__(self, *exception: object) -> None:
+        if any(exception):
+            self._thread.post(self._inner._abandon_taken)
         self.close()
 
 

@@ -12,6 +12,8 @@ from dataclasses import dataclass, field
 from .test_wire import frame
 
 HEARTBEAT, LEASE, PARTITIONS, MAX_PENDING = 1, 2, 2, 8
+REFUSALS = {"full": "E_PUB_FAILED TOPIC_FULL", "missing": "E_PUB_FAILED TOPIC_NOT_FOUND", "forbidden": "E_UNAUTHORIZED"}
+HEADERS = b'{"##ttl":"1h","tenant":"7"}'  # of every input
 
 
 @dataclass(eq=False)
@@ -47,6 +49,7 @@ class Input:
     attempts: list[Attempt] = field(default_factory=list)
     due: float = 0
     done: bool = False
+    dead: bool = False
     succeeded: bool = False
 
     @property
@@ -55,7 +58,7 @@ class Input:
 
 
 class Model:
-    """It refuses publishes to the topics "full" and "forbidden"."""
+    """It refuses publishes to the topics "full", "missing" and "forbidden"."""
 
     def __init__(self, inputs: int = 0) -> None:
         self.inputs = [Input(number) for number in range(inputs)]
@@ -113,6 +116,7 @@ class Model:
                 self._deliver(peer, int(count))
                 peer.send(f"E_PULL_FAILED {self.refusal}" if self.refusal else "PULL_END")
             case ["PUB" | "PUB_EXT", topic]:
+                self.require(b"ttl" not in block, "an output does not expire with its input", block)
                 self._publish(peer, topic, block.rpartition(b"}")[2].decode(), b"##idempotency_key" in block)
             case [verb, message_id, *delay]:
                 self._answer(peer, verb, message_id, int(delay[0]) / 1000 if delay else 0)
@@ -121,7 +125,7 @@ class Model:
         peer.ignored += peer.fault == "silence" and topic == "healthy"
         self.require(peer.ignored <= MAX_PENDING, "a silent node gets no more than the buffer holds")
         usual = "E_PUB_FAILED READ_ONLY_DEGRADED" if peer.fault == "no majority" else "OK"
-        usual = {"full": "E_PUB_FAILED TOPIC_FULL", "forbidden": "E_UNAUTHORIZED"}.get(topic, usual)
+        usual = REFUSALS.get(topic, usual)
         match response := self.responses.pop(0) if self.responses else usual:
             case "OK":
                 self.require(idempotent or body not in self.offsets, "no publish is stored twice", body)
@@ -142,12 +146,15 @@ class Model:
             peer.unanswered[message_id] -= 1
             self.commands.append(f"{verb} {delay:.0f}s" if delay else verb)
         refused = self.refusal == verb or (self.refusal and verb in ("REJECT", "POSTPONE"))
-        if refused or not (attempt := message.in_flight) or attempt.to is not peer:
+        attempt = message.attempts[-1]
+        is_late_finish = verb == "FIN" and attempt.expired and not message.done
+        if refused or attempt.to is not peer or (attempt.ended and not is_late_finish):
             peer.send(f"E_{verb}_FAILED {self.refusal or 'LEASE_LOST'} {message_id} failed")
         elif verb == "TOUCH":
             attempt.extended = time.monotonic()
         else:
             attempt.ended, message.done, message.due = True, verb in ("FIN", "REJECT"), time.monotonic() + min(delay, 1)
+            message.dead = verb == "REJECT"
 
     async def _step(self) -> None:
         while True:
@@ -179,4 +186,4 @@ class Model:
                 head = struct.pack(">qH16s", 0, len(message.attempts), message_id.encode())
                 if "origin" in peer.capabilities:
                     head += struct.pack(">iQB", partition, message.number, self.ordered)
-                peer.send(head + bytes([0, message.number]))
+                peer.send(head + struct.pack(">BH", 4, len(HEADERS)) + HEADERS + bytes([message.number]))

@@ -61,7 +61,7 @@ class OneNodeTest(TestCase):
 
     async def test_a_delivery_has_its_partition_offset_and_ttl(self) -> None:
         self.set_policy()
-        ttl = {"##ttl": "3600000ms"}
+        ttl = {"##ttl": "3600000ms", "##delivered_ttl": "3600000ms"}
         for offset in range(2):
             await self.client.publish(self.topic, "x", partition=3, ttl=3600)
             async with await self.take() as got:
@@ -70,10 +70,17 @@ class OneNodeTest(TestCase):
     async def test_forwarded_headers_do_not_make_a_message_expire(self) -> None:
         await self.client.publish(self.topic, "x", headers={"##ttl": "1h", "a": "b"})
         async with await self.take() as got:
-            self.assertEqual(got.headers, {"##ttl": "1h", "a": "b"})
+            self.assertEqual(got.headers, {"##ttl": "1h", "##delivered_ttl": "1h", "a": "b"})
             await self.client.publish(self.topic, "x", headers={**got.headers})
         async with await self.take() as got:
             self.assertEqual((got.ttl, got.headers), (None, {"a": "b"}))
+
+    async def test_a_changed_ttl_header_counts(self) -> None:
+        await self.client.publish(self.topic, "x", ttl=3600)
+        async with await self.take() as got:
+            await self.client.publish(self.topic, "x", headers=got.headers | {"##ttl": "2h"})
+        async with await self.take() as got:
+            self.assertEqual(got.ttl, 7200)
 
     async def test_table_of_traces(self) -> None:
         for case in read_table("traces"):

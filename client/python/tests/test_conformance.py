@@ -12,7 +12,7 @@ import pestle
 
 from .model import HEARTBEAT, LEASE, Model
 from .support import read_table
-from .virtual import Api, call
+from .virtual import Api, Pool, call
 
 ONLY_IN_PYTHON = [
     {"handler": handler, "refusal": "", "commands": commands, "state": state}
@@ -52,6 +52,17 @@ async def behave(api: Api, client: Any, name: str, delivery: Any) -> object:
             await call(delivery.retry, 5)
         case "outlast the timeout" | "outlast the lease":
             await api.sleep(2 * LEASE if name.endswith("timeout") else 4 * LEASE)
+        case "give up when lost":
+            while not delivery.lost:
+                await api.sleep(0.1)
+        case "give up when it cannot extend":
+            with contextlib.suppress(pestle.LeaseLost):
+                while True:
+                    await call(delivery.extend)
+                    await api.sleep(0.1)
+        case "finish when lost":
+            await behave(api, client, "give up when lost", delivery)
+            await call(delivery.finish)
         case "return a rejection":
             return pestle.Reject()
         case "return a generator":
@@ -273,6 +284,86 @@ class ConformanceTest(unittest.TestCase):
 
         self.check(test)
 
+    def test_an_exception_abandons_the_deliveries_of_its_block(self) -> None:
+        async def test(fetches: bool, api: Api, model: Model, client: Any) -> None:
+            async def collect() -> None:
+                channel = client.channel("t", "c")
+                async with api.enter(client if fetches else channel.subscribe(prefetch=2)) as source:
+                    for _ in range(2):
+                        batch.extend(await call(channel.fetch) if fetches else [await api.take(source)])
+                    raise KeyError
+
+            batch: list[Any] = []
+            model.longest_lease = 200
+            with self.assertRaises(KeyError):
+                await api.spawn(collect())
+            self.assertEqual(model.commands[-2:], ["POSTPONE", "POSTPONE"])
+
+        for fetches in (False, True):
+            self.check(partial(test, fetches), fetches)
+
+    def test_an_exception_waits_for_another_worker_and_says_so(self) -> None:
+        async def test(api: Api, model: Model, client: Any) -> None:
+            async def work() -> None:
+                batch.extend(await call(client.channel("t", "c").fetch))
+                while not logged.output:
+                    await api.sleep(0.1)
+                await call(batch[0].finish)
+
+            async def fail() -> None:
+                async with api.enter(client):
+                    raise KeyError
+
+            batch: list[Any] = []
+            model.longest_lease = 200
+            with self.assertLogs("pestle") as logged:
+                working = api.spawn(work())
+                await until(lambda: batch)
+                with self.assertRaises(KeyError):
+                    await api.spawn(fail())
+                await working
+            self.assertIn("for unanswered deliveries of t/c: 1", logged.output[0])
+            self.assertEqual(model.commands, ["FIN"])
+
+        self.check(test)
+
+    def test_a_handler_gets_the_failure_of_a_pool_once(self) -> None:
+        async def test(api: Api, model: Model, client: Any) -> None:
+            async def handle(_: object) -> None:
+                await pool.run(partial(call, client.submit, "missing", "x"))
+                with self.assertRaises(pestle.NotStored):
+                    await call(client.flush)
+                await call(client.flush)
+
+            with contextlib.closing(Pool(api, 1)) as pool:
+                api.consume(client, handle)
+                await until(lambda: len(model.commands) == 3)
+            self.assertEqual(model.commands, ["RDY 1", "FIN", "FIN"])
+
+        self.check(test)
+
+    def test_a_failure_is_over_when_its_submitter_has_flushed_and_no_delivery_is_held(self) -> None:
+        async def test(holds: bool, api: Api, model: Model, client: Any) -> None:
+            async def fail() -> None:
+                await call(client.submit, "missing", "x")
+                with self.assertRaises(pestle.NotStored):
+                    await call(client.flush)
+
+            async def work() -> None:
+                [delivery] = await call(client.channel("t", "c").fetch)
+                await pool.run(fail)
+                if not holds:
+                    await call(delivery.finish)
+                with self.assertRaises(pestle.NotStored) if holds else contextlib.nullcontext():
+                    await call(client.flush)
+                await call(client.close)
+
+            with contextlib.closing(Pool(api, 1)) as pool:
+                await api.spawn(work())
+
+        for holds in (False, True):
+            self.check(partial(test, holds), holds)
+
     def test_a_handler_may_close_its_client(self) -> None:
         async def test(api: Api, model: Model, client: Any) -> None:
             async def handle(_: object) -> None:
@@ -298,7 +389,7 @@ class ConformanceTest(unittest.TestCase):
 
         self.check(test)
 
-    def test_the_failure_of_a_background_task_fails_no_handler(self) -> None:
+    def test_a_submit_from_before_a_delivery_does_not_fail_its_handler(self) -> None:
         async def test(api: Api, model: Model, client: Any) -> None:
             async def handle(_: object) -> None:
                 await call(client.submit, "t", f"out {len(model.offsets)}")
@@ -314,7 +405,7 @@ class ConformanceTest(unittest.TestCase):
 
         self.check(test)
 
-    def test_a_submitter_does_not_get_the_failure_of_a_running_one(self) -> None:
+    def test_a_submitter_gets_the_failure_of_one_that_may_work_for_it(self) -> None:
         async def test(api: Api, model: Model, client: Any) -> None:
             async def fail() -> None:
                 await call(client.submit, "forbidden", "x")
@@ -323,15 +414,17 @@ class ConformanceTest(unittest.TestCase):
                 with self.assertRaises(pestle.NotStored):
                     await call(client.flush)
 
-            async def succeed() -> None:
+            async def delegate() -> None:
                 await call(client.submit, "t", "x")
+                with self.assertRaises(pestle.NotStored):
+                    await call(client.flush)
                 await call(client.flush)
 
             flushed = False
             failing = api.spawn(fail())
             await until(lambda: client.stats().not_stored)
             try:
-                await api.spawn(succeed())
+                await api.spawn(delegate())
             finally:
                 flushed = True
             await failing

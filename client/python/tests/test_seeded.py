@@ -15,6 +15,7 @@ from typing import Any
 import pestle
 
 from .model import HEARTBEAT, LEASE, MAX_PENDING, PARTITIONS, Input, Model
+from .programs import Program
 from .virtual import Api, call
 
 SHUTDOWN_TIMEOUT, DEADLINE = 3, 10
@@ -192,18 +193,24 @@ class Run(Model):
 
 
 class SeededTest(unittest.TestCase):
-    def check(self, blocking: bool, share: int) -> None:
+    def check(self, kind: type[Run | Program], blocking: bool, share: int) -> None:
         first, count = int(os.environ.get("SEED", "1")), int(os.environ.get("SEEDS", "60"))
         for seed in range(first, first + max(1, count // share)):
             with self.subTest(f"SEED={seed} SEEDS=1 python3 -m unittest {self.id()}"):
-                run = Run(api := Api(blocking), seed)
+                run = kind(api := Api(blocking), seed)
                 api.run(run.play())
                 run.require(not api.unhandled, "the event loop logs no exception", api.unhandled)
                 if run.violations:
                     self.fail("".join(f"\nbroken rule: {rule}: {example}" for rule, example in run.violations.items()))
 
     def test_asyncio(self) -> None:
-        self.check(blocking=False, share=1)
+        self.check(Run, blocking=False, share=1)
 
     def test_blocking(self) -> None:
-        self.check(blocking=True, share=10)
+        self.check(Run, blocking=True, share=10)
+
+    def test_asyncio_programs_lose_no_work(self) -> None:
+        self.check(Program, blocking=False, share=2)
+
+    def test_blocking_programs_lose_no_work(self) -> None:
+        self.check(Program, blocking=True, share=10)

@@ -16,6 +16,7 @@ import pestle
 from .support import PATIENCE
 
 T = TypeVar("T")
+Job = Callable[[], Coroutine[Any, Any, object]]
 Ready = list[tuple[selectors.SelectorKey, int]]
 
 STEP = 0.1  # seconds
@@ -111,10 +112,60 @@ class Api:
             return self.spawn(call(consume, lambda delivery: _drive(handler(delivery)), stop=self._stop, **options))
         return self.spawn(call(consume, handler, **options))
 
+    def enter(self, block: Any) -> Any:
+        """Adapt a client, subscription or delivery of either API to "async with"."""
+        return _Block(block) if self.blocking else block
+
+    async def take(self, subscription: Any) -> Any:
+        """Return the next delivery, or None at the end."""
+        return next(subscription, None) if self.blocking else await anext(subscription, None)
+
     def stop(self, consuming: asyncio.Future[Any]) -> None:
         self._stop.set()
         if not self.blocking:
             consuming.cancel()
+
+
+class _Block:
+    def __init__(self, block: Any) -> None:
+        self._block = block
+
+    async def __aenter__(self) -> Any:
+        return self._block.__enter__()
+
+    async def __aexit__(self, *exception: object) -> Any:
+        return self._block.__exit__(*exception)
+
+
+class Pool:
+    """Threads or tasks that run jobs for any caller, without that caller's context."""
+
+    def __init__(self, api: Api, size: int) -> None:
+        self._threads = concurrent.futures.ThreadPoolExecutor(size)
+        self._jobs: asyncio.Queue[tuple[Job, asyncio.Future[None]]] = asyncio.Queue()
+        self._tasks = [] if api.blocking else [asyncio.create_task(self._serve()) for _ in range(size)]
+
+    async def run(self, job: Job) -> None:
+        if self._tasks:
+            done = asyncio.Future[None]()
+            self._jobs.put_nowait((job, done))
+            await asyncio.shield(done)
+        else:
+            self._threads.submit(_drive, job()).result()
+
+    async def _serve(self) -> None:
+        while True:
+            job, done = await self._jobs.get()
+            try:
+                await job()
+                done.set_result(None)
+            except Exception as error:  # noqa: BLE001 - The future passes it on.
+                done.set_exception(error)
+
+    def close(self) -> None:
+        self._threads.shutdown(wait=False)
+        for task in self._tasks:
+            task.cancel()
 
 
 async def call(method: Callable[..., Any], *arguments: object, **options: object) -> Any:

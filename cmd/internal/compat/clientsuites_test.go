@@ -28,6 +28,14 @@ var leftOutTests = []leftOutTest{
 		"MaxPendingBytes did not count keys, so it did not bound the memory."},
 	{[]string{"0.5.0"}, []string{"TestADeliveryHasItsPartitionOffsetAndTTL", "test_a_delivery_has_its_partition_offset_and_ttl"},
 		"0.5.0 dropped the header ##ttl, on which programs written against 0.4.0 rely."},
+	{[]string{"0.6.0"}, []string{
+		"TestADeliveryHasItsPartitionOffsetAndTTL", "TestForwardedHeadersDoNotMakeAMessageExpire",
+		"test_a_delivery_has_its_partition_offset_and_ttl", "test_forwarded_headers_do_not_make_a_message_expire"},
+		"A copy of a delivery's headers made the output expire. These compare all headers, which now include the mark ##delivered_ttl."},
+	{[]string{"0.6.0"}, []string{
+		"test_a_submitter_does_not_get_the_failure_of_a_running_one [] (blocking=False)",
+		"test_a_submitter_does_not_get_the_failure_of_a_running_one [] (blocking=True)"},
+		"A flush succeeded although a submit had failed that a pool had made for its caller."},
 }
 
 // TestClientSuites runs the tests of the two latest releases' client libraries against today's

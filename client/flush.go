@@ -1,0 +1,169 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"sync"
+	"sync/atomic"
+)
+
+// Flush waits until all earlier publishes have succeeded or failed, and their callbacks have
+// returned. It returns the context's error, or that of a PublishAsync without a callback which may
+// be the caller's.
+//
+// With the context of a running Handler, those are the publishes with that context, and those with
+// no handler's context since the handler started. Each failure is returned to the handler once.
+//
+// Any other context does not say who calls. A failure is then returned by the calls that wait for
+// it, or else by the next, and by every call while a message is unanswered whose output it may be.
+// Use callbacks to tell apart the failures of independent goroutines.
+func (c *Client) Flush(ctx context.Context) error {
+	f := &c.publisher.failures
+	caller, before := outputsOf(ctx), f.latest.Load()
+	if err := c.publisher.flush(ctx); err != nil {
+		return err
+	}
+	latest := f.latest.Load()
+	if latest == nil {
+		return nil
+	}
+	if caller != nil {
+		return f.takeFor(caller)
+	}
+	var err error
+	if latest != before {
+		err = *latest
+	}
+	for _, o := range c.listUnanswered() {
+		err = cmp.Or(err, f.findUnowned(o))
+	}
+	return cmp.Or(f.takeUnreported(), err)
+}
+
+// listUnanswered returns the outputs of the messages that the application has yet to answer.
+func (c *Client) listUnanswered() (list []*outputs) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for each := range c.consumers {
+		list = appendUnanswered(list, each, each.running)
+	}
+	for _, each := range c.fetchers {
+		list = appendUnanswered(list, each, each.taken)
+	}
+	return list
+}
+
+func appendUnanswered[V any](list []*outputs, guard sync.Locker, leases map[*lease]V) []*outputs {
+	guard.Lock()
+	defer guard.Unlock()
+	for l := range leases {
+		if l.state <= confirming {
+			list = append(list, l.outputs)
+		}
+	}
+	return list
+}
+
+// moments counts the calls of PublishAsync. All clients share it, because a handler may publish with any.
+var moments atomic.Uint64
+
+// outputs stands for the publishes of one handler or fetched batch.
+type outputs struct {
+	began    uint64       // the moment at which the application got the message
+	unstored atomic.Int64 // calls of PublishAsync with the handler's context that have no receipt
+	ended    atomic.Bool  // the handler has returned
+}
+
+type outputsKey struct{}
+
+// outputsOf returns nil unless the context is that of a running handler. A goroutine that outlives
+// its handler may work for any other.
+func outputsOf(ctx context.Context) *outputs {
+	if o, ok := ctx.Value(outputsKey{}).(*outputs); ok && !o.ended.Load() {
+		return o
+	}
+	return nil
+}
+
+// failures remembers the failed publishes that had no callback. No other lock is taken under its own.
+type failures struct {
+	latest atomic.Pointer[error]
+
+	mu         sync.Mutex
+	owned      map[*outputs]error // the first of each handler since its Flush
+	unowned    unownedFailure
+	unreported error // the first that is left for a Flush without a handler's context
+}
+
+// unownedFailure is the latest failure of a publish that had no handler's context.
+type unownedFailure struct {
+	err    error
+	moment uint64            // the highest of all such failures
+	told   map[*outputs]bool // the handlers that have got it
+}
+
+func (u *unownedFailure) findFor(o *outputs) error {
+	if o.began >= u.moment || u.told[o] {
+		return nil
+	}
+	return u.err
+}
+
+func (f *failures) add(p *publish) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	err := p.err
+	f.latest.Store(&err)
+	if p.owner == nil {
+		f.unowned = unownedFailure{err, max(p.moment, f.unowned.moment), map[*outputs]bool{}}
+		f.unreported = cmp.Or(f.unreported, err)
+		return
+	}
+	if f.owned == nil {
+		f.owned = map[*outputs]error{}
+	}
+	f.owned[p.owner] = cmp.Or(f.owned[p.owner], err)
+	f.forgetEnded()
+}
+
+// forgetEnded leaves what handlers have not flushed to a later Flush. It needs the lock.
+func (f *failures) forgetEnded() {
+	for o, err := range f.owned {
+		if o.ended.Load() {
+			f.unreported = cmp.Or(f.unreported, err)
+			delete(f.owned, o)
+		}
+	}
+}
+
+// findUnowned returns the failure of a publish without a handler's context that may be among the outputs.
+func (f *failures) findUnowned(o *outputs) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.unowned.findFor(o)
+}
+
+// takeFor returns a failure that may be a handler's, and that the handler has not got yet.
+func (f *failures) takeFor(o *outputs) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	own, unowned := f.owned[o], f.unowned.findFor(o)
+	delete(f.owned, o)
+	if unowned != nil {
+		f.unowned.told[o] = true
+	}
+	return cmp.Or(own, unowned)
+}
+
+// takeUnreported returns a failure for a caller that is not known. That of a running handler stays.
+func (f *failures) takeUnreported() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.forgetEnded()
+	err := f.unreported
+	f.unreported = nil
+	for _, ofHandler := range f.owned {
+		err = cmp.Or(err, ofHandler)
+	}
+	return err
+}
