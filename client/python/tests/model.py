@@ -112,6 +112,8 @@ class Model:
             case ["RDY", count]:
                 peer.ready = int(count)
                 self.commands.append(f"RDY {count}")
+            case ["PULL", "0"]:
+                pass  # Every pull ends at once, so there is none to cancel.
             case ["PULL", count, _]:
                 self._deliver(peer, int(count))
                 peer.send(f"E_PULL_FAILED {self.refusal}" if self.refusal else "PULL_END")
