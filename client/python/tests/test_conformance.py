@@ -358,6 +358,7 @@ class ConformanceTest(unittest.TestCase):
                     await call(client.flush)
                 await call(client.close)
 
+            model.longest_lease = 200
             with contextlib.closing(Pool(api, 1)) as pool:
                 await api.spawn(work())
 
