@@ -24,7 +24,7 @@ const (
 )
 
 // excuseSeeds returns the number of random variants of each change.
-func excuseSeeds() uint64 { return testsize.Choose[uint64](2, 8) }
+func excuseSeeds() uint64 { return testsize.Pick(1, testsize.Choose[uint64](2, 8)) }
 
 type events = []history.Event
 

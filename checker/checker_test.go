@@ -317,7 +317,7 @@ func TestEmptyHistoryProvesNothing(t *testing.T) {
 // affect the final verdict.
 func TestVerdictChangesNothing(t *testing.T) {
 	// The histories have most events in common, so each asks at different places.
-	every := testsize.Choose(8, 1)
+	every := testsize.Pick(64, testsize.Choose(8, 1))
 	for n, test := range violations {
 		events := clean.edit(t, test.edits...).events(t)
 		c := New(testConfig())

@@ -113,7 +113,7 @@ func hostile() *synthetic {
 // A day of traffic and thousands of faults and violations still give a page
 // that opens at once.
 func TestPageStaysSmall(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	s := newSynthetic()
 	s.events = nil
 	long := strings.Repeat("é<", 50_000)

@@ -48,6 +48,7 @@ func TestAvoidSwitch(t *testing.T) {
 }
 
 func TestGatingScenariosCarryOutTheirFaults(t *testing.T) {
+	testsize.Large(t)
 	for _, system := range []string{"activemq", "kafka", "nats", "nsq", "rabbitmq", "redis"} {
 		s, err := Load("targets/"+system, []string{"avoid=all"})
 		if err != nil {

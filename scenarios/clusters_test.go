@@ -131,6 +131,7 @@ func TestSelectorsStayInThePlan(t *testing.T) {
 // targets a broker splits only the brokers; any other splits all processes. The sides name
 // brokers as the target does, by name or by role.
 func TestSidesOfACluster(t *testing.T) {
+	testsize.Large(t)
 	for _, form := range faults.Shapes() {
 		for target, family := range map[string]string{"leader": "leader follower", "follower": "leader follower", "metadata-leader": "metadata-", "broker": "broker-", "broker-2": "broker-"} {
 			s := parseCluster(t, "5", "kind: partition, target: "+target+", shape: "+string(form.Shape)+", for: 1s")
@@ -287,6 +288,7 @@ func TestTimetableOfACluster(t *testing.T) {
 // some plan of the scenario "everything". Three brokers are too few for a ring-shaped
 // partition, so that one targets a producer and splits all processes.
 func TestEverythingCoversAllFaults(t *testing.T) {
+	testsize.Large(t)
 	s := load(t, "everything.yaml", "few={}")
 	if len(s.properties) != 12 || !slices.Contains(s.properties, "invariants") || len(s.claims) > 0 {
 		t.Errorf("requires %v and claims %v; those that every mix can show are wanted, and no claims", s.properties, s.claims)

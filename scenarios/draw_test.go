@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"pestle/faults"
+	"pestle/internal/testsize"
 )
 
 // TestPlanOfEveryDraw pins the hash of a plan that uses the random choices which the
@@ -44,6 +45,7 @@ faults:
 // TestSwarmCoversAllFaults checks that the plans of the scenario "swarm" include every
 // partition shape and exactly the fault kinds that a single broker must survive.
 func TestSwarmCoversAllFaults(t *testing.T) {
+	testsize.Large(t)
 	s := load(t, "swarm.yaml", "few={}")
 	if len(s.properties) != 11 || slices.Contains(s.properties, "invariants") || len(s.claims) > 0 {
 		t.Errorf("requires %v and claims %v; those that every mix can show are wanted, without invariants, which a cluster has, and no claims", s.properties, s.claims)
@@ -231,7 +233,7 @@ func TestSides(t *testing.T) {
 			t.Fatal(err)
 		}
 		sides := map[string]bool{}
-		for seed := uint64(1); seed <= 200; seed++ {
+		for seed := uint64(1); seed <= testsize.Pick[uint64](50, 200); seed++ {
 			p := expand(t, s, seed)
 			if err := p.Validate(); err != nil {
 				t.Fatalf("%s, seed %d: %v", form.Shape, seed, err)

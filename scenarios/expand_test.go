@@ -45,7 +45,7 @@ func TestPlanOfSeed1(t *testing.T) {
 // TestEverySeedKeepsTheRules checks the scheduling rules of place.go for every built-in
 // scenario.
 func TestEverySeedKeepsTheRules(t *testing.T) {
-	seeds := testsize.Choose[uint64](10, 100)
+	seeds := testsize.Pick(1, testsize.Choose[uint64](10, 100))
 	for _, file := range shipped(t) {
 		t.Run(file, func(t *testing.T) {
 			s := load(t, file)
@@ -76,7 +76,7 @@ func TestEverySeedKeepsTheRules(t *testing.T) {
 // must take effect on time and outside the fault-free windows. Optional faults and faults
 // triggered by the broker's code may block each other, so a few of those may be missed.
 func TestEveryFaultTakesEffect(t *testing.T) {
-	seeds := testsize.Choose[uint64](2, 100)
+	seeds := testsize.Pick(1, testsize.Choose[uint64](2, 100))
 	for _, file := range shipped(t) {
 		s := load(t, file)
 		planned, never := 0, 0

@@ -11,7 +11,7 @@ import (
 // TestEachFeature checks that each feature, enabled alone, changes the plan of every seed,
 // and that the plan's clients can be created.
 func TestEachFeature(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	var never []string
 	for _, f := range features() {
 		never = append(never, f.name+": 0%")

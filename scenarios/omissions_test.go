@@ -82,6 +82,7 @@ func TestMistakesInOmissions(t *testing.T) {
 
 // Each switch of a built-in scenario must change what some seed does, and its faults must take effect.
 func TestBuiltInSwitchesChangeThePlan(t *testing.T) {
+	testsize.Large(t)
 	for _, name := range Names() {
 		s, err := Load(name, nil)
 		if err != nil {

@@ -60,7 +60,7 @@ func requireNoViolations(t *testing.T, verdict checker.Verdict) {
 // In a cluster without faults, every broker has all the data, nothing fails, and the same
 // plan gives the same run.
 func TestCluster(t *testing.T) {
-	for _, nodes := range []int{3, 5} {
+	for _, nodes := range testsize.Pick([]int{3}, []int{3, 5}) {
 		p := cluster(t, 1, nodes, func(int) faults.Fault { return example(faults.Kill) })
 		p.Faults = nil
 		p.Phases.Chaos, p.Phases.Quiet = testsize.Choose(3*second, p.Phases.Chaos), testsize.Choose(nil, p.Phases.Quiet)
@@ -83,7 +83,7 @@ func TestCluster(t *testing.T) {
 // each class of fault, a repeated run is identical. At the usual size, a follower gets only the
 // first kind of each class.
 func TestEveryKindInACluster(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	repeated := map[faults.Class]bool{}
 	for _, spec := range faults.Kinds() {
 		if !spec.In("sim") || !slices.Contains(spec.Roles, faults.Broker) {
@@ -229,6 +229,7 @@ func TestWipe(t *testing.T) {
 // A frame corrupted by a bit flip is detected and harmless. A duplicated frame is harmless
 // too.
 func TestCorruptAndDuplicateFrames(t *testing.T) {
+	testsize.Large(t)
 	for kind, noticed := range map[faults.Kind]func(lines []string) bool{
 		faults.Corrupt: func(lines []string) bool {
 			return slices.ContainsFunc(lines, func(l string) bool { return strings.Contains(l, "frame checksum mismatch") })

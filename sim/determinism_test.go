@@ -69,7 +69,8 @@ func TestHashIsEverywhereTheSame(t *testing.T) {
 	if strings.Count(want, "\n") != int(2*hashedSeeds) {
 		t.Fatalf("want %d hashes, got\n%s", 2*hashedSeeds, want)
 	}
-	for _, environment := range [][]string{{"GOMAXPROCS=2"}, {"GOGC=5"}, {"GOGC=off", "GOMAXPROCS=2"}} {
+	others := [][]string{{"GOMAXPROCS=2"}, {"GOGC=5"}, {"GOGC=off", "GOMAXPROCS=2"}}
+	for _, environment := range testsize.Pick(others[:1], others) {
 		if got := hashes(environment...); got != want {
 			t.Errorf("with %v\n%swithout\n%s", environment, got, want)
 		}
@@ -79,6 +80,7 @@ func TestHashIsEverywhereTheSame(t *testing.T) {
 // A run's hash depends neither on earlier runs in the same process nor on whether it has an
 // observer.
 func TestHashAfterOtherRuns(t *testing.T) {
+	testsize.Large(t)
 	p := withFaults(t, 1, func(int) faults.Fault { return example(faults.PowerLoss) })
 	first, _, err := runAndCheck(p, sim.Options{})
 	if err != nil {
@@ -103,6 +105,7 @@ func TestHashAfterOtherRuns(t *testing.T) {
 }
 
 func TestBisect(t *testing.T) {
+	testsize.Large(t)
 	at := func(delay int64) sim.Options {
 		p := withFaults(t, 1, func(int) faults.Fault { return example(faults.Kill) })
 		p.Faults[1].Anchor.At += delay

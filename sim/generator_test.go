@@ -4,12 +4,14 @@ import (
 	"testing"
 
 	"pestle/history/queue"
+	"pestle/internal/testsize"
 	"pestle/sim"
 )
 
 // The generator's run repeats exactly, answers each of its requests, and ends with a listing of
 // every topic that it has used.
 func TestGeneratorRepeatsAndEndsWithAListing(t *testing.T) {
+	testsize.Large(t)
 	p := plan(t, "../scenarios/whole-api.yaml", 2, "phases.chaos=16s", "faults=[{kind: kill, target: leader, for: 200ms}]")
 	result, verdict, err := runAndCheck(p, sim.Options{})
 	if err != nil {
@@ -46,6 +48,7 @@ func TestGeneratorRepeatsAndEndsWithAListing(t *testing.T) {
 
 // Restarted clients resume from their histories, so they must do the same without the discarded events.
 func TestDiscardingHistoriesChangesNoRun(t *testing.T) {
+	testsize.Large(t)
 	p := plan(t, "../scenarios/whole-api.yaml", 2, "target.nodes=1", "phases.chaos=16s",
 		"faults=[{kind: kill, target: producer, times: 2, for: 200ms}, {kind: kill, target: consumer, times: 2, for: 200ms}]")
 	kept, err := sim.Run(sim.Options{Plan: p})

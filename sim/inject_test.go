@@ -6,6 +6,7 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/testsize"
 	"pestle/scenarios"
 	"pestle/sim/network"
 	"pestle/sim/schedule"
@@ -161,6 +162,7 @@ func TestJam(t *testing.T) {
 // A fault that changes nothing is not recorded as having taken effect, even though the
 // harness injected it. TestEveryKind covers the opposite case.
 func TestNoEvidenceWithoutEffect(t *testing.T) {
+	testsize.Large(t)
 	const gap = 100 * millisecond
 	p := small(t)
 	p.Target.Nodes = 9

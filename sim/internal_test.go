@@ -8,6 +8,7 @@ import (
 	"pestle/broker/step"
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/testsize"
 	"pestle/scenarios"
 	"pestle/sim/chance"
 	"pestle/sim/disk"
@@ -323,6 +324,7 @@ func TestOnlyPrematureAckContinuesRun(t *testing.T) {
 // A leader steps down when its disk hangs. A broker that stays leader after it was asked to
 // give up leadership is reported as a violation.
 func TestAnUnfitLeaderIsFound(t *testing.T) {
+	testsize.Large(t)
 	p := small(t)
 	p.Target.Nodes = 3
 	w := booted(t, p)

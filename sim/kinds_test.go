@@ -83,11 +83,16 @@ func withFaults(t testing.TB, seed uint64, make func(i int) faults.Fault) scenar
 // data. Even under those, it must not deliver corrupted messages.
 func TestEveryKind(t *testing.T) {
 	testsize.Slow(t)
+	tried := map[faults.Class]bool{}
 	for _, spec := range faults.Kinds() {
 		if !spec.In("sim") || spec.Cluster || spec.Kind == faults.Remove {
 			continue
 		}
 		t.Run(string(spec.Kind), func(t *testing.T) {
+			if tried[spec.Class] {
+				testsize.Large(t)
+			}
+			tried[spec.Class] = true
 			for seed := uint64(1); seed <= testsize.Choose[uint64](1, 2); seed++ {
 				p := withFaults(t, seed, func(i int) faults.Fault {
 					if (spec.Kind == faults.DiskReadError || spec.Kind == faults.Reset) && i%2 == 0 { // build a backlog, so that there are reads or deliveries to disrupt

@@ -19,7 +19,7 @@ func TestStaticHarnessKnowsTheBrokersHighestLevel(t *testing.T) {
 
 // Adding a broker first raises the feature level, among the scenario's kills and partitions.
 func TestEachOlderLevelIsRaisedToTheHighest(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	for level := 1; level < target.MaxLevel; level++ {
 		p := plan(t, "../scenarios/grow-and-shrink.yaml", 1, fmt.Sprint("target.level=", level))
 		raised := func(line string) bool {

@@ -24,9 +24,24 @@ func TestRegressions(t *testing.T) {
 			continue
 		}
 		t.Run(strings.TrimSuffix(filepath.Base(path), ".json"), func(t *testing.T) {
+			if r.Fixed && testsize.Pick(true, false) {
+				checkSavedSchedule(t, r)
+				return
+			}
 			if err := r.Check(t.Context(), shrink.Simulate); err != nil {
 				t.Errorf("%s: %v\n%s", path, err, r.Plan.Timetable())
 			}
 		})
+	}
+}
+
+// checkSavedSchedule runs a fixed regression only with the scheduler seed with which it once failed.
+func checkSavedSchedule(t *testing.T, r shrink.Regression) {
+	trial, err := shrink.Simulate(t.Context(), r.Plan, r.Noise)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, symptom := range shrink.Symptoms(trial.Verdict) {
+		t.Errorf("it is marked as fixed but still fails: %s", symptom.Violation.Detail)
 	}
 }

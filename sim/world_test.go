@@ -131,7 +131,7 @@ func matches(pattern, text string) bool {
 // is recorded means that the message is never sent. A kill between the writes to the state
 // file and the history makes the restarted client add the missing event.
 func TestKillSeparatesSteps(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	unsent, replayed, kills := 0, 0, 0
 	p, seeds := faultFreePlan(t), 0
 	// Only a few seeds have a kill between the two writes, so go on until one has.
@@ -242,7 +242,7 @@ func TestMemoryIsCaught(t *testing.T) {
 // that looks intact. If the journal looks damaged, the broker refuses to start, which is
 // not a harness error.
 func TestLyingDiskIsCaught(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	caught, refused := 0, 0
 	for seed := uint64(1); seed <= 20 && (seed <= testsize.Choose[uint64](1, 20) || caught == 0 || refused == 0); seed++ {
 		p := withFaults(t, seed, func(i int) faults.Fault {

@@ -10,7 +10,7 @@ step_build() {
 	"$pestle" version
 }
 
-step test "the README's test command, which includes the saved regressions: go test ./..."
+step test "the README's test command at the large size, with the saved regressions: go test ./..."
 step_test() {
 	need_test_tools
 	if ! grep -qF 'go test ./...' README.md; then
@@ -19,7 +19,7 @@ step_test() {
 	fi
 	# A saved result could come from another environment, and the step lint includes go vet.
 	GOFLAGS+=' -count=1 -vet=off'
-	go test ./...
+	PESTLE_TEST_LARGE=1 go test ./...
 }
 
 # concurrent_packages prints the packages that start goroutines, also by serving HTTP.

@@ -12,6 +12,7 @@ import (
 	"pestle/broker/journal"
 	"pestle/broker/nsq"
 	"pestle/broker/step"
+	"pestle/internal/testsize"
 )
 
 // tryBackup takes a backup from a node. Like the server, it retries failed requests for a
@@ -154,6 +155,7 @@ func (c *rigs) createChannels(topic string, channels ...string) {
 }
 
 func TestBackupKeepsDeliveryState(t *testing.T) {
+	testsize.Large(t)
 	for _, size := range [][3]int{{3, 1, 2}, {1, 3, 1}, {3, 5, 1}, {3, 3, 3}} {
 		t.Run(fmt.Sprintf("from %d nodes to %d at level %d", size[0], size[1], size[2]), func(t *testing.T) {
 			c := newCluster(t, size[0], step.Config{DataGroups: 3, InitialLevel: uint8(size[2])})

@@ -10,6 +10,7 @@ import (
 	"pestle/broker/nsq"
 	"pestle/broker/state"
 	"pestle/broker/step"
+	"pestle/internal/testsize"
 )
 
 // mixer combines policies, retention, seeks, removals, pauses and restarts at random, on a topic
@@ -278,6 +279,7 @@ func mix(t *testing.T, seed uint64, nodes, partitions int) {
 }
 
 func TestDeliveryFeaturesInRandomCombinations(t *testing.T) {
+	testsize.Large(t)
 	for seed, size := range []struct{ nodes, partitions int }{{1, 1}, {3, 3}, {1, 3}, {3, 1}, {1, 1}} {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { mix(t, uint64(seed), size.nodes, size.partitions) })
 	}

@@ -511,7 +511,7 @@ func TestUnreadableBodyIsGivenUp(t *testing.T) {
 // A message that no node of the cluster can read is eventually skipped, but not while a
 // node that may have it is down.
 func TestBodyThatNobodyHasIsGivenUp(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	c := newCluster(t, 3, step.Config{})
 	publish := func(bodies ...string) {
 		c.publish(1, "OK", bodies...)

@@ -2,6 +2,7 @@ package core
 
 import (
 	"bytes"
+	"flag"
 	"fmt"
 	"maps"
 	"runtime/debug"
@@ -176,6 +177,7 @@ func tampered(t testing.TB, at int, change func(items []byte) []byte) (frames in
 
 // A frame with one changed byte and a valid checksum makes no node panic.
 func TestMalformedItemsCauseNoPanic(t *testing.T) {
+	testsize.Large(t)
 	draw := random.New(1)
 	frames := tampered(t, -1, nil)
 	for range testsize.Choose(30, 100) {
@@ -194,8 +196,11 @@ func TestMalformedItemsCauseNoPanic(t *testing.T) {
 // No frame makes a node panic, even if it carries a real peer's identity.
 func FuzzFrame(f *testing.F) {
 	_, heard := sampleFrames(f)
+	isFuzzing := flag.Lookup("test.fuzz").Value.String() != ""
 	for n, h := range heard {
-		f.Add(uint16(n), h.frame[h.items:])
+		if n%testsize.Pick(8, 1) == 0 || isFuzzing {
+			f.Add(uint16(n), h.frame[h.items:])
+		}
 	}
 	f.Fuzz(func(t *testing.T, n uint16, items []byte) {
 		tampered(t, int(n), func([]byte) []byte { return items })

@@ -12,6 +12,7 @@ import (
 	"pestle/broker/journal"
 	"pestle/broker/state"
 	"pestle/broker/step"
+	"pestle/internal/testsize"
 )
 
 // savedJournal is the content of a node's journal, file by file.
@@ -119,7 +120,7 @@ func TestMalformedRecordsCauseNoPanic(t *testing.T) {
 				_ = k.replay(t, at, func(x *journal.Record) { x.Index += by })
 				_ = k.replay(t, at, func(x *journal.Record) { x.Term += by })
 			}
-			stride := 1 + size/40
+			stride := 1 + size/testsize.Pick(8, 40)
 			for i := 0; i < size; i += stride {
 				_ = k.replay(t, at, func(x *journal.Record) { x.Payload = x.Payload[:i] })
 				_ = k.replay(t, at, func(x *journal.Record) { x.Payload[i] ^= 1 })

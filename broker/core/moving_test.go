@@ -12,6 +12,7 @@ import (
 	"pestle/broker/journal"
 	"pestle/broker/state"
 	"pestle/broker/step"
+	"pestle/internal/testsize"
 )
 
 // Copies of unexported constants of package storage.
@@ -184,7 +185,7 @@ func TestBacklogIsNotMoved(t *testing.T) {
 // A power loss at any step of a compaction neither loses nor duplicates a message.
 func TestPowerLossDuringMoves(t *testing.T) {
 	const stories = 3000
-	for stop := 0; stop < stories; stop += 3 {
+	for stop := 0; stop < stories; stop += testsize.Pick(17, 3) {
 		r := newRig(t, step.Config{FileSize: 4 << 10})
 		r.consumer("kept", "slow", 0).hangUp()
 		var want []string

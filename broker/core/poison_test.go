@@ -4,9 +4,11 @@ import (
 	"testing"
 
 	"pestle/broker/step"
+	"pestle/internal/testsize"
 )
 
 func TestMessageThatCrashesItsConsumerDiesAlone(t *testing.T) {
+	testsize.Large(t)
 	for _, test := range []struct {
 		partitions int
 		policy     string

@@ -11,6 +11,7 @@ import (
 	"pestle/broker/replica"
 	"pestle/broker/state"
 	"pestle/broker/step"
+	"pestle/internal/testsize"
 )
 
 // A power loss may leave the newest file torn and the file after it empty. A crash while
@@ -330,6 +331,7 @@ func TestListThatLacksAMessage(t *testing.T) {
 
 // Removing a file needs a record in the current one, which may be full to the last bytes.
 func TestIdleNodeRemovesOldFilesHoweverFullTheCurrentOneIs(t *testing.T) {
+	testsize.Large(t)
 	for size := 1; size < 4<<10; size += 16 {
 		r := newRig(t, step.Config{FileSize: 4 << 10})
 		p := r.dial()

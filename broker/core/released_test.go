@@ -13,6 +13,7 @@ import (
 	"pestle/broker/journal"
 	"pestle/broker/nsq"
 	"pestle/broker/step"
+	"pestle/internal/testsize"
 )
 
 // migrated converts a journal that an earlier release wrote to the current format.
@@ -76,6 +77,9 @@ func TestReleasedDataIsDeliveredWhole(t *testing.T) {
 			{first: []uint64{1, 2}, later: []uint64{3}},
 		} {
 			t.Run(fmt.Sprint(release, start), func(t *testing.T) {
+				if len(start.later) > 0 {
+					testsize.Large(t)
+				}
 				rec := released.Load(t, release, len(start.first)+len(start.later))
 				c := clusterOf(t, rec)
 				for _, id := range start.first {

@@ -10,6 +10,7 @@ import (
 	"pestle/broker/nsq"
 	"pestle/broker/state"
 	"pestle/broker/step"
+	"pestle/internal/testsize"
 )
 
 // The tests in this file use channel ch of topic t.
@@ -320,7 +321,7 @@ func TestHistoryOperationsInRandomOrder(t *testing.T) {
 		c := retaining(t, 3, paged(), limits[seed])
 		consumer, removed, published := c.consumer(c.topicLeader(), 5), map[string]bool{}, 0
 		var held []nsq.Notice
-		for range 150 {
+		for range testsize.Pick(50, 150) {
 			for _, m := range consumer.deliveries() {
 				if held = append(held, m); removed[m.ID.String()] {
 					t.Fatalf("seed %d: message %s was delivered after its removal", seed, m.ID)

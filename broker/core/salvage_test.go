@@ -11,6 +11,7 @@ import (
 	"pestle/broker/journal"
 	"pestle/broker/state"
 	"pestle/broker/step"
+	"pestle/internal/testsize"
 )
 
 // salvage runs Salvage on the test node's disk. It returns the intact bodies of each topic,
@@ -97,7 +98,7 @@ func TestSalvage(t *testing.T) {
 				if name == "up to the end" && seq >= files[len(files)-2] {
 					continue // Skip: with the end of the journal gone, nothing reveals how long it was.
 				}
-				for at := 0; at < len(bytes.TrimRight(original, "\x00")); at += test.stride {
+				for at := 0; at < len(bytes.TrimRight(original, "\x00")); at += test.stride * testsize.Pick(5, 1) {
 					f.cached = bytes.Clone(original)
 					test.damage(f.cached[at:])
 					checkSalvage(t, r, want, test.unknown, fmt.Sprintf("with damage at offset %d of file %d", at, seq))

@@ -535,6 +535,9 @@ func TestScale(t *testing.T) {
 		{"message size", 50_000, scaleMessageSize},
 	} {
 		t.Run(dimension.name, func(t *testing.T) {
+			if dimension.name != "idempotency keys" { // the cheapest
+				testsize.Large(t)
+			}
 			small := newScaleRun(t, dimension.n**scaleFactor)
 			dimension.run(small)
 			large := newScaleRun(t, 10*small.n)

@@ -7,11 +7,13 @@ import (
 	"slices"
 	"strconv"
 	"testing"
+
+	"pestle/internal/testsize"
 )
 
 // A keyLog agrees with a plain list, never changes what a checkpoint shares, and frees what it forgets.
 func TestKeyLogAgainstAList(t *testing.T) {
-	for seed := range uint64(40) {
+	for seed := uint64(0); seed < 40; seed += testsize.Pick[uint64](7, 1) {
 		r, p := rand.New(rand.NewPCG(seed, 0)), &Partition{}
 		g, l := &Group{Partitions: []*Partition{p}}, &p.keys
 		var list []keyRecord

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"pestle/internal/testsize"
 )
 
 // TestOffsets compares Offsets with a map as the model.
@@ -53,10 +55,11 @@ func TestOffsets(t *testing.T) {
 // scattered order. Every insertion must stay cheap: if it shifted all later spans, this
 // test would take a quarter of an hour.
 func TestOffsetsInAnyOrder(t *testing.T) {
-	const half, stride = 1 << 19, 1_000_003
+	const stride = 1_000_003
+	half := testsize.Pick[uint64](1<<15, 1<<19)
 	var set Offsets
 	model := make([]bool, 2*half)
-	for i := range uint64(2 * half) {
+	for i := range 2 * half {
 		o := 2 * (i * stride % half)
 		if i < half {
 			o++
@@ -70,7 +73,7 @@ func TestOffsetsInAnyOrder(t *testing.T) {
 			set = offsetsOf(set.Spans(), 0)
 		}
 	}
-	if n := set.Count(); n != 2*half || len(set.Spans()) != 1 {
+	if n := set.Count(); n != int64(2*half) || len(set.Spans()) != 1 {
 		t.Errorf("%d offsets in %d spans", n, len(set.Spans()))
 	}
 }

@@ -234,7 +234,7 @@ func TestImportReportsUnreadableDirectories(t *testing.T) {
 
 // Killing an import loses nothing, because the campaign is imported again.
 func TestKilledImportLosesNothing(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	if folder := os.Getenv(importFolderVar); folder != "" {
 		a, err := Open(folder)
 		if err == nil {

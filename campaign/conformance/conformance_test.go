@@ -50,6 +50,9 @@ func TestFaultsLookAsTheyShouldInSimulation(t *testing.T) {
 	testsize.Slow(t)
 	for _, p := range Plans() {
 		t.Run(p.Name, func(t *testing.T) {
+			if p.Name != "process" {
+				testsize.Large(t)
+			}
 			run, err := Simulated(p.With())
 			if err != nil {
 				t.Fatal(err)

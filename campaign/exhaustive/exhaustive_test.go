@@ -58,7 +58,7 @@ func options(worker string, parallel int) Options {
 }
 
 func TestShardsAddUpToTheWholeSearch(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	longest := func(o Options) int64 {
 		r, err := Run(t.Context(), o)
 		if err != nil || r.Status != checker.Pass {

@@ -210,7 +210,8 @@ func TestPassingRunsLeaveNothing(t *testing.T) {
 // The results do not depend on the number of workers.
 func TestOneWorkerAndThree(t *testing.T) {
 	t.Parallel()
-	one, three := options(t, losing, 24), options(t, losing, 24)
+	seeds := testsize.Pick[uint64](8, 24)
+	one, three := options(t, losing, seeds), options(t, losing, seeds)
 	one.Parallel, three.Parallel = 1, 3
 	a, b := carryOut(t, one), carryOut(t, three)
 	a.Throughput.Workers, b.Throughput.Workers = 0, 0
@@ -365,7 +366,7 @@ func names(t *testing.T, dir string) string {
 
 // The shortest run of each distinct failure is minimized exactly once.
 func TestShrink(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	o := options(t, losing, 30)
 	o.Shrink = time.Minute
 	c := carryOut(t, o)

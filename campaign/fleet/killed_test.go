@@ -18,7 +18,7 @@ import (
 // A campaign that is killed twice and then resumed has the same results as an uninterrupted
 // one.
 func TestKilledTwice(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	seeds := testsize.Choose(30, 300)
 	o := options(t, losing, uint64(seeds))
 	for _, least := range []int{seeds / 5, seeds / 2} {
@@ -65,7 +65,7 @@ func TestKilledWithAHangingWorker(t *testing.T) {
 // A worker that crashes or hangs causes a harness error for its seed only. The campaign
 // continues with a new worker.
 func TestLostWorkers(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	t.Parallel()
 	for _, c := range []struct {
 		trouble string

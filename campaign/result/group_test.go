@@ -75,7 +75,7 @@ func TestFindingsDoNotDependOnOrder(t *testing.T) {
 	runs = append(runs, corrupt, corrupt+","+unacked, "")
 	records := failing(runs)
 	want := Summarize(about(60), records)
-	for seed := range testsize.Choose[uint64](5, 20) {
+	for seed := range testsize.Pick(1, testsize.Choose[uint64](5, 20)) {
 		shuffled := slices.Clone(records)
 		rand.New(rand.NewPCG(seed, 0)).Shuffle(len(shuffled), func(i, j int) {
 			shuffled[i], shuffled[j] = shuffled[j], shuffled[i]

@@ -103,7 +103,7 @@ func (l *timeline) until(what, text string) {
 // The broker and the Antithesis workload commands are killed repeatedly. Every command that
 // is not killed must exit with 0, and the verdict must be a pass.
 func TestTheTestTemplate(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	t.Parallel()
 	l := newTimeline(t, "fsync")
 	l.run("first_topic")
@@ -140,7 +140,7 @@ func TestTheTestTemplate(t *testing.T) {
 
 // The final command detects that a broker has lost acknowledged messages.
 func TestTheTestTemplateFindsALoss(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	t.Parallel()
 	l := newTimeline(t, "memory")
 	l.run("first_topic")
@@ -168,7 +168,7 @@ func TestTheTestTemplateFindsALoss(t *testing.T) {
 // The Antithesis workload commands succeed even if no broker is reachable. Only the final
 // command requires a broker.
 func TestTheTestTemplateWithoutABroker(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	t.Parallel()
 	l := newTimeline(t, "fsync")
 	l.run("first_topic")
@@ -235,7 +235,7 @@ properties: [no-data-corruption, no-phantom-messages, no-data-loss]
 // When a process of a real run calls stop-faults, no planned fault starts, and the run
 // still passes.
 func TestStopFaultsInARun(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	t.Parallel()
 	dir, scenario := filepath.Join(t.TempDir(), "run"), filepath.Join(t.TempDir(), "kills.yaml")
 	if err := os.WriteFile(scenario, []byte(someKills), 0o600); err != nil {

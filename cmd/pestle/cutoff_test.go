@@ -113,7 +113,7 @@ func (c *cutter) checkListed(dir string) {
 }
 
 func TestTheGateCountsEveryRunOfCampaignsThatAreCutOff(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	t.Parallel()
 	signals := []syscall.Signal{0, syscall.SIGKILL, syscall.SIGINT, syscall.SIGTERM} // 0 stands for the budget
 	for seed := range testsize.Choose(4, 24) {

@@ -51,7 +51,7 @@ func (v visitor) want(code int, dir, line, text string) string {
 }
 
 func TestAFailureRepeatsAtAnotherPathForAnotherUser(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	if _, err := exec.LookPath("python3"); err != nil {
 		t.Skip("the service needs Python")
 	}

@@ -51,7 +51,7 @@ func manifestArgs(name string, more ...string) []string {
 
 // TestKubernetesPods runs the manifest's containers as processes, without a cluster.
 func TestKubernetesPods(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	t.Parallel()
 	dir, volume := userFolder(t), t.TempDir()
 	container := func(job int, index string, flags ...string) *exec.Cmd {

@@ -39,12 +39,20 @@ func TestMain(m *testing.M) {
 func TestScripts(t *testing.T) {
 	testsize.Slow(t)
 	t.Parallel()
+	cache := t.TempDir()
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script", RequireExplicitExec: true,
+		Setup: func(env *testscript.Env) error {
+			env.Setenv("XDG_CACHE_HOME", cache)
+			env.Setenv("GOGC", "400") // most commands then end before their first garbage collection
+			return nil
+		},
 		Condition: func(name string) (bool, error) {
 			switch name {
 			case "full":
 				return testsize.Choose(false, true), nil
+			case "large":
+				return testsize.Pick(false, true), nil
 			case "root":
 				return os.Geteuid() == 0, nil
 			case "docker":

@@ -12,7 +12,7 @@ import (
 )
 
 func TestCompanionOfARelease(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	if runtime.GOOS != "linux" {
 		t.Skip("the companion is a Linux program")
 	}

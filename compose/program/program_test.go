@@ -75,7 +75,7 @@ func TestOtherKindsOfBuildAreUnfit(t *testing.T) {
 }
 
 func TestUnfitSaysWhatIsWrong(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	source := write(t)
 	built := compile(t, source, []string{"CGO_ENABLED=0", "GOOS=linux"}, "-tags=chaos")
 	// The first bytes of an ELF program header are its type and its flags.
@@ -99,7 +99,7 @@ func TestUnfitSaysWhatIsWrong(t *testing.T) {
 }
 
 func TestFindBuildsFromWorkingDirectory(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	cache, err := exec.Command("go", "env", "GOCACHE").Output()
 	if err != nil {
 		t.Fatal(err)

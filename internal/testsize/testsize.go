@@ -2,7 +2,8 @@
 //
 //	go test -short ./...                 unit tests
 //	go test ./...                        also the tests that call Slow
-//	PESTLE_TEST_FULL=1 go test …         also the tests that call Full, and the large sizes of Choose
+//	PESTLE_TEST_LARGE=1 go test …        also the tests that call Large, and the large sizes of Pick
+//	PESTLE_TEST_FULL=1 go test …         also the tests that call Full, and the full sizes of Choose
 //	PESTLE_TEST_INTEGRATION=1 go test …  also the tests that call Integration
 package testsize
 
@@ -17,12 +18,35 @@ const IntegrationVariable = "PESTLE_TEST_INTEGRATION"
 // fullVariable is the environment variable that makes tests run at their full size.
 const fullVariable = "PESTLE_TEST_FULL"
 
+// largeVariable is the environment variable that selects the sizes which every change must pass in CI.
+const largeVariable = "PESTLE_TEST_LARGE"
+
+func isLarge() bool { return os.Getenv(largeVariable) != "" || os.Getenv(fullVariable) != "" }
+
 // Slow skips the test under -short. It is for tests that take more than about a second.
 func Slow(t testing.TB) {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("slow: it runs without -short")
 	}
+}
+
+// Large is like Slow, but also skips the test in a plain go test. It is for tests that every change
+// must pass, and that need several seconds of CPU time.
+func Large(t testing.TB) {
+	t.Helper()
+	Slow(t)
+	if !isLarge() {
+		t.Skipf("large test: set %s=1, or run .ci/run test", largeVariable)
+	}
+}
+
+// Pick returns small in a plain go test, and large if tests run at their large or full size.
+func Pick[T any](small, large T) T {
+	if isLarge() {
+		return large
+	}
+	return small
 }
 
 // Full skips the test unless tests run at their full size. It is for searches over seeds, and

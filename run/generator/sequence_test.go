@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"pestle/faults"
+	"pestle/internal/testsize"
 )
 
 func TestAnInterruptionComesOnceAtItsPointOrAfterItsWait(t *testing.T) {
@@ -26,7 +27,7 @@ func TestAnInterruptionComesOnceAtItsPointOrAfterItsWait(t *testing.T) {
 
 func TestSequencesWaitForPointsThatExist(t *testing.T) {
 	awaited := 0
-	for seed := range uint64(20) {
+	for seed := range testsize.Pick[uint64](4, 20) {
 		w := newPlayback(Config{Seed: seed, Kinds: []string{"drawn-1", "drawn-2"}, MaxReady: MostReady, MaxRequest: largestRequest, MaxLevel: 3})
 		w.run(30 * second)
 		for name := range w.generator.points {

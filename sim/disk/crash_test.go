@@ -119,10 +119,11 @@ func (m *naive) content() string {
 func TestPowerLoss(t *testing.T) {
 	testsize.Slow(t)
 	played := 0
+	keys := testsize.Pick(1, 6)
 	for i := range len(steps) * len(steps) * len(steps) {
 		sequence := []int{i % len(steps), i / len(steps) % len(steps), i / len(steps) / len(steps)}
 		for how := range lot.Policies {
-			for key := range uint64(6) {
+			for key := range uint64(keys) {
 				if !losePowerAfter(t, sequence, how, key) {
 					break
 				}
@@ -130,7 +131,7 @@ func TestPowerLoss(t *testing.T) {
 			}
 		}
 	}
-	if played < 10_000 {
+	if played < 10_000*keys/6 {
 		t.Errorf("only %d were possible", played)
 	}
 }
@@ -171,7 +172,7 @@ func TestPowerLossReachesEverything(t *testing.T) {
 	for _, test := range tests {
 		for how, want := range []int{lot.Prefix: test.prefix, lot.Paged: test.paged, lot.Torn: test.torn} {
 			seen := map[string]bool{}
-			for seed := range uint64(1500) {
+			for seed := range testsize.Pick[uint64](400, 1500) {
 				d := instant(seed)
 				play(t, d, "create 1 8192\n"+test.transcript)
 				l := lot.Draw(d.crash, len(d.pending))

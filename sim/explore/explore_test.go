@@ -46,7 +46,7 @@ func TestRestoredClusterRunsLikeANewOne(t *testing.T) {
 	testsize.Slow(t)
 	s := newSearcher(t)
 	s.verifyEvery = testsize.Choose(5, 1)
-	for _, name := range SceneNames() {
+	for _, name := range testsize.Pick(SceneNames()[:1], SceneNames()) {
 		if r := mustPass(t, s, Job{Schedule{Scene: name}, 1, []string{"kill"}}); r.Executions == 0 {
 			t.Errorf("%s has no execution", name)
 		}
@@ -55,7 +55,7 @@ func TestRestoredClusterRunsLikeANewOne(t *testing.T) {
 
 // Each schedule that the search cuts short must end like one that it ran.
 func TestPruningLosesNoScheduleAndNoOutcome(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	s, whole := newSearcher(t), Job{Schedule{Scene: "publish"}, 2, []string{"delay", "disconnect"}}
 	pruned := mustPass(t, s, whole)
 	var all []Job

@@ -341,7 +341,7 @@ func TestStaticEveryFeatureHasAProbe(t *testing.T) {
 }
 
 func TestEverySystemWithEveryFeature(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	names := slices.Sorted(maps.Keys(featureProbes))
 	plans, effects := map[string]scenarios.Plan{}, map[string][]workload.Effect{}
 	for _, name := range names {

@@ -1,4 +1,4 @@
-package catalog
+package catalog_test
 
 import (
 	"os"
@@ -7,6 +7,7 @@ import (
 
 	"pestle/run/evidence"
 	"pestle/systems"
+	"pestle/systems/catalog"
 	"pestle/systems/target"
 )
 
@@ -32,7 +33,7 @@ func TestEachSystemRanksItsLogLines(t *testing.T) {
 		{"beanstalkd", "beanstalkd: file.c:440 in warnpos: binlog.1:72: unexpected EOF reading 80 bytes (got 3): job struct", evidence.Serious},
 		{"pestle", `time=2026-05-04T12:00:00.1Z level=WARN msg="peer is unreachable; dropping its frames until it reconnects"`, evidence.Expected},
 	} {
-		system, err := Open(target.Target{Kind: c.kind}.Complete())
+		system, err := catalog.Open(target.Target{Kind: c.kind}.Complete())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -27,7 +27,7 @@ import (
 // // want-above "text" on the line after. The text is a part of the message.
 // Nothing else may be found.
 func TestFindings(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	rings := purity.Rings{
 		{Path: "mixed", Drivers: []string{"open.go"}},
 		{Path: "pure"},

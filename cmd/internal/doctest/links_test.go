@@ -42,6 +42,13 @@ func TestStaticLinksAndFileReferencesResolve(t *testing.T) {
 		}
 		return string(text)
 	}
+	known := map[string][]string{}
+	anchorsOf := func(path string) []string {
+		if known[path] == nil {
+			known[path] = anchors(read(path))
+		}
+		return known[path]
+	}
 	for _, page := range pages {
 		path := filepath.Join(root, page.Path)
 		text := read(path)
@@ -56,7 +63,7 @@ func TestStaticLinksAndFileReferencesResolve(t *testing.T) {
 			}
 			if _, err := os.Stat(target); err != nil {
 				t.Errorf("%s links to %s, which does not exist", page.Path, m[1])
-			} else if fragment != "" && !slices.Contains(anchors(read(target)), fragment) {
+			} else if fragment != "" && !slices.Contains(anchorsOf(target), fragment) {
 				t.Errorf("%s links to %s, but that page has no such heading", page.Path, m[1])
 			}
 		}

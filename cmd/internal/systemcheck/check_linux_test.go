@@ -80,7 +80,7 @@ func TestCorrectClientPasses(t *testing.T) {
 }
 
 func TestMistakesAreNamed(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	const long = time.Minute // for mistakes that make something happen too early
 	for _, c := range []struct {
 		bug, more, step, request, says string
