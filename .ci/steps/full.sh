@@ -284,7 +284,7 @@ step_compose() {
 step project-faults 'a Compose project: every kind of fault, a campaign, and the data of the original'
 step_project_faults() {
 	check_project correct unsynced no_target faults campaign real_time
-	.ci/check-learning "$pestle" probe plain_http all_faults
+	.ci/check-learning "$pestle" probe plain_http all_faults released
 	need_programs gcc:gcc
 	CGO_ENABLED=1 go build -o "$pestle-linked" ./cmd/pestle # as go install links it
 	.ci/check-project "$pestle-linked" canaries

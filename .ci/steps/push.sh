@@ -58,6 +58,8 @@ step compat 'commands, files, JSON fields, fingerprints and Go APIs of the earli
 step_compat() {
 	need_go
 	need_programs python3:python3
+	need_docker_engine
+	need_docker_compose # it reads the project of a learned scenario
 	if [[ $(git rev-parse --is-shallow-repository) == true ]]; then
 		echo 'This clone is shallow, so rolling upgrades from releases that it lacks are skipped; run git fetch --unshallow.'
 	fi

@@ -53,6 +53,7 @@ const (
 // Facts that hold from 0.6.0 on.
 const (
 	hasPromises = "scenario-key .application.promises"
+	hasLearning = "flag pestle init --example type"
 )
 
 // readers returns the names of the readers for the release with these facts.

@@ -24,8 +24,10 @@
 //	              with its client program and the transcript of their run; from 0.4.0 on
 //	              also an offline backup, and both client libraries with a program each
 //	contents.txt  what the release itself found in the files of files.tar
+//	stack.yaml    of 0.6.0: what pestle init --example learned, which .ci/check-learning also runs;
+//	              stored.tar has its plan, and a run with standard faults and promises
 //
-// From 0.5.0 on, each of these parts is a Zstandard patch to the same part of the release that
+// From 0.5.0 on, each part but stack.yaml is a Zstandard patch to the same part of the release that
 // base.txt names. After you record a release again, record all later ones again too.
 // From 0.6.0 on, a recording has all names, but stored data only for the facts that its base lacks.
 //

@@ -32,7 +32,12 @@ var recordedRuns = []struct {
 	{"run app.yaml --set application.env.BUG=ack-first --out process-standard-fail", 1, hasStandard},
 	{"campaign application.yaml --seeds 1 --subject release-1 --out labelled/application", 0, hasSubjects},
 	{"gate --policy labelled.yaml labelled/application --out labelled-decision", 0, hasSubjects},
+	{"init --app python", 0, hasPromises},
+	{"run app.yaml --set application.env.BUG=no-dedup --set application.promises.crash=[no-loss,recovery] --out " + promisesRun, 1, hasPromises},
 }
+
+// promisesRun is the run of a service that repeats effects, which it may do only after a crash.
+const promisesRun = "process-promises"
 
 // recordedNoise is the noise of the recorded vm run.
 const recordedNoise = "7"
@@ -95,6 +100,7 @@ func recordData(p Program, facts Facts, scratch string, out recording, progress 
 	}{
 		{"running real processes", true, func() error { return recordRuns(p, facts, stored) }},
 		{"running a Compose project", facts[hasCompose] != "", func() error { return recordComposeRun(p, stored) }},
+		{"learning a Compose project", facts[hasLearning] != "", func() error { return recordLearning(p, scratch, stored, out) }},
 		{"writing and reading a cluster's data and the configuration files", len(facts.readers()) > 0, func() error { return recordFiles(p, facts, scratch, stored, out) }},
 		{"collecting the causes of violations", facts[hasRuns] != "", func() error { return recordCauses(p, scratch, out) }},
 	} {
