@@ -87,8 +87,7 @@ func Dial(ctx context.Context, cfg Config) (*Client, error) {
 // publishes, and disconnects. Each of the two waits lasts at most Config.ShutdownTimeout. It
 // returns ErrAbandoned if one was too short, and the first error of a PublishAsync without a
 // callback that failed meanwhile. An unanswered message of Fetch counts as a running handler, unless
-// it came from the calling goroutine's latest Fetch. One that the program no longer refers to is
-// abandoned without the wait.
+// it came from the calling goroutine's latest Fetch. Close logs at once that it waits for such messages.
 //
 // On the goroutine of a handler, Close starts the shutdown and waits only for pending publishes. On
 // that of a callback, it does not wait. Consume, and a Close from elsewhere, then wait for the end

@@ -318,26 +318,6 @@ func TestCloseSaysAtOnceWhatItWaitsFor(t *testing.T) {
 	})
 }
 
-func TestCloseDoesNotWaitForADroppedMessage(t *testing.T) {
-	simulate(t, Config{}, all, func(w *world) {
-		w.fetchOneFrom()
-		began := time.Now()
-		wantError(w, await(w, start(w.Close)), ErrAbandoned)
-		want(w, "whether Close took under a second", time.Since(began) < time.Second, true)
-	})
-}
-
-func TestCloseWaitsForACopyOfAFetchedMessage(t *testing.T) {
-	simulate(t, Config{}, all, func(w *world) {
-		_, d := w.fetchOneFrom()
-		copied := *d
-		closed := start(w.Close)
-		time.Sleep(time.Second)
-		wantNoError(w, copied.Finish())
-		wantNoError(w, await(w, closed))
-	})
-}
-
 func TestCloseDoesNotWaitForTheBatchOfItsCaller(t *testing.T) {
 	simulate(t, Config{}, all, func(w *world) {
 		w.fetchOneFrom()

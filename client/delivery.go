@@ -1,7 +1,6 @@
 package client
 
 import (
-	"runtime"
 	"strings"
 	"time"
 
@@ -28,8 +27,7 @@ type Delivery struct {
 	TTL       time.Duration // as it was published; 0 for none
 
 	*lease
-	lane  lane
-	claim *claim // nil unless it is fetched
+	lane lane
 }
 
 // partitionDigits is the length of the part of an ID that the messages of a partition share.
@@ -125,7 +123,6 @@ func (d *Delivery) finishImplicitly() {
 
 func (d *Delivery) answerNow(to leaseState, command func(*nsq.Client)) (err error) {
 	d.from.change(func() { err = d.answer(to, command) })
-	runtime.KeepAlive(d.claim)
 	return err
 }
 
@@ -140,7 +137,6 @@ func (d *Delivery) answerAndWait(to leaseState, needs nsq.Capabilities, name str
 			result = s.request((*nsq.Client).Ping, &confirmation{lease: d.lease, answer: to})
 		}
 	})
-	runtime.KeepAlive(d.claim)
 	if err != nil {
 		return err
 	}

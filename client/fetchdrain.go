@@ -1,29 +1,14 @@
 package client
 
-import (
-	"runtime"
-	"time"
-	"weak"
-)
+import "time"
 
 // This file decides which fetched messages a shutdown waits for.
 
-const (
-	// answerPoll is how often a shutdown looks whether the fetched messages are answered.
-	answerPoll = 10 * time.Millisecond
-	// firstCollection is how long a shutdown waits before it runs the garbage collector to find
-	// dropped messages. The time doubles after each run.
-	firstCollection = 100 * time.Millisecond
-)
-
-// claim is referred to only by a fetched Delivery and its copies. Once it is garbage, nobody can answer.
-type claim struct {
-	_ *byte // the runtime may combine small objects that have no pointers
-}
+// answerPoll is how often a shutdown looks whether the fetched messages are answered.
+const answerPoll = 10 * time.Millisecond
 
 // loan describes a message that Fetch has returned.
 type loan struct {
-	claim weak.Pointer[claim]
 	taker string // the ID of the goroutine, until that fetches again
 	left  bool   // the taker waits for the shutdown, which therefore must not wait for the taker
 }
@@ -33,8 +18,7 @@ func (f *fetcher) lend(batch []*Delivery) {
 	shared := &outputs{began: moments.Load()}
 	for _, d := range batch {
 		d.outputs = shared
-		d.claim = new(claim)
-		f.taken[d.lease] = &loan{claim: weak.Make(d.claim)}
+		f.taken[d.lease] = &loan{}
 	}
 }
 
@@ -67,39 +51,30 @@ func (f *fetcher) leaveLatest(caller string) {
 	}
 }
 
-// countUnanswered counts the messages that the application may still answer, and those that it has dropped.
-func (f *fetcher) countUnanswered() (held, dropped int) {
+// countUnanswered counts the messages that the application may still answer.
+func (f *fetcher) countUnanswered() (held int) {
 	f.Lock()
 	defer f.Unlock()
 	for l, lent := range f.taken {
-		switch {
-		case l.state > confirming || lent.left:
-		case l.state == handling && lent.claim.Value() == nil:
-			dropped++
-		default:
+		if l.state <= confirming && !lent.left {
 			held++
 		}
 	}
-	return held, dropped
+	return held
 }
 
 func (f *fetcher) drain() {
 	cfg, began := &f.client.cfg, time.Now()
-	held, dropped := f.countUnanswered()
+	held := f.countUnanswered()
 	if held > 0 {
 		cfg.Log.Warn("pestle: the shutdown waits for the answers to fetched messages",
 			"count", held, "topic", f.topic, "channel", f.name, "timeout", cfg.ShutdownTimeout)
 	}
-	nextCollection := firstCollection
 	for held > 0 && time.Since(began) < cfg.ShutdownTimeout {
 		time.Sleep(answerPoll)
-		if time.Since(began) >= nextCollection {
-			runtime.GC()
-			nextCollection = 2 * time.Since(began)
-		}
-		held, dropped = f.countUnanswered()
+		held = f.countUnanswered()
 	}
 	if f.client.open.Err() != nil {
-		f.client.counters.abandoned.Add(int64(held + dropped))
+		f.client.counters.abandoned.Add(int64(held))
 	}
 }
