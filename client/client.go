@@ -69,6 +69,7 @@ func Dial(ctx context.Context, cfg Config) (*Client, error) {
 	c.closed = make(chan struct{})
 	attempts := make(chan error, len(cfg.Clusters))
 	c.publisher = startPublisher(c, attempts)
+	openClients.Store(c, nil)
 	var failures []error
 	for len(failures) < len(cfg.Clusters) && ctx.Err() == nil {
 		select {
@@ -120,6 +121,7 @@ func (c *Client) startClosing() {
 	go func() {
 		defer close(c.closed)
 		c.closeErr = c.shutDown()
+		openClients.Delete(c)
 		c.life.end()
 	}()
 }

@@ -19,7 +19,7 @@ import (
 // Use callbacks to tell apart the failures of independent goroutines.
 func (c *Client) Flush(ctx context.Context) error {
 	f := &c.publisher.failures
-	caller, before := outputsOf(ctx), f.latest.Load()
+	before := f.latest.Load()
 	if err := c.publisher.flush(ctx); err != nil {
 		return err
 	}
@@ -27,17 +27,29 @@ func (c *Client) Flush(ctx context.Context) error {
 	if latest == nil {
 		return nil
 	}
-	if caller != nil {
+	if caller := outputsOf(ctx); caller != nil {
 		return f.takeFor(caller)
 	}
 	var err error
 	if latest != before {
 		err = *latest
 	}
-	for _, o := range c.listUnanswered() {
-		err = cmp.Or(err, f.findUnowned(o))
+	for _, source := range listOpenClients() {
+		for _, o := range source.listUnanswered() {
+			err = cmp.Or(err, f.findUnowned(o))
+		}
 	}
 	return cmp.Or(f.takeUnreported(), err)
+}
+
+// openClients has a key for each open *Client, because a program may consume with one and publish with another.
+var openClients sync.Map
+
+func listOpenClients() (list []*Client) {
+	for c := range openClients.Range {
+		list = append(list, c.(*Client))
+	}
+	return list
 }
 
 // listUnanswered returns the outputs of the messages that the application has yet to answer.
@@ -72,6 +84,16 @@ type outputs struct {
 	began    uint64       // the moment at which the application got the message
 	unstored atomic.Int64 // calls of PublishAsync with the handler's context that have no receipt
 	ended    atomic.Bool  // the handler has returned
+}
+
+// mayBeIncomplete reports whether a publish that may be among the outputs is not known to be stored.
+func (o *outputs) mayBeIncomplete() bool {
+	for _, c := range listOpenClients() {
+		if c.publisher.failures.findUnowned(o) != nil {
+			return true
+		}
+	}
+	return o.unstored.Load() > 0
 }
 
 type outputsKey struct{}

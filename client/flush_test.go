@@ -4,6 +4,7 @@ import (
 	"context"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"pestle/broker/nsq"
 )
@@ -101,5 +102,34 @@ func TestTheContextOfAnEndedHandlerNamesNoOwner(t *testing.T) {
 		running := w.startHandler(2)
 		w.failPublish(ended)
 		w.wantOneFailure(running)
+	})
+}
+
+func TestAFlushThatOutlivesItsHandlerGetsTheFailure(t *testing.T) {
+	simulateFlushes(t, func(w *flushWorld) {
+		ctx := w.startHandler(1)
+		wantNoError(w, w.PublishAsync(ctx, Message{Topic: "t", Body: []byte("x")}, nil))
+		flushed := start(func() error { return w.Flush(ctx) })
+		w.endHandler()
+		w.publishing.refuse(w.publishing.expectPublish("x"), nsq.CodePubFailed, "TOPIC_NOT_FOUND text")
+		wantError(w, await(w, flushed), ErrNotStored)
+	})
+}
+
+func TestAFailureIsKeptForTheMessagesOfAnotherClient(t *testing.T) {
+	simulate(t, Config{}, all, func(w *world) {
+		_, d := w.fetchOneFrom()
+		other, err := Dial(w.Context(), Config{Addresses: []string{"a:1"}, Dial: w.dial, Heartbeat: time.Minute, Log: w.cfg.Log})
+		wantNoError(w, err)
+		defer other.Close()
+		n := w.accept()
+		wantNoError(w, other.PublishAsync(w.Context(), Message{Topic: "t", Body: []byte("x")}, nil))
+		n.refuse(n.expectPublish("x"), nsq.CodePubFailed, "TOPIC_NOT_FOUND text")
+		for range 2 {
+			wantError(w, other.Flush(w.Context()), ErrNotStored)
+		}
+		d.from.change(func() { d.expire(errExpired) })
+		wantNoError(w, other.Flush(w.Context()))
+		wantError(w, d.Finish(), ErrLeaseLost)
 	})
 }

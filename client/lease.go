@@ -111,8 +111,7 @@ func (l *lease) allowsLateFinish() bool {
 	}
 	next := l.from.held[l.id]
 	copyRuns := next != nil && next.state == handling
-	mayLackOutput := l.outputs.unstored.Load() > 0 || l.from.client.publisher.failures.findUnowned(l.outputs) != nil
-	return !copyRuns && !mayLackOutput
+	return !copyRuns && !l.outputs.mayBeIncomplete()
 }
 
 // expire ends a lease whose time is up. The broker decides whether a finish is then too late.
