@@ -75,8 +75,8 @@ class Client:
         """Wait for the pending publishes, and raise if a submit() has failed that may be the caller's.
 
         In a handler or a with block, it waits and raises for the submits of that handler, of its
-        tasks and of the blocks around and inside it, and for those outside all handlers since its
-        message was delivered. Elsewhere, any submit may be the caller's.
+        tasks and of the blocks around and inside it, and for those that a pool or a shared worker
+        may have made since its message was delivered. Elsewhere, any submit may be the caller's.
         """
         await self._publisher.flush(find_calling_task())
 

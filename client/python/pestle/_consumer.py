@@ -58,6 +58,7 @@ class Consumer:
 
     def _note_taken(self, deliveries: list[Delivery]) -> None:
         caller = find_caller()
+        self._shared.takers.add(caller)
         self._latest[caller] = [delivery._lease for delivery in deliveries]
         for delivery in deliveries:
             delivery._lease.taker = ref(caller)

@@ -1,7 +1,6 @@
 """Remembers the failures of submit() for the calls of flush() that must raise them."""
 
 import asyncio
-import contextlib
 import copy
 import threading
 from collections.abc import Coroutine
@@ -9,10 +8,11 @@ from contextvars import ContextVar
 from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, NamedTuple
-from weakref import WeakSet, ref
+from weakref import WeakKeyDictionary, WeakSet, ref
 
 from ._errors import Error
-from ._handling import Handling, is_alive, list_running, moments
+from ._handling import Handling, find_task, is_alive, list_running, moments
+from ._shared import Shared
 
 _calling_task: ContextVar[object] = ContextVar("pestle.calling_task", default=None)
 
@@ -24,9 +24,7 @@ class ForCallingTask(partial[Coroutine[Any, Any, None]]):
     """
 
     def __call__(self, /, *arguments: object, **options: object) -> Coroutine[Any, Any, None]:
-        task = None
-        with contextlib.suppress(RuntimeError):  # No event loop runs on this thread.
-            task = asyncio.current_task()
+        task = find_task()
 
         async def run() -> None:
             _calling_task.set(task)
@@ -55,14 +53,28 @@ class Origin(NamedTuple):
         return not self.handling and not self.left_by_handler
 
 
+class _Child:
+    """The submits since the latest flush of a task that a handler has started."""
+
+    def __init__(self, task: object) -> None:
+        self._task = ref(task)
+        self.flushed = False
+        self.failure: _Unowned | None = None
+
+    @property
+    def may_serve_others(self) -> bool:
+        """Whether it may be a shared worker, which has only inherited the context of its first user."""
+        return not self.flushed and is_alive(self._task())
+
+
 class Submit(NamedTuple):
     origin: Origin
     moment: int
+    child: _Child | None
 
-
-def note_submit(actor: object) -> Submit:
-    blocks = list_running()
-    return Submit(Origin(ref(actor), blocks[0] if blocks else None), next(moments))
+    @property
+    def may_be_shared(self) -> bool:
+        return self.child.may_serve_others if self.child else self.origin.is_unowned
 
 
 class Caller:
@@ -82,11 +94,11 @@ class Caller:
 
     def may_own(self, submit: Submit) -> bool:
         follows_delivery = any(block.delivered < submit.moment for block in self.blocks)
-        return self.answers_for(submit.origin) or (submit.origin.is_unowned and follows_delivery)
+        return self.answers_for(submit.origin) or (submit.may_be_shared and follows_delivery)
 
 
 class _Unowned(NamedTuple):
-    """The latest failure outside all handlers."""
+    """The latest failure among some submits that may be the work of any handler."""
 
     error: Error
     submitted: int  # the latest moment of any such failed submit
@@ -94,6 +106,10 @@ class _Unowned(NamedTuple):
 
     def is_news_to(self, block: Handling) -> bool:
         return block.delivered < self.submitted and block not in self.told
+
+
+def _supersede(earlier: _Unowned | None, submit: Submit, error: Error) -> _Unowned:
+    return _Unowned(error, max(earlier.submitted if earlier else 0, submit.moment), WeakSet())
 
 
 @dataclass(slots=True)
@@ -133,11 +149,27 @@ class Failures:
     kept until the deliveries whose output it may be are answered.
     """
 
-    def __init__(self, unanswered: set[int]) -> None:
-        self._unanswered = unanswered
+    def __init__(self, shared: Shared) -> None:
+        self._shared = shared
         self._open: dict[Origin, _Failure] = {}
         self._merged = 0  # the size of _open after the latest merge
         self._unowned: _Unowned | None = None
+        self._children: WeakKeyDictionary[object, _Child] = WeakKeyDictionary()  # by task
+        self._failed_children: set[_Child] = set()
+        self._repeats: WeakKeyDictionary[object, _Failure] = WeakKeyDictionary()  # by actor, until it submits
+
+    def note_submit(self, actor: object) -> Submit:
+        self._repeats.pop(actor, None)  # A loop that submits again until its flush succeeds must end.
+        blocks = list_running()
+        origin = Origin(ref(actor), blocks[0] if blocks else None)
+        is_child = blocks and isinstance(actor, asyncio.Task) and blocks[0].task != origin.actor
+        child = self._children.setdefault(actor, _Child(actor)) if is_child else None
+        return Submit(origin, next(moments), child)
+
+    def note_flush(self, actor: object) -> Caller:
+        if child := self._children.pop(actor, None):
+            child.flushed = True
+        return Caller(actor)
 
     def add(self, submit: Submit, error: Error) -> None:
         origin = submit.origin
@@ -145,8 +177,11 @@ class Failures:
             origin = origin._replace(actor=None)
         error = copy.copy(error)  # The traceback of the original would keep the actor alive.
         if origin.is_unowned:
-            earlier = self._unowned.submitted if self._unowned else 0
-            self._unowned = _Unowned(error, max(earlier, submit.moment), WeakSet())
+            self._unowned = _supersede(self._unowned, submit, error)
+            self._shared.failed_submit = self._unowned.submitted
+        elif submit.child and submit.child.may_serve_others:
+            submit.child.failure = _supersede(submit.child.failure, submit, error)
+            self._failed_children.add(submit.child)
         self._insert(origin, _Failure(error, submit.moment))
         if len(self._open) > 2 * self._merged:
             self._merge_ended()
@@ -156,16 +191,27 @@ class Failures:
         self._merge_ended()
         origins = sorted(filter(caller.answers_for, self._open), key=lambda origin: origin.actor != caller.actor)
         errors = [self._take_from(origin, caller) for origin in origins]
-        for block in caller.blocks:
-            if self._unowned and self._unowned.is_news_to(block):
-                errors.append(self._unowned.error)
-                self._unowned.told.add(block)
+        for unowned in [self._unowned, *(child.failure for child in self._failed_children)]:
+            for block in caller.blocks:
+                if unowned and unowned.is_news_to(block):
+                    errors.append(unowned.error)
+                    unowned.told.add(block)
+        repeat = None if caller.blocks else self._repeats.get(caller.actor())
+        if repeat and self._may_be_output(repeat):
+            errors.append(repeat.error)
         return next(filter(None, errors), None)
+
+    def _repeat_for_pool(self, actor: object, failure: _Failure) -> None:
+        """Keep a failure for an actor that takes no deliveries, because its next flush may be for another caller."""
+        if actor not in self._shared.takers:
+            self._repeats[actor] = max(failure, self._repeats.get(actor, failure), key=lambda each: each.submitted)
 
     def _take_from(self, origin: Origin, caller: Caller) -> Error | None:
         failure, is_submitter = self._open[origin], origin.actor == caller.actor
         concerns_newcomers = origin.is_unowned and self._may_be_output(failure)
         is_news = failure.tell(caller.actor, concerns_newcomers)
+        if is_news and concerns_newcomers:
+            self._repeat_for_pool(caller.actor(), failure)
         if not origin.handling:
             failure.heard |= is_submitter
         elif not caller.blocks:  # Each such call may be the one that a pool makes for the handler.
@@ -186,9 +232,8 @@ class Failures:
         return not (may_serve_others and self._may_be_output(failure))
 
     def _may_be_output(self, failure: _Failure) -> bool:
-        """Report whether the application may still finish a delivery that it held at the submit."""
-        unanswered = self._unanswered.copy()  # The garbage collector may change the set on any thread.
-        return any(moment < failure.submitted for moment in unanswered)
+        """Report whether the application still holds a delivery that it held at the submit."""
+        return any(moment < failure.submitted for moment in self._shared.unanswered)
 
     def _insert(self, origin: Origin, failure: _Failure) -> None:
         if (earlier := self._open.setdefault(origin, failure)) is not failure:
@@ -196,6 +241,7 @@ class Failures:
 
     def _merge_ended(self) -> None:
         """Combine the failures of actors and handlers that have ended, so that they do not pile up."""
+        self._failed_children = {child for child in self._failed_children if child.may_serve_others}
         before, self._open = self._open, {}
         for origin, failure in before.items():
             if self._is_settled(origin, failure):

@@ -5,6 +5,7 @@ import itertools
 import threading
 from collections.abc import Mapping
 from contextvars import ContextVar
+from weakref import ref
 
 moments = itertools.count(1)  # It orders events, even within one tick of a clock.
 
@@ -32,12 +33,14 @@ class Handlers:
 class Handling:
     """One run of a handler. Creating it, on any thread, makes it current for the caller and its new tasks."""
 
-    __slots__ = ("__weakref__", "_handlers", "delivered", "headers", "outer")
+    __slots__ = ("__weakref__", "_handlers", "delivered", "headers", "outer", "task")
 
     def __init__(self, handlers: Handlers, headers: Mapping[str, str], delivered: int) -> None:
         self._handlers, self.headers = handlers, headers
         self.outer: Handling | None = current.get()
         self.delivered = delivered  # the moment at which the application got the message
+        task = find_task()
+        self.task = ref(task) if task else None
         handlers.running.add(self)
         current.set(self)
 
@@ -76,6 +79,14 @@ def is_alive(caller: object) -> bool:
     if isinstance(caller, threading.Thread):
         return caller.is_alive()
     return isinstance(caller, asyncio.Task) and not caller.done()
+
+
+def find_task() -> object:
+    """Return the current task, or None on a thread without an event loop."""
+    try:
+        return asyncio.current_task()
+    except RuntimeError:
+        return None
 
 
 def find_caller() -> object:

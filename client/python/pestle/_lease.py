@@ -110,16 +110,9 @@ class Lease:
         if state not in NEXT:
             stats = self.connection.shared.stats
             stats.in_flight -= 1
-            self._end_answering()
+            self.connection.shared.unanswered.discard(self.handed_over)
             setattr(stats, state, getattr(stats, state) + 1)
         return True
-
-    def _end_answering(self) -> None:
-        unanswered = self.connection.shared.unanswered
-        if self.may_finish:  # A late finish is possible for as long as the application has the delivery.
-            weakref.finalize(self, unanswered.discard, self.handed_over)
-        else:
-            unanswered.discard(self.handed_over)
 
     def is_running(self) -> bool:
         """Report whether the application may still be working on the message."""
@@ -138,7 +131,9 @@ class Lease:
         """Send a FIN, and report whether that was possible. The broker decides whether it is too late."""
         copy = self.table.held.get(self.id)
         copy_runs = copy is not None and copy.state == "handling"  # The broker would take the FIN for its answer.
-        is_late = self.may_finish and not copy_runs and not self.connection.error
+        # flush() keeps no failure for a lost delivery.
+        may_lack_output = self.handed_over < self.connection.shared.failed_submit
+        is_late = self.may_finish and not copy_runs and not may_lack_output and not self.connection.error
         self.may_finish = False
         if not is_late and not self.become("finished"):
             return False

@@ -15,7 +15,7 @@ from . import _wire as wire
 from ._buffer import Buffer, Share
 from ._connection import DENIALS, Connection
 from ._errors import Error, NotStored, OutcomeUnknown, log, look_up
-from ._failures import Caller, Failures, Submit, note_submit
+from ._failures import Failures, Submit
 from ._link import Link, backoff, explain
 from ._options import PublishOptions, check_range
 from ._shared import Shared
@@ -77,7 +77,7 @@ class Publisher:
         self._undecided: dict[Publish, asyncio.TimerHandle] = {}  # each with the timer of its deadline
         self._offline: dict[Publish, None] = {}  # in order
         self._queues: dict[tuple[str, str], deque[Publish]] = {}  # only the first of each key is sent
-        self._failures = Failures(shared.unanswered)
+        self._failures = Failures(shared)
         self._turn = Turn()
         self._watch: asyncio.Task[None] | None = None
         self._admitting = self._closed = False
@@ -104,7 +104,7 @@ class Publisher:
         if len(links) > 1 and (text := once if key is None else key) is not None:
             links = [self._clusters[cluster := choose_cluster(self._clusters, text)]]
         order, share = None if key is None else (topic, key), self._buffer.share_of((topic, cluster))
-        submit = note_submit(submitter) if submitter else None
+        submit = self._failures.note_submit(submitter) if submitter else None
         publish = Publish(heads, body, links, order, bool(once), share, _Outcome(loop=loop), submit)
         publish.outcome.on_cancel = partial(self._give_up, publish, "cancelled")
         self._undecided[publish] = loop.call_later(timeout or self._config.timeout, self._give_up, publish, "timed out")
@@ -291,9 +291,11 @@ class Publisher:
 
     async def flush(self, actor: object) -> None:
         self._shared.check_caller()
-        caller = Caller(actor)
+        caller = self._failures.note_flush(actor)
         own = [publish for publish in self._undecided if publish.submit and caller.may_own(publish.submit)]
         await self._wait(own if caller.blocks else self._undecided, None)
+        # Meanwhile, a task of another handler may have ended or flushed.
+        own = [publish for publish in own if publish.submit and caller.may_own(publish.submit)]
         seen = (publish.outcome.exception() for publish in own if not publish.outcome.cancelled())
         if error := self._failures.take(caller) or next(filter(None, seen), None):
             raise copy.copy(error)

@@ -5,6 +5,7 @@ import os
 import secrets
 import socket
 from dataclasses import dataclass
+from weakref import WeakSet
 
 from ._options import Config, clean_token
 
@@ -41,7 +42,9 @@ class Shared:
         self.token = clean_token(config.token)
         self.stats = Stats()
         self.paused: set[tuple[str, str]] = set()  # topic and channel
-        self.unanswered: set[int] = set()  # when the application got each delivery that it may still finish
+        self.unanswered: set[int] = set()  # when the application got each delivery whose lease lasts
+        self.takers: WeakSet[object] = WeakSet()  # the tasks and threads that loop over deliveries or fetch them
+        self.failed_submit = 0  # the moment of the latest submit outside all handlers that has failed
         self.loop: asyncio.AbstractEventLoop | None = None
         self.client_id = config.client_id or socket.gethostname()
         self._process = self._consumers = 0

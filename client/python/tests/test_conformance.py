@@ -88,7 +88,12 @@ async def until(condition: Callable[[], object]) -> None:
 
 
 class ConformanceTest(unittest.TestCase):
-    def check(self, test: Callable[[Api, Model, Any], Coroutine[Any, Any, None]], label: object = "") -> None:
+    def check(
+        self,
+        test: Callable[[Api, Model, Any], Coroutine[Any, Any, None]],
+        label: object = "",
+        only_asyncio: bool = False,
+    ) -> None:
         async def run(api: Api, model: Model) -> None:
             model.redelivers, model.longest_lease = False, 100_000
             async with model.listen() as address:
@@ -98,7 +103,7 @@ class ConformanceTest(unittest.TestCase):
                 finally:
                     await api.spawn(call(client.close))
 
-        for blocking in (False, True):
+        for blocking in (False,) if only_asyncio else (False, True):
             with self.subTest(label, blocking=blocking):
                 (api := Api(blocking)).run(run(api, Model(inputs=2)))
                 self.assertEqual(api.unhandled, [])
@@ -364,6 +369,69 @@ class ConformanceTest(unittest.TestCase):
 
         for holds in (False, True):
             self.check(partial(test, holds), holds)
+
+    def test_a_pool_repeats_a_failure_until_it_submits_or_the_inputs_are_answered(self) -> None:
+        async def test(submits: bool, api: Api, model: Model, client: Any) -> None:
+            async def flush_in_vain() -> None:
+                with self.assertRaises(pestle.NotStored):
+                    await call(client.flush)
+
+            async def work() -> None:
+                [delivery] = await call(client.channel("t", "c").fetch)
+                await call(client.submit, "missing", "x")
+                for _ in range(2):
+                    await pool.run(flush_in_vain)
+                await pool.run(partial(call, client.submit, "t", "x") if submits else partial(call, delivery.retry))
+                await pool.run(partial(call, client.flush))
+
+            model.longest_lease = 200
+            with contextlib.closing(Pool(api, 1)) as pool:
+                await api.spawn(work())
+
+        for submits in (False, True):
+            self.check(partial(test, submits), submits)
+
+    def test_a_lost_delivery_keeps_no_failure_and_gets_no_late_finish_after_one(self) -> None:
+        async def test(api: Api, model: Model, client: Any) -> None:
+            [delivery] = await api.spawn(call(client.channel("t", "c", auto_extend=False).fetch))
+            await api.spawn(call(client.submit, "missing", "x"))
+            with self.assertRaises(pestle.NotStored):
+                await api.spawn(call(client.flush))
+            await until(lambda: delivery.lost)
+            await api.spawn(call(client.flush))
+            with self.assertRaises(pestle.LeaseLost):
+                await api.spawn(call(delivery.finish))
+
+        self.check(test)
+
+    def test_a_task_of_a_handler_may_serve_others_until_it_ends_or_flushes(self) -> None:
+        async def test(ending: str, pause: int, api: Api, model: Model, client: Any) -> None:
+            async def child() -> None:
+                await client.submit("full", "x", timeout=2)
+                await asyncio.sleep(1)
+                if ending == "flushes":
+                    with self.assertRaises(pestle.Error):
+                        await client.flush()
+                if ending != "ends":
+                    await asyncio.sleep(5)
+
+            async def start_child() -> None:
+                async with first:
+                    await asyncio.create_task(child())
+                    await asyncio.sleep(5)
+
+            first, second = await client.channel("t", "c").fetch(2)
+            handling = asyncio.create_task(start_child())
+            async with second:
+                await asyncio.sleep(0.5 + pause)
+                with self.assertRaises(pestle.Error) if ending == "runs on" else contextlib.nullcontext():
+                    await client.flush()
+                await client.flush()
+            await handling
+
+        for ending in ("runs on", "ends", "flushes"):
+            for pause in (0, 3):
+                self.check(partial(test, ending, pause), (ending, pause), only_asyncio=True)
 
     def test_a_handler_may_close_its_client(self) -> None:
         async def test(api: Api, model: Model, client: Any) -> None:
