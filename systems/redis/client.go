@@ -30,7 +30,7 @@ const (
 
 // server is a client for one Redis server.
 type server struct {
-	*redis.Client
+	client *redis.Client // embedding it would compile a wrapper for each of its hundreds of methods
 	*adapter.Links
 	workload.Broker
 	acks acknowledgements
@@ -83,7 +83,7 @@ func (s server) publish(ctx context.Context, e workload.Effect, field string) ([
 		}
 		return added[0].Err()
 	}
-	conn := s.Conn()                    // WAIT covers only the writes made on the same connection
+	conn := s.client.Conn()             // WAIT covers only the writes made on the same connection
 	defer func() { _ = conn.Close() }() // returns the connection to the pool
 	var err error
 	if len(e.Sends) == 1 {
@@ -129,10 +129,10 @@ func (s System) read(ctx context.Context, c *adapter.Consumer, to workload.Broke
 }
 
 func (s server) read(ctx context.Context, c *adapter.Consumer) error {
-	defer s.Close()
-	created, err := createGroup(ctx, s.Client, c.Topic, c.Channel)
+	defer s.client.Close()
+	created, err := createGroup(ctx, s.client, c.Topic, c.Channel)
 	if created {
-		err = s.XGroupCreateConsumer(ctx, c.Topic, c.Channel, markerConsumer).Err()
+		err = s.client.XGroupCreateConsumer(ctx, c.Topic, c.Channel, markerConsumer).Err()
 	}
 	if err != nil {
 		return err
@@ -150,7 +150,7 @@ func (s server) read(ctx context.Context, c *adapter.Consumer) error {
 		asked := stream.Now()
 		// Do not cancel this call with ctx: entries in an abandoned response would be
 		// unavailable until their message timeout expired.
-		streams, err := s.XReadGroup(context.Background(), &redis.XReadGroupArgs{
+		streams, err := s.client.XReadGroup(context.Background(), &redis.XReadGroupArgs{
 			Group: c.Channel, Consumer: c.Name, Streams: []string{c.Topic, ">"}, Count: int64(room), Block: blockFor,
 		}).Result()
 		if err != nil && !errors.Is(err, redis.Nil) {
@@ -171,14 +171,14 @@ func (s server) read(ctx context.Context, c *adapter.Consumer) error {
 func (s server) claim(c *adapter.Consumer, most int, lease time.Duration) error {
 	ctx := context.Background()
 	asked := stream.Now()
-	entries, _, err := s.XAutoClaim(ctx, &redis.XAutoClaimArgs{
+	entries, _, err := s.client.XAutoClaim(ctx, &redis.XAutoClaimArgs{
 		Stream: c.Topic, Group: c.Channel, Consumer: c.Name, MinIdle: lease, Start: "0", Count: int64(most),
 	}).Result()
 	if err != nil {
 		return err
 	}
 	for _, entry := range entries {
-		state, err := s.XPendingExt(ctx, &redis.XPendingExtArgs{Stream: c.Topic, Group: c.Channel, Start: entry.ID, End: entry.ID, Count: 1}).Result()
+		state, err := s.client.XPendingExt(ctx, &redis.XPendingExtArgs{Stream: c.Topic, Group: c.Channel, Start: entry.ID, End: entry.ID, Count: 1}).Result()
 		if err != nil {
 			return err
 		}
@@ -193,9 +193,9 @@ func (s server) deliver(c *adapter.Consumer, entry redis.XMessage, attempts int,
 	d := workload.Delivery{Position: entry.ID, Attempts: attempts, Body: bodyOf(entry), AskedAt: asked}
 	c.Deliver(d, func(ctx context.Context, e workload.Effect) error {
 		if e.Kind == workload.FxTouch { // XCLAIM resets the entry's idle time, which restarts its message timeout
-			return s.XClaimJustID(ctx, &redis.XClaimArgs{Stream: c.Topic, Group: c.Channel, Consumer: c.Name, Messages: []string{entry.ID}}).Err()
+			return s.client.XClaimJustID(ctx, &redis.XClaimArgs{Stream: c.Topic, Group: c.Channel, Consumer: c.Name, Messages: []string{entry.ID}}).Err()
 		}
-		removed, err := s.XAck(ctx, c.Topic, c.Channel, entry.ID).Result()
+		removed, err := s.client.XAck(ctx, c.Topic, c.Channel, entry.ID).Result()
 		if removed == 1 && s.acks.finalXAck {
 			c.Confirm(d)
 		}
