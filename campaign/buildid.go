@@ -1,11 +1,10 @@
 package campaign
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
-	"io"
 	"os"
 	"sync"
+
+	"pestle/campaign/internal/binaryhash"
 )
 
 // buildID is the SHA-256 of the running binary, or "" if it cannot be read. A version or
@@ -15,14 +14,6 @@ var buildID = sync.OnceValue(func() string {
 	if err != nil {
 		return ""
 	}
-	binary, err := os.Open(path)
-	if err != nil {
-		return ""
-	}
-	defer binary.Close()
-	sum := sha256.New()
-	if _, err := io.Copy(sum, binary); err != nil {
-		return ""
-	}
-	return hex.EncodeToString(sum.Sum(nil))
+	sum, _ := binaryhash.Of(path) // "" after an error
+	return sum
 })

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"pestle/campaign"
+	"pestle/campaign/internal/binaryhash"
 	"pestle/campaign/overview"
 	"pestle/campaign/result"
 	"pestle/campaign/selftest/bugs"
@@ -185,11 +186,11 @@ func (o Options) identity() (Identity, error) {
 	for _, s := range o.Scenarios {
 		id.Scenarios = append(id.Scenarios, sameScenario{Name: s.Name, World: s.World, Text: s.hash(), File: s.File, Release: s.releaseFlag(o.Settings), Subject: s.subject(o.Settings, o.Subject, nil)})
 	}
-	binary, err := os.ReadFile(o.Worker[0])
+	sum, err := binaryhash.Of(o.Worker[0])
 	if err != nil {
 		return id, fmt.Errorf("read the pestle binary: %w", err)
 	}
-	id.Binary = hashOf(binary)
+	id.Binary = sum
 	return id, nil
 }
 
