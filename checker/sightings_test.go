@@ -147,7 +147,7 @@ func TestEverySightingIsCheckedLikeTheOracleDoes(t *testing.T) {
 		return list
 	}
 	rules := map[string]int{}
-	for seed := range testsize.Pick(60, testsize.Choose(300, 3000)) {
+	for seed := range testsize.Choose(300, 3000) {
 		draw := random.New(1, "sightings", strconv.Itoa(seed))
 		r := legalLogRun(draw)
 		if got := violations(r); len(got) > 0 || r.broken() != "" {
