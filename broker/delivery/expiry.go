@@ -153,6 +153,9 @@ func (l *ledgerPending) isDone(offset uint64) bool {
 // Removed handles an applied state.Removal. It takes the message away from the channels
 // that this node delivers. A consumer that holds the message can no longer finish it.
 func (c *Delivery) Removed(done state.Applied) {
+	if p := done.Partition; p != nil && c.sweepers[p.ID] != nil {
+		c.sweepers[p.ID].last = nil // the history has shrunk, and must be measured again
+	}
 	offset := done.From
 	for _, shared := range done.Affected {
 		ch := c.Channel(done.Partition.ID, shared.ID)

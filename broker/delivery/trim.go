@@ -19,7 +19,7 @@ type sweeper struct {
 	group, partition uint32
 	term             uint64 // the term in which this node leads
 	timer            step.Deadline
-	proposed         uint64 // proposal ID of the uncommitted Trim, or 0
+	proposed         uint64 // proposal ID of the last uncommitted Trim, or 0
 	more             bool   // the last scan stopped early, so the next one must follow at once
 	loading          bool   // an index page is being read
 	keysSwept        int64  // log time of the last proposal to expire keys
@@ -31,6 +31,15 @@ type sweeper struct {
 	sizes  [2]historySize
 	spared sparedScan
 	behind behindScan
+	// last is where the scans of the last Trim ended, or nil if they cannot continue before it is applied.
+	last *trimProgress
+}
+
+// trimProgress lets a scan that stopped early continue while its Trim is being committed. A scan stops at
+// every index page, and publishers can fill more than one page for each commit.
+type trimProgress struct {
+	state.Trim
+	excess int64 // bytes that have yet to be discarded
 }
 
 // historySize is the number of bytes by which a partition's messages from some offset on exceeded
@@ -70,7 +79,10 @@ func (c *Delivery) Trimmed(now step.Time, p *state.Partition, ticket uint64) {
 		return
 	}
 	if s := c.sweepers[p.ID]; s != nil && s.proposed != 0 && s.proposed == ticket {
-		if s.proposed = 0; s.more || p.Retention.MaxBytes != 0 { // the size limit has just made messages expire
+		s.proposed = 0
+		if s.more {
+			c.Deadlines.Set(&s.timer, now.Mono+step.Millisecond, s)
+		} else if p.Retention.MaxBytes != 0 { // the size limit has just made messages expire
 			c.Deadlines.Set(&s.timer, now.Mono+ledgerDelay, s)
 		}
 	}
@@ -91,27 +103,52 @@ func (s *sweeper) Expire(now step.Time, fx *step.Effects) {
 		}
 	}
 	s.sweepKeys(p, r.Clock.At(now))
-	if s.proposed == 0 && !s.loading && p.Retention != (state.Retention{}) {
+	if s.mayTrim(p) && !s.loading && p.Retention != (state.Retention{}) {
 		s.trim(p, r.Clock.At(now), fx)
 	}
 	wait := int64(sweepInterval)
-	if !complete || s.more && s.proposed == 0 {
+	if !complete || s.more && s.mayTrim(p) {
 		wait = step.Millisecond
 	}
 	c.Deadlines.Set(&s.timer, now.Mono+wait, s)
+}
+
+// mayTrim reports whether no Trim is uncommitted, or the next one can continue the last.
+func (s *sweeper) mayTrim(p *state.Partition) bool {
+	if s.proposed == 0 {
+		return true
+	}
+	if !s.more || s.last == nil {
+		return false
+	}
+	overtaken := p.RetainFrom > s.last.RetainFrom || p.KeepFrom > s.last.KeepFrom
+	return !overtaken && p.Retention == s.last.Retention
+}
+
+// startTrim returns the point from which the next Trim's scans start.
+func (s *sweeper) startTrim(p *state.Partition, now int64, fx *step.Effects) trimProgress {
+	if s.proposed != 0 {
+		return *s.last
+	}
+	e := trimProgress{Trim: state.Trim{Partition: p.ID, Retention: p.Retention, RetainFrom: p.RetainFrom, TrimmedAt: p.TrimmedAt, KeepFrom: p.KeepFrom}}
+	if p.Retention.Retains() {
+		e.Released = state.ListOf(s.overdue(p, now, fx))
+		e.excess = s.excessOf(p, p.RetainFrom, &s.sizes[0], fx)
+	}
+	return e
 }
 
 // trim proposes a Trim if the partition has history to discard, or has no channel and
 // messages that must expire. The argument now is the time on the group's clock.
 func (s *sweeper) trim(p *state.Partition, now int64, fx *step.Effects) {
 	limits := p.Retention
-	e := state.Trim{Partition: p.ID, Retention: limits, RetainFrom: p.RetainFrom, TrimmedAt: p.TrimmedAt, KeepFrom: p.KeepFrom}
 	s.more = false
+	start := s.startTrim(p, now, fx)
+	e, excess := start.Trim, start.excess
 	if limits.Retains() {
-		e.Released = state.ListOf(s.overdue(p, now, fx))
 		var spared state.Offsets
-		excess, spares := s.excessOf(p, p.RetainFrom, &s.sizes[0], fx), s.c.consensus.LevelFor(s.group) >= state.Level4
-		e.RetainFrom = s.scan(p, p.RetainFrom, &s.oldest[0], fx, func(m index.Message) bool {
+		spares := s.c.consensus.LevelFor(s.group) >= state.Level4
+		e.RetainFrom = s.scan(p, e.RetainFrom, &s.oldest[0], fx, func(m index.Message) bool {
 			if excess <= 0 && (limits.MaxAge == 0 || now-m.LogTime < limits.MaxAge) {
 				return false
 			}
@@ -126,9 +163,14 @@ func (s *sweeper) trim(p *state.Partition, now int64, fx *step.Effects) {
 		e.Spared = state.ListOf(spared.Spans())
 	}
 	if len(p.Channels) == 0 {
-		e.KeepFrom, e.Expired = s.unclaimed(p, now, fx)
+		e.KeepFrom, e.Expired = s.unclaimed(p, e.KeepFrom, now, fx)
 	}
-	if e.RetainFrom > p.RetainFrom || e.KeepFrom > p.KeepFrom || !e.Released.IsEmpty() || !e.Expired.IsEmpty() {
+	listsMessages := !e.Spared.IsEmpty() || !e.Released.IsEmpty() || !e.Expired.IsEmpty()
+	s.last = nil
+	if !listsMessages { // the next entry then includes this one, and is right even if this one has no effect
+		s.last = &trimProgress{e, excess}
+	}
+	if e.RetainFrom > start.RetainFrom || e.KeepFrom > start.KeepFrom || listsMessages {
 		s.proposed = s.c.consensus.Propose(proposal.Proposal{Group: s.group, Kind: state.KindTrim, Payload: e.Encode(), Essential: true, InTerm: s.term}).Ticket
 	}
 }

@@ -20,9 +20,10 @@ type behindScan struct {
 }
 
 // unclaimed returns the offset below which all messages must expire, and the later ones that must.
-func (s *sweeper) unclaimed(p *state.Partition, now int64, fx *step.Effects) (keepFrom uint64, later state.SpanList) {
-	waiting, delayed := p.Length(), false
-	keepFrom = s.scan(p, p.KeepFrom, &s.oldest[1], fx, func(m index.Message) bool {
+// The messages below from are known to expire.
+func (s *sweeper) unclaimed(p *state.Partition, from uint64, now int64, fx *step.Effects) (keepFrom uint64, later state.SpanList) {
+	waiting, delayed := p.WaitingFrom(from), false
+	keepFrom = s.scan(p, from, &s.oldest[1], fx, func(m index.Message) bool {
 		_, exceeded := exceededLimit(p, m, 0, now, waiting)
 		waiting, delayed = waiting-1, !exceeded && m.Due != 0
 		return exceeded
