@@ -102,13 +102,19 @@ func (p *Peers) ReportProgress(pending uint64) {
 }
 
 // Pending returns how many snapshot messages a node still had to fetch when it last
-// reported.
+// reported. An old report does not count, because the final one may be lost.
 func (p *Peers) Pending(node uint64) uint64 {
 	if node == p.Config.Node {
 		return p.ownPending
 	}
-	return p.pending[node]
+	if report := p.pending[node]; p.Ticks-report.tick < reachableTicks {
+		return report.messages
+	}
+	return 0
 }
+
+// pendingReport is a peer's argument to ReportProgress, and the tick at which it arrived.
+type pendingReport struct{ messages, tick uint64 }
 
 // readIntroduction handles an accepted peer's description of the cluster.
 func (p *Peers) readIntroduction(from uint64, in introduction) {
@@ -117,7 +123,7 @@ func (p *Peers) readIntroduction(from uint64, in introduction) {
 		p.sendIntroduction(from)
 	case in.isNew || len(in.members) == 0:
 	case p.Identity.Born:
-		p.pending[from] = in.pending
+		p.pending[from] = pendingReport{in.pending, p.Ticks}
 	case p.Config.Join:
 		p.reported = in.members
 	}

@@ -19,14 +19,14 @@ type Peers struct {
 	bootstrapBatch uint64          // Journal batch that records the node as bootstrapped; 0 if none is pending.
 	vouchers       map[uint64]bool // Peers that have recorded this node's instance number during bootstrap.
 
-	Voters      []uint64          // Voters of the metadata group, which the consensus layer keeps current.
-	reported    []step.Member     // On a joining node, the voters as a member last reported them.
-	otherIDs    []uint64          // Further IDs of this cluster; see admit.
-	introduceTo map[uint64]bool   // Nodes whose next frame starts with an introduction.
-	ownPending  uint64            // See ReportProgress.
-	pending     map[uint64]uint64 // See Pending.
-	warned      map[uint64]int64  // Monotonic time of the last warning about each rejected sender.
-	conflict    string            // The last difference found between this node's flags and a peer's.
+	Voters      []uint64                 // Voters of the metadata group, which the consensus layer keeps current.
+	reported    []step.Member            // On a joining node, the voters as a member last reported them.
+	otherIDs    []uint64                 // Further IDs of this cluster; see admit.
+	introduceTo map[uint64]bool          // Nodes whose next frame starts with an introduction.
+	ownPending  uint64                   // See ReportProgress.
+	pending     map[uint64]pendingReport // See Pending.
+	warned      map[uint64]int64         // Monotonic time of the last warning about each rejected sender.
+	conflict    string                   // The last difference found between this node's flags and a peer's.
 
 	advertised map[uint64]string // Address in each node's last frame.
 	reached    map[uint64]string // Address at which the driver last connected to each node.
@@ -42,7 +42,7 @@ type Peers struct {
 func New(loop *step.Loop, shared *state.Shared, writer *storage.Writer) *Peers {
 	return &Peers{
 		Loop: loop, Shared: shared, writer: writer,
-		introduceTo: map[uint64]bool{}, pending: map[uint64]uint64{}, warned: map[uint64]int64{}, advertised: map[uint64]string{}, reached: map[uint64]string{},
+		introduceTo: map[uint64]bool{}, pending: map[uint64]pendingReport{}, warned: map[uint64]int64{}, advertised: map[uint64]string{}, reached: map[uint64]string{},
 		vouchers: map[uint64]bool{}, heard: map[uint64]uint64{}, Full: map[uint64]bool{}, Short: map[uint64]bool{}, out: map[uint64][]byte{},
 	}
 }

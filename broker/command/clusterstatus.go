@@ -11,6 +11,7 @@ import (
 
 	"pestle/broker/server"
 	"pestle/internal/cli"
+	"pestle/internal/format"
 )
 
 func clusterStatusCommand(node *clusterNode) *cobra.Command {
@@ -102,6 +103,9 @@ func notes(st *server.ClusterStatus, m server.MemberStatus) string {
 	}
 	if isSilent(st, m.ID) {
 		notes = append(notes, "silent")
+	}
+	if m.Pending > 0 {
+		notes = append(notes, fmt.Sprintf("catching up (up to %s left)", format.Counted(int64(m.Pending), "message")))
 	}
 	if m.Learner {
 		notes = append(notes, "learner")

@@ -1,7 +1,6 @@
 package consensus
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -12,7 +11,6 @@ import (
 	"pestle/broker/cluster"
 	"pestle/broker/codec"
 	"pestle/broker/index"
-	"pestle/broker/internal/guard"
 	"pestle/broker/journal"
 	"pestle/broker/replica"
 	"pestle/broker/state"
@@ -22,11 +20,9 @@ import (
 // incoming is a snapshot that this node is fetching: first the group's state, then the
 // queued messages that the node lacks.
 //
-// The node requests one chunk ("piece") at a time, and requests the next when the last is
-// durable. Chunks are small because publishes queue up after them. After a few chunks the
-// node pauses for as long as they took, which leaves most of the network, disk and CPU
-// capacity to clients. Partitions that lack only a few messages are requested together, so
-// that they share a round trip and a sync.
+// The node requests the messages in chunks ("pieces"), at the pace that transferpace.go describes.
+// Partitions that lack only a few messages are requested together, so that they share a round trip
+// and a sync.
 type incoming struct {
 	needed  *pb.Message // The MsgSnap that announced the snapshot.
 	source  uint64      // ID of the node from which messages are requested.
@@ -40,14 +36,13 @@ type incoming struct {
 	parts []*state.Partition // Partitions of the received state.
 	at    int                // Index into a.parts of the first partition that may still lack messages.
 
-	Fetched    map[uint32]*fetchedPart     // Messages fetched so far, by partition ID.
-	requested  map[uint32]*state.Partition // Partitions whose messages were requested and have not arrived, by ID.
-	pieces     []piece                     // Received snapshot chunks that are not in the journal yet.
-	batch      uint64                      // Journal batch that holds the last snapshot chunk; 0 once it is durable.
-	sincePause int                         // Bytes of messages received since the transfer last paused.
-	busy       int                         // Ticks spent fetching since the transfer last paused.
-	pause      int                         // Ticks left until the paused transfer resumes.
-	record     *journal.Record             // Journal record of the complete snapshot; nil until the snapshot is passed to Raft.
+	Fetched   map[uint32]*fetchedPart // Messages fetched so far, by partition ID.
+	requested requests
+	pieces    []piece // Received snapshot chunks that are not in the journal yet.
+	batch     uint64  // Journal batch that holds the last snapshot chunk; 0 once it is durable.
+	batchSize uint64  // Bytes of snapshot chunks in that batch.
+	pace      transferPace
+	record    *journal.Record // Journal record of the complete snapshot; nil until the snapshot is passed to Raft.
 }
 
 // fetchedPart holds the messages fetched so far for one partition.
@@ -78,12 +73,16 @@ func (c *Consensus) snapshotNeeded(s *Replica, m *pb.Message, fx *step.Effects) 
 		if a.record == nil && a.needed.GetTerm() != m.GetTerm() {
 			// Fetch the snapshot's state again. The new term's leader may not have the
 			// partly fetched one, even if it is the same node after a restart.
-			a.requested, a.index, a.size, a.State = nil, 0, 0, nil
+			a.requested, a.index, a.size, a.State = requests{}, 0, 0, nil
 		}
 		a.needed = m
 		return
 	}
 	s.Incoming = &incoming{needed: m, source: m.GetFrom(), groupState: groupState{whole: s.whole}, Fetched: map[uint32]*fetchedPart{}}
+	s.Incoming.pace.burstBegan = c.Now.Mono
+	if s.ID != 0 {
+		s.Incoming.pace.noteState(s.Applied, c.Group(s.ID).Partitions)
+	}
 	c.fetchNext(s)
 }
 
@@ -126,53 +125,35 @@ func (c *Consensus) abandon(s *Replica) {
 // complete reports whether the whole state has been received.
 func (a *incoming) complete() bool { return a.index != 0 && uint64(len(a.State)) == a.size }
 
-// fetchNext requests the next snapshot chunk, unless the transfer is paused or the last
-// chunk is still being written to the journal. Once it has all messages, it asks the leader
+// fetchNext requests the next snapshot chunk, unless the transfer rests or waits for the
+// journal. Once it has all messages, it asks the leader
 // whether a newer state is needed. An empty response means no: the leader's log continues
 // where the snapshot ends.
 func (c *Consensus) fetchNext(s *Replica) {
 	a := s.Incoming
 	a.waited = 0
-	if a.storing() || a.pause > 0 || a.record != nil {
+	if c.awaitsJournal(a) || a.pace.rest.IsSet() || a.record != nil {
 		return
 	}
 	if _, from, to := c.missing(s); from < to {
 		c.requestMessages(s)
 		return
 	}
-	a.requested = nil
+	a.requested = requests{}
+	if a.storing() {
+		return
+	}
 	c.peers.Send(a.needed.GetFrom(), cluster.AskState, codec.AppendUint(codec.AppendUint(codec.AppendUint(nil, uint64(s.ID)), a.index), uint64(len(a.State))))
 }
 
-// requestMessages requests the next chunk of the first partition that lacks messages, and the
-// missing messages of as many of the following partitions as are expected to fit in a chunk.
-func (c *Consensus) requestMessages(s *Replica) {
-	a := s.Incoming
-	a.requested = map[uint32]*state.Partition{}
-	room := uint64(min(int64(c.pieceBytes()), c.Config.FileSize/pieceShare))
-	c.Config.Guards.AddIf(guard.PiecePartitions, len(a.parts)-a.at > cmp.Or(c.Config.Thresholds.PiecePartitions, piecePartitions))
-	for i, p := range a.parts[a.at:min(a.at+cmp.Or(c.Config.Thresholds.PiecePartitions, piecePartitions), len(a.parts))] {
-		c.Work++
-		from := c.nextMissing(s, p)
-		if from >= p.Next {
-			continue
-		}
-		mean := uint64(p.Bytes)/p.Next + state.CopyOverhead
-		expected, limit := min(p.Next-from, pieceBytes)*mean, room
-		if i > 0 {
-			if limit = 2 * expected; expected > room || a.lossy() {
-				return
-			}
-		}
-		body := codec.AppendUint(codec.AppendUint(nil, uint64(s.ID)), uint64(p.ID))
-		body = codec.AppendUint(codec.AppendUint(codec.AppendUint(body, from), p.Next), limit)
-		if a.lossy() {
-			body = append(body, 1)
-		}
-		c.peers.Send(a.source, cluster.Fetch, body)
-		a.requested[p.ID] = p
-		room -= min(room, expected)
+// awaitsJournal reports whether received messages hold up the next request. A transfer that pipelines
+// goes on until a whole window waits behind the sync in progress.
+func (c *Consensus) awaitsJournal(a *incoming) bool {
+	if !a.pace.pipelines() || len(a.pieces) > 0 {
+		return a.storing()
 	}
+	behindSync := a.batch != 0 && !c.writer.IsDurable(a.batch-1)
+	return behindSync && a.batchSize >= c.windowBytes(a)
 }
 
 // storing reports whether received messages have yet to become durable.
@@ -239,7 +220,7 @@ func (c *Consensus) receiveState(from uint64, group uint32, d *codec.Decoder, fx
 		return nil
 	case index == a.index && at == uint64(len(a.State)):
 	case at == 0:
-		g.whole, a.requested = a.whole, nil
+		g.whole, a.requested = a.whole, requests{}
 		a.index, a.term, a.size = index, term, size
 		a.groupState, a.parts, a.at = g, nil, 0
 	default:
@@ -280,6 +261,7 @@ func (a *incoming) parseState(group uint32) error {
 	g, err := a.keys.LoadGroup(a.State, nil)
 	if err == nil {
 		a.parts = g.Partitions
+		a.pace.noteState(a.index, a.parts)
 	}
 	return err
 }
@@ -317,18 +299,21 @@ func (c *Consensus) receiveMessages(group uint32, d *codec.Decoder, fx *step.Eff
 		}
 		return nil
 	}
-	p := a.requested[partition]
-	if p == nil || a.record != nil || c.nextMissing(s, p) != from || upTo <= from || upTo > p.Next {
-		return nil // The response is stale.
-	}
-	delete(a.requested, partition)
-	a.whole = max(a.whole, whole)
-	a.asked = min(a.asked, fetchAsks-fetchAsksNext)
 	x := piece{partition: partition, upTo: upTo}
 	if len(list) > 0 {
 		x.payload = d.In
 	}
-	a.pieces = append(a.pieces, x)
+	sent, ok := a.requested.answer(from, x, len(list))
+	if !ok || a.record != nil {
+		return nil // The response is stale.
+	}
+	a.whole = max(a.whole, whole)
+	a.asked = min(a.asked, fetchAsks-fetchAsksNext)
+	a.pieces = append(a.pieces, a.requested.parts[partition].takeReady()...)
+	a.pace.noteResponse(whole, uint64(len(list)), c.Ticks-sent)
+	if a.requested.unanswered == 0 {
+		c.fetchNext(s) // A gap may keep every received chunk from the journal.
+	}
 	return nil
 }
 
@@ -336,14 +321,14 @@ func (c *Consensus) receiveMessages(group uint32, d *codec.Decoder, fx *step.Eff
 func (c *Consensus) placePieces(fx *step.Effects) {
 	for _, s := range c.Replicas {
 		for s.Incoming != nil && len(s.Incoming.pieces) > 0 && c.placePiece(s, fx) {
-			c.fetchIfComplete(s)
+			c.fetchIfDue(s)
 		}
 	}
 }
 
-// fetchIfComplete calls fetchNext unless responses to the last requests are outstanding.
-func (c *Consensus) fetchIfComplete(s *Replica) {
-	if len(s.Incoming.requested) == 0 {
+// fetchIfDue calls fetchNext if the transfer pipelines, or all its requests are answered.
+func (c *Consensus) fetchIfDue(s *Replica) {
+	if a := s.Incoming; a.requested.unanswered == 0 || a.pace.pipelines() {
 		c.fetchNext(s)
 	}
 }
@@ -377,35 +362,37 @@ func (c *Consensus) placePiece(s *Replica, fx *step.Effects) bool {
 		c.copies = c.copies[:0]
 		fx.Point(step.PointBodiesFetched)
 		s.placed = w.Batch
+		if a.batch != w.Batch {
+			a.batchSize = 0
+		}
+		a.batchSize += uint64(len(x.payload))
 		if !w.Memory() {
 			a.batch = w.Batch
 		}
 	}
-	f.next, a.pieces, a.sincePause = x.upTo, a.pieces[1:], a.sincePause+len(x.payload)
+	f.next, a.pieces = x.upTo, a.pieces[1:]
+	a.pace.burstSize += len(x.payload)
 	return true
 }
 
-// piecesDurable continues each snapshot transfer whose last chunk has become durable.
+// piecesDurable continues the snapshot transfers that waited for a sync.
 func (c *Consensus) piecesDurable() {
 	for _, s := range c.Replicas {
-		if a := s.Incoming; a != nil && a.batch != 0 && c.writer.IsDurable(a.batch) {
-			if a.batch, a.busy = 0, a.busy+a.waited; a.sincePause >= cmp.Or(c.Config.Thresholds.BurstBytes, burstBytes) {
-				c.Config.Guards.Add(guard.BurstBytes)
-				a.sincePause, a.busy, a.pause = 0, 0, min(a.busy, fetchTicks)+1
-			}
-			a.waited = 0
-			c.fetchIfComplete(s)
+		a := s.Incoming
+		if a == nil || a.batch == 0 {
+			continue
 		}
+		if c.writer.IsDurable(a.batch) {
+			a.batch = 0
+			c.restAfterBurst(s)
+		}
+		c.fetchIfDue(s)
 	}
 }
 
-// burstBytes is the amount of snapshot data that is fetched before the transfer pauses. In
-// practice it is three chunks, because chunks are seldom full.
-const burstBytes = 5 * pieceBytes / 2
-
 const (
 	pieceShare      = 8   // A snapshot chunk is at most 1/pieceShare of a journal file, unless it is a single larger message.
-	piecePartitions = 256 // Maximum number of partitions whose messages are requested at once.
+	piecePartitions = 256 // Maximum number of partitions whose messages are requested at once, unless the transfer pipelines.
 	fetchTicks      = 12  // Ticks before an unanswered request is retried with another node.
 	roomTicks       = 400 // Ticks for which a snapshot chunk may wait for room in the journal.
 
@@ -428,14 +415,12 @@ func (c *Consensus) fetchAgain(s *Replica, fx *step.Effects) {
 		c.abandon(s)
 		return
 	}
-	if a.waited++; a.pause > 0 {
-		if a.pause--; a.pause == 0 {
-			c.fetchNext(s)
-		}
+	if a.pace.rest.IsSet() {
 		return
 	}
+	a.waited++
 	if len(a.pieces) > 0 && a.waited >= roomTicks { // Start over: a newer snapshot may not need the chunk that does not fit.
-		a.pieces, a.requested, a.index, a.size, a.State = nil, nil, 0, 0, nil
+		a.pieces, a.requested, a.index, a.size, a.State = nil, requests{}, 0, 0, nil
 		c.fetchNext(s)
 	}
 	if a.waited < fetchTicks || a.storing() {
@@ -447,6 +432,8 @@ func (c *Consensus) fetchAgain(s *Replica, fx *step.Effects) {
 		return
 	}
 	fx.Point(step.PointFetchedAgain)
+	a.requested = requests{}
+	a.pace.resize(true)
 	if c.peers.Active(a.source) {
 		a.asked++
 	}

@@ -169,7 +169,7 @@ func (c *Consensus) reconcile(s *Replica, peers []replica.Peer, fx *step.Effects
 			return
 		}
 		for _, p := range peers {
-			if p.Node == m.ID && c.peers.Active(p.Node) && !p.Behind && p.Match > 0 && p.Match+maxPromotionLag >= s.Applied {
+			if p.Node == m.ID && c.peers.Active(p.Node) && s.mayPromote(p) {
 				fx.Point(step.PointVoterAsked)
 				s.Group.ProposeConf(pb.ConfChangeAddNode, m.ID)
 				return
@@ -193,6 +193,16 @@ func (c *Consensus) reconcile(s *Replica, peers []replica.Peer, fx *step.Effects
 		}
 		return
 	}
+}
+
+// mayPromote reports whether a learner is close enough to vote. A busy group always has more than
+// maxPromotionLag entries in transit to a distant node, so reaching the latest sample also counts.
+func (s *Replica) mayPromote(p replica.Peer) bool {
+	if p.Behind || p.Match == 0 {
+		return false
+	}
+	reachedSample := s.recent != 0 && p.Match >= s.recent
+	return reachedSample || p.Match+maxPromotionLag >= s.Applied
 }
 
 // handOver transfers leadership if necessary. If this node should not lead, it transfers at

@@ -166,15 +166,15 @@ const closeBehind = 16
 // trimLimit returns the index up to which entries may be dropped from memory. Entries in
 // transit to a follower are kept regardless of their size. Otherwise the follower would
 // need a snapshot and could not learn the outcome of its forwarded proposals. For followers
-// that lag further but still respond, or that catch up from a snapshot, up to catchUpBytes more
-// are kept.
+// that lag further but still respond, or that catch up from a snapshot, entries are kept
+// up to logLimit.
 func (c *Consensus) trimLimit(s *Replica) uint64 {
 	upTo := s.Applied
 	if s.Lead != c.Config.Node || s.Log.Size() <= c.Config.LogBytes {
 		return upTo
 	}
 	base, _ := s.Log.Base()
-	hasRoom := s.Log.Size() <= c.Config.LogBytes+c.catchUpBytes()
+	hasRoom := s.Log.Size() <= c.logLimit(s)
 	c.Config.Guards.AddIf(guard.CatchUpBytes, !hasRoom)
 	for _, p := range s.Group.Peers() {
 		has, usesLog := p.Match, p.Match >= base && !c.peers.IsFull(p.Node) // a full follower needs a snapshot; see hasRoomFor

@@ -30,14 +30,14 @@ import (
 //
 // The leader retains its log from the state's index on. If the log outgrows the retention
 // limit during the transfer, the leader ends the transfer with a newer state, and the
-// follower requests the additional messages. Each round has less to transfer.
+// follower requests the additional messages. Each round has less to transfer; see transferpace.go.
 //
 // Messages are read when they are requested. A message that all channels have finished
 // since the state was taken is therefore left out, and the follower lacks it until it has
 // applied the entries up to groupState.whole, which finish it.
 
 const (
-	pieceBytes    = 1 << 17  // Maximum bytes of state or messages in one response, unless a single message is larger.
+	pieceBytes    = 1 << 17  // Maximum bytes of messages in one response, unless a single one is larger, and usual bytes of state.
 	pieceMessages = 512      // Maximum number of messages in one response.
 	catchUpBytes  = 32 << 20 // Bytes of entries that a leader keeps, beyond LogBytes, for lagging followers that respond.
 	snapshotTicks = 80       // Ticks without a request from a follower before the snapshot is announced to it again.
@@ -97,6 +97,7 @@ type laggard struct {
 	silent int    // Ticks since the follower's last request.
 	index  uint64 // Last entry included in the state being sent; 0 until the follower requests a state.
 	term   uint64
+	outrun int // Number of states that the log has outgrown. Each doubles the chunks of the next.
 	groupState
 }
 
@@ -115,17 +116,32 @@ func (c *Consensus) receiveAskState(from uint64, group uint32, d *codec.Decoder,
 	complete := have == size
 	if u.index == 0 || u.index != index || have > size || complete && u.index < base {
 		if complete && u.index == index && index != 0 {
+			u.outrun++
 			fx.Info("log outgrew its limit while a follower caught up; sending a newer snapshot",
-				step.Int("group", s.ID), step.Int("peer", from), step.Int("index", index), step.Int("limit_bytes", c.Config.LogBytes+c.catchUpBytes()))
+				step.Int("group", s.ID), step.Int("peer", from), step.Int("index", index), step.Int("limit_bytes", c.logLimit(s)))
 		}
 		u.index, u.term, u.groupState, have = s.Applied, s.appliedTerm, c.stateOf(s), 0
 	}
 	body := codec.AppendUint(codec.AppendUint(codec.AppendUint(nil, uint64(s.ID)), u.index), u.term)
 	body = binary.LittleEndian.AppendUint64(replica.AppendConf(body, u.conf), u.chain)
 	body = codec.AppendUint(codec.AppendUint(body, uint64(journal.SizeOf(u.shared))), have)
-	c.Config.Guards.AddIf(guard.PieceBytes, journal.SizeOf(u.shared)-int(have) > c.pieceBytes())
-	c.peers.Send(from, cluster.GroupState, appendRange(body, u.shared, int(have), c.pieceBytes()))
+	chunk := c.pieceBytes() << min(u.outrun, maxDoublings)
+	c.Config.Guards.AddIf(guard.PieceBytes, journal.SizeOf(u.shared)-int(have) > chunk)
+	c.peers.Send(from, cluster.GroupState, appendRange(body, u.shared, int(have), chunk))
 	return nil
+}
+
+// logLimit returns the most bytes of entries that a leader keeps for followers that catch up. Every
+// round of a transfer repeats the whole state, so there must be room for the entries of that time.
+func (c *Consensus) logLimit(s *Replica) int64 {
+	largest := 0
+	//det:orderfree a maximum
+	for _, u := range s.laggards {
+		if u.outrun > 0 {
+			largest = max(largest, journal.SizeOf(u.shared))
+		}
+	}
+	return c.Config.LogBytes + c.catchUpBytes() + int64(largest)
 }
 
 func (s *Replica) laggard(node uint64) *laggard {

@@ -9,6 +9,7 @@ import (
 
 // clusterStats adds the cluster's members and the status of each group to s.
 func (c *Core) clusterStats(s *step.Stats) {
+	s.Pending = map[uint64]uint64{}
 	s.Level, s.Number = c.Meta.Level, c.Meta.ClusterNumber()
 	for _, m := range c.Meta.Members {
 		switch voting := c.consensus.VotingGroups(m.ID); {
@@ -27,6 +28,7 @@ func (c *Core) clusterStats(s *step.Stats) {
 		learner := len(c.consensus.Replicas) > 0 && slices.Contains(c.consensus.Replicas[0].Log.Conf.Learners, m.ID)
 		s.Cluster = append(s.Cluster, step.Member{ID: m.ID, Address: c.peers.AddressOf(m.ID), Learner: learner})
 		s.Releases = append(s.Releases, c.peers.ReleaseOf(m.ID))
+		s.Pending[m.ID] = c.peers.Pending(m.ID)
 		if m.Draining {
 			s.Draining = append(s.Draining, m.ID)
 		}

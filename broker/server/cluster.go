@@ -44,7 +44,7 @@ func describeCluster(st *step.Stats) ClusterStatus {
 		out.Joining = append(out.Joining, JoiningStatus(j))
 	}
 	for _, m := range st.Cluster {
-		out.Members = append(out.Members, MemberStatus{ID: m.ID, Address: m.Address, Learner: m.Learner})
+		out.Members = append(out.Members, MemberStatus{ID: m.ID, Address: m.Address, Learner: m.Learner, Pending: st.Pending[m.ID]})
 	}
 	describeReleases(&out, st)
 	return out

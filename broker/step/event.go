@@ -354,16 +354,17 @@ type Stats struct {
 	Health       string // "OK", or the reason why publishes are refused or soon may be.
 	StartWall    int64  // Start time of the node, in ns since the Unix epoch.
 	Node         uint64
-	Cluster      []Member     // Members of the cluster according to the metadata.
-	Releases     []Release    // Software of each member, in the order of Cluster.
-	Level        uint8        // The cluster's feature level.
-	Number       uint8        // The cluster's number; see Config.ClusterNumber.
-	Draining     []uint64     // IDs of the drained nodes, which should not lead.
-	Joining      []Joining    // Members that do not vote in every group yet.
-	Leaving      []uint64     // IDs of the removed or replaced nodes that a group still needs. One whose successor is still joining is in Cluster too.
-	Removed      []uint64     // IDs of the nodes whose removal is complete.
-	Groups       []GroupStats // Indexed by group ID.
-	Quarantine   string       // Why the node is permanently excluded from Raft and how to replace it; empty if it is not.
+	Cluster      []Member          // Members of the cluster according to the metadata.
+	Releases     []Release         // Software of each member, in the order of Cluster.
+	Level        uint8             // The cluster's feature level.
+	Number       uint8             // The cluster's number; see Config.ClusterNumber.
+	Draining     []uint64          // IDs of the drained nodes, which should not lead.
+	Joining      []Joining         // Members that do not vote in every group yet.
+	Pending      map[uint64]uint64 // Upper bound on the messages that each member still has to copy, by ID.
+	Leaving      []uint64          // IDs of the removed or replaced nodes that a group still needs. One whose successor is still joining is in Cluster too.
+	Removed      []uint64          // IDs of the nodes whose removal is complete.
+	Groups       []GroupStats      // Indexed by group ID.
+	Quarantine   string            // Why the node is permanently excluded from Raft and how to replace it; empty if it is not.
 	Topics       []TopicStats
 	Producers    []ClientStats
 

@@ -1318,6 +1318,7 @@ components:
         id: {type: integer, format: int64}
         address: {type: string}
         learner: {type: boolean, description: "the node replicates the log but cannot vote yet"}
+        pending_messages: {type: integer, format: int64, description: "upper bound on the messages that it still has to copy for its current snapshots"}
         version: {type: string, description: "also empty for release 0.2.0, which announces none"}
         supported_level: {type: integer, format: int64, description: "highest feature level of the member's release"}
         prepared_level: {type: integer, format: int64, description: "feature level that a release needs to open the member's data"}

@@ -60,6 +60,8 @@ type MemberStatus struct {
 	Address string `json:"address"`
 	Learner bool   `json:"learner"` // the node replicates the log but cannot vote yet
 
+	Pending uint64 `json:"pending_messages,omitempty"` // upper bound on the messages that it still has to copy for its current snapshots
+
 	// The remaining fields are what the queried node last heard from the member. They are
 	// zero if it has heard nothing since it started.
 	Version        string `json:"version"`         // also empty for release 0.2.0, which announces none
