@@ -4,8 +4,8 @@
 name: hunt
 about: A mix of lean, dense and general runs that searches for bugs in Pestle's broker.
 mix:
-  - {scenario: hunt-lean, weight: 12}
-  - {scenario: hunt-dense, weight: 3}
-  - {scenario: hunt-members, weight: 3}
-  - {scenario: swarm, weight: 4}
+  - {scenario: hunt-lean, weight: 6}
+  - {scenario: hunt-dense, weight: 10}
+  - {scenario: hunt-members, weight: 12}
+  - {scenario: swarm, weight: 3}
   - {scenario: everything, weight: 1}
