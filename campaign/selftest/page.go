@@ -21,10 +21,12 @@ type measured struct {
 // pages returns the content of ratesPage and of bugsPage, by their paths.
 func (r Record) pages(list []bugs.Bug) map[string]string {
 	var harmful, unrepeatable, harmless []measured
-	var unmeasured []bugs.Bug
+	var reverted, unmeasured []bugs.Bug
 	for _, b := range list {
 		switch i := slices.IndexFunc(r.Results, func(x Result) bool { return x.Bug == b.Name }); {
 		case r.Blind.has(b.Name):
+		case strings.HasPrefix(b.Name, revertedPrefix):
+			reverted = append(reverted, b)
 		case i < 0:
 			unmeasured = append(unmeasured, b)
 		case b.Effect == bugs.Harmless:
@@ -37,7 +39,7 @@ func (r Record) pages(list []bugs.Bug) map[string]string {
 	}
 	return map[string]string{
 		ratesPage: r.introduction(harmful, harmless) + r.Blind.method() + classTable(harmful) + huntSection + reproduceSection,
-		bugsPage: bugsIntroduction + r.Blind.section(list) + missedSection(harmful) + unrepeatableSection(unrepeatable) +
+		bugsPage: bugsIntroduction + r.Blind.section(list) + revertedSection(reverted) + missedSection(harmful) + unrepeatableSection(unrepeatable) +
 			harmlessSection(harmless) + ablationTable(r.Ablations) + r.exploredSection() + unmeasuredSection(unmeasured),
 	}
 }
@@ -69,7 +71,7 @@ To measure what the harness detects, `+"`pestle selftest`"+` plants one bug at a
 | [Planted blind](#planted-blind) | **%s** |
 | Known while the checks were written | %d of %d (%.0f %%) |
 
-The first row is the estimate for new code, although so small a sample is uncertain by about 20 percentage points. Models tend to plant the same bugs again, so it holds for bugs that a model thinks of, and the [track record](track-record.md#open-findings) has a figure for real ones. The second overstates what campaigns find. Its results are of builds up to 0.5.0-dev, often from before the broker had feature level 2, and many of the patches have since been adapted to changed code.
+The first row is the estimate for new code, although so small a sample is uncertain by about 20 percentage points. Models tend to plant the same bugs again, so it holds for bugs that a model thinks of, and the [track record](track-record.md#reverted-fixes) has a figure for real ones. The second overstates what campaigns find. Its results are of builds up to 0.5.0-dev, often from before the broker had feature level 2, and many of the patches have since been adapted to changed code.
 
 These figures say little about other brokers. The property `+"`invariants`"+`, almost all of which exists only in the simulator, found %d of the bugs in the second row and %d in the first.
 
@@ -123,14 +125,14 @@ pestle selftest build ack-before-fsync   # build a binary that has the bug
 const huntSection = `
 ## The shares of hunt
 
-The scenario hunt mixes five parts, because each finds bugs that the others miss. Their weights were chosen with known bugs in view, and a change of the weights changes what a recorded seed runs.
+The scenario hunt mixes five parts, because each finds bugs that the others miss. About two thirds of the CPU time go to hunt-dense and hunt-members, whose three-node runs found the most recent real defects. The weights were chosen with known bugs in view, and a change of the weights changes what a recorded seed runs.
 
 | part | CPU time of a seed | weight |
 |---|---|---|
-| hunt-lean | 0.4 s | 12 |
-| hunt-dense | 0.8 s | 3 |
-| hunt-members | 0.45 s | 3 |
-| swarm | 0.3 s | 4 |
+| hunt-lean | 0.4 s | 6 |
+| hunt-dense | 0.8 s | 10 |
+| hunt-members | 0.45 s | 12 |
+| swarm | 0.3 s | 3 |
 | everything | 3 s | 1 |
 
 No part reaches access rules, backups, restores, salvage, TLS, compression or the sockets. Those have Go tests of their own, and some have scenarios with real processes.
@@ -177,12 +179,24 @@ func harmlessSection(list []measured) string {
 	return section("Harmless changes", "These changes break no guarantee, so any violation would be a false positive.\n\n| change | effect | result |\n|---|---|---|\n", rows.String())
 }
 
+// revertedPrefix starts the name of a real bug, whose patch undoes a fix.
+const revertedPrefix = "reverted-"
+
+func revertedSection(list []bugs.Bug) string {
+	return effectsSection("Reverted fixes", "The broker once had these bugs. The [track record](../results/track-record.md#reverted-fixes) says which of them `hunt` finds.", list)
+}
+
 func unmeasuredSection(list []bugs.Bug) string {
+	return effectsSection("Not measured yet", "The detection rates do not include these bugs.", list)
+}
+
+// effectsSection returns a section that describes bugs without their results.
+func effectsSection(title, introduction string, list []bugs.Bug) string {
 	var rows strings.Builder
 	for _, b := range list {
 		fmt.Fprintf(&rows, "| `%s` | %s |\n", b.Name, b.Does)
 	}
-	return section("Not measured yet", "The detection rates do not include these bugs.\n\n| bug | effect |\n|---|---|\n", rows.String())
+	return section(title, introduction+"\n\n| bug | effect |\n|---|---|\n", rows.String())
 }
 
 // section returns a Markdown section with a table, or "" if the table has no rows.

@@ -9,6 +9,8 @@
 #   world:  the world in which the bug can be detected (default: sim)
 #   sample: true for the bugs that selftest --quick searches for
 #   missed: why campaigns do not find the bug
+#
+# A name that starts with "reverted-" is a real bug: its patch undoes a fix.
 
 - name: ack-before-fsync
   class: durability
@@ -1485,3 +1487,74 @@
   does: >-
     A recycled journal file is synced before its new header is written. After a power loss it can
     have the new name and the old header, and the node refuses to start.
+
+- name: reverted-keyless-publish-changes-partition
+  class: delivery
+  does: >-
+    A waiting publish without a key takes the next partition at each retry, so it can be stored
+    behind a later publish of its connection. Commit 96619ee4 fixed it.
+
+- name: reverted-early-leader-clock-trusted
+  class: clock
+  does: >-
+    A follower saves the clock of a leader that does not serve yet. If it leads soon afterwards, it
+    delivers a delayed message early. Commit a33a06fb fixed it.
+
+- name: reverted-snapshot-kept-for-removed-node
+  class: memory
+  does: >-
+    A leader keeps the snapshot for a node that is removed during the transfer. Commit 21213b5f
+    fixed it.
+
+- name: reverted-forgotten-deletion-times-out
+  class: liveness
+  does: >-
+    A deletion times out if its group has applied and forgotten it before the node that proposed it
+    looks. Commit b2796015 fixed it.
+
+- name: reverted-snapshot-blocks-full-journal
+  class: liveness
+  does: >-
+    A follower with a full disk accepts a snapshot that does not fit, which blocks its journal for
+    all groups. Commit 745fd8e0 fixed it.
+
+- name: reverted-snapshot-keys-decoded-at-once
+  class: liveness
+  does: >-
+    A follower decodes all idempotency keys of a snapshot in one step, and again when it installs
+    the snapshot. Commit b6289002 fixed it.
+
+- name: reverted-seek-takes-one-long-step
+  class: liveness
+  does: >-
+    A seek searches several sets for each range of offsets, and passes all delayed messages in one
+    step. Commit bc7bf6ca fixed it.
+
+- name: reverted-max-bytes-discards-what-fits
+  class: delivery
+  does: >-
+    The rest of a partly trimmed index page counts with the page's mean size, so max_bytes discards
+    small messages that fit. Commit 6f840a44 fixed it.
+
+- name: reverted-channel-sleeps-after-suspect
+  class: liveness
+  does: >-
+    Consumers that were set aside for a suspect are not recalled if it expires or is finished late,
+    so the channel stalls. Commit 24bfd202 fixed it.
+
+- name: reverted-given-back-message-loses-place
+  class: delivery
+  does: >-
+    A message that a stopping consumer gives back goes behind the backlog. Commit 42618720 fixed it.
+
+- name: reverted-old-snapshot-fetched-forever
+  class: replication
+  does: >-
+    A follower that misses a re-elected leader's announcement fetches the snapshot of the earlier
+    term forever. Commit c44dd99f fixed it.
+
+- name: reverted-retry-loses-credit-during-read
+  class: liveness
+  does: >-
+    Partitions at max_retrying take a credit from each other, which cancels each read, so a retry is
+    not delivered. Commit c38be928 fixed it.
