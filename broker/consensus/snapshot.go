@@ -133,6 +133,7 @@ func (c *Consensus) receiveAskState(from uint64, group uint32, d *codec.Decoder,
 
 // logLimit returns the most bytes of entries that a leader keeps for followers that catch up. Every
 // round of a transfer repeats the whole state, so there must be room for the entries of that time.
+// Uncommitted entries have a limit of their own, and could otherwise take all the room.
 func (c *Consensus) logLimit(s *Replica) int64 {
 	largest := 0
 	//det:orderfree a maximum
@@ -141,7 +142,7 @@ func (c *Consensus) logLimit(s *Replica) int64 {
 			largest = max(largest, journal.SizeOf(u.shared))
 		}
 	}
-	return c.Config.LogBytes + c.catchUpBytes() + int64(largest)
+	return c.Config.LogBytes + c.catchUpBytes() + int64(largest+s.Group.Uncommitted())
 }
 
 func (s *Replica) laggard(node uint64) *laggard {

@@ -94,6 +94,24 @@ func TestFollowerCatchesUpWithABusyTopic(t *testing.T) {
 	}
 }
 
+func TestUncommittedEntriesDoNotOutrunASnapshot(t *testing.T) {
+	l := newLagging(t, step.Config{FileSize: 1 << 20, Thresholds: step.Thresholds{CatchUpBytes: 32 << 10}}, 1000)
+	l.dropFrames(cluster.Messages)
+	follower := l.start(l.away)
+	l.more(30, 10)
+	third := l.other(l.lead, l.away)
+	l.cut = func(from, to uint64) bool { return from == l.lead && to == third }
+	l.publishBurst(64, 1000)
+	l.carry = nil
+	l.pass(second)
+	if follower.points[step.PointSnapshotInstalled] == 0 {
+		t.Fatal("no snapshot is installed")
+	}
+	if l.nodes[l.lead].logged("sending a newer snapshot") {
+		t.Error("the leader has dropped the entries that follow the snapshot")
+	}
+}
+
 func TestEveryNodeKnowsWhatAFollowerHasToCopy(t *testing.T) {
 	l := newLagging(t, step.Config{}, 1000)
 	l.dropFrames(cluster.Messages)

@@ -161,6 +161,9 @@ func (g *Group) Propose(data []byte) (ok bool) {
 	return ok
 }
 
+// Uncommitted returns the bytes of this leader's proposals that have not been applied.
+func (g *Group) Uncommitted() int { return g.uncommitted }
+
 // IsFarAhead reports whether the leader has more uncommitted bytes than it may send to a follower at
 // once. Further entries would not commit any sooner, and each new journal file would have to repeat them.
 func (g *Group) IsFarAhead() bool {
