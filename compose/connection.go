@@ -16,7 +16,7 @@ type connection struct {
 
 // open reaches the engine, removes what killed runs left behind, and finds the program for the
 // containers. After an error, the engine may still have to be closed.
-func (c *connection) open(ctx context.Context, o Options, wanted program.Wanted) (err error) {
+func (c *connection) open(ctx context.Context, o Options) (err error) {
 	c.program = o.Program
 	c.owner, err = self()
 	if err != nil {
@@ -30,9 +30,7 @@ func (c *connection) open(ctx context.Context, o Options, wanted program.Wanted)
 	if c.program != "" {
 		return nil
 	}
-	wanted.Arch = c.engine.Facts().Architecture
-	wanted.Progress = o.progress()
-	c.program, err = program.Find(ctx, wanted)
+	c.program, err = program.Find(ctx, program.Wanted{Arch: c.engine.Facts().Architecture, Progress: o.progress(), Plain: true})
 	return err
 }
 

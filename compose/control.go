@@ -20,6 +20,8 @@ import (
 	"pestle/internal/rundir"
 	"pestle/run/driver"
 	"pestle/run/inject"
+	"pestle/scenarios"
+	"pestle/systems"
 )
 
 // retryEvery is the retry interval for a broker's fault injection port while the broker is
@@ -94,12 +96,18 @@ func (t *activeFaults) ifActive(ref int, do func() error) error {
 	return do()
 }
 
-// brokerFlags returns the flags that every broker gets in addition to the plan's.
-func (g *podGroup) brokerFlags() []string {
-	if !g.chaosBuild && !needsChaosBuild(g.layout.Plan) {
-		return nil
+// withControlPort returns the command of a process, changed so that Pestle's broker opens its
+// control port if the run needs that.
+func (g *podGroup) withControlPort(p scenarios.Process, command systems.Command) systems.Command {
+	needed := g.chaosBuild || needsControlPort(g.layout.Plan)
+	if p.Role != faults.Broker || !needed {
+		return command
 	}
-	return []string{"--chaos-address=" + controlAddress().String()}
+	command.Args = append(slices.Clone(command.Args), "--chaos-address="+controlAddress().String())
+	if g.layout.Plan.Target.Program == "" { // any other program has the chaos tag, and may be of an older release
+		command.Args[1] = control.BrokerCommand
+	}
+	return command
 }
 
 func controlAddress() netip.AddrPort {
@@ -152,8 +160,7 @@ func reach(ctx context.Context, down func() bool, call func() error) error {
 	}
 }
 
-// controlInjector injects disk and clock faults into Pestle's own broker, through the control
-// port that a build with the chaos tag has.
+// controlInjector injects disk and clock faults into Pestle's own broker, through its control port.
 type controlInjector struct{ group *podGroup }
 
 func (c controlInjector) unavailable(f faults.Fault) string { return c.group.onlyOwn(f) }

@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 
 	"pestle/compose/internal/stack"
-	"pestle/compose/program"
 	"pestle/faults"
 	"pestle/faults/agent"
+	"pestle/faults/control"
 	"pestle/run/driver"
 	"pestle/scenarios"
 	"pestle/systems/target"
@@ -34,7 +34,8 @@ type Diagnosis struct {
 type KindHere struct {
 	Kind faults.Kind `json:"kind"`
 	OK   bool        `json:"ok"`
-	Why  string      `json:"why,omitempty"` // the reason, if OK is false
+	Why  string      `json:"why,omitempty"`  // the reason, if OK is false
+	Only string      `json:"only,omitempty"` // the targets that can get the fault, if not all can
 }
 
 // Diagnose tests the prerequisites of a run in Docker: the engine, the binary, the image, a
@@ -59,7 +60,7 @@ func Diagnose(ctx context.Context, o Options) (d Diagnosis, err error) {
 	h := New(o)
 	defer func() { err = errors.Join(err, h.Close()) }()
 	h.layout = driver.Layout{Dir: dir, Plan: scenarios.Plan{Target: scenarios.Target{Kind: target.Kinds()[0].Name}}} // Pestle's own broker
-	err = h.connect(ctx, program.Wanted{Plain: true})
+	err = h.connect(ctx)
 	d.Program = h.connection.program
 	if h.engine != nil {
 		d.Engine = h.engine.Facts()
@@ -117,5 +118,23 @@ func (h *Host) judgeKind(kind faults.Kind) KindHere {
 	} else if h.injectorOf(kind) != nil {
 		why = h.Can(faults.Fault{Kind: kind})
 	}
-	return KindHere{Kind: kind, OK: why == "", Why: why}
+	if why != "" {
+		return KindHere{Kind: kind, Why: why}
+	}
+	return KindHere{Kind: kind, OK: true, Only: h.targetsOf(kind)}
+}
+
+// targetsOf names the targets that can get a kind of fault, or returns "" if the engine limits none.
+func (h *Host) targetsOf(kind faults.Kind) string {
+	const own = "Pestle's broker"
+	spec, _ := faults.Find(kind)
+	switch {
+	case kind == faults.PowerLoss:
+		return own + ", and volumes that can lose power"
+	case spec.Class == faults.OfClock && (clockInjector{group: h.podGroup}).unavailable(faults.Fault{Kind: kind}) == "":
+		return own + ", and brokers that are installed here"
+	case control.Carries(kind):
+		return own
+	}
+	return ""
 }

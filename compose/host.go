@@ -41,7 +41,7 @@ func (o Options) progress() func(string) {
 // creates this run's image, network, volumes and containers, and starts each process's
 // sidecar agent.
 func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
-	if err := h.connect(ctx, program.Wanted{Plain: !needsChaosBuild(l.Plan)}); err != nil {
+	if err := h.connect(ctx); err != nil {
 		return err
 	}
 	if other := l.Plan.Target.Program; other != "" {
@@ -58,8 +58,8 @@ func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 }
 
 // connect opens the connection to the engine. Close must follow even an error.
-func (h *Host) connect(ctx context.Context, wanted program.Wanted) error {
-	err := h.connection.open(ctx, h.options, wanted)
+func (h *Host) connect(ctx context.Context) error {
+	err := h.connection.open(ctx, h.options)
 	h.engine = h.connection.engine
 	return err
 }

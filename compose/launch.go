@@ -15,7 +15,6 @@ import (
 
 	"pestle/compose/internal/learn"
 	"pestle/compose/internal/stack"
-	"pestle/compose/program"
 	"pestle/faults"
 	"pestle/faults/control"
 	"pestle/internal/secret"
@@ -43,8 +42,8 @@ func Launchable(plan scenarios.Plan) bool {
 	return plan.Compose != nil || scenarios.Own(plan.Target) && plan.Target.Program == ""
 }
 
-// needsChaosBuild reports whether a plan has faults that Pestle's broker injects into itself.
-func needsChaosBuild(plan scenarios.Plan) bool {
+// needsControlPort reports whether a plan has faults that Pestle's broker injects into itself.
+func needsControlPort(plan scenarios.Plan) bool {
 	return plan.Compose == nil && scenarios.Own(plan.Target) && (plan.Target.Disk != "" ||
 		slices.ContainsFunc(plan.Faults, func(f faults.Fault) bool { return control.Carries(f.Kind) || f.Kind == faults.PowerLoss }))
 }
@@ -138,7 +137,7 @@ func (r *launcher) create(ctx context.Context) error {
 			return projectError(err)
 		}
 	}
-	if err := r.open(ctx, r.Options, program.Wanted{Plain: !needsChaosBuild(r.Plan)}); err != nil {
+	if err := r.open(ctx, r.Options); err != nil {
 		return err
 	}
 	if err := r.createShared(ctx); err != nil {

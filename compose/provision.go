@@ -29,6 +29,10 @@ const (
 	controlPort = 4159
 )
 
+// oneThread is the variable that makes a client cheaper. With more threads, Go wakes a second one for
+// each message, which then finds no work. Brokers keep all threads, because their races are under test.
+const oneThread = "GOMAXPROCS=1"
+
 // stepWithin is the timeout for one step of Prepare.
 const stepWithin = 3 * time.Minute
 
@@ -90,12 +94,9 @@ func (g *podGroup) makePods(ctx context.Context) error {
 		g.pods = append(g.pods, pod)
 		g.byName[process.Name] = pod
 	}
-	site := driver.Site{
-		Program: programPath, Dir: runPath, Address: g.Address,
-		Flags: g.brokerFlags(), Quiet: stopFaultsPath,
-	}
+	site := driver.Site{Program: programPath, Dir: runPath, Address: g.Address, Quiet: stopFaultsPath}
 	installed := site
-	installed.Dir, installed.Flags = g.layout.Dir, nil
+	installed.Dir = g.layout.Dir
 	if !scenarios.Own(g.layout.Plan.Target) {
 		if err := g.prepareInstalled(ctx, installed); err != nil {
 			return err
@@ -112,7 +113,10 @@ func (g *podGroup) makePods(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			return g.objects.makePod(ctx, p, command, g.mounts(p.Process))
+			if p.Role != faults.Broker {
+				command.Env = append(command.Env, oneThread)
+			}
+			return g.objects.makePod(ctx, p, g.withControlPort(p.Process, command), g.mounts(p.Process))
 		}
 		command, err := g.layout.Command(p.Process, installed)
 		if err != nil {

@@ -14,12 +14,10 @@ step_long_compat() {
 	PESTLE_TEST_FULL=1 step_compat
 }
 
-step chaos-build 'the tests of the build with fault injection, pestle-chaos'
+step chaos-build 'the broker that injects faults into itself, and the build pestle-chaos'
 step_chaos_build() {
-	local tests
 	need_test_tools
-	tests=$(sed -n 's/^func \(Test\w*\).*/\1/p' cmd/pestle/chaos_test.go | paste -s -d '|')
-	go test -count 1 -tags chaos -run "^($tests)\$" ./cmd/pestle
+	PESTLE_TEST_FULL=1 go test -count 1 -tags chaos -run Chaos ./cmd/pestle
 }
 
 step race-ring0 'the tests of ring 0 under the race detector'
@@ -115,7 +113,8 @@ step_docs() {
 	need_go
 	need_programs ip:iproute2 curl:curl jq:jq git:git
 	need_python
-	go test -tags docs -count 1 -parallel 4 -run TestPages ./cmd/internal/doctest
+	need_docker_engine
+	go test -tags docs -count 1 -timeout 30m -parallel 4 -run TestPages ./cmd/internal/doctest
 }
 
 step clients 'pynsq and nsqjs discover three nodes, publish, consume and requeue, also with TLS'

@@ -1,5 +1,3 @@
-//go:build chaos
-
 package main
 
 import (
@@ -23,6 +21,7 @@ import (
 
 	"pestle/faults"
 	"pestle/faults/control"
+	"pestle/internal/testsize"
 )
 
 // failing is a broker process that accepts fault-injection requests.
@@ -40,7 +39,7 @@ var chaosAddress = regexp.MustCompile(`chaos=(\S+)`)
 func startFailing(t *testing.T, dir string, args ...string) *failing {
 	t.Helper()
 	b := &failing{t: t, cmd: exec.Command("pestle", append([]string{
-		"broker", "--data-path", dir, "--tcp-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--chaos-address=127.0.0.1:0",
+		control.BrokerCommand, "--data-path", dir, "--tcp-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--chaos-address=127.0.0.1:0",
 	}, args...)...)}
 	out, err := b.cmd.StdoutPipe()
 	if err != nil {
@@ -247,6 +246,7 @@ func (b *failing) lost(want []string) (missing map[string]bool) {
 // TestChaosPowerLoss checks that acknowledged messages survive a power loss. If the broker
 // or its disk acknowledges before the data is durable, messages must be lost.
 func TestChaosPowerLoss(t *testing.T) {
+	testsize.Full(t)
 	for _, c := range []struct {
 		name   string
 		args   []string
@@ -281,6 +281,7 @@ func TestChaosPowerLoss(t *testing.T) {
 
 // TestChaosPowerLossAgain checks repeated power losses on the same data directory.
 func TestChaosPowerLossAgain(t *testing.T) {
+	testsize.Full(t)
 	dir := t.TempDir()
 	var acked []string
 	for round := range 3 {
@@ -294,6 +295,7 @@ func TestChaosPowerLossAgain(t *testing.T) {
 // TestChaosPowerLossAfterKill checks that a restarted broker process knows which writes its
 // killed predecessor had synced and which it had not.
 func TestChaosPowerLossAfterKill(t *testing.T) {
+	testsize.Full(t)
 	dir := t.TempDir()
 	var acked []string
 	for round := range 4 {
@@ -318,6 +320,7 @@ func TestChaosPowerLossAfterKill(t *testing.T) {
 // TestChaosFsyncError checks that the broker exits after a failed fsync, and that messages
 // acknowledged earlier survive even a power loss.
 func TestChaosFsyncError(t *testing.T) {
+	testsize.Full(t)
 	dir := t.TempDir()
 	b := startFailing(t, dir)
 	ctx, stop := context.WithCancel(within(t))
@@ -342,6 +345,7 @@ func TestChaosFsyncError(t *testing.T) {
 // TestChaosDiskFull checks that publishes are rejected while the disk is full and accepted
 // once it has space again.
 func TestChaosDiskFull(t *testing.T) {
+	testsize.Full(t)
 	b := startFailing(t, t.TempDir())
 	b.impose(faults.Fault{Ref: 1, Kind: faults.DiskFull})
 	var acked []string
@@ -404,7 +408,7 @@ func TestChaosRefusals(t *testing.T) {
 		{[]string{"--chaos-disk=lying"}, "requires --chaos-address"},
 		{[]string{"--chaos-disk=warm"}, "honest, slow or lying"},
 	} {
-		out, err := exec.Command("pestle", append([]string{"broker", "--data-path", t.TempDir(), "--tcp-address=127.0.0.1:0", "--http-address=127.0.0.1:0"}, c.args...)...).CombinedOutput()
+		out, err := exec.Command("pestle", append([]string{control.BrokerCommand, "--data-path", t.TempDir(), "--tcp-address=127.0.0.1:0", "--http-address=127.0.0.1:0"}, c.args...)...).CombinedOutput()
 		var exit *exec.ExitError
 		if !errors.As(err, &exit) || exit.ExitCode() != exitHarness || !strings.Contains(string(out), c.why) {
 			t.Errorf("%v: %v, %s; want %q", c.args, err, out, c.why)

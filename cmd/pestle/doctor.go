@@ -112,7 +112,11 @@ func printDiagnosis(out io.Writer, d compose.Diagnosis, failed error) {
 	if len(d.Kinds) > 0 {
 		fmt.Fprintln(table, "\nFAULT\tAVAILABLE\t")
 		for _, k := range d.Kinds {
-			fmt.Fprintf(table, "%s\t%s\t%s\n", k.Kind, yesNo(k.OK), k.Why)
+			remark := k.Why
+			if k.Only != "" {
+				remark = "only for " + k.Only
+			}
+			fmt.Fprintf(table, "%s\t%s\t%s\n", k.Kind, yesNo(k.OK), remark)
 			if !k.OK {
 				missing++
 			}

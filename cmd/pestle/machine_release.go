@@ -4,6 +4,5 @@ package main
 
 import "pestle/broker/command"
 
-// brokerMachine returns the real machine. Only builds with the chaos tag can inject faults
-// inside the broker's process.
+// brokerMachine returns the machine of `pestle broker`, which cannot inject faults.
 func brokerMachine() command.Machine { return command.RealMachine{} }

@@ -12,7 +12,7 @@ import (
 )
 
 // companionName is the name of the Linux binary built with the "chaos" tag in releases. It
-// ships beside the ordinary binary, whose broker cannot inject faults.
+// ships beside the ordinary binary, which may be built for another system than the engine.
 const companionName = "pestle-chaos"
 
 var errNoCompanion = errors.New("no " + companionName + " binary is installed next to this binary")

@@ -1,12 +1,11 @@
 // Package program finds the binary that runs in the Docker world's containers. It must be a
-// Linux build of Pestle for the engine's architecture. If its broker is to inject disk or clock
-// faults, it must also be static and have the chaos tag.
+// Linux build of Pestle for the engine's architecture.
 //
 // The running binary is used if it qualifies. Otherwise the pestle-chaos binary installed
 // with it is used. Failing that, a binary is built from the module's source, if available;
 // the Go build cache makes this quick when nothing has changed.
 //
-//	path, err := program.Find(ctx, program.Wanted{Arch: "amd64", Progress: print})
+//	path, err := program.Find(ctx, program.Wanted{Arch: "amd64", Progress: print, Plain: true})
 package program
 
 import (
@@ -29,14 +28,14 @@ import (
 const (
 	module = "pestle"
 	main   = module + "/cmd/pestle" // import path of the binary's main package
-	chaos  = "chaos"                // build tag that enables fault injection in the broker
+	chaos  = "chaos"                // build tag of pestle-chaos
 )
 
 // Wanted holds the parameters of Find.
 type Wanted struct {
 	Arch     string       // GOARCH of the engine
 	Progress func(string) // receives one line before a slow build; may be nil
-	Plain    bool         // the run needs no chaos tag, so the running binary will do however it is linked
+	Plain    bool         // the running binary will do, even if it is linked dynamically or lacks the chaos tag
 }
 
 // Find returns the path of a binary for the containers, building it if necessary. Its error

@@ -93,7 +93,7 @@ func overHTTP(address string) Caller {
 		}
 		resp, err := transport.Do(req)
 		if err != nil {
-			return 0, nil, fmt.Errorf("%w; the broker must be built with -tags chaos and run with --chaos-address", err)
+			return 0, nil, fmt.Errorf("%w; start the broker with pestle %s --chaos-address", err, BrokerCommand)
 		}
 		defer resp.Body.Close()
 		data, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))

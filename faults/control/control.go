@@ -1,7 +1,7 @@
 // Package control defines the HTTP protocol with which the harness injects disk faults,
-// clock faults and power loss into a broker built with the chaos tag. It contains the
-// message types and the client; package port is the server. The broker listens at
-// --chaos-address. Release builds do not include it.
+// clock faults and power loss into Pestle's broker. It contains the message types and the
+// client; package port is the server. The broker of BrokerCommand listens at --chaos-address.
+// `pestle broker` and pestled have no such port.
 //
 //	method and path     request       response
 //	POST /impose        Imposition    {}: the fault is active
@@ -20,6 +20,9 @@
 package control
 
 import "pestle/faults"
+
+// BrokerCommand is the hidden command of pestle that runs a broker with a control port.
+const BrokerCommand = "chaos-broker"
 
 // Felt is the format of the line that a broker logs when a fault first takes effect. Its
 // argument is the fault's number in the plan.

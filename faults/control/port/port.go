@@ -1,5 +1,5 @@
 // Package port is the HTTP server for the protocol in pestle/faults/control. It routes each
-// request to the process's disk or clock. Only builds with the chaos tag include it.
+// request to the process's disk or clock. pestled does not include it.
 //
 // # The loopback rule
 //
