@@ -15,6 +15,7 @@ const (
 	MomentInvariantBroken MomentCode = "invariant-broken"
 	MomentLogLine         MomentCode = "log-line"
 	MomentLeaderElected   MomentCode = "leader-elected" // sets Moment.Group
+	MomentChannelLost     MomentCode = "channel-lost"   // sets Moment.Channel
 
 	MomentPublishSent  MomentCode = "publish-sent"
 	MomentDataSent     MomentCode = "data-sent"     // sets Moment.Conn

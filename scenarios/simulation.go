@@ -28,6 +28,9 @@ type Simulation struct {
 	// AimedRequests makes the clients of drawn topics act when a broker passes a point in its code
 	// or meets a rare state.
 	AimedRequests bool `json:"aimed_requests,omitempty"`
+	// PastInvariants lets the run go on after a broker has broken an invariant, as a run with real
+	// processes does. The run can then show the harm that follows, such as a loss.
+	PastInvariants bool `json:"past_invariants,omitempty"`
 
 	// The remaining fields select the checks of the epilogue, which follows the workload.
 

@@ -42,6 +42,8 @@ type broker struct {
 	leaving      bool        // the cluster has been asked to remove the broker
 	removed      bool        // the removal is complete
 
+	beforeCrash channelsBeforeCrash
+
 	// staleLeaderSince is when this broker was first seen still leading although a newer
 	// leader was elected. It is on the broker's clock, and 0 if the broker is not a stale
 	// leader.
@@ -334,6 +336,7 @@ func (b *broker) executeEffects(now int64) {
 		}
 		b.early = nil
 	}
+	b.traceLostChannels(now)
 }
 
 // exit logs a fatal error and ends the broker process.
@@ -382,6 +385,7 @@ func (b *broker) stopped(now int64) {
 
 func (b *broker) gone(now int64, power bool) {
 	b.recordDurableState(now)
+	b.rememberChannels()
 	b.tenants.brokerExited(b)
 	b.side.brokerExited(b)
 	how := disk.Kill

@@ -29,6 +29,7 @@ type Moment struct {
 	Token    uint64 // pairs a sync request with its result
 	Group    uint32 // Raft group that holds the topic
 	Failed   bool
+	Channel  string // the channel that a broker has lost
 }
 
 // Involves reports whether the event involves the message with this id.

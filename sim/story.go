@@ -54,7 +54,7 @@ func (s *Story) belongs(m Moment) bool {
 		delete(s.writing, m.Who)
 		return true
 	case history.MomentProcessStarted, history.MomentFaultEffective, history.MomentFaultEnded,
-		history.MomentLeaderElected, history.MomentInvariantBroken:
+		history.MomentLeaderElected, history.MomentInvariantBroken, history.MomentChannelLost:
 		return true
 	case history.MomentDelivered:
 		if involved {

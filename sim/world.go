@@ -228,7 +228,8 @@ func (w *world) halted() bool {
 	if w.trace.events >= w.until.Steps {
 		w.stopped = true
 	}
-	return w.stopped || w.failed != nil || w.watch.violation != nil
+	endedByInvariant := w.watch.violation != nil && !w.plan.Simulation.PastInvariants
+	return w.stopped || w.failed != nil || endedByInvariant
 }
 
 // run processes events until the given virtual time, or until the callback returns true
