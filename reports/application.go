@@ -1,7 +1,6 @@
 package reports
 
 import (
-	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -137,20 +136,6 @@ func (t *storyBuilder) addInstanceExits(events []history.Event) {
 	for i, exit := range exits[:min(len(exits), few)] {
 		t.add(times[i], StepExited, exit.Instance, "", "%s exits by itself: %s", exit.Instance, exit.How)
 	}
-}
-
-// inputTimeline returns the steps of the input that the main violation is about, for a terminal.
-// It returns "" if that violation is not the application's.
-func inputTimeline(run Run, verdict checker.Verdict) string {
-	slug, v, _ := Subject(verdict)
-	if !aboutApplication(slug) || len(run.Timeline) < 2 {
-		return ""
-	}
-	var s Story
-	for _, e := range run.Timeline[:len(run.Timeline)-1] { // the last step repeats the violation
-		s.Steps = append(s.Steps, Step{T: e.T, Text: e.Text})
-	}
-	return "Timeline of " + cmp.Or(v.ID, "the violation") + ":\n" + s.wrappedLines()
 }
 
 // sentence returns the headline of a violation, with the input's id also as the application

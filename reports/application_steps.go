@@ -236,11 +236,18 @@ func (s *summary) applicationSteps() string {
 		return ""
 	}
 	text := "Steps of one input, and the faults at each:\n"
-	for _, step := range v.Steps {
-		var tried []string
-		for _, t := range step.Trials {
-			tried = append(tried, t.Text())
-		}
+	steps := v.Steps
+	if s.has(cutPassedSteps) {
+		steps = aroundFirstFailure(v.Steps)
+	}
+	if len(steps) == 0 {
+		return "The report shows the faults at the " + format.Counted(int64(len(v.Steps)), "step") + " of an input.\n"
+	}
+	if len(steps) < len(v.Steps) {
+		text = fmt.Sprintf("Steps of one input (%d of %d), and the faults at each:\n", len(steps), len(v.Steps))
+	}
+	for _, step := range steps {
+		tried := s.faultsAt(step)
 		line := strings.TrimPrefix(step.Process+": ", ": ") + step.Name
 		if step.Sample != "" {
 			line += fmt.Sprintf(" (%.40s)", step.Sample)
@@ -255,11 +262,44 @@ func (s *summary) applicationSteps() string {
 	return text
 }
 
+// aroundFirstFailure returns the first step at which a fault failed, with its neighbours. It returns
+// nil if there is none.
+func aroundFirstFailure(steps []stepView) []stepView {
+	first := slices.IndexFunc(steps, func(s stepView) bool { return s.Failed })
+	if first < 0 {
+		return nil
+	}
+	return steps[max(0, first-1):min(len(steps), first+2)]
+}
+
+// faultsAt describes the faults at a step. A summary that was cut only counts those that passed.
+func (s *summary) faultsAt(step stepView) (list []string) {
+	const fitsALine = 3
+	passed := 0
+	for _, t := range step.Trials {
+		if t.Status == Passed && s.has(cutPassedFaults) && len(step.Trials) > fitsALine {
+			passed++
+		} else {
+			list = append(list, t.Text())
+		}
+	}
+	if passed > 0 {
+		list = append(list, fmt.Sprintf("%d passed", passed))
+	}
+	return list
+}
+
 // applicationLogs quotes the last log lines of an application that has violated a property.
 func (s *summary) applicationLogs() (text string) {
-	const mostLogs, mostLines = 4, 3
+	const mostLines = 3
+	mostLogs := 4
+	if s.has(cutLogs) {
+		mostLogs = 1
+	}
 	v := s.run.Application.view(s.verdict)
-	if slug, _, _ := Subject(s.verdict); v == nil || !aboutApplication(slug) {
+	slug, _, _ := Subject(s.verdict)
+	lastLinesExplain := slug == checker.ApplicationProgress // the timeline has the lines about an input
+	if v == nil || !aboutApplication(slug) || s.has(cutLogs) && !lastLinesExplain {
 		return ""
 	}
 	for _, in := range v.Logs[:min(len(v.Logs), mostLogs)] {

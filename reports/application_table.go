@@ -47,7 +47,7 @@ func viewCell(c checker.Cell) cellView {
 	case checker.CellInconclusive:
 		return cellView{"inconclusive" + faults, string(Inconclusive)}
 	}
-	return cellView{"not tested", string(checker.NotApplicable)}
+	return cellView{notTested, string(checker.NotApplicable)}
 }
 
 // classTable returns the table for a terminal, or "" if the run has no application of the user's.
@@ -55,6 +55,10 @@ func (s *summary) classTable() (text string) {
 	rows := viewClasses(s.verdict)
 	if s.run.Application == nil || rows == nil {
 		return ""
+	}
+	var untested []string
+	if s.has(cutCoverage) {
+		rows, untested = splitUntested(rows)
 	}
 	rows = slices.Insert(rows, 0, classView{Class: "class (faults)", Cells: []cellView{{Text: "no loss"}, {Text: "no repeat"}, {Text: "recovery"}}})
 	widths := make([]int, len(rows[0].Cells))
@@ -70,7 +74,24 @@ func (s *summary) classTable() (text string) {
 		}
 		text += strings.TrimRight(line, " ") + "\n"
 	}
+	if untested != nil {
+		text += "  " + notTested + ": " + format.Printable(strings.Join(untested, ", ")) + "\n"
+	}
 	return text
+}
+
+const notTested = "not tested"
+
+// splitUntested returns the rows that have a result, and the classes of the others.
+func splitUntested(rows []classView) (tested []classView, untested []string) {
+	for _, row := range rows {
+		if slices.ContainsFunc(row.Cells, func(c cellView) bool { return c.Text != notTested }) {
+			tested = append(tested, row)
+		} else {
+			untested = append(untested, row.Class)
+		}
+	}
+	return tested, untested
 }
 
 // distinctViolations returns the first violation of each cause and class of faults.
@@ -107,7 +128,7 @@ func (s *summary) otherFindings() (text string) {
 	if s.run.Application == nil {
 		return ""
 	}
-	for _, sentence := range s.run.Application.otherFindings(s.verdict) {
+	for _, sentence := range s.firstOf(s.run.Application.otherFindings(s.verdict), "finding") {
 		text += s.paint(string(Failed), label) + Wrap(format.Printable(sentence), len(label)) + "\n"
 	}
 	return text

@@ -109,6 +109,7 @@ func (s *summary) brokerState() (text string) {
 		}
 	}
 	switch {
+	case s.has(cutBrokerView):
 	case s.Verbose:
 		text += DescribeBrokerState(s.run, s.verdict, 0)
 	case s.run.Outcome(s.verdict) == Failed, s.run.Outcome(s.verdict) == Inconclusive && len(s.run.BrokerState.Snapshots) > 1:

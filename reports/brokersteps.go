@@ -58,6 +58,10 @@ func (t *storyBuilder) addBrokerSteps(moments []sim.Moment, effective []effectiv
 			t.addLostMessages(m, slices.ContainsFunc(effective, func(f effectiveFault) bool {
 				return f.kind == string(faults.PowerLoss) && f.from == m.T && f.links[0][0] == m.Who
 			}))
+		case m.Code == history.MomentChannelLost:
+			if m.Channel == t.channel {
+				t.add(m.T, StepLostChannel, m.Who, "", "%s has lost channel %s, which it had before it went down", m.Who, m.Channel)
+			}
 		case m.Code == history.MomentSyncRequested, m.Code == history.MomentSyncFinished:
 			t.sync(m)
 		case m.Code == history.MomentLeaderElected:

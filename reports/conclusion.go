@@ -21,7 +21,7 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 	case Passed:
 		return ""
 	case Failed:
-		text, next = failureCause(run, verdict)+run.Diagnosis.lines(), nextAfterFailure(dir, run, verdict)
+		text, next = failureCause(run, verdict)+run.Diagnosis.lines()+run.Simulation.line(), nextAfterFailure(dir, run, verdict)
 		for _, remedy := range run.Remedies {
 			text += labelled("hint", remedy)
 		}
@@ -86,7 +86,7 @@ func failureCause(run Run, verdict checker.Verdict) string {
 	if d := run.Diagnosis; d != nil {
 		text += labelled("", d.Sentence)
 	}
-	if small != nil {
+	if small != nil && run.Simulation == nil {
 		text += labelled("", "In simulation the same plan fails differently: "+small.Story.What)
 	}
 	return text
@@ -108,6 +108,8 @@ func nextAfterFailure(dir string, run Run, verdict checker.Verdict) string {
 		return ""
 	case run.VM != nil:
 		return run.VM.inspectCommand(dir, v.T, run.Timeline)
+	case run.Simulation.showsFailure():
+		return simulatedReplay(dir)
 	case v.Trial != "":
 		return page.ReplayCommand(dir)
 	case len(run.Remedies) > 0: // the cause is known, so try the remedy

@@ -55,7 +55,7 @@ func (t *storyBuilder) overlapsMessages(f *effectiveFault) bool {
 	}
 	first, last := t.proven, int64(0)
 	for _, s := range t.steps {
-		if s.Look != "fault" && s.Look != "healed" {
+		if s.Look != "fault" && s.Look != "healed" && s.Code != StepLostChannel {
 			first, last = min(first, s.T), max(last, s.T)
 		}
 	}

@@ -29,6 +29,7 @@ func listFiles(dir string) ([]file, error) {
 		{Path: "plan.json", What: "the plan of the run"},
 		{Path: "faults.ndjson", What: "the times and outcome of each fault"},
 		{Path: rundir.BrokerStateName, What: "the brokers' answers about their own state"},
+		{Path: rundir.SimulationName, What: "what the simulator showed of this failure"},
 	} {
 		info, err := os.Stat(filepath.Join(dir, f.Path))
 		if os.IsNotExist(err) {

@@ -69,6 +69,7 @@ type view struct {
 	Claims        []checker.Claim
 	Timeline      *timeline // nil when the history is empty
 	Picture       *picture  // nil when there is no violation
+	OwnPicture    *picture  // this run's steps, if Picture has those of a smaller run that was first sought in the simulator; otherwise nil
 	Groups        []group
 	Application   *applicationView // nil without an application of the user's
 	State         *stateView       // nil when the brokers were not asked
@@ -139,10 +140,14 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 		t.logLanes(newScale(events, x.application.quietWaits()...), logs)
 		v.Timeline = &t
 	}
-	if run.Smallest != nil {
-		v.Picture = newPicture(run.Smallest.Story, run.Smallest)
-	} else if story, ok := NewStory(run, verdict, events); ok {
+	if story, ok := NewStory(run, verdict, events); ok {
 		v.Picture = newPicture(story, nil)
+	}
+	if run.Smallest != nil {
+		if run.Simulation != nil {
+			v.OwnPicture = v.Picture
+		}
+		v.Picture = newPicture(run.Smallest.Story, run.Smallest)
 	}
 	for _, p := range causesFirst(verdict) {
 		if one := viewProperty(p, anchors[p.Slug]); p.Status == checker.NotApplicable {
@@ -187,6 +192,9 @@ func commands(dir string, run Run, found []finding) (list []fact) {
 	}
 	if run.Command != "" {
 		list = append(list, fact{"Reproduce this run", run.Command})
+	}
+	if run.Simulation.showsFailure() {
+		list = append(list, fact{"Replay the whole plan in the simulator", simulatedReplay(dir)})
 	}
 	if run.VM != nil {
 		list = append(list, fact{"Replay it exactly", page.ReplayCommand(dir)})

@@ -17,7 +17,7 @@ func (s *summary) omissions() string {
 		gap := subject.Gap{Name: o.Name, Reason: o.Reason, Switch: o.Switch}
 		lines = append(lines, labelled(label, gap.String()))
 	}
-	if s.dense && len(names) > 1 {
+	if (s.dense || s.has(cutOmissionReasons)) && len(names) > 1 {
 		return labelled(label, strings.Join(names, ", ")+"; the report says why, and how to test them")
 	}
 	return strings.Join(lines, "")

@@ -52,6 +52,7 @@ type Run struct {
 	Moments     []sim.Moment    // simulator events, in order, for the messages in the failure timeline; may be empty
 	Timeline    []TimelineEvent // steps that led to this run's violation; empty if there was none
 	Smallest    *Smallest       // minimal reproduction of the failure; nil if none is known
+	Simulation  *Simulation     // nil unless the simulator was asked about a failure with real processes
 
 	ServiceLogs []ServiceLog // the logs of a Compose project
 	BrokerLogs  *BrokerLogs  // warnings and errors in the brokers' logs; nil if there are none

@@ -24,6 +24,7 @@ const (
 	StepNotReplicated StepCode = "not-replicated"
 	StepLostInMemory  StepCode = "lost-in-memory"
 	StepLostUnsynced  StepCode = "lost-unsynced"
+	StepLostChannel   StepCode = "lost-channel"
 	StepLogged        StepCode = "broker-logged"
 	StepAppLogged     StepCode = "application-logged"
 	StepEffect        StepCode = "effect"
@@ -41,7 +42,7 @@ func (c StepCode) look() string {
 		return "consume"
 	case StepStored, StepEffect:
 		return "stored"
-	case StepSendRefused, StepSendUnknown, StepStoredTwice, StepNotReplicated, StepLostInMemory, StepLostUnsynced:
+	case StepSendRefused, StepSendUnknown, StepStoredTwice, StepNotReplicated, StepLostInMemory, StepLostUnsynced, StepLostChannel:
 		return "bad"
 	case StepExited, StepCrashed, StepNotReady, StepFaultBegan:
 		return "fault"

@@ -135,6 +135,7 @@ func NewStory(run Run, verdict checker.Verdict, events []history.Event) (s Story
 	}
 	t := storyBuilder{ids: Told(verdict, events), origin: events[0].T, proven: v.T, got: map[string]string{}, holds: map[holder]holding{}}
 	t.ids = slices.DeleteFunc(t.ids, func(id string) bool { return worlds.IsSimulated(run.World) && isSideMessage(id) })
+	t.channel = v.Channel
 	t.ofApplication = aboutApplication(slug)
 	t.addClientSteps(events)
 	t.addInstanceExits(events)
@@ -197,7 +198,8 @@ func side(process string) int {
 // storyBuilder collects the steps of a failure timeline. Its times are history timestamps.
 type storyBuilder struct {
 	ids      []string
-	origin   int64 // time of the run's first event
+	channel  string // the channel of the violation, or ""
+	origin   int64  // time of the run's first event
 	proven   int64
 	steps    []Step
 	acked    int64             // time of the latest ack; 0 if there was none

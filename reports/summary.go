@@ -28,8 +28,8 @@ type SummaryOptions struct {
 	// Verbose adds the properties that are not required or do not apply, every counter,
 	// the failover times and more violations.
 	Verbose bool
-	// MaxLines is the number of lines that the summary of a passing run should fit in. It
-	// is ignored if it is 0 or if Verbose is set.
+	// MaxLines is the number of lines that the summary of a passing run should fit in. Any
+	// other summary is then cut to one screen. It is ignored if it is 0 or if Verbose is set.
 	MaxLines int
 	// Warnings and Notes are printed after the properties, one paragraph each.
 	Warnings, Notes []string
@@ -55,6 +55,9 @@ func WriteSummary(w io.Writer, dir string, run Run, verdict checker.Verdict, o S
 			text = s.render()
 		}
 	}
+	if o.MaxLines > 0 && !o.Verbose {
+		text = s.fitScreen(text)
+	}
 	if _, err := io.WriteString(w, text); err != nil {
 		return fmt.Errorf("print the summary: %w", err)
 	}
@@ -73,6 +76,7 @@ type summary struct {
 	shortMissed  bool // list the faults that did not take effect by reason code only
 	shortLogs    bool // reduce the brokers' logs to one line
 	grouped      int  // number of trailing properties that are printed as one list instead of one row each
+	cut          cut  // the last detail that is left out to fit a screen
 }
 
 // shorten selects the next shorter layout. It returns false if there is none.
@@ -100,6 +104,9 @@ func (s *summary) render() string {
 	if e, ok := s.run.setupError(); ok && s.run.Outcome(s.verdict) == HarnessError && !s.Verbose {
 		return s.setupError(e)
 	}
+	if s.neverStarted() && !s.Verbose {
+		return s.paint(string(HarnessError), "HARNESS ERROR") + "  The run could not start.\n" + Conclusion(s.dir, s.run, s.verdict, s.SummaryOptions)
+	}
 	var sections []string
 	for _, section := range []string{
 		s.header(), s.classTable(), s.properties(), s.applicationSteps(), s.violations(), s.brokerState(), s.logs(), s.timeline(), s.applicationLogs(), s.footer(),
@@ -112,6 +119,20 @@ func (s *summary) render() string {
 		return strings.Join(sections, "")
 	}
 	return strings.Join(sections, "\n")
+}
+
+// neverStarted reports whether the harness failed before any property had seen evidence.
+func (s *summary) neverStarted() bool {
+	sawEvidence := func(p checker.Property) bool {
+		for _, c := range p.Counts() {
+			if c.Value != 0 {
+				return true
+			}
+		}
+		return p.Status == checker.Pass
+	}
+	beforeFaults := s.run.Application.struck() == 0
+	return s.run.Outcome(s.verdict) == HarnessError && beforeFaults && !slices.ContainsFunc(s.verdict.Properties, sawEvidence)
 }
 
 // setupError returns the whole summary of a run that tested nothing, so that only the cause matters.
@@ -176,7 +197,7 @@ func (s *summary) header() string {
 	} else if run.Faults != nil {
 		b.WriteString(run.Faults.text(s.shortMissed))
 	}
-	if caveat := run.caveat(s.verdict); caveat != "" {
+	if caveat := run.caveat(s.verdict); caveat != "" && !s.has(cutCoverage) {
 		b.WriteString(paragraph("Coverage gaps in this run: " + caveat + "."))
 	}
 	return b.String()
@@ -198,7 +219,7 @@ func (s *summary) shownProperties() (shown []checker.Property) {
 func (s *summary) properties() string {
 	var b strings.Builder
 	shown := s.shownProperties()
-	rows, grouped := shown[:len(shown)-s.grouped], shown[len(shown)-s.grouped:]
+	rows, grouped := s.splitProperties(shown)
 	slugWidth, statusWidth := 0, 0
 	for _, p := range rows {
 		slugWidth = max(slugWidth, len(p.Slug))
@@ -214,21 +235,18 @@ func (s *summary) properties() string {
 			b.WriteString(strings.Repeat(" ", indent) + Wrap(page.Printable(text), indent) + "\n")
 		}
 	}
-	if len(grouped) > 0 {
-		var slugs []string
-		for _, p := range grouped {
-			slugs = append(slugs, p.Slug)
-		}
-		label := "  also passed: "
-		if len(rows) == 0 {
-			label = "  passed: "
-		}
-		b.WriteString(label + Wrap(strings.Join(slugs, ", "), len(label)) + "\n")
+	passed := "passed"
+	if slices.ContainsFunc(rows, func(p checker.Property) bool { return p.Status == checker.Pass }) {
+		passed = "also passed"
 	}
+	b.WriteString(nameProperties(passed, grouped, checker.Pass))
+	b.WriteString(nameProperties("inconclusive", grouped, checker.Inconclusive))
 	if s.shortExcuses {
 		b.WriteString(totalObligations(shown))
 	}
-	if hidden := len(s.verdict.Properties) - len(shown); hidden > 0 && !s.dense {
+	if s.cut != cutNothing {
+		b.WriteString("  (shortened to fit a screen; --verbose and the report have the rest)\n")
+	} else if hidden := len(s.verdict.Properties) - len(shown); hidden > 0 && !s.dense {
 		fmt.Fprintf(&b, "  (--verbose shows all counters and %s)\n", format.Counted(int64(hidden), "more property"))
 	}
 	if times := FailoverWords(s.run.Failovers); times != "" && s.Verbose {
@@ -237,7 +255,9 @@ func (s *summary) properties() string {
 	var housekeeping []string
 	for _, c := range s.verdict.Claims {
 		if c.Required && !c.Reached {
-			fmt.Fprintf(&b, "  claim not reached: %s\n", format.Printable(c.Name))
+			if !s.has(cutCoverage) { // the cause of an inconclusive run names the claim too
+				fmt.Fprintf(&b, "  claim not reached: %s\n", format.Printable(c.Name))
+			}
 		} else if slices.Contains(checker.HousekeepingClaims(), c.Name) {
 			housekeeping = append(housekeeping, c.Name+" "+format.Counted(c.Count, "time"))
 		}
@@ -279,6 +299,9 @@ func (s *summary) describeProperty(p checker.Property, width int) string {
 
 // violations returns the first violations of each property.
 func (s *summary) violations() string {
+	if s.has(cutOtherViolations) {
+		return s.mainViolation()
+	}
 	limit := 1
 	if s.Verbose {
 		limit = SummaryViolations
@@ -307,18 +330,40 @@ func (s *summary) violations() string {
 	return b.String()
 }
 
-// timeline returns the steps of the minimal reproduction, or of an application's input.
-func (s *summary) timeline() string {
-	if s.run.Smallest == nil {
-		return inputTimeline(s.run, s.verdict)
+// mainViolation returns the details of the main violation, unless the summary has them elsewhere.
+func (s *summary) mainViolation() string {
+	slug, v, ok := Subject(s.verdict)
+	inTimeline := s.run.Smallest != nil && s.run.Smallest.Other == ""
+	inHeadline := v.Headline != "" && v.ID != "" && slug != checker.ApplicationProgress
+	if !ok || inTimeline || inHeadline && s.has(cutPassedFaults) {
+		return ""
 	}
-	return "Timeline of the smallest failing run:\n" + s.run.Smallest.Story.wrappedLines()
+	return paragraph(slug + ": " + s.run.Diagnosis.withoutQuoted(v.Detail))
+}
+
+// timeline returns the steps of the minimal reproduction, or else those of this run.
+func (s *summary) timeline() string {
+	if s.run.Smallest != nil {
+		return s.titledTimeline("Timeline of the smallest failing run", s.run.Smallest.Story)
+	}
+	_, v, failed := Subject(s.verdict)
+	if !failed || len(s.run.Timeline) < 2 {
+		return ""
+	}
+	var story Story
+	for _, e := range s.run.Timeline[:len(s.run.Timeline)-1] { // the last step repeats the violation
+		story.Steps = append(story.Steps, Step{T: e.T, Text: e.Text, Code: e.Code})
+	}
+	return s.titledTimeline("Timeline of "+format.Printable(cmp.Or(v.ID, "the violation")), story)
 }
 
 // footer returns the warnings, the report's path, the commands and the conclusion.
 func (s *summary) footer() string {
 	var b strings.Builder
-	for _, warning := range slices.Concat(s.run.Warnings, s.Warnings) {
+	for _, warning := range s.firstOf(slices.Concat(s.run.Warnings, s.Warnings), "warning") {
+		if s.has(cutWarnings) && s.run.Outcome(s.verdict) == Failed { // in a pass, the warnings are the news
+			warning = shorten(warning, 2*(SummaryWidth-2*labelWidth))
+		}
 		b.WriteString(s.paint(string(Inconclusive), "warning") + strings.TrimPrefix(labelled("warning", warning), "warning"))
 	}
 	if delay := s.run.Application.longestDelay(); delay != "" {

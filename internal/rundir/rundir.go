@@ -14,6 +14,8 @@ const (
 	LogTimesName    = "log-times.ndjson"  // when the brokers' logs grew
 	BrokerStateName = "broker-state.json" // what the brokers said about their own state
 
+	SimulationName = "simulation.json" // what the simulator showed of a failure with real processes
+
 	ImageName = "vm.json" // the inputs of a run in the vm world
 )
 

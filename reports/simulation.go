@@ -1,0 +1,40 @@
+package reports
+
+import (
+	"pestle/internal/worlds"
+	"pestle/reports/page"
+)
+
+// Simulation says what the simulator showed of a failure with real processes or containers. It is
+// the content of simulation.json in the failed run's directory.
+type Simulation struct {
+	Result   string `json:"result"`   // same-failure, other-failure, no-failure or unsupported
+	Sentence string `json:"sentence"` // the result for people; its wording may change
+	Runs     int    `json:"runs"`     // number of simulated runs of the plan, each with another scheduler seed
+	Noise    uint64 `json:"noise"`    // the scheduler seed with which the whole plan fails, if it does
+
+	// PastInvariants is true if the simulated run broke an invariant first, and had to go on to show the failure.
+	PastInvariants bool `json:"past_invariants,omitempty"`
+}
+
+// Values of Simulation.Result.
+const (
+	SimulationSame        = "same-failure"
+	SimulationOther       = "other-failure"
+	SimulationPasses      = "no-failure"
+	SimulationUnsupported = "unsupported"
+)
+
+// line returns the summary's line about the simulator. s may be nil.
+func (s *Simulation) line() string {
+	if s == nil {
+		return ""
+	}
+	return labelled("simulator", s.Sentence)
+}
+
+// showsFailure reports whether the simulator has shown the run's own failure. s may be nil.
+func (s *Simulation) showsFailure() bool { return s != nil && s.Result == SimulationSame }
+
+// simulatedReplay returns the command that runs the plan of a saved run in the simulator.
+func simulatedReplay(dir string) string { return page.ReplayCommand(dir) + " --world " + worlds.Sim }
