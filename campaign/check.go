@@ -151,7 +151,8 @@ func loadRun(dir string, plan scenarios.Plan) (run reports.Run, untested string,
 	if old.Status == reports.Inconclusive && old.Origin == 0 && !worlds.IsSimulated(old.World) {
 		untested = old.Reason
 	}
-	return run, untested, nil
+	run.Simulation, err = readSimulation(dir)
+	return run, untested, err
 }
 
 // checkFile checks a single history file that has no run directory.

@@ -37,8 +37,11 @@
 //   - Use smaller and rounder numbers, an earlier start, fixed-size payloads and constant
 //     network latency.
 //
-// The steps repeat for as long as they make the plan smaller. The result is minimal only if
+// The steps repeat for as long as they make the plan smaller. A step that makes no progress
+// yields to the others, and is resumed later. The result is minimal only if
 // removing any one of its faults then ends the failure.
+//
+// Run first looks for a failure of Pestle's broker in the simulator, and shrinks it there.
 //
 // With real processes, the search begins without the faults that had no effect in the recorded
 // run or came after its violation. It then tries the few faults closest to the harm, and removes

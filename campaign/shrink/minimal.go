@@ -11,9 +11,9 @@ import (
 
 // tally counts the runs of one plan.
 type tally struct {
-	runs   int // all runs, including those with a harness error
-	hits   int // runs that showed the failure
-	passes int // runs that reached a verdict without it
+	runs       int      // all runs, including those with a harness error
+	hits       int      // runs that showed the failure
+	passedWith []uint64 // scheduler seeds of the runs that reached a verdict without it
 }
 
 // proveMinimal reports whether every fault of the best plan is needed: without any one of them,
@@ -29,7 +29,7 @@ func (s *search) proveMinimal(ctx context.Context) bool {
 	for _, p := range s.withoutOneFault() {
 		_, rejected := s.known[p.Hash()]
 		t := s.tallies[p.Hash()]
-		if s.canRun(p) && (!rejected || t.hits > 0 || t.passes == 0) {
+		if s.canRun(p) && (!rejected || t.hits > 0 || len(t.passedWith) == 0) {
 			return false
 		}
 	}

@@ -24,5 +24,7 @@ func Simulate(ctx context.Context, plan scenarios.Plan, noise uint64) (trial Tri
 		watch.Observe(*e)
 		return nil
 	}})
-	return watch.Trial(check.Verdict(), result.Faults, fmt.Sprintf("%016x", result.TraceHash)), err
+	trial = watch.Trial(check.Verdict(), result.Faults, fmt.Sprintf("%016x", result.TraceHash))
+	trial.Events = result.Events
+	return trial, err
 }

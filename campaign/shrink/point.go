@@ -6,6 +6,7 @@ import (
 
 	"pestle/faults"
 	"pestle/scenarios"
+	"pestle/workload"
 )
 
 // crashAtPoint tries ready-made minimal plans: send the message named in the violation, and
@@ -15,28 +16,54 @@ import (
 func (s *search) crashAtPoint(ctx context.Context) {
 	ids := s.best.symptom.messages()
 	kind, ok := s.brokerCrashKind()
-	if len(ids) == 0 || !ok {
+	const spareMessages = 3
+	nothingToGain := len(s.best.trial.Sent) <= len(ids)+spareMessages
+	if len(ids) == 0 || !ok || nothingToGain || s.Coarse { // only the simulator has points
 		return
 	}
-	there := keepMessages(keepFaults(s.best.plan, s.best.trial, func(faults.Fault) bool { return false }), ids)
-	there.Phases.Quiet, there.Phases.WarmUpAcks = nil, 0
-	for _, p := range []scenarios.Plan{there, s.withConsumerDown(there)} {
+	alone := s.withOnlyMessages(ids)
+	candidates := slices.Concat(withCrashes(alone, kind), withCrashes(s.withConsumerDown(alone), kind))
+	found := false
+	tryAll := func() {
+		found = slices.ContainsFunc(candidates, func(p scenarios.Plan) bool { return s.try(ctx, p) })
+	}
+	s.withFewRuns(1, tryAll) // a crash at a point hardly depends on the scheduler seed
+	if !found {
+		tryAll()
+	}
+}
+
+// withOnlyMessages returns the best plan without faults and without other messages. Its chaos phase
+// leaves time for a crash after the last message.
+func (s *search) withOnlyMessages(ids []workload.ID) scenarios.Plan {
+	p := keepMessages(keepFaults(s.best.plan, s.best.trial, func(faults.Fault) bool { return false }), ids)
+	p.Phases.Quiet = nil
+	p.Phases.WarmUpAcks = 0
+	for _, producer := range p.Workload.Producers {
+		for _, counters := range producer.Only {
+			sent := int64(counters[1]) * producer.Interval
+			p.Phases.Chaos = max(p.Phases.Chaos, sent+second+tail)
+		}
+	}
+	return p
+}
+
+// withCrashes returns a copy of a plan for each moment at which its first broker may crash.
+func withCrashes(p scenarios.Plan, kind faults.Kind) (plans []scenarios.Plan) {
+	broker := p.Processes()[0]
+	for count := int64(1); count <= 3; count++ {
 		for _, delay := range []int64{0, 100 * microsecond, millisecond} {
-			for count := int64(1); count <= 3; count++ {
-				for _, point := range []string{"journal-write", "journal-sync", "ack", "delivery", "ledger-written", "requeue-due", "lease-expired", "deferral-due"} {
-					broker := p.Processes()[0]
-					candidate := clonePlan(p)
-					candidate.Faults = append(candidate.Faults, faults.Fault{
-						Ref: len(p.Faults) + 1, Kind: kind, Target: broker, For: 100 * millisecond,
-						Anchor: faults.Anchor{After: &faults.Event{Point: point, Count: count, Process: broker, Delay: delay}},
-					})
-					if s.try(ctx, candidate) {
-						return
-					}
-				}
+			for _, point := range []string{"journal-write", "journal-sync", "ack", "delivery", "ledger-written", "requeue-due", "lease-expired", "deferral-due"} {
+				candidate := clonePlan(p)
+				candidate.Faults = append(candidate.Faults, faults.Fault{
+					Ref: len(p.Faults) + 1, Kind: kind, Target: broker, For: 100 * millisecond,
+					Anchor: faults.Anchor{After: &faults.Event{Point: point, Count: count, Process: broker, Delay: delay}},
+				})
+				plans = append(plans, candidate)
 			}
 		}
 	}
+	return plans
 }
 
 // brokerCrashKind returns the most severe kind of crash that the plan injects into the

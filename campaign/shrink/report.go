@@ -34,6 +34,8 @@ const ReportSchema = 1
 //	worth         true if faults were added to turn a premature ack into data loss; otherwise absent
 //	told          two sentences: what goes wrong, and which faults are needed
 //	timeline      the steps that lead to the violation, each with a stable code
+//	world         the world of the smallest run; older files lack it
+//	simulation    what the simulator showed of a failure with real processes; otherwise absent
 //	plan_hash     hash of the smallest plan
 //	noise         the scheduler seed with which it fails
 //	trace_hash    hash of that run's trace; absent outside sim
@@ -74,6 +76,9 @@ type Report struct {
 	BrokenFirst string        `json:"broken_first,omitempty"`
 
 	Timeline []reports.TimelineEvent `json:"timeline,omitempty"`
+
+	World      string              `json:"world,omitempty"`      // the world of the smallest run
+	Simulation *reports.Simulation `json:"simulation,omitempty"` // what the simulator showed of a failure with real processes
 }
 
 // ReportOther describes a different failure that was found during the search.
@@ -89,7 +94,7 @@ type ReportOther struct {
 
 func newReport(run, command, world string, r Result) Report {
 	report := Report{
-		Schema: ReportSchema, Run: run,
+		Schema: ReportSchema, Run: run, World: world,
 		Property: r.Symptom.Property, Cause: r.Symptom.Cause, Code: r.Symptom.Violation.Code, Detail: r.Symptom.Violation.Detail, Worth: r.Worth,
 		PlanHash: r.Plan.Hash(), Noise: r.Noise, TraceHash: r.TraceHash, Command: command,
 		Before: r.Before, After: r.After,
@@ -124,15 +129,21 @@ func (r Report) write(dir string) error {
 // given by the user.
 func (s Shrunk) Tell(out io.Writer, dir string) error {
 	var b strings.Builder
+	if found := s.Report.Simulation; found != nil {
+		b.WriteString(reports.Wrap(format.Printable(found.Sentence), 0) + "\n\n")
+	}
 	b.WriteString(s.sequence())
 	fmt.Fprintf(&b, "  faults     %5d → %d\n", s.Before.Faults, s.After.Faults)
 	fmt.Fprintf(&b, "  messages   %5d → %d\n", s.Before.Messages, s.After.Messages)
 	fmt.Fprintf(&b, "  producers  %5d → %d\n", s.Before.Producers, s.After.Producers)
 	fmt.Fprintf(&b, "  consumers  %5d → %d\n\n", s.Before.Consumers, s.After.Consumers)
 	fmt.Fprintf(&b, "tried %s in %s, using %.1f s of CPU time", format.Counted(int64(s.Candidates), "candidate plan"), format.Counted(int64(s.Runs), "run"), s.CPU.Seconds())
-	if !s.Complete {
+	switch {
+	case s.interrupted:
+		b.WriteString("; the search was interrupted, and this is its best result so far")
+	case !s.Complete:
 		b.WriteString("; the search stopped early, so a larger --cpu may find a smaller plan")
-	} else if !s.Minimal {
+	case !s.Minimal:
 		b.WriteString("; the runs did not agree, so a larger --times may find a smaller plan")
 	}
 	b.WriteString("\n")

@@ -29,7 +29,8 @@ type RunOptions struct {
 	Out     string // output run directory; must be empty or not exist
 	Program string // path of the pestle binary; not needed for simulation
 	// World is where the reduced plans run: sim, process, docker or vm. If it is "", they run
-	// where the failing run did. Elsewhere, the plan may need several scheduler seeds to
+	// in the simulator if it shows the failure, and otherwise where the failing run did.
+	// Elsewhere, the plan may need several scheduler seeds to
 	// fail, or may fail for a different reason.
 	World string
 
@@ -39,8 +40,11 @@ type RunOptions struct {
 
 	// Command returns the command line that replays the run in dir, for use in reports. If
 	// it is nil, "pestle replay DIR" is used.
-	Command  func(dir string) string
-	Progress func(Progress)
+	Command    func(dir string) string
+	Progress   func(Progress)
+	Starting   func(Estimate) // called before a search with real processes; may be nil
+	SkipOthers bool           // save no run directories for the other failures that the search meets
+	Note       func(string)   // receives a sentence if the simulator does not show the failure; may be nil
 }
 
 // Shrunk describes the run directory that holds the minimal reproduction of a failure.
@@ -49,73 +53,162 @@ type Shrunk struct {
 	Report   Report
 	Final    campaign.Result  // result of the run saved in the directory
 	Smallest reports.Smallest // summary of the minimal reproduction, added to the original run's report
+
+	interrupted bool
+}
+
+// failedRun is the saved run that is shrunk.
+type failedRun struct {
+	plan       scenarios.Plan
+	recorded   reports.VerdictFile
+	lineage    campaign.Lineage    // that of the result
+	simulation *reports.Simulation // nil unless the simulator was asked about a run with real processes
+}
+
+// failure returns the wanted failure, or else the run's main one. It is zero if the run has none.
+func (r failedRun) failure(want Fingerprint) Fingerprint {
+	if want != (Fingerprint{}) {
+		return NewFingerprint(want.Property, "", want.Cause)
+	}
+	if failed := Symptoms(r.recorded.Verdict()); len(failed) > 0 {
+		return failed[0].Fingerprint
+	}
+	return Fingerprint{}
 }
 
 // Run minimizes a saved failing run and writes the result to o.Out as an ordinary run
 // directory, with shrink.json and a run directory for each other failure found. It also
-// adds the result to the top of the failing run's report. Outside the simulation, it may
-// take several tries to save a run that fails. Run returns ErrNoFailure if the saved plan
-// does not fail with this build.
+// adds the result to the top of the failing run's report. If ctx is cancelled, it saves the
+// best result so far, or returns ErrInterrupted if there is none. Run returns ErrNoFailure if
+// the saved plan does not fail with this build.
 func Run(ctx context.Context, o RunOptions) (Shrunk, error) {
 	if o.Command == nil {
 		o.Command = page.ReplayCommand
 	}
-	plan, err := scenarios.ReadPlan(rundir.Plan(o.Run))
+	run, err := o.open()
 	if err != nil {
-		return Shrunk{}, fmt.Errorf("shrink %s: %w", o.Run, err)
+		return Shrunk{}, err
 	}
-	if plan.Standard != nil {
-		return Shrunk{}, fmt.Errorf("%w: standard faults are not shrunk; %s repeats the failing one alone", errors.ErrUnsupported, page.ReplayCommand(o.Run))
+	simulatorAllowed := o.World == "" || worlds.IsSimulated(o.World)
+	if !simulatorAllowed || run.recorded.Status != reports.Failed || !LeadsToSimulator(run.plan, run.recorded.World) {
+		return o.shrinkInWorld(ctx, run)
 	}
-	recorded, err := reports.ReadVerdict(o.Run)
+	small, err := o.shrinkInSimulator(ctx, run)
+	var missed NotSimulatedError
+	if o.World != "" || !errors.As(err, &missed) {
+		return small, err
+	}
+	if o.Note != nil {
+		o.Note(missed.Sentence)
+	}
+	run.simulation = &missed.Simulation
+	return o.shrinkInWorld(ctx, run)
+}
+
+// open reads the failing run, and checks that the result can be saved.
+func (o RunOptions) open() (run failedRun, err error) {
+	run.plan, err = scenarios.ReadPlan(rundir.Plan(o.Run))
 	if err != nil {
-		return Shrunk{}, fmt.Errorf("shrink %s: %w", o.Run, err)
+		return run, fmt.Errorf("shrink %s: %w", o.Run, err)
 	}
+	if run.plan.Standard != nil {
+		return run, fmt.Errorf("%w: standard faults are not shrunk; %s repeats the failing one alone", errors.ErrUnsupported, page.ReplayCommand(o.Run))
+	}
+	run.recorded, err = reports.ReadVerdict(o.Run)
+	if err != nil {
+		return run, fmt.Errorf("shrink %s: %w", o.Run, err)
+	}
+	if held, _ := os.ReadDir(o.Out); len(held) > 0 { // the first run reports any other problem
+		return run, fmt.Errorf("run directory %s: %w; name another with --out, or remove it", o.Out, campaign.ErrInUse)
+	}
+	run.lineage = campaign.LineageOf(o.Run, run.recorded)
+	run.lineage.Shrunk = true
+	return run, nil
+}
+
+// shrinkInWorld shrinks a run in o.World, or else in its own world.
+func (o RunOptions) shrinkInWorld(ctx context.Context, run failedRun) (Shrunk, error) {
+	search, err := o.searchOf(run)
+	if err != nil {
+		return Shrunk{}, err
+	}
+	o.Want = search.Want
+	if !worlds.Repeats(search.World) {
+		out, err := filepath.Abs(o.Out)
+		if err != nil {
+			return Shrunk{}, fmt.Errorf("resolve %s: %w", o.Out, err)
+		}
+		kept := keptRuns{options: campaign.Options{World: search.World, Dir: out, Command: o.Command(o.Out), Program: o.Program, Lineage: run.lineage}}
+		defer kept.close()
+		search.Oracle = kept.try
+		search.accepted = kept.keepOnly
+	}
+	if search.Coarse {
+		runs := expectedRuns(len(run.plan.Faults), search.Accept)
+		o.announce(Estimate{World: search.World, OneRun: time.Duration(run.recorded.Elapsed), Runs: runs}, &search)
+	}
+	return o.searchAndWrite(ctx, run, search)
+}
+
+// searchOf returns the options of the search in o.World, or else in the run's own world.
+func (o RunOptions) searchOf(run failedRun) (Options, error) {
+	plan, recorded := run.plan, run.recorded
 	search := Options{
 		Plan: plan, Noise: recorded.Noise, World: cmp.Or(o.World, recorded.World),
-		Want: o.Want, Accept: o.Accept, CPU: o.CPU, Progress: o.Progress, Oracle: Simulate,
+		Want: o.Want, CPU: o.CPU, Progress: o.Progress, Oracle: Simulate,
 	}
+	search.Accept = cmp.Or(o.Accept, usualAcceptance(search.World))
 	if err := platform.RequireWorld(search.World); err != nil {
-		return Shrunk{}, fmt.Errorf("%w: %w", campaign.ErrWorld, err)
+		return search, fmt.Errorf("%w: %w", campaign.ErrWorld, err)
 	}
 	if search.World != recorded.World {
 		if err := plan.RunsIn(search.World); err != nil {
-			return Shrunk{}, fmt.Errorf("%w: %w", campaign.ErrWorld, err)
+			return search, fmt.Errorf("%w: %w", campaign.ErrWorld, err)
 		}
 		search.Elsewhere = true
-		if failed := Symptoms(recorded.Verdict()); len(failed) > 0 && o.Want == (Fingerprint{}) {
-			search.Want = failed[0].Fingerprint
-		}
+		search.Want = run.failure(o.Want)
 	}
 	if !worlds.IsSimulated(search.World) {
 		search.Coarse = true
 		search.Oracle = Processes{World: search.World, Program: o.Program, image: o.imageFor(search)}.Try
 	}
-	if search.Coarse && !search.Elsewhere && !worlds.Repeats(search.World) {
+	if !search.Elsewhere && !worlds.Repeats(search.World) {
 		search.Recorded = recordedTrial(o.Run)
 		if _, err := campaign.Relocate(&plan, o.Run, recorded.Subject); err != nil {
-			return Shrunk{}, fmt.Errorf("shrink %s: %w", o.Run, err)
+			return search, fmt.Errorf("shrink %s: %w", o.Run, err)
 		}
 		search.Plan = campaign.OnRecordedRelease(plan, recorded)
 	}
-	if o.Accept == (Acceptance{}) {
-		search.Accept = Simulated()
-		if worlds.Has(search.World, worlds.Emulated) {
-			search.Accept = Acceptance{Runs: 2, Hits: 1} // one failure is enough, because it repeats
-		} else if search.Coarse {
-			search.Accept = Acceptance{Runs: 3, Hits: 2}
-		}
+	return search, nil
+}
+
+func usualAcceptance(world string) Acceptance {
+	switch {
+	case worlds.IsSimulated(world):
+		return Simulated()
+	case worlds.Repeats(world):
+		return Acceptance{Runs: 2, Hits: 1} // one failure is enough, because it repeats
 	}
+	return Acceptance{Runs: 3, Hits: 2}
+}
+
+// searchAndWrite does the search and saves its result.
+func (o RunOptions) searchAndWrite(ctx context.Context, run failedRun, search Options) (Shrunk, error) {
 	result, err := Shrink(ctx, search)
-	if errors.Is(err, ErrNoFailure) && !search.Elsewhere {
-		return Shrunk{}, fmt.Errorf("%w: %s was recorded by pestle %s with status %s, but this build does not reproduce a failure", err, o.Run, recorded.Environment.Pestle, recorded.Status)
-	}
-	if err != nil {
+	switch {
+	case errors.Is(err, ErrInterrupted):
+		return Shrunk{}, o.interrupted()
+	case errors.Is(err, ErrNoFailure) && !search.Elsewhere:
+		return Shrunk{}, fmt.Errorf("%w: %s was recorded by pestle %s with status %s, but this build does not reproduce a failure",
+			err, o.Run, run.recorded.Environment.Pestle, run.recorded.Status)
+	case err != nil:
 		return Shrunk{}, err
 	}
-	lineage := campaign.LineageOf(o.Run, recorded)
-	lineage.Shrunk = true
-	return o.write(ctx, result, search, lineage)
+	return o.write(ctx, run, result, search)
+}
+
+func (o RunOptions) interrupted() error {
+	return fmt.Errorf("%w, so the smallest failing run is still %s", ErrInterrupted, o.Run)
 }
 
 // imageFor returns the run whose image the search's runs get, or "" if they use this machine's
@@ -127,46 +220,52 @@ func (o RunOptions) imageFor(search Options) string {
 	return o.Run
 }
 
-// write runs the smallest plan once more and saves it in the output directory.
-func (o RunOptions) write(ctx context.Context, r Result, search Options, lineage campaign.Lineage) (Shrunk, error) {
+// saveSmallest puts a failing run of the smallest plan into the output directory.
+func (o RunOptions) saveSmallest(ctx context.Context, r Result, search Options, lineage campaign.Lineage) (campaign.Result, error) {
+	if r.dir != "" {
+		return moveRun(r.dir, o.Out)
+	}
+	final, err := campaign.Run(ctx, r.Plan, campaign.Options{
+		World: search.World, Noise: r.Noise, Dir: o.Out, Command: o.Command(o.Out), Program: o.Program, Lineage: lineage,
+		Replay: o.imageFor(search),
+	})
+	if err != nil {
+		return final, err
+	}
+	if problem := final.Run.HarnessError; problem != "" {
+		return final, fmt.Errorf("run the smallest plan again: %s", problem)
+	}
+	if _, same := findSymptom(final.Verdict, r.Symptom.Fingerprint); !same {
+		return final, fmt.Errorf("the smallest plan did not fail when it was run again in %s", o.Out)
+	}
+	return final, nil
+}
+
+// write saves the result of a search in the output directory.
+func (o RunOptions) write(ctx context.Context, run failedRun, r Result, search Options) (done Shrunk, err error) {
+	done = Shrunk{Result: r, Report: newReport(o.Run, o.Command(o.Out), search.World, r), interrupted: ctx.Err() != nil}
+	done.Report.Simulation = run.simulation
 	ctx = context.WithoutCancel(ctx) // cancellation stops the search but must not lose its result
-	done := Shrunk{Result: r, Report: newReport(o.Run, o.Command(o.Out), search.World, r)}
-	var err error
-	attempts := 2 * search.Accept.Runs // a plan that fails only now and then must not cost the whole search
-	for range attempts {
-		done.Final, err = campaign.Run(ctx, r.Plan, campaign.Options{
-			World: search.World, Noise: r.Noise, Dir: o.Out, Command: done.Report.Command, Program: o.Program, Lineage: lineage,
-			Replay: o.imageFor(search),
-		})
-		if err != nil {
-			return done, err
-		}
-		if _, same := findSymptom(done.Final.Verdict, r.Symptom.Fingerprint); same || worlds.Repeats(search.World) {
-			break
-		}
-		if err := os.RemoveAll(o.Out); err != nil {
-			return done, fmt.Errorf("remove the directory of a run that did not fail: %w", err)
-		}
-	}
-	if problem := done.Final.Run.HarnessError; problem != "" {
-		return done, fmt.Errorf("run the smallest plan again: %s", problem)
-	}
-	if _, same := findSymptom(done.Final.Verdict, r.Symptom.Fingerprint); !same {
-		return done, fmt.Errorf("the smallest plan did not fail when it was run again (output directory %s, up to %d attempts)", o.Out, attempts)
+	done.Final, err = o.saveSmallest(ctx, r, search, run.lineage)
+	if err != nil {
+		return done, err
 	}
 	for i, other := range done.Others {
+		if o.SkipOthers {
+			done.Report.Others[i].Dir = ""
+		}
 		if done.Report.Others[i].Dir == "" {
 			continue
 		}
 		dir := filepath.Join(o.Out, done.Report.Others[i].Dir)
 		_, err := campaign.Run(ctx, other.Plan, campaign.Options{
-			World: done.Final.Run.World, Noise: other.Noise, Dir: dir, Command: o.Command(dir), Program: o.Program, Lineage: lineage,
+			World: done.Final.Run.World, Noise: other.Noise, Dir: dir, Command: o.Command(dir), Program: o.Program, Lineage: run.lineage,
 		})
 		if err != nil {
 			return done, fmt.Errorf("save a different failure found during the search: %w", err)
 		}
 	}
-	if err := o.updateReports(&done, search.Want); err != nil {
+	if err := o.updateReports(&done, o.Want); err != nil {
 		return done, err
 	}
 	if err := os.WriteFile(filepath.Join(o.Out, SequenceName), []byte(done.sequence()), 0o644); err != nil {
@@ -223,65 +322,4 @@ func (o RunOptions) updateReports(done *Shrunk, want Fingerprint) error {
 	}
 	done.Smallest = s
 	return campaign.Retell(o.Run, s)
-}
-
-// Processes runs the shrinker's candidate plans with real processes or containers. Its Try
-// method is an Oracle.
-type Processes struct {
-	World   string // campaign.WorldProcess, campaign.WorldDocker or campaign.WorldVM
-	Program string // path of the pestle binary
-
-	image string // see campaign.Options.Replay
-}
-
-// Try runs a plan in a temporary run directory, which it removes afterwards.
-func (p Processes) Try(ctx context.Context, plan scenarios.Plan, noise uint64) (Trial, error) {
-	dir, err := os.MkdirTemp("", "pestle-shrink-")
-	if err != nil {
-		return Trial{}, fmt.Errorf("create a temporary directory for a candidate plan: %w", err)
-	}
-	defer func() { _ = os.RemoveAll(dir) }() // best effort: it is a temporary directory
-	result, err := campaign.Run(ctx, plan, campaign.Options{
-		World: p.World, Noise: noise, Dir: dir, Command: "pestle shrink", Program: p.Program, Replay: p.image,
-	})
-	if err != nil {
-		return Trial{}, err
-	}
-	if result.Run.HarnessError != "" {
-		return Trial{}, errors.New(result.Run.HarnessError)
-	}
-	return readTrial(dir, result)
-}
-
-// recordedTrial returns the outcome of a saved run, or nil if its history cannot be read.
-func recordedTrial(dir string) *Trial {
-	saved, err := campaign.OpenSaved(dir)
-	if err != nil {
-		return nil
-	}
-	trial, err := readTrial(dir, saved.Result)
-	if err != nil {
-		return nil
-	}
-	return &trial
-}
-
-// readTrial reads the history of a run of real processes.
-func readTrial(dir string, result campaign.Result) (Trial, error) {
-	named := map[string]bool{}
-	for _, symptom := range Symptoms(result.Verdict) {
-		named[symptom.Violation.ID] = true
-	}
-	var watch Watch
-	acked := map[string]int64{}
-	err := stream.Walk(dir, func(e *history.Event) error {
-		watch.Observe(*e)
-		if e.Ev == history.Ack && named[e.ID] {
-			acked[e.ID] = e.T
-		}
-		return nil
-	})
-	trial := watch.Trial(result.Verdict, result.Run.FaultLog, "")
-	trial.Acked = acked
-	return trial, err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"pestle/internal/worlds"
@@ -45,6 +46,9 @@ type Options struct {
 	CPU      time.Duration        // CPU time budget, including child processes; 0 means no limit
 	Spent    func() time.Duration // returns CPU time used so far; nil measures this process and its children
 	Progress func(Progress)       // optional callback, called after each run
+
+	alsoIn   string      // a further world in which every candidate must be able to run, or ""
+	accepted func(Trial) // receives the failing run of each accepted candidate; may be nil
 }
 
 // Progress is a snapshot of a running search.
@@ -53,6 +57,7 @@ type Progress struct {
 	Best Size          // size of the smallest plan so far
 	Runs int           // runs completed so far
 	CPU  time.Duration // CPU time used so far
+	Left time.Duration // rough estimate of the remaining real time; 0 if unknown, and in the simulator
 }
 
 // Result is the smallest plan found.
@@ -74,6 +79,8 @@ type Result struct {
 	Others      []Other       // other failures, in the order found
 	Broken      int           // number of runs that ended in a harness error
 	BrokenFirst string        // text of the first harness error
+
+	dir string // the directory of the failing run, if it was kept
 }
 
 // Other is a failure found during the search that differs from the one being shrunk.
@@ -90,6 +97,9 @@ const maxOthers = 10
 // shrink.
 var ErrNoFailure = errors.New("the run violates no required property")
 
+// ErrInterrupted means that the search was interrupted before any of its runs had failed.
+var ErrInterrupted = errors.New("interrupted before the failure had occurred again")
+
 // search holds the state of one call of Shrink.
 type search struct {
 	Options
@@ -101,6 +111,8 @@ type search struct {
 	since   time.Duration // CPU time used before the search started
 	over    bool          // the CPU budget ran out or the context was canceled
 	res     Result
+
+	patience patience
 }
 
 // best is the smallest plan so far.
@@ -126,7 +138,11 @@ func Shrink(ctx context.Context, o Options) (Result, error) {
 	if s.startFromRecording(ctx) {
 		s.res.Before = sizeOf(s.Plan, *s.Recorded)
 	} else {
-		if err := s.runOriginal(ctx); err != nil {
+		err := s.runOriginal(ctx)
+		if err != nil && ctx.Err() != nil {
+			return Result{}, fmt.Errorf("%w: %w", ErrInterrupted, ctx.Err())
+		}
+		if err != nil {
 			return Result{}, err
 		}
 		s.res.Before = sizeOf(s.best.plan, s.best.trial)
@@ -137,6 +153,7 @@ func Shrink(ctx context.Context, o Options) (Result, error) {
 	b := s.best
 	s.res.Plan, s.res.Noise, s.res.TraceHash, s.res.Symptom = b.plan, b.noise, b.trial.TraceHash, b.symptom
 	s.res.Sent, s.res.After = b.trial.Sent, sizeOf(b.plan, b.trial)
+	s.res.dir = b.trial.dir
 	s.res.CPU = s.Spent() - s.since
 	s.res.Complete = !s.over
 	return s.res, nil
@@ -195,12 +212,13 @@ func (s *search) isWanted(symptom Symptom) bool {
 
 // canRun reports whether p is valid and can run in the search's world.
 func (s *search) canRun(p scenarios.Plan) bool {
-	return p.Validate() == nil && (s.World == "" || p.RunsIn(s.World) == nil)
+	runsIn := func(world string) bool { return world == "" || p.RunsIn(world) == nil }
+	return p.Validate() == nil && runsIn(s.World) && runsIn(s.alsoIn)
 }
 
 // try runs a candidate and makes it the best plan when it shows the failure.
 func (s *search) try(ctx context.Context, p scenarios.Plan) bool {
-	if s.exhausted(ctx) || !s.canRun(p) {
+	if s.exhausted(ctx) || s.patience.yielded || !s.canRun(p) {
 		return false
 	}
 	hash := p.Hash()
@@ -208,16 +226,30 @@ func (s *search) try(ctx context.Context, p scenarios.Plan) bool {
 		s.res.Repeated++
 		return accepted && hash == s.best.plan.Hash()
 	}
-	s.res.Candidates++
+	if s.patience.yields() {
+		return false
+	}
+	if s.tallies[hash].runs == 0 { // otherwise a quick pass has tried it
+		s.res.Candidates++
+	}
 	found, ok := s.repeat(ctx, p)
 	if !ok && s.over {
 		return false // interrupted, so the outcome must not be cached
 	}
 	s.known[hash] = ok
 	if ok {
-		s.best = found
+		s.accept(found)
 	}
 	return ok
+}
+
+// accept makes a failing run the best one.
+func (s *search) accept(found best) {
+	s.best = found
+	s.patience.wasted = 0
+	if s.accepted != nil {
+		s.accepted(found.trial)
+	}
 }
 
 // repeat runs a candidate until enough runs have shown the failure or too few runs remain.
@@ -225,11 +257,16 @@ func (s *search) try(ctx context.Context, p scenarios.Plan) bool {
 func (s *search) repeat(ctx context.Context, p scenarios.Plan) (found best, ok bool) {
 	hits := 0
 	noises := schedulerSeeds{first: s.best.noise}
+	passed := s.tallies[p.Hash()].passedWith
 	for left := s.Accept.Runs; left > 0 && hits+left >= s.Accept.Hits; left-- {
 		if s.exhausted(ctx) {
 			return best{}, false
 		}
-		run, failed := s.runOnce(ctx, p, noises.next())
+		noise := noises.next()
+		if !s.Coarse && slices.Contains(passed, noise) { // a simulated run would only pass again
+			continue
+		}
+		run, failed := s.runOnce(ctx, p, noise)
 		if !failed {
 			continue
 		}
@@ -248,6 +285,7 @@ func (s *search) repeat(ctx context.Context, p scenarios.Plan) (found best, ok b
 func (s *search) runOnce(ctx context.Context, p scenarios.Plan, noise uint64) (run best, failed bool) {
 	trial, err := s.Oracle(ctx, p, noise)
 	s.res.Runs++
+	s.patience.spend(trial)
 	s.reportProgress()
 	hash := p.Hash()
 	t := s.tallies[hash]
@@ -262,7 +300,7 @@ func (s *search) runOnce(ctx context.Context, p scenarios.Plan, noise uint64) (r
 	if failed {
 		t.hits++
 	} else if err == nil {
-		t.passes++
+		t.passedWith = append(t.passedWith, noise)
 	}
 	s.tallies[hash] = t
 	return run, failed
@@ -288,18 +326,18 @@ func (n *schedulerSeeds) next() uint64 {
 	return n.given - 1
 }
 
-// recordOthers records new failures that differ from the one being shrunk.
+// recordOthers records the failures that differ from the one being shrunk, each with the shortest
+// plan that has shown it.
 func (s *search) recordOthers(p scenarios.Plan, noise uint64, symptoms []Symptom) {
 	for _, symptom := range symptoms {
-		if symptom.Fingerprint == s.want || len(s.res.Others) == maxOthers {
-			continue
-		}
-		known := false
-		for _, o := range s.res.Others {
-			known = known || o.Fingerprint == symptom.Fingerprint
-		}
-		if !known {
-			s.res.Others = append(s.res.Others, Other{Symptom: symptom, Plan: p, Noise: noise})
+		found := Other{Symptom: symptom, Plan: p, Noise: noise}
+		at := slices.IndexFunc(s.res.Others, func(o Other) bool { return o.Fingerprint == symptom.Fingerprint })
+		switch {
+		case symptom.Fingerprint == s.want:
+		case at < 0 && len(s.res.Others) < maxOthers:
+			s.res.Others = append(s.res.Others, found)
+		case at >= 0 && p.Phases.Chaos < s.res.Others[at].Plan.Phases.Chaos:
+			s.res.Others[at] = found
 		}
 	}
 }

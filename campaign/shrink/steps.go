@@ -16,7 +16,7 @@ const (
 	millisecond = 1000 * microsecond
 	second      = 1000 * millisecond
 
-	// maxRounds limits how many times the list of steps is repeated.
+	// maxRounds limits how many times the list of steps is repeated, unless a step has yielded.
 	maxRounds = 4
 	// tail is how long the chaos phase continues after the last event kept: long enough for
 	// a process to restart and for its clients to reconnect.
@@ -28,16 +28,43 @@ const (
 // runSteps repeats the shrinking steps while the plan keeps getting smaller. A removal in a
 // late step can make further removals possible in an earlier step.
 func (s *search) runSteps(ctx context.Context) {
-	for round := range maxRounds {
+	s.patience.limit = s.firstPatience()
+	defer func() { s.patience = patience{} }()
+	var yielded []step
+	for round := 0; !s.over && (round < maxRounds || len(yielded) > 0); round++ {
 		before := sizeOf(s.best.plan, s.best.trial)
-		for _, step := range s.order(round) {
-			s.step = step.name
-			step.run(ctx)
-		}
-		if s.over || round > 0 && sizeOf(s.best.plan, s.best.trial) == before {
+		yielded = s.runRound(ctx, withSteps(s.order(round), yielded))
+		after := sizeOf(s.best.plan, s.best.trial)
+		if after == before && round > 0 && len(yielded) == 0 {
 			return
 		}
+		if after == before || round >= maxRounds {
+			s.patience.limit *= patienceGrowth
+		}
 	}
+}
+
+// runRound runs each step once, and returns those that yielded.
+func (s *search) runRound(ctx context.Context, steps []step) (yielded []step) {
+	for _, step := range steps {
+		s.step = step.name
+		s.patience.renew()
+		step.run(ctx)
+		if s.patience.yielded {
+			yielded = append(yielded, step)
+		}
+	}
+	return yielded
+}
+
+// withSteps appends the further steps that a list lacks.
+func withSteps(steps, further []step) []step {
+	for _, next := range further {
+		if !slices.ContainsFunc(steps, func(s step) bool { return s.name == next.name }) {
+			steps = append(steps, next)
+		}
+	}
+	return steps
 }
 
 // step is one named shrinking strategy.
@@ -72,8 +99,15 @@ func (s *search) order(round int) []step {
 	if round == 0 {
 		// Remove irrelevant messages early: runs then take a tenth of the time, which makes
 		// the remaining steps affordable.
-		steps = slices.Insert(steps, 4, step{"removing messages unrelated to the violation", s.violatedOnly}, step{"moving faults and messages earlier", s.startEarlier})
+		steps = slices.Insert(steps, 4,
+			step{"removing messages unrelated to the violation", s.violatedOnly},
+			step{"crashing the broker at a point in its code", s.crashAtPoint},
+			step{"moving faults and messages earlier", s.startEarlier},
+		)
 		steps = slices.Insert(steps, 1, step{"removing classes of faults (quick pass)", s.dropClassesQuickly})
+		if !s.Coarse && s.Accept.Hits == 1 {
+			steps = slices.Insert(steps, 0, step{"removing everything after the violation (quick pass)", s.cutAfterQuickly})
+		}
 	}
 	if worlds.Has(s.World, worlds.Emulated) {
 		// A budget buys only tens of runs here, so the faults come first.
@@ -126,6 +160,12 @@ func (s *search) cutAfter(ctx context.Context) {
 		_, ok := base.trial.effective(f.Ref)
 		return ok
 	}))
+}
+
+// cutAfterQuickly is cutAfter with the current scheduler seed only. That seed repeats the run up to
+// the cut, so some cut usually works, and makes the runs of all later steps cheaper.
+func (s *search) cutAfterQuickly(ctx context.Context) {
+	s.withFewRuns(1, func() { s.cutAfter(ctx) })
 }
 
 // cutDrain shortens the drain phase. If the broker is permanently down, producers would
@@ -198,7 +238,7 @@ func (s *search) replaceTriggers(ctx context.Context) {
 // current seed is skipped: with it, fixed times merely reproduce the same run.
 func (s *search) failsReliably(ctx context.Context, p scenarios.Plan) bool {
 	const tries, enough = 8, 2
-	if p.Validate() != nil {
+	if p.Validate() != nil || s.patience.yields() {
 		return false
 	}
 	hits := 0
@@ -208,6 +248,7 @@ func (s *search) failsReliably(ctx context.Context, p scenarios.Plan) bool {
 		}
 		trial, err := s.Oracle(ctx, p, noise)
 		s.res.Runs++
+		s.patience.spend(trial)
 		if err != nil {
 			s.recordHarnessError(ctx, err)
 			continue
@@ -224,9 +265,14 @@ func (s *search) failsReliably(ctx context.Context, p scenarios.Plan) bool {
 // the plan. Rejected candidates are tried again later with the full number of runs.
 func (s *search) dropClassesQuickly(ctx context.Context) {
 	const runs = 3
+	s.withFewRuns(runs, func() { s.dropClasses(ctx) })
+}
+
+// withFewRuns does a pass with fewer runs per candidate, and then forgets which candidates it rejected.
+func (s *search) withFewRuns(runs int, pass func()) {
 	usual, known := s.Accept, maps.Clone(s.known)
 	s.Accept.Runs = max(s.Accept.Hits, min(runs, usual.Runs))
-	s.dropClasses(ctx)
+	pass()
 	s.Accept, s.known = usual, known
 }
 
@@ -317,9 +363,7 @@ func (s *search) violatedOnly(ctx context.Context) {
 	if first := base.symptom.messages(); len(first) > 0 && s.try(ctx, keepMessages(base.plan, first)) {
 		return
 	}
-	if !s.try(ctx, keepMessages(base.plan, ids)) {
-		s.crashAtPoint(ctx)
-	}
+	s.try(ctx, keepMessages(base.plan, ids))
 }
 
 // useFewerLargerMessages tries to keep only every n-th message and make it n times as

@@ -23,8 +23,11 @@ type Trial struct {
 	WarmUp     int64          // duration of the warm-up, in ns
 	ChaosBegan int64          // history timestamp of the start of the chaos phase
 	TraceHash  string         // set only in the simulation
+	Events     uint64         // number of simulator events; 0 outside the simulation
 
 	Acked map[string]int64 // history timestamps of the acks of the messages in violations; not set in the simulation
+
+	dir string // the run's directory, if it was kept
 }
 
 // Watch extracts from a run's history the facts that shrinking needs (a Trial). The zero

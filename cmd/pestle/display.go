@@ -193,13 +193,30 @@ func roughly(d time.Duration) string {
 	}
 }
 
+// searchEstimate says how long shrinking will take with real processes.
+func (d *display) searchEstimate(e shrink.Estimate) {
+	d.line("expected duration: up to about %s for %d runs of %s in the %s world; smaller plans run faster",
+		roughly(e.OneRun*time.Duration(e.Runs)), e.Runs, roughly(e.OneRun), e.World)
+	d.line("Ctrl-C ends the search, and saves its best result so far")
+}
+
 // search shows the progress of shrinking a failing run. Updates are rate-limited.
 func (d *display) search(p shrink.Progress) {
-	now := time.Now()
-	if now.Sub(d.Shown) < d.Interval() && (d.Terminal || d.brief || p.Step == d.phase) {
+	now, interval := time.Now(), d.Interval()
+	if d.brief && !d.Terminal { // the lines of a short search would push the verdict off the screen
+		interval = briefDelay / 2
+		if p.CPU < interval {
+			return
+		}
+	}
+	if now.Sub(d.Shown) < interval && (d.Terminal || d.brief || p.Step == d.phase) {
 		return
 	}
 	d.Shown, d.phase = now, p.Step
-	d.Redraw(fmt.Sprintf("smallest so far: %s, %s (%s, %.1f s CPU); step: %s", format.Counted(int64(p.Best.Faults), "fault"),
-		format.Counted(int64(p.Best.Messages), "message"), format.Counted(int64(p.Runs), "run"), p.CPU.Seconds(), p.Step))
+	effort := fmt.Sprintf("%.1f s CPU", p.CPU.Seconds())
+	if p.Left > 0 {
+		effort = "about " + roughly(p.Left) + " left"
+	}
+	d.Redraw(fmt.Sprintf("smallest so far: %s, %s (%s, %s); step: %s", format.Counted(int64(p.Best.Faults), "fault"),
+		format.Counted(int64(p.Best.Messages), "message"), format.Counted(int64(p.Runs), "run"), effort, p.Step))
 }

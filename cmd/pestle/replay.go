@@ -26,6 +26,7 @@ import (
 
 // replayFlags holds the flags of `pestle replay`.
 type replayFlags struct {
+	world    string
 	times    int
 	until    string
 	log      string
@@ -64,17 +65,24 @@ Replay uses the broker's recorded release, or says how to install it; --current
 uses the newest installed one. It looks for your programs in the checkout that
 holds the run, at their recorded path, and in the current checkout.
 
+With --world, the plan runs in another world. A failure of Pestle's broker in
+Docker can then be traced in the simulator, and a simulated one can be confirmed
+with real processes. The simulator uses the scheduler seed with which it has shown
+the failure before; with --times, each further run uses the next one.
+
 If a run with faults: standard failed, replay injects only the fault that caused
 its violation, unless you pass --all-faults. In the vm world, that needs --current.`,
 		Example: `  pestle replay runs/first-light-7
   pestle replay runs/first-light-7 --until 12.5s --log debug
   pestle replay runs/first-light-7 --message producer-1-42
   pestle replay runs/first-light-7 --times 10
+  pestle replay runs/first-light-7 --world docker
   pestle replay runs/nats-3 --at 12.5s --exec 'kill -QUIT $BROKER_1_PID; sleep 1; cat logs/broker-1.log'`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error { return replay(cmd, args[0], f) },
 	}
 	flags := cmd.Flags()
+	flags.StringVar(&f.world, "world", "", "where to run: sim, process, docker or vm (default: where the saved run did)")
 	flags.IntVar(&f.times, "times", 1, "number of times to run the plan")
 	flags.StringVar(&f.until, "until", "", "stop at this virtual time (12.5s) or after this many events (5000) (sim only)")
 	flags.StringVar(&f.log, "log", "", "set to debug to print every simulator event on standard output (sim only)")
@@ -91,6 +99,9 @@ its violation, unless you pass --all-faults. In the vm world, that needs --curre
 
 func replay(cmd *cobra.Command, run string, f replayFlags) error {
 	if isScheduleDir(run) {
+		if f.world != "" && !worlds.IsSimulated(f.world) {
+			return fmt.Errorf("--world %s: %s is a saved schedule, which only the simulator can replay", f.world, run)
+		}
 		return replaySavedSchedule(cmd, run, f)
 	}
 	until, err := parseUntil(f.until)
@@ -122,11 +133,20 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 	if err != nil {
 		return err
 	}
+	moved := f.world != "" && f.world != recorded.World
+	if moved {
+		if recorded, err = inWorld(f.world, &plan, run, recorded); err != nil {
+			return err
+		}
+	}
 	if !worlds.IsSimulated(recorded.World) && (f.until != "" || f.log != "" || f.message != "") {
-		return fmt.Errorf("--until, --log and --message need a simulated run, but %s ran with --world %s", run, recorded.World)
+		return fmt.Errorf("--until, --log and --message need a simulated run, but %s would be replayed in the %s world; for Pestle's broker, use --world sim", run, recorded.World)
 	}
 	o := campaign.Options{
 		World: recorded.World, Noise: recorded.Noise, Dir: f.out, Command: page.ReplayCommand(run), Until: until,
+	}
+	if moved {
+		o.Command = "" // only the new run's directory has its world and its scheduler seed
 	}
 	if recorded.Command != "" { // a run without a verdict has no record of its --set overrides
 		o.Lineage = campaign.LineageOf(run, recorded)
@@ -191,6 +211,9 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 			options.Next = "pestle check " + format.QuotedPath(result.Dir) + " --verbose"
 		}
 		runs.add(result, options)
+		if moved && worlds.Repeats(o.World) {
+			o.Noise++
+		}
 	}
 	if f.times > 1 {
 		checked := n - runs.counts[reports.HarnessError] // a harness error says nothing about the target

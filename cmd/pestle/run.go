@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 	"pestle/internal/platform"
 	"pestle/internal/worlds"
 	"pestle/reports"
+	"pestle/reports/page"
 	"pestle/scenarios"
 )
 
@@ -50,7 +52,9 @@ and the command to run next. Use --verbose to see every property and counter.
 
 If the run fails and the simulator supports its plan, Pestle searches in
 simulation for the smallest run that fails for the same reason, and shows its
-timeline. With several seeds it does this for the first seed that fails.
+timeline. After a failure with real processes or containers, it says whether the
+simulator shows that failure too. With several seeds it does this for the first
+seed that fails.
 
 Exit codes: 0 all required properties pass, 1 violation, 2 harness error,
 3 inconclusive, 64 usage error. With several seeds the exit code is 1 if any run
@@ -212,12 +216,13 @@ func runPlan(cmd *cobra.Command, plan scenarios.Plan, o campaign.Options) (campa
 }
 
 // executePlan runs one plan and shows its progress. If o.Dir is empty, it generates a name
-// for the run directory.
+// for the run directory. If o.Command is empty, the replay of that directory reproduces the run.
 func executePlan(ctx context.Context, show *display, plan scenarios.Plan, o campaign.Options) (campaign.Result, error) {
 	dir := o.Dir
 	if dir == "" {
 		dir = filepath.Join("runs", fmt.Sprintf("%s-%d-%s", plan.Scenario, plan.Seed, time.Now().UTC().Format("20060102-150405.000")))
 	}
+	o.Command = cmp.Or(o.Command, page.ReplayCommand(dir))
 	var err error
 	if o.Program, err = os.Executable(); err != nil {
 		return campaign.Result{}, harness(fmt.Errorf("find Pestle's own binary: %w", err))
@@ -253,27 +258,25 @@ const smallestName = "smallest"
 // as result. It does nothing if the simulator cannot run the plan, which is the case for
 // every system except Pestle's broker. It never changes the run's outcome.
 func shrinkFailure(ctx context.Context, show *display, plan scenarios.Plan, result *campaign.Result, cpu time.Duration) {
-	if plan.RunsIn(campaign.WorldSim) != nil {
+	if plan.RunsIn(campaign.WorldSim) != nil && !shrink.LeadsToSimulator(plan, result.Run.World) {
 		return
 	}
-	show.line("%s", format.Printable(result.File.Reason))
-	show.line("searching in simulation for the smallest failing run (up to %s of CPU time; Ctrl-C skips this)", cpu)
+	show.line("the run failed; shrinking it in the simulator (up to %s of CPU time; Ctrl-C ends the search)", cpu)
 	small, err := shrink.Run(ctx, shrink.RunOptions{
 		Run: result.Dir, Out: filepath.Join(result.Dir, smallestName), World: campaign.WorldSim, CPU: cpu, Progress: show.search,
 	})
 	show.Done()
+	var missed shrink.NotSimulatedError
 	switch {
+	case errors.As(err, &missed):
+		result.Run.Simulation = &missed.Simulation
 	case errors.Is(err, shrink.ErrNoFailure):
 		show.line("this plan does not fail in simulation: the cause is rare or is not simulated")
 	case err != nil:
 		show.line("no smaller run was found: %v", err)
 	default:
 		result.Run.Smallest = &small.Smallest
-		if small.Smallest.Other != "" {
-			show.line("in simulation the same plan fails for a different reason: %s", small.Smallest.Other)
-		} else if !worlds.IsSimulated(result.Run.World) {
-			show.line("the same failure occurs in simulation, where it can be replayed exactly")
-		}
+		result.Run.Simulation = small.Report.Simulation
 	}
 }
 

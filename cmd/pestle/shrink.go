@@ -11,6 +11,7 @@ import (
 
 	"pestle/campaign"
 	"pestle/campaign/shrink"
+	"pestle/internal/format"
 )
 
 // shrinkFlags holds the flags of `pestle shrink`.
@@ -35,6 +36,11 @@ violation: in simulation with any of 20 scheduler seeds, in the vm world with on
 of 2, and otherwise in at least --accept of --times runs. In the vm world, each run
 takes many seconds, so raise --cpu.
 
+If Pestle's broker failed with real processes or containers, shrink first looks for
+the same failure in the simulator, and shrinks it there. It uses real processes
+only if the simulator does not show the failure, and then prints the expected
+duration. Ctrl-C ends any search, and saves its best result so far.
+
 With real processes, shrink first drops the faults that never took effect or came
 after the violation, whatever the budget. It then tries the few faults closest to
 the violation. The result is called minimal only if removing any one of its faults
@@ -48,7 +54,8 @@ In simulation, the same run and the same build of Pestle give the same result,
 unless the --cpu budget runs out first.
 
 Exit codes: 0 the result was saved, 2 harness error, 3 the run does not fail (or no
-longer fails), 64 usage error.`,
+longer fails) or the search was interrupted before its first failing run,
+64 usage error.`,
 		Example: `  pestle shrink runs/first-light-7
   pestle shrink runs/first-light-7 --out /tmp/small --save acked-before-sync
   pestle shrink runs/first-light-7 --times 5 --accept 2 --cpu 10m   # for a run with real processes`,
@@ -91,11 +98,12 @@ func shrinkRun(cmd *cobra.Command, run string, f shrinkFlags) error {
 	show := newDisplay(cmd.ErrOrStderr())
 	small, err := shrink.Run(cmd.Context(), shrink.RunOptions{
 		Run: run, Out: f.out, Program: program, CPU: f.cpu, Progress: show.search,
+		Starting: show.searchEstimate, Note: func(sentence string) { show.line("%s", format.Printable(sentence)) },
 		Accept: shrink.Acceptance{Runs: f.times, Hits: f.accept},
 	})
 	show.Done()
 	switch {
-	case errors.Is(err, shrink.ErrNoFailure):
+	case errors.Is(err, shrink.ErrNoFailure), errors.Is(err, shrink.ErrInterrupted):
 		return &exitError{Code: exitInconclusive, Err: err}
 	case errors.Is(err, campaign.ErrInUse), errors.Is(err, errors.ErrUnsupported), errors.Is(err, os.ErrNotExist):
 		return err

@@ -218,7 +218,7 @@ func (p *packer) addRunFiles(Options) error {
 		return err
 	}
 	p.add(rundir.VerdictName, p.redactor.JSON(verdict))
-	for _, name := range []string{rundir.PlanName, rundir.FaultsName, rundir.BrokerStateName} {
+	for _, name := range []string{rundir.PlanName, rundir.FaultsName, rundir.BrokerStateName, rundir.SimulationName} {
 		data, err := p.read(name, maxTotal/4)
 		if err != nil {
 			return err

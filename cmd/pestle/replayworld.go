@@ -1,0 +1,43 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+
+	"pestle/campaign"
+	"pestle/internal/worlds"
+	"pestle/reports"
+	"pestle/scenarios"
+)
+
+// inWorld returns the record of a saved run for its replay in another world. It lacks the hashes,
+// which only a run in the recorded world can match. For the simulator, it sets the scheduler seed and
+// the plan as they were when the failure showed there.
+func inWorld(world string, plan *scenarios.Plan, run string, recorded reports.VerdictFile) (reports.VerdictFile, error) {
+	if !worlds.Exists(world) {
+		return recorded, fmt.Errorf("--world %s: must be one of %s", world, strings.Join(worlds.Names(), ", "))
+	}
+	if err := plan.RunsIn(world); err != nil {
+		return recorded, fmt.Errorf("--world %s: the plan of %s cannot run there: %w", world, run, err)
+	}
+	recorded.World = world
+	recorded.TraceHash = ""
+	recorded.VM = nil
+	recorded.Noise = 0
+	if worlds.IsSimulated(world) {
+		found := simulationOf(run)
+		recorded.Noise = found.Noise
+		plan.Simulation.PastInvariants = plan.Simulation.PastInvariants || found.PastInvariants
+	}
+	return recorded, nil
+}
+
+// simulationOf returns what the simulator has shown of a run's failure, or the zero value. A replay
+// needs only the plan, so the run's other files may be unreadable.
+func simulationOf(run string) reports.Simulation {
+	saved, err := campaign.OpenSaved(run)
+	if err != nil || saved.Run.Simulation == nil {
+		return reports.Simulation{}
+	}
+	return *saved.Run.Simulation
+}
