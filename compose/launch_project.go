@@ -51,6 +51,13 @@ func CheckProject(ctx context.Context, plan scenarios.Plan) (notes []string, err
 	return c.Notes(), nil
 }
 
+// KeepsAddresses reports whether the copies of a plan's project need its fixed addresses, so that
+// only one can run at a time. It reports false for a project that cannot be read.
+func KeepsAddresses(ctx context.Context, plan scenarios.Plan) bool {
+	c, err := copyOf(ctx, plan)
+	return err == nil && c.NeedsFixedAddresses()
+}
+
 // readProject reads the project and the credentials of its brokers.
 func (r *launcher) readProject(ctx context.Context) (err error) {
 	if r.copy, err = copyOf(ctx, r.Plan); err != nil {

@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"runtime"
@@ -11,16 +12,26 @@ import (
 	"time"
 
 	"github.com/prometheus/procfs"
+
+	"pestle/compose"
 )
 
 const (
 	// usableShare is the part of the machine's CPUs and free memory that runs may fill on average.
 	// The rest is for restarts and other peaks.
 	usableShare = 0.6
-	runsPerCPU  = 4
-	mostRuns    = 64 // each run may need one of the 256 subnets
+	// containerCPUShare replaces usableShare for the CPUs if a run's containers are Pestle's own. Most of
+	// their cost is that of waking idle CPUs, so each run gets cheaper as the machine fills.
+	containerCPUShare = 0.85
+	runsPerCPU        = 4
+	mostRuns          = 64 // each run may need one of the 256 subnets
+	// mostProjects leaves several networks to each copy of a project. An engine has about 30 by default.
+	mostProjects = 4
 	// starvedAfter is how long a run's brokers may wait for a CPU before the campaign runs fewer seeds at once.
 	starvedAfter = 2 * time.Second
+	// usualWaitShare is the part of a run's time that is added to starvedAfter. In a virtual machine,
+	// brokers wait for about a tenth of the time even if nothing else runs.
+	usualWaitShare = 0.2
 )
 
 // capacity decides how many runs of real processes share the machine. The first run of a scenario
@@ -51,10 +62,27 @@ func newCapacity(usable cost, most int) *capacity {
 	return &capacity{usable: usable, most: most, limit: most, costs: map[int]cost{}}
 }
 
-// machineCapacity returns the capacity of this machine or container.
-func machineCapacity() *capacity {
-	cpus := runtime.GOMAXPROCS(0)
-	return newCapacity(cost{Cores: usableShare * float64(cpus), Memory: int64(usableShare * float64(freeMemory()))}, min(runsPerCPU*cpus, mostRuns))
+// machineCapacity returns the capacity of this machine or container. For runs in Docker, it is at
+// most that of the engine, which may be in a smaller virtual machine.
+func (f *fleet) machineCapacity(ctx context.Context, o Outlook) *capacity {
+	cpus, memory := runtime.GOMAXPROCS(0), freeMemory()
+	if slices.ContainsFunc(f.Scenarios, Source.inContainers) {
+		if engine, err := compose.Connect(ctx); err == nil { // otherwise the first run says what is wrong
+			facts := engine.Facts()
+			cpus = max(1, min(cpus, facts.Processors))
+			memory = min(cmp.Or(memory, facts.Memory), facts.Memory)
+			_ = engine.Close() // it has only read
+		}
+	}
+	most := min(runsPerCPU*cpus, mostRuns)
+	if o.hasProject {
+		most = min(most, mostProjects)
+	}
+	cpuShare := usableShare
+	if o.onlyOwnContainers {
+		cpuShare = containerCPUShare
+	}
+	return newCapacity(cost{Cores: cpuShare * float64(cpus), Memory: int64(usableShare * float64(memory))}, most)
 }
 
 // freeMemory returns the bytes that new processes can get, or 0 if that is unknown.
@@ -152,7 +180,9 @@ func (s *seat) await(ctx context.Context) bool {
 // observe records a pulse of an admitted run.
 func (c *capacity) observe(s *seat, p pulse) {
 	c.update(func() {
-		if s.pulse = p; s.Starved < starvedAfter || s.counted {
+		s.pulse = p
+		allowed := starvedAfter + time.Duration(usualWaitShare*float64(p.Elapsed))
+		if p.Starved < allowed || s.counted {
 			return
 		}
 		c.limit = max(1, len(c.running)/2)

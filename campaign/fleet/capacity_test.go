@@ -53,6 +53,16 @@ func TestStarvationHalvesTheRunsOnce(t *testing.T) {
 	}
 }
 
+func TestShortWaitsInALongRunAreNoStarvation(t *testing.T) {
+	for waited, want := range map[time.Duration]int{6 * time.Second: 8, 20 * time.Second: 4} {
+		c := filled(cost{0.01, 1})
+		c.observe(c.running[0], pulse{Booted: true, Cost: cost{0.01, 1}, Starved: waited, Elapsed: time.Minute})
+		if c.limit != want {
+			t.Errorf("after waiting %v in a minute, the limit is %d, want %d", waited, c.limit, want)
+		}
+	}
+}
+
 func TestARepeatedRunHasTheMachineToItself(t *testing.T) {
 	c, cheap := newCapacity(cost{Cores: 8, Memory: 1000}, 8), pulse{Booted: true, Cost: cost{0.01, 1}, Starved: time.Second}
 	first, alone, last := c.request(0, false), c.request(0, true), c.request(0, false)

@@ -317,7 +317,7 @@ func (f *fleet) runSeeds(ctx context.Context) error {
 	}
 	workers := f.Parallel
 	if outlook.Adapts {
-		f.capacity = machineCapacity()
+		f.capacity = f.machineCapacity(ctx, outlook)
 		workers = f.capacity.most
 		defer f.capacity.update(func() { f.Parallel = max(1, f.capacity.peak) })
 	}

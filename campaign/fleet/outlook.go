@@ -1,11 +1,13 @@
 package fleet
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"time"
 
 	"pestle/campaign"
+	"pestle/compose"
 	"pestle/faults"
 	"pestle/internal/worlds"
 	"pestle/scenarios"
@@ -21,6 +23,9 @@ type Outlook struct {
 	// Adapts is true if the number of concurrent runs will follow their measured cost. Duration is
 	// then the time for one run after another.
 	Adapts bool
+
+	hasProject        bool // a scenario runs a Compose project
+	onlyOwnContainers bool // every scenario runs Pestle's broker in Docker
 }
 
 // sampledPlans is the number of seeds of each scenario whose plans are checked before the first
@@ -31,6 +36,9 @@ const sampledPlans = 20
 // for starting, warming up, draining and stopping.
 const runOverhead = 10 * time.Second
 
+// containerOverhead is the typical further time for creating and removing the containers of a run.
+const containerOverhead = 5 * time.Second
+
 // emulatedSlowdown is about how many times longer a run takes in an emulated machine.
 const emulatedSlowdown = 3
 
@@ -39,6 +47,8 @@ func sharedState(plan scenarios.Plan) string {
 	switch {
 	case plan.Compose.Allows(scenarios.AllowNetwork):
 		return "whatever the project reaches outside its copy"
+	case plan.Compose != nil && compose.KeepsAddresses(context.Background(), plan):
+		return "the fixed addresses of the project"
 	case plan.Compose != nil:
 		return ""
 	case len(plan.Target.Running) > 0:
@@ -55,9 +65,9 @@ func sharedState(plan scenarios.Plan) string {
 
 // preflight checks that this machine can run the seeds that have no result yet.
 func (f *fleet) preflight() (Outlook, error) {
-	o := Outlook{Runs: f.progress.Total - f.finalRuns(), Notes: f.subjectNotes()}
-	// Only the processes of the process world are descendants of a worker, which measures them.
-	o.Adapts = f.Adapt && o.Runs > 1 && !slices.ContainsFunc(f.Scenarios, func(s Source) bool { return s.World != worlds.Process })
+	o := Outlook{Runs: f.progress.Total - f.finalRuns(), Notes: f.subjectNotes(), onlyOwnContainers: true}
+	// A run that repeats exactly keeps one CPU busy, so there is nothing to measure.
+	o.Adapts = f.Adapt && o.Runs > 1 && !slices.ContainsFunc(f.Scenarios, func(s Source) bool { return worlds.Repeats(s.World) })
 	for _, s := range f.Scenarios {
 		if worlds.IsSimulated(s.World) {
 			continue
@@ -98,6 +108,9 @@ func (f *fleet) preflight() (Outlook, error) {
 			o.Adapts = false
 			notes = append(notes, "runs could share "+shared+", so they run one at a time. If they do not, set --parallel.")
 		}
+		ownContainers := s.inContainers() && sample.Compose == nil && scenarios.Own(sample.Target)
+		o.onlyOwnContainers = o.onlyOwnContainers && ownContainers
+		o.hasProject = o.hasProject || sample.Compose != nil
 		if sample.Standard != nil {
 			notes = append(notes, "the length of a run depends on the application's steps, so it can be several times the expected duration.")
 		}
@@ -105,6 +118,9 @@ func (f *fleet) preflight() (Outlook, error) {
 			o.Notes = append(o.Notes, fmt.Sprintf("in %s, %s", s.Name, note))
 		}
 		oneRun := time.Duration(chaos/sampled) + runOverhead
+		if s.inContainers() {
+			oneRun += containerOverhead
+		}
 		if worlds.Has(s.World, worlds.Emulated) {
 			oneRun *= emulatedSlowdown
 		}

@@ -25,6 +25,8 @@ type Source struct {
 	System *target.Description `json:"system,omitempty"`
 }
 
+func (s Source) inContainers() bool { return worlds.Has(s.World, worlds.Images) }
+
 // hash identifies the content of the scenario and of its system file. It ignores where the
 // system file is, so that shards from different machines can be merged.
 func (s Source) hash() string {

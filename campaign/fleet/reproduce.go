@@ -3,6 +3,7 @@ package fleet
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,9 +12,12 @@ import (
 	"pestle/campaign/result"
 	"pestle/campaign/shrink"
 	"pestle/internal/format"
+	"pestle/internal/platform"
+	"pestle/internal/rundir"
 	"pestle/internal/worlds"
 	"pestle/reports"
 	"pestle/reports/page"
+	"pestle/scenarios"
 )
 
 // reproduceFindings saves run directories for each distinct failure: its first run, its
@@ -30,7 +34,7 @@ func (f *fleet) reproduceFindings(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return nil
 		}
-		if !worlds.IsSimulated(f.Scenarios[f.scenarioIndex(finding.Shortest.Scenario)].World) {
+		if !f.shrinksInSimulator(finding.Shortest) {
 			continue // shrinking real runs takes hours; leave that to pestle shrink
 		}
 		if finding.Shortest.Dir == "" {
@@ -41,6 +45,16 @@ func (f *fleet) reproduceFindings(ctx context.Context) error {
 		f.smallest[finding.Fingerprint] = f.shrinkOne(ctx, finding, doing)
 	}
 	return nil
+}
+
+// shrinksInSimulator reports whether a run was simulated, or its failure may show in the simulator.
+func (f *fleet) shrinksInSimulator(e result.Example) bool {
+	world := f.Scenarios[f.scenarioIndex(e.Scenario)].World
+	if worlds.IsSimulated(world) {
+		return true
+	}
+	plan, err := scenarios.ReadPlan(rundir.Plan(filepath.Join(f.Dir, e.Dir)))
+	return err == nil && shrink.LeadsToSimulator(plan, world)
 }
 
 // saveExamples reruns the first and the shortest simulated run of each distinct failure to
@@ -113,13 +127,20 @@ func (f *fleet) shrinkOne(ctx context.Context, finding result.Finding, doing str
 			return &result.Story{Error: fmt.Sprintf("remove the files of an unfinished shrink: %v", err)}
 		}
 		f.show(doing, "")
+		platform.TuneGCForSimulation()
 		small, err := shrink.Run(ctx, shrink.RunOptions{
-			Run: filepath.Join(f.Dir, from), Out: out, Want: want, CPU: f.Shrink,
+			Run: filepath.Join(f.Dir, from), Out: out, World: worlds.Sim, Want: want, CPU: f.Shrink,
+			SkipOthers: finding.Shortest.TraceHash == "", // what only the simulator shows is no result of this campaign
 			Progress: func(p shrink.Progress) {
 				f.show(doing, fmt.Sprintf("shrunk the plan to %s and %s after %s",
 					format.Counted(int64(p.Best.Faults), "fault"), format.Counted(int64(p.Best.Messages), "message"), format.Counted(int64(p.Runs), "run")))
 			},
 		})
+		var missed shrink.NotSimulatedError
+		if errors.As(err, &missed) {
+			advice := " To shrink it with real processes: pestle shrink " + format.QuotedPath(filepath.Join(f.Dir, from))
+			return &result.Story{Error: missed.Sentence + advice, Simulation: &missed.Simulation}
+		}
 		if err != nil {
 			return &result.Story{Error: err.Error()}
 		}
@@ -128,7 +149,7 @@ func (f *fleet) shrinkOne(ctx context.Context, finding result.Finding, doing str
 	return &result.Story{
 		Dir: to, Command: page.ReplayCommand(out), Told: report.Told, Timeline: report.Timeline, TraceHash: report.TraceHash,
 		Faults: report.After.Faults, Messages: report.After.Messages,
-		WasFaults: report.Before.Faults, WasMessages: report.Before.Messages,
+		WasFaults: report.Before.Faults, WasMessages: report.Before.Messages, Simulation: report.Simulation,
 	}
 }
 

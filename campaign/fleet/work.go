@@ -142,7 +142,7 @@ func (b *jobRunner) inDir(ctx context.Context, plan scenarios.Plan, j job, world
 
 // runReal runs a plan with real processes or containers.
 func (b *jobRunner) runReal(ctx context.Context, plan scenarios.Plan, j job) (result.Record, error) {
-	progress, stop := sendPulses(b.out)
+	progress, stop := sendPulses(b.out, b.Scenarios[j.Scenario].inContainers())
 	defer stop()
 	carried, err := b.inDir(ctx, plan, j, b.Scenarios[j.Scenario].World, progress)
 	if err != nil {

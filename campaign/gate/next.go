@@ -62,13 +62,30 @@ func (c *Campaign) pointTo(r *Result, k kind, e result.Example) {
 	if !kept && !onlyThePlanRepeats {
 		return
 	}
-	r.Next = page.ReplayCommand(filepath.Join(c.Dir, e.Dir))
+	r.Next = page.ReplayCommand(filepath.Join(c.Dir, c.exactOr(e.Dir, k)))
 	if run.fingerprint == k.fingerprint {
 		r.Diagnosis = run.diagnosis
 	}
 	if run.fingerprint != "" {
 		r.Report = filepath.Join(c.Dir, e.Dir, rundir.ReportName)
 	}
+}
+
+// exactOr returns the simulated reproduction of the finding that a run with real processes is an
+// example of. If the gate has none, it returns that run.
+func (c *Campaign) exactOr(dir string, k kind) string {
+	for _, f := range c.Findings {
+		isExample := dir == f.First.Dir || dir == f.Shortest.Dir
+		shrunkFor, _ := f.Worst()
+		sameViolation := f.Fingerprint == k.fingerprint && shrunkFor == f.Property
+		if !isExample || !sameViolation || f.Story == nil || f.Story.Simulation == nil {
+			continue
+		}
+		if filepath.IsLocal(f.Story.Dir) && campaign.IsRunDir(filepath.Join(c.Dir, f.Story.Dir)) {
+			return f.Story.Dir
+		}
+	}
+	return dir
 }
 
 // waiver returns the entry of the policy's list of exceptions that allows a violation. It has no

@@ -112,7 +112,7 @@ func render(c result.Campaign, diagnoses map[string]string) ([]byte, error) {
 	outcome := string(c.Status)
 	v := view{
 		Look: page.NewLook(), Campaign: c,
-		Outcome: outcome, Word: page.StatusWord(outcome), Glyph: page.Glyph(outcome),
+		Outcome: outcome, Word: c.StatusWord(), Glyph: page.Glyph(outcome),
 		Headline: page.Clip(headline(c)), Which: page.Clip(seedRange(c)), Tiles: tiles(c),
 		BoundWords:          format.UpperFirst(c.Bound.Text),
 		MoreFindings:        max(0, len(c.Findings)-maxFindings),
@@ -147,6 +147,9 @@ func headline(c result.Campaign) string {
 	}
 	if len(c.Findings) > 0 {
 		return fmt.Sprintf("%s: %s. The failures are grouped into %s.", done, r.Text(), format.Counted(int64(len(c.Findings)), "finding"))
+	}
+	if c.Status == reports.Inconclusive && r.Inconclusive > 0 {
+		return done + ": " + r.Text() + ". The campaign is inconclusive, because not every run had enough evidence."
 	}
 	return done + ": " + r.Text() + "."
 }
@@ -236,6 +239,8 @@ func shrunkWords(s *result.Story) string {
 	switch {
 	case s == nil:
 		return ""
+	case s.Error != "" && s.Simulation != nil:
+		return page.Clip(s.Error)
 	case s.Error != "":
 		return "Shrinking failed: " + page.Clip(s.Error)
 	}

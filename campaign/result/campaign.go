@@ -275,7 +275,9 @@ type Story struct {
 	WasFaults   int `json:"was_faults"`   // number of faults before shrinking
 	WasMessages int `json:"was_messages"` // number of messages before shrinking
 
-	Error string `json:"error,omitempty"` // why shrinking failed; if set, the other fields are empty
+	Error string `json:"error,omitempty"` // why shrinking failed; if set, the fields above are empty
+
+	Simulation *reports.Simulation `json:"simulation,omitempty"` // what the simulator showed of a failure with real processes
 }
 
 // Reason counts the runs that ended with the same message, ignoring numbers in the message.

@@ -416,7 +416,7 @@ func status(c *Campaign) (reports.Outcome, string) {
 	case runs.HarnessError > 0:
 		return reports.HarnessError, fmt.Sprintf("the harness failed in %d of %s: %s", runs.HarnessError, format.Counted(runs.Done, "run"), c.HarnessErrors[0].Example)
 	case runs.Inconclusive > 0:
-		reason := fmt.Sprintf("%d of %s had too little evidence to pass or fail", runs.Inconclusive, format.Counted(runs.Done, "run"))
+		reason := fmt.Sprintf("no run failed, but %d of %s had too little evidence to pass, so the campaign is inconclusive", runs.Inconclusive, format.Counted(runs.Done, "run"))
 		if len(c.Inconclusive) > 0 {
 			reason += "; most often: " + c.Inconclusive[0].Example
 		}

@@ -62,7 +62,7 @@ func TestStatus(t *testing.T) {
 		{"the time was up", passed, EndedBudget, 0, ""},
 		{"no run", nil, EndedBudget, 3, "no run finished"},
 		{"interrupted", passed, EndedInterrupted, 3, "interrupted after 3 of 10 runs"},
-		{"inconclusive", append(passed, vague), EndedDone, 3, "1 of 4 runs had too little evidence to pass or fail; most often: drain: not proven"},
+		{"inconclusive", append(passed, vague), EndedDone, 3, "no run failed, but 1 of 4 runs had too little evidence to pass, so the campaign is inconclusive; most often: drain: not proven"},
 		{"harness over inconclusive", append(passed, vague, broken), EndedDone, 2, "the harness failed in 1 of 5 runs: no disk"},
 		{"violation over harness", append(failed, vague, broken), EndedInterrupted, 1, "1 of 4 runs failed: no-data-loss in 1 run"},
 	} {
@@ -288,5 +288,17 @@ func TestTheShortSummaryShowsARepeatThatDiffered(t *testing.T) {
 	err := Summary(&b, "out", Campaign{Determinism: Determinism{Repeated: 2, Diverged: 1}}, false)
 	if err != nil || !strings.Contains(b.String(), "1 with a different result") {
 		t.Errorf("got %v and the summary:\n%s", err, &b)
+	}
+}
+
+func TestHeadlineSaysNoFailureOnlyIfSomeRunsPassed(t *testing.T) {
+	for want, c := range map[string]Campaign{
+		"no failure":   {Status: reports.Inconclusive, Runs: Outcomes{Passed: 699, Inconclusive: 1}},
+		"inconclusive": {Status: reports.Inconclusive, Runs: Outcomes{Inconclusive: 700}},
+		"fail":         {Status: reports.Failed, Runs: Outcomes{Passed: 1, Inconclusive: 1, Failed: 1}},
+	} {
+		if got := c.StatusWord(); got != want {
+			t.Errorf("%s: the headline begins with %q, want %q", c.Runs.Text(), got, want)
+		}
 	}
 }

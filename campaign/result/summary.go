@@ -82,8 +82,18 @@ func mainCause(c Campaign) (cause, next string) {
 	return "", ""
 }
 
+// StatusWord returns the first words of the campaign's headline. If some runs passed and the others
+// only lacked evidence, it says "no failure", although the status is inconclusive.
+func (c Campaign) StatusWord() string {
+	onlyLacksEvidence := c.Status == reports.Inconclusive && c.Runs.Inconclusive > 0 && c.Runs.Passed > 0
+	if onlyLacksEvidence {
+		return "no failure"
+	}
+	return page.StatusWord(string(c.Status))
+}
+
 func headline(b *strings.Builder, c Campaign, color bool) {
-	word := strings.ToUpper(page.StatusWord(string(c.Status)))
+	word := strings.ToUpper(c.StatusWord())
 	if color {
 		code := map[reports.Outcome]string{reports.Passed: "32", reports.Failed: "31", reports.Inconclusive: "33", reports.HarnessError: "35"}[c.Status]
 		word = "\x1b[1;" + code + "m" + word + "\x1b[0m"
@@ -196,6 +206,9 @@ func finding(b *strings.Builder, dir string, number int, f Finding) {
 	case s.Error != "":
 		fmt.Fprintf(b, "  not shrunk: %s\n", format.Printable(s.Error))
 	default:
+		if s.Simulation != nil {
+			fmt.Fprintf(b, "  exact     %s\n", format.Printable(s.Simulation.Sentence))
+		}
 		fmt.Fprintf(b, "  shrunk    to %s and %s (from %s and %s)\n            %s\n",
 			format.Counted(int64(s.Faults), "fault"), format.Counted(int64(s.Messages), "message"), format.Number(int64(s.WasFaults)), format.Number(int64(s.WasMessages)), format.Printable(s.Command))
 	}

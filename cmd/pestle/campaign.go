@@ -62,8 +62,9 @@ func campaignCommand() *cobra.Command {
 		Short: "Run many seeds and group the failures",
 		Long: `Campaign runs each scenario with N seeds and checks every run. Failures with the
 same cause are grouped into one finding. For each finding, the campaign reports
-how often it occurred and saves the first and the shortest failing run; in
-simulation it also saves a minimal reproduction. Passing simulated runs are not
+how often it occurred and saves the first and the shortest failing run. For
+Pestle's broker it also saves a minimal reproduction in the simulator, or says
+that the simulator does not show the failure. Passing simulated runs are not
 saved. To verify determinism, every failing simulated run and 5 % of the others
 are run twice. With --world vm, every failing run is.
 
@@ -78,10 +79,10 @@ runs that had a harness error or were inconclusive for lack of CPU, and never a
 failed one. A run that is cut off is checked as far as it got, and its violations
 count.
 
-In the process world, the first run measures its CPU time and memory, and as many
-others start as fit. Fewer run at once after a broker has waited for a CPU. Runs
-in the docker world, and those with an application, a system file, an existing
-cluster or a command fault, go one at a time. --parallel fixes the number.
+In the process and docker worlds, the first run measures its CPU time and memory,
+and as many others start as fit. Fewer run at once after a broker has waited for a
+CPU. Runs that could share something, such as an application's store or an existing
+cluster, go one at a time, and the campaign says so. --parallel fixes the number.
 
 --shard 2/4 runs the second quarter of the seeds; combine the four shards with
 pestle merge. --kubernetes N runs nothing and prints a manifest with two Jobs: one
@@ -101,7 +102,7 @@ interrupted, 0 all runs passed. A usage error exits with 64.`,
 	flags := cmd.Flags()
 	f.defineRuns(flags)
 	f.kubernetes.define(flags)
-	flags.IntVar(&f.parallel, "parallel", 0, "number of concurrent runs (default: in sim and vm, one per available CPU; in process, as many as fit; otherwise 1)")
+	flags.IntVar(&f.parallel, "parallel", 0, "number of concurrent runs (default: in sim and vm, one per available CPU; in process and docker, as many as fit)")
 	flags.IntVar(&f.interruptedCode, "interrupted-code", 0, "exit with this `code` when interrupted, so that a scheduler can distinguish an interruption from a verdict")
 	flags.DurationVar(&f.budget, "budget", 0, "stop after this time, such as 30m; the runs in progress are checked as far as they got")
 	flags.BoolVar(&f.untilFinding, "until-finding", false, "stop at the first failing run")

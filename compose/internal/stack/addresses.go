@@ -22,9 +22,9 @@ type addressPool struct {
 	Reserved map[string]string `json:"aux_addresses,omitempty"`
 }
 
-// needsFixedAddresses reports whether a service refers to another by its ipv4_address. Otherwise the
+// NeedsFixedAddresses reports whether a service refers to another by its ipv4_address. Otherwise the
 // copy does without them, and can run beside the original.
-func (c *Copy) needsFixedAddresses() bool {
+func (c *Copy) NeedsFixedAddresses() bool {
 	var fixed []string
 	for _, s := range c.Selected {
 		for _, e := range s.Networks {

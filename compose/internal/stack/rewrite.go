@@ -87,7 +87,7 @@ var setUpName = regexp.MustCompile(`(?i)(^|[-_.])(init\w*|set-?up|creat(e|or)|mi
 // Rewrite returns the model of the copy for one run.
 func (c *Copy) Rewrite(site Site) *Model {
 	m := &Model{Copy: c, site: site, services: object{}, volumes: object{}, seeded: map[string]string{}, users: map[string][]string{}}
-	m.keepsAddresses = c.needsFixedAddresses()
+	m.keepsAddresses = c.NeedsFixedAddresses()
 	m.Outside = c.outside(site)
 	for _, own := range []Mount{site.Program, site.Run} {
 		m.volumes[own.Source] = object{"name": own.Source, "external": true}
