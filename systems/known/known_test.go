@@ -67,10 +67,10 @@ func TestStaticBugsAreDocumentedAndNameRealCauses(t *testing.T) {
 		}
 		return string(text)
 	}
-	findings, reference := read(Page), read("docs/reference/known-bugs.md")
+	findings := read(Page)
 	anchors := strings.ReplaceAll(regexp.MustCompile(`[.:,']`).ReplaceAllString(strings.ToLower(findings), ""), " ", "-")
 	for _, s := range signatures() {
-		if !strings.Contains(anchors, "###-"+s.Section+"\n") || !strings.Contains(findings, s.URL) || !strings.Contains(reference, "`"+s.ID+"`") {
+		if !strings.Contains(anchors, "###-"+s.Section+"\n") || !strings.Contains(findings, s.URL) || !strings.Contains(findings, "| `"+s.ID+"` |") {
 			t.Errorf("the manual lacks the section, the link or the row of %s", s.ID)
 		}
 		for _, word := range strings.Fields(s.causes) {

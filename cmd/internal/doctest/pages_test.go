@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 )
@@ -37,7 +38,9 @@ func TestPages(t *testing.T) {
 			continue
 		}
 		t.Run(page.Path, func(t *testing.T) {
-			t.Parallel()
+			if !strings.Contains(script, "--world docker") { // containers need CPU time to keep their deadlines
+				t.Parallel()
+			}
 			ctx, cancel := context.WithTimeout(t.Context(), pageLimit)
 			defer cancel()
 			cmd := exec.CommandContext(ctx, "unshare", "--net", "--pid", "--kill-child", "--mount-proc",
