@@ -102,7 +102,7 @@ const loadAdvice = "The system was too slow for this scenario. If the machine wa
 func nextAfterFailure(dir string, run Run, verdict checker.Verdict) string {
 	_, v, _ := Subject(verdict)
 	switch {
-	case run.Smallest != nil:
+	case run.Smallest != nil && (run.Smallest.Other == "" || run.Simulation == nil):
 		return run.Smallest.Command
 	case dir == "":
 		return ""

@@ -189,6 +189,8 @@ func fromHere(dir string) string {
 func commands(dir string, run Run, found []finding) (list []fact) {
 	if run.Smallest != nil {
 		list = append(list, fact{"Replay the smallest failing run", run.Smallest.Command})
+	} else if run.Simulation.showsFailure() && run.Simulation.Smallest != "" {
+		list = append(list, fact{"Replay the smallest failing run", page.ReplayCommand(filepath.Join(dir, run.Simulation.Smallest))})
 	}
 	if run.Command != "" {
 		list = append(list, fact{"Reproduce this run", run.Command})

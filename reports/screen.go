@@ -132,7 +132,12 @@ func keySteps(steps []Step, room int) []Step {
 	for _, i := range order {
 		code := steps[i].Code
 		ranks[i] = code.rank() + seen[code]
-		if i < start && steps[start].Code == StepSent && seen[code] > 0 { // one of its kind came after the send
+		isRepeat := seen[code] == 1 && (code == StepSent || code == StepEffect)
+		activeAtStart := code == StepFaultBegan && i < start && !endsAmong(steps[i], steps[i:start])
+		switch {
+		case isRepeat, activeAtStart:
+			ranks[i] = 0
+		case i < start && steps[start].Code == StepSent && seen[code] > 0: // one of its kind came after the send
 			ranks[i] += len(steps)
 		}
 		seen[code]++
@@ -145,12 +150,17 @@ func keySteps(steps []Step, room int) []Step {
 	return kept
 }
 
+// endsAmong reports whether a fault ends in one of the steps.
+func endsAmong(fault Step, steps []Step) bool {
+	return slices.ContainsFunc(steps, func(s Step) bool { return s.Code == StepFaultEnded && slices.Equal(s.At, fault.At) })
+}
+
 // rank returns 0 for the kinds of step that explain the most, and higher numbers for the others.
 func (c StepCode) rank() int {
 	switch c {
 	case StepViolation, StepLostInMemory, StepLostUnsynced, StepLostChannel, StepStoredTwice, StepFaultBegan, StepEffect:
 		return 0
-	case StepAcked, StepCrashed, StepExited, StepNotReady, StepNote, StepAppLogged:
+	case StepAcked, StepSendUnknown, StepCrashed, StepExited, StepNotReady, StepNote, StepAppLogged:
 		return 1
 	case StepFaultEnded, StepLeaderElected, StepStored:
 		return 4

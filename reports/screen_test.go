@@ -62,3 +62,24 @@ func TestAVerboseFailureIsNotCut(t *testing.T) {
 		}
 	}
 }
+
+func TestAShortTimelineShowsWhyAnEffectWasRepeated(t *testing.T) {
+	broker, worker := []string{"broker-1"}, []string{"application-1"}
+	steps := []Step{
+		{Code: StepFaultBegan, At: worker, Text: "earlier kill"},
+		{Code: StepFaultEnded, At: worker},
+		{Code: StepFaultBegan, At: broker, Text: "pause"},
+		{Code: StepSent, Text: "send"},
+		{Code: StepSent, Text: "retry"},
+		{Code: StepAcked, Text: "ack"},
+		{Code: StepEffect, Text: "effect"},
+		{Code: StepEffect, Text: "repeat"},
+	}
+	var texts []string
+	for _, step := range keySteps(steps, shortestTimeline) {
+		texts = append(texts, step.Text)
+	}
+	if got, want := strings.Join(texts, ", "), "pause, retry, ack, effect, repeat"; got != want {
+		t.Errorf("the steps are %s, want %s", got, want)
+	}
+}

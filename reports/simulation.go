@@ -13,8 +13,7 @@ type Simulation struct {
 	Runs     int    `json:"runs"`     // number of simulated runs of the plan, each with another scheduler seed
 	Noise    uint64 `json:"noise"`    // the scheduler seed with which the whole plan fails, if it does
 
-	// PastInvariants is true if the simulated run broke an invariant first, and had to go on to show the failure.
-	PastInvariants bool `json:"past_invariants,omitempty"`
+	Smallest string `json:"smallest,omitempty"` // the directory of the shrunk run, relative to the failed run's
 }
 
 // Values of Simulation.Result.

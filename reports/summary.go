@@ -343,7 +343,7 @@ func (s *summary) mainViolation() string {
 
 // timeline returns the steps of the minimal reproduction, or else those of this run.
 func (s *summary) timeline() string {
-	if s.run.Smallest != nil {
+	if s.run.Smallest != nil && s.run.Smallest.Other == "" {
 		return s.titledTimeline("Timeline of the smallest failing run", s.run.Smallest.Story)
 	}
 	_, v, failed := Subject(s.verdict)
@@ -352,7 +352,7 @@ func (s *summary) timeline() string {
 	}
 	var story Story
 	for _, e := range s.run.Timeline[:len(s.run.Timeline)-1] { // the last step repeats the violation
-		story.Steps = append(story.Steps, Step{T: e.T, Text: e.Text, Code: e.Code})
+		story.Steps = append(story.Steps, Step{T: e.T, Text: e.Text, Code: e.Code, At: e.Processes})
 	}
 	return s.titledTimeline("Timeline of "+format.Printable(cmp.Or(v.ID, "the violation")), story)
 }
@@ -362,7 +362,7 @@ func (s *summary) footer() string {
 	var b strings.Builder
 	for _, warning := range s.firstOf(slices.Concat(s.run.Warnings, s.Warnings), "warning") {
 		if s.has(cutWarnings) && s.run.Outcome(s.verdict) == Failed { // in a pass, the warnings are the news
-			warning = shorten(warning, 2*(SummaryWidth-2*labelWidth))
+			warning = elide(warning, 2*(SummaryWidth-2*labelWidth))
 		}
 		b.WriteString(s.paint(string(Inconclusive), "warning") + strings.TrimPrefix(labelled("warning", warning), "warning"))
 	}

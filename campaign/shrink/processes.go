@@ -62,6 +62,8 @@ type keptRuns struct {
 	options campaign.Options // those of the result; Dir is the output directory
 	made    int              // the number of runs so far
 	failed  []string         // the directories of the runs that may still become the result
+
+	ownsOutput bool // the output directory did not exist before the search
 }
 
 // try is an Oracle.
@@ -89,7 +91,9 @@ func (k *keptRuns) keepOnly(best Trial) {
 // close removes the candidates, and the output directory if it has no result.
 func (k *keptRuns) close() {
 	_ = os.RemoveAll(filepath.Join(k.options.Dir, candidatesName)) // best effort: the result is complete without it
-	_ = os.Remove(k.options.Dir)                                   // fails unless it is empty
+	if k.ownsOutput {
+		_ = os.Remove(k.options.Dir) // fails unless it is empty
+	}
 }
 
 // moveRun moves the files of a run into another directory, and returns its result.

@@ -29,7 +29,7 @@ type RunOptions struct {
 	Out     string // output run directory; must be empty or not exist
 	Program string // path of the pestle binary; not needed for simulation
 	// World is where the reduced plans run: sim, process, docker or vm. If it is "", they run
-	// in the simulator if it shows the failure, and otherwise where the failing run did.
+	// in the simulator if it shows the failure and Accept is zero, and otherwise where the failing run did.
 	// Elsewhere, the plan may need several scheduler seeds to
 	// fail, or may fail for a different reason.
 	World string
@@ -89,7 +89,7 @@ func Run(ctx context.Context, o RunOptions) (Shrunk, error) {
 	if err != nil {
 		return Shrunk{}, err
 	}
-	simulatorAllowed := o.World == "" || worlds.IsSimulated(o.World)
+	simulatorAllowed := o.World == "" && o.Accept == (Acceptance{}) || worlds.IsSimulated(o.World)
 	if !simulatorAllowed || run.recorded.Status != reports.Failed || !LeadsToSimulator(run.plan, run.recorded.World) {
 		return o.shrinkInWorld(ctx, run)
 	}
@@ -118,7 +118,11 @@ func (o RunOptions) open() (run failedRun, err error) {
 	if err != nil {
 		return run, fmt.Errorf("shrink %s: %w", o.Run, err)
 	}
-	if held, _ := os.ReadDir(o.Out); len(held) > 0 { // the first run reports any other problem
+	held, err := os.ReadDir(o.Out)
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return run, fmt.Errorf("read the output directory: %w; name another with --out", err)
+	}
+	if len(held) > 0 {
 		return run, fmt.Errorf("run directory %s: %w; name another with --out, or remove it", o.Out, campaign.ErrInUse)
 	}
 	run.lineage = campaign.LineageOf(o.Run, run.recorded)
@@ -139,6 +143,8 @@ func (o RunOptions) shrinkInWorld(ctx context.Context, run failedRun) (Shrunk, e
 			return Shrunk{}, fmt.Errorf("resolve %s: %w", o.Out, err)
 		}
 		kept := keptRuns{options: campaign.Options{World: search.World, Dir: out, Command: o.Command(o.Out), Program: o.Program, Lineage: run.lineage}}
+		_, err = os.Lstat(out)
+		kept.ownsOutput = errors.Is(err, os.ErrNotExist)
 		defer kept.close()
 		search.Oracle = kept.try
 		search.accepted = kept.keepOnly
@@ -321,5 +327,11 @@ func (o RunOptions) updateReports(done *Shrunk, want Fingerprint) error {
 		return fmt.Errorf("compute the relative path from %s to %s: %w", o.Run, o.Out, err)
 	}
 	done.Smallest = s
+	if found := done.Report.Simulation; found != nil {
+		found.Smallest = s.Dir
+		if err := saveSimulation(o.Run, *found); err != nil {
+			return err
+		}
+	}
 	return campaign.Retell(o.Run, s)
 }

@@ -1,20 +1,19 @@
 package shrink
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"pestle/campaign"
-	"pestle/checker"
 	"pestle/internal/document"
 	"pestle/internal/format"
 	"pestle/internal/rundir"
 	"pestle/internal/worlds"
 	"pestle/reports"
+	"pestle/reports/page"
 	"pestle/scenarios"
 )
 
@@ -50,31 +49,39 @@ type sighting struct {
 // makes one run at least, and gives up once outOfTime reports true.
 func lookFor(ctx context.Context, oracle Oracle, plan scenarios.Plan, want Fingerprint, outOfTime func() bool) (sighting, error) {
 	var seen sighting
+	var broken error
 	plan.Simulation.PastInvariants = true // real processes went on too
 	for noise := range uint64(Simulated().Runs) {
+		if noise > 0 && outOfTime() {
+			break
+		}
 		trial, err := oracle(ctx, plan, noise)
+		if ctx.Err() != nil {
+			return seen, ctx.Err()
+		}
 		if err != nil {
-			return seen, err
+			broken = err
+			continue
 		}
 		seen.runs++
 		shown := Symptoms(trial.Verdict)
-		brokeInvariant := slices.ContainsFunc(shown, func(s Symptom) bool { return s.Property == checker.Invariants })
+		brokeInvariant := trial.BreaksInvariant()
 		if _, same := findSymptom(trial.Verdict, want); same {
 			return sighting{runs: seen.runs, same: true, failure: want, noise: noise, pastInvariants: brokeInvariant}, nil
 		}
 		if len(shown) > 0 && seen.failure == (Fingerprint{}) {
 			seen = sighting{runs: seen.runs, failure: shown[0].Fingerprint, noise: noise, pastInvariants: brokeInvariant}
 		}
-		if outOfTime() {
-			break
-		}
+	}
+	if seen.runs == 0 {
+		return seen, broken
 	}
 	return seen, nil
 }
 
 // describe returns the report of a sighting.
 func (s sighting) describe() reports.Simulation {
-	found := reports.Simulation{Runs: s.runs, Noise: s.noise, PastInvariants: s.pastInvariants}
+	found := reports.Simulation{Runs: s.runs, Noise: s.noise}
 	missed := "The simulator does not show this failure in " + format.Counted(int64(s.runs), "run") + " of the same plan. "
 	switch {
 	case s.same:
@@ -121,11 +128,8 @@ func (o RunOptions) shrinkInSimulator(ctx context.Context, run failedRun) (Shrun
 	}
 	run.plan.Simulation.PastInvariants = seen.pastInvariants
 	search := Options{
-		Plan: run.plan, Noise: seen.noise, World: worlds.Sim, Want: seen.failure, Accept: Simulated(),
+		Plan: run.plan, Noise: seen.noise, World: worlds.Sim, Want: seen.failure, Accept: cmp.Or(o.Accept, Simulated()),
 		Progress: o.Progress, Oracle: Simulate, alsoIn: run.recorded.World,
-	}
-	if o.World != "" && o.Accept != (Acceptance{}) { // without a world, it is meant for real processes
-		search.Accept = o.Accept
 	}
 	if o.CPU > 0 {
 		search.CPU = max(time.Nanosecond, o.CPU-(cpuTime()-began))
@@ -157,7 +161,7 @@ func saveSimulation(dir string, found reports.Simulation) error {
 	if err != nil {
 		return err
 	}
-	if err := os.WriteFile(filepath.Join(dir, rundir.SimulationName), data, 0o644); err != nil {
+	if err := page.Replace(filepath.Join(dir, rundir.SimulationName), data); err != nil {
 		return fmt.Errorf("record the simulator's result: %w", err)
 	}
 	return nil

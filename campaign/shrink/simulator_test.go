@@ -211,3 +211,17 @@ properties: [no-data-loss]
 		t.Error("no invariant broke before the loss")
 	}
 }
+
+func TestAFileInPlaceOfTheOutputDirectorySurvives(t *testing.T) {
+	o := failureInDocker(t)
+	o.Want = another
+	if err := os.WriteFile(o.Out, []byte("notes"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Run(t.Context(), o); err == nil {
+		t.Error("a file was accepted as the output directory")
+	}
+	if _, err := os.Stat(o.Out); err != nil {
+		t.Error(err)
+	}
+}

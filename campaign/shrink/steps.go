@@ -396,6 +396,9 @@ func (s *search) fewerMessages(ctx context.Context) {
 	base := s.best
 	sent := base.trial.Sent
 	minimize(len(sent), func(keep []int) bool {
+		if s.over || s.patience.yielded {
+			return true // the quickest way to end minimize, whose result is not used
+		}
 		ids := make([]workload.ID, 0, len(keep))
 		for _, i := range keep {
 			ids = append(ids, sent[i])

@@ -2,6 +2,7 @@ package shrink
 
 import (
 	"context"
+	"slices"
 
 	"pestle/checker"
 	"pestle/faults"
@@ -61,6 +62,11 @@ func (w *Watch) Trial(verdict checker.Verdict, entries []faults.Entry, traceHash
 	t := w.trial
 	t.Verdict, t.Faults, t.TraceHash = verdict, entries, traceHash
 	return t
+}
+
+// BreaksInvariant reports whether a broker broke one of its internal invariants in the run.
+func (t Trial) BreaksInvariant() bool {
+	return slices.ContainsFunc(Symptoms(t.Verdict), func(s Symptom) bool { return s.Property == checker.Invariants })
 }
 
 // effective returns the time at which a fault took effect, relative to the start of the

@@ -135,7 +135,7 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 	}
 	moved := f.world != "" && f.world != recorded.World
 	if moved {
-		if recorded, err = inWorld(f.world, &plan, run, recorded); err != nil {
+		if recorded, err = inWorld(cmd.Context(), f.world, &plan, run, recorded); err != nil {
 			return err
 		}
 	}
@@ -192,8 +192,11 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 			fmt.Fprintln(summaryOut(cmd, f.json), line)
 			options = f.summaryOptions(cmd, show.lines+1)
 			options.Hint = "The failure may be fixed, or may need other timing. A campaign of the scenario shows whether it still occurs."
+			if moved {
+				options.Hint = "The failure may need other timing in this world. Add --times 20 to try more runs."
+			}
 		}
-		if result.Outcome == reports.Failed && result.Run.Shrunk && f.message != "" {
+		if result.Outcome == reports.Failed && result.Run.Shrunk && f.message != "" && !moved {
 			options.Next = page.ReplayCommand(run) + " --log debug" // otherwise the summary would suggest the replay command that the user just ran
 		}
 		notes, mismatch := compareTraces(recorded, result.Run)

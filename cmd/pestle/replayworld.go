@@ -1,19 +1,21 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
 	"pestle/campaign"
+	"pestle/campaign/shrink"
 	"pestle/internal/worlds"
 	"pestle/reports"
 	"pestle/scenarios"
 )
 
 // inWorld returns the record of a saved run for its replay in another world. It lacks the hashes,
-// which only a run in the recorded world can match. For the simulator, it sets the scheduler seed and
-// the plan as they were when the failure showed there.
-func inWorld(world string, plan *scenarios.Plan, run string, recorded reports.VerdictFile) (reports.VerdictFile, error) {
+// which only a run in the recorded world can match. For the simulator, it sets the scheduler seed with
+// which the failure showed there, and lets the plan go on after a broken invariant.
+func inWorld(ctx context.Context, world string, plan *scenarios.Plan, run string, recorded reports.VerdictFile) (reports.VerdictFile, error) {
 	if !worlds.Exists(world) {
 		return recorded, fmt.Errorf("--world %s: must be one of %s", world, strings.Join(worlds.Names(), ", "))
 	}
@@ -25,9 +27,9 @@ func inWorld(world string, plan *scenarios.Plan, run string, recorded reports.Ve
 	recorded.VM = nil
 	recorded.Noise = 0
 	if worlds.IsSimulated(world) {
-		found := simulationOf(run)
-		recorded.Noise = found.Noise
-		plan.Simulation.PastInvariants = plan.Simulation.PastInvariants || found.PastInvariants
+		recorded.Noise = simulationOf(run).Noise
+		trial, _ := shrink.Simulate(ctx, *plan, recorded.Noise) // the replay reports any error
+		plan.Simulation.PastInvariants = plan.Simulation.PastInvariants || trial.BreaksInvariant()
 	}
 	return recorded, nil
 }

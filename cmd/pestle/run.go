@@ -258,10 +258,13 @@ const smallestName = "smallest"
 // as result. It does nothing if the simulator cannot run the plan, which is the case for
 // every system except Pestle's broker. It never changes the run's outcome.
 func shrinkFailure(ctx context.Context, show *display, plan scenarios.Plan, result *campaign.Result, cpu time.Duration) {
-	if plan.RunsIn(campaign.WorldSim) != nil && !shrink.LeadsToSimulator(plan, result.Run.World) {
+	canSimulate := plan.RunsIn(campaign.WorldSim) == nil
+	if !canSimulate && !shrink.LeadsToSimulator(plan, result.Run.World) {
 		return
 	}
-	show.line("the run failed; shrinking it in the simulator (up to %s of CPU time; Ctrl-C ends the search)", cpu)
+	if canSimulate {
+		show.line("the run failed; shrinking it in the simulator (up to %s of CPU time; Ctrl-C ends the search)", cpu)
+	}
 	small, err := shrink.Run(ctx, shrink.RunOptions{
 		Run: result.Dir, Out: filepath.Join(result.Dir, smallestName), World: campaign.WorldSim, CPU: cpu, Progress: show.search,
 	})

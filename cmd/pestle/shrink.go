@@ -38,8 +38,8 @@ takes many seconds, so raise --cpu.
 
 If Pestle's broker failed with real processes or containers, shrink first looks for
 the same failure in the simulator, and shrinks it there. It uses real processes
-only if the simulator does not show the failure, and then prints the expected
-duration. Ctrl-C ends any search, and saves its best result so far.
+only if the simulator does not show the failure or you pass --times, and then
+prints the expected duration. Ctrl-C ends any search, and saves its best result.
 
 With real processes, shrink first drops the faults that never took effect or came
 after the violation, whatever the budget. It then tries the few faults closest to
