@@ -12,7 +12,7 @@ import (
 
 // Shrinking keeps exactly the parts of the plan that the failure needs.
 func TestShrink(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	for name, c := range map[string]struct {
 		needs func(p scenarios.Plan) bool
 		want  Size
