@@ -2,7 +2,9 @@ package compose
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/docker/docker/api/types/container"
@@ -24,13 +26,19 @@ func (m *UsageMeter) Read(ctx context.Context) (cpu time.Duration, memory int64,
 	if err != nil {
 		return 0, 0, fmt.Errorf("list the run's containers: %w", err)
 	}
-	for _, c := range list {
-		stats, err := m.engine.usage(ctx, c.ID)
-		if err != nil {
-			return 0, 0, err
-		}
-		m.count(c.ID, time.Duration(stats.CPUStats.CPUUsage.TotalUsage))
-		memory += int64(stats.MemoryStats.Usage)
+	// An engine may answer only once a second, so all containers are asked at once.
+	stats, errs := make([]container.StatsResponse, len(list)), make([]error, len(list))
+	var requests sync.WaitGroup
+	for i, c := range list {
+		requests.Go(func() { stats[i], errs[i] = m.engine.usage(ctx, c.ID) })
+	}
+	requests.Wait()
+	if err := errors.Join(errs...); err != nil {
+		return 0, 0, err
+	}
+	for i, c := range list {
+		m.count(c.ID, time.Duration(stats[i].CPUStats.CPUUsage.TotalUsage))
+		memory += int64(stats[i].MemoryStats.Usage)
 	}
 	return m.total, memory, nil
 }
