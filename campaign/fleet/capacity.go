@@ -32,13 +32,17 @@ const (
 	// usualWaitShare is the part of a run's time that is added to starvedAfter. In a virtual machine,
 	// brokers wait for about a tenth of the time even if nothing else runs.
 	usualWaitShare = 0.2
+	// containerWaitShare replaces usualWaitShare if a run's containers are Pestle's own. Its broker still
+	// gets conclusive verdicts then, because the checker extends the deadlines by the waits.
+	containerWaitShare = 0.5
 )
 
 // capacity decides how many runs of real processes share the machine. The first run of a scenario
 // starts alone, and others follow while their measured cost fits. A nil capacity admits every run.
 type capacity struct {
-	usable cost
-	most   int // upper bound of limit
+	usable    cost
+	most      int     // upper bound of limit
+	waitShare float64 // see usualWaitShare
 
 	mu      sync.Mutex
 	limit   int          // most runs at once; starvation halves it, and a clean run adds one
@@ -59,7 +63,7 @@ type seat struct {
 }
 
 func newCapacity(usable cost, most int) *capacity {
-	return &capacity{usable: usable, most: most, limit: most, costs: map[int]cost{}}
+	return &capacity{usable: usable, most: most, limit: most, waitShare: usualWaitShare, costs: map[int]cost{}}
 }
 
 // machineCapacity returns the capacity of this machine or container. For runs in Docker, it is at
@@ -78,11 +82,12 @@ func (f *fleet) machineCapacity(ctx context.Context, o Outlook) *capacity {
 	if o.hasProject {
 		most = min(most, mostProjects)
 	}
-	cpuShare := usableShare
+	c := newCapacity(cost{Cores: usableShare * float64(cpus), Memory: int64(usableShare * float64(memory))}, most)
 	if o.onlyOwnContainers {
-		cpuShare = containerCPUShare
+		c.usable.Cores = containerCPUShare * float64(cpus)
+		c.waitShare = containerWaitShare
 	}
-	return newCapacity(cost{Cores: cpuShare * float64(cpus), Memory: int64(usableShare * float64(memory))}, most)
+	return c
 }
 
 // freeMemory returns the bytes that new processes can get, or 0 if that is unknown.
@@ -181,7 +186,7 @@ func (s *seat) await(ctx context.Context) bool {
 func (c *capacity) observe(s *seat, p pulse) {
 	c.update(func() {
 		s.pulse = p
-		allowed := starvedAfter + time.Duration(usualWaitShare*float64(p.Elapsed))
+		allowed := starvedAfter + time.Duration(c.waitShare*float64(p.Elapsed))
 		if p.Starved < allowed || s.counted {
 			return
 		}
