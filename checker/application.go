@@ -38,6 +38,8 @@ type application struct {
 	traced bool // The tracer has seen an instance handle an input.
 	blind  bool // The tracer misses some of that.
 
+	repeatsHidden string // Why the listing cannot show a repeat, or "".
+
 	waitedInRealTime bool // A wait with a deadline could not skip time.
 
 	finalAt        int64  // When the effects were read for the last time; 0 if they were not.
@@ -171,6 +173,10 @@ func (a *application) note(e *history.Event, note appnote.Note) {
 	case appnote.SetAside:
 		clause := fmt.Sprintf("%s wrote the word %.40q to %s after it had last read the input", n.Instance, n.Sample, n.Where)
 		a.keep(n.Input, keeping{as: appnote.Failed, clause: clause})
+	case appnote.Caveat:
+		if n.Kind == appnote.RepeatsHidden {
+			a.repeatsHidden = n.Text
+		}
 	case appnote.Backlog:
 		a.earlierBacklog = &n.Messages
 	case appnote.Located:
@@ -222,13 +228,16 @@ func located(n appnote.Located) keeping {
 	if n.As == appnote.Recorded {
 		return keeping{as: n.As, clause: "only a record of it remains, in " + n.Where}
 	}
+	if n.As == appnote.Unread {
+		return keeping{as: n.As, clause: "it may be in " + n.Where + ", which Pestle cannot read"}
+	}
 	return keeping{as: n.As, clause: "it is in " + n.Where}
 }
 
 // keep records where an input is. A queue counts for more than a list of failed jobs, which may name the
 // input because of an earlier try, and that list for more than a record.
 func (a *application) keep(id string, k keeping) {
-	weights := []appnote.Keeping{appnote.Recorded, appnote.Failed, appnote.Queued}
+	weights := []appnote.Keeping{appnote.Recorded, appnote.Unread, appnote.Failed, appnote.Queued}
 	in := a.byID[id]
 	if in != nil && slices.Index(weights, k.as) >= slices.Index(weights, in.keptAs()) {
 		in.kept = &k

@@ -109,6 +109,7 @@ type Cell struct {
 	Status     CellStatus `json:"status"`               // one of held, violated, violated-not-promised, not-tested and inconclusive
 	Promised   bool       `json:"promised"`             // whether a violation fails the run
 	Faults     int        `json:"faults"`               // number of faults behind the status
+	LeftOut    int        `json:"left_out,omitempty"`   // number of further faults, which the budget has left to other seeds
 	Violations int64      `json:"violations,omitempty"` // number of violations, promised or not
 }
 
@@ -142,7 +143,7 @@ func (a *application) classResults(anomalies []anomaly) (table []ClassResult) {
 		faults, recoveries := a.trials.count(class, order)
 		cutShort := slices.ContainsFunc(a.trials.list, func(t trial) bool { return t.class == class && t.cutShort })
 		cell := func(promise appnote.Promise, conclusive bool) Cell {
-			c := Cell{Status: CellHeld, Promised: a.promises.made(class, promise), Faults: faults}
+			c := Cell{Status: CellHeld, Promised: a.promises.made(class, promise), Faults: faults, LeftOut: a.trials.leftOut(class)}
 			if faults == 0 {
 				c.Status = CellNotTested
 			} else if !conclusive {

@@ -31,10 +31,11 @@ type trial struct {
 
 // trialLog holds the faults of a run, in order.
 type trialLog struct {
-	list   []trial
-	others []trial // The faults without a name.
-	stores []string
-	drains []int64 // When the harness had waited for all earlier inputs.
+	list       []trial
+	others     []trial // The faults without a name.
+	stores     []string
+	overBudget []appnote.OverBudget
+	drains     []int64 // When the harness had waited for all earlier inputs.
 
 	began     int64 // When the latest trial began.
 	faultAt   int64 // When a fault of that trial last began or ended; 0 if none has.
@@ -49,6 +50,8 @@ func (l *trialLog) note(at int64, note appnote.Note) {
 	switch n := note.(type) {
 	case appnote.Store:
 		l.stores = append(l.stores, n.Process)
+	case appnote.OverBudget:
+		l.overBudget = append(l.overBudget, n)
 	case appnote.Drained:
 		l.drains = append(l.drains, at)
 	case appnote.TrialBegan:
@@ -56,14 +59,14 @@ func (l *trialLog) note(at int64, note appnote.Note) {
 		l.began = at
 		l.faultAt = 0
 		l.checking = false
-		l.malformed = l.malformed || appnote.ClassOf(n.Name) == appnote.BadInput
+		l.malformed = l.malformed || n.ClassOrDefault() == appnote.BadInput
 	case appnote.Struck:
 		if t.struck > 0 && t.name == n.Name {
 			t.what = n.What
 			return
 		}
 		t.until = at
-		l.list = append(l.list, trial{name: n.Name, what: n.What, class: appnote.ClassOf(n.Name), began: l.began, struck: at, input: n.Input, step: n.Step})
+		l.list = append(l.list, trial{name: n.Name, what: n.What, class: n.ClassOrDefault(), began: l.began, struck: at, input: n.Input, step: n.Step})
 	case appnote.Checked:
 		t.over = cmp.Or(t.over, l.faultAt, at)
 		l.checking = true
@@ -152,6 +155,16 @@ func (l *trialLog) count(class appnote.Class, order timeOrder) (struck, recovere
 		}
 	}
 	return struck, recovered
+}
+
+// leftOut returns the number of a class's faults that the budget has left to other seeds.
+func (l *trialLog) leftOut(class appnote.Class) (total int) {
+	for _, n := range l.overBudget {
+		if n.Class == class {
+			total += n.Trials
+		}
+	}
+	return total
 }
 
 // drainAfter returns when the harness had first waited for what existed at a time, or math.MaxInt64.

@@ -123,6 +123,8 @@ func (p *noLostEffects) idleBy(a *application) deadline {
 func (p *noLostEffects) whyUnfinished(a *application, in *input) string {
 	redelivery := p.redeliveryBy(a, a.finalAt-a.steady)
 	switch {
+	case in.keptAs() == appnote.Unread:
+		return "the application seemed to set " + in.id + " aside as failed: " + in.kept.clause + "; list such inputs with application.dead_letters"
 	case in.keptAs() == appnote.Queued && a.waitedInRealTime:
 		return "a queue still holds work, and the wait for its leases was cut short; for " + in.id + ", " + in.kept.clause
 	case p.awaited(a, in):

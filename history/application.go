@@ -8,11 +8,12 @@ const (
 	NoteApplication    = "app"             // an application is under test and promises Text, an Effects… value; Size is the number of keys if it keeps order by key; Topic holds its effects, if a topic does
 	NoteAppPromised    = "app-promised"    // for the class of faults Pos, the application makes the promises in Text, which spaces separate
 	NoteAppStore       = "app-store"       // the process Target is a store
-	NoteAppLocated     = "app-located"     // the input ID has no effect, and was found in the place Text; Pos is queued, failed or recorded
+	NoteAppLocated     = "app-located"     // the input ID has no effect, and was found in the place Text; Pos is queued, failed or recorded, or unread if Pestle cannot read the place
 	NoteAppBacklog     = "app-backlog"     // the brokers held Size messages for the application before its malformed inputs
 	NoteAppDrained     = "app-drained"     // the harness has waited for all inputs so far, as long as at the end of a run
 	NoteAppOverdue     = "app-overdue"     // the accepted input ID has had no effect in a full wait without faults; the brokers held Size messages, unless Text says that this is unknown
-	NoteAppDeadLetter  = "app-dead-letter" // the input ID is listed as a dead letter, so its effect is not awaited
+	NoteAppDeadLetter  = "app-dead-letter" // the input ID is listed as a dead letter, so its effect is not awaited; with Size 1, it has left that list
+	NoteAppCaveat      = "app-caveat"      // the run cannot show something, or shows it differently from production; Pos is a code, and Text explains it
 	NoteAppStarted     = "app-started"     // the instance Target was started; Try counts its starts, from 1
 	NoteAppExited      = "app-exited"      // the instance Target exited without a fault that ended it; Text has the log tail
 	NoteAppUnanswered  = "app-unanswered"  // Pestle could not answer the calls of a service to an outside host; Text says which and why
@@ -54,15 +55,17 @@ const (
 // has the name Pos and the description Text. If it is aimed at a step, Try is the step's number,
 // and the name starts with an AtStep… value and a slash.
 const (
-	NoteAppTrial  = "app-trial"  // a trial begins
+	NoteAppTrial  = "app-trial"  // a trial begins; Channel is its class, if it is set
 	NoteAppStruck = "app-struck" // its fault has taken effect, while the instance Target handled the input ID, if these are known
 	NoteAppMissed = "app-missed" // its step was not reached, or its target was not running
 )
 
 // Values of Event.What in the notes about how a run stands between two trials.
 const (
-	NoteAppOutlook    = "app-outlook"     // Size is 1 if a property is violated; the accepted input Pos, if set, has no effect and is not set aside
-	NoteAppOverBudget = "app-over-budget" // Size trials are left out
+	NoteAppOutlook    = "app-outlook"     // Size is 1 if a property is violated; the accepted input Pos, if set, has no effect and is not set aside; the brokers hold Held messages, if Try is 1
+	NoteAppOverBudget = "app-over-budget" // Size trials are left out; Channel is their class, if it is set
+	NoteAppUndecided  = "app-undecided"   // the accepted input ID has no effect yet, and its trial has not waited in full
+	NoteAppClosed     = "app-closed"      // the latest trial, or else the warm-up, is over
 )
 
 // The faults at a step.

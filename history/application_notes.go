@@ -29,7 +29,13 @@ func AppNote(note appnote.Note) Event {
 			e.Text = unknownBacklog
 		}
 	case appnote.DeadLetter:
-		e = Event{What: NoteAppDeadLetter, ID: n.Input}
+		e = Event{What: NoteAppDeadLetter, ID: n.Input, Size: oneIf(n.Left)}
+	case appnote.Undecided:
+		e = Event{What: NoteAppUndecided, ID: n.Input}
+	case appnote.Closed:
+		e = Event{What: NoteAppClosed}
+	case appnote.Caveat:
+		e = Event{What: NoteAppCaveat, Pos: string(n.Kind), Text: n.Text}
 	case appnote.Started:
 		e = Event{What: NoteAppStarted, Target: n.Instance, Try: n.Life}
 	case appnote.Exited:
@@ -92,9 +98,9 @@ func AppNote(note appnote.Note) Event {
 	case appnote.Missed:
 		e = trialNote(NoteAppMissed, n.Trial)
 	case appnote.Outlook:
-		e = Event{What: NoteAppOutlook, Size: oneIf(n.Failed), Pos: n.Missing}
+		e = Event{What: NoteAppOutlook, Size: oneIf(n.Failed), Pos: n.Missing, Held: n.Backlog, Try: oneIf(n.BacklogKnown)}
 	case appnote.OverBudget:
-		e = Event{What: NoteAppOverBudget, Size: n.Trials}
+		e = Event{What: NoteAppOverBudget, Size: n.Trials, Channel: string(n.Class)}
 	case appnote.Checked:
 		e = Event{What: NoteAppChecked, Target: n.Instance}
 	case appnote.Recovered:
@@ -136,7 +142,13 @@ func (e *Event) AppNote() appnote.Note {
 	case NoteAppOverdue:
 		return appnote.Overdue{Input: e.ID, Backlog: e.Size, BacklogUnknown: e.Text != ""}
 	case NoteAppDeadLetter:
-		return appnote.DeadLetter{Input: e.ID}
+		return appnote.DeadLetter{Input: e.ID, Left: e.Size > 0}
+	case NoteAppUndecided:
+		return appnote.Undecided{Input: e.ID}
+	case NoteAppClosed:
+		return appnote.Closed{}
+	case NoteAppCaveat:
+		return appnote.Caveat{Kind: appnote.CaveatKind(e.Pos), Text: e.Text}
 	case NoteAppStarted:
 		return appnote.Started{Instance: e.Target, Life: e.Try}
 	case NoteAppExited:
@@ -196,9 +208,9 @@ func (e *Event) AppNote() appnote.Note {
 	case NoteAppMissed:
 		return appnote.Missed{Trial: e.trial()}
 	case NoteAppOutlook:
-		return appnote.Outlook{Failed: e.Size > 0, Missing: e.Pos}
+		return appnote.Outlook{Failed: e.Size > 0, Missing: e.Pos, Backlog: e.Held, BacklogKnown: e.Try > 0}
 	case NoteAppOverBudget:
-		return appnote.OverBudget{Trials: e.Size}
+		return appnote.OverBudget{Trials: e.Size, Class: appnote.Class(e.Channel)}
 	case NoteAppChecked:
 		return appnote.Checked{Instance: e.Target}
 	case NoteAppRecovered:
@@ -216,11 +228,11 @@ func (e *Event) AppNote() appnote.Note {
 }
 
 func trialNote(what string, t appnote.Trial) Event {
-	return Event{What: what, Pos: t.Name, Text: t.What, Try: t.Step, Target: t.Instance, ID: t.Input}
+	return Event{What: what, Pos: t.Name, Text: t.What, Try: t.Step, Target: t.Instance, ID: t.Input, Channel: string(t.Class)}
 }
 
 func (e *Event) trial() appnote.Trial {
-	return appnote.Trial{Name: e.Pos, What: e.Text, Step: e.Try, Instance: e.Target, Input: e.ID}
+	return appnote.Trial{Name: e.Pos, What: e.Text, Class: appnote.Class(e.Channel), Step: e.Try, Instance: e.Target, Input: e.ID}
 }
 
 func oneIf(condition bool) int {

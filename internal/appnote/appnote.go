@@ -92,3 +92,19 @@ type LogTail struct {
 	Process string
 	Lines   string // separated by newlines
 }
+
+// Caveat says that the run cannot show something, or shows it differently from production.
+type Caveat struct {
+	isNote
+	Kind CaveatKind
+	Text string // a sentence that says what was seen, and what to do
+}
+
+// CaveatKind identifies a Caveat.
+type CaveatKind string
+
+// The kinds of caveats.
+const (
+	RepeatsHidden   CaveatKind = "repeats-hidden"   // the listing of the effects cannot show a repeat
+	SignalSwallowed CaveatKind = "signal-swallowed" // a wrapper does not pass SIGTERM on to the service
+)

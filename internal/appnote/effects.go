@@ -53,6 +53,7 @@ type Overdue struct {
 type DeadLetter struct {
 	isNote
 	Input string
+	Left  bool // the input is no longer listed, so it is awaited again
 }
 
 // EffectsUnknown says that the effects could not be read at the end of the run.
@@ -86,4 +87,5 @@ const (
 	Queued   Keeping = "queued"   // it waits for a worker, or one has claimed it
 	Failed   Keeping = "failed"   // it is in a dead-letter queue or a list of failed jobs
 	Recorded Keeping = "recorded" // only a record of it remains, which no queue refers to
+	Unread   Keeping = "unread"   // the service seemed to put it among failed work, in a place that Pestle cannot read
 )

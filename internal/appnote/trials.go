@@ -4,9 +4,18 @@ package appnote
 type Trial struct {
 	Name     string // stable across runs; at a step, it starts with a history.AtStep… value and a slash
 	What     string // a noun phrase, such as "a crash before the write to Redis"
+	Class    Class  // "" in the histories of releases up to 0.6.0; see ClassOrDefault
 	Step     int    // the number of the step that the trial is aimed at, or 0
 	Instance string // the instance whose thread was held, or ""
 	Input    string // the input that this thread was handling, or ""
+}
+
+// ClassOrDefault returns the stored class, or else the one that the trial's name had in release 0.6.0.
+func (t Trial) ClassOrDefault() Class {
+	if t.Class != "" {
+		return t.Class
+	}
+	return ClassOf(t.Name)
 }
 
 // TrialBegan says that a trial begins.
@@ -28,17 +37,32 @@ type Missed struct {
 	Trial
 }
 
+// Closed says that the latest trial, or else the warm-up, is over. Each of its accepted inputs has had an
+// effect, or has been noted as a DeadLetter, as Overdue or as Undecided.
+type Closed struct{ isNote }
+
+// Undecided says that an accepted input has no effect yet, and that its trial has not waited in full.
+// An effect that follows a later fault proves nothing.
+type Undecided struct {
+	isNote
+	Input string
+}
+
 // Outlook says how the run stands, between two trials.
 type Outlook struct {
 	isNote
 	Failed  bool   // a property is violated
 	Missing string // an accepted input that has had no effect and has not been set aside, or ""
+
+	Backlog      int // the messages that the brokers hold for the service
+	BacklogKnown bool
 }
 
-// OverBudget says that some trials are left out, because the budget of time is spent.
+// OverBudget says that some trials are left out, because they do not fit into the budget.
 type OverBudget struct {
 	isNote
 	Trials int
+	Class  Class // "" in a run of release 0.6.0, which has one note for all classes
 }
 
 // Checked says that a check of the recovery from a fault begins.

@@ -10,7 +10,6 @@ import (
 	"pestle/faults"
 	"pestle/internal/appnote"
 	"pestle/internal/wait"
-	"pestle/run/internal/effects"
 	"pestle/scenarios"
 	"pestle/systems"
 )
@@ -79,48 +78,6 @@ func isKept(found []appnote.Located, id string, as appnote.Keeping) bool {
 // isSetAside reports whether an input has been found among failed work, or was seen to be put there.
 func (a *App) isSetAside(found []appnote.Located, id string) bool {
 	return isKept(found, id, appnote.Failed) || slices.ContainsFunc(a.seenSetAside(), func(n appnote.SetAside) bool { return n.Input == id })
-}
-
-// noteOverdue notes the evidence about inputs that have had their full wait. Those that may be set aside
-// are left to the end of the run. It blocks the run, which is harmless because no fault is active.
-func (a *App) noteOverdue(ids []string) {
-	a.noteClock()
-	var found []appnote.Located
-	var backlog effects.Backlog
-	var err error
-	a.Loop.Block(func() {
-		backlog = a.askBacklog(a.background)
-		found, err = a.findMissing()
-	})
-	if err != nil {
-		return
-	}
-	for _, id := range ids {
-		if a.isSetAside(found, id) && !isKept(found, id, appnote.Queued) {
-			continue
-		}
-		for _, l := range found {
-			if l.Input == id {
-				a.note(l)
-			}
-		}
-		a.reading.ledger.Overdue(id, backlog)
-	}
-}
-
-// noteOutlook notes whether the run has failed, and an input that may be lost.
-// It blocks the run, which is harmless because no fault is active.
-func (a *App) noteOutlook() {
-	a.noteClock()
-	var located []appnote.Located
-	var err error
-	a.Loop.Block(func() { located, err = a.findMissing() })
-	missing := slices.DeleteFunc(a.reading.ledger.Missing(), func(id string) bool { return a.isSetAside(located, id) })
-	outlook := appnote.Outlook{Failed: a.Loop.Failed()}
-	if err == nil && len(missing) > 0 {
-		outlook.Missing = missing[0]
-	}
-	a.note(outlook)
 }
 
 // searchBrokers looks for the missing inputs in brokers that hold only this run's data.
