@@ -68,9 +68,10 @@ type input struct {
 	touches          []int64  // When instances were seen with it.
 	appeared         []period // For each effect, from the last reading without it to the time at which it was found.
 	kept             *keeping // Where it is if it has no effect; nil if that is unknown.
-	overdue          *absence // The evidence of its loss before the end of the run; nil if there is none.
-	againFrom        string   // A clause with the position and broker of its second effect, if a topic gave it one.
-	copies           int32    // Sends that were neither refused nor acked as duplicates.
+	closure          closure
+	deadAt           int64  // Since when it has been seen among failed work; 0 if it has not.
+	againFrom        string // A clause with the position and broker of its second effect, if a topic gave it one.
+	copies           int32  // Sends that were neither refused nor acked as duplicates.
 	effects          int32
 	delivered        bool // One of Pestle's own consumers received it.
 	doubled          bool // Its producer sent it twice on purpose.
@@ -102,6 +103,7 @@ func (a *application) observe(r *run, e *history.Event) error {
 	switch {
 	case e.Ev == history.Note:
 		a.note(e, note)
+		a.lost.noteClosing(a, e.T, note)
 		a.trials.note(e.T, note)
 		a.progress.note(a, e.T, note)
 	case e.Ev == history.Phase && e.What == history.PhaseHeal:
@@ -181,8 +183,6 @@ func (a *application) note(e *history.Event, note appnote.Note) {
 		a.earlierBacklog = &n.Messages
 	case appnote.Located:
 		a.keep(n.Input, located(n))
-	case appnote.Overdue:
-		a.lost.noteOverdue(a, e.T, n)
 	case appnote.Clock:
 		a.coarseJumps = n.Skipped > 0 && n.Stopped == "" && !a.waitedInRealTime
 	case appnote.WaitCut:

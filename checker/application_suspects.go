@@ -40,6 +40,9 @@ type lineup struct {
 
 func (r *run) lineup(a *application) lineup {
 	l := lineup{application: a, timeOrder: a.timeOrder(), faults: slices.Concat(a.trials.list, a.trials.others)}
+	if a.trials.closes {
+		l.faults = slices.DeleteFunc(l.faults, a.trials.isPartOfCheck)
+	}
 	slices.SortStableFunc(l.faults, func(x, y trial) int { return cmp.Compare(x.began, y.began) })
 	if a.trials.listed() { // Listed faults do not wait until the application is idle.
 		l.margin = r.cfg.Recovery
@@ -52,6 +55,13 @@ func (r *run) lineup(a *application) lineup {
 		f.until = cmp.Or(f.until, math.MaxInt64)
 	}
 	return l
+}
+
+// isPartOfCheck reports whether the harness injected a fault to check the recovery from a trial. What
+// follows is then held against that trial.
+func (l *trialLog) isPartOfCheck(f trial) bool {
+	owner := l.at(f.began)
+	return f.name == "" && owner.name != "" && (owner.until == 0 || f.began < owner.until)
 }
 
 // during returns the faults that were active, or from which the application was recovering, at some
@@ -77,6 +87,9 @@ func (l lineup) exposure(from int64) []trial {
 
 // ofLoss returns the suspects for an input without an effect.
 func (l lineup) ofLoss(in *input) []trial {
+	if closedAt := cmp.Or(in.closure.at, in.deadAt); closedAt > 0 {
+		return aimedFirst(l.during(in.sentAt, closedAt), in)
+	}
 	var list []trial
 	for _, at := range append([]int64{in.sentAt, in.ackedAt}, in.touches...) {
 		list = append(list, l.exposure(at)...)

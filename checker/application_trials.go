@@ -41,6 +41,8 @@ type trialLog struct {
 	faultAt   int64 // When a fault of that trial last began or ended; 0 if none has.
 	checking  bool  // The check after that trial has begun.
 	stalled   bool  // The latest check has failed.
+	stalledAt int64 // When a check last failed; 0 if none has, or if that check has shown nothing.
+	closes    bool  // Each trial is closed before the next begins.
 	malformed bool  // A malformed input may have been sent.
 	ended     int64 // When the last trial was over; 0 until then.
 }
@@ -71,13 +73,17 @@ func (l *trialLog) note(at int64, note appnote.Note) {
 		t.over = cmp.Or(t.over, l.faultAt, at)
 		l.checking = true
 	case appnote.WaitCut:
-		t.cutShort = t.cutShort || t.class == appnote.SilentPeer && !l.checking
+		t.cutShort = t.cutShort || t.class == appnote.SilentPeer && !l.checking && n.Wait != appnote.DrainWait
 	case appnote.Recovered:
 		t.recovered = true
 		l.stalled = false
 	case appnote.Stalled:
 		l.stalled = true
+		l.stalledAt = at
+	case appnote.Closed:
+		l.closes = true
 	case appnote.Dependent:
+		l.stalledAt = 0
 		l.stalled = false
 	}
 }

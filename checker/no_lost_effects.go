@@ -53,12 +53,14 @@ func (p *noLostEffects) result(a *application) rawResult {
 	var whyWaiting string
 	suspects := p.lineup(a)
 	for _, in := range a.clearestFirst() {
-		if in.overdue != nil {
+		if in.closure.overdue != nil {
 			p.weighOverdue(a, &j, in, suspects.ofLoss(in))
+		} else if a.mayHaveBeenFreed(in) {
+			p.weighFreed(a, &j, in, suspects.ofLoss(in))
 		}
 		hasDisappeared := in.firstAt > 0 && in.effects == 0
 		switch {
-		case in.overdue != nil && !hasDisappeared:
+		case in.closure.overdue != nil && !hasDisappeared:
 		case in.ackedAt == 0 || a.finalAt == 0 || a.effects == 0:
 		case in.effects > 0:
 			had++
@@ -67,7 +69,7 @@ func (p *noLostEffects) result(a *application) rawResult {
 			a.weigh(&j, b, p.disappeared(a, in, b))
 		case in.keptAs() == appnote.Failed:
 			b := a.promises.blame(appnote.NoDeadLetter, suspects.ofLoss(in))
-			a.weigh(&j, b, p.setAside(a, in, b))
+			a.weigh(&j, b, p.setAside(a, in, b, absence{at: a.finalAt, kept: in.kept}))
 		default:
 			if why := p.weighMissing(a, &j, in, suspects.ofLoss(in)); why != "" {
 				waiting++
@@ -153,9 +155,9 @@ func (p *noLostEffects) disappeared(a *application, in *input, b blame) Violatio
 	return v
 }
 
-func (p *noLostEffects) setAside(a *application, in *input, b blame) Violation {
-	v := Violation{ID: in.id, T: a.finalAt, Code: causeSetAside, Headline: "input " + in.id + " is set aside as failed"}
-	v.Detail = in.id + " has no effect; " + in.kept.clause
+func (p *noLostEffects) setAside(a *application, in *input, b blame, seen absence) Violation {
+	v := Violation{ID: in.id, T: seen.at, Code: causeSetAside, Headline: "input " + in.id + " is set aside as failed"}
+	v.Detail = in.id + " has no effect; " + seen.kept.clause
 	return p.explain(a, v, in, b, "leaves input "+in.id+" set aside as failed", "is set aside as failed", in.ackedAt+noticeLag)
 }
 
@@ -163,7 +165,7 @@ func (p *noLostEffects) setAside(a *application, in *input, b blame) Violation {
 func (p *noLostEffects) missing(a *application, in *input, b blame, seen absence) Violation {
 	v := Violation{ID: in.id, T: seen.at, Code: causeNoEffect}
 	v.Detail = fmt.Sprintf("%s was acked at %s and had no effect by %s", in.id, p.at(in.ackedAt), p.at(seen.at))
-	if in.overdue == nil && !p.awaited(a, in) {
+	if in.closure.overdue == nil && !p.awaited(a, in) {
 		v.Detail += ", when the application had been idle for " + duration(seen.at-a.lastEffectAt)
 	}
 	does, state := "loses input "+in.id, "is lost"

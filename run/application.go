@@ -6,6 +6,7 @@ import (
 
 	"pestle/history"
 	"pestle/internal/appnote"
+	"pestle/run/internal/inputs"
 )
 
 // This file supervises an application under test. The application says nothing about itself,
@@ -13,6 +14,8 @@ import (
 
 // application is the machine's view of the application's effects.
 type application struct {
+	inputs *inputs.Record
+
 	effects    int64 // number of effects seen
 	inWindow   int64 // the number of effects when the open quiet window began
 	settled    bool  // the host expects no further effect

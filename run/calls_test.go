@@ -16,6 +16,7 @@ import (
 type callModel struct {
 	timeout  int64 // after which it gives up on a silent connection; 0 is never
 	drops    bool  // it acknowledges the input, and does nothing else
+	spools   bool  // it acknowledges the input, and keeps it in a file that it reads at its next start
 	requeues bool  // it acknowledges the input, and then publishes it again
 
 	caller *modelInstance // the instance that waits for a reply or is held on the error path, or nil
@@ -57,7 +58,10 @@ func (s *serviceModel) endCall() {
 	if s.calls.requeues {
 		s.queue = append(s.queue, in.input)
 	}
-	if s.calls.drops || s.calls.requeues {
+	if s.calls.spools {
+		s.spool = append(s.spool, in.input)
+	}
+	if s.calls.drops || s.calls.spools || s.calls.requeues {
 		in.input = ""
 	}
 	s.note(history.AppNote(appnote.Restored{Instance: in.name}))
@@ -65,7 +69,6 @@ func (s *serviceModel) endCall() {
 
 func callsOnly(only string) *scenarios.Standard {
 	s := standard(only)
-	s.Edition = 2
 	s.Time = scenarios.TimeSkipped
 	s.Long = scenarios.LongWaits{Recovery: 10 * minute}
 	s.Skip = []string{scenarios.StandardOutages, scenarios.StandardSteps, scenarios.StandardDeployments, scenarios.StandardJoins, scenarios.StandardRestarts, scenarios.StandardInputs}

@@ -6,6 +6,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/history/random"
+	"pestle/run/internal/inputs"
 	"pestle/run/internal/trials"
 	"pestle/scenarios"
 	"pestle/workload"
@@ -100,8 +101,9 @@ func New(c Config) *Machine {
 	m.adaptFaults(c)
 	m.hasFilePoints = slices.ContainsFunc(m.planned, faults.Fault.AtFilePoint)
 	m.watchdog.longest = longestFault(m.planned)
+	m.application.inputs = inputs.New()
 	if a := c.Plan.Workload.Application; a != nil && a.Builtin == "" {
-		m.trials.runner = trials.New(c.Plan, trialWorld{m})
+		m.trials.runner = trials.New(c.Plan, m.application.inputs, trialWorld{m})
 	}
 	m.stages = m.timetable()
 	m.stage = -1
@@ -302,6 +304,8 @@ func (m *Machine) Observe(now int64, e history.Event) {
 	}
 	if m.trials.runner != nil {
 		m.observeForTrials(now, e)
+	} else if m.plan.Workload.Application != nil {
+		m.application.inputs.Observe(now, &e)
 	}
 	if m.drain != nil {
 		m.drain.Observe(e)

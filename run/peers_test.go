@@ -12,7 +12,6 @@ import (
 // latest returns the standard faults of a new plan, without some parts and without the calls.
 func latest(skip ...string) *scenarios.Standard {
 	s := standard("")
-	s.Edition = 2
 	s.Skip = append(skip, scenarios.StandardCalls)
 	return s
 }
@@ -34,9 +33,10 @@ func TestANewPlanHasAllPartsInOrder(t *testing.T) {
 	if got := firstFinding(s.run(t, latest(scenarios.StandardSteps))); got != "" {
 		t.Errorf("a correct service has the finding %q", got)
 	}
-	const want = "outage/short-idle outage/short-busy outage/long-idle outage/long-busy outage/waiting " +
+	const want = "deploy/application/load stop/store stop/ack deploy/application/join restart/application/1 restart/application/2 " +
+		"outage/short-idle outage/short-busy outage/long-idle outage/long-busy outage/waiting " +
 		"outage/mail/short-idle outage/mail/short-busy outage/mail/long-idle outage/mail/long-busy " +
-		"deploy/application/load stop/store stop/ack deploy/application/join restart/application/1 restart/application/2 input/empty input/damaged"
+		"input/empty input/damaged"
 	if got := s.struckOnce(); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
@@ -120,7 +120,6 @@ func TestAMalformedInputThatEndsEachLeaseWithAnExitIsACrashLoop(t *testing.T) {
 	for exits, loops := range map[int]bool{5: false, 1000: true} {
 		s := serviceModel{steps: storeThenAck, leasedExits: exits, lease: 30 * second, clock: allSkipped, promises: map[string][]string{"bad-input": {"recovery"}}}
 		plan := withLongWaits(scenarios.TimeSkipped, "input/damaged")
-		plan.Edition = 2
 		finding := firstFinding(s.run(t, plan))
 		if got := strings.Contains(finding, "crash loop after a damaged input"); got != loops {
 			t.Errorf("with at most %d exits, the finding is %q", exits, finding)
@@ -131,7 +130,6 @@ func TestAMalformedInputThatEndsEachLeaseWithAnExitIsACrashLoop(t *testing.T) {
 func TestAMalformedInputComesAfterTheWaitForALease(t *testing.T) {
 	s := serviceModel{steps: storeThenAck, poisoned: true, lease: 60 * minute, clock: allSkipped}
 	plan := withLongWaits(scenarios.TimeSkipped, "")
-	plan.Edition = 2
 	s.run(t, plan)
 	if len(s.leased) > 0 {
 		t.Errorf("the inputs %v were still leased at the end", s.leased)

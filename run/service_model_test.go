@@ -31,6 +31,7 @@ type serviceModel struct {
 	unseen        string   // a step that the tracer does not see
 	timer         bool     // another thread acknowledges an input that has been held for 5 s
 	oneThread     bool     // the tracer sees that one thread makes all steps
+	tcp           bool     // each step is a request over TCP
 	request       []string // consecutive steps that are the writes of one request over TCP
 	lease         int64    // time after which the input of a killed instance is delivered again
 	needsInput    bool     // that input is delivered again only when a new one is sent
@@ -42,7 +43,8 @@ type serviceModel struct {
 	slow          int64    // the time between the delivery of an input and its steps
 	pollEvery     int64    // inputs are delivered only at multiples of this time, unless it is 0
 	single        bool     // a further instance exits at its start
-	setsAsideLate bool     // an input that the run waits for is set aside meanwhile
+	exitsIfWorn   bool     // an instance that has lived through one outage exits after the next
+	seed          uint64   // added to the plan's seed
 	leasedExits   int      // for this many times, a malformed input ends an instance and returns after the lease
 	poisoned      bool     // an instance exits when it gets a malformed input
 	forgetful     bool     // the queue loses its inputs when its process is killed
@@ -60,6 +62,7 @@ type serviceModel struct {
 	observed int
 	up       []*modelInstance // oldest first
 	queue    []string
+	spool    []string
 	sent     int
 	turn     int
 	away     bool // the broker is down
@@ -99,6 +102,7 @@ type modelInstance struct {
 	orphan              string // the input of a child that has been killed
 	dropAt              int64
 	paused, hung, acked bool
+	worn                bool
 	input               string
 	next                int
 }
@@ -127,6 +131,7 @@ func (s *serviceModel) run(t *testing.T, standard *scenarios.Standard, listed ..
 		a.Processes = []scenarios.Service{{Name: "other", Command: a.Command, Instances: 1}}
 	}
 	a := plan.Workload.Application
+	plan.Seed += s.seed
 	a.Promises = s.promises
 	if s.queueStore != "" {
 		plan.Target = scenarios.Target{Kind: "none"}
@@ -318,12 +323,17 @@ func (s *serviceModel) execute(e Effect) {
 		}
 		if role, _ := faults.RoleOf(e.Process); role == faults.Application && e.Process != s.queueProcess() {
 			s.note(history.Event{What: history.NoteAppStarted, Target: e.Process})
+			s.queue = append(s.queue, s.spool...)
+			s.spool = nil
 			s.up = append(s.up, &modelInstance{name: e.Process, readyAt: s.now + s.startup, hung: s.locked && slices.Contains(s.killed, e.Process)})
 		}
 		if s.away && s.givesUpAfter > 0 && s.now-s.awaySince >= s.givesUpAfter {
 			for _, in := range s.up {
 				in.hung = true
 			}
+		}
+		if s.away && s.exitsIfWorn && e.Process == s.queueProcess() {
+			s.endWornInstances()
 		}
 		s.away = s.away && e.Process != s.queueProcess()
 		answer(Ready)
@@ -334,7 +344,11 @@ func (s *serviceModel) execute(e Effect) {
 			s.exit(e.Fault.Target, map[faults.Kind]End{faults.Kill: Killed, faults.Stop: InOrder}[e.Fault.Kind])
 			return
 		}
-		s.up[slices.IndexFunc(s.up, func(in *modelInstance) bool { return in.name == e.Fault.Target })].paused = e.Kind == Impose
+		for _, in := range s.up {
+			if in.name == e.Fault.Target {
+				in.paused = e.Kind == Impose
+			}
+		}
 		answer(map[EffectKind]EventKind{Impose: Imposed, Lift: Lifted}[e.Kind])
 	case Create:
 		answer(Created)
@@ -351,6 +365,15 @@ func (s *serviceModel) execute(e Effect) {
 		if e.Text != "" {
 			s.t.Fatal(e.Text)
 		}
+	}
+}
+
+func (s *serviceModel) endWornInstances() {
+	for _, in := range slices.Clone(s.up) {
+		if in.worn {
+			s.exit(in.name, ByItself)
+		}
+		in.worn = true
 	}
 }
 
@@ -404,6 +427,9 @@ func (s *serviceModel) instruct(c *trials.Command) {
 			if !s.untraced && name != s.unseen {
 				number++
 				step := appnote.Step{Number: number, Key: name, Name: "the " + name, Sample: name, Continues: s.oneThread && i > 0, Child: s.dropsAfter > 0}
+				if s.tcp {
+					step.Medium = appnote.TCPConnection
+				}
 				if s.calls != nil && name == "store" {
 					step.Medium = appnote.HTTPRequest
 				}
@@ -438,7 +464,7 @@ func (s *serviceModel) instruct(c *trials.Command) {
 	case trials.ResumeInputs:
 		s.settleAt = never
 	case trials.Assess:
-		s.note(history.AppNote(s.outlook()))
+		s.note(history.AppNote(appnote.Outlook{Backlog: len(s.leased), BacklogKnown: true}))
 	case trials.CutWait:
 		s.cuts = append(s.cuts, c.Name)
 		s.note(history.AppNote(appnote.WaitCut{Wait: appnote.Wait(c.Name)}))
@@ -447,8 +473,10 @@ func (s *serviceModel) instruct(c *trials.Command) {
 			s.note(history.AppNote(appnote.Overdue{Input: id}))
 		}
 	case trials.WatchDeadLetters:
-		if s.deadLetters {
-			s.note(history.AppNote(appnote.DeadLetter{Input: s.outlook().Missing}))
+		for _, in := range s.m.application.inputs.Awaited() {
+			if s.deadLetters {
+				s.note(history.AppNote(appnote.DeadLetter{Input: in.ID}))
+			}
 		}
 	case trials.KillProcess:
 		in := s.up[slices.IndexFunc(s.up, func(in *modelInstance) bool { return in.heldAt > 0 })]

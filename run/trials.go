@@ -40,7 +40,8 @@ func (m *Machine) chaosOver() bool {
 	return !m.trials.runner.Busy() && (m.plan.Standard != nil || m.reached(m.chaosBegan+m.plan.Phases.Chaos))
 }
 
-// settleStage returns the stage that gives every input its full time before the malformed inputs.
+// settleStage returns the stage that waits for late repeats and undecided inputs. The malformed inputs
+// that follow can stop a service for good.
 func (m *Machine) settleStage() stage {
 	s := m.effectsStage()
 	s.skip = func() bool { return !m.trials.runner.HasBadInputs() }
@@ -100,6 +101,7 @@ func (m *Machine) holdPlanForApplication() {
 func (m *Machine) observeForTrials(now int64, e history.Event) {
 	m.now = now
 	m.holdPlanForApplication()
+	m.application.inputs.Observe(m.activeTime(), &e)
 	if m.trials.runner.Observe(&e); m.trials.runner.Busy() && e.What != history.NoteTick {
 		m.deadline = now
 	}

@@ -10,8 +10,16 @@ import (
 	"pestle/scenarios"
 )
 
+// standard returns the standard faults of a new plan, without the calls.
 func standard(only string) *scenarios.Standard {
-	return &scenarios.Standard{Hold: 6 * second, Outage: 10 * second, Only: only}
+	return &scenarios.Standard{Hold: 6 * second, Outage: 10 * second, Only: only, Edition: 2, Skip: []string{scenarios.StandardCalls}}
+}
+
+// ofEdition returns the standard faults of a stored plan.
+func ofEdition(edition int) *scenarios.Standard {
+	s := standard("")
+	s.Edition = edition
+	return s
 }
 
 // firstFinding returns the headline of the application's first violation, or why it did not pass.
@@ -53,7 +61,7 @@ func TestStandardFaults(t *testing.T) {
 		"the standby never reconnects":   {serviceModel{steps: storeThenAck, instances: 2, hangs: secondInstance, standby: true}, "instance-stopped-working: instance application-2" + stops},
 	} {
 		t.Run(name, func(t *testing.T) {
-			for _, plan := range []*scenarios.Standard{standard(""), latest()} {
+			for _, plan := range []*scenarios.Standard{ofEdition(0), latest()} {
 				s := test.service
 				if got := firstFinding(s.run(t, plan)); got != test.want {
 					t.Errorf("edition %d:\ngot  %q\nwant %q", plan.Edition, got, test.want)
@@ -80,8 +88,7 @@ func TestStarvationExcusesAStallOnlyIfHardlyAnyTimeIsLeft(t *testing.T) {
 
 func TestCrashesFollowAnOutageThatNeededARestart(t *testing.T) {
 	s := serviceModel{steps: ackThenStore, givesUpAfter: 1}
-	plan := standard("")
-	plan.Edition = 1
+	plan := ofEdition(1)
 	plan.Skip = []string{scenarios.StandardJoins}
 	var failed []string
 	for _, p := range s.run(t, plan).Properties {
@@ -97,9 +104,9 @@ func TestCrashesFollowAnOutageThatNeededARestart(t *testing.T) {
 	}
 }
 
-func TestStandardFaultsComeInOrder(t *testing.T) {
+func TestAStoredPlanKeepsItsOrder(t *testing.T) {
 	s := serviceModel{steps: storeThenAck}
-	s.run(t, standard(""))
+	s.run(t, ofEdition(0))
 	const want = "outage/short-idle outage/short-busy outage/long-idle outage/long-busy kill/store kill/ack kill-after/store kill-after/ack hold/store hold/ack " +
 		"restart/application/0 restart/application/1 restart/application/2"
 	if got := strings.Join(s.struck(), " "); got != want {
@@ -168,6 +175,11 @@ func TestLossCountsOnlyInTheClassesThatPromiseNone(t *testing.T) {
 	if got := v.Classes[1].NoLoss.Status; got != checker.CellNotPromised {
 		t.Errorf("the losses after a crash are %s", got)
 	}
+}
+
+func TestAStoredPlanWaitsBetweenClassesWithOtherPromises(t *testing.T) {
+	s := serviceModel{steps: ackThenStore, promises: map[string][]string{"crash": {"recovery"}}}
+	s.run(t, ofEdition(0))
 	var order []string
 	for _, e := range s.lines {
 		if e.What == history.NoteAppDrained || e.What == history.NoteAppTrial {

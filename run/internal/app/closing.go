@@ -1,16 +1,14 @@
 package app
 
 import (
-	"slices"
-
 	"pestle/internal/appnote"
 	"pestle/run/internal/effects"
 )
 
 // This file collects the evidence with which a trial is closed.
 
-// noteOverdue notes the evidence about inputs that have had their full wait. Those that may be set aside
-// are left to the end of the run. It blocks the run, which is harmless because no fault is active.
+// noteOverdue notes the evidence about inputs that have had their full wait.
+// It blocks the run, which is harmless because no fault is active.
 func (a *App) noteOverdue(ids []string) {
 	a.noteClock()
 	var found []appnote.Located
@@ -20,12 +18,13 @@ func (a *App) noteOverdue(ids []string) {
 		backlog = a.askBacklog(a.background)
 		found, err = a.findMissing()
 	})
-	if err != nil {
-		return
-	}
 	for _, id := range ids {
-		if a.isSetAside(found, id) && !isKept(found, id, appnote.Queued) {
+		if err != nil { // the input may be among the dead letters
+			a.note(appnote.Undecided{Input: id})
 			continue
+		}
+		if isKept(found, id, appnote.Failed) && !isKept(found, id, appnote.Queued) {
+			a.note(appnote.DeadLetter{Input: id})
 		}
 		for _, l := range found {
 			if l.Input == id {
@@ -36,17 +35,10 @@ func (a *App) noteOverdue(ids []string) {
 	}
 }
 
-// noteOutlook notes whether the run has failed, and an input that may be lost.
+// noteOutlook notes how many messages the brokers hold for the service.
 // It blocks the run, which is harmless because no fault is active.
 func (a *App) noteOutlook() {
-	a.noteClock()
-	var located []appnote.Located
-	var err error
-	a.Loop.Block(func() { located, err = a.findMissing() })
-	missing := slices.DeleteFunc(a.reading.ledger.Missing(), func(id string) bool { return a.isSetAside(located, id) })
-	outlook := appnote.Outlook{Failed: a.Loop.Failed()}
-	if err == nil && len(missing) > 0 {
-		outlook.Missing = missing[0]
-	}
-	a.note(outlook)
+	var backlog effects.Backlog
+	a.Loop.Block(func() { backlog = a.askBacklog(a.background) })
+	a.note(appnote.Outlook{Backlog: int(backlog.Messages), BacklogKnown: backlog.Known})
 }

@@ -1,8 +1,6 @@
 package trials
 
 import (
-	"slices"
-
 	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/workload"
@@ -20,114 +18,76 @@ const (
 	mostFollowers = 16
 )
 
+// badInputs lists the trials with malformed inputs.
+type badInputs struct{ *bench }
+
 // badInputTrials returns the trials with an empty and with a damaged input.
-func (r *Runner) badInputTrials() []*trial {
+func (bi *badInputs) badInputTrials() []*trial {
 	const withoutBody = "GET" // ring 0 does not import net/http
-	if a := r.plan.Workload.Application; a.OwnInputs() && a.Send.HTTP != nil && a.Send.HTTP.Method == withoutBody {
+	if a := bi.plan.Workload.Application; a.OwnInputs() && a.Send.HTTP != nil && a.Send.HTTP.Method == withoutBody {
 		return nil
 	}
-	return endThoroughly(
-		r.badInput("input/empty", "an empty input", workload.Empty, workload.Blank),
-		r.badInput("input/damaged", "a damaged input", workload.Damaged, workload.Damaged),
-	)
+	return []*trial{
+		bi.badInput("input/empty", "an empty input", workload.Empty, workload.Blank),
+		bi.badInput("input/damaged", "a damaged input", workload.Damaged, workload.Damaged),
+	}
 }
 
 // badInput returns the trial that sends a malformed input, and then a good one with each key. If the
 // first body is refused, as an empty one is by NSQ, the second takes its place.
-func (r *Runner) badInput(name, what string, first, second workload.Malformed) *trial {
-	a := r.plan.Workload.Application
-	t := &trial{name: name, what: what}
+func (bi *badInputs) badInput(name, what string, first, second workload.Malformed) *trial {
+	a := bi.plan.Workload.Application
+	t := bi.newTrial(appnote.BadInput, name, what)
 	arrived := func() bool { // a service that refuses a request has seen it
-		return r.malformed == string(history.Ack) || r.malformed != "" && a.OwnInputs() && a.Send.HTTP != nil
+		return bi.traffic.malformed == string(history.Ack) || bi.traffic.malformed != "" && a.OwnInputs() && a.Send.HTTP != nil
 	}
 	tries := repeat(func(try int) task {
 		switch {
 		case try == 0:
-			return r.sendMalformed(first)
-		case try == malformedTries || a.OwnInputs() || r.malformed != string(history.Fail):
+			return bi.traffic.sendMalformed(first)
+		case try == malformedTries || a.OwnInputs() || bi.traffic.malformed != string(history.Fail):
 			return nil
 		}
-		return inOrder(r.sleep(shortOutage), r.sendMalformed(second)) // the refusal may have cost the connection
+		return inOrder(bi.sleep(shortOutage), bi.traffic.sendMalformed(second)) // the refusal may have cost the connection
 	})
-	t.run = r.lazily(inOrder(tries, decide(func() task {
+	t.run = bi.lazily(inOrder(tries, decide(func() task {
 		if !arrived() {
 			return nil
 		}
-		r.struck(t)
-		all := r.sent + min(max(a.Input.Keys, smallestBurst), mostFollowers)
-		r.send(all - r.sent)
-		return r.within(r.slowInput(), func() bool { return r.accepted >= all })
+		t.struck()
+		all := bi.inputs.Sent + min(max(a.Input.Keys, smallestBurst), mostFollowers)
+		bi.traffic.send(all - bi.inputs.Sent)
+		return bi.within(bi.traffic.slowInput(), func() bool { return bi.inputs.NewestAccepted >= all })
 	})))
 	return t
 }
 
 // sendMalformed returns the task that sends one malformed input, and waits for its outcome.
-func (r *Runner) sendMalformed(body workload.Malformed) task {
+func (tr *traffic) sendMalformed(body workload.Malformed) task {
 	return inOrder(do(func() {
-		r.malformed = ""
-		r.world.Do(Command{Kind: SendMalformed, Name: r.plan.Workload.Producers[0].Name, Count: int(body)})
-	}), r.within(r.patience(), func() bool { return r.malformed != "" }))
-}
-
-// HasBadInputs reports whether trials with malformed inputs are still to come. r may be nil.
-func (r *Runner) HasBadInputs() bool {
-	return r != nil && slices.ContainsFunc(r.last, func(t *trial) bool { return !r.skips(t) })
-}
-
-// repeatInput returns the task that sends one input twice. The drain does that too, but a malformed
-// input may have stopped the service by then.
-func (r *Runner) repeatInput() task {
-	return decide(func() task {
-		if !r.HasBadInputs() || r.plan.Workload.Application.Guarantee == history.EffectsAtLeastOnce || r.plan.Workload.Tries == 1 {
-			return nil
-		}
-		before := r.sent
-		return inOrder(r.command(SendTwice, r.plan.Workload.Producers[0].Name), r.within(r.slowInput(), func() bool { return r.accepted > before }))
-	})
-}
-
-// RunBadInputs makes the Runner busy with the malformed inputs. Call it when the effects have settled.
-func (r *Runner) RunBadInputs() {
-	r.upcoming = r.last
-	r.last = nil
-	r.settling.class = appnote.BadInput
-	r.task = inOrder(r.note(appnote.Drained{}), r.command(ResumeInputs, ""), r.reportOverdue(r.settling.owedAtEnd), repeat(r.nextBadInput), do(func() {
-		if r.stalled {
-			r.world.Do(Command{Kind: ExpectNothing})
-		}
-	}))
-}
-
-// nextBadInput returns the task of the next trial with a malformed input, or nil.
-func (r *Runner) nextBadInput(i int) task {
-	next := r.nextTrial(i)
-	if next == nil {
-		return nil
-	}
-	earlierExits := r.allExits
-	return inOrder(next, decide(func() task {
-		isWorthTheWait := r.world.Skips() || r.plan.Promises(appnote.BadInput, appnote.Recovery)
-		if r.stalled || r.allExits == earlierExits || !isWorthTheWait {
-			return nil
-		}
-		return r.outlastRedeliveries(earlierExits)
-	}))
+		tr.malformed = ""
+		tr.world.Do(Command{Kind: SendMalformed, Name: tr.plan.Workload.Producers[0].Name, Count: int(body)})
+	}), tr.within(tr.fleet.patience(), func() bool { return tr.malformed != "" }))
 }
 
 // outlastRedeliveries returns the task that waits until a malformed input causes no further exit, and
 // otherwise notes a crash loop. A service that gets the input again only after a lease works between
 // its exits, so it passes the check of its recovery.
-func (r *Runner) outlastRedeliveries(earlierExits int) task {
+func (r *recovery) outlastRedeliveries(earlierExits int) task {
+	isWorthTheWait := r.world.Skips() || r.plan.Promises(appnote.BadInput, appnote.Recovery)
+	if r.class != appnote.BadInput || r.stalled || r.fleet.allExits == earlierExits || !isWorthTheWait {
+		return inOrder()
+	}
 	began := r.world.Now()
-	loops := func() bool { return r.allExits-earlierExits >= r.exitsOfALoop() }
+	loops := func() bool { return r.fleet.allExits-earlierExits >= r.exitsOfALoop() }
 	seen := earlierExits
 	nextExit := func(int) task {
-		if r.allExits == seen || loops() {
+		if r.fleet.allExits == seen || loops() {
 			return nil
 		}
-		seen = r.allExits
-		wait := r.beginWait(appnote.DrainWait, r.plan.Phases.DrainWithin, r.longWaits().Drain)
-		return func() bool { return r.allExits > seen || wait.overSilently() }
+		seen = r.fleet.allExits
+		wait := r.beginDrain()
+		return func() bool { return r.fleet.allExits > seen || wait.overSilently() }
 	}
 	return inOrder(r.command(ReadLazily, ""), r.quietly(repeat(nextExit)), r.command(ReadPromptly, ""), do(func() {
 		r.stalled = loops()
@@ -138,12 +98,12 @@ func (r *Runner) outlastRedeliveries(earlierExits int) task {
 }
 
 // loopsOnBadInput reports whether a malformed input has caused so many exits that no recovery is awaited.
-func (r *Runner) loopsOnBadInput() bool {
-	return r.class == appnote.BadInput && r.exits >= r.exitsOfALoop()
+func (r *recovery) loopsOnBadInput() bool {
+	return r.class == appnote.BadInput && r.fleet.exits >= r.exitsOfALoop()
 }
 
 // exitsOfALoop returns the number of exits from which a malformed input counts as causing a crash loop.
-func (r *Runner) exitsOfALoop() int {
+func (r *recovery) exitsOfALoop() int {
 	if r.plan.Promises(appnote.BadInput, appnote.Recovery) {
 		return exitsOfPromisedLoop
 	}

@@ -4,35 +4,50 @@ import (
 	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/internal/form"
+	"pestle/run/internal/inputs"
 )
 
 // This file holds a thread at a step.
 
+// holdTrials returns the holds before each request.
+func (c *crashes) holdTrials() (list []*trial) {
+	var steps []step
+	for _, request := range c.tracer.requests() {
+		steps = append(steps, request[0])
+	}
+	if !c.closesTrials() {
+		return c.drawnHolds(steps)
+	}
+	for _, s := range steps {
+		killed, resumed := c.holds(s)
+		list = append(list, killed, resumed)
+	}
+	return list
+}
+
 // holds returns the trials that hold a thread while further inputs arrive. Meanwhile other
 // threads may commit the input's offset, which a kill turns into a loss. Or the broker may deliver
 // the input again, which becomes a repeat when the thread goes on.
-func (r *Runner) holds(s step, repeats *int) []*trial {
-	stall := describeStall(s, r.plan.Standard.Hold)
-	resumed := r.atStep(s, history.AtStepHold, stall, func(t *trial) task {
-		*repeats++
-		h := r.beginHold(t, s)
-		return inOrder(h.feed(), h.untilLeaseEnds(t), do(func() { r.struck(t) }))
+func (c *crashes) holds(s step) (killed, resumed *trial) {
+	stall := describeStall(s, c.plan.Standard.Hold)
+	resumed = c.atStep(appnote.Crash, s, history.AtStepHold, stall, func(t *trial) task {
+		h := t.beginHold(s)
+		return inOrder(h.feed(), h.untilLeaseEnds(t), do(t.struck))
 	})
-	killed := r.atStep(s, history.AtStepHoldKill, stall+" and then a crash", func(t *trial) task {
-		h := r.beginHold(t, s)
+	killed = c.atStep(appnote.Crash, s, history.AtStepHoldKill, stall+" and then a crash", func(t *trial) task {
+		h := t.beginHold(s)
 		return inOrder(h.feed(), decide(func() task {
-			if r.overtaken || r.plan.Standard.Only != "" {
-				return r.killHeld(t)
+			if c.tracer.overtaken || c.plan.Standard.Only != "" {
+				return t.killHeld()
 			}
 			// Nothing has changed, so a kill would only repeat an earlier trial.
-			resumed.hit, t.done = t.hit, true
-			return inOrder(h.untilLeaseEnds(resumed), do(func() { r.struck(resumed) }))
+			resumed.hit = t.hit
+			t.done = true
+			return inOrder(h.untilLeaseEnds(resumed), do(resumed.struck))
 		}))
 	})
-	resumed.needless = func() bool {
-		return resumed.done || *repeats == mostRepeatedHolds || !r.plan.RepeatsCount()
-	}
-	return []*trial{killed, resumed}
+	resumed.needless = func() bool { return resumed.done }
+	return killed, resumed
 }
 
 func describeStall(s step, length int64) string {
@@ -43,53 +58,51 @@ func describeStall(s step, length int64) string {
 type hold struct {
 	*longWait
 	step     step
-	input    *input // nil if it is unknown
-	handlers int    // the number of the step's instances that had handled the input when the hold began
-	goesOn   bool   // only the call is held back, so the thread may go on to the effect
+	input    *inputs.Input // nil if it is unknown
+	handlers int           // the number of the step's instances that had handled the input when the hold began
+	goesOn   bool          // only the call is held back, so the thread may go on to the effect
 }
 
-func (r *Runner) beginHold(t *trial, s step) *hold {
-	h := &hold{longWait: r.beginWait(appnote.HoldWait, r.plan.Standard.Hold, r.plan.Standard.Long.Hold), step: s, input: r.byID[t.hit.Input]}
-	if lease, known := r.leases[s.service]; known {
+func (t *trial) beginHold(s step) *hold {
+	h := &hold{longWait: t.beginWait(appnote.HoldWait, t.plan.Standard.Hold, t.plan.Standard.Long.Hold), step: s, input: t.inputs.Get(t.hit.Input)}
+	if lease, known := t.tracer.leases[s.service]; known {
 		h.long = min(h.long, lease)
 	}
 	if h.input != nil {
-		h.handlers = h.input.handledBy(s.service)
+		h.handlers = h.fleet.countHandlers(h.input, s.service)
 	}
 	return h
 }
 
 // feed returns the task that lasts for the plan's hold, while further inputs arrive.
 func (h *hold) feed() task {
-	r := h.runner
-	wait := r.sleep(h.usual)
-	if r.world.Skips() { // the effects are not read meanwhile, so they cannot set the pace
-		return r.pacing(max(firstInterval, r.handling), wait)
+	wait := h.sleep(h.usual)
+	if h.world.Skips() { // the effects are not read meanwhile, so they cannot set the pace
+		return h.traffic.pacing(max(firstInterval, h.traffic.handling), wait)
 	}
-	return r.feeding(wait)
+	return h.traffic.feeding(wait)
 }
 
 // redelivered reports whether another instance has handled the input, or the input has had an effect
 // that the steps before the hold do not explain.
 func (h *hold) redelivered() bool {
 	explained := 1
-	if had, known := h.runner.effectBefore[h.step.number]; known && !had && !h.goesOn {
+	if had, known := h.tracer.effectBefore[h.step.number]; known && !had && !h.goesOn {
 		explained = 0
 	}
-	return h.input != nil && (h.input.handledBy(h.step.service) > h.handlers || h.input.effects > explained)
+	return h.input != nil && (h.fleet.countHandlers(h.input, h.step.service) > h.handlers || h.input.Effects > explained)
 }
 
 // untilLeaseEnds returns the task that extends the hold until the input has been delivered again,
 // and describes the trial accordingly. The service's later holds are then no longer than this one
 // needed to be. If the input never comes again, they are not extended at all.
 func (h *hold) untilLeaseEnds(t *trial) task {
-	r := h.runner
-	extension := inOrder(r.command(ReadPromptly, ""), r.quietly(func() bool { return h.redelivered() || h.over() }), decide(func() task {
-		t.what = describeStall(h.step, (r.world.Now()-h.began)/second*second) + " " + r.place(h.step)
+	extension := inOrder(h.command(ReadPromptly, ""), h.quietly(func() bool { return h.redelivered() || h.over() }), decide(func() task {
+		t.what = describeStall(h.step, (h.world.Now()-h.began)/second*second) + " " + h.steps.place(h.step)
 		if !h.redelivered() {
 			return nil
 		}
-		return r.lazily(r.sleep(r.slowInput())) // for the effect of the second delivery
+		return h.lazily(h.sleep(h.traffic.slowInput())) // for the effect of the second delivery
 	}))
 	return inOrder(decide(func() task {
 		if h.long <= h.usual || h.redelivered() {
@@ -97,8 +110,8 @@ func (h *hold) untilLeaseEnds(t *trial) task {
 		}
 		return extension
 	}), do(func() {
-		if _, known := r.leases[h.step.service]; !known {
-			r.leases[h.step.service] = h.lease()
+		if _, known := h.tracer.leases[h.step.service]; !known {
+			h.tracer.leases[h.step.service] = h.lease()
 		}
 	}))
 }
@@ -108,5 +121,5 @@ func (h *hold) lease() int64 {
 	if !h.redelivered() {
 		return 0
 	}
-	return h.runner.world.Now() - h.began
+	return h.world.Now() - h.began
 }

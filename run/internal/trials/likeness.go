@@ -29,20 +29,20 @@ func verbOf(sample string) string {
 }
 
 // markTransaction is called for each new step. If that ends a transaction, the steps within are inert.
-func (r *Runner) markTransaction() {
-	end := r.steps[len(r.steps)-1]
+func (l stepList) markTransaction() {
+	end := l[len(l)-1]
 	if end.verb != "COMMIT" && end.verb != "ROLLBACK" {
 		return
 	}
 	var within []int
-	for i, s := range slices.Backward(r.steps[:len(r.steps)-1]) {
+	for i, s := range slices.Backward(l[:len(l)-1]) {
 		switch {
 		case !samePeer(s, end):
 		case s.verb == "COMMIT" || s.verb == "ROLLBACK":
 			return
 		case s.verb == "BEGIN":
 			for _, inner := range within {
-				r.steps[inner].inert = true
+				l[inner].inert = true
 			}
 			return
 		default:
@@ -53,10 +53,10 @@ func (r *Runner) markTransaction() {
 
 // requests groups the steps that share their failed calls and holds. standard.only may name a fault at
 // any step.
-func (r *Runner) requests() (list [][]step) {
-	merges := r.hasEdition(2) && r.plan.Standard.Only == ""
+func (tc *tracer) requests() (list [][]step) {
+	merges := tc.hasEdition(2) && tc.plan.Standard.Only == ""
 	latest := map[string]int{} // by service, the index of its latest request
-	for _, s := range r.steps {
+	for _, s := range tc.steps {
 		if merges && s.sameCall && s.medium != appnote.HTTPRequest {
 			i := latest[s.service]
 			list[i] = append(list[i], s)
@@ -68,30 +68,14 @@ func (r *Runner) requests() (list [][]step) {
 	return list
 }
 
-// makeOptionalAfter is called for a step that follows the effect. The further steps of its thread cannot
-// lose the effect, and a crash at this one has already shown whether it is repeated. Another thread's
-// steps may be the very ones that made the effect while this step was held. A crash says nothing
-// about a failed call.
-func (r *Runner) makeOptionalAfter(s step) {
-	own := r.stepsOf(s.service)
-	for _, later := range own[slices.Index(own, s)+1:] {
-		if !later.continues {
-			return
-		}
-		for _, t := range r.upcoming {
-			t.optional = t.optional || t.step == later.number && t.sparesPeers()
-		}
-	}
-}
-
 // isFirst reports whether no earlier step is in the same group as s.
-func (r *Runner) isFirst(s step, together func(a, b step) bool) bool {
-	return !slices.ContainsFunc(r.steps[:s.number-1], func(other step) bool { return together(s, other) })
+func (l stepList) isFirst(s step, together func(a, b step) bool) bool {
+	return !slices.ContainsFunc(l[:s.number-1], func(other step) bool { return together(s, other) })
 }
 
 // isLast reports whether no later step is in the same group as s.
-func (r *Runner) isLast(s step, together func(a, b step) bool) bool {
-	return !slices.ContainsFunc(r.steps[s.number:], func(other step) bool { return together(s, other) })
+func (l stepList) isLast(s step, together func(a, b step) bool) bool {
+	return !slices.ContainsFunc(l[s.number:], func(other step) bool { return together(s, other) })
 }
 
 func sameService(a, b step) bool { return a.service == b.service }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"pestle/faults"
+	"pestle/internal/appnote"
 	"pestle/internal/form"
 	"pestle/scenarios"
 )
@@ -33,6 +34,9 @@ func BrokerTitle(t scenarios.Target) string {
 	return "the broker"
 }
 
+// outages lists the trials that take a peer away.
+type outages struct{ *bench }
+
 // absence is one way to take a peer away.
 type absence struct {
 	whose, how string
@@ -40,86 +44,82 @@ type absence struct {
 }
 
 // byFault returns the absence that a kind of fault on some processes causes.
-func (r *Runner) byFault(whose string, kind faults.Kind, targets ...string) absence {
-	return absence{whose, string(kind), func(t *trial, meanwhile task) task { return r.strike(t, kind, meanwhile, targets...) }}
+func (o *outages) byFault(whose string, kind faults.Kind, targets ...string) absence {
+	return absence{whose, string(kind), func(t *trial, meanwhile task) task { return t.strike(kind, meanwhile, targets...) }}
 }
 
 // outage returns the trial that takes a peer away for some time, or with untilLong for as long as a
 // long outage lasts.
-func (r *Runner) outage(name string, away absence, length int64, busy bool) *trial {
-	t := &trial{name: "outage/" + name, slow: length == untilLong}
+func (o *outages) outage(name string, away absence, length int64, busy bool) *trial {
+	t := o.newTrial(appnote.Outage, "outage/"+name, "")
 	before, state := inOrder(), "idle"
 	during := func(wait task) task { return wait }
 	if busy {
-		before, state = r.getBusy(t, r.steps), "busy"
-		during = r.feeding
+		before, state = t.getBusy(o.steps), "busy"
+		during = o.traffic.feeding
 	}
-	if busy && length == untilLong && r.plan.Standard.Edition > 0 && r.plan.Workload.Application.OwnInputs() {
-		during = r.feedingWhileAccepted
+	if busy && length == untilLong && o.plan.Standard.Edition > 0 && o.plan.Workload.Application.OwnInputs() {
+		during = o.traffic.feedingWhileAccepted
 	}
 	lasting := func(length int64) string {
 		return "an outage of " + away.whose + " (" + away.how + ", " + form.FormatDuration(length) + ") while the application is " + state
 	}
-	meanwhile := during(r.sleep(length))
+	meanwhile := during(o.sleep(length))
 	if length == untilLong {
-		meanwhile = r.longOutage(during, func(lasted int64) { r.correct(t, lasting(lasted)) })
-		t.reword = func() { t.what = lasting(r.expectedLength(r.plan.Standard.Outage, r.plan.Standard.Long.Outage)) }
+		meanwhile = o.longOutage(during, func(lasted int64) { t.correct(lasting(lasted)) })
+		t.reword = func() { t.what = lasting(o.expectedLength(o.plan.Standard.Outage, o.plan.Standard.Long.Outage)) }
 	} else {
 		t.what = lasting(length)
 	}
-	t.run = r.lazily(inOrder(before, decide(func() task { return away.strike(t, meanwhile) })))
+	t.run = o.lazily(inOrder(before, decide(func() task { return away.strike(t, meanwhile) })))
 	return t
 }
 
 // usualOutages returns a short and a long outage of the idle and of the busy application. A client
 // sees a crash and a graceful stop differently, so two consecutive seeds have each in every situation.
-func (r *Runner) usualOutages(prefix string, crash, stop absence) (shortIdle, shortBusy, longIdle, longBusy *trial) {
+func (o *outages) usualOutages(prefix string, crash, stop absence) (shortIdle, shortBusy, longIdle, longBusy *trial) {
 	one, other := crash, stop
-	if r.plan.Seed%2 == 0 {
+	if o.plan.Seed%2 == 0 {
 		one, other = other, one
 	}
-	shortIdle = r.outage(prefix+"short-idle", other, shortOutage, false)
-	shortBusy = r.outage(prefix+"short-busy", one, shortOutage, true).optionalIf(true)
-	longIdle = r.outage(prefix+"long-idle", one, untilLong, false).optionalIf(true)
-	longBusy = r.outage(prefix+"long-busy", other, untilLong, true)
+	shortIdle = o.outage(prefix+"short-idle", other, shortOutage, false)
+	shortBusy = o.outage(prefix+"short-busy", one, shortOutage, true)
+	longIdle = o.outage(prefix+"long-idle", one, untilLong, false)
+	longBusy = o.outage(prefix+"long-busy", other, untilLong, true)
 	return shortIdle, shortBusy, longIdle, longBusy
 }
 
-// endThoroughly makes the check after the last of some trials include the standbys.
-func endThoroughly(list ...*trial) []*trial {
-	list[len(list)-1].thorough = true
+// outageTrials returns the outages of all brokers at once.
+func (o *outages) outageTrials() []*trial {
+	if len(o.fleet.brokers) == 0 {
+		return nil
+	}
+	by := func(kind faults.Kind) absence {
+		return o.byFault("the broker", o.plan.OutageBy(kind), o.fleet.brokers...)
+	}
+	shortIdle, shortBusy, longIdle, longBusy := o.usualOutages("", by(faults.Kill), by(faults.Stop))
+	list := append([]*trial{shortIdle, shortBusy, longIdle, longBusy}, o.crashWithWaitingWork("", by(faults.Kill))...)
+	if o.plan.RepeatsCount() { // a retried send stores an input twice
+		list = append(list, o.outage("freeze", by(faults.Pause), min(o.plan.Workload.Timeout+shortOutage/2, longestFreeze), true))
+	}
 	return list
 }
 
-// outageTrials returns the outages of all brokers at once.
-func (r *Runner) outageTrials() []*trial {
-	if len(r.brokers) == 0 {
-		return nil
-	}
-	by := func(kind faults.Kind) absence { return r.byFault("the broker", r.plan.OutageBy(kind), r.brokers...) }
-	shortIdle, shortBusy, longIdle, longBusy := r.usualOutages("", by(faults.Kill), by(faults.Stop))
-	list := append([]*trial{shortIdle, shortBusy, longIdle, longBusy}, r.crashWithWaitingWork("", by(faults.Kill))...)
-	if r.plan.RepeatsCount() { // a retried send stores an input twice
-		list = append(list, r.outage("freeze", by(faults.Pause), min(r.plan.Workload.Timeout+shortOutage/2, longestFreeze), true))
-	}
-	return endThoroughly(list...)
-}
-
 // storeTrials returns the outages of each store, and of every other peer apart from the brokers.
-func (r *Runner) storeTrials() (list []*trial) {
+func (o *outages) storeTrials() (list []*trial) {
 	var crashed []string
-	if len(r.brokers) > 0 {
-		crashed = append(crashed, BrokerTitle(r.plan.Target))
+	if len(o.fleet.brokers) > 0 {
+		crashed = append(crashed, BrokerTitle(o.plan.Target))
 	}
-	for _, store := range r.stores {
-		if s := r.plan.Workload.Application.Service(store.service); !s.InMemory {
-			list = append(list, r.crashesOf(store)...)
+	for _, store := range o.fleet.stores {
+		if s := o.plan.Workload.Application.Service(store.service); !s.InMemory {
+			list = append(list, o.crashesOf(store)...)
 			crashed = append(crashed, cmp.Or(s.Compose, s.Name))
 		}
 	}
-	for _, peer := range r.peers {
-		if r.plan.Standard.Edition > 0 && !slices.Contains(crashed, peer) {
-			list = append(list, r.cutsOf(peer)...)
+	for _, peer := range o.tracer.peers {
+		if o.plan.Standard.Edition > 0 && !slices.Contains(crashed, peer) {
+			list = append(list, o.cutsOf(peer)...)
 		}
 	}
 	return list
@@ -127,42 +127,43 @@ func (r *Runner) storeTrials() (list []*trial) {
 
 // cutsOf returns the outages of a peer that Pestle must not or cannot kill. Only the instances lose
 // their connections, so the inputs of a busy outage wait for certain.
-func (r *Runner) cutsOf(peer string) []*trial {
-	cut := absence{peer, "cut", func(t *trial, meanwhile task) task { return r.cut(t, peer, meanwhile) }}
-	return endThoroughly(r.usualOutages(r.peerKeys[peer]+"/", cut, cut))
+func (o *outages) cutsOf(peer string) []*trial {
+	cut := absence{peer, "cut", func(t *trial, meanwhile task) task { return t.cut(peer, meanwhile) }}
+	shortIdle, shortBusy, longIdle, longBusy := o.usualOutages(o.tracer.peerKeys[peer]+"/", cut, cut)
+	return []*trial{shortIdle, shortBusy.optionalIf(true), longIdle.optionalIf(true), longBusy}
 }
 
 // crashesOf returns crashes of a store just after an effect, which it may not have written out yet,
 // and then the outages that a broker gets.
-func (r *Runner) crashesOf(store *instance) (list []*trial) {
-	for i, name := range []string{"recent", "recent-2", "recent-3"} { // a crash may just follow a flush
-		list = append(list, r.crashAfterEffect(name, store.name, store.service).optionalIf(i > 0))
+func (o *outages) crashesOf(store *instance) (list []*trial) {
+	for _, name := range []string{"recent", "recent-2", "recent-3"} { // a crash may just follow a flush
+		list = append(list, o.crashAfterEffect(name, store.name, store.service))
 	}
 	prefix := store.name + "/"
-	crash := r.byFault(store.service, r.plan.StoreCrash(), store.name)
-	list = append(list, r.outage(prefix+"busy", crash, shortOutage, true).optionalIf(true))
-	if r.plan.Standard.Edition > 0 {
-		shortIdle, _, longIdle, longBusy := r.usualOutages(prefix, crash, r.byFault(store.service, faults.Stop, store.name))
-		list = slices.Concat(list, []*trial{shortIdle, longIdle, longBusy}, r.crashWithWaitingWork(prefix, crash))
+	crash := o.byFault(store.service, o.plan.StoreCrash(), store.name)
+	list = append(list, o.outage(prefix+"busy", crash, shortOutage, true))
+	if o.plan.Standard.Edition > 0 {
+		shortIdle, _, longIdle, longBusy := o.usualOutages(prefix, crash, o.byFault(store.service, faults.Stop, store.name))
+		list = slices.Concat(list, []*trial{shortIdle, longIdle.optionalIf(true), longBusy}, o.crashWithWaitingWork(prefix, crash))
 	}
-	return endThoroughly(list...)
+	return list
 }
 
 // crashWithWaitingWork returns the trial that crashes a peer while accepted inputs wait for paused
 // instances. In the other outages, a fast application may have left nothing to lose. It returns no
 // trial if the only instances are those that accept the inputs.
-func (r *Runner) crashWithWaitingWork(prefix string, crash absence) []*trial {
-	workers := r.workers()
-	if r.plan.Standard.Edition == 0 || len(workers) == 0 {
+func (o *outages) crashWithWaitingWork(prefix string, crash absence) []*trial {
+	workers := o.fleet.workers()
+	if o.plan.Standard.Edition == 0 || len(workers) == 0 {
 		return nil
 	}
-	t := &trial{name: "outage/" + prefix + "waiting", what: "an outage of " + crash.whose + " (" + crash.how + ") while inputs wait for the application"}
-	t.run = r.lazily(decide(func() task {
-		paused := r.inject(faults.Pause, "", namesOf(workers)...)
-		before := r.sent
-		allAccepted := func() bool { return r.accepted >= before+largestBurst }
-		return inOrder(paused.begun, do(func() { r.send(largestBurst) }), r.within(r.slowInput(), allAccepted), decide(func() task {
-			if r.accepted <= before {
+	t := o.newTrial(appnote.Outage, "outage/"+prefix+"waiting", "an outage of "+crash.whose+" ("+crash.how+") while inputs wait for the application")
+	t.run = o.lazily(decide(func() task {
+		paused := o.inject(faults.Pause, "", namesOf(workers)...)
+		before := o.inputs.Sent
+		allAccepted := func() bool { return o.inputs.NewestAccepted >= before+largestBurst }
+		return inOrder(paused.begun, do(func() { o.traffic.send(largestBurst) }), o.within(o.traffic.slowInput(), allAccepted), decide(func() task {
+			if o.inputs.NewestAccepted <= before {
 				return nil
 			}
 			return crash.strike(t, inOrder())
@@ -171,24 +172,48 @@ func (r *Runner) crashWithWaitingWork(prefix string, crash absence) []*trial {
 	return []*trial{t}
 }
 
-// workers returns the instances that are not needed to accept an input. The program that answers an
-// HTTP request makes the first step.
-func (r *Runner) workers() []*instance {
-	if a := r.plan.Workload.Application; !a.OwnInputs() || a.Send.HTTP == nil {
-		return r.instances
-	}
-	return slices.DeleteFunc(slices.Clone(r.instances), func(in *instance) bool { return len(r.steps) == 0 || in.service == r.steps[0].service })
-}
-
 // crashAfterEffect returns the trial that crashes a store while effects keep arriving. A single
 // effect would not do: listing it can take longer than the store's next flush.
-func (r *Runner) crashAfterEffect(name, store, service string) *trial {
-	t := &trial{name: "outage/" + store + "/" + name, what: "a crash of " + service + " just after an effect"}
+func (o *outages) crashAfterEffect(name, store, service string) *trial {
+	t := o.newTrial(appnote.Outage, "outage/"+store+"/"+name, "a crash of "+service+" just after an effect")
 	t.run = decide(func() task {
-		before := r.sent
-		return r.streaming(func() bool { return t.done }, inOrder(r.within(r.patience(), func() bool { return r.done > before }), decide(func() task {
-			return r.strike(t, r.plan.StoreCrash(), r.sleep(shortOutage), store)
+		before := o.inputs.Sent
+		return o.traffic.streaming(func() bool { return t.done }, inOrder(o.within(o.fleet.patience(), func() bool { return o.inputs.NewestDone > before }), decide(func() task {
+			return t.strike(o.plan.StoreCrash(), o.sleep(shortOutage), store)
 		})))
 	})
 	return t
+}
+
+// longOutage returns the task that lasts as long as a long outage. first runs during its usual length.
+// If the outage ends early, cut is called with its length in whole seconds.
+func (o *outages) longOutage(first func(task) task, cut func(lasted int64)) task {
+	return decide(func() task {
+		wait := o.beginWait(appnote.OutageWait, o.plan.Standard.Outage, o.plan.Standard.Long.Outage)
+		backOff := do(func() { o.fleet.backingOff = o.world.Skips() })
+		usual := inOrder(o.sleep(min(backOffAfter, wait.usual)), backOff, o.sleep(wait.usual-backOffAfter))
+		// Coarse jumps make the timers of a client fire together, which can turn a hang into an exit.
+		return inOrder(first(usual), o.quietly(wait.over), do(func() {
+			o.fleet.backingOff = false
+			if wait.cut {
+				cut((o.world.Now() - wait.began) / second * second)
+			}
+		}))
+	})
+}
+
+// refuse is the tracer's name for the fault that keeps the instances from a peer.
+const refuse = "refuse"
+
+// cut is like strike, for a fault that leaves a peer alive. It resets the instances' connections to
+// the peer, and refuses new ones while meanwhile runs.
+func (t *trial) cut(peer string, meanwhile task) task {
+	took := func() bool { return t.tracer.calls.answered && t.tracer.calls.impossible == "" }
+	return inOrder(t.tracer.impair(Command{Kind: FailPeer, Fault: refuse, Name: peer}), do(t.tracer.release), decide(func() task {
+		if !took() {
+			return nil
+		}
+		t.struck()
+		return meanwhile
+	}), t.tracer.mend())
 }

@@ -28,13 +28,13 @@ func (s *starvation) add(now, length int64) {
 // outlastStarvation returns the function that reports whether a wait that begins now has had the time
 // without starvation that the checker demands. A service that spins on a dead connection starves
 // itself and the others, and would otherwise never be blamed.
-func (r *Runner) outlastStarvation() func() bool {
+func (r *recovery) outlastStarvation() func() bool {
 	const margin = 5 * second // for the last notes of starvation, and the next reading of the effects
 	began := r.world.Now()
 	before := r.starved.total
 	return func() bool {
 		starved := r.starved.total - before
 		mostlyRan := 2*(starved+margin) < r.world.Now()-began
-		return starved == 0 || mostlyRan || r.world.Reached(began+min(appnote.EnoughCPU+starved+margin, backlogRounds*r.patience()))
+		return starved == 0 || mostlyRan || r.world.Reached(began+min(appnote.EnoughCPU+starved+margin, backlogRounds*r.fleet.patience()))
 	}
 }

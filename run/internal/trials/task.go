@@ -47,18 +47,14 @@ func repeat(next func(round int) task) task {
 }
 
 // within returns the task that runs t for at most the given time.
-func (r *Runner) within(limit int64, t task) task {
+func (b *bench) within(limit int64, t task) task {
 	return decide(func() task {
-		end := r.world.Now() + limit
-		return func() bool { return t() || r.world.Reached(end) }
+		end := b.world.Now() + limit
+		return func() bool { return t() || b.world.Reached(end) }
 	})
 }
 
-func (r *Runner) sleep(length int64) task { return r.within(length, func() bool { return false }) }
-
-func (r *Runner) command(kind CommandKind, name string) task {
-	return do(func() { r.world.Do(Command{Kind: kind, Name: name}) })
-}
+func (b *bench) sleep(length int64) task { return b.within(length, func() bool { return false }) }
 
 // fault is one kind of fault on several processes at once. Its methods are tasks.
 type fault struct {
@@ -67,10 +63,10 @@ type fault struct {
 	took  bool // it has been in force on some process
 }
 
-func (r *Runner) inject(kind faults.Kind, trial string, targets ...string) *fault {
-	f := &fault{world: r.world}
+func (b *bench) inject(kind faults.Kind, trial string, targets ...string) *fault {
+	f := &fault{world: b.world}
 	for _, target := range targets {
-		f.refs = append(f.refs, r.world.Inject(kind, target, trial))
+		f.refs = append(f.refs, b.world.Inject(kind, target, trial))
 	}
 	return f
 }

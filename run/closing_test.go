@@ -7,6 +7,8 @@ import (
 
 	"pestle/checker"
 	"pestle/history"
+	"pestle/internal/appnote"
+	"pestle/run/internal/inputs"
 	"pestle/scenarios"
 )
 
@@ -26,27 +28,71 @@ func (s *serviceModel) before(prefix string) []history.Event {
 }
 
 func TestCrashesAtStepsLead(t *testing.T) {
-	for name, test := range map[string]struct {
-		edition int
-		clock   modelClock
-		want    string
-	}{
-		"a new plan":            {2, allSkipped, "kill/store kill/ack kill-after/ack outage/short-idle "},
-		"a stored plan":         {1, allSkipped, "outage/short-idle "},
-		"without a clock":       {2, noClock, "outage/short-idle "},
-		"beside a busy process": {2, neverIdle, "outage/short-idle "},
-	} {
-		s := serviceModel{steps: storeThenAck, clock: test.clock}
-		plan := crashesAndOutages()
-		plan.Edition = test.edition
-		s.run(t, plan)
-		if got := s.struckOnce(); !strings.HasPrefix(got, test.want) {
-			t.Errorf("%s: got %s, want the beginning %s", name, got, test.want)
-		}
-		if got := len(slices.Compact(s.struck())); got != 11 {
-			t.Errorf("%s: %d faults ran, want 11", name, got)
+	for edition, want := range map[int]string{2: "kill/store", 1: "outage/short-idle"} {
+		s := serviceModel{steps: storeThenAck}
+		s.run(t, ofEdition(edition))
+		if got := s.struck()[0]; got != want {
+			t.Errorf("edition %d begins with %s, want %s", edition, got, want)
 		}
 	}
+}
+
+func TestEachTrialIsClosedBeforeTheNextBegins(t *testing.T) {
+	s := serviceModel{steps: storeThenAck, instances: 2, lease: minute, clock: allSkipped}
+	s.run(t, withLongWaits(scenarios.TimeSkipped, ""))
+	record := inputs.New()
+	closed := false
+	for _, e := range s.lines {
+		record.Observe(e.T, &e)
+		closed = closed || e.What == history.NoteAppClosed
+		if e.What != history.NoteAppTrial {
+			continue
+		}
+		if !closed {
+			t.Errorf("no closing note precedes %s", e.Pos)
+		}
+		if missing := record.Missing(); len(missing) > 0 {
+			t.Errorf("%s begins while %s has no effect", e.Pos, missing[0].ID)
+		}
+		closed = false
+	}
+}
+
+func TestARepeatComesInTheTrialThatCausedIt(t *testing.T) {
+	s := serviceModel{steps: storeThenAck, lease: minute, clock: allSkipped, promises: map[string][]string{"crash": {"no-repeat"}}}
+	s.run(t, crashesAndOutages())
+	row := rowOf(s.verdictOn(s.before("kill-after/")), appnote.Crash)
+	if row.NoRepeat.Violations != 1 {
+		t.Errorf("%d repeats were found before the next trial, want 1", row.NoRepeat.Violations)
+	}
+}
+
+func TestAnOutageThatAWornInstanceSurvivesByExitingIsRepeated(t *testing.T) {
+	for givesUpAfter, want := range map[int64]bool{0: false, 5 * second: true} {
+		s := serviceModel{steps: storeThenAck, exitsIfWorn: true, givesUpAfter: givesUpAfter}
+		finding := firstFinding(s.run(t, latest()))
+		if got := strings.HasSuffix(finding, "10s) while the application is idle"); got != want {
+			t.Errorf("gives up after %d s: got the finding %q", givesUpAfter/second, finding)
+		}
+		if got := strings.Count(strings.Join(s.struck(), " "), "outage/short-busy"); got != 2 {
+			t.Errorf("the second outage ran %d times, want 2", got)
+		}
+	}
+}
+
+func TestAStopInACheckDoesNotChangeTheClassOfAViolation(t *testing.T) {
+	s := serviceModel{steps: storeThenAck, instances: 2, hangs: secondInstance, promises: map[string][]string{"outage": {"no-loss"}}}
+	verdict := s.run(t, latest())
+	if got := firstFinding(verdict); got != "" {
+		t.Errorf("got the finding %q", got)
+	}
+	if got := rowOf(verdict, appnote.Outage).Recovery.Status; got != checker.CellNotPromised {
+		t.Errorf("the recovery from an outage is %s", got)
+	}
+}
+
+func rowOf(v checker.Verdict, class appnote.Class) checker.ClassResult {
+	return v.Classes[slices.Index(appnote.Classes(), class)]
 }
 
 func TestALossIsCertainBeforeTheOutages(t *testing.T) {
@@ -93,8 +139,8 @@ func TestWorkThatMayStillComeIsNotOverdue(t *testing.T) {
 
 func TestAnOutageDoesNotHideACrashWhoseWaitWasCut(t *testing.T) {
 	s := serviceModel{steps: storeThenAck, clock: idleAtFirst, lease: 600 * minute, freedByOutage: true}
-	if verdict := s.run(t, crashesAndOutages()); verdict.Status == checker.Pass {
-		t.Errorf("the run passed after the faults %s", s.struck())
+	if got := firstFinding(s.run(t, crashesAndOutages())); !strings.Contains(got, "a later fault may have freed") {
+		t.Errorf("got the finding %q", got)
 	}
 }
 
@@ -106,16 +152,5 @@ func TestAListedDeadLetterIsNotAwaited(t *testing.T) {
 		if waited := outageAt > modelDrain; waited == listed {
 			t.Errorf("listed: %v; the outages began after %d s", listed, outageAt/second)
 		}
-	}
-}
-
-func TestAnEarlyCrashLeavesTheFailedCallsEssential(t *testing.T) {
-	s := serviceModel{steps: []string{"store", "count", "ack"}, request: []string{"ack"}, oneThread: true, calls: &callModel{timeout: second}}
-	plan := latest()
-	plan.Skip = nil
-	plan.Budget = second
-	s.run(t, plan)
-	if !slices.Contains(s.struck(), "reset/ack") {
-		t.Errorf("the faults were %s", s.struckOnce())
 	}
 }

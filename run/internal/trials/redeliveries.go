@@ -1,0 +1,77 @@
+package trials
+
+import "pestle/internal/appnote"
+
+// This file waits for the second delivery of an input that has had its effect. A later trial could lose that
+// delivery, or be blamed for what it repeats.
+
+const (
+	// commitTime outlasts the 5 s in which Kafka's clients commit what they have handled.
+	commitTime = 6 * second
+	// longestSurveyPause limits the growing pause between two looks at the backlog.
+	longestSurveyPause = 120 * second
+)
+
+// awaitRedeliveries returns that wait, if a repeat matters.
+func (c *claim) awaitRedeliveries() task {
+	if !c.plan.RepeatsCount() || c.trial.class == appnote.BadInput || c.keepsBacklog {
+		return inOrder()
+	}
+	return inOrder(c.traffic.assess(), decide(func() task {
+		switch outlook := c.traffic.outlook; {
+		case !outlook.BacklogKnown:
+			return c.outlastKnownLease()
+		case len(c.late) > 0 || outlook.Backlog <= c.backlog:
+			c.backlog = outlook.Backlog
+			return nil
+		}
+		return c.quietly(c.lazily(c.untilBacklogIsGone()))
+	}))
+}
+
+// untilBacklogIsGone returns the task that lasts until the brokers hold no message of the trial.
+func (c *claim) untilBacklogIsGone() task {
+	wait := c.beginDrain()
+	pause := afterglow
+	lastExit := c.fleet.allExits + exitsOfLoop
+	return repeat(func(int) task {
+		isGone := c.traffic.outlook.Backlog <= c.backlog
+		if isGone || c.fleet.allExits >= lastExit {
+			return nil
+		}
+		if wait.overSilently() {
+			c.keepsBacklog = true
+			return nil
+		}
+		rest := c.within(pause, wait.overSilently)
+		pause = min(2*pause, longestSurveyPause)
+		return inOrder(rest, c.traffic.assess())
+	})
+}
+
+// outlastKnownLease returns the wait for a queue that Pestle cannot see, or nil. It lasts a little longer than
+// the interrupted work of earlier trials has taken, unless the input that was hit returns sooner.
+func (c *claim) outlastKnownLease() task {
+	in := c.inputs.Get(c.trial.hit.Input)
+	if in == nil || !c.world.Skips() {
+		return nil
+	}
+	const marginShare = 4
+	due := c.healedAt + c.lease + c.lease/marginShare
+	return c.quietly(c.lazily(func() bool { return in.HandledAt > c.healedAt || c.world.Reached(due) }))
+}
+
+// separate returns the task that comes between two trials of the given classes. before is "" for the first trial.
+func (s *schedule) separate(before, next appnote.Class) task {
+	if next == appnote.BadInput {
+		return inOrder()
+	}
+	commit := inOrder()
+	if before != "" && s.plan.Promises(before, appnote.NoRepeat) != s.plan.Promises(next, appnote.NoRepeat) {
+		commit = s.quietly(s.sleep(commitTime))
+	}
+	if s.closesTrials() {
+		return commit
+	}
+	return s.drainBetween(before, next, commit)
+}

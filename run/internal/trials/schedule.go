@@ -1,0 +1,176 @@
+package trials
+
+import (
+	"slices"
+	"strconv"
+
+	"pestle/history"
+	"pestle/internal/appnote"
+	"pestle/scenarios"
+)
+
+// schedule runs the trials of "faults: standard", one after another.
+type schedule struct {
+	*bench
+	budget   budget
+	claims   *claims
+	renewal  renewal
+	current  *trial   // nil before the first trial
+	upcoming []*trial // the trials that have yet to get their turn
+	last     []*trial // the trials that follow those, once the effects have settled
+
+	resting       bool // the next trial waits for World.MayInject
+	aimed         bool // a trial at a step has begun
+	needsRestarts bool // the application has stalled after trouble with a peer, so it gets no more of that
+}
+
+func newSchedule(b *bench) *schedule {
+	return &schedule{bench: b, budget: budget{bench: b}, claims: newClaims(b), renewal: renewal{bench: b}}
+}
+
+// list returns the trials of the parts that the plan does not skip, apart from the malformed inputs.
+// Crashes find most losses, and leave fresh instances, so they come before the trouble with peers.
+func (s *schedule) list() []*trial {
+	part := func(name string, list func() []*trial) []*trial {
+		if !s.plan.Standard.Has(name) {
+			return nil
+		}
+		return list()
+	}
+	c, d, o := &crashes{s.bench}, &deployments{s.bench}, &outages{s.bench}
+	calls := &failedCalls{bench: s.bench}
+	onInstances := slices.Concat(
+		part(scenarios.StandardSteps, c.stepTrials),
+		part(scenarios.StandardDeployments, d.deploymentTrials),
+		part(scenarios.StandardJoins, d.joinTrials),
+		part(scenarios.StandardRestarts, c.restartTrials),
+	)
+	onPeers := slices.Concat(
+		part(scenarios.StandardOutages, o.outageTrials),
+		part(scenarios.StandardStores, o.storeTrials),
+		part(scenarios.StandardCalls, calls.callTrials),
+	)
+	if !s.closesTrials() {
+		return slices.Concat(onPeers, onInstances)
+	}
+	return slices.Concat(onInstances, s.renewal.requested(), onPeers)
+}
+
+// choose sets the trials of this seed.
+func (s *schedule) choose() {
+	if s.plan.Standard.Has(scenarios.StandardInputs) {
+		s.last = (&badInputs{s.bench}).badInputTrials()
+	}
+	all := s.list()
+	others := s.budget.leaveToOtherSeeds(s.pending(all, s.last))
+	s.upcoming = slices.DeleteFunc(all, func(t *trial) bool { return slices.Contains(others, t) })
+}
+
+// runFaults returns the task that runs all trials apart from the malformed inputs.
+func (s *schedule) runFaults() task {
+	return inOrder(s.closeWarmUp(), do(s.choose), repeat(s.next), decide(s.repeatInput), do(s.budget.noteLeftOut), do(s.reportGaps))
+}
+
+// reportGaps records why the run has not done what its plan says, if it has not.
+func (s *schedule) reportGaps() {
+	switch only := s.plan.Standard.Only; {
+	case only != "" && s.current == nil && !s.hasBadInputs():
+		s.world.LeaveOut("this run has no fault " + strconv.Quote(only) + " (standard.only); if the application's steps have changed, run all faults")
+	case s.recovery.stalled:
+		s.world.LeaveOut("the remaining faults were not injected, because the application or a broker had not recovered")
+	case s.needsRestarts:
+		s.world.LeaveOut("the remaining outages and failed calls were not injected, because the application had needed a restart after one")
+	case s.aimed && len(s.tracer.covered) == 0:
+		s.world.LeaveOut("no fault reached a step of the application, which no longer made the writes that it made at first")
+	}
+}
+
+func (s *schedule) hasBadInputs() bool { return len(s.pending(s.last)) > 0 }
+
+// repeatInput returns the task that sends one input twice, or nil. The drain does that too, but a
+// malformed input may have stopped the service by then.
+func (s *schedule) repeatInput() task {
+	w := s.plan.Workload
+	if !s.hasBadInputs() || w.Application.Guarantee == history.EffectsAtLeastOnce || w.Tries == 1 {
+		return nil
+	}
+	return inOrder(s.command(SendTwice, w.Producers[0].Name), s.traffic.untilAccepted(s.traffic.slowInput()))
+}
+
+// runBadInputs returns the task that sends the malformed inputs.
+func (s *schedule) runBadInputs() task {
+	s.upcoming = s.last
+	s.last = nil
+	for _, in := range s.inputs.Awaited() {
+		in.GivenUp = true
+	}
+	return inOrder(s.note(appnote.Drained{}), s.command(ResumeInputs, ""), repeat(s.next), do(func() {
+		if s.recovery.stalled {
+			s.world.Do(Command{Kind: ExpectNothing})
+		}
+	}))
+}
+
+// skips reports whether a trial would be left out if its turn came now.
+func (s *schedule) skips(t *trial) bool {
+	switch only := s.plan.Standard.Only; {
+	case s.recovery.stalled:
+		return true
+	case only != "":
+		return only != t.name
+	case s.needsRestarts && t.troublesPeers:
+		return true
+	}
+	return t.needless != nil && t.needless()
+}
+
+// pending returns those of some trials that would not be skipped if their turn came now.
+func (s *schedule) pending(lists ...[]*trial) []*trial {
+	return slices.DeleteFunc(slices.Concat(lists...), s.skips)
+}
+
+// next returns the task of the next trial that is not left out, or nil.
+func (s *schedule) next(int) task {
+	i := slices.IndexFunc(s.upcoming, func(t *trial) bool { return !s.skips(t) })
+	if i < 0 {
+		s.upcoming = nil
+		return nil
+	}
+	t := s.upcoming[i]
+	if restart := s.renewal.before(t); restart != nil {
+		return s.run(restart)
+	}
+	s.upcoming = s.upcoming[i+1:]
+	return s.run(t)
+}
+
+// run returns the task that runs a trial from its first note to its last.
+func (s *schedule) run(t *trial) task {
+	previous := s.recovery.class
+	s.current = t
+	s.aimed = s.aimed || t.step > 0
+	if t.reword != nil {
+		t.reword()
+	}
+	return inOrder(s.traffic.idle(), s.separate(previous, t.class), s.rest, decide(func() task {
+		s.recovery.class = t.class
+		s.world.Note(appnote.TrialBegan{Trial: t.describe()})
+		s.renewal.begin()
+		return inOrder(t.run, s.ending(t, s.fleet.allExits), do(func() { s.addSequels(t) }))
+	}))
+}
+
+func (s *schedule) rest() bool {
+	s.resting = !s.world.MayInject()
+	return !s.resting
+}
+
+// addSequels puts the trials that a finished one calls for at the front.
+func (s *schedule) addSequels(t *trial) {
+	sequels := slices.DeleteFunc(t.sequels, s.budget.leavesOut)
+	if s.renewal.needsRepeat(t) {
+		again := slices.DeleteFunc(s.list(), func(other *trial) bool { return other.name != t.name })
+		sequels = append(again, sequels...)
+	}
+	s.upcoming = append(sequels, s.upcoming...)
+}
