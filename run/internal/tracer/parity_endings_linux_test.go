@@ -22,9 +22,9 @@ import (
 
 // ending gives the calls a time limit, and says what happens once all of them are blocked.
 type ending struct {
-	limit timeLimit
-	each  func(*caller) // what happens to each call, or nil
-	all   func()        // what happens to the process, or nil
+	limit          timeLimit
+	disturbCall    func(*caller) // runs for each blocked call, unless it is nil
+	disturbProcess func()        // runs once before that, unless it is nil
 	// likeService stops the threads at their reads and writes, as it does those of a service. On arm64,
 	// only that lets the tracer repeat such a call.
 	likeService bool
@@ -46,19 +46,19 @@ var endings = map[string]ending{
 	"timeout":                     {limit: longLimit},
 	"zero limit":                  {limit: 0},
 	"invalid limit":               {limit: invalidLimit},
-	"event":                       {limit: longLimit, each: (*caller).wakeIfPossible},
-	"handler":                     {limit: longLimit, each: sending(handled)},
-	"handler in a service":        {limit: longLimit, each: sending(handled), likeService: true},
-	"handler with restart":        {limit: longLimit, each: sending(handledWithRestart)},
-	"ignored signal":              {limit: longLimit, each: sending(ignored), likeService: onArm64},
-	"ignored signal in a service": {limit: longLimit, each: sending(ignoredByDefault), likeService: true},
-	"needless stop":               {limit: longLimit, all: stopNeedlessly, likeService: onArm64},
-	"pause":                       {limit: longLimit, all: pauseProcess, delay: beforeEnding + pauseLength},
-	"no limit and handler":        {limit: noLimit, each: sending(handled)},
-	"no limit and restart":        {limit: noLimit, each: sending(handledWithRestart)},
-	"no limit and ignored signal": {limit: noLimit, each: sending(ignoredByDefault)},
-	"no limit and needless stop":  {limit: noLimit, all: stopNeedlessly},
-	"no limit and pause":          {limit: noLimit, all: pauseProcess},
+	"event":                       {limit: longLimit, disturbCall: (*caller).wakeIfPossible},
+	"handler":                     {limit: longLimit, disturbCall: sending(handled)},
+	"handler in a service":        {limit: longLimit, disturbCall: sending(handled), likeService: true},
+	"handler with restart":        {limit: longLimit, disturbCall: sending(handledWithRestart)},
+	"ignored signal":              {limit: longLimit, disturbCall: sending(ignored), likeService: onArm64},
+	"ignored signal in a service": {limit: longLimit, disturbCall: sending(ignoredByDefault), likeService: true},
+	"needless stop":               {limit: longLimit, disturbProcess: stopNeedlessly, likeService: onArm64},
+	"pause":                       {limit: longLimit, disturbProcess: pauseProcess, delay: beforeEnding + pauseLength},
+	"no limit and handler":        {limit: noLimit, disturbCall: sending(handled)},
+	"no limit and restart":        {limit: noLimit, disturbCall: sending(handledWithRestart)},
+	"no limit and ignored signal": {limit: noLimit, disturbCall: sending(ignoredByDefault)},
+	"no limit and needless stop":  {limit: noLimit, disturbProcess: stopNeedlessly},
+	"no limit and pause":          {limit: noLimit, disturbProcess: pauseProcess},
 }
 
 func sending(sig unix.Signal) func(*caller) {
@@ -198,7 +198,7 @@ func makeBlockingCalls(endingName string) outcomes {
 	runtime.LockOSThread() // this thread owns the locks for which callers wait
 	setSignalActions()
 	e := endings[endingName]
-	disturbs := e.each != nil || e.all != nil
+	disturbs := e.disturbCall != nil || e.disturbProcess != nil
 	if e.limit == longLimit && !disturbs && !runclock.Active() {
 		e.limit = shortLimit
 	}
@@ -241,13 +241,13 @@ func (e ending) disturb(callers map[string]*caller) outcomes {
 		}
 	}
 	sleepOnClock(beforeEnding)
-	if e.all != nil {
-		e.all()
+	if e.disturbProcess != nil {
+		e.disturbProcess()
 	}
 	goingOn := map[string]*caller{}
 	for name, c := range callers {
-		if e.each != nil {
-			e.each(c)
+		if e.disturbCall != nil {
+			e.disturbCall(c)
 		}
 		pollUntil(c.isSettled)
 		result[name] = cmp.Or(result[name], c.describe())
