@@ -34,8 +34,7 @@ const (
 	harmlessCoarseJumps = 3
 	// harmlessLateJumps is the number of late jumps that take only a small part of a long wait from the service.
 	harmlessLateJumps = 100
-	// ampleWait gives a store that counts its ticks, or a loop that counts its polls, about as many
-	// as the brief wait of an exact repeat would.
+	// ampleWait gives a store that counts its ticks about as many as the brief wait of an exact repeat would.
 	ampleWait = int64(time.Hour)
 )
 
@@ -43,14 +42,13 @@ const (
 type stretch struct {
 	length int64
 	late   int // the jumps that made a timer of the service late
-	polls  int // those of them that delayed only processes that poll
 }
 
 // wasAmple reports whether a repeat would give the service no more ticks than it has had.
-func (s stretch) wasAmple() bool { return s.length >= ampleWait && s.late-s.polls <= harmlessLateJumps }
+func (s stretch) wasAmple() bool { return s.length >= ampleWait && s.late <= harmlessLateJumps }
 
 func (s stretch) plus(other stretch) stretch {
-	return stretch{s.length + other.length, s.late + other.late, s.polls + other.polls}
+	return stretch{s.length + other.length, s.late + other.late}
 }
 
 // episode is a trial together with the waits and the malformed inputs that follow it.
@@ -93,10 +91,10 @@ func readClockEvidence(dir string) clockEvidence {
 // begun, and just after the drain has.
 type evidenceReader struct {
 	clockEvidence
-	trial      string  // the latest trial whose fault has taken effect, until the next one begins
-	beginning  string  // the trial whose note about the clock comes next
-	current    stretch // the trial in progress
-	trialEnded bool    // the next note of the clock ends that trial
+	trial      string        // the latest trial whose fault has taken effect, until the next one begins
+	beginning  appnote.Trial // the trial whose note about the clock comes next
+	current    stretch       // the trial in progress
+	trialEnded bool          // the next note of the clock ends that trial
 }
 
 func newEvidenceReader() *evidenceReader {
@@ -109,7 +107,7 @@ func (r *evidenceReader) observe(e *history.Event) error {
 	}
 	switch n := e.AppNote().(type) {
 	case appnote.TrialBegan:
-		r.beginning = n.Name
+		r.beginning = n.Trial
 		r.trialEnded = true
 	case appnote.Struck:
 		r.trial = n.Name
@@ -122,18 +120,18 @@ func (r *evidenceReader) observe(e *history.Event) error {
 }
 
 func (r *evidenceReader) observeClock(n appnote.Clock, at int64) {
-	passed := stretch{length: at - cmp.Or(r.clockAt, at), late: n.LateJumps - r.clock.LateJumps, polls: n.PollJumps - r.clock.PollJumps}
+	passed := stretch{length: at - cmp.Or(r.clockAt, at), late: n.LateJumps - r.clock.LateJumps}
 	r.current = r.current.plus(passed)
 	latest := &r.episodes[len(r.episodes)-1]
 	latest.stretch = latest.plus(passed)
-	if r.beginning != "" && appnote.ClassOf(r.beginning) != appnote.BadInput {
+	if r.beginning.Name != "" && r.beginning.ClassOrDefault() != appnote.BadInput {
 		r.episodes = append(r.episodes, episode{began: at})
 	}
 	r.clockAt = at
 	r.clock = n
-	if r.beginning != "" {
-		r.coarseBefore[r.beginning] = n.CoarseJumps
-		r.beginning = ""
+	if r.beginning.Name != "" {
+		r.coarseBefore[r.beginning.Name] = n.CoarseJumps
+		r.beginning = appnote.Trial{}
 	}
 	if !r.trialEnded {
 		return
@@ -165,8 +163,7 @@ func (c clockEvidence) mayExplain(p checker.Property, v checker.Violation) bool 
 		mayBeQueued := !c.queueEmpty || v.Code == "input-stranded"
 		return mayBeQueued || wait.late > harmlessLateJumps
 	}
-	// What the clock took for a poll may have been the renewal of a short lease.
-	return wait.polls > 0 && !isKill
+	return false
 }
 
 // onDeadline returns the trial of the first violation, and reports whether coarse jumps may explain
@@ -334,19 +331,4 @@ func detourWarnings(detour time.Duration) []string {
 	}
 	return []string{"A first run failed only because coarse jumps of the clock made short timers late, so this run has exact jumps. " +
 		"Set standard.time: exact to save that detour of " + format.Span(int64(detour)) + "."}
-}
-
-// pollWarnings returns the warning of a run whose service polled too slowly in the wait for a lost
-// effect, if it did. No repeat could make up for that.
-func pollWarnings(plan scenarios.Plan, dir string, verdict checker.Verdict) []string {
-	slug, first, _ := reports.Subject(verdict)
-	if !plan.SkipsTime() || slug != checker.NoLostEffects {
-		return nil
-	}
-	drain := readClockEvidence(dir).episodeAt(first.T)
-	if !drain.wasAmple() || drain.polls <= harmlessLateJumps {
-		return nil
-	}
-	return []string{"Skipped time left the service about " + strconv.Itoa(drain.polls) + " polls in the final wait. " +
-		"If it recovers work only after a greater number of polls, set standard.time: exact."}
 }

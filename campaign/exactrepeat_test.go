@@ -29,7 +29,6 @@ func TestOnlyAFailureThatRestsOnADeadlineIsRepeated(t *testing.T) {
 	coarse := appnote.Clock{CoarseJumps: 4000}
 	killed := violated(checker.NoRepeatedEffects, checker.Safety, "effect-repeated")
 	killed.Violations[0].Trial = "kill/db"
-	polled := stretch{length: ampleWait, late: 700, polls: 690}
 	after := func(drain stretch) clockEvidence {
 		return clockEvidence{clock: coarse, episodes: []episode{{0, drain}}, trustsWaits: true}
 	}
@@ -51,9 +50,7 @@ func TestOnlyAFailureThatRestsOnADeadlineIsRepeated(t *testing.T) {
 		"a loss after a punctual hour":    {after(stretch{length: ampleWait}), []checker.Property{loss}, false},
 		"the same in an older plan":       {clockEvidence{clock: coarse, episodes: []episode{{0, stretch{length: ampleWait}}}}, []checker.Property{loss}, true},
 		"a loss after a short wait":       {after(stretch{length: int64(time.Minute)}), []checker.Property{loss}, true},
-		"a loss after an hour of polls":   {after(polled), []checker.Property{loss}, false},
 		"a loss after an hour of ticks":   {after(stretch{length: ampleWait, late: 700}), []checker.Property{loss}, true},
-		"a repeat during those polls":     {after(polled), []checker.Property{repeat}, true},
 		"a repeat after a kill at a step": {clockEvidence{clock: coarse, trials: map[string]stretch{"kill/db": {late: 9}}}, []checker.Property{killed}, false},
 		"a stall of a punctual hour": {
 			clockEvidence{clock: coarse, trustsWaits: true, trials: map[string]stretch{"outage/db": {length: ampleWait}}}, []checker.Property{stall}, false,
@@ -78,14 +75,14 @@ func TestLateTimersBelongToTheTrialInWhichTheyWereLate(t *testing.T) {
 		events = append(events, history.AppNote(note))
 	}
 	events = append(events, history.Event{Ev: history.Phase, What: history.PhaseDrain})
-	events = append(events, history.AppNote(appnote.Clock{LateJumps: 11}), history.AppNote(appnote.Clock{LateJumps: 18, PollJumps: 3}))
+	events = append(events, history.AppNote(appnote.Clock{LateJumps: 11}), history.AppNote(appnote.Clock{LateJumps: 18}))
 	for i := range events {
 		events[i].T = int64(i)
 		if err := reader.observe(&events[i]); err != nil {
 			t.Fatal(err)
 		}
 	}
-	want := map[string]stretch{"outage/short": {3, 0, 0}, "hold/first": {5, 4, 0}, "kill/second": {3, 1, 0}, "hold/second": {3, 1, 0}}
+	want := map[string]stretch{"outage/short": {3, 0}, "hold/first": {5, 4}, "kill/second": {3, 1}, "hold/second": {3, 1}}
 	if !maps.Equal(reader.trials, want) {
 		t.Errorf("the trials are %v, want %v", reader.trials, want)
 	}

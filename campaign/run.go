@@ -137,7 +137,7 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 		}
 		run.ExactRepeat = repeat
 	}
-	run.Warnings = append(detourWarnings(o.detour), pollWarnings(plan, o.Dir, check.Verdict())...)
+	run.Warnings = detourWarnings(o.detour)
 	run.Elapsed = int64(time.Since(began))
 	run.Environment = environment(how.target)
 	run.Partial, run.LeftOut, run.FaultLog, run.TraceHash = how.interrupted, how.leftOut, how.faults, how.traceHash

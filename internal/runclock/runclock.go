@@ -43,11 +43,10 @@ const (
 // Leeway says which timers a long quiet wait may make more than a second late.
 type Leeway uint8
 
-// Each leeway includes the previous one.
+// No leeway covers a timer of the service under test.
 const (
 	NoLeeway  Leeway = iota
-	LateTicks        // timers after which a process does no I/O
-	LatePolls        // timers after which the service repeats a request at least once a second
+	LateTicks        // timers after which a store or a broker causes no traffic
 )
 
 // Status is what the clock has done so far.
@@ -56,7 +55,6 @@ type Status struct {
 	Jumps       int
 	CoarseJumps int      // jumps that made a short timer late
 	LateJumps   int      // those of them that made a timer of the service under test late
-	PollJumps   int      // those of the late jumps that delayed only processes that poll
 	Stopped     string   // a clause that says why time is no longer skipped, or ""
 	Obstacle    string   // a clause that says what prevented most jumps since the previous Status, or ""
 	Privileged  string   // a program that could not gain its privileges because it was traced, or ""

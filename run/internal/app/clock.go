@@ -16,7 +16,6 @@ import (
 // clock is the App's view of the clock that skips idle time.
 type clock struct {
 	coarse     bool          // a long quiet wait is in progress
-	inFault    bool          // a trial has begun, and its check has not
 	exactTime  time.Duration // how long its jumps stay exact after a sign of work
 	exactUntil time.Time
 	stopped    string // a clause that says why no time is skipped, or ""
@@ -61,11 +60,9 @@ func (a *App) observeWork(e *history.Event) {
 		a.keepExact()
 	case appnote.Checked:
 		a.reading.checking = true
-		a.clock.inFault = false
 	case appnote.Recovered, appnote.Stalled:
 		a.reading.checking = false
 	case appnote.TrialBegan:
-		a.clock.inFault = true
 		a.noteClock()
 		a.keepExact()
 	default:
@@ -94,17 +91,13 @@ func (a *App) allowCoarse(allowed bool) {
 	}
 }
 
-// leeway returns which timers may be more than a second late. During a fault, what looks like a poll
-// may be a counted retry, or the renewal of a short lease for the work that the fault holds up.
+// leeway returns which timers may be more than a second late.
 func (a *App) leeway() runclock.Leeway {
 	const firstEdition = 2
-	switch {
-	case !a.clock.coarse || a.Plan.Standard.Edition < firstEdition:
+	if !a.clock.coarse || a.Plan.Standard.Edition < firstEdition {
 		return runclock.NoLeeway
-	case a.clock.inFault && !a.reading.draining.Load():
-		return runclock.LateTicks
 	}
-	return runclock.LatePolls
+	return runclock.LateTicks
 }
 
 func (a *App) keepExact() {
@@ -130,7 +123,7 @@ func (a *App) noteClock() runclock.Status {
 		a.clock.stopped = status.Stopped
 		a.note(appnote.Clock{
 			Skipped: int64(status.Skipped), Stopped: status.Stopped,
-			Jumps: status.Jumps, CoarseJumps: status.CoarseJumps, LateJumps: status.LateJumps, PollJumps: status.PollJumps,
+			Jumps: status.Jumps, CoarseJumps: status.CoarseJumps, LateJumps: status.LateJumps,
 		})
 	}
 	return status

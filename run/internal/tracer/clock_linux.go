@@ -26,11 +26,7 @@ type clock interface {
 
 // transfer returns what the clock needs to know about a call.
 func (e *Event) transfer() timekeeper.Transfer {
-	t := timekeeper.Transfer{Target: e.Target, Sends: e.Op == Write, Stores: e.Medium == File && e.Op.Changes(), Data: e.Data}
-	if e.Medium == Outgoing {
-		t.Conn = e.Conn
-	}
-	return t
+	return timekeeper.Transfer{Target: e.Target, Sends: e.Op == Write, Data: e.Data}
 }
 
 // realTime is the clock of a tracer that skips no time.

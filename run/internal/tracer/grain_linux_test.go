@@ -25,6 +25,7 @@ func init() {
 	programs["watched"] = runWatched
 	programs["retries"] = runRetries
 	programs["lease"] = runLease
+	programs["quiet ticks"] = runQuietTicks
 }
 
 const harnessVariable = "TEST_HARNESS_DIR"
@@ -56,8 +57,8 @@ func numbersOfService(t *testing.T, name string) (numbers []int) {
 }
 
 // beginOldWait begins a quiet wait, and lets it reach its widest grain.
-func beginOldWait(leeway runclock.Leeway) {
-	runclock.Grant(leeway)
+func beginOldWait() {
+	runclock.Grant(runclock.LateTicks)
 	time.Sleep(time.Hour)
 	go func() {
 		for {
@@ -70,7 +71,7 @@ func beginOldWait(leeway runclock.Leeway) {
 func runRetries(string) {
 	listener := must(net.Listen("tcp", "127.0.0.1:0"))
 	listener.Close()
-	beginOldWait(runclock.LateTicks)
+	beginOldWait()
 	printSeconds(func() {
 		for range 60 {
 			if conn, err := net.Dial("tcp", listener.Addr().String()); err == nil {
@@ -87,17 +88,16 @@ func TestAClientThatGivesUpAfter60TriesDoesSoInTime(t *testing.T) {
 	}
 }
 
-// runLease renews a lease every 3 s for five minutes, and then idles for ten. It prints the longest
-// time between two renewals in seconds, and the number of jumps while it idled.
+// runLease renews a lease every second, and prints the longest time between two renewals in seconds.
 func runLease(string) {
 	listener := must(net.Listen("tcp", "127.0.0.1:0"))
 	worker := must(net.Dial("tcp", listener.Addr().String()))
 	store := bufio.NewScanner(must(listener.Accept()))
-	beginOldWait(runclock.LatePolls)
+	beginOldWait()
 	go func() {
 		for range 100 {
 			must(io.WriteString(worker, "renew\n"))
-			time.Sleep(3 * time.Second)
+			time.Sleep(time.Second)
 		}
 		worker.Close()
 	}()
@@ -106,17 +106,27 @@ func runLease(string) {
 		longest = max(longest, time.Since(renewed))
 	}
 	fmt.Println(int(longest.Seconds()))
+}
+
+func TestALeaseThatIsRenewedEverySecondDoesNotExpire(t *testing.T) {
+	if seconds := numbersOfService(t, "lease")[0]; seconds >= 4 {
+		t.Errorf("a renewal that was due after 1 s came after %d s", seconds)
+	}
+}
+
+// runQuietTicks prints the number of jumps in ten minutes.
+func runQuietTicks(string) {
+	beginOldWait()
 	before := runclock.Read().Jumps
 	time.Sleep(10 * time.Minute)
 	fmt.Println(runclock.Read().Jumps - before)
 }
 
-func TestALeaseOf10SecondsIsRenewedInTimeAndThenTheGrainGrows(t *testing.T) {
-	got := numbersOfService(t, "lease")
-	if got[0] >= 7 {
-		t.Errorf("a renewal that was due after 3 s came after %d s", got[0])
+func TestTheGrainGrowsPastTheTicksOfAStoreButNotOfAService(t *testing.T) {
+	if jumps := numbersOfService(t, "quiet ticks")[0]; jumps < 500 {
+		t.Errorf("ten minutes of a service took only %d jumps", jumps)
 	}
-	if got[1] > 200 {
-		t.Errorf("ten idle minutes took %d jumps", got[1])
+	if jumps := must(strconv.Atoi(outputOnClock(t, program("quiet ticks", "")...)[0])); jumps > 200 {
+		t.Errorf("ten minutes of a store took %d jumps", jumps)
 	}
 }

@@ -2,16 +2,13 @@
 
 package timekeeper
 
-import (
-	"golang.org/x/sys/unix"
-
-	"pestle/internal/runclock"
-)
+import "pestle/internal/runclock"
 
 // This file decides how late a timer may be in a long quiet wait.
 //
-// The fine grain applies to every short timer. The wide grain applies only as far as the run has shown
-// that no heartbeat, retry or reply depends on the timers that it delays.
+// The fine grain applies to every short timer. The wide grain never applies to the service under test,
+// because nothing shows whether a service counts its ticks, or whether a request renews a lease. It applies
+// to the other processes as far as the run has shown that no heartbeat, retry or reply depends on their timers.
 
 const (
 	// Neither grain exceeds this fraction of the time since the latest sign of work.
@@ -76,29 +73,24 @@ type timers struct {
 	Long      int64 // among those that are longer than the fine grain
 	Needed    int64 // among those that the wide grain must not delay, including the expected beats
 	UnderTest int64 // among those of the service under test
-	Counted   int64 // among those of them whose process does more than poll
 }
 
-var noTimers = timers{never, never, never, never, never}
+var noTimers = timers{never, never, never, never}
 
 func (t timers) earlier(other timers) timers {
-	return timers{
-		min(t.Any, other.Any), min(t.Long, other.Long), min(t.Needed, other.Needed),
-		min(t.UnderTest, other.UnderTest), min(t.Counted, other.Counted),
-	}
+	return timers{min(t.Any, other.Any), min(t.Long, other.Long), min(t.Needed, other.Needed), min(t.UnderTest, other.UnderTest)}
 }
 
 // timer is a wait, an alarm or a timer descriptor.
 type timer struct {
 	process          *process
 	deadline, length int64
-	countsSleeps     bool // see thread.mayCountSleeps
 }
 
 func (k *Keeper) eachTimer(now int64, visit func(timer)) {
 	for _, th := range k.threads {
 		if th.wait != nil && !th.parked {
-			visit(timer{th.process, k.dueAt(th), th.wait.length, th.mayCountSleeps()})
+			visit(timer{th.process, k.dueAt(th), th.wait.length})
 		}
 	}
 	for _, p := range k.processes {
@@ -116,18 +108,15 @@ func (k *Keeper) eachTimer(now int64, visit func(timer)) {
 // nextTimers returns the timers of processes that all sleep.
 func (k *Keeper) nextTimers(now int64) timers {
 	next := noTimers
-	next.Needed = k.routine.review(now, k.pace.Leeway)
+	next.Needed = k.routine.review(now)
 	k.eachTimer(now, func(t timer) {
 		next.Any = min(next.Any, t.deadline)
-		next.Needed = min(next.Needed, k.neededAt(t, now))
+		next.Needed = min(next.Needed, t.neededAt(now))
 		if t.length > k.pace.grain() {
 			next.Long = min(next.Long, t.deadline)
 		}
 		if t.process.underTest {
 			next.UnderTest = min(next.UnderTest, t.deadline)
-		}
-		if t.process.underTest && (t.countsSleeps || !k.routine.pollers[t.process]) {
-			next.Counted = min(next.Counted, t.deadline)
 		}
 	})
 	return next
@@ -135,29 +124,16 @@ func (k *Keeper) nextTimers(now int64) timers {
 
 // neededAt returns the time beyond which a timer allows no wide jump, or never. The timers of a store or
 // a broker matter only through the traffic that they cause.
-func (k *Keeper) neededAt(t timer, now int64) int64 {
+func (t timer) neededAt(now int64) int64 {
 	p := t.process
-	isLong := p.underTest && t.length > k.pace.grain()
 	mayRetry := now < p.retriesUntil && !p.patient
 	switch {
-	case isLong && len(p.unanswered) > 0: // the peer's late tick must get its turn before a timeout
+	case p.underTest: // it may be a timeout, so the late ticks of its peers get their turn first
 		return t.deadline - largestGrain
-	case isLong, mayRetry, t.countsSleeps:
-		return t.deadline
-	case p.awaitsPoll(): // the tick may hide the poll's timeout
+	case mayRetry:
 		return t.deadline
 	}
 	return never
-}
-
-// mayCountSleeps reports whether a thread of the service does nothing but sleep, as in a loop of 900
-// sleeps of a second. Unlike an event loop, such a thread has no reason to read the clock.
-func (th *thread) mayCountSleeps() bool {
-	w := th.wait
-	selectsNothing := w.call.selects && int32(w.args[0]) == 0
-	onlySleeps := w.number == unix.SYS_NANOSLEEP || w.number == unix.SYS_CLOCK_NANOSLEEP || selectsNothing
-	began := w.deadline - w.length
-	return th.process.underTest && onlySleeps && began-th.transferredAt > largestGrain/2
 }
 
 // noteAttempt records that a process tries to reach a peer.

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"testing"
 
-	"golang.org/x/sys/unix"
-
 	"pestle/internal/runclock"
 )
 
@@ -15,34 +13,34 @@ const finalWait, longOutage = 3900 * second, 900 * second
 
 // chore is something that an event loop does, and does again after a pause.
 type chore struct {
-	pause int64
-	do    func(m *model) // nil for a tick without I/O
+	pause   int64
+	do      func(m *model) // nil for a tick without I/O
+	inStore bool           // its timer is the store's, and not the service's
 
 	due, latest int64 // latest is its greatest delay
 	count       int
 }
 
-// model is a service with one event loop, beside a store that ticks at 10 Hz.
+// model is a service beside a store that ticks at 10 Hz. Each has one event loop.
 type model struct {
 	Keeper
 	service *thread
-	call    int64 // in which the service waits
 	now     int64
 }
 
 func newModel(leeway runclock.Leeway) *model {
-	m := &model{service: &thread{process: &process{underTest: true}}, call: unix.SYS_EPOLL_PWAIT, now: 1000 * second}
+	m := &model{service: &thread{process: &process{underTest: true}}, now: 1000 * second}
 	m.threads = map[int]*thread{1: m.service, 2: {process: &process{}}}
 	m.pace = pace{Leeway: leeway, Since: m.now}
 	return m
 }
 
 func (m *model) sleep(th *thread, until int64) {
-	th.wait = &wait{call: waitCalls[m.call], number: m.call, length: until - m.now, deadline: until}
+	th.wait = &wait{length: until - m.now, deadline: until}
 }
 
 func (m *model) transfer(sends bool, text string) {
-	m.noteTransfer(m.service, Transfer{Conn: 1, Sends: sends, Data: fmt.Append(nil, text, m.now)}, m.now)
+	m.noteTransfer(m.service, Transfer{Sends: sends, Data: fmt.Append(nil, text, m.now)}, m.now)
 }
 
 func asks(command string) func(*model) {
@@ -63,7 +61,9 @@ func (m *model) pass(length int64, chores ...*chore) (jumps int) {
 			if c.due <= m.now {
 				m.perform(c)
 			}
-			next = min(next, c.due)
+			if !c.inStore {
+				next = min(next, c.due)
+			}
 		}
 		m.sleep(m.service, next)
 		m.sleep(m.threads[2], m.now+100*millisecond)
@@ -84,26 +84,17 @@ func (m *model) perform(c *chore) {
 
 func TestTheGrainGrowsOnlyPastHarmlessTimers(t *testing.T) {
 	const tick = 100 * millisecond
-	poll := asks("LPOP")
-	longPoll := func(m *model) {
-		m.transfer(false, "nil")
-		m.transfer(true, "BLPOP")
-	}
-	writes := func(m *model) { m.noteTransfer(m.service, Transfer{Sends: true, Stores: true}, m.now) }
 	for name, test := range map[string]struct {
 		leeway runclock.Leeway
 		chore  chore
 		wide   bool
 	}{
-		"an idle service":            {runclock.LateTicks, chore{pause: finalWait}, true},
-		"the same without leeway":    {runclock.NoLeeway, chore{pause: finalWait}, false},
-		"ticks without I/O":          {runclock.LateTicks, chore{pause: tick}, true},
-		"polls":                      {runclock.LatePolls, chore{pause: tick, do: poll}, true},
-		"a poll each second":         {runclock.LatePolls, chore{pause: second, do: poll}, true},
-		"polls during a fault":       {runclock.LateTicks, chore{pause: tick, do: poll}, false},
-		"polls every 10 ms":          {runclock.LatePolls, chore{pause: 10 * millisecond, do: poll}, false},
-		"polls that await an answer": {runclock.LatePolls, chore{pause: tick, do: longPoll}, false},
-		"a heartbeat through a file": {runclock.LatePolls, chore{pause: tick, do: writes}, false},
+		"an idle service":                     {runclock.LateTicks, chore{pause: finalWait}, true},
+		"the same without leeway":             {runclock.NoLeeway, chore{pause: finalWait}, false},
+		"a store's ticks without I/O":         {runclock.LateTicks, chore{pause: tick, inStore: true}, true},
+		"a store's replies to blocking reads": {runclock.LateTicks, chore{pause: tick, do: asks("BLPOP"), inStore: true}, false},
+		"the service's ticks without I/O":     {runclock.LateTicks, chore{pause: tick}, false},
+		"the service's polls":                 {runclock.LateTicks, chore{pause: tick, do: asks("LPOP")}, false},
 	} {
 		jumps := newModel(test.leeway).pass(finalWait, &test.chore)
 		least, most := 3800, 4100
@@ -116,29 +107,35 @@ func TestTheGrainGrowsOnlyPastHarmlessTimers(t *testing.T) {
 	}
 }
 
-func TestAHeartbeatBehindAPollKeepsItsPeriod(t *testing.T) {
+func TestAHeartbeatBehindAStoresTickKeepsItsPeriod(t *testing.T) {
 	for _, period := range []int64{1500 * millisecond, 2 * second, 3 * second, 10 * second, 45 * second} {
-		heartbeat := &chore{pause: period, do: asks("EXPIRE")}
-		newModel(runclock.LatePolls).pass(finalWait, heartbeat, &chore{pause: 100 * millisecond, do: asks("LPOP")})
+		heartbeat := &chore{pause: period, do: asks("PING"), inStore: true}
+		newModel(runclock.LateTicks).pass(finalWait, heartbeat)
 		if allowed := min(period, 2*second); heartbeat.latest > allowed {
 			t.Errorf("a heartbeat every %d ms was %d ms late", period/millisecond, heartbeat.latest/millisecond)
 		}
 	}
 }
 
-func TestALoopThatOnlySleepsKeepsItsCount(t *testing.T) {
-	m := newModel(runclock.LatePolls)
-	m.call = unix.SYS_CLOCK_NANOSLEEP
-	loop := &chore{pause: second}
-	m.pass(longOutage, loop)
-	if loop.count < 890 {
-		t.Errorf("%d sleeps of a second took 900 s", loop.count)
+func TestTheWideGrainTakesNoTurnFromAService(t *testing.T) {
+	for _, pause := range []int64{10 * millisecond, 100 * millisecond, second, 3 * second, 20 * second} {
+		for name, do := range map[string]func(*model){"tick": nil, "request": asks("EXPIRE")} {
+			fine := chore{pause: pause, do: do}
+			wide := fine
+			newModel(runclock.NoLeeway).pass(finalWait, &fine)
+			newModel(runclock.LateTicks).pass(finalWait, &wide)
+			if wide.count < fine.count*99/100 { // each jump of the model adds a millisecond
+				t.Errorf("a %s every %d ms came %d times instead of %d", name, pause/millisecond, wide.count, fine.count)
+			}
+			if wide.latest > largestGrain {
+				t.Errorf("a %s every %d ms was %d ms late", name, pause/millisecond, wide.latest/millisecond)
+			}
+		}
 	}
 }
 
 func TestAStoreTicksBeforeItsClientTimesOut(t *testing.T) {
-	m := newModel(runclock.LatePolls)
-	m.transfer(true, "BLPOP")
+	m := newModel(runclock.LateTicks)
 	m.pass(longOutage, &chore{pause: finalWait})
 	m.sleep(m.service, m.now+5*second)
 	m.sleep(m.threads[2], m.now+100*millisecond)
@@ -147,10 +144,10 @@ func TestAStoreTicksBeforeItsClientTimesOut(t *testing.T) {
 	}
 }
 
-func TestTheHeartbeatsOfAClusterAreNoPolls(t *testing.T) {
-	m := newModel(runclock.LatePolls)
+func TestTheHeartbeatsOfAClusterKeepTheirPeriod(t *testing.T) {
+	m := newModel(runclock.LateTicks)
 	m.network = network{owned: map[uint32]*process{1: m.threads[2].process}, ends: []socket{{inode: 1}}}
-	heartbeat := &chore{pause: 500 * millisecond, do: func(m *model) {
+	heartbeat := &chore{pause: 500 * millisecond, inStore: true, do: func(m *model) {
 		m.network.ends[0].Sent++
 		m.noteLinks(m.now)
 	}}

@@ -11,15 +11,10 @@ import (
 
 // This file learns what the processes do again and again in a quiet wait.
 //
-// An event loop shows only its earliest timer, so a tick of 100 ms hides the renewal of a lease every
-// 3 s. The renewal shows in the traffic, though, and its period stands in for the hidden timer.
+// An event loop shows only its earliest timer, so a broker's tick of 100 ms hides its heartbeat every
+// 3 s. The heartbeat shows in the traffic, though, and its period stands in for the hidden timer.
 
 const (
-	// A beat is a poll once it has come pollStreak times in a row within pollGap. It stops being one
-	// when a jump of more than the fine grain does not bring it.
-	pollStreak, pollGap = 8, largestGrain * 5 / 4
-	// pollStretch limits how much slower a poll gets, so that the polls of an hour amount to about a minute's.
-	pollStretch = 80
 	// An overdue beat may be late by this fraction of the time for which it has been overdue.
 	overdueDivisor = 4
 	// forgetAfter is the period from which the widest grain is a negligible delay.
@@ -39,42 +34,15 @@ type beatKey struct {
 
 // beat is a transfer that may recur.
 type beat struct {
-	last    int64 // when it last came
-	review  int   // the number of reviews before that
-	period  int64 // its shortest gap since the latest sign of work, or 0
-	mayPoll bool
-
-	streak      int
-	streakBegan int64
-	interval    int64 // its mean gap in its quickest streak, or 0
-}
-
-func (b *beat) isPoll() bool { return b.mayPoll && b.streak >= pollStreak }
-
-// lower returns the lower of two lengths, of which the first is 0 if it is unknown.
-func lower(known, measured int64) int64 {
-	if known == 0 {
-		return measured
-	}
-	return min(known, measured)
+	last   int64 // when it last came
+	review int   // the number of reviews before that
+	period int64 // its shortest gap since the latest sign of work, or 0
 }
 
 // recur records that the beat has come again after the processes have slept.
 func (b *beat) recur(now int64) {
-	gap := now - b.last
-	b.period = lower(b.period, gap)
-	switch {
-	case b.streak >= pollStreak:
-	case gap > pollGap:
-		b.streak = 0
-	case b.streak == 0:
-		b.streak = 1
-		b.streakBegan = b.last
-	default:
-		b.streak++
-		if b.streak == pollStreak {
-			b.interval = lower(b.interval, (now-b.streakBegan)/pollStreak)
-		}
+	if gap := now - b.last; b.period == 0 || gap < b.period {
+		b.period = gap
 	}
 }
 
@@ -89,15 +57,13 @@ type routine struct {
 	beats   map[beatKey]*beat
 	excess  beat // stands for all beats beyond mostBeats
 	reviews int
-	pollers map[*process]bool     // as of the latest review, the processes with a poll that pollStretch protects
 	traffic map[connection]uint64 // the bytes of the links at the latest survey
 }
 
-// add records a transfer, and returns its beat. The gaps during work say nothing about its period.
-func (r *routine) add(key beatKey, now int64, quiet bool) *beat {
+// add records a transfer. The gaps during work say nothing about its period.
+func (r *routine) add(key beatKey, now int64, quiet bool) {
 	if r.beats == nil {
 		r.beats = map[beatKey]*beat{}
-		r.pollers = map[*process]bool{}
 	}
 	b := r.beats[key]
 	switch {
@@ -114,28 +80,19 @@ func (r *routine) add(key beatKey, now int64, quiet bool) *beat {
 	}
 	b.last = now
 	b.review = r.reviews
-	return b
 }
 
 // review records that all processes sleep, and returns the time beyond which the beats allow no wide jump.
-func (r *routine) review(now int64, leeway runclock.Leeway) (limit int64) {
+func (r *routine) review(now int64) (limit int64) {
 	r.reviews++
-	clear(r.pollers)
 	limit = never
 	if r.excess.last != 0 {
 		limit = r.excess.expectedAt(now)
 	}
 	for key, b := range r.beats {
-		if now-b.last > pollGap {
-			b.streak = 0
-		}
-		switch {
-		case now-b.last > forgetAfter:
+		if now-b.last > forgetAfter {
 			delete(r.beats, key)
-		case b.isPoll() && leeway == runclock.LatePolls && pollStretch*b.interval >= largestGrain:
-			r.pollers[key.process] = true
-			limit = min(limit, now+pollStretch*b.interval)
-		default:
+		} else {
 			limit = min(limit, b.expectedAt(now))
 		}
 	}
@@ -163,35 +120,13 @@ func shapeOf(data []byte) uint32 {
 func (k *Keeper) NoteTransfer(tid int, t Transfer) { k.noteTransfer(k.threads[tid], t, k.Now()) }
 
 func (k *Keeper) noteTransfer(th *thread, t Transfer, now int64) {
-	p := th.process
-	th.transferredAt = now
-	var b *beat
 	if k.pace.Leeway != runclock.NoLeeway {
-		b = k.routine.add(beatKey{process: p, target: t.Target, sends: t.Sends, shape: shapeOf(t.Data)}, now, k.pace.Quiet > 0)
-		b.mayPoll = !t.Stores
+		k.routine.add(beatKey{process: th.process, target: t.Target, sends: t.Sends, shape: shapeOf(t.Data)}, now, k.pace.Quiet > 0)
 	}
-	if !t.Sends || t.Conn == 0 {
-		delete(p.unanswered, t.Conn)
-		return
-	}
-	if p.unanswered == nil || len(p.unanswered) >= mostBeats { // only TCP connections are seen to close
-		p.unanswered = map[uint64]*beat{}
-	}
-	p.unanswered[t.Conn] = b
-}
-
-// awaitsPoll reports whether a process sleeps while one of its polls has no answer.
-func (p *process) awaitsPoll() bool {
-	for _, b := range p.unanswered {
-		if b != nil && b.isPoll() {
-			return true
-		}
-	}
-	return false
 }
 
 // noteLinks records the traffic among the processes whose calls are not traced, such as the heartbeats
-// of a cluster. It is never taken for a poll.
+// of a cluster.
 func (k *Keeper) noteLinks(now int64) {
 	if k.pace.Leeway == runclock.NoLeeway {
 		return
