@@ -34,10 +34,9 @@ func (l *runner) watchStarvation(process string) {
 		}
 		return m.Read(l.Host.Pid(ctx, process))
 	}
-	shortest := meterEvery / starvedShare
+	const shortest = meterEvery - meterEvery/starvedShare // no time is skipped during a reading
 	if host, ok := l.Host.(Metering); ok {
 		read = host.Meter
-		shortest = meterEvery - shortest // no time is skipped while the host is asked
 	}
 	for last := runclock.Real(); wait.Sleep(l.ctx, meterEvery); {
 		length := runclock.RealSince(last)
