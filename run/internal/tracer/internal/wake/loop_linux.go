@@ -20,10 +20,11 @@ const repeatEvery = time.Millisecond
 
 // Loop belongs to the thread that created it. Only Interrupt may be called from another one.
 type Loop struct {
-	tid     int
-	timer   int32
-	sockets []*Socket
-	polled  []unix.PollFd
+	tid        int
+	timer      int32
+	sockets    []*Socket
+	polled     []unix.PollFd
+	justPolled bool // a Wait has found no socket ready, and a tracee has ended it
 }
 
 // NewLoop returns the Loop of the calling thread, which must be locked to its goroutine.
@@ -61,6 +62,9 @@ func (l *Loop) Wait(limit time.Duration) (tid int, status unix.WaitStatus, err e
 	// Go's runtime would answer each blocking call with a dozen wake-ups of its own threads. The timer
 	// bounds the time for which a raw call keeps the runtime waiting.
 	changed, _, errno := unix.RawSyscall6(unix.SYS_WAIT4, anyChild, uintptr(unsafe.Pointer(&status)), uintptr(options), 0, 0, 0)
+	if limit > 0 {
+		l.justPolled = options == unix.WALL && errno == 0
+	}
 	switch errno {
 	case 0:
 		return int(changed), status, nil
@@ -101,9 +105,12 @@ func (l *Loop) poll() bool {
 	return ready > 0 || errno != 0
 }
 
-// Exchange reads and writes all that the sockets allow, and calls their receivers.
+// Exchange reads and writes all that the sockets allow, and calls their receivers. Between two stops of
+// tracees, it leaves the polling to Wait.
 func (l *Loop) Exchange() {
-	if !l.poll() {
+	skip := l.justPolled
+	l.justPolled = false
+	if skip || !l.poll() {
 		return
 	}
 	for i, state := range slices.Clone(l.polled) {
