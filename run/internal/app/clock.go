@@ -103,6 +103,9 @@ func (a *App) leeway() runclock.Leeway {
 func (a *App) keepExact() {
 	const slack = 100 * time.Millisecond // saves most requests, each of which stops this process
 	const endless = 1000 * time.Hour
+	if a.Quiet() && !a.listsEffects() {
+		a.reading.wake() // its pause has grown with the quiet time
+	}
 	c := &a.clock
 	if !c.coarse && c.exactUntil.IsZero() {
 		c.exactUntil = time.Now().Add(endless)

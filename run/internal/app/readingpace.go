@@ -58,8 +58,10 @@ func (a *App) nextPause(took time.Duration, failed bool) time.Duration {
 	case !a.Skips() && a.Plan.Standard != nil && a.listsEffects() && !draining && !failed:
 		// Standard faults wait for effects, so they are read as often as a quarter of the time allows.
 		return min(max(3*took, readEffectsSoonest), readEffectsEvery)
-	case !a.Skips() || !a.listsEffects() && !draining:
+	case !a.Skips():
 		return readEffectsEvery
+	case !a.listsEffects() && !draining: // the effects arrive as messages; keepExact ends a long pause
+		return min(max(time.Since(a.clock.exactUntil), readEffectsEvery), longestPause)
 	case r.lazy:
 		return longestPause
 	case draining && r.ledger.OnlyWatches():
