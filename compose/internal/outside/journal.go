@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 	"unicode"
 
 	"pestle/scenarios"
@@ -32,6 +33,13 @@ type Call struct {
 // operation is what all calls with one idempotency key do once.
 type operation struct{ method, host, path, key string }
 
+// firstCall is what is remembered of an operation.
+type firstCall struct {
+	keyTerms
+	id string
+	at time.Time
+}
+
 type journal struct {
 	effects scenarios.CallPattern
 
@@ -39,13 +47,13 @@ type journal struct {
 	calls   []Call
 	kept    int // the size of their texts
 	listing []byte
-	issued  int                  // the number of ids
-	ids     map[operation]string // the id that each has got
+	issued  int // the number of ids
+	first   map[operation]firstCall
 }
 
 // record adds a call, and returns the id for its response. A repeat of an operation gets the first
-// call's id, and is no further effect.
-func (j *journal) record(c Call) (id string) {
+// call's id, and is no further effect. It is not accepted if its parameters have changed.
+func (j *journal) record(c Call, terms keyTerms) (id string, accepted bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.kept < maxKept {
@@ -53,21 +61,21 @@ func (j *journal) record(c Call) (id string) {
 		j.calls = append(j.calls, c)
 	}
 	op := operation{c.Method, c.Host, c.Path, c.Key}
-	if earlier, repeats := j.ids[op]; repeats {
-		return earlier
+	if earlier, known := j.first[op]; known && time.Since(earlier.at) < earlier.life {
+		return earlier.id, earlier.parameters == terms.parameters
 	}
 	j.issued++
 	id = fmt.Sprintf("out%06d", j.issued) // one word, which looks like no input's id
-	if j.ids == nil {
-		j.ids = map[operation]string{}
+	if j.first == nil {
+		j.first = map[operation]firstCall{}
 	}
 	if c.Key != "" {
-		j.ids[op] = id
+		j.first[op] = firstCall{terms, id, time.Now()}
 	}
 	if j.effects.Matches(c.Method, c.Host, c.Path) {
 		j.listing = append(j.listing, c.Text+"\n"...)
 	}
-	return id
+	return id, true
 }
 
 // Calls returns the calls so far, oldest first, including those that repeat an idempotency key.
@@ -81,7 +89,7 @@ func (s *StandIn) Calls() []Call {
 }
 
 // Effects returns the text of each call that Options.Effects selects on a line of its own, oldest
-// first. Of the calls with one idempotency key it has the first. The caller must not change the result.
+// first. It omits the repeats of a remembered idempotency key. The caller must not change the result.
 func (s *StandIn) Effects() []byte {
 	if s == nil {
 		return nil

@@ -73,7 +73,7 @@ func (m *mailSession) Data(r io.Reader) error {
 		return err
 	}
 	text := oneLine(scenarios.MailMethod, m.from.host, strings.Join(m.envelope, " "), mailText(message))
-	m.journal.record(Call{Service: m.from.service, Method: scenarios.MailMethod, Host: m.from.host, Text: text})
+	m.journal.record(Call{Service: m.from.service, Method: scenarios.MailMethod, Host: m.from.host, Text: text}, keyTerms{})
 	return nil
 }
 

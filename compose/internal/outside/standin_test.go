@@ -343,7 +343,8 @@ func FuzzACallIsOneLine(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, body []byte) {
 		r := &http.Request{URL: &url.URL{RawQuery: string(body)}, Header: http.Header{"Content-Type": {form}}}
-		for _, text := range []string{callOf(r, body, route{}).Text, oneLine(mailText(body))} {
+		call, _ := callOf(r, body, route{})
+		for _, text := range []string{call.Text, oneLine(mailText(body))} {
 			if strings.ContainsAny(text, "\r\n") {
 				t.Errorf("%q has several lines", text)
 			}

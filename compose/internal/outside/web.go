@@ -31,9 +31,6 @@ var defaultResponse = scenarios.OutsideResponse{Status: http.StatusOK, Body: `{"
 // omittedHeaders hold secrets, or numbers that could be taken for the id of an input.
 var omittedHeaders = regexp.MustCompile(`(?i)^(accept.*|(proxy-)?authorization|baggage|connection|content-(encoding|length|type)|cookie|.*date|expect|keep-alive|.*time(stamp)?|.*trace.*|.*user-agent|.*version|.*api-?key|.*telemetry|.*retry.*|amz-sdk-.*|x-stainless-.*)$`)
 
-// keyName matches the names of the headers, parameters and JSON fields that hold an idempotency key.
-var keyName = regexp.MustCompile(`(?i)idempoten(cy|ce|t)[-_]?(key|token|id)$|^(paypal-request-id|repeatability-request-id|client(request)?token|messagededuplicationid)$`)
-
 func (s *StandIn) newWebServer() *http.Server {
 	return &http.Server{ //nolint:gosec // it has no timeout, because a fault may hold a client for any time
 		Handler:  http.HandlerFunc(s.answer),
@@ -59,8 +56,12 @@ func (s *StandIn) answer(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "the request is incomplete", http.StatusBadRequest)
 		return
 	}
-	call := callOf(r, body, from)
-	id := s.journal.record(call)
+	call, terms := callOf(r, body, from)
+	id, accepted := s.journal.record(call, terms)
+	if !accepted {
+		respond(w, reusedKeyResponse, "")
+		return
+	}
 	response := defaultResponse
 	matches := func(o scenarios.OutsideResponse) bool { return o.To.Matches(call.Method, call.Host, call.Path) }
 	if i := slices.IndexFunc(s.options.Responses, matches); i >= 0 {
@@ -91,7 +92,7 @@ func respond(w http.ResponseWriter, response scenarios.OutsideResponse, id strin
 	_, _ = w.Write(body) // the client may be gone, and some statuses have no body
 }
 
-func callOf(r *http.Request, body []byte, from route) Call {
+func callOf(r *http.Request, body []byte, from route) (Call, keyTerms) {
 	host := strings.TrimSuffix(strings.ToLower((&url.URL{Host: r.Host}).Hostname()), ".")
 	c := Call{Service: from.service, Method: r.Method, Host: cmp.Or(host, from.host), Path: r.URL.Path}
 	texts := []string{c.Method, c.Host + c.Path, unescape(r.URL.RawQuery)}
@@ -101,6 +102,7 @@ func callOf(r *http.Request, body []byte, from route) Call {
 		}
 	}
 	text := string(decompress(r.Header.Get("Content-Encoding"), body))
+	parameters := parametersOf(r, text)
 	fields := jsonFields(text)
 	// Some clients call every body a form.
 	if fields == nil && strings.Contains(r.Header.Get("Content-Type"), "x-www-form-urlencoded") {
@@ -108,18 +110,9 @@ func callOf(r *http.Request, body []byte, from route) Call {
 		text = unescape(text)
 	}
 	c.Text = oneLine(append(texts, text)...)
-	c.Key = cmp.Or(keyIn(r.Header), keyIn(r.URL.Query()), keyIn(fields))
-	return c
-}
-
-// keyIn returns the idempotency key among some fields, or "".
-func keyIn(fields map[string][]string) string {
-	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		if keyName.MatchString(name) && fields[name][0] != "" {
-			return fields[name][0]
-		}
-	}
-	return ""
+	name, key := keyIn(r.Header, r.URL.Query(), fields)
+	c.Key = key
+	return c, termsOf(name, parameters)
 }
 
 // jsonFields returns the texts and numbers at the top of a JSON object, or nil for any other text.
