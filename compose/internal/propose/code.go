@@ -196,10 +196,15 @@ func closeness(from, to *file, qualifier string) int {
 		shared++
 	}
 	const named = 1000 // more than any path's length
-	if qualifier != "" && strings.HasSuffix(squeezed(to.module()), squeezed(qualifier)) {
+	if namesModule(qualifier, to) {
 		return named + shared
 	}
 	return shared
+}
+
+// namesModule reports whether a qualifier has the name of a file's module.
+func namesModule(qualifier string, f *file) bool {
+	return qualifier != "" && strings.HasSuffix(squeezed(f.module()), squeezed(qualifier))
 }
 
 var separators = strings.NewReplacer("_", "", "-", "", ".", "", "/", "")

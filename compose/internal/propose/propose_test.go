@@ -69,6 +69,20 @@ func TestTheBestProposal(t *testing.T) {
 	}
 }
 
+func TestAnAmbiguousHandlerGetsNoBody(t *testing.T) {
+	handler := func(field string) *fstest.MapFile {
+		return &fstest.MapFile{Data: []byte("func (h *H) Create(w W, r *R) {\n\tr.FormValue(\"" + field + "\")\n}\n")}
+	}
+	for variable, want := range map[string]string{"usrHandler": "curl -X POST http", "users": "nickname"} {
+		routes := &fstest.MapFile{Data: []byte("func main() {\n\tr.Post(\"/users\", " + variable + ".Create)\n}\n")}
+		dir := fstest.MapFS{"main.go": routes, "orders.go": handler("order_ref"), "users.go": handler("nickname")}
+		got := For([]Service{{Name: "api", Code: []*Tree{Read(dir, ".")}}})[0].Examples[0]
+		if !strings.Contains(got, want) {
+			t.Errorf("%s.Create: got %s, want %q in it", variable, got, want)
+		}
+	}
+}
+
 func TestTheSearchIsBounded(t *testing.T) {
 	dir := fstest.MapFS{"link.py": {Mode: fs.ModeSymlink, Data: []byte("0.py")}, "large.py": {Data: make([]byte, largestFile+1)}}
 	if tree := Read(dir, "."); len(tree.files) > 0 {

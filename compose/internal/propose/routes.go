@@ -2,6 +2,7 @@ package propose
 
 import (
 	"cmp"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -56,6 +57,9 @@ func (t *Tree) findRoutes() []route {
 	for i := range list {
 		list[i].distance = t.distanceToQueue(list[i].handler)
 		list[i].request = t.requestOf(list[i])
+		if t.isAmbiguous(list[i].handler) {
+			list[i].fields = nil
+		}
 	}
 	for _, documented := range t.documentedRoutes() { // a document knows the request best, and the code knows the queue
 		i := slices.IndexFunc(list, func(r route) bool { return shapeOf(r.path) == shapeOf(documented.path) })
@@ -100,6 +104,27 @@ func (t *Tree) handlerIn(at place, argument string) []excerpt {
 		return code
 	}
 	return append(code, t.used(code, map[place]bool{})...)
+}
+
+// isAmbiguous reports whether a handler is given by a name that fits several definitions equally well.
+func (t *Tree) isAmbiguous(handler []excerpt) bool {
+	if len(handler) == 0 || strings.ContainsAny(handler[0].text, "{\n") {
+		return false
+	}
+	from := handler[0].place
+	return slices.ContainsFunc(identifier.FindAllString(handler[0].text, mostMatches), func(dotted string) bool {
+		name := lastName(dotted)
+		qualifier := lastName(strings.TrimSuffix(dotted, "."+name))
+		chosen, found := t.define(from, qualifier, name)
+		if !found || name == dotted {
+			return false
+		}
+		isSingledOut := chosen.file == from.file || namesModule(qualifier, chosen.file)
+		return slices.ContainsFunc(t.definitions()[name], func(other place) bool {
+			isAsClose := path.Dir(other.file.path) == path.Dir(chosen.file.path) || closeness(from.file, other.file, "") == closeness(from.file, chosen.file, "")
+			return other != chosen && (other.file == chosen.file || isAsClose && !isSingledOut)
+		})
+	})
 }
 
 // router is a variable to which routes are added. Without a name, it is the one that its file exports.
