@@ -3,7 +3,10 @@ package compose
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
+
+	"pestle/internal/wait"
 )
 
 // This file ends a run: it stops the pods and removes the Docker objects.
@@ -16,16 +19,31 @@ const closeWithin = 4 * time.Minute
 func (c *connection) removeRun(o runObjects) error {
 	ctx, cancel := context.WithTimeout(context.Background(), closeWithin)
 	defer cancel()
-	runs, err := c.engine.Runs(ctx)
-	if err != nil {
-		return err
-	}
-	for _, r := range runs {
-		if r.ID == o.run && r.Owner == o.labels[labelOwner] {
-			err = errors.Join(err, c.engine.Remove(ctx, r))
-		}
-	}
+	_, err := c.engine.Clear(ctx, o.isRun)
 	return err
+}
+
+// isRun reports whether a listed run is the one that has these objects.
+func (o runObjects) isRun(r Run) bool { return r.ID == o.run && r.Owner == o.labels[labelOwner] }
+
+// abandonedQuiet is the time without a new object after which the engine is taken to have no request left.
+const abandonedQuiet = 2 * time.Second
+
+// awaitAbandoned waits until the objects of a run no longer change. When Compose fails or is ended, the
+// engine still completes its requests, and a late container would bring back its volumes without labels.
+func (c *connection) awaitAbandoned(o runObjects) {
+	ctx, cancel := context.WithTimeout(context.Background(), callWithin)
+	defer cancel()
+	var earlier string
+	for {
+		runs, err := c.engine.Runs(ctx)
+		at := slices.IndexFunc(runs, o.isRun)
+		if err != nil || at < 0 || runs[at].Words() == earlier { // the removal reports an error
+			return
+		}
+		earlier = runs[at].Words()
+		wait.Sleep(ctx, abandonedQuiet)
+	}
 }
 
 // killAll ends all processes, so that their files are complete, and disconnects. It removes nothing.

@@ -141,7 +141,9 @@ func (r *launcher) createProject(ctx context.Context) error {
 	if err := r.attachDisks(creating, model); err != nil {
 		return err
 	}
+	defer context.AfterFunc(ctx, cancel)()
 	if err := model.Create(creating); err != nil {
+		r.awaitAbandoned(*o)
 		return err
 	}
 	return r.upload(ctx, model)

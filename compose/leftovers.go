@@ -213,19 +213,43 @@ func (e *Engine) Remove(ctx context.Context, r Run) error {
 		}))
 	}
 	errs := []error{removeContainers(false)}
+	// A container that has appeared since the listing would keep an object in use for good.
+	removeUsed := func(what string, remove func(context.Context) error) error {
+		return removeWithRetry(ctx, what, func(ctx context.Context) error {
+			err := remove(ctx)
+			if err != nil && isInUse(err) {
+				e.removeLatecomers(ctx, r)
+			}
+			return err
+		})
+	}
 	for _, name := range r.Networks {
-		errs = append(errs, removeWithRetry(ctx, "network "+name, func(ctx context.Context) error { return e.api.NetworkRemove(ctx, name) }))
+		errs = append(errs, removeUsed("network "+name, func(ctx context.Context) error { return e.api.NetworkRemove(ctx, name) }))
 	}
 	for _, name := range r.Volumes {
-		errs = append(errs, removeWithRetry(ctx, "volume "+name, func(ctx context.Context) error { return e.api.VolumeRemove(ctx, name, false) }))
+		errs = append(errs, removeUsed("volume "+name, func(ctx context.Context) error { return e.api.VolumeRemove(ctx, name, false) }))
 	}
 	if errors.Join(errs...) == nil { // no volume names a loop device any more
 		errs = append(errs, removeContainers(true))
 	}
 	for _, name := range r.Images {
-		errs = append(errs, removeWithRetry(ctx, "image "+name, func(ctx context.Context) error { return e.removeImage(ctx, name) }))
+		errs = append(errs, removeUsed("image "+name, func(ctx context.Context) error { return e.removeImage(ctx, name) }))
 	}
 	return errors.Join(errs...)
+}
+
+// removeLatecomers tries once to remove the containers of a run that r does not list. The caller's next
+// try shows whether that has helped.
+func (e *Engine) removeLatecomers(ctx context.Context, r Run) {
+	runs, _ := e.Runs(ctx)
+	for _, now := range runs {
+		isSameRun := now.ID == r.ID && now.Owner == r.Owner && now.State == r.State
+		for _, name := range now.Containers {
+			if isSameRun && !slices.Contains(r.Containers, name) {
+				_ = e.api.ContainerRemove(ctx, name, container.RemoveOptions{Force: true, RemoveVolumes: true})
+			}
+		}
+	}
 }
 
 // removeImage removes an image, and the steps of its build that added a run's labels. The earlier
