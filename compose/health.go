@@ -22,6 +22,9 @@ const (
 	firstListenWithin = time.Minute      // for a server to open a port before its first health check
 	// unawaitedPause limits the pause between the checks of a service that Compose would not wait for.
 	unawaitedPause = 30 * time.Second
+	// inheritedWithin is how long a check that a service only inherits may fail. With one more pause, it
+	// is less than the time in which an instance must be ready.
+	inheritedWithin = time.Minute
 )
 
 // firstChecks spaces the health checks of a service that has not yet passed one.
@@ -58,7 +61,7 @@ func (h *projectHost) Healthy(ctx context.Context, process string) error {
 	}
 	err := s.pod.process.await(ctx)
 	switch {
-	case err != nil:
+	case err != nil, s.unchecked.Load():
 	case s.Health != nil && s.wasHealthy.Load():
 		err = h.runHealthCheck(ctx, s)
 	case s.Health != nil:
@@ -75,8 +78,7 @@ func (h *projectHost) Healthy(ctx context.Context, process string) error {
 // allows for. PostgreSQL's check, for one, passes on the temporary server that sets up the database.
 func (h *projectHost) checkFirstStart(ctx context.Context, s *service) error {
 	pauseAt := s.Health.PauseAt
-	awaited := slices.ContainsFunc(h.services, func(other *service) bool { return other.Needs[s.Service] == stack.Healthy })
-	if !awaited {
+	if !h.isAwaited(s) {
 		pauseAt = func(age time.Duration) time.Duration { return min(s.Health.PauseAt(age), unawaitedPause) }
 	}
 	return s.firstChecks.runIfDue(s.pod.process.startTime(), time.Now, pauseAt, func() error {
@@ -85,8 +87,36 @@ func (h *projectHost) checkFirstStart(ctx context.Context, s *service) error {
 				return err
 			}
 		}
-		return h.runHealthCheck(ctx, s)
+		err := h.runHealthCheck(ctx, s)
+		hasFailed := err != nil && ctx.Err() == nil && !s.pod.process.isDown()
+		if hasFailed && h.isCheckForeign(s, time.Since(s.pod.process.startTime())) {
+			h.dropHealthCheck(s.Service)
+			return nil
+		}
+		return err
 	})
+}
+
+// isAwaited reports whether Compose would wait for a service's health.
+func (h *projectHost) isAwaited(s *service) bool {
+	return slices.ContainsFunc(h.services, func(other *service) bool { return other.Needs[s.Service] == stack.Healthy })
+}
+
+// isCheckForeign reports whether a check that still fails at an age is meant for another program of the
+// image, as an API's is in a worker. The warm-up then shows whether the service works.
+func (h *projectHost) isCheckForeign(s *service, age time.Duration) bool {
+	hasPassed := slices.ContainsFunc(h.services, func(other *service) bool { return other.Service == s.Service && other.wasHealthy.Load() })
+	return s.Inherits && isInstance(s.pod.Process) && !h.isAwaited(s) && !hasPassed && age >= inheritedWithin
+}
+
+// dropHealthCheck makes each container of a service count as ready once it has started.
+func (h *projectHost) dropHealthCheck(name string) {
+	for _, s := range h.services {
+		if s.Service == name {
+			s.unchecked.Store(true)
+		}
+	}
+	h.options.Progress("note: " + name + " fails the health check of its image, for which nothing waits, so it counts as ready once it has started; to save this wait, give it healthcheck: {disable: true}")
 }
 
 func (h *projectHost) runHealthCheck(ctx context.Context, s *service) error {

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"pestle/compose/internal/stack"
+	"pestle/faults"
+	"pestle/scenarios"
 )
 
 func TestFirstChecksRunWhenTheEngineWouldRunThem(t *testing.T) {
@@ -45,5 +47,36 @@ func TestFirstChecksRunWhenTheEngineWouldRunThem(t *testing.T) {
 				t.Errorf("the checks ran after %v s, want %v", ran, c.want)
 			}
 		})
+	}
+}
+
+func TestOnlyAnInheritedCheckThatNothingWaitsForIsDropped(t *testing.T) {
+	for name, c := range map[string]struct {
+		own, store, awaited, replicaPassed, young bool
+		want                                      bool
+	}{
+		"a worker with the API's image": {want: true},
+		"its own check":                 {own: true},
+		"a store":                       {store: true},
+		"a service waits for it":        {awaited: true},
+		"a replica has passed it":       {replicaPassed: true},
+		"it may still be starting":      {young: true},
+	} {
+		unit := stack.Unit{Service: "worker", Inherits: !c.own}
+		worker := newService(unit, &pod{Process: scenarios.Process{Role: faults.Application, Store: c.store}})
+		replica := newService(unit, nil)
+		replica.wasHealthy.Store(c.replicaPassed)
+		api := newService(stack.Unit{Service: "api", Needs: map[string]string{"worker": stack.Started}}, nil)
+		if c.awaited {
+			api.Needs["worker"] = stack.Healthy
+		}
+		age := inheritedWithin
+		if c.young {
+			age -= time.Second
+		}
+		h := &projectHost{services: []*service{worker, replica, api}}
+		if got := h.isCheckForeign(worker, age); got != c.want {
+			t.Errorf("%s: the check is dropped: %v, want %v", name, got, c.want)
+		}
 	}
 }

@@ -45,6 +45,7 @@ type service struct {
 	stopping   atomic.Bool
 	launched   atomic.Bool
 	wasHealthy atomic.Bool
+	unchecked  atomic.Bool // its image's health check has turned out not to apply to it
 	lasted     atomic.Bool // one of its starts has shown that it works under its tracer
 	restarts   atomic.Int32
 

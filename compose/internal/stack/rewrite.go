@@ -52,6 +52,7 @@ type Unit struct {
 	SetsUp    bool              // it seems to prepare other services and then end
 	Restart   string            // no, on-failure or always
 	Health    *HealthCheck      // nil if it has none
+	Inherits  bool              // only its image declares its health check
 	PostStart []Hook
 	Ports     []string
 	Disks     map[string]int // the number of the disk at each path that can lose power
@@ -140,6 +141,7 @@ func (m *Model) addUnit(s *Service, p scenarios.Process) {
 		Late: slices.ContainsFunc(m.WithDependencies(s.Name), m.handlesInputs), Job: m.IsJob(s), Restart: s.restartPolicy(),
 		Health: s.healthCheck(image.HealthCheck), PostStart: s.PostStart, Disks: m.disksOf(s, p),
 	}
+	u.Inherits = len(s.Healthcheck.Test) == 0
 	u.SetsUp = p.Role == "" && s.SetsUp()
 	for name, d := range s.DependsOn {
 		if u.Needs[name] = cmp.Or(d.Condition, Started); d.Required != nil && !*d.Required {
