@@ -44,6 +44,9 @@ func (l *Lesson) Draft(path learn.Path) (*Draft, error) {
 	if idle := slices.DeleteFunc(slices.Clone(l.Task.Services), func(s string) bool { return slices.Contains(handlersOf(path), s) }); len(idle) > 0 {
 		d.Notes = append(d.Notes, "The example did not reach "+strings.Join(idle, ", ")+", which will run without faults.")
 	}
+	if path.Effect.Early {
+		d.Warnings = append(d.Warnings, "No effect was seen to come after the answer. If your service works on after it answers, this test may miss a loss; then make application.effects list the result of that work.")
+	}
 	d.Warnings = append(d.Warnings, d.project.UnsetNotes()...)
 	d.Text = []byte(l.scenario(path))
 	return d, d.check()

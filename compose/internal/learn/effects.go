@@ -14,6 +14,7 @@ import (
 type reading struct {
 	records []record
 	calls   []Call
+	read    []*Store // the stores that could be read
 }
 
 // trace is what one input has left behind.
@@ -22,6 +23,7 @@ type trace struct {
 	marks    []mark
 	example  string    // the text of the input
 	readings []reading // the first is from before the workers could work on the input
+	answered *reading  // from just after the caller's answer; nil if workers were held
 }
 
 // placeOf returns the name of a record's table, key or field if the record has the mark, and otherwise "".
@@ -95,6 +97,8 @@ func (m mark) storedEffect(h history) (c candidate, found bool) {
 	}
 	c.Effect, found = find(h)
 	c.Returns = m.returns
+	c.peer = c.Service
+	c.label = m.labelOf(h.last()[0])
 	for c.reading = 1; found && c.reading < len(h)-1; c.reading++ {
 		if earlier, had := find(h[:c.reading+1]); had && earlier.What == c.What {
 			break
@@ -121,7 +125,7 @@ func (t *trace) callEffects(m mark) (list []candidate) {
 			list[at].Once = false // it is repeated without any fault
 			continue
 		}
-		c := candidate{Effect: Effect{What: "the call " + pattern, Calls: pattern, Returns: m.returns, Once: call.Method == http.MethodPost, rank: rankCall}}
+		c := candidate{Effect: Effect{What: "the call " + pattern, Calls: pattern, Returns: m.returns, Once: call.Method == http.MethodPost, rank: rankCall, peer: call.Host}}
 		c.reading = slices.IndexFunc(t.readings, func(r reading) bool { return len(r.calls) > held+i })
 		isCallback := strings.Contains(t.example, "//"+call.Host)
 		if isCallback || notification.MatchString(pattern) {

@@ -133,6 +133,7 @@ func (f *follower) read(ctx context.Context, held []string, earlier reading) rea
 		}
 		if err == nil {
 			r.records = append(r.records, s.parseDump(dump)...)
+			r.read = append(r.read, s)
 			continue
 		}
 		r.records = append(r.records, slices.DeleteFunc(slices.Clone(earlier.records), func(old record) bool { return old.store != s })...)
@@ -143,7 +144,7 @@ func (f *follower) read(ctx context.Context, held []string, earlier reading) rea
 var errHeld = errors.New("its service is held")
 
 // sendHeld sends an input while the workers are held, and reads the stores before it releases them.
-// Without workers, it reads the stores before the input.
+// Without workers, it reads the stores before the input, and again after its answer.
 func (f *follower) sendHeld(ctx context.Context, whileHeld func(*trace)) (t *trace, err error) {
 	f.world.BeginSample()
 	before := f.read(ctx, nil, reading{})
@@ -159,6 +160,9 @@ func (f *follower) sendHeld(ctx context.Context, whileHeld func(*trace)) (t *tra
 	t.readings = []reading{before}
 	if err != nil {
 		err = fmt.Errorf("the example was accepted once, but not again with a new id: %w", err)
+	}
+	if err == nil && len(f.workers) == 0 {
+		t.answered, err = f.readAtAnswer(ctx)
 	}
 	return t, cmp.Or(err, f.world.Hold(ctx, f.workers, false))
 }
@@ -176,8 +180,8 @@ func (f *follower) explore(ctx context.Context, within time.Duration) (t *trace,
 		}
 		f.noteContacts()
 		t.readings = append(t.readings, f.read(ctx, nil, t.readings[len(t.readings)-1]))
-		now := append(t.effects(), f.publishedTo()...)
-		if len(now) > len(found) {
+		now := append(t.effectsByAnswer(), f.publishedTo()...)
+		if len(withoutEarly(now)) > len(withoutEarly(found)) {
 			end = f.world.Now().Add(timeForMore(now[0]))
 		}
 		found = now
@@ -235,7 +239,12 @@ func (f *follower) confirm(ctx context.Context, found []Effect) (Path, error) {
 		return Path{}, f.explainMiss(t, "saw "+found[0].What+" once, but not for a further input")
 	}
 	f.world.EndSample(t.id)
-	p := Path{IDForm: f.idForm, Handlers: f.handlers(f.world.Steps()), Effect: checks[best].Effect}
+	steps := f.world.Steps()
+	p := Path{IDForm: f.idForm, Handlers: f.handlers(steps), Effect: checks[best].Effect}
+	if p.Effect.Early {
+		t.readings = append(t.readings[:1], reading{calls: f.world.Calls()})
+		p.Effect = chooseBySteps(checks[best:], t, steps)
+	}
 	for _, e := range found {
 		if e.What != p.Effect.What && e.rank != rankMessage && !slices.Contains(p.Others, e.What) {
 			p.Others = append(p.Others, e.What)
@@ -253,6 +262,9 @@ type check struct {
 // prepareChecks returns the checks that look for effects as a run will.
 func (f *follower) prepareChecks(ctx context.Context, found []Effect) (checks []check) {
 	const most = 6
+	if late := withoutEarly(found); len(late) > 0 {
+		found = late
+	}
 	slices.SortStableFunc(found, func(a, b Effect) int { return a.rank - b.rank })
 	for _, e := range found[:min(len(found), most)] {
 		c := check{Effect: e}

@@ -4,8 +4,8 @@
 //	example, err := learn.ParseExample(texts, os.ReadFile)
 //	path, err := learn.Follow(ctx, learn.Task{Example: example, Services: own, Stores: stores}, world)
 //
-// The effect is what appears only after the workers have been released. The package reaches the copy
-// only through a World.
+// The effect is what appears only after the workers have been released or, without workers, after the
+// caller's answer. The package reaches the copy only through a World.
 package learn
 
 import (
@@ -92,14 +92,17 @@ type Effect struct {
 	Returns string // the field of the answer whose id the effect has, or "" if it has the input's
 	Once    bool   // a repeat would do harm outside the project
 	Single  bool   // its listing has each input once, however often the work is done
+	Early   bool   // it was not seen to come after the caller's answer, so it may only record the request
 
 	Service string // where Command runs
 	Command []string
 	Calls   string
 	Topic   target.Names
 
-	rank   int  // lower for an effect that says more about the work
-	failed bool // it only shows that a job library has given the work up
+	rank   int    // lower for an effect that says more about the work
+	failed bool   // it only shows that a job library has given the work up
+	peer   string // the store or the outside host that has it
+	label  string // the name of its table, or the fixed start of its key
 }
 
 // The ranks of effects.
