@@ -19,6 +19,7 @@ import (
 
 	"pestle/compose/internal/stack"
 	"pestle/faults"
+	"pestle/internal/curl"
 	"pestle/internal/setup"
 	"pestle/scenarios"
 	"pestle/systems/target"
@@ -75,12 +76,12 @@ func (r *launcher) readProject(ctx context.Context) (err error) {
 	return err
 }
 
-// readCredentials passes on the variables and files of target.auth and of the inputs' headers,
+// readCredentials passes on the variables and files of target.auth and of the inputs' requests,
 // and returns the secrets in them.
 func (r *launcher) readCredentials(ctx context.Context) (secrets []string, err error) {
 	plan := r.Plan
 	auth := *cmp.Or(plan.Target.Auth, new(target.Auth))
-	for _, name := range append(auth.Variables(), plan.Workload.Application.HeaderVariables()...) {
+	for _, name := range append(auth.Variables(), requestVariables(plan.Workload.Application)...) {
 		value, err := r.copy.Credential(ctx, name)
 		if err != nil {
 			return nil, err
@@ -105,6 +106,18 @@ func (r *launcher) readCredentials(ctx context.Context) (secrets []string, err e
 	plan.Target.Auth = &auth
 	r.task.Plan = plan.Canonical()
 	return secrets, nil
+}
+
+// requestVariables lists the variables of the inputs and of the requests before them. a may be nil.
+func requestVariables(a *scenarios.Application) []string {
+	names := a.HeaderVariables()
+	if a.OwnInputs() && a.Send.HTTP != nil {
+		for _, command := range a.Send.HTTP.Before {
+			names = append(names, curl.Variables(command)...)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // createProject creates the containers of the copy, with their files. It starts none of them.

@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -20,6 +19,7 @@ import (
 	"pestle/compose/internal/stack"
 	"pestle/faults"
 	"pestle/internal/appnote"
+	"pestle/internal/curl"
 	"pestle/internal/wait"
 	"pestle/run/driver"
 	"pestle/scenarios"
@@ -31,7 +31,7 @@ import (
 // classroom is a learn.World.
 type classroom struct {
 	learn.Tracer
-	*http.Transport
+	curl.Transport
 	*lessonBroker
 	host *projectHost
 }
@@ -47,7 +47,7 @@ func (h *projectHost) followExample(ctx context.Context, plan scenarios.Plan, ta
 	if err := h.Prepare(ctx, layout); err != nil {
 		return err
 	}
-	c := &classroom{Tracer: tracer, Transport: &http.Transport{DisableKeepAlives: true}, host: h}
+	c := &classroom{Tracer: tracer, host: h}
 	c.lessonBroker, err = h.openBroker(ctx)
 	if err != nil {
 		return err

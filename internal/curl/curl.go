@@ -1,7 +1,6 @@
 // Package curl reads a request from a curl command, and makes such requests. It never runs a shell or curl.
 //
-//	words, err := curl.Words(`curl -d '{"order": "{id}"}' http://api:8000/orders`)
-//	request, err := curl.Parse(words, os.ReadFile)
+//	request, err := curl.Parse(`curl -d '{"order": "{id}"}' http://api:8000/orders`, os.ReadFile)
 package curl
 
 import (
@@ -26,6 +25,10 @@ type Request struct {
 	Method, URL string
 	Headers     map[string]string
 	Body        string
+
+	Variables []string // the names for which ${NAME} in the URL or the body is a variable, and no literal text
+	Follows   bool     // a Preparation follows its redirects
+	Insecure  bool     // its server's certificate is not verified
 }
 
 // Words splits one command as a shell would. A variable stays in its place, as ${NAME}.
@@ -92,26 +95,32 @@ var (
 	shortOptions = map[byte]string{
 		'X': "request", 'H': "header", 'd': "data", 'u': "user", 'b': "cookie", 'A': "user-agent", 'e': "referer", 'G': "get",
 		's': "silent", 'S': "show-error", 'i': "include", 'v': "verbose", 'f': "fail", 'L': "location", 'g': "globoff",
-		'o': "output", 'w': "write-out", 'm': "max-time", 'c': "cookie-jar",
+		'o': "output", 'w': "write-out", 'm': "max-time", 'c': "cookie-jar", 'k': "insecure",
 	}
-	switches = strings.Fields("get silent show-error include verbose fail fail-with-body location globoff compressed http1.1")
+	switches = strings.Fields("get silent show-error include verbose fail fail-with-body location globoff compressed http1.1 insecure")
 	ignored  = strings.Fields("output write-out max-time connect-timeout retry cookie-jar")
 )
 
 // parser holds what the options so far have said.
 type parser struct {
 	Request
-	data     []string
-	inQuery  bool
-	readFile func(string) ([]byte, error)
+	data      []string
+	inQuery   bool
+	asJSON    bool
+	variables []string // those of the whole command
+	readFile  func(string) ([]byte, error)
 }
 
 // Parse returns the request of a curl command. readFile reads the files that it names with @.
-func Parse(words []string, readFile func(string) ([]byte, error)) (Request, error) {
+func Parse(command string, readFile func(string) ([]byte, error)) (Request, error) {
+	words, err := Words(command)
+	if err != nil {
+		return Request{}, err
+	}
 	if len(words) == 0 || words[0] != "curl" {
 		return Request{}, errors.New("it must start with curl")
 	}
-	p := &parser{Request: Request{Headers: map[string]string{}}, readFile: readFile}
+	p := &parser{Request: Request{Headers: map[string]string{}}, variables: Variables(command), readFile: readFile}
 	for rest := words[1:]; len(rest) > 0; {
 		var name, value string
 		name, value, rest = nextOption(rest)
@@ -158,6 +167,9 @@ func (p *parser) apply(name, value string) error {
 	case "header":
 		header, text, found := strings.Cut(value, ":")
 		if !found {
+			header, found = strings.CutSuffix(value, ";") // curl's form of an empty header
+		}
+		if !found {
 			return fmt.Errorf("its header %q has no colon", value)
 		}
 		p.Headers[http.CanonicalHeaderKey(strings.TrimSpace(header))] = strings.TrimSpace(text)
@@ -172,17 +184,27 @@ func (p *parser) apply(name, value string) error {
 			return errors.New("its login has a variable; write -H 'Authorization: Basic ${NAME}' instead")
 		}
 		p.Headers["Authorization"] = "Basic " + base64.StdEncoding.EncodeToString([]byte(value))
-	case "data", "data-ascii", "data-binary", "json":
+	case "json":
+		p.asJSON = true
+		return p.addData(value)
+	case "data", "data-ascii", "data-binary":
 		return p.addData(value)
 	case "data-raw":
 		p.data = append(p.data, value)
 	case "data-urlencode":
+		if usedIn(value, p.variables) != nil {
+			return errors.New("its --data-urlencode has a variable; use -d, and give the variable the encoded value")
+		}
 		p.data = append(p.data, encodeField(value))
 	case "get":
 		p.inQuery = true
+	case "location":
+		p.Follows = true
+	case "insecure":
+		p.Insecure = true
 	default:
 		if !slices.Contains(switches, name) && !slices.Contains(ignored, name) {
-			return fmt.Errorf("Pestle does not know curl's option %q; it knows -X, -H, -d, --json, --data-urlencode, -G, -u and -b", name) //nolint:staticcheck // it is a name
+			return fmt.Errorf("Pestle does not know curl's option %q; it knows -X, -H, -d, --json, --data-urlencode, -G, -L, -k, -u and -b", name) //nolint:staticcheck // it is a name
 		}
 	}
 	return nil
@@ -208,16 +230,25 @@ func encodeField(field string) string {
 	return field[:at] + encodedPlaceholder.ReplaceAllString(url.QueryEscape(field[at:]), "{$1}")
 }
 
-var placeholder = regexp.MustCompile(`\{[\w.]+\}`)
+var placeholder = regexp.MustCompile(`\$?\{[\w.]+\}`)
 
 func (p *parser) complete() (Request, error) {
 	if p.URL == "" {
 		return Request{}, errors.New("it has no URL")
 	}
+	if strings.HasPrefix(p.URL, "${") {
+		return Request{}, errors.New("its URL starts with a variable; write the scheme and the host")
+	}
+	if p.asJSON {
+		for _, header := range []string{"Accept", "Content-Type"} {
+			p.Headers[header] = cmp.Or(p.Headers[header], "application/json")
+		}
+	}
 	if !strings.Contains(p.URL, "://") {
 		p.URL = "http://" + p.URL
 	}
 	p.Body = strings.Join(p.data, "&")
+	p.Variables = usedIn(p.URL+p.Body, p.variables)
 	if p.inQuery && p.Body != "" {
 		separator := "?"
 		if strings.Contains(p.URL, "?") {
@@ -239,12 +270,18 @@ func (p *parser) complete() (Request, error) {
 
 // String returns a curl command from which Parse returns the request again.
 func (r Request) String() string {
-	words := []string{"curl", "-X", Quote(r.Method), Quote(r.URL)}
+	words := []string{"curl", "-X", Quote(r.Method), r.quoteAroundVariables(r.URL)}
+	if r.Follows {
+		words = append(words, "--location")
+	}
+	if r.Insecure {
+		words = append(words, "--insecure")
+	}
 	for _, name := range slices.Sorted(maps.Keys(r.Headers)) {
 		words = append(words, "-H", Quote(name+": "+r.Headers[name]))
 	}
 	if r.Body != "" {
-		words = append(words, "--data-raw", Quote(r.Body))
+		words = append(words, "--data-raw", r.quoteAroundVariables(r.Body))
 	}
 	return strings.Join(words, " ")
 }

@@ -10,21 +10,17 @@ import (
 )
 
 func parse(command string) (Request, error) {
-	words, err := Words(command)
-	if err != nil {
-		return Request{}, err
-	}
-	return Parse(words, func(name string) ([]byte, error) { return []byte(`{"from": "` + name + `"}` + "\n"), nil })
+	return Parse(command, func(name string) ([]byte, error) { return []byte(`{"from": "` + name + `"}` + "\n"), nil })
 }
 
 func TestParse(t *testing.T) {
 	type headers = map[string]string
 	for command, want := range map[string]Request{
-		`curl -d "{\"email\": \"{id}@example.org\"}" http://api:8000/signup`: {"POST", "http://api:8000/signup", headers{}, `{"email": "{id}@example.org"}`},
-		"curl -sSXPUT api/x \\\n -H \"x-key: $KEY\" --json '{\"n\": {id}}'":  {"PUT", "http://api/x", headers{"X-Key": "${KEY}"}, `{"n": {id}}`},
-		`curl api --data-urlencode 'to={id} x' -d b=1`:                       {"POST", "http://api", headers{"Content-Type": "application/x-www-form-urlencoded"}, "to={id}+x&b=1"},
-		`curl -G -d q={id} 'api/?a=1' -u u:p -o /dev/null`:                   {"GET", "http://api/?a=1&q={id}", headers{"Authorization": "Basic dTpw"}, ""},
-		`curl api -d @order.json`:                                            {"POST", "http://api", headers{}, `{"from": "order.json"}`},
+		`curl -d "{\"email\": \"{id}@example.org\"}" http://api:8000/signup`: {Method: "POST", URL: "http://api:8000/signup", Headers: headers{}, Body: `{"email": "{id}@example.org"}`},
+		"curl -sSXPUT api/x \\\n -H \"x-key: $KEY\" --json '{\"n\": {id}}'":  {Method: "PUT", URL: "http://api/x", Headers: headers{"X-Key": "${KEY}", "Accept": "application/json", "Content-Type": "application/json"}, Body: `{"n": {id}}`},
+		`curl api --data-urlencode 'to={id} x' -d b=1`:                       {Method: "POST", URL: "http://api", Headers: headers{"Content-Type": "application/x-www-form-urlencoded"}, Body: "to={id}+x&b=1"},
+		`curl -G -d q={id} 'api/?a=1' -u u:p -o /dev/null`:                   {Method: "GET", URL: "http://api/?a=1&q={id}", Headers: headers{"Authorization": "Basic dTpw"}, Body: ""},
+		`curl api -d @order.json`:                                            {Method: "POST", URL: "http://api", Headers: headers{}, Body: `{"from": "order.json"}`},
 	} {
 		if got, err := parse(command); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s\ngot  %+v, %v\nwant %+v", command, got, err, want)
@@ -34,13 +30,15 @@ func TestParse(t *testing.T) {
 
 func TestParseSaysWhatIsWrong(t *testing.T) {
 	for command, want := range map[string]string{
-		`curl -d '{ api`:         "quotes",
-		`curl api | jq`:          "one command",
-		`curl api/$(date)`:       "only a shell",
-		`curl -F a=@b api`:       `option "-F"`,
-		`curl -d {"a": 1} api`:   "in quotes",
-		`curl -H 'Accept' api/x`: "no colon",
-		`curl -s`:                "no URL",
+		`curl -d '{ api`:                 "quotes",
+		`curl api | jq`:                  "one command",
+		`curl api/$(date)`:               "only a shell",
+		`curl -F a=@b api`:               `option "-F"`,
+		`curl -d {"a": 1} api`:           "in quotes",
+		`curl -H 'Accept' api/x`:         "no colon",
+		`curl $BASE/x`:                   "starts with a variable",
+		`curl api --data-urlencode a=$B`: "use -d",
+		`curl -s`:                        "no URL",
 	} {
 		if _, err := parse(command); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", command, err, want)

@@ -10,7 +10,6 @@ import (
 	"io"
 	"maps"
 	"net/http"
-	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -28,12 +27,11 @@ type Answers struct {
 	bodies  [][]byte
 	cookies map[string]string
 	last    string // describes the latest response
+
+	insecure []string // the hosts whose certificates a request did not verify
 }
 
-var (
-	answerField = regexp.MustCompile(`\{answer\.([\w.-]+)\}`)
-	variable    = regexp.MustCompile(`\$\{[^}]*\}`)
-)
+var answerField = regexp.MustCompile(`\{answer\.([\w.-]+)\}`)
 
 // fill replaces each {answer.FIELD} with that field of the latest answer that has it.
 func (a Answers) fill(text string) (filled string, err error) {
@@ -87,19 +85,30 @@ func Fields(document []byte) map[string]string {
 	return fields
 }
 
-// Build returns the request with the values of an input, of earlier answers and, in headers, of
+// Build returns the request with the values of an input, of earlier answers and of
 // the environment's variables. fill replaces the placeholders of the input.
 func (r Request) Build(ctx context.Context, fill func(string) string, earlier Answers) (*http.Request, error) {
 	var problems []error
-	complete := func(text string) string {
-		text, err := earlier.fill(fill(text))
+	isListed := func(name string) bool { return slices.Contains(r.Variables, name) }
+	complete := func(part, text string, isVariable func(string) bool) string {
+		text, err := expandVariables(text, isVariable)
+		if err != nil {
+			problems = append(problems, fmt.Errorf("the %s %w", part, err))
+		}
+		text, err = earlier.fill(fill(text))
 		problems = append(problems, err)
 		return text
 	}
-	body := []byte(complete(r.Body))
-	built, err := http.NewRequestWithContext(ctx, r.Method, complete(r.URL), bytes.NewReader(body))
+	body := []byte(complete("body", r.Body, isListed))
+	built, err := http.NewRequestWithContext(ctx, r.Method, complete("URL", r.URL, isListed), bytes.NewReader(body))
+	if err != nil && r.Variables != nil { // the error would quote their values
+		return nil, fmt.Errorf("the request to %s is invalid with the values of its variables", r.URL)
+	}
 	if err != nil {
 		return nil, err
+	}
+	if r.Insecure || slices.Contains(earlier.insecure, built.URL.Hostname()) {
+		built = built.WithContext(context.WithValue(ctx, insecureKey{}, true))
 	}
 	if json.Valid(body) {
 		built.Header.Set("Content-Type", "application/json")
@@ -108,17 +117,12 @@ func (r Request) Build(ctx context.Context, fill func(string) string, earlier An
 		built.SetBasicAuth(built.URL.User.Username(), password)
 	}
 	for name, value := range r.Headers {
-		built.Header.Set(name, complete(variable.ReplaceAllStringFunc(value, func(use string) string {
-			text := os.Getenv(strings.Trim(use, "${}"))
-			if text == "" {
-				problems = append(problems, fmt.Errorf("the header %s has the variable %s, which is not set; set it", name, use))
-			}
-			return text
-		})))
+		built.Header.Set(name, complete("header "+name, value, func(string) bool { return true }))
 	}
-	for _, name := range slices.Sorted(maps.Keys(earlier.cookies)) {
-		built.AddCookie(&http.Cookie{Name: name, Value: earlier.cookies[name]})
+	if built.Header.Get("Accept-Encoding") != "identity" {
+		built.Header.Del("Accept-Encoding") // the transport decodes only what it has asked for itself
 	}
+	addCookies(built, earlier.cookies)
 	built.Host = cmp.Or(built.Header.Get("Host"), built.Host)
 	return built, cmp.Or(problems...)
 }
@@ -176,20 +180,27 @@ var ErrUnanswered = errors.New("a request before the input has failed")
 
 // send makes some requests in order. A refusal is no error, because a user may be registered already.
 func (p *Preparation) send(ctx context.Context, requests []Request, fill func(string) string, earlier Answers) (Answers, error) {
-	all := Answers{bodies: slices.Clone(earlier.bodies), cookies: map[string]string{}, last: earlier.last}
+	all := Answers{bodies: slices.Clone(earlier.bodies), cookies: map[string]string{}, last: earlier.last, insecure: slices.Clone(earlier.insecure)}
 	maps.Copy(all.cookies, earlier.cookies)
 	for _, r := range requests {
 		built, err := r.Build(ctx, fill, all)
 		if err != nil {
 			return Answers{}, err
 		}
-		response, err := p.transport.RoundTrip(built)
+		if r.Insecure {
+			all.insecure = append(all.insecure, built.URL.Hostname())
+		}
+		path := built.URL.Path
+		if usedIn(r.URL, r.Variables) != nil { // their values may be secret
+			path = r.URL
+		}
+		response, err := p.exchange(built, r.Follows, all.cookies)
 		if err != nil {
-			return Answers{}, fmt.Errorf("%w: %s %s: %w", ErrUnanswered, r.Method, built.URL.Path, err)
+			return Answers{}, fmt.Errorf("%w: %s %s: %w", ErrUnanswered, r.Method, path, err)
 		}
 		body, err := io.ReadAll(io.LimitReader(response.Body, MaxResponse))
 		response.Body.Close()
-		all.last = fmt.Sprintf("HTTP %s to %s %s", response.Status, r.Method, built.URL.Path)
+		all.last = fmt.Sprintf("HTTP %s to %s %s", response.Status, r.Method, path)
 		if err != nil || response.StatusCode >= http.StatusInternalServerError {
 			return Answers{}, fmt.Errorf("%w: %s", ErrUnanswered, all.last)
 		}
@@ -209,11 +220,7 @@ func (p *Preparation) send(ctx context.Context, requests []Request, fill func(st
 func ParseAll(commands []string) (requests []Request, err error) {
 	noFile := func(string) ([]byte, error) { return nil, errors.New("write it into the command") }
 	for i, command := range commands {
-		words, err := Words(command)
-		var r Request
-		if err == nil {
-			r, err = Parse(words, noFile)
-		}
+		r, err := Parse(command, noFile)
 		if err != nil {
 			return nil, fmt.Errorf("command %d: %w", i+1, err)
 		}

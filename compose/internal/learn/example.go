@@ -68,7 +68,7 @@ func (e *Example) add(text string, readFile func(string) ([]byte, error)) error 
 	exec := slices.IndexFunc(words, func(word string) bool { return word == "exec" || word == "run" })
 	switch {
 	case len(words) > 0 && words[0] == "curl":
-		request, err := curl.Parse(words, readFile)
+		request, err := curl.Parse(text, readFile)
 		if e.Request != nil {
 			e.Before = append(e.Before, *e.Request)
 		}

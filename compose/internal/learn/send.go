@@ -75,6 +75,9 @@ func (f *follower) request(ctx context.Context, fill func(string) string) (answe
 	}
 	said := strings.TrimSpace(response.Header.Get("Location") + " " + curl.Gist(answer))
 	err = fmt.Errorf("%s answered %s %s with HTTP %s %.300s", request.URL.Host, request.Method, cmp.Or(request.URL.Path, "/"), response.Status, said)
+	if response.StatusCode < http.StatusBadRequest && f.Example.Request.Follows {
+		err = fmt.Errorf("%w; an input follows no redirect despite --location, so write its final URL", err)
+	}
 	if response.StatusCode < http.StatusInternalServerError && response.StatusCode != http.StatusTooManyRequests {
 		return nil, refusal{err}
 	}

@@ -25,11 +25,9 @@ type Request struct {
 // caller sends inputs in HTTP requests.
 type caller struct {
 	scenarios.SendHTTP
-	input    workload.Input
-	requests []Request
-	// Each try has a new connection. A broken idle one would make a refusal look unknown, or
-	// make the transport repeat the request without a record.
-	transport http.Transport
+	input     workload.Input
+	requests  []Request
+	transport curl.Transport
 
 	preparation *curl.Preparation
 	prepared    sync.Map // the curl.Answers of each input
@@ -39,8 +37,8 @@ type caller struct {
 }
 
 func newCaller(h scenarios.SendHTTP, in workload.Input, requests []Request, before []curl.Request) *caller {
-	c := &caller{SendHTTP: h, input: in, requests: requests, transport: http.Transport{DisableKeepAlives: true}, arrived: map[workload.ID]int{}}
-	c.preparation = curl.NewPreparation(before, &c.transport)
+	c := &caller{SendHTTP: h, input: in, requests: requests, arrived: map[workload.ID]int{}}
+	c.preparation = curl.NewPreparation(before, c.transport)
 	return c
 }
 
