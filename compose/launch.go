@@ -57,6 +57,7 @@ type assignment struct {
 	Subnet     netip.Prefix // of a run without a project
 
 	Units   []stack.Unit
+	Prepare []stack.Preparation
 	Outside *stack.Outside    // nil if the harness does not stand in for outside hosts
 	Routes  map[string]string // where clients reach each address of a broker, by "BROKER ADDRESS"
 	Env     []string          // the variables of target.auth

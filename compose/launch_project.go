@@ -148,6 +148,7 @@ func (r *launcher) createProject(ctx context.Context) error {
 	r.Progress("creating a private copy of the project, " + site.Name)
 	model := r.copy.Rewrite(site)
 	r.networks, r.task.Units = model.Networks, model.Units
+	r.task.Prepare = model.Prepare
 	r.task.Outside = model.Outside
 	creating, cancel := uncancelable(ctx)
 	defer cancel()

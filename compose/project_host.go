@@ -64,7 +64,10 @@ func (h *projectHost) Prepare(ctx context.Context, l driver.Layout) error {
 	if err := h.startStandIn(ctx); err != nil {
 		return err
 	}
-	return h.bringUp(ctx)
+	if err := h.bringUp(ctx); err != nil {
+		return err
+	}
+	return h.runPreparations(ctx)
 }
 
 // Pid returns 0, because the harness sees no other container's processes.

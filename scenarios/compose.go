@@ -33,8 +33,17 @@ type Compose struct {
 	Binds    map[string]string `json:"binds,omitempty"` // BindCopy or BindEmpty, by the path of a bound directory.
 	MaxCopy  int64             `json:"max_copy"`        // Limit of the bound files, in bytes.
 
+	// Prepare lists the commands that run once, in order, before the services that handle inputs start.
+	Prepare []ServiceCommand `json:"prepare,omitempty"`
+
 	// Others lists the services that get faults, but are neither brokers nor part of the application.
 	Others []string `json:"others,omitempty"`
+}
+
+// ServiceCommand is a command that runs with the image, variables and volumes of a Compose service.
+type ServiceCommand struct {
+	Service string   `json:"service"`
+	Command []string `json:"command"` // The program and its arguments.
 }
 
 // The words of Compose.Allow and Compose.Binds.
@@ -47,8 +56,10 @@ const (
 )
 
 const (
-	composeKey = "compose"
-	imageKey   = "target.image"
+	composeKey  = "compose"
+	imageKey    = "target.image"
+	prepareKey  = "compose.prepare"
+	mostPrepare = 8
 	// servicePrefix marks a fault's target as a service, whatever else its name could mean.
 	servicePrefix = "service:"
 
@@ -86,6 +97,9 @@ func composeKeys() []form.Key {
 		wordsKey("compose.env_files", "paths", "The files with the variables of the Compose files, in place of .env."),
 		{Path: "compose.env", Shape: form.Any, Form: "a mapping of names to single values", About: "Variables of the Compose files, which override your environment. They are stored in the plan, so leave secrets in your environment or in an env file."},
 		wordsKey("compose.allow", "permissions", "What the copy may do although it reaches beyond itself. With network, services reach other networks. With power-loss, a container with CAP_SYS_ADMIN attaches loop devices. SERVICE.KEY, such as agent.privileged, keeps a key that gives access to the engine's machine. A path outside the repository is copied or, if it is a socket or a device, mounted."),
+		{Path: prepareKey, Shape: form.List, Lo: 1, Hi: mostPrepare, About: "Commands that set up the empty copy, such as a migration. They run in order, after the stores and brokers have started, and before application.prepare and the services that handle inputs. Each must succeed within three tries and five minutes."},
+		{Path: prepareKey + "[].service", Shape: form.Text, Hi: 2 * maxName, Required: true, About: "The service in whose container the command runs. If that is not running by then, the command gets a further container with the same image, variables and volumes."},
+		{Path: prepareKey + "[].command", Shape: form.Command, Lo: 1, Hi: maxClientWords, Required: true, About: "The command. As with docker compose exec, neither a shell nor the image's entry point reads it. It is stored in the plan."},
 		{Path: "compose.data", Shape: form.Any, Form: "a mapping of services to paths", About: "The directory in which a service keeps its data, if that is not on a volume. A power loss needs it."},
 		{Path: "compose.binds", Shape: form.Any, Form: "a mapping of paths to copy or empty", About: "Whether the copy of a bound directory starts with its files or empty. By default, a directory that holds the data of a broker or a database starts empty."},
 		{Path: "compose.max_copy", Shape: form.Sizes, Lo: 1, Hi: 64 << 30, Default: "512MiB", About: "The most that a run copies from bound files and directories."},
@@ -117,6 +131,11 @@ func (s Scenario) withCompose(dir string, root *form.Node) (Scenario, error) {
 		Dir: dir, Files: words("files"), Profiles: words("profiles"), EnvFiles: words("env_files"), Env: texts("env"),
 		Services: words("services"), Without: words("without"), Allow: words("allow"), Data: texts("data"), Binds: texts("binds"),
 		MaxCopy: s.file.Span("compose.max_copy").Hi,
+	}
+	commands, _ := n.At("prepare").Items()
+	for i := range commands {
+		at := prepareKey + "." + strconv.Itoa(i) + "."
+		s.compose.Prepare = append(s.compose.Prepare, ServiceCommand{Service: r.Text(at + "service"), Command: r.List(at+"command", nil)})
 	}
 	s.faults = slices.Clone(s.faults)
 	for i, f := range s.faults {
@@ -221,6 +240,8 @@ func (c *Compose) contradiction(t Target, a *Application) (key, why string) {
 		return "target.running", "is missing; list the project's brokers, such as [{service: queue, address: \"queue:5672\"}], or let pestle init --compose find them; for a queue that Pestle does not know, write target: none"
 	case slices.ContainsFunc(c.Others, func(name string) bool { return !validService(name) }):
 		return "faults", "name an invalid service"
+	case slices.ContainsFunc(c.Prepare, func(p ServiceCommand) bool { return !validService(p.Service) || len(p.Command) == 0 }):
+		return prepareKey, "needs a valid service and a command in each entry"
 	}
 	for _, path := range slices.Sorted(maps.Keys(c.Binds)) {
 		if c.Binds[path] != BindCopy && c.Binds[path] != BindEmpty {

@@ -45,6 +45,8 @@ id of the work. An example has one of these forms:
   curl -d '{"order": "{id}"}' http://SERVICE:PORT/PATH
   docker compose exec SERVICE COMMAND {id}
   publish TOPIC '{"order": "{id}"}'
+Earlier examples prepare the last one: first commands such as a migration, which
+run once and have no {id}, and then requests such as a login.
 
 Without --example, it starts nothing. It proposes an example, and its stack.yaml
 tests only the broker. An example replaces that file if you have not edited it.

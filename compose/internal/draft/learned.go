@@ -84,6 +84,7 @@ func (l *Lesson) scenario(path learn.Path) string {
 		b.WriteString("# Warning: " + warning + "\n")
 	}
 	fmt.Fprintf(&b, "name: %s\n\n%s\ncompose:\n%s", d.slug("work"), d.targetKeys(), d.composeKeys(l.started))
+	b.WriteString(l.prepareKey())
 	switch e := l.Task.Example; {
 	case e.Topic != "":
 		fmt.Fprintf(&b, "\nworkload: {topic: %s}\n", scalar(cmp.Or(path.Topic, l.topic())))
@@ -95,6 +96,17 @@ func (l *Lesson) scenario(path learn.Path) string {
 		b.WriteString("  " + line + "\n")
 	}
 	return b.String() + l.phaseKeys() + "\nfaults: standard\n"
+}
+
+// prepareKey returns the key prepare of compose, or "" if no command precedes the example.
+func (l *Lesson) prepareKey() (key string) {
+	for _, c := range l.Task.Example.Prepare {
+		key += fmt.Sprintf("    - {service: %s, command: %s}\n", scalar(c.Service), list(c.Command))
+	}
+	if key == "" {
+		return ""
+	}
+	return "  prepare:\n" + key
 }
 
 // phaseKeys returns the key phases, or "" if the defaults suit.

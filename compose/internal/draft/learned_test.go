@@ -20,7 +20,7 @@ const lessonProject = `{"name": "shop", "services": {
 	"job_worker": {"image": "shop", "scale": 2, "depends_on": {"db": {}, "kafka": {}, "mqtt": {}}, "environment": {"KAFKA_GROUP_ID": "billing"}},
 	"frontend": {"image": "shop-ui", "depends_on": {"api": {}}}}}`
 
-func newTestLesson(t *testing.T, text string) (*Lesson, error) {
+func newTestLesson(t *testing.T, texts ...string) (*Lesson, error) {
 	t.Helper()
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "compose.yaml"), nil, 0o644); err != nil {
@@ -30,7 +30,7 @@ func newTestLesson(t *testing.T, text string) (*Lesson, error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	example, err := learn.ParseExample([]string{text}, nil)
+	example, err := learn.ParseExample(texts, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,5 +81,25 @@ func TestAWrongNameInAnExampleCitesNoFile(t *testing.T) {
 	_, err := newTestLesson(t, "publish orders subject=new {id}")
 	if err == nil || strings.Contains(err.Error(), "stack.yaml") {
 		t.Errorf("got the error %v", err)
+	}
+}
+
+func TestAMigrationAndAnEarlyEffectReachTheScenario(t *testing.T) {
+	l, err := newTestLesson(t, "docker compose run --rm api migrate up", "curl -d {id} api:8000/orders")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := l.Plan.Compose.Prepare; len(got) != 1 {
+		t.Errorf("the example is followed after the commands %v, want the migration", got)
+	}
+	effect := learn.Effect{What: "a row", Service: "db", Command: []string{"list"}, Early: true}
+	d, err := l.Draft(learn.Path{Effect: effect, Handlers: []learn.Handler{{Service: "api"}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"- {service: api, command: [migrate, up]}", "# Warning: No effect was seen to come after the answer"} {
+		if !strings.Contains(string(d.Text), want) {
+			t.Errorf("the scenario lacks %q:\n%s", want, d.Text)
+		}
 	}
 }

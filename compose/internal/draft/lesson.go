@@ -99,8 +99,10 @@ func (l *Lesson) resolveExample() error {
 	d, e := l.draft, &l.Task.Example
 	if e.Command != nil {
 		l.Task.Entries = []string{e.Service}
-		if d.project.Services[e.Service] == nil {
-			return fmt.Errorf("--example names the service %q, but the project has only %s", e.Service, strings.Join(d.project.Names(), ", "))
+	}
+	for _, service := range append(l.preparedIn(), l.Task.Entries...) {
+		if d.project.Services[service] == nil {
+			return fmt.Errorf("--example names the service %q, but the project has only %s", service, strings.Join(d.project.Names(), ", "))
 		}
 	}
 	if e.Request == nil {
@@ -112,6 +114,14 @@ func (l *Lesson) resolveExample() error {
 		}
 	}
 	return l.resolve(e.Request)
+}
+
+// preparedIn lists the services of the commands that precede the example.
+func (l *Lesson) preparedIn() (services []string) {
+	for _, c := range l.Task.Example.Prepare {
+		services = append(services, c.Service)
+	}
+	return services
 }
 
 var authority = regexp.MustCompile(`^https?://(?:[^/@]*@)?([^/?#]+)`)
@@ -167,7 +177,7 @@ var frontEnd = regexp.MustCompile(`(?i)front|dashboard|docs|storybook|(^|[-_.])(
 // tools and the front ends that nothing needs.
 func (l *Lesson) chooseServices() {
 	d := l.draft
-	wanted := slices.Concat(d.needed(), l.Task.Entries)
+	wanted := slices.Concat(d.needed(), l.Task.Entries, l.preparedIn())
 	for _, c := range d.containers {
 		isFrontEnd := frontEnd.MatchString(c.Service) && !l.usesData(c)
 		isTool := d.isInfrastructure(c) && !l.keepsData(c)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"pestle/internal/curl"
+	"pestle/scenarios"
 )
 
 // This file reads the values of pestle init --example.
@@ -15,6 +16,8 @@ import (
 // Example is one piece of work. Exactly one of Request, Command and Topic is set.
 type Example struct {
 	IDForms []string // the forms of {id} to try, in order
+
+	Prepare []scenarios.ServiceCommand // these run once, before the services start
 
 	Before  []curl.Request
 	Request *curl.Request
@@ -33,18 +36,15 @@ const forms = `an example has one of these forms:
 
 var typedID = regexp.MustCompile(`\{id:(text|uuid|integer)\}`)
 
-// ParseExample reads an example, which requests that prepare it may precede.
+// ParseExample reads an example, which commands and then requests that prepare it may precede.
 func ParseExample(texts []string, readFile func(string) ([]byte, error)) (e Example, err error) {
 	e.IDForms = []string{"", "uuid", "integer"}
 	for i, text := range texts {
 		if m := typedID.FindStringSubmatch(text); m != nil {
 			e.IDForms = []string{strings.TrimPrefix(m[1], "text")}
 		}
-		if err := e.add(typedID.ReplaceAllString(text, "{id}"), readFile); err != nil {
+		if err := e.add(typedID.ReplaceAllString(text, "{id}"), i == len(texts)-1, readFile); err != nil {
 			return e, fmt.Errorf("--example %.60q: %w", text, err)
-		}
-		if len(texts) > 1 && (e.Command != nil || e.Topic != "") {
-			return e, fmt.Errorf("--example number %d is no curl command; only requests can prepare each other", i+1)
 		}
 	}
 	body := e.Body
@@ -60,7 +60,7 @@ func ParseExample(texts []string, readFile func(string) ([]byte, error)) (e Exam
 // bareID matches a value of JSON that is only {id}, without quotes.
 var bareID = regexp.MustCompile(`"\s*:\s*\{id\}\s*[,}]`)
 
-func (e *Example) add(text string, readFile func(string) ([]byte, error)) error {
+func (e *Example) add(text string, isInput bool, readFile func(string) ([]byte, error)) error {
 	words, err := curl.Words(text)
 	if err != nil {
 		return err
@@ -73,13 +73,33 @@ func (e *Example) add(text string, readFile func(string) ([]byte, error)) error 
 			e.Before = append(e.Before, *e.Request)
 		}
 		e.Request = &request
+		if err == nil && isInput {
+			return e.checkInput()
+		}
 		return err
+	case e.Request != nil:
+		return errors.New("it follows a request, but only requests can prepare each other; put a command such as a migration first")
+	case len(words) > 2 && words[0] == "publish" && !isInput:
+		return errors.New("a message cannot prepare an example, so it must be the last one")
 	case len(words) > 2 && words[0] == "publish":
 		return e.setMessage(words[1:])
 	case exec > 0 && slices.Contains([]string{"docker", "docker-compose", "podman"}, words[0]):
-		return e.setCommand(words[exec+1:])
+		return e.setCommand(words[exec+1:], isInput)
 	}
 	return errors.New(forms)
+}
+
+// checkInput refuses what only the requests before an input can have in a scenario.
+func (e *Example) checkInput() error {
+	isInsecure := func(r curl.Request) bool { return r.Insecure && strings.HasPrefix(r.URL, "https:") }
+	switch {
+	case e.Request.Variables != nil:
+		return fmt.Errorf("the last example can have a variable only in a header; write the value of $%s", e.Request.Variables[0])
+	case isInsecure(*e.Request) && !slices.ContainsFunc(e.Before, isInsecure):
+		return errors.New("the last example takes --insecure from an earlier request to its host; add one, such as --example 'curl -k https://SERVICE:PORT/'")
+	}
+	e.Request.Insecure = false // as in a run, it depends on the earlier requests
+	return nil
 }
 
 func (e *Example) setMessage(words []string) error {
@@ -99,17 +119,24 @@ func (e *Example) setMessage(words []string) error {
 	return nil
 }
 
-func (e *Example) setCommand(words []string) error {
+func (e *Example) setCommand(words []string, isInput bool) error {
 	for len(words) > 0 && slices.Contains([]string{"-T", "-i", "-t", "-it", "--rm", "--no-deps"}, words[0]) {
 		words = words[1:]
 	}
 	if len(words) < 2 || strings.HasPrefix(words[0], "-") {
 		return errors.New("write docker compose exec SERVICE COMMAND, without options")
 	}
-	e.Service = words[0]
-	e.Command = words[1:]
-	if !strings.Contains(strings.Join(e.Command, " "), "{id}") {
+	hasID := strings.Contains(strings.Join(words, " "), "{id}")
+	switch {
+	case isInput && !hasID:
 		return errors.New("its command needs {id} in a value that reaches the result")
+	case isInput:
+		e.Service = words[0]
+		e.Command = words[1:]
+	case hasID:
+		return errors.New("a command before the last example runs only once, so it cannot have {id}")
+	default:
+		e.Prepare = append(e.Prepare, scenarios.ServiceCommand{Service: words[0], Command: words[1:]})
 	}
 	return nil
 }

@@ -271,6 +271,10 @@ func TestParseExampleSaysWhatIsWrong(t *testing.T) {
 		"needs {id}":              {"publish orders hello"},
 		"in quotes":               {"publish orders hello {id}"},
 		"without options":         {"docker compose exec -u root web job {id}"},
+		"runs only once":          {"docker compose exec web job {id}", withID},
+		"must be the last":        {"publish orders {id}", withID},
+		"only in a header":        {"curl api -d {id}$WORD"},
+		"takes --insecure from":   {"curl -k https://api -d {id}"},
 		"only requests can prepa": {"curl api/login", "publish orders {id}"},
 	} {
 		if _, err := ParseExample(texts, nil); err == nil || !strings.Contains(err.Error(), want) {

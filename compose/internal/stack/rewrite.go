@@ -64,6 +64,7 @@ type Model struct {
 	Units    []Unit
 	Networks []string // their names on the engine
 	Uploads  []Upload
+	Prepare  []Preparation
 	Disks    []string // the volumes that need a disk, which SetDisk gives them
 	Outside  *Outside // nil if no stand-in answers the calls to outside hosts
 
@@ -99,6 +100,7 @@ func (c *Copy) Rewrite(site Site) *Model {
 		}
 	}
 	m.addSenders()
+	m.addPreparations()
 	m.addClientPods()
 	m.addSeed()
 	return m

@@ -42,6 +42,9 @@ func (p *Project) Isolate(plan scenarios.Plan) (*Copy, error) {
 		}
 		named = append(named, a.ListIn, c.sender(), called)
 	}
+	for _, command := range p.Source.Prepare {
+		named = append(named, command.Service)
+	}
 	named = sortedSet(named)
 	for _, name := range slices.Concat(named, p.Source.Without, slices.Sorted(maps.Keys(p.Source.Data))) {
 		if p.Services[name] == nil {
