@@ -36,6 +36,8 @@ type child struct {
 	tree         *processgroup.Tree // the process and its descendants
 	stdin        io.WriteCloser     // carries control commands; EOF tells the child that the harness is gone
 	stopping     bool               // the tree has been asked to stop gracefully
+	wrapped      bool               // at its latest graceful stop, the instance had a wrapper without a handler for the signal
+	swallowed    bool               // see Host.SwallowedStop
 	killed       bool               // the tree has been sent SIGKILL
 	logStart     int64              // the size of the log at the latest start
 	incarnations int                // number of times that the process was started
@@ -136,6 +138,7 @@ func (c *child) signal(sig syscall.Signal) error {
 	case c.workload:
 		err = c.process.Signal(sig)
 	case c.instance:
+		c.wrapped = hasDeafWrapper(c.process.Pid, cmp.Or(c.StopSignal, sig))
 		err = c.tree.StopLeader(cmp.Or(c.StopSignal, sig))
 	default:
 		err = c.tree.Signal(cmp.Or(c.StopSignal, sig))

@@ -241,6 +241,8 @@ func (h *Host) await(c *child, incarnation int, program *processgroup.Program) {
 	killedLater := h.endTree(c, program.State())
 	h.mu.Lock()
 	c.gone()
+	diedOfStop := c.stopping && program.State() != nil && !program.State().Success()
+	c.swallowed = c.swallowed || c.wrapped && diedOfStop
 	closing, crashedBy, stopping := h.closing, c.crashedBy, c.stopping
 	c.crashedBy = nil
 	h.mu.Unlock()

@@ -55,9 +55,31 @@ func (a *App) Start(name string, life int) bool {
 
 // Exited ends the wait for the readiness of a process that has exited. a may be nil.
 func (a *App) Exited(process string) {
-	if a != nil && a.starting[process] != nil {
+	if a == nil {
+		return
+	}
+	if a.starting[process] != nil {
 		a.starting[process]()
 	}
+	a.noteSwallowedStop(process)
+}
+
+// stopForwarder is a Host that passes a graceful stop on if an instance's wrapper does not.
+type stopForwarder interface {
+	SwallowedStop(process string) bool
+}
+
+// noteSwallowedStop notes once that the service got a signal which it would not get in a container.
+func (a *App) noteSwallowedStop(process string) {
+	host, ok := a.Host.(stopForwarder)
+	if !ok || a.swallowed || a.instance(process).Store || !host.SwallowedStop(process) {
+		return
+	}
+	a.swallowed = true
+	a.note(appnote.Caveat{
+		Kind: appnote.SignalSwallowed,
+		Text: "A process of " + process + " did not pass SIGTERM on to its children, so Pestle did. In a container they would be killed, as in a crash. Start the service directly, or with exec in a shell.",
+	})
 }
 
 // launch starts an instance's process, and waits in the background until it is ready. If the first
