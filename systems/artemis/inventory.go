@@ -14,6 +14,8 @@ var _ systems.Inventory = System{}
 // queue is a row of the broker's list of queues.
 type queue struct {
 	Name        string      `json:"name"`
+	Address     string      `json:"address"`
+	Consumers   json.Number `json:"consumerCount"`
 	Left        json.Number `json:"messageCount"` // messages in the queue, including those in flight
 	AutoCreated any         `json:"autoCreated"`  // a boolean or a string, depending on the release
 }

@@ -48,6 +48,7 @@ type System struct {
 	target.Target
 
 	cluster systems.Cluster // nil in client processes
+	peeked  sync.Map        // a value of the type peeked for each queue that was searched
 	// call evaluates an Erlang expression on a node. Tests replace it.
 	call func(ctx context.Context, n systems.Node, expression string) ([]byte, error)
 

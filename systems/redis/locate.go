@@ -2,15 +2,18 @@ package redis
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
+	"pestle/internal/failed"
 	"pestle/systems"
 )
 
@@ -23,8 +26,11 @@ const searched = 20_000
 // container is a key with its elements.
 type container struct {
 	key, kind string
-	elements  []string // of a stream, only the entries that a group has not finished
-	names     []string // of a hash or string, for each element, what a queue may call it besides the key's name
+	elements  []string      // of a stream, only the entries that a group has not finished
+	names     []string      // of a hash or string, for each element, what a queue may call it besides the key's name
+	records   []string      // of a stream, for each element, its only value or else its fields as JSON
+	consumed  bool          // a group reads the stream
+	expiresIn time.Duration // of a string; not positive if it stays
 }
 
 // Locate implements systems.Locator.
@@ -93,12 +99,13 @@ func readKey(ctx context.Context, conn *redis.Conn, key string) (c container, er
 	case "set":
 		c.elements, err = conn.SRandMemberN(ctx, key, searched).Result()
 	case "stream":
-		c.elements, err = unfinishedEntries(ctx, conn, key)
+		err = c.readUnfinished(ctx, conn)
 	case "string":
 		var value string
 		value, err = conn.Get(ctx, key).Result()
 		c.elements = []string{value}
 		c.names = []string{key}
+		c.expiresIn = conn.TTL(ctx, key).Val() // it only adds to a description
 	case "hash":
 		var fields map[string]string
 		fields, err = conn.HGetAll(ctx, key).Result()
@@ -110,15 +117,16 @@ func readKey(ctx context.Context, conn *redis.Conn, key string) (c container, er
 	return c, err
 }
 
-// unfinishedEntries returns the entries that some group has not received or not acknowledged. A stream
+// readUnfinished reads the entries that some group has not received or not acknowledged. A stream
 // keeps the others too, so they mean nothing, unless the stream is for dead letters.
-func unfinishedEntries(ctx context.Context, conn *redis.Conn, key string) (texts []string, err error) {
-	groups, err := conn.XInfoGroups(ctx, key).Result()
+func (c *container) readUnfinished(ctx context.Context, conn *redis.Conn) error {
+	groups, err := conn.XInfoGroups(ctx, c.key).Result()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	var ranges [][2]string
-	if holdsFailures(key) {
+	c.consumed = slices.ContainsFunc(groups, func(g redis.XInfoGroup) bool { return g.Name != markerGroup && g.Consumers > 0 })
+	if c.holdsFailures() {
 		ranges = append(ranges, [2]string{"-", "+"})
 	}
 	for _, g := range groups {
@@ -126,24 +134,33 @@ func unfinishedEntries(ctx context.Context, conn *redis.Conn, key string) (texts
 			continue
 		}
 		ranges = append(ranges, [2]string{"(" + g.LastDeliveredID, "+"})
-		pending, err := conn.XPendingExt(ctx, &redis.XPendingExtArgs{Stream: key, Group: g.Name, Start: "-", End: "+", Count: searched}).Result()
+		pending, err := conn.XPendingExt(ctx, &redis.XPendingExtArgs{Stream: c.key, Group: g.Name, Start: "-", End: "+", Count: searched}).Result()
 		if err != nil {
-			return nil, err
+			return err
 		}
 		for _, p := range pending {
 			ranges = append(ranges, [2]string{p.ID, p.ID})
 		}
 	}
 	for _, r := range ranges {
-		entries, err := conn.XRangeN(ctx, key, r[0], r[1], searched).Result()
+		entries, err := conn.XRangeN(ctx, c.key, r[0], r[1], searched).Result()
 		if err != nil {
-			return nil, err
+			return err
 		}
 		for _, e := range entries {
-			texts = append(texts, fmt.Sprint(e.Values))
+			c.elements = append(c.elements, fmt.Sprint(e.Values))
+			c.records = append(c.records, recordOf(e))
 		}
 	}
-	return texts, nil
+	return nil
+}
+
+func recordOf(entry redis.XMessage) string {
+	if values := slices.Collect(maps.Values(entry.Values)); len(values) == 1 {
+		return fmt.Sprint(values[0])
+	}
+	text, _ := json.Marshal(entry.Values) // the values are strings
+	return string(text)
 }
 
 // locate returns the places of the inputs among the keys of one database.
@@ -161,11 +178,15 @@ func locate(keys []container, idsIn func([]byte) []string) (found []systems.Loca
 		for i, element := range c.elements {
 			holders := []container{c}
 			if c.names != nil {
-				holders = slices.Concat(holders, listedIn[c.key[strings.LastIndexByte(c.key, ':')+1:]], listedIn[c.names[i]])
+				holders = slices.Concat(holders, listedIn[c.jobName()], listedIn[c.names[i]])
 			}
 			for _, id := range idsIn([]byte(element)) {
 				for _, holder := range holders {
-					found = append(found, holder.locationOf(id))
+					l := holder.locationOf(id, c, i)
+					if l.Queued && holder.key != c.key {
+						l.Where += describeLock(keys, c)
+					}
+					found = append(found, l)
 				}
 			}
 		}
@@ -173,18 +194,63 @@ func locate(keys []container, idsIn func([]byte) []string) (found []systems.Loca
 	return found
 }
 
-func (c container) locationOf(input string) systems.Location {
+// jobName returns what a queue calls the job that has this key to itself.
+func (c container) jobName() string { return c.key[strings.LastIndexByte(c.key, ':')+1:] }
+
+// locationOf describes the key as a place of the input in an element of job, which it is or refers to.
+func (c container) locationOf(input string, job container, element int) systems.Location {
 	noun := strings.Replace(c.kind, "zset", "sorted set", 1)
 	l := systems.Location{Input: input, Where: fmt.Sprintf("the %s %.120q of Redis", noun, c.key)}
 	ordered := c.kind == "list" || c.kind == "zset" || c.kind == "stream"
-	l.Failed = holdsFailures(c.key) && c.kind != "string"
-	l.Queued = ordered && !l.Failed && !hasPart(c.key, "finished", "completed", "done", "results")
+	isQueue := ordered && !hasPart(c.key, "finished", "completed", "done", "results")
+	switch {
+	case c.isRegistryOfFailed(job):
+		l.Failed = true
+	case c.holdsFailures():
+		l.Failed = true
+		l.Name, l.Record, l.InQueue = c.key, job.elements[element], isQueue
+		if job.records != nil {
+			l.Record = job.records[element]
+		}
+	default:
+		l.Queued = isQueue
+	}
 	return l
 }
 
-// holdsFailures reports whether a key is named like rq:failed:default, bull:mail:failed or dead.
-func holdsFailures(key string) bool {
-	return hasPart(key, "failed", "dead", "dlq", "dead-letter", "dead-letters", "dead_letter", "dead_letters")
+// isRegistryOfFailed reports whether a job library lists a job here as failed, as in rq:failed:default or
+// bull:mail:failed. A word that the job's own key has too is the name of its queue.
+func (c container) isRegistryOfFailed(job container) bool {
+	return c.kind == "zset" && failed.IsJobSet(c.key) && !failed.IsJobSet(job.key) && !c.namesOtherState()
+}
+
+// holdsFailures reports whether the key may be a dead-letter queue.
+func (c container) holdsFailures() bool {
+	return failed.IsPlace(c.key) && c.kind != "string" && !c.consumed && !c.namesOtherState()
+}
+
+// namesOtherState reports whether the key is for jobs that have not failed, whatever their queue is called.
+func (c container) namesOtherState() bool {
+	return strings.HasPrefix(c.key, "rq:queue:") ||
+		hasPart(c.key, "active", "wip", "wait", "delayed", "deferred", "scheduled", "retry", "finished", "completed")
+}
+
+// describeLock returns a clause, with its comma, about an expiring key that is named after a job, or "".
+func describeLock(keys []container, job container) string {
+	library, _, _ := strings.Cut(job.key, ":")
+	var longest container
+	for _, c := range keys {
+		parts := strings.Split(c.key, ":")
+		isOfJob := parts[0] == library && slices.Contains(parts, job.jobName())
+		isLock := hasPart(c.key, "lock", "lease", "in-progress")
+		if isOfJob && isLock && c.expiresIn > longest.expiresIn {
+			longest = c
+		}
+	}
+	if longest.key == "" {
+		return ""
+	}
+	return fmt.Sprintf(", and its lock %.120q lasts another %v", longest.key, longest.expiresIn)
 }
 
 // hasPart reports whether one of the words is a whole part of a key's name, between colons or dots.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestLocateFollowsTheLayoutsOfJobLibraries(t *testing.T) {
@@ -18,8 +19,14 @@ func TestLocateFollowsTheLayoutsOfJobLibraries(t *testing.T) {
 			{key: "unacked", kind: "hash", names: []string{"tag"}, elements: []string{"{input}"}}, listing("zset", "unacked_index", "tag"),
 		},
 		`failed: the sorted set "rq:failed:default" of Redis`: {job, listing("zset", "rq:failed:default", "7")},
-		`failed: the sorted set "dead" of Redis`:              {listing("zset", "dead", "{input}")},
-		"":                                                    {job, listing("list", "rq:queue:default", "8"), listing("zset", "rq:finished:default", "7"), listing("set", "seen", "input")},
+		`failed: the list "orders-dlq" of Redis`:              {listing("list", "orders-dlq", "{input}")},
+		`queued: the sorted set "rq:wip:failed" of Redis`:     {job, listing("zset", "rq:wip:failed", "7")},
+		`queued: the stream "payment.failed" of Redis`:        {{key: "payment.failed", kind: "stream", elements: []string{"input"}, consumed: true}},
+		`queued: the list "taken" of Redis, and its lock "rq:job:7:lock" lasts another 2h0m0s`: {
+			job, listing("list", "taken", "7"), {key: "rq:job:7:lock", expiresIn: 2 * time.Hour}, {key: "rq:job:8:lock", expiresIn: 3 * time.Hour},
+		},
+		`failed: the sorted set "dead" of Redis`: {listing("zset", "dead", "{input}")},
+		"":                                       {job, listing("list", "rq:queue:default", "8"), listing("zset", "rq:finished:default", "7"), listing("set", "seen", "input")},
 	} {
 		var got []string
 		for _, l := range locate(keys, func(value []byte) []string {

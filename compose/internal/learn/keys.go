@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"pestle/internal/failed"
 )
 
 // This file finds an effect among the keys of a key-value store.
@@ -52,7 +54,7 @@ func (m mark) keyEffect(h history) (e Effect, found bool) {
 	script := m.listingScript(h) + "return lines"
 	if bookkeeping.MatchString(pattern) {
 		e.rank = rankBookkeeping
-		e.failed = failedJobs.MatchString(pattern)
+		e.failed = failed.IsJobSet(pattern)
 		script = m.listingScript(h) + rememberLines
 	}
 	e.Command = r.store.command("-n", r.database, "EVAL", script, "0", globEscapes.Replace(pattern))
@@ -62,9 +64,6 @@ func (m mark) keyEffect(h history) (e Effect, found bool) {
 // rememberLines ends a script for a job library's own records. The library removes those after some
 // minutes, which would look like a loss.
 const rememberLines = "local seen = 'pestle:seen:' .. ARGV[1] for _, line in ipairs(lines) do redis.call('SADD', seen, line) end return redis.call('SMEMBERS', seen)"
-
-// failedJobs matches the keys in which job libraries keep the jobs that have raised an error.
-var failedJobs = regexp.MustCompile(`(^|:)(failed|dead|archived)(:|$)`)
 
 var globEscapes = strings.NewReplacer(`\`, `\\`, "?", `\?`, "[", `\[`)
 

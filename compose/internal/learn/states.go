@@ -3,6 +3,8 @@ package learn
 import (
 	"slices"
 	"strings"
+
+	"pestle/internal/failed"
 )
 
 // This file decides which states of a record show that its work is finished.
@@ -10,7 +12,7 @@ import (
 // The usual states of work that is not done, and those in which work ends.
 var (
 	inProgress = strings.Fields("claimed in_progress locked pending processing queued retry retrying running sending started waiting")
-	refusals   = strings.Fields("canceled cancelled declined denied error failed failure rejected")
+	refusals   = failed.States()
 	successes  = strings.Fields("approved complete completed confirmed done finished paid processed sent succeeded success")
 )
 

@@ -8,7 +8,10 @@ import (
 	"pestle/internal/appnote"
 )
 
-// This file reads application.dead_letters, also during a wait, which need not go on for the listed inputs.
+// This file reads application.dead_letters, and looks for dead letters during a wait, which need not go on for them.
+
+// firstSearchAfter is the time in which most effects come, so that their wait needs no search.
+const firstSearchAfter = time.Second
 
 // deadLetterWatch spaces the listings of the dead letters in one wait. It is zero outside a wait.
 type deadLetterWatch struct{ began, due time.Time }
@@ -31,8 +34,8 @@ func (a *App) listDeadLetters() (ids []string, where string, err error) {
 func (a *App) watchDeadLetters() {
 	forbidden := slices.ContainsFunc(appnote.Classes(), func(c appnote.Class) bool { return a.Plan.Promises(c, appnote.NoDeadLetter) })
 	inEdition := a.Plan.Standard != nil && a.Plan.Standard.Edition >= 2
-	if inEdition && a.spec.DeadLetters != nil && !forbidden {
-		a.reading.watch = deadLetterWatch{began: time.Now()}
+	if inEdition && !forbidden {
+		a.reading.watch = deadLetterWatch{began: time.Now(), due: time.Now().Add(firstSearchAfter)}
 	}
 }
 
@@ -43,14 +46,14 @@ func (a *App) pollDeadLetters() {
 	if r.watch.began.IsZero() || time.Now().Before(r.watch.due) || !r.ledger.Misses() {
 		return
 	}
-	var dead []string
 	var found []appnote.Located
-	a.Loop.Block(func() {
-		dead, _, _ = a.listDeadLetters() // without a listing, every input is awaited
-		if len(dead) > 0 {
-			found = a.searchBrokers()
+	a.Loop.Block(func() { found, _ = a.findMissing() }) // without a listing, its inputs are awaited
+	var dead []string
+	for _, l := range found {
+		if l.As == appnote.Failed && !isKept(found, l.Input, appnote.Queued) {
+			dead = append(dead, l.Input)
 		}
-	})
-	r.ledger.ListedAsDead(slices.DeleteFunc(dead, func(id string) bool { return isKept(found, id, appnote.Queued) }))
-	r.watch.due = time.Now().Add(max(time.Second, time.Since(r.watch.began)/2))
+	}
+	r.ledger.ListedAsDead(dead)
+	r.watch.due = time.Now().Add(max(firstSearchAfter, time.Since(r.watch.began)))
 }

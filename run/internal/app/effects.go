@@ -244,7 +244,6 @@ func (a *App) Finish() {
 	for _, why := range a.Runtime.OutsideRefusals() {
 		a.note(appnote.Unanswered{Why: why})
 	}
-	a.noteSetAside()
 	err := a.listLastTime()
 	if a.outputUnreadable() {
 		err = errors.New("the reader of " + a.Plan.OutputTopic() + " has no connection")

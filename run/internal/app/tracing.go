@@ -65,7 +65,7 @@ func (a *App) startTracing() (err error) {
 	}
 	note := func(n appnote.Note) { a.post(a.background, func() { a.note(n) }) }
 	a.tracing.watcher, err = steps.Listen(steps.Config{
-		Dir: a.site.Dir, NameOf: a.nameOfPeer, Note: note, ReadsDeadLetters: a.spec.DeadLetters != nil,
+		Dir: a.site.Dir, NameOf: a.nameOfPeer, Note: note,
 		FindIDs:  func(data []byte) []string { return sentIDs(a.spec.Input, data, a.tracing.requested.Load()) },
 		Handled:  func(instance, id string) { note(appnote.Handled{Instance: instance, Input: id}) },
 		Untraced: func(instance, why string) { note(appnote.Untraced{Instance: instance, Why: why}) },
@@ -216,20 +216,6 @@ func (a *App) awaitHit(key string) func(steps.Hit) {
 			}
 		})
 	}
-}
-
-// noteSetAside records the inputs that the tracers have seen end as failed.
-func (a *App) noteSetAside() {
-	for _, n := range a.seenSetAside() {
-		a.note(n)
-	}
-}
-
-func (a *App) seenSetAside() []appnote.SetAside {
-	if a.tracing.watcher == nil {
-		return nil
-	}
-	return a.tracing.watcher.SetAside()
 }
 
 // noteOvertaking records once that other threads have written while one is held.

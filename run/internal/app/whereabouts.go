@@ -1,8 +1,10 @@
 package app
 
 import (
-	"context"
+	"bytes"
+	"encoding/json"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -10,6 +12,8 @@ import (
 	"pestle/faults"
 	"pestle/internal/appnote"
 	"pestle/internal/wait"
+	"pestle/run/internal/trials"
+	"pestle/run/internal/whereabouts"
 	"pestle/scenarios"
 	"pestle/systems"
 )
@@ -62,7 +66,7 @@ func (a *App) findMissing() ([]appnote.Located, error) {
 	if !a.reading.ledger.Misses() {
 		return nil, nil
 	}
-	found := a.searchBrokers()
+	found := a.gatherEvidence().Judge()
 	dead, where, err := a.listDeadLetters()
 	for _, id := range dead {
 		found = append(found, appnote.Located{Input: id, Where: where, As: appnote.Failed})
@@ -75,40 +79,68 @@ func isKept(found []appnote.Located, id string, as appnote.Keeping) bool {
 	return slices.ContainsFunc(found, func(l appnote.Located) bool { return l.Input == id && l.As == as })
 }
 
-// isSetAside reports whether an input has been found among failed work, or was seen to be put there.
+// isSetAside reports whether an input has been read back from failed work, or may be in such a place that
+// cannot be read.
 func (a *App) isSetAside(found []appnote.Located, id string) bool {
-	return isKept(found, id, appnote.Failed) || slices.ContainsFunc(a.seenSetAside(), func(n appnote.SetAside) bool { return n.Input == id })
+	return isKept(found, id, appnote.Failed) || isKept(found, id, appnote.Unread)
 }
 
-// searchBrokers looks for the missing inputs in brokers that hold only this run's data.
-func (a *App) searchBrokers() (found []appnote.Located) {
+// gatherEvidence looks for the missing inputs in the brokers, and in the files that the tracers point to.
+func (a *App) gatherEvidence() whereabouts.Evidence {
+	ledger := a.reading.ledger
+	e := whereabouts.Evidence{Input: a.spec.Input, Topic: a.Plan.Workload.Topic, Healthy: ledger.First(), Listed: a.spec.DeadLetters != nil}
+	if a.tracing.watcher != nil {
+		e.Trace = a.tracing.watcher.Trace()
+	}
+	e.Signs = slices.DeleteFunc(e.Signs, func(s whereabouts.Sign) bool { return !ledger.Awaits(s.Input) })
+	a.searchBrokers(&e)
+	if !e.Listed {
+		a.searchFiles(&e)
+	}
+	return e
+}
+
+// searchBrokers searches brokers that hold only this run's data. It asks each, because they may not share it.
+func (a *App) searchBrokers(e *whereabouts.Evidence) {
 	locator, ok := a.System.(systems.Locator)
 	if !ok || a.Plan.Target.Existing() {
-		return nil
+		return
 	}
 	ctx, cancel := wait.WithTimeout(a.background, locateWithin)
 	defer cancel()
-	for _, l := range a.locations(ctx, locator) {
-		note := appnote.Located{Input: l.Input, Where: l.Where, As: appnote.Recorded}
-		if l.Queued {
-			note.As = appnote.Queued
-		} else if l.Failed {
-			note.As = appnote.Failed
-		}
-		if !slices.Contains(found, note) {
-			found = append(found, note)
-		}
+	complete := true
+	for _, n := range a.Cluster.Members() {
+		found, err := locator.Locate(ctx, n, a.reading.ledger.SoughtIn)
+		e.Found = append(e.Found, found...)
+		complete = complete && err == nil
 	}
-	return found
+	if complete {
+		e.Searched = append(e.Searched, trials.BrokerTitle(a.Plan.Target))
+	}
 }
 
-// locations returns the answer of the first broker that gives one. Without any, the verdict only
-// says less.
-func (a *App) locations(ctx context.Context, locator systems.Locator) []systems.Location {
-	for _, n := range a.Cluster.Members() {
-		if found, err := locator.Locate(ctx, n, a.reading.ledger.MissingIn); err == nil {
-			return found
+// searchFiles reads each file with a sign, as the instance that wrote it sees it.
+func (a *App) searchFiles(e *whereabouts.Evidence) {
+	read := map[[2]string]bool{}
+	for _, sign := range e.Signs {
+		file := [2]string{sign.Instance, sign.Path}
+		if sign.Path == "" || read[file] {
+			continue
+		}
+		read[file] = true
+		content, err := outputOf(a.background, a.Runtime, sign.Instance, systems.Command{Args: []string{"cat", sign.Path}}, locateWithin)
+		if err != nil {
+			continue // the sign stays a doubt
+		}
+		e.Searched = append(e.Searched, sign.Where)
+		records := slices.Collect(bytes.Lines(content))
+		if json.Valid(content) {
+			records = [][]byte{content}
+		}
+		for _, record := range records {
+			for _, id := range a.reading.ledger.SoughtIn(record) {
+				e.Found = append(e.Found, systems.Location{Input: id, Where: sign.Where, Failed: true, Name: filepath.Base(sign.Path), Record: string(record)})
+			}
 		}
 	}
-	return nil
 }

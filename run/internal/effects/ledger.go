@@ -10,6 +10,7 @@ package effects
 
 import (
 	"bytes"
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -34,12 +35,15 @@ type Ledger struct {
 	callsOnly    bool // the records are outgoing calls, which need not belong to an input
 	note         func(appnote.Note)
 
-	effects    int // the number of effects found
+	effects    int    // the number of effects found
+	first      string // see First
 	copies     map[effect]int
 	absentFrom map[effect]time.Time // since when the listings have had fewer copies than before
 	positions  map[placed]bool
 	missing    map[string]bool // the acked inputs without an effect
 	dead       map[string]bool // the inputs that would be missing, but are listed as dead letters
+
+	repeatsHidden bool // a record of the listing has gained an input
 
 	returned map[string]string // the input of each id that the service has returned; nil if the plan has no such ids
 	searched []string          // those of the ids that count anywhere in a record
@@ -129,6 +133,7 @@ func (l *Ledger) Acked(id string) {
 
 func (l *Ledger) found(e effect, d workload.Delivery) {
 	l.effects++
+	l.first = cmp.Or(l.first, e.id)
 	l.copies[e]++
 	l.changed = true
 	delete(l.missing, e.id)
@@ -144,7 +149,9 @@ func (l *Ledger) Effects() int { return l.effects }
 func (l *Ledger) Listed(now time.Time, output []byte, last bool) {
 	listed := make(map[effect]int, len(l.copies))
 	for line := range bytes.Lines(output) {
-		for _, e := range l.effectsIn(line) {
+		inLine := l.effectsIn(line)
+		l.noteGrowingRecord(inLine, listed)
+		for _, e := range inLine {
 			if l.callsOnly && e.id == "" {
 				continue
 			}
@@ -167,6 +174,23 @@ func (l *Ledger) Listed(now time.Time, output []byte, last bool) {
 		for ; e.id != "" && l.copies[e] > listed[e]; l.copies[e]-- {
 			l.note(appnote.EffectGone{Input: e.id, MissingFor: int64(now.Sub(l.absentFrom[e]))})
 		}
+	}
+}
+
+// noteGrowingRecord notes once that a record has gained an input, as an array of all effects does. An id
+// counts once in a record, so such a listing cannot show a repeat. listed counts the earlier records.
+func (l *Ledger) noteGrowingRecord(record []effect, listed map[effect]int) {
+	if l.repeatsHidden || len(record) < 2 {
+		return
+	}
+	isOld := func(e effect) bool { return listed[e] < l.copies[e] }
+	isNew := func(e effect) bool { return l.copies[e] == 0 }
+	if slices.ContainsFunc(record, isOld) && slices.ContainsFunc(record, isNew) {
+		l.repeatsHidden = true
+		l.note(appnote.Caveat{
+			Kind: appnote.RepeatsHidden,
+			Text: "One line of the effects keeps gaining inputs, so it cannot show a repeat. Make application.effects.command print one effect on each line.",
+		})
 	}
 }
 
@@ -277,10 +301,11 @@ func (l *Ledger) Overdue(id string, b Backlog) {
 
 // ListedAsDead records all inputs that are dead letters now. They are not awaited while they are listed.
 func (l *Ledger) ListedAsDead(ids []string) {
-	for id := range l.dead {
+	for _, id := range slices.Sorted(maps.Keys(l.dead)) {
 		if !slices.Contains(ids, id) {
 			delete(l.dead, id)
 			l.missing[id] = true
+			l.note(appnote.DeadLetter{Input: id, Left: true})
 		}
 	}
 	for _, id := range ids {
@@ -322,6 +347,18 @@ func (l *Ledger) MissingIn(text []byte) (ids []string) {
 		if l.Awaits(id.String()) && !slices.Contains(ids, id.String()) {
 			ids = append(ids, id.String())
 		}
+	}
+	return ids
+}
+
+// First returns the first input that had an effect, or "".
+func (l *Ledger) First() string { return l.first }
+
+// SoughtIn is like MissingIn, but also returns First. A place that has that input is not only for failed work.
+func (l *Ledger) SoughtIn(text []byte) []string {
+	ids := l.MissingIn(text)
+	if slices.Contains(l.effectsIn(text), effect{id: l.first}) {
+		ids = append(ids, l.first)
 	}
 	return ids
 }

@@ -30,6 +30,7 @@ func (w *Watcher) dispatchCall(l *launcher, c *call) {
 	if w.held != nil && w.held.launcher == l && c.Op.Changes() {
 		w.held.othersWrote = true
 	}
+	w.routes.observe(c, !w.learned)
 	c.setsAside = w.asides.observe(c, !w.learned)
 	errorStep, reached := w.followFailure(l, c)
 	if reached == nil {

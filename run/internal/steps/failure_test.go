@@ -62,7 +62,7 @@ func TestAThreadIsHeldOnAnErrorPath(t *testing.T) {
 	}
 }
 
-func TestAnInputIsSetAside(t *testing.T) {
+func TestSignsThatAnInputIsSetAside(t *testing.T) {
 	for _, c := range []struct {
 		usual, handling string
 		where           string // "" if the input is not set aside
@@ -87,7 +87,7 @@ func TestAnInputIsSetAside(t *testing.T) {
 		id := p.nextInput()
 		p.play(c.handling, id)
 		where := ""
-		for _, aside := range p.SetAside() {
+		for _, aside := range p.Trace().Signs {
 			if aside.Input == id {
 				where = aside.Where
 			}
@@ -95,15 +95,5 @@ func TestAnInputIsSetAside(t *testing.T) {
 		if where != c.where {
 			t.Errorf("%q sets the input aside in %q, want %q", c.handling, where, c.where)
 		}
-	}
-}
-
-func TestAWriteDoesNotOverruleTheDeadLetters(t *testing.T) {
-	p := newPlayer()
-	p.config.ReadsDeadLetters = true
-	p.learn(idlePolls, charging)
-	p.play("< queue JOB $; > queue PUBLISH jobs.DLT $; < queue ERROR; > queue ACK receipt", p.nextInput())
-	if got := p.SetAside(); got != nil {
-		t.Errorf("got %+v", got)
 	}
 }

@@ -8,11 +8,13 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/internal/appnote"
+	"pestle/internal/failed"
 	"pestle/run/internal/tracer"
+	"pestle/run/internal/whereabouts"
 )
 
-// This file notices that a service puts an input into a dead-letter queue or a list of failed jobs.
+// This file notices signs that a service puts an input into a dead-letter queue or a list of failed jobs.
+// A sign says where to look for the input, and excuses nothing.
 //
 // No protocol says so. The sign is a phrase such as "status failed" that the service never wrote while
 // all went well. Logs and error reports have such phrases too, so it counts only in a write to a place
@@ -48,14 +50,7 @@ func failurePhrases(text []byte) (phrases []string) {
 // isHex reports whether a token may be a part of a random id.
 func isHex(token []byte) bool { return len(bytes.Trim(token, "abcdef")) == 0 }
 
-func isFailureWord(token []byte) bool {
-	word := strings.ToLower(string(token))
-	switch word {
-	case "dead", "dlq", "dlx", "dlt", "poison", "discarded", "parked":
-		return true
-	}
-	return strings.HasPrefix(word, "failed") || strings.HasPrefix(word, "failure") || strings.HasPrefix(word, "deadletter")
-}
+func isFailureWord(token []byte) bool { return failed.IsWord(string(token)) }
 
 type placedPhrase struct {
 	place  place
@@ -67,14 +62,14 @@ type asides struct {
 	usual   map[placedPhrase]bool // the phrases that were written before the first fault
 	sources map[place]bool        // the places from which inputs have been read
 	jobs    map[string]string     // the input that was read together with a job's id, or "" if several were
-	found   map[string]appnote.SetAside
+	found   map[string]whereabouts.Sign
 	pending map[channel]string // by connection, the input that a write without a reply has set aside
 }
 
 func newAsides() *asides {
 	return &asides{
 		usual: map[placedPhrase]bool{}, sources: map[place]bool{}, jobs: map[string]string{},
-		found: map[string]appnote.SetAside{}, pending: map[channel]string{},
+		found: map[string]whereabouts.Sign{}, pending: map[channel]string{},
 	}
 }
 
@@ -91,9 +86,11 @@ func (a *asides) observe(c *call, learning bool) bool {
 		}
 		a.addJobs(c)
 	}
-	phrases, where := c.failurePhrases, c.place.name
+	phrases := c.failurePhrases
+	sign := whereabouts.Sign{Instance: c.life.instance, Where: c.place.name}
 	if c.Medium == tracer.File && len(c.ids) == 1 {
-		where = "the file " + filepath.Base(c.Target)
+		sign.Path = c.Target
+		sign.Where = "the file " + filepath.Base(c.Target)
 		phrases = failurePhrases([]byte(filepath.Base(c.Target)))
 	} else if !a.sources[c.place] && !learning {
 		return false
@@ -107,8 +104,8 @@ func (a *asides) observe(c *call, learning bool) bool {
 		if learning {
 			a.usual[placed] = true
 		} else if !a.usual[placed] && input != "" {
-			word := phrase[strings.LastIndex(phrase, " ")+1:] // the word before it may be the user's data
-			a.found[input] = appnote.SetAside{Instance: c.life.instance, Input: input, Where: where, Sample: word}
+			sign.Input = input
+			a.found[input] = sign
 			if c.Medium == tracer.Outgoing {
 				a.pending[c.connection()] = input
 			}
@@ -155,16 +152,14 @@ func (a *asides) inputOf(c *call) string {
 	return ""
 }
 
-// SetAside returns the inputs that have been set aside, and have not been read again since. A write
-// may fail, so it returns none if the dead letters themselves can tell.
-func (w *Watcher) SetAside() (notes []appnote.SetAside) {
-	if w.config.ReadsDeadLetters {
-		return nil
-	}
+// Trace returns what the calls so far say about dead letters. It has no sign for an input that has been
+// read again since.
+func (w *Watcher) Trace() whereabouts.Trace {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	trace := whereabouts.Trace{Routes: slices.Sorted(maps.Keys(w.routes.names)), Delivered: maps.Clone(w.routes.delivered)}
 	for _, input := range slices.Sorted(maps.Keys(w.asides.found)) {
-		notes = append(notes, w.asides.found[input])
+		trace.Signs = append(trace.Signs, w.asides.found[input])
 	}
-	return notes
+	return trace
 }

@@ -33,8 +33,6 @@ type Config struct {
 	Untraced func(instance, why string) // says that an instance runs without being watched
 	// Note passes on what the faults on calls bring about.
 	Note func(appnote.Note)
-	// ReadsDeadLetters says that the harness reads the service's dead letters itself.
-	ReadsDeadLetters bool
 }
 
 // Step is a write that handling an input causes.

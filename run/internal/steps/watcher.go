@@ -43,6 +43,7 @@ type Watcher struct {
 	failure    *failure                   // nil unless a held call has been made to fail
 	errorSteps shapes                     // the steps of error paths that have been noted
 	asides     *asides
+	routes     *routes
 }
 
 // trap waits for a step.
@@ -84,7 +85,7 @@ func Listen(config Config) (*Watcher, error) {
 func newWatcher(config Config) *Watcher {
 	return &Watcher{
 		config: config, launchers: map[*life]*launcher{}, seen: map[string]bool{}, idle: newBackground(), model: &model{},
-		addresses: map[string]map[string]bool{}, errorSteps: shapes{}, asides: newAsides(),
+		addresses: map[string]map[string]bool{}, errorSteps: shapes{}, asides: newAsides(), routes: newRoutes(),
 	}
 }
 
