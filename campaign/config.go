@@ -90,7 +90,8 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 		Ready:       map[string]int{},
 		Unpromised:  map[string]string{},
 	}
-	if system, err := catalog.Open(plan.Target); err == nil { // always succeeds for a parsed plan
+	c.ProvePromises = plan.Standard != nil && plan.Standard.Edition >= 2 // stored runs keep their verdicts
+	if system, err := catalog.Open(plan.Target); err == nil {            // always succeeds for a parsed plan
 		promises := system.Promises()
 		c.Order, c.Duplication = promises.Order, promises.Duplication
 		c.Available = promises.Available && load.Client == "" // third-party clients have long timeouts for a hung broker

@@ -111,6 +111,7 @@ type Cell struct {
 	Faults     int        `json:"faults"`               // number of faults behind the status
 	LeftOut    int        `json:"left_out,omitempty"`   // number of further faults, which the budget has left to other seeds
 	Violations int64      `json:"violations,omitempty"` // number of violations, promised or not
+	Gap        string     `json:"gap,omitempty"`        // why a promise lacks evidence: long-waits, repeats-hidden or unproven-promise
 }
 
 // ClassResult says what an application has survived of one class of faults.
@@ -141,7 +142,6 @@ func (a *application) classResults(anomalies []anomaly) (table []ClassResult) {
 	effectsKnown := a.effects > 0 && a.finalAt > 0 && a.unreadable == ""
 	for _, class := range appnote.Classes() {
 		faults, recoveries := a.trials.count(class, order)
-		cutShort := slices.ContainsFunc(a.trials.list, func(t trial) bool { return t.class == class && t.cutShort })
 		cell := func(promise appnote.Promise, conclusive bool) Cell {
 			c := Cell{Status: CellHeld, Promised: a.promises.made(class, promise), Faults: faults, LeftOut: a.trials.leftOut(class)}
 			if faults == 0 {
@@ -155,11 +155,11 @@ func (a *application) classResults(anomalies []anomaly) (table []ClassResult) {
 			Class:    string(class),
 			Promises: a.promises.of(class),
 			NoLoss:   cell(appnote.NoLoss, effectsKnown),
-			NoRepeat: cell(appnote.NoRepeat, effectsKnown && a.backlogOf(class) == 0),
-			Recovery: cell(appnote.Recovery, recoveries > 0 && !cutShort),
+			NoRepeat: cell(appnote.NoRepeat, effectsKnown && a.backlogOf(class) == 0 && a.repeatsHidden == ""),
+			Recovery: cell(appnote.Recovery, recoveries > 0 && !a.wasCutShort(class)),
 		}
 		queueEmpty := a.backlogOf(class) == 0 && !a.noBacklog
-		awaitedRepeats := queueEmpty || a.promises.made("", appnote.NoRepeat)
+		awaitedRepeats := queueEmpty && a.repeatsHidden == "" || a.promises.made("", appnote.NoRepeat)
 		if row.NoRepeat.Violations == 0 && !awaitedRepeats {
 			row.NoRepeat = Cell{Status: CellNotTested}
 		}

@@ -209,7 +209,11 @@ func (c *Checker) Verdict() Verdict {
 	}
 	v.Classes = c.application.classResults(anomalies)
 	v.Tolerated = tolerated(anomalies)
-	v.Status, v.Reason = overall(&c.cfg, v.Properties, v.Claims, c.runWideProblems())
+	problems := c.runWideProblems()
+	withoutGaps, _ := overall(&c.cfg, v.Properties, v.Claims, problems)
+	c.application.markGaps(&v, c.cfg.ProvePromises, withoutGaps == Fail)
+	v.Status, v.Reason = overall(&c.cfg, v.Properties, v.Claims, problems)
+	v.OnlyGaps = v.Status != withoutGaps
 	return v
 }
 

@@ -35,6 +35,9 @@ type Config struct {
 	Streams   []Stream
 	Producers []string // names of the producer processes
 
+	// ProvePromises makes a run inconclusive if a promised cell of its application's table is.
+	ProvePromises bool
+
 	Order       Order          // Ordering that the target guarantees for a partition with one consumer.
 	AtMostOnce  bool           // Producers never retry, so each message ID has at most one position.
 	Compacted   bool           // The log may drop a message once a retry has stored it again.

@@ -106,6 +106,8 @@ type Verdict struct {
 
 	Classes   []ClassResult `json:"classes,omitempty"`   // what an application has survived of each class of faults
 	Tolerated []Tolerated   `json:"tolerated,omitempty"` // what went wrong in it without breaking a promise
+
+	OnlyGaps bool `json:"only_gaps,omitempty"` // whether the run would pass but for the cells that have a gap
 }
 
 // findings are the violations and the excused obligations of one property so far.

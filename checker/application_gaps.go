@@ -1,0 +1,59 @@
+package checker
+
+import (
+	"slices"
+	"strings"
+
+	"pestle/internal/appnote"
+)
+
+// This file keeps a run from passing if one of its application's promises lacks evidence.
+
+// Values of Cell.Gap. A gate's policy can accept each.
+const (
+	GapLongWaits     = "long-waits"
+	GapRepeatsHidden = "repeats-hidden"
+	GapUnproven      = "unproven-promise"
+)
+
+// markGaps names the gap of each promised cell that is inconclusive, and makes its property inconclusive
+// too. Unless all is set, only a hidden repeat counts. In a failed run, a cell without a known reason is
+// left alone, because the violation may be that reason.
+func (a *application) markGaps(v *Verdict, all, failed bool) {
+	mark := func(c *Cell, class appnote.Class, slug string) {
+		gap, why := a.gapOf(class, slug)
+		applies := gap == GapRepeatsHidden || all && (gap != GapUnproven || !failed)
+		if !c.Promised || c.Status != CellInconclusive || !applies {
+			return
+		}
+		c.Gap = gap
+		p := &v.Properties[slices.IndexFunc(v.Properties, func(p Property) bool { return p.Slug == slug })]
+		if p.Status == Pass {
+			p.Status, p.Reason = Inconclusive, why
+		}
+		p.Required = p.Status != NotApplicable
+	}
+	for i := range v.Classes {
+		row := &v.Classes[i]
+		class := appnote.Class(row.Class)
+		mark(&row.NoLoss, class, NoLostEffects)
+		mark(&row.NoRepeat, class, NoRepeatedEffects)
+		mark(&row.Recovery, class, ApplicationProgress)
+	}
+}
+
+// gapOf returns the gap that leaves a property open for a class, and a clause about it.
+func (a *application) gapOf(class appnote.Class, slug string) (gap, why string) {
+	switch {
+	case slug == NoRepeatedEffects && a.repeatsHidden != "":
+		return GapRepeatsHidden, strings.TrimSuffix(a.repeatsHidden, ".")
+	case slug == ApplicationProgress && a.wasCutShort(class):
+		return GapLongWaits, "the application had not noticed " + class.Noun() + " when the wait was cut short, so it may hang for ever"
+	}
+	return GapUnproven, "the run has not shown that this holds after " + class.Noun()
+}
+
+// wasCutShort reports whether the run could not afford the wait for some fault of a class.
+func (a *application) wasCutShort(class appnote.Class) bool {
+	return slices.ContainsFunc(a.trials.list, func(t trial) bool { return t.class == class && t.cutShort })
+}
