@@ -51,7 +51,7 @@ func addCallFaults(summary *reports.FaultSummary, application *reports.Applicati
 	counted := slices.Clone(summary.Kinds) // a saved summary has them already
 	for _, trial := range application.Trials {
 		kind, _, _ := strings.Cut(trial.Name, "/")
-		class := appnote.ClassOf(trial.Name)
+		class := appnote.Trial{Name: trial.Name, Class: appnote.Class(trial.Class)}.ClassOrDefault()
 		inJournal := class != appnote.FailedCall && class != appnote.SilentPeer && class != appnote.BadInput && kind != history.AtStepHold
 		if inJournal || slices.ContainsFunc(counted, func(k reports.FaultKind) bool { return k.Kind == callKind(kind) }) {
 			continue

@@ -9,6 +9,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/history/stream"
+	"pestle/internal/appnote"
 	"pestle/scenarios"
 	"pestle/systems/target"
 )
@@ -35,7 +36,10 @@ func outagesBeforeLoss(plan scenarios.Plan, verdict checker.Verdict, walk func(f
 			continue
 		}
 		for _, v := range slices.Concat(p.Violations, p.Unlisted) {
-			losses = append(losses, v.T)
+			mayFollowOutage := v.Trial == "" || v.FaultClass == string(appnote.Outage)
+			if mayFollowOutage {
+				losses = append(losses, v.T)
+			}
 		}
 	}
 	if losses == nil {

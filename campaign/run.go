@@ -177,7 +177,7 @@ func conclude(o Options, run reports.Run, plan scenarios.Plan, verdict checker.V
 	}
 	run.Failovers = failovers(run.World, extract.Tally)
 	addEvidence(dir, &run, plan, extract.Tally, verdict) // pestle check prints the warnings
-	completeSubject(&run)
+	completeSubject(&run, verdict)
 	run.KnownBugs = matchKnownBugs(dir, run, plan, verdict)
 	diagnose(dir, &run, plan, verdict)
 	run.Remedies = projectRemedies(dir, plan, verdict)

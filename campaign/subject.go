@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"pestle/campaign/internal/programs"
+	"pestle/checker"
 	"pestle/compose"
 	"pestle/faults"
 	"pestle/internal/worlds"
@@ -70,10 +71,11 @@ func subjectOfRun(ctx context.Context, plan scenarios.Plan, o Options) (tested *
 }
 
 // completeSubject adds what only the finished run knows.
-func completeSubject(run *reports.Run) {
+func completeSubject(run *reports.Run, verdict checker.Verdict) {
 	if s := run.Subject; s != nil {
 		s.AddReportedVersion(run.Environment.Target)
 		s.AddGaps(run.Gaps()...)
+		s.AddGaps(run.UnprovenGaps(verdict)...)
 	}
 }
 

@@ -94,7 +94,7 @@ func (t *storyBuilder) addApplicationStep(e *history.Event) bool {
 func (t *storyBuilder) addTrial(at int64, trial appnote.Trial) {
 	action, _, _ := strings.Cut(trial.Name, "/")
 	hasOwnEvent := []string{history.AtStepKill, history.AtStepKillAfter, history.AtStepHoldKill, appnote.QuietKill, "restart"}
-	if slices.Contains(hasOwnEvent, action) || appnote.ClassOf(trial.Name) == appnote.Deployment {
+	if slices.Contains(hasOwnEvent, action) || trial.ClassOrDefault() == appnote.Deployment {
 		return
 	}
 	if t.trial != trial.Name {

@@ -57,7 +57,7 @@ func (r Run) lossAdvice(verdict checker.Verdict, v checker.Violation) string {
 	case v.Code == setAsideCode:
 		return ""
 	case v.Code == "input-stranded":
-		return "No instance took the input from its queue. Check that deliveries have a timeout, or that an instance claims the work of one that has gone. " + slowRetry
+		return "No instance took the input from its queue. Check that deliveries have a timeout, or that an instance claims the work of one that has gone. If that queue is for failed work, name it in application.dead_letters. " + slowRetry
 	case a == nil || !a.Standard:
 		return slowRetry
 	case v.Trial == "":
@@ -65,7 +65,7 @@ func (r Run) lossAdvice(verdict checker.Verdict, v checker.Violation) string {
 	}
 	// The sender got no answer, so the process that accepts the inputs was hit.
 	resent := slices.ContainsFunc(r.Timeline, func(e TimelineEvent) bool { return e.Code == StepSendUnknown })
-	if appnote.ClassOf(v.Trial) == appnote.Crash && !resent && r.wasHandledAfterItsFault(v.ID) {
+	if faultClassOf(v) == appnote.Crash && !resent && r.wasHandledAfterItsFault(v.ID) {
 		return "An instance got the input again after the fault, and that had no effect. If the service marks an input as seen before it does the work, make the mark and the effect in one transaction."
 	}
 	return strings.TrimSpace(a.stepAdvice(verdict, v, resent) + " " + slowRetry)
@@ -96,7 +96,7 @@ func (a *Application) stepAdvice(verdict checker.Verdict, v checker.Violation, r
 	switch {
 	case resent:
 		return "The input was sent again and accepted, but the retry did not finish the work. Make the writes in one transaction, for example with an outbox, or let a retry repeat all of them. If an HTTP status of 409 means \"still in progress\" for you, list it in application.send.http.unknown."
-	case appnote.ClassOf(v.Trial) == appnote.FailedCall || appnote.ClassOf(v.Trial) == appnote.SilentPeer:
+	case faultClassOf(v) == appnote.FailedCall || faultClassOf(v) == appnote.SilentPeer:
 		return fmt.Sprintf("Step %d failed for this input, and no later try had an effect. Check that the application notices this failure, and retries or gives the input back.", step.Number)
 	case action == history.AtStepKillProcess && !plainKillLoses:
 		return "The instance outlived its child process, and did not finish that process's input. Make it requeue the input of a child that dies."
@@ -110,13 +110,20 @@ func (a *Application) stepAdvice(verdict checker.Verdict, v checker.Violation, r
 		earlier = killed // the budget leaves out the kills at steps that change nothing
 	}
 	for len(earlier) > 0 && a.killLoses(verdict, earlier[len(earlier)-1]) { // the input was already in danger there
-		step = earlier[len(earlier)-1]
 		earlier = earlier[:len(earlier)-1]
 	}
 	if len(earlier) == 0 {
 		return "A crash does this even before the first traced write for the input. Check whether receiving an input already removes it from its queue."
 	}
 	last := earlier[len(earlier)-1]
+	for _, later := range a.Steps[step.Number:] { // the input is in danger up to the last of these
+		if later.Process == step.Process && a.killLoses(verdict, later) {
+			step = later
+		}
+	}
+	if last.answers {
+		return fmt.Sprintf("Once the caller has its answer, nothing brings the input back after a crash. Keep it in a durable queue or table until step %d is done, and check whether taking it from there already removes it.", step.Number)
+	}
 	return fmt.Sprintf("The input did not come back after step %d, %s. If that step acknowledges or claims the input for good, make it after step %d, or in one transaction with it.", last.Number, last.Name, step.Number)
 }
 
@@ -129,10 +136,29 @@ func (t ApplicationTrial) isKillBefore(step ApplicationStep) bool {
 	return t.Step == step.Number && strings.HasPrefix(t.Name, history.AtStepKill+"/")
 }
 
-// killLoses reports whether the kill before a step has caused a violation.
+// killLoses reports whether the kill before a step has caused a loss.
 func (a *Application) killLoses(verdict checker.Verdict, step ApplicationStep) bool {
+	verdict.Properties = slices.DeleteFunc(slices.Clone(verdict.Properties), func(p checker.Property) bool { return p.Slug != checker.NoLostEffects })
 	failed := failedTrials(verdict)
 	return slices.ContainsFunc(a.Trials, func(t ApplicationTrial) bool {
 		return t.isKillBefore(step) && failed[t.Name] != nil
 	})
+}
+
+// faultClassOf returns the class of the fault that a violation is held against, or "".
+func faultClassOf(v checker.Violation) appnote.Class {
+	return appnote.Trial{Name: v.Trial, Class: appnote.Class(v.FaultClass)}.ClassOrDefault()
+}
+
+// splitRemedies returns the project's remedies, which are all about outages, as those for the main
+// violation or those for a further finding.
+func (r Run) splitRemedies(verdict checker.Verdict) (main, further []string) {
+	_, v, _ := Subject(verdict)
+	if v.Trial == "" || faultClassOf(v) == appnote.Outage {
+		return r.Remedies, nil
+	}
+	for _, remedy := range r.Remedies {
+		further = append(further, "For a loss after an outage: "+remedy)
+	}
+	return nil, further
 }

@@ -133,8 +133,10 @@ func (a *Application) longestDelay() string {
 	if t.Delay < mentionedDelay {
 		return ""
 	}
-	text := fmt.Sprintf("After %s, input %s waits %s for its effect.", t.What, t.DelayedInput, t.delay())
-	if a.Clock != nil && a.Clock.late {
+	text := fmt.Sprintf("From the end of %s, input %s waits %s for its effect.", t.What, t.DelayedInput, t.delay())
+	if t.DelayUncertain {
+		text += " Pestle found the effect " + roughly(t.foundAfter) + " after the input was sent."
+	} else if a.Clock != nil && a.Clock.late {
 		text += " Skipped time made short timers late, so the real delay may be shorter."
 	}
 	return text
@@ -214,5 +216,5 @@ func (d *delays) measure(id string, in *pendingInput, foundAt int64) Application
 	for _, later := range d.spans[in.span+1:] {
 		delay -= max(min(cmp.Or(later.to, until), until)-later.from, 0)
 	}
-	return ApplicationTrial{Name: span.name, Delay: delay, DelayedInput: id, DelayUncertain: 10*delay < 9*(foundAt-from)}
+	return ApplicationTrial{Name: span.name, Delay: delay, DelayedInput: id, DelayUncertain: 10*delay < 9*(foundAt-from), foundAfter: foundAt - in.sentAt}
 }

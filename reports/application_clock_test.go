@@ -23,19 +23,19 @@ func TestTheLongestDelayIsALowerBound(t *testing.T) {
 	}{
 		"a lease of an hour": {
 			[]timed{{50 * minute, appnote.EffectsRead{}}, {60 * minute, appnote.Handled{Input: input}}},
-			"After a crash, input producer-1-1 waits 60 minutes for its effect.",
+			"From the end of a crash, input producer-1-1 waits 60 minutes for its effect.",
 		},
 		"the id is hidden": {
 			[]timed{{50 * minute, appnote.EffectsRead{}}},
-			"After a crash, input producer-1-1 waits at least 50 minutes for its effect.",
+			"From the end of a crash, input producer-1-1 waits at least 50 minutes for its effect. Pestle found the effect 60 minutes after the input was sent.",
 		},
 		"another fault came between": {
 			[]timed{{minute, appnote.TrialBegan{Trial: outage}}, {31 * minute, appnote.Checked{}}, {60 * minute, appnote.Handled{Input: input}}},
-			"After a crash, input producer-1-1 waits at least 30 minutes for its effect.",
+			"From the end of a crash, input producer-1-1 waits at least 30 minutes for its effect. Pestle found the effect 60 minutes after the input was sent.",
 		},
 		"jumps made timers late": {
 			[]timed{{60 * minute, appnote.Handled{Input: input}}, {60 * minute, appnote.Clock{LateJumps: 1}}},
-			"After a crash, input producer-1-1 waits 60 minutes for its effect. Skipped time made short timers late, so the real delay may be shorter.",
+			"From the end of a crash, input producer-1-1 waits 60 minutes for its effect. Skipped time made short timers late, so the real delay may be shorter.",
 		},
 		"only a restart ended the wait": {[]timed{{59 * minute, appnote.Stalled{}}, {60 * minute, appnote.Handled{Input: input}}}, ""},
 		"the effect was only read late": {nil, ""},

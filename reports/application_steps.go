@@ -20,6 +20,7 @@ import (
 type applicationView struct {
 	Classes  []classView
 	Findings []string // the distinct findings besides the main one
+	Footnote string   // explains the table
 	Steps    []stepView
 	Others   []trialView // the trials that were not aimed at a step
 	Logs     []ApplicationInstance
@@ -56,6 +57,7 @@ func (a *Application) view(verdict checker.Verdict) *applicationView {
 		v.Steps = append(v.Steps, stepView{ApplicationStep: s})
 	}
 	v.Classes = viewClasses(verdict)
+	v.Footnote = explainUntestedRepeats(verdict)
 	v.Findings = a.otherFindings(verdict)
 	for _, t := range a.Trials {
 		shown := viewTrial(t, verdict)
@@ -143,7 +145,7 @@ func (a *Application) trialCount() string {
 	}
 	line := fmt.Sprintf("%s of %s took effect", format.Number(a.struck()), format.Counted(int64(len(a.Trials)), "standard fault"))
 	if a.OverBudget > 0 {
-		line += fmt.Sprintf("; the budget left out %s more", format.Number(int64(a.OverBudget)))
+		line += fmt.Sprintf("; the budget left %s more to other seeds", format.Number(int64(a.OverBudget)))
 	}
 	return line
 }
@@ -182,12 +184,12 @@ func (a *Application) Warnings() (list []string) {
 	if a == nil {
 		return nil
 	}
-	list = slices.Clone(a.unanswered)
+	list = slices.Clone(a.caveats)
 	if !a.Standard {
 		list = append(list, "Only timed faults were used, which rarely hit the gap between two writes. Use faults: standard for a fault at each step.")
 	}
 	if a.OverBudget > 0 {
-		list = append(list, a.overBudget()+" To inject all: "+largerBudget)
+		list = append(list, a.budgetWarning())
 	}
 	if text := a.unskipped(); text != "" {
 		list = append(list, text)
@@ -195,13 +197,10 @@ func (a *Application) Warnings() (list []string) {
 	if a.senderHung {
 		list = append(list, "application.send.command stopped answering and was restarted, which is no violation. If it is your production code, give its calls a timeout.")
 	}
-	if a.tcpLimit > mentionedTCPLimit {
+	if len(a.hangs) > 0 {
 		what, _, _ := strings.Cut(a.Trials[a.silence].What, " (ended early")
 		list = append(list, "After "+what+", the application waited until Pestle ended the silence in TCP's place. TCP would take "+roughly(a.tcpLimit)+
 			". Give the call a timeout, or shorten the socket's keepalive. To make this fail the run: --set standard.recover_within=5m")
-	}
-	if a.malformed > 0 {
-		list = append(list, "The queue still held "+format.Counted(int64(a.malformed), "malformed input")+" at the end. Unless a limit on deliveries removes such an input, the application gets it again for ever.")
 	}
 	if a.missedJoin() {
 		list = append(list, "A further instance could not start beside the others, so its arrival was not tested. If the service cannot run twice, set standard.skip: [joins].")
@@ -217,10 +216,17 @@ func (a *Application) Warnings() (list []string) {
 // largerBudget is the switch that gives a run time for all standard faults.
 const largerBudget = "--set standard.budget=2h"
 
-// overBudget returns the sentence about the faults for which the run had no time.
+// overBudget returns the sentence about the faults that do not fit into the budget.
 func (a *Application) overBudget() string {
-	return "To save time, the run left out " + format.Counted(int64(a.OverBudget), "fault") + "."
+	return "The budget leaves " + format.Counted(int64(a.OverBudget), "fault") + " to other seeds."
 }
+
+func (a *Application) budgetWarning() string {
+	return a.overBudget() + " Consecutive seeds take turns. To inject all in one run: " + largerBudget
+}
+
+// Begun returns the names of the standard faults that the run has tried. With OverBudget, they are all.
+func (a *Application) Begun() []string { return a.begun }
 
 // missedJoin reports whether a spare instance could not start.
 func (a *Application) missedJoin() bool {

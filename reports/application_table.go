@@ -37,15 +37,23 @@ func viewClasses(verdict checker.Verdict) (rows []classView) {
 
 func viewCell(c checker.Cell) cellView {
 	faults := fmt.Sprintf(" (%d)", c.Faults)
+	tried := fmt.Sprintf(" (%d tried)", c.Faults)
+	if c.LeftOut > 0 {
+		faults = fmt.Sprintf(" (%d of %s)", c.Faults, format.Counted(int64(c.Faults+c.LeftOut), "fault"))
+		tried = fmt.Sprintf(" (%d of %d tried)", c.Faults, c.Faults+c.LeftOut)
+	}
 	switch c.Status {
 	case checker.CellHeld:
 		return cellView{"held" + faults, string(Passed)}
 	case checker.CellViolated:
-		return cellView{fmt.Sprintf("VIOLATED (%d tried)", c.Faults), string(Failed)}
+		return cellView{"VIOLATED" + tried, string(Failed)}
 	case checker.CellNotPromised:
 		return cellView{"violated, not promised" + faults, string(Inconclusive)}
 	case checker.CellInconclusive:
 		return cellView{"inconclusive" + faults, string(Inconclusive)}
+	}
+	if c.LeftOut > 0 {
+		return cellView{notTested + faults, string(checker.NotApplicable)}
 	}
 	return cellView{notTested, string(checker.NotApplicable)}
 }
@@ -64,7 +72,8 @@ func (s *summary) classTable() (text string) {
 	widths := make([]int, len(rows[0].Cells))
 	for _, row := range rows {
 		for i, c := range row.Cells {
-			widths[i] = max(widths[i], len(c.Text))
+			row.Cells[i].Text = strings.Replace(c.Text, " faults)", ")", 1) // the heading has the noun, and a line is short
+			widths[i] = max(widths[i], len(row.Cells[i].Text))
 		}
 	}
 	for _, row := range rows {
@@ -77,7 +86,21 @@ func (s *summary) classTable() (text string) {
 	if untested != nil {
 		text += "  " + notTested + ": " + format.Printable(strings.Join(untested, ", ")) + "\n"
 	}
+	if footnote := explainUntestedRepeats(s.verdict); footnote != "" && !s.has(cutAll) {
+		text += "  " + footnote + "\n"
+	}
 	return text
+}
+
+// explainUntestedRepeats returns a sentence if some class has faults and no result for repeats, or "".
+func explainUntestedRepeats(verdict checker.Verdict) string {
+	isUntested := func(c checker.ClassResult) bool {
+		return c.NoLoss.Faults > 0 && c.NoRepeat.Status == checker.CellNotTested
+	}
+	if !slices.ContainsFunc(verdict.Classes, isUntested) {
+		return ""
+	}
+	return `"No repeat" is not promised, so the run did not rule out a late or hidden repeat.`
 }
 
 const notTested = "not tested"
@@ -168,16 +191,15 @@ func promiseAdvice(verdict checker.Verdict) (text string) {
 // setAsideCode is the cause of an input in a dead-letter queue or a list of failed jobs.
 const setAsideCode = "input-set-aside"
 
-// ToleratedWarnings returns sentences about dead letters, and about trouble after a malformed input.
-// Anything else that is tolerated was the user's choice, and only the table shows it. a may be nil.
+// ToleratedWarnings returns sentences about the violations that were not promised. Repeats are usual, so
+// only the headline and the table have them. a may be nil.
 func (a *Application) ToleratedWarnings(verdict checker.Verdict) (list []string) {
 	if a == nil {
 		return nil
 	}
 	for _, t := range verdict.Tolerated {
 		promise, v := appnote.Promise(t.Promise), t.Example
-		afterBadInput := t.Class == string(appnote.BadInput) && promise != appnote.NoRepeat
-		if promise != appnote.NoDeadLetter && !afterBadInput {
+		if promise == appnote.NoRepeat {
 			continue
 		}
 		v.Headline = cmp.Or(v.Headline, v.Cause)

@@ -24,15 +24,16 @@ type Application struct {
 	Instances []ApplicationInstance `json:"instances"`
 	Clock     *ApplicationClock     `json:"clock,omitempty"` // nil unless the plan skips idle time
 
-	OverBudget int `json:"over_budget,omitempty"` // number of standard faults that were left out, because standard.budget was spent
+	OverBudget int `json:"over_budget,omitempty"` // number of standard faults that standard.budget has left to other seeds
 
 	input      workload.Input
 	programs   []string // names of the processes that are no stores
 	senderHung bool
-	unanswered []string // sentences about the outside calls that got no answer
+	caveats    []string // sentences about what differed from production, such as outside calls without an answer
+	begun      []string // the distinct names with which trials began
+	hangs      []int    // the indexes of the trials in which only TCP would have ended a silence, and late
 	tcpLimit   int64    // the longest time for which the application would have left it to TCP to end a silence
 	silence    int      // the index of that trial
-	malformed  int      // number of malformed inputs that were still in the queue at the end
 	learned    bool     // the run got as far as looking for steps
 }
 
@@ -43,12 +44,15 @@ type ApplicationStep struct {
 	Name       string `json:"name"`                  // description of the write
 	Sample     string `json:"sample,omitempty"`      // excerpt of the data
 	ByPosition bool   `json:"by_position,omitempty"` // the data is hidden, so only its destination and order identify the step
+
+	answers bool // it is the response to the caller
 }
 
 // ApplicationTrial is one of the standard faults.
 type ApplicationTrial struct {
 	Name       string `json:"name"`            // the fault's name, as in a violation's trial and the scenario key standard.only
 	What       string `json:"what"`            // description of the fault
+	Class      string `json:"class,omitempty"` // its class of faults
 	Step       int    `json:"step,omitempty"`  // number of the step that it was aimed at
 	Input      string `json:"input,omitempty"` // the input that it met, if that is known
 	TookEffect bool   `json:"took_effect"`
@@ -56,6 +60,8 @@ type ApplicationTrial struct {
 	Delay          int64  `json:"delay,omitempty"`           // the longest time in ns for which an input waited for its effect after the fault's end
 	DelayedInput   string `json:"delayed_input,omitempty"`   // that input
 	DelayUncertain bool   `json:"delay_uncertain,omitempty"` // whether the delay may have been over a tenth longer
+
+	foundAfter int64 // the time from the send of that input until its effect was found
 }
 
 // ApplicationInstance is one process of the application, or the one that sends its inputs.
@@ -108,18 +114,21 @@ func (t *applicationTally) observe(e *history.Event) {
 	case appnote.Untraced:
 		t.Untraced = cmp.Or(t.Untraced, n.Why)
 	case appnote.Step:
-		t.Steps = append(t.Steps, ApplicationStep{Number: n.Number, Process: n.Service, Name: n.Name, Sample: n.Sample, ByPosition: n.ByPosition})
+		t.Steps = append(t.Steps, ApplicationStep{Number: n.Number, Process: n.Service, Name: n.Name, Sample: n.Sample, ByPosition: n.ByPosition, answers: n.Medium == appnote.Caller})
 	case appnote.Unanswered:
-		t.unanswered = append(t.unanswered, n.Why)
+		t.caveats = append(t.caveats, n.Why)
+	case appnote.Caveat:
+		if n.Kind != appnote.RepeatsHidden { // the verdict has that one, where it matters
+			t.caveats = append(t.caveats, n.Text)
+		}
+	case appnote.TrialBegan:
+		if !slices.Contains(t.begun, n.Name) {
+			t.begun = append(t.begun, n.Name)
+		}
 	case appnote.SenderHung:
 		t.senderHung = true
 	case appnote.Restored:
-		if n.TCPLimit > t.tcpLimit && len(t.Trials) > 0 {
-			t.tcpLimit = n.TCPLimit
-			t.silence = len(t.Trials) - 1
-		}
-	case appnote.EffectsFinal:
-		t.malformed = n.Malformed
+		t.addSilence(n.TCPLimit)
 	case appnote.Learned:
 		t.learned = true
 	case appnote.Struck:
@@ -151,7 +160,22 @@ func (t *applicationTally) addTrial(trial appnote.Trial, tookEffect bool) {
 		t.Trials[last].What = trial.What // the note corrects an earlier one
 		return
 	}
-	t.Trials = append(t.Trials, ApplicationTrial{Name: trial.Name, What: trial.What, Step: trial.Step, Input: trial.Input, TookEffect: tookEffect})
+	t.Trials = append(t.Trials, ApplicationTrial{Name: trial.Name, What: trial.What, Class: string(trial.ClassOrDefault()), Step: trial.Step, Input: trial.Input, TookEffect: tookEffect})
+}
+
+// addSilence records how long TCP would have taken to end the silence of the latest trial.
+func (t *applicationTally) addSilence(tcpLimit int64) {
+	last := len(t.Trials) - 1
+	if last < 0 || tcpLimit <= mentionedTCPLimit {
+		return
+	}
+	if !slices.Contains(t.hangs, last) {
+		t.hangs = append(t.hangs, last)
+	}
+	if tcpLimit > t.tcpLimit {
+		t.tcpLimit = tcpLimit
+		t.silence = last
+	}
 }
 
 // addDelay keeps a delay if it is the longest of its trial.
@@ -161,6 +185,7 @@ func (t *applicationTally) addDelay(found ApplicationTrial) {
 			trial.Delay = found.Delay
 			trial.DelayedInput = found.DelayedInput
 			trial.DelayUncertain = found.DelayUncertain
+			trial.foundAfter = found.foundAfter
 		}
 	}
 }

@@ -194,8 +194,38 @@ func warningsAfter(notes ...appnote.Note) string {
 	return strings.Join(x.Application().Warnings(), "\n")
 }
 
-func TestAMalformedInputThatStaysInTheQueueGetsAWarning(t *testing.T) {
-	wantParts(t, warningsAfter(appnote.EffectsFinal{Malformed: 2}), "The queue still held 2 malformed inputs")
+func TestASwallowedSignalGetsAWarning(t *testing.T) {
+	wantParts(t, warningsAfter(appnote.Caveat{Kind: appnote.SignalSwallowed, Text: "Use exec."}), "Use exec.")
+}
+
+func TestAPassCountsWhatWentWrongAndWhatWasLeftOut(t *testing.T) {
+	verdict := checker.Verdict{
+		Status: checker.Pass, Tolerated: []checker.Tolerated{{Promise: "no-repeat", Total: 2}, {Promise: "no-loss", Total: 1}},
+		Classes: []checker.ClassResult{{Class: "crash", NoLoss: checker.Cell{Status: checker.CellHeld, Faults: 5, LeftOut: 3}, NoRepeat: checker.Cell{Status: checker.CellNotTested}}},
+	}
+	hang := history.AppNote(appnote.Restored{TCPLimit: 7875 * second})
+	summary, html := applicationReports(t, verdict, history.Event{What: history.NoteAppStruck, Pos: "silence/db"}, hang, hang)
+	const counts = "1 lost input and 2 repeats that no promise rules out, and 1 call that would hang"
+	wantParts(t, summary, counts, "held (5 of 8)", "late or hidden repeat")
+	wantParts(t, html, counts, "held (5 of 8 faults)", "late or hidden repeat")
+}
+
+func TestHintNamesTheLastStepThatLoses(t *testing.T) {
+	for want, answers := range map[string]bool{"make it after step 3": false, "queue or table until step 3": true} {
+		a := &Application{Standard: true, Steps: []ApplicationStep{{Number: 1, answers: answers}, {Number: 2}, {Number: 3}}, Trials: []ApplicationTrial{
+			{Name: "kill/a", Step: 1, Input: "a"}, {Name: "kill/b", Step: 2, Input: "b"}, {Name: "kill/c", Step: 3, Input: "c"},
+		}}
+		wantParts(t, Run{Application: a}.applicationAdvice(losing(lossIn("crash", "kill/b", "b"), lossIn("crash", "kill/c", "c"))), want)
+	}
+}
+
+func TestAStoresSettingIsNoRemedyForACrashOfTheService(t *testing.T) {
+	for class, want := range map[string]int{"outage": 1, "crash": 0} {
+		main, _ := Run{Remedies: []string{"Set appendonly."}}.splitRemedies(losing(lossIn(class, "trial", "a")))
+		if len(main) != want {
+			t.Errorf("the headline of a loss in the class %s has the remedies %q", class, main)
+		}
+	}
 }
 
 func TestASilenceThatOnlyTCPEndsGetsAWarning(t *testing.T) {

@@ -22,11 +22,15 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 		return ""
 	case Failed:
 		text, next = failureCause(run, verdict)+run.Diagnosis.lines()+run.Simulation.line(), nextAfterFailure(dir, run, verdict)
-		for _, remedy := range run.Remedies {
+		main, further := run.splitRemedies(verdict)
+		for _, remedy := range main {
 			text += labelled("hint", remedy)
 		}
 		if advice := cmp.Or(run.applicationAdvice(verdict), run.Client.advice(verdict)); advice != "" {
 			text += labelled("hint", advice)
+		}
+		for _, remedy := range further {
+			text += labelled("hint", remedy)
 		}
 		text += promiseAdvice(verdict)
 	case HarnessError:

@@ -98,5 +98,5 @@ func headline(run Run, v checker.Verdict) string {
 	if warning := cmp.Or(run.Application.gap(), run.Faults.warning()); warning != "" {
 		sentence += ", but " + warning
 	}
-	return sentence + "."
+	return strings.TrimSpace(sentence + ". " + run.Application.reservations(v))
 }

@@ -57,6 +57,8 @@ type view struct {
 	Release  string   // name and version of the system under test
 	Violated string   // the violated properties, if the headline is a diagnosis
 	Warnings []string // see Run.Warnings; also the limits of a client program
+	Remedies []string // for the violation in the headline
+	Further  []string // the remedies for other findings
 	Known    knownView
 	Caveat   string // what a failed run did not test well
 	Warning  string // set if the run passed but most planned faults did not take effect
@@ -121,6 +123,7 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 	if v.Warnings = slices.Clone(run.Warnings); run.Client.limit() != "" {
 		v.Warnings = append(v.Warnings, run.Client.limit())
 	}
+	v.Remedies, v.Further = run.splitRemedies(verdict)
 	v.Known = run.knownView(verdict)
 	v.Release = page.Clip(run.release())
 	v.Caveat = page.Clip(run.caveat(verdict))

@@ -3,6 +3,7 @@ package reports
 import (
 	"strings"
 
+	"pestle/checker"
 	"pestle/internal/format"
 	"pestle/reports/subject"
 )
@@ -49,10 +50,10 @@ func (r Run) Gaps() (gaps []subject.Gap) {
 		gaps = append(gaps, subject.Gap{Name: "some-steps", Reason: sentence(clause)})
 	}
 	if a.OverBudget > 0 {
-		gaps = append(gaps, subject.Gap{Name: "standard-budget", Reason: a.overBudget(), Switch: largerBudget})
+		gaps = append(gaps, subject.Gap{Name: subject.StandardBudget, Reason: a.overBudget(), Switch: "run consecutive seeds, or " + largerBudget})
 	}
 	if a.Clock != nil && len(a.Clock.Cuts) > 0 {
-		gaps = append(gaps, subject.Gap{Name: "long-waits", Reason: a.unskipped()})
+		gaps = append(gaps, subject.Gap{Name: checker.GapLongWaits, Reason: a.unskipped()})
 	}
 	if a.missedJoin() {
 		gaps = append(gaps, subject.Gap{Name: "standard-joins", Reason: "A further instance could not start beside the others."})

@@ -145,8 +145,12 @@ func recordOfReal(carried campaign.Result, w *runMetrics) result.Record {
 	r := newRecord(carried.Verdict, carried.Run, w)
 	r.Elapsed, r.Version = carried.Run.Elapsed, carried.Run.Environment.Target
 	r.Overloaded = r.Outcome == reports.Inconclusive && w.starved
-	if r.Outcome == reports.Passed {
-		r.SetWarnings(carried.Run.Warnings)
+	r.OnlyGaps = carried.Verdict.OnlyGaps && carried.Run.Outcome(checker.Verdict{Status: checker.Pass}) == reports.Passed
+	if r.Outcome == reports.Passed || r.OnlyGaps {
+		r.SetWarnings(carried.Run.CampaignWarnings(carried.Verdict))
+		if a := carried.Run.Application; a != nil {
+			r.Trials, r.OverBudget = a.Begun(), a.OverBudget
+		}
 	}
 	if s := carried.Run.Subject; s != nil {
 		r.Gaps, r.Version = s.Gaps, s.Version

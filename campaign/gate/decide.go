@@ -158,6 +158,7 @@ const waiverLabel = "if the fix can wait, add under allowed: in the policy"
 // Decide evaluates campaigns against a policy as of the given day. The time of day is
 // ignored.
 func Decide(p Policy, campaigns []Campaign, day time.Time) Decision {
+	campaigns = p.acceptGaps(campaigns)
 	y, m, d := day.Date()
 	g := &evaluator{Policy: p, campaigns: campaigns, warnings: map[*Campaign]string{}, day: time.Date(y, m, d, 0, 0, 0, 0, time.UTC)}
 	decision := Decision{Schema: Schema, Policy: p.File, Day: g.day.Format(time.DateOnly), Campaigns: []Judged{}}

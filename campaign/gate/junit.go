@@ -8,7 +8,7 @@ import (
 	"pestle/reports"
 )
 
-// The elements of a JUnit XML report. A test case has a failure, an error or neither.
+// The elements of a JUnit XML report. A test case has at most one reason.
 type (
 	suites struct {
 		XMLName xml.Name `xml:"testsuites"`
@@ -19,6 +19,7 @@ type (
 		Tests    int         `xml:"tests,attr"`
 		Failures int         `xml:"failures,attr"`
 		Errors   int         `xml:"errors,attr"`
+		Skipped  int         `xml:"skipped,attr,omitempty"`
 		Cases    []junitCase `xml:"testcase"`
 	}
 	junitCase struct {
@@ -26,6 +27,7 @@ type (
 		Name    string  `xml:"name,attr"`
 		Failure *reason `xml:"failure"`
 		Error   *reason `xml:"error"`
+		Skipped *reason `xml:"skipped"`
 	}
 	reason struct {
 		Message string `xml:"message,attr"`
@@ -34,7 +36,7 @@ type (
 )
 
 // JUnit writes a decision as a JUnit test suite. Inconclusive checks and harness errors
-// become errors; failed checks become failures.
+// become errors; failed checks become failures. Warnings and gaps become skipped tests.
 func JUnit(w io.Writer, d Decision) error {
 	s := suite{Name: "pestle gate " + d.Policy, Tests: len(d.Results)}
 	for _, r := range d.Results {
@@ -51,6 +53,11 @@ func JUnit(w io.Writer, d Decision) error {
 			c.Error = why
 		}
 		s.Cases = append(s.Cases, c)
+	}
+	for _, r := range d.remarks() {
+		s.Tests++
+		s.Skipped++
+		s.Cases = append(s.Cases, junitCase{Class: r.Rule, Name: r.Subject, Skipped: &reason{Message: r.Text, Text: r.withNext()}})
 	}
 	data, err := xml.MarshalIndent(suites{Suites: []suite{s}}, "", "  ")
 	if err == nil {

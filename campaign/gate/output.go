@@ -88,6 +88,9 @@ func (d Decision) reservations() (text string) {
 	if n := len(d.waivers()); n > 0 {
 		text = ", with " + format.Counted(int64(n), "waiver")
 	}
+	if n := len(d.warnings()); n > 0 {
+		text += ", with " + format.Counted(int64(n), "warning")
+	}
 	if d.Outdated {
 		text += ", but a scenario has changed since"
 	}

@@ -15,6 +15,9 @@ const (
 	ruleSubject      = "subject"
 	ruleScenario     = "scenario"
 	ruleReplaced     = "replaced-fault"
+	rulePromise      = "promise"
+	ruleWarning      = "warning"
+	ruleNotTested    = "not-tested"
 	ruleSeeds        = "seeds"
 	ruleInconclusive = "inconclusive"
 	ruleProperty     = "property"
@@ -51,5 +54,8 @@ func Rules() []Rule {
 		{ruleExpired, "An exception must be renewed or removed when its end date has passed."},
 		{ruleOutgrown, "A known finding must not occur more often than its exception allows."},
 		{ruleUnneeded, "An exception must be deleted once its finding is gone."},
+		{rulePromise, "Each promise of an application must have evidence in every run, unless the policy accepts the gap."},
+		{ruleWarning, "A run or campaign has a warning. This blocks nothing, and is a skipped test in JUnit and a note in SARIF."},
+		{ruleNotTested, "Something was not tested. This blocks nothing by itself, and is a skipped test in JUnit and a note in SARIF."},
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 
 	"github.com/owenrumney/go-sarif/v3/pkg/report/v210/sarif"
 
@@ -14,20 +15,22 @@ import (
 )
 
 // SARIF writes the checks that did not pass in SARIF format, for code scanning. A result's
-// rule and fingerprint are stable across decisions, so that scanners can track it.
+// rule and fingerprint are stable across decisions, so that scanners can track it. Warnings and
+// gaps become notes.
 func SARIF(w io.Writer, d Decision) error {
 	run := sarif.NewRun().WithTool(sarif.NewTool().WithDriver(sarif.NewToolComponent().WithName("Pestle")))
 	for _, r := range Rules() {
 		run.AddRule(r.Name).WithName(r.Name).WithDescription(r.About).
 			WithShortDescription(sarif.NewMultiformatMessageString().WithText(r.About))
 	}
-	for _, r := range d.Results {
-		if r.Status == reports.Passed {
-			continue
-		}
+	open := slices.DeleteFunc(slices.Clone(d.Results), func(r Result) bool { return r.Status == reports.Passed })
+	for _, r := range append(open, d.remarks()...) {
 		level := "warning"
-		if r.Status == reports.Failed {
+		switch r.Status {
+		case reports.Failed:
 			level = "error"
+		case reports.Passed:
+			level = "note"
 		}
 		file, from := place(d, r)
 		run.CreateResultForRule(r.Rule).WithLevel(level).WithMessage(sarif.NewTextMessage(r.withNext())).

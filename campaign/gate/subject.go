@@ -144,7 +144,7 @@ func (g *evaluator) checkSubjects() {
 			g.checkUnmixed(s, of[:i])
 			g.checkDrift(t, s)
 		}
-		g.checkReplaced(t, of)
+		g.checkGaps(t, of)
 	}
 	if i := slices.IndexFunc(g.counted, func(s part) bool { return s.in.origin.otherBuild }); i >= 0 {
 		g.warn(g.counted[i].in, "%s was run by another binary of Pestle than this gate.", g.counted[i].in.Dir)
@@ -212,8 +212,8 @@ func (g *evaluator) checkDrift(t Target, s part) {
 	}
 }
 
-// checkReplaced reports each fault that a weaker one replaced.
-func (g *evaluator) checkReplaced(t Target, of []part) {
+// checkGaps reports each fault that a weaker one replaced, and each promise without evidence.
+func (g *evaluator) checkGaps(t Target, of []part) {
 	var all subject.Subject
 	for _, s := range of {
 		all.AddGaps(s.tested().Gaps...)
@@ -221,6 +221,9 @@ func (g *evaluator) checkReplaced(t Target, of []part) {
 	for _, gap := range all.Gaps {
 		if gap.Replaced {
 			g.blockUnlessAccepted(t, gap.Name, ruleReplaced, t.Kind+" without "+gap.Name, gap.Switch, gap.Reason)
+		}
+		if gap.Unproven {
+			g.blockUnlessAccepted(t, gap.Name, rulePromise, t.Kind+" "+gap.Name, gap.Switch, gap.Reason)
 		}
 	}
 }

@@ -19,7 +19,7 @@ type Tested struct {
 	Runs      int64            `json:"runs"`                // recent and distinct conclusive runs
 	Faults    map[string]int64 `json:"faults,omitempty"`    // faults that took effect in them, by kind and role
 	Subject   subject.Subject  `json:"subject"`
-	Warnings  []string         `json:"warnings,omitempty"` // of one passed run
+	Warnings  []string         `json:"warnings,omitempty"` // of the passed runs
 }
 
 // listTested returns an entry for each scenario and subject, apart from the controls.
@@ -33,8 +33,10 @@ func (g *evaluator) listTested() (list []Tested) {
 		t.Runs, _ = countRuns(same)
 		for _, s := range same {
 			t.Subject.AddGaps(s.tested().Gaps...)
-			if len(s.Warnings.Texts) > len(t.Warnings) {
-				t.Warnings = s.Warnings.Lines()
+			for _, line := range s.Warnings.Lines() {
+				if !slices.Contains(t.Warnings, line) {
+					t.Warnings = append(t.Warnings, line)
+				}
 			}
 			for name, times := range s.evidence.FaultsByRole {
 				t.Faults[name] += times

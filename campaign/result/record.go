@@ -63,7 +63,11 @@ type Record struct {
 
 	Unverified []string `json:"unverified,omitempty"` // what can change without a change in the run's subject
 
-	Warnings []string `json:"warnings,omitempty"` // of a passed run of real processes
+	OnlyGaps bool `json:"only_gaps,omitempty"` // the run would pass but for the gaps that leave a promise unproven
+
+	Warnings   []string `json:"warnings,omitempty"`    // of a run of real processes that passed, or would pass but for such gaps
+	Trials     []string `json:"trials,omitempty"`      // names of the standard faults that such a run has tried
+	OverBudget int      `json:"over_budget,omitempty"` // number of those that it has left to other seeds
 
 	FileTrial *reports.FileTrial `json:"file_trial,omitempty"` // set in a sweep of file operations, where Seed only numbers the runs
 

@@ -74,7 +74,7 @@ func printSubject(b *strings.Builder, s *subject.Subject) {
 	line("tested: " + s.String())
 	var names []string
 	for _, g := range s.Gaps {
-		if g.Replaced || g.Name == subject.StepFaults {
+		if g.Replaced || g.Unproven || g.Name == subject.StepFaults {
 			line("not tested: " + g.String())
 		} else {
 			names = append(names, g.Name)

@@ -68,6 +68,7 @@ func Summarize(about About, records []Record) Campaign {
 		c.Runs.add(scenario.Runs)
 	}
 	s.addEvidence(c.Scenarios)
+	s.closeBudgetGaps(c.Scenarios)
 	c.FaultSummary = faultSummary(s.records)
 	c.Findings = s.findings()
 	c.Inconclusive = s.reasons(func(r *Record) []string { return r.Missing })
