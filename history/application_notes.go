@@ -110,7 +110,7 @@ func AppNote(note appnote.Note) Event {
 	case appnote.Dependent:
 		e = Event{What: NoteAppDependent, Target: n.Instance}
 	case appnote.Clock:
-		e = Event{What: NoteAppClock, Defer: n.Skipped, Size: n.CoarseJumps, Attempts: n.LateJumps, Batch: n.Jumps, Held: n.PollJumps, Text: n.Stopped}
+		e = Event{What: NoteAppClock, Defer: n.Skipped, Size: n.CoarseJumps, Attempts: n.LateJumps, Batch: n.Jumps, Text: n.Stopped}
 	case appnote.WaitCut:
 		e = Event{What: NoteAppWaitCut, Pos: string(n.Wait), Defer: n.Waited, Size: n.Planned, Text: n.Why}
 	default:
@@ -220,7 +220,7 @@ func (e *Event) AppNote() appnote.Note {
 	case NoteAppDependent:
 		return appnote.Dependent{Instance: e.Target}
 	case NoteAppClock:
-		return appnote.Clock{Skipped: e.Defer, CoarseJumps: e.Size, LateJumps: e.Attempts, Jumps: e.Batch, PollJumps: e.Held, Stopped: e.Text}
+		return appnote.Clock{Skipped: e.Defer, CoarseJumps: e.Size, LateJumps: e.Attempts, Jumps: e.Batch, Stopped: e.Text}
 	case NoteAppWaitCut:
 		return appnote.WaitCut{Wait: appnote.Wait(e.Pos), Waited: e.Defer, Planned: e.Size, Why: e.Text}
 	}

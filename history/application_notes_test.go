@@ -62,7 +62,7 @@ func TestNotesAboutAnApplicationKeepTheirBytes(t *testing.T) {
 		{appnote.Recovered{Instance: "a-1"}, `"what":"app-recovered","target":"a-1"`},
 		{appnote.Stalled{Instance: "a-1"}, `"what":"app-stalled","target":"a-1"`},
 		{appnote.Step{Number: 2, Continues: true}, `"try":2,"attempts":1,"what":"app-step"`},
-		{appnote.Clock{Jumps: 6, PollJumps: 2}, `"batch":6,"held":2,"what":"app-clock"`},
+		{appnote.Clock{Jumps: 6}, `"batch":6,"what":"app-clock"`},
 		{appnote.Clock{Skipped: 5, CoarseJumps: 4, LateJumps: 3, Stopped: "why"}, `"attempts":3,"size":4,"defer":5,"what":"app-clock","text":"why"`},
 		{appnote.WaitCut{Wait: appnote.DrainWait, Waited: 5, Planned: 4, Why: "why"}, `"pos":"drain","size":4,"defer":5,"what":"app-wait-cut","text":"why"`},
 		{appnote.Step{Number: 2, Medium: appnote.HTTPRequest}, `"try":2,"channel":"http","what":"app-step"`},

@@ -7,7 +7,6 @@ type Clock struct {
 	Jumps       int    // 0 in a run of release 0.6.0
 	CoarseJumps int    // the jumps that made a short timer late
 	LateJumps   int    // those of them that made a timer of the service under test late
-	PollJumps   int    // those of the late jumps that delayed only processes that poll
 	Stopped     string // a clause that says why no further time is skipped, or ""
 }
 
