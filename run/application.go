@@ -25,6 +25,9 @@ type application struct {
 	waitsLong    bool        // only that wait keeps the run from ending
 }
 
+// Inputs returns the record of the application's inputs. It is for Pestle's own packages.
+func (m *Machine) Inputs() *inputs.Record { return m.application.inputs }
+
 // awaitsFirstEffect reports whether the run has an application that has done no work yet.
 func (m *Machine) awaitsFirstEffect() bool {
 	return m.plan.Workload.Application != nil && m.application.effects == 0

@@ -23,7 +23,7 @@ type Standard struct {
 	RecoverWithin int64    `json:"recover_within,omitempty"` // Time in which each instance must work again; 0 selects the default. See Plan.RecoverWithin.
 	Skip          []string `json:"skip,omitempty"`           // The parts to leave out, such as StandardOutages.
 	Only          string   `json:"only,omitempty"`           // Name of the only fault to inject, or "".
-	Budget        int64    `json:"budget,omitempty"`         // Real time into which the optional faults must fit; 0 is no limit.
+	Budget        int64    `json:"budget,omitempty"`         // Limits the optional faults; each fault counts for 2 s, and 0 is no limit.
 
 	Time string    `json:"time,omitempty"` // How time passes, such as TimeSkipped; "" is TimeReal.
 	Long LongWaits `json:"long,omitzero"`
@@ -33,10 +33,10 @@ type Standard struct {
 
 // Edition 1 adds the calls, the deployments, the joins, the inputs, and the outages of every peer.
 // Edition 2 begins with the crashes at steps, treats the writes of one request as one call, and
-// has cheaper waits.
+// closes each trial before the next begins.
 const latestEdition = 2
 
-// The parts of the standard faults, in the order in which they run after the essential crashes at steps.
+// The parts of the standard faults.
 const (
 	StandardOutages     = "outages"
 	StandardStores      = "stores"
@@ -75,10 +75,10 @@ func standardKeys() []form.Key {
 	return []form.Key{
 		{Path: standardKey, Shape: form.Map, About: "Options of faults: standard. Those faults set the pace of the inputs and the length of the run, so workload.producers.rate, phases.chaos and phases.quiet do not apply. They change the defaults of workload.producers.pending to 16, phases.warm_up.acks to 10, and phases.drain to 65m, or to 70s if time cannot be skipped."},
 		timeKey(),
-		{Path: "standard.hold", Shape: form.Duration, Lo: millisecond, Hi: longestTrial, About: "How long a thread is held at a step. The default is 6s. If repeats count, it is one second more than workload.msg_timeout, within 6s..31s, and with skipped time the hold goes on until the input is delivered again, for at most 65m. A seed draws as many steps for a hold as fit into 36s, and at least two."},
+		{Path: "standard.hold", Shape: form.Duration, Lo: millisecond, Hi: longestTrial, About: "How long a thread is held at a step. The default is 6s. If repeats count, it is one second more than workload.msg_timeout, within 6s..31s, and with skipped time the hold goes on until the input is delivered again, for at most 65m."},
 		{Path: "standard.outage", Shape: form.Duration, Lo: millisecond, Hi: longestTrial, Default: "10s", About: "The length of a long outage of the brokers or another peer. Unless the scenario sets it, a run that skips time extends the outage to 15m."},
 		{Path: "standard.recover_within", Shape: form.Duration, Lo: second, Hi: maxDrain, About: "The time in which each instance must work again after a fault. Twice the application's start time is added. The default is 65m. If time cannot be skipped, it is phases.drain, and at least 1m."},
-		{Path: "standard.budget", Shape: form.Duration, Lo: second, Hi: longestTrial, Default: "2m", About: "The real time for the faults. The essential faults run even if they take longer, but a run that has failed leaves out the slow ones. The seed draws as many of the others as fit, and the verdict counts the rest."},
+		{Path: "standard.budget", Shape: form.Duration, Lo: second, Hi: longestTrial, Default: "2m", About: "Limits the number of faults. Each counts for 2s, however long it takes, so a seed has the same faults on every machine. The essential faults always run. Consecutive seeds take turns at the others, and the verdict counts those that are left out."},
 		{Path: "standard.skip", Shape: form.Choices, Choices: standardParts(), About: "The parts to leave out. The verdict names them."},
 		{Path: "standard.only", Shape: form.Text, Hi: maxTrialName, About: "The name of the only fault to inject, such as outage/long-idle. A violation in verdict.json has it as trial, and pestle replay sets it."},
 	}
@@ -240,7 +240,7 @@ func (p Plan) writeStandard(b *strings.Builder) {
 		return
 	}
 	if s.Budget > 0 {
-		fmt.Fprintf(b, "  beyond %s of real time, only the essential ones\n", form.FormatDuration(s.Budget))
+		fmt.Fprintf(b, "  the essential ones, and this seed's share of the others within a budget of %s\n", form.FormatDuration(s.Budget))
 	}
 	peerOutages := ""
 	if s.Edition > 0 {

@@ -48,7 +48,7 @@ type Undecided struct {
 	Input string
 }
 
-// Outlook says how the run stands, between two trials.
+// Outlook says how the run stands while no fault is active. Only release 0.6.0 sets Failed and Missing.
 type Outlook struct {
 	isNote
 	Failed  bool   // a property is violated

@@ -29,7 +29,7 @@ type (
 func (l *runner) openApplication(ctx context.Context) (err error) {
 	l.app, err = app.Open(ctx, l.ctx, app.Options{
 		Plan: l.Plan, Host: l.Host, Runtime: l.runtime, System: l.system, Cluster: &l.cluster,
-		ReleaseClock: l.releaseClock, Unskipped: l.unskipped(),
+		ReleaseClock: l.releaseClock, Unskipped: l.unskipped(), Inputs: l.machine.Inputs(),
 		Loop: app.Loop{
 			Callbacks: l.callbacks, Enqueue: l.enqueue, Check: l.check, Block: l.whileTicking,
 			Failed: l.hasFailed,

@@ -54,7 +54,7 @@ func (l *runner) sink(e *history.Event) error {
 		return nil
 	}
 	switch e.What {
-	case history.NoteAppTrial, history.NoteAppOutlook, history.NoteAppDrained, history.PhaseHeal:
+	case history.NoteAppTrial, history.NoteAppClosed, history.NoteAppDrained, history.PhaseHeal:
 		l.found = l.found.with(l.Verdict())
 	}
 	return nil

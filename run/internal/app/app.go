@@ -21,6 +21,7 @@ import (
 	"pestle/internal/appnote"
 	"pestle/run"
 	"pestle/run/internal/effects"
+	"pestle/run/internal/inputs"
 	"pestle/scenarios"
 	"pestle/systems"
 )
@@ -51,6 +52,7 @@ type Options struct {
 	System  systems.System
 	Cluster systems.Cluster
 	Loop    Loop
+	Inputs  *inputs.Record // the state machine keeps it up to date
 
 	ReleaseClock func() // lets the clock begin to skip; it may be called again
 	Unskipped    string // a clause that says why the harness has no such clock, if that is known
@@ -86,7 +88,7 @@ func Open(interrupt, background context.Context, o Options) (*App, error) {
 		Options: o, spec: o.Plan.Workload.Application, site: o.Cluster.Site(),
 		interrupt: interrupt, background: background, starting: map[string]context.CancelFunc{},
 	}
-	a.reading.ledger = effects.NewLedger(o.Plan, a.note)
+	a.reading.ledger = effects.NewLedger(o.Plan, o.Inputs, a.note)
 	a.reading.links = map[string]bool{}
 	a.reading.stirred = make(chan struct{}, 1)
 	if !a.hasStore() { // otherwise the run has to start that store first
@@ -123,7 +125,6 @@ func (a *App) Observe(e history.Event) {
 	switch e.Ev {
 	case history.Ack:
 		a.refusal = ""
-		a.reading.ledger.Acked(e.ID)
 		if a.spec.ReturnsID() {
 			a.reading.ledger.Returned(e.ID, e.Pos)
 		}

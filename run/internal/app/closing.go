@@ -31,7 +31,7 @@ func (a *App) noteOverdue(ids []string) {
 				a.note(l)
 			}
 		}
-		a.reading.ledger.Overdue(id, backlog)
+		a.note(appnote.Overdue{Input: id, Backlog: int(backlog.Messages), BacklogUnknown: !backlog.Known})
 	}
 }
 

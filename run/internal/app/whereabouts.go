@@ -79,12 +79,6 @@ func isKept(found []appnote.Located, id string, as appnote.Keeping) bool {
 	return slices.ContainsFunc(found, func(l appnote.Located) bool { return l.Input == id && l.As == as })
 }
 
-// isSetAside reports whether an input has been read back from failed work, or may be in such a place that
-// cannot be read.
-func (a *App) isSetAside(found []appnote.Located, id string) bool {
-	return isKept(found, id, appnote.Failed) || isKept(found, id, appnote.Unread)
-}
-
 // gatherEvidence looks for the missing inputs in the brokers, and in the files that the tracers point to.
 func (a *App) gatherEvidence() whereabouts.Evidence {
 	ledger := a.reading.ledger

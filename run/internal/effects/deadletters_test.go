@@ -11,10 +11,10 @@ func TestOnlyOpenInputsAreAwaited(t *testing.T) {
 		"a dead letter":          {func(l *Ledger) { l.ListedAsDead([]string{id}) }, 8},
 		"another input's":        {func(l *Ledger) { l.ListedAsDead([]string{"producer-1-2"}) }, 70},
 		"one that left the list": {func(l *Ledger) { l.ListedAsDead([]string{id}); l.ListedAsDead(nil) }, 70},
-		"an overdue input":       {func(l *Ledger) { l.Overdue(id, Backlog{}) }, 8},
+		"an overdue input":       {func(l *Ledger) { l.inputs.Get(id).GivenUp = true }, 8},
 	} {
 		l := exactlyOnceLedger()
-		l.Acked(id)
+		accept(l, id)
 		test.then(l)
 		if got := secondsToSettle(l, Backlog{Known: true}); got != test.want {
 			t.Errorf("%s: the wait took %d s, want %d", name, got, test.want)

@@ -31,7 +31,7 @@ func (tr *transcript) want(t *testing.T, lines ...string) {
 
 func TestListingsAreRecordedAsChanges(t *testing.T) {
 	var tr transcript
-	l := NewLedger(planWith(history.EffectsExactlyOnce), tr.note)
+	l := newTestLedger(planWith(history.EffectsExactlyOnce), tr.note)
 	l.Listed(time.Unix(0, 0), []byte("producer-1-1\r\n\n7|producer-1-2|paid"), false)
 	tr.want(t, "app-effect producer-1-1", "app-effect producer-1-2")
 	l.Listed(time.Unix(0, 0), nil, false)
@@ -42,7 +42,7 @@ func TestListingsAreRecordedAsChanges(t *testing.T) {
 
 func TestRedeliveryIsNoSecondEffect(t *testing.T) {
 	var tr transcript
-	l := NewLedger(planWith(history.EffectsExactlyOnce), tr.note)
+	l := newTestLedger(planWith(history.EffectsExactlyOnce), tr.note)
 	deliver := func(body, position string, attempts int, positioned bool) {
 		l.Delivered("out", workload.Delivery{Body: []byte(body), Position: position, Attempts: attempts}, positioned)
 	}
@@ -69,9 +69,9 @@ func planWith(guarantee string) scenarios.Plan {
 func TestRecordIsOneEffectOfEachInputThatItNames(t *testing.T) {
 	const record = `{"key": "producer-1-1", "orders": ["producer-1-1", "producer-1-2"]}`
 	var tr transcript
-	NewLedger(planWith(history.EffectsExactlyOnce), tr.note).Listed(time.Unix(0, 0), []byte(record), true)
+	newTestLedger(planWith(history.EffectsExactlyOnce), tr.note).Listed(time.Unix(0, 0), []byte(record), true)
 	tr.want(t, "app-effect producer-1-1", "app-effect producer-1-2")
-	NewLedger(planWith(history.EffectsExactlyOnce), tr.note).Delivered("out", workload.Delivery{Body: []byte(record), Position: "7"}, true)
+	newTestLedger(planWith(history.EffectsExactlyOnce), tr.note).Delivered("out", workload.Delivery{Body: []byte(record), Position: "7"}, true)
 	tr.want(t, "app-effect producer-1-1 7", "app-effect producer-1-2 7")
 }
 
@@ -100,8 +100,8 @@ func TestSettled(t *testing.T) {
 		"an open delivery changes nothing":        {often, Backlog{1, true}, false, 2},
 		"the backlog is unknown":                  {once, Backlog{}, false, 8},
 	} {
-		l := NewLedger(planWith(test.guarantee), func(appnote.Note) {})
-		l.Acked("producer-1-1")
+		l := newTestLedger(planWith(test.guarantee), func(appnote.Note) {})
+		accept(l, "producer-1-1")
 		if !test.missing {
 			l.Listed(time.Unix(0, 0), []byte("producer-1-1"), false)
 		}
@@ -118,7 +118,7 @@ func TestSettled(t *testing.T) {
 }
 
 func TestAFailedRunWaitsLongOnlyForAMissingEffect(t *testing.T) {
-	l := NewLedger(planWith(history.EffectsExactlyOnce), func(appnote.Note) {})
+	l := newTestLedger(planWith(history.EffectsExactlyOnce), func(appnote.Note) {})
 	l.Settled(time.Unix(0, 0), Backlog{Messages: 1, Known: true})
 	if !l.MayChange(false) {
 		t.Error("a run that may still pass does not wait for a repeat")
@@ -126,7 +126,7 @@ func TestAFailedRunWaitsLongOnlyForAMissingEffect(t *testing.T) {
 	if l.MayChange(true) {
 		t.Error("a failed run waits for a repeat")
 	}
-	l.Acked("producer-1-1")
+	accept(l, "producer-1-1")
 	if !l.MayChange(true) {
 		t.Error("a failed run does not wait for a missing effect")
 	}
@@ -151,7 +151,7 @@ func TestLogReportsWholeLinesThatNameAnInput(t *testing.T) {
 
 func TestDisappearanceHasTheTimeSinceWhichTheEffectIsMissing(t *testing.T) {
 	var last appnote.Note
-	l := NewLedger(planWith(history.EffectsAtLeastOnce), func(n appnote.Note) { last = n })
+	l := newTestLedger(planWith(history.EffectsAtLeastOnce), func(n appnote.Note) { last = n })
 	for i, listing := range []string{"producer-1-1", "", "producer-1-1", "", "", ""} {
 		l.Listed(time.Unix(int64(i), 0), []byte(listing), i == 5)
 	}

@@ -2,8 +2,7 @@
 // application's store, messages of its output topic and lines of its logs into history notes,
 // and decides when no further effect is to be expected. It checks no properties.
 //
-//	ledger := effects.NewLedger(plan, note)
-//	ledger.Acked("producer-1-1")
+//	ledger := effects.NewLedger(plan, record, note)
 //	ledger.Listed(now, output, false)        // notes the new effects
 //	if ledger.Settled(now, backlog) { … }
 package effects
@@ -17,6 +16,7 @@ import (
 	"time"
 
 	"pestle/internal/appnote"
+	"pestle/run/internal/inputs"
 	"pestle/scenarios"
 	"pestle/workload"
 )
@@ -40,8 +40,7 @@ type Ledger struct {
 	copies     map[effect]int
 	absentFrom map[effect]time.Time // since when the listings have had fewer copies than before
 	positions  map[placed]bool
-	missing    map[string]bool // the acked inputs without an effect
-	dead       map[string]bool // the inputs that would be missing, but are listed as dead letters
+	inputs     *inputs.Record // the run's, which the Ledger only reads
 
 	repeatsHidden bool // a record of the listing has gained an input
 
@@ -57,7 +56,6 @@ type Ledger struct {
 	// These fields concern the wait after the malformed inputs.
 	malformed     int64 // number of those that a broker may hold
 	earlier       int64 // the backlog before them
-	overdue       bool  // some input has had its full wait in vain
 	repeatsWaited bool  // the late repeats that count have had their full wait
 	givenUp       bool
 }
@@ -80,12 +78,12 @@ type Backlog struct {
 
 // NewLedger returns an empty Ledger for a plan with an application. It passes its notes to the
 // given function.
-func NewLedger(plan scenarios.Plan, note func(appnote.Note)) *Ledger {
+func NewLedger(plan scenarios.Plan, record *inputs.Record, note func(appnote.Note)) *Ledger {
 	a := plan.Workload.Application
 	l := &Ledger{
 		input: a.Input, repeatsCount: plan.RepeatsCount(), callsOnly: a.Calls != "", note: note,
 		recovery: time.Duration(plan.Phases.Recovery), lease: time.Duration(plan.Workload.MsgTimeout), drain: time.Duration(plan.Phases.DrainWithin),
-		copies: map[effect]int{}, positions: map[placed]bool{}, missing: map[string]bool{}, dead: map[string]bool{}, absentFrom: map[effect]time.Time{},
+		copies: map[effect]int{}, positions: map[placed]bool{}, inputs: record, absentFrom: map[effect]time.Time{},
 	}
 	if a.ReturnsID() {
 		l.returned = map[string]string{}
@@ -124,20 +122,11 @@ func quote(text []byte) string {
 	return strings.ToValidUTF8(string(bytes.TrimSpace(text[:min(len(text), quotedBytes)])), "?")
 }
 
-// Acked records that the broker has acknowledged an input.
-func (l *Ledger) Acked(id string) {
-	if l.copies[effect{id: id}] == 0 {
-		l.missing[id] = true
-	}
-}
-
 func (l *Ledger) found(e effect, d workload.Delivery) {
 	l.effects++
 	l.first = cmp.Or(l.first, e.id)
 	l.copies[e]++
 	l.changed = true
-	delete(l.missing, e.id)
-	delete(l.dead, e.id)
 	l.note(appnote.Effect{Input: e.id, Text: e.text, Broker: d.Target, Position: d.Position, Deliveries: d.Attempts})
 }
 
@@ -243,11 +232,11 @@ func (l *Ledger) Settled(now time.Time, b Backlog) bool {
 		return false
 	case l.givenUp:
 		return idle >= l.recovery
-	case len(l.missing) > 0, l.awaitsRepeats() && l.backlog.Messages > 0:
+	case l.awaitsEffects(), l.awaitsRepeats() && l.backlog.Messages > 0:
 		return now.Sub(l.drainFrom) >= l.drain && idle >= l.recovery
 	case l.awaitsRepeats() && !l.backlog.Known: // a redelivery may still repeat an effect
 		return idle >= l.lease+l.recovery
-	case l.overdue: // an input counts as lost only if the application is idle
+	case l.Misses(): // an input counts as lost only if the application is idle
 		return idle >= l.recovery
 	case !l.repeatsCount:
 		return true
@@ -260,21 +249,19 @@ func (l *Ledger) Settled(now time.Time, b Backlog) bool {
 // although the effects have settled. A further repeat does not matter once the run has failed.
 func (l *Ledger) MayChange(failed bool) bool {
 	mayRepeat := l.awaitsRepeats() && (l.backlog.Messages > 0 || !l.backlog.Known)
-	return !l.givenUp && (len(l.missing) > 0 || mayRepeat && !failed)
+	return !l.givenUp && (l.awaitsEffects() || mayRepeat && !failed)
 }
 
 // OnlyWatches reports whether no effect is awaited, but the application must yet be idle for the recovery time.
 func (l *Ledger) OnlyWatches() bool {
-	return l.givenUp || len(l.missing) == 0 && (l.repeatsCount || l.overdue)
+	return l.givenUp || !l.awaitsEffects() && (l.repeatsCount || l.Misses())
 }
 
 func (l *Ledger) awaitsRepeats() bool { return l.repeatsCount && !l.repeatsWaited }
 
-// Resume says that the effects have settled, and that malformed inputs follow. What has been awaited
-// in vain is not awaited again. repeatsCount says whether those inputs must not cause a repeat.
+// Resume says that the effects have settled, and that malformed inputs follow.
+// repeatsCount says whether those inputs must not cause a repeat.
 func (l *Ledger) Resume(repeatsCount bool) {
-	l.overdue = l.overdue || len(l.missing) > 0
-	clear(l.missing)
 	l.repeatsWaited = !repeatsCount
 	l.earlier = l.backlog.Messages
 	l.drainFrom = time.Time{}
@@ -292,27 +279,11 @@ func (l *Ledger) WithoutMalformed(b Backlog) Backlog {
 // GiveUp says that no missing effect is to be awaited any longer.
 func (l *Ledger) GiveUp() { l.givenUp = true }
 
-// Overdue notes that an input has had its full wait in vain. It is not awaited again.
-func (l *Ledger) Overdue(id string, b Backlog) {
-	delete(l.missing, id)
-	l.overdue = true
-	l.note(appnote.Overdue{Input: id, Backlog: int(b.Messages), BacklogUnknown: !b.Known})
-}
-
-// ListedAsDead records all inputs that are dead letters now. They are not awaited while they are listed.
+// ListedAsDead notes which missing inputs have become dead letters, and which no longer are.
 func (l *Ledger) ListedAsDead(ids []string) {
-	for _, id := range slices.Sorted(maps.Keys(l.dead)) {
-		if !slices.Contains(ids, id) {
-			delete(l.dead, id)
-			l.missing[id] = true
-			l.note(appnote.DeadLetter{Input: id, Left: true})
-		}
-	}
-	for _, id := range ids {
-		if l.missing[id] {
-			delete(l.missing, id)
-			l.dead[id] = true
-			l.note(appnote.DeadLetter{Input: id})
+	for _, in := range l.inputs.Missing() {
+		if listed := slices.Contains(ids, in.ID); listed != in.Dead {
+			l.note(appnote.DeadLetter{Input: in.ID, Left: !listed})
 		}
 	}
 }
@@ -328,11 +299,10 @@ func (l *Ledger) SteadyFor(now time.Time) time.Duration {
 	return now.Sub(l.steadyFrom)
 }
 
-// Misses reports whether an acked input may have had no effect.
-func (l *Ledger) Misses() bool { return len(l.missing)+len(l.dead) > 0 || l.overdue }
+// Misses reports whether an acked input has had no effect.
+func (l *Ledger) Misses() bool { return len(l.inputs.Missing()) > 0 }
 
-// Missing returns the acked inputs whose effect is still awaited, sorted as text.
-func (l *Ledger) Missing() []string { return slices.Sorted(maps.Keys(l.missing)) }
+func (l *Ledger) awaitsEffects() bool { return len(l.inputs.Awaited()) > 0 }
 
 // MissingIn returns the inputs without an effect that a text names.
 func (l *Ledger) MissingIn(text []byte) (ids []string) {

@@ -14,7 +14,7 @@ func exactlyOnceLedger() *Ledger {
 	plan.Workload.Application = &scenarios.Application{Guarantee: history.EffectsExactlyOnce}
 	plan.Phases.Recovery = int64(8 * time.Second)
 	plan.Phases.DrainWithin = int64(70 * time.Second)
-	return NewLedger(plan, func(appnote.Note) {})
+	return newTestLedger(plan, func(appnote.Note) {})
 }
 
 // secondsToSettle polls once a second.
@@ -31,12 +31,13 @@ func TestTheWaitAfterMalformedInputs(t *testing.T) {
 		want  int
 	}{
 		"an earlier loss is not awaited again": {func(*Ledger) {}, 8},
-		"a later loss is awaited":              {func(l *Ledger) { l.Acked("producer-1-2") }, 70},
-		"unless the service has stalled":       {func(l *Ledger) { l.Acked("producer-1-2"); l.GiveUp() }, 8},
+		"a later loss is awaited":              {func(l *Ledger) { accept(l, "producer-1-2") }, 70},
+		"unless the service has stalled":       {func(l *Ledger) { accept(l, "producer-1-2"); l.GiveUp() }, 8},
 	} {
 		l := exactlyOnceLedger()
-		l.Acked("producer-1-1")
+		accept(l, "producer-1-1")
 		secondsToSettle(l, Backlog{Known: true})
+		l.inputs.Get("producer-1-1").GivenUp = true
 		l.Resume(false)
 		test.after(l)
 		if got := secondsToSettle(l, Backlog{Known: true}); got != test.want {

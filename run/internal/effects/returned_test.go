@@ -12,7 +12,7 @@ import (
 func TestAnEffectIsFoundByTheReturnedID(t *testing.T) {
 	var found []string
 	application := &scenarios.Application{Send: &scenarios.Send{HTTP: &scenarios.SendHTTP{Returns: "id"}}}
-	l := NewLedger(scenarios.Plan{Workload: scenarios.Workload{Application: application}}, func(n appnote.Note) {
+	l := newTestLedger(scenarios.Plan{Workload: scenarios.Workload{Application: application}}, func(n appnote.Note) {
 		e := n.(appnote.Effect)
 		found = append(found, e.Input+e.Text)
 	})

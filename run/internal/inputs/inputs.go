@@ -39,12 +39,15 @@ type Record struct {
 
 	byID    map[string]*Input
 	sentBy  map[string]int
+	early   map[string]int // the effects that were seen before the line with their input's send
 	latest  *Input
 	missing []*Input
 }
 
 // New returns an empty Record.
-func New() *Record { return &Record{byID: map[string]*Input{}, sentBy: map[string]int{}} }
+func New() *Record {
+	return &Record{byID: map[string]*Input{}, sentBy: map[string]int{}, early: map[string]int{}}
+}
 
 // Get returns the input with an id, or nil.
 func (r *Record) Get(id string) *Input { return r.byID[id] }
@@ -77,6 +80,8 @@ func (r *Record) Observe(now int64, e *history.Event) {
 	switch {
 	case in == nil && e.Ev == history.Attempt:
 		r.add(now, e.Src, e.ID)
+	case in == nil && e.What == history.NoteEffect:
+		r.early[e.ID]++
 	case in == nil:
 	case e.Ev == history.Ack && !in.Accepted:
 		r.accept(in)
@@ -89,8 +94,11 @@ func (r *Record) add(now int64, producer, id string) {
 	r.Sent++
 	r.sentBy[producer]++
 	r.ActiveAt = now
-	r.latest = &Input{ID: id, Number: r.Sent, SentAt: now}
+	r.latest = &Input{ID: id, Number: r.Sent, SentAt: now, Effects: r.early[id]}
 	r.byID[id] = r.latest
+	if r.latest.Effects > 0 {
+		r.finish(now, r.latest)
+	}
 }
 
 func (r *Record) accept(in *Input) {

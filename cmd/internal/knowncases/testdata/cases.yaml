@@ -19,7 +19,6 @@
   fix: Upgrade to 5.7.14.
   report: https://github.com/taskforcesh/bullmq/issues/2466
   blame: {property: application-progress, fault: ^outage/}
-  miss: After earlier faults, the worker can exit in the outage and be restarted.
   system: redis
 
 - name: celery-hang
@@ -56,8 +55,6 @@
   fix: Mark each row as sent.
   report: https://github.com/eugene-khyst/postgresql-event-sourcing/issues/2
   blame: {property: no-lost-effects, fault: ^(hold|late-reply)/}
-  miss: The budget can leave out the hold before the commit.
-  false_alarm: A crash loop after an empty input is counted as the result of a crash.
   system: redis
   programs: [initdb, postgres, psql]
 
