@@ -25,7 +25,7 @@ type trial struct {
 	step          int    // Number of the step that it was aimed at, or 0.
 	input         string // The input that was being handled, if that is known.
 	ref           int    // Number of a fault without a name.
-	cutShort      bool   // The run could not afford to wait until the application noticed a silence.
+	cutShort      bool   // The run could not afford to wait until the application noticed the fault.
 	recovered     bool   // A check has shown that the application worked again.
 }
 
@@ -73,7 +73,7 @@ func (l *trialLog) note(at int64, note appnote.Note) {
 		t.over = cmp.Or(t.over, l.faultAt, at)
 		l.checking = true
 	case appnote.WaitCut:
-		t.cutShort = t.cutShort || t.class == appnote.SilentPeer && !l.checking && n.Wait != appnote.DrainWait
+		t.cutShort = t.cutShort || l.hidesHang(n.Wait)
 	case appnote.Recovered:
 		t.recovered = true
 		l.stalled = false
@@ -86,6 +86,19 @@ func (l *trialLog) note(at int64, note appnote.Note) {
 		l.stalledAt = 0
 		l.stalled = false
 	}
+}
+
+// hidesHang reports whether the early end of a wait leaves open that the application hangs: on a silent
+// connection, or after a crash until further inputs come.
+func (l *trialLog) hidesHang(wait appnote.Wait) bool {
+	class := l.current().class
+	if l.checking {
+		return false
+	}
+	if wait == appnote.DrainWait {
+		return l.closes && class == appnote.Crash
+	}
+	return class == appnote.SilentPeer
 }
 
 // current returns the trial in progress, or a throwaway value if its fault has not taken effect.

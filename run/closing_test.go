@@ -154,3 +154,11 @@ func TestAListedDeadLetterIsNotAwaited(t *testing.T) {
 		}
 	}
 }
+
+func TestACutWaitDoesNotHideWorkThatNeedsFurtherInputs(t *testing.T) {
+	s := serviceModel{steps: storeThenAck, clock: neverIdle, lease: second, needsInput: true}
+	verdict := s.run(t, withLongWaits(scenarios.TimeSkipped, "kill/store"))
+	if got := rowOf(verdict, appnote.Crash).Recovery.Status; got != checker.CellInconclusive {
+		t.Errorf("the recovery from a crash is %s", got)
+	}
+}

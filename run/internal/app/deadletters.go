@@ -47,7 +47,12 @@ func (a *App) pollDeadLetters() {
 		return
 	}
 	var found []appnote.Located
-	a.Loop.Block(func() { found, _ = a.findMissing() }) // without a listing, its inputs are awaited
+	var err error
+	a.Loop.Block(func() { found, err = a.findMissing() })
+	r.watch.due = time.Now().Add(max(firstSearchAfter, time.Since(r.watch.began)))
+	if err != nil { // only the last listing must succeed
+		return
+	}
 	var dead []string
 	for _, l := range found {
 		if l.As == appnote.Failed && !isKept(found, l.Input, appnote.Queued) {
@@ -55,5 +60,4 @@ func (a *App) pollDeadLetters() {
 		}
 	}
 	r.ledger.ListedAsDead(dead)
-	r.watch.due = time.Now().Add(max(firstSearchAfter, time.Since(r.watch.began)))
 }

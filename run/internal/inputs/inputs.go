@@ -22,6 +22,7 @@ type Input struct {
 	Effects   int
 	Accepted  bool
 	Dead      bool // it has been read back from a place that keeps failed work
+	MayBeDead bool // it seems to be in such a place, which cannot be read
 	GivenUp   bool // it has had its full wait in vain
 }
 
@@ -118,6 +119,10 @@ func (r *Record) observeNote(now int64, in *Input, note appnote.Note) {
 		}
 	case appnote.DeadLetter:
 		in.Dead = !n.Left
+	case appnote.Located:
+		in.MayBeDead = in.MayBeDead || n.As == appnote.Unread
+	case appnote.Undecided:
+		in.GivenUp = false
 	case appnote.Effect:
 		in.Effects++
 		if in.Effects == 1 {

@@ -57,7 +57,7 @@ func (c *claim) isPaid() bool { return len(c.owed()) == 0 }
 // isDecided reports whether an earlier trial of the class has lost an input for certain. Another full wait
 // would cost as much as that one, and could not change the result.
 func (c *claim) isDecided() bool {
-	isLost := func(in *inputs.Input) bool { return in.GivenUp && in.Undone() }
+	isLost := func(in *inputs.Input) bool { return in.GivenUp && in.Undone() && !in.MayBeDead }
 	return slices.ContainsFunc(c.inVain[c.trial.class], isLost)
 }
 
@@ -154,10 +154,11 @@ func (c *claim) noteNeedForInputs() {
 }
 
 // noteMissing reports the late inputs that still have no effect. One that an instance has just taken up
-// again gets a further wait.
+// again gets a further wait, and so do all if exits have interrupted the wait.
 func (c *claim) noteMissing() {
 	missing := slices.DeleteFunc(undone(c.late), func(in *inputs.Input) bool { return in.HandledAt > c.endedAt })
-	if len(missing) == 0 || !c.closesTrials() {
+	wasInterrupted := !c.inFull && !c.wait.cut
+	if len(missing) == 0 || wasInterrupted || !c.closesTrials() {
 		return
 	}
 	if !c.inFull {

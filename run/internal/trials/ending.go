@@ -20,6 +20,7 @@ func (s *schedule) ending(t *trial, earlierExits int) task {
 		if !t.done {
 			s.world.Note(appnote.Missed{Trial: t.describe()})
 		}
+		s.recovery.class = t.class // a crash that was not reached leaves only its failed call
 		c := s.claims.open(t)
 		if !s.closesTrials() {
 			return inOrder(s.leaveOpen(c), crashLoop)
@@ -28,7 +29,7 @@ func (s *schedule) ending(t *trial, earlierExits int) task {
 			s.recovery.awaitProcesses(),
 			c.await(),
 			c.awaitRedeliveries(),
-			s.recovery.check(t.reachesStandbys(), c.report()),
+			s.recovery.check(t.reachesStandbys(), inOrder(c.report(), s.awaitRest(c))),
 			decide(func() task { return s.goOnAfterStall(c) }),
 			s.awaitRest(c),
 			crashLoop,

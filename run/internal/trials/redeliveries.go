@@ -40,7 +40,7 @@ func (c *claim) untilBacklogIsGone() task {
 			return nil
 		}
 		if wait.overSilently() {
-			c.keepsBacklog = true
+			c.keepsBacklog = c.world.Now()-wait.began >= wait.long
 			return nil
 		}
 		rest := c.within(pause, wait.overSilently)

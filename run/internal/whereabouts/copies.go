@@ -49,7 +49,8 @@ func objectsWith(id, text string) (objects []map[string]any) {
 
 // isCopiedIn reports whether a record is the input, or JSON that wraps or extends it.
 func (o original) isCopiedIn(record string) bool {
-	return strings.TrimSpace(record) == o.body || o.isWithin(record)
+	text := strings.TrimSpace(record)
+	return text == o.body || o.isMessage(text) || o.isWithin(record)
 }
 
 // isWithin reports whether a JSON value has the input. The id alone does not count, because a
@@ -61,7 +62,7 @@ func (o original) isWithin(value any) bool {
 	case map[string]any:
 		return o.isExtendedBy(v) || slices.ContainsFunc(slices.Collect(maps.Values(v)), o.isWithin)
 	case string:
-		if o.isText(strings.TrimSpace(v)) {
+		if o.isBody(strings.TrimSpace(v)) {
 			return true
 		}
 		var inner any
@@ -70,25 +71,26 @@ func (o original) isWithin(value any) bool {
 	return false
 }
 
-// isText reports whether a text is the input's body, or a message that the service has made of it.
-func (o original) isText(text string) bool {
-	if text == o.id {
-		return false
-	}
-	if text == o.body || text == base64.StdEncoding.EncodeToString([]byte(o.body)) {
-		return true
-	}
-	isMessage := strings.Contains(text, o.id) && !strings.Contains(o.body, text)
-	return isMessage && slices.ContainsFunc(o.delivered, func(data string) bool { return strings.Contains(data, text) })
+// isBody reports whether a text is the input's body, and more than its id.
+func (o original) isBody(text string) bool {
+	return text != o.id && (text == o.body || text == base64.StdEncoding.EncodeToString([]byte(o.body)))
 }
 
-// isExtendedBy reports whether an object has the id and all fields of the input. Their values may differ,
-// as a count of attempts does.
+// isMessage reports whether a text is a message that the service has made of the input.
+func (o original) isMessage(text string) bool {
+	isOwn := strings.Contains(text, o.id) && !strings.Contains(o.body, text)
+	return isOwn && slices.ContainsFunc(o.delivered, func(data string) bool { return strings.Contains(data, text) })
+}
+
+// isExtendedBy reports whether an object has the id and all fields of the input. A count of attempts
+// may differ, but a text may not: a notice of failure can have the fields of some reply.
 func (o original) isExtendedBy(object map[string]any) bool {
 	text, _ := json.Marshal(object) // it was decoded from JSON
 	return strings.Contains(string(text), o.id) && slices.ContainsFunc(o.objects, func(input map[string]any) bool {
-		for name := range input {
-			if _, has := object[name]; !has {
+		for name, value := range input {
+			copied, has := object[name]
+			_, isText := value.(string)
+			if !has || isText && copied != value {
 				return false
 			}
 		}

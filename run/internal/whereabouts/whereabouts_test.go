@@ -32,6 +32,8 @@ func TestOnlyACopyOfTheInputIsADeadLetter(t *testing.T) {
 		{order, "", `{"message": "{\"id\":\"{id}\",\"sum\":5}"}`, appnote.Failed},
 		{"{id}", `$40 {"args":["{id}"],"tries":1}`, `{"args":["{id}"],"tries":2,"error":"full"}`, appnote.Failed},
 		{"{id}", "MSG \x80bill {id}\x00 END", "\x80bill {id}\x00", appnote.Failed},
+		{order, `{"id":"{id}","status":"busy"}`, `{"id":"{id}","status":"failed"}`, appnote.Unread},
+		{order, "$9 order:{id}", `{"key":"order:{id}"}`, appnote.Recorded},
 		{order, order, "{id}", appnote.Unread},
 		{"{id}", "", `{"level": "error", "id": "{id}"}`, appnote.Unread},
 		{`{"id": "{id}"}`, "", `{"level": "error", "id": "{id}"}`, appnote.Unread},
