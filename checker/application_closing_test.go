@@ -14,7 +14,7 @@ func TestOverdueInput(t *testing.T) {
 	overdue := []string{"+ 9001 h app-overdue id=producer-1-2"}
 	freedByAStop := []string{
 		"+ 15000 h app-trial pos=stop/other", "+ 15100 h app-struck pos=stop/other",
-		"+ 15200 h app-handled target=application-1 id=producer-1-2", "+ 15300 h app-effect id=producer-1-2",
+		"+ 15200 h app-handled target=application-1 id=producer-1-2", "+ 15300 h app-effect id=producer-1-2", "+ 15400 h app-recovered",
 	}
 	for name, test := range map[string]struct {
 		edits []string

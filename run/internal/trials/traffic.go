@@ -198,7 +198,8 @@ func (tr *traffic) caughtUp() bool {
 // aim returns the task that ends the given time after the next send, or at once for the time 0.
 func (tr *traffic) aim(after int64) task {
 	return decide(func() task {
-		if before := tr.inputs.Sent; after > 0 {
+		before := tr.inputs.Sent
+		if after > 0 {
 			return inOrder(tr.within(tr.slowInput(), func() bool { return tr.inputs.Sent > before }), tr.sleep(after))
 		}
 		return nil
