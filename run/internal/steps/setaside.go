@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"pestle/internal/appnote"
 	"pestle/internal/failed"
 	"pestle/run/internal/tracer"
 	"pestle/run/internal/whereabouts"
@@ -162,4 +163,13 @@ func (w *Watcher) Trace() whereabouts.Trace {
 		trace.Signs = append(trace.Signs, w.asides.found[input])
 	}
 	return trace
+}
+
+// SetAside returns the signs as notes, without a Sample. No run records them, because they prove nothing.
+// Programs can reach this method through driver.Layout.Follow.
+func (w *Watcher) SetAside() (notes []appnote.SetAside) {
+	for _, sign := range w.Trace().Signs {
+		notes = append(notes, appnote.SetAside{Instance: sign.Instance, Input: sign.Input, Where: sign.Where})
+	}
+	return notes
 }
