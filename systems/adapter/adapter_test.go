@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"pestle/history/stream"
@@ -79,16 +80,19 @@ func TestAnswers(t *testing.T) {
 
 // A send whose Publish call blocks still gets an outcome at its deadline.
 func TestDeadline(t *testing.T) {
-	r := listen(t)
-	answered := make(chan struct{})
-	p := NewProducer(r.put, func(context.Context, workload.Effect) ([]string, error) {
-		<-answered
-		return nil, nil
+	synctest.Test(t, func(t *testing.T) { // the deadline comes only once Publish blocks
+		r := listen(t)
+		answered := make(chan struct{})
+		p := NewProducer(r.put, func(context.Context, workload.Effect) ([]string, error) {
+			<-answered
+			return nil, nil
+		})
+		defer close(p.(*producer).sends)
+		p.Carry(publish(time.Minute))
+		r.expect("unknown no answer in time")
+		close(answered)
+		r.expect("ack")
 	})
-	p.Carry(publish(time.Millisecond))
-	r.expect("unknown no answer in time")
-	close(answered)
-	r.expect("ack")
 }
 
 // A send that timed out is reported as unknown. It is reported again only if the library
