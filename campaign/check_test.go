@@ -292,7 +292,7 @@ func failsOnlyItsSideProperty(t *testing.T, path string) bool {
 		checker.MulticastCompleteness, checker.ReplayCompleteness, checker.StaysGone, checker.Join, checker.DirectoryTruth,
 		checker.AdminCalls, checker.LastValue, checker.ConfirmedFinish,
 		checker.NoLostEffects, checker.NoRepeatedEffects, checker.NoPhantomEffects, checker.EffectOrder, checker.ApplicationProgress,
-		checker.TransactionIsolation,
+		checker.ApplicationInvariant, checker.TransactionIsolation,
 	}, name) {
 		return false
 	}

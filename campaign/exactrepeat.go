@@ -151,7 +151,8 @@ func (c clockEvidence) mayExplain(p checker.Property, v checker.Violation) bool 
 	wait := c.episodeAt(v.T)
 	// A kill at a step decides the fate of its input before any timer is late.
 	isKill := strings.HasPrefix(v.Trial, history.AtStepKill)
-	missing := p.Slug == checker.NoLostEffects && v.Code != "effect-disappeared" && v.Code != "input-set-aside"
+	lacksEffect := p.Slug == checker.NoLostEffects && v.Code != "effect-disappeared" && v.Code != "input-set-aside"
+	missing := lacksEffect || p.Slug == checker.ApplicationInvariant // which may only lack a late repair
 	switch {
 	case trial.late > 0 && !isKill:
 		return true

@@ -11,7 +11,7 @@ import (
 )
 
 // application is what the history says about an application under test: its promises, its
-// inputs and their effects. The five properties about effects share it.
+// inputs and their effects. The properties about an application share it.
 //
 // An effect may be repeated or disappear until the run ends, so each input is kept until then.
 type application struct {
@@ -54,6 +54,8 @@ type application struct {
 	phantoms noPhantomEffects
 	order    effectOrder
 	progress applicationProgress
+
+	invariant applicationInvariant
 }
 
 // input is one message of the workload, as an input of the application.
@@ -106,6 +108,7 @@ func (a *application) observe(r *run, e *history.Event) error {
 		a.lost.noteClosing(a, e.T, note)
 		a.trials.note(e.T, note)
 		a.progress.note(a, e.T, note)
+		a.invariant.note(e.T, note)
 	case e.Ev == history.Phase && e.What == history.PhaseHeal:
 		a.trials.end(e.T)
 	case e.Ev == history.Fault:

@@ -18,11 +18,12 @@ const (
 
 // markGaps names the gap of each promised cell that is inconclusive, and makes its property inconclusive
 // too. Unless all is set, only a hidden repeat counts. In a failed run, a cell without a known reason is
-// left alone, because the violation may be that reason.
+// left alone, because the violation may be that reason. The invariant's cells always count, or a waiver for
+// one breach would cover the faults that it has hidden.
 func (a *application) markGaps(v *Verdict, all, failed bool) {
 	mark := func(c *Cell, class appnote.Class, slug string) {
 		gap, why := a.gapOf(class, slug)
-		applies := gap == GapRepeatsHidden || all && (gap != GapUnproven || !failed)
+		applies := gap == GapRepeatsHidden || slug == ApplicationInvariant || all && (gap != GapUnproven || !failed)
 		if !c.Promised || c.Status != CellInconclusive || !applies {
 			return
 		}
@@ -39,6 +40,9 @@ func (a *application) markGaps(v *Verdict, all, failed bool) {
 		mark(&row.NoLoss, class, NoLostEffects)
 		mark(&row.NoRepeat, class, NoRepeatedEffects)
 		mark(&row.Recovery, class, ApplicationProgress)
+		if row.Invariant != nil {
+			mark(row.Invariant, class, ApplicationInvariant)
+		}
 	}
 }
 
@@ -47,6 +51,8 @@ func (a *application) gapOf(class appnote.Class, slug string) (gap, why string) 
 	switch {
 	case slug == NoRepeatedEffects && a.repeatsHidden != "":
 		return GapRepeatsHidden, strings.TrimSuffix(a.repeatsHidden, ".")
+	case slug == ApplicationInvariant && len(a.invariant.breaches) > 0:
+		return GapUnproven, a.invariant.gap(class)
 	case slug == ApplicationProgress && a.wasCutShort(class):
 		return GapLongWaits, "the application had not noticed " + class.Noun() + " when the wait was cut short, so it may hang for ever"
 	}

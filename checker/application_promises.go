@@ -122,12 +122,14 @@ type ClassResult struct {
 	NoRepeat Cell     `json:"no_repeat"`
 	Recovery Cell     `json:"recovery"`
 	SetAside int64    `json:"set_aside,omitempty"` // number of inputs that ended in a dead-letter queue or a list of failed jobs
+
+	Invariant *Cell `json:"invariant,omitempty"` // the result for application.invariant, if the run has checked one
 }
 
 // Tolerated sums up the violations of one promise that an application does not make for a class.
 type Tolerated struct {
 	Class   string    `json:"class,omitempty"`  // the class of faults; empty if no fault was near
-	Promise string    `json:"promise"`          // one of no-loss, no-repeat, recovery and no-dead-letter
+	Promise string    `json:"promise"`          // one of no-loss, no-repeat, recovery, no-dead-letter and invariant
 	Total   int64     `json:"total"`            // number of violations
 	Trials  []string  `json:"trials,omitempty"` // names of the standard faults that caused them
 	Example Violation `json:"example"`
@@ -165,6 +167,9 @@ func (a *application) classResults(anomalies []anomaly) (table []ClassResult) {
 		}
 		if row.Recovery.Status == CellHeld {
 			row.Recovery.Faults = recoveries
+		}
+		if a.invariant.isChecked() {
+			row.Invariant = new(cell(appnote.Invariant, a.invariant.isShown(a, class)))
 		}
 		setAside := cell(appnote.NoDeadLetter, true)
 		row.SetAside = setAside.Violations

@@ -97,6 +97,7 @@ func (c *Checker) properties() []propertyRow {
 		{&app.phantoms.run, func() rawResult { return app.phantoms.result(app) }, declareNoPhantomEffects()},
 		{&app.order.run, func() rawResult { return app.order.result(app) }, declareEffectOrder()},
 		{&app.progress.run, func() rawResult { return app.progress.result(app) }, declareApplicationProgress()},
+		{&app.invariant.run, func() rawResult { return app.invariant.result(app) }, declareApplicationInvariant()},
 		{&c.values.run, c.values.result, declareLastValue()},
 		{&c.confirmed.run, c.confirmed.result, declareConfirmedFinish()},
 		{&c.isolation.run, c.isolation.result, declareTransactionIsolation()},

@@ -50,7 +50,7 @@ func Covers(named, fingerprint string) bool {
 
 // inEachClass returns the cause after each class of faults, if its violations can have one.
 func (c Cause) inEachClass() (list []Cause) {
-	if c.Property != NoLostEffects && c.Property != NoRepeatedEffects && c.Property != ApplicationProgress {
+	if !slices.Contains([]string{NoLostEffects, NoRepeatedEffects, ApplicationProgress, ApplicationInvariant}, c.Property) {
 		return nil
 	}
 	for _, class := range appnote.Classes() {

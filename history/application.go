@@ -102,6 +102,12 @@ const (
 	NoteAppDependent = "app-dependent" // Target does not work alone even after that restart, and may need the others, so the check shows nothing
 )
 
+// Values of Event.What in the notes about application.invariant.
+const (
+	NoteAppInvariantRead    = "app-invariant-read"    // the command printed Size lines, the first of which are in Text, or it failed for the reason Pos
+	NoteAppInvariantAwaited = "app-invariant-awaited" // a check has ended after Defer ns, with the latest such result; Size is 1 if the application worked and has had all its time
+)
+
 // Values of Event.What in the notes about the clock of a run that skips idle time.
 const (
 	NoteAppClock   = "app-clock"    // Defer ns have been skipped so far, and Size jumps have made a short timer late, Attempts of them one of the application's, and Held of those only its polls; Batch counts all jumps; Text says why no more time is skipped, if that is so

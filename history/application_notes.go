@@ -34,6 +34,10 @@ func AppNote(note appnote.Note) Event {
 		e = Event{What: NoteAppUndecided, ID: n.Input}
 	case appnote.Closed:
 		e = Event{What: NoteAppClosed}
+	case appnote.InvariantRead:
+		e = Event{What: NoteAppInvariantRead, Size: n.Lines, Text: n.Sample, Pos: n.Failure}
+	case appnote.InvariantAwaited:
+		e = Event{What: NoteAppInvariantAwaited, Defer: n.For, Size: oneIf(n.InFull)}
 	case appnote.Caveat:
 		e = Event{What: NoteAppCaveat, Pos: string(n.Kind), Text: n.Text}
 	case appnote.Started:
@@ -147,6 +151,10 @@ func (e *Event) AppNote() appnote.Note {
 		return appnote.Undecided{Input: e.ID}
 	case NoteAppClosed:
 		return appnote.Closed{}
+	case NoteAppInvariantRead:
+		return appnote.InvariantRead{Lines: e.Size, Sample: e.Text, Failure: e.Pos}
+	case NoteAppInvariantAwaited:
+		return appnote.InvariantAwaited{For: e.Defer, InFull: e.Size > 0}
 	case NoteAppCaveat:
 		return appnote.Caveat{Kind: appnote.CaveatKind(e.Pos), Text: e.Text}
 	case NoteAppStarted:

@@ -62,6 +62,8 @@ func TestNotesAboutAnApplicationKeepTheirBytes(t *testing.T) {
 		{appnote.Recovered{Instance: "a-1"}, `"what":"app-recovered","target":"a-1"`},
 		{appnote.Stalled{Instance: "a-1"}, `"what":"app-stalled","target":"a-1"`},
 		{appnote.Step{Number: 2, Continues: true}, `"try":2,"attempts":1,"what":"app-step"`},
+		{appnote.InvariantRead{Lines: 2, Sample: "a", Failure: "why"}, `"pos":"why","size":2,"what":"app-invariant-read","text":"a"`},
+		{appnote.InvariantAwaited{For: 5, InFull: true}, `"size":1,"defer":5,"what":"app-invariant-awaited"`},
 		{appnote.Clock{Jumps: 6}, `"batch":6,"what":"app-clock"`},
 		{appnote.Clock{Skipped: 5, CoarseJumps: 4, LateJumps: 3, Stopped: "why"}, `"attempts":3,"size":4,"defer":5,"what":"app-clock","text":"why"`},
 		{appnote.WaitCut{Wait: appnote.DrainWait, Waited: 5, Planned: 4, Why: "why"}, `"pos":"drain","size":4,"defer":5,"what":"app-wait-cut","text":"why"`},

@@ -33,6 +33,7 @@ var applicationError = regexp.MustCompile(`^(` + noEffectError + `|the applicati
 func aboutApplication(slug string) bool {
 	return slices.Contains([]string{
 		checker.NoLostEffects, checker.NoRepeatedEffects, checker.NoPhantomEffects, checker.EffectOrder, checker.ApplicationProgress,
+		checker.ApplicationInvariant,
 	}, slug)
 }
 

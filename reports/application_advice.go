@@ -21,6 +21,8 @@ func (r Run) applicationAdvice(verdict checker.Verdict) string {
 		return "The application is Pestle's own copier, which commits its offsets in its transactions, so look for the cause in the brokers. The copier's errors are in logs/application-*.log."
 	case slug == checker.ApplicationProgress:
 		return r.stallAdvice(v)
+	case slug == checker.ApplicationInvariant:
+		return invariantAdvice(v)
 	case slug == checker.NoLostEffects:
 		return r.lossAdvice(verdict, v)
 	}

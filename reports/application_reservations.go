@@ -32,7 +32,7 @@ func (a *Application) reservations(verdict checker.Verdict) string {
 
 // countTolerated returns a noun phrase with the number of violations of each kind, or "".
 func countTolerated(list []checker.Tolerated) string {
-	nouns := map[appnote.Promise]string{appnote.NoLoss: "lost input", appnote.NoRepeat: "repeat", appnote.Recovery: "stall", appnote.NoDeadLetter: "dead letter"}
+	nouns := map[appnote.Promise]string{appnote.NoLoss: "lost input", appnote.NoRepeat: "repeat", appnote.Recovery: "stall", appnote.NoDeadLetter: "dead letter", appnote.Invariant: "broken invariant"}
 	totals := map[appnote.Promise]int64{}
 	for _, t := range list {
 		totals[appnote.Promise(t.Promise)] += t.Total
@@ -85,6 +85,9 @@ func (r Run) UnprovenGaps(verdict checker.Verdict) (gaps []subject.Gap) {
 		add(row.NoLoss, row.Class, appnote.NoLoss)
 		add(row.NoRepeat, row.Class, appnote.NoRepeat)
 		add(row.Recovery, row.Class, appnote.Recovery)
+		if row.Invariant != nil {
+			add(*row.Invariant, row.Class, appnote.Invariant)
+		}
 	}
 	return gaps
 }

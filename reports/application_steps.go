@@ -18,6 +18,7 @@ import (
 
 // applicationView is an Application together with its verdict.
 type applicationView struct {
+	Columns  []string // the promises that head the table
 	Classes  []classView
 	Findings []string // the distinct findings besides the main one
 	Footnote string   // explains the table
@@ -57,7 +58,8 @@ func (a *Application) view(verdict checker.Verdict) *applicationView {
 		v.Steps = append(v.Steps, stepView{ApplicationStep: s})
 	}
 	v.Classes = viewClasses(verdict)
-	v.Footnote = explainUntestedRepeats(verdict)
+	v.Columns = columnsOf(verdict)
+	v.Footnote = strings.Join(footnotesOf(verdict), " ")
 	v.Findings = a.otherFindings(verdict)
 	for _, t := range a.Trials {
 		shown := viewTrial(t, verdict)
@@ -92,7 +94,7 @@ func viewTrial(t ApplicationTrial, verdict checker.Verdict) trialView {
 	case inputs == nil && allowed >= 0 && verdict.Tolerated[allowed].Promise == string(appnote.NoRepeat):
 		return trialView{Label: t.What, Status: Passed, Result: "(allowed repeat)"}
 	case inputs == nil && allowed >= 0:
-		harm := map[appnote.Promise]string{appnote.NoLoss: "loss", appnote.Recovery: "stall", appnote.NoDeadLetter: "dead letter"}
+		harm := map[appnote.Promise]string{appnote.NoLoss: "loss", appnote.Recovery: "stall", appnote.NoDeadLetter: "dead letter", appnote.Invariant: "broken invariant"}
 		return trialView{Label: t.What, Status: Inconclusive, Result: "(allowed " + harm[appnote.Promise(verdict.Tolerated[allowed].Promise)] + ")"}
 	case inputs == nil:
 		return trialView{Label: t.What, Status: Passed}

@@ -16,12 +16,27 @@ import (
 // classView is one row of the table.
 type classView struct {
 	Class string
-	Cells []cellView // no loss, no repeat and recovery
+	Cells []cellView // one for each of columnsOf
 }
 
 type cellView struct {
 	Text string
 	Tone string // the status whose colour the cell has
+}
+
+// columnsOf returns the headings of the table's columns.
+func columnsOf(verdict checker.Verdict) []string {
+	columns := []string{"no loss", "no repeat", "recovery"}
+	if hasInvariant(verdict) {
+		columns = append(columns, "invariant")
+	}
+	return columns
+}
+
+// footnotesOf returns the sentences that explain the table.
+func footnotesOf(verdict checker.Verdict) []string {
+	all := []string{explainUntestedRepeats(verdict), explainMaskedInvariant(verdict)}
+	return slices.DeleteFunc(all, func(text string) bool { return text == "" })
 }
 
 func viewClasses(verdict checker.Verdict) (rows []classView) {
@@ -30,7 +45,11 @@ func viewClasses(verdict checker.Verdict) (rows []classView) {
 		if c.SetAside > 0 {
 			loss.Text += ", " + format.Number(c.SetAside) + " set aside"
 		}
-		rows = append(rows, classView{Class: c.Class, Cells: []cellView{loss, viewCell(c.NoRepeat), viewCell(c.Recovery)}})
+		cells := []cellView{loss, viewCell(c.NoRepeat), viewCell(c.Recovery)}
+		if c.Invariant != nil {
+			cells = append(cells, viewCell(*c.Invariant))
+		}
+		rows = append(rows, classView{Class: c.Class, Cells: cells})
 	}
 	return rows
 }
@@ -68,7 +87,11 @@ func (s *summary) classTable() (text string) {
 	if s.has(cutCoverage) {
 		rows, untested = splitUntested(rows)
 	}
-	rows = slices.Insert(rows, 0, classView{Class: "class (faults)", Cells: []cellView{{Text: "no loss"}, {Text: "no repeat"}, {Text: "recovery"}}})
+	heading := classView{Class: "class (faults)"}
+	for _, column := range columnsOf(s.verdict) {
+		heading.Cells = append(heading.Cells, cellView{Text: column})
+	}
+	rows = slices.Insert(rows, 0, heading)
 	widths := make([]int, len(rows[0].Cells))
 	for _, row := range rows {
 		for i, c := range row.Cells {
@@ -86,7 +109,10 @@ func (s *summary) classTable() (text string) {
 	if untested != nil {
 		text += "  " + notTested + ": " + format.Printable(strings.Join(untested, ", ")) + "\n"
 	}
-	if footnote := explainUntestedRepeats(s.verdict); footnote != "" && !s.has(cutAll) {
+	if s.has(cutAll) {
+		return text
+	}
+	for _, footnote := range footnotesOf(s.verdict) {
 		text += "  " + footnote + "\n"
 	}
 	return text
@@ -170,7 +196,7 @@ func promisesSetting(verdict checker.Verdict, class string, promise appnote.Prom
 	} else {
 		list = append(list, string(promise))
 	}
-	return fmt.Sprintf("--set 'application.promises.%s=[%s]'", class, strings.Join(list, ","))
+	return fmt.Sprintf("--set 'application.promises.%s=[%s]'", class, strings.Join(withInvariantStated(verdict, list), ","))
 }
 
 // promiseAdvice returns the lines that say how to declare that the service does not promise what it has

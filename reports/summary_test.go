@@ -46,7 +46,7 @@ func summaryText(t *testing.T, run Run, verdict checker.Verdict, o SummaryOption
 
 func TestAPassFitsItsLinesAndNamesEveryRequiredProperty(t *testing.T) {
 	run, verdict := everyPropertyPasses()
-	for limit := 15; limit <= 40; limit += testsize.Choose(25, 1) {
+	for limit := 16; limit <= 40; limit += testsize.Choose(24, 1) {
 		text := summaryText(t, run, verdict, SummaryOptions{MaxLines: limit})
 		if lines := strings.Count(text, "\n"); lines > limit {
 			t.Errorf("%d lines, want at most %d:\n%s", lines, limit, text)

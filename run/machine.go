@@ -142,8 +142,10 @@ func (m *Machine) timetable() []stage {
 		{enter: func() { producers(); m.scheduleLate() }, done: sending},
 		// A run that fails to warm up skips chaos and ends as inconclusive.
 		{phase: history.PhaseWarmUp, enter: m.beginWarmUp, done: func() bool { return !cold() }, timeout: p.WarmUpWithin, onTimeout: m.warmUpTimedOut},
+		m.firstInvariantStage(cold),
 		{phase: history.PhaseChaos, skip: cold, enter: m.beginChaos, done: m.chaosOver},
 		m.settleStage(),
+		m.settledInvariantStage(),
 		m.badInputsStage(),
 		{phase: history.PhaseHeal, skip: cold, done: func() bool {
 			return len(m.actions) == 0 && m.operation == nil && m.operatorIdle() && served() && reading() && sending()
@@ -158,6 +160,7 @@ func (m *Machine) timetable() []stage {
 		{phase: history.PhaseDrain, skip: func() bool { return !late }, enter: consumers, done: reading},
 		{phase: history.PhaseDrain, enter: m.beginDrain, done: m.drained, timeout: p.DrainWithin, onTimeout: m.drainTimedOut},
 		m.effectsStage(),
+		m.lastInvariantStage(),
 		{skip: func() bool { return p.Silence == 0 }, done: func() bool { return false }, timeout: p.Silence},
 		{phase: history.PhaseVerify, enter: func() { m.endAll(false) }, done: func() bool { return m.ended(false) }},
 		m.storesStage(),

@@ -54,6 +54,8 @@ type serviceModel struct {
 	promises      map[string][]string
 	calls         *callModel // nil if no step is a call
 
+	invariant modelInvariant // nil if the plan has none
+
 	t        *testing.T
 	m        *Machine
 	now      int64
@@ -133,6 +135,9 @@ func (s *serviceModel) run(t *testing.T, standard *scenarios.Standard, listed ..
 	a := plan.Workload.Application
 	plan.Seed += s.seed
 	a.Promises = s.promises
+	if s.invariant != nil {
+		a.Invariant = []string{"check"}
+	}
 	if s.queueStore != "" {
 		plan.Target = scenarios.Target{Kind: "none"}
 		a.Send = &scenarios.Send{Command: []string{"send"}}
@@ -465,6 +470,8 @@ func (s *serviceModel) instruct(c *trials.Command) {
 		s.settleAt = never
 	case trials.Assess:
 		s.note(history.AppNote(appnote.Outlook{Backlog: len(s.leased), BacklogKnown: true}))
+	case trials.ReadInvariant:
+		s.note(history.AppNote(s.invariant(s)))
 	case trials.CutWait:
 		s.cuts = append(s.cuts, c.Name)
 		s.note(history.AppNote(appnote.WaitCut{Wait: appnote.Wait(c.Name)}))

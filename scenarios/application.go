@@ -52,6 +52,8 @@ type Application struct {
 	Promises map[string][]string `json:"promises,omitempty"`
 
 	DeadLetters *DeadLetters `json:"dead_letters,omitempty"` // Where the inputs that it gives up are, or nil.
+
+	Invariant []string `json:"invariant,omitempty"` // Command that prints what is wrong in the application's data, or nil.
 }
 
 const (
@@ -97,7 +99,7 @@ func applicationKeys() []form.Key {
 	}, outsideKeys(), nameKeys(), sendKeys(), serviceKeys(), projectApplicationKeys(), []form.Key{
 		{Path: "application.guarantee", Shape: form.Choice, Choices: guarantees(), Default: history.EffectsAtLeastOnce, About: "How many effects an input may have. With exactly-once it has one, even if a producer's retry stored it twice. With once-per-copy, such an input may have one effect for each copy, as with Kafka's transactions."},
 		{Path: "application.order", Shape: form.Choice, Choices: []string{"none", "by-key"}, Default: "none", About: "With by-key, inputs with the same key must have their first effects in the order in which they were published."},
-	}, promiseKeys())
+	}, invariantKeys(), promiseKeys())
 }
 
 // applicationOf returns the application of a scenario, or nil. Its directory and environment
@@ -121,6 +123,7 @@ func applicationOf(v form.Values) *Application {
 		Input: inputOf(v), Send: sendOf(v), DeadLetters: deadLettersOf(v), Calls: CallPattern(v.Text(effectCallsKey)),
 		Prepare: v.List("application.prepare", nil), List: v.List("application.effects.command", nil), Output: v.Text("application.effects.topic"),
 		Guarantee: v.Text("application.guarantee"), OrderByKey: v.Text("application.order") == "by-key",
+		Invariant: v.List(invariantKey, nil),
 	}
 }
 
@@ -163,6 +166,9 @@ func (a *Application) properties() []string {
 	list = append(list, checker.NoPhantomEffects)
 	if a.OrderByKey {
 		list = append(list, checker.EffectOrder)
+	}
+	if len(a.Invariant) > 0 {
+		list = append(list, checker.ApplicationInvariant)
 	}
 	return append(list, checker.ApplicationProgress)
 }
@@ -249,7 +255,7 @@ func (s Scenario) checkBuiltin() error {
 	if kind, _ := s.Target.Describe(); !kind.Copier {
 		return s.contradiction("application.builtin", "cannot be used with %s, for which Pestle has no copier; name a program in application.command", s.Target.Kind)
 	}
-	for _, key := range []string{"command", "env", "input", "keys", "prepare", "order", "effects.command", "id", "send", "ready", "processes", "service", "stores", "in_memory", "effects.service", "promises", "dead_letters", "effects.calls", "outside"} {
+	for _, key := range []string{"command", "env", "input", "keys", "prepare", "order", "effects.command", "id", "send", "ready", "processes", "service", "stores", "in_memory", "effects.service", "promises", "invariant", "dead_letters", "effects.calls", "outside"} {
 		if path := form.Join(applicationKey, key); s.hasKey(path) {
 			return s.contradiction(path, "cannot be used with application.builtin; remove one of them")
 		}
@@ -318,4 +324,7 @@ func (a *Application) describe(b *strings.Builder) {
 		b.WriteString(", in order by key")
 	}
 	b.WriteByte('\n')
+	if len(a.Invariant) > 0 {
+		fmt.Fprintf(b, "          invariant checked by %q\n", strings.Join(a.Invariant, " "))
+	}
 }

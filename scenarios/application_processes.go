@@ -300,6 +300,7 @@ func (a *Application) placeholderUses() []placeholderUse {
 		{"application.env", true, slices.Sorted(maps.Values(a.Env))},
 		{"application.prepare", hasCommand, a.Prepare},
 		{"application.effects.command", hasCommand, a.List},
+		{invariantKey, hasCommand, a.Invariant},
 		{deadLettersKey + ".command", hasCommand, a.DeadLetterCommand()},
 	}
 	for i, p := range a.Processes {

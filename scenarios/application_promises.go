@@ -28,7 +28,8 @@ func promiseKeys() []form.Key {
 		{
 			Path: promisesKey, Shape: form.Any, Form: "a mapping of classes of faults to lists of promises",
 			About: "All that the service promises for a class of faults, as in {crash: [recovery]}. The classes are " + joined(appnote.Classes()) + ". The promises are " + joined(appnote.Promises()) + ". " +
-				"A class that is not listed promises no-loss and recovery, and no-repeat if application.guarantee does; bad-input promises nothing. What is not promised does not fail the run.",
+				"A class that is not listed promises no-loss and recovery, and no-repeat if application.guarantee does; bad-input promises nothing. " +
+				"Every class also promises application.invariant, unless its list has " + appnote.MayBreakInvariant + ". What is not promised does not fail the run.",
 		},
 		{Path: deadLettersKey, Shape: form.Map, About: "Where the service puts the inputs that it gives up. Set exactly one of command and topic."},
 		{Path: deadLettersKey + ".command", Shape: form.Command, Lo: 1, Hi: maxClientWords, About: "A command that prints the ids of those inputs. It runs at the end, if an effect is missing."},
@@ -82,7 +83,7 @@ func (r *systemReader) promises(n *form.Node) map[string][]string {
 
 // invalidPromises returns a clause that says what is wrong with the promises for a class, or "".
 func invalidPromises(class string, list []string) string {
-	classes, promises := texts(appnote.Classes()), texts(appnote.Promises())
+	classes, promises := texts(appnote.Classes()), append(texts(appnote.Promises()), appnote.MayBreakInvariant)
 	if !slices.Contains(classes, class) {
 		return fmt.Sprintf("is no class of faults%s allowed: %s", form.OrSemicolon(form.DidYouMean(class, classes)), joined(classes))
 	}
@@ -99,6 +100,9 @@ func invalidPromises(class string, list []string) string {
 func (a *Application) promisesContradiction(topic string) (key, why string) {
 	for _, class := range slices.Sorted(maps.Keys(a.Promises)) {
 		if why := invalidPromises(class, a.Promises[class]); why != "" {
+			return "promises." + class, why
+		}
+		if why := a.invariantContradiction(class); why != "" {
 			return "promises." + class, why
 		}
 	}
@@ -152,6 +156,9 @@ func (p Plan) PromisesFor(class appnote.Class) []string {
 }
 
 func (a *Application) promises(class appnote.Class, promise appnote.Promise) bool {
+	if promise == appnote.Invariant {
+		return a.promisesInvariant(class)
+	}
 	if list, stated := a.Promises[string(class)]; stated {
 		return slices.Contains(list, string(promise))
 	}
@@ -159,12 +166,15 @@ func (a *Application) promises(class appnote.Class, promise appnote.Promise) boo
 }
 
 func (a *Application) promisesByDefault(class appnote.Class, promise appnote.Promise) bool {
+	if promise == appnote.Invariant {
+		return len(a.Invariant) > 0
+	}
 	return promise.ByDefault(class, a.Guarantee != history.EffectsAtLeastOnce)
 }
 
-// RepeatsCount reports whether the plan's application promises, for some class of faults, not to
-// repeat an effect.
-func (p Plan) RepeatsCount() bool { return p.Workload.Application.repeatsCount() }
+// RepeatsCount reports whether a second delivery can fail the run: the plan's application has an
+// invariant, or promises for some class of faults not to repeat an effect.
+func (p Plan) RepeatsCount() bool { return p.Workload.Application.repeatsCount() || p.HasInvariant() }
 
 func (a *Application) repeatsCount() bool {
 	promised := func(class appnote.Class) bool { return a.promises(class, appnote.NoRepeat) }

@@ -61,7 +61,7 @@ func lacksOnly(names []string, r *result.Record) bool {
 func markPassed(r *result.Record) {
 	r.Outcome = reports.Passed
 	r.NotPassed = maps.Clone(r.NotPassed)
-	for _, slug := range []string{checker.NoLostEffects, checker.NoRepeatedEffects, checker.ApplicationProgress} {
+	for _, slug := range []string{checker.NoLostEffects, checker.NoRepeatedEffects, checker.ApplicationProgress, checker.ApplicationInvariant} {
 		if r.NotPassed[slug] == checker.Inconclusive {
 			delete(r.NotPassed, slug)
 		}

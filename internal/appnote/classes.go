@@ -52,19 +52,24 @@ func ClassOf(trial string) Class {
 // Promise is something that a service can promise for a class of faults.
 type Promise string
 
-// The promises. The first three are the columns of the verdict's table.
+// The promises. All but NoDeadLetter are columns of the verdict's table.
 const (
 	NoLoss       Promise = "no-loss"        // each accepted input has its effect, or is set aside as failed
 	NoRepeat     Promise = "no-repeat"      // no input has its effect twice
 	Recovery     Promise = "recovery"       // each instance works again without a restart
 	NoDeadLetter Promise = "no-dead-letter" // no input ends in a dead-letter queue or a list of failed jobs
+	Invariant    Promise = "invariant"      // application.invariant prints nothing
 )
 
+// MayBreakInvariant is the word with which a scenario's list of promises leaves out Invariant.
+const MayBreakInvariant = "may-break-invariant"
+
 // Promises returns all promises.
-func Promises() []Promise { return []Promise{NoLoss, NoRepeat, Recovery, NoDeadLetter} }
+func Promises() []Promise { return []Promise{NoLoss, NoRepeat, Recovery, NoDeadLetter, Invariant} }
 
 // ByDefault reports whether a service makes the promise for a class of which its scenario says
-// nothing. once says whether application.guarantee forbids repeats.
+// nothing. once says whether application.guarantee forbids repeats. It reports false for Invariant, which
+// only some scenarios have.
 func (p Promise) ByDefault(class Class, once bool) bool {
 	if class == BadInput {
 		return false

@@ -76,6 +76,7 @@ type App struct {
 	reading   reading
 	tracing   tracing
 	clock     clock
+	invariant invariant
 }
 
 // Open returns the plan's service, or nil if it has none. It makes sure that the service's store is
@@ -135,6 +136,7 @@ func (a *App) Observe(e history.Event) {
 		a.reading.ledger.SentMalformed()
 	}
 	a.observeWork(&e)
+	a.observeInvariant(e.AppNote())
 }
 
 // Close stops listening to the tracers. Call it after the instances have exited. a may be nil.

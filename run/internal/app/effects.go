@@ -88,7 +88,7 @@ func (a *App) resumeInputs() {
 	a.reading.draining.Store(false)
 	a.reading.watch = deadLetterWatch{}
 	a.allowCoarse(false)
-	a.reading.ledger.Resume(a.Plan.Promises(appnote.BadInput, appnote.NoRepeat))
+	a.reading.ledger.Resume(a.Plan.Promises(appnote.BadInput, appnote.NoRepeat) || a.Plan.Promises(appnote.BadInput, appnote.Invariant))
 }
 
 // StopReading ends the search for effects, and waits until no command of it runs. a may be nil.

@@ -27,7 +27,7 @@ func CheckPrograms(plan scenarios.Plan) error {
 		return err
 	}
 	site := systems.Site{Dir: "/", Nodes: []systems.Node{{Endpoints: systems.Endpoints{TCP: "127.0.0.1:1"}}}}
-	commands := map[string][]string{"effects.command": a.List, "prepare": a.Prepare, "dead_letters.command": a.DeadLetterCommand()}
+	commands := map[string][]string{"effects.command": a.List, "prepare": a.Prepare, "invariant": a.Invariant, "dead_letters.command": a.DeadLetterCommand()}
 	if a.OwnInputs() {
 		commands["send.command"] = a.Send.Command
 	}

@@ -124,6 +124,8 @@ func (a *App) Instruct(c *trials.Command) {
 		a.reading.ledger.GiveUp()
 	case trials.Assess:
 		a.noteOutlook()
+	case trials.ReadInvariant:
+		a.readInvariant()
 	case trials.ReportOverdue:
 		a.noteOverdue(strings.Fields(c.Name))
 	case trials.WatchDeadLetters:

@@ -33,6 +33,7 @@ func (s *schedule) ending(t *trial, earlierExits int) task {
 			decide(func() task { return s.goOnAfterStall(c) }),
 			s.awaitRest(c),
 			crashLoop,
+			s.closeInvariant(),
 			s.note(appnote.Closed{}),
 		)
 	})
@@ -43,7 +44,7 @@ func (s *schedule) closeWarmUp() task {
 	if !s.closesTrials() {
 		return inOrder()
 	}
-	return inOrder(s.awaitRest(s.claims.open(s.newTrial("", "", ""))), s.note(appnote.Closed{}))
+	return inOrder(s.awaitRest(s.claims.open(s.newTrial("", "", ""))), s.closeInvariant(), s.note(appnote.Closed{}))
 }
 
 // awaitRest returns the task that waits for the inputs that have not been reported, such as those of the check.

@@ -19,6 +19,8 @@ type schedule struct {
 	upcoming []*trial // the trials that have yet to get their turn
 	last     []*trial // the trials that follow those, once the effects have settled
 
+	invariant invariant
+
 	resting       bool // the next trial waits for World.MayInject
 	aimed         bool // a trial at a step has begun
 	needsRestarts bool // the application has stalled after trouble with a peer, so it gets no more of that

@@ -61,6 +61,7 @@ func (r *Runner) Observe(e *history.Event) {
 	r.tracer.observe(note)
 	r.tracer.observeCalls(note)
 	r.recovery.observe(e, note)
+	r.schedule.invariant.observe(note)
 }
 
 // WarmUp sends inputs until the given function reports true.

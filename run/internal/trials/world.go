@@ -102,6 +102,7 @@ const (
 	ResumeInputs                             // the wait for effects is over, and further inputs follow
 	ExpectNothing                            // no missing effect is to be awaited any longer
 	Assess                                   // -> appnote.Outlook
+	ReadInvariant                            // -> appnote.InvariantRead
 	ReportOverdue                            // the inputs in Name, which spaces separate, have had their full wait -> appnote.Overdue for each
 	WatchDeadLetters                         // a wait for missing effects begins -> appnote.DeadLetter
 	IgnoreDeadLetters                        // undo WatchDeadLetters

@@ -68,8 +68,7 @@
 - name: planted-balance
   defect: A redelivery adds its amount to a balance again.
   fix: Add only the amount of a new order.
-  blame: {property: no-repeated-effects, fault: ^kill}
-  miss: Pestle does not see the contents of an effect.
+  blame: {property: application-invariant, fault: ^kill}
   system: redis
 
 - name: planted-dedup-race

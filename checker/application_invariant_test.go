@@ -1,0 +1,84 @@
+package checker
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"pestle/internal/appnote"
+)
+
+// invariantChecks returns the edits that add checks to trialRun: before the faults, after the crash, after
+// the deployment and at the end. A check holds (h), is wrong after a full wait (W) or a short one (w), or fails (f).
+func invariantChecks(results string) []string {
+	edits := slices.Concat(promised("crash", "invariant"), promised("deployment", "invariant"))
+	for i, at := range []string{"400", "2000", "4000", "59000"} {
+		read := map[byte]string{'W': " size=1 text=account-3", 'w': " size=1 text=account-3", 'f': " pos=locked"}[results[i]]
+		wait := map[byte]string{'W': " size=1"}[results[i]]
+		edits = append(edits, "+ "+at+" h app-invariant-read"+read, "+ "+at+" h app-invariant-awaited"+wait)
+	}
+	return edits
+}
+
+// describeInvariant returns the property's status, its violations, and its cells for crashes and deployments.
+func describeInvariant(t *testing.T, v Verdict) string {
+	p := v.property(t, ApplicationInvariant)
+	parts := []string{string(p.Status)}
+	for _, each := range p.Violations {
+		parts = append(parts, strings.TrimSuffix(each.Headline, `: "account-3"`))
+	}
+	for _, class := range []appnote.Class{appnote.Crash, appnote.Deployment} {
+		parts = append(parts, string(v.Classes[slices.Index(appnote.Classes(), class)].Invariant.Status))
+	}
+	return strings.Join(parts, "; ")
+}
+
+func TestApplicationInvariant(t *testing.T) {
+	const byCrash, byDeployment = "fail; crash breaks the invariant; ", "fail; deployment breaks the invariant; "
+	redelivered := []string{"+ 3450 h app-handled target=application-1 id=producer-1-2"}
+	scanned := append(slices.Clone(redelivered), "+ 3451 h app-handled target=application-1 id=producer-1-3")
+	doubled := []string{"+ 20100 p1 attempt 6", "+ 20101 p1 unknown 6 text=not,waited,for", "+ 20200 h app-effect id=producer-1-6"}
+	for name, c := range map[string]struct {
+		checks string
+		edits  []string
+		want   string
+	}{
+		"holds":                        {"hhhh", nil, "pass; held; held"},
+		"damage stays":                 {"hWww", nil, byCrash + "violated; inconclusive"},
+		"a later fault repairs it":     {"hWhh", nil, byCrash + "violated; held"},
+		"the second fault breaks it":   {"hhWw", nil, byDeployment + "held; violated"},
+		"the end confirms it":          {"hwwW", nil, byCrash + "violated; inconclusive"},
+		"a short wait proves nothing":  {"hwhh", nil, "inconclusive; inconclusive; held"},
+		"unfinished work at the end":   {"hhhw", nil, "inconclusive; held; held"},
+		"the command fails":            {"hfhh", nil, "inconclusive; inconclusive; held"},
+		"either fault may be to blame": {"hfWw", nil, byDeployment + "inconclusive; violated"},
+		"a late redelivery":            {"hhWw", redelivered, byCrash + "violated; inconclusive"},
+		"a scan is no redelivery":      {"hhWw", scanned, byDeployment + "held; violated"},
+		"an input that is sent twice":  {"hhhW", doubled, "fail; sending input producer-1-6 twice breaks the invariant; held; held"},
+		"a redelivery is still due":    {"hhhh", []string{"- 60000 h app-final", "+ 60000 h app-final size=1"}, "inconclusive; inconclusive; inconclusive"},
+		"allowed damage hides a fault": {"hWww", []string{"+ 5 h app-promised pos=crash"}, "inconclusive; violated-not-promised; inconclusive"},
+		"wrong from the start": {"Wwww", nil,
+			"fail; the service or its invariant is wrong before any fault; inconclusive; inconclusive"},
+	} {
+		if got := describeInvariant(t, verdictOfTrials(t, append(invariantChecks(c.checks), c.edits...)...)); got != c.want {
+			t.Errorf("%s:\ngot  %s\nwant %s", name, got, c.want)
+		}
+	}
+}
+
+func TestABrokenInvariantIsQuoted(t *testing.T) {
+	events := asSaved(t, ApplicationInvariant, trialRun.edit(t, invariantChecks("hWww")...).events(t))
+	got := verdictOf(t, applicationConfig(), events).property(t, ApplicationInvariant).Violations[0]
+	if !strings.Contains(got.Detail, `printed 1 line: "account-3"`) {
+		t.Errorf("the detail is %q", got.Detail)
+	}
+	if !strings.HasSuffix(got.Headline, `: "account-3"`) {
+		t.Errorf("the headline is %q", got.Headline)
+	}
+}
+
+func TestATableWithoutAnInvariantHasNoCellForIt(t *testing.T) {
+	if got := verdictOfTrials(t).Classes[0].Invariant; got != nil {
+		t.Errorf("got %+v", got)
+	}
+}

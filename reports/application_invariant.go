@@ -1,0 +1,45 @@
+package reports
+
+import (
+	"slices"
+
+	"pestle/checker"
+	"pestle/internal/appnote"
+)
+
+// This file has what the reports say only about application.invariant.
+
+// hasInvariant reports whether the table of a verdict has a column for the invariant.
+func hasInvariant(verdict checker.Verdict) bool {
+	return slices.ContainsFunc(verdict.Classes, func(c checker.ClassResult) bool { return c.Invariant != nil })
+}
+
+// invariantAdvice returns the hint for a broken invariant.
+func invariantAdvice(v checker.Violation) string {
+	const slowRepair = " If the service repairs this later than the run waited, raise phases.drain."
+	if v.Code == "invariant-never-held" {
+		return "Check that application.invariant prints nothing for correct data, not even a heading or a count, and that the store starts empty." + slowRepair
+	}
+	return "Check that the writes that the invariant compares are in one transaction, and that a second delivery of an input repeats none of them." + slowRepair
+}
+
+// explainMaskedInvariant returns a sentence if a broken invariant has left other classes without a result, or "".
+func explainMaskedInvariant(verdict checker.Verdict) string {
+	isMasked := func(c checker.ClassResult) bool {
+		return c.Invariant != nil && c.Invariant.Status == checker.CellInconclusive
+	}
+	isBroken := func(c checker.ClassResult) bool { return c.Invariant != nil && c.Invariant.Violations > 0 }
+	if !slices.ContainsFunc(verdict.Classes, isMasked) || !slices.ContainsFunc(verdict.Classes, isBroken) {
+		return ""
+	}
+	return "While the invariant is broken, further faults are neither blamed nor cleared."
+}
+
+// withInvariantStated returns the promises of a class as a scenario lists them, where the invariant
+// holds unless the list says otherwise.
+func withInvariantStated(verdict checker.Verdict, promises []string) []string {
+	if hasInvariant(verdict) && !slices.Contains(promises, string(appnote.Invariant)) {
+		return append(promises, appnote.MayBreakInvariant)
+	}
+	return promises
+}
