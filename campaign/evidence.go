@@ -128,7 +128,7 @@ func serviceLogs(dir string, plan scenarios.Plan) (logs []reports.ServiceLog) {
 func unusedBroker(plan scenarios.Plan, a *reports.Application) []string {
 	spec := plan.Workload.Application
 	ownBroker := scenarios.Own(plan.Target) && len(plan.Target.Running) == 0
-	if a == nil || len(a.Steps) == 0 || !ownBroker || !spec.OwnInputs() || spec.Output != "" {
+	if a == nil || len(a.Steps) == 0 || !ownBroker || !spec.OwnInputs() || plan.OutputTopic() != "" {
 		return nil
 	}
 	if slices.ContainsFunc(a.Steps, func(s reports.ApplicationStep) bool { return strings.Contains(s.Name, "the broker") }) {

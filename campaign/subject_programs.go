@@ -48,6 +48,9 @@ func workplacesOf(plan scenarios.Plan) (list []workplace) {
 func workplaceOfApplication(a *scenarios.Application) workplace {
 	w := workplace{dir: &a.Dir, commands: [][]string{a.Prepare, a.List, a.DeadLetterCommand(), a.Invariant}, env: map[string]string{}, builds: a.Prepare != nil}
 	maps.Copy(w.env, a.Env)
+	for _, e := range a.Effects {
+		w.commands = append(w.commands, e.List)
+	}
 	if a.Send != nil {
 		w.commands = append(w.commands, a.Send.Command)
 	}

@@ -15,23 +15,22 @@ import (
 //
 // An effect may be repeated or disappear until the run ends, so each input is kept until then.
 type application struct {
-	declared  bool
-	guarantee string // A value such as history.EffectsExactlyOnce.
-	keys      uint64 // Number of keys; 0 if order is not promised.
-	output    string // Topic that holds the effects; "" if a command lists them.
-	scope            // Excuses of the instances.
-	promises  promises
+	declared bool
+	kinds    []*effectKind // The effects that each input must have.
+	keys     uint64        // Number of keys; 0 if order is not promised.
+	scope                  // Excuses of the instances.
+	promises promises
 
 	byID    map[string]*input
 	inputs  []*input // In the order of their first sends.
 	refusal string   // Why a send was last refused, or had no outcome.
 	newest  *input   // The input that was acked last.
 
-	effects      int64
+	effects      int64 // Number of effects, apart from those of an input that still lacked another.
 	started      int64 // When the first instance was started.
 	startup      int64 // Time from then to the first effect.
 	restarted    int64 // When an instance was last restarted; 0 if none was.
-	lastEffectAt int64
+	lastEffectAt int64 // When the latest of those was found.
 	lastNewAt    int64 // When an input last had its first effect.
 	trials       trialLog
 
@@ -60,24 +59,20 @@ type application struct {
 
 // input is one message of the workload, as an input of the application.
 type input struct {
-	id               string
-	counter          uint64
-	sentAt, ackedAt  int64  // ackedAt is 0 if no send was acked.
-	firstAt, againAt int64  // When its first and second effects were found; 0 if they were not.
-	handler          string // The instance that first read it or named it in its log, if any did.
-	goneAt           int64  // Since when an effect has been missing from the listings; 0 if none has.
-	handledAt        int64
-	touches          []int64  // When instances were seen with it.
-	appeared         []period // For each effect, from the last reading without it to the time at which it was found.
-	kept             *keeping // Where it is if it has no effect; nil if that is unknown.
-	closure          closure
-	deadAt           int64  // Since when it has been seen among failed work; 0 if it has not.
-	againFrom        string // A clause with the position and broker of its second effect, if a topic gave it one.
-	copies           int32  // Sends that were neither refused nor acked as duplicates.
-	effects          int32
-	delivered        bool // One of Pestle's own consumers received it.
-	doubled          bool // Its producer sent it twice on purpose.
-	unplaced         bool // A repeated effect was read from a topic without a position.
+	id              string
+	counter         uint64
+	sentAt, ackedAt int64         // ackedAt is 0 if no send was acked.
+	firstAt         int64         // When it first had all its effects; 0 if it never had.
+	effects         []effectTally // One for each of the application's kinds.
+	handler         string        // The instance that first read it or named it in its log, if any did.
+	handledAt       int64
+	touches         []int64  // When instances were seen with it.
+	kept            *keeping // Where it is if it has no effect; nil if that is unknown.
+	closure         closure
+	deadAt          int64 // Since when it has been seen among failed work; 0 if it has not.
+	copies          int32 // Sends that were neither refused nor acked as duplicates.
+	delivered       bool  // One of Pestle's own consumers received it.
+	doubled         bool  // Its producer sent it twice on purpose.
 }
 
 // keeping is the evidence of where an input is.
@@ -97,6 +92,9 @@ func (a *application) observe(r *run, e *history.Event) error {
 			return fmt.Errorf("an effect must follow the note %q", history.NoteApplication)
 		}
 		return nil
+	}
+	if err := a.observeEffects(e, note); err != nil {
+		return err
 	}
 	in := a.byID[e.ID]
 	if e.Ev == history.Ack && e.What == history.AckDuplicate && in != nil && in.copies > 1 && !r.cfg.HiddenRetries {
@@ -119,7 +117,7 @@ func (a *application) observe(r *run, e *history.Event) error {
 	case e.Ev == history.Attempt:
 		if in == nil {
 			_, counter := r.sender(e.ID)
-			in = &input{id: e.ID, counter: counter, sentAt: e.T}
+			in = &input{id: e.ID, counter: counter, sentAt: e.T, effects: a.newTallies()}
 			a.byID[e.ID], a.inputs = in, append(a.inputs, in)
 		}
 		in.copies++
@@ -141,17 +139,14 @@ func (a *application) observe(r *run, e *history.Event) error {
 }
 
 func (a *application) declare(n appnote.Declared) error {
-	switch n.Guarantee {
-	case history.EffectsAtLeastOnce, history.EffectsExactlyOnce, history.EffectsOncePerCopy:
-	default:
-		return fmt.Errorf("an application's guarantee must be at-least-once, exactly-once or once-per-copy, not %.40q", n.Guarantee)
+	if err := checkGuarantee(n.Guarantee); err != nil {
+		return err
 	}
 	a.declared = true
 	a.promises.declare(n)
 	a.progress.workedAt = map[string]int64{}
-	a.guarantee = n.Guarantee
+	a.kinds = []*effectKind{{guarantee: n.Guarantee, output: n.OutputTopic}}
 	a.keys = uint64(n.OrderedKeys)
-	a.output = n.OutputTopic
 	a.byID, a.order.latest = map[string]*input{}, map[effectLane]*input{}
 	return nil
 }
@@ -195,13 +190,6 @@ func (a *application) note(e *history.Event, note appnote.Note) {
 		}
 	case appnote.Starved:
 		a.grant(cpuStarved, e.T-min(n.For, e.T), e.T)
-	case appnote.Effect:
-		a.found(e, n)
-	case appnote.EffectGone:
-		if in := a.byID[n.Input]; in != nil {
-			in.effects--
-			in.goneAt = e.T - n.MissingFor
-		}
 	case appnote.EffectsRead:
 		a.progress.read(a, e.T-n.Took)
 	case appnote.EffectsFinal:
@@ -263,34 +251,6 @@ func (in *input) keptAs() appnote.Keeping {
 	return in.kept.as
 }
 
-// found records an effect, which the line e stores.
-func (a *application) found(e *history.Event, n appnote.Effect) {
-	a.effects++
-	if a.effects == 1 && a.started > 0 {
-		a.startup = e.T - a.started
-	}
-	a.lastEffectAt = e.T
-	in := a.byID[n.Input]
-	if in == nil {
-		a.phantoms.found(a, e)
-		return
-	}
-	in.effects++
-	in.appeared = append(in.appeared, period{a.progress.check.readAt, e.T})
-	if in.firstAt == 0 {
-		in.firstAt = e.T
-		a.lastNewAt = e.T
-		a.order.found(a, in, e)
-		a.progress.found()
-		return
-	}
-	if in.againAt == 0 && n.Position != "" {
-		in.againFrom = fmt.Sprintf(", when %s served it from position %.80s of %s", cmp.Or(n.Broker, "the target"), n.Position, a.output)
-	}
-	in.againAt = cmp.Or(in.againAt, e.T)
-	in.unplaced = in.unplaced || a.output != "" && n.Position == ""
-}
-
 // backlogOf returns how many of the messages that the brokers held at the end may be of a class's inputs.
 // A malformed input may stay there, and keep the later ones waiting.
 func (a *application) backlogOf(class appnote.Class) int {
@@ -321,7 +281,7 @@ func (a *application) withoutEffectSoFar() string {
 	var waiting, overtaken []*input
 	for _, in := range a.inputs {
 		switch {
-		case in.effects > 0:
+		case in.hasEffects():
 			overtaken = waiting
 		case in.ackedAt > 0:
 			waiting = append(waiting, in)
@@ -344,7 +304,7 @@ func (r *run) effectsResult(a *application, j rawResult, unpromised string) rawR
 	case a.unreadable != "":
 		j.missing = []string{"the effects could not be read: " + a.unreadable}
 	case a.effects == 0:
-		j.missing = []string{"no effect was found; check the application's log and application.effects"}
+		j.missing = []string{a.whyNoEffect()}
 	case a.finalAt == 0:
 		j.missing = []string{"the run ended before the effects were read for the last time" + a.withoutEffectSoFar()}
 	case r.faults.effective == 0 && len(a.trials.list) == 0:

@@ -61,7 +61,7 @@ type applicationProgress struct {
 
 func (p *applicationProgress) acked(in *input) {
 	p.check.acked(in)
-	if in.effects == 0 && (p.owed == nil || !p.quiet.contains(p.owed.ackedAt)) {
+	if !in.hasEffects() && (p.owed == nil || !p.quiet.contains(p.owed.ackedAt)) {
 		p.owed = in
 	}
 }

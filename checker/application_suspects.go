@@ -102,11 +102,11 @@ func (l lineup) ofLoss(in *input) []trial {
 
 // ofDisappearance returns the suspects for an effect that the listings have lacked since some time. A
 // trial's check reads the effects, so the effect was there before the trial in which it was missed.
-func (l lineup) ofDisappearance(in *input) []trial {
+func (l lineup) ofDisappearance(t *effectTally) []trial {
 	if l.trials.listed() {
-		return l.during(in.firstAt, in.goneAt)
+		return l.during(t.firstAt, t.goneAt)
 	}
-	return l.during(in.goneAt, in.goneAt)
+	return l.during(t.goneAt, t.goneAt)
 }
 
 // seesHandling reports whether the history shows each time that an instance takes an input up.
@@ -125,12 +125,12 @@ func (l lineup) ofCompanions(in *input) (list []trial) {
 	return list
 }
 
-// ofRepeat returns the suspects for an input with several effects. The cause of a repeat lies with the
+// ofRepeat returns the suspects for an effect that an input had several times. The cause of a repeat lies with the
 // earlier effect: the later one is only the redelivery, which may come during any fault.
-func (l lineup) ofRepeat(in *input) []trial {
-	last := len(in.appeared) - 1
+func (l lineup) ofRepeat(in *input, t effectTally) []trial {
+	last := len(t.appeared) - 1
 	if l.trials.listed() {
-		return l.during(in.sentAt, in.appeared[last].to)
+		return l.during(in.sentAt, t.appeared[last].to)
 	}
 	var resends []trial
 	if in.copies > 1 {
@@ -138,8 +138,8 @@ func (l lineup) ofRepeat(in *input) []trial {
 	}
 	from := in.sentAt
 	var causes []trial
-	for i, effect := range in.appeared[:last] {
-		causes = append(causes, l.ofEffect(in, from, effect, in.appeared[i+1].to)...)
+	for i, effect := range t.appeared[:last] {
+		causes = append(causes, l.ofEffect(in, from, effect, t.appeared[i+1].to)...)
 		from = effect.to
 	}
 	return append(causes, resends...)

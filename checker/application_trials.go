@@ -211,7 +211,8 @@ func (l *trialLog) at(t int64) trial { return l.last(func(each trial) bool { ret
 // leaves out a trial that the input has survived, only to be repeated after a later one.
 func (l *trialLog) aimedAt(in *input) trial {
 	t := l.last(func(t trial) bool { return t.input == in.id })
-	if in.effects > 1 && in.firstAt > t.struck+noticeLag && l.at(in.againAt) != t {
+	isRepeatedLater := func(e effectTally) bool { return e.count > 1 && e.firstAt > t.struck+noticeLag && l.at(e.againAt) != t }
+	if slices.ContainsFunc(in.effects, isRepeatedLater) {
 		return trial{}
 	}
 	return t

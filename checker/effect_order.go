@@ -1,6 +1,10 @@
 package checker
 
-import "pestle/history"
+import (
+	"slices"
+
+	"pestle/history"
+)
 
 // EffectOrder is the name (slug) of the property effect-order.
 const EffectOrder = "effect-order"
@@ -37,16 +41,22 @@ type effectOrder struct {
 
 // effectLane is a set of effects whose order the harness can observe.
 type effectLane struct {
+	kind      *effectKind
 	key       uint64
 	partition string
 }
 
-// found checks the first effect of an input.
-func (p *effectOrder) found(a *application, in *input, e *history.Event) {
-	if a.keys == 0 || a.output != "" && p.cfg.Order == OrderNone {
+// showsOrder reports whether the harness finds the effects of a kind in their order.
+func (p *effectOrder) showsOrder(kind *effectKind) bool {
+	return kind.output == "" || p.cfg.Order != OrderNone
+}
+
+// found checks an input's first effect of a kind.
+func (p *effectOrder) found(a *application, in *input, e *history.Event, kind *effectKind) {
+	if a.keys == 0 || !p.showsOrder(kind) {
 		return
 	}
-	lane := effectLane{in.counter % a.keys, partitionOf(e.Pos)}
+	lane := effectLane{kind, in.counter % a.keys, partitionOf(e.Pos)}
 	other := p.latest[lane]
 	if other != nil {
 		p.pairs++
@@ -56,11 +66,13 @@ func (p *effectOrder) found(a *application, in *input, e *history.Event) {
 		p.latest[lane] = in
 	case in.ackedAt > 0 && in.ackedAt < other.sentAt:
 		by := staleDelivery.when(e.Attempts > 1)
-		if a.output != "" && p.cfg.Order == OrderUndisturbed {
+		if kind.output != "" && p.cfg.Order == OrderUndisturbed {
 			by |= p.onBrokers.since(anyBroker, in.sentAt, causesRedelivery)
 		}
-		p.addUnless(by, newViolation(e, causeEffectOvertaken, "%s had its effect after %s, which has the same key and was sent at %s, after the first was acked at %s%s",
-			in.id, other.id, p.at(other.sentAt), p.at(in.ackedAt), p.faultOnInput(in, e.T)))
+		v := newViolation(e, causeEffectOvertaken, "%s had its %s after %s, which has the same key and was sent at %s, after the first was acked at %s%s",
+			in.id, kind.noun(), other.id, p.at(other.sentAt), p.at(in.ackedAt), p.faultOnInput(in, e.T))
+		v.Effect = kind.name
+		p.addUnless(by, v)
 	}
 }
 
@@ -69,7 +81,7 @@ func (p *effectOrder) result(a *application) rawResult {
 	switch {
 	case a.keys == 0:
 		return p.effectsResult(a, j, "the application does not promise order by key")
-	case a.output != "" && p.cfg.Order == OrderNone:
+	case !slices.ContainsFunc(a.kinds, p.showsOrder):
 		return p.effectsResult(a, j, "the target does not keep the order of the output topic; list the effects with a command")
 	case p.pairs == 0:
 		j.missing = append(j.missing, "no two inputs with one key had effects")

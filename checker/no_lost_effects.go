@@ -38,7 +38,7 @@ func declareNoLostEffects() declaration {
 	}
 }
 
-// noLostEffects checks that every acked input has an effect in the last reading. An input whose
+// noLostEffects checks that every acked input has each of its effects in the last reading. An input whose
 // send had no known outcome need not have one.
 //
 // A missing effect has one of five explanations. The application may have set the input aside as failed.
@@ -58,14 +58,14 @@ func (p *noLostEffects) result(a *application) rawResult {
 		} else if a.mayHaveBeenFreed(in) {
 			p.weighFreed(a, &j, in, suspects.ofLoss(in))
 		}
-		hasDisappeared := in.firstAt > 0 && in.effects == 0
+		hasDisappeared := in.firstAt > 0 && !in.hasEffects()
 		switch {
 		case in.closure.overdue != nil && !hasDisappeared:
 		case in.ackedAt == 0 || a.finalAt == 0 || a.effects == 0:
-		case in.effects > 0:
+		case in.hasEffects():
 			had++
 		case in.firstAt > 0:
-			b := a.promises.blame(appnote.NoLoss, suspects.ofDisappearance(in))
+			b := a.promises.blame(appnote.NoLoss, suspects.ofDisappearance(in.firstLacking()))
 			a.weigh(&j, b, p.disappeared(a, in, b))
 		case in.keptAs() == appnote.Failed:
 			b := a.promises.blame(appnote.NoDeadLetter, suspects.ofLoss(in))
@@ -142,13 +142,18 @@ func (p *noLostEffects) whyUnfinished(a *application, in *input) string {
 }
 
 func (p *noLostEffects) disappeared(a *application, in *input, b blame) Violation {
+	t := in.firstLacking()
 	v := Violation{
-		ID: in.id, T: a.finalAt, Code: causeEffectGone,
-		Detail: fmt.Sprintf("%s had its effect at %s, but the effect was gone at %s", in.id, p.at(in.firstAt), p.at(in.goneAt)),
+		ID: in.id, T: a.finalAt, Code: causeEffectGone, Effect: t.name,
+		Detail: fmt.Sprintf("%s had its %s at %s, but the effect was gone at %s", in.id, t.noun(), p.at(t.firstAt), p.at(t.goneAt)),
+	}
+	disappears := "the " + t.noun() + " of input " + in.id + " disappears"
+	if t.name != "" {
+		v.Headline = disappears
 	}
 	if b.name != "" {
 		v.Trial = b.name
-		v.Headline = "the effect of input " + in.id + " disappears after " + b.what
+		v.Headline = disappears + " after " + b.what
 	} else {
 		v.Detail += p.faultOnInput(in, a.finalAt)
 	}
@@ -157,14 +162,17 @@ func (p *noLostEffects) disappeared(a *application, in *input, b blame) Violatio
 
 func (p *noLostEffects) setAside(a *application, in *input, b blame, seen absence) Violation {
 	v := Violation{ID: in.id, T: seen.at, Code: causeSetAside, Headline: "input " + in.id + " is set aside as failed"}
-	v.Detail = in.id + " has no effect; " + seen.kept.clause
+	s := in.shortfallAt(seen.at)
+	v.Effect = s.names()
+	v.Detail = in.id + " has " + s.describe() + "; " + seen.kept.clause
 	return p.explain(a, v, in, b, "leaves input "+in.id+" set aside as failed", "is set aside as failed", in.ackedAt+noticeLag)
 }
 
 // missing describes an input that is lost or stranded, or of which only the lack of an effect is known.
 func (p *noLostEffects) missing(a *application, in *input, b blame, seen absence) Violation {
-	v := Violation{ID: in.id, T: seen.at, Code: causeNoEffect}
-	v.Detail = fmt.Sprintf("%s was acked at %s and had no effect by %s", in.id, p.at(in.ackedAt), p.at(seen.at))
+	s := in.shortfallAt(seen.at)
+	v := Violation{ID: in.id, T: seen.at, Code: causeNoEffect, Effect: s.names()}
+	v.Detail = fmt.Sprintf("%s was acked at %s and had %s by %s", in.id, p.at(in.ackedAt), s.describe(), p.at(seen.at))
 	if in.closure.overdue == nil && !p.awaited(a, in) {
 		v.Detail += ", when the application had been idle for " + duration(seen.at-a.lastEffectAt)
 	}
@@ -182,10 +190,20 @@ func (p *noLostEffects) missing(a *application, in *input, b blame, seen absence
 		does, state = "leaves input "+in.id+" without an effect", "has no effect"
 		v.Detail += "; Pestle does not know whether a queue still holds it"
 	}
+	if s.isPartial() && v.Code == causeStranded {
+		without := " without " + theEffects(s.lacked)
+		v.Headline = "input " + in.id + " is stranded in the broker" + without
+		does += without
+		state += without
+	} else if s.isPartial() {
+		does = "loses " + theEffects(s.lacked) + " of input " + in.id
+		state = "lacks " + theEffects(s.lacked)
+		v.Headline = "input " + in.id + " " + state
+	}
 	switch {
 	case seen.kept != nil:
 		v.Detail += "; " + seen.kept.clause
-	case v.Code == causeStranded:
+	case v.Code == causeStranded || s.isPartial():
 	case in.delivered:
 		v.Detail += "; Pestle's own consumer received it"
 	case len(p.cfg.Streams) > 0:

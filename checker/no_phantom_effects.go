@@ -38,27 +38,39 @@ func declareNoPhantomEffects() declaration {
 type noPhantomEffects struct {
 	*run
 	findings
+	checked int64 // Number of effects.
 }
 
 // found reports an effect whose input is not known.
-func (p *noPhantomEffects) found(a *application, e *history.Event) {
+func (p *noPhantomEffects) found(a *application, e *history.Event, kind *effectKind) {
 	switch {
 	case p.excuse(malformedInput.when(e.ID == "" && a.trials.malformed)):
 	case e.ID == "":
-		p.add(newViolation(e, causeEffectWithoutInput, "the effect %q, found at %s, contains no input's id", e.Text, p.at(e.T)))
+		p.add(asPhantomOf(kind, newViolation(e, causeEffectWithoutInput, "the %s %q, found at %s, contains no input's id", kind.noun(), e.Text, p.at(e.T))))
 	case p.lostLines == 0: // Otherwise the send may be among the missing lines.
-		p.add(newViolation(e, causeEffectWithoutInput, "an effect of %s was found at %s, but no producer had sent that input", e.ID, p.at(e.T)))
+		p.add(asPhantomOf(kind, newViolation(e, causeEffectWithoutInput, "an %s of %s was found at %s, but no producer had sent that input", kind.noun(), e.ID, p.at(e.T))))
 	}
 }
 
+// asPhantomOf returns a violation that names its effect, if that has a name.
+func asPhantomOf(kind *effectKind, v Violation) Violation {
+	if kind.name != "" {
+		v.Effect = kind.name
+		v.Headline = "the application had the " + kind.noun() + " without a valid input"
+	}
+	return v
+}
+
 func (p *noPhantomEffects) result(a *application) rawResult {
-	j := rawResult{findings: p.clone(), exposure: counts{"effects": a.effects}, checked: a.effects}
+	j := rawResult{findings: p.clone(), exposure: counts{"effects": p.checked}, checked: p.checked}
 	for _, in := range a.inputs {
-		if in.effects > 0 && in.copies == 0 {
-			j.findings.add(Violation{
-				ID: in.id, T: in.firstAt, Code: causeEffectOfRefused,
-				Detail: fmt.Sprintf("an effect of %s was found at %s, although every send of that input was refused or aborted", in.id, p.at(in.firstAt)),
-			})
+		for _, t := range in.effects {
+			if t.isPresent() && in.copies == 0 {
+				j.findings.add(asPhantomOf(t.effectKind, Violation{
+					ID: in.id, T: t.firstAt, Code: causeEffectOfRefused,
+					Detail: fmt.Sprintf("an %s of %s was found at %s, although every send of that input was refused or aborted", t.noun(), in.id, p.at(t.firstAt)),
+				}))
+			}
 		}
 	}
 	return p.effectsResult(a, j, "")

@@ -2,6 +2,7 @@ package checker
 
 import (
 	"fmt"
+	"slices"
 
 	"pestle/history"
 	"pestle/internal/appnote"
@@ -31,7 +32,7 @@ func declareNoRepeatedEffects() declaration {
 	}
 }
 
-// noRepeatedEffects checks that no input has more than one effect in the last reading. A
+// noRepeatedEffects checks that no input has one of its effects more than once in the last reading. A
 // second effect that the application has removed by then does not count.
 type noRepeatedEffects struct{ *run }
 
@@ -40,23 +41,14 @@ func (p *noRepeatedEffects) result(a *application) rawResult {
 	var resent int64
 	suspects := p.lineup(a)
 	for _, in := range a.clearestFirst() {
-		if in.effects == 0 {
+		if !slices.ContainsFunc(in.effects, effectTally.isPresent) {
 			continue
 		}
 		if j.checked++; in.copies > 1 {
 			resent++
 		}
-		onlyDoubled := in.doubled && in.effects <= in.copies && !a.promises.once // No class of faults has caused that.
-		if in.effects == 1 || onlyDoubled {
-			continue
-		}
-		by := latePublish.when(a.guarantee == history.EffectsOncePerCopy && in.effects <= in.copies && !p.deduplicates(in.id))
-		if in.unplaced { // The second effect may be a redelivery to the harness.
-			by |= p.onBrokers.during(anyBroker, in.firstAt, a.lastEffectAt, gone)
-		}
-		if !j.findings.excuse(by) {
-			b := a.promises.blame(appnote.NoRepeat, suspects.ofRepeat(in))
-			a.weigh(&j, b, p.repeated(a, in, b))
+		for _, t := range in.effects {
+			p.weighRepeat(a, &j, in, t, suspects)
 		}
 	}
 	j.exposure = counts{"inputs-checked": j.checked, "inputs-resent": resent}
@@ -73,11 +65,31 @@ func (p *noRepeatedEffects) result(a *application) rawResult {
 	return p.effectsResult(a, j, "")
 }
 
-func (p *noRepeatedEffects) repeated(a *application, in *input, b blame) Violation {
-	v := Violation{
-		ID: in.id, T: in.againAt, Code: causeEffectRepeated,
-		Detail: fmt.Sprintf("%s was sent %s and has %d effects; the first was found at %s and the second at %s%s",
-			in.id, count(int(in.copies), "time", "times"), in.effects, p.at(in.firstAt), p.at(in.againAt), in.againFrom),
+// weighRepeat judges how often an input has one of its effects.
+func (p *noRepeatedEffects) weighRepeat(a *application, j *rawResult, in *input, t effectTally, suspects lineup) {
+	onlyDoubled := in.doubled && t.count <= in.copies && !a.promises.once // No class of faults has caused that.
+	if t.count <= 1 || onlyDoubled {
+		return
 	}
-	return p.explain(a, v, in, b, "repeats the effect of input "+in.id, "has its effect again", max(in.firstAt+noticeLag, in.againAt))
+	by := latePublish.when(t.guarantee == history.EffectsOncePerCopy && t.count <= in.copies && !p.deduplicates(in.id))
+	by |= notPromised.when(t.guarantee == history.EffectsAtLeastOnce && a.promises.once) // The promise is about other effects.
+	if t.unplaced {                                                                      // The second effect may be a redelivery to the harness.
+		by |= p.onBrokers.during(anyBroker, t.firstAt, t.foundAt, gone)
+	}
+	if !j.findings.excuse(by) {
+		b := a.promises.blame(appnote.NoRepeat, suspects.ofRepeat(in, t))
+		a.weigh(j, b, p.repeated(a, in, t, b))
+	}
+}
+
+func (p *noRepeatedEffects) repeated(a *application, in *input, t effectTally, b blame) Violation {
+	v := Violation{ID: in.id, T: t.againAt, Code: causeEffectRepeated, Effect: t.name}
+	has := fmt.Sprintf("%d effects", t.count)
+	if t.name != "" {
+		has = fmt.Sprintf("the %s %d times", t.noun(), t.count)
+		v.Headline = "input " + in.id + " has " + has
+	}
+	v.Detail = fmt.Sprintf("%s was sent %s and has %s; the first was found at %s and the second at %s%s",
+		in.id, count(int(in.copies), "time", "times"), has, p.at(t.firstAt), p.at(t.againAt), t.againFrom)
+	return p.explain(a, v, in, b, "repeats the "+t.noun()+" of input "+in.id, "has its "+t.noun()+" again", max(t.firstAt+noticeLag, t.againAt))
 }

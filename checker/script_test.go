@@ -156,7 +156,7 @@ func parseScriptLine(words []string, tries map[string]int) (history.Event, error
 	case "exited", "crashed", "absent", "restarted", "ready", "starved", "memory", "storage", "changing", "added", "removed", "leads":
 		e.Target = args[0]
 	case "watched", "settled":
-	case "app", "app-started", "app-starved", "app-effect", "app-effect-gone", "app-read", "app-final", "app-unreadable", "app-caveat":
+	case "app", "app-started", "app-starved", "app-effect", "app-effect-name", "app-effect-gone", "app-read", "app-final", "app-unreadable", "app-caveat":
 	case "app-checked", "app-exited", "app-recovered", "app-stalled", "app-dependent", "app-trial", "app-struck", "app-clock", "app-wait-cut":
 	case "app-undecided", "app-closed", "app-promised", "app-backlog", "app-hung", "app-store", "app-handled", "app-untraced", "app-missed", "app-drained", "app-set-aside", "app-located", "app-overdue", "app-dead-letter":
 	case "app-invariant-read", "app-invariant-awaited":

@@ -50,6 +50,7 @@ type Violation struct {
 
 	Trial    string `json:"trial,omitempty"`    // name of the standard fault that most likely caused it, for the scenario key standard.only
 	Headline string `json:"headline,omitempty"` // a clause that says what happened, if it is more exact than the property's headline
+	Effect   string `json:"effect,omitempty"`   // name of the affected item of application.effects; for an input that lacks several, their names with spaces between them
 
 	FaultClass string `json:"fault_class,omitempty"` // class of the fault that caused it in an application or a sweep of file operations, such as crash; it is a part of the fingerprint
 }

@@ -11,6 +11,7 @@ import (
 	"pestle/faults/agent"
 	"pestle/internal/runclock"
 	"pestle/internal/setup"
+	"pestle/scenarios"
 )
 
 // This file lets the harness stand in for the hosts outside the copy of a project.
@@ -32,7 +33,13 @@ func (h *projectHost) startStandIn(ctx context.Context) (err error) {
 	}
 	defer runclock.Hold()()
 	a := h.layout.Plan.Workload.Application
-	h.outside, err = outside.New(outside.Options{Responses: a.Outside, Effects: a.Calls, ServiceAt: h.serviceAt, TrustDir: stack.TrustDir})
+	var calls []scenarios.CallPattern
+	for _, e := range h.layout.Plan.Effects() {
+		if e.Calls != "" {
+			calls = append(calls, e.Calls)
+		}
+	}
+	h.outside, err = outside.New(outside.Options{Responses: a.Outside, Effects: calls, ServiceAt: h.serviceAt, TrustDir: stack.TrustDir})
 	if err == nil {
 		err = h.writeTrust()
 	}
@@ -42,7 +49,7 @@ func (h *projectHost) startStandIn(ctx context.Context) (err error) {
 	err = h.connectStandIn(ctx)
 	switch {
 	case err == nil:
-	case a.Calls != "" || len(a.Outside) > 0:
+	case len(calls) > 0 || len(a.Outside) > 0:
 		return setup.Error(setup.Target, fmt.Errorf("answer the calls to outside hosts: %w", err), "The engine's kernel needs nftables with NAT.")
 	default:
 		h.options.Progress("note: calls to outside hosts will fail, because Pestle cannot answer them here: " + err.Error())
@@ -84,8 +91,10 @@ func (h *projectHost) serviceAt(address netip.Addr) string {
 	return strings.Join(names, " or ")
 }
 
-// OutsideEffects returns a line for each effect among the calls to outside hosts. The driver looks for this method.
-func (h *projectHost) OutsideEffects() []byte { return h.outside.Effects() }
+// OutsideEffects returns a line for each call that the pattern of an effect selects. The driver looks for this method.
+func (h *projectHost) OutsideEffects(calls scenarios.CallPattern) []byte {
+	return h.outside.Effects(calls)
+}
 
 // OutsideRefusals returns a sentence for each service and outside host whose calls get no answer.
 func (h *projectHost) OutsideRefusals() []string { return h.outside.Refusals() }

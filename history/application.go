@@ -22,6 +22,7 @@ const (
 	NoteAppStarved     = "app-starved"     // the instance Target waited for a CPU, and had none, for Defer ns just before this line
 	NoteAppLogged      = "app-logged"      // the instance Target wrote the line Text, which names the input ID
 	NoteAppLogTail     = "app-log-tail"    // Text has the last lines of the log of Target, when it has stalled or at the end of the run
+	NoteEffectDeclared = "app-effect-name" // each input must have the effect with the name Peer and the guarantee Text, in Topic if that is set; NoteEffect and NoteEffectGone then have that name in Peer
 	NoteEffect         = "app-effect"      // one more effect of the input ID was found, at Pos of the broker Target if a topic gives it a position; Text is the effect if it names no input
 	NoteEffectGone     = "app-effect-gone" // an effect of the input ID was missing from the last listing, and from those of the last Defer ns
 	NoteEffectsRead    = "app-read"        // every effect that existed Defer ns ago has been recorded

@@ -56,10 +56,12 @@ func AppNote(note appnote.Note) Event {
 		e = Event{What: NoteAppLogged, Target: n.Instance, ID: n.Input, Text: n.Line}
 	case appnote.LogTail:
 		e = Event{What: NoteAppLogTail, Target: n.Process, Text: n.Lines}
+	case appnote.EffectDeclared:
+		e = Event{What: NoteEffectDeclared, Peer: n.Name, Text: n.Guarantee, Topic: n.OutputTopic}
 	case appnote.Effect:
-		e = Event{What: NoteEffect, ID: n.Input, Text: n.Text, Target: n.Broker, Pos: n.Position, Attempts: n.Deliveries}
+		e = Event{What: NoteEffect, Peer: n.Name, ID: n.Input, Text: n.Text, Target: n.Broker, Pos: n.Position, Attempts: n.Deliveries}
 	case appnote.EffectGone:
-		e = Event{What: NoteEffectGone, ID: n.Input, Defer: n.MissingFor}
+		e = Event{What: NoteEffectGone, Peer: n.Name, ID: n.Input, Defer: n.MissingFor}
 	case appnote.EffectsRead:
 		e = Event{What: NoteEffectsRead, Defer: n.Took}
 	case appnote.EffectsFinal:
@@ -173,10 +175,12 @@ func (e *Event) AppNote() appnote.Note {
 		return appnote.Logged{Instance: e.Target, Input: e.ID, Line: e.Text}
 	case NoteAppLogTail:
 		return appnote.LogTail{Process: e.Target, Lines: e.Text}
+	case NoteEffectDeclared:
+		return appnote.EffectDeclared{Name: e.Peer, Guarantee: e.Text, OutputTopic: e.Topic}
 	case NoteEffect:
-		return appnote.Effect{Input: e.ID, Text: e.Text, Broker: e.Target, Position: e.Pos, Deliveries: e.Attempts}
+		return appnote.Effect{Name: e.Peer, Input: e.ID, Text: e.Text, Broker: e.Target, Position: e.Pos, Deliveries: e.Attempts}
 	case NoteEffectGone:
-		return appnote.EffectGone{Input: e.ID, MissingFor: e.Defer}
+		return appnote.EffectGone{Name: e.Peer, Input: e.ID, MissingFor: e.Defer}
 	case NoteEffectsRead:
 		return appnote.EffectsRead{Took: e.Defer}
 	case NoteEffectsFinal:

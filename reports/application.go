@@ -56,14 +56,22 @@ func describeApplicationNote(e *history.Event) string {
 	case appnote.Located:
 		return "Pestle finds " + n.Input + " without an effect"
 	case appnote.EffectGone:
-		return "an effect of " + n.Input + " is no longer in the store"
+		return anEffect(n.Name) + " of " + n.Input + " is no longer in the store"
 	case appnote.Effect:
 		if n.Position != "" {
-			return "Pestle finds an effect of " + n.Input + " in the output topic, position " + n.Position
+			return "Pestle finds " + anEffect(n.Name) + " of " + n.Input + " in the output topic, position " + n.Position
 		}
-		return "Pestle finds an effect of " + n.Input
+		return "Pestle finds " + anEffect(n.Name) + " of " + n.Input
 	}
 	return ""
+}
+
+// anEffect returns a noun phrase for an effect, whose name may be "".
+func anEffect(name string) string {
+	if name == "" {
+		return "an effect"
+	}
+	return "the effect " + name
 }
 
 // addApplicationStep adds the step for a note about an input of the timeline. It reports false

@@ -67,7 +67,12 @@ func (r Run) lossAdvice(verdict checker.Verdict, v checker.Violation) string {
 	}
 	// The sender got no answer, so the process that accepts the inputs was hit.
 	resent := slices.ContainsFunc(r.Timeline, func(e TimelineEvent) bool { return e.Code == StepSendUnknown })
-	if faultClassOf(v) == appnote.Crash && !resent && r.wasHandledAfterItsFault(v.ID) {
+	cameAgain := faultClassOf(v) == appnote.Crash && !resent && r.wasHandledAfterItsFault(v.ID)
+	hasSomeEffects := len(strings.Fields(v.Effect)) < len(a.Effects)
+	if cameAgain && hasSomeEffects {
+		return "An instance got the input again after the fault, and did not make the missing effect. If the service skips an input that already has one of its effects, let it make the others too, or record all of them in one transaction, for example with an outbox."
+	}
+	if cameAgain {
 		return "An instance got the input again after the fault, and that had no effect. If the service marks an input as seen before it does the work, make the mark and the effect in one transaction."
 	}
 	return strings.TrimSpace(a.stepAdvice(verdict, v, resent) + " " + slowRetry)

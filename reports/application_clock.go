@@ -151,6 +151,7 @@ func (t ApplicationTrial) delay() string {
 
 // delays measures how long the inputs that met a trial waited for their effects after its end.
 type delays struct {
+	effects []string // the names of the effects that each input must have; nil for one without a name
 	spans   []trialSpan
 	pending map[string]*pendingInput
 	readAt  int64 // every effect that existed at this time has been found
@@ -166,15 +167,16 @@ type trialSpan struct {
 type pendingInput struct {
 	span   int // index of the trial that hit it, or during which it was sent
 	sentAt int64
-	seenAt int64 // when an instance last began to handle it
+	seenAt int64    // when an instance last began to handle it
+	lacks  []string // the names of the effects that it has not had
 }
 
-// observe takes in a line of the history. It returns the delay of an input that has had its first
-// effect, as a trial that has only its name and that delay.
+// observe takes in a line of the history. It returns the delay of an input that has had all its
+// effects, as a trial that has only its name and that delay.
 func (d *delays) observe(e *history.Event) (delayed ApplicationTrial) {
 	last := len(d.spans) - 1
 	if e.Ev == history.Attempt && e.Try == 1 && last >= 0 {
-		d.pending[e.ID] = &pendingInput{span: last, sentAt: e.T}
+		d.pending[e.ID] = &pendingInput{span: last, sentAt: e.T, lacks: slices.Clone(d.effects)}
 	}
 	switch n := e.AppNote().(type) {
 	case appnote.TrialBegan:
@@ -196,7 +198,12 @@ func (d *delays) observe(e *history.Event) (delayed ApplicationTrial) {
 			in.seenAt = e.T
 		}
 	case appnote.Effect:
-		if in := d.pending[n.Input]; in != nil {
+		in := d.pending[n.Input]
+		if in == nil {
+			break
+		}
+		in.lacks = slices.DeleteFunc(in.lacks, func(name string) bool { return name == n.Name })
+		if len(in.lacks) == 0 {
 			delete(d.pending, n.Input)
 			return d.measure(n.Input, in, e.T)
 		}

@@ -24,6 +24,8 @@ type Application struct {
 	Instances []ApplicationInstance `json:"instances"`
 	Clock     *ApplicationClock     `json:"clock,omitempty"` // nil unless the plan skips idle time
 
+	Effects []string `json:"effects,omitempty"` // names of the effects that each input must have, if application.effects is a list
+
 	OverBudget int `json:"over_budget,omitempty"` // number of standard faults that standard.budget has left to other seeds
 
 	input      workload.Input
@@ -90,6 +92,10 @@ func newApplicationTally(plan scenarios.Plan) *applicationTally {
 		Standard: plan.Standard != nil, input: a.Input,
 		Steps: []ApplicationStep{}, Trials: []ApplicationTrial{}, Instances: []ApplicationInstance{},
 	}
+	for _, e := range a.Effects {
+		t.Effects = append(t.Effects, e.Name)
+	}
+	t.delays.effects = t.Effects
 	t.delays.pending = map[string]*pendingInput{}
 	if plan.SkipsTime() {
 		t.Clock = &ApplicationClock{}

@@ -3,10 +3,12 @@ package run
 import (
 	"fmt"
 	"strconv"
+	"strings"
 
 	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/run/internal/inputs"
+	"pestle/scenarios"
 )
 
 // This file supervises an application under test. The application says nothing about itself,
@@ -16,7 +18,7 @@ import (
 type application struct {
 	inputs *inputs.Record
 
-	effects    int64 // number of effects seen
+	effects    int64 // number of effects seen, apart from those of an input that still lacked another
 	inWindow   int64 // the number of effects when the open quiet window began
 	settled    bool  // the host expects no further effect
 	earlyExits int   // number of exits before the first effect
@@ -27,6 +29,27 @@ type application struct {
 
 // Inputs returns the record of the application's inputs. It is for Pestle's own packages.
 func (m *Machine) Inputs() *inputs.Record { return m.application.inputs }
+
+// effectNames returns the names of the effects that each input must have.
+func effectNames(plan scenarios.Plan) (names []string) {
+	for _, e := range plan.Effects() {
+		names = append(names, e.Name)
+	}
+	return names
+}
+
+// countEffect takes in an effect, which the record of the inputs already has.
+func (m *Machine) countEffect(now int64, input string) {
+	a := &m.application
+	isPartial := a.inputs.Unfinished(input) != nil
+	if isPartial || len(a.inputs.Unseen()) > 0 {
+		return
+	}
+	a.effects++
+	if a.effects == 1 {
+		m.deadline = now
+	}
+}
 
 // awaitsFirstEffect reports whether the run has an application that has done no work yet.
 func (m *Machine) awaitsFirstEffect() bool {
@@ -83,7 +106,21 @@ func (m *Machine) effectsAreFinal() bool {
 // taken its inputs. Nothing could be learned from the rest of the run.
 func (m *Machine) warmUpTimedOut() {
 	if m.trials.runner != nil && m.awaitsFirstEffect() && (m.acks > 0 || m.plan.Workload.Application.OwnInputs()) {
-		m.fail(fmt.Sprintf("the application had no effect within %d s, in which %d of its inputs were accepted", m.plan.Phases.WarmUpWithin/second, m.acks))
+		m.fail(m.describeMissingEffects())
+	}
+}
+
+// describeMissingEffects returns the error of a warm-up in which no input has had all its effects.
+func (m *Machine) describeMissingEffects() string {
+	within := fmt.Sprintf("within %d s, in which %d of its inputs were accepted", m.plan.Phases.WarmUpWithin/second, m.acks)
+	switch unseen := m.application.inputs.Unseen(); {
+	case len(unseen) == len(m.plan.Effects()):
+		return "the application had no effect " + within
+	case len(unseen) == 0:
+		return "application.effects: the application had each effect " + within + ", but no input had all; list only the effects that every input has"
+	default:
+		return "application.effects: the application never had the effect " + strings.Join(unseen, " or ") + " " + within +
+			", although no fault was active and it had other effects; correct that item of the list, or remove it if not every input has it"
 	}
 }
 

@@ -101,7 +101,7 @@ func New(c Config) *Machine {
 	m.adaptFaults(c)
 	m.hasFilePoints = slices.ContainsFunc(m.planned, faults.Fault.AtFilePoint)
 	m.watchdog.longest = longestFault(m.planned)
-	m.application.inputs = inputs.New()
+	m.application.inputs = inputs.New(effectNames(m.plan)...)
 	if a := c.Plan.Workload.Application; a != nil && a.Builtin == "" {
 		m.trials.runner = trials.New(c.Plan, m.application.inputs, trialWorld{m})
 	}
@@ -296,11 +296,6 @@ func (m *Machine) Observe(now int64, e history.Event) {
 	case history.Consume:
 		m.consumes++
 	case history.Note:
-		if e.What == history.NoteEffect {
-			if m.application.effects++; m.application.effects == 1 {
-				m.deadline = now
-			}
-		}
 		if p := m.process(e.Src); p != nil && e.What == history.NoteStarted && p.running { // a process's exit is always reported after its last line
 			p.ready, m.deadline = true, now
 		}
@@ -309,6 +304,9 @@ func (m *Machine) Observe(now int64, e history.Event) {
 		m.observeForTrials(now, e)
 	} else if m.plan.Workload.Application != nil {
 		m.application.inputs.Observe(now, &e)
+	}
+	if e.Ev == history.Note && e.What == history.NoteEffect {
+		m.countEffect(now, e.ID)
 	}
 	if m.drain != nil {
 		m.drain.Observe(e)

@@ -36,7 +36,11 @@ type Application struct {
 	// the workload's usual messages, so it has no Input.
 	Builtin string `json:"builtin,omitempty"`
 
-	// Exactly one of List, Output and Calls is set.
+	// Effects lists the named effects that each input must have, if the scenario has a list. Guarantee is
+	// then the strictest of theirs; see Plan.Effects.
+	Effects []Effect `json:"effects,omitempty"`
+
+	// Exactly one of Effects, List, Output and Calls is set.
 	List   []string `json:"list,omitempty"`    // Command that prints one line for each effect.
 	Output string   `json:"output,omitempty"`  // Topic that gets one message for each effect.
 	ListIn string   `json:"list_in,omitempty"` // The Compose service in which List and Prepare run, or "".
@@ -83,7 +87,7 @@ func applicationKeys() []form.Key {
 	command := func(path string, required bool, about string) form.Key {
 		return form.Key{Path: path, Shape: form.Command, Lo: 1, Hi: maxClientWords, Required: required, About: about}
 	}
-	return slices.Concat([]form.Key{
+	return withEffectItems(slices.Concat([]form.Key{
 		{Path: applicationKey, Shape: form.Map, About: "Your own service, which reads workload.topic with any client library. Pestle starts it, injects faults into it, and checks its effects. It requires real processes."},
 		{Path: "application.builtin", Shape: form.Choice, Choices: []string{builtinCopier}, About: "A program of Pestle's own that runs in place of application.command, to test the broker's exactly-once processing. The copier, which exists for Kafka, copies the workload's messages to application.effects.topic in transactions that also commit its offsets. Its default guarantee is once-per-copy."},
 		command("application.command", false, "The command that runs one instance in the foreground, in the directory of the scenario file. It is required unless application.service, application.processes or application.builtin is set. No shell reads it. Pestle replaces {addresses}, {address}, {host}, {port}, {url}, {http}, {topic}, {channel}, {output}, {instance}, {data}, {here} and {release}, and also sets them as variables such as PESTLE_APP_ADDRESSES. {url} is the first broker with its scheme and login, such as amqp://guest:guest@HOST:PORT. {listen}, or {listen.host} and {listen.port}, is a free address for the instance, which stays the same after a restart."),
@@ -93,13 +97,13 @@ func applicationKeys() []form.Key {
 		{Path: "application.input", Shape: form.Text, Hi: maxInput, Default: `{"id":"{id}","key":"{key}"}`, About: "The body of each message, in place of workload.payload. Pestle replaces {id} with the message's id, {key} with its key, and {number} with its producer's counter. It must contain {id}."},
 		{Path: "application.keys", Shape: form.Number, Lo: 1, Hi: maxInputKeys, Default: "8", About: "The number of different keys. With Kafka, the key is also the record's key, and selects the partition."},
 		command("application.prepare", false, "A command that runs once before the brokers start, for example to empty the application's store. If application.processes has stores, it runs when they are ready. It must succeed within two minutes."),
-		{Path: "application.effects", Shape: form.Map, Required: true, About: "Where the application's effects appear. Set exactly one of command, topic and calls."},
+		{Path: effectsKey, Shape: form.Map, OrList: true, Lo: 1, Hi: maxEffects, Required: true, About: "Where the application's effects appear. Set exactly one of command, topic and calls. If each input must have several effects, list one such mapping for each, with a name."},
 		command("application.effects.command", false, "A command that prints one line for each effect in the store, oldest first. Each line contains the ids of its inputs. The command runs twice a second, and with faults: standard as often as a quarter of the time allows."),
 		{Path: "application.effects.topic", Shape: form.Text, Hi: maxLiteralName, About: "A topic to which the application publishes one message for each input. Each message contains the id of its input. Pestle creates the topic, and reads only committed messages."},
 	}, outsideKeys(), nameKeys(), sendKeys(), serviceKeys(), projectApplicationKeys(), []form.Key{
 		{Path: "application.guarantee", Shape: form.Choice, Choices: guarantees(), Default: history.EffectsAtLeastOnce, About: "How many effects an input may have. With exactly-once it has one, even if a producer's retry stored it twice. With once-per-copy, such an input may have one effect for each copy, as with Kafka's transactions."},
 		{Path: "application.order", Shape: form.Choice, Choices: []string{"none", "by-key"}, Default: "none", About: "With by-key, inputs with the same key must have their first effects in the order in which they were published."},
-	}, invariantKeys(), promiseKeys())
+	}, invariantKeys(), promiseKeys()))
 }
 
 // applicationOf returns the application of a scenario, or nil. Its directory and environment
@@ -108,29 +112,32 @@ func applicationOf(v form.Values) *Application {
 	if v.Has("application.builtin") {
 		a := &Application{
 			Builtin: v.Text("application.builtin"), Instances: int(v.Number("application.instances")), Channel: v.Text("application.channel"),
-			Output: v.Text("application.effects.topic"), Guarantee: history.EffectsOncePerCopy,
+			Guarantee: history.EffectsOncePerCopy,
 		}
 		if v.Has("application.guarantee") {
 			a.Guarantee = v.Text("application.guarantee")
 		}
+		a.readEffects(v)
 		return a
 	}
 	if !v.Has("application.command") && v.Count(servicesKey) == 0 && v.Where["application.service"] == "" {
 		return nil
 	}
-	return &Application{
+	a := &Application{
 		Command: v.List("application.command", nil), Instances: int(v.Number("application.instances")), Channel: cmp.Or(v.Text("application.group"), v.Text("application.channel")),
-		Input: inputOf(v), Send: sendOf(v), DeadLetters: deadLettersOf(v), Calls: CallPattern(v.Text(effectCallsKey)),
-		Prepare: v.List("application.prepare", nil), List: v.List("application.effects.command", nil), Output: v.Text("application.effects.topic"),
-		Guarantee: v.Text("application.guarantee"), OrderByKey: v.Text("application.order") == "by-key",
+		Input: inputOf(v), Send: sendOf(v), DeadLetters: deadLettersOf(v),
+		Prepare: v.List("application.prepare", nil), Guarantee: v.Text("application.guarantee"), OrderByKey: v.Text("application.order") == "by-key",
 		Invariant: v.List(invariantKey, nil),
 	}
+	a.readEffects(v)
+	return a
 }
 
 // withApplicationFiles completes the scenario's application with its free-form keys and the
 // absolute path of its directory.
 func (s Scenario) withApplicationFiles(dir string, root *form.Node) (Scenario, error) {
 	r, a := &systemReader{Values: s.file}, *s.most.Application
+	a.Effects = slices.Clone(a.Effects)
 	n := root.At(applicationKey)
 	a.Dir, a.Env = dir, r.texts("application.env", n.At("env"))
 	a.Ready, a.Processes = r.readiness("application.ready", n.At("ready")), r.services(n.At("processes"))
@@ -186,11 +193,10 @@ func (w Workload) applicationContradiction() (key, why string) {
 	if key, why := a.promisesContradiction(w.Topic); key != "" {
 		return key, why
 	}
+	if key, why := a.effectsContradiction(w.Topic); key != "" {
+		return key, why
+	}
 	switch {
-	case a.effectKinds() != 1:
-		return "effects", "must have exactly one of the keys command, topic and calls"
-	case a.Output == w.Topic && !a.OwnInputs():
-		return "effects.topic", fmt.Sprintf("is %.64q; it must be a topic other than workload.topic, which the application reads", a.Output)
 	case slices.ContainsFunc(w.Consumers, func(c Consumer) bool { return c.Channel == a.Channel }):
 		return "channel", fmt.Sprintf("is %.64q; it must be a channel that is not in workload.channels, or Pestle's consumers would take the application's messages", a.Channel)
 	case a.Instances < 1 || a.Instances > maxInstances:
@@ -246,7 +252,7 @@ func (s Scenario) checkApplication() error {
 	if s.most.ConsumeAfterChaos {
 		return s.contradiction("workload.consume", "is after-chaos, but an application reads the topic throughout the run; remove it")
 	}
-	return firstError(s.checkInputs(), s.checkLiteralNames(), s.checkServices(), s.checkDeadLetters())
+	return firstError(s.checkInputs(), s.checkEffectTopics(), s.checkLiteralNames(), s.checkServices(), s.checkDeadLetters())
 }
 
 // checkBuiltin rejects a built-in application that the target lacks, and the keys that describe
@@ -270,20 +276,6 @@ func applicationRunsIn(world string, t Target, a *Application) error {
 		return fmt.Errorf("--world %s cannot start your application; use --world process, or test its container with pestle init --compose", world)
 	}
 	return nil
-}
-
-// OutputTopic returns the topic that holds the effects of the plan's application, or "". In
-// an existing cluster it has the same per-run suffix as the workload's topic.
-func (p Plan) OutputTopic() string {
-	a := p.Workload.Application
-	if a == nil || a.Output == "" {
-		return ""
-	}
-	suffix := strings.TrimPrefix(p.Workload.Topic, p.withoutRunSuffix().Workload.Topic)
-	if suffix == "" {
-		return a.Output
-	}
-	return a.Output[:min(len(a.Output), maxName-len(suffix))] + suffix
 }
 
 // describe writes the application's lines of a timetable. a may be nil.
@@ -312,18 +304,13 @@ func (a *Application) describe(b *strings.Builder) {
 		}
 		b.WriteByte('\n')
 	}
-	where := fmt.Sprintf("listed by %q", strings.Join(a.List, " "))
-	if a.Output != "" {
-		where = "in topic " + a.Output
+	for _, e := range a.effects() {
+		b.WriteString("          " + e.describe())
+		if a.OrderByKey {
+			b.WriteString(", in order by key")
+		}
+		b.WriteByte('\n')
 	}
-	if a.Calls != "" {
-		where = fmt.Sprintf("in the calls %q", a.Calls)
-	}
-	fmt.Fprintf(b, "          effects %s, %s", where, a.Guarantee)
-	if a.OrderByKey {
-		b.WriteString(", in order by key")
-	}
-	b.WriteByte('\n')
 	if len(a.Invariant) > 0 {
 		fmt.Fprintf(b, "          invariant checked by %q\n", strings.Join(a.Invariant, " "))
 	}

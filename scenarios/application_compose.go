@@ -19,7 +19,7 @@ func projectApplicationKeys() []form.Key {
 	return []form.Key{
 		wordsKey("application.service", "services", "The service or services of the Compose project that handle the inputs, in place of application.command. With one service, application.instances and application.ready apply to it. By default, a service is ready when its health check passes."),
 		wordsKey("application.stores", "services", "The services of the project that keep the application's data. The default is application.effects.service, unless that is a broker or handles inputs."),
-		serviceKey("application.effects.service", "The service of the project in whose container application.effects.command and application.prepare run, as with docker compose exec. The default is the first service that handles inputs."),
+		serviceKey("application.effects.service", "The service of the project in whose container application.effects.command and application.prepare run, as with docker compose exec. The default is the first service that handles inputs. With a list of effects, application.prepare runs in the first service that the list names."),
 		declaredByKeyOf(),
 		serviceKey(sendKey+".service", "The service of the project whose image, variables and volumes the command gets, in a container of its own. The default is the first service that handles inputs."),
 		serviceKey(servicesKey+"[].service", "The service of the Compose project that this process runs, in place of command. Only name, instances, store and ready apply to it."),
@@ -57,22 +57,34 @@ func (r *systemReader) addProjectServices(a *Application, n *form.Node, t Target
 			r.fail("application.service", "lists several services, so instances and ready have no single owner; use application.processes, with one entry for each service")
 		}
 	}
-	a.ListIn = r.Text("application.effects.service")
 	stores := r.names("application.stores", n.At("stores"))
-	hasRole := slices.ContainsFunc(a.Processes, func(s Service) bool { return s.Compose == a.ListIn }) ||
-		slices.ContainsFunc(t.Running, func(n target.Node) bool { return n.Service == a.ListIn })
-	if n.At("stores") == nil && a.ListIn != "" && !hasRole {
-		stores = []string{a.ListIn}
+	if n.At("stores") == nil {
+		stores = a.defaultStores(t)
 	}
 	for _, service := range stores {
 		add(service, true)
 	}
 	if i := slices.IndexFunc(a.Processes, func(s Service) bool { return !s.Store }); i >= 0 {
 		a.ListIn = cmp.Or(a.ListIn, a.Processes[i].Compose)
+		for j, e := range a.Effects {
+			a.Effects[j].ListIn = cmp.Or(e.ListIn, a.Processes[i].Compose)
+		}
 		if a.OwnInputs() && a.Send.HTTP == nil {
 			a.Send.Service = cmp.Or(a.Send.Service, a.Processes[i].Compose)
 		}
 	}
+}
+
+// defaultStores returns the services in which effects are listed, and that have no role yet.
+func (a *Application) defaultStores(t Target) (stores []string) {
+	for _, e := range a.effects() {
+		hasRole := slices.ContainsFunc(a.Processes, func(s Service) bool { return s.Compose == e.ListIn }) ||
+			slices.ContainsFunc(t.Running, func(n target.Node) bool { return n.Service == e.ListIn })
+		if e.ListIn != "" && !hasRole {
+			stores = append(stores, e.ListIn)
+		}
+	}
+	return distinct(stores)
 }
 
 // projectContradiction returns the first key of the application that does not suit the presence or

@@ -72,7 +72,9 @@ func literalNames(v form.Values, a *Application) (list []target.Names) {
 	}
 	if a != nil {
 		add("application.", v.Text("workload.topic"), a.Channel)
-		add("application.effects.", a.Output, OutputChannel)
+		for i, e := range a.effects() {
+			add("application."+a.effectKey(i)+".", e.Output, OutputChannel)
+		}
 	}
 	return list
 }
@@ -80,22 +82,18 @@ func literalNames(v form.Values, a *Application) (list []target.Names) {
 // checkLiteralNames rejects the names that the target or the way of sending has no use for.
 func (s Scenario) checkLiteralNames() error {
 	a, in := s.most.Application, s.Target.NamesOf(s.most.Topic)
-	kind, _ := s.Target.Describe()
+	if err := s.checkOutputNames(); err != nil {
+		return err
+	}
 	for _, k := range nameKeys() {
-		name, ofOutput := strings.CutPrefix(strings.TrimPrefix(k.Path, "application."), "effects.")
-		switch {
-		case !s.hasKey(k.Path):
-		case len(kind.Names) == 0:
-			return s.contradiction(k.Path, "does not apply to %s; use application.channel, or send the inputs with application.send", kind.Name)
-		case !slices.Contains(kind.Names, name):
-			return s.contradiction(k.Path, "does not apply to %s, which takes: %s", kind.Name, strings.Join(kind.Names, ", "))
-		case a.Builtin != "" || s.most.Client == target.ByCommand:
-			return s.contradiction(k.Path, "cannot be used with application.builtin or workload.client.command, which use Pestle's names; remove it")
-		case s.Target.Existing():
-			return s.contradiction(k.Path, "cannot be used with an existing cluster, where it could name your real data; give the service {topic} and {channel}")
-		case ofOutput && a.Output == "":
-			return s.contradiction(k.Path, "applies only with application.effects.topic")
-		case !ofOutput && a.OwnInputs() && name != "group" && name != "queue":
+		name := strings.TrimPrefix(k.Path, "application.")
+		if strings.HasPrefix(k.Path, effectsKey) || !s.hasKey(k.Path) {
+			continue
+		}
+		if err := s.checkLiteralName(k.Path, name); err != nil {
+			return err
+		}
+		if a.OwnInputs() && name != "group" && name != "queue" {
 			return s.contradiction(k.Path, "describes Pestle's own producer, which application.send replaces; remove it")
 		}
 	}
@@ -105,12 +103,53 @@ func (s Scenario) checkLiteralNames() error {
 		return s.contradiction("application.channel", "is replaced by application.group; remove one of them")
 	case in.QueueType != "" && in.Queue == "":
 		return s.contradiction("application.queue_type", "applies only with application.queue")
-	case in.Queue != "" && in.Queue == s.Target.NamesOf(a.Output).Queue:
-		return s.contradiction("application.effects.queue", "is also application.queue, so Pestle would take the service's inputs; name the queue of its outputs")
 	case strings.ContainsAny(in.Subject, "*> "):
 		return s.contradiction("application.subject", "is %q; Pestle publishes to it, so it cannot have a wildcard or a space", in.Subject)
 	case in.Field == target.EveryField && json.Unmarshal(a.Input.Body(workload.ID{Producer: 1, Counter: 1}), &members) != nil:
 		return s.contradiction("application.input", "must be a JSON object, because application.field is %q", in.Field)
+	}
+	return nil
+}
+
+// checkLiteralName rejects the key at a path, which gives a name of some kind, if nothing has a use for it.
+func (s Scenario) checkLiteralName(path, name string) error {
+	switch kind, _ := s.Target.Describe(); {
+	case len(kind.Names) == 0:
+		return s.contradiction(path, "does not apply to %s; use application.channel, or send the inputs with application.send", kind.Name)
+	case !slices.Contains(kind.Names, name):
+		return s.contradiction(path, "does not apply to %s, which takes: %s", kind.Name, strings.Join(kind.Names, ", "))
+	case s.most.Application.Builtin != "" || s.most.Client == target.ByCommand:
+		return s.contradiction(path, "cannot be used with application.builtin or workload.client.command, which use Pestle's names; remove it")
+	case s.Target.Existing():
+		return s.contradiction(path, "cannot be used with an existing cluster, where it could name your real data; give the service {topic} and {channel}")
+	}
+	return nil
+}
+
+// checkOutputNames is checkLiteralNames for the topics with effects.
+func (s Scenario) checkOutputNames() error {
+	a := s.most.Application
+	readers := map[string]string{s.Target.NamesOf(s.most.Topic).Queue: "application.queue, so Pestle would take the service's inputs; name the queue of its outputs"}
+	for i, e := range a.effects() {
+		at := form.Join(applicationKey, a.effectKey(i))
+		for _, k := range nameKeys() {
+			name, ofOutput := strings.CutPrefix(k.Path, effectsKey+".")
+			path := form.Join(at, name)
+			if !ofOutput || !s.hasKey(path) {
+				continue
+			}
+			if err := s.checkLiteralName(path, name); err != nil {
+				return err
+			}
+			if e.Output == "" {
+				return s.contradiction(path, "applies only with %s.topic", at)
+			}
+		}
+		queue := s.Target.NamesOf(e.Output).Queue
+		if queue != "" && readers[queue] != "" {
+			return s.contradiction(at+".queue", "is also %s", readers[queue])
+		}
+		readers[queue] = "the queue of the effect " + e.Name + ", so their messages cannot be told apart; remove one of the two"
 	}
 	return nil
 }
@@ -121,8 +160,10 @@ func (w Workload) invalidName(t Target) (key, why string) {
 	names, punctuation, longest := [][2]string{{"workload.topic", w.Topic}}, "._-", maxName
 	kind, _ := t.Describe()
 	if a := w.Application; a != nil {
-		if a.Output != "" {
-			names = append(names, [2]string{"application.effects.topic", a.Output})
+		for i, e := range a.effects() {
+			if e.Output != "" {
+				names = append(names, [2]string{"application." + a.effectKey(i) + ".topic", e.Output})
+			}
 		}
 		channelKey := "application.channel"
 		if t.NamesOf(w.Topic).Group != "" {

@@ -3,11 +3,13 @@
 package scenarios
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"pestle/history"
 	"pestle/internal/form"
 )
 
@@ -198,23 +200,24 @@ func (r *systemReader) responseHeaders(path string, n *form.Node) map[string]str
 // outsideContradiction returns the first invalid key about outgoing calls, and a clause that says why.
 // project is nil without a Compose project. a may be nil.
 func (a *Application) outsideContradiction(project *Compose) (key, why string) {
-	switch {
-	case a == nil || a.Calls == "" && len(a.Outside) == 0:
-		return "", ""
-	case a.Calls != "":
-		key = effectCallsKey
-	default:
-		key = outsideKey
+	for i, e := range a.effects() {
+		if e.Calls == "" {
+			continue
+		}
+		at := applicationKey + "." + a.effectKey(i)
+		if why := cmp.Or(whyUnanswered(project), e.Calls.flaw()); why != "" {
+			return at + ".calls", why
+		}
+		mayRepeat := !a.repeatsCount() || e.Guarantee == history.EffectsAtLeastOnce && a.Guarantee != e.Guarantee
+		if e.Calls.IsMail() && !mayRepeat {
+			return at + ".calls", mailRepeats(e)
+		}
 	}
 	switch {
-	case project == nil:
-		return key, "needs a Compose project, in whose copy Pestle answers the outgoing calls; add compose.files"
-	case project.Allows(AllowNetwork):
-		return key, "cannot be used while compose.allow has network, because the calls then reach the real hosts; remove one of them"
-	case a.Calls != "" && a.Calls.flaw() != "":
-		return effectCallsKey, a.Calls.flaw()
-	case a.Calls.IsMail() && a.repeatsCount():
-		return effectCallsKey, "selects mail, which any sender repeats after a lost reply; set application.guarantee to at-least-once, and promise no no-repeat"
+	case a == nil || len(a.Outside) == 0:
+		return "", ""
+	case whyUnanswered(project) != "":
+		return outsideKey, whyUnanswered(project)
 	case len(a.Outside) > maxOutsideResponses:
 		return outsideKey, fmt.Sprintf("must have at most %d responses", maxOutsideResponses)
 	}
@@ -226,12 +229,22 @@ func (a *Application) outsideContradiction(project *Compose) (key, why string) {
 	return "", ""
 }
 
-// effectKinds returns in how many ways the application says where its effects are.
-func (a *Application) effectKinds() (kinds int) {
-	for _, set := range []bool{len(a.List) > 0, a.Output != "", a.Calls != ""} {
-		if set {
-			kinds++
-		}
+// whyUnanswered returns a clause that says why Pestle cannot answer outgoing calls, or "". project may be nil.
+func whyUnanswered(project *Compose) string {
+	switch {
+	case project == nil:
+		return "needs a Compose project, in whose copy Pestle answers the outgoing calls; add compose.files"
+	case project.Allows(AllowNetwork):
+		return "cannot be used while compose.allow has network, because the calls then reach the real hosts; remove one of them"
 	}
-	return kinds
+	return ""
+}
+
+// mailRepeats returns the clause that rejects a promise not to repeat an effect that is mail.
+func mailRepeats(e Effect) string {
+	const why = "selects mail, which any sender repeats after a lost reply; "
+	if e.Name != "" && e.Guarantee != history.EffectsAtLeastOnce {
+		return why + "give this effect the guarantee at-least-once"
+	}
+	return why + "set application.guarantee to at-least-once, and promise no no-repeat"
 }

@@ -299,9 +299,11 @@ func (a *Application) placeholderUses() []placeholderUse {
 		{"application.ready", true, a.Ready.texts()},
 		{"application.env", true, slices.Sorted(maps.Values(a.Env))},
 		{"application.prepare", hasCommand, a.Prepare},
-		{"application.effects.command", hasCommand, a.List},
 		{invariantKey, hasCommand, a.Invariant},
 		{deadLettersKey + ".command", hasCommand, a.DeadLetterCommand()},
+	}
+	for i, e := range a.effects() {
+		list = append(list, placeholderUse{applicationKey + "." + a.effectKey(i) + ".command", hasCommand, e.List})
 	}
 	for i, p := range a.Processes {
 		texts := slices.Concat(p.Command, p.Prepare, p.Ready.texts(), slices.Sorted(maps.Values(p.Env)))

@@ -106,11 +106,12 @@ func (a *Application) promisesContradiction(topic string) (key, why string) {
 			return "promises." + class, why
 		}
 	}
+	holdsEffects := slices.ContainsFunc(a.effects(), func(e Effect) bool { return e.Output == a.DeadLetterTopic() })
 	switch d := a.DeadLetters; {
 	case d == nil:
 	case (len(d.List) == 0) == (d.Topic == ""):
 		return "dead_letters", "must have exactly one of the keys command and topic"
-	case d.Topic != "" && (d.Topic == topic || d.Topic == a.Output):
+	case d.Topic != "" && (d.Topic == topic || holdsEffects):
 		return "dead_letters.topic", fmt.Sprintf("is %.64q; it must be a topic other than workload.topic and application.effects.topic", d.Topic)
 	}
 	return "", ""

@@ -181,8 +181,8 @@ func (a *Application) inputContradiction(topic string) (key, why string) {
 }
 
 func (a *Application) returnsContradiction() (key, why string) {
-	if a.Output != "" { // a message may arrive before the answer, and is read only once
-		return "send.http.returns", "cannot be used with application.effects.topic; put {id} into the request"
+	if topics := a.topicKeys(); len(topics) > 0 { // a message may arrive before the answer, and is read only once
+		return "send.http.returns", "cannot be used with " + topics[0] + "; put {id} into the request"
 	}
 	return "", ""
 }

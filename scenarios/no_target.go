@@ -50,8 +50,8 @@ func (a *Application) needsBroker() (key, why string) {
 	switch {
 	case !a.OwnInputs():
 		return "target", "is none, so Pestle's producer has nowhere to send inputs; add an application with the key send, or name a broker, as in target: {kind: redis}"
-	case a.Output != "":
-		return "application.effects.topic", "needs a broker, but the scenario has target: none; list the effects with application.effects.command"
+	case len(a.topicKeys()) > 0:
+		return a.topicKeys()[0], "needs a broker, but the scenario has target: none; list the effects with application.effects.command"
 	}
 	for _, use := range a.placeholderUses() {
 		text := strings.ReplaceAll(strings.Join(use.texts, " "), "${", "")

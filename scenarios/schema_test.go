@@ -138,6 +138,10 @@ func valueSchema(k form.Key) object {
 	whole := object{{"type", "integer"}, {"minimum", k.Lo}, {"maximum", k.Hi}}
 	switch k.Shape {
 	case form.Map:
+		if k.OrList {
+			k.Shape = form.List
+			return object{{"anyOf", []object{mappingSchema(k.Path), valueSchema(k)}}}
+		}
 		if k.Choices != nil {
 			return orWords(mappingSchema(k.Path), k.Choices)
 		}

@@ -117,7 +117,7 @@ func readRun(dir string) (importedDir, error) {
 			r.NotPassed[p.Slug] = p.Status
 		}
 		for _, violation := range p.Violations {
-			r.Violations = append(r.Violations, result.Violation{Property: p.Slug, Cause: violation.Cause, Code: violation.Code, FaultClass: violation.FaultClass}.Identified())
+			r.Violations = append(r.Violations, result.Violation{Property: p.Slug, Cause: violation.Cause, Code: violation.Code, FaultClass: violation.FaultClass, Effect: violation.Effect}.Identified())
 		}
 	}
 	t := importedDir{

@@ -124,7 +124,7 @@ func newRecord(v checker.Verdict, run reports.Run, w *runMetrics) result.Record 
 		for _, first := range firstInEachClass(v, s) {
 			r.Violations = append(r.Violations, result.Violation{
 				Property: s.Property, Cause: first.Identify(s.Property).Text, Code: first.Code, At: first.T - w.origin, Detail: first.Detail,
-				Bug: run.KnownBugOf(s.Property, first.Code), FaultClass: first.FaultClass,
+				Bug: run.KnownBugOf(s.Property, first.Code), FaultClass: first.FaultClass, Effect: first.Effect,
 			})
 		}
 	}

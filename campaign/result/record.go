@@ -84,6 +84,7 @@ type Violation struct {
 	Bug      string `json:"known_bug,omitempty"` // ID of the known bug that it matches
 
 	FaultClass string `json:"fault_class,omitempty"` // class of the fault that caused it in an application
+	Effect     string `json:"effect,omitempty"`      // the affected items of application.effects, by name, with spaces between them
 }
 
 // Fingerprint returns the 8 hex digits that identify the violation.

@@ -1,8 +1,18 @@
 package appnote
 
+// EffectDeclared says that each input must have an effect with a name. Without such a note, the service has
+// one effect, whose name is "" and which Declared describes.
+type EffectDeclared struct {
+	isNote
+	Name        string
+	Guarantee   string // a history.Effects… value
+	OutputTopic string // the topic that holds it, or ""
+}
+
 // Effect says that one more effect was found.
 type Effect struct {
 	isNote
+	Name  string // as in EffectDeclared
 	Input string // "" if the effect names no input
 	Text  string // the effect, if it names no input
 
@@ -14,6 +24,7 @@ type Effect struct {
 // EffectGone says that an effect of an input was missing from the last listing.
 type EffectGone struct {
 	isNote
+	Name       string // as in EffectDeclared
 	Input      string
 	MissingFor int64 // for how long the listings have lacked the effect
 }

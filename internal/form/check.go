@@ -107,6 +107,12 @@ func (v Values) checkKey(n *Node, path string, k Key) error {
 		v.of[path] = value{text: n.text}
 		return nil
 	}
+	if k.OrList && n.kind == sequence {
+		if len(n.items) == 0 {
+			return fmt.Errorf("%s: %s is an empty list; add an item, or write one mapping of keys", n.where, path)
+		}
+		k.Shape = List
+	}
 	switch k.Shape {
 	case Any:
 		v.of[path] = value{}

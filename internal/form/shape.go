@@ -61,6 +61,7 @@ type Key struct {
 	Mapping  string // For the shape Choice, the required key of a mapping that is also allowed, or "". Such a mapping reads as this word.
 	Prefix   string // For the shape Choice, a prefix that makes any slug after it an allowed value.
 	Phrase   string // For the shape Choice, a description of the values with a space, which are then allowed too. The caller checks them.
+	OrList   bool   // For the shape Map, whether a List of Lo to Hi mappings is allowed too. Their keys are under Path[].
 	Verbatim bool   // Whether a choice that YAML reads as a number or boolean needs no quotes.
 }
 
@@ -148,6 +149,9 @@ func (s Shape) longest() int {
 func (k Key) Wanted() string {
 	switch k.Shape {
 	case Map:
+		if k.OrList {
+			return "a mapping of keys, or a list of such mappings"
+		}
 		return strings.Join(append([]string{"a mapping of keys"}, k.Choices...), ", or ")
 	case List:
 		return strings.Join(append([]string{"a list of mappings"}, k.Choices...), ", or ")

@@ -381,7 +381,11 @@ func (l *runner) create(nodes []systems.Node, channels []string) {
 		}
 		return false
 	}
-	for _, read := range []string{l.Plan.OutputTopic(), l.Plan.Workload.Application.DeadLetterTopic()} {
+	var topics []string
+	for _, e := range l.Plan.Effects() {
+		topics = append(topics, e.Output)
+	}
+	for _, read := range append(topics, l.Plan.Workload.Application.DeadLetterTopic()) {
 		if read != "" && (refused(read, "") || refused(read, scenarios.OutputChannel)) {
 			return
 		}

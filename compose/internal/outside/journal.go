@@ -41,14 +41,12 @@ type firstCall struct {
 }
 
 type journal struct {
-	effects scenarios.CallPattern
-
-	mu      sync.Mutex
-	calls   []Call
-	kept    int // the size of their texts
-	listing []byte
-	issued  int // the number of ids
-	first   map[operation]firstCall
+	mu       sync.Mutex
+	calls    []Call
+	kept     int                              // the size of their texts
+	listings map[scenarios.CallPattern][]byte // for each of Options.Effects
+	issued   int                              // the number of ids
+	first    map[operation]firstCall
 }
 
 // record adds a call, and returns the id for its response. A repeat of an operation gets the first
@@ -72,8 +70,10 @@ func (j *journal) record(c Call, terms keyTerms) (id string, accepted bool) {
 	if c.Key != "" {
 		j.first[op] = firstCall{terms, id, time.Now()}
 	}
-	if j.effects.Matches(c.Method, c.Host, c.Path) {
-		j.listing = append(j.listing, c.Text+"\n"...)
+	for pattern, listing := range j.listings {
+		if pattern.Matches(c.Method, c.Host, c.Path) {
+			j.listings[pattern] = append(listing, c.Text+"\n"...)
+		}
 	}
 	return id, true
 }
@@ -88,15 +88,15 @@ func (s *StandIn) Calls() []Call {
 	return slices.Clone(s.journal.calls)
 }
 
-// Effects returns the text of each call that Options.Effects selects on a line of its own, oldest
+// Effects returns the text of each call that one of Options.Effects selects on a line of its own, oldest
 // first. It omits the repeats of a remembered idempotency key. The caller must not change the result.
-func (s *StandIn) Effects() []byte {
+func (s *StandIn) Effects(pattern scenarios.CallPattern) []byte {
 	if s == nil {
 		return nil
 	}
 	s.journal.mu.Lock()
 	defer s.journal.mu.Unlock()
-	return slices.Clip(s.journal.listing)
+	return slices.Clip(s.journal.listings[pattern])
 }
 
 // oneLine joins texts with single spaces, which also replace their control characters.

@@ -3,13 +3,13 @@
 // calls. It runs in the harness, so it is on the run's clock. It never opens a connection, and it
 // injects no fault: the tracers do that, as for any other peer.
 //
-//	s, err := outside.New(outside.Options{Responses: app.Outside, Effects: app.Calls, ServiceAt: serviceAt})
+//	s, err := outside.New(outside.Options{Responses: app.Outside, Effects: patterns, ServiceAt: serviceAt})
 //	err = s.Listen(addressesOfContainers)
 //	defer s.Close()
 //	server, ok := s.NameServerFor(addressesOfOnePod) // for that pod's network agent
 //	certificate := s.Authority().PEM()               // for the services to trust
 //	…
-//	calls, listing, problems := s.Calls(), s.Effects(), s.Refusals()
+//	calls, listing, problems := s.Calls(), s.Effects(patterns[0]), s.Refusals()
 package outside
 
 import (
@@ -29,7 +29,7 @@ import (
 // Options configures a StandIn.
 type Options struct {
 	Responses []scenarios.OutsideResponse
-	Effects   scenarios.CallPattern   // selects the calls that Effects lists; may be ""
+	Effects   []scenarios.CallPattern // each selects the calls of one listing; see StandIn.Effects
 	ServiceAt func(netip.Addr) string // names the service that has an address, or returns ""
 	TrustDir  string                  // where the services find PEMFile and JavaFile; only messages use it
 }
@@ -66,7 +66,10 @@ func New(o Options) (*StandIn, error) {
 		return nil, err
 	}
 	s := &StandIn{options: o, authority: authority, webQueue: newQueue(), mailQueue: newQueue()}
-	s.journal.effects = o.Effects
+	s.journal.listings = map[scenarios.CallPattern][]byte{}
+	for _, pattern := range o.Effects {
+		s.journal.listings[pattern] = nil
+	}
 	web := s.newWebServer()
 	mail := s.newMailServer()
 	s.closers = []io.Closer{s.webQueue, s.mailQueue, web, mail}

@@ -116,7 +116,15 @@ func (w *world) request(call, body string, headers ...string) string {
 	return strings.TrimSpace(fmt.Sprint(response.StatusCode, " ", string(text), " ", response.Header.Get("Location")))
 }
 
-func (w *world) effects() int { return bytes.Count(w.Effects(), []byte("\n")) }
+// listing returns the calls that the only pattern selects.
+func (w *world) listing() []byte {
+	for pattern := range w.journal.listings {
+		return w.Effects(pattern)
+	}
+	return nil
+}
+
+func (w *world) effects() int { return bytes.Count(w.listing(), []byte("\n")) }
 
 func TestAnyHostAndPortAnswers(t *testing.T) {
 	w := newWorld(t, Options{})
@@ -162,9 +170,9 @@ func TestAnIDIsFoundAnywhereInARequest(t *testing.T) {
 		"form":       {body: "id=order%2D7", headers: []string{"Content-Type", form}},
 		"compressed": {body: gzipped("id=order%2D7"), headers: []string{"Content-Type", form, "Content-Encoding", "gzip"}},
 	} {
-		w := newWorld(t, Options{Effects: "POST pay.example"})
+		w := newWorld(t, Options{Effects: []scenarios.CallPattern{"POST pay.example"}})
 		w.request("POST http://pay.example"+r.url, r.body, r.headers...)
-		if listing := w.Effects(); w.effects() != 1 || !bytes.Contains(listing, []byte("order-7")) {
+		if listing := w.listing(); w.effects() != 1 || !bytes.Contains(listing, []byte("order-7")) {
 			t.Errorf("%s: the listing is %q, want one line with order-7", name, listing)
 		}
 	}
@@ -195,7 +203,7 @@ func TestCallsWithOneKeyAreOneEffect(t *testing.T) {
 		"in JSON":       {body: `{"idempotency_key": 7}`, effects: 1},
 		"in a form":     {body: "ClientToken=k", headers: []string{"Content-Type", form}, effects: 1},
 	} {
-		w := newWorld(t, Options{Effects: "POST pay.example/charges"})
+		w := newWorld(t, Options{Effects: []scenarios.CallPattern{"POST pay.example/charges"}})
 		w.request("POST http://pay.example/customers", test.body, test.headers...)
 		first := w.request("POST http://pay.example/charges", test.body, test.headers...)
 		second := w.request("POST http://pay.example/charges", test.body, test.headers...)
@@ -308,11 +316,11 @@ func (w *world) sendMail(port string, auth smtp.Auth) error {
 
 func TestMailIsAccepted(t *testing.T) {
 	for port, auth := range map[string]smtp.Auth{"25": smtp.CRAMMD5Auth("a", "b"), "465": smtp.PlainAuth("", "a", "b", "mail.example"), "587": login{}} {
-		w := newWorld(t, Options{Effects: "MAIL *"})
+		w := newWorld(t, Options{Effects: []scenarios.CallPattern{"MAIL *"}})
 		if err := w.sendMail(port, auth); err != nil {
 			t.Errorf("port %s: %v", port, err)
 		}
-		if got, want := string(w.Effects()), "MAIL mail.example shop@example.org order-7@example.org Subject: Thanks Hello\n"; got != want {
+		if got, want := string(w.listing()), "MAIL mail.example shop@example.org order-7@example.org Subject: Thanks Hello\n"; got != want {
 			t.Errorf("port %s: got %q, want %q", port, got, want)
 		}
 		if refusals := w.Refusals(); len(refusals) > 0 {
@@ -404,7 +412,7 @@ func FuzzAnAnswerHasItsQuerysID(f *testing.F) {
 func TestANilStandInHasNothing(t *testing.T) {
 	var s *StandIn
 	s.Close()
-	if got := fmt.Sprint(s.Calls(), len(s.Effects()), s.Refusals(), s.HostAt(worker)); got != "[] 0 []" {
+	if got := fmt.Sprint(s.Calls(), len(s.Effects("")), s.Refusals(), s.HostAt(worker)); got != "[] 0 []" {
 		t.Errorf("got %s", got)
 	}
 }

@@ -41,6 +41,9 @@ func (p *Project) Isolate(plan scenarios.Plan) (*Copy, error) {
 			return nil, err
 		}
 		named = append(named, a.ListIn, c.sender(), called)
+		for _, e := range a.Effects {
+			named = append(named, e.ListIn)
+		}
 	}
 	for _, command := range p.Source.Prepare {
 		named = append(named, command.Service)

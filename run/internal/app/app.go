@@ -62,8 +62,9 @@ type Options struct {
 // service the App is nil, and the methods that say so then do nothing.
 type App struct {
 	Options
-	spec *scenarios.Application
-	site systems.Site
+	spec    *scenarios.Application
+	site    systems.Site
+	effects []scenarios.Effect
 
 	interrupt  context.Context // done when the user interrupts the run
 	background context.Context // done when the main loop has ended
@@ -86,11 +87,11 @@ func Open(interrupt, background context.Context, o Options) (*App, error) {
 		return nil, nil
 	}
 	a := &App{
-		Options: o, spec: o.Plan.Workload.Application, site: o.Cluster.Site(),
+		Options: o, spec: o.Plan.Workload.Application, site: o.Cluster.Site(), effects: o.Plan.Effects(),
 		interrupt: interrupt, background: background, starting: map[string]context.CancelFunc{},
 	}
 	a.reading.ledger = effects.NewLedger(o.Plan, o.Inputs, a.note)
-	a.reading.links = map[string]bool{}
+	a.reading.links = map[link]bool{}
 	a.reading.stirred = make(chan struct{}, 1)
 	if !a.hasStore() { // otherwise the run has to start that store first
 		if err := a.emptyStore(); err != nil {
@@ -102,6 +103,7 @@ func Open(interrupt, background context.Context, o Options) (*App, error) {
 		declared.OrderedKeys = a.spec.Input.Keys
 	}
 	a.note(declared)
+	a.declareEffects()
 	a.notePromises()
 	a.openClock()
 	if err := a.startTracing(); err != nil {

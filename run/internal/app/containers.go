@@ -10,6 +10,7 @@ import (
 
 	"pestle/faults"
 	"pestle/internal/wait"
+	"pestle/scenarios"
 	"pestle/systems"
 )
 
@@ -38,7 +39,7 @@ type Project interface {
 
 // standIn is a Project that answers the calls to outside hosts. Its methods are those of a Runtime.
 type standIn interface {
-	OutsideEffects() []byte
+	OutsideEffects(scenarios.CallPattern) []byte
 	OutsideRefusals() []string
 }
 
@@ -116,9 +117,9 @@ func (r containers) PeerAt(address string) (process, name string) {
 	return r.project.ProcessAt(at.Addr())
 }
 
-func (r containers) OutsideEffects() []byte {
+func (r containers) OutsideEffects(calls scenarios.CallPattern) []byte {
 	if s, answers := r.project.(standIn); answers {
-		return s.OutsideEffects()
+		return s.OutsideEffects(calls)
 	}
 	return nil
 }

@@ -3,7 +3,6 @@ package app
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -28,7 +27,7 @@ const (
 // say otherwise.
 type reading struct {
 	ledger    *effects.Ledger
-	links     map[string]bool // the brokers to which the reader of the output is connected
+	links     map[link]bool // the connections of the readers of the output topics
 	backlog   effects.Backlog
 	malformed int   // the malformed inputs that the brokers hold beside it
 	listErr   error // why the latest listing failed, or nil
@@ -52,6 +51,15 @@ type reading struct {
 	readers  sync.WaitGroup
 }
 
+// declareEffects notes the effects of a scenario that names them.
+func (a *App) declareEffects() {
+	for _, e := range a.effects {
+		if e.Name != "" {
+			a.note(appnote.EffectDeclared{Name: e.Name, Guarantee: e.Guarantee, OutputTopic: e.Output})
+		}
+	}
+}
+
 // startReading begins the search for effects, unless that has been done.
 func (a *App) startReading() {
 	r := &a.reading
@@ -61,8 +69,8 @@ func (a *App) startReading() {
 	ctx, stop := context.WithCancel(a.background)
 	r.stop = stop
 	r.readers.Go(func() { a.pollEffects(ctx) })
-	if a.spec.Output != "" {
-		r.readers.Go(func() { a.readOutput(ctx) })
+	for _, e := range a.inTopics() {
+		r.readers.Go(func() { a.readOutput(ctx, e) })
 	}
 	if a.spec.DeadLetterTopic() != "" {
 		r.readers.Go(func() { a.readDeadLetters(ctx) })
@@ -101,17 +109,6 @@ func (a *App) StopReading() {
 	a.reading.readers.Wait()
 }
 
-// listsEffects reports whether the effects come as listings, and not as messages.
-func (a *App) listsEffects() bool { return len(a.spec.List) > 0 || a.spec.Calls != "" }
-
-// list returns a line for each effect.
-func (a *App) list(ctx context.Context) ([]byte, error) {
-	if a.spec.Calls != "" {
-		return a.Runtime.OutsideEffects(), nil
-	}
-	return a.runCommand(ctx, a.spec.List, listWithin)
-}
-
 // postWhileOpen is like post, but drops results that arrive after the last reading.
 func (a *App) postWhileOpen(ctx context.Context, do func()) {
 	a.post(ctx, func() {
@@ -124,7 +121,8 @@ func (a *App) postWhileOpen(ctx context.Context, do func()) {
 // poll is the result of one look at the effects.
 type poll struct {
 	began    time.Time
-	listing  []byte
+	listings []listing
+	complete bool // no listing has failed
 	draining bool
 	backlog  effects.Backlog // unknown unless draining is set
 }
@@ -148,15 +146,13 @@ func (a *App) pollOnce(ctx context.Context) time.Duration {
 	}
 	p.began = time.Now()
 	var err error
-	if a.listsEffects() {
-		p.listing, err = a.list(ctx)
-	}
+	p.listings, err = a.listAll(ctx)
+	p.complete = err == nil
 	took := time.Since(p.began)
 	return onLoop(ctx, a, func() time.Duration {
 		a.noteListing(err)
-		if err == nil {
-			a.recordPoll(p)
-		} else { // a fault may have locked the store; only the last listing must succeed
+		a.recordPoll(p)
+		if err != nil { // a fault may have locked the store; only the last listing must succeed
 			a.reading.fresh.expire()
 		}
 		return a.nextPause(took, err != nil)
@@ -186,22 +182,20 @@ func (a *App) noteListing(err error) {
 	}
 	r.failures++
 	if r.failures == patience && runclock.Read().Privileged != "" {
-		a.Loop.Check(fmt.Errorf("application.effects.command: %w", err))
+		a.Loop.Check(err)
 	}
 }
 
 // recordPoll notes the new effects, and tells the state machine if they have settled.
 func (a *App) recordPoll(p poll) {
 	r := &a.reading
-	if a.outputUnreadable() {
-		return
+	before := r.ledger.Effects()
+	a.recordListings(p.listings, false)
+	if a.Skips() && r.ledger.Effects() > before {
+		r.fresh.foundEffects(a.tracing.watcher.Activity())
 	}
-	if a.listsEffects() {
-		before := r.ledger.Effects()
-		r.ledger.Listed(time.Now(), p.listing, false)
-		if a.Skips() && r.ledger.Effects() > before {
-			r.fresh.foundEffects(a.tracing.watcher.Activity())
-		}
+	if !p.complete || a.unreadableTopic() != "" {
+		return
 	}
 	a.note(appnote.EffectsRead{Took: int64(time.Since(p.began))})
 	a.pollDeadLetters()
@@ -222,8 +216,8 @@ func (a *App) askBacklog(ctx context.Context) effects.Backlog {
 	ctx, cancel := wait.WithTimeout(ctx, surveyWithin)
 	defer cancel()
 	messages, known := a.System.Survey(ctx, a.Cluster.Members(), a.Plan.Workload.Topic).Left[a.spec.Channel]
-	if topic := a.Plan.OutputTopic(); topic != "" {
-		unread, unreadKnown := a.System.Survey(ctx, a.Cluster.Members(), topic).Left[scenarios.OutputChannel]
+	for _, e := range a.inTopics() {
+		unread, unreadKnown := a.System.Survey(ctx, a.Cluster.Members(), e.Output).Left[scenarios.OutputChannel]
 		messages += unread
 		known = known && unreadKnown
 	}
@@ -245,8 +239,8 @@ func (a *App) Finish() {
 		a.note(appnote.Unanswered{Why: why})
 	}
 	err := a.listLastTime()
-	if a.outputUnreadable() {
-		err = errors.New("the reader of " + a.Plan.OutputTopic() + " has no connection")
+	if topic := a.unreadableTopic(); topic != "" {
+		err = errors.New("the reader of " + topic + " has no connection")
 	}
 	if err == nil {
 		err = a.locateMissing()
@@ -260,21 +254,4 @@ func (a *App) Finish() {
 		Backlog: int(r.backlog.Messages), BacklogUnknown: !r.backlog.Known, SteadyFor: int64(r.ledger.SteadyFor(time.Now())),
 		Malformed: r.malformed,
 	})
-}
-
-// listLastTime records the last listing, if the effects come as listings.
-func (a *App) listLastTime() (err error) {
-	if !a.listsEffects() {
-		return nil
-	}
-	for range lastListingTries {
-		var listing []byte
-		listing, err = a.list(a.background)
-		if err == nil {
-			a.reading.ledger.Listed(time.Now(), listing, true)
-			return nil
-		}
-		wait.Sleep(a.background, readEffectsEvery)
-	}
-	return err
 }

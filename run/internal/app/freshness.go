@@ -63,7 +63,7 @@ func (a *App) beginListing() bool {
 	r := &a.reading
 	wanted := r.demand
 	r.demand = unlessLazy
-	if !a.Skips() || len(a.spec.List) == 0 {
+	if !a.Skips() || !a.listsByCommand() {
 		return true
 	}
 	activity := a.tracing.watcher.Activity()

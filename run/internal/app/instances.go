@@ -1,7 +1,6 @@
 package app
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -159,17 +158,7 @@ func (a *App) emptyStore() error {
 	if err := a.checkNoDeadLetters(); err != nil {
 		return err
 	}
-	if len(a.spec.List) == 0 || a.spec.ReturnsID() { // an old record has none of the ids that are yet to be returned
-		return nil
-	}
-	// Every run uses the same ids, so an old effect would hide a loss. The command may fail here,
-	// because the service has not created its store yet.
-	old, _ := a.list(a.interrupt)
-	first, _, _ := bytes.Cut(bytes.TrimSpace(old), []byte("\n"))
-	if len(first) > 0 {
-		return fmt.Errorf("application.effects.command printed %.100q before the application was started; it must print only effects, so keep the store in {data}, or empty it with application.prepare", first)
-	}
-	return nil
+	return a.checkNoEffects()
 }
 
 // runCommand runs a command that belongs to no instance, and returns its standard output.

@@ -90,7 +90,7 @@ func (r local) PeerAt(address string) (process, name string) {
 func (local) Redact(text string) string { return text }
 
 // OutsideEffects returns nil, because only a Compose project has a stand-in for outside hosts.
-func (local) OutsideEffects() []byte { return nil }
+func (local) OutsideEffects(scenarios.CallPattern) []byte { return nil }
 
 // OutsideRefusals returns nil, for the same reason.
 func (local) OutsideRefusals() []string { return nil }

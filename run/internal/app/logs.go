@@ -67,12 +67,13 @@ func (a *App) noteHungSenders() {
 // are. a may be nil.
 func (a *App) ExplainFailure(failure string) string {
 	const lines = 5
-	if a == nil || !strings.HasPrefix(failure, "the application had no effect") {
+	lacksEffects := strings.HasPrefix(failure, "the application had no effect") || strings.HasPrefix(failure, "application.effects: ")
+	if a == nil || !lacksEffects {
 		return failure
 	}
 	why := failure
 	if a.reading.listErr != nil {
-		why = "application.effects.command: " + a.reading.listErr.Error() + "; correct it, or find out why the application did not create what it reads\n  " + failure
+		why = a.reading.listErr.Error() + "; correct it, or find out why the application did not create what it reads\n  " + failure
 	}
 	for _, p := range a.loggers() {
 		tail := effects.Tail(rundir.Log(a.site.Dir, p.Name), lines)

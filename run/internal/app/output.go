@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -19,21 +21,36 @@ const (
 	outputLease    = 5 * time.Second
 )
 
-// outputUnreadable reports whether the effects are in a topic whose reader has no connection.
-func (a *App) outputUnreadable() bool { return a.spec.Output != "" && len(a.reading.links) == 0 }
+// link is the connection over which a broker serves a topic.
+type link struct{ topic, broker string }
 
-// readOutput consumes the application's output topic.
-func (a *App) readOutput(ctx context.Context) {
-	topic := a.Plan.OutputTopic()
+// inTopics returns the effects that are messages.
+func (a *App) inTopics() []scenarios.Effect {
+	return slices.DeleteFunc(slices.Clone(a.effects), func(e scenarios.Effect) bool { return e.Output == "" })
+}
+
+// unreadableTopic returns a topic with effects whose reader has no connection, or "".
+func (a *App) unreadableTopic() string {
+	links := slices.Collect(maps.Keys(a.reading.links))
+	for _, e := range a.inTopics() {
+		if !slices.ContainsFunc(links, func(l link) bool { return l.topic == e.Output }) {
+			return e.Output
+		}
+	}
+	return ""
+}
+
+// readOutput consumes the topic of an effect.
+func (a *App) readOutput(ctx context.Context, effect scenarios.Effect) {
 	positioned := !a.System.Promises().PublisherPositions
-	a.readTopic(ctx, topic, func(e workload.Event) {
+	a.readTopic(ctx, effect.Output, func(e workload.Event) {
 		switch e.Kind {
 		case workload.EvDelivery:
-			a.reading.ledger.Delivered(topic, e.Delivery, positioned && e.Delivery.Position != "")
+			a.reading.ledger.Delivered(effect.Name, e.Delivery, positioned && e.Delivery.Position != "")
 		case workload.EvConnected:
-			a.reading.links[e.Target] = true
+			a.reading.links[link{effect.Output, e.Target}] = true
 		case workload.EvDisconnected:
-			delete(a.reading.links, e.Target)
+			delete(a.reading.links, link{effect.Output, e.Target})
 		}
 	})
 }

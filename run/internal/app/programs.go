@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"pestle/run/internal/effects"
 	"pestle/scenarios"
 	"pestle/systems"
 )
@@ -27,7 +28,10 @@ func CheckPrograms(plan scenarios.Plan) error {
 		return err
 	}
 	site := systems.Site{Dir: "/", Nodes: []systems.Node{{Endpoints: systems.Endpoints{TCP: "127.0.0.1:1"}}}}
-	commands := map[string][]string{"effects.command": a.List, "prepare": a.Prepare, "invariant": a.Invariant, "dead_letters.command": a.DeadLetterCommand()}
+	commands := map[string][]string{"prepare": a.Prepare, "invariant": a.Invariant, "dead_letters.command": a.DeadLetterCommand()}
+	for _, e := range plan.Effects() {
+		commands[strings.TrimPrefix(effects.CommandKey(e), "application.")] = e.List
+	}
 	if a.OwnInputs() {
 		commands["send.command"] = a.Send.Command
 	}

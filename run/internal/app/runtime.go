@@ -43,8 +43,8 @@ type Runtime interface {
 	// PeerAt returns the process at host:port and the user's name for it, or two empty strings.
 	PeerAt(address string) (process, name string)
 
-	// OutsideEffects returns a line for each call that application.effects.calls selects, oldest first.
-	OutsideEffects() []byte
+	// OutsideEffects returns a line for each call that the pattern of an effect selects, oldest first.
+	OutsideEffects(scenarios.CallPattern) []byte
 
 	// OutsideRefusals returns a sentence for each service and outside host whose calls get no answer.
 	OutsideRefusals() []string

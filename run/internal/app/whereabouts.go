@@ -83,6 +83,11 @@ func isKept(found []appnote.Located, id string, as appnote.Keeping) bool {
 func (a *App) gatherEvidence() whereabouts.Evidence {
 	ledger := a.reading.ledger
 	e := whereabouts.Evidence{Input: a.spec.Input, Topic: a.Plan.Workload.Topic, Healthy: ledger.First(), Listed: a.spec.DeadLetters != nil}
+	for _, in := range a.Inputs.Missing() {
+		if a.Inputs.HasSomeEffects(in.ID) {
+			e.Partial = append(e.Partial, in.ID)
+		}
+	}
 	if a.tracing.watcher != nil {
 		e.Trace = a.tracing.watcher.Trace()
 	}

@@ -14,7 +14,7 @@ func TestACallWithoutAnIDIsNoEffect(t *testing.T) {
 	plan.Workload.Application = &scenarios.Application{Calls: "POST pay.example"}
 	var inputs []string
 	l := newTestLedger(plan, func(n appnote.Note) { inputs = append(inputs, n.(appnote.Effect).Input) })
-	l.Listed(time.Time{}, []byte("POST pay.example/login\nPOST pay.example/charges producer-1-1\nPOST pay.example/charges producer-1-1\n"), true)
+	l.Listed("", time.Time{}, []byte("POST pay.example/login\nPOST pay.example/charges producer-1-1\nPOST pay.example/charges producer-1-1\n"), true)
 	if want := []string{"producer-1-1", "producer-1-1"}; !slices.Equal(inputs, want) {
 		t.Errorf("the effects are of %q, want %q", inputs, want)
 	}

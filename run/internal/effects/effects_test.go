@@ -32,11 +32,11 @@ func (tr *transcript) want(t *testing.T, lines ...string) {
 func TestListingsAreRecordedAsChanges(t *testing.T) {
 	var tr transcript
 	l := newTestLedger(planWith(history.EffectsExactlyOnce), tr.note)
-	l.Listed(time.Unix(0, 0), []byte("producer-1-1\r\n\n7|producer-1-2|paid"), false)
+	l.Listed("", time.Unix(0, 0), []byte("producer-1-1\r\n\n7|producer-1-2|paid"), false)
 	tr.want(t, "app-effect producer-1-1", "app-effect producer-1-2")
-	l.Listed(time.Unix(0, 0), nil, false)
+	l.Listed("", time.Unix(0, 0), nil, false)
 	tr.want(t)
-	l.Listed(time.Unix(0, 0), []byte("producer-1-2\nNULL\nproducer-1-2\n"), true)
+	l.Listed("", time.Unix(0, 0), []byte("producer-1-2\nNULL\nproducer-1-2\n"), true)
 	tr.want(t, "app-effect NULL", "app-effect producer-1-2", "app-effect-gone producer-1-1")
 }
 
@@ -44,7 +44,7 @@ func TestRedeliveryIsNoSecondEffect(t *testing.T) {
 	var tr transcript
 	l := newTestLedger(planWith(history.EffectsExactlyOnce), tr.note)
 	deliver := func(body, position string, attempts int, positioned bool) {
-		l.Delivered("out", workload.Delivery{Body: []byte(body), Position: position, Attempts: attempts}, positioned)
+		l.Delivered("", workload.Delivery{Body: []byte(body), Position: position, Attempts: attempts}, positioned)
 	}
 	deliver("for producer-1-1", "0/1", 1, true)
 	deliver("for producer-1-1", "0/1", 1, true)
@@ -69,9 +69,9 @@ func planWith(guarantee string) scenarios.Plan {
 func TestRecordIsOneEffectOfEachInputThatItNames(t *testing.T) {
 	const record = `{"key": "producer-1-1", "orders": ["producer-1-1", "producer-1-2"]}`
 	var tr transcript
-	newTestLedger(planWith(history.EffectsExactlyOnce), tr.note).Listed(time.Unix(0, 0), []byte(record), true)
+	newTestLedger(planWith(history.EffectsExactlyOnce), tr.note).Listed("", time.Unix(0, 0), []byte(record), true)
 	tr.want(t, "app-effect producer-1-1", "app-effect producer-1-2")
-	newTestLedger(planWith(history.EffectsExactlyOnce), tr.note).Delivered("out", workload.Delivery{Body: []byte(record), Position: "7"}, true)
+	newTestLedger(planWith(history.EffectsExactlyOnce), tr.note).Delivered("", workload.Delivery{Body: []byte(record), Position: "7"}, true)
 	tr.want(t, "app-effect producer-1-1 7", "app-effect producer-1-2 7")
 }
 
@@ -103,7 +103,7 @@ func TestSettled(t *testing.T) {
 		l := newTestLedger(planWith(test.guarantee), func(appnote.Note) {})
 		accept(l, "producer-1-1")
 		if !test.missing {
-			l.Listed(time.Unix(0, 0), []byte("producer-1-1"), false)
+			l.Listed("", time.Unix(0, 0), []byte("producer-1-1"), false)
 		}
 		got := never
 		for s := 0; s < 60 && got == never; s++ {
@@ -153,7 +153,7 @@ func TestDisappearanceHasTheTimeSinceWhichTheEffectIsMissing(t *testing.T) {
 	var last appnote.Note
 	l := newTestLedger(planWith(history.EffectsAtLeastOnce), func(n appnote.Note) { last = n })
 	for i, listing := range []string{"producer-1-1", "", "producer-1-1", "", "", ""} {
-		l.Listed(time.Unix(int64(i), 0), []byte(listing), i == 5)
+		l.Listed("", time.Unix(int64(i), 0), []byte(listing), i == 5)
 	}
 	if last != (appnote.EffectGone{Input: "producer-1-1", MissingFor: 2e9}) {
 		t.Errorf("got %+v", last)

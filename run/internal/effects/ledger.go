@@ -3,18 +3,18 @@
 // and decides when no further effect is to be expected. It checks no properties.
 //
 //	ledger := effects.NewLedger(plan, record, note)
-//	ledger.Listed(now, output, false)        // notes the new effects
+//	ledger.Listed(name, now, output, false)    // notes the new effects
 //	if ledger.Settled(now, backlog) { … }
 package effects
 
 import (
 	"bytes"
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/run/internal/inputs"
 	"pestle/scenarios"
@@ -32,17 +32,12 @@ type Ledger struct {
 	drain        time.Duration // time for which a missing effect is awaited
 	watch        time.Duration // time for which a late repeat is awaited
 	repeatsCount bool
-	callsOnly    bool // the records are outgoing calls, which need not belong to an input
 	note         func(appnote.Note)
 
-	effects    int    // the number of effects found
-	first      string // see First
-	copies     map[effect]int
-	absentFrom map[effect]time.Time // since when the listings have had fewer copies than before
-	positions  map[placed]bool
-	inputs     *inputs.Record // the run's, which the Ledger only reads
-
-	repeatsHidden bool // a record of the listing has gained an input
+	effects int                // the number of effects found
+	first   string             // see First
+	sources map[string]*source // by the name of the effect
+	inputs  *inputs.Record     // the run's, which the Ledger only reads
 
 	returned map[string]string // the input of each id that the service has returned; nil if the plan has no such ids
 	searched []string          // those of the ids that count anywhere in a record
@@ -58,6 +53,17 @@ type Ledger struct {
 	earlier       int64 // the backlog before them
 	repeatsWaited bool  // the late repeats that count have had their full wait
 	givenUp       bool
+}
+
+// source is what has been found of one of the effects that each input must have.
+type source struct {
+	scenarios.Effect
+	copies     map[effect]int
+	absentFrom map[effect]time.Time // since when the listings have had fewer copies than before
+	positions  map[placed]bool
+
+	mayRepeat     bool // only other effects are checked for repeats
+	repeatsHidden bool // a record of the listing has gained an input
 }
 
 // effect identifies the effects of one input or, with an empty id, the effects with one text.
@@ -81,9 +87,15 @@ type Backlog struct {
 func NewLedger(plan scenarios.Plan, record *inputs.Record, note func(appnote.Note)) *Ledger {
 	a := plan.Workload.Application
 	l := &Ledger{
-		input: a.Input, repeatsCount: plan.RepeatsCount(), callsOnly: a.Calls != "", note: note,
+		input: a.Input, repeatsCount: plan.RepeatsCount(), note: note,
 		recovery: time.Duration(plan.Phases.Recovery), lease: time.Duration(plan.Workload.MsgTimeout), drain: time.Duration(plan.Phases.DrainWithin),
-		copies: map[effect]int{}, positions: map[placed]bool{}, inputs: record, absentFrom: map[effect]time.Time{},
+		sources: map[string]*source{}, inputs: record,
+	}
+	for _, e := range plan.Effects() {
+		l.sources[e.Name] = &source{
+			Effect: e, mayRepeat: e.Guarantee == history.EffectsAtLeastOnce && a.Guarantee != e.Guarantee,
+			copies: map[effect]int{}, absentFrom: map[effect]time.Time{}, positions: map[placed]bool{},
+		}
 	}
 	if a.ReturnsID() {
 		l.returned = map[string]string{}
@@ -122,79 +134,91 @@ func quote(text []byte) string {
 	return strings.ToValidUTF8(string(bytes.TrimSpace(text[:min(len(text), quotedBytes)])), "?")
 }
 
-func (l *Ledger) found(e effect, d workload.Delivery) {
+func (l *Ledger) found(s *source, e effect, d workload.Delivery) {
 	l.effects++
-	l.first = cmp.Or(l.first, e.id)
-	l.copies[e]++
+	s.copies[e]++
+	if l.first == "" && !l.Awaits(e.id) {
+		l.first = e.id
+	}
 	l.changed = true
-	l.note(appnote.Effect{Input: e.id, Text: e.text, Broker: d.Target, Position: d.Position, Deliveries: d.Attempts})
+	l.note(appnote.Effect{Name: s.Name, Input: e.id, Text: e.text, Broker: d.Target, Position: d.Position, Deliveries: d.Attempts})
 }
 
 // Effects returns the number of effects that have been found.
 func (l *Ledger) Effects() int { return l.effects }
 
-// Listed records the effects in a complete listing of the store that earlier listings did not
-// have. If it is the last listing, Listed also records those that have disappeared.
-func (l *Ledger) Listed(now time.Time, output []byte, last bool) {
-	listed := make(map[effect]int, len(l.copies))
+// Listed records what a complete listing of the effect with a name has, and earlier listings did
+// not. If it is the last listing, Listed also records those that have disappeared.
+func (l *Ledger) Listed(name string, now time.Time, output []byte, last bool) {
+	s := l.sources[name]
+	listed := make(map[effect]int, len(s.copies))
 	for line := range bytes.Lines(output) {
 		inLine := l.effectsIn(line)
-		l.noteGrowingRecord(inLine, listed)
+		l.noteGrowingRecord(s, inLine, listed)
 		for _, e := range inLine {
-			if l.callsOnly && e.id == "" {
+			if s.Calls != "" && e.id == "" { // an outgoing call need not belong to an input
 				continue
 			}
-			if listed[e]++; listed[e] > l.copies[e] {
-				l.found(e, workload.Delivery{})
+			if listed[e]++; listed[e] > s.copies[e] {
+				l.found(s, e, workload.Delivery{})
 			}
 		}
 	}
-	for e, copies := range l.copies {
+	for e, copies := range s.copies {
 		if listed[e] >= copies {
-			delete(l.absentFrom, e)
-		} else if l.absentFrom[e].IsZero() {
-			l.absentFrom[e] = now
+			delete(s.absentFrom, e)
+		} else if s.absentFrom[e].IsZero() {
+			s.absentFrom[e] = now
 		}
 	}
 	if !last {
 		return
 	}
-	for _, e := range slices.SortedFunc(maps.Keys(l.copies), func(a, b effect) int { return strings.Compare(a.id, b.id) }) {
-		for ; e.id != "" && l.copies[e] > listed[e]; l.copies[e]-- {
-			l.note(appnote.EffectGone{Input: e.id, MissingFor: int64(now.Sub(l.absentFrom[e]))})
+	for _, e := range slices.SortedFunc(maps.Keys(s.copies), func(a, b effect) int { return strings.Compare(a.id, b.id) }) {
+		for ; e.id != "" && s.copies[e] > listed[e]; s.copies[e]-- {
+			l.note(appnote.EffectGone{Name: s.Name, Input: e.id, MissingFor: int64(now.Sub(s.absentFrom[e]))})
 		}
 	}
 }
 
+// CommandKey returns the scenario key of an effect's command, as --set takes it.
+func CommandKey(e scenarios.Effect) string {
+	if e.Name == "" {
+		return "application.effects.command"
+	}
+	return "application.effects." + e.Name + ".command"
+}
+
 // noteGrowingRecord notes once that a record has gained an input, as an array of all effects does. An id
 // counts once in a record, so such a listing cannot show a repeat. listed counts the earlier records.
-func (l *Ledger) noteGrowingRecord(record []effect, listed map[effect]int) {
-	if l.repeatsHidden || len(record) < 2 {
+func (l *Ledger) noteGrowingRecord(s *source, record []effect, listed map[effect]int) {
+	if s.repeatsHidden || s.mayRepeat || len(record) < 2 {
 		return
 	}
-	isOld := func(e effect) bool { return listed[e] < l.copies[e] }
-	isNew := func(e effect) bool { return l.copies[e] == 0 }
+	isOld := func(e effect) bool { return listed[e] < s.copies[e] }
+	isNew := func(e effect) bool { return s.copies[e] == 0 }
 	if slices.ContainsFunc(record, isOld) && slices.ContainsFunc(record, isNew) {
-		l.repeatsHidden = true
+		s.repeatsHidden = true
 		l.note(appnote.Caveat{
 			Kind: appnote.RepeatsHidden,
-			Text: "One line of the effects keeps gaining inputs, so it cannot show a repeat. Make application.effects.command print one effect on each line.",
+			Text: "One line of the effects keeps gaining inputs, so it cannot show a repeat. Make " + CommandKey(s.Effect) + " print one effect on each line.",
 		})
 	}
 }
 
-// Delivered records a message of the output topic, unless it may be a redelivery. positioned
+// Delivered records a message in the topic of the effect with a name, unless it may be a redelivery. positioned
 // says whether the broker gave the message its position. If the publisher did, equal positions
 // prove nothing, and only the number of attempts shows a redelivery.
-func (l *Ledger) Delivered(topic string, d workload.Delivery, positioned bool) {
-	for _, e := range l.effectsOf(topic, d, positioned) {
+func (l *Ledger) Delivered(name string, d workload.Delivery, positioned bool) {
+	s := l.sources[name]
+	for _, e := range l.effectsOf(s.Output, d, positioned) {
 		if !positioned {
-			if l.copies[e] == 0 || d.Attempts <= 1 {
-				l.found(e, workload.Delivery{Attempts: d.Attempts})
+			if s.copies[e] == 0 || d.Attempts <= 1 {
+				l.found(s, e, workload.Delivery{Attempts: d.Attempts})
 			}
-		} else if at := (placed{e, d.Position}); !l.positions[at] {
-			l.positions[at] = true
-			l.found(e, d)
+		} else if at := (placed{e, d.Position}); !s.positions[at] {
+			s.positions[at] = true
+			l.found(s, e, d)
 		}
 	}
 }
@@ -288,8 +312,15 @@ func (l *Ledger) ListedAsDead(ids []string) {
 	}
 }
 
-// Awaits reports whether an input has had no effect yet. It reports false for "".
-func (l *Ledger) Awaits(id string) bool { return id != "" && l.copies[effect{id: id}] == 0 }
+// Awaits reports whether an input still lacks one of its effects. It reports false for "".
+func (l *Ledger) Awaits(id string) bool {
+	for _, s := range l.sources {
+		if id != "" && s.copies[effect{id: id}] == 0 {
+			return true
+		}
+	}
+	return false
+}
 
 // SteadyFor returns for how long Settled has seen no change of the effects or the backlog.
 func (l *Ledger) SteadyFor(now time.Time) time.Duration {
@@ -321,7 +352,7 @@ func (l *Ledger) MissingIn(text []byte) (ids []string) {
 	return ids
 }
 
-// First returns the first input that had an effect, or "".
+// First returns the first input that had all its effects, or "".
 func (l *Ledger) First() string { return l.first }
 
 // SoughtIn is like MissingIn, but also returns First. A place that has that input is not only for failed work.

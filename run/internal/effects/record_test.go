@@ -9,7 +9,11 @@ import (
 
 // newTestLedger returns a Ledger whose notes reach its record of inputs, as they do in a run.
 func newTestLedger(plan scenarios.Plan, note func(appnote.Note)) *Ledger {
-	record := inputs.New()
+	var names []string
+	for _, e := range plan.Effects() {
+		names = append(names, e.Name)
+	}
+	record := inputs.New(names...)
 	return NewLedger(plan, record, func(n appnote.Note) {
 		line := history.AppNote(n)
 		record.Observe(1, &line)

@@ -23,7 +23,7 @@ func TestARecordThatGainsInputsHidesRepeats(t *testing.T) {
 			}
 		}
 		for listing := range strings.SplitSeq(strings.ReplaceAll(listings, "#", "producer-1-"), "|") {
-			l.Listed(time.Time{}, []byte(listing), false)
+			l.Listed("", time.Time{}, []byte(listing), false)
 		}
 		if caveats != want {
 			t.Errorf("%q: got %d caveats, want %d", listings, caveats, want)

@@ -17,19 +17,20 @@ type Input struct {
 	Number    int // its position among the first sends, from 1
 	SentAt    int64
 	HandledAt int64    // when an instance last took it up
-	EffectAt  int64    // when its first effect was found; 0 until then
+	EffectAt  int64    // when it first had all its effects; 0 until then
 	Handlers  []string // the instances that have taken it up
-	Effects   int
+	Effects   int      // 0 until it has had all its effects, then 1, and one more for each later one
 	Accepted  bool
 	Dead      bool // it has been read back from a place that keeps failed work
 	MayBeDead bool // it seems to be in such a place, which cannot be read
 	GivenUp   bool // it has had its full wait in vain
 }
 
-// Undone reports whether the input has neither had an effect nor been set aside.
+// Undone reports whether the input has neither had all its effects nor been set aside.
 func (in *Input) Undone() bool { return in.Effects == 0 && !in.Dead }
 
-// Record holds all inputs of a run. The zero value is not usable; call New.
+// Record holds all inputs of a run. If the service has several effects, an input counts as having an effect
+// only once it has had each of them. The zero value is not usable; call New.
 type Record struct {
 	Sent           int   // the number of inputs
 	Done           int   // the number of inputs with an effect
@@ -40,15 +41,31 @@ type Record struct {
 
 	byID    map[string]*Input
 	sentBy  map[string]int
-	early   map[string]int // the effects that were seen before the line with their input's send
+	names   []string            // of the effects that each input must have
+	unseen  []string            // those of the names that no effect has had
+	lacking map[string][]string // by the id of an input with some of its effects, the names of the others
+	early   map[string][]string // by id, the names of the effects that were seen before the line with their input's send
 	latest  *Input
 	missing []*Input
 }
 
-// New returns an empty Record.
-func New() *Record {
-	return &Record{byID: map[string]*Input{}, sentBy: map[string]int{}, early: map[string]int{}}
+// New returns an empty Record for a service whose effects have the given names. Without any, it has one
+// effect with the name "".
+func New(effects ...string) *Record {
+	if len(effects) == 0 {
+		effects = []string{""}
+	}
+	return &Record{
+		byID: map[string]*Input{}, sentBy: map[string]int{},
+		names: effects, unseen: effects, lacking: map[string][]string{}, early: map[string][]string{},
+	}
 }
+
+// Unseen returns the names of the effects that have not been found for any input.
+func (r *Record) Unseen() []string { return slices.Clone(r.unseen) }
+
+// HasSomeEffects reports whether the input with an id has had one of its effects, but not all.
+func (r *Record) HasSomeEffects(id string) bool { return r.lacking[id] != nil }
 
 // Get returns the input with an id, or nil.
 func (r *Record) Get(id string) *Input { return r.byID[id] }
@@ -78,11 +95,15 @@ func (r *Record) Awaited() []*Input {
 // Observe takes in a line of the history.
 func (r *Record) Observe(now int64, e *history.Event) {
 	in := r.byID[e.ID]
+	effect, isEffect := e.AppNote().(appnote.Effect)
+	if isEffect {
+		r.unseen = without(r.unseen, effect.Name)
+	}
 	switch {
 	case in == nil && e.Ev == history.Attempt:
 		r.add(now, e.Src, e.ID)
-	case in == nil && e.What == history.NoteEffect:
-		r.early[e.ID]++
+	case in == nil && isEffect:
+		r.early[e.ID] = append(r.early[e.ID], effect.Name)
 	case in == nil:
 	case e.Ev == history.Ack && !in.Accepted:
 		r.accept(in)
@@ -95,10 +116,10 @@ func (r *Record) add(now int64, producer, id string) {
 	r.Sent++
 	r.sentBy[producer]++
 	r.ActiveAt = now
-	r.latest = &Input{ID: id, Number: r.Sent, SentAt: now, Effects: r.early[id]}
+	r.latest = &Input{ID: id, Number: r.Sent, SentAt: now}
 	r.byID[id] = r.latest
-	if r.latest.Effects > 0 {
-		r.finish(now, r.latest)
+	for _, name := range r.early[id] {
+		r.addEffect(now, r.latest, name)
 	}
 }
 
@@ -124,15 +145,34 @@ func (r *Record) observeNote(now int64, in *Input, note appnote.Note) {
 	case appnote.Undecided:
 		in.GivenUp = false
 	case appnote.Effect:
-		in.Effects++
-		if in.Effects == 1 {
-			r.finish(now, in)
-		}
+		r.addEffect(now, in, n.Name)
 	}
 }
 
-// finish records the first effect of an input.
+// addEffect records an effect with a name.
+func (r *Record) addEffect(now int64, in *Input, name string) {
+	if in.Effects > 0 {
+		in.Effects++
+		return
+	}
+	lacking, hasSome := r.lacking[in.ID]
+	if !hasSome {
+		lacking = r.names
+	}
+	r.lacking[in.ID] = without(lacking, name)
+	if len(r.lacking[in.ID]) == 0 {
+		delete(r.lacking, in.ID)
+		r.finish(now, in)
+	}
+}
+
+func without(names []string, name string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(each string) bool { return each == name })
+}
+
+// finish records that an input has had all its effects.
 func (r *Record) finish(now int64, in *Input) {
+	in.Effects = 1
 	in.EffectAt = now
 	r.EffectAt = now
 	r.ActiveAt = now

@@ -34,3 +34,28 @@ func TestWhichInputsAreAwaited(t *testing.T) {
 		}
 	}
 }
+
+func TestAnInputIsDoneWhenItHasAllItsEffects(t *testing.T) {
+	const id = "producer-1-1"
+	sent := history.Event{Ev: history.Attempt, ID: id}
+	row := history.AppNote(appnote.Effect{Name: "row", Input: id})
+	mail := history.AppNote(appnote.Effect{Name: "mail", Input: id})
+	for name, test := range map[string]struct {
+		lines []history.Event
+		want  int
+	}{
+		"one effect":           {[]history.Event{sent, row}, 0},
+		"one effect twice":     {[]history.Event{sent, row, row}, 0},
+		"both":                 {[]history.Event{sent, row, row, mail}, 1},
+		"one before its send":  {[]history.Event{mail, sent, row}, 1},
+		"a repeat after those": {[]history.Event{sent, row, mail, row}, 2},
+	} {
+		record := New("row", "mail")
+		for _, line := range test.lines {
+			record.Observe(1, &line)
+		}
+		if got := record.Get(id).Effects; got != test.want {
+			t.Errorf("%s: the input counts %d effects, want %d", name, got, test.want)
+		}
+	}
+}

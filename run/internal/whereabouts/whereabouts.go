@@ -41,6 +41,7 @@ type Evidence struct {
 	Input    workload.Input
 	Topic    string             // the topic that gets the inputs
 	Healthy  string             // the first input that had its effect, or ""
+	Partial  []string           // the inputs that have some of their effects, which may look like entries of a queue
 	Found    []systems.Location // the places of those inputs, and of Healthy
 	Searched []string           // the peers and files that were read in full, as in Sign.Where
 	Listed   bool               // the scenario lists the dead letters, which settles every doubt
@@ -49,6 +50,9 @@ type Evidence struct {
 // Judge returns a note for each place that has an input, or may have it.
 func (e Evidence) Judge() (notes []appnote.Located) {
 	for _, l := range e.Found {
+		if slices.Contains(e.Partial, l.Input) && e.hasHealthy(l) { // it is an effect, or as common as one
+			continue
+		}
 		note := appnote.Located{Input: l.Input, Where: l.Where, As: e.keeping(l)}
 		if note.As == appnote.Unread {
 			note.Where = "a record of unknown form in " + l.Where
@@ -88,14 +92,18 @@ func (e Evidence) keeping(l systems.Location) appnote.Keeping {
 	return appnote.Recorded
 }
 
+// hasHealthy reports whether the place of a location also has the input that is known to be done.
+func (e Evidence) hasHealthy(l systems.Location) bool {
+	return slices.ContainsFunc(e.Found, func(o systems.Location) bool { return o.Input == e.Healthy && o.Where == l.Where })
+}
+
 // varyingPart matches the number or id of a job in a name.
 var varyingPart = regexp.MustCompile(`[0-9a-f-]{8,}|[0-9]+`)
 
 // isRoute reports whether a place also gets inputs that have not failed, or owes its name to one that
 // does, as payment.failed:processing may.
 func (e Evidence) isRoute(l systems.Location) bool {
-	hasHealthy := func(o systems.Location) bool { return o.Input == e.Healthy && o.Where == l.Where }
-	if slices.ContainsFunc(e.Found, hasHealthy) {
+	if e.hasHealthy(l) {
 		return true
 	}
 	name := varyingPart.ReplaceAllString(l.Name, "0")

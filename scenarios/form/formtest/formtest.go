@@ -75,6 +75,8 @@ func Mappings(table form.Table) []Mapping {
 	all := []Mapping{mapping("Top level", "")}
 	for _, k := range table {
 		switch {
+		case k.OrList:
+			all = append(all, mapping("`"+k.Path+"`", k.Path), mapping("`"+k.Path+"`: each item", k.Path+"[]"))
 		case k.Shape == form.Map, k.Mapping != "":
 			all = append(all, mapping("`"+k.Path+"`", k.Path))
 		case k.Shape == form.List:
@@ -104,6 +106,9 @@ func WriteKeys(b *bytes.Buffer, keys []form.Key) {
 func Briefly(k form.Key) string {
 	switch k.Shape {
 	case form.Map:
+		if k.OrList {
+			return fmt.Sprintf("mapping, or list of %d..%d mappings, see below", k.Lo, k.Hi)
+		}
 		return "mapping, see below"
 	case form.List:
 		return fmt.Sprintf("list of %d..%d mappings, see below", k.Lo, k.Hi)

@@ -7,5 +7,7 @@ application:
   group: billing
   input: '{"id": "{id}", "account": "{key}", "amount": 5}'
   prepare: [python3, sql.py, "{data}/app.db", PRAGMA journal_mode=WAL, "CREATE TABLE invoices (id PRIMARY KEY)"]
-  effects: {topic: invoiced}
+  effects:
+    - {name: invoice, command: [python3, sql.py, "{data}/app.db", SELECT id FROM invoices], guarantee: exactly-once}
+    - {name: announcement, topic: invoiced}
 faults: standard
