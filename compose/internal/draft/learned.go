@@ -10,6 +10,7 @@ import (
 
 	"pestle/compose/internal/learn"
 	"pestle/history"
+	"pestle/scenarios"
 	"pestle/systems/catalog"
 	"pestle/systems/target"
 )
@@ -20,7 +21,8 @@ import (
 type Learned struct {
 	Handlers []LearnedHandler `json:"handlers"`
 	Effect   string           `json:"effect"`
-	Returns  string           `json:"returns,omitempty"` // the field of the answer whose id the effect has
+	Further  []string         `json:"further_effects,omitempty"` // the effects that are checked beside it
+	Returns  string           `json:"returns,omitempty"`         // the field of the answer whose id the effect has
 	Others   []string         `json:"other_effects,omitempty"`
 }
 
@@ -37,6 +39,9 @@ func (l *Lesson) Draft(path learn.Path) (*Draft, error) {
 	d := l.draft
 	l.chooseTarget(path)
 	d.Learned = &Learned{Effect: path.Effect.What, Returns: path.Effect.Returns, Others: path.Others}
+	for _, e := range path.Further {
+		d.Learned.Further = append(d.Learned.Further, e.What)
+	}
 	for _, h := range path.Handlers {
 		d.Learned.Handlers = append(d.Learned.Handlers, LearnedHandler{Service: h.Service, Queue: h.Queue, Peers: h.Peers, Steps: h.Steps})
 		d.Application = h.Service
@@ -59,10 +64,18 @@ func handlersOf(path learn.Path) (services []string) {
 	return services
 }
 
+// listersOf returns the service in which each effect is listed, or "" for one that needs none.
+func listersOf(path learn.Path) (services []string) {
+	for _, e := range path.Effects() {
+		services = append(services, e.Service)
+	}
+	return services
+}
+
 // chooseTarget makes the queue the target if Pestle has an adapter for it. Otherwise there is no target.
 func (l *Lesson) chooseTarget(path learn.Path) {
 	d := l.draft
-	needsLogin := d.chosen.Has(path.Effect.Service) && d.Auth.PasswordEnv != ""
+	needsLogin := slices.ContainsFunc(listersOf(path), d.chosen.Has) && d.Auth.PasswordEnv != ""
 	if l.Task.Example.Topic != "" || path.Effect.Topic.Topic != "" || needsLogin {
 		return
 	}
@@ -95,6 +108,7 @@ func (l *Lesson) scenario(path learn.Path) string {
 	for _, line := range slices.Concat(l.serviceKeys(path), l.declarationKeys(path), l.inputKeys(path), effectKeys(path)) {
 		b.WriteString("  " + line + "\n")
 	}
+	b.WriteString("  promises: {bad-input: [no-loss, recovery]}   # a malformed input must not harm the others\n")
 	return b.String() + l.phaseKeys() + "\nfaults: standard\n"
 }
 
@@ -137,7 +151,7 @@ func (l *Lesson) serviceKeys(path learn.Path) (lines []string) {
 	for _, service := range l.started {
 		isCalled := slices.ContainsFunc(path.Handlers, func(h learn.Handler) bool { return slices.Contains(h.Peers, service) })
 		keepsData := d.isStore(service) || l.isBroker(service) // any other peer is only cut off, because it may keep nothing on disk
-		if (isCalled || service == path.Effect.Service) && keepsData && !slices.Contains(d.needed(), service) {
+		if (isCalled || slices.Contains(listersOf(path), service)) && keepsData && !slices.Contains(d.needed(), service) {
 			stores = append(stores, service)
 		}
 	}
@@ -198,22 +212,43 @@ func oneLine(text string) string { return strings.NewReplacer("\r", "", "\n", " 
 
 // effectKeys returns the lines that say where the effects are, and how often an input may have one.
 func effectKeys(path learn.Path) []string {
-	e := path.Effect
-	lines := []string{"effects:   # " + oneLine(e.What)}
+	if len(path.Further) == 0 {
+		e := path.Effect
+		return slices.Concat([]string{"effects:   # " + oneLine(e.What)}, placeKeys(e, "  "), []string{guaranteeKey(e)})
+	}
+	const indent = "    "
+	lines := []string{"effects:   # each input must have all of them"}
+	for _, e := range path.Effects() {
+		lines = append(lines, "  - name: "+scalar(e.Name)+"   # "+oneLine(e.What))
+		lines = append(lines, placeKeys(e, indent)...)
+		lines = append(lines, indent+guaranteeKey(e))
+	}
+	return lines
+}
+
+// placeKeys returns the indented lines that say where an effect is.
+func placeKeys(e learn.Effect, indent string) (lines []string) {
 	for _, pair := range pairs("service", e.Service, "calls", e.Calls, "topic", e.Topic.Topic, "subject", e.Topic.Subject, "queue", e.Topic.Queue) {
-		lines = append(lines, "  "+pair)
+		lines = append(lines, indent+pair)
 	}
 	if e.Command != nil {
-		last := len(e.Command) - 1
-		lines = append(lines, "  command: "+strings.Replace(list(e.Command), ", "+scalar(e.Command[last])+"]", ",\n      "+scalar(e.Command[last])+"]", 1))
+		last := scalar(e.Command[len(e.Command)-1]) + "]"
+		lines = append(lines, indent+"command: "+strings.Replace(list(e.Command), ", "+last, ",\n    "+indent+last, 1))
 	}
-	if e.Once {
-		return append(lines, "guarantee: "+history.EffectsOncePerCopy+"   # with "+history.EffectsAtLeastOnce+", the call may be repeated")
+	return lines
+}
+
+// guaranteeKey returns the line that says how often an input may have an effect.
+func guaranteeKey(e learn.Effect) string {
+	switch {
+	case e.Once:
+		return "guarantee: " + history.EffectsOncePerCopy + "   # with " + history.EffectsAtLeastOnce + ", the call may be repeated"
+	case scenarios.CallPattern(e.Calls).IsMail():
+		return "guarantee: " + history.EffectsAtLeastOnce + "   # any sender repeats a mail after a lost reply"
+	case e.Single:
+		return "guarantee: " + history.EffectsAtLeastOnce + "   # this listing cannot show a repeat, so a stricter guarantee would test nothing"
 	}
-	if e.Single {
-		return append(lines, "guarantee: "+history.EffectsAtLeastOnce+"   # this listing cannot show a repeat, so a stricter guarantee would test nothing")
-	}
-	return append(lines, "guarantee: "+history.EffectsAtLeastOnce+"   # with "+history.EffectsExactlyOnce+", a repeated effect fails too")
+	return "guarantee: " + history.EffectsAtLeastOnce + "   # with " + history.EffectsExactlyOnce + ", a repeated effect fails too"
 }
 
 // describe writes the path with a function that prints labelled lines. l may be nil.
@@ -235,6 +270,9 @@ func (l *Learned) describe(row func(label string, lines ...string)) {
 		effect += ", with the id from the answer's field " + l.Returns
 	}
 	row("effect", effect)
+	for _, further := range l.Further {
+		row("effect", further)
+	}
 	if len(l.Others) > 0 {
 		row("not checked", l.Others...)
 	}

@@ -103,3 +103,23 @@ func TestAMigrationAndAnEarlyEffectReachTheScenario(t *testing.T) {
 		}
 	}
 }
+
+func TestALearnedScenarioListsSeveralEffects(t *testing.T) {
+	l, err := newTestLesson(t, "curl -d {id} api:8000/orders")
+	if err != nil {
+		t.Fatal(err)
+	}
+	d, err := l.Draft(learn.Path{
+		Effect:   learn.Effect{Name: "charges", What: "a call", Calls: "POST bank.example/charges", Once: true},
+		Further:  []learn.Effect{{Name: "row", What: "a row", Service: "db", Command: []string{"list", "all"}}, {Name: "mail", What: "a mail", Calls: "MAIL *"}},
+		Handlers: []learn.Handler{{Service: "api"}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"- name: charges   # a call", "      guarantee: once-per-copy", "- name: mail", "stores: [db]", "bad-input: [no-loss, recovery]"} {
+		if !strings.Contains(string(d.Text), want) {
+			t.Errorf("the scenario lacks %q:\n%s", want, d.Text)
+		}
+	}
+}

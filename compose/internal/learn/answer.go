@@ -64,9 +64,9 @@ func withoutEarly(list []Effect) []Effect {
 	return slices.DeleteFunc(slices.Clone(list), func(e Effect) bool { return e.Early })
 }
 
-// chooseBySteps returns the best effect whose first write follows the answer, or else the first one.
+// preferLateBySteps returns the checks of the effects whose first write follows the answer, or else all.
 // Quick work is done before a store can be read, but a tracer still sees the order.
-func chooseBySteps(checks []check, t *trace, steps []appnote.Step) Effect {
+func preferLateBySteps(checks []check, steps []appnote.Step) (late []check) {
 	answer := len(steps)
 	for i, s := range steps {
 		if s.Medium == appnote.Caller {
@@ -77,12 +77,15 @@ func chooseBySteps(checks []check, t *trace, steps []appnote.Step) Effect {
 		first := slices.IndexFunc(steps, c.isNamedIn)
 		// A worker may read a record whose write did not show its name.
 		isWrittenLater := first > answer && (c.Calls != "" || !readingCommand.MatchString(steps[first].Sample))
-		if isWrittenLater && c.holds(t) {
+		if isWrittenLater {
 			c.Early = false
-			return c.Effect
+			late = append(late, c)
 		}
 	}
-	return checks[0].Effect
+	if late == nil {
+		return checks
+	}
+	return late
 }
 
 var readingCommand = regexp.MustCompile(`(?i)\b(select|[hm]?get|hgetall|hmget|exists)\b`)

@@ -191,10 +191,7 @@ func (f *follower) explore(ctx context.Context, within time.Duration) (t *trace,
 
 // timeForMore returns how long to wait for a further stage of the work, given its best effect so far.
 func timeForMore(best Effect) time.Duration {
-	switch {
-	case best.rank == rankCall: // nothing would be preferred to it
-		return idleSample
-	case best.rank >= rankMessage: // that is rarely the end of the work
+	if best.rank >= rankMessage { // that is rarely the end of the work
 		return 3 * quietTime
 	}
 	return quietTime
@@ -207,7 +204,7 @@ func withHeld(workers []string) string {
 	return " of " + strings.Join(workers, ", ")
 }
 
-// confirm sends one more input, and returns the path with the best effect that it has again.
+// confirm sends one more input, and returns the path with the effects that it has again.
 func (f *follower) confirm(ctx context.Context, found []Effect) (Path, error) {
 	f.world.Progress("checking " + found[0].What + " with a further input")
 	f.world.BeginSample()
@@ -221,7 +218,8 @@ func (f *follower) confirm(ctx context.Context, found []Effect) (Path, error) {
 		return Path{}, err
 	}
 	best := -1
-	for end := f.world.Now().Add(patience[len(patience)-1]); best != 0 && f.world.Now().Before(end); {
+	isComplete := func() bool { return best == 0 && allHold(companions(checks, checks[0].Effect), t) }
+	for end := f.world.Now().Add(patience[len(patience)-1]); !isComplete() && f.world.Now().Before(end); {
 		if err := f.pause(ctx, readEvery); err != nil {
 			return Path{}, err
 		}
@@ -241,12 +239,19 @@ func (f *follower) confirm(ctx context.Context, found []Effect) (Path, error) {
 	f.world.EndSample(t.id)
 	steps := f.world.Steps()
 	p := Path{IDForm: f.idForm, Handlers: f.handlers(steps), Effect: checks[best].Effect}
+	t.readings = append(t.readings[:1], reading{calls: f.world.Calls()})
+	others := slices.DeleteFunc(checks[best+1:], func(c check) bool { return !c.holds(t) })
+	checks = append([]check{checks[best]}, others...)
 	if p.Effect.Early {
-		t.readings = append(t.readings[:1], reading{calls: f.world.Calls()})
-		p.Effect = chooseBySteps(checks[best:], t, steps)
+		checks = preferLateBySteps(checks, steps)
+		p.Effect = checks[0].Effect
 	}
+	for _, c := range companions(checks, p.Effect) {
+		p.Further = append(p.Further, c.Effect)
+	}
+	p.nameEffects()
 	for _, e := range found {
-		if e.What != p.Effect.What && e.rank != rankMessage && !slices.Contains(p.Others, e.What) {
+		if !hasEffect(p.Effects(), e) && e.rank != rankMessage && !slices.Contains(p.Others, e.What) {
 			p.Others = append(p.Others, e.What)
 		}
 	}

@@ -46,7 +46,7 @@ func (m mark) keyEffect(h history) (e Effect, found bool) {
 		return e, false
 	}
 	pattern := m.pattern(r.fields[fieldKey])
-	e = Effect{What: "an entry of the " + r.table + " " + pattern + " in " + r.store.Service, Service: r.store.Service, rank: rankKey}
+	e = Effect{What: "an entry of the " + r.table + " " + pattern + " in " + r.store.Service, Service: r.store.Service, rank: rankKey, expires: life >= 0}
 	if r.table == "string" {
 		e.What = "a key " + pattern + " in " + r.store.Service
 	}

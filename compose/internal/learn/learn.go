@@ -74,7 +74,8 @@ type Path struct {
 	Topic    string // the topic to which the example was published, which the services may have named
 	Handlers []Handler
 	Effect   Effect
-	Others   []string // describes the further effects that were seen
+	Further  []Effect // the effects that accompany it, and that a further input had too
+	Others   []string // describes the effects that were seen, but are not to be checked
 }
 
 // Handler is a service that does a part of the work.
@@ -88,6 +89,7 @@ type Handler struct {
 
 // Effect says where the result of an input is. Exactly one of Command, Calls and Topic is set.
 type Effect struct {
+	Name    string // for a list of effects in a scenario
 	What    string // a noun phrase
 	Returns string // the field of the answer whose id the effect has, or "" if it has the input's
 	Once    bool   // a repeat would do harm outside the project
@@ -99,10 +101,11 @@ type Effect struct {
 	Calls   string
 	Topic   target.Names
 
-	rank   int    // lower for an effect that says more about the work
-	failed bool   // it only shows that a job library has given the work up
-	peer   string // the store or the outside host that has it
-	label  string // the name of its table, or the fixed start of its key
+	rank    int    // lower for an effect that says more about the work
+	failed  bool   // it only shows that a job library has given the work up
+	expires bool   // it is a key with a time to live
+	peer    string // the store or the outside host that has it
+	label   string // the name of its table, or the fixed start of its key
 }
 
 // The ranks of effects.
