@@ -11,6 +11,7 @@ application:
   input: "order {id}"
   effects:
     command: ["{data}/orders", "{data}/orders.txt"] # prints each stored order
+  promises: {bad-input: [no-loss, recovery]} # a malformed input must not harm the others
 
 workload: {topic: orders}
 
