@@ -49,6 +49,8 @@ const (
 	NoteAppImpaired  = "app-impaired"   // Size connections or files of the instance Target have a fault, unless Text says why that is impossible
 	NoteAppRestored  = "app-restored"   // the instance Target has no such fault any more; TCP would have ended a silence after Defer ns, if that is set
 	NoteAppErrorStep = "app-error-step" // write number Try after a failed call is one that only a failure causes; it is named Text, and Size is 1 if it contains the input or records it as failed
+	NoteAppAttempted = "app-attempted"  // the instance Target has tried the input ID, whose call was made to fail again; without ID, it has read a malformed input
+	NoteAppWatched   = "app-watched"    // those attempts were counted for Defer ns, and a valid input can now succeed; of the Size inputs that were sent meanwhile, Held had to wait; Try is 1 if the input has had its effect all the same
 	NoteAppHung      = "app-hung"       // the application did not work during a silence of Defer ns, which hit the instance Target and the input ID if these are known, and went on after a reset
 )
 
@@ -112,7 +114,7 @@ const (
 // Values of Event.What in the notes about the clock of a run that skips idle time.
 const (
 	NoteAppClock   = "app-clock"    // Defer ns have been skipped so far, and Size jumps have made a short timer late, Attempts of them one of the application's, and Held of those only its polls; Batch counts all jumps; Text says why no more time is skipped, if that is so
-	NoteAppWaitCut = "app-wait-cut" // the long wait Pos, which is outage, hold, recovery or drain, was ended after Defer ns instead of Size s; Text says why
+	NoteAppWaitCut = "app-wait-cut" // the long wait Pos, which is outage, hold, poison, recovery or drain, was ended after Defer ns instead of Size s; Text says why
 )
 
 // NotWaitedFor is the text of the unknown outcome of a send that a producer repeats on purpose.

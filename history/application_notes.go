@@ -95,6 +95,10 @@ func AppNote(note appnote.Note) Event {
 		e = Event{What: NoteAppRestored, Target: n.Instance, Defer: n.TCPLimit}
 	case appnote.ErrorStep:
 		e = Event{What: NoteAppErrorStep, Try: n.Number, Text: n.Name, Size: oneIf(n.Keeps)}
+	case appnote.Attempted:
+		e = Event{What: NoteAppAttempted, Target: n.Instance, ID: n.Input}
+	case appnote.Watched:
+		e = Event{What: NoteAppWatched, ID: n.Input, Defer: n.For, Size: n.Others, Held: n.HeldUp, Try: oneIf(n.Done)}
 	case appnote.Hung:
 		e = Event{What: NoteAppHung, Target: n.Instance, ID: n.Input, Defer: n.For}
 	case appnote.TrialBegan:
@@ -211,6 +215,10 @@ func (e *Event) AppNote() appnote.Note {
 		return appnote.Restored{Instance: e.Target, TCPLimit: e.Defer}
 	case NoteAppErrorStep:
 		return appnote.ErrorStep{Number: e.Try, Name: e.Text, Keeps: e.Size > 0}
+	case NoteAppAttempted:
+		return appnote.Attempted{Instance: e.Target, Input: e.ID}
+	case NoteAppWatched:
+		return appnote.Watched{Input: e.ID, For: e.Defer, Others: e.Size, HeldUp: e.Held, Done: e.Try > 0}
 	case NoteAppHung:
 		return appnote.Hung{Instance: e.Target, Input: e.ID, For: e.Defer}
 	case NoteAppTrial:

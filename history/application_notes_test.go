@@ -75,6 +75,8 @@ func TestNotesAboutAnApplicationKeepTheirBytes(t *testing.T) {
 		{appnote.Impaired{Instance: "a-1", Count: 2, Why: "why"}, `"size":2,"what":"app-impaired","target":"a-1","text":"why"`},
 		{appnote.Restored{Instance: "a-1", TCPLimit: 5}, `"defer":5,"what":"app-restored","target":"a-1"`},
 		{appnote.ErrorStep{Number: 2, Name: "the retry", Keeps: true}, `"try":2,"size":1,"what":"app-error-step","text":"the retry"`},
+		{appnote.Attempted{Instance: "a-1", Input: input}, `"id":"producer-1-1","what":"app-attempted","target":"a-1"`},
+		{appnote.Watched{Input: input, For: 5, Others: 4, HeldUp: 3, Done: true}, `"id":"producer-1-1","try":1,"size":4,"defer":5,"held":3,"what":"app-watched"`},
 		{appnote.Hung{Instance: "a-1", Input: input, For: 5}, `"id":"producer-1-1","defer":5,"what":"app-hung","target":"a-1"`},
 		{appnote.Dependent{Instance: "a-1"}, `"what":"app-dependent","target":"a-1"`},
 	} {

@@ -102,7 +102,7 @@ func (t *storyBuilder) addApplicationStep(e *history.Event) bool {
 // addTrial adds the step for a standard fault, or rewords it after a correction.
 func (t *storyBuilder) addTrial(at int64, trial appnote.Trial) {
 	action, _, _ := strings.Cut(trial.Name, "/")
-	hasOwnEvent := []string{history.AtStepKill, history.AtStepKillAfter, history.AtStepHoldKill, appnote.QuietKill, "restart"}
+	hasOwnEvent := []string{history.AtStepKill, history.AtStepKillAfter, history.AtStepHoldKill, appnote.QuietKill, appnote.BacklogKill, "restart"}
 	if slices.Contains(hasOwnEvent, action) || trial.ClassOrDefault() == appnote.Deployment {
 		return
 	}

@@ -21,6 +21,8 @@ func (r Run) applicationAdvice(verdict checker.Verdict) string {
 		return "The application is Pestle's own copier, which commits its offsets in its transactions, so look for the cause in the brokers. The copier's errors are in logs/application-*.log."
 	case slug == checker.ApplicationProgress:
 		return r.stallAdvice(v)
+	case situationAdvice(slug, v) != "":
+		return situationAdvice(slug, v)
 	case slug == checker.ApplicationInvariant:
 		return invariantAdvice(v)
 	case slug == checker.NoLostEffects:
@@ -31,6 +33,24 @@ func (r Run) applicationAdvice(verdict checker.Verdict) string {
 		checker.NoPhantomEffects:  "Check that application.effects yields only effects, each with its input's id, and that the application reads only committed messages.",
 		checker.EffectOrder:       "A redelivery, a second instance or a pool of workers can let one input overtake another. Finish each key's inputs one at a time.",
 	}[slug]
+}
+
+// situationAdvice returns the hint for a violation in a backlog, a race or a repeated failure, or "".
+func situationAdvice(slug string, v checker.Violation) string {
+	action, _, _ := strings.Cut(v.Trial, "/")
+	isLoss := slug == checker.NoLostEffects && v.Code != setAsideCode
+	inBacklog := action == appnote.BacklogKill || action == appnote.BacklogError || v.Trial == "input/backlog"
+	switch {
+	case isLoss && inBacklog:
+		return "Several inputs were waiting when the fault came. If the service takes them as a batch, check that it acknowledges only those that it has finished."
+	case isLoss && action == appnote.Poison:
+		return "The call failed at each attempt for this input, and the input had no effect once the call worked again. Check what the service does after its last retry. If it keeps such inputs, name the place in application.dead_letters."
+	case slug == checker.NoRepeatedEffects && action == appnote.CopyRace:
+		return "A second copy came while the first stood before this step. If the service looks for an earlier effect first, make that check and the write atomic, as a unique key does."
+	case action == appnote.KeyRace:
+		return "A second input with the same key came while the first stood before this step. If the service reads a record and writes it back, lock the record or update it in one statement."
+	}
+	return ""
 }
 
 func (r Run) stallAdvice(v checker.Violation) string {

@@ -28,7 +28,7 @@ type ApplicationClock struct {
 
 // WaitCut is a long wait that was ended early, because too little of it could be skipped.
 type WaitCut struct {
-	Wait    string `json:"wait"`    // one of outage, hold, recovery and drain
+	Wait    string `json:"wait"`    // one of outage, hold, poison, recovery and drain
 	Waited  int64  `json:"waited"`  // its length in ns
 	Planned int64  `json:"planned"` // the length that it was to have
 	Why     string `json:"why"`     // what prevented the skipping
@@ -95,7 +95,8 @@ func (a *Application) unskipped() string {
 		return ""
 	}
 	names := map[appnote.Wait]string{
-		appnote.OutageWait: "a long outage", appnote.HoldWait: "a hold", appnote.RecoveryWait: "the wait for a recovery", appnote.DrainWait: "the drain",
+		appnote.OutageWait: "a long outage", appnote.HoldWait: "a hold", appnote.PoisonWait: "the repeated failure of one input",
+		appnote.RecoveryWait: "the wait for a recovery", appnote.DrainWait: "the drain",
 	}
 	var reasons, waits, seen []string
 	if a.Clock.Stopped != "" {

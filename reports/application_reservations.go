@@ -24,6 +24,9 @@ func (a *Application) reservations(verdict checker.Verdict) string {
 	if len(a.hangs) > 0 {
 		seen = append(seen, format.Counted(int64(len(a.hangs)), "call")+" that would hang until TCP gives up")
 	}
+	if loops := a.countLoops(); loops != "" {
+		seen = append(seen, loops)
+	}
 	if seen == nil {
 		return ""
 	}

@@ -22,6 +22,7 @@ type applicationView struct {
 	Classes  []classView
 	Findings []string // the distinct findings besides the main one
 	Footnote string   // explains the table
+	Failing  []string // sentences about the inputs that kept failing
 	Steps    []stepView
 	Others   []trialView // the trials that were not aimed at a step
 	Logs     []ApplicationInstance
@@ -61,6 +62,9 @@ func (a *Application) view(verdict checker.Verdict) *applicationView {
 	v.Columns = columnsOf(verdict)
 	v.Footnote = strings.Join(footnotesOf(verdict), " ")
 	v.Findings = a.otherFindings(verdict)
+	for _, f := range a.FailingInputs {
+		v.Failing = append(v.Failing, f.sentence())
+	}
 	for _, t := range a.Trials {
 		shown := viewTrial(t, verdict)
 		if t.Step < 1 || t.Step > len(v.Steps) {
@@ -109,7 +113,8 @@ func labelOf(action string) string {
 	return cmp.Or(map[string]string{
 		history.AtStepKill: "kill before", history.AtStepKillAfter: "kill after", history.AtStepKillProcess: "kill of the child", history.AtStepHoldKill: "hold and kill",
 		history.AtStepUnavailable: "503", history.AtStepTooManyRequests: "429", history.AtStepFullDisk: "full disk", history.AtStepKillError: "kill on the error path",
-		appnote.QuietKill: "kill on a quiet queue",
+		appnote.QuietKill: "kill on a quiet queue", appnote.BacklogKill: "kill in a backlog", appnote.BacklogError: "error in a backlog",
+		appnote.Poison: "repeated failure", appnote.CopyRace: "race with a copy", appnote.KeyRace: "race on a key",
 	}[action], strings.ReplaceAll(action, "-", " "))
 }
 
@@ -204,6 +209,7 @@ func (a *Application) Warnings() (list []string) {
 		list = append(list, "After "+what+", the application waited until Pestle ended the silence in TCP's place. TCP would take "+roughly(a.tcpLimit)+
 			". Give the call a timeout, or shorten the socket's keepalive. To make this fail the run: --set standard.recover_within=5m")
 	}
+	list = append(list, a.describeFailingInputs(true)...)
 	if a.missedJoin() {
 		list = append(list, "A further instance could not start beside the others, so its arrival was not tested. If the service cannot run twice, set standard.skip: [joins].")
 	}

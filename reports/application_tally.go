@@ -28,6 +28,8 @@ type Application struct {
 
 	OverBudget int `json:"over_budget,omitempty"` // number of standard faults that standard.budget has left to other seeds
 
+	FailingInputs []FailingInput `json:"failing_inputs,omitempty"` // the inputs that kept failing, with what became of them
+
 	input      workload.Input
 	programs   []string // names of the processes that are no stores
 	senderHung bool
@@ -80,6 +82,7 @@ type applicationTally struct {
 	handlers map[string][]string // by input, the last instance of each program that handled it
 	effects  map[string][]int64  // times of the effects by instance; "" has all of them
 	delays   delays
+	attempts attemptLog
 }
 
 func newApplicationTally(plan scenarios.Plan) *applicationTally {
@@ -116,6 +119,7 @@ func (t *applicationTally) observe(e *history.Event) {
 		t.Clock.observe(e)
 	}
 	t.addDelay(t.delays.observe(e))
+	t.observeAttempts(e)
 	switch n := e.AppNote().(type) {
 	case appnote.Untraced:
 		t.Untraced = cmp.Or(t.Untraced, n.Why)

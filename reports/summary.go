@@ -109,7 +109,7 @@ func (s *summary) render() string {
 	}
 	var sections []string
 	for _, section := range []string{
-		s.header(), s.classTable(), s.properties(), s.applicationSteps(), s.violations(), s.brokerState(), s.logs(), s.timeline(), s.applicationLogs(), s.footer(),
+		s.header(), s.classTable(), s.failingInputs(), s.properties(), s.applicationSteps(), s.violations(), s.brokerState(), s.logs(), s.timeline(), s.applicationLogs(), s.footer(),
 	} {
 		if section != "" {
 			sections = append(sections, section)

@@ -58,6 +58,7 @@ func (s *serviceModel) endCall() {
 	if s.calls.requeues {
 		s.queue = append(s.queue, in.input)
 	}
+	s.batches.fail(in)
 	if s.calls.spools {
 		s.spool = append(s.spool, in.input)
 	}
@@ -72,6 +73,7 @@ func callsOnly(only string) *scenarios.Standard {
 	s.Time = scenarios.TimeSkipped
 	s.Long = scenarios.LongWaits{Recovery: 10 * minute}
 	s.Skip = []string{scenarios.StandardOutages, scenarios.StandardSteps, scenarios.StandardDeployments, scenarios.StandardJoins, scenarios.StandardRestarts, scenarios.StandardInputs}
+	s.Skip = append(s.Skip, scenarios.StandardBacklogs, scenarios.StandardPoison)
 	return s
 }
 

@@ -56,6 +56,10 @@ type serviceModel struct {
 
 	invariant modelInvariant // nil if the plan has none
 
+	batches *batchModel // nil if an instance takes one input at a time
+	retries *retryModel // nil if no call fails for each attempt
+	dedup   *dedupModel // nil if each delivery has an effect
+
 	t        *testing.T
 	m        *Machine
 	now      int64
@@ -70,6 +74,7 @@ type serviceModel struct {
 	away     bool // the broker is down
 	draining bool
 	armed    string
+	passes   int // the number of inputs for which an instance may make the armed step
 	settleAt int64
 	killed   []string
 	dropped  int // inputs that a graceful stop has dropped
@@ -107,6 +112,9 @@ type modelInstance struct {
 	worn                bool
 	input               string
 	next                int
+	made                int      // how often it has made the armed step
+	batch               []string // the inputs that it has taken, and that follow the current one
+	isNew               bool     // the input had no effect when the instance took it
 }
 
 const (
@@ -135,6 +143,7 @@ func (s *serviceModel) run(t *testing.T, standard *scenarios.Standard, listed ..
 	a := plan.Workload.Application
 	plan.Seed += s.seed
 	a.Promises = s.promises
+	s.dedup.declare(&plan)
 	if s.invariant != nil {
 		a.Invariant = []string{"check"}
 	}
@@ -144,7 +153,7 @@ func (s *serviceModel) run(t *testing.T, standard *scenarios.Standard, listed ..
 		a.Processes = []scenarios.Service{{Name: "queue", Store: true, Instances: 1, InMemory: s.queueStore == "memory"}}
 	}
 	s.t, s.m, s.settleAt = t, New(Config{Plan: plan, RealTime: true}), never
-	s.note(history.Event{What: history.NoteApplication, Text: history.EffectsAtLeastOnce})
+	s.note(history.Event{What: history.NoteApplication, Text: a.Guarantee})
 	for _, class := range appnote.Classes() {
 		s.note(history.AppNote(appnote.Promised{Class: class, Promises: strings.Join(plan.PromisesFor(class), " ")}))
 	}
@@ -191,6 +200,7 @@ func (s *serviceModel) tick() {
 		s.queue = append(s.queue, s.leased[0].id)
 		s.leased = s.leased[1:]
 	}
+	s.retries.tick(s)
 	s.deliver()
 	if s.now >= s.settleAt {
 		s.settleAt = s.now + second
@@ -230,10 +240,16 @@ func (s *serviceModel) note(e history.Event) {
 	s.write(scenarios.Harness, e)
 }
 
-func (s *serviceModel) send() (id string) {
+// attempt begins the first send of a new input.
+func (s *serviceModel) attempt() (id string) {
 	s.sent++
 	id = "producer-1-" + strconv.Itoa(s.sent)
 	s.write("producer-1", history.Event{Ev: history.Attempt, ID: id, Try: 1, Topic: "orders"})
+	return id
+}
+
+func (s *serviceModel) send() (id string) {
+	id = s.attempt()
 	outcome := history.Fail
 	if !s.away {
 		outcome, s.queue = history.Ack, append(s.queue, id)
@@ -247,7 +263,7 @@ func (s *serviceModel) deliver() {
 		return
 	}
 	for range s.up {
-		if len(s.queue) == 0 || s.away || s.cutOff {
+		if s.away || s.cutOff || len(s.queue) == 0 && s.batches == nil {
 			return
 		}
 		s.turn++
@@ -256,10 +272,13 @@ func (s *serviceModel) deliver() {
 			continue
 		}
 		in.busyUntil = s.now + s.slow
-		in.input = s.queue[0]
+		in.input = s.take(in)
 		in.next = 0
 		in.acked = false
-		s.queue = s.queue[1:]
+		if in.input == "" {
+			continue
+		}
+		in.isNew = s.dedup.isNew(in.input)
 		if !s.untraced && in.input != poison {
 			s.note(history.Event{What: history.NoteAppHandled, Target: in.name, ID: in.input})
 		}
@@ -277,6 +296,7 @@ func (s *serviceModel) work(in *modelInstance) {
 	}
 	if in.input == poison {
 		in.input = ""
+		s.batches.fail(in)
 		if s.poisoned {
 			s.queue = slices.Insert(s.queue, 0, poison)
 			s.exit(in.name, ByItself)
@@ -288,9 +308,15 @@ func (s *serviceModel) work(in *modelInstance) {
 		}
 	}
 	for in.input != "" && !in.paused && in.heldAt == 0 && s.now >= in.busyUntil {
-		if s.steps[in.next] == s.armed {
+		if s.steps[in.next] == s.armed && in.made == s.passes {
 			s.note(history.Event{What: history.NoteAppHeld, Target: in.name, ID: in.input})
 			s.armed, in.heldAt = "", s.now
+			return
+		}
+		if s.steps[in.next] == s.armed {
+			in.made++
+		}
+		if s.retries.fails(s, in) {
 			return
 		}
 		s.step(in)
@@ -300,7 +326,9 @@ func (s *serviceModel) work(in *modelInstance) {
 func (s *serviceModel) step(in *modelInstance) {
 	switch s.steps[in.next] {
 	case "store":
-		s.note(history.Event{What: history.NoteEffect, ID: in.input})
+		if s.dedup.stores(in) {
+			s.note(history.Event{What: history.NoteEffect, ID: in.input})
+		}
 	case "ack":
 		in.acked = true
 	}
@@ -410,6 +438,9 @@ func (s *serviceModel) exit(process string, how End) {
 		if in.name == process && in.input != "" && how == InOrder && !s.draining {
 			s.dropped++
 		}
+		if in.name == process && !s.batches.losesRest(how) {
+			s.queue = append(s.queue, in.batch...)
+		}
 		if in.name == process && in.orphan != "" {
 			s.queue = append(s.queue, in.orphan)
 		}
@@ -498,12 +529,16 @@ func (s *serviceModel) instruct(c *trials.Command) {
 				s.step(in)
 			}
 		}
-	case trials.Arm, trials.Release:
+	case trials.Arm, trials.ArmAfter, trials.Release:
 		s.armed = c.Name
+		s.passes = c.Count
 		for _, in := range s.up {
 			in.heldAt = 0
+			in.made = 0
 		}
 	}
+	s.retries.instruct(s, c)
+	s.dedup.instruct(s, c)
 }
 
 // struck lists the names of the trials that took effect.

@@ -33,7 +33,7 @@ type Standard struct {
 
 // Edition 1 adds the calls, the deployments, the joins, the inputs, and the outages of every peer.
 // Edition 2 begins with the crashes at steps, treats the writes of one request as one call, and
-// closes each trial before the next begins.
+// closes each trial before the next begins. It adds the backlogs, the poison and the races.
 const latestEdition = 2
 
 // The parts of the standard faults.
@@ -46,6 +46,9 @@ const (
 	StandardJoins       = "joins"
 	StandardRestarts    = "restarts"
 	StandardInputs      = "inputs"
+	StandardBacklogs    = "backlogs"
+	StandardPoison      = "poison"
+	StandardRaces       = "races"
 )
 
 const (
@@ -62,13 +65,39 @@ phases: {warm_up: {acks: 10}, drain: 70s}
 )
 
 func standardParts() []string {
-	return []string{StandardOutages, StandardStores, StandardCalls, StandardSteps, StandardDeployments, StandardJoins, StandardRestarts, StandardInputs}
+	return []string{
+		StandardOutages, StandardStores, StandardCalls, StandardSteps, StandardDeployments, StandardJoins, StandardRestarts, StandardInputs,
+		StandardBacklogs, StandardPoison, StandardRaces,
+	}
 }
 
 // Has reports whether the standard faults include a part, such as StandardCalls.
 func (s *Standard) Has(part string) bool {
-	addedLater := part == StandardCalls || part == StandardDeployments || part == StandardJoins || part == StandardInputs
-	return !slices.Contains(s.Skip, part) && (s.Edition > 0 || !addedLater)
+	return !slices.Contains(s.Skip, part) && s.Edition >= firstEditionOf(part) && s.hasBasisOf(part)
+}
+
+func firstEditionOf(part string) int {
+	switch part {
+	case StandardCalls, StandardDeployments, StandardJoins, StandardInputs:
+		return 1
+	case StandardBacklogs, StandardPoison, StandardRaces:
+		return 2
+	}
+	return 0
+}
+
+// hasBasisOf reports whether the plan has a fault that a part builds on. A scenario that skips the failed
+// calls, for example, gets none through the backlogs either.
+func (s *Standard) hasBasisOf(part string) bool {
+	switch part {
+	case StandardBacklogs:
+		return s.Has(StandardSteps) || s.Has(StandardCalls) || s.Has(StandardInputs)
+	case StandardPoison:
+		return s.Has(StandardCalls) || s.Has(StandardInputs)
+	case StandardRaces:
+		return s.Has(StandardSteps)
+	}
+	return true
 }
 
 func standardKeys() []form.Key {
@@ -76,7 +105,7 @@ func standardKeys() []form.Key {
 		{Path: standardKey, Shape: form.Map, About: "Options of faults: standard. Those faults set the pace of the inputs and the length of the run, so workload.producers.rate, phases.chaos and phases.quiet do not apply. They change the defaults of workload.producers.pending to 16, phases.warm_up.acks to 10, and phases.drain to 65m, or to 70s if time cannot be skipped."},
 		timeKey(),
 		{Path: "standard.hold", Shape: form.Duration, Lo: millisecond, Hi: longestTrial, About: "How long a thread is held at a step. The default is 6s. If repeats count, it is one second more than workload.msg_timeout, within 6s..31s, and with skipped time the hold goes on until the input is delivered again, for at most 65m."},
-		{Path: "standard.outage", Shape: form.Duration, Lo: millisecond, Hi: longestTrial, Default: "10s", About: "The length of a long outage of the brokers or another peer. Unless the scenario sets it, a run that skips time extends the outage to 15m."},
+		{Path: "standard.outage", Shape: form.Duration, Lo: millisecond, Hi: longestTrial, Default: "10s", About: "The length of a long outage of the brokers or another peer. Unless the scenario sets it, a run that skips time extends the outage to 15m. It is also the time for which one input keeps failing, which is extended to 1h."},
 		{Path: "standard.recover_within", Shape: form.Duration, Lo: second, Hi: maxDrain, About: "The time in which each instance must work again after a fault. Twice the application's start time is added. The default is 65m. If time cannot be skipped, it is phases.drain, and at least 1m."},
 		{Path: "standard.budget", Shape: form.Duration, Lo: second, Hi: longestTrial, Default: "2m", About: "Limits the number of faults. Each counts for 2s, however long it takes, so a seed has the same faults on every machine. The essential faults always run. Consecutive seeds take turns at the others, and the verdict counts those that are left out."},
 		{Path: "standard.skip", Shape: form.Choices, Choices: standardParts(), About: "The parts to leave out. The verdict names them."},
@@ -255,6 +284,9 @@ func (p Plan) writeStandard(b *strings.Builder) {
 		{StandardJoins, "a further instance of each program joins and leaves under load"},
 		{StandardRestarts, "each program is stopped and killed under load"},
 		{StandardInputs, "an empty input and a damaged one, each followed by good ones"},
+		{StandardBacklogs, "a kill, a failed call and a damaged input, each in the middle of several waiting inputs"},
+		{StandardPoison, "one input's call fails at each attempt; those attempts are counted, and so are those at a damaged input"},
+		{StandardRaces, "at each write for an input: a second copy overtakes it, and so does an input with the same key"},
 	} {
 		impossible := part[0] == StandardOutages && p.Target.Absent() || part[0] == StandardJoins && p.Compose != nil
 		if s.Has(part[0]) && !impossible {

@@ -33,6 +33,10 @@ const (
 
 	EvFinishPending // consumer: the target is slow to answer the finish of Delivery
 	EvFinishTaken   // consumer: the target has answered that finish
+
+	EvFirstCopy  // producer: send one new message, and act as if its response were late
+	EvSecondCopy // producer: send those messages again, and then take their responses
+	EvSkip       // producer: give up the next Count messages without sending them
 )
 
 // Event is an input to a Producer or Consumer.

@@ -20,6 +20,16 @@ func (m Malformed) name() string { return [...]string{"empty", "blank", "damaged
 
 func (m Malformed) body() string { return [...]string{"", " ", "{\"id\":\"\xff\xfe"}[m] }
 
+// MalformedMarks returns byte strings, any of which shows that data carries the malformed input with the
+// given number, counted from 1. They are its id and, for a damaged body, that body in its usual encodings.
+func (in Input) MalformedMarks(body Malformed, number uint64) []string {
+	marks := []string{in.Text(ID{Counter: number})}
+	if body == Damaged {
+		marks = append(marks, "\"\xff\xfe", "\"\ufffd\ufffd", `"\ufffd\ufffd`, `"\udcff\udcfe`)
+	}
+	return marks
+}
+
 // IsMalformed reports whether a body is that of a Malformed.
 func IsMalformed(body []byte) bool {
 	return string(body) == Empty.body() || string(body) == Blank.body() || string(body) == Damaged.body()

@@ -104,6 +104,9 @@ type outgoing struct {
 	size    int
 	delay   int64  // delivery delay of a deferred message; 0 if not deferred
 	batch   uint64 // number of the first message in this message's batch
+
+	awaitsCopy bool    // it is to be sent again, whatever the response
+	withheld   []Event // the responses that have come meanwhile
 }
 
 // NewProducer returns a Producer whose first event must be EvStart. If cfg is invalid, the
@@ -179,11 +182,19 @@ func (p *Producer) Step(now int64, e Event, fx *Effects) {
 		p.sendMalformed(now, Malformed(e.Count), fx)
 	case EvTwice:
 		p.sendTwice(now, fx)
+	case EvFirstCopy:
+		p.sendFirstCopy(now, fx)
+	case EvSecondCopy:
+		p.sendSecondCopies(now, fx)
+	case EvSkip:
+		p.skip(now, e.Count, fx)
 	case EvDrain:
+		p.sendSecondCopies(now, fx)
 		if p.phase == producing {
 			p.phase = draining
 		}
 	case EvStop:
+		p.sendSecondCopies(now, fx)
 		if p.phase < stopping {
 			p.phase = stopping
 			p.giveUpWaiting(now, fx)
@@ -300,14 +311,6 @@ func (p *Producer) startNext(now int64, fx *Effects) {
 	}
 }
 
-// sendTwice sends a new message, and sends it again without waiting for a response.
-func (p *Producer) sendTwice(now int64, fx *Effects) {
-	p.startNext(now, fx)
-	m := p.open[len(p.open)-1]
-	p.recorder.write(now, history.Event{Ev: history.Unknown, ID: m.id.String(), Try: m.try, Topic: p.cfg.Topic, Text: history.NotWaitedFor}, fx)
-	p.send(now, []*outgoing{m}, fx)
-}
-
 // pendingPublishes returns the number of unresolved publishes. A batch counts as one.
 func (p *Producer) pendingPublishes() int {
 	n := 0
@@ -356,6 +359,10 @@ func (p *Producer) handleOutcome(now int64, e Event, fx *Effects) {
 		return
 	}
 	m := p.find(e.ID)
+	if m != nil && m.awaitsCopy {
+		m.withheld = append(m.withheld, e)
+		return
+	}
 	waits := m != nil && m.sending && m.try == e.Try
 	if !waits && (e.Kind == EvUnknown || !p.wasSent(e, m)) {
 		return

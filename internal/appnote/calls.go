@@ -42,6 +42,27 @@ type ErrorStep struct {
 	Keeps  bool   // the write contains the input, or records it as failed
 }
 
+// Attempted says that an instance has tried an input that cannot succeed: its call was made to fail once
+// more, or it has read a malformed input.
+type Attempted struct {
+	isNote
+	Instance string
+	Input    string // "" for a malformed input
+}
+
+// MostAttempts is the number of attempts at one input after which no more are counted.
+const MostAttempts = 1000
+
+// Watched says that the attempts at such an input are no longer counted. A valid input can succeed from now on.
+type Watched struct {
+	isNote
+	Input  string // "" for a malformed input
+	For    int64
+	Others int  // the inputs that were sent while a valid input kept failing
+	HeldUp int  // those of them whose effects did not come in time
+	Done   bool // the valid input has had its effect all the same
+}
+
 // Hung says that the service did not work for as long as a connection was silent, which was for the
 // whole time that it has to recover. It went on when the connection was reset. After a QuietKill, it says
 // that the input had its effect only when further inputs came. After a malformed input, it says that the

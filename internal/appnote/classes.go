@@ -18,6 +18,15 @@ const (
 // QuietKill begins the name of a trial that sends no further input after a crash.
 const QuietKill = "kill-quiet"
 
+// These begin the names of further trials at a step.
+const (
+	BacklogKill  = "backlog-kill"  // the instance is killed in the middle of several waiting inputs
+	BacklogError = "backlog-error" // the call fails in the middle of several waiting inputs
+	Poison       = "poison"        // the call fails for each attempt at one input
+	CopyRace     = "race"          // a second copy of the input overtakes the first
+	KeyRace      = "key-race"      // an input with the same key overtakes the first
+)
+
 // Classes returns all classes, in the order of the table.
 func Classes() []Class {
 	return []Class{Deployment, Crash, Outage, FailedCall, SilentPeer, BadInput}

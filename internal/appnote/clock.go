@@ -26,6 +26,7 @@ type Wait string
 const (
 	OutageWait   Wait = "outage"
 	HoldWait     Wait = "hold"
+	PoisonWait   Wait = "poison"
 	RecoveryWait Wait = "recovery"
 	DrainWait    Wait = "drain"
 )

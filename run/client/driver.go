@@ -26,6 +26,8 @@
 //     requested earlier.
 //   - "malformed N": a producer sends the workload.Malformed with that number.
 //   - "twice": a producer sends one new message twice.
+//   - "first-copy": a producer sends one new message, which "second-copy" sends again.
+//   - "skip N": a producer gives up its next N messages without sending them.
 //   - "drain": send no new messages, resolve the pending ones, publish the sentinel and
 //     keep running. A consumer just continues.
 //   - "quit": shut down gracefully, as on SIGTERM.
@@ -192,12 +194,13 @@ func run(ctx context.Context, m workload.Machine, c workload.Client, b *clientFi
 					return fmt.Errorf("standard input: invalid time %.40q in a hush command: must be an integer number of nanoseconds", argument)
 				}
 				pending = append(pending, workload.Event{Kind: workload.EvSilence, Until: t})
-			case "send":
+			case "send", "skip":
 				n, err := strconv.Atoi(argument)
 				if err != nil || n < 0 {
-					return fmt.Errorf("standard input: invalid count %.40q in a send command: must be a whole number", argument)
+					return fmt.Errorf("standard input: invalid count %.40q in a %s command: must be a whole number", argument, word)
 				}
-				pending = append(pending, workload.Event{Kind: workload.EvCredit, Count: n})
+				kind := map[string]workload.EventKind{"send": workload.EvCredit, "skip": workload.EvSkip}[word]
+				pending = append(pending, workload.Event{Kind: kind, Count: n})
 			case "malformed":
 				n, err := strconv.Atoi(argument)
 				if err != nil || !workload.Malformed(n).Valid() {
@@ -206,12 +209,16 @@ func run(ctx context.Context, m workload.Machine, c workload.Client, b *clientFi
 				pending = append(pending, workload.Event{Kind: workload.EvMalformed, Count: n})
 			case "twice":
 				pending = append(pending, workload.Event{Kind: workload.EvTwice})
+			case "first-copy":
+				pending = append(pending, workload.Event{Kind: workload.EvFirstCopy})
+			case "second-copy":
+				pending = append(pending, workload.Event{Kind: workload.EvSecondCopy})
 			case "drain":
 				pending = append(pending, workload.Event{Kind: workload.EvDrain})
 			case "quit":
 				c.Stop()
 			default:
-				return fmt.Errorf("standard input: unknown command %.40q: must be hush, send, malformed, twice, drain or quit", command)
+				return fmt.Errorf("standard input: unknown command %.40q: must be hush, send, skip, malformed, twice, first-copy, second-copy, drain or quit", command)
 			}
 		case err := <-problems:
 			return err

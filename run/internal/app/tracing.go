@@ -29,6 +29,7 @@ type tracing struct {
 	armings int               // counts the commands that arm or release a step, so that a late hit is ignored
 	held    string            // the instance with a held thread that no other thread has overtaken, or ""
 
+	malformed uint64        // the number of malformed inputs that have been requested
 	requested atomic.Uint64 // the number of inputs that the producers were asked for; the watcher reads it
 }
 
@@ -116,7 +117,17 @@ func (a *App) Instruct(c *trials.Command) {
 	case trials.SendTwice:
 		t.requested.Add(1)
 		a.Loop.Check(a.Host.Tell(c.Name, "twice"))
+	case trials.SendFirstCopy:
+		t.requested.Add(1)
+		a.Loop.Check(a.Host.Tell(c.Name, "first-copy"))
+	case trials.SendSecondCopy:
+		a.Loop.Check(a.Host.Tell(c.Name, "second-copy"))
+	case trials.SkipIDs:
+		t.requested.Add(uint64(c.Count))
+		a.Loop.Check(a.Host.Tell(c.Name, "skip "+strconv.Itoa(c.Count)))
 	case trials.SendMalformed:
+		t.malformed++
+		t.watcher.CountReads(a.spec.Input.MalformedMarks(workload.Malformed(c.Count), t.malformed))
 		a.Loop.Check(a.Host.Tell(c.Name, "malformed "+strconv.Itoa(c.Count)))
 	case trials.ResumeInputs:
 		a.resumeInputs()
@@ -142,6 +153,11 @@ func (a *App) Instruct(c *trials.Command) {
 		t.watcher.Expect(c.Name)
 	case trials.Arm:
 		t.watcher.Arm(c.Name, a.awaitHit(c.Name))
+	case trials.ArmAfter:
+		t.watcher.ArmAfter(c.Name, c.Count, a.awaitHit(c.Name))
+	case trials.Poison:
+		t.held = ""
+		t.watcher.Poison(tracer.Fault(c.Fault))
 	case trials.FailCall:
 		t.held = ""
 		t.watcher.FailHeld(impairment(c), c.Count, a.awaitHit(""))

@@ -6,7 +6,6 @@ import (
 	"net/netip"
 	"path/filepath"
 	"regexp"
-	"slices"
 
 	"pestle/internal/appnote"
 	"pestle/run/internal/tracer"
@@ -68,7 +67,7 @@ func (p *pattern) kindAndName() (kind, name string) {
 		peer = "peer" // an address differs between runs
 	}
 	switch {
-	case slices.ContainsFunc(p.examples, func(e example) bool { return e.named }):
+	case p.showsID():
 		return peer + "/id", "the write to " + p.place.name
 	case p.always(func(e example) bool { return e.opens }):
 		return peer + "/open", "the first write on a new connection to " + p.place.name

@@ -1,6 +1,9 @@
 package steps
 
-import "pestle/run/internal/tracer"
+import (
+	"pestle/internal/appnote"
+	"pestle/run/internal/tracer"
+)
 
 // dispatch handles one event of an instance.
 func (w *Watcher) dispatch(l *launcher, e tracer.Event) {
@@ -36,18 +39,29 @@ func (w *Watcher) dispatchCall(l *launcher, c *call) {
 	if reached == nil {
 		reached = w.holdAtStep(l, c)
 	}
-	if c.Waiting && reached == nil {
+	failed, attempt := w.failAgain(l, c)
+	if attempt == nil {
+		attempt = w.countRead(c)
+	}
+	if c.Waiting && reached == nil && !failed {
 		l.send(tracer.Resume, c.TID)
 	}
 	w.mu.Unlock()
 	for _, input := range handled {
 		w.config.Handled(l.life.instance, input)
 	}
-	if errorStep != nil {
-		w.config.Note(errorStep)
-	}
+	w.noteAll(errorStep, attempt)
 	if reached != nil {
 		reached()
+	}
+}
+
+// noteAll passes on the notes that are not nil. The caller holds no lock.
+func (w *Watcher) noteAll(notes ...appnote.Note) {
+	for _, n := range notes {
+		if n != nil {
+			w.config.Note(n)
+		}
 	}
 }
 
@@ -87,7 +101,7 @@ func (w *Watcher) holdAtStep(l *launcher, c *call) (reached func()) {
 	if input == "" && w.expected != nil && l.handled[w.expected.input] {
 		input = w.expected.input
 	}
-	w.held = &hold{launcher: l, tid: c.TID, step: step, input: input, at: c.At}
+	w.held = &hold{launcher: l, tid: c.TID, step: step, call: c, input: input, at: c.At}
 	w.expected = nil
 	w.setTrap(nil)
 	return func() { armed.reached(Hit{Instance: l.life.instance, Input: input}) }

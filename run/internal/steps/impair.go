@@ -66,18 +66,22 @@ func (w *Watcher) Restore() {
 	}
 }
 
-// EndFailure is like Restore, and also stops following how a failure is handled.
+// EndFailure is like Restore, and also stops following how a failure is handled. It ends Poison and CountReads.
 func (w *Watcher) EndFailure() {
-	w.Restore()
 	w.mu.Lock()
-	defer w.mu.Unlock()
 	w.failure = nil
+	w.poison = nil
+	w.malformed = nil
 	w.setTrap(w.armed)
+	w.mu.Unlock()
+	w.Restore()
 }
 
 // noteImpairment passes on what a launcher says about its faults.
 func (w *Watcher) noteImpairment(l *launcher, e tracer.Event) {
-	if e.Op == tracer.Impaired {
+	if attempt, isPoison := w.poisonedAttempt(l, e); isPoison {
+		w.noteAll(attempt)
+	} else if e.Op == tracer.Impaired {
 		l.impaired = true
 		w.config.Note(appnote.Impaired{Instance: l.life.instance, Count: e.Size, Why: string(e.Data)})
 	} else if l.impaired {

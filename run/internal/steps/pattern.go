@@ -72,6 +72,11 @@ func (p *pattern) support() int { return p.count(func(example) bool { return tru
 
 func (p *pattern) always(meets func(example) bool) bool { return p.count(meets) == p.support() }
 
+// showsID reports whether the step's data has the input's id.
+func (p *pattern) showsID() bool {
+	return slices.ContainsFunc(p.examples, func(e example) bool { return e.named })
+}
+
 // countAfter returns the number of samples in which p came after other.
 func (p *pattern) countAfter(other *pattern, sameLife bool) int {
 	return p.count(func(e example) bool {

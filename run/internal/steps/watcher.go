@@ -41,6 +41,8 @@ type Watcher struct {
 	addresses  map[string]map[string]bool // the addresses of each peer, by its name
 	refusal    *tracer.Order              // the order that each new launcher gets, or nil
 	failure    *failure                   // nil unless a held call has been made to fail
+	poison     *poison                    // nil unless the call of one input keeps failing
+	malformed  *readCounter               // nil unless the reads of a malformed input are counted
 	errorSteps shapes                     // the steps of error paths that have been noted
 	asides     *asides
 	routes     *routes
@@ -48,9 +50,17 @@ type Watcher struct {
 
 // trap waits for a step.
 type trap struct {
-	*matcher
+	finder
 	key     string
 	reached func(Hit)
+}
+
+// finder picks the calls at which a trap may close.
+type finder interface {
+	// admit adds an input that no instance has seen before.
+	admit(id string, at int64)
+	// match takes the next call. It returns the step that the call is, or nil, and the input if known.
+	match(c *call) (*pattern, string)
 }
 
 // hold is a thread that is stopped before a step.
@@ -58,6 +68,7 @@ type hold struct {
 	launcher    *launcher
 	tid         int
 	step        *pattern // nil on an error path
+	call        *call    // nil on an error path
 	input       string   // "" if unknown
 	at          int64    // when the thread reached the step
 	othersWrote bool
@@ -176,7 +187,7 @@ func (w *Watcher) Arm(key string, reached func(Hit)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.endHold()
-	w.setTrap(&trap{matcher: newMatcher(w.model, w.idle), key: key, reached: reached})
+	w.setTrap(&trap{finder: newMatcher(w.model, w.idle), key: key, reached: reached})
 }
 
 // OthersWrote reports whether other threads of the held instance have written to a socket or a
@@ -234,8 +245,10 @@ func (w *Watcher) setTrap(t *trap) {
 	}
 }
 
-// holdsSoon reports whether a step, or one of an error path, is armed.
-func (w *Watcher) holdsSoon() bool { return w.armed != nil || w.failure != nil && w.failure.holdAt > 0 }
+// holdsSoon reports whether a step, or one of an error path, is armed, or a call is to fail again.
+func (w *Watcher) holdsSoon() bool {
+	return w.armed != nil || w.failure != nil && w.failure.holdAt > 0 || w.poison != nil
+}
 
 // sendMode makes an instance ask before each write for as long as a thread is to be held.
 func (w *Watcher) sendMode(l *launcher) {

@@ -3,6 +3,7 @@ package trials
 import (
 	"pestle/history"
 	"pestle/internal/appnote"
+	"pestle/scenarios"
 	"pestle/workload"
 )
 
@@ -21,45 +22,82 @@ const (
 // badInputs lists the trials with malformed inputs.
 type badInputs struct{ *bench }
 
-// badInputTrials returns the trials with an empty and with a damaged input.
+// badInputTrials returns the trials with an empty and with a damaged input. The tracer can follow the
+// damaged one, so a new plan sends that first.
 func (bi *badInputs) badInputTrials() []*trial {
 	const withoutBody = "GET" // ring 0 does not import net/http
 	if a := bi.plan.Workload.Application; a.OwnInputs() && a.Send.HTTP != nil && a.Send.HTTP.Method == withoutBody {
 		return nil
 	}
-	return []*trial{
-		bi.badInput("input/empty", "an empty input", workload.Empty, workload.Blank),
-		bi.badInput("input/damaged", "a damaged input", workload.Damaged, workload.Damaged),
+	empty := bi.alone("input/empty", "an empty input", workload.Empty, workload.Blank)
+	damaged := bi.alone("input/damaged", "a damaged input", workload.Damaged, workload.Damaged)
+	if !bi.closesTrials() {
+		return []*trial{empty, damaged}
 	}
+	list := []*trial{damaged, empty}
+	if bi.plan.Standard.Has(scenarios.StandardBacklogs) && len(bi.fleet.workers()) > 0 {
+		list = append(list, bi.inBacklog())
+	}
+	return list
 }
 
-// badInput returns the trial that sends a malformed input, and then a good one with each key. If the
-// first body is refused, as an empty one is by NSQ, the second takes its place.
-func (bi *badInputs) badInput(name, what string, first, second workload.Malformed) *trial {
-	a := bi.plan.Workload.Application
+// alone returns the trial that sends a malformed input to the idle application, and counts its attempts.
+func (bi *badInputs) alone(name, what string, first, second workload.Malformed) *trial {
 	t := bi.newTrial(appnote.BadInput, name, what)
+	var w *watch
+	begin := do(func() {
+		bi.tracer.calls.attempts = nil
+		w = bi.beginWatch("")
+	})
+	t.run = bi.lazily(inOrder(begin, t.sendBadInput(first, second)))
+	t.epilogue = inOrder(decide(func() task { return t.followAttempts(w) }), bi.command(EndFailure, ""))
+	return t
+}
+
+// followAttempts returns the task that counts the attempts at a malformed input until the watch is over, or
+// nil if there is nothing to count. A sweep may bring the input back long after it was dropped.
+func (t *trial) followAttempts(w *watch) task {
+	isKept := t.done && t.traffic.malformed != string(history.Fail)
+	if !isKept || len(t.tracer.calls.attempts) == 0 || !t.plan.Standard.Has(scenarios.StandardPoison) {
+		return nil
+	}
+	isOver := func() bool { return t.recovery.stalled || w.hasSeenEnough() || w.overSilently() }
+	return inOrder(t.lazily(t.quietly(isOver)), t.command(ReadPromptly, ""), do(w.end))
+}
+
+// inBacklog returns the trial in which a damaged input waits between good ones.
+func (bi *badInputs) inBacklog() *trial {
+	t := bi.newTrial(appnote.BadInput, "input/backlog", "a damaged input"+inABacklog)
+	workers := bi.fleet.workers()
+	before := bi.traffic.sendAll(backlogFor(workers) / 2)
+	t.run = bi.lazily(bi.whilePaused(workers, inOrder(before, t.sendBadInput(workload.Damaged, workload.Damaged), bi.sleep(afterglow))))
+	t.epilogue = bi.command(EndFailure, "")
+	return t
+}
+
+// sendBadInput returns the task that sends a malformed input, and then a good one with each key. If the
+// first body is refused, as an empty one is by NSQ, the second takes its place.
+func (t *trial) sendBadInput(first, second workload.Malformed) task {
+	a := t.plan.Workload.Application
 	arrived := func() bool { // a service that refuses a request has seen it
-		return bi.traffic.malformed == string(history.Ack) || bi.traffic.malformed != "" && a.OwnInputs() && a.Send.HTTP != nil
+		return t.traffic.malformed == string(history.Ack) || t.traffic.malformed != "" && a.OwnInputs() && a.Send.HTTP != nil
 	}
 	tries := repeat(func(try int) task {
 		switch {
 		case try == 0:
-			return bi.traffic.sendMalformed(first)
-		case try == malformedTries || a.OwnInputs() || bi.traffic.malformed != string(history.Fail):
+			return t.traffic.sendMalformed(first)
+		case try == malformedTries || a.OwnInputs() || t.traffic.malformed != string(history.Fail):
 			return nil
 		}
-		return inOrder(bi.sleep(shortOutage), bi.traffic.sendMalformed(second)) // the refusal may have cost the connection
+		return inOrder(t.sleep(shortOutage), t.traffic.sendMalformed(second)) // the refusal may have cost the connection
 	})
-	t.run = bi.lazily(inOrder(tries, decide(func() task {
+	return inOrder(tries, decide(func() task {
 		if !arrived() {
 			return nil
 		}
 		t.struck()
-		all := bi.inputs.Sent + min(max(a.Input.Keys, smallestBurst), mostFollowers)
-		bi.traffic.send(all - bi.inputs.Sent)
-		return bi.within(bi.traffic.slowInput(), func() bool { return bi.inputs.NewestAccepted >= all })
-	})))
-	return t
+		return t.traffic.sendAll(min(max(a.Input.Keys, smallestBurst), mostFollowers))
+	}))
 }
 
 // sendMalformed returns the task that sends one malformed input, and waits for its outcome.

@@ -33,6 +33,7 @@ func (s *schedule) ending(t *trial, earlierExits int) task {
 			decide(func() task { return s.goOnAfterStall(c) }),
 			s.awaitRest(c),
 			crashLoop,
+			t.epilogue,
 			s.closeInvariant(),
 			s.note(appnote.Closed{}),
 		)

@@ -37,6 +37,7 @@ func (c *crashes) holds(s step) (killed, resumed *trial) {
 	killed = c.atStep(appnote.Crash, s, history.AtStepHoldKill, stall+" and then a crash", func(t *trial) task {
 		h := t.beginHold(s)
 		return inOrder(h.feed(), decide(func() task {
+			c.tracer.threaded[s.service] = c.tracer.threaded[s.service] || c.tracer.overtaken
 			if c.tracer.overtaken || c.plan.Standard.Only != "" {
 				return t.killHeld()
 			}
@@ -76,11 +77,15 @@ func (t *trial) beginHold(s step) *hold {
 
 // feed returns the task that lasts for the plan's hold, while further inputs arrive.
 func (h *hold) feed() task {
-	wait := h.sleep(h.usual)
-	if h.world.Skips() { // the effects are not read meanwhile, so they cannot set the pace
-		return h.traffic.pacing(max(firstInterval, h.traffic.handling), wait)
+	if !h.world.Skips() {
+		return h.traffic.feeding(h.sleep(h.usual))
 	}
-	return h.traffic.feeding(wait)
+	busy := h.usual
+	if h.closesTrials() { // later inputs would show nothing new, and keep the jumps short
+		busy = min(busy, commitTime)
+	}
+	interval := max(firstInterval, h.traffic.handling) // the effects are not read meanwhile, so they cannot set the pace
+	return inOrder(h.traffic.pacing(interval, h.sleep(busy)), h.quietly(h.sleep(h.usual-busy)))
 }
 
 // redelivered reports whether another instance has handled the input, or the input has had an effect

@@ -83,7 +83,9 @@ func (w *longWait) affordable() bool {
 }
 
 // isFault reports whether the wait is the length of a fault, and no deadline.
-func (w *longWait) isFault() bool { return w.kind == appnote.OutageWait || w.kind == appnote.HoldWait }
+func (w *longWait) isFault() bool {
+	return w.kind == appnote.OutageWait || w.kind == appnote.HoldWait || w.kind == appnote.PoisonWait
+}
 
 // longWaits returns the plan's extensions, which a plan with listed faults does not have.
 func (b *bench) longWaits() (none scenarios.LongWaits) {

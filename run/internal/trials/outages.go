@@ -161,8 +161,7 @@ func (o *outages) crashWithWaitingWork(prefix string, crash absence) []*trial {
 	t.run = o.lazily(decide(func() task {
 		paused := o.inject(faults.Pause, "", namesOf(workers)...)
 		before := o.inputs.Sent
-		allAccepted := func() bool { return o.inputs.NewestAccepted >= before+largestBurst }
-		return inOrder(paused.begun, do(func() { o.traffic.send(largestBurst) }), o.within(o.traffic.slowInput(), allAccepted), decide(func() task {
+		return inOrder(paused.begun, o.traffic.sendAll(largestBurst), decide(func() task {
 			if o.inputs.NewestAccepted <= before {
 				return nil
 			}

@@ -41,8 +41,11 @@ func (s *schedule) list() []*trial {
 	}
 	c, d, o := &crashes{s.bench}, &deployments{s.bench}, &outages{s.bench}
 	calls := &failedCalls{bench: s.bench}
+	b, p, r := &backlogs{s.bench}, &poisons{s.bench}, &races{s.bench}
 	onInstances := slices.Concat(
 		part(scenarios.StandardSteps, c.stepTrials),
+		part(scenarios.StandardBacklogs, b.crashTrials),
+		part(scenarios.StandardRaces, r.heldRaces),
 		part(scenarios.StandardDeployments, d.deploymentTrials),
 		part(scenarios.StandardJoins, d.joinTrials),
 		part(scenarios.StandardRestarts, c.restartTrials),
@@ -51,6 +54,9 @@ func (s *schedule) list() []*trial {
 		part(scenarios.StandardOutages, o.outageTrials),
 		part(scenarios.StandardStores, o.storeTrials),
 		part(scenarios.StandardCalls, calls.callTrials),
+		part(scenarios.StandardBacklogs, b.errorTrials),
+		part(scenarios.StandardRaces, r.delayedRaces),
+		part(scenarios.StandardPoison, p.poisonTrials),
 	)
 	if !s.closesTrials() {
 		return slices.Concat(onPeers, onInstances)

@@ -30,6 +30,7 @@ type tracer struct {
 	childKilled  bool             // the process of the held thread has been killed
 	effectBefore map[int]bool     // by step, whether an input had its effect before it, if that is known
 	leases       map[string]int64 // by service, the result of hold.lease for its first hold
+	threaded     map[string]bool  // by service, whether other threads have written during a hold, if it has had one
 	covered      []string         // the services that have had a fault at a step
 
 	peers    []string          // the names of the peers that the instances connect to
@@ -41,7 +42,7 @@ type tracer struct {
 
 func newTracer(b *bench) *tracer {
 	return &tracer{
-		bench: b, effectBefore: map[int]bool{}, leases: map[string]int64{}, peerKeys: map[string]string{},
+		bench: b, effectBefore: map[int]bool{}, leases: map[string]int64{}, threaded: map[string]bool{}, peerKeys: map[string]string{},
 		calls: impairments{impaired: map[string]bool{}}, hung: map[string][]string{}, leftOut: map[string]bool{},
 	}
 }
@@ -54,6 +55,7 @@ type impairments struct {
 	tcpLimit   int64           // see appnote.Restored
 	impossible string          // why the fault could not begin, or ""
 	errorSteps []appnote.ErrorStep
+	attempts   []int64 // the times of the attempts at an input that keeps failing
 }
 
 func (tc *tracer) observe(note appnote.Note) {
@@ -92,6 +94,9 @@ func (tc *tracer) observeCalls(note appnote.Note) {
 	case appnote.Restored:
 		delete(c.impaired, n.Instance)
 		c.tcpLimit = max(c.tcpLimit, n.TCPLimit)
+	case appnote.Attempted:
+		c.took = true
+		c.attempts = append(c.attempts, tc.world.Now())
 	case appnote.ErrorStep:
 		c.errorSteps = append(c.errorSteps, n)
 	}
@@ -142,6 +147,11 @@ func (tc *tracer) sampleIdleTime() task {
 // reach returns the task that sends inputs, n at a time, until a thread is held before a step.
 // tracer.held is nil afterwards if none got there.
 func (tc *tracer) reach(s step, n int) task {
+	return tc.reachBy(s, n, func() { tc.traffic.send(n) })
+}
+
+// reachBy is like reach. Each call of send asks for n inputs.
+func (tc *tracer) reachBy(s step, n int, send func()) task {
 	return decide(func() task {
 		tc.held = nil
 		before := tc.inputs.Sent
@@ -154,7 +164,7 @@ func (tc *tracer) reach(s step, n int) task {
 				return nil
 			}
 			last := tc.inputs.Sent + n
-			tc.traffic.send(n)
+			send()
 			return tc.within(tc.traffic.slowInput(), func() bool {
 				if tc.held != nil && !fresh() {
 					tc.release()
@@ -184,7 +194,7 @@ func (tc *tracer) impair(c Command) task {
 		tc.held = nil
 		tc.world.Do(c)
 	})
-	answered := func() bool { return tc.calls.took || tc.calls.answered && c.Kind == FailCall }
+	answered := func() bool { return tc.calls.took || tc.calls.answered && c.Kind != FailPeer }
 	wait := impairWithin
 	if c.Kind == FailPeer { // some instances may have no connection, and one may be restarting
 		wait = second

@@ -58,11 +58,29 @@ func (tr *traffic) send(n int) {
 		return
 	}
 	tr.turn++
-	producer := tr.plan.Workload.Producers[tr.turn%len(tr.plan.Workload.Producers)].Name
-	if tr.tracer.learned && n == 1 && tr.inputs.NewestDone == tr.inputs.Sent {
-		tr.world.Do(Command{Kind: Expect, Name: producer + "-" + strconv.Itoa(tr.inputs.SentBy(producer)+1)})
+	tr.request(Command{Kind: Send, Name: tr.plan.Workload.Producers[tr.turn%len(tr.plan.Workload.Producers)].Name, Count: n})
+}
+
+// request gives a command for Count inputs to the producer Name.
+func (tr *traffic) request(c Command) {
+	if tr.tracer.learned && c.Count == 1 && tr.inputs.NewestDone == tr.inputs.Sent {
+		tr.world.Do(Command{Kind: Expect, Name: c.Name + "-" + strconv.Itoa(tr.nextCounter(c.Name))})
 	}
-	tr.world.Do(Command{Kind: Send, Name: producer, Count: n})
+	tr.world.Do(c)
+}
+
+// nextCounter returns the last part of the id of a producer's next input.
+func (tr *traffic) nextCounter(producer string) int {
+	return tr.inputs.SentBy(producer) + 1
+}
+
+// sendAll returns the task that sends n inputs, and waits for a while until the last is accepted.
+func (tr *traffic) sendAll(n int) task {
+	return decide(func() task {
+		last := tr.inputs.Sent + n
+		tr.send(n)
+		return tr.within(tr.slowInput(), func() bool { return tr.inputs.NewestAccepted >= last })
+	})
 }
 
 func (tr *traffic) burst() int {

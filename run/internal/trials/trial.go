@@ -18,6 +18,7 @@ type trial struct {
 	what          string      // a noun phrase, such as "a crash before the write to Redis"
 	step          int         // number of the step that the trial covers, or 0
 	run           task        // injects the fault, and heals it
+	epilogue      task        // runs once the trial's inputs and the recovery have been checked
 	needless      func() bool // reports whether earlier trials have made this one unnecessary; may be nil
 	reword        func()      // brings what up to date when the trial's turn comes; may be nil
 	optional      bool        // only some seeds run it, unless all trials fit into the budget
@@ -29,7 +30,7 @@ type trial struct {
 }
 
 func (b *bench) newTrial(class appnote.Class, name, what string) *trial {
-	return &trial{bench: b, class: class, name: name, what: what, troublesPeers: troublesPeers(class)}
+	return &trial{bench: b, class: class, name: name, what: what, epilogue: inOrder(), troublesPeers: troublesPeers(class)}
 }
 
 // troublesPeers reports whether the faults of a class come between a service and its peers.
@@ -39,17 +40,28 @@ func troublesPeers(class appnote.Class) bool {
 
 // atStep returns the trial that holds a thread before a step, and then runs strike.
 func (b *bench) atStep(class appnote.Class, s step, action, what string, strike func(*trial) task) *trial {
-	t := b.newTrial(class, stepTrialName(action, s), what+" "+b.steps.place(s))
+	t := b.stepTrial(class, s, action, what+" "+b.steps.place(s))
+	t.run = t.onceHeld(b.tracer.reach(s, 1), strike)
+	return t
+}
+
+// stepTrial returns a trial at a step. The caller sets its task.
+func (b *bench) stepTrial(class appnote.Class, s step, action, what string) *trial {
+	t := b.newTrial(class, stepTrialName(action, s), what)
 	t.step = s.number
-	t.run = b.lazily(inOrder(b.tracer.reach(s, 1), decide(func() task {
-		if b.tracer.held == nil {
+	return t
+}
+
+// onceHeld returns the task that runs reach, and then strike if a thread is held before the trial's step.
+func (t *trial) onceHeld(reach task, strike func(*trial) task) task {
+	return t.lazily(inOrder(reach, decide(func() task {
+		if t.tracer.held == nil {
 			return nil
 		}
-		t.hit = *b.tracer.held
-		b.tracer.covered = append(b.tracer.covered, s.service)
-		return inOrder(strike(t), do(b.tracer.release))
+		t.hit = *t.tracer.held
+		t.tracer.covered = append(t.tracer.covered, t.steps[t.step-1].service)
+		return inOrder(strike(t), do(t.tracer.release))
 	})))
-	return t
 }
 
 func stepTrialName(action string, s step) string {

@@ -66,7 +66,7 @@ const (
 type Command struct {
 	Kind   CommandKind
 	Name   string
-	Fault  string // for FailCall and FailPeer, the tracer's name for the fault
+	Fault  string // for FailCall, FailPeer and Poison, the tracer's name for the fault
 	Count  int
 	Length int64
 }
@@ -82,13 +82,15 @@ const (
 	Learn                                    // -> appnote.Step for each step, then appnote.Learned
 	Expect                                   // the input Name is about to be sent, and no other is under way
 	Arm                                      // hold the next thread that reaches the step Name -> appnote.Held
+	ArmAfter                                 // like Arm, once an instance has made the step for Count inputs
 	Pass                                     // hold that thread just after its step instead
 	Release                                  // undo Arm
 	KillProcess                              // kill only the process of the held thread -> appnote.ChildKilled
 	FailCall                                 // make the held call fail, and hold the write number Count of the error path -> appnote.Impaired, appnote.Restored
 	FailPeer                                 // make the connections to the peer Name fail -> as above
+	Poison                                   // make the held call fail, at each attempt at its input -> appnote.Attempted
 	Restore                                  // undo FailCall and FailPeer
-	EndFailure                               // undo them, and stop following the error path
+	EndFailure                               // undo them and Poison, and stop following the error path and the attempts
 	SetPace                                  // the work on one input is over after Length
 	AllowCoarse                              // a long quiet wait begins, in which jumps may be coarse
 	KeepExact                                // undo AllowCoarse
@@ -98,7 +100,10 @@ const (
 	ReadNow                                  // read them in any case -> appnote.EffectsRead
 	CutWait                                  // the long wait Name of Count s has ended after Length -> appnote.WaitCut
 	SendTwice                                // the producer Name sends one input twice
-	SendMalformed                            // the producer Name sends the workload.Malformed with the number Count -> appnote.SentMalformed
+	SendFirstCopy                            // the producer Name sends one input, and withholds its outcome
+	SendSecondCopy                           // it sends those inputs again
+	SkipIDs                                  // it gives up its next Count inputs without sending them
+	SendMalformed                            // the producer Name sends the workload.Malformed with the number Count -> appnote.SentMalformed, appnote.Attempted
 	ResumeInputs                             // the wait for effects is over, and further inputs follow
 	ExpectNothing                            // no missing effect is to be awaited any longer
 	Assess                                   // -> appnote.Outlook

@@ -74,8 +74,7 @@
 - name: planted-dedup-race
   defect: Two workers both find no invoice, and both insert one.
   fix: Check and insert in one transaction.
-  blame: {property: no-repeated-effects, fault: ^hold/}
-  miss: The rival does not always reach the step during the hold.
+  blame: {property: no-repeated-effects, fault: ^(race|hold)/}
   system: redis
 
 - name: planted-two-effects
@@ -89,7 +88,6 @@
   fix: Set that event aside.
   report: https://github.com/absmach/magistrala/issues/652
   blame: {property: application-progress, fault: ^input/}
-  miss: By default, a hang after a malformed input is only a warning.
   system: redis
 
 - name: poison-sweep
@@ -97,7 +95,7 @@
   fix: Give the delivery a final status.
   report: https://github.com/nazarli-shabnam/clevis/issues/458
   blame: {property: application-progress, fault: ^input/}
-  miss: Pestle does not count an input's attempts.
+  miss: A malformed input that keeps coming back is only a warning.
   system: redis
 
 - name: procrastinate-stalled

@@ -1,0 +1,56 @@
+package steps
+
+import (
+	"bytes"
+	"slices"
+
+	"pestle/internal/appnote"
+	"pestle/run/internal/tracer"
+)
+
+// This file counts the attempts at a malformed input, as the reads that carry it.
+
+// readCounter counts those reads for each place. An API and a worker both read an input that is tried once,
+// so the attempts are the reads at the busiest place.
+type readCounter struct {
+	marks    []string
+	reads    map[place]int
+	readAt   map[channel]int64 // when the input was last read, unless the connection has had a write since
+	attempts int
+}
+
+// CountReads notes an appnote.Attempted for each delivery of data with one of the marks, until EndFailure.
+func (w *Watcher) CountReads(marks []string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.malformed = &readCounter{marks: marks, reads: map[place]int{}, readAt: map[channel]int64{}}
+}
+
+// countRead returns the note for a call that is a further attempt, or nil.
+func (w *Watcher) countRead(c *call) appnote.Note {
+	r := w.malformed
+	if r == nil || r.attempts == appnote.MostAttempts {
+		return nil
+	}
+	if c.Op != tracer.Read {
+		delete(r.readAt, c.connection())
+		return nil
+	}
+	if !r.isMarked(c.Data) && !r.isMarked(decodeBase64(c.Data)) {
+		return nil
+	}
+	if at, ok := r.readAt[c.connection()]; ok && c.At-at < attemptTime {
+		return nil
+	}
+	r.readAt[c.connection()] = c.At
+	r.reads[c.place]++
+	if r.reads[c.place] <= r.attempts {
+		return nil
+	}
+	r.attempts++
+	return appnote.Attempted{Instance: c.life.instance}
+}
+
+func (r *readCounter) isMarked(data []byte) bool {
+	return slices.ContainsFunc(r.marks, func(mark string) bool { return bytes.Contains(data, []byte(mark)) })
+}
