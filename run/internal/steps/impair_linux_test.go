@@ -232,3 +232,15 @@ func TestAnIdleConnectionIsReset(t *testing.T) {
 	b.wantNote(impaired)
 	b.wantLine("the queue is gone")
 }
+
+func TestAConnectionThatHasBeenResetIsNotSilenced(t *testing.T) {
+	b := newCallBench(t)
+	b.hold(0, "1") // the service cannot notice the reset, and keeps the socket
+	b.FailPeer("queue", Impairment{Fault: tracer.Reset})
+	b.wantNote(impaired)
+	b.wantNote(restored)
+	b.FailPeer("queue", Impairment{Fault: tracer.Silence})
+	if note := <-b.notes; note != (appnote.Impaired{Instance: "app-1"}) {
+		t.Errorf("got %#v", note)
+	}
+}

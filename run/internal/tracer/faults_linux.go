@@ -92,7 +92,7 @@ func (s *service) impairPeers(o Order) (count int, err error) {
 		s.refusing = o.Peers
 	}
 	for _, c := range s.openConnections() {
-		if peer := s.sockets[c.inode]; peer.medium != Outgoing || !slices.Contains(o.Peers, peer.peer) {
+		if peer := s.sockets[c.inode]; peer.medium != Outgoing || !slices.Contains(o.Peers, peer.peer) || c.isBroken() {
 			continue
 		}
 		if err := s.impairConnection(c, o); err != nil {
@@ -128,6 +128,18 @@ func addOpenSockets(to map[uint64]connection, pid int) {
 func (c connection) isOpen() bool {
 	_, inode := resolve(descriptorPath(c.pid, uint64(c.fd)))
 	return inode == c.inode
+}
+
+// isBroken reports whether the connection has been reset. A pool can keep such a socket for long, and a
+// stand-in would connect it again.
+func (c connection) isBroken() bool {
+	copied, _ := c.borrow() // the fault itself reports an error
+	if copied < 0 {
+		return false
+	}
+	defer func() { _ = unix.Close(copied) }() // the service still has the socket
+	_, err := unix.Getpeername(copied)
+	return errors.Is(err, unix.ENOTCONN)
 }
 
 // borrow returns a copy of the connection's descriptor, or -1 if the service has closed it.
