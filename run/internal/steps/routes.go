@@ -16,13 +16,14 @@ import (
 const keptDeliveries = 4
 
 type routes struct {
-	names     map[string]bool     // see whereabouts.Trace.Routes
-	delivered map[string][]string // see whereabouts.Trace.Delivered
-	requests  map[channel][]byte  // by connection, the latest write, if it has no input and no reply yet
+	names     map[string]bool      // see whereabouts.Trace.Routes
+	delivered map[string][]string  // see whereabouts.Trace.Delivered
+	requests  map[channel][]byte   // by connection, the latest write, if it has no input and no reply yet
+	subjects  map[channel][]string // by connection, the inputs in the writes that have no reply yet
 }
 
 func newRoutes() *routes {
-	return &routes{names: map[string]bool{}, delivered: map[string][]string{}, requests: map[channel][]byte{}}
+	return &routes{names: map[string]bool{}, delivered: map[string][]string{}, requests: map[channel][]byte{}, subjects: map[channel][]string{}}
 }
 
 // observe takes the next call. learning says that no fault has been injected yet.
@@ -32,6 +33,11 @@ func (r *routes) observe(c *call, learning bool) {
 	}
 	request := r.requests[c.connection()]
 	delete(r.requests, c.connection())
+	subjects := r.subjects[c.connection()]
+	delete(r.subjects, c.connection())
+	if c.Op == tracer.Write && len(subjects)+len(c.ids) > 0 {
+		r.subjects[c.connection()] = append(subjects, c.ids...)
+	}
 	switch {
 	case c.Op == tracer.Write && len(c.ids) == 0:
 		r.requests[c.connection()] = c.Data
@@ -39,7 +45,7 @@ func (r *routes) observe(c *call, learning bool) {
 		r.addNames(c.Data)
 	case c.Op == tracer.Read && len(c.ids) > 0:
 		r.addNames(request)
-		r.addDelivery(c)
+		r.addDelivery(c, subjects)
 	}
 }
 
@@ -52,10 +58,11 @@ func (r *routes) addNames(data []byte) {
 	}
 }
 
-func (r *routes) addDelivery(c *call) {
+// addDelivery keeps a read, but not for the inputs that the service has asked about: a reply is no copy.
+func (r *routes) addDelivery(c *call, subjects []string) {
 	data := string(c.Data)
 	for _, id := range c.ids {
-		if kept := r.delivered[id]; len(kept) < keptDeliveries && !slices.Contains(kept, data) {
+		if kept := r.delivered[id]; len(kept) < keptDeliveries && !slices.Contains(kept, data) && !slices.Contains(subjects, id) {
 			r.delivered[id] = append(kept, data)
 		}
 	}

@@ -91,3 +91,12 @@ func TestADeadLetterIsExcusedOnlyIfItIsReadBack(t *testing.T) {
 		}
 	})
 }
+
+func TestAReplyAboutAnInputIsNoDelivery(t *testing.T) {
+	p := newPlayer()
+	p.config.FindIDs = func(data []byte) []string { return producerID.FindAllString(string(data), -1) }
+	p.play("> queue FETCH orders; < queue MSG $; > queue PRICE $; < queue $ costs 3", "producer-1-1")
+	if got := p.Trace().Delivered["producer-1-1"]; len(got) != 1 {
+		t.Errorf("got %q, want only the message", got)
+	}
+}
