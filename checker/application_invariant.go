@@ -165,7 +165,7 @@ func (p *applicationInvariant) weigh(a *application, j *rawResult, b breach) {
 	}
 	suspects := p.suspects(a, b)
 	blamed := a.promises.blame(appnote.Invariant, suspects)
-	blamed.promised = blamed.promised || len(suspects) == 0
+	blamed.promised = blamed.promised || blamed.class == ""
 	doubled := a.doubledBetween(b.from, b.seenAt)
 	switch {
 	case blamed.name != "":
@@ -175,7 +175,7 @@ func (p *applicationInvariant) weigh(a *application, j *rawResult, b breach) {
 		v.Detail += fmt.Sprintf("; it had printed nothing before %s, at %s", blamed.what, p.at(blamed.struck))
 	case len(suspects) > 0:
 		v.Headline = "the invariant is broken after the listed faults"
-		v.Detail += listedClause(b)
+		v.Detail += listedClause(b, a.doubledBetween(b.from, b.provenAt))
 	case b.from == 0:
 		v.Code = causeInvariantNeverHeld
 		v.Headline = "the service or its invariant is wrong before any fault"
@@ -192,17 +192,25 @@ func (p *applicationInvariant) weigh(a *application, j *rawResult, b breach) {
 	a.weigh(j, blamed, v)
 }
 
-func listedClause(b breach) string {
+// listedClause says what else is known about a breach in a run with listed faults. doubled may be "".
+func listedClause(b breach, doubled string) string {
+	text := "; it had printed nothing before the first fault"
 	if b.from == 0 {
-		return "; it had also printed something before the first fault, while inputs were under way"
+		text = "; it had also printed something before the first fault, while inputs were under way"
 	}
-	return "; it had printed nothing before the first fault, and faults: standard would name the one that breaks it"
+	if doubled != "" {
+		text += "; the cause may also be that " + doubled + " was sent twice"
+	}
+	return text + "; faults: standard would name the cause"
 }
 
 // suspects returns the faults that could have begun a breach, the likeliest first.
 func (p *applicationInvariant) suspects(a *application, b breach) (list []trial) {
 	if a.trials.listed() {
-		return slices.DeleteFunc(slices.Clone(a.trials.others), func(t trial) bool { return t.began > b.provenAt })
+		if a.doubledBetween(b.from, b.provenAt) != "" { // No check comes between the faults and that input.
+			list = []trial{{}}
+		}
+		return append(list, a.trials.others...)
 	}
 	if b.from == 0 {
 		return nil

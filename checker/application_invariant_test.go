@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/history"
 	"pestle/internal/appnote"
 )
 
@@ -62,6 +63,21 @@ func TestApplicationInvariant(t *testing.T) {
 	} {
 		if got := describeInvariant(t, verdictOfTrials(t, append(invariantChecks(c.checks), c.edits...)...)); got != c.want {
 			t.Errorf("%s:\ngot  %s\nwant %s", name, got, c.want)
+		}
+	}
+}
+
+func TestAListedFaultIsNotBlamedForAnInputThatWasSentTwice(t *testing.T) {
+	for want, text := range map[CellStatus]string{CellViolated: "timeout", CellInconclusive: history.NotWaitedFor} {
+		events := applicationRun.edit(t,
+			"+ 1 h app-promised pos=crash text=invariant", "+ 250 h app-invariant-read", "+ 251 h app-invariant-awaited",
+			"+ 20050 p1 attempt 7", "+ 20051 p1 unknown 7",
+			"+ 39000 h app-invariant-read size=1 text=account-3", "+ 39001 h app-invariant-awaited size=1",
+		).events(t)
+		events[slices.IndexFunc(events, func(e history.Event) bool { return e.Ev == history.Unknown })].Text = text
+		row := verdictOf(t, applicationConfig(), events).Classes[slices.Index(appnote.Classes(), appnote.Crash)]
+		if got := row.Invariant.Status; got != want {
+			t.Errorf("after the outcome %q, the cell is %s, want %s", text, got, want)
 		}
 	}
 }

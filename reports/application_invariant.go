@@ -14,6 +14,13 @@ func hasInvariant(verdict checker.Verdict) bool {
 	return slices.ContainsFunc(verdict.Classes, func(c checker.ClassResult) bool { return c.Invariant != nil })
 }
 
+// isInvariantBroken reports whether a run has broken the invariant, promised or not.
+func isInvariantBroken(verdict checker.Verdict) bool {
+	isViolated := func(p checker.Property) bool { return p.Slug == checker.ApplicationInvariant && p.Total > 0 }
+	isTolerated := func(t checker.Tolerated) bool { return t.Promise == string(appnote.Invariant) }
+	return slices.ContainsFunc(verdict.Properties, isViolated) || slices.ContainsFunc(verdict.Tolerated, isTolerated)
+}
+
 // invariantAdvice returns the hint for a broken invariant.
 func invariantAdvice(v checker.Violation) string {
 	const slowRepair = " If the service repairs this later than the run waited, raise phases.drain."
@@ -28,8 +35,7 @@ func explainMaskedInvariant(verdict checker.Verdict) string {
 	isMasked := func(c checker.ClassResult) bool {
 		return c.Invariant != nil && c.Invariant.Status == checker.CellInconclusive
 	}
-	isBroken := func(c checker.ClassResult) bool { return c.Invariant != nil && c.Invariant.Violations > 0 }
-	if !slices.ContainsFunc(verdict.Classes, isMasked) || !slices.ContainsFunc(verdict.Classes, isBroken) {
+	if !isInvariantBroken(verdict) || !slices.ContainsFunc(verdict.Classes, isMasked) {
 		return ""
 	}
 	return "While the invariant is broken, further faults are neither blamed nor cleared."

@@ -82,6 +82,9 @@ func (r Run) UnprovenGaps(verdict checker.Verdict) (gaps []subject.Gap) {
 		default:
 			gap.Switch = "remove the cause that the inconclusive run names"
 		}
+		if promise == appnote.Invariant && isInvariantBroken(verdict) {
+			gap.Switch = "fix what breaks the invariant first, or leave that fault out with standard.skip"
+		}
 		gaps = append(gaps, gap)
 	}
 	for _, row := range verdict.Classes {

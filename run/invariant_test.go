@@ -98,6 +98,14 @@ func TestInvariantWithStandardFaults(t *testing.T) {
 	}
 }
 
+func TestATrialWaitsForTheRedeliveryThatBreaksTheInvariant(t *testing.T) {
+	s := serviceModel{steps: storeThenAck, clock: allSkipped, lease: minute, invariant: countsEachInputOnce}
+	s.run(t, crashesWithALongDrain())
+	if got := invariantResult(s.verdictOn(s.before("kill-after/"))); got != "fail invariant-broken kill/ack" {
+		t.Errorf("before the next trial: got %q", got)
+	}
+}
+
 func TestDamageGetsOneLongWaitAndHidesLaterFaults(t *testing.T) {
 	s := serviceModel{steps: storeThenAck, clock: allSkipped, invariant: countsEachInputOnce}
 	v := s.run(t, crashesAndOutages())
