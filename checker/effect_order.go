@@ -41,7 +41,7 @@ type effectOrder struct {
 
 // effectLane is a set of effects whose order the harness can observe.
 type effectLane struct {
-	kind      *effectKind
+	effect    string // Its name.
 	key       uint64
 	partition string
 }
@@ -56,7 +56,7 @@ func (p *effectOrder) found(a *application, in *input, e *history.Event, kind *e
 	if a.keys == 0 || !p.showsOrder(kind) {
 		return
 	}
-	lane := effectLane{kind, in.counter % a.keys, partitionOf(e.Pos)}
+	lane := effectLane{kind.name, in.counter % a.keys, partitionOf(e.Pos)}
 	other := p.latest[lane]
 	if other != nil {
 		p.pairs++

@@ -142,7 +142,8 @@ func (a *Application) effectsContradiction(topic string) (key, why string) {
 	}
 	all := a.effects()
 	for i, e := range all {
-		switch at := a.effectKey(i); {
+		at := a.effectKey(i)
+		switch {
 		case isListed && !form.ValidSlug(e.Name):
 			return at + ".name", fmt.Sprintf("is %.64q; write a name from a-z, 0-9 and -, such as invoice", e.Name)
 		case e.kinds() != 1:
@@ -154,7 +155,7 @@ func (a *Application) effectsContradiction(topic string) (key, why string) {
 		}
 		for _, earlier := range all[:i] {
 			if key, why := e.clashWith(earlier); key != "" {
-				return a.effectKey(i) + key, why
+				return at + key, why
 			}
 		}
 	}

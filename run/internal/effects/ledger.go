@@ -159,7 +159,8 @@ func (l *Ledger) Listed(name string, now time.Time, output []byte, last bool) {
 			if s.Calls != "" && e.id == "" { // an outgoing call need not belong to an input
 				continue
 			}
-			if listed[e]++; listed[e] > s.copies[e] {
+			listed[e]++
+			if listed[e] > s.copies[e] {
 				l.found(s, e, workload.Delivery{})
 			}
 		}
