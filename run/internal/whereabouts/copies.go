@@ -82,20 +82,34 @@ func (o original) isMessage(text string) bool {
 	return isOwn && slices.ContainsFunc(o.delivered, func(data string) bool { return strings.Contains(data, text) })
 }
 
-// isExtendedBy reports whether an object has the id and all fields of the input. A count of attempts
-// may differ, but a text may not: a notice of failure can have the fields of some reply.
+// isExtendedBy reports whether an object has the id and all fields of the input.
 func (o original) isExtendedBy(object map[string]any) bool {
 	text, _ := json.Marshal(object) // it was decoded from JSON
 	return strings.Contains(string(text), o.id) && slices.ContainsFunc(o.objects, func(input map[string]any) bool {
-		for name, value := range input {
-			copied, has := object[name]
-			_, isText := value.(string)
-			if !has || isText && copied != value {
+		return keeps(object, input) && (len(input) > 1 || len(object) == 1)
+	})
+}
+
+// keeps reports whether a JSON value has all that another has, at every depth. A count of attempts may
+// differ, but a text may not: a notice of failure can have the fields of some reply.
+func keeps(copied, value any) bool {
+	switch v := value.(type) {
+	case map[string]any:
+		object, _ := copied.(map[string]any)
+		for name, field := range v {
+			if other, has := object[name]; !has || !keeps(other, field) {
 				return false
 			}
 		}
-		return len(input) > 1 || len(object) == 1
-	})
+	case []any:
+		list, _ := copied.([]any)
+		return len(list) >= len(v) && slices.EqualFunc(list[:len(v)], v, keeps)
+	case string:
+		return v == "" || copied == value
+	case float64, bool:
+		return copied != nil
+	}
+	return true
 }
 
 // isFieldOf reports whether a record has the input as data, and not within a sentence.

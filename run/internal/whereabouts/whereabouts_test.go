@@ -22,6 +22,7 @@ func evidenceOf(template, delivered, name, record string) Evidence {
 
 func TestOnlyACopyOfTheInputIsADeadLetter(t *testing.T) {
 	const order = `{"id": "{id}", "sum": 5}`
+	const event = `{"kind": "sale", "data": {"id": "{id}", "items": ["tea"], "note": ""}, "errors": []}`
 	for _, c := range []struct {
 		template, delivered, record string
 		want                        appnote.Keeping
@@ -33,6 +34,11 @@ func TestOnlyACopyOfTheInputIsADeadLetter(t *testing.T) {
 		{"{id}", `$40 {"args":["{id}"],"tries":1}`, `{"args":["{id}"],"tries":2,"error":"full"}`, appnote.Failed},
 		{"{id}", "MSG \x80bill {id}\x00 END", "\x80bill {id}\x00", appnote.Failed},
 		{order, `{"id":"{id}","status":"busy"}`, `{"id":"{id}","status":"failed"}`, appnote.Unread},
+		{event, "", `{"kind":"sale","data":{"id":"{id}","items":["tea"],"note":"full"},"errors":["full"]}`, appnote.Failed},
+		{event, "", `{"kind":"sale","data":null,"errors":["cannot save {id}"]}`, appnote.Recorded},
+		{event, "", `{"kind":"sale","data":{"id":"{id}"},"errors":[]}`, appnote.Unread},
+		{event, "", `{"kind":"sale","data":{"id":"{id}","items":[],"note":""},"errors":[]}`, appnote.Unread},
+		{order, "", `{"id":"{id}","sum":null}`, appnote.Unread},
 		{order, "$9 order:{id}", `{"key":"order:{id}"}`, appnote.Recorded},
 		{order, order, "{id}", appnote.Unread},
 		{"{id}", "", `{"level": "error", "id": "{id}"}`, appnote.Unread},
