@@ -176,17 +176,22 @@ func locate(keys []container, idsIn func([]byte) []string) (found []systems.Loca
 	}
 	for _, c := range keys {
 		for i, element := range c.elements {
-			holders := []container{c}
-			if c.names != nil {
-				holders = slices.Concat(holders, listedIn[c.jobName()], listedIn[c.names[i]])
-			}
 			for _, id := range idsIn([]byte(element)) {
-				for _, holder := range holders {
-					l := holder.locationOf(id, c, i)
-					if l.Queued && holder.key != c.key {
-						l.Where += describeLock(keys, c)
+				found = append(found, c.locationOf(id, c, c.record(i)))
+				for _, name := range c.namesOf(i) {
+					// The harness cannot see whether the service takes jobs from a key that has only
+					// their names, so such a key does not get the job as its record.
+					record := name
+					if slices.Contains(idsIn([]byte(name)), id) {
+						record = element
 					}
-					found = append(found, l)
+					for _, holder := range listedIn[name] {
+						l := holder.locationOf(id, c, record)
+						if l.Queued {
+							l.Where += describeLock(keys, c)
+						}
+						found = append(found, l)
+					}
 				}
 			}
 		}
@@ -197,8 +202,24 @@ func locate(keys []container, idsIn func([]byte) []string) (found []systems.Loca
 // jobName returns what a queue calls the job that has this key to itself.
 func (c container) jobName() string { return c.key[strings.LastIndexByte(c.key, ':')+1:] }
 
-// locationOf describes the key as a place of the input in an element of job, which it is or refers to.
-func (c container) locationOf(input string, job container, element int) systems.Location {
+// namesOf returns what other keys may call an element.
+func (c container) namesOf(element int) []string {
+	if c.names == nil {
+		return nil
+	}
+	return []string{c.jobName(), c.names[element]}
+}
+
+// record returns an element as the service has written it.
+func (c container) record(element int) string {
+	if c.records != nil {
+		return c.records[element]
+	}
+	return c.elements[element]
+}
+
+// locationOf describes the key as a place of the input in job, which it is or refers to.
+func (c container) locationOf(input string, job container, record string) systems.Location {
 	noun := strings.Replace(c.kind, "zset", "sorted set", 1)
 	l := systems.Location{Input: input, Where: fmt.Sprintf("the %s %.120q of Redis", noun, c.key)}
 	ordered := c.kind == "list" || c.kind == "zset" || c.kind == "stream"
@@ -208,20 +229,30 @@ func (c container) locationOf(input string, job container, element int) systems.
 		l.Failed = true
 	case c.holdsFailures():
 		l.Failed = true
-		l.Name, l.Record, l.InQueue = c.key, job.elements[element], isQueue
-		if job.records != nil {
-			l.Record = job.records[element]
-		}
+		l.Name, l.Record, l.InQueue = c.key, record, isQueue
 	default:
 		l.Queued = isQueue
 	}
 	return l
 }
 
-// isRegistryOfFailed reports whether a job library lists a job here as failed, as in rq:failed:default or
-// bull:mail:failed. A word that the job's own key has too is the name of its queue.
+// isRegistryOfFailed reports whether a known job library lists a job here as failed, and can retry it.
+// Another key with such a name may be a queue, or an index of statuses.
 func (c container) isRegistryOfFailed(job container) bool {
-	return c.kind == "zset" && failed.IsJobSet(c.key) && !failed.IsJobSet(job.key) && !c.namesOtherState()
+	last := strings.LastIndexByte(c.key, ':') + 1
+	queue, state := c.key[:last], c.key[last:]
+	has := func(field string) bool { return slices.Contains(job.names, field) }
+	switch {
+	case c.kind == "set": // Bee-Queue
+		return state == "failed" && job.key == queue+"jobs"
+	case c.kind != "zset":
+		return false
+	case strings.HasPrefix(c.key, "rq:failed:"):
+		return strings.HasPrefix(job.key, "rq:job:")
+	case state == "archived": // Asynq
+		return strings.HasPrefix(job.key, queue+"t:") && has("msg")
+	}
+	return state == "failed" && strings.HasPrefix(job.key, queue) && has("data") && has("opts") // Bull and BullMQ
 }
 
 // holdsFailures reports whether the key may be a dead-letter queue.

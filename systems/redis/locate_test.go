@@ -45,6 +45,32 @@ func TestLocateFollowsTheLayoutsOfJobLibraries(t *testing.T) {
 	}
 }
 
+func TestOnlyAKnownLibraryVouchesForAFailedJob(t *testing.T) {
+	const vouched, body = "", "{input}"
+	for _, c := range []struct {
+		kind, key, job string
+		fields         []string
+		record         string // what the harness must take for a copy of the input
+	}{
+		{"zset", "rq:failed:default", "rq:job:7", []string{"description"}, vouched},
+		{"zset", "bull:mail:failed", "bull:mail:7", []string{"data", "opts"}, vouched},
+		{"zset", "asynq:{mail}:archived", "asynq:{mail}:t:7", []string{"msg"}, vouched},
+		{"set", "bq:mail:failed", "bq:mail:jobs", []string{"7"}, vouched},
+		{"zset", "orders:failed", "orders:input", []string{"order", "state"}, body},
+		{"zset", "payment:failed", "arq:job:7", []string{"arq:job:7"}, "7"},
+		{"list", "payment:failed:taken", "job:7", []string{"job:7"}, "7"},
+	} {
+		job := container{key: c.job, kind: "hash", names: c.fields, elements: []string{body}}
+		place := container{key: c.key, kind: c.kind, elements: []string{"7", "input"}}
+		found := locate([]container{job, place}, func(value []byte) []string {
+			return slices.Repeat([]string{"input"}, strings.Count(string(value), "input"))
+		})
+		if l := found[1]; !l.Failed || l.Record != c.record || (l.Name == "") != (c.record == vouched) {
+			t.Errorf("%s: got %+v, want the record %q", c.key, l, c.record)
+		}
+	}
+}
+
 func TestDatabasesInTheKeyspace(t *testing.T) {
 	if got := databasesIn("# Keyspace\r\ndb0:keys=3,expires=0\r\ndb12:keys=1\r\n"); !slices.Equal(got, []int{0, 12}) {
 		t.Errorf("got %v", got)
