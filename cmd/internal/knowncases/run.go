@@ -59,7 +59,7 @@ func (w workspace) prepare(ctx context.Context) error {
 
 // installCommands returns the commands that install the broker, and the libraries that the case's files list.
 func (w workspace) installCommands() (commands [][]string) {
-	const pip = "python3 -m pip install --quiet --no-compile --no-warn-conflicts "
+	const pip = "python3 -m pip install --quiet --no-warn-conflicts "
 	installers := []struct{ file, command string }{
 		{"requirements.txt", pip + "--target deps/all -r requirements.txt"},
 		{"requirements-buggy.txt", pip + "--target deps/buggy -r requirements-buggy.txt"},
