@@ -205,6 +205,20 @@ func TestAStatusThatWasTooBriefToBeSeenIsUnfinished(t *testing.T) {
 	}
 }
 
+func TestAFailedAttemptIsNoEffect(t *testing.T) {
+	const attempts = "; CREATE TABLE deliveries (note text, attempt_number integer, http_status integer, status text)"
+	s := &shop{api: order, worker: []string{"INSERT INTO deliveries VALUES ('$1', 1, 200, 'success')"}}
+	path, err := s.follow(t, schema+attempts, withID)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.run("INSERT INTO deliveries VALUES ('producer-1-77', 1, 503, 'failed'), ('producer-1-78', 2, 204, 'success')", &job{})
+	listing, _ := s.Exec(t.Context(), "", path.Effect.Command)
+	if got := string(listing); strings.Contains(got, "producer-1-77") || !strings.Contains(got, "producer-1-78") {
+		t.Errorf("%q lists %q", path.Effect.Command[4:], got)
+	}
+}
+
 // jobLibrary is a shop whose worker leaves only an entry in one of its library's sorted sets in Redis.
 type jobLibrary struct {
 	*shop

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"pestle/workload"
 )
@@ -115,12 +116,39 @@ func newRow(h history) (row record, conditions []string, finished bool) {
 		}
 		return row, []string{row.store.asText(column) + " = " + literal(row.fields[column])}, !isInProgress(row.fields[column])
 	}
-	for _, column := range slices.Sorted(maps.Keys(row.fields)) {
-		if stateColumn.MatchString(column) && word.MatchString(row.fields[column]) {
-			return row, []string{isFinished(h, column)}, !isInProgress(row.fields[column])
-		}
+	column := stateColumnOf(row)
+	if column == "" {
+		return row, nil, true
 	}
-	return row, nil, true
+	state := row.fields[column]
+	condition := isFinished(h, column)
+	if isAttempt(row) && !slices.Contains(refusals, strings.ToLower(state)) { // a failed attempt ends nothing, and its retry can be lost
+		condition = row.store.asText(column) + " = " + literal(state)
+	}
+	return row, []string{condition}, !isInProgress(state)
+}
+
+// stateColumnOf returns the column with a row's state, or "". A word says more than a number, such as an HTTP status.
+func stateColumnOf(row record) (found string) {
+	for _, column := range slices.Sorted(maps.Keys(row.fields)) {
+		value := row.fields[column]
+		if !stateColumn.MatchString(column) || !word.MatchString(value) {
+			continue
+		}
+		if strings.ContainsFunc(value, unicode.IsLetter) {
+			return column
+		}
+		found = cmp.Or(found, column)
+	}
+	return found
+}
+
+// attemptName matches a table with a row for each attempt, and the column that numbers those rows.
+var attemptName = regexp.MustCompile(`(?i)attempt`)
+
+// isAttempt reports whether a row seems to record one of several attempts.
+func isAttempt(row record) bool {
+	return attemptName.MatchString(row.table) || slices.ContainsFunc(slices.Collect(maps.Keys(row.fields)), attemptName.MatchString)
 }
 
 var kindValue = regexp.MustCompile(`^[A-Za-z][A-Za-z._ -]{1,40}$`)
