@@ -32,6 +32,7 @@ type effectTally struct {
 	goneAt           int64    // Since when one has been missing from the listings; 0 if none has.
 	appeared         []period // For each, from the last reading without it to the time at which it was found.
 	againFrom        string   // A clause with the position and broker of the second, if a topic gave it one.
+	wasLost          bool     // All of them were gone, which a later return does not make up for.
 	unplaced         bool     // A repeat was read from a topic without a position.
 }
 
@@ -130,11 +131,17 @@ func (a *application) countEffect(at int64) {
 	a.lastEffectAt = at
 }
 
-// gone records that the last listing lacks an effect.
+// gone records that the last listing of the run or of a trial lacks an effect.
 func (a *application) gone(at int64, n appnote.EffectGone, kind int) {
-	if in := a.byID[n.Input]; in != nil {
-		in.effects[kind].count--
-		in.effects[kind].goneAt = at - n.MissingFor
+	in := a.byID[n.Input]
+	if in == nil {
+		return
+	}
+	t := &in.effects[kind]
+	t.count--
+	if !t.wasLost {
+		t.goneAt = at - n.MissingFor
+		t.wasLost = t.count == 0
 	}
 }
 
@@ -166,13 +173,13 @@ func (k *effectKind) noun() string { return strings.TrimSpace("effect " + k.name
 
 func (t effectTally) isPresent() bool { return t.count > 0 }
 
-// hasEffects reports whether the input has each of its effects now.
+// hasEffects reports whether the input has each of its effects now, and has lost none.
 func (in *input) hasEffects() bool { return in.firstLacking() == nil }
 
-// firstLacking returns the first effect that the input does not have now, or nil.
+// firstLacking returns the first effect that the input does not have now or has once lost, or nil.
 func (in *input) firstLacking() *effectTally {
 	for i := range in.effects {
-		if !in.effects[i].isPresent() {
+		if !in.effects[i].isPresent() || in.effects[i].wasLost {
 			return &in.effects[i]
 		}
 	}

@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 
@@ -61,7 +62,7 @@ func (p *noLostEffects) result(a *application) rawResult {
 		hasDisappeared := in.firstAt > 0 && !in.hasEffects()
 		switch {
 		case in.closure.overdue != nil && !hasDisappeared:
-		case in.ackedAt == 0 || a.finalAt == 0 || a.effects == 0:
+		case in.ackedAt == 0 || a.finalAt == 0 && !hasDisappeared || a.effects == 0:
 		case in.hasEffects():
 			had++
 		case in.firstAt > 0:
@@ -144,7 +145,7 @@ func (p *noLostEffects) whyUnfinished(a *application, in *input) string {
 func (p *noLostEffects) disappeared(a *application, in *input, b blame) Violation {
 	t := in.firstLacking()
 	v := Violation{
-		ID: in.id, T: a.finalAt, Code: causeEffectGone, Effect: t.name,
+		ID: in.id, T: cmp.Or(a.finalAt, t.goneAt), Code: causeEffectGone, Effect: t.name,
 		Detail: fmt.Sprintf("%s had its %s at %s, but the effect was gone at %s", in.id, t.noun(), p.at(t.firstAt), p.at(t.goneAt)),
 	}
 	disappears := "the " + t.noun() + " of input " + in.id + " disappears"

@@ -24,7 +24,8 @@ const (
 	NoteAppLogTail     = "app-log-tail"    // Text has the last lines of the log of Target, when it has stalled or at the end of the run
 	NoteEffectDeclared = "app-effect-name" // each input must have the effect with the name Peer and the guarantee Text, in Topic if that is set; NoteEffect and NoteEffectGone then have that name in Peer
 	NoteEffect         = "app-effect"      // one more effect of the input ID was found, at Pos of the broker Target if a topic gives it a position; Text is the effect if it names no input
-	NoteEffectGone     = "app-effect-gone" // an effect of the input ID was missing from the last listing, and from those of the last Defer ns
+	NoteEffectGone     = "app-effect-gone" // an effect of the input ID was missing from the last listing of the run or of a trial, and from those of the last Defer ns
+	NoteEffectsAbsent  = "app-absent"      // the listings now lack Size effects that they had
 	NoteEffectsRead    = "app-read"        // every effect that existed Defer ns ago has been recorded
 	NoteEffectsFinal   = "app-final"       // the effects were read for the last time; the brokers held Size messages for the application and its output, unless Text says that this is unknown, and Held malformed inputs; neither had changed for Defer ns
 	NoteEffectsUnknown = "app-unreadable"  // the effects could not be read at the end of the run; Text says why

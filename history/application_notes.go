@@ -62,6 +62,8 @@ func AppNote(note appnote.Note) Event {
 		e = Event{What: NoteEffect, Peer: n.Name, ID: n.Input, Text: n.Text, Target: n.Broker, Pos: n.Position, Attempts: n.Deliveries}
 	case appnote.EffectGone:
 		e = Event{What: NoteEffectGone, Peer: n.Name, ID: n.Input, Defer: n.MissingFor}
+	case appnote.EffectsAbsent:
+		e = Event{What: NoteEffectsAbsent, Size: n.Count}
 	case appnote.EffectsRead:
 		e = Event{What: NoteEffectsRead, Defer: n.Took}
 	case appnote.EffectsFinal:
@@ -185,6 +187,8 @@ func (e *Event) AppNote() appnote.Note {
 		return appnote.Effect{Name: e.Peer, Input: e.ID, Text: e.Text, Broker: e.Target, Position: e.Pos, Deliveries: e.Attempts}
 	case NoteEffectGone:
 		return appnote.EffectGone{Name: e.Peer, Input: e.ID, MissingFor: e.Defer}
+	case NoteEffectsAbsent:
+		return appnote.EffectsAbsent{Count: e.Size}
 	case NoteEffectsRead:
 		return appnote.EffectsRead{Took: e.Defer}
 	case NoteEffectsFinal:

@@ -39,6 +39,7 @@ func TestNotesAboutAnApplicationKeepTheirBytes(t *testing.T) {
 		{appnote.Effect{Text: "NULL"}, `"what":"app-effect","text":"NULL"`},
 		{appnote.EffectDeclared{Name: "mail", Guarantee: EffectsAtLeastOnce, OutputTopic: "out"}, `"topic":"out","what":"app-effect-name","peer":"mail","text":"at-least-once"`},
 		{appnote.Effect{Name: "mail", Input: input}, `"id":"producer-1-1","what":"app-effect","peer":"mail"`},
+		{appnote.EffectsAbsent{Count: 2}, `"size":2,"what":"app-absent"`},
 		{appnote.EffectGone{Name: "mail", Input: input}, `"id":"producer-1-1","what":"app-effect-gone","peer":"mail"`},
 		{appnote.EffectGone{Input: input, MissingFor: 5}, `"id":"producer-1-1","defer":5,"what":"app-effect-gone"`},
 		{appnote.EffectsRead{Took: 5}, `"defer":5,"what":"app-read"`},

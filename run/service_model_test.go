@@ -58,6 +58,7 @@ type serviceModel struct {
 
 	batches *batchModel // nil if an instance takes one input at a time
 	retries *retryModel // nil if no call fails for each attempt
+	store   *storeModel // nil if no effect ever disappears
 	dedup   *dedupModel // nil if each delivery has an effect
 
 	t        *testing.T
@@ -201,6 +202,7 @@ func (s *serviceModel) tick() {
 		s.leased = s.leased[1:]
 	}
 	s.retries.tick(s)
+	s.store.tick(s)
 	s.deliver()
 	if s.now >= s.settleAt {
 		s.settleAt = s.now + second
@@ -539,6 +541,7 @@ func (s *serviceModel) instruct(c *trials.Command) {
 	}
 	s.retries.instruct(s, c)
 	s.dedup.instruct(s, c)
+	s.store.instruct(s, c)
 }
 
 // struck lists the names of the trials that took effect.

@@ -21,7 +21,14 @@ type Effect struct {
 	Deliveries       int
 }
 
-// EffectGone says that an effect of an input was missing from the last listing.
+// EffectsAbsent says how many effects the latest listing lacks that an earlier one had. It is noted when
+// that number changes.
+type EffectsAbsent struct {
+	isNote
+	Count int
+}
+
+// EffectGone says that an effect of an input was missing from the last listing, or throughout a trial's wait.
 type EffectGone struct {
 	isNote
 	Name       string // as in EffectDeclared

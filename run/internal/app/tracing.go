@@ -139,6 +139,8 @@ func (a *App) Instruct(c *trials.Command) {
 		a.readInvariant()
 	case trials.ReportOverdue:
 		a.noteOverdue(strings.Fields(c.Name))
+	case trials.ReportAbsent:
+		a.reading.ledger.ReportAbsent(time.Now())
 	case trials.WatchDeadLetters:
 		a.watchDeadLetters()
 	case trials.IgnoreDeadLetters:

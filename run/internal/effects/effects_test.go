@@ -35,7 +35,7 @@ func TestListingsAreRecordedAsChanges(t *testing.T) {
 	l.Listed("", time.Unix(0, 0), []byte("producer-1-1\r\n\n7|producer-1-2|paid"), false)
 	tr.want(t, "app-effect producer-1-1", "app-effect producer-1-2")
 	l.Listed("", time.Unix(0, 0), nil, false)
-	tr.want(t)
+	tr.want(t, "app-absent")
 	l.Listed("", time.Unix(0, 0), []byte("producer-1-2\nNULL\nproducer-1-2\n"), true)
 	tr.want(t, "app-effect NULL", "app-effect producer-1-2", "app-effect-gone producer-1-1")
 }
@@ -158,4 +158,16 @@ func TestDisappearanceHasTheTimeSinceWhichTheEffectIsMissing(t *testing.T) {
 	if last != (appnote.EffectGone{Input: "producer-1-1", MissingFor: 2e9}) {
 		t.Errorf("got %+v", last)
 	}
+}
+
+func TestAnEffectThatWasReportedAsAbsentIsFoundAgain(t *testing.T) {
+	var tr transcript
+	l := newTestLedger(planWith(history.EffectsAtLeastOnce), tr.note)
+	l.Listed("", time.Unix(0, 0), []byte("producer-1-1\nproducer-1-2\nproducer-1-2"), false)
+	l.Listed("", time.Unix(1, 0), []byte("producer-1-2"), false)
+	tr = nil
+	l.ReportAbsent(time.Unix(2, 0))
+	tr.want(t, "app-effect-gone producer-1-1", "app-absent")
+	l.Listed("", time.Unix(3, 0), []byte("producer-1-1\nproducer-1-2"), false)
+	tr.want(t, "app-effect producer-1-1")
 }

@@ -9,7 +9,6 @@ package effects
 
 import (
 	"bytes"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -36,6 +35,7 @@ type Ledger struct {
 
 	effects int                // the number of effects found
 	first   string             // see First
+	absent  int                // the count of the latest appnote.EffectsAbsent
 	sources map[string]*source // by the name of the effect
 	inputs  *inputs.Record     // the run's, which the Ledger only reads
 
@@ -59,6 +59,7 @@ type Ledger struct {
 type source struct {
 	scenarios.Effect
 	copies     map[effect]int
+	listed     map[effect]int       // what the latest listing had
 	absentFrom map[effect]time.Time // since when the listings have had fewer copies than before
 	positions  map[placed]bool
 
@@ -165,21 +166,13 @@ func (l *Ledger) Listed(name string, now time.Time, output []byte, last bool) {
 			}
 		}
 	}
-	for e, copies := range s.copies {
-		if listed[e] >= copies {
-			delete(s.absentFrom, e)
-		} else if s.absentFrom[e].IsZero() {
-			s.absentFrom[e] = now
-		}
-	}
-	if !last {
+	s.listed = listed
+	s.trackAbsences(now)
+	if last {
+		l.noteGone(s, now, func(effect) bool { return true })
 		return
 	}
-	for _, e := range slices.SortedFunc(maps.Keys(s.copies), func(a, b effect) int { return strings.Compare(a.id, b.id) }) {
-		for ; e.id != "" && s.copies[e] > listed[e]; s.copies[e]-- {
-			l.note(appnote.EffectGone{Name: s.Name, Input: e.id, MissingFor: int64(now.Sub(s.absentFrom[e]))})
-		}
-	}
+	l.noteAbsences()
 }
 
 // CommandKey returns the scenario key of an effect's command, as --set takes it.

@@ -19,6 +19,7 @@ type claims struct {
 	*bench
 	reported map[string]bool                   // the inputs that no further trial waits for
 	inVain   map[appnote.Class][]*inputs.Input // the reported inputs, by the class of their trial
+	emptied  []appnote.Class                   // the classes after whose trials effects have disappeared for good
 	lease    int64                             // the longest wait that has ended with all effects
 
 	backlog      int  // the messages that earlier trials have left in the brokers

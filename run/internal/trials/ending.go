@@ -32,6 +32,7 @@ func (s *schedule) ending(t *trial, earlierExits int) task {
 			s.recovery.check(t.reachesStandbys(), inOrder(c.report(), s.awaitRest(c))),
 			decide(func() task { return s.goOnAfterStall(c) }),
 			s.awaitRest(c),
+			decide(c.awaitAbsent),
 			crashLoop,
 			t.epilogue,
 			s.closeInvariant(),

@@ -26,6 +26,7 @@ type traffic struct {
 	*bench
 	handling  int64            // median time from the send of an input until its effect is found
 	readAt    int64            // every effect that existed at this time has been found
+	absent    int              // the number of effects that had been found, and that the latest listing lacks
 	turn      int              // counts the Send commands, which go to the producers in turn
 	checking  bool             // the check of the whole application is in progress
 	malformed string           // the outcome of the latest malformed input, or "" while it has none
@@ -36,6 +37,8 @@ func (tr *traffic) observe(note appnote.Note) {
 	switch n := note.(type) {
 	case appnote.EffectsRead:
 		tr.readAt = tr.world.Now() - n.Took
+	case appnote.EffectsAbsent:
+		tr.absent = n.Count
 	case appnote.SentMalformed:
 		tr.malformed = n.Outcome
 	case appnote.Outlook:

@@ -109,6 +109,7 @@ const (
 	Assess                                   // -> appnote.Outlook
 	ReadInvariant                            // -> appnote.InvariantRead
 	ReportOverdue                            // the inputs in Name, which spaces separate, have had their full wait -> appnote.Overdue for each
+	ReportAbsent                             // the effects that have disappeared have had their full wait -> appnote.EffectGone for each
 	WatchDeadLetters                         // a wait for missing effects begins -> appnote.DeadLetter
 	IgnoreDeadLetters                        // undo WatchDeadLetters
 )
