@@ -116,6 +116,14 @@ func TestACrashLoopOnAMalformedInputIsNotWaitedOut(t *testing.T) {
 	}
 }
 
+func TestACrashLoopOfOneInstanceIsReportedBesideAWorkingOne(t *testing.T) {
+	s := serviceModel{steps: storeThenAck, instances: 2, relapses: "application-2", clock: allSkipped, promises: map[string][]string{"bad-input": {"recovery"}}}
+	got := firstFinding(s.run(t, withLongWaits(scenarios.TimeSkipped, "input/damaged")))
+	if !strings.Contains(got, "application-2 is in a crash loop") {
+		t.Errorf("the finding is %q", got)
+	}
+}
+
 func TestAMalformedInputThatEndsEachLeaseWithAnExitIsACrashLoop(t *testing.T) {
 	for exits, loops := range map[int]bool{5: false, 1000: true} {
 		s := serviceModel{steps: storeThenAck, leasedExits: exits, lease: 30 * second, clock: allSkipped, promises: map[string][]string{"bad-input": {"recovery"}}}

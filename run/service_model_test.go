@@ -47,6 +47,7 @@ type serviceModel struct {
 	seed          uint64   // added to the plan's seed
 	leasedExits   int      // for this many times, a malformed input ends an instance and returns after the lease
 	poisoned      bool     // an instance exits when it gets a malformed input
+	relapses      string   // an instance that exits whenever it runs, once a malformed input has been sent
 	forgetful     bool     // the queue loses its inputs when its process is killed
 	queueStore    string   // "disk" or "memory" if the run has no broker, and a store is the queue
 	starved       int64    // the part of each second for which an instance that hangs waits for a CPU
@@ -81,6 +82,7 @@ type serviceModel struct {
 	dropped  int // inputs that a graceful stop has dropped
 	wasted   int // kills of an instance that was starting
 
+	malformed  bool // a malformed input has been sent
 	cutOff     bool // the instances cannot reach the queue
 	awaySince  int64
 	leased     []leasedInput
@@ -289,6 +291,10 @@ func (s *serviceModel) deliver() {
 
 // work makes all steps at once, so that only the tracer can come between them.
 func (s *serviceModel) work(in *modelInstance) {
+	if s.malformed && in.name == s.relapses && in.input == "" {
+		s.exit(in.name, ByItself)
+		return
+	}
 	if s.timer && in.heldAt > 0 && s.now == in.heldAt+5*second {
 		in.acked = true
 		s.note(history.Event{What: history.NoteAppOvertaken})
@@ -497,6 +503,7 @@ func (s *serviceModel) instruct(c *trials.Command) {
 		}
 		s.note(history.AppNote(appnote.Restored{Instance: "application-1"}))
 	case trials.SendMalformed:
+		s.malformed = true
 		s.queue = append(s.queue, poison)
 		s.write("producer-1", history.AppNote(appnote.SentMalformed{Outcome: string(history.Ack)}))
 	case trials.ResumeInputs:

@@ -111,13 +111,12 @@ func (tr *traffic) sendMalformed(body workload.Malformed) task {
 // outlastRedeliveries returns the task that waits until a malformed input causes no further exit, and
 // otherwise notes a crash loop. A service that gets the input again only after a lease works between
 // its exits, so it passes the check of its recovery.
-func (r *recovery) outlastRedeliveries(earlierExits int) task {
-	isWorthTheWait := r.world.Skips() || r.plan.Promises(appnote.BadInput, appnote.Recovery)
+func (r *recovery) outlastRedeliveries(began int64, earlierExits int) task {
+	loops := func() bool { return r.fleet.allExits-earlierExits >= r.exitsOfALoop() }
+	isWorthTheWait := r.world.Skips() || r.plan.Promises(appnote.BadInput, appnote.Recovery) || loops()
 	if r.class != appnote.BadInput || r.stalled || r.fleet.allExits == earlierExits || !isWorthTheWait {
 		return inOrder()
 	}
-	began := r.world.Now()
-	loops := func() bool { return r.fleet.allExits-earlierExits >= r.exitsOfALoop() }
 	seen := earlierExits
 	nextExit := func(int) task {
 		if r.fleet.allExits == seen || loops() {

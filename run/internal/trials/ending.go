@@ -15,7 +15,8 @@ const closingRounds = 2
 // sending new ones, checks the recovery, and writes the closing note. earlierExits is the number of exits
 // before the trial.
 func (s *schedule) ending(t *trial, earlierExits int) task {
-	crashLoop := decide(func() task { return s.recovery.outlastRedeliveries(earlierExits) })
+	began := s.world.Now()
+	crashLoop := decide(func() task { return s.recovery.outlastRedeliveries(began, earlierExits) })
 	return decide(func() task {
 		if !t.done {
 			s.world.Note(appnote.Missed{Trial: t.describe()})

@@ -139,7 +139,8 @@ func (r *recovery) shareOut() task {
 // number is above before.
 func (r *recovery) checkInstances(before int, thorough bool) task {
 	unproven := func(in *instance) bool {
-		return in.proven <= before && len(r.fleet.rivals(in)) > 0 && !in.dependent && (thorough || !in.standby) && !r.stalled
+		isDecided := r.stalled || r.loopsOnBadInput()
+		return in.proven <= before && len(r.fleet.rivals(in)) > 0 && !in.dependent && (thorough || !in.standby) && !isDecided
 	}
 	var tasks []task
 	if r.tracer.traced {
