@@ -2,8 +2,10 @@ package reports
 
 import (
 	"slices"
+	"strings"
 
 	"pestle/checker"
+	"pestle/history"
 	"pestle/internal/appnote"
 )
 
@@ -26,6 +28,9 @@ func invariantAdvice(v checker.Violation) string {
 	const slowRepair = " If the service repairs this later than the run waited, raise phases.drain."
 	if v.Code == "invariant-never-held" {
 		return "Check that application.invariant prints nothing for correct data, not even a heading or a count, and that the store starts empty." + slowRepair
+	}
+	if strings.HasPrefix(v.Trial, history.AtStepHold+"/") { // no write was cut off, so a transaction alone is no cure
+		return "Other inputs, or a second delivery, came while this one stood before this step. If the service reads a record and writes it back, lock the record or update it in one statement. A check for an earlier effect must be atomic with the write too." + slowRepair
 	}
 	return "Check that the writes that the invariant compares are in one transaction, and that a second delivery of an input repeats none of them." + slowRepair
 }

@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"strings"
 	"testing"
 
 	"pestle/checker"
@@ -17,6 +18,14 @@ func TestAdviceAboutOnePromiseKeepsTheInvariantAsItIs(t *testing.T) {
 		got := promisesSetting(checker.Verdict{Classes: []checker.ClassResult{row}}, row.Class, appnote.NoLoss)
 		if got != "--set 'application.promises.crash="+want+"'" {
 			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestAdviceAfterAHoldIsAboutLocks(t *testing.T) {
+	for trial, want := range map[string]bool{"hold/db/write/3": true, "hold-kill/db/write/3": false, "kill/db/write/3": false} {
+		if advice := invariantAdvice(checker.Violation{Trial: trial}); strings.Contains(advice, "lock the record") != want {
+			t.Errorf("%s: %s", trial, advice)
 		}
 	}
 }

@@ -101,6 +101,14 @@ func TestTrialsGoOnAfterAStallThatNoPromiseRulesOut(t *testing.T) {
 	}
 }
 
+func TestAStallAfterADeploymentDoesNotHideOneAfterAnOutage(t *testing.T) {
+	s := serviceModel{steps: storeThenAck, displaced: true, hangs: []string{"application-1"}}
+	got := blamedTrials(s.run(t, latest()))
+	if want := []string{"deploy/application/join", "outage/short-idle"}; !slices.Equal(got, want) {
+		t.Errorf("the blamed faults are %q, want %q", got, want)
+	}
+}
+
 func TestACrashLoopOnAMalformedInputIsNotWaitedOut(t *testing.T) {
 	s := serviceModel{steps: storeThenAck, poisoned: true}
 	s.run(t, latest())

@@ -99,6 +99,19 @@ func TestAnAtomicCheckSurvivesTheRaces(t *testing.T) {
 	}
 }
 
+func TestALoneInstanceGetsARaceAtARead(t *testing.T) {
+	for instances, want := range map[int]bool{1: true, 2: false} {
+		s := serviceModel{
+			steps: []string{"get", "store", "ack"}, tcp: true, instances: instances, clock: allSkipped,
+			calls: &callModel{timeout: second}, dedup: &dedupModel{},
+		}
+		s.run(t, withParts("", scenarios.StandardSteps, scenarios.StandardCalls, scenarios.StandardRaces))
+		if got := slices.Contains(s.struck(), "race/get"); got != want {
+			t.Errorf("with %d instances, race/get ran: %t", instances, got)
+		}
+	}
+}
+
 func TestASenderThatNeverRetriesSendsNoSecondCopy(t *testing.T) {
 	dedup := &dedupModel{checksEarly: true, neverResent: true}
 	s := serviceModel{steps: storeThenAck, instances: 2, clock: allSkipped, dedup: dedup}

@@ -43,6 +43,7 @@ type serviceModel struct {
 	slow          int64    // the time between the delivery of an input and its steps
 	pollEvery     int64    // inputs are delivered only at multiples of this time, unless it is 0
 	single        bool     // a further instance exits at its start
+	displaced     bool     // a further instance makes the others stop working, until they are restarted
 	exitsIfWorn   bool     // an instance that has lived through one outage exits after the next
 	seed          uint64   // added to the plan's seed
 	leasedExits   int      // for this many times, a malformed input ends an instance and returns after the lease
@@ -361,6 +362,9 @@ func (s *serviceModel) execute(e Effect) {
 		if s.crashes && slices.Contains(s.killed, e.Process) || s.single && s.m.process(e.Process).Spare {
 			s.exit(e.Process, Crashed)
 			return
+		}
+		for _, in := range s.up {
+			in.hung = in.hung || s.displaced && s.m.process(e.Process).Spare
 		}
 		if role, _ := faults.RoleOf(e.Process); role == faults.Application && e.Process != s.queueProcess() {
 			s.note(history.Event{What: history.NoteAppStarted, Target: e.Process})

@@ -100,6 +100,16 @@ func (s *Standard) hasBasisOf(part string) bool {
 	return true
 }
 
+// reasonForSkipped returns the sentence about a skipped part. It also names what builds on that part, which
+// has no omission of its own, because a gate's policy would have to accept that too.
+func reasonForSkipped(part string) string {
+	dependants := map[string]string{
+		StandardSteps: ", and with them the races and the crash in a backlog",
+		StandardCalls: ", and with them the failed call in a backlog and the input that keeps failing",
+	}
+	return "The key standard.skip leaves out the " + part + " of the standard faults" + dependants[part] + "."
+}
+
 func standardKeys() []form.Key {
 	return []form.Key{
 		{Path: standardKey, Shape: form.Map, About: "Options of faults: standard. Those faults set the pace of the inputs and the length of the run, so workload.producers.rate, phases.chaos and phases.quiet do not apply. They change the defaults of workload.producers.pending to 16, phases.warm_up.acks to 10, and phases.drain to 65m, or to 70s if time cannot be skipped."},
@@ -153,7 +163,7 @@ func (s Scenario) addStandard(p *Plan) {
 	for _, part := range v.List("standard.skip", nil) {
 		p.Standard.Skip = append(p.Standard.Skip, part)
 		p.Omissions = append(slices.Clone(p.Omissions), Omission{
-			Name: "standard-" + part, Reason: "The key standard.skip leaves out the " + part + " of the standard faults.", Switch: "--set 'standard.skip=[]'",
+			Name: "standard-" + part, Reason: reasonForSkipped(part), Switch: "--set 'standard.skip=[]'",
 		})
 	}
 	hasStore := slices.ContainsFunc(p.Workload.Application.Processes, func(s Service) bool { return s.Store && !s.InMemory })

@@ -67,6 +67,20 @@ func (r *Record) Unseen() []string { return slices.Clone(r.unseen) }
 // HasSomeEffects reports whether the input with an id has had one of its effects, but not all.
 func (r *Record) HasSomeEffects(id string) bool { return r.lacking[id] != nil }
 
+// Effects returns the names of the effects that each input must have.
+func (r *Record) Effects() []string { return slices.Clone(r.names) }
+
+// Lacks returns the names of the effects that an input has not had yet.
+func (r *Record) Lacks(in *Input) []string {
+	switch {
+	case in.Effects > 0:
+		return nil
+	case r.HasSomeEffects(in.ID):
+		return slices.Clone(r.lacking[in.ID])
+	}
+	return r.Effects()
+}
+
 // Get returns the input with an id, or nil.
 func (r *Record) Get(id string) *Input { return r.byID[id] }
 

@@ -23,10 +23,11 @@ type poison struct {
 	model   *model
 	fault   tracer.Fault
 	showsID bool // the step's data, or its transaction's, has the input's id
-	isFirst bool // no earlier step shows the id to the same peer
+	rank    int  // the number of earlier steps that show the id to the same peer; -1 if the step does not show it
 
 	current  map[*life]bool // the latest ids that the instance has read or written include the input's
-	unsent   map[*life]bool // the instance has read the input, and has not written its id to the peer since
+	sent     map[*life]int  // the writes of the id to the peer since the instance read the input; no entry once the step's turn is over
+	pending  map[*life]bool // the instance has received the input since its latest attempt
 	attempts int
 	failedAt map[*life]int64 // when the latest attempt began, unless another call has followed it
 }
@@ -51,13 +52,12 @@ func (w *Watcher) Poison(fault tracer.Fault) {
 }
 
 func (w *Watcher) newPoison(h *hold, fault tracer.Fault) *poison {
-	showsIDAtPlace := func(p *pattern) bool { return p.place == h.step.place && p.showsID() }
-	first := slices.IndexFunc(w.model.patterns, showsIDAtPlace)
+	withID := slices.DeleteFunc(slices.Clone(w.model.patterns), func(p *pattern) bool { return p.place != h.step.place || !p.showsID() })
 	return &poison{
 		hold: h, model: w.model, fault: fault,
 		showsID: h.step.showsID() || h.call.Medium == tracer.File && w.storesIDs(h.step.place),
-		isFirst: first >= 0 && w.model.patterns[first] == h.step,
-		current: map[*life]bool{h.launcher.life: true}, unsent: map[*life]bool{}, failedAt: map[*life]int64{},
+		rank:    slices.Index(withID, h.step),
+		current: map[*life]bool{h.launcher.life: true}, sent: map[*life]int{}, pending: map[*life]bool{}, failedAt: map[*life]int64{},
 	}
 }
 
@@ -80,9 +80,17 @@ func (w *Watcher) failAgain(l *launcher, c *call) (failed bool, attempt appnote.
 	}
 	delete(p.failedAt, c.life)
 	if c.Op == tracer.Write && c.place == p.step.place && p.names(c) {
-		delete(p.unsent, c.life)
+		p.countSent(c.life)
 	}
 	return false, nil
+}
+
+func (p *poison) countSent(l *life) {
+	if sent, counting := p.sent[l]; counting && sent < p.rank {
+		p.sent[l]++
+		return
+	}
+	delete(p.sent, l)
 }
 
 func (p *poison) names(c *call) bool { return slices.Contains(c.ids, p.input) }
@@ -92,15 +100,22 @@ func (p *poison) track(c *call) {
 	if len(c.ids) > 0 && !c.Paged {
 		p.current[c.life] = p.names(c)
 	}
-	if c.Op == tracer.Read && p.names(c) {
-		p.unsent[c.life] = true
+	if c.Op != tracer.Read || !p.names(c) {
+		return
+	}
+	if isReply := c.place == p.step.place && p.sent[c.life] > 0; !isReply {
+		p.sent[c.life] = 0
+	}
+	if !c.Paged {
+		p.pending[c.life] = true
 	}
 }
 
 func (p *poison) isForInput(c *call) bool {
 	switch {
 	case c.Paged: // a page also holds the records of other inputs
-		return p.current[c.life] && (p.names(c) || !p.showsID)
+		isInBatch := p.pending[c.life] && p.names(c) // further inputs have been read after it
+		return isInBatch || p.current[c.life] && (p.names(c) || !p.showsID)
 	case p.showsID:
 		return p.names(c)
 	}
@@ -121,13 +136,15 @@ func (p *poison) isStep(c *call) bool {
 	if usual := p.model.usualStep(w); usual != nil {
 		return usual == p.step
 	}
-	return p.isFirst && p.unsent[c.life] // a new connection has no prepared statement, so its bytes differ
+	sent, counting := p.sent[c.life]
+	return counting && sent == p.rank // a new connection has no prepared statement, so its bytes differ
 }
 
 // fail makes a waiting thread's call fail. It returns the note for a new attempt at a file, or nil. The
 // tracer confirms a fault on a connection first.
 func (p *poison) fail(l *launcher, c *call) appnote.Note {
-	delete(p.unsent, c.life)
+	delete(p.sent, c.life)
+	delete(p.pending, c.life)
 	if c.Medium != tracer.File {
 		l.sendOrder(tracer.Order{Verb: tracer.Impair, Fault: p.fault, TID: c.TID})
 		return nil

@@ -38,6 +38,7 @@ func TestOnlyTheSameCallForTheSameInputFailsAgain(t *testing.T) {
 		"an encrypted retry":            {encrypted, "> tlsapi CHARGE card $", 1},
 		"another encrypted input":       {encrypted, "< queue JOB order-9; > tlsapi CHARGE card order-9", 0},
 		"a transaction":                 {storing, storing, 1},
+		"a batch":                       {storing, "< queue JOB $; < queue JOB order-99; page /data/app.db $ order-99", 1},
 		"a page shared with that input": {storing, "< queue JOB order-99; page /data/app.db $ order-99", 0},
 	} {
 		p := newPlayer()
@@ -58,6 +59,31 @@ func TestOnlyTheSameCallForTheSameInputFailsAgain(t *testing.T) {
 		p.play(c.usual, id)
 		if got := p.failedCalls(); got != 0 {
 			t.Errorf("%s: %d calls failed after the heal", name, got)
+		}
+	}
+}
+
+func TestAStatementAfterACheckFailsAgainOnANewConnection(t *testing.T) {
+	const prepared = "< queue JOB $; > api BIND lookup $; < api NONE; !> api EXECUTE save amount currency $; > queue ACK receipt"
+	p := newPlayer()
+	steps := p.learn(idlePolls, prepared)
+	id := p.nextInput()
+	p.Arm(steps[1].Key, func(Hit) {})
+	p.play(prepared, id)
+	p.Poison(tracer.Reset)
+	p.running.Wait()
+	p.failedCalls()
+	for _, c := range []struct {
+		then string
+		want int
+	}{
+		{"< queue JOB $; > api+ PARSE select from charges where $; < api+ ROW $", 0},
+		{"> api+ PARSE insert into charges values $", 1},
+		{"> api+ UPDATE attempts of the order $", 0},
+	} {
+		p.play(c.then, id)
+		if got := p.failedCalls(); got != c.want {
+			t.Errorf("%q: %d calls failed, want %d", c.then, got, c.want)
 		}
 	}
 }

@@ -46,6 +46,7 @@ func (c *crashes) killBefore(s step) *trial {
 		return inOrder(c.traffic.readEffects(), c.lazily(c.sleep(headStart)), do(func() {
 			if in := c.inputs.Get(t.hit.Input); in != nil && (in.EffectAt > 0 || c.traffic.readAt >= heldAt) {
 				c.tracer.effectBefore[s.number] = in.EffectAt > 0
+				c.tracer.lackedBefore[s.number] = c.inputs.Lacks(in)
 			}
 		}), t.killHeld())
 	})

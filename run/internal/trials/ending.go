@@ -72,11 +72,14 @@ func (s *schedule) goOnAfterStall(c *claim) task {
 		return nil
 	}
 	c.reopen()
-	if !r.mayNeedRestart() {
-		s.needsRestarts = s.crashesMayFollow()
-		if !s.needsRestarts {
-			return nil
-		}
+	switch {
+	case r.mayNeedRestart():
+	case s.peersMayFollow():
+		s.stalledBy = append(s.stalledBy, r.class)
+	case s.crashesMayFollow():
+		s.needsRestarts = true
+	default:
+		return nil
 	}
 	r.stalled = false
 	return r.checkRecovery(c.trial.reachesStandbys())
@@ -87,4 +90,12 @@ func (s *schedule) goOnAfterStall(c *claim) task {
 func (s *schedule) crashesMayFollow() bool {
 	hasCrashes := slices.ContainsFunc(s.upcoming, func(t *trial) bool { return !t.troublesPeers })
 	return hasCrashes && s.hasEdition(1) && s.plan.Standard.Only == "" && troublesPeers(s.recovery.class)
+}
+
+// peersMayFollow is like crashesMayFollow for a stall after a fault on an instance, which must not hide what
+// an outage does.
+func (s *schedule) peersMayFollow() bool {
+	wasOnInstance := s.recovery.class == appnote.Deployment || s.recovery.class == appnote.Crash
+	hasPeers := slices.ContainsFunc(s.upcoming, func(t *trial) bool { return t.troublesPeers })
+	return wasOnInstance && hasPeers && s.closesTrials() && s.plan.Standard.Only == ""
 }

@@ -28,18 +28,28 @@ func (b *bench) precedesAnswer(s step) bool {
 	return s.number <= answer
 }
 
-// isKeyCall reports whether a step is the call that makes the effect, or an HTTP request before that.
+// isKeyCall reports whether a step is a call that makes an effect, or an HTTP request before the last of those.
 func (b *bench) isKeyCall(s step) bool {
-	return s == b.effectCall() || s.medium == appnote.HTTPRequest && !b.tracer.effectBefore[s.number]
+	return slices.Contains(b.effectCalls(), s) || s.medium == appnote.HTTPRequest && !b.tracer.effectBefore[s.number]
 }
 
-// effectCall returns the call that makes the effect, or the zero step. If that call does not show the input,
-// as a COMMIT does not, the latest call to its peer that does takes its place.
-func (b *bench) effectCall() step {
-	last, known := b.lastStepBeforeEffect()
-	if !known {
-		return b.likelyEffectCall()
+// effectCalls returns the call that makes each effect. A handler can give up on one effect and still make
+// the others, so the last call does not stand for all.
+func (b *bench) effectCalls() (calls []step) {
+	for _, effect := range b.inputs.Effects() {
+		if last, known := b.lastStepBefore(effect); known {
+			calls = append(calls, b.callWithInput(last))
+		}
 	}
+	if len(calls) == 0 {
+		return b.likelyEffectCalls()
+	}
+	return calls
+}
+
+// callWithInput returns last if it shows the input. If it does not, as a COMMIT does not, the latest call to
+// its peer that does takes its place.
+func (b *bench) callWithInput(last step) step {
 	for _, s := range slices.Backward(b.steps[:last.number]) {
 		isRelated := samePeer(s, last) || s == last || last.medium == "" && sameService(s, last)
 		if isRelated && s.carriesInput() {
@@ -49,24 +59,24 @@ func (b *bench) effectCall() step {
 	return last
 }
 
-// lastStepBeforeEffect returns the last step at which a kill has found the effect missing.
-func (b *bench) lastStepBeforeEffect() (last step, known bool) {
+// lastStepBefore returns the last step at which a kill has found an effect missing.
+func (b *bench) lastStepBefore(effect string) (last step, known bool) {
 	for _, s := range slices.Backward(b.steps) {
-		if had, tried := b.tracer.effectBefore[s.number]; tried && !had && s.medium != appnote.Caller {
+		if slices.Contains(b.tracer.lackedBefore[s.number], effect) && s.medium != appnote.Caller {
 			return s, true
 		}
 	}
 	return last, false
 }
 
-// likelyEffectCall is effectCall for a run without kills at the steps.
-func (b *bench) likelyEffectCall() (none step) {
+// likelyEffectCalls is effectCalls for a run without kills at the steps.
+func (b *bench) likelyEffectCalls() []step {
 	steps := b.handlerSteps()
-	if len(steps) == 0 {
-		return none
+	writes := slices.DeleteFunc(slices.Clone(steps), func(s step) bool { return !s.carriesInput() || slices.Contains(inertVerbs, s.verb) })
+	if len(writes) == 0 {
+		return steps[:min(1, len(steps))]
 	}
-	mayWrite := func(s step) bool { return s.carriesInput() && !slices.Contains(inertVerbs, s.verb) }
-	return steps[max(slices.IndexFunc(steps, mayWrite), 0)]
+	return writes[:min(len(b.inputs.Effects()), len(writes))]
 }
 
 // carriesInput reports whether a step is likely to have the input's data.

@@ -43,6 +43,7 @@ func (l stepList) markTransaction() {
 		case s.verb == "BEGIN":
 			for _, inner := range within {
 				l[inner].inert = true
+				l[inner].inTransaction = true
 			}
 			return
 		default:

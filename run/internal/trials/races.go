@@ -39,11 +39,19 @@ func (r *races) list(delayed bool) (list []*trial) {
 		}
 		isInert := !slices.ContainsFunc(request, func(part step) bool { return !part.inert })
 		for _, t := range r.racesAt(s) {
-			t.needless = func() bool { return isInert || !r.mayShowMore(s) }
+			t.needless = func() bool { return isInert && !r.linesUpReads(s) || !r.mayShowMore(s) }
 			list = append(list, t.optionalIf(!r.judgesContents()))
 		}
 	}
 	return list
+}
+
+// linesUpReads reports whether a race at a read can show what the race at the next write cannot. An event loop
+// often sends all its calls over one connection, so the rival's read cannot overtake a write that is held back.
+// If the read is held back instead, the rival's read waits behind it, and both come before either write.
+func (r *races) linesUpReads(s step) bool {
+	isRead := s.verb == "GET" || s.verb == "SELECT"
+	return isRead && r.delaysCall(s) && s.medium != appnote.HTTPRequest && !s.inTransaction && r.judgesContents()
 }
 
 // judgesContents reports whether the run can see more harm from a race than a loss or a stall.

@@ -21,6 +21,8 @@ type schedule struct {
 
 	invariant invariant
 
+	stalledBy []appnote.Class // the classes of faults on instances after which the application needed a restart
+
 	resting       bool // the next trial waits for World.MayInject
 	aimed         bool // a trial at a step has begun
 	needsRestarts bool // the application has stalled after trouble with a peer, so it gets no more of that
@@ -88,6 +90,8 @@ func (s *schedule) reportGaps() {
 		s.world.LeaveOut("the remaining faults were not injected, because the application or a broker had not recovered")
 	case s.needsRestarts:
 		s.world.LeaveOut("the remaining outages and failed calls were not injected, because the application had needed a restart after one")
+	case len(s.stalledBy) > 0:
+		s.world.LeaveOut("some faults on the instances were not injected, because the application had needed a restart after " + s.stalledBy[0].Noun())
 	case s.aimed && len(s.tracer.covered) == 0:
 		s.world.LeaveOut("no fault reached a step of the application, which no longer made the writes that it made at first")
 	}
@@ -126,7 +130,7 @@ func (s *schedule) skips(t *trial) bool {
 		return true
 	case only != "":
 		return only != t.name
-	case s.needsRestarts && t.troublesPeers:
+	case s.needsRestarts && t.troublesPeers, slices.Contains(s.stalledBy, t.class):
 		return true
 	}
 	return t.needless != nil && t.needless()
@@ -145,7 +149,7 @@ func (s *schedule) next(int) task {
 		return nil
 	}
 	t := s.upcoming[i]
-	if restart := s.renewal.before(t); restart != nil {
+	if restart := s.renewal.before(t); restart != nil && !slices.Contains(s.stalledBy, restart.class) {
 		return s.run(restart)
 	}
 	s.upcoming = s.upcoming[i+1:]

@@ -22,6 +22,7 @@ type step struct {
 	continues          bool // the thread of its service's previous step makes it
 	sameCall           bool // it follows that step on one connection, with no read between them
 	inert              bool // it seems to change nothing that outlasts a crash
+	inTransaction      bool // it comes between a BEGIN and its end
 }
 
 // peer returns the key of the peer or file that a step writes to.

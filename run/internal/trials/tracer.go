@@ -29,6 +29,7 @@ type tracer struct {
 	overtaken    bool             // other threads of the held instance have written since
 	childKilled  bool             // the process of the held thread has been killed
 	effectBefore map[int]bool     // by step, whether an input had its effect before it, if that is known
+	lackedBefore map[int][]string // by step, the names of the effects that were still missing then
 	leases       map[string]int64 // by service, the result of hold.lease for its first hold
 	threaded     map[string]bool  // by service, whether other threads have written during a hold, if it has had one
 	covered      []string         // the services that have had a fault at a step
@@ -42,7 +43,8 @@ type tracer struct {
 
 func newTracer(b *bench) *tracer {
 	return &tracer{
-		bench: b, effectBefore: map[int]bool{}, leases: map[string]int64{}, threaded: map[string]bool{}, peerKeys: map[string]string{},
+		bench: b, effectBefore: map[int]bool{}, lackedBefore: map[int][]string{},
+		leases: map[string]int64{}, threaded: map[string]bool{}, peerKeys: map[string]string{},
 		calls: impairments{impaired: map[string]bool{}}, hung: map[string][]string{}, leftOut: map[string]bool{},
 	}
 }

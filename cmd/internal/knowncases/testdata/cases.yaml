@@ -62,7 +62,8 @@
   defect: Paho loses its subscription when it reconnects.
   fix: Keep the session, and subscribe at each connection.
   report: https://github.com/eclipse-paho/paho.mqtt.python/issues/573
-  blame: {property: application-progress, fault: ^outage/mqtt}
+  blame: {property: application-progress, fault: ^outage/.*mqtt}
+  false_alarm: A kill of Mosquitto can lose the messages that it has just acknowledged.
   programs: [mosquitto]
 
 - name: planted-balance

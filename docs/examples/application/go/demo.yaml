@@ -13,5 +13,5 @@ application:
 workload: {topic: orders}
 
 faults: standard
-standard: {skip: [outages, calls, deployments, joins, restarts, inputs]} # only the crashes, holds and races at the steps
+standard: {skip: [outages, calls, deployments, joins, restarts, inputs, backlogs, races]} # only the crashes and holds at the steps
 phases: {drain: 3m} # wait three of the broker's leases for a missing order, instead of 65 minutes
