@@ -124,7 +124,7 @@
   defect: sqs-consumer 4.1.0 stops polling after a connection error.
   fix: Upgrade to 5.8.0.
   report: https://github.com/bbc/sqs-consumer/pull/151
-  blame: {property: application-progress, fault: ^outage/sqs}
+  blame: {property: application-progress, fault: ^outage/.*sqs}
 
 - name: sweep-null
   defect: A sweep never finds a notification whose first job was lost.

@@ -1,4 +1,5 @@
 name: paho-resubscribe
+target: {kind: none}
 application:
   command: [python3, service.py, work]
   ready: {log: subscribed}
