@@ -1,5 +1,5 @@
 name: paho-resubscribe
-target: {kind: none}
+target: none
 application:
   command: [python3, service.py, work]
   ready: {log: subscribed}

@@ -1,5 +1,5 @@
 name: sqs-consumer-stops
-target: {kind: none}
+target: none
 application:
   command: [node, service.js, work, "{listen.host}", "{listen.port}"]
   env: {VERSION: buggy, SQS: "http://{sqs.listen}", EFFECTS: "{data}/effects", AWS_EC2_METADATA_DISABLED: "true", AWS_SDK_JS_SUPPRESS_MAINTENANCE_MODE_MESSAGE: "1"}
