@@ -152,9 +152,12 @@ func (f FailingInput) sentence() string {
 	case fateEnded:
 		return fmt.Sprintf("%s gets %s, and no more in the next %s.", format.UpperFirst(f.what), attempts, roughly(f.Watched-f.Span))
 	}
+	if f.Fate == fateDoneEarly {
+		return fmt.Sprintf("Pestle could not sustain %s: after %s, it did not recognise the next one for input %s.", f.what, attempts, f.Input)
+	}
 	fate := map[string]string{
 		fateDone: "is done once the call works again,", fateSetAside: "is set aside", fateStranded: "stays in its queue", fateGone: "is gone",
-		fateNoEffect: "has no effect", fateDoneEarly: "has its effect through a call that Pestle did not recognise,", fateUnknown: "has no known outcome",
+		fateNoEffect: "has no effect", fateUnknown: "has no known outcome",
 	}[f.Fate]
 	return fmt.Sprintf("With %s, input %s %s after %s.%s", f.what, f.Input, fate, attempts, f.describeOthers())
 }

@@ -23,6 +23,7 @@ type poison struct {
 	model   *model
 	fault   tracer.Fault
 	showsID bool // the step's data, or its transaction's, has the input's id
+	isFirst bool // the input has come from a peer, and no earlier step has written to the step's file
 	rank    int  // the number of earlier steps that show the id to the same peer; -1 if the step does not show it
 
 	current  map[*life]bool // the latest ids that the instance has read or written include the input's
@@ -56,9 +57,16 @@ func (w *Watcher) newPoison(h *hold, fault tracer.Fault) *poison {
 	return &poison{
 		hold: h, model: w.model, fault: fault,
 		showsID: h.step.showsID() || h.call.Medium == tracer.File && w.storesIDs(h.step.place),
+		isFirst: len(w.routes.delivered[h.input]) > 0 && !w.model.writesEarlierTo(h.step),
 		rank:    slices.Index(withID, h.step),
 		current: map[*life]bool{h.launcher.life: true}, sent: map[*life]int{}, pending: map[*life]bool{}, failedAt: map[*life]int64{},
 	}
+}
+
+// writesEarlierTo reports whether any service has an earlier step at the file or peer of a step.
+func (m *model) writesEarlierTo(step *pattern) bool {
+	earlier := m.patterns[:slices.Index(m.patterns, step)]
+	return slices.ContainsFunc(earlier, func(p *pattern) bool { return p.place.name == step.place.name })
 }
 
 // storesIDs reports whether some sample has written its input's id to a file.
@@ -113,6 +121,8 @@ func (p *poison) track(c *call) {
 
 func (p *poison) isForInput(c *call) bool {
 	switch {
+	case c.Paged && p.showsID && p.isFirst: // the file cannot have the id yet
+		return p.names(c)
 	case c.Paged: // a page also holds the records of other inputs
 		isInBatch := p.pending[c.life] && p.names(c) // further inputs have been read after it
 		return isInBatch || p.current[c.life] && (p.names(c) || !p.showsID)

@@ -1,6 +1,7 @@
 package steps
 
 import (
+	"slices"
 	"testing"
 
 	"pestle/internal/appnote"
@@ -24,25 +25,27 @@ func TestOnlyTheSameCallForTheSameInputFailsAgain(t *testing.T) {
 		publishing = "< queue JOB $; !> queue PUBLISH invoices amount currency $; > queue ACK receipt"
 		encrypted  = "< queue JOB $; !> tlsapi CHARGE card $; < tlsapi DONE; > queue ACK receipt"
 		storing    = "< queue JOB $; lock /data/app.db; !page /data/app.db header; page /data/app.db $; unlock /data/app.db"
+		updating   = "@api-1 < caller POST $; @api-1 page /data/app.db $; " + storing
 	)
 	for name, c := range map[string]struct {
 		usual, then string
 		want        int
 	}{
-		"a retry":                       {charging, "> api CHARGE card $", 1},
-		"a redelivery elsewhere":        {charging, "@app-2 < queue JOB $; @app-2 > api CHARGE card $", 1},
-		"another input":                 {charging, "< queue JOB order-99; > api CHARGE card order-99", 0},
-		"a statement not yet prepared":  {charging, "< queue JOB $; > api+ PARSE insert into charges values $", 1},
-		"a note about the failure":      {charging, "> api UPDATE attempts of the order $", 0},
-		"a dead letter":                 {publishing, "< queue JOB $; > queue PUBLISH dead amount currency $", 0},
-		"an encrypted retry":            {encrypted, "> tlsapi CHARGE card $", 1},
-		"another encrypted input":       {encrypted, "< queue JOB order-9; > tlsapi CHARGE card order-9", 0},
-		"a transaction":                 {storing, storing, 1},
-		"a batch":                       {storing, "< queue JOB $; < queue JOB order-99; page /data/app.db $ order-99", 1},
-		"a page shared with that input": {storing, "< queue JOB order-99; page /data/app.db $ order-99", 0},
+		"a retry":                        {charging, "> api CHARGE card $", 1},
+		"a redelivery elsewhere":         {charging, "@app-2 < queue JOB $; @app-2 > api CHARGE card $", 1},
+		"another input":                  {charging, "< queue JOB order-99; > api CHARGE card order-99", 0},
+		"a statement not yet prepared":   {charging, "< queue JOB $; > api+ PARSE insert into charges values $", 1},
+		"a note about the failure":       {charging, "> api UPDATE attempts of the order $", 0},
+		"a dead letter":                  {publishing, "< queue JOB $; > queue PUBLISH dead amount currency $", 0},
+		"an encrypted retry":             {encrypted, "> tlsapi CHARGE card $", 1},
+		"another encrypted input":        {encrypted, "< queue JOB order-9; > tlsapi CHARGE card order-9", 0},
+		"a transaction":                  {storing, storing, 1},
+		"a batch":                        {updating, "< queue JOB $; < queue JOB order-99; page /data/app.db $ order-99", 1},
+		"a buffer that is flushed later": {storing, "< queue JOB order-99; page /data/app.db $ order-99", 1},
+		"a page shared with that input":  {updating, "< queue JOB order-99; page /data/app.db $ order-99", 0},
 	} {
 		p := newPlayer()
-		steps := p.learn(idlePolls, c.usual)
+		steps := slices.DeleteFunc(p.learn(idlePolls, c.usual), func(s Step) bool { return s.Service == "api" })
 		id := p.nextInput()
 		p.Arm(steps[0].Key, func(Hit) {})
 		p.play(c.usual, id)
