@@ -36,7 +36,7 @@ func TestANewPlanHasAllPartsInOrder(t *testing.T) {
 	const want = "deploy/application/load stop/store stop/ack deploy/application/join restart/application/1 restart/application/2 " +
 		"outage/short-idle outage/short-busy outage/long-idle outage/long-busy outage/waiting " +
 		"outage/mail/short-idle outage/mail/short-busy outage/mail/long-idle outage/mail/long-busy " +
-		"input/damaged input/empty input/backlog"
+		"input/damaged input/backlog input/empty"
 	if got := s.struckOnce(); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
@@ -96,7 +96,7 @@ func TestAnInstanceThatCannotStartBesideAnotherIsOnlyMissed(t *testing.T) {
 func TestTrialsGoOnAfterAStallThatNoPromiseRulesOut(t *testing.T) {
 	s := serviceModel{steps: storeThenAck, hangs: []string{"application-1"}, promises: map[string][]string{"outage": {"no-loss"}}}
 	s.run(t, latest())
-	if got := s.struckOnce(); !strings.HasSuffix(got, "input/backlog") {
+	if got := s.struckOnce(); !strings.HasSuffix(got, "input/empty") {
 		t.Errorf("the trials were %s", got)
 	}
 }

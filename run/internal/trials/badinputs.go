@@ -22,8 +22,8 @@ const (
 // badInputs lists the trials with malformed inputs.
 type badInputs struct{ *bench }
 
-// badInputTrials returns the trials with an empty and with a damaged input. The tracer can follow the
-// damaged one, so a new plan sends that first.
+// badInputTrials returns the trials with an empty and with a damaged input. The tracer often cannot
+// follow the empty one, which may then stay in the queue and hide what a later one does. So it comes last.
 func (bi *badInputs) badInputTrials() []*trial {
 	const withoutBody = "GET" // ring 0 does not import net/http
 	if a := bi.plan.Workload.Application; a.OwnInputs() && a.Send.HTTP != nil && a.Send.HTTP.Method == withoutBody {
@@ -34,11 +34,11 @@ func (bi *badInputs) badInputTrials() []*trial {
 	if !bi.closesTrials() {
 		return []*trial{empty, damaged}
 	}
-	list := []*trial{damaged, empty}
+	list := []*trial{damaged}
 	if bi.plan.Standard.Has(scenarios.StandardBacklogs) && len(bi.fleet.workers()) > 0 {
 		list = append(list, bi.inBacklog())
 	}
-	return list
+	return append(list, empty)
 }
 
 // alone returns the trial that sends a malformed input to the idle application, and counts its attempts.
