@@ -148,3 +148,58 @@
   blame: {property: no-lost-effects, fault: .}
   miss: No input is aimed at an idle loop.
   system: redis
+
+- name: flush-discards
+  defect: A failed flush discards its batch.
+  fix: Put the batch back into the buffer.
+  report: https://github.com/bytedance/deer-flow/pull/4082
+  blame: {property: no-lost-effects, fault: ^disk-full/}
+  system: redis
+
+- name: flush-repeats
+  defect: A flush inserts events again if a later chunk fails or its lock expires.
+  fix: Trim each chunk, lengthen the lock, and skip known events.
+  report: https://github.com/Openpanel-dev/openpanel/pull/417
+  blame: {property: no-repeated-effects, fault: .}
+  system: redis
+
+- name: lock-twice
+  defect: Two workers select and lock the same job.
+  fix: Lock only a job that is not locked.
+  report: https://github.com/seatgeek/djjob/issues/2
+  blame: {property: no-repeated-effects, fault: ^(race|hold)/}
+
+- name: poll-twice
+  defect: A poll starts a job again before its worker has marked it as running.
+  fix: Mark the job before its worker starts.
+  report: https://github.com/MikeAndrianov/ant/pull/5
+  blame: {property: no-repeated-effects, fault: ^(race|hold|late-reply)/}
+  system: redis
+
+- name: retry-move
+  defect: A retry is lost between the set of delayed tasks and the queue.
+  fix: Move it in one step.
+  report: https://github.com/thoas/bokchoy/issues/7
+  blame: {property: no-lost-effects, fault: .}
+  system: redis
+
+- name: scheduler-twice
+  defect: The scheduler of each instance enqueues the same job.
+  fix: Share the record of enqueued jobs.
+  report: https://github.com/sidekiq-scheduler/sidekiq-scheduler/pull/104
+  blame: {property: no-repeated-effects, fault: .*}
+  system: redis
+
+- name: sqs-consumer-batch
+  defect: With sqs-consumer 5.5.0, one failing message repeats its batch.
+  fix: Upgrade to 6.2.1, and return the messages that were handled.
+  report: https://github.com/bbc/sqs-consumer/issues/245
+  blame: {property: no-repeated-effects, fault: ^input/}
+  system: redis
+
+- name: unacked-payload
+  defect: A bad payload stays unacknowledged until RabbitMQ's timeout ends the consumer.
+  fix: Reject the payload.
+  report: https://github.com/linagora/james-project/issues/5304
+  blame: {property: application-progress, fault: ^input/}
+  system: rabbitmq

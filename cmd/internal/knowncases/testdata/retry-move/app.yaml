@@ -1,0 +1,12 @@
+name: retry-move
+target: {kind: redis, nodes: 1}
+workload: {topic: orders}
+application:
+  command: [./service]
+  env: {VERSION: buggy, REDIS_URL: "{url}", EFFECTS: "{data}/effects"}
+  group: billing
+  input: '{"id": "{id}"}'
+  prepare: [touch, "{data}/effects"]
+  effects: {command: [cat, "{data}/effects"]}
+  promises: {bad-input: [no-loss, recovery]}
+faults: standard
