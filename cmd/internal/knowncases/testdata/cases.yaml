@@ -160,7 +160,7 @@
   defect: A flush inserts events again if a later chunk fails or its lock expires.
   fix: Trim each chunk, lengthen the lock, and skip known events.
   report: https://github.com/Openpanel-dev/openpanel/pull/417
-  blame: {property: no-repeated-effects, fault: .}
+  blame: {property: no-repeated-effects, fault: ^(backlog-error|hold|silence|outage)/}
   system: redis
 
 - name: lock-twice
@@ -180,7 +180,7 @@
   defect: A retry is lost between the set of delayed tasks and the queue.
   fix: Move it in one step.
   report: https://github.com/thoas/bokchoy/issues/7
-  blame: {property: no-lost-effects, fault: .}
+  blame: {property: no-lost-effects, fault: ^kill-error/}
   system: redis
 
 - name: scheduler-twice

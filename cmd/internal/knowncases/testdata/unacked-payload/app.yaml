@@ -4,7 +4,7 @@ workload: {topic: mails}
 application:
   command: [python3, service.py]
   env: {VERSION: buggy, BROKER_URL: "{url}", EFFECTS: "{data}/effects"}
-  group: spool
+  queue: spool
   input: '{"id": "{id}"}'
   prepare: [touch, "{data}/effects"]
   effects: {command: [cat, "{data}/effects"]}
