@@ -36,12 +36,32 @@
   blame: {property: no-lost-effects, fault: ^(http-|outage/payments)}
   system: redis
 
+- name: flush-discards
+  defect: A failed flush discards its batch.
+  fix: Put the batch back into the buffer.
+  report: https://github.com/bytedance/deer-flow/pull/4082
+  blame: {property: no-lost-effects, fault: ^disk-full/}
+  system: redis
+
+- name: flush-repeats
+  defect: A flush inserts events again if a later chunk fails or its lock expires.
+  fix: Trim each chunk, lengthen the lock, and skip known events.
+  report: https://github.com/Openpanel-dev/openpanel/pull/417
+  blame: {property: no-repeated-effects, fault: ^(backlog-error|hold|silence|outage)/}
+  system: redis
+
 - name: kafkajs-restart
   defect: KafkaJS 1.16.0 does not restart its consumer.
   fix: Upgrade to 2.2.4.
   report: https://github.com/tulios/kafkajs/issues/1299
   blame: {property: application-progress, fault: ^outage/}
   system: kafka
+
+- name: lock-twice
+  defect: Two workers select and lock the same job.
+  fix: Lock only a job that is not locked.
+  report: https://github.com/seatgeek/djjob/issues/2
+  blame: {property: no-repeated-effects, fault: ^(race|hold)/}
 
 - name: nats-py-gives-up
   defect: nats.py stays closed after 60 attempts to reconnect.
@@ -99,6 +119,13 @@
   miss: A malformed input that keeps coming back is only a warning.
   system: redis
 
+- name: poll-twice
+  defect: A poll starts a job again before its worker has marked it as running.
+  fix: Mark the job before its worker starts.
+  report: https://github.com/MikeAndrianov/ant/pull/5
+  blame: {property: no-repeated-effects, fault: ^(race|hold|late-reply)/}
+  system: redis
+
 - name: procrastinate-stalled
   defect: Procrastinate strands the job of a killed worker.
   fix: Retry stalled jobs periodically.
@@ -113,11 +140,32 @@
   blame: {property: application-progress, fault: silence/}
   system: redis
 
+- name: retry-move
+  defect: A retry is lost between the set of delayed tasks and the queue.
+  fix: Move it in one step.
+  report: https://github.com/thoas/bokchoy/issues/7
+  blame: {property: no-lost-effects, fault: ^kill-error/}
+  system: redis
+
 - name: rq-blpop
   defect: With several queues, RQ loses a job that it has just popped.
   fix: Use one queue for each worker.
   report: https://github.com/rq/rq/issues/1716
   blame: {property: no-lost-effects, fault: ^kill}
+  system: redis
+
+- name: scheduler-twice
+  defect: The scheduler of each instance enqueues the same job.
+  fix: Share the record of enqueued jobs.
+  report: https://github.com/sidekiq-scheduler/sidekiq-scheduler/pull/104
+  blame: {property: no-repeated-effects, fault: .*}
+  system: redis
+
+- name: sqs-consumer-batch
+  defect: With sqs-consumer 5.5.0, one failing message repeats its batch.
+  fix: Upgrade to 6.2.1, and return the messages that were handled.
+  report: https://github.com/bbc/sqs-consumer/issues/245
+  blame: {property: no-repeated-effects, fault: ^input/}
   system: redis
 
 - name: sqs-consumer-stops
@@ -141,6 +189,13 @@
   blame: {property: no-lost-effects, fault: ^(deploy|stop)/}
   system: redis
 
+- name: unacked-payload
+  defect: A bad payload stays unacknowledged until RabbitMQ's timeout ends the consumer.
+  fix: Reject the payload.
+  report: https://github.com/linagora/james-project/issues/5304
+  blame: {property: application-progress, fault: ^input/}
+  system: rabbitmq
+
 - name: xread-gap
   defect: A reader of a stream misses an event between two polls.
   fix: Look up the end of the stream once.
@@ -148,58 +203,3 @@
   blame: {property: no-lost-effects, fault: .}
   miss: No input is aimed at an idle loop.
   system: redis
-
-- name: flush-discards
-  defect: A failed flush discards its batch.
-  fix: Put the batch back into the buffer.
-  report: https://github.com/bytedance/deer-flow/pull/4082
-  blame: {property: no-lost-effects, fault: ^disk-full/}
-  system: redis
-
-- name: flush-repeats
-  defect: A flush inserts events again if a later chunk fails or its lock expires.
-  fix: Trim each chunk, lengthen the lock, and skip known events.
-  report: https://github.com/Openpanel-dev/openpanel/pull/417
-  blame: {property: no-repeated-effects, fault: ^(backlog-error|hold|silence|outage)/}
-  system: redis
-
-- name: lock-twice
-  defect: Two workers select and lock the same job.
-  fix: Lock only a job that is not locked.
-  report: https://github.com/seatgeek/djjob/issues/2
-  blame: {property: no-repeated-effects, fault: ^(race|hold)/}
-
-- name: poll-twice
-  defect: A poll starts a job again before its worker has marked it as running.
-  fix: Mark the job before its worker starts.
-  report: https://github.com/MikeAndrianov/ant/pull/5
-  blame: {property: no-repeated-effects, fault: ^(race|hold|late-reply)/}
-  system: redis
-
-- name: retry-move
-  defect: A retry is lost between the set of delayed tasks and the queue.
-  fix: Move it in one step.
-  report: https://github.com/thoas/bokchoy/issues/7
-  blame: {property: no-lost-effects, fault: ^kill-error/}
-  system: redis
-
-- name: scheduler-twice
-  defect: The scheduler of each instance enqueues the same job.
-  fix: Share the record of enqueued jobs.
-  report: https://github.com/sidekiq-scheduler/sidekiq-scheduler/pull/104
-  blame: {property: no-repeated-effects, fault: .*}
-  system: redis
-
-- name: sqs-consumer-batch
-  defect: With sqs-consumer 5.5.0, one failing message repeats its batch.
-  fix: Upgrade to 6.2.1, and return the messages that were handled.
-  report: https://github.com/bbc/sqs-consumer/issues/245
-  blame: {property: no-repeated-effects, fault: ^input/}
-  system: redis
-
-- name: unacked-payload
-  defect: A bad payload stays unacknowledged until RabbitMQ's timeout ends the consumer.
-  fix: Reject the payload.
-  report: https://github.com/linagora/james-project/issues/5304
-  blame: {property: application-progress, fault: ^input/}
-  system: rabbitmq
