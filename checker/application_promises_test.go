@@ -251,3 +251,22 @@ func TestFingerprintWithoutAClassCoversEveryClass(t *testing.T) {
 		t.Errorf("the fingerprint of a loss after a crash has changed to %s", crash)
 	}
 }
+
+func TestARepeatBeforeAnyFaultIsTheFirstExample(t *testing.T) {
+	inCrash := []string{"- 0 h app text=at-least-once", "+ 0 h app text=exactly-once", "+ 1360 h app-effect id=producer-1-2"}
+	for name, test := range map[string]struct {
+		edits []string
+		want  string
+	}{
+		"only in a crash":     {nil, "crash repeats the effect of input producer-1-2"},
+		"also in the warm-up": {[]string{"+ 250 h app-effect id=producer-1-1"}, "input producer-1-1 has its effect again, before any fault"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			verdict := verdictOfTrials(t, slices.Concat(inCrash, test.edits)...)
+			i := slices.IndexFunc(verdict.Properties, func(p Property) bool { return p.Slug == NoRepeatedEffects })
+			if got := verdict.Properties[i].Violations[0].Headline; got != test.want {
+				t.Errorf("got  %q\nwant %q", got, test.want)
+			}
+		})
+	}
+}

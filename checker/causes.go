@@ -29,8 +29,11 @@ func (c Cause) After(class string) Cause {
 	c.Fingerprint = HashCause(c.Property, c.Code+"\n"+class)
 	c.Aliases = nil
 	noun := appnote.Class(class).Noun()
-	if filepoint.IsClass(class) {
+	switch {
+	case filepoint.IsClass(class):
 		noun = filepoint.ClassNoun(class)
+	case appnote.Class(class) == appnote.Crash: // The class also has the holds and races.
+		noun = "a crash or stall"
 	}
 	c.Text += ", after " + noun
 	return c

@@ -40,7 +40,7 @@ func (p *noRepeatedEffects) result(a *application) rawResult {
 	var j rawResult
 	var resent int64
 	suspects := p.lineup(a)
-	for _, in := range a.clearestFirst() {
+	for _, in := range a.repeatsWithoutFaultFirst() {
 		if !slices.ContainsFunc(in.effects, effectTally.isPresent) {
 			continue
 		}
@@ -63,6 +63,29 @@ func (p *noRepeatedEffects) result(a *application) rawResult {
 		j.missing = append(j.missing, fmt.Sprintf("the brokers still held %s for the application, whose effects could repeat; make phases.drain longer than its message timeout", count(held, "message", "messages")))
 	}
 	return p.effectsResult(a, j, "")
+}
+
+// repeatsWithoutFaultFirst returns the inputs in the order of clearestFirst, but starts with those that
+// were repeated before any fault. Such a service repeats its work anyway, so no fault should get the blame.
+func (a *application) repeatsWithoutFaultFirst() []*input {
+	var early, others []*input
+	for _, in := range a.clearestFirst() {
+		if slices.ContainsFunc(in.effects, a.isRepeatedBeforeFaults) {
+			early = append(early, in)
+		} else {
+			others = append(others, in)
+		}
+	}
+	return append(early, others...)
+}
+
+// isRepeatedBeforeFaults reports whether an effect was found twice before the first standard fault began.
+func (a *application) isRepeatedBeforeFaults(t effectTally) bool {
+	if t.count <= 1 || len(a.trials.list) == 0 {
+		return false
+	}
+	hasBegun := func(f trial) bool { return f.began <= t.againAt }
+	return !hasBegun(a.trials.list[0]) && !slices.ContainsFunc(a.trials.others, hasBegun)
 }
 
 // weighRepeat judges how often an input has one of its effects.
@@ -88,6 +111,9 @@ func (p *noRepeatedEffects) repeated(a *application, in *input, t effectTally, b
 	if t.name != "" {
 		has = fmt.Sprintf("the %s %d times", t.noun(), t.count)
 		v.Headline = "input " + in.id + " has " + has
+	}
+	if a.isRepeatedBeforeFaults(t) {
+		v.Headline = "input " + in.id + " has its " + t.noun() + " again, before any fault"
 	}
 	v.Detail = fmt.Sprintf("%s was sent %s and has %s; the first was found at %s and the second at %s%s",
 		in.id, count(int(in.copies), "time", "times"), has, p.at(t.firstAt), p.at(t.againAt), t.againFrom)

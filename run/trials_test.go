@@ -192,3 +192,16 @@ func TestAStoredPlanWaitsBetweenClassesWithOtherPromises(t *testing.T) {
 		}
 	}
 }
+
+func TestAnUnknownFaultNamesTheKnownOnes(t *testing.T) {
+	for only, want := range map[string]string{
+		"kill/gone": "this run has kill/store, kill/ack",
+		"crash":     "the names in this run begin with kill, ",
+	} {
+		s := serviceModel{steps: storeThenAck}
+		s.run(t, standard(only))
+		if got := strings.Join(s.m.LeftOut(), "\n"); !strings.Contains(got, want) {
+			t.Errorf("%s: got %q, want it to contain %q", only, got, want)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package trials
 import (
 	"slices"
 	"strconv"
+	"strings"
 
 	"pestle/history"
 	"pestle/internal/appnote"
@@ -85,7 +86,7 @@ func (s *schedule) runFaults() task {
 func (s *schedule) reportGaps() {
 	switch only := s.plan.Standard.Only; {
 	case only != "" && s.current == nil && !s.hasBadInputs():
-		s.world.LeaveOut("this run has no fault " + strconv.Quote(only) + " (standard.only); if the application's steps have changed, run all faults")
+		s.world.LeaveOut("this run has no fault " + strconv.Quote(only) + " (standard.only); if the application's steps have changed, run all faults" + s.namesLike(only))
 	case s.recovery.stalled:
 		s.world.LeaveOut("the remaining faults were not injected, because the application or a broker had not recovered")
 	case s.needsRestarts:
@@ -95,6 +96,29 @@ func (s *schedule) reportGaps() {
 	case s.aimed && len(s.tracer.covered) == 0:
 		s.world.LeaveOut("no fault reached a step of the application, which no longer made the writes that it made at first")
 	}
+}
+
+// namesLike returns a clause that lists this run's trials of the same kind as a name, such as all kills.
+// If there are none, it lists the kinds.
+func (s *schedule) namesLike(name string) string {
+	wanted, _, _ := strings.Cut(name, "/")
+	var alike, kinds []string
+	for _, t := range slices.Concat(s.list(), s.last) {
+		kind, _, _ := strings.Cut(t.name, "/")
+		if kind == wanted {
+			alike = append(alike, t.name)
+		}
+		if !slices.Contains(kinds, kind) {
+			kinds = append(kinds, kind)
+		}
+	}
+	switch {
+	case len(alike) > 0:
+		return "; this run has " + strings.Join(alike, ", ")
+	case len(kinds) > 0:
+		return "; the names in this run begin with " + strings.Join(kinds, ", ")
+	}
+	return ""
 }
 
 func (s *schedule) hasBadInputs() bool { return len(s.pending(s.last)) > 0 }
