@@ -27,7 +27,7 @@ func (b Blind) has(name string) bool {
 // budget only between campaigns, so it can find a bug later than that.
 func (b Blind) foundInTime(r Result) bool { return r.Found && r.CPU <= b.CPU }
 
-// summary returns the blind detection rate for the page's first table.
+// summary returns the blind detection rate for the page's introduction.
 func (b Blind) summary() string {
 	if len(b.Results) == 0 {
 		return "not measured"
@@ -46,10 +46,9 @@ func (b Blind) method() string {
 	if len(b.Results) == 0 {
 		return ""
 	}
-	return "\n## Planted blind\n\nA model that had read only the broker's source wrote these bugs, the first half in the delivery features, and they were frozen before any run. " +
+	return "## Planted blind\n\nA model that had read only the broker's source wrote these bugs, the first half in the delivery features, and they were frozen before any run. " +
 		"`pestle selftest --scenarios hunt` searched for them once, with 0.5.0-dev on two busy cores, on " + b.Date + ". " +
-		"Today's `hunt` also finds a forgotten vote and a damaged header. " +
-		"Those finds do not count, because their checks were written with the misses in view.\n"
+		"Checks that were written with the misses in view do not change this result.\n\n"
 }
 
 // section returns the table of the blind bugs and their results.

@@ -38,7 +38,7 @@ func (r Record) pages(list []bugs.Bug) map[string]string {
 		}
 	}
 	return map[string]string{
-		ratesPage: r.introduction(harmful, harmless) + r.Blind.method() + classTable(harmful) + huntSection + reproduceSection,
+		ratesPage: r.introduction(harmful, harmless) + huntSection + reproduceSection,
 		bugsPage: bugsIntroduction + r.Blind.section(list) + revertedSection(reverted) + missedSection(harmful) + unrepeatableSection(unrepeatable) +
 			harmlessSection(harmless) + ablationTable(r.Ablations) + r.exploredSection() + unmeasuredSection(unmeasured),
 	}
@@ -48,65 +48,33 @@ const bugsIntroduction = `# Planted bugs
 
 <!-- Generated from campaign/selftest/record.json by: .ci/run fix -->
 
-These are the results for single bugs. [Detection of planted bugs](../results/detection.md) has the rates and the method, and [list.yaml](../../campaign/selftest/bugs/list.yaml) describes every bug.
+These are the results for single bugs. [Detection of planted bugs](../results/detection.md) has the rate and the method, and [list.yaml](../../campaign/selftest/bugs/list.yaml) describes every bug.
 `
 
 // introduction states the detection rate, its limits, and how it was measured.
 func (r Record) introduction(harmful, harmless []measured) string {
-	found := count(harmful, func(m measured) bool { return m.Found })
+	missed := count(harmful, func(m measured) bool { return !m.Found })
 	falseAlarms := count(harmless, func(m measured) bool { return m.Found })
-	byInvariants := count(harmful, func(m measured) bool { return m.Found && m.Property == checker.Invariants })
-	blindByInvariants := 0
+	byInvariants := 0
 	for _, result := range r.Blind.Results {
 		if r.Blind.foundInTime(result) && result.Property == checker.Invariants {
-			blindByInvariants++
+			byInvariants++
 		}
 	}
 	return fmt.Sprintf(`# Detection of planted bugs
 
 To measure what the harness detects, `+"`pestle selftest`"+` plants one bug at a time in Pestle's broker and runs campaigns against it, as in mutation testing. Each bug changes a few lines. It counts as found only if a property is violated with the bug, and not without it on the same seed.
 
-| bugs | found |
-|---|---|
-| [Planted blind](#planted-blind) | **%s** |
-| Known while the checks were written | %d of %d (%.0f %%) |
+Of the bugs that were [planted blind](#planted-blind), it found **%s**.
 
-The first row is the estimate for new code, although so small a sample is uncertain by about 20 percentage points. Models tend to plant the same bugs again, so it holds for bugs that a model thinks of, and the [track record](track-record.md#reverted-fixes) has a figure for real ones. The second overstates what campaigns find. Its results are of builds up to 0.5.0-dev, often from before the broker had feature level 2, and many of the patches have since been adapted to changed code.
+That is the estimate for new code, although so small a sample is uncertain by about 20 percentage points. It holds for bugs that a model thinks of, and the [track record](track-record.md#reverted-fixes) has a figure for real ones. It says little about other brokers: the property `+"`invariants`"+`, almost all of which exists only in the simulator, found %d of these bugs.
 
-These figures say little about other brokers. The property `+"`invariants`"+`, almost all of which exists only in the simulator, found %d of the bugs in the second row and %d in the first.
+%s## Known bugs
 
-Of %d changes that break no guarantee, %d raised a false alarm. [Planted bugs](../reference/planted-bugs.md) lists these changes, the blind bugs, and each missed bug with the reason.
+The checks were written with further planted bugs in view. Those are regression tests, and give no detection rate. Campaigns miss %d of them. Of %d changes that break no guarantee, %d raised a false alarm. [Planted bugs](../reference/planted-bugs.md) lists these changes, the blind bugs, and each missed bug with the reason.
 
-`+"`pestle selftest --record`"+` generates both pages from [record.json](../../campaign/selftest/record.json). The record has the seed, the violated property and the CPU time of each find. It was last updated on %s (%s) by `+"`%s`"+`. An update replaces only the results of the bugs that it searched for, so other results are older and may have had a smaller CPU budget.
-`, r.Blind.summary(), found, len(harmful), 100*float64(found)/float64(max(1, len(harmful))), byInvariants, blindByInvariants,
-		len(harmless), falseAlarms, r.Date, r.Machine, r.Command)
-}
-
-// classTable returns a Markdown table that counts the harmful planted bugs by class, such
-// as durability. It has a column for the broker's unit tests only if they were run.
-func classTable(harmful []measured) string {
-	tested := func(m measured) bool { return m.UnitTests != "" }
-	withTests := slices.ContainsFunc(harmful, tested)
-	row := func(name string, list []measured) string {
-		found := count(list, func(m measured) bool { return m.Found })
-		text := fmt.Sprintf("| %s | %d | %d | %d |", name, len(list), found, len(list)-found)
-		if withTests {
-			text += fmt.Sprintf(" %d of %d |", count(list, func(m measured) bool { return m.UnitTests == findIt }), count(list, tested))
-		}
-		return text + "\n"
-	}
-	text := "\n## By class\n\n| class | bugs | found | missed |\n|---|---|---|---|\n"
-	if withTests {
-		text = "\n## By class\n\n| class | bugs | found | missed | found by the broker's unit tests |\n|---|---|---|---|---|\n"
-	}
-	var classes []string
-	for _, m := range harmful {
-		if !slices.Contains(classes, m.Class) {
-			classes = append(classes, m.Class)
-			text += row(m.Class, slices.DeleteFunc(slices.Clone(harmful), func(o measured) bool { return o.Class != m.Class }))
-		}
-	}
-	return text + row("**all**", harmful)
+`+"`pestle selftest --record`"+` generates both pages from [record.json](../../campaign/selftest/record.json), which has the seed, the violated property and the CPU time of each find. It replaces only the results of the bugs that it searches for, so the results differ in their build and their budget. The latest search was `+"`%s`"+`, on %s (%s).
+`, r.Blind.summary(), byInvariants, r.Blind.method(), missed, len(harmless), falseAlarms, r.Command, r.Date, r.Machine)
 }
 
 const reproduceSection = `
@@ -125,7 +93,7 @@ pestle selftest build ack-before-fsync   # build a binary that has the bug
 const huntSection = `
 ## The shares of hunt
 
-The scenario hunt mixes five parts, because each finds bugs that the others miss. About two thirds of the CPU time go to hunt-dense and hunt-members, whose three-node runs found the most recent real defects. The weights were chosen with known bugs in view, and a change of the weights changes what a recorded seed runs.
+The scenario hunt mixes five parts, because each finds bugs that the others miss. About two thirds of the CPU time go to hunt-dense and hunt-members, which have three nodes. The weights were chosen with known bugs in view, and a change of the weights changes what a recorded seed runs.
 
 | part | CPU time of a seed | weight |
 |---|---|---|
@@ -148,6 +116,9 @@ func missedSection(harmful []measured) string {
 		if m.Broken > 0 {
 			why += fmt.Sprintf(" %s ended in a harness error, which does not count as detection.", format.Counted(m.Broken, "run"))
 		}
+		if m.UnitTests == findIt {
+			why += " The broker's unit tests find it."
+		}
 		fmt.Fprintf(&rows, "| `%s` | %s | %s | %s, %s |\n", m.Name, m.Does, why, format.Counted(m.Runs, "run"), m.cpuTime())
 	}
 	return section("Missed", "The last column has the runs and the CPU time that were spent on each bug. Some reasons come from reading the code, not from runs. A longer search might find the bugs that are rarely triggered.\n\n"+
@@ -163,7 +134,7 @@ func unrepeatableSection(list []measured) string {
 		}
 		fmt.Fprintf(&rows, "| `%s` | %s | %s |\n", m.Name, m.Does, outcome)
 	}
-	return section("Nondeterminism", "These changes harm no client, so the detection rates leave them out. A campaign detects such a change when it repeats a simulated run and gets a different trace.\n\n"+
+	return section("Nondeterminism", "These changes harm no client, so they count as neither found nor missed. A campaign detects such a change when it repeats a simulated run and gets a different trace.\n\n"+
 		"| change | effect | result |\n|---|---|---|\n", rows.String())
 }
 
@@ -183,11 +154,11 @@ func harmlessSection(list []measured) string {
 const revertedPrefix = "reverted-"
 
 func revertedSection(list []bugs.Bug) string {
-	return effectsSection("Reverted fixes", "The broker once had these bugs. The [track record](../results/track-record.md#reverted-fixes) says which of them `hunt` finds.", list)
+	return effectsSection("Reverted fixes", "Each patch undoes the fix of a real bug. The [track record](../results/track-record.md#reverted-fixes) says which of them `hunt` finds.", list)
 }
 
 func unmeasuredSection(list []bugs.Bug) string {
-	return effectsSection("Not measured yet", "The detection rates do not include these bugs.", list)
+	return effectsSection("Not measured yet", "These bugs count as neither found nor missed.", list)
 }
 
 // effectsSection returns a section that describes bugs without their results.

@@ -1283,74 +1283,71 @@
   class: delivery
   does: >-
     A seek backwards discards the unfinished messages before its position, such as delayed ones.
-    Release 0.3.0 had this defect.
+    It imitates a real defect.
 - name: hung-owner-keeps-partition
   class: delivery
   does: >-
     A timeout does not move an ordered partition, so a hung consumer uses up the attempts of all
-    its messages. Release 0.3.0 had this defect.
+    its messages. It imitates a real defect.
 - name: late-finish-refused-under-policy
   class: delivery
   does: >-
     Under a policy, a late FIN from the last holder fails, so messages that a slow consumer has
-    processed become dead letters. Release 0.3.0 had this defect.
+    processed become dead letters. It imitates a real defect.
 - name: seek-leaks-private-messages
   class: delivery
   does: >-
     On a topic without retention, a seek gives a channel the redriven and private messages of
-    another. Release 0.3.0 had this defect.
+    another. It imitates a real defect.
 - name: replay-counts-toward-max-length
   class: delivery
   does: >-
     Replayed messages count toward max_length, so a replay makes the topic refuse publishes.
-    Release 0.3.0 had this defect.
+    It imitates a real defect.
 - name: replay-expires-under-ttl
   class: delivery
   does: >-
     The time to live of a replayed message counts from its publish, so a replay delivers no older
-    message. Release 0.3.0 had this defect.
+    message. It imitates a real defect.
 - name: oversized-batch-refused-as-full
   class: delivery
   does: >-
     A batch above max_length gets the temporary error TOPIC_FULL, so its producer retries for
-    ever. Release 0.3.0 had this defect.
+    ever. It imitates a real defect.
 
 - name: expired-keys-stay
   class: memory
   does: >-
-    An idle topic keeps its idempotency keys after their window has ended. Release 0.4.0 had this
-    defect.
+    An idle topic keeps its idempotency keys after their window has ended. It imitates a real defect.
 
 - name: second-seek-loses-delayed
   class: delivery
   does: >-
-    A seek backwards during a replay discards replayed messages that are not due yet. Release 0.4.0
-    had this defect.
+    A seek backwards during a replay discards replayed messages that are not due yet. It imitates a real defect.
 
 - name: delayed-message-not-retained
   class: delivery
   does: >-
     The retention of a delayed message counts from its publish, so it is gone too early for a
-    replay. Release 0.4.0 had this defect.
+    replay. It imitates a real defect.
 
 - name: growth-forgets-keys
   class: delivery
   does: >-
     When a topic grows, its old partitions forget idempotency keys within their window, and a retry
-    is stored twice. Release 0.4.0 had this defect.
+    is stored twice. It imitates a real defect.
 
 - name: batch-timeout-kills-healthy-messages
   class: delivery
   does: >-
     The messages that an HTTP worker pulled together with one that crashes it become dead letters
-    too. Release 0.4.0 had this defect.
+    too. It imitates a real defect.
 
 - name: acceptance-overwritten
   class: liveness
   does: >-
     A new node that meets a peer while the record of its acceptance is being synced overwrites that
-    record. After a restart it waits for the founding nodes, which may be gone. Release 0.4.0 had
-    this defect.
+    record. After a restart it waits for the founding nodes, which may be gone. It imitates a real defect.
   missed: >-
     Rarely triggered: a new node must meet a peer during one sync, and restart before its next
     record.
@@ -1359,7 +1356,7 @@
   class: delivery
   does: >-
     A message that a new leader adopts while its index page is on disk later overtakes older ones.
-    Release 0.4.0 had this defect.
+    It imitates a real defect.
   missed: >-
     Rarely triggered: the page must be on disk at a failover, and the consumer must then leave. A
     unit test in `broker/core` finds it.
@@ -1492,69 +1489,68 @@
   class: delivery
   does: >-
     A waiting publish without a key takes the next partition at each retry, so it can be stored
-    behind a later publish of its connection. Commit 96619ee4 fixed it.
+    behind a later publish of its connection. It undoes commit 96619ee4.
 
 - name: reverted-early-leader-clock-trusted
   class: clock
   does: >-
     A follower saves the clock of a leader that does not serve yet. If it leads soon afterwards, it
-    delivers a delayed message early. Commit a33a06fb fixed it.
+    delivers a delayed message early. It undoes commit a33a06fb.
 
 - name: reverted-snapshot-kept-for-removed-node
   class: memory
   does: >-
-    A leader keeps the snapshot for a node that is removed during the transfer. Commit 21213b5f
-    fixed it.
+    A leader keeps the snapshot for a node that is removed during the transfer. It undoes commit 21213b5f.
 
 - name: reverted-forgotten-deletion-times-out
   class: liveness
   does: >-
     A deletion times out if its group has applied and forgotten it before the node that proposed it
-    looks. Commit b2796015 fixed it.
+    looks. It undoes commit b2796015.
 
 - name: reverted-snapshot-blocks-full-journal
   class: liveness
   does: >-
     A follower with a full disk accepts a snapshot that does not fit, which blocks its journal for
-    all groups. Commit 745fd8e0 fixed it.
+    all groups. It undoes commit 745fd8e0.
 
 - name: reverted-snapshot-keys-decoded-at-once
   class: liveness
   does: >-
     A follower decodes all idempotency keys of a snapshot in one step, and again when it installs
-    the snapshot. Commit b6289002 fixed it.
+    the snapshot. It undoes commit b6289002.
 
 - name: reverted-seek-takes-one-long-step
   class: liveness
   does: >-
     A seek searches several sets for each range of offsets, and passes all delayed messages in one
-    step. Commit bc7bf6ca fixed it.
+    step. It undoes commit bc7bf6ca.
 
 - name: reverted-max-bytes-discards-what-fits
   class: delivery
   does: >-
     The rest of a partly trimmed index page counts with the page's mean size, so max_bytes discards
-    small messages that fit. Commit 6f840a44 fixed it.
+    small messages that fit. It undoes commit 6f840a44.
 
 - name: reverted-channel-sleeps-after-suspect
   class: liveness
   does: >-
     Consumers that were set aside for a suspect are not recalled if it expires or is finished late,
-    so the channel stalls. Commit 24bfd202 fixed it.
+    so the channel stalls. It undoes commit 24bfd202.
 
 - name: reverted-given-back-message-loses-place
   class: delivery
   does: >-
-    A message that a stopping consumer gives back goes behind the backlog. Commit 42618720 fixed it.
+    A message that a stopping consumer gives back goes behind the backlog. It undoes commit 42618720.
 
 - name: reverted-old-snapshot-fetched-forever
   class: replication
   does: >-
     A follower that misses a re-elected leader's announcement fetches the snapshot of the earlier
-    term forever. Commit c44dd99f fixed it.
+    term forever. It undoes commit c44dd99f.
 
 - name: reverted-retry-loses-credit-during-read
   class: liveness
   does: >-
     Partitions at max_retrying take a credit from each other, which cancels each read, so a retry is
-    not delivered. Commit c38be928 fixed it.
+    not delivered. It undoes commit c38be928.
