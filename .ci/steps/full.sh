@@ -308,6 +308,12 @@ step_project_faults() {
 	.ci/check-project "$pestle-linked" canaries
 }
 
+step project-example "the Compose guide's example is learned, fails, and passes with the guide's fix"
+step_project_example() {
+	need_project_tools
+	.ci/check-example-project "$pestle"
+}
+
 step project-alike "what the services of a Compose project see, under Compose and under Pestle"
 step_project_alike() { check_project alike_process alike_files alike_order; }
 

@@ -123,13 +123,17 @@ step_project() {
 }
 
 check_project() {
+	need_project_tools
+	.ci/check-project "$pestle" "$@"
+}
+
+need_project_tools() {
 	need_root
 	need_pestle
 	need_programs busybox:busybox-static redis-check-rdb:redis-tools
 	/usr/bin/python3 -c 'import redis' 2>/dev/null || install_packages python3-redis
 	need_docker_engine
 	need_docker_compose
-	.ci/check-project "$pestle" "$@"
 }
 
 step leftovers 'the steps left no process, container, network, volume or image behind'

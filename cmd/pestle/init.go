@@ -18,7 +18,7 @@ import (
 const waysToStart = `this directory has no Compose file, so say what to test:
 
   pestle init --compose FILE   your Compose project, with its broker and services
-  pestle init --app go         a service, from an example: go, python, java, celery, outbox or jobs
+  pestle init --app go         a service, from an example: go, python, java, celery, outbox, jobs or compose
   pestle init kafka            a broker; pestle init --help lists the others`
 
 func initCommand() *cobra.Command {
@@ -63,6 +63,7 @@ start for testing whether your own service loses or repeats work:
   celery   a Celery worker on RabbitMQ, with its own sender
   outbox   an HTTP API with PostgreSQL, a relay and Redis
   jobs     a job queue in PostgreSQL, without a broker
+  compose  a Compose project with a bug, whose scenario you learn with --example
 
 With --system-file, it creates a system file for beanstalkd with its client and
 two scenarios, as a start for testing a broker that Pestle does not know.
@@ -125,7 +126,7 @@ Systems:
 	}
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the name of the created file, and any guesses, as one JSON object")
 	cmd.Flags().StringVar(&client, "client", "", "create an example client program in this `language`: python, node or java")
-	cmd.Flags().StringVar(&application, "app", "", "create the example application with this `name`: go, python, java, celery, outbox or jobs")
+	cmd.Flags().StringVar(&application, "app", "", "create the example application with this `name`: go, python, java, celery, outbox, jobs or compose")
 	cmd.Flags().BoolVar(&systemFile, "system-file", false, "create an example system file")
 	project.register(cmd)
 	cmd.MarkFlagsMutuallyExclusive("compose", "client", "app", "system-file")

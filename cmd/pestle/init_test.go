@@ -41,3 +41,14 @@ func TestInitUsesTheComposeFileOnlyIfNothingElseIsChosen(t *testing.T) {
 		}
 	}
 }
+
+func TestTheExampleProjectLeavesItsScenarioToInit(t *testing.T) {
+	t.Chdir(t.TempDir())
+	_, out := executeLine(t, "init", "--app", "compose")
+	if want := "Created shop.py and compose.yaml. To run them:\n  pestle init --example 'curl "; !strings.HasPrefix(out, want) {
+		t.Errorf("got %q, want it to start with %q", out, want)
+	}
+	if _, err := os.Stat("compose.yaml"); err != nil {
+		t.Error(err)
+	}
+}

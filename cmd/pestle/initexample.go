@@ -26,6 +26,7 @@ type example struct {
 	sources  []string // the files besides the scenario
 	scenario string
 	check    string // a command to run before the scenario, or ""
+	learned  bool   // check writes the scenario, so it is not among the files
 }
 
 func clientExamples() map[string]example {
@@ -37,7 +38,7 @@ func clientExamples() map[string]example {
 }
 
 func applicationExamples() map[string]example {
-	all := map[string]example{}
+	all := map[string]example{"compose": projectExample()}
 	for name, a := range examples.Applications {
 		e := example{files: examples.Files, dir: "application/" + name, system: a.System, role: "application", sources: []string{a.Program}, scenario: "app.yaml"}
 		const requirements = "requirements.txt"
@@ -47,6 +48,14 @@ func applicationExamples() map[string]example {
 		all[name] = e
 	}
 	return all
+}
+
+func projectExample() example {
+	return example{
+		files: examples.Files, dir: "application/compose", system: "none", role: "application",
+		sources: []string{"shop.py", "compose.yaml"}, scenario: "stack.yaml", learned: true,
+		check: `pestle init --example 'curl -d "{\"order\": \"{id}\"}" http://api:8000/orders'`,
+	}
 }
 
 func systemFileExample() example {
@@ -75,7 +84,10 @@ func (e example) write(cmd *cobra.Command, args []string, asJSON bool) error {
 	if len(args) > 0 && args[0] != e.system {
 		return fmt.Errorf("the %s example is written for the system %s; leave out %s, and then adapt the program and the scenario", path.Base(e.dir), e.system, args[0])
 	}
-	names := append(slices.Clone(e.sources), e.scenario)
+	names := slices.Clone(e.sources)
+	if !e.learned {
+		names = append(names, e.scenario)
+	}
 	for _, name := range names {
 		if _, err := os.Lstat(name); err == nil {
 			return existsError(name)
@@ -95,7 +107,7 @@ func (e example) write(cmd *cobra.Command, args []string, asJSON bool) error {
 	}
 	out := cmd.OutOrStdout()
 	if asJSON {
-		return json.NewEncoder(out).Encode(map[string]string{"file": e.scenario, e.role: e.sources[0]})
+		return json.NewEncoder(out).Encode(map[string]string{"file": names[len(names)-1], e.role: e.sources[0]})
 	}
 	fmt.Fprintf(out, "Created %s. To run them:\n", joinWithAnd(names))
 	if e.system != "pestle" && e.system != "none" {

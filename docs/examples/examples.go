@@ -20,5 +20,6 @@ var Applications = map[string]struct{ Program, System string }{
 // Files holds the examples, by their paths below this directory.
 //
 //go:embed application/*/*.go application/*/*.py application/*/*.java application/*/app.yaml application/*/requirements.txt
+//go:embed application/compose/compose.yaml
 //go:embed beanstalkd/client.py beanstalkd/*.yaml
 var Files embed.FS
