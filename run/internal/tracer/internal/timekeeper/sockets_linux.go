@@ -18,6 +18,7 @@ type socket struct {
 	end
 	inode   uint32 // 0 before it is accepted, and after it is closed
 	listens bool
+	isFull  bool // it listens, and has no room for another connection that waits to be accepted
 	family  byte
 	id      [idSize]byte // the kernel's struct inet_diag_sockid
 }
@@ -37,10 +38,10 @@ const (
 	statesAt                        = 52
 	answerSize, portsAt, addressAt  = 72, 4, 8
 	idSize                          = 48
-	inodeAt                         = 68
+	queuedAt, backlogAt, inodeAt    = 56, 60, 68
 	infoAttribute                   = 2 // INET_DIAG_INFO
 	established, synSent, listening = 1, 2, 10
-	timeWait, closed                = 6, 7
+	synReceived, timeWait, closed   = 3, 6, 7
 )
 
 // diagnostics is a netlink socket that describes TCP sockets.
@@ -140,11 +141,12 @@ func decodeSocket(answer []byte) socket {
 		family: answer[0], id: [idSize]byte(answer[portsAt:]),
 		inode: binary.LittleEndian.Uint32(answer[inodeAt:]), listens: state == listening,
 		end: end{
-			Local: address(0), Peer: address(1), Established: state == established,
+			Local: address(0), Peer: address(1), Established: state == established, Handshaking: state == synReceived,
 			Sent: info.Bytes_sent - info.Bytes_retrans, Received: info.Bytes_received,
 			Sending: state == synSent || info.Notsent_bytes > 0 && (hasRoom || info.Unacked > 0),
 		},
 	}
 	s.Sending = s.Sending && !s.isClosing()
+	s.isFull = s.listens && binary.LittleEndian.Uint32(answer[queuedAt:]) > binary.LittleEndian.Uint32(answer[backlogAt:])
 	return s
 }
