@@ -224,7 +224,7 @@ func (s Scenario) checkRequirements() error {
 		if s.phases.Chaos <= 2*length { // phases.quiet.every must be longer than a window
 			shorten += " and phases.quiet.for"
 		}
-		return s.contradiction("phases.chaos", "is %s and ends before the first quiet window (%s to %s), where the progress properties are checked; make it longer, make %s shorter or leave those properties out",
+		return s.contradiction("phases.chaos", "is %s and ends before the end of the first quiet window (%s to %s), where the progress properties are checked; make it longer, make %s shorter or leave those properties out",
 			form.FormatDuration(s.phases.Chaos), form.FormatDuration(every), form.FormatDuration(every+length), shorten)
 	}
 	if defersAll(s.file) && slices.Contains(s.properties, checker.ConsumerProgress) {

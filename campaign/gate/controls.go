@@ -8,6 +8,7 @@ import (
 
 	"pestle/checker"
 	"pestle/internal/format"
+	"pestle/internal/worlds"
 	"pestle/reports"
 )
 
@@ -68,35 +69,54 @@ func (g *evaluator) checkControl(k Control, of []part) {
 		return usual.K == 0 || rateOf(of, v.fingerprint).Low > usual.High
 	})
 	switch {
+	case caused >= 0 && len(ordinary) > 0 && !shareAFile(of, ordinary):
+		g.addResult(ruleControl, reports.Inconclusive, k.At, k.subject(), "run the control and "+ordinary[0].in.Dir+" again, with the same scenario file",
+			"it ran another version of the scenario file than %s, so it says nothing about those runs", ordinary[0].in.Dir)
 	case caused >= 0 && !slices.ContainsFunc(of, func(s part) bool { return s.Runs.Failed > 0 && s.old == 0 || s.failedRecently }):
 		g.addResult(ruleControl, reports.Inconclusive, k.At, k.subject(), of[len(of)-1].in.afresh(), "%s, but only in runs older than max_age_days", text)
 	case caused >= 0:
 		g.addResult(ruleControl, reports.Passed, k.At, k.subject(), "", "%s: %s (%s)", text, expected[caused].cause, expected[caused].fingerprint)
 	case len(expected) > 0:
 		usual := rateOf(ordinary, expected[0].fingerprint)
-		g.addResult(ruleControl, reports.Inconclusive, k.At, k.subject(), "run more seeds of the control without --until-finding, or choose a control that fails in another way",
+		g.addResult(ruleControl, reports.Inconclusive, k.At, k.subject(), "fix "+expected[0].fingerprint+" first; or run more seeds of the control without --until-finding, or choose a control that fails in another way",
 			"%s, but not clearly more often than without the unsafe configuration: there, %s occurred in %d of %s", text, expected[0].fingerprint, usual.K, format.Counted(usual.N, "run"))
+	case len(other) > 0:
+		g.addResult(ruleControl, reports.Failed, k.At, k.subject(),
+			"add a fault that makes the unsafe configuration violate "+wanted+" to the scenario, and run it and its control again",
+			"%s; the control failed for another reason, %s: %s (%s)", text, other[0].property, other[0].cause, other[0].fingerprint)
 	default:
-		if len(other) > 0 {
-			text += fmt.Sprintf("; the control failed for another reason, %s: %s (%s)", other[0].property, other[0].cause, other[0].fingerprint)
-		}
 		g.addResult(ruleControl, reports.Failed, k.At, k.subject(),
 			"this control uses an unsafe configuration and should have failed; do not trust the other results until you know why it did not: "+command, "%s", text)
 	}
+}
+
+// shareAFile reports whether some control may have run the same version of its scenario's file as some ordinary campaign.
+func shareAFile(controls, ordinary []part) bool {
+	for _, c := range controls {
+		for _, o := range ordinary {
+			if !differ(c.in.origin.texts[c.Name], o.in.origin.texts[o.Name]) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // controlCommand returns the command that runs a control. The policy has only the
 // scenario's name, so its file and --world flag come from a campaign that ran it, if any.
 // The output goes next to the other campaigns, so the same glob matches it.
 func (g *evaluator) controlCommand(k Control) string {
-	file, world, folder := k.Scenario, "", "."
+	file, world, folder, seeds := k.Scenario, "", ".", "50"
 	for _, s := range slices.Concat(g.controlRuns, g.counted) {
 		folder = filepath.Dir(filepath.Clean(s.in.Dir))
 		if s.Name == k.Scenario && s.File != "" {
 			file, world = s.File, " --world "+format.Quoted(s.World)
+			if !worlds.IsSimulated(s.World) { // each run takes about a minute
+				seeds = "10"
+			}
 		}
 	}
-	command := "pestle campaign " + format.QuotedPath(file) + " --seeds 50" + world
+	command := "pestle campaign " + format.QuotedPath(file) + " --seeds " + seeds + world
 	for _, setting := range k.Settings() {
 		command += " --set " + format.Quoted(setting)
 	}

@@ -3,6 +3,7 @@ package gate
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -261,4 +262,29 @@ func TestPage(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Run("in a browser", func(t *testing.T) { pagetest.Open(t, file) })
+}
+
+func TestAControlMustHaveRunTheSameScenarioFile(t *testing.T) {
+	withFile := func(hash string) func(*Campaign) {
+		return func(c *Campaign) { c.origin.texts = map[string]string{"swarm": hash} }
+	}
+	for hash, code := range map[string]int{"first": 0, "edited": 3, "": 0} {
+		d := decided(t, policy+control, today, swarm(withFile("first")), swarm(unsafe, loses(1), withFile(hash)))
+		if d.ExitCode != code {
+			t.Errorf("a control of the file %q: exit code %d (%s), want %d", hash, d.ExitCode, d.Reason, code)
+		}
+	}
+}
+
+func TestAGreenSummaryShowsItsControl(t *testing.T) {
+	d := decided(t, policy+control, today, swarm(), swarm(unsafe, loses(1)))
+	for name, write := range map[string]func(io.Writer, Decision) error{"terminal": Summary, "Markdown": Markdown} {
+		var b strings.Builder
+		if err := write(&b, d); err != nil {
+			t.Fatal(err)
+		}
+		if !strings.Contains(b.String(), "control swarm") {
+			t.Errorf("%s lacks the control:\n%s", name, &b)
+		}
+	}
 }

@@ -54,6 +54,20 @@ func (r Result) lines() string {
 	return text
 }
 
+// showsStrength reports whether a check is about how hard the runs tried: their load, their faults or a control.
+func (r Result) showsStrength() bool { return r.Rule == ruleExposure || r.Rule == ruleControl }
+
+// rankInPass returns the position of a check in the summary of a green decision.
+func (r Result) rankInPass() int {
+	switch {
+	case r.Waived:
+		return 0
+	case r.showsStrength():
+		return 1
+	}
+	return 2
+}
+
 // word returns the display label of a gate outcome.
 func word(o reports.Outcome) string {
 	return map[reports.Outcome]string{
@@ -109,7 +123,11 @@ func faultLine(d Decision) string {
 			warnings = append(warnings, c.Warning)
 		}
 	}
-	return strings.Join(append([]string{format.UpperFirst(sum.Total()) + "."}, warnings...), " ")
+	total := format.UpperFirst(sum.Total())
+	if slices.ContainsFunc(d.Results, func(r Result) bool { return r.Rule == ruleControl }) {
+		total += ", including those of the controls"
+	}
+	return strings.Join(append([]string{total + "."}, warnings...), " ")
 }
 
 // Summary is SummaryWithReport for a decision that was not written to files.
@@ -125,7 +143,8 @@ func SummaryWithReport(w io.Writer, d Decision, report string) error {
 	shown := d.Results
 	if d.Status == reports.Passed { // show fault coverage, so that a pass cannot hide weak testing
 		fmt.Fprintf(&b, "%s\n", format.Printable(faultLine(d)))
-		shown = slices.Concat(d.waivers(), slices.DeleteFunc(slices.Clone(shown), func(r Result) bool { return r.Waived }))
+		shown = slices.Clone(shown)
+		slices.SortStableFunc(shown, func(a, b Result) int { return a.rankInPass() - b.rankInPass() })
 	} else {
 		shown = slices.DeleteFunc(slices.Clone(shown), func(r Result) bool { return r.Status == reports.Passed })
 	}
@@ -158,7 +177,7 @@ func Markdown(w io.Writer, d Decision) error {
 	held := 0
 	var waivers []string
 	for _, r := range d.Results {
-		if r.Status == reports.Passed && r.Rule != ruleException && !r.Waived {
+		if r.Status == reports.Passed && r.Rule != ruleException && !r.Waived && !r.showsStrength() {
 			held++
 			continue
 		}
