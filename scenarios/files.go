@@ -161,7 +161,7 @@ func filesRunIn(world string) error {
 func (p Plan) writeFiles(b *strings.Builder) {
 	producer := p.Workload.Producers[0]
 	fmt.Fprintf(b, "messages  %d..%d bytes, one at a time\n", producer.MinSize, producer.MaxSize)
-	b.WriteString("\nthe broker's lives, without the steps that it does not support:\n")
+	b.WriteString("\nthe steps after each start of the broker, which skips those that it does not support:\n")
 	for _, life := range filepoint.Script() {
 		b.WriteString(" ")
 		for _, step := range life {

@@ -123,7 +123,7 @@ func (f *fleet) checkUsedFiles() error {
 			continue
 		}
 		if changes := now.ChangesSince(*known); len(changes) > 0 {
-			return fmt.Errorf("the results in %s cannot be reused, because the subject of %s is not the same: %s; %w", f.Dir, source.Name, changes, ErrInUse)
+			return fmt.Errorf("the results in %s cannot be reused, because the subject of %s is not the same: %s; a file of the project counts if any program opened it during a run; %w", f.Dir, source.Name, changes, ErrInUse)
 		}
 	}
 	return nil

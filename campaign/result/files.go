@@ -196,6 +196,9 @@ func (s *FileSweep) counts(op filepoint.Op, fault filepoint.Fault) string {
 	if sum.Trials == 0 {
 		return ""
 	}
+	if sum.NotTried() == sum.Trials {
+		return "not tried"
+	}
 	return fmt.Sprintf("%d/%d/%d", sum.Passed, sum.Failed, sum.NotReached)
 }
 
@@ -218,6 +221,20 @@ func (r *Record) Command(ofSeed func(seed uint64) string) string {
 // HasSweep reports whether a scenario of the campaign has "faults: files".
 func (c Campaign) HasSweep() bool {
 	return slices.ContainsFunc(c.Scenarios, func(s Scenario) bool { return s.Files != nil })
+}
+
+// untriedClause returns a clause, with its comma, that counts the trials without a result. It is "" if all have one.
+func (c Campaign) untriedClause() string {
+	var total FileCell
+	for _, s := range c.Scenarios {
+		if s.Files != nil {
+			total.add(s.Files.Total())
+		}
+	}
+	if total.NotTried() == 0 {
+		return ""
+	}
+	return ", but " + format.Number(total.NotTried()) + " of " + format.Counted(total.Trials, "trial") + " did not run"
 }
 
 // sameFileBug returns the other kinds of violation that most likely come from the same bug as the main

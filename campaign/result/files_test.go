@@ -83,3 +83,11 @@ func TestTrialsShareAFindingByClassAndHarm(t *testing.T) {
 		t.Errorf("the command is %q, want %q", got, want)
 	}
 }
+
+func TestThePassOfAPartialSweepCountsWhatIsLeft(t *testing.T) {
+	for trials, want := range map[int64]string{1: "no failures in 2 runs", 5: "no failures in 2 runs, but 4 of 5 trials did not run"} {
+		if got := summaryOfSweep(trials, passedTrial(killedWrite)).Bound.Text; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

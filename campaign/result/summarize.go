@@ -84,7 +84,7 @@ func Summarize(about About, records []Record) Campaign {
 	c.NotExercised = s.notExercised(c.Cover)
 	c.Bound = bound(c.Runs)
 	if c.HasSweep() && c.Runs.Failed == 0 { // trials are no random sample, so they give no rate
-		c.Bound = Bound{Runs: c.Runs.Passed, Text: "no failures in " + format.Counted(c.Runs.Passed, "run")}
+		c.Bound = Bound{Runs: c.Runs.Passed, Text: "no failures in " + format.Counted(c.Runs.Passed, "run") + c.untriedClause()}
 	}
 	c.Throughput = s.throughput()
 	for _, r := range s.records {

@@ -362,6 +362,9 @@ func (f campaignFlags) resumeCommand(args []string) string {
 	if f.subject != "" {
 		line += " --subject " + format.Quoted(string(f.subject))
 	}
+	if f.sweeps && f.parallel > 0 { // the trials of a system file would otherwise run one at a time
+		line += fmt.Sprintf(" --parallel %d", f.parallel)
+	}
 	return line + " --out " + format.Quoted(f.out)
 }
 

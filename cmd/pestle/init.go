@@ -66,7 +66,7 @@ start for testing whether your own service loses or repeats work:
   compose  a Compose project with a bug, whose scenario you learn with --example
 
 With --system-file, it creates a system file for beanstalkd with its client and
-two scenarios, as a start for testing a broker that Pestle does not know.
+three scenarios, as a start for testing a broker that Pestle does not know.
 
 Systems:
 ` + list,

@@ -61,7 +61,7 @@ func projectExample() example {
 func systemFileExample() example {
 	return example{
 		files: examples.Files, dir: examples.DescribedSystem, system: examples.DescribedSystem, role: "system_file",
-		sources: []string{"system.yaml", "client.py", "unsafe.yaml"}, scenario: "scenario.yaml", check: "pestle systems check system.yaml",
+		sources: []string{"system.yaml", "client.py", "unsafe.yaml", "sweep.yaml"}, scenario: "scenario.yaml", check: "pestle systems check system.yaml",
 	}
 }
 

@@ -10,6 +10,7 @@
 package programs
 
 import (
+	"fmt"
 	"maps"
 	"os"
 	"os/exec"
@@ -147,7 +148,7 @@ func (s *Scan) nameOf(path string) string {
 // hash returns the part of a regular file, or records why it has none.
 func (s *Scan) hash(path string) (subject.Part, content, bool) {
 	info, err := os.Stat(path)
-	if err != nil || !info.Mode().IsRegular() || isPestle(info) {
+	if err != nil || !info.Mode().IsRegular() || isPestle(info) || isOwnOutput(info) {
 		return subject.Part{}, content{}, false
 	}
 	if s.isPrivate(path, info) {
@@ -159,6 +160,19 @@ func (s *Scan) hash(path string) (subject.Part, content, bool) {
 		s.subject.AddUnverified("files that are unreadable or very large")
 	}
 	return subject.Part{Name: s.owner + fileKind + s.nameOf(path), Digest: c.digest, Writable: s.Builds || !s.project.tracks(path)}, c, err == nil
+}
+
+// isOwnOutput reports whether a file receives what this process prints, or what its parent does, which
+// for a worker is the campaign. People read such a log while a run is under way.
+func isOwnOutput(info os.FileInfo) bool {
+	for _, pid := range []int{os.Getpid(), os.Getppid()} {
+		for _, fd := range []int{1, 2} {
+			if isSameFile(info, fmt.Sprintf("/proc/%d/fd/%d", pid, fd)) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // sourceCode matches the files whose names say what they do, as in tokenizer.py, not what they hold.

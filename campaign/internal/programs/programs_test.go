@@ -197,3 +197,29 @@ func TestCodeIsNoSecretBecauseOfItsName(t *testing.T) {
 		t.Errorf("after an edit: %q", got)
 	}
 }
+
+func TestPestlesOwnOutputIsNoPartOfTheSubject(t *testing.T) {
+	const variable = "PROGRAMS_TEST_DIR"
+	if dir := os.Getenv(variable); dir != "" { // the process below, whose output is campaign.log
+		time.Sleep(20 * time.Millisecond) // the times of files are this coarse, and the log must look unchanged
+		for _, part := range observe(t, dir, "cat config.yaml campaign.log").Parts {
+			t.Log("part:", part.Name)
+		}
+		return
+	}
+	if runtime.GOOS != "linux" {
+		t.Skip("opened files are observed on Linux")
+	}
+	dir := newCheckout(t)
+	execute(t, dir, variable+"=$PWD '"+os.Args[0]+"' -test.v -test.run "+t.Name()+" >campaign.log")
+	printed, err := os.ReadFile(filepath.Join(dir, "campaign.log"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(string(printed), "config.yaml") {
+		t.Errorf("the subject lacks the file that was read:\n%s", printed)
+	}
+	if strings.Contains(string(printed), "campaign.log") {
+		t.Errorf("the subject has the log:\n%s", printed)
+	}
+}
