@@ -143,8 +143,11 @@ func (p *applicationInvariant) lack(a *application) string {
 		return "application.invariant gave no answer: " + p.failure
 	case last >= 0 && p.breaches[last].provenAt == 0 && p.breaches[last].from == p.lastHeld():
 		return "application.invariant printed " + quoteOutput(p.breaches[last].output) + ", but the application had stopped working, so that may be unfinished work"
-	case a.backlog > 0:
+	case a.backlogOf("") > 0:
 		return "the brokers still held " + count(a.backlog, "message", "messages") + " for the application, which could break the invariant; make phases.drain longer than its message timeout"
+	case a.backlog > 0 && a.promises.made(appnote.BadInput, appnote.Invariant):
+		return "after the malformed inputs, the application left " + count(a.backlog, "message", "messages") + " unfinished, which could break the invariant; " +
+			"make it set a malformed input aside, or add " + appnote.MayBreakInvariant + " to application.promises.bad-input"
 	}
 	return ""
 }
@@ -188,7 +191,7 @@ func (p *applicationInvariant) weigh(a *application, j *rawResult, b breach) {
 		v.Detail += "; it had printed nothing at " + p.at(b.from)
 	}
 	firstLine, _, _ := strings.Cut(b.output.Sample, "\n")
-	v.Headline += ": " + strconv.Quote(firstLine)
+	v.Headline += ": " + quoteLine(firstLine)
 	a.weigh(j, blamed, v)
 }
 
@@ -258,10 +261,13 @@ func (a *application) doubledBetween(from, to int64) string {
 func quoteOutput(read appnote.InvariantRead) string {
 	var quoted []string
 	for line := range strings.SplitSeq(read.Sample, "\n") {
-		quoted = append(quoted, strconv.Quote(line))
+		quoted = append(quoted, quoteLine(line))
 	}
 	if read.Lines > len(quoted) {
 		quoted = append(quoted, "…")
 	}
 	return count(read.Lines, "line", "lines") + ": " + strings.Join(quoted, ", ")
 }
+
+// quoteLine quotes a line of output, with a space in place of each tab between columns.
+func quoteLine(line string) string { return strconv.Quote(strings.ReplaceAll(line, "\t", " ")) }

@@ -98,3 +98,29 @@ func TestATableWithoutAnInvariantHasNoCellForIt(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestMessagesThatMalformedInputsLeaveUnfinished(t *testing.T) {
+	leftAtEnd := []string{"- 60000 h app-final", "+ 60000 h app-final size=3"}
+	noneBefore, oneBefore := []string{"+ 19000 h app-backlog"}, []string{"+ 19000 h app-backlog size=1"}
+	for name, c := range map[string]struct {
+		checks string
+		edits  []string
+		status Status
+		reason string
+	}{
+		"the invariant is promised":     {"hhhh", slices.Concat(noneBefore, promised("bad-input", "invariant")), Inconclusive, "make it set a malformed input aside"},
+		"they may break it":             {"hhhh", noneBefore, Pass, ""},
+		"a message was due before them": {"hhhh", oneBefore, Inconclusive, "make phases.drain longer"},
+		"a crash has broken it":         {"hWww", noneBefore, Fail, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got := verdictOfTrials(t, slices.Concat(invariantChecks(c.checks), leftAtEnd, c.edits)...).property(t, ApplicationInvariant)
+			if got.Status != c.status {
+				t.Errorf("the status is %s (%s), want %s", got.Status, got.Reason, c.status)
+			}
+			if !strings.Contains(got.Reason, c.reason) {
+				t.Errorf("the reason is %q, want it to contain %q", got.Reason, c.reason)
+			}
+		})
+	}
+}

@@ -82,7 +82,7 @@ func (p *noDataCorruption) consumed(m *message, e *history.Event) {
 	if e.Size <= p.cfg.MinSize+band {
 		p.small++
 	}
-	if e.Size >= p.cfg.MaxSize-band {
+	if p.cfg.MaxSize > 0 && e.Size >= p.cfg.MaxSize-band {
 		p.large++
 	}
 	if same {

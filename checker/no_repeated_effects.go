@@ -55,12 +55,11 @@ func (p *noRepeatedEffects) result(a *application) rawResult {
 	if a.declared && !a.promises.made("", appnote.NoRepeat) {
 		return p.effectsResult(a, rawResult{anomalies: j.anomalies}, "the application promises only at-least-once")
 	}
-	held := a.backlogOf("")
-	if a.promises.made(appnote.BadInput, appnote.NoRepeat) {
-		held = a.backlog
-	}
-	if held > 0 {
+	switch held := a.backlogOf(""); {
+	case held > 0:
 		j.missing = append(j.missing, fmt.Sprintf("the brokers still held %s for the application, whose effects could repeat; make phases.drain longer than its message timeout", count(held, "message", "messages")))
+	case a.backlog > 0 && a.promises.made(appnote.BadInput, appnote.NoRepeat):
+		j.missing = append(j.missing, fmt.Sprintf("after the malformed inputs, the application left %s unfinished, whose effects could repeat; make it set a malformed input aside", count(a.backlog, "message", "messages")))
 	}
 	return p.effectsResult(a, j, "")
 }

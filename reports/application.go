@@ -79,7 +79,7 @@ func anEffect(name string) string {
 func (t *storyBuilder) addApplicationStep(e *history.Event) bool {
 	text := describeApplicationNote(e)
 	if text == "" {
-		return false
+		return e.AppNote() != nil // the other notes are the bookkeeping of the trials
 	}
 	switch n := e.AppNote().(type) {
 	case appnote.Logged:

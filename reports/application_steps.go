@@ -252,7 +252,7 @@ func (s *summary) applicationSteps() string {
 	text := "Steps of one input, and the faults at each:\n"
 	steps := v.Steps
 	if s.has(cutPassedSteps) {
-		steps = aroundFirstFailure(v.Steps)
+		steps = aroundFailure(v.Steps, s.mainStep())
 	}
 	if len(steps) == 0 {
 		return "The report shows the faults at the " + format.Counted(int64(len(v.Steps)), "step") + " of an input.\n"
@@ -276,14 +276,27 @@ func (s *summary) applicationSteps() string {
 	return text
 }
 
-// aroundFirstFailure returns the first step at which a fault failed, with its neighbours. It returns
-// nil if there is none.
-func aroundFirstFailure(steps []stepView) []stepView {
-	first := slices.IndexFunc(steps, func(s stepView) bool { return s.Failed })
-	if first < 0 {
+// mainStep returns the number of the step whose fault has caused the main violation, or 0.
+func (s *summary) mainStep() int {
+	_, main, _ := Subject(s.verdict)
+	trials := s.run.Application.Trials
+	if i := slices.IndexFunc(trials, func(t ApplicationTrial) bool { return t.Name == main.Trial }); i >= 0 {
+		return trials[i].Step
+	}
+	return 0
+}
+
+// aroundFailure returns the step with a number, or else the first one at which a fault failed, with its
+// neighbours. It returns nil if no fault failed at a step.
+func aroundFailure(steps []stepView, number int) []stepView {
+	at := slices.IndexFunc(steps, func(s stepView) bool { return s.Failed && s.Number == number })
+	if at < 0 {
+		at = slices.IndexFunc(steps, func(s stepView) bool { return s.Failed })
+	}
+	if at < 0 {
 		return nil
 	}
-	return steps[max(0, first-1):min(len(steps), first+2)]
+	return steps[max(0, at-1):min(len(steps), at+2)]
 }
 
 // faultsAt describes the faults at a step. A summary that was cut only counts those that passed.

@@ -8,6 +8,7 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/filepoint"
 )
 
 // addFault adds timeline steps for the start and end of a fault. Unless the all flag is
@@ -32,13 +33,13 @@ func (t *storyBuilder) laterThreats(effective []effectiveFault) (list []Step) {
 		if f.from < t.acked || f.from > t.proven || t.overlapsMessages(&f) || !f.threatensData() {
 			continue
 		}
-		if counts[f.kind]++; counts[f.kind] == 1 {
+		if counts[f.kind+f.point]++; counts[f.kind+f.point] == 1 {
 			firsts = append(firsts, f)
 		}
 	}
 	for _, f := range firsts {
 		step := f.beginning()
-		if n := counts[f.kind]; n > 1 {
+		if n := counts[f.kind+f.point]; n > 1 {
 			step.Text += fmt.Sprintf(" (%d more of this kind before the violation)", n-1)
 		}
 		list = append(list, step)
@@ -67,14 +68,19 @@ type effectiveFault struct {
 	ref      int
 	kind     string
 	call     string // see Run.Calls
+	point    string // describes the fault of a sweep's trial, and is "" for the kills and stops of its script
 	from, to int64  // to is 0 if the fault never ended
 	links    [][2]string
 }
 
 // effectiveFaults returns the faults that took effect, in order.
 func effectiveFaults(events []history.Event, calls map[int]string) (list []effectiveFault) {
+	point := "" // of the next fault
 	for i := range events {
 		e := &events[i]
+		if e.What == filepoint.NoteFault {
+			point = describeTrial(e.Text)
+		}
 		if e.Ev != history.Fault {
 			continue
 		}
@@ -84,7 +90,8 @@ func effectiveFaults(events []history.Event, calls map[int]string) (list []effec
 			list[at].to = e.T
 		case e.Edge == history.EdgeEffective:
 			if at < 0 {
-				at, list = len(list), append(list, effectiveFault{ref: e.Ref, kind: e.What, call: calls[e.Ref], from: e.T})
+				at, list = len(list), append(list, effectiveFault{ref: e.Ref, kind: e.What, call: calls[e.Ref], point: point, from: e.T})
+				point = ""
 			}
 			list[at].links = append(list[at].links, [2]string{e.Target, e.Peer})
 		}
@@ -98,7 +105,7 @@ func (f *effectiveFault) beginning() Step {
 	if f.call != "" && (spec.Kind == faults.Admin || spec.Kind == faults.Command) { // the arguments say what it does
 		return newStep(f.from, StepFaultBegan, f.processes(), f.name())
 	}
-	return newStep(f.from, StepFaultBegan, f.processes(), f.name()+": "+spec.Does)
+	return newStep(f.from, StepFaultBegan, f.processes(), f.name()+": "+cmp.Or(f.point, spec.Does))
 }
 
 // threatensData reports whether the fault ends a broker, damages its files or changes the cluster.

@@ -96,3 +96,12 @@ func describePoint(point string) string {
 	}
 	return "the code point " + point
 }
+
+// describeTrial returns the words of a timeline for the trial with a name, or "" if the name is invalid.
+func describeTrial(name string) string {
+	trial, err := filepoint.ParseTrial(name)
+	if err != nil {
+		return ""
+	}
+	return "the trial's fault, " + trial.Describe()
+}

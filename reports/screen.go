@@ -30,7 +30,7 @@ const (
 	cutWarnings            // shorten each warning to two lines
 	cutBlankLines
 	cutProperties  // name the properties without a violation in a list
-	cutPassedSteps // show only the steps around the first one at which a fault failed
+	cutPassedSteps // show only the steps around one at which a fault failed
 	cutAll         // show the shortest timeline, and only the first warnings and findings
 )
 
@@ -109,6 +109,19 @@ func (s *summary) titledTimeline(title string, story Story) string {
 	return title + ":\n" + story.wrappedLines()
 }
 
+// firstWords shortens prose to at most width characters, and ends it after a whole word.
+func firstWords(text string, width int) string {
+	runes := []rune(text)
+	if len(runes) <= width {
+		return text
+	}
+	start := string(runes[:width-1])
+	if end := strings.LastIndex(start, " "); end > 0 {
+		start = start[:end+1]
+	}
+	return start + "…"
+}
+
 // keySteps returns the steps that explain the most, in their order. Among equals, it prefers those
 // that are closest to the first send, or else to the violation.
 func keySteps(steps []Step, room int) []Step {
@@ -132,7 +145,7 @@ func keySteps(steps []Step, room int) []Step {
 	for _, i := range order {
 		code := steps[i].Code
 		ranks[i] = code.rank() + seen[code]
-		isRepeat := seen[code] == 1 && (code == StepSent || code == StepEffect)
+		isRepeat := seen[code] == 1 && (code == StepSent || code == StepEffect) || isSecondNote(steps, i)
 		activeAtStart := code == StepFaultBegan && i < start && !endsAmong(steps[i], steps[i:start])
 		switch {
 		case isRepeat, activeAtStart:
@@ -148,6 +161,17 @@ func keySteps(steps []Step, room int) []Step {
 		kept = append(kept, steps[i])
 	}
 	return kept
+}
+
+// isSecondNote reports whether a step is a note that one earlier step has too, as when an input is handled again.
+func isSecondNote(steps []Step, i int) bool {
+	earlier := 0
+	for _, s := range steps[:i] {
+		if s.Code == StepNote && s.Text == steps[i].Text {
+			earlier++
+		}
+	}
+	return earlier == 1
 }
 
 // endsAmong reports whether a fault ends in one of the steps.

@@ -362,7 +362,7 @@ func (s *summary) footer() string {
 	var b strings.Builder
 	for _, warning := range s.firstOf(slices.Concat(s.run.Warnings, s.Warnings), "warning") {
 		if s.has(cutWarnings) && s.run.Outcome(s.verdict) == Failed { // in a pass, the warnings are the news
-			warning = elide(warning, 2*(SummaryWidth-2*labelWidth))
+			warning = firstWords(warning, 2*(SummaryWidth-2*labelWidth))
 		}
 		b.WriteString(s.paint(string(Inconclusive), "warning") + strings.TrimPrefix(labelled("warning", warning), "warning"))
 	}

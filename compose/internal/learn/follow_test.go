@@ -284,6 +284,7 @@ func TestParseExampleSaysWhatIsWrong(t *testing.T) {
 		"one of these forms":      {"wget api"},
 		"needs {id}":              {"publish orders hello"},
 		"in quotes":               {"publish orders hello {id}"},
+		"in single quotes":        {`publish orders {"id":"{id}"}`},
 		"without options":         {"docker compose exec -u root web job {id}"},
 		"runs only once":          {"docker compose exec web job {id}", withID},
 		"must be the last":        {"publish orders {id}", withID},

@@ -3,6 +3,7 @@
 It has its own small Redis client, so that it runs in a plain Python image.
 """
 
+import functools
 import json
 import socket
 import sqlite3
@@ -61,11 +62,21 @@ class Orders(BaseHTTPRequestHandler):
 
 
 def redis(*words: str) -> Any:
-    """Sends one command on a new connection, and returns the reply. Any failure raises OSError."""
+    """Sends one command, and returns the reply. After an OSError, the next command connects again."""
+    connection, replies = connect()
     request = f"*{len(words)}\r\n" + "".join(f"${len(word.encode())}\r\n{word}\r\n" for word in words)
-    with socket.create_connection(("queue", 6379), timeout=30) as connection, connection.makefile("rb") as replies:
+    try:
         connection.sendall(request.encode())
         return read_reply(replies)
+    except OSError:
+        connect.cache_clear()
+        raise
+
+
+@functools.cache
+def connect() -> tuple[socket.socket, BufferedReader]:
+    connection = socket.create_connection(("queue", 6379), timeout=30)
+    return connection, connection.makefile("rb")
 
 
 def read_reply(replies: BufferedReader) -> Any:

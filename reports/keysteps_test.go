@@ -1,0 +1,67 @@
+package reports
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"pestle/history"
+	"pestle/internal/appnote"
+	"pestle/internal/filepoint"
+)
+
+func TestOnlyTheKillOfATrialNamesItsPoint(t *testing.T) {
+	kill := func(ref int) history.Event {
+		return history.Event{Ev: history.Fault, What: "kill", Target: "broker-1", Edge: history.EdgeEffective, Ref: ref}
+	}
+	point := history.Event{Ev: history.Note, What: filepoint.NoteFault, Text: "kill write log publish-1 1"}
+	var named []bool
+	for _, f := range effectiveFaults([]history.Event{kill(1), point, kill(2), kill(3)}, nil) {
+		named = append(named, strings.Contains(f.beginning().Text, "before the write of log"))
+	}
+	if want := []bool{false, true, false}; !slices.Equal(named, want) {
+		t.Errorf("the kills name the point: %v, want %v", named, want)
+	}
+}
+
+func TestAShortTimelineKeepsTheRedeliveryAfterTheFault(t *testing.T) {
+	handled := Step{Code: StepNote, Text: "application-1 handles producer-1-1"}
+	steps := []Step{
+		{Code: StepSent}, {Code: StepAcked}, handled, {Code: StepNote, Text: "held"},
+		{Code: StepEffect}, {Code: StepFaultBegan}, {Code: StepFaultEnded}, handled,
+	}
+	kept := keySteps(steps, shortestTimeline)
+	if last := kept[len(kept)-1]; last.Text != handled.Text {
+		t.Errorf("the timeline ends with %+v", last)
+	}
+}
+
+func TestFirstWords(t *testing.T) {
+	for text, want := range map[string]string{"a short one": "a short one", "a longer sentence": "a longer …", "ääääääääääääää": "äääääääääää…"} {
+		if got := firstWords(text, 12); got != want {
+			t.Errorf("%q: got %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestATimelineHasNoStepForBookkeeping(t *testing.T) {
+	const input = "producer-1-1"
+	story := storyBuilder{ids: []string{input}}
+	story.addClientSteps([]history.Event{history.AppNote(appnote.Handled{Instance: "application-1", Input: input}), history.AppNote(appnote.Overdue{Input: input})})
+	if len(story.steps) != 1 {
+		t.Errorf("the steps are %+v, want only the handling", story.steps)
+	}
+}
+
+func TestAShortSummaryShowsTheStepOfItsHeadline(t *testing.T) {
+	steps := []stepView{{Failed: true}, {}, {}, {Failed: true}}
+	for i := range steps {
+		steps[i].Number = i + 1
+	}
+	for number, wantLast := range map[int]int{4: 4, 0: 2} {
+		shown := aroundFailure(steps, number)
+		if last := shown[len(shown)-1].Number; last != wantLast {
+			t.Errorf("for step %d, the last one shown is %d, want %d", number, last, wantLast)
+		}
+	}
+}
