@@ -170,3 +170,13 @@ func TestAFollowerSharesTheLeadersClock(t *testing.T) {
 		t.Error("the time of the replies was not skipped")
 	}
 }
+
+func TestTheClockPassesAClientThatAFullQueueTurnsAway(t *testing.T) {
+	var seconds int
+	if _, err := fmt.Sscan(outputOnClock(t, program("full queue", "")...)[0], &seconds); err != nil {
+		t.Fatal(err)
+	}
+	if seconds < 3600 { // in real time, the kernel gives up after about two minutes
+		t.Errorf("the attempt lasted %d s, want its timeout of an hour", seconds)
+	}
+}

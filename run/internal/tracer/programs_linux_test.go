@@ -45,7 +45,7 @@ var programs = map[string]func(argument string){
 	"timers": runTimers, "socket timeout": runSocketTimeout, "timerfd": runTimerFile, "posix timer": runPOSIXTimer,
 	"pause": runPause, "file": runFile, "spin": runSpinner, "hold": runHold, "dial": runDialer, "ticks": runTicks,
 	"nanosleep": runNanosleep, "serve": runServer, "ask": runAsker, "obey": runObeyer, "listen": runListener,
-	"patient": runPatient,
+	"patient": runPatient, "full queue": runFullQueue,
 }
 
 func must[T any](value T, err error) T {
@@ -250,4 +250,20 @@ func runPatient(string) {
 	time.Sleep(2 * time.Hour)
 	sleep(900 * time.Millisecond)
 	sleep(30 * time.Second)
+}
+
+// runFullQueue prints how long one of Pestle's clients tries to connect to a server that accepts nothing.
+func runFullQueue(string) {
+	runclock.AllowLateTimers()
+	server := must(unix.Socket(unix.AF_INET, unix.SOCK_STREAM, 0))
+	must(0, unix.Bind(server, &unix.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}}))
+	must(0, unix.Listen(server, 0))
+	address := fmt.Sprint("127.0.0.1:", must(unix.Getsockname(server)).(*unix.SockaddrInet4).Port)
+	queued := must(net.Dial("tcp", address))
+	defer queued.Close()
+	printSeconds(func() {
+		if conn, err := net.DialTimeout("tcp", address, time.Hour); err == nil {
+			conn.Close()
+		}
+	})
 }
