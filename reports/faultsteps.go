@@ -33,7 +33,8 @@ func (t *storyBuilder) laterThreats(effective []effectiveFault) (list []Step) {
 		if f.from < t.acked || f.from > t.proven || t.overlapsMessages(&f) || !f.threatensData() {
 			continue
 		}
-		if counts[f.kind+f.point]++; counts[f.kind+f.point] == 1 {
+		counts[f.kind+f.point]++
+		if counts[f.kind+f.point] == 1 {
 			firsts = append(firsts, f)
 		}
 	}

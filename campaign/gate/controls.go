@@ -69,13 +69,10 @@ func (g *evaluator) checkControl(k Control, of []part) {
 		return usual.K == 0 || rateOf(of, v.fingerprint).Low > usual.High
 	})
 	switch {
-	case caused >= 0 && len(ordinary) > 0 && !shareAFile(of, ordinary):
-		g.addResult(ruleControl, reports.Inconclusive, k.At, k.subject(), "run the control and "+ordinary[0].in.Dir+" again, with the same scenario file",
-			"it ran another version of the scenario file than %s, so it says nothing about those runs", ordinary[0].in.Dir)
 	case caused >= 0 && !slices.ContainsFunc(of, func(s part) bool { return s.Runs.Failed > 0 && s.old == 0 || s.failedRecently }):
 		g.addResult(ruleControl, reports.Inconclusive, k.At, k.subject(), of[len(of)-1].in.afresh(), "%s, but only in runs older than max_age_days", text)
 	case caused >= 0:
-		g.addResult(ruleControl, reports.Passed, k.At, k.subject(), "", "%s: %s (%s)", text, expected[caused].cause, expected[caused].fingerprint)
+		g.addResult(ruleControl, reports.Passed, k.At, k.subject(), "", "%s: %s (%s)%s", text, expected[caused].cause, expected[caused].fingerprint, k.doubt(of, ordinary))
 	case len(expected) > 0:
 		usual := rateOf(ordinary, expected[0].fingerprint)
 		g.addResult(ruleControl, reports.Inconclusive, k.At, k.subject(), "fix "+expected[0].fingerprint+" first; or run more seeds of the control without --until-finding, or choose a control that fails in another way",
@@ -90,16 +87,21 @@ func (g *evaluator) checkControl(k Control, of []part) {
 	}
 }
 
-// shareAFile reports whether some control may have run the same version of its scenario's file as some ordinary campaign.
-func shareAFile(controls, ordinary []part) bool {
-	for _, c := range controls {
-		for _, o := range ordinary {
-			if !differ(c.in.origin.texts[c.Name], o.in.origin.texts[o.Name]) {
-				return true
-			}
+// doubt returns a clause about an ordinary campaign whose version of the scenario's file no failing control
+// has run, or "". It is only a warning, as for any edit of a scenario, which may have changed just a comment.
+func (k Control) doubt(of, ordinary []part) string {
+	if strings.Contains(k.Set, "target.file=") { // the hash of a scenario includes its system file
+		return ""
+	}
+	for _, o := range ordinary {
+		failedAlike := func(c part) bool {
+			return c.Runs.Failed > 0 && !differ(c.in.origin.texts[c.Name], o.in.origin.texts[o.Name])
+		}
+		if !slices.ContainsFunc(of, failedAlike) {
+			return ". Warning: " + o.in.Dir + " ran another version of the scenario's file, so this control may prove nothing about it"
 		}
 	}
-	return false
+	return ""
 }
 
 // controlCommand returns the command that runs a control. The policy has only the

@@ -264,27 +264,29 @@ func TestPage(t *testing.T) {
 	t.Run("in a browser", func(t *testing.T) { pagetest.Open(t, file) })
 }
 
-func TestAControlMustHaveRunTheSameScenarioFile(t *testing.T) {
+func TestAControlOfAnotherScenarioFileGetsAWarning(t *testing.T) {
 	withFile := func(hash string) func(*Campaign) {
 		return func(c *Campaign) { c.origin.texts = map[string]string{"swarm": hash} }
 	}
-	for hash, code := range map[string]int{"first": 0, "edited": 3, "": 0} {
+	for hash, want := range map[string]bool{"first": false, "edited": true, "": false} {
 		d := decided(t, policy+control, today, swarm(withFile("first")), swarm(unsafe, loses(1), withFile(hash)))
-		if d.ExitCode != code {
-			t.Errorf("a control of the file %q: exit code %d (%s), want %d", hash, d.ExitCode, d.Reason, code)
+		warns := slices.ContainsFunc(d.Results, func(r Result) bool { return strings.Contains(r.Text, "another version of the scenario's file") })
+		if warns != want {
+			t.Errorf("a control of the file %q: warning %t, want %t", hash, warns, want)
 		}
 	}
 }
 
-func TestAGreenSummaryShowsItsControl(t *testing.T) {
+func TestAGreenSummaryShowsItsControlFirst(t *testing.T) {
 	d := decided(t, policy+control, today, swarm(), swarm(unsafe, loses(1)))
 	for name, write := range map[string]func(io.Writer, Decision) error{"terminal": Summary, "Markdown": Markdown} {
 		var b strings.Builder
 		if err := write(&b, d); err != nil {
 			t.Fatal(err)
 		}
-		if !strings.Contains(b.String(), "control swarm") {
-			t.Errorf("%s lacks the control:\n%s", name, &b)
+		_, checks, _ := strings.Cut(b.String(), "✓")
+		if first, _, _ := strings.Cut(checks, "\n"); !strings.Contains(first, "control swarm") {
+			t.Errorf("%s does not begin with the control:\n%s", name, &b)
 		}
 	}
 }

@@ -148,7 +148,7 @@ func (s *Scan) nameOf(path string) string {
 // hash returns the part of a regular file, or records why it has none.
 func (s *Scan) hash(path string) (subject.Part, content, bool) {
 	info, err := os.Stat(path)
-	if err != nil || !info.Mode().IsRegular() || isPestle(info) || isOwnOutput(info) {
+	if err != nil || !info.Mode().IsRegular() || isPestle(info) {
 		return subject.Part{}, content{}, false
 	}
 	if s.isPrivate(path, info) {
@@ -160,19 +160,6 @@ func (s *Scan) hash(path string) (subject.Part, content, bool) {
 		s.subject.AddUnverified("files that are unreadable or very large")
 	}
 	return subject.Part{Name: s.owner + fileKind + s.nameOf(path), Digest: c.digest, Writable: s.Builds || !s.project.tracks(path)}, c, err == nil
-}
-
-// isOwnOutput reports whether a file receives what this process prints, or what its parent does, which
-// for a worker is the campaign. People read such a log while a run is under way.
-func isOwnOutput(info os.FileInfo) bool {
-	for _, pid := range []int{os.Getpid(), os.Getppid()} {
-		for _, fd := range []int{1, 2} {
-			if isSameFile(info, fmt.Sprintf("/proc/%d/fd/%d", pid, fd)) {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // sourceCode matches the files whose names say what they do, as in tokenizer.py, not what they hold.
@@ -195,10 +182,15 @@ func (s *Scan) isPrivate(path string, info os.FileInfo) bool {
 	return ownerOnly || secret.IsFileName(info.Name())
 }
 
-// isPestle reports whether a file is this program, or takes its output.
+// isPestle reports whether a file is this program, or takes its output or that of its parent.
 func isPestle(info os.FileInfo) bool {
 	for _, output := range []*os.File{os.Stdout, os.Stderr} {
 		if other, err := output.Stat(); err == nil && os.SameFile(info, other) {
+			return true
+		}
+	}
+	for _, fd := range []int{1, 2} { // for a worker, the parent is the campaign
+		if isSameFile(info, fmt.Sprintf("/proc/%d/fd/%d", os.Getppid(), fd)) {
 			return true
 		}
 	}

@@ -198,9 +198,9 @@ func TestCodeIsNoSecretBecauseOfItsName(t *testing.T) {
 	}
 }
 
-func TestPestlesOwnOutputIsNoPartOfTheSubject(t *testing.T) {
+func TestTheCampaignsOutputIsNoPartOfTheSubject(t *testing.T) {
 	const variable = "PROGRAMS_TEST_DIR"
-	if dir := os.Getenv(variable); dir != "" { // the process below, whose output is campaign.log
+	if dir := os.Getenv(variable); dir != "" { // the process below, whose parent's output is campaign.log
 		time.Sleep(20 * time.Millisecond) // the times of files are this coarse, and the log must look unchanged
 		for _, part := range observe(t, dir, "cat config.yaml campaign.log").Parts {
 			t.Log("part:", part.Name)
@@ -211,8 +211,8 @@ func TestPestlesOwnOutputIsNoPartOfTheSubject(t *testing.T) {
 		t.Skip("opened files are observed on Linux")
 	}
 	dir := newCheckout(t)
-	execute(t, dir, variable+"=$PWD '"+os.Args[0]+"' -test.v -test.run "+t.Name()+" >campaign.log")
-	printed, err := os.ReadFile(filepath.Join(dir, "campaign.log"))
+	execute(t, dir, "exec >campaign.log; ("+variable+"=$PWD exec '"+os.Args[0]+"' -test.v -test.run "+t.Name()+" >../worker.log); true")
+	printed, err := os.ReadFile(filepath.Join(dir, "..", "worker.log"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -81,7 +81,7 @@ func (e *Example) add(text string, isInput bool, readFile func(string) ([]byte, 
 		return errors.New("it follows a request, but only requests can prepare each other; put a command such as a migration first")
 	case len(words) > 2 && words[0] == "publish" && !isInput:
 		return errors.New("a message cannot prepare an example, so it must be the last one")
-	case len(words) > 2 && words[0] == "publish" && hasLostQuotes(text, words[len(words)-1]):
+	case len(words) > 2 && words[0] == "publish" && hasLostQuotes(text, words):
 		return fmt.Errorf("as in a shell, its message becomes %.60s; to keep the double quotes, put the message in single quotes", words[len(words)-1])
 	case len(words) > 2 && words[0] == "publish":
 		return e.setMessage(words[1:])
@@ -91,10 +91,12 @@ func (e *Example) add(text string, isInput bool, readFile func(string) ([]byte, 
 	return errors.New(forms)
 }
 
-// hasLostQuotes reports whether an example has a JSON object whose quotes are missing from its parsed message.
-func hasLostQuotes(text, message string) bool {
-	return strings.Contains(text, `{"`) && !strings.Contains(message, `"`)
+// hasLostQuotes reports whether an example has a JSON object whose quotes are missing from its parsed words.
+func hasLostQuotes(text string, words []string) bool {
+	return objectStart.MatchString(text) && !strings.Contains(strings.Join(words, " "), `"`)
 }
+
+var objectStart = regexp.MustCompile(`\{\s*"`)
 
 // checkInput refuses what only the requests before an input can have in a scenario.
 func (e *Example) checkInput() error {
