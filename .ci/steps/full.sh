@@ -121,6 +121,8 @@ step_docs() {
 	need_programs ip:iproute2 curl:curl jq:jq git:git
 	need_python
 	need_docker_engine
+	need_pestle
+	"$pestle" systems install redis # the pages run without a network
 	go test -tags docs -count 1 -timeout 30m -parallel 4 -run TestPages ./cmd/internal/doctest
 }
 
