@@ -51,7 +51,7 @@ func TestRunResumes(t *testing.T) {
 	}
 }
 
-// New results replace old ones for the same bug, and the generated page counts all bugs.
+// New results replace old ones for the same bug, and the generated page no longer counts the old miss.
 func TestKeep(t *testing.T) {
 	source := t.TempDir()
 	for _, file := range []string{recordFile, ratesPage, bugsPage} {
@@ -68,7 +68,7 @@ func TestKeep(t *testing.T) {
 		t.Errorf("kept %+v, error %v", r, err)
 	}
 	page, err := os.ReadFile(filepath.Join(source, ratesPage))
-	if want := "| durability | 2 | 2 | 0 | 1 of 1 |\n| **all** | 2 | 2 | 0 | 1 of 1 |"; err != nil || !strings.Contains(string(page), want) {
+	if want := "Campaigns miss 0 of them."; err != nil || !strings.Contains(string(page), want) {
 		t.Errorf("the page lacks %q, error %v:\n%s", want, err, page)
 	}
 }
