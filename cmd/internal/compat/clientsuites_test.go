@@ -18,16 +18,6 @@ type leftOutTest struct {
 }
 
 var leftOutTests = []leftOutTest{
-	{[]string{"0.5.0"}, []string{"TestFetch"},
-		"A finish after the end of the lease was withheld, although the broker would have accepted it."},
-	{[]string{"0.5.0"}, []string{"TestTableOfHandlers/outlast_the_lease/", "TestTableOfHandlers/outlast_the_timeout/TOUCH"},
-		"The same corrected result."},
-	{[]string{"0.5.0"}, []string{"test_handlers [{'handler': 'outlast the lease', 'refusal': ''", "test_handlers [{'handler': 'outlast the timeout', 'refusal': 'TOUCH'"},
-		"The same corrected result."},
-	{[]string{"0.5.0"}, []string{"TestPublishAsyncIsBoundedAndCloseGivesEveryPublishAResult"},
-		"MaxPendingBytes did not count keys, so it did not bound the memory."},
-	{[]string{"0.5.0"}, []string{"TestADeliveryHasItsPartitionOffsetAndTTL", "test_a_delivery_has_its_partition_offset_and_ttl"},
-		"0.5.0 dropped the header ##ttl, on which programs written against 0.4.0 rely."},
 	{[]string{"0.6.0"}, []string{
 		"TestADeliveryHasItsPartitionOffsetAndTTL", "TestForwardedHeadersDoNotMakeAMessageExpire",
 		"test_a_delivery_has_its_partition_offset_and_ttl", "test_forwarded_headers_do_not_make_a_message_expire"},

@@ -56,6 +56,12 @@ const (
 	hasLearning = "flag pestle init --example type"
 )
 
+// Facts that hold from 0.7.0 on.
+const (
+	hasSweeps     = "scenario-key .files"
+	hasInvariants = "scenario-key .application.invariant"
+)
+
 // readers returns the names of the readers for the release with these facts.
 func (f Facts) readers() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(readers)), func(name string) bool { return f[readers[name].needs] == "" })

@@ -27,6 +27,9 @@
 //	stack.yaml    of 0.6.0: what pestle init --example learned, which .ci/check-learning also runs;
 //	              stored.tar has its plan, and a run with standard faults and promises
 //
+// The stored.tar of 0.7.0 has a sweep, and a passed campaign and a failed run of a service with closed
+// trials, several effects and an invariant.
+//
 // From 0.5.0 on, each part but stack.yaml is a Zstandard patch to the same part of the release that
 // base.txt names. After you record a release again, record all later ones again too.
 // From 0.6.0 on, a recording has all names, but stored data only for the facts that its base lacks.

@@ -34,7 +34,19 @@ var recordedRuns = []struct {
 	{"gate --policy labelled.yaml labelled/application --out labelled-decision", 0, hasSubjects},
 	{"init --app python", 0, hasPromises},
 	{"run app.yaml --set application.env.BUG=no-dedup --set application.promises.crash=[no-loss,recovery] --out " + promisesRun, 1, hasPromises},
+	{"campaign targets/pestle-files --seeds 4 --parallel 1 --out " + sweepCampaign, 0, hasSweeps},
+	{"init --app python", 0, hasInvariants},
+	{"campaign effects.yaml --seeds 1 --out " + effectsCampaign, 0, hasInvariants},
+	{"run effects.yaml --set application.env.BUG=no-dedup --out " + effectsRun, 1, hasInvariants},
 }
+
+// The directories of a sweep, and of a service with several effects and an invariant.
+const (
+	sweepCampaign   = "sweep"
+	sweepRun        = sweepCampaign + "/runs/pestle-files-4"
+	effectsCampaign = "effects"
+	effectsRun      = "process-effects-fail"
+)
 
 // promisesRun is the run of a service that repeats effects, which it may do only after a crash.
 const promisesRun = "process-promises"
@@ -89,7 +101,7 @@ func recordData(p Program, facts Facts, scratch string, out recording, progress 
 	stored := filepath.Join(scratch, "stored")
 	if facts[hasRuns] == "" { // an earlier recording has the files that Observe wrote
 		stored = filepath.Join(scratch, "added")
-		if err := os.Mkdir(stored, 0o755); err != nil {
+		if err := os.CopyFS(stored, os.DirFS(filepath.Join(p.Testdata, "inputs"))); err != nil {
 			return err
 		}
 	}

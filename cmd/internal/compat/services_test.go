@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"bytes"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -8,6 +9,7 @@ import (
 	"testing"
 
 	"pestle/checker"
+	"pestle/history"
 )
 
 // promiseResults is what a service's verdict says about its promises, without the sentences.
@@ -58,4 +60,22 @@ func (r *release) checkLearned(t *testing.T) {
 	delete(then, "omissions")
 	delete(then, "phases")
 	r.compareJSON(t, key, must(json.Marshal(then))(t), now)
+}
+
+// checkEffects opens the release's runs of a service with several effects and an invariant, and
+// decides on the campaign that passed.
+func (r *release) checkEffects(t *testing.T) {
+	dir := r.unpack(t, storedPart)
+	events := must(os.ReadFile(filepath.Join(dir, effectsRun, "history", "harness.ndjson")))(t)
+	if !bytes.Contains(events, []byte(history.NoteAppClosed)) {
+		t.Error("the recorded run has no closed trial; record the release again")
+	}
+	r.checkStoredRun(t, dir, effectsRun, "classes")
+	makeRecent(t, filepath.Join(dir, effectsCampaign))
+	r.run(dir, "gate --policy effects-gate.yaml "+effectsCampaign, pass)
+}
+
+// checkEffectsReplay replays the standard fault after which the service repeated an effect.
+func (r *release) checkEffectsReplay(t *testing.T) {
+	r.replayService(t, effectsRun, fail)
 }

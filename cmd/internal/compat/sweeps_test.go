@@ -1,0 +1,47 @@
+package compat
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// checkStoredRun judges a stored run again, and compares the given fields of its verdict too.
+func (r *release) checkStoredRun(t *testing.T, dir, run string, fields ...string) {
+	stored := must(os.ReadFile(filepath.Join(dir, run, "verdict.json")))(t)
+	then := decode[verdict](t, stored)
+	out, ok := r.run(dir, "check "+run+" --json", then.ExitCode)
+	if !ok {
+		return
+	}
+	r.compareVerdicts(run, then, decode[verdict](t, out.JSON()))
+	before, now := decode[map[string]json.RawMessage](t, stored), decode[map[string]json.RawMessage](t, out.JSON())
+	for _, field := range fields {
+		if now[field] == nil {
+			r.broken("stored "+run+" "+field, "is gone")
+			continue
+		}
+		r.compareJSON(t, "stored "+run+" "+field, before[field], now[field])
+	}
+}
+
+// checkSweep opens the release's sweep and one of its trials, and decides on the sweep.
+func (r *release) checkSweep(t *testing.T) {
+	type coverage struct {
+		Scenarios []struct{ Files json.RawMessage }
+	}
+	dir := r.unpack(t, storedPart)
+	r.checkStoredRun(t, dir, sweepRun)
+	makeRecent(t, filepath.Join(dir, sweepCampaign))
+	r.run(dir, "gate --policy sweep-gate.yaml "+sweepCampaign, pass)
+	then := readJSON[coverage](t, dir, sweepCampaign, "campaign.json")
+	if out, ok := r.run(dir, "merge "+sweepCampaign+" --out merged --json", pass); ok {
+		now := decode[coverage](t, out.JSON())
+		r.compareJSON(t, "stored sweep ", must(json.Marshal(then))(t), must(json.Marshal(now))(t))
+	}
+}
+
+func (r *release) checkSweepReplay(t *testing.T) {
+	r.replay(t, r.unpack(t, storedPart), sweepRun, pass)
+}
