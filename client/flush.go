@@ -3,20 +3,21 @@ package client
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"sync"
 	"sync/atomic"
 )
 
 // Flush waits until all earlier publishes have succeeded or failed, and their callbacks have
 // returned. It returns the context's error, or that of a PublishAsync without a callback which may
-// be the caller's.
+// be the caller's. It never returns the failure of a Batch.
 //
 // With the context of a running Handler, those are the publishes with that context, and those with
 // no handler's context since the handler started. Each failure is returned to the handler once.
 //
 // Any other context does not say who calls. A failure is then returned by the calls that wait for
 // it, or else by the next, and by every call while a message is unanswered whose output it may be.
-// Use callbacks to tell apart the failures of independent goroutines.
+// Use a Batch to get exactly the failures of your own publishes.
 func (c *Client) Flush(ctx context.Context) error {
 	f := &c.publisher.failures
 	before := f.latest.Load()
@@ -39,7 +40,15 @@ func (c *Client) Flush(ctx context.Context) error {
 			err = cmp.Or(err, f.findUnowned(o))
 		}
 	}
-	return cmp.Or(f.takeUnreported(), err)
+	return markUncertain(cmp.Or(f.takeUnreported(), err))
+}
+
+// markUncertain adds to a failure, if there is one, that Flush does not know whose it is.
+func markUncertain(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%w (the failed publish may be another caller's; use Client.NewBatch to wait for only your own)", err)
 }
 
 // openClients has a key for each open *Client, because a program may consume with one and publish with another.
@@ -174,7 +183,7 @@ func (f *failures) takeFor(o *outputs) error {
 	if unowned != nil {
 		f.unowned.told[o] = true
 	}
-	return cmp.Or(own, unowned)
+	return cmp.Or(own, markUncertain(unowned))
 }
 
 // takeUnreported returns a failure for a caller that is not known. That of a running handler stays.

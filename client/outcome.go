@@ -47,7 +47,11 @@ func (pub *publisher) decide(p *publish, reason error) {
 		if p.err == nil && p.owner != nil {
 			p.owner.unstored.Add(-1)
 		}
-		if p.err != nil && p.callback == nil {
+		switch {
+		case p.callback != nil:
+		case p.batch != nil:
+			p.batch.settle(p.err) // it need not wait for the callbacks of others
+		case p.err != nil:
 			pub.failures.add(p)
 		}
 		if p.callback == nil && pub.stopping && pub.unheard == nil {
@@ -64,6 +68,9 @@ func (pub *publisher) runCallbacks(p *publish) {
 	for p != nil {
 		if p.callback != nil {
 			p.callback(p.receipt, p.err)
+			if p.batch != nil {
+				p.batch.settle(p.err)
+			}
 		} else if p.err != nil {
 			pub.cfg.Log.Error("pestle: a publish failed", "error", p.err)
 		}

@@ -17,7 +17,8 @@ import (
 
 // TestContractLosesNoWork runs generated programs that skip, give up, use pools, copy headers and
 // close early. In each, a message that has left its channel had its work done and its flushed
-// outputs stored without a TTL, or is a dead letter. The flags are those of TestContract.
+// outputs stored without a TTL, or is a dead letter. A batch reports its own failures and no
+// others. The flags are those of TestContract.
 func TestContractLosesNoWork(t *testing.T) {
 	playSeeds(t, func(r *run, t *testing.T) {
 		p := &program{run: r, flushed: map[int][][]string{}}
@@ -32,11 +33,12 @@ const unluckyAttempts = 2
 
 var errGaveUp = errors.New("the lease is lost, so the message comes again")
 
-// program is a correct application: it asks for a finish only after its work and a successful flush.
+// program is a correct application: it asks for a finish only after its work and a successful flush or wait.
 type program struct {
 	*run
 	tasks   sync.WaitGroup
 	flushed map[int][][]string // for each input, the outputs of every attempt that did the work
+	refused [][]string         // the outputs of each batch that has reported ErrNotStored
 }
 
 func (p *program) runMain() {
@@ -146,9 +148,15 @@ func seesLoss(ctx context.Context, d *client.Delivery, draws *rand.Rand) bool {
 	return false
 }
 
-// sendOutputs publishes on other goroutines, which may lack the handler's context, and flushes.
+// sendOutputs publishes on other goroutines, which may lack the handler's context, and then
+// flushes or waits for a batch.
 func (p *program) sendOutputs(ctx context.Context, d *client.Delivery, draws *rand.Rand) (bodies []string, err error) {
 	contexts := []context.Context{ctx, context.WithoutCancel(ctx), context.Background()}
+	publish, batch := p.client.PublishAsync, p.client.NewBatch()
+	usesBatch := draws.IntN(5) < 2
+	if usesBatch {
+		publish = batch.PublishAsync
+	}
 	var pool sync.WaitGroup
 	refusals := make([]error, 2)
 	for i := range refusals {
@@ -158,11 +166,25 @@ func (p *program) sendOutputs(ctx context.Context, d *client.Delivery, draws *ra
 			m.Topic = "missing"
 		}
 		ctx := pick(draws, contexts...)
-		pool.Go(func() { refusals[i] = p.client.PublishAsync(ctx, m, nil) })
+		pool.Go(func() { refusals[i] = publish(ctx, m, nil) })
 	}
 	pool.Wait()
 	time.Sleep(pick(draws, 0, tick, 10*tick)) // others may flush first
+	if usesBatch {
+		return bodies, p.waitForBatch(pick(draws, contexts...), batch, bodies) // it repeats the refusals
+	}
 	return bodies, errors.Join(append(refusals, p.client.Flush(pick(draws, contexts...)))...)
+}
+
+func (p *program) waitForBatch(ctx context.Context, batch *client.Batch, bodies []string) error {
+	err := batch.Wait(ctx)
+	p.do(func() {
+		p.require(err != nil || p.areStored(bodies), "a batch succeeds only if its messages are stored", bodies)
+		if errors.Is(err, client.ErrNotStored) {
+			p.refused = append(p.refused, bodies)
+		}
+	})
+	return err
 }
 
 func copyAsJSON(headers map[string]string) (copied map[string]string) {
@@ -172,6 +194,9 @@ func copyAsJSON(headers map[string]string) (copied map[string]string) {
 }
 
 func (p *program) checkWork() {
+	for _, bodies := range p.refused {
+		p.require(!p.areStored(bodies), "a batch never reports another's failure", bodies)
+	}
 	for _, in := range p.inputs {
 		if !slices.ContainsFunc(in.attempts, func(a *attempt) bool { return a.finished }) {
 			continue

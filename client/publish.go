@@ -56,13 +56,17 @@ func (c *Client) Publish(ctx context.Context, m Message) (Receipt, error) {
 //
 // Unless PublishAsync returns an error, it passes the result to done exactly once. Callbacks run
 // one at a time, and must not wait for another publish or Flush. If done is nil, a failure
-// is logged, and Flush returns it.
+// is logged, and Flush returns it. To wait for certain publishes, use a Batch.
 func (c *Client) PublishAsync(ctx context.Context, m Message, done func(Receipt, error)) error {
-	owner := outputsOf(ctx)
-	if owner != nil {
-		owner.unstored.Add(1)
+	return c.submitAsync(&publish{ctx: ctx, callback: done}, &m)
+}
+
+func (c *Client) submitAsync(p *publish, m *Message) error {
+	p.async, p.owner, p.moment = true, outputsOf(p.ctx), moments.Add(1)
+	if p.owner != nil {
+		p.owner.unstored.Add(1)
 	}
-	return c.submit(&publish{ctx: ctx, async: true, owner: owner, moment: moments.Add(1), callback: done}, &m)
+	return c.submit(p, m)
 }
 
 // submit validates a message, starts its publish, and waits until the caller may return.
@@ -185,6 +189,7 @@ type publish struct {
 	async        bool
 	moment       uint64     // of the call of PublishAsync
 	owner        *outputs   // nil unless PublishAsync had the context of a running handler
+	batch        *Batch     // nil unless it was published through one
 	returned     chan error // receives what Publish or PublishAsync returns
 	callback     func(Receipt, error)
 	decided      bool // receipt and err are final

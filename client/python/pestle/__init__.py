@@ -8,6 +8,7 @@ All durations are in seconds. The guide is docs/broker/python-client.md.
 """
 
 from . import sync
+from ._batch import Batch
 from ._client import Channel, Client, connect
 from ._delivery import Delivery
 from ._errors import Error, LeaseLost, NotStored, OutcomeUnknown, Postpone, Reject
@@ -18,6 +19,7 @@ from ._version import __version__
 from ._wire import Message, Receipt
 
 __all__ = [
+    "Batch",
     "Channel",
     "ChannelOptions",
     "Client",

@@ -9,6 +9,7 @@ import time
 from collections.abc import AsyncIterator, Mapping
 from typing import Self, Unpack
 
+from ._batch import Batch
 from ._connection import Connection
 from ._consumer import Consumer
 from ._delivery import Delivery
@@ -71,12 +72,17 @@ class Client:
         publish = self._publisher.start(topic, body, headers, timeout, options, asyncio.current_task())
         return await self._publisher.wait_for_room(publish)
 
+    def batch(self) -> Batch:
+        """Return an empty batch, whose wait() raises exactly the failures of its own submits. This sends nothing."""
+        return Batch(self._publisher)
+
     async def flush(self) -> None:
         """Wait for the pending publishes, and raise if a submit() has failed that may be the caller's.
 
         In a handler or a with block, it waits and raises for the submits of that handler, of its
         tasks and of the blocks around and inside it, and for those that a pool or a shared worker
         may have made since its message was delivered. Elsewhere, any submit may be the caller's.
+        It never raises the failure of a batch.
         """
         await self._publisher.flush(find_calling_task())
 

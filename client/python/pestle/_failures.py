@@ -1,6 +1,7 @@
 """Remembers the failures of submit() for the calls of flush() that must raise them."""
 
 import asyncio
+import contextlib
 import copy
 import threading
 from collections.abc import Coroutine
@@ -12,7 +13,9 @@ from weakref import WeakKeyDictionary, WeakSet, ref
 
 from ._errors import Error
 from ._handling import Handling, find_task, is_alive, list_running, moments
-from ._shared import Shared
+from ._shared import Shared, is_any_unanswered
+
+_CLAIM_TIMEOUT = 5.0  # how many seconds a flush waits to learn whether the task with a failure is a shared worker
 
 _calling_task: ContextVar[object] = ContextVar("pestle.calling_task", default=None)
 
@@ -58,13 +61,35 @@ class _Child:
 
     def __init__(self, task: object) -> None:
         self._task = ref(task)
-        self.flushed = False
+        self.flushed = asyncio.Future[None]()
         self.failure: _Unowned | None = None
+        self._outlived_handler = False
 
     @property
     def may_serve_others(self) -> bool:
         """Whether it may be a shared worker, which has only inherited the context of its first user."""
-        return not self.flushed and is_alive(self._task())
+        return not self.flushed.done() and is_alive(self._task())
+
+    def add_failure(self, submit: "Submit", error: Error) -> None:
+        handling = submit.origin.handling
+        if not handling or not handling.running:
+            self._note_end_of_handler()
+        elif not self.failure:
+            handling.on_end.append(self._note_end_of_handler)
+        self.failure = _supersede(self.failure, submit, error)
+
+    def _note_end_of_handler(self) -> None:
+        self._outlived_handler |= is_alive(self._task())
+
+    @property
+    def has_claimed_failure(self) -> bool:
+        """Whether it has flushed, or has ended before its handler. A worker may end later, as in a shutdown."""
+        return self.flushed.done() or not (self._outlived_handler or is_alive(self._task()))
+
+    async def wait_for_flush_or_end(self) -> None:
+        task = self._task()
+        if isinstance(task, asyncio.Task) and self.may_serve_others:
+            await asyncio.wait([task, self.flushed], return_when=asyncio.FIRST_COMPLETED)
 
 
 class Submit(NamedTuple):
@@ -92,6 +117,12 @@ class Caller:
             return self.blocks[0].is_within(origin.handling) or origin.handling.is_within(self.blocks[0])
         return origin.is_unowned and origin.actor == self.actor
 
+    def surely_owns(self, origin: Origin) -> bool:
+        """Report whether the submits of an origin are known to be the caller's."""
+        if self.blocks and origin.handling:
+            return self.answers_for(origin)
+        return origin.actor == self.actor
+
     def may_own(self, submit: Submit) -> bool:
         follows_delivery = any(block.delivered < submit.moment for block in self.blocks)
         return self.answers_for(submit.origin) or (submit.may_be_shared and follows_delivery)
@@ -106,6 +137,11 @@ class _Unowned(NamedTuple):
 
     def is_news_to(self, block: Handling) -> bool:
         return block.delivered < self.submitted and block not in self.told
+
+
+def _mark_uncertain(error: Error) -> Error:
+    advice = "the failed publish may be another caller's; use client.batch() to wait for only your own"
+    return type(error)(f"{error} ({advice})", error.code, error.retryable)
 
 
 def _supersede(earlier: _Unowned | None, submit: Submit, error: Error) -> _Unowned:
@@ -163,12 +199,14 @@ class Failures:
         blocks = list_running()
         origin = Origin(ref(actor), blocks[0] if blocks else None)
         is_child = blocks and isinstance(actor, asyncio.Task) and blocks[0].task != origin.actor
-        child = self._children.setdefault(actor, _Child(actor)) if is_child else None
+        if is_child and actor not in self._children:
+            self._children[actor] = _Child(actor)
+        child = self._children[actor] if is_child else None
         return Submit(origin, next(moments), child)
 
     def note_flush(self, actor: object) -> Caller:
         if child := self._children.pop(actor, None):
-            child.flushed = True
+            child.flushed.set_result(None)
         return Caller(actor)
 
     def add(self, submit: Submit, error: Error) -> None:
@@ -180,25 +218,48 @@ class Failures:
             self._unowned = _supersede(self._unowned, submit, error)
             self._shared.failed_submit = self._unowned.submitted
         elif submit.child and submit.child.may_serve_others:
-            submit.child.failure = _supersede(submit.child.failure, submit, error)
+            submit.child.add_failure(submit, error)
             self._failed_children.add(submit.child)
         self._insert(origin, _Failure(error, submit.moment))
         if len(self._open) > 2 * self._merged:
             self._merge_ended()
 
-    def take(self, caller: Caller) -> Error | None:
-        """Return a failure that the caller must raise, if possible one of its own submits."""
+    async def take(self, caller: Caller, seen: list[tuple[Submit, Error]]) -> Error | None:
+        """Return a failure that the caller must raise, if possible one of its own submits.
+
+        The caller has waited for those in seen, so they count even if another flush has taken them.
+        """
         self._merge_ended()
+        error = self._take_recorded(caller)
+        suspects = {
+            child: child.failure
+            for child in self._failed_children
+            if child.failure and any(map(child.failure.is_news_to, caller.blocks))
+        }
+        for submit, failure in seen:
+            if not caller.may_own(submit):  # A task of another handler has ended or flushed meanwhile.
+                continue
+            if submit.child and submit.child.failure and not caller.answers_for(submit.origin):
+                suspects[submit.child] = submit.child.failure
+            else:
+                error = error or (failure if caller.surely_owns(submit.origin) else _mark_uncertain(failure))
+        if suspects and not error:
+            error = await _find_unclaimed(suspects)
+        for unowned in suspects.values():
+            unowned.told.update(caller.blocks)
+        return error
+
+    def _take_recorded(self, caller: Caller) -> Error | None:
+        """Return a failure, apart from those of other handlers' tasks."""
         origins = sorted(filter(caller.answers_for, self._open), key=lambda origin: origin.actor != caller.actor)
         errors = [self._take_from(origin, caller) for origin in origins]
-        for unowned in [self._unowned, *(child.failure for child in self._failed_children)]:
-            for block in caller.blocks:
-                if unowned and unowned.is_news_to(block):
-                    errors.append(unowned.error)
-                    unowned.told.add(block)
+        for block in caller.blocks:
+            if self._unowned and self._unowned.is_news_to(block):
+                errors.append(_mark_uncertain(self._unowned.error))
+                self._unowned.told.add(block)
         repeat = None if caller.blocks else self._repeats.get(caller.actor())
         if repeat and self._may_be_output(repeat):
-            errors.append(repeat.error)
+            errors.append(_mark_uncertain(repeat.error))
         return next(filter(None, errors), None)
 
     def _repeat_for_pool(self, actor: object, failure: _Failure) -> None:
@@ -221,7 +282,9 @@ class Failures:
             failure.heard = True
             if is_submitter:
                 del self._open[origin]
-        return failure.error if is_news else None
+        if not is_news:
+            return None
+        return failure.error if caller.surely_owns(origin) else _mark_uncertain(failure.error)
 
     def _is_settled(self, origin: Origin, failure: _Failure) -> bool:
         if not failure.heard:
@@ -233,7 +296,7 @@ class Failures:
 
     def _may_be_output(self, failure: _Failure) -> bool:
         """Report whether the application still holds a delivery that it held at the submit."""
-        return any(moment < failure.submitted for moment in self._shared.unanswered)
+        return is_any_unanswered(before=failure.submitted)
 
     def _insert(self, origin: Origin, failure: _Failure) -> None:
         if (earlier := self._open.setdefault(origin, failure)) is not failure:
@@ -251,6 +314,16 @@ class Failures:
                 left, handling = True, handling.outer
             self._insert(Origin(actor if actor and actor() else None, handling, left and not handling), failure)
         self._merged = len(self._open)
+
+
+async def _find_unclaimed(suspects: dict[_Child, _Unowned]) -> Error | None:
+    """Give tasks with failures time to show that they work for their own handlers, and return a failure that is left."""
+    with contextlib.suppress(TimeoutError):
+        async with asyncio.timeout(_CLAIM_TIMEOUT):
+            for child in suspects:
+                await child.wait_for_flush_or_end()
+    left = (failure.error for child, failure in suspects.items() if not child.has_claimed_failure)
+    return next(map(_mark_uncertain, left), None)
 
 
 def _list_peers(actor: object) -> list[object]:

@@ -3,7 +3,7 @@
 import asyncio
 import itertools
 import threading
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from contextvars import ContextVar
 from weakref import ref
 
@@ -33,12 +33,13 @@ class Handlers:
 class Handling:
     """One run of a handler. Creating it, on any thread, makes it current for the caller and its new tasks."""
 
-    __slots__ = ("__weakref__", "_handlers", "delivered", "headers", "outer", "task")
+    __slots__ = ("__weakref__", "_handlers", "delivered", "headers", "on_end", "outer", "task")
 
     def __init__(self, handlers: Handlers, headers: Mapping[str, str], delivered: int) -> None:
         self._handlers, self.headers = handlers, headers
         self.outer: Handling | None = current.get()
         self.delivered = delivered  # the moment at which the application got the message
+        self.on_end: list[Callable[[], None]] = []
         task = find_task()
         self.task = ref(task) if task else None
         handlers.running.add(self)
@@ -58,6 +59,8 @@ class Handling:
     def end(self) -> None:
         self._handlers.running.discard(self)
         self._handlers.ended.set()
+        while self.on_end:
+            self.on_end.pop()()
 
 
 current: ContextVar[Handling | None] = ContextVar("pestle.handling", default=None)

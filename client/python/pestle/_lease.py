@@ -10,6 +10,7 @@ from ._connection import Connection
 from ._errors import Error, log, parse_error
 from ._handling import Handlers, Handling, moments
 from ._link import backoff
+from ._shared import has_any_submit_failed
 from ._turn import Turn
 
 LeaseState = Literal[
@@ -132,7 +133,7 @@ class Lease:
         copy = self.table.held.get(self.id)
         copy_runs = copy is not None and copy.state == "handling"  # The broker would take the FIN for its answer.
         # flush() keeps no failure for a lost delivery.
-        may_lack_output = self.handed_over < self.connection.shared.failed_submit
+        may_lack_output = self.may_finish and has_any_submit_failed(since=self.handed_over)
         is_late = self.may_finish and not copy_runs and not may_lack_output and not self.connection.error
         self.may_finish = False
         if not is_late and not self.become("finished"):

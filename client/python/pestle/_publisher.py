@@ -19,6 +19,7 @@ from ._failures import Failures, Submit
 from ._link import Link, backoff, explain
 from ._options import PublishOptions, check_range
 from ._shared import Shared
+from ._tally import Tally
 from ._turn import Turn
 
 _FIRST_RETRY, _LONGEST_RETRY = 0.05, 1.0
@@ -49,7 +50,8 @@ class Publish:
     idempotent: bool
     share: "Share[Publish]"
     outcome: _Outcome
-    submit: Submit | None  # flush() does not report the failure of a publish()
+    submit: Submit | None  # flush() does not report the failure of a publish(), or of a batch
+    tally: Tally | None  # of its batch
     stage: Literal["wants room", "queued", "offline", "sent", "backing off", "over"] = "wants room"
     admission: asyncio.Future[bool] | None = None  # tells a waiting submit() whether it is accepted
     held_up: bool = False
@@ -90,6 +92,7 @@ class Publisher:
         timeout: float | None,
         options: PublishOptions,
         submitter: object = None,
+        tally: Tally | None = None,
     ) -> Publish:
         """Start a publish. The submitter is the task or thread whose flush() must report its failure."""
         if self._closed:
@@ -105,7 +108,9 @@ class Publisher:
             links = [self._clusters[cluster := choose_cluster(self._clusters, text)]]
         order, share = None if key is None else (topic, key), self._buffer.share_of((topic, cluster))
         submit = self._failures.note_submit(submitter) if submitter else None
-        publish = Publish(heads, body, links, order, bool(once), share, _Outcome(loop=loop), submit)
+        publish = Publish(heads, body, links, order, bool(once), share, _Outcome(loop=loop), submit, tally)
+        if tally:
+            tally.pending.add(publish.outcome)
         publish.outcome.on_cancel = partial(self._give_up, publish, "cancelled")
         self._undecided[publish] = loop.call_later(timeout or self._config.timeout, self._give_up, publish, "timed out")
         if not self._watch or self._watch.done():
@@ -245,14 +250,15 @@ class Publisher:
         if timer := self._undecided.pop(publish, None):
             timer.cancel()
             publish.body, publish.outcome.on_cancel = b"", None
+            if publish.tally:
+                publish.tally.pending.remove(publish.outcome)
         return timer is not None
 
     def _fail(self, publish: Publish, cause: Error) -> None:
         if self._decide(publish):
             self._stats.outcome_unknown += publish.is_unknown
             self._stats.not_stored += not publish.is_unknown
-            if not publish.outcome.cancelled():
-                self._report(publish, cause)
+            self._report(publish, cause)
         # An attempt that was sent keeps its room and holds up its key, because the connection may hold its bytes.
         if publish.stage not in ("sent", "over"):
             self._retire(publish)
@@ -260,10 +266,17 @@ class Publisher:
     def _report(self, publish: Publish, cause: Error) -> None:
         kind, outcome = (OutcomeUnknown, "may have been") if publish.is_unknown else (NotStored, "was not")
         error = kind(f"the message {outcome} stored: {cause}", cause.code, cause.retryable)
+        if publish.tally:
+            publish.tally.add(error)
+        if publish.outcome.cancelled():
+            return
         publish.outcome.set_exception(error)
         publish.outcome.exception()  # Otherwise asyncio would log it again.
-        if publish.submit and publish.stage != "wants room":
+        if publish.stage == "wants room":  # Its call raises the error.
+            return
+        if publish.submit or publish.tally:
             log.warning("a submitted publish failed: %s", error)
+        if publish.submit:
             self._failures.add(publish.submit, error)
 
     def _retire(self, publish: Publish) -> None:
@@ -294,14 +307,25 @@ class Publisher:
         caller = self._failures.note_flush(actor)
         own = [publish for publish in self._undecided if publish.submit and caller.may_own(publish.submit)]
         await self._wait(own if caller.blocks else self._undecided, None)
-        # Meanwhile, a task of another handler may have ended or flushed.
-        own = [publish for publish in own if publish.submit and caller.may_own(publish.submit)]
-        seen = (publish.outcome.exception() for publish in own if not publish.outcome.cancelled())
-        if error := self._failures.take(caller) or next(filter(None, seen), None):
-            raise copy.copy(error)
+        seen = [
+            (publish.submit, error)
+            for publish in own
+            if publish.submit and not publish.outcome.cancelled()
+            if isinstance(error := publish.outcome.exception(), Error)
+        ]
+        if failure := await self._failures.take(caller, seen):
+            raise copy.copy(failure)
+
+    async def wait_for_batch(self, tally: Tally) -> None:
+        while tally.pending:
+            self._shared.check_caller()
+            await self._wait_for_outcomes(list(tally.pending), None)
 
     async def _wait(self, publishes: Iterable[Publish], timeout: float | None) -> None:
-        if outcomes := [publish.outcome for publish in publishes]:
+        await self._wait_for_outcomes([publish.outcome for publish in publishes], timeout)
+
+    async def _wait_for_outcomes(self, outcomes: list[asyncio.Future[wire.Receipt]], timeout: float | None) -> None:
+        if outcomes:
             for link in self._links:
                 if not link.fatal:
                     link.start()  # The application may have cancelled all tasks.

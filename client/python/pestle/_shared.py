@@ -1,11 +1,11 @@
-"""What all parts of one client share."""
+"""What all parts of one client share, and how it finds the other clients of its process."""
 
 import asyncio
 import os
 import secrets
 import socket
 from dataclasses import dataclass
-from weakref import WeakSet
+from weakref import WeakSet, ref
 
 from ._options import Config, clean_token
 
@@ -62,9 +62,30 @@ class Shared:
         if not self.loop:
             self.loop, self._process = asyncio.get_running_loop(), os.getpid()
             self.client_id = self.config.client_id or f"{self.client_id}-{secrets.token_hex(4)}"
+            _bound.add(ref(self, _bound.discard))
         return self.loop
 
     def name_consumer(self) -> str:
         """Return a new client ID. The broker serves connections with the same ID one at a time."""
         self._consumers += 1
         return self.client_id if self._consumers == 1 else f"{self.client_id}/{self._consumers}"
+
+
+_bound: set[ref[Shared]] = set()  # Other threads change it, and unlike a WeakSet it can be copied in one step.
+
+
+def _list_clients() -> list[Shared]:
+    """Return the clients of this process, because a program may consume with one and publish with another."""
+    process = os.getpid()
+    return [shared for each in _bound.copy() if (shared := each()) and shared._process == process]
+
+
+def is_any_unanswered(before: int) -> bool:
+    """Report whether the application still holds a delivery, of any client, that it got before a moment."""
+    running = [shared for shared in _list_clients() if shared.loop and not shared.loop.is_closed()]
+    return any(moment < before for shared in running for moment in shared.unanswered.copy())
+
+
+def has_any_submit_failed(since: int) -> bool:
+    """Report whether a submit outside all handlers has failed, in any client, that was made after a moment."""
+    return any(since < shared.failed_submit for shared in _list_clients())

@@ -13,12 +13,12 @@ import contextvars
 import inspect
 import multiprocessing.util
 import threading
-from collections.abc import Callable, Coroutine, Mapping
+from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from concurrent.futures import Future
 from functools import partial
 from typing import Self, Unpack
 
-from . import _client, _delivery, _subscription
+from . import _batch, _client, _delivery, _subscription
 from ._consumer import RETURN_TIMEOUT
 from ._errors import Error, LeaseLost, NotStored, log
 from ._options import ChannelOptions, Nodes, Options, PublishOptions, check_range
@@ -28,7 +28,7 @@ from ._thread import LoopThread
 from ._wire import Message, Receipt
 from ._workers import check_handler
 
-__all__ = ["Channel", "Client", "Delivery", "Subscription", "connect"]
+__all__ = ["Batch", "Channel", "Client", "Delivery", "Subscription", "connect"]
 
 _STOP_POLL = 0.05  # seconds between two looks at the event that stops consume()
 
@@ -177,6 +177,61 @@ class Channel:
         return [Delivery(self._thread, delivery) for delivery in batch]
 
 
+def _submit(thread: LoopThread, start: Callable[[], Awaitable[asyncio.Future[Receipt]]]) -> Future[Receipt]:
+    """Run a submit on the client's thread, and return a future that any thread may wait for."""
+    result: Future[Receipt] = Future()
+    result.set_running_or_notify_cancel()
+
+    def copy_result(source: asyncio.Future[Receipt]) -> None:
+        if error := source.exception():
+            result.set_exception(error)
+        else:
+            result.set_result(source.result())
+
+    async def submit() -> None:
+        source = await start()
+        source.add_done_callback(copy_result)
+
+    thread.call(submit, NotStored)
+    return result
+
+
+class Batch:
+    """Like pestle.Batch, with "with batch:" in place of "async with". Any thread may use it."""
+
+    def __init__(self, thread: LoopThread, inner: _batch.Batch) -> None:
+        self._thread, self._inner = thread, inner
+
+    def submit(
+        self,
+        topic: str,
+        body: bytes | str,
+        *,
+        headers: Mapping[str, str] | None = None,
+        timeout: float | None = None,
+        **options: Unpack[PublishOptions],
+    ) -> Future[Receipt]:
+        """Like Client.submit(). The batch also fails if this call raises."""
+        with self._inner._tally.note_exception():
+            return _submit(
+                self._thread, lambda: self._inner.submit(topic, body, headers=headers, timeout=timeout, **options)
+            )
+
+    def wait(self) -> None:
+        """Wait until every submit has an outcome, and raise NotStored or OutcomeUnknown unless all are stored."""
+        with contextlib.suppress(_Closed):  # Closing has given every publish its outcome.
+            self._thread.call(self._inner.wait, _Closed)
+            return
+        self._inner._tally.check()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, kind: object, raised: BaseException | None, traceback: object) -> None:
+        if raised is None:
+            self.wait()
+
+
 class Client:
     """Publishes and consumes for all threads of one process. It connects on first use."""
 
@@ -210,25 +265,16 @@ class Client:
         **options: Unpack[PublishOptions],
     ) -> Future[Receipt]:
         """Start a publish, and return the future of its result. Callbacks of the future must not block."""
-        result: Future[Receipt] = Future()
-        result.set_running_or_notify_cancel()
         publisher, caller = self._inner._publisher, threading.current_thread()
+        start = partial(publisher.start, topic, body, headers, timeout, options, caller)
+        return _submit(self._thread, lambda: publisher.wait_for_room(start()))
 
-        def copy_result(source: asyncio.Future[Receipt]) -> None:
-            if error := source.exception():
-                result.set_exception(error)
-            else:
-                result.set_result(source.result())
-
-        async def submit() -> None:
-            source = await publisher.wait_for_room(publisher.start(topic, body, headers, timeout, options, caller))
-            source.add_done_callback(copy_result)
-
-        self._thread.call(submit, NotStored)
-        return result
+    def batch(self) -> Batch:
+        """Return an empty batch, whose wait() raises exactly the failures of its own submits. This sends nothing."""
+        return Batch(self._thread, self._inner.batch())
 
     def flush(self) -> None:
-        """Wait for the pending publishes, and raise if a submit() has failed."""
+        """Wait for the pending publishes, and raise if a submit() outside any batch has failed."""
         self._thread.call(partial(self._inner._publisher.flush, threading.current_thread()))
 
     def set_token(self, token: str | None) -> None:

@@ -1,7 +1,7 @@
 """Generated programs that skip, give up, use pools, copy headers and close early.
 
 In each, a message that has left its channel had its work done and its flushed outputs stored
-without a TTL, or is a dead letter. test_seeded.py runs them.
+without a TTL, or is a dead letter. A batch reports its own failures and no others. test_seeded.py runs them.
 """
 
 import asyncio
@@ -10,6 +10,7 @@ import json
 import random
 import time
 from collections import defaultdict
+from collections.abc import Callable
 from functools import partial
 from typing import Any
 
@@ -27,7 +28,7 @@ class Crash(Exception):
 
 
 class Program(Model):
-    """A correct application: it asks for a finish only after its work and a successful flush."""
+    """A correct application: it asks for a finish only after its work and a successful flush or wait."""
 
     def __init__(self, api: Api, seed: int) -> None:
         super().__init__(inputs=8)
@@ -139,10 +140,27 @@ class Program(Model):
 
     async def send_outputs(self, delivery: Any, draws: random.Random) -> list[str]:
         bodies = [f"out {delivery.body[0]} {delivery.attempts} {i}" for i in range(2)]
+        if draws.random() < 0.4:
+            batch = self.client.batch()
+            futures = await self.submit_outputs(batch.submit, bodies, delivery, draws)
+            await self.wait_for_batch(batch, futures)
+        else:
+            await self.submit_outputs(self.client.submit, bodies, delivery, draws)
+            await self.flush_outputs(draws)
+        return bodies
+
+    async def submit_outputs(
+        self, method: Callable[..., Any], bodies: list[str], delivery: Any, draws: random.Random
+    ) -> list[Any]:
+        futures = []
+
+        async def submit_one(topic: str, body: str, headers: dict[str, str]) -> None:
+            futures.append(await call(method, topic, body, headers=headers))
+
         for body in bodies:
             is_refused = delivery.attempts <= UNLUCKY_ATTEMPTS and draws.random() < 0.25
             headers = draws.choice([delivery.headers, {**delivery.headers}, json.loads(json.dumps(delivery.headers))])
-            submit = partial(call, self.client.submit, "missing" if is_refused else "out", body, headers=headers)
+            submit = partial(submit_one, "missing" if is_refused else "out", body, headers)
             match draws.choice(["itself", "pool", "pool", "child"]):
                 case "pool":
                     await self.pool.run(submit)
@@ -151,13 +169,25 @@ class Program(Model):
                 case _:
                     await submit()
         await self.api.sleep(draws.choice([0, 0.3]))  # Others may flush first.
+        return futures
+
+    async def wait_for_batch(self, batch: Any, futures: list[Any]) -> None:
+        try:
+            await call(batch.wait)
+        except pestle.Error as error:
+            own = [str(future.exception()) for future in futures if future.done()]
+            self.require(str(error) in own, "a batch never reports another's failure", error)
+            raise
+        is_stored = all(future.done() and not future.exception() for future in futures)
+        self.require(is_stored, "a batch succeeds only if its messages are stored")
+
+    async def flush_outputs(self, draws: random.Random) -> None:
         if draws.random() < 0.2:
             with contextlib.suppress(pestle.Error):  # as another user of the pool might
                 await self.pool.run(partial(call, self.client.flush))
         flush = call(self.client.flush)
         in_new_task = not self.api.blocking and draws.random() < 0.3  # as in wait_for() of Python 3.11
         await (asyncio.create_task(flush) if in_new_task else flush)
-        return bodies
 
     def check_work(self) -> None:
         for message in self.inputs:

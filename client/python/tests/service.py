@@ -17,8 +17,8 @@ async def main() -> None:
         print("received", delivery.body.decode(), flush=True)
         await asyncio.sleep(0.02)  # the work, which gives the faults something to hit
         once = hashlib.sha256(delivery.body).hexdigest()
-        await client.submit(output, delivery.body, key=delivery.key, idempotency_key=once)
-        await client.flush()
+        async with client.batch() as batch:
+            await batch.submit(output, delivery.body, key=delivery.key, idempotency_key=once)
 
     # The timeouts are shorter than the defaults, so that the faults of a short run exceed them.
     client = pestle.Client(nodes, heartbeat=1, connect_timeout=1, max_backoff=1, shutdown_timeout=1)

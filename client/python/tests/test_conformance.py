@@ -87,7 +87,7 @@ async def until(condition: Callable[[], object]) -> None:
         await asyncio.sleep(0.1)
 
 
-class ConformanceTest(unittest.TestCase):
+class ModelTest(unittest.TestCase):
     def check(
         self,
         test: Callable[[Api, Model, Any], Coroutine[Any, Any, None]],
@@ -108,6 +108,16 @@ class ConformanceTest(unittest.TestCase):
                 (api := Api(blocking)).run(run(api, Model(inputs=2)))
                 self.assertEqual(api.unhandled, [])
 
+    def check_in_worker(self, test: Callable[[Api, Model, Any], Coroutine[Any, Any, None]]) -> None:
+        """Like check(), for a test that may block."""
+
+        async def spawn(api: Api, model: Model, client: Any) -> None:
+            await api.spawn(test(api, model, client))
+
+        self.check(spawn)
+
+
+class ConformanceTest(ModelTest):
     def test_handlers(self) -> None:
         async def test(case: Any, api: Api, model: Model, client: Any) -> None:
             model.refusal, second = case["refusal"], model.inputs.pop()
@@ -413,7 +423,7 @@ class ConformanceTest(unittest.TestCase):
                     with self.assertRaises(pestle.Error):
                         await client.flush()
                 if ending != "ends":
-                    await asyncio.sleep(5)
+                    await asyncio.sleep(20)
 
             async def start_child() -> None:
                 async with first:

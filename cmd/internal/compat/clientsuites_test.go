@@ -26,6 +26,10 @@ var leftOutTests = []leftOutTest{
 		"test_a_submitter_does_not_get_the_failure_of_a_running_one [] (blocking=False)",
 		"test_a_submitter_does_not_get_the_failure_of_a_running_one [] (blocking=True)"},
 		"A flush succeeded although a submit had failed that a pool had made for its caller."},
+	{[]string{"0.7.0"}, []string{
+		"test_a_task_of_a_handler_may_serve_others_until_it_ends_or_flushes [('runs on', 0)] (blocking=False)",
+		"test_a_task_of_a_handler_may_serve_others_until_it_ends_or_flushes [('runs on', 3)] (blocking=False)"},
+		"A flush raised the failure of another handler's task, although that task ended a few seconds later, before its handler."},
 }
 
 // TestClientSuites runs the tests of the two latest releases' client libraries against today's
