@@ -59,9 +59,9 @@ func (c *admin) backupRequest(now step.Time, r *step.Request, fx *step.Effects) 
 // has the ID 0. It is valid at every feature level, and is accepted even on a full disk.
 func barrier(group uint32) proposal.Proposal {
 	if group == 0 {
-		return proposal.Proposal{Kind: state.KindChannelLeave, Payload: state.ChannelLeave{}.Encode(), Essential: true}
+		return proposal.Proposal{Kind: state.KindChannelLeave, Payload: state.ChannelLeave{}.Encode(), Essential: true, Repeatable: true}
 	}
-	return proposal.Proposal{Group: group, Kind: state.KindControl, Payload: state.Control{Verb: state.ControlResume}.Encode(), Essential: true}
+	return proposal.Proposal{Group: group, Kind: state.KindControl, Payload: state.Control{Verb: state.ControlResume}.Encode(), Essential: true, Repeatable: true}
 }
 
 // checkpoint returns the current state of a group.

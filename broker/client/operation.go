@@ -138,13 +138,27 @@ func (c *operations) advanceOrWait(now step.Time, op *operation, fx *step.Effect
 
 // operationTimeout is the longest time that a client waits for the response to an
 // operation.
-const operationTimeout = 5000 * step.Millisecond
+const operationTimeout = consensus.RequestTimeout
 
 // Expire fails an operation that has timed out.
 func (op *operation) Expire(_ step.Time, fx *step.Effects) {
 	c := op.core
 	c.stopWaiting(op)
+	if c.waitsForCatchUp(op) {
+		c.consensus.Withdraw(op.Entry.Group, op)
+		c.deny(op, codeBehind, "this node is catching up with the cluster; nothing was stored, so try another node", fx)
+		return
+	}
 	c.giveUp(op, "no leader was found in time", "a majority of the nodes did not confirm the write in time", fx)
+}
+
+// waitsForCatchUp reports whether a publish is still queued because this node is behind its group.
+func (c *operations) waitsForCatchUp(op *operation) bool {
+	if op.kind != opPublish || op.waitsForTopic() || op.Entry.Term != 0 {
+		return false
+	}
+	s := c.consensus.Replica(op.Entry.Group)
+	return s.IsBehind() && s.Quorum.State != step.ReadOnly
 }
 
 // giveUp fails an operation that can wait no longer. It takes two error texts: the first
@@ -189,6 +203,10 @@ func (op *operation) Committed(fx *step.Effects) {
 }
 
 func (op *operation) Failed(why string, fx *step.Effects) {
+	if op.Cause == proposal.CauseBusy {
+		op.core.deny(op, codeRefused, why, fx)
+		return
+	}
 	op.core.fail(op, codeOf(op.Cause), why, fx)
 }
 

@@ -22,7 +22,7 @@ import (
 //	from · sender's instance number, 8 bytes
 //	to · receiver's instance number as the sender has durably recorded it, 8 bytes; 0 if unknown
 //	length and bytes of the sender's address
-//	flags: 1 if the sender knows that the cluster has started, 2 if it cannot create its next journal file, 4 if it will need that file soon; bits 8 to 31 hold its Levels
+//	flags: 1 if the sender knows that the cluster has started, 2 if it cannot create its next journal file, 4 if it will need that file soon, 8 if it is behind in some group; bits 8 to 31 hold its Levels
 //	items, each: kind, 1 byte · length · bytes
 //	CRC-32C of all preceding bytes, 4 bytes
 const (
@@ -148,7 +148,7 @@ func (p *Peers) Flush(begun bool, fx *step.Effects) {
 			from := len(fx.Frames)
 			fx.Frames = Frame{
 				Cluster: p.Identity.Cluster, From: p.Config.Node, Instance: p.Identity.Instance,
-				To: to, Known: p.InstanceOf(to), Address: p.AddressOf(p.Config.Node), Begun: begun, Full: p.writer.Why != "", Short: p.writer.Short(), Items: items[:n],
+				To: to, Known: p.InstanceOf(to), Address: p.AddressOf(p.Config.Node), Begun: begun, Full: p.writer.Why != "", Short: p.writer.Short(), Behind: p.Behind, Items: items[:n],
 				Levels: p.levels(),
 			}.Append(fx.Frames)
 			fx.Add(step.Effect{Kind: step.FxTell, Node: to, Text: address, Others: others, Data: slices.Clip(fx.Frames[from:])})
@@ -170,8 +170,8 @@ func (p *Peers) Flush(begun bool, fx *step.Effects) {
 const maxRetainedItemBytes, retainedTicks = 640 << 10, 8
 
 // frameBytes is the maximum total size of the items in one frame, unless a single item is
-// larger.
-const frameBytes = 4 << 20
+// larger. The receiver hears nothing from this node until a frame is complete, even on a slow link.
+const frameBytes = 256 << 10
 
 // cutItems returns how many leading bytes of the encoded items fit in the next frame.
 func cutItems(items []byte, limit int) (n int) {
@@ -198,6 +198,7 @@ type Frame struct {
 	Address        string
 	Begun          bool
 	Full, Short    bool
+	Behind         bool
 	Levels         Levels
 	Items          []byte
 }
@@ -209,7 +210,7 @@ func (f Frame) Append(data []byte) []byte {
 	data = binary.LittleEndian.AppendUint64(data, f.Cluster)
 	data = binary.LittleEndian.AppendUint64(codec.AppendUint(data, f.From), f.Instance)
 	data = binary.LittleEndian.AppendUint64(codec.AppendUint(data, f.To), f.Known)
-	data = append(codec.AppendUint(codec.AppendWord(data, f.Address), codec.Bit(f.Begun)|codec.Bit(f.Full)<<1|codec.Bit(f.Short)<<2|f.Levels.flags()), f.Items...)
+	data = append(codec.AppendUint(codec.AppendWord(data, f.Address), codec.Bit(f.Begun)|codec.Bit(f.Full)<<1|codec.Bit(f.Short)<<2|codec.Bit(f.Behind)<<3|f.Levels.flags()), f.Items...)
 	return binary.LittleEndian.AppendUint32(data, crc32.Checksum(data[from:], crc32.MakeTable(crc32.Castagnoli)))
 }
 
@@ -226,6 +227,7 @@ func DecodeFrame(in []byte) (Frame, error) {
 	f := Frame{Cluster: d.Fixed64(), From: d.Uint(), Instance: d.Fixed64(), To: d.Uint(), Known: d.Fixed64(), Address: d.Text(state.MaxAddress)}
 	flags := d.Uint()
 	f.Begun, f.Full, f.Short, f.Items = flags&1 != 0, flags&2 != 0, flags&4 != 0, d.In
+	f.Behind = flags&8 != 0
 	f.Levels = levelsOf(flags)
 	if d.Err == nil && (f.From == 0 || f.Instance == 0) {
 		d.Fail(fmt.Errorf("the frame has no sender ID or instance number"))

@@ -35,6 +35,9 @@ type Peers struct {
 	Short      map[uint64]bool   // Nodes that are waiting for their next journal file and have little room left.
 	out        map[uint64][]byte // Encoded items for the next frame to each node.
 
+	Behind bool            // This node is behind in some group. The consensus layer keeps it current.
+	behind map[uint64]bool // The same for each other node, according to its last frame.
+
 	sentLargeAt uint64 // Tick at which Flush last needed a large buffer.
 }
 
@@ -44,6 +47,7 @@ func New(loop *step.Loop, shared *state.Shared, writer *storage.Writer) *Peers {
 		Loop: loop, Shared: shared, writer: writer,
 		introduceTo: map[uint64]bool{}, pending: map[uint64]pendingReport{}, warned: map[uint64]int64{}, advertised: map[uint64]string{}, reached: map[uint64]string{},
 		vouchers: map[uint64]bool{}, heard: map[uint64]uint64{}, Full: map[uint64]bool{}, Short: map[uint64]bool{}, out: map[uint64][]byte{},
+		behind: map[uint64]bool{},
 	}
 }
 
@@ -64,6 +68,10 @@ func (p *Peers) HeardAfter(node, tick uint64) bool { return p.heard[node] > tick
 func (p *Peers) IsFull(node uint64) bool {
 	return p.Full[node] || node == p.Config.Node && p.writer.Why != ""
 }
+
+// IsBehind reports whether another node is behind in some group. A node of release 0.7.0 or earlier
+// reports only the messages that it has to fetch.
+func (p *Peers) IsBehind(node uint64) bool { return p.behind[node] || p.Pending(node) > 0 }
 
 // Others returns the number of active voters, excluding this node and the nodes in without.
 func (p *Peers) Others(voters []uint64, without map[uint64]bool) (n int) {
@@ -101,6 +109,7 @@ func (p *Peers) Receive(data []byte, fx *step.Effects) (from uint64, items []byt
 	}
 	if known, met := p.Identity.Known[f.From]; !met || known.instance == f.Instance {
 		p.advertised[f.From], p.heard[f.From] = f.Address, p.Ticks
+		p.behind[f.From] = f.Behind
 		p.readIntroduction(f.From, in)
 	}
 	if delete(p.Full, f.From); f.Full {

@@ -34,9 +34,11 @@ type Consensus struct {
 	applyLater   step.Deadline // Set while a group's Raft output waits for the next step.
 	sendLater    step.Deadline // Fires when the next postponed appends may be sent.
 	postponed    []raftSend
-	sentNow      int       // Bytes of Raft messages in this step.
-	resumedAt    int64     // Monotonic time at which the node last resumed after a long pause. Messages received just after it may be stale.
-	awaitingFile []forward // Forwarded proposals that wait for the next journal file, at most one per sender and group.
+	sentNow      int           // Bytes of Raft messages in this step.
+	refusedNow   int           // Publishes that this step has refused as busy.
+	refuseLater  step.Deadline // Fires when the next ones may be refused.
+	resumedAt    int64         // Monotonic time at which the node last resumed after a long pause. Messages received just after it may be stale.
+	awaitingFile []forward     // Forwarded proposals that wait for the next journal file, at most one per sender and group.
 	spares       spareBuffers
 	copies       []state.Copy // Scratch buffer for decoding fetched messages.
 }

@@ -26,8 +26,8 @@ import (
 type incoming struct {
 	needed  *pb.Message // The MsgSnap that announced the snapshot.
 	source  uint64      // ID of the node from which messages are requested.
-	waited  int         // Ticks since the last request.
-	asked   int         // Number of requests for messages that got no response.
+	waited  int         // Ticks since the last request or response.
+	asked   int         // Time for which requests for messages got no response, in units of fetchTicks.
 	cramped int         // Number of times that the complete state has not fitted in the journal.
 
 	index, term uint64 // Last log entry that the snapshot includes; 0 until its first chunk arrives.
@@ -42,6 +42,7 @@ type incoming struct {
 	batch     uint64  // Journal batch that holds the last snapshot chunk; 0 once it is durable.
 	batchSize uint64  // Bytes of snapshot chunks in that batch.
 	pace      transferPace
+	timeout   fetchTimeout
 	record    *journal.Record // Journal record of the complete snapshot; nil until the snapshot is passed to Raft.
 }
 
@@ -246,6 +247,7 @@ func (c *Consensus) receiveState(from uint64, group uint32, d *codec.Decoder, fx
 // waitForRoom is called when the complete snapshot does not fit in the journal. The last request is
 // repeated after fetchTicks. After roomTicks it asks for a newer state, which may free more messages.
 func (a *incoming) waitForRoom() {
+	a.timeout = fetchTimeout{}
 	a.cramped++
 	if a.cramped%(roomTicks/fetchTicks) == 0 {
 		a.index, a.size, a.State = 0, 0, nil
@@ -277,7 +279,7 @@ func (a *incoming) message() *pb.Message {
 
 // receiveMessages handles fetched messages. They belong either to an incoming snapshot or
 // to the repair of a message that this node, as leader, cannot read.
-func (c *Consensus) receiveMessages(group uint32, d *codec.Decoder, fx *step.Effects) error {
+func (c *Consensus) receiveMessages(sender uint64, group uint32, d *codec.Decoder, fx *step.Effects) error {
 	from, upTo, whole := d.Uint(), d.Uint(), d.Uint()
 	if d.Err != nil || group == 0 || group >= uint32(len(c.Replicas)) {
 		return d.Err
@@ -303,14 +305,24 @@ func (c *Consensus) receiveMessages(group uint32, d *codec.Decoder, fx *step.Eff
 	if len(list) > 0 {
 		x.payload = d.In
 	}
-	sent, ok := a.requested.answer(from, x, len(list))
+	request, ok := a.requested.answer(from, x, len(list))
+	if a.requested.unanswered > 0 {
+		a.waited = 0 // The other responses may be right behind this one.
+	}
 	if !ok || a.record != nil {
 		return nil // The response is stale.
+	}
+	if sender == request.source {
+		a.timeout.noteResponse(c.Ticks - request.sent)
+	}
+	if request.repeated && sender != a.source { // The response was only late.
+		a.source = sender
+		a.requested.awaitOverdue()
 	}
 	a.whole = max(a.whole, whole)
 	a.asked = min(a.asked, fetchAsks-fetchAsksNext)
 	a.pieces = append(a.pieces, a.requested.parts[partition].takeReady()...)
-	a.pace.noteResponse(whole, uint64(len(list)), c.Ticks-sent)
+	a.pace.noteResponse(whole, uint64(len(list)), c.Ticks-request.sent)
 	if a.requested.unanswered == 0 {
 		c.fetchNext(s) // A gap may keep every received chunk from the journal.
 	}
@@ -393,13 +405,13 @@ func (c *Consensus) piecesDurable() {
 const (
 	pieceShare      = 8   // A snapshot chunk is at most 1/pieceShare of a journal file, unless it is a single larger message.
 	piecePartitions = 256 // Maximum number of partitions whose messages are requested at once, unless the transfer pipelines.
-	fetchTicks      = 12  // Ticks before an unanswered request is retried with another node.
+	fetchTicks      = 12  // Fewest ticks before an unanswered request is retried with another node.
 	roomTicks       = 400 // Ticks for which a snapshot chunk may wait for room in the journal.
 
-	// fetchAsks is how many requests for a snapshot chunk may go unanswered (about one
+	// fetchAsks is how many times fetchTicks a snapshot chunk may go unanswered (about one
 	// minute) before this node also accepts a chunk in which message bodies are missing.
 	fetchAsks = 200
-	// fetchAsksNext is how many more unanswered requests each later chunk of the snapshot
+	// fetchAsksNext is how many more of them each later chunk of the snapshot
 	// gets once fetchAsks has been reached, so that it does not wait another minute.
 	fetchAsksNext = 10
 )
@@ -423,7 +435,7 @@ func (c *Consensus) fetchAgain(s *Replica, fx *step.Effects) {
 		a.pieces, a.requested, a.index, a.size, a.State = nil, requests{}, 0, 0, nil
 		c.fetchNext(s)
 	}
-	if a.waited < fetchTicks || a.storing() {
+	if a.waited < a.timeout.ticks() || a.storing() {
 		return
 	}
 	if a.needed.GetTerm() < s.Log.Hard.Term {
@@ -432,11 +444,12 @@ func (c *Consensus) fetchAgain(s *Replica, fx *step.Effects) {
 		return
 	}
 	fx.Point(step.PointFetchedAgain)
-	a.requested = requests{}
+	a.requested.markOverdue()
 	a.pace.resize(true)
 	if c.peers.Active(a.source) {
-		a.asked++
+		a.asked += a.timeout.ticks() / fetchTicks
 	}
+	a.timeout.noteExpiry()
 	a.source = c.nextVoter(a.needed.GetSnapshot().GetMetadata().GetConfState().GetVoters(), a.source)
 	c.fetchNext(s)
 }

@@ -52,6 +52,7 @@ func (c *Consensus) updateLeader(now step.Time, s *Replica, fx *step.Effects) {
 		s.lastServing = open
 		clear(s.Streams)
 		s.Proposed.NewTerm(open)
+		s.overload.backlogged = false
 	}
 	if st.Leader && open != 0 && !s.Leads {
 		s.Leads = true
@@ -91,6 +92,7 @@ func (t tickTimer) Expire(now step.Time, fx *step.Effects) {
 		return
 	}
 	c.RetryHeld(now, fx)
+	c.watchOwnLag()
 	for _, s := range c.Replicas {
 		if s.Group == nil {
 			continue
@@ -207,7 +209,7 @@ func (s *Replica) mayPromote(p replica.Peer) bool {
 
 // handOver transfers leadership if necessary. If this node should not lead, it transfers at
 // once to the best successor. Otherwise it transfers to the preferred leader once that node
-// has kept up for settleTicks.
+// has kept up with all groups for settleTicks.
 func (c *Consensus) handOver(s *Replica, peers []replica.Peer, fx *step.Effects) {
 	want, leaving := c.preferred(s), c.leaving(c.Config.Node) || c.peers.IsFull(c.Config.Node) && 2*c.peers.Others(s.Log.Conf.Voters, c.peers.Full) > len(s.Log.Conf.Voters)
 	if leaving {
@@ -225,7 +227,7 @@ func (c *Consensus) handOver(s *Replica, peers []replica.Peer, fx *step.Effects)
 	for _, p := range peers {
 		ready = ready || p.Node == want && c.keepsUp(s, p) && p.Match+maxPromotionLag >= s.Applied
 	}
-	if want == c.Config.Node || !ready {
+	if want == c.Config.Node || !ready || c.peers.IsBehind(want) {
 		s.settled = 0
 		return
 	}
@@ -295,14 +297,20 @@ func (c *Consensus) aboutToLead(s *Replica) bool {
 func (c *Consensus) nextOffer(s *Replica, peers []replica.Peer) uint64 {
 	choose := c.successor
 	if c.Stopping != step.Serving {
-		choose = c.heir
+		choose = func(peers []replica.Peer) uint64 { return c.heir(s, peers) }
 	}
 	others := slices.DeleteFunc(slices.Clone(peers), func(p replica.Peer) bool { return p.Node == s.offeredTo })
-	return cmp.Or(choose(s, others), choose(s, peers))
+	return cmp.Or(choose(others), choose(peers))
 }
 
-// successor returns the eligible voter with the most complete log, or 0 if there is none.
-func (c *Consensus) successor(s *Replica, peers []replica.Peer) (best uint64) {
+// successor returns the eligible voter with the most complete log, or 0 if there is none. It prefers
+// one that is not behind in any group.
+func (c *Consensus) successor(peers []replica.Peer) uint64 {
+	current := slices.DeleteFunc(slices.Clone(peers), func(p replica.Peer) bool { return c.peers.IsBehind(p.Node) })
+	return cmp.Or(c.mostComplete(current), c.mostComplete(peers))
+}
+
+func (c *Consensus) mostComplete(peers []replica.Peer) (best uint64) {
 	match := uint64(0)
 	for _, p := range peers {
 		if c.peers.Active(p.Node) && !p.Learner && !p.Behind && p.Match > match && !c.leaving(p.Node) && (!c.peers.IsFull(p.Node) || c.leaving(c.Config.Node)) {

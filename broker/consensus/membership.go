@@ -104,7 +104,7 @@ func (c *Consensus) inDataGroup(node uint64) bool {
 // heir returns the node to which a removed leader transfers leadership, or 0 if there is
 // none. As a last resort, it accepts a node that the operator has drained of leadership.
 func (c *Consensus) heir(s *Replica, peers []replica.Peer) uint64 {
-	if to := c.successor(s, peers); to != 0 {
+	if to := c.successor(peers); to != 0 {
 		return to
 	}
 	for _, p := range peers {

@@ -26,6 +26,7 @@ func (c *Consensus) BeginStep() {
 			c.countApplied(s, applyBudget)
 		}
 	}
+	c.refusedNow = 0
 }
 
 // resting reports whether the group has used up this step's budget.

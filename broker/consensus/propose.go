@@ -30,7 +30,8 @@ import (
 //
 // Each node has at most one window of submitted publishes that it has not applied. A slow follower
 // thus slows its own publishers. They could otherwise push it out of the leader's log, and a
-// snapshot would hide the outcome of their publishes.
+// snapshot would hide the outcome of their publishes. The window shrinks to what the group applies in
+// about half a second; overload.go says what happens to the publishes that wait for it.
 
 // Outcome describes a committed entry and the result of applying it.
 type Outcome struct {
@@ -63,9 +64,9 @@ func (c *Consensus) Propose(p proposal.Proposal) *proposal.Proposal {
 		c.witness(step.FactProposed, p.Group, p.Kind, p.Payload)
 	}
 	p.Ticket = c.Token()
+	p.Queued = c.Now.Mono
 	c.encode(&p)
-	o := &c.Replica(p.Group).Proposed
-	o.All = append(o.All, &p)
+	c.Replica(p.Group).Proposed.Append(&p)
 	return &p
 }
 
@@ -77,10 +78,11 @@ func (c *Consensus) encode(p *proposal.Proposal) {
 // the proposal that is still collecting the partition's publishes if possible, and
 // otherwise queues a new one.
 func (c *Consensus) EntryFor(t state.Placement, delay int64, size int) *proposal.Proposal {
-	o := &c.Replica(t.Group).Proposed
+	s := c.Replica(t.Group)
+	o := &s.Proposed
 	p := o.Gathering[t.Partition]
 	if p != nil && p.Delay == delay && state.LevelOf(p.Payload) >= c.Meta.Level {
-		if len(p.Payload)+size <= c.gatherLimit() {
+		if len(p.Payload)+size <= c.gatherLimit() && int64(len(p.Payload)) < s.flow.Window()/entriesPerWindow {
 			c.makeRoom(p, size)
 			return p
 		}
@@ -97,10 +99,12 @@ func (c *Consensus) EntryFor(t state.Placement, delay int64, size int) *proposal
 
 // An entry that batches several publishes is limited to maxGathered bytes and to
 // 1/gatheredShare of a journal file, because an entry cannot span files. A single publish
-// may be larger.
+// may be larger. An entry also takes no further publishes once it has its share of the window, so
+// that a slow group commits in small steps.
 const (
-	maxGathered   = 256 << 10
-	gatheredShare = 16
+	maxGathered      = 256 << 10
+	gatheredShare    = 16
+	entriesPerWindow = 4
 )
 
 // Admits decides whether the journal has room for a proposal of the given size. It admits
@@ -143,13 +147,12 @@ func (c *Consensus) HandInAll(fx *step.Effects) {
 	}
 }
 
-// holdRule says when queued publishes wait. The proposals behind them then wait too.
+// holdRule says when queued publishes wait. Other proposals overtake them, unless they only gather.
 type holdRule uint8
 
 const (
-	holdNever     holdRule = iota
-	holdForWindow          // While this node's window is full.
-	holdToGather           // Also while a leader gathers publishes during a sync.
+	holdForWindow holdRule = iota // While this node's window is full, or a snapshot would hide their outcome.
+	holdToGather                  // Also while a leader gathers publishes during a sync.
 )
 
 // submit submits a group's queued proposals in order. It reports whether one that the rule does not
@@ -158,7 +161,20 @@ func (c *Consensus) submit(s *Replica, rule holdRule, fx *step.Effects) (blocked
 	o := &s.Proposed
 	for c.Quarantine == "" && s.Serving != 0 && o.Handed < len(o.All) {
 		p := o.All[o.Handed]
-		if p.Kind == state.KindPublish && c.holdsPublishes(s, rule) {
+		if p.Kind == state.KindPublish && c.isTooLate(s, p) {
+			if !c.refuseAsBusy(s, p, fx) {
+				return true
+			}
+			continue
+		}
+		if p.Kind == state.KindPublish && s.holdsPublishes() {
+			s.overload.backlogged = s.overload.backlogged || s.isWindowFull()
+			if o.Overtake() {
+				continue
+			}
+			return false
+		}
+		if p.Kind == state.KindPublish && rule == holdToGather && s.Leads && c.writer.Gathers() {
 			return false
 		}
 		if p.Term != 0 {
@@ -168,29 +184,30 @@ func (c *Consensus) submit(s *Replica, rule holdRule, fx *step.Effects) (blocked
 			return true
 		}
 	}
+	s.overload.backlogged = false
 	return o.Handed < len(o.All)
 }
 
-// holdsPublishes reports whether this node's queued publishes wait under a rule.
-func (c *Consensus) holdsPublishes(s *Replica, rule holdRule) bool {
-	if rule == holdNever {
-		return false
-	}
-	return s.isWindowFull() || rule == holdToGather && s.Leads && c.writer.Gathers()
-}
+// holdsPublishes reports whether this node's queued publishes wait under every rule.
+func (s *Replica) holdsPublishes() bool { return s.isWindowFull() || s.Incoming != nil && !s.Leads }
 
 // isWindowFull reports whether this node must apply some of its proposals before it submits another
 // publish. Those of other nodes do not count, so no node can starve another.
 func (s *Replica) isWindowFull() bool {
-	if s.Leads && !s.Group.IsFarAhead() { // A leader without followers has no window.
+	submitted := s.Proposed.SubmittedBytes()
+	if int64(submitted) >= s.flow.Window() {
+		return true
+	}
+	if s.Leads && !s.Group.IsFarAhead() { // Raft's window does not limit a leader without followers.
 		return false
 	}
-	return s.Proposed.SubmittedBytes() >= s.Group.Window()
+	return submitted >= s.Group.Window()
 }
 
 // submitOne submits p, the group's next queued proposal. It returns false if p has to wait.
 func (c *Consensus) submitOne(s *Replica, p *proposal.Proposal, fx *step.Effects) bool {
 	if !s.Leads {
+		s.flow.NoteSubmitted(p, c.Now.Mono)
 		o := &s.Proposed
 		o.LastSeq++
 		o.MarkSubmitted()
@@ -223,11 +240,13 @@ func (c *Consensus) submitOne(s *Replica, p *proposal.Proposal, fx *step.Effects
 	c.handed += journal.RecordSize(len(p.Data))
 	p.Term, p.Seq = s.Serving, 0
 	s.Proposed.MarkSubmitted()
+	s.flow.NoteSubmitted(p, c.Now.Mono)
 	return true
 }
 
 // resendForwards resends the forwarded proposals that the leader has not acknowledged, after
-// resendTicks without progress.
+// resendTicks without progress. It waits longer while commits are slow, because the proposals are then
+// probably still on a full link.
 func (c *Consensus) resendForwards(s *Replica, fx *step.Effects) {
 	o := &s.Proposed
 	o.Sent++
@@ -237,7 +256,8 @@ func (c *Consensus) resendForwards(s *Replica, fx *step.Effects) {
 	if c.Ticks%resendTicks == 0 {
 		o.DropAbandoned()
 	}
-	if o.Sent < resendTicks {
+	patience := resendTicks + int(min(s.flow.Latency()/c.Config.Tick, maxResendDelay))
+	if o.Sent < patience {
 		return
 	}
 	o.Sent = 0
@@ -270,8 +290,9 @@ func (c *Consensus) resendBatch(s *Replica, fx *step.Effects) {
 }
 
 const (
-	resendTicks = 8       // Ticks for which a forwarded proposal waits for a response before it is resent.
-	resendBytes = 1 << 20 // Approximate limit on the bytes resent at once. The oldest proposals go first.
+	resendTicks    = 8       // Ticks for which a forwarded proposal waits for a response before it is resent.
+	maxResendDelay = 64      // Most ticks that slow commits add to resendTicks.
+	resendBytes    = 1 << 20 // Approximate limit on the bytes resent at once. The oldest proposals go first.
 )
 
 // handleForward handles a proposal forwarded by another node. It accepts the proposal only
@@ -283,11 +304,7 @@ func (c *Consensus) handleForward(now step.Time, f forward, fx *step.Effects) {
 	if s.Group == nil || !s.Leads || s.Serving != f.term {
 		return // The sender will learn of the new leader and resubmit.
 	}
-	rule := holdNever
-	if p.Kind == state.KindPublish {
-		rule = holdForWindow // It may pass those that wait for the window, as if it had arrived before them.
-	}
-	if blocked := c.submit(s, rule, fx); blocked {
+	if blocked := c.submit(s, holdForWindow, fx); blocked {
 		return // This node's own proposals go first: they may include delivery progress, which must stay in order.
 	}
 	t := s.Streams[from]

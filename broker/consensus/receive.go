@@ -115,7 +115,7 @@ func (c *Consensus) receiveItem(now step.Time, from uint64, kind byte, body []by
 	case cluster.Fetch:
 		return c.receiveFetch(from, group, &d, fx)
 	case cluster.Messages:
-		return c.receiveMessages(group, &d, fx)
+		return c.receiveMessages(from, group, &d, fx)
 	case cluster.AskState:
 		return c.receiveAskState(from, group, &d, fx)
 	case cluster.GroupState:
@@ -197,6 +197,7 @@ func (c *Consensus) receiveRaft(from uint64, group uint32, ns int64, body []byte
 		c.snapshotNeeded(s, m, fx)
 		return nil
 	case pb.MsgApp:
+		s.commits.latest = m.GetCommit()
 		if !c.hasRoomFor(s, m) {
 			return nil
 		}

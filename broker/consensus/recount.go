@@ -9,7 +9,8 @@ import (
 )
 
 // These fields are not totals. Times: Consensus.resumedAt, Replica.appendArrivedAt,
-// Replica.settled. Budgets for each step: Replica.appliedNow, Consensus.sentNow. A reused buffer:
+// Replica.settled. Budgets for each step: Replica.appliedNow, Consensus.sentNow,
+// Consensus.refusedNow. A reused buffer:
 // Consensus.copies. Pruned on every tick: Replica.contacts. Drained by every step: Consensus.postponed.
 
 // Miscounted checks the running totals of all groups against a recount. It describes the

@@ -27,7 +27,7 @@ func (c *Consensus) fullRefusal() proposal.Refusal {
 // never be committed.
 func (c *Consensus) notifyRefused(p *proposal.Proposal, why proposal.Refusal, fx *step.Effects) {
 	for _, w := range p.Waiting {
-		if p.Kind == state.KindPublish {
+		if p.Kind == state.KindPublish && why.Cause != proposal.CauseBusy {
 			fx.Point(step.PointPublishRefusedFull)
 		}
 		w.Part().Cause = why.Cause

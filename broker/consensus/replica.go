@@ -38,6 +38,9 @@ type Replica struct {
 
 	Clock           replica.Clock
 	Proposed        proposal.List
+	flow            proposal.Flow
+	overload        overload
+	commits         commitSamples
 	Streams         map[stream]*proposal.Taken // Forwarded proposals that this leader has handled in its term, by sender.
 	Incoming        *incoming                  // Snapshot that is being fetched, or nil.
 	laggards        map[uint64]*laggard        // Followers that catch up from a snapshot, by node ID.
@@ -198,12 +201,14 @@ func (c *Consensus) applyEntry(now step.Time, s *Replica, raw *pb.Entry, fx *ste
 		return
 	}
 	s.markApplied(e)
+	s.overload.appliedAt = now.Mono
 	s.probe.Applied(now, e.Index, fx)
 	o := Outcome{Group: s.ID, Kind: e.Kind, index: e.Index, term: e.Term, Payload: e.Payload, where: e.Where}
 	if e.Origin.Node == c.Config.Node && e.Origin.Life == c.Config.Salt {
 		o.Ticket = e.Origin.Ticket
 		if p := s.Proposed.Remove(o.Ticket); p != nil {
 			o.Waiting = p.Waiting
+			s.flow.NoteApplied(p, now.Mono)
 			c.reclaimBuffer(p)
 		}
 	}

@@ -13,11 +13,15 @@ import (
 // This file keeps the window of requests for an incoming snapshot's messages. A response holds at most
 // one chunk, so a fast transfer asks for consecutive ranges at once. It has to guess how many messages
 // fit in a chunk. A response that ends early leaves a gap, which a later request fills.
+//
+// After a timeout, the unanswered ranges are overdue. They stay in the window, so a late response still
+// counts. Only the first is requested from the next node. If that node responds first, it gets the others too.
 
 // requests holds the ranges that were requested and are not on their way to the journal yet.
 type requests struct {
 	parts      map[uint32]*requestedPart // By partition ID.
-	unanswered int
+	unanswered int                       // Ranges that are neither answered nor overdue.
+	probing    bool                      // No response has come since the last timeout.
 }
 
 type requestedPart struct {
@@ -30,8 +34,11 @@ type requestedPart struct {
 type rangeRequest struct {
 	piece           // Its end is the requested one until the response arrives.
 	from     uint64 // First offset.
-	sent     uint64 // Tick of the request.
+	sent     uint64 // Tick of the first request.
+	source   uint64 // The node that got the first request, or 0 once it has got another.
 	answered bool
+	overdue  bool // The request has timed out, and was not repeated yet.
+	repeated bool
 }
 
 // requestMessages fills the window with requests for the first messages that the snapshot lacks.
@@ -54,14 +61,17 @@ func (c *Consensus) requestMessages(s *Replica) {
 				end = min(end, from+fitting)
 			}
 			expected := min(end-from, pieceBytes) * max(r.mean, c.chunkBytes()/fitting)
-			if used > 0 && (used+expected > window || a.lossy()) {
+			if used > 0 && (used+expected > window || a.lossy() || a.requested.probing) {
 				return
 			}
 			used += expected
 			if !requested {
-				x := rangeRequest{piece: piece{partition: p.ID, upTo: end}, from: from, sent: c.Ticks}
+				x := rangeRequest{piece: piece{partition: p.ID, upTo: end}, from: from, sent: c.Ticks, source: a.source}
 				r.ranges = slices.Insert(r.ranges, i, x)
 				c.sendRequest(s, x, used == expected, expected)
+			} else if x := &r.ranges[i]; x.overdue {
+				x.repeatAt(a.source)
+				c.sendRequest(s, *x, used == expected, expected)
 			}
 			from = p.NextNeeded(end)
 		}
@@ -128,24 +138,60 @@ func (r *requestedPart) rangeAt(i int, from uint64) (end uint64, requested bool)
 	return r.ranges[i].from, false
 }
 
-// answer records a response with a number of messages from an offset on. It returns the tick of the
+// answer records a response with a number of messages from an offset on. It returns the
 // request, or false if the response is stale.
-func (q *requests) answer(from uint64, x piece, messages int) (sent uint64, ok bool) {
+func (q *requests) answer(from uint64, x piece, messages int) (request rangeRequest, ok bool) {
 	r := q.parts[x.partition]
 	if r == nil {
-		return 0, false
+		return request, false
 	}
 	i := slices.IndexFunc(r.ranges, func(y rangeRequest) bool { return y.from == from && !y.answered })
 	if i < 0 || x.upTo <= from || x.upTo > r.ranges[i].upTo {
-		return 0, false
+		return request, false
 	}
-	r.ranges[i].piece = x
-	r.ranges[i].answered = true
-	q.unanswered--
+	request = r.ranges[i]
+	r.ranges[i] = rangeRequest{piece: x, from: from, answered: true}
+	q.probing = false
+	if !request.overdue {
+		q.unanswered--
+	}
 	if messages > 0 {
 		r.mean = (r.mean + uint64(len(x.payload)/messages)) / 2
 	}
-	return r.ranges[i].sent, true
+	return request, true
+}
+
+// markOverdue records a timeout.
+func (q *requests) markOverdue() {
+	q.setOverdue(true)
+	q.probing = q.parts != nil
+}
+
+// awaitOverdue takes a timeout back, because the responses are coming after all.
+func (q *requests) awaitOverdue() { q.setOverdue(false) }
+
+func (q *requests) setOverdue(overdue bool) {
+	q.unanswered = 0
+	//det:orderfree each range is changed by itself
+	for _, r := range q.parts {
+		for i := range r.ranges {
+			x := &r.ranges[i]
+			x.overdue = overdue && !x.answered
+			if !x.overdue && !x.answered {
+				q.unanswered++
+			}
+		}
+	}
+}
+
+// repeatAt records that an overdue request is sent to a node. If that node had it before, the time of its
+// response says nothing.
+func (x *rangeRequest) repeatAt(node uint64) {
+	x.overdue = false
+	x.repeated = true
+	if x.source == node {
+		x.source = 0
+	}
 }
 
 // takeReady removes and returns the received chunks that no missing one precedes.

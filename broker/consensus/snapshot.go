@@ -222,6 +222,7 @@ func (c *Consensus) installSnapshot(s *Replica, snap *pb.Snapshot, fx *step.Effe
 		c.writer.TakeOver(c.Group(s.ID).Partition(id), &a.Fetched[id].Log)
 	}
 	c.abandonUncertainProposals(s, fx)
+	c.settleForwardedRequests(s, snap.GetMetadata().GetTerm(), fx)
 	s.Applied, s.appliedTerm = snap.GetMetadata().GetIndex(), snap.GetMetadata().GetTerm()
 	s.Group.Installed(snap)
 	fx.Point(step.PointSnapshotInstalled)
@@ -255,9 +256,35 @@ func (c *Consensus) abandonUncertainProposals(s *Replica, fx *step.Effects) {
 			s.Proposed.Remove(p.Ticket)
 		}
 		for _, w := range p.Waiting {
-			w.Unknown("this node fell behind the cluster and does not know the outcome; the request may have been written", fx)
+			w.Unknown(hiddenOutcomeText, fx)
 		}
 		p.Waiting = nil
+	}
+}
+
+const hiddenOutcomeText = "this node fell behind the cluster and does not know the outcome; the request may have been written"
+
+// settleForwardedRequests handles the other requests that this node has forwarded in the term of a
+// snapshot. If the snapshot includes their entries, the node never applies them, and no new term submits
+// them again. They are repeated if that is harmless, and otherwise their outcome is unknown.
+func (c *Consensus) settleForwardedRequests(s *Replica, term uint64, fx *step.Effects) {
+	for _, p := range slices.Clone(s.Proposed.All) {
+		if p.Seq == 0 || p.Term != term || len(p.Waiting) == 0 {
+			continue
+		}
+		waiting := p.Waiting
+		p.Waiting = nil
+		p.Abandoned = true
+		if !p.Repeatable {
+			for _, w := range waiting {
+				w.Unknown(hiddenOutcomeText, fx)
+			}
+			continue
+		}
+		again := c.Propose(proposal.Proposal{Group: p.Group, Kind: p.Kind, Payload: p.Payload, Essential: p.Essential, Repeatable: true, Waiting: waiting})
+		for _, w := range waiting {
+			w.Part().Entry = again
+		}
 	}
 }
 

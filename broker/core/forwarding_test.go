@@ -41,6 +41,9 @@ func TestAFollowerIsNotOutrunByItsOwnPublishes(t *testing.T) {
 func TestEachNodeHasOneWindowOfUncommittedPublishes(t *testing.T) {
 	c, lead, follower := newForwardingCluster(t)
 	group := c.nodes[lead].core.consensus.Replica(1).Group
+	for _, node := range c.runningIDs() { // A fast commit opens the node's window fully.
+		wantConfirmed(t, c.stream(node, streamed(1)), 1)
+	}
 	c.cut = func(from, _ uint64) bool { return from == lead }
 	var producers []*connection
 	for _, node := range []uint64{follower, lead, c.other(lead, follower)} {

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -50,6 +51,16 @@ func (c *Core) hungDisk() string {
 	return ""
 }
 
+// lag returns which group this node is too far behind in to confirm publishes, or "".
+func (c *Core) lag() string {
+	for _, s := range c.consensus.Replicas {
+		if s.IsBehind() {
+			return fmt.Sprintf("this node is catching up with group %d", s.ID)
+		}
+	}
+	return ""
+}
+
 // Unready returns why new clients should go to another node, or "" if there is no reason. A full
 // disk is one only if a majority has room, because consumers must reach some node to free it. Whether
 // the node has caught up since its start is for
@@ -68,7 +79,7 @@ func (c *Core) Unready() string {
 	}
 	switch {
 	case c.writer.Why == "":
-		return c.hungDisk()
+		return cmp.Or(c.hungDisk(), c.lag())
 	case c.majorityHasRoom(c.consensus.Replicas[0]):
 		return "the disk is full, so this node refuses publishes that the other nodes accept"
 	}
@@ -116,6 +127,7 @@ func (c *Core) Survey(after uint64) (reports []step.Progress, older []uint64) {
 func (c *Core) refusals() step.Refusals {
 	return step.Refusals{
 		NoMajority: slices.ContainsFunc(c.consensus.Replicas, func(s *consensus.Replica) bool { return s.Quorum.State == step.ReadOnly }),
+		Busy:       slices.ContainsFunc(c.consensus.Replicas, c.consensus.IsBusy),
 		DiskFull: slices.ContainsFunc(c.consensus.Replicas[1:], func(s *consensus.Replica) bool {
 			return c.peers.IsFull(s.Lead) || c.consensus.FollowsWithFullDisk(s.ID) || !c.majorityHasRoom(s) && slices.ContainsFunc(s.Log.Conf.Voters, c.peers.IsFull)
 		}),

@@ -143,7 +143,9 @@ func TestLaggingNodeRetiresNoMember(t *testing.T) {
 	l.dropFrames(cluster.Messages)
 	replace(4, 5) // Node 5 receives only the metadata.
 	l.start(l.away)
-	l.pass(5 * second)
+	l.pass(2 * second)
+	l.nodes[l.leader(0)].core.consensus.Replicas[0].Group.Transfer(l.away) // An election can have this result.
+	l.pass(3 * second)
 	if !l.nodes[4].core.consensus.Replicas[1].Log.Conf.Has(4) || l.nodes[l.away].core.consensus.Replicas[0].Log.Conf.Has(4) {
 		t.Fatal("node 4 is not on its way out: nothing is tested")
 	}

@@ -55,6 +55,7 @@ func (c *Core) briefStats() *step.Stats {
 	if c.Recovered {
 		c.clusterStats(s)
 		s.DiskFull, s.Refusals = c.writer.Why != "", c.refusals()
+		s.Lag = c.lag()
 	}
 	return s
 }

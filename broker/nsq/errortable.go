@@ -85,7 +85,7 @@ var errorTable = []ErrorInfo{
 	{Code: "NOT_READY", Status: 503, Retry: true, Meaning: "The node is still starting or catching up."},
 	{Code: "EXITING", Status: 503, Retry: true, Meaning: "The node is stopping."},
 	{Code: "DISK_FULL", Status: 503, Retry: true, Meaning: "A disk has no room for the journal."},
-	{Code: "REFUSED", Status: 503, Retry: true, Meaning: "The text has the reason, such as a topic that was deleted meanwhile."},
+	{Code: "REFUSED", Status: 503, Retry: true, Meaning: "The text has the reason, such as a [busy](runbooks.md#overload) cluster, or a topic that was deleted meanwhile."},
 	{Code: "PARTITIONS_CHANGED", Status: 503, Retry: true, Meaning: "The topic gained partitions during the request."},
 	{Code: "TOO_MANY_CONNECTIONS", Status: 503, Retry: true, Meaning: "The node has reached its limit on connections."},
 	{Code: "TOO_SLOW", Status: 503, Retry: true, Meaning: "The request arrived too slowly while others waited for memory."},

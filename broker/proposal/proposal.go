@@ -16,16 +16,18 @@ import (
 
 // Proposal is an entry that its group has not committed yet.
 type Proposal struct {
-	Group     uint32
-	Kind      uint8
-	Payload   []byte // The entry's payload. Once proposed, it is a suffix of Data.
-	Data      []byte // The encoded entry, including its header.
-	Ticket    uint64 // Identifies the proposal when its entry is applied.
-	Essential bool   // The entry frees messages, so it is never refused for lack of space.
-	InTerm    uint64 // The only term in which the proposal is valid; 0 for any term.
+	Group      uint32
+	Kind       uint8
+	Payload    []byte // The entry's payload. Once proposed, it is a suffix of Data.
+	Data       []byte // The encoded entry, including its header.
+	Ticket     uint64 // Identifies the proposal when its entry is applied.
+	Essential  bool   // The entry frees messages, so it is never refused for lack of space.
+	InTerm     uint64 // The only term in which the proposal is valid; 0 for any term.
+	Repeatable bool   // Applying the entry twice is harmless, even if other entries come between.
 
 	Partition uint32   // For a publish, the target partition.
 	Delay     int64    // For a publish, the deferral of its messages, in ns.
+	Queued    int64    // Monotonic time at which it was proposed.
 	Waiting   []Waiter // Waiters to notify when the proposal is committed or refused.
 
 	Term      uint64 // Term of the leader to which the proposal was submitted; 0 if not yet submitted.
@@ -33,6 +35,8 @@ type Proposal struct {
 	Accepted  bool   // The leader has acknowledged the forwarded proposal.
 	InTransit int    // Rounds of resending to skip, because a large proposal takes longer to arrive.
 	Abandoned bool   // The proposal has no waiters left and is not resubmitted in a new term.
+
+	submitted submission
 
 	removed int // Number of bytes cut from the payload because publishes were withdrawn.
 
@@ -162,7 +166,7 @@ func (p *Proposal) removeShare(s *Share, earlier []Waiter) {
 
 // List holds the pending proposals of one group.
 type List struct {
-	All     []*Proposal // All pending proposals, in the order proposed, and therefore sorted by Ticket.
+	All     []*Proposal // All pending proposals, in the order proposed unless Overtake has changed it.
 	Handed  int         // Number of proposals at the start of All that were submitted in the current term.
 	LastSeq uint64      // Sequence number of the last proposal forwarded in the current term.
 	Known   uint64      // The leader has responded to all forwarded proposals up to this sequence number.
@@ -170,7 +174,9 @@ type List struct {
 	// ResendAfter is the sequence number whose response triggers the next batch of resends, or 0.
 	ResendAfter uint64
 
-	submittedBytes int // Total size of the payloads in All[:Handed].
+	submittedBytes int  // Total size of the payloads in All[:Handed].
+	mayOvertake    bool // A queued proposal may be behind a publish without being one.
+	reordered      bool // All may not be sorted by Ticket.
 
 	Gathering map[uint32]*Proposal // By partition, the unsubmitted proposal into which further publishes are batched.
 	Usual     int                  // Size hint for the next publish proposal: the payload size of the last one, or 0 once the hint is used.
@@ -198,7 +204,12 @@ func payloadBytes(proposals []*Proposal) (size int) {
 // find returns the index in o.All of the proposal with the given ID (Proposal.Ticket), or
 // false if there is none.
 func (o *List) find(ticket uint64) (int, bool) {
-	return slices.BinarySearchFunc(o.All, ticket, func(p *Proposal, ticket uint64) int { return cmp.Compare(p.Ticket, ticket) })
+	i, found := slices.BinarySearchFunc(o.All, ticket, func(p *Proposal, ticket uint64) int { return cmp.Compare(p.Ticket, ticket) })
+	if found || !o.reordered {
+		return i, found
+	}
+	i = slices.IndexFunc(o.All, func(p *Proposal) bool { return p.Ticket == ticket })
+	return i, i >= 0
 }
 
 // Remove removes and returns the proposal with the given ID (Proposal.Ticket), once it is
@@ -234,6 +245,7 @@ func (o *List) NewTerm(term uint64) {
 		return p.Abandoned || p.InTerm != 0 && p.InTerm != term
 	})
 	o.submittedBytes = 0
+	o.mayOvertake = true
 }
 
 // DropAbandoned removes the abandoned proposals that the leader has accepted. Their entries

@@ -69,6 +69,9 @@ func (s *httpAPI) healthz(r *http.Request) (any, error) {
 	if trouble == "" {
 		trouble = strings.Join(describeCluster(st).Troubles(), "\n")
 	}
+	if trouble == "" {
+		trouble = st.Lag
+	}
 	if trouble == "" && s.cfg.Access.Broken() {
 		trouble = access.ErrBrokenList.Error()
 	}

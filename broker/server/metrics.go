@@ -46,7 +46,7 @@ var (
 
 	caughtUp = gauge("caught_up", "1 once this node has caught up with every group since its start.")
 	diskFull = gauge("disk_full", "1 if this node cannot create its next journal file.")
-	refusing = gauge("refusing_publishes", "1 if this node refuses publishes to some or all topics. The reasons are no_majority, access_file and disk_full, which is set a few MiB early.", "reason")
+	refusing = gauge("refusing_publishes", "1 if this node refuses publishes to some or all topics. The reasons are no_majority, busy, access_file and disk_full, which is set a few MiB early.", "reason")
 
 	journalBytes = gauge("journal_bytes", "Size of this node's journal files.")
 	neededBytes  = gauge("journal_needed_bytes", "Approximate part of the journal that stored messages take.")
@@ -116,6 +116,7 @@ func (c collector) collect(m metrics) {
 	m.flag(caughtUp, c.api.caughtUp.Load())
 	m.flag(diskFull, st.DiskFull)
 	m.flag(refusing, c.api.cfg.Access.Broken(), "access_file")
+	m.flag(refusing, st.Refusals.Busy, "busy")
 	m.flag(refusing, st.Refusals.DiskFull, "disk_full")
 	m.flag(refusing, st.Refusals.NoMajority, "no_majority")
 	m.put(journalBytes, float64(st.JournalBytes))

@@ -370,6 +370,7 @@ type Stats struct {
 
 	DiskFull bool // The node cannot create its next journal file.
 	Refusals Refusals
+	Lag      string // Says which group the node is too far behind in to confirm publishes; empty if there is none.
 }
 
 // Joining is the progress of a node that is being added.

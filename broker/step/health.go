@@ -22,4 +22,5 @@ type GroupProgress struct {
 type Refusals struct {
 	DiskFull   bool // A leader, or too many voters, cannot create the next journal file. Publishes may still fit into the current one.
 	NoMajority bool // A group is read-only, or the node is quarantined.
+	Busy       bool // Publishes have recently arrived faster than a group could commit them.
 }

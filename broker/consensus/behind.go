@@ -1,0 +1,31 @@
+package consensus
+
+import "slices"
+
+// A node that is behind in one group has no capacity to spare, or lacks it on its link. It says so in its
+// frames, and the leaders of all groups then avoid handing over to it.
+
+// commitSamples follows the commit index in the appends that a follower receives. Unlike a heartbeat, an
+// append carries the leader's own commit index.
+type commitSamples struct {
+	latest uint64
+	recent uint64 // The value of latest at the last multiple of lagTicks.
+	past   uint64 // Its value lagTicks before that.
+}
+
+// IsBehind reports whether this node copies a snapshot of the group, lacks the entries that were applied
+// during that copy, or lacks entries that it has known to be committed for one to two seconds.
+func (s *Replica) IsBehind() bool {
+	return s.Incoming != nil || s.Applied < max(s.whole, s.commits.past)
+}
+
+// watchOwnLag runs on every tick.
+func (c *Consensus) watchOwnLag() {
+	if c.Ticks%lagTicks == 0 {
+		for _, s := range c.Replicas {
+			s.commits.past = s.commits.recent
+			s.commits.recent = s.commits.latest
+		}
+	}
+	c.peers.Behind = slices.ContainsFunc(c.Replicas, (*Replica).IsBehind)
+}

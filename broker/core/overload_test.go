@@ -1,0 +1,181 @@
+package core
+
+import (
+	"strings"
+	"testing"
+
+	"pestle/broker/step"
+	"pestle/internal/testsize"
+)
+
+// offeredLoad publishes to topic t at one node, whatever the responses are.
+type offeredLoad struct {
+	*rig
+	body     []byte
+	rate     int64 // In bytes a second.
+	credit   int64
+	pending  []sentRequest
+	outcomes map[string]int // By error code; "" counts the acknowledgements.
+	refusal  string         // The text of the last one.
+	slowest  int64          // Longest wait for a response since the outcomes were cleared.
+}
+
+type sentRequest struct {
+	id step.RequestID
+	at int64
+}
+
+func newOfferedLoad(r *rig, size int, rate int64) *offeredLoad {
+	return &offeredLoad{rig: r, body: make([]byte, size), rate: rate, outcomes: map[string]int{}}
+}
+
+func (l *offeredLoad) send() {
+	l.lastReq++
+	l.pending = append(l.pending, sentRequest{l.lastReq, l.now.Mono})
+	l.step(step.Event{Kind: step.EvRequest, Request: &step.Request{ID: l.lastReq, Kind: step.ReqPublish, Topic: "t", Bodies: [][]byte{l.body}}})
+}
+
+// advance publishes what is due in one linkStep, and collects the responses.
+func (l *offeredLoad) advance() {
+	for l.credit += l.rate * linkStep / second; l.credit >= int64(len(l.body)); l.credit -= int64(len(l.body)) {
+		l.send()
+	}
+	waiting := l.pending[:0]
+	for _, x := range l.pending {
+		reply := l.replies[x.id]
+		if reply == nil {
+			waiting = append(waiting, x)
+			continue
+		}
+		l.outcomes[reply.Code]++
+		l.slowest = max(l.slowest, l.now.Mono-x.at)
+		if reply.Code != "" {
+			l.refusal = reply.Text
+		}
+	}
+	l.pending = waiting
+}
+
+func storedIn(r *rig) int { return int(r.core.PartitionOf(r.core.Meta.ByName["t"]).Next) }
+
+func overloadCluster(t *testing.T, rate int64) *slowLinks {
+	c := newCluster(t, 3, step.Config{FileSize: 16 << 20})
+	c.createChannel("t", "ch")
+	return newSlowLinks(c, map[uint64]int64{1: rate, 2: rate, 3: rate})
+}
+
+func TestOverloadIsRefusedAsBusy(t *testing.T) {
+	testsize.Slow(t)
+	const size, seconds = 16 << 10, 20
+	for _, x := range []struct {
+		name             string
+		capacity, excess int64
+		atFollower       bool
+	}{
+		{"twice the capacity", 2 << 20, 2, false},
+		{"ten times the capacity", 1 << 20, 10, false},
+		{"through a follower", 1 << 20, 2, true},
+	} {
+		t.Run(x.name, func(t *testing.T) {
+			c := overloadCluster(t, x.capacity)
+			leader := c.topicLeader()
+			at := leader
+			if x.atFollower {
+				at = c.other(leader)
+			}
+			r, terms := c.nodes[at], c.terms(leader)
+			load := newOfferedLoad(r, size, x.excess*x.capacity)
+			c.run(seconds/2*second, load.advance)
+			load.slowest = 0
+			admin := c.nodes[c.other(leader, at)]
+			admin.request(step.Request{Kind: step.ReqCreateChannel, Topic: "t", Channel: "another"})
+			creation := admin.lastReq
+			c.run(5*second/2, load.advance)
+			if reply := admin.replies[creation]; reply == nil || reply.Code != "" {
+				t.Errorf("creating a channel gave %+v", reply)
+			}
+			c.run(seconds/2*second-5*second/2, load.advance)
+			if acked, most := load.outcomes[""], int(seconds*x.capacity/size); acked < most*8/10 {
+				t.Errorf("%d publishes are acknowledged, but the links carry %d", acked, most)
+			}
+			if load.slowest > 4*second {
+				t.Errorf("a response took %d ms", load.slowest/step.Millisecond)
+			}
+			if !r.core.Stats().Refusals.Busy || !r.logged("busy: refusing publishes") || !strings.Contains(load.refusal, "busy") {
+				t.Errorf("the statistics, the log or the refusal %q do not show the overload", load.refusal)
+			}
+			load.rate = 0
+			c.run(8*second, load.advance)
+			if len(load.outcomes) != 2 || load.outcomes["REFUSED"] == 0 {
+				t.Errorf("the outcomes are %v, want only acknowledgements and REFUSED", load.outcomes)
+			}
+			if stored := storedIn(r); stored != load.outcomes[""] {
+				t.Errorf("%d messages are stored, and %d acknowledged", stored, load.outcomes[""])
+			}
+			if r.core.Stats().Refusals.Busy {
+				t.Error("the node is still busy after the load")
+			}
+			if now := c.terms(leader); now != terms {
+				t.Errorf("there were %d elections", now-terms)
+			}
+		})
+	}
+}
+
+func TestSlowDiskOfASingleNodeMakesItBusy(t *testing.T) {
+	testsize.Slow(t)
+	const capacity, size, seconds = 2 << 20, 16 << 10, 15
+	c := newSlowLinks(newCluster(t, 1, step.Config{FileSize: 16 << 20}), nil)
+	c.createChannel("t", "ch")
+	r := c.nodes[1]
+	load := newOfferedLoad(r, size, 2*capacity)
+	r.hung = true
+	credit := 0
+	c.run(seconds*second, func() {
+		load.advance()
+		credit += capacity * linkStep / second
+		for len(r.changes) > 0 && len(r.changes[0].Data) <= credit {
+			e := r.changes[0]
+			r.changes = r.changes[1:]
+			credit -= len(e.Data)
+			r.change(e)
+		}
+	})
+	if acked, most := load.outcomes[""], seconds*capacity/size; acked < most*8/10 {
+		t.Errorf("%d publishes are acknowledged, but the disk takes %d", acked, most)
+	}
+	if len(load.outcomes) != 2 || load.outcomes["REFUSED"] == 0 {
+		t.Errorf("the outcomes are %v, want only acknowledgements and REFUSED", load.outcomes)
+	}
+}
+
+func TestBurstThatFitsItsTimeIsAcknowledged(t *testing.T) {
+	const capacity, size = 2 << 20, 16 << 10
+	c := overloadCluster(t, capacity)
+	load := newOfferedLoad(c.nodes[c.topicLeader()], size, 0)
+	const burst = 3 * capacity / size
+	for range burst {
+		load.send()
+	}
+	c.run(5*second, load.advance)
+	if load.outcomes[""] != burst {
+		t.Errorf("the outcomes of %d publishes are %v", burst, load.outcomes)
+	}
+}
+
+func TestOneStallIsNoOverload(t *testing.T) {
+	c := newSlowLinks(newCluster(t, 1, step.Config{FileSize: 16 << 20}), nil)
+	c.createChannel("t", "ch")
+	load := newOfferedLoad(c.nodes[1], 16<<10, 1<<20)
+	load.hung = true
+	c.run(second/10, load.advance)
+	load.hung = false
+	c.run(linkStep, func() {})
+	load.hung = true
+	c.run(3*second, load.advance)
+	load.hung = false
+	c.run(second, load.advance)
+	if len(load.outcomes) != 1 || load.outcomes[""] == 0 {
+		t.Errorf("the outcomes are %v, want only acknowledgements", load.outcomes)
+	}
+}

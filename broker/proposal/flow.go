@@ -1,0 +1,48 @@
+package proposal
+
+import "pestle/broker/step"
+
+const (
+	// targetLatency is the time in which the submitted proposals of a group should be applied.
+	targetLatency = 600 * step.Millisecond
+	// maxSurge is how much work a window may add at once, beyond doubling. Heartbeats wait behind it.
+	maxSurge = 100 * step.Millisecond
+	// spareWindow is added to every window, in bytes. Groups and nodes that share a link or a disk
+	// thus approach equal shares of it.
+	spareWindow = 32 << 10
+
+	microsecond = step.Millisecond / 1000
+)
+
+// Flow measures how fast a group applies this node's proposals.
+type Flow struct {
+	applied  int64 // Bytes of all proposals that were applied.
+	rated    int64 // Bytes that may be in transit at the latest rate.
+	latest   int64 // Time from the submission of the last applied proposal to its application, in ns.
+	previous int64 // The value of latest when that proposal was submitted.
+}
+
+// submission is the state of a Flow when a proposal was submitted.
+type submission struct{ at, applied, latest int64 }
+
+// NoteSubmitted records that p is submitted at a monotonic time.
+func (f *Flow) NoteSubmitted(p *Proposal, now int64) {
+	p.submitted = submission{at: now, applied: f.applied, latest: f.latest}
+}
+
+// NoteApplied records that p is applied at a monotonic time. Everything that was applied while p was
+// in transit gives the rate.
+func (f *Flow) NoteApplied(p *Proposal, now int64) {
+	f.applied += int64(len(p.Payload))
+	f.latest = now - p.submitted.at
+	f.previous = p.submitted.latest
+	allowed := min(targetLatency, 2*f.latest+maxSurge)
+	f.rated = (f.applied - p.submitted.applied) * (allowed / microsecond) / max(f.latest/microsecond, 1)
+}
+
+// Window returns how many bytes of proposals may be submitted and not yet applied.
+func (f *Flow) Window() int64 { return spareWindow + f.rated }
+
+// Latency returns the time that a proposal is expected to take from its submission, in ns. It is the
+// shorter of two consecutive round trips, because one stall says nothing about the next proposal.
+func (f *Flow) Latency() int64 { return min(f.latest, f.previous) }
