@@ -128,7 +128,7 @@ func (c *Delivery) cancelDelivery(ch *Channel) {
 	c.witnessChannel(step.FactStopped, ch, nil)
 	c.forgetAbandoned(ch)
 	c.stopMoves(ch)
-	c.forgetOrder(ch)
+	c.endOrder(ch)
 	c.stopRedrive(redriveKey{ch.group, ch.State.ID})
 	ch.unparked = state.Span{}
 	c.Deadlines.Cancel(&ch.due)
@@ -551,6 +551,8 @@ func (c *Delivery) Controlled(now step.Time, done state.Applied, o consensus.Out
 				continue
 			}
 			switch {
+			case e.Verb == state.ControlPause && e.Channel != 0:
+				c.takeBackAllUnsent(ch)
 			case e.Verb == state.ControlEmpty && e.Channel != 0:
 				c.restartDelivery(now, ch)
 			case e.Verb == state.ControlEmpty:

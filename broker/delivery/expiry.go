@@ -86,19 +86,35 @@ func (ch *Channel) unusedCredit() (n int64) {
 }
 
 // expireInOutbox makes the messages expire that are about to be sent to a consumer although
-// their own time to live has ended. That is in a header, so it is known only once the
-// message has been read.
+// they are too old.
 func (c *Delivery) expireInOutbox(now step.Time, cn *Consumer) {
 	for i := 0; i < len(cn.outbox) && cn.outbox[i].body != nil; {
 		it := cn.outbox[i]
-		if !c.outlived(now, it, state.TimeToLive(it.body, it.sum)) {
+		cause, exceeded := c.exceededInOutbox(now, it)
+		if !exceeded {
 			i++
 			continue
 		}
 		c.undeliver(it)
-		c.expire(now, it, tally.TTL)
+		c.expire(now, it, cause)
 		c.mayContinue(it.ch, minBatch) // suspends the channel if the step's budget is used up
 	}
+}
+
+// exceededInOutbox returns the limit because of which a message that has been read must not be sent,
+// if there is one. The message may have reached a limit of its topic during the read. Its own time
+// to live is in a header, and so was unknown before.
+func (c *Delivery) exceededInOutbox(now step.Time, it *item) (cause tally.Cause, exceeded bool) {
+	ch := it.ch
+	if c.outlived(now, it, state.TimeToLive(it.body, it.sum)) {
+		return tally.TTL, true
+	}
+	if ch.part.Retention == (state.Retention{}) {
+		return 0, false
+	}
+	m := it.message()
+	m.LogTime = it.logTime // the index page may have left memory
+	return exceededLimit(ch.part, m, ch.State.ReplayedAt(it.offset), c.clock(ch).At(now), 0)
 }
 
 // outlived reports whether a message's own time to live, which is 0 if it has none, has ended.

@@ -269,6 +269,15 @@ func (c *Delivery) TakeBackUnsent(cn *Consumer, allowed int64) {
 	}
 }
 
+// takeBackAllUnsent requeues the messages that wait for a read from the journal. It is called when
+// the rules change under which they were assigned to the channel's consumers.
+func (c *Delivery) takeBackAllUnsent(ch *Channel) {
+	c.Work.Add(len(ch.consumers))
+	for _, cn := range ch.consumers {
+		c.TakeBackUnsent(cn, 0)
+	}
+}
+
 // requeueInPlace requeues an in-flight message whose consumer has gone or wants no messages. The message
 // keeps its eligibility time, so it precedes messages that became eligible later.
 func (c *Delivery) requeueInPlace(it *item) {

@@ -172,6 +172,15 @@ func (c *Delivery) switchOrder(ch *Channel, ordered bool) {
 	c.planRebalance(ch, c.Now.Mono+rebalanceDelay)
 }
 
+// endOrder stops the enforcement of order, if the partition has it. The consumers that were no
+// owners return to the round-robin queue, because the channel may not be ordered any more when Run
+// next visits it.
+func (c *Delivery) endOrder(ch *Channel) {
+	if ch.order.active {
+		c.switchOrder(ch, false)
+	}
+}
+
 // forgetOrder discards a channel's ordering state. Run rebuilds it if it is still needed.
 func (c *Delivery) forgetOrder(ch *Channel) {
 	c.Deadlines.Cancel(&ch.order.timer)

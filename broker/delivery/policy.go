@@ -28,7 +28,11 @@ func (c *Delivery) SettingApplied(e state.Setting) {
 	if ch == nil || e.Name != policy.Name {
 		return
 	}
+	before := ch.Policy
 	ch.loadPolicy()
+	if ch.Policy != before {
+		c.takeBackAllUnsent(ch)
+	}
 	ch.deaths = nil
 	c.Wake(ch)
 	if ch.leads && ch.Policy.DeadLetterTopic != "" && c.deadLetterTarget(ch) == nil {

@@ -21,12 +21,8 @@ const (
 func (l *leader) assigned(now int64, x *record, f *step.Fact) {
 	l.enter(x, assigned, waiting)
 	l.checkDue(now, x, f)
-	switch limit := exceeded(l.partition, x.message, l.channel.ReplayedAt(x.offset), f.Clock); {
-	case l.channel.Paused:
-		l.blame(invariant.StaysPaused, x.offset, "is delivered although the channel is paused")
-	case limit != "":
-		l.blame(invariant.RemovalReason, x.offset, "is delivered although it exceeds %s", limit)
-	case x.scheduled && l.mustDie(x) && l.policySince < x.eligible.clock:
+	l.checkDeliverable(x, f)
+	if x.scheduled && l.mustDie(x) && l.policySince < x.eligible.clock {
 		l.blame(invariant.Failures, x.offset, "is delivered again after %d failures, although it must become a dead letter", x.failures)
 	}
 	surely, perhaps := l.atRetryLimit()
@@ -42,6 +38,17 @@ func (l *leader) assigned(now int64, x *record, f *step.Fact) {
 	l.tracker.served, l.stall = l.tracker.served+1, stall{}
 	l.lend(x, f)
 	x.attempts, x.alone, x.excused = uint16(min(int(x.attempts)+1, math.MaxUint16)), x.suspect, false
+}
+
+// checkDeliverable checks the rules that must hold both when a message gets its consumer and when it
+// is sent, which may be a read from the disk later.
+func (l *leader) checkDeliverable(x *record, f *step.Fact) {
+	if l.channel.Paused {
+		l.blame(invariant.StaysPaused, x.offset, "is delivered although the channel is paused")
+	}
+	if limit := exceeded(l.partition, x.message, l.channel.ReplayedAt(x.offset), f.Clock); limit != "" {
+		l.blame(invariant.RemovalReason, x.offset, "is delivered although it exceeds %s", limit)
+	}
 }
 
 func (l *leader) checkDue(now int64, x *record, f *step.Fact) {

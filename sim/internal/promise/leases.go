@@ -12,6 +12,7 @@ type lease struct {
 	holder         step.FactConsumer
 	hasHolder      bool  // the holder may still finish the message
 	adopted        bool  // it began under another leader or session
+	inOrder        bool  // it began while the channel was ordered
 	started, until int64 // monotonic times; meaningless if the holder is relayed
 
 	// After a timeout that was a failure, the connection may finish the message until it is sent again.
@@ -34,6 +35,7 @@ func (x *record) accepts(c step.FactConsumer, action step.Action) bool {
 
 func (l *leader) lend(x *record, f *step.Fact) {
 	x.holder, x.hasHolder, x.scheduled, x.adopted = f.Consumer, true, false, f.Kind == step.FactAdopted
+	x.inOrder = l.policy.Ordered
 	l.watermark = max(l.watermark, x.offset+1)
 }
 
@@ -42,6 +44,10 @@ func (l *leader) sent(x *record, f *step.Fact) {
 	x.started, x.until = f.Mono, later(f.Mono, f.Timeout)
 	if f.Attempts != x.attempts {
 		l.blame(invariant.Attempts, x.offset, "is delivered as attempt %d, although this is its delivery number %d", f.Attempts, x.attempts)
+	}
+	l.checkDeliverable(x, f)
+	if l.policy.Ordered && !x.inOrder {
+		l.blame(invariant.InTurn, x.offset, "is delivered on an ordered channel, although it got its consumer before the channel became ordered")
 	}
 	if l.outlived(x.message, f.Clock) {
 		l.blame(invariant.RemovalReason, x.offset, "is delivered although its own time to live has ended")

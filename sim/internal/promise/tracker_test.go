@@ -207,3 +207,20 @@ func TestStoppingBrokerIsExcusedOnlyFromRemovals(t *testing.T) {
 		{"a stopping broker lets a lease run on", invariant.Leases, func(c *cluster) { c.stopping = true; c.wait(11_000*ms, true) }},
 	})
 }
+
+func TestRulesHoldWhenAMessageIsSent(t *testing.T) {
+	during := func(change func(c *cluster)) func(c *cluster) {
+		return func(c *cluster) {
+			c.publish(0)
+			c.report(step.Fact{Kind: step.FactAssigned, Offset: 1, Client: "a"})
+			change(c)
+			c.report(step.Fact{Kind: step.FactSent, Offset: 1, Attempts: 1})
+		}
+	}
+	check(t, []story{
+		{"a slow read", "", during(func(c *cluster) { c.now += 1000 * ms })},
+		{"a pause", invariant.StaysPaused, during(func(c *cluster) { c.control(state.ControlPause, 1) })},
+		{"a time to live", invariant.RemovalReason, during(func(c *cluster) { c.limit(state.Retention{TTL: ms}) })},
+		{"a switch to order", invariant.InTurn, during(func(c *cluster) { c.setPolicy(9, true) })},
+	})
+}
