@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"strconv"
@@ -147,11 +148,21 @@ func (b *broker) compareRecoveries(image, whole *core.Core, files []disk.Kept) *
 		return nil
 	}
 	for group := range groupsOf(whole) {
-		if group >= groupsOf(image) || image.View(group) != whole.View(group) || image.State(group, read) != whole.State(group, read) {
+		if group >= groupsOf(image) || image.View(group) != whole.View(group) || !sameState(image, whole, group, whole.View(group).Whole, read) {
 			return &invariant.Breach{Name: invariant.Restart, Detail: fmt.Sprintf("%s, group %d: normal recovery gives a different state than replaying the whole journal", b.name, group)}
 		}
 	}
 	return nil
+}
+
+// sameState reports whether two recoveries agree on a group. Shortly after a snapshot, the group is not
+// whole: entries that are still to be applied finish some messages, and either recovery may lack those.
+// The messages are then left out of the comparison.
+func sameState(a, b *core.Core, group uint32, isWhole bool, read index.Reader) bool {
+	if isWhole || group == 0 {
+		return a.State(group, read) == b.State(group, read)
+	}
+	return bytes.Equal(a.Group(group).Checkpoint(), b.Group(group).Checkpoint())
 }
 
 type reads = func(file uint64, size int64) ([]byte, error)
