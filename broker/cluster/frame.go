@@ -143,7 +143,7 @@ func (p *Peers) Flush(begun bool, fx *step.Effects) {
 			delete(p.introduceTo, to)
 		}
 		for items := p.out[to]; len(items) > 0; {
-			n := cutItems(items, cmp.Or(p.Config.Thresholds.FrameBytes, frameBytes))
+			n := cutItems(items, p.frameLimit())
 			p.Config.Guards.AddIf(guard.FrameBytes, n < len(items))
 			from := len(fx.Frames)
 			fx.Frames = Frame{
@@ -170,8 +170,19 @@ func (p *Peers) Flush(begun bool, fx *step.Effects) {
 const maxRetainedItemBytes, retainedTicks = 640 << 10, 8
 
 // frameBytes is the maximum total size of the items in one frame, unless a single item is
-// larger. The receiver hears nothing from this node until a frame is complete, even on a slow link.
-const frameBytes = 256 << 10
+// larger.
+const frameBytes = 4 << 20
+
+// slowFrameBytes replaces frameBytes while commits are slow. The receiver hears nothing from this node until
+// a frame is complete, which can cause an election on a slow link. On a fast one, small frames cost CPU time.
+const slowFrameBytes = 256 << 10
+
+func (p *Peers) frameLimit() int {
+	if p.SlowCommits {
+		return cmp.Or(p.Config.Thresholds.FrameBytes, slowFrameBytes)
+	}
+	return cmp.Or(p.Config.Thresholds.FrameBytes, frameBytes)
+}
 
 // cutItems returns how many leading bytes of the encoded items fit in the next frame.
 func cutItems(items []byte, limit int) (n int) {

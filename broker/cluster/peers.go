@@ -38,6 +38,8 @@ type Peers struct {
 	Behind bool            // This node is behind in some group. The consensus layer keeps it current.
 	behind map[uint64]bool // The same for each other node, according to its last frame.
 
+	SlowCommits bool // This node's proposals have been slow in some group. The consensus layer keeps it current.
+
 	sentLargeAt uint64 // Tick at which Flush last needed a large buffer.
 }
 

@@ -93,6 +93,7 @@ func (t tickTimer) Expire(now step.Time, fx *step.Effects) {
 	}
 	c.RetryHeld(now, fx)
 	c.watchOwnLag()
+	c.peers.SlowCommits = slices.ContainsFunc(c.Replicas, func(s *Replica) bool { return s.flow.IsSlow() })
 	for _, s := range c.Replicas {
 		if s.Group == nil {
 			continue

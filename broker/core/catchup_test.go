@@ -253,7 +253,7 @@ func TestCatchesUpWithALeaderThatStartsAgain(t *testing.T) {
 // frames, without splitting any message.
 func TestMuchIsSentInSeveralFrames(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
-	core, sizes := c.nodes[1].core, []int{10, (256 << 10) / 2, (256 << 10) / 2, 2 * (256 << 10), 0, 10}
+	core, sizes := c.nodes[1].core, []int{10, (4 << 20) / 2, (4 << 20) / 2, 2 * (4 << 20), 0, 10}
 	for _, n := range sizes {
 		core.peers.Send(2, cluster.Forward, make([]byte, n))
 	}

@@ -43,6 +43,9 @@ func (f *Flow) NoteApplied(p *Proposal, now int64) {
 // Window returns how many bytes of proposals may be submitted and not yet applied.
 func (f *Flow) Window() int64 { return spareWindow + f.rated }
 
+// IsSlow reports whether the last applied proposal took longer than maxSurge.
+func (f *Flow) IsSlow() bool { return f.latest > maxSurge }
+
 // Latency returns the time that a proposal is expected to take from its submission, in ns. It is the
 // shorter of two consecutive round trips, because one stall says nothing about the next proposal.
 func (f *Flow) Latency() int64 { return min(f.latest, f.previous) }
