@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"runtime"
 
+	"pestle/history/stream"
 	"pestle/reports/sdk"
 )
 
@@ -26,8 +27,8 @@ type Command struct {
 func Commands() []Command {
 	return []Command{
 		{"first_topic", "Create the topic and its channels", (*commandEnv).makeTopic},
-		{"parallel_driver_produce", "Publish messages for a few seconds", (*commandEnv).produce},
-		{"parallel_driver_consume", "Consume messages for a few seconds", (*commandEnv).consume},
+		{"parallel_driver_produce", "Publish messages for a few seconds", watching((*commandEnv).produce)},
+		{"parallel_driver_consume", "Consume messages for a few seconds", watching((*commandEnv).consume)},
 		{"anytime_health", "Check that each broker's /stats response is consistent", (*commandEnv).health},
 		{"eventually_drained", "After faults have stopped, drain all channels and check the history", (*commandEnv).conclude},
 		{"finally_verdict", "Drain the channels and check the history after the drivers finish", (*commandEnv).conclude},
@@ -46,7 +47,7 @@ func (c Command) Run(ctx context.Context, s Settings) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, g.assertions.Close()) }()
+	defer func() { err = errors.Join(err, g.close()) }()
 	if err := c.work(g, ctx); err != nil {
 		return fmt.Errorf("%s: %w", c.Name, err)
 	}
@@ -57,6 +58,14 @@ func (c Command) Run(ctx context.Context, s Settings) (err error) {
 type commandEnv struct {
 	Settings
 	assertions *sdk.Log
+	sightings  *stream.Writer // nil until a broker has answered; see noteInstances
+}
+
+func (g *commandEnv) close() error {
+	if g.sightings == nil {
+		return g.assertions.Close()
+	}
+	return errors.Join(g.assertions.Close(), g.sightings.Close())
 }
 
 // open creates the shared directories and the command's assertion log.

@@ -18,6 +18,9 @@ import (
 // finally_ commands both call it, because Antithesis runs only one of them in a test
 // timeline.
 func (g *commandEnv) conclude(ctx context.Context) error {
+	if err := g.noteInstances(ctx); err != nil {
+		return err
+	}
 	done, err := g.drain(ctx)
 	if err != nil {
 		return err
@@ -84,6 +87,15 @@ func (g *commandEnv) assert(v checker.Verdict) error {
 	return errors.Join(errs...)
 }
 
+// hazardScope says why the template tests no hazard. Even a restart that it sees may have been graceful.
+func (g *commandEnv) hazardScope() checker.HazardScope {
+	scope := checker.HazardScope{Nodes: len(g.TCP), Limits: map[string]string{}}
+	for _, hazard := range checker.Hazards() {
+		scope.Limits[hazard.Name] = "Antithesis does not report its faults."
+	}
+	return scope
+}
+
 // config returns the checker's configuration. Antithesis does not reveal its faults, so
 // liveness is not checked, and a property that can pass only after a known fault stays
 // inconclusive. The checked properties must hold under any fault except clock faults.
@@ -95,7 +107,7 @@ func (g *commandEnv) config() (checker.Config, error) {
 	const unseen = "progress cannot be checked: that needs a period without faults, and Antithesis does not report when it injects them"
 	c := checker.Config{
 		Order: checker.OrderPartition, MaxTries: workload().Tries, MsgTimeout: int64(msgTimeout),
-		Ready: map[string]int{}, HiddenFaults: true,
+		Ready: map[string]int{}, HiddenFaults: true, ForeignFaults: true, Hazards: g.hazardScope(),
 		Unpromised: map[string]string{
 			checker.ProducerProgress: unseen, checker.ConsumerProgress: unseen,
 			checker.AttemptsTruthful: "delivery counts cannot be checked: Antithesis does not report its faults, so any delivery may have been lost in transit",

@@ -15,11 +15,11 @@ import (
 	"pestle/history"
 	"pestle/history/stream"
 	"pestle/internal/format"
+	"pestle/internal/gap"
 	"pestle/internal/rundir"
 	"pestle/internal/worlds"
 	"pestle/reports"
 	"pestle/reports/page"
-	machine "pestle/run"
 	"pestle/scenarios"
 )
 
@@ -100,7 +100,7 @@ func checkRun(path string) (Inspection, error) {
 // requireAllStreams returns an error if a finished run lacks the history file of any
 // process. Checking an incomplete history would blame the target for the missing events.
 func requireAllStreams(dir string, plan scenarios.Plan, run reports.Run) error {
-	early := slices.ContainsFunc(run.LeftOut, func(why string) bool { return strings.HasPrefix(why, machine.EndedEarly) })
+	early := len(run.LeftOut) > 0 && endedEarly(dir)
 	if !run.Partial && !early && run.HarnessError == "" {
 		for _, name := range scenarios.Streams(plan) {
 			path := rundir.History(dir, name)
@@ -110,6 +110,21 @@ func requireAllStreams(dir string, plan scenarios.Plan, run reports.Run) error {
 		}
 	}
 	return nil
+}
+
+// endedEarly reports whether the harness ended a run before its last phase, in which case some
+// processes may never have started.
+func endedEarly(dir string) bool {
+	saved, err := stream.OpenFile(rundir.History(dir, scenarios.Harness))
+	if err != nil {
+		return false
+	}
+	verified := false
+	err = saved.Walk(func(e *history.Event) error {
+		verified = verified || e.Ev == history.Phase && e.What == history.PhaseVerify
+		return nil
+	})
+	return err == nil && !verified
 }
 
 // loadRun reads a run's metadata from verdict.json. If the run never started because the
@@ -143,6 +158,7 @@ func loadRun(dir string, plan scenarios.Plan) (run reports.Run, untested string,
 	run.World, run.Noise, run.TraceHash = old.World, old.Noise, old.TraceHash
 	run.Environment, run.Partial, run.HarnessError = old.Environment, old.Partial, old.HarnessError
 	run.LeftOut, run.Timeline, run.Client = old.LeftOut, old.Timeline, old.Client
+	run.Skipped = gap.Of(old.NotTested, gap.Unavailable, gap.NotReached)
 	if run.VM = old.VM; run.VM != nil {
 		run.VM.Origin = old.Origin
 	}
@@ -239,6 +255,9 @@ func (g *configInference) observe(e *history.Event) {
 	case e.Ev == history.Note && history.IsSideNote(e.What): // a side topic's channels are not the main workload's
 	case e.Ev == history.Fault && e.Edge == history.EdgeEffective:
 		c.FaultKinds = with(c.FaultKinds, e.What)
+		if hit, _ := faults.RoleOf(e.Target); hit == faults.Broker && checker.IsCrash(e.What) {
+			c.PlansCrash = true
+		}
 	case e.What == history.NoteStarted && role == faults.Consumer:
 		if _, known := g.firstStart[e.Src]; !known {
 			g.firstStart[e.Src] = g.creationTime(e.T)

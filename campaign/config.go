@@ -89,7 +89,11 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 		WarmUpFloor: plan.Phases.WarmUpAcks,
 		Ready:       map[string]int{},
 		Unpromised:  map[string]string{},
+		Hazards:     plan.HazardScope(world),
 	}
+	onBrokers := slices.DeleteFunc(slices.Clone(plan.Faults), func(f faults.Fault) bool { return !f.OnBroker() })
+	c.BrokerFaultKinds = faultKinds(onBrokers)
+	c.PlansCrash = slices.ContainsFunc(onBrokers, func(f faults.Fault) bool { return checker.IsCrash(string(f.Kind)) })
 	c.ProvePromises = plan.Standard != nil && plan.Standard.Edition >= 2 // stored runs keep their verdicts
 	if system, err := catalog.Open(plan.Target); err == nil {            // always succeeds for a parsed plan
 		promises := system.Promises()

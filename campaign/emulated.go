@@ -14,7 +14,7 @@ import (
 // checking is much faster on the host.
 func runEmulated(ctx context.Context, plan scenarios.Plan, o Options, check *checker.Checker) (worldResult, error) {
 	r, err := vm.Run(ctx, vm.Options{Plan: plan, Noise: o.Noise, Dir: o.Dir, Program: o.Program, Progress: o.Progress, Replay: o.Replay})
-	how := worldResult{target: r.TargetVersion, faults: r.Faults, leftOut: r.LeftOut, interrupted: r.Interrupted}
+	how := resultOf(r.Outcome)
 	if r.ImageHash != "" {
 		how.vm = &reports.VM{
 			QEMU: r.Image.QEMU.Version, QEMUHash: r.Image.QEMU.Hash, Kernel: r.Image.Kernel.Version, KernelHash: r.Image.Kernel.Hash,

@@ -40,6 +40,7 @@ func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *repor
 	if run.HarnessError == "" {
 		run.Warnings = slices.Concat(run.Warnings, run.Application.ToleratedWarnings(verdict), run.Application.Warnings())
 		run.Warnings = append(run.Warnings, unusedBroker(plan, run.Application)...)
+		run.Warnings = append(run.Warnings, reports.Hazards(verdict.Hazards).Warnings(plan.Phases.Recovery)...)
 	}
 	about := evidence.Run{Dir: dir, Origin: tally.Origin, End: tally.Origin, Restarts: map[string][]int64{}}
 	if system, err := catalog.Open(plan.Target); err == nil { // otherwise the general patterns apply

@@ -8,6 +8,7 @@ import (
 
 	"pestle/checker"
 	"pestle/internal/filepoint"
+	"pestle/internal/gap"
 	"pestle/run/process"
 	"pestle/scenarios"
 	"pestle/systems"
@@ -26,7 +27,7 @@ func runFileTrial(ctx context.Context, plan scenarios.Plan, o Options, check *ch
 	}
 	for try := 1; ; try++ {
 		outcome, err := process.RunFileTrial(ctx, o.Program, plan, dir, o.Progress)
-		missed := err == nil && !outcome.Interrupted && slices.Contains(outcome.LeftOut, filepoint.NotReached)
+		missed := err == nil && !outcome.Interrupted && len(gap.Of(outcome.Gaps, gap.NotReached)) > 0
 		if !missed || try == triesPerPoint || !passes(dir, plan) {
 			return resultOf(outcome), errors.Join(err, checkSaved(dir, check))
 		}

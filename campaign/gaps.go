@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"pestle/checker"
+	"pestle/internal/gap"
 	"pestle/reports/subject"
 	"pestle/scenarios"
 )
@@ -15,7 +16,7 @@ func LikelyGaps(plan scenarios.Plan, world string) (gaps []subject.Gap) {
 	needs := func(add, why string, slugs ...string) {
 		for _, slug := range slugs {
 			if _, unpromised := c.Unpromised[slug]; slices.Contains(c.Required, slug) && !unpromised {
-				gaps = append(gaps, subject.Gap{Name: slug, Reason: why, Switch: add})
+				gaps = append(gaps, gap.New(gap.Omitted, slug, why).WithSwitch(add))
 			}
 		}
 	}
@@ -24,7 +25,7 @@ func LikelyGaps(plan scenarios.Plan, world string) (gaps []subject.Gap) {
 		if t := plan.Target.Settings["transactions"]; t != "" && t != "no" { // aborted transactions put messages at risk
 			slugs = slices.Delete(slugs, 1, 2)
 		}
-		needs(someFaults(plan.Target), "The plan has no faults, and this property needs evidence from a period with faults.", slugs...)
+		needs(someFaults(plan), "The plan has no faults, and this property needs evidence from a period with faults.", slugs...)
 		return gaps
 	}
 	alone := func(s checker.Stream) bool { return len(s.Consumers) == 1 }
@@ -36,13 +37,12 @@ func LikelyGaps(plan scenarios.Plan, world string) (gaps []subject.Gap) {
 
 // someFaults returns a YAML line to suggest for the scenario, with faults that the system
 // under test supports.
-func someFaults(t scenarios.Target) string {
-	const byProxy = "faults: [{kind: silence, target: broker, times: 3, for: 1500ms}]"
+func someFaults(plan scenarios.Plan) string {
 	switch {
-	case t.Address != "":
-		return byProxy + ", and list the broker under target.running instead of target.address"
-	case t.Existing(): // the user may have given no command to kill a broker of an already running cluster
-		return byProxy
+	case plan.Target.Address != "":
+		return "faults: hazards, and list the broker under target.running instead of target.address"
+	case plan.Workload.Application != nil && plan.Workload.Application.Builtin == "":
+		return "faults: standard"
 	}
-	return "faults: [{kind: kill, target: broker, times: 3, for: 500ms}]"
+	return "faults: hazards"
 }

@@ -20,6 +20,7 @@ import (
 	"pestle/internal/worlds"
 	"pestle/reports"
 	"pestle/reports/sdk"
+	"pestle/reports/subject"
 	"pestle/run/driver"
 	"pestle/scenarios"
 	"pestle/sim"
@@ -50,6 +51,9 @@ type Options struct {
 	Progress func(driver.Progress)
 	Line     func(string) // receives progress messages during slow Docker steps; may be nil
 
+	// Gaps holds what the scenario leaves out of every plan, for the verdict; see scenarios.Scenario.Gaps.
+	Gaps []subject.Gap
+
 	Until sim.Limit    // where to stop the simulation; zero runs it to the end
 	Log   func(string) // receives each event of the simulation trace as text; may be nil
 
@@ -77,7 +81,7 @@ type Result struct {
 type worldResult struct {
 	target      string // version of the system under test
 	faults      []faults.Entry
-	leftOut     []string // one clause per reason why planned faults were not injected
+	skipped     []subject.Gap // the parts of the plan that the run could not carry out
 	interrupted bool
 	traceHash   string // hash of the trace; simulation only
 	vm          *reports.VM
@@ -140,7 +144,8 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 	run.Warnings = detourWarnings(o.detour)
 	run.Elapsed = int64(time.Since(began))
 	run.Environment = environment(how.target)
-	run.Partial, run.LeftOut, run.FaultLog, run.TraceHash = how.interrupted, how.leftOut, how.faults, how.traceHash
+	run.Partial, run.FaultLog, run.TraceHash = how.interrupted, how.faults, how.traceHash
+	run.SetSkipped(how.skipped)
 	run.VM = how.vm
 	run.Faults = reports.NewFaultSummary(plan.Faults, how.faults, check.ContradictedFaults())
 	return conclude(o, run, plan, trustedVerdict(run, check.Verdict()), err)

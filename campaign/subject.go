@@ -14,6 +14,7 @@ import (
 	"pestle/checker"
 	"pestle/compose"
 	"pestle/faults"
+	"pestle/internal/gap"
 	"pestle/internal/worlds"
 	"pestle/reports"
 	"pestle/reports/subject"
@@ -67,6 +68,7 @@ func subjectOfRun(ctx context.Context, plan scenarios.Plan, o Options) (tested *
 	_ = compose.PullImages(ctx, plan, o.Line) // the run tries again, and reports the error
 	s, shared := subjectOf(plan, o.World, nil)
 	s.Label = o.Subject
+	s.AddGaps(o.Gaps...)
 	return &s, observePrograms(&s, plan, o, shared)
 }
 
@@ -97,21 +99,19 @@ func settingsOf(t scenarios.Target) (list []string) {
 
 // PlannedGaps returns what a plan leaves out of its scenario.
 func PlannedGaps(plan scenarios.Plan) (gaps []subject.Gap) {
-	const powerLoss = string(faults.PowerLoss)
 	for _, o := range plan.Omissions {
-		g := subject.Gap{Name: o.Name, Reason: o.Reason, Switch: o.Switch}
-		// An entry of the scenario's omits has keys that restore it.
-		if g.Replaced = o.Name == powerLoss && o.Restores == nil; g.Replaced && len(plan.Target.Running) == 0 {
+		g := o.Gap()
+		if g.Replaced && len(plan.Target.Running) == 0 {
 			g.Switch = "run as root with --world process (in a container, with --privileged), or use --world vm, which needs no root"
 		}
 		gaps = append(gaps, g)
 	}
 	kills := slices.ContainsFunc(plan.Faults, func(f faults.Fault) bool { return f.Kind == faults.Kill })
 	if r, unsynced := plan.Target.CannotSync(); unsynced && kills {
-		gaps = append(gaps, subject.Gap{Name: powerLoss, Replaced: true, Reason: "Kills take the place of any power loss: " + r.Why + ".", Switch: "use a newer target.version"})
+		gaps = append(gaps, gap.New(gap.Replaced, string(faults.PowerLoss), "Kills take the place of any power loss: "+r.Why+".").WithSwitch("use a newer target.version"))
 	}
 	if len(plan.Omitted) > 0 {
-		gaps = append(gaps, subject.Gap{Name: "unsupported", Reason: "This world or client cannot provide: " + strings.Join(plan.Omitted, ", ") + "."})
+		gaps = append(gaps, gap.New(gap.Unsupported, "unsupported", "This world or client cannot provide: "+strings.Join(plan.Omitted, ", ")+"."))
 	}
 	return gaps
 }

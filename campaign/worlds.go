@@ -8,6 +8,7 @@ import (
 	"pestle/checker"
 	"pestle/compose"
 	"pestle/history/stream"
+	"pestle/internal/gap"
 	"pestle/internal/platform"
 	"pestle/internal/worlds"
 	"pestle/run/driver"
@@ -44,10 +45,11 @@ func runHosted(ctx context.Context, host driver.Host, unskipped string, plan sce
 }
 
 func resultOf(outcome driver.Outcome) worldResult {
-	return worldResult{
-		target: outcome.TargetVersion, faults: outcome.Faults,
-		leftOut: outcome.LeftOut, interrupted: outcome.Interrupted,
+	how := worldResult{target: outcome.TargetVersion, faults: outcome.Faults, skipped: outcome.Gaps, interrupted: outcome.Interrupted}
+	if how.skipped == nil {
+		how.skipped = gap.Skips(outcome.LeftOut)
 	}
+	return how
 }
 
 // runInDocker runs the plan in containers. If it can, it puts the harness into one too, and checks

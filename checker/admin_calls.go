@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/gap"
 )
 
 // AdminCalls is the name (slug) of the property admin-calls.
@@ -66,7 +68,7 @@ type adminCalls struct {
 	reduced bool       // The workload's topic has too few replicas to stay available.
 
 	succeeded, refused, caughtUp, read int64
-	failedCommands                     []string
+	failedCommands                     []gap.Gap
 }
 
 // adminCall is a call that has no outcome yet.
@@ -169,7 +171,8 @@ func (c *Checker) adminNote(e *history.Event) error {
 		p.checkFound(e)
 	case history.NoteCommandFailed:
 		if len(p.failedCommands) < maxLost {
-			p.failedCommands = append(p.failedCommands, fmt.Sprintf("the command of fault %d did not work: %s", e.Ref, e.Text))
+			reason := fmt.Sprintf("the command of fault %d did not work: %s", e.Ref, e.Text)
+			p.failedCommands = append(p.failedCommands, gap.New(gap.CommandFailed, string(faults.Command), reason))
 		}
 	case history.NoteTakenDown:
 		broker := c.brokers.of(e.Target)

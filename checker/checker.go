@@ -32,9 +32,11 @@ package checker
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"pestle/history"
+	"pestle/internal/gap"
 )
 
 // Checker checks one history. Create it with New.
@@ -84,6 +86,7 @@ type Checker struct {
 	confirmed   confirmedFinish
 	claims      claims
 	fileFault   fileFault
+	hazards     hazards
 }
 
 // New returns a checker for a run of the plan that cfg describes.
@@ -92,7 +95,8 @@ func New(cfg Config) *Checker {
 	c.run = newRun(&c.cfg)
 	c.early.byID = make(map[string][]int)
 	c.phantoms.early = &c.early
-	c.loss = noDataLoss{drain: &c.drain, recoveries: &c.recoveries, ordering: &c.ordering, during: make([]int64, len(c.faults.kinds))}
+	c.hazards = newHazards(c.run)
+	c.loss = noDataLoss{outages: &c.hazards.outages, drain: &c.drain, recoveries: &c.recoveries, ordering: &c.ordering, during: make([]int64, len(c.faults.kinds))}
 	c.producing.each = make([]windowSends, len(c.producers))
 	c.consuming.each = make([]windowStream, len(c.streams))
 	c.drain = drain{emptied: make([]bool, len(c.streams)), left: make([]string, len(c.streams)), work: make([]int64, len(c.streams))}
@@ -191,6 +195,7 @@ func (c *Checker) checkEvent(e *history.Event) error {
 		if err := c.adminNote(e); err != nil {
 			return err
 		}
+		c.hazards.note(e)
 		return c.note(e)
 	}
 	return fmt.Errorf("unknown event type")
@@ -209,7 +214,9 @@ func (c *Checker) Verdict() Verdict {
 	}
 	v.Classes = c.application.classResults(anomalies)
 	v.Tolerated = tolerated(anomalies)
-	problems := c.runWideProblems()
+	v.Gaps = slices.Concat(c.faults.kindsWithoutEffect(c.cfg.BrokerFaultKinds, c.now), c.calls.failedCommands)
+	problems := c.runWideProblems(v.Gaps)
+	c.addHazards(&v)
 	withoutGaps, _ := overall(&c.cfg, v.Properties, v.Claims, problems)
 	c.application.markGaps(&v, c.cfg.ProvePromises, withoutGaps == Fail)
 	v.Status, v.Reason = overall(&c.cfg, v.Properties, v.Claims, problems)
@@ -217,8 +224,24 @@ func (c *Checker) Verdict() Verdict {
 	return v
 }
 
-// runWideProblems returns the reasons, independent of any property, why the run cannot pass.
-func (c *Checker) runWideProblems() []string {
+// addHazards adds the hazards to a verdict that has its properties, and the gaps of the crashes that
+// keep no-data-loss from passing.
+func (c *Checker) addHazards(v *Verdict) {
+	stranded := false
+	for _, p := range v.Properties {
+		if p.Slug == NoDataLoss && p.Required && p.Status == Inconclusive {
+			v.Gaps = append(v.Gaps, c.hazards.outages.missingBacklogs()...)
+		}
+		if (p.Slug == NoDataLoss || p.Slug == Drain) && p.Status == Fail {
+			stranded = true
+		}
+	}
+	v.Hazards = c.hazards.result(c.loss.couldShowLoss(), stranded)
+}
+
+// runWideProblems returns the reasons, independent of any property, why the run cannot pass. They
+// include those of the given gaps.
+func (c *Checker) runWideProblems(gaps []gap.Gap) []string {
 	var list []string
 	if c.lostLines > 0 {
 		text := fmt.Sprintf("the history is missing %s: %s", count(c.lostLines, "line", "lines"), strings.Join(c.lost, ", "))
@@ -231,8 +254,7 @@ func (c *Checker) runWideProblems() []string {
 		list = append(list, fmt.Sprintf("the history's timestamps are inconsistent: %s came before the message was sent",
 			count(c.early.met, "delivery", "deliveries")))
 	}
-	list = append(list, c.faults.kindsWithoutEffect(c.now)...)
-	list = append(list, c.calls.failedCommands...)
+	list = append(list, gap.Reasons(gaps)...)
 	switch floor := c.cfg.WarmUpFloor; {
 	case floor == 0:
 	case !c.chaos:

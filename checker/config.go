@@ -72,6 +72,20 @@ type Config struct {
 	// without faults is no sign of a run without them.
 	HiddenFaults bool
 
+	// ForeignFaults says that another tool injects the faults and records none. no-data-loss then
+	// passes only if a broker was seen to restart over a backlog; see history.NoteInstance.
+	ForeignFaults bool
+
+	// BrokerFaultKinds lists those of FaultKinds that must take effect on a broker. A crash or a power
+	// loss among them must also meet a backlog.
+	BrokerFaultKinds []string
+	// PlansCrash says that the plan has a crash or a power loss of a broker, if only an optional one.
+	// If any takes effect, one must meet a backlog.
+	PlansCrash bool
+
+	// Hazards says which hazards the verdict lists.
+	Hazards HazardScope
+
 	// HiddenRetries says that a client library may repeat a send by itself. A send that is acked
 	// as a duplicate may then have stored a copy.
 	HiddenRetries bool

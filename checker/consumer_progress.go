@@ -90,12 +90,12 @@ type windowPartition struct {
 	lastOld    int64 // Time of the latest delivery of a message published before the fault-free window; 0 if there was none.
 	lastWaited int64 // When the channel's backlog from before the fault-free window was fully delivered.
 	last       int64 // Time of the latest delivery that made progress; initially the window's start.
-	gaps       [4]gap
+	gaps       [4]lull
 }
 
-// gap is the interval between two deliveries. A gap is a violation only if it lasts a
+// lull is the interval between two deliveries. A lull is a violation only if it lasts a
 // quarter of a fault-free period, so only the four longest gaps are kept.
-type gap struct{ from, to int64 }
+type lull struct{ from, to int64 }
 
 type lateArrival struct {
 	id        messageID
@@ -115,7 +115,7 @@ func (w *windowPartition) consumed(now int64, old, first bool) {
 	if old && first {
 		w.lastWaited = now
 	}
-	g := gap{w.last, now}
+	g := lull{w.last, now}
 	for i := range w.gaps {
 		if g.to-g.from > w.gaps[i].to-w.gaps[i].from {
 			g, w.gaps[i] = w.gaps[i], g
@@ -351,7 +351,7 @@ func (p *consumerProgress) closeBacklog(s *stream) bool {
 		outlasted = true
 		length := p.now - p.quiet.start
 		for q := int64(0); q < 4; q++ {
-			quarter := gap{p.quiet.start + length*q/4, p.quiet.start + length*(q+1)/4}
+			quarter := lull{p.quiet.start + length*q/4, p.quiet.start + length*(q+1)/4}
 			if p.passed(p.deliverBy(s, p.quiet.start), quarter.to+1) && quarter.to <= part.lastWaited && part.silentFor(quarter) {
 				d := deadline{from: quarter.from, allowed: length / 8, on: &p.onWorkload, ignores: slowStart} // Half of the quarter must be enough.
 				w.overdue = w.overdue || p.passed(d, quarter.to)
@@ -363,7 +363,7 @@ func (p *consumerProgress) closeBacklog(s *stream) bool {
 	return outlasted
 }
 
-func (w *windowPartition) silentFor(quarter gap) bool {
+func (w *windowPartition) silentFor(quarter lull) bool {
 	for _, g := range w.gaps {
 		if g.from <= quarter.from && quarter.to <= g.to {
 			return true
@@ -372,7 +372,7 @@ func (w *windowPartition) silentFor(quarter gap) bool {
 	return false
 }
 
-func (p *consumerProgress) stalled(s *stream, partition int, quarter gap) Violation {
+func (p *consumerProgress) stalled(s *stream, partition int, quarter lull) Violation {
 	return Violation{
 		Channel: s.channel, T: quarter.to,
 		Code: causeBacklogStalled,

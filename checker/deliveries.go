@@ -97,6 +97,7 @@ func (c *Checker) arrive(m *message, s *stream, by *consumer, e *history.Event) 
 		d := m.delivery(position, s.index)
 		c.guarantee.delivered(m, d, s, by, conn, e, !first)
 		if live {
+			c.hazards.delivered(m, d, by, conn)
 			c.ordering.checkRedelivery(m, d, s, by, conn, e)
 			c.attempts.consumed(m, d, s, conn, e)
 			c.notEarly.consumed(m, d, s, conn, e, first)
@@ -155,6 +156,10 @@ func (c *Checker) recordDelivery(m *message, d *delivery, by *consumer, broker i
 	d.late = broker != d.broker || int32(e.Attempts) < d.attempts
 	earlierDue := cmp.Or(d.due, c.leaseEnd(d.leased))
 	d.leased, d.rivalDue = came, 0
+	if e.Defer > 0 && !c.cfg.Exact { // The message timeout may have started as soon as the consumer asked for the message.
+		asked := max(sent, e.T-e.Defer)
+		d.leased = min(came, asked+transitAllowance(c.lease()))
+	}
 	if c.onPath(causesRedelivery, deliveryPath{by, broker, came - noticeLag}) != 0 { // A fault or lost connection may have delayed the delivery, so its message timeout may have started earlier.
 		d.leased = sent
 		if d.consumes > 1 && d.finished == 0 && broker != d.broker && int32(e.Attempts) <= d.attempts { // This broker may be a former leader that does not know of the earlier delivery.

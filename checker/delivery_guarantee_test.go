@@ -50,3 +50,28 @@ func TestIdempotentDeliveryAllowsOneCopyAndNeedsARecognizedRetry(t *testing.T) {
 		}
 	}
 }
+
+func TestALeaseMayStartWhenTheConsumerAsks(t *testing.T) {
+	const published script = `
+		0   h  phase boot
+		100 p1 attempt 1
+		200 p1 ack 1`
+	cfg := testConfig() // The message timeout is 5 s.
+	cfg.Exact = false
+	for _, test := range []struct {
+		name, first, second string
+		want                Status
+	}{
+		{"a slow answer", "+ 9000 o1 consume p1-1 @1 defer=4000", "+ 10100 o1 consume p1-1 @1 attempts=2", Pass},
+		{"a quick answer", "+ 9000 o1 consume p1-1 @1 defer=10", "+ 10100 o1 consume p1-1 @1 attempts=2", Fail},
+		{"too early even for the slow answer", "+ 9000 o1 consume p1-1 @1 defer=4000", "+ 9100 o1 consume p1-1 @1 attempts=2", Fail},
+		{"a request that waited for the message", "+ 4000 o1 consume p1-1 @1 defer=3990", "+ 4200 o1 consume p1-1 @1 attempts=2", Fail},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			v := verdictOf(t, cfg, published.edit(t, test.first, test.second, "+ 30000 h phase chaos").events(t))
+			if v.property(t, DeliveryGuarantee).Status != test.want {
+				t.Errorf("want %s\n%s", test.want, explain(v))
+			}
+		})
+	}
+}

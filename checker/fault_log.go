@@ -2,10 +2,12 @@ package checker
 
 import (
 	"fmt"
+	"slices"
 
 	"pestle/faults"
 	"pestle/history"
 	"pestle/history/queue"
+	"pestle/internal/gap"
 )
 
 // fault is an active fault that has taken effect.
@@ -15,6 +17,8 @@ type fault struct {
 	on                 []*scope
 	excuses            []*excuse // One for each scope.
 	began, ended       int64     // ended is 0 while the fault is active.
+	onBroker           bool      // It affects a broker, or a link to one.
+	noEffect           bool      // It has ended, and its target had kept working.
 	activity
 }
 
@@ -38,6 +42,7 @@ type faultLog struct {
 type faultKind struct {
 	name      string
 	effective int64
+	onBrokers int64 // Number of the effective faults that affected a broker, or a link to one.
 	active    int
 	lastEnded int64 // End time of the latest fault of this kind, plus 1; 0 if none.
 	acked     int64 // Number of messages acked before the latest fault of this kind started.
@@ -62,6 +67,13 @@ func (l *faultLog) kind(name string) *faultKind {
 	return &faultKind{}
 }
 
+func (k *faultKind) addEffective(f *fault, n int64) {
+	k.effective += n
+	if f.onBroker {
+		k.onBrokers += n
+	}
+}
+
 // activeSince reports whether a fault of this kind was active between since and now.
 func (k *faultKind) activeSince(since int64) bool { return k.active > 0 || k.lastEnded > since }
 
@@ -81,6 +93,7 @@ func (c *Checker) fault(e *history.Event) error {
 		onBrokers := c.faults.active - c.faults.onClients
 		for _, f := range list {
 			c.endFault(f)
+			c.hazards.faultEnded(f)
 		}
 		switch {
 		case len(list) == 0:
@@ -102,8 +115,10 @@ func (c *Checker) fault(e *history.Event) error {
 	}
 	f := &fault{kind: e.What, target: e.Target, peer: e.Peer, cause: causeOfFault(e.What), began: e.T}
 	f.on = c.affectedScopes(f)
+	f.onBroker = !c.isClient(f.target) || f.peer != "" && !c.isClient(f.peer)
 	c.faults.byRef[e.Ref] = append(list, f)
 	c.beginFault(f)
+	c.hazards.faultBegan(f, e.Text)
 	return nil
 }
 
@@ -201,7 +216,7 @@ func (c *Checker) beginFault(f *fault) {
 	l.lastEffective = f.began
 	l.recent = append(l.recent[max(0, len(l.recent)-keptFaults+1):], f)
 	kind := l.kind(f.kind)
-	kind.effective++
+	kind.addEffective(f, 1)
 	kind.active++
 	kind.acked = c.loss.acked
 	for _, s := range f.on {
@@ -255,6 +270,7 @@ func (c *Checker) endFault(f *fault) {
 	l, noEffect := &c.faults, f.contradicted(c.now)
 	l.active--
 	l.lastEnded, f.ended = c.now, c.now
+	f.noEffect = noEffect
 	for i, s := range f.on {
 		if noEffect {
 			f.excuses[i].withdraw()
@@ -269,7 +285,7 @@ func (c *Checker) endFault(f *fault) {
 	kind.active--
 	kind.lastEnded = c.now + 1
 	if noEffect {
-		kind.effective--
+		kind.addEffective(f, -1)
 		l.effective--
 	}
 	if c.isClient(f.target) || c.isClient(f.peer) {
@@ -315,22 +331,28 @@ func (f *fault) silences() bool {
 	return f.cause&gone != 0
 }
 
-// kindsWithoutEffect returns a message for each fault kind in the plan that never took effect.
-func (l *faultLog) kindsWithoutEffect(now int64) []string {
-	noEffect := make(map[string]int64)
-	//det:orderfree the faults are only counted
-	for _, list := range l.byRef {
-		for _, f := range list {
-			if f.contradicted(now) {
-				noEffect[f.kind]++
+// isVoid reports whether the history shows that the fault's target kept working.
+func (f *fault) isVoid(now int64) bool { return f.noEffect || f.ended == 0 && f.contradicted(now) }
+
+// kindsWithoutEffect returns a gap for each fault kind in the plan that never took effect. The kinds
+// in the first argument must have taken effect on a broker.
+func (l *faultLog) kindsWithoutEffect(onBrokers []string, now int64) (gaps []gap.Gap) {
+	for _, kind := range l.kinds {
+		//det:orderfree the faults are only counted
+		for _, list := range l.byRef {
+			for _, f := range list {
+				if f.kind == kind.name && f.contradicted(now) {
+					kind.addEffective(f, -1)
+				}
 			}
 		}
-	}
-	var names []string
-	for i := range l.kinds {
-		if l.kinds[i].effective == noEffect[l.kinds[i].name] {
-			names = append(names, "no "+l.kinds[i].name+" fault took effect")
+		reason := "no " + kind.name + " fault took effect"
+		switch {
+		case kind.effective == 0:
+			gaps = append(gaps, gap.New(gap.NoEffect, kind.name, reason))
+		case kind.onBrokers == 0 && slices.Contains(onBrokers, kind.name):
+			gaps = append(gaps, gap.New(gap.NoEffect, kind.name, reason+" on a broker"))
 		}
 	}
-	return names
+	return gaps
 }

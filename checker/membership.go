@@ -15,6 +15,7 @@ func (c *Checker) operation(e *history.Event) error {
 		c.faults.effective++
 		c.faults.lastEffective = e.T
 		kind.effective++
+		kind.onBrokers++
 		kind.active++
 		kind.acked = c.loss.acked
 		if c.faults.procedures[e.Ref] == nil {

@@ -147,6 +147,8 @@ type message struct {
 	awaitedSince        int64 // Start of the wait for an ack in the current fault-free window; 0 if no ack is due.
 	anyResponseSuffices bool  // The send started before the fault-free window, so even an error response counts as progress.
 
+	survived uint8 // A bit for each of crashKinds for which the message has been counted as evidence.
+
 	foundInReadBack bool // The message was found when reading the topic back after the drain.
 	keyForgotten    bool // The message is in run.forgottenKeys.
 	covered         bool // The message was already counted as evidence for the no-data-loss property.

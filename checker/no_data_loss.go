@@ -11,6 +11,7 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/gap"
 )
 
 // NoDataLoss is the name (slug) of the property no-data-loss.
@@ -33,7 +34,7 @@ func declareNoDataLoss() declaration {
 		Entry: Entry{
 			Slug: NoDataLoss, Class: Safety,
 			Statement:  "on every channel, each acked message is delivered until it is finished, or is still stored; a channel gets all of an atomic batch or none of it",
-			Needs:      "the run must fully drain every channel, have a fault that took effect or an aborted transaction, and have an acked message in flight or stored during each kind of fault in the plan",
+			Needs:      "the run must fully drain every channel, have a fault that took effect or an aborted transaction, and have an acked message in flight or stored during each kind of fault in the plan; a planned crash or power loss of a broker must meet a message that was acked before it, and that is delivered or read back after it",
 			Exemptions: "no fault justifies a lost message; a message may be missing only if an admin operation discarded it, if it expired under the topic's configured retention, or if its ephemeral channel had no consumer at the time",
 		},
 		causes: []Cause{
@@ -89,6 +90,7 @@ func declareNoDataLoss() declaration {
 type noDataLoss struct {
 	*run
 	findings
+	outages     *outages
 	drain       *drain
 	recoveries  *comesBack
 	ordering    *messageOrdering
@@ -291,6 +293,10 @@ func (p *noDataLoss) result() rawResult {
 		if !slices.ContainsFunc(p.topics, func(t *topic) bool { return !t.read }) {
 			during[i] = max(during[i], kind.acked) // A Kafka-style topic also retains consumed messages, so the fault put those at risk too.
 		}
+		if p.cfg.requiresBacklog(kind.name) {
+			exposure["acked-during-"+kind.name] = p.outages.survivorsOf(kind.name)
+			continue
+		}
 		exposure["acked-during-"+kind.name] = during[i]
 		// A call or a command may take only milliseconds, and its effects outlast it.
 		brief := faults.IsAdmin(faults.Kind(kind.name)) || faults.Kind(kind.name) == faults.Command
@@ -298,9 +304,16 @@ func (p *noDataLoss) result() rawResult {
 			missing = append(missing, fmt.Sprintf("no acked message was in flight or stored during any %s fault, so that fault was not tested", kind.name))
 		}
 	}
+	missing = append(missing, gap.Reasons(p.outages.missingBacklogs())...)
 	p.addVanished(&found)
 	found.excused[retentionLimit.first()] += expiredUnread
 	return rawResult{findings: found, checked: p.owed - found.excused.total(), exposure: exposure, missing: missing}
+}
+
+// couldShowLoss reports whether every channel was read far enough to miss a message.
+func (p *noDataLoss) couldShowLoss() bool {
+	unread := func(s *stream) bool { return s.topic.unread != "" || !p.proven(s) && !p.drain.mayMissLastMessages(s) }
+	return len(p.streams) > 0 && !slices.ContainsFunc(p.streams, unread)
 }
 
 // lost adds a violation to the list for each message that channel s has definitely lost. It

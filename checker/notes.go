@@ -272,6 +272,7 @@ func (c *Checker) recordStatusPoll(e *history.Event) error {
 			c.loss.stored++
 		}
 		m.arrivals[s.slot].stored = e.T
+		c.hazards.outages.readBack(m)
 	} else if _, topic := p.compactForm(counter); topic >= 0 {
 		p.compacted[counter/blockSize][counter%blockSize].inBatch = 0 // the checker's compact summary of a message cannot record that it is still stored
 	}

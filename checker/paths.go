@@ -79,10 +79,13 @@ func (r *run) leaseEnd(t int64) int64 { return r.earliestTimeout(t, r.lease()) }
 // With real processes, up to a quarter of the timeout is allowed for that difference.
 func (r *run) earliestTimeout(t, timeout int64) int64 {
 	if !r.cfg.Exact {
-		t -= min(noticeLag, timeout/4)
+		t -= transitAllowance(timeout)
 	}
 	return t + timeout*9/10
 }
+
+// transitAllowance returns the part of a timeout that may pass before a real consumer has the message.
+func transitAllowance(timeout int64) int64 { return min(noticeLag, timeout/4) }
 
 // lease returns the message timeout. If the plan has none, it returns one second, the
 // shortest timeout that systems support.

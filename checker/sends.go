@@ -46,6 +46,7 @@ func (c *Checker) attempt(e *history.Event) error {
 	p.openTries++
 	p.sentinel = 0 // A new send means that the producer's last message is not known yet.
 	c.producing.attempted(m)
+	c.hazards.failovers.attempted(p)
 	for _, consumed := range c.early.take(e.ID) {
 		s, by := c.streamNamed(consumed.Topic, consumed.Channel), c.consumerByName[consumed.Src]
 		c.checkConsume(m, s, by, &consumed, false)
@@ -159,6 +160,7 @@ func (c *Checker) recordOutcome(e *history.Event, how outcome) error {
 func (c *Checker) acked(m *message, t *try) {
 	m.acked++
 	m.ackedLast = c.now
+	c.hazards.failovers.acked()
 	if !c.chaos {
 		c.acksBeforeChaos++
 	}

@@ -91,8 +91,13 @@ func (c *Checker) recordReadBack(e *history.Event) {
 	}
 	c.loss.kept++
 	if _, topic := p.compactForm(counter); topic >= 0 {
-		p.compacted[counter/blockSize][counter%blockSize].kept = true
+		facts := &p.compacted[counter/blockSize][counter%blockSize]
+		if !facts.kept {
+			c.hazards.outages.readBackCompacted(*facts)
+		}
+		facts.kept = true
 	} else if m != nil {
+		c.hazards.outages.readBack(m)
 		m.foundInReadBack = true
 		for i := range m.arrivals {
 			m.arrivals[i].stored = e.T

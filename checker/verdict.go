@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"pestle/history"
+	"pestle/internal/gap"
 )
 
 // Status is the result of a whole run or of one property.
@@ -104,6 +105,9 @@ type Verdict struct {
 	Reason     string     `json:"reason,omitempty"` // why the run is inconclusive; for a failed run, only run-wide problems such as gaps in the history
 	Properties []Property `json:"properties"`       // in catalog order
 	Claims     []Claim    `json:"claims"`
+
+	Hazards []Hazard  `json:"hazards,omitzero"`     // the hazards that apply, in catalog order; empty for an application
+	Gaps    []gap.Gap `json:"not_tested,omitempty"` // the faults whose lack of effect or evidence keeps the run from passing
 
 	Classes   []ClassResult `json:"classes,omitempty"`   // what an application has survived of each class of faults
 	Tolerated []Tolerated   `json:"tolerated,omitempty"` // what went wrong in it without breaking a promise

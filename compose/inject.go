@@ -50,6 +50,10 @@ func (g *podGroup) Can(f faults.Fault) string {
 	return by.unavailable(f)
 }
 
+// UndoesDirectories implements driver.DirectoryUndoer. Only the disk inside Pestle's own broker
+// models directories, and the services of a project do not have that disk.
+func (g *podGroup) UndoesDirectories(faults.Fault) bool { return g.layout.Plan.Compose == nil }
+
 func unsupported(f faults.Fault) error {
 	return fmt.Errorf("--world docker does not support %s faults", f.Kind)
 }

@@ -136,7 +136,7 @@ func (a assignment) run(ctx context.Context, session *yamux.Session, begun func(
 	}
 	o.Host = services
 	out, err = driver.Run(ctx, o)
-	out.LeftOut = append(out.LeftOut, services.untested()...)
+	out.AddGaps(services.untested()...)
 	return out, cmp.Or(services.refusal(), services.explainRefusals(err))
 }
 

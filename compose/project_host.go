@@ -18,6 +18,7 @@ import (
 	"pestle/compose/internal/outside"
 	"pestle/compose/internal/stack"
 	"pestle/faults"
+	"pestle/internal/gap"
 	"pestle/internal/runclock"
 	"pestle/internal/secret"
 	"pestle/run/driver"
@@ -209,11 +210,11 @@ func (h *projectHost) Signal(process string, signal syscall.Signal) error {
 	return nil
 }
 
-// untested returns a clause for each kind of fault that did less than the plan says.
-func (h *projectHost) untested() []string {
-	list := h.disks.untested()
+// untested returns a gap for each kind of fault that did less than the plan says.
+func (h *projectHost) untested() []gap.Gap {
+	list := gap.Skips(h.disks.untested())
 	if slices.ContainsFunc(h.services, func(s *service) bool { return s.pod.process.unfrozen.Load() }) {
-		list = append(list, "pause faults were not injected: "+h.engine.cannotFreeze())
+		list = append(list, gap.NotInjected(string(faults.Pause), h.engine.cannotFreeze()))
 	}
 	return list
 }

@@ -144,7 +144,7 @@ func TestAnEngineWithoutControlGroupsLeavesOutPauses(t *testing.T) {
 	if err := h.Signal("broker-1", syscall.SIGSTOP); !errors.Is(err, driver.ErrNoEffect) {
 		t.Errorf("the pause returns %v, which ends the run", err)
 	}
-	if got := h.untested(); len(got) != 1 || !strings.Contains(got[0], why) {
+	if got := h.untested(); len(got) != 1 || !strings.Contains(got[0].Reason, why) {
 		t.Errorf("the verdict names %q", got)
 	}
 }

@@ -144,7 +144,7 @@ type Fault struct {
 	Topic    string `json:"topic,omitempty"`  // for Reassign: TopicWorkload, TopicInternal or ""
 
 	Files string `json:"files,omitempty"` // for FileDamage: patterns, separated by |, for the end of a path; "" means every file
-	Model string `json:"model,omitempty"` // for PowerLoss: ModelPOSIX, ModelUntorn or ""
+	Model string `json:"model,omitempty"` // for PowerLoss: ModelPOSIX, ModelUntorn, ModelTotal or ""
 
 	Run     []string `json:"run,omitempty"`     // program and arguments of a Command
 	Heal    []string `json:"heal,omitempty"`    // program and arguments that end a Command; may be empty

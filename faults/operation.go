@@ -48,7 +48,7 @@ func (s Spec) Choices(param string) []string {
 	case param == "action" && s.Kind == FileDamage:
 		return []string{ActionFlip, ActionZero, ActionTruncate, ActionDelete}
 	case param == "model":
-		return []string{ModelPOSIX, ModelUntorn}
+		return []string{ModelPOSIX, ModelUntorn, ModelTotal}
 	case param == "names":
 		return []string{NamesReused, NamesColliding}
 	case param == "topic":

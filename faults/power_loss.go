@@ -7,6 +7,7 @@ import "pestle/internal/worlds"
 const (
 	ModelPOSIX  = "posix"  // unsynced directory changes may be undone, and unsynced writes may be torn
 	ModelUntorn = "untorn" // like ModelPOSIX, but every unsynced write is dropped whole
+	ModelTotal  = "total"  // every unsynced write and directory change is undone
 )
 
 // powerLoss describes the fault that cuts power to the broker's machine. Unsynced writes

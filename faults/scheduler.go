@@ -471,13 +471,15 @@ func (s *Scheduler) LastChance(ref int) (at int64, ok bool) {
 	return at, at > 0 && f.Group == "" && !IsOperation(f.Kind)
 }
 
-// Needed reports whether a fault is due and has not started, while no other fault of its
-// kind has taken effect.
+// Needed reports whether a fault is due or has been triggered, and has not started, while no
+// fault that can stand in for it has taken effect. That is one of its kind, and on a broker if it is.
 func (s *Scheduler) Needed(ref int, now int64) bool {
 	it := &s.items[ref-1]
-	return it.state == armed && it.due <= now && !slices.ContainsFunc(s.items, func(o item) bool {
-		return o.fault.Kind == it.fault.Kind && o.effective != Never
-	})
+	standsIn := func(o item) bool {
+		return o.effective != Never && o.fault.Kind == it.fault.Kind && (o.fault.OnBroker() || !it.fault.OnBroker())
+	}
+	imminent := it.due <= now || it.fault.Anchor.After != nil
+	return it.state == armed && imminent && !slices.ContainsFunc(s.items, standsIn)
 }
 
 // Entries returns the fault journal so far, ordered by Ref. Each Note gives evidence of the

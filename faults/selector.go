@@ -70,6 +70,12 @@ func TargetRole(target string) (role Role, ok bool) {
 	return RoleOf(target)
 }
 
+// OnBroker reports whether the fault's target is a broker.
+func (f Fault) OnBroker() bool {
+	role, _ := TargetRole(f.Target)
+	return role == Broker
+}
+
 // MayMeet reports whether two fault targets can be the same process. A role such as
 // "leader" can be any broker. Even "leader" and "follower-1" can be the same, because the
 // leader may change between the two faults.

@@ -7,6 +7,7 @@ import (
 	"pestle/checker"
 	"pestle/internal/appnote"
 	"pestle/internal/format"
+	"pestle/internal/gap"
 	"pestle/reports/subject"
 )
 
@@ -69,23 +70,23 @@ func (r Run) UnprovenGaps(verdict checker.Verdict) (gaps []subject.Gap) {
 		return nil
 	}
 	add := func(c checker.Cell, class string, promise appnote.Promise) {
-		gap := subject.Gap{Name: c.Gap, Unproven: true, Reason: "The promise " + string(promise) + " has no evidence for " + appnote.Class(class).Noun() + "."}
+		g := gap.New(gap.Unproven, c.Gap, "The promise "+string(promise)+" has no evidence for "+appnote.Class(class).Noun()+".")
 		switch c.Gap {
 		case "":
 			return
 		case checker.GapLongWaits:
-			gap.Reason = strings.TrimSpace(gap.Reason + " " + r.Application.unskipped())
-			gap.Switch = "let the run skip time, or give the call a shorter timeout"
+			g.Reason = strings.TrimSpace(g.Reason + " " + r.Application.unskipped())
+			g.Switch = "let the run skip time, or give the call a shorter timeout"
 		case checker.GapRepeatsHidden:
-			gap.Reason += " The listing of the effects cannot show a repeat."
-			gap.Switch = "print one effect on each line"
+			g.Reason += " The listing of the effects cannot show a repeat."
+			g.Switch = "print one effect on each line"
 		default:
-			gap.Switch = "remove the cause that the inconclusive run names"
+			g.Switch = "remove the cause that the inconclusive run names"
 		}
 		if promise == appnote.Invariant && isInvariantBroken(verdict) {
-			gap.Switch = "fix what breaks the invariant first, or leave that fault out with standard.skip"
+			g.Switch = "fix what breaks the invariant first, or leave that fault out with standard.skip"
 		}
-		gaps = append(gaps, gap)
+		gaps = append(gaps, g)
 	}
 	for _, row := range verdict.Classes {
 		add(row.NoLoss, row.Class, appnote.NoLoss)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"pestle/checker"
+	"pestle/internal/gap"
 )
 
 func TestFailedCommandIsNotBlamedOnPestleOrTheSeed(t *testing.T) {
@@ -13,6 +14,7 @@ func TestFailedCommandIsNotBlamedOnPestleOrTheSeed(t *testing.T) {
 		t.Errorf("%s\n%s", ended.errorHeadline(), text)
 	}
 	weak := checker.Verdict{Status: checker.Inconclusive, Reason: "the command of fault 1 did not work: false failed"}
+	weak.Gaps = []gap.Gap{gap.New(gap.CommandFailed, "command", weak.Reason)}
 	if text := Conclusion("d", Run{}, weak, SummaryOptions{}); !strings.Contains(text, "Correct the command") {
 		t.Error(text)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"pestle/checker"
 	"pestle/internal/format"
+	"pestle/internal/gap"
 	"pestle/internal/worlds"
 	"pestle/reports/page"
 )
@@ -44,19 +45,22 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 		for _, reason := range run.inconclusiveReasons(verdict) {
 			text, label = text+labelled(label, reason), ""
 		}
+		noBacklog := gap.Of(verdict.Gaps, gap.NoBacklog)
 		switch {
 		case run.Partial:
 			next = run.Command
 		case run.Application != nil && run.Application.Standard && dir != "": // its causes have their own advice
 			next = "pestle check " + format.QuotedPath(dir) + " --verbose"
-		case len(run.LeftOut) > 0:
+		case len(run.skipped()) > 0:
 			next = run.doctorCommand()
-		case aboutCommand.MatchString(verdict.Reason):
+		case len(gap.Of(verdict.Gaps, gap.CommandFailed)) > 0:
 			text, next = text+labelled("hint", commandAdvice), run.Command
 		case strings.Contains(verdict.Reason, "no effect was found"):
 			text, next = text+labelled("hint", noEffectAdvice), run.Command
 		case !worlds.IsSimulated(run.World) && slices.ContainsFunc(run.inconclusiveReasons(verdict), aboutLoad.MatchString):
 			text, next = text+labelled("hint", loadAdvice), run.Command
+		case len(noBacklog) > 0 && noBacklog[0].Switch != "":
+			text += labelled("hint", format.UpperFirst(noBacklog[0].Switch)+".")
 		case dir != "":
 			text += labelled("hint", cmp.Or(o.Hint, "Try other seeds, a longer phases.chaos or more faults."))
 			next = "pestle check " + format.QuotedPath(dir) + " --verbose"

@@ -69,6 +69,7 @@ type view struct {
 	NotApplicable []propertyView   // properties that do not apply to this run
 	Excuses       []checker.Excuse // causes that the properties' obligations name
 	Claims        []checker.Claim
+	Hazards       Hazards
 	Timeline      *timeline // nil when the history is empty
 	Picture       *picture  // nil when there is no violation
 	OwnPicture    *picture  // this run's steps, if Picture has those of a smaller run that was first sought in the simulator; otherwise nil
@@ -112,7 +113,7 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 		Look: page.NewLook(),
 		Run:  run, Outcome: outcome, Word: page.StatusWord(outcome), Glyph: page.Glyph(outcome), Headline: page.Clip(headline(run, verdict)),
 		Tiles:  tiles(x.Totals, events, rows, run.Faults),
-		Claims: verdict.Claims, Excuses: usedExcuses(verdict.Properties),
+		Claims: verdict.Claims, Hazards: verdict.Hazards, Excuses: usedExcuses(verdict.Properties),
 		Groups: newFindings(plan, verdict, run.Diagnosis, events, rows),
 		Faults: rows[:min(len(rows), maxFaultRows)], MoreFaults: max(0, len(rows)-maxFaultRows),
 		Facts: facts(run, plan),

@@ -6,6 +6,7 @@ import (
 
 	"pestle/checker"
 	"pestle/faults"
+	"pestle/internal/gap"
 	"pestle/internal/worlds"
 	"pestle/reports/subject"
 	"pestle/scenarios"
@@ -66,8 +67,10 @@ type Run struct {
 	HarnessError string // error of the harness itself; empty if there was none
 	Partial      bool   // the run was interrupted, so it cannot pass
 
-	// LeftOut lists the reasons why planned faults were skipped, one clause each. A run
-	// with skipped faults cannot pass.
+	// Skipped lists the parts of the plan that the run could not carry out. A run with any cannot
+	// pass. Set it with SetSkipped.
+	Skipped []subject.Gap
+	// LeftOut lists the reasons for Skipped, one clause each.
 	LeftOut []string
 
 	// Omissions lists the known triggers of failures that the plan leaves out. They do not
@@ -114,7 +117,7 @@ func (r Run) Outcome(v checker.Verdict) Outcome {
 		return Failed
 	case r.HarnessError != "":
 		return HarnessError
-	case v.Status == checker.Pass && !r.Partial && len(r.LeftOut) == 0:
+	case v.Status == checker.Pass && !r.Partial && !slices.ContainsFunc(r.skipped(), isInconclusive):
 		return Passed
 	}
 	return Inconclusive
@@ -142,7 +145,7 @@ func (r Run) Reason(v checker.Verdict) string {
 
 // inconclusiveReasons lists why a run without violations did not pass.
 func (r Run) inconclusiveReasons(v checker.Verdict) []string {
-	why := slices.Clone(r.LeftOut)
+	why := gap.Reasons(r.skipped())
 	if r.Partial {
 		why = append([]string{"the run was interrupted"}, why...)
 	}
@@ -164,14 +167,16 @@ func (r Run) caveat(v checker.Verdict) string {
 	if r.Outcome(v) != Failed {
 		return ""
 	}
-	var clauses []string
-	for clause := range strings.SplitSeq(strings.Join(append(slices.Clone(r.LeftOut), v.Reason), "; "), "; ") {
-		if clause != "" && !slices.Contains(clauses, clause) {
-			clauses = append(clauses, clause)
-		}
+	clauses := slices.DeleteFunc(gap.Reasons(r.skipped()), func(clause string) bool {
+		return strings.Contains(v.Reason, clause) // the reason of a stored verdict is its whole caveat
+	})
+	if v.Reason != "" {
+		clauses = append(clauses, v.Reason)
 	}
 	return strings.Join(clauses, "; ")
 }
+
+func isInconclusive(g subject.Gap) bool { return g.Level() == gap.Inconclusive }
 
 // release returns the name and version of the system under test, or "" if they are unknown.
 func (r Run) release() string {

@@ -10,6 +10,7 @@ import (
 	"pestle/checker"
 	"pestle/internal/document"
 	"pestle/internal/format"
+	"pestle/internal/gap"
 	"pestle/internal/rundir"
 	"pestle/reports/page"
 	"pestle/reports/subject"
@@ -48,6 +49,8 @@ type VerdictFile struct {
 	Warnings     []string `json:"warnings,omitempty"`      // what went wrong without violating a property, such as a slow final shutdown
 	HarnessError string   `json:"harness_error,omitempty"` // the error, if Pestle itself failed
 
+	Hazards   []checker.Hazard     `json:"hazards,omitzero"`     // the hazards that apply, each tested or not; empty for an application
+	NotTested []subject.Gap        `json:"not_tested,omitempty"` // everything else that the run did not test, each with its severity
 	Omissions []scenarios.Omission `json:"omissions,omitempty"`  // the known triggers that the plan leaves out
 	Subject   *subject.Subject     `json:"subject,omitempty"`    // what was tested
 	Diagnosis string               `json:"diagnosis,omitempty"`  // how a real broker failed, in one sentence
@@ -95,7 +98,9 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 		Elapsed:      run.Elapsed,
 		ExactRepeat:  run.ExactRepeat,
 		Partial:      run.Partial,
-		LeftOut:      run.LeftOut,
+		Hazards:      verdict.Hazards,
+		NotTested:    run.notTested(verdict),
+		LeftOut:      gap.Reasons(run.skipped()),
 		Omissions:    run.Omissions,
 		Subject:      run.Subject,
 		KnownBugs:    run.KnownBugs,
@@ -144,6 +149,8 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 // Verdict returns the checker's verdict stored in the file.
 func (f VerdictFile) Verdict() checker.Verdict {
 	v := checker.Verdict{Status: checker.Status(f.Status), Reason: f.Caveat, Properties: f.Properties, Claims: f.Claims, Classes: f.Classes, Tolerated: f.Tolerated}
+	v.Hazards = f.Hazards
+	v.Gaps = gap.Of(f.NotTested, gap.NoEffect, gap.CommandFailed, gap.NoBacklog)
 	if f.Status == Passed { // the caveat of a pass is no reason
 		v.Reason = ""
 	}

@@ -6,6 +6,7 @@ import (
 
 	"pestle/faults"
 	"pestle/history/random"
+	"pestle/internal/gap"
 	"pestle/scenarios"
 )
 
@@ -25,9 +26,7 @@ func (m *Machine) adaptFaults(c Config) {
 		if c.Cannot != nil {
 			if why := c.Cannot(*f); why != "" {
 				m.skipped = append(m.skipped, skippedFault{f.Ref, why})
-				if clause := fmt.Sprintf("%s faults were not injected: %s", f.Kind, why); !slices.Contains(m.leftOut, clause) {
-					m.leftOut = append(m.leftOut, clause)
-				}
+				m.gaps = gap.Add(m.gaps, gap.NotInjected(string(f.Kind), why))
 			}
 		}
 		if after := f.Anchor.After; c.Blind && after != nil && after.Point != "" && !f.AtFilePoint() {

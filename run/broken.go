@@ -1,7 +1,5 @@
 package run
 
-import "slices"
-
 // Once a cluster is known to be broken, each later operation would wait for a minute, only to
 // report the same failure. The run therefore waits briefly, and blames nobody when that is not
 // enough. Its faults and its drain are unchanged, because they can still show a loss.
@@ -19,8 +17,5 @@ func (m *Machine) patience(usual int64) int64 {
 
 // noteShortWait makes the verdict say that an operation did not get its usual time.
 func (m *Machine) noteShortWait() {
-	const why = "the run had already failed, so it did not wait for slow operations"
-	if !slices.Contains(m.leftOut, why) {
-		m.leftOut = append(m.leftOut, why)
-	}
+	m.noteSkipped("the run had already failed, so it did not wait for slow operations")
 }

@@ -292,7 +292,20 @@ func (m *Machine) recordEffect(a *action, ev *Event) {
 func (m *Machine) recordFault(a *action, edge string, at link, t int64) {
 	m.record(history.Event{
 		T: t, Ev: history.Fault, What: string(a.fault.Kind), Target: at.process, Peer: at.peer, Edge: edge, Ref: a.fault.Ref,
+		Text: m.variantOf(a.fault, edge),
 	})
+}
+
+// variantOf returns the text of a fault's event, which tells the checker what the fault can lose.
+func (m *Machine) variantOf(f faults.Fault, edge string) string {
+	switch {
+	case edge != history.EdgeEffective:
+	case f.Kind == faults.PowerLoss && m.undoesDirectories != nil && m.undoesDirectories(f):
+		return history.UndoesDirectories
+	case f.Kind == faults.FsyncError && f.FailsCall():
+		return history.KeepsData
+	}
+	return ""
 }
 
 // terminatingFault returns the active fault that ended p or is about to end it, or nil.

@@ -6,6 +6,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/history/random"
+	"pestle/internal/gap"
 	"pestle/run/internal/inputs"
 	"pestle/run/internal/trials"
 	"pestle/scenarios"
@@ -29,6 +30,9 @@ type Config struct {
 	// RealTime is true unless the run is simulated. A slow boot then shows a slow machine, on
 	// which the checker allows more time for a recovery.
 	RealTime bool
+	// UndoesDirectories reports whether a power loss can undo unsynced changes of directories in
+	// this world. If it is nil, none can.
+	UndoesDirectories func(faults.Fault) bool
 }
 
 // Machine is the state machine of one run.
@@ -56,9 +60,11 @@ type Machine struct {
 	consumes  int64
 	effective int // number of faults that took effect
 
-	planned    []faults.Fault // the plan's faults, adapted to this world
-	skipped    []skippedFault // faults that cannot be injected in this world
-	leftOut    []string
+	undoesDirectories func(faults.Fault) bool // see Config
+
+	planned    []faults.Fault    // the plan's faults, adapted to this world
+	skipped    []skippedFault    // faults that cannot be injected in this world
+	gaps       []gap.Gap         // the parts of the plan that the run could not carry out
 	chaosBegan int64             // start of the chaos phase; moved forward to delay the rest of the plan
 	latest     int64             // latest time in the chaos phase reached so far
 	scheduler  *faults.Scheduler // nil until the chaos phase starts
@@ -98,6 +104,7 @@ func New(c Config) *Machine {
 	m := &Machine{plan: c.Plan, rng: random.New(c.Seed, "supervisor"), processes: newProcesses(c.Plan), late: lateChannelsOf(c.Plan), quiet: quiet{faultFreeSince: never, realTime: c.RealTime}}
 	m.resizes, m.spareProgram = faults.Resizes(c.Plan.Faults), firstRelease(c.Plan.Target)
 	m.admin = administration{enabled: c.Administers, replicas: c.Plan.Target.Copies()}
+	m.undoesDirectories = c.UndoesDirectories
 	m.adaptFaults(c)
 	m.hasFilePoints = slices.ContainsFunc(m.planned, faults.Fault.AtFilePoint)
 	m.watchdog.longest = longestFault(m.planned)
@@ -446,6 +453,11 @@ func (m *Machine) Faults() []faults.Entry {
 	return m.trials.complete(m.scheduler.Entries())
 }
 
-// LeftOut returns the distinct reasons why planned faults were skipped or the run was cut
-// short, each as a clause.
-func (m *Machine) LeftOut() []string { return m.leftOut }
+// Gaps returns the planned faults that were skipped, and the phases if the run was cut short.
+func (m *Machine) Gaps() []gap.Gap { return m.gaps }
+
+// LeftOut returns the reason of each of Gaps, as a clause.
+func (m *Machine) LeftOut() []string { return gap.Reasons(m.gaps) }
+
+// noteSkipped records why the run could not carry out a part of its plan.
+func (m *Machine) noteSkipped(clause string) { m.gaps = gap.Add(m.gaps, gap.Skip(clause)) }

@@ -285,7 +285,7 @@ func (m *Machine) caughtUp(o *operation) bool {
 		return true
 	case m.slowPoll && m.processes[late].ready && m.timedOut(o.since, m.changeTimeout()):
 		o.reason = faults.ReasonNoEffect
-		m.leftOut = append(m.leftOut, "fault "+strconv.Itoa(o.fault.Ref)+" was given up, because the status queries were too slow to show whether "+m.processes[late].Name+" had caught up")
+		m.noteSkipped("fault " + strconv.Itoa(o.fault.Ref) + " was given up, because the status queries were too slow to show whether " + m.processes[late].Name + " had caught up")
 	case m.timedOut(o.since, m.changeTimeout()):
 		m.abandon(o, m.processes[late], "it did not catch up with the other brokers during the "+string(o.fault.Kind))
 	case !m.polling && m.reached(m.nextPoll):
@@ -510,7 +510,7 @@ func (m *Machine) handleChangeEvent(ev *Event) {
 // records the reason, which keeps the run from passing.
 func (m *Machine) cannotContinue(o *operation, why string) {
 	o.reason = faults.ReasonUnsupported
-	m.leftOut = append(m.leftOut, fmt.Sprintf("the fault %s was not completed: %s", o.fault.Kind, why))
+	m.noteSkipped(fmt.Sprintf("the fault %s was not completed: %s", o.fault.Kind, why))
 }
 
 // operationTookEffect records, once, that an operator procedure has changed something in

@@ -149,7 +149,7 @@ func (w trialWorld) RealNow() int64       { return w.Now() - w.m.trials.skipped 
 func (w trialWorld) Skips() bool          { return w.m.trials.skips }
 func (w trialWorld) Reached(t int64) bool { return w.m.timedOut(t, 0) }
 func (w trialWorld) Do(c trials.Command)  { w.m.do(Effect{Kind: Instruct, Command: &c}) }
-func (w trialWorld) LeaveOut(why string)  { w.m.leftOut = append(w.m.leftOut, why) }
+func (w trialWorld) LeaveOut(why string)  { w.m.noteSkipped(why) }
 func (w trialWorld) Broken() bool         { return w.m.broken || w.m.abandoned }
 func (w trialWorld) MayInject() bool      { return !w.m.quiet.wants(w.m.now) }
 

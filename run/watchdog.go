@@ -85,7 +85,7 @@ const EndedEarly = "the run was ended"
 
 // endEarly skips the remaining phases for a reason, given as a clause.
 func (m *Machine) endEarly(why string) {
-	m.leftOut = append(m.leftOut, fmt.Sprintf("%s in the %s phase, %s", EndedEarly, m.phase, why))
+	m.noteSkipped(fmt.Sprintf("%s in the %s phase, %s", EndedEarly, m.phase, why))
 	if m.admin.enabled {
 		m.do(Effect{Kind: Abandon})
 	}

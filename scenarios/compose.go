@@ -139,7 +139,7 @@ func (s Scenario) withCompose(dir string, root *form.Node) (Scenario, error) {
 	}
 	s.faults = slices.Clone(s.faults)
 	for i, f := range s.faults {
-		if !s.isDefault(f.path + ".target") {
+		if !s.isDefault(f.path+".target") && !s.isHazardLine(f) {
 			s.faults[i].target, s.faults[i].peer = s.resolveService(f.target), s.resolveService(f.peer)
 		}
 	}
@@ -266,7 +266,7 @@ func (s Scenario) checkCompose() error {
 		return s.contradiction(key, "%s", why)
 	}
 	for _, f := range s.faults {
-		if s.compose != nil && isPowerLoss(f) && f.chance > 0 && !f.canFallBack() && !s.compose.Allows(AllowPowerLoss) {
+		if s.compose != nil && isPowerLoss(f) && f.chance > 0 && !f.canFallBack() && !s.isHazardLine(f) && !s.compose.Allows(AllowPowerLoss) {
 			return s.contradiction(f.path+".kind", "is power-loss, for which a container with CAP_SYS_ADMIN attaches a loop device on the engine's machine; to permit that, %s", allowPowerLoss)
 		}
 	}

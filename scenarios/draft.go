@@ -11,7 +11,7 @@ import (
 	"pestle/systems/target"
 )
 
-// draft turns a built-in scenario into a starter file for the user. It sets the name, and
+// draft turns a starter scenario into a file for the user. It sets the name, and
 // adds comments on how to run the file, what each top-level key means, and which options
 // the system has.
 func draft(k target.Kind, name, source string) string {

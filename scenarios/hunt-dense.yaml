@@ -16,6 +16,7 @@ workload:
   topic: orders
   producers: {count: 1, rate: 5/s, pending: 8}
   send: {timeout: 1s, tries: 5, backoff: 100ms}
+  defer: {share: 60%, by: 2s..5s} # a backlog for the crashes
   channels:
     - {name: ordered, consumers: 1, in_flight: 1}
   msg_timeout: 2s

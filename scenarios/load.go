@@ -136,18 +136,19 @@ func Names() []string {
 	return names
 }
 
-// Draft returns a starter scenario with the given name for a system. It is a built-in
-// scenario that the system must pass, with comments on what can be changed.
+// starters holds the scenario that Draft starts from, for each system.
+//
+//go:embed starters/*.yaml
+var starters embed.FS
+
+// Draft returns a starter scenario with the given name for a system. It tests every hazard that
+// the system promises to survive, and has comments on what can be changed.
 func Draft(system, name string) ([]byte, error) {
 	kind, err := target.Find(system)
 	if err != nil {
 		return nil, err
 	}
-	from := "targets/" + system + "-safe"
-	if kind.Own {
-		from = "first-light"
-	}
-	source, err := builtIn.ReadFile(from + ".yaml")
+	source, err := starters.ReadFile("starters/" + system + ".yaml")
 	if err != nil {
 		return nil, fmt.Errorf("there is no scenario for %s yet: %w", system, err)
 	}
@@ -205,6 +206,11 @@ func ParseWithSystem(file string, source []byte, settings []string, system *targ
 		return Scenario{}, err
 	}
 	s := bind(v, system)
+	if v.Text("faults") == hazardsWord {
+		if s, err = withHazardFaults(s, root, system); err != nil {
+			return Scenario{}, err
+		}
+	}
 	s.listed = listed
 	if s.Target.Auth, err = authIn(file, s); err != nil {
 		return Scenario{}, err
@@ -224,6 +230,32 @@ func ParseWithSystem(file string, source []byte, settings []string, system *targ
 		return Scenario{}, err
 	}
 	return s, firstError(s.checkExistingTopic(), s.checkConsistency())
+}
+
+// withHazardFaults replaces "faults: hazards" in the file's tree with its lines, and binds the file again.
+func withHazardFaults(s Scenario, root *form.Node, system *target.Description) (Scenario, error) {
+	if err := s.checkHazardFaults(); err != nil {
+		return s, err
+	}
+	lines, channel := s.hazardLines()
+	list, err := form.Parse([]byte(lines), form.In(hazardsName))
+	if err != nil {
+		return s, err
+	}
+	err = firstError(form.Override(root, "faults", list), complete(root, fmt.Sprintf("workload: {producers: {count: %d}}", slices.Max(s.nodes))))
+	if err == nil && channel != "" {
+		var held *form.Node
+		held, err = form.Parse([]byte(channel), form.In(hazardsName))
+		root.At("workload").At("channels").Append(held)
+	}
+	if err != nil {
+		return s, err
+	}
+	v, err := form.Check(keysFor(system), root, "scenario")
+	if err != nil {
+		return s, err
+	}
+	return bind(v, system), nil
 }
 
 // authIn returns the scenario's target.auth, or nil. A relative path starts at the directory of
@@ -333,8 +365,12 @@ func addDefaults(root *form.Node) error {
 
 // addLateDefaults adds the defaults that depend on keys which --set may change.
 func addLateDefaults(root *form.Node) (err error) {
+	phases := composeDefaults(root.At("phases"))
+	if root.At("faults").Says(hazardsWord) {
+		err = complete(root, "phases: {chaos: "+hazardsChaos+"}")
+	}
 	if hasProject(root) {
-		err = complete(root, composeDefaults(root.At("phases")))
+		err = firstError(err, complete(root, phases))
 	}
 	if root.At("faults").Says(standardKey) {
 		err = firstError(err, complete(root, standardDefaults))

@@ -40,7 +40,7 @@ func TestMistakesInAFile(t *testing.T) {
 
 		// Values of the wrong type.
 		{"list for a mapping", with(4, "phases: [40s]"), `4:9: phases is a list; write a mapping of keys`},
-		{"mapping for a list", smallest + "faults: {kind: kill}\n", `5:10: faults is a mapping; write a list of mappings, or standard, or files`},
+		{"mapping for a list", smallest + "faults: {kind: kill}\n", `5:10: faults is a mapping; write a list of mappings, or hazards, or standard, or files`},
 		{"text in a list of mappings", smallest + "faults: [kill]\n", `5:10: faults.0 is "kill"; write a mapping of keys`},
 		{"list for a text", with(1, "name: [a]"), `1:7: name is a list; write 1 to 64 characters from a-z, 0-9 and '-', beginning with a letter`},
 		{"number for a text", with(1, "name: 12"), `1:7: name is 12, which YAML reads as a number or boolean; write it in quotes`},

@@ -9,6 +9,7 @@ import (
 
 	"pestle/faults"
 	"pestle/internal/form"
+	"pestle/internal/gap"
 )
 
 // Notes returns warnings to show before the scenario runs: that it uses the default faults,
@@ -20,9 +21,14 @@ func (s Scenario) Notes() (notes []string) {
 	}
 	if s.isDefault("faults") {
 		notes = s.defaultFaultsNote()
-	} else {
+	} else if !s.hasHazardFaults() {
 		for _, f := range s.faults {
 			notes = append(notes, s.lineNotes(f)...)
+		}
+	}
+	if s.isDefault("faults") || s.hasHazardFaults() { // lineNotes would name lines that the user has not written
+		for _, g := range s.Gaps() {
+			notes = append(notes, "every plan leaves a fault out: "+g.Reason)
 		}
 	}
 	for _, f := range features() {
@@ -32,6 +38,26 @@ func (s Scenario) Notes() (notes []string) {
 		}
 	}
 	return slices.Concat(notes, s.oneChannelNotes(), s.unsyncedNotes(), s.omissionNotes(), s.clientNotes(), s.emulationNotes())
+}
+
+// Gaps returns the faults that every plan leaves out, although the scenario or its defaults have
+// them. A plan does not record these.
+func (s Scenario) Gaps() (gaps []gap.Gap) {
+	for _, f := range s.faults {
+		if g, leftOut := s.lineGap(f); leftOut {
+			gaps = gap.Add(gaps, g)
+		}
+	}
+	return gaps
+}
+
+// lineGap returns the gap of a fault line that an existing cluster cannot get.
+func (s Scenario) lineGap(f faultLine) (g gap.Gap, leftOut bool) {
+	why := s.withNodes(s.nodes[0]).externalLineRefusal(f)
+	if f.chance == 0 || why == "" {
+		return g, false
+	}
+	return gap.New(gap.Unsupported, "broker-"+f.kind, "the scenario has a "+f.kind+" fault, "+why), true
 }
 
 // defaultFaultsNote returns a note that lists the default faults that apply to the target.
@@ -54,7 +80,7 @@ func (s Scenario) defaultFaultsNote() []string {
 	if len(lines) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("scenario %s has no faults key, so it uses the default faults:\n%s\nTo run without faults, write \"faults: []\" in the scenario or use --set 'faults=[]'.",
+	return []string{fmt.Sprintf("scenario %s has no faults key, so it uses the default faults:\n%s\nTo test every hazard, write \"faults: hazards\". For no faults, write \"faults: []\".",
 		s.Name, strings.Join(lines, "\n"))}
 }
 
@@ -72,8 +98,8 @@ func (s Scenario) lineNotes(f faultLine) (notes []string) {
 	if f.chance == 0 {
 		return nil
 	}
-	if why := s.withNodes(s.nodes[0]).externalLineRefusal(f); why != "" {
-		note("", "is left out of every plan: it is a %s fault, %s", f.kind, why)
+	if g, leftOut := s.lineGap(f); leftOut {
+		note("", "is left out of every plan: %s", g.Reason)
 		return notes
 	}
 	if world := s.selectedWorld(); s.leavesOutFilePoint(world, f) {

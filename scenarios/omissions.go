@@ -11,6 +11,7 @@ import (
 
 	"pestle/faults"
 	"pestle/internal/form"
+	"pestle/internal/gap"
 	"pestle/internal/worlds"
 )
 
@@ -24,6 +25,16 @@ type Omission struct {
 	Switch string `json:"switch"` // Command-line flags or an instruction that puts the trigger back.
 	// Restores lists the keys that Switch changes, as path=value in alphabetical order.
 	Restores []string `json:"restores,omitempty"`
+}
+
+// Gap returns the omission as a gap. An entry of the key omits has keys that restore it. A power
+// loss without such keys was replaced, because it was not possible.
+func (o Omission) Gap() gap.Gap {
+	cause := gap.Omitted
+	if o.Name == string(faults.PowerLoss) && o.Restores == nil {
+		cause = gap.Replaced
+	}
+	return gap.New(cause, o.Name, o.Reason).WithSwitch(o.Switch)
 }
 
 const (
@@ -132,7 +143,7 @@ func (s Scenario) withFallbacks() Scenario {
 		o.Reason, o.Switch = "compose.allow does not permit a power loss", allowPowerLoss
 	case storageFailsIn(world, s.Target, faults.PowerLoss) != nil:
 		o.Reason, o.Switch = "In containers, only Pestle's own broker can lose power", "--world process, as root"
-	case s.unprivileged && worlds.Has(world, worlds.DiskFaultsInAnySystem) && !worlds.Has(world, worlds.Emulated): // such faults use the kernel's loop devices
+	case s.lacksRootIn(world):
 		o.Reason, o.Switch = "A power loss needs root", "run as root"
 	default:
 		return s
@@ -148,6 +159,12 @@ func (s Scenario) withFallbacks() Scenario {
 		}
 	}
 	return s
+}
+
+// lacksRootIn reports whether the world needs the kernel's loop devices and network namespaces, and
+// this process may not use them.
+func (s Scenario) lacksRootIn(world string) bool {
+	return s.unprivileged && worlds.Has(world, worlds.DiskFaultsInAnySystem) && !worlds.Has(world, worlds.Emulated)
 }
 
 // canFallBack reports whether f is a power loss that another fault may replace.

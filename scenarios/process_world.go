@@ -127,7 +127,7 @@ func (s Scenario) selectedWorld() string {
 
 // omitsLine reports whether the scenario's world leaves out an entry of the faults list.
 func (s Scenario) omitsLine(f faultLine) bool {
-	if s.leavesOutFilePoint(s.selectedWorld(), f) {
+	if world := s.selectedWorld(); s.leavesOutFilePoint(world, f) || s.leavesOutHazardLine(world, f) {
 		return true
 	}
 	return s.adapted() && faultRunsIn(WorldProcess, s.Target, faults.Kind(f.kind)) != nil

@@ -33,7 +33,7 @@ func TestStandardPlanSurvivesItsFileAndNamesWhatItSkips(t *testing.T) {
 
 func TestStandardMistakes(t *testing.T) {
 	for _, test := range []struct{ old, replacement, want string }{
-		{"standard", "standart", "a list of mappings, or standard"},
+		{"standard", "standart", "a list of mappings, or hazards, or standard"},
 		{"application:", "x-application:", "add the key application"},
 		{"faults: standard", "standard: {hold: 1s}", "applies only with faults: standard"},
 	} {

@@ -221,12 +221,12 @@ func TestNotes(t *testing.T) {
   pause a broker, up to 5 times, for 1200ms..1500ms
   kill a consumer, up to 5 times, for 500ms..700ms
   kill a broker, up to 3 times, for 200ms..500ms
-To run without faults, write "faults: []" in the scenario or use --set 'faults=[]'.`},
+To test every hazard, write "faults: hazards". For no faults, write "faults: []".`},
 		{"default faults without commands", runningRedis, "about=x", "default faults:\n  kill a consumer, up to 5 times, for 500ms..700ms\n  silence a broker"},
 		{"no faults", "faults: []", "about=x", ""},
 		{"no faults by --set", "about: x", "faults=[]", ""},
 		{"an address", oneNSQD, "about=x", ""},
-		{"a missing command", runningRedis + "faults: [{kind: kill, target: broker, for: 1s, chance: 50%}]", "about=x", "faults.0 is left out of every plan: it is a kill fault, which requires target.running.0.kill"},
+		{"a missing command", runningRedis + "faults: [{kind: kill, target: broker, for: 1s, chance: 50%}]", "about=x", "faults.0 is left out of every plan: the scenario has a kill fault, which requires target.running.0.kill"},
 		{"a drawn setting", kafka, "about=x", ""},
 		{"a pinned setting", kafka, "target.settings.controller=apart", "s.yaml:3:31: faults.0.target is metadata-leader, so this fault has no effect in runs with target.settings.controller apart"},
 		{"a point of another broker", "target: {kind: nsq}\nfaults: [{kind: kill, target: broker, for: 1s, after: {point: ack}}]", "about=x", "with nsq the kill fault starts at a random time instead"},

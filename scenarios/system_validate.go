@@ -214,6 +214,7 @@ func (c *systemChecker) checkPromises() {
 	for _, e := range checker.Catalog() {
 		properties = append(properties, e.Slug)
 	}
+	properties = append(properties, target.FragileHazards()...)
 	for _, name := range slices.Sorted(maps.Keys(c.Promises.Not)) {
 		path, reason := "promises.not."+name, c.Promises.Not[name]
 		c.require(slices.Contains(properties, name), path, "is not a property%s allowed: %s", form.OrSemicolon(form.DidYouMean(name, properties)), strings.Join(properties, ", "))

@@ -14,6 +14,7 @@ workload:
   topic: orders
   producers: {count: 1, rate: 10/s, pending: 8}
   send: {timeout: 1s, tries: 5, backoff: 100ms}
+  defer: {share: 50%, by: 1s..3s} # a backlog for the crashes
   channels:
     - {name: ordered, consumers: 1, in_flight: 1}
   msg_timeout: 3s

@@ -59,7 +59,7 @@ func (w *world) runToEnd() {
 // begin creates the run's state machine and takes its first step.
 func (w *world) begin() {
 	w.harness = random.New(w.seed, "harness")
-	w.runMachine = run.New(run.Config{Plan: w.plan, Seed: w.seed})
+	w.runMachine = run.New(run.Config{Plan: w.plan, Seed: w.seed, UndoesDirectories: func(faults.Fault) bool { return true }})
 	w.waited, w.injections = waitedPoints(w.plan.Faults), injectionOf
 	w.note(history.Event{Ev: history.Note, What: history.NoteWatched})
 	w.scheduleHostEvent(statesEvery, evStates, 0, 0)

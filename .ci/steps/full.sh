@@ -387,6 +387,26 @@ step_systems() {
 	run_targets kafka-unsafe
 }
 
+# run_starter SYSTEM runs the scenario that init writes, and requires all hazards of its system.
+run_starter() {
+	local kind=$1 run_limit=1200
+	(cd "$tmp" && "$pestle" init "$kind")
+	printf 'targets:\n  - {kind: %s, seeds: 1, hazards: all}\n' "$kind" >"$tmp/$kind-gate.yaml"
+	expect 0 "$pestle" campaign "$tmp/$kind.yaml" --world process --seeds 2 --out "$tmp/starter-$kind"
+	expect 0 "$pestle" gate --policy "$tmp/$kind-gate.yaml" "$tmp/starter-$kind" --out "$tmp/starter-$kind-gate"
+}
+
+step starters 'the scenarios of pestle init for four systems pass, and test every hazard that these promise to survive'
+step_starters() {
+	local kind
+	need_root
+	need_pestle
+	for kind in pestle beanstalkd nsq redis; do
+		[[ $kind == pestle ]] || "$pestle" systems install "$kind"
+		run_starter "$kind"
+	done
+}
+
 step integration 'the Go tests that start containers or third-party brokers'
 step_integration() {
 	need_root

@@ -224,6 +224,7 @@ func (s *httpAPI) info(*http.Request) (any, error) {
 		Version: s.limits.Version, BroadcastAddress: a.Host, Hostname: a.Hostname,
 		HTTPPort: int(a.HTTPPort), TCPPort: int(a.TCPPort),
 		StartTime:              s.started.Unix(),
+		StartTimeNS:            s.started.UnixNano(),
 		MaxHeartbeatInterval:   s.limits.MaxHeartbeatMS * int64(time.Millisecond),
 		MaxOutputBufferSize:    s.limits.MaxOutputBufferSize,
 		MaxOutputBufferTimeout: s.limits.MaxOutputBufferTimeoutMS * int64(time.Millisecond),

@@ -13,6 +13,7 @@ import (
 	"pestle/history/random"
 	"pestle/history/stream"
 	"pestle/internal/appnote"
+	"pestle/internal/gap"
 	"pestle/reports"
 	"pestle/reports/subject"
 	"pestle/scenarios"
@@ -107,10 +108,13 @@ func firstDifference(plan scenarios.Plan) string {
 func newRecord(v checker.Verdict, run reports.Run, w *runMetrics) result.Record {
 	r := result.Record{
 		Outcome: run.Outcome(v), Judged: true, Error: run.HarnessError,
-		Recovery: w.recovery, Acks: w.acks, Latency: w.latency(), ModelChecks: result.ModelChecksOf(v),
+		Recovery: w.recovery, Acks: w.acks, Latency: w.latency(), ModelChecks: result.ModelChecksOf(v), Hazards: v.Hazards,
 	}
 	if r.Outcome == reports.Inconclusive {
 		r.Missing = missing(v, run)
+		for _, g := range gap.Of(v.Gaps, gap.NoBacklog) {
+			r.Advice = g.Switch
+		}
 	}
 	for _, p := range v.Properties {
 		if p.Status != checker.Pass {
@@ -165,7 +169,7 @@ func recordOfReal(carried campaign.Result, w *runMetrics) result.Record {
 			v.Detail += carried.Run.Client.Suspicion()
 		}
 	}
-	addFileTrial(&r, carried.Run)
+	addFileTrial(&r, carried.Run, carried.Verdict)
 	return r
 }
 

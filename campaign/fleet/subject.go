@@ -40,6 +40,8 @@ func (s Source) subject(settings []string, label string, earlier *subject.Subjec
 	}
 	now := campaign.SubjectOf(plans[0], s.World, plans[1:]...)
 	now.Label = label
+	scenario, _ := scenarios.ParseWithSystem(s.File, []byte(s.Text), settings, s.System) // it has plans, so it is valid
+	now.AddGaps(scenario.Gaps()...)
 	if earlier != nil && !worlds.IsSimulated(s.World) {
 		now.AddUnverified(campaign.RefreshSubject(&now, plans[0], *earlier)...)
 	}

@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"pestle/campaign/result"
+	"pestle/checker"
 	"pestle/internal/filepoint"
+	"pestle/internal/gap"
 	"pestle/reports"
 	"pestle/reports/subject"
 	"pestle/scenarios"
@@ -177,7 +179,7 @@ func (p *Parts) sweepOf(scenario int) *result.FileSweep {
 }
 
 // addFileTrial adds a run's trial to its record, if it has one.
-func addFileTrial(r *result.Record, run reports.Run) {
+func addFileTrial(r *result.Record, run reports.Run, verdict checker.Verdict) {
 	r.FileTrial = run.FileTrial
 	if r.FileTrial == nil {
 		return
@@ -189,12 +191,13 @@ func addFileTrial(r *result.Record, run reports.Run) {
 	}
 	r.Recovery = nil // the script decides when the next message is sent
 	r.Latency = 0
-	r.Gaps = slices.DeleteFunc(slices.Clone(r.Gaps), isLeftOut)
 	// The sweep as a whole accounts for the points that were not reached.
-	if r.Outcome == reports.Inconclusive && slices.Equal(r.Missing, []string{filepoint.NotReached}) {
+	r.Gaps = slices.DeleteFunc(slices.Clone(r.Gaps), isUnreached)
+	run.SetSkipped(slices.DeleteFunc(slices.Clone(run.Skipped), isUnreached))
+	if r.Outcome == reports.Inconclusive && run.Outcome(verdict) == reports.Passed {
 		r.Outcome = reports.Passed
 		r.Missing = nil
 	}
 }
 
-func isLeftOut(g subject.Gap) bool { return g.Name == "left-out" }
+func isUnreached(g subject.Gap) bool { return g.Cause == gap.NotReached }

@@ -73,6 +73,7 @@ func (g *evaluator) checkControl(k Control, of []part) {
 		g.addResult(ruleControl, reports.Inconclusive, k.At, k.subject(), of[len(of)-1].in.afresh(), "%s, but only in runs older than max_age_days", text)
 	case caused >= 0:
 		g.addResult(ruleControl, reports.Passed, k.At, k.subject(), "", "%s: %s (%s)%s", text, expected[caused].cause, expected[caused].fingerprint, k.doubt(of, ordinary))
+		g.warnOfOtherWorlds(k, of)
 	case len(expected) > 0:
 		usual := rateOf(ordinary, expected[0].fingerprint)
 		g.addResult(ruleControl, reports.Inconclusive, k.At, k.subject(), "fix "+expected[0].fingerprint+" first; or run more seeds of the control without --until-finding, or choose a control that fails in another way",
@@ -84,6 +85,20 @@ func (g *evaluator) checkControl(k Control, of []part) {
 	default:
 		g.addResult(ruleControl, reports.Failed, k.At, k.subject(),
 			"this control uses an unsafe configuration and should have failed; do not trust the other results until you know why it did not: "+command, "%s", text)
+	}
+}
+
+// warnOfOtherWorlds warns of each campaign that a control vouches for, although the control has not
+// failed in that campaign's world. The worlds differ in what their faults can lose.
+func (g *evaluator) warnOfOtherWorlds(k Control, of []part) {
+	vouched := filter(g.counted, func(s part) bool { return s.Name == k.Scenario })
+	if len(vouched) == 0 {
+		vouched = filter(g.counted, func(s part) bool { return s.Target == of[0].Target })
+	}
+	for _, s := range vouched {
+		if !slices.ContainsFunc(of, func(c part) bool { return c.World == s.World && c.Runs.Failed > 0 }) {
+			g.warn(s.in, "Warning: the %s did not fail in the world %s, so it may prove nothing about %s.", k.subject(), s.World, s.in.Dir)
+		}
 	}
 }
 

@@ -69,6 +69,7 @@ type Decision struct {
 	Policy    string          `json:"policy"`    // path of the policy file
 	Day       string          `json:"day"`       // date of the decision, against which exceptions expire
 	Tested    []Tested        `json:"tested,omitempty"`
+	Hazards   []TargetHazards `json:"hazards,omitempty"`  // for each kind of system, the hazards that were tested and those that were not
 	Outdated  bool            `json:"outdated,omitempty"` // a scenario's file has changed since its campaign
 	Campaigns []Judged        `json:"campaigns"`
 	Results   []Result        `json:"results"` // all checks, most severe first
@@ -171,11 +172,12 @@ func Decide(p Policy, campaigns []Campaign, day time.Time) Decision {
 	g.classifyScenarios()
 	g.checkSubjects()
 	decision.Tested, decision.Outdated = g.listTested(), g.outdated
+	decision.Hazards = g.listHazards()
+	g.checkComplete()
+	g.checkControls()
 	for i := range campaigns {
 		decision.Campaigns = append(decision.Campaigns, g.newJudged(&campaigns[i]))
 	}
-	g.checkComplete()
-	g.checkControls()
 	g.checkTargets()
 	g.checkScenarios()
 	g.checkFindings()

@@ -28,6 +28,7 @@ type (
 		Failure *reason `xml:"failure"`
 		Error   *reason `xml:"error"`
 		Skipped *reason `xml:"skipped"`
+		Output  string  `xml:"system-out,omitempty"`
 	}
 	reason struct {
 		Message string `xml:"message,attr"`
@@ -36,7 +37,8 @@ type (
 )
 
 // JUnit writes a decision as a JUnit test suite. Inconclusive checks and harness errors
-// become errors; failed checks become failures. Warnings and gaps become skipped tests.
+// become errors; failed checks become failures. Warnings and gaps become skipped tests, and
+// the tested hazards are the output of a passed test.
 func JUnit(w io.Writer, d Decision) error {
 	s := suite{Name: "pestle gate " + d.Policy, Tests: len(d.Results)}
 	for _, r := range d.Results {
@@ -56,6 +58,10 @@ func JUnit(w io.Writer, d Decision) error {
 	}
 	for _, r := range d.remarks() {
 		s.Tests++
+		if r.Rule == ruleHazard {
+			s.Cases = append(s.Cases, junitCase{Class: r.Rule, Name: r.Subject, Output: r.Text})
+			continue
+		}
 		s.Skipped++
 		s.Cases = append(s.Cases, junitCase{Class: r.Rule, Name: r.Subject, Skipped: &reason{Message: r.Text, Text: r.withNext()}})
 	}

@@ -54,8 +54,10 @@ func (r Result) lines() string {
 	return text
 }
 
-// showsStrength reports whether a check is about how hard the runs tried: their load, their faults or a control.
-func (r Result) showsStrength() bool { return r.Rule == ruleExposure || r.Rule == ruleControl }
+// showsStrength reports whether a check is about how hard the runs tried: their load, their faults, their hazards or a control.
+func (r Result) showsStrength() bool {
+	return r.Rule == ruleExposure || r.Rule == ruleHazard || r.Rule == ruleControl
+}
 
 // rankInPass returns the position of a check in the summary of a green decision.
 func (r Result) rankInPass() int {

@@ -41,6 +41,7 @@ type Target struct {
 
 	Version   string   // release that every run must have tested, or its first numbers; "" for any
 	Scenarios []string // names of the scenarios that must have run
+	Hazards   []string // names of the hazards that must have been tested; "all" stands for each that has no limit
 	Accept    []string // gaps and changes that do not block the gate
 }
 
@@ -112,6 +113,7 @@ func Keys() form.Table {
 		{Path: "targets[].properties", Shape: form.Choices, Lo: 1, Choices: slugs, Required: true, About: "properties that must be checked and must hold"},
 		{Path: "targets[].version", Shape: form.Text, Hi: 100, About: "the release that every run must have tested, in quotes; 7.0 matches 7.0.15"},
 		{Path: "targets[].scenarios", Shape: form.Slugs, Hi: 1000, About: "names of the scenarios that must each have a recent conclusive run"},
+		hazardsKey(),
 		{Path: "targets[].accept", Shape: form.Choices, Choices: []string{string(faults.PowerLoss), subject.StepFaults, changedSubject, checker.GapLongWaits, checker.GapRepeatsHidden, checker.GapUnproven}, About: "what does not block the gate: power-loss (kills took its place), step-faults (an application got only timed faults in place of faults: standard), changed-subject (the release or a program has changed since the campaign), or a promise without evidence: long-waits (the wait for a hung call was cut short), repeats-hidden (the listing cannot show a repeat) or unproven-promise (any other reason)"},
 		{Path: "targets[].seeds", Shape: form.Number, Lo: 1, Hi: million, Default: "100", About: "minimum number of conclusive runs that checked each of these properties"},
 		{Path: "targets[].max_inconclusive", Shape: form.Percent, Lo: 0, Hi: permille, Default: "10%", About: "maximum share of inconclusive runs in each scenario; such runs never count towards a minimum"},
@@ -193,7 +195,8 @@ func bindTarget(v form.Values, at string) Target {
 	t := Target{
 		At: v.Where[at], Kind: v.Text(at + ".kind"), Properties: v.List(at+".properties", nil),
 		Version: v.Text(at + ".version"), Scenarios: v.List(at+".scenarios", nil), Accept: v.List(at+".accept", nil),
-		Seeds: v.Number(at + ".seeds"), Acks: v.Number(at + ".acks"),
+		Hazards: v.List(at+".hazards", nil),
+		Seeds:   v.Number(at + ".seeds"), Acks: v.Number(at + ".acks"),
 		Recovery: v.Number(at + ".recovery"), Latency: v.Number(at + ".latency"), MaxInconclusive: v.Number(at + ".max_inconclusive"),
 	}
 	for i := range v.Count(at + ".faults") {

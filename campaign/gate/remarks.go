@@ -6,7 +6,7 @@ import (
 	"pestle/reports"
 )
 
-// remarks returns the warnings and the gaps in the form of checks, for the formats that have nothing else.
+// remarks returns the warnings, the tested hazards and the gaps in the form of checks, for the formats that have nothing else.
 func (d Decision) remarks() (list []Result) {
 	counts := map[string]int{}
 	warn := func(about, text string) {
@@ -23,8 +23,11 @@ func (d Decision) remarks() (list []Result) {
 			warn(c.Dir, c.Warning)
 		}
 	}
-	for _, gap := range d.untested().Gaps {
-		list = append(list, Result{Rule: ruleNotTested, Status: reports.Passed, Subject: gap.Name + " not tested", Text: gap.Reason, Next: gap.Switch})
+	for _, t := range d.Hazards {
+		list = append(list, Result{Rule: ruleHazard, Status: reports.Passed, Subject: t.Kind + " hazards tested", Text: t.Hazards.Tested()})
+	}
+	for _, gap := range d.notTested() {
+		list = append(list, Result{Rule: ruleNotTested, Status: reports.Passed, Subject: gap.Name + " not tested", Text: gap.Sentence(), Next: gap.Switch})
 	}
 	return list
 }

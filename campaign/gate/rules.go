@@ -22,6 +22,7 @@ const (
 	ruleInconclusive = "inconclusive"
 	ruleProperty     = "property"
 	ruleExposure     = "exposure"
+	ruleHazard       = "hazard"
 	ruleRecovery     = "recovery"
 	ruleLatency      = "latency"
 	ruleHarness      = "harness"
@@ -55,6 +56,7 @@ func Rules() []Rule {
 		{ruleOutgrown, "A known finding must not occur more often than its exception allows."},
 		{ruleUnneeded, "An exception must be deleted once its finding is gone."},
 		{rulePromise, "Each promise of an application must have evidence in every run, unless the policy accepts the gap."},
+		{ruleHazard, "Each hazard that the policy requires must have been tested in a conclusive run."},
 		{ruleWarning, "A run or campaign has a warning. This blocks nothing, and is a skipped test in JUnit and a note in SARIF."},
 		{ruleNotTested, "Something was not tested. This blocks nothing by itself, and is a skipped test in JUnit and a note in SARIF."},
 	}

@@ -12,6 +12,7 @@ import (
 	"pestle/campaign/fleet"
 	"pestle/campaign/result"
 	"pestle/internal/form"
+	"pestle/internal/gap"
 	"pestle/internal/rundir"
 	"pestle/reports"
 	"pestle/reports/subject"
@@ -218,12 +219,12 @@ func (g *evaluator) checkGaps(t Target, of []part) {
 	for _, s := range of {
 		all.AddGaps(s.tested().Gaps...)
 	}
-	for _, gap := range all.Gaps {
-		if gap.Replaced {
-			g.blockUnlessAccepted(t, gap.Name, ruleReplaced, t.Kind+" without "+gap.Name, gap.Switch, gap.Reason)
+	for _, one := range all.Gaps {
+		if one.Level() == gap.BlocksGate {
+			g.blockUnlessAccepted(t, one.Name, ruleReplaced, t.Kind+" without "+one.Name, one.Switch, one.Sentence())
 		}
-		if gap.Unproven {
-			g.blockUnlessAccepted(t, gap.Name, rulePromise, t.Kind+" "+gap.Name, gap.Switch, gap.Reason)
+		if one.Unproven { // any other inconclusive run counts towards max_inconclusive
+			g.blockUnlessAccepted(t, one.Name, rulePromise, t.Kind+" "+one.Name, one.Switch, one.Sentence())
 		}
 	}
 }

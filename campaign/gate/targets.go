@@ -30,6 +30,7 @@ func (g *evaluator) checkTargets() {
 		for _, slug := range t.Properties {
 			g.checkProperty(t, slug, of, max(1, min(counted, t.Seeds)))
 		}
+		g.checkHazards(t, of)
 		g.checkExposure(t, of)
 		g.checkRecovery(t, of)
 		g.checkLatency(t, of)

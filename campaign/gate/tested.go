@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"pestle/internal/format"
+	"pestle/internal/gap"
 	"pestle/reports/page"
 	"pestle/reports/subject"
 )
@@ -72,13 +73,32 @@ func (t Tested) FaultCounts() (lines []string) {
 func (d Decision) untested() (all subject.Subject) {
 	for _, t := range d.Tested {
 		if t.Runs == 0 && !slices.ContainsFunc(d.Tested, func(o Tested) bool { return o.Scenario == t.Scenario && o.Runs > 0 }) {
-			all.AddGaps(subject.Gap{Name: "scenario " + t.Scenario, Reason: "It has no run that counts."})
+			all.AddGaps(gap.New(gap.Missed, "scenario "+t.Scenario, "It has no run that counts."))
 		}
 		all.AddGaps(t.Subject.Gaps...)
 		all.AddUnverified(t.Subject.Unverified...)
 		all.AddRewritten(t.Subject.Rewritten...)
 	}
 	return all
+}
+
+// notTested returns the hazards that were not tested, and then the other gaps.
+func (d Decision) notTested() (gaps []subject.Gap) {
+	for _, t := range d.Hazards {
+		for _, g := range t.Hazards.Gaps() {
+			g.Name = d.qualify(t.Kind, g.Name)
+			gaps = append(gaps, g)
+		}
+	}
+	for _, g := range d.untested().Gaps {
+		i := slices.IndexFunc(gaps, func(o subject.Gap) bool { return o.Cause == gap.Hazard && o.Name == g.Name })
+		if i < 0 {
+			gaps = append(gaps, g)
+		} else { // a power loss that was replaced or left out says why its hazard is missing
+			gaps[i] = g
+		}
+	}
+	return gaps
 }
 
 // warnings returns the warnings of passed runs, each after its scenario's name.
@@ -91,7 +111,7 @@ func (d Decision) warnings() (list []string) {
 	return list
 }
 
-// printTested prints what was tested and what was not, in at most three lines, and the warnings of passed runs.
+// printTested prints what was tested and what was not, in at most four lines, and the warnings of passed runs.
 func printTested(b *strings.Builder, d Decision) {
 	const shown = 3
 	var tested, gaps []string
@@ -101,14 +121,13 @@ func printTested(b *strings.Builder, d Decision) {
 	if more := len(d.Tested) - shown; more > 0 {
 		tested = append(tested, fmt.Sprintf("and %d more", more))
 	}
-	all := d.untested()
-	for _, g := range all.Gaps {
+	for _, g := range d.notTested() {
 		if g.Replaced {
 			g.Name += " (replaced by a weaker fault)"
 		}
 		gaps = append(gaps, g.Name)
 	}
-	for _, line := range [][2]string{{"Tested: ", strings.Join(tested, "; ")}, {"Not tested: ", strings.Join(gaps, ", ")}, {"", all.Caveat()}} {
+	for _, line := range [][2]string{{"Tested: ", strings.Join(tested, "; ")}, {"Hazards tested: ", d.testedHazards()}, {"Not tested: ", strings.Join(gaps, ", ")}, {"", d.untested().Caveat()}} {
 		if line[1] != "" {
 			fmt.Fprintf(b, "%s%s\n", line[0], format.Printable(line[1]))
 		}
@@ -127,11 +146,13 @@ func markdownTested(b *strings.Builder, d Decision) {
 		fmt.Fprintf(b, "| %s | %s | %s | %s | %s |\n", page.MarkdownCell(t.Subject.String()), page.MarkdownCell(t.Scenario+" in "+t.World),
 			page.MarkdownCell(t.Subject.Configuration()), page.MarkdownCodeCell(t.Flags()), format.Number(t.Runs))
 	}
-	all := d.untested()
-	for _, g := range all.Gaps {
+	if hazards := d.testedHazards(); hazards != "" {
+		fmt.Fprintf(b, "\n**Hazards tested:** %s\n", page.MarkdownCell(hazards))
+	}
+	for _, g := range d.notTested() {
 		fmt.Fprintf(b, "\n**Not tested:** %s\n", page.MarkdownCell(g.String()))
 	}
-	if caveat := all.Caveat(); caveat != "" {
+	if caveat := d.untested().Caveat(); caveat != "" {
 		fmt.Fprintf(b, "\n%s\n", page.MarkdownCell(caveat))
 	}
 	for _, warning := range d.warnings() {

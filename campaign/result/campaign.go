@@ -103,9 +103,10 @@ type Campaign struct {
 
 	FaultSummary reports.FaultSummary `json:"fault_summary"` // fault counts over all runs that have a verdict
 
-	Findings      []Finding `json:"findings"`       // distinct failures, most frequent first
-	Inconclusive  []Reason  `json:"inconclusive"`   // reasons for inconclusive runs, most frequent first
-	HarnessErrors []Reason  `json:"harness_errors"` // harness errors, including nondeterminism, most frequent first
+	Findings      []Finding `json:"findings"`         // distinct failures, most frequent first
+	Inconclusive  []Reason  `json:"inconclusive"`     // reasons for inconclusive runs, most frequent first
+	Advice        string    `json:"advice,omitempty"` // the settings that would produce the missing evidence, if they are known
+	HarnessErrors []Reason  `json:"harness_errors"`   // harness errors, including nondeterminism, most frequent first
 
 	Cover        Cover        `json:"cover"`              // coverage of Pestle's broker in simulation
 	Recoveries   []Recovery   `json:"slowest_recoveries"` // slowest first; at most one per run, and only the slowest; see MaxRecoveries
@@ -144,6 +145,8 @@ type Scenario struct {
 	Faults   []FaultCount `json:"faults"`             // fault counts, sorted by kind
 	Recovery *Recovery    `json:"recovery,omitempty"` // slowest recovery of any run; nil if none was measured
 	Latency  *Latency     `json:"latency,omitempty"`  // highest latency of any run; nil if none was measured
+
+	Hazards reports.Hazards `json:"hazards,omitzero"` // the hazards that apply, added up over the runs that passed or failed; missing in the files of earlier releases
 
 	Files *FileSweep `json:"files,omitempty"` // what a scenario with "faults: files" has covered
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"pestle/checker"
 	"pestle/internal/format"
 	"pestle/reports"
 )
@@ -19,6 +20,8 @@ type Evidence struct {
 	Latency  *Latency         `json:"latency,omitempty"`  // highest latency; nil if none was measured
 
 	FaultsByRole map[string]int64 `json:"faults_by_role,omitempty"` // faults that took effect; see FaultOnRole
+
+	Hazards []checker.Hazard `json:"hazards,omitzero"` // the hazards that apply, each tested or not
 }
 
 // Conclusive returns the number of runs that passed or failed.
@@ -33,7 +36,7 @@ func (s Scenario) Evidence() Evidence {
 	case s.Conclusive != nil:
 		e = *s.Conclusive
 	case s.Runs.Inconclusive == 0:
-		e = Evidence{Acks: s.Acks, Faults: s.Faults, FaultsByRole: s.FaultsByRole, Recovery: s.Recovery, Latency: s.Latency}
+		e = Evidence{Acks: s.Acks, Faults: s.Faults, FaultsByRole: s.FaultsByRole, Recovery: s.Recovery, Latency: s.Latency, Hazards: s.Hazards}
 	}
 	// Only the properties in s count: a record does not list those that its release lacked.
 	e.Checked = map[string]int64{}

@@ -9,6 +9,7 @@ import (
 	"pestle/checker"
 	"pestle/internal/filepoint"
 	"pestle/internal/format"
+	"pestle/internal/gap"
 	"pestle/reports"
 	"pestle/reports/subject"
 )
@@ -127,21 +128,21 @@ func (s *FileSweep) gaps() (gaps []subject.Gap) {
 	total := s.Total()
 	of := " of " + format.Counted(total.Trials, "trial")
 	if n := total.NotTried(); n > 0 {
-		gaps = append(gaps, subject.Gap{Name: "file-points", Reason: "There is no result for " + format.Number(n) + of + ".", Switch: "run without --seeds, --budget, files.only and files.skip"})
+		gaps = append(gaps, gap.New(gap.Partial, "file-points", "There is no result for "+format.Number(n)+of+".").WithSwitch("run without --seeds, --budget, files.only and files.skip"))
 	}
 	if s.Unlearned > 0 {
-		gaps = append(gaps, subject.Gap{Name: "unlearned-points", Reason: format.UpperFirst(s.Doubt()) + "."})
+		gaps = append(gaps, gap.New(gap.Partial, "unlearned-points", format.UpperFirst(s.Doubt())+"."))
 	}
 	if total.NotReached > 0 {
-		gaps = append(gaps, subject.Gap{Name: "unreached-points", Reason: "The broker did not reach the point in " + format.Number(total.NotReached) + of + "."})
+		gaps = append(gaps, gap.New(gap.Partial, "unreached-points", "The broker did not reach the point in "+format.Number(total.NotReached)+of+"."))
 	}
 	if s.Beyond > 0 {
-		gaps = append(gaps, subject.Gap{Name: "repeated-points", Reason: "Some operations repeat too often, so " + format.Counted(int64(s.Beyond), "point") + " got no trial."})
+		gaps = append(gaps, gap.New(gap.Partial, "repeated-points", "Some operations repeat too often, so "+format.Counted(int64(s.Beyond), "point")+" got no trial."))
 	}
 	if len(s.Mapped) > 0 {
-		gaps = append(gaps, subject.Gap{Name: "mapped-files", Reason: s.Unseen()})
+		gaps = append(gaps, gap.New(gap.Partial, "mapped-files", s.Unseen()))
 	}
-	return gaps
+	return append(gaps, gap.New(gap.Partial, "duplicates", "A sweep checks neither duplicates nor order.").WithSwitch("also run a scenario with faults: hazards"))
 }
 
 // Doubt says why a sweep without a failure is no pass, or returns "". s may be nil.

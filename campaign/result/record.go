@@ -18,6 +18,7 @@ type Record struct {
 	Seed     uint64          `json:"seed"`
 	Outcome  reports.Outcome `json:"outcome"`
 	Missing  []string        `json:"missing,omitempty"` // for an inconclusive run, one clause per missing piece of evidence
+	Advice   string          `json:"advice,omitempty"`  // the settings that would produce such evidence, if they are known
 	Error    string          `json:"error,omitempty"`   // message of the harness error, if any
 	Diverged bool            `json:"diverged,omitempty"`
 	Repeated bool            `json:"repeated,omitempty"` // whether the seed was run twice to check determinism
@@ -56,6 +57,8 @@ type Record struct {
 	FaultsByRole map[string]int64        `json:"faults_by_role,omitempty"` // faults that took effect; see FaultOnRole
 
 	ModelChecks ModelChecks `json:"model_checks,omitzero"`
+
+	Hazards []checker.Hazard `json:"hazards,omitzero"` // the hazards that apply, each tested or not
 
 	Gaps      []subject.Gap  `json:"not_tested,omitempty"` // what the run left out; empty in simulation
 	Used      []subject.Part `json:"used,omitempty"`       // the files that the run added to the subject

@@ -65,22 +65,35 @@ func (c Campaign) ReuseNote() string {
 	return note
 }
 
+// printHazards prints a line with the tested hazards, and one with the others.
+func printHazards(b *strings.Builder, list reports.Hazards) {
+	if len(list) > 0 {
+		printLine(b, "hazards tested: "+list.Tested())
+	}
+	if untested := list.Untested(); untested != "" {
+		printLine(b, "hazards not tested: "+untested)
+	}
+}
+
+func printLine(b *strings.Builder, text string) {
+	fmt.Fprintf(b, "  %s\n", reports.Wrap(format.Printable(text), 4))
+}
+
 // printSubject prints what a scenario tested, and what it did not. s may be nil.
 func printSubject(b *strings.Builder, s *subject.Subject) {
 	if s == nil {
 		return
 	}
-	line := func(text string) { fmt.Fprintf(b, "  %s\n", reports.Wrap(format.Printable(text), 4)) }
-	line("tested: " + s.String())
+	printLine(b, "tested: "+s.String())
 	var names []string
 	for _, g := range s.Gaps {
 		if g.Replaced || g.Unproven || g.Name == subject.StepFaults {
-			line("not tested: " + g.String())
+			printLine(b, "not tested: "+g.String())
 		} else {
 			names = append(names, g.Name)
 		}
 	}
 	if names != nil {
-		line("not tested: " + strings.Join(names, ", ") + "; the report says why")
+		printLine(b, "not tested: "+strings.Join(names, ", ")+"; the report says why")
 	}
 }

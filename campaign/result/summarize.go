@@ -69,9 +69,11 @@ func Summarize(about About, records []Record) Campaign {
 	}
 	s.addEvidence(c.Scenarios)
 	s.closeBudgetGaps(c.Scenarios)
+	addMissedFaults(c.Scenarios)
 	c.FaultSummary = faultSummary(s.records)
 	c.Findings = s.findings()
 	c.Inconclusive = s.reasons(func(r *Record) []string { return r.Missing })
+	c.Advice = s.advice()
 	c.HarnessErrors = s.reasons(func(r *Record) []string {
 		if r.Outcome != reports.HarnessError {
 			return nil
@@ -81,7 +83,7 @@ func Summarize(about About, records []Record) Campaign {
 	simulated := s.runsIn(scenarios.WorldSim)
 	c.Cover = cover(s.records, simulated)
 	c.Recoveries = s.recoveries()
-	c.NotExercised = s.notExercised(c.Cover)
+	c.NotExercised = s.notExercised(c.Cover, c.FaultSummary.Gaps())
 	c.Bound = bound(c.Runs)
 	if c.HasSweep() && c.Runs.Failed == 0 { // trials are no random sample, so they give no rate
 		c.Bound = Bound{Runs: c.Runs.Passed, Text: "no failures in " + format.Counted(c.Runs.Passed, "run") + c.untriedClause()}
@@ -172,6 +174,7 @@ func (s *Scenario) count(r *Record) {
 	}
 	s.Acks += r.Acks
 	s.Warnings.add(r)
+	s.Hazards = checker.AddHazards(s.Hazards, r.countedHazards())
 	s.ModelChecks.add(r.ModelChecks)
 	for name, times := range r.FaultsByRole {
 		s.FaultsByRole = addCount(s.FaultsByRole, name, times)
@@ -336,11 +339,10 @@ func (s *summary) recoveries() []Recovery {
 	return list[:min(len(list), MaxRecoveries)]
 }
 
-func (s *summary) notExercised(c Cover) NotExercised {
-	planned, effective, claims := map[string]bool{}, map[string]bool{}, map[string]bool{}
+func (s *summary) notExercised(c Cover, missed []subject.Gap) NotExercised {
+	effective, claims := map[string]bool{}, map[string]bool{}
 	for _, r := range s.records {
 		for _, f := range r.Faults {
-			planned[f.Kind] = true
 			effective[f.Kind] = effective[f.Kind] || f.Effective > 0
 		}
 		for _, name := range r.Claims {
@@ -355,7 +357,7 @@ func (s *summary) notExercised(c Cover) NotExercised {
 			continue
 		}
 		n.FaultKinds = append(n.FaultKinds, kind)
-		if planned[kind] {
+		if slices.ContainsFunc(missed, func(g subject.Gap) bool { return g.Name == kind }) {
 			n.Planned = append(n.Planned, kind)
 		}
 	}

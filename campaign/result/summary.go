@@ -55,7 +55,11 @@ func printSummary(w io.Writer, dir string, c Campaign, color, verbose bool) erro
 		fmt.Fprintf(&b, "resume     %s\n", format.Printable(c.Command))
 	}
 	if cause, next := mainCause(c); cause != "" {
-		fmt.Fprintf(&b, "cause      %s\nnext       %s\n", format.Printable(cause), format.Printable(next))
+		fmt.Fprintf(&b, "cause      %s\n", format.Printable(cause))
+		if c.Status == reports.Inconclusive && c.Advice != "" {
+			fmt.Fprintf(&b, "hint       %s\n", reports.Wrap(format.Printable(format.UpperFirst(c.Advice))+".", len("hint       ")))
+		}
+		fmt.Fprintf(&b, "next       %s\n", format.Printable(next))
 	}
 	if _, err := io.WriteString(w, b.String()); err != nil {
 		return fmt.Errorf("print the summary: %w", err)
@@ -157,6 +161,7 @@ func table(b *strings.Builder, s Scenario, verbose bool) {
 	fmt.Fprintf(b, "\n%s in %s: %s\n", format.Printable(s.Name), s.World, s.Runs.Text())
 	if s.Runs.Done > 0 {
 		printSubject(b, s.Subject)
+		printHazards(b, s.Hazards)
 	}
 	for _, line := range s.Warnings.Lines() {
 		fmt.Fprintf(b, "  %s\n", reports.Wrap("warning: "+format.Printable(line), 4))

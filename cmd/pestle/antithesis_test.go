@@ -124,6 +124,9 @@ func TestTheTestTemplate(t *testing.T) {
 	for _, c := range drivers {
 		l.finish(c, exitPass)
 	}
+	l.run("parallel_driver_produce") // a backlog that is certain to meet a restart
+	l.end(l.broker)
+	l.startBroker()
 	l.run("eventually_drained")
 	l.run("finally_verdict")
 	v, err := reports.ReadVerdict(l.state())
@@ -135,6 +138,20 @@ func TestTheTestTemplate(t *testing.T) {
 		if err != nil || !bytes.Contains(lines, []byte(want)) {
 			t.Errorf("sdk.jsonl (%v) lacks %s", err, want)
 		}
+	}
+}
+
+// A broker that was never restarted has not shown that it stores anything.
+func TestTheTestTemplateNeedsARestart(t *testing.T) {
+	testsize.Large(t)
+	t.Parallel()
+	l := newTimeline(t, "memory")
+	for _, name := range []string{"first_topic", "parallel_driver_produce", "finally_verdict"} {
+		l.run(name)
+	}
+	v, err := reports.ReadVerdict(l.state())
+	if err != nil || v.Status != reports.Inconclusive || !strings.Contains(v.Reason, "no restart of a broker was seen") {
+		t.Errorf("verdict %s (%s), %v; want it inconclusive for lack of a restart", v.Status, v.Reason, err)
 	}
 }
 

@@ -42,7 +42,7 @@ the gate until the policy accepts it.
 A minimal policy:
 
   targets:
-    - {kind: pestle, seeds: 100, properties: [no-data-loss]}
+    - {kind: pestle, seeds: 100, hazards: all, properties: [no-data-loss]}
 
 --out writes gate.html, gate.json, junit.xml, gate.sarif and summary.md (for a pull
 request) to a directory. The decision is also recorded in the history.db next to the

@@ -111,7 +111,7 @@ func runSeeds(cmd *cobra.Command, name string, f runFlags) error {
 		show := newRunDisplay(cmd.ErrOrStderr(), f.verbose)
 		options := campaign.Options{
 			World: world, Noise: f.noise, Dir: f.out, Command: reproduce(name, seed, f), Subject: string(f.subject),
-			Lineage: campaign.Lineage{Settings: append([]string{}, f.set...)},
+			Lineage: campaign.Lineage{Settings: append([]string{}, f.set...)}, Gaps: scenario.Gaps(),
 		}
 		if seed == first {
 			if err := preflightRun(cmd, &notes, plan, options, f.json); err != nil {

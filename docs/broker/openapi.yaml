@@ -1251,7 +1251,7 @@ components:
         samples: {type: [array, "null"], items: {$ref: "#/components/schemas/Sample"}, description: "the oldest first"}
     Info:
       type: object
-      required: [version, broadcast_address, hostname, http_port, tcp_port, start_time, max_heartbeat_interval, max_output_buffer_size, max_output_buffer_timeout, max_deflate_level, topology_zone, topology_region]
+      required: [version, broadcast_address, hostname, http_port, tcp_port, start_time, max_heartbeat_interval, max_output_buffer_size, max_output_buffer_timeout, max_deflate_level, topology_zone, topology_region, start_time_ns]
       properties:
         version: {type: string}
         broadcast_address: {type: string}
@@ -1266,6 +1266,7 @@ components:
         topology_zone: {type: string}
         topology_region: {type: string}
         https_port: {type: integer, format: int64, description: "not in NSQ"}
+        start_time_ns: {type: integer, format: int64, description: "not in NSQ; StartTime in nanoseconds"}
     JoiningStatus:
       type: object
       required: [node, reachable, voting_groups, pending_messages]

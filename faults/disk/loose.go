@@ -187,12 +187,12 @@ func (l *Loose) Synced() {
 }
 
 // LoseWrites keeps, drops or tears each unsynced write in the real files, as chosen by seed. With
-// faults.ModelUntorn, it drops them all. No process may be using the files.
+// faults.ModelUntorn or faults.ModelTotal, it drops them all. No process may be using the files.
 func (l *Loose) LoseWrites(model string, seed uint64) (Loss, error) {
 	l.lock()
 	defer l.mu.Unlock()
 	loss := Loss{Dropped: int64(len(l.m.Pending))}
-	if model == faults.ModelUntorn {
+	if model == faults.ModelUntorn || model == faults.ModelTotal {
 		l.m.Pending = nil
 	} else {
 		loss = l.m.lose(lot.Draw(random.New(seed, "power-loss"), len(l.m.Pending)))

@@ -16,4 +16,5 @@ type Info struct {
 	TopologyZone           string `json:"topology_zone"`
 	TopologyRegion         string `json:"topology_region"`
 	HTTPSPort              int    `json:"https_port,omitempty"` // not in NSQ
+	StartTimeNS            int64  `json:"start_time_ns"`        // not in NSQ; StartTime in nanoseconds
 }

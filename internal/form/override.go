@@ -66,6 +66,9 @@ func (n *Node) Complete(from *Node) {
 	}
 }
 
+// Append adds an item to the list n.
+func (n *Node) Append(item *Node) { n.items = append(slices.Clip(n.items), item) }
+
 // merge applies a YAML merge key (<<): n gets the keys that it lacks from a mapping, or
 // from a list of mappings of which the earlier ones win. Nested values are not merged.
 func (n *Node) merge(from *Node) error {

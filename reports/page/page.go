@@ -58,8 +58,13 @@ func Parse(name, text string) *template.Template {
 		"share": format.Share, "span": format.Span, "clip": Clip, "link": Link,
 		"counted": func(n any, noun string) string { return format.Counted(reflect.ValueOf(n).Int(), noun) },
 	}
-	return template.Must(template.New(name).Funcs(functions).Parse(text))
+	return template.Must(template.New(name).Funcs(functions).Parse(hazardsText + text))
 }
+
+// hazardsText defines the template "hazards", which every page has. Its data is a reports.Hazards.
+//
+//go:embed hazards.html.tmpl
+var hazardsText string
 
 // ParseLazily returns a function that calls Parse when it is first called. Most processes of a run
 // render no page, and start faster without it.

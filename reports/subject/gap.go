@@ -1,31 +1,20 @@
 package subject
 
-import "slices"
+import (
+	"slices"
 
-// Gap is something that was not tested, or that a plan is unlikely to test. Plans and verdicts also
-// store omissions and the clauses of left_out, which campaign.PlannedGaps and reports.Run.Gaps
-// turn into gaps.
-type Gap struct {
-	Name     string `json:"name"`               // stable identifier, which a gate policy can accept
-	Replaced bool   `json:"replaced,omitempty"` // a weaker fault ran in place of the one that the scenario asks for
-	Unproven bool   `json:"unproven,omitempty"` // a promise of the application lacks evidence because of it
-	Reason   string `json:"reason"`             // full sentences
-	Switch   string `json:"switch,omitempty"`   // the ways to test it
-}
+	"pestle/internal/gap"
+)
+
+// Gap is something that was not tested, or that a plan is unlikely to test. Its severity says
+// whether it is only named, blocks the gate, or keeps a run from passing.
+type Gap = gap.Gap
 
 // StepFaults names the gap of an application that got timed faults in place of faults at its steps.
 const StepFaults = "step-faults"
 
 // StandardBudget names the gap of the standard faults that were left to other seeds.
 const StandardBudget = "standard-budget"
-
-// String returns the gap's name, its reason and the ways to test it.
-func (g Gap) String() string {
-	if g.Switch == "" {
-		return g.Name + ": " + g.Reason
-	}
-	return g.Name + ": " + g.Reason + " To test it: " + g.Switch
-}
 
 // AddGaps adds the gaps whose names are new. One that leaves a promise unproven replaces one that does not.
 func (s *Subject) AddGaps(gaps ...Gap) {

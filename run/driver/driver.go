@@ -23,6 +23,7 @@ import (
 	"pestle/history"
 	"pestle/history/stream"
 	"pestle/internal/filewatch"
+	"pestle/internal/gap"
 	"pestle/internal/runclock"
 	"pestle/internal/rundir"
 	"pestle/internal/setup"
@@ -93,12 +94,20 @@ type Outcome struct {
 	WarmedUp      bool
 	Interrupted   bool // the context was canceled before the run finished
 
-	// LeftOut holds the distinct reasons why planned faults were skipped, each as a clause.
-	// A run that skipped any fault cannot pass.
+	// Gaps holds the parts of the plan that the run could not carry out. A run with any cannot pass.
+	Gaps []gap.Gap
+	// LeftOut holds the reason of each of Gaps, as a clause. The image of a vm run of an earlier
+	// release reports only this field.
 	LeftOut []string
 
 	// Privileged names a program that could not gain its privileges because time is skipped, or is "".
 	Privileged string
+}
+
+// AddGaps adds to Gaps, and derives LeftOut.
+func (o *Outcome) AddGaps(gaps ...gap.Gap) {
+	o.Gaps = append(o.Gaps, gaps...)
+	o.LeftOut = gap.Reasons(o.Gaps)
 }
 
 // runner holds the state of one call of Run.
@@ -136,6 +145,7 @@ type runner struct {
 	logMarks       map[string]int64 // size of each broker's log file when the topic or a channel was first seen to exist
 
 	inbox           *inbox
+	leader          leaderWatch
 	inspections     inspections
 	files           filePoints
 	history         *historyWriter
@@ -190,8 +200,9 @@ func Run(ctx context.Context, o Options) (Outcome, error) {
 	cancel()
 	out := Outcome{
 		TargetVersion: l.version, Faults: l.machine.Faults(), WarmedUp: l.machine.WarmedUp(),
-		Interrupted: !l.over && l.failed == nil, LeftOut: slices.Concat(l.machine.LeftOut(), l.files.leftOut()), Privileged: runclock.Read().Privileged,
+		Interrupted: !l.over && l.failed == nil, Privileged: runclock.Read().Privileged,
 	}
+	out.AddGaps(slices.Concat(l.machine.Gaps(), l.files.gaps())...)
 	return out, errors.Join(l.failed, l.shutDown())
 }
 
@@ -238,7 +249,11 @@ func (l *runner) prepare(ctx context.Context) error {
 		return err
 	}
 	l.prepareSideTopics()
-	l.machine = run.New(run.Config{Plan: l.Plan, Seed: l.Plan.Seed, Cannot: l.cannot, Blind: true, Administers: true, RealTime: true})
+	config := run.Config{Plan: l.Plan, Seed: l.Plan.Seed, Cannot: l.cannot, Blind: true, Administers: true, RealTime: true}
+	if host, ok := l.Host.(DirectoryUndoer); ok {
+		config.UndoesDirectories = host.UndoesDirectories
+	}
+	l.machine = run.New(config)
 	l.inbox = newInbox(l.Dir, scenarios.Streams(l.Plan), l.sink)
 	l.history, err = newHistoryWriter(rundir.History(l.Dir, scenarios.Harness))
 	if err != nil {

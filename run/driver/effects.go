@@ -49,6 +49,7 @@ func (l *runner) execute(e *run.Effect) {
 			l.app.NoteLogTails(stalled.Instance)
 		}
 		l.check(l.history.note(e.Line))
+		l.followLeader(e.Line)
 		if e.Line.Ev == history.Note && e.Line.What == history.NoteAbsent {
 			l.inspectAbsent(e.Line.Target)
 		}

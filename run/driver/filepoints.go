@@ -6,6 +6,7 @@ import (
 
 	"pestle/faults"
 	"pestle/internal/filepoint"
+	"pestle/internal/gap"
 	"pestle/internal/runclock"
 	"pestle/run"
 	"pestle/run/internal/fileops"
@@ -140,12 +141,12 @@ func (l *runner) healCalls(f faults.Fault) {
 	l.handleActuation(Actuation{Ref: f.Ref, Edge: Lifted})
 }
 
-// leftOut returns a clause for Outcome.LeftOut if a broker could not be traced.
-func (p *filePoints) leftOut() []string {
+// gaps returns a gap if a broker could not be traced.
+func (p *filePoints) gaps() []gap.Gap {
 	if p.watcher == nil || p.watcher.Untraced() == nil {
 		return nil
 	}
-	return []string{p.watcher.Untraced().Error()}
+	return []gap.Gap{gap.Skip(p.watcher.Untraced().Error())}
 }
 
 func (p *filePoints) close() error {

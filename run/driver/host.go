@@ -85,6 +85,12 @@ type Host interface {
 	Close() error
 }
 
+// DirectoryUndoer is a Host whose power losses can undo unsynced changes of directories.
+type DirectoryUndoer interface {
+	// UndoesDirectories reports whether the power loss f can.
+	UndoesDirectories(f faults.Fault) bool
+}
+
 // Exit reports that a process has exited.
 type Exit struct {
 	Process string

@@ -50,5 +50,6 @@ func (l *runner) surveyed(s history.Survey, took, within time.Duration) {
 	case faulty:
 		l.surveyWithin = 0
 	}
+	l.noteLeader(s.Leader)
 	l.enqueue(run.Event{Kind: run.Surveyed, Survey: s, Slow: timedOut || took >= slowSurvey})
 }

@@ -38,6 +38,10 @@ type volume struct {
 	over *mount.Mount
 
 	posix bool // the broker may get a power loss that undoes directory changes
+
+	// strictSetup lets such a power loss also remove a file of the first start that is still being
+	// written. A system file's broker may never create another file.
+	strictSetup bool
 }
 
 // makeImage mounts a new file system image over a broker's data directory, with the same
@@ -140,7 +144,10 @@ func (n *spawner) coverAgain(v *volume) error {
 func (n *spawner) syncVolume(v *volume) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.over != nil {
+	switch {
+	case v.over != nil && v.strictSetup:
+		return v.over.SyncSetup()
+	case v.over != nil:
 		return v.over.Sync()
 	}
 	return n.run("sync", "--file-system", v.dir)

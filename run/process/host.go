@@ -157,7 +157,7 @@ func (h *Host) makeVolumes() {
 				return
 			}
 		}
-		v := &volume{dir: h.dataDir(p.Name), posix: posix}
+		v := &volume{dir: h.dataDir(p.Name), posix: posix, strictSetup: h.layout.Plan.Target.Description != nil}
 		h.volumes[p.Name] = v
 		if loses && h.powerLossErr == nil {
 			h.powerLossErr = h.spawner.makeImage(v)
@@ -389,6 +389,9 @@ func (h *Host) Impose(f faults.Fault) {
 	}
 	h.background.Go(func() { h.dispatcher.Inject(h.injector(f), f, h.layout.Plan.SeedOf(f)) })
 }
+
+// UndoesDirectories implements driver.DirectoryUndoer.
+func (h *Host) UndoesDirectories(f faults.Fault) bool { return f.Model != "" }
 
 // Lift implements driver.Host.
 func (h *Host) Lift(f faults.Fault) { h.background.Go(func() { h.dispatcher.Heal(h.injector(f), f) }) }

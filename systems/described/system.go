@@ -69,6 +69,9 @@ func (s *System) Promises() systems.Promises {
 		not[checker.AttemptsTruthful] = "the system file does not set promises.counts_attempts"
 	}
 	maps.Copy(not, p.Not)
+	for _, hazard := range target.FragileHazards() {
+		delete(not, hazard)
+	}
 	return systems.Promises{Order: checker.Order(p.Order), Available: p.Available, Not: not, AtomicBatches: p.AtomicBatches, UniquePositions: p.UniquePositions}
 }
 

@@ -87,7 +87,7 @@ type DescribedPromises struct {
 	CountsAttempts  bool              `json:"counts_attempts,omitempty"`
 	AtomicBatches   bool              `json:"atomic_batches,omitempty"`
 	UniquePositions bool              `json:"unique_positions,omitempty"`
-	Not             map[string]string `json:"not,omitempty"` // Reasons, by the name of a property that is not guaranteed.
+	Not             map[string]string `json:"not,omitempty"` // Reasons, by the name of a property that is not guaranteed, or of a hazard that is not survived.
 }
 
 // StopSignals lists the signals with which a system file can have its nodes stopped gracefully.

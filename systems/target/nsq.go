@@ -18,6 +18,9 @@ func nsq() Kind {
 		risks: []risk{
 			{setting: "thresholds", values: []string{"default"}, after: BrokerEnded, unless: "mem-queue-size=0", why: "By default, nsqd keeps its queues in memory, so a kill loses them", remedy: "The flags --mem-queue-size=0 and --sync-every=1 in target.flags protect the queued messages, but not those in flight."},
 		},
+		fragile: map[Fragility]string{
+			FragileKill: "NSQ promises no durability: a kill loses the messages that are in memory or in flight.",
+		},
 		Logins:       Logins{Token: true, Advice: "it takes the secret for AUTH from token_env or token_file"},
 		Names:        []string{"group"},
 		Model:        "One or more independent nsqd processes, without replication. Configure them with `target.flags`.",

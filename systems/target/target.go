@@ -136,9 +136,10 @@ type Neighbours struct {
 // Kind describes one system under test, such as Kafka. Its descriptions are phrases for
 // help and error messages.
 type Kind struct {
-	product string     // See Target.Product.
-	risks   []risk     // See Target.LossySettings.
-	files   fileLayout // See Target.FillingBody.
+	product string               // See Target.Product.
+	risks   []risk               // See Target.LossySettings.
+	fragile map[Fragility]string // See Target.WhyFragile.
+	files   fileLayout           // See Target.FillingBody.
 
 	Name, About string
 

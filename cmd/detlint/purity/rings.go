@@ -48,6 +48,7 @@ var Pestle = Rings{
 	{Path: "pestle/history/queue"},
 	{Path: "pestle/internal/appnote"},
 	{Path: "pestle/internal/filepoint"},
+	{Path: "pestle/internal/gap"},
 	{Path: "pestle/internal/nsqframe"},
 	{Path: "pestle/run/generator"},
 	{Path: "pestle/internal/worlds"},

@@ -55,7 +55,6 @@ func (d *Draft) authKeys() []string {
 }
 
 func (d *Draft) scenario() string {
-	kind, _ := target.Find(d.Kind) // it came from the catalog
 	var b strings.Builder
 	fmt.Fprintf(&b, "# Tests a private copy of the Compose project: pestle run %s\n# docs/reference/scenario-keys.md describes every key.\n", d.File)
 	b.WriteString("# It tests only the broker. To test your own code, run pestle init --example; see docs/guides/compose.md.\n")
@@ -63,7 +62,7 @@ func (d *Draft) scenario() string {
 		b.WriteString("# Warning: " + warning + "\n")
 	}
 	fmt.Fprintf(&b, "name: %s\n\n%s", d.slug("stack"), d.targetKeys())
-	b.WriteString("\n" + d.loadAndFaults(kind) + d.properties() + "\ncompose:\n" + d.composeKeys(d.needed()))
+	b.WriteString("\n" + d.loadAndFaults() + d.properties() + "\ncompose:\n" + d.composeKeys(d.needed()))
 	return b.String()
 }
 
@@ -108,50 +107,24 @@ func (d *Draft) composeKeys(services []string) string {
 	return b.String()
 }
 
-func (d *Draft) loadAndFaults(kind target.Kind) string {
-	crash, omits := "kill", ""
-	if d.chosen.LosesOnKill {
-		crash, omits = "stop", "omits:\n  - {name: broker-kill, reason: A kill loses messages by design., restores: {faults.crash.kind: kill}}\n"
-	}
-	busy, faults := 25, fmt.Sprintf(`  # A consumer is away, so that there is a backlog when the broker goes down.
-  - {kind: kill, target: consumer-single, for: 3s, after: {fault: first, delay: 13s}}
-  - {name: crash, kind: %s, target: broker, for: 1s..2s, after: {fault: first, delay: 14s..15s}}
-`, crash)
-	if len(d.Brokers) > 1 && !d.chosen.Independent {
-		leader, split := "leader", "partition, shape: minority"
-		if kind.WithoutHTTP[target.Leader] != "" && (target.Target{Running: d.Brokers}).LacksHTTP() {
-			leader = "broker"
-		}
-		if len(d.Brokers) == 2 { // there is no minority
-			split = "silence"
-		}
-		busy, faults = 45, fmt.Sprintf(`  # Long enough for the other brokers to choose a new leader.
-  - {kind: %s, target: %s, for: 18s, after: {fault: first, delay: 11s..12s}}
-  - {name: crash, kind: kill, target: %[2]s, for: 1s..2s, after: {fault: first, delay: 37s..38s}}
-  - {kind: kill, target: consumer, for: 3s, after: {fault: first, delay: 34s..36s}}
-`, split, leader)
-	}
+func (d *Draft) loadAndFaults() string {
 	recovery := int(d.chosen.Recovery.Seconds())
 	quiet := recovery + 4
-	busy = max(busy, quiet+1) // a window must be shorter than its period
 	return fmt.Sprintf(`workload:
   topic: pestle-test
-  producers: {count: 2, rate: 8/s, pending: 8}
+  producers: {count: %d, rate: 6/s, pending: 8}
   send: {timeout: 2s, tries: 8, backoff: 100ms}
   channels:
     - {name: single, consumers: 1, in_flight: 20}
     - {name: shared, consumers: 2, in_flight: 20}
 phases:
-  chaos: %ds
   # After the faults, the brokers have time to recover with their vendor's default timeouts.
   quiet: {every: %ds, for: %ds}
   recovery: %ds
   drain: 2m
-faults:
-  - {name: first, kind: latency, target: producer, for: 2s, delay: 50ms..200ms}
-  - {kind: silence, target: producer, for: 3s, after: {fault: first, delay: 2500ms}}
-  - {kind: pause, target: broker, for: 2500ms..3s, after: {fault: first, delay: 6s}}
-`, busy+quiet, busy, quiet, recovery) + faults + omits
+# Crashes, failovers and dying consumers. With power-loss in compose.allow, power losses too.
+faults: hazards
+`, max(2, len(d.Brokers)), 2*quiet, quiet, recovery)
 }
 
 // properties lists the catalog properties that the system promises.

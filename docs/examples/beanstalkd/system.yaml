@@ -19,4 +19,8 @@ can: [defer, lease, touch, requeue, requeue-delay, late-subscriber, late-channel
 promises:
   order: partition
   counts_attempts: true
-  not: {punctual: beanstalkd counts timeouts and delays in whole seconds}
+  not:
+    punctual: beanstalkd counts timeouts and delays in whole seconds
+    directory-loss: beanstalkd does not sync the directory of a new binlog file
+    write-error: beanstalkd turns its binlog off after a failed write
+    sync-error: beanstalkd ignores a failed sync

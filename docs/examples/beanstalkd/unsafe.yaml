@@ -20,22 +20,13 @@ workload:
 
 phases:
   warm_up: {acks: 20, within: 10s}
-  chaos: 40s
   quiet: {every: 15s, for: 8s}
   # A message that is in transit when its consumer is killed is redelivered only
   # after its lease expires.
   recovery: 5s
   drain: 1m
 
-faults:
-  # Kill a consumer so that its channel builds a backlog, and then take the server
-  # down or cut its power.
-  - {name: absence, kind: kill, target: consumer-single, times: 2, for: 1s..1200ms}
-  - {kind: kill, target: broker, times: 2, for: 200ms..400ms, after: {fault: absence, delay: 700ms..900ms}}
-  - {name: another, kind: stop, target: consumer-single, times: 2, for: 1s..1200ms}
-  - {kind: power-loss, target: broker, times: 2, for: 200ms..400ms, after: {fault: another, delay: 700ms..900ms}}
-  - {kind: pause, target: broker, for: 1100ms..1400ms}
-  - {kind: kill, target: producer, times: 2, for: 100ms..500ms}
+faults: hazards
 
 properties:
   - no-data-corruption

@@ -91,12 +91,18 @@ func (m *Mount) Real() string { return fmt.Sprintf("/proc/self/fd/%d", m.below.F
 func (m *Mount) TrackNames() { m.names.Store(&nameLog{}) }
 
 // Sync makes all files under the mount durable.
-func (m *Mount) Sync() error {
+func (m *Mount) Sync() error { return m.syncWith((*nameLog).syncAll) }
+
+// SyncSetup is like Sync, but CutPower can still undo the creation of a file that is written again
+// later. Such a file holds more than the setup, so its directory needs a sync.
+func (m *Mount) SyncSetup() error { return m.syncWith((*nameLog).syncSetup) }
+
+func (m *Mount) syncWith(syncNames func(*nameLog)) error {
 	if err := unix.Syncfs(int(m.below.Fd())); err != nil {
 		return fmt.Errorf("sync the files of %s: %w", m.dir, err)
 	}
 	m.disk.Synced()
-	m.names.Load().syncAll()
+	syncNames(m.names.Load())
 	return nil
 }
 
@@ -138,8 +144,14 @@ func (m *Mount) CutPower(model string, seed uint64) (lost string, err error) {
 			return err
 		}
 		lost = fmt.Sprintf("unsynced writes: %d kept, %d torn, %d dropped", writes.Kept, writes.Torn, writes.Dropped)
-		if log := m.names.Load(); log != nil && len(log.changes) > 0 {
-			undone, err := log.undoAfter(int(random.New(seed, "names").Below(int64(len(log.changes)))))
+		log := m.names.Load()
+		log.forget(nameChange.isIdleSinceSetup)
+		if log != nil && len(log.changes) > 0 {
+			kept := 0
+			if model != faults.ModelTotal {
+				kept = int(random.New(seed, "names").Below(int64(len(log.changes))))
+			}
+			undone, err := log.undoAfter(kept)
 			if err != nil {
 				return err
 			}

@@ -20,6 +20,9 @@ func Over(string, *disk.Loose) (*Mount, error) { return nil, errNotLinux }
 // Sync returns an error, because it needs Linux.
 func (*Mount) Sync() error { return errNotLinux }
 
+// SyncSetup returns an error, because it needs Linux.
+func (*Mount) SyncSetup() error { return errNotLinux }
+
 // Impose returns an error, because it needs Linux.
 func (*Mount) Impose(faults.Fault, uint64) error { return errNotLinux }
 

@@ -32,6 +32,7 @@ type nameLog struct {
 type nameChange struct {
 	from, to        entry
 	moved, replaced *pinned
+	afterSetup      *unix.Stat_t // the state of a created file when the setup was synced; nil for a later change
 }
 
 // entry is a name in a directory.
@@ -113,6 +114,40 @@ func (l *nameLog) syncDirectory(inode uint64) {
 
 // syncAll makes all changes durable.
 func (l *nameLog) syncAll() { l.forget(func(nameChange) bool { return true }) }
+
+// syncSetup makes all changes durable, except the creations of files. It records their state.
+func (l *nameLog) syncSetup() {
+	if l == nil {
+		return
+	}
+	l.forget(func(c nameChange) bool { return !c.createsFile() })
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for i, c := range l.changes {
+		if c.createsFile() {
+			l.changes[i].afterSetup = c.moved.state()
+		}
+	}
+}
+
+func (c nameChange) createsFile() bool {
+	return c.from.dir == nil && c.moved != nil && c.moved.Mode&unix.S_IFMT == unix.S_IFREG
+}
+
+// isIdleSinceSetup reports whether the change created a file that was last written during the setup.
+func (c nameChange) isIdleSinceSetup() bool {
+	if c.afterSetup == nil {
+		return false
+	}
+	now := c.moved.state()
+	return now.Mtim == c.afterSetup.Mtim && now.Size == c.afterSetup.Size
+}
+
+func (p *pinned) state() *unix.Stat_t {
+	var now unix.Stat_t
+	_ = unix.Fstat(p.fd, &now) // the descriptor is open, and pin could read its state
+	return &now
+}
 
 func (l *nameLog) forget(durable func(nameChange) bool) {
 	if l == nil {

@@ -95,3 +95,26 @@ func TestPowerLossKeepsSyncedWritesAndSomeOthers(t *testing.T) {
 		}
 	}
 }
+
+func TestATotalPowerLossUndoesEveryChange(t *testing.T) {
+	for seed := range uint64(8) {
+		if got := afterPowerLoss(t, "write x; write y; write z", faults.ModelTotal, seed); got != "" {
+			t.Errorf("seed %d left %q", seed, got)
+		}
+	}
+}
+
+func TestOnlyAFileThatIsWrittenAfterTheSetupCanBeLost(t *testing.T) {
+	m, _, dir := over(t)
+	m.TrackNames()
+	perform(t, dir, "mkdir d; write d/settings; write d/log; mkdir e; write e/log; sync e")
+	must(t, m.SyncSetup())
+	perform(t, dir, "write d/log; write e/log")
+	_, err := m.CutPower(faults.ModelTotal, 1)
+	must(t, err)
+	for name, want := range map[string]bool{"d/settings": true, "d/log": false, "e/log": true} {
+		if _, err := os.Stat(filepath.Join(dir, name)); (err == nil) != want {
+			t.Errorf("%s: %v; want it to exist: %t", name, err, want)
+		}
+	}
+}

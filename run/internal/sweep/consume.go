@@ -32,6 +32,7 @@ type delivery struct {
 }
 
 func (c *clients) subscribe(t *topic, inFlight int) (*connection, error) {
+	c.log.noteOf(c.consumer().Name, history.NoteConnected, history.Event{Target: c.broker.node.Name, Channel: c.channel})
 	return c.connect(workload.ClientConfig{Name: c.consumer().Name, Topic: t.name, Channel: c.channel, InFlight: inFlight})
 }
 

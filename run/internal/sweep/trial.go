@@ -22,6 +22,7 @@ import (
 
 	"pestle/history"
 	"pestle/internal/filepoint"
+	"pestle/internal/gap"
 	"pestle/internal/rundir"
 	"pestle/internal/setup"
 	"pestle/run/driver"
@@ -128,10 +129,10 @@ func (t *trial) prepare(ctx context.Context) (cleanUp []func() error, err error)
 func (t *trial) outcome() driver.Outcome {
 	o := driver.Outcome{TargetVersion: t.version, Faults: t.log.journal(), WarmedUp: true}
 	if t.aim.wanted.Fault != "" && !t.aim.hasFired() {
-		o.LeftOut = []string{filepoint.NotReached}
+		o.AddGaps(gap.New(gap.NotReached, "unreached-point", filepoint.NotReached))
 	}
 	if _, err := filepoint.ParseTrial(t.Plan.Files.Only); err != nil && t.Plan.Files.Only != "" {
-		o.LeftOut = []string{fmt.Sprintf("no fault was tried, because files.only names no single trial (%v); a pattern needs pestle campaign", err)}
+		o.AddGaps(gap.Skip(fmt.Sprintf("no fault was tried, because files.only names no single trial (%v); a pattern needs pestle campaign", err)))
 	}
 	return o
 }

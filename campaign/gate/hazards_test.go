@@ -1,0 +1,77 @@
+package gate
+
+import (
+	"bytes"
+	"io"
+	"strings"
+	"testing"
+
+	"pestle/campaign/result"
+	"pestle/checker"
+	"pestle/reports"
+)
+
+func withHazards(list ...checker.Hazard) func(*result.Record) {
+	return func(r *result.Record) { r.Hazards = append([]checker.Hazard{}, list...) }
+}
+
+var (
+	crashTested   = checker.Hazard{Name: checker.HazardNodeCrash, Tested: true, Count: 1}
+	crashUntested = checker.Hazard{Name: checker.HazardNodeCrash}
+	leaseTested   = checker.Hazard{Name: checker.HazardLeaseExpiry, Tested: true, Count: 1}
+	leaseUntested = checker.Hazard{Name: checker.HazardLeaseExpiry}
+	powerLimited  = checker.Hazard{Name: checker.HazardPowerLoss, Limit: "This world has no disks."}
+)
+
+func TestAPolicyRequiresHazards(t *testing.T) {
+	passed := func(list ...checker.Hazard) []result.Record { return runs(10, reports.Passed, withHazards(list...)) }
+	for _, c := range []struct {
+		name, hazards string
+		campaign      Campaign
+		code          int
+		text          string
+	}{
+		{"all are tested", "all", campaignOf(passed(crashTested, leaseTested)), 0, "2 required hazards tested"},
+		{"one is not", "all", campaignOf(passed(crashTested, leaseUntested)), 3, "hazard pestle hazard lease-expiry"},
+		{"runs add up", "all", campaignOf(passed(crashTested, leaseUntested), passed(crashUntested, leaseTested)), 0, "2 required hazards tested"},
+		{"an inconclusive run is no evidence", "all",
+			campaignOf(passed(crashTested, leaseUntested), runs(1, reports.Inconclusive, withHazards(crashTested, leaseTested))), 3, "hazard lease-expiry"},
+		{"all leaves out a limited hazard", "all", campaignOf(passed(crashTested, powerLimited)), 0, "not required: power-loss"},
+		{"a list requires it", "[power-loss]", campaignOf(passed(crashTested, powerLimited)), 3, "This world has no disks."},
+		{"a list requires no other", "[node-crash]", campaignOf(passed(crashTested, leaseUntested)), 0, "1 required hazard tested"},
+		{"a listed hazard does not apply", "[partition]", campaignOf(passed(crashTested)), 1, "did not apply"},
+		{"an application has none", "all", campaignOf(passed()), 0, "no hazard applies"},
+		{"an earlier release recorded none", "all", campaignOf(runs(10, reports.Passed)), 3, "releases before 0.8.0"},
+	} {
+		expect(t, c.name, decided(t, targetWith("seeds: 1, hazards: "+c.hazards), today, c.campaign), c.code, c.text)
+	}
+}
+
+func TestEveryFormatHasTheHazards(t *testing.T) {
+	d := decided(t, targetWith("seeds: 1"), today, campaignOf(runs(3, reports.Passed, withHazards(crashTested, leaseUntested))))
+	if d.ExitCode != 0 {
+		t.Fatalf("a policy without the key is not green: %s", d.Reason)
+	}
+	page := func(w io.Writer, d Decision) error { return HTML(w, d, func(string) string { return "" }) }
+	for name, write := range map[string]func(io.Writer, Decision) error{"summary": Summary, "Markdown": Markdown, "JSON": JSON, "JUnit": JUnit, "SARIF": SARIF, "HTML": page} {
+		var out bytes.Buffer
+		if err := write(&out, d); err != nil {
+			t.Fatal(err)
+		}
+		for _, hazard := range []string{checker.HazardNodeCrash, checker.HazardLeaseExpiry} {
+			if !strings.Contains(out.String(), hazard) {
+				t.Errorf("%s lacks %s:\n%s", name, hazard, &out)
+			}
+		}
+	}
+}
+
+func TestAControlOfAnotherWorldGetsAWarning(t *testing.T) {
+	for world, warns := range map[string]bool{"sim": false, "process": true} {
+		ordinary := swarm(func(c *Campaign) { c.Scenarios[0].World = world })
+		d := decided(t, policy+control, today, ordinary, swarm(unsafe, loses(50)))
+		if got := strings.Contains(d.Campaigns[0].Warning, "did not fail in the world"); got != warns {
+			t.Errorf("a simulated control beside a campaign in %s: the warning is %q", world, d.Campaigns[0].Warning)
+		}
+	}
+}

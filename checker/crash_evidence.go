@@ -1,0 +1,46 @@
+package checker
+
+import (
+	"slices"
+
+	"pestle/faults"
+	"pestle/internal/gap"
+)
+
+// This file requires that the crashes of a plan have met a backlog; see outages.go.
+
+// backlogAdvice names the settings that make a crash meet a backlog.
+const backlogAdvice = "use --set faults=hazards, or let a consumer be away when the broker goes down: " +
+	"add the fault " + backlogLine + ", and give the broker's fault " + afterBacklog
+
+// requiresBacklog reports whether the plan requires a crash of this kind on a broker.
+func (c *Config) requiresBacklog(kind string) bool {
+	return IsCrash(kind) && slices.Contains(c.BrokerFaultKinds, kind)
+}
+
+// missingBacklogs returns a gap for each kind of crash that should have met a backlog and did not.
+// Evidence for a power loss also holds for a kill.
+func (o *outages) missingBacklogs() (gaps []gap.Gap) {
+	const evidence = " met a message that was acked before it and delivered or read back after it"
+	anyCrash := func(faults.Kind) bool { return true }
+	crashed, crashProven := o.evidenceOf(anyCrash)
+	_, powerProven := o.evidenceOf(func(kind faults.Kind) bool { return kind == faults.PowerLoss })
+	requiresCrash := o.cfg.requiresBacklog(string(faults.Kill)) || o.cfg.requiresBacklog(string(faults.OutOfMemory))
+	requiresPowerLoss := o.cfg.requiresBacklog(string(faults.PowerLoss))
+	switch {
+	case crashProven:
+	case o.cfg.ForeignFaults:
+		return []gap.Gap{gap.New(gap.NoBacklog, HazardNodeCrash, "no restart of a broker was seen that"+evidence)}
+	case requiresCrash, crashed && o.cfg.PlansCrash && !requiresPowerLoss:
+		gaps = append(gaps, gap.New(gap.NoBacklog, HazardNodeCrash, "no crash of a broker"+evidence).WithSwitch(backlogAdvice))
+	}
+	if requiresPowerLoss && !powerProven {
+		gaps = append(gaps, gap.New(gap.NoBacklog, HazardPowerLoss, "no power loss of a broker"+evidence).WithSwitch(backlogAdvice))
+	}
+	return gaps
+}
+
+// survivorsOf returns the number of messages that were seen again after a broker's crash of a kind.
+func (o *outages) survivorsOf(kind string) int64 {
+	return o.survivors[slices.Index(crashKinds(), faults.Kind(kind))]
+}

@@ -1,0 +1,148 @@
+package checker
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Names of the hazards. A hazard is a situation that a queue must survive.
+const (
+	HazardNodeCrash        = "node-crash"
+	HazardClusterCrash     = "cluster-crash"
+	HazardPowerLoss        = "power-loss"
+	HazardClusterPowerLoss = "cluster-power-loss"
+	HazardDirectoryLoss    = "directory-loss"
+	HazardWriteError       = "write-error"
+	HazardSyncError        = "sync-error"
+	HazardPartition        = "partition"
+	HazardLeaderChange     = "leader-change"
+	HazardLongOutage       = "long-outage"
+	HazardRedelivery       = "redelivery"
+	HazardLeaseExpiry      = "lease-expiry"
+	HazardReplicaRead      = "replica-read"
+)
+
+// HazardEntry describes one hazard.
+type HazardEntry struct {
+	Name    string
+	Means   string // a clause that says what the history must show
+	Finds   string // a noun phrase for the defect that it exposes
+	Example string // lines of a scenario that test it, and what they need; "" if there are none
+
+	cluster bool // it needs several nodes
+}
+
+// backlogLine is a fault line that builds a backlog for the faults of afterBacklog.
+const (
+	backlogLine  = "{name: away, kind: kill, target: consumer, for: 4s}"
+	afterBacklog = "after: {fault: away, delay: 1s}"
+)
+
+// Hazards returns the catalog of hazards, in the order in which results list them.
+func Hazards() []HazardEntry {
+	overBacklog := func(fault string) string { return backlogLine + ", {" + fault + ", " + afterBacklog + "}" }
+	const later = "for: 500ms, overlap: on, after: {fault: away, delay: 3s}}"
+	return []HazardEntry{{
+		Name: HazardNodeCrash, Means: "a broker is killed over a backlog", Finds: "an acknowledgement from memory",
+		Example: overBacklog("kind: kill, target: broker, for: 500ms"),
+	}, {
+		Name: HazardClusterCrash, Means: "all brokers are killed at once over a backlog", Finds: "a cluster that only replicates in memory",
+		Example: overBacklog("kind: kill, target: brokers, for: 500ms"), cluster: true,
+	}, {
+		Name: HazardPowerLoss, Means: "a broker loses power over a recent backlog", Finds: "a missing sync",
+		Example: overBacklog("kind: power-loss, target: broker, for: 500ms"),
+	}, {
+		Name: HazardClusterPowerLoss, Means: "all brokers lose power at once over a recent backlog", Finds: "a missing sync that the replicas hide",
+		Example: overBacklog("kind: power-loss, target: brokers, for: 500ms"), cluster: true,
+	}, {
+		Name: HazardDirectoryLoss, Means: "all brokers lose power over a backlog, in a way that can undo changes of directories", Finds: "a missing sync of a directory",
+		Example: overBacklog("kind: power-loss, target: brokers, model: total, for: 500ms"),
+	}, {
+		Name: HazardWriteError, Means: "a write fails, and a backlog lasts until that broker has exited or crashed", Finds: "an ignored write error",
+		Example: overBacklog("kind: disk-full, target: broker-1, for: 1s") + ", {kind: kill, target: broker-1, " + later,
+	}, {
+		Name: HazardSyncError, Means: "a sync fails, and a backlog lasts until that broker has lost power", Finds: "a failed sync that is ignored or tried again",
+		Example: overBacklog("kind: fsync-error, target: broker-1, count: 1, for: 1s") + ", {kind: power-loss, target: broker-1, " + later,
+	}, {
+		Name: HazardPartition, Means: "the leader gets publishes while it is cut off from the majority, until it is replaced or the recovery bound has passed", Finds: "a leader that acknowledges alone",
+		Example: "{kind: partition, target: leader, shape: isolate, for: 15s, when: last}, with one producer for each broker", cluster: true,
+	}, {
+		Name: HazardLeaderChange, Means: "another broker becomes the leader, and publishes are acknowledged before and after that", Finds: "a broken or missing failover",
+		Example: "{kind: kill, target: leader, for: 15s, when: last}", cluster: true,
+	}, {
+		Name: HazardLongOutage, Means: "a minority of the brokers stays down beyond the recovery bound while publishes go on", Finds: "a cluster that serves nobody without one node",
+		Example: "{kind: kill, target: leader, for: 1m, when: last}, for longer than phases.recovery", cluster: true,
+	}, {
+		Name: HazardRedelivery, Means: "a consumer dies holding a message, which is delivered again before any broker restarts", Finds: "a message that stays with a dead consumer",
+		Example: "{kind: kill, target: consumer, for: 1s, when: last}, on a channel with in_flight: 50 and work: 1s",
+	}, {
+		Name: HazardLeaseExpiry, Means: "an unanswered message is delivered again after its lease, with no fault in between", Finds: "a lease that never expires",
+		Example: "a channel with in_flight: 10 and forget: 5%",
+	}, {
+		Name: HazardReplicaRead, Means: "a backlog is read on every replica", Finds: "a follower that drops messages", cluster: true,
+	}}
+}
+
+// FindHazard returns the entry of a hazard. For a name of a later release, it has only that name.
+func FindHazard(name string) HazardEntry {
+	for _, entry := range Hazards() {
+		if entry.Name == name {
+			return entry
+		}
+	}
+	return HazardEntry{Name: name}
+}
+
+// HazardScope says which hazards concern a run. It never makes a hazard count as tested. With the
+// zero value, every hazard applies that the history has enough brokers for.
+type HazardScope struct {
+	None         bool              // The run tests an application, and its result lists no hazards.
+	Nodes        int               // Number of brokers at the start; 0 if only the history shows it.
+	Independent  bool              // The brokers do not replicate, so a crash meets only the messages of that broker.
+	Inapplicable []string          // Hazards that the target cannot have, such as lease-expiry without leases.
+	Limits       map[string]string // For Hazard.Limit, by name.
+}
+
+// Hazard says whether a run, or several runs, tested one hazard.
+type Hazard struct {
+	Name     string `json:"name"`               // name of the hazard
+	Tested   bool   `json:"tested"`             // whether the history shows it
+	Count    int64  `json:"count,omitempty"`    // how often it occurred
+	Unserved int64  `json:"unserved,omitempty"` // for long-outage, the longest time in which no publish was acknowledged, in ns
+	Limit    string `json:"limit,omitempty"`    // why hazards: all does not require it: the world cannot produce it, or the system is documented not to survive it
+}
+
+// AddHazards returns the hazards of two sets of runs together. A hazard keeps its limit only if all
+// runs that it applies to have one. The result is nil only if both lists are.
+func AddHazards(a, b []Hazard) []Hazard {
+	if a == nil {
+		return slices.Clone(b)
+	}
+	sum := slices.Clone(a)
+	for _, h := range b {
+		i := slices.IndexFunc(sum, func(o Hazard) bool { return o.Name == h.Name })
+		if i < 0 {
+			sum = append(sum, h)
+			continue
+		}
+		total := &sum[i]
+		total.Tested = total.Tested || h.Tested
+		total.Count += h.Count
+		total.Unserved = max(total.Unserved, h.Unserved)
+		if h.Limit == "" {
+			total.Limit = ""
+		}
+	}
+	if len(sum) > len(a) {
+		sortHazards(sum)
+	}
+	return sum
+}
+
+func sortHazards(list []Hazard) {
+	catalog := Hazards()
+	rank := func(h Hazard) int {
+		return slices.IndexFunc(catalog, func(entry HazardEntry) bool { return entry.Name == h.Name })
+	}
+	slices.SortStableFunc(list, func(a, b Hazard) int { return cmp.Compare(rank(a), rank(b)) })
+}

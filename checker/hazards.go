@@ -1,0 +1,190 @@
+package checker
+
+import (
+	"cmp"
+	"slices"
+
+	"pestle/history"
+)
+
+// This file derives the hazards from the history. outages.go has the evidence of those that end a
+// broker, failovers.go of those in a running cluster, and this file of those that hold a message.
+
+// hazards collects the evidence of all hazards. It reports no violation.
+type hazards struct {
+	*run
+	outages   outages
+	failovers failovers
+	holders   []holder // By the index of the consumer.
+
+	redelivered, expired int64
+}
+
+// holder is the life of a consumer's process.
+type holder struct {
+	startedAt   int64
+	connectedAt int64 // Time of its latest start or connection to any broker.
+	diedAt      int64 // Time of its latest kill or crash; 0 if it had none.
+}
+
+func newHazards(r *run) hazards {
+	return hazards{run: r, outages: outages{run: r}, failovers: failovers{run: r}, holders: make([]holder, len(r.consumers))}
+}
+
+// nodes returns the present number of brokers.
+func (r *run) nodes() int { return cmp.Or(r.voters, r.cfg.Hazards.Nodes, len(r.brokers)) }
+
+// note handles the notes that bear on hazards, and ignores the others.
+func (h *hazards) note(e *history.Event) {
+	switch e.What {
+	case history.NoteStarted, history.NoteConnected:
+		if by := h.consumerByName[e.Src]; by != nil {
+			life := &h.holders[by.index]
+			life.connectedAt = e.T
+			if e.What == history.NoteStarted {
+				life.startedAt = e.T
+			}
+		}
+	case history.NoteExited, history.NoteCrashed:
+		if by := h.consumerByName[e.Target]; by != nil {
+			h.holders[by.index].diedAt = e.T
+		} else if !h.isClient(e.Target) {
+			h.outages.exited(h.brokers.of(e.Target))
+		}
+	case history.NoteRestarted:
+		h.outages.restarted(h.brokers.of(e.Target))
+	case history.NoteLeads, history.NoteLeader:
+		h.failovers.led(e.Size, h.brokers.of(e.Target))
+	case history.NoteInstance:
+		h.outages.sighted(e)
+	}
+}
+
+// faultBegan handles a fault that has taken effect. variant is the text of its event.
+func (h *hazards) faultBegan(f *fault, variant string) {
+	if by := h.consumerByName[f.target]; by != nil && f.cause == killed {
+		h.holders[by.index].diedAt = h.now
+	}
+	if !h.isClient(f.target) && !h.isClient(f.peer) {
+		h.outages.faultBegan(f, variant)
+		h.failovers.faultBegan(f)
+	}
+}
+
+func (h *hazards) faultEnded(f *fault) {
+	if !h.isClient(f.target) && !h.isClient(f.peer) {
+		h.outages.faultEnded(f)
+		h.failovers.faultEnded(f)
+	}
+}
+
+// delivered handles a delivery of m. d still describes the previous delivery of that copy.
+func (h *hazards) delivered(m *message, d *delivery, by *consumer, conn *connection) {
+	if h.outages.mayHaveMet(m) {
+		h.outages.delivered(m, conn.broker, h.sentAfter(m, d, by, conn))
+	}
+	switch {
+	case h.diedHolding(d):
+		h.redelivered++
+	case h.outlivedLease(d):
+		h.expired++
+	}
+}
+
+// sentAfter returns a time after which the broker must have sent a delivery that arrives now. An
+// earlier one may have waited in the network or in the client while the broker crashed.
+func (h *hazards) sentAfter(m *message, d *delivery, by *consumer, conn *connection) int64 {
+	life := h.holders[by.index]
+	t := max(life.startedAt, conn.openedAt, conn.newest, m.firstAttempt()+m.deferral, d.due)
+	if conn.broker == anyBroker {
+		t = max(t, life.connectedAt)
+	}
+	if recently := h.now - noticeLag; by.onLink(conn.broker, recently, stalled|networkFault) == 0 {
+		t = max(t, recently)
+	}
+	return t
+}
+
+// isHeld reports whether a consumer has received the delivery and not answered it. A broker's
+// restart or an election would release the message anyway, so the history must be able to show those.
+func (h *hazards) isHeld(d *delivery) bool {
+	unanswered := d.consumes > 0 && d.finished == 0 && d.requeuedAt == 0
+	return unanswered && d.by != &h.unknownConsumer && !h.cfg.ForeignFaults
+}
+
+// diedHolding reports whether the consumer of an unanswered delivery has died since, and no broker
+// has restarted or taken over.
+func (h *hazards) diedHolding(d *delivery) bool {
+	if !h.isHeld(d) || h.holders[d.by.index].diedAt < d.deliveredAt {
+		return false
+	}
+	return h.onBrokers.any.since(d.deliveredAt, gone|connectionLost) == 0 && h.failovers.changedAt < d.deliveredAt
+}
+
+// outlivedLease reports whether a delivery was left unanswered for its whole lease, and nothing else
+// has happened that could bring the message back.
+func (h *hazards) outlivedLease(d *delivery) bool {
+	if !h.isHeld(d) || !h.leaseOver(d.leased, h.now) {
+		return false
+	}
+	const of = anyDisruption &^ (machineStall | badDisk)
+	undisturbed := h.onBrokers.any.since(d.deliveredAt, of) == 0 && d.by.onLink(anyBroker, d.deliveredAt, of) == 0
+	return undisturbed && h.failovers.changedAt < d.deliveredAt
+}
+
+// result returns the hazards that apply. Only a run that could have shown a loss tests any. In one
+// that has lost or stranded messages, those messages are evidence too.
+func (h *hazards) result(couldShowLoss, stranded bool) []Hazard {
+	scope := h.cfg.Hazards
+	list := []Hazard{}
+	if _, unpromised := h.cfg.Unpromised[NoDataLoss]; scope.None || unpromised {
+		return list
+	}
+	seen := h.evidence(stranded)
+	clustered := max(h.nodes(), scope.Nodes) > 1
+	for _, entry := range Hazards() {
+		if entry.cluster && !clustered || slices.Contains(scope.Inapplicable, entry.Name) {
+			continue
+		}
+		one := Hazard{Name: entry.Name, Limit: scope.Limits[entry.Name]}
+		if couldShowLoss || stranded {
+			one.Count = seen[entry.Name]
+			one.Tested = one.Count > 0
+		}
+		if one.Tested && entry.Name == HazardLongOutage {
+			one.Unserved = h.failovers.longestUnserved()
+		}
+		list = append(list, one)
+	}
+	return list
+}
+
+// evidence returns how often each hazard has occurred.
+func (h *hazards) evidence(stranded bool) counts {
+	seen := counts{HazardRedelivery: h.redelivered, HazardLeaseExpiry: h.expired}
+	h.failovers.count(seen)
+	oldestMissing := int64(never)
+	if stranded {
+		oldestMissing = h.countStranded(seen)
+	}
+	h.outages.count(seen, oldestMissing)
+	return seen
+}
+
+// countStranded counts the deliveries that never came back. It returns when the oldest unfinished
+// message was acked.
+func (h *hazards) countStranded(seen counts) (oldest int64) {
+	oldest = never
+	for m := h.waiting.first; m != nil; m = m.next {
+		oldest = min(oldest, m.ackedAt)
+		for i := range m.deliveries {
+			switch d := &m.deliveries[i]; {
+			case h.diedHolding(d):
+				seen[HazardRedelivery]++
+			case h.outlivedLease(d):
+				seen[HazardLeaseExpiry]++
+			}
+		}
+	}
+	return oldest
+}

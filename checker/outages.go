@@ -1,0 +1,265 @@
+package checker
+
+import (
+	"math"
+	"slices"
+	"strings"
+
+	"pestle/faults"
+	"pestle/history"
+)
+
+// This file decides whether a broker's crash has put a message at risk. It has if the message was
+// acked before the crash, and is delivered or read back after it. A message that was only sent
+// meanwhile, or that a consumer already had, says nothing about what the broker stores.
+
+// never is a time after all events.
+const never = math.MaxInt64
+
+// writtenBack is the time after which a file system may have saved a write without a sync, in ns.
+// It is the commit interval of ext4.
+const writtenBack = 5_000_000_000
+
+// outage is an occasion on which brokers may have lost what they had stored.
+type outage struct {
+	hazard string      // "" if it is evidence only for no-data-loss.
+	kind   faults.Kind // Kind of the fault that ended the broker, if the outage is evidence for no-data-loss.
+	broker int         // anyBroker if it hit all brokers, or one that has no number.
+	causes []*fault
+
+	ackedAfter, began int64 // It meets the messages that were acked between these times.
+	resumed           int64 // Time from which a delivery can be evidence; never until a broker that was needed is restarted.
+	proven            bool  // A message that it met has been seen again.
+}
+
+// brokerLife is what has happened to a broker since it was last started.
+type brokerLife struct {
+	crash             *fault // The fault that has killed it; nil if it runs.
+	undoesDirectories bool   // That fault can undo changes of directories.
+	failedWrite       *fault // The first since it last exited or crashed; nil if there is none.
+	failedSync        *fault // The first since it last lost power; nil if there is none.
+}
+
+// instance is the latest sighting of a broker's process.
+type instance struct {
+	id     string
+	seenAt int64
+}
+
+// outages tracks the outages of a run. A delivery costs a step for each outage since the message's ack.
+type outages struct {
+	*run
+	list      []*outage    // Sorted by the time when they began.
+	lives     []brokerLife // By broker number.
+	instances map[string]instance
+	survivors [3]int64 // Number of messages that are evidence, for each of crashKinds.
+}
+
+// crashKinds lists the kinds of fault that must meet a backlog if a plan has them.
+func crashKinds() []faults.Kind {
+	return []faults.Kind{faults.Kill, faults.OutOfMemory, faults.PowerLoss}
+}
+
+// IsCrash reports whether a kind of fault is a crash or a power loss. If it hits a broker, it tests
+// no-data-loss only over a backlog.
+func IsCrash(kind string) bool { return slices.Contains(crashKinds(), faults.Kind(kind)) }
+
+// sightedRestart is the kind of an outage that only NoteInstance shows.
+const sightedRestart faults.Kind = "restart"
+
+func (o *outages) life(broker int) *brokerLife {
+	o.lives = grown(o.lives, broker)
+	return &o.lives[broker]
+}
+
+func (o *outages) add(x outage) {
+	at := len(o.list)
+	for at > 0 && o.list[at-1].began > x.began {
+		at--
+	}
+	o.list = slices.Insert(o.list, at, &x)
+}
+
+func (o *outages) faultBegan(f *fault, variant string) {
+	broker := o.brokers.of(f.target)
+	life := o.life(broker)
+	switch kind := faults.Kind(f.kind); {
+	case f.cause == killed:
+		life.crash = f
+		life.undoesDirectories = variant == history.UndoesDirectories
+		o.crashed(f, broker)
+	case life.failedWrite == nil && (kind == faults.DiskFull || kind == faults.DiskWriteShort):
+		life.failedWrite = f
+	case life.failedSync == nil && kind == faults.FsyncError && variant != history.KeepsData:
+		life.failedSync = f
+	}
+}
+
+// crashed adds the outages that begin with the fault f.
+func (o *outages) crashed(f *fault, broker int) {
+	kind := faults.Kind(f.kind)
+	alone := outage{hazard: HazardNodeCrash, kind: kind, broker: broker, causes: []*fault{f}, began: o.now, resumed: o.now}
+	if o.nodes() == 1 || o.cfg.Hazards.Independent {
+		alone.resumed = never
+	}
+	o.add(alone)
+	o.exited(broker)
+	if kind == faults.PowerLoss {
+		alone.hazard, alone.kind, alone.ackedAfter = HazardPowerLoss, "", o.now-writtenBack
+		o.add(alone)
+		o.followError(&o.life(broker).failedSync, HazardSyncError, broker)
+	}
+	o.addClusterOutages()
+}
+
+// addClusterOutages adds the outages of the whole cluster, if all its brokers are down now.
+func (o *outages) addClusterOutages() {
+	all := outage{hazard: HazardClusterCrash, began: o.now, resumed: never}
+	withoutPower, undoDirectories := true, true
+	for _, life := range o.lives {
+		if life.crash != nil {
+			all.causes = append(all.causes, life.crash)
+			withoutPower = withoutPower && faults.Kind(life.crash.kind) == faults.PowerLoss
+			undoDirectories = undoDirectories && life.undoesDirectories
+		}
+	}
+	if len(all.causes) < o.nodes() {
+		return
+	}
+	o.add(all)
+	if withoutPower && undoDirectories {
+		all.hazard = HazardDirectoryLoss
+		o.add(all)
+	}
+	if withoutPower {
+		all.hazard, all.ackedAfter = HazardClusterPowerLoss, o.now-writtenBack
+		o.add(all)
+	}
+}
+
+// exited handles the end of a broker that had no time to repair its files.
+func (o *outages) exited(broker int) {
+	o.followError(&o.life(broker).failedWrite, HazardWriteError, broker)
+}
+
+// followError adds the outage that shows what a disk error has cost, and forgets the error. The
+// backlog must reach back to the error, or the message that it hit may be gone already.
+func (o *outages) followError(failure **fault, hazard string, broker int) {
+	if f := *failure; f != nil {
+		o.add(outage{hazard: hazard, broker: broker, causes: []*fault{f}, began: f.began, resumed: never})
+		*failure = nil
+	}
+}
+
+func (o *outages) faultEnded(f *fault) {
+	if f.cause == killed {
+		broker := o.brokers.of(f.target)
+		o.life(broker).crash = nil
+		o.restarted(broker)
+	}
+}
+
+func (o *outages) restarted(broker int) {
+	for _, x := range o.list {
+		if x.resumed == never && maybeSameBroker(x.broker, broker) {
+			x.resumed = o.now
+		}
+	}
+}
+
+// sighted handles a NoteInstance. Another id shows a restart since the previous sighting. How the
+// broker ended is unknown, so the restart tests no hazard.
+func (o *outages) sighted(e *history.Event) {
+	if o.instances == nil {
+		o.instances = map[string]instance{}
+	}
+	asked := e.T - e.Defer
+	last, known := o.instances[e.Target]
+	if asked < last.seenAt { // The answer has been overtaken by a later one.
+		return
+	}
+	if known && last.id != e.Text {
+		o.add(outage{kind: sightedRestart, began: last.seenAt, resumed: e.T})
+	}
+	o.instances[strings.Clone(e.Target)] = instance{id: strings.Clone(e.Text), seenAt: asked}
+}
+
+// mayHaveMet reports whether any outage has begun since m was acked.
+func (o *outages) mayHaveMet(m *message) bool {
+	return m.acked > 0 && len(o.list) > 0 && o.list[len(o.list)-1].began > m.ackedLast
+}
+
+// delivered handles a delivery of m that a broker sent after the given time.
+func (o *outages) delivered(m *message, broker int, sentAfter int64) {
+	o.seenAgain(m.ackedLast, &m.survived, func(x *outage) bool {
+		byAnother := !maybeSameBroker(x.broker, broker)
+		switch {
+		case x.kind == sightedRestart:
+			return sentAfter >= x.resumed
+		case byAnother && o.cfg.Hazards.Independent:
+			return false
+		case byAnother && o.onBrokers.of(broker).since(x.began, killed) == 0:
+			return true
+		}
+		return sentAfter > x.began
+	})
+}
+
+// readBack handles a message that was found in the target's storage.
+func (o *outages) readBack(m *message) {
+	if m.acked > 0 {
+		o.seenAgain(m.ackedLast, &m.survived, anyOutage)
+	}
+}
+
+// readBackCompacted is readBack for a message whose summary has no time of its ack.
+func (o *outages) readBackCompacted(facts compactMessage) {
+	sent := o.origin + int64(facts.sent)*sentUnit
+	o.seenAgain(sent+noticeLag, new(uint8), anyOutage)
+}
+
+func anyOutage(*outage) bool { return true }
+
+// seenAgain marks the outages that a message has come through. counted has a bit for each of
+// crashKinds for which the message has been counted.
+func (o *outages) seenAgain(ackedAt int64, counted *uint8, cameThrough func(*outage) bool) {
+	for _, x := range slices.Backward(o.list) {
+		if x.began <= ackedAt {
+			return
+		}
+		if ackedAt < x.ackedAfter || o.now < x.resumed || !cameThrough(x) {
+			continue
+		}
+		x.proven = true
+		if i := slices.Index(crashKinds(), x.kind); i >= 0 && *counted&(1<<i) == 0 {
+			*counted |= 1 << i
+			o.survivors[i]++
+		}
+	}
+}
+
+// happened reports whether the history does not contradict any of the outage's faults.
+func (x *outage) happened(now int64) bool {
+	return !slices.ContainsFunc(x.causes, func(f *fault) bool { return f.isVoid(now) })
+}
+
+// count adds the outages that met a message to the counts of their hazards. One that began after
+// oldestMissing may have lost its messages, and counts too.
+func (o *outages) count(seen counts, oldestMissing int64) {
+	for _, x := range o.list {
+		if x.happened(o.now) && (x.proven || x.began > oldestMissing) {
+			seen[x.hazard]++
+		}
+	}
+}
+
+// evidenceOf reports whether a broker was ended in a way that matches, and whether that met a message.
+func (o *outages) evidenceOf(matches func(faults.Kind) bool) (happened, proven bool) {
+	for _, x := range o.list {
+		if x.kind != "" && matches(x.kind) && x.happened(o.now) {
+			happened = true
+			proven = proven || x.proven
+		}
+	}
+	return happened, proven
+}

@@ -1,0 +1,18 @@
+package history
+
+// Values of Event.Text in a fault event. They say what the world made of a fault whose kind leaves
+// that open.
+const (
+	UndoesDirectories = "can undo unsynced changes of directories" // for a power loss
+	KeepsData         = "a later sync can save the data"           // for a failed sync
+)
+
+// Values of Event.What in the notes that only provide evidence of hazards. They excuse nothing.
+const (
+	// NoteLeader says that a status poll showed the broker Target as the leader of the workload's
+	// topic, and that the previous such note named another broker.
+	NoteLeader = "leader"
+	// NoteInstance says that the broker at Target answered a request that had begun Defer ns earlier.
+	// Text is the same in all answers of one run of the broker's process.
+	NoteInstance = "instance"
+)

@@ -1,0 +1,107 @@
+package reports
+
+import (
+	"slices"
+	"strings"
+
+	"pestle/checker"
+	"pestle/internal/gap"
+	"pestle/reports/subject"
+)
+
+// This file collects what a run did not test. Everything is a gap, from which verdict.json's older
+// fields are derived.
+
+// SetSkipped records the parts of its plan that the run could not carry out, and derives LeftOut.
+func (r *Run) SetSkipped(gaps []subject.Gap) {
+	r.Skipped = gaps
+	r.LeftOut = gap.Reasons(gaps)
+}
+
+// skipped returns Skipped. Callers and stored runs of earlier releases have only LeftOut.
+func (r Run) skipped() []subject.Gap {
+	if r.Skipped == nil {
+		return gap.Skips(r.LeftOut)
+	}
+	return r.Skipped
+}
+
+// Gaps returns what the run left out although its plan has it, and what an application's faults
+// did not reach.
+func (r Run) Gaps() []subject.Gap { return slices.Concat(r.skipped(), r.Application.gaps()) }
+
+// notTested returns all gaps of the run, apart from the hazards.
+func (r Run) notTested(v checker.Verdict) []subject.Gap {
+	all := slices.Concat(r.skipped(), v.Gaps)
+	if r.Subject != nil {
+		for _, g := range r.Subject.Gaps {
+			all = gap.Add(all, g)
+		}
+	}
+	for _, g := range r.Faults.Gaps() {
+		if !slices.ContainsFunc(all, func(o subject.Gap) bool { return o.Name == g.Name }) {
+			all = append(all, g)
+		}
+	}
+	return all
+}
+
+// Gaps returns a gap for each planned kind of fault that never took effect. s may be nil.
+func (s *FaultSummary) Gaps() (gaps []subject.Gap) {
+	if s == nil {
+		return nil
+	}
+	for _, kind := range s.Kinds {
+		if kind.TookEffect == 0 {
+			gaps = append(gaps, gap.New(gap.Missed, kind.Kind, "no planned "+kind.Kind+" fault took effect"))
+		}
+	}
+	return gaps
+}
+
+// gaps returns what the application's faults did not reach. a may be nil.
+func (a *Application) gaps() (gaps []subject.Gap) {
+	switch clause := a.gap(); {
+	case a == nil:
+		return nil
+	case !a.Standard:
+		gaps = append(gaps, gap.New(gap.Omitted, subject.StepFaults, "Only timed faults were used, which rarely hit the gap between two writes.").WithSwitch("faults: standard"))
+	case clause == "":
+	case a.Untraced != "":
+		gaps = append(gaps, gap.New(gap.Replaced, subject.StepFaults, clause).WithSwitch("run on Linux where ptrace and seccomp are allowed, and without a debugger"))
+	case len(a.Steps) == 0:
+		gaps = append(gaps, gap.New(gap.Replaced, subject.StepFaults, clause).WithSwitch("let the application's command start the program that does the work"))
+	default:
+		gaps = append(gaps, gap.New(gap.Partial, "some-steps", clause))
+	}
+	if a.OverBudget > 0 {
+		gaps = append(gaps, gap.New(gap.Partial, subject.StandardBudget, a.overBudget()).WithSwitch("run consecutive seeds, or "+largerBudget))
+	}
+	if a.Clock != nil && len(a.Clock.Cuts) > 0 {
+		gaps = append(gaps, gap.New(gap.Partial, checker.GapLongWaits, a.unskipped()))
+	}
+	if a.missedJoin() {
+		gaps = append(gaps, gap.New(gap.Missed, "standard-joins", "A further instance could not start beside the others."))
+	}
+	for _, in := range a.Instances {
+		if in.Unchecked {
+			gaps = append(gaps, gap.New(gap.Partial, "instance-recovery", in.Name+" does not work alone, so its recovery was not checked."))
+		}
+	}
+	return gaps
+}
+
+// omissions returns the summary's lines about the known triggers that the plan leaves out. A
+// dense summary only names them.
+func (s *summary) omissions() string {
+	const label = "omitted"
+	var names, lines []string
+	for _, o := range s.run.Omissions {
+		names = append(names, o.Name)
+		lines = append(lines, labelled(label, o.Gap().String()))
+	}
+	if (s.dense || s.has(cutOmissionReasons)) && len(names) > 1 {
+		return labelled(label, strings.Join(names, ", ")+"; the report says why, and how to test them")
+	}
+	return strings.Join(lines, "")
+}

@@ -1,0 +1,116 @@
+package reports
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"pestle/checker"
+	"pestle/internal/format"
+	"pestle/internal/gap"
+	"pestle/reports/subject"
+)
+
+// Hazards words the hazards of a run, a campaign or a gate's decision. The pages show it with the
+// template "hazards".
+type Hazards []checker.Hazard
+
+// Tested returns the names of the tested hazards as one phrase, or "none".
+func (list Hazards) Tested() string {
+	var names []string
+	for _, h := range list {
+		switch {
+		case !h.Tested:
+		case h.Name == checker.HazardLongOutage:
+			names = append(names, h.Name+" ("+describeUnserved(h)+")")
+		default:
+			names = append(names, h.Name)
+		}
+	}
+	if names == nil {
+		return "none"
+	}
+	return strings.Join(names, ", ")
+}
+
+func describeUnserved(h checker.Hazard) string { return "no ack for " + format.Span(h.Unserved) }
+
+// Untested returns the names of the other hazards as one phrase, or "".
+func (list Hazards) Untested() string {
+	var names []string
+	for _, h := range list {
+		if !h.Tested {
+			names = append(names, h.Name)
+		}
+	}
+	return strings.Join(names, ", ")
+}
+
+// Gaps returns a gap for each hazard that was not tested.
+func (list Hazards) Gaps() (gaps []subject.Gap) {
+	for _, h := range list {
+		if h.Tested {
+			continue
+		}
+		entry := checker.FindHazard(h.Name)
+		reason := "No run showed this situation: " + entry.Means + ". " + h.Limit
+		gaps = append(gaps, gap.New(gap.Hazard, h.Name, strings.TrimSpace(reason)).WithSwitch(waysToTest(h)))
+	}
+	return gaps
+}
+
+// waysToTest returns the advice for a hazard, or "" if its limit rules a test out.
+func waysToTest(h checker.Hazard) string {
+	example := checker.FindHazard(h.Name).Example
+	if h.Limit != "" || example == "" {
+		return ""
+	}
+	return "use faults: hazards, or add " + example
+}
+
+// HazardRow is one hazard on a page.
+type HazardRow struct {
+	checker.HazardEntry
+	Tested bool
+	Result string // how often it was tested, or that it was not
+	Limit  string // see checker.Hazard.Limit
+}
+
+// Rows returns the rows of a page's table.
+func (list Hazards) Rows() (rows []HazardRow) {
+	for _, h := range list {
+		row := HazardRow{HazardEntry: checker.FindHazard(h.Name), Tested: h.Tested, Result: "not tested", Limit: h.Limit}
+		if h.Tested {
+			row.Result = "tested " + format.Counted(h.Count, "time")
+		}
+		if h.Tested && h.Name == checker.HazardLongOutage {
+			row.Result += ", " + describeUnserved(h)
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// Warnings returns a sentence if a cluster served nobody for longer than the recovery bound, in ns,
+// while only a minority of it was down. No property demands service then, unless the system promises it.
+func (list Hazards) Warnings(recovery int64) []string {
+	i := slices.IndexFunc(list, func(h checker.Hazard) bool { return h.Unserved > recovery })
+	if i < 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("No publish was acknowledged for %s while a minority of the brokers was down, so there was no failover within the recovery bound of %s.",
+		format.Span(list[i].Unserved), format.Span(recovery))}
+}
+
+// hazards returns the summary's line with the tested hazards, and its line with the others.
+func (s *summary) hazards() string {
+	list := Hazards(s.verdict.Hazards)
+	if len(list) == 0 || s.run.Outcome(s.verdict) == HarnessError {
+		return ""
+	}
+	text := labelled("hazards", list.Tested())
+	if untested := list.Untested(); untested != "" {
+		text += labelled("not tested", untested)
+	}
+	return text
+}

@@ -1,0 +1,121 @@
+package scenarios
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"pestle/checker"
+	"pestle/faults"
+	"pestle/systems/target"
+)
+
+func hazardPlan(t *testing.T, text, world string, root bool) Plan {
+	t.Helper()
+	s, err := Parse("mine.yaml", []byte("name: mine\nfaults: hazards\n"+text), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.unprivileged = !root
+	if err := s.RunsIn(world); err != nil {
+		t.Fatal(err)
+	}
+	plan, err := Expand(s.In(world), 1)
+	if err == nil {
+		err = firstError(plan.Validate(), plan.RunsIn(world))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return plan
+}
+
+func kindsOnBrokers(p Plan) string {
+	kinds := map[string]bool{}
+	for _, f := range p.Faults {
+		if f.OnBroker() && f.Kind != faults.Pause {
+			kinds[string(f.Kind)] = true
+		}
+	}
+	return strings.Join(slices.Sorted(maps.Keys(kinds)), " ")
+}
+
+func TestHazardFaultsSuitTheTargetAndTheWorld(t *testing.T) {
+	const (
+		ofDisk   = "cluster-power-loss directory-loss power-loss replica-read sync-error write-error"
+		existing = "target: {kind: redis, running: [{address: '127.0.0.1:1'%s}]}"
+	)
+	for _, c := range []struct {
+		name, text, world string
+		root              bool
+		kinds, limited    string
+	}{
+		{"a simulated cluster", "target: {nodes: 3}", WorldSim, false, "disk-full disk-write-short fsync-error kill partition power-loss", "replica-read"},
+		{"one real node", "", WorldProcess, true, "disk-full disk-write-short fsync-error kill power-loss", "replica-read"},
+		{"an unsafe setting gets the same faults", "target: {durability: memory}", WorldProcess, true, "disk-full disk-write-short fsync-error kill power-loss", "replica-read"},
+		{"no root", "target: {nodes: 3}", WorldProcess, false, "kill", "cluster-power-loss directory-loss partition power-loss replica-read sync-error write-error"},
+		{"another system in Docker", "target: {kind: nats, nodes: 3, settings: {sync_interval: always}}", WorldDocker, true, "kill partition", ofDisk},
+		{"a system that relies on its replicas", "target: {kind: kafka, nodes: 3}", WorldProcess, true, "disk-full disk-write-short kill partition power-loss", "cluster-power-loss directory-loss replica-read sync-error"},
+		{"a system with known defects", "target: {kind: beanstalkd}", WorldProcess, true, "kill power-loss", "directory-loss replica-read sync-error write-error"},
+		{"a system file that lists them", "target: {file: ../docs/examples/beanstalkd/system.yaml}", WorldProcess, true, "kill power-loss", "directory-loss replica-read sync-error write-error"},
+		{"an existing cluster with commands", strings.Replace(existing, "%s", ", kill: [a], start: [b]", 1), WorldProcess, false, "kill", ""},
+		{"an existing cluster without", strings.Replace(existing, "%s", "", 1), WorldProcess, false, "", ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			plan := hazardPlan(t, c.text, c.world, c.root)
+			if got := kindsOnBrokers(plan); got != c.kinds {
+				t.Errorf("the brokers get %q, want %q", got, c.kinds)
+			}
+			limits := plan.HazardScope(c.world).Limits
+			if got := strings.Join(slices.Sorted(maps.Keys(limits)), " "); c.limited != "" && got != c.limited {
+				t.Errorf("limited: %q, want %q", got, c.limited)
+			}
+			if why := limits[checker.HazardNodeCrash]; why != "" {
+				t.Errorf("a crash is not required: %s", why)
+			}
+		})
+	}
+}
+
+func TestEverySystemAndSizeHasHazardFaults(t *testing.T) {
+	for _, kind := range target.Kinds() {
+		for _, nodes := range kind.Nodes {
+			plan := hazardPlan(t, "target: {kind: "+kind.Name+", nodes: "+strconv.Itoa(nodes)+"}", WorldProcess, true)
+			if kindsOnBrokers(plan) == "" {
+				t.Errorf("%d nodes of %s get no fault", nodes, kind.Name)
+			}
+		}
+	}
+}
+
+func TestALackOfRootBlocksTheGate(t *testing.T) {
+	plan := hazardPlan(t, "", WorldProcess, false)
+	if len(plan.Omissions) != 1 || !plan.Omissions[0].Gap().Replaced {
+		t.Errorf("the omissions are %v, want a replaced power loss", plan.Omissions)
+	}
+}
+
+func TestAScenarioNamesTheFaultsThatAnExistingClusterCannotGet(t *testing.T) {
+	s, err := Parse("mine.yaml", []byte("name: mine\ntarget: {kind: redis, running: [{address: '127.0.0.1:1'}]}"), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if gaps := s.Gaps(); len(gaps) != 2 || gaps[1].Name != "broker-kill" {
+		t.Errorf("the gaps are %v, want the default pause and kill", gaps)
+	}
+}
+
+func TestHazardFaultsAreRefused(t *testing.T) {
+	for text, want := range map[string]string{
+		"workload: {consume: after-chaos}":                                  "remove workload.consume",
+		"target: {kind: nsq, address: '127.0.0.1:1', http: '127.0.0.1:2'}":  "list the broker under target.running",
+		"application: {command: [app], effects: {command: [cat, effects]}}": "write faults: standard",
+	} {
+		_, err := Parse("mine.yaml", []byte("name: mine\nfaults: hazards\n"+text), nil)
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: the error is %v, want one with %q", text, err, want)
+		}
+	}
+}

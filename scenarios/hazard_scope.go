@@ -1,0 +1,143 @@
+//det:ring0
+
+package scenarios
+
+import (
+	"cmp"
+	"slices"
+
+	"pestle/checker"
+	"pestle/faults"
+	"pestle/internal/worlds"
+	"pestle/systems/target"
+)
+
+// This file says which hazards apply to a plan, and which of those a gate policy's "all" does not
+// require. The history alone decides which were tested.
+
+// HazardScope returns the hazards that concern the plan in a world.
+func (p Plan) HazardScope(world string) checker.HazardScope {
+	t := p.Target
+	if !testsBroker(t, p.Workload) {
+		return checker.HazardScope{None: true}
+	}
+	scope := checker.HazardScope{Nodes: t.Size(), Limits: map[string]string{}}
+	limit := func(why string, hazards ...string) {
+		for _, name := range hazards {
+			if why != "" && scope.Limits[name] == "" && !slices.Contains(scope.Inapplicable, name) {
+				scope.Limits[name] = why
+			}
+		}
+	}
+	limit("Pestle cannot read a backlog on each replica.", checker.HazardReplicaRead)
+	if worlds.IsSimulated(world) { // it has every fault, and only Pestle's own broker
+		return scope
+	}
+	scope.Independent = isIndependent(t)
+	if scope.Independent {
+		scope.Inapplicable = []string{checker.HazardPartition, checker.HazardLeaderChange, checker.HazardReplicaRead}
+	}
+	if _, leaseless := t.Refuses("", target.Forget); leaseless {
+		scope.Inapplicable = append(scope.Inapplicable, checker.HazardLeaseExpiry)
+	}
+	p.limitByDocumentation(limit)
+	p.limitByWorld(world, limit)
+	return scope
+}
+
+// limiter gives a reason to the hazards that have none yet. It ignores the reason "".
+type limiter func(why string, hazards ...string)
+
+// testsBroker reports whether a run judges its broker, and not an application of the user's.
+func testsBroker(t Target, w Workload) bool {
+	return !t.Absent() && (w.Application == nil || w.Application.Builtin != "")
+}
+
+// isIndependent reports whether the system's brokers never connect to each other.
+func isIndependent(t Target) bool {
+	r, refused := t.Refuses("", target.PeerLinks)
+	return refused && r.Key == "target.kind"
+}
+
+// hazardsOfPowerLoss lists the hazards that need a power loss.
+func hazardsOfPowerLoss() []string {
+	return []string{checker.HazardPowerLoss, checker.HazardClusterPowerLoss, checker.HazardDirectoryLoss, checker.HazardSyncError}
+}
+
+// limitByDocumentation limits the hazards that the system is documented not to survive.
+func (p Plan) limitByDocumentation(limit limiter) {
+	t := p.Target
+	if Own(t) { // its unsafe settings exist only to be caught
+		return
+	}
+	ofCrash := append(hazardsOfPowerLoss(), checker.HazardNodeCrash, checker.HazardClusterCrash, checker.HazardWriteError)
+	limit(t.WhyFragile(target.FragileKill), ofCrash...)
+	limit(t.WhyFragile(target.FragileDirectory), checker.HazardDirectoryLoss)
+	limit(t.WhyFragile(target.FragileWrite), checker.HazardWriteError)
+	limit(t.WhyFragile(target.FragileSync), checker.HazardSyncError)
+	limit(lossyIn(t, target.BrokerEnded), append(ofCrash, checker.HazardPartition, checker.HazardLeaderChange, checker.HazardLongOutage)...)
+	limit(lossyIn(t, target.PowerWasLost), hazardsOfPowerLoss()...)
+	if r, unsynced := t.CannotSync(); unsynced {
+		limit("This release loses messages in a power loss: "+r.Why+".", hazardsOfPowerLoss()...)
+	}
+	limit(whyNoBlackout(t), checker.HazardClusterPowerLoss, checker.HazardDirectoryLoss, checker.HazardSyncError)
+	if t.Size() == 1 {
+		limit(whyNoBlackout(t), checker.HazardPowerLoss)
+	}
+}
+
+// lossyIn returns the sentences about a setting that loses messages in an outage and in no milder
+// one, or "".
+func lossyIn(t Target, outage target.Outage) string {
+	if list := without(t.LossySettings(outage), t.LossySettings(outage-1)...); len(list) > 0 {
+		return list[0]
+	}
+	return ""
+}
+
+// whyNoBlackout returns a sentence if the system relies on its replicas in place of syncs, or "".
+func whyNoBlackout(t Target) string {
+	return cmp.Or(t.WhyFragile(target.FragileBlackout), lossyIn(t, target.Blackout))
+}
+
+// limitByWorld limits the hazards that the world, the way of testing or the client cannot produce.
+func (p Plan) limitByWorld(world string, limit limiter) {
+	t := p.Target
+	if p.Files != nil {
+		limit("A sweep of file operations only kills one broker, and makes single calls fail.",
+			append(hazardsOfPowerLoss(), checker.HazardRedelivery, checker.HazardLeaseExpiry)...)
+	}
+	limit(whyNotInjected(world, t, p.Compose, faults.PowerLoss), hazardsOfPowerLoss()...)
+	limit(whyNotInjected(world, t, p.Compose, faults.DiskFull), checker.HazardWriteError)
+	limit(whyNotInjected(world, t, p.Compose, faults.FsyncError), checker.HazardSyncError)
+	if t.InProject() {
+		limit("The power loss of a container keeps the changes of directories.", checker.HazardDirectoryLoss)
+	}
+	if r, refused := t.Refuses("", target.PeerLinks); refused {
+		limit("Pestle cannot cut the brokers off from each other: "+r.Why+".", checker.HazardPartition)
+	}
+	if r, refused := t.Refuses("", target.Leader); refused {
+		limit("Pestle cannot see the leader: "+r.Why+".", checker.HazardLeaderChange)
+	}
+	if r, refused := t.Refuses(p.Workload.Client, target.Forget); refused {
+		limit("No consumer can let a lease expire: "+r.Why+".", checker.HazardLeaseExpiry)
+	}
+	if slices.ContainsFunc(p.Omissions, isForLackOfRoot) {
+		limit("Its faults need root.", append(hazardsOfPowerLoss(), checker.HazardWriteError, checker.HazardPartition)...)
+	}
+}
+
+// whyNotInjected returns a sentence if a kind of fault cannot hit the target's brokers in a world,
+// and "" if it can. project may be nil.
+func whyNotInjected(world string, t Target, project *Compose, kind faults.Kind) string {
+	spec, _ := faults.Find(kind)
+	switch {
+	case t.Existing() && commandsFor(kind) == nil && !spec.ByProxy():
+		return "Pestle cannot inject a " + string(kind) + " fault into an existing cluster."
+	case kind == faults.PowerLoss && project != nil && !project.Allows(AllowPowerLoss):
+		return "The scenario does not permit a power loss; " + allowPowerLoss + "."
+	case faultRunsIn(world, t, kind) != nil, storageFailsIn(world, t, kind) != nil:
+		return "The " + world + " world cannot inject a " + string(kind) + " fault into these brokers."
+	}
+	return ""
+}

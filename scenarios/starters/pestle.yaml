@@ -1,0 +1,28 @@
+name: pestle
+about: Three nodes of Pestle's broker meet every hazard.
+target: {kind: pestle, nodes: 3}
+
+workload:
+  producers: {count: 3, rate: 10/s, pending: 8}
+  send: {timeout: 1s, tries: 4, backoff: 50ms}
+  channels:
+    - {name: single, consumers: 1, in_flight: 20}
+    - {name: shared, consumers: 2, in_flight: 20}
+  msg_timeout: 3s
+
+phases:
+  warm_up: {acks: 50, within: 20s}
+  quiet: {every: 18s, for: 8s}
+  recovery: 5s
+  drain: 1m
+
+faults: hazards
+
+properties:
+  - no-data-corruption
+  - no-phantom-messages
+  - message-ordering
+  - no-data-loss
+  - producer-progress
+  - consumer-progress
+  - delivery-guarantee

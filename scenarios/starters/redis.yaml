@@ -1,0 +1,31 @@
+name: redis
+about: Redis with an append-only file that is synced before each response.
+target:
+  kind: redis
+  settings: {appendonly: "yes", appendfsync: always}
+
+workload:
+  producers: {count: 3, rate: 10/s, pending: 8}
+  send: {timeout: 1s, tries: 4, backoff: 50ms}
+  channels:
+    - {name: single, consumers: 1, in_flight: 20}
+    - {name: shared, consumers: 2, in_flight: 20}
+  msg_timeout: 3s
+
+phases:
+  warm_up: {acks: 50, within: 10s}
+  quiet: {every: 18s, for: 8s}
+  # A dead consumer's messages are redelivered only after their lease expires.
+  recovery: 5s
+  drain: 1m
+
+faults: hazards
+
+properties:
+  - no-data-corruption
+  - no-phantom-messages
+  - message-ordering
+  - no-data-loss
+  - producer-progress
+  - consumer-progress
+  - delivery-guarantee
