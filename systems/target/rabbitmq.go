@@ -12,6 +12,7 @@ func rabbitmq() Kind {
 		},
 		fragile: map[Fragility]string{
 			FragileDirectory: "RabbitMQ 3.10.8 has lost confirmed messages when all unsynced changes of directories were undone.",
+			FragileSync:      "RabbitMQ 3.10.8 has failed to start after a failed sync and a power loss.",
 		},
 		WithoutHTTP: Reasons{}.and("only the management API lists the queues and their leaders", Leader, MetadataLeader, TopicAdmin),
 		Logins:      Logins{Password: true, VHost: true, Advice: "it takes user with password_env or password_file, or cert and key, and a vhost that the user may use"},
