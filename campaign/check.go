@@ -255,9 +255,6 @@ func (g *configInference) observe(e *history.Event) {
 	case e.Ev == history.Note && history.IsSideNote(e.What): // a side topic's channels are not the main workload's
 	case e.Ev == history.Fault && e.Edge == history.EdgeEffective:
 		c.FaultKinds = with(c.FaultKinds, e.What)
-		if hit, _ := faults.RoleOf(e.Target); hit == faults.Broker && checker.IsCrash(e.What) {
-			c.PlansCrash = true
-		}
 	case e.What == history.NoteStarted && role == faults.Consumer:
 		if _, known := g.firstStart[e.Src]; !known {
 			g.firstStart[e.Src] = g.creationTime(e.T)

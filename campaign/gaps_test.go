@@ -51,7 +51,7 @@ func TestTheReleasedFormOfAGapHasAClause(t *testing.T) {
 	want := Gap{
 		Property: "no-data-loss",
 		Why:      "the plan has no faults, and this property needs evidence from a period with faults",
-		Add:      "faults: [{kind: kill, target: broker, times: 3, for: 500ms}]",
+		Add:      "faults: hazards",
 	}
 	if got := Gaps(plan, WorldProcess); !slices.Contains(got, want) {
 		t.Errorf("the gaps are %q", got)

@@ -39,7 +39,7 @@ func TestHTTP(t *testing.T) {
 	}{
 		{"GET", "/ping", "", 200, `OK`},
 		{"GET", "/healthz", "", 200, "OK\n"},
-		{"GET", "/info", "", 200, `\{"version":"1.3.0","broadcast_address":"broker.example","hostname":"[^"]+","http_port":\d+,"tcp_port":\d+,"start_time":\d{10},"max_heartbeat_interval":60000000000,"max_output_buffer_size":65536,"max_output_buffer_timeout":30000000000,"max_deflate_level":6,"topology_zone":"","topology_region":""\}`},
+		{"GET", "/info", "", 200, `\{"version":"1.3.0","broadcast_address":"broker.example","hostname":"[^"]+","http_port":\d+,"tcp_port":\d+,"start_time":\d{10},"max_heartbeat_interval":60000000000,"max_output_buffer_size":65536,"max_output_buffer_timeout":30000000000,"max_deflate_level":6,"topology_zone":"","topology_region":"","start_time_ns":\d{19}\}`},
 		{"GET", "/nothing", "", 404, `\{"message":"NOT_FOUND"\}`},
 		{"GET", "/", "", 404, `\{"message":"NOT_FOUND"\}`},
 		{"POST", "/ping", "", 405, `\{"message":"METHOD_NOT_ALLOWED"\}`},
