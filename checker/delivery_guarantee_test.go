@@ -1,6 +1,9 @@
 package checker
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 // To pass, a run needs an opportunity for a duplicate, but no actual duplicate.
 func TestDeliveryGuaranteePassesWithoutADuplicate(t *testing.T) {
@@ -68,7 +71,8 @@ func TestALeaseMayStartWhenTheConsumerAsks(t *testing.T) {
 		{"a request that waited for the message", "+ 4000 o1 consume p1-1 @1 defer=3990", "+ 4200 o1 consume p1-1 @1 attempts=2", Fail},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			v := verdictOf(t, cfg, published.edit(t, test.first, test.second, "+ 30000 h phase chaos").events(t))
+			ignored := "+ " + strings.Fields(test.first)[1] + " o1 forgot p1-1 @1"
+			v := verdictOf(t, cfg, published.edit(t, test.first, ignored, test.second, "+ 30000 h phase chaos").events(t))
 			if v.property(t, DeliveryGuarantee).Status != test.want {
 				t.Errorf("want %s\n%s", test.want, explain(v))
 			}
