@@ -249,3 +249,26 @@ func TestDeleteAtANodeWhoseGroupHasForgottenIt(t *testing.T) {
 		}
 	}
 }
+
+// The same holds for topics with several partitions, whose deletions a group remembers as ranges.
+func TestDeleteAtANodeWhoseGroupHasForgottenItsRange(t *testing.T) {
+	c := newCluster(t, 3, step.Config{Thresholds: step.Thresholds{MaxEnded: 1}})
+	c.pass(second)
+	lead := c.leader(0)
+	c.must(lead, step.Request{Kind: step.ReqCreateTopic, Topic: "t", Partitions: 2})
+	c.must(lead, step.Request{Kind: step.ReqCreateTopic, Topic: "u", Partitions: 2})
+	c.pass(second)
+	at := c.other(lead, c.leader(1))
+	c.cut = func(from, to uint64) bool { return from == lead && to == at }
+	r := c.nodes[at]
+	r.request(step.Request{Kind: step.ReqDelete, Topic: "t"})
+	first := r.lastReq
+	c.pass(50 * step.Millisecond)
+	c.must(lead, step.Request{Kind: step.ReqDelete, Topic: "u"})
+	c.pass(50 * step.Millisecond)
+	c.cut = nil
+	c.pass(2 * second)
+	if r.replies[first] == nil || r.replies[first].Code != "" {
+		t.Errorf("the answer is %+v", r.replies[first])
+	}
+}

@@ -38,7 +38,7 @@ func (g *Group) Ended(e Deletion) bool {
 func (g *Group) MayHaveForgotten(e Deletion) bool {
 	p := g.Partition(e.Partition)
 	isAbsent := p == nil || e.Channel != 0 && p.Channel(e.Channel) == nil
-	return isAbsent && len(g.ended) >= cmp.Or(g.tuning().MaxEnded, maxEnded)
+	return isAbsent && max(len(g.ended), len(g.endedRanges)) >= cmp.Or(g.tuning().MaxEnded, maxEnded)
 }
 
 func (g *Group) hasEnded(x channelKey) bool {
