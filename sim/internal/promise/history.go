@@ -54,14 +54,19 @@ func (p *partition) trim(x state.Trim) {
 
 // estimateError returns by how much the broker can misjudge the size of the history. For a message whose
 // index page is only on disk, it uses the page's mean size, and it keeps a result until the next publish.
+// Before it discards anything, it reads the true sizes in the first page, which may be partly trimmed. It can
+// therefore overestimate only the later pages.
 func (p *partition) estimateError(actual *state.Partition) (under, over int64) {
-	for _, from := range []uint64{actual.RetainFrom, actual.Messages.FirstPageEnd(actual.RetainFrom), actual.NextSpared(0)} {
-		estimate, _ := actual.Messages.BytesFrom(from)
-		if actual.Messages.HasPagesFrom(from) {
-			exact := p.bytesFrom(from)
-			p.under, p.over = max(p.under, exact-estimate), max(p.over, estimate-exact)
+	surplus := func(from uint64) int64 {
+		if !actual.Messages.HasPagesFrom(from) {
+			return 0
 		}
+		estimate, _ := actual.Messages.BytesFrom(from)
+		return estimate - p.bytesFrom(from)
 	}
+	inLaterPages := surplus(actual.Messages.FirstPageEnd(actual.RetainFrom))
+	p.under = max(p.under, -inLaterPages, -surplus(actual.RetainFrom), -surplus(actual.NextSpared(0)))
+	p.over = max(p.over, inLaterPages)
 	return p.under, p.over
 }
 
@@ -85,6 +90,12 @@ func unwanted(actual *state.Partition, m *message, clock, waiting int64) bool {
 	return exceeded(actual, m, 0, clock) != "" || r.DropOldest && r.MaxLength != 0 && waiting > r.MaxLength && m.born() <= clock
 }
 
+// proposedTrim is a trim that a leader has proposed.
+type proposedTrim struct {
+	term, upTo uint64
+	allowance  int64 // by how many bytes the leader may have overestimated the history
+}
+
 // checkTrim checks that a leader proposes to discard only messages that exceed a limit.
 func (o *Observer) checkTrim(f *step.Fact, x state.Trim) {
 	g := o.tracker.group(f.Group)
@@ -95,12 +106,17 @@ func (o *Observer) checkTrim(f *step.Fact, x state.Trim) {
 	actual := o.actual.Group(f.Group).Partition(p.id)
 	bytes, waiting := p.bytesFrom(0), p.length(nil)
 	_, over := p.estimateError(actual)
+	allowance := p.freed + over
+	if last := p.lastTrim; last.term == f.Term && last.upTo > actual.RetainFrom { // this trim continues that one, with its measurement
+		allowance = max(allowance, last.allowance)
+	}
+	p.lastTrim = proposedTrim{f.Term, x.RetainFrom, allowance}
 	for _, m := range p.messages {
 		age := f.Clock - m.born()
 		if o.actual.Meta.Level < state.Level4 {
 			age = f.Clock - m.logTime
 		}
-		if p.releases(&x, m) && !p.outgrown(age, bytes+p.freed+over) || p.abandons(&x, m) && !unwanted(actual, m, f.Clock, waiting) {
+		if p.releases(&x, m) && !p.outgrown(age, bytes+allowance) || p.abandons(&x, m) && !unwanted(actual, m, f.Clock, waiting) {
 			o.fail(invariant.RemovalReason, "message %d of %s is trimmed at the age of %s, with %d bytes from it on, although the limits are %+v", m.offset, p.topic, span(age), bytes, p.limits)
 		}
 		if bytes -= m.size; m.unclaimed {

@@ -26,6 +26,7 @@ type partition struct {
 	under, over int64  // see estimateError
 	keys        keys
 
+	lastTrim proposedTrim
 	owedTrim debt
 }
 
