@@ -33,6 +33,8 @@ features:
   tiny-thresholds: 60%
   tiny-capacities: 40%
   old-cluster: 30%
+  slow-disks: 20%
+  slow-reads: 30%
   one-broker: 50%
   tenants: 25%
 few: {faults: 3..7}

@@ -6,7 +6,7 @@ about: One broker with drawn topics, and at most a restart.
 worlds: [sim]
 target:
   kind: pestle
-  knobs: {file_size: 32KiB..128KiB, cache: 1..64KiB}
+  knobs: {file_size: 16KiB..64KiB, cache: 1..16KiB}
 
 network: {latency: 0ms..1ms, spread: 100us..1ms}
 
@@ -29,7 +29,10 @@ features:
   tiny-thresholds: 60%
   tiny-capacities: 50%
   old-cluster: 30%
+  slow-disks: 20%
+  slow-reads: 30%
   tenants: 15%
+  bursts: 10%
 
 faults:
   - {kind: power-loss, target: broker, for: 1ms..100ms, chance: 30%}

@@ -33,6 +33,8 @@ features:
   aimed-requests: 100%
   tiny-thresholds: 50%
   old-cluster: 30%
+  slow-disks: 20%
+  slow-reads: 30%
 few: {faults: 4..7}
 
 faults:

@@ -28,6 +28,8 @@ type Simulation struct {
 	// AimedRequests makes the clients of drawn topics act when a broker passes a point in its code
 	// or meets a rare state.
 	AimedRequests bool `json:"aimed_requests,omitempty"`
+	// ReadTime is the mean time, in ns, of a read from a broker's disk. 0 stands for the 0.1 ms of an SSD.
+	ReadTime int64 `json:"read_time,omitempty"`
 	// PastInvariants lets the run go on after a broker has broken an invariant, as a run with real
 	// processes does. The run can then show the harm that follows, such as a loss.
 	PastInvariants bool `json:"past_invariants,omitempty"`
@@ -48,6 +50,8 @@ const (
 	year = 365 * day
 
 	maxLongWaits = 5 * year
+
+	minReadTime, maxReadTime = millisecond, 8 * millisecond
 )
 
 // setting describes one entry of Simulation.Thresholds or Simulation.Origins. Its name is
@@ -187,6 +191,9 @@ func simulationFeatures() []feature {
 		{name: "aimed-requests", stream: "aimed-requests", about: "The clients of drawn topics answer, change settings and repeat publishes when a broker passes a named point, and follow up its rare states.", apply: func(_ *random.Stream, p *Plan) {
 			p.Simulation.AimedRequests = true
 		}},
+		{name: "slow-reads", stream: "slow-reads", about: "Each read from a broker's disk takes 1 to 8 ms, so settings and consumers change while messages are being read.", apply: func(r *random.Stream, p *Plan) {
+			p.Simulation.ReadTime = r.Between(minReadTime/millisecond, maxReadTime/millisecond) * millisecond
+		}},
 	}
 	for i := range list {
 		list[i].about += " It applies only in simulation, and does not count towards few.features."
@@ -233,13 +240,18 @@ func drawOrigins(r *random.Stream, p *Plan) {
 func (s Simulation) HasEpilogue() bool { return s.Limits || s.LongWaits > 0 || s.WrongStarts }
 
 func (s Simulation) isSet() bool {
-	return len(s.Thresholds)+len(s.Origins) > 0 || s.OneBroker || s.AimedRequests || s.HasEpilogue()
+	return len(s.Thresholds)+len(s.Origins) > 0 || s.OneBroker || s.AimedRequests || s.ReadTime != 0 || s.HasEpilogue()
 }
 
 // validate returns an error for the first setting that is unknown or out of range.
 func (s Simulation) validate() error {
 	if s.LongWaits != 0 {
 		if err := inRange("long_waits", s.LongWaits, hour, maxLongWaits); err != nil {
+			return err
+		}
+	}
+	if s.ReadTime != 0 {
+		if err := inRange("read_time", s.ReadTime, minReadTime, maxReadTime); err != nil {
 			return err
 		}
 	}
@@ -268,6 +280,9 @@ func (s Simulation) describe(b *strings.Builder) {
 	}
 	if s.AimedRequests {
 		b.WriteString("requests are aimed at the brokers' points\n")
+	}
+	if s.ReadTime != 0 {
+		fmt.Fprintf(b, "a read from a disk takes %s\n", form.FormatDuration(s.ReadTime))
 	}
 	var checks []string
 	if s.WrongStarts {

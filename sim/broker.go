@@ -43,6 +43,10 @@ type broker struct {
 	removed      bool        // the removal is complete
 
 	beforeCrash channelsBeforeCrash
+	waits       waitWatch
+	nextWake    int64  // time from which a step is followed by a needless wake-up
+	wokenAfter  uint64 // the applied index of the metadata at the last such wake-up
+	reads       int64  // number of outstanding reads from the disk
 
 	// staleLeaderSince is when this broker was first seen still leading although a newer
 	// leader was elected. It is on the broker's clock, and 0 if the broker is not a stale
@@ -127,6 +131,7 @@ func (b *broker) boot(now int64) {
 	b.core, b.fx = nil, step.Effects{}
 	b.conns, b.early, b.ready = map[network.ConnID]*link{}, nil, false
 	b.stopping, b.batch = false, nil
+	b.waits.requests, b.reads = nil, 0
 	b.raftStream = random.New(b.seed, "consensus", b.name, strconv.Itoa(b.incarnations))
 	b.restartClock(now)
 	b.net.Listen(b.host)
@@ -213,7 +218,9 @@ func (b *broker) processBatch(now int64) {
 		b.batch = batch[:0]
 		b.checkPromises(now)
 		b.checkInvariants(now)
-		b.executeEffects(now)
+		if b.checkNeedlessWake(now) {
+			b.executeEffects(now)
+		}
 	}
 }
 
@@ -305,12 +312,16 @@ func (b *broker) executeEffects(now int64) {
 			b.send(now, network.ConnID(e.Conn), e.Data)
 		case step.FxClose:
 			b.close(now, network.ConnID(e.Conn))
-		case step.FxCreate, step.FxRecycle, step.FxWrite, step.FxSync, step.FxRemove, step.FxRead:
+		case step.FxRead:
+			b.reads++
+			b.dir.Submit(*e)
+		case step.FxCreate, step.FxRecycle, step.FxWrite, step.FxSync, step.FxRemove:
 			b.dir.Submit(*e)
 		case step.FxTell:
 			b.sendToPeer(now, e)
 		case step.FxReply:
 			b.checkClients(now, e.Reply.Stats)
+			b.checkReply(now, e.Request, e.Reply)
 			b.replied(now, e.Request, e.Reply)
 		case step.FxLog:
 			b.note(now, e.Line())

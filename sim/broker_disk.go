@@ -51,6 +51,9 @@ func (b *broker) completeDiskEffect(now int64, r *simdir.Result) {
 	if changesDisk(r.Effect.Kind) {
 		b.traceDisk(now, b.process, &r.Effect, &out)
 	}
+	if r.Effect.Kind == step.FxRead {
+		b.reads--
+	}
 	if r.Effect.Kind == step.FxRecycle || r.Effect.Kind == step.FxRemove { // the file's old content is gone
 		b.checkRestartable(now)
 	}

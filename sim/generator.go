@@ -42,7 +42,6 @@ func (w *world) addSideClients() {
 		config.Process, config.FewKeys = queue.Clients, w.plan.Simulation.Thresholds["max_producers"] > 0
 		config.SharedKeys = w.tuning.thresholds.MaxProducers
 		config.Aims = w.plan.Simulation.AimedRequests
-		config.Faultless = len(w.plan.Faults) == 0
 		w.side = w.addGenerator(queue.Clients, config)
 		w.net.Timed = w.side.measurePacket
 	}

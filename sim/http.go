@@ -47,6 +47,7 @@ func (b *broker) serve(now int64, id uint64) {
 	if r.call != nil {
 		r.asked = r.call.Asks()
 		r.asked.ID, r.asked.Address = step.RequestID(id), strings.TrimSuffix(r.asked.Address, peerPort)
+		b.noteRequest(r.asked)
 	}
 	b.step(now, step.Event{Kind: step.EvRequest, Request: r.asked})
 }

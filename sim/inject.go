@@ -63,11 +63,13 @@ func (w *world) injectFault(now int64, f faults.Fault) {
 	}
 	how.begin(w, now, action{f, p})
 	w.updateStableLeaders(now)
+	w.noteDisturbances(now)
 	w.notifyMachine(run.Event{Kind: run.Imposed, Ref: f.Ref})
 }
 
 func (w *world) healFault(now int64, f faults.Fault) {
 	how, _ := w.injections(f.Kind)
+	w.noteDisturbances(now)
 	how.end(w, now, action{f, w.process(f.Target)})
 	w.active = slices.DeleteFunc(w.active, func(a faults.Fault) bool { return a.Ref == f.Ref })
 	w.notifyMachine(run.Event{Kind: run.Lifted, Ref: f.Ref})

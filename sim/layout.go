@@ -98,6 +98,8 @@ func (b *broker) measureDisk(w simdir.Worker, took int64) {
 	case b.side == nil, slices.ContainsFunc(b.active, func(f faults.Fault) bool { return f.Kind == faults.DiskSlow && f.Target == b.name }):
 	case w == simdir.Writer || w == simdir.Maker:
 		raise(&b.side.layout.measured.Write, took)
+	case b.plan.Simulation.ReadTime > 0: // reads take turns, so the last one waits for all others
+		raise(&b.side.layout.measured.Read, max(took, b.plan.Simulation.ReadTime)*b.reads)
 	default:
 		raise(&b.side.layout.measured.Read, took)
 	}

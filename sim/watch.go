@@ -42,6 +42,8 @@ type watch struct {
 	reported  []string // names of the violated invariants
 	earlyAck  bool     // a publish was acknowledged before it was stored; the run continues to see if it is lost
 	disabled  bool     // checks are off, because there is only one broker and its disk may lose data
+
+	disturbedAt int64 // last time at which a fault was seen to affect a member, or a group to have no leader
 }
 
 // over reports whether invariant checking has stopped.
@@ -93,6 +95,9 @@ func (b *broker) checkInvariants(now int64) {
 			return
 		}
 		if group > 0 && b.reportViolation(now, b.checkLogTime(group)) {
+			return
+		}
+		if group > 0 && b.reportViolation(now, b.checkSavedLogTime(now, group)) {
 			return
 		}
 		if w.Applied(group) > before && b.reportViolation(now, b.world.sampleDurableMajority()) {
@@ -155,6 +160,17 @@ func (b *broker) checkLogTime(group uint32) *invariant.Breach {
 		clock = min(clock, stamp)
 	}
 	return b.watch.Time(b.number, group, clock, stamp)
+}
+
+// checkSavedLogTime compares the time from which the broker would continue a group's clock with the
+// clock of its leader.
+func (b *broker) checkSavedLogTime(now int64, group uint32) *invariant.Breach {
+	tracker := b.world.promises.tracker
+	if tracker == nil {
+		return nil
+	}
+	saved, term := b.core.SavedLogTime(group)
+	return b.watch.Saves(b.number, group, term, saved-now, tracker.Skew)
 }
 
 // checkUnneededMessages checks that every message that the broker stores is still needed by
@@ -345,11 +361,13 @@ func (w *world) requestStatistics(now int64) {
 }
 
 // compareStates checks that brokers that have applied the same entries have the same state,
-// and that no broker leads when it should not.
+// that no broker leads when it should not, and that none waits for too long.
 func (w *world) compareStates(now int64) {
 	w.updateStableLeaders(now)
+	w.noteDisturbances(now)
 	for _, b := range w.brokers {
 		b.checkStepDown(now)
+		b.checkWaits(now)
 		if !b.ready || !b.core.TakesPart() || !b.diskReliable() {
 			continue
 		}

@@ -143,6 +143,9 @@ func (w *world) addBroker(number uint64) *broker {
 	if w.plan.Target.Disk == target.DiskSlow {
 		times = disk.Turning()
 	}
+	if read := w.plan.Simulation.ReadTime; read > 0 {
+		times.Read = disk.Span{Min: read - read/4, Mean: read / 4}
+	}
 	b.disk = disk.New(random.New(w.seed, "disk", name), times)
 	if w.plan.Target.Disk == target.DiskLying {
 		b.disk.Inject(disk.Fault{Kind: disk.Lying})

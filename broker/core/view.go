@@ -81,6 +81,12 @@ func (c *Core) LogTime(group uint32) (now, applied int64) {
 	return c.consensus.Replicas[group].Clock.At(c.Now), c.Group(group).LogTime
 }
 
+// SavedLogTime returns the least time from which a data group's clock would continue if this node
+// became the leader now, and the term whose leader it was taken from.
+func (c *Core) SavedLogTime(group uint32) (now int64, term uint64) {
+	return c.consensus.Replicas[group].Clock.Saved(c.Now)
+}
+
 // OmittedListing reports whether this incarnation has started a journal file without an
 // index of the previous file's messages, because that index was too large.
 func (c *Core) OmittedListing() bool { return c.writer.OmittedListing }
@@ -167,7 +173,7 @@ func (c *Core) Stray() string {
 // "". After a step the result must be "", because each step runs until there is no more
 // progress.
 func (c *Core) Idle() string {
-	if !c.Recovered || c.Stopping != step.Serving || c.Quarantine != "" || c.Exited || c.timersBehind || c.consensus.Resting() {
+	if !c.isSettled() {
 		return ""
 	}
 	return c.delivery.Idle()

@@ -58,3 +58,6 @@ func (k *Clock) Lead(now step.Time, stamp int64, term uint64) {
 	k.Hear(now, max(k.At(now), k.savedOffset+now.Mono, stamp))
 	k.Keep(term)
 }
+
+// Saved returns the reading that Keep has saved, advanced to the given local time, and its term.
+func (k Clock) Saved(now step.Time) (log int64, term uint64) { return k.savedOffset + now.Mono, k.term }

@@ -55,8 +55,10 @@ type Config struct {
 	TrueClocks bool  // no fault changes a broker's clock, so a request may name a time of day
 	FewKeys    bool  // the brokers remember fewer idempotency keys than usual
 	SharedKeys int   // how many the topics of a group share in that case
-	Faultless  bool  // nothing disturbs the brokers, so no request may time out
 	Aims       bool  // the clients of drawn topics act on what the world reports to PassedAt
+
+	// Deprecated: Faultless has no effect. The simulator bounds the wait of every request.
+	Faultless bool
 
 	round int // how many rounds came before; see Rounds
 

@@ -180,9 +180,6 @@ func (g *Generator) resultOf(c *call, broker string, number int, response Respon
 			g.complain(broker, fmt.Sprintf("the valid request %s %.200s %.200s got the status %d: %.200s", c.Method, c.Target, c.Body, response.Status, response.Body))
 		}
 	}
-	if g.Faultless && (response.Status == NoResponse && c.AbandonAfter == 0 || result.Code == "QUORUM_LOST") {
-		g.complain(broker, fmt.Sprintf("the request %s %.200s timed out in a run without faults: %.200s", c.Method, c.Target, response.Body))
-	}
 	return result
 }
 

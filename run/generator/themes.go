@@ -32,6 +32,10 @@ func (t *topic) drawThemedProfile() profile {
 	if r.Permille(300) {
 		p.channels = append(p.channels, t.drawChannel())
 	}
+	if r.Permille(300) { // the theme meets a history that is trimmed all the time
+		p.limit(func(l *queue.Retention) { l.MaxBytes, l.KeepUnfinished = r.Between(1500, 8000), true })
+		x.size = 1000
+	}
 	var sequences []action
 	if r.Permille(650) {
 		sequences = t.dealTheme()(t, &p)

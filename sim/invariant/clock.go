@@ -37,3 +37,24 @@ func (w *Watch) Time(node uint64, number uint32, clock, stamp int64) *Breach {
 	}
 	return nil
 }
+
+// leaderReading is the clock of a group's latest leader, minus the true time.
+type leaderReading struct {
+	term   uint64
+	offset int64
+}
+
+// Saves checks that a follower could not take over with a clock that is ahead of its leader's, which
+// would make delayed messages early. It takes the reading that the broker has saved in a term, minus the
+// true time, and the total by which faults have moved the clocks, both in ns. Call it after Show.
+func (w *Watch) Saves(node uint64, number uint32, term uint64, offset, skew int64) *Breach {
+	g := w.group(number)
+	switch v := g.broker(node).last; {
+	case term != v.Term:
+	case v.Leads && term > g.reading.term:
+		g.reading = leaderReading{term, offset}
+	case term == g.reading.term && offset-g.reading.offset > skew:
+		return violation(LogTime, "%s: would continue the group's clock %d µs ahead of the leader of term %d", place{node: node, group: number}, (offset-g.reading.offset)/1000, term)
+	}
+	return nil
+}

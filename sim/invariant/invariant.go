@@ -20,7 +20,8 @@
 //	same-state         they also have the same state: members, messages, channels, FINs, attempts and due times
 //	durable-majority   every applied entry is durable on a majority of disks
 //	used-once          a broker whose disk was wiped never participates under its old ID
-//	no-idling          an idle broker leaves no message queued that a consumer is ready for
+//	no-idling          an idle broker leaves no message queued that a consumer is ready for, and a needless wake-up changes nothing
+//	bounded-waits      whatever a broker waits for gets on within its bound, unless a fault explains the wait
 //	let-go             a message that no channel needs is not stored
 //	no-leaks           running totals equal a recount, and a broker without clients and topics holds nothing
 //	bounded-work       the work of a step is linear in its input, and large jobs are spread over steps
@@ -35,7 +36,7 @@
 //	complete-leader    a leader has every committed entry
 //	acknowledged       an acknowledged message has been applied by some broker
 //	repair             a broker does not give up on a message that another broker has
-//	log-time           a follower's log time matches its entries; a restart never sets it back
+//	log-time           a follower's log time matches its entries and is not ahead of its leader's; a restart never sets it back
 //	vote-with-data     a broker that becomes a voter has most of the committed entries
 //	voter-count        only a removed node loses its vote, and only while enough voters remain
 //	tenants            the tenants' expectations of their topics hold; see package generator
@@ -147,6 +148,7 @@ type group struct {
 	commit   uint64            // highest commit index on any broker
 	term     uint64            // highest term on any broker
 	stable   stableLeader
+	reading  leaderReading
 	voters   []uint64    // most recent set of voters reported
 	votedAt  uint64      // applied index at which the field voters was reported; 0 if it never was
 	sizes    []groupSize // the sizes that the group has had, oldest first

@@ -4,8 +4,9 @@ import "fmt"
 
 // Names of the invariants about resources.
 const (
-	NoLeaks     = "no-leaks"
-	BoundedWork = "bounded-work"
+	NoLeaks      = "no-leaks"
+	BoundedWork  = "bounded-work"
+	BoundedWaits = "bounded-waits"
 )
 
 // BytesPerUnit is the number of bytes of input that count as one unit. It is the size of the

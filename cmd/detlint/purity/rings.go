@@ -26,6 +26,7 @@ var Pestle = Rings{
 	{Path: "pestle/broker/delivery"},
 	{Path: "pestle/broker/index"},
 	{Path: "pestle/broker/internal/guard"},
+	{Path: "pestle/broker/internal/waits"},
 	{Path: "pestle/broker/internal/journalv1"},
 	{Path: "pestle/broker/internal/newjournal"},
 	{Path: "pestle/broker/internal/policy"},

@@ -1,0 +1,38 @@
+package client
+
+import (
+	"maps"
+	"slices"
+
+	"pestle/broker/internal/waits"
+	"pestle/broker/step"
+)
+
+// ReportWaits reports the commands of TCP clients that have no response yet. It leaves out requests, which
+// the driver sees come and go.
+func (c *Clients) ReportWaits(report func(waits.Wait)) {
+	for d := range c.Deadlines.All {
+		if op, ok := d.What.(*operation); ok && !op.http {
+			report(waits.ForCluster("the outcome of a TCP command", op, uint64(d.At)).In(op.topic))
+		}
+	}
+}
+
+// WakeAll retries the operations that wait for a topic or channel, unless that may rightly change
+// something.
+func (c *Clients) WakeAll(now step.Time, fx *step.Effects) {
+	for _, topic := range slices.Sorted(maps.Keys(c.Works)) {
+		if !c.mayGainFromRetry(topic) {
+			c.retryTopic(now, topic, fx)
+		}
+	}
+}
+
+// mayGainFromRetry reports whether a topic's operations may act sooner if they are retried, although
+// their next entry retries them anyway. They may notice a partition that the topic has gained. If they wait for
+// current metadata, they may notice that the node has lost its quorum.
+func (c *Clients) mayGainFromRetry(topic string) bool {
+	t := c.Meta.ByName[topic]
+	hasGrown := t != nil && len(t.EarlierWidths)+t.Added > 0
+	return hasGrown || c.catchUp.topics[topic]
+}

@@ -1,0 +1,90 @@
+package sim
+
+import (
+	"strings"
+	"testing"
+
+	"pestle/broker/step"
+	"pestle/faults"
+	"pestle/sim/disk"
+	"pestle/sim/invariant"
+)
+
+func (w *world) runFor(ns int64) { w.run(w.now()+ns, func() bool { return false }) }
+
+// wantViolation checks the name of the run's violation and a part of its text. An empty name stands for none.
+func wantViolation(t *testing.T, w *world, name, text string) {
+	t.Helper()
+	switch v := w.watch.violation; {
+	case v == nil && name == "":
+	case v == nil || v.Name != name || !strings.Contains(v.Detail, text):
+		t.Fatalf("got the violation %+v, want %q with %q", v, name, text)
+	}
+}
+
+// The disk hangs, and the plan knows of another fault or of none.
+func TestWaitIsExcusedOnlyByAFaultThatExplainsIt(t *testing.T) {
+	for _, x := range []struct {
+		name   string
+		active []faults.Fault
+		want   string
+	}{
+		{"no fault", nil, invariant.BoundedWaits},
+		{"a stuck disk", []faults.Fault{{Kind: faults.DiskStuck, Target: "broker-1"}}, ""},
+		{"a full disk", []faults.Fault{{Kind: faults.DiskFull, Target: "broker-1"}}, invariant.BoundedWaits},
+		{"a client's pause", []faults.Fault{{Kind: faults.Pause, Target: "consumer-1"}}, invariant.BoundedWaits},
+	} {
+		t.Run(x.name, func(t *testing.T) {
+			w := booted(t, small(t))
+			w.runFor(second)
+			w.active = x.active
+			w.brokers[0].disk.Inject(disk.Fault{Kind: disk.Stuck})
+			w.runFor(2600 * millisecond)
+			wantViolation(t, w, x.want, "a sync")
+		})
+	}
+}
+
+func TestBoundOfARequestCountsFromTheEndOfTheFaults(t *testing.T) {
+	w := booted(t, small(t))
+	w.brokers[0].noteRequest(&step.Request{ID: 1 << 30, Kind: step.ReqDelete, Topic: "forgotten"})
+	w.active = []faults.Fault{{Kind: faults.DiskSlow, Target: "broker-1"}}
+	w.runFor(2 * second)
+	w.active = nil
+	w.runFor(3 * second)
+	wantViolation(t, w, "", "")
+	w.runFor(second)
+	wantViolation(t, w, invariant.BoundedWaits, "forgotten")
+}
+
+func TestUndisturbedClusterMustKnowTheOutcomeOfARequest(t *testing.T) {
+	w := booted(t, small(t))
+	b := w.brokers[0]
+	giveUp := func() {
+		b.noteRequest(&step.Request{ID: 1 << 30, Kind: step.ReqPublish, Topic: "t"})
+		b.checkReply(w.now(), 1<<30, &step.Reply{Code: "QUORUM_LOST"})
+	}
+	giveUp()
+	wantViolation(t, w, "", "")
+	w.runFor(4 * second)
+	giveUp()
+	wantViolation(t, w, invariant.BoundedWaits, "given up")
+}
+
+func TestLostWakeUpIsReported(t *testing.T) {
+	w := booted(t, small(t))
+	b := w.brokers[0]
+	w.runFor(second)
+	channel := b.core.Group(w.workloadGroup()).Partitions[0].Channels[0]
+	w.sendRequest(w.now(), b.process, step.Request{Kind: step.ReqPause, Topic: w.plan.Workload.Topic, Channel: channel.Name})
+	w.runFor(second)
+	w.run(never, func() bool {
+		due, _ := b.core.NextDeadline()
+		return due > b.core.Now.Mono+2*millisecond
+	})
+	wantViolation(t, w, "", "")
+
+	channel.Paused, b.nextWake = false, 0
+	b.checkNeedlessWake(w.now())
+	wantViolation(t, w, invariant.NoIdling, "missed a wake-up")
+}
