@@ -144,8 +144,12 @@ func (w *Writer) Compact(fx *step.Effects) {
 		}
 		w.gather(fx)
 	}
-	if v.ready && v.reads == 0 {
-		w.writeRound()
+	if !v.ready || v.reads > 0 {
+		return
+	}
+	w.writeRound()
+	if !v.ready && len(v.written) == 0 { // the messages were finished during the reads, so no sync will start the next round
+		w.Compact(fx)
 	}
 }
 
