@@ -155,6 +155,15 @@ func (s *Replica) laggard(node uint64) *laggard {
 	return s.laggards[node]
 }
 
+// patience returns the number of ticks without a request after which the snapshot is announced again.
+// That discards the state being sent, so it comes soon only if the follower has not asked for one.
+func (u *laggard) patience() int {
+	if u.index == 0 {
+		return fetchTicks
+	}
+	return snapshotTicks
+}
+
 // watchLaggards checks the followers that need a snapshot, on every tick of a leader. It
 // stops tracking those that have caught up, are unreachable or were removed, and reports a
 // failed snapshot to Raft when a follower stops requesting chunks.
@@ -175,7 +184,7 @@ func (c *Consensus) watchLaggards(s *Replica, fx *step.Effects) {
 			}
 			continue
 		}
-		if u := s.laggard(p.Node); u.silent < snapshotTicks {
+		if u := s.laggard(p.Node); u.silent < u.patience() {
 			u.silent++
 			continue
 		}

@@ -331,3 +331,25 @@ func TestDeletedTopicGoesWithTheSnapshot(t *testing.T) {
 		t.Errorf("without a snapshot, %q is reported as left over: %v", away.Stray(), err)
 	}
 }
+
+func TestLostAnnouncementOfASnapshotIsRepeatedSoon(t *testing.T) {
+	l := newLagging(t, step.Config{}, 100)
+	l.publishBurst(100, 100)
+	lost := false
+	l.carry = func(_ uint64, told []step.Effect) []step.Effect {
+		return slices.DeleteFunc(told, func(e step.Effect) bool {
+			announces := slices.ContainsFunc(DescribeFrame(nil, e.Data), func(x FrameItem) bool { return x.Name == "snapshot offer" })
+			drops := announces && !lost
+			lost = lost || drops
+			return drops
+		})
+	}
+	r := l.start(l.away)
+	l.pass(second)
+	if !lost {
+		t.Fatal("no snapshot was announced")
+	}
+	if n := r.points[step.PointSnapshotInstalled]; n != 1 {
+		t.Errorf("%d snapshots are installed after a second, want 1", n)
+	}
+}
