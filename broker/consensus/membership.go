@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	pb "go.etcd.io/raft/v3/raftpb"
+
 	"pestle/broker/cluster"
 	"pestle/broker/proposal"
 	"pestle/broker/replica"
@@ -39,6 +41,26 @@ func (c *Consensus) mayForgetBeingAlone() bool {
 	return !c.writer.Memory() && slices.ContainsFunc(c.Replicas, func(s *Replica) bool {
 		return len(s.Log.Conf.Voters) == 1 && (s.confUnrecorded || !c.writer.IsDurable(s.confBatch))
 	})
+}
+
+// deferToSurvivor makes a removed node vote for the only remaining voter, even if that has the shorter
+// log. The survivor may have lost entries in a crash that it had already sent here, and nobody else can be
+// elected. Those entries were not committed, because each majority since the group had two voters includes
+// the survivor.
+func (s *Replica) deferToSurvivor(request *pb.Message) {
+	if voters := s.Log.Conf.Voters; len(voters) == 1 && voters[0] == request.GetFrom() && !s.mayHaveLaterConf() {
+		request.LogTerm = new(request.GetTerm()) // later than that of any entry here
+	}
+}
+
+// mayHaveLaterConf reports whether the log may hold a membership change that is not applied yet.
+func (s *Replica) mayHaveLaterConf() bool {
+	for i := s.Applied + 1; i <= s.Log.Last(); i++ {
+		if e, err := s.Log.Entry(i); err != nil || e.Kind == replica.KindConf {
+			return true
+		}
+	}
+	return false
 }
 
 // mayLeave reports whether this node was removed and may stop voting. If a single voter

@@ -222,6 +222,7 @@ func (c *Consensus) receiveRaft(from uint64, group uint32, ns int64, body []byte
 		if term, ok := s.Log.Term(s.Log.Last()); ok && m.GetLogTerm() < term && m.GetIndex() > s.Log.Last() {
 			fx.Point(step.PointLongerLogLoses)
 		}
+		s.deferToSurvivor(m)
 	}
 	s.probe.Answered(c.Now, m, ns, fx)
 	s.Group.Step(m)
