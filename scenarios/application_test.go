@@ -63,6 +63,15 @@ func TestPlanWithAnApplication(t *testing.T) {
 	}
 }
 
+func TestAnEditedPlanCannotCutThePowerOfAnApplication(t *testing.T) {
+	p := applicationPlan(t, "app.yaml", "faults=[{kind: power-loss, target: broker, for: 1s}]")
+	p.Faults[0].Target, p.Faults[0].Away = "application-1", 0
+	_, err := ParsePlan(p.Canonical())
+	if err == nil || !strings.Contains(err.Error(), "the target is application-1, but "+whoLosesPower) {
+		t.Errorf("got the error %v", err)
+	}
+}
+
 func TestDeclaredBySaysWhoCreatesTheTopics(t *testing.T) {
 	for who, adopted := range map[string]bool{"pestle": false, "service": true} {
 		if got := applicationPlan(t, "app.yaml", "application.declared_by="+who).Target.Adopted; got != adopted {

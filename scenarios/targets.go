@@ -185,8 +185,8 @@ func (s Scenario) checkFaultTargets(f faultLine, spec faults.Spec) error {
 	for _, target := range s.candidates(f.target) {
 		if role, _ := faults.TargetRole(target); !slices.Contains(spec.Roles, role) {
 			return s.contradiction(path, "is %s, but a %s fault does not apply to a %s", f.target, f.kind, role)
-		} else if role != faults.Broker && spec.Kind == faults.PowerLoss && s.compose == nil {
-			return s.contradiction(path, "is %s, but only brokers and the services of a Compose project can lose power", f.target)
+		} else if spec.Kind == faults.PowerLoss && !canLosePower(role, s.compose != nil) {
+			return s.contradiction(path, "is %s, but %s", f.target, whoLosesPower)
 		}
 	}
 	if several(f.target) && (f.peer != "" || f.shape != "") {
@@ -197,6 +197,11 @@ func (s Scenario) checkFaultTargets(f faultLine, spec faults.Spec) error {
 	}
 	return s.checkPeer(f, spec)
 }
+
+const whoLosesPower = "only brokers and the services of a Compose project can lose power"
+
+// canLosePower reports whether Pestle gives a process of this role a disk of its own.
+func canLosePower(role faults.Role, inProject bool) bool { return role == faults.Broker || inProject }
 
 func (s Scenario) checkPeer(f faultLine, spec faults.Spec) error {
 	path := f.path + ".peer"

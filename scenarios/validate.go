@@ -100,7 +100,10 @@ func (p Plan) checkFault(f faults.Fault) error {
 	}
 	brokers := p.Target.Size()
 	spec, _ := faults.Find(f.Kind)
+	role, _ := faults.TargetRole(f.Target)
 	switch {
+	case f.Kind == faults.PowerLoss && !canLosePower(role, p.Compose != nil):
+		return fmt.Errorf("the target is %s, but %s", f.Target, whoLosesPower)
 	case spec.Cluster && brokers == 1:
 		return fmt.Errorf("a %s fault needs a target with several brokers", f.Kind)
 	case f.Among != "" && brokers == 1:

@@ -101,6 +101,9 @@ func (n *spawner) uncover(v *volume) error {
 func (n *spawner) cutPower(v *volume, f faults.Fault, seed uint64) (lost string, err error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
+	if v.image == "" {
+		return "", fmt.Errorf("cut the power of %s: it has no disk of its own; in the process world, only a broker that Pestle starts has one", f.Target)
+	}
 	if over := v.over; f.Model != "" {
 		v.over = nil
 		err = n.do(func() (err error) { lost, err = over.CutPower(f.Model, seed); return err })
@@ -116,7 +119,7 @@ func (n *spawner) cutPower(v *volume, f faults.Fault, seed uint64) (lost string,
 
 // remount mounts a volume's image again, without the data that the kernel had not written.
 func (n *spawner) remount(v *volume) error {
-	if err := n.do(func() error { return shutDown(v.dir) }); err != nil {
+	if err := n.do(func() error { return shutDown(v) }); err != nil {
 		return err
 	}
 	err := n.run("umount", v.dir)

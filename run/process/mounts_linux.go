@@ -5,22 +5,23 @@ import (
 	"os"
 	"syscall"
 
-	"golang.org/x/sys/unix"
+	"pestle/internal/loopdisk"
 )
 
-// shutDown shuts an ext4 file system down at once, without flushing its cached data or its
-// journal to disk.
-func shutDown(dir string) error {
-	const request, withoutFlush = 0x8004587d, 2 // EXT4_IOC_SHUTDOWN, EXT4_GOING_FLAGS_NOLOGFLUSH
-	file, err := os.Open(dir)
+// shutDown shuts down the file system of a volume's image at once, without flushing its cached data
+// or its journal. It fails if another file system holds the volume's directory.
+func shutDown(v *volume) error {
+	image, err := os.Open(v.image)
 	if err != nil {
 		return err
 	}
-	defer file.Close()
-	if err := unix.IoctlSetPointerInt(int(file.Fd()), request, withoutFlush); err != nil {
-		return fmt.Errorf("shut down the file system at %s: %w", dir, err)
+	defer image.Close()
+	dir, err := os.Open(v.dir)
+	if err != nil {
+		return err
 	}
-	return nil
+	defer dir.Close()
+	return loopdisk.ShutDown(dir, image)
 }
 
 // private moves the spawner's thread into a private mount namespace, which the children

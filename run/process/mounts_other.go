@@ -7,4 +7,4 @@ import "errors"
 // private always fails, because mount namespaces exist only on Linux.
 func (n *spawner) private() error { return errors.New("only Linux has mount namespaces") }
 
-func shutDown(string) error { return errors.ErrUnsupported }
+func shutDown(*volume) error { return errors.ErrUnsupported }

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"pestle/internal/loopdisk"
 )
 
 // empty is the start of an empty file system of the given size. The container has no mkfs.
@@ -111,7 +113,7 @@ func (d *Disk) CutPower() (written bool, err error) {
 	err = withRoot(d.device, "", func(root *os.File) error {
 		written = hasFileSince(root.Name(), d.synced)
 		// The write cache goes first, because a file system flushes its disk as it shuts down.
-		return errors.Join(shutDown(d.image), shutDown(root))
+		return errors.Join(loopdisk.ShutDown(d.image, d.medium), loopdisk.ShutDown(root, d.image))
 	})
 	if err != nil {
 		return written, err

@@ -74,9 +74,3 @@ func withRoot(device *os.File, options string, use func(root *os.File) error) er
 	}
 	return errors.Join(err, unix.Unmount(dir, unix.MNT_DETACH))
 }
-
-// shutDown drops what a file's file system has not written to its device, and fails all further I/O.
-func shutDown(file *os.File) error {
-	const request, withoutFlush = 0x8004587d, 2 // EXT4_IOC_SHUTDOWN, EXT4_GOING_FLAGS_NOLOGFLUSH
-	return unix.IoctlSetPointerInt(int(file.Fd()), request, withoutFlush)
-}
