@@ -1554,3 +1554,38 @@
   does: >-
     Partitions at max_retrying take a credit from each other, which cancels each read, so a retry is
     not delivered. It undoes commit c38be928.
+
+- name: write-error-ignored
+  class: durability
+  does: >-
+    A failed write to the journal is treated as a success. Its acknowledged messages are gone after
+    the next restart, or the broker refuses to start.
+
+- name: cut-off-leader-acknowledges
+  class: replication
+  does: >-
+    A leader that cannot reach its followers acknowledges the waiting publishes before it steps down.
+    The next leader does not have them.
+
+- name: follower-discards-messages
+  class: replication
+  does: >-
+    While node 3 follows, it marks new messages as unusable. Nothing shows until it leads, and then
+    it never delivers them.
+
+- name: only-preferred-node-leads
+  class: liveness
+  does: >-
+    Only a group's preferred leader asks for votes, so the group serves nobody while that node is down.
+
+- name: dead-consumer-keeps-messages
+  class: delivery
+  does: >-
+    The messages of a consumer that has disconnected stay in flight until the broker restarts or the
+    leader changes.
+
+- name: delivery-not-resumed
+  class: liveness
+  does: >-
+    A node that gains the lead does not start delivery on the existing channels. After a restart, the
+    broker takes publishes and delivers nothing.
