@@ -419,3 +419,10 @@ step_integration() {
 	go test -count 1 -timeout 20m -parallel 4 -run InContainers ./campaign/conformance -control
 	go test -count 1 -run 'TestRunOnRunningServer|TestScripts/^docker$' ./cmd/pestle
 }
+
+# This step comes last, because it changes a file. It does so only if every cell is right.
+step defects 'the table of defects: each broken broker in each way of testing, and docs/results/defects.md'
+step_defects() {
+	check_defects
+	check_defects -resume -write
+}

@@ -122,6 +122,20 @@ step_project() {
 	.ci/check-learning "$pestle" lost_reply
 }
 
+step some-defects 'a slice of the table of defects: a broken broker fails the gate, or its hazard is named'
+step_some_defects() {
+	check_defects -parallel 8 'sound-node/'{sim,existing,antithesis} 'keeps-in-memory/'{process,docker,sweep,existing} never-syncs/existing
+}
+
+check_defects() {
+	need_root
+	need_pestle
+	need_programs curl:curl python3:python3
+	need_docker_engine
+	need_docker_compose
+	go run ./cmd/internal/defects -pestle "$pestle" -out "$tmp/defects" "$@"
+}
+
 check_project() {
 	need_project_tools
 	.ci/check-project "$pestle" "$@"

@@ -1,0 +1,97 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+)
+
+// Pestle's exit codes.
+const exitPass, exitFail, exitInconclusive = 0, 1, 3
+
+// observation is what Pestle has said about a broker.
+type observation struct {
+	RunsCode int             `json:"runs_code"` // the exit code of the campaign
+	GateCode int             `json:"gate_code"`
+	Violated []string        `json:"violated,omitempty"` // properties
+	Tested   map[string]bool `json:"tested,omitempty"`   // for each hazard that the gate lists
+	Gaps     []string        `json:"gaps,omitempty"`     // what else the gate names as not tested
+}
+
+type hazardList []struct {
+	Name   string
+	Tested bool
+}
+
+func (o *observation) addHazards(list hazardList) {
+	for _, h := range list {
+		o.Tested[h.Name] = h.Tested
+	}
+}
+
+func readJSON(path string, into any) error {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	if err := json.Unmarshal(text, into); err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	return nil
+}
+
+// readDecision reads a campaign.json and its gate.json.
+func readDecision(campaignFile, gateFile string) (observation, error) {
+	var campaign struct {
+		Code     int `json:"exit_code"`
+		Findings []struct{ Property string }
+	}
+	var gate struct {
+		Code    int `json:"exit_code"`
+		Hazards []struct{ Hazards hazardList }
+		Tested  []struct {
+			Subject struct {
+				Gaps []struct{ Name string } `json:"not_tested"`
+			}
+		}
+	}
+	if err := errors.Join(readJSON(campaignFile, &campaign), readJSON(gateFile, &gate)); err != nil {
+		return observation{}, err
+	}
+	o := observation{RunsCode: campaign.Code, GateCode: gate.Code, Tested: map[string]bool{}}
+	for _, f := range campaign.Findings {
+		o.Violated = append(o.Violated, f.Property)
+	}
+	o.Violated = slices.Compact(slices.Sorted(slices.Values(o.Violated)))
+	for _, target := range gate.Hazards {
+		o.addHazards(target.Hazards)
+	}
+	for _, tested := range gate.Tested {
+		for _, gap := range tested.Subject.Gaps {
+			o.Gaps = append(o.Gaps, gap.Name)
+		}
+	}
+	return o, nil
+}
+
+// readVerdict reads the verdict.json of the Antithesis template, which stands in for a gate.
+func readVerdict(file string) (observation, error) {
+	var verdict struct {
+		Code       int `json:"exit_code"`
+		Properties []struct{ Slug, Status string }
+		Hazards    hazardList
+	}
+	if err := readJSON(file, &verdict); err != nil {
+		return observation{}, err
+	}
+	o := observation{RunsCode: verdict.Code, GateCode: verdict.Code, Tested: map[string]bool{}}
+	for _, p := range verdict.Properties {
+		if p.Status == "fail" {
+			o.Violated = append(o.Violated, p.Slug)
+		}
+	}
+	o.addHazards(verdict.Hazards)
+	return o, nil
+}

@@ -1,0 +1,130 @@
+package main
+
+import (
+	_ "embed"
+	"fmt"
+	"os"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+	"text/template"
+	"time"
+
+	"pestle/internal/buildinfo"
+)
+
+const resultsPage = "docs/results/defects.md"
+
+//go:embed page.md.tmpl
+var pageTemplate string
+
+// page is the data of that template.
+type page struct {
+	Version, Machine string
+	Ways             []pageWay
+	Rows             []pageRow
+	Counts           map[string]int // of the cells, by outcome
+	Wrong, NotRun    int
+	Remarks          []string // about the cells that are known or wrong
+	Impossible       []string // the reasons for the cells that cannot exist
+	CPU              time.Duration
+}
+
+type pageWay struct {
+	Name, Method string
+	CPU          time.Duration
+}
+
+type pageRow struct {
+	Name, Group, About, Hazard, Brokers string
+	Cells                               []string
+}
+
+func writePage(s store) error {
+	text, err := renderPage(s.load)
+	if err != nil {
+		return fmt.Errorf("write %s: %w", resultsPage, err)
+	}
+	return os.WriteFile(resultsPage, []byte(text), 0o644)
+}
+
+func renderPage(load func(cell) (*result, error)) (string, error) {
+	p := page{Version: buildinfo.This().Version, Machine: describeMachine(), Counts: map[string]int{}}
+	for _, w := range ways {
+		p.Ways = append(p.Ways, pageWay{Name: w.name, Method: w.method})
+	}
+	for _, r := range rows {
+		shown := pageRow{Name: r.name, Group: r.group, About: r.about, Hazard: r.hazard, Brokers: r.describeBrokers()}
+		for i, w := range ways {
+			text, err := p.addCell(cell{r, w}, &p.Ways[i], load)
+			if err != nil {
+				return "", err
+			}
+			shown.Cells = append(shown.Cells, text)
+		}
+		p.Rows = append(p.Rows, shown)
+	}
+	var text strings.Builder
+	err := template.Must(template.New("").Parse(pageTemplate)).Execute(&text, p)
+	return text.String(), err
+}
+
+// addCell counts a cell, and returns its text.
+func (p *page) addCell(c cell, column *pageWay, load func(cell) (*result, error)) (string, error) {
+	if why := c.whyImpossible(); why != "" {
+		if !slices.Contains(p.Impossible, why) {
+			p.Impossible = append(p.Impossible, why)
+		}
+		return "n/a", nil
+	}
+	r, err := load(c)
+	if err != nil {
+		return "", err
+	}
+	if r == nil {
+		p.NotRun++
+		return "not run", nil
+	}
+	p.CPU += r.CPU
+	column.CPU += r.CPU
+	got, why := c.judge(r.observation)
+	p.Counts[string(got)]++
+	if !got.isRight() {
+		p.Wrong++
+	}
+	if got == known || !got.isRight() {
+		p.Remarks = append(p.Remarks, fmt.Sprintf("| `%s` | %s | %s |", c, got, why))
+		return "**" + string(got) + "**", nil
+	}
+	return string(got), nil
+}
+
+func (r row) describeBrokers() string {
+	var names []string
+	if r.tiny != nil {
+		names = append(names, "tiny")
+	}
+	switch {
+	case r.own == nil:
+	case r.own.inMemory:
+		names = append(names, "`--durability=memory`")
+	case r.own.bug != "":
+		names = append(names, "`"+r.own.bug+"`")
+	default:
+		names = append(names, "Pestle's")
+	}
+	if r.nodes > 1 {
+		return fmt.Sprintf("%s, %d nodes", strings.Join(names, "; "), r.nodes)
+	}
+	return strings.Join(names, "; ")
+}
+
+func describeMachine() string {
+	info, _ := os.ReadFile("/proc/cpuinfo") // without it, the page has only the number of cores
+	machine := fmt.Sprint(runtime.NumCPU(), " cores")
+	if model := regexp.MustCompile(`model name\s*: (.*)`).FindSubmatch(info); model != nil {
+		machine += fmt.Sprintf(" (%s)", model[1])
+	}
+	return machine
+}

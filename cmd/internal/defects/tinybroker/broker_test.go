@@ -1,0 +1,114 @@
+//go:build linux
+
+package main
+
+import (
+	"bytes"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+)
+
+func start(t *testing.T, dir string, d defect) *queue {
+	j, records, err := openJournal(dir, d)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { j.file.Close() })
+	return newQueue(j, records, d)
+}
+
+// converse sends requests on a connection of their own, which then ends, and returns the answers.
+func converse(t *testing.T, q *queue, requests string) string {
+	var answers bytes.Buffer
+	conn := struct {
+		io.Reader
+		io.Writer
+	}{strings.NewReader(requests), &answers}
+	if err := newSession(q, conn, 100).run(); err != nil {
+		t.Fatal(err)
+	}
+	return answers.String()
+}
+
+const (
+	putTwo  = "put 0 0 5 3\r\none\r\nput 0 0 5 3\r\ntwo\r\n"
+	reserve = "reserve-with-timeout 0\r\n"
+	first   = "RESERVED 1 3\r\none\r\n"
+	second  = "RESERVED 2 3\r\ntwo\r\n"
+	nothing = "TIMED_OUT\r\n"
+)
+
+func TestWhatIsDeliveredAfterARestart(t *testing.T) {
+	for d, want := range map[defect]string{sound: second, keepsInMemory: nothing, forgetsFinishes: first, stallsAtRestart: nothing} {
+		dir := t.TempDir()
+		converse(t, start(t, dir, d), putTwo+reserve+"delete 1\r\n")
+		if got := converse(t, start(t, dir, d), reserve); got != want {
+			t.Errorf("%q: got %q, want %q", d, got, want)
+		}
+	}
+}
+
+func TestWhatIsDeliveredAfterAConsumerHasGone(t *testing.T) {
+	for d, want := range map[defect]string{sound: first, keepsAbandoned: second} {
+		q := start(t, t.TempDir(), d)
+		converse(t, q, putTwo+reserve)
+		if got := converse(t, q, reserve); got != want {
+			t.Errorf("%q: got %q, want %q", d, got, want)
+		}
+	}
+}
+
+func TestWhatIsDeliveredAfterALease(t *testing.T) {
+	for d, want := range map[defect]string{sound: first, endlessLeases: second} {
+		q := start(t, t.TempDir(), d)
+		converse(t, q, putTwo)
+		q.reserve("default", &session{})
+		q.now = func() time.Time { return time.Now().Add(time.Minute) }
+		if got := converse(t, q, reserve); got != want {
+			t.Errorf("%q: got %q, want %q", d, got, want)
+		}
+	}
+}
+
+func TestOnlyADefectRefusesATornTail(t *testing.T) {
+	dir := t.TempDir()
+	q := start(t, dir, sound)
+	converse(t, q, putTwo)
+	if err := os.Truncate(filepath.Join(dir, "segment.000001"), int64(q.journal.size-5)); err != nil {
+		t.Fatal(err)
+	}
+	if got, want := converse(t, start(t, dir, sound), reserve+reserve), first+nothing; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if _, _, err := openJournal(dir, refusesTornTail); err == nil {
+		t.Error("the defective broker starts")
+	}
+}
+
+func FuzzSegment(f *testing.F) {
+	f.Add(record{ID: 1, Tube: "t", Body: []byte("x")}.encode())
+	f.Add([]byte("\x00\x0000000000 {}\n"))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		records, _ := decodeSegment(data)
+		for _, r := range records {
+			if !bytes.Contains(data, r.encode()) {
+				t.Errorf("the segment does not have %+v", r)
+			}
+		}
+	})
+}
+
+func FuzzSession(f *testing.F) {
+	f.Add(putTwo + reserve + "touch 1\r\nrelease 1 0 1\r\nlist-tubes\r\n")
+	f.Add("put 0 0 0 99999999999\r\n")
+	f.Fuzz(func(t *testing.T, requests string) {
+		answers := converse(t, start(t, t.TempDir(), keepsInMemory), requests)
+		if answers != "" && !strings.HasSuffix(answers, "\r\n") {
+			t.Errorf("the last answer is cut off: %q", answers)
+		}
+	})
+}

@@ -1,0 +1,93 @@
+//go:build linux
+
+package main
+
+import (
+	"slices"
+	"sync"
+	"time"
+)
+
+// job is a message that has not been deleted.
+type job struct {
+	record
+	holder   *session // nil if nobody has reserved the job
+	expires  time.Time
+	reserves int
+}
+
+// queue has the jobs of all tubes. Its methods add each change to the journal, and the caller commits it.
+type queue struct {
+	sync.Mutex
+	journal *journal
+	defect  defect
+	now     func() time.Time
+	jobs    map[uint64]*job
+	tubes   map[string][]*job // oldest first
+	lastID  uint64
+	stalled bool
+}
+
+func newQueue(j *journal, recovered []record, d defect) *queue {
+	q := &queue{journal: j, defect: d, now: time.Now, jobs: map[uint64]*job{}, tubes: map[string][]*job{}}
+	for _, r := range recovered {
+		q.apply(r)
+	}
+	q.stalled = d == stallsAtRestart && len(recovered) > 0
+	return q
+}
+
+func (q *queue) apply(r record) {
+	q.lastID = max(q.lastID, r.ID)
+	switch old := q.jobs[r.ID]; {
+	case r.Tube != "":
+		q.jobs[r.ID] = &job{record: r}
+		q.tubes[r.Tube] = append(q.tubes[r.Tube], q.jobs[r.ID])
+	case old == nil: // a power loss took the job before it was acknowledged
+	case r.Deleted:
+		delete(q.jobs, r.ID)
+		q.tubes[old.Tube] = slices.DeleteFunc(q.tubes[old.Tube], func(j *job) bool { return j == old })
+	default:
+		old.Due, old.holder = r.Due, nil
+	}
+}
+
+func (q *queue) change(r record) {
+	q.apply(r)
+	q.journal.add(r)
+}
+
+func (q *queue) put(tube string, body []byte, delay, lease time.Duration) uint64 {
+	q.change(record{ID: q.lastID + 1, Tube: tube, Body: body, Lease: lease, Due: q.now().Add(delay)})
+	return q.lastID
+}
+
+// holderOf returns the session whose lease on a job is in force, or nil.
+func (q *queue) holderOf(j *job) *session {
+	if j.holder == nil {
+		return nil
+	}
+	expired := !q.now().Before(j.expires) && q.defect != endlessLeases
+	switch {
+	case j.holder.closed && q.defect == keepsAbandoned:
+	case j.holder.closed, expired:
+		return nil
+	}
+	return j.holder
+}
+
+// reserve leases the oldest ready job of a tube to a session. It returns nil if there is none.
+func (q *queue) reserve(tube string, s *session) *job {
+	if q.stalled {
+		return nil
+	}
+	now := q.now()
+	for _, j := range q.tubes[tube] {
+		if q.holderOf(j) == nil && !now.Before(j.Due) {
+			j.holder, j.expires = s, now.Add(j.Lease)
+			j.reserves++
+			return j
+		}
+	}
+	return nil
+}
