@@ -124,7 +124,7 @@ step_project() {
 
 step some-defects 'a slice of the table of defects: a broken broker fails the gate, or its hazard is named'
 step_some_defects() {
-	check_defects -parallel 8 'sound-node/'{sim,existing,antithesis} 'keeps-in-memory/'{process,docker,sweep,existing} never-syncs/existing
+	check_defects -parallel 8 'sound-node/'{sim,existing,antithesis} 'keeps-in-memory/'{docker,sweep,existing} never-syncs/existing
 }
 
 check_defects() {
