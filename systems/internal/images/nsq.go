@@ -16,7 +16,7 @@ import (
 
 func nsqImages() system {
 	return system{
-		kind: "nsq", Traits: Traits{Recovery: 20 * time.Second}, read: readNSQ, images: `nsqd`, programs: `nsqd`,
+		kind: "nsq", Traits: Traits{Recovery: 20 * time.Second, Independent: true, LosesOnKill: true}, read: readNSQ, images: `nsqd`, programs: `nsqd`,
 		names: `nsqd?`, variables: `NSQD_OPTS`, ports: `4150`, health: `:4151/ping`,
 	}
 }

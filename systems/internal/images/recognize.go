@@ -37,6 +37,11 @@ type Loss struct {
 // Traits holds what a scenario must know of a system with its vendor's defaults.
 type Traits struct {
 	Recovery time.Duration // the time to work again after a crash, on a busy machine
+
+	// Pestle does not read the next two fields. They are public through catalog.Cluster.
+
+	Independent bool // its brokers do not talk to each other
+	LosesOnKill bool // no setting makes it keep its messages in a crash
 }
 
 // system describes the images of one system. Its texts are regular expressions.
