@@ -98,6 +98,7 @@ func TestHazardsFollowFromTheHistory(t *testing.T) {
 		{"a message that was acked after the kill", 1, killOne + deliveredAtOnce + "1999 p1 attempt 2; 3500 p1 ack 2; 9000 o1 consume p1-2 @2", ""},
 		{"a message that waited in a paused consumer", 1, killOne + holderStall + "8001 o1 consume p1-1 @1 target=broker-1", ""},
 		{"a delivery before the restart", 1, killOne + "2050 o1 connected target=broker-1; 2060 o1 consume p1-1 @1 target=broker-1", ""},
+		{"a restart that is recorded late", 1, killOne + "2980 o1 connected target=broker-1; 2990 o1 consume p1-1 @1 target=broker-1", "node-crash"},
 		{"a client that reconnects in silence", 1, killOne + "5000 o1 consume p1-1 @1 target=broker-1", "node-crash"},
 		{"a message that is read back", 1, killOne + deliveredAtOnce + "30300 h kept p1-1 @1; 30301 h kept p1-99 @99; 30302 h read-back", "node-crash"},
 		{"a graceful stop", 1, strings.ReplaceAll(killOne, "kill", "stop") + backlogDelivered, ""},

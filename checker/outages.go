@@ -30,6 +30,10 @@ type outage struct {
 	ackedAfter, began int64 // It meets the messages that were acked between these times.
 	resumed           int64 // Time from which a delivery can be evidence; never until a broker that was needed is restarted.
 	proven            bool  // A message that it met has been seen again.
+
+	// A broker may deliver before the harness has recorded its restart. Such deliveries wait here.
+	earlyDeliveries int64
+	earlySentAfter  int64 // Time after which the broker has sent the latest of them.
 }
 
 // brokerLife is what has happened to a broker since it was last started.
@@ -163,7 +167,20 @@ func (o *outages) restarted(broker int) {
 	for _, x := range o.list {
 		if x.resumed == never && maybeSameBroker(x.broker, broker) {
 			x.resumed = o.now
+			o.acceptEarlyDeliveries(x)
 		}
+	}
+}
+
+// acceptEarlyDeliveries counts the deliveries before a recorded restart, if the latest is nearer to
+// the restart than to the crash. It then comes from the new process.
+func (o *outages) acceptEarlyDeliveries(x *outage) {
+	if x.earlySentAfter-x.began <= x.resumed-x.earlySentAfter {
+		return
+	}
+	x.proven = true
+	if i := slices.Index(crashKinds(), x.kind); i >= 0 {
+		o.survivors[i] += x.earlyDeliveries
 	}
 }
 
@@ -191,6 +208,13 @@ func (o *outages) mayHaveMet(m *message) bool {
 
 // delivered handles a delivery of m that a broker sent after the given time.
 func (o *outages) delivered(m *message, broker int, sentAfter int64) {
+	for _, x := range o.list {
+		metMessage := x.ackedAfter <= m.ackedLast && m.ackedLast < x.began
+		if x.resumed == never && metMessage && maybeSameBroker(x.broker, broker) && sentAfter > x.began {
+			x.earlyDeliveries++
+			x.earlySentAfter = sentAfter
+		}
+	}
 	o.seenAgain(m.ackedLast, &m.survived, func(x *outage) bool {
 		byAnother := !maybeSameBroker(x.broker, broker)
 		switch {
