@@ -14,7 +14,7 @@ jobs:
     with:
       arguments: --keep-going full
       seed: ${{ github.run_number }}001 # each night searches new seeds
-      minutes: 300
+      minutes: 360
 
   # A real defect shows in about one seed of a thousand, which is more than "full" searches.
   hunt:
