@@ -26,6 +26,9 @@ func TestStaticOnlyThisDirectoryNamesSystems(t *testing.T) {
 			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.Contains(path, "testdata") {
 				return err
 			}
+			if strings.HasPrefix(path, "../cmd/internal/defects/") { // It tests the harness, and names systems as a user does.
+				return nil
+			}
 			files := token.NewFileSet()
 			file, err := parser.ParseFile(files, path, nil, 0)
 			if err != nil {
