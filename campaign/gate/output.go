@@ -135,7 +135,7 @@ func faultLine(d Decision) string {
 // Summary is SummaryWithReport for a decision that was not written to files.
 func Summary(w io.Writer, d Decision) error { return SummaryWithReport(w, d, "") }
 
-// SummaryWithReport prints a decision in ten lines, or as many as its first check needs. If the gate is green, it lists
+// SummaryWithReport prints a decision in ten lines and its hazards, or as many as its first check needs. If the gate is green, it lists
 // the first checks. Otherwise it ends with the most severe checks that did not pass, each
 // with its next step. report is the file that lists all checks, or "".
 func SummaryWithReport(w io.Writer, d Decision, report string) error {
@@ -155,6 +155,10 @@ func SummaryWithReport(w io.Writer, d Decision, report string) error {
 		where = "all checks are in " + format.Printable(report)
 	}
 	room := summaryLines - strings.Count(b.String(), "\n")
+	if d.Status != reports.Passed && d.testedHazards() != "" {
+		const hazardLines = 2 // they must not push a finding off the screen
+		room += hazardLines
+	}
 	switch all := len(shown); {
 	case fitting(shown, room) < all && all > 1:
 		shown = shown[:max(1, min(fitting(shown, room-1), all-2))] // a line that hides one check would save nothing
