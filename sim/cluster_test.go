@@ -101,6 +101,11 @@ func TestEveryKindInACluster(t *testing.T) {
 				if spec.Kind == faults.RollingRestart || spec.Kind == faults.Add {
 					p.Faults = p.Faults[:1]
 				}
+				if checker.IsCrash(string(spec.Kind)) { // deferred messages are the backlog that a crash must meet
+					producer := &p.Workload.Producers[0]
+					producer.DeferPermille = 300
+					producer.DeferMin, producer.DeferMax = second, 2*second
+				}
 				if spec.Class == faults.OfMedia { // only a minority of the brokers may lose stored data
 					p.Faults = p.Faults[:1]
 					p.Faults[0].Target = "broker-2"

@@ -351,9 +351,12 @@ func TestAnUnfitLeaderIsFound(t *testing.T) {
 	p.Target.Nodes = 3
 	w := booted(t, p)
 	w.run(w.now()+5*second, func() bool { return false })
-	heal := injectNow(w, faults.Fault{Kind: faults.DiskStuck, Target: w.leaderOf(w.workloadGroup())})
+	stuck := faults.Fault{Kind: faults.DiskStuck, Target: w.leaderOf(w.workloadGroup())}
+	heal := injectNow(w, stuck)
+	w.active = append(w.active, stuck) // it explains the broker's waits
 	w.run(w.now()+5*second, func() bool { return false })
 	heal()
+	w.active = nil
 	w.run(w.now()+5*second, func() bool { return false })
 	if w.watch.over() {
 		t.Fatal(w.watch.violation.Detail)
