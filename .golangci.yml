@@ -39,7 +39,6 @@ linters:
         - (*pestle/systems/artemis.link).Close
         - (*pestle/systems/rabbitmq.link).Close
         - (*pestle/systems/rabbitmq/stream.Conn).Close
-        - (*github.com/redis/go-redis/v9.Client).Close
         - (*github.com/segmentio/kafka-go.Conn).Close
         - (*github.com/segmentio/kafka-go.ConsumerGroup).Close
     gocritic:

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/redis/go-redis/v9"
+	"github.com/gomodule/redigo/redis"
 
 	"pestle/systems"
 )
@@ -49,12 +49,12 @@ func (s System) syncPolicy(server systems.Command) string {
 	return "everysec"
 }
 
-// await waits until the earlier writes on conn count as acknowledged.
-func (a acknowledgements) await(ctx context.Context, conn *redis.Conn) error {
+// await waits until the earlier writes on c count as acknowledged.
+func (a acknowledgements) await(ctx context.Context, c *conn) error {
 	if a.synced {
-		have, err := conn.Do(ctx, "WAITAOF", 1, a.copies, responseTimeout.Milliseconds()).Int64Slice()
+		have, err := redis.Int64s(c.do(ctx, "WAITAOF", 1, a.copies, responseTimeout.Milliseconds()))
 		switch {
-		case redis.HasErrorPrefix(err, "unknown command"): // see syncPolicy
+		case hasCode(err, "unknown command"): // see syncPolicy
 		case err != nil || len(have) != 2 || have[0] < 1 || have[1] < int64(a.copies):
 			return errNotSynced
 		default:
@@ -62,7 +62,8 @@ func (a acknowledgements) await(ctx context.Context, conn *redis.Conn) error {
 		}
 	}
 	if a.copies > 0 {
-		if have, err := conn.Wait(ctx, a.copies, responseTimeout).Result(); err != nil || int(have) < a.copies {
+		have, err := redis.Int(c.doBlocking(ctx, responseTimeout, "WAIT", a.copies, responseTimeout.Milliseconds()))
+		if err != nil || have < a.copies {
 			return errNoCopy
 		}
 	}

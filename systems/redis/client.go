@@ -3,11 +3,12 @@ package redis
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"sync/atomic"
 	"time"
 
-	"github.com/redis/go-redis/v9"
+	"github.com/gomodule/redigo/redis"
 
 	"pestle/history/stream"
 	"pestle/systems/adapter"
@@ -28,9 +29,12 @@ const (
 	blockFor = 200 * time.Millisecond
 )
 
+// errNoStream stands for the nil with which a server refuses XADD NOMKSTREAM.
+const errNoStream = redis.Error("the stream does not exist")
+
 // server is a client for one Redis server.
 type server struct {
-	client *redis.Client // embedding it would compile a wrapper for each of its hundreds of methods
+	conns *pool
 	*adapter.Links
 	workload.Broker
 	acks acknowledgements
@@ -43,7 +47,7 @@ func (s System) open(config workload.ClientConfig, report func(workload.Event)) 
 	p := &producer{field: s.NamesOf(config.Topic).Field}
 	links := adapter.NewLinks(report)
 	for _, to := range config.Brokers {
-		patient := connect(config.Name, secure.Broker(to, s.Auth)).WithTimeout(sendTimeout)
+		patient := newPool(config.Name, secure.Broker(to, s.Auth), sendTimeout)
 		p.servers = append(p.servers, server{patient, links, to, s.acknowledgements()})
 	}
 	return adapter.Implementing(adapter.NewProducer(report, p.publish), target.Batch)
@@ -73,41 +77,64 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) (positions []
 	return nil, adapter.Refused(err)
 }
 
-// publish appends one entry to the stream, or several in a transaction. It does not
-// recreate a stream that has vanished.
-func (s server) publish(ctx context.Context, e workload.Effect, field string) ([]string, error) {
-	var added []*redis.StringCmd
-	add := func(to redis.Cmdable) error {
-		for _, one := range e.Sends {
-			added = append(added, to.XAdd(ctx, &redis.XAddArgs{Stream: e.Topic, NoMkStream: true, Values: fieldsOf(field, one.Body)}))
+// publish appends the messages to the stream, and waits until they count as acknowledged.
+func (s server) publish(ctx context.Context, e workload.Effect, field string) (positions []string, err error) {
+	connected := false
+	err = s.conns.with(ctx, func(c *conn) error {
+		connected = true
+		positions, err = add(ctx, c, e, field)
+		s.reportLink(err)
+		if err != nil {
+			return err
 		}
-		return added[0].Err()
+		return s.acks.await(ctx, c) // WAIT covers only the writes made on the same connection
+	})
+	if !connected {
+		s.reportLink(err)
 	}
-	conn := s.client.Conn()             // WAIT covers only the writes made on the same connection
-	defer func() { _ = conn.Close() }() // returns the connection to the pool
-	var err error
-	if len(e.Sends) == 1 {
-		err = add(conn)
+	return positions, err
+}
+
+// add appends one entry to the stream, or several in a transaction. It does not recreate a stream
+// that has vanished. If it returns a server's error, nothing was stored.
+func add(ctx context.Context, c *conn, e workload.Effect, field string) (positions []string, err error) {
+	var commands []command
+	for _, one := range e.Sends {
+		commands = append(commands, command{"XADD", append([]any{e.Topic, "NOMKSTREAM", "*"}, fieldsOf(field, one.Body)...)})
+	}
+	var replies []any
+	if len(commands) == 1 {
+		replies, err = c.pipeline(ctx, c.timeout, commands...)
 	} else {
-		_, err = conn.TxPipelined(ctx, func(p redis.Pipeliner) error { return add(p) })
+		replies, err = c.transact(ctx, commands...)
 	}
-	if s.reportLink(err); err != nil {
+	if err != nil {
 		return nil, err
 	}
-	if err := s.acks.await(ctx, conn); err != nil {
-		return nil, err
+	var refusal error
+	for _, reply := range replies {
+		position, err := redis.String(reply, nil)
+		switch {
+		case err == nil:
+			positions = append(positions, position)
+		case reply == nil:
+			refusal = errNoStream
+		case answered(err):
+			refusal = err
+		default:
+			return nil, err
+		}
 	}
-	var positions []string
-	for _, one := range added {
-		positions = append(positions, one.Val())
+	if refusal != nil && len(positions) > 0 {
+		return nil, fmt.Errorf("the server stored only %d of %d messages: %s", len(positions), len(replies), refusal.Error())
 	}
-	return positions, nil
+	return positions, refusal
 }
 
 // reportLink reports the connection as up if the server responded, even with an error, and
 // otherwise as down.
 func (s server) reportLink(err error) {
-	if _, answered := errors.AsType[redis.Error](err); err == nil || answered {
+	if err == nil || answered(err) {
 		s.Up(s.Name)
 	} else {
 		s.Down(s.Name, err.Error())
@@ -117,23 +144,25 @@ func (s server) reportLink(err error) {
 // refused reports whether an error proves that nothing was stored: the server rejected the
 // command, or the dial failed.
 func refused(err error) bool {
-	_, answered := errors.AsType[redis.Error](err)
 	broken, ok := errors.AsType[*net.OpError](err)
-	return answered || ok && broken.Op == "dial"
+	return answered(err) || ok && broken.Op == "dial"
 }
 
 // read implements adapter.Read. It reads new entries, and periodically takes over the
 // group's pending entries whose message timeout has expired.
 func (s System) read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
-	return server{connect(c.Name, secure.Broker(to, s.Auth)), c.Links, to, s.acknowledgements()}.read(ctx, c)
+	return server{newPool(c.Name, secure.Broker(to, s.Auth), responseTimeout), c.Links, to, s.acknowledgements()}.read(ctx, c)
 }
 
 func (s server) read(ctx context.Context, c *adapter.Consumer) error {
-	defer s.client.Close()
-	created, err := createGroup(ctx, s.client, c.Topic, c.Channel)
-	if created {
-		err = s.client.XGroupCreateConsumer(ctx, c.Topic, c.Channel, markerConsumer).Err()
-	}
+	defer s.conns.close()
+	err := s.conns.with(ctx, func(to *conn) error {
+		created, err := createGroup(ctx, to, c.Topic, c.Channel)
+		if !created {
+			return err
+		}
+		return to.run(ctx, "XGROUP", "CREATECONSUMER", c.Topic, c.Channel, markerConsumer)
+	})
 	if err != nil {
 		return err
 	}
@@ -148,54 +177,60 @@ func (s server) read(ctx context.Context, c *adapter.Consumer) error {
 			continue
 		}
 		asked := stream.Now()
-		// Do not cancel this call with ctx: entries in an abandoned response would be
-		// unavailable until their message timeout expired.
-		streams, err := s.client.XReadGroup(context.Background(), &redis.XReadGroupArgs{
-			Group: c.Channel, Consumer: c.Name, Streams: []string{c.Topic, ">"}, Count: int64(room), Block: blockFor,
-		}).Result()
-		if err != nil && !errors.Is(err, redis.Nil) {
+		entries, err := s.fetch(c, room)
+		if err != nil {
 			return err
 		}
 		s.Up(s.Name)
-		for _, one := range streams {
-			for _, entry := range one.Messages {
-				s.deliver(c, entry, 1, asked)
-			}
+		for _, one := range entries {
+			s.deliver(c, one, 1, asked)
 		}
 	}
 	<-c.Settled()
 	return nil
 }
 
+// fetch returns entries that the group has not yet received, or none after blockFor.
+func (s server) fetch(c *adapter.Consumer, most int) (entries []entry, err error) {
+	// Do not cancel this call: entries in an abandoned response would be unavailable until
+	// their message timeout expired.
+	ctx := context.Background()
+	err = s.conns.with(ctx, func(from *conn) error {
+		entries, err = readEntriesOf(from.doBlocking(ctx, blockFor,
+			"XREADGROUP", "GROUP", c.Channel, c.Name, "COUNT", most, "BLOCK", blockFor.Milliseconds(), "STREAMS", c.Topic, ">"))
+		return err
+	})
+	return entries, err
+}
+
 // claim takes over and delivers the pending entries whose lease has expired.
 func (s server) claim(c *adapter.Consumer, most int, lease time.Duration) error {
 	ctx := context.Background()
 	asked := stream.Now()
-	entries, _, err := s.client.XAutoClaim(ctx, &redis.XAutoClaimArgs{
-		Stream: c.Topic, Group: c.Channel, Consumer: c.Name, MinIdle: lease, Start: "0", Count: int64(most),
-	}).Result()
+	entries, err := claimedEntriesOf(s.conns.do(ctx, "XAUTOCLAIM", c.Topic, c.Channel, c.Name, lease.Milliseconds(), "0", "COUNT", most))
 	if err != nil {
 		return err
 	}
-	for _, entry := range entries {
-		state, err := s.client.XPendingExt(ctx, &redis.XPendingExtArgs{Stream: c.Topic, Group: c.Channel, Start: entry.ID, End: entry.ID, Count: 1}).Result()
+	for _, one := range entries {
+		state, err := pendingEntriesOf(s.conns.do(ctx, "XPENDING", c.Topic, c.Channel, one.ID, one.ID, 1))
 		if err != nil {
 			return err
 		}
 		if len(state) == 1 {
-			s.deliver(c, entry, int(state[0].RetryCount), asked)
+			s.deliver(c, one, state[0].Deliveries, asked)
 		}
 	}
 	return nil
 }
 
-func (s server) deliver(c *adapter.Consumer, entry redis.XMessage, attempts int, asked int64) {
-	d := workload.Delivery{Position: entry.ID, Attempts: attempts, Body: bodyOf(entry), AskedAt: asked}
+func (s server) deliver(c *adapter.Consumer, one entry, attempts int, asked int64) {
+	d := workload.Delivery{Position: one.ID, Attempts: attempts, Body: bodyOf(one), AskedAt: asked}
 	c.Deliver(d, func(ctx context.Context, e workload.Effect) error {
 		if e.Kind == workload.FxTouch { // XCLAIM resets the entry's idle time, which restarts its message timeout
-			return s.client.XClaimJustID(ctx, &redis.XClaimArgs{Stream: c.Topic, Group: c.Channel, Consumer: c.Name, Messages: []string{entry.ID}}).Err()
+			_, err := s.conns.do(ctx, "XCLAIM", c.Topic, c.Channel, c.Name, 0, one.ID, "JUSTID")
+			return err
 		}
-		removed, err := s.client.XAck(ctx, c.Topic, c.Channel, entry.ID).Result()
+		removed, err := redis.Int(s.conns.do(ctx, "XACK", c.Topic, c.Channel, one.ID))
 		if removed == 1 && s.acks.finalXAck {
 			c.Confirm(d)
 		}

@@ -1,12 +1,12 @@
 package redis
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
-	"github.com/redis/go-redis/v9"
+	"github.com/gomodule/redigo/redis"
 
 	"pestle/systems"
 )
@@ -30,20 +30,19 @@ func (System) LogPatterns() systems.LogPatterns {
 
 // Inspect implements systems.Inspector.
 func (System) Inspect(ctx context.Context, n systems.Node, of systems.Inspection) (v systems.View, err error) {
-	err = withClient(n, func(c *redis.Client) error {
+	err = withConn(ctx, n, func(c *conn) error {
 		// One transaction, so that the content belongs to the replication offset.
-		tx := c.TxPipeline()
-		info, length := tx.Info(ctx, "replication"), tx.XLen(ctx, of.Topic)
-		newest, groups := tx.XRevRangeN(ctx, of.Topic, "+", "-", 1), tx.XInfoGroups(ctx, of.Topic)
-		_, err := tx.Exec(ctx)
-		if info.Err() != nil || info.Val() == "" {
+		replies, err := c.transact(ctx,
+			command{"INFO", []any{"replication"}},
+			command{"XLEN", []any{of.Topic}},
+			command{"XREVRANGE", []any{of.Topic, "+", "-", "COUNT", 1}},
+			command{"XINFO", []any{"GROUPS", of.Topic}})
+		if err != nil {
 			return err
 		}
-		role := map[string]string{}
-		for line := range strings.Lines(info.Val()) {
-			if key, value, ok := strings.Cut(strings.TrimSpace(line), ":"); ok {
-				role[key] = value
-			}
+		role, err := infoOf(replies[0], nil)
+		if err != nil || len(role) == 0 {
+			return err
 		}
 		v.Keep("INFO replication", role)
 		position := fmt.Sprintf("replication offset %s of %.8s", role["master_repl_offset"], role["master_replid"])
@@ -55,27 +54,31 @@ func (System) Inspect(ctx context.Context, n systems.Node, of systems.Inspection
 		if of.All {
 			return inspectKeys(ctx, c, &v)
 		}
-		if redis.HasErrorPrefix(err, "no such key") {
+		length, lengthErr := redis.Int64(replies[1], nil)
+		newest, newestErr := entriesOf(replies[2], nil)
+		groups, groupsErr := groupsOf(replies[3], nil)
+		err = cmp.Or(lengthErr, newestErr, groupsErr)
+		if hasCode(err, "no such key") {
 			v.Addf("stream %s does not exist", of.Topic)
 			return nil
 		} else if err != nil {
 			return err
 		}
-		content := fmt.Sprintf("length %d", length.Val())
-		for _, last := range newest.Val() {
+		content := fmt.Sprintf("length %d", length)
+		for _, last := range newest {
 			content += ", the last is " + last.ID
 		}
 		v.Addf("stream %s: %s", of.Topic, content)
 		current := role["role"] == primary || role["master_link_status"] == "up"
 		v.Replicas = append(v.Replicas, systems.Replica{Of: "stream " + of.Topic, Current: current, Position: position, Content: content, Exact: true})
-		v.Keep("XINFO GROUPS", groups.Val())
-		for _, g := range groups.Val() {
+		v.Keep("XINFO GROUPS", groups)
+		for _, g := range groups {
 			if !slices.Contains(of.Channels, g.Name) {
 				continue
 			}
 			state := fmt.Sprintf("last delivered %s, pending %d", g.LastDeliveredID, g.Pending)
 			v.Replicas = append(v.Replicas, systems.Replica{Of: "group " + g.Name, Current: current, Position: position, Content: state})
-			if pending, err := c.XPending(ctx, of.Topic, g.Name).Result(); err == nil && pending.Count > 0 {
+			if pending, err := pendingSummaryOf(c.do(ctx, "XPENDING", of.Topic, g.Name)); err == nil && pending.Count > 0 {
 				v.Keep("XPENDING "+g.Name, pending)
 				state += " from " + pending.Lower
 			}

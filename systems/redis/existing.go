@@ -3,8 +3,6 @@ package redis
 import (
 	"context"
 
-	"github.com/redis/go-redis/v9"
-
 	"pestle/systems"
 	"pestle/systems/internal/existing"
 )
@@ -16,7 +14,7 @@ func unusableStream(err error) bool {
 
 // Join implements existing.Host.
 func (System) Join(ctx context.Context, n systems.Node, topic, channel string) error {
-	err := withClient(n, func(c *redis.Client) error { return c.XGroupCreate(ctx, topic, channel, "$").Err() })
+	err := withConn(ctx, n, func(c *conn) error { return c.run(ctx, "XGROUP", "CREATE", topic, channel, "$") })
 	switch {
 	case hasCode(err, "BUSYGROUP"):
 		return nil
@@ -28,7 +26,7 @@ func (System) Join(ctx context.Context, n systems.Node, topic, channel string) e
 
 // Leave implements systems.Leaver.
 func (System) Leave(ctx context.Context, n systems.Node, topic, channel string) error {
-	if err := withClient(n, func(c *redis.Client) error { return c.XGroupDestroy(ctx, topic, channel).Err() }); !unusableStream(err) {
+	if err := withConn(ctx, n, func(c *conn) error { return c.run(ctx, "XGROUP", "DESTROY", topic, channel) }); !unusableStream(err) {
 		return err
 	}
 	return nil

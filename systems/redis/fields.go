@@ -3,11 +3,8 @@ package redis
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"slices"
-
-	"github.com/redis/go-redis/v9"
 
 	"pestle/systems/target"
 )
@@ -34,15 +31,15 @@ func fieldsOf(name string, body []byte) (pairs []any) {
 
 // bodyOf returns the message in a stream entry. For an application's entry with several fields,
 // that is their values, separated by spaces.
-func bodyOf(entry redis.XMessage) (body []byte) {
-	if whole, ok := entry.Values[wholeField].(string); ok {
+func bodyOf(e entry) (body []byte) {
+	if whole, ok := e.Values[wholeField]; ok {
 		return []byte(whole)
 	}
-	for i, name := range slices.Sorted(maps.Keys(entry.Values)) {
+	for i, name := range slices.Sorted(maps.Keys(e.Values)) {
 		if i > 0 {
 			body = append(body, ' ')
 		}
-		body = fmt.Append(body, entry.Values[name])
+		body = append(body, e.Values[name]...)
 	}
 	return body
 }

@@ -3,8 +3,6 @@ package redis
 import (
 	"fmt"
 	"testing"
-
-	"github.com/redis/go-redis/v9"
 )
 
 func TestFieldsOfAnEntry(t *testing.T) {
@@ -14,8 +12,8 @@ func TestFieldsOfAnEntry(t *testing.T) {
 			t.Errorf("field %q gives %s", name, got)
 		}
 	}
-	for want, values := range map[string]map[string]any{"a": {"data": "a"}, "a 5": {"n": "5", "id": "a"}, body: {"id": "a", wholeField: body}} {
-		if got := bodyOf(redis.XMessage{Values: values}); string(got) != want {
+	for want, values := range map[string]map[string]string{"a": {"data": "a"}, "a 5": {"n": "5", "id": "a"}, body: {"id": "a", wholeField: body}} {
+		if got := bodyOf(entry{Values: values}); string(got) != want {
 			t.Errorf("%v has the body %q, want %q", values, got, want)
 		}
 	}

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/redis/go-redis/v9"
-
 	"pestle/systems"
 )
 
@@ -22,7 +20,7 @@ const markerConsumer = "created-by-a-consumer"
 
 // Missing implements systems.Inventory.
 func (System) Missing(ctx context.Context, n systems.Node, topic, channel string) (evidence string, err error) {
-	err = withClient(n, func(c *redis.Client) error {
+	err = withConn(ctx, n, func(c *conn) error {
 		role, err := roleOf(ctx, c)
 		if err != nil {
 			return err
@@ -30,12 +28,12 @@ func (System) Missing(ctx context.Context, n systems.Node, topic, channel string
 		if role["role"] != primary && role["master_link_status"] != "up" {
 			return errors.New("the replica is not in sync")
 		}
-		groups, err := c.XInfoGroups(ctx, topic).Result()
+		groups, err := groupsOf(c.do(ctx, "XINFO", "GROUPS", topic))
 		has := func(name string) bool {
-			return slices.ContainsFunc(groups, func(g redis.XInfoGroup) bool { return g.Name == name })
+			return slices.ContainsFunc(groups, func(g group) bool { return g.Name == name })
 		}
 		switch {
-		case redis.HasErrorPrefix(err, "no such key"):
+		case hasCode(err, "no such key"):
 			evidence = "the stream does not exist"
 		case err != nil:
 			return err
@@ -44,8 +42,8 @@ func (System) Missing(ctx context.Context, n systems.Node, topic, channel string
 		case channel != "" && !has(channel):
 			evidence = "the consumer group does not exist"
 		case channel != "":
-			members, err := c.XInfoConsumers(ctx, topic, channel).Result()
-			if slices.ContainsFunc(members, func(m redis.XInfoConsumer) bool { return m.Name == markerConsumer }) {
+			members, err := consumersOf(c.do(ctx, "XINFO", "CONSUMERS", topic, channel))
+			if slices.Contains(members, markerConsumer) {
 				evidence = "the consumer group was lost and then created again by a consumer"
 			}
 			return err

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/redis/go-redis/v9"
+	"github.com/gomodule/redigo/redis"
 
 	"pestle/systems"
 )
@@ -13,21 +13,15 @@ import (
 const listedKeys = 10
 
 // inspectKeys describes the keys of database 0 in which job libraries keep their queues.
-func inspectKeys(ctx context.Context, c *redis.Client, v *systems.View) error {
+func inspectKeys(ctx context.Context, c *conn, v *systems.View) error {
 	for _, kind := range [][2]string{{"stream", "XLEN"}, {"list", "LLEN"}, {"zset", "ZCARD"}} {
-		var keys []string
-		scan := c.ScanType(ctx, 0, "", 1000, kind[0]).Iterator()
-		for key := range scan.Vals(ctx) {
-			if keys = append(keys, key); len(keys) == listedKeys {
-				break
-			}
-		}
-		if err := scan.Err(); err != nil {
+		keys, err := scanKeys(ctx, c, listedKeys, "TYPE", kind[0])
+		if err != nil {
 			return err
 		}
 		slices.Sort(keys)
 		for _, key := range slices.Compact(keys) {
-			length, err := c.Do(ctx, kind[1], key).Int64()
+			length, err := redis.Int64(c.do(ctx, kind[1], key))
 			if err != nil {
 				return err
 			}
@@ -35,7 +29,8 @@ func inspectKeys(ctx context.Context, c *redis.Client, v *systems.View) error {
 			if kind[0] != "stream" {
 				continue
 			}
-			for _, g := range c.XInfoGroups(ctx, key).Val() {
+			groups, _ := groupsOf(c.do(ctx, "XINFO", "GROUPS", key)) // they only add to the description
+			for _, g := range groups {
 				if g.Name != markerGroup {
 					v.Addf("group %s of %q: pending %d, lag %d, consumers %d", g.Name, key, g.Pending, g.Lag, g.Consumers)
 				}

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/redis/go-redis/v9"
+	"github.com/gomodule/redigo/redis"
 
 	"pestle/internal/failed"
 	"pestle/systems"
@@ -35,15 +35,13 @@ type container struct {
 
 // Locate implements systems.Locator.
 func (System) Locate(ctx context.Context, n systems.Node, idsIn func([]byte) []string) (found []systems.Location, err error) {
-	err = withClient(n, func(c *redis.Client) error {
-		conn := c.Conn()
-		defer func() { _ = conn.Close() }() // it was only read from
-		keyspace, err := conn.Info(ctx, "keyspace").Result()
+	err = withConn(ctx, n, func(c *conn) error {
+		keyspace, err := redis.String(c.do(ctx, "INFO", "keyspace"))
 		if err != nil {
 			return err
 		}
 		for _, db := range databasesIn(keyspace) {
-			keys, err := readDatabase(ctx, conn, db)
+			keys, err := readDatabase(ctx, c, db)
 			if err != nil {
 				return err
 			}
@@ -65,50 +63,47 @@ func databasesIn(keyspace string) (numbers []int) {
 	return numbers
 }
 
-func readDatabase(ctx context.Context, conn *redis.Conn, db int) (list []container, err error) {
-	if err := conn.Select(ctx, db).Err(); err != nil {
+func readDatabase(ctx context.Context, from *conn, db int) (list []container, err error) {
+	if err := from.run(ctx, "SELECT", db); err != nil {
 		return nil, err
 	}
-	var keys []string
-	scan := conn.Scan(ctx, 0, "", 1000).Iterator()
-	for key := range scan.Vals(ctx) {
-		keys = append(keys, key)
-		if len(keys) == searched {
-			break
-		}
+	keys, err := scanKeys(ctx, from, searched)
+	if err != nil {
+		return nil, err
 	}
 	slices.Sort(keys)
 	for _, key := range slices.Compact(keys) {
-		c, err := readKey(ctx, conn, key)
-		if err != nil && !errors.Is(err, redis.Nil) { // the key may have expired
+		c, err := readKey(ctx, from, key)
+		if err != nil && !errors.Is(err, redis.ErrNil) { // the key may have expired
 			return nil, err
 		}
 		list = append(list, c)
 	}
-	return list, scan.Err()
+	return list, nil
 }
 
-func readKey(ctx context.Context, conn *redis.Conn, key string) (c container, err error) {
+func readKey(ctx context.Context, from *conn, key string) (c container, err error) {
 	c.key = key
-	c.kind, err = conn.Type(ctx, key).Result()
+	c.kind, err = redis.String(from.do(ctx, "TYPE", key))
 	switch c.kind {
 	case "list":
-		c.elements, err = conn.LRange(ctx, key, 0, searched).Result()
+		c.elements, err = redis.Strings(from.do(ctx, "LRANGE", key, 0, searched))
 	case "zset":
-		c.elements, err = conn.ZRange(ctx, key, 0, searched).Result()
+		c.elements, err = redis.Strings(from.do(ctx, "ZRANGE", key, 0, searched))
 	case "set":
-		c.elements, err = conn.SRandMemberN(ctx, key, searched).Result()
+		c.elements, err = redis.Strings(from.do(ctx, "SRANDMEMBER", key, searched))
 	case "stream":
-		err = c.readUnfinished(ctx, conn)
+		err = c.readUnfinished(ctx, from)
 	case "string":
 		var value string
-		value, err = conn.Get(ctx, key).Result()
+		value, err = redis.String(from.do(ctx, "GET", key))
 		c.elements = []string{value}
 		c.names = []string{key}
-		c.expiresIn = conn.TTL(ctx, key).Val() // it only adds to a description
+		seconds, _ := redis.Int64(from.do(ctx, "TTL", key)) // it only adds to a description
+		c.expiresIn = time.Duration(seconds) * time.Second
 	case "hash":
 		var fields map[string]string
-		fields, err = conn.HGetAll(ctx, key).Result()
+		fields, err = redis.StringMap(from.do(ctx, "HGETALL", key))
 		c.names = slices.Sorted(maps.Keys(fields))
 		for _, name := range c.names {
 			c.elements = append(c.elements, fields[name])
@@ -119,13 +114,13 @@ func readKey(ctx context.Context, conn *redis.Conn, key string) (c container, er
 
 // readUnfinished reads the entries that some group has not received or not acknowledged. A stream
 // keeps the others too, so they mean nothing, unless the stream is for dead letters.
-func (c *container) readUnfinished(ctx context.Context, conn *redis.Conn) error {
-	groups, err := conn.XInfoGroups(ctx, c.key).Result()
+func (c *container) readUnfinished(ctx context.Context, from *conn) error {
+	groups, err := groupsOf(from.do(ctx, "XINFO", "GROUPS", c.key))
 	if err != nil {
 		return err
 	}
 	var ranges [][2]string
-	c.consumed = slices.ContainsFunc(groups, func(g redis.XInfoGroup) bool { return g.Name != markerGroup && g.Consumers > 0 })
+	c.consumed = slices.ContainsFunc(groups, func(g group) bool { return g.Name != markerGroup && g.Consumers > 0 })
 	if c.holdsFailures() {
 		ranges = append(ranges, [2]string{"-", "+"})
 	}
@@ -134,7 +129,7 @@ func (c *container) readUnfinished(ctx context.Context, conn *redis.Conn) error 
 			continue
 		}
 		ranges = append(ranges, [2]string{"(" + g.LastDeliveredID, "+"})
-		pending, err := conn.XPendingExt(ctx, &redis.XPendingExtArgs{Stream: c.key, Group: g.Name, Start: "-", End: "+", Count: searched}).Result()
+		pending, err := pendingEntriesOf(from.do(ctx, "XPENDING", c.key, g.Name, "-", "+", searched))
 		if err != nil {
 			return err
 		}
@@ -143,7 +138,7 @@ func (c *container) readUnfinished(ctx context.Context, conn *redis.Conn) error 
 		}
 	}
 	for _, r := range ranges {
-		entries, err := conn.XRangeN(ctx, c.key, r[0], r[1], searched).Result()
+		entries, err := entriesOf(from.do(ctx, "XRANGE", c.key, r[0], r[1], "COUNT", searched))
 		if err != nil {
 			return err
 		}
@@ -155,11 +150,11 @@ func (c *container) readUnfinished(ctx context.Context, conn *redis.Conn) error 
 	return nil
 }
 
-func recordOf(entry redis.XMessage) string {
-	if values := slices.Collect(maps.Values(entry.Values)); len(values) == 1 {
-		return fmt.Sprint(values[0])
+func recordOf(e entry) string {
+	if values := slices.Collect(maps.Values(e.Values)); len(values) == 1 {
+		return values[0]
 	}
-	text, _ := json.Marshal(entry.Values) // the values are strings
+	text, _ := json.Marshal(e.Values) // the values are strings
 	return string(text)
 }
 

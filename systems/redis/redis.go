@@ -11,16 +11,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
-	"time"
-
-	"github.com/redis/go-redis/v9"
-	"github.com/redis/go-redis/v9/logging"
 
 	"pestle/checker"
 	"pestle/history"
@@ -131,51 +125,25 @@ func (s System) Command(n systems.Node, at systems.Site) (systems.Command, error
 // Ready implements systems.System. A server is ready once it has loaded its files and, if
 // it is a replica, has synced with its primary.
 func (System) Ready(ctx context.Context, n systems.Node) (ready bool, apart string) {
-	err := withClient(n, func(c *redis.Client) error {
+	err := withConn(ctx, n, func(c *conn) error {
 		role, err := roleOf(ctx, c)
 		ready = role["role"] == primary || role["master_link_status"] == "up"
-		return errors.Join(err, c.Ping(ctx).Err())
+		return errors.Join(err, c.run(ctx, "PING"))
 	})
 	return ready && err == nil, ""
 }
 
 // Version implements systems.System.
 func (System) Version(ctx context.Context, n systems.Node) (version string) {
-	err := withClient(n, func(c *redis.Client) error {
-		info, err := c.InfoMap(ctx, "server").Result()
-		version = cmp.Or(info["Server"]["valkey_version"], info["Server"]["redis_version"])
+	err := withConn(ctx, n, func(c *conn) error {
+		info, err := infoOf(c.do(ctx, "INFO", "server"))
+		version = cmp.Or(info["valkey_version"], info["redis_version"])
 		return err
 	})
 	if err != nil {
 		return "unknown: " + err.Error()
 	}
 	return version
-}
-
-// withClient runs the callback with a new client for the node, and closes the client
-// afterwards.
-func withClient(n systems.Node, do func(*redis.Client) error) error {
-	c := connect("harness", secure.Node(n))
-	defer c.Close()
-	return do(c)
-}
-
-// disableLogging stops go-redis from logging errors that it also returns.
-var disableLogging = sync.OnceFunc(logging.Disable)
-
-func connect(name string, to secure.Endpoint) *redis.Client {
-	disableLogging()
-	return redis.NewClient(&redis.Options{
-		Addr: to.Address, ClientName: name,
-		Dialer: func(ctx context.Context, _, _ string) (net.Conn, error) { return to.DialWithin(ctx, time.Second) },
-		CredentialsProviderContext: func(context.Context) (user, password string, err error) {
-			password, err = to.Password()
-			return to.User, password, err
-		},
-		// Disable retries: the history would not record the library's own attempts.
-		MaxRetries: -1, DialerRetries: 1,
-		DialTimeout: time.Second, ReadTimeout: responseTimeout, WriteTimeout: responseTimeout, ContextTimeoutEnabled: true,
-	})
 }
 
 // Connect implements systems.System.
@@ -189,7 +157,7 @@ func (System) Create(ctx context.Context, n systems.Node, topic, channel string)
 	if channel == "" {
 		channel = markerGroup
 	}
-	err := withClient(n, func(c *redis.Client) error {
+	err := withConn(ctx, n, func(c *conn) error {
 		_, err := createGroup(ctx, c, topic, channel)
 		return err
 	})
@@ -201,9 +169,9 @@ func (System) Create(ctx context.Context, n systems.Node, topic, channel string)
 
 // createGroup creates a consumer group that reads from the first entry, unless the group
 // exists.
-func createGroup(ctx context.Context, c *redis.Client, topic, group string) (created bool, err error) {
-	err = c.XGroupCreateMkStream(ctx, topic, group, "0").Err()
-	if err != nil && strings.HasPrefix(err.Error(), "BUSYGROUP") {
+func createGroup(ctx context.Context, c *conn, topic, name string) (created bool, err error) {
+	err = c.run(ctx, "XGROUP", "CREATE", topic, name, "0", "MKSTREAM")
+	if hasCode(err, "BUSYGROUP") {
 		return false, nil
 	}
 	return err == nil, err
@@ -232,7 +200,7 @@ func (s System) Survey(ctx context.Context, nodes []systems.Node, topic string) 
 // pollServer returns one server's status. The result is empty unless the server is a
 // primary.
 func (s System) pollServer(ctx context.Context, n systems.Node, topic string) (found history.Survey) {
-	_ = withClient(n, func(c *redis.Client) error { // on an error, the result stays empty
+	_ = withConn(ctx, n, func(c *conn) error { // on an error, the result stays empty
 		role, err := roleOf(ctx, c)
 		if err != nil || role["role"] != primary {
 			return err
@@ -240,11 +208,11 @@ func (s System) pollServer(ctx context.Context, n systems.Node, topic string) (f
 		if s.Undeclared { // the stream need not exist
 			found.Leader, found.Metadata = n.Name, n.Name
 		}
-		newest, err := c.XRevRangeN(ctx, topic, "+", "-", 1).Result()
+		newest, err := entriesOf(c.do(ctx, "XREVRANGE", topic, "+", "-", "COUNT", 1))
 		if err != nil {
 			return err
 		}
-		groups, err := c.XInfoGroups(ctx, topic).Result()
+		groups, err := groupsOf(c.do(ctx, "XINFO", "GROUPS", topic))
 		if err != nil {
 			return err
 		}
@@ -271,15 +239,15 @@ func (s System) Kept(ctx context.Context, nodes []systems.Node, topic string, ea
 	if i < 0 {
 		return errors.New("expected exactly one primary among the Redis servers, but found none or several")
 	}
-	return withClient(nodes[i], func(c *redis.Client) error {
+	return withConn(ctx, nodes[i], func(c *conn) error {
 		for from := "-"; ; {
-			entries, err := c.XRangeN(ctx, topic, from, "+", 1000).Result()
+			entries, err := entriesOf(c.do(ctx, "XRANGE", topic, from, "+", "COUNT", 1000))
 			if err != nil || len(entries) == 0 {
 				return err
 			}
-			for _, entry := range entries {
-				each(stored.ID(topic, bodyOf(entry)), entry.ID)
-				from = "(" + entry.ID
+			for _, e := range entries {
+				each(stored.ID(topic, bodyOf(e)), e.ID)
+				from = "(" + e.ID
 			}
 		}
 	})

@@ -8,8 +8,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/redis/go-redis/v9"
-
 	"pestle/systems"
 )
 
@@ -70,7 +68,6 @@ func (s System) Companions(at systems.Site) ([]systems.Companion, error) {
 const primary = "master"
 
 // roleOf returns the replication section of a server's INFO output.
-func roleOf(ctx context.Context, c *redis.Client) (map[string]string, error) {
-	info, err := c.InfoMap(ctx, "replication").Result()
-	return info["Replication"], err
+func roleOf(ctx context.Context, c *conn) (map[string]string, error) {
+	return infoOf(c.do(ctx, "INFO", "replication"))
 }

@@ -1,12 +1,8 @@
 package redis
 
 import (
-	"bufio"
 	"fmt"
-	"io"
-	"net"
 	"reflect"
-	"strings"
 	"testing"
 
 	"pestle/systems"
@@ -41,52 +37,4 @@ func TestSurveyIgnoresTheLagOfAGroupAtTheEnd(t *testing.T) {
 	if want := map[string]int64{"behind": 5, "working": 1, "done": 0}; !reflect.DeepEqual(found.Left, want) {
 		t.Errorf("got %v left, want %v", found.Left, want)
 	}
-}
-
-// serve starts a mock Redis server that looks up responses by command name and rejects
-// unknown commands.
-func serve(t *testing.T, answers map[string]string) (address string) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { l.Close() })
-	go func() {
-		for {
-			conn, err := l.Accept()
-			if err != nil {
-				return
-			}
-			go func() {
-				defer conn.Close()
-				for from := bufio.NewReader(conn); ; {
-					var words, size int
-					if _, err := fmt.Fscanf(from, "*%d\r\n", &words); err != nil {
-						return
-					}
-					var command string
-					for i := range words {
-						if _, err := fmt.Fscanf(from, "$%d\r\n", &size); err != nil {
-							return
-						}
-						word := make([]byte, size+2)
-						if _, err := io.ReadFull(from, word); err != nil {
-							return
-						}
-						if i == 0 {
-							command = strings.ToUpper(string(word[:size]))
-						}
-					}
-					answer := answers[command]
-					if answer == "" {
-						answer = "-ERR unknown command\r\n"
-					}
-					if _, err := io.WriteString(conn, answer); err != nil {
-						return
-					}
-				}
-			}()
-		}
-	}()
-	return l.Addr().String()
 }

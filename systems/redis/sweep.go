@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"pestle/internal/wait"
 	"pestle/systems"
 )
@@ -25,30 +23,30 @@ func (System) Chores() []string {
 
 // Maintain implements systems.Maintainer.
 func (System) Maintain(ctx context.Context, n systems.Node, chore systems.Chore) error {
-	return withClient(n, func(c *redis.Client) error {
+	return withConn(ctx, n, func(c *conn) error {
 		switch chore.Kind {
 		case systems.ChoreErase:
-			return c.XDel(ctx, chore.Topic, chore.Position).Err()
+			return c.run(ctx, "XDEL", chore.Topic, chore.Position)
 		case systems.ChoreTrim:
-			return c.XTrimMinID(ctx, chore.Topic, chore.Position).Err()
+			return c.run(ctx, "XTRIM", chore.Topic, "MINID", "=", chore.Position)
 		case systems.ChorePurge:
-			return c.XTrimMaxLen(ctx, chore.Topic, 0).Err()
+			return c.run(ctx, "XTRIM", chore.Topic, "MAXLEN", "=", 0)
 		case systems.ChoreDelete:
-			return c.Del(ctx, chore.Topic).Err()
+			return c.run(ctx, "DEL", chore.Topic)
 		}
 		return rewriteLog(ctx, c)
 	})
 }
 
 // rewriteLog has the append-only file rewritten, and waits for the end of that.
-func rewriteLog(ctx context.Context, c *redis.Client) error {
+func rewriteLog(ctx context.Context, c *conn) error {
 	const pollEvery = 5 * time.Millisecond
-	if err := c.BgRewriteAOF(ctx).Err(); err != nil {
+	if err := c.run(ctx, "BGREWRITEAOF"); err != nil {
 		return err
 	}
 	for wait.Sleep(ctx, pollEvery) {
-		info, err := c.InfoMap(ctx, "persistence").Result()
-		if err != nil || info["Persistence"]["aof_rewrite_in_progress"] == "0" {
+		info, err := infoOf(c.do(ctx, "INFO", "persistence"))
+		if err != nil || info["aof_rewrite_in_progress"] == "0" {
 			return err
 		}
 	}
