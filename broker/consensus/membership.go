@@ -55,6 +55,9 @@ func (s *Replica) deferToSurvivor(request *pb.Message) {
 
 // mayHaveLaterConf reports whether the log may hold a membership change that is not applied yet.
 func (s *Replica) mayHaveLaterConf() bool {
+	if base, _ := s.Log.Base(); base > s.Applied { // A snapshot is being installed.
+		return true
+	}
 	for i := s.Applied + 1; i <= s.Log.Last(); i++ {
 		if e, err := s.Log.Entry(i); err != nil || e.Kind == replica.KindConf {
 			return true
