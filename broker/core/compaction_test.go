@@ -113,3 +113,34 @@ func TestUnreadableMessageDoesNotDamageItsNeighboursWhenMoved(t *testing.T) {
 	r.restart()
 	wantBodies(t, finishAll(r.consumer("kept", "ch", 10)), "before", "after")
 }
+
+// A round that writes nothing has no sync, which would otherwise start the next round.
+func TestCompactionGoesOnAfterARoundWhoseMessagesWereFinished(t *testing.T) {
+	const fileSize = 16 << 10
+	r := newRig(t, step.Config{FileSize: fileSize, DataGroups: 1})
+	for _, topic := range []string{"finished", "kept", "traffic"} {
+		r.consumer(topic, "ch", 0).hangUp()
+	}
+	p, body := r.dial(), strings.Repeat("x", 1000)
+	p.publish("finished", slices.Repeat([]string{body}, 6)...) // more than one round
+	p.publish("kept", "waiting")
+	r.evictBodies()
+	for len(r.disk) < 2*moveFiles {
+		p.publish("traffic", body)
+	}
+	r.step(step.Event{Kind: step.EvRequest, Request: &step.Request{ID: 1000, Kind: step.ReqEmpty, Topic: "traffic", Channel: "ch"}})
+	for len(r.reads) == 0 {
+		if !r.work() {
+			t.Fatal("compaction reads nothing")
+		}
+	}
+	held := r.reads
+	r.reads = nil
+	r.request(step.Request{Kind: step.ReqEmpty, Topic: "finished", Channel: "ch"})
+	r.pass(second)
+	r.reads = held
+	r.settle()
+	if moved := r.points[step.PointBodyMoved]; moved != 1 {
+		t.Errorf("%d messages are moved, want the one that waits", moved)
+	}
+}
