@@ -5,6 +5,10 @@ const (
 	maxBackoff = 2
 	// maxSlowestTicks limits the response time that the timeout allows for.
 	maxSlowestTicks = 200
+	// A response time above stallTicks counts only as far as a link of slowestBytesPerTick explains it. The
+	// rest was a stall, which says nothing about the next response.
+	stallTicks          = 50
+	slowestBytesPerTick = 2 << 10
 	// slowestResponses is the number of responses after which a slow one counts half.
 	slowestResponses = 32
 )
@@ -23,12 +27,13 @@ func (t *fetchTimeout) ticks() int { return max(fetchTicks<<t.backoff, 2*t.slowe
 // noteExpiry records that the timeout has passed without a response.
 func (t *fetchTimeout) noteExpiry() { t.backoff = min(t.backoff+1, maxBackoff) }
 
-// noteResponse records a response that came a number of ticks after its request.
-func (t *fetchTimeout) noteResponse(ticks uint64) {
+// noteResponse records a response of a size in bytes that came a number of ticks after its request.
+func (t *fetchTimeout) noteResponse(ticks uint64, size int) {
 	t.backoff = 0
 	t.responses++
 	if t.responses%slowestResponses == 0 {
 		t.slowest /= 2
 	}
-	t.slowest = max(t.slowest, int(min(ticks, maxSlowestTicks)))
+	explained := max(stallTicks, size/slowestBytesPerTick)
+	t.slowest = max(t.slowest, min(int(min(ticks, maxSlowestTicks)), explained))
 }

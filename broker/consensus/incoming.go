@@ -313,7 +313,7 @@ func (c *Consensus) receiveMessages(sender uint64, group uint32, d *codec.Decode
 		return nil // The response is stale.
 	}
 	if sender == request.source {
-		a.timeout.noteResponse(c.Ticks - request.sent)
+		a.timeout.noteResponse(c.Ticks-request.sent, len(x.payload))
 	}
 	if request.repeated && sender != a.source { // The response was only late.
 		a.source = sender

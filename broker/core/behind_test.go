@@ -2,6 +2,7 @@ package core
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -134,5 +135,57 @@ func TestRequestWhoseEntryArrivesInASnapshotIsAnswered(t *testing.T) {
 				t.Errorf("the response is %+v, want the code %q", reply, x.code)
 			}
 		})
+	}
+}
+
+// Only a large response shows that the link is slow. A small one that was late has met a stall.
+func TestLateResponseDoesNotDelayTheRepeatOfALostOne(t *testing.T) {
+	l := newLagging(t, step.Config{}, 1000)
+	var late []step.Effect
+	l.carry = func(_ uint64, told []step.Effect) []step.Effect {
+		return slices.DeleteFunc(told, func(e step.Effect) bool {
+			isResponse := slices.Contains(itemKinds(e.Data), cluster.Messages)
+			if isResponse {
+				late = append(late, e)
+			}
+			return isResponse
+		})
+	}
+	follower := l.start(l.away)
+	for _, delay := range []int64{800 * step.Millisecond, 3 * second} {
+		for len(late) == 0 {
+			l.pass(step.Millisecond)
+		}
+		l.pass(delay)
+		first := late[0]
+		late = nil
+		follower.step(step.Event{Kind: step.EvTold, Data: first.Data})
+	}
+	l.pass(100 * step.Millisecond)
+	fetched := follower.points[step.PointBodiesFetched]
+	if fetched != 2 {
+		t.Fatalf("%d responses are stored, want the two late ones", fetched)
+	}
+	l.carry = nil
+	l.pass(3 * second)
+	if follower.points[step.PointBodiesFetched] == fetched {
+		t.Error("the lost request is not repeated within 3 s")
+	}
+}
+
+func TestDrainedLeaderPassesOverANodeThatIsBehindInAnotherGroup(t *testing.T) {
+	l := newLagging(t, step.Config{DataGroups: 3}, 1000)
+	follower := l.start(l.away)
+	l.dropFrames(cluster.Messages)
+	l.pass(second)
+	for _, drained := range []uint64{l.lead, l.other(l.lead, l.away)} {
+		l.must(drained, step.Request{Kind: step.ReqDrain, Node: drained})
+		l.pass(2 * second)
+		for group := range uint32(follower.core.GroupCount()) {
+			if leader := l.leader(group); leader == l.away || leader == drained {
+				t.Errorf("node %d leads group %d, although node %d is behind and node %d is drained", leader, group, l.away, drained)
+			}
+		}
+		l.must(drained, step.Request{Kind: step.ReqDrain, Node: drained, Undo: true})
 	}
 }
