@@ -35,6 +35,7 @@ type Consensus struct {
 	sendLater    step.Deadline // Fires when the next postponed appends may be sent.
 	postponed    []raftSend
 	sentNow      int           // Bytes of Raft messages in this step.
+	appliedBytes uint64        // Payloads of all entries that this node has applied, in any group.
 	refusedNow   int           // Publishes that this step has refused as busy.
 	refuseLater  step.Deadline // Fires when the next ones may be refused.
 	resumedAt    int64         // Monotonic time at which the node last resumed after a long pause. Messages received just after it may be stale.

@@ -20,6 +20,10 @@ const (
 	busyWait = 1000 * step.Millisecond // Longest wait for the window while the node is busy.
 	busyFor  = 5000 * step.Millisecond // Time for which a node counts as busy after a refusal.
 
+	// longStall is the time without a commit after which the queue gets busyWait to drain. Its publishes
+	// have waited for the stall, and not for each other.
+	longStall = 3000 * step.Millisecond
+
 	busyWarningInterval = 60_000 * step.Millisecond // Shortest time between two log lines about one group.
 
 	// refusalBudget is the number of refused publishes after which the rest wait for the next step.
@@ -33,8 +37,17 @@ const busyText = "the cluster is busy: publishes arrive faster than it can store
 type overload struct {
 	backlogged bool  // The window has held back a publish, and the queue has not been empty since.
 	appliedAt  int64 // Time at which this node last applied an entry of the group.
+	resumedAt  int64 // Time of the first such entry after a long stall.
 	busyUntil  int64
 	quietUntil int64 // Time before which no further warning is logged.
+}
+
+// noteApplied records that this node applies an entry of the group.
+func (o *overload) noteApplied(now int64) {
+	if now-o.appliedAt >= longStall {
+		o.resumedAt = now
+	}
+	o.appliedAt = now
 }
 
 // IsBusy reports whether this node has recently refused a publish to the group because of overload.
@@ -42,7 +55,7 @@ func (c *Consensus) IsBusy(s *Replica) bool { return c.Now.Mono < s.overload.bus
 
 // isTooLate reports whether a queued publish must be refused instead of submitted.
 func (c *Consensus) isTooLate(s *Replica, p *proposal.Proposal) bool {
-	commits := c.Now.Mono-s.overload.appliedAt < busyWait
+	commits := c.Now.Mono-s.overload.appliedAt < busyWait && c.Now.Mono-s.overload.resumedAt >= busyWait
 	if !s.overload.backlogged || !commits || p.Term != 0 { // With a term, an earlier leader may have stored it.
 		return false
 	}

@@ -207,7 +207,7 @@ func (s *Replica) isWindowFull() bool {
 // submitOne submits p, the group's next queued proposal. It returns false if p has to wait.
 func (c *Consensus) submitOne(s *Replica, p *proposal.Proposal, fx *step.Effects) bool {
 	if !s.Leads {
-		s.flow.NoteSubmitted(p, c.Now.Mono)
+		s.flow.NoteSubmitted(p, c.Now.Mono, c.appliedBytes)
 		o := &s.Proposed
 		o.LastSeq++
 		o.MarkSubmitted()
@@ -240,7 +240,7 @@ func (c *Consensus) submitOne(s *Replica, p *proposal.Proposal, fx *step.Effects
 	c.handed += journal.RecordSize(len(p.Data))
 	p.Term, p.Seq = s.Serving, 0
 	s.Proposed.MarkSubmitted()
-	s.flow.NoteSubmitted(p, c.Now.Mono)
+	s.flow.NoteSubmitted(p, c.Now.Mono, c.appliedBytes)
 	return true
 }
 

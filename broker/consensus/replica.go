@@ -201,14 +201,15 @@ func (c *Consensus) applyEntry(now step.Time, s *Replica, raw *pb.Entry, fx *ste
 		return
 	}
 	s.markApplied(e)
-	s.overload.appliedAt = now.Mono
+	s.overload.noteApplied(now.Mono)
+	c.appliedBytes += uint64(len(e.Payload))
 	s.probe.Applied(now, e.Index, fx)
 	o := Outcome{Group: s.ID, Kind: e.Kind, index: e.Index, term: e.Term, Payload: e.Payload, where: e.Where}
 	if e.Origin.Node == c.Config.Node && e.Origin.Life == c.Config.Salt {
 		o.Ticket = e.Origin.Ticket
 		if p := s.Proposed.Remove(o.Ticket); p != nil {
 			o.Waiting = p.Waiting
-			s.flow.NoteApplied(p, now.Mono)
+			s.flow.NoteApplied(p, now.Mono, c.appliedBytes)
 			c.reclaimBuffer(p)
 		}
 	}

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 
@@ -177,5 +178,123 @@ func TestOneStallIsNoOverload(t *testing.T) {
 	c.run(second, load.advance)
 	if len(load.outcomes) != 1 || load.outcomes[""] == 0 {
 		t.Errorf("the outcomes are %v, want only acknowledgements", load.outcomes)
+	}
+}
+
+// slowSyncs makes every sync of the running nodes take a time, whatever its size. Call the result before
+// each linkStep.
+func slowSyncs(c *rigs, length int64) func() {
+	began := map[uint64]int64{}
+	return func() {
+		for _, id := range c.runningIDs() {
+			r := c.nodes[id]
+			r.hung = true
+			for len(r.changes) > 0 {
+				e := r.changes[0]
+				if e.Kind == step.FxSync {
+					began[id] = cmp.Or(began[id], c.now.Mono)
+					if c.now.Mono-began[id] < length {
+						break
+					}
+					delete(began, id)
+				}
+				r.changes = r.changes[1:]
+				r.change(e)
+			}
+		}
+	}
+}
+
+// A commit that is slow whatever its size leaves the capacity as it is.
+func TestSlowSyncsAreNoOverload(t *testing.T) {
+	for _, x := range []struct {
+		name  string
+		nodes int
+		sync  int64
+	}{
+		{"a single node", 1, 800 * step.Millisecond},
+		{"a cluster", 3, 500 * step.Millisecond},
+	} {
+		t.Run(x.name, func(t *testing.T) {
+			c := newSlowLinks(newCluster(t, x.nodes, step.Config{FileSize: 16 << 20}), nil)
+			c.createChannel("t", "ch")
+			load := newOfferedLoad(c.nodes[c.topicLeader()], 8<<10, 600<<10)
+			c.run(second, load.advance)
+			advanceDisks := slowSyncs(c.rigs, x.sync)
+			c.run(12*second, func() {
+				load.advance()
+				advanceDisks()
+			})
+			if len(load.outcomes) != 1 || load.outcomes[""] == 0 {
+				t.Errorf("the outcomes are %v, want only acknowledgements", load.outcomes)
+			}
+		})
+	}
+}
+
+func TestQueueAfterALongStallIsNoOverload(t *testing.T) {
+	c := newSlowLinks(newCluster(t, 1, step.Config{FileSize: 16 << 20}), nil)
+	c.createChannel("t", "ch")
+	load := newOfferedLoad(c.nodes[1], 4<<10, 200<<10)
+	advanceDisks := slowSyncs(c.rigs, linkStep)
+	advanceAll := func() {
+		load.advance()
+		advanceDisks()
+	}
+	c.run(second, advanceAll)
+	c.run(7*second, load.advance)
+	c.run(2*second, advanceAll)
+	if refused := load.outcomes["REFUSED"]; refused > 0 {
+		t.Errorf("%d publishes are refused as busy", refused)
+	}
+}
+
+func TestRefusalsStayTrueWhenTheLeaderDiesUnderOverload(t *testing.T) {
+	testsize.Slow(t)
+	const capacity, size = 1 << 20, 16 << 10
+	c := overloadCluster(t, capacity)
+	leader := c.topicLeader()
+	at := c.other(leader)
+	load := newOfferedLoad(c.nodes[at], size, 2*capacity)
+	c.run(10*second, load.advance)
+	c.kill(leader)
+	c.run(6*second, load.advance)
+	load.rate = 0
+	c.run(8*second, load.advance)
+	if most := load.outcomes[""] + load.outcomes["QUORUM_LOST"]; storedIn(c.nodes[at]) > most {
+		t.Errorf("%d messages are stored, but the outcomes are %v", storedIn(c.nodes[at]), load.outcomes)
+	}
+	if stored := storedIn(c.nodes[at]); stored < load.outcomes[""] {
+		t.Errorf("%d messages are stored, and %d acknowledged", stored, load.outcomes[""])
+	}
+}
+
+// The commits of a very slow link must not pass for slow syncs, which would widen the window.
+func TestOverloadOfAVerySlowLinkIsRefusedAsBusy(t *testing.T) {
+	const capacity = 100 << 10
+	c := overloadCluster(t, capacity)
+	load := newOfferedLoad(c.nodes[c.topicLeader()], 4<<10, 2*capacity)
+	c.run(20*second, load.advance)
+	if len(load.outcomes) != 2 || load.outcomes["REFUSED"] == 0 {
+		t.Errorf("the outcomes are %v, want only acknowledgements and REFUSED", load.outcomes)
+	}
+}
+
+func TestAdministrativeRequestOvertakesQueuedPublishes(t *testing.T) {
+	const capacity, size = 1 << 20, 16 << 10
+	c := overloadCluster(t, capacity)
+	r := c.nodes[c.topicLeader()]
+	load := newOfferedLoad(r, size, 0)
+	for range 3 * capacity / size {
+		load.send()
+	}
+	r.request(step.Request{Kind: step.ReqPause, Topic: "t", Channel: "ch"})
+	pause := r.lastReq
+	c.run(3*second/2, load.advance)
+	if reply := r.replies[pause]; reply == nil || reply.Code != "" {
+		t.Errorf("pausing the channel gave %+v", reply)
+	}
+	if len(load.pending) == 0 {
+		t.Error("no publish is left, so the request had none to overtake")
 	}
 }
