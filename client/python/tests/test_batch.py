@@ -225,9 +225,11 @@ class FlushTest(ModelTest):
                 [delivery] = await client.channel("t", "c").fetch()
                 await sink.submit("missing", "x")
                 with contextlib.closing(Pool(api, 1)) as pool:
-                    for _ in range(2):
-                        await pool.run(flush_in_vain)
-                    await delivery.retry()
+                    try:
+                        for _ in range(2):
+                            await pool.run(flush_in_vain)
+                    finally:  # Closing the client would wait for the answer.
+                        await delivery.retry()
                     await pool.run(sink.flush)
 
         self.check(test, only_asyncio=True)
