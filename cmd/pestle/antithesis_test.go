@@ -232,6 +232,7 @@ workload:
   delivery: at-least-once
   producers: {count: 1, rate: 50/s, pending: 4}
   payload: 100..200
+  defer: {share: 30%, by: 1s..2s} # so that each kill meets a backlog
   send: {timeout: 400ms, tries: 4, backoff: 50ms}
   channels:
     - {name: ordered, consumers: 1, in_flight: 1}
