@@ -16,7 +16,7 @@ type slowFinishes struct {
 // finishKey identifies the delivery that a finish answers.
 type finishKey struct {
 	stream   int32
-	position string
+	position uint64
 	attempts int
 }
 
@@ -39,7 +39,7 @@ func (f *slowFinishes) note(s *stream, e *history.Event) {
 	if e.What == history.NoteFinishPending {
 		taken = stillPending
 	}
-	f.recent[finishKey{s.index, e.Pos, e.Attempts}] = taken
+	f.recent[finishKey{s.index, fingerprint(e.Pos), e.Attempts}] = taken
 }
 
 func (f *slowFinishes) takenAt(key finishKey) (at int64, wasSlow bool) {
@@ -50,10 +50,16 @@ func (f *slowFinishes) takenAt(key finishKey) (at int64, wasSlow bool) {
 	return at, wasSlow
 }
 
+// finishedTooLate reports whether the broker has not taken the finish of d within the lease.
+func (p *deliveryGuarantee) finishedTooLate(d *delivery) bool {
+	taken, wasSlow := p.slowFinishes.takenAt(finishKey{d.stream, d.position, int(d.attempts)})
+	return wasSlow && (taken == stillPending || p.leaseOver(d.leased, taken))
+}
+
 // timeoutBeforeFinish returns a function that says whether the delivery d may have timed out before
 // the broker took its finish, and so explains the redelivery e. The evidence may follow the redelivery.
 func (p *deliveryGuarantee) timeoutBeforeFinish(m *message, d *delivery, s *stream, e *history.Event) func() excuseCause {
-	key := finishKey{s.index, e.Pos, int(d.attempts)}
+	key := finishKey{s.index, fingerprint(e.Pos), int(d.attempts)}
 	sent, leased, redelivered := m.firstAttempt(), d.leased, e.T
 	return func() excuseCause {
 		taken, wasSlow := p.slowFinishes.takenAt(key)

@@ -18,8 +18,8 @@ func TestSlowFinishExplainsOnlyAPossibleTimeout(t *testing.T) {
 		pending = "+ 530 o1 finish-pending p1-1 @1 attempts=1"
 		again   = "+ 6000 o1 consume p1-1 @1 attempts=2"
 	)
-	cfg := testConfig()
-	cfg.Unpromised = map[string]string{AckFinality: "the system does not promise it"}
+	forgetful := testConfig()
+	forgetful.Unpromised = map[string]string{AckFinality: "the system does not promise it"}
 	for _, test := range []struct {
 		name   string
 		script script
@@ -37,9 +37,14 @@ func TestSlowFinishExplainsOnlyAPossibleTimeout(t *testing.T) {
 		{"a late delivery's finish was taken at once", delayed, []string{again}, true},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			v := verdictOf(t, cfg, test.script.edit(t, test.edits...).events(t))
-			if fails := v.property(t, DeliveryGuarantee).Status == Fail; fails != test.fails {
-				t.Errorf("fails is %v, want %v\n%s", fails, test.fails, explain(v))
+			for _, cfg := range []Config{forgetful, testConfig()} {
+				v := verdictOf(t, cfg, test.script.edit(t, test.edits...).events(t))
+				if fails := v.property(t, DeliveryGuarantee).Status == Fail; fails != test.fails {
+					t.Errorf("fails is %v, want %v\n%s", fails, test.fails, explain(v))
+				}
+				if !test.fails && v.property(t, AckFinality).Status == Fail {
+					t.Errorf("the finish counts as durable\n%s", explain(v))
+				}
 			}
 		})
 	}

@@ -180,7 +180,8 @@ func (c *Client) consume(ctx context.Context, consumer *adapter.Consumer, to wor
 			if d.Attempts == 0 && c.options.CountsAttempts {
 				return errors.New(`a delivery has no "attempts"; this system counts deliveries, and Pestle checks the count`)
 			}
-			consumer.Deliver(workload.Delivery{Target: d.Broker, Position: d.Position, Attempts: c.attemptsOf(d), Body: d.Body}, c.responder(d))
+			delivery := workload.Delivery{Target: d.Broker, Position: d.Position, Attempts: c.attemptsOf(d), Body: d.Body}
+			consumer.Deliver(delivery, c.responder(consumer, d, delivery))
 		}
 		return nil
 	}
@@ -212,10 +213,14 @@ func (c *Client) attemptsOf(d Delivery) int {
 
 // responder returns the function that finishes, requeues or touches a delivery. The function
 // has no timeout, because a log's consumer that misses one finish can never commit again.
-func (c *Client) responder(d Delivery) adapter.Answer {
+func (c *Client) responder(consumer *adapter.Consumer, d Delivery, delivery workload.Delivery) adapter.Answer {
 	handle, position := d.Handle, d.Position
 	return func(_ context.Context, e workload.Effect) error {
 		r := Request{Op: OpFinish, Handle: handle}
+		call := func() error {
+			_, err := c.Call(context.Background(), r)
+			return err
+		}
 		switch e.Kind {
 		case workload.FxRequeue:
 			r.Op, r.DelayMS = OpRequeue, milliseconds(e.Delay)
@@ -225,8 +230,8 @@ func (c *Client) responder(d Delivery) adapter.Answer {
 			c.mu.Lock()
 			delete(c.attempts, position)
 			c.mu.Unlock()
+			return consumer.AwaitFinish(delivery, call) // a program may have many earlier requests to answer
 		}
-		_, err := c.Call(context.Background(), r)
-		return err
+		return call()
 	}
 }
