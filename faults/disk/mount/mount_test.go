@@ -164,6 +164,14 @@ func TestEachFault(t *testing.T) {
 		{faults.Fault{Kind: faults.DiskReadError, Rate: 1000}, open, syscall.EIO},
 		{faults.Fault{Kind: faults.FsyncError, Count: 1}, parent.Sync, syscall.EIO},
 		{faults.Fault{Kind: faults.DiskWriteShort, Count: 1}, func() error { return write(0) }, syscall.EIO},
+		{faults.Fault{Kind: faults.DiskWriteShort, Count: 1}, func() error { // a program that ignores the count
+			n, err := syscall.Pwrite(int(f.Fd()), bytes.Repeat([]byte("x"), 4096), 0)
+			if err != nil || n == 4096 {
+				t.Errorf("the short write gave %d, %v", n, err)
+			}
+			_, err = f.WriteAt([]byte("next record"), int64(n))
+			return err
+		}, nil},
 		{faults.Fault{Kind: faults.FsyncError, Count: 1}, func() error { return errors.Join(write(0), f.Sync()) }, syscall.EIO},
 		{faults.Fault{Kind: faults.LostWrite, Rate: 1000}, func() error {
 			err := errors.Join(write(0), f.Sync())

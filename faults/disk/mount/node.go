@@ -3,6 +3,7 @@
 package mount
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io"
@@ -191,8 +192,19 @@ type file struct {
 	m    *Mount
 	real *fs.LoopbackFile // used for operations that faults do not affect
 	*disk.File
-	syncs bool         // opened with O_DSYNC: sync after every write
-	torn  atomic.Int64 // offset at which a short write stopped, so that its retry fails; 0 if none
+	syncs bool                      // opened with O_DSYNC: sync after every write
+	torn  atomic.Pointer[remainder] // what a short write left out, so that its retry fails; nil if nothing
+}
+
+// remainder is the part of a short write that was not written.
+type remainder struct {
+	offset int64
+	data   []byte
+}
+
+// isContinuedBy reports whether a write tries the remainder again, whole or in part.
+func (r *remainder) isContinuedBy(p []byte, offset int64) bool {
+	return r != nil && r.offset == offset && (bytes.HasPrefix(p, r.data) || bytes.HasPrefix(r.data, p))
 }
 
 func (m *Mount) open(path string, flags uint32, of *fs.Inode) (fs.FileHandle, syscall.Errno) {
@@ -232,14 +244,15 @@ func (f *file) Read(_ context.Context, p []byte, off int64) (fuse.ReadResult, sy
 }
 
 // Write writes p at off. If the write fails partway, it returns a short count without an
-// error, and the write that continues at that offset fails with EIO.
+// error, and the write that continues it fails with EIO. A program that ignores the count writes
+// other data next. That write succeeds, so the program gets no second chance to notice the damage.
 func (f *file) Write(_ context.Context, p []byte, off int64) (uint32, syscall.Errno) {
-	if off > 0 && f.torn.CompareAndSwap(off, 0) {
+	if left := f.torn.Load(); left.isContinuedBy(p, off) && f.torn.CompareAndSwap(left, nil) {
 		return 0, syscall.EIO
 	}
 	n, err := f.WriteAt(p, off)
 	if err != nil && n > 0 {
-		f.torn.Store(off + int64(n))
+		f.torn.Store(&remainder{offset: off + int64(n), data: bytes.Clone(p[n:])})
 		return uint32(n), 0
 	}
 	if err == nil && f.syncs {
