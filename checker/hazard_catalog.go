@@ -73,8 +73,8 @@ func Hazards() []HazardEntry {
 		Name: HazardLongOutage, Means: "a minority of the brokers stays down beyond the recovery bound while publishes go on", Finds: "a cluster that serves nobody without one node",
 		Example: "{kind: kill, target: leader, for: 1m, when: last}, for longer than phases.recovery", cluster: true,
 	}, {
-		Name: HazardRedelivery, Means: "a consumer dies holding a message, which is delivered again before any broker restarts", Finds: "a message that stays with a dead consumer",
-		Example: "{kind: kill, target: consumer, for: 1s, when: last}, on a channel with in_flight: 50 and work: 1s",
+		Name: HazardRedelivery, Means: "a consumer dies holding a message, which is delivered again before any broker restarts, and to another consumer if the channel has one", Finds: "a message that stays with a dead consumer",
+		Example: "{kind: kill, target: consumer, for: 8s, when: last}, on a channel with in_flight: 50 and work: 1s",
 	}, {
 		Name: HazardLeaseExpiry, Means: "an unanswered message is delivered again after its lease, with no fault in between", Finds: "a lease that never expires",
 		Example: "a channel with in_flight: 10 and forget: 5%",

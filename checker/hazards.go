@@ -17,7 +17,35 @@ type hazards struct {
 	failovers failovers
 	holders   []holder // By the index of the consumer.
 
-	redelivered, expired int64
+	abandoned abandoned
+	expired   int64
+}
+
+// abandoned counts the deliveries whose consumer died holding them.
+type abandoned struct {
+	all        int64
+	shared     int64 // Those on a channel with several consumers.
+	handedOver int64 // Those of shared that did not wait for the dead consumer to return.
+}
+
+// add counts a delivery. next is the consumer that got the message again, or nil if none did.
+func (a *abandoned) add(s *stream, dead, next *consumer) {
+	a.all++
+	if len(s.consumers) > 1 {
+		a.shared++
+		if next != dead {
+			a.handedOver++
+		}
+	}
+}
+
+// evidence returns the number of redeliveries that count. If another consumer could have taken
+// over, one must have, or the broker may keep a dead consumer's messages until that consumer returns.
+func (a *abandoned) evidence() int64 {
+	if a.shared > 0 {
+		return a.handedOver
+	}
+	return a.all
 }
 
 // holder is the life of a consumer's process.
@@ -85,7 +113,7 @@ func (h *hazards) delivered(m *message, d *delivery, by *consumer, conn *connect
 	}
 	switch {
 	case h.diedHolding(d):
-		h.redelivered++
+		h.abandoned.add(h.streams[d.stream], d.by, by)
 	case h.outlivedLease(d):
 		h.expired++
 	}
@@ -161,26 +189,27 @@ func (h *hazards) result(couldShowLoss, stranded bool) []Hazard {
 
 // evidence returns how often each hazard has occurred.
 func (h *hazards) evidence(stranded bool) counts {
-	seen := counts{HazardRedelivery: h.redelivered, HazardLeaseExpiry: h.expired}
+	seen := counts{HazardLeaseExpiry: h.expired}
 	h.failovers.count(seen)
-	oldestMissing := int64(never)
+	abandoned, oldestMissing := h.abandoned, int64(never)
 	if stranded {
-		oldestMissing = h.countStranded(seen)
+		oldestMissing = h.countStranded(seen, &abandoned)
 	}
+	seen[HazardRedelivery] = abandoned.evidence()
 	h.outages.count(seen, oldestMissing)
 	return seen
 }
 
 // countStranded counts the deliveries that never came back. It returns when the oldest unfinished
 // message was acked.
-func (h *hazards) countStranded(seen counts) (oldest int64) {
+func (h *hazards) countStranded(seen counts, abandoned *abandoned) (oldest int64) {
 	oldest = never
 	for m := h.waiting.first; m != nil; m = m.next {
 		oldest = min(oldest, m.ackedAt)
 		for i := range m.deliveries {
 			switch d := &m.deliveries[i]; {
 			case h.diedHolding(d):
-				seen[HazardRedelivery]++
+				abandoned.add(h.streams[d.stream], d.by, nil)
 			case h.outlivedLease(d):
 				seen[HazardLeaseExpiry]++
 			}

@@ -143,6 +143,19 @@ func TestHazardsFollowFromTheHistory(t *testing.T) {
 	}
 }
 
+func TestARedeliveryOnASharedChannelMustReachAnotherConsumer(t *testing.T) {
+	cfg := hazardConfig(1)
+	cfg.Streams[0].Consumers = append(cfg.Streams[0].Consumers, sources["o2"])
+	for redelivery, want := range map[string]string{
+		deliveredAgain: "",
+		strings.Replace(deliveredAgain, "o1", "o2", 1): "redelivery",
+	} {
+		if got := testedHazards(hazardVerdict(t, cfg, held+holderDies+redelivery)); got != want {
+			t.Errorf("%s tested %q, want %q", redelivery, got, want)
+		}
+	}
+}
+
 func TestACrashOfAnIndependentBrokerMeetsOnlyItsMessages(t *testing.T) {
 	cfg := hazardConfig(3)
 	cfg.Hazards.Independent = true

@@ -30,7 +30,7 @@ import (
 type script string
 
 var sources = map[string]string{
-	"p1": "producer-1", "p2": "producer-2", "o1": "consumer-ordered-1",
+	"p1": "producer-1", "p2": "producer-2", "o1": "consumer-ordered-1", "o2": "consumer-ordered-2",
 	"s1": "consumer-shared-1", "s2": "consumer-shared-2", "h": "harness",
 }
 

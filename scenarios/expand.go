@@ -48,6 +48,7 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 	p.markRedeclared()
 	p.aimAtFileEnds()
 	s = s.withOneChannel(seed, &p)
+	s.testSecondLeases(&p)
 	if s.hasKey("network") {
 		p.Network = &Network{}
 		fill(s.file, "network", 0, p.Network, draw("network"))

@@ -21,8 +21,10 @@ const (
 	// hazardsName is the file name under which Parse reads them.
 	hazardsName = "faults: hazards"
 
-	// heldChannel is the channel that they add. Its consumer is slow, so it always holds messages.
-	heldChannel = "held"
+	// They add these channels, whose consumers are slow and so always hold messages. The first
+	// builds the backlogs. On the second, one consumer must take over from the other.
+	heldChannel     = "held"
+	handoverChannel = "handover"
 
 	// hazardsChaos is the default of phases.chaos. The groups follow it.
 	hazardsChaos = "8s"
@@ -36,7 +38,8 @@ const (
 type hazardWriter struct {
 	Scenario
 	lines    []string
-	consumer string // the target that takes a channel's consumers away
+	channels []string // the channels to add, as YAML
+	holders  []string // the consumers that are away while a backlog is built
 	episodes int
 }
 
@@ -46,20 +49,18 @@ type blow struct {
 	delay int64
 }
 
-// hazardLines returns the list of faults as YAML, and the channel to add, or "".
-func (s Scenario) hazardLines() (lines, channel string) {
-	s = s.withNodes(slices.Min(s.nodes))
-	w := hazardWriter{Scenario: s, consumer: ofOneChannel + heldChannel}
-	channels := s.most.channels()
-	alone := slices.ContainsFunc(s.variants(), func(t Target) bool { _, one := t.OneChannel(); return one })
-	if alone || len(channels) == maxChannels {
-		w.consumer = ofOneChannel + channels[0]
-	} else if !slices.Contains(channels, heldChannel) {
-		channel = s.heldChannelKeys()
+// hazardLines returns the list of faults and the channels to add, as YAML.
+func (s Scenario) hazardLines() (lines string, channels []string) {
+	w := hazardWriter{Scenario: s.withNodes(slices.Min(s.nodes))}
+	forget := ""
+	if w.supports(target.Forget) {
+		forget = ", forget: 50%" // of one message at a time
 	}
+	w.holders = w.addChannel(heldChannel, 1, forget)
+	sharers := w.addChannel(handoverChannel, 2, "")
 	const pause = "kind: pause, target: broker, for: 1200ms..1500ms, chance: 99.9%"
 	w.add("kind: kill, target: producer, for: 100ms..500ms, chance: 99.9%")
-	if clustered(s.Target) {
+	if clustered(w.Target) {
 		w.addFailovers()
 		w.add("group: failover, " + pause)
 	} else {
@@ -67,20 +68,62 @@ func (s Scenario) hazardLines() (lines, channel string) {
 	}
 	w.addCrashes()
 	w.addDiskFaults()
-	// No restart of a broker follows, which would bring back what the consumer held.
-	w.add("kind: kill, target: " + w.consumer + ", times: 3, for: 1s, aim: 30ms..60ms, when: last")
-	return strings.Join(w.lines, "\n"), channel
+	w.addHandovers(sharers)
+	return strings.Join(w.lines, "\n"), w.channels
 }
 
-func (s Scenario) heldChannelKeys() string {
-	keys := "name: " + heldChannel + ", in_flight: 500, work: 1s"
-	if s.supports(target.Forget) {
-		keys += ", forget: 10%"
+// addChannel returns the consumers of the named channel, which it adds unless the scenario has it.
+// If there is no room for it, it returns the consumers of the channel that has the most.
+func (w *hazardWriter) addChannel(name string, consumers int, moreKeys string) []string {
+	own := w.most.channels()
+	limitedToOne := slices.ContainsFunc(w.variants(), func(t Target) bool { _, one := t.OneChannel(); return one })
+	switch {
+	case limitedToOne || len(own)+len(w.channels) == maxChannels:
+		bySize := func(a, b string) int { return len(w.consumersOf(a)) - len(w.consumersOf(b)) }
+		return w.consumersOf(slices.MaxFunc(own, bySize))
+	case slices.Contains(own, name):
+		return w.consumersOf(name)
 	}
-	return "{" + keys + "}"
+	work := form.FormatDuration(min(2*second, w.most.MsgTimeout/2/millisecond*millisecond))
+	w.channels = append(w.channels, fmt.Sprintf("{name: %s, consumers: %d, in_flight: 500, work: %s%s}", name, consumers, work, moreKeys))
+	var names []string
+	for n := 1; n <= consumers; n++ {
+		names = append(names, fmt.Sprint(ofOneChannel, name, "-", n))
+	}
+	return names
+}
+
+func (w *hazardWriter) consumersOf(channel string) (names []string) {
+	for _, c := range w.most.Consumers {
+		if c.Channel == channel {
+			names = append(names, c.Name)
+		}
+	}
+	return names
+}
+
+// testSecondLeases makes the consumers of "faults: hazards" ignore a message twice, because a broker
+// may keep the lease of a redelivery in another way than the first one.
+func (s Scenario) testSecondLeases(p *Plan) {
+	if !s.hasHazardFaults() {
+		return
+	}
+	for i := range p.Workload.Consumers {
+		c := &p.Workload.Consumers[i]
+		c.ForgetsTwice = c.ForgetPermille > 0
+	}
 }
 
 func (w *hazardWriter) add(keys string) { w.lines = append(w.lines, "- {"+keys+"}") }
+
+// addAfter adds a fault that starts a delay after the named one, whatever other faults are active.
+func (w *hazardWriter) addAfter(name string, delay int64, keys string) {
+	w.add(fmt.Sprintf("%s, overlap: on, after: {fault: %s, delay: %s}", keys, name, form.FormatDuration(delay)))
+}
+
+func killKeys(process string, length int64) string {
+	return fmt.Sprintf("kind: kill, target: %s, for: %s", process, form.FormatDuration(length))
+}
 
 // addEpisode adds faults that meet a backlog. It is built for long enough that the brokers can
 // recover from the previous episode first.
@@ -90,9 +133,26 @@ func (w *hazardWriter) addEpisode(group string, blows ...blow) {
 	w.episodes++
 	name := fmt.Sprint("backlog-", w.episodes)
 	away := lead + blows[len(blows)-1].delay + margin
-	w.add(fmt.Sprintf("group: %s, name: %s, kind: kill, target: %s, for: %s", group, name, w.consumer, form.FormatDuration(away)))
+	w.add(fmt.Sprintf("group: %s, name: %s, %s", group, name, killKeys(w.holders[0], away)))
+	for _, holder := range w.holders[1:] {
+		w.addAfter(name, 0, killKeys(holder, away))
+	}
 	for _, b := range blows {
-		w.add(fmt.Sprintf("%s, overlap: on, after: {fault: %s, delay: %s}", b.keys, name, form.FormatDuration(lead+b.delay)))
+		w.addAfter(name, lead+b.delay, b.keys)
+	}
+}
+
+// addHandovers kills two consumers of a channel in turn, because only one of them may hold messages.
+// Each stays away until a broker can have noticed. No restart of a broker follows, which would
+// bring back what they held.
+func (w *hazardWriter) addHandovers(consumers []string) {
+	const longestSession = 6 * second // after which a system without leases has noticed a dead consumer
+	noticed := longestSession
+	if w.supports(target.Lease) {
+		noticed = min(w.most.MsgTimeout, longestIsolation)
+	}
+	for _, name := range consumers[:min(2, len(consumers))] {
+		w.add(killKeys(name, noticed+2*second) + ", aim: 30ms..60ms, when: last")
 	}
 }
 
@@ -140,8 +200,17 @@ func (w *hazardWriter) addFailovers() {
 	w.addEpisode("failover", blow{keys: fmt.Sprintf("%s, target: %s, for: %s", w.crashKeys(), w.oneBroker(), form.FormatDuration(beyondBound))})
 }
 
+// addCrashes meets messages in three states: delivered but unfinished, being recovered, and waiting.
 func (w *hazardWriter) addCrashes() {
-	w.addEpisode("crash", blow{keys: w.crashKeys() + ", target: " + w.everyBroker() + ", for: 500ms..1s"})
+	crash := w.crashKeys() + ", target: " + w.everyBroker() + ", for: 500ms..1s"
+	const name = "unfinished"
+	w.add("group: crash, name: " + name + ", " + crash)
+	w.addAfter(name, 0, killKeys(w.holders[0], second)) // so it never finishes what it holds
+	// In a cluster, the other replicas would hide what a kill in the recovery has cost.
+	if !clustered(w.Target) && w.Target.WhyFragile(target.FragileKill) == "" && !w.Target.Existing() {
+		w.add(`group: crash, kind: kill, target: broker, for: 300ms, chance: 99.9%, after: {point: "write *"}`)
+	}
+	w.addEpisode("crash", blow{keys: crash})
 }
 
 func (w *hazardWriter) addDiskFaults() {
@@ -180,7 +249,11 @@ func (w *hazardWriter) addDiskFaults() {
 		w.addEpisode("disk", blow{keys: "kind: power-loss, model: " + faults.ModelPOSIX + all + down})
 	}
 	if t.WhyFragile(target.FragileSync) == "" {
-		w.addEpisode("disk", blow{keys: "kind: fsync-error, count: 1000" + failing}, blow{blackout, errorsFor + 500*millisecond})
+		syncsFail := blow{keys: "kind: fsync-error, count: 1000" + failing}
+		// While no sync succeeds, whatever is acknowledged before its sync is certain to be lost.
+		w.addEpisode("disk", syncsFail, blow{blackout, errorsFor - 500*millisecond})
+		// Afterwards, a broker may trust a later sync.
+		w.addEpisode("disk", syncsFail, blow{blackout, errorsFor + 500*millisecond})
 	}
 }
 

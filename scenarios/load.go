@@ -237,19 +237,21 @@ func withHazardFaults(s Scenario, root *form.Node, system *target.Description) (
 	if err := s.checkHazardFaults(); err != nil {
 		return s, err
 	}
-	lines, channel := s.hazardLines()
+	lines, channels := s.hazardLines()
 	list, err := form.Parse([]byte(lines), form.In(hazardsName))
 	if err != nil {
 		return s, err
 	}
 	err = firstError(form.Override(root, "faults", list), complete(root, fmt.Sprintf("workload: {producers: {count: %d}}", slices.Max(s.nodes))))
-	if err == nil && channel != "" {
-		var held *form.Node
-		held, err = form.Parse([]byte(channel), form.In(hazardsName))
-		root.At("workload").At("channels").Append(held)
-	}
 	if err != nil {
 		return s, err
+	}
+	for _, keys := range channels {
+		channel, err := form.Parse([]byte(keys), form.In(hazardsName))
+		if err != nil {
+			return s, err
+		}
+		root.At("workload").At("channels").Append(channel)
 	}
 	v, err := form.Check(keysFor(system), root, "scenario")
 	if err != nil {

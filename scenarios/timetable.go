@@ -137,6 +137,9 @@ func (p Plan) writeParts(b *strings.Builder) {
 		if x.ForgetPermille > 0 {
 			fmt.Fprintf(b, ", ignores %s", form.FormatPercent(x.ForgetPermille))
 		}
+		if x.ForgetsTwice {
+			b.WriteString(" twice")
+		}
 		if w.ConsumeAfterChaos {
 			b.WriteString(", starts in the drain phase")
 		}

@@ -240,6 +240,9 @@ func (w Workload) maxMessageDelay() int64 {
 		if c.ForgetPermille > 0 {
 			once = max(once, w.MsgTimeout)
 		}
+		if c.ForgetsTwice {
+			work += w.MsgTimeout
+		}
 		if c.TouchPermille > 0 {
 			work += (workload.LongestWork + 1) * w.MsgTimeout
 		}

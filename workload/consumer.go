@@ -48,7 +48,9 @@ type Consumer struct {
 	recorder recorder
 	done     bool
 
-	forgetAgain int64 // earliest time to leave another delivery unanswered; the previous one has timed out by then
+	forgetAgain int64  // earliest time to leave another delivery unanswered; the previous one has timed out by then
+	forgetNext  string // with ForgetsTwice, the ID of the message that has been left unanswered once
+	forgotTwice string // with ForgetsTwice, the ID of the message that has been left unanswered twice
 	work
 }
 
@@ -153,7 +155,13 @@ func (c *Consumer) deliver(now int64, d Delivery, fx *Effects) {
 	seen.Ev, seen.Sum = history.Consume, sum.String()
 	c.recorder.write(now, seen, fx)
 	again := d.Attempts <= max(1, c.cfg.Again)
+	if line.ID == c.forgotTwice { // It is back, so the next message can be forgotten at once.
+		c.forgotTwice, c.forgetAgain, again = "", now, false
+	}
 	switch {
+	case line.ID == c.forgetNext:
+		c.forgetNext, c.forgotTwice = "", line.ID
+		c.forget(now, line, d.Token, fx)
 	case again && c.chosen("requeue", line.ID, d.Attempts, c.cfg.RequeuePermille):
 		delay := int64(0)
 		if d.Attempts%2 == 1 { // even-numbered attempts are requeued without a delay
@@ -161,6 +169,9 @@ func (c *Consumer) deliver(now int64, d Delivery, fx *Effects) {
 		}
 		c.requeue(now, delay, line, d.Token, fx)
 	case again && c.cfg.InFlight > 1 && now >= c.forgetAgain && c.chosen("forget", line.ID, d.Attempts, c.cfg.ForgetPermille):
+		if c.cfg.ForgetsTwice {
+			c.forgetNext = line.ID
+		}
 		c.forget(now, line, d.Token, fx)
 	case c.cfg.InFlight > 1 && now >= c.touchAgain && c.chosen("touch", line.ID, d.Attempts, c.cfg.TouchPermille):
 		c.touchAgain = c.holdWithTouches(now, c.cfg.MsgTimeout, d.Attempts <= 1, line, d.Token)

@@ -30,6 +30,7 @@ func TestConsumer(t *testing.T) {
 	for name, c := range map[string]struct {
 		requeue int64
 		forget  int64
+		twice   bool
 		alone   bool // run with InFlight set to 1
 		script  string
 	}{
@@ -117,6 +118,28 @@ func TestConsumer(t *testing.T) {
   history forgot producer-1-7 at 0000100000000007
   forget 1
 `},
+		"a message is forgotten twice, and then finished": {forget: 1000, twice: true, script: `
+1002 deliver first
+  state producer-1-7, 0000100000000007
+  history consume producer-1-7 at 0000100000000007 attempts 1
+  history forgot producer-1-7 at 0000100000000007
+  forget 1
+2002 deliver second
+  state producer-1-7, 0000100000000007
+  history consume producer-1-7 at 0000100000000007 attempts 2
+  history forgot producer-1-7 at 0000100000000007
+  forget 2
+3002 deliver first
+  state producer-1-7, 0000100000000007
+  history consume producer-1-7 at 0000100000000007 attempts 1
+  history finish producer-1-7 at 0000100000000007
+  finish 1
+3003 deliver first
+  state producer-1-7, 0000100000000007
+  history consume producer-1-7 at 0000100000000007 attempts 1
+  history forgot producer-1-7 at 0000100000000007
+  forget 1
+`},
 		"what is given back is not forgotten": {requeue: 1000, forget: 1000, script: `
 1002 deliver first
   state producer-1-7, 0000100000000007
@@ -164,6 +187,7 @@ func TestConsumer(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			cfg := consumerConfig()
 			cfg.RequeuePermille, cfg.ForgetPermille = c.requeue, c.forget
+			cfg.ForgetsTwice = c.twice
 			cfg.InFlight, cfg.MsgTimeout = 5, 1000*ms
 			if c.alone {
 				cfg.InFlight = 1

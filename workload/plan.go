@@ -69,6 +69,8 @@ type ConsumerPlan struct {
 	RequeueDelay int64 `json:"requeue_delay"`
 	// ForgetPermille is how many deliveries per thousand are never answered.
 	ForgetPermille int64 `json:"forget_permille,omitempty"`
+	// ForgetsTwice makes the consumer ignore a forgotten message once more when it comes back.
+	ForgetsTwice bool `json:"forgets_twice,omitempty"`
 	// Again is how many deliveries of the same message may be requeued or left to time out.
 	// If it is 0, only the first delivery may.
 	Again int `json:"again,omitempty"`

@@ -80,7 +80,7 @@ func (s *search) simplifyWorkload(ctx context.Context) {
 	}
 	for _, plain := range []func(*scenarios.Consumer){
 		func(x *scenarios.Consumer) { x.RequeuePermille, x.RequeueDelay = 0, 0 },
-		func(x *scenarios.Consumer) { x.ForgetPermille = 0 },
+		func(x *scenarios.Consumer) { x.ForgetPermille, x.ForgetsTwice = 0, false },
 		func(x *scenarios.Consumer) { x.Again = 0 },
 		func(x *scenarios.Consumer) { x.WorkPermille, x.WorkMax = 0, 0 },
 		func(x *scenarios.Consumer) { x.TouchPermille = 0 },
