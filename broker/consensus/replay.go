@@ -135,10 +135,14 @@ func (c *Consensus) SetClocks() {
 	}
 }
 
-// lastStampedTerm returns the term of the last entry with a timestamp, or a later one if that entry
-// has left the log. The first entry of a term has none, so it says nothing about its leader's clock.
+// lastStampedTerm returns the term of the last entry with a timestamp. The first entry of a term has
+// none, so it says nothing about its leader's clock.
+//
+// If that entry has left the log, it may be from an earlier leader, whose clock can be ahead of the
+// present one. It then counts for the term before the log's, so that the next timestamp replaces it.
 func (s *Replica) lastStampedTerm() uint64 {
 	base, term := s.Log.Base()
+	term = max(term, 1) - 1
 	for i := s.Log.Last(); i > base; i-- {
 		if e, err := s.Log.Entry(i); err == nil && state.StampOf(e.Kind, e.Payload) != 0 {
 			term, _ = s.Log.Term(i)
