@@ -89,7 +89,7 @@ func (c *Consensus) snapshotNeeded(s *Replica, m *pb.Message, fx *step.Effects) 
 
 // confirmSnapshotAgain repeats the response to a snapshot if a heartbeat shows that the leader
 // lacks it, because it was lost or this node restarted before sending it. Raft responds only once,
-// and the leader would send no entries until snapshotTicks have passed. The response is safe with
+// and the leader would send no entries until it announces the snapshot again. The response is safe with
 // any leader of the current term, because the log's base is committed and durable.
 func (c *Consensus) confirmSnapshotAgain(s *Replica, heartbeat *pb.Message, fx *step.Effects) {
 	base, _ := s.Log.Base()

@@ -40,7 +40,7 @@ const (
 	pieceBytes    = 1 << 17  // Maximum bytes of messages in one response, unless a single one is larger, and usual bytes of state.
 	pieceMessages = 512      // Maximum number of messages in one response.
 	catchUpBytes  = 32 << 20 // Bytes of entries that a leader keeps, beyond LogBytes, for lagging followers that respond.
-	snapshotTicks = 80       // Ticks without a request from a follower before the snapshot is announced to it again.
+	snapshotTicks = 80       // Ticks without a request from a follower before the state that it was fetching is discarded.
 )
 
 // groupState is the complete state of a group after a given entry, without the messages.
@@ -155,18 +155,10 @@ func (s *Replica) laggard(node uint64) *laggard {
 	return s.laggards[node]
 }
 
-// patience returns the number of ticks without a request after which the snapshot is announced again.
-// That discards the state being sent, so it comes soon only if the follower has not asked for one.
-func (u *laggard) patience() int {
-	if u.index == 0 {
-		return fetchTicks
-	}
-	return snapshotTicks
-}
-
 // watchLaggards checks the followers that need a snapshot, on every tick of a leader. It
 // stops tracking those that have caught up, are unreachable or were removed, and reports a
-// failed snapshot to Raft when a follower stops requesting chunks.
+// failed snapshot to Raft when a follower stops requesting chunks. Raft then announces the snapshot
+// again, which a follower needs if it has missed the announcement or has restarted. Any other ignores it.
 func (c *Consensus) watchLaggards(s *Replica, fx *step.Effects) {
 	if s.Lead != c.Config.Node {
 		return
@@ -184,11 +176,13 @@ func (c *Consensus) watchLaggards(s *Replica, fx *step.Effects) {
 			}
 			continue
 		}
-		if u := s.laggard(p.Node); u.silent < u.patience() {
-			u.silent++
+		u := s.laggard(p.Node)
+		u.silent++
+		if u.silent > snapshotTicks {
+			delete(s.laggards, p.Node)
+		} else if u.silent%(fetchTicks+1) != 0 {
 			continue
 		}
-		delete(s.laggards, p.Node)
 		fx.Point(step.PointSnapshotLost)
 		s.Group.SnapshotFailed(p.Node)
 	}

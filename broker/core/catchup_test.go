@@ -353,3 +353,25 @@ func TestLostAnnouncementOfASnapshotIsRepeatedSoon(t *testing.T) {
 		t.Errorf("%d snapshots are installed after a second, want 1", n)
 	}
 }
+
+func TestASnapshotIsAnnouncedAgainSoonAfterTheFollowerHasRestarted(t *testing.T) {
+	l := newLagging(t, step.Config{}, 100)
+	l.publishBurst(100, 100)
+	asked := false
+	l.carry = func(_ uint64, told []step.Effect) []step.Effect {
+		return slices.DeleteFunc(told, func(e step.Effect) bool {
+			responds := slices.Contains(itemKinds(e.Data), cluster.GroupState)
+			asked = asked || responds
+			return responds
+		})
+	}
+	l.start(l.away)
+	l.until("the follower asks for the state", func() bool { return asked })
+	l.kill(l.away)
+	l.carry = nil
+	r := l.start(l.away)
+	l.pass(second)
+	if n := r.points[step.PointSnapshotInstalled]; n != 1 {
+		t.Errorf("%d snapshots are installed after a second, want 1", n)
+	}
+}
