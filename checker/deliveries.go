@@ -288,7 +288,8 @@ func (c *Checker) settleFinish(s *stream, f settling) {
 	proven := original && m.arrivals[s.slot].final > 0 // If later deliveries showed that the FIN was committed, a lost connection cannot undo it.
 	toFormerLeader := d.rivalDue > 0                   // The new leader may still wait for the answer to its own delivery.
 	mayBeLost := toFormerLeader || c.guarantee.finishedTooLate(d) || c.onPath(gone|lost, deliveryPath{d.by, d.broker, d.deliveredAt}) != 0
-	if d.certainty = durable; !proven && mayBeLost {
+	d.certainty = durable
+	if !proven && mayBeLost {
 		d.certainty = unsure
 	} else if original {
 		c.finality.prove(m, s, d.broker)

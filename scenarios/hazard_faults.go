@@ -188,16 +188,28 @@ func (w *hazardWriter) oneBroker() string {
 // addFailovers comes first, because each broker still has the producer that began with it.
 func (w *hazardWriter) addFailovers() {
 	beyondBound := w.phases.Recovery + 2*second
-	isolated, length := []string{faults.Leader}, min(beyondBound, longestIsolation)
-	if !w.supports(target.Leader) { // no election can be seen to end
-		isolated, length = brokersOf(w.Target), beyondBound
-	}
-	if w.supports(target.PeerLinks) {
-		for _, broker := range isolated {
-			w.add(fmt.Sprintf("group: failover, kind: partition, shape: isolate, target: %s, for: %s", broker, form.FormatDuration(length)))
+	switch {
+	case !w.supports(target.PeerLinks):
+	case w.supports(target.Leader):
+		w.addIsolation(faults.Leader, min(beyondBound, longestIsolation), true)
+		w.addIsolation(faults.Leader, min(beyondBound, longestIsolation), false)
+	default: // no election can be seen to end
+		for _, broker := range brokersOf(w.Target) {
+			w.addIsolation(broker, beyondBound, true)
 		}
 	}
 	w.addEpisode("failover", blow{keys: fmt.Sprintf("%s, target: %s, for: %s", w.crashKeys(), w.oneBroker(), form.FormatDuration(beyondBound))})
+}
+
+// addIsolation cuts a broker off from the others. One that has acknowledged messages alone may pass
+// them on when it returns, so only a crash in between shows that they were at risk.
+func (w *hazardWriter) addIsolation(broker string, length int64, crashes bool) {
+	w.episodes++
+	name := fmt.Sprint("isolation-", w.episodes)
+	w.add(fmt.Sprintf("group: failover, name: %s, kind: partition, shape: isolate, target: %s, for: %s", name, broker, form.FormatDuration(length)))
+	if crashes {
+		w.addAfter(name, length/2/millisecond*millisecond, w.crashKeys()+", target: same, for: 300ms")
+	}
 }
 
 // addCrashes meets messages in three states: delivered but unfinished, being recovered, and waiting.
