@@ -79,7 +79,7 @@ const finishFlushBound = 20_000_000
 // Elapsed time is also a proof. After settleTime without any disruption, the finish is
 // durable and no copy is in transit, so any redelivery is a violation.
 type ackFinality struct {
-	*run
+	run *run
 	findings
 	// Whether each broker has delivered a message, by broker number.
 	delivers []bool
@@ -138,7 +138,7 @@ func (p *ackFinality) consumed(m *message, d *delivery, s *stream, conn *connect
 	if !conn.hasDelivered && p.anyDelivered(func(i int) bool { return !maybeSameBroker(i, conn.broker) }) {
 		p.beforeFailover = p.proven // Another broker has taken over.
 	}
-	if at := p.onPartition.lastEnd(election); at != p.electedAt {
+	if at := p.run.onPartition.lastEnd(election); at != p.electedAt {
 		p.electedAt, p.beforeFailover = at, p.proven
 	}
 	p.delivers = grown(p.delivers, conn.broker)
@@ -153,8 +153,8 @@ func (p *ackFinality) consumed(m *message, d *delivery, s *stream, conn *connect
 	for len(a.sent) > 0 && a.sent[0].proof <= a.consumes {
 		f := a.sent[0]
 		a.sent = a.sent[1:]
-		if p.now < f.attempted+p.lease() && p.onBrokers.since(conn.broker, f.attempted, badClock) == 0 {
-			f.servedAt = p.now
+		if p.run.now < f.attempted+p.run.lease() && p.run.onBrokers.since(conn.broker, f.attempted, badClock) == 0 {
+			f.servedAt = p.run.now
 			a.served = append(a.served, f)
 		}
 	}
@@ -174,12 +174,12 @@ func (p *ackFinality) checkRedelivery(m *message, d *delivery, s *stream, conn *
 	}
 	violation := newViolation(e, causeRedeliveredAfterFinish,
 		"%s was redelivered to %s on %s at %s (position %.80q, attempts %d), although it had been durably finished on that channel by %s",
-		e.ID, e.Src, s, p.at(e.T), e.Pos, e.Attempts, p.at(max(a.final, d.finished)))
+		e.ID, e.Src, s, p.run.at(e.T), e.Pos, e.Attempts, p.run.at(max(a.final, d.finished)))
 	switch {
 	case d.certainty == durable, conn.newest >= a.final, conn.broker == a.finalBy && conn.openedAt >= a.final:
 		p.add(violation)
-	case p.excuse(p.onPartition.during(a.final-staleLeadership, a.final, election)):
-	case (p.electedSince(a.final) || !p.leadership.relays() && !maybeSameBroker(conn.broker, a.finalBy)) && len(conn.suspects) < MaxViolations:
+	case p.excuse(p.run.onPartition.during(a.final-staleLeadership, a.final, election)):
+	case (p.run.electedSince(a.final) || !p.run.leadership.relays() && !maybeSameBroker(conn.broker, a.finalBy)) && len(conn.suspects) < MaxViolations:
 		conn.suspects = append(conn.suspects, suspectRedelivery{since: a.final, violation: violation})
 	}
 }
@@ -190,7 +190,7 @@ func (p *ackFinality) prove(m *message, s *stream, broker int) {
 	if m == nil || m.arrivals[s.slot].final > 0 {
 		return // The FIN is already proven durable, or the checker has dropped the message's full state.
 	}
-	m.arrivals[s.slot].final, m.arrivals[s.slot].finalBy = p.now, broker
+	m.arrivals[s.slot].final, m.arrivals[s.slot].finalBy = p.run.now, broker
 	p.proven++
 }
 
@@ -225,7 +225,7 @@ func (p *ackFinality) finished(s *stream, by *consumer, conn *connection, e *his
 // committed too.
 func (p *ackFinality) proveEarlierFinishes(conn *connection, sent int64) {
 	a := &conn.finishTracker
-	if p.onSource(conn.broker, sent-finishFlushBound, badClock) != 0 {
+	if p.run.onSource(conn.broker, sent-finishFlushBound, badClock) != 0 {
 		return
 	}
 	a.latest = max(a.latest, sent)
@@ -241,16 +241,16 @@ func (p *ackFinality) proveEarlierFinishes(conn *connection, sent int64) {
 		}
 	}
 	a.served = kept
-	a.round, a.roundAt = a.latest, p.now
+	a.round, a.roundAt = a.latest, p.run.now
 }
 
 // reachedLeader reports whether the leader that delivered a message must have received its
 // FIN, and must have sent the later deliveries too.
 func (p *ackFinality) reachedLeader(f finish, conn *connection) bool {
-	if p.electedSince(max(f.attempted, f.servedAt-staleLeadership)) {
+	if p.run.electedSince(max(f.attempted, f.servedAt-staleLeadership)) {
 		return false
 	}
-	return !p.leadership.relayedBy(conn.broker) || p.onSource(conn.broker, max(f.attempted, f.servedAt-failoverLag), networkFault|stalled|badClock) == 0
+	return !p.run.leadership.relayedBy(conn.broker) || p.run.onSource(conn.broker, max(f.attempted, f.servedAt-failoverLag), networkFault|stalled|badClock) == 0
 }
 
 // wentDown records that a broker exited, because of a fault or on its own.

@@ -38,7 +38,7 @@ func declareAckPositionOrder() declaration {
 // Only the last rememberedAcks are sure to be kept, and a send older than the kept acks is
 // not checked.
 type ackPositionOrder struct {
-	*run
+	run *run
 	findings
 	producers []map[int][]ackedPlace // Recent acks, by producer index and log index.
 	checked   int64
@@ -66,7 +66,7 @@ func (p *ackPositionOrder) sighted(m *message, place place, from source, isNew b
 	case before > 0 && acks[before-1].highest >= place.offset:
 		p.add(newViolation(e, causeStoredOutOfOrder,
 			"%s, sent at %s, was stored at partition/offset %s, although offset %s/%d had already been acked at %s",
-			e.ID, p.at(sent), place, place.name, acks[before-1].highest, p.at(acks[before-1].at)))
+			e.ID, p.run.at(sent), place, place.name, acks[before-1].highest, p.run.at(acks[before-1].at)))
 	case len(m.tries)-m.failed == 1: // Otherwise the copy's batch is unknown.
 		p.checkBatch(m, place, e)
 	}
@@ -98,7 +98,7 @@ func (p *ackPositionOrder) checkBatch(m *message, place place, e *history.Event)
 	for _, other := range (*batch)[max(0, i-1):min(i+1, len(*batch))] {
 		if other.log == own.log && cmp.Compare(other.counter, own.counter)*cmp.Compare(other.offset, own.offset) < 0 {
 			p.add(newViolation(e, causeStoredOutOfOrder, "%s was stored at %s and %s at %s, although one transaction sent them in the opposite order (detected at %s)",
-				e.ID, place, messageID{m.producer, other.counter}, other.place, p.at(e.T)))
+				e.ID, place, messageID{m.producer, other.counter}, other.place, p.run.at(e.T)))
 			return
 		}
 	}
@@ -117,14 +117,14 @@ func (p *ackPositionOrder) remember(by *producer, acks []ackedPlace, place place
 	if len(acks) == 2*rememberedAcks {
 		acks = append(acks[:0], acks[rememberedAcks:]...)
 	}
-	p.producers[by.index][place.index] = append(acks, ackedPlace{p.now, highest})
+	p.producers[by.index][place.index] = append(acks, ackedPlace{p.run.now, highest})
 }
 
 func (p *ackPositionOrder) result() rawResult {
 	j := rawResult{findings: p.clone(), checked: p.checked, exposure: counts{"acks-compared": p.checked}}
 	switch {
 	case len(p.producers) == 0:
-		p.markUncheckable(&j, noPositions)
+		p.run.markUncheckable(&j, noPositions)
 	case p.checked == 0:
 		j.missing = append(j.missing, "the order of offsets could not be checked, because no producer sent a message after it had received an ack")
 	}

@@ -59,7 +59,7 @@ func declareAdminCalls() declaration {
 // executed much later, for example by a broker that was paused. Whatever such a late attempt
 // could explain is excused for that topic, until the brokers have been well for lateCallWithin.
 type adminCalls struct {
-	*run
+	run *run
 	findings
 	open    *adminCall // The call in progress; the harness makes one at a time.
 	side    map[string]*administeredTopic
@@ -92,8 +92,8 @@ const lateCallWithin = 30_000_000_000
 
 // expireLateCalls ends the excuses for the attempts that can no longer be executed.
 func (p *adminCalls) expireLateCalls() {
-	for len(p.late) > 0 && p.now > p.late[0].ended+lateCallWithin && p.onBrokers.any.since(p.now-lateCallWithin, anyDisruption) == 0 {
-		p.late[0].end(max(p.late[0].ended, p.onBrokers.any.lastEnd(anyDisruption)) + lateCallWithin)
+	for len(p.late) > 0 && p.run.now > p.late[0].ended+lateCallWithin && p.run.onBrokers.any.since(p.run.now-lateCallWithin, anyDisruption) == 0 {
+		p.late[0].end(max(p.late[0].ended, p.run.onBrokers.any.lastEnd(anyDisruption)) + lateCallWithin)
 		p.late = p.late[1:]
 	}
 }
@@ -148,8 +148,8 @@ func (c *Checker) adminNote(e *history.Event) error {
 		if p.open.disturbs() {
 			c.recoveries.noteOverdue()
 			c.closeWindow(disruptiveCall)
-			p.open.excuse = c.onBrokers.of(anyBroker).open(disruptiveCall, e.T)
-			c.faults.active++ // Progress is not required during the call.
+			p.open.excuse = c.run.onBrokers.of(anyBroker).open(disruptiveCall, e.T)
+			c.run.faults.active++ // Progress is not required during the call.
 			c.producing.availableSince = 0
 			c.faultsChanged()
 		}
@@ -175,7 +175,7 @@ func (c *Checker) adminNote(e *history.Event) error {
 			p.failedCommands = append(p.failedCommands, gap.New(gap.CommandFailed, string(faults.Command), reason))
 		}
 	case history.NoteTakenDown:
-		broker := c.brokers.of(e.Target)
+		broker := c.run.brokers.of(e.Target)
 		c.recordExit(e.Target)
 		c.recoveries.recordDown(broker, e.Target)
 		c.finality.wentDown(broker)
@@ -189,7 +189,7 @@ func (c *Checker) endAdminCall(e *history.Event) {
 	p := &c.calls
 	call := p.open
 	if p.open = nil; call.disturbs() {
-		c.faults.active--
+		c.run.faults.active--
 	}
 	switch e.What {
 	case history.NoteAdminDone:
@@ -200,13 +200,13 @@ func (c *Checker) endAdminCall(e *history.Event) {
 		p.checkFailure(call, e)
 	}
 	if call.disturbs() {
-		call.excuse.end(c.now)
-		c.onBrokers.of(anyBroker).grant(connectionLost, c.now, c.now)
+		call.excuse.end(c.run.now)
+		c.run.onBrokers.of(anyBroker).grant(connectionLost, c.run.now, c.run.now)
 		c.faultsChanged()
 		return
 	}
 	answered := e.What == history.NoteAdminDone && e.Held == 0 &&
-		(e.Attempts <= 1 || p.onBrokers.any.since(call.began, stalled|networkFault|badDisk) == 0)
+		(e.Attempts <= 1 || p.run.onBrokers.any.since(call.began, stalled|networkFault|badDisk) == 0)
 	cause := lateCreate.when(call.name == history.CallCreateTopic) | lateDelete.when(call.name == history.CallDeleteTopic) | latePublish.when(call.name == history.CallPublish)
 	if !answered && e.What != history.NoteAdminRefused && cause != 0 {
 		p.late = append(p.late, lateCall{p.topic(e.Topic).open(cause, call.began), e.T})
@@ -248,9 +248,9 @@ func (p *adminCalls) checkFound(e *history.Event) {
 	}
 	why := "it was never sent to that topic"
 	if t.deletedAt > 0 {
-		why = "it was not sent after the topic was deleted at " + p.at(t.deletedAt)
+		why = "it was not sent after the topic was deleted at " + p.run.at(t.deletedAt)
 	}
-	p.add(newViolation(e, causeForeignMessage, "%.80q was read from the side topic %s at %s, but %s", e.Text, e.Topic, p.at(e.T), why))
+	p.add(newViolation(e, causeForeignMessage, "%.80q was read from the side topic %s at %s, but %s", e.Text, e.Topic, p.run.at(e.T), why))
 }
 
 // checkComplete checks, after a side topic was read to its end, that no acked message is
@@ -260,19 +260,19 @@ func (p *adminCalls) checkComplete(t *administeredTopic, e *history.Event) {
 	clear(t.unread)
 	since := t.unreadSince
 	t.unreadSince = 0
-	_, mayLose := p.cfg.Unpromised[NoDataLoss]
-	if len(missing) == 0 || mayLose || p.excuse(t.since(since, lateDelete)|p.onBrokers.any.since(since, dataDamaged.when(p.clusterSize() < fullReplicas))) {
+	_, mayLose := p.run.cfg.Unpromised[NoDataLoss]
+	if len(missing) == 0 || mayLose || p.excuse(t.since(since, lateDelete)|p.run.onBrokers.any.since(since, dataDamaged.when(p.run.clusterSize() < fullReplicas))) {
 		return
 	}
 	p.add(newViolation(e, causeTopicLostMessage, "the side topic %s was read to its end at %s, and lacked %s, such as %s",
-		e.Topic, p.at(e.T), count(len(missing), "acked message", "acked messages"), missing[0]))
+		e.Topic, p.run.at(e.T), count(len(missing), "acked message", "acked messages"), missing[0]))
 }
 
 // checkFailure checks a call that the harness gave up on.
 func (p *adminCalls) checkFailure(call *adminCall, e *history.Event) {
 	// The harness's own time starts anew after each fault. TCP's backoff may use up half of it.
 	const ofFaults = anyDisruption &^ (disruptiveCall | connectionLost | machineStall | tcpBackoff)
-	t, all := p.topic(e.Topic), &p.onBrokers.any
+	t, all := p.topic(e.Topic), &p.run.onBrokers.any
 	excused := all.since(e.T-e.Defer+noticeLag+1, ofFaults) | all.since(e.T-e.Defer/2, tcpBackoff)
 	if call.name == history.CallCheckDeleted {
 		excused |= t.since(t.deletedAt, lateCreate|latePublish) // some systems create a topic on publish
@@ -297,17 +297,17 @@ func (p *adminCalls) checkFailure(call *adminCall, e *history.Event) {
 		what = e.Topic + ": " + what
 	}
 	_, why, _ := strings.Cut(e.Text, ": ")
-	v := newViolation(e, code, "%s at %s, after %s without a fault: %s", what, p.at(e.T), duration(e.Defer), why)
-	p.unmet(&p.findings, p.timeout(e.T-e.Defer, all), always(v), p.excuseWithDoubt)
+	v := newViolation(e, code, "%s at %s, after %s without a fault: %s", what, p.run.at(e.T), duration(e.Defer), why)
+	p.run.unmet(&p.findings, p.run.timeout(e.T-e.Defer, all), always(v), p.run.excuseWithDoubt)
 }
 
 func (p *adminCalls) result() rawResult {
-	j := rawResult{findings: p.conclude(&p.findings), checked: p.succeeded + p.refused + p.caughtUp + p.read, bounds: Bounds{boundCall: p.longest}, exposure: counts{
+	j := rawResult{findings: p.run.conclude(&p.findings), checked: p.succeeded + p.refused + p.caughtUp + p.read, bounds: Bounds{boundCall: p.longest}, exposure: counts{
 		"calls-succeeded": p.succeeded, "calls-refused": p.refused, "catch-ups-checked": p.caughtUp, "side-messages-read": p.read,
 	}}
 	switch {
 	case p.succeeded+p.caughtUp+j.findings.total > 0 || j.findings.doubt != "":
-	case p.now == 0:
+	case p.run.now == 0:
 		j.missing = append(j.missing, emptyHistory)
 	default:
 		j.uncheckable = "no administrative call was completed"

@@ -47,7 +47,7 @@ func declareAdministration() declaration {
 // An operation takes effect between its request and its confirmation. The request counts as made at
 // least noticeLag before the confirmation, also if the history lacks it.
 type administration struct {
-	*run
+	run *run
 	findings
 	lastExcused int64 // Time of the latest operation that was counted as excused.
 	paused      int64 // Number of pauses.
@@ -102,8 +102,8 @@ func (p *administration) recordPause(pausedAt *int64, e *history.Event) {
 func (p *administration) consumed(m *message, s *stream, by *consumer, conn *connection, e *history.Event) {
 	suspect := func(pause *int64, what string) {
 		began := *pause
-		v := newViolation(e, causeDeliveredWhilePaused, "%s was delivered to %s on %s at %s, although %s since %s", e.ID, e.Src, s, p.at(e.T), what, p.at(began-1))
-		p.judgeLater(&p.findings, noticeLag, func(f *findings) {
+		v := newViolation(e, causeDeliveredWhilePaused, "%s was delivered to %s on %s at %s, although %s since %s", e.ID, e.Src, s, p.run.at(e.T), what, p.run.at(began-1))
+		p.run.judgeLater(&p.findings, noticeLag, func(f *findings) {
 			if *pause == began { // No resume was recorded.
 				f.add(v)
 			}
@@ -115,14 +115,14 @@ func (p *administration) consumed(m *message, s *stream, by *consumer, conn *con
 	case s.topic.pausedAt > 0 && !p.mayBeReleased(m, "") && m.firstAttempt() >= s.topic.pausedAt && p.sentAfter(s.topic.pausedAt, m, by, conn, e):
 		suspect(&s.topic.pausedAt, "it was sent to a topic that had been paused")
 	case m.firstAttempt() > s.absentDuring[0] && m.fullyAckedBefore(s.absentDuring[1]) &&
-		!p.excuseOperation(s.absentDuring[0], p.onStream(s, conn, s.absentDuring[0]-failoverLag, anyDisruption&^(lost|resting))):
+		!p.excuseOperation(s.absentDuring[0], p.run.onStream(s, conn, s.absentDuring[0]-failoverLag, anyDisruption&^(lost|resting))):
 		p.add(newViolation(e, causeDeliveredWithoutChannel,
 			"%s, sent at %s, was delivered on %s at %s, although that ephemeral channel had no consumer from %s to %s",
-			e.ID, p.at(m.firstAttempt()), s, p.at(e.T), p.at(s.absentDuring[0]), p.at(s.absentDuring[1])))
+			e.ID, p.run.at(m.firstAttempt()), s, p.run.at(e.T), p.run.at(s.absentDuring[0]), p.run.at(s.absentDuring[1])))
 	case s.emptiedAt > 0 && m.fullyAckedBefore(s.emptiedFrom) && p.sentAfter(s.emptiedAt, m, by, conn, e):
 		p.add(newViolation(e, causeDiscardedMessageDelivered,
 			"%s was delivered to %s on %s at %s, although the channel had been emptied or deleted at %s, after the ack",
-			e.ID, e.Src, s, p.at(e.T), p.at(s.emptiedAt-1)))
+			e.ID, e.Src, s, p.run.at(e.T), p.run.at(s.emptiedAt-1)))
 	}
 }
 
@@ -131,9 +131,9 @@ func (p *administration) consumed(m *message, s *stream, by *consumer, conn *con
 // after the fault's end, and only if the message had been sent by then. Damaged data can make
 // the broker forget the operation for good.
 func (p *administration) sentAfter(operation int64, m *message, by *consumer, conn *connection, e *history.Event) bool {
-	since := max(operation, m.firstAttempt(), e.T-p.lease()-p.recovery()) - failoverLag
+	since := max(operation, m.firstAttempt(), e.T-p.run.lease()-p.run.recovery()) - failoverLag
 	return e.T > operation+noticeLag && !p.excuseOperation(operation, by.since(since, networkFault|stalled)|by.links.since(conn.broker, since, networkFault)|
-		p.onSource(conn.broker, since, networkFault|stalled)|p.onSource(conn.broker, operation-failoverLag, dataDamaged)|p.onMajority(operation-failoverLag, dataDamaged))
+		p.run.onSource(conn.broker, since, networkFault|stalled)|p.run.onSource(conn.broker, operation-failoverLag, dataDamaged)|p.run.onMajority(operation-failoverLag, dataDamaged))
 }
 
 // excuseOperation reports whether any cause in by excuses a delivery that came after the admin
@@ -146,11 +146,11 @@ func (p *administration) excuseOperation(at int64, by excuseCause) bool {
 }
 
 func (p *administration) result() rawResult {
-	j := rawResult{findings: p.conclude(&p.findings), checked: p.paused + p.emptied, bounds: Bounds{boundNoticeLag: noticeLag},
+	j := rawResult{findings: p.run.conclude(&p.findings), checked: p.paused + p.emptied, bounds: Bounds{boundNoticeLag: noticeLag},
 		exposure: counts{"pauses": p.paused, "channels-discarded": p.emptied}}
 	switch {
 	case p.paused+p.emptied > 0:
-	case p.now == 0:
+	case p.run.now == 0:
 		j.missing = append(j.missing, emptyHistory)
 	default:
 		j.uncheckable = "there was no admin operation to check: no topic or channel was paused, emptied or deleted"

@@ -64,8 +64,8 @@ func (in *input) noteDeadLetter(at int64, left bool) {
 // noteOverdue records a loss, unless the application was still working, the brokers may yet have
 // delivered the input, or it may have been set aside. The end of the run decides in those cases.
 func (p *noLostEffects) noteOverdue(a *application, in *input, seen absence) {
-	mayReturn := seen.backlog > 0 && !p.passed(p.redeliveryBy(a, in.seenAt()), seen.at)
-	isIdle := p.passed(p.idleBy(a), a.progress.check.readAt)
+	mayReturn := seen.backlog > 0 && !p.run.passed(p.redeliveryBy(a, in.seenAt()), seen.at)
+	isIdle := p.run.passed(p.idleBy(a), a.progress.check.readAt)
 	maySetAside := !a.promises.made(a.trials.at(seen.at).class, appnote.NoDeadLetter)
 	switch as := in.keptAs(); {
 	case as == appnote.Failed && maySetAside:
@@ -101,7 +101,7 @@ func (p *noLostEffects) weighOverdue(a *application, j *rawResult, in *input, su
 	b := a.promises.blame(appnote.NoLoss, suspects)
 	v := p.missing(a, in, b, seen)
 	if in.firstAt > 0 {
-		v.Detail += "; its effect came only at " + p.at(in.firstAt) + ", after further faults or inputs"
+		v.Detail += "; its effect came only at " + p.run.at(in.firstAt) + ", after further faults or inputs"
 	}
 	a.weigh(j, b, v)
 }

@@ -40,7 +40,7 @@ func declareApplicationInvariant() declaration {
 // Damage stays, and ordinary inputs can change its lines or add to them. Lines are therefore not compared:
 // a breach lasts until the command prints nothing, and the faults during it are neither blamed nor cleared.
 type applicationInvariant struct {
-	*run
+	run      *run
 	read     appnote.InvariantRead // The latest run of the command.
 	checks   int64                 // Number of checks that ended with an answer.
 	heldAt   []int64               // When checks found that the invariant held.
@@ -113,7 +113,7 @@ func (p *applicationInvariant) isShown(a *application, class appnote.Class) bool
 func (p *applicationInvariant) result(a *application) rawResult {
 	j := rawResult{checked: p.checks, exposure: counts{"invariant-checks": p.checks}}
 	if !p.isChecked() {
-		return p.effectsResult(a, j, "the run has not checked an invariant")
+		return p.run.effectsResult(a, j, "the run has not checked an invariant")
 	}
 	for _, b := range p.breaches {
 		if b.provenAt > 0 {
@@ -132,7 +132,7 @@ func (p *applicationInvariant) result(a *application) rawResult {
 	if why := p.lack(a); why != "" {
 		j.missing = append(j.missing, why)
 	}
-	return p.effectsResult(a, j, "")
+	return p.run.effectsResult(a, j, "")
 }
 
 // lack returns a clause about the evidence that the whole run lacks, or "".
@@ -175,7 +175,7 @@ func (p *applicationInvariant) weigh(a *application, j *rawResult, b breach) {
 		v.ID = blamed.input
 		v.Trial = blamed.name
 		v.Headline = blamed.what + " breaks the invariant"
-		v.Detail += fmt.Sprintf("; it had printed nothing before %s, at %s", blamed.what, p.at(blamed.struck))
+		v.Detail += fmt.Sprintf("; it had printed nothing before %s, at %s", blamed.what, p.run.at(blamed.struck))
 	case len(suspects) > 0:
 		v.Headline = "the invariant is broken after the listed faults"
 		v.Detail += listedClause(b, a.doubledBetween(b.from, b.provenAt))
@@ -185,10 +185,10 @@ func (p *applicationInvariant) weigh(a *application, j *rawResult, b breach) {
 	case doubled != "":
 		v.ID = doubled
 		v.Headline = "sending input " + doubled + " twice breaks the invariant"
-		v.Detail += "; it had printed nothing at " + p.at(b.from) + ", before a producer sent that input again, as after a timeout"
+		v.Detail += "; it had printed nothing at " + p.run.at(b.from) + ", before a producer sent that input again, as after a timeout"
 	default:
 		v.Headline = "the invariant breaks while no fault is near"
-		v.Detail += "; it had printed nothing at " + p.at(b.from)
+		v.Detail += "; it had printed nothing at " + p.run.at(b.from)
 	}
 	firstLine, _, _ := strings.Cut(b.output.Sample, "\n")
 	v.Headline += ": " + quoteLine(firstLine)

@@ -51,7 +51,7 @@ func declareApplicationProgress() declaration {
 // After the drain, the application has stopped working if its newest inputs have had no effect for
 // long. The harness also checks each instance after outages; see application_recovery.go.
 type applicationProgress struct {
-	*run
+	run *run
 	findings
 	owed            *input // The input whose ack started the deadline; nil if no effect is owed.
 	counted, closed int64  // Start of the latest window that was counted as evidence, and that was closed early.
@@ -61,20 +61,20 @@ type applicationProgress struct {
 
 func (p *applicationProgress) acked(in *input) {
 	p.check.acked(in)
-	if !in.hasEffects() && (p.owed == nil || !p.quiet.contains(p.owed.ackedAt)) {
+	if !in.hasEffects() && (p.owed == nil || !p.run.quiet.contains(p.owed.ackedAt)) {
 		p.owed = in
 	}
 }
 
 // closeWindow ends the checks in the current window, after a violation or a fault on an instance.
-func (p *applicationProgress) closeWindow() { p.closed = p.quiet.start }
+func (p *applicationProgress) closeWindow() { p.closed = p.run.quiet.start }
 
 // found records the first effect of an input.
 func (p *applicationProgress) found() {
 	p.owed = nil
 	p.exits = nil
-	if p.quiet.open && p.faults.effective > 0 && p.counted != p.quiet.start {
-		p.counted = p.quiet.start
+	if p.run.quiet.open && p.run.faults.effective > 0 && p.counted != p.run.quiet.start {
+		p.counted = p.run.quiet.start
 		p.windows++
 	}
 }
@@ -82,8 +82,8 @@ func (p *applicationProgress) found() {
 // effectBy returns the deadline for an effect. The time for which the brokers were excused
 // does not count.
 func (p *applicationProgress) effectBy(a *application, from int64) deadline {
-	due, _ := p.due(p.progressBy(from))
-	d := deadline{from: from, allowed: p.cfg.Recovery, slack: due - from - p.cfg.Recovery, on: &a.scope}
+	due, _ := p.run.due(p.run.progressBy(from))
+	d := deadline{from: from, allowed: p.run.cfg.Recovery, slack: due - from - p.run.cfg.Recovery, on: &a.scope}
 	if allowance := restartAllowance(a.startup); a.restarted > 0 && a.restarted+allowance > from {
 		d.slack += allowance
 	}
@@ -94,16 +94,16 @@ func (p *applicationProgress) effectBy(a *application, from int64) deadline {
 func (p *applicationProgress) read(a *application, began int64) {
 	p.check.readAt = began
 	in := p.owed
-	if in == nil || a.effects == 0 || !p.quiet.contains(in.ackedAt) || p.closed == p.quiet.start {
+	if in == nil || a.effects == 0 || !p.run.quiet.contains(in.ackedAt) || p.closed == p.run.quiet.start {
 		return
 	}
-	if d := p.effectBy(a, in.ackedAt); p.passed(d, began) {
+	if d := p.effectBy(a, in.ackedAt); p.run.passed(d, began) {
 		p.closeWindow()
-		exits := p.crashLoop(p.quiet.start, began)
-		p.metAt(&p.findings, d, began, func(due int64) Violation {
+		exits := p.crashLoop(p.run.quiet.start, began)
+		p.run.metAt(&p.findings, d, began, func(due int64) Violation {
 			v := Violation{
 				ID: in.id, T: due, Code: causeNoEffectInWindow,
-				Detail: fmt.Sprintf("%s was acked at %s, in a quiet window, but the application had no new effect by %s", in.id, p.at(in.ackedAt), p.at(due)),
+				Detail: fmt.Sprintf("%s was acked at %s, in a quiet window, but the application had no new effect by %s", in.id, p.run.at(in.ackedAt), p.run.at(due)),
 			}
 			return p.asCrashLoop(v, exits, "")
 		})
@@ -111,7 +111,7 @@ func (p *applicationProgress) read(a *application, began int64) {
 }
 
 func (p *applicationProgress) result(a *application) rawResult {
-	j := rawResult{findings: p.conclude(&p.findings), exposure: counts{"quiet-windows": p.windows, "recoveries": p.recoveries}, checked: p.windows + p.recoveries}
+	j := rawResult{findings: p.run.conclude(&p.findings), exposure: counts{"quiet-windows": p.windows, "recoveries": p.recoveries}, checked: p.windows + p.recoveries}
 	var stalls []stall
 	for _, v := range slices.Concat(j.findings.list, j.findings.unlisted) {
 		stalls = append(stalls, stall{Violation: v, workedAt: v.T})
@@ -119,7 +119,7 @@ func (p *applicationProgress) result(a *application) rawResult {
 	j.findings.list = nil
 	j.findings.unlisted = nil
 	j.findings.total = 0
-	suspects := p.lineup(a)
+	suspects := p.run.lineup(a)
 	for _, s := range slices.Concat(stalls, p.stalls, p.finalStall(a)) {
 		a.weigh(&j, a.promises.blame(appnote.Recovery, suspects.ofStall(s)), s.Violation)
 	}
@@ -131,33 +131,33 @@ func (p *applicationProgress) result(a *application) rawResult {
 		}
 	}
 	if a.declared {
-		j.bounds = Bounds{boundRecovery: p.cfg.Recovery, boundSlowStart: restartAllowance(a.startup)}
+		j.bounds = Bounds{boundRecovery: p.run.cfg.Recovery, boundSlowStart: restartAllowance(a.startup)}
 	}
 	if p.windows+p.recoveries == 0 && len(p.stalls) == 0 {
 		j.missing = append(j.missing, "the application had no effect in a quiet window (fault-free period) after a fault; make phases.quiet.for longer than it needs to recover")
 	}
-	return p.effectsResult(a, j, "")
+	return p.run.effectsResult(a, j, "")
 }
 
 // finalStall returns the stall at the end of the run, unless there is none or a check has found it.
 func (p *applicationProgress) finalStall(a *application) []stall {
 	checked := len(p.stalls) > 0 && a.trials.stalled
-	if !a.looksStopped() || checked || p.cfg.Recovery == 0 {
+	if !a.looksStopped() || checked || p.run.cfg.Recovery == 0 {
 		return nil
 	}
 	in := a.newest
-	exits := p.crashLoop(p.faults.lastEnded, a.finalAt)
+	exits := p.crashLoop(p.run.faults.lastEnded, a.finalAt)
 	d := p.effectBy(a, max(in.ackedAt, a.lastEffectAt))
 	if len(exits) > 0 { // Each life may repeat old effects.
 		d = p.effectBy(a, max(in.ackedAt, a.lastNewAt))
 	}
-	d.allowed += p.cfg.MsgTimeout
-	if !p.passed(d, a.finalAt) {
+	d.allowed += p.run.cfg.MsgTimeout
+	if !p.run.passed(d, a.finalAt) {
 		return nil
 	}
 	v := Violation{
 		ID: in.id, T: a.finalAt, Code: causeStoppedWorking,
-		Detail: fmt.Sprintf("the application's last effect was at %s; at %s its newest inputs, such as %s, still had none", p.at(a.lastEffectAt), p.at(a.finalAt), in.id),
+		Detail: fmt.Sprintf("the application's last effect was at %s; at %s its newest inputs, such as %s, still had none", p.run.at(a.lastEffectAt), p.run.at(a.finalAt), in.id),
 	}
 	return []stall{{Violation: p.asCrashLoop(v, exits, ""), workedAt: v.T}}
 }

@@ -74,7 +74,7 @@ func (p *applicationProgress) note(a *application, at int64, note appnote.Note) 
 	case appnote.Stalled:
 		s := p.describeStall(a, at, n)
 		if why := p.whyBlameless(a); why != "" {
-			s.Detail = fmt.Sprintf("%s had not recovered by %s, but %s", cmp.Or(n.Instance, "the application"), p.at(at), why)
+			s.Detail = fmt.Sprintf("%s had not recovered by %s, but %s", cmp.Or(n.Instance, "the application"), p.run.at(at), why)
 			p.unproven = append(p.unproven, s)
 		} else {
 			p.stalls = append(p.stalls, s)
@@ -93,23 +93,23 @@ func (p *applicationProgress) note(a *application, at int64, note appnote.Note) 
 // whyBlameless returns a clause that says why a check without a recovery proves nothing, or "".
 func (p *applicationProgress) whyBlameless(a *application) string {
 	c := &p.check
-	d := p.timeout(c.began, &a.scope)
+	d := p.run.timeout(c.began, &a.scope)
 	unstarved := d
 	unstarved.allowed = min(d.allowed, appnote.EnoughCPU)
-	looping := p.crashLoop(c.began, p.now)
-	storeLoops := len(looping) > 0 && strings.Contains(a.trials.at(p.now).name, "/"+looping[0].Instance+"/")
+	looping := p.crashLoop(c.began, p.run.now)
+	storeLoops := len(looping) > 0 && strings.Contains(a.trials.at(p.run.now).name, "/"+looping[0].Instance+"/")
 	switch {
 	case storeLoops: // It refuses its own data.
 		return ""
-	case len(p.cfg.Streams) > 0 && (c.deliveredAt == 0 || c.deliveredAt > d.plain()):
+	case len(p.run.cfg.Streams) > 0 && (c.deliveredAt == 0 || c.deliveredAt > d.plain()):
 		return "the brokers did not serve Pestle's own clients either"
 	case len(looping) > 0:
 		return ""
 	case c.readAt < d.plain():
 		return "its effects could not be read"
-	case a.lastEffectAt > p.now-d.allowed/4:
+	case a.lastEffectAt > p.run.now-d.allowed/4:
 		return "it was still working on older inputs"
-	case !p.passed(unstarved, c.readAt):
+	case !p.run.passed(unstarved, c.readAt):
 		return "it was waiting for CPU; use a less loaded machine"
 	}
 	return ""
@@ -142,7 +142,7 @@ func (p *applicationProgress) asCrashLoop(v Violation, exits []exit, after strin
 	}
 	last := exits[len(exits)-1]
 	v.Headline = "the process " + last.Instance + inCrashLoop + after
-	v.Detail = fmt.Sprintf("%s exited %d times from %s to %s, and no new input had an effect; its last exit: %s", last.Instance, len(exits), p.at(exits[0].at), p.at(last.at), last.How)
+	v.Detail = fmt.Sprintf("%s exited %d times from %s to %s, and no new input had an effect; its last exit: %s", last.Instance, len(exits), p.run.at(exits[0].at), p.run.at(last.at), last.How)
 	return v
 }
 
@@ -190,12 +190,12 @@ func (p *applicationProgress) stallViolation(a *application, at int64, n appnote
 	case len(p.crashLoop(p.check.began, at)) > 0:
 	case n.Instance != "":
 		v.Code, v.Headline = causeInstanceStopped, "instance "+n.Instance+" stops working after "+after
-		v.Detail = fmt.Sprintf("%s handled no input in the %s until %s, while the other instances were stopped", n.Instance, waited, p.at(at))
+		v.Detail = fmt.Sprintf("%s handled no input in the %s until %s, while the other instances were stopped", n.Instance, waited, p.run.at(at))
 	case v.ID == "":
-		v.Detail = fmt.Sprintf("no input was accepted in the %s until %s, although no fault was active; the last answer was: %.200s", waited, p.at(at), cmp.Or(a.refusal, "none"))
+		v.Detail = fmt.Sprintf("no input was accepted in the %s until %s, although no fault was active; the last answer was: %.200s", waited, p.run.at(at), cmp.Or(a.refusal, "none"))
 		v.Headline = "no input is accepted after " + after
 	default:
-		v.Detail = fmt.Sprintf("no new input had an effect in the %s until %s, although no fault was active; the last effect was at %s", waited, p.at(at), p.at(a.lastEffectAt))
+		v.Detail = fmt.Sprintf("no new input had an effect in the %s until %s, although no fault was active; the last effect was at %s", waited, p.run.at(at), p.run.at(a.lastEffectAt))
 	}
 	return v
 }

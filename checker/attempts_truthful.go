@@ -41,7 +41,7 @@ func declareAttemptsTruthful() declaration {
 // A delivery with attempts above 1 can overtake the first delivery from a broker that has
 // just transferred leadership, if the client reads the old connection later.
 type attemptsTruthful struct {
-	*run
+	run *run
 	findings
 	first, again, exempt int64 // An exempt delivery had an excuse, whether or not it needed one.
 }
@@ -53,9 +53,9 @@ func (p *attemptsTruthful) consumed(m *message, d *delivery, s *stream, conn *co
 	if d.consumes == 0 {
 		since = max(m.firstAttempt(), s.firstReader-1) // No consumer can have received the message earlier.
 	}
-	right := e.Attempts == least || e.Attempts > least && d.consumes > 0 && (e.Held == 0 || p.leaseOver(since, e.T))
-	excused := p.onStream(s, conn, since-noticeLag, anyDisruption&^badDisk&^resting) |
-		messageTimeout.when(d.consumes == 0 && p.leaseOver(since, e.T)) | staleDelivery.when(d.consumes > 0 && (d.attempts == 0 || d.broker != conn.broker))
+	right := e.Attempts == least || e.Attempts > least && d.consumes > 0 && (e.Held == 0 || p.run.leaseOver(since, e.T))
+	excused := p.run.onStream(s, conn, since-noticeLag, anyDisruption&^badDisk&^resting) |
+		messageTimeout.when(d.consumes == 0 && p.run.leaseOver(since, e.T)) | staleDelivery.when(d.consumes > 0 && (d.attempts == 0 || d.broker != conn.broker))
 	switch {
 	case excused != 0:
 		p.exempt++
@@ -69,8 +69,8 @@ func (p *attemptsTruthful) consumed(m *message, d *delivery, s *stream, conn *co
 	}
 	violation := newViolation(e, causeAttemptsMiscounted,
 		"%s was delivered on %s at %s with an attempts counter of %d instead of %d, although there had been no fault since %s",
-		e.ID, s, p.at(e.T), e.Attempts, least, p.at(since))
-	if d.consumes > 0 && !p.electionsAreLate() {
+		e.ID, s, p.run.at(e.T), e.Attempts, least, p.run.at(since))
+	if d.consumes > 0 && !p.run.electionsAreLate() {
 		p.add(violation)
 		return
 	}
@@ -78,11 +78,11 @@ func (p *attemptsTruthful) consumed(m *message, d *delivery, s *stream, conn *co
 	for _, by := range s.consumers {
 		ways = append(ways, deliveryPath{by, anyBroker, since})
 	}
-	p.suspectOnPaths(&p.findings, p.lossLag(), violation, lost, ways...)
+	p.run.suspectOnPaths(&p.findings, p.run.lossLag(), violation, lost, ways...)
 }
 
 func (p *attemptsTruthful) result() rawResult {
-	j := rawResult{findings: p.conclude(&p.findings), bounds: Bounds{boundNoticeLag: p.lossLag()}}
+	j := rawResult{findings: p.run.conclude(&p.findings), bounds: Bounds{boundNoticeLag: p.run.lossLag()}}
 	j.checked = p.first + p.again + p.exempt - j.findings.excused.total()
 	j.exposure = counts{
 		"first-deliveries":  p.first,

@@ -123,20 +123,20 @@ func (r *run) eachMember(p *producer, do func(member)) {
 
 // tornBatches adds a violation for each batch of which a channel got only a part.
 func (p *noDataLoss) tornBatches(found *findings) {
-	if !p.batched || p.lostLines > 0 {
+	if !p.run.batched || p.run.lostLines > 0 {
 		return
 	}
 	// Check a channel only once nothing more can arrive on it. An ephemeral channel may
 	// have been deleted in the middle of a batch.
-	endedAt := make([]int64, len(p.streams))
-	for _, s := range p.streams {
+	endedAt := make([]int64, len(p.run.streams))
+	for _, s := range p.run.streams {
 		if why, since, left := p.streamEnd(s); why != "" && (left == 0 || p.proven(s)) && !s.ephemeral {
 			endedAt[s.index] = since
 		}
 	}
-	for _, by := range p.producers {
+	for _, by := range p.run.producers {
 		var batch []member
-		p.eachMember(by, func(m member) {
+		p.run.eachMember(by, func(m member) {
 			if len(batch) > 0 && m.first != batch[0].first {
 				p.checkBatch(batch, endedAt, found)
 				batch = batch[:0]
@@ -167,10 +167,10 @@ func (p *noDataLoss) checkBatch(batch []member, endedAt []int64, found *findings
 		}
 		if got != nil && missed != nil {
 			// A fault that destroys stored data may take a part of any batch.
-			excused := s.since(first.sent, discarded) | p.onBrokers.any.since(first.sent, dataDamaged) | retentionLimit.when(p.mayHaveExpired(first.topic, first.sent, ended))
+			excused := s.since(first.sent, discarded) | p.run.onBrokers.any.since(first.sent, dataDamaged) | retentionLimit.when(p.run.mayHaveExpired(first.topic, first.sent, ended))
 			found.addUnless(excused, Violation{ID: missed.String(), Channel: s.channel, T: ended, Code: CauseBatchTorn,
 				Detail: fmt.Sprintf("%s and %s were sent in one batch at %s; %s received the first message, but still lacked the second when it was drained at %s%s",
-					got, missed, p.at(first.sent), s, p.at(ended), p.tornParts(got, missed, ended))})
+					got, missed, p.run.at(first.sent), s, p.run.at(ended), p.run.tornParts(got, missed, ended))})
 		}
 	}
 }

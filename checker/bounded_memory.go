@@ -41,7 +41,7 @@ func declareBoundedMemory() declaration {
 // or at two consecutive ones. A single excess is tolerated, because data may still be
 // waiting for a slow disk.
 type boundedMemory struct {
-	*run
+	run *run
 	findings
 	first   []int        // Each broker's first memory sample in bytes, plus 1; 0 if there is none.
 	above   []*Violation // Each broker's possible violation at its latest sample; nil if that sample was within the limits.
@@ -75,22 +75,22 @@ func (p *boundedMemory) checkSample(broker int, e *history.Event) {
 func (p *boundedMemory) checkLimits(broker int, e *history.Event) *Violation {
 	first := p.first[broker] - 1
 	switch {
-	case p.cfg.Memory > 0 && int64(e.Size-first) > p.cfg.Memory:
+	case p.run.cfg.Memory > 0 && int64(e.Size-first) > p.run.cfg.Memory:
 		v := newViolation(e, causeMemoryGrows,
 			"%s used %s of memory when it was first idle, and %s when it was idle at %s; the plan allows a growth of %s",
-			e.Target, byteSize(int64(first)), byteSize(int64(e.Size)), p.at(e.T), byteSize(p.cfg.Memory))
+			e.Target, byteSize(int64(first)), byteSize(int64(e.Size)), p.run.at(e.T), byteSize(p.run.cfg.Memory))
 		return &v
-	case p.cfg.Entries > 0 && e.Held > p.cfg.Entries:
+	case p.run.cfg.Entries > 0 && e.Held > p.run.cfg.Entries:
 		v := newViolation(e, causeTablesGrow,
 			"%s had %d entries in its internal tables at %s, when no message was queued or in flight; its topics, channels, clients and peers account for only %d",
-			e.Target, e.Held, p.at(e.T), p.cfg.Entries)
+			e.Target, e.Held, p.run.at(e.T), p.run.cfg.Entries)
 		return &v
 	}
 	return nil
 }
 
 func (p *boundedMemory) result() rawResult {
-	j := rawResult{findings: p.clone(), checked: p.points, bounds: Bounds{boundMemory: p.cfg.Memory, boundEntries: int64(p.cfg.Entries)}, exposure: counts{
+	j := rawResult{findings: p.clone(), checked: p.points, bounds: Bounds{boundMemory: p.run.cfg.Memory, boundEntries: int64(p.run.cfg.Entries)}, exposure: counts{
 		"memory-samples": p.points, "max-growth-bytes": p.most, "max-table-entries": p.entries,
 	}}
 	for _, last := range p.above {
@@ -101,7 +101,7 @@ func (p *boundedMemory) result() rawResult {
 	switch {
 	case p.points == 0:
 		j.missing = append(j.missing, "memory growth could not be measured, because no broker reported its memory usage twice while idle")
-	case p.cfg.Memory <= 0:
+	case p.run.cfg.Memory <= 0:
 		j.missing = append(j.missing, "the run has no limit on memory growth to check against")
 	}
 	return j

@@ -52,24 +52,24 @@ const (
 // the clients know, some channel has not finished it. The plan's bound allows for partly
 // filled files and one preallocated file.
 type boundedStorage struct {
-	*run
+	run *run
 	findings
 	samples    int64
 	peakExcess int64 // Peak disk usage beyond the allowance for needed messages, in bytes.
 }
 
 func (p *boundedStorage) checkSample(e *history.Event) {
-	needed, going := p.needed()
+	needed, going := p.run.needed()
 	beyond := int64(e.Size) - liveAmplification*needed - finishedAmplification*going
 	p.samples++
-	recent := p.onWorkload.since(e.T-2*settleTime, discarded) // Files of a recently discarded channel may still be being deleted.
+	recent := p.run.onWorkload.since(e.T-2*settleTime, discarded) // Files of a recently discarded channel may still be being deleted.
 	if recent == 0 {
 		p.peakExcess = max(p.peakExcess, beyond)
 	}
-	if p.cfg.Storage > 0 && beyond > p.cfg.Storage {
+	if p.run.cfg.Storage > 0 && beyond > p.run.cfg.Storage {
 		p.addUnless(recent, newViolation(e, causeFilesGrow,
 			"%s used %s of disk space at %s, although it held only %s of unfinished and %s of recently finished messages",
-			e.Target, byteSize(int64(e.Size)), p.at(e.T), byteSize(needed), byteSize(going)))
+			e.Target, byteSize(int64(e.Size)), p.run.at(e.T), byteSize(needed), byteSize(going)))
 	}
 }
 
@@ -93,13 +93,13 @@ func (r *run) needed() (needed, going int64) {
 }
 
 func (p *boundedStorage) result() rawResult {
-	j := rawResult{findings: p.clone(), checked: p.samples - p.excused.total(), bounds: Bounds{boundStorage: p.cfg.Storage}, exposure: counts{
+	j := rawResult{findings: p.clone(), checked: p.samples - p.excused.total(), bounds: Bounds{boundStorage: p.run.cfg.Storage}, exposure: counts{
 		"storage-samples": p.samples, "max-excess-bytes": p.peakExcess,
 	}}
 	switch {
 	case p.samples == 0:
 		j.missing = append(j.missing, "no broker reported its disk usage")
-	case p.cfg.Storage <= 0:
+	case p.run.cfg.Storage <= 0:
 		j.missing = append(j.missing, "the run has no limit on disk usage to check against")
 	}
 	return j

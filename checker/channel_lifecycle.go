@@ -8,8 +8,8 @@ import (
 
 // administer records an admin operation on a topic or channel.
 func (c *Checker) administer(e *history.Event) {
-	t, from := c.topicNamed(e.Topic), c.admin.confirm(e)
-	c.onWorkload.grant(adminOperation, e.T, e.T)
+	t, from := c.run.topicNamed(e.Topic), c.admin.confirm(e)
+	c.run.onWorkload.grant(adminOperation, e.T, e.T)
 	if e.Channel == "" {
 		c.admin.recordPause(&t.pausedAt, e)
 		if e.What == history.NoteDeleted {
@@ -60,7 +60,7 @@ func (c *Checker) recordDiscard(s *stream, e *history.Event, from int64) {
 	s.emptiedAt, s.emptiedFrom = e.T+1, from
 	c.admin.emptied++
 	for _, by := range s.consumers {
-		by.links.of(anyBroker).grant(channelEmptied, e.T, e.T+c.lease())
+		by.links.of(anyBroker).grant(channelEmptied, e.T, e.T+c.run.lease())
 	}
 }
 
@@ -69,8 +69,8 @@ func (c *Checker) recordDiscard(s *stream, e *history.Event, from int64) {
 // the topic was paused, or 0. Scanning all messages is acceptable because admin operations
 // are rare.
 func (c *Checker) exempt(s *stream, held int64) {
-	s.createdAt = c.now
-	for _, p := range c.producers {
+	s.createdAt = c.run.now
+	for _, p := range c.run.producers {
 		//det:orderfree each message is changed alone
 		for _, m := range p.open {
 			if m.topic != s.topic || held > 0 && m.firstAttempt() >= held {
@@ -97,18 +97,19 @@ const leavesWithin = 300_000_000
 func (c *Checker) recordConsumerLeft(by *consumer) {
 	for _, s := range by.streams {
 		s.maybeAbandoned = s.maybeAbandoned || s.ephemeral && !slices.ContainsFunc(s.consumers, func(other *consumer) bool {
-			return other != by && other.connected > 0 && other.onLink(anyBroker, c.now-failoverLag, anyDisruption) == 0
+			return other != by && other.connected > 0 && other.onLink(anyBroker, c.run.now-failoverLag, anyDisruption) == 0
 		})
-		if s.ephemeral && len(c.brokers) == 1 && c.now <= by.hungUp+leavesWithin && !slices.ContainsFunc(s.consumers, func(other *consumer) bool { return other.connected > 0 }) {
-			s.left = c.now + 1
+		if s.ephemeral && len(c.run.brokers) == 1 && c.run.now <= by.hungUp+leavesWithin && !slices.ContainsFunc(s.consumers, func(other *consumer) bool { return other.connected > 0 }) {
+			s.left = c.run.now + 1
 		}
 	}
 }
 
 // recordRecreated records that an ephemeral channel may have been recreated.
 func (c *Checker) recordRecreated(s *stream) {
-	if s.absentDuring = [2]int64{}; s.left > 0 && c.onWorkload.since(c.origin, adminOperation) == 0 { // No admin operation can have created the channel.
-		s.absentDuring = [2]int64{s.left + leavesWithin, c.now - leavesWithin}
+	s.absentDuring = [2]int64{}
+	if s.left > 0 && c.run.onWorkload.since(c.run.origin, adminOperation) == 0 { // No admin operation can have created the channel.
+		s.absentDuring = [2]int64{s.left + leavesWithin, c.run.now - leavesWithin}
 	}
 	s.left = 0
 	s.maybeAbandoned, s.pausedAt, s.emptiedAt = false, 0, 0
@@ -123,13 +124,13 @@ func (c *Checker) pause(s *stream, paused bool) {
 	}
 	s.paused = paused
 	for _, x := range s.pauses {
-		x.end(c.now)
+		x.end(c.run.now)
 	}
 	if s.pauses = nil; !paused {
 		return
 	}
 	c.consuming.close(s, channelPaused)
 	for _, by := range s.consumers {
-		s.pauses = append(s.pauses, by.links.of(anyBroker).open(channelPaused, c.now))
+		s.pauses = append(s.pauses, by.links.of(anyBroker).open(channelPaused, c.run.now))
 	}
 }

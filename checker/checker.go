@@ -41,8 +41,8 @@ import (
 
 // Checker checks one history. Create it with New.
 type Checker struct {
-	cfg Config
-	*run
+	cfg   Config
+	run   *run
 	last  history.Event      // Previous event, kept to verify the order of events.
 	any   bool               // Whether any event has been observed.
 	lines map[string]*uint64 // Last sequence number seen from each process.
@@ -96,10 +96,10 @@ func New(cfg Config) *Checker {
 	c.early.byID = make(map[string][]int)
 	c.phantoms.early = &c.early
 	c.hazards = newHazards(c.run)
-	c.loss = noDataLoss{outages: &c.hazards.outages, drain: &c.drain, recoveries: &c.recoveries, ordering: &c.ordering, during: make([]int64, len(c.faults.kinds))}
-	c.producing.each = make([]windowSends, len(c.producers))
-	c.consuming.each = make([]windowStream, len(c.streams))
-	c.drain = drain{emptied: make([]bool, len(c.streams)), left: make([]string, len(c.streams)), work: make([]int64, len(c.streams))}
+	c.loss = noDataLoss{outages: &c.hazards.outages, drain: &c.drain, recoveries: &c.recoveries, ordering: &c.ordering, during: make([]int64, len(c.run.faults.kinds))}
+	c.producing.each = make([]windowSends, len(c.run.producers))
+	c.consuming.each = make([]windowStream, len(c.run.streams))
+	c.drain = drain{emptied: make([]bool, len(c.run.streams)), left: make([]string, len(c.run.streams)), work: make([]int64, len(c.run.streams))}
 	for _, p := range c.properties() {
 		*p.shared = c.run
 	}
@@ -145,25 +145,25 @@ func (c *Checker) inOrder(e *history.Event) error {
 	case e.Seq <= had:
 		return fmt.Errorf("seq must increase, but this source already had event %d", had)
 	case e.Seq > had+1:
-		c.lostLines += e.Seq - had - 1
+		c.run.lostLines += e.Seq - had - 1
 		if len(c.lost) < maxLost {
 			c.lost = append(c.lost, fmt.Sprintf("%s is missing %s before line %d", e.Src, count(e.Seq-had-1, "line", "lines"), e.Seq))
 		}
 	}
 	if !c.any {
-		c.origin, c.any = e.T, true
+		c.run.origin, c.any = e.T, true
 	}
 	*last = e.Seq
 	c.last.Seq, c.last.T, c.last.Src = e.Seq, e.T, e.Src
-	c.now = e.T
+	c.run.now = e.T
 	return nil
 }
 
 func (c *Checker) checkEvent(e *history.Event) error {
-	c.detectMachineStall(e)
+	c.run.detectMachineStall(e)
 	c.recoveries.limitStarts()
 	c.calls.expireLateCalls()
-	c.judgeDue()
+	c.run.judgeDue()
 	c.settle()
 	if err := c.directories.observe(e); err != nil {
 		return err
@@ -214,7 +214,7 @@ func (c *Checker) Verdict() Verdict {
 	}
 	v.Classes = c.application.classResults(anomalies)
 	v.Tolerated = tolerated(anomalies)
-	v.Gaps = slices.Concat(c.faults.kindsWithoutEffect(c.cfg.BrokerFaultKinds, c.now), c.calls.failedCommands)
+	v.Gaps = slices.Concat(c.run.faults.kindsWithoutEffect(c.cfg.BrokerFaultKinds, c.run.now), c.calls.failedCommands)
 	problems := c.runWideProblems(v.Gaps)
 	c.addHazards(&v)
 	withoutGaps, _ := overall(&c.cfg, v.Properties, v.Claims, problems)
@@ -243,8 +243,8 @@ func (c *Checker) addHazards(v *Verdict) {
 // include those of the given gaps.
 func (c *Checker) runWideProblems(gaps []gap.Gap) []string {
 	var list []string
-	if c.lostLines > 0 {
-		text := fmt.Sprintf("the history is missing %s: %s", count(c.lostLines, "line", "lines"), strings.Join(c.lost, ", "))
+	if c.run.lostLines > 0 {
+		text := fmt.Sprintf("the history is missing %s: %s", count(c.run.lostLines, "line", "lines"), strings.Join(c.lost, ", "))
 		if len(c.lost) == maxLost {
 			text += ", …"
 		}

@@ -51,7 +51,7 @@ func declareComesBack() declaration {
 // a fault must be ready within the recovery bound. If another disruption affects it meanwhile,
 // the bound starts anew when that ends.
 type comesBack struct {
-	*run
+	run *run
 	findings
 	brokers      []brokerRecovery // Recovery state, by broker number.
 	recordsReady bool             // Whether this history has events for brokers becoming ready.
@@ -78,8 +78,9 @@ func (p *comesBack) of(broker int) *brokerRecovery {
 // any, with a clause that says what came of it.
 func (p *comesBack) reset(broker int, outcome string) {
 	b := p.of(broker)
-	b.joining.end(p.now)
-	if b.starting.end(p.now); b.overdue != nil {
+	b.joining.end(p.run.now)
+	b.starting.end(p.run.now)
+	if b.overdue != nil {
 		p.add(b.overdue(outcome))
 	}
 	*b = brokerRecovery{}
@@ -87,7 +88,7 @@ func (p *comesBack) reset(broker int, outcome string) {
 
 // recordDown records that a broker went down.
 func (p *comesBack) recordDown(broker int, name string) {
-	p.reset(broker, "was still not ready at "+p.at(p.now))
+	p.reset(broker, "was still not ready at "+p.run.at(p.run.now))
 	p.brokers[broker] = brokerRecovery{name: strings.Clone(name), down: true}
 }
 
@@ -95,9 +96,9 @@ func (p *comesBack) recordDown(broker int, name string) {
 // the fault that stopped the broker ends. noEffect means that the broker never went down.
 func (p *comesBack) started(broker int, noEffect bool) {
 	if b := p.of(broker); noEffect {
-		p.reset(broker, "was still not ready at "+p.at(p.now))
+		p.reset(broker, "was still not ready at "+p.run.at(p.run.now))
 	} else if b.down {
-		b.since = p.now
+		b.since = p.run.now
 	}
 }
 
@@ -106,10 +107,10 @@ func (p *comesBack) started(broker int, noEffect bool) {
 func (p *comesBack) restarted(broker int) {
 	p.started(broker, false)
 	if b := p.of(broker); b.down && p.recordsReady && !b.joining.isOpen() {
-		b.joining = p.onBrokers.of(broker).open(rejoining, p.now)
+		b.joining = p.run.onBrokers.of(broker).open(rejoining, p.run.now)
 	}
-	if b := p.of(broker); b.down && p.boot > 0 && !b.starting.isOpen() {
-		b.starting = p.onWorkload.open(slowStart, p.now)
+	if b := p.of(broker); b.down && p.run.boot > 0 && !b.starting.isOpen() {
+		b.starting = p.run.onWorkload.open(slowStart, p.run.now)
 	}
 }
 
@@ -117,16 +118,16 @@ func (p *comesBack) restarted(broker int) {
 // restarted broker that delivers a new message has started, whether or not it is noted as ready.
 func (p *comesBack) delivered(broker int, sent int64) {
 	if b := p.of(broker); b.starting.isOpen() && sent > b.since {
-		b.starting.end(p.now)
-		p.allowSlowRecovery()
+		b.starting.end(p.run.now)
+		p.run.allowSlowRecovery()
 	}
 }
 
 // limitStarts ends the workload's excuse for the restarts that have taken too long.
 func (p *comesBack) limitStarts() {
 	for i := range p.brokers {
-		if x := p.brokers[i].starting; x.isOpen() && p.now > x.from+restartAllowance(p.boot) {
-			x.end(x.from + restartAllowance(p.boot))
+		if x := p.brokers[i].starting; x.isOpen() && p.run.now > x.from+restartAllowance(p.run.boot) {
+			x.end(x.from + restartAllowance(p.run.boot))
 		}
 	}
 }
@@ -134,17 +135,18 @@ func (p *comesBack) limitStarts() {
 // recordReady records that a broker is ready.
 func (p *comesBack) recordReady(broker int) {
 	p.recordsReady = true
-	b, outcome := p.of(broker), "did not become ready until "+p.at(p.now)
+	b, outcome := p.of(broker), "did not become ready until "+p.run.at(p.run.now)
 	if b.down {
 		p.ready++
-		p.allowSlowRecovery()
+		p.run.allowSlowRecovery()
 	}
 	if p.awaited(b) && b.overdue == nil {
 		d, by, suspended := p.deadline(broker)
-		if late := p.late(*b); !suspended && p.now > d.plain() {
-			p.metAt(&p.findings, d, p.now, func(due int64) Violation { return late(due, outcome) })
-		} else if p.now > b.since+p.cfg.Recovery {
-			p.extend(by, p.now-b.since-p.cfg.Recovery)
+		late := p.late(*b)
+		if !suspended && p.run.now > d.plain() {
+			p.run.metAt(&p.findings, d, p.run.now, func(due int64) Violation { return late(due, outcome) })
+		} else if p.run.now > b.since+p.run.cfg.Recovery {
+			p.extend(by, p.run.now-b.since-p.run.cfg.Recovery)
 		}
 	}
 	p.reset(broker, outcome)
@@ -163,12 +165,12 @@ func (p *comesBack) halfDown() bool {
 			away++
 		}
 	}
-	return away > 0 && 2*away >= p.clusterSize()
+	return away > 0 && 2*away >= p.run.clusterSize()
 }
 
 // awaited reports whether a broker was restarted and has a deadline to be ready.
 func (p *comesBack) awaited(b *brokerRecovery) bool {
-	return p.recordsReady && p.cfg.Recovery > 0 && b.since > 0
+	return p.recordsReady && p.run.cfg.Recovery > 0 && b.since > 0
 }
 
 // deadline returns the deadline for a restarted broker to be ready, the disruptions that have
@@ -177,12 +179,12 @@ func (p *comesBack) awaited(b *brokerRecovery) bool {
 // too, except for a wall clock that was set.
 func (p *comesBack) deadline(broker int) (d deadline, by excuseCause, suspended bool) {
 	const of = anyDisruption &^ machineStall
-	since, all, ofPeers := p.brokers[broker].since, &p.onBrokers.any, (of &^ clockJump).when(!p.cfg.Available)
-	damaged := p.onBrokers.since(broker, since, damagedBroker)
-	from := max(since, p.onBrokers.lastEnd(broker, of), all.lastEnd(ofPeers))
-	d = deadline{from: from, allowed: p.cfg.Recovery, slack: restartAllowance(p.boot), on: p.onBrokers.of(broker)}
-	by = p.onBrokers.since(broker, since+1, of) | all.since(since+1, ofPeers) | damaged
-	return d, by, p.onBrokers.active(broker, of)|all.active(ofPeers)|damaged != 0
+	since, all, ofPeers := p.brokers[broker].since, &p.run.onBrokers.any, (of &^ clockJump).when(!p.run.cfg.Available)
+	damaged := p.run.onBrokers.since(broker, since, damagedBroker)
+	from := max(since, p.run.onBrokers.lastEnd(broker, of), all.lastEnd(ofPeers))
+	d = deadline{from: from, allowed: p.run.cfg.Recovery, slack: restartAllowance(p.run.boot), on: p.run.onBrokers.of(broker)}
+	by = p.run.onBrokers.since(broker, since+1, of) | all.since(since+1, ofPeers) | damaged
+	return d, by, p.run.onBrokers.active(broker, of)|all.active(ofPeers)|damaged != 0
 }
 
 // noteOverdue remembers the deadlines that have passed. Call it before a new disruption is
@@ -190,9 +192,9 @@ func (p *comesBack) deadline(broker int) (d deadline, by excuseCause, suspended 
 func (p *comesBack) noteOverdue() {
 	for broker := range p.brokers {
 		if b := &p.brokers[broker]; p.awaited(b) && b.overdue == nil {
-			if d, _, suspended := p.deadline(broker); !suspended && p.passed(d, p.now-starvationLag) {
+			if d, _, suspended := p.deadline(broker); !suspended && p.run.passed(d, p.run.now-starvationLag) {
 				late := p.late(*b)
-				due, _ := p.due(d)
+				due, _ := p.run.due(d)
 				b.overdue = func(outcome string) Violation { return late(due, outcome) }
 			}
 		}
@@ -218,7 +220,7 @@ func (p *comesBack) late(b brokerRecovery) func(due int64, outcome string) Viola
 		return Violation{
 			T:      due,
 			Code:   causeBrokerNotReady,
-			Detail: fmt.Sprintf("%s was restarted at %s and had to be ready by %s, but %s", b.name, p.at(b.since), p.at(due), outcome),
+			Detail: fmt.Sprintf("%s was restarted at %s and had to be ready by %s, but %s", b.name, p.run.at(b.since), p.run.at(due), outcome),
 		}
 	}
 }
@@ -240,19 +242,19 @@ func (p *comesBack) failed(broker int, e *history.Event) {
 	if p.hangs(b, e) {
 		what, of = "had neither exited nor answered", of&^damagedBroker
 	}
-	if by := p.onBrokers.since(broker, e.T-failoverLag, of) | p.hinderedStart(broker, e); by != 0 {
+	if by := p.run.onBrokers.since(broker, e.T-failoverLag, of) | p.hinderedStart(broker, e); by != 0 {
 		p.excuse(by.when(!b.down || e.What == history.NoteAbsent)) // A broker that fails to start again and again is down only once.
 		return
 	}
 	v := Violation{
 		T: e.T, Code: code,
-		Detail: fmt.Sprintf("%s %s at %s, which no fault justifies: %s", e.Target, what, p.at(e.T), e.Text),
+		Detail: fmt.Sprintf("%s %s at %s, which no fault justifies: %s", e.Target, what, p.run.at(e.T), e.Text),
 	}
 	if b.since > 0 {
-		v.Detail = fmt.Sprintf("%s %s at %s, after its restart at %s: %s", e.Target, what, p.at(e.T), p.at(b.since), e.Text)
+		v.Detail = fmt.Sprintf("%s %s at %s, after its restart at %s: %s", e.Target, what, p.run.at(e.T), p.run.at(b.since), e.Text)
 	}
-	if e.What == history.NoteExited && !p.cfg.Exact {
-		p.suspect(&p.findings, noticeLag, v, func() excuseCause { return p.recordedLate(p.onBrokers.of(broker), v.T, diskError|dataDamaged) })
+	if e.What == history.NoteExited && !p.run.cfg.Exact {
+		p.run.suspect(&p.findings, noticeLag, v, func() excuseCause { return p.run.recordedLate(p.run.onBrokers.of(broker), v.T, diskError|dataDamaged) })
 		return
 	}
 	if e.What != history.NoteAbsent {
@@ -260,10 +262,11 @@ func (p *comesBack) failed(broker int, e *history.Event) {
 		return
 	}
 	// A broker that runs but does not catch up, join or respond may be waiting for any other.
-	d := p.timeout(max(p.origin, e.T-shortestWait), &p.onBrokers.any)
+	d := p.run.timeout(max(p.run.origin, e.T-shortestWait), &p.run.onBrokers.any)
 	if b.since > 0 {
-		if d = p.timeout(b.since, p.onBrokers.of(broker)); p.cfg.Recovery > 0 {
-			d.allowed = min(d.allowed, p.cfg.Recovery+restartAllowance(p.boot))
+		d = p.run.timeout(b.since, p.run.onBrokers.of(broker))
+		if p.run.cfg.Recovery > 0 {
+			d.allowed = min(d.allowed, p.run.cfg.Recovery+restartAllowance(p.run.boot))
 		}
 	}
 	if b.overdue != nil { // This violation reports the same absence, which was proven at the deadline.
@@ -271,7 +274,7 @@ func (p *comesBack) failed(broker int, e *history.Event) {
 		p.add(v)
 		return
 	}
-	p.unmet(&p.findings, d, always(v), p.excuseWithDoubt)
+	p.run.unmet(&p.findings, d, always(v), p.run.excuseWithDoubt)
 }
 
 // hangs reports whether the harness gives up a restarted broker that has neither exited nor
@@ -279,21 +282,21 @@ func (p *comesBack) failed(broker int, e *history.Event) {
 // waiting for them.
 func (p *comesBack) hangs(b *brokerRecovery, e *history.Event) bool {
 	waits := p.halfDown() && slices.ContainsFunc(p.brokers, func(o brokerRecovery) bool { return o.down && o.name != b.name })
-	return e.What == history.NoteAbsent && b.since > 0 && !waits && !strings.HasPrefix(e.Text, history.AbsentButResponds) && p.onBrokers.active(p.run.brokers.of(b.name), damagedBroker) != 0
+	return e.What == history.NoteAbsent && b.since > 0 && !waits && !strings.HasPrefix(e.Text, history.AbsentButResponds) && p.run.onBrokers.active(p.run.brokers.of(b.name), damagedBroker) != 0
 }
 
 // hinderedStart returns the disk or network faults during an attempt to start a broker, which
 // the event e ends. A system that promises availability must not crash even then.
 func (p *comesBack) hinderedStart(broker int, e *history.Event) excuseCause {
-	since, own := p.of(broker).since, p.onBrokers.of(broker)
-	return (own.since(since, badDisk) | own.since(e.T-failoverLag, networkFault)).when(since > 0 && e.What != history.NoteAbsent && !p.cfg.Available)
+	since, own := p.of(broker).since, p.run.onBrokers.of(broker)
+	return (own.since(since, badDisk) | own.since(e.T-failoverLag, networkFault)).when(since > 0 && e.What != history.NoteAbsent && !p.run.cfg.Available)
 }
 
 func (p *comesBack) result() rawResult {
-	j := rawResult{findings: p.conclude(&p.findings), exposure: counts{"brokers-recovered": p.ready},
-		bounds: Bounds{boundRecovery: p.cfg.Recovery, boundSlowStart: restartAllowance(p.boot)}}
+	j := rawResult{findings: p.run.conclude(&p.findings), exposure: counts{"brokers-recovered": p.ready},
+		bounds: Bounds{boundRecovery: p.run.cfg.Recovery, boundSlowStart: restartAllowance(p.run.boot)}}
 	j.checked = p.ready + int64(len(p.run.brokers)) // Every broker also had to keep running.
-	outcome := "was still not ready at " + p.at(p.now)
+	outcome := "was still not ready at " + p.run.at(p.run.now)
 	for broker, b := range p.brokers {
 		if !p.awaited(&b) {
 			continue
@@ -301,10 +304,10 @@ func (p *comesBack) result() rawResult {
 		switch d, by, suspended := p.deadline(broker); {
 		case b.overdue != nil:
 			j.findings.add(b.overdue(outcome))
-		case suspended || p.now <= d.plain():
-			j.findings.excuse(by.when(p.now > b.since+p.cfg.Recovery))
+		case suspended || p.run.now <= d.plain():
+			j.findings.excuse(by.when(p.run.now > b.since+p.run.cfg.Recovery))
 		default:
-			p.judgeUnmet(&j.findings, d, p.now, func(due int64) Violation { return p.late(b)(due, outcome) }, p.excuseWithDoubt)
+			p.run.judgeUnmet(&j.findings, d, p.run.now, func(due int64) Violation { return p.late(b)(due, outcome) }, p.run.excuseWithDoubt)
 		}
 	}
 	if p.ready == 0 {

@@ -39,7 +39,7 @@ func declareCommitMonotonic() declaration {
 // is committed before it is handled, so the last message may be skipped. So may a message
 // that has expired under the topic's retention.
 type commitMonotonic struct {
-	*run
+	run *run
 	findings
 	groups    map[groupLog]*groupProgress
 	committed int64
@@ -71,7 +71,7 @@ func (p *commitMonotonic) of(s *stream, l *log) *groupProgress {
 
 func (p *commitMonotonic) consumed(s *stream, place place) {
 	g := p.of(s, place.log)
-	p.recordSkippedOffsets(s, g.consumed, place)
+	p.run.recordSkippedOffsets(s, g.consumed, place)
 	g.consumed = max(g.consumed, place.offset+1)
 }
 
@@ -96,19 +96,19 @@ func (p *commitMonotonic) checkOffset(s *stream, place place, e *history.Event, 
 	g := p.of(s, place.log)
 	if place.offset < g.committed {
 		p.add(newViolation(e, causeCommitWentBack,
-			"offset %s %s at %s on %s, although offset %s/%d had already been committed", place, what, p.at(e.T), s, place.name, g.committed))
+			"offset %s %s at %s on %s, although offset %s/%d had already been committed", place, what, p.run.at(e.T), s, place.name, g.committed))
 		g.committed = place.offset
 		return
 	}
 	end := place.offset
-	if p.cfg.AtMostOnce && end > 0 {
+	if p.run.cfg.AtMostOnce && end > 0 {
 		end--
 	}
-	missed, found, by := p.firstRetainedIn(place.log, max(g.consumed, g.committed), end, e.T)
+	missed, found, by := p.run.firstRetainedIn(place.log, max(g.consumed, g.committed), end, e.T)
 	g.committed = place.offset
 	if found {
 		p.add(newViolation(e, causeCommitAhead,
-			"offset %s %s at %s on %s, although that channel never consumed offset %s/%d", place, what, p.at(e.T), s, place.name, missed))
+			"offset %s %s at %s on %s, although that channel never consumed offset %s/%d", place, what, p.run.at(e.T), s, place.name, missed))
 	} else {
 		p.excuse(by)
 	}
@@ -121,7 +121,7 @@ func (p *commitMonotonic) result() rawResult {
 	}}
 	switch {
 	case p.committed == 0:
-		p.markUncheckable(&j, "no consumer committed an offset")
+		p.run.markUncheckable(&j, "no consumer committed an offset")
 	case p.resumed == 0:
 		j.missing = append(j.missing, "committed offsets could not be verified, because no consumer resumed from one")
 	}

@@ -34,7 +34,7 @@ const keptConfirmations = 1 << 16
 // A copy may be in transit when the finish is confirmed. A redelivery therefore counts only if
 // the consumer asked for it after the confirmation.
 type confirmedFinish struct {
-	*run
+	run *run
 	findings
 	recent, older map[finishedCopy]int64 // Times of the confirmations.
 	confirmed     int64
@@ -70,19 +70,19 @@ func (p *confirmedFinish) consumed(s *stream, e *history.Event) {
 	if at == 0 || at >= asked {
 		return
 	}
-	broker := p.brokers.of(e.Target) // Any broker, if the client cannot tell.
-	p.addUnless(p.formerLeader(broker, at, asked)|p.onBrokers.since(broker, at, dataDamaged), newViolation(e, causeRedeliveredAfterConfirmation,
+	broker := p.run.brokers.of(e.Target) // Any broker, if the client cannot tell.
+	p.addUnless(p.formerLeader(broker, at, asked)|p.run.onBrokers.since(broker, at, dataDamaged), newViolation(e, causeRedeliveredAfterConfirmation,
 		"the finish of %s on %s (position %.80q) was confirmed at %s, but a request that %s made at %s returned the message again",
-		e.ID, s, e.Pos, p.at(at), e.Src, p.at(asked)))
+		e.ID, s, e.Pos, p.run.at(at), e.Src, p.run.at(asked)))
 }
 
 // formerLeader returns the faults because of which a broker may not have known of a confirmation
 // when it was asked for messages. A broker that was undisturbed for longer than a failover takes
 // has learned of it.
 func (p *confirmedFinish) formerLeader(broker int, confirmed, asked int64) (by excuseCause) {
-	for b := 1; b <= len(p.brokers) && p.clusterSize() > 1; b++ {
-		learned, _ := p.unexcusedUntil(confirmed, failoverLag+noticeLag, anyDisruption|cpuStarved, p.onBrokers.of(anyBroker), p.onBrokers.of(b))
-		by |= p.onBrokers.since(b, asked-failoverLag, networkFault|processStalled).when(maybeSameBroker(broker, b) && asked <= learned)
+	for b := 1; b <= len(p.run.brokers) && p.run.clusterSize() > 1; b++ {
+		learned, _ := p.run.unexcusedUntil(confirmed, failoverLag+noticeLag, anyDisruption|cpuStarved, p.run.onBrokers.of(anyBroker), p.run.onBrokers.of(b))
+		by |= p.run.onBrokers.since(b, asked-failoverLag, networkFault|processStalled).when(maybeSameBroker(broker, b) && asked <= learned)
 	}
 	return by
 }
@@ -90,8 +90,8 @@ func (p *confirmedFinish) formerLeader(broker int, confirmed, asked int64) (by e
 func (p *confirmedFinish) result() rawResult {
 	j := rawResult{findings: p.clone(), checked: max(0, p.confirmed-p.excused.total()), exposure: counts{"finishes-confirmed": p.confirmed}}
 	if p.confirmed == 0 {
-		p.markUncheckable(&j, "the target confirmed no finish as durable")
-	} else if p.faults.lastEffective < p.firstAt {
+		p.run.markUncheckable(&j, "the target confirmed no finish as durable")
+	} else if p.run.faults.lastEffective < p.firstAt {
 		j.missing = []string{"no fault took effect after a confirmed finish"}
 	}
 	return j

@@ -61,7 +61,7 @@ func declareConsumerProgress() declaration {
 // healthy consumers must get a delivery within the bound, or once their leases have
 // expired.
 type consumerProgress struct {
-	*run
+	run *run
 	findings
 	each []windowStream // State of each channel, by channel index.
 }
@@ -127,7 +127,7 @@ func (w *windowPartition) consumed(now int64, old, first bool) {
 // deliverBy returns the deadline for a delivery on channel s, counted from a given time. It
 // includes the time that the consumers may deliberately accept no messages.
 func (p *consumerProgress) deliverBy(s *stream, from int64) deadline {
-	d := p.progressBy(from)
+	d := p.run.progressBy(from)
 	d.allowed += s.away
 	return d
 }
@@ -136,17 +136,17 @@ func (p *consumerProgress) opened() {
 	for i := range p.each {
 		w := &p.each[i]
 		w.work, w.overdue, w.pace = 0, false, pace{}
-		w.partitions, w.late, w.inTime, w.open = w.partitions[:0], w.late[:0], 0, !p.streams[i].paused && !p.streams[i].absent
-		p.excuse(channelPaused.when(p.streams[i].paused && p.faults.effective > 0))
-		w.existed = w.existed || p.faults.effective > 0 && p.streams[i].createdAt <= p.quiet.start && !p.streams[i].gone
+		w.partitions, w.late, w.inTime, w.open = w.partitions[:0], w.late[:0], 0, !p.run.streams[i].paused && !p.run.streams[i].absent
+		p.excuse(channelPaused.when(p.run.streams[i].paused && p.run.faults.effective > 0))
+		w.existed = w.existed || p.run.faults.effective > 0 && p.run.streams[i].createdAt <= p.run.quiet.start && !p.run.streams[i].gone
 	}
 }
 
 // worked adds the processing time of a finished message to the total of the current
 // fault-free window.
 func (p *consumerProgress) worked(s *stream, came, finished int64) {
-	if p.quiet.open {
-		p.each[s.index].work += finished - max(came, p.quiet.start)
+	if p.run.quiet.open {
+		p.each[s.index].work += finished - max(came, p.run.quiet.start)
 	}
 }
 
@@ -154,7 +154,7 @@ func (p *consumerProgress) worked(s *stream, came, finished int64) {
 // credits the consumer with just enough processing time to count as busy, so that late
 // deliveries are not blamed on the target.
 func (p *consumerProgress) recordBreak(by *consumer, length int64) {
-	if p.quiet.open {
+	if p.run.quiet.open {
 		for _, s := range by.streams {
 			p.each[s.index].work += by.ready * length / busyShare
 		}
@@ -164,7 +164,7 @@ func (p *consumerProgress) recordBreak(by *consumer, length int64) {
 func (p *consumerProgress) window(s *stream, index int) *windowPartition {
 	w := &p.each[s.index]
 	for len(w.partitions) <= index {
-		w.partitions = append(w.partitions, windowPartition{last: p.quiet.start})
+		w.partitions = append(w.partitions, windowPartition{last: p.run.quiet.start})
 	}
 	return &w.partitions[index]
 }
@@ -173,25 +173,25 @@ func (p *consumerProgress) window(s *stream, index int) *windowPartition {
 // the same fault-free window does not count as progress.
 func (p *consumerProgress) consumed(m *message, s *stream, e *history.Event, first bool) {
 	p.each[s.index].waitingSince = 0
-	if !p.quiet.open || !p.each[s.index].open {
+	if !p.run.quiet.open || !p.each[s.index].open {
 		return
 	}
-	index := p.partition(s, e.Pos)
+	index := p.run.partition(s, e.Pos)
 	part := p.window(s, index)
-	fresh := p.quiet.contains(m.firstAttempt())
-	if again := !first && p.quiet.contains(m.lastDeliveredAt(s.index)); !again {
-		part.consumed(p.now, !fresh && m.deferral == 0, first)
-		p.each[s.index].pace.step(p.now)
+	fresh := p.run.quiet.contains(m.firstAttempt())
+	if again := !first && p.run.quiet.contains(m.lastDeliveredAt(s.index)); !again {
+		part.consumed(p.run.now, !fresh && m.deferral == 0, first)
+		p.each[s.index].pace.step(p.run.now)
 	}
 	if !fresh || !first || m.acked == 0 || m.deferral > 0 {
 		return
 	}
-	if p.now <= p.deliverBy(s, max(part.lastOld, m.ackedAt)).plain() {
+	if p.run.now <= p.deliverBy(s, max(part.lastOld, m.ackedAt)).plain() {
 		p.each[s.index].inTime++
 		return
 	}
 	p.each[s.index].late = append(p.each[s.index].late, lateArrival{
-		id: m.messageID, pos: e.Pos, partition: index, ackedAt: m.ackedAt, consumed: p.now, work: p.each[s.index].work,
+		id: m.messageID, pos: e.Pos, partition: index, ackedAt: m.ackedAt, consumed: p.run.now, work: p.each[s.index].work,
 	})
 }
 
@@ -199,24 +199,24 @@ func (p *consumerProgress) consumed(m *message, s *stream, e *history.Event, fir
 // delivery. The last argument is the time since which the brokers must be available, or 0
 // if a fault justifies an outage.
 func (p *consumerProgress) acked(m *message, calm int64) {
-	if !p.cfg.Available || calm == 0 || p.faults.active == p.faults.onClients || m.deferral > 0 {
+	if !p.run.cfg.Available || calm == 0 || p.run.faults.active == p.run.faults.onClients || m.deferral > 0 {
 		return
 	}
 	for _, s := range m.topic.streams {
 		w := &p.each[s.index]
 		d := p.deliverBy(s, max(w.waitingSince, s.answered, s.worksUntil))
-		d.allowed = max(d.allowed, p.lease()+punctualWithin+s.away)
+		d.allowed = max(d.allowed, p.run.lease()+punctualWithin+s.away)
 		switch {
 		case m.arrivals[s.slot].consumed, m.arrivals[s.slot].notExpected:
 		case w.waitingSince < calm || !s.waitedSince(w.waitingSince):
-			w.waitingSince = p.now
-		case p.passed(d, p.now):
-			due, _ := p.due(d)
-			p.metAt(&p.findings, d, p.now, always(Violation{
+			w.waitingSince = p.run.now
+		case p.run.passed(d, p.run.now):
+			due, _ := p.run.due(d)
+			p.run.metAt(&p.findings, d, p.run.now, always(Violation{
 				Channel: s.channel, T: due,
 				Code: causeNoDeliveryWhileAvailable,
 				Detail: fmt.Sprintf("faults had affected only a minority of the brokers since %s, and messages were acked from %s to %s, but none was delivered on %s",
-					p.at(calm), p.at(w.waitingSince), p.at(p.now), s),
+					p.run.at(calm), p.run.at(w.waitingSince), p.run.at(p.run.now), s),
 			}))
 			w.waitingSince = 0
 		}
@@ -235,14 +235,14 @@ func (s *stream) waitedSince(t int64) bool {
 // ackedInWindow runs at the first ack of m. A delivery that came before the ack is on time,
 // and any other is owed from now on.
 func (p *consumerProgress) ackedInWindow(m *message) {
-	if !p.quiet.contains(m.firstAttempt()) || m.deferral > 0 {
+	if !p.run.quiet.contains(m.firstAttempt()) || m.deferral > 0 {
 		return
 	}
 	for _, s := range m.topic.streams {
 		if a, w := &m.arrivals[s.slot], &p.each[s.index]; a.consumed {
 			w.inTime++
 		} else if !a.notExpected {
-			w.pace.wait(p.now)
+			w.pace.wait(p.run.now)
 		}
 	}
 }
@@ -251,16 +251,16 @@ func (p *consumerProgress) ackedInWindow(m *message) {
 // short, if anything did.
 func (p *consumerProgress) close(s *stream, cut excuseCause) {
 	w := &p.each[s.index]
-	if !p.quiet.open || !w.open {
+	if !p.run.quiet.open || !w.open {
 		return
 	}
 	w.open = false
-	busy := busyConsumers.when(s.busy(w.work, p.now-p.quiet.start))
+	busy := busyConsumers.when(s.busy(w.work, p.run.now-p.run.quiet.start))
 	if p.closeLate(s); busy == 0 {
 		p.closeWaiting(s)
 	}
 	outlasted := cut == 0 && p.closeBacklog(s)
-	if p.faults.effective == 0 || w.pace == (pace{}) && w.inTime == 0 {
+	if p.run.faults.effective == 0 || w.pace == (pace{}) && w.inTime == 0 {
 		return
 	}
 	if !w.overdue {
@@ -268,7 +268,7 @@ func (p *consumerProgress) close(s *stream, cut excuseCause) {
 		if !served && w.pace.waitingSince == 0 && len(w.late) == 0 { // The channel had only old or deferred messages.
 			return
 		}
-		if p.excuse(cmp.Or(cut, p.tooShort(p.deliverBy(s, p.quiet.start), w.pace), cmp.Or(busy, windowEnded).when(!served))) {
+		if p.excuse(cmp.Or(cut, p.run.tooShort(p.deliverBy(s, p.run.quiet.start), w.pace), cmp.Or(busy, windowEnded).when(!served))) {
 			return
 		}
 	}
@@ -285,15 +285,15 @@ func (p *consumerProgress) closeLate(s *stream) {
 	w := &p.each[s.index]
 	for _, l := range w.late {
 		d := p.deliverBy(s, max(w.partitions[l.partition].lastOld, l.ackedAt))
-		if l.consumed <= d.plain() || s.busy(l.work, l.consumed-p.quiet.start) {
+		if l.consumed <= d.plain() || s.busy(l.work, l.consumed-p.run.quiet.start) {
 			continue
 		}
-		if p.passed(d, l.consumed) {
+		if p.run.passed(d, l.consumed) {
 			w.overdue = true
 		} else {
 			w.inTime++
 		}
-		p.metAt(&p.findings, d, l.consumed, p.overdue(l.id, s, l.pos, l.ackedAt, "was not consumed until "+p.at(l.consumed)))
+		p.run.metAt(&p.findings, d, l.consumed, p.overdue(l.id, s, l.pos, l.ackedAt, "was not consumed until "+p.run.at(l.consumed)))
 	}
 }
 
@@ -306,34 +306,34 @@ func (p *consumerProgress) closeWaiting(s *stream) {
 	for i := range w.partitions {
 		lastOld = max(lastOld, w.partitions[i].lastOld)
 	}
-	unknown := p.doubtIfSlowMachine
+	unknown := p.run.doubtIfSlowMachine
 	if w.pace.steps == 0 { // A window without any delivery never passes.
-		unknown = p.addDoubt
+		unknown = p.run.addDoubt
 	}
-	for m := p.waiting.last; m != nil && m.ackedAt >= p.quiet.start; m = m.prev {
-		if m.topic != s.topic || m.deferral > 0 || !p.quiet.contains(m.firstAttempt()) {
+	for m := p.run.waiting.last; m != nil && m.ackedAt >= p.run.quiet.start; m = m.prev {
+		if m.topic != s.topic || m.deferral > 0 || !p.run.quiet.contains(m.firstAttempt()) {
 			continue
 		}
 		d := p.deliverBy(s, max(lastOld, m.ackedAt))
-		if a := &m.arrivals[s.slot]; a.consumed || a.notExpected || d.plain() > p.now {
+		if a := &m.arrivals[s.slot]; a.consumed || a.notExpected || d.plain() > p.run.now {
 			continue
 		}
-		if due, _ := p.due(d); !p.expired(m, s, due) {
-			w.overdue = w.overdue || due <= p.now
-			p.unmet(&p.findings, d, p.overdue(m.messageID, s, "", m.ackedAt, "was not consumed before the window ended"), unknown)
+		if due, _ := p.run.due(d); !p.run.expired(m, s, due) {
+			w.overdue = w.overdue || due <= p.run.now
+			p.run.unmet(&p.findings, d, p.overdue(m.messageID, s, "", m.ackedAt, "was not consumed before the window ended"), unknown)
 		}
 	}
 }
 
 // overdue returns the description of a missed deadline for a delivery.
 func (p *consumerProgress) overdue(id messageID, s *stream, pos string, ackedAt int64, what string) func(due int64) Violation {
-	start, end := p.quiet.start, p.now
+	start, end := p.run.quiet.start, p.run.now
 	return func(due int64) Violation {
 		return Violation{
 			ID: id.String(), Channel: s.channel, Pos: pos, T: due,
 			Code: causeLateInQuietWindow,
 			Detail: fmt.Sprintf("%s was acked at %s, in the quiet window from %s to %s, and had to be consumed on %s by %s, but %s",
-				id, p.at(ackedAt), p.at(start), p.at(end), s, p.at(due), what),
+				id, p.run.at(ackedAt), p.run.at(start), p.run.at(end), s, p.run.at(due), what),
 		}
 	}
 }
@@ -345,17 +345,17 @@ func (p *consumerProgress) closeBacklog(s *stream) bool {
 	w := &p.each[s.index]
 	for i := range w.partitions {
 		part := &w.partitions[i]
-		if part.lastWaited == 0 || p.passed(p.deliverBy(s, part.lastWaited), p.now+1) {
+		if part.lastWaited == 0 || p.run.passed(p.deliverBy(s, part.lastWaited), p.run.now+1) {
 			continue
 		}
 		outlasted = true
-		length := p.now - p.quiet.start
+		length := p.run.now - p.run.quiet.start
 		for q := int64(0); q < 4; q++ {
-			quarter := lull{p.quiet.start + length*q/4, p.quiet.start + length*(q+1)/4}
-			if p.passed(p.deliverBy(s, p.quiet.start), quarter.to+1) && quarter.to <= part.lastWaited && part.silentFor(quarter) {
-				d := deadline{from: quarter.from, allowed: length / 8, on: &p.onWorkload, ignores: slowStart} // Half of the quarter must be enough.
-				w.overdue = w.overdue || p.passed(d, quarter.to)
-				p.metAt(&p.findings, d, quarter.to, always(p.stalled(s, i, quarter)))
+			quarter := lull{p.run.quiet.start + length*q/4, p.run.quiet.start + length*(q+1)/4}
+			if p.run.passed(p.deliverBy(s, p.run.quiet.start), quarter.to+1) && quarter.to <= part.lastWaited && part.silentFor(quarter) {
+				d := deadline{from: quarter.from, allowed: length / 8, on: &p.run.onWorkload, ignores: slowStart} // Half of the quarter must be enough.
+				w.overdue = w.overdue || p.run.passed(d, quarter.to)
+				p.run.metAt(&p.findings, d, quarter.to, always(p.stalled(s, i, quarter)))
 				break // One violation per partition and window is enough.
 			}
 		}
@@ -377,14 +377,14 @@ func (p *consumerProgress) stalled(s *stream, partition int, quarter lull) Viola
 		Channel: s.channel, T: quarter.to,
 		Code: causeBacklogStalled,
 		Detail: fmt.Sprintf("%s, partition %q, had a backlog throughout the quiet window from %s to %s, but delivered no message between %s and %s",
-			s, s.partitions[partition], p.at(p.quiet.start), p.at(p.now), p.at(quarter.from), p.at(quarter.to)),
+			s, s.partitions[partition], p.run.at(p.run.quiet.start), p.run.at(p.run.now), p.run.at(quarter.from), p.run.at(quarter.to)),
 	}
 }
 
 func (p *consumerProgress) result() rawResult {
-	j := rawResult{findings: p.conclude(&p.findings), bounds: p.progressBounds(), exposure: counts{"quiet-windows": p.quiet.completed}}
+	j := rawResult{findings: p.run.conclude(&p.findings), bounds: p.run.progressBounds(), exposure: counts{"quiet-windows": p.run.quiet.completed}}
 	var messages, backlogs int64
-	for _, s := range p.streams {
+	for _, s := range p.run.streams {
 		w := &p.each[s.index]
 		messages += w.messages
 		backlogs += w.backlogs
@@ -395,10 +395,10 @@ func (p *consumerProgress) result() rawResult {
 	}
 	j.exposure["messages-in-time"] = messages
 	j.exposure["windows-with-backlog"] = backlogs
-	if p.quiet.completed == 0 {
-		j.missing = append(j.missing, p.noWindow())
+	if p.run.quiet.completed == 0 {
+		j.missing = append(j.missing, p.run.noWindow())
 	}
-	if len(p.streams) == 0 {
+	if len(p.run.streams) == 0 {
 		j.missing = append(j.missing, "the plan has no channel")
 	}
 	return j

@@ -10,10 +10,10 @@ import (
 // effective although the history shows that their targets kept working. They do not count
 // as coverage.
 func (c *Checker) ContradictedFaults() []int {
-	refs := slices.Clone(c.faults.contradicted)
+	refs := slices.Clone(c.run.faults.contradicted)
 	//det:orderfree the list is sorted
-	for ref, list := range c.faults.byRef {
-		if allContradicted(list, c.now) {
+	for ref, list := range c.run.faults.byRef {
+		if allContradicted(list, c.run.now) {
 			refs = append(refs, ref)
 		}
 	}

@@ -33,7 +33,7 @@ func (m *message) countCopies(from source) (n int) {
 // never surplus: refusedSeen reports it if there should be none.
 func (p *deliveryGuarantee) surplus(m *message) int {
 	n := m.countCopies(fromWrite|fromAck|fromRead) - max(1, len(m.tries)-m.failed-m.duplicates)
-	if p.cfg.AtMostOnce || p.cfg.Idempotent && !m.keyForgotten {
+	if p.run.cfg.AtMostOnce || p.run.cfg.Idempotent && !m.keyForgotten {
 		n = max(n, m.countCopies(fromAck|fromRead)-1)
 	}
 	return max(0, n)
@@ -83,7 +83,8 @@ func (p *deliveryGuarantee) acked(m *message, e *history.Event) {
 	if m.ackedPos = e.Pos; e.What != history.AckDuplicate {
 		return
 	}
-	if p.recognized++; p.cfg.HiddenRetries {
+	p.recognized++
+	if p.run.cfg.HiddenRetries {
 		return
 	}
 	before := p.surplus(m)
@@ -111,11 +112,11 @@ func (p *deliveryGuarantee) failedTry(m *message, e *history.Event) {
 }
 
 func (p *deliveryGuarantee) tooMany(m *message, e *history.Event) {
-	if p.deduplicates(e.ID) {
-		p.add(newViolation(e, causeRetryStoredAgain, "%s was stored at a second position (detected at %s), although all its sends had the same idempotency key or sequence number%s", e.ID, p.at(e.T), p.copiesSeen(m, e)))
+	if p.run.deduplicates(e.ID) {
+		p.add(newViolation(e, causeRetryStoredAgain, "%s was stored at a second position (detected at %s), although all its sends had the same idempotency key or sequence number%s", e.ID, p.run.at(e.T), p.run.copiesSeen(m, e)))
 		return
 	}
 	p.add(newViolation(e, causeMoreCopiesThanTries,
 		"%s was stored at a position that no send explains (detected at %s): it had only %s, of which the target refused %d%s",
-		e.ID, p.at(e.T), count(len(m.tries), "try", "tries"), m.failed, p.copiesSeen(m, e)))
+		e.ID, p.run.at(e.T), count(len(m.tries), "try", "tries"), m.failed, p.run.copiesSeen(m, e)))
 }

@@ -25,13 +25,13 @@ func (o *outages) missingBacklogs() (gaps []gap.Gap) {
 	anyCrash := func(faults.Kind) bool { return true }
 	crashed, crashProven := o.evidenceOf(anyCrash)
 	_, powerProven := o.evidenceOf(func(kind faults.Kind) bool { return kind == faults.PowerLoss })
-	requiresCrash := o.cfg.requiresBacklog(string(faults.Kill)) || o.cfg.requiresBacklog(string(faults.OutOfMemory))
-	requiresPowerLoss := o.cfg.requiresBacklog(string(faults.PowerLoss))
+	requiresCrash := o.run.cfg.requiresBacklog(string(faults.Kill)) || o.run.cfg.requiresBacklog(string(faults.OutOfMemory))
+	requiresPowerLoss := o.run.cfg.requiresBacklog(string(faults.PowerLoss))
 	switch {
 	case crashProven:
-	case o.cfg.ForeignFaults:
+	case o.run.cfg.ForeignFaults:
 		return []gap.Gap{gap.New(gap.NoBacklog, HazardNodeCrash, "no restart of a broker was seen that"+evidence)}
-	case requiresCrash, crashed && o.cfg.PlansCrash && !requiresPowerLoss:
+	case requiresCrash, crashed && o.run.cfg.PlansCrash && !requiresPowerLoss:
 		gaps = append(gaps, gap.New(gap.NoBacklog, HazardNodeCrash, "no crash of a broker"+evidence).WithSwitch(backlogAdvice))
 	}
 	if requiresPowerLoss && !powerProven {

@@ -24,7 +24,7 @@ func (c *Checker) consume(e *history.Event, malformed bool) error {
 	c.flow.consumed(by, e)
 	m := c.lookUpMessage(e.ID)
 	sentHere := m != nil && m.topic == s.topic
-	if place, isLog := c.placeOf(s.topic, e.Pos); isLog && (e.Attempts > 0 || malformed) {
+	if place, isLog := c.run.placeOf(s.topic, e.Pos); isLog && (e.Attempts > 0 || malformed) {
 		c.polling.consumed(s, by, place, sentHere && m.arrivals[s.slot].consumed && !m.arrivals[s.slot].finished, e)
 		c.committing.consumed(s, place)
 	}
@@ -61,22 +61,22 @@ func (c *Checker) checkConsume(m *message, s *stream, by *consumer, e *history.E
 // hasKnownProducer reports whether id belongs to a producer in the plan, which may still
 // attempt it.
 func (c *Checker) hasKnownProducer(id string) bool {
-	p, _ := c.sender(id)
+	p, _ := c.run.sender(id)
 	return p != nil
 }
 
 // arrive runs the property checks on a delivery of m on s and then records the delivery.
 func (c *Checker) arrive(m *message, s *stream, by *consumer, e *history.Event) {
 	position := fingerprint(e.Pos)
-	conn := by.connectionTo(c.brokers.of(e.Target))
+	conn := by.connectionTo(c.run.brokers.of(e.Target))
 	live := e.Attempts > 0 // Events recovered from a killed client's state file have no attempt count, connection or true time.
 	a := &m.arrivals[s.slot]
 	first, done := !a.consumed, false
 	by.present = true
 	if live {
-		c.recordActivity(m.firstAttempt(), &by.scope, by.links.of(conn.broker), c.onBrokers.of(conn.broker))
-		c.deliveredDespiteDamage(conn.broker, m.firstAttempt())
-		c.recordIdleness(s)
+		c.run.recordActivity(m.firstAttempt(), &by.scope, by.links.of(conn.broker), c.run.onBrokers.of(conn.broker))
+		c.run.deliveredDespiteDamage(conn.broker, m.firstAttempt())
+		c.run.recordIdleness(s)
 		c.recoveries.delivered(conn.broker, m.firstAttempt())
 	}
 	c.sight(m, fromRead, e)
@@ -91,7 +91,7 @@ func (c *Checker) arrive(m *message, s *stream, by *consumer, e *history.Event) 
 	c.consuming.consumed(m, s, e, first)
 	if first {
 		c.ordering.firstConsume(m, s, by, conn, e)
-		c.recordCatchUp(m, s)
+		c.run.recordCatchUp(m, s)
 	}
 	if tracked {
 		d := m.delivery(position, s.index)
@@ -140,7 +140,7 @@ func (c *Checker) recordDelivery(m *message, d *delivery, by *consumer, broker i
 	if by.index < maxConsumers {
 		d.seenBy |= 1 << by.index
 	}
-	if e.Attempts > 0 && int32(e.Attempts) < d.attempts && broker == d.broker && c.disruptedSince(c.streams[d.stream], d.deliveredAt-noticeLag) == 0 {
+	if e.Attempts > 0 && int32(e.Attempts) < d.attempts && broker == d.broker && c.run.disruptedSince(c.run.streams[d.stream], d.deliveredAt-noticeLag) == 0 {
 		return // The broker sent this delivery before the previous one, but the client read it later.
 	}
 	came, sent := e.T, max(m.firstAttempt(), d.deliveredAt)
@@ -152,15 +152,15 @@ func (c *Checker) recordDelivery(m *message, d *delivery, by *consumer, broker i
 	// One more redelivery is allowed if a REQ for an older delivery may have hit this one.
 	// That happens if the message timed out before the REQ, or if the client sent the REQ
 	// before it had read all deliveries.
-	d.requeuedLate = d.staleRequeueBy == by || d.requeuedAt > 0 && (c.leaseOver(d.leased, d.requeuedAt) || int32(e.Attempts) < d.attempts)
+	d.requeuedLate = d.staleRequeueBy == by || d.requeuedAt > 0 && (c.run.leaseOver(d.leased, d.requeuedAt) || int32(e.Attempts) < d.attempts)
 	d.late = broker != d.broker || int32(e.Attempts) < d.attempts
-	earlierDue := cmp.Or(d.due, c.leaseEnd(d.leased))
+	earlierDue := cmp.Or(d.due, c.run.leaseEnd(d.leased))
 	d.leased, d.rivalDue = came, 0
 	if e.Defer > 0 && !c.cfg.Exact { // The message timeout may have started as soon as the consumer asked for the message.
 		asked := max(sent, e.T-e.Defer)
-		d.leased = min(came, asked+transitAllowance(c.lease()))
+		d.leased = min(came, asked+transitAllowance(c.run.lease()))
 	}
-	if c.onPath(causesRedelivery, deliveryPath{by, broker, came - noticeLag}) != 0 { // A fault or lost connection may have delayed the delivery, so its message timeout may have started earlier.
+	if c.run.onPath(causesRedelivery, deliveryPath{by, broker, came - noticeLag}) != 0 { // A fault or lost connection may have delayed the delivery, so its message timeout may have started earlier.
 		d.leased = sent
 		if d.consumes > 1 && d.finished == 0 && broker != d.broker && int32(e.Attempts) <= d.attempts { // This broker may be a former leader that does not know of the earlier delivery.
 			d.rivalDue = earlierDue
@@ -177,13 +177,13 @@ func (c *Checker) recordResponse(e *history.Event) error {
 	if err != nil {
 		return err
 	}
-	p, counter := c.sender(e.ID)
+	p, counter := c.run.sender(e.ID)
 	if p == nil {
 		return nil // No producer sent this ID, which no-phantom-messages has already reported.
 	}
 	m, position := p.open[counter], fingerprint(e.Pos)
 	if m == nil {
-		if _, topic := p.compactForm(counter); topic < 0 && !c.early.holds(e.ID) && c.lostLines == 0 {
+		if _, topic := p.compactForm(counter); topic < 0 && !c.early.holds(e.ID) && c.run.lostLines == 0 {
 			return fmt.Errorf("%s has not consumed this message", e.Src)
 		}
 		return nil
@@ -192,7 +192,7 @@ func (c *Checker) recordResponse(e *history.Event) error {
 		return nil
 	}
 	d := m.delivery(position, s.index)
-	if !d.seen(by) && !m.reopened && c.lostLines == 0 {
+	if !d.seen(by) && !m.reopened && c.run.lostLines == 0 {
 		return fmt.Errorf("%s has not consumed this message from position %.80q", e.Src, e.Pos)
 	}
 	if e.Ev == history.Requeue {
@@ -208,7 +208,7 @@ func (c *Checker) recordResponse(e *history.Event) error {
 	case e.Ev == history.Requeue && (d.by != by || d.requeuedAt > 0): // The requeue is for an earlier delivery.
 		d.staleRequeueBy = by
 	case d.by == by && d.requeuedAt > 0: // This consumer already requeued its latest delivery, so the response is for an older one.
-		if e.Ev == history.Finish && c.brokers.of(e.Target) != d.broker {
+		if e.Ev == history.Finish && c.run.brokers.of(e.Target) != d.broker {
 			c.markFinished(m, &m.arrivals[s.slot]) // The FIN may be for a delivery from a newer leader, which the client read before the old leader's.
 		} else if e.Ev == history.Finish {
 			d.staleFinishBy = by
@@ -216,10 +216,10 @@ func (c *Checker) recordResponse(e *history.Event) error {
 	case e.Ev == history.Finish:
 		c.finish(m, d, s, by, e)
 	case d.by != by: // Another consumer holds the message now.
-	case e.Ev == history.Touch && !maybeSameBroker(c.brokers.of(e.Target), d.broker): // The touch is for an older delivery.
+	case e.Ev == history.Touch && !maybeSameBroker(c.run.brokers.of(e.Target), d.broker): // The touch is for an older delivery.
 	case e.Ev == history.Touch:
-		s.worksUntil = e.T + c.lease()
-		if e.T < d.leased+c.lease()*9/10 { // A touch in the last tenth of the message timeout may reach the broker too late.
+		s.worksUntil = e.T + c.run.lease()
+		if e.T < d.leased+c.run.lease()*9/10 { // A touch in the last tenth of the message timeout may reach the broker too late.
 			d.leased = e.T
 		}
 	case e.Ev == history.Requeue:
@@ -229,9 +229,9 @@ func (c *Checker) recordResponse(e *history.Event) error {
 }
 
 func (c *Checker) finish(m *message, d *delivery, s *stream, by *consumer, e *history.Event) {
-	c.finality.finished(s, by, by.connectionTo(c.brokers.of(e.Target)), e)
+	c.finality.finished(s, by, by.connectionTo(c.run.brokers.of(e.Target)), e)
 	// A finish sent to another broker applies to that broker's delivery.
-	if d.by == by && d.finished == 0 && maybeSameBroker(c.brokers.of(e.Target), d.broker) {
+	if d.by == by && d.finished == 0 && maybeSameBroker(c.run.brokers.of(e.Target), d.broker) {
 		d.finished = e.T
 		c.drain.worked(s, d.deliveredAt, e.T)
 		c.consuming.worked(s, d.deliveredAt, e.T)
@@ -267,8 +267,8 @@ const (
 // been lost. A channel's FINs wait until neither the brokers nor its consumers have been
 // disrupted for settleTime.
 func (c *Checker) settle() {
-	for _, s := range c.streams {
-		for len(s.settling) > 0 && c.now >= s.settling[0].finished+settleTime && c.disruptedSince(s, c.now-settleTime) == 0 {
+	for _, s := range c.run.streams {
+		for len(s.settling) > 0 && c.run.now >= s.settling[0].finished+settleTime && c.run.disruptedSince(s, c.run.now-settleTime) == 0 {
 			c.settleFinish(s, s.settling[0])
 			s.settling = s.settling[1:]
 		}
@@ -287,7 +287,7 @@ func (c *Checker) settleFinish(s *stream, f settling) {
 	original := m.positions[0] == f.position
 	proven := original && m.arrivals[s.slot].final > 0 // If later deliveries showed that the FIN was committed, a lost connection cannot undo it.
 	toFormerLeader := d.rivalDue > 0                   // The new leader may still wait for the answer to its own delivery.
-	mayBeLost := toFormerLeader || c.guarantee.finishedTooLate(d) || c.onPath(gone|lost, deliveryPath{d.by, d.broker, d.deliveredAt}) != 0
+	mayBeLost := toFormerLeader || c.guarantee.finishedTooLate(d) || c.run.onPath(gone|lost, deliveryPath{d.by, d.broker, d.deliveredAt}) != 0
 	d.certainty = durable
 	if !proven && mayBeLost {
 		d.certainty = unsure
@@ -299,14 +299,14 @@ func (c *Checker) settleFinish(s *stream, f settling) {
 
 // reader returns the channel and the consumer that a consumer's event refers to.
 func (c *Checker) reader(e *history.Event) (*stream, *consumer, error) {
-	s := c.streamNamed(e.Topic, e.Channel)
+	s := c.run.streamNamed(e.Topic, e.Channel)
 	if s == nil {
 		return nil, nil, fmt.Errorf("the plan has no channel %s/%s", e.Topic, e.Channel)
 	}
 	if e.Consumer != "" && e.Consumer != e.Src {
 		return nil, nil, fmt.Errorf("the event names the consumer %s, which is not the process that recorded it", e.Consumer)
 	}
-	if by := c.consumerByName[e.Src]; by != nil && slices.Contains(by.streams, s) {
+	if by := c.run.consumerByName[e.Src]; by != nil && slices.Contains(by.streams, s) {
 		return s, by, nil
 	}
 	return nil, nil, fmt.Errorf("the plan has no consumer %s on %s", e.Src, s)
@@ -315,7 +315,7 @@ func (c *Checker) reader(e *history.Event) (*stream, *consumer, error) {
 // lookUpMessage returns the message with the given ID, rebuilding it if only its compact
 // summary is left. It returns nil if no producer ever sent the ID.
 func (c *Checker) lookUpMessage(id string) *message {
-	p, counter := c.sender(id)
+	p, counter := c.run.sender(id)
 	if p == nil {
 		return nil
 	}
@@ -326,13 +326,13 @@ func (c *Checker) lookUpMessage(id string) *message {
 	if topic < 0 {
 		return nil
 	}
-	return c.reopen(p, counter, c.topics[topic], facts)
+	return c.reopen(p, counter, c.run.topics[topic], facts)
 }
 
 // reopen rebuilds a message from its compact form.
 func (c *Checker) reopen(p *producer, counter uint64, t *topic, facts compactMessage) *message {
 	p.dropCompacted(counter)
-	sent := c.origin + int64(facts.sent)*sentUnit
+	sent := c.run.origin + int64(facts.sent)*sentUnit
 	m := &message{
 		messageID: messageID{producer: p, counter: counter}, topic: t,
 		reopened: true, covered: true, foundInReadBack: facts.kept, sumPrint: facts.sum, inBatch: facts.inBatch,
@@ -354,7 +354,7 @@ func (c *Checker) reopen(p *producer, counter uint64, t *topic, facts compactMes
 		}
 		m.arrivals = append(m.arrivals, arrival{consumed: true, finished: true})
 		*m.delivery(facts.position, s.index) = delivery{position: facts.position, stream: s.index,
-			consumes: 1, by: &c.unknownConsumer, deliveredAt: sent, leased: sent, finished: sent, certainty: facts.rest}
+			consumes: 1, by: &c.run.unknownConsumer, deliveredAt: sent, leased: sent, finished: sent, certainty: facts.rest}
 	}
 	p.open[counter] = m
 	return m

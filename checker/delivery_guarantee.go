@@ -68,7 +68,7 @@ const maxPositions = 64
 // after the redelivery, or up to failoverLag if the previous delivery came from another
 // broker.
 type deliveryGuarantee struct {
-	*run
+	run *run
 	findings
 	consumed   int64
 	retries    int64
@@ -85,7 +85,7 @@ type deliveryGuarantee struct {
 // channel has consumed the message ID before.
 func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *consumer, conn *connection, e *history.Event, again bool) {
 	p.consumed++
-	if len(m.tries)-m.failed > 1 || p.faults.activeSince(m.firstAttempt()) {
+	if len(m.tries)-m.failed > 1 || p.run.faults.activeSince(m.firstAttempt()) {
 		p.atRisk++
 	}
 	if !again {
@@ -98,7 +98,7 @@ func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *co
 	}
 	violation := newViolation(e, causeUnexplainedRedelivery,
 		"%s, sent at %s, was redelivered on %s at %s (position %.80q, attempts %d), although no requeue, timeout or fault followed its previous delivery at %s",
-		e.ID, p.at(m.firstAttempt()), s, p.at(e.T), e.Pos, e.Attempts, p.at(d.deliveredAt))
+		e.ID, p.run.at(m.firstAttempt()), s, p.run.at(e.T), e.Pos, e.Attempts, p.run.at(d.deliveredAt))
 	held := e.T
 	if d.finished > 0 {
 		held = d.finished
@@ -108,38 +108,38 @@ func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *co
 		since := max(m.firstAttempt(), d.deliveredAt-noticeLag)
 		ways = []deliveryPath{{d.by, d.broker, since}, {by, conn.broker, since}}
 	}
-	_, forgets := p.cfg.Unpromised[AckFinality]
+	_, forgets := p.run.cfg.Unpromised[AckFinality]
 	switch {
 	case d.certainty == durable && !forgets:
 		p.add(violation)
-	case d.requeuedAt > 0, d.requeuedLate, p.leaseOver(d.leased, held), d.rivalIsDue(e.T):
+	case d.requeuedAt > 0, d.requeuedLate, p.run.leaseOver(d.leased, held), d.rivalIsDue(e.T):
 		p.explained++
-	case d.by == &p.unknownConsumer && p.excuse(p.disruptedSince(s, d.deliveredAt)): // The checker kept only a summary of this old message, so its previous consumer is unknown.
-	case p.excuse(p.onPath(causesRedelivery, ways...) | s.since(d.deliveredAt+1, reassignment)):
+	case d.by == &p.run.unknownConsumer && p.excuse(p.run.disruptedSince(s, d.deliveredAt)): // The checker kept only a summary of this old message, so its previous consumer is unknown.
+	case p.excuse(p.run.onPath(causesRedelivery, ways...) | s.since(d.deliveredAt+1, reassignment)):
 	case p.excuse(p.electedInTransit(d)):
-	case !p.cfg.Exact && p.excuse(p.onBrokers.since(d.broker, max(m.firstAttempt(), d.deliveredAt-noticeLag), badClock)): // The message timeout started before the delivery arrived, so a slightly earlier clock fault can explain it.
-	case p.excuse(forwardedAgain.when(p.cfg.Duplication.Forwards)):
+	case !p.run.cfg.Exact && p.excuse(p.run.onBrokers.since(d.broker, max(m.firstAttempt(), d.deliveredAt-noticeLag), badClock)): // The message timeout started before the delivery arrived, so a slightly earlier clock fault can explain it.
+	case p.excuse(forwardedAgain.when(p.run.cfg.Duplication.Forwards)):
 	default:
 		lag := int64(failoverLag)
 		if d.broker == conn.broker {
-			lag = p.lossLag()
+			lag = p.run.lossLag()
 		}
-		onPaths := p.laterOnPaths(lost, ways...)
+		onPaths := p.run.laterOnPaths(lost, ways...)
 		timedOut := p.timeoutBeforeFinish(m, d, s, e)
-		p.suspect(&p.findings, lag, violation, func() excuseCause { return onPaths() | timedOut() })
+		p.run.suspect(&p.findings, lag, violation, func() excuseCause { return onPaths() | timedOut() })
 	}
 }
 
 // electedInTransit returns the excuse of an election while the delivery d was held up on its
 // way to the consumer. The delivery may then have come from the former leader.
 func (p *deliveryGuarantee) electedInTransit(d *delivery) excuseCause {
-	return election.when(p.electedSince(d.leased) && p.onPath(stalled|networkFault, deliveryPath{d.by, d.broker, d.leased}) != 0)
+	return election.when(p.run.electedSince(d.leased) && p.run.onPath(stalled|networkFault, deliveryPath{d.by, d.broker, d.leased}) != 0)
 }
 
 func (p *deliveryGuarantee) result() rawResult {
-	j := rawResult{findings: p.conclude(&p.findings), bounds: Bounds{boundMessageTimeout: p.lease(), boundNoticeLag: p.lossLag()}}
+	j := rawResult{findings: p.run.conclude(&p.findings), bounds: Bounds{boundMessageTimeout: p.run.lease(), boundNoticeLag: p.run.lossLag()}}
 	excused := j.findings.excused.total()
-	explained := p.explained + excused - int64(len(p.forgottenKeys)) // Those excuses are for copies, not deliveries.
+	explained := p.explained + excused - int64(len(p.run.forgottenKeys)) // Those excuses are for copies, not deliveries.
 	j.checked = max(0, p.consumed-excused)
 	j.exposure = counts{
 		"messages-consumed":    p.consumed,
@@ -152,14 +152,14 @@ func (p *deliveryGuarantee) result() rawResult {
 	if p.consumed == 0 {
 		j.missing = append(j.missing, "no message was consumed")
 	}
-	if p.cfg.Idempotent {
+	if p.run.cfg.Idempotent {
 		if j.exposure["retries-deduplicated"] = p.recognized; p.recognized == 0 {
 			j.missing = append(j.missing, "the idempotency keys were not tested, because no retry met a stored message")
 		}
 	}
 	// Duplicates are not required for a pass. It is enough that a fault or retry could have
 	// caused one.
-	if !p.cfg.AtMostOnce && p.atRisk == 0 && explained == 0 {
+	if !p.run.cfg.AtMostOnce && p.atRisk == 0 && explained == 0 {
 		j.missing = append(j.missing, "duplicates could not be checked, because nothing could have caused one: no consumed message was sent twice, delivered again or in flight during a fault")
 	}
 	return j

@@ -17,7 +17,7 @@ func (c *Checker) declareDeliveryLimit(e *history.Event) error {
 	if e.Attempts < 1 {
 		return errors.New("a delivery limit must have attempts of at least 1")
 	}
-	t := c.topicNamed(e.Topic)
+	t := c.run.topicNamed(e.Topic)
 	t.deliveryLimit = min(e.Attempts, cmp.Or(t.deliveryLimit, e.Attempts))
 	return nil
 }

@@ -95,7 +95,7 @@ func (s *directories) observe(e *history.Event) error {
 	case e.Ev == history.Fault:
 		s.broker(e.Target).fault(e)
 	case e.What == history.NoteConnected:
-		if s.join.consumerByName[e.Src] != nil {
+		if s.join.run.consumerByName[e.Src] != nil {
 			s.broker(e.Target).reached = true
 		}
 	default:

@@ -41,7 +41,7 @@ func declareDirectoryTruth() declaration {
 // broker that has exited or is frozen leaves the list within the directory's bound. A broker
 // that was listed stays listed until a fault affects it or the directory.
 type directoryTruth struct {
-	*run
+	run *run
 	findings
 	listings   int64 // Number of times that a directory listed a broker that it had to list.
 	departures int64 // Number of times that a directory dropped a broker that had gone.
@@ -52,7 +52,7 @@ func (p *directoryTruth) checkAddresses(d *directory, names []string, e *history
 	for _, name := range names {
 		if !d.strange && !isBrokerName(name) {
 			d.strange = true
-			p.add(newViolation(e, causeUnknownListed, "%s listed %.100s at %s, which is not the address of any broker", d.name, name, p.at(e.T)))
+			p.add(newViolation(e, causeUnknownListed, "%s listed %.100s at %s, which is not the address of any broker", d.name, name, p.run.at(e.T)))
 		}
 	}
 }
@@ -75,16 +75,16 @@ func (p *directoryTruth) isStale(a answer) bool {
 	if a.bound() == 0 || a.asked < a.about.changedAt+a.bound() {
 		return false
 	}
-	about, directory, of := p.brokers.of(a.about.name), p.onBrokers.of(p.brokers.of(a.from.name)), stalled
+	about, directory, of := p.run.brokers.of(a.about.name), p.run.onBrokers.of(p.run.brokers.of(a.from.name)), stalled
 	if isBrokerName(a.from.name) {
 		of = anyDisruption
 	}
-	all := p.onBrokers.of(anyBroker)
-	from := max(a.about.changedAt, p.onBrokers.lastEnd(about, networkFault), directory.lastEnd(of), all.lastEnd(of))
+	all := p.run.onBrokers.of(anyBroker)
+	from := max(a.about.changedAt, p.run.onBrokers.lastEnd(about, networkFault), directory.lastEnd(of), all.lastEnd(of))
 	excuses := func(t int64, more excuseCause) excuseCause {
-		return p.onBrokers.since(about, t, networkFault) | directory.since(t, of|more) | all.since(t, of)
+		return p.run.onBrokers.since(about, t, networkFault) | directory.since(t, of|more) | all.since(t, of)
 	}
-	if excuses(math.MaxInt64, 0) == 0 && p.passed(deadline{from: from, allowed: a.bound(), on: directory}, a.asked+1) {
+	if excuses(math.MaxInt64, 0) == 0 && p.run.passed(deadline{from: from, allowed: a.bound(), on: directory}, a.asked+1) {
 		return true
 	}
 	a.excuse(&p.findings, excuses(a.about.changedAt, cpuStarved).when(a.listed))
@@ -97,16 +97,16 @@ func (p *directoryTruth) reportStale(a answer) {
 		what = "frozen"
 	}
 	p.add(Violation{
-		T: p.now, Code: causeDeadListed,
+		T: p.run.now, Code: causeDeadListed,
 		Detail: fmt.Sprintf("%s has been %s since %s, but %s still listed it at %s; it promises to stop within %s",
-			a.about.name, what, p.at(a.about.changedAt), a.from.name, p.at(p.now), duration(a.bound())),
+			a.about.name, what, p.run.at(a.about.changedAt), a.from.name, p.run.at(p.run.now), duration(a.bound())),
 	})
 }
 
 func (p *directoryTruth) reportDropped(a answer) {
 	p.add(Violation{
-		T: p.now, Code: causeLiveDropped,
-		Detail: fmt.Sprintf("%s listed %s at %s, but not from %s to %s, and no fault explains it", a.from.name, a.about.name, p.at(a.listedAt), p.at(a.wrongSince), p.at(p.now)),
+		T: p.run.now, Code: causeLiveDropped,
+		Detail: fmt.Sprintf("%s listed %s at %s, but not from %s to %s, and no fault explains it", a.from.name, a.about.name, p.run.at(a.listedAt), p.run.at(a.wrongSince), p.run.at(p.run.now)),
 	})
 }
 
@@ -117,7 +117,7 @@ func (p *directoryTruth) result(all []*directory) rawResult {
 	}
 	switch {
 	case len(all) == 0:
-		p.markUncheckable(&j, noDirectory)
+		p.run.markUncheckable(&j, noDirectory)
 	case p.listings == 0:
 		j.missing = []string{"no broker was listed for long enough without a fault"}
 	case p.departures == 0:

@@ -45,7 +45,7 @@ func declareDrain() declaration {
 // drainWithoutCounts. The result is inconclusive instead if the machine held up the target for
 // half of the drain, or the consumers were busy for most of it.
 type drain struct {
-	*run
+	run *run
 	findings
 	began   int64 // Start time of the drain; 0 if it has not started.
 	ended   int64
@@ -108,25 +108,25 @@ func (p *drain) empty(s *stream) { p.emptied[s.index] = true }
 // ones, is drained whatever the target would count. Messages that are not yet due may remain,
 // but then only a count could show that they still exist.
 func (c *Checker) drainWithoutCounts() {
-	counted := slices.ContainsFunc(c.streams, func(s *stream) bool { return s.ending.reportedAt > 0 })
+	counted := slices.ContainsFunc(c.run.streams, func(s *stream) bool { return s.ending.reportedAt > 0 })
 	if c.drain.began == 0 || c.drain.ended > 0 || counted && !c.drain.slowStatus {
 		return
 	}
 	if c.drain.slowStatus {
 		c.drain.doubt = "the target's status queries were too slow to show that it had drained and caught up; raise phases.drain, or use a less loaded machine"
 	}
-	for _, s := range c.streams {
+	for _, s := range c.run.streams {
 		due, delayed := len(c.loss.unseenSentinels(s)) > 0, false
-		for m := c.waiting.first; m != nil && !due; m = m.next {
-			if m.topic == s.topic && m.arrivals[s.slot].expected() && !c.expired(m, s, c.now) {
-				due, delayed = m.ackedLast+m.deferral <= c.now, true
+		for m := c.run.waiting.first; m != nil && !due; m = m.next {
+			if m.topic == s.topic && m.arrivals[s.slot].expected() && !c.run.expired(m, s, c.run.now) {
+				due, delayed = m.ackedLast+m.deferral <= c.run.now, true
 			}
 		}
 		if !due {
 			c.drain.empty(s)
 		}
 		if !due && !delayed {
-			s.ending = drainEvidence{proven: true, reportedAt: c.now}
+			s.ending = drainEvidence{proven: true, reportedAt: c.run.now}
 		}
 	}
 }
@@ -137,7 +137,7 @@ func (p *drain) end(now int64) {
 		return
 	}
 	p.ended = now
-	for _, s := range p.streams {
+	for _, s := range p.run.streams {
 		if p.emptied[s.index] || p.mayMissLastMessages(s) {
 			p.drained++
 			continue
@@ -150,18 +150,18 @@ func (p *drain) end(now int64) {
 		if left == "" {
 			left = "the size of its backlog is unknown"
 		}
-		p.unmet(&p.findings, p.timeout(p.began, &p.onWorkload), always(Violation{
+		p.run.unmet(&p.findings, p.run.timeout(p.began, &p.run.onWorkload), always(Violation{
 			Channel: s.channel, T: now,
 			Code: causeBacklogNotDrained,
 			Detail: fmt.Sprintf("%s did not deliver all its messages in the drain phase from %s to %s: %s",
-				s, p.at(p.began), p.at(now), left),
-		}), p.excuseWithDoubt)
+				s, p.run.at(p.began), p.run.at(now), left),
+		}), p.run.excuseWithDoubt)
 	}
 }
 
 func (p *drain) result() rawResult {
-	j := rawResult{findings: p.conclude(&p.findings), exposure: counts{"channels-drained": p.drained}}
-	if p.drained < int64(len(p.streams)) { // Otherwise the drain ended before its bound.
+	j := rawResult{findings: p.run.conclude(&p.findings), exposure: counts{"channels-drained": p.drained}}
+	if p.drained < int64(len(p.run.streams)) { // Otherwise the drain ended before its bound.
 		j.bounds = Bounds{boundDrain: p.ended - p.began}
 	}
 	if p.parked > 0 {
@@ -169,7 +169,7 @@ func (p *drain) result() rawResult {
 	}
 	j.checked = p.drained + j.findings.total
 	switch {
-	case len(p.streams) == 0:
+	case len(p.run.streams) == 0:
 		j.missing = append(j.missing, "the plan has no channel")
 	case p.began == 0:
 		j.missing = append(j.missing, "the run has no drain phase")

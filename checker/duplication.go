@@ -27,25 +27,25 @@ func (r *run) deduplicates(id string) bool { return r.cfg.Idempotent && !r.forgo
 // excuseForgottenKey handles the sighting e of a second copy of m. If the target may have forgotten
 // the idempotency key, the message is from now on judged as if it had none.
 func (p *deliveryGuarantee) excuseForgottenKey(m *message, e *history.Event) {
-	if !p.deduplicates(e.ID) || len(m.tries)-m.failed-m.duplicates < 2 || !p.excuse(keyForgotten.when(p.mayHaveForgotten(m, e))) {
+	if !p.run.deduplicates(e.ID) || len(m.tries)-m.failed-m.duplicates < 2 || !p.excuse(keyForgotten.when(p.mayHaveForgotten(m, e))) {
 		return
 	}
-	if p.forgottenKeys == nil {
-		p.forgottenKeys = map[string]bool{}
+	if p.run.forgottenKeys == nil {
+		p.run.forgottenKeys = map[string]bool{}
 	}
-	p.forgottenKeys[strings.Clone(e.ID)], m.keyForgotten = true, true
+	p.run.forgottenKeys[strings.Clone(e.ID)], m.keyForgotten = true, true
 }
 
 func (p *deliveryGuarantee) mayHaveForgotten(m *message, e *history.Event) bool {
-	rules, from, stored := p.cfg.Duplication, m.firstUnrefusedTry(), e.T
-	seen, isLog := p.placeOf(m.topic, e.Pos)
-	if acked, _ := p.placeOf(m.topic, m.ackedPos); isLog && seen.log == acked.log && seen.offset < acked.offset && e.Ev != history.Ack {
+	rules, from, stored := p.run.cfg.Duplication, m.firstUnrefusedTry(), e.T
+	seen, isLog := p.run.placeOf(m.topic, e.Pos)
+	if acked, _ := p.run.placeOf(m.topic, m.ackedPos); isLog && seen.log == acked.log && seen.offset < acked.offset && e.Ev != history.Ack {
 		stored = m.ackedLast // Both copies existed then, however late this one is read.
 	}
 	restoredSince := func(t int64) bool {
-		return t <= stored && p.onBrokers.during(anyBroker, t, stored, gone|disruptiveCall) != 0
+		return t <= stored && p.run.onBrokers.during(anyBroker, t, stored, gone|disruptiveCall) != 0
 	}
-	return rules.KeyWindow > 0 && (stored-from >= rules.KeyWindow || p.onBrokers.during(anyBroker, from, stored, clockJump) != 0) ||
+	return rules.KeyWindow > 0 && (stored-from >= rules.KeyWindow || p.run.onBrokers.during(anyBroker, from, stored, clockJump) != 0) ||
 		rules.ForgetsAny && restoredSince(from) ||
 		rules.ForgetsConsumed && m.firstRead.consumer != "" && restoredSince(m.firstRead.at)
 }

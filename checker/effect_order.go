@@ -33,7 +33,7 @@ func declareEffectOrder() declaration {
 // same key that was first sent after its ack. Two inputs share a key if their counters are
 // equal modulo the number of keys.
 type effectOrder struct {
-	*run
+	run *run
 	findings
 	latest map[effectLane]*input // Of the inputs with an effect, the one that was sent last.
 	pairs  int64
@@ -48,7 +48,7 @@ type effectLane struct {
 
 // showsOrder reports whether the harness finds the effects of a kind in their order.
 func (p *effectOrder) showsOrder(kind *effectKind) bool {
-	return kind.output == "" || p.cfg.Order != OrderNone
+	return kind.output == "" || p.run.cfg.Order != OrderNone
 }
 
 // found checks an input's first effect of a kind.
@@ -66,11 +66,11 @@ func (p *effectOrder) found(a *application, in *input, e *history.Event, kind *e
 		p.latest[lane] = in
 	case in.ackedAt > 0 && in.ackedAt < other.sentAt:
 		by := staleDelivery.when(e.Attempts > 1)
-		if kind.output != "" && p.cfg.Order == OrderUndisturbed {
-			by |= p.onBrokers.since(anyBroker, in.sentAt, causesRedelivery)
+		if kind.output != "" && p.run.cfg.Order == OrderUndisturbed {
+			by |= p.run.onBrokers.since(anyBroker, in.sentAt, causesRedelivery)
 		}
 		v := newViolation(e, causeEffectOvertaken, "%s had its %s after %s, which has the same key and was sent at %s, after the first was acked at %s%s",
-			in.id, kind.noun(), other.id, p.at(other.sentAt), p.at(in.ackedAt), p.faultOnInput(in, e.T))
+			in.id, kind.noun(), other.id, p.run.at(other.sentAt), p.run.at(in.ackedAt), p.run.faultOnInput(in, e.T))
 		v.Effect = kind.name
 		p.addUnless(by, v)
 	}
@@ -80,11 +80,11 @@ func (p *effectOrder) result(a *application) rawResult {
 	j := rawResult{findings: p.clone(), exposure: counts{"pairs-checked": p.pairs}, checked: p.pairs}
 	switch {
 	case a.keys == 0:
-		return p.effectsResult(a, j, "the application does not promise order by key")
+		return p.run.effectsResult(a, j, "the application does not promise order by key")
 	case !slices.ContainsFunc(a.kinds, p.showsOrder):
-		return p.effectsResult(a, j, "the target does not keep the order of the output topic; list the effects with a command")
+		return p.run.effectsResult(a, j, "the target does not keep the order of the output topic; list the effects with a command")
 	case p.pairs == 0:
 		j.missing = append(j.missing, "no two inputs with one key had effects")
 	}
-	return p.effectsResult(a, j, "")
+	return p.run.effectsResult(a, j, "")
 }

@@ -34,7 +34,7 @@ func declareExclusiveDelivery() declaration {
 // that has forgotten a channel restarts its round numbers. Rounds start at 1; an assignment
 // without one cannot be compared.
 type exclusiveDelivery struct {
-	*run
+	run *run
 	findings
 	owners map[groupLog]owner
 	given  int64
@@ -65,7 +65,7 @@ func (p *exclusiveDelivery) begins(s *stream, by *consumer, place place, e *hist
 	}
 	if had.round == e.Try && had.by.onLink(anyBroker, had.since, gone|lost) == 0 { // An assignment ends with its connection.
 		p.addUnless(had.by.onLink(anyBroker, had.since, anyDisruption), newViolation(e, causePartitionShared,
-			"%s was assigned partition %s of %s at %s in rebalance round %d, although another consumer had been assigned it in the same round at %s", e.Src, place.name, s, p.at(e.T), e.Try, p.at(had.since)))
+			"%s was assigned partition %s of %s at %s in rebalance round %d, although another consumer had been assigned it in the same round at %s", e.Src, place.name, s, p.run.at(e.T), e.Try, p.run.at(had.since)))
 	}
 }
 
@@ -76,7 +76,7 @@ func (p *exclusiveDelivery) result() rawResult {
 	}}
 	switch {
 	case p.given == 0:
-		p.markUncheckable(&j, "no consumer reported its partition assignment")
+		p.run.markUncheckable(&j, "no consumer reported its partition assignment")
 	case p.moved == 0:
 		j.missing = append(j.missing, "overlapping assignments could not be checked, because no partition was reassigned to another consumer")
 	case p.moved == p.blind:

@@ -13,7 +13,7 @@ import (
 
 // failovers tracks the leaders, and the brokers that are cut off or down.
 type failovers struct {
-	*run
+	run       *run
 	leaders   map[int]int // Broker number by group. A system without groups has the group 0.
 	changedAt int64       // Time when a leader was last replaced; 0 if none was.
 	anyAck    bool
@@ -61,7 +61,7 @@ func (f *failovers) led(group, broker int) {
 	if !known || former == broker {
 		return
 	}
-	f.changedAt = f.now
+	f.changedAt = f.run.now
 	if f.anyAck {
 		f.unserved++
 	}
@@ -74,7 +74,7 @@ func (f *failovers) led(group, broker int) {
 func (f *failovers) attempted(p *producer) {
 	if a := &f.absence; a.since > 0 {
 		a.sawSend = true
-		a.waitingSince = cmp.Or(a.waitingSince, f.now)
+		a.waitingSince = cmp.Or(a.waitingSince, f.run.now)
 	}
 	if len(f.cuts) == 0 || p.active(networkDown) != 0 {
 		return
@@ -97,7 +97,7 @@ func (f *failovers) acked() {
 	f.anyAck = true
 	f.changes += f.unserved
 	f.unserved = 0
-	f.absence.longestWait = f.absence.waited(f.now)
+	f.absence.longestWait = f.absence.waited(f.run.now)
 	f.absence.waitingSince = 0
 }
 
@@ -120,7 +120,7 @@ func (f *failovers) faultEnded(x *fault) {
 	isEnded := func(other *fault) bool { return other == x }
 	switch {
 	case x.cause&gone != 0:
-		if x.isVoid(f.now) {
+		if x.isVoid(f.run.now) {
 			f.absence = minorityOutage{}
 		}
 		f.down = slices.DeleteFunc(f.down, isEnded)
@@ -141,21 +141,21 @@ func (f *fault) severs() bool {
 func (f *failovers) isIsolated(broker int) bool {
 	var lost []int
 	for _, x := range f.cuts {
-		ends := []int{f.brokers.of(x.target), f.brokers.of(x.peer)}
+		ends := []int{f.run.brokers.of(x.target), f.run.brokers.of(x.peer)}
 		if i := slices.Index(ends, broker); i >= 0 && !slices.Contains(lost, ends[1-i]) {
 			lost = append(lost, ends[1-i])
 		}
 	}
-	return 2*(f.nodes()-len(lost)) <= f.nodes()
+	return 2*(f.run.nodes()-len(lost)) <= f.run.nodes()
 }
 
 func (f *failovers) updateIsolations() {
-	f.isolations = grown(f.isolations, len(f.brokers))
+	f.isolations = grown(f.isolations, len(f.run.brokers))
 	for broker := 1; broker < len(f.isolations); broker++ {
 		x, isolated := &f.isolations[broker], f.isIsolated(broker)
 		switch {
 		case isolated && x.since == 0:
-			x.since, x.leads = f.now, f.isLeader(broker)
+			x.since, x.leads = f.run.now, f.isLeader(broker)
 		case !isolated && x.since > 0:
 			if x.leads && f.isEvidence(*x) {
 				f.partitions++
@@ -171,14 +171,14 @@ func (f *failovers) isEvidence(x isolation) bool {
 }
 
 func (f *failovers) exceedsBound(since int64) bool {
-	return f.cfg.Recovery > 0 && f.now-since > f.cfg.Recovery
+	return f.run.cfg.Recovery > 0 && f.run.now-since > f.run.cfg.Recovery
 }
 
 func (f *failovers) updateAbsence() {
-	minorityDown := len(f.down) > 0 && 2*len(f.down) <= f.nodes()
+	minorityDown := len(f.down) > 0 && 2*len(f.down) <= f.run.nodes()
 	switch {
 	case minorityDown && f.absence.since == 0:
-		f.absence.since = f.now
+		f.absence.since = f.run.now
 	case !minorityDown:
 		if f.absenceIsLong() {
 			f.longAbsences++
@@ -193,7 +193,7 @@ func (f *failovers) absenceIsLong() bool { return f.absence.sawSend && f.exceeds
 // longestUnserved returns the longest time without an ack during a long outage.
 func (f *failovers) longestUnserved() int64 {
 	if f.absenceIsLong() {
-		return max(f.longestWait, f.absence.waited(f.now))
+		return max(f.longestWait, f.absence.waited(f.run.now))
 	}
 	return f.longestWait
 }
@@ -210,7 +210,7 @@ func (f *failovers) count(seen counts) {
 			tested++
 		}
 	}
-	if len(f.leaders) == 0 && tested >= f.nodes() {
+	if len(f.leaders) == 0 && tested >= f.run.nodes() {
 		seen[HazardPartition]++
 	}
 }

@@ -79,25 +79,25 @@ func (k *faultKind) activeSince(since int64) bool { return k.active > 0 || k.las
 
 // fault records that a fault took effect or ended.
 func (c *Checker) fault(e *history.Event) error {
-	list, had := c.faults.byRef[e.Ref]
+	list, had := c.run.faults.byRef[e.Ref]
 	switch {
 	case e.What == "" || e.Target == "":
 		return fmt.Errorf("a fault event must have a kind and a target")
 	case faults.IsOperation(faults.Kind(e.What)):
 		return c.operation(e)
 	case e.Edge == history.EdgeEnded:
-		c.faults.byRef[e.Ref] = nil
-		if allContradicted(list, c.now) {
-			c.faults.contradicted = append(c.faults.contradicted, e.Ref)
+		c.run.faults.byRef[e.Ref] = nil
+		if allContradicted(list, c.run.now) {
+			c.run.faults.contradicted = append(c.run.faults.contradicted, e.Ref)
 		}
-		onBrokers := c.faults.active - c.faults.onClients
+		onBrokers := c.run.faults.active - c.run.faults.onClients
 		for _, f := range list {
 			c.endFault(f)
 			c.hazards.faultEnded(f)
 		}
 		switch {
 		case len(list) == 0:
-		case c.faults.active-c.faults.onClients < onBrokers || c.producing.availableSince == 0:
+		case c.run.faults.active-c.run.faults.onClients < onBrokers || c.producing.availableSince == 0:
 			c.faultsChanged()
 		default: // The end of a client's fault gives the brokers no more time.
 			c.openWindow()
@@ -115,8 +115,8 @@ func (c *Checker) fault(e *history.Event) error {
 	}
 	f := &fault{kind: e.What, target: e.Target, peer: e.Peer, cause: causeOfFault(e.What), began: e.T}
 	f.on = c.affectedScopes(f)
-	f.onBroker = !c.isClient(f.target) || f.peer != "" && !c.isClient(f.peer)
-	c.faults.byRef[e.Ref] = append(list, f)
+	f.onBroker = !c.run.isClient(f.target) || f.peer != "" && !c.run.isClient(f.peer)
+	c.run.faults.byRef[e.Ref] = append(list, f)
 	c.beginFault(f)
 	c.hazards.faultBegan(f, e.Text)
 	return nil
@@ -158,32 +158,32 @@ func ends(kind string) bool { return causeOfFault(kind)&gone != 0 }
 // process also affects its links. A fault between two brokers affects both.
 func (c *Checker) affectedScopes(f *fault) []*scope {
 	target, peer := f.target, f.peer
-	if c.isClient(peer) {
+	if c.run.isClient(peer) {
 		target, peer = peer, target
 	}
-	p, by := c.producerByName[target], c.consumerByName[target]
+	p, by := c.run.producerByName[target], c.run.consumerByName[target]
 	switch {
 	case faults.Kind(f.kind) == faults.Command: // The user's program may affect any broker.
-		return []*scope{c.onBrokers.of(anyBroker)}
+		return []*scope{c.run.onBrokers.of(anyBroker)}
 	case f.mayDisturbBrokers():
-		return []*scope{c.onBrokers.of(anyBroker)}
+		return []*scope{c.run.onBrokers.of(anyBroker)}
 	case target == queue.Clients: // Without a peer, the fault affects the links to all brokers.
-		return []*scope{c.onSideLinks.of(c.brokers.of(peer))}
-	case c.isClient(target) && (c.isClient(peer) || p == nil && by == nil): // Clients do not communicate with each other.
+		return []*scope{c.run.onSideLinks.of(c.run.brokers.of(peer))}
+	case c.run.isClient(target) && (c.run.isClient(peer) || p == nil && by == nil): // Clients do not communicate with each other.
 		return nil
 	case by != nil && peer != "":
-		return []*scope{by.links.of(c.brokers.of(peer))}
+		return []*scope{by.links.of(c.run.brokers.of(peer))}
 	case by != nil:
 		return []*scope{&by.scope}
 	case p != nil:
 		return []*scope{&p.scope}
 	}
-	list := []*scope{c.onBrokers.of(c.brokers.of(target))}
+	list := []*scope{c.run.onBrokers.of(c.run.brokers.of(target))}
 	if peer != "" {
-		list = append(list, c.onBrokers.of(c.brokers.of(peer)))
+		list = append(list, c.run.onBrokers.of(c.run.brokers.of(peer)))
 	}
 	if f.cause == networkDown {
-		list = append(list, c.linkBetween(target, peer))
+		list = append(list, c.run.linkBetween(target, peer))
 	}
 	return list
 }
@@ -207,10 +207,10 @@ func (r *run) isClient(name string) bool {
 const keptFaults = 64
 
 func (c *Checker) beginFault(f *fault) {
-	onClient := c.isClient(f.target) || c.isClient(f.peer)
+	onClient := c.run.isClient(f.target) || c.run.isClient(f.peer)
 	c.recoveries.noteOverdue()
 	c.interruptWindow(f, onClient && !f.mayDisturbBrokers())
-	l := &c.faults
+	l := &c.run.faults
 	l.active++
 	l.effective++
 	l.lastEffective = f.began
@@ -220,14 +220,14 @@ func (c *Checker) beginFault(f *fault) {
 	kind.active++
 	kind.acked = c.loss.acked
 	for _, s := range f.on {
-		f.excuses = append(f.excuses, s.open(f.cause, c.now))
+		f.excuses = append(f.excuses, s.open(f.cause, c.run.now))
 		if f.silences() && (f.peer == "" || onClient) && !f.mayDisturbBrokers() { // Two brokers that cannot reach each other may still serve clients.
 			s.silent = f
 		}
 	}
-	c.claims.faulted(f.kind, c.producerByName[f.target], c.consumerByName[f.target])
-	if by := c.consumerByName[f.target]; by != nil && faults.Kind(f.kind) == faults.PowerLoss {
-		by.grant(networkDown, c.now, c.now) // After a power loss, the broker sees no connection close.
+	c.claims.faulted(f.kind, c.run.producerByName[f.target], c.run.consumerByName[f.target])
+	if by := c.run.consumerByName[f.target]; by != nil && faults.Kind(f.kind) == faults.PowerLoss {
+		by.grant(networkDown, c.run.now, c.run.now) // After a power loss, the broker sees no connection close.
 	}
 	if onClient {
 		l.onClients++
@@ -238,13 +238,13 @@ func (c *Checker) beginFault(f *fault) {
 	}
 	c.producing.availableSince = 0
 	c.faultsChanged()
-	broker := c.brokers.of(f.target)
+	broker := c.run.brokers.of(f.target)
 	if f.cause&gone != 0 {
 		c.finality.wentDown(broker)
 		c.recoveries.recordDown(broker, f.target)
 	}
 	if f.damagesData() {
-		c.beginDamage(broker)
+		c.run.beginDamage(broker)
 	}
 }
 
@@ -267,15 +267,18 @@ func (f *fault) backoff(now int64) int64 {
 }
 
 func (c *Checker) endFault(f *fault) {
-	l, noEffect := &c.faults, f.contradicted(c.now)
+	l, noEffect := &c.run.faults, f.contradicted(c.run.now)
 	l.active--
-	l.lastEnded, f.ended = c.now, c.now
+	l.lastEnded, f.ended = c.run.now, c.run.now
 	f.noEffect = noEffect
 	for i, s := range f.on {
 		if noEffect {
 			f.excuses[i].withdraw()
-		} else if f.excuses[i].end(c.now); f.cause == networkDown {
-			s.grant(tcpBackoff, c.now, c.now+f.backoff(c.now))
+		} else {
+			f.excuses[i].end(c.run.now)
+			if f.cause == networkDown {
+				s.grant(tcpBackoff, c.run.now, c.run.now+f.backoff(c.run.now))
+			}
 		}
 		if s.silent == f {
 			s.silent = nil
@@ -283,22 +286,22 @@ func (c *Checker) endFault(f *fault) {
 	}
 	kind := l.kind(f.kind)
 	kind.active--
-	kind.lastEnded = c.now + 1
+	kind.lastEnded = c.run.now + 1
 	if noEffect {
 		kind.addEffective(f, -1)
 		l.effective--
 	}
-	if c.isClient(f.target) || c.isClient(f.peer) {
+	if c.run.isClient(f.target) || c.run.isClient(f.peer) {
 		l.onClients--
 		return
 	}
-	broker := c.brokers.of(f.target)
+	broker := c.run.brokers.of(f.target)
 	if f.damagesData() {
-		c.endDamage(broker)
+		c.run.endDamage(broker)
 	}
 	if f.cause&gone != 0 {
 		c.recoveries.started(broker, noEffect)
-		c.restartWithDamage(broker)
+		c.run.restartWithDamage(broker)
 	}
 }
 
@@ -306,20 +309,20 @@ func (c *Checker) endFault(f *fault) {
 // only active faults stop a minority of the brokers.
 func (c *Checker) mustBeAvailable() bool {
 	//det:orderfree any other kind of fault gives the same result
-	for _, list := range c.faults.byRef {
+	for _, list := range c.run.faults.byRef {
 		for _, f := range list {
-			if f.peer != "" || c.isClient(f.target) || !f.silences() && faults.Kind(f.kind) != faults.DiskStuck {
+			if f.peer != "" || c.run.isClient(f.target) || !f.silences() && faults.Kind(f.kind) != faults.DiskStuck {
 				return false
 			}
 		}
 	}
 	idle := 0
-	for broker := 1; broker <= len(c.brokers); broker++ {
-		if c.onBrokers.of(broker).active(anyDisruption|damagedBroker) != 0 || c.recoveries.isDown(broker) {
+	for broker := 1; broker <= len(c.run.brokers); broker++ {
+		if c.run.onBrokers.of(broker).active(anyDisruption|damagedBroker) != 0 || c.recoveries.isDown(broker) {
 			idle++
 		}
 	}
-	return c.cfg.Available && !c.calls.suspendsAvailability() && 2*idle < c.clusterSize()
+	return c.cfg.Available && !c.calls.suspendsAvailability() && 2*idle < c.run.clusterSize()
 }
 
 // silences reports whether the fault should stop all traffic from its process or link.

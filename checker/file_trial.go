@@ -21,9 +21,9 @@ func (c *Checker) fileTrialNote(e *history.Event) error {
 	case filepoint.NoteReleased:
 		return c.release(e)
 	case filepoint.NoteNoStart:
-		c.recoveries.add(newViolation(e, causeBrokerDoesNotStart, "%s did not start at %s, although no fault was in force: %s", e.Target, c.at(e.T), e.Text))
+		c.recoveries.add(newViolation(e, causeBrokerDoesNotStart, "%s did not start at %s, although no fault was in force: %s", e.Target, c.run.at(e.T), e.Text))
 	case filepoint.NoteRefuses:
-		c.recoveries.add(newViolation(e, causeBrokerRefusesWork, "%s did no work at %s, although no fault was in force: %s", e.Target, c.at(e.T), e.Text))
+		c.recoveries.add(newViolation(e, causeBrokerRefusesWork, "%s did no work at %s, although no fault was in force: %s", e.Target, c.run.at(e.T), e.Text))
 	}
 	return nil
 }

@@ -42,7 +42,7 @@ func declareFlowControl() declaration {
 // A client cannot know when a lowered RDY reaches the server. Without a disruption, the new
 // value is assumed to apply after one second.
 type flowControl struct {
-	*run
+	run *run
 	findings
 	lowered int64 // Number of deliveries checked against a changed RDY.
 	counted int64
@@ -67,12 +67,12 @@ func (p *flowControl) consumed(by *consumer, e *history.Event) {
 	if !c.known || e.T < c.since+noticeLag {
 		return
 	}
-	broker := p.brokers.of(e.Target)
+	broker := p.run.brokers.of(e.Target)
 	p.lowered++
 	if int64(e.Held) > c.count {
-		p.suspectOnPaths(&p.findings, noticeLag, newViolation(e, causeRDYExceeded,
+		p.run.suspectOnPaths(&p.findings, noticeLag, newViolation(e, causeRDYExceeded,
 			"%s was sent to %s on %s/%s and arrived at %s as one of %d in flight, although the consumer's RDY count had been %d since %s",
-			e.ID, e.Src, e.Topic, e.Channel, p.at(e.T), e.Held, c.count, p.at(c.since)), anyDisruption&^resting, deliveryPath{by, broker, max(c.since, e.T-p.lease()-p.recovery()-failoverLag)})
+			e.ID, e.Src, e.Topic, e.Channel, p.run.at(e.T), e.Held, c.count, p.run.at(c.since)), anyDisruption&^resting, deliveryPath{by, broker, max(c.since, e.T-p.run.lease()-p.run.recovery()-failoverLag)})
 	}
 }
 
@@ -84,13 +84,13 @@ func (p *flowControl) overrun(by *consumer, e *history.Event) {
 		allowed = fmt.Sprint(by.ready)
 	}
 	at := e.T
-	p.suspect(&p.findings, noticeLag, newViolation(e, causeRDYExceeded,
+	p.run.suspect(&p.findings, noticeLag, newViolation(e, causeRDYExceeded,
 		"%s was sent to %s on %s/%s and arrived at %s, in excess of the consumer's RDY count (%s): %s",
-		e.ID, e.Src, e.Topic, e.Channel, p.at(e.T), allowed, e.Text), func() excuseCause { return by.links.any.since(at, channelEmptied) })
+		e.ID, e.Src, e.Topic, e.Channel, p.run.at(e.T), allowed, e.Text), func() excuseCause { return by.links.any.since(at, channelEmptied) })
 }
 
 func (p *flowControl) result() rawResult {
-	j := rawResult{findings: p.conclude(&p.findings), bounds: Bounds{boundNoticeLag: noticeLag}}
+	j := rawResult{findings: p.run.conclude(&p.findings), bounds: Bounds{boundNoticeLag: noticeLag}}
 	j.checked = p.counted - j.findings.excused.total()
 	j.exposure = counts{
 		"deliveries-counted":          p.counted,
@@ -100,7 +100,7 @@ func (p *flowControl) result() rawResult {
 	switch {
 	case p.counted == 0:
 		j.missing = append(j.missing, "no consumer reported how many messages it had in flight")
-	case p.full == 0 && len(p.cfg.Ready) > 0: // Without a plan, the RDY limits are unknown.
+	case p.full == 0 && len(p.run.cfg.Ready) > 0: // Without a plan, the RDY limits are unknown.
 		j.missing = append(j.missing, "the RDY limit was never tested, because no consumer ever had as many messages in flight as its RDY count allows")
 	}
 	return j

@@ -12,7 +12,7 @@ import (
 
 // hazards collects the evidence of all hazards. It reports no violation.
 type hazards struct {
-	*run
+	run       *run
 	outages   outages
 	failovers failovers
 	holders   []holder // By the index of the consumer.
@@ -66,7 +66,7 @@ func (r *run) nodes() int { return cmp.Or(r.voters, r.cfg.Hazards.Nodes, len(r.b
 func (h *hazards) note(e *history.Event) {
 	switch e.What {
 	case history.NoteStarted, history.NoteConnected:
-		if by := h.consumerByName[e.Src]; by != nil {
+		if by := h.run.consumerByName[e.Src]; by != nil {
 			life := &h.holders[by.index]
 			life.connectedAt = e.T
 			if e.What == history.NoteStarted {
@@ -74,15 +74,15 @@ func (h *hazards) note(e *history.Event) {
 			}
 		}
 	case history.NoteExited, history.NoteCrashed:
-		if by := h.consumerByName[e.Target]; by != nil {
+		if by := h.run.consumerByName[e.Target]; by != nil {
 			h.holders[by.index].diedAt = e.T
-		} else if !h.isClient(e.Target) {
-			h.outages.exited(h.brokers.of(e.Target))
+		} else if !h.run.isClient(e.Target) {
+			h.outages.exited(h.run.brokers.of(e.Target))
 		}
 	case history.NoteRestarted:
-		h.outages.restarted(h.brokers.of(e.Target))
+		h.outages.restarted(h.run.brokers.of(e.Target))
 	case history.NoteLeads, history.NoteLeader:
-		h.failovers.led(e.Size, h.brokers.of(e.Target))
+		h.failovers.led(e.Size, h.run.brokers.of(e.Target))
 	case history.NoteInstance:
 		h.outages.sighted(e)
 	}
@@ -90,17 +90,17 @@ func (h *hazards) note(e *history.Event) {
 
 // faultBegan handles a fault that has taken effect. variant is the text of its event.
 func (h *hazards) faultBegan(f *fault, variant string) {
-	if by := h.consumerByName[f.target]; by != nil && f.cause == killed {
-		h.holders[by.index].diedAt = h.now
+	if by := h.run.consumerByName[f.target]; by != nil && f.cause == killed {
+		h.holders[by.index].diedAt = h.run.now
 	}
-	if !h.isClient(f.target) && !h.isClient(f.peer) {
+	if !h.run.isClient(f.target) && !h.run.isClient(f.peer) {
 		h.outages.faultBegan(f, variant)
 		h.failovers.faultBegan(f)
 	}
 }
 
 func (h *hazards) faultEnded(f *fault) {
-	if !h.isClient(f.target) && !h.isClient(f.peer) {
+	if !h.run.isClient(f.target) && !h.run.isClient(f.peer) {
 		h.outages.faultEnded(f)
 		h.failovers.faultEnded(f)
 	}
@@ -113,7 +113,7 @@ func (h *hazards) delivered(m *message, d *delivery, by *consumer, conn *connect
 	}
 	switch {
 	case h.diedHolding(d):
-		h.abandoned.add(h.streams[d.stream], d.by, by)
+		h.abandoned.add(h.run.streams[d.stream], d.by, by)
 	case h.outlivedLease(d):
 		h.expired++
 	}
@@ -127,7 +127,7 @@ func (h *hazards) sentAfter(m *message, d *delivery, by *consumer, conn *connect
 	if conn.broker == anyBroker {
 		t = max(t, life.connectedAt)
 	}
-	if recently := h.now - noticeLag; by.onLink(conn.broker, recently, stalled|networkFault) == 0 {
+	if recently := h.run.now - noticeLag; by.onLink(conn.broker, recently, stalled|networkFault) == 0 {
 		t = max(t, recently)
 	}
 	return t
@@ -137,7 +137,7 @@ func (h *hazards) sentAfter(m *message, d *delivery, by *consumer, conn *connect
 // restart or an election would release the message anyway, so the history must be able to show those.
 func (h *hazards) isHeld(d *delivery) bool {
 	unanswered := d.consumes > 0 && d.finished == 0 && d.requeuedAt == 0
-	return unanswered && d.by != &h.unknownConsumer && !h.cfg.ForeignFaults
+	return unanswered && d.by != &h.run.unknownConsumer && !h.run.cfg.ForeignFaults
 }
 
 // diedHolding reports whether the consumer of an unanswered delivery has died since, and no broker
@@ -146,30 +146,30 @@ func (h *hazards) diedHolding(d *delivery) bool {
 	if !h.isHeld(d) || h.holders[d.by.index].diedAt < d.deliveredAt {
 		return false
 	}
-	return h.onBrokers.any.since(d.deliveredAt, gone|connectionLost) == 0 && h.failovers.changedAt < d.deliveredAt
+	return h.run.onBrokers.any.since(d.deliveredAt, gone|connectionLost) == 0 && h.failovers.changedAt < d.deliveredAt
 }
 
 // outlivedLease reports whether a delivery was left unanswered for its whole lease, and nothing else
 // has happened that could bring the message back.
 func (h *hazards) outlivedLease(d *delivery) bool {
-	if !h.isHeld(d) || !h.leaseOver(d.leased, h.now) {
+	if !h.isHeld(d) || !h.run.leaseOver(d.leased, h.run.now) {
 		return false
 	}
 	const of = anyDisruption &^ (machineStall | badDisk)
-	undisturbed := h.onBrokers.any.since(d.deliveredAt, of) == 0 && d.by.onLink(anyBroker, d.deliveredAt, of) == 0
+	undisturbed := h.run.onBrokers.any.since(d.deliveredAt, of) == 0 && d.by.onLink(anyBroker, d.deliveredAt, of) == 0
 	return undisturbed && h.failovers.changedAt < d.deliveredAt
 }
 
 // result returns the hazards that apply. Only a run that could have shown a loss tests any. In one
 // that has lost or stranded messages, those messages are evidence too.
 func (h *hazards) result(couldShowLoss, stranded bool) []Hazard {
-	scope := h.cfg.Hazards
+	scope := h.run.cfg.Hazards
 	list := []Hazard{}
-	if _, unpromised := h.cfg.Unpromised[NoDataLoss]; scope.None || unpromised {
+	if _, unpromised := h.run.cfg.Unpromised[NoDataLoss]; scope.None || unpromised {
 		return list
 	}
 	seen := h.evidence(stranded)
-	clustered := max(h.nodes(), scope.Nodes) > 1
+	clustered := max(h.run.nodes(), scope.Nodes) > 1
 	for _, entry := range Hazards() {
 		if entry.cluster && !clustered || slices.Contains(scope.Inapplicable, entry.Name) {
 			continue
@@ -204,12 +204,12 @@ func (h *hazards) evidence(stranded bool) counts {
 // message was acked.
 func (h *hazards) countStranded(seen counts, abandoned *abandoned) (oldest int64) {
 	oldest = never
-	for m := h.waiting.first; m != nil; m = m.next {
+	for m := h.run.waiting.first; m != nil; m = m.next {
 		oldest = min(oldest, m.ackedAt)
 		for i := range m.deliveries {
 			switch d := &m.deliveries[i]; {
 			case h.diedHolding(d):
-				abandoned.add(h.streams[d.stream], d.by, nil)
+				abandoned.add(h.run.streams[d.stream], d.by, nil)
 			case h.outlivedLease(d):
 				seen[HazardLeaseExpiry]++
 			}

@@ -83,7 +83,7 @@ func declareInvariants() declaration {
 // reports those records, as well as failed checks by the background clients that add load
 // to real brokers. A violation counts even if the scenario does not require the property.
 type invariants struct {
-	*run
+	run *run
 	findings
 	watched  int64
 	measured int64 // Number of brokers whose descriptors and disk use were measured from outside.
@@ -104,7 +104,7 @@ func (p *invariants) watch(e *history.Event) {
 
 func (p *invariants) broken(e *history.Event) {
 	name, detail, _ := strings.Cut(e.Text, ": ")
-	p.add(Violation{T: e.T, Code: name, Detail: e.Target + " violated the invariant " + name + " at " + p.at(e.T) + ": " + detail})
+	p.add(Violation{T: e.T, Code: name, Detail: e.Target + " violated the invariant " + name + " at " + p.run.at(e.T) + ": " + detail})
 }
 
 func (p *invariants) result() rawResult {
@@ -116,7 +116,7 @@ func (p *invariants) result() rawResult {
 	case p.asked > 0:
 		j.exposure = counts{"neighbour-checks": p.asked}
 	case p.watched > 0:
-	case p.now == 0:
+	case p.run.now == 0:
 		j.missing = append(j.missing, emptyHistory)
 	default:
 		j.uncheckable = "the target's internal state cannot be inspected in this kind of run (see --world)"

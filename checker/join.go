@@ -36,34 +36,34 @@ func declareJoin() declaration {
 // up and undisturbed for the directory's join bound, the directory lists the broker. If the
 // directory also has a reach bound, some consumer then connects to the broker.
 type join struct {
-	*run
+	run *run
 	findings
 	listed int64 // Number of times that a directory listed a broker after it had come up.
 }
 
 func (p *join) reportUnlisted(a answer) {
 	p.add(Violation{
-		T: p.now, Code: causeNeverListed,
+		T: p.run.now, Code: causeNeverListed,
 		Detail: fmt.Sprintf("%s has been up since %s, but %s still did not list it at %s; it promises to within %s",
-			a.about.name, p.at(a.about.changedAt), a.from.name, p.at(p.now), duration(a.from.join)),
+			a.about.name, p.run.at(a.about.changedAt), a.from.name, p.run.at(p.run.now), duration(a.from.join)),
 	})
 }
 
 // checkReached checks that a consumer has connected to a listed broker, if any consumer is
 // connected at all and nothing has been disturbed for long enough.
 func (p *join) checkReached(a answer) {
-	b, from := a.about, a.asked-a.from.join-a.from.reach-p.recovery()
+	b, from := a.about, a.asked-a.from.join-a.from.reach-p.run.recovery()
 	if a.from.reach == 0 || b.reached || !b.member || b.state != brokerUp || b.changedAt > from ||
-		p.onBrokers.any.since(from, anyDisruption|damagedBroker) != 0 ||
-		slices.ContainsFunc(p.streams, func(s *stream) bool { return p.disruptedSince(s, from) != 0 }) ||
-		!p.passed(deadline{from: b.changedAt, allowed: a.asked - from, on: p.onBrokers.of(p.brokers.of(b.name))}, a.asked+1) ||
-		!slices.ContainsFunc(p.consumers, func(c *consumer) bool { return c.connectedSince(from) }) {
+		p.run.onBrokers.any.since(from, anyDisruption|damagedBroker) != 0 ||
+		slices.ContainsFunc(p.run.streams, func(s *stream) bool { return p.run.disruptedSince(s, from) != 0 }) ||
+		!p.run.passed(deadline{from: b.changedAt, allowed: a.asked - from, on: p.run.onBrokers.of(p.run.brokers.of(b.name))}, a.asked+1) ||
+		!slices.ContainsFunc(p.run.consumers, func(c *consumer) bool { return c.connectedSince(from) }) {
 		return
 	}
 	b.reached = true
 	p.add(Violation{
-		T: p.now, Code: causeNeverReached,
-		Detail: fmt.Sprintf("%s has been up since %s and %s lists it, but no consumer had connected to it at %s", b.name, p.at(b.changedAt), a.from.name, p.at(p.now)),
+		T: p.run.now, Code: causeNeverReached,
+		Detail: fmt.Sprintf("%s has been up since %s and %s lists it, but no consumer had connected to it at %s", b.name, p.run.at(b.changedAt), a.from.name, p.run.at(p.run.now)),
 	})
 }
 
@@ -79,7 +79,7 @@ func (p *join) result(all []*directory) rawResult {
 		j.bounds[boundJoin] = max(j.bounds[boundJoin], d.join)
 	}
 	if len(all) == 0 {
-		p.markUncheckable(&j, noDirectory)
+		p.run.markUncheckable(&j, noDirectory)
 	} else if p.listed == 0 {
 		j.missing = []string{"no directory listed a broker"}
 	}

@@ -63,7 +63,7 @@ func declareLastValue() declaration {
 // The replicas must also agree, except on a write that arrived while they were being read. Every
 // write is kept until the end of the run.
 type lastValue struct {
-	*run
+	run *run
 	findings
 	byName map[string]*valueKey
 	keys   []*valueKey                       // In the order of their first mention.
@@ -171,13 +171,13 @@ func (p *lastValue) recordOutcome(k *valueKey, position int64, e *history.Event)
 		if last := k.writes[k.acked-1]; w.condition != noPosition && w.condition < last.position {
 			p.add(Violation{T: e.T, Code: causeConditionIgnored, Detail: fmt.Sprintf(
 				"a write of %s was acked at %s on the condition that the key was last written at position %d, but %s had been acked at %s",
-				k.name, p.at(e.T), w.condition, last.valueRecord, p.at(last.ackedAt))})
+				k.name, p.run.at(e.T), w.condition, last.valueRecord, p.run.at(last.ackedAt))})
 		}
 	}
 	w.position, w.ackedAt, k.acked = position, e.T, e.Try
 	if why := p.misplaced(k, w.valueRecord, k.writes[e.Try-1:]); why != "" {
-		damage := p.onMajority(p.origin, dataDamaged) | p.onBrokers.any.since(p.origin, dataDamaged).when(p.clusterSize() == 1)
-		p.addUnless(damage, Violation{T: e.T, Code: causeValueMisplaced, Detail: fmt.Sprintf("for %.80s, %s was acked at %s, but %s", k.name, w.valueRecord, p.at(e.T), why)})
+		damage := p.run.onMajority(p.run.origin, dataDamaged) | p.run.onBrokers.any.since(p.run.origin, dataDamaged).when(p.run.clusterSize() == 1)
+		p.addUnless(damage, Violation{T: e.T, Code: causeValueMisplaced, Detail: fmt.Sprintf("for %.80s, %s was acked at %s, but %s", k.name, w.valueRecord, p.run.at(e.T), why)})
 	}
 	p.holders[position], p.end = keyValue{k.name, w.value}, max(p.end, position+1)
 	return nil
@@ -211,7 +211,7 @@ func (p *lastValue) misplaced(k *valueKey, r valueRecord, writes []valueWrite) (
 
 // damageTo returns the damage that excuses a broker's replica.
 func (p *lastValue) damageTo(broker string) excuseCause {
-	return p.onBrokers.since(p.brokers.of(broker), p.origin, dataDamaged).when(broker != "")
+	return p.run.onBrokers.since(p.run.brokers.of(broker), p.run.origin, dataDamaged).when(broker != "")
 }
 
 // recordUnread handles a store or replica that is stuck or could not be read.
@@ -225,8 +225,8 @@ func (p *lastValue) recordUnread(e *history.Event) {
 	case e.What == history.NoteKeysUnreadable:
 		p.doubt = cmp.Or(p.doubt, what+" could not be read: "+e.Text)
 	default:
-		v := Violation{T: e.T, Code: causeStoreStuck, Detail: fmt.Sprintf("after the faults, %s did not take a write in the %s before %s: %s", what, duration(e.Defer), p.at(e.T), e.Text)}
-		p.unmet(&p.findings, p.timeout(e.T-min(e.Defer, e.T), &p.onBrokers.any), always(v), p.excuseWithDoubt)
+		v := Violation{T: e.T, Code: causeStoreStuck, Detail: fmt.Sprintf("after the faults, %s did not take a write in the %s before %s: %s", what, duration(e.Defer), p.run.at(e.T), e.Text)}
+		p.run.unmet(&p.findings, p.run.timeout(e.T-min(e.Defer, e.T), &p.run.onBrokers.any), always(v), p.run.excuseWithDoubt)
 	}
 }
 
@@ -252,7 +252,7 @@ func (p *lastValue) checkReplica(r replicaRead) {
 			code, why = causeValuesDiffer, fmt.Sprintf("%s held %s", k.agreedBy.broker, k.agreed)
 		}
 		if p.checked++; code != "" {
-			p.addUnless(damage, Violation{T: p.now, Code: code, Detail: fmt.Sprintf("for %.80s, the replica on %s held %s at %s, but %s", k.name, r.broker, got, p.at(p.now), why)})
+			p.addUnless(damage, Violation{T: p.run.now, Code: code, Detail: fmt.Sprintf("for %.80s, the replica on %s held %s at %s, but %s", k.name, r.broker, got, p.run.at(p.run.now), why)})
 		}
 	}
 	delete(p.found, r.broker)
@@ -298,28 +298,28 @@ func (p *lastValue) describeLastWrite(k *valueKey, code, broker string) string {
 		return "that value was refused or never written"
 	}
 	last := k.writes[k.acked-1]
-	text := fmt.Sprintf("%s was acked last, at %s", last.valueRecord, p.at(last.ackedAt))
+	text := fmt.Sprintf("%s was acked last, at %s", last.valueRecord, p.run.at(last.ackedAt))
 	if code == causeConditionIgnored {
 		return "the condition of that write was outdated: " + text
 	}
-	if i := slices.IndexFunc(p.faults.recent, func(f *fault) bool { return (f.target == broker || f.peer == broker) && f.ended >= last.ackedAt }); i >= 0 {
-		f := p.faults.recent[i]
-		text += fmt.Sprintf("; a %s fault affected %s from %s to %s", f.kind, broker, p.at(f.began), p.at(f.ended))
+	if i := slices.IndexFunc(p.run.faults.recent, func(f *fault) bool { return (f.target == broker || f.peer == broker) && f.ended >= last.ackedAt }); i >= 0 {
+		f := p.run.faults.recent[i]
+		text += fmt.Sprintf("; a %s fault affected %s from %s to %s", f.kind, broker, p.run.at(f.began), p.run.at(f.ended))
 	}
 	return text
 }
 
 func (p *lastValue) result() rawResult {
-	j := rawResult{findings: p.conclude(&p.findings), exposure: counts{"keys-written": int64(len(p.keys)), "replicas-read": p.replicas, "values-replaced": p.replaced}}
+	j := rawResult{findings: p.run.conclude(&p.findings), exposure: counts{"keys-written": int64(len(p.keys)), "replicas-read": p.replicas, "values-replaced": p.replaced}}
 	j.checked = max(0, p.checked-j.findings.excused.total())
 	switch {
 	case len(p.keys) == 0:
-		p.markUncheckable(&j, "the plan has no workload.values")
+		p.run.markUncheckable(&j, "the plan has no workload.values")
 	case p.replaced == 0:
 		j.missing = []string{"no key was overwritten or deleted"}
 	case p.replicas == 0:
 		j.missing = []string{"no replica was read"}
-	case p.faults.effective == 0:
+	case p.run.faults.effective == 0:
 		j.missing = []string{"no fault took effect"}
 	}
 	return j

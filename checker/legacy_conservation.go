@@ -21,7 +21,7 @@ const releasedExpiryTopic = "side-expiry"
 // with each message counted once. The target reports only how many messages wait or have
 // expired, so those two are compared by number. Nothing may expire without a time to live.
 type conservation struct {
-	*run
+	run *run
 	findings
 	used                  bool
 	all                   []*sideChannel
@@ -41,8 +41,8 @@ func (p *conservation) consumed(ch *sideChannel, d *sideDelivery, e *history.Eve
 	case len(d.positions) == 1:
 	case !ch.redriven:
 		p.add(newViolation(e, causeStoredTwice, "%s was delivered on %s from the positions %s and %s, although its publish was idempotent and the channel had no redrive", e.ID, ch, d.pos, e.Pos))
-	case d.finished && e.T > d.finishedAt+commitWithin && !p.excuse(p.uncommitted(d.finishedFrom, d.finishedAt)):
-		p.add(newViolation(e, causeStoredTwice, "%s was finished on %s at %s, but a redrive delivered another copy from position %s", e.ID, ch, p.at(d.finishedAt), e.Pos))
+	case d.finished && e.T > d.finishedAt+commitWithin && !p.excuse(p.run.uncommitted(d.finishedFrom, d.finishedAt)):
+		p.add(newViolation(e, causeStoredTwice, "%s was finished on %s at %s, but a redrive delivered another copy from position %s", e.ID, ch, p.run.at(d.finishedAt), e.Pos))
 	default:
 		p.redriven++
 	}
@@ -58,15 +58,15 @@ func (p *conservation) checkRedelivery(ch *sideChannel, d *sideDelivery, e *hist
 		d.replays++
 		return
 	}
-	if ch.seeks > 0 && (ch.soughtAt < ch.requestedSeek || p.unrest(ch.seekingAt, ch.soughtAt, anyUnrest) != 0) {
+	if ch.seeks > 0 && (ch.soughtAt < ch.requestedSeek || p.run.unrest(ch.seekingAt, ch.soughtAt, anyUnrest) != 0) {
 		return // The request may have been repeated, and executed more than once.
 	}
 	timeout := ch.settings[history.SettingMsgTimeout]
 	// Once the FIN is committed, only damaged data or a recent failover can bring the message back.
-	excused := p.unrest(d.consumedAt, d.finishedAt+settleTime, anyUnrest|tcpBackoff) | p.unrest(d.consumedAt, e.T, dataDamaged) |
-		p.unrest(max(d.consumedAt, e.T-settleWithin), e.T, gone|lost|election|procedure) | d.consumer.during(d.consumedAt, d.finishedAt+settleTime, lost) |
-		messageTimeout.when(d.finishedAt >= p.earliestTimeout(d.consumedAt, timeout)) | staleDelivery.when(d.failedAt != 0)
-	p.addUnless(excused, newViolation(e, causeFinishedReturned, "%s was finished on %s at %s, but was delivered again from position %s at %s, without a seek", e.ID, ch, p.at(d.finishedAt), e.Pos, p.at(e.T)))
+	excused := p.run.unrest(d.consumedAt, d.finishedAt+settleTime, anyUnrest|tcpBackoff) | p.run.unrest(d.consumedAt, e.T, dataDamaged) |
+		p.run.unrest(max(d.consumedAt, e.T-settleWithin), e.T, gone|lost|election|procedure) | d.consumer.during(d.consumedAt, d.finishedAt+settleTime, lost) |
+		messageTimeout.when(d.finishedAt >= p.run.earliestTimeout(d.consumedAt, timeout)) | staleDelivery.when(d.failedAt != 0)
+	p.addUnless(excused, newViolation(e, causeFinishedReturned, "%s was finished on %s at %s, but was delivered again from position %s at %s, without a seek", e.ID, ch, p.run.at(d.finishedAt), e.Pos, p.run.at(e.T)))
 }
 
 func (p *conservation) dead(ch *sideChannel, m *sideMessage, e *history.Event) {
@@ -74,8 +74,8 @@ func (p *conservation) dead(ch *sideChannel, m *sideMessage, e *history.Event) {
 	switch {
 	case d.dead:
 		p.add(newViolation(e, causeCountedTwice, "the dead-letter topic holds %s from %s twice", e.ID, ch))
-	case d.finished && !p.excuse(p.uncommitted(d.finishedFrom, d.finishedAt)):
-		p.add(newViolation(e, causeCountedTwice, "%s was finished on %s at %s, but is also a dead letter", e.ID, ch, p.at(d.finishedAt)))
+	case d.finished && !p.excuse(p.run.uncommitted(d.finishedFrom, d.finishedAt)):
+		p.add(newViolation(e, causeCountedTwice, "%s was finished on %s at %s, but is also a dead letter", e.ID, ch, p.run.at(d.finishedAt)))
 	}
 	d.dead = true
 	p.deadLetters++
@@ -115,7 +115,7 @@ func (p *conservation) counted(ch *sideChannel, e *history.Event) (missed []*sid
 			continue
 		}
 		v := newViolation(e, causeUnaccounted, "%s was acked at %s, but is neither finished nor dead on %s; there are %d such messages, and the target counts %d as waiting and %d as expired",
-			m.id, p.at(m.ackedAt), ch, len(open), e.Size, e.Held)
+			m.id, p.run.at(m.ackedAt), ch, len(open), e.Size, e.Held)
 		v.ID = m.id
 		p.add(v)
 	}
@@ -135,8 +135,8 @@ func (p *conservation) checkExpired(ch *sideChannel, expires bool, e *history.Ev
 			unfinished++
 			continue
 		}
-		undone := p.uncommitted(d.finishedFrom, d.finishedAt) | p.unrest(d.finishedFrom, e.T, dataDamaged) | d.consumer.during(d.finishedFrom, d.finishedAt+settleTime, lost) |
-			messageTimeout.when(d.finishedAt >= p.earliestTimeout(d.finishedFrom, ch.settings[history.SettingMsgTimeout])) | staleDelivery.when(d.failedAt != 0 || d.finishedFrom != d.consumedAt)
+		undone := p.run.uncommitted(d.finishedFrom, d.finishedAt) | p.run.unrest(d.finishedFrom, e.T, dataDamaged) | d.consumer.during(d.finishedFrom, d.finishedAt+settleTime, lost) |
+			messageTimeout.when(d.finishedAt >= p.run.earliestTimeout(d.finishedFrom, ch.settings[history.SettingMsgTimeout])) | staleDelivery.when(d.failedAt != 0 || d.finishedFrom != d.consumedAt)
 		if expires && undone != 0 {
 			unsure, by = unsure+1, by|undone
 		}
@@ -150,12 +150,12 @@ func (p *conservation) checkExpired(ch *sideChannel, expires bool, e *history.Ev
 // slowToSettle returns the causes that left a channel too little time to settle before the
 // count e.
 func (p *conservation) slowToSettle(e *history.Event) excuseCause {
-	due, by := p.due(deadline{from: e.T - min(e.Defer, e.T), allowed: settleWithin, on: &p.onBrokers.any, ignores: slowStart})
-	return p.unrest(e.T-settleWithin, e.T, slowCluster) | by.when(due > e.T)
+	due, by := p.run.due(deadline{from: e.T - min(e.Defer, e.T), allowed: settleWithin, on: &p.run.onBrokers.any, ignores: slowStart})
+	return p.run.unrest(e.T-settleWithin, e.T, slowCluster) | by.when(due > e.T)
 }
 
 func (p *conservation) result() rawResult {
-	j := p.sideResult(&p.findings, counts{
+	j := p.run.sideResult(&p.findings, counts{
 		"messages-accounted": p.messages, "channels-counted": p.channels, "dead-letters": p.deadLetters, "messages-redriven": p.redriven, "messages-expired": p.expired,
 	}, p.used, p.messages, "side topic", "the messages of the side topics were not counted at the end of the run")
 	for _, ch := range p.all {

@@ -9,7 +9,7 @@ import "pestle/history"
 // for a limited time. While the brokers are disturbed,
 // a consumer may still hold a message that the target has already taken back.
 type oneOwner struct {
-	*run
+	run *run
 	findings
 	used                      bool
 	deliveries, moves, exempt int64
@@ -30,8 +30,8 @@ type ownership struct {
 // Further timeouts double that, up to four times.
 func (p *oneOwner) noteTimeout(ch *sideChannel, o *ownership, delivered int64) {
 	const leastHeld, factor, doublings = 1_000_000_000, 4, 4
-	if p.now >= p.earliestTimeout(delivered, ch.settings[history.SettingMsgTimeout]) {
-		o.returnsBy = max(o.returnsBy, p.now+max(p.now-delivered, leastHeld)*factor<<min(o.timeouts, doublings))
+	if p.run.now >= p.run.earliestTimeout(delivered, ch.settings[history.SettingMsgTimeout]) {
+		o.returnsBy = max(o.returnsBy, p.run.now+max(p.run.now-delivered, leastHeld)*factor<<min(o.timeouts, doublings))
 		o.timeouts++
 	}
 }
@@ -59,7 +59,7 @@ func (p *oneOwner) consumed(ch *sideChannel, e *history.Event) {
 
 func (p *oneOwner) checkDelivery(ch *sideChannel, o *ownership, e *history.Event) {
 	moved := o.consumer != e.Consumer
-	if excused := p.unrest(o.consumedAt, e.T, anyUnrest); excused != 0 {
+	if excused := p.run.unrest(o.consumedAt, e.T, anyUnrest); excused != 0 {
 		p.exempt++
 		p.excuse(excused.when(moved))
 		return
@@ -71,7 +71,7 @@ func (p *oneOwner) checkDelivery(ch *sideChannel, o *ownership, e *history.Event
 	// The end of the previous owner's connection, or a failover, may be recorded after the move.
 	previous, since, movedAt := o.by, o.consumedAt, e.T
 	excused := func() excuseCause {
-		return previous.since(since+1, lost) | p.unrest(since, movedAt+noticeLag, anyUnrest)
+		return previous.since(since+1, lost) | p.run.unrest(since, movedAt+noticeLag, anyUnrest)
 	}
 	latest := int64(0)
 	//det:orderfree the loop takes a maximum
@@ -79,10 +79,10 @@ func (p *oneOwner) checkDelivery(ch *sideChannel, o *ownership, e *history.Event
 		latest = max(latest, at)
 	}
 	switch partition := sidePartition(e.Pos); {
-	case latest != 0 && e.T < p.earliestTimeout(latest, ch.settings[history.SettingMsgTimeout]):
-		p.suspect(&p.findings, noticeLag, newViolation(e, causeTwoOwners, "%s received %s from partition %s of %s at %s, while %s still held a message of that partition", e.Consumer, e.ID, partition, ch, p.at(e.T), o.consumer), excused)
+	case latest != 0 && e.T < p.run.earliestTimeout(latest, ch.settings[history.SettingMsgTimeout]):
+		p.run.suspect(&p.findings, noticeLag, newViolation(e, causeTwoOwners, "%s received %s from partition %s of %s at %s, while %s still held a message of that partition", e.Consumer, e.ID, partition, ch, p.run.at(e.T), o.consumer), excused)
 	case max(ch.changedAt, o.returnsBy)+unrestLingers < o.consumedAt:
-		p.suspect(&p.findings, noticeLag, newViolation(e, causeOwnerChanged, "partition %s of %s moved from %s to %s at %s, although no consumer had joined or left since %s", partition, ch, o.consumer, e.Consumer, p.at(e.T), p.at(ch.changedAt)), excused)
+		p.run.suspect(&p.findings, noticeLag, newViolation(e, causeOwnerChanged, "partition %s of %s moved from %s to %s at %s, although no consumer had joined or left since %s", partition, ch, o.consumer, e.Consumer, p.run.at(e.T), p.run.at(ch.changedAt)), excused)
 	}
 }
 
@@ -106,7 +106,7 @@ func (p *oneOwner) left(ch *sideChannel, e *history.Event) {
 }
 
 func (p *oneOwner) result() rawResult {
-	j := p.sideResult(&p.findings, counts{"deliveries-checked": p.deliveries, "partitions-moved": p.moves, "deliveries-exempt": p.exempt},
+	j := p.run.sideResult(&p.findings, counts{"deliveries-checked": p.deliveries, "partitions-moved": p.moves, "deliveries-exempt": p.exempt},
 		p.used, p.deliveries, "ordered channel", "no partition of an ordered channel delivered two messages unaffected by faults")
 	j.checked = p.deliveries + p.exempt - j.findings.excused.total()
 	return j

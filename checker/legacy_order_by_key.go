@@ -9,7 +9,7 @@ import "pestle/history"
 // the consumers take one message at a time, the earlier message must also be finished, or
 // be a dead letter and so never be delivered again.
 type orderByKey struct {
-	*run
+	run *run
 	findings
 	used  bool
 	pairs int64
@@ -19,7 +19,7 @@ type orderByKey struct {
 func (p *orderByKey) consumed(ch *sideChannel, m *sideMessage, d *sideDelivery, e *history.Event) {
 	if d.overtaken != nil && e.Pos == d.pos && ch.seekingAt == 0 { // The overtaken message was not dead.
 		from, to := d.consumedAt, e.T+noticeLag
-		p.suspect(&p.findings, noticeLag, *d.overtaken, func() excuseCause { return p.unrest(from, to, anyUnrest) })
+		p.run.suspect(&p.findings, noticeLag, *d.overtaken, func() excuseCause { return p.run.unrest(from, to, anyUnrest) })
 	}
 	if d.overtaken = nil; m.key == nil || d.consumedAt != 0 {
 		return
@@ -51,9 +51,9 @@ func (p *orderByKey) consumed(ch *sideChannel, m *sideMessage, d *sideDelivery, 
 	ch.reached[m.key.name] = max(next, len(earlier)) // Each overtaken message is reported once.
 	switch before := ch.deliveries[last.id]; {
 	case next < len(earlier):
-		p.add(newViolation(e, causeKeyOutOfOrder, "%s was delivered on %s at %s before %s, which has the same key and was acked before it was sent", e.ID, ch, p.at(e.T), earlier[next].id))
+		p.add(newViolation(e, causeKeyOutOfOrder, "%s was delivered on %s at %s before %s, which has the same key and was acked before it was sent", e.ID, ch, p.run.at(e.T), earlier[next].id))
 	case ch.owes(last) && before != nil && !before.finished && ch.settings[history.SettingInFlight] == 1:
-		v := newViolation(e, causeKeyOutOfOrder, "%s was delivered on %s at %s while %s, an earlier message with the same key, was waiting for its retry", e.ID, ch, p.at(e.T), last.id)
+		v := newViolation(e, causeKeyOutOfOrder, "%s was delivered on %s at %s while %s, an earlier message with the same key, was waiting for its retry", e.ID, ch, p.run.at(e.T), last.id)
 		if ch.settings[history.SettingMaxAttempts] == 0 {
 			p.add(v)
 		} else {
@@ -63,5 +63,5 @@ func (p *orderByKey) consumed(ch *sideChannel, m *sideMessage, d *sideDelivery, 
 }
 
 func (p *orderByKey) result() rawResult {
-	return p.sideResult(&p.findings, counts{"pairs-checked": p.pairs}, p.used, p.pairs, "ordered channel", "no ordered channel delivered two messages with the same key")
+	return p.run.sideResult(&p.findings, counts{"pairs-checked": p.pairs}, p.used, p.pairs, "ordered channel", "no ordered channel delivered two messages with the same key")
 }

@@ -10,7 +10,7 @@ const retentionMargin = 1_000_000_000
 // delivers every message that was still within the topic's retention period, even while
 // older messages are being discarded.
 type replayCompleteness struct {
-	*run
+	run *run
 	findings
 	used             bool
 	replayed, beyond int64
@@ -27,10 +27,10 @@ func (p *replayCompleteness) counted(ch *sideChannel, e *history.Event) {
 			p.replayed++
 		case ch.soughtAt-m.sentAt > ch.retention-retentionMargin:
 			p.beyond++
-		case p.excuse(p.wrongClock(m.sentAt, e.T, ch.retention-retentionMargin-(ch.soughtAt-m.sentAt))):
+		case p.excuse(p.run.wrongClock(m.sentAt, e.T, ch.retention-retentionMargin-(ch.soughtAt-m.sentAt))):
 		default:
 			v := newViolation(e, causeNotReplayed, "%s was sent at %s and is retained for %s, but was not delivered after %s was moved to the earliest message at %s",
-				m.id, p.at(m.sentAt), duration(ch.retention), ch, p.at(ch.soughtAt))
+				m.id, p.run.at(m.sentAt), duration(ch.retention), ch, p.run.at(ch.soughtAt))
 			v.ID = m.id
 			p.add(v)
 		}
@@ -38,5 +38,5 @@ func (p *replayCompleteness) counted(ch *sideChannel, e *history.Event) {
 }
 
 func (p *replayCompleteness) result() rawResult {
-	return p.sideResult(&p.findings, counts{"messages-replayed": p.replayed, "messages-trimmed": p.beyond}, p.used, p.replayed, "replay", "no replay of retained messages was completed")
+	return p.run.sideResult(&p.findings, counts{"messages-replayed": p.replayed, "messages-trimmed": p.beyond}, p.used, p.replayed, "replay", "no replay of retained messages was completed")
 }

@@ -13,7 +13,7 @@ const lastTimeoutWithin = 10_000_000_000
 // therefore counts only if the brokers and the consumer's connection were undisturbed from the
 // delivery until shortly after the failure. From then on, no fault but a wrong clock excuses an early retry.
 type retrySpacing struct {
-	*run
+	run *run
 	findings
 	used                         bool
 	retries, exempt, deadLetters int64
@@ -35,14 +35,14 @@ func (p *retrySpacing) consumed(ch *sideChannel, d *sideDelivery, e *history.Eve
 	}
 	failedAt, earliest := d.failedAt, d.failedAt
 	if timeout := ch.settings[history.SettingMsgTimeout]; d.ignored {
-		failedAt, earliest = failedAt+timeout, max(earliest, p.earliestTimeout(d.consumedAt, timeout))
+		failedAt, earliest = failedAt+timeout, max(earliest, p.run.earliestTimeout(d.consumedAt, timeout))
 	}
 	number := d.counted + 1
 	wait, tooOften := ch.backoff(number), most > 0 && number >= most
 	early := earliest + wait - dueGrain - e.T
 	consumer, consumedAt := d.consumer, d.consumedAt
 	forgotten := func() excuseCause {
-		return p.uncommitted(consumedAt, failedAt) | consumer.during(consumedAt, failedAt+failoverLag, lost)
+		return p.run.uncommitted(consumedAt, failedAt) | consumer.during(consumedAt, failedAt+failoverLag, lost)
 	}
 	if by := forgotten(); by != 0 {
 		p.exempt++
@@ -52,11 +52,11 @@ func (p *retrySpacing) consumed(ch *sideChannel, d *sideDelivery, e *history.Eve
 	p.retries++
 	switch { // The excuse of an anomaly may still be recorded, so its failure is not counted.
 	case tooOften:
-		p.suspect(&p.findings, noticeLag, newViolation(e, causeRetriedTooOften,
-			"%s was delivered on %s at %s after it had failed %d times, although max_attempts is %d", e.ID, ch, p.at(e.T), number, most), forgotten)
-	case early > 0 && !p.excuse(p.wrongClock(consumedAt, e.T, early)):
-		p.suspect(&p.findings, noticeLag, newViolation(e, causeRetriedEarly,
-			"%s was delivered on %s at %s, %s too early after its failure number %d; the backoff is at least %s", e.ID, ch, p.at(e.T), duration(early+dueGrain), number, duration(wait)), forgotten)
+		p.run.suspect(&p.findings, noticeLag, newViolation(e, causeRetriedTooOften,
+			"%s was delivered on %s at %s after it had failed %d times, although max_attempts is %d", e.ID, ch, p.run.at(e.T), number, most), forgotten)
+	case early > 0 && !p.excuse(p.run.wrongClock(consumedAt, e.T, early)):
+		p.run.suspect(&p.findings, noticeLag, newViolation(e, causeRetriedEarly,
+			"%s was delivered on %s at %s, %s too early after its failure number %d; the backoff is at least %s", e.ID, ch, p.run.at(e.T), duration(early+dueGrain), number, duration(wait)), forgotten)
 	default:
 		d.counted++
 	}
@@ -83,14 +83,14 @@ func (p *retrySpacing) dead(ch *sideChannel, m *sideMessage, e *history.Event) {
 	p.deadLetters++
 	// Deliveries time out unseen only if a slow broker or disk, or a drift, lasts long enough.
 	const slow = processStalled | slowDisk | clockDrift
-	long := p.lasted(m.sentAt-unrestLingers, until, ch.settings[history.SettingMsgTimeout]/2, slow, &p.onBrokers.any)
+	long := p.run.lasted(m.sentAt-unrestLingers, until, ch.settings[history.SettingMsgTimeout]/2, slow, &p.run.onBrokers.any)
 	if most := ch.settings[history.SettingMaxAttempts]; most == 0 || d.failures < most {
-		p.addUnless(p.unrest(m.sentAt, until, anyHoldUp&^slow|slow.when(long)), newViolation(e, causeDeadTooSoon, "%s became a dead letter of %s after %s, although max_attempts is %d", e.ID, ch, count(d.failures, "failure", "failures"), most))
+		p.addUnless(p.run.unrest(m.sentAt, until, anyHoldUp&^slow|slow.when(long)), newViolation(e, causeDeadTooSoon, "%s became a dead letter of %s after %s, although max_attempts is %d", e.ID, ch, count(d.failures, "failure", "failures"), most))
 	}
 }
 
 func (p *retrySpacing) result() rawResult {
-	j := p.sideResult(&p.findings, counts{"retries-checked": p.retries, "dead-letters": p.deadLetters, "retries-exempt": p.exempt},
+	j := p.run.sideResult(&p.findings, counts{"retries-checked": p.retries, "dead-letters": p.deadLetters, "retries-exempt": p.exempt},
 		p.used, p.retries, "channel with a retry policy", "no failed message was delivered again unaffected by faults")
 	j.checked = p.retries + p.exempt + p.deadLetters - j.findings.excused.total()
 	return j

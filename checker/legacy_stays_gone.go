@@ -8,7 +8,7 @@ import "pestle/history"
 // A deposed leader that has not learned of the removal may still deliver the message, so
 // a delivery is excused if a broker may have been stalled or cut off ever since the removal.
 type staysGone struct {
-	*run
+	run *run
 	findings
 	requests, removed int64
 }
@@ -26,12 +26,12 @@ func (p *staysGone) consumed(ch *sideChannel, m *sideMessage, e *history.Event) 
 	if m.removedAt == 0 {
 		return
 	}
-	free, _ := p.unexcusedUntil(m.removedAt, 2*unrestLingers, anyHoldUp&^clockJump|tcpBackoff, &p.onBrokers.any) // A wall clock does not keep a deposed leader in place.
-	deposed := p.unrest(e.T, e.T, anyHoldUp).when(e.T <= free && p.unrest(m.sentAt, m.removedAt, anyUnrest) != 0)
-	p.addUnless(deposed|p.wrongClock(m.sentAt, e.T, 0).when(e.T < m.removedAt+unrestLingers),
-		newViolation(e, causeRemovedDelivered, "%s was removed at %s, before it was due, but was delivered on %s at %s", e.ID, p.at(m.removedAt), ch, p.at(e.T)))
+	free, _ := p.run.unexcusedUntil(m.removedAt, 2*unrestLingers, anyHoldUp&^clockJump|tcpBackoff, &p.run.onBrokers.any) // A wall clock does not keep a deposed leader in place.
+	deposed := p.run.unrest(e.T, e.T, anyHoldUp).when(e.T <= free && p.run.unrest(m.sentAt, m.removedAt, anyUnrest) != 0)
+	p.addUnless(deposed|p.run.wrongClock(m.sentAt, e.T, 0).when(e.T < m.removedAt+unrestLingers),
+		newViolation(e, causeRemovedDelivered, "%s was removed at %s, before it was due, but was delivered on %s at %s", e.ID, p.run.at(m.removedAt), ch, p.run.at(e.T)))
 }
 
 func (p *staysGone) result() rawResult {
-	return p.sideResult(&p.findings, counts{"messages-removed": p.removed, "deliveries-exempt": p.excused.total()}, p.requests > 0, p.removed, "cancelled or deleted message", "no request to cancel or delete a message was confirmed")
+	return p.run.sideResult(&p.findings, counts{"messages-removed": p.removed, "deliveries-exempt": p.excused.total()}, p.requests > 0, p.removed, "cancelled or deleted message", "no request to cancel or delete a message was confirmed")
 }

@@ -230,12 +230,12 @@ func TestBusyConsumersMakeTheDrainInconclusive(t *testing.T) {
 		held int64 // processing time of each of two messages, in a drain of length 900
 		want int   // expected number of violations
 	}{{200, 1}, {350, 0}} {
-		p.began, p.ended, p.findings, p.suspected = 0, 0, findings{}, nil
+		p.began, p.ended, p.findings, p.run.suspected = 0, 0, findings{}, nil
 		p.begin(100)
 		for range 2 {
-			p.worked(p.streams[0], 50, 100+row.held)
+			p.worked(p.run.streams[0], 50, 100+row.held)
 		}
-		p.now = 1000
+		p.run.now = 1000
 		p.end(1000)
 		if j := p.result(); len(j.findings.list) != row.want || (row.want == 0) != strings.Contains(strings.Join(j.missing, " "), "still busy") {
 			t.Errorf("held for %d of 900 each: %d violations, missing %q; want %d", row.held, len(j.findings.list), j.missing, row.want)
@@ -254,7 +254,7 @@ func TestBackgroundClientSetupIsNotStartupTime(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if c.boot != 1e9 {
-		t.Errorf("the first start took %d ns", c.boot)
+	if c.run.boot != 1e9 {
+		t.Errorf("the first start took %d ns", c.run.boot)
 	}
 }

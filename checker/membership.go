@@ -10,22 +10,23 @@ import (
 // The procedure itself justifies no anomaly of the main workload. Its restarts and membership
 // changes do, and they have their own events.
 func (c *Checker) operation(e *history.Event) error {
-	switch kind := c.faults.kind(e.What); e.Edge {
+	kind := c.run.faults.kind(e.What)
+	switch e.Edge {
 	case history.EdgeEffective:
-		c.faults.effective++
-		c.faults.lastEffective = e.T
+		c.run.faults.effective++
+		c.run.faults.lastEffective = e.T
 		kind.effective++
 		kind.onBrokers++
 		kind.active++
 		kind.acked = c.loss.acked
-		if c.faults.procedures[e.Ref] == nil {
-			c.faults.procedures[e.Ref] = c.onBrokers.of(anyBroker).open(procedure, c.now)
+		if c.run.faults.procedures[e.Ref] == nil {
+			c.run.faults.procedures[e.Ref] = c.run.onBrokers.of(anyBroker).open(procedure, c.run.now)
 		}
 	case history.EdgeEnded:
-		c.faults.procedures[e.Ref].end(c.now)
-		delete(c.faults.procedures, e.Ref)
+		c.run.faults.procedures[e.Ref].end(c.run.now)
+		delete(c.run.faults.procedures, e.Ref)
 		kind.active--
-		kind.lastEnded = c.now + 1
+		kind.lastEnded = c.run.now + 1
 	default:
 		return fmt.Errorf("a fault event's edge must be effective or ended, not %q", e.Edge)
 	}
@@ -38,16 +39,16 @@ func (c *Checker) membership(e *history.Event) error {
 	if e.Target == "" || e.Size < 1 {
 		return fmt.Errorf("a membership note must have a target and a size")
 	}
-	c.voters = e.Size
-	broker := c.brokers.of(e.Target)
-	c.changes = grown(c.changes, broker)
+	c.run.voters = e.Size
+	broker := c.run.brokers.of(e.Target)
+	c.run.changes = grown(c.run.changes, broker)
 	if e.What != history.NoteChanging {
-		c.changes[broker].end(c.now)
-	} else if !c.changes[broker].isOpen() {
-		c.changes[broker] = c.onBrokers.of(broker).open(connectionLost, c.now)
+		c.run.changes[broker].end(c.run.now)
+	} else if !c.run.changes[broker].isOpen() {
+		c.run.changes[broker] = c.run.onBrokers.of(broker).open(connectionLost, c.run.now)
 	}
 	if e.What == history.NoteAdded {
-		c.damageOf(broker).end(c.now) // it has joined with new data
+		c.run.damageOf(broker).end(c.run.now) // it has joined with new data
 	}
 	if e.What == history.NoteRemoved {
 		c.finality.wentDown(broker)
@@ -67,8 +68,9 @@ func (r *run) clusterSize() int {
 // recordFirstStart notes that a broker is ready. One that starts for the first time after the boot
 // joins with no data, and answers from that empty state until it has caught up.
 func (c *Checker) recordFirstStart(broker int) {
-	if c.wasReady = grown(c.wasReady, broker); c.chaos && !c.wasReady[broker] {
-		c.onBrokers.of(broker).grant(procedure, c.now, c.now)
+	c.run.wasReady = grown(c.run.wasReady, broker)
+	if c.chaos && !c.run.wasReady[broker] {
+		c.run.onBrokers.of(broker).grant(procedure, c.run.now, c.run.now)
 	}
-	c.wasReady[broker] = true
+	c.run.wasReady[broker] = true
 }

@@ -64,10 +64,10 @@ func TestFinishedMessagesAreCompacted(t *testing.T) {
 			}
 		}
 	}
-	if got := len(c.producers[0].open) + len(c.producers[1].open); got != open || c.waiting.first != nil {
+	if got := len(c.run.producers[0].open) + len(c.run.producers[1].open); got != open || c.run.waiting.first != nil {
 		t.Errorf("%d messages are open, want %d", got, int(open))
 	}
-	if blocks := len(c.producers[0].compacted); blocks != (messages-open)/2/blockSize+1 {
+	if blocks := len(c.run.producers[0].compacted); blocks != (messages-open)/2/blockSize+1 {
 		t.Errorf("%d blocks of folded messages, want %d", blocks, int(messages-open)/2/blockSize+1)
 	}
 }

@@ -64,7 +64,7 @@ func declareMessageOrdering() declaration {
 // acked copy must then arrive too, so the violation is reported only if the channel drains
 // with a single copy seen.
 type messageOrdering struct {
-	*run
+	run *run
 	findings
 	streams   [][]partitionOrder // Ordering state, by channel index and partition index.
 	suspects  []suspect
@@ -101,15 +101,15 @@ func (s *stream) readAlone(by *consumer) bool {
 }
 
 func (p *messageOrdering) firstConsume(m *message, s *stream, by *consumer, conn *connection, e *history.Event) {
-	if p.cfg.Order == OrderNone || !s.readAlone(by) || e.Attempts == 0 || m.deferral > 0 || m.reopened {
+	if p.run.cfg.Order == OrderNone || !s.readAlone(by) || e.Attempts == 0 || m.deferral > 0 || m.reopened {
 		return
 	}
-	sent, o := m.firstAttempt(), p.orderOf(s, p.partition(s, e.Pos))
+	sent, o := m.firstAttempt(), p.orderOf(s, p.run.partition(s, e.Pos))
 	overtaken := m.acked > 0 && m.ackedAt < o.newest
 	o.newest = max(o.newest, m.firstUnrefusedTry())
-	if e.Attempts > 1 || p.cfg.Order == OrderUndisturbed {
-		excused := p.onStream(s, conn, sent-failoverLag, anyDisruption) | messageTimeout.when(p.leaseOver(sent, e.T))
-		if e.Attempts > 1 && p.cfg.RevivesConsumers {
+	if e.Attempts > 1 || p.run.cfg.Order == OrderUndisturbed {
+		excused := p.run.onStream(s, conn, sent-failoverLag, anyDisruption) | messageTimeout.when(p.run.leaseOver(sent, e.T))
+		if e.Attempts > 1 && p.run.cfg.RevivesConsumers {
 			excused |= p.revivedSince(s, sent-noticeLag)
 		}
 		if excused != 0 {
@@ -127,12 +127,12 @@ func (p *messageOrdering) firstConsume(m *message, s *stream, by *consumer, conn
 	if m.acked > 0 && m.ackedAt < o.attempted && !p.excuse(p.heldUp(m, by, conn, o)) {
 		violation := newViolation(e, causeDeliveredOutOfOrder,
 			"%s, acked at %s, was first delivered on %s at %s, but %s, sent later at %s, had already been delivered at %s",
-			e.ID, p.at(m.ackedAt), s, p.at(e.T), o.latest, p.at(o.attempted), p.at(o.delivered))
+			e.ID, p.run.at(m.ackedAt), s, p.run.at(e.T), o.latest, p.run.at(o.attempted), p.run.at(o.delivered))
 		if m.fullyAckedBefore(o.attempted) {
 			p.add(violation)
-		} else if p.cfg.Compacted && !p.cfg.Idempotent { // The late copy may have replaced the acked one.
+		} else if p.run.cfg.Compacted && !p.run.cfg.Idempotent { // The late copy may have replaced the acked one.
 			p.excuse(copyCompacted)
-		} else if !p.mayHaveExpired(m.topic, sent, o.delivered) { // Otherwise the acked copy may have expired.
+		} else if !p.run.mayHaveExpired(m.topic, sent, o.delivered) { // Otherwise the acked copy may have expired.
 			p.suspects = append(p.suspects, suspect{m, s, violation})
 		}
 	}
@@ -147,7 +147,7 @@ func (p *messageOrdering) revivedSince(s *stream, t int64) (found excuseCause) {
 	for _, by := range s.consumers {
 		for broker, conn := range by.connections {
 			if conn != nil {
-				found |= p.onBrokers.since(broker, t, rejoining)
+				found |= p.run.onBrokers.since(broker, t, rejoining)
 			}
 		}
 	}
@@ -161,8 +161,8 @@ const stalledConnection = 900_000_000
 // heldUp returns the faults that may have delayed m on conn for so long that the leader sent
 // the later messages over another connection.
 func (p *messageOrdering) heldUp(m *message, by *consumer, conn *connection, o *partitionOrder) excuseCause {
-	return p.onPath(stalled|networkFault|badClock, deliveryPath{by, conn.broker, o.delivered - stalledConnection}).
-		when(p.leadership.relays() && o.broker != conn.broker && o.delivered >= m.firstAttempt()+stalledConnection)
+	return p.run.onPath(stalled|networkFault|badClock, deliveryPath{by, conn.broker, o.delivered - stalledConnection}).
+		when(p.run.leadership.relays() && o.broker != conn.broker && o.delivered >= m.firstAttempt()+stalledConnection)
 }
 
 // slowPacket is the longest time that a connection close takes to reach the peer without a
@@ -172,11 +172,11 @@ const slowPacket = 150_000_000
 // checkRedelivery checks the order of a redelivery to a consumer that has reconnected. Call
 // it before d is updated with this delivery.
 func (p *messageOrdering) checkRedelivery(m *message, d *delivery, s *stream, by *consumer, conn *connection, e *history.Event) {
-	if p.cfg.Order == OrderNone || m.deferral > 0 || d.consumes != 1 || d.attempts != 1 || d.requeuedAt > 0 ||
+	if p.run.cfg.Order == OrderNone || m.deferral > 0 || d.consumes != 1 || d.attempts != 1 || d.requeuedAt > 0 ||
 		d.by != by || d.broker != conn.broker || conn.openedAt <= d.deliveredAt ||
-		p.leaseOver(min(d.leased, d.deliveredAt), e.T) || // A touch may have been lost with the connection.
+		p.run.leaseOver(min(d.leased, d.deliveredAt), e.T) || // A touch may have been lost with the connection.
 		len(s.partitions) > 1 || // Order holds per partition, but conn.newest covers all partitions.
-		p.onSource(conn.broker, d.deliveredAt-noticeLag, anyDisruption) != 0 ||
+		p.run.onSource(conn.broker, d.deliveredAt-noticeLag, anyDisruption) != 0 ||
 		e.T < conn.openedAt+slowPacket { // The broker may have seen the new connection before the old one closed.
 		return
 	}
@@ -187,10 +187,10 @@ func (p *messageOrdering) checkRedelivery(m *message, d *delivery, s *stream, by
 	}
 	p.kept++
 	if m.fullyAckedBefore(e.T) && conn.newest > m.ackedLast {
-		p.suspectOnPaths(&p.findings, noticeLag, newViolation(e,
+		p.run.suspectOnPaths(&p.findings, noticeLag, newViolation(e,
 			causeRedeliveredOutOfOrder,
 			"%s, acked at %s, was in flight to %s when its connection to %s closed, and was redelivered on %s at %s, after a message that was sent later, at %s",
-			e.ID, p.at(m.ackedLast), e.Src, e.Target, s, p.at(e.T), p.at(conn.newest)),
+			e.ID, p.run.at(m.ackedLast), e.Src, e.Target, s, p.run.at(e.T), p.run.at(conn.newest)),
 			anyDisruption&^gone&^lost&^resting, deliveryPath{by, conn.broker, d.deliveredAt - noticeLag})
 	}
 }
@@ -199,13 +199,13 @@ func (p *messageOrdering) checkRedelivery(m *message, d *delivery, s *stream, by
 // two messages. That requires a fault after an earlier message's ack and before the
 // delivery of m.
 func (p *messageOrdering) separate(o *partitionOrder, m *message) {
-	fault := p.faults.lastEffective
-	if p.faults.effective > 0 && fault > o.separated && o.firstAcked > 0 &&
+	fault := p.run.faults.lastEffective
+	if p.run.faults.effective > 0 && fault > o.separated && o.firstAcked > 0 &&
 		o.firstAcked < fault && o.firstAcked < m.firstAttempt() {
 		o.separated = fault
 		p.separated++
 	}
-	if m.fullyAckedBefore(p.now) && (o.firstAcked == 0 || m.ackedAt < o.firstAcked) {
+	if m.fullyAckedBefore(p.run.now) && (o.firstAcked == 0 || m.ackedAt < o.firstAcked) {
 		o.firstAcked = m.ackedAt
 	}
 }
@@ -214,14 +214,14 @@ func (p *messageOrdering) separate(o *partitionOrder, m *message) {
 // for a periodic sync. Such a message must precede the later ones too. Its partition is not
 // known here, so this applies only to a channel with one.
 func (p *messageOrdering) recordAck(m *message) {
-	if m.deferral > 0 || m.reopened || !m.fullyAckedBefore(p.now+1) {
+	if m.deferral > 0 || m.reopened || !m.fullyAckedBefore(p.run.now+1) {
 		return
 	}
 	for _, s := range m.topic.streams {
 		delivered := s.slot < len(m.arrivals) && m.arrivals[s.slot].consumed
 		if delivered && int(s.index) < len(p.streams) && len(p.streams[s.index]) == 1 {
 			o := &p.streams[s.index][0]
-			o.firstAcked = cmp.Or(o.firstAcked, p.now)
+			o.firstAcked = cmp.Or(o.firstAcked, p.run.now)
 		}
 	}
 }
@@ -251,7 +251,7 @@ func (p *messageOrdering) orderOf(s *stream, index int) *partitionOrder {
 }
 
 func (p *messageOrdering) result() rawResult {
-	j := rawResult{findings: p.conclude(&p.findings), exposure: counts{
+	j := rawResult{findings: p.run.conclude(&p.findings), exposure: counts{
 		"first-deliveries":                p.checked,
 		"faults-between-ordered-messages": p.separated,
 		"redeliveries-after-disconnect":   p.kept,

@@ -46,7 +46,7 @@ func declareNoDataCorruption() declaration {
 // An event recovered from a killed client's state file has no checksum and is counted as
 // uncheckable.
 type noDataCorruption struct {
-	*run
+	run *run
 	findings
 	checked, uncheckable int64
 	small, large         int64 // Number of checked messages near the minimum and maximum payload size.
@@ -78,11 +78,11 @@ func (p *noDataCorruption) consumed(m *message, e *history.Event) {
 	// Count the messages in the lowest and highest eighth of the size range, where
 	// truncation and off-by-one bugs show up. An eighth is wide enough for random sizes to
 	// fall in it often.
-	band := (p.cfg.MaxSize - p.cfg.MinSize) / 8
-	if e.Size <= p.cfg.MinSize+band {
+	band := (p.run.cfg.MaxSize - p.run.cfg.MinSize) / 8
+	if e.Size <= p.run.cfg.MinSize+band {
 		p.small++
 	}
-	if p.cfg.MaxSize > 0 && e.Size >= p.cfg.MaxSize-band {
+	if p.run.cfg.MaxSize > 0 && e.Size >= p.run.cfg.MaxSize-band {
 		p.large++
 	}
 	if same {
@@ -90,14 +90,14 @@ func (p *noDataCorruption) consumed(m *message, e *history.Event) {
 	}
 	p.add(newViolation(e, causeChecksumMismatch,
 		"%s was consumed from %s/%s at %s with %d bytes and checksum %.16q, but sent at %s with %d bytes and checksum %.16q",
-		e.ID, e.Topic, e.Channel, p.at(e.T), e.Size, e.Sum, p.at(m.firstAttempt()), m.size, sent))
+		e.ID, e.Topic, e.Channel, p.run.at(e.T), e.Size, e.Sum, p.run.at(m.firstAttempt()), m.size, sent))
 }
 
 func (p *noDataCorruption) malformed(m *message, e *history.Event) {
 	p.checked++
 	p.add(newViolation(e, causeBodyDamaged,
 		"%s was consumed from %s/%s at %s with a damaged body (%s); it was sent at %s",
-		e.ID, e.Topic, e.Channel, p.at(e.T), e.Text, p.at(m.firstAttempt())))
+		e.ID, e.Topic, e.Channel, p.run.at(e.T), e.Text, p.run.at(m.firstAttempt())))
 }
 
 func (p *noDataCorruption) result() rawResult {
@@ -110,9 +110,9 @@ func (p *noDataCorruption) result() rawResult {
 	switch {
 	case p.checked == 0:
 		j.missing = append(j.missing, "no message was consumed with a checksum")
-	case p.cfg.MaxSize > 0 && p.small == 0:
+	case p.run.cfg.MaxSize > 0 && p.small == 0:
 		j.missing = append(j.missing, "small payloads were not checked: no message near the smallest size was consumed")
-	case p.cfg.MaxSize > 0 && p.large == 0:
+	case p.run.cfg.MaxSize > 0 && p.large == 0:
 		j.missing = append(j.missing, "large payloads were not checked: no message near the largest size was consumed")
 	}
 	return j

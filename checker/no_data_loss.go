@@ -88,7 +88,7 @@ func declareNoDataLoss() declaration {
 //
 // A channel must also get all of an atomic batch or none of it; see batches.go.
 type noDataLoss struct {
-	*run
+	run *run
 	findings
 	outages     *outages
 	drain       *drain
@@ -132,8 +132,8 @@ func (p *noDataLoss) cover(m *message) {
 }
 
 func (p *noDataLoss) through(m *message, during []int64) {
-	for i := range p.faults.kinds {
-		if p.faults.kinds[i].activeSince(m.firstAttempt()) {
+	for i := range p.run.faults.kinds {
+		if p.run.faults.kinds[i].activeSince(m.firstAttempt()) {
 			during[i]++
 		}
 	}
@@ -156,7 +156,7 @@ func (p *noDataLoss) recordBacklog(s *stream, e *history.Event) {
 // proven reports whether channel s was seen empty after its last expected message, and no
 // producer has sent since.
 func (p *noDataLoss) proven(s *stream) bool {
-	for _, producer := range p.producers {
+	for _, producer := range p.run.producers {
 		if producer.sentinel == 0 {
 			return false
 		}
@@ -178,7 +178,7 @@ func (p *noDataLoss) streamEnd(s *stream) (why string, since int64, left int) {
 		return "topic " + s.topic.name + " was read back to its end after the drain that began", p.drain.began, 0
 	case counted:
 		return "the target's statistics showed " + count(end.left, "message", "messages") + " left on the channel", end.reportedAt, end.left
-	case end.reportedAt == 0 && p.drain.ended > 0 && s.lastDeliveredAt < half && p.onBrokers.any.during(p.drain.began+1, p.drain.ended, machineStall) == 0 && s.attended() && !p.recoveries.halfDown():
+	case end.reportedAt == 0 && p.drain.ended > 0 && s.lastDeliveredAt < half && p.run.onBrokers.any.during(p.drain.began+1, p.drain.ended, machineStall) == 0 && s.attended() && !p.recoveries.halfDown():
 		return "the channel delivered nothing in the second half of the drain, which ended", p.drain.ended, math.MaxInt
 	}
 	return "", 0, 0
@@ -198,7 +198,7 @@ func (s *stream) attended() bool {
 // unseenSentinels returns the names of the producers whose last message s has not consumed.
 func (p *noDataLoss) unseenSentinels(s *stream) []string {
 	var names []string
-	for _, producer := range p.producers {
+	for _, producer := range p.run.producers {
 		if producer.sentinel == 0 || !producer.sentinelSeen(s) {
 			names = append(names, producer.name)
 		}
@@ -219,14 +219,14 @@ func (p *producer) sentinelSeen(s *stream) bool {
 func (p *noDataLoss) readBack(t *topic, now int64) {
 	t.read, t.readAt = true, now
 	gone := func(id messageID, sent int64) {
-		if p.mayHaveExpired(t, sent, now) {
+		if p.run.mayHaveExpired(t, sent, now) {
 			p.expiredRead++
 			return
 		}
 		p.add(Violation{ID: id.String(), T: now, Code: causeMissingOnReadBack,
-			Detail: fmt.Sprintf("%s was acked and consumed, but was missing when topic %s was read back to its end at %s", id, t.name, p.at(now))})
+			Detail: fmt.Sprintf("%s was acked and consumed, but was missing when topic %s was read back to its end at %s", id, t.name, p.run.at(now))})
 	}
-	for _, by := range p.producers {
+	for _, by := range p.run.producers {
 		for _, counter := range slices.Sorted(maps.Keys(by.open)) {
 			if m := by.open[counter]; m.topic == t && m.acked > 0 && m.missing == 0 && !m.foundInReadBack {
 				gone(m.messageID, m.firstAttempt())
@@ -235,7 +235,7 @@ func (p *noDataLoss) readBack(t *topic, now int64) {
 		for _, number := range slices.Sorted(maps.Keys(by.compacted)) {
 			for i, facts := range by.compacted[number] {
 				if int(facts.topic)-1 == t.index && !facts.kept {
-					gone(messageID{by, number*blockSize + uint64(i)}, p.origin+int64(facts.sent)*sentUnit)
+					gone(messageID{by, number*blockSize + uint64(i)}, p.run.origin+int64(facts.sent)*sentUnit)
 				}
 			}
 		}
@@ -246,7 +246,7 @@ func (p *noDataLoss) result() rawResult {
 	found := p.clone()
 	during := append([]int64(nil), p.during...)
 	var passedOver int64
-	for m := p.waiting.first; m != nil; m = m.next {
+	for m := p.run.waiting.first; m != nil; m = m.next {
 		p.through(m, during)
 		for _, s := range m.topic.streams {
 			if a := &m.arrivals[s.slot]; a.expected() && !a.consumed && a.stored == 0 && p.ordering.passedOver(m, s) {
@@ -262,11 +262,11 @@ func (p *noDataLoss) result() rawResult {
 	if p.acked == 0 {
 		missing = append(missing, "no message was acked")
 	}
-	if p.faults.effective == 0 && !p.cfg.HiddenFaults && !p.aborted {
+	if p.run.faults.effective == 0 && !p.run.cfg.HiddenFaults && !p.aborted {
 		missing = append(missing, "no fault took effect, so no acked message was at risk")
 	}
 	var drained, expiredUnread int64
-	for _, s := range p.streams {
+	for _, s := range p.run.streams {
 		expiredUnread += p.lost(s, &found)
 		if s.slot == 0 && s.topic.unread != "" {
 			missing = append(missing, s.topic.unread)
@@ -282,18 +282,18 @@ func (p *noDataLoss) result() rawResult {
 		p.tornBatches(&found)
 	}
 	exposure["channels-proven-drained"] = drained
-	if slices.ContainsFunc(p.topics, func(t *topic) bool { return t.expiry != nil }) {
+	if slices.ContainsFunc(p.run.topics, func(t *topic) bool { return t.expiry != nil }) {
 		exposure["messages-expired-unread"], exposure["messages-expired"] = expiredUnread, p.expiredRead
 	}
-	if len(p.streams) == 0 {
+	if len(p.run.streams) == 0 {
 		missing = append(missing, "the plan has no channel")
 	}
-	for i := range p.faults.kinds {
-		kind := &p.faults.kinds[i]
-		if !slices.ContainsFunc(p.topics, func(t *topic) bool { return !t.read }) {
+	for i := range p.run.faults.kinds {
+		kind := &p.run.faults.kinds[i]
+		if !slices.ContainsFunc(p.run.topics, func(t *topic) bool { return !t.read }) {
 			during[i] = max(during[i], kind.acked) // A Kafka-style topic also retains consumed messages, so the fault put those at risk too.
 		}
-		if p.cfg.requiresBacklog(kind.name) {
+		if p.run.cfg.requiresBacklog(kind.name) {
 			exposure["acked-during-"+kind.name] = p.outages.survivorsOf(kind.name)
 			continue
 		}
@@ -313,7 +313,7 @@ func (p *noDataLoss) result() rawResult {
 // couldShowLoss reports whether every channel was read far enough to miss a message.
 func (p *noDataLoss) couldShowLoss() bool {
 	unread := func(s *stream) bool { return s.topic.unread != "" || !p.proven(s) && !p.drain.mayMissLastMessages(s) }
-	return len(p.streams) > 0 && !slices.ContainsFunc(p.streams, unread)
+	return len(p.run.streams) > 0 && !slices.ContainsFunc(p.run.streams, unread)
 }
 
 // lost adds a violation to the list for each message that channel s has definitely lost. It
@@ -324,12 +324,12 @@ func (p *noDataLoss) lost(s *stream, found *findings) (expired int64) {
 		return 0
 	}
 	var absent []*message
-	for m := p.waiting.first; m != nil; m = m.next {
+	for m := p.run.waiting.first; m != nil; m = m.next {
 		if m.topic == s.topic && m.ackedAt < since {
 			a := &m.arrivals[s.slot]
-			switch unsure := a.consumed && p.lostLines > 0; {
+			switch unsure := a.consumed && p.run.lostLines > 0; {
 			case !a.expected() || a.stored > since || unsure:
-			case p.expired(m, s, max(since, s.topic.readAt)):
+			case p.run.expired(m, s, max(since, s.topic.readAt)):
 				expired++
 			default:
 				absent = append(absent, m)
@@ -340,7 +340,7 @@ func (p *noDataLoss) lost(s *stream, found *findings) (expired int64) {
 	if left == math.MaxInt {
 		left = p.countNotDue(absent, s, since)
 	} else if p.proven(s) {
-		left = min(left, p.countNotDue(absent, s, since-p.recovery())) // Messages may have become due just before the poll.
+		left = min(left, p.countNotDue(absent, s, since-p.run.recovery())) // Messages may have become due just before the poll.
 	}
 	for _, m := range absent[:max(0, len(absent)-left)] {
 		code, what := causeAckedMessageLost, "was never consumed on "+s.String()
@@ -349,7 +349,7 @@ func (p *noDataLoss) lost(s *stream, found *findings) (expired int64) {
 				"was consumed but never finished on "+s.String()
 		}
 		found.add(Violation{ID: m.String(), Channel: s.channel, T: since, Code: code, Detail: fmt.Sprintf("%s, sent at %s and acked at %s, %s and was not found stored there; %s at %s",
-			m, p.at(m.firstAttempt()), p.at(m.ackedAt), what, why, p.at(since))})
+			m, p.run.at(m.firstAttempt()), p.run.at(m.ackedAt), what, why, p.run.at(since))})
 	}
 	return expired
 }
@@ -359,7 +359,7 @@ func (p *noDataLoss) due(m *message, s *stream) int64 {
 	due := m.ackedLast + m.deferral
 	for i := range m.deliveries {
 		if d := &m.deliveries[i]; d.stream == s.index {
-			due = max(due, d.due, max(d.deliveredAt, d.leased)+p.lease())
+			due = max(due, d.due, max(d.deliveredAt, d.leased)+p.run.lease())
 		}
 	}
 	return due

@@ -46,13 +46,13 @@ func declareNoLostEffects() declaration {
 // It may still be working, or may have stopped, which application-progress reports. If it has handled
 // later inputs and has then been idle, the input is stranded if a queue still holds it. It is lost if
 // the queue is known to be empty, and otherwise it is only known to have no effect.
-type noLostEffects struct{ *run }
+type noLostEffects struct{ run *run }
 
 func (p *noLostEffects) result(a *application) rawResult {
 	var j rawResult
 	var had, waiting int64
 	var whyWaiting string
-	suspects := p.lineup(a)
+	suspects := p.run.lineup(a)
 	for _, in := range a.clearestFirst() {
 		if in.closure.overdue != nil {
 			p.weighOverdue(a, &j, in, suspects.ofLoss(in))
@@ -82,7 +82,7 @@ func (p *noLostEffects) result(a *application) rawResult {
 		j.findings.doubt = count(waiting, "acked input", "acked inputs") + " had no effect yet, but " + whyWaiting
 	}
 	j.exposure, j.checked = counts{"inputs-with-effect": had}, had+j.findings.total
-	return p.effectsResult(a, j, "")
+	return p.run.effectsResult(a, j, "")
 }
 
 // weighMissing judges an input without an effect. If that leaves a promise in doubt, it returns a clause
@@ -108,18 +108,18 @@ func (p *noLostEffects) weighMissing(a *application, j *rawResult, in *input, su
 func (p *noLostEffects) awaited(a *application, in *input) bool {
 	seenAt := in.seenAt()
 	drainedAt := a.trials.drainAfter(seenAt)
-	return drainedAt < math.MaxInt64 && (a.backlogOf("") == 0 || p.passed(p.redeliveryBy(a, seenAt), drainedAt))
+	return drainedAt < math.MaxInt64 && (a.backlogOf("") == 0 || p.run.passed(p.redeliveryBy(a, seenAt), drainedAt))
 }
 
 // redeliveryBy returns the deadline for the brokers to deliver again what they held at a time.
 func (p *noLostEffects) redeliveryBy(a *application, from int64) deadline {
-	return deadline{from: from, allowed: 2*p.cfg.MsgTimeout + p.cfg.Recovery, on: &a.scope}
+	return deadline{from: from, allowed: 2*p.run.cfg.MsgTimeout + p.run.cfg.Recovery, on: &a.scope}
 }
 
 // idleBy returns the deadline after which an application without a further effect counts as idle. The
 // harness waits for twice that time.
 func (p *noLostEffects) idleBy(a *application) deadline {
-	return deadline{from: a.lastEffectAt, allowed: p.cfg.Recovery / 2, on: &a.scope}
+	return deadline{from: a.lastEffectAt, allowed: p.run.cfg.Recovery / 2, on: &a.scope}
 }
 
 // whyUnfinished returns a clause that says why an input's effect may still come, or "".
@@ -132,11 +132,11 @@ func (p *noLostEffects) whyUnfinished(a *application, in *input) string {
 		return "a queue still holds work, and the wait for its leases was cut short; for " + in.id + ", " + in.kept.clause
 	case p.awaited(a, in):
 		return ""
-	case !p.passed(p.idleBy(a), a.finalAt):
+	case !p.run.passed(p.idleBy(a), a.finalAt):
 		return "the application was still working; make phases.drain longer, or send fewer inputs"
 	case a.looksStopped():
 		return "the application had stopped working, so they may be waiting for it"
-	case a.backlog > 0 && !p.passed(redelivery, a.finalAt):
+	case a.backlog > 0 && !p.run.passed(redelivery, a.finalAt):
 		return "the brokers held " + count(a.backlog, "message", "messages") + " that they may yet deliver; make phases.drain longer than phases.recovery and two message timeouts"
 	}
 	return ""
@@ -146,7 +146,7 @@ func (p *noLostEffects) disappeared(a *application, in *input, b blame) Violatio
 	t := in.firstLacking()
 	v := Violation{
 		ID: in.id, T: cmp.Or(a.finalAt, t.goneAt), Code: causeEffectGone, Effect: t.name,
-		Detail: fmt.Sprintf("%s had its %s at %s, but the effect was gone at %s", in.id, t.noun(), p.at(t.firstAt), p.at(t.goneAt)),
+		Detail: fmt.Sprintf("%s had its %s at %s, but the effect was gone at %s", in.id, t.noun(), p.run.at(t.firstAt), p.run.at(t.goneAt)),
 	}
 	disappears := "the " + t.noun() + " of input " + in.id + " disappears"
 	if t.name != "" {
@@ -156,7 +156,7 @@ func (p *noLostEffects) disappeared(a *application, in *input, b blame) Violatio
 		v.Trial = b.name
 		v.Headline = disappears + " after " + b.what
 	} else {
-		v.Detail += p.faultOnInput(in, a.finalAt)
+		v.Detail += p.run.faultOnInput(in, a.finalAt)
 	}
 	return v
 }
@@ -166,14 +166,14 @@ func (p *noLostEffects) setAside(a *application, in *input, b blame, seen absenc
 	s := in.shortfallAt(seen.at)
 	v.Effect = s.names()
 	v.Detail = in.id + " has " + s.describe() + "; " + seen.kept.clause
-	return p.explain(a, v, in, b, "leaves input "+in.id+" set aside as failed", "is set aside as failed", in.ackedAt+noticeLag)
+	return p.run.explain(a, v, in, b, "leaves input "+in.id+" set aside as failed", "is set aside as failed", in.ackedAt+noticeLag)
 }
 
 // missing describes an input that is lost or stranded, or of which only the lack of an effect is known.
 func (p *noLostEffects) missing(a *application, in *input, b blame, seen absence) Violation {
 	s := in.shortfallAt(seen.at)
 	v := Violation{ID: in.id, T: seen.at, Code: causeNoEffect, Effect: s.names()}
-	v.Detail = fmt.Sprintf("%s was acked at %s and had %s by %s", in.id, p.at(in.ackedAt), s.describe(), p.at(seen.at))
+	v.Detail = fmt.Sprintf("%s was acked at %s and had %s by %s", in.id, p.run.at(in.ackedAt), s.describe(), p.run.at(seen.at))
 	if in.closure.overdue == nil && !p.awaited(a, in) {
 		v.Detail += ", when the application had been idle for " + duration(seen.at-a.lastEffectAt)
 	}
@@ -207,8 +207,8 @@ func (p *noLostEffects) missing(a *application, in *input, b blame, seen absence
 	case v.Code == causeStranded || s.isPartial():
 	case in.delivered:
 		v.Detail += "; Pestle's own consumer received it"
-	case len(p.cfg.Streams) > 0:
+	case len(p.run.cfg.Streams) > 0:
 		v.Detail += "; Pestle's own consumers did not receive it either, so the broker may have lost it"
 	}
-	return p.explain(a, v, in, b, does, state, in.ackedAt+noticeLag)
+	return p.run.explain(a, v, in, b, does, state, in.ackedAt+noticeLag)
 }

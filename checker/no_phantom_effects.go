@@ -36,7 +36,7 @@ func declareNoPhantomEffects() declaration {
 // noPhantomEffects checks that each effect names an input that a producer had sent by then,
 // and of which at least one send was not refused.
 type noPhantomEffects struct {
-	*run
+	run *run
 	findings
 	checked int64 // Number of effects.
 }
@@ -46,9 +46,9 @@ func (p *noPhantomEffects) found(a *application, e *history.Event, kind *effectK
 	switch {
 	case p.excuse(malformedInput.when(e.ID == "" && a.trials.malformed)):
 	case e.ID == "":
-		p.add(asPhantomOf(kind, newViolation(e, causeEffectWithoutInput, "the %s %q, found at %s, contains no input's id", kind.noun(), e.Text, p.at(e.T))))
-	case p.lostLines == 0: // Otherwise the send may be among the missing lines.
-		p.add(asPhantomOf(kind, newViolation(e, causeEffectWithoutInput, "an %s of %s was found at %s, but no producer had sent that input", kind.noun(), e.ID, p.at(e.T))))
+		p.add(asPhantomOf(kind, newViolation(e, causeEffectWithoutInput, "the %s %q, found at %s, contains no input's id", kind.noun(), e.Text, p.run.at(e.T))))
+	case p.run.lostLines == 0: // Otherwise the send may be among the missing lines.
+		p.add(asPhantomOf(kind, newViolation(e, causeEffectWithoutInput, "an %s of %s was found at %s, but no producer had sent that input", kind.noun(), e.ID, p.run.at(e.T))))
 	}
 }
 
@@ -68,10 +68,10 @@ func (p *noPhantomEffects) result(a *application) rawResult {
 			if t.isPresent() && in.copies == 0 {
 				j.findings.add(asPhantomOf(t.effectKind, Violation{
 					ID: in.id, T: t.firstAt, Code: causeEffectOfRefused,
-					Detail: fmt.Sprintf("an %s of %s was found at %s, although every send of that input was refused or aborted", t.noun(), in.id, p.at(t.firstAt)),
+					Detail: fmt.Sprintf("an %s of %s was found at %s, although every send of that input was refused or aborted", t.noun(), in.id, p.run.at(t.firstAt)),
 				}))
 			}
 		}
 	}
-	return p.effectsResult(a, j, "")
+	return p.run.effectsResult(a, j, "")
 }

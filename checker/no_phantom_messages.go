@@ -44,7 +44,7 @@ func declareNoPhantomMessages() declaration {
 // message to compare it with. A damaged body is also a phantom if its ID is missing or was
 // never sent.
 type noPhantomMessages struct {
-	*run
+	run *run
 	findings
 	early    *earlyConsumes
 	consumed int64
@@ -58,7 +58,7 @@ func (p *noPhantomMessages) phantom(code string, e *history.Event) Violation {
 		name = "a message without an ID"
 	}
 	return newViolation(e, code, "%s was consumed from %s at %s, position %.80q: %s",
-		name, cmp.Or(strings.TrimSuffix(e.Topic+"/"+e.Channel, "/"), "the target"), p.at(e.T), e.Pos, identifyIn(declareNoPhantomMessages().causes, NoPhantomMessages, code, "").Text)
+		name, cmp.Or(strings.TrimSuffix(e.Topic+"/"+e.Channel, "/"), "the target"), p.run.at(e.T), e.Pos, identifyIn(declareNoPhantomMessages().causes, NoPhantomMessages, code, "").Text)
 }
 
 func (p *noPhantomMessages) result() rawResult {

@@ -34,12 +34,12 @@ func declareNoRepeatedEffects() declaration {
 
 // noRepeatedEffects checks that no input has one of its effects more than once in the last reading. A
 // second effect that the application has removed by then does not count.
-type noRepeatedEffects struct{ *run }
+type noRepeatedEffects struct{ run *run }
 
 func (p *noRepeatedEffects) result(a *application) rawResult {
 	var j rawResult
 	var resent int64
-	suspects := p.lineup(a)
+	suspects := p.run.lineup(a)
 	for _, in := range a.repeatsWithoutFaultFirst() {
 		if !slices.ContainsFunc(in.effects, effectTally.isPresent) {
 			continue
@@ -53,7 +53,7 @@ func (p *noRepeatedEffects) result(a *application) rawResult {
 	}
 	j.exposure = counts{"inputs-checked": j.checked, "inputs-resent": resent}
 	if a.declared && !a.promises.made("", appnote.NoRepeat) {
-		return p.effectsResult(a, rawResult{anomalies: j.anomalies}, "the application promises only at-least-once")
+		return p.run.effectsResult(a, rawResult{anomalies: j.anomalies}, "the application promises only at-least-once")
 	}
 	switch held := a.backlogOf(""); {
 	case held > 0:
@@ -61,7 +61,7 @@ func (p *noRepeatedEffects) result(a *application) rawResult {
 	case a.backlog > 0 && a.promises.made(appnote.BadInput, appnote.NoRepeat):
 		j.missing = append(j.missing, fmt.Sprintf("after the malformed inputs, the application left %s unfinished, whose effects could repeat; make it set a malformed input aside", count(a.backlog, "message", "messages")))
 	}
-	return p.effectsResult(a, j, "")
+	return p.run.effectsResult(a, j, "")
 }
 
 // repeatsWithoutFaultFirst returns the inputs in the order of clearestFirst, but starts with those that
@@ -93,10 +93,10 @@ func (p *noRepeatedEffects) weighRepeat(a *application, j *rawResult, in *input,
 	if t.count <= 1 || onlyDoubled {
 		return
 	}
-	by := latePublish.when(t.guarantee == history.EffectsOncePerCopy && t.count <= in.copies && !p.deduplicates(in.id))
+	by := latePublish.when(t.guarantee == history.EffectsOncePerCopy && t.count <= in.copies && !p.run.deduplicates(in.id))
 	by |= notPromised.when(t.guarantee == history.EffectsAtLeastOnce && a.promises.once) // The promise is about other effects.
 	if t.unplaced {                                                                      // The second effect may be a redelivery to the harness.
-		by |= p.onBrokers.during(anyBroker, t.firstAt, t.foundAt, gone)
+		by |= p.run.onBrokers.during(anyBroker, t.firstAt, t.foundAt, gone)
 	}
 	if !j.findings.excuse(by) {
 		b := a.promises.blame(appnote.NoRepeat, suspects.ofRepeat(in, t))
@@ -115,6 +115,6 @@ func (p *noRepeatedEffects) repeated(a *application, in *input, t effectTally, b
 		v.Headline = "input " + in.id + " has its " + t.noun() + " again, before any fault"
 	}
 	v.Detail = fmt.Sprintf("%s was sent %s and has %s; the first was found at %s and the second at %s%s",
-		in.id, count(int(in.copies), "time", "times"), has, p.at(t.firstAt), p.at(t.againAt), t.againFrom)
-	return p.explain(a, v, in, b, "repeats the "+t.noun()+" of input "+in.id, "has its "+t.noun()+" again", max(t.firstAt+noticeLag, t.againAt))
+		in.id, count(int(in.copies), "time", "times"), has, p.run.at(t.firstAt), p.run.at(t.againAt), t.againFrom)
+	return p.run.explain(a, v, in, b, "repeats the "+t.noun()+" of input "+in.id, "has its "+t.noun()+" again", max(t.firstAt+noticeLag, t.againAt))
 }

@@ -48,7 +48,7 @@ const dueGrain = 1_000_000
 // the lease had not expired, and the broker, consumer and link were undisrupted since the
 // previous delivery. A disruption may be recorded up to noticeLag after the redelivery.
 type notEarly struct {
-	*run
+	run *run
 	findings
 
 	deferred int64 // Number of deferred deliveries checked.
@@ -71,17 +71,17 @@ func (p *notEarly) consumed(m *message, d *delivery, s *stream, conn *connection
 func (p *notEarly) afterDeferral(m *message, s *stream, conn *connection, e *history.Event) {
 	sent, due := m.firstAttempt(), m.firstAttempt()+m.deferral
 	early := max(0, due-dueGrain-e.T)
-	of := clockJump | p.skewedClock(e.T, early) // A drift counts only if it was long enough.
-	ofLeader, ofAny := p.onSource(conn.broker, sent, of), p.onBrokers.any.since(sent, of)
-	if len(p.brokers) > 1 {
-		ofAny |= p.skewedClock(e.T, early)
+	of := clockJump | p.run.skewedClock(e.T, early) // A drift counts only if it was long enough.
+	ofLeader, ofAny := p.run.onSource(conn.broker, sent, of), p.run.onBrokers.any.since(sent, of)
+	if len(p.run.brokers) > 1 {
+		ofAny |= p.run.skewedClock(e.T, early)
 	}
 	steady, since := conn.steadySince(sent), sent
-	if p.electionsAreLate() {
+	if p.run.electionsAreLate() {
 		since -= failoverLag
 	}
 	excused := func() excuseCause {
-		if steady && !p.electedSince(since) {
+		if steady && !p.run.electedSince(since) {
 			return ofLeader
 		}
 		return ofAny
@@ -95,13 +95,13 @@ func (p *notEarly) afterDeferral(m *message, s *stream, conn *connection, e *his
 		return
 	}
 	v := newViolation(e, causeDeferredEarly, "%s, first sent at %s with a deferral of %s, was delivered on %s at %s, before its earliest due time of %s",
-		e.ID, p.at(sent), duration(m.deferral), s, p.at(e.T), p.at(due))
-	if p.cfg.Exact {
+		e.ID, p.run.at(sent), duration(m.deferral), s, p.run.at(e.T), p.run.at(due))
+	if p.run.cfg.Exact {
 		p.addUnless(excused(), v)
 		return
 	}
-	broker, at := p.onBrokers.of(conn.broker), e.T
-	p.judgeLater(&p.findings, p.lossLag(), func(f *findings) { f.addUnless(excused()|p.recordedLate(broker, at, clockJump), v) })
+	broker, at := p.run.onBrokers.of(conn.broker), e.T
+	p.run.judgeLater(&p.findings, p.run.lossLag(), func(f *findings) { f.addUnless(excused()|p.run.recordedLate(broker, at, clockJump), v) })
 }
 
 func (p *notEarly) afterRequeue(d *delivery, s *stream, conn *connection, e *history.Event) {
@@ -113,18 +113,18 @@ func (p *notEarly) afterRequeue(d *delivery, s *stream, conn *connection, e *his
 	stale := e.Attempts < int(d.attempts) || // This delivery was already in transit before the requeue.
 		d.requeuedLate || // A REQ for an older delivery may have arrived late and requeued the message without this delay.
 		d.rivalIsDue(e.T) || !maybeSameBroker(d.broker, conn.broker) // The REQ went to a former leader.
-	if p.excuse(p.onPath(causesRedelivery, way) | messageTimeout.when(p.leaseOver(d.leased, d.requeuedAt)) | staleDelivery.when(stale)) {
+	if p.excuse(p.run.onPath(causesRedelivery, way) | messageTimeout.when(p.run.leaseOver(d.leased, d.requeuedAt)) | staleDelivery.when(stale)) {
 		p.exempt++
 		return
 	}
 	p.returned++
-	p.suspectOnPaths(&p.findings, p.lossLag(), newViolation(e, causeRequeuedEarly,
+	p.run.suspectOnPaths(&p.findings, p.run.lossLag(), newViolation(e, causeRequeuedEarly,
 		"%s, requeued at %s with a delay of %s, was redelivered on %s at %s, before it was due at %s",
-		e.ID, p.at(d.requeuedAt), duration(d.due-d.requeuedAt), s, p.at(e.T), p.at(d.due)), lost, way)
+		e.ID, p.run.at(d.requeuedAt), duration(d.due-d.requeuedAt), s, p.run.at(e.T), p.run.at(d.due)), lost, way)
 }
 
 func (p *notEarly) result() rawResult {
-	j := rawResult{findings: p.conclude(&p.findings), bounds: Bounds{boundNoticeLag: p.lossLag()}}
+	j := rawResult{findings: p.run.conclude(&p.findings), bounds: Bounds{boundNoticeLag: p.run.lossLag()}}
 	exempt, returned := p.exempt+j.findings.excusedLater, p.returned-j.findings.excusedLater
 	j.checked = p.deferred + returned + exempt - j.findings.excused.total()
 	j.exposure = counts{

@@ -8,19 +8,19 @@ import (
 
 // recordExit records that a process exited or restarted.
 func (c *Checker) recordExit(process string) {
-	switch by := c.consumerByName[process]; {
+	switch by := c.run.consumerByName[process]; {
 	case by != nil:
-		by.grant(connectionLost, c.now, c.now)
+		by.grant(connectionLost, c.run.now, c.run.now)
 		c.recordConsumerLeft(by)
-	case !c.isClient(process):
-		c.onBrokers.of(c.brokers.of(process)).grant(connectionLost, c.now, c.now)
+	case !c.run.isClient(process):
+		c.run.onBrokers.of(c.run.brokers.of(process)).grant(connectionLost, c.run.now, c.run.now)
 	}
 }
 
 // note dispatches a note event to the properties that use it. Purely informational notes
 // are ignored.
 func (c *Checker) note(e *history.Event) error {
-	p, by := c.producerByName[e.Src], c.consumerByName[e.Src]
+	p, by := c.run.producerByName[e.Src], c.run.consumerByName[e.Src]
 	switch e.What {
 	case history.NoteStarted:
 		if p != nil {
@@ -40,7 +40,7 @@ func (c *Checker) note(e *history.Event) error {
 		}
 	case history.NoteConnected:
 		if by != nil {
-			by.connects(c.brokers.of(e.Target), e.T)
+			by.connects(c.run.brokers.of(e.Target), e.T)
 			for _, s := range by.streams {
 				if s.maybeAbandoned {
 					c.recordRecreated(s)
@@ -51,35 +51,35 @@ func (c *Checker) note(e *history.Event) error {
 			}
 		}
 		if p != nil {
-			p.connected(c.brokers.of(e.Target), true)
+			p.connected(c.run.brokers.of(e.Target), true)
 			p.lastContact = e.T
 		}
 	case history.NoteStopped:
 		c.recordExit(e.Src)
 	case history.NoteDisconnected:
 		if by != nil {
-			c.refusals.consumerDisconnected(by, c.brokers.of(e.Target), e)
-			by.links.of(c.brokers.of(e.Target)).grant(connectionLost, e.T, e.T)
+			c.refusals.consumerDisconnected(by, c.run.brokers.of(e.Target), e)
+			by.links.of(c.run.brokers.of(e.Target)).grant(connectionLost, e.T, e.T)
 			by.connected--
 			c.recordConsumerLeft(by)
 		}
 		if p != nil {
-			c.refusals.producerDisconnected(p, c.brokers.of(e.Target), e)
-			p.connected(c.brokers.of(e.Target), false)
+			c.refusals.producerDisconnected(p, c.run.brokers.of(e.Target), e)
+			p.connected(c.run.brokers.of(e.Target), false)
 		}
 	case history.NoteReady:
-		c.recoveries.recordReady(c.brokers.of(e.Target))
-		c.recordFirstStart(c.brokers.of(e.Target))
+		c.recoveries.recordReady(c.run.brokers.of(e.Target))
+		c.recordFirstStart(c.run.brokers.of(e.Target))
 	case history.NoteRestarted:
-		broker := c.brokers.of(e.Target)
+		broker := c.run.brokers.of(e.Target)
 		c.recoveries.restarted(broker)
-		c.restartWithDamage(broker)
-		c.onBrokers.of(broker).recordRestart()
+		c.run.restartWithDamage(broker)
+		c.run.onBrokers.of(broker).recordRestart()
 	case history.NoteExited, history.NoteCrashed, history.NoteAbsent:
 		c.recoveries.noteOverdue()
 		c.recordExit(e.Target)
-		if !c.isClient(e.Target) {
-			broker := c.brokers.of(e.Target)
+		if !c.run.isClient(e.Target) {
+			broker := c.run.brokers.of(e.Target)
 			c.recoveries.failed(broker, e)
 			c.recoveries.recordDown(broker, e.Target)
 			c.finality.wentDown(broker)
@@ -88,13 +88,13 @@ func (c *Checker) note(e *history.Event) error {
 	case history.NoteChanging, history.NoteAdded, history.NoteRemoved:
 		return c.membership(e)
 	case history.NoteLeads:
-		c.recordLeader(e)
+		c.run.recordLeader(e)
 	case history.NoteStarved:
 		c.recordStarvation(e)
 	case history.NoteSettled:
-		c.neighbourSetup = e.Defer
+		c.run.neighbourSetup = e.Defer
 	case history.NoteMemory:
-		c.memory.checkSample(c.brokers.of(e.Target), e)
+		c.memory.checkSample(c.run.brokers.of(e.Target), e)
 	case history.NoteStorage:
 		c.storage.checkSample(e)
 	case history.NoteMistake:
@@ -161,13 +161,13 @@ func (c *Checker) note(e *history.Event) error {
 	case history.NoteSlowStatus:
 		c.drain.slowStatus = true
 	case history.NoteRetention:
-		return c.declareRetention(e)
+		return c.run.declareRetention(e)
 	case history.NoteDeliveryLimit:
 		return c.declareDeliveryLimit(e)
 	case history.NoteKept:
 		c.recordReadBack(e)
 	case history.NoteReadBack:
-		c.loss.readBack(c.topicNamed(e.Topic), e.T)
+		c.loss.readBack(c.run.topicNamed(e.Topic), e.T)
 	case history.NoteLeftOver:
 		c.leftOver(e)
 	case history.NoteLogged:
@@ -175,7 +175,7 @@ func (c *Checker) note(e *history.Event) error {
 	case history.NoteVanished:
 		return c.vanished(e)
 	case history.NoteUnreadable:
-		c.topicNamed(e.Topic).unread = e.Topic + " could not be read back to its end: " + e.Text
+		c.run.topicNamed(e.Topic).unread = e.Topic + " could not be read back to its end: " + e.Text
 	case history.NoteRequested:
 		c.admin.recordRequest(e)
 	case history.NoteCreated, history.NoteEmptied, history.NoteDeleted, history.NotePaused, history.NoteResumed:
@@ -183,7 +183,7 @@ func (c *Checker) note(e *history.Event) error {
 	case history.NoteWatched:
 		c.invariants.watch(e)
 	case history.NoteReplica:
-		c.invariants.recordReplica(c.brokers.of(e.Target), e)
+		c.invariants.recordReplica(c.run.brokers.of(e.Target), e)
 	case history.NoteInvariant:
 		c.invariants.broken(e)
 	default:
@@ -199,7 +199,7 @@ func (c *Checker) progress(e *history.Event) error {
 	if err != nil {
 		return err
 	}
-	place, isLog := c.placeOf(s.topic, e.Pos)
+	place, isLog := c.run.placeOf(s.topic, e.Pos)
 	switch {
 	case !isLog:
 		return fmt.Errorf("position %.80q must have the form <partition>/<offset>", e.Pos)
@@ -241,7 +241,7 @@ func (c *Checker) noteSentinel(e *history.Event) error {
 		return fmt.Errorf("the producer's last message (sentinel) %s has not been acked", e.ID)
 	}
 	p.sentinel = counter
-	for _, s := range c.streams {
+	for _, s := range c.run.streams {
 		s.ending.proven = false
 	}
 	return nil
@@ -250,7 +250,7 @@ func (c *Checker) noteSentinel(e *history.Event) error {
 // recordStatusPoll handles the result of a status poll of a channel: the channel is empty, has a
 // backlog, or still stores a given message.
 func (c *Checker) recordStatusPoll(e *history.Event) error {
-	s := c.streamNamed(e.Topic, e.Channel)
+	s := c.run.streamNamed(e.Topic, e.Channel)
 	switch {
 	case s == nil:
 		return fmt.Errorf("the plan has no channel %s/%s", e.Topic, e.Channel)
@@ -263,7 +263,7 @@ func (c *Checker) recordStatusPoll(e *history.Event) error {
 		c.drain.left[s.index] = e.Text
 		return nil
 	}
-	p, counter := c.sender(e.ID)
+	p, counter := c.run.sender(e.ID)
 	if p == nil {
 		return nil // No producer sent this ID, but that is a violation only once it is consumed.
 	}

@@ -52,7 +52,7 @@ type instance struct {
 
 // outages tracks the outages of a run. A delivery costs a step for each outage since the message's ack.
 type outages struct {
-	*run
+	run       *run
 	list      []*outage    // Sorted by the time when they began.
 	lives     []brokerLife // By broker number.
 	instances map[string]instance
@@ -85,7 +85,7 @@ func (o *outages) add(x outage) {
 }
 
 func (o *outages) faultBegan(f *fault, variant string) {
-	broker := o.brokers.of(f.target)
+	broker := o.run.brokers.of(f.target)
 	life := o.life(broker)
 	switch kind := faults.Kind(f.kind); {
 	case f.cause == killed:
@@ -102,14 +102,14 @@ func (o *outages) faultBegan(f *fault, variant string) {
 // crashed adds the outages that begin with the fault f.
 func (o *outages) crashed(f *fault, broker int) {
 	kind := faults.Kind(f.kind)
-	alone := outage{hazard: HazardNodeCrash, kind: kind, broker: broker, causes: []*fault{f}, began: o.now, resumed: o.now}
-	if o.nodes() == 1 || o.cfg.Hazards.Independent {
+	alone := outage{hazard: HazardNodeCrash, kind: kind, broker: broker, causes: []*fault{f}, began: o.run.now, resumed: o.run.now}
+	if o.run.nodes() == 1 || o.run.cfg.Hazards.Independent {
 		alone.resumed = never
 	}
 	o.add(alone)
 	o.exited(broker)
 	if kind == faults.PowerLoss {
-		alone.hazard, alone.kind, alone.ackedAfter = HazardPowerLoss, "", o.now-writtenBack
+		alone.hazard, alone.kind, alone.ackedAfter = HazardPowerLoss, "", o.run.now-writtenBack
 		o.add(alone)
 		o.followError(&o.life(broker).failedSync, HazardSyncError, broker)
 	}
@@ -118,7 +118,7 @@ func (o *outages) crashed(f *fault, broker int) {
 
 // addClusterOutages adds the outages of the whole cluster, if all its brokers are down now.
 func (o *outages) addClusterOutages() {
-	all := outage{hazard: HazardClusterCrash, began: o.now, resumed: never}
+	all := outage{hazard: HazardClusterCrash, began: o.run.now, resumed: never}
 	withoutPower, undoDirectories := true, true
 	for _, life := range o.lives {
 		if life.crash != nil {
@@ -127,7 +127,7 @@ func (o *outages) addClusterOutages() {
 			undoDirectories = undoDirectories && life.undoesDirectories
 		}
 	}
-	if len(all.causes) < o.nodes() {
+	if len(all.causes) < o.run.nodes() {
 		return
 	}
 	o.add(all)
@@ -136,7 +136,7 @@ func (o *outages) addClusterOutages() {
 		o.add(all)
 	}
 	if withoutPower {
-		all.hazard, all.ackedAfter = HazardClusterPowerLoss, o.now-writtenBack
+		all.hazard, all.ackedAfter = HazardClusterPowerLoss, o.run.now-writtenBack
 		o.add(all)
 	}
 }
@@ -157,7 +157,7 @@ func (o *outages) followError(failure **fault, hazard string, broker int) {
 
 func (o *outages) faultEnded(f *fault) {
 	if f.cause == killed {
-		broker := o.brokers.of(f.target)
+		broker := o.run.brokers.of(f.target)
 		o.life(broker).crash = nil
 		o.restarted(broker)
 	}
@@ -166,7 +166,7 @@ func (o *outages) faultEnded(f *fault) {
 func (o *outages) restarted(broker int) {
 	for _, x := range o.list {
 		if x.resumed == never && maybeSameBroker(x.broker, broker) {
-			x.resumed = o.now
+			x.resumed = o.run.now
 			o.acceptEarlyDeliveries(x)
 		}
 	}
@@ -220,9 +220,9 @@ func (o *outages) delivered(m *message, broker int, sentAfter int64) {
 		switch {
 		case x.kind == sightedRestart:
 			return sentAfter >= x.resumed
-		case byAnother && o.cfg.Hazards.Independent:
+		case byAnother && o.run.cfg.Hazards.Independent:
 			return false
-		case byAnother && o.onBrokers.of(broker).since(x.began, killed) == 0:
+		case byAnother && o.run.onBrokers.of(broker).since(x.began, killed) == 0:
 			return true
 		}
 		return sentAfter > x.began
@@ -238,7 +238,7 @@ func (o *outages) readBack(m *message) {
 
 // readBackCompacted is readBack for a message whose summary has no time of its ack.
 func (o *outages) readBackCompacted(facts compactMessage) {
-	sent := o.origin + int64(facts.sent)*sentUnit
+	sent := o.run.origin + int64(facts.sent)*sentUnit
 	o.seenAgain(sent+noticeLag, new(uint8), anyOutage)
 }
 
@@ -251,7 +251,7 @@ func (o *outages) seenAgain(ackedAt int64, counted *uint8, cameThrough func(*out
 		if x.began <= ackedAt {
 			return
 		}
-		if ackedAt < x.ackedAfter || o.now < x.resumed || !cameThrough(x) {
+		if ackedAt < x.ackedAfter || o.run.now < x.resumed || !cameThrough(x) {
 			continue
 		}
 		x.proven = true
@@ -271,7 +271,7 @@ func (x *outage) happened(now int64) bool {
 // oldestMissing may have lost its messages, and counts too.
 func (o *outages) count(seen counts, oldestMissing int64) {
 	for _, x := range o.list {
-		if x.happened(o.now) && (x.proven || x.began > oldestMissing) {
+		if x.happened(o.run.now) && (x.proven || x.began > oldestMissing) {
 			seen[x.hazard]++
 		}
 	}
@@ -280,7 +280,7 @@ func (o *outages) count(seen counts, oldestMissing int64) {
 // evidenceOf reports whether a broker was ended in a way that matches, and whether that met a message.
 func (o *outages) evidenceOf(matches func(faults.Kind) bool) (happened, proven bool) {
 	for _, x := range o.list {
-		if x.kind != "" && matches(x.kind) && x.happened(o.now) {
+		if x.kind != "" && matches(x.kind) && x.happened(o.run.now) {
 			happened = true
 			proven = proven || x.proven
 		}

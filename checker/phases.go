@@ -11,18 +11,18 @@ import (
 func (c *Checker) phase(e *history.Event) error {
 	switch e.What {
 	case history.PhaseQuiet:
-		if c.quiet.announced {
+		if c.run.quiet.announced {
 			return fmt.Errorf("a quiet window (fault-free period) starts before the previous one has ended")
 		}
-		c.quiet.announced, c.quiet.canceled = true, false
+		c.run.quiet.announced, c.run.quiet.canceled = true, false
 		c.openWindow()
 		return nil
 	case history.PhaseQuietEnd:
-		if !c.quiet.announced {
+		if !c.run.quiet.announced {
 			return fmt.Errorf("a quiet window (fault-free period) ends, but none has started")
 		}
 		c.closeWindow(0)
-		c.quiet.announced = false
+		c.run.quiet.announced = false
 		return nil
 	case history.PhaseChaos:
 		c.chaos = true
@@ -35,17 +35,17 @@ func (c *Checker) phase(e *history.Event) error {
 	case history.PhaseEnd:
 		// An interrupted run can end in any phase. A quiet (fault-free) window that was cut
 		// short is not checked.
-		c.quiet.announced, c.quiet.open = false, false
+		c.run.quiet.announced, c.run.quiet.open = false, false
 		return nil
 	case history.PhaseWarmUp:
 		if !c.cfg.Exact {
-			c.boot = e.T - c.origin - c.neighbourSetup
+			c.run.boot = e.T - c.run.origin - c.run.neighbourSetup
 		}
 	case history.PhaseBoot, history.PhaseHeal:
 	default:
 		return fmt.Errorf("unknown phase")
 	}
-	if c.quiet.announced {
+	if c.run.quiet.announced {
 		return fmt.Errorf("the quiet window has not ended")
 	}
 	return nil
@@ -54,8 +54,8 @@ func (c *Checker) phase(e *history.Event) error {
 // faultsChanged handles a change in the set of active faults. It starts the liveness checks if no
 // remaining fault can justify an outage.
 func (c *Checker) faultsChanged() {
-	c.allowSlowRecovery()
-	if c.faults.active == 0 || c.mustBeAvailable() {
+	c.run.allowSlowRecovery()
+	if c.run.faults.active == 0 || c.mustBeAvailable() {
 		c.producing.faultsCleared()
 	}
 	c.openWindow()

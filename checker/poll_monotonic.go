@@ -42,7 +42,7 @@ func declarePollMonotonic() declaration {
 // a violation only once it is known to contain a message, because a log may have empty
 // offsets and messages that were never acked. Expired messages may be skipped.
 type pollMonotonic struct {
-	*run
+	run *run
 	findings
 	readers map[reading]*cursor
 	rewinds map[returnedOffset]rewind
@@ -104,7 +104,7 @@ func (p *pollMonotonic) ends(by *consumer) {
 
 // requeued records that a consumer gave a message back.
 func (p *pollMonotonic) requeued(s *stream, by *consumer, e *history.Event) {
-	place, isLog := p.placeOf(s.topic, e.Pos)
+	place, isLog := p.run.placeOf(s.topic, e.Pos)
 	if !isLog {
 		return
 	}
@@ -113,7 +113,7 @@ func (p *pollMonotonic) requeued(s *stream, by *consumer, e *history.Event) {
 	}
 	if c := p.readers[reading{by.index, place.index}]; c != nil {
 		p.rewinds[returnedOffset{groupLog{s.index, place.index}, place.offset}] = rewind{c, c.end, newViolation(e, causeReadSkipped,
-			"%s gave offset %s back at %s, but read on and never returned to it", e.Src, place, p.at(e.T))}
+			"%s gave offset %s back at %s, but read on and never returned to it", e.Src, place, p.run.at(e.T))}
 	}
 }
 
@@ -123,8 +123,8 @@ func (p *pollMonotonic) consumed(s *stream, by *consumer, place place, unfinishe
 	key, at := reading{by.index, place.index}, returnedOffset{groupLog{s.index, place.index}, place.offset}
 	_, returned := p.rewinds[at]
 	delete(p.rewinds, at)
-	c, inferred := p.readers[key], p.cfg.Streams[s.index].Sequential
-	if inferred && (c == nil || place.offset != c.next && p.onPath(causesRedelivery, deliveryPath{by, p.brokers.of(e.Target), c.readAt - failoverLag}) != 0) { // A disruption may have caused a new assignment.
+	c, inferred := p.readers[key], p.run.cfg.Streams[s.index].Sequential
+	if inferred && (c == nil || place.offset != c.next && p.run.onPath(causesRedelivery, deliveryPath{by, p.run.brokers.of(e.Target), c.readAt - failoverLag}) != 0) { // A disruption may have caused a new assignment.
 		p.begins(by, place)
 		c = p.readers[key]
 	}
@@ -135,10 +135,10 @@ func (p *pollMonotonic) consumed(s *stream, by *consumer, place place, unfinishe
 	switch from := max(c.next, c.end); {
 	case place.offset > from:
 		p.skipped(gapInLog{place.log, from, place.offset, newViolation(e, causeReadSkipped,
-			"%s jumped from offset %s/%d to %s at %s and skipped a message", e.Src, place.name, from, place, p.at(e.T))})
+			"%s jumped from offset %s/%d to %s at %s and skipped a message", e.Src, place.name, from, place, p.run.at(e.T))})
 	case returned, inferred && unfinished:
 	case place.offset < c.next:
-		p.add(newViolation(e, causeReadBackwards, "%s read offset %s at %s, although it had already advanced to %s/%d", e.Src, place, p.at(e.T), place.name, c.next))
+		p.add(newViolation(e, causeReadBackwards, "%s read offset %s at %s, although it had already advanced to %s/%d", e.Src, place, p.run.at(e.T), place.name, c.next))
 	}
 	*c = cursor{next: place.offset + 1, end: max(c.end, place.offset+1), readAt: e.T}
 }
@@ -146,7 +146,7 @@ func (p *pollMonotonic) consumed(s *stream, by *consumer, place place, unfinishe
 // skipped reports a gap that is known to contain a message. Otherwise it keeps the gap for
 // a recheck, because a later ack may reveal a message in it.
 func (p *pollMonotonic) skipped(g gapInLog) {
-	if _, found, _ := p.firstRetainedIn(g.log, g.from, g.to, g.violation.T); found {
+	if _, found, _ := p.run.firstRetainedIn(g.log, g.from, g.to, g.violation.T); found {
 		p.add(g.violation)
 		return
 	}
@@ -159,7 +159,7 @@ func (p *pollMonotonic) skipped(g gapInLog) {
 
 // recheck judges a kept gap for the last time.
 func (p *pollMonotonic) recheck(g gapInLog, into *findings) {
-	if _, found, by := p.firstRetainedIn(g.log, g.from, g.to, g.violation.T); found {
+	if _, found, by := p.run.firstRetainedIn(g.log, g.from, g.to, g.violation.T); found {
 		into.add(g.violation)
 	} else {
 		into.excuse(by)
@@ -175,13 +175,13 @@ func (p *pollMonotonic) result() rawResult {
 	for _, at := range slices.SortedFunc(maps.Keys(p.rewinds), func(a, b returnedOffset) int {
 		return cmp.Or(cmp.Compare(a.stream, b.stream), cmp.Compare(a.log, b.log), cmp.Compare(a.offset, b.offset))
 	}) {
-		if r, s := p.rewinds[at], p.streams[at.stream]; r.cursor.end > r.end && s.ending.proven && s.ending.left == 0 {
+		if r, s := p.rewinds[at], p.run.streams[at.stream]; r.cursor.end > r.end && s.ending.proven && s.ending.left == 0 {
 			j.findings.addUnless(s.since(r.violation.T, discarded)|retentionLimit.when(s.topic.expiry != nil), r.violation)
 		}
 	}
 	switch {
 	case p.readers == nil:
-		p.markUncheckable(&j, "no consumer reported its starting offset in a partition")
+		p.run.markUncheckable(&j, "no consumer reported its starting offset in a partition")
 	case p.read == 0:
 		j.missing = append(j.missing, "no message was read from a partition")
 	}

@@ -43,7 +43,7 @@ func declarePositionConsistency() declaration {
 // stored data since their first use. If
 // an acked message was lost, the loss is reported instead.
 type positionConsistency struct {
-	*run
+	run *run
 	findings
 	known, compared int64
 
@@ -61,7 +61,7 @@ type reuse struct {
 
 // sighted checks the position of a message that was first sent to t at the given time.
 func (p *positionConsistency) sighted(t *topic, sent int64, from source, e *history.Event) {
-	if place, isLog := p.placeOf(t, e.Pos); isLog {
+	if place, isLog := p.run.placeOf(t, e.Pos); isLog {
 		p.holds(place, from, e)
 	} else if e.Pos != "" {
 		p.outsideLog(t, sent, e)
@@ -70,7 +70,7 @@ func (p *positionConsistency) sighted(t *topic, sent int64, from source, e *hist
 
 // stranger checks the offset of a message that is not known to have been sent to t.
 func (p *positionConsistency) stranger(t *topic, e *history.Event) {
-	if place, isLog := p.placeOf(t, e.Pos); isLog && e.What != history.NoteCommitting {
+	if place, isLog := p.run.placeOf(t, e.Pos); isLog && e.What != history.NoteCommitting {
 		p.holds(place, fromRead, e)
 	}
 }
@@ -89,13 +89,13 @@ func (p *positionConsistency) holds(place place, from source, e *history.Event) 
 // outsideLog checks that a broker-assigned ID has not been used for another message.
 // It is for brokers without partition offsets.
 func (p *positionConsistency) outsideLog(t *topic, sent int64, e *history.Event) {
-	if !p.cfg.UniquePositions || sent < t.deletedAt || strings.HasSuffix(t.name, "#ephemeral") {
+	if !p.run.cfg.UniquePositions || sent < t.deletedAt || strings.HasSuffix(t.name, "#ephemeral") {
 		return // the message may belong to an earlier topic of that name
 	}
 	slot, firstUsed := p.recent.slot(t, e.Pos, sent)
 	known, other := occupy(slot, e.ID)
 	p.count(known)
-	if !other || p.excuse(p.onSource(p.brokers.of(e.Target), firstUsed, dataDamaged)|p.onMajority(firstUsed, dataDamaged)) {
+	if !other || p.excuse(p.run.onSource(p.run.brokers.of(e.Target), firstUsed, dataDamaged)|p.run.onMajority(firstUsed, dataDamaged)) {
 		return
 	}
 	p.reuses++
@@ -109,9 +109,9 @@ func (p *positionConsistency) outsideLog(t *topic, sent int64, e *history.Event)
 // reused message IDs in that topic. The deletion is recorded late, and a recreated topic
 // may reuse IDs.
 func (p *positionConsistency) deleted(t *topic) {
-	t.deletedAt = p.now + 1
+	t.deletedAt = p.run.now + 1
 	before := len(p.reused)
-	p.reused = slices.DeleteFunc(p.reused, func(r reuse) bool { return r.topic == t && r.violation.T >= p.now-failoverLag })
+	p.reused = slices.DeleteFunc(p.reused, func(r reuse) bool { return r.topic == t && r.violation.T >= p.run.now-failoverLag })
 	if len(p.reused) < before {
 		p.reuses = int64(len(p.reused)) // The conflicts that were counted but not kept are even newer, so drop them too.
 	}
@@ -138,8 +138,8 @@ func (p *positionConsistency) result(dataLost bool) rawResult {
 	}
 	switch {
 	case p.known == 0:
-		p.markUncheckable(&j, noLog)
-	case p.compared == 0 && p.logs > 0:
+		p.run.markUncheckable(&j, noLog)
+	case p.compared == 0 && p.run.logs > 0:
 		j.missing = append(j.missing, "no offset was seen twice, so the run could not check that an offset always holds the same message")
 	}
 	return j

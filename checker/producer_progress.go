@@ -46,7 +46,7 @@ func declareProducerProgress() declaration {
 // only a minority of the brokers is down. Producers that keep trying must then get an ack
 // within the bound after the first failed send.
 type producerProgress struct {
-	*run
+	run *run
 	findings
 	each []windowSends // State of each producer, by producer index.
 
@@ -71,14 +71,14 @@ type windowSends struct {
 }
 
 func (p *producerProgress) opened() {
-	for i, producer := range p.producers {
+	for i, producer := range p.run.producers {
 		w := &p.each[i]
 		*w = windowSends{open: true, awaited: w.awaited[:0], counts: w.counts}
 		for _, counter := range producer.pendingSends() {
 			m := producer.open[counter]
-			m.awaitedSince, m.anyResponseSuffices = p.now, true
+			m.awaitedSince, m.anyResponseSuffices = p.run.now, true
 			w.awaited = append(w.awaited, counter)
-			w.pace.wait(p.now)
+			w.pace.wait(p.run.now)
 		}
 	}
 }
@@ -86,40 +86,41 @@ func (p *producerProgress) opened() {
 // attempted records that a send of m started.
 func (p *producerProgress) attempted(m *message) {
 	w := &p.each[m.producer.index]
-	if !p.quiet.open || !w.open {
+	if !p.run.quiet.open || !w.open {
 		return
 	}
-	if w.pace.wait(p.now); p.quiet.contains(m.awaitedSince) && !m.anyResponseSuffices {
+	w.pace.wait(p.run.now)
+	if p.run.quiet.contains(m.awaitedSince) && !m.anyResponseSuffices {
 		return
 	}
 	for len(w.awaited) > 0 && !p.awaitsAck(m.producer, w.awaited[0]) {
 		w.awaited = w.awaited[1:]
 	}
-	m.awaitedSince, m.anyResponseSuffices = p.now, false
+	m.awaitedSince, m.anyResponseSuffices = p.run.now, false
 	w.awaited = append(w.awaited, m.counter)
 }
 
 func (p *producerProgress) awaitsAck(producer *producer, counter uint64) bool {
 	m := producer.open[counter]
-	return m != nil && p.quiet.contains(m.awaitedSince)
+	return m != nil && p.run.quiet.contains(m.awaitedSince)
 }
 
 // failed records that a send of m ended without an ack, and reports a violation if the
 // outage has lasted too long.
 func (p *producerProgress) failed(m *message) {
-	p.each[m.producer.index].lastFailed = p.now
-	if sent := m.tries[len(m.tries)-1].at; p.onBrokers.since(m.producer.newest, sent, anyDisruption)|m.producer.since(sent, anyDisruption) != 0 {
+	p.each[m.producer.index].lastFailed = p.run.now
+	if sent := m.tries[len(m.tries)-1].at; p.run.onBrokers.since(m.producer.newest, sent, anyDisruption)|m.producer.since(sent, anyDisruption) != 0 {
 		return // The producer or its broker was disrupted; other brokers may be working.
 	}
 	if p.tried++; p.tried == 1 {
-		p.first = p.now
+		p.first = p.run.now
 	}
-	if d := p.progressBy(p.first); p.availableSince > 0 && p.tried > fewSends && p.passed(d, p.now) {
-		p.metAt(&p.findings, d, p.now, always(Violation{
-			ID: m.String(), T: p.now,
+	if d := p.run.progressBy(p.first); p.availableSince > 0 && p.tried > fewSends && p.run.passed(d, p.run.now) {
+		p.run.metAt(&p.findings, d, p.run.now, always(Violation{
+			ID: m.String(), T: p.run.now,
 			Code: causeNoAckWhileAvailable,
 			Detail: fmt.Sprintf("faults had affected at most a minority of the brokers since %s, but none of the %d sends that ended from %s to %s was acked",
-				p.at(p.availableSince), p.tried, p.at(p.first), p.at(p.now)),
+				p.run.at(p.availableSince), p.tried, p.run.at(p.first), p.run.at(p.run.now)),
 		}))
 		p.availableSince = 0
 	}
@@ -128,22 +129,23 @@ func (p *producerProgress) failed(m *message) {
 // answered checks that a send of m got its outcome in time.
 func (p *producerProgress) answered(m *message, how outcome) {
 	if how == acked {
-		if p.tried = 0; p.availableSince == 0 && p.faults.active == 0 {
+		p.tried = 0
+		if p.availableSince == 0 && p.run.faults.active == 0 {
 			p.faultsCleared() // The target acks and no fault is active.
 		}
 	} else {
 		p.failed(m)
 	}
-	if !p.quiet.contains(m.awaitedSince) || how != acked && !m.anyResponseSuffices {
+	if !p.run.quiet.contains(m.awaitedSince) || how != acked && !m.anyResponseSuffices {
 		return
 	}
 	w := &p.each[m.producer.index]
-	if d := p.progressBy(m.awaitedSince); p.now > d.plain() {
-		w.overdue = w.overdue || p.passed(d, p.now)
-		p.metAt(&p.findings, d, p.now, p.unacked(m))
+	if d := p.run.progressBy(m.awaitedSince); p.run.now > d.plain() {
+		w.overdue = w.overdue || p.run.passed(d, p.run.now)
+		p.run.metAt(&p.findings, d, p.run.now, p.unacked(m))
 	}
 	if m.awaitedSince = 0; how == acked {
-		w.pace.step(p.now)
+		w.pace.step(p.run.now)
 	}
 }
 
@@ -151,10 +153,10 @@ func (p *producerProgress) answered(m *message, how outcome) {
 // the target was still allowed to recover, or the machine held it up, unless its extended
 // deadline has passed.
 func (p *producerProgress) gaveUp(m *message) {
-	if !p.quiet.contains(m.awaitedSince) || p.passed(p.progressBy(m.awaitedSince), p.now-starvationLag) {
+	if !p.run.quiet.contains(m.awaitedSince) || p.run.passed(p.run.progressBy(m.awaitedSince), p.run.now-starvationLag) {
 		return
 	}
-	if !p.passed(p.progressBy(p.quiet.start), p.now+1) || p.slowSince(m.awaitedSince) != 0 {
+	if !p.run.passed(p.run.progressBy(p.run.quiet.start), p.run.now+1) || p.run.slowSince(m.awaitedSince) != 0 {
 		m.awaitedSince = 0
 	}
 }
@@ -171,18 +173,18 @@ func (p *producerProgress) close(by *producer, cut excuseCause) {
 			continue
 		}
 		m := by.open[counter]
-		if d := p.progressBy(m.awaitedSince); d.plain() <= p.now {
-			w.overdue = w.overdue || p.passed(d, p.now+1)
-			p.unmet(&p.findings, d, p.unacked(m), p.doubtIfSlowMachine)
+		if d := p.run.progressBy(m.awaitedSince); d.plain() <= p.run.now {
+			w.overdue = w.overdue || p.run.passed(d, p.run.now+1)
+			p.run.unmet(&p.findings, d, p.unacked(m), p.run.doubtIfSlowMachine)
 		}
 		m.awaitedSince = 0
 	}
 	p.checkSomeAck(by, w)
 	switch w.open = false; {
-	case p.faults.effective == 0 || w.pace == pace{}:
+	case p.run.faults.effective == 0 || w.pace == pace{}:
 	case w.overdue:
 		w.counts++
-	case !p.excuse(cmp.Or(cut, p.tooShort(p.progressBy(p.quiet.start), w.pace), windowEnded.when(w.pace.steps == 0))):
+	case !p.excuse(cmp.Or(cut, p.run.tooShort(p.run.progressBy(p.run.quiet.start), w.pace), windowEnded.when(w.pace.steps == 0))):
 		w.counts++
 	}
 }
@@ -190,60 +192,60 @@ func (p *producerProgress) close(by *producer, cut excuseCause) {
 // checkSomeAck checks a producer that got no ack in the whole window, although no single
 // message missed its deadline, because the producer gave up on each in time.
 func (p *producerProgress) checkSomeAck(by *producer, w *windowSends) {
-	d := p.progressBy(w.pace.waitingSince)
-	if w.overdue || w.pace.steps > 0 || d.from == 0 || d.plain() > p.now {
+	d := p.run.progressBy(w.pace.waitingSince)
+	if w.overdue || w.pace.steps > 0 || d.from == 0 || d.plain() > p.run.now {
 		return
 	}
-	start, end, lastFailed := p.quiet.start, p.now, w.lastFailed
+	start, end, lastFailed := p.run.quiet.start, p.run.now, w.lastFailed
 	if by.openTries > 0 {
 		lastFailed = end
 	}
 	if lastFailed < d.plain() {
 		return // The producer stopped sending.
 	}
-	w.overdue = p.passed(d, lastFailed+1)
-	p.judgeLater(&p.findings, starvationLag, func(f *findings) {
-		p.judgeUnmet(f, d, lastFailed, func(due int64) Violation {
+	w.overdue = p.run.passed(d, lastFailed+1)
+	p.run.judgeLater(&p.findings, starvationLag, func(f *findings) {
+		p.run.judgeUnmet(f, d, lastFailed, func(due int64) Violation {
 			return Violation{T: due, Code: causeNoAckInQuietWindow, Detail: fmt.Sprintf("%s kept sending from %s, in the quiet window from %s to %s, and had to get an ack by %s, but got none",
-				by.name, p.at(d.from), p.at(start), p.at(end), p.at(due))}
-		}, p.addDoubt)
+				by.name, p.run.at(d.from), p.run.at(start), p.run.at(end), p.run.at(due))}
+		}, p.run.addDoubt)
 	})
 }
 
 // unacked returns the description of a missed deadline for the ack of m.
 func (p *producerProgress) unacked(m *message) func(due int64) Violation {
-	id, since, start := m.messageID, m.awaitedSince, p.quiet.start
+	id, since, start := m.messageID, m.awaitedSince, p.run.quiet.start
 	return func(due int64) Violation {
 		return Violation{
 			ID: id.String(), T: due,
 			Code: causeNoAckInQuietWindow,
 			Detail: fmt.Sprintf("%s was sent or still pending at %s, in the quiet window that began at %s, but was not acked by %s",
-				id, p.at(since), p.at(start), p.at(due)),
+				id, p.run.at(since), p.run.at(start), p.run.at(due)),
 		}
 	}
 }
 
 // faultsCleared records that the last fault that can justify an outage has ended.
 func (p *producerProgress) faultsCleared() {
-	if p.cfg.Recovery > 0 {
-		p.availableSince, p.tried = p.now, 0
+	if p.run.cfg.Recovery > 0 {
+		p.availableSince, p.tried = p.run.now, 0
 	}
 }
 
 func (p *producerProgress) result() rawResult {
-	j := rawResult{findings: p.conclude(&p.findings), bounds: p.progressBounds(), exposure: counts{"quiet-windows": p.quiet.completed}}
+	j := rawResult{findings: p.run.conclude(&p.findings), bounds: p.run.progressBounds(), exposure: counts{"quiet-windows": p.run.quiet.completed}}
 	var total int64
-	for i, producer := range p.producers {
+	for i, producer := range p.run.producers {
 		total += p.each[i].counts
-		if p.quiet.completed > 0 && p.each[i].counts == 0 {
+		if p.run.quiet.completed > 0 && p.each[i].counts == 0 {
 			j.missing = append(j.missing, producer.name+" got no ack in any quiet window that was long enough for the recovery bound to be checked")
 		}
 	}
 	j.checked, j.exposure["windows-with-sends"] = total, total
-	if p.quiet.completed == 0 {
-		j.missing = append(j.missing, p.noWindow())
+	if p.run.quiet.completed == 0 {
+		j.missing = append(j.missing, p.run.noWindow())
 	}
-	if len(p.producers) == 0 {
+	if len(p.run.producers) == 0 {
 		j.missing = append(j.missing, "the plan has no producer")
 	}
 	return j

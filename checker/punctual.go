@@ -47,7 +47,7 @@ const (
 // or delivered a message sent after the due time. Messages that never arrive are left to
 // no-data-loss.
 type punctual struct {
-	*run
+	run *run
 	findings
 	inTime int64
 	late   int64 // Number of deliveries that missed their plain deadline without an excuse.
@@ -68,27 +68,27 @@ func (p *punctual) consumed(m *message, d *delivery, s *stream, conn *connection
 	case d.consumes == 0 || d.finished > 0 || d.requeuedAt > 0 && d.due == d.requeuedAt:
 		return
 	case d.requeuedAt == 0:
-		due = d.leased + p.lease()
+		due = d.leased + p.run.lease()
 	}
 	due = max(due, conn.openedAt) // The message could not be delivered before the consumer connected.
-	bound := min(p.cfg.Recovery, punctualWithin)
-	limit := deadline{from: due, allowed: bound + int64(e.Size)/transferSize*transferTime, on: &p.onWorkload, ignores: slowStart}
+	bound := min(p.run.cfg.Recovery, punctualWithin)
+	limit := deadline{from: due, allowed: bound + int64(e.Size)/transferSize*transferTime, on: &p.run.onWorkload, ignores: slowStart}
 	turn := s.newest > due || e.T-max(s.lastDeliveredAt, s.answered, s.worksUntil) > bound/2
 	switch {
-	case bound <= 0 || p.cfg.MsgTimeout == 0 && d.requeuedAt == 0 && !first:
+	case bound <= 0 || p.run.cfg.MsgTimeout == 0 && d.requeuedAt == 0 && !first:
 	case e.T <= limit.plain():
 		p.inTime++
-	case p.excuse(p.onStream(s, conn, held-failoverLag, anyDisruption) | backlog.when(!turn)):
+	case p.excuse(p.run.onStream(s, conn, held-failoverLag, anyDisruption) | backlog.when(!turn)):
 	default:
 		p.late++
-		p.metAt(&p.findings, limit, e.T, always(newViolation(e, causeDelayedMessageLate,
+		p.run.metAt(&p.findings, limit, e.T, always(newViolation(e, causeDelayedMessageLate,
 			"%s, due at %s, was not delivered on %s until %s, although there had been no fault since %s and no backlog",
-			e.ID, p.at(due), s, p.at(e.T), p.at(held))))
+			e.ID, p.run.at(due), s, p.run.at(e.T), p.run.at(held))))
 	}
 }
 
 func (p *punctual) result() rawResult {
-	j := rawResult{findings: p.conclude(&p.findings), checked: p.inTime + p.late, bounds: Bounds{boundLateness: min(p.cfg.Recovery, punctualWithin)}, exposure: counts{
+	j := rawResult{findings: p.run.conclude(&p.findings), checked: p.inTime + p.late, bounds: Bounds{boundLateness: min(p.run.cfg.Recovery, punctualWithin)}, exposure: counts{
 		"delayed-in-time": p.inTime,
 		"late-exempt":     p.excused.total(),
 	}}

@@ -27,13 +27,13 @@ func (r *run) noWindow() string {
 // openWindow starts the liveness checks once the harness has announced a fault-free window
 // and the last fault has ended.
 func (c *Checker) openWindow() {
-	q := &c.quiet
-	if c.cfg.Recovery <= 0 || !q.announced || q.canceled || q.open || c.faults.active > 0 {
+	q := &c.run.quiet
+	if c.cfg.Recovery <= 0 || !q.announced || q.canceled || q.open || c.run.faults.active > 0 {
 		return
 	}
-	q.open, q.start = true, c.now
-	if c.faults.lastEnded > 0 && c.now < c.faults.lastEnded+failoverLag { // The harness lets a fault settle before it announces a window.
-		c.allowSlowRecovery()
+	q.open, q.start = true, c.run.now
+	if c.run.faults.lastEnded > 0 && c.run.now < c.run.faults.lastEnded+failoverLag { // The harness lets a fault settle before it announces a window.
+		c.run.allowSlowRecovery()
 	}
 	c.producing.opened()
 	c.consuming.opened()
@@ -42,32 +42,32 @@ func (c *Checker) openWindow() {
 // closeWindow checks the open window, if any, and ends it. The cause is what cut it short; it
 // is empty if the window ran to its end.
 func (c *Checker) closeWindow(cut excuseCause) {
-	if c.quiet.open {
-		if cut == 0 && c.faults.effective > 0 {
-			c.quiet.completed++
+	if c.run.quiet.open {
+		if cut == 0 && c.run.faults.effective > 0 {
+			c.run.quiet.completed++
 		}
-		for _, p := range c.producers {
+		for _, p := range c.run.producers {
 			c.producing.close(p, cut)
 		}
-		for _, s := range c.streams {
+		for _, s := range c.run.streams {
 			c.consuming.close(s, cut)
 		}
 	}
-	c.quiet.canceled, c.quiet.open = true, false
+	c.run.quiet.canceled, c.run.quiet.open = true, false
 }
 
 // interruptWindow ends the window for whatever a new fault affects. A fault on a client
 // leaves it open for the other producers and channels.
 func (c *Checker) interruptWindow(f *fault, onClient bool) {
-	if !onClient || !c.quiet.open {
+	if !onClient || !c.run.quiet.open {
 		c.closeWindow(f.cause)
 		return
 	}
 	for _, name := range []string{f.target, f.peer} {
-		if p := c.producerByName[name]; p != nil {
+		if p := c.run.producerByName[name]; p != nil {
 			c.producing.close(p, f.cause)
 		}
-		if by := c.consumerByName[name]; by != nil {
+		if by := c.run.consumerByName[name]; by != nil {
 			for _, s := range by.streams {
 				c.consuming.close(s, f.cause)
 			}

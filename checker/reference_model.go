@@ -140,7 +140,7 @@ func (c *Checker) modelRows() []propertyRow {
 func (c *Checker) modelResult(d declaration, report *modelSummary) rawResult {
 	found := report.found[d.Slug]
 	e := evidenceOf(d.Slug, report.evidence, c.side.rounds.used)
-	j := c.sideResult(&found, e.exposure, e.used, e.checked, e.feature, e.missing)
+	j := c.run.sideResult(&found, e.exposure, e.used, e.checked, e.feature, e.missing)
 	j.checked = max(e.checked, e.checked+e.exempt-found.excused.total())
 	for _, topic := range report.unaudited {
 		if d.Slug == Conservation && e.checked > 0 {

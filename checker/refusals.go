@@ -51,7 +51,7 @@ func declareRefusals() declaration {
 // fault. Closed connections and unanswered sends are checked only in simulated time,
 // because heartbeats are late on a busy machine.
 type refusals struct {
-	*run
+	run *run
 	findings
 	obligations int64 // Number of outcomes of sends, and of closed connections that were judged.
 	refused     int64
@@ -70,29 +70,29 @@ func (p *refusals) answered(by *producer, sent int64, e *history.Event) {
 	case len(code) >= 3 && code != "EOF" && strings.Trim(code, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_") == "":
 		p.refused++
 		p.checkProducerError(by, sent, 0, newViolation(e, causeSendRefused,
-			"%s was refused at %s (%.200s), although no broker had had a fault since %s", e.ID, p.at(e.T), e.Text, p.at(sent-p.cfg.Recovery)))
-	case p.cfg.Exact && e.Ev == history.Unknown && e.T-sent >= responseTimeout:
+			"%s was refused at %s (%.200s), although no broker had had a fault since %s", e.ID, p.run.at(e.T), e.Text, p.run.at(sent-p.run.cfg.Recovery)))
+	case p.run.cfg.Exact && e.Ev == history.Unknown && e.T-sent >= responseTimeout:
 		p.unanswered++
 		// Responses come in order, so a send waits for earlier ones, which may be large.
 		if p.excuse(backlog.when(by.lastAck.sent < sent && e.T-by.lastAck.at < responseTimeout)) {
 			return
 		}
 		p.checkProducerError(by, sent, damagedBroker, newViolation(e, causeSendUnanswered,
-			"%s, sent at %s, still had no response at %s (%.200s), although there had been no recent fault", e.ID, p.at(sent), p.at(e.T), e.Text))
+			"%s, sent at %s, still had no response at %s (%.200s), although there had been no recent fault", e.ID, p.run.at(sent), p.run.at(e.T), e.Text))
 	}
 }
 
 // producerDisconnected handles the close of a producer's connection to a broker. An idle
 // producer without heartbeats may notice the close long after its cause.
 func (p *refusals) producerDisconnected(by *producer, broker int, e *history.Event) {
-	if !p.cfg.Exact || p.stopping {
+	if !p.run.cfg.Exact || p.stopping {
 		return
 	}
 	p.obligations++
 	worked := by.lastContactWith(broker)
-	if !p.excuse(by.since(worked-p.cfg.Recovery, invalidPublish.when(strings.HasPrefix(e.Text, "E_"))) | p.onBrokers.since(broker, worked, damagedBroker)) {
+	if !p.excuse(by.since(worked-p.run.cfg.Recovery, invalidPublish.when(strings.HasPrefix(e.Text, "E_"))) | p.run.onBrokers.since(broker, worked, damagedBroker)) {
 		p.checkProducerError(by, worked, damagedBroker, newViolation(e, causeConnectionClosed,
-			"%s lost its connection to %s at %s (%.200s), although neither had had a recent fault", e.Src, e.Target, p.at(e.T), e.Text))
+			"%s lost its connection to %s at %s (%.200s), although neither had had a recent fault", e.Src, e.Target, p.run.at(e.T), e.Text))
 	}
 }
 
@@ -100,19 +100,19 @@ func (p *refusals) producerDisconnected(by *producer, broker int, e *history.Eve
 // as an admin operation, may be recorded later. The causes in ofMajority count if they affect
 // at least half of the brokers.
 func (p *refusals) checkProducerError(by *producer, sent int64, ofMajority excuseCause, v Violation) {
-	if p.cfg.Recovery <= 0 {
+	if p.run.cfg.Recovery <= 0 {
 		return
 	}
-	since := sent - p.cfg.Recovery
+	since := sent - p.run.cfg.Recovery
 	excused := func() excuseCause {
-		return by.since(since, anyDisruption) | p.onBrokers.any.since(since, anyDisruption) | p.onWorkload.since(since, adminOperation) | p.onMajority(sent, ofMajority)
+		return by.since(since, anyDisruption) | p.run.onBrokers.any.since(since, anyDisruption) | p.run.onWorkload.since(since, adminOperation) | p.run.onMajority(sent, ofMajority)
 	}
 	known := excused()
 	for broker, connected := range by.brokers {
-		known |= p.onBrokers.since(broker, sent, damagedBroker.when(connected))
+		known |= p.run.onBrokers.since(broker, sent, damagedBroker.when(connected))
 	}
 	if !p.excuse(known) {
-		p.suspect(&p.findings, noticeLag, v, excused)
+		p.run.suspect(&p.findings, noticeLag, v, excused)
 	}
 }
 
@@ -121,27 +121,27 @@ func (p *refusals) checkProducerError(by *producer, sent int64, ofMajority excus
 func (p *refusals) consumerDisconnected(by *consumer, broker int, e *history.Event) {
 	p.ended++
 	conn := by.connectionTo(broker)
-	if !p.cfg.Exact || p.cfg.Recovery <= 0 || p.stopping || conn.openedAt == 0 || conn.hasDelivered && len(p.brokers) > 1 {
+	if !p.run.cfg.Exact || p.run.cfg.Recovery <= 0 || p.stopping || conn.openedAt == 0 || conn.hasDelivered && len(p.run.brokers) > 1 {
 		return
 	}
 	p.obligations++
-	if p.excuse(by.links.since(broker, e.T-p.cfg.Recovery, lost)) { // The link was reset, or the previous connection was lost recently.
+	if p.excuse(by.links.since(broker, e.T-p.run.cfg.Recovery, lost)) { // The link was reset, or the previous connection was lost recently.
 		return
 	}
-	closed, since := e.T, e.T-p.cfg.Recovery-failoverLag
-	p.suspect(&p.findings, noticeLag, newViolation(e, causeConnectionClosed,
-		"%s lost its connection to %s at %s (%.200s), although neither had had a recent fault", e.Src, e.Target, p.at(e.T), e.Text), func() excuseCause {
+	closed, since := e.T, e.T-p.run.cfg.Recovery-failoverLag
+	p.run.suspect(&p.findings, noticeLag, newViolation(e, causeConnectionClosed,
+		"%s lost its connection to %s at %s (%.200s), although neither had had a recent fault", e.Src, e.Target, p.run.at(e.T), e.Text), func() excuseCause {
 		return by.since(since, anyDisruption) | by.links.since(broker, since, anyDisruption&^lost) | by.links.since(broker, closed, connectionReset) |
-			p.onBrokers.any.since(since, anyDisruption) | p.onWorkload.since(since, adminOperation)
+			p.run.onBrokers.any.since(since, anyDisruption) | p.run.onWorkload.since(since, adminOperation)
 	})
 }
 
 // result leaves out the errors of the last noticeLag, because a run may end before their
 // cause is recorded.
 func (p *refusals) result() rawResult {
-	j := rawResult{findings: p.clone(), checked: p.obligations - p.excused.total(), bounds: Bounds{boundRecovery: p.cfg.Recovery, boundNoticeLag: noticeLag},
+	j := rawResult{findings: p.clone(), checked: p.obligations - p.excused.total(), bounds: Bounds{boundRecovery: p.run.cfg.Recovery, boundNoticeLag: noticeLag},
 		exposure: counts{"sends-refused": p.refused, "sends-unanswered": p.unanswered, "consumer-disconnects": p.ended}}
-	if p.now == 0 {
+	if p.run.now == 0 {
 		j.missing = append(j.missing, emptyHistory)
 	}
 	return j

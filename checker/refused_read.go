@@ -21,8 +21,8 @@ func (p *deliveryGuarantee) refusedSeen(m *message, e *history.Event) {
 		what = abortedRead
 	}
 	v := newViolation(e, causeRefusedMessageAppeared, "%s was consumed although %s (%s, the first at %s): %s delivered it to %s from position %.80s at %s%s",
-		e.ID, what, count(len(m.tries), "try", "tries"), p.at(m.firstAttempt()),
-		cmp.Or(read.broker, "the target"), read.consumer, read.pos, p.at(read.at), p.faultNear(m.firstAttempt(), read.at))
+		e.ID, what, count(len(m.tries), "try", "tries"), p.run.at(m.firstAttempt()),
+		cmp.Or(read.broker, "the target"), read.consumer, read.pos, p.run.at(read.at), p.run.faultNear(m.firstAttempt(), read.at))
 	v.Pos = read.pos
 	p.add(v)
 }

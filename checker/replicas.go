@@ -27,7 +27,7 @@ func (p *invariants) recordReplica(broker int, e *history.Event) {
 		p.replicas = append(p.replicas, replicaSet{of: strings.Clone(e.Pos)})
 	}
 	set := &p.replicas[len(p.replicas)-1]
-	set.copies = append(set.copies, replicaCopy{e.T, strings.Clone(e.Target), strings.Clone(e.Text), p.onBrokers.since(broker, p.origin, dataDamaged)})
+	set.copies = append(set.copies, replicaCopy{e.T, strings.Clone(e.Target), strings.Clone(e.Text), p.run.onBrokers.since(broker, p.run.origin, dataDamaged)})
 }
 
 // compareReplicas checks the invariant same-state for real brokers. Damage to stored data
@@ -50,6 +50,6 @@ func (p *invariants) compareReplicas(f *findings) {
 		t := intact[len(intact)-1].t
 		f.add(Violation{T: t, Code: "same-state", Detail: fmt.Sprintf(
 			"the brokers violated the invariant same-state at %s: the replicas of %s differ although the system considers them up to date: %s",
-			p.at(t), set.of, strings.Join(states, "; "))})
+			p.run.at(t), set.of, strings.Join(states, "; "))})
 	}
 }

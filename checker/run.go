@@ -8,6 +8,9 @@ import (
 // run is the state shared by all properties: the plan, the current time, and the known
 // producers, channels, messages and faults. The Checker updates it and the properties read
 // it.
+//
+// Keep it in a named field. Embedding it compiles a wrapper for each of its methods into each
+// type, which more than doubles the package's compile time.
 type run struct {
 	cfg            *Config
 	origin         int64 // time of the first event

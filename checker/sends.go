@@ -35,11 +35,11 @@ func (c *Checker) attempt(e *history.Event) error {
 		if m.sum == "" {
 			m.size, m.sum = e.Size, e.Sum
 		}
-		c.recordResend(e)
+		c.run.recordResend(e)
 		c.claims.retried++
 		c.guarantee.retries++
 	}
-	c.joinBatch(m, e)
+	c.run.joinBatch(m, e)
 	m.tries = append(m.tries, try{at: e.T, batch: p.request.offsets})
 	m.topic.sent = e.T
 	m.topic.expiry.attempted(m, e.T)
@@ -48,7 +48,7 @@ func (c *Checker) attempt(e *history.Event) error {
 	c.producing.attempted(m)
 	c.hazards.failovers.attempted(p)
 	for _, consumed := range c.early.take(e.ID) {
-		s, by := c.streamNamed(consumed.Topic, consumed.Channel), c.consumerByName[consumed.Src]
+		s, by := c.run.streamNamed(consumed.Topic, consumed.Channel), c.run.consumerByName[consumed.Src]
 		c.checkConsume(m, s, by, &consumed, false)
 		if m.topic == s.topic { // This delivery was recorded before its send, and the consumer's response was not kept. Assume a finish.
 			c.finish(m, m.delivery(fingerprint(consumed.Pos), s.index), s, by, &consumed)
@@ -60,7 +60,7 @@ func (c *Checker) attempt(e *history.Event) error {
 // newMessage creates the state for a message ID on its first attempt.
 func (c *Checker) newMessage(p *producer, counter uint64, e *history.Event) *message {
 	m := p.blank(counter)
-	m.topic, m.size, m.sum, m.deferral = c.topicNamed(e.Topic), e.Size, e.Sum, e.Defer
+	m.topic, m.size, m.sum, m.deferral = c.run.topicNamed(e.Topic), e.Size, e.Sum, e.Defer
 	for _, s := range m.topic.streams {
 		notExpected := s.gone || e.T < s.createdAt
 		m.arrivals = append(m.arrivals, arrival{notExpected: notExpected})
@@ -115,7 +115,7 @@ func (c *Checker) recordOutcome(e *history.Event, how outcome) error {
 	if e.Topic != "" && e.Topic != m.topic.name {
 		return fmt.Errorf("the message was sent to topic %q, not %q", m.topic.name, e.Topic)
 	}
-	c.answerBatch(m, how, e)
+	c.run.answerBatch(m, how, e)
 	if how == acked {
 		p.lastContact = e.T
 	}
@@ -159,24 +159,25 @@ func (c *Checker) recordOutcome(e *history.Event, how outcome) error {
 
 func (c *Checker) acked(m *message, t *try) {
 	m.acked++
-	m.ackedLast = c.now
+	m.ackedLast = c.run.now
 	c.hazards.failovers.acked()
 	if !c.chaos {
 		c.acksBeforeChaos++
 	}
 	byApplication := c.application.declared && len(c.cfg.Streams) == 0 // An API can accept inputs without its broker.
-	if c.recordActivity(t.at, &m.producer.scope); len(c.brokers) == 1 && !byApplication {
-		c.recordActivity(t.at, c.onBrokers.of(1))
+	c.run.recordActivity(t.at, &m.producer.scope)
+	if len(c.run.brokers) == 1 && !byApplication {
+		c.run.recordActivity(t.at, c.run.onBrokers.of(1))
 	}
 	if m.acked > 1 {
 		return
 	}
-	m.ackedAt = c.now
+	m.ackedAt = c.run.now
 	c.loss.recordAck(m)
 	c.ordering.recordAck(m)
 	c.consuming.acked(m, c.producing.availableSince)
 	c.consuming.ackedInWindow(m)
-	c.waiting.push(m)
+	c.run.waiting.push(m)
 }
 
 // complete removes m from the list of outstanding messages once it is acked and finished on
@@ -185,17 +186,17 @@ func (c *Checker) complete(m *message) {
 	if m.acked == 0 || m.missing > 0 {
 		return
 	}
-	c.waiting.remove(m)
+	c.run.waiting.remove(m)
 	c.loss.cover(m)
 	if m.finishCertainty() != unsettled {
-		m.producer.compact(m, c.origin)
+		m.producer.compact(m, c.run.origin)
 	}
 }
 
 // ownID parses the message ID of a producer's event and verifies that it belongs to that
 // producer.
 func (c *Checker) ownID(e *history.Event) (*producer, uint64, error) {
-	if p, counter := c.sender(e.ID); p != nil && p.name == e.Src {
+	if p, counter := c.run.sender(e.ID); p != nil && p.name == e.Src {
 		return p, counter, nil
 	}
 	name, _, ok := parseID(e.ID)

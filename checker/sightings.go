@@ -35,7 +35,7 @@ type sighting struct {
 
 // sight checks a sighting of m in its topic. The event may lack a position.
 func (c *Checker) sight(m *message, from source, e *history.Event) {
-	place, isLog := c.placeOf(m.topic, e.Pos)
+	place, isLog := c.run.placeOf(m.topic, e.Pos)
 	if e.What != history.NoteMalformed { // The ID in a damaged body may be wrong.
 		c.positions.sighted(m.topic, m.firstAttempt(), from, e)
 	}
@@ -52,10 +52,10 @@ func (c *Checker) sight(m *message, from source, e *history.Event) {
 // full state, if the checker has that. A message stays compact unless the sighting contradicts
 // it, because the read-back shows every message of the run.
 func (c *Checker) sightInNote(from source, e *history.Event) *message {
-	if p, counter := c.sender(e.ID); p != nil {
+	if p, counter := c.run.sender(e.ID); p != nil {
 		facts, topic := p.compactForm(counter)
-		if topic >= 0 && namesTopic(e, c.topics[topic]) && p.confirmPosition(counter, e.Pos) {
-			c.positions.sighted(c.topics[topic], c.origin+int64(facts.sent)*sentUnit, from, e)
+		if topic >= 0 && namesTopic(e, c.run.topics[topic]) && p.confirmPosition(counter, e.Pos) {
+			c.positions.sighted(c.run.topics[topic], c.run.origin+int64(facts.sent)*sentUnit, from, e)
 			return nil
 		}
 	}
@@ -69,12 +69,12 @@ func (c *Checker) sightInNote(from source, e *history.Event) *message {
 		code = causeNeverSentToTopic
 	}
 	if e.Topic != "" {
-		c.positions.stranger(c.topicNamed(e.Topic), e)
+		c.positions.stranger(c.run.topicNamed(e.Topic), e)
 	}
 	// An adapter reports a body that it cannot decode with the counter 0. An application's topic
 	// may hold messages that Pestle did not send.
-	if from == fromRead && e.ID != "" && !strings.HasSuffix(e.ID, "-0") && !c.application.declared && c.lostLines == 0 {
-		c.phantoms.addUnless(c.onBrokers.any.since(c.origin, dataDamaged), c.phantoms.phantom(code, e))
+	if from == fromRead && e.ID != "" && !strings.HasSuffix(e.ID, "-0") && !c.application.declared && c.run.lostLines == 0 {
+		c.phantoms.addUnless(c.run.onBrokers.any.since(c.run.origin, dataDamaged), c.phantoms.phantom(code, e))
 	}
 	return nil
 }
@@ -85,7 +85,7 @@ func namesTopic(e *history.Event, t *topic) bool { return e.Topic == "" || e.Top
 // recordReadBack records a message that was found when its topic was read back.
 func (c *Checker) recordReadBack(e *history.Event) {
 	m := c.sightInNote(fromRead, e)
-	p, counter := c.sender(e.ID)
+	p, counter := c.run.sender(e.ID)
 	if p == nil {
 		return
 	}

@@ -53,7 +53,7 @@ func (f *slowFinishes) takenAt(key finishKey) (at int64, wasSlow bool) {
 // finishedTooLate reports whether the broker has not taken the finish of d within the lease.
 func (p *deliveryGuarantee) finishedTooLate(d *delivery) bool {
 	taken, wasSlow := p.slowFinishes.takenAt(finishKey{d.stream, d.position, int(d.attempts)})
-	return wasSlow && (taken == stillPending || p.leaseOver(d.leased, taken))
+	return wasSlow && (taken == stillPending || p.run.leaseOver(d.leased, taken))
 }
 
 // timeoutBeforeFinish returns a function that says whether the delivery d may have timed out before
@@ -67,6 +67,6 @@ func (p *deliveryGuarantee) timeoutBeforeFinish(m *message, d *delivery, s *stre
 		if taken >= redelivered-crossingTime { // The two may have crossed, so the broker may also have been slow to deliver.
 			began = sent
 		}
-		return messageTimeout.when(wasSlow && p.leaseOver(began, min(taken, redelivered)))
+		return messageTimeout.when(wasSlow && p.run.leaseOver(began, min(taken, redelivered)))
 	}
 }

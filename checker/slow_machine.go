@@ -39,10 +39,10 @@ func (r *run) detectMachineStall(e *history.Event) {
 
 // recordStarvation handles a note that a broker waited for CPU.
 func (c *Checker) recordStarvation(e *history.Event) {
-	broker, from := c.brokers.of(e.Target), e.T-max(0, min(e.Defer, e.T))
-	c.onBrokers.of(broker).grant(cpuStarved, from, e.T)
-	if c.workloadNeeds(broker) || c.onMajority(from-noticeLag, cpuStarved) != 0 {
-		c.onWorkload.grant(cpuStarved, from, e.T)
+	broker, from := c.run.brokers.of(e.Target), e.T-max(0, min(e.Defer, e.T))
+	c.run.onBrokers.of(broker).grant(cpuStarved, from, e.T)
+	if c.workloadNeeds(broker) || c.run.onMajority(from-noticeLag, cpuStarved) != 0 {
+		c.run.onWorkload.grant(cpuStarved, from, e.T)
 	}
 }
 
@@ -51,25 +51,25 @@ func (c *Checker) recordStarvation(e *history.Event) {
 func (c *Checker) workloadNeeds(broker int) bool {
 	known, serves := false, false
 	uses := func(other int) { known, serves = true, serves || maybeSameBroker(broker, other) }
-	for _, p := range c.producers {
+	for _, p := range c.run.producers {
 		for other, connected := range p.brokers {
 			if connected {
 				uses(other)
 			}
 		}
 	}
-	for _, by := range c.consumers {
+	for _, by := range c.run.consumers {
 		for _, conn := range by.connections {
 			if conn != nil && (conn.hasDelivered || conn.openedAt > 0) {
 				uses(conn.broker)
 			}
 		}
 	}
-	for _, x := range c.leadership.leaders {
+	for _, x := range c.run.leadership.leaders {
 		uses(x.broker)
 	}
-	return serves || !known || c.logs > 0 || // any broker may lead a partition of a log
-		c.onBrokers.any.active(anyDisruption) != 0 || slices.ContainsFunc(c.recoveries.brokers, func(b brokerRecovery) bool { return b.down })
+	return serves || !known || c.run.logs > 0 || // any broker may lead a partition of a log
+		c.run.onBrokers.any.active(anyDisruption) != 0 || slices.ContainsFunc(c.recoveries.brokers, func(b brokerRecovery) bool { return b.down })
 }
 
 // restartAllowance returns how much longer than the recovery bound a restarted broker may take

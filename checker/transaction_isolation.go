@@ -46,7 +46,7 @@ func declareTransactionIsolation() declaration {
 // therefore searched only after a violation, to name it. A message that is read and then aborted
 // violates delivery-guarantee instead.
 type transactionIsolation struct {
-	*run
+	run *run
 	findings
 	current       map[string]*transaction    // Each producer's latest transaction, by its name.
 	copies, older map[storedCopy]*copyAccess // The latest copies that transactions touched, in two generations.
@@ -145,7 +145,7 @@ func (p *transactionIsolation) committing(by *producer, m *message, e *history.E
 		return
 	}
 	v := newViolation(e, code, "%s: %s served %s from offset %.80s to %s at %s, but %s asked to commit it only at %s%s%s",
-		anomaly, cmp.Or(read.broker, "the target"), e.ID, e.Pos, read.consumer, p.at(read.at), t, p.at(asked), cycle, p.faultNear(m.firstAttempt(), read.at))
+		anomaly, cmp.Or(read.broker, "the target"), e.ID, e.Pos, read.consumer, p.run.at(read.at), t, p.run.at(asked), cycle, p.run.faultNear(m.firstAttempt(), read.at))
 	v.Pos = e.Pos
 	p.add(v)
 }
@@ -172,7 +172,7 @@ func (p *transactionIsolation) result() rawResult {
 	j := rawResult{findings: p.clone(), checked: p.writes, exposure: counts{"writes-checked": p.writes, "reads-in-transactions": p.reads}}
 	switch {
 	case p.writes == 0:
-		p.markUncheckable(&j, "no producer reported the commit of a transaction")
+		p.run.markUncheckable(&j, "no producer reported the commit of a transaction")
 	case p.reads == 0:
 		j.missing = append(j.missing, "cycles could not be checked, because no transaction read a message")
 	}

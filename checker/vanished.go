@@ -39,7 +39,7 @@ func (c *Checker) vanished(e *history.Event) error {
 	if e.Channel != "" {
 		code, name = causeChannelVanished, "channel "+e.Topic+"/"+e.Channel
 	}
-	streams := slices.DeleteFunc(slices.Clone(c.streams), func(s *stream) bool {
+	streams := slices.DeleteFunc(slices.Clone(c.run.streams), func(s *stream) bool {
 		return s.topic.name != e.Topic || e.Channel != "" && s.channel != e.Channel
 	})
 	if len(streams) == 0 {
@@ -50,7 +50,7 @@ func (c *Checker) vanished(e *history.Event) error {
 		return nil
 	}
 	v := &c.loss.vanishings
-	detail := fmt.Sprintf("%s no longer existed on any broker at %s, although the plan did not delete it", name, c.at(e.T))
+	detail := fmt.Sprintf("%s no longer existed on any broker at %s, although the plan did not delete it", name, c.run.at(e.T))
 	if e.Text != "" {
 		detail += " (" + e.Text + ")"
 	}
@@ -82,7 +82,7 @@ func (p *noDataLoss) addVanished(found *findings) {
 
 // dataDestroyed reports whether a fault has removed or damaged a broker's stored data.
 func (p *noDataLoss) dataDestroyed() bool {
-	return p.onBrokers.any.since(p.origin, dataDamaged) != 0
+	return p.run.onBrokers.any.since(p.run.origin, dataDamaged) != 0
 }
 
 // Vanished reports whether the violation is a topic or channel that no longer exists.

@@ -112,7 +112,7 @@ func TestManyCopiesStayCheap(t *testing.T) {
 		}
 	}
 	p := c.Verdict().property(t, DeliveryGuarantee)
-	m := c.producerByName["producer-1"].open[4]
+	m := c.run.producerByName["producer-1"].open[4]
 	if p.Total != 3*maxPositions || len(m.positions) > maxPositions || len(m.deliveries) > 2*maxPositions {
 		t.Errorf("%d violations, %d positions and %d deliveries kept of %d copies",
 			p.Total, len(m.positions), len(m.deliveries), 3*maxPositions)

@@ -18,10 +18,10 @@ import (
 // because the message may be part of a backlog that the target fails to report.
 func (c *Checker) leftOver(e *history.Event) {
 	c.sightInNote(fromRead, e)
-	topic := c.topicNamed(e.Topic)
+	topic := c.run.topicNamed(e.Topic)
 	var unfinished *stream
 	parked := false
-	if p, counter := c.sender(e.ID); p != nil {
+	if p, counter := c.run.sender(e.ID); p != nil {
 		if m := p.open[counter]; m != nil && m.topic == topic {
 			for _, s := range topic.streams {
 				a := &m.arrivals[s.slot]
@@ -29,7 +29,7 @@ func (c *Checker) leftOver(e *history.Event) {
 				if !a.expected() {
 					continue
 				}
-				if c.mayHaveReachedLimit(m, s) {
+				if c.run.mayHaveReachedLimit(m, s) {
 					parked = true
 				} else {
 					unfinished = s
@@ -46,11 +46,11 @@ func (c *Checker) leftOver(e *history.Event) {
 	}
 	if unfinished == nil {
 		c.drain.add(newViolation(e, causeFinishedMessageKept,
-			"%s was finished on every channel, but %s still stored it at %s, at position %s", e.ID, e.Text, c.at(e.T), e.Pos))
+			"%s was finished on every channel, but %s still stored it at %s, at position %s", e.ID, e.Text, c.run.at(e.T), e.Pos))
 		return
 	}
 	v := newViolation(e, causeMessageStuck,
-		"%s was stuck in %s at %s, at position %s: %s had not finished it, but had no message pending", e.ID, e.Text, c.at(e.T), e.Pos, unfinished)
+		"%s was stuck in %s at %s, at position %s: %s had not finished it, but had no message pending", e.ID, e.Text, c.run.at(e.T), e.Pos, unfinished)
 	v.Channel = unfinished.channel
 	c.drain.add(v)
 }

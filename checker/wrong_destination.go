@@ -32,7 +32,7 @@ func declareWrongDestination() declaration {
 // its tries got a definite response and all acks name one partition. A message that appears
 // in another topic is reported as a phantom instead.
 type wrongDestination struct {
-	*run
+	run *run
 	findings
 	checked int64
 }
@@ -53,14 +53,14 @@ func (p *wrongDestination) sighted(m *message, place place, from source, e *hist
 	if m.seenIn != m.sentTo {
 		m.misplaced = true
 		p.add(newViolation(e, causeWrongPartition,
-			"%s was consumed from partition %s of %s, but was acked in partition %s (detected at %s)", e.ID, m.seenIn.name, m.topic.name, m.sentTo.name, p.at(e.T)))
+			"%s was consumed from partition %s of %s, but was acked in partition %s (detected at %s)", e.ID, m.seenIn.name, m.topic.name, m.sentTo.name, p.run.at(e.T)))
 	}
 }
 
 func (p *wrongDestination) result() rawResult {
 	j := rawResult{findings: p.clone(), checked: p.checked, exposure: counts{"partitions-compared": p.checked}}
 	if p.checked == 0 {
-		p.markUncheckable(&j, noPositions)
+		p.run.markUncheckable(&j, noPositions)
 	}
 	return j
 }
