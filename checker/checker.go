@@ -227,8 +227,9 @@ func (c *Checker) Verdict() Verdict {
 // addHazards adds the hazards to a verdict that has its properties, and the gaps of the crashes that
 // keep no-data-loss from passing.
 func (c *Checker) addHazards(v *Verdict) {
-	stranded := false
+	stranded, unavailable := false, false
 	for _, p := range v.Properties {
+		unavailable = unavailable || p.Slug == ProducerProgress && p.Status == Fail
 		if p.Slug == NoDataLoss && p.Required && p.Status == Inconclusive {
 			v.Gaps = append(v.Gaps, c.hazards.outages.missingBacklogs()...)
 		}
@@ -236,7 +237,7 @@ func (c *Checker) addHazards(v *Verdict) {
 			stranded = true
 		}
 	}
-	v.Hazards = c.hazards.result(c.loss.couldShowLoss(), stranded)
+	v.Hazards = c.hazards.result(c.loss.couldShowLoss(), stranded, unavailable)
 }
 
 // runWideProblems returns the reasons, independent of any property, why the run cannot pass. They

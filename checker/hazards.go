@@ -162,7 +162,7 @@ func (h *hazards) outlivedLease(d *delivery) bool {
 
 // result returns the hazards that apply. Only a run that could have shown a loss tests any. In one
 // that has lost or stranded messages, those messages are evidence too.
-func (h *hazards) result(couldShowLoss, stranded bool) []Hazard {
+func (h *hazards) result(couldShowLoss, stranded, unavailable bool) []Hazard {
 	scope := h.run.cfg.Hazards
 	list := []Hazard{}
 	if _, unpromised := h.run.cfg.Unpromised[NoDataLoss]; scope.None || unpromised {
@@ -181,6 +181,10 @@ func (h *hazards) result(couldShowLoss, stranded bool) []Hazard {
 		}
 		if one.Tested && entry.Name == HazardLongOutage {
 			one.Unserved = h.failovers.longestUnserved()
+			// A promise was neither kept nor violated: the outage has ended within an extended deadline.
+			if undecided := h.run.cfg.Available && one.Unserved > h.run.cfg.Recovery && !unavailable; undecided {
+				one.Count, one.Tested = 0, false
+			}
 		}
 		list = append(list, one)
 	}

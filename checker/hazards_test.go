@@ -156,6 +156,20 @@ func TestARedeliveryOnASharedChannelMustReachAnotherConsumer(t *testing.T) {
 	}
 }
 
+func TestAnOutageThatAPromiseOfAvailabilityHasNotJudgedIsNotTested(t *testing.T) {
+	unserved := strings.Replace(killOne, "3000", "7000", 1) + sendsMore + deliveredAtOnce
+	for lines, want := range map[string]string{
+		unserved: "",
+		unserved + "2700 p1 attempt 3; 2800 p1 ack 3; 2801 o1 consume p1-3 @3 target=broker-2": "long-outage",
+	} {
+		cfg := hazardConfig(3)
+		cfg.Available = true
+		if got := testedHazards(hazardVerdict(t, cfg, lines)); got != want {
+			t.Errorf("%s\ntested %q, want %q", lines, got, want)
+		}
+	}
+}
+
 func TestACrashOfAnIndependentBrokerMeetsOnlyItsMessages(t *testing.T) {
 	cfg := hazardConfig(3)
 	cfg.Hazards.Independent = true

@@ -198,7 +198,8 @@ func (w *hazardWriter) addFailovers() {
 			w.addIsolation(broker, beyondBound, true)
 		}
 	}
-	w.addEpisode("failover", blow{keys: fmt.Sprintf("%s, target: %s, for: %s", w.crashKeys(), w.oneBroker(), form.FormatDuration(beyondBound))})
+	const extension = 8 * second // the checker adds a broker's slowest start to the bound
+	w.addEpisode("failover", blow{keys: fmt.Sprintf("%s, target: %s, for: %s", w.crashKeys(), w.oneBroker(), form.FormatDuration(beyondBound+extension))})
 }
 
 // addIsolation cuts a broker off from the others. One that has acknowledged messages alone may pass
