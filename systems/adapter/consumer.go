@@ -125,7 +125,7 @@ func (c *Consumer) Deliver(d workload.Delivery, answer Answer) {
 	if len(c.Brokers) == 1 { // in a cluster, only some systems identify the delivering broker
 		d.Target = c.Brokers[0].Name
 	}
-	c.open[d.Token] = answer
+	c.open[d.Token] = c.watchingFinishes(d, answer)
 	c.report(workload.Event{Kind: workload.EvDelivery, Delivery: d})
 }
 

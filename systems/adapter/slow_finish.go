@@ -1,6 +1,7 @@
 package adapter
 
 import (
+	"context"
 	"time"
 
 	"pestle/workload"
@@ -9,8 +10,18 @@ import (
 // slowFinishAfter keeps the usual finishes out of the history.
 const slowFinishAfter = 20 * time.Millisecond
 
-// AwaitFinish calls finish, which must return nil only once the system has taken the finish of a
-// delivery. If that is slow, it tells the checker, because the message can time out meanwhile.
+// watchingFinishes returns an Answer that passes the finish of a delivery through AwaitFinish.
+func (c *Consumer) watchingFinishes(d workload.Delivery, answer Answer) Answer {
+	return func(ctx context.Context, e workload.Effect) error {
+		if e.Kind != workload.FxFinish {
+			return answer(ctx, e)
+		}
+		return c.AwaitFinish(d, func() error { return answer(ctx, e) })
+	}
+}
+
+// AwaitFinish calls finish. If that is slow or fails, it tells the checker, because the message can
+// then time out. Deliver arranges this for every finish, so an Answer need not call it.
 func (c *Consumer) AwaitFinish(d workload.Delivery, finish func() error) error {
 	reported := make(chan struct{})
 	timer := time.AfterFunc(slowFinishAfter, func() {
@@ -19,6 +30,9 @@ func (c *Consumer) AwaitFinish(d workload.Delivery, finish func() error) error {
 	})
 	err := finish()
 	if timer.Stop() {
+		if err != nil {
+			c.report(workload.Event{Kind: workload.EvFinishPending, Delivery: d})
+		}
 		return err
 	}
 	<-reported

@@ -180,8 +180,7 @@ func (c *Client) consume(ctx context.Context, consumer *adapter.Consumer, to wor
 			if d.Attempts == 0 && c.options.CountsAttempts {
 				return errors.New(`a delivery has no "attempts"; this system counts deliveries, and Pestle checks the count`)
 			}
-			delivery := workload.Delivery{Target: d.Broker, Position: d.Position, Attempts: c.attemptsOf(d), Body: d.Body}
-			consumer.Deliver(delivery, c.responder(consumer, d, delivery))
+			consumer.Deliver(workload.Delivery{Target: d.Broker, Position: d.Position, Attempts: c.attemptsOf(d), Body: d.Body}, c.responder(d))
 		}
 		return nil
 	}
@@ -213,14 +212,10 @@ func (c *Client) attemptsOf(d Delivery) int {
 
 // responder returns the function that finishes, requeues or touches a delivery. The function
 // has no timeout, because a log's consumer that misses one finish can never commit again.
-func (c *Client) responder(consumer *adapter.Consumer, d Delivery, delivery workload.Delivery) adapter.Answer {
+func (c *Client) responder(d Delivery) adapter.Answer {
 	handle, position := d.Handle, d.Position
 	return func(_ context.Context, e workload.Effect) error {
 		r := Request{Op: OpFinish, Handle: handle}
-		call := func() error {
-			_, err := c.Call(context.Background(), r)
-			return err
-		}
 		switch e.Kind {
 		case workload.FxRequeue:
 			r.Op, r.DelayMS = OpRequeue, milliseconds(e.Delay)
@@ -230,8 +225,8 @@ func (c *Client) responder(consumer *adapter.Consumer, d Delivery, delivery work
 			c.mu.Lock()
 			delete(c.attempts, position)
 			c.mu.Unlock()
-			return consumer.AwaitFinish(delivery, call) // a program may have many earlier requests to answer
 		}
-		return call()
+		_, err := c.Call(context.Background(), r)
+		return err
 	}
 }

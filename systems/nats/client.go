@@ -238,11 +238,8 @@ type answerable interface {
 // deliver hands a message to the workload.
 func (s System) deliver(c *adapter.Consumer, m answerable, d workload.Delivery) {
 	c.Deliver(d, func(ctx context.Context, e workload.Effect) error {
-		if e.Kind != workload.FxFinish {
-			return answer(ctx, m, e)
-		}
-		err := c.AwaitFinish(d, func() error { return answer(ctx, m, e) })
-		if err == nil && s.Settings["double_ack"] == "final" {
+		err := answer(ctx, m, e)
+		if err == nil && e.Kind == workload.FxFinish && s.Settings["double_ack"] == "final" {
 			c.Confirm(d)
 		}
 		return err
