@@ -21,7 +21,7 @@ func declareRefusals() declaration {
 			Slug: Refusals, Class: Safety,
 			Statement:  "the target does not refuse or ignore a send, or close a connection, unless there is a fault",
 			Needs:      "the history must have at least one event",
-			Exemptions: "errors are allowed for the length of the recovery bound after an admin operation or a fault on any broker or the client; a broker with damaged data may refuse until it shows that it is sound; the time for an answer starts when the producer's earlier sends are acked",
+			Exemptions: "errors are allowed for the length of the recovery bound after an admin operation or a fault on any broker or the client, and while a slow start extends that bound; a broker with damaged data may refuse until it shows that it is sound; the time for an answer starts when the producer's earlier sends are acked",
 			Headline:   "A send was refused or not answered, or a connection was closed, without a cause",
 		},
 		causes: []Cause{
@@ -107,7 +107,7 @@ func (p *refusals) checkProducerError(by *producer, sent int64, ofMajority excus
 	excused := func() excuseCause {
 		return by.since(since, anyDisruption) | p.run.onBrokers.any.since(since, anyDisruption) | p.run.onWorkload.since(since, adminOperation) | p.run.onMajority(sent, ofMajority)
 	}
-	known := excused()
+	known := excused() | p.run.onWorkload.since(sent, slowStart)
 	for broker, connected := range by.brokers {
 		known |= p.run.onBrokers.since(broker, sent, damagedBroker.when(connected))
 	}

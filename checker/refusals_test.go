@@ -23,3 +23,23 @@ func TestOnlyAnEarlierSendDelaysAnAnswer(t *testing.T) {
 		}
 	}
 }
+
+func TestASlowStartExplainsARefusalOnlyForAWhile(t *testing.T) {
+	const slowRestart script = `
+		0    h phase boot
+		2000 h ready broker-1
+		2001 h phase warm-up
+		2002 h phase chaos
+		3000 h fault kill broker-1 effective 1
+		3100 h fault kill broker-1 ended 1
+		9000 h ready broker-1
+		30000 h tick`
+	cfg := testConfig()
+	cfg.Exact = false
+	for at, fails := range map[string]bool{"950": false, "2000": true} {
+		events := slowRestart.edit(t, "+ "+at+"0 p1 attempt 1", "+ "+at+"1 p1 fail 1 text=E_PUB_FAILED").events(t)
+		if got := verdictOf(t, cfg, events).property(t, Refusals).Status == Fail; got != fails {
+			t.Errorf("a refusal at %s0 ms fails: %v, want %v", at, got, fails)
+		}
+	}
+}
