@@ -120,6 +120,9 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 		c.Unpromised[checker.FlowControl] = "a client program does not report how many messages it has in flight"
 		c.Unpromised[checker.Punctual] = "Pestle cannot see how long a message waits inside a client program"
 	}
+	if plan.Simulation.ReadTime > 0 {
+		c.Unpromised[checker.Punctual] = "with slow-reads, a message may wait behind any number of other reads from the disk"
+	}
 	if load.Application.OwnInputs() {
 		for _, slug := range aboutMessages() {
 			c.Unpromised[slug] = "the inputs go through application.send, so Pestle does not see the broker's messages"

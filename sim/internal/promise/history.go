@@ -55,7 +55,7 @@ func (p *partition) trim(x state.Trim) {
 // estimateError returns by how much the broker can misjudge the size of the history. For a message whose
 // index page is only on disk, it uses the page's mean size, and it keeps a result until the next publish.
 // Before it discards anything, it reads the true sizes in the first page, which may be partly trimmed. It can
-// therefore overestimate only the later pages.
+// therefore overestimate only the later pages, and the delayed messages that earlier trims have spared.
 func (p *partition) estimateError(actual *state.Partition) (under, over int64) {
 	surplus := func(from uint64) int64 {
 		if !actual.Messages.HasPagesFrom(from) {
@@ -66,7 +66,8 @@ func (p *partition) estimateError(actual *state.Partition) (under, over int64) {
 	}
 	inLaterPages := surplus(actual.Messages.FirstPageEnd(actual.RetainFrom))
 	p.under = max(p.under, -inLaterPages, -surplus(actual.RetainFrom), -surplus(actual.NextSpared(0)))
-	p.over = max(p.over, inLaterPages)
+	inSpared := surplus(min(actual.NextSpared(0), actual.RetainFrom)) - surplus(actual.RetainFrom)
+	p.over = max(p.over, inLaterPages+max(0, inSpared))
 	return p.under, p.over
 }
 
