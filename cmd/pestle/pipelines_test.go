@@ -38,7 +38,9 @@ func TestDocumentedPipelines(t *testing.T) {
 			for durability, want := range map[string]string{"fsync": "green", "memory": "red"} {
 				t.Run(page+"/"+service+"/"+want, func(t *testing.T) {
 					r := newCIRunner(t, workspace, os.Getenv(installVariable) == "1")
-					mustWrite(t, filepath.Join(r.repository, "gate.yaml"), policySeeds.ReplaceAllString(yamlAfter(t, text, "## Pipelines\n"), "seeds: 1"))
+					policy := policySeeds.ReplaceAllString(yamlAfter(t, text, "## Pipelines\n"), "seeds: 1")
+					policy = strings.Replace(policy, "hazards: all", "hazards: [node-crash]", 1) // the scenario only kills
+					mustWrite(t, filepath.Join(r.repository, "gate.yaml"), policy)
 					// With a 55% fault probability, only the last seed, and so only one
 					// shard, can lose messages.
 					scenario := strings.Replace(tinyScenario, "target: broker,", "target: broker, chance: 55%,", 1)
