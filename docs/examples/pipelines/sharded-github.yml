@@ -40,7 +40,7 @@ jobs:
           name: pestle
       - run: chmod +x pestle # artifacts lose their permissions
       - run: test -z "$SYSTEM" || (sudo apt-get update && ./pestle systems install "$SYSTEM")
-      - run: ./pestle campaign scenarios/*.yaml --seeds 36 --budget 45m --from $((GITHUB_RUN_NUMBER * 1000 + 1)) --subject "$GITHUB_SHA" --shard ${{ matrix.shard }}/4 --out shard || test $? -le 3
+      - run: ./pestle campaign scenarios/*.yaml --seeds 28 --budget 45m --from $((GITHUB_RUN_NUMBER * 1000 + 1)) --subject "$GITHUB_SHA" --shard ${{ matrix.shard }}/4 --out shard || test $? -le 3
       - uses: actions/upload-artifact@v6
         with:
           name: shard-${{ matrix.shard }}

@@ -22,7 +22,7 @@ shard:
     - test -z "$SYSTEM" || apt-get update
     - case "$SYSTEM" in kafka* | activemq*) apt-get install -y maven default-jdk-headless ;; esac
     - test -z "$SYSTEM" || ./pestle systems install "$SYSTEM"
-    - ./pestle campaign scenarios/*.yaml --seeds 36 --budget 45m --from $((CI_PIPELINE_IID * 1000 + 1)) --subject "$CI_COMMIT_SHA" --shard $CI_NODE_INDEX/$CI_NODE_TOTAL --out shards/$CI_NODE_INDEX || test $? -le 3
+    - ./pestle campaign scenarios/*.yaml --seeds 28 --budget 45m --from $((CI_PIPELINE_IID * 1000 + 1)) --subject "$CI_COMMIT_SHA" --shard $CI_NODE_INDEX/$CI_NODE_TOTAL --out shards/$CI_NODE_INDEX || test $? -le 3
   artifacts:
     when: always
     paths:
