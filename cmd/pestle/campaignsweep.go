@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"fmt"
 
 	"github.com/spf13/pflag"
 
@@ -15,6 +14,7 @@ import (
 const allTrials = fleet.MaxSeeds
 
 // applySweeps checks the flags for the seeds against the scenarios. Only sweeps need no --seeds.
+// A sweep begins with its first trial whatever --from says, because its seeds only number its runs.
 func (f *campaignFlags) applySweeps(flags *pflag.FlagSet, sources []fleet.Source) error {
 	f.sweeps = true
 	for _, source := range sources {
@@ -22,10 +22,10 @@ func (f *campaignFlags) applySweeps(flags *pflag.FlagSet, sources []fleet.Source
 		if err != nil {
 			return err
 		}
-		if s.SweepsFiles() && f.from != 1 {
-			return fmt.Errorf("--from %d: %s is a sweep, which always begins with its first trial; select trials with --shard or the key files.only", f.from, source.File)
-		}
 		f.sweeps = f.sweeps && s.SweepsFiles()
+	}
+	if f.sweeps {
+		f.from = 1
 	}
 	switch {
 	case flags.Changed("seeds"):

@@ -301,7 +301,7 @@ func (r *ciRunner) gitHubSteps(job gitHubJob, env map[string]string, matrix *str
 			r.check(err)
 			for _, artifact := range found {
 				to := filepath.Join(r.workspace, with("path"))
-				if len(found) > 1 {
+				if len(found) > 1 && with("merge-multiple") != "true" {
 					to = filepath.Join(to, filepath.Base(artifact))
 				}
 				r.copy(artifact, to, 0o666)
@@ -317,6 +317,9 @@ func (r *ciRunner) gitHubSteps(job gitHubJob, env map[string]string, matrix *str
 func (r *ciRunner) upload(name string, paths []string) {
 	for _, path := range paths {
 		from, to := filepath.Join(r.workspace, path), filepath.Join(r.artifacts, name)
+		if info, err := os.Stat(from); err == nil && info.IsDir() && path != "gate" {
+			r.t.Errorf("%s must be packed, because GitHub refuses a colon in the name of a broker's file", path)
+		}
 		if info, err := os.Stat(from); len(paths) > 1 || err == nil && !info.IsDir() {
 			to = filepath.Join(to, path)
 		}

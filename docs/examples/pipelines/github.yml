@@ -42,10 +42,13 @@ jobs:
         continue-on-error: true # the upload fails where code scanning is not enabled
         with:
           sarif_file: gate/gate.sarif
+      - name: Pack the campaign # an artifact may have no file with a colon in its name
+        if: always()
+        run: tar --ignore-failed-read -Sczf campaigns.tar.gz campaigns
       - uses: actions/upload-artifact@v6
         if: always()
         with:
           name: results
           path: |
-            campaigns
+            campaigns.tar.gz
             gate

@@ -40,11 +40,12 @@ jobs:
           name: pestle
       - run: chmod +x pestle # artifacts lose their permissions
       - run: test -z "$SYSTEM" || (sudo apt-get update && ./pestle systems install "$SYSTEM")
-      - run: ./pestle campaign scenarios/*.yaml --seeds 28 --budget 45m --from $((GITHUB_RUN_NUMBER * 1000 + 1)) --subject "$GITHUB_SHA" --shard ${{ matrix.shard }}/4 --out shard || test $? -le 3
+      - run: ./pestle campaign scenarios/*.yaml --seeds 28 --budget 45m --from $((GITHUB_RUN_NUMBER * 1000 + 1)) --subject "$GITHUB_SHA" --shard ${{ matrix.shard }}/4 --out shards/${{ matrix.shard }} || test $? -le 3
+      - run: tar --ignore-failed-read -Sczf shard-${{ matrix.shard }}.tar.gz shards # an artifact may have no file with a colon in its name
       - uses: actions/upload-artifact@v6
         with:
           name: shard-${{ matrix.shard }}
-          path: shard
+          path: shard-${{ matrix.shard }}.tar.gz
   gate:
     needs: shard
     if: always() # GitHub counts a skipped job as passed
@@ -58,15 +59,18 @@ jobs:
       - uses: actions/download-artifact@v7
         with:
           pattern: shard-*
-          path: shards
+          merge-multiple: true
+      - run: for shard in shard-*.tar.gz; do tar -xzf "$shard"; done
       - run: ./pestle merge shards/* --out campaigns/all || test $? -le 3
       - run: ./pestle gate --policy gate.yaml --subject "$GITHUB_SHA" campaigns/* --out gate
       - if: always()
         run: cat gate/summary.md >> "$GITHUB_STEP_SUMMARY"
+      - if: always()
+        run: tar --ignore-failed-read -Sczf campaigns.tar.gz campaigns
       - uses: actions/upload-artifact@v6
         if: always()
         with:
           name: results
           path: |
-            campaigns
+            campaigns.tar.gz
             gate
