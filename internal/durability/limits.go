@@ -1,0 +1,56 @@
+package durability
+
+import "slices"
+
+// Implementation is one way of cutting the power, with its declared limits.
+type Implementation struct {
+	name string // the heading of its column on the reference page
+
+	lacks map[Call]string   // why it cannot run the cases that make a call
+	keeps map[string]string // by the name of a case, why it never loses what may be lost
+}
+
+// Implementations returns the columns of the reference page.
+func Implementations() []Implementation {
+	return []Implementation{Simulator, BrokerDisk, FUSE, RealDisk}
+}
+
+// Simulator is the disk of package sim/disk.
+var Simulator = Implementation{name: "simulator", lacks: callsBeyondTheBroker()}
+
+// BrokerDisk is the disk inside Pestle's own broker in a container, Dir of package faults/disk.
+var BrokerDisk = Implementation{name: "broker's disk", lacks: callsBeyondTheBroker()}
+
+// FUSE is the file system of package faults/disk/mount, with a power loss that has a model.
+var FUSE = Implementation{
+	name:  "FUSE disk",
+	lacks: map[Call]string{SyncFileSystem: "The FUSE disk does not see `sync` or `syncfs`, so a broker that relies on them fails although it is correct. Test such a broker without a `model`."},
+	keeps: map[string]string{"truncate": "On the FUSE disk, a truncation is durable at once."},
+}
+
+// RealDisk is the disk of package internal/loopdisk.
+var RealDisk = Implementation{
+	name:  "real disk",
+	lacks: map[Call]string{FailedFsync: "The real disk never fails a sync. In the `process` world, an `fsync-error` fault adds the FUSE disk, which does."},
+	keeps: map[string]string{
+		"create, write B, fsync":                       "When ext4 syncs a new file, it also saves the file's name.",
+		"rename unsynced B over A, sync the directory": "When a rename replaces a file, ext4 writes the new file's data first.",
+	},
+}
+
+func callsBeyondTheBroker() map[Call]string {
+	calls := map[Call]string{}
+	for _, call := range []Call{WriteDSync, WriteRWFDSync, WriteDirect, Store, SyncRange, SyncFileSystem, Truncate} {
+		calls[call] = "Only Pestle's own broker runs on this disk, and the disk does not offer it this call."
+	}
+	return calls
+}
+
+// whyNotRun returns the reason why the implementation cannot run a case, or "".
+func (i Implementation) whyNotRun(c Case) string {
+	at := slices.IndexFunc(c.Steps, func(s Step) bool { return i.lacks[s.Call] != "" })
+	if at < 0 {
+		return ""
+	}
+	return i.lacks[c.Steps[at].Call]
+}
