@@ -82,6 +82,7 @@ type worldResult struct {
 	target      string // version of the system under test
 	faults      []faults.Entry
 	skipped     []subject.Gap // the parts of the plan that the run could not carry out
+	notes       []subject.Gap // what the run tested less than it seems to
 	interrupted bool
 	traceHash   string // hash of the trace; simulation only
 	vm          *reports.VM
@@ -148,7 +149,9 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 	run.SetSkipped(how.skipped)
 	run.VM = how.vm
 	run.Faults = reports.NewFaultSummary(plan.Faults, how.faults, check.ContradictedFaults())
-	return conclude(o, run, plan, trustedVerdict(run, check.Verdict()), err)
+	verdict := trustedVerdict(run, check.Verdict())
+	addWorldNotes(&run, plan, verdict, how.notes)
+	return conclude(o, run, plan, withoutEmptyPowerLosses(run, verdict), err)
 }
 
 // conclude writes the verdict and reports of a finished run. err is the harness failure, if
@@ -203,6 +206,8 @@ func conclude(o Options, run reports.Run, plan scenarios.Plan, verdict checker.V
 		if err := os.RemoveAll(filepath.Join(dir, rundir.DataDir)); err != nil {
 			return Result{}, fmt.Errorf("remove the broker's files after a pass: %w", err)
 		}
+	} else {
+		rundir.ShareData(dir)
 	}
 	if err := reports.WriteHTML(dir, run, plan, verdict, extract); err != nil {
 		return Result{}, withHarnessError(run, err)

@@ -101,7 +101,8 @@ func settingsOf(t scenarios.Target) (list []string) {
 func PlannedGaps(plan scenarios.Plan) (gaps []subject.Gap) {
 	for _, o := range plan.Omissions {
 		g := o.Gap()
-		if g.Replaced && len(plan.Target.Running) == 0 {
+		lacksOnlyConsent := strings.Contains(g.Switch, "compose.allow")
+		if g.Replaced && len(plan.Target.Running) == 0 && !lacksOnlyConsent {
 			g.Switch = "run as root with --world process (in a container, with --privileged), or use --world vm, which needs no root"
 		}
 		gaps = append(gaps, g)

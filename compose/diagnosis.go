@@ -97,7 +97,7 @@ func (h *Host) examine(ctx context.Context, d *Diagnosis) error {
 		words, _ := driver.LastWords(trial.log.Name())
 		return fmt.Errorf("start a network agent: %w; its log ends: %s", err, words)
 	}
-	if _, err := h.objects.startDisks(ctx, 1); err != nil {
+	if _, err := h.objects.startDisks(ctx, 1, ""); err != nil {
 		d.NoDisks = err.Error()
 	}
 	d.Abilities = trial.report.Abilities

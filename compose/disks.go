@@ -2,9 +2,7 @@ package compose
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"slices"
 	"strconv"
@@ -13,80 +11,17 @@ import (
 
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/api/types/filters"
-	"github.com/docker/docker/api/types/mount"
 
-	"pestle/compose/internal/disk"
 	"pestle/compose/internal/stack"
 	"pestle/faults"
+	"pestle/internal/gap"
+	"pestle/internal/ondisk"
 	"pestle/internal/runclock"
 	"pestle/run/inject"
 	"pestle/scenarios"
 )
 
-// This file cuts the power of a service's volumes.
-
-// disksName ends the name of the container that holds a run's loop devices. It outlives a killed
-// harness, because a device's number is reused while a volume may still name it.
-const disksName = "loop.disks"
-
-// serveDisks runs in that container.
-func serveDisks(in io.Reader, out io.Writer) error {
-	disks := map[string]*disk.Disk{}
-	return answerLines(in, out, func(line string) (answer string, err error) {
-		switch verb, name, _ := strings.Cut(line, " "); verb {
-		case "attach":
-			disks[name], err = disk.New(name)
-			return "", err
-		case "sync":
-			return "", disks[name].Sync()
-		default:
-			written, err := disks[name].CutPower()
-			return strconv.FormatBool(written), err
-		}
-	})
-}
-
-// startDisks starts the container that holds the disks, and returns the paths of their devices on
-// the engine's machine.
-func (o *runObjects) startDisks(ctx context.Context, count int) (devices []string, err error) {
-	host := o.hardened(container.HostConfig{
-		NetworkMode: "none", CapAdd: []string{"SYS_ADMIN", "MKNOD", "DAC_OVERRIDE"},
-		Mounts: []mount.Mount{{Type: mount.TypeVolume, Target: disk.Dir}},
-		Resources: container.Resources{
-			Devices:           []container.DeviceMapping{{PathOnHost: "/dev/loop-control", PathInContainer: "/dev/loop-control", CgroupPermissions: "rw"}},
-			DeviceCgroupRules: []string{"b 7:* rwm"},
-		},
-	})
-	host.SecurityOpt = append(host.SecurityOpt, "apparmor=unconfined") // the default profile forbids mounts
-	made, err := o.engine.api.ContainerCreate(ctx, &container.Config{Image: o.image, Cmd: []string{InsideCommand, disksTask}, Labels: o.labels, OpenStdin: true}, host, nil, nil, o.name(disksName))
-	if err == nil {
-		err = o.engine.start(ctx, made.ID)
-	}
-	if err != nil {
-		return nil, err
-	}
-	streams, err := o.engine.attach(ctx, made.ID)
-	if err != nil {
-		return nil, err
-	}
-	defer streams.Close()
-	seen, err := o.engine.api.ContainerInspect(ctx, made.ID)
-	if err != nil {
-		return nil, err
-	}
-	volume := slices.IndexFunc(seen.Mounts, func(m container.MountPoint) bool { return m.Destination == disk.Dir })
-	if volume < 0 {
-		return nil, errors.New("the engine does not say where it keeps a volume")
-	}
-	holder := newDialogue(streams)
-	for number := range count {
-		if _, err := holder.ask(ctx, "attach", number); err != nil {
-			return nil, err
-		}
-		devices = append(devices, disk.Link(seen.Mounts[volume].Source, strconv.Itoa(number)))
-	}
-	return devices, nil
-}
+// This file cuts the power of the volumes of a project's service, or of an installed broker.
 
 // attachDisks gives a disk to each volume that can lose power.
 func (r *launcher) attachDisks(ctx context.Context, model *stack.Model) error {
@@ -98,9 +33,9 @@ func (r *launcher) attachDisks(ctx context.Context, model *stack.Model) error {
 	if len(model.Disks) == 0 {
 		return nil
 	}
-	devices, err := r.objects.startDisks(ctx, len(model.Disks))
+	devices, err := r.objects.startDisks(ctx, len(model.Disks), "")
 	if err != nil {
-		return fmt.Errorf("this engine cannot inject a power loss: %w; it needs loop devices and must not be rootless, so use another engine or remove power-loss from compose.allow", err)
+		return errNoDisks(err)
 	}
 	for i, device := range devices {
 		model.SetDisk(i, device)
@@ -108,77 +43,99 @@ func (r *launcher) attachDisks(ctx context.Context, model *stack.Model) error {
 	return nil
 }
 
-// diskInjector injects power-loss faults into the services of a project.
-type diskInjector struct {
-	inject.OneShot
-	host   *projectHost
-	holder *dialogue
-
-	mu      sync.Mutex
-	dark    map[*service]bool // the service has not been started since it lost power
-	written map[*service]bool // whether a service that lost power had ever written to a disk
+func errNoDisks(cause error) error {
+	return fmt.Errorf("this engine cannot inject a power loss: %w; it needs loop devices and must not be rootless, so use another engine or remove power-loss from compose.allow", cause)
 }
 
-// sync makes the files of the services' first start durable, as time would have in production.
-func (d *diskInjector) sync(ctx context.Context) error {
+// diskSet is the harness's side of the container that holds the disks.
+type diskSet struct {
+	group  *podGroup
+	losses ondisk.Losses
+	dark   sync.Map // the pods that have not been started since they lost power
+
+	mu     sync.Mutex
+	holder *dialogue // nil until it is needed
+}
+
+// ask sends a line to that container; see serveDisks.
+func (d *diskSet) ask(ctx context.Context, words ...any) (string, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.holder == nil {
+		streams, err := d.group.engine.attach(ctx, d.group.objects.name(disksName))
+		if err != nil {
+			return "", fmt.Errorf("attach to the container of the disks: %w", err)
+		}
+		d.holder = newDialogue(streams)
+	}
+	return d.holder.ask(ctx, words...)
+}
+
+// apply does one of the verbs of serveDisks to each disk of some pods.
+func (d *diskSet) apply(ctx context.Context, verb string, pods ...*pod) error {
 	defer runclock.Hold()()
-	for _, s := range d.host.services {
-		for _, number := range s.Disks {
-			if d.holder == nil {
-				streams, err := d.host.engine.attach(ctx, d.host.objects.name(disksName))
-				if err != nil {
-					return fmt.Errorf("attach to the container of the disks: %w", err)
-				}
-				d.holder = newDialogue(streams)
-			}
-			if _, err := d.holder.ask(ctx, "sync", number); err != nil {
-				return fmt.Errorf("sync a volume of %s: %w", s.Service, err)
+	for _, p := range pods {
+		for _, number := range p.disks {
+			if _, err := d.ask(ctx, verb, number, p.Name); err != nil {
+				return fmt.Errorf("%s a disk of %s: %w", verb, p.Name, err)
 			}
 		}
 	}
 	return nil
 }
 
-// Inject freezes the service, so that it sees no failed write. It then drops its unsynced data, and
-// kills it.
-func (d *diskInjector) Inject(ctx context.Context, f faults.Fault, _ uint64) (inject.Effect, error) {
-	s := d.host.serviceOf(f.Target)
-	if err := s.pod.process.freeze(ctx, true); err != nil {
-		return inject.Effect{}, err
+// cutPower freezes a process, so that it sees no failed write, and drops its unsynced data. The caller
+// must kill it.
+func (d *diskSet) cutPower(ctx context.Context, p *pod) (evidence string, err error) {
+	if err := p.process.freeze(ctx, true); err != nil {
+		return "", err
 	}
-	s.pod.process.powerless.Store(true)
-	for _, number := range s.Disks {
-		written, err := d.holder.ask(ctx, "cut", number)
-		if err != nil {
-			return inject.Effect{}, err
+	p.process.powerless.Store(true)
+	if err := d.survey(ctx, p); err != nil {
+		return "", err
+	}
+	d.dark.Store(p, true)
+	return "unsynced data dropped in " + p.diskPaths(), d.apply(ctx, "cut", p)
+}
+
+// survey records what a process has written to its disks, until enough has been found there.
+func (d *diskSet) survey(ctx context.Context, p *pod) error {
+	enough := ondisk.OtherFiles
+	if p.Role == faults.Broker {
+		enough = ondisk.Messages
+	}
+	for _, number := range p.disks {
+		if found, _ := d.losses.Of(p.Name); found >= enough {
+			break
 		}
-		d.mu.Lock()
-		d.written[s] = d.written[s] || written == "true"
-		d.dark[s] = true
-		d.mu.Unlock()
+		answer, err := d.ask(ctx, "survey", number)
+		if err != nil {
+			return err
+		}
+		found, err := strconv.Atoi(answer)
+		if err != nil {
+			return err
+		}
+		d.losses.Add(p.Name, ondisk.Content(found))
 	}
-	return inject.Effect{Evidence: "unsynced data dropped in " + s.diskPaths()}, d.host.kill(ctx, s.pod)
+	return nil
 }
 
 // checkPower returns an error unless the next start of a service would recover its disks. The engine
 // mounts a volume anew only if no container is using it, and the service would be blamed for the
 // I/O errors of the old mount.
-func (d *diskInjector) checkPower(ctx context.Context, s *service) error {
-	d.mu.Lock()
-	lostPower := d.dark[s]
-	delete(d.dark, s)
-	d.mu.Unlock()
-	if !lostPower {
+func (d *diskSet) checkPower(ctx context.Context, p *pod) error {
+	if _, lostPower := d.dark.LoadAndDelete(p); !lostPower {
 		return ctx.Err()
 	}
 	defer runclock.Hold()()
-	api := d.host.engine.api
-	seen, err := api.ContainerInspect(ctx, s.pod.process.id)
+	api := d.group.engine.api
+	seen, err := api.ContainerInspect(ctx, p.process.id)
 	if err != nil {
 		return err
 	}
 	for _, m := range seen.Mounts {
-		if _, isDisk := s.Disks[m.Destination]; !isDisk {
+		if _, isDisk := p.disks[m.Destination]; !isDisk {
 			continue
 		}
 		users, err := api.ContainerList(ctx, container.ListOptions{Filters: filters.NewArgs(filters.Arg("volume", m.Name))})
@@ -194,16 +151,40 @@ func (d *diskInjector) checkPower(ctx context.Context, s *service) error {
 	return nil
 }
 
+func (p *pod) diskPaths() string { return strings.Join(slices.Sorted(maps.Keys(p.disks)), ", ") }
+
+// DiskGaps returns a note if some of the brokers lost power without messages on their disks.
+func (g *podGroup) DiskGaps(brokers []string) []gap.Gap {
+	if g.layout.Plan.Compose == nil {
+		return g.disks.losses.Gaps(brokers, "let the broker store its messages in the data directory that Pestle gives it")
+	}
+	return g.disks.losses.Gaps(brokers, "name the directory of the broker's messages in compose.data")
+}
+
+// diskInjector injects power-loss faults into the services of a project.
+type diskInjector struct {
+	inject.OneShot
+	group *podGroup
+}
+
+// Inject drops the unsynced data of a service, and kills it.
+func (d diskInjector) Inject(ctx context.Context, f faults.Fault, _ uint64) (inject.Effect, error) {
+	p := d.group.byName[f.Target]
+	evidence, err := d.group.disks.cutPower(ctx, p)
+	if err != nil {
+		return inject.Effect{}, err
+	}
+	return inject.Effect{Evidence: evidence}, d.group.kill(ctx, p)
+}
+
 // unavailable returns "", because the launcher refuses a run whose disks it cannot provide.
-func (d *diskInjector) unavailable(faults.Fault) string { return "" }
+func (diskInjector) unavailable(faults.Fault) string { return "" }
 
-func (s *service) diskPaths() string { return strings.Join(slices.Sorted(maps.Keys(s.Disks)), ", ") }
-
-// untested returns a clause for each service whose power losses were no more than kills.
-func (d *diskInjector) untested() (list []string) {
-	for _, s := range d.host.services {
-		if written, lostPower := d.written[s]; lostPower && !written {
-			list = append(list, fmt.Sprintf("the power loss of %s was only a kill, because it had written nothing to %s; name its data directory in compose.data", s.Service, s.diskPaths()))
+// unwrittenDisks returns a clause for each service whose power losses were no more than kills.
+func (h *projectHost) unwrittenDisks() (list []string) {
+	for _, s := range h.services {
+		if found, lostPower := h.disks.losses.Of(s.Process); lostPower && found == ondisk.Nothing {
+			list = append(list, fmt.Sprintf("the power loss of %s was only a kill, because it had written nothing to %s; name its data directory in compose.data", s.Service, s.pod.diskPaths()))
 		}
 	}
 	return list

@@ -22,6 +22,7 @@ type Options struct {
 type Host struct {
 	*podGroup
 	connection connection
+	setupEnded bool // a producer has been started
 }
 
 var _ driver.Host = (*Host)(nil)
@@ -78,5 +79,5 @@ func (h *Host) Close() error {
 	if h.engine == nil {
 		return nil
 	}
-	return errors.Join(h.connection.removeRun(h.objects), h.disconnect())
+	return errors.Join(h.saveDisks(), h.connection.removeRun(h.objects), h.disconnect())
 }

@@ -51,8 +51,10 @@ func (g *podGroup) Can(f faults.Fault) string {
 }
 
 // UndoesDirectories implements driver.DirectoryUndoer. Only the disk inside Pestle's own broker
-// models directories, and the services of a project do not have that disk.
-func (g *podGroup) UndoesDirectories(faults.Fault) bool { return g.layout.Plan.Compose == nil }
+// models directories. Other brokers and the services of a project have a real disk.
+func (g *podGroup) UndoesDirectories(faults.Fault) bool {
+	return g.layout.Plan.Compose == nil && scenarios.Own(g.layout.Plan.Target)
+}
 
 func unsupported(f faults.Fault) error {
 	return fmt.Errorf("--world docker does not support %s faults", f.Kind)

@@ -31,6 +31,8 @@ type pod struct {
 	addresses []netip.Addr // its addresses in all networks
 	call      string       // host:port at which the harness reaches the broker's HTTP API
 
+	disks map[string]int // the numbers of its disks that can lose power, by their paths in its container
+
 	process      process
 	limits       container.Resources // the limits that the container has without faults
 	throttled    uint64              // the container's count of throttled CPU periods before the cpu-slow fault

@@ -30,6 +30,7 @@ type podGroup struct {
 	dispatcher *inject.Dispatcher
 	powerless  map[string]int // by process name, the number of the power-loss fault that has cut it off the network
 	powerLoss  injector
+	disks      *diskSet
 	evidence   *eventLog
 	chaosBuild bool // the brokers can inject disk, clock and power faults, even if the plan has none
 }
@@ -41,6 +42,7 @@ func newPodGroup(o Options) *podGroup {
 		exits: make(chan driver.Exit, 64),
 	}
 	g.ctx, g.cancel = context.WithCancel(context.Background())
+	g.disks = &diskSet{group: g}
 	g.powerLoss = powerInjector{group: g}
 	g.dispatcher = inject.NewDispatcher(g.ctx, callWithin)
 	return g
@@ -137,5 +139,8 @@ func (g *podGroup) Actuations() <-chan driver.Actuation { return g.dispatcher.Ac
 // LoseData empties the data directory of a broker. The directory itself stays:
 // it is bound into a volume.
 func (g *podGroup) LoseData(broker string) error {
+	if p := g.byName[broker]; p != nil && len(p.disks) > 0 {
+		return g.disks.apply(g.ctx, "wipe", p)
+	}
 	return rundir.EmptyData(rundir.Data(g.layout.Dir, broker))
 }

@@ -8,7 +8,7 @@ import (
 	"pestle/run/inject"
 )
 
-// powerInjector injects power-loss faults into Pestle's own broker.
+// powerInjector injects power-loss faults into Pestle's own broker, or an installed one.
 type powerInjector struct {
 	inject.OneShot
 	group *podGroup
@@ -19,7 +19,7 @@ type powerInjector struct {
 //
 // Disk and network are cut as close to simultaneously as possible. If the network went
 // first, a broker that acknowledges too early would have time to persist the messages it
-// had acknowledged.
+// had acknowledged. A broker with a real disk is frozen instead, so it has no such time.
 func (p powerInjector) Inject(ctx context.Context, f faults.Fault, seed uint64) (inject.Effect, error) {
 	pod, err := p.group.pod(f.Target)
 	if err != nil {
@@ -27,10 +27,16 @@ func (p powerInjector) Inject(ctx context.Context, f faults.Fault, seed uint64) 
 	}
 	var lost string
 	var silence inject.Effect
-	err = parallel([]func() error{
-		func() (err error) { lost, err = pod.loseUnsynced(ctx, seed); return err },
-		func() (err error) { silence, err = p.group.network().Inject(ctx, f, seed); return err },
-	}, func(step func() error) error { return step() })
+	disconnect := func() (err error) { silence, err = p.group.network().Inject(ctx, f, seed); return err }
+	if len(pod.disks) == 0 {
+		loseUnsynced := func() (err error) { lost, err = pod.loseUnsynced(ctx, seed); return err }
+		err = parallel([]func() error{loseUnsynced, disconnect}, func(step func() error) error { return step() })
+	} else {
+		lost, err = p.group.disks.cutPower(ctx, pod)
+		if err == nil {
+			err = disconnect()
+		}
+	}
 	if err != nil {
 		return inject.Effect{}, err
 	}
@@ -41,7 +47,7 @@ func (p powerInjector) Inject(ctx context.Context, f faults.Fault, seed uint64) 
 }
 
 func (p powerInjector) unavailable(f faults.Fault) string {
-	if why := p.group.onlyOwn(f); why != "" {
+	if why := p.group.onlyOwn(f); why != "" && !p.group.layout.Plan.PrivilegedDisks {
 		return why
 	}
 	return p.group.network().unavailable(f)
@@ -56,6 +62,9 @@ func (g *podGroup) power(p *pod) func(context.Context) error {
 	}
 	delete(g.powerless, p.Name)
 	return func(ctx context.Context) error {
+		if err := g.disks.checkPower(ctx, p); err != nil {
+			return err
+		}
 		if _, err := g.network().Heal(ctx, faults.Fault{Ref: ref, Kind: faults.PowerLoss, Target: p.Name}); err != nil {
 			return fmt.Errorf("reconnect %s to the network after its power loss: %w", p.Name, err)
 		}

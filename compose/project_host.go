@@ -32,11 +32,10 @@ type projectHost struct {
 	*meters
 	task     assignment
 	services []*service
-	disks    *diskInjector
 	redactor *strings.Replacer
 	outside  *outside.StandIn // answers the calls to outside hosts, or is nil
 
-	beforeInputs func() error // runs once, before the first producer starts
+	beforeInputs func() error // runs once, before the first producer starts, and makes the files of the first start durable
 	refused      atomic.Pointer[clockRefusal]
 	announced    sync.Map // the waits that the user has been told of
 	failure      context.Context
@@ -47,8 +46,8 @@ var _ driver.Project = (*projectHost)(nil)
 
 func newProjectHost(g *podGroup, task assignment) *projectHost {
 	h := &projectHost{podGroup: g, meters: &meters{group: g}, task: task, redactor: secret.Replacer(task.Secrets)}
-	h.disks = &diskInjector{host: h, dark: map[*service]bool{}, written: map[*service]bool{}}
-	h.powerLoss, h.beforeInputs = h.disks, sync.OnceValue(func() error { return cmp.Or(h.refusal(), h.disks.sync(h.ctx)) })
+	h.powerLoss = diskInjector{group: g}
+	h.beforeInputs = sync.OnceValue(func() error { return cmp.Or(h.refusal(), h.disks.apply(h.ctx, "sync", h.pods...)) })
 	h.failure, h.fail = context.WithCancelCause(h.ctx)
 	return h
 }
@@ -95,6 +94,7 @@ func (h *projectHost) adoptPods(ctx context.Context) error {
 	}
 	for _, u := range h.task.Units {
 		s := newService(u, add(scenarios.Process{Name: u.Process}))
+		s.pod.disks = u.Disks
 		if h.services = append(h.services, s); u.Pod != u.Process {
 			s.pod.owner = ""
 		}
@@ -182,7 +182,7 @@ func (h *projectHost) Start(process string) error {
 	case s == nil:
 		return h.podGroup.Start(process)
 	case s.supervised.Swap(true):
-		h.launch(s, func(ctx context.Context) error { return h.disks.checkPower(ctx, s) })
+		h.launch(s, func(ctx context.Context) error { return h.disks.checkPower(ctx, s.pod) })
 	default:
 		h.want(s)
 	}
@@ -212,7 +212,7 @@ func (h *projectHost) Signal(process string, signal syscall.Signal) error {
 
 // untested returns a gap for each kind of fault that did less than the plan says.
 func (h *projectHost) untested() []gap.Gap {
-	list := gap.Skips(h.disks.untested())
+	list := gap.Skips(h.unwrittenDisks())
 	if slices.ContainsFunc(h.services, func(s *service) bool { return s.pod.process.unfrozen.Load() }) {
 		list = append(list, gap.NotInjected(string(faults.Pause), h.engine.cannotFreeze()))
 	}

@@ -101,6 +101,9 @@ func (g *podGroup) makePods(ctx context.Context) error {
 		if err := g.prepareInstalled(ctx, installed); err != nil {
 			return err
 		}
+		if err := g.addInstalledDisks(ctx); err != nil {
+			return err
+		}
 	}
 	return parallel(g.pods, func(p *pod) error {
 		if ctx.Err() != nil {
@@ -126,7 +129,7 @@ func (g *podGroup) makePods(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		return g.objects.makePod(ctx, p, installedCommand(command), mounts)
+		return g.objects.makePod(ctx, p, installedCommand(command), append(mounts, g.diskMounts(p)...))
 	})
 }
 

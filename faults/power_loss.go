@@ -3,7 +3,8 @@ package faults
 import "pestle/internal/worlds"
 
 // Values of Fault.Model, with which a power loss in the process world is not limited to what ext4
-// loses. The worlds sim and docker always behave like ModelPOSIX.
+// loses. Pestle's own broker always gets ModelPOSIX in the worlds sim and docker. Other containers get
+// no model, and the run's result says so.
 const (
 	ModelPOSIX  = "posix"  // unsynced directory changes may be undone, and unsynced writes may be torn
 	ModelUntorn = "untorn" // like ModelPOSIX, but every unsynced write is dropped whole

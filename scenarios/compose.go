@@ -96,7 +96,7 @@ func composeKeys() []form.Key {
 		wordsKey("compose.profiles", "profiles", "The profiles to activate."),
 		wordsKey("compose.env_files", "paths", "The files with the variables of the Compose files, in place of .env."),
 		{Path: "compose.env", Shape: form.Any, Form: "a mapping of names to single values", About: "Variables of the Compose files, which override your environment. They are stored in the plan, so leave secrets in your environment or in an env file."},
-		wordsKey("compose.allow", "permissions", "What the copy may do although it reaches beyond itself. With network, services reach other networks. With power-loss, a container with CAP_SYS_ADMIN attaches loop devices. SERVICE.KEY, such as agent.privileged, keeps a key that gives access to the engine's machine. A path outside the repository is copied or, if it is a socket or a device, mounted."),
+		wordsKey("compose.allow", "permissions", "What the copy may do although it reaches beyond itself. With network, services reach other networks. With power-loss, a container with CAP_SYS_ADMIN attaches loop devices; that entry alone needs no project, and lets an installed broker lose power in the docker world. SERVICE.KEY, such as agent.privileged, keeps a key that gives access to the engine's machine. A path outside the repository is copied or, if it is a socket or a device, mounted."),
 		{Path: prepareKey, Shape: form.List, Lo: 1, Hi: mostPrepare, About: "Commands that set up the empty copy, such as a migration. They run in order, after the stores and brokers have started, and before application.prepare and the services that handle inputs. Each must succeed within three tries and five minutes."},
 		{Path: prepareKey + "[].service", Shape: form.Text, Hi: 2 * maxName, Required: true, About: "The service in whose container the command runs. If that is not running by then, the command gets a further container with the same image, variables and volumes."},
 		{Path: prepareKey + "[].command", Shape: form.Command, Lo: 1, Hi: maxClientWords, Required: true, About: "The command. As with docker compose exec, neither a shell nor the image's entry point reads it. It is stored in the plan."},
@@ -182,6 +182,10 @@ func ServiceProcess(service string) string { return string(faults.Service) + "-"
 
 // Allows reports whether compose.allow has an entry. c may be nil.
 func (c *Compose) Allows(entry string) bool { return c != nil && slices.Contains(c.Allow, entry) }
+
+// allowsPrivilegedDisks reports whether a scenario without a project has power-loss in compose.allow. Any
+// other content of that section needs a project.
+func (s Scenario) allowsPrivilegedDisks() bool { return s.hasKey(composeKey) && !s.Target.InProject() }
 
 // processes lists the names of the other services that get faults. c may be nil.
 func (c *Compose) processes() (names []string) {

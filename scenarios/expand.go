@@ -43,6 +43,8 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 		Properties: s.properties,
 		Claims:     s.claims,
 		Omissions:  s.knownOmissions,
+
+		PrivilegedDisks: s.allowsPrivilegedDisks(),
 	}
 	p.preferIdempotence()
 	p.markRedeclared()

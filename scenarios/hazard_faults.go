@@ -301,10 +301,11 @@ func (s Scenario) leavesOutHazardLine(world string, f faultLine) bool {
 	if !triggered {
 		cause = f
 	}
+	allowed := s.allowsPrivilegedDisks() || s.compose.Allows(AllowPowerLoss)
 	return slices.ContainsFunc(s.faults, func(other faultLine) bool {
 		inEpisode := other.path == cause.path || cause.name != "" && other.after != nil && other.after.fault == cause.name
 		kind := faults.Kind(other.kind)
-		impossible := whyNotInjected(world, s.Target, s.compose, kind) != "" || !faults.BySignal(kind) && s.lacksRootIn(world)
+		impossible := whyNotInjected(world, s.Target, allowed, kind) != "" || !faults.BySignal(kind) && s.lacksRootIn(world)
 		return inEpisode && impossible
 	})
 }

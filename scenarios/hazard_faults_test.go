@@ -57,6 +57,10 @@ func TestHazardFaultsSuitTheTargetAndTheWorld(t *testing.T) {
 		{"an unsafe setting gets the same faults", "target: {durability: memory}", WorldProcess, true, "disk-full disk-write-short fsync-error kill power-loss", "replica-read"},
 		{"no root", "target: {nodes: 3}", WorldProcess, false, "kill", "cluster-power-loss directory-loss partition power-loss replica-read sync-error write-error"},
 		{"another system in Docker", "target: {kind: nats, nodes: 3, settings: {sync_interval: always}}", WorldDocker, true, "kill partition", ofDisk},
+		{
+			"the same with power losses", "compose: {allow: [power-loss]}\ntarget: {kind: nats, nodes: 3, settings: {sync_interval: always}}", WorldDocker, false,
+			"kill partition power-loss", "directory-loss replica-read sync-error write-error",
+		},
 		{"a system that relies on its replicas", "target: {kind: kafka, nodes: 3}", WorldProcess, true, "disk-full disk-write-short kill partition power-loss", "cluster-power-loss directory-loss replica-read sync-error"},
 		{"a system with known defects", "target: {kind: beanstalkd}", WorldProcess, true, "kill power-loss", "directory-loss replica-read sync-error write-error"},
 		{"a system file that lists them", "target: {file: ../docs/examples/beanstalkd/system.yaml}", WorldProcess, true, "kill power-loss", "directory-loss replica-read sync-error write-error"},

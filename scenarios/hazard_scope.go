@@ -107,10 +107,11 @@ func (p Plan) limitByWorld(world string, limit limiter) {
 		limit("A sweep of file operations only kills one broker, and makes single calls fail.",
 			append(hazardsOfPowerLoss(), checker.HazardRedelivery, checker.HazardLeaseExpiry)...)
 	}
-	limit(whyNotInjected(world, t, p.Compose, faults.PowerLoss), hazardsOfPowerLoss()...)
-	limit(whyNotInjected(world, t, p.Compose, faults.DiskFull), checker.HazardWriteError)
-	limit(whyNotInjected(world, t, p.Compose, faults.FsyncError), checker.HazardSyncError)
-	if t.InProject() {
+	allowed := p.PrivilegedDisks || p.Compose.Allows(AllowPowerLoss)
+	limit(whyNotInjected(world, t, allowed, faults.PowerLoss), hazardsOfPowerLoss()...)
+	limit(whyNotInjected(world, t, allowed, faults.DiskFull), checker.HazardWriteError)
+	limit(whyNotInjected(world, t, allowed, faults.FsyncError), checker.HazardSyncError)
+	if t.InProject() || isInstalledInContainers(world, t) {
 		limit("The power loss of a container keeps the changes of directories.", checker.HazardDirectoryLoss)
 	}
 	if r, refused := t.Refuses("", target.PeerLinks); refused {
@@ -128,15 +129,15 @@ func (p Plan) limitByWorld(world string, limit limiter) {
 }
 
 // whyNotInjected returns a sentence if a kind of fault cannot hit the target's brokers in a world,
-// and "" if it can. project may be nil.
-func whyNotInjected(world string, t Target, project *Compose, kind faults.Kind) string {
+// and "" if it can. allowed says whether compose.allow has power-loss.
+func whyNotInjected(world string, t Target, allowed bool, kind faults.Kind) string {
 	spec, _ := faults.Find(kind)
 	switch {
 	case t.Existing() && commandsFor(kind) == nil && !spec.ByProxy():
 		return "Pestle cannot inject a " + string(kind) + " fault into an existing cluster."
-	case kind == faults.PowerLoss && project != nil && !project.Allows(AllowPowerLoss):
+	case kind == faults.PowerLoss && !allowed && (t.InProject() || isInstalledInContainers(world, t)):
 		return "The scenario does not permit a power loss; " + allowPowerLoss + "."
-	case faultRunsIn(world, t, kind) != nil, storageFailsIn(world, t, kind) != nil:
+	case faultRunsIn(world, t, kind) != nil, storageFailsIn(world, t, allowed, kind) != nil:
 		return "The " + world + " world cannot inject a " + string(kind) + " fault into these brokers."
 	}
 	return ""

@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"pestle/internal/form"
+	"pestle/internal/loopdisk"
 	"pestle/internal/textfile"
 	"pestle/systems/target"
 )
@@ -225,7 +226,7 @@ func ParseWithSystem(file string, source []byte, settings []string, system *targ
 	if err != nil {
 		return Scenario{}, err
 	}
-	s.knownOmissions, s.unprivileged = append(omissions, s.knownOmissions...), os.Geteuid() != 0
+	s.knownOmissions, s.unprivileged = append(omissions, s.knownOmissions...), !loopdisk.Available()
 	if s, err = s.withAvoidance(root); err != nil {
 		return Scenario{}, err
 	}
@@ -288,7 +289,7 @@ func (s Scenario) withPrograms(file string, root *form.Node) (Scenario, error) {
 	if a := s.most.Application; a != nil && a.Builtin == "" {
 		s, err = s.withApplicationFiles(dir, root)
 	}
-	if err != nil || !s.hasKey(composeKey) && s.Target.Image == "" {
+	if err != nil || !hasProject(root) {
 		return s, err
 	}
 	return s.withCompose(dir, root)
@@ -384,7 +385,18 @@ func addLateDefaults(root *form.Node) (err error) {
 }
 
 func hasProject(root *form.Node) bool {
-	return root.At(composeKey) != nil || root.At("target").At("image") != nil
+	return root.At(composeKey) != nil && !onlyAllowsPowerLoss(root) || root.At("target").At("image") != nil
+}
+
+// onlyAllowsPowerLoss reports whether the section compose names no project, but permits the power losses
+// of an installed broker in the docker world.
+func onlyAllowsPowerLoss(root *form.Node) bool {
+	keys, _ := root.At(composeKey).Entries()
+	allow := root.At(composeKey).At("allow")
+	if items, _ := allow.Items(); len(items) == 1 {
+		allow = items[0]
+	}
+	return len(keys) == 1 && allow.Says(AllowPowerLoss) && !root.At("target").Says(target.None)
 }
 
 // complete adds the keys of defaults that a scenario lacks.

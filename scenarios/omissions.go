@@ -34,6 +34,9 @@ func (o Omission) Gap() gap.Gap {
 	if o.Name == string(faults.PowerLoss) && o.Restores == nil {
 		cause = gap.Replaced
 	}
+	if cause == gap.Replaced && o.Switch == forLackOfRoot().Switch { // the user may be root without its capabilities
+		o.Switch += " (in a container, with --privileged)"
+	}
 	return gap.New(cause, o.Name, o.Reason).WithSwitch(o.Switch)
 }
 
@@ -139,10 +142,8 @@ func (s Scenario) withFallbacks() Scenario {
 	switch world := s.selectedWorld(); {
 	case s.Target.Existing():
 		o.Reason, o.Switch = "Pestle cannot cut the power of an existing cluster", "remove target.running"
-	case s.compose != nil && !s.compose.Allows(AllowPowerLoss):
+	case s.compose != nil && !s.compose.Allows(AllowPowerLoss), isInstalledInContainers(world, s.Target) && !s.allowsPrivilegedDisks():
 		o.Reason, o.Switch = "compose.allow does not permit a power loss", allowPowerLoss
-	case storageFailsIn(world, s.Target, faults.PowerLoss) != nil:
-		o.Reason, o.Switch = "In containers, only Pestle's own broker can lose power", "--world process, as root"
 	case s.lacksRootIn(world):
 		o.Reason, o.Switch = "A power loss needs root", "run as root"
 	default:

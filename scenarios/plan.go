@@ -25,6 +25,9 @@ type Plan struct {
 	Target Target `json:"target"`
 	// Compose is the project that has the brokers and the application, or nil.
 	Compose *Compose `json:"compose,omitempty"`
+	// PrivilegedDisks permits a container with CAP_SYS_ADMIN, which cuts the power of an installed broker
+	// in the docker world. A project has that permission in Compose.
+	PrivilegedDisks bool `json:"privileged_disks,omitempty"`
 	// Network describes the simulated network. If it is nil, the simulator chooses one.
 	// Outside simulation the real network applies.
 	Network  *Network       `json:"network,omitempty"`

@@ -59,7 +59,7 @@ func TestRefusals(t *testing.T) {
 			"s.yaml:3:17: faults.0.kind is disk-full, which Pestle cannot inject into the brokers of target.running"},
 		{"no world for a running cluster", runningRedis + "faults: [{kind: loss, target: producer, for: 1s, rate: 5%}]", "", "faults.0 is not supported: the proxy"},
 		{"a foreign disk in containers", "target: {kind: redis}\nworlds: [docker]\nfaults: [{kind: power-loss, target: broker, for: 1s}]", "",
-			"faults.0 is not supported: --world docker injects a power-loss fault only into Pestle's own broker, not into redis; use --world process"},
+			"faults.0 is not supported: --world docker needs a container with CAP_SYS_ADMIN to cut the power of redis; to permit that, add power-loss to compose.allow"},
 		{"no world for two faults", "target: {kind: redis}\nfaults: [{kind: power-loss, target: broker, for: 1s}, {kind: out-of-memory, target: broker, for: 1s}]", "", "no other value of --world can run the scenario"},
 
 		{"address without http", "target: {kind: nsq, address: \"a:1\"}", "", "s.yaml:2:30: target.address also needs target.http"},

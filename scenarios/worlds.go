@@ -29,7 +29,7 @@ func (p Plan) RunsIn(world string) error {
 		if err := faultRunsIn(world, p.Target, f.Kind); err != nil {
 			return fmt.Errorf("fault %d of the plan: %w", f.Ref, err)
 		}
-		if err := storageFailsIn(world, p.Target, f.Kind); err != nil {
+		if err := storageFailsIn(world, p.Target, p.PrivilegedDisks, f.Kind); err != nil {
 			return fmt.Errorf("fault %d of the plan: %w", f.Ref, err)
 		}
 	}
@@ -67,7 +67,7 @@ func (s Scenario) RunsIn(world string) error {
 		return s.contradiction(path, "is not supported: %v", err)
 	}
 	for _, f := range s.linesIn(world) {
-		if err := storageFailsIn(world, s.Target, faults.Kind(f.kind)); err != nil && f.chance > 0 && !f.canFallBack() {
+		if err := storageFailsIn(world, s.Target, s.allowsPrivilegedDisks(), faults.Kind(f.kind)); err != nil && f.chance > 0 && !f.canFallBack() {
 			return s.contradiction(f.path, "is not supported: %v", err)
 		}
 	}
@@ -217,14 +217,24 @@ func faultRunsIn(world string, t Target, kind faults.Kind) error {
 
 // storageFailsIn returns an error if the given world cannot inject this disk fault into the
 // target. A scenario may list such a world among others; it is then dropped from
-// Scenario.Worlds.
-func storageFailsIn(world string, t Target, kind faults.Kind) error {
+// Scenario.Worlds. privilegedDisks is as in Plan.
+func storageFailsIn(world string, t Target, privilegedDisks bool, kind faults.Kind) error {
 	spec, _ := faults.Find(kind) // the kind was validated earlier
-	onDisk := kind == faults.PowerLoss || (spec.Class == faults.OfDisk || spec.Class == faults.OfMedia) && !faults.BySignal(kind)
-	if worlds.Has(world, worlds.Processes) && !worlds.Has(world, worlds.DiskFaultsInAnySystem) && onDisk && !Own(t) && !t.InProject() {
+	onDisk := (spec.Class == faults.OfDisk || spec.Class == faults.OfMedia) && !faults.BySignal(kind)
+	switch {
+	case !isInstalledInContainers(world, t):
+	case kind == faults.PowerLoss && !privilegedDisks:
+		return fmt.Errorf("--world %s needs a container with CAP_SYS_ADMIN to cut the power of %s; to permit that, %s, or use --world process", world, t.Kind, allowPowerLoss)
+	case onDisk:
 		return fmt.Errorf("--world %s injects a %s fault only into Pestle's own broker, not into %s; use --world process", world, kind, t.Kind)
 	}
 	return nil
+}
+
+// isInstalledInContainers reports whether the world runs another broker than Pestle's in containers, from
+// its installation on this machine.
+func isInstalledInContainers(world string, t Target) bool {
+	return worlds.Has(world, worlds.Processes) && !worlds.Has(world, worlds.DiskFaultsInAnySystem) && !Own(t) && !t.InProject()
 }
 
 // Own reports whether the target is Pestle's own broker.

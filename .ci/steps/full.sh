@@ -283,7 +283,9 @@ step_docker_faults() {
 	"$pestle" selftest build ack-before-fsync -o "$pestle-bug"
 	expect_violation no-data-loss "$pestle-bug" run scenarios/power-loss-alone.yaml --world docker --seed 1 --shrink 0 --out "$tmp/docker-bug"
 	"$pestle" systems install redis
-	expect 0 "$pestle" run targets/redis-safe --world docker --out "$tmp/docker-redis"
+	local redis=(run targets/redis-safe --world docker --seed 1 --shrink 0 --set compose.allow=power-loss)
+	expect 0 "$pestle" "${redis[@]}" --out "$tmp/docker-redis"
+	expect 1 "$pestle" "${redis[@]}" --set target.settings.appendfsync=no --out "$tmp/docker-redis-unsynced"
 	# Testcontainers must not guess another host for CI's own engine.
 	[[ ! -e $tmp/engine.pid ]] || export TESTCONTAINERS_HOST_OVERRIDE=127.0.0.1
 	.ci/testcontainers "$pestle"

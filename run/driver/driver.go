@@ -100,6 +100,9 @@ type Outcome struct {
 	// release reports only this field.
 	LeftOut []string
 
+	// Notes holds what the run tested less than it seems to. They do not keep it from passing.
+	Notes []gap.Gap
+
 	// Privileged names a program that could not gain its privileges because time is skipped, or is "".
 	Privileged string
 }
@@ -203,7 +206,9 @@ func Run(ctx context.Context, o Options) (Outcome, error) {
 		Interrupted: !l.over && l.failed == nil, Privileged: runclock.Read().Privileged,
 	}
 	out.AddGaps(slices.Concat(l.machine.Gaps(), l.files.gaps())...)
-	return out, errors.Join(l.failed, l.shutDown())
+	err := errors.Join(l.failed, l.shutDown())
+	out.Notes = l.powerLossNotes()
+	return out, err
 }
 
 // prepare sets up the directories, the host, the state machine and the history streams. It

@@ -8,6 +8,8 @@ import (
 
 	"pestle/faults"
 	"pestle/faults/disk"
+	"pestle/internal/gap"
+	"pestle/internal/ondisk"
 	"pestle/run/driver"
 )
 
@@ -37,9 +39,17 @@ func (h *Host) crash(f faults.Fault) {
 func (h *Host) changeFiles(f faults.Fault) (string, error) {
 	v, seed := h.volumeOf(f.Target), h.layout.Plan.SeedOf(f)
 	if f.Kind == faults.PowerLoss {
+		if found, _ := h.losses.Of(f.Target); found != ondisk.Messages {
+			h.losses.Add(f.Target, v.survey())
+		}
 		return h.spawner.cutPower(v, f, seed)
 	}
 	return h.spawner.damageFiles(v, f, seed)
+}
+
+// DiskGaps returns a note if some of the brokers lost power without messages on their disks.
+func (h *Host) DiskGaps(brokers []string) []gap.Gap {
+	return h.losses.Gaps(brokers, "let the broker store its messages in the data directory that Pestle gives it")
 }
 
 // volumeOf returns a broker's volume, which may be a plain directory.
@@ -69,8 +79,8 @@ func (n *spawner) damageFiles(v *volume, f faults.Fault, seed uint64) (changes s
 	if errors.Is(err, disk.ErrNoFile) { // the broker removed the files just before it was killed
 		changes, err = err.Error(), nil
 	}
-	if err == nil && v.image != "" { // a later power loss must not undo the damage
-		err = n.run("sync", "--file-system", v.dir)
+	if err == nil && v.real != nil { // a later power loss must not undo the damage
+		err = v.real.Flush()
 	}
 	return changes, errors.Join(err, n.coverAgain(v))
 }

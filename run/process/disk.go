@@ -5,32 +5,25 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"sync"
-	"syscall"
-	"time"
 
 	"pestle/faults"
 	"pestle/faults/disk"
 	"pestle/faults/disk/mount"
+	"pestle/internal/loopdisk"
+	"pestle/internal/ondisk"
 	"pestle/run/inject"
 )
-
-// imageSize is the capacity of a broker's dedicated disk, in bytes. The image file is
-// sparse.
-const imageSize = 2 << 30
 
 // volume is a broker's data directory, as mounted in the children's mount namespace.
 type volume struct {
 	dir string
-	mu  sync.Mutex // guards the FUSE mount in the field "over"
+	mu  sync.Mutex // guards the fields "real" and "over"
 
-	// image is the path of the file system image mounted at the data directory, or "" if
-	// there is none. An image allows power-loss faults: data that the kernel has not yet
-	// written to it is discarded.
-	image string
+	// real is the disk that is mounted at the data directory, or nil if the broker cannot lose power.
+	real *loopdisk.Disk
 
 	// disk holds this broker's disk faults, which a FUSE file system applies. It is nil if
 	// the plan has no disk fault for the broker.
@@ -44,36 +37,40 @@ type volume struct {
 	strictSetup bool
 }
 
-// makeImage mounts a new file system image over a broker's data directory, with the same
-// content, owner and permissions. Only the spawner's children see the mount.
-func (n *spawner) makeImage(v *volume) error {
-	var was syscall.Stat_t
-	if err := syscall.Stat(v.dir, &was); err != nil {
-		return fmt.Errorf("stat %s: %w", v.dir, err)
-	}
-	image := v.dir + ".img"
-	file, err := os.Create(image)
+// addDisk mounts a new disk over a broker's data directory, with the same content, owner and
+// permissions. Only the spawner's children see the mount.
+func (n *spawner) addDisk(v *volume) error {
+	d, err := loopdisk.New(filepath.Dir(v.dir))
 	if err != nil {
 		return err
 	}
-	err = errors.Join(file.Truncate(imageSize), file.Close())
+	err = d.Load(v.dir)
 	if err == nil {
-		err = n.run("mkfs.ext4", "-q", "-F", "-d", v.dir, image)
-	}
-	if err == nil {
-		err = n.run("mount", "-o", "loop", image, v.dir)
+		err = n.do(func() error { return d.Mount(v.dir) })
 	}
 	if err != nil {
+		d.Close()
 		return err
 	}
-	v.image = image
-	err = n.do(func() error {
-		return errors.Join(os.Chown(v.dir, int(was.Uid), int(was.Gid)), os.Chmod(v.dir, os.FileMode(was.Mode).Perm()))
-	})
-	if err != nil {
+	v.real = d
+	return nil
+}
+
+// release removes a volume's mounts, and leaves the files of its disk in the data directory.
+func (n *spawner) release(v *volume) error {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	err := n.uncover(v)
+	d := v.real
+	if d == nil {
 		return err
 	}
-	return n.run("rmdir", filepath.Join(v.dir, "lost+found")) // brokers do not expect lost+found in their data directory
+	v.real = nil
+	defer d.Close()
+	if err := errors.Join(err, n.do(func() error { return d.Unmount(v.dir) })); err != nil {
+		return err
+	}
+	return d.Save(v.dir)
 }
 
 // cover mounts the fault-injecting file system over a broker's data directory.
@@ -96,40 +93,38 @@ func (n *spawner) uncover(v *volume) error {
 	return n.do(over.Close)
 }
 
+// survey returns what the broker has written to its disk.
+func (v *volume) survey() ondisk.Content {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.real == nil {
+		return ondisk.Nothing
+	}
+	return ondisk.Survey(v.real.Root(), v.real.SetupEnded())
+}
+
 // cutPower simulates a power loss by discarding the volume's unsynced data. The broker must
 // have just been killed. It returns a description of what was lost, if that is known.
 func (n *spawner) cutPower(v *volume, f faults.Fault, seed uint64) (lost string, err error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.image == "" {
+	if v.real == nil {
 		return "", fmt.Errorf("cut the power of %s: it has no disk of its own; in the process world, only a broker that Pestle starts has one", f.Target)
 	}
-	if over := v.over; f.Model != "" {
+	if over := v.over; over != nil && f.Model != "" {
 		v.over = nil
 		err = n.do(func() (err error) { lost, err = over.CutPower(f.Model, seed); return err })
 	}
-	if err := errors.Join(err, n.uncover(v)); err != nil {
+	if err := errors.Join(err, n.uncover(v), n.do(func() error { return v.real.Unmount(v.dir) })); err != nil {
 		return "", err
 	}
-	if err := n.remount(v); err != nil {
+	if err := v.real.CutPower(); err != nil {
+		return "", err
+	}
+	if err := n.do(func() error { return v.real.Mount(v.dir) }); err != nil {
 		return "", err
 	}
 	return lost, n.coverAgain(v)
-}
-
-// remount mounts a volume's image again, without the data that the kernel had not written.
-func (n *spawner) remount(v *volume) error {
-	if err := n.do(func() error { return shutDown(v) }); err != nil {
-		return err
-	}
-	err := n.run("umount", v.dir)
-	for end := time.Now().Add(goneWithin); err != nil && time.Now().Before(end); err = n.run("umount", v.dir) {
-		time.Sleep(time.Millisecond) // the broker's killed child processes may still have files open
-	}
-	if err != nil {
-		return err
-	}
-	return n.run("mount", "-o", "loop", v.image, v.dir)
 }
 
 // coverAgain mounts the fault-injecting file system, if the volume has one, as after a reboot.
@@ -143,17 +138,21 @@ func (n *spawner) coverAgain(v *volume) error {
 	return n.cover(v)
 }
 
-// syncVolume makes everything written to the volume so far durable.
-func (n *spawner) syncVolume(v *volume) error {
+// endSetup makes everything written to the volume's disk so far durable.
+func (v *volume) endSetup() error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
+	if v.real == nil {
+		return nil
+	}
+	err := v.real.EndSetup()
 	switch {
 	case v.over != nil && v.strictSetup:
-		return v.over.SyncSetup()
+		return errors.Join(err, v.over.SyncSetup())
 	case v.over != nil:
-		return v.over.Sync()
+		return errors.Join(err, v.over.Sync())
 	}
-	return n.run("sync", "--file-system", v.dir)
+	return err
 }
 
 // idle records whether the broker is down. While it is, disk faults do not block file
@@ -193,12 +192,8 @@ func (v *volume) Heal(ctx context.Context, f faults.Fault) (inject.Effect, error
 
 // run runs a system command in the children's mount namespace and waits for it to exit.
 func (n *spawner) run(args ...string) error {
-	program := args[0]
-	if _, err := exec.LookPath(program); err != nil {
-		program = filepath.Join("/usr/sbin", program) // /usr/sbin is usually only in root's PATH
-	}
 	var output bytes.Buffer
-	cmd := exec.Command(program, args[1:]...)
+	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Stdout, cmd.Stderr = &output, &output
 	err := n.do(cmd.Start)
 	if err == nil {

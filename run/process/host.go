@@ -18,6 +18,7 @@ import (
 	"pestle/faults/disk"
 	"pestle/faults/proxy"
 	"pestle/internal/logtail"
+	"pestle/internal/ondisk"
 	"pestle/internal/processgroup"
 	"pestle/internal/rundir"
 	"pestle/run/driver"
@@ -57,6 +58,7 @@ type Host struct {
 	places map[string]place // of the application's instances, by name
 
 	volumes      map[string]*volume // dedicated volumes, by broker name
+	losses       ondisk.Losses      // what the disks held when they lost power
 	powerLossErr error              // why power-loss faults are unavailable
 	diskFaultErr error              // why disk faults are unavailable
 
@@ -160,7 +162,7 @@ func (h *Host) makeVolumes() {
 		v := &volume{dir: h.dataDir(p.Name), posix: posix, strictSetup: h.layout.Plan.Target.Description != nil}
 		h.volumes[p.Name] = v
 		if loses && h.powerLossErr == nil {
-			h.powerLossErr = h.spawner.makeImage(v)
+			h.powerLossErr = h.spawner.addDisk(v)
 		}
 		if fails && h.diskFaultErr == nil {
 			v.disk = disk.NewLoose()
@@ -225,9 +227,7 @@ func (h *Host) Start(process string) error {
 // because power loss during the first boot is not under test.
 func (h *Host) syncVolumes() {
 	for _, v := range h.volumes {
-		if v.image != "" {
-			_ = h.spawner.syncVolume(v) // disk errors are left for the broker to detect
-		}
+		_ = v.endSetup() // disk errors are left for the broker to detect
 	}
 }
 
@@ -371,10 +371,10 @@ func (h *Host) Can(f faults.Fault) (why string) {
 		if err := vdso.Can(); err != nil {
 			return err.Error()
 		}
-	case needsFUSE(f) && h.diskFaultErr != nil:
+	case needsFUSE(f) && f.Kind != faults.PowerLoss && h.diskFaultErr != nil:
 		return "disk faults need a FUSE mount for each broker, which requires root and /dev/fuse (modprobe fuse): " + h.diskFaultErr.Error()
 	case f.Kind == faults.PowerLoss && h.powerLossErr != nil:
-		return "power-loss faults need a disk image for each broker, which requires root and loop devices: " + h.powerLossErr.Error()
+		return "power-loss faults need a disk for each broker, which requires root and loop devices: " + h.powerLossErr.Error()
 	case f.Kind != faults.PowerLoss && f.Kind != faults.FileDamage && !disk.Does(f.Kind):
 		return fmt.Sprintf("--world process does not support %s faults", f.Kind)
 	}
@@ -391,7 +391,7 @@ func (h *Host) Impose(f faults.Fault) {
 }
 
 // UndoesDirectories implements driver.DirectoryUndoer.
-func (h *Host) UndoesDirectories(f faults.Fault) bool { return f.Model != "" }
+func (h *Host) UndoesDirectories(f faults.Fault) bool { return f.Model != "" && h.diskFaultErr == nil }
 
 // Lift implements driver.Host.
 func (h *Host) Lift(f faults.Fault) { h.background.Go(func() { h.dispatcher.Heal(h.injector(f), f) }) }
@@ -430,7 +430,7 @@ func (h *Host) Close() error {
 		errs = append(errs, fmt.Errorf("some processes are still running %v after they were killed", goneWithin))
 	}
 	for _, v := range h.volumes {
-		errs = append(errs, h.spawner.uncover(v))
+		errs = append(errs, h.spawner.release(v))
 	}
 	errs = append(errs, h.bridge.close(), h.releasePlaces())
 	h.spawner.close()

@@ -3,23 +3,14 @@ package process
 import (
 	"slices"
 
-	"github.com/prometheus/procfs"
-
 	"pestle/faults"
+	"pestle/internal/platform"
 	"pestle/scenarios"
 )
 
 // Privileged reports whether this process may create namespaces and mount file systems. Root
 // may not in a container that lacks the capability CAP_SYS_ADMIN.
-func Privileged() bool {
-	const sysAdmin = 1 << 21
-	self, err := procfs.Self()
-	if err != nil {
-		return false
-	}
-	status, err := self.NewStatus()
-	return err == nil && status.CapEff&sysAdmin != 0
-}
+func Privileged() bool { return platform.Privileged() }
 
 // PrivilegedFaults returns the kinds of the plan's faults that a Host can inject only if it is
 // Privileged, in order of first appearance.

@@ -14,9 +14,9 @@ const loopMajor = 7
 
 var errForeignDisk = errors.New("it is not on the disk that Pestle created")
 
-// ShutDown drops what the file system that holds file has not written to its device, and fails all its
+// shutDown drops what the file system that holds file has not written to its device, and fails all its
 // further I/O. It does nothing and returns an error unless that device is a loop device of image.
-func ShutDown(file, image *os.File) error {
+func shutDown(file, image *os.File) error {
 	return shutDownWith(file, image, func(fd int) error {
 		const request, withoutFlush = 0x8004587d, 2 // EXT4_IOC_SHUTDOWN, EXT4_GOING_FLAGS_NOLOGFLUSH
 		return unix.IoctlSetPointerInt(fd, request, withoutFlush)

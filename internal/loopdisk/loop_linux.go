@@ -1,4 +1,4 @@
-package disk
+package loopdisk
 
 import (
 	"errors"
@@ -7,13 +7,27 @@ import (
 	"os"
 
 	"golang.org/x/sys/unix"
+
+	"pestle/internal/platform"
 )
+
+const controlPath = "/dev/loop-control"
+
+// Available reports whether this process may create disks. Root may not in an ordinary container.
+func Available() bool {
+	control, err := os.OpenFile(controlPath, os.O_RDWR, 0)
+	if err != nil {
+		return false
+	}
+	control.Close()
+	return platform.Privileged()
+}
 
 // attach returns a new loop device for a file. The device has the same path on the engine's machine.
 // It is released when it is closed and nothing has it mounted.
 func attach(image *os.File) (*os.File, error) {
-	const loopMajor, tries = 7, 100
-	control, err := os.OpenFile("/dev/loop-control", os.O_RDWR, 0)
+	const tries = 100
+	control, err := os.OpenFile(controlPath, os.O_RDWR, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -58,19 +72,28 @@ func fence(device *os.File) error {
 	return nil
 }
 
-// withRoot mounts the ext4 file system of a device for one call. The file system stays in use while
-// a file in it is open.
-func withRoot(device *os.File, options string, use func(root *os.File) error) error {
-	dir, err := os.MkdirTemp(Dir, "mount")
+// openRoot opens the root directory of the ext4 file system on a device. The file system has no mount
+// point, so not even a killed process leaves one behind. It stays in use while a file in it is open.
+func openRoot(device *os.File, flags ...string) (*os.File, error) {
+	settings, err := unix.Fsopen("ext4", unix.FSOPEN_CLOEXEC)
 	if err != nil {
-		return err
+		return nil, fmt.Errorf("prepare an ext4 file system: %w", err)
 	}
-	if err := unix.Mount(device.Name(), dir, "ext4", 0, options); err != nil {
-		return fmt.Errorf("mount an ext4 file system: %w", err)
+	defer unix.Close(settings) //nolint:errcheck // it holds no data
+	err = unix.FsconfigSetString(settings, "source", device.Name())
+	for _, flag := range flags {
+		err = errors.Join(err, unix.FsconfigSetFlag(settings, flag))
 	}
-	root, err := os.Open(dir)
 	if err == nil {
-		err = errors.Join(use(root), root.Close())
+		err = unix.FsconfigCreate(settings)
 	}
-	return errors.Join(err, unix.Unmount(dir, unix.MNT_DETACH))
+	var mount int
+	if err == nil {
+		mount, err = unix.Fsmount(settings, unix.FSMOUNT_CLOEXEC, 0)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("mount an ext4 file system: %w", err)
+	}
+	defer unix.Close(mount) //nolint:errcheck // it holds no data
+	return os.Open(fmt.Sprintf("/proc/self/fd/%d/", mount))
 }

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// No test may call ShutDown: if the check were broken, it would stop the machine's own file system.
+// No test of the check may call shutDown: if the check were broken, it would stop the machine's own file system.
 
 // tryShutDown reports whether the ioctl would have been made on path.
 func tryShutDown(t *testing.T, path, image string) (called bool, err error) {

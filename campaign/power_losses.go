@@ -1,0 +1,55 @@
+package campaign
+
+import (
+	"slices"
+
+	"pestle/checker"
+	"pestle/faults"
+	"pestle/internal/gap"
+	"pestle/internal/ondisk"
+	"pestle/reports"
+	"pestle/scenarios"
+)
+
+// This file withdraws the credit for power losses that met no message on a disk. The history cannot show
+// that, because a broker that keeps its messages elsewhere delivers them afterwards all the same.
+
+func isOfPowerLoss(h checker.Hazard) bool {
+	return slices.Contains([]string{checker.HazardPowerLoss, checker.HazardClusterPowerLoss, checker.HazardDirectoryLoss, checker.HazardSyncError}, h.Name)
+}
+
+func saysNoMessages(g gap.Gap) bool { return g.Name == ondisk.GapNoMessages }
+
+// addWorldNotes adds the gaps that a world has noted to the run's subject. If a power loss that the plan
+// requires only seems to have been tested, the run cannot pass.
+func addWorldNotes(run *reports.Run, plan scenarios.Plan, v checker.Verdict, notes []gap.Gap) {
+	seemsTested := slices.ContainsFunc(v.Hazards, func(h checker.Hazard) bool { return h.Tested && isOfPowerLoss(h) })
+	isRequired := slices.ContainsFunc(plan.Faults, func(f faults.Fault) bool { return f.Kind == faults.PowerLoss && !f.Maybe })
+	for _, g := range notes {
+		if saysNoMessages(g) && v.Status == checker.Fail { // the power loss may be what has removed them
+			continue
+		}
+		if saysNoMessages(g) && seemsTested && isRequired {
+			g = gap.New(gap.Unavailable, g.Name, g.Reason+"; "+g.Switch)
+			run.SetSkipped(append(run.Skipped, g))
+		}
+		if run.Subject != nil {
+			run.Subject.AddGaps(g)
+		}
+	}
+}
+
+// withoutEmptyPowerLosses returns the verdict with no hazard of a power loss tested, if the run's
+// subject says that no disk held messages.
+func withoutEmptyPowerLosses(run reports.Run, v checker.Verdict) checker.Verdict {
+	if run.Subject == nil || !slices.ContainsFunc(run.Subject.Gaps, saysNoMessages) {
+		return v
+	}
+	v.Hazards = slices.Clone(v.Hazards)
+	for i, h := range v.Hazards {
+		if isOfPowerLoss(h) {
+			v.Hazards[i].Tested, v.Hazards[i].Count = false, 0
+		}
+	}
+	return v
+}

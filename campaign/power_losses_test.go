@@ -1,0 +1,40 @@
+package campaign
+
+import (
+	"testing"
+
+	"pestle/checker"
+	"pestle/faults"
+	"pestle/internal/ondisk"
+	"pestle/reports"
+	"pestle/reports/subject"
+	"pestle/scenarios"
+)
+
+func TestAPowerLossCountsOnlyIfMessagesWereOnTheDisk(t *testing.T) {
+	for _, c := range []struct {
+		name     string
+		content  ondisk.Content
+		optional bool
+		outcome  reports.Outcome
+		tested   bool
+	}{
+		{"messages", ondisk.Messages, false, reports.Passed, true},
+		{"a log file", ondisk.OtherFiles, false, reports.Inconclusive, false},
+		{"a log file, and an optional fault", ondisk.OtherFiles, true, reports.Passed, false},
+	} {
+		var losses ondisk.Losses
+		losses.Add("broker-1", c.content)
+		run := reports.Run{Subject: &subject.Subject{}}
+		plan := scenarios.Plan{Faults: []faults.Fault{{Kind: faults.PowerLoss, Maybe: c.optional}}}
+		v := checker.Verdict{Status: checker.Pass, Hazards: []checker.Hazard{{Name: checker.HazardPowerLoss, Tested: true}}}
+		addWorldNotes(&run, plan, v, losses.Gaps([]string{"broker-1"}, ""))
+		v = withoutEmptyPowerLosses(run, v)
+		if got := run.Outcome(v); got != c.outcome {
+			t.Errorf("%s: the run is %v, want %v", c.name, got, c.outcome)
+		}
+		if got := v.Hazards[0].Tested; got != c.tested {
+			t.Errorf("%s: the hazard is tested: %t", c.name, got)
+		}
+	}
+}
