@@ -70,6 +70,7 @@ type effectiveFault struct {
 	kind     string
 	call     string // see Run.Calls
 	point    string // describes the fault of a sweep's trial, and is "" for the kills and stops of its script
+	signal   string // the one with which a sweep has stopped the broker, if it is not SIGTERM
 	from, to int64  // to is 0 if the fault never ended
 	links    [][2]string
 }
@@ -94,6 +95,9 @@ func effectiveFaults(events []history.Event, calls map[int]string) (list []effec
 				at, list = len(list), append(list, effectiveFault{ref: e.Ref, kind: e.What, call: calls[e.Ref], point: point, from: e.T})
 				point = ""
 			}
+			if faults.Kind(e.What) == faults.Stop {
+				list[at].signal = e.Text
+			}
 			list[at].links = append(list[at].links, [2]string{e.Target, e.Peer})
 		}
 	}
@@ -105,6 +109,9 @@ func (f *effectiveFault) beginning() Step {
 	spec, _ := faults.Find(faults.Kind(f.kind))
 	if f.call != "" && (spec.Kind == faults.Admin || spec.Kind == faults.Command) { // the arguments say what it does
 		return newStep(f.from, StepFaultBegan, f.processes(), f.name())
+	}
+	if f.signal != "" {
+		spec.Does = "the process is stopped with " + f.signal + ", and restarted after it has exited"
 	}
 	return newStep(f.from, StepFaultBegan, f.processes(), f.name()+": "+cmp.Or(f.point, spec.Does))
 }

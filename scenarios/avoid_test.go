@@ -64,3 +64,13 @@ func TestGatingScenariosCarryOutTheirFaults(t *testing.T) {
 		}
 	}
 }
+
+func TestTheSkippedTrialsOfAllAvoidedTriggersAddUp(t *testing.T) {
+	s, err := Load("targets/redis-files", []string{"avoid=all"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := s.files().Skip; len(got) != 2 {
+		t.Errorf("the patterns are %q, want one for each entry", got)
+	}
+}

@@ -3,6 +3,7 @@
 package scenarios
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -21,6 +22,8 @@ import (
 type Files struct {
 	Only string   `json:"only,omitempty"` // The name of the trial. With a pattern or "", the run has no fault and learns the points.
 	Skip []string `json:"skip,omitempty"` // Patterns for the trials that a campaign leaves out.
+
+	Without []string `json:"without,omitempty"` // The faults that have no trials, because the broker does not promise to survive them.
 }
 
 const (
@@ -124,14 +127,33 @@ func (s Scenario) addFiles(p *Plan) {
 			Name: "files-skip", Reason: "The key files.skip leaves out some trials.", Switch: "run without the key files.skip",
 		})
 	}
-	_, cannotSync := p.Target.CannotSync()
-	if cannotSync || len(p.Target.LossySettings(target.Blackout)) > 0 {
-		p.Files.Skip = append(p.Files.Skip, string(filepoint.LostSync))
+	if cannotSync(p.Target) {
+		p.Files.Without = []string{string(filepoint.LostSync), string(filepoint.RetriedSync)}
 		p.Omissions = append(slices.Clone(p.Omissions), Omission{
 			Name: string(filepoint.LostSync), Reason: "No power loss follows a failed sync, because the broker does not promise to survive one with these settings.",
 			Switch: "use settings with which the broker syncs before it acknowledges",
 		})
 	}
+	if whyNoSweptPowerLoss(p.Target) != "" {
+		p.Files.Without = append(p.Files.Without, string(filepoint.PowerLoss))
+	}
+}
+
+// cannotSync reports whether the target's release or settings acknowledge a message before it is synced.
+func cannotSync(t Target) bool {
+	_, tooOld := t.CannotSync()
+	return tooOld || len(t.LossySettings(target.Blackout)) > 0
+}
+
+// whyNoSweptPowerLoss returns a sentence if a sweep of the target has no power loss, and "" otherwise.
+func whyNoSweptPowerLoss(t Target) string {
+	switch {
+	case t.Description != nil && !t.Description.Promises.SurvivesPowerLoss:
+		return "A sweep cuts the power only if the system file has promises.survives_power_loss."
+	case cannotSync(t):
+		return "The broker does not promise to survive a power loss with these settings."
+	}
+	return cmp.Or(t.WhyFragile(target.FragileKill), t.WhyFragile(target.FragileBlackout))
 }
 
 func (p Plan) validateFiles() error {

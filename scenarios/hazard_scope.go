@@ -104,8 +104,10 @@ func whyNoBlackout(t Target) string {
 func (p Plan) limitByWorld(world string, limit limiter) {
 	t := p.Target
 	if p.Files != nil {
-		limit("A sweep of file operations only kills one broker, and makes single calls fail.",
-			append(hazardsOfPowerLoss(), checker.HazardRedelivery, checker.HazardLeaseExpiry)...)
+		limit(whyNoSweptPowerLoss(t), checker.HazardPowerLoss)
+		limit("The power loss of a sweep keeps the changes of directories.", checker.HazardDirectoryLoss)
+		limit("After a failed sync, a sweep takes back the writes to that file, but cuts no power.", checker.HazardSyncError)
+		limit("A sweep has no fault on a consumer, and waits for no lease.", checker.HazardRedelivery, checker.HazardLeaseExpiry)
 	}
 	allowed := p.PrivilegedDisks || p.Compose.Allows(AllowPowerLoss)
 	limit(whyNotInjected(world, t, allowed, faults.PowerLoss), hazardsOfPowerLoss()...)

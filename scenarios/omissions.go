@@ -73,6 +73,7 @@ func applySelected(root *form.Node, selector, list, changesKey string) error {
 		selected = []*form.Node{root.At(selector)}
 	}
 	omissions, _ := root.At(list).Items()
+	var skipped skipPatterns
 	for _, o := range omissions {
 		name, _ := o.At("name").Scalar()
 		if !slices.ContainsFunc(selected, func(n *form.Node) bool { return n.Says(name) || n.Says(everyTrigger) }) {
@@ -83,12 +84,29 @@ func applySelected(root *form.Node, selector, list, changesKey string) error {
 			if _, single := c.Value.Scalar(); !single && list == omitsKey || selectsOmissions(c.Name) {
 				continue
 			}
+			if c.Name == filesSkipKey && list == avoidableKey {
+				c.Value = skipped.add(c.Value)
+			}
 			if err := form.Override(root, c.Name, c.Value); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
+}
+
+// skipPatterns collects the values of files.skip, which add up over the entries of avoidable.
+type skipPatterns []string
+
+// add returns one value with the patterns of this entry and of the earlier ones.
+func (p *skipPatterns) add(value *form.Node) *form.Node {
+	text, isScalar := value.Scalar()
+	*p = append(*p, text)
+	all, err := form.Parse([]byte(strconv.Quote(strings.Join(*p, ", "))), func(int, int) string { return value.Where() })
+	if !isScalar || err != nil { // the validation reports the entry's own value
+		return value
+	}
+	return all
 }
 
 // selectsOmissions reports whether a path, or a setting written path=value, is within the key

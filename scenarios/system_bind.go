@@ -43,13 +43,14 @@ func bindSystem(root *form.Node, dir string) (*target.Description, error) {
 		StartWithin: v.Number("start_within"),
 		StopCodes:   r.codes("stop_codes", root.At("stop_codes")),
 		Promises: target.DescribedPromises{
-			Order:           v.Text("promises.order"),
-			Available:       r.flag("promises.available", promises.At("available")),
-			Punctual:        r.flag("promises.punctual", promises.At("punctual")),
-			CountsAttempts:  r.flag("promises.counts_attempts", promises.At("counts_attempts")),
-			AtomicBatches:   r.flag("promises.atomic_batches", promises.At("atomic_batches")),
-			UniquePositions: r.flag("promises.unique_positions", promises.At("unique_positions")),
-			Not:             r.texts("promises.not", promises.At("not")),
+			Order:             v.Text("promises.order"),
+			Available:         r.flag("promises.available", promises.At("available")),
+			Punctual:          r.flag("promises.punctual", promises.At("punctual")),
+			CountsAttempts:    r.flag("promises.counts_attempts", promises.At("counts_attempts")),
+			AtomicBatches:     r.flag("promises.atomic_batches", promises.At("atomic_batches")),
+			UniquePositions:   r.flag("promises.unique_positions", promises.At("unique_positions")),
+			SurvivesPowerLoss: r.flag("promises.survives_power_loss", promises.At("survives_power_loss")),
+			Not:               r.texts("promises.not", promises.At("not")),
 		},
 	}
 	phrases := func(name string) []string {

@@ -45,8 +45,9 @@ type Options struct {
 	Command      string                             // command that resumes the campaign, shown in the reports
 	Reproduce    func(s Source, seed uint64) string // returns the command that reproduces a run
 
-	Starting func(Outlook)  // called before the first run; may be nil
-	Progress func(Progress) // called after each run and every second; may be nil
+	Starting func(Outlook)      // called before the first run; may be nil
+	Learned  func(SweepOutlook) // called before the trials, for each sweep that has some; may be nil
+	Progress func(Progress)     // called after each run and every second; may be nil
 	// Failed, if not nil, is called once per distinct failure (property and cause), with
 	// its first violation and the command that reproduces the run.
 	Failed func(v result.Violation, how string)
@@ -333,6 +334,7 @@ func (f *fleet) runSeeds(ctx context.Context) error {
 		defer f.capacity.update(func() { f.Parallel = max(1, f.capacity.peak) })
 	}
 	if found := f.UntilFinding && f.progress.Failed > 0; err == nil && !found {
+		f.announceTrials(workers)
 		err = f.runJobs(limited, workers, f.jobs(), f.takeResult)
 	}
 	switch {

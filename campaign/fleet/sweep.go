@@ -61,11 +61,14 @@ func (s *sweep) plan(learned [][]filepoint.Point, shard *result.Shard) *result.F
 	s.trials = s.trials[:len(s.draws)]
 	for _, t := range filepoint.Plan(learned) {
 		name, draw := t.Trial.String(), s.draws[t.Learned]
-		if shard != nil && uint64(crc32.ChecksumIEEE([]byte(name)))%shard.Count != shard.Index-1 {
+		ofAnotherShard := shard != nil && uint64(crc32.ChecksumIEEE([]byte(name)))%shard.Count != shard.Index-1
+		if ofAnotherShard || slices.Contains(draw.Files.Without, string(t.Fault)) {
 			continue
 		}
 		table.Add(result.FileCell{Path: t.Path, Operation: string(t.Op), Fault: string(t.Fault), Trials: 1})
-		if t.Matches(draw.Files.Only) && !slices.ContainsFunc(draw.Files.Skip, t.Matches) {
+		if slices.ContainsFunc(draw.Files.Skip, t.Extends) {
+			table.Skipped++
+		} else if t.Matches(draw.Files.Only) {
 			s.trials = append(s.trials, reports.FileTrial{Name: name, Seed: draw.Seed})
 		}
 	}
@@ -96,7 +99,8 @@ func (f *fleet) countRuns() {
 }
 
 // learnedPoints returns the points of each draw, or nil until all draws have a final result. A draw
-// that fails without a fault has none, because its trials would all fail.
+// that fails without a fault has none, because its trials would all fail. Only a trial after the key
+// rotation has that step, so a draw that got as far keeps the earlier points.
 func (f *fleet) learnedPoints(scenario int) [][]filepoint.Point {
 	learned := make([][]filepoint.Point, len(f.sweeps[scenario].draws))
 	for i := range learned {
@@ -105,13 +109,16 @@ func (f *fleet) learnedPoints(scenario int) [][]filepoint.Point {
 			return nil
 		}
 		r := f.record(at.scenario, at.seed)
-		if r.Outcome != reports.Passed || r.FileTrial == nil {
+		if r.FileTrial == nil {
 			continue
 		}
 		for _, text := range r.FileTrial.Points {
 			if point, err := filepoint.ParsePoint(text); err == nil {
 				learned[i] = append(learned[i], point)
 			}
+		}
+		if r.Outcome != reports.Passed {
+			learned[i] = filepoint.BeforeRotation(learned[i])
 		}
 	}
 	return learned
@@ -148,6 +155,36 @@ func (f *fleet) learn(ctx context.Context) error {
 	return f.runJobs(ctx, 1, slices.Values(jobs), f.takeResult)
 }
 
+// announceTrials reports how long the open trials and the whole sweeps take with some workers. A trial
+// takes about as long as a run without a fault.
+func (f *fleet) announceTrials(workers int) {
+	const trialsPerCPU = 2 // a trial waits about as long as it computes
+	atOnce := time.Duration(max(1, min(workers, trialsPerCPU*runtime.GOMAXPROCS(0))))
+	for i, source := range f.Scenarios {
+		s := f.sweeps[i]
+		if s == nil || f.Learned == nil || len(s.trials) == len(s.draws) {
+			continue
+		}
+		var learning time.Duration
+		for n := range s.draws {
+			learning += time.Duration(f.record(source.Name, f.From+uint64(n)).Elapsed)
+		}
+		table := f.asked[i].Files
+		f.Learned(SweepOutlook{
+			Scenario: source.Name, Trials: table.Total().Trials - table.Skipped, Chosen: max(0, table.Planned-int64(len(s.draws))),
+			PerTrial: learning / time.Duration(len(s.draws)) / atOnce,
+		})
+	}
+}
+
+// SweepOutlook is what a campaign knows about a sweep once it has learned the points.
+type SweepOutlook struct {
+	Scenario string
+	Trials   int64         // of the whole sweep, without those of files.skip
+	Chosen   int64         // those that the campaign will run
+	PerTrial time.Duration // expected time between two results
+}
+
 // trialWorkers returns how many trials to run at once. A short trial waits about as long as it computes,
 // while a long one is mostly the starts of a runtime such as the JVM.
 func (f *fleet) trialWorkers() int {
@@ -171,6 +208,7 @@ func (p *Parts) sweepOf(scenario int) *result.FileSweep {
 			return nil
 		}
 		sum.Planned += own.Planned
+		sum.Skipped += own.Skipped
 		for _, cell := range own.Cells {
 			sum.Add(cell)
 		}

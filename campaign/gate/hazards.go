@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"pestle/campaign/result"
 	"pestle/checker"
 	"pestle/internal/form"
 	"pestle/internal/format"
@@ -15,14 +16,17 @@ import (
 // allHazards is the value of that key which requires every hazard that applies and has no limit.
 const allHazards = "all"
 
+// wholeSweep is the value that requires every trial of a sweep. allHazards does not include it.
+const wholeSweep = "whole-sweep"
+
 func hazardsKey() form.Key {
-	choices := []string{allHazards}
+	choices := []string{allHazards, wholeSweep}
 	for _, entry := range checker.Hazards() {
 		choices = append(choices, entry.Name)
 	}
 	return form.Key{
 		Path: "targets[].hazards", Shape: form.Drawn, Choices: choices,
-		About: "the hazards that the conclusive runs must have tested: a list of names, or all. all means each hazard that applies and that the campaign's world can produce, unless the system is documented not to survive it",
+		About: "the hazards that the conclusive runs must have tested: a list of names, or all. all means each hazard that applies and that the campaign's world can produce, unless the system is documented not to survive it. whole-sweep requires a sweep with a result for every trial that files.skip does not leave out; all does not include it",
 	}
 }
 
@@ -37,6 +41,12 @@ func hazardsOf(of []part) (sum []checker.Hazard) {
 // checkHazards requires evidence of the hazards that the policy names.
 func (g *evaluator) checkHazards(t Target, of []part) {
 	if len(t.Hazards) == 0 {
+		return
+	}
+	if slices.Contains(t.Hazards, wholeSweep) {
+		g.checkWholeSweep(t, of)
+		t.Hazards = slices.DeleteFunc(slices.Clone(t.Hazards), func(name string) bool { return name == wholeSweep })
+		g.checkHazards(t, of)
 		return
 	}
 	item := t.Kind + " hazards"
@@ -65,6 +75,26 @@ func (g *evaluator) checkHazards(t Target, of []part) {
 	if len(required) > 0 || len(hazards) == 0 {
 		g.addResult(ruleHazard, reports.Passed, t.At, item, "", "%s", describeRequired(required, exempt))
 	}
+}
+
+// checkWholeSweep requires a sweep, and a result for each trial of all sweeps.
+func (g *evaluator) checkWholeSweep(t Target, of []part) {
+	item := t.Kind + " hazard " + wholeSweep
+	tried, trials := countTrials(of)
+	if trials == 0 {
+		g.addResult(ruleHazard, reports.Inconclusive, t.At, item, "run a scenario with faults: files", "no campaign has the trials of a sweep")
+		return
+	}
+	g.check(tried >= trials, ruleHazard, reports.Inconclusive, t.At, item, "run the sweep without --seeds, --budget and files.only", "%s ran", result.TrialShare(tried, trials))
+}
+
+// countTrials adds up the trials of the sweeps among some scenarios; see result.FileSweep.Tried.
+func countTrials(of []part) (tried, trials int64) {
+	for _, s := range of {
+		own, all := s.Files.Tried()
+		tried, trials = tried+own, trials+all
+	}
+	return tried, trials
 }
 
 func (t Target) requires(h checker.Hazard) bool {

@@ -47,6 +47,28 @@ func TestAPolicyRequiresHazards(t *testing.T) {
 	}
 }
 
+func TestAPolicyRequiresAWholeSweep(t *testing.T) {
+	sweep := func(passed, skipped int64) Campaign {
+		c := campaignOf(runs(10, reports.Passed, withHazards(crashTested)))
+		c.Scenarios[0].Files = &result.FileSweep{Skipped: skipped, Cells: []result.FileCell{{Trials: 5509, Passed: passed}}}
+		return c
+	}
+	for _, c := range []struct {
+		name, hazards string
+		campaign      Campaign
+		code          int
+		text          string
+	}{
+		{"every trial ran", "[all, whole-sweep]", sweep(5509, 0), 0, "5,509 of 5,509 trials"},
+		{"the others are skipped", "whole-sweep", sweep(5500, 9), 0, "5,500 of 5,500 trials"},
+		{"a few ran", "[all, whole-sweep]", sweep(5, 0), 3, "5 of 5,509 trials"},
+		{"all does not include it", "all", sweep(5, 0), 0, "1 required hazard tested"},
+		{"there is no sweep", "whole-sweep", campaignOf(runs(10, reports.Passed, withHazards(crashTested))), 3, "no campaign has the trials of a sweep"},
+	} {
+		expect(t, c.name, decided(t, targetWith("seeds: 1, hazards: "+c.hazards), today, c.campaign), c.code, c.text)
+	}
+}
+
 func TestEveryFormatHasTheHazards(t *testing.T) {
 	d := decided(t, targetWith("seeds: 1"), today, campaignOf(runs(3, reports.Passed, withHazards(crashTested, leaseUntested))))
 	if d.ExitCode != 0 {

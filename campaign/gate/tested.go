@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"pestle/campaign/result"
 	"pestle/internal/format"
 	"pestle/internal/gap"
 	"pestle/reports/page"
@@ -21,6 +22,25 @@ type Tested struct {
 	Faults    map[string]int64 `json:"faults,omitempty"`    // faults that took effect in them, by kind and role
 	Subject   subject.Subject  `json:"subject"`
 	Warnings  []string         `json:"warnings,omitempty"` // of the passed runs
+
+	Trials      int64 `json:"trials,omitempty"`       // of a sweep, without those of files.skip
+	TrialsTried int64 `json:"trials_tried,omitempty"` // those of them that have a result
+}
+
+// Extent returns how much of the scenario ran, as in "20 runs" or "5 of 5,509 trials".
+func (t Tested) Extent() string {
+	if t.Trials > 0 {
+		return result.TrialShare(t.TrialsTried, t.Trials)
+	}
+	return format.Counted(t.Runs, "run")
+}
+
+// runsCell is like Extent for a table whose heading names the runs.
+func (t Tested) runsCell() string {
+	if t.Trials > 0 {
+		return t.Extent()
+	}
+	return format.Number(t.Runs)
 }
 
 // listTested returns an entry for each scenario and subject, apart from the controls.
@@ -32,6 +52,7 @@ func (g *evaluator) listTested() (list []Tested) {
 			t.Overrides = append(t.Overrides, subject.HideSecret(setting))
 		}
 		t.Runs, _ = countRuns(same)
+		t.TrialsTried, t.Trials = countTrials(same)
 		for _, s := range same {
 			t.Subject.AddGaps(s.tested().Gaps...)
 			for _, line := range s.Warnings.Lines() {
@@ -116,7 +137,7 @@ func printTested(b *strings.Builder, d Decision) {
 	const shown = 3
 	var tested, gaps []string
 	for _, t := range d.Tested[:min(len(d.Tested), shown)] {
-		tested = append(tested, fmt.Sprintf("%s (%s, %s)", t.Subject, strings.TrimSpace(t.Scenario+" in "+t.World+" "+t.Flags()), format.Counted(t.Runs, "run")))
+		tested = append(tested, fmt.Sprintf("%s (%s, %s)", t.Subject, strings.TrimSpace(t.Scenario+" in "+t.World+" "+t.Flags()), t.Extent()))
 	}
 	if more := len(d.Tested) - shown; more > 0 {
 		tested = append(tested, fmt.Sprintf("and %d more", more))
@@ -144,7 +165,7 @@ func markdownTested(b *strings.Builder, d Decision) {
 	b.WriteString("| tested | scenario | settings | overrides | runs |\n|---|---|---|---|---|\n")
 	for _, t := range d.Tested {
 		fmt.Fprintf(b, "| %s | %s | %s | %s | %s |\n", page.MarkdownCell(t.Subject.String()), page.MarkdownCell(t.Scenario+" in "+t.World),
-			page.MarkdownCell(t.Subject.Configuration()), page.MarkdownCodeCell(t.Flags()), format.Number(t.Runs))
+			page.MarkdownCell(t.Subject.Configuration()), page.MarkdownCodeCell(t.Flags()), t.runsCell())
 	}
 	if hazards := d.testedHazards(); hazards != "" {
 		fmt.Fprintf(b, "\n**Hazards tested:** %s\n", page.MarkdownCell(hazards))

@@ -22,6 +22,9 @@ type FileSweep struct {
 	Beyond  int        `json:"beyond,omitempty"` // repeats of operations that got no trials, because there are too many
 
 	Unlearned int `json:"unlearned,omitempty"` // runs without a fault that did not pass, and whose settings therefore got no trials
+	Blind     int `json:"blind,omitempty"`     // runs without a fault whose publishes caused no visible write
+
+	Skipped int64 `json:"skipped,omitempty"` // trials that files.skip leaves out
 }
 
 // FileCell counts the trials of one fault at one operation.
@@ -87,7 +90,7 @@ func (s *FileSweep) Unseen() string {
 
 // withResults returns the planned trials of a sweep with the results of a scenario's records.
 func (s *FileSweep) withResults(scenario string, records []*Record) *FileSweep {
-	counted := &FileSweep{Planned: s.Planned, Cells: []FileCell{}}
+	counted := &FileSweep{Planned: s.Planned, Skipped: s.Skipped, Cells: []FileCell{}}
 	for _, c := range s.Cells {
 		counted.Add(FileCell{Path: c.Path, Operation: c.Operation, Fault: c.Fault, Trials: c.Trials})
 	}
@@ -107,6 +110,9 @@ func (s *FileSweep) count(t *reports.FileTrial, outcome reports.Outcome) {
 	if t.Name == "" && outcome != reports.Passed {
 		s.Unlearned++
 	}
+	if t.Name == "" && outcome == reports.Passed && !slices.ContainsFunc(t.Points, isWriteOfPublish) {
+		s.Blind++
+	}
 	trial, err := filepoint.ParseTrial(t.Name)
 	if err != nil || outcome != reports.Passed && outcome != reports.Failed {
 		return
@@ -121,6 +127,26 @@ func (s *FileSweep) count(t *reports.FileTrial, outcome reports.Outcome) {
 		c.Passed = 1
 	}
 	s.Add(c)
+}
+
+func isWriteOfPublish(name string) bool {
+	point, err := filepoint.ParsePoint(name)
+	return err == nil && point.Op == filepoint.Write && point.Step.Verb == filepoint.Publish
+}
+
+// Tried returns the number of trials with a result, and that of the trials which files.skip does not
+// leave out. s may be nil.
+func (s *FileSweep) Tried() (tried, of int64) {
+	if s == nil {
+		return 0, 0
+	}
+	total := s.Total()
+	return total.Trials - total.NotTried(), total.Trials - s.Skipped
+}
+
+// TrialShare returns the results of Tried as a phrase, such as "5 of 5,509 trials".
+func TrialShare(tried, of int64) string {
+	return format.Number(tried) + " of " + format.Counted(of, "trial")
 }
 
 // gaps returns what the sweep has not covered.
@@ -155,6 +181,9 @@ func (s *FileSweep) Doubt() string {
 		return "a run without a fault did not pass, so its settings got no trials"
 	case total.Trials == 0:
 		return "the broker made no file operation in its data directory; check that it stores its messages there"
+	case s.Blind > 0:
+		return "no publish caused a write that the tracer saw; check that the broker stores its messages in its data directory, " +
+			"before it acknowledges them, and not through mapped memory or asynchronous I/O"
 	case total.NotTried() == total.Trials:
 		return "no trial with a fault has run; check --seeds, files.only and files.skip"
 	case total.NotReached > total.Passed+total.Failed:
@@ -163,44 +192,23 @@ func (s *FileSweep) Doubt() string {
 	return ""
 }
 
-// print writes the results by operation and fault. The campaign's page has them for each file. s may be nil.
+// print writes the results of each fault. The campaign's page has them for each file and operation. s may be nil.
 func (s *FileSweep) print(b *strings.Builder) {
 	if s == nil || len(s.Cells) == 0 {
 		return
 	}
-	const cell = "  %-16s"
 	fmt.Fprintf(b, "\n  %s: %s\n", format.Counted(s.Total().Trials, "trial"), s.Total().Text())
-	line := "  passed/failed/not reached"
-	width := len(line)
 	for _, fault := range filepoint.Faults() {
-		line += fmt.Sprintf(cell, fault)
-	}
-	b.WriteString(strings.TrimRight(line, " ") + "\n")
-	for _, op := range filepoint.Ops() {
-		line = ""
-		for _, fault := range filepoint.Faults() {
-			line += fmt.Sprintf(cell, s.counts(op, fault))
+		var sum FileCell
+		for _, c := range s.Cells {
+			if c.Fault == string(fault) {
+				sum.add(c)
+			}
 		}
-		if line := strings.TrimRight(line, " "); line != "" {
-			fmt.Fprintf(b, "%-*s%s\n", width, "  "+op, line)
+		if sum.Trials > 0 {
+			fmt.Fprintf(b, "    %-18s%s\n", fault, sum.Text())
 		}
 	}
-}
-
-func (s *FileSweep) counts(op filepoint.Op, fault filepoint.Fault) string {
-	var sum FileCell
-	for _, c := range s.Cells {
-		if c.Operation == string(op) && c.Fault == string(fault) {
-			sum.add(c)
-		}
-	}
-	if sum.Trials == 0 {
-		return ""
-	}
-	if sum.NotTried() == sum.Trials {
-		return "not tried"
-	}
-	return fmt.Sprintf("%d/%d/%d", sum.Passed, sum.Failed, sum.NotReached)
 }
 
 // TrialCommand returns the command that runs a trial, given a function that returns that of a seed.
@@ -224,18 +232,17 @@ func (c Campaign) HasSweep() bool {
 	return slices.ContainsFunc(c.Scenarios, func(s Scenario) bool { return s.Files != nil })
 }
 
-// untriedClause returns a clause, with its comma, that counts the trials without a result. It is "" if all have one.
+// untriedClause returns a clause, with its comma, that counts the trials with a result. It is "" if all have one.
 func (c Campaign) untriedClause() string {
-	var total FileCell
+	var tried, all int64
 	for _, s := range c.Scenarios {
-		if s.Files != nil {
-			total.add(s.Files.Total())
-		}
+		own, of := s.Files.Tried()
+		tried, all = tried+own, all+of
 	}
-	if total.NotTried() == 0 {
+	if tried >= all {
 		return ""
 	}
-	return ", but " + format.Number(total.NotTried()) + " of " + format.Counted(total.Trials, "trial") + " did not run"
+	return ", but only " + TrialShare(tried, all) + " ran"
 }
 
 // sameFileBug returns the other kinds of violation that most likely come from the same bug as the main

@@ -13,7 +13,7 @@ const killedWrite = "kill write log publish-1 1"
 
 func summaryOfSweep(trials int64, records ...Record) Campaign {
 	planned := &FileSweep{Planned: trials + 1, Cells: []FileCell{{Path: "log", Operation: "write", Fault: "kill", Trials: trials}}}
-	records = append([]Record{{Outcome: reports.Passed, FileTrial: &reports.FileTrial{}}}, records...)
+	records = append([]Record{{Outcome: reports.Passed, FileTrial: &reports.FileTrial{Points: []string{"write log publish-1 1"}}}}, records...)
 	for i := range records {
 		records[i].Scenario = "s"
 		records[i].Seed = uint64(i + 1)
@@ -59,6 +59,13 @@ func TestSweepIsInDoubtIfARunWithoutAFaultDidNotPass(t *testing.T) {
 	}
 }
 
+func TestSweepIsInDoubtIfNoPublishCausedAWrite(t *testing.T) {
+	blind := Record{Outcome: reports.Passed, FileTrial: &reports.FileTrial{Points: []string{"write pid start-1 1", "read log publish-1 1"}}}
+	if got := summaryOfSweep(1, blind, passedTrial(killedWrite)).Status; got != reports.Inconclusive {
+		t.Errorf("the status is %s", got)
+	}
+}
+
 func TestSweepNamesWhatItHasNotCovered(t *testing.T) {
 	s := summaryOfSweep(5, passedTrial(killedWrite), passedTrial("")).Scenarios[0]
 	if got := s.Files.Total().Text(); got != "1 passed, 1 not reached, 3 not tried" {
@@ -85,7 +92,7 @@ func TestTrialsShareAFindingByClassAndHarm(t *testing.T) {
 }
 
 func TestThePassOfAPartialSweepCountsWhatIsLeft(t *testing.T) {
-	for trials, want := range map[int64]string{1: "no failures in 2 runs", 5: "no failures in 2 runs, but 4 of 5 trials did not run"} {
+	for trials, want := range map[int64]string{1: "no failures in 2 runs", 5: "no failures in 2 runs, but only 1 of 5 trials ran"} {
 		if got := summaryOfSweep(trials, passedTrial(killedWrite)).Bound.Text; got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}

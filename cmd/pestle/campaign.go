@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -200,7 +201,7 @@ func (f campaignFlags) execute(cmd *cobra.Command, args []string, sources []flee
 		Parallel: workers, Adapt: f.parallel == 0, Budget: f.budget, UntilFinding: f.untilFinding, Shard: f.part, Merged: f.parts != nil, Parts: f.parts,
 		Shrink: shrinkFor, Dir: f.out, Worker: worker, Command: f.resumeCommand(args),
 		Reproduce: func(s fleet.Source, seed uint64) string {
-			return reproduce(s.File, seed, runFlags{world: s.World, set: f.set})
+			return reproduce(s.File, seed, runFlags{world: s.World, set: slices.DeleteFunc(slices.Clone(f.set), selectsTrials)})
 		},
 		Starting: func(o fleet.Outlook) {
 			show.line("%s", header)
@@ -218,6 +219,7 @@ func (f campaignFlags) execute(cmd *cobra.Command, args []string, sources []flee
 				unmeasured = o.Runs
 			}
 		},
+		Learned: func(o fleet.SweepOutlook) { show.line("%s", expectedSweep(o)) },
 		Progress: func(p fleet.Progress) {
 			// The speed of a simulation depends on the machine, so the first runs measure it.
 			if unmeasured > p.Now && p.Now >= 2*int64(workers) {

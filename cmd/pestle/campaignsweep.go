@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"strings"
 
 	"github.com/spf13/pflag"
 
@@ -12,6 +13,9 @@ import (
 // allTrials is the number of seeds of a sweep without --seeds. Its seeds only number its runs, so this
 // is a limit that no sweep reaches.
 const allTrials = fleet.MaxSeeds
+
+// selectsTrials reports whether an override is for files.only. The command of a run names its own trial.
+func selectsTrials(override string) bool { return strings.HasPrefix(override, "files.only=") }
 
 // applySweeps checks the flags for the seeds against the scenarios. Only sweeps need no --seeds.
 // A sweep begins with its first trial whatever --from says, because its seeds only number its runs.

@@ -194,6 +194,15 @@ func campaignProgress(p fleet.Progress) string {
 	return fmt.Sprintf("%s  %d failed, %s", runs, p.Failed, format.Counted(int64(p.Findings), "finding"))
 }
 
+// expectedSweep returns a line that says how long a whole sweep takes, and the part that will run.
+func expectedSweep(o fleet.SweepOutlook) string {
+	text := fmt.Sprintf("%s: the whole sweep has %s, and takes about %s", o.Scenario, format.Counted(o.Trials, "trial"), roughly(o.PerTrial*time.Duration(o.Trials)))
+	if o.Chosen < o.Trials {
+		text += fmt.Sprintf("; this campaign runs %s, in about %s", format.Number(o.Chosen), roughly(o.PerTrial*time.Duration(o.Chosen)))
+	}
+	return text
+}
+
 // expectedDuration returns a line that says how long a campaign's open runs will take, and how
 // many of them fit into its budget. A budget of 0 means none.
 func expectedDuration(runs int64, expected, budget time.Duration) string {

@@ -12,7 +12,7 @@ type Implementation struct {
 
 // Implementations returns the columns of the reference page.
 func Implementations() []Implementation {
-	return []Implementation{Simulator, BrokerDisk, FUSE, RealDisk}
+	return []Implementation{Simulator, BrokerDisk, FUSE, RealDisk, Sweep}
 }
 
 // Simulator is the disk of package sim/disk.
@@ -37,6 +37,17 @@ var RealDisk = Implementation{
 		"rename unsynced B over A, sync the directory": "When a rename replaces a file, ext4 writes the new file's data first.",
 	},
 }
+
+// Sweep is the power loss of a sweep, Unsynced of package run/internal/fileops.
+var Sweep = Implementation{name: "sweep", keeps: map[string]string{
+	"store B through mmap":   "A sweep does not see writes to mapped memory.",
+	"truncate":               keepsNames,
+	"create, write B, fsync": keepsNames,
+	"rename synced B over A": keepsNames,
+	"unlink":                 keepsNames,
+}}
+
+const keepsNames = "A sweep takes back only writes. It keeps truncations, and all changes of directories."
 
 func callsBeyondTheBroker() map[Call]string {
 	calls := map[Call]string{}

@@ -11,6 +11,7 @@ const (
 	classRead        = "read"
 	classChange      = "change"
 	classLostSync    = "lost-sync"
+	classPowerLoss   = "power-loss"
 )
 
 // Class returns what the trials that one bug fails are likely to share. A request that is not atomic
@@ -20,11 +21,13 @@ func (t Trial) Class() string {
 	kind := classChange
 	subject := strings.ReplaceAll(ShortPath(t.Path), SideTopic(""), "") // both topics run the same code
 	switch {
-	case t.Fault == LostSync:
+	case t.Fault.FailsSync():
 		kind = classLostSync
-	case t.Step.Verb.administers():
+	case t.Fault == PowerLoss: // a missing sync shows at any later operation, on whichever file
+		kind, subject = classPowerLoss, ""
+	case t.Step.Verb.administers(), t.Step.Verb == Rotate:
 		kind, subject = classInterrupted, string(t.Step.Verb)
-	case t.Fault == Kill:
+	case t.Fault.Kills():
 		kind = classKill
 	case !t.Op.Changes():
 		kind = classRead
@@ -43,6 +46,8 @@ func ClassNoun(class string) string {
 		return "a fault in " + Verb(subject).Noun()
 	case classKill:
 		return "a kill at a change of " + subject
+	case classPowerLoss:
+		return "a power loss"
 	case classLostSync:
 		return "a failed sync of " + subject + " and a power loss"
 	}

@@ -106,10 +106,53 @@ func TestPlanTriesEveryPointOnceAndTheRarestFirst(t *testing.T) {
 		}
 	}
 	want := []string{
-		"kill rename list compact-1 1", "file-error rename list compact-1 1", "file-error open key restart-1 1",
+		"kill rename list compact-1 1", "file-error rename list compact-1 1", "power-loss rename list compact-1 1", "file-error open key restart-1 1",
 		"file-error read log consume-1 1", "file-error read log consume-1 2",
 	}
 	if !slices.Equal(names, want) {
 		t.Errorf("the trials are:\n%s", strings.Join(names, "\n"))
+	}
+}
+
+func TestPlanBeginsWithAPublishAndThenOnePointOfEachKind(t *testing.T) {
+	var points []Point
+	for _, text := range []string{
+		"open log start-1 1", "open log start-1 2", "open log start-1 3",
+		"read log publish-1 1", "read log publish-1 2", "read log publish-1 3", "read log publish-1 4", "read log publish-1 5",
+	} {
+		points = append(points, mustTrial(t, "file-error "+text).Point)
+	}
+	var got []string
+	for _, p := range Plan([][]Point{points})[:3] {
+		got = append(got, p.Point.String())
+	}
+	// The first read is a kind of its own, because it follows an open.
+	if want := []string{"read log publish-1 1", "read log publish-1 4", "open log start-1 1"}; !slices.Equal(got, want) {
+		t.Errorf("the first points are %q, want %q", got, want)
+	}
+}
+
+func TestAPatternCoversTheHarsherFaultsAtItsPoint(t *testing.T) {
+	for _, c := range []struct {
+		trial, pattern string
+		want           bool
+	}{
+		{"fsync-retry sync log publish-1 1", "fsync-error", true},
+		{"power-loss sync log publish-1 1", "kill sync", true},
+		{"torn-write write log publish-1 1", "kill sync", false},
+		{"kill write log publish-1 1", "torn-write", false},
+	} {
+		if got := mustTrial(t, c.trial).Extends(c.pattern); got != c.want {
+			t.Errorf("%q extends %q: %v, want %v", c.trial, c.pattern, got, c.want)
+		}
+	}
+}
+
+func TestOnlyAPatternForAllItsTrialsCoversAStep(t *testing.T) {
+	rotation := mustTrial(t, "kill write log rotate-1 1").Step
+	for pattern, want := range map[string]bool{"* * * rotate-*": true, "*": true, "kill * * rotate-1": false, "* * * rotate-1 2": false, "* * * stop-1": false} {
+		if got := rotation.IsCoveredBy(pattern); got != want {
+			t.Errorf("%q covers it: %v, want %v", pattern, got, want)
+		}
 	}
 }

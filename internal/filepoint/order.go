@@ -14,8 +14,8 @@ type Planned struct {
 // Plan returns every trial at the points that some runs without a fault have passed, in the order in
 // which to try them. The runs that share a point take turns with its faults.
 //
-// The rarest operations lead, and each repeat of one comes later than the last. So a sweep that is cut
-// short has still met most of the broker's code.
+// One point of each kind in a publish leads, and then one of each other kind. The rest follow, the
+// rarest first. So a sweep that is cut short has still met most of the broker's code.
 func Plan(learned [][]Point) []Planned {
 	var points []Point
 	passedBy := map[Point][]int{}
@@ -29,7 +29,7 @@ func Plan(learned [][]Point) []Planned {
 			passedBy[p] = append(passedBy[p], run)
 		}
 	}
-	sortByRarity(points, follows)
+	sortByValue(points, follows)
 	var trials []Planned
 	for i, p := range points {
 		runs := passedBy[p]
@@ -42,9 +42,16 @@ func Plan(learned [][]Point) []Planned {
 	return trials
 }
 
-// sortByRarity also tells operations apart by the one that they follow, because a write after a removal
+// The rounds of a sweep.
+const (
+	publishRound = iota
+	kindRound
+	repeatRound
+)
+
+// sortByValue also tells operations apart by the one that they follow, because a write after a removal
 // is rare even if writes are not.
-func sortByRarity(points []Point, follows map[Point]Op) {
+func sortByValue(points []Point, follows map[Point]Op) {
 	type operation struct {
 		op, follows Op
 		path        string
@@ -55,19 +62,32 @@ func sortByRarity(points []Point, follows map[Point]Op) {
 	}
 	operationOf := func(p Point) operation { return operation{p.Op, follows[p], p.Path} }
 	total := map[operation]int{}
+	uses := map[use]int{}
 	for _, p := range points {
 		total[operationOf(p)]++
+		uses[use{operationOf(p), p.Step.Verb}]++
 	}
 	const firstStartFactor = 8 // many of its operations are rare, but no message is at stake yet
 	repeats := map[use]int{}
-	rank := map[Point]int{}
+	round, rank := map[Point]int{}, map[Point]int{}
 	for _, p := range points {
 		u := use{operationOf(p), p.Step.Verb}
 		repeats[u]++
 		rank[p] = repeats[u] * total[u.operation]
+		const chosenRepeat = 3 // by then, earlier messages are at stake too
+		switch {
+		case u.verb == Publish && repeats[u] == min(chosenRepeat, uses[u]):
+			round[p] = publishRound
+		case u.verb != Publish && repeats[u] == 1:
+			round[p] = kindRound
+		default:
+			round[p] = repeatRound
+		}
 		if u.verb == Start {
 			rank[p] *= firstStartFactor
 		}
 	}
-	slices.SortStableFunc(points, func(a, b Point) int { return cmp.Compare(rank[a], rank[b]) })
+	slices.SortStableFunc(points, func(a, b Point) int {
+		return cmp.Or(cmp.Compare(round[a], round[b]), cmp.Compare(rank[a], rank[b]))
+	})
 }

@@ -32,13 +32,16 @@ const (
 // writes may be unseen from now on.
 const Map Op = "map"
 
+// SyncAll is a call that may sync any file. It is no point either.
+const SyncAll Op = "sync-all"
+
 // Ops lists the operations that can be points.
 func Ops() []Op {
 	return []Op{Open, Read, Create, Write, Sync, SyncDir, Rename, Truncate, Allocate, Remove}
 }
 
 // Changes reports whether the operation changes what is stored.
-func (o Op) Changes() bool { return o != Open && o != Read && o != Map }
+func (o Op) Changes() bool { return o != Open && o != Read && o != Map && o != SyncAll }
 
 // NeedsSpace reports whether the operation fails on a full disk.
 func (o Op) NeedsSpace() bool { return o == Create || o == Write || o == Allocate }
@@ -60,32 +63,54 @@ func (o Op) Noun() string {
 	return string(o)
 }
 
-// Fault is what happens at a point. Each value is also the name of a kind in package faults.
+// Fault is what happens at a point.
 type Fault string
 
 // The faults at a point.
 const (
-	Kill       Fault = "kill"             // the broker is killed before the call
-	Error      Fault = "file-error"       // the call fails once
-	ShortWrite Fault = "disk-write-short" // the call writes half of its data, and the next write to the file fails
-	DiskFull   Fault = "disk-full"        // the call and all later ones that need space fail
-	LostSync   Fault = "fsync-error"      // the call fails, and a power loss takes the file's unsynced data
+	Kill        Fault = "kill"             // the broker is killed before the call
+	Error       Fault = "file-error"       // the call fails once
+	ShortWrite  Fault = "disk-write-short" // the call writes half of its data, and the next write to the file fails
+	DiskFull    Fault = "disk-full"        // the call and all later ones that need space fail
+	LostSync    Fault = "fsync-error"      // the call fails, and a power loss takes the file's unsynced data
+	TornWrite   Fault = "torn-write"       // the call writes half of its data, and the broker is killed
+	PowerLoss   Fault = "power-loss"       // the broker is killed before the call, and all files lose their unsynced data
+	RetriedSync Fault = "fsync-retry"      // the call fails, and later syncs succeed without the data that it has dropped
 )
 
 // Faults lists the faults at a point.
-func Faults() []Fault { return []Fault{Kill, Error, ShortWrite, DiskFull, LostSync} }
+func Faults() []Fault {
+	return []Fault{Kill, Error, ShortWrite, DiskFull, LostSync, TornWrite, PowerLoss, RetriedSync}
+}
+
+// Kills reports whether the fault ends the broker at its point.
+func (f Fault) Kills() bool { return f == Kill || f == TornWrite || f == PowerLoss }
+
+// FailsSync reports whether the fault makes a sync fail and lose data.
+func (f Fault) FailsSync() bool { return f == LostSync || f == RetriedSync }
+
+// Kind returns the name in package faults under which a history records the fault.
+func (f Fault) Kind() string {
+	switch f {
+	case TornWrite:
+		return string(Kill)
+	case RetriedSync:
+		return string(LostSync)
+	}
+	return string(f)
+}
 
 // Suits reports whether a sweep tries the fault at an operation. A kill before a read is left out,
 // because it leaves the same files as one before the next change.
 func (f Fault) Suits(o Op) bool {
 	switch f {
-	case Kill:
+	case Kill, PowerLoss:
 		return o.Changes()
-	case ShortWrite:
+	case ShortWrite, TornWrite:
 		return o == Write
 	case DiskFull:
 		return o.NeedsSpace()
-	case LostSync:
+	case LostSync, RetriedSync:
 		return o == Sync
 	}
 	return slices.Contains(Ops(), o)

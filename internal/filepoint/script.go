@@ -3,6 +3,7 @@ package filepoint
 import (
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // Verb says what a step of the workload does.
@@ -13,6 +14,7 @@ const (
 	Start     Verb = "start"   // the first start, on an empty directory
 	Restart   Verb = "restart" // a start after a graceful stop
 	Recover   Verb = "recover" // a start after a kill
+	Rotate    Verb = "rotate"  // a start with a new key, of a broker that encrypts its files
 	Stop      Verb = "stop"
 	MakeTopic Verb = "create"
 	Publish   Verb = "publish"
@@ -26,7 +28,7 @@ const (
 )
 
 // Starts reports whether the step starts the broker.
-func (v Verb) Starts() bool { return v == Start || v == Restart || v == Recover }
+func (v Verb) Starts() bool { return v == Start || v == Restart || v == Recover || v == Rotate }
 
 // administers reports whether the step is a request of an operator.
 func (v Verb) administers() bool { return !v.Starts() && v != Stop && v != Publish && v != Consume }
@@ -38,6 +40,8 @@ func (v Verb) Noun() string {
 		return "the first start"
 	case Recover:
 		return "a recovery"
+	case Rotate:
+		return "the rotation of the key"
 	case Stop:
 		return "a graceful stop"
 	case MakeTopic:
@@ -66,6 +70,17 @@ type Step struct {
 
 // Name returns the step's name in a trial, such as publish-2.
 func (s Step) Name() string { return string(s.Verb) + "-" + strconv.Itoa(s.Number) }
+
+// IsCoveredBy reports whether a pattern for Trial.Matches selects every trial in the step.
+func (s Step) IsCoveredBy(pattern string) bool {
+	const stepAt = 3
+	for i, word := range strings.Fields(pattern) {
+		if word != "*" && (i != stepAt || !matchesWord(word, s.Name())) {
+			return false
+		}
+	}
+	return true
+}
 
 // Script returns the steps of each life of the broker. A life that does not end with Stop ends with
 // a kill. Stored plans name these steps, so a step must keep its name and its place.
@@ -99,7 +114,16 @@ func Script() [][]Step {
 		{Trim, 1, main, 0},
 		{Compact, 2, main, 0},
 		{Consume, 4, main, 6},
+	}, {
+		{Rotate, 1, main, 0},
+		{Publish, 8, main, 2},
 	}}
+}
+
+// BeforeRotation returns the points of a run that precede its key rotation, or none if it has no such step.
+func BeforeRotation(points []Point) []Point {
+	i := slices.IndexFunc(points, func(p Point) bool { return p.Step.Verb == Rotate })
+	return points[:max(i, 0)]
 }
 
 func findStep(name string) (Step, bool) {

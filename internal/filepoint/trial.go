@@ -84,6 +84,19 @@ func (t Trial) Matches(pattern string) bool {
 	return true
 }
 
+// Extends reports whether a pattern matches the trial, or a milder one at the same point. A broker that
+// fails a kill there also fails a power loss, so a pattern for a known bug must cover both.
+func (t Trial) Extends(pattern string) bool {
+	milder := t
+	switch t.Fault {
+	case TornWrite, PowerLoss:
+		milder.Fault = Kill
+	case RetriedSync:
+		milder.Fault = LostSync
+	}
+	return t.Matches(pattern) || milder.Matches(pattern)
+}
+
 func matchesWord[Word ~string](alternatives string, word Word) bool {
 	return slices.ContainsFunc(strings.Split(alternatives, "|"), func(one string) bool { return Matches(one, string(word)) })
 }
@@ -122,6 +135,12 @@ func (t Trial) Describe() string {
 	switch t.Fault {
 	case Kill:
 		return "a kill before the " + call
+	case TornWrite:
+		return "a kill in the middle of the " + call
+	case PowerLoss:
+		return "a power loss before the " + call
+	case RetriedSync:
+		return "a failed " + call + ", whose data no later sync saves"
 	case ShortWrite:
 		return "a partial " + call
 	case DiskFull:

@@ -19,3 +19,6 @@ avoidable:
   - name: unreadable-key
     reason: The key file of a block can always be read, because NATS 2.15.4 otherwise replaces it and loses the block.
     sets: {files.skip: "file-error open|read */msgs/*.key"}
+  - name: key-rotation
+    reason: The key is not rotated, because NATS 2.15.4 then loses its durable consumers.
+    sets: {files.skip: "* * * rotate-1"}

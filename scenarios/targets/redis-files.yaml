@@ -12,3 +12,6 @@ avoidable:
   - name: directory-sync
     reason: No sync of the directory fails in a rewrite, because Redis 8.8.0 then deletes a file that it needs to start.
     sets: {files.skip: "file-error open|sync-dir appendonlydir compact-*"}
+  - name: torn-transaction
+    reason: No kill tears a write to the append-only file, because Redis 8.8.0 then drops later writes if that was a transaction.
+    sets: {files.skip: "torn-write write *.incr.aof"}

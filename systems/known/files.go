@@ -15,11 +15,12 @@ func (s signature) admitsTrial(name string) bool {
 		return true
 	}
 	trial, err := filepoint.ParseTrial(name)
-	return err == nil && slices.ContainsFunc(strings.Split(s.trials, ","), trial.Matches)
+	return err == nil && slices.ContainsFunc(strings.Split(s.trials, ","), trial.Extends)
 }
 
 func fileBugs() []signature {
 	const undelivered = lost + "drain/backlog-not-drained"
+	const vanished = " no-data-loss/topic-vanished no-data-loss/channel-vanished"
 	const nsqSection, beanstalkdSection = "nsq-130-failed-reads-and-early-kills", "beanstalkd-112-failed-calls-and-kills"
 	const diskQueueIssues, beanstalkdIssues = "https://github.com/nsqio/go-diskqueue/issues/", "https://github.com/beanstalkd/beanstalkd/issues/"
 	logs := func(text string) func(sighting) bool {
@@ -30,8 +31,17 @@ func fileBugs() []signature {
 		Bug:    Bug{"nats-unreadable-key", "a key file that cannot be read once is replaced, which destroys its block", "", "nats-2154-an-unreadable-key-file-destroys-its-block"},
 		system: "nats", trials: "file-error open|read */msgs/*.key", causes: undelivered, evidence: silent,
 	}, {
+		Bug:    Bug{"nats-rotation-kill", "a kill during the rotation of the key loses a stream", "", "nats-2154-a-kill-during-a-key-rotation-loses-a-stream"},
+		system: "nats", trials: "kill * * rotate-1", causes: "no-data-loss/topic-vanished", evidence: logs("Error unmarshalling stream metafile"),
+	}, {
+		Bug:    Bug{"nats-key-rotation", "a durable consumer is not restored after the rotation of the key", "", "nats-2154-a-key-rotation-loses-a-durable-consumer"},
+		system: "nats", causes: "no-data-loss/channel-vanished drain/backlog-not-drained", evidence: logs("error creating store for consumer: cipher: message authentication failed"),
+	}, {
 		Bug:    Bug{"redis-directory-sync", "a failed sync of the directory in a rewrite prevents the start", "", "redis-880-a-failed-directory-sync-prevents-the-start"},
 		system: "redis", trials: "file-error open|sync-dir appendonlydir", causes: "comes-back/broker-does-not-start", evidence: logs("Fail to fsync AOF directory"),
+	}, {
+		Bug:    Bug{"redis-torn-transaction", "after a torn transaction, the second restart drops all later writes", "", "redis-880-a-torn-transaction-loses-later-writes"},
+		system: "redis", trials: "torn-write write *.incr.aof", causes: undelivered + vanished, evidence: logs("Revert incomplete MULTI/EXEC transaction"),
 	}, {
 		Bug:    Bug{"rabbitmq-16422", "a node whose metadata store is down deletes the messages of its classic queues", "https://github.com/rabbitmq/rabbitmq-server/pull/16422", "rabbitmq-425-a-full-disk-deletes-the-classic-queues-messages"},
 		system: "rabbitmq", trials: "disk-full|disk-write-short|file-error", causes: lost, evidence: logs("is gone. Stopping its top level supervisor"),

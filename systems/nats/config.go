@@ -50,9 +50,30 @@ func (s System) config(n systems.Node, at systems.Site, syncAlways bool) string 
 	return text
 }
 
+// The keys of a server that encrypts, as its configuration file quotes them.
+const (
+	firstKey  = `"pestle-encrypts-only-its-test-data"`
+	secondKey = `"pestle-has-rotated-its-test-key"`
+)
+
+// CanRotateKey reports whether the servers encrypt, and their release has the option prev_key.
+func (s System) CanRotateKey(ctx context.Context) bool {
+	return s.encryption() != "" && !systems.Before(s.resolvedVersion(ctx), "2.10")
+}
+
+// RotateKey gives a stopped server a new key, and names the first as the previous one.
+func (System) RotateKey(n systems.Node, at systems.Site) error {
+	config, err := os.ReadFile(configOf(n, at))
+	if err != nil {
+		return err
+	}
+	rotated := strings.Replace(string(config), firstKey, secondKey+", prev_key: "+firstKey, 1)
+	return os.WriteFile(configOf(n, at), []byte(rotated), 0o644)
+}
+
 // encryption returns the options that make JetStream encrypt its files, each after a comma.
 func (s System) encryption() string {
-	const key = `, key: "pestle-encrypts-only-its-test-data"`
+	const key = ", key: " + firstKey
 	switch s.Settings["encryption"] {
 	case "chacha": // the default cipher, which releases before 2.9 cannot name
 		return key

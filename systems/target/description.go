@@ -81,13 +81,14 @@ type DescribedSetting struct {
 
 // DescribedPromises are the guarantees that a system file declares; see systems.Promises.
 type DescribedPromises struct {
-	Order           string            `json:"order"`
-	Available       bool              `json:"available,omitempty"`
-	Punctual        bool              `json:"punctual,omitempty"`
-	CountsAttempts  bool              `json:"counts_attempts,omitempty"`
-	AtomicBatches   bool              `json:"atomic_batches,omitempty"`
-	UniquePositions bool              `json:"unique_positions,omitempty"`
-	Not             map[string]string `json:"not,omitempty"` // Reasons, by the name of a property that is not guaranteed, or of a hazard that is not survived.
+	Order             string            `json:"order"`
+	Available         bool              `json:"available,omitempty"`
+	Punctual          bool              `json:"punctual,omitempty"`
+	CountsAttempts    bool              `json:"counts_attempts,omitempty"`
+	AtomicBatches     bool              `json:"atomic_batches,omitempty"`
+	UniquePositions   bool              `json:"unique_positions,omitempty"`
+	SurvivesPowerLoss bool              `json:"survives_power_loss,omitempty"`
+	Not               map[string]string `json:"not,omitempty"` // Reasons, by the name of a property that is not guaranteed, or of a hazard that is not survived.
 }
 
 // StopSignals lists the signals with which a system file can have its nodes stopped gracefully.

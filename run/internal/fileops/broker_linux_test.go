@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"pestle/internal/durability"
 	"pestle/internal/rundir"
 	"pestle/run/internal/tracer"
 	"pestle/systems"
@@ -22,6 +23,7 @@ import (
 
 // The test binary is also the launcher, and a broker that makes the calls of a script.
 func TestMain(m *testing.M) {
+	durability.PerformIfChild()
 	switch args := append(os.Args[1:], ""); args[0] {
 	case "workload":
 		fmt.Println(tracer.Run(context.Background(), tracer.Options{Dir: args[3], Instance: args[5], Files: args[7], Args: os.Args[10:]}))
@@ -67,6 +69,25 @@ func (f *scriptFile) call(name, first, second string) (written int, err error) {
 		return unix.Pwrite(f.fd, []byte(first), int64(must(strconv.Atoi(second))))
 	case "writev":
 		return f.writeVector(first)
+	case "durably":
+		return unix.Pwritev2(f.fd, [][]byte{[]byte(first)}, -1, unix.RWF_DSYNC)
+	case "copy":
+		return unix.CopyFileRange(must(unix.Open(first, unix.O_RDONLY, 0)), nil, f.fd, nil, 1<<20, 0)
+	case "sendfile":
+		return unix.Sendfile(f.fd, must(unix.Open(first, unix.O_RDONLY, 0)), nil, 1<<20)
+	case "msync":
+		err = unix.Msync(must(unix.Mmap(f.fd, 0, 1, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)), unix.MS_SYNC)
+	case "writeback":
+		err = unix.SyncFileRange(f.fd, 0, 0, unix.SYNC_FILE_RANGE_WRITE_AND_WAIT)
+	case "syncfs":
+		err = unix.Syncfs(f.fd)
+	case "symlink":
+		err = unix.Symlink(first, second)
+	case "openat2":
+		f.fd, err = unix.Openat2(unix.AT_FDCWD, first, &unix.OpenHow{Flags: unix.O_RDWR | unix.O_CREAT, Mode: 0o644})
+	case "tmpfile":
+		f.fd = must(unix.Open(".", unix.O_RDWR|unix.O_TMPFILE, 0o644))
+		err = unix.Linkat(unix.AT_FDCWD, fmt.Sprint("/proc/self/fd/", f.fd), unix.AT_FDCWD, first, unix.AT_SYMLINK_FOLLOW)
 	case "read":
 		_, err = unix.Read(f.fd, make([]byte, 1))
 	case "list":
@@ -141,9 +162,13 @@ func newBroker(t *testing.T) *broker {
 
 // run returns what the script has printed.
 func (b *broker) run(t *testing.T, script string, decide func(Call) Answer) string {
+	return b.runCommand(t, []string{must(os.Executable()), "broker", script}, decide)
+}
+
+func (b *broker) runCommand(t *testing.T, command []string, decide func(Call) Answer) string {
 	w := must(Listen(b.runDir, decide))
 	self := must(os.Executable())
-	args := Traced(systems.Command{Args: []string{self, "broker", script}}, self, b.runDir, "broker-1").Args
+	args := Traced(systems.Command{Args: command}, self, b.runDir, "broker-1").Args
 	var output strings.Builder
 	cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
 	cmd.Dir = b.data

@@ -20,7 +20,9 @@ func (f *Failure) Answer(c Call) Answer {
 	first := !f.begun
 	f.begun = true
 	switch {
-	case f.Fault == filepoint.Kill:
+	case f.Fault == filepoint.TornWrite && first && c.event.Divisible:
+		return Answer{verb: tracer.Tear}
+	case f.Fault.Kills():
 		return Hold
 	case f.Fault == filepoint.DiskFull && c.Op.NeedsSpace():
 		return fail(syscall.ENOSPC)
@@ -29,7 +31,7 @@ func (f *Failure) Answer(c Call) Answer {
 		return fail(syscall.ENOSPC)
 	case !first || f.Fault == filepoint.DiskFull:
 		return Proceed
-	case f.Fault == filepoint.ShortWrite && c.event.Size > 1:
+	case f.Fault == filepoint.ShortWrite && c.event.Divisible:
 		f.shortened = c.Path
 		return Answer{verb: tracer.Shorten}
 	case c.Op == filepoint.Open: // the usual reason why a file that exists cannot be opened

@@ -1,6 +1,7 @@
 package fileops
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -19,69 +20,153 @@ type Unsynced struct {
 	Dir string // the broker's data directory
 
 	files  []*unsyncedFile
-	failed os.FileInfo // the file whose sync has failed, or nil
+	mapped []os.FileInfo // the files that the broker can write unseen
+	failed os.FileInfo   // the file whose sync has failed, or nil
 }
 
 type unsyncedFile struct {
 	*os.File
-	synced   os.FileInfo // its state before the first unsynced write
-	replaced []replacedRange
+	identity   os.FileInfo
+	syncedSize int64       // its size before the first of replaced
+	replaced   []byteRange // what each write since the last sync has replaced, oldest first
+	dropped    []byteRange // what the disk has in place of the writes that a failed sync has dropped
 }
 
-type replacedRange struct {
-	offset int64
-	data   []byte
+// byteRange is the earlier content of a part of a file.
+type byteRange struct {
+	offset, end int64
+	data        []byte // the rest is beyond the earlier end of the file
+}
+
+// cut returns the part of the range between two offsets, which must overlap it.
+func (r byteRange) cut(from, to int64) byteRange {
+	from, to = max(from, r.offset), min(to, r.end)
+	size := int64(len(r.data))
+	return byteRange{offset: from, end: to, data: r.data[min(from-r.offset, size):min(to-r.offset, size)]}
+}
+
+// without returns the parts of some ranges that are not between two offsets.
+func without(ranges []byteRange, from, to int64) (rest []byteRange) {
+	for _, r := range ranges {
+		if r.offset < from {
+			rest = append(rest, r.cut(r.offset, from))
+		}
+		if r.end > to {
+			rest = append(rest, r.cut(to, r.end))
+		}
+	}
+	return rest
 }
 
 // Observe takes note of a call that is about to succeed.
 func (u *Unsynced) Observe(c Call) {
-	if !slices.Contains([]filepoint.Op{filepoint.Write, filepoint.Sync, filepoint.Truncate, filepoint.Map}, c.Op) {
+	if c.Op == filepoint.SyncAll {
+		for _, f := range slices.Clone(u.files) {
+			u.settle(f)
+		}
+		return
+	}
+	isRelevant := slices.Contains([]filepoint.Op{filepoint.Write, filepoint.Sync, filepoint.Truncate, filepoint.Allocate, filepoint.Map}, c.Op)
+	if !isRelevant || c.event.OnlyWritesBack {
 		return
 	}
 	info, err := u.stat(c)
 	if err != nil {
 		return
 	}
-	if c.Op == filepoint.Write && u.remember(c, info) {
-		return
+	f := u.find(info)
+	if f != nil {
+		f.clipDropped()
 	}
-	if i := u.index(info); i >= 0 {
-		u.files[i].Close()
-		u.files = slices.Delete(u.files, i, i+1)
+	switch {
+	case c.Op == filepoint.Allocate:
+		return
+	case c.Op == filepoint.Write && u.remember(c, info):
+		return
+	case c.Op == filepoint.Map:
+		u.mapped = append(u.mapped, info)
+	}
+	if f = u.find(info); f != nil {
+		u.settle(f)
 	}
 }
 
-func (u *Unsynced) stat(c Call) (os.FileInfo, error) { return os.Stat(filepath.Join(u.Dir, c.Path)) }
+// settle counts the writes to a file as synced.
+func (u *Unsynced) settle(f *unsyncedFile) {
+	f.replaced = nil
+	if len(f.dropped) == 0 {
+		f.Close()
+		u.files = slices.DeleteFunc(u.files, func(other *unsyncedFile) bool { return other == f })
+	}
+}
 
-func (u *Unsynced) index(info os.FileInfo) int {
-	return slices.IndexFunc(u.files, func(f *unsyncedFile) bool { return os.SameFile(f.synced, info) })
+// clipDropped forgets what a truncation has removed.
+func (f *unsyncedFile) clipDropped() {
+	const farthest = 1 << 62
+	if info, err := f.Stat(); err == nil {
+		f.dropped = without(f.dropped, info.Size(), farthest)
+	}
+}
+
+// locate returns a path of the file of a call that is being held.
+func (u *Unsynced) locate(c Call) string {
+	if _, err := os.Stat(c.event.Handle); err == nil {
+		return c.event.Handle
+	}
+	return filepath.Join(u.Dir, c.Path)
+}
+
+func (u *Unsynced) stat(c Call) (os.FileInfo, error) { return os.Stat(u.locate(c)) }
+
+func (u *Unsynced) find(info os.FileInfo) *unsyncedFile {
+	if i := slices.IndexFunc(u.files, func(f *unsyncedFile) bool { return os.SameFile(f.identity, info) }); i >= 0 {
+		return u.files[i]
+	}
+	return nil
+}
+
+// placeOf returns the offset of a write to a file of the given size, and whether the write syncs itself.
+func placeOf(c Call, size int64) (offset int64, syncs bool, err error) {
+	var flags int
+	descriptor, _ := os.ReadFile(fmt.Sprintf("/proc/%d/fdinfo/%d", c.event.TID, c.event.Descriptor)) // after an error, the scan fails
+	_, err = fmt.Sscanf(string(descriptor), "pos:\t%d\nflags:\t%o", &offset, &flags)
+	switch {
+	case flags&syscall.O_APPEND != 0 || c.event.Appends:
+		offset = size
+	case c.event.Paged:
+		offset = c.event.Offset
+	}
+	return offset, flags&syscall.O_DSYNC != 0 || c.event.Syncs, err
 }
 
 // remember saves what a write will replace, and reports whether the write can be taken back.
 func (u *Unsynced) remember(c Call, info os.FileInfo) bool {
-	var offset int64
-	var flags int
-	descriptor, _ := os.ReadFile(fmt.Sprintf("/proc/%d/fdinfo/%d", c.event.TID, c.event.Descriptor)) // after an error, the scan fails
-	_, err := fmt.Sscanf(string(descriptor), "pos:\t%d\nflags:\t%o", &offset, &flags)
+	offset, syncs, err := placeOf(c, info.Size())
+	end := offset + int64(c.event.Size)
+	f := u.find(info)
 	switch {
-	case err != nil, c.event.Size == 0, flags&syscall.O_DSYNC != 0:
-		return false
-	case flags&syscall.O_APPEND != 0:
-		offset = info.Size()
-	case c.event.Paged:
-		offset = c.event.Offset
+	case f != nil && err != nil:
+		f.dropped = nil
+	case f != nil:
+		f.dropped = without(f.dropped, offset, end)
 	}
-	if u.index(info) < 0 {
-		file, err := openToRevert(filepath.Join(u.Dir, c.Path), info.Mode())
+	if err != nil || syncs {
+		return false
+	}
+	if f == nil {
+		file, err := openToRevert(u.locate(c), info.Mode())
 		if err != nil {
 			return false
 		}
-		u.files = append(u.files, &unsyncedFile{File: file, synced: info})
+		f = &unsyncedFile{File: file, identity: info}
+		u.files = append(u.files, f)
 	}
-	f := u.files[u.index(info)]
-	data, err := io.ReadAll(io.NewSectionReader(f, offset, int64(c.event.Size)))
-	f.replaced = append(f.replaced, replacedRange{offset, data})
-	return err == nil
+	if len(f.replaced) == 0 {
+		f.syncedSize = info.Size()
+	}
+	data, err := io.ReadAll(io.NewSectionReader(f, offset, end-offset))
+	f.replaced = append(f.replaced, byteRange{offset: offset, end: end, data: data})
+	return err == nil && !syncsEachWrite(f.File)
 }
 
 // openToRevert opens a file for writing, even if the broker has created it as read-only.
@@ -93,31 +178,45 @@ func openToRevert(path string, mode os.FileMode) (*os.File, error) {
 	return os.OpenFile(path, os.O_RDWR, 0)
 }
 
-// SyncFailed selects the file of a sync for Lose.
+// SyncFailed selects the file of a sync for Lose. As in Linux, its unsynced writes stay readable, but
+// no later sync saves them unless they are written again.
 func (u *Unsynced) SyncFailed(c Call) {
 	u.failed, _ = u.stat(c) // a file that is gone has nothing to lose
+	if f := u.find(u.failed); f != nil {
+		f.dropped = slices.Clone(f.replaced)
+		f.clipDropped()
+	}
 }
 
 // Retries reports whether a call syncs the file whose sync has failed.
 func (u *Unsynced) Retries(c Call) bool {
 	if c.Op != filepoint.Sync {
-		return false
+		return c.Op == filepoint.SyncAll && u.failed != nil
 	}
 	info, err := u.stat(c)
 	return err == nil && os.SameFile(info, u.failed)
 }
 
-// Lose takes back the unsynced writes to the file whose sync has failed, if there is one, and forgets
-// all files. The broker must have exited.
-func (u *Unsynced) Lose() (err error) {
+// Lose takes back the unsynced and the dropped writes to the file whose sync has failed, if there is
+// one, and forgets all files. The broker must have exited.
+func (u *Unsynced) Lose() error {
+	return u.revert(func(f *unsyncedFile) bool { return os.SameFile(f.identity, u.failed) })
+}
+
+// LoseAll is like Lose for every file.
+func (u *Unsynced) LoseAll() error { return u.revert(func(*unsyncedFile) bool { return true }) }
+
+func (u *Unsynced) revert(selects func(*unsyncedFile) bool) (err error) {
 	for _, f := range u.files {
-		if os.SameFile(f.synced, u.failed) {
-			err = f.revert()
+		if slices.ContainsFunc(u.mapped, func(info os.FileInfo) bool { return os.SameFile(info, f.identity) }) {
+			f.dropped = nil // the broker may have written them again
+		}
+		if selects(f) {
+			err = cmp.Or(err, f.revert())
 		}
 		f.Close()
 	}
-	u.files = nil
-	u.failed = nil
+	*u = Unsynced{Dir: u.Dir}
 	return err
 }
 
@@ -127,5 +226,15 @@ func (f *unsyncedFile) revert() error {
 		_, err := f.WriteAt(r.data, r.offset)
 		errs = append(errs, err)
 	}
-	return errors.Join(append(errs, f.Truncate(f.synced.Size()))...)
+	if len(f.replaced) > 0 {
+		errs = append(errs, f.Truncate(f.syncedSize))
+	}
+	f.clipDropped()
+	for _, r := range slices.Backward(f.dropped) {
+		content := make([]byte, r.end-r.offset) // blocks that were never written read as zeros
+		copy(content, r.data)
+		_, err := f.WriteAt(content, r.offset)
+		errs = append(errs, err)
+	}
+	return errors.Join(errs...)
 }

@@ -40,6 +40,59 @@ func TestPowerLossAfterAFailedSync(t *testing.T) {
 	}
 }
 
+func TestPowerLossTakesTheUnsyncedWritesOfAllFiles(t *testing.T) {
+	for script, want := range map[string]string{
+		"create a; write x; append old; write y":         "a= old=0123",
+		"create a; link a b; unlink a; write x":          "b= old=0123",
+		"create a; copy old":                             "a= old=0123",
+		"append old; write a; writeback":                 "old=0123",
+		"append old; durably a; write b":                 "old=0123a",
+		"create a; write x; append old; write y; syncfs": "a=x old=0123y",
+		"create old; msync; write a; msync; pwrite b 1":  "old=a123",
+		"append old; write a; fsync; write b; fallocate": "old=0123a",
+	} {
+		b := newBroker(t)
+		u := Unsynced{Dir: b.data}
+		b.run(t, script, func(c Call) Answer {
+			u.Observe(c)
+			return Proceed
+		})
+		must(0, u.LoseAll())
+		if got := b.files(); got != want {
+			t.Errorf("%s: the files are %q, want %q", script, got, want)
+		}
+	}
+}
+
+// The first sync of each script fails.
+func TestALaterSyncSavesOnlyWhatWasWrittenAgain(t *testing.T) {
+	for script, want := range map[string]string{
+		"append old; write ab; fsync; fsync":                         "old=0123\x00\x00",
+		"append old; write ab; fsync; write c; fsync":                "old=0123\x00\x00c",
+		"append old; write ab; fsync":                                "old=0123",
+		"create old; write abc; fsync; pwrite x 1; fsync":            "old=0x23",
+		"create old; write abcde; fsync; pwrite abcde 0; fsync":      "old=abcde",
+		"append old; write ab; fsync; ftruncate; write cdefg; fsync": "old=0cdefg",
+	} {
+		b := newBroker(t)
+		u := Unsynced{Dir: b.data}
+		failed := false
+		b.run(t, script, func(c Call) Answer {
+			if c.Op == filepoint.Sync && !failed {
+				failed = true
+				u.SyncFailed(c)
+				return (&Failure{Fault: filepoint.RetriedSync}).Answer(c)
+			}
+			u.Observe(c)
+			return Proceed
+		})
+		must(0, u.Lose())
+		if got := b.files(); got != want {
+			t.Errorf("%s: the files are %q, want %q", script, got, want)
+		}
+	}
+}
+
 func TestOnlyASyncOfTheSameFileIsARetry(t *testing.T) {
 	b := newBroker(t)
 	u := Unsynced{Dir: b.data}

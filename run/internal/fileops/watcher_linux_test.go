@@ -28,11 +28,19 @@ func TestReportedOperations(t *testing.T) {
 		"link old a; rename a b; unlink b":          "create a; rename b; remove b",
 		"create a; rename a b; write x":             "create a; rename b; write b",
 		"open old; map private; map shared":         "open old; map old",
+		"openat2 a; symlink a b":                    "create a; create b",
+		"create old; msync; writeback; syncfs":      "open old; map old; sync old; sync old; sync-all .",
+		"create a; copy old; sendfile old":          "create a; open old; read old; write a; open old; read old; write a",
+
+		// A descriptor follows its file.
+		"create a; link a b; unlink a; write x; rename b c; fsync": "create a; create b; remove a; write b; rename c; sync c",
+		"tmpfile a; write x":          "open .; create a; write a",
+		"create a; unlink a; write x": "create a; remove a; write a(unlinked)",
 
 		// Calls that fail anyway, change nothing or concern other files are no points.
 		"open none; unlink none; mkdir old; rmdir old; rename none a": "",
-		"create a; write; unlink a; write x":                          "create a; remove a",
-		"create ../broker-10; write x; fsync":                         "",
+		"create a; write":                     "create a",
+		"create ../broker-10; write x; fsync": "",
 	} {
 		if got := newBroker(t).calls(t, script); got != want {
 			t.Errorf("%s\n got %s\nwant %s", script, got, want)
@@ -75,6 +83,7 @@ func TestFailures(t *testing.T) {
 		{filepoint.DiskFull, filepoint.Write, "append old; write a; fallocate; fsync; mkdir d; rename old a", "ENOSPC ENOSPC ENOSPC", "a=0123"},
 
 		{filepoint.Kill, filepoint.Rename, "append old; write a; rename old a", "1 signal: killed", "old=0123a"},
+		{filepoint.TornWrite, filepoint.Write, "append old; write abcd; write ef", "signal: killed", "old=0123ab"},
 	} {
 		b := newBroker(t)
 		failure := Failure{Fault: c.fault}

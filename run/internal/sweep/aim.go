@@ -3,6 +3,7 @@ package sweep
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -83,7 +84,7 @@ func (a *aim) decide(c fileops.Call) fileops.Answer {
 	path := filepoint.Normalise(c.Path)
 	if a.failure == nil {
 		a.count(c, path)
-	} else if a.unsynced.Retries(c) {
+	} else if a.wanted.Fault == filepoint.LostSync && a.unsynced.Retries(c) {
 		a.failure = &fileops.Failure{Fault: filepoint.Kill}
 	}
 	answer := fileops.Proceed
@@ -94,7 +95,7 @@ func (a *aim) decide(c fileops.Call) fileops.Answer {
 		time.Sleep(answerTime)
 		a.broker.sendKill()
 	}
-	if answer == fileops.Proceed && a.wanted.Fault == filepoint.LostSync {
+	if losesData := a.wanted.Fault.FailsSync() || a.wanted.Fault == filepoint.PowerLoss; losesData && answer == fileops.Proceed {
 		a.unsynced.Observe(c)
 	}
 	return answer
@@ -102,6 +103,9 @@ func (a *aim) decide(c fileops.Call) fileops.Answer {
 
 // count records an operation before the fault, and begins the fault if the operation is the point.
 func (a *aim) count(c fileops.Call, path string) {
+	if c.Op == filepoint.SyncAll {
+		return
+	}
 	if c.Op == filepoint.Map {
 		a.log.note(filepoint.NoteMapped, history.Event{Target: c.Broker, Text: path})
 		return
@@ -123,20 +127,37 @@ func (a *aim) fire(c fileops.Call, met filepoint.Trial) {
 	a.failure = &fileops.Failure{Fault: met.Fault}
 	a.broker.impaired.Store(true)
 	a.log.note(filepoint.NoteFault, history.Event{Target: c.Broker, Text: met.String()})
-	if met.Fault != filepoint.Kill { // a kill is recorded at the broker's exit
-		a.log.beginFault(faults.Kind(met.Fault), c.Broker, met.Describe())
+	a.broker.losesPower.Store(met.Fault == filepoint.PowerLoss)
+	if !met.Fault.Kills() { // a kill is recorded at the broker's exit
+		a.log.beginFault(faults.Kind(met.Fault.Kind()), c.Broker, met.Describe())
 	}
-	if met.Fault == filepoint.LostSync {
+	if met.Fault.FailsSync() {
 		a.unsynced.SyncFailed(c)
 	}
 }
 
-// endLife completes the fault after the broker's exit.
-func (a *aim) endLife() error {
+// watches reports whether the broker must be traced in a life. A kill syncs nothing, so a power loss
+// also takes the unsynced writes of earlier lives.
+func (a *aim) watches(steps []filepoint.Step) bool {
+	return a.wanted.Fault == "" || a.wanted.Fault == filepoint.PowerLoss || slices.Contains(steps, a.wanted.Step)
+}
+
+// endLife ignores the calls that are left of a broker that has exited.
+func (a *aim) endLife() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.step = filepoint.Step{}
-	if err := a.unsynced.Lose(); err != nil {
+}
+
+// complete does what the fault does to the files, after the last life of the script.
+func (a *aim) complete() error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	lose := a.unsynced.Lose
+	if a.wanted.Fault == filepoint.PowerLoss && a.failure != nil {
+		lose = a.unsynced.LoseAll
+	}
+	if err := lose(); err != nil {
 		return fmt.Errorf("take back the broker's unsynced writes: %w", err)
 	}
 	return nil

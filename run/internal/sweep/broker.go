@@ -24,6 +24,7 @@ type broker struct {
 	node   systems.Node
 	log    *recorder
 
+	stopSignal   string        // the system file's; "" for SIGTERM
 	recovery     time.Duration // see patience
 	slowestStart time.Duration
 	starts       int
@@ -31,9 +32,10 @@ type broker struct {
 	stopping     bool
 	life         context.Context // ends with the process, and its cause is then an exited
 
-	impaired atomic.Bool  // the trial's fault is in force
-	killed   atomic.Bool  // the harness has killed the process
-	starved  atomic.Int64 // the total time for which the broker has waited for a CPU
+	impaired   atomic.Bool  // the trial's fault is in force
+	losesPower atomic.Bool  // that fault is a power loss
+	killed     atomic.Bool  // the harness has killed the process
+	starved    atomic.Int64 // the total time for which the broker has waited for a CPU
 }
 
 // exited is the cause of the end of a life.
@@ -45,6 +47,7 @@ func newBroker(plan scenarios.Plan, host Host, system systems.System, node syste
 	b := &broker{host: host, system: system, node: node, log: log, recovery: time.Duration(plan.Phases.Recovery)}
 	if d := plan.Target.Description; d != nil {
 		b.recovery = max(b.recovery, time.Duration(d.StartWithin))
+		b.stopSignal = d.StopSignal
 	}
 	return b
 }
@@ -126,6 +129,7 @@ func (b *broker) start(ctx context.Context, within time.Duration) error {
 	b.stopping = false
 	b.killed.Store(false)
 	b.impaired.Store(false)
+	b.losesPower.Store(false)
 	if b.starts > 1 {
 		b.note(history.NoteRestarted, "")
 		b.log.endFaults()
@@ -178,6 +182,14 @@ func (b *broker) stop() error {
 	return nil
 }
 
+// dismiss ends the broker after the trial. A kill would leave its shared memory behind.
+func (b *broker) dismiss() {
+	if b.isRunning() {
+		_ = b.host.Signal(b.node.Name, syscall.SIGTERM) // it fails if the broker has just exited
+		b.repeat(b.usualTime(), func() bool { return false })
+	}
+}
+
 // sendKill kills the broker's processes. Any goroutine may call it.
 func (b *broker) sendKill() {
 	if !b.killed.Swap(true) {
@@ -197,12 +209,14 @@ func (b *broker) kill(ctx context.Context) error {
 		return ctx.Err()
 	case exit.Err != nil:
 		return fmt.Errorf("run %s: %w", exit.Process, exit.Err)
+	case b.losesPower.Load():
+		b.log.beginFault(faults.PowerLoss, b.node.Name, exit.How)
 	case b.killed.Load() && exit.Signal == syscall.SIGKILL:
 		b.log.beginFault(faults.Kill, b.node.Name, exit.How)
 	case b.crashedWithoutExcuse():
 		b.note(history.NoteCrashed, b.explain(exit))
 	case b.stopping:
-		b.log.beginFault(faults.Stop, b.node.Name, exit.How)
+		b.log.beginVariant(faults.Stop, b.stopSignal, b.node.Name, exit.How)
 	case b.impaired.Load():
 		b.note(history.NoteExited, b.explain(exit))
 	}

@@ -148,6 +148,7 @@ func (t *trial) run(ctx context.Context) error {
 		err = t.checkRecovery(ctx)
 	}
 	t.clients.disconnect()
+	t.broker.dismiss()
 	if errors.Is(err, errRecorded) {
 		err = nil
 	}
@@ -156,23 +157,26 @@ func (t *trial) run(ctx context.Context) error {
 
 // runScript runs the lives of the script, up to the one that has the trial's point.
 func (t *trial) runScript(ctx context.Context) error {
+	var err error
 	for _, steps := range filepoint.Script() {
-		hasPoint := slices.Contains(steps, t.aim.wanted.Step)
-		t.Host.TraceFiles(t.broker.node.Name, hasPoint || t.aim.wanted.Fault == "")
-		err := t.live(ctx, steps)
+		if t.omitsLife(ctx, steps[0]) {
+			break
+		}
+		t.Host.TraceFiles(t.broker.node.Name, t.aim.watches(steps))
+		err = t.live(ctx, steps)
 		err = cmp.Or(err, t.broker.kill(ctx))
 		t.clients.disconnect()
-		err = cmp.Or(err, t.aim.endLife())
-		if err != nil {
-			return err
-		}
-		if hasPoint {
-			t.copyData(ctx)
+		t.aim.endLife()
+		if err != nil || slices.Contains(steps, t.aim.wanted.Step) {
 			break
 		}
 	}
 	t.Host.TraceFiles(t.broker.node.Name, false)
-	return nil
+	err = cmp.Or(err, t.aim.complete())
+	if err == nil && t.aim.wanted.Fault != "" {
+		t.copyData(ctx)
+	}
+	return err
 }
 
 // copyData keeps the data directory as the fault left it, because the restarts change it.
@@ -207,6 +211,11 @@ func (t *trial) live(ctx context.Context, steps []filepoint.Step) error {
 const messagesAfterFault = 2
 
 func (t *trial) perform(ctx context.Context, step filepoint.Step) error {
+	if step.Verb == filepoint.Rotate {
+		if err := t.rotateKey(); err != nil {
+			return err
+		}
+	}
 	switch {
 	case step.Verb.Starts():
 		err := t.broker.start(ctx, t.broker.patience())

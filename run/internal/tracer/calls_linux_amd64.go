@@ -13,7 +13,10 @@ func init() {
 	calls[unix.SYS_UNLINK] = changesName(Unlink, noDirectory, 0)
 
 	fileCalls[unix.SYS_OPEN] = opensFile(noDirectory, 0)
-	fileCalls[unix.SYS_CREAT] = namesFile(filepoint.Create, noDirectory, 0)
+	fileCalls[unix.SYS_CREAT] = func(s *service, th *thread, args arguments) {
+		s.enterOpen(th, pathArgument(th.tid, args, noDirectory, 0), unix.O_CREAT|unix.O_TRUNC)
+	}
+	fileCalls[unix.SYS_SYMLINK] = namesFile(filepoint.Create, noDirectory, 1)
 	fileCalls[unix.SYS_MKDIR] = namesFile(filepoint.Create, noDirectory, 0)
 	fileCalls[unix.SYS_LINK] = namesFile(filepoint.Create, noDirectory, 1)
 	fileCalls[unix.SYS_RENAME] = renamesFile(noDirectory, 0, noDirectory, 1)

@@ -24,6 +24,8 @@ type thread struct {
 
 	shorten func() (undo func()) // halves its latest write to a broker's file
 	undo    func()               // puts back the arguments of its current call, or is nil
+
+	nextQuestion *Event // the second file operation of the call before which it waits, or nil
 }
 
 // family holds the living threads and processes of a tracer.

@@ -1,11 +1,10 @@
 package tracer
 
 import (
+	"encoding/binary"
 	"maps"
 	"math"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -15,25 +14,32 @@ import (
 
 // This file reports the operations of a broker on the files of its data directory.
 
-// noOffset stands for the offset argument of a call that has none.
-const noOffset = -1
+// absent stands for an argument that a call does not have.
+const absent = -1
 
 // fileCalls holds the system calls that are traced for Options.Files, by number.
 var fileCalls = map[int64]handler{
 	unix.SYS_OPENAT:          opensFile(0, 1),
+	unix.SYS_OPENAT2:         (*service).enterOpenAt2,
 	unix.SYS_READ:            usesFile(filepoint.Read, 0),
 	unix.SYS_READV:           usesFile(filepoint.Read, 0),
 	unix.SYS_PREAD64:         usesFile(filepoint.Read, 0),
 	unix.SYS_PREADV:          usesFile(filepoint.Read, 0),
 	unix.SYS_PREADV2:         usesFile(filepoint.Read, 0),
 	unix.SYS_GETDENTS64:      usesFile(filepoint.Read, 0),
-	unix.SYS_SENDFILE:        usesFile(filepoint.Read, 1),
-	unix.SYS_WRITE:           writesFile(plainBuffer, shortenPlain, noOffset),
-	unix.SYS_WRITEV:          writesFile(vectorBuffers, shortenVector, noOffset),
-	unix.SYS_PWRITE64:        writesFile(plainBuffer, shortenPlain, 3),
-	unix.SYS_PWRITEV:         writesFile(vectorBuffers, shortenVector, 3),
-	unix.SYS_PWRITEV2:        writesFile(vectorBuffers, shortenVector, 3),
-	unix.SYS_COPY_FILE_RANGE: usesFile(filepoint.Write, 2),
+	unix.SYS_WRITE:           writesFile(plainBuffer, shortenPlain, absent, absent),
+	unix.SYS_WRITEV:          writesFile(vectorBuffers, shortenVector, absent, absent),
+	unix.SYS_PWRITE64:        writesFile(plainBuffer, shortenPlain, 3, absent),
+	unix.SYS_PWRITEV:         writesFile(vectorBuffers, shortenVector, 3, absent),
+	unix.SYS_PWRITEV2:        writesFile(vectorBuffers, shortenVector, 3, 5),
+	unix.SYS_SENDFILE:        copiesFile(1, 0, absent, 3),
+	unix.SYS_COPY_FILE_RANGE: copiesFile(0, 2, 3, 4),
+	unix.SYS_SPLICE:          copiesFile(0, 2, 3, 4),
+	unix.SYS_SYNC_FILE_RANGE: (*service).enterSyncRange,
+	unix.SYS_MSYNC:           (*service).enterSyncMapping,
+	unix.SYS_SYNC:            (*service).enterSyncAll,
+	unix.SYS_SYNCFS:          (*service).enterSyncAll,
+	unix.SYS_IO_SUBMIT:       (*service).enterSyncAll,
 	unix.SYS_FSYNC:           usesFile(filepoint.Sync, 0),
 	unix.SYS_FDATASYNC:       usesFile(filepoint.Sync, 0),
 	unix.SYS_FALLOCATE:       usesFile(filepoint.Allocate, 0),
@@ -42,6 +48,7 @@ var fileCalls = map[int64]handler{
 	unix.SYS_TRUNCATE:        namesFile(filepoint.Truncate, noDirectory, 0),
 	unix.SYS_MKDIRAT:         namesFile(filepoint.Create, 0, 1),
 	unix.SYS_LINKAT:          namesFile(filepoint.Create, 2, 3),
+	unix.SYS_SYMLINKAT:       namesFile(filepoint.Create, 1, 2),
 	unix.SYS_RENAMEAT:        renamesFile(0, 1, 2, 3),
 	unix.SYS_RENAMEAT2:       renamesFile(0, 1, 2, 3),
 	unix.SYS_UNLINKAT:        (*service).enterUnlinkAt,
@@ -57,30 +64,6 @@ func fileRules() (rules []seccomp.Rule) {
 		rules = append(rules, rule)
 	}
 	return rules
-}
-
-// dataDirectory holds the spellings of a directory: as the broker was given it, and without symbolic links.
-type dataDirectory []string
-
-func newDataDirectory(dir string) dataDirectory {
-	resolved, err := filepath.EvalSymlinks(dir)
-	if err != nil {
-		return dataDirectory{filepath.Clean(dir)}
-	}
-	return dataDirectory{filepath.Clean(dir), resolved}
-}
-
-// relative returns a path relative to the directory, or "" if it is outside or has been deleted.
-func (d dataDirectory) relative(path string) string {
-	for _, dir := range d {
-		if path == dir {
-			return "."
-		}
-		if rest, inside := strings.CutPrefix(path, dir+"/"); inside && !strings.HasSuffix(rest, " (deleted)") {
-			return rest
-		}
-	}
-	return ""
 }
 
 // ignoresFiles reports whether the harness has no use for a broker's calls at the moment.
@@ -106,39 +89,98 @@ func inspectPath(path string) (exists, isDirectory bool) {
 // usesFile handles a call on the descriptor in the given argument.
 func usesFile(op filepoint.Op, descriptor int) handler {
 	return func(s *service, th *thread, args arguments) {
-		path, _ := resolve(descriptorPath(th.tid, args[descriptor]))
-		e := Event{FileOp: op, Target: s.data.relative(path), Descriptor: int(int32(args[descriptor]))}
+		e := s.data.describe(th.tid, args[descriptor])
 		if e.Target == "" {
 			return
 		}
-		if _, isDirectory := inspectPath(path); op == filepoint.Sync && isDirectory {
+		e.FileOp = op
+		if _, isDirectory := inspectPath(e.Handle); op == filepoint.Sync && isDirectory {
 			e.FileOp = filepoint.SyncDir
 		}
 		s.askAboutFile(th, e)
 	}
 }
 
-// writesFile handles a write whose offset, if it has one, is in the given argument.
-func writesFile(buffers layout, shorten shortener, offset int) handler {
+// enterSyncRange handles sync_file_range, which flushes neither metadata nor the disk's cache.
+func (s *service) enterSyncRange(th *thread, args arguments) {
+	if e := s.data.describe(th.tid, args[0]); e.Target != "" {
+		e.FileOp, e.OnlyWritesBack = filepoint.Sync, true
+		s.askAboutFile(th, e)
+	}
+}
+
+func (s *service) enterSyncMapping(th *thread, args arguments) {
+	if args[2]&unix.MS_SYNC == 0 { // Linux then does nothing
+		return
+	}
+	if e := s.data.describeMapping(th.tid, args[0]); e.Target != "" {
+		e.FileOp = filepoint.Sync
+		s.askAboutFile(th, e)
+	}
+}
+
+// enterSyncAll handles a call that may sync any file.
+func (s *service) enterSyncAll(th *thread, _ arguments) {
+	s.askAboutFile(th, Event{FileOp: filepoint.SyncAll, Target: "."})
+}
+
+// writesFile handles a write whose offset and flags, if it has them, are in the given arguments.
+func writesFile(buffers layout, shorten shortener, offset, flags int) handler {
 	return func(s *service, th *thread, args arguments) {
-		path, _ := resolve(descriptorPath(th.tid, args[0]))
-		e := Event{FileOp: filepoint.Write, Target: s.data.relative(path), Descriptor: int(int32(args[0]))}
+		e := s.data.describe(th.tid, args[0])
 		if e.Target == "" {
 			return
 		}
+		e.FileOp = filepoint.Write
 		for _, part := range buffers(th.tid, args) {
 			e.Size += part.Len
 		}
 		if e.Size == 0 {
 			return
 		}
-		if offset != noOffset && args[offset] != math.MaxUint64 {
+		if offset != absent && args[offset] != math.MaxUint64 {
 			e.Paged = true
 			e.Offset = int64(args[offset])
 		}
+		if flags != absent {
+			e.Syncs = args[flags]&(unix.RWF_DSYNC|unix.RWF_SYNC) != 0
+			e.Appends = args[flags]&unix.RWF_APPEND != 0
+		}
+		e.Divisible = e.Size > 1
 		th.shorten = func() func() { return shorten(th.tid, args, (e.Size+1)/2) }
 		s.askAboutFile(th, e)
 	}
+}
+
+// copiesFile handles a call that reads from one descriptor and writes to another. The other numbers
+// are those of the arguments with the address of the write's offset, and with the most bytes to copy.
+func copiesFile(source, destination, offset, size int) handler {
+	return func(s *service, th *thread, args arguments) {
+		read, write := s.data.describe(th.tid, args[source]), s.data.describe(th.tid, args[destination])
+		read.FileOp, write.FileOp = filepoint.Read, filepoint.Write
+		write.Size = int(min(args[size], math.MaxInt32))
+		if offset != absent && args[offset] != 0 {
+			write.Paged = true
+			write.Offset = int64(peekWord(th.tid, args[offset]))
+		}
+		writes := write.Target != "" && write.Size > 0
+		if read.Target == "" {
+			if writes {
+				s.askAboutFile(th, write)
+			}
+			return
+		}
+		if s.askAboutFile(th, read); writes && th.waiting {
+			th.nextQuestion = &write
+		}
+	}
+}
+
+// peekWord returns the 64 bits at an address, or 0 if they cannot be read.
+func peekWord(tid int, address uint64) uint64 {
+	var word [8]byte
+	copy(word[:], peek(tid, address, len(word)))
+	return binary.NativeEndian.Uint64(word[:])
 }
 
 // namesFile handles a call on the path in the given arguments. A call that will fail anyway is no point.
@@ -171,21 +213,27 @@ func renamesFile(oldDirectory, oldName, directory, name int) handler {
 // opensFile handles an open, whose flags follow its path.
 func opensFile(directory, name int) handler {
 	return func(s *service, th *thread, args arguments) {
-		path := pathArgument(th.tid, args, directory, name)
-		inside := s.data.relative(path)
-		if inside == "" {
-			return
-		}
-		exists, _ := inspectPath(path)
-		flags := args[name+1]
-		switch {
-		case exists && flags&unix.O_TRUNC != 0:
-			s.askAboutFile(th, Event{FileOp: filepoint.Truncate, Target: inside})
-		case exists:
-			s.askAboutFile(th, Event{FileOp: filepoint.Open, Target: inside})
-		case flags&unix.O_CREAT != 0:
-			s.askAboutFile(th, Event{FileOp: filepoint.Create, Target: inside})
-		}
+		s.enterOpen(th, pathArgument(th.tid, args, directory, name), args[name+1])
+	}
+}
+
+// enterOpenAt2 handles openat2, whose third argument points to the flags.
+func (s *service) enterOpenAt2(th *thread, args arguments) {
+	s.enterOpen(th, pathArgument(th.tid, args, 0, 1), peekWord(th.tid, args[2]))
+}
+
+func (s *service) enterOpen(th *thread, path string, flags uint64) {
+	inside := s.data.relative(path)
+	if inside == "" {
+		return
+	}
+	switch exists, _ := inspectPath(path); {
+	case exists && flags&unix.O_TRUNC != 0:
+		s.askAboutFile(th, Event{FileOp: filepoint.Truncate, Target: inside})
+	case exists:
+		s.askAboutFile(th, Event{FileOp: filepoint.Open, Target: inside})
+	case flags&unix.O_CREAT != 0:
+		s.askAboutFile(th, Event{FileOp: filepoint.Create, Target: inside})
 	}
 }
 

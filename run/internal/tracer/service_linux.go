@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"pestle/internal/filepoint"
 	"pestle/run/internal/tracer/internal/tracee"
 	"pestle/run/internal/tracer/internal/wake"
 )
@@ -24,7 +25,7 @@ type service struct {
 	impairments
 	tracer    *tracer
 	calls     map[int64]handler // the calls that are reported
-	data      dataDirectory     // set if those are the fileCalls
+	data      *dataDirectory    // set if those are the fileCalls
 	root      int               // its first process
 	processes int               // the number of its living processes
 	socket    *wake.Socket
@@ -140,12 +141,23 @@ func (s *service) obey(o Order) {
 		th.write = nil
 		s.tracer.resume(th, unix.PTRACE_SYSCALL, 0)
 	case o.Verb == Fail:
+		th.nextQuestion = nil
 		tracee.SetResult(th.tid, -int64(o.Errno))
 		s.obey(Order{Verb: Resume, TID: o.TID})
-	case o.Verb == Shorten:
+	case o.Verb == Shorten || o.Verb == Tear:
 		th.waiting = false
 		th.undo = th.shorten()
+		if o.Verb == Tear {
+			th.atExit = func(int) { s.askAboutFile(th, Event{FileOp: filepoint.Write, Target: "."}) }
+		}
 		s.tracer.resume(th, unix.PTRACE_SYSCALL, 0)
+	case o.Verb == Resume && th.nextQuestion != nil:
+		e := *th.nextQuestion
+		th.nextQuestion = nil
+		if s.askAboutFile(th, e); !th.waiting || !s.asking { // no answer will come
+			th.waiting = true
+			s.obey(o)
+		}
 	case o.Verb == Resume:
 		th.waiting = false
 		th.write = nil

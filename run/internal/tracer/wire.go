@@ -70,7 +70,12 @@ type Event struct {
 	// These fields are for a FileCall.
 	FileOp     filepoint.Op
 	Descriptor int
-	Offset     int64 // of a write that is Paged
+	Handle     string // a path of the descriptor's file that is valid while the thread waits, or ""
+	Offset     int64  // of a write that is Paged
+
+	Divisible      bool // the write can be shortened
+	Appends, Syncs bool // the write's own flags ask for that
+	OnlyWritesBack bool // the sync makes nothing durable
 }
 
 // Verb says what an Order asks for.
@@ -87,6 +92,7 @@ const (
 	Restore                 // end all faults
 	Fail                    // make the call of a waiting thread fail with Errno
 	Shorten                 // let a waiting thread write only half of its data to a file
+	Tear                    // like Shorten, but the thread then waits again, as if before another write
 )
 
 // Fault says how calls fail.

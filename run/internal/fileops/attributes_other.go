@@ -1,0 +1,7 @@
+//go:build !linux
+
+package fileops
+
+import "os"
+
+func syncsEachWrite(*os.File) bool { return false }
