@@ -141,6 +141,7 @@ func newTiming(e Environment, measured *queue.Delays) timing {
 }
 
 // shrinkTo lowers the allowances to what the steps of a broker take if each has its longest delay.
+// Only reads can raise them, because a plan's disk may be too slow for its workload.
 func (t *timing) shrinkTo(d queue.Delays) {
 	const (
 		handling    = 2 * millisecond   // in the queues of the brokers' event loops
@@ -149,14 +150,15 @@ func (t *timing) shrinkTo(d queue.Delays) {
 		creditMoves = 250 * millisecond // to the partition or connection at which messages wait
 	)
 	entry := 3*d.Write + 2*d.Peer // it may wait for the previous sync and for a new file
-	t.transit = min(t.transit, handling+d.Client+2*d.Peer+2*d.Read)
-	t.wakeUp = min(t.wakeUp, t.transit+d.Timer)
+	reads := 2 * d.Read           // of an index page and of a message
+	t.transit = min(t.transit, handling+d.Client+2*d.Peer) + reads
+	t.wakeUp = min(t.wakeUp+reads, t.transit+d.Timer)
 	commit := t.wakeUp + ledgerDelay + 2*entry // a channel has one uncommitted entry at a time
 	if d.Peer > 0 {
 		commit += heartbeat
 	}
-	t.commit = min(t.commit, commit)
-	t.patience = min(t.patience, creditMoves+2*t.commit)
+	t.commit = min(t.commit+reads, commit)
+	t.patience = min(t.patience, creditMoves+2*t.commit) + 2*reads // a small cache may evict a page before its use
 }
 
 // settledBy returns when all brokers know the effect of something that was sent at the given time,
