@@ -101,12 +101,11 @@ type skipPatterns []string
 // add returns one value with the patterns of this entry and of the earlier ones.
 func (p *skipPatterns) add(value *form.Node) *form.Node {
 	text, isScalar := value.Scalar()
-	*p = append(*p, text)
-	all, err := form.Parse([]byte(strconv.Quote(strings.Join(*p, ", "))), func(int, int) string { return value.Where() })
-	if !isScalar || err != nil { // the validation reports the entry's own value
+	if !isScalar { // the validation reports it
 		return value
 	}
-	return all
+	*p = append(*p, text)
+	return value.WithText(strings.Join(*p, ", "))
 }
 
 // selectsOmissions reports whether a path, or a setting written path=value, is within the key

@@ -14,6 +14,11 @@ type Entry struct {
 // Where returns the position of n: file:line:column, or the --set flag that supplied it.
 func (n *Node) Where() string { return n.where }
 
+// WithText returns a string at the position of n.
+func (n *Node) WithText(text string) *Node {
+	return &Node{kind: scalar, text: text, quoted: true, where: n.where}
+}
+
 // Scalar returns the text of a single value, exactly as YAML reads it. It reports false if n
 // is nil, empty, a list or a mapping.
 func (n *Node) Scalar() (text string, ok bool) {

@@ -74,8 +74,7 @@ func (u *Unsynced) Observe(c Call) {
 	if err != nil {
 		return
 	}
-	f := u.find(info)
-	if f != nil {
+	if f := u.find(info); f != nil {
 		f.clipDropped()
 	}
 	switch {
@@ -86,7 +85,7 @@ func (u *Unsynced) Observe(c Call) {
 	case c.Op == filepoint.Map:
 		u.mapped = append(u.mapped, info)
 	}
-	if f = u.find(info); f != nil {
+	if f := u.find(info); f != nil {
 		u.settle(f)
 	}
 }

@@ -170,7 +170,8 @@ func copiesFile(source, destination, offset, size int) handler {
 			}
 			return
 		}
-		if s.askAboutFile(th, read); writes && th.waiting {
+		s.askAboutFile(th, read)
+		if writes && th.waiting {
 			th.nextQuestion = &write
 		}
 	}

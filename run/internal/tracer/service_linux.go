@@ -154,7 +154,8 @@ func (s *service) obey(o Order) {
 	case o.Verb == Resume && th.nextQuestion != nil:
 		e := *th.nextQuestion
 		th.nextQuestion = nil
-		if s.askAboutFile(th, e); !th.waiting || !s.asking { // no answer will come
+		s.askAboutFile(th, e)
+		if !th.waiting || !s.asking { // no answer will come
 			th.waiting = true
 			s.obey(o)
 		}
