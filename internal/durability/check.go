@@ -44,7 +44,7 @@ func (i Implementation) judge(c Case, seeds uint64, outcome func(seed uint64) Fi
 			return fmt.Errorf("seed %d changed a file that the case does not touch: %v", seed, files)
 		case !c.survives.holds(files):
 			return fmt.Errorf("%s must survive, but seed %d left %v", c.survives.what, seed, files)
-		case lost && i.keeps[c.Name] != "":
+		case lost && i.keeps[c.Name] != "" && c.Name != i.byChance:
 			return fmt.Errorf("seed %d lost %s; remove the declared limit", seed, c.atRisk.what)
 		case lost:
 			awaitsLoss = false

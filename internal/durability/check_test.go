@@ -66,6 +66,8 @@ func table() string {
 			switch {
 			case i.whyNotRun(c) != "":
 				cells = append(cells, cite("not run", i.whyNotRun(c)))
+			case c.Name == i.byChance:
+				cells = append(cells, cite("**rarely lost**", i.keeps[c.Name]))
 			case i.keeps[c.Name] != "":
 				cells = append(cells, cite("**never lost**", i.keeps[c.Name]))
 			default:

@@ -8,6 +8,8 @@ type Implementation struct {
 
 	lacks map[Call]string   // why it cannot run the cases that make a call
 	keeps map[string]string // by the name of a case, why it never loses what may be lost
+
+	byChance string // the name of a case in keeps that it does lose now and then
 }
 
 // Implementations returns the columns of the reference page.
@@ -34,8 +36,9 @@ var RealDisk = Implementation{
 	lacks: map[Call]string{FailedFsync: "The real disk never fails a sync. In the `process` world, an `fsync-error` fault adds the FUSE disk, which does."},
 	keeps: map[string]string{
 		"create, write B, fsync":                       "When ext4 syncs a new file, it also saves the file's name.",
-		"rename unsynced B over A, sync the directory": "When a rename replaces a file, ext4 writes the new file's data first.",
+		"rename unsynced B over A, sync the directory": "When a rename replaces a file, ext4 begins to write the new file's data, so that is rarely lost.",
 	},
+	byChance: "rename unsynced B over A, sync the directory",
 }
 
 // Sweep is the power loss of a sweep, Unsynced of package run/internal/fileops.

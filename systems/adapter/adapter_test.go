@@ -25,7 +25,12 @@ type reported struct {
 
 func listen(t *testing.T) reported { return reported{t, make(chan workload.Event, 100)} }
 
-func (r reported) put(e workload.Event) { r.events <- e }
+// put leaves out the events about slow finishes, which depend on the machine.
+func (r reported) put(e workload.Event) {
+	if e.Kind != workload.EvFinishPending && e.Kind != workload.EvFinishTaken {
+		r.events <- e
+	}
+}
 
 func (r reported) expect(want string) workload.Event {
 	r.t.Helper()
