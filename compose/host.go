@@ -28,7 +28,11 @@ type Host struct {
 var _ driver.Host = (*Host)(nil)
 
 // New returns a Host for one run.
-func New(o Options) *Host { return &Host{podGroup: newPodGroup(o)} }
+func New(o Options) *Host {
+	h := &Host{podGroup: newPodGroup(o)}
+	h.beforeStart = h.endSetupBefore
+	return h
+}
 
 // progress returns Progress, or a function that does nothing.
 func (o Options) progress() func(string) {

@@ -51,16 +51,14 @@ func (g *podGroup) diskMounts(p *pod) (mounts []mount.Mount) {
 	return mounts
 }
 
-// Start implements driver.Host. Before the first producer, it makes the files of the brokers' first start
-// durable, as time would have in production.
-func (h *Host) Start(process string) error {
-	if p := h.byName[process]; p != nil && p.Role == faults.Producer && !h.setupEnded {
-		h.setupEnded = true
-		if err := h.disks.apply(h.ctx, "sync", h.pods...); err != nil {
-			return err
-		}
+// endSetupBefore makes the files of the brokers' first start durable if p is the first producer to start,
+// as time would have in production.
+func (h *Host) endSetupBefore(p *pod) error {
+	if p.Role != faults.Producer || h.setupEnded {
+		return nil
 	}
-	return h.podGroup.Start(process)
+	h.setupEnded = true
+	return h.disks.apply(h.ctx, "sync", h.pods...)
 }
 
 // saveDisks ends the brokers that have disks, and copies their files into the run directory.

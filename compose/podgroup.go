@@ -33,6 +33,8 @@ type podGroup struct {
 	disks      *diskSet
 	evidence   *eventLog
 	chaosBuild bool // the brokers can inject disk, clock and power faults, even if the plan has none
+
+	beforeStart func(*pod) error // may be nil
 }
 
 func newPodGroup(o Options) *podGroup {
@@ -59,6 +61,9 @@ func (g *podGroup) pod(process string) (*pod, error) {
 // Start starts or restarts a process.
 func (g *podGroup) Start(process string) error {
 	p, err := g.pod(process)
+	if err == nil && g.beforeStart != nil {
+		err = g.beforeStart(p)
+	}
 	if err != nil {
 		return err
 	}

@@ -22,8 +22,6 @@ import (
 type Files struct {
 	Only string   `json:"only,omitempty"` // The name of the trial. With a pattern or "", the run has no fault and learns the points.
 	Skip []string `json:"skip,omitempty"` // Patterns for the trials that a campaign leaves out.
-
-	Without []string `json:"without,omitempty"` // The faults that have no trials, because the broker does not promise to survive them.
 }
 
 const (
@@ -128,16 +126,16 @@ func (s Scenario) addFiles(p *Plan) {
 		})
 	}
 	if cannotSync(p.Target) {
-		p.Files.Without = []string{string(filepoint.LostSync), string(filepoint.RetriedSync)}
+		p.Files.Skip = append(p.Files.Skip, string(filepoint.LostSync))
 		p.Omissions = append(slices.Clone(p.Omissions), Omission{
 			Name: string(filepoint.LostSync), Reason: "No power loss follows a failed sync, because the broker does not promise to survive one with these settings.",
 			Switch: "use settings with which the broker syncs before it acknowledges",
 		})
 	}
-	if whyNoSweptPowerLoss(p.Target) != "" {
-		p.Files.Without = append(p.Files.Without, string(filepoint.PowerLoss))
-	}
 }
+
+// SweepsPowerLosses reports whether a sweep with the plan's target has trials with a power loss.
+func (p Plan) SweepsPowerLosses() bool { return whyNoSweptPowerLoss(p.Target) == "" }
 
 // cannotSync reports whether the target's release or settings acknowledge a message before it is synced.
 func cannotSync(t Target) bool {

@@ -35,8 +35,11 @@ func TestFileTrialSurvivesItsPlanFile(t *testing.T) {
 func TestSweepLosesUnsyncedDataOnlyIfTheBrokerPromisesToSync(t *testing.T) {
 	for policy, want := range map[string]bool{"always": false, "everysec": true} {
 		p := filesPlan(t, "target.settings.appendfsync="+policy)
-		if skipped := slices.Equal(p.Files.Without, []string{"fsync-error", "fsync-retry", "power-loss"}); skipped != want {
-			t.Errorf("with %s, the faults without trials are %q", policy, p.Files.Without)
+		if skipped := slices.Contains(p.Files.Skip, "fsync-error"); skipped != want {
+			t.Errorf("with %s, the skipped trials are %q", policy, p.Files.Skip)
+		}
+		if cuts := p.SweepsPowerLosses(); cuts == want {
+			t.Errorf("with %s, the sweep cuts the power: %v", policy, cuts)
 		}
 		if named := len(p.Omissions) > 0; named != want {
 			t.Errorf("with %s, the omissions are %v", policy, p.Omissions)

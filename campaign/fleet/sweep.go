@@ -62,7 +62,7 @@ func (s *sweep) plan(learned [][]filepoint.Point, shard *result.Shard) *result.F
 	for _, t := range filepoint.Plan(learned) {
 		name, draw := t.Trial.String(), s.draws[t.Learned]
 		ofAnotherShard := shard != nil && uint64(crc32.ChecksumIEEE([]byte(name)))%shard.Count != shard.Index-1
-		if ofAnotherShard || slices.Contains(draw.Files.Without, string(t.Fault)) {
+		if ofAnotherShard || t.Fault == filepoint.PowerLoss && !draw.SweepsPowerLosses() {
 			continue
 		}
 		table.Add(result.FileCell{Path: t.Path, Operation: string(t.Op), Fault: string(t.Fault), Trials: 1})

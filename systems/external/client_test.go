@@ -37,6 +37,9 @@ func connect(t *testing.T, program Program, o Options, config workload.ClientCon
 	return c, func(want workload.EventKind) workload.Event {
 		t.Helper()
 		e := <-events
+		for e.Kind == workload.EvFinishPending || e.Kind == workload.EvFinishTaken { // they depend on the machine
+			e = <-events
+		}
 		if e.Kind != want {
 			t.Fatalf("event %+v, want the kind %d", e, want)
 		}
