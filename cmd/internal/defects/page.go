@@ -124,7 +124,7 @@ func describeMachine() string {
 	info, _ := os.ReadFile("/proc/cpuinfo") // without it, the page has only the number of cores
 	machine := fmt.Sprint(runtime.NumCPU(), " cores")
 	if model := regexp.MustCompile(`model name\s*: (.*)`).FindSubmatch(info); model != nil {
-		machine += fmt.Sprintf(" (%s)", strings.ReplaceAll(string(model[1]), " Processor", ""))
+		machine += fmt.Sprintf(" (%s)", regexp.MustCompile(` Process\w+`).ReplaceAll(model[1], nil))
 	}
 	return machine
 }
