@@ -125,6 +125,10 @@ func appends() []Case {
 			"append B, fsync, append C", []Step{b(Write), on(Fsync, Log), c},
 			logStartsWith("A and B", appended), logIs("C", slices.Concat(appended, contentC)),
 		},
+		{
+			"append B, append C with RWF_DSYNC", []Step{b(Write), {Call: WriteRWFDSync, File: Log, Offset: c.Offset, Data: contentC}},
+			claim{"A and C", func(f Files) bool { return keepsA.holds(f) && bytes.HasSuffix(f[Log], contentC) }}, logStartsWith("B", appended),
+		},
 	}
 }
 

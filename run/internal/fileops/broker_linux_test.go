@@ -79,6 +79,10 @@ func (f *scriptFile) call(name, first, second string) (written int, err error) {
 		err = unix.Msync(must(unix.Mmap(f.fd, 0, 1, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)), unix.MS_SYNC)
 	case "writeback":
 		err = unix.SyncFileRange(f.fd, 0, 0, unix.SYNC_FILE_RANGE_WRITE_AND_WAIT)
+	case "hint":
+		err = unix.SyncFileRange(f.fd, 0, 0, unix.SYNC_FILE_RANGE_WRITE)
+	case "grow":
+		err = unix.Ftruncate(f.fd, 16)
 	case "syncfs":
 		err = unix.Syncfs(f.fd)
 	case "symlink":

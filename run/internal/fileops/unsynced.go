@@ -27,10 +27,13 @@ type Unsynced struct {
 type unsyncedFile struct {
 	*os.File
 	identity   os.FileInfo
-	syncedSize int64       // its size before the first of replaced
+	syncedSize int64       // its size on the disk, while replaced is not empty
 	replaced   []byteRange // what each write since the last sync has replaced, oldest first
 	dropped    []byteRange // what the disk has in place of the writes that a failed sync has dropped
 }
+
+// farthest is beyond the end of any file.
+const farthest = 1 << 62
 
 // byteRange is the earlier content of a part of a file.
 type byteRange struct {
@@ -78,7 +81,7 @@ func (u *Unsynced) Observe(c Call) {
 		f.clipDropped()
 	}
 	switch {
-	case c.Op == filepoint.Allocate:
+	case c.Op == filepoint.Allocate, c.Op == filepoint.Truncate && c.event.Offset >= info.Size():
 		return
 	case c.Op == filepoint.Write && u.remember(c, info):
 		return
@@ -101,7 +104,6 @@ func (u *Unsynced) settle(f *unsyncedFile) {
 
 // clipDropped forgets what a truncation has removed.
 func (f *unsyncedFile) clipDropped() {
-	const farthest = 1 << 62
 	if info, err := f.Stat(); err == nil {
 		f.dropped = without(f.dropped, info.Size(), farthest)
 	}
@@ -138,7 +140,8 @@ func placeOf(c Call, size int64) (offset int64, syncs bool, err error) {
 	return offset, flags&syscall.O_DSYNC != 0 || c.event.Syncs, err
 }
 
-// remember saves what a write will replace, and reports whether the write can be taken back.
+// remember saves what a write will replace, and reports whether the file then has writes that can be
+// taken back.
 func (u *Unsynced) remember(c Call, info os.FileInfo) bool {
 	offset, syncs, err := placeOf(c, info.Size())
 	end := offset + int64(c.event.Size)
@@ -149,8 +152,11 @@ func (u *Unsynced) remember(c Call, info os.FileInfo) bool {
 	case f != nil:
 		f.dropped = without(f.dropped, offset, end)
 	}
-	if err != nil || syncs {
+	if err != nil {
 		return false
+	}
+	if syncs {
+		return f != nil && f.savePages(offset, end, info.Size())
 	}
 	if f == nil {
 		file, err := openToRevert(u.locate(c), info.Mode())
@@ -168,6 +174,16 @@ func (u *Unsynced) remember(c Call, info os.FileInfo) bool {
 	return err == nil && !syncsEachWrite(f.File)
 }
 
+// savePages counts only the pages of a write that syncs itself as synced, and reports whether unsynced
+// writes are left. size is that of the file before the write.
+func (f *unsyncedFile) savePages(offset, end, size int64) bool {
+	const page = 4096
+	from, to := offset/page*page, (end+page-1)/page*page
+	f.replaced = without(f.replaced, from, to)
+	f.syncedSize = max(f.syncedSize, end, min(to, size))
+	return len(f.replaced) > 0
+}
+
 // openToRevert opens a file for writing, even if the broker has created it as read-only.
 func openToRevert(path string, mode os.FileMode) (*os.File, error) {
 	const ownerAccess = 0o600
@@ -181,7 +197,7 @@ func openToRevert(path string, mode os.FileMode) (*os.File, error) {
 // no later sync saves them unless they are written again.
 func (u *Unsynced) SyncFailed(c Call) {
 	u.failed, _ = u.stat(c) // a file that is gone has nothing to lose
-	if f := u.find(u.failed); f != nil {
+	if f := u.find(u.failed); f != nil && !c.event.IsHint {
 		f.dropped = slices.Clone(f.replaced)
 		f.clipDropped()
 	}
@@ -220,16 +236,16 @@ func (u *Unsynced) revert(selects func(*unsyncedFile) bool) (err error) {
 }
 
 func (f *unsyncedFile) revert() error {
-	var errs []error
-	for _, r := range slices.Backward(f.replaced) {
-		_, err := f.WriteAt(r.data, r.offset)
-		errs = append(errs, err)
+	info, err := f.Stat()
+	if err != nil {
+		return err
 	}
+	size := info.Size()
 	if len(f.replaced) > 0 {
-		errs = append(errs, f.Truncate(f.syncedSize))
+		size = min(size, f.syncedSize)
 	}
-	f.clipDropped()
-	for _, r := range slices.Backward(f.dropped) {
+	errs := []error{f.Truncate(size)}
+	for _, r := range slices.Backward(without(slices.Concat(f.dropped, f.replaced), size, farthest)) {
 		content := make([]byte, r.end-r.offset) // blocks that were never written read as zeros
 		copy(content, r.data)
 		_, err := f.WriteAt(content, r.offset)

@@ -50,6 +50,8 @@ func TestPowerLossTakesTheUnsyncedWritesOfAllFiles(t *testing.T) {
 		"create a; write x; append old; write y; syncfs": "a=x old=0123y",
 		"create old; msync; write a; msync; pwrite b 1":  "old=a123",
 		"append old; write a; fsync; write b; fallocate": "old=0123a",
+		"append old; write a; fsync; write b; grow":      "old=0123a",
+		"append old; write a; durably b; write c":        "old=0123ab",
 	} {
 		b := newBroker(t)
 		u := Unsynced{Dir: b.data}
@@ -73,6 +75,8 @@ func TestALaterSyncSavesOnlyWhatWasWrittenAgain(t *testing.T) {
 		"create old; write abc; fsync; pwrite x 1; fsync":            "old=0x23",
 		"create old; write abcde; fsync; pwrite abcde 0; fsync":      "old=abcde",
 		"append old; write ab; fsync; ftruncate; write cdefg; fsync": "old=0cdefg",
+		"append old; write ab; writeback; fsync":                     "old=0123\x00\x00",
+		"append old; write ab; hint; fsync":                          "old=0123ab",
 	} {
 		b := newBroker(t)
 		u := Unsynced{Dir: b.data}

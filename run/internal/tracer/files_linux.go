@@ -43,7 +43,7 @@ var fileCalls = map[int64]handler{
 	unix.SYS_FSYNC:           usesFile(filepoint.Sync, 0),
 	unix.SYS_FDATASYNC:       usesFile(filepoint.Sync, 0),
 	unix.SYS_FALLOCATE:       usesFile(filepoint.Allocate, 0),
-	unix.SYS_FTRUNCATE:       usesFile(filepoint.Truncate, 0),
+	unix.SYS_FTRUNCATE:       (*service).enterResize,
 	unix.SYS_MMAP:            usesFile(filepoint.Map, 4),
 	unix.SYS_TRUNCATE:        namesFile(filepoint.Truncate, noDirectory, 0),
 	unix.SYS_MKDIRAT:         namesFile(filepoint.Create, 0, 1),
@@ -101,10 +101,19 @@ func usesFile(op filepoint.Op, descriptor int) handler {
 	}
 }
 
+// enterResize handles ftruncate.
+func (s *service) enterResize(th *thread, args arguments) {
+	if e := s.data.describe(th.tid, args[0]); e.Target != "" {
+		e.FileOp, e.Offset = filepoint.Truncate, int64(args[1])
+		s.askAboutFile(th, e)
+	}
+}
+
 // enterSyncRange handles sync_file_range, which flushes neither metadata nor the disk's cache.
 func (s *service) enterSyncRange(th *thread, args arguments) {
 	if e := s.data.describe(th.tid, args[0]); e.Target != "" {
 		e.FileOp, e.OnlyWritesBack = filepoint.Sync, true
+		e.IsHint = args[3]&(unix.SYNC_FILE_RANGE_WAIT_BEFORE|unix.SYNC_FILE_RANGE_WAIT_AFTER) == 0
 		s.askAboutFile(th, e)
 	}
 }

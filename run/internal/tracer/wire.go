@@ -71,11 +71,12 @@ type Event struct {
 	FileOp     filepoint.Op
 	Descriptor int
 	Handle     string // a path of the descriptor's file that is valid while the thread waits, or ""
-	Offset     int64  // of a write that is Paged
+	Offset     int64  // of a write that is Paged; for ftruncate, the new size
 
 	Divisible      bool // the write can be shortened
 	Appends, Syncs bool // the write's own flags ask for that
 	OnlyWritesBack bool // the sync makes nothing durable
+	IsHint         bool // the sync waits for nothing, so the next one reports its failure too
 }
 
 // Verb says what an Order asks for.
