@@ -89,6 +89,9 @@ func (f Fault) Kills() bool { return f == Kill || f == TornWrite || f == PowerLo
 // FailsSync reports whether the fault makes a sync fail and lose data.
 func (f Fault) FailsSync() bool { return f == LostSync || f == RetriedSync }
 
+// LosesData reports whether the fault takes back unsynced writes.
+func (f Fault) LosesData() bool { return f.FailsSync() || f == PowerLoss }
+
 // Kind returns the name in package faults under which a history records the fault.
 func (f Fault) Kind() string {
 	switch f {

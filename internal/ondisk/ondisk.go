@@ -40,9 +40,14 @@ const (
 
 // Survey returns the content of the files below dir that were written at or after a time. It skips the
 // files that it cannot read.
-func Survey(dir string, since time.Time) (found Content) {
+func Survey(dir string, since time.Time) Content {
+	return SurveySome(dir, func(_ string, info fs.FileInfo) bool { return !info.ModTime().Before(since) })
+}
+
+// SurveySome is like Survey for the files that a function selects. Their paths begin with dir.
+func SurveySome(dir string, selects func(path string, info fs.FileInfo) bool) (found Content) {
 	_ = filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error { // the callback never fails
-		if err != nil || !info.Mode().IsRegular() || info.ModTime().Before(since) {
+		if err != nil || !info.Mode().IsRegular() || !selects(path, info) {
 			return nil
 		}
 		found = OtherFiles

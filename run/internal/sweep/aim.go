@@ -38,11 +38,15 @@ type aim struct {
 	left     int                     // the number of matching operations until the point; 0 before its step
 	failure  *fileops.Failure        // nil until the point
 	unsynced fileops.Unsynced
+	reach    *reach
 	latest   time.Time // of the latest operation
 }
 
 func newAim(wanted filepoint.Trial, data string, b *broker, log *recorder) *aim {
-	return &aim{wanted: wanted, broker: b, log: log, counts: map[filepoint.Point]int{}, unsynced: fileops.Unsynced{Dir: data}}
+	return &aim{
+		wanted: wanted, broker: b, log: log, counts: map[filepoint.Point]int{},
+		unsynced: fileops.Unsynced{Dir: data}, reach: newReach(b.node.Name, data),
+	}
 }
 
 // enter begins a step. The count towards the point goes on in later steps, because work in the
@@ -95,8 +99,9 @@ func (a *aim) decide(c fileops.Call) fileops.Answer {
 		time.Sleep(answerTime)
 		a.broker.sendKill()
 	}
-	if losesData := a.wanted.Fault.FailsSync() || a.wanted.Fault == filepoint.PowerLoss; losesData && answer == fileops.Proceed {
+	if a.wanted.Fault.LosesData() && answer == fileops.Proceed {
 		a.unsynced.Observe(c)
+		a.reach.observe(c)
 	}
 	return answer
 }
@@ -140,6 +145,15 @@ func (a *aim) fire(c fileops.Call, met filepoint.Trial) {
 // also takes the unsynced writes of earlier lives.
 func (a *aim) watches(steps []filepoint.Step) bool {
 	return a.wanted.Fault == "" || a.wanted.Fault == filepoint.PowerLoss || slices.Contains(steps, a.wanted.Step)
+}
+
+// lookForMessages checks whether the fault could take back a message, if the broker is traced and owes one.
+func (a *aim) lookForMessages(life []filepoint.Step) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.wanted.Fault.LosesData() && a.watches(life) && a.log.counts().Acks > 0 {
+		a.reach.survey()
+	}
 }
 
 // endLife ignores the calls that are left of a broker that has exited.

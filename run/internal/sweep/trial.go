@@ -131,6 +131,9 @@ func (t *trial) outcome() driver.Outcome {
 	if t.aim.wanted.Fault != "" && !t.aim.hasFired() {
 		o.AddGaps(gap.New(gap.NotReached, "unreached-point", filepoint.NotReached))
 	}
+	if t.aim.hasFired() {
+		o.Notes = t.aim.reach.gaps()
+	}
 	if _, err := filepoint.ParseTrial(t.Plan.Files.Only); err != nil && t.Plan.Files.Only != "" {
 		o.AddGaps(gap.Skip(fmt.Sprintf("no fault was tried, because files.only names no single trial (%v); a pattern needs pestle campaign", err)))
 	}
@@ -195,6 +198,7 @@ func (t *trial) live(ctx context.Context, steps []filepoint.Step) error {
 		t.aim.enter(step)
 		err := t.perform(ctx, step)
 		t.aim.awaitRest(t.broker.life)
+		t.aim.lookForMessages(steps)
 		if t.aim.hasFired() {
 			_ = t.clients.publishToAll(messagesAfterFault) // the broker may refuse
 			t.aim.awaitRest(t.broker.life)
