@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=schema.json
-# The search for bugs in Pestle's broker. The weights count seeds, not CPU time;
-# docs/results/detection.md has the measurements from which they were chosen.
+# The search for bugs in Pestle's broker. The weights count seeds, not CPU time.
+# A change of the weights changes what a recorded seed runs.
 name: hunt
 about: A mix of lean, dense and general runs that searches for bugs in Pestle's broker.
 mix:

@@ -27,7 +27,7 @@ func (b Blind) has(name string) bool {
 // budget only between campaigns, so it can find a bug later than that.
 func (b Blind) foundInTime(r Result) bool { return r.Found && r.CPU <= b.CPU }
 
-// summary returns the blind detection rate for the page's introduction.
+// summary returns the blind detection rate.
 func (b Blind) summary() string {
 	if len(b.Results) == 0 {
 		return "not measured"
@@ -41,12 +41,12 @@ func (b Blind) summary() string {
 	return fmt.Sprintf("%d of %d (%.0f %%) within %.0f s of CPU time each", found, len(b.Results), 100*float64(found)/float64(len(b.Results)), time.Duration(b.CPU).Seconds())
 }
 
-// method returns the section that says how the blind rate was measured.
+// method returns the paragraph that says how the blind rate was measured.
 func (b Blind) method() string {
 	if len(b.Results) == 0 {
 		return ""
 	}
-	return "## Planted blind\n\nA model that had read only the broker's source wrote these bugs, the first half in the delivery features, and they were frozen before any run. " +
+	return "A model that had read only the broker's source wrote these bugs, the first half in the delivery features, and they were frozen before any run. " +
 		"`pestle selftest --scenarios hunt` searched for them once, with 0.5.0-dev on two busy cores, on " + b.Date + ". " +
 		"Checks that were written with the misses in view do not change this result.\n\n"
 }

@@ -18,7 +18,7 @@ type measured struct {
 	Result
 }
 
-// pages returns the content of ratesPage and of bugsPage, by their paths.
+// pages returns the generated text of ratesPage and of bugsPage, by their paths.
 func (r Record) pages(list []bugs.Bug) map[string]string {
 	var harmful, unrepeatable, harmless []measured
 	var reverted, unmeasured []bugs.Bug
@@ -38,7 +38,7 @@ func (r Record) pages(list []bugs.Bug) map[string]string {
 		}
 	}
 	return map[string]string{
-		ratesPage: r.introduction(harmful, harmless) + huntSection + reproduceSection,
+		ratesPage: r.rates(harmful, harmless),
 		bugsPage: bugsIntroduction + r.Blind.section(list) + revertedSection(reverted) + missedSection(harmful) + unrepeatableSection(unrepeatable) +
 			harmlessSection(harmless) + ablationTable(r.Ablations) + r.exploredSection() + unmeasuredSection(unmeasured),
 	}
@@ -48,11 +48,11 @@ const bugsIntroduction = `# Planted bugs
 
 <!-- Generated from campaign/selftest/record.json by: .ci/run fix -->
 
-These are the results for single bugs. [Detection of planted bugs](../results/detection.md) has the rate and the method, and [list.yaml](../../campaign/selftest/bugs/list.yaml) describes every bug.
+These are the results for single bugs. The [track record](../results/track-record.md#planted-bugs) has the rate and the method, and [list.yaml](../../campaign/selftest/bugs/list.yaml) describes every bug.
 `
 
-// introduction states the detection rate, its limits, and how it was measured.
-func (r Record) introduction(harmful, harmless []measured) string {
+// rates states the detection rate, its limits, and how it was measured.
+func (r Record) rates(harmful, harmless []measured) string {
 	missed := count(harmful, func(m measured) bool { return !m.Found })
 	falseAlarms := count(harmless, func(m measured) bool { return m.Found })
 	byInvariants := 0
@@ -61,50 +61,11 @@ func (r Record) introduction(harmful, harmless []measured) string {
 			byInvariants++
 		}
 	}
-	return fmt.Sprintf(`# Detection of planted bugs
+	return fmt.Sprintf(`Of the bugs that were planted blind, it found **%s**. That is the estimate for new code, although so small a sample is uncertain by about 20 percentage points. It holds for bugs that a model thinks of; the [reverted fixes](#reverted-fixes) are real ones. It says little about other brokers: the property `+"`invariants`"+`, almost all of which exists only in the simulator, found %d of these bugs.
 
-To measure what the harness detects, `+"`pestle selftest`"+` plants one bug at a time in Pestle's broker and runs campaigns against it, as in mutation testing. Each bug changes a few lines. It counts as found only if a property is violated with the bug, and not without it on the same seed.
-
-Of the bugs that were [planted blind](#planted-blind), it found **%s**.
-
-That is the estimate for new code, although so small a sample is uncertain by about 20 percentage points. It holds for bugs that a model thinks of, and the [track record](track-record.md#reverted-fixes) has a figure for real ones. It says little about other brokers: the property `+"`invariants`"+`, almost all of which exists only in the simulator, found %d of these bugs.
-
-%s## Known bugs
-
-The checks were written with further planted bugs in view. Those are regression tests, and give no detection rate. Campaigns miss %d of them. Of %d changes that break no guarantee, %d raised a false alarm. [Planted bugs](../reference/planted-bugs.md) lists these changes, the blind bugs, and each missed bug with the reason.
-
-`+"`pestle selftest --record`"+` generates both pages from [record.json](../../campaign/selftest/record.json), which has the seed, the violated property and the CPU time of each find. It replaces only the results of the bugs that it searches for, so the results differ in their build and their budget. The latest search was `+"`%s`"+`, on %s (%s).
-`, r.Blind.summary(), byInvariants, r.Blind.method(), missed, len(harmless), falseAlarms, r.Command, r.Date, r.Machine)
+%sThe checks were written with further planted bugs in view. Those are regression tests, and give no detection rate. Campaigns miss %d of the %d that have a result. Of %d changes that break no guarantee, %d raised a false alarm. The latest search was `+"`%s`"+`, on %s (%s).
+`, r.Blind.summary(), byInvariants, r.Blind.method(), missed, len(harmful), len(harmless), falseAlarms, r.Command, r.Date, r.Machine)
 }
-
-const reproduceSection = `
-## Reproduce the results
-
-These commands need Pestle's source tree and Go.
-
-<!-- not run: each command compiles Pestle again; the selftest and docker-faults steps of CI run them -->
-` + "```sh" + `
-pestle selftest --quick                  # a sample of the bugs, in about three minutes
-pestle selftest --only ack-before-fsync  # one bug
-pestle selftest build ack-before-fsync   # build a binary that has the bug
-./pestle-ack-before-fsync campaign hunt --seeds 100 --until-finding
-` + "```\n"
-
-const huntSection = `
-## The shares of hunt
-
-The scenario hunt mixes five parts, because each finds bugs that the others miss. About two thirds of the CPU time go to hunt-dense and hunt-members, which have three nodes. The weights were chosen with known bugs in view, and a change of the weights changes what a recorded seed runs.
-
-| part | CPU time of a seed | weight |
-|---|---|---|
-| hunt-lean | 0.4 s | 6 |
-| hunt-dense | 0.8 s | 10 |
-| hunt-members | 0.45 s | 12 |
-| swarm | 0.3 s | 3 |
-| everything | 3 s | 1 |
-
-No part reaches access rules, backups, restores, salvage, TLS, compression or the sockets. Those have Go tests of their own, and some have scenarios with real processes.
-`
 
 func missedSection(harmful []measured) string {
 	var rows strings.Builder

@@ -22,7 +22,11 @@ func TestGeneratedDetectionPage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for page, want := range record.pages(list) {
+	for page, generated := range record.pages(list) {
+		want, err := wholePage(source, page, generated)
+		if err != nil {
+			t.Fatal(err)
+		}
 		path := filepath.Join(source, page)
 		if *update {
 			if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
@@ -44,7 +48,7 @@ func TestPageShowsOnlyWhatWasMeasured(t *testing.T) {
 	list := []bugs.Bug{{Name: "a", Class: "clock"}, {Name: "b", Class: "clock"}}
 	both := bothPages(Record{Results: []Result{{Bug: "a", Found: true}, {Bug: "b", Runs: 1, CPU: 51e9}}}, list)
 	for text, want := range map[string]bool{
-		"Campaigns miss 1 of them": true, "| 1 run, 51 s |": true,
+		"Campaigns miss 1 of the 2 ": true, "| 1 run, 51 s |": true,
 		"unit tests": false, "Not measured yet": false, "Harmless changes": false,
 	} {
 		if strings.Contains(both, text) != want {
@@ -52,7 +56,7 @@ func TestPageShowsOnlyWhatWasMeasured(t *testing.T) {
 		}
 	}
 	one := bothPages(Record{Results: []Result{{Bug: "a", Found: true}}}, list)
-	if !strings.Contains(one, "Campaigns miss 0 of them") || !strings.Contains(one, "## Not measured yet") {
+	if !strings.Contains(one, "Campaigns miss 0 of the 1 ") || !strings.Contains(one, "## Not measured yet") {
 		t.Errorf("a bug without a result must be listed and not counted:\n%s", one)
 	}
 }
@@ -63,7 +67,7 @@ func TestBlindResultsAreCountedApartAndWithinTheirBudget(t *testing.T) {
 		Results: []Result{{Bug: "known", Found: true}, {Bug: "late", Found: true}},
 		Blind:   Blind{CPU: 100e9, Results: []Result{{Bug: "quick", Found: true, CPU: 5e9}, {Bug: "late", Found: true, CPU: 101e9}}},
 	}, list)
-	for _, want := range []string{"Campaigns miss 0 of them", "1 of 2 (50 %) within 100 s", "too late to count"} {
+	for _, want := range []string{"Campaigns miss 0 of the 1 ", "1 of 2 (50 %) within 100 s", "too late to count"} {
 		if !strings.Contains(text, want) || strings.Contains(text, "Not measured yet") {
 			t.Errorf("the page lacks %q, or lists a blind bug as not measured:\n%s", want, text)
 		}

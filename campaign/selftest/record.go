@@ -2,9 +2,11 @@ package selftest
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"pestle/campaign/selftest/bugs"
 )
@@ -24,8 +26,14 @@ type Record struct {
 // Paths, in the source tree, of the record and of the pages generated from it.
 const (
 	recordFile = "campaign/selftest/record.json"
-	ratesPage  = "docs/results/detection.md"
+	ratesPage  = "docs/results/track-record.md"
 	bugsPage   = "docs/reference/planted-bugs.md"
+)
+
+// The lines that enclose the generated part of ratesPage.
+const (
+	ratesBegin = "<!-- planted-bugs: begin -->\n"
+	ratesEnd   = "<!-- planted-bugs: end -->\n"
 )
 
 // ReadRecord reads the record in the source tree. It returns a zero Record if the file does
@@ -53,8 +61,30 @@ func (r Record) Keep(source string, results []Result) error {
 		}
 	}
 	err = write(filepath.Join(source, recordFile), r)
-	for path, text := range r.pages(list) {
-		err = errors.Join(err, os.WriteFile(filepath.Join(source, path), []byte(text), 0o644))
+	for page, generated := range r.pages(list) {
+		text, pageErr := wholePage(source, page, generated)
+		if pageErr == nil {
+			pageErr = os.WriteFile(filepath.Join(source, page), []byte(text), 0o644)
+		}
+		err = errors.Join(err, pageErr)
 	}
 	return err
+}
+
+// wholePage returns what a page must contain, given its generated text. Only a part of
+// ratesPage is generated, so the rest is read from the source tree.
+func wholePage(source, page, generated string) (string, error) {
+	if page != ratesPage {
+		return generated, nil
+	}
+	old, err := os.ReadFile(filepath.Join(source, page))
+	if err != nil {
+		return "", err
+	}
+	before, rest, _ := strings.Cut(string(old), ratesBegin)
+	_, after, found := strings.Cut(rest, ratesEnd)
+	if !found {
+		return "", fmt.Errorf("%s has no markers for the results; add the lines %q and %q", page, strings.TrimSpace(ratesBegin), strings.TrimSpace(ratesEnd))
+	}
+	return before + ratesBegin + generated + ratesEnd + after, nil
 }

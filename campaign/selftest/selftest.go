@@ -6,7 +6,7 @@
 //	worse := selftest.Worse(results, kept)
 //
 // Package bugs lists the planted bugs. The latest results are stored in record.json and
-// published in docs/results/detection.md.
+// published in docs/results/track-record.md.
 package selftest
 
 import (

@@ -59,6 +59,10 @@ func TestKeep(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	const before, after = "before\n" + ratesBegin, ratesEnd + "after\n"
+	if err := os.WriteFile(filepath.Join(source, ratesPage), []byte(before+"stale\n"+after), 0o644); err != nil {
+		t.Fatal(err)
+	}
 	old := Record{Results: []Result{{Bug: "ack-before-fsync"}, {Bug: "fsync-error-ignored", Found: true}}}
 	if err := old.Keep(source, []Result{{Bug: "ack-before-fsync", Found: true, UnitTests: findIt}}); err != nil {
 		t.Fatal(err)
@@ -68,7 +72,13 @@ func TestKeep(t *testing.T) {
 		t.Errorf("kept %+v, error %v", r, err)
 	}
 	page, err := os.ReadFile(filepath.Join(source, ratesPage))
-	if want := "Campaigns miss 0 of them."; err != nil || !strings.Contains(string(page), want) {
+	if want := "Campaigns miss 0 of the 2 "; err != nil || !strings.Contains(string(page), want) {
 		t.Errorf("the page lacks %q, error %v:\n%s", want, err, page)
+	}
+	if !strings.HasPrefix(string(page), before) || !strings.HasSuffix(string(page), after) {
+		t.Errorf("the text outside the markers has changed:\n%s", page)
+	}
+	if strings.Contains(string(page), "stale") {
+		t.Errorf("the old results are still there:\n%s", page)
 	}
 }
