@@ -29,6 +29,14 @@ func TestGeneratedCodesPage(t *testing.T) {
 	checkGeneratedPage(t, "../docs/reference/codes.md", b.String())
 }
 
+// meaning returns the description of a cause. An invariant's Text is only its name.
+func meaning(c Cause) string {
+	if c.Property == Invariants {
+		return DescribeInvariant(c.Code)
+	}
+	return c.Text
+}
+
 // checkGeneratedPage checks that the page at path has the given text after its marker
 // line. With -update it rewrites that part instead.
 func checkGeneratedPage(t *testing.T, path, generated string) {

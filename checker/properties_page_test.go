@@ -20,23 +20,10 @@ func TestGeneratedPropertiesPage(t *testing.T) {
 		fmt.Fprintf(&b, "| [`%s`](#%s) | %s | %s | %s |\n", e.Slug, e.Slug, e.Class, required, sentence(t, e.Statement))
 	}
 	for _, e := range Catalog() {
-		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n- **Required evidence:** %s\n- **Exemptions:** %s\n\n| cause code | meaning |\n|---|---|\n",
+		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n- **Required evidence:** %s\n- **Exemptions:** %s\n",
 			e.Slug, sentence(t, e.Statement), sentence(t, e.Needs), sentence(t, e.Exemptions))
-		for _, c := range Causes() {
-			if c.Property == e.Slug {
-				fmt.Fprintf(&b, "| `%s` | %s |\n", c.Code, sentence(t, meaning(c)))
-			}
-		}
 	}
 	checkGeneratedPage(t, "../docs/reference/properties.md", b.String())
-}
-
-// meaning returns the description of a cause. An invariant's Text is only its name.
-func meaning(c Cause) string {
-	if c.Property == Invariants {
-		return DescribeInvariant(c.Code)
-	}
-	return c.Text
 }
 
 // sentence capitalizes a clause and adds a full stop. It fails the test if the clause is empty.

@@ -132,6 +132,10 @@ func TestGeneratedKeyReference(t *testing.T) {
 			}
 			titled[m.Title] = true
 			fmt.Fprintf(&page, "\n### %s\n", title)
+			if m.Title == "`target.settings`" {
+				page.WriteString("\nEach system has settings of its own, which [Systems](systems.md) lists. From a list of values, each seed picks one.\n")
+				continue
+			}
 			formtest.WriteKeys(&page, own)
 		}
 	}
