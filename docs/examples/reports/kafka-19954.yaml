@@ -3,6 +3,8 @@
 # A share partition is loaded again while its start offset is inside a batch, and consumers take a
 # few records at a time. The broker then tracks overlapping batches. The fix is from December 2025,
 # and Pestle's share consumer needs Kafka 4.2, so this is a regression test.
+# Result of one run: passes on 4.4.0, in a run that added transactions and compaction.
+# No affected release was run.
 name: kafka-19954
 about: A share partition is loaded again in the middle of a batch.
 worlds: [process]

@@ -2,6 +2,7 @@
 # https://github.com/nats-io/nats-server/issues/4875
 # The report is about an upgrade from 2.10.6 to 2.10.7 of a queue that is empty
 # most of the time.
+# Result of one run: passes from 2.10.6 to 2.10.7.
 name: nats-4875
 about: A rolling upgrade of NATS resets the sequence of a stream.
 worlds: [process]

@@ -2,6 +2,8 @@
 # https://github.com/nats-io/nats-server/issues/5148
 # The report names a large amount of data as the only trigger. This scenario also
 # restarts the servers.
+# Result of one run: violates drain on 2.10.12, but not in the reported way: the work
+# queue skipped ten messages of its source. No producer had an ack for them.
 name: nats-5148
 about: Acknowledged messages stay in a NATS work queue that sources from another stream.
 worlds: [process]

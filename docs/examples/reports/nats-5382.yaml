@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../../scenarios/schema.json
 # https://github.com/nats-io/nats-server/issues/5382
 # The last restart is needed because a server stores nothing after its disk was full.
+# Result of one run: passes on 2.10.20.
 name: nats-5382
 about: A NATS server that is restarted on a full disk later deletes its only replica of a stream as an orphan.
 worlds: [process]

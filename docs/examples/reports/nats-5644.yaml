@@ -2,6 +2,7 @@
 # https://github.com/nats-io/nats-server/issues/5644
 # The report kills the bucket's leader again and again, while keys are created,
 # updated and deleted. This scenario kills each server in turn.
+# Result of one run: passes on 2.10.17, with six kills.
 name: nats-5644
 about: The replicas of a NATS key-value bucket differ after kills.
 worlds: [process]

@@ -3,6 +3,7 @@
 # In the report, the number of servers grew from one to three too. NATS cannot turn
 # a standalone server into a cluster and keep its streams, so this cluster has three
 # servers from the start, and only the stream and its consumer grow.
+# Result of one run: passes on 2.10.20.
 name: nats-6838
 about: The consumers of a NATS stream break when the stream grows from one replica to three.
 worlds: [process]

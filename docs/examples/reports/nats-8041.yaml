@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../../scenarios/schema.json
 # https://github.com/nats-io/nats-server/issues/8041
 # The report names no trigger. This scenario interrupts the copying in several ways.
+# Result of one run: passes on 2.12.5.
 name: nats-8041
 about: Messages stay in a NATS work queue, and never reach the stream that sources from it.
 worlds: [process]

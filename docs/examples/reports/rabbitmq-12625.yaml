@@ -3,6 +3,7 @@
 # A retry queue dead-letters to its work queue through the default exchange, and
 # stops forwarding after a restart. The report has no steps that reproduce this, and
 # suspects earlier upgrades. This scenario has its topology and the restarts.
+# Result of one run: passes on 4.2.5.
 name: rabbitmq-12625
 about: A RabbitMQ quorum queue never forwards its dead letters after a restart.
 worlds: [process]

@@ -4,6 +4,7 @@
 # change was reverted before 3.12.0, so this scenario takes the next upgrade and is
 # expected to pass. Its consumers also acknowledge explicitly, whereas the crash
 # needs a message that the queue delivers without storing it.
+# Result of one run: passes from 3.12.13 to 3.13.7.
 name: rabbitmq-7883
 about: Mirrored classic queues in a rolling upgrade, while clients reconnect.
 worlds: [process]

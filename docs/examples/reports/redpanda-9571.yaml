@@ -3,6 +3,8 @@
 # A consume-transform-produce loop commits its offsets in its transactions, and still processes a
 # record twice. The report is about Redpanda 23.1, which Pestle cannot install, so this file runs
 # the workload on Kafka. To test another cluster, list its brokers under target.running.
+# Result of one run: passes on Kafka 4.4.0, in a run that added KIP-848 groups, zstd
+# and reads from followers.
 name: redpanda-9571
 about: A transactional copier processes each record once, while it and the brokers fail.
 worlds: [process]
