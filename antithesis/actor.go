@@ -39,6 +39,8 @@ type actor struct {
 	name string
 	plan scenarios.Plan // a plan that contains only this actor
 	file *os.File       // the actor's file, locked while this process uses the actor
+
+	broker string // the only address that the actor connects to; "" for all brokers
 }
 
 // release unlocks this producer or consumer, so that other test commands can run it.

@@ -73,8 +73,7 @@ func (g *commandEnv) ready(ctx context.Context) error {
 }
 
 // makeTopic creates the topic and its channels before any message is published, so that
-// each channel receives every message. It runs before any fault, and signals that setup is
-// complete if that has not been signalled yet.
+// each channel receives every message. It runs before any fault.
 func (g *commandEnv) makeTopic(ctx context.Context) error {
 	if err := g.anyBroker(ctx, "/topic/create", url.Values{"topic": {topic}}); err != nil {
 		return fmt.Errorf("create topic %s: %w", topic, err)
@@ -84,5 +83,5 @@ func (g *commandEnv) makeTopic(ctx context.Context) error {
 			return fmt.Errorf("create channel %s: %w", channel, err)
 		}
 	}
-	return g.assertions.SetupComplete(map[string]any{"topic": topic, "channels": channels()})
+	return nil
 }

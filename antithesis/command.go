@@ -29,9 +29,9 @@ func Commands() []Command {
 		{"first_topic", "Create the topic and its channels", (*commandEnv).makeTopic},
 		{"parallel_driver_produce", "Publish messages for a few seconds", watching((*commandEnv).produce)},
 		{"parallel_driver_consume", "Consume messages for a few seconds", watching((*commandEnv).consume)},
-		{"anytime_health", "Check that each broker's /stats response is consistent", (*commandEnv).health},
-		{"eventually_drained", "After faults have stopped, drain all channels and check the history", (*commandEnv).conclude},
-		{"finally_verdict", "Drain the channels and check the history after the drivers finish", (*commandEnv).conclude},
+		{"anytime_health", "Check /stats, and every few minutes stop the faults to check progress", (*commandEnv).monitor},
+		{"eventually_drained", "After the drivers are killed, check progress, drain and the history", (*commandEnv).conclude},
+		{"finally_verdict", "After the drivers finish, check progress, drain and the history", (*commandEnv).conclude},
 	}
 }
 

@@ -16,7 +16,6 @@ import (
 	"testing"
 	"time"
 
-	"pestle/checker"
 	"pestle/history"
 	"pestle/history/stream"
 	"pestle/reports/sdk"
@@ -56,23 +55,6 @@ func TestSettings(t *testing.T) {
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%+v: %v", c, err)
 		}
-	}
-}
-
-// Every command name has a prefix that the Antithesis composer recognises.
-func TestCommandNames(t *testing.T) {
-	prefixes := []string{"first_", "parallel_driver_", "serial_driver_", "singleton_driver_", "anytime_", "eventually_", "finally_"}
-	drivers := 0
-	for _, c := range Commands() {
-		if !slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(c.Name, p) }) {
-			t.Errorf("the composer does not know %s", c.Name)
-		}
-		if strings.HasPrefix(c.Name, "parallel_driver_") {
-			drivers++
-		}
-	}
-	if drivers == 0 {
-		t.Error("a template needs a driver")
 	}
 }
 
@@ -262,8 +244,7 @@ func TestSetupWithoutABroker(t *testing.T) {
 	}
 }
 
-// The checker's configuration covers every producer and consumer. It requires no fault-free
-// period, because Antithesis does not reveal its faults.
+// The checker's configuration covers every producer and consumer.
 func TestTheCheckersConfig(t *testing.T) {
 	g := newStage(t, Settings{})
 	for _, recruit := range []func() (*actor, error){g.newProducer, g.newProducer, g.orderedConsumer, func() (*actor, error) { return g.newSharedConsumer(0) }} {
@@ -280,11 +261,5 @@ func TestTheCheckersConfig(t *testing.T) {
 	if !slices.Equal(c.Producers, []string{"producer-1", "producer-2"}) || len(c.Streams) != 2 ||
 		!slices.Equal(c.Streams[0].Consumers, []string{"consumer-ordered-1"}) || !slices.Equal(c.Streams[1].Consumers, []string{"consumer-shared-1"}) {
 		t.Errorf("config %+v", c)
-	}
-	v := checker.New(c).Verdict()
-	for _, p := range v.Properties {
-		if judged := p.Status != checker.NotApplicable; judged && (p.Slug == checker.ProducerProgress || p.Slug == checker.ConsumerProgress) {
-			t.Errorf("%s is judged", p.Slug)
-		}
 	}
 }

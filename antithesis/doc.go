@@ -5,7 +5,8 @@
 // The package implements the commands and the directory through which they share state. The
 // producers, consumers and checks are those of any other run (run/client and checker). It
 // neither injects faults nor learns of them: the history records what the clients saw, and
-// only behaviour that no fault could justify counts as a violation.
+// only behaviour that no fault could justify counts as a violation. To check progress, it
+// asks the platform to stop the faults.
 //
 //	settings, err := antithesis.FromEnvironment(os.Getenv)
 //	for _, c := range antithesis.Commands() {
@@ -23,6 +24,7 @@
 //	state/<name>.state       as in every run; see package workload
 //	history/<name>.ndjson    as in every run
 //	sdk/<command>-<n>.jsonl  assertions of one command; see reports/sdk
+//	progress.ndjson          one line for each check of a progress property
 //	verdict.json             the latest verdict; see reports
 //
 // Each producer has a unique name, and so has each of the consumers of the channel

@@ -34,20 +34,11 @@ type drainer struct {
 func (g *commandEnv) drain(ctx context.Context) (done bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, g.Drain)
 	defer cancel()
-	dead, err := g.reconcile(ctx)
-	if err != nil {
-		return false, err
-	}
 	d := &drainer{commandEnv: g, lastIDs: map[string]string{}, seen: map[string]map[string]bool{}}
 	if d.notes, err = g.newHarnessHistory(); err != nil {
 		return false, err
 	}
 	defer func() { err = errors.Join(err, d.notes.Close()) }()
-	for _, e := range dead {
-		if _, err := d.notes.Append(e); err != nil {
-			return false, err
-		}
-	}
 	if err := d.loadLastMessages(); err != nil {
 		return false, err
 	}
@@ -60,6 +51,27 @@ func (g *commandEnv) drain(ctx context.Context) (done bool, err error) {
 	}
 	_, err = d.notes.Append(history.Event{Ev: history.Phase, What: history.PhaseVerify})
 	return len(left) == 0, err
+}
+
+// recordKills completes the histories of killed clients, and records their exits.
+func (g *commandEnv) recordKills(ctx context.Context) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, g.Drain)
+	defer cancel()
+	dead, err := g.reconcile(ctx)
+	if err != nil || len(dead) == 0 {
+		return err
+	}
+	notes, err := g.newHarnessHistory()
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, notes.Close()) }()
+	for _, e := range dead {
+		if _, err := notes.Append(e); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // reconcile restores the history lines that killed producers and consumers failed to write,
@@ -114,12 +126,13 @@ func (g *commandEnv) killed(name string) ([]history.Event, error) {
 	return []history.Event{{T: last.T + 1, Ev: history.Note, What: history.NoteExited, Target: name, Text: "killed before it could stop gracefully"}}, nil
 }
 
-// newHarnessHistory creates a new history file for harness events. Each call of drain needs
-// its own file, because it writes backdated events and timestamps within a file must not
-// decrease.
+func harnessName(n int) string { return fmt.Sprintf("composer-%d", n) }
+
+// newHarnessHistory creates a new history file for harness events. Backdated events need their
+// own file, because timestamps within a file must not decrease.
 func (g *commandEnv) newHarnessHistory() (*stream.Writer, error) {
 	for n := 1; ; n++ {
-		name := fmt.Sprintf("composer-%d", n)
+		name := harnessName(n)
 		file, err := os.OpenFile(g.history(name), os.O_CREATE|os.O_EXCL, 0o644)
 		if errors.Is(err, os.ErrExist) {
 			continue
@@ -209,23 +222,12 @@ func (d *drainer) whileConsuming(ctx context.Context) (left []string, err error)
 		}
 		d.follow = append(d.follow, tail)
 	}
-	done := make(chan struct{})
-	ended := make(chan error, len(consumers))
-	for _, a := range consumers {
-		go func() {
-			ended <- d.runActor(context.WithoutCancel(ctx), a, func(context.Context, func(string)) error {
-				<-done
-				return nil
-			})
-		}()
-	}
-	if err = d.sendSentinels(ctx); err == nil {
-		left, err = d.watch(ctx)
-	}
-	close(done)
-	for range consumers {
-		err = errors.Join(err, <-ended)
-	}
+	err = d.whileRunning(ctx, consumers, func(ctx context.Context) (err error) {
+		if err = d.sendSentinels(ctx); err == nil {
+			left, err = d.watch(ctx)
+		}
+		return err
+	})
 	return left, err
 }
 
@@ -303,7 +305,8 @@ func (d *drainer) watch(ctx context.Context) (left []string, err error) {
 				proof.Observe(history.Event{Ev: history.Consume, Channel: channel, ID: id})
 			}
 		}
-		for _, channel := range proof.Look(d.backlog(ctx), 0) {
+		backlog, _ := d.backlog(ctx)
+		for _, channel := range proof.Look(backlog, 0) {
 			err = errors.Join(err, d.note(history.NoteDrained, channel, ""))
 		}
 		switch {

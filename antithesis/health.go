@@ -28,6 +28,11 @@ func creditIn(s *invariant.Snapshot) invariant.Credit {
 	return func(client string) int64 { return max(ready[client], maxReady) }
 }
 
+// monitor makes the checks that can run beside the drivers.
+func (g *commandEnv) monitor(ctx context.Context) error {
+	return errors.Join(g.health(ctx), g.checkProgressIfDue(ctx))
+}
+
 // health asserts the /stats rules on every broker that responds.
 func (g *commandEnv) health(ctx context.Context) error {
 	var violations error

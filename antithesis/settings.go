@@ -5,6 +5,8 @@ import (
 	"net"
 	"strings"
 	"time"
+
+	"pestle/run/quiet"
 )
 
 // The environment variables that FromEnvironment reads.
@@ -21,8 +23,10 @@ type Settings struct {
 	TCP     []string      // host:port of each broker's NSQ protocol, broker-1 first
 	HTTP    []string      // host:port of each broker's HTTP interface, in the same order
 	State   string        // directory shared by all commands
-	Drain   time.Duration // timeout for consuming all messages once faults have stopped
+	Drain   time.Duration // timeout for consuming all messages once faults have stopped; half of it bounds each check of progress
 	Release string        // Pestle's version, recorded with the assertions
+
+	StopFaults string // path of the platform's command that stops faults; "" outside the platform
 }
 
 // FromEnvironment reads the settings from environment variables through get. The defaults
@@ -33,6 +37,8 @@ func FromEnvironment(get func(string) string) (Settings, error) {
 		HTTP:  list(get(VariableHTTP), "127.0.0.1:4151"),
 		State: get(VariableState),
 		Drain: 2 * time.Minute,
+
+		StopFaults: get(quiet.Variable),
 	}
 	if s.State == "" {
 		s.State = "/run/pestle"

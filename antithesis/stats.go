@@ -47,10 +47,8 @@ func snapshotOf(r brokerapi.Channel) invariant.ChannelSnapshot {
 }
 
 // backlog returns the number of unfinished messages in each of the topic's channels, according
-// to the leader with the highest term. It returns nil if no broker leads the topic.
-func (g *commandEnv) backlog(ctx context.Context) map[string]int64 {
-	var left map[string]int64
-	var highest uint64
+// to the leader with the highest term, and that term. It returns nil if no broker leads the topic.
+func (g *commandEnv) backlog(ctx context.Context) (left map[string]int64, highest uint64) {
 	for _, broker := range g.HTTP {
 		s, err := api(broker).Stats(ctx, brokerapi.StatsQuery{Topic: topic})
 		t, _ := s.Topic(topic)
@@ -64,5 +62,5 @@ func (g *commandEnv) backlog(ctx context.Context) map[string]int64 {
 			}
 		}
 	}
-	return left
+	return left, highest
 }

@@ -1,6 +1,7 @@
 package antithesis
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -22,6 +23,8 @@ const (
 	// Under faults no broker may respond; the final test command then sends the marker
 	// instead.
 	sentinelWithin = 10 * time.Second
+
+	longestConsume = 5 * time.Second // longest time for which a driver runs a consumer
 )
 
 // produce runs a new producer for a random time of up to 4 s and then has it send its last
@@ -78,7 +81,7 @@ func (g *commandEnv) consume(ctx context.Context) error {
 		return err
 	}
 	err = g.runActor(ctx, a, func(ctx context.Context, _ func(string)) error {
-		wait.Sleep(ctx, between(200*time.Millisecond, 5*time.Second))
+		wait.Sleep(ctx, between(200*time.Millisecond, longestConsume))
 		return nil
 	})
 	count := 0
@@ -95,9 +98,15 @@ func (g *commandEnv) consume(ctx context.Context) error {
 
 // anyConsumer returns a consumer of a randomly chosen channel. The channel "ordered" has
 // only one consumer; if that is in use, it falls back to the channel "shared".
+//
+// The consumer of "ordered" connects to one broker. A fault could hold up one of several
+// connections, and the others would then overtake it.
 func (g *commandEnv) anyConsumer() (*actor, error) {
 	if oneOf(true, false) {
 		a, err := g.orderedConsumer()
+		if err == nil {
+			a.broker = oneOf(g.TCP...)
+		}
 		if !errors.Is(err, errLocked) {
 			return a, err
 		}
@@ -113,6 +122,10 @@ func (g *commandEnv) runActor(ctx context.Context, a *actor, script func(context
 	if err != nil {
 		return err
 	}
+	addresses := g.TCP
+	if a.broker != "" {
+		addresses = []string{a.broker}
+	}
 	reader, writer := io.Pipe()
 	scripted, ended := context.WithCancel(ctx)
 	scriptErr := make(chan error, 1)
@@ -122,9 +135,37 @@ func (g *commandEnv) runActor(ctx context.Context, a *actor, script func(context
 		send("quit")
 		scriptErr <- err
 	}()
-	err = client.Run(ctx, client.Options{Plan: a.plan, Name: a.name, Dir: g.State, Connect: system.Connect, Addresses: g.TCP, Control: reader})
+	err = client.Run(ctx, client.Options{Plan: a.plan, Name: a.name, Dir: g.State, Connect: system.Connect, Addresses: addresses, Control: reader})
 	ended()
 	return errors.Join(err, reader.Close(), <-scriptErr)
+}
+
+// whileRunning runs the clients until work returns, and then stops them gracefully. It returns
+// only their errors if any fails, because what work saw then says nothing about the brokers.
+func (g *commandEnv) whileRunning(ctx context.Context, clients []*actor, work func(context.Context) error) error {
+	working, abort := context.WithCancel(ctx)
+	defer abort()
+	done := make(chan struct{})
+	ended := make(chan error, len(clients))
+	for _, a := range clients {
+		go func() {
+			defer abort()
+			ended <- g.runActor(context.WithoutCancel(ctx), a, func(running context.Context, _ func(string)) error {
+				select {
+				case <-done:
+				case <-running.Done():
+				}
+				return nil
+			})
+		}()
+	}
+	err := work(working)
+	close(done)
+	var failed error
+	for range clients {
+		failed = errors.Join(failed, <-ended)
+	}
+	return cmp.Or(failed, err)
 }
 
 func (g *commandEnv) history(name string) string {

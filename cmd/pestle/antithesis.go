@@ -16,7 +16,7 @@ func antithesisCommand() *cobra.Command {
 		Use:   "antithesis",
 		Short: "Run a command of the Antithesis test template",
 		Long: `These are the commands of Pestle's Antithesis test template. In the workload image,
-links in /opt/antithesis/test/v1/pestle run them, and setup is the container's
+scripts in /opt/antithesis/test/v1/pestle run them, and setup is the container's
 entry point. docs/guides/antithesis.md explains how to use them with and without
 the Antithesis platform.
 
@@ -24,7 +24,8 @@ Environment variables and their defaults:
   PESTLE_NSQD_TCP      127.0.0.1:4150  TCP address of each broker, comma-separated
   PESTLE_NSQD_HTTP     127.0.0.1:4151  HTTP address of each broker, in the same order
   PESTLE_STATE         /run/pestle     directory shared by all workload containers
-  PESTLE_DRAIN_WITHIN  2m              time allowed to consume the backlog after faults stop
+  PESTLE_DRAIN_WITHIN  2m              time allowed to consume the backlog after faults stop;
+                                       producers and consumers each get half of it to make progress
 
 Exit codes: 0 done, or no broker was reachable; 1 violation; 2 the workload itself
 failed; 64 usage error.`,

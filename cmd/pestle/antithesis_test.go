@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -23,6 +24,7 @@ type timeline struct {
 	*testing.T
 	dir, durability, tcp, http string
 	broker                     *exec.Cmd
+	env                        []string // overrides the environment of the template's commands
 }
 
 func newTimeline(t *testing.T, durability string) *timeline {
@@ -36,10 +38,11 @@ func newTimeline(t *testing.T, durability string) *timeline {
 	return l
 }
 
-func (l *timeline) startBroker() {
+func (l *timeline) startBroker(flags ...string) {
 	l.Helper()
 	l.broker = exec.Command("pestle", "broker", "--tcp-address="+l.tcp, "--http-address="+l.http,
 		"--data-path="+filepath.Join(l.dir, "data"), "--durability="+l.durability)
+	l.broker.Args = append(l.broker.Args, flags...)
 	if err := l.broker.Start(); err != nil {
 		l.Fatal(err)
 	}
@@ -64,6 +67,7 @@ func (l *timeline) start(name string) *exec.Cmd {
 	c := exec.Command(name)
 	c.Env = append(os.Environ(), "PESTLE_NSQD_TCP="+l.tcp, "PESTLE_NSQD_HTTP="+l.http,
 		"PESTLE_STATE="+l.state(), "PESTLE_DRAIN_WITHIN=45s", "ANTITHESIS_OUTPUT_DIR="+l.dir)
+	c.Env = append(c.Env, l.env...)
 	c.Stderr = new(bytes.Buffer)
 	if err := c.Start(); err != nil {
 		l.Fatal(err)
@@ -134,7 +138,8 @@ func TestTheTestTemplate(t *testing.T) {
 		t.Errorf("verdict %s (%s), %v, of %d acked messages; want a pass", v.Status, v.Reason, err, v.Totals.Acked)
 	}
 	lines, err := os.ReadFile(filepath.Join(l.dir, "sdk.jsonl"))
-	for _, want := range []string{`"antithesis_setup"`, `"antithesis_sdk"`, `"id":"no-data-loss","hit":true,"must_hit":true,"condition":true`} {
+	for _, property := range checker.Core() {
+		want := `"id":"` + property + `","hit":true,"must_hit":true,"condition":true`
 		if err != nil || !bytes.Contains(lines, []byte(want)) {
 			t.Errorf("sdk.jsonl (%v) lacks %s", err, want)
 		}
@@ -179,6 +184,59 @@ func TestTheTestTemplateFindsALoss(t *testing.T) {
 	lines, err := os.ReadFile(filepath.Join(l.dir, "sdk.jsonl"))
 	if want := `"id":"no-data-loss","hit":true,"must_hit":true,"condition":false`; err != nil || !bytes.Contains(lines, []byte(want)) {
 		t.Errorf("sdk.jsonl (%v) lacks %s", err, want)
+	}
+}
+
+// A broker that stays stalled after a kill fails a progress property, in the middle of a test and
+// at its end.
+func TestTheTestTemplateFindsAStall(t *testing.T) {
+	testsize.Large(t)
+	t.Parallel()
+	for property, restart := range map[string]func(*timeline){
+		checker.ProducerProgress: func(l *timeline) { l.startBroker("--max-msg-size=1") },
+		checker.ConsumerProgress: func(l *timeline) {
+			l.startBroker()
+			until(l.T, "the channel is paused", func() bool {
+				answer, err := http.Post("http://"+l.http+"/channel/pause?topic=pestle-composer&channel=shared", "", nil)
+				return err == nil && answer.Body.Close() == nil && answer.StatusCode == http.StatusOK
+			})
+		},
+	} {
+		t.Run(property, func(t *testing.T) {
+			t.Parallel()
+			l := newTimeline(t, "fsync")
+			stop := filepath.Join(l.dir, "stop-faults")
+			if err := os.WriteFile(stop, []byte("#!/bin/sh\necho \"$1\" >>\"$0.log\"\n"), 0o700); err != nil {
+				t.Fatal(err)
+			}
+			l.env = []string{"PESTLE_DRAIN_WITHIN=12s", "ANTITHESIS_STOP_FAULTS=" + stop}
+			l.run("first_topic")
+			l.run("parallel_driver_produce")
+			l.end(l.broker)
+			restart(l)
+			const checkedLongAgo = `{"property":"producer-progress","began":1}` + "\n" // so the next check is due
+			if err := os.WriteFile(filepath.Join(l.state(), "progress.ndjson"), []byte(checkedLongAgo), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			for _, name := range []string{"anytime_health", "eventually_drained"} {
+				if said := l.finish(l.start(name), exitViolation); !strings.Contains(said, "violation of "+property) {
+					t.Errorf("%s says %q, want a violation of %s", name, said, property)
+				}
+			}
+			if asked, err := os.ReadFile(stop + ".log"); string(asked) != "22\n34\n" {
+				t.Errorf("the faults were stopped for %q seconds (error: %v), want 22 and 34", asked, err)
+			}
+		})
+	}
+}
+
+// The template's scripts, and the links of earlier releases, run the command that they are named after.
+func TestTheTestTemplatesFiles(t *testing.T) {
+	const path = "/opt/antithesis/test/v1/pestle/first_topic"
+	for _, line := range [][]string{{path}, {"/pestle", "antithesis", path}, {"pestle", "antithesis", "first_topic"}} {
+		if got := arguments(line); !slices.Equal(got, []string{"antithesis", "first_topic"}) {
+			t.Errorf("%q runs %q", line, got)
+		}
 	}
 }
 
