@@ -19,6 +19,9 @@ avoidable:
   - name: unreadable-key
     reason: The key file of a block can always be read, because NATS 2.15.4 otherwise replaces it and loses the block.
     sets: {files.skip: "file-error open|read */msgs/*.key"}
+  - name: unreadable-consumer
+    reason: The files of a consumer can be read at each start, because NATS 2.15.4 otherwise drops the new messages of a stream with interest retention.
+    sets: {files.skip: "file-error open|read */obs|*/obs/* restart-1|recover-1"}
   - name: key-rotation
     reason: The key is not rotated, because NATS 2.15.4 then loses its durable consumers.
     sets: {files.skip: "* * * rotate-1"}

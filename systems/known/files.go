@@ -31,6 +31,11 @@ func fileBugs() []signature {
 		Bug:    Bug{"nats-unreadable-key", "a key file that cannot be read once is replaced, which destroys its block", "", "nats-2154-an-unreadable-key-file-destroys-its-block"},
 		system: "nats", trials: "file-error open|read */msgs/*.key", causes: undelivered, evidence: silent,
 	}, {
+		Bug:    Bug{"nats-unreadable-consumer", "a stream with interest retention drops new messages if its consumer cannot be read at the start", "", "nats-2154-an-unreadable-consumer-makes-its-stream-drop-messages"},
+		system: "nats", trials: "file-error open|read */obs|*/obs/* restart-1|recover-1", causes: lost, evidence: func(s sighting) bool {
+			return s.Target.Settings["retention"] == "interest"
+		},
+	}, {
 		Bug:    Bug{"nats-rotation-kill", "a kill during the rotation of the key loses a stream", "", "nats-2154-a-kill-during-a-key-rotation-loses-a-stream"},
 		system: "nats", trials: "kill * * rotate-1", causes: "no-data-loss/topic-vanished", evidence: logs("Error unmarshalling stream metafile"),
 	}, {

@@ -114,3 +114,13 @@ func TestABugOfASweepNeedsItsTrial(t *testing.T) {
 		}
 	}
 }
+
+func TestAnUnreadableConsumerExplainsOnlyALossFromAnInterestStream(t *testing.T) {
+	for retention, want := range map[string]string{"interest": "nats-unreadable-consumer", "limits": ""} {
+		run := Run{Version: "2.15.4", Trial: "file-error open streams/a/obs/b/o.dat restart-1 1"}
+		run.Target.Kind, run.Target.Settings = "nats", map[string]string{"retention": retention}
+		if bug, _ := run.Match([]Violation{{Property: checker.NoDataLoss, Code: "acked-message-lost"}}); bug.ID != want {
+			t.Errorf("a loss with retention %s matches %q, want %q", retention, bug.ID, want)
+		}
+	}
+}

@@ -9,7 +9,8 @@ worlds: [process]
 target: {kind: redis, version: 7.0.15, settings: {appendfsync: always}}
 
 # The failed write must cover a whole page, or the next write would sync it again.
-workload: {payload: 16000}
+# So no consumer runs, whose writes are small.
+workload: {payload: 16000, consume: after-chaos}
 
 phases: {chaos: 2s, drain: 30s}
 
