@@ -20,3 +20,6 @@ avoidable:
   - name: full-disk
     reason: The disk is never full, because RabbitMQ 4.2.5 can then delete the messages of its classic queues.
     sets: {files.skip: disk-full}
+  - name: unsynced-feature-flags
+    reason: No trial cuts the power, because RabbitMQ 3.10.8 never syncs its file of feature flags, and cannot start if that is empty.
+    sets: {files.skip: power-loss}

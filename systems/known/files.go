@@ -51,6 +51,9 @@ func fileBugs() []signature {
 		Bug:    Bug{"rabbitmq-16422", "a node whose metadata store is down deletes the messages of its classic queues", "https://github.com/rabbitmq/rabbitmq-server/pull/16422", "rabbitmq-425-a-full-disk-deletes-the-classic-queues-messages"},
 		system: "rabbitmq", trials: "disk-full|disk-write-short|file-error", causes: lost, evidence: logs("is gone. Stopping its top level supervisor"),
 	}, {
+		Bug:    Bug{"rabbitmq-empty-feature-flags", "a power loss leaves the file of feature flags empty, which prevents the start", "", "rabbitmq-3108-a-node-cannot-start-after-a-power-loss"},
+		system: "rabbitmq", trials: "power-loss", causes: "comes-back/broker-does-not-start", evidence: logs("try_to_read_enabled_feature_flags_list"),
+	}, {
 		Bug:    Bug{"nsq-unreadable-file", "a file that cannot be read once is set aside", diskQueueIssues + "1", nsqSection},
 		system: "nsq", trials: "file-error open|read *.dat", causes: undelivered, evidence: func(s sighting) bool {
 			return s.loggedBy("saving bad file") > 0 && !strings.Contains(s.Trial, ".meta.")
