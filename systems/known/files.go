@@ -66,7 +66,7 @@ func fileBugs() []signature {
 		system: "nsq", trials: "kill|disk-full * *.diskqueue.* publish-1|publish-3|publish-5|publish-6 1", causes: lost, evidence: silent,
 	}, {
 		Bug:    Bug{"beanstalkd-compaction", "a kill during a compaction loses a job", "", "beanstalkd-112-a-kill-during-compaction-loses-a-job"},
-		system: "beanstalkd", trials: "kill write binlog.*", causes: "no-data-loss/requeued-message-lost", evidence: silent,
+		system: "beanstalkd", trials: "kill write binlog.*,power-loss sync binlog.*", causes: "no-data-loss/requeued-message-lost", evidence: silent,
 	}, {
 		Bug:    Bug{"beanstalkd-torn-job", "a kill or a failed write after a job's header leaves a damaged job", "", beanstalkdSection},
 		system: "beanstalkd", trials: "* write binlog.*", causes: "no-phantom-messages no-data-corruption", evidence: silent,
