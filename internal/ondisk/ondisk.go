@@ -33,6 +33,8 @@ const (
 	// Random bytes have about 101 different values in a window, with a standard deviation of 4. Random
 	// printable text has about 70, and a log far fewer.
 	window, leastOpaque = 128, 90
+	// A payload is random printable text, and some clients store it without the mark. Base64 has fewer values.
+	leastInPayload = 70
 
 	chunk     = 64 << 10  // bytes read at once
 	mostBytes = 256 << 20 // read of each file
@@ -87,12 +89,16 @@ func hasMessages(data []byte) bool {
 		return true
 	}
 	for ; len(data) >= window; data = data[window/4:] {
-		if differentBytes(data[:window]) >= leastOpaque {
+		different := differentBytes(data[:window])
+		isPayload := different >= leastInPayload && !slices.ContainsFunc(data[:window], isUnprintable)
+		if isPayload || different >= leastOpaque {
 			return true
 		}
 	}
 	return false
 }
+
+func isUnprintable(b byte) bool { return b < ' ' || b > '~' }
 
 func differentBytes(data []byte) (count int) {
 	var seen [256]bool

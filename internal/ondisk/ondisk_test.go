@@ -16,6 +16,10 @@ func TestOnlyMessagesCountAsMessages(t *testing.T) {
 	const message = "PSTL\x01\x0cproducer-1-7"
 	encrypted := make([]byte, 200)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(encrypted) // it never fails
+	var payload []byte
+	for i := range 2 * window {
+		payload = append(payload, ' '+byte(i*7%95))
+	}
 	for _, c := range []struct {
 		name, content string
 		want          Content
@@ -27,6 +31,8 @@ func TestOnlyMessagesCountAsMessages(t *testing.T) {
 		{"a message across two chunks", strings.Repeat("\x00", chunk-2) + message + strings.Repeat("\x00", chunk), Messages},
 		{"base64", `{"body": "` + base64.StdEncoding.EncodeToString([]byte(message)), Messages},
 		{"hex", hex.EncodeToString([]byte(message)), Messages},
+		{"a payload without its mark", "\x00\x01key" + string(payload), Messages},
+		{"a log with a token", "INFO token " + base64.StdEncoding.EncodeToString(encrypted) + "\n", OtherFiles},
 		{"encrypted", "header" + string(encrypted), Messages},
 	} {
 		dir := t.TempDir()
