@@ -47,25 +47,23 @@ func TestRunImageLinks(t *testing.T) {
 	}
 }
 
-// The Antithesis test template, a directory that the Dockerfile copies, has one symlink for
+// The Antithesis test template, a directory that the Dockerfile copies, has one script for
 // each test command.
 func TestStaticTemplateHasEveryCommand(t *testing.T) {
 	const dir = "image/opt/antithesis/test/v1/pestle"
 	want, found := map[string]string{}, map[string]string{}
 	for _, c := range antithesis.Commands() {
-		want[c.Name] = "/pestle"
+		want[c.Name] = "#!/pestle antithesis\n"
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, e := range entries {
-		if found[e.Name()], err = os.Readlink(filepath.Join(dir, e.Name())); err != nil {
-			t.Error(err)
-		}
+		found[e.Name()] = readRepositoryFile(t, filepath.Join("compose", dir, e.Name()))
 	}
 	if !maps.Equal(found, want) {
-		t.Errorf("links %q, want %q", found, want)
+		t.Errorf("scripts %q, want %q", found, want)
 	}
 }
 
