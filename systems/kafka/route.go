@@ -52,8 +52,12 @@ func (r route) dial(ctx context.Context, network, address string) (net.Conn, err
 	defer cancel()
 	to := secure.Broker(broker, r.auth)
 	conn, err := to.Dial(ctx)
-	if err != nil || to.User == "" {
-		return conn, err
+	if err != nil {
+		return nil, err
+	}
+	conn = listedConn{conn, listedAddress(broker.Address)}
+	if to.User == "" {
+		return conn, nil
 	}
 	if err := logIn(ctx, conn, to); err != nil {
 		conn.Close()
@@ -61,6 +65,21 @@ func (r route) dial(ctx context.Context, network, address string) (net.Conn, err
 	}
 	return conn, nil
 }
+
+// listedConn is a connection that names its peer as the route does. kafka-go identifies a broker by
+// that address, and the route does not know the IP address behind a host name.
+type listedConn struct {
+	net.Conn
+	peer listedAddress
+}
+
+func (c listedConn) RemoteAddr() net.Addr { return c.peer }
+
+// listedAddress is a host and a port.
+type listedAddress string
+
+func (listedAddress) Network() string  { return "tcp" }
+func (a listedAddress) String() string { return string(a) }
 
 // timeout returns the limit of one dial.
 func (r route) timeout() time.Duration {

@@ -71,7 +71,7 @@ func (a *App) readTopic(ctx context.Context, topic string, handle func(workload.
 		Certificates: systems.CertificateDir(a.Plan.Target, a.site.Dir), Committed: true,
 	}
 	for _, n := range a.site.Nodes {
-		config.Brokers = append(config.Brokers, workload.Broker{Name: n.Name, Address: n.TCP})
+		config.Brokers = append(config.Brokers, workload.Broker{Name: n.Name, Address: n.TCP, Known: n.Known})
 	}
 	var mu sync.Mutex
 	var arrived []workload.Event
