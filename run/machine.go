@@ -30,6 +30,9 @@ type Config struct {
 	// RealTime is true unless the run is simulated. A slow boot then shows a slow machine, on
 	// which the checker allows more time for a recovery.
 	RealTime bool
+	// SlowStarts is true if a process takes much longer to start than the plan allows for, as a
+	// container does. A timed fault then waits until some broker serves.
+	SlowStarts bool
 	// UndoesDirectories reports whether a power loss can undo unsynced changes of directories in
 	// this world. If it is nil, none can.
 	UndoesDirectories func(faults.Fault) bool
@@ -105,6 +108,7 @@ func New(c Config) *Machine {
 	m.resizes, m.spareProgram = faults.Resizes(c.Plan.Faults), firstRelease(c.Plan.Target)
 	m.admin = administration{enabled: c.Administers, replicas: c.Plan.Target.Copies()}
 	m.undoesDirectories = c.UndoesDirectories
+	m.waits.slowStarts = c.SlowStarts
 	m.adaptFaults(c)
 	m.hasFilePoints = slices.ContainsFunc(m.planned, faults.Fault.AtFilePoint)
 	m.watchdog.longest = longestFault(m.planned)

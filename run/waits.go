@@ -11,7 +11,8 @@ import (
 
 // This file stops the plan's clock at the points where the plan must not go on until the
 // run has caught up with it: between the faults of a group, before a quiet window that
-// follows a long partition, and before the last chance to inject a kind of fault.
+// follows a long partition, before the last chance to inject a kind of fault, and before a fault
+// that would find no broker serving.
 
 const (
 	// pendingWithin is how long the plan waits for a fault of a group that cannot start, for
@@ -32,6 +33,8 @@ type waitPoint struct {
 	at   int64
 	idle bool // also wait until all faults have ended and all brokers are ready
 	ref  int  // if not 0, the point is the last chance of this fault, and waits for nothing else
+
+	needsBroker bool // the point waits until a broker serves, and for nothing else
 }
 
 // waits tracks the points at which the plan's clock stops until the cluster has settled.
@@ -40,6 +43,7 @@ type waits struct {
 	busyAt       int64       // when a fault was last active during the current stop, on the clock of Machine.activeTime
 	stopped      bool        // the clock is stopped at the first point
 	backoffUntil int64       // time by which TCP has retransmitted on every link that was cut
+	slowStarts   bool        // Config.SlowStarts
 }
 
 // planWaits lists the plan's wait points.
@@ -50,6 +54,9 @@ func (m *Machine) planWaits() {
 		outage = outage || m.causesBackoff(f)
 		if f.Group != "" && f.Anchor.After == nil {
 			points, firstGroup = append(points, waitPoint{at: f.Anchor.At, idle: true}), min(firstGroup, f.Anchor.At)
+		}
+		if m.waits.slowStarts && f.Group == "" && f.Anchor.After == nil && needsServingBroker(f) {
+			points = append(points, waitPoint{at: f.Anchor.At, needsBroker: true})
 		}
 		// A plan cannot know how long a real broker takes to stop and to start.
 		if at, ok := m.scheduler.LastChance(f.Ref); ok && m.quiet.realTime && !f.Maybe {
@@ -110,6 +117,9 @@ func (m *Machine) mustWait(point waitPoint) bool {
 	if point.ref != 0 {
 		return m.keepsLastChance(point.ref)
 	}
+	if point.needsBroker {
+		return m.awaitsBroker()
+	}
 	w := &m.waits
 	busy := m.now < w.backoffUntil || slices.ContainsFunc(m.actions, func(a *action) bool { return m.causesBackoff(a.fault) })
 	if point.idle {
@@ -122,6 +132,25 @@ func (m *Machine) mustWait(point waitPoint) bool {
 		m.scheduler.DropPending(point.at)
 	}
 	return busy || m.scheduler.Pending(point.at)
+}
+
+// needsServingBroker reports whether a fault tests nothing while all brokers are down.
+func needsServingBroker(f faults.Fault) bool {
+	spec, _ := faults.Find(f.Kind) // a plan contains only known fault kinds
+	role, _ := faults.TargetRole(f.Target)
+	return role == faults.Broker || spec.Class == faults.OfNetwork
+}
+
+// awaitsBroker reports whether the plan waits for a broker to return, or for the clients to
+// connect to it. A broker that never returns is left out after a while, which ends the wait.
+func (m *Machine) awaitsBroker() bool {
+	serves := func(p *process) bool { return p.member && p.ready && m.terminatingFault(p) == nil }
+	mayReturn := func(p *process) bool { return p.member && !p.retired }
+	if !slices.ContainsFunc(m.processes, serves) && slices.ContainsFunc(m.processes, mayReturn) {
+		m.waits.busyAt = m.activeTime()
+		return true
+	}
+	return m.waits.stopped && m.activeTime() < m.waits.busyAt+faults.Settle
 }
 
 // keepsLastChance reports whether the plan waits for a fault that it would otherwise drop,

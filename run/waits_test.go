@@ -112,3 +112,18 @@ func TestTheLastChanceOutlastsARequestedQuietWindow(t *testing.T) {
 		{49_200, "-", "phase quiet-end, impose pause"},
 	})
 }
+
+func TestAFaultWaitsForABrokerThatStartsSlowly(t *testing.T) {
+	plan := planOf(at(1000, faults.Kill, "broker-1", 0), at(1000, faults.Kill, "broker-2", 0), at(1000, faults.Kill, "broker-3", 0), at(1500, faults.Reset, "broker-1", 0))
+	for slow, rest := range map[bool][]script{
+		false: {{1500, "-", "impose reset"}},
+		true:  {{1500, "-", ""}, {2950, "-", ""}, {3000, "ready broker-1", "ready broker-1"}, {3850, "-", ""}, {4100, "-", "impose reset"}},
+	} {
+		m := bootedWith(t, Config{Plan: plan, SlowStarts: slow})
+		play(t, m, []script{{1000, "-", "impose kill, impose kill, impose kill"}})
+		for _, broker := range []string{"broker-1", "broker-2", "broker-3"} {
+			play(t, m, []script{{1010, "exited " + broker + " killed", "restarted " + broker + ", start " + broker}})
+		}
+		play(t, m, rest)
+	}
+}
