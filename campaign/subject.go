@@ -49,6 +49,7 @@ func subjectOf(plan scenarios.Plan, world string, otherSeeds []scenarios.Plan) (
 		return s, nil
 	}
 	if plan.Compose != nil {
+		s.Version = plan.Target.Version
 		return s, addProject(&s, plan)
 	}
 	addBrokers(&s, plan.Target)
@@ -67,6 +68,9 @@ func subjectOfRun(ctx context.Context, plan scenarios.Plan, o Options) (tested *
 	}
 	_ = compose.PullImages(ctx, plan, o.Line) // the run tries again, and reports the error
 	s, shared := subjectOf(plan, o.World, nil)
+	if plan.Target.Image != "" {
+		s.Version = "" // the run reports it, because the tag may have moved since the plan was drawn
+	}
 	s.Label = o.Subject
 	s.AddGaps(o.Gaps...)
 	return &s, observePrograms(&s, plan, o, shared)

@@ -47,14 +47,14 @@ func PullImages(ctx context.Context, plan scenarios.Plan, progress func(string))
 	}
 	c, err := copyOf(ctx, plan)
 	if err != nil {
-		return projectError(err)
+		return projectError(plan, err)
 	}
 	engine, err := Connect(ctx)
 	if err != nil {
-		return projectError(err)
+		return projectError(plan, err)
 	}
 	if progress == nil {
 		progress = func(string) {}
 	}
-	return projectError(errors.Join(engine.pullMissing(ctx, c, progress), engine.Close()))
+	return projectError(plan, errors.Join(engine.pullMissing(ctx, c, progress), engine.Close()))
 }

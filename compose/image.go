@@ -84,6 +84,10 @@ func writeImage(w io.Writer, program string) error {
 			return err
 		}
 	}
+	// At a restart, the engine gives a memory file system the mode of the directory below it.
+	if err := archive.WriteHeader(&tar.Header{Name: "tmp/", Typeflag: tar.TypeDir, Mode: 0o1777}); err != nil {
+		return err
+	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		if err := archive.WriteHeader(&tar.Header{Name: name[1:], Typeflag: tar.TypeReg, Mode: 0o755, Size: int64(len(files[name]))}); err != nil {
 			return err

@@ -56,6 +56,9 @@ func (g *podGroup) UndoesDirectories(faults.Fault) bool {
 	return g.layout.Plan.Compose == nil && scenarios.Own(g.layout.Plan.Target)
 }
 
+// StartsSlowly reports that the engine may take seconds to start a process.
+func (*podGroup) StartsSlowly() bool { return true }
+
 func unsupported(f faults.Fault) error {
 	return fmt.Errorf("--world docker does not support %s faults", f.Kind)
 }

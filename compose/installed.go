@@ -32,6 +32,10 @@ var installedDirs = []string{"/bin", "/etc", "/lib", "/lib32", "/lib64", "/opt",
 // harness.
 var inheritedEnv = []string{"PATH", "JAVA_HOME", "LANG"}
 
+// scratchDir is the temporary directory of an installed broker. It permits execution, because a JVM
+// unpacks native libraries there, such as Kafka's codecs.
+var scratchDir = map[string]string{"/tmp": "exec"}
+
 // installedMounts returns the mounts for the container that runs an installed system's
 // command.
 func (g *podGroup) installedMounts(command systems.Command) ([]mount.Mount, error) {
@@ -39,10 +43,7 @@ func (g *podGroup) installedMounts(command systems.Command) ([]mount.Mount, erro
 	if err != nil {
 		return nil, err
 	}
-	list := []mount.Mount{
-		{Type: mount.TypeBind, Source: g.layout.Dir, Target: g.layout.Dir},
-		{Type: mount.TypeTmpfs, Target: "/tmp"},
-	}
+	list := []mount.Mount{{Type: mount.TypeBind, Source: g.layout.Dir, Target: g.layout.Dir}}
 	dirs := append([]string{releases}, installedDirs...)
 	dirs = append(dirs, programDirs(command.Args, append([]string{g.layout.Dir}, dirs...))...)
 	for _, dir := range dirs {

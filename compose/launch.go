@@ -133,9 +133,12 @@ func (e rewordedError) Unwrap() error { return e.cause }
 
 // create creates all that the harness finds when it starts.
 func (r *launcher) create(ctx context.Context) error {
+	if err := r.useImageRelease(ctx); err != nil {
+		return err
+	}
 	if r.Plan.Compose != nil {
 		if err := r.readProject(ctx); err != nil {
-			return projectError(err)
+			return projectError(r.Plan, err)
 		}
 	}
 	if err := r.open(ctx, r.Options); err != nil {
@@ -147,7 +150,7 @@ func (r *launcher) create(ctx context.Context) error {
 	r.task.Run, r.task.Image, r.task.Labels = r.objects.run, r.objects.image, r.objects.labels
 	if r.copy != nil {
 		if err := r.createProject(ctx); err != nil {
-			return projectError(err)
+			return projectError(r.Plan, err)
 		}
 		r.task.Networks = r.networks
 	}

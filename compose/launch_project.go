@@ -30,7 +30,10 @@ import (
 // authDir holds the files of target.auth in the containers' run directory. It is not copied out.
 const authDir = "auth"
 
-func projectError(err error) error {
+func projectError(plan scenarios.Plan, err error) error {
+	if plan.Target.Image != "" {
+		return imageError(err)
+	}
 	return setup.Error(setup.Target, err, "The original project is unchanged.")
 }
 
@@ -160,6 +163,9 @@ func (r *launcher) createProject(ctx context.Context) error {
 		r.awaitAbandoned(*o)
 		return err
 	}
+	if err := r.openDataDirs(ctx); err != nil {
+		return err
+	}
 	return r.upload(ctx, model)
 }
 
@@ -188,7 +194,7 @@ func (e *Engine) pullMissing(ctx context.Context, c *stack.Copy, progress func(s
 	if missing == nil {
 		return nil
 	}
-	return stack.Pull(ctx, missing)
+	return c.Pull(ctx, missing)
 }
 
 func (e *Engine) describeImage(ctx context.Context, name string) (stack.Image, error) {

@@ -37,8 +37,9 @@ type pod struct {
 	limits       container.Resources // the limits that the container has without faults
 	throttled    uint64              // the container's count of throttled CPU periods before the cpu-slow fault
 	activeFaults activeFaults
-	clocks       vdso.Clocks // clock faults of a third-party broker
-	owner        string      // id of the agent's container, which owns the namespace; "" if there is none
+	clocks       vdso.Clocks       // clock faults of a third-party broker
+	tmpfs        map[string]string // the options of its container's memory file systems, by path
+	owner        string            // id of the agent's container, which owns the namespace; "" if there is none
 	agent        *agent.Client
 	report       agent.Answer // the agent's report of the kernel's features
 	stream       types.HijackedResponse
@@ -63,7 +64,7 @@ func (o *runObjects) createContainer(ctx context.Context, pod *pod, command syst
 		Env: command.Env, User: o.user, WorkingDir: runPath, Labels: o.labels,
 		OpenStdin: true, StdinOnce: true, AttachStdin: true, AttachStdout: true, AttachStderr: true,
 	}, o.hardened(container.HostConfig{
-		NetworkMode: container.NetworkMode("container:" + pod.owner), Mounts: mounts,
+		NetworkMode: container.NetworkMode("container:" + pod.owner), Mounts: mounts, Tmpfs: pod.tmpfs,
 	}), nil, nil, o.name(pod.Name))
 	if err != nil {
 		return "", fmt.Errorf("create the container of %s: %w", pod.Name, err)

@@ -129,6 +129,7 @@ func (g *podGroup) makePods(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		p.tmpfs = scratchDir
 		return g.objects.makePod(ctx, p, installedCommand(command), append(mounts, g.diskMounts(p)...))
 	})
 }

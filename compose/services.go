@@ -6,9 +6,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/docker/docker/api/types/container"
@@ -204,8 +206,11 @@ func (h *projectHost) startError(s *service, problem string) error {
 	if log == "" {
 		log, _ = h.LastWords(s.Process)
 	}
-	return setup.Error(setup.Target, fmt.Errorf("the service %s %s\n  %s says:\n    %s", s.Service, problem, rundir.Log("", s.Process), log),
-		"The copy starts with empty volumes, and reaches no other network unless compose.allow has network. compose.without leaves a service out.")
+	err := fmt.Errorf("the service %s %s\n  %s says:\n    %s", s.Service, problem, rundir.Log("", s.Process), log)
+	if h.layout.Plan.Target.Image != "" {
+		return imageError(err)
+	}
+	return setup.Error(setup.Target, err, "The copy starts with empty volumes, and reaches no other network unless compose.allow has network. compose.without leaves a service out.")
 }
 
 // launch starts a service's container once, after a preparation.
@@ -236,16 +241,13 @@ func (h *projectHost) exited(s *service, e driver.Exit) {
 	switch {
 	case h.ctx.Err() != nil:
 	case e.Err != nil:
-		h.fail(projectError(e.Err))
+		h.fail(projectError(h.layout.Plan, e.Err))
 		h.report(driver.Exit{Process: s.Process, Err: h.Failure()})
 	case s.supervised.Load():
 		if s.failedAtOnce(e) {
 			h.blameTracer(s)
 		}
-		if s.stopping.Load() { // the engine has done what it does in production, if need be with a kill
-			e.Code, e.Signal = 0, 0
-		}
-		h.report(e)
+		h.report(s.judged(e))
 	case s.Restart == "always" && !s.Job || s.Restart == "on-failure" && e.Code != 0:
 		keepsExiting := s.restarts.Add(1) > earlyRestarts
 		if keepsExiting && s.pod.Role != "" {
@@ -266,6 +268,18 @@ func (h *projectHost) exited(s *service, e driver.Exit) {
 			h.options.Progress(fmt.Sprintf("note: the service %s has exited (%s), and has no restart policy", s.Service, e.How))
 		}
 	}
+}
+
+// judged returns an exit as the driver is to see it. A stop is orderly if the engine has done what it
+// does in production: it sent the image's stop signal, and if need be a kill. A broker that fails or
+// crashes meanwhile keeps its exit.
+func (s *service) judged(e driver.Exit) driver.Exit {
+	crashes := []syscall.Signal{syscall.SIGABRT, syscall.SIGBUS, syscall.SIGFPE, syscall.SIGILL, syscall.SIGSEGV, syscall.SIGTRAP}
+	wasSignalled := e.Signal != 0 && !slices.Contains(crashes, e.Signal)
+	if s.stopping.Load() && (wasSignalled || s.pod.Role != faults.Broker) {
+		e.Code, e.Signal = 0, 0
+	}
+	return e
 }
 
 // runHook runs a command of the project. Its error quotes the command's output.

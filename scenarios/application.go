@@ -272,7 +272,14 @@ func (s Scenario) checkBuiltin() error {
 // applicationRunsIn returns an error if the given world cannot run the application. a may be
 // nil.
 func applicationRunsIn(world string, t Target, a *Application) error {
-	if a != nil && !t.InProject() && !worlds.Has(world, worlds.UserPrograms) {
+	if a == nil || t.InProject() {
+		return nil
+	}
+	needs := worlds.UserPrograms
+	if a.Builtin != "" { // it is Pestle's own program
+		needs = worlds.Processes
+	}
+	if !worlds.Has(world, needs) {
 		return fmt.Errorf("--world %s cannot start your application; use --world process, or test its container with pestle init --compose", world)
 	}
 	return nil

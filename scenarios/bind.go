@@ -89,6 +89,7 @@ func bind(v form.Values, system *target.Description) Scenario {
 		s.faults = append(s.faults, bindFault(v, "faults."+strconv.Itoa(i)))
 	}
 	s.inheritFromCauses()
+	s = s.withImpliedFallbacks()
 	if s.Target.Existing() {
 		s = s.withFallbacks()
 	}

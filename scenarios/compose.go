@@ -153,7 +153,8 @@ func (s Scenario) resolveService(word string) string {
 	if name == "" {
 		return word
 	}
-	if i := slices.IndexFunc(s.Target.Running, func(n target.Node) bool { return n.Service == name }); i >= 0 {
+	brokers := s.withNodes(slices.Max(s.nodes)).Target.Running // those of an image follow from their number
+	if i := slices.IndexFunc(brokers, func(n target.Node) bool { return n.Service == name }); i >= 0 {
 		return BrokerName(i + 1)
 	}
 	for _, p := range s.most.Application.Services() {
@@ -261,7 +262,7 @@ func (c *Compose) contradiction(t Target, a *Application) (key, why string) {
 }
 
 func (s Scenario) checkCompose() error {
-	for _, key := range []string{"target.running", "target.knobs"} {
+	for _, key := range []string{"target.running", "target.knobs", "target.version"} {
 		if s.Target.Image != "" && s.hasKey(key) {
 			return s.contradiction(key, "cannot be used with target.image; remove one of them")
 		}
@@ -286,11 +287,11 @@ func (p Plan) validateCompose() error {
 
 // projectFaultRunsIn returns an error if the services of a project cannot get a kind of fault.
 func projectFaultRunsIn(spec faults.Spec) error {
-	ofContainers := []faults.Kind{faults.Kill, faults.Stop, faults.Pause, faults.CPUSlow, faults.OutOfMemory, faults.PowerLoss, faults.Command}
-	if slices.Contains(ofContainers, spec.Kind) || spec.Class == faults.OfNetwork && spec.In(worlds.Docker) {
+	ofContainers := []faults.Kind{faults.Kill, faults.Stop, faults.Pause, faults.CPUSlow, faults.OutOfMemory, faults.PowerLoss, faults.Command, faults.RollingRestart}
+	if slices.Contains(ofContainers, spec.Kind) || faults.IsAdmin(spec.Kind) || spec.Class == faults.OfNetwork && spec.In(worlds.Docker) {
 		return nil
 	}
-	return fmt.Errorf("a %s fault cannot be injected into an image; the services of a project get kill, stop, pause, cpu-slow, out-of-memory, power-loss, command and the network faults", spec.Kind)
+	return fmt.Errorf("a %s fault cannot be injected into an image; the services of a project get kill, stop, pause, cpu-slow, out-of-memory, power-loss, command, rolling-restart, the administrative operations and the network faults", spec.Kind)
 }
 
 // describe writes the project's line of a timetable. c may be nil.

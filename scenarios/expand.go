@@ -23,7 +23,7 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 	if s.mix != nil {
 		return s.expandMix(seed)
 	}
-	s = s.withFallbacks().withHazardOmissions()
+	s = s.withFallbacks().withHazardOmissions().withoutUnsupported()
 	s = s.withNodes(s.nodes[stream(seed, []string{"target"}, "nodes").Below(int64(len(s.nodes)))])
 	s = s.drawSettings(seed)
 	draw := func(of ...string) chooser {

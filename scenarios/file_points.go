@@ -90,9 +90,7 @@ func (s Scenario) leavesOutFilePoint(world string, f faultLine) bool {
 
 // linesIn returns the fault lines that a world must support.
 func (s Scenario) linesIn(world string) []faultLine {
-	return slices.DeleteFunc(slices.Clone(s.faults), func(f faultLine) bool {
-		return s.leavesOutFilePoint(world, f) || s.leavesOutHazardLine(world, f)
-	})
+	return slices.DeleteFunc(slices.Clone(s.faults), func(f faultLine) bool { return s.leavesOutIn(world, f) })
 }
 
 // filePointOmissions returns an entry for Plan.Omitted if the scenario's world leaves out such lines.

@@ -37,7 +37,7 @@ func (s Scenario) Notes() (notes []string) {
 			notes = append(notes, s.contradiction(path, "has no effect: %s", why).Error())
 		}
 	}
-	return slices.Concat(notes, s.oneChannelNotes(), s.unsyncedNotes(), s.omissionNotes(), s.clientNotes(), s.emulationNotes())
+	return slices.Concat(notes, s.oneChannelNotes(), s.unsyncedNotes(), s.omissionNotes(), s.unsupportedNotes(), s.clientNotes(), s.emulationNotes())
 }
 
 // Gaps returns the faults that every plan leaves out, although the scenario or its defaults have
@@ -95,7 +95,7 @@ func (s Scenario) lineNotes(f faultLine) (notes []string) {
 	note := func(key, format string, args ...any) {
 		notes = append(notes, s.contradiction(f.path+key, format, args...).Error())
 	}
-	if f.chance == 0 {
+	if f.chance == 0 || s.mayOmit(f) && s.leavesOutIn(s.selectedWorld(), f) { // one note names all such lines
 		return nil
 	}
 	if g, leftOut := s.lineGap(f); leftOut {

@@ -25,12 +25,17 @@ type Omission struct {
 	Switch string `json:"switch"` // Command-line flags or an instruction that puts the trigger back.
 	// Restores lists the keys that Switch changes, as path=value in alphabetical order.
 	Restores []string `json:"restores,omitempty"`
+	// Unsupported reports that the world or the image cannot provide what is left out.
+	Unsupported bool `json:"unsupported,omitempty"`
 }
 
 // Gap returns the omission as a gap. An entry of the key omits has keys that restore it. A power
 // loss without such keys was replaced, because it was not possible.
 func (o Omission) Gap() gap.Gap {
 	cause := gap.Omitted
+	if o.Unsupported {
+		cause = gap.Unsupported
+	}
 	if o.Name == string(faults.PowerLoss) && o.Restores == nil {
 		cause = gap.Replaced
 	}

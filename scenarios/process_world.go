@@ -127,10 +127,15 @@ func (s Scenario) selectedWorld() string {
 
 // omitsLine reports whether the scenario's world leaves out an entry of the faults list.
 func (s Scenario) omitsLine(f faultLine) bool {
-	if world := s.selectedWorld(); s.leavesOutFilePoint(world, f) || s.leavesOutHazardLine(world, f) {
+	if world := s.selectedWorld(); s.leavesOutIn(world, f) {
 		return true
 	}
 	return s.adapted() && faultRunsIn(WorldProcess, s.Target, faults.Kind(f.kind)) != nil
+}
+
+// leavesOutIn reports whether a line is one that need not run, and cannot in a world.
+func (s Scenario) leavesOutIn(world string, f faultLine) bool {
+	return s.leavesOutFilePoint(world, f) || s.leavesOutHazardLine(world, f) || s.leavesOutUnsupported(world, f)
 }
 
 // omitsFeature reports whether the scenario's world or client program leaves out a key under "features".

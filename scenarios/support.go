@@ -179,7 +179,7 @@ func (f faultLine) needs(t Target) []faultNeed {
 // lineSupported returns an error if the target does not support an item of the faults list
 // whose chance is above 0%.
 func (s Scenario) lineSupported(f faultLine) error {
-	if f.chance == 0 {
+	if f.chance == 0 || s.Target.Image != "" && s.leavesOutUnsupported(WorldDocker, f) {
 		return nil
 	}
 	for _, need := range f.needs(s.Target) {

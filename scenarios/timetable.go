@@ -71,6 +71,9 @@ func (p Plan) writeParts(b *strings.Builder) {
 	if t.Image != "" {
 		what += ", image " + t.Image
 	}
+	if t.Image != "" && t.Version != "" {
+		what += " of release " + t.Version
+	}
 	if t.Program != "" {
 		what += ", binary " + t.Program
 	}

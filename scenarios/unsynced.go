@@ -32,6 +32,9 @@ func (s Scenario) withKillsForPowerLosses() Scenario {
 func (s Scenario) unsyncedNotes() []string {
 	for _, t := range s.variants() {
 		if r, unsynced := t.CannotSync(); unsynced && slices.ContainsFunc(s.faults, isPowerLoss) {
+			if t.Image != "" {
+				return []string{"the image holds release " + t.Version + ", so the plans have kills in place of power losses: " + r.Why}
+			}
 			return []string{s.contradiction("target.version", "is %s, so the plans have kills in place of power losses: %s", t.Version, r.Why).Error()}
 		}
 	}

@@ -85,6 +85,9 @@ func (s Scenario) checkWorlds() error {
 		if worlds.IsSimulated(world) && s.adaptsTo(WorldProcess) && (s.Target.Program != "" || len(s.Target.Flags) > 0) {
 			continue // a real binary or its flags were chosen, so the scenario is meant for the other worlds
 		}
+		if s.omitsUnsupported() && world != named[0] {
+			continue // what cannot run there was given on the command line, for the first world
+		}
 		if s.SweepsFiles() && filesRunIn(world) != nil {
 			continue // the faults may have been chosen on the command line
 		}
@@ -152,6 +155,9 @@ func (s Scenario) checkWorld(world string) (path string, err error) {
 	}
 	if err := discoveryRunsIn(world, s.Target, s.most.Discovery); err != nil {
 		return "workload.discovery", err
+	}
+	if err := s.checkChosenGroups(world); err != nil {
+		return "groups", err
 	}
 	for _, f := range s.linesIn(world) {
 		if err := filePointsRunIn(world, s.Target); err != nil && f.atFilePoint() {

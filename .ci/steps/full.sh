@@ -292,6 +292,24 @@ step_docker_faults() {
 	"$pestle" down
 }
 
+step images 'the general scenarios of Kafka, NATS, RabbitMQ and Redis on images, and an unsafe NATS that must fail'
+step_images() {
+	local system run_limit=1200 prefix=pestle-ci-$$
+	local releases=(kafka@4.4.0 nats@2.15.4 rabbitmq@3.10.8 redis@7.0.15)
+	need_root
+	need_pestle
+	need_programs busybox:busybox-static setpriv:util-linux jlink:default-jdk-headless
+	need_docker_engine
+	need_docker_compose
+	"$pestle" systems install "${releases[@]}"
+	.ci/broker-images "$prefix" "${releases[@]}"
+	for system in "${releases[@]%@*}"; do
+		expect 0 "$pestle" run "targets/$system" --set "target.image=$prefix/$system" --set avoid=all --shrink 0 --out "$tmp/image-$system"
+	done
+	expect 1 "$pestle" run targets/nats --set "target.image=$prefix/nats" --set avoid=all --set target.settings.storage=memory --shrink 0 --out "$tmp/image-memory"
+	for system in "${releases[@]%@*}"; do docker rmi "$prefix/$system"; done
+}
+
 step compose 'the commands in the header of docker-compose.yml, in a fresh copy of the checkout'
 step_compose() {
 	need_go

@@ -80,7 +80,7 @@ var ErrScenarios = errors.New("these scenarios cannot be run")
 // Cancelling ctx is not an error; it marks the campaign as
 // interrupted.
 func Run(ctx context.Context, o Options) (c result.Campaign, err error) {
-	if err := pullImages(ctx, o); err != nil {
+	if err := pullImages(ctx, &o); err != nil {
 		return c, err
 	}
 	f, err := newFleet(o)
@@ -226,11 +226,11 @@ func (f *fleet) addScenarios() error {
 // addScenario validates a scenario by generating the plan for its first seed. It records
 // what all seeds share: the system under test, the required properties and the timeout.
 func (f *fleet) addScenario(s Source) error {
-	scenario, err := scenarios.ParseWithSystem(s.File, []byte(s.Text), f.Settings, s.System)
+	scenario, err := s.parse(f.Settings)
 	if err != nil {
 		return err
 	}
-	plan, err := scenarios.Expand(scenario.In(s.World), f.From)
+	plan, err := scenarios.Expand(scenario, f.From)
 	if err != nil {
 		return err
 	}
@@ -243,7 +243,7 @@ func (f *fleet) addScenario(s Source) error {
 	if err := bugs.Check(plan.Target.Plant); err != nil {
 		return fmt.Errorf("%s: %w", s.File, err)
 	}
-	required, longest, err := demandsOf(scenario.In(s.World), f.From)
+	required, longest, err := demandsOf(scenario, f.From)
 	if err != nil {
 		return err
 	}

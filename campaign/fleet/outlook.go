@@ -72,7 +72,7 @@ func (f *fleet) preflight() (Outlook, error) {
 		if worlds.IsSimulated(s.World) {
 			continue
 		}
-		scenario, err := scenarios.ParseWithSystem(s.File, []byte(s.Text), f.Settings, s.System)
+		scenario, err := s.parse(f.Settings)
 		if err != nil {
 			return o, err
 		}
@@ -85,7 +85,7 @@ func (f *fleet) preflight() (Outlook, error) {
 			if open++; sampled == sampledPlans {
 				continue
 			}
-			plan, err := scenarios.Expand(scenario.In(s.World), f.From+n)
+			plan, err := scenarios.Expand(scenario, f.From+n)
 			if err != nil {
 				return o, err
 			}

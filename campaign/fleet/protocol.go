@@ -11,6 +11,7 @@ import (
 	"pestle/campaign/result"
 	"pestle/internal/worlds"
 	"pestle/reports"
+	"pestle/scenarios"
 	"pestle/systems/target"
 )
 
@@ -24,6 +25,18 @@ type Source struct {
 	// System is the content of the scenario's system file (target.file), or nil. Like Text,
 	// it is copied so that later edits cannot affect the campaign.
 	System *target.Description `json:"system,omitempty"`
+
+	// Release is the release that the scenario's target.image holds, or "". Run fills it in.
+	Release string `json:"release,omitempty"`
+}
+
+// parse returns the scenario as it runs in its world and on its release.
+func (s Source) parse(settings []string) (scenarios.Scenario, error) {
+	scenario, err := scenarios.ParseWithSystem(s.File, []byte(s.Text), settings, s.System)
+	if err != nil {
+		return scenario, err
+	}
+	return scenario.In(s.World).OnRelease(s.Release)
 }
 
 func (s Source) inContainers() bool { return worlds.Has(s.World, worlds.Images) }

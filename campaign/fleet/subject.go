@@ -12,6 +12,7 @@ import (
 	"pestle/internal/worlds"
 	"pestle/reports/subject"
 	"pestle/scenarios"
+	"pestle/systems/target"
 )
 
 // This file keeps the results of different subjects out of one campaign.
@@ -19,12 +20,12 @@ import (
 // samplePlans returns the plans of the same seeds whatever the campaign's are, so that all shards get
 // the same subject. It returns nil if the scenario is invalid.
 func (s Source) samplePlans(settings []string) (plans []scenarios.Plan) {
-	scenario, err := scenarios.ParseWithSystem(s.File, []byte(s.Text), settings, s.System)
+	scenario, err := s.parse(settings)
 	if err != nil {
 		return nil
 	}
 	for seed := range uint64(sampledPlans) {
-		if plan, err := scenarios.Expand(scenario.In(s.World), seed+1); err == nil {
+		if plan, err := scenarios.Expand(scenario, seed+1); err == nil {
 			plans = append(plans, plan)
 		}
 	}
@@ -40,7 +41,7 @@ func (s Source) subject(settings []string, label string, earlier *subject.Subjec
 	}
 	now := campaign.SubjectOf(plans[0], s.World, plans[1:]...)
 	now.Label = label
-	scenario, _ := scenarios.ParseWithSystem(s.File, []byte(s.Text), settings, s.System) // it has plans, so it is valid
+	scenario, _ := s.parse(settings) // it has plans, so it is valid
 	now.AddGaps(scenario.Gaps()...)
 	if earlier != nil && !worlds.IsSimulated(s.World) {
 		now.AddUnverified(campaign.RefreshSubject(&now, plans[0], *earlier)...)
@@ -50,7 +51,7 @@ func (s Source) subject(settings []string, label string, earlier *subject.Subjec
 
 // releaseFlag returns campaign.ReleaseFlag of the scenario.
 func (s Source) releaseFlag(settings []string) string {
-	scenario, _ := scenarios.ParseWithSystem(s.File, []byte(s.Text), settings, s.System) // the zero scenario has no release
+	scenario, _ := s.parse(settings) // the zero scenario has no release
 	return campaign.ReleaseFlag(scenario.Target)
 }
 
@@ -66,6 +67,9 @@ func Present(s result.Scenario, settings []string) (hash string, now *subject.Su
 	}
 	parsed, _ := scenarios.Parse(file, text, settings) // a file that has become invalid has another hash
 	source := Source{File: file, Text: string(text), World: s.World, System: parsed.Target.Description}
+	if parsed.Target.Image != "" && s.Subject != nil && target.ValidVersion(s.Subject.Version) {
+		source.Release = s.Subject.Version // another release has another image, which the subject shows
+	}
 	if parsed.Name != s.Name {
 		return source.hash(), nil
 	}
@@ -182,19 +186,24 @@ func (f *fleet) subjectNotes() (notes []string) {
 }
 
 // pullImages gets the missing images before the subjects are recorded, which would otherwise lack
-// their ids. It leaves the errors of a scenario to the preflight.
-func pullImages(ctx context.Context, o Options) error {
-	for _, s := range o.Scenarios {
+// their ids. It fills in the release of each scenario that has an image, and leaves the errors of a
+// scenario to the preflight.
+func pullImages(ctx context.Context, o *Options) error {
+	o.Scenarios = slices.Clone(o.Scenarios)
+	for i, s := range o.Scenarios {
 		if !worlds.Has(s.World, worlds.Images) || o.Merged {
 			continue
 		}
-		scenario, err := scenarios.ParseWithSystem(s.File, []byte(s.Text), o.Settings, s.System)
+		scenario, err := s.parse(o.Settings)
 		if err != nil {
 			continue
 		}
-		plan, _ := scenarios.Expand(scenario.In(s.World), o.From) // the zero plan has no images
+		plan, _ := scenarios.Expand(scenario, o.From) // the zero plan has no images
 		if err := compose.PullImages(ctx, plan, nil); err != nil {
 			return err
+		}
+		if s.Release == "" {
+			o.Scenarios[i].Release, _ = compose.ImageRelease(ctx, plan.Target, nil) // each run meets the same error
 		}
 	}
 	return nil

@@ -68,11 +68,11 @@ type jobRunner struct {
 
 func (b *jobRunner) prepare() error {
 	for _, source := range b.Scenarios {
-		s, err := scenarios.ParseWithSystem(source.File, []byte(source.Text), b.Settings, source.System)
+		s, err := source.parse(b.Settings)
 		if err != nil {
 			return err
 		}
-		b.parsed = append(b.parsed, s.In(source.World))
+		b.parsed = append(b.parsed, s)
 		if worlds.IsSimulated(source.World) {
 			// A simulation uses one goroutine. A parallel garbage collector would take CPU
 			// time from other workers.

@@ -22,7 +22,8 @@ func planCommand() *cobra.Command {
 		Long: `Plan expands a scenario with a seed and prints a summary: the brokers and
 clients, the time and target of each fault, and the hash that identifies the
 plan. The same scenario and seed give the same plan, unless a power loss becomes a
-kill because Pestle is not root.
+kill because Pestle is not root. With target.image, the plan also depends on the
+image's release, and plan runs the image for a moment to learn it.
 
 With --json, the full plan is written to standard output in the format of a
 run's plan.json, and the summary is written to standard error.`,
@@ -38,16 +39,20 @@ run's plan.json, and the summary is written to standard error.`,
 			if world, err = chooseWorld(world, scenario.Worlds); err != nil {
 				return err
 			}
-			scenario = scenario.In(world)
+			scenario, notes, err := onPresentImage(cmd.Context(), scenario.In(world))
+			if err != nil {
+				return err
+			}
 			plan, err := scenarios.Expand(scenario, seed)
 			if err != nil {
 				return err
 			}
-			var notes []string
 			if plan.Compose != nil {
-				if notes, err = compose.CheckProject(cmd.Context(), plan); err != nil {
+				ofProject, err := compose.CheckProject(cmd.Context(), plan)
+				if err != nil {
 					return err
 				}
+				notes = append(notes, ofProject...)
 			}
 			summary := cmd.OutOrStdout()
 			if asJSON {

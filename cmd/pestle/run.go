@@ -95,6 +95,9 @@ func runSeeds(cmd *cobra.Command, name string, f runFlags) error {
 	if err != nil {
 		return err
 	}
+	if scenario, err = onImageRelease(cmd, scenario); err != nil {
+		return err
+	}
 	var notes strings.Builder
 	world, err := selectWorldAndPrintNotes(&notes, f.world, scenario)
 	if err != nil {

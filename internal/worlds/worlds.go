@@ -82,7 +82,7 @@ func table() []world {
 	return []world{
 		{Sim, Simulated | ShapesMachine | LimitsResources | BrokerState | NamedSideTopics | DrawnSideTopics | PromptKills},
 		{Process, process | ExistingCluster | FilePoints},
-		{Docker, Processes | ShapesMachine | LimitsResources | Images},
+		{Docker, Processes | AdminCalls | ShapesMachine | LimitsResources | Images},
 		{VM, process | Emulated},
 	}
 }

@@ -1,6 +1,9 @@
 package driver
 
 import (
+	"context"
+	"fmt"
+	"io"
 	"slices"
 	"sync"
 
@@ -12,6 +15,7 @@ import (
 type cluster struct {
 	site     systems.Site
 	workload scenarios.Workload
+	project  Project // nil unless the brokers are services of a project
 
 	mu       sync.Mutex
 	releases map[string]string // the version with which each node was last started
@@ -22,6 +26,7 @@ type cluster struct {
 func (l *runner) shareCluster() {
 	l.cluster.site = systems.Site{Dir: l.Dir, Nodes: l.nodes, Discovery: l.Plan.Workload.Discovery}
 	l.cluster.workload = l.Plan.Workload
+	l.cluster.project, _ = l.Host.(Project)
 	if host, ok := l.Host.(Upgrader); ok {
 		l.cluster.site.Program = host.OwnProgram()
 	}
@@ -46,6 +51,14 @@ func (c *cluster) started(node, release string) {
 		c.releases = map[string]string{}
 	}
 	c.releases[node] = release
+}
+
+// Exec runs a command in the container of a node.
+func (c *cluster) Exec(ctx context.Context, n systems.Node, command systems.Command, output io.Writer) error {
+	if c.project == nil {
+		return fmt.Errorf("%w: %s has no container", systems.ErrUnsupported, n.Name)
+	}
+	return c.project.Exec(ctx, n.Name, command, output, output)
 }
 
 // Site implements systems.Cluster.

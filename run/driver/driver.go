@@ -258,6 +258,9 @@ func (l *runner) prepare(ctx context.Context) error {
 	if host, ok := l.Host.(DirectoryUndoer); ok {
 		config.UndoesDirectories = host.UndoesDirectories
 	}
+	if host, ok := l.Host.(slowStarter); ok {
+		config.SlowStarts = host.StartsSlowly()
+	}
 	l.machine = run.New(config)
 	l.inbox = newInbox(l.Dir, scenarios.Streams(l.Plan), l.sink)
 	l.history, err = newHistoryWriter(rundir.History(l.Dir, scenarios.Harness))
@@ -295,9 +298,18 @@ func (l *runner) checkExternal(ctx context.Context, n systems.Node) error {
 	}
 	if !ready {
 		why := strings.TrimPrefix(version, "unknown: ") // if the broker did not respond, version holds the error
+		if l.Plan.Target.Image != "" {
+			return l.setupError(n.Name + " is not ready: " + why + l.startupLog(n.Name))
+		}
 		return setup.Error(setup.Target, fmt.Errorf("%s at %s is not ready: %s", n.Name, n.TCP, why),
 			fmt.Sprintf("Check that it runs and lets Pestle in, or correct target.running.%d.", n.Number-1))
 	}
+	if planned := l.Plan.Target.Version; planned != "" && !strings.HasPrefix(version, planned) { // it was configured for that release
+		return l.setupError(fmt.Sprintf("the image gave its release as %s, but %s reports %s", planned, n.Name, version))
+	}
+	reported := l.Plan.Target
+	reported.Version = version
+	l.allowExitCodesOf(reported)
 	return nil
 }
 

@@ -91,6 +91,11 @@ type DirectoryUndoer interface {
 	UndoesDirectories(f faults.Fault) bool
 }
 
+// slowStarter is a Host that can say whether run.Config.SlowStarts applies to it.
+type slowStarter interface {
+	StartsSlowly() bool
+}
+
 // Exit reports that a process has exited.
 type Exit struct {
 	Process string

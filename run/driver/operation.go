@@ -113,12 +113,16 @@ func (l *runner) useProgram(broker, program string) error {
 	if !ok || !slices.ContainsFunc(l.Plan.Faults, func(f faults.Fault) bool { return f.Kind == faults.Upgrade }) {
 		return nil
 	}
-	if system, err := catalog.Open(t); err == nil { // the plan's target has been opened before
-		if stopper, ok := system.(systems.GracefulStopper); ok { // the codes depend on the release
-			l.graceful = slices.Compact(slices.Sorted(slices.Values(append(l.graceful, stopper.GracefulExitCodes()...))))
-		}
-	}
+	l.allowExitCodesOf(t)
 	return host.UseTarget(broker, t)
+}
+
+// allowExitCodesOf accepts the codes with which a target's release exits after a graceful stop.
+func (l *runner) allowExitCodesOf(t scenarios.Target) {
+	system, _ := catalog.Open(t) // the plan's target has been opened before
+	if stopper, ok := system.(systems.GracefulStopper); ok {
+		l.graceful = slices.Compact(slices.Sorted(slices.Values(append(l.graceful, stopper.GracefulExitCodes()...))))
+	}
 }
 
 // reconfigure asks each node of Pestle's own broker in turn for a cluster change, such as

@@ -52,7 +52,7 @@ func (l *runner) checkSetup(e history.Event) error {
 
 // startupLog quotes the part of a broker's log that says why it did not start.
 func (l *runner) startupLog(broker string) string {
-	if len(l.Plan.Target.Running) > 0 {
+	if l.Plan.Target.ConfiguredElsewhere() {
 		return ""
 	}
 	lines := evidence.StartupLines(rundir.Log(l.Dir, broker))
@@ -67,7 +67,7 @@ func (l *runner) startupLog(broker string) string {
 func (l *runner) setupError(cause string) error {
 	advice := "Check the target's version and settings. The brokers' logs are in the run directory."
 	switch t := l.Plan.Target; {
-	case len(t.Running) > 0:
+	case t.ConfiguredElsewhere():
 		advice = "Check that the brokers of target.running are up, and that they let Pestle create and use a topic."
 	case len(t.Flags) > 0:
 		advice = "Check that this release accepts target.flags and target.settings."

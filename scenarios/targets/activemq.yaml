@@ -5,7 +5,8 @@
 # all groups.
 name: activemq
 about: One ActiveMQ Artemis broker under kills, stops, pauses, power losses, and clock, disk and network faults.
-worlds: [process]
+worlds: [process, docker]
+unsupported: omit
 target: {kind: activemq, settings: {thresholds: low}}
 
 workload:

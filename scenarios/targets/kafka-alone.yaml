@@ -5,7 +5,8 @@
 # known-bugs, and of kafka-19446 in docs/examples/reports.
 name: kafka-alone
 about: One Kafka broker with transactions under kills, stops, pauses, power losses and network faults.
-worlds: [process]
+worlds: [process, docker]
+unsupported: omit
 target:
   kind: kafka
   draw: pairwise

@@ -10,7 +10,8 @@
 # --set avoid=all leaves out compaction.
 name: kafka
 about: Three Kafka brokers under crashes, partitions, disk faults, topic changes, reassignments, upgrades and resizing.
-worlds: [process]
+worlds: [process, docker]
+unsupported: omit
 target:
   kind: kafka
   nodes: 3
@@ -177,6 +178,11 @@ faults:
   - {group: restarts, name: in-snapshot, kind: kill, target: broker, chance: 99.9%, for: 100ms, after: {point: "rename __cluster_metadata-0/*.checkpoint", process: any}}
   - {group: restarts, name: in-recovery, kind: file-error, target: broker, chance: 99.9%, for: 3s, after: {point: "read orders-*/*.log", process: any}}
   - {name: after-in-recovery, kind: kill, target: same, for: 100ms, after: {fault: in-recovery, delay: 2s}}
+
+  # These test the hazards partition and long-outage in every seed. An earlier group may have
+  # damaged or removed a broker, so they are optional.
+  - {kind: partition, target: leader, shape: minority, chance: 99.9%, for: 17s, when: last}
+  - {kind: kill, target: leader, chance: 99.9%, for: 25s, when: last}
 
   # See omits.
   - {name: blackout, kind: power-loss, target: brokers, chance: 0%, for: 100ms..2s, when: last}

@@ -4,7 +4,8 @@
 # times. It is a general scenario, not written for a specific bug.
 name: nats-alone
 about: One NATS server, used as a log or as a queue, under kills, stops, pauses, power losses, a slow disk, and clock and network faults.
-worlds: [process]
+worlds: [process, docker]
+unsupported: omit
 target:
   kind: nats
   draw: pairwise

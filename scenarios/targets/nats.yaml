@@ -7,7 +7,8 @@
 # for their symptoms. --set avoid=all leaves out their triggers.
 name: nats
 about: Three NATS servers under kills, power losses, partitions, full disks, damaged files and clock faults, while streams are changed and servers are replaced. docs/results/findings.md describes the open bugs that it can hit.
-worlds: [process]
+worlds: [process, docker]
+unsupported: omit
 target:
   kind: nats
   nodes: 3
@@ -57,8 +58,8 @@ omits:
     reason: The servers are stopped gracefully after the stream has grown, because a kill at that point can destroy the stream on NATS 2.15.4.
     restores: {faults.grown.kind: kill}
   - name: leader-in-long-partition
-    reason: The long partition spares the leader, which NATS 2.15.4 can take over a minute to bring back.
-    restores: {faults.long.target: leader}
+    reason: The long partition spares the leader, and a graceful restart follows the last partition, because NATS 2.15.4 can take over a minute to bring back a leader that was cut off.
+    restores: {faults.long.target: leader, faults.snapshots.chance: 0%}
   - name: slow-disk
     reason: No disk is slow or stuck. These faults put a server on a FUSE file system, where it syncs too slowly to catch up on a busy machine.
     restores: {faults.slow.chance: 100%, faults.stuck.chance: 100%}
@@ -200,6 +201,17 @@ faults:
   - {group: streams, name: in-snapshot, kind: kill, target: broker, chance: 99.9%, for: 100ms, after: {point: "rename snapshots/snap.*", count: 1..3, process: any}}
   - {group: streams, name: torn-snapshot, kind: disk-write-short, target: broker, chance: 99.9%, for: 3s, after: {point: "write snapshots/snap.*", process: any}}
   - {name: after-torn-snapshot, kind: kill, target: same, for: 100ms, after: {fault: torn-snapshot, delay: 2s}}
+
+  # These test the hazards partition, long-outage and redelivery in every seed. An earlier group may
+  # have damaged or removed a broker, so they are optional. A restart returns each producer to a
+  # broker of its own, so that the leader has one.
+  - {name: spread, kind: stop, target: producer-1, chance: 99.9%, for: 100ms, when: last}
+  - {kind: stop, target: producer-2, for: 100ms, after: {fault: spread}}
+  - {kind: stop, target: producer-3, for: 100ms, after: {fault: spread}}
+  - {kind: partition, target: leader, shape: minority, for: 15s, after: {fault: spread, delay: 6s}}
+  - {name: snapshots, kind: stop, target: brokers, for: 100ms, after: {fault: spread, delay: 23s}}
+  - {kind: kill, target: leader, chance: 99.9%, for: 30s, when: last}
+  - {kind: kill, target: consumer-single, chance: 99.9%, for: 8s, when: last}
 
   # See omits.
   - {name: slow, kind: disk-slow, target: broker, chance: 0%, for: 1s..4s, factor: 2..10}

@@ -4,7 +4,8 @@
 # 1 to 3 cover all groups.
 name: nsq
 about: Three nsqd are stopped gracefully and paused, with nsqlookupd and go-nsq consumers with default settings.
-worlds: [process]
+worlds: [process, docker]
+unsupported: omit
 target: {kind: nsq, nodes: 3, settings: {discovery: nsqlookupd, thresholds: [exact, default]}}
 
 workload:

@@ -3,7 +3,8 @@
 # scenario, not written for a specific bug.
 name: rabbitmq-classic
 about: One RabbitMQ node with classic queues and drawn storage settings, under kills, stops and pauses with a backlog.
-worlds: [process]
+worlds: [process, docker]
+unsupported: omit
 target:
   kind: rabbitmq
   draw: pairwise

@@ -5,7 +5,8 @@
 # --set avoid=all leaves out the triggers of open bugs.
 name: rabbitmq
 about: Three RabbitMQ nodes under crashes, partitions, disk and clock faults, queue and replica changes, resizing and upgrades.
-worlds: [process]
+worlds: [process, docker]
+unsupported: omit
 target: {kind: rabbitmq, nodes: 3, settings: {dead_lettering: [at-least-once, none], thresholds: low}}
 
 workload:
@@ -127,6 +128,17 @@ faults:
   # start, a pause of the leader lets it take over.
   - {group: damage, kind: file-damage, target: follower, files: "quorum/*/*.wal|quorum/*/*/*.segment|snapshot.dat", count: 1..5, for: 100ms}
   - {group: damage, kind: pause, target: leader, for: 10s}
+
+  # These test the hazards partition, long-outage and redelivery in every seed. An earlier group may
+  # have damaged or removed a broker, so they are optional. A restart returns each producer to a
+  # broker of its own, so that the leader has one. No node names the new leader during a partition,
+  # which therefore outlasts phases.recovery.
+  - {name: spread, kind: stop, target: producer-1, chance: 99.9%, for: 100ms, when: last}
+  - {kind: stop, target: producer-2, for: 100ms, after: {fault: spread}}
+  - {kind: stop, target: producer-3, for: 100ms, after: {fault: spread}}
+  - {kind: partition, target: leader, shape: minority, for: 27s, after: {fault: spread, delay: 6s}}
+  - {kind: kill, target: leader, chance: 99.9%, for: 35s, when: last}
+  - {kind: kill, target: consumer-shared, chance: 99.9%, for: 8s, aim: 30ms..60ms, when: last}
 
   # See omits.
   - {name: declare, kind: topics, action: create, chance: 0%}

@@ -4,7 +4,8 @@
 # groups, so seeds 1 to 3 cover all groups.
 name: redis
 about: One Redis server under kills, stops, pauses, power losses, and clock, disk and network faults.
-worlds: [process]
+worlds: [process, docker]
+unsupported: omit
 target: {kind: redis, settings: {appendfsync: [always, waitaof], thresholds: low}}
 
 workload:

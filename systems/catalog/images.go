@@ -19,3 +19,6 @@ func Recognize(project []Container) []Cluster { return images.Recognize(project)
 
 // ImageRecipes says how t.Image runs each of t.Running. It fails if the image cannot run as t says.
 func ImageRecipes(t target.Target) ([]images.Recipe, error) { return images.Recipes(t) }
+
+// ImageProbes lists the commands that make t.Image print its release, to be tried in turn.
+func ImageProbes(t target.Target) []images.Probe { return images.Probes(t) }

@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -65,7 +66,7 @@ func (s *System) Version(ctx context.Context, n systems.Node) string {
 		if err != nil {
 			return "unknown: " + err.Error()
 		}
-		return "not reported by the cluster"
+		return cmp.Or(s.Target.Version, "not reported by the cluster")
 	}
 	home, err := s.home()
 	if err != nil {

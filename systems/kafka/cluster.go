@@ -147,7 +147,7 @@ func (m metadata) names(internalOnly bool) (list []string) {
 // idOf returns a node's broker ID. Pestle gives its own brokers their node number. The ID
 // of an external broker is known only once the broker has been seen alive, and is -1 before.
 func (s *System) idOf(m metadata, n systems.Node) int32 {
-	if len(s.Running) == 0 {
+	if !s.ConfiguredElsewhere() {
 		return int32(n.Number)
 	}
 	if id := m.idOf(n); id >= 0 {

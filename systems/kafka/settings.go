@@ -109,7 +109,7 @@ func (s *System) checkGroupProtocol(ctx context.Context, n systems.Node) error {
 		return err
 	}
 	if supported, level := levelsOf(answer, needs.feature); highestVersion(answer, needs.request) < 1 || supported > 0 && level == 0 {
-		return fmt.Errorf("%w: target.settings.group_protocol is %s, which needs Kafka %s or later with the feature %s; name the release in target.version, or set group_protocol to classic",
+		return fmt.Errorf("%w: target.settings.group_protocol is %s, which needs Kafka %s or later with the feature %s; use such a release, or set group_protocol to classic",
 			systems.ErrRefused, protocol, needs.release, needs.feature)
 	}
 	return nil

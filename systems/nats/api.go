@@ -84,7 +84,7 @@ func call(ctx context.Context, js jetstream.JetStream, subject string, request, 
 
 // callAsSystem sends a request that only the system account may make.
 func (s System) callAsSystem(ctx context.Context, n systems.Node, subject string, request any) error {
-	if len(s.Running) > 0 {
+	if s.ConfiguredElsewhere() {
 		return fmt.Errorf("%w: %s needs the system account, which Pestle has only on servers that it starts", systems.ErrUnsupported, subject)
 	}
 	js, err := dial(n, nats.UserInfo(systemUser, systemPassword))

@@ -18,17 +18,25 @@ func configOf(n systems.Node, at systems.Site) string { return filepath.Join(at.
 
 // Prepare implements systems.System. It writes a configuration file for each server.
 func (s System) Prepare(ctx context.Context, at systems.Site) error {
-	setting, version := s.Settings["sync_interval"], s.resolvedVersion(ctx)
-	canSync := !systems.Before(version, "2.10")
-	if setting == "always" && !canSync {
+	version := s.resolvedVersion(ctx)
+	if s.Settings["sync_interval"] == "always" && systems.Before(version, syncsSince) {
 		return fmt.Errorf("NATS %s does not support sync_interval: always, which needs 2.10 or later; set target.settings.sync_interval=2m", version)
 	}
 	for _, n := range at.Nodes {
-		if err := os.WriteFile(configOf(n, at), []byte(s.config(n, at, canSync && setting != "2m" && setting != "default")), 0o644); err != nil {
+		if err := os.WriteFile(configOf(n, at), []byte(s.config(n, at, s.syncsAlways(version))), 0o644); err != nil {
 			return fmt.Errorf("configure %s: %w", n.Name, err)
 		}
 	}
 	return nil
+}
+
+// syncsSince is the first release that can sync every write.
+const syncsSince = "2.10"
+
+// syncsAlways reports whether the servers of a release are told to sync every write.
+func (s System) syncsAlways(version string) bool {
+	setting := s.Settings["sync_interval"]
+	return setting == "always" || setting == "best" && !systems.Before(version, syncsSince)
 }
 
 // config returns the text of a server's configuration file.
@@ -98,6 +106,5 @@ func routes(n systems.Node, at systems.Site) (list []string) {
 
 // Configuration returns the configuration file of a server that runs from an image.
 func (s System) Configuration(n systems.Node, at systems.Site) string {
-	setting := s.Settings["sync_interval"]
-	return s.config(n, at, setting != "2m" && setting != "default")
+	return s.config(n, at, s.syncsAlways(s.Target.Version))
 }

@@ -116,7 +116,7 @@ func (s System) Inspect(ctx context.Context, n systems.Node, of systems.Inspecti
 	if err := json.Unmarshal(raw, &js); err != nil {
 		return v, err
 	}
-	if len(s.Running) == 0 { // the answer of an external cluster describes other people's streams too
+	if !s.ConfiguredElsewhere() { // the answer of an external cluster describes other people's streams too
 		v.Keep("/jsz", raw)
 		var groups json.RawMessage
 		if web.Get(ctx, web.Anonymous(n), "/raftz", map[string]string{"acc": "$G"}, &groups) == nil { // since 2.10.17

@@ -76,7 +76,7 @@ func (s System) Promises() systems.Promises {
 // resolvedVersion returns the version of the server that a run starts: the one that the
 // target names, else the newest installed one, else the one on PATH. It is "" if unknown.
 func (s System) resolvedVersion(ctx context.Context) string {
-	if s.Target.Version != "" {
+	if s.Target.Version != "" || len(s.Running) > 0 {
 		return s.Target.Version
 	}
 	if dir, ok := systems.Installed(s.Kind, ""); ok {
@@ -92,7 +92,7 @@ func (s System) resolvedVersion(ctx context.Context) string {
 // GracefulExitCodes implements systems.GracefulStopper. Servers before 2.11 can exit with 1
 // after they have shut down on SIGTERM.
 func (s System) GracefulExitCodes() []int {
-	if len(s.Running) == 0 && systems.Before(s.resolvedVersion(context.Background()), "2.11") {
+	if systems.Before(s.resolvedVersion(context.Background()), "2.11") {
 		return []int{1}
 	}
 	return nil

@@ -96,7 +96,7 @@ func (s System) status(ctx context.Context, nodes []systems.Node) clusterStatus 
 	var polls sync.WaitGroup
 	for i, n := range nodes {
 		polls.Go(func() {
-			if len(s.Running) > 0 {
+			if s.ConfiguredElsewhere() {
 				about, _ := getVarz(ctx, n) // a server that does not respond is left out below
 				serverNames[i] = about.Name
 			}

@@ -79,8 +79,13 @@ func decodeResult(output []byte, out any) error {
 
 // callNode evaluates an Erlang expression on a node and returns the output of erl_call.
 func (s *System) callNode(ctx context.Context, n systems.Node, expression string) ([]byte, error) {
-	if len(s.Running) > 0 || s.cluster == nil {
+	if s.ConfiguredElsewhere() || s.cluster == nil {
 		return nil, fmt.Errorf("%w: Pestle administers only RabbitMQ nodes that it starts", systems.ErrUnsupported)
+	}
+	name := fmt.Sprintf("pestle-%d-%d", os.Getpid(), callers.Add(1))
+	program := fmt.Sprintf(wrapper, expression)
+	if s.Image != "" {
+		return s.callInContainer(ctx, n, program, name)
 	}
 	root, _, err := s.release()
 	if err != nil {
@@ -90,9 +95,8 @@ func (s *System) callNode(ctx context.Context, n systems.Node, expression string
 	if len(programs) == 0 {
 		return nil, fmt.Errorf("%w: its Erlang has no erl_call, which needs Erlang 23 or later", systems.ErrUnsupported)
 	}
-	name := fmt.Sprintf("pestle-%d-%d", os.Getpid(), callers.Add(1))
 	cmd := exec.CommandContext(ctx, programs[0], "-address", net.JoinHostPort(hostOf(n), distribution(n)), "-c", cookie, "-h", name, "-e")
-	cmd.Env, cmd.Stdin = environment(root, n, s.cluster.Site()), strings.NewReader(fmt.Sprintf(wrapper, expression)+"\n")
+	cmd.Env, cmd.Stdin = environment(root, n, s.cluster.Site()), strings.NewReader(program+"\n")
 	output, err := cmd.CombinedOutput()
 	if err != nil {
 		return nil, fmt.Errorf("no answer: %w %.200s", errors.Join(ctx.Err(), err), strings.TrimSpace(string(output)))

@@ -197,7 +197,7 @@ func epmdAddress(n systems.Node, at systems.Site) (host, port string) {
 }
 
 func hostOf(n systems.Node) string {
-	host, _, _ := net.SplitHostPort(n.Peer) // cannot fail: the address came from JoinHostPort
+	host, _, _ := net.SplitHostPort(n.Peer) // "" for a node without a peer address
 	return host
 }
 
@@ -252,7 +252,8 @@ func peersOf(n systems.Node, at systems.Site) []systems.Node {
 }
 
 // nameOf returns a node's Erlang node name.
-func nameOf(n systems.Node) string { return n.Name + "@" + hostOf(n) }
+// A node of an image has no peer address, and its container's host name is its own name.
+func nameOf(n systems.Node) string { return n.Name + "@" + cmp.Or(hostOf(n), n.Name) }
 
 // Companions implements systems.System. It starts one epmd per host address. Otherwise a
 // node would start its own epmd daemon, which would outlive the run.
@@ -289,9 +290,12 @@ func (s *System) Command(n systems.Node, at systems.Site) (c systems.Command, er
 		"RABBITMQ_NODENAME="+nameOf(n), "RABBITMQ_USE_LONGNAME=true", "RABBITMQ_DIST_PORT="+distribution(n),
 		"RABBITMQ_CONFIG_FILE="+configOf(n, at), "RABBITMQ_ENABLED_PLUGINS_FILE="+filepath.Join(homeOf(at), "plugins"),
 		"ERL_CRASH_DUMP="+filepath.Join(data, "erl_crash.dump"), "RABBITMQ_MNESIA_BASE="+data, "RABBITMQ_LOG_BASE="+data, "RABBITMQ_LOGS=-", "RABBITMQ_PID_FILE="+filepath.Join(data, "pid"),
-		"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=-rabbit quorum_tick_interval 500 stream_sac_disconnected_timeout 3000"+forwardingArgs+s.thresholdArgs()+" -kernel inet_dist_use_interface {"+strings.ReplaceAll(hostOf(n), ".", ",")+"}",
+		"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS="+timerArgs+s.thresholdArgs()+" -kernel inet_dist_use_interface {"+strings.ReplaceAll(hostOf(n), ".", ",")+"}",
 	)}, nil
 }
+
+// timerArgs shortens the timers for which a run could not wait.
+const timerArgs = "-rabbit quorum_tick_interval 500 stream_sac_disconnected_timeout 3000" + forwardingArgs
 
 // joinsOneByOne matches the paths of releases before 3.11. Their nodes may exit with
 // incompatible_feature_flags if they join a node that is still starting.
@@ -549,7 +553,7 @@ func totalDepth(depths map[string]*int64, queues []string) (total int64, known b
 // nodeName maps an Erlang node name to Pestle's name for that node, or to "" if none
 // matches.
 func (s *System) nodeName(ctx context.Context, nodes []systems.Node, erlang string) string {
-	if len(s.Running) == 0 {
+	if !s.ConfiguredElsewhere() {
 		return brokerOf(erlang)
 	}
 	for _, n := range nodes {
@@ -574,7 +578,7 @@ func (s *System) trustDepth(queue string, left int64) bool {
 		return true
 	}
 	enough := emptyWindow
-	if len(s.Running) > 0 {
+	if s.ConfiguredElsewhere() {
 		enough = externalEmptyWindow
 	}
 	now, seen := time.Now(), s.empty[queue]

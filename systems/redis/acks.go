@@ -38,12 +38,12 @@ func (s System) acknowledgements() acknowledgements {
 }
 
 // syncPolicy returns the value of the server's option appendfsync. A release without WAITAOF
-// keeps the same promise by syncing every write.
-func (s System) syncPolicy(server systems.Command) string {
+// keeps the same promise by syncing every write, and so does one that is not known.
+func (s System) syncPolicy(release string) string {
 	switch policy := s.Settings["appendfsync"]; {
 	case policy != waitAOF:
 		return policy
-	case systems.Before(systems.ProgramVersion(context.Background(), server), "7.2"):
+	case release == "" || systems.Before(release, "7.2"):
 		return "always"
 	}
 	return "everysec"

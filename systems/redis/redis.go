@@ -98,28 +98,36 @@ func (s System) Command(n systems.Node, at systems.Site) (systems.Command, error
 	if err != nil {
 		return c, err
 	}
-	policy := s.syncPolicy(c)
+	release := ""
+	if s.Settings["appendfsync"] == waitAOF { // nothing else depends on it
+		release = systems.ProgramVersion(context.Background(), c)
+	}
 	if len(at.Nodes) > 1 {
 		c.Args = append(c.Args, configOf(n, at))
 	}
 	host, port := splitAddress(n.TCP)
-	c.Args = append(c.Args,
-		"--bind", host, "--port", port, "--replica-announce-ip", host, "--repl-diskless-sync-delay", "0",
-		"--protected-mode", "no", "--dir", at.Data(n),
-		"--appendonly", s.Settings["appendonly"], "--appendfsync", policy)
+	c.Args = append(c.Args, "--bind", host, "--port", port, "--replica-announce-ip", host, "--repl-diskless-sync-delay", "0")
+	c.Args = append(c.Args, s.Arguments(at.Data(n), release)...)
+	return c, nil
+}
+
+// Arguments returns the options that the settings and flags give to a server of a release, which keeps
+// its files in dir.
+func (s System) Arguments(dir, release string) []string {
+	args := []string{"--protected-mode", "no", "--dir", dir, "--appendonly", s.Settings["appendonly"], "--appendfsync", s.syncPolicy(release)}
 	if s.Settings["appendonly"] == "yes" { // without an AOF, keep snapshots: they are the only persistence, even on a graceful stop
-		c.Args = append(c.Args, "--save", "")
+		args = append(args, "--save", "")
 	}
 	if s.LowThresholds() {
-		c.Args = append(c.Args, lowThresholds...)
+		args = append(args, lowThresholds...)
 	}
 	for _, flag := range s.Flags { // Redis does not know the form --name=value
 		if name, value, ok := strings.Cut(flag, "="); ok && strings.HasPrefix(name, "--") && !strings.Contains(name, " ") {
 			flag = name + " " + cmp.Or(value, `""`)
 		}
-		c.Args = append(c.Args, flag)
+		args = append(args, flag)
 	}
-	return c, nil
+	return args
 }
 
 // Ready implements systems.System. A server is ready once it has loaded its files and, if

@@ -207,7 +207,8 @@ func (t Target) Refuses(client string, needs ...Capability) (Refusal, bool) {
 				return bySetting(s, settings[s.Name], why), true
 			}
 		}
-		if why := runningCannot()[c]; why != "" && len(t.Running) > 0 && (c != PeerLinks || t.Existing()) {
+		isGranted := c == PeerLinks && t.InProject() || t.Image != "" && imageHas(c)
+		if why := runningCannot()[c]; why != "" && len(t.Running) > 0 && !isGranted {
 			if t.Image != "" {
 				return Refusal{"target.image", t.Image, "the feature needs an installed release"}, true
 			}

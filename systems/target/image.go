@@ -9,8 +9,11 @@ import (
 
 // This file handles target.image. Its brokers are the services of a project that the run generates.
 
-// configuredElsewhere reports whether the brokers' owner, and not the scenario, says how they start.
-func (t Target) configuredElsewhere() bool { return len(t.Running) > 0 && t.Image == "" }
+// ConfiguredElsewhere reports whether the brokers' owner, and not the scenario, says how they start.
+func (t Target) ConfiguredElsewhere() bool { return len(t.Running) > 0 && t.Image == "" }
+
+// imageHas reports whether the brokers of an image have a capability that those of others' clusters lack.
+func imageHas(c Capability) bool { return c == Values || c == FinishUpgrade }
 
 // imageNodes returns the brokers that run from the image.
 func (t Target) imageNodes(k Kind) (list []Node) {
@@ -36,7 +39,6 @@ func (t Target) checkImage() (key, why string) {
 	}{
 		{strings.Trim(t.Image, letters+"._-/:@") != "" || strings.Trim(t.Image, ".-/:@") != t.Image, "image", "must be the name of an image, such as apache/kafka:4.0.0"},
 		{t.Description != nil, "image", "applies only to a built-in system"},
-		{t.Version != "", "version", "cannot be used with target.image, whose tag chooses the release; remove one of them"},
 		{t.Address != "", "address", remove}, {t.Auth != nil, "auth", remove}, {t.ExistingTopic != "", "existing_topic", remove},
 		{t.Program != "", "program", remove}, {t.Disk != "", "disk", remove}, {t.Plant != "", "plant", remove},
 		{t.TLS, "tls", remove}, {t.Knobs != nil, "knobs", remove},

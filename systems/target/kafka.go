@@ -34,7 +34,7 @@ func kafka() Kind {
 			{Name: "acks", About: "which acknowledgement a producer waits for: all in-sync replicas (acks=all), the leader (acks=1) or none (acks=0); with synced, all in-sync replicas also flush each message to disk first", Choices: []string{"all", "leader", "none", "synced"}, Idempotent: []string{"all", "synced"}},
 			{Name: "positions", About: "where a consumer resumes: at its group's committed offset (group) or at the offset in its own state file (reader); the value early also resumes at the committed offset, but commits each offset before processing the message", Choices: []string{"group", "reader", "early"}},
 			{
-				Name: "controller", About: "where the KRaft controller runs: in the brokers (brokers), or in a separate process that gets no faults (apart)", Choices: []string{"brokers", "apart"}, AtStart: true,
+				Name: "controller", About: "where the KRaft controller runs: in the brokers (brokers), or in a separate process that gets no faults (apart)", Choices: []string{"brokers", "apart"}, AtStart: true, NeedsProcess: "apart",
 				Cannot: map[string]Reasons{"apart": {
 					MetadataLeader: "the controller is a separate process, which gets no faults",
 					FinishUpgrade:  "the controller is a separate process, which stays on its release",

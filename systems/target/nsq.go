@@ -31,7 +31,7 @@ func nsq() Kind {
 		HTTP:         true,
 		Versions:     true,
 		Settings: []Setting{
-			{Name: "discovery", About: "how go-nsq consumers find the brokers: from a fixed list (none) or through nsqlookupd", Choices: []string{"none", "nsqlookupd"}, AtStart: true, Optional: true},
+			{Name: "discovery", About: "how go-nsq consumers find the brokers: from a fixed list (none) or through nsqlookupd", Choices: []string{"none", "nsqlookupd"}, AtStart: true, NeedsProcess: "nsqlookupd", Optional: true},
 			exactThresholdsSetting("a queue keeps no messages in memory, and starts a new file every 256 KiB"),
 		},
 		Standalone: true,

@@ -44,7 +44,7 @@ func (t Target) LossySettings(outage Outage) (list []string) {
 		if value == "" {
 			value = k.Settings[at].Choices[0]
 		}
-		unknown := (k.Settings[at].AtStart || r.unless != "") && t.configuredElsewhere()
+		unknown := (k.Settings[at].AtStart || r.unless != "") && t.ConfiguredElsewhere()
 		removed := r.unless != "" && strings.Contains(strings.Join(t.Flags, "="), r.unless)
 		if !slices.Contains(r.values, value) || outage < r.after || r.cluster && t.Size() == 1 || unknown || removed {
 			continue

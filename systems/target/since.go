@@ -21,3 +21,11 @@ func (t Target) isBefore(release string) bool {
 	own := versionNumbers(t.Version)
 	return len(own) > 0 && slices.Compare(own, versionNumbers(release)) < 0
 }
+
+// describeRelease returns a clause that says where the target's release comes from.
+func (t Target) describeRelease() string {
+	if t.Image != "" {
+		return "the image " + t.Image + " holds " + t.Version
+	}
+	return "target.version is " + t.Version
+}

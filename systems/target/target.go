@@ -19,7 +19,7 @@ import (
 // Target is the system under test of one run.
 type Target struct {
 	Kind       string            `json:"kind"`                 // Name of the system under test.
-	Version    string            `json:"version,omitempty"`    // Release to run; "" means the newest installed.
+	Version    string            `json:"version,omitempty"`    // Release to run; "" means the newest installed. With Image, the release that it holds, or "" if that is unknown.
 	Nodes      int               `json:"nodes,omitempty"`      // Number of brokers, named broker-1 and so on; 0 means 1.
 	Durability string            `json:"durability,omitempty"` // One of the system's durability modes.
 	Settings   map[string]string `json:"settings,omitempty"`   // Value of each of the system's settings, by name.
@@ -232,6 +232,9 @@ type Setting struct {
 	// scenario does not draw them for an older one.
 	Since map[string]string
 
+	// NeedsProcess is the value that starts a further process, which has no container, or "".
+	NeedsProcess string
+
 	// Idempotent lists the values with which producers can be idempotent. Empty means all.
 	Idempotent []string
 	// Compacts is the value with which a topic keeps only the last copy of a message, or "".
@@ -310,13 +313,13 @@ func (t Target) Complete() Target {
 	if t.Image != "" {
 		t.Running = t.imageNodes(k)
 	}
-	if t.Durability == "" && !t.configuredElsewhere() && len(k.Durability) > 0 {
+	if t.Durability == "" && !t.ConfiguredElsewhere() && len(k.Durability) > 0 {
 		t.Durability = k.Durability[0]
 	}
 	if len(k.Settings) > 0 {
 		all := map[string]string{}
 		for _, s := range k.Settings {
-			if !s.Unlisted && (!s.AtStart || !t.configuredElsewhere()) {
+			if !s.Unlisted && (!s.AtStart || !t.ConfiguredElsewhere()) {
 				all[s.Name] = s.byDefault()
 			}
 		}
@@ -361,11 +364,11 @@ func (t Target) Contradiction() (key, why string) {
 		return "target.tls", "applies only to Pestle's own broker"
 	case t.Knobs != nil && !k.Own:
 		return "target.knobs", "applies only to Pestle's own broker"
-	case t.Version != "" && !k.Versions:
+	case t.Version != "" && !k.Versions && t.Image == "":
 		return "target.version", "does not apply to " + k.Name
 	case t.Version != "" && !ValidVersion(t.Version):
 		return "target.version", fmt.Sprintf("is %q; it must be a version such as 4.0.0", t.Version)
-	case t.configuredElsewhere():
+	case t.ConfiguredElsewhere():
 		if key, why := t.checkRunning(k); key != "" {
 			return key, why
 		}
@@ -403,10 +406,10 @@ func (t Target) checkSettings(k Kind) (key, why string) {
 	for _, s := range k.Settings {
 		names = append(names, s.Name)
 		if since, tooOld := t.TooOldFor(s.Name, t.Settings[s.Name]); tooOld {
-			return "target.settings." + s.Name, fmt.Sprintf("is %s, which needs %s %s or later, but target.version is %s", t.Settings[s.Name], k.Name, since, t.Version)
+			return "target.settings." + s.Name, fmt.Sprintf("is %s, which needs %s %s or later, but %s", t.Settings[s.Name], k.Name, since, t.describeRelease())
 		}
 		switch value, given := t.Settings[s.Name]; {
-		case s.AtStart && t.configuredElsewhere():
+		case s.AtStart && t.ConfiguredElsewhere():
 			if given {
 				return "target.settings." + s.Name, "applies only to brokers that Pestle starts; configure those in " + t.runningKey() + " yourself"
 			}

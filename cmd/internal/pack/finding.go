@@ -266,6 +266,9 @@ func (f finding) scenario(named string, settings []string) (name string, source 
 		if parsed, err = scenarios.Parse(file, source, settings); err != nil {
 			continue
 		}
+		if parsed, err = parsed.OnRelease(f.Plan.Target.Version); err != nil {
+			continue
+		}
 		if plan, err = scenarios.Expand(parsed.In(f.Run.World), f.Run.Seed); err != nil {
 			continue
 		}

@@ -57,7 +57,10 @@ func (p *Project) ApplyDefaultPlatform(ctx context.Context) {
 }
 
 // Pull downloads the images of services, which the engine must not have.
-func Pull(ctx context.Context, missing []*Service) error {
+func (c *Copy) Pull(ctx context.Context, missing []*Service) error {
+	if image := c.plan.Target.Image; image != "" {
+		return PullImage(ctx, image)
+	}
 	services := object{}
 	var names []string
 	for _, s := range missing {
@@ -65,6 +68,14 @@ func Pull(ctx context.Context, missing []*Service) error {
 	}
 	if err := apply(ctx, "pestle", object{"services": services}, nil, "pull", "--quiet"); err != nil {
 		return fmt.Errorf("the engine does not have %s, and could not pull it: %w; pull or build it, or leave its service out with compose.without", strings.Join(sortedSet(names), ", "), err)
+	}
+	return nil
+}
+
+// PullImage pulls the image of a target.
+func PullImage(ctx context.Context, image string) error {
+	if err := apply(ctx, "pestle", object{"services": object{"broker": object{"image": image}}}, nil, "pull", "--quiet"); err != nil {
+		return fmt.Errorf("the engine does not have %s, and could not pull it: %w; correct its name, or pull or build it", image, err)
 	}
 	return nil
 }

@@ -196,7 +196,8 @@ func (m *Model) disksOf(s *Service, process scenarios.Process) map[string]int {
 		}
 	}
 	for _, p := range m.privateMounts(s, process.Name) {
-		if !p.ReadOnly && !shared[p.volume] && !m.inMemory(p.Mount) {
+		isBesideData := m.plan.Target.Image != "" && p.Target != s.Volumes[0].Target // such as an image's volume for secrets
+		if !p.ReadOnly && !shared[p.volume] && !m.inMemory(p.Mount) && !isBesideData {
 			disks[p.Target], shared[p.volume], m.Disks = len(m.Disks), true, append(m.Disks, p.volume)
 		}
 	}

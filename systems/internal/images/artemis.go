@@ -63,7 +63,7 @@ func artemisRecipe(t target.Target, _ systems.Node, _ systems.Site) (Recipe, err
 	if isClassic(t.Image) || matches(`vromero/|artemiscloud/|amq-broker|arkmq`, t.Image) {
 		return Recipe{}, errors.New("the image must take the variables of apache/activemq-artemis")
 	}
-	return Recipe{User: root, Data: "/var/lib/artemis-instance", Env: map[string]string{
+	return Recipe{Data: "/var/lib/artemis-instance", Env: map[string]string{
 		"ANONYMOUS_LOGIN": "true", "EXTRA_ARGS": strings.Join(append([]string{"--no-web", "--no-autotune"}, t.Flags...), " "),
 	}}, nil
 }

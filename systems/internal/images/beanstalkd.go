@@ -28,5 +28,5 @@ func beanstalkdRecipe(t target.Target, _ systems.Node, at systems.Site) (Recipe,
 	if interval, syncs := map[string]string{"always": "0", "50ms": "50"}[t.Settings["binlog"]]; syncs {
 		command = append(command, "-b", at.Dir, "-f", interval)
 	}
-	return Recipe{User: root, Data: at.Dir, Entrypoint: []string{"beanstalkd"}, Command: append(command, t.Flags...)}, nil
+	return Recipe{Data: at.Dir, Entrypoint: []string{"beanstalkd"}, Command: append(command, t.Flags...)}, nil
 }

@@ -214,8 +214,9 @@ func kafkaRecipe(t target.Target, n systems.Node, at systems.Site) (Recipe, erro
 	case matches(`(wurstmeister|strimzi|ubuntu|debezium)/`, t.Image):
 		return Recipe{}, errors.New("the image must take the variables of apache/kafka, confluentinc/cp-kafka or bitnami/kafka")
 	}
+	at.Dir = "/var/lib/kafka/data" // the volume of Apache's and Confluent's images
 	o := options{}.addLines(kafka.New(t).Configuration(n, at))
-	r, prefix := Recipe{User: root, Data: at.Dir, Env: map[string]string{"CLUSTER_ID": clusterID}}, "KAFKA_"
+	r, prefix := Recipe{Data: at.Dir, Env: map[string]string{"CLUSTER_ID": clusterID}}, "KAFKA_"
 	if isBitnami(t.Image) {
 		r, prefix = Recipe{Data: "/bitnami/kafka", Env: map[string]string{"KAFKA_KRAFT_CLUSTER_ID": clusterID, "KAFKA_ENABLE_KRAFT": "yes", "ALLOW_PLAINTEXT_LISTENER": "yes"}}, "KAFKA_CFG_"
 		delete(o, "log.dirs")

@@ -2,6 +2,7 @@ package images
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"path"
 	"regexp"
@@ -151,7 +152,10 @@ func logInToNATS(b *broker, flags, o options) {
 
 func natsRecipe(t target.Target, n systems.Node, at systems.Site) (Recipe, error) {
 	const file = configDir + "/nats.conf"
-	r := Recipe{User: root, Data: at.Dir, Command: append([]string{"-c", file}, t.Flags...), Files: map[string]string{file: nats.System{Target: t}.Configuration(n, at)}}
+	if t.Settings["sync_interval"] == "always" && systems.Before(t.Version, "2.10") {
+		return Recipe{}, errors.New("target.settings.sync_interval must be 2m, because NATS " + t.Version + " cannot sync every write")
+	}
+	r := Recipe{Data: at.Dir, Command: append([]string{"-c", file}, t.Flags...), Files: map[string]string{file: nats.System{Target: t}.Configuration(n, at)}}
 	if isBitnami(t.Image) { // its entry point takes no flags
 		r.Entrypoint = []string{"nats-server"}
 	}

@@ -79,7 +79,7 @@ func nsqRecipe(t target.Target, n systems.Node, at systems.Site) (Recipe, error)
 	if t.Settings["discovery"] == "nsqlookupd" {
 		return Recipe{}, errors.New("target.settings.discovery must be none")
 	}
-	return Recipe{User: root, Data: at.Dir, Entrypoint: []string{"nsqd"}, Command: append([]string{"--data-path=" + at.Dir, fmt.Sprint("--node-id=", n.Number)}, t.Flags...)}, nil
+	return Recipe{Data: at.Dir, Entrypoint: []string{"nsqd"}, Command: append([]string{"--data-path=" + at.Dir, fmt.Sprint("--node-id=", n.Number)}, t.Flags...)}, nil
 }
 
 func pestleRecipe(t target.Target, n systems.Node, at systems.Site) (Recipe, error) {
@@ -94,5 +94,5 @@ func pestleRecipe(t target.Target, n systems.Node, at systems.Site) (Recipe, err
 	if t.Level > 0 {
 		command = append(command, fmt.Sprint("--initial-feature-level=", t.Level))
 	}
-	return Recipe{User: root, Data: at.Dir, Command: append(command, t.Flags...)}, nil
+	return Recipe{Data: at.Dir, Command: append(command, t.Flags...)}, nil
 }

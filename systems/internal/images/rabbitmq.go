@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"pestle/systems"
+	"pestle/systems/rabbitmq"
 	"pestle/systems/target"
 )
 
@@ -136,7 +137,7 @@ func logInToRabbit(b *broker, o options) (monitors bool) {
 }
 
 func rabbitRecipe(t target.Target, n systems.Node, at systems.Site) (Recipe, error) {
-	plugins, config := "rabbitmq_management", "loopback_users = none\ncollect_statistics_interval = 500\n"
+	plugins, config := "rabbitmq_management", "loopback_users.guest = false\ncollect_statistics_interval = 500\nmanagement_agent.disable_metrics_collector = false\n"
 	if t.Kind == streamImages().kind {
 		plugins, config = plugins+",rabbitmq_stream,rabbitmq_stream_management", config+"stream.advertised_host = "+n.Name+"\n"
 	}
@@ -146,15 +147,19 @@ func rabbitRecipe(t target.Target, n systems.Node, at systems.Site) (Recipe, err
 	if t.Size() > 1 {
 		config += "cluster_formation.peer_discovery_backend = classic_config\n"
 		for _, other := range at.Nodes {
-			config += fmt.Sprintf("cluster_formation.classic_config.nodes.%d = rabbit@%s\n", other.Number, other.Name)
+			config += fmt.Sprintf("cluster_formation.classic_config.nodes.%d = %[2]s@%[2]s\n", other.Number, other.Name)
 		}
 	}
-	return Recipe{
-		User: root, Data: at.Dir, Entrypoint: []string{"rabbitmq-server"}, Command: t.Flags,
-		Files: map[string]string{configDir + "/rabbitmq.conf": config, configDir + "/plugins": "[" + plugins + "].\n"},
-		Env: map[string]string{
-			"RABBITMQ_CONFIG_FILES": configDir + "/*.conf", "RABBITMQ_ENABLED_PLUGINS_FILE": configDir + "/plugins", "RABBITMQ_MNESIA_BASE": at.Data(n),
-			"RABBITMQ_NODENAME": "rabbit@" + n.Name, "RABBITMQ_ERLANG_COOKIE": "private-network", "RABBITMQ_LOGS": "-",
-		},
-	}, nil
+	const dir = "/etc/rabbitmq/conf.d" // its files are read in alphabetical order, and the last value counts
+	r := Recipe{
+		Data: "/var/lib/rabbitmq", Command: append([]string{"rabbitmq-server"}, t.Flags...),
+		Files: map[string]string{dir + "/zz-pestle.conf": config, configDir + "/plugins": "[" + plugins + "].\n"},
+		Env:   rabbitmq.New(t).Environment(systems.Node{Name: n.Name}),
+	}
+	r.Env["RABBITMQ_CONFIG_FILES"], r.Env["RABBITMQ_ENABLED_PLUGINS_FILE"] = dir, configDir+"/plugins"
+	r.Env["RABBITMQ_MNESIA_BASE"] = r.Data + "/mnesia"
+	if isBitnami(t.Image) { // its entry point sets up a node of its own
+		r.User, r.Entrypoint, r.Command = root, r.Command[:1], t.Flags
+	}
+	return r, nil
 }

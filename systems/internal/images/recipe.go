@@ -13,11 +13,11 @@ type Recipe struct {
 	User, StopSignal    string
 	Env                 map[string]string
 	Files               map[string]string // the content of each file, by its path
-	Data                string            // the directory that needs a volume
+	Data                string            // the directory that needs a volume, to which every user must be able to write
 }
 
 const (
-	root      = "0" // only this user can write to a volume at a path that the image lacks
+	root      = "0"
 	configDir = "/etc/pestle"
 	peerPort  = "9093"
 )

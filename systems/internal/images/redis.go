@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"pestle/systems"
+	"pestle/systems/redis"
 	"pestle/systems/target"
 )
 
@@ -134,16 +135,13 @@ func redisRecipe(t target.Target, _ systems.Node, at systems.Site) (Recipe, erro
 	if t.Size() > 1 {
 		return Recipe{}, errors.New("target.nodes must be 1, because the images have no common way to run a sentinel")
 	}
-	policy := strings.Replace(t.Settings["appendfsync"], "waitaof", "everysec", 1)
-	r := Recipe{User: root, Data: at.Dir, Command: []string{"--dir", at.Dir, "--protected-mode", "no", "--appendonly", t.Settings["appendonly"], "--appendfsync", policy}}
-	for _, flag := range t.Flags {
-		if name, value, has := strings.Cut(flag, "="); has && matches(`^--\S+$`, name) { // Redis does not know this form
-			flag = name + " " + cmp.Or(value, `""`)
-		}
-		r.Command = append(r.Command, flag)
+	return Recipe{Data: at.Dir, Entrypoint: redisEntrypoint(t.Image), Command: redis.System{Target: t}.Arguments(at.Dir, t.Version)}, nil
+}
+
+// redisEntrypoint returns the server's program if the image's own entry point takes no flags, or else nil.
+func redisEntrypoint(image string) []string {
+	if isBitnami(image) || strings.Contains(image, "redis-stack") {
+		return []string{cmp.Or(find(`(valkey)`, image), "redis") + "-server"}
 	}
-	if isBitnami(t.Image) || strings.Contains(t.Image, "redis-stack") { // their entry points take no flags
-		r.Entrypoint = []string{cmp.Or(find(`(valkey)`, t.Image), "redis") + "-server"}
-	}
-	return r, nil
+	return nil
 }
