@@ -258,7 +258,7 @@ func (l *runner) prepare(ctx context.Context) error {
 	if host, ok := l.Host.(DirectoryUndoer); ok {
 		config.UndoesDirectories = host.UndoesDirectories
 	}
-	if host, ok := l.Host.(slowStarter); ok {
+	if host, ok := l.Host.(slowHost); ok {
 		config.SlowStarts = host.StartsSlowly()
 	}
 	l.machine = run.New(config)

@@ -91,8 +91,8 @@ type DirectoryUndoer interface {
 	UndoesDirectories(f faults.Fault) bool
 }
 
-// slowStarter is a Host that can say whether run.Config.SlowStarts applies to it.
-type slowStarter interface {
+// slowHost is a Host that can say whether run.Config.SlowStarts applies to it.
+type slowHost interface {
 	StartsSlowly() bool
 }
 

@@ -43,7 +43,8 @@ func (s *System) callInContainer(ctx context.Context, n systems.Node, program, c
 	args := []string{"sh", "-c", callScript, "sh", program, "127.0.0.1:" + defaultDistribution, cookie, caller}
 	err := in.Exec(ctx, n, systems.Command{Args: args}, &output)
 	const notFound = "exit status 127"
-	switch text := strings.TrimSpace(output.String()); {
+	text := strings.TrimSpace(output.String())
+	switch {
 	case err == nil:
 		return output.Bytes(), nil
 	case strings.Contains(err.Error(), notFound):
