@@ -146,7 +146,7 @@ func TestWhenProgressIsDue(t *testing.T) {
 	if err := g.appendSighting(history.Event{T: 1000 * second, Ev: history.Note, What: history.NoteInstance}); err != nil {
 		t.Fatal(err)
 	}
-	defer g.sightings.Close()
+	defer func() { _ = g.sightings.Close() }() // the test has read it by then
 	expect(1239, false)
 	expect(1240, true)
 	if err := g.storeWindow(newWindow(checker.ProducerProgress, 1240*second, time.Minute)); err != nil {

@@ -68,7 +68,7 @@ func TestEachKindOfFaultRunsOrIsNamed(t *testing.T) {
 			for _, f := range load(t, "targets/"+name+".yaml").faults {
 				isNamed := slices.ContainsFunc(plans[0].Omissions, func(o Omission) bool { return o.Name == f.kind })
 				if isSure := f.chance == 1000 && !f.atFilePoint(); isSure && ran[faults.Kind(f.kind)] == isNamed {
-					t.Errorf("%s %v: %s faults are named as omitted: %v, and so is their presence", name, settings, f.kind, isNamed)
+					t.Errorf("%s %v: %s faults ran: %v; they are named as omitted: %[4]v", name, settings, f.kind, isNamed)
 				}
 			}
 		}
