@@ -262,7 +262,10 @@ func (c *Compose) contradiction(t Target, a *Application) (key, why string) {
 }
 
 func (s Scenario) checkCompose() error {
-	for _, key := range []string{"target.running", "target.knobs", "target.version"} {
+	if s.Target.Image != "" && s.hasKey("target.version") {
+		return s.contradiction("target.version", "cannot be used with target.image, because Pestle learns the release from the image; remove one of them")
+	}
+	for _, key := range []string{"target.running", "target.knobs"} {
 		if s.Target.Image != "" && s.hasKey(key) {
 			return s.contradiction(key, "cannot be used with target.image; remove one of them")
 		}

@@ -22,7 +22,7 @@ func TestScenariosListsEveryBuiltInScenario(t *testing.T) {
 		}
 	}
 	text := outputOf(t, exitPass, "scenarios", "--system", "kafka")
-	if !regexp.MustCompile(`(?m)^targets/kafka +kafka +process +\w`).MatchString(text) || strings.Contains(text, "swarm") {
+	if !regexp.MustCompile(`(?m)^targets/kafka +kafka +process,docker +\w`).MatchString(text) || strings.Contains(text, "swarm") {
 		t.Error(text)
 	}
 	outputOf(t, exitUsage, "scenarios", "--system", "nosuch")

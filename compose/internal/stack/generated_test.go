@@ -31,14 +31,14 @@ func fromImage(t *testing.T, scenario string, settings []string) (string, error)
 
 func TestAnImageGetsTheTargetsSettings(t *testing.T) {
 	for _, c := range []struct{ scenario, settings, want, refusal string }{
-		{"targets/redis-safe", "redis target.flags=[--hz=5]", "--appendfsync always --hz 5", ""},
+		{"targets/redis-safe", "redis target.flags=[--hz=5]", "--appendfsync always --save  --hz 5", ""},
 		{"targets/redis-safe", "bitnami/valkey", "entrypoint:[valkey-server]", ""},
 		{"targets/kafka-safe", "apache/kafka", "VOTERS:1@broker-1:9093,2@broker-2:9093,3@broker-3:9093", ""},
 		{"targets/kafka-safe", "bitnami/kafka target.flags=[--override=a.b_c=1]", "KAFKA_CFG_A_B__C:1", ""},
 		{"targets/kafka-safe", "redpandadata/redpanda", "--seeds=broker-1:9093", ""},
 		{"targets/nats-safe", "nats", "sync_interval: always", ""},
 		{"targets/nsq-safe", "nsqio/nsq", "--sync-every=1", ""},
-		{"targets/rabbitmq-safe", "rabbitmq target.nodes=3", "nodes.3 = rabbit@broker-3", ""},
+		{"targets/rabbitmq-safe", "rabbitmq target.nodes=3", "nodes.3 = broker-3@broker-3", ""},
 		{"targets/rabbitmq-stream-safe", "rabbitmq", "advertised_host = broker-3", ""},
 		{"targets/activemq-safe", "apache/activemq-artemis", "ANONYMOUS_LOGIN:true", ""},
 		{"targets/beanstalkd-safe", "beanstalkd compose.allow=[power-loss]", "-b /data -f 0", ""},
@@ -47,7 +47,7 @@ func TestAnImageGetsTheTargetsSettings(t *testing.T) {
 		{"targets/redis-safe", "nats", "", "an image of nats"},
 		{"targets/redis-safe", "re$dis", "", "must be the name of an image"},
 		{"targets/redis-safe", "redis compose.files=[a.yaml]", "", "cannot be used with compose.files"},
-		{"targets/kafka-safe", "kafka target.version=4.0.0", "", "whose tag chooses"},
+		{"targets/kafka-safe", "kafka target.version=4.0.0", "", "learns the release from the image"},
 		{"targets/kafka-safe", "kafka target.flags=[--other]", "", "only --override"},
 	} {
 		got, err := fromImage(t, c.scenario, strings.Fields("target.image="+c.settings))
