@@ -25,8 +25,9 @@ type load struct {
 	publishers sync.WaitGroup
 }
 
-// attach starts a producer and a consumer on a node. Call detach when the node is gone, because
-// the broker of another test may get its port.
+// attach starts a producer and a consumer on a node. Call detach before the node is killed: the
+// broker of another test may get its port, and go-nsq has a data race if a connection breaks while a
+// producer opens it.
 func (l *load) attach(n *child) (detach func()) {
 	cfg := quietNSQ()
 	cfg.LookupdPollInterval, cfg.MaxInFlight = 10*time.Millisecond, 50 // reconnect quickly if the leader changes
@@ -35,8 +36,9 @@ func (l *load) attach(n *child) (detach func()) {
 		return nil
 	})
 	p := goProducer(l.t, n.tcp)
-	gone := make(chan struct{})
+	gone, ended := make(chan struct{}), make(chan struct{})
 	l.publishers.Go(func() {
+		defer close(ended)
 		for i := 0; ; i++ {
 			select {
 			case <-gone:
@@ -53,7 +55,11 @@ func (l *load) attach(n *child) (detach func()) {
 			}
 		}
 	})
-	return func() { close(gone); c.Stop() }
+	return func() {
+		close(gone)
+		<-ended
+		c.Stop()
+	}
 }
 
 func (l *load) note(set map[string]bool, body string) {
@@ -127,8 +133,8 @@ func TestClusterGrowsAndShrinksUnderLoad(t *testing.T) {
 	}
 	for i, id := range []int{1, 4} {
 		nodes[1].changeMembers(t, fmt.Sprint("cluster/remove?node=", id), 4-i)
-		nodes[id-1].kill()
 		detach[id-1]()
+		nodes[id-1].kill()
 		keepsServing()
 	}
 	stopLoad()
