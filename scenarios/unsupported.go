@@ -122,7 +122,7 @@ func (s Scenario) cannotDraw(setting, value string) bool {
 }
 
 // withDrawableSettings returns the scenario without the values that its seeds cannot draw, and lists
-// what that leaves out. If no value would remain, a setting gets its default, unless --set chose it.
+// the removed values. A setting with no value left gets its default, unless the user gave it with --set.
 func (s Scenario) withDrawableSettings() (fitted Scenario, leftOut []string) {
 	if !s.omitsUnsupported() {
 		return s, nil

@@ -87,7 +87,7 @@ func TestAnImageLosesPowerOnlyWithConsent(t *testing.T) {
 			t.Errorf("with %v, the plans have power losses: %v", settings, got)
 		}
 		if got := slices.ContainsFunc(plans[0].Omissions, isReplaced); got == allowed {
-			t.Errorf("with %v, the gate is told of a weaker fault: %v", settings, got)
+			t.Errorf("with %v, the plan records a replaced fault: %v", settings, got)
 		}
 	}
 }

@@ -86,7 +86,7 @@ func (s Scenario) checkWorlds() error {
 			continue // a real binary or its flags were chosen, so the scenario is meant for the other worlds
 		}
 		if s.omitsUnsupported() && world != named[0] {
-			continue // what cannot run there was given on the command line, for the first world
+			continue // --set may add a fault that only the first world supports
 		}
 		if s.SweepsFiles() && filesRunIn(world) != nil {
 			continue // the faults may have been chosen on the command line

@@ -179,7 +179,7 @@ faults:
   - {group: restarts, name: in-recovery, kind: file-error, target: broker, chance: 99.9%, for: 3s, after: {point: "read orders-*/*.log", process: any}}
   - {name: after-in-recovery, kind: kill, target: same, for: 100ms, after: {fault: in-recovery, delay: 2s}}
 
-  # These test the hazards partition and long-outage in every seed. An earlier group may have
+  # These aim at the hazards partition and long-outage in every seed. An earlier group may have
   # damaged or removed a broker, so they are optional.
   - {kind: partition, target: leader, shape: minority, chance: 99.9%, for: 17s, when: last}
   - {kind: kill, target: leader, chance: 99.9%, for: 25s, when: last}

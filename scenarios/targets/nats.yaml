@@ -202,7 +202,7 @@ faults:
   - {group: streams, name: torn-snapshot, kind: disk-write-short, target: broker, chance: 99.9%, for: 3s, after: {point: "write snapshots/snap.*", process: any}}
   - {name: after-torn-snapshot, kind: kill, target: same, for: 100ms, after: {fault: torn-snapshot, delay: 2s}}
 
-  # These test the hazards partition, long-outage and redelivery in every seed. An earlier group may
+  # These aim at the hazards partition, long-outage and redelivery in every seed. An earlier group may
   # have damaged or removed a broker, so they are optional. A restart returns each producer to a
   # broker of its own, so that the leader has one.
   - {name: spread, kind: stop, target: producer-1, chance: 99.9%, for: 100ms, when: last}

@@ -129,10 +129,10 @@ faults:
   - {group: damage, kind: file-damage, target: follower, files: "quorum/*/*.wal|quorum/*/*/*.segment|snapshot.dat", count: 1..5, for: 100ms}
   - {group: damage, kind: pause, target: leader, for: 10s}
 
-  # These test the hazards partition, long-outage and redelivery in every seed. An earlier group may
+  # These aim at the hazards partition, long-outage and redelivery in every seed. An earlier group may
   # have damaged or removed a broker, so they are optional. A restart returns each producer to a
-  # broker of its own, so that the leader has one. No node names the new leader during a partition,
-  # which therefore outlasts phases.recovery.
+  # broker of its own, so that the leader has one. Pestle may not see the new leader during the
+  # partition, so the partition lasts longer than phases.recovery.
   - {name: spread, kind: stop, target: producer-1, chance: 99.9%, for: 100ms, when: last}
   - {kind: stop, target: producer-2, for: 100ms, after: {fault: spread}}
   - {kind: stop, target: producer-3, for: 100ms, after: {fault: spread}}

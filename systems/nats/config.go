@@ -33,7 +33,7 @@ func (s System) Prepare(ctx context.Context, at systems.Site) error {
 // syncsSince is the first release that can sync every write.
 const syncsSince = "2.10"
 
-// syncsAlways reports whether the servers of a release are told to sync every write.
+// syncsAlways reports whether the servers of a release are configured to sync every write.
 func (s System) syncsAlways(version string) bool {
 	setting := s.Settings["sync_interval"]
 	return setting == "always" || setting == "best" && !systems.Before(version, syncsSince)
