@@ -161,6 +161,19 @@ func (p sidePartition) failed(err error) error {
 
 // fetch returns the messages from an offset on, and the offset that follows them.
 func (p sidePartition) fetch(ctx context.Context, by route, at int64) (bodies []string, next int64, err error) {
+	batches, err := p.fetchBatches(ctx, by, at)
+	if err != nil {
+		return nil, at, p.failed(err)
+	}
+	got, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{Offset: at, Topic: p.topic, Partition: p.number}, batches, kgo.DefaultDecompressor(), nil)
+	for _, r := range got.Records {
+		bodies = append(bodies, string(r.Value))
+	}
+	return bodies, next, p.failed(got.Err)
+}
+
+// fetchBatches returns the broker's response to a fetch by topic ID.
+func (p sidePartition) fetchBatches(ctx context.Context, by route, at int64) (*kmsg.FetchResponseTopicPartition, error) {
 	one := kmsg.NewFetchRequestTopicPartition()
 	one.Partition, one.FetchOffset, one.PartitionMaxBytes = p.number, at, fetchBytes
 	request := kmsg.NewPtrFetchRequest()
@@ -174,14 +187,10 @@ func (p sidePartition) fetch(ctx context.Context, by route, at int64) (bodies []
 		err = errNoPartition
 	}
 	if err != nil {
-		return nil, at, p.failed(err)
+		return nil, err
 	}
-	got, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{Offset: at, Topic: p.topic, Partition: p.number},
-		&response.Topics[0].Partitions[0], kgo.DefaultDecompressor(), nil)
-	for _, r := range got.Records {
-		bodies = append(bodies, string(r.Value))
-	}
-	return bodies, next, p.failed(got.Err)
+	batches := &response.Topics[0].Partitions[0]
+	return batches, errorOf(batches.ErrorCode, nil)
 }
 
 // sideChannel is the channel whose consumer group reads a side topic.

@@ -14,6 +14,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -78,6 +79,7 @@ func Run(t *testing.T, system systems.System, nodes int, back workload.EffectKin
 
 	producer.publish(5)
 	s.waitForBacklog(1)
+	s.readReplicas("message 5")
 	s.kill()
 	s.up()
 	consumer = s.connect(workload.ClientConfig{Name: "consumer-1", Topic: "orders", Channel: "shared", InFlight: 2, MsgTimeout: int64(5 * time.Second)})
@@ -187,6 +189,25 @@ func (s *site) readBack(want int) {
 		}
 		return err
 	})
+}
+
+// readReplicas checks that every node of a systems.ReplicaReader has an unfinished message.
+func (s *site) readReplicas(body string) {
+	s.Helper()
+	reader, reads := s.System.(systems.ReplicaReader)
+	if !reads || len(s.Nodes) == 1 {
+		return
+	}
+	replicas, err := reader.ReadReplicas(s.Context(), s.Nodes, "orders", []string{"shared"})
+	s.must(err)
+	if len(replicas) != len(s.Nodes) {
+		s.Errorf("it has %d replicas on %d nodes", len(replicas), len(s.Nodes))
+	}
+	for _, r := range replicas {
+		if !slices.ContainsFunc(r.Messages, func(m systems.StoredMessage) bool { return m.Body == body }) {
+			s.Errorf("a replica lacks %q: %+v", body, r)
+		}
+	}
 }
 
 // endpoints returns unused loopback addresses for one node.
