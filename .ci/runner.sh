@@ -3,7 +3,9 @@
 
 step_names=()
 step_pid= # of the running step
+preparation_pid= # of the running preparation
 declare -A step_about step_group group_steps
+declare -A prepared_from # for a step, the later step whose preparation starts with it
 declare -A step_result step_seconds # a result is passed, failed, interrupted or "passed earlier"
 
 # step NAME DESCRIPTION declares a step. Its function is step_NAME, with underscores for hyphens.
@@ -12,6 +14,25 @@ step() {
 	step_about[$1]=$2
 	step_group[$1]=$group
 	group_steps[$group]+=" $1"
+}
+
+# prepare NAME FROM declares that the function prepare_NAME fills the build cache for the step NAME. It
+# starts with the earlier step FROM, and gets only the CPU time that the steps leave unused.
+prepare() { prepared_from[$2]=$1; }
+
+start_preparation() {
+	local later=${prepared_from[$1]:-}
+	[[ -n $later && " ${plan[*]} " == *" $later "* ]] && command -v chrt >/dev/null || return 0
+	set -m
+	(chrt --idle --pid 0 "$BASHPID" && "prepare_$later") </dev/null &>"$tmp/preparation.log" &
+	preparation_pid=$!
+	set +m
+	disown
+}
+
+stop_preparation() {
+	[[ -z $preparation_pid ]] || kill -TERM -- "-$preparation_pid" 2>/dev/null || true
+	preparation_pid=
 }
 
 run_plan() {
@@ -30,6 +51,8 @@ run_plan() {
 		fi
 		# A failed static check does not stop the other static checks.
 		if [[ -n $failed_in && $failed_in/${step_group[$name]} != check/check ]] && ! $keep_going; then break; fi
+		[[ " ${prepared_from[*]} " != *" $name "* ]] || stop_preparation
+		start_preparation "$name"
 		run_step "$name"
 		if [[ ${step_result[$name]} == failed ]]; then
 			failed_in=${step_group[$name]}
@@ -100,6 +123,7 @@ finish() {
 	local code=$? pid file
 	set +e
 	stop_step
+	stop_preparation
 	for pid in $(stray_processes); do kill -KILL "$pid" 2>/dev/null; done
 	for file in "$tmp"/engines/*.pid "$tmp/engine.pid"; do stop_engine "$file"; done
 	print_results

@@ -46,12 +46,13 @@ need_go() {
 }
 
 # with_less_gc COMMAND... lets Go's compiler or linter use more memory and less CPU time.
-# It is not for tests, because some of them measure memory.
+# Some tests measure memory, so go test must start them with -exec "$usual_gc".
+usual_gc='env -u GOGC -u GOMEMLIMIT'
 with_less_gc() { GOGC=400 GOMEMLIMIT=5GiB "$@"; }
 
 need_pestle() {
 	need_go
-	[[ -x $pestle ]] || go build -o "$pestle" ./cmd/pestle
+	[[ -x $pestle ]] || with_less_gc go build -o "$pestle" ./cmd/pestle
 }
 
 need_detlint() {

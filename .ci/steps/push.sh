@@ -6,7 +6,7 @@ step build 'compile every package and the program'
 step_build() {
 	need_pestle
 	go version
-	go build ./...
+	with_less_gc go build ./...
 	"$pestle" version
 }
 
@@ -19,30 +19,7 @@ step_test() {
 	fi
 	# A saved result could come from another environment, and the step lint includes go vet.
 	GOFLAGS+=' -count=1 -vet=off'
-	PESTLE_TEST_LARGE=1 go test ./...
-}
-
-# concurrent_packages prints the packages that start goroutines, also by serving HTTP.
-concurrent_packages() {
-	packages_with '(^|[{;])[[:space:]]*go [[:alnum:]_.(]+[[(]|\.Go\(|\.AfterFunc\(|http\.Server\{' '*.go' ':!*_test.go'
-}
-
-step race 'the race detector on every package that starts goroutines'
-step_race() {
-	local failed=0 report
-	need_test_tools
-	# Reports go to files, because a race in a broker that a test kills would not fail that test.
-	# By default, each process waits a second before it exits.
-	export CGO_ENABLED=1 GORACE="log_path=$tmp/logs/race-report atexit_sleep_ms=0"
-	concurrent_packages | with_less_gc xargs go build -race # first, so that no test runs beside a long build
-	concurrent_packages | xargs go test -count 1 -vet off -race -short || failed=1
-	for report in "$tmp/logs/race-report".*; do
-		[[ -e $report ]] || continue
-		sed '/^Goroutine /,$d' "$report" # the two accesses of the process's first race
-		echo "The whole report is in $report."
-		failed=1
-	done
-	return "$failed"
+	PESTLE_TEST_LARGE=1 with_less_gc go test ./... -exec "$usual_gc"
 }
 
 step sim 'one simulated run, checked and replayed, and its unsafe control'
@@ -148,6 +125,36 @@ need_project_tools() {
 	/usr/bin/python3 -c 'import redis' 2>/dev/null || install_packages python3-redis
 	need_docker_engine
 	need_docker_compose
+}
+
+# concurrent_packages prints the packages that start goroutines, also by serving HTTP.
+concurrent_packages() {
+	packages_with '(^|[{;])[[:space:]]*go [[:alnum:]_.(]+[[(]|\.Go\(|\.AfterFunc\(|http\.Server\{' '*.go' ':!*_test.go'
+}
+
+# The steps from go-nsq on mostly wait.
+prepare race go-nsq
+prepare_race() {
+	export CGO_ENABLED=1 GOTMPDIR=$tmp
+	concurrent_packages | with_less_gc xargs go test -vet off -race -exec true
+}
+
+step race 'the race detector on every package that starts goroutines'
+step_race() {
+	local failed=0 report
+	need_test_tools
+	# Reports go to files, because a race in a broker that a test kills would not fail that test.
+	# By default, each process waits a second before it exits.
+	export CGO_ENABLED=1 GORACE="log_path=$tmp/logs/race-report atexit_sleep_ms=0"
+	concurrent_packages | with_less_gc xargs go build -race # first, so that no test runs beside a long build
+	concurrent_packages | xargs go test -count 1 -vet off -race -short || failed=1
+	for report in "$tmp/logs/race-report".*; do
+		[[ -e $report ]] || continue
+		sed '/^Goroutine /,$d' "$report" # the two accesses of the process's first race
+		echo "The whole report is in $report."
+		failed=1
+	done
+	return "$failed"
 }
 
 step leftovers 'the steps left no process, container, network, volume or image behind'
