@@ -290,7 +290,7 @@ func failsOnlyItsSideProperty(t *testing.T, path string) bool {
 	if !slices.Contains([]string{
 		checker.Conservation, checker.RetrySpacing, checker.OrderByKey, checker.OneOwner,
 		checker.MulticastCompleteness, checker.ReplayCompleteness, checker.StaysGone, checker.Join, checker.DirectoryTruth,
-		checker.AdminCalls, checker.LastValue, checker.ConfirmedFinish,
+		checker.AdminCalls, checker.LastValue, checker.EachTopic, checker.ConfirmedFinish,
 		checker.NoLostEffects, checker.NoRepeatedEffects, checker.NoPhantomEffects, checker.EffectOrder, checker.ApplicationProgress,
 		checker.ApplicationInvariant, checker.TransactionIsolation,
 	}, name) {

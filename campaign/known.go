@@ -15,6 +15,7 @@ import (
 	"pestle/history/stream"
 	"pestle/internal/filepoint"
 	"pestle/internal/rundir"
+	"pestle/internal/sidetopic"
 	"pestle/reports"
 	"pestle/run/evidence"
 	"pestle/scenarios"
@@ -45,7 +46,9 @@ func matchKnownBugs(dir string, run reports.Run, plan scenarios.Plan, verdict ch
 		}
 		byCode := map[string][]known.Violation{}
 		for _, v := range all {
-			byCode[v.Code] = append(byCode[v.Code], known.Violation{Property: p.Slug, Code: v.Code, Detail: v.Detail, At: v.T, Acked: times.acked[v.ID]})
+			byCode[v.Code] = append(byCode[v.Code], known.Violation{
+				Property: p.Slug, Code: v.Code, Detail: v.Detail, At: v.T, Acked: times.acked[v.ID], Traits: traitsOf(plan, v.Topic),
+			})
 		}
 		for _, code := range slices.Sorted(maps.Keys(byCode)) {
 			if bug, ok := seen.Match(byCode[code]); ok {
@@ -54,6 +57,16 @@ func matchKnownBugs(dir string, run reports.Run, plan scenarios.Plan, verdict ch
 		}
 	}
 	return matches
+}
+
+// traitsOf returns the settings and operations of a side topic, or nil if the plan has no such topic.
+func traitsOf(plan scenarios.Plan, topic string) []string {
+	for _, t := range plan.Workload.Topics {
+		if t.Name == topic {
+			return t.Traits()
+		}
+	}
+	return nil
 }
 
 // historyTimes holds times on the history's clock.
@@ -71,7 +84,7 @@ func readTimes(dir string, verdict checker.Verdict) (historyTimes, error) {
 		}
 	}
 	err := stream.Walk(dir, func(e *history.Event) error {
-		if _, wanted := t.acked[e.ID]; wanted && e.Ev == history.Ack {
+		if _, wanted := t.acked[e.ID]; wanted && (e.Ev == history.Ack || e.What == sidetopic.NoteAcked) {
 			t.acked[e.ID] = e.T
 		}
 		if e.What == filepoint.NoteFault {

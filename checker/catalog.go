@@ -101,5 +101,6 @@ func (c *Checker) properties() []propertyRow {
 		{&c.values.run, c.values.result, declareLastValue()},
 		{&c.confirmed.run, c.confirmed.result, declareConfirmedFinish()},
 		{&c.isolation.run, c.isolation.result, declareTransactionIsolation()},
+		{&c.topics.run, c.topics.result, declareEachTopic()},
 	})
 }

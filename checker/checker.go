@@ -83,6 +83,7 @@ type Checker struct {
 	calls       adminCalls
 	application application
 	values      lastValue
+	topics      eachTopic
 	confirmed   confirmedFinish
 	claims      claims
 	fileFault   fileFault
@@ -96,6 +97,7 @@ func New(cfg Config) *Checker {
 	c.early.byID = make(map[string][]int)
 	c.phantoms.early = &c.early
 	c.hazards = newHazards(c.run)
+	c.topics.calls = &c.calls
 	c.loss = noDataLoss{outages: &c.hazards.outages, drain: &c.drain, recoveries: &c.recoveries, ordering: &c.ordering, during: make([]int64, len(c.run.faults.kinds))}
 	c.producing.each = make([]windowSends, len(c.run.producers))
 	c.consuming.each = make([]windowStream, len(c.run.streams))
@@ -169,6 +171,9 @@ func (c *Checker) checkEvent(e *history.Event) error {
 		return err
 	}
 	if err := c.application.observe(c.run, e); err != nil {
+		return err
+	}
+	if err := c.topics.observe(e); err != nil {
 		return err
 	}
 	switch e.Ev {

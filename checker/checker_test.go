@@ -203,7 +203,7 @@ func wanted(p Property, slug string) Status {
 	switch {
 	case p.Slug == slug:
 		return Fail
-	case slices.Contains(ofLogs, p.Slug), p.Slug == TransactionIsolation, slices.Contains(ofSideTopics, p.Slug), p.Slug == DeliveryRules, p.Slug == ResponsesTruthful, slices.Contains(ofDiscovery, p.Slug), slices.Contains(ofApplications, p.Slug), p.Slug == ApplicationInvariant, p.Slug == AdminCalls, p.Slug == LastValue, p.Slug == ConfirmedFinish, p.Slug == Administration && p.Exposure["pauses"]+p.Exposure["channels emptied or deleted"] == 0:
+	case slices.Contains(ofLogs, p.Slug), p.Slug == TransactionIsolation, slices.Contains(ofSideTopics, p.Slug), p.Slug == DeliveryRules, p.Slug == ResponsesTruthful, slices.Contains(ofDiscovery, p.Slug), slices.Contains(ofApplications, p.Slug), p.Slug == ApplicationInvariant, p.Slug == AdminCalls, p.Slug == LastValue, p.Slug == EachTopic, p.Slug == ConfirmedFinish, p.Slug == Administration && p.Exposure["pauses"]+p.Exposure["channels emptied or deleted"] == 0:
 		return NotApplicable
 	}
 	return Pass

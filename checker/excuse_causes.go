@@ -40,6 +40,7 @@ const (
 	slowStart
 	slowCluster
 	rejoining
+	lateRequest
 
 	// The remaining causes follow from the state of one message, channel or window, so no
 	// scope records them.
@@ -54,6 +55,7 @@ const (
 	forwardedAgain
 	notPromised
 	malformedInput
+	fewCopies
 
 	excuseCauses = iota
 )
@@ -142,6 +144,7 @@ func Excuses() []Excuse {
 		{"slow-start", "the brokers' first start was slow, so a recovery may be slow too", "the workload after a fault, and a restarted broker", "after twice the time of the first start; for the workload, at most one recovery bound after the fault or the broker's readiness"},
 		{"cluster-slow", "the brokers or the harness were too slow for checks that depend on time", "the side topics", atOnce},
 		{"broker-rejoining", "a restarted broker was rejoining a cluster that then offers messages to its dead consumers, as a quorum queue does", "the order of marked redeliveries on the channels that the broker had served", "when the broker is ready"},
+		{"unanswered-request", "an unanswered removal, finish, reset or deletion of a consumer may have been executed late", "the side topic, or one of its lanes", late},
 		{"message-timeout", "a delivery may have timed out", message, "at its next delivery"},
 		{"stale-delivery", "a delivery or response may have crossed a newer one", message, "at its next delivery"},
 		{"backlog", "a message waited behind others", message, "when the channel is idle or delivers a newer message; for a send, when the earlier sends are acked"},
@@ -153,5 +156,6 @@ func Excuses() []Excuse {
 		{"forwarded-again", "the target may have forwarded a message between its queues twice", message, "it applies only to redeliveries"},
 		{"not-promised", "the application does not make the promise for the class of any fault that could have broken it", "the input or the check", "it does not apply if no fault was near"},
 		{"malformed-input", "the application got an input without a valid id", "effects without an id", "with the run"},
+		{"few-replicas", "a side topic had fewer than three replicas, and as many brokers lost data or left the cluster", "the side topic", "it does not apply to messages that were sent later"},
 	}
 }

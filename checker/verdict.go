@@ -53,6 +53,9 @@ type Violation struct {
 	Headline string `json:"headline,omitempty"` // a clause that says what happened, if it is more exact than the property's headline
 	Effect   string `json:"effect,omitempty"`   // name of the affected item of application.effects; for an input that lacks several, their names with spaces between them
 
+	Topic  string `json:"topic,omitempty"`  // name of the affected topic of workload.topics
+	Shared string `json:"shared,omitempty"` // the settings and operations that this topic shares with those that failed like it, with spaces between them
+
 	FaultClass string `json:"fault_class,omitempty"` // class of the fault that caused it in an application or a sweep of file operations, such as crash; it is a part of the fingerprint
 }
 

@@ -314,9 +314,17 @@ func (s *Scheduler) targetFree(it *item, now int64) bool {
 
 // Next returns the earliest time at which Due may return a fault, assuming no new events.
 // ok is false if there is no such time.
-func (s *Scheduler) Next() (deadline int64, ok bool) {
+func (s *Scheduler) Next() (deadline int64, ok bool) { return s.soonest(false) }
+
+// NextOnBroker is like Next, for the faults that disturb a broker. Administrative faults do not count.
+func (s *Scheduler) NextOnBroker() (deadline int64, ok bool) { return s.soonest(true) }
+
+func (s *Scheduler) soonest(onBroker bool) (deadline int64, ok bool) {
 	for i := range s.items {
 		it := &s.items[i]
+		if onBroker && (!it.fault.OnBroker() || IsAdmin(it.fault.Kind)) {
+			continue
+		}
 		if it.state != armed || s.busy(it.fault) || it.awaitsSend(s.now) {
 			continue
 		}

@@ -120,6 +120,8 @@ func nextAfterFailure(dir string, run Run, verdict checker.Verdict) string {
 		return simulatedReplay(dir)
 	case v.Trial != "", run.FileTrial != nil:
 		return page.ReplayCommand(dir)
+	case v.Topic != "":
+		return page.ReplayCommand(dir) + " --only " + format.Quoted(v.Topic) + " --times 3"
 	case len(run.Remedies) > 0: // the cause is known, so try the remedy
 		return run.Command
 	case !worlds.IsSimulated(run.World):

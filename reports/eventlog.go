@@ -76,7 +76,7 @@ func (f *finding) fillEventLog(plan scenarios.Plan, events []history.Event, list
 		first = max(from, origin)
 	}
 	for _, id := range f.ids {
-		if len(plan.Workload.SideTopics) > 0 && isSideMessage(id) {
+		if f.topic != "" || len(plan.Workload.SideTopics) > 0 && isSideMessage(id) {
 			continue
 		}
 		for _, m := range missing(plan, events, lines[id], f.t, end) {
@@ -88,6 +88,7 @@ func (f *finding) fillEventLog(plan scenarios.Plan, events []history.Event, list
 	}
 	log = append(log, faultMoments(list, from, to)...)
 	log = append(log, worldMoments(events, from, to)...)
+	log = append(log, topicMoments(events, f.topic, from, to)...)
 	log = append(log, moment{t: f.t, rank: rankProof, Class: "proof", Glyph: "◆", Text: "the violation is detected"})
 	slices.SortStableFunc(log, func(a, b moment) int {
 		return cmp.Or(cmp.Compare(a.t, b.t), cmp.Compare(a.rank, b.rank))
@@ -174,7 +175,7 @@ func describeNote(e *history.Event) string {
 	if queue.IsRecord(e.What) {
 		return e.What
 	}
-	return cmp.Or(describeKeyNote(e), describeApplicationNote(e), string(e.Ev)+" "+e.What+" "+e.Src)
+	return cmp.Or(describeKeyNote(e), describeTopicNote(e), describeApplicationNote(e), string(e.Ev)+" "+e.What+" "+e.Src)
 }
 
 // readBack returns the time at which the harness finished reading the whole topic again at

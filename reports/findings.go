@@ -31,8 +31,9 @@ type finding struct {
 	Left    int // number of events omitted after the first Half entries of Events
 	Half    int
 
-	t   int64    // time at which the violation was detected
-	ids []string // IDs of the messages involved, the violating one first
+	t     int64    // time at which the violation was detected
+	ids   []string // IDs of the messages involved, the violating one first
+	topic string   // the affected topic of workload.topics, or ""
 }
 
 // group holds the violations of one property that the page shows.
@@ -74,7 +75,7 @@ func newFindings(plan scenarios.Plan, verdict checker.Verdict, d *Diagnosis, eve
 			shown++
 			f := finding{
 				Anchor: fmt.Sprintf("violation-%d", shown), Slug: p.Slug, ID: page.Clip(v.ID),
-				Cause: page.Clip(describeCause(p.Slug, v)), Detail: page.Clip(d.withoutQuoted(v.Detail)), Open: len(g.Findings) < openOnes, t: v.T,
+				Cause: page.Clip(describeCause(p.Slug, v)), Detail: page.Clip(d.withoutQuoted(v.Detail)), Open: len(g.Findings) < openOnes, t: v.T, topic: v.Topic,
 			}
 			f.ids = messagesOf(v)
 			f.Several = len(f.ids) > 1

@@ -47,6 +47,9 @@ func (m *Machine) planTime(now int64) int64 {
 	return m.latest
 }
 
+// PlanTime returns how far the chaos phase has come on the clock of the plan's fault times, in ns.
+func (m *Machine) PlanTime() int64 { return m.latest }
+
 // advanceFaults advances every active fault and injects the faults that are due.
 func (m *Machine) advanceFaults() {
 	m.actions = slices.DeleteFunc(m.actions, m.advanceFault)
@@ -73,6 +76,26 @@ func (m *Machine) advanceFaults() {
 	if at, ok := m.scheduler.Next(); ok {
 		m.reached(m.chaosBegan + at)
 	}
+}
+
+// NextBrokerChange returns when a fault is next expected to hit a broker, or to let one come back.
+func (m *Machine) NextBrokerChange() (at int64, expected bool) {
+	at = never
+	if !m.forbidsFaults() {
+		if due, planned := m.scheduler.NextOnBroker(); planned {
+			at = m.chaosBegan + due
+		}
+	}
+	for _, a := range m.actions {
+		from := a.began
+		if a.spec.Ends {
+			from = a.exitedAt
+		}
+		if a.on.Role == faults.Broker && from != never && from+a.fault.For > m.now {
+			at = min(at, from+a.fault.For)
+		}
+	}
+	return at, at != never
 }
 
 // forbidsFaults reports whether no fault of the plan may start now.

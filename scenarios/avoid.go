@@ -22,7 +22,7 @@ func avoidanceKeys() []form.Key {
 		{Path: "avoidable[].name", Shape: form.Slug, Required: true, About: "The name of the trigger, for the key avoid."},
 		{Path: "avoidable[].reason", Shape: form.Text, Hi: maxReason, Required: true, About: "What is then left out and why, in full sentences."},
 		{Path: "avoidable[].groups", Shape: form.Slugs, Hi: maxOmissions, About: "The fault groups that no seed then runs."},
-		{Path: "avoidable[].sets", Shape: form.Any, Form: "a mapping of key paths to values", About: "The keys that take the trigger out, with paths as for --set. A --set flag overrides them. The patterns of files.skip add up over the entries."},
+		{Path: "avoidable[].sets", Shape: form.Any, Form: "a mapping of key paths to values", About: "The keys that take the trigger out, with paths as for --set. A --set flag overrides them. The patterns of files.skip and the conditions of workload.topics_with add up over the entries."},
 		{Path: avoidKey, Shape: form.Slugs, Hi: maxOmissions, About: "The entries of avoidable to leave out, or all, which every scenario accepts. The plan and the verdict name each one. This key is meant for --set."},
 	}
 }

@@ -25,11 +25,16 @@ func (f faultLine) conditions() (list []condition) {
 		return nil
 	}
 	for text := range strings.SplitSeq(f.with, " and ") {
-		setting, values, _ := strings.Cut(text, "=")
-		setting, negated := strings.CutSuffix(setting, "!")
-		list = append(list, condition{setting, strings.Split(values, "|"), negated})
+		list = append(list, parseCondition(text))
 	}
 	return list
+}
+
+// parseCondition reads SETTING=VALUES or SETTING!=VALUES. The caller checks the names.
+func parseCondition(text string) condition {
+	setting, values, _ := strings.Cut(text, "=")
+	setting, negated := strings.CutSuffix(setting, "!")
+	return condition{setting, strings.Split(values, "|"), negated}
 }
 
 // choicesOf returns the values of one of the target's settings, the default first.

@@ -82,6 +82,9 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 	p.Workload.Program, p.Omitted = s.program, append(p.Omitted, s.clientOmissions()...)
 	p.Omitted = append(p.Omitted, s.filePointOmissions()...)
 	p.Workload.Application = s.most.Application
+	if err := s.addTopics(&p); err != nil {
+		return Plan{}, err
+	}
 	s.addStandard(&p)
 	s.addFiles(&p)
 	p.Omissions = append(slices.Clip(p.Omissions), p.Workload.Application.relaxedPromises()...)

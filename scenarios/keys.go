@@ -18,6 +18,7 @@ func keys() form.Table {
 	all := append(topKeys(), workloadKeys()...)
 	all = append(all, composeKeys()...)
 	all = append(all, valueKeys()...)
+	all = append(all, topicKeys()...)
 	all = append(all, clientProgramKeys()...)
 	all = append(all, applicationKeys()...)
 	all = append(all, standardKeys()...)

@@ -78,7 +78,7 @@ func applySelected(root *form.Node, selector, list, changesKey string) error {
 		selected = []*form.Node{root.At(selector)}
 	}
 	omissions, _ := root.At(list).Items()
-	var skipped skipPatterns
+	var skipped, conditions commaList
 	for _, o := range omissions {
 		name, _ := o.At("name").Scalar()
 		if !slices.ContainsFunc(selected, func(n *form.Node) bool { return n.Says(name) || n.Says(everyTrigger) }) {
@@ -92,6 +92,9 @@ func applySelected(root *form.Node, selector, list, changesKey string) error {
 			if c.Name == filesSkipKey && list == avoidableKey {
 				c.Value = skipped.add(c.Value)
 			}
+			if c.Name == topicsWithKey && list == avoidableKey {
+				c.Value = conditions.add(c.Value)
+			}
 			if err := form.Override(root, c.Name, c.Value); err != nil {
 				return err
 			}
@@ -100,11 +103,11 @@ func applySelected(root *form.Node, selector, list, changesKey string) error {
 	return nil
 }
 
-// skipPatterns collects the values of files.skip, which add up over the entries of avoidable.
-type skipPatterns []string
+// commaList collects the values of a key that add up over the entries of avoidable.
+type commaList []string
 
-// add returns one value with the patterns of this entry and of the earlier ones.
-func (p *skipPatterns) add(value *form.Node) *form.Node {
+// add returns one value with the items of this entry and of the earlier ones.
+func (p *commaList) add(value *form.Node) *form.Node {
 	text, isScalar := value.Scalar()
 	if !isScalar { // the validation reports it
 		return value

@@ -120,6 +120,7 @@ type Workload struct {
 	Bursts int64 `json:"bursts,omitempty"`
 
 	Values     Values            `json:"values,omitzero"`     // Keys that are overwritten and deleted.
+	Topics     []SideTopic       `json:"topics,omitempty"`    // Side topics with their own settings and operations, which share the faults.
 	Neighbours target.Neighbours `json:"neighbours,omitzero"` // Extra clients that add load on other topics; not available in simulation.
 }
 

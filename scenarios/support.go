@@ -268,6 +268,7 @@ func (p Plan) workloadNeeds() (needs []planNeed) {
 	need("workload.side_topics", len(w.SideTopics) > 0, target.Tuning)
 	need("workload.tenants", w.Tenants > 0, target.Tuning)
 	need(valuesKey, w.Values.Keys > 0, target.Values)
+	need(topicsKey, len(w.Topics) > 0, target.ManyTopics)
 	need("workload.bursts", w.Bursts > 0, target.Tuning)
 	need("workload.neighbours", w.Neighbours != target.Neighbours{}, target.OtherUsers)
 	need("workload.consume_after_chaos", w.ConsumeAfterChaos, target.LateSubscriber)

@@ -132,6 +132,7 @@ func (p Plan) writeParts(b *strings.Builder) {
 		b.WriteByte('\n')
 	}
 	w.Values.describe(b)
+	w.describeTopics(b)
 	for _, x := range w.Consumers {
 		fmt.Fprintf(b, "          %s: %d in flight", x.Name, x.InFlight)
 		if x.RequeuePermille > 0 {

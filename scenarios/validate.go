@@ -30,7 +30,7 @@ func (p Plan) Validate() error {
 	if key, why := p.Workload.invalidName(p.Target); key != "" {
 		return fmt.Errorf("%s %s", key, why)
 	}
-	if err := firstError(p.Workload.checkIdempotent(p.Target), p.Workload.validate(bounds)); err != nil {
+	if err := firstError(p.Workload.checkIdempotent(p.Target), p.Workload.validate(bounds), p.validateTopics()); err != nil {
 		return fmt.Errorf("workload: %w", err)
 	}
 	if err := inBounds(bounds, "phases", p.Phases); err != nil {

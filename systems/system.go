@@ -37,6 +37,7 @@
 //   - [Reconfigurable]: can add and remove nodes while it runs. Declare the capability Resize.
 //   - [ValueStore]: can store the keys of workload.values. Declare the capability Values.
 //   - [ReplicaReader]: can show what each replica stores. Declare the capability ReplicaRead.
+//   - [TopicOperator]: can run the side topics of workload.topics. Declare the capability ManyTopics.
 //   - [GracefulStopper]: exits with a code other than 0 or 143 after its stop signal.
 //   - [VersionChecker]: has releases that the adapter does not support. target.version may be
 //     empty, so use [Installed] or [ProgramVersion].

@@ -44,8 +44,8 @@
 // Run first looks for a failure of Pestle's broker in the simulator, and shrinks it there.
 //
 // With real processes, the search begins without the faults that had no effect in the recorded
-// run or came after its violation. It then tries the few faults closest to the harm, and removes
-// faults before anything else.
+// run or came after its violation. It then keeps only the side topic of the violation, tries the few
+// faults closest to the harm, and removes faults before anything else.
 //
 // # Noise
 //

@@ -77,6 +77,7 @@ func (s *search) order(round int) []step {
 	if s.Coarse && !worlds.Has(s.World, worlds.Emulated) {
 		// A budget buys only a few runs of real brokers, so the faults come first.
 		return []step{
+			{"removing side topics", s.fewerTopics},
 			{"keeping the faults closest to the violation", s.keepSuspects},
 			{"removing classes of faults", s.dropClasses},
 			{"removing single faults", s.fewerFaults},
@@ -94,6 +95,7 @@ func (s *search) order(round int) []step {
 		{"replacing fault triggers with fixed times", s.replaceTriggers},
 		{"removing classes of faults", s.dropClasses},
 		{"removing clients", s.dropClients},
+		{"removing side topics", s.fewerTopics},
 		{"removing single faults", s.fewerFaults},
 	}
 	if round == 0 {

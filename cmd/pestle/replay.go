@@ -75,12 +75,16 @@ the failure before; with --times, each further run uses the next one.
 If a run with faults: standard failed, replay injects only the fault that caused
 its violation, unless you pass --all-faults. In the vm world, that needs --current.
 With --only, it injects the fault that you name, and RUN may still be in progress.
-In the vm world, --only implies --current.`,
+In the vm world, --only implies --current.
+
+In a run with workload.topics, --only keeps the side topic that you name, and all
+the faults.`,
 		Example: `  pestle replay runs/first-light-7
   pestle replay runs/first-light-7 --until 12.5s --log debug
   pestle replay runs/first-light-7 --message producer-1-42
   pestle replay runs/first-light-7 --times 10
   pestle replay runs/first-light-7 --world docker
+  pestle replay runs/nats-3 --only side-07
   pestle replay runs/nats-3 --at 12.5s --exec 'kill -QUIT $BROKER_1_PID; sleep 1; cat logs/broker-1.log'`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error { return replay(cmd, args[0], f) },
@@ -95,7 +99,7 @@ In the vm world, --only implies --current.`,
 	flags.StringVar(&f.exec, "exec", "", "the shell `command` to run in the guest at the time --at (vm only)")
 	flags.BoolVar(&f.current, "current", false, "use the newest installed release of the broker; in vm, also this machine's present files and this build")
 	flags.BoolVar(&f.all, "all-faults", false, "with faults: standard, inject all faults instead of only the one that failed")
-	flags.StringVar(&f.only, "only", "", "with faults: standard, inject only the fault with this `name`")
+	flags.StringVar(&f.only, "only", "", "keep only the standard fault, or the topic of workload.topics, with this `name`")
 	flags.BoolVar(&f.realTime, "real-time", false, "with faults: standard, skip no idle time; the waits keep their lengths, which can be an hour")
 	flags.StringVar(&f.out, "out", "", "run directory (default runs/<scenario>-<seed>-<time>)")
 	f.register(cmd)
@@ -165,10 +169,12 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 	}
 	if recorded.VM != nil && !f.current {
 		o.Replay = run
+	} else if f.only != "" && plan.Standard == nil {
+		plan = plan.WithOnlyTopics(f.only)
 	} else if _, v, _ := reports.Subject(checker.Verdict{Properties: recorded.Properties}); !f.all {
 		plan = plan.WithOnlyTrial(cmp.Or(f.only, v.Trial))
 	}
-	if f.only != "" { // the saved run may have had a single fault itself
+	if f.only != "" && plan.Standard != nil { // the saved run may have had a single fault itself
 		plan.Standard.Only = f.only
 	}
 	if f.realTime && recorded.VM == nil {
@@ -240,14 +246,17 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 	return outcomeError(runs.worst)
 }
 
-// checkOnly checks that a run can be replayed with the fault that --only names.
+// checkOnly checks that a run can be replayed with the fault or the side topic that --only names.
 func (f replayFlags) checkOnly(plan scenarios.Plan) error {
-	switch {
+	switch topics := plan.Workload.Topics; {
 	case f.only == "":
 	case f.all:
 		return errors.New("--only cannot be used with --all-faults")
-	case plan.Standard == nil:
-		return errors.New("--only needs a run with faults: standard")
+	case plan.Standard != nil:
+	case len(topics) == 0:
+		return errors.New("--only needs a run with faults: standard, or with workload.topics")
+	case len(plan.WithOnlyTopics(f.only).Workload.Topics) == 0:
+		return fmt.Errorf("--only %s: the run has no such side topic; plan.json lists them, such as %s", format.Quoted(f.only), topics[0].Name)
 	}
 	return nil
 }

@@ -119,6 +119,7 @@ func (l *runner) requestChange(ref int, c systems.Change) {
 		ask = append(slices.Delete(ask, i, i+1), c.Node)
 	}
 	l.startTask(ref, ask, func(t *task) error {
+		defer l.holdManyTopics(t.ctx)()
 		err := t.perform(call{
 			name: string(c.Kind), refusable: true,
 			request: func(ctx context.Context, n systems.Node) error { return system.RequestChange(ctx, n, c) },

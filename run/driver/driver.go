@@ -143,6 +143,7 @@ type runner struct {
 	app            *app.App           // nil if the run has no application under test
 	storeOnce      sync.Once          // creates the store of workload.values
 	values         valueWriters
+	many           manyTopics
 	replaced       []systems.Node
 	sighted        []string         // sorted names of the channels that a broker has reported; "" is the topic
 	logMarks       map[string]int64 // size of each broker's log file when the topic or a channel was first seen to exist
@@ -254,6 +255,7 @@ func (l *runner) prepare(ctx context.Context) error {
 		return err
 	}
 	l.prepareSideTopics()
+	l.prepareManyTopics()
 	config := run.Config{Plan: l.Plan, Seed: l.Plan.Seed, Cannot: l.cannot, Blind: true, Administers: true, RealTime: true}
 	if host, ok := l.Host.(DirectoryUndoer); ok {
 		config.UndoesDirectories = host.UndoesDirectories
@@ -327,6 +329,7 @@ func (l *runner) runCycle() {
 		l.enqueue(run.Event{})
 	}
 	l.stepMachine()
+	l.cueManyTopics()
 	l.handleCalls()
 	l.check(l.history.applyWatermarks())
 	l.reportProgress()

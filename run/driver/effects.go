@@ -20,6 +20,7 @@ import (
 
 // execute carries out one command of the run's state machine.
 func (l *runner) execute(e *run.Effect) {
+	l.cueAfter(e)
 	switch e.Kind {
 	case run.Write:
 		if err := l.checkSetup(e.Line); err != nil {
@@ -32,6 +33,7 @@ func (l *runner) execute(e *run.Effect) {
 			l.verifying = true
 			l.app.Finish()
 			l.finishSideTopics()
+			l.awaitManyTopics()
 			l.readValues()
 			l.readBack()
 			l.checkNeighbours()
@@ -41,6 +43,7 @@ func (l *runner) execute(e *run.Effect) {
 			l.phaseChanged(e.Line.What)
 			l.advanceSideTopics(e.Line.What)
 			l.advanceValues(e.Line.What)
+			l.advanceManyTopics(e.Line.What)
 		}
 		if e.Line.Ev == history.Note && e.Line.What == history.NoteAbsent {
 			e.Line.Text = l.describeAbsence(e.Line)
@@ -406,7 +409,7 @@ func (l *runner) create(nodes []systems.Node, channels []string) {
 		l.storeOnce.Do(func() { _ = w.Create(l.ctx) }) // it fails only when the run is over
 	}
 	created := run.Event{Kind: run.Created}
-	l.neighboursOnce.Do(func() { created.For = l.setUpNeighbours(nodes) })
+	l.neighboursOnce.Do(func() { created.For = l.setUpNeighbours(nodes) + l.createManyTopics() })
 	l.post(func() { l.version = version; l.enqueue(created) })
 }
 
@@ -441,6 +444,7 @@ func (l *runner) operate(nodes []systems.Node, d scenarios.Deed, again []string)
 }
 
 func (l *runner) replace(others []systems.Node, old, spare systems.Node) {
+	defer l.holdManyTopics(l.ctx)()
 	if l.system.Replace(l.ctx, others, old, spare) == nil { // on failure, the state machine times out waiting for the join
 		l.post(func() {
 			l.retire(old)

@@ -53,14 +53,21 @@ func (l *runner) readValues() {
 	}
 	l.values.stop()
 	w, _ := l.valueWorkload()
-	read := false
-	go func() {
+	l.awaitNotes(func() {
 		<-l.values.done
 		w.ReadBack(l.ctx, max(valuesWithin, 2*time.Duration(l.Plan.Phases.Recovery)))
-		l.post(func() { read = true })
+	})
+}
+
+// awaitNotes runs work in the background, and records the notes that it posts until it returns.
+func (l *runner) awaitNotes(work func()) {
+	done := false
+	go func() {
+		work()
+		l.post(func() { done = true })
 	}()
 	tick := wait.After(tickEvery)
-	for !read {
+	for !done {
 		select {
 		case callback := <-l.callbacks:
 			callback()

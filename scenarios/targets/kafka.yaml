@@ -42,6 +42,7 @@ workload:
   topic: orders
   producers: {count: 3, rate: 4/s..10/s, pending: 1..8}
   values: {keys: 20..200, rate: 5/s}
+  topics: 10
   payload: 100..1099
   send: {timeout: 2s, tries: 8, backoff: 100ms}
   channels:

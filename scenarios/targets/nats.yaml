@@ -39,6 +39,7 @@ workload:
     - {name: shared, consumers: 3, in_flight: 4..20, requeue: 5%..10%, requeue_delay: 1s..4s, forget: 0%..2%}
   msg_timeout: 2s..5s
   values: {keys: 20..200, rate: 5/s..10/s}
+  topics: 30
 
 phases:
   warm_up: {acks: 50, within: 30s}
@@ -75,8 +76,11 @@ avoidable:
     reason: The servers sync every write, because with the default interval one power loss can undo acknowledged writes on NATS 2.15.4.
     sets: {target.settings.sync_interval: best}
   - name: queue-retention
-    reason: The stream retains every message, because on NATS 2.15.4 a stream with interest retention can lose messages when it gets new replicas, and a work queue can keep finished ones.
-    sets: {target.settings.retention: limits}
+    reason: Every stream has limits retention, because on NATS 2.15.4 a stream with interest retention can lose messages when it gets new replicas or a new consumer, and a work queue can keep finished ones.
+    sets: {target.settings.retention: limits, workload.topics_with: retention=limits}
+  - name: scaled-topics
+    reason: No side topic changes its number of replicas, because on NATS 2.15.4 a restart just after that can stop the stream, or keep a server from shutting down.
+    sets: {workload.topics_with: operation!=scale}
   - name: forward-clock-jump
     reason: The clock jumps only backward, because NATS 2.15.4 may not redeliver a message that was requeued while its clock was hours ahead.
     sets: {faults.6.offset: -24h..-1s}

@@ -67,14 +67,21 @@ func (p placement) topics() []string { return slices.Sorted(maps.Keys(p)) }
 // request starts the reassignment. It first lowers min.insync.replicas of the topics that
 // lose replicas, which would otherwise reject every write.
 func (p placement) request(ctx context.Context, by route, address string, m metadata) error {
-	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
-	request.TimeoutMillis = adminTimeoutMillis
 	for _, name := range p.topics() {
 		if t, _ := m.topic(name); len(t.Partitions) > 0 && len(p[name][0]) < len(t.Partitions[0].Replicas) {
 			if err := setMinInSync(ctx, by, address, name, majority(len(p[name][0]))); err != nil {
 				return err
 			}
 		}
+	}
+	return p.reassign(ctx, by, address)
+}
+
+// reassign starts the reassignment, and changes no configuration.
+func (p placement) reassign(ctx context.Context, by route, address string) error {
+	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
+	request.TimeoutMillis = adminTimeoutMillis
+	for _, name := range p.topics() {
 		topic := kmsg.AlterPartitionAssignmentsRequestTopic{Topic: name}
 		for i, replicas := range p[name] {
 			topic.Partitions = append(topic.Partitions, kmsg.AlterPartitionAssignmentsRequestTopicPartition{Partition: int32(i), Replicas: replicas})

@@ -59,30 +59,30 @@ func (s *System) PublishTo(ctx context.Context, n systems.Node, topic string, bo
 		for j := i; j < len(bodies); j += len(partitions) {
 			messages = append(messages, kafka.Message{Value: []byte(bodies[j])})
 		}
-		if err := p.write(ctx, s.direct(), messages); err != nil {
+		if _, err := p.append(ctx, s.direct(), messages...); err != nil {
 			return fmt.Errorf("publish to partition %d of %s: %w", p.number, topic, withErrorName(err))
 		}
 	}
 	return nil
 }
 
-// write publishes messages with acks=all.
-func (p sidePartition) write(ctx context.Context, by route, messages []kafka.Message) error {
+// append publishes messages with acks=all, and returns the offset of the first.
+func (p sidePartition) append(ctx context.Context, by route, messages ...kafka.Message) (int64, error) {
 	if len(messages) == 0 {
-		return nil
+		return 0, nil
 	}
 	socket, err := by.dial(ctx, "tcp", p.leader)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	conn := kafka.NewConn(socket, p.topic, int(p.number))
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	if err := errors.Join(conn.SetRequiredAcks(int(kafka.RequireAll)), conn.SetDeadline(time.Now().Add(adminTimeout))); err != nil {
-		return err
+		return 0, err
 	}
-	_, err = conn.WriteMessages(messages...)
-	return err
+	_, _, offset, _, err := conn.WriteCompressedMessagesAt(nil, messages...)
+	return offset, err
 }
 
 // ReadTopic implements systems.TopicAdmin. With the setting side_reader: group, it resumes
@@ -133,9 +133,13 @@ func (p sidePartition) read(ctx context.Context, by route, group *kafka.Client) 
 // end returns the offset after the partition's last committed message. A new leader
 // answers with an error until it knows that offset.
 func (p sidePartition) end(ctx context.Context, by route) (int64, error) {
-	const latest = -1
+	return p.offset(ctx, by, latestOffset)
+}
+
+// offset asks the leader for earliestOffset or latestOffset.
+func (p sidePartition) offset(ctx context.Context, by route, which int64) (int64, error) {
 	one := kmsg.NewListOffsetsRequestTopicPartition()
-	one.Partition, one.Timestamp = p.number, latest
+	one.Partition, one.Timestamp = p.number, which
 	request := kmsg.NewPtrListOffsetsRequest()
 	request.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: p.topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{one}}}
 	response, err := ask[*kmsg.ListOffsetsResponse](ctx, by, p.leader, 6, request)

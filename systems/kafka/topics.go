@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -59,17 +60,26 @@ func (s *System) requestTopic(ctx context.Context, n systems.Node, topic string,
 	if s.cluster != nil {
 		copies = min(copies, len(s.cluster.Members()))
 	}
+	return s.requestTopicWith(ctx, n, sideTopic(topic, copies, nil), validateOnly)
+}
+
+// sideTopic describes a topic that retains its messages, with some changes to its configuration.
+func sideTopic(name string, copies int, changes map[string]string) kmsg.CreateTopicsRequestTopic {
+	configs := map[string]string{
+		"min.insync.replicas": strconv.Itoa(majority(copies)), "cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1",
+	}
+	maps.Copy(configs, changes)
+	topic := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: sidePartitions, ReplicationFactor: int16(copies)}
+	for _, key := range slices.Sorted(maps.Keys(configs)) {
+		topic.Configs = append(topic.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: kmsg.StringPtr(configs[key])})
+	}
+	return topic
+}
+
+func (s *System) requestTopicWith(ctx context.Context, n systems.Node, topic kmsg.CreateTopicsRequestTopic, validateOnly bool) error {
 	request := kmsg.NewPtrCreateTopicsRequest()
 	request.TimeoutMillis, request.ValidateOnly = adminTimeoutMillis, validateOnly
-	request.Topics = []kmsg.CreateTopicsRequestTopic{{
-		Topic: topic, NumPartitions: sidePartitions, ReplicationFactor: int16(copies),
-		Configs: []kmsg.CreateTopicsRequestTopicConfig{
-			{Name: "min.insync.replicas", Value: kmsg.StringPtr(strconv.Itoa(majority(copies)))},
-			{Name: "cleanup.policy", Value: kmsg.StringPtr("delete")},
-			{Name: "retention.ms", Value: kmsg.StringPtr("-1")},
-			{Name: "retention.bytes", Value: kmsg.StringPtr("-1")},
-		},
-	}}
+	request.Topics = []kmsg.CreateTopicsRequestTopic{topic}
 	response, err := ask[*kmsg.CreateTopicsResponse](ctx, s.direct(), n.TCP, 7, request)
 	if err != nil {
 		return err

@@ -12,10 +12,11 @@ import (
 
 // The violations that follow from a stall, and from stored data that is gone.
 const (
-	stalled    = " producer-progress consumer-progress drain/backlog-not-drained "
-	notReady   = " comes-back/broker-absent comes-back/broker-not-ready "
-	lost       = " no-data-loss/acked-message-lost no-data-loss/requeued-message-lost no-data-loss/missing-on-read-back "
-	lostValues = " last-value/value-lost last-value/value-stale last-value/deleted-key-present last-value/values-differ "
+	stalled     = " producer-progress consumer-progress drain/backlog-not-drained "
+	notReady    = " comes-back/broker-absent comes-back/broker-not-ready "
+	lost        = " no-data-loss/acked-message-lost no-data-loss/requeued-message-lost no-data-loss/missing-on-read-back "
+	lostInTopic = " each-topic/topic-message-lost each-topic/topic-replica-lacks-message each-topic/topic-message-undelivered "
+	lostValues  = " last-value/value-lost last-value/value-stale last-value/deleted-key-present last-value/values-differ "
 )
 
 const (
@@ -36,6 +37,7 @@ var (
 func natsBugs() []signature {
 	const issues = "https://github.com/nats-io/nats-server/issues/"
 	damaged := Bug{"nats-7549", "a server with damaged files serves without its acknowledged messages", issues + "7549", "nats-2154-a-damaged-server-leads-without-its-messages"}
+	moved := Bug{"nats-interest-move", "a stream with interest retention loses messages when it gets new replicas", "", "nats-2154-a-stream-with-interest-retention-loses-messages-when-it-moves"}
 	return []signature{{
 		Bug: damaged, system: "nats", trigger: []step{{kinds: "file-damage"}}, causes: lost,
 		evidence: func(s sighting) bool { return s.ackedBetween(0, s.last().To) && s.storesFewer(s.last().Target) },
@@ -65,10 +67,20 @@ func natsBugs() []signature {
 			return unsynced && droppedWrites.MatchString(s.last().Note) && s.ackedBetween(s.last().From-2*minute, s.last().To+minute)
 		},
 	}, {
-		Bug:    Bug{"nats-interest-move", "a stream with interest retention loses messages when it gets new replicas", "", "nats-2154-a-stream-with-interest-retention-loses-messages-when-it-moves"},
-		system: "nats", trigger: []step{{kinds: "reassign set-replicas remove replace admin/peer-remove admin/update-stream"}}, causes: lost,
+		Bug: moved, system: "nats", trigger: []step{{kinds: "reassign set-replicas remove replace admin/peer-remove admin/update-stream"}}, causes: lost,
 		evidence: func(s sighting) bool {
 			return s.Target.Settings["retention"] == "interest" && s.loggedBy("All consumers not online") > 0 && s.Acked > 0 && s.ackedBetween(s.last().From, s.last().To)
+		},
+	}, {
+		Bug: moved, system: "nats", causes: lostInTopic,
+		evidence: func(s sighting) bool {
+			return s.inTopicWith("retention=interest", "operation=scale") && s.loggedBy("All consumers not online") > 0
+		},
+	}, {
+		Bug:    Bug{"nats-interest-consumer", "a replica of a stream with interest retention drops the messages of a new consumer", "", "nats-2154-a-replica-drops-the-messages-of-a-new-consumer"},
+		system: "nats", causes: lostInTopic,
+		evidence: func(s sighting) bool {
+			return s.inTopicWith("retention=interest", "operation=recreate-consumer") || s.inTopicWith("retention=interest", "operation=recreate-topic")
 		},
 	}, {
 		Bug:    Bug{"nats-scale-up-kill", "a stream that just grew does not survive a kill of all servers", "", "nats-2154-a-stream-that-just-grew-does-not-survive-a-kill"},

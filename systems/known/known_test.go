@@ -124,3 +124,18 @@ func TestAnUnreadableConsumerExplainsOnlyALossFromAnInterestStream(t *testing.T)
 		}
 	}
 }
+
+func TestABugOfASideTopicNeedsItsTraits(t *testing.T) {
+	for traits, want := range map[string]string{
+		"retention=interest operation=recreate-consumer": "nats-interest-consumer",
+		"retention=interest operation=scale":             "nats-interest-move",
+		"retention=limits operation=recreate-consumer":   "",
+		"retention=interest operation=trim":              "",
+	} {
+		run := Run{Target: target.Target{Kind: "nats"}, Logs: map[string]string{"broker-1": "All consumers not online"}}
+		v := Violation{Property: checker.EachTopic, Code: "topic-replica-lacks-message", Traits: strings.Fields(traits)}
+		if bug, _ := run.Match([]Violation{v}); bug.ID != want {
+			t.Errorf("%s: matches %q, want %q", traits, bug.ID, want)
+		}
+	}
+}

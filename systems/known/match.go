@@ -32,7 +32,8 @@ type Fault struct {
 type Violation struct {
 	Property, Code, Detail string
 	At                     int64
-	Acked                  int64 // when its message was acknowledged; 0 if there is no such time
+	Acked                  int64    // when its message was acknowledged; 0 if there is no such time
+	Traits                 []string // the settings and operations of its side topic, if it has one
 }
 
 // signature is one way in which a bug shows.
@@ -114,6 +115,11 @@ func (s sighting) loggedBy(text string) (brokers int) {
 		}
 	}
 	return brokers
+}
+
+// inTopicWith reports whether the violation is in a side topic that has all the traits.
+func (s sighting) inTopicWith(traits ...string) bool {
+	return !slices.ContainsFunc(traits, func(trait string) bool { return !slices.Contains(s.Traits, trait) })
 }
 
 // ackedBetween reports whether the violation's message, if it has one, was acknowledged in a period.

@@ -133,9 +133,12 @@ func (g raftGroup) lagging(what string, members int) (lags []systems.Lag) {
 // all replicas caught up, or returns "".
 func (s System) unsettled(ctx context.Context, members []systems.Node, name string) string {
 	before := s.status(ctx, members)
-	now := s.status(ctx, members)
-	lags, err := now.lagging(before, name, len(members))
-	stream, _ := now.stream(name)
+	return s.status(ctx, members).unsettled(before, name, len(members))
+}
+
+func (c clusterStatus) unsettled(before clusterStatus, name string, members int) string {
+	lags, err := c.lagging(before, name, members)
+	stream, _ := c.stream(name)
 	switch have, want := len(stream.Group.Peers)+1, stream.Config.Replicas; {
 	case err != nil:
 		return err.Error()
@@ -145,7 +148,7 @@ func (s System) unsettled(ctx context.Context, members []systems.Node, name stri
 		return lags[0].Node + ": " + lags[0].Detail
 	case len(lags) > 0:
 		return lags[0].Detail
-	case stream.Group.Desired != nil && want <= len(members):
+	case stream.Group.Desired != nil && want <= members:
 		return "stream " + name + " is still changing its set of replicas"
 	}
 	return ""

@@ -123,7 +123,7 @@ func (s System) Inspect(ctx context.Context, n systems.Node, of systems.Inspecti
 			v.Keep("/raftz", groups)
 		}
 	}
-	unhealthy := web.Get(ctx, web.Anonymous(n), "/healthz", nil, nil)
+	unhealthy := checkHealth(ctx, n)
 	if status, ok := errors.AsType[*brokerapi.Error](unhealthy); ok {
 		var answer struct{ Error string }
 		_ = json.Unmarshal([]byte(status.Detail), &answer) // if it is not JSON, the body is quoted

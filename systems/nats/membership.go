@@ -1,6 +1,7 @@
 package nats
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -56,15 +57,13 @@ func (s System) evacuate(ctx context.Context, n, leaving systems.Node) error {
 	if len(cluster) == 0 {
 		return fmt.Errorf("%s does not say which streams it has", leaving.Name)
 	}
+	var moving error
 	for _, stream := range cluster[0].streams() {
 		if stream.Config.Replicas == 1 {
-			if err := s.move(ctx, n, stream, leaving); err != nil {
-				return err
-			}
-			return fmt.Errorf("stream %s is still moving away from %s", stream.Name, leaving.Name)
+			moving = cmp.Or(s.move(ctx, n, stream, leaving), fmt.Errorf("stream %s is still moving away from %s", stream.Name, leaving.Name))
 		}
 	}
-	return nil
+	return moving
 }
 
 func (s System) removeServer(ctx context.Context, n, leaving systems.Node) error {
@@ -90,6 +89,8 @@ func (s System) ChangeComplete(ctx context.Context, nodes []systems.Node, c syst
 		return false
 	}
 	members := slices.DeleteFunc(nodes, func(n systems.Node) bool { return !meta.has(n.Name) })
+	before := s.status(ctx, members)
+	now := s.status(ctx, members)
 	seen := map[string]bool{}
 	for _, server := range cluster {
 		for _, replica := range server.streams() {
@@ -97,7 +98,7 @@ func (s System) ChangeComplete(ctx context.Context, nodes []systems.Node, c syst
 				continue
 			}
 			seen[replica.Name] = true
-			if stream, _ := cluster.stream(replica.Name); stream.Group.has(c.Node.Name) || s.unsettled(ctx, members, replica.Name) != "" {
+			if stream, _ := cluster.stream(replica.Name); stream.Group.has(c.Node.Name) || now.unsettled(before, replica.Name, len(members)) != "" {
 				return false
 			}
 		}

@@ -121,7 +121,7 @@ func (System) Ready(ctx context.Context, n systems.Node) (ready bool, apart stri
 	if n.Call == "" {
 		return pingJetStream(ctx, n) == nil, ""
 	}
-	return web.Get(ctx, web.Anonymous(n), "/healthz", nil, nil) == nil, ""
+	return checkHealth(ctx, n) == nil, ""
 }
 
 // Version implements systems.System.

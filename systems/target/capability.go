@@ -52,6 +52,7 @@ const (
 	ReassignInternal Capability = "reassign-internal"
 	SetReplicas      Capability = "set-replicas"
 	Values           Capability = "values"
+	ManyTopics       Capability = "many-topics"
 )
 
 // CapabilitySpec describes a capability.
@@ -104,6 +105,7 @@ func Capabilities() []CapabilitySpec {
 		{ReassignInternal, "move the replicas of the system's internal topics (the reassign fault with topic: internal)", nil},
 		{SetReplicas, "change the topic's number of replicas (the set-replicas fault)", nil},
 		{Values, "keep the last value of keys that are overwritten and deleted", []string{"workload.values.keys"}},
+		{ManyTopics, "run many side topics, each with its own settings and operations", []string{"workload.topics"}},
 	}
 }
 
@@ -162,6 +164,7 @@ func thirdPartyLimits() Reasons {
 		ReassignInternal: "Pestle does not implement moving internal topics for this system",
 		SetReplicas:      "Pestle does not implement changing the number of replicas for this system",
 		Values:           "Pestle does not implement overwriting and deleting keys for this system",
+		ManyTopics:       "Pestle runs side topics with their own operations only on NATS and Kafka",
 	}
 }
 
@@ -256,7 +259,7 @@ func (t Target) LacksHTTP() bool {
 // runningCannot returns the capabilities that every external cluster lacks.
 func runningCannot() Reasons {
 	return Reasons{}.
-		and("the feature needs brokers that Pestle starts itself", Tuning, OtherUsers, Wipe, Replace, Resize, Upgrade, FeatureLevels, FinishUpgrade, Values).
+		and("the feature needs brokers that Pestle starts itself", Tuning, OtherUsers, Wipe, Replace, Resize, Upgrade, FeatureLevels, FinishUpgrade, Values, ManyTopics).
 		and("traffic between these brokers does not pass through Pestle's proxy", PeerLinks)
 }
 

@@ -13,7 +13,7 @@ import (
 func (t Target) ConfiguredElsewhere() bool { return len(t.Running) > 0 && t.Image == "" }
 
 // imageHas reports whether the brokers of an image have a capability that those of others' clusters lack.
-func imageHas(c Capability) bool { return c == Values || c == FinishUpgrade }
+func imageHas(c Capability) bool { return c == Values || c == ManyTopics || c == FinishUpgrade }
 
 // imageNodes returns the brokers that run from the image.
 func (t Target) imageNodes(k Kind) (list []Node) {

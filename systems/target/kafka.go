@@ -16,6 +16,7 @@ func kafka() Kind {
 	return Kind{
 		Name: "kafka", port: 9092, About: "Apache Kafka", SharesTopics: true, SessionOutlivesKill: true,
 		product: "Kafka",
+		topics:  kafkaTopics(),
 		risks: []risk{
 			{setting: "acks", values: []string{"leader"}, after: BrokerEnded, cluster: true, why: "acknowledges a message before the followers have it, so a change of leader can lose it", remedy: "all"},
 			{setting: "acks", values: []string{"none"}, after: BrokerEnded, why: "counts a message as acknowledged once it is sent", remedy: "all"},
@@ -65,7 +66,7 @@ func kafka() Kind {
 		},
 		Can: []Capability{
 			Batch, Credit, LateSubscriber, LateChannel, Leader, MetadataLeader, PeerLinks,
-			TopicAdmin, Reassign, ReassignInternal, SetReplicas, Resize, Replace, Upgrade, FinishUpgrade, Values,
+			TopicAdmin, Reassign, ReassignInternal, SetReplicas, Resize, Replace, Upgrade, FinishUpgrade, Values, ManyTopics,
 		},
 		Cannot: clientLibraryLimits().
 			and("a log cannot delay the delivery of a message", Defer).

@@ -7,6 +7,7 @@ func nats() Kind {
 	return Kind{
 		Name: "nats", port: 4222, httpPort: 8222, About: "NATS with JetStream", SharesTopics: true,
 		product: "NATS",
+		topics:  natsTopics(),
 		files:   fileLayout{size: 32_000, overhead: 34 + len("NATS/1.0\r\nNats-Msg-Id: \r\n\r\n"), named: true},
 		risks: []risk{
 			{setting: "storage", values: []string{"memory"}, after: BrokerEnded, why: "keeps the stream only in memory", remedy: "file"},
@@ -73,7 +74,7 @@ func nats() Kind {
 		},
 		Can: []Capability{
 			Lease, Requeue, RequeueDelay, Forget, Touch, Credit, LateSubscriber, LateChannel, Leader, MetadataLeader, PeerLinks, Wipe,
-			Replace, Resize, Upgrade, TopicAdmin, Reassign, SetReplicas, Values,
+			Replace, Resize, Upgrade, TopicAdmin, Reassign, SetReplicas, Values, ManyTopics,
 		},
 		Cannot: clientLibraryLimits().
 			and("a stream cannot delay the delivery of a message", Defer).

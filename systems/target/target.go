@@ -14,6 +14,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"pestle/internal/sidetopic"
 )
 
 // Target is the system under test of one run.
@@ -137,6 +139,7 @@ type Neighbours struct {
 // help and error messages.
 type Kind struct {
 	product string               // See Target.Product.
+	topics  sidetopic.Menu       // See Target.TopicMenu.
 	risks   []risk               // See Target.LossySettings.
 	fragile map[Fragility]string // See Target.WhyFragile.
 	files   fileLayout           // See Target.FillingBody.

@@ -50,6 +50,7 @@ var Pestle = Rings{
 	{Path: "pestle/internal/appnote"},
 	{Path: "pestle/internal/filepoint"},
 	{Path: "pestle/internal/gap"},
+	{Path: "pestle/internal/sidetopic"},
 	{Path: "pestle/internal/nsqframe"},
 	{Path: "pestle/run/generator"},
 	{Path: "pestle/internal/worlds"},

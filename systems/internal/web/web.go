@@ -39,6 +39,28 @@ func GetPatiently(ctx context.Context, n systems.Node, path string, query map[st
 	return call(ctx, patient, http.MethodGet, n, path, query, out)
 }
 
+// GetWithAnyStatus is Get for an answer whose JSON body matters even if its status is not 200 OK.
+func GetWithAnyStatus(ctx context.Context, n systems.Node, path string, query map[string]string, out any) error {
+	client := clientOf(patient, n)
+	send := client.Send
+	client.Send = func(request *http.Request) (*http.Response, error) {
+		response, err := send(request)
+		if err == nil {
+			response.StatusCode = http.StatusOK
+		}
+		return response, err
+	}
+	return client.Get(ctx, path, valuesOf(query), out)
+}
+
+func valuesOf(query map[string]string) url.Values {
+	values := url.Values{}
+	for key, value := range query {
+		values.Set(key, value)
+	}
+	return values
+}
+
 // Post sends a POST request to a node and discards the response body.
 func Post(ctx context.Context, n systems.Node, path string, query map[string]string) error {
 	return call(ctx, quick, http.MethodPost, n, path, query, nil)
@@ -61,11 +83,7 @@ func call(ctx context.Context, client *http.Client, method string, n systems.Nod
 	if n.Call == "" {
 		return fmt.Errorf("%w: target.running gives no http address for %s", errors.ErrUnsupported, n.Name)
 	}
-	values := url.Values{}
-	for key, value := range query {
-		values.Set(key, value)
-	}
-	_, err := clientOf(client, n).Decode(ctx, brokerapi.Request{Method: method, Path: path, Query: values}, out)
+	_, err := clientOf(client, n).Decode(ctx, brokerapi.Request{Method: method, Path: path, Query: valuesOf(query)}, out)
 	if status := brokerapi.StatusOf(err); status != 0 && status < http.StatusInternalServerError {
 		return refused{err}
 	}
