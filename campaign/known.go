@@ -47,7 +47,8 @@ func matchKnownBugs(dir string, run reports.Run, plan scenarios.Plan, verdict ch
 		byCode := map[string][]known.Violation{}
 		for _, v := range all {
 			byCode[v.Code] = append(byCode[v.Code], known.Violation{
-				Property: p.Slug, Code: v.Code, Detail: v.Detail, At: v.T, Acked: times.acked[v.ID], Traits: traitsOf(plan, v.Topic),
+				Property: p.Slug, Code: v.Code, Detail: v.Detail, At: v.T, Acked: times.acked[v.ID],
+				Traits: traitsOf(plan, v.Topic), ConsumerMade: times.consumerMade[v.ID],
 			})
 		}
 		for _, code := range slices.Sorted(maps.Keys(byCode)) {
@@ -74,10 +75,12 @@ type historyTimes struct {
 	*faultTimes
 	acked map[string]int64 // of the messages in violations
 	trial string           // the fault at a file operation, if there was one
+
+	consumerMade map[string]int64 // by side topic, its latest creation of a consumer; by message, the latest before its ack
 }
 
 func readTimes(dir string, verdict checker.Verdict) (historyTimes, error) {
-	t := historyTimes{faultTimes: newFaultTimes(), acked: map[string]int64{}}
+	t := historyTimes{faultTimes: newFaultTimes(), acked: map[string]int64{}, consumerMade: map[string]int64{}}
 	for _, p := range verdict.Properties {
 		for _, v := range slices.Concat(p.Violations, p.Unlisted) {
 			t.acked[v.ID] = 0
@@ -86,6 +89,10 @@ func readTimes(dir string, verdict checker.Verdict) (historyTimes, error) {
 	err := stream.Walk(dir, func(e *history.Event) error {
 		if _, wanted := t.acked[e.ID]; wanted && (e.Ev == history.Ack || e.What == sidetopic.NoteAcked) {
 			t.acked[e.ID] = e.T
+			t.consumerMade[e.ID] = t.consumerMade[e.Topic]
+		}
+		if e.What == sidetopic.NoteDone && e.Text == sidetopic.CreateConsumer {
+			t.consumerMade[e.Topic] = e.T
 		}
 		if e.What == filepoint.NoteFault {
 			t.trial = e.Text

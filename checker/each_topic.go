@@ -31,7 +31,7 @@ func declareEachTopic() declaration {
 			Slug: EachTopic, Class: Safety,
 			Statement:  "each side topic of workload.topics keeps its acked messages on every replica, delivers them until they are finished and not after a confirmed finish, carries out removals, and works after the faults",
 			Needs:      "the plan must have workload.topics, a fault must take effect, and most topics must be read on all their replicas and drained",
-			Exemptions: "a request, a limit or the topic's retention may remove a message; an unanswered request may be executed until the brokers have had no fault for 30 s; a topic with fewer than three replicas may lose what that many brokers lost; damage to a broker's files excuses only that broker's replica; a broker that is cut off or paused may deliver a finished message",
+			Exemptions: "a request, a limit or the topic's retention may remove a message; an unanswered request may be executed until the brokers have had no fault for 30 s; a topic with fewer than three replicas may lose what that many brokers lost; damage to a broker's files excuses only that broker's replica; a system that documents it may undo a trim or a finish in a crash soon afterwards; a broker that is cut off or paused may deliver a finished message",
 			Headline:   "A side topic did not keep its promises",
 		},
 		causes: []Cause{
@@ -47,6 +47,7 @@ func declareEachTopic() declaration {
 		},
 		counters: []Counter{
 			{EachTopic, "topics-checked", "", "side topics read on every replica and drained", "side topic read on every replica and drained"},
+			{EachTopic, "topics-unchecked", "", "side topics that could not be read on every replica and drained", "side topic that could not be read on every replica and drained"},
 			{EachTopic, "operations-during-faults", "", "operations accepted during a broker's fault, or up to 1 s before it", "operation accepted during a broker's fault, or up to 1 s before it"},
 			{EachTopic, "operations-accepted", "", "operations accepted", "operation accepted"},
 			{EachTopic, "topic-messages-acked", "", "messages acked by side topics", "message acked by a side topic"},
@@ -67,9 +68,9 @@ type eachTopic struct {
 	byName map[string]*judgedTopic
 	topics []*judgedTopic // In the order of their declaration.
 
-	lostPower, left map[string]int64 // When each broker last lost power, and when it left the cluster.
-	operations      []int64          // When each operation was accepted.
-	acked, checked  int64
+	lostPower, replaced map[string]int64 // When each broker last lost power, and when it was lost for good.
+	operations          []int64          // When each operation was accepted.
+	acked, checked      int64
 }
 
 // observe handles the notes about side topics, and the events in which a broker can lose its copies.
@@ -80,8 +81,8 @@ func (p *eachTopic) observe(e *history.Event) error {
 	case len(p.topics) == 0 && !sidetopic.IsNote(e.What):
 	case e.Ev == history.Fault && e.What == string(faults.PowerLoss):
 		p.lostPower[strings.Clone(e.Target)] = e.T
-	case e.Ev == history.Note && e.What == history.NoteRemoved, e.Ev == history.Fault && e.What == string(faults.Replace):
-		p.left[strings.Clone(e.Target)] = e.T
+	case e.Ev == history.Fault && e.What == string(faults.Replace):
+		p.replaced[strings.Clone(e.Target)] = e.T
 	case e.Ev == history.Note && sidetopic.IsNote(e.What):
 		t := p.byName[e.Topic]
 		if t == nil {
@@ -96,7 +97,7 @@ func (p *eachTopic) declare(e *history.Event) error {
 	if p.byName == nil {
 		p.byName = map[string]*judgedTopic{}
 		p.lostPower = map[string]int64{}
-		p.left = map[string]int64{}
+		p.replaced = map[string]int64{}
 	}
 	if e.Topic == "" || p.byName[e.Topic] != nil || e.Size < 1 {
 		return fmt.Errorf("a side topic must be declared once, with a name and a number of replicas")
@@ -112,7 +113,7 @@ func (p *eachTopic) brokersWithLoss(t int64, unsynced bool) (n int) {
 	//det:orderfree the brokers are counted
 	for name, number := range p.run.brokers {
 		isDamaged := p.run.onBrokers.of(number).since(t, dataDamaged) != 0
-		if isDamaged || p.left[name] >= t || unsynced && p.lostPower[name] >= t {
+		if isDamaged || p.replaced[name] >= t || unsynced && p.lostPower[name] >= t {
 			n++
 		}
 	}
@@ -133,17 +134,16 @@ func (p *eachTopic) operationsDuringFaults() (n int64) {
 func (p *eachTopic) result() rawResult {
 	others := slices.DeleteFunc(slices.Clone(p.topics), (*judgedTopic).isFullyChecked)
 	checked := len(p.topics) - len(others)
-	unexplained := slices.DeleteFunc(slices.Clone(others), func(t *judgedTopic) bool { return t.excused })
 	j := rawResult{findings: p.run.conclude(&p.findings), checked: p.checked, exposure: counts{
-		"topics-checked": int64(checked), "topic-messages-acked": p.acked,
+		"topics-checked": int64(checked), "topics-unchecked": int64(len(others)), "topic-messages-acked": p.acked,
 		"operations-accepted": int64(len(p.operations)), "operations-during-faults": p.operationsDuringFaults(),
 	}}
 	p.describeShared(&j.findings)
 	switch {
 	case len(p.topics) == 0:
 		p.run.markUncheckable(&j, "the plan has no workload.topics")
-	case len(unexplained) >= checked:
-		first := slices.Concat(unexplained, others)[0]
+	case len(others) >= checked:
+		first := others[0]
 		j.missing = []string{fmt.Sprintf("%d of %s were not read on every replica and drained, such as %s: %s",
 			len(others), count(len(p.topics), "side topic", "side topics"), first.name, first.whyUnchecked())}
 	case p.run.faults.effective == 0:

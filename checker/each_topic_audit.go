@@ -19,7 +19,6 @@ type topicAudit struct {
 	lost    map[*topicMessage]bool
 	unread  string // Why some replica was not read, or "".
 	drained int    // Number of the lanes that were drained.
-	excused bool   // The topic did not work after the faults, and had an excuse.
 }
 
 type heldMessage struct {
@@ -98,7 +97,7 @@ func (t *judgedTopic) checkReplicas() {
 		switch {
 		case len(readers) == 0:
 		case isRemoved && len(lacking) == 0 && t.unread == "":
-			t.suspect(t.copiesLost(m.sentAt), m, causeTopicRevives, "every replica held %s at position %d, although its removal had been confirmed", m.id, m.position)
+			t.suspect(t.copiesLost(m.sentAt)|t.trimUndone(m), m, causeTopicRevives, "every replica held %s at position %d, although its removal had been confirmed", m.id, m.position)
 		case !t.mustStore(m):
 		case len(lacking) == 0:
 			t.of.checked++
@@ -119,6 +118,21 @@ func (t *judgedTopic) checkReplicas() {
 		brokers := strings.Join(t.lacking(partial[0]), " and ")
 		t.suspect(0, partial[0], causeTopicDiverged, "some current replica lacked %s, on %s", t.describe(partial), brokers)
 	}
+}
+
+// lazyTrimWithin is how long a system with the rule lazy-trim may take to write a trim, in ns.
+const lazyTrimWithin = 70_000_000_000
+
+// trimUndone returns killed if the crashes of two brokers, or of the only one, may have undone the latest
+// trim of the message's lane.
+func (t *judgedTopic) trimUndone(m *topicMessage) excuseCause {
+	r, at, crashed := t.of.run, m.life.lanes[m.lane].trimmedAt, 0
+	for broker := 1; broker <= len(r.brokers); broker++ {
+		if r.onBrokers.during(broker, at, at+lazyTrimWithin, killed) != 0 {
+			crashed++
+		}
+	}
+	return killed.when(t.rules[sidetopic.RuleLazyTrim] && crashed >= min(2, t.fewest))
 }
 
 // lacking returns the brokers whose replica was read, and did not have the message.
@@ -147,15 +161,18 @@ func (t *judgedTopic) checkDrained(e *history.Event) error {
 	if err != nil {
 		return err
 	}
-	t.drained++
+	if e.Defer == 0 {
+		t.drained++
+	}
 	lane := &t.life.lanes[number]
 	var missing []*topicMessage
 	for _, m := range t.life.messages {
 		if m.lane != number || !t.mustStore(m) || t.lost[m] {
 			continue
 		}
-		// A finish that arrives after the consumer went back skips the message again.
-		lateFinish := t.lateFinishes[number].during(lane.rewoundAt, lane.rewoundAt, lateRequest)
+		// A finish that arrives after the consumer went back, or was created anew, skips the message.
+		wentBack := max(lane.rewoundAt, t.life.began)
+		lateFinish := t.lateFinishes[number].during(wentBack, wentBack, lateRequest)
 		switch {
 		case m.finishingAt > lane.rewoundAt:
 			t.of.checked++
@@ -187,9 +204,7 @@ func (t *judgedTopic) checkWait(e *history.Event, code, format string) {
 	if lane, err := laneOf(e); err == nil { // The consumer may have been deleted late.
 		by |= t.lateResets[lane].since(t.life.lanes[lane].mayRewindAt, lateRequest)
 	}
-	if t.of.excuse(by) {
-		t.excused = true
-	} else if !slices.Contains(t.reported, code) {
+	if !t.of.excuse(by) && !slices.Contains(t.reported, code) {
 		t.judgeWait(e, t.violation(nil, code, fmt.Sprintf(format, what, duration(e.Defer), r.at(e.T))+": "+why))
 	}
 }

@@ -22,6 +22,8 @@ type judgedTopic struct {
 	limit  int64 // Number of the newest positions that are sure to be stored; 0 if all are.
 	fewest int   // Lowest number of replicas that the topic has had or was asked to have.
 
+	fewestAtStart int // The same for a topic that was just created.
+
 	messages map[string]*topicMessage
 	life     *topicLife     // The topic since it was last deleted.
 	request  *history.Event // The request that has no outcome yet, or nil.
@@ -52,6 +54,7 @@ type topicLane struct {
 	byPosition map[int64]*topicMessage
 
 	mayTrimTo, trimmedTo int64 // Messages before these positions may have been removed, and were removed.
+	trimmedAt            int64 // When trimmedTo was confirmed.
 	unwatchedAt          int64 // When the lane last may have had no consumer.
 	mayRewindAt          int64 // When the consumer last may have gone back.
 	rewoundAt            int64 // When it last did go back to the oldest message.
@@ -69,7 +72,7 @@ type topicMessage struct {
 
 func newJudgedTopic(of *eachTopic, e *history.Event) *judgedTopic {
 	return &judgedTopic{
-		of: of, name: strings.Clone(e.Topic), traits: strings.Fields(strings.Clone(e.Text)), fewest: e.Size,
+		of: of, name: strings.Clone(e.Topic), traits: strings.Fields(strings.Clone(e.Text)), fewest: e.Size, fewestAtStart: e.Size,
 		rules: map[string]bool{}, messages: map[string]*topicMessage{}, life: &topicLife{began: e.T},
 	}
 }
@@ -185,6 +188,9 @@ func (t *judgedTopic) recordOutcome(e *history.Event) error {
 	switch request.Text {
 	case sidetopic.Scale:
 		t.fewest = min(t.fewest, max(1, request.Size))
+		if e.What == sidetopic.NoteUnknown { // It may be executed after a re-creation.
+			t.fewestAtStart = t.fewest
+		}
 	case sidetopic.DeleteTopic:
 		t.recordDeletion(request, e)
 	case sidetopic.Trim, sidetopic.DeleteMessage:
@@ -204,6 +210,7 @@ func (t *judgedTopic) recordDeletion(request, outcome *history.Event) {
 		return
 	case sidetopic.NoteDone:
 		t.life.deleted = outcome.T
+		t.fewest = t.fewestAtStart
 	}
 	t.life = &topicLife{began: outcome.T}
 }
@@ -221,8 +228,8 @@ func (t *judgedTopic) recordRemoval(request, outcome *history.Event) error {
 	} else {
 		lane.mayTrimTo = max(lane.mayTrimTo, m.position)
 	}
-	if request.Text == sidetopic.Trim && isSure {
-		lane.trimmedTo = max(lane.trimmedTo, m.position)
+	if request.Text == sidetopic.Trim && isSure && m.position > lane.trimmedTo {
+		lane.trimmedTo, lane.trimmedAt = m.position, outcome.T
 	}
 	if outcome.What == sidetopic.NoteUnknown {
 		t.mayExecuteLate(&t.lateRemovals, lateRequest, request.T)
@@ -319,11 +326,13 @@ func (t *judgedTopic) mustStore(m *topicMessage) bool {
 
 // lossExcuse returns the causes that can explain why an acked message is gone.
 func (t *judgedTopic) lossExcuse(m *topicMessage) excuseCause {
-	began := m.life.began
 	// A removal or a finish names a position, which the next incarnation uses again.
-	by := t.lateDeletions.since(m.sentAt, lateDelete) | t.lateRemovals.during(began, began, lateRequest)
-	for lane := range laneCount {
-		by |= t.lateFinishes[lane].during(began, began, lateRequest)
+	outlasts := func(late *scope) excuseCause {
+		return late.during(m.life.began, m.life.began, lateRequest) & late.since(m.sentAt, lateRequest)
+	}
+	by := t.lateDeletions.since(m.sentAt, lateDelete) | outlasts(&t.lateRemovals)
+	if t.rules[sidetopic.RuleRemovesFinished] {
+		by |= outlasts(&t.lateFinishes[m.lane])
 	}
 	if t.rules[sidetopic.RuleNeedsConsumer] {
 		by |= t.lateResets[m.lane].since(m.sentAt, lateRequest)

@@ -117,6 +117,10 @@ func TestEachTopicExcusesOnlyWhatItsRulesExplain(t *testing.T) {
 		{"a delivery is no finish", "1 declared 3; 2 acked 1; 3 X 1; 9 drained", "unanswered", "received", causeTopicWithholds},
 		{"only few replicas need a damaged broker", "1 declared X; 3 file-damage broker-1 1; 100 stuck; 110 drained", "2", "3", causeTopicStuck},
 		{"a deletion by ID cannot be late", "1 declared 3 X; 2 unknown delete-topic; 3 done delete-topic; 4 acked 1; 9 read - - -", "unsynced", "deletes-by-id", causeTopicLoses},
+		{"a new topic has its replicas again", "1 declared 3 unsynced; 2 X scale 1; 3 done delete-topic; 4 acked 1; 5 power-loss broker-1 1; 9 read -", "unknown", "done", causeTopicLoses},
+		{"a lazy trim needs two crashes", "1 declared 3 lazy-trim; 2 acked 1; 2 acked 2; 3 done trim 2; 5 kill broker-1 1; 9 kill X 1; 20 read 12 12 12", "broker-2", "broker-1", causeTopicRevives},
+		{"a late finish removes only from a queue", "1 declared 3 X; 2 acked 1; 3 unanswered 1; 4 done delete-topic; 5 acked 2; 9 read - - -", "removes-finished", "cumulative", causeTopicLoses},
+		{"a late removal ends", "1 declared 3; 2 acked 1; 3 unknown trim 1; 4 done delete-topic; X acked 2; 99 read - - -", "20", "40", causeTopicLoses},
 		{"a fault takes the time of a wait", "1 declared 3; X kill broker-1 1; 100 stuck; 110 drained", "90", "10", causeTopicStuck},
 	} {
 		if p := topicResult(t, strings.ReplaceAll(c.script, "X", c.allowed)); p.Total != 0 {

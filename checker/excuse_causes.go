@@ -156,6 +156,6 @@ func Excuses() []Excuse {
 		{"forwarded-again", "the target may have forwarded a message between its queues twice", message, "it applies only to redeliveries"},
 		{"not-promised", "the application does not make the promise for the class of any fault that could have broken it", "the input or the check", "it does not apply if no fault was near"},
 		{"malformed-input", "the application got an input without a valid id", "effects without an id", "with the run"},
-		{"few-replicas", "a side topic had fewer than three replicas, and as many brokers lost data or left the cluster", "the side topic", "it does not apply to messages that were sent later"},
+		{"few-replicas", "a side topic had fewer than three replicas, and as many brokers lost data", "the side topic", "it does not apply to messages that were sent later"},
 	}
 }

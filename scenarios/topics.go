@@ -72,8 +72,11 @@ func (s Scenario) addTopics(p *Plan) error {
 	if err != nil {
 		return err
 	}
-	for number := 1; number <= count; number++ {
+	for number := 1; len(p.Workload.Topics) < count; number++ {
 		name := sidetopic.Name(number)
+		if name == p.Workload.Topic {
+			continue
+		}
 		r := stream(p.Seed, []string{"topics"}, name)
 		t := candidates[r.Below(int64(len(candidates)))]
 		t.Name, t.Seed = name, r.Uint64()

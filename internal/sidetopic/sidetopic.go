@@ -107,6 +107,7 @@ const (
 	RuleCumulative      = "cumulative"       // a finish sets the consumer's offset, so a late one can move it back
 	RuleUnsynced        = "unsynced"         // a message is acknowledged before it is synced
 	RuleLazyFinish      = "lazy-finish"      // a single replica confirms a finish before it writes it
+	RuleLazyTrim        = "lazy-trim"        // a trim is confirmed up to a minute before it is written
 	RuleDeletesByID     = "deletes-by-id"    // a late deletion cannot hit a later topic of the same name
 	RuleLimit           = "limit"            // only the newest Limit positions are sure to be stored
 )

@@ -255,7 +255,7 @@ func (l *runner) prepare(ctx context.Context) error {
 		return err
 	}
 	l.prepareSideTopics()
-	l.prepareManyTopics()
+	l.prepareManyTopics(ctx)
 	config := run.Config{Plan: l.Plan, Seed: l.Plan.Seed, Cannot: l.cannot, Blind: true, Administers: true, RealTime: true}
 	if host, ok := l.Host.(DirectoryUndoer); ok {
 		config.UndoesDirectories = host.UndoesDirectories

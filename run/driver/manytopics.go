@@ -26,16 +26,21 @@ const (
 // manyTopics connects the side topics of workload.topics to the run.
 type manyTopics struct {
 	group   *topics.Group   // nil if the plan has none
+	wanted  context.Context // done when the run is over or interrupted
 	audited <-chan struct{} // nil before the audit has begun
 	cuedFor int64           // the latest future moment that the topics were told
 }
 
-// prepareManyTopics sets up the side topics of workload.topics, if the plan has any.
-func (l *runner) prepareManyTopics() {
+// prepareManyTopics sets up the side topics of workload.topics, if the plan has any. The end of ctx
+// interrupts their audit.
+func (l *runner) prepareManyTopics(ctx context.Context) {
 	operator, ok := l.system.(systems.TopicOperator)
 	if !ok || len(l.Plan.Workload.Topics) == 0 {
 		return
 	}
+	wanted, cancel := context.WithCancel(l.ctx)
+	context.AfterFunc(ctx, cancel)
+	l.many.wanted = wanted
 	l.many.group = topics.New(topics.Options{
 		Topics: l.Plan.Workload.Topics, Menu: l.Plan.Target.TopicMenu(), System: operator, Members: l.cluster.Members,
 		Patience: max(topicPatience, 2*time.Duration(l.Plan.Phases.Recovery)),
@@ -66,7 +71,7 @@ func (l *runner) advanceManyTopics(phase string) {
 	case phase == history.PhaseHeal:
 		group.Stop()
 	case phase == history.PhaseDrain && l.many.audited == nil:
-		l.many.audited = group.Audit(l.ctx)
+		l.many.audited = group.Audit(l.many.wanted)
 	}
 }
 

@@ -23,7 +23,7 @@ var _ systems.TopicOperator = (*System)(nil)
 
 // TopicRules implements systems.TopicOperator.
 func (s *System) TopicRules(systems.SideTopic) []string {
-	return []string{sidetopic.RuleCumulative, sidetopic.RuleUnsynced, sidetopic.RuleDeletesByID}
+	return []string{sidetopic.RuleCumulative, sidetopic.RuleUnsynced, sidetopic.RuleLazyTrim, sidetopic.RuleDeletesByID}
 }
 
 // LanesIn implements systems.TopicOperator.

@@ -80,7 +80,7 @@ func natsBugs() []signature {
 		Bug:    Bug{"nats-interest-consumer", "a replica of a stream with interest retention drops the messages of a new consumer", "", "nats-2154-a-replica-drops-the-messages-of-a-new-consumer"},
 		system: "nats", causes: lostInTopic,
 		evidence: func(s sighting) bool {
-			return s.inTopicWith("retention=interest", "operation=recreate-consumer") || s.inTopicWith("retention=interest", "operation=recreate-topic")
+			return s.inTopicWith("retention=interest") && s.ackedForNewConsumer()
 		},
 	}, {
 		Bug:    Bug{"nats-scale-up-kill", "a stream that just grew does not survive a kill of all servers", "", "nats-2154-a-stream-that-just-grew-does-not-survive-a-kill"},
@@ -93,6 +93,14 @@ func natsBugs() []signature {
 			return strings.Count(s.Logs[s.last().Target], "Expected first catchup entry to be a snapshot and peerstate") >= 10
 		},
 	}}
+}
+
+// ackedForNewConsumer reports whether the violation's message was acknowledged when some server may not have
+// known the consumer yet: just after its creation, or during a fault that the creation fell into.
+func (s sighting) ackedForNewConsumer() bool {
+	const soon = 5 * int64(time.Second)
+	hidConsumer := func(f Fault) bool { return f.OnBroker() && f.From <= s.ConsumerMade && s.Acked <= f.To+soon }
+	return s.ConsumerMade > 0 && (s.Acked <= s.ConsumerMade+soon || slices.ContainsFunc(s.Faults, hidConsumer))
 }
 
 // stuckInRestore reports whether a NATS server began to restore a stream at its last start, and

@@ -125,17 +125,26 @@ func TestAnUnreadableConsumerExplainsOnlyALossFromAnInterestStream(t *testing.T)
 	}
 }
 
-func TestABugOfASideTopicNeedsItsTraits(t *testing.T) {
-	for traits, want := range map[string]string{
-		"retention=interest operation=recreate-consumer": "nats-interest-consumer",
-		"retention=interest operation=scale":             "nats-interest-move",
-		"retention=limits operation=recreate-consumer":   "",
-		"retention=interest operation=trim":              "",
+func TestABugOfASideTopicNeedsItsTraitsAndItsTime(t *testing.T) {
+	for _, c := range []struct {
+		traits       string
+		consumerMade int64
+		want         string
+	}{
+		{"retention=interest", 3 * minute, "nats-interest-consumer"},
+		{"retention=interest", 2 * minute, "nats-interest-consumer"},
+		{"retention=interest operation=recreate-consumer", minute, ""},
+		{"retention=limits", 3 * minute, ""},
+		{"retention=interest operation=scale", minute, "nats-interest-move"},
 	} {
-		run := Run{Target: target.Target{Kind: "nats"}, Logs: map[string]string{"broker-1": "All consumers not online"}}
-		v := Violation{Property: checker.EachTopic, Code: "topic-replica-lacks-message", Traits: strings.Fields(traits)}
-		if bug, _ := run.Match([]Violation{v}); bug.ID != want {
-			t.Errorf("%s: matches %q, want %q", traits, bug.ID, want)
+		stop := Fault{Fault: faults.Fault{Kind: faults.Stop, Target: "broker-1"}, From: 2 * minute, To: 4 * minute}
+		run := Run{Target: target.Target{Kind: "nats"}, Faults: []Fault{stop}, Logs: map[string]string{"broker-1": "All consumers not online"}}
+		v := Violation{
+			Property: checker.EachTopic, Code: "topic-replica-lacks-message",
+			Traits: strings.Fields(c.traits), ConsumerMade: c.consumerMade, Acked: 3 * minute,
+		}
+		if bug, _ := run.Match([]Violation{v}); bug.ID != c.want {
+			t.Errorf("%+v: matches %q", c, bug.ID)
 		}
 	}
 }

@@ -33,6 +33,7 @@ type Violation struct {
 	Property, Code, Detail string
 	At                     int64
 	Acked                  int64    // when its message was acknowledged; 0 if there is no such time
+	ConsumerMade           int64    // in a side topic, when a consumer was last created before that ack
 	Traits                 []string // the settings and operations of its side topic, if it has one
 }
 

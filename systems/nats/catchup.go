@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"pestle/internal/sidetopic"
 	"pestle/systems"
 )
 
@@ -32,6 +33,9 @@ func (s System) Lagging(ctx context.Context, members []systems.Node, topic strin
 		var more []systems.Lag
 		more, err = now.lagging(before, sourceOf(topic), len(members))
 		lags = append(lags, more...)
+	}
+	if sidetopic.IsName(topic) { // Ready ignores these
+		lags = append(lags, unhealthyReplicas(ctx, members, topic)...)
 	}
 	return lags, err
 }

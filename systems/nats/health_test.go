@@ -32,8 +32,13 @@ func TestOnlySideTopicsMayBeUnhealthy(t *testing.T) {
 			w.WriteHeader(http.StatusServiceUnavailable)
 			_ = json.NewEncoder(w).Encode(answer)
 		}))
-		if ready, _ := (System{}).Ready(t.Context(), systems.Node{Endpoints: systems.Endpoints{Call: server.URL}}); ready != c.ready {
+		node := systems.Node{Endpoints: systems.Endpoints{Call: server.URL}}
+		if ready, _ := (System{}).Ready(t.Context(), node); ready != c.ready {
 			t.Errorf("%q: ready is %v", c.complaints, ready)
+		}
+		lags, _ := System{}.Lagging(t.Context(), []systems.Node{node}, "side-07")
+		if (len(lags) == 1) != (c.complaints[0] == side) {
+			t.Errorf("%q: side-07 has the lags %v", c.complaints, lags)
 		}
 		server.Close()
 	}

@@ -129,7 +129,6 @@ func (t topicSession) Request(ctx context.Context, r systems.TopicRequest) error
 }
 
 func (t topicSession) request(ctx context.Context, r systems.TopicRequest) error {
-	action := systems.Action{Name: actionStepDown, Members: r.Members, Node: r.Members[r.Turn%len(r.Members)]}
 	switch r.Name {
 	case sidetopic.CreateTopic:
 		return t.create(ctx, r.Replicas)
@@ -148,14 +147,23 @@ func (t topicSession) request(ctx context.Context, r systems.TopicRequest) error
 	case sidetopic.Scale:
 		return updateStream(ctx, t.js, t.Name, fields{"num_replicas": fmt.Append(nil, r.Replicas)})
 	case sidetopic.Reassign:
-		action.Name = target.ActionReassign
-		return t.system.reassign(ctx, t.js, t.node, t.Name, action)
+		return t.leaveLeader(ctx, target.ActionReassign, r.Members)
 	case sidetopic.Elect:
-		return t.system.reassign(ctx, t.js, t.node, t.Name, action)
+		return t.leaveLeader(ctx, actionStepDown, r.Members)
 	case sidetopic.ElectConsumer:
 		return consumerStepDown(ctx, t.js, t.Name, r.Lane)
 	}
 	return fmt.Errorf("%w: NATS has no operation %s", systems.ErrUnsupported, r.Name)
+}
+
+// leaveLeader takes the stream's replica or its leadership from the server that leads it.
+func (t topicSession) leaveLeader(ctx context.Context, action string, members []systems.Node) error {
+	var stream streamStatus
+	if err := call(ctx, t.js, "STREAM.INFO."+t.Name, nil, &stream); err != nil {
+		return fmt.Errorf("%w: %w", systems.ErrRefused, err)
+	}
+	leader := systems.Node{Name: stream.Group.Leader}
+	return t.system.reassign(ctx, t.js, t.node, t.Name, systems.Action{Name: action, Members: members, Node: leader})
 }
 
 func (t topicSession) create(ctx context.Context, replicas int) error {
@@ -200,10 +208,11 @@ func (t topicSession) trim(ctx context.Context, r systems.TopicRequest) error {
 	return call(ctx, t.js, "STREAM.PURGE."+t.Name, map[string]any{"seq": r.Position, "filter": t.subjectOf(r.Lane)}, nil)
 }
 
-// markRefused wraps systems.ErrRefused around an error that shows that no server took the request on.
+// markRefused wraps systems.ErrRefused around an error that shows that no server took the request on. A
+// server without a leader answers 503 although the real leader may execute the request.
 func markRefused(err error) error {
 	answer, isAnswer := errors.AsType[*jetstream.APIError](err)
-	isRejection := isAnswer && (answer.Code != http.StatusInternalServerError || answer.ErrorCode == noMessage)
+	isRejection := isAnswer && (answer.Code < http.StatusInternalServerError || answer.ErrorCode == noMessage)
 	if isRejection || errors.Is(err, nats.ErrNoResponders) {
 		return fmt.Errorf("%w: %w", systems.ErrRefused, err)
 	}

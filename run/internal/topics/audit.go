@@ -24,7 +24,7 @@ const (
 )
 
 // audit shows that the topic works, reads its replicas, and drains it. The topic takes a place in
-// turns while it reads.
+// turns while it waits for the replicas and reads them.
 func (t *topic) audit(ctx context.Context, turns chan struct{}) {
 	if !t.insist(ctx, "completing an operation", "", t.completeOperation) {
 		return
@@ -36,11 +36,9 @@ func (t *topic) audit(ctx context.Context, turns chan struct{}) {
 		return
 	}
 	turns <- struct{}{}
-	isComplete := t.readReplicas(ctx)
+	t.awaitCatchUp(ctx)
+	t.readReplicas(ctx)
 	<-turns
-	if !isComplete {
-		t.awaitCatchUp(ctx)
-	}
 	for _, lane := range sidetopic.ConsumedLanes() {
 		if t.drain(ctx, lane) && slices.Contains(t.Menu.Operations, sidetopic.ElectConsumer) && t.replicas > 1 {
 			t.askOtherLeaders(ctx, lane)
@@ -59,8 +57,8 @@ func (t *topic) insist(ctx context.Context, what, lane string, step func(context
 	return err == nil
 }
 
-// readReplicas records what each replica stores, and reports whether all were read.
-func (t *topic) readReplicas(ctx context.Context) (isComplete bool) {
+// readReplicas records what each replica stores.
+func (t *topic) readReplicas(ctx context.Context) {
 	patient, cancel := wait.WithTimeout(ctx, t.Patience)
 	defer cancel()
 	var replicas []systems.ReplicaContent
@@ -71,10 +69,8 @@ func (t *topic) readReplicas(ctx context.Context) (isComplete bool) {
 	if err != nil {
 		replicas = []systems.ReplicaContent{{Unread: oneLine(err)}}
 	}
-	isComplete = true
 	for _, r := range replicas {
 		if r.Unread != "" {
-			isComplete = false
 			t.note(history.Event{What: sidetopic.NoteUnread, Target: r.Node, Text: r.Unread})
 			continue
 		}
@@ -87,10 +83,9 @@ func (t *topic) readReplicas(ctx context.Context) (isComplete bool) {
 		}
 	}
 	t.note(history.Event{What: sidetopic.NoteCompared})
-	return isComplete
 }
 
-// awaitCatchUp records if the system itself keeps saying that a replica is behind.
+// awaitCatchUp records if the system itself keeps saying that a replica is missing or behind.
 func (t *topic) awaitCatchUp(ctx context.Context) {
 	reporter, reports := t.System.(systems.CatchUpReporter)
 	if !reports {
