@@ -1,6 +1,7 @@
 package rabbitmq
 
 import (
+	"bytes"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -11,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -56,7 +58,7 @@ func atom(text string) string { return "binary_to_atom(" + erlangBinary(text) + 
 // decodeResult decodes erl_call's output for an expression in wrapper into out, unless out
 // is nil.
 func decodeResult(output []byte, out any) error {
-	match := printed.FindSubmatch(output)
+	match := printed.FindSubmatch(withListAsString(output))
 	if match == nil {
 		return fmt.Errorf("the node answered %.300q", output)
 	}
@@ -75,6 +77,17 @@ func decodeResult(output []byte, out any) error {
 		return errors.New(result.Error)
 	}
 	return nil
+}
+
+// withListAsString returns erl_call's output with its value in quotes. A string of more than 65,535
+// characters is printed as a list of numbers.
+func withListAsString(output []byte) []byte {
+	list, isList := bytes.CutPrefix(bytes.TrimSpace(output), []byte("{ok, ["))
+	var characters []byte
+	if !isList || json.Unmarshal(slices.Concat([]byte("["), bytes.TrimSuffix(list, []byte("}"))), &characters) != nil {
+		return output
+	}
+	return fmt.Appendf(nil, `{ok, "%s"}`, characters)
 }
 
 // callNode evaluates an Erlang expression on a node and returns the output of erl_call.

@@ -13,7 +13,6 @@ import (
 	"io"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"pestle/checker"
@@ -242,22 +241,12 @@ func (s System) pollServer(ctx context.Context, n systems.Node, topic string) (f
 
 // Kept implements systems.Keeper.
 func (s System) Kept(ctx context.Context, nodes []systems.Node, topic string, each func(id, position string)) error {
-	leader := s.Survey(ctx, nodes, topic).Leader
-	i := slices.IndexFunc(nodes, func(n systems.Node) bool { return n.Name == leader })
-	if i < 0 {
-		return errors.New("expected exactly one primary among the Redis servers, but found none or several")
+	n, err := s.primaryOf(ctx, nodes, topic)
+	if err != nil {
+		return err
 	}
-	return withConn(ctx, nodes[i], func(c *conn) error {
-		for from := "-"; ; {
-			entries, err := entriesOf(c.do(ctx, "XRANGE", topic, from, "+", "COUNT", 1000))
-			if err != nil || len(entries) == 0 {
-				return err
-			}
-			for _, e := range entries {
-				each(stored.ID(topic, bodyOf(e)), e.ID)
-				from = "(" + e.ID
-			}
-		}
+	return withConn(ctx, n, func(c *conn) error {
+		return readEntries(ctx, c, topic, func(e entry) { each(stored.ID(topic, bodyOf(e)), e.ID) })
 	})
 }
 

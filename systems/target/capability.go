@@ -2,7 +2,10 @@
 
 package target
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // Capability is something that a plan can ask for and that not every system, or every
 // client of a system, supports. Each Kind declares every capability as supported
@@ -53,6 +56,7 @@ const (
 	SetReplicas      Capability = "set-replicas"
 	Values           Capability = "values"
 	ManyTopics       Capability = "many-topics"
+	ReplicaRead      Capability = "replica-read"
 )
 
 // CapabilitySpec describes a capability.
@@ -106,6 +110,7 @@ func Capabilities() []CapabilitySpec {
 		{SetReplicas, "change the topic's number of replicas (the set-replicas fault)", nil},
 		{Values, "keep the last value of keys that are overwritten and deleted", []string{"workload.values.keys"}},
 		{ManyTopics, "run many side topics, each with its own settings and operations", []string{"workload.topics"}},
+		{ReplicaRead, "list the unfinished messages on each replica (the key phases.read_replicas)", nil},
 	}
 }
 
@@ -165,6 +170,7 @@ func thirdPartyLimits() Reasons {
 		SetReplicas:      "Pestle does not implement changing the number of replicas for this system",
 		Values:           "Pestle does not implement overwriting and deleting keys for this system",
 		ManyTopics:       "Pestle runs side topics with their own operations only on NATS and Kafka",
+		ReplicaRead:      "Pestle does not implement reading each replica of this system",
 	}
 }
 
@@ -217,6 +223,9 @@ func (t Target) Refuses(client string, needs ...Capability) (Refusal, bool) {
 			}
 			return byRunning(why), true
 		}
+		if why := k.cannotElsewhere[c]; why != "" && t.ConfiguredElsewhere() {
+			return byRunning(why), true
+		}
 		if why := existingTopicCannot()[c]; why != "" && t.ExistingTopic != "" {
 			return Refusal{"target.existing_topic", t.ExistingTopic, why}, true
 		}
@@ -248,7 +257,8 @@ func (t Target) OneChannel() (Refusal, bool) {
 func existingTopicCannot() Reasons {
 	return Reasons{}.
 		and("the run changes no topic", Operate, TopicAdmin, Reassign, ReassignInternal, SetReplicas).
-		and("a channel starts at the topic's end, so it must exist before the first message", LateSubscriber, LateChannel)
+		and("a channel starts at the topic's end, so it must exist before the first message", LateSubscriber, LateChannel).
+		and("the run reads only its own part of the topic", ReplicaRead)
 }
 
 // LacksHTTP reports whether some external broker has no admin address.
@@ -299,7 +309,7 @@ func (k Kind) Limits(c Capability) (limits []Refusal) {
 			}
 		}
 	}
-	if why := runningCannot()[c]; why != "" {
+	if why := cmp.Or(runningCannot()[c], k.cannotElsewhere[c]); why != "" {
 		limits = append(limits, byRunning(why))
 	}
 	for _, client := range k.Clients {

@@ -66,7 +66,7 @@ func kafka() Kind {
 		},
 		Can: []Capability{
 			Batch, Credit, LateSubscriber, LateChannel, Leader, MetadataLeader, PeerLinks,
-			TopicAdmin, Reassign, ReassignInternal, SetReplicas, Resize, Replace, Upgrade, FinishUpgrade, Values, ManyTopics,
+			TopicAdmin, Reassign, ReassignInternal, SetReplicas, Resize, Replace, Upgrade, FinishUpgrade, Values, ManyTopics, ReplicaRead,
 		},
 		Cannot: clientLibraryLimits().
 			and("a log cannot delay the delivery of a message", Defer).

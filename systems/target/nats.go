@@ -4,6 +4,7 @@ package target
 
 func nats() Kind {
 	const oneConsumer = "a work queue allows only one durable consumer for a subject"
+	const uncopied = "a stream with a source gets a message only after its acknowledgement"
 	return Kind{
 		Name: "nats", port: 4222, httpPort: 8222, About: "NATS with JetStream", SharesTopics: true,
 		product: "NATS",
@@ -37,7 +38,10 @@ func nats() Kind {
 				},
 				OneChannel: map[string]string{"workqueue": oneConsumer},
 			},
-			{Name: "source", About: "whether producers publish to the stream itself (none), or to a second stream with the given retention, from which the stream sources its messages", Choices: []string{"none", "limits", "workqueue"}, Unlisted: true},
+			{
+				Name: "source", About: "whether producers publish to the stream itself (none), or to a second stream with the given retention, from which the stream sources its messages", Choices: []string{"none", "limits", "workqueue"}, Unlisted: true,
+				Cannot: map[string]Reasons{"limits": {ReplicaRead: uncopied}, "workqueue": {ReplicaRead: uncopied}},
+			},
 			{Name: "max_age_seconds", About: "the age at which the stream discards a message; 0 means never", Most: 86400, Unlisted: true},
 			{Name: "max_messages", About: "how many messages the stream holds before it discards the oldest; 0 means no limit", Most: 1_000_000_000, Unlisted: true},
 			{Name: idempotence, About: "whether a second copy of a message is a violation only with workload.delivery idempotent (explicit), or also with at-least-once (auto); producers always send message IDs, which a stream remembers for two minutes of its wall clock or for max_age_seconds if that is less, and after a restart only for the messages that it still has", Choices: []string{"explicit", "auto"}, Unlisted: true},
@@ -74,8 +78,9 @@ func nats() Kind {
 		},
 		Can: []Capability{
 			Lease, Requeue, RequeueDelay, Forget, Touch, Credit, LateSubscriber, LateChannel, Leader, MetadataLeader, PeerLinks, Wipe,
-			Replace, Resize, Upgrade, TopicAdmin, Reassign, SetReplicas, Values, ManyTopics,
+			Replace, Resize, Upgrade, TopicAdmin, Reassign, SetReplicas, Values, ManyTopics, ReplicaRead,
 		},
+		ReadMovesLeaders: true,
 		Cannot: clientLibraryLimits().
 			and("a stream cannot delay the delivery of a message", Defer).
 			and("Pestle's client for this system publishes one message at a time", Batch).

@@ -18,7 +18,7 @@ func pestle() Kind {
 		HTTP:         true,
 		Durability:   []string{"fsync", "memory"},
 		Clients:      []string{goNSQ, OverHTTP, GoLibrary},
-		Can:          append(nsqProtocol(), Ephemeral, Maintenance, Tuning, OtherUsers, Leader, MetadataLeader, PeerLinks, Wipe, Replace, Resize, Upgrade, FeatureLevels, FinishUpgrade, TopicAdmin),
+		Can:          append(nsqProtocol(), Ephemeral, Maintenance, Tuning, OtherUsers, Leader, MetadataLeader, PeerLinks, Wipe, Replace, Resize, Upgrade, FeatureLevels, FinishUpgrade, TopicAdmin, ReplicaRead),
 		Cannot:       Reasons{Values: "the broker does not compact topics by key", ManyTopics: "the feature drawn-topics does that for Pestle's own broker"}.and("every broker holds a replica of every topic", Reassign, ReassignInternal, SetReplicas),
 	}
 }

@@ -3,6 +3,7 @@
 package target
 
 func rabbitmq() Kind {
+	const onlyQuorum = "Pestle reads the replicas of quorum queues only"
 	return Kind{
 		Name: "rabbitmq", port: 5672, httpPort: 15672, About: "RabbitMQ", SharesTopics: true,
 		product: "RabbitMQ",
@@ -28,9 +29,15 @@ func rabbitmq() Kind {
 		HTTP:         true,
 		Versions:     true,
 		Settings: []Setting{
-			{Name: "queues", About: "the type of the queues (mirrored means classic queues with a mirror on every node, before RabbitMQ 4.0)", Choices: []string{"quorum", "classic", "mirrored"}},
+			{
+				Name: "queues", About: "the type of the queues (mirrored means classic queues with a mirror on every node, before RabbitMQ 4.0)", Choices: []string{"quorum", "classic", "mirrored"},
+				Cannot: map[string]Reasons{"classic": {ReplicaRead: onlyQuorum}, "mirrored": {ReplicaRead: onlyQuorum}},
+			},
 			{Name: "messages", About: "whether messages survive a restart of the node", Choices: []string{"persistent", "transient"}},
-			{Name: "dead_lettering", About: "whether each message, and each requeue, passes a delay queue that forwards it as a dead letter, and with which strategy; without quorum queues, at-least-once is the same as none", Choices: []string{"none", "at-least-once", "at-most-once"}, Unlisted: true, Since: map[string]string{"at-least-once": "3.10", "at-most-once": "3.10"}},
+			{
+				Name: "dead_lettering", About: "whether each message, and each requeue, passes a delay queue that forwards it as a dead letter, and with which strategy; without quorum queues, at-least-once is the same as none", Choices: []string{"none", "at-least-once", "at-most-once"}, Unlisted: true, Since: map[string]string{"at-least-once": "3.10", "at-most-once": "3.10"},
+				Cannot: map[string]Reasons{"at-most-once": {ReplicaRead: "a dead letter is in no queue while it is forwarded at most once"}},
+			},
 			{Name: "bindings", About: "whether the binding of a new channel is only confirmed, or also flushed to disk by a further change of the metadata", Choices: []string{"confirmed", "flushed"}, Unlisted: true},
 			declarationsSetting(),
 			{Name: "queue_version", About: "the storage format of classic queues; the default is version 1 before RabbitMQ 4.0", Choices: []string{"default", "v2"}, Unlisted: true, Since: map[string]string{"v2": "3.10"}},
@@ -39,7 +46,8 @@ func rabbitmq() Kind {
 			forInstalled(Setting{Name: "shared_store", About: "which messages classic queues keep in the node's shared message store: those from 4,096 bytes on (large), or all", Choices: []string{"large", "all"}}),
 			thresholdsSetting("a node rolls its write-ahead log every 1,024 entries and its segments every 256, and may take a snapshot as often; the shared store of classic queues has files of 256 KiB, and a version 1 index flushes its journal every 256 entries"),
 		},
-		Can: []Capability{Requeue, Leader, MetadataLeader, PeerLinks, Wipe, TopicAdmin, Reassign, SetReplicas, Resize, Upgrade, FinishUpgrade},
+		Can:             []Capability{Requeue, Leader, MetadataLeader, PeerLinks, Wipe, TopicAdmin, Reassign, SetReplicas, Resize, Upgrade, FinishUpgrade, ReplicaRead},
+		cannotElsewhere: Reasons{ReplicaRead: "only erl_call can read a follower, and Pestle knows the cookie only of the nodes that it starts"},
 		Actions: []Action{
 			{Name: "rebalance", About: "spreads the leaders of all queues evenly over the nodes", Cluster: true},
 			{Name: "maintenance", About: "puts the target into maintenance mode for 3 s, which closes its client connections and moves its leaders", Cluster: true},

@@ -27,7 +27,7 @@ func redis() Kind {
 			{Name: "acks", About: "whether a producer waits for all replicas with WAIT (all), or only for the primary (primary)", Choices: []string{"all", "primary"}},
 			thresholdsSetting("a server rewrites its append-only file whenever it has grown by a tenth"),
 		},
-		Can: []Capability{Batch, Lease, Forget, Touch, Credit, LateSubscriber, LateChannel, Leader, MetadataLeader, PeerLinks, Wipe},
+		Can: []Capability{Batch, Lease, Forget, Touch, Credit, LateSubscriber, LateChannel, Leader, MetadataLeader, PeerLinks, Wipe, ReplicaRead},
 		Cannot: clientLibraryLimits().
 			and("a stream cannot delay the delivery of a message", Defer).
 			and("a consumer cannot requeue an entry; an unacknowledged entry is redelivered after workload.msg_timeout", Requeue, RequeueDelay).

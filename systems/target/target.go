@@ -203,6 +203,12 @@ type Kind struct {
 	// one broker.
 	CannotAlone Reasons
 
+	// cannotElsewhere lists the capabilities in Can that the system lacks if its owner starts the brokers.
+	cannotElsewhere Reasons
+
+	// ReadMovesLeaders says that the capability ReplicaRead makes each replica the leader in turn.
+	ReadMovesLeaders bool
+
 	// Lacks maps each scenario key that the system does not support, such as
 	// workload.defer, to the reason. It is derived from the field Cannot.
 	Lacks map[string]string

@@ -14,7 +14,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -189,25 +188,6 @@ func (s *site) readBack(want int) {
 		}
 		return err
 	})
-}
-
-// readReplicas checks that every node of a systems.ReplicaReader has an unfinished message.
-func (s *site) readReplicas(body string) {
-	s.Helper()
-	reader, reads := s.System.(systems.ReplicaReader)
-	if !reads || len(s.Nodes) == 1 {
-		return
-	}
-	replicas, err := reader.ReadReplicas(s.Context(), s.Nodes, "orders", []string{"shared"})
-	s.must(err)
-	if len(replicas) != len(s.Nodes) {
-		s.Errorf("it has %d replicas on %d nodes", len(replicas), len(s.Nodes))
-	}
-	for _, r := range replicas {
-		if !slices.ContainsFunc(r.Messages, func(m systems.StoredMessage) bool { return m.Body == body }) {
-			s.Errorf("a replica lacks %q: %+v", body, r)
-		}
-	}
 }
 
 // endpoints returns unused loopback addresses for one node.
