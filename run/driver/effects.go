@@ -331,7 +331,8 @@ func (l *runner) exited(e Exit) {
 		if spec, _ := faults.Find(f.Kind); f.Target != e.Process || !spec.Ends {
 			continue
 		}
-		if end == run.Killed && f.Kind != faults.Stop || end == run.InOrder && f.Kind == faults.Stop {
+		// A stop has had its effect even if the process crashed or hung in its shutdown.
+		if end == run.Killed || f.Kind == faults.Stop {
 			l.enqueue(run.Event{Kind: run.Touched, Ref: ref, Process: e.Process, At: l.history.open[ref]})
 		}
 		if f.Kind == faults.Wipe {

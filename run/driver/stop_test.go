@@ -6,7 +6,11 @@ import (
 	"testing"
 
 	"pestle/faults"
+	"pestle/history"
+	"pestle/history/stream"
+	"pestle/internal/rundir"
 	"pestle/run"
+	"pestle/scenarios"
 	"pestle/systems"
 )
 
@@ -29,12 +33,13 @@ func (s stoppedWith) Signal(process string, _ syscall.Signal) error {
 
 func (s stoppedWith) LastWords(string) (string, bool) { return "its words", s.crash }
 
-func TestStopCountsWithDeclaredExitCode(t *testing.T) {
+// A stop takes effect however the broker exits, but only a declared exit code is graceful.
+func TestStopIsGracefulWithDeclaredExitCode(t *testing.T) {
 	for name, c := range map[string]struct {
-		code          int
-		crash, counts bool
+		code            int
+		crash, graceful bool
 	}{
-		"the declared code":              {code: 1, counts: true},
+		"the declared code":              {code: 1, graceful: true},
 		"another code":                   {code: 2},
 		"the declared code, and a panic": {code: 1, crash: true},
 	} {
@@ -45,8 +50,17 @@ func TestStopCountsWithDeclaredExitCode(t *testing.T) {
 			l.use(exitsWithOne{l.system})
 			until(t, l, func() bool { return l.incarnations["broker-1"] == 2 })
 			l.runCycle()
-			if counts := slices.Contains(lines(t, l), "stop broker-1 effective"); counts != c.counts {
-				t.Errorf("the stop counts: %t, want %t", counts, c.counts)
+			written := lines(t, l)
+			if !slices.Contains(written, "stop broker-1 effective") {
+				t.Errorf("the stop has no effect: %q", written)
+			}
+			events, err := stream.ReadFile(rundir.History(l.Dir, scenarios.Harness))
+			if err != nil {
+				t.Fatal(err)
+			}
+			isFailure := func(e history.Event) bool { return e.What == history.NoteExited || e.What == history.NoteCrashed }
+			if failed := slices.ContainsFunc(events, isFailure); failed == c.graceful {
+				t.Errorf("the exit is noted as a failure: %t", failed)
 			}
 		})
 	}
